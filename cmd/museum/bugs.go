@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"odradek/cmd/internal/gotool"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -82,6 +83,23 @@ func header(patch, key, fallback string) string {
 	return fallback
 }
 
+// build is a version of the repository in which some files are replaced.
+type build struct {
+	// overlay is the argument of the go command's -overlay flag.
+	overlay string
+	// binary is the seeds program.
+	binary string
+}
+
+func newBuild(dir string, replaced map[string][]byte) (b build, err error) {
+	b.overlay, err = gotool.Tool{Scratch: dir}.WriteOverlay(replaced)
+	if err != nil {
+		return build{}, err
+	}
+	b.binary, err = buildSeeds(dir, replaced)
+	return b, err
+}
+
 // buildBugs creates and returns one shared build for all bugs that change only function bodies.
 // Every other bug gets its own build.
 func buildBugs(dir string, bugs []*bug) (shared build, err error) {
@@ -91,7 +109,7 @@ func buildBugs(dir string, bugs []*bug) (shared build, err error) {
 	for _, b := range bugs {
 		if b.build = shared; b.number == 0 && b.problem == nil {
 			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
-			b.build, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
+			b.build, b.problem = newBuild(dir, b.files)
 		}
 	}
 	return shared, nil
@@ -121,7 +139,7 @@ func buildShared(dir string, bugs []*bug) (shared build, err error) {
 			}
 		}
 	}
-	return buildSeeds(dir, all.sources(packages))
+	return newBuild(dir, all.sources(packages))
 }
 
 // printDiffs prints the bugs as patches for git apply.

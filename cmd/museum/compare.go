@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"odradek/cmd/internal/explore"
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/internal/compare"
 	"odradek/internal/base/units"
 )
@@ -72,10 +73,11 @@ func (c *comparison) search(ctx context.Context, findings string) error {
 	var searches []*compare.Search
 	for _, m := range []compare.Method{compare.Seeds(c.draw, targets),
 		compare.Explore(c.draw, targets)} {
-		r := &runner{ctx: ctx, binary: c.binary}
-		defer r.close()
+		r := seedrun.NewRunner(ctx, c.binary)
+		defer r.Close()
+		execute := func(run compare.Run) (compare.Result, error) { return executeOn(r, run) }
 		searches = append(searches, &compare.Search{Method: m, Bugs: c.bugs, Budget: c.budget,
-			Execute: r.execute, CountsEndless: c.set == mutantSet, Dir: findings, Log: os.Stdout})
+			Execute: execute, CountsEndless: c.set == mutantSet, Dir: findings, Log: os.Stdout})
 	}
 	var taken atomic.Int64
 	err := inParallel(c.jobs, func() (err error) {
@@ -91,15 +93,15 @@ func (c *comparison) search(ctx context.Context, findings string) error {
 	return errors.Join(err, compare.PrintTable(os.Stdout, searches))
 }
 
-// execute implements compare.Execute.
-func (r *runner) execute(run compare.Run) (compare.Result, error) {
-	result, err := r.send(request{Recipe: run.Recipe, Mutations: run.Bugs, Observe: run.Observe,
+// executeOn implements compare.Execute.
+func executeOn(r *seedrun.Runner, run compare.Run) (compare.Result, error) {
+	result, err := r.Run(seedrun.Request{Recipe: run.Recipe, Mutations: run.Bugs, Observe: run.Observe,
 		CPULimitMs: run.CPULimit.Milliseconds()})
 	outcome := explore.Outcome{Verdict: result.Verdict, Rule: result.Rule, Reason: result.Reason,
 		Hash: result.Hash}
 	if result.Observed != nil {
 		outcome = *result.Observed
 	}
-	return compare.Result{Outcome: outcome, CPU: result.cpu(), Reached: result.Mutations,
+	return compare.Result{Outcome: outcome, CPU: result.CPU(), Reached: result.Mutations,
 		Checkpoints: result.Checkpoints}, err
 }

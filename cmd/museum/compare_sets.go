@@ -5,11 +5,12 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/internal/compare"
 	"odradek/cmd/museum/mutate"
 )
@@ -41,14 +42,13 @@ func (c *comparison) preparePlanted(context.Context) error {
 // withoutKnownSeed returns the bugs that have a directed test and that the campaign links, followed
 // by the bugs in unfoundDir.
 func withoutKnownSeed(bugs []*bug) ([]*bug, error) {
-	out, err := exec.Command("go", "list", "-deps", seedsProgram).Output()
+	linked, err := seedrun.LinkedFiles(context.Background(), gotool.Tool{})
 	if err != nil {
-		return nil, fmt.Errorf("list the packages of %s: %w", seedsProgram, err)
+		return nil, err
 	}
-	linked := strings.Fields(string(out))
 	bugs = slices.DeleteFunc(bugs, func(b *bug) bool {
 		for name := range b.files {
-			if !slices.Contains(linked, "odradek/"+filepath.Dir(name)) {
+			if !slices.Contains(linked, name) {
 				return true
 			}
 		}
@@ -75,11 +75,11 @@ func (c *comparison) prepareMutants(ctx context.Context) error {
 		return err
 	}
 	mutations := mutate.Draw(c.selectPackages(packages), drawnPerMutant*wanted, c.draw)
-	built, err := buildSeeds(c.dir, plant(packages, mutations))
+	c.binary, err = buildSeeds(c.dir, plant(packages, mutations))
 	if err != nil {
 		return err
 	}
-	c.binary, c.sample.budget = built.binary, screeningSeeds
+	c.sample.budget = screeningSeeds
 	baselines, err := c.baselines(ctx)
 	for screened := 0; err == nil && len(c.bugs) < wanted && screened < len(mutations); {
 		// About two of three survive.
@@ -101,26 +101,28 @@ func (c *comparison) prepareMutants(ctx context.Context) error {
 
 // baselines runs the screening seeds without a mutation, and returns those that pass, cheapest
 // first.
-func (c *comparison) baselines(ctx context.Context) (passed []runResult, err error) {
-	r := &runner{ctx: ctx, binary: c.binary}
-	defer r.close()
+func (c *comparison) baselines(ctx context.Context) (passed []seedrun.Result, err error) {
+	r := seedrun.NewRunner(ctx, c.binary)
+	defer r.Close()
 	for seed := uint64(1); seed <= screeningSeeds; seed++ {
-		result, err := r.send(defaultRun().request(seed, runCPUMax, nil))
+		result, err := r.Run(defaultRun().request(seed, runCPUMax))
 		if err != nil {
 			return nil, err
 		}
 		if result.Verdict == "pass" {
 			passed = append(passed, result)
 		} else {
-			fmt.Printf("# seed %d fails without a mutation: %s\n", seed, result.failure())
+			fmt.Printf("# seed %d fails without a mutation: %s\n", seed, failure(result))
 		}
 	}
-	slices.SortStableFunc(passed, func(a, b runResult) int { return cmp.Compare(a.CPUMs, b.CPUMs) })
+	slices.SortStableFunc(passed,
+		func(a, b seedrun.Result) int { return cmp.Compare(a.CPUMs, b.CPUMs) })
 	return passed, nil
 }
 
 // screen runs each baseline's seed with the mutations, as --made does.
-func (c *comparison) screen(ctx context.Context, baselines []runResult, batch []*candidate) error {
+func (c *comparison) screen(ctx context.Context, baselines []seedrun.Result,
+	batch []*candidate) error {
 	var trials []*trial
 	for _, baseline := range baselines {
 		trials = append(trials, &trial{baseline: baseline, reached: batch, lock: &c.lock})

@@ -10,9 +10,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -35,17 +37,17 @@ type seedCoverage struct {
 	cache  *os.File
 	binary string // instrumented; built on demand
 	blocks []block
-	runs   map[uint64]runResult
+	runs   map[uint64]seedrun.Result
 }
 
 // openCoverage loads the cached coverage. dir is a scratch directory.
 func openCoverage(packages []*mutate.Package, dir string, jobs int) (*seedCoverage, error) {
-	r := &seedCoverage{packages: packages, dir: dir, jobs: jobs, runs: map[uint64]runResult{}}
+	r := &seedCoverage{packages: packages, dir: dir, jobs: jobs, runs: map[uint64]seedrun.Result{}}
 	baseline, err := buildSeeds(dir, nil)
 	if err != nil {
 		return nil, err
 	}
-	program, err := os.ReadFile(baseline.binary)
+	program, err := os.ReadFile(baseline)
 	if err != nil {
 		return nil, err
 	}
@@ -55,7 +57,7 @@ func openCoverage(packages []*mutate.Package, dir string, jobs int) (*seedCovera
 		return nil, err
 	}
 	name := filepath.Join(home, hex.EncodeToString(sum[:8]))
-	known, err := readLines[runResult](name + ".jsonl")
+	known, err := readLines[seedrun.Result](name + ".jsonl")
 	if err != nil {
 		return nil, err
 	}
@@ -136,13 +138,8 @@ func (c *seedCoverage) build() error {
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(c.dir, "counting-")
-	if err != nil {
-		return err
-	}
 	c.blocks = blocks
-	built, err := buildSeeds(dir, replaced)
-	c.binary = built.binary
+	c.binary, err = buildSeeds(c.dir, replaced)
 	return err
 }
 
@@ -150,14 +147,13 @@ func (c *seedCoverage) build() error {
 func (c *seedCoverage) measure(ctx context.Context, from, to uint64) error {
 	c.lock.Lock()
 	defer c.lock.Unlock()
-	seeds := make(chan uint64, to-from+1)
+	var requests []seedrun.Request
 	for seed := from; seed <= to; seed++ {
 		if _, known := c.runs[seed]; !known {
-			seeds <- seed
+			requests = append(requests, defaultRun().request(seed, runCPUMax))
 		}
 	}
-	close(seeds)
-	if len(seeds) == 0 {
+	if len(requests) == 0 {
 		return nil
 	}
 	if c.binary == "" {
@@ -165,55 +161,22 @@ func (c *seedCoverage) measure(ctx context.Context, from, to uint64) error {
 			return err
 		}
 	}
-	fmt.Printf("# measuring the coverage of %d seeds\n", len(seeds))
-	results, failed := make(chan runResult), make(chan error, c.jobs)
-	for range c.jobs {
-		go func() { failed <- c.runSeeds(ctx, seeds, results) }()
-	}
-	for left := c.jobs; left > 0; {
-		select {
-		case result := <-results:
-			c.runs[result.Seed] = result
-			if err := appendLine(c.cache, result); err != nil {
-				return err
-			}
-		case err := <-failed:
-			if left--; err != nil {
-				return err
-			}
-		}
-	}
-	return nil
+	fmt.Printf("# measuring the coverage of %d seeds\n", len(requests))
+	return seedrun.RunAll(ctx, c.binary, c.jobs, slices.Values(requests), c.record)
 }
 
-// runSeeds runs seeds in one process and sends their results.
-func (c *seedCoverage) runSeeds(ctx context.Context, seeds <-chan uint64,
-	results chan<- runResult) error {
-	p, err := startProcess(ctx, c.binary)
-	if err != nil {
-		return err
+// record caches a seed's baseline.
+func (c *seedCoverage) record(result seedrun.Result) error {
+	if result.KilledProcess() {
+		return fmt.Errorf("seed %d of the tree without mutations: %s", result.Seed, result.Reason)
 	}
-	defer p.kill()
-	for seed := range seeds {
-		result, err := p.run(seed, runCPUMax, defaultRun())
-		if err == nil && result.killedProcess() {
-			err = fmt.Errorf("seed %d of the tree without mutations: %s", seed, result.Reason)
-		}
-		if err != nil {
-			return err
-		}
-		select {
-		case results <- result:
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	}
-	return nil
+	c.runs[result.Seed] = result
+	return appendLine(c.cache, result)
 }
 
 // reaching returns the baseline runs in [from, to] that reach a mutation. It omits seeds that fail
 // even without a mutation.
-func (c *seedCoverage) reaching(m *mutate.Mutation, from, to uint64) (runs []runResult) {
+func (c *seedCoverage) reaching(m *mutate.Mutation, from, to uint64) (runs []seedrun.Result) {
 	c.lock.Lock()
 	defer c.lock.Unlock()
 	counters := countersOf(c.blocks, m)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/internal/compare"
 )
 
@@ -67,46 +68,17 @@ func (s *sample) trials(pending []*candidate, from, to uint64) []*trial {
 func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
 	var claimed atomic.Int64
 	return inParallel(s.jobs, func() error {
-		r := &runner{ctx: ctx, binary: s.binary}
-		defer r.close()
+		runner := seedrun.NewRunner(ctx, s.binary)
+		defer runner.Close()
+		run := func(baseline seedrun.Result, numbers []int) (seedrun.Result, error) {
+			limit := compare.CPULimit(baseline.CPU())
+			return runner.Run(defaultRun().request(baseline.Seed, limit, numbers...))
+		}
 		for i := claimed.Add(1) - 1; i < int64(len(trials)); i = claimed.Add(1) - 1 {
-			if err := trials[i].evaluate(r.run, s.finished); err != nil {
+			if err := trials[i].evaluate(run, s.finished); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-}
-
-// runner runs seeds with mutations in a child process. It starts a new process whenever a run
-// terminates the current one.
-type runner struct {
-	ctx     context.Context
-	binary  string
-	process *process
-}
-
-// run repeats a baseline (unmutated) run with the mutations in numbers enabled.
-func (r *runner) run(baseline runResult, numbers []int) (runResult, error) {
-	return r.send(defaultRun().request(baseline.Seed, compare.CPULimit(baseline.cpu()), numbers))
-}
-
-// send executes a request.
-func (r *runner) send(run request) (result runResult, err error) {
-	if r.process == nil {
-		if r.process, err = startProcess(r.ctx, r.binary); err != nil {
-			return result, err
-		}
-	}
-	if result, err = r.process.send(run); result.killedProcess() {
-		r.close()
-	}
-	return result, cmp.Or(r.ctx.Err(), err)
-}
-
-func (r *runner) close() {
-	if r.process != nil {
-		r.process.kill()
-		r.process = nil
-	}
 }

@@ -2,68 +2,21 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
+	"context"
 	"fmt"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 
+	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
-// seedsProgram is the package of the program that runs the simulations.
-const seedsProgram = "./cmd/museum/seeds"
-
-// build is a version of the repository in which some files are replaced.
-type build struct {
-	// overlay is the argument of the go command's -overlay flag.
-	overlay string
-	// binary is seedsProgram, built with the overlay.
-	binary string
-}
-
-// buildSeeds builds seedsProgram in dir, with the given files replaced. Their names are relative to
-// the root of the repository.
-func buildSeeds(dir string, replaced map[string][]byte) (b build, err error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return build{}, err
-	}
-	if b.overlay, err = writeOverlay(dir, replaced); err != nil {
-		return build{}, err
-	}
-	b.binary = filepath.Join(dir, "seeds")
-	command := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w",
-		"-overlay", b.overlay, "-o", b.binary, seedsProgram)
-	if out, err := command.CombinedOutput(); err != nil {
-		return build{}, fmt.Errorf("build failed: %s", out)
-	}
-	return b, nil
-}
-
-// writeOverlay writes the replaced files and an overlay file for the go command, and returns the
-// overlay's path.
-func writeOverlay(dir string, replaced map[string][]byte) (string, error) {
-	root, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	list := struct{ Replace map[string]string }{map[string]string{}}
-	for name, source := range replaced {
-		to := filepath.Join(dir, strings.ReplaceAll(name, string(filepath.Separator), "+"))
-		if err := os.WriteFile(to, source, 0o644); err != nil {
-			return "", err
-		}
-		list.Replace[filepath.Join(root, name)] = to
-	}
-	text, err := json.Marshal(list)
-	if err != nil {
-		return "", err
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	return overlay, os.WriteFile(overlay, text, 0o644)
+// buildSeeds builds the seeds program below dir, with the given files replaced.
+func buildSeeds(dir string, replaced map[string][]byte) (binary string, err error) {
+	return seedrun.Build(context.Background(), gotool.Tool{Scratch: dir}, replaced)
 }
 
 // block is a basic block with a coverage counter.
@@ -78,8 +31,8 @@ func (p position) before(q position) bool {
 	return p.Line < q.Line || p.Line == q.Line && p.Column < q.Column
 }
 
-// builtFile is the file of seedsProgram that each build replaces with generated code, which gives
-// the program access to the counters and mutation switches.
+// builtFile is the file of the seeds program that each build replaces with generated code, which
+// gives the program access to the counters and mutation switches.
 const builtFile = "cmd/museum/seeds/built.go"
 
 // instrument adds a coverage counter to each block of the packages. It returns the instrumented
@@ -92,10 +45,10 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 		var variables []string
 		for j, name := range p.Files() {
 			variable := fmt.Sprintf("MuseumCounters%d", j)
-			out, err := exec.Command("go", "tool", "cover", "-mode=set", "-var="+variable,
-				name).Output()
+			out, err := gotool.Tool{}.Run(context.Background(), "tool", "cover", "-mode=set",
+				"-var="+variable, name)
 			if err != nil {
-				return nil, nil, fmt.Errorf("go tool cover %s: %w", name, err)
+				return nil, nil, fmt.Errorf("instrument %s: %w", name, err)
 			}
 			replaced[name], variables = out, append(variables, variable)
 			counters = append(counters, fmt.Sprintf("p%d.%s.Count[:],", i, variable))
@@ -158,8 +111,8 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 }
 
 // switchesSource is the template of a file that declares a package's switches: an array with one
-// bool for each mutation. seedsProgram sets the switches before each run. A test binary sets one at
-// startup, from the environment variable bugVariable.
+// bool for each mutation. The seeds program sets the switches before each run. A test binary sets
+// one at startup, from the environment variable bugVariable.
 const switchesSource = `package %s
 
 import (

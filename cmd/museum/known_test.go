@@ -5,6 +5,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"odradek/cmd/internal/seedrun"
 )
 
 func TestWriteSeed(t *testing.T) {
@@ -27,7 +29,7 @@ func TestOnlyListedRulesDetectABug(t *testing.T) {
 		t.Fatal(err)
 	}
 	for rule, want := range map[string]bool{"I-One": true, "I-Two": true, "I-On": false, "": false} {
-		failed := runResult{Verdict: "fail", Rule: rule}
+		failed := seedrun.Result{Verdict: "fail", Rule: rule}
 		if runs.detects(failed) != want || !runs.withAllRules().detects(failed) {
 			t.Errorf("a failure by %q: found is not %v", rule, want)
 		}

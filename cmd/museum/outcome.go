@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -48,7 +49,7 @@ func newOutcome(m *mutate.Mutation, source []byte) *outcome {
 }
 
 // record adds the result of a run with the mutation.
-func (o *outcome) record(baseline, result runResult) {
+func (o *outcome) record(baseline, result seedrun.Result) {
 	if o.Found {
 		return // a concurrent run has already detected the mutation
 	}

@@ -1,13 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"sync"
 	"sync/atomic"
+
+	"odradek/cmd/internal/seedrun"
 )
 
 // museum checks that the simulator detects the planted bugs in breaksDir.
@@ -91,9 +92,9 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 			return false, err
 		}
 		if without.Verdict == "pass" {
-			fmt.Printf(rowFormat, b.name, seed, with.failure())
+			fmt.Printf(rowFormat, b.name, seed, failure(with))
 		} else {
-			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, without.failure()))
+			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, failure(without)))
 		}
 		return true, nil
 	}
@@ -103,7 +104,7 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 // search finds the lowest seed within the budget that fails with a bug and passes without it.
 func (m *museum) search(b *bug) error {
 	var lock sync.Mutex
-	var lowest *runResult
+	var lowest *seedrun.Result
 	var taken atomic.Uint64
 	err := inParallel(m.jobs, func() error {
 		for {
@@ -120,7 +121,7 @@ func (m *museum) search(b *bug) error {
 			}
 			if without.Verdict != "pass" {
 				fmt.Fprintf(os.Stderr, "museum: seed %d with %v fails without a bug: %s\n",
-					with.Seed, b.runs, without.failure())
+					with.Seed, b.runs, failure(without))
 				continue
 			}
 			taken.Store(m.budget)
@@ -137,55 +138,31 @@ func (m *museum) search(b *bug) error {
 	case lowest == nil:
 		m.fail(b, fmt.Sprintf("survived %d seeds", m.budget))
 	case m.write:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+lowest.failure())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+failure(*lowest))
 		err = writeSeed(knownFile, b.name, lowest.Seed)
 	case m.known:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+lowest.failure())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+failure(*lowest))
 	default:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, lowest.failure())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, failure(*lowest))
 	}
 	return err
 }
 
 // nextFailure claims and runs seeds until one detects the bug or terminates the process. It returns
 // nil when the budget is exhausted.
-func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*runResult, error) {
-	p, err := startProcess(context.Background(), b.binary)
-	if err != nil {
-		return nil, err
-	}
-	defer p.kill()
+func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*seedrun.Result, error) {
+	runner := seedrun.NewRunner(context.Background(), b.binary)
+	defer runner.Close()
 	for seed := taken.Add(1); seed <= m.budget; seed = taken.Add(1) {
-		result, err := p.run(seed, runCPUMax, b.runs, b.number)
+		result, err := runner.Run(b.runs.request(seed, runCPUMax, b.number))
 		if err != nil {
 			return nil, err
 		}
-		if b.runs.detects(result) || result.killedProcess() {
+		if b.runs.detects(result) || result.KilledProcess() {
 			return &result, nil
 		}
 	}
 	return nil, nil
-}
-
-// runOnce runs one seed in a new process.
-func runOnce(binary string, seed uint64, number int, runs runKind) (runResult, error) {
-	p, err := startProcess(context.Background(), binary)
-	if err != nil {
-		return runResult{}, err
-	}
-	defer p.kill()
-	return p.run(seed, runCPUMax, runs, number)
-}
-
-// killedProcess reports whether the run terminated its process.
-func (r *runResult) killedProcess() bool { return r.Verdict == "endless" || r.Verdict == "died" }
-
-// failure returns a one-line description of why the run did not pass.
-func (r *runResult) failure() string {
-	if r.Verdict == "fail" {
-		return cmp.Or(summary(r.Reason), r.Verdict)
-	}
-	return r.Verdict + ": " + summary(r.Reason)
 }
 
 // inParallel calls work on several goroutines and waits for them.

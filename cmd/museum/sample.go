@@ -100,12 +100,7 @@ func (s *sample) build(packages []*mutate.Package, mutations []*mutate.Mutation,
 			wanted[i] = nil
 		}
 	}
-	dir, err := os.MkdirTemp(s.dir, "planted-")
-	if err != nil {
-		return "", err
-	}
-	built, err := buildSeeds(dir, plant(packages, wanted))
-	return built.binary, err
+	return buildSeeds(s.dir, plant(packages, wanted))
 }
 
 // finished reports whether a mutation needs no more simulator runs.

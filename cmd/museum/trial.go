@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync"
 
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -34,14 +35,14 @@ func (c *candidate) sharesFunction(other *candidate) bool {
 
 // trial is a baseline run and the mutations that it reaches.
 type trial struct {
-	baseline runResult
+	baseline seedrun.Result
 	reached  []*candidate
 	// lock guards the outcomes, which concurrent trials share.
 	lock *sync.Mutex
 }
 
 // rerun repeats a baseline run with the given mutations enabled.
-type rerun func(baseline runResult, numbers []int) (runResult, error)
+type rerun func(baseline seedrun.Result, numbers []int) (seedrun.Result, error)
 
 // evaluate runs the seed with each unfinished mutation and records the results.
 func (t *trial) evaluate(run rerun, finished func(*outcome) bool) error {

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"testing"
 
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -22,8 +23,9 @@ func quietCandidates(count int) (all []*candidate) {
 // enabled in each run. differs is the number of a mutation that changes the run's hash, and fails
 // is the number of one that makes the run fail.
 func runFakeTrial(t *testing.T, all []*candidate, differs, fails int) (runs [][]int) {
-	one := &trial{baseline: runResult{Seed: 7, Verdict: "pass"}, reached: all, lock: &sync.Mutex{}}
-	err := one.evaluate(func(a runResult, numbers []int) (runResult, error) {
+	one := &trial{baseline: seedrun.Result{Seed: 7, Verdict: "pass"}, reached: all,
+		lock: &sync.Mutex{}}
+	err := one.evaluate(func(a seedrun.Result, numbers []int) (seedrun.Result, error) {
 		runs = append(runs, numbers)
 		if slices.Contains(numbers, differs) {
 			a.Hash = "another"

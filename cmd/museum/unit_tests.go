@@ -1,12 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"regexp"
@@ -14,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"odradek/cmd/internal/gotool"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -34,7 +31,7 @@ type unitTests struct {
 // evaluate runs the tests with the mutation applied and records the outcome in j.
 func (o *unitTests) evaluate(ctx context.Context, dir string, m *mutate.Mutation, source []byte,
 	j *outcome) error {
-	importers, err := o.importersOf(m.Package)
+	importers, err := o.importersOf(ctx, m.Package)
 	if err != nil {
 		return err
 	}
@@ -43,7 +40,7 @@ func (o *unitTests) evaluate(ctx context.Context, dir string, m *mutate.Mutation
 		return err
 	}
 	defer os.RemoveAll(own)
-	overlay, err := writeOverlay(own, map[string][]byte{m.File: m.Apply(source)})
+	overlay, err := gotool.Tool{Scratch: own}.WriteOverlay(map[string][]byte{m.File: m.Apply(source)})
 	if err != nil {
 		return err
 	}
@@ -96,28 +93,18 @@ func firstFailure(out []byte) string {
 }
 
 // importersOf returns the packages whose tests may detect a mutation in the package at path.
-func (o *unitTests) importersOf(path string) ([]string, error) {
+func (o *unitTests) importersOf(ctx context.Context, path string) ([]string, error) {
 	o.lock.Lock()
 	defer o.lock.Unlock()
 	if o.importers != nil {
 		return o.importers[path], nil
 	}
-	out, err := exec.Command("go", "list",
-		"-json=ImportPath,Imports,TestImports,XTestImports", "./...").Output()
+	packages, err := gotool.Tool{}.List(ctx, "ImportPath,Imports,TestImports,XTestImports", "./...")
 	if err != nil {
-		return nil, fmt.Errorf("go list: %w", err)
+		return nil, err
 	}
 	o.importers = map[string][]string{}
-	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
-		var p struct {
-			ImportPath                         string
-			Imports, TestImports, XTestImports []string
-		}
-		if err := decoder.Decode(&p); errors.Is(err, io.EOF) {
-			return o.importers[path], nil
-		} else if err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
+	for _, p := range packages {
 		if strings.HasPrefix(p.ImportPath, "odradek/sim") ||
 			strings.HasPrefix(p.ImportPath, "odradek/cmd/museum") {
 			continue
@@ -130,4 +117,5 @@ func (o *unitTests) importersOf(path string) ([]string, error) {
 			}
 		}
 	}
+	return o.importers[path], nil
 }

@@ -1,8 +1,7 @@
 package mutate
 
 import (
-	"bytes"
-	"encoding/json"
+	"context"
 	"errors"
 	"fmt"
 	"go/ast"
@@ -12,9 +11,10 @@ import (
 	"go/types"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
+
+	"odradek/cmd/internal/gotool"
 )
 
 // Package is a package of the module, parsed and type-checked, without its tests.
@@ -54,17 +54,11 @@ func (p *Package) Source(name string) []byte {
 	return p.files[i].source
 }
 
-// listedPackage is the output of go list for one package.
-type listedPackage struct {
-	ImportPath, Dir, Export string
-	GoFiles                 []string
-	Module                  *struct{ Dir string }
-	DepOnly                 bool
-}
-
 // Load loads the packages that match patterns in dir, except those that are excluded from mutation.
 func Load(dir string, patterns ...string) ([]*Package, error) {
-	found, err := list(dir, patterns)
+	arguments := append([]string{"-deps", "-export"}, patterns...)
+	found, err := gotool.Tool{Root: dir}.List(context.Background(),
+		"ImportPath,Dir,Export,GoFiles,Module,DepOnly", arguments...)
 	if err != nil {
 		return nil, err
 	}
@@ -102,30 +96,6 @@ func Load(dir string, patterns ...string) ([]*Package, error) {
 		packages = append(packages, p)
 	}
 	return packages, nil
-}
-
-// list runs go list for the packages and their dependencies, with export data.
-func list(dir string, patterns []string) ([]listedPackage, error) {
-	args := append([]string{"list", "-deps", "-export",
-		"-json=ImportPath,Dir,Export,GoFiles,Module,DepOnly"}, patterns...)
-	command := exec.Command("go", args...)
-	command.Dir = dir
-	var errs bytes.Buffer
-	command.Stderr = &errs
-	out, err := command.Output()
-	if err != nil {
-		return nil, fmt.Errorf("go list: %w: %s", err, errs.String())
-	}
-	var all []listedPackage
-	for decoder := json.NewDecoder(bytes.NewReader(out)); ; {
-		var l listedPackage
-		if err := decoder.Decode(&l); errors.Is(err, io.EOF) {
-			return all, nil
-		} else if err != nil {
-			return nil, fmt.Errorf("go list: %w", err)
-		}
-		all = append(all, l)
-	}
 }
 
 // Check parses and type-checks the files of a package, given by name.

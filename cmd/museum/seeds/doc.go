@@ -1,8 +1,8 @@
-// Command seeds runs simulations for cmd/museum. It links faster than odradek and can report the
-// code coverage of a run.
+// Command seeds runs simulations for cmd/museum and `odradek sim coverage --shares`. It links
+// faster than odradek and can report the code coverage of a run.
 //
 // Each line of standard input requests one run, and each line of standard output is a result. Both
-// are JSON; see request and row.
+// are JSON; see Request and Result in cmd/internal/seedrun.
 //
 // If a run exceeds its CPU limit or the heap limit, the program reports that and exits.
 //

@@ -29,8 +29,12 @@ type limit struct {
 type exceededFunc func(reason string, used time.Duration)
 
 // startLimit calls exceeded on another goroutine if the run uses more than cpuLimit or heapMax.
+// A cpuLimit of 0 disables both limits.
 func startLimit(cpuLimit time.Duration, exceeded exceededFunc) *limit {
 	l := &limit{began: cpuTime()}
+	if cpuLimit == 0 {
+		return l
+	}
 	go func() {
 		for {
 			time.Sleep(checkInterval)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/explore"
+	"odradek/cmd/internal/gotool"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
@@ -165,7 +166,7 @@ func (r *coverageRun) findCheckout(ctx context.Context) error {
 		return &clierr.Error{Message: "go command not found; coverage requires an instrumented build",
 			Hint: "install Go from https://go.dev/dl and add it to PATH", Cause: err}
 	}
-	out, err := r.goCommand(ctx, "list", "-m", "-f", "{{.Path}}\n{{.Dir}}").Output()
+	out, err := gotool.Tool{}.Run(ctx, "list", "-m", "-f", "{{.Path}}\n{{.Dir}}")
 	module, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	_, missing := os.Stat(filepath.Join(root, "cmd", "odradek"))
 	if err != nil || module != modulePath || missing != nil {
@@ -182,14 +183,6 @@ const (
 	mainPackage = "cmd/odradek"
 )
 
-// goCommand returns a go command that runs in the checkout, or in the working directory until the
-// checkout has been found.
-func (r *coverageRun) goCommand(ctx context.Context, arguments ...string) *exec.Cmd {
-	command := exec.CommandContext(ctx, "go", arguments...)
-	command.Dir = r.root
-	return command
-}
-
 // measure runs the campaign on a build with coverage.
 func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block, error) {
 	binary, data := filepath.Join(dir, "odradek"), filepath.Join(dir, "data")
@@ -203,10 +196,10 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 	fmt.Fprintln(r.console.Err, "Building with coverage")
 	// Coverage data is written at exit only if the main package is instrumented.
 	covered := strings.Join(append(patterns, r.module+"/"+mainPackage), ",")
-	build := r.goCommand(ctx, "build", "-cover", "-coverpkg="+covered, "-o", binary, "./"+mainPackage)
-	if out, err := build.CombinedOutput(); err != nil {
-		return nil, &clierr.Error{Message: "go build failed: " + strings.TrimSpace(string(out)),
-			Cause: err}
+	tool := gotool.Tool{Root: r.root, Scratch: dir}
+	_, err := tool.Run(ctx, "build", "-cover", "-coverpkg="+covered, "-o", binary, "./"+mainPackage)
+	if err != nil {
+		return nil, &clierr.Error{Message: err.Error(), Cause: err}
 	}
 	for _, c := range r.campaigns([]string{campaign.Mixed}, []int{0}) {
 		if err := r.runCampaign(ctx, binary, data, c); err != nil {
@@ -214,10 +207,8 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 		}
 	}
 	profile := filepath.Join(dir, "profile")
-	merge := r.goCommand(ctx, "tool", "covdata", "textfmt", "-i="+data, "-o="+profile)
-	if out, err := merge.CombinedOutput(); err != nil {
-		return nil, &clierr.Error{Message: "go tool covdata: " + strings.TrimSpace(string(out)),
-			Cause: err}
+	if _, err := tool.Run(ctx, "tool", "covdata", "textfmt", "-i="+data, "-o="+profile); err != nil {
+		return nil, clierr.Wrap("merge the coverage data", err)
 	}
 	file, err := os.Open(profile)
 	if err != nil {

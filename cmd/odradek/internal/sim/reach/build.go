@@ -3,24 +3,19 @@ package reach
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io/fs"
 	"os"
-	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
+	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/internal/testing/branchcount"
 )
 
-const (
-	module          = "odradek"
-	runnerPackage   = module + "/cmd/odradek/internal/sim/reach/runner"
-	countersPackage = module + "/internal/testing/branchcount"
-)
+const countersPackage = "odradek/internal/testing/branchcount"
 
 // Source is the code to measure.
 type Source struct {
@@ -45,16 +40,9 @@ func (e NoPackageError) Error() string { return "no simulated package matches " 
 // so that neither a mistake in them nor a later edit can spoil the report of a long measurement.
 func Load(ctx context.Context, root string, patterns []string) (*Source, error) {
 	s := &Source{root: root, instrumented: map[string][]byte{}}
-	list, err := s.goCommand(ctx, nil, "list", "-deps", "-f",
-		`{{range .GoFiles}}{{$.ImportPath}}/{{.}} {{end}}`, runnerPackage)
+	files, err := seedrun.LinkedFiles(ctx, gotool.Tool{Root: root})
 	if err != nil {
 		return nil, err
-	}
-	var files []string
-	for _, name := range slices.Sorted(strings.FieldsSeq(list)) {
-		if name, inside := strings.CutPrefix(name, module+"/"); inside {
-			files = append(files, name)
-		}
 	}
 	return s, s.load(os.DirFS(root), files, patterns)
 }
@@ -137,38 +125,5 @@ func (s *Source) add(name string, text []byte) error {
 
 // Build builds the instrumented runner in a scratch directory, and returns its path.
 func (s *Source) Build(ctx context.Context, dir string) (string, error) {
-	replace := map[string]string{}
-	for name, text := range s.instrumented {
-		replacement := filepath.Join(dir, strings.ReplaceAll(name, "/", "+"))
-		if err := os.WriteFile(replacement, text, 0o644); err != nil {
-			return "", err
-		}
-		replace[filepath.Join(s.root, filepath.FromSlash(name))] = replacement
-	}
-	overlay, binary := filepath.Join(dir, "overlay.json"), filepath.Join(dir, "runner")
-	text, err := json.Marshal(map[string]any{"Replace": replace})
-	if err != nil {
-		return "", err
-	}
-	if err := os.WriteFile(overlay, text, 0o644); err != nil {
-		return "", err
-	}
-	// An interrupted go command does not remove its work directory.
-	_, err = s.goCommand(ctx, []string{"GOTMPDIR=" + dir}, "build", "-overlay", overlay, "-o", binary,
-		runnerPackage)
-	return binary, err
-}
-
-// goCommand runs the go command in the checkout, with additional environment variables, and
-// returns its output.
-func (s *Source) goCommand(ctx context.Context, env []string, arguments ...string) (string, error) {
-	var stderr strings.Builder
-	command := exec.CommandContext(ctx, "go", arguments...)
-	command.Dir, command.Stderr = s.root, &stderr
-	command.Env = append(command.Environ(), env...)
-	out, err := command.Output()
-	if err != nil {
-		return "", fmt.Errorf("go %s: %w: %s", arguments[0], err, strings.TrimSpace(stderr.String()))
-	}
-	return string(out), nil
+	return seedrun.Build(ctx, gotool.Tool{Root: s.root, Scratch: dir}, s.instrumented)
 }

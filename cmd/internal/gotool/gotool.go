@@ -1,0 +1,94 @@
+package gotool
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+)
+
+// Tool is the go command in a checkout. The zero value uses the working directory.
+type Tool struct {
+	// Root is the directory of the checkout.
+	Root string
+	// Scratch is a directory that the caller removes afterwards. Only builds need one.
+	Scratch string
+}
+
+// Run runs the go command and returns its standard output. An error includes its standard error.
+func (t Tool) Run(ctx context.Context, arguments ...string) ([]byte, error) {
+	var stderr strings.Builder
+	command := exec.CommandContext(ctx, "go", arguments...)
+	command.Dir = t.Root
+	command.Stderr = &stderr
+	if t.Scratch != "" {
+		// An interrupted go command does not remove its work directory.
+		command.Env = append(command.Environ(), "GOTMPDIR="+t.Scratch)
+	}
+	out, err := command.Output()
+	if err == nil {
+		return out, nil
+	}
+	if message := strings.TrimSpace(stderr.String()); message != "" {
+		return nil, fmt.Errorf("go %s failed: %s", arguments[0], message)
+	}
+	return nil, fmt.Errorf("go %s failed: %w", arguments[0], err)
+}
+
+// Package is the output of go list for one package.
+type Package struct {
+	ImportPath, Dir, Export            string
+	GoFiles                            []string
+	Imports, TestImports, XTestImports []string
+	Module                             *struct{ Dir string }
+	DepOnly                            bool
+}
+
+// List runs go list with the given flags and patterns. fields is a comma-separated list of the
+// fields of Package to set.
+func (t Tool) List(ctx context.Context, fields string, arguments ...string) ([]Package, error) {
+	out, err := t.Run(ctx, append([]string{"list", "-json=" + fields}, arguments...)...)
+	if err != nil {
+		return nil, err
+	}
+	var packages []Package
+	for decoder := json.NewDecoder(bytes.NewReader(out)); decoder.More(); {
+		var p Package
+		if err := decoder.Decode(&p); err != nil {
+			return nil, fmt.Errorf("go list: %w", err)
+		}
+		packages = append(packages, p)
+	}
+	return packages, nil
+}
+
+// WriteOverlay writes files to a new directory in Scratch, and returns the argument of -overlay
+// that replaces or adds them. Their names are relative to Root.
+func (t Tool) WriteOverlay(files map[string][]byte) (string, error) {
+	root, err := filepath.Abs(t.Root)
+	if err != nil {
+		return "", err
+	}
+	dir, err := os.MkdirTemp(t.Scratch, "overlay-")
+	if err != nil {
+		return "", err
+	}
+	replace := map[string]string{}
+	for name, source := range files {
+		replacement := filepath.Join(dir, strings.ReplaceAll(filepath.ToSlash(name), "/", "+"))
+		if err := os.WriteFile(replacement, source, 0o644); err != nil {
+			return "", err
+		}
+		replace[filepath.Join(root, name)] = replacement
+	}
+	text, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return "", err
+	}
+	overlay := filepath.Join(dir, "overlay.json")
+	return overlay, os.WriteFile(overlay, text, 0o644)
+}

@@ -1,0 +1,7 @@
+// Package seedrun runs simulations on modified code: with planted bugs, mutations or coverage
+// counters for cmd/museum, and with branch counters for `odradek sim coverage --shares`.
+//
+// Build compiles cmd/museum/seeds with the modified files. A Runner sends requests to one process
+// of that program, and RunAll distributes them over several. Counters and mutation switches are
+// global variables, so a process executes one run at a time.
+package seedrun

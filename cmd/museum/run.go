@@ -1,0 +1,62 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/cmd/internal/explore"
+	"odradek/cmd/internal/seedrun"
+)
+
+// runKind holds the options of `odradek sim run` other than the seed. If nodes is 0, the seed
+// determines the number of nodes.
+type runKind struct {
+	nodes    int
+	workload string
+	// rules is a comma-separated list of the rules whose violation counts as a detection. Empty means
+	// all rules.
+	rules string
+}
+
+// request returns the request for a seed with the given mutations enabled.
+func (k runKind) request(seed uint64, cpuLimit time.Duration, numbers ...int) seedrun.Request {
+	return seedrun.Request{Recipe: explore.Recipe{Seed: seed, Nodes: k.nodes, Workload: k.workload},
+		CPULimitMs: cpuLimit.Milliseconds(), Mutations: numbers,
+		Rules: strings.FieldsFunc(k.rules, func(c rune) bool { return c == ',' })}
+}
+
+// detects reports whether a run failed by violating one of k.rules.
+func (k runKind) detects(result seedrun.Result) bool {
+	return result.Verdict != "pass" &&
+		(k.rules == "" || slices.Contains(strings.Split(k.rules, ","), result.Rule))
+}
+
+// withAllRules returns a copy of k that accepts a violation of any rule as a detection.
+func (k runKind) withAllRules() runKind { return runKind{nodes: k.nodes, workload: k.workload} }
+
+// defaultRun returns the default options of sim run.
+func defaultRun() runKind { return runKind{workload: "mixed"} }
+
+// String returns the corresponding flags of sim run.
+func (k runKind) String() string {
+	return fmt.Sprintf("--nodes %d --workload %s", k.nodes, k.workload)
+}
+
+// runOnce runs one seed in a new process.
+func runOnce(binary string, seed uint64, number int, runs runKind) (seedrun.Result, error) {
+	runner := seedrun.NewRunner(context.Background(), binary)
+	defer runner.Close()
+	return runner.Run(runs.request(seed, runCPUMax, number))
+}
+
+// failure returns a one-line description of why a run did not pass.
+func failure(r seedrun.Result) string {
+	if r.Verdict == "fail" {
+		return cmp.Or(summary(r.Reason), r.Verdict)
+	}
+	return r.Verdict + ": " + summary(r.Reason)
+}
