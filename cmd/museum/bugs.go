@@ -8,9 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"odradek/cmd/internal/gotool"
-	"odradek/cmd/museum/mutate"
 )
 
 // breaksDir holds the planted bugs. Each is a patch that starts with a description.
@@ -33,7 +30,7 @@ type bug struct {
 	files map[string][]byte
 	// build is the build that contains the bug. If several bugs share it, number selects this bug at
 	// run time. number is 0 if the bug has a build of its own.
-	build
+	*build
 	number int
 	// functions identifies the functions that the bug changes in the shared build.
 	functions []string
@@ -83,65 +80,6 @@ func header(patch, key, fallback string) string {
 	return fallback
 }
 
-// build is a version of the repository in which some files are replaced.
-type build struct {
-	// overlay is the argument of the go command's -overlay flag.
-	overlay string
-	// binary is the seeds program.
-	binary string
-}
-
-func newBuild(dir string, replaced map[string][]byte) (b build, err error) {
-	b.overlay, err = gotool.Tool{Scratch: dir}.WriteOverlay(replaced)
-	if err != nil {
-		return build{}, err
-	}
-	b.binary, err = buildSeeds(dir, replaced)
-	return b, err
-}
-
-// buildBugs creates and returns one shared build for all bugs that change only function bodies.
-// Every other bug gets its own build.
-func buildBugs(dir string, bugs []*bug) (shared build, err error) {
-	if shared, err = buildShared(dir, bugs); err != nil {
-		return build{}, err
-	}
-	for _, b := range bugs {
-		if b.build = shared; b.number == 0 && b.problem == nil {
-			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
-			b.build, b.problem = newBuild(dir, b.files)
-		}
-	}
-	return shared, nil
-}
-
-// buildShared creates the shared build, and numbers the bugs that it contains.
-func buildShared(dir string, bugs []*bug) (shared build, err error) {
-	var patterns []string
-	for _, b := range bugs {
-		for name := range b.files {
-			patterns = append(patterns, "./"+filepath.Dir(name))
-		}
-	}
-	var packages []*mutate.Package
-	if len(patterns) > 0 {
-		if packages, err = mutate.Load(".", patterns...); err != nil {
-			return build{}, err
-		}
-	}
-	all := changes{}
-	for i, b := range bugs {
-		if found, ok := b.compare(packages); ok {
-			b.number = i + 1
-			for name, c := range found {
-				all.add(name, b.number, c)
-				b.functions = append(b.functions, c.Functions()...)
-			}
-		}
-	}
-	return newBuild(dir, all.sources(packages))
-}
-
 // printDiffs prints the bugs as patches for git apply.
 func printDiffs(items []string) error {
 	bugs, err := readBugs(items)
@@ -161,20 +99,4 @@ func printDiffs(items []string) error {
 		}
 	}
 	return nil
-}
-
-// compare returns the bug's change to each file, and reports whether the bug can use the shared
-// build. It can if it compiles and changes only imports and function bodies.
-func (b *bug) compare(packages []*mutate.Package) (map[string]mutate.Change, bool) {
-	found := map[string]mutate.Change{}
-	for _, p := range packages {
-		for _, name := range p.Files() {
-			if source := b.files[name]; source != nil {
-				if c, ok := p.Compare(name, source); ok {
-					found[name] = c
-				}
-			}
-		}
-	}
-	return found, len(found) == len(b.files)
 }

@@ -25,8 +25,11 @@ func (c *comparison) preparePlanted(context.Context) error {
 	if err != nil {
 		return err
 	}
-	shared, err := buildShared(c.dir, bugs)
-	c.binary = shared.binary
+	packages, all, err := shareBugs(bugs)
+	if err != nil {
+		return err
+	}
+	c.binary, err = buildSeeds(c.dir, all.sources(packages, everyNumber))
 	for _, b := range bugs {
 		one := &compare.Bug{ID: b.name, Name: b.name, Number: b.number, Functions: b.functions}
 		if b.problem != nil {

@@ -3,35 +3,41 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
-	"path/filepath"
+	"path"
 	"strconv"
 	"strings"
-	"sync"
 )
 
 // bugVariable is the environment variable that enables a bug, by its number, in a test binary.
 const bugVariable = "ODRADEK_PLANTED_BUG"
 
-// directedTests runs the tests that patches name in their "test" header. A patch names a test if
-// fewer than 1 in 1,000 seeds detect its bug. A recorded seed would stop detecting such a rare bug
-// after any change to the simulator, and finding another could take hours.
-type directedTests struct {
-	// dir holds the test binaries.
-	dir string
-	// results caches builds and runs. Its values are functions made by sync.OnceValues.
-	results sync.Map
+// testDir returns the directory of the bug's directed test, relative to the repository root.
+func (b *bug) testDir() string {
+	dir, _, _ := strings.Cut(b.test, " ")
+	return path.Clean(dir)
+}
+
+// testName returns the name of the bug's directed test.
+func (b *bug) testName() string {
+	_, name, _ := strings.Cut(b.test, " ")
+	return name
 }
 
 // tryTest checks that a bug's directed test fails with the bug and passes without it.
+//
+// A patch names a test if fewer than 1 in 1,000 seeds detect its bug. A recorded seed would stop
+// detecting such a rare bug after any change to the simulator, and finding another could take
+// hours.
 func (m *museum) tryTest(b *bug) error {
-	path, name, _ := strings.Cut(b.test, " ")
-	with, err := m.tests.run(b.build, b.number, path, name)
+	dir, name := b.testDir(), b.testName()
+	with, err := b.build.runTest(b.number, dir, name)
 	if err != nil {
 		return err
 	}
-	without, err := m.tests.run(m.shared, 0, path, name)
+	without, err := m.testBaselines.get(b.test, func() (string, error) {
+		return m.shared.runTest(0, dir, name)
+	})
 	switch {
 	case err != nil:
 	case without != "":
@@ -44,45 +50,16 @@ func (m *museum) tryTest(b *bug) error {
 	return err
 }
 
-// run runs one test of the package at path with a bug enabled, or with none if number is 0. It
+// runTest runs one test of the package in dir with a bug enabled, or with none if number is 0. It
 // returns "" if the test passes, and otherwise the test's name or the first line of output.
-func (d *directedTests) run(b build, number int, path, name string) (string, error) {
-	binary, err := d.once(fmt.Sprintln(b.overlay, path), func() (string, error) {
-		return d.compile(b.overlay, path)
-	})
-	if err != nil {
-		return "", err
+func (b *build) runTest(number int, dir, name string) (string, error) {
+	command := exec.Command(b.testBinaries[dir], "-test.failfast", "-test.timeout", testTimeout,
+		"-test.run", "^"+name+"$")
+	command.Dir = dir
+	command.Env = append(command.Environ(), longTests, bugVariable+"="+strconv.Itoa(number))
+	out, err := command.CombinedOutput()
+	if _, failed := errors.AsType[*exec.ExitError](err); failed {
+		return firstFailure(out), nil
 	}
-	return d.once(fmt.Sprintln(binary, number, name), func() (string, error) {
-		command := exec.Command(binary, "-test.failfast", "-test.timeout", testTimeout,
-			"-test.run", "^"+name+"$")
-		command.Dir = path
-		command.Env = append(command.Environ(), longTests, bugVariable+"="+strconv.Itoa(number))
-		out, err := command.CombinedOutput()
-		if _, failed := errors.AsType[*exec.ExitError](err); failed {
-			return firstFailure(out), nil
-		}
-		return "", err
-	})
-}
-
-// compile builds the test binary of the package at path.
-func (d *directedTests) compile(overlay, path string) (binary string, err error) {
-	dir, err := os.MkdirTemp(d.dir, "test-")
-	if err != nil {
-		return "", err
-	}
-	binary = filepath.Join(dir, "test")
-	out, err := exec.Command("go", "test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay,
-		"-o", binary, path).CombinedOutput()
-	if err != nil {
-		return "", fmt.Errorf("building the tests of %s: %s", path, out)
-	}
-	return binary, nil
-}
-
-// once calls f the first time that it sees key, and returns the same results afterwards.
-func (d *directedTests) once(key string, f func() (string, error)) (string, error) {
-	cached, _ := d.results.LoadOrStore(key, sync.OnceValues(f))
-	return cached.(func() (string, error))()
+	return "", err
 }

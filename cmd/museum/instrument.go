@@ -4,20 +4,16 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
 	"odradek/cmd/internal/gotool"
-	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
-
-// buildSeeds builds the seeds program below dir, with the given files replaced.
-func buildSeeds(dir string, replaced map[string][]byte) (binary string, err error) {
-	return seedrun.Build(context.Background(), gotool.Tool{Scratch: dir}, replaced)
-}
 
 // block is a basic block with a coverage counter.
 type block struct {
@@ -68,8 +64,10 @@ func plant(packages []*mutate.Package, mutations []*mutate.Mutation) map[string]
 			all.add(m.File, i+1, m.Change())
 		}
 	}
-	return all.sources(packages)
+	return all.sources(packages, everyNumber)
 }
+
+func everyNumber(int) bool { return true }
 
 // changes holds the changes in one build, by file and by the number that enables them.
 type changes map[string]map[int]mutate.Change
@@ -81,8 +79,10 @@ func (all changes) add(file string, number int, c mutate.Change) {
 	all[file][number] = c
 }
 
-// sources returns the replacement files for a build with these changes.
-func (all changes) sources(packages []*mutate.Package) map[string][]byte {
+// sources returns the replacement files for a build with these changes. runsSeeds reports whether
+// the seeds program must be able to enable a change, for which it imports the changed package.
+func (all changes) sources(packages []*mutate.Package,
+	runsSeeds func(number int) bool) map[string][]byte {
 	replaced := map[string][]byte{}
 	var paths, choices []string
 	greatest := 0
@@ -93,9 +93,11 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 	}
 	for _, p := range packages {
 		var dir string
+		var numbers []int
 		for _, name := range p.Files() {
 			if numbered := all[name]; numbered != nil {
 				replaced[name], dir = p.Together(name, numbered), filepath.Dir(name)
+				numbers = slices.AppendSeq(numbers, maps.Keys(numbered))
 			}
 		}
 		if dir == "" {
@@ -103,6 +105,9 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 		}
 		replaced[filepath.Join(dir, "museum_mutation.go")] = fmt.Appendf(nil, switchesSource,
 			p.Name(), mutate.Chosen, greatest+1, bugVariable, mutate.Reached)
+		if !slices.ContainsFunc(numbers, runsSeeds) {
+			continue
+		}
 		choices = append(choices, fmt.Sprintf(choiceSource, len(paths), mutate.Chosen, mutate.Reached))
 		paths = append(paths, importable(replaced, p.Path, mutate.Chosen, mutate.Reached))
 	}

@@ -19,8 +19,10 @@ type museum struct {
 	budget       uint64
 	jobs         int
 	// shared is the build that contains most bugs. With bug number 0 it behaves correctly.
-	shared build
-	tests  directedTests
+	shared *build
+	// The results of seeds and directed tests without a bug. Many bugs have the same seed or test.
+	seedBaselines memo[seedrun.Result]
+	testBaselines memo[string]
 	// failed is set if a bug survives, or if a known seed also fails without its bug.
 	failed atomic.Bool
 }
@@ -32,7 +34,6 @@ func (m *museum) run(items []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	m.tests.dir = dir
 	bugs, err := readBugs(items)
 	if err != nil {
 		return err
@@ -87,7 +88,7 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 		if !b.runs.detects(with) {
 			continue
 		}
-		without, err := runOnce(m.shared.binary, seed, 0, b.runs.withAllRules())
+		without, err := m.baseline(seed, b.runs)
 		if err != nil {
 			return false, err
 		}
@@ -99,6 +100,13 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 		return true, nil
 	}
 	return false, nil
+}
+
+// baseline returns the result of a seed without any bug, checked against all rules.
+func (m *museum) baseline(seed uint64, runs runKind) (seedrun.Result, error) {
+	return m.seedBaselines.get(fmt.Sprintln(seed, runs), func() (seedrun.Result, error) {
+		return runOnce(m.shared.binary, seed, 0, runs.withAllRules())
+	})
 }
 
 // search finds the lowest seed within the budget that fails with a bug and passes without it.
@@ -115,7 +123,7 @@ func (m *museum) search(b *bug) error {
 			if with.Verdict == "endless" || !b.runs.detects(*with) {
 				continue // not a detection: large runs without a bug also come close to the CPU and heap limits
 			}
-			without, err := runOnce(m.shared.binary, with.Seed, 0, b.runs.withAllRules())
+			without, err := m.baseline(with.Seed, b.runs)
 			if err != nil {
 				return err
 			}
@@ -163,6 +171,15 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*seedrun.Result, err
 		}
 	}
 	return nil, nil
+}
+
+// memo caches results by key. It is safe for concurrent use.
+type memo[T any] struct{ results sync.Map }
+
+// get calls compute the first time that it sees key, and returns the same results afterwards.
+func (m *memo[T]) get(key string, compute func() (T, error)) (T, error) {
+	cached, _ := m.results.LoadOrStore(key, sync.OnceValues(compute))
+	return cached.(func() (T, error))()
 }
 
 // inParallel calls work on several goroutines and waits for them.

@@ -1,0 +1,32 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func TestEachBaselineRunsOnce(t *testing.T) {
+	const program = `#!/bin/sh
+read -r request
+echo "$request" >> "$0.log"
+echo '{"verdict":"pass"}'
+`
+	binary := filepath.Join(t.TempDir(), "seeds")
+	if err := os.WriteFile(binary, []byte(program), 0o755); err != nil {
+		t.Fatal(err)
+	}
+	m := &museum{shared: &build{binary: binary}}
+	for _, seed := range []uint64{1, 2, 1} {
+		for _, runs := range []runKind{{1, "a", "I-One"}, {1, "a", ""}, {3, "a", ""}, {1, "b", ""}} {
+			if result, err := m.baseline(seed, runs); err != nil || result.Verdict != "pass" {
+				t.Fatalf("got %+v, %v", result, err)
+			}
+		}
+	}
+	log, err := os.ReadFile(binary + ".log")
+	if err != nil || strings.Count(string(log), "\n") != 6 || strings.Contains(string(log), "I-One") {
+		t.Errorf("want 6 runs with all rules, got %v and\n%s", err, log)
+	}
+}
