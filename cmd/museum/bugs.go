@@ -19,6 +19,8 @@ const unfoundDir = breaksDir + "/unfound"
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
+	// unfound is set for a bug in unfoundDir.
+	unfound bool
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
 	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
 	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
@@ -39,11 +41,16 @@ type bug struct {
 }
 
 // readBugs reads the bugs that the items of --only select; see selectPatches.
-func readBugs(items []string) (bugs []*bug, err error) {
+func readBugs(items []string) ([]*bug, error) {
 	patches, err := selectPatches(os.DirFS("."), items)
 	if err != nil {
 		return nil, err
 	}
+	return readPatches(patches)
+}
+
+// readPatches reads bugs from their files and applies them in memory.
+func readPatches(patches []string) (bugs []*bug, err error) {
 	for _, name := range patches {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -53,6 +60,7 @@ func readBugs(items []string) (bugs []*bug, err error) {
 		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+		b.unfound = filepath.Dir(name) == unfoundDir
 		b.test = header(string(text), "test", "")
 		if b.files, err = applyPatch(string(text), os.ReadFile); err != nil {
 			b.problem = fmt.Errorf("the patch does not apply: %w", err)
@@ -81,11 +89,7 @@ func header(patch, key, fallback string) string {
 }
 
 // printDiffs prints the bugs as patches for git apply.
-func printDiffs(items []string) error {
-	bugs, err := readBugs(items)
-	if err != nil {
-		return err
-	}
+func printDiffs(bugs []*bug) error {
 	for _, b := range bugs {
 		if b.problem != nil {
 			return fmt.Errorf("%s: %w", b.name, b.problem)

@@ -7,12 +7,21 @@
 //	go run ./cmd/museum --only 03,17       # select bugs by number or name prefix
 //	go run ./cmd/museum --only unfound     # search for the bugs in docs/breaks/unfound
 //	go run ./cmd/museum --only 03 --diff   # print a bug as a patch for git apply
+//	go run ./cmd/museum --check            # validate the patches without running them
+//	go run ./cmd/museum --known --packages core/log,replica
 //
 // It prints the failing seed and the failure for each bug. The exit status is 1 if a bug survives,
 // if a patch no longer applies or builds, or, with --known, if a seed also fails without the bug.
 // Each bug is a patch. Patches that change only imports and function bodies share one build. A bug
 // that random seeds rarely trigger names a Go test written to trigger it (a directed test) instead;
 // see directed.go.
+//
+// --check verifies that every patch applies and type-checks, and that it has a recorded seed or an
+// existing directed test. It includes the bugs in unfound, which need neither.
+//
+// --packages selects the bugs that patch a file in one of the directories, or whose directed test
+// is in one, in addition to those of --only. Subdirectories do not count. If no bug is selected,
+// museum builds nothing and succeeds.
 //
 // # Mutation testing
 //

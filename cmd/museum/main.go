@@ -19,6 +19,11 @@ func main() {
 	only := flag.String("only", "",
 		"select bugs by number or name prefix, such as 3,17-accept, or all in unfound with \"unfound\"; "+
 			"with --made, packages by prefix")
+	var selected selection
+	flag.Func("packages", "select the bugs that patch, or have their test in, one of these `DIRS`, "+
+		"such as core/log,replica; adds to --only", selected.addPackages)
+	check := flag.Bool("check", false,
+		"verify that the bugs apply, type-check and have a seed or a test, without running them")
 	budget := flag.Uint64("budget", 0,
 		"maximum seeds per bug (default: 1,000; with --made 1,500)")
 	s := &sample{}
@@ -36,14 +41,19 @@ func main() {
 		"compare sim explore with plain seeds on a `set` of bugs: planted or mutants")
 	flag.DurationVar(&c.budget, "time", 5*time.Minute, "with --compare: CPU time for each method")
 	flag.Parse()
-	if flag.NArg() > 0 {
-		fmt.Fprintf(os.Stderr, "museum: unexpected argument %q; select bugs with --only\n", flag.Arg(0))
-		os.Exit(2)
+	sampling := s.count > 0 || c.set != ""
+	switch {
+	case flag.NArg() > 0:
+		exitUsage(fmt.Sprintf("unexpected argument %q; select bugs with --only", flag.Arg(0)))
+	case sampling && selected.packages != nil:
+		exitUsage("--packages excludes --made and --compare")
+	case *check && (sampling || *known || *write || *diff):
+		exitUsage("--check excludes --known, --write, --diff, --made and --compare")
 	}
 	if s.jobs <= 0 {
 		s.jobs = runtime.GOMAXPROCS(0)
 	}
-	if s.count > 0 || c.set != "" {
+	if sampling {
 		s.only, s.budget = *only, cmp.Or(*budget, 1500)
 		run := s.run
 		if c.set != "" {
@@ -59,14 +69,40 @@ func main() {
 	run := m.run
 	if *diff {
 		run = printDiffs
+	} else if *check {
+		run = checkBugs
 	}
-	err := run(strings.Split(*only, ","))
+	selected.only = *only
+	selected.unfound = *check
+	err := runSelected(&selected, run)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "museum:", err)
 	}
 	if err != nil || m.failed.Load() {
 		os.Exit(1)
 	}
+}
+
+func exitUsage(message string) {
+	fmt.Fprintln(os.Stderr, "museum:", message)
+	os.Exit(2)
+}
+
+// runSelected calls run with the selected bugs, unless there are none.
+func runSelected(selected *selection, run func([]*bug) error) error {
+	patches, err := selected.patches(os.DirFS("."))
+	if err != nil {
+		return err
+	}
+	if len(patches) == 0 {
+		fmt.Fprintln(os.Stderr, "museum: no planted bug or directed test is in these packages")
+		return nil
+	}
+	bugs, err := readPatches(patches)
+	if err != nil {
+		return err
+	}
+	return run(bugs)
 }
 
 // summary returns the first two lines of a failure reason: its origin and the first violation.

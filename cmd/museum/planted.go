@@ -27,17 +27,13 @@ type museum struct {
 	failed atomic.Bool
 }
 
-// run checks the bugs that the items of --only select.
-func (m *museum) run(items []string) error {
+// run checks the bugs.
+func (m *museum) run(bugs []*bug) error {
 	dir, err := os.MkdirTemp("", "museum-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	bugs, err := readBugs(items)
-	if err != nil {
-		return err
-	}
 	seeds, err := readSeeds(knownFile)
 	if err != nil {
 		return err

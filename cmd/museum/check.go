@@ -1,0 +1,90 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	gobuild "go/build"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"odradek/cmd/internal/gotool"
+	"odradek/internal/base/units"
+)
+
+// checkBugs implements --check. It verifies that the bugs apply and type-check, and that each has
+// a recorded seed or a directed test unless it is in unfoundDir. It links and runs nothing.
+func checkBugs(bugs []*bug) error {
+	seeds, err := readSeeds(knownFile)
+	if err != nil {
+		return err
+	}
+	if _, _, err := shareBugs(bugs); err != nil {
+		return err
+	}
+	var problems []error
+	for _, b := range bugs {
+		if err := errors.Join(b.checkPatch(), b.checkDetection(seeds)); err != nil {
+			problems = append(problems, fmt.Errorf("%s: %w", b.name, err))
+		}
+	}
+	fmt.Printf("checked %s: %d invalid\n", units.Plural(int64(len(bugs)), "planted bug"),
+		len(problems))
+	return errors.Join(problems...)
+}
+
+// checkPatch verifies that a bug applies and type-checks. shareBugs has type-checked the bugs that
+// it numbered. For any other bug, the patched packages are compiled, but not their importers.
+func (b *bug) checkPatch() error {
+	if b.problem != nil || b.number > 0 {
+		return b.problem
+	}
+	dir, err := os.MkdirTemp("", "museum-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	tool := gotool.Tool{Scratch: dir}
+	overlay, err := tool.WriteOverlay(b.files)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
+	arguments := append([]string{"build", "-overlay", overlay, "-o", os.DevNull},
+		patchedPackages(b)...)
+	_, err = tool.Run(context.Background(), arguments...)
+	return err
+}
+
+// checkDetection verifies that a bug's directed test exists, or else that it has a recorded seed.
+func (b *bug) checkDetection(seeds map[string]seedRange) error {
+	if b.test != "" {
+		return findTest(b.testDir(), b.testName())
+	}
+	if _, recorded := seeds[b.name]; recorded || b.unfound {
+		return nil
+	}
+	return fmt.Errorf("no seed in %s and no directed test; run museum --only %s --write", knownFile,
+		b.name)
+}
+
+// findTest returns an error unless the package in dir has a test of the given name.
+func findTest(dir, name string) error {
+	p, err := gobuild.ImportDir(dir, 0)
+	if err != nil {
+		return fmt.Errorf("find the directed test %s: %w", name, err)
+	}
+	for _, file := range slices.Concat(p.TestGoFiles, p.XTestGoFiles) {
+		source, err := os.ReadFile(filepath.Join(dir, file))
+		if err != nil {
+			return err
+		}
+		if strings.HasPrefix(name, "Test") && bytes.Contains(source, []byte("\nfunc "+name+"(")) {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s has no test %q; correct the patch's test header", dir, name)
+}
