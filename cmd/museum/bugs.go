@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"odradek/cmd/museum/mutate"
 )
 
 // breaksDir holds the planted bugs. Each is a patch that starts with a description.
@@ -21,6 +19,8 @@ const unfoundDir = breaksDir + "/unfound"
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
+	// unfound is set for a bug in unfoundDir.
+	unfound bool
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
 	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
 	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
@@ -32,7 +32,7 @@ type bug struct {
 	files map[string][]byte
 	// build is the build that contains the bug. If several bugs share it, number selects this bug at
 	// run time. number is 0 if the bug has a build of its own.
-	build
+	*build
 	number int
 	// functions identifies the functions that the bug changes in the shared build.
 	functions []string
@@ -41,11 +41,16 @@ type bug struct {
 }
 
 // readBugs reads the bugs that the items of --only select; see selectPatches.
-func readBugs(items []string) (bugs []*bug, err error) {
+func readBugs(items []string) ([]*bug, error) {
 	patches, err := selectPatches(os.DirFS("."), items)
 	if err != nil {
 		return nil, err
 	}
+	return readPatches(patches)
+}
+
+// readPatches reads bugs from their files and applies them in memory.
+func readPatches(patches []string) (bugs []*bug, err error) {
 	for _, name := range patches {
 		text, err := os.ReadFile(name)
 		if err != nil {
@@ -55,6 +60,7 @@ func readBugs(items []string) (bugs []*bug, err error) {
 		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
+		b.unfound = filepath.Dir(name) == unfoundDir
 		b.test = header(string(text), "test", "")
 		if b.files, err = applyPatch(string(text), os.ReadFile); err != nil {
 			b.problem = fmt.Errorf("the patch does not apply: %w", err)
@@ -82,54 +88,8 @@ func header(patch, key, fallback string) string {
 	return fallback
 }
 
-// buildBugs creates and returns one shared build for all bugs that change only function bodies.
-// Every other bug gets its own build.
-func buildBugs(dir string, bugs []*bug) (shared build, err error) {
-	if shared, err = buildShared(dir, bugs); err != nil {
-		return build{}, err
-	}
-	for _, b := range bugs {
-		if b.build = shared; b.number == 0 && b.problem == nil {
-			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
-			b.build, b.problem = buildSeeds(filepath.Join(dir, b.name), b.files)
-		}
-	}
-	return shared, nil
-}
-
-// buildShared creates the shared build, and numbers the bugs that it contains.
-func buildShared(dir string, bugs []*bug) (shared build, err error) {
-	var patterns []string
-	for _, b := range bugs {
-		for name := range b.files {
-			patterns = append(patterns, "./"+filepath.Dir(name))
-		}
-	}
-	var packages []*mutate.Package
-	if len(patterns) > 0 {
-		if packages, err = mutate.Load(".", patterns...); err != nil {
-			return build{}, err
-		}
-	}
-	all := changes{}
-	for i, b := range bugs {
-		if found, ok := b.compare(packages); ok {
-			b.number = i + 1
-			for name, c := range found {
-				all.add(name, b.number, c)
-				b.functions = append(b.functions, c.Functions()...)
-			}
-		}
-	}
-	return buildSeeds(dir, all.sources(packages))
-}
-
 // printDiffs prints the bugs as patches for git apply.
-func printDiffs(items []string) error {
-	bugs, err := readBugs(items)
-	if err != nil {
-		return err
-	}
+func printDiffs(bugs []*bug) error {
 	for _, b := range bugs {
 		if b.problem != nil {
 			return fmt.Errorf("%s: %w", b.name, b.problem)
@@ -143,20 +103,4 @@ func printDiffs(items []string) error {
 		}
 	}
 	return nil
-}
-
-// compare returns the bug's change to each file, and reports whether the bug can use the shared
-// build. It can if it compiles and changes only imports and function bodies.
-func (b *bug) compare(packages []*mutate.Package) (map[string]mutate.Change, bool) {
-	found := map[string]mutate.Change{}
-	for _, p := range packages {
-		for _, name := range p.Files() {
-			if source := b.files[name]; source != nil {
-				if c, ok := p.Compare(name, source); ok {
-					found[name] = c
-				}
-			}
-		}
-	}
-	return found, len(found) == len(b.files)
 }

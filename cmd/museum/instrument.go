@@ -2,69 +2,18 @@ package main
 
 import (
 	"bytes"
-	"encoding/json"
+	"context"
 	"fmt"
-	"os"
-	"os/exec"
+	"maps"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
+	"odradek/cmd/internal/gotool"
 	"odradek/cmd/museum/mutate"
 )
-
-// seedsProgram is the package of the program that runs the simulations.
-const seedsProgram = "./cmd/museum/seeds"
-
-// build is a version of the repository in which some files are replaced.
-type build struct {
-	// overlay is the argument of the go command's -overlay flag.
-	overlay string
-	// binary is seedsProgram, built with the overlay.
-	binary string
-}
-
-// buildSeeds builds seedsProgram in dir, with the given files replaced. Their names are relative to
-// the root of the repository.
-func buildSeeds(dir string, replaced map[string][]byte) (b build, err error) {
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return build{}, err
-	}
-	if b.overlay, err = writeOverlay(dir, replaced); err != nil {
-		return build{}, err
-	}
-	b.binary = filepath.Join(dir, "seeds")
-	command := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w",
-		"-overlay", b.overlay, "-o", b.binary, seedsProgram)
-	if out, err := command.CombinedOutput(); err != nil {
-		return build{}, fmt.Errorf("build failed: %s", out)
-	}
-	return b, nil
-}
-
-// writeOverlay writes the replaced files and an overlay file for the go command, and returns the
-// overlay's path.
-func writeOverlay(dir string, replaced map[string][]byte) (string, error) {
-	root, err := os.Getwd()
-	if err != nil {
-		return "", err
-	}
-	list := struct{ Replace map[string]string }{map[string]string{}}
-	for name, source := range replaced {
-		to := filepath.Join(dir, strings.ReplaceAll(name, string(filepath.Separator), "+"))
-		if err := os.WriteFile(to, source, 0o644); err != nil {
-			return "", err
-		}
-		list.Replace[filepath.Join(root, name)] = to
-	}
-	text, err := json.Marshal(list)
-	if err != nil {
-		return "", err
-	}
-	overlay := filepath.Join(dir, "overlay.json")
-	return overlay, os.WriteFile(overlay, text, 0o644)
-}
 
 // block is a basic block with a coverage counter.
 type block struct {
@@ -78,8 +27,8 @@ func (p position) before(q position) bool {
 	return p.Line < q.Line || p.Line == q.Line && p.Column < q.Column
 }
 
-// builtFile is the file of seedsProgram that each build replaces with generated code, which gives
-// the program access to the counters and mutation switches.
+// builtFile is the file of the seeds program that each build replaces with generated code, which
+// gives the program access to the counters and mutation switches.
 const builtFile = "cmd/museum/seeds/built.go"
 
 // instrument adds a coverage counter to each block of the packages. It returns the instrumented
@@ -92,10 +41,10 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 		var variables []string
 		for j, name := range p.Files() {
 			variable := fmt.Sprintf("MuseumCounters%d", j)
-			out, err := exec.Command("go", "tool", "cover", "-mode=set", "-var="+variable,
-				name).Output()
+			out, err := gotool.Tool{}.Run(context.Background(), "tool", "cover", "-mode=set",
+				"-var="+variable, name)
 			if err != nil {
-				return nil, nil, fmt.Errorf("go tool cover %s: %w", name, err)
+				return nil, nil, fmt.Errorf("instrument %s: %w", name, err)
 			}
 			replaced[name], variables = out, append(variables, variable)
 			counters = append(counters, fmt.Sprintf("p%d.%s.Count[:],", i, variable))
@@ -115,8 +64,10 @@ func plant(packages []*mutate.Package, mutations []*mutate.Mutation) map[string]
 			all.add(m.File, i+1, m.Change())
 		}
 	}
-	return all.sources(packages)
+	return all.sources(packages, everyNumber)
 }
+
+func everyNumber(int) bool { return true }
 
 // changes holds the changes in one build, by file and by the number that enables them.
 type changes map[string]map[int]mutate.Change
@@ -128,8 +79,10 @@ func (all changes) add(file string, number int, c mutate.Change) {
 	all[file][number] = c
 }
 
-// sources returns the replacement files for a build with these changes.
-func (all changes) sources(packages []*mutate.Package) map[string][]byte {
+// sources returns the replacement files for a build with these changes. runsSeeds reports whether
+// the seeds program must be able to enable a change, for which it imports the changed package.
+func (all changes) sources(packages []*mutate.Package,
+	runsSeeds func(number int) bool) map[string][]byte {
 	replaced := map[string][]byte{}
 	var paths, choices []string
 	greatest := 0
@@ -140,9 +93,11 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 	}
 	for _, p := range packages {
 		var dir string
+		var numbers []int
 		for _, name := range p.Files() {
 			if numbered := all[name]; numbered != nil {
 				replaced[name], dir = p.Together(name, numbered), filepath.Dir(name)
+				numbers = slices.AppendSeq(numbers, maps.Keys(numbered))
 			}
 		}
 		if dir == "" {
@@ -150,6 +105,9 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 		}
 		replaced[filepath.Join(dir, "museum_mutation.go")] = fmt.Appendf(nil, switchesSource,
 			p.Name(), mutate.Chosen, greatest+1, bugVariable, mutate.Reached)
+		if !slices.ContainsFunc(numbers, runsSeeds) {
+			continue
+		}
 		choices = append(choices, fmt.Sprintf(choiceSource, len(paths), mutate.Chosen, mutate.Reached))
 		paths = append(paths, importable(replaced, p.Path, mutate.Chosen, mutate.Reached))
 	}
@@ -158,8 +116,8 @@ func (all changes) sources(packages []*mutate.Package) map[string][]byte {
 }
 
 // switchesSource is the template of a file that declares a package's switches: an array with one
-// bool for each mutation. seedsProgram sets the switches before each run. A test binary sets one at
-// startup, from the environment variable bugVariable.
+// bool for each mutation. The seeds program sets the switches before each run. A test binary sets
+// one at startup, from the environment variable bugVariable.
 const switchesSource = `package %s
 
 import (

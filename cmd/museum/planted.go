@@ -1,13 +1,14 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"os"
 	"sync"
 	"sync/atomic"
+
+	"odradek/cmd/internal/seedrun"
 )
 
 // museum checks that the simulator detects the planted bugs in breaksDir.
@@ -18,24 +19,21 @@ type museum struct {
 	budget       uint64
 	jobs         int
 	// shared is the build that contains most bugs. With bug number 0 it behaves correctly.
-	shared build
-	tests  directedTests
+	shared *build
+	// The results of seeds and directed tests without a bug. Many bugs have the same seed or test.
+	seedBaselines memo[seedrun.Result]
+	testBaselines memo[string]
 	// failed is set if a bug survives, or if a known seed also fails without its bug.
 	failed atomic.Bool
 }
 
-// run checks the bugs that the items of --only select.
-func (m *museum) run(items []string) error {
+// run checks the bugs.
+func (m *museum) run(bugs []*bug) error {
 	dir, err := os.MkdirTemp("", "museum-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	m.tests.dir = dir
-	bugs, err := readBugs(items)
-	if err != nil {
-		return err
-	}
 	seeds, err := readSeeds(knownFile)
 	if err != nil {
 		return err
@@ -86,24 +84,31 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 		if !b.runs.detects(with) {
 			continue
 		}
-		without, err := runOnce(m.shared.binary, seed, 0, b.runs.withAllRules())
+		without, err := m.baseline(seed, b.runs)
 		if err != nil {
 			return false, err
 		}
 		if without.Verdict == "pass" {
-			fmt.Printf(rowFormat, b.name, seed, with.failure())
+			fmt.Printf(rowFormat, b.name, seed, failure(with))
 		} else {
-			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, without.failure()))
+			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, failure(without)))
 		}
 		return true, nil
 	}
 	return false, nil
 }
 
+// baseline returns the result of a seed without any bug, checked against all rules.
+func (m *museum) baseline(seed uint64, runs runKind) (seedrun.Result, error) {
+	return m.seedBaselines.get(fmt.Sprintln(seed, runs), func() (seedrun.Result, error) {
+		return runOnce(m.shared.binary, seed, 0, runs.withAllRules())
+	})
+}
+
 // search finds the lowest seed within the budget that fails with a bug and passes without it.
 func (m *museum) search(b *bug) error {
 	var lock sync.Mutex
-	var lowest *runResult
+	var lowest *seedrun.Result
 	var taken atomic.Uint64
 	err := inParallel(m.jobs, func() error {
 		for {
@@ -114,13 +119,13 @@ func (m *museum) search(b *bug) error {
 			if with.Verdict == "endless" || !b.runs.detects(*with) {
 				continue // not a detection: large runs without a bug also come close to the CPU and heap limits
 			}
-			without, err := runOnce(m.shared.binary, with.Seed, 0, b.runs.withAllRules())
+			without, err := m.baseline(with.Seed, b.runs)
 			if err != nil {
 				return err
 			}
 			if without.Verdict != "pass" {
 				fmt.Fprintf(os.Stderr, "museum: seed %d with %v fails without a bug: %s\n",
-					with.Seed, b.runs, without.failure())
+					with.Seed, b.runs, failure(without))
 				continue
 			}
 			taken.Store(m.budget)
@@ -137,55 +142,40 @@ func (m *museum) search(b *bug) error {
 	case lowest == nil:
 		m.fail(b, fmt.Sprintf("survived %d seeds", m.budget))
 	case m.write:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+lowest.failure())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+failure(*lowest))
 		err = writeSeed(knownFile, b.name, lowest.Seed)
 	case m.known:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+lowest.failure())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+failure(*lowest))
 	default:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, lowest.failure())
+		fmt.Printf(rowFormat, b.name, lowest.Seed, failure(*lowest))
 	}
 	return err
 }
 
 // nextFailure claims and runs seeds until one detects the bug or terminates the process. It returns
 // nil when the budget is exhausted.
-func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*runResult, error) {
-	p, err := startProcess(context.Background(), b.binary)
-	if err != nil {
-		return nil, err
-	}
-	defer p.kill()
+func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*seedrun.Result, error) {
+	runner := seedrun.NewRunner(context.Background(), b.binary)
+	defer runner.Close()
 	for seed := taken.Add(1); seed <= m.budget; seed = taken.Add(1) {
-		result, err := p.run(seed, runCPUMax, b.runs, b.number)
+		result, err := runner.Run(b.runs.request(seed, runCPUMax, b.number))
 		if err != nil {
 			return nil, err
 		}
-		if b.runs.detects(result) || result.killedProcess() {
+		if b.runs.detects(result) || result.KilledProcess() {
 			return &result, nil
 		}
 	}
 	return nil, nil
 }
 
-// runOnce runs one seed in a new process.
-func runOnce(binary string, seed uint64, number int, runs runKind) (runResult, error) {
-	p, err := startProcess(context.Background(), binary)
-	if err != nil {
-		return runResult{}, err
-	}
-	defer p.kill()
-	return p.run(seed, runCPUMax, runs, number)
-}
+// memo caches results by key. It is safe for concurrent use.
+type memo[T any] struct{ results sync.Map }
 
-// killedProcess reports whether the run terminated its process.
-func (r *runResult) killedProcess() bool { return r.Verdict == "endless" || r.Verdict == "died" }
-
-// failure returns a one-line description of why the run did not pass.
-func (r *runResult) failure() string {
-	if r.Verdict == "fail" {
-		return cmp.Or(summary(r.Reason), r.Verdict)
-	}
-	return r.Verdict + ": " + summary(r.Reason)
+// get calls compute the first time that it sees key, and returns the same results afterwards.
+func (m *memo[T]) get(key string, compute func() (T, error)) (T, error) {
+	cached, _ := m.results.LoadOrStore(key, sync.OnceValues(compute))
+	return cached.(func() (T, error))()
 }
 
 // inParallel calls work on several goroutines and waits for them.
