@@ -87,6 +87,7 @@ const importOrder = `
 	connect, streams/schemas, streams/streamstest < examples;
 
 	# Test support.
+	internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	core/assert, internal/testing/script < core/assert/golden;
@@ -110,6 +111,7 @@ const testOrder = `
 		core/metadata/record, replica, controller, controller/raft, broker, cmd;
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
+	internal/testing/requestfuzz < core/wire;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
 	internal/testing/testserver < internal/tiered/objectstore, internal/security/kerberos;

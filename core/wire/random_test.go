@@ -5,26 +5,31 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
+
+	"odradek/internal/testing/requestfuzz"
 )
 
 // fillRandom recursively sets every field of a kmsg struct, except Version, to a random value.
 // Slices are short, so that shrunk failures are readable.
 func fillRandom(t *rapid.T, message any) {
-	value := reflect.ValueOf(message).Elem()
-	for i := range value.NumField() {
-		if value.Type().Field(i).Name != "Version" {
-			fillValue(t, value.Field(i))
-		}
+	filler := requestfuzz.Filler{
+		Scalar:  func(_ string, value reflect.Value) { fillScalar(t, value) },
+		Present: func(string) bool { return rapid.Bool().Draw(t, "present") },
+		List: func(string) requestfuzz.List {
+			lengths := []int{requestfuzz.Absent, 0, 1, 1, 2, 3}
+			return requestfuzz.List{Length: rapid.SampledFrom(lengths).Draw(t, "length")}
+		},
+		Tags: func(value reflect.Value) {
+			tags := value.Addr().Interface().(*kmsg.Tags)
+			for range rapid.SampledFrom([]int{0, 0, 0, 0, 0, 1, 2}).Draw(t, "tags") {
+				tags.Set(rapid.Uint32Range(100, 1<<20).Draw(t, "tag"), randomBytes(t))
+			}
+		},
 	}
+	filler.Fill(message)
 }
 
-func fillValue(t *rapid.T, value reflect.Value) {
-	if tags, ok := value.Addr().Interface().(*kmsg.Tags); ok {
-		for range rapid.SampledFrom([]int{0, 0, 0, 0, 0, 1, 2}).Draw(t, "tags") {
-			tags.Set(rapid.Uint32Range(100, 1<<20).Draw(t, "tag"), randomBytes(t))
-		}
-		return
-	}
+func fillScalar(t *rapid.T, value reflect.Value) {
 	switch value.Kind() {
 	case reflect.Bool:
 		value.SetBool(rapid.Bool().Draw(t, "bool"))
@@ -36,39 +41,14 @@ func fillValue(t *rapid.T, value reflect.Value) {
 		value.SetFloat(float64(rapid.Int16().Draw(t, "float")))
 	case reflect.String:
 		value.SetString(randomText(t))
-	case reflect.Pointer:
-		if rapid.Bool().Draw(t, "present") {
-			value.Set(reflect.New(value.Type().Elem()))
-			fillValue(t, value.Elem())
-		}
 	case reflect.Array:
 		for i := range value.Len() {
 			value.Index(i).SetUint(uint64(rapid.Byte().Draw(t, "byte")))
 		}
 	case reflect.Slice:
-		fillSlice(t, value)
-	case reflect.Struct:
-		for i := range value.NumField() {
-			fillValue(t, value.Field(i))
-		}
+		value.SetBytes(randomBytes(t))
 	default:
 		t.Fatalf("cannot fill a %v", value.Type())
-	}
-}
-
-func fillSlice(t *rapid.T, value reflect.Value) {
-	if value.Type().Elem().Kind() == reflect.Uint8 {
-		value.SetBytes(randomBytes(t))
-		return
-	}
-	length := rapid.SampledFrom([]int{-1, 0, 1, 1, 2, 3}).Draw(t, "length")
-	if length < 0 {
-		value.SetZero()
-		return
-	}
-	value.Set(reflect.MakeSlice(value.Type(), length, length))
-	for i := range length {
-		fillValue(t, value.Index(i))
 	}
 }
 
@@ -102,29 +82,10 @@ func randomText(t *rapid.T) string {
 // decodeTexts recursively applies decodeText to every string in a kmsg struct, and returns the
 // struct.
 func decodeTexts[T any](message T) T {
-	decodeValue(reflect.ValueOf(message))
-	return message
-}
-
-func decodeValue(value reflect.Value) {
-	switch value.Kind() {
-	case reflect.String:
-		value.SetString(string(decodeText([]byte(value.String()))))
-	case reflect.Pointer:
-		if !value.IsNil() {
-			decodeValue(value.Elem())
-		}
-	case reflect.Slice:
-		for i := range value.Len() {
-			decodeValue(value.Index(i))
-		}
-	case reflect.Struct:
-		for i := range value.NumField() {
-			if value.Type().Field(i).IsExported() {
-				decodeValue(value.Field(i))
-			}
-		}
+	for _, text := range requestfuzz.Strings(message) {
+		text.SetString(string(decodeText([]byte(text.String()))))
 	}
+	return message
 }
 
 // withoutTags recursively removes unknown tags from a kmsg struct, because this package's encoders

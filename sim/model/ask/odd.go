@@ -1,17 +1,21 @@
 package ask
 
 import (
-	"math"
 	"reflect"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/testing/requestfuzz"
 )
 
 // makeOdd sets some fields to values that are legal on the wire but that no client library would
 // send.
 func (a *Asker) makeOdd(request kmsg.Request, count int) {
 	var fields []reflect.Value
-	collect(reflect.ValueOf(request).Elem(), &fields)
+	requestfuzz.Walk(request, func(_ string, field reflect.Value) bool {
+		fields = append(fields, field)
+		return requestfuzz.IsList(field) // a nullable field is mutated as a whole
+	})
 	if len(fields) == 0 {
 		return
 	}
@@ -26,38 +30,14 @@ func (a *Asker) makeOdd(request kmsg.Request, count int) {
 // fetchWaitMsMax caps a fetch's max wait, because the client blocks for that long.
 const fetchWaitMsMax = 1000
 
-// collect appends a message's lists and scalar fields to fields, recursively.
-func collect(part reflect.Value, fields *[]reflect.Value) {
-	switch part.Kind() {
-	case reflect.Struct:
-		for i := range part.NumField() {
-			switch part.Type().Field(i).Name {
-			case "Version", "UnknownTags":
-			default:
-				collect(part.Field(i), fields)
-			}
-		}
-	case reflect.Slice:
-		*fields = append(*fields, part)
-		if part.Type().Elem().Kind() == reflect.Uint8 {
-			return
-		}
-		for i := range part.Len() {
-			collect(part.Index(i), fields)
-		}
-	default:
-		*fields = append(*fields, part)
-	}
-}
-
 // setOdd sets a field to a random unusual value.
 func (a *Asker) setOdd(field reflect.Value) {
 	switch field.Kind() {
 	case reflect.Bool:
 		field.SetBool(!field.Bool())
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		highest := int64(math.MaxInt64) >> (64 - field.Type().Bits())
-		field.SetInt(oneOf(a.draw, []int64{-2, -1, 0, 1, 2, field.Int() + 1, highest, -highest - 1}))
+		smallest, largest := requestfuzz.Extremes(field)
+		field.SetInt(oneOf(a.draw, []int64{-2, -1, 0, 1, 2, field.Int() + 1, largest, smallest}))
 	case reflect.String:
 		field.SetString(a.oddText())
 	case reflect.Pointer:
@@ -82,7 +62,7 @@ func (a *Asker) oddText() string {
 func (a *Asker) setOddList(field reflect.Value) {
 	n := field.Len()
 	switch {
-	case n == 0 && field.Type().Elem().Kind() != reflect.Uint8:
+	case n == 0 && requestfuzz.IsList(field):
 		field.Set(reflect.MakeSlice(field.Type(), 1, 1))
 	case n == 0 || a.draw.OneIn(2):
 		field.Set(field.Slice(0, n-min(n, 1)))

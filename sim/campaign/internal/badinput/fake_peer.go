@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
@@ -66,7 +67,7 @@ func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
 		}
 		return
 	}
-	if !hasError(reflect.ValueOf(response)) {
+	if !hasError(response) {
 		f.Fail("the broker accepted an invalid %s: %+v", kmsg.NameForKey(request.Key()), request)
 	}
 }
@@ -112,26 +113,13 @@ func leadsQuorum(n *harness.Node) bool {
 }
 
 // hasError reports whether any part of a response has an error code.
-func hasError(part reflect.Value) bool {
-	switch part.Kind() {
-	case reflect.Pointer:
-		return !part.IsNil() && hasError(part.Elem())
-	case reflect.Slice:
-		for i := range part.Len() {
-			if hasError(part.Index(i)) {
-				return true
-			}
+func hasError(response kmsg.Response) bool {
+	found := false
+	requestfuzz.Walk(response, func(name string, field reflect.Value) bool {
+		if strings.HasSuffix(name, "ErrorCode") && field.Int() != 0 {
+			found = true
 		}
-	case reflect.Struct:
-		for i := range part.NumField() {
-			if name := part.Type().Field(i).Name; strings.HasSuffix(name, "ErrorCode") {
-				if part.Field(i).Int() != 0 {
-					return true
-				}
-			} else if name != "UnknownTags" && hasError(part.Field(i)) {
-				return true
-			}
-		}
-	}
-	return false
+		return true
+	})
+	return found
 }

@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
@@ -102,7 +103,7 @@ func (p *prober) Step(t *task.Task, op *chance.Stream) {
 		}
 	}
 	invalid := func(s string) bool { return !utf8.ValidString(s) }
-	if text := findString(reflect.ValueOf(response), invalid); text != "" {
+	if text := findString(response, invalid); text != "" {
 		p.Fail("the %s v%d response contains invalid UTF-8: %.20q",
 			kmsg.NameForKey(request.Key()), request.GetVersion(), text)
 	}
@@ -136,7 +137,7 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (frame []by
 	case *kmsg.JoinGroupRequest:
 		q.SessionTimeoutMillis, q.RebalanceTimeoutMillis = 10_000, 1000
 	}
-	texts := fillStrings(op, reflect.ValueOf(request).Elem())
+	texts := fillStrings(op, request)
 	if len(texts) == 0 {
 		return nil
 	}
@@ -152,53 +153,40 @@ func lengthen(op *chance.Stream, request kmsg.Request, compact bool) (frame []by
 	return slices.Concat(before, encode(longest+"x"), after)
 }
 
-// fillStrings sets the string fields in part of a request and returns them. About half of the
-// nullable strings stay null. A list gets one element if its elements contain strings, and is
-// otherwise empty.
-func fillStrings(op *chance.Stream, part reflect.Value) (texts []reflect.Value) {
-	switch part.Kind() {
-	case reflect.String:
-		part.SetString("!\xe9") // neither a legal topic name nor valid UTF-8
-		return []reflect.Value{part}
-	case reflect.Pointer:
-		if op.OneIn(2) {
-			part.Set(reflect.New(part.Type().Elem()))
-			return fillStrings(op, part.Elem())
-		}
-	case reflect.Slice:
-		part.Set(reflect.MakeSlice(part.Type(), 1, 1))
-		if texts = fillStrings(op, part.Index(0)); len(texts) == 0 {
-			part.SetLen(0)
-		}
-	case reflect.Struct:
-		for i := range part.NumField() {
-			if field := part.Field(i); field.CanSet() {
-				texts = append(texts, fillStrings(op, field)...)
+// fillStrings sets the string fields of a request and returns them. About half of the nullable
+// strings stay null. A list gets one element if that contains strings, and is otherwise empty.
+func fillStrings(op *chance.Stream, request kmsg.Request) (texts []reflect.Value) {
+	filler := requestfuzz.Filler{
+		Scalar: func(_ string, field reflect.Value) {
+			switch field.Kind() {
+			case reflect.String:
+				field.SetString("!\xe9") // neither a legal topic name nor valid UTF-8
+				texts = append(texts, field)
+			case reflect.Slice:
+				field.SetBytes([]byte{})
 			}
-		}
+		},
+		Present: func(string) bool { return op.OneIn(2) },
+		List:    func(string) requestfuzz.List { return requestfuzz.List{Length: 1} },
 	}
+	filler.Fill(request)
+	requestfuzz.Walk(request, func(_ string, field reflect.Value) bool {
+		if requestfuzz.IsList(field) && len(requestfuzz.Strings(field.Interface())) == 0 {
+			field.SetLen(0)
+		}
+		return true
+	})
 	return texts
 }
 
-// findString returns the first string of a message that matches, or "".
-func findString(part reflect.Value, match func(string) bool) (text string) {
-	switch part.Kind() {
-	case reflect.String:
-		if match(part.String()) {
-			return part.String()
-		}
-	case reflect.Pointer:
-		return findString(part.Elem(), match)
-	case reflect.Slice:
-		for i := 0; i < part.Len() && text == "" && part.Index(0).Kind() != reflect.Uint8; i++ {
-			text = findString(part.Index(i), match)
-		}
-	case reflect.Struct:
-		for i := 0; i < part.NumField() && text == ""; i++ {
-			text = findString(part.Field(i), match)
+// findString returns the first string of a response that matches, or "".
+func findString(response kmsg.Response, match func(string) bool) string {
+	for _, text := range requestfuzz.Strings(response) {
+		if match(text.String()) {
+			return text.String()
 		}
 	}
-	return text
+	return ""
 }
 
 // expectClose sends a malformed request with a correct length prefix and expects a disconnect.

@@ -1,7 +1,6 @@
 package badinput
 
 import (
-	"reflect"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -43,7 +42,7 @@ func (p *prober) sendInvalidUTF8(t *task.Task, op *chance.Stream) {
 		p.sendWithClientID(t, strings.Repeat("\xff", longer), request)
 		return
 	}
-	texts := fillStrings(op, reflect.ValueOf(request).Elem())
+	texts := fillStrings(op, request)
 	if len(texts) == 0 {
 		return
 	}
@@ -64,7 +63,7 @@ func (p *prober) sendInvalidUTF8(t *task.Task, op *chance.Stream) {
 	altered := func(s string) bool {
 		return strings.HasPrefix(s, "!") && !hasAnyPrefix(s, p.sentStrings)
 	}
-	if text := findString(reflect.ValueOf(response), altered); text != "" {
+	if text := findString(response, altered); text != "" {
 		p.Fail("the %s v%d response contains %.20q, want %q", api.Name,
 			request.GetVersion(), text, "!"+odd.read)
 	}

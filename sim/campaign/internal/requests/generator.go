@@ -2,7 +2,6 @@ package requests
 
 import (
 	"fmt"
-	"math"
 	"reflect"
 	"strconv"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/wire"
+	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 )
@@ -59,37 +59,22 @@ func (g *generator) scope(field string) string {
 func (g *generator) request() kmsg.Request {
 	request := rpc.EmptyRequest(g.api.Key)
 	request.SetVersion(pick(g.op, g.api.Max, rpc.DrawVersion(g.op, g.api.ServedFrom, g.api.Max)))
-	g.fill("", reflect.ValueOf(request).Elem())
+	filler := requestfuzz.Filler{Scalar: g.scalar, Present: g.present, List: g.list, Defaults: true}
+	filler.Fill(request)
 	g.restrain(request)
 	return request
 }
 
 func (g *generator) unusual() bool { return g.op.OneIn(g.unusualOneIn) }
 
-// fill sets a field. The elements of a list have the list's name.
-func (g *generator) fill(name string, field reflect.Value) {
+// scalar sets a field to a plausible or an unusual value.
+func (g *generator) scalar(name string, field reflect.Value) {
 	usual, other := g.valuesOf(name)
-	switch kind := field.Kind(); {
-	case kind == reflect.Struct:
-		if defaults, ok := field.Addr().Interface().(interface{ Default() }); ok && name != "" {
-			defaults.Default()
-		}
-		for i := range field.NumField() {
-			if name := field.Type().Field(i).Name; name != "Version" && name != "UnknownTags" {
-				g.fill(name, field.Field(i))
-			}
-		}
-	case kind == reflect.Pointer:
-		if g.isAbsent(usual) == g.unusual() {
-			field.Set(reflect.New(field.Type().Elem()))
-			g.fill(name, field.Elem())
-		}
-	case kind == reflect.Slice && field.Type().Elem().Kind() != reflect.Uint8:
-		g.fillList(name, field, g.isAbsent(usual))
+	switch {
 	case g.unusual():
 		g.fillUnusual(name, field, other)
 	case g.recall(name, field), g.fillFromState(name, field):
-	case kind == reflect.Bool:
+	case field.Kind() == reflect.Bool:
 		field.SetBool(g.op.OneIn(4))
 	case len(usual) > 0:
 		set(field, pick(g.op, usual...))
@@ -104,25 +89,26 @@ func (g *generator) recall(name string, field reflect.Value) bool {
 }
 
 // isAbsent decides whether a plausible request omits a nullable field or a list.
-func (g *generator) isAbsent(usual []string) bool {
+func (g *generator) isAbsent(name string) bool {
+	usual, _ := g.valuesOf(name)
 	return len(usual) > 0 && pick(g.op, usual...) == absent
 }
 
-// fillList sets a list. An unusual one is null, empty or repeats an element.
-func (g *generator) fillList(name string, list reflect.Value, isAbsent bool) {
-	length, unusual := pick(g.op, 1, 1, 1, 2), g.unusual()
+// present decides whether a nullable field is set. An unusual field inverts the plausible choice.
+func (g *generator) present(name string) bool { return g.isAbsent(name) == g.unusual() }
+
+// list chooses the shape of a list. An unusual one is null, empty or repeats an element.
+func (g *generator) list(name string) requestfuzz.List {
+	isAbsent := g.isAbsent(name)
+	length := pick(g.op, 1, 1, 1, 2)
+	unusual := g.unusual()
 	if isAbsent != (unusual && g.op.OneIn(2)) {
-		if length = 0; g.op.OneIn(2) {
-			return
+		length = 0
+		if g.op.OneIn(2) {
+			length = requestfuzz.Absent
 		}
 	}
-	list.Set(reflect.MakeSlice(list.Type(), length, length))
-	for i := range length {
-		g.fill(name, list.Index(i))
-	}
-	if unusual && length > 0 {
-		list.Set(reflect.Append(list, list.Index(0)))
-	}
+	return requestfuzz.List{Length: length, RepeatFirst: unusual}
 }
 
 // fillUnusual sets a field to one of its listed unusual values, or to an extreme of its type.
@@ -142,8 +128,8 @@ func (g *generator) fillUnusual(name string, field reflect.Value, listed []strin
 	case field.CanInt() && g.op.OneIn(2) && g.recall(name, field):
 		field.SetInt(field.Int() + pick[int64](g.op, -1, 1))
 	default:
-		largest := int64(math.MaxInt64) >> (64 - field.Type().Bits())
-		set(field, fmt.Sprint(pick(g.op, -2, -1, 0, 1, 2, 7, largest, -largest-1)))
+		smallest, largest := requestfuzz.Extremes(field)
+		set(field, fmt.Sprint(pick(g.op, -2, -1, 0, 1, 2, 7, largest, smallest)))
 	}
 }
 

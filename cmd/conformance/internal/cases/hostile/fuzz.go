@@ -18,6 +18,7 @@ import (
 
 	"odradek/cmd/conformance/internal/suite"
 	"odradek/core/wire"
+	"odradek/internal/testing/requestfuzz"
 )
 
 const (
@@ -102,7 +103,7 @@ func (f *fuzzer) request() kmsg.Request {
 	api := apis[f.random.IntN(len(apis))]
 	request := kmsg.RequestForKey(api.Key)
 	f.oneIn, f.longLists = []int{1, 4, 16}[f.random.IntN(3)], 1
-	f.fill(reflect.ValueOf(request).Elem())
+	requestfuzz.Filler{Scalar: f.scalar, Present: f.present, List: f.list}.Fill(request)
 	switch r := request.(type) {
 	case *kmsg.FetchRequest:
 		r.MaxWaitMillis = min(r.MaxWaitMillis, 10)
@@ -127,43 +128,32 @@ func (f *fuzzer) request() kmsg.Request {
 	return request
 }
 
-// fill sets v to a random value, recursively.
-func (f *fuzzer) fill(v reflect.Value) {
-	switch v.Kind() {
-	case reflect.Pointer:
-		if f.random.IntN(4) == 0 || !f.plausible() {
-			v.Set(reflect.New(v.Type().Elem()))
-			f.fill(v.Elem())
-		} else {
-			v.SetZero()
-		}
-	case reflect.Struct:
-		for i := range v.NumField() {
-			field := v.Type().Field(i)
-			if field.IsExported() && field.Name != "Version" && field.Name != "UnknownTags" {
-				f.fill(v.Field(i))
-			}
-		}
+func (f *fuzzer) present(string) bool { return f.oneInFour() || !f.plausible() }
+
+// null decides whether a list or a byte slice is null.
+func (f *fuzzer) null() bool { return !f.plausible() && f.oneInFour() }
+
+func (f *fuzzer) oneInFour() bool { return f.random.IntN(4) == 0 }
+
+func (f *fuzzer) scalar(_ string, field reflect.Value) {
+	switch field.Kind() {
 	case reflect.Slice:
-		f.fillSlice(v)
+		if !f.null() {
+			field.SetBytes(randomBytes(f.random, f.random.IntN(200)))
+		}
 	case reflect.String:
-		v.SetString(f.text())
+		field.SetString(f.text())
 	case reflect.Bool:
-		v.SetBool(f.random.IntN(2) == 0)
+		field.SetBool(f.random.IntN(2) == 0)
 	case reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		v.SetInt(f.number(v.Type().Bits()))
+		field.SetInt(f.number(field))
 	}
 }
 
-// fillSlice sets v to nil, a short list or a very long one. The list may contain duplicates.
-func (f *fuzzer) fillSlice(v reflect.Value) {
-	if !f.plausible() && f.random.IntN(4) == 0 {
-		v.SetZero()
-		return
-	}
-	if v.Type().Elem().Kind() == reflect.Uint8 {
-		v.SetBytes(randomBytes(f.random, f.random.IntN(200)))
-		return
+// list chooses null, a short list or a very long one. The list may contain duplicates.
+func (f *fuzzer) list(string) requestfuzz.List {
+	if f.null() {
+		return requestfuzz.List{Length: requestfuzz.Absent}
 	}
 	count := f.random.IntN(2)
 	if !f.plausible() {
@@ -173,12 +163,7 @@ func (f *fuzzer) fillSlice(v reflect.Value) {
 		f.longLists--
 		count = 500
 	}
-	v.Set(reflect.MakeSlice(v.Type(), count, count))
-	for i := range count {
-		if f.fill(v.Index(i)); i > 0 && f.random.IntN(4) == 0 {
-			v.Index(i).Set(v.Index(i - 1))
-		}
-	}
+	return requestfuzz.List{Length: count, RepeatPrevious: f.oneInFour}
 }
 
 func (f *fuzzer) text() string {
@@ -195,21 +180,22 @@ func (f *fuzzer) text() string {
 	return texts[f.random.IntN(len(texts))]
 }
 
-func (f *fuzzer) number(bits int) int64 {
+func (f *fuzzer) number(field reflect.Value) int64 {
 	if f.plausible() {
 		return []int64{0, 0, 1, 100}[f.random.IntN(4)]
 	}
+	smallest, largest := requestfuzz.Extremes(field)
 	switch f.random.IntN(6) {
 	case 0:
-		return math.MinInt64 >> (64 - bits)
+		return smallest
 	case 1:
-		return math.MaxInt64 >> (64 - bits)
+		return largest
 	case 2:
 		return -2
 	case 3:
 		return -1
 	case 4:
-		return int64(f.random.Uint64()) >> (64 - bits)
+		return int64(f.random.Uint64()) >> (64 - field.Type().Bits())
 	}
 	return 1000
 }
