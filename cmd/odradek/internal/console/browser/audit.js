@@ -1,10 +1,15 @@
 // Checks a page's accessibility and layout. SCREENSHOTS names a directory for pictures of it.
 
+import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { expect } from "@playwright/test";
-import axe from "axe-core";
 
 /** @import { Page } from "@playwright/test" */
+/** @import axe from "axe-core" */
+
+const axePath = createRequire(import.meta.url).resolve("axe-core/axe.min.js");
+const axeSource = readFileSync(axePath, "utf8");
 
 const screenshots = process.env.SCREENSHOTS;
 const chartFillMillis = 32_000; // charts start empty
@@ -46,7 +51,7 @@ export async function inspect(page, name) {
   await page.evaluate(() => {
     Response.prototype.text = () => new Promise(() => {});
   });
-  await page.evaluate(`${axe.source}; undefined`);
+  await loadAxe(page);
   const findings = [];
   for (const variant of variants) {
     await show(page, variant);
@@ -67,6 +72,17 @@ export async function inspect(page, name) {
   }
   await show(page, variants[0]);
   return findings;
+}
+
+/**
+ * Uses the DevTools protocol directly, because page.evaluate is slow with a script of this size.
+ * @param {Page} page
+ */
+async function loadAxe(page) {
+  const session = await page.context().newCDPSession(page);
+  const { exceptionDetails } = await session.send("Runtime.evaluate", { expression: axeSource });
+  await session.detach();
+  expect(exceptionDetails).toBeUndefined();
 }
 
 /**
