@@ -61,6 +61,18 @@ export class Cluster {
   }
 
   /**
+   * Returns a handle whose commands and consoles run in another sandbox. It cannot kill nodes.
+   * @param {Sandbox} sandbox
+   */
+  shareWith(sandbox) {
+    const handle = new Cluster(sandbox);
+    handle.bootstrap = this.bootstrap;
+    handle.external = this.external;
+    handle.#credentials = this.#credentials;
+    return handle;
+  }
+
+  /**
    * Runs a command against the cluster, as the super user if it is secured, and returns stdout.
    * @param {string[]} args
    * @param {ProcessOptions} options
@@ -109,7 +121,7 @@ export class Cluster {
 
   /** Waits until every node is up and every partition has a leader and a full ISR. */
   async healthy() {
-    const nodes = this.external ? [] : ["--nodes", [...this.#nodes.keys()].join()];
+    const nodes = this.#nodes.size === 0 ? [] : ["--nodes", [...this.#nodes.keys()].join()];
     await this.run(["cluster", "wait", "--healthy", "--timeout", "90s", ...nodes]);
   }
 

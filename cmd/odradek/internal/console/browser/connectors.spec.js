@@ -2,6 +2,8 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, markup, test, unique } from "./fixtures.js";
 
+test.use({ isolated: true, baseURL: "" });
+
 test("manages a connector from creation to deletion", async ({ page, cluster, sandbox }) => {
   const address = await sandbox.address();
   const flags = ["--listen", address, "--group", unique("connect"), "--allow-dir", sandbox.dir];

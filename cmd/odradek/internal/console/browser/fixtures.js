@@ -1,4 +1,4 @@
-// Every test gets a new cluster and a console for it, to which relative URLs refer:
+// Every test gets a cluster and a new console for it, to which relative URLs refer:
 //
 //   test.use({ topology: "three", consoleFlags: ["--read-only"] }); // optional
 //   test("lists a topic", async ({ page, cluster }) => {
@@ -7,6 +7,10 @@
 //     await page.goto("/topics");
 //     await reloadUntil(page, page.getByRole("link", { name: topic }));
 //   });
+//
+// Tests with the default topology and settings share one node, so they use unique names and filter
+// the lists that they check. The others, and each isolatedTest, get a new cluster. Consoles are not
+// shared, because they cache results.
 
 import { randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
@@ -27,6 +31,7 @@ export const markup = `"'><img src=x onerror=alert(1)><script>alert(2)</script>`
  * @typedef {object} Fixtures
  * @property {import("./cluster.js").Topology} topology Option: the kind of cluster.
  * @property {Record<string, string>} settings Option: broker settings.
+ * @property {boolean} isolated Whether the test needs a new cluster even with the default options.
  * @property {string[]} consoleFlags Option: flags for `odradek console`.
  * @property {Sandbox} sandbox
  * @property {Cluster} cluster
@@ -34,24 +39,45 @@ export const markup = `"'><img src=x onerror=alert(1)><script>alert(2)</script>`
  */
 
 /**
- * @type {playwright.Fixtures<Fixtures, {},
+ * @typedef {object} WorkerFixtures
+ * @property {{sandbox: Sandbox, cluster?: Cluster}} shared The shared node, started on first use.
+ *   Playwright replaces a worker after a failure, so a failed test leaves nothing to the next.
+ */
+
+/**
+ * @type {playwright.Fixtures<Fixtures, WorkerFixtures,
  *   playwright.PlaywrightTestArgs & playwright.PlaywrightTestOptions>}
  */
 const fixtures = {
   topology: ["single", { option: true }],
   settings: [{}, { option: true }],
   consoleFlags: [[], { option: true }],
-  // biome-ignore lint/correctness/noEmptyPattern: Playwright reads dependencies from the pattern
-  sandbox: async ({}, use, info) => {
+  isolated: false,
+  shared: [
+    // biome-ignore lint/correctness/noEmptyPattern: Playwright reads dependencies from the pattern
+    async ({}, use) => {
+      const sandbox = new Sandbox();
+      await use({ sandbox });
+      await sandbox.close();
+    },
+    { scope: "worker" },
+  ],
+  sandbox: async ({ shared }, use, info) => {
     const sandbox = new Sandbox();
     await use(sandbox);
     await sandbox.close();
     if (info.status !== info.expectedStatus) {
       writeFileSync(info.outputPath("processes.log"), sandbox.log());
+      writeFileSync(info.outputPath("shared-node.log"), shared.sandbox.log());
     }
   },
-  cluster: async ({ sandbox, topology, settings }, use) => {
-    await use(await Cluster.start(sandbox, topology, settings));
+  cluster: async ({ sandbox, shared, isolated, topology, settings }, use) => {
+    if (isolated || topology !== "single" || Object.keys(settings).length > 0) {
+      await use(await Cluster.start(sandbox, topology, settings));
+      return;
+    }
+    shared.cluster ??= await Cluster.start(shared.sandbox);
+    await use(shared.cluster.shareWith(sandbox));
   },
   baseURL: async ({ cluster, consoleFlags }, use) => {
     await use((await cluster.console(...consoleFlags)).url);
@@ -69,8 +95,11 @@ const fixtures = {
 /** Playwright's test function with the fixtures above. */
 export const test = base.extend(fixtures);
 
+/** Declares a test that kills its node, needs an empty cluster or would disturb other tests. */
+export const isolatedTest = test.extend({ isolated: true });
+
 /**
- * Returns a name that no other test uses, which matters on an external cluster.
+ * Returns a name that no other test uses, which matters on a shared or external cluster.
  * @param {string} prefix
  */
 export function unique(prefix) {

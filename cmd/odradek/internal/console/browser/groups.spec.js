@@ -1,4 +1,4 @@
-import { expect, markup, reloadUntil, test, unique } from "./fixtures.js";
+import { expect, isolatedTest, markup, reloadUntil, test, unique } from "./fixtures.js";
 
 /**
  * Creates a topic with three records.
@@ -94,7 +94,7 @@ test("configures, resets and deletes a queue", async ({ page, cluster }) => {
   await expect(page.getByText(`Deleted queue ${queue}`)).toBeVisible();
 });
 
-test("redrives a dead letter", async ({ page, cluster }) => {
+isolatedTest("redrives a dead letter", async ({ page, cluster }) => {
   test.skip(cluster.external, "Apache Kafka has no dead letters");
   const topic = await createTopic(cluster);
   await cluster.run(["queues", "create", "mail", "--topic", topic, "--dead-letters", "dlq.mail"]);

@@ -1,10 +1,10 @@
-import { expect, reloadUntil, test, unique } from "./fixtures.js";
+import { expect, isolatedTest, reloadUntil, test, unique } from "./fixtures.js";
 
 /** @import { Locator, Page } from "@playwright/test" */
 
 const tabsMax = 100;
 
-test("a topic is created, written, read and deleted without a mouse", async ({ page }) => {
+isolatedTest("a topic is created, written, read and deleted without a mouse", async ({ page }) => {
   const topic = unique("keyboard");
   const link = (/** @type {string} */ name) =>
     page.getByRole("link", { name, exact: true }).first();

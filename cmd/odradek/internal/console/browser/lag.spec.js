@@ -1,6 +1,6 @@
-import { expect, test, unique } from "./fixtures.js";
+import { expect, isolatedTest, test, unique } from "./fixtures.js";
 
-test("sorts groups and partitions by lag while it changes", async ({ page, cluster }) => {
+isolatedTest("sorts groups and partitions by lag while it changes", async ({ page, cluster }) => {
   const topic = unique("lag");
   await cluster.run(["topics", "create", topic, "--partitions", "2"]);
   /** @type {(partition: number, count: number) => Promise<string>} */

@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { expect, markup, reloadUntil, signIn, test, unique } from "./fixtures.js";
+import { expect, isolatedTest, markup, reloadUntil, signIn, test, unique } from "./fixtures.js";
 
 /** @import { Page } from "@playwright/test" */
 
@@ -106,7 +106,7 @@ test("a tail can be resumed on a recreated topic", async ({ page, cluster }) => 
   await expect(status).toHaveText("Live");
 });
 
-test("a tail survives the broker's crash", async ({ page, cluster }) => {
+isolatedTest("a tail survives the broker's crash", async ({ page, cluster }) => {
   test.skip(cluster.external, "kills a node");
   const { produce, values, status } = await open(page, cluster);
   await press(page, "Live tail");

@@ -1,4 +1,4 @@
-// The processes, ports and files of one test.
+// The processes, ports and files of one test, or of the node that tests share.
 
 import { spawn } from "node:child_process";
 import { createSocket } from "node:dgram";

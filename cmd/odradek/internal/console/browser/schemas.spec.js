@@ -1,6 +1,8 @@
 import { expect, markup, test } from "./fixtures.js";
 import { loadSchemas, orderSchema, unknownSchema } from "./schemas.js";
 
+test.use({ isolated: true, baseURL: "" });
+
 test("evolves a schema and uses it for records", async ({ page, cluster, sandbox }) => {
   const { url, topic, registry } = await loadSchemas(sandbox, cluster);
   const main = page.getByRole("main");

@@ -2,7 +2,7 @@
 
 import { audit } from "./audit.js";
 import { demoSettings, loadDemo } from "./demo.js";
-import { admin, expect, markup, signIn, test } from "./fixtures.js";
+import { admin, expect, isolatedTest, markup, signIn, test } from "./fixtures.js";
 import { loadSchemas } from "./schemas.js";
 
 /** @import { Page } from "@playwright/test" */
@@ -75,13 +75,15 @@ const demoTours = {
 test.describe.configure({ timeout: 600_000 });
 
 test.describe("demo", () => {
-  test.use({ topology: "three", settings: demoSettings });
-  for (const [title, stops] of Object.entries(demoTours)) {
-    test(title, async ({ page, sandbox, cluster }) => {
-      const { url } = await cluster.console("--connect-url", await loadDemo(sandbox, cluster));
-      await tour(page, url, stops);
-    });
-  }
+  test.use({ topology: "three", settings: demoSettings, baseURL: "" });
+  // The tours change nothing, so they share the demo, which takes seconds to load.
+  test("pages with data", async ({ page, sandbox, cluster }) => {
+    test.slow();
+    const { url } = await cluster.console("--connect-url", await loadDemo(sandbox, cluster));
+    for (const [title, stops] of Object.entries(demoTours)) {
+      await test.step(title, () => tour(page, url, stops));
+    }
+  });
 });
 
 test.describe("secured", () => {
@@ -102,7 +104,7 @@ test.describe("secured", () => {
   });
 });
 
-test("schemas", async ({ page, sandbox, cluster }) => {
+isolatedTest("schemas", async ({ page, sandbox, cluster }) => {
   const { url, topic } = await loadSchemas(sandbox, cluster);
   const subject = `/schemas/${topic}-value`;
   /** @type {Record<string, Stop>} */
@@ -124,7 +126,7 @@ test("schemas", async ({ page, sandbox, cluster }) => {
   await audit(page, "schema-id");
 });
 
-test("long names", async ({ page, cluster }) => {
+isolatedTest("long names", async ({ page, cluster }) => {
   const topic = "w".repeat(249);
   const group = markup + "W".repeat(500);
   await cluster.run(["topics", "create", topic, "--if-not-exists"]);

@@ -1,4 +1,4 @@
-import { expect, markup, reloadUntil, test, unique } from "./fixtures.js";
+import { expect, isolatedTest, markup, reloadUntil, test, unique } from "./fixtures.js";
 
 /**
  * Leaves a transaction open in a new topic.
@@ -34,7 +34,7 @@ test("aborts an ongoing transaction", async ({ page, cluster }) => {
   await expect(page.getByText("No open transaction")).toBeVisible();
 });
 
-test("finds and aborts a hanging transaction", async ({ page, cluster }) => {
+isolatedTest("finds and aborts a hanging transaction", async ({ page, cluster }) => {
   test.skip(cluster.external, "it deletes the state of the coordinators");
   const topic = await begin(cluster, "lost");
   await cluster.run(["produce", topic], { input: "after\n" });
