@@ -88,6 +88,7 @@ const importOrder = `
 
 	# Test support.
 	internal/base/wait < internal/testing/suite;
+	internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	core/assert, internal/testing/script < core/assert/golden;
@@ -111,6 +112,7 @@ const testOrder = `
 		core/metadata/record, replica, controller, controller/raft, broker, cmd;
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
+	internal/testing/requestfuzz < core/wire;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
 	internal/testing/testserver < internal/tiered/objectstore, internal/security/kerberos;
