@@ -44,6 +44,7 @@ const importOrder = `
 
 	# What Kafka clients share. These packages may use the system clock.
 	internal/base/wait < internal/client/gateway, internal/security/kerberos, internal/admin;
+	core/batch < internal/client/rawfetch < internal/client/gateway, internal/admin;
 	core/batch, core/order < internal/client/gateway < internal/client/manifest;
 	core/sasl < internal/security/kerberos < internal/client/clientconfig;
 	core/metadata/config < internal/client/connectapi;
@@ -130,15 +131,15 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg
 		< ^core/wire, jepsen, internal/client/gateway, streams/internal/assign, connect,
 		internal/client/rawconn, internal/storage/dirstate, internal/tiered/remote,
-		internal/security/saslcheck, internal/schema/registry/auth, tests;
+		internal/security/saslcheck, internal/schema/registry/auth, internal/client/rawfetch, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/admin, internal/client/gateway, streams, connect, node, cmd,
-		internal/client/truncation, examples/connector, tests;
+		internal/client/rawfetch, internal/client/truncation, examples/connector, tests;
 	github.com/twmb/franz-go/pkg/kerr
 		< jepsen/live, internal/admin, internal/tiered/restore, internal/client/gateway, sim/gateway,
 		connect, node, cmd, internal/security/saslcheck, internal/schema/registry/auth,
-		internal/client/rawconn, internal/security/kerberos/initiator, tests;
+		internal/client/rawconn, internal/client/rawfetch, internal/security/kerberos/initiator, tests;
 	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork
 		< internal/security/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl

@@ -1,13 +1,12 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"errors"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/client/rawfetch"
 )
 
 // Peek is a single read_uncommitted fetch from one partition. It neither waits nor retries.
@@ -41,27 +40,18 @@ func (p Peeked) IsDownloading() bool { return p.Bytes == 0 && p.Next < p.HighWat
 
 // Fetch sends the request to the leader.
 func (p Peek) Fetch(ctx context.Context, client *kgo.Client) (Peeked, error) {
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition, partition.FetchOffset = p.Partition, p.Offset
-	partition.PartitionMaxBytes = p.BytesMax
-	request := kmsg.NewPtrFetchRequest()
-	request.ReplicaID, request.SessionEpoch = -1, -1
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: p.Topic, TopicID: p.TopicID,
-		Partitions: []kmsg.FetchRequestTopicPartition{partition}}}
-	response, err := request.RequestWith(ctx, client.Broker(int(p.Leader)))
+	var options rawfetch.Options
+	wanted := rawfetch.Partition{
+		Topic: p.Topic, TopicID: p.TopicID, Index: p.Partition, Offset: p.Offset, BytesMax: p.BytesMax}
+	response, err := options.Request(wanted).RequestWith(ctx, client.Broker(int(p.Leader)))
 	if err != nil {
 		return Peeked{}, err
 	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
-		// A throttled response is empty.
-		return Peeked{},
-			cmp.Or[error](kerr.ErrorForCode(response.ErrorCode), kerr.ThrottlingQuotaExceeded)
+	result, err := rawfetch.Single(response)
+	if err != nil {
+		return Peeked{}, err
 	}
-	result := &response.Topics[0].Partitions[0]
-	// The client's decompressor enforces its MaxDecompressBatchBytes.
-	fetched, next := kgo.ProcessFetchPartition(
-		kgo.ProcessFetchPartitionOpts{Topic: p.Topic, Partition: p.Partition, Offset: p.Offset},
-		result, client.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil)
+	fetched, next := options.Records(client, wanted, result)
 	return Peeked{fetched.Records, next, len(result.RecordBatches), result.HighWatermark,
 		result.LastStableOffset}, fetched.Err
 }

@@ -1,11 +1,14 @@
 package bench
 
 import (
+	"time"
+
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/internal/client/rawconn"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -19,14 +22,10 @@ const (
 
 // fetchRequest returns a sessionless Fetch request for one partition, with consumer defaults.
 func fetchRequest(topicName string, number int32, offset int64) *kmsg.FetchRequest {
-	request := kmsg.NewPtrFetchRequest()
-	request.Version, request.MaxBytes, request.SessionEpoch = fetchVersion, 50<<20, -1
-	request.MinBytes, request.MaxWaitMillis = 1, 500
-	topic, partition := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	topic.Topic, partition.Partition, partition.FetchOffset = topicName, number, offset
-	partition.PartitionMaxBytes = fetchBytes
-	topic.Partitions = append(topic.Partitions, partition)
-	request.Topics = append(request.Topics, topic)
+	options := rawfetch.Options{Wait: 500 * time.Millisecond, BytesMin: 1, BytesMax: 50 << 20}
+	request := options.Request(
+		rawfetch.Partition{Topic: topicName, Index: number, Offset: offset, BytesMax: fetchBytes})
+	request.Version = fetchVersion
 	return request
 }
 
@@ -36,9 +35,9 @@ func decodeFetch(frame []byte) (*kmsg.FetchResponseTopicPartition, error) {
 	if err := rawconn.Decode(frame, response); err != nil {
 		return nil, err
 	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+	p, err := rawfetch.Single(response)
+	if err != nil {
 		return nil, clierr.ErrMissingResult
 	}
-	p := &response.Topics[0].Partitions[0]
 	return p, kerr.ErrorForCode(p.ErrorCode)
 }

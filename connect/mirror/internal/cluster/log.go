@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -159,27 +160,23 @@ func (l *Log) Scan(ctx context.Context, from int64, visit func(*kgo.Record)) err
 func (l *Log) fetch(
 	ctx context.Context, offset int64, bytes int32, committed bool,
 ) (_ kgo.FetchPartition, next int64, _ error) {
-	request, wanted := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
-	wanted.Partition, wanted.FetchOffset, wanted.PartitionMaxBytes = l.Partition, offset, bytes
-	request.ReplicaID, request.SessionEpoch, request.MaxBytes = -1, -1, math.MaxInt32
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: l.Topic, TopicID: l.ID,
-		Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
-	options := kgo.ProcessFetchPartitionOpts{Offset: offset, KeepControlRecords: !committed}
-	if committed {
-		request.IsolationLevel, options.IsolationLevel = 1, kgo.ReadCommitted()
-	}
+	options := rawfetch.Options{Committed: committed, KeepMarkers: !committed}
+	wanted := rawfetch.Partition{
+		Topic: l.Topic, TopicID: l.ID, Index: l.Partition, Offset: offset, BytesMax: bytes}
+	request := options.Request(wanted)
 	for range throttlesMax {
 		received, err := l.request(ctx, request)
 		if err != nil {
 			return kgo.FetchPartition{}, 0, err
 		}
 		response := received.(*kmsg.FetchResponse)
-		if topics := response.Topics; len(topics) == 1 && len(topics[0].Partitions) == 1 {
-			fetched, next := kgo.ProcessFetchPartition(options, &topics[0].Partitions[0],
-				l.cluster.Client.OptValue(kgo.WithDecompressor).(kgo.Decompressor), nil)
+		result, err := rawfetch.Single(response)
+		if err == nil {
+			fetched, next := options.Records(l.cluster.Client, wanted, result)
 			return fetched, next, fetched.Err
-		} else if response.ErrorCode != 0 {
-			return kgo.FetchPartition{}, 0, kerr.ErrorForCode(response.ErrorCode)
+		}
+		if !errors.Is(err, kerr.ThrottlingQuotaExceeded) {
+			return kgo.FetchPartition{}, 0, err
 		}
 		wait.Sleep(ctx, time.Duration(response.ThrottleMillis)*time.Millisecond)
 	}

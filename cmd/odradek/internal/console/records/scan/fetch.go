@@ -3,9 +3,12 @@ package scan
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -14,8 +17,8 @@ const (
 	roundBytesMax = 16 << 20
 	fetchBytesMin = 16 << 10
 	fetchBytesMax = 4 << 20
-	// fetchWaitMillis rarely elapses, because only offsets below the end offset are fetched.
-	fetchWaitMillis = 500
+	// fetchWait rarely elapses, because only offsets below the end offset are fetched.
+	fetchWait = 500 * time.Millisecond
 )
 
 var errNoData = errors.New("the leader returned no data below the end offset; it may be waiting " +
@@ -59,20 +62,19 @@ func (t *Topic) fetchAll(ctx context.Context, fetches []*fetch) {
 func (t *Topic) fetchFrom(
 	ctx context.Context, leader kmsg.Requestor, partitions []*Partition, byID map[int32]*fetch,
 ) error {
-	topic := kmsg.FetchRequestTopic{Topic: t.Name, TopicID: t.id}
+	var wanted []rawfetch.Partition
 	requested := map[int32]*fetch{}
 	for _, p := range partitions {
-		f, one := byID[p.ID], kmsg.NewFetchRequestTopicPartition()
-		one.Partition, one.FetchOffset, one.PartitionMaxBytes = p.ID, f.offset, int32(f.bytesMax)
-		topic.Partitions, requested[p.ID] = append(topic.Partitions, one), f
+		f := byID[p.ID]
+		requested[p.ID] = f
+		wanted = append(wanted, rawfetch.Partition{
+			Topic: t.Name, TopicID: t.id, Index: p.ID, Offset: f.offset, BytesMax: int32(f.bytesMax)})
 	}
-	request := kmsg.NewPtrFetchRequest()
-	request.ReplicaID, request.SessionEpoch, request.IsolationLevel = -1, -1, t.isolation
-	request.MinBytes, request.MaxBytes, request.MaxWaitMillis = 1, roundBytesMax, fetchWaitMillis
-	request.Topics = append(request.Topics, topic)
+	options := rawfetch.Options{
+		Committed: t.isolation == 1, Wait: fetchWait, BytesMin: 1, BytesMax: roundBytesMax}
 	ctx, cancel := context.WithTimeout(ctx, t.cluster.fetchTimeout())
 	defer cancel()
-	response, err := request.RequestWith(ctx, leader)
+	response, err := options.Request(wanted...).RequestWith(ctx, leader)
 	if err != nil {
 		return err
 	}
@@ -92,7 +94,7 @@ func (t *Topic) fetchFrom(
 			if f.result = result; result.ErrorCode != kerr.OffsetOutOfRange.Code {
 				f.partition.Err = kerr.ErrorForCode(result.ErrorCode)
 			}
-			stalled = stalled && result.ErrorCode == 0 && batchSize(result.RecordBatches) == 0 &&
+			stalled = stalled && result.ErrorCode == 0 && !rawfetch.HasBatch(result.RecordBatches) &&
 				f.offset < f.partition.End
 		}
 	}
