@@ -1,15 +1,14 @@
 package franz
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/rawfetch"
 )
 
 // A Poll stops decoding a partition after the record batch that reaches either limit. Decoded
@@ -22,18 +21,9 @@ const (
 // decoder decodes fetched record batches into reused slices.
 type decoder struct {
 	decompressor kgo.Decompressor
-	scratch      []kgo.Record     // kgo's output for one record batch
+	batches      rawfetch.Decoder
 	records      []gateway.Record // the records of the current Poll
 }
-
-// GetRecords implements kgo.PoolRecords.
-func (d *decoder) GetRecords(n int) []kgo.Record {
-	d.scratch = slices.Grow(d.scratch[:0], n)[:n]
-	return d.scratch
-}
-
-// PutRecords implements kgo.PoolRecords.
-func (d *decoder) PutRecords([]kgo.Record) {}
 
 func (d *decoder) reset() {
 	clear(d.records)
@@ -43,8 +33,6 @@ func (d *decoder) reset() {
 // decode returns the next committed records that the cursor has buffered, and advances it.
 func (d *decoder) decode(c *cursor) []gateway.Record {
 	start, bytes := len(d.records), 0
-	options := kgo.ProcessFetchPartitionOpts{
-		KeepControlRecords: true, IsolationLevel: kgo.ReadCommitted(), Pools: []kgo.Pool{d}}
 	for c.buffered() && len(d.records)-start < pollRecordsMax && bytes < pollBytesMax {
 		if c.partial == nil {
 			c.noteGap()
@@ -52,26 +40,20 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 		if d.decodePlain(c, start+pollRecordsMax) {
 			continue
 		}
-		one := c.fetched
-		one.RecordBatches = c.popBatch()
-		options.Offset = c.position
-		decoded, next := kgo.ProcessFetchPartition(options, &one, d.decompressor,
-			func(m kgo.FetchBatchMetrics) { bytes += m.UncompressedBytes })
-		if decoded.Err != nil {
-			c.fail(fmt.Errorf("record batch at offset %d %w: %w",
-				c.position, gateway.ErrInvalid, decoded.Err))
+		b, err := d.batches.Decode(c.Topic, c.Partition, c.popBatch(), c.aborted, d.decompressor)
+		if err != nil {
+			c.fail(fmt.Errorf("record batch at offset %d %w: %w", c.position, gateway.ErrInvalid, err))
 			break
 		}
-		c.position = next
-		for _, record := range decoded.Records {
-			if record.Attrs.IsControl() {
-				c.passMarker(record)
-			} else {
+		for _, record := range b.Records {
+			if record.Offset >= c.position {
 				d.add(record)
 			}
 		}
-		clear(d.scratch)
+		c.position = max(c.position, b.Next)
+		bytes += b.Bytes
 	}
+	d.batches.Release()
 	return slices.Clip(d.records[start:])
 }
 
@@ -80,14 +62,10 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 // record. It returns false for any other batch and for the rest of a malformed batch, which kgo
 // then decodes.
 func (d *decoder) decodePlain(c *cursor, limit int) bool {
-	b, _, err := batch.Next(c.fetched.RecordBatches)
+	b, _, err := batch.Next(c.fetched)
 	if c.partial == nil {
-		aborted := func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
-			return t.ProducerID == int64(b.ProducerID())
-		}
 		if err != nil || b.Magic() != batch.MagicV2 || b.Codec() != batch.Uncompressed ||
-			b.IsControl() || slices.ContainsFunc(c.fetched.AbortedTransactions, aborted) ||
-			b.Check() != nil {
+			b.IsControl() || c.aborted.Has(int64(b.ProducerID())) || b.Check() != nil {
 			return false
 		}
 		c.partial = new(b.Records(batch.Limits{}))
@@ -118,7 +96,7 @@ func (d *decoder) decodePlain(c *cursor, limit int) bool {
 
 // noteGap records whether offsets are missing before or within the first buffered record batch.
 func (c *cursor) noteGap() {
-	b, _, err := batch.Next(c.fetched.RecordBatches)
+	b, _, err := batch.Next(c.fetched)
 	if err != nil || b.Magic() != batch.MagicV2 {
 		c.gapEnd = c.lastStableOffset // the older formats have no record count
 	} else {
@@ -128,11 +106,10 @@ func (c *cursor) noteGap() {
 
 // popBatch removes and returns the first buffered record batch.
 func (c *cursor) popBatch() []byte {
-	data, size := c.fetched.RecordBatches, batchSize(c.fetched.RecordBatches)
-	if c.fetched.RecordBatches, c.partial = data[size:], nil; batchSize(data[size:]) == 0 {
-		c.fetched.RecordBatches = nil // a response may end with a partial batch
-	}
-	return data[:size]
+	first, rest := rawfetch.Split(c.fetched)
+	c.fetched = rest
+	c.partial = nil
+	return first
 }
 
 func (d *decoder) add(r *kgo.Record) {
@@ -142,27 +119,4 @@ func (d *decoder) add(r *kgo.Record) {
 	}
 	d.records = append(d.records, gateway.Record{Key: r.Key, Value: r.Value, Headers: headers,
 		Timestamp: r.Timestamp.UnixMilli(), Offset: r.Offset})
-}
-
-// passMarker removes the aborted transaction that a marker ends, so that the producer's later
-// batches in the same response count as committed.
-func (c *cursor) passMarker(marker *kgo.Record) {
-	c.fetched.AbortedTransactions = slices.DeleteFunc(c.fetched.AbortedTransactions,
-		func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
-			return t.ProducerID == marker.ProducerID && t.FirstOffset <= marker.Offset
-		})
-}
-
-// batchSize returns the size of the first record batch, or 0 if it is incomplete. A batch starts
-// with its base offset (8 bytes) and the length of the rest (4 bytes).
-func batchSize(data []byte) int {
-	const prefix = 12
-	if len(data) < prefix {
-		return 0
-	}
-	length := binary.BigEndian.Uint32(data[8:])
-	if int64(length) > int64(len(data)-prefix) {
-		return 0
-	}
-	return prefix + int(length)
 }

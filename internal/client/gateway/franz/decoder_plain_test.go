@@ -1,7 +1,10 @@
 package franz
 
 import (
+	"encoding/binary"
+	"errors"
 	"fmt"
+	"hash/crc32"
 	"reflect"
 	"testing"
 
@@ -24,7 +27,7 @@ func TestPlainBatchDecodesLikeCompressedOne(t *testing.T) {
 				Headers: []batch.Header{{Key: "h", Value: fields[i%3]}}[:i%2]})
 		}
 		c, d := &cursor{position: 109}, decoder{decompressor: kgo.DefaultDecompressor()}
-		for c.fetched.RecordBatches = b.Build(); c.buffered(); polls++ {
+		for c.fetched = b.Build(); c.buffered(); polls++ {
 			d.reset()
 			records = append(records, d.decode(c)...)
 		}
@@ -37,5 +40,25 @@ func TestPlainBatchDecodesLikeCompressedOne(t *testing.T) {
 	got, polls := decodeAll(batch.Uncompressed)
 	if equal := reflect.DeepEqual(got, want); !equal || polls < 2 {
 		t.Errorf("equal: %v, in %d polls", equal, polls)
+	}
+}
+
+// The first batch has a valid checksum, but fewer records than its header counts.
+func TestMalformedBatchStopsThePartition(t *testing.T) {
+	const crcAt, attributesAt = 17, 21
+	for _, codec := range []batch.Codec{batch.Uncompressed, batch.Gzip} {
+		b := batch.NewBuilder().Compress(codec, batch.DefaultLevel).Span(1)
+		b.Append(0, nil, nil)
+		data := b.At(0, 0).Build()
+		data[batch.HeaderSize-1]++ // the record count
+		sum := crc32.Checksum(data[attributesAt:], crc32.MakeTable(crc32.Castagnoli))
+		binary.BigEndian.PutUint32(data[crcAt:], sum)
+		c := &cursor{}
+		c.fetched = append(data, b.At(2, 0).Build()...)
+		d := decoder{decompressor: kgo.DefaultDecompressor()}
+		d.decode(c)
+		if !errors.Is(c.err, gateway.ErrInvalid) || c.position > 1 {
+			t.Errorf("%v: at offset %d: %v", codec, c.position, c.err)
+		}
 	}
 }

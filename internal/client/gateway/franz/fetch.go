@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -160,21 +161,14 @@ func (r *reader) fetchFrom(leader int32) {
 }
 
 func (r *reader) fetchRequest(cursors []*cursor, wait time.Duration) *kmsg.FetchRequest {
-	request := kmsg.NewPtrFetchRequest()
-	request.MaxWaitMillis, request.IsolationLevel = int32(wait.Milliseconds()), readCommitted
-	request.MinBytes, request.MaxBytes = 1, r.config.FetchBytesMax
+	partitions := make([]rawfetch.Partition, len(cursors))
 	for i, c := range cursors {
-		if i == 0 || c.Topic != cursors[i-1].Topic || c.topicID != cursors[i-1].topicID {
-			request.Topics = append(request.Topics,
-				kmsg.FetchRequestTopic{Topic: c.Topic, TopicID: c.topicID})
-		}
-		p := kmsg.NewFetchRequestTopicPartition()
-		p.Partition, p.CurrentLeaderEpoch = c.Partition, c.leaderEpoch
-		p.FetchOffset, p.PartitionMaxBytes = c.position, r.config.PartitionBytesMax
-		topic := &request.Topics[len(request.Topics)-1]
-		topic.Partitions = append(topic.Partitions, p)
+		partitions[i] = rawfetch.Partition{Topic: c.Topic, TopicID: c.topicID, Index: c.Partition,
+			Offset: c.position, BytesMax: r.config.PartitionBytesMax, LeaderEpoch: &c.leaderEpoch}
 	}
-	return request
+	options := rawfetch.Options{
+		Committed: true, Wait: wait, BytesMin: 1, BytesMax: r.config.FetchBytesMax}
+	return options.Request(partitions...)
 }
 
 func (r *reader) applyFetch(
@@ -206,8 +200,9 @@ func (r *reader) applyFetch(
 			}
 		default:
 			c.lastStableOffset = max(c.lastStableOffset, result.LastStableOffset, 0)
-			if batchSize(result.RecordBatches) > 0 {
-				c.fetched, c.servedAt, c.requestedAt = *result, r.fetches, requestedAt
+			if rawfetch.HasBatch(result.RecordBatches) {
+				c.fetched, c.aborted = result.RecordBatches, rawfetch.NewAborted(result)
+				c.servedAt, c.requestedAt = r.fetches, requestedAt
 			}
 		}
 	}

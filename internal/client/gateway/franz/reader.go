@@ -12,6 +12,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -67,8 +68,9 @@ type cursor struct {
 	fetching bool
 	// the value of reader.fetches when this cursor last received data
 	servedAt int64
-	fetched  kmsg.FetchResponseTopicPartition // the data that Poll has not returned yet
-	partial  *batch.Records                   // iterates over a partly decoded first batch, or is nil
+	fetched  []byte           // the record batches that Poll has not returned yet
+	aborted  rawfetch.Aborted // the aborted transactions in fetched
+	partial  *batch.Records   // iterates over a partly decoded first batch, or is nil
 	// requestedAt is when fetched was requested, and gapEnd is Batch.GapEnd of the current Poll.
 	requestedAt time.Time
 	gapEnd      int64
@@ -213,4 +215,4 @@ func (r *reader) requestFailed(err error) {
 	}
 }
 
-func (c *cursor) buffered() bool { return len(c.fetched.RecordBatches) > 0 }
+func (c *cursor) buffered() bool { return len(c.fetched) > 0 }
