@@ -9,13 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/core/batch"
+	"odradek/internal/client/rawfetch"
 )
 
-// skipGaps finishes idle partitions that have no records left before their end offset. Compaction
-// can leave empty batches at the end of a log. kgo hides them, so the reader would never reach the
-// end offset; skipGaps therefore fetches the raw batches. It also abandons partitions that have
-// become unavailable.
+// skipGaps finishes idle partitions that have no records left before their end offset. A range can
+// end with offsets that compaction has removed, or with aborted records whose marker follows the
+// last stable offset. kgo hides both, so the reader would never reach the end offset; skipGaps
+// therefore sends its own fetches. It also abandons partitions that have become unavailable.
 func (r *reader) skipGaps(ctx context.Context) error {
 	for _, p := range r.ranges {
 		if p.done || r.byID[p.partition] == nil {
@@ -41,66 +41,48 @@ func (r *reader) skipGaps(ctx context.Context) error {
 	return nil
 }
 
-// exhausted reports whether [next, end) contains no data records.
+// exhausted reports whether [next, end) contains no records to print.
 func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error) {
-	for next := p.next; next < p.end; {
-		bytes, err := r.fetchAt(ctx, p, next)
+	wanted := rawfetch.Partition{Topic: r.topic, TopicID: p.topicID, Index: p.partition,
+		Offset: p.next, BytesMax: consumerPartitionBytesMax}
+	for wanted.Offset < p.end {
+		result, err := r.fetchFrom(ctx, p.leader, wanted)
+		if errors.Is(err, kerr.ThrottlingQuotaExceeded) {
+			return false, nil
+		}
 		if err != nil {
 			return false, err
 		}
-		before := next
-		for len(bytes) > 0 {
-			b, rest, err := batch.Next(bytes)
-			if err != nil {
-				break // the last batch of a response may be truncated
-			}
-			if b.RecordCount() > 0 && !b.IsControl() && int64(b.LastOffset()) >= p.next {
-				return false, nil
-			}
-			next, bytes = max(next, int64(b.NextOffset())), rest
-		}
-		if next == before {
+		fetched, next := r.fetchOptions().Records(r.client, wanted, result)
+		// The regular fetch reports a batch that cannot be decoded.
+		if fetched.Err != nil || len(fetched.Records) > 0 || next == wanted.Offset {
 			return false, nil
 		}
+		wanted.Offset = next
 	}
 	return true, nil
 }
 
-// fetchAt fetches raw batches at an offset from the partition leader.
-func (r *reader) fetchAt(ctx context.Context, p *partitionRange, offset int64) ([]byte, error) {
+// fetchFrom fetches raw batches from a partition's leader.
+func (r *reader) fetchFrom(
+	ctx context.Context, leader int32, wanted rawfetch.Partition,
+) (*kmsg.FetchResponseTopicPartition, error) {
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
 	defer cancel()
-	raw, err := r.client.Broker(int(p.leader)).RetriableRequest(ctx, r.fetchRequest(p, offset))
+	request := r.fetchOptions().Request(wanted)
+	response, err := r.client.Broker(int(leader)).RetriableRequest(ctx, request)
 	if err != nil {
 		return nil, err
 	}
-	response := raw.(*kmsg.FetchResponse)
-	if err := kerr.ErrorForCode(response.ErrorCode); err != nil {
+	result, err := rawfetch.Single(response.(*kmsg.FetchResponse))
+	if err != nil {
 		return nil, err
 	}
-	for _, t := range response.Topics {
-		for _, got := range t.Partitions {
-			return got.RecordBatches, kerr.ErrorForCode(got.ErrorCode)
-		}
-	}
-	return nil, nil
+	return result, kerr.ErrorForCode(result.ErrorCode)
 }
 
-// fetchRequest returns a Fetch request with the client's isolation level, so that it fails whenever
-// the client's own fetch would.
-func (r *reader) fetchRequest(p *partitionRange, offset int64) *kmsg.FetchRequest {
-	request := kmsg.NewPtrFetchRequest()
-	request.MaxBytes = consumerPartitionBytesMax
-	if r.committed {
-		request.IsolationLevel = 1
-	}
-	topic := kmsg.NewFetchRequestTopic()
-	topic.Topic, topic.TopicID = r.topic, p.topicID
-	partition := kmsg.NewFetchRequestTopicPartition()
-	partition.Partition = p.partition
-	partition.FetchOffset = offset
-	partition.PartitionMaxBytes = consumerPartitionBytesMax
-	topic.Partitions = append(topic.Partitions, partition)
-	request.Topics = append(request.Topics, topic)
-	return request
+// fetchOptions has the client's isolation level, so that a fetch fails whenever the client's own
+// fetch would.
+func (r *reader) fetchOptions() rawfetch.Options {
+	return rawfetch.Options{Committed: r.committed, BytesMax: consumerPartitionBytesMax}
 }

@@ -32,7 +32,7 @@ func TestCorruptBatchErrorHasOffset(t *testing.T) {
 func TestIdlePartitionIsProbedAtTheSameIsolationLevel(t *testing.T) {
 	for level, committed := range []bool{false, true} {
 		r := &reader{consume: &consume{committed: committed}}
-		if got := r.fetchRequest(&partitionRange{}, 0).IsolationLevel; int(got) != level {
+		if got := r.fetchOptions().Request().IsolationLevel; int(got) != level {
 			t.Errorf("--committed=%v: isolation level %d", committed, got)
 		}
 	}
