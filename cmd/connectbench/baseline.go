@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 
@@ -19,10 +18,9 @@ type regressions []regression
 
 // Markdown formats the table of docs/reference/measurements.md.
 func (r regressions) Markdown() string {
-	table := "| Workload | Records per CPU second, relative to the baseline | " +
-		"Records per second, relative |\n|---|---|---|\n"
+	table := measure.RatiosHeader("Workload")
 	for _, c := range r {
-		table += fmt.Sprintf("| %s | %.2f | %.2f |\n", c.Workload, c.PerCPUSecond, c.PerSecond)
+		table += measure.RatiosRow(c.Ratios, c.Workload)
 	}
 	return table
 }

@@ -23,11 +23,10 @@ func (r report) Markdown() string {
 		out.WriteString(measure.TableRow(c.Records, c.Go, c.Java, c.Query, c.Store))
 	}
 	if len(r.Baseline) > 0 {
-		out.WriteString("| Query | Store | Records per CPU second, relative to the baseline | " +
-			"Records per second, relative |\n|---|---|---|---|\n")
+		out.WriteString(measure.RatiosHeader("Query", "Store"))
 	}
 	for _, c := range r.Baseline {
-		fmt.Fprintf(&out, "| %s | %s | %.2f | %.2f |\n", c.Query, c.Store, c.PerCPUSecond, c.PerSecond)
+		out.WriteString(measure.RatiosRow(c.Ratios, c.Query, c.Store))
 	}
 	if len(r.Growth) > 0 {
 		keys, memory := "| Keys in Pebble, thousands |", "| Peak RSS, MiB |"

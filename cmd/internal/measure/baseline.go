@@ -40,11 +40,6 @@ func (b *Bench) CompareBuilds(current, baseline *Contender[Usage],
 			baseline.Last().CPUSeconds/max(current.Last().CPUSeconds, 0.001))
 		perSecond = append(perSecond, baseline.Last().Seconds/current.Last().Seconds)
 	}
-	r.PerCPUSecond, r.PerSecond = median(perCPUSecond), median(perSecond)
+	r.PerCPUSecond, r.PerSecond = Median(perCPUSecond), Median(perSecond)
 	return r, nil
-}
-
-func median(values []float64) float64 {
-	slices.Sort(values)
-	return values[len(values)/2]
 }

@@ -19,6 +19,11 @@ type Contender[Result fmt.Stringer] struct {
 // Last returns the result of the latest turn.
 func (c *Contender[Result]) Last() Result { return c.Results[len(c.Results)-1] }
 
+// Median returns the median of one figure over all turns.
+func (c *Contender[Result]) Median(figure func(Result) float64) float64 {
+	return MedianOf(c.Results, figure)
+}
+
 // Round calls Turn on each contender in order, and reports each result with the label. Alternating
 // between the contenders exposes all of them to the same fluctuations in the machine's speed.
 func Round[Result fmt.Stringer](

@@ -9,10 +9,14 @@ import (
 // TableHeader returns the header and separator lines of the Markdown results table. labels are the
 // titles of the columns that precede the measurements.
 func TableHeader(labels ...string) string {
-	columns := slices.Concat(labels, []string{
+	return header(labels,
 		"Go, 1,000 records per CPU second", "Go, peak RSS, MiB",
 		"Java, 1,000 records per CPU second", "Java, peak RSS, MiB", "JIT share of its CPU",
-		"Speedup", "Speedup without JIT", "Memory, Go/Java"})
+		"Speedup", "Speedup without JIT", "Memory, Go/Java")
+}
+
+func header(labels []string, measurements ...string) string {
+	columns := slices.Concat(labels, measurements)
 	return "| " + strings.Join(columns, " | ") + " |\n" + strings.Repeat("|---", len(columns)) + "|\n"
 }
 
@@ -32,4 +36,16 @@ func TableRow(records int64, ours, java Usage, labels ...string) string {
 		row += " not run | | | | | |"
 	}
 	return row + "\n"
+}
+
+// RatiosHeader is like TableHeader, for a comparison of two builds.
+func RatiosHeader(labels ...string) string {
+	return header(labels,
+		"Records per CPU second, relative to the baseline", "Records per second, relative")
+}
+
+// RatiosRow formats a row of the table that RatiosHeader starts.
+func RatiosRow(r Ratios, labels ...string) string {
+	return fmt.Sprintf("| %s | %.2f | %.2f |\n",
+		strings.Join(labels, " | "), r.PerCPUSecond, r.PerSecond)
 }

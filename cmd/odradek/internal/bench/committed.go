@@ -3,7 +3,6 @@ package bench
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -11,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
@@ -201,10 +201,10 @@ func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*conso
 		}
 	}
 	rows := &console.Table{Columns: []string{"reader", "bytes per second", "percent"}}
+	baseline := measure.UpperMedian(logs[0].rates)
 	for i, name := range []string{"without transactions", "read_committed"} {
-		slices.Sort(logs[i].rates)
-		rate := logs[i].rates[b.rounds/2]
-		rows.Add(name, int64(rate), int64(100*rate/logs[0].rates[b.rounds/2]+.5))
+		rate := measure.UpperMedian(logs[i].rates)
+		rows.Add(name, int64(rate), int64(100*rate/baseline+.5))
 	}
 	return rows, nil
 }

@@ -98,11 +98,8 @@ func (b *compactionBench) check() error {
 	case b.keys*int64(b.valueBytes+keySize) > int64(b.bytes):
 		return clierr.Usagef("%s do not fit into %s", units.Plural(b.keys, "key"), b.bytes)
 	}
-	if b.pid != 0 {
-		_, err := usageOf(b.pid)
-		return err
-	}
-	return nil
+	_, err := usageOf(b.pid)
+	return err
 }
 
 // run creates the topics, measures, and always deletes the topics.

@@ -17,23 +17,16 @@ type phase struct {
 	// latencies holds the produce latencies in ascending order.
 	latencies []time.Duration
 	// size is the total log size at the end of the phase.
-	size units.ByteSize
-	// hasUsage is set if --pid was given.
-	hasUsage   bool
-	memoryPeak int64
-	cpu        time.Duration
+	size   units.ByteSize
+	broker meter
 }
 
 // phase produces at a steady rate and samples the broker until finished returns true.
 func (b *compactionBench) phase(
 	ctx context.Context, finished func(elapsed time.Duration) (bool, error),
 ) (p phase, err error) {
-	p.hasUsage = b.pid != 0
-	var first, now usage
-	if p.hasUsage {
-		if first, err = usageOf(b.pid); err != nil {
-			return p, err
-		}
+	if p.broker, err = startMeter(b.pid); err != nil {
+		return p, err
 	}
 	begin := time.Now()
 	load := rawload.StartSteady(ctx, b.connection.Dial,
@@ -42,9 +35,8 @@ func (b *compactionBench) phase(
 		if err = clierr.ErrInterrupted; wait.Sleep(ctx, compactionPoll) {
 			done, err = finished(time.Since(begin))
 		}
-		if p.hasUsage && err == nil {
-			now, err = usageOf(b.pid)
-			p.memoryPeak = max(p.memoryPeak, now.memory)
+		if err == nil {
+			err = p.broker.sample()
 		}
 		if err == nil {
 			p.size, err = b.size(ctx)
@@ -53,7 +45,7 @@ func (b *compactionBench) phase(
 			return fmt.Sprintf("measuring: %v, %v of log", time.Since(begin).Round(time.Second), p.size)
 		})
 	}
-	p.elapsed, p.cpu = time.Since(begin), now.cpu-first.cpu
+	p.elapsed = time.Since(begin)
 	var loadErr error
 	p.latencies, loadErr = load.Stop()
 	if err == nil {
@@ -70,10 +62,6 @@ func (p *phase) row(name string, records int64) []any {
 		}
 		return units.QuantileMicros(p.latencies, quantile)
 	}
-	row := []any{name, float64(p.elapsed.Milliseconds()) / 1000, records, p.size, at(.5), at(.99),
-		at(1)}
-	if !p.hasUsage {
-		return append(row, nil, nil)
-	}
-	return append(row, units.ByteSize(p.memoryPeak), p.cpu.Seconds())
+	return []any{name, float64(p.elapsed.Milliseconds()) / 1000, records, p.size, at(.5), at(.99),
+		at(1), p.broker.cell(units.ByteSize(p.broker.memoryPeak)), p.broker.cell(p.broker.cpu.Seconds())}
 }

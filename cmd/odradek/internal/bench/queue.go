@@ -82,16 +82,8 @@ func (b *queueBench) check() error {
 			"and --batch between 1 and %d", queueBatchMax)
 	}
 	slices.Sort(b.backlogs)
-	_, err := b.usage()
+	_, err := usageOf(b.pid)
 	return err
-}
-
-// usage returns the broker's resource usage, or zero without --pid.
-func (b *queueBench) usage() (usage, error) {
-	if b.pid == 0 {
-		return usage{}, nil
-	}
-	return usageOf(b.pid)
 }
 
 func (b *queueBench) run(ctx context.Context) (*console.Table, error) {
@@ -164,7 +156,7 @@ type queuePhase struct {
 	records int64
 	elapsed time.Duration
 	// broker holds the broker's CPU time and peak memory during the phase.
-	broker usage
+	broker meter
 	// timed is set if the records carry their send times. mutex guards the latencies.
 	timed                bool
 	mutex                sync.Mutex
@@ -176,8 +168,8 @@ func (p *queuePhase) cells() []any {
 	if p.broker.cpu > 0 {
 		perCPU = int64(float64(p.records) / p.broker.cpu.Seconds())
 	}
-	if p.broker.memory > 0 {
-		memory = units.ByteSize(p.broker.memory)
+	if peak := max(p.broker.start.memory, p.broker.memoryPeak); peak > 0 {
+		memory = units.ByteSize(peak)
 	}
 	if len(p.confirmed) > 0 {
 		slices.Sort(p.confirmed)

@@ -172,13 +172,10 @@ func (l *queueLoad) drain(ctx context.Context) (*queuePhase, error) {
 
 // consume runs the workers until the queue is empty, for at most limit.
 func (l *queueLoad) consume(ctx context.Context, phase *queuePhase, limit time.Duration) error {
-	sample := func() time.Duration {
-		now, err := l.usage()
-		l.fail("--pid", err)
-		phase.broker.memory = max(phase.broker.memory, now.memory)
-		return now.cpu
-	}
-	cpu, accepted, began := sample(), l.accepted.Load(), time.Now()
+	var err error
+	phase.broker, err = startMeter(l.pid)
+	l.fail("--pid", err)
+	accepted, began := l.accepted.Load(), time.Now()
 	polling, stop := context.WithTimeout(ctx, limit)
 	defer stop()
 	var workers sync.WaitGroup
@@ -191,11 +188,11 @@ func (l *queueLoad) consume(ctx context.Context, phase *queuePhase, limit time.D
 		})
 	}
 	for wait.Sleep(polling, memoryPoll) {
-		sample()
+		l.fail("--pid", phase.broker.sample())
 	}
 	workers.Wait()
 	phase.records, phase.elapsed = l.accepted.Load()-accepted, time.Since(began)
-	phase.broker.cpu = sample() - cpu
+	l.fail("--pid", phase.broker.sample())
 	if failure := l.failure.Load(); failure != nil {
 		return *failure
 	}

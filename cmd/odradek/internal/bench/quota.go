@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/bench/rawload"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
@@ -157,10 +157,8 @@ func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
 	rows := &console.Table{Columns: []string{"greedy client", "bytes per second", "others p50 us",
 		"others p99 us"}}
 	for _, p := range phases {
-		slices.Sort(p.p50s)
-		slices.Sort(p.p99s)
-		rows.Add(p.name, int64(float64(p.bytes)/p.elapsed.Seconds()), p.p50s[b.rounds/2],
-			p.p99s[b.rounds/2])
+		rows.Add(p.name, int64(float64(p.bytes)/p.elapsed.Seconds()),
+			measure.UpperMedian(p.p50s), measure.UpperMedian(p.p99s))
 	}
 	return rows, nil
 }

@@ -79,11 +79,8 @@ func (b *recordsBench) check() error {
 	case b.bytes < b.batch*units.ByteSize(b.connections):
 		return clierr.Usagef("--bytes must allow at least one batch of %v per connection", b.batch)
 	}
-	if b.pid != 0 {
-		_, err := usageOf(b.pid)
-		return err
-	}
-	return nil
+	_, err := usageOf(b.pid)
+	return err
 }
 
 func (b *recordsBench) run(ctx context.Context) (*console.Table, error) {
@@ -140,12 +137,9 @@ type counters struct{ bytes, requests atomic.Int64 }
 // phase runs do on all workers concurrently and adds the result to rows.
 func (b *recordsBench) phase(ctx context.Context, rows *console.Table, name string,
 	do func(ctx context.Context, p *recordsWorker, done *counters) error) error {
-	var before, after usage
-	var err error
-	if b.pid != 0 {
-		if before, err = usageOf(b.pid); err != nil {
-			return err
-		}
+	broker, err := startMeter(b.pid)
+	if err != nil {
+		return err
 	}
 	done, begin, ended := &counters{}, time.Now(), make(chan error, len(b.workers))
 	for _, p := range b.workers {
@@ -161,14 +155,11 @@ func (b *recordsBench) phase(ctx context.Context, rows *console.Table, name stri
 	}
 	elapsed := time.Since(begin).Seconds()
 	bytes, requests := done.bytes.Load(), done.requests.Load()
-	row := []any{name, float64(int64(elapsed*1000)) / 1000, units.ByteSize(bytes), requests,
-		units.ByteSize(float64(bytes) / elapsed), int64(float64(requests) / elapsed)}
-	if b.pid == 0 {
-		rows.Add(append(row, nil)...)
-		return nil
+	if err := broker.sample(); err != nil {
+		return err
 	}
-	if after, err = usageOf(b.pid); err == nil {
-		rows.Add(append(row, (after.cpu - before.cpu).Seconds())...)
-	}
-	return err
+	rows.Add(name, float64(int64(elapsed*1000))/1000, units.ByteSize(bytes), requests,
+		units.ByteSize(float64(bytes)/elapsed), int64(float64(requests)/elapsed),
+		broker.cell(broker.cpu.Seconds()))
+	return nil
 }

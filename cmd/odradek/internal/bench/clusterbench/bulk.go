@@ -105,8 +105,9 @@ func (b *bulkBench) table(contenders []*measure.Contender[throughput]) (*console
 			rates, cores = append(rates, result.mibPerSecond), append(cores, result.cores)
 			fullISR = fullISR && result.fullISR
 		}
+		rate := measure.Median(rates)
 		if i == 0 {
-			baseline = median(rates)
+			baseline = rate
 		}
 		clusterCells := make([]any, 4)
 		if b.clusters[c] != nil {
@@ -114,11 +115,11 @@ func (b *bulkBench) table(contenders []*measure.Contender[throughput]) (*console
 			if err != nil {
 				return rows, err
 			}
-			clusterCells = []any{rounded(median(cores), 2), peak, fullISR,
-				rounded(medianOf(c.Results, throughput.cpuSecondsPerGiB), 2)}
+			clusterCells = []any{rounded(measure.Median(cores), 2), peak, fullISR,
+				rounded(c.Median(throughput.cpuSecondsPerGiB), 2)}
 		}
-		rows.Add(append([]any{c.Name, rounded(median(rates), 1), rounded(slices.Min(rates), 1),
-			rounded(slices.Max(rates), 1), rounded(baseline/median(rates), 2)}, clusterCells...)...)
+		rows.Add(append([]any{c.Name, rounded(rate, 1), rounded(slices.Min(rates), 1),
+			rounded(slices.Max(rates), 1), rounded(baseline/rate, 2)}, clusterCells...)...)
 	}
 	return rows, nil
 }

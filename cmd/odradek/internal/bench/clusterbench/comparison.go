@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -145,18 +144,4 @@ func (o *comparison[R]) alternate(ctx context.Context, r *run,
 		}
 	}
 	return nil
-}
-
-// medianOf returns the median of one figure of the results.
-func medianOf[R any](results []R, figure func(R) float64) float64 {
-	var values []float64
-	for _, result := range results {
-		values = append(values, figure(result))
-	}
-	return median(values)
-}
-
-func median(values []float64) float64 {
-	sorted := slices.Sorted(slices.Values(values))
-	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }

@@ -204,7 +204,7 @@ func (b *latencyBench) table(contenders []*measure.Contender[phaseLatencies],
 	disk *measure.Contender[phaseLatencies]) *console.Table {
 	rows := &console.Table{Columns: []string{"measured", "phase", "p50 us", "p99 us", "max us",
 		"p99 ratio", "cpu us per request", "requests per second", "full isr"}}
-	diskP99 := medianOf(disk.Results, func(l phaseLatencies) float64 { return l[quiet].p99 })
+	diskP99 := disk.Median(func(l phaseLatencies) float64 { return l[quiet].p99 })
 	for _, c := range contenders {
 		for _, phase := range latencyPhases {
 			if _, measured := c.Last()[phase]; !measured {
@@ -219,10 +219,10 @@ func (b *latencyBench) table(contenders []*measure.Contender[phaseLatencies],
 			}
 			var cpuCell, rateCell, isrCell any
 			if c != disk {
-				cpuCell, rateCell, isrCell = int64(median(cpu)), int64(slices.Min(rates)), fullISR
+				cpuCell, rateCell, isrCell = int64(measure.Median(cpu)), int64(slices.Min(rates)), fullISR
 			}
-			rows.Add(c.Name, phase, int64(median(p50)), int64(median(p99)), int64(slowest),
-				rounded(median(p99)/diskP99, 2), cpuCell, rateCell, isrCell)
+			rows.Add(c.Name, phase, int64(measure.Median(p50)), int64(measure.Median(p99)), int64(slowest),
+				rounded(measure.Median(p99)/diskP99, 2), cpuCell, rateCell, isrCell)
 		}
 	}
 	return rows

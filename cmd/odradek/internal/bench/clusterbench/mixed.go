@@ -140,18 +140,18 @@ func mixedTable(contenders []*measure.Contender[mixedPhases]) *console.Table {
 		}
 		add := func(replay bool, results []mixedResult, replayCells ...any) {
 			rows.Add(append([]any{c.Name, replay,
-				rounded(medianOf(results, func(r mixedResult) float64 { return r.endToEnd.mean }), 2),
-				medianOf(results, func(r mixedResult) float64 { return r.endToEnd.p50 }),
-				medianOf(results, p99),
-				medianOf(results, func(r mixedResult) float64 { return r.producerP99 }),
-				rounded(medianOf(results, func(r mixedResult) float64 { return r.tailRate }), 1),
+				rounded(measure.MedianOf(results, func(r mixedResult) float64 { return r.endToEnd.mean }), 2),
+				measure.MedianOf(results, func(r mixedResult) float64 { return r.endToEnd.p50 }),
+				measure.MedianOf(results, p99),
+				measure.MedianOf(results, func(r mixedResult) float64 { return r.producerP99 }),
+				rounded(measure.MedianOf(results, func(r mixedResult) float64 { return r.tailRate }), 1),
 			}, replayCells...)...)
 		}
 		add(false, without, nil, nil, nil)
 		add(true, with,
-			rounded(medianOf(with, func(r mixedResult) float64 { return r.replayRate }), 1),
-			rounded(100*medianOf(with, func(r mixedResult) float64 { return r.replayShare }), 0),
-			rounded(medianOf(with, p99)/medianOf(without, p99), 2))
+			rounded(measure.MedianOf(with, func(r mixedResult) float64 { return r.replayRate }), 1),
+			rounded(100*measure.MedianOf(with, func(r mixedResult) float64 { return r.replayShare }), 0),
+			rounded(measure.MedianOf(with, p99)/measure.MedianOf(without, p99), 2))
 	}
 	return rows
 }

@@ -183,12 +183,12 @@ func (b *replayBench) table(contenders []*measure.Contender[firstReads]) *consol
 			}
 			clusterCells := make([]any, 3)
 			if b.clusters[c] != nil {
-				clusterCells = []any{rounded(medianOf(c.Results, cpu), 3),
-					rounded(medianOf(first, cpu)/medianOf(c.Results, cpu), 2),
-					rounded(medianOf(c.Results, cached), 0)}
+				clusterCells = []any{rounded(c.Median(cpu), 3),
+					rounded(measure.MedianOf(first, cpu)/c.Median(cpu), 2),
+					rounded(c.Median(cached), 0)}
 			}
-			rows.Add(append([]any{c.Name, source, rounded(medianOf(c.Results, rate), 1),
-				rounded(medianOf(first, rate)/medianOf(c.Results, rate), 2)}, clusterCells...)...)
+			rows.Add(append([]any{c.Name, source, rounded(c.Median(rate), 1),
+				rounded(measure.MedianOf(first, rate)/c.Median(rate), 2)}, clusterCells...)...)
 		}
 	}
 	return rows

@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/cmd/internal/measure"
 	"odradek/cmd/odradek/internal/bench/rawload"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
@@ -139,28 +140,36 @@ type uploadLatency struct {
 	uploadedMiBPerSecond float64
 }
 
+func (l uploadLatency) String() string {
+	return fmt.Sprintf("p50 %.2f ms, p99 %.2f ms, uploaded %.1f MiB/s",
+		l.p50/1e3, l.p99/1e3, l.uploadedMiBPerSecond)
+}
+
 // compareLatency alternates between untiered and tiered topics.
 func (b *tieredBench) compareLatency(ctx context.Context, c *cluster) error {
-	results := map[bool][]uploadLatency{}
-	for round := range b.rounds {
-		for _, tiered := range []bool{round%2 == 1, round%2 == 0} {
-			name := map[bool]string{false: "untiered", true: "tiered"}[tiered]
-			l, err := b.produce(ctx, c, topic{fmt.Sprint(name, "-", round+1), 1}, tiered)
-			if err != nil {
-				return err
-			}
-			c.run.progress("round %d of %d: %s: p50 %.2f ms, p99 %.2f ms, uploaded %.1f MiB/s", round+1,
-				b.rounds, name, l.p50/1e3, l.p99/1e3, l.uploadedMiBPerSecond)
-			results[tiered] = append(results[tiered], l)
+	untiered := &measure.Contender[uploadLatency]{Name: "untiered"}
+	tiered := &measure.Contender[uploadLatency]{Name: "tiered"}
+	order := []*measure.Contender[uploadLatency]{untiered, tiered}
+	for _, side := range order {
+		side.Turn = func(ctx context.Context) (uploadLatency, error) {
+			name := fmt.Sprint(side.Name, "-", len(side.Results)+1)
+			return b.produce(ctx, c, topic{name, 1}, side == tiered)
 		}
 	}
+	for round := range b.rounds {
+		label := fmt.Sprintf("round %d of %d", round+1, b.rounds)
+		if err := measure.Round(ctx, c.run.progress, label, order...); err != nil {
+			return err
+		}
+		slices.Reverse(order)
+	}
 	add := func(name string, of func(uploadLatency) float64) {
-		b.add(name, medianOf(results[true], of), medianOf(results[false], of), "untiered")
+		b.add(name, tiered.Median(of), untiered.Median(of), "untiered")
 	}
 	add("produce p50 us", func(l uploadLatency) float64 { return l.p50 })
 	add("produce p99 us", func(l uploadLatency) float64 { return l.p99 })
 	b.add("upload mib per second",
-		medianOf(results[true], func(l uploadLatency) float64 { return l.uploadedMiBPerSecond }),
+		tiered.Median(func(l uploadLatency) float64 { return l.uploadedMiBPerSecond }),
 		mibPerSecond(int64(b.fill), time.Second), "--fill")
 	return nil
 }
@@ -262,7 +271,7 @@ func (b *tieredBench) compareReads(ctx context.Context, c *cluster) error {
 			"%.0f MiB/s", round+1, b.rounds, read.mibPerSecond, read.cpuSecondsPerGiB, download)
 		reads, downloads = append(reads, read.mibPerSecond), append(downloads, download)
 	}
-	b.add("cold read mib per second", median(reads), median(downloads),
+	b.add("cold read mib per second", measure.Median(reads), measure.Median(downloads),
 		units.Plural(int64(b.parallel), "parallel download"))
 	after, err := c.memoryAfterRead(ctx, large)
 	if err != nil {
