@@ -1,9 +1,14 @@
 package main
 
-import "testing"
+import (
+	"testing"
+
+	"odradek/internal/testing/suite"
+)
 
 // The range ends with an aborted record, whose marker follows the last stable offset.
 func TestConsumeDoesNotWaitForAnOpenTransaction(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	defer b.stop(t)
