@@ -30,6 +30,8 @@ const (
 // Monitor logs the cause of a shard's long waits. It samples the shard's state and changes none of
 // it, so it costs the data path nothing and does not alter a simulated run. Its methods are called
 // on the shard's thread, between tasks.
+//
+// Sampling keeps timers off the data path, but a long wait is logged 1 to 2 s late.
 type Monitor struct {
 	shard *Shard
 	// checked is the time of the previous Check.

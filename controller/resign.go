@@ -12,6 +12,10 @@ import (
 
 // resigns reports whether a request announces that a follower will delete its corrupt log. Such a
 // request has an empty ISR and the recovery state RECOVERING. Another broker must be the leader.
+//
+// The follower must first leave the ISR and the ELR in a new leader epoch, and this request saves
+// it from waiting for the next election. An Apache Kafka controller rejects the request, which
+// delays the repair.
 func resigns(from kafka.BrokerID, p *image.Partition,
 	proposed *kmsg.AlterPartitionRequestTopicPartition) bool {
 	return len(proposed.NewISR)+len(proposed.NewEpochISR) == 0 &&

@@ -23,6 +23,10 @@ import (
 // Whenever a partition has no leader, replicas outside the ISR and the ELR report their logs too,
 // so that an unclean election does not prefer an empty log to a complete one.
 //
+// Apache Kafka 4.4 has no request for these reports. Replicas send them in AlterPartition, so the
+// controller needs no credentials for broker listeners. A replica whose broker has not registered
+// RecoveryFeature is not compared.
+//
 // Source: KIP-966, "Unclean Recovery". Apache Kafka 4.4 elects the last candidate instead.
 
 // RecoveryTimeout is how long unclean recovery waits for the reports of replicas other than the

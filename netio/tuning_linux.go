@@ -19,6 +19,8 @@ const (
 	// packets with a timer. Pacing is useless on loopback, where a timer per 64 KiB quadruples the CPU
 	// cost of a fetch. Local connections therefore use unpacedAlgorithm, which is available to every
 	// user on every kernel.
+	//
+	// Limiting the send buffer instead, as Apache Kafka does, would also slow distant consumers.
 	pacedAlgorithm   = "bbr"
 	unpacedAlgorithm = "reno"
 	// segmentsPerBuffer is the number of TCP segments that a send buffer should hold. A receiver

@@ -11,6 +11,8 @@ var ErrIncompatible error = manifest.ErrIncompatible
 // original. The store keeps that changelog, so the call must stay in the code. It deploys by
 // rolling restart.
 //
+// Nothing is copied, and instances with either name can run in one group.
+//
 // Some steps derive further names from theirs, such as <name>-timers, and each needs its own call.
 // The error of [App.Run] lists the calls.
 func (t *Topology) RenameStore(original, name string) { t.builder.Rename(true, original, name) }

@@ -123,6 +123,9 @@ func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
 // its state, and a static quorum has no directory IDs to detect such a loss. So this node requests
 // no votes while it lacks a batch that any voter reports as committed, and none from a voter that
 // has lost its log. These two rules prevent only elections that could lose committed records.
+//
+// Apache Kafka counts the vote of an empty voter. Here, three static voters hold no election while
+// one is down and another is empty.
 func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 	for _, v := range q.Voters() {
 		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {

@@ -17,6 +17,9 @@ import (
 // which starts a new generation. Nodes of different generations reject each other. The epoch is
 // durable and part of every message, so detecting a fork needs neither a high watermark nor a new
 // field.
+//
+// A new cluster ID would also separate the branches, but clients and surviving brokers would reject
+// it. Epochs have 31 bits, so a cluster can be forked only a few hundred times.
 
 // GenerationGap is the minimum distance between epochs of different generations.
 const GenerationGap = 1 << 20

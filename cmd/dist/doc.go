@@ -18,5 +18,8 @@
 // They come from u-root and are built as one binary in a separate module (files/shell.mod), so
 // Odradek does not depend on them.
 //
+// Compose files and Testcontainers start brokers with such scripts. The shell adds 4 MB, whereas a
+// base image would need regular updates.
+//
 // Read main.go first, then tree.go.
 package main

@@ -12,6 +12,10 @@ import (
 //
 //	leader     | on disk ... | read | read ahead | on disk ... | cached while memory lasts |
 //	follower   | on disk ...                                                    | recent |
+//
+// Eviction works for every batch size. Direct I/O would save a follower's copy, but little CPU
+// time, and an append would wait for the device. Segment files are not recycled, because recovery
+// could not tell their stale batches from new ones.
 
 const (
 	// readAheadReads is the size of a read-ahead as a multiple of the read before it, up to

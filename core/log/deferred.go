@@ -18,6 +18,8 @@ import (
 // Until the directory is durable, the log's States are marked as deferred. Their durable point is
 // offset 0 and even large batches are journaled whole, so recovery needs nothing from the
 // directory: see recover_deferred.go.
+//
+// Creating all directories and calling syncfs once would also wait for other programs' writes.
 
 // CreateDeferred is like Create, but creates the log's directory at its first append. Concurrent
 // calls share one journal commit, and sync nothing else.

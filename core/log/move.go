@@ -23,6 +23,9 @@ import (
 //	commit a Delete in the source's journal  the target
 //	resume appends
 //
+// Apache Kafka instead appends the batches to a future replica. Copying files writes the data once,
+// and the replica keeps its role and pending requests, but a restart repeats the whole copy.
+//
 // The name of an incomplete copy ends in -delete, so Apache Kafka and Odradek 0.2 also remove it at
 // startup.
 const (

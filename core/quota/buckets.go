@@ -19,6 +19,10 @@ const (
 // Buckets is one shard's table of buckets. Every shard has a copy of each bucket, and charges it
 // with its own usage and the Usage that other shards report. A quota therefore applies to the whole
 // node, however its connections are spread, and no request waits for another shard.
+//
+// An equal share per shard would limit a connection to a fraction of its quota, and a shared
+// counter would be nondeterministic. Shards can overdraw until a report arrives, and repay it
+// later.
 type Buckets struct {
 	window, mutationWindow Window
 	byKey                  map[Key]*Bucket

@@ -11,6 +11,9 @@
 //
 // Without a dead-letter topic, Archiving is skipped. Acquired is never stored.
 //
+// One state write is in flight at a time, and is retried until it succeeds or is fenced. Concurrent
+// acknowledgements share it. No record is redelivered while the share coordinator is unavailable.
+//
 // Invariants:
 //   - The spans (runs of records in the same state) are sorted and cover every offset from the
 //     start offset to the end offset once.

@@ -93,6 +93,9 @@ const NoError = "no reason"
 
 // Text describes the note in one line, without its time and node. It rounds durations, escapes
 // control characters and shortens very long names.
+//
+// Formatting only here keeps trace hashes and JSON exact, and a new event or rule needs no
+// formatting of its own. In return, durations and long names must be recognized by their form.
 func (n Note) Text() string { return readable.Line(n.exactText()) }
 
 func (n Note) exactText() string {

@@ -13,6 +13,9 @@ import (
 // Apache Kafka nodes heartbeat every 2 s and pause for garbage collection, so they need longer
 // timeouts than Odradek nodes. Unless a timeout is configured explicitly, they get these defaults
 // from Kafka.
+//
+// The features that a broker has registered select its timeout, because a new controller needs it
+// before the first heartbeat.
 const (
 	kafkaSessionTimeout = config.SlowSessionMs * time.Millisecond
 	kafkaFetchTimeout   = 2 * time.Second

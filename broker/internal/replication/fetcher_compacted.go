@@ -56,6 +56,10 @@ func (f *fetched) isAdmitted(b batch.Batch) bool {
 
 // leaderExpiredEnd requests the leader's ExpiredEndOffset. If the leader ignores the tag, any
 // of its tombstones or markers may have expired, so the result is math.MaxInt64.
+//
+// The follower has to request it: a gap does not show whether it held a tombstone, and a cleaner
+// cannot know of every stale replica. The offset is neither stored nor replicated, so a leader's
+// restart can cause needless re-replication.
 func (f *fetched) leaderExpiredEnd(t *task.Task) (end kafka.Offset, ok bool) {
 	p := kmsg.NewOffsetForLeaderEpochRequestTopicPartition()
 	p.Partition = int32(f.hosted.Partition.Partition)

@@ -15,6 +15,9 @@ import (
 // bandwidth-delay product. On a local network the window is below the default fetch sizes, so the
 // defaults apply: a larger response would only delay other partitions.
 //
+// Pipelined fetches would need a private tag for the flushed offset. With one request in flight,
+// that is the fetch offset, which any leader understands.
+//
 // The network delay cannot be measured with a long poll. The request after a large response is
 // therefore a probe, whose maximum wait is only a fraction of the delay.
 //

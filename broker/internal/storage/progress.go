@@ -15,6 +15,8 @@ import (
 // periodically, decides which directories are stalled (stall.go), and passes the result to the
 // other shards with the next check. A shard that does not respond, for example because it is stuck
 // in a system call, counts as blocked.
+//
+// Unlike a deadline on each I/O operation, these checks add no timer or wrapper to the data path.
 
 const (
 	// checksPerTimeoutMin and checkIntervalMax set the resolution of log.dir.stall.timeout.ms.

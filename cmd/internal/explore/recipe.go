@@ -19,6 +19,9 @@ import (
 
 // Recipe determines a run: a seed with the options of `odradek sim run`, and the branches that
 // diverge from it.
+//
+// Go cannot take a snapshot of running coroutines, so every branch replays its prefix from the
+// seed. A finding is therefore a few lines, which replay and shrink like a seed.
 type Recipe struct {
 	Seed     uint64 `json:"seed"`
 	Nodes    int    `json:"nodes"`

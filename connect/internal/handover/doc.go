@@ -5,6 +5,9 @@
 // offsets, deletes the originals, and records where they went. That transaction excludes changes of
 // the connector in the peer, so the peer cannot start from offsets that are leaving.
 //
+// Runs and workers do not share an offset topic, because the open transaction of a killed run would
+// delay all its readers.
+//
 // A name does not identify a connector: one that uses other topics is left alone (identity.go).
 //
 // A run yields to any successor. A worker's connector yields only once an operator has stopped or

@@ -27,6 +27,9 @@ type Options struct {
 
 // New returns a transport that sends requests only to the hosts that access allows. The caller must
 // not replace its Proxy function, which enforces that.
+//
+// It reads the proxy variables with httpproxy, because net/http reads them once per process, which
+// tests cannot vary.
 func New(access connect.Access, o Options) (_ *http.Transport, err error) {
 	choose := httpproxy.FromEnvironment().ProxyFunc()
 	if o.Proxy != nil {

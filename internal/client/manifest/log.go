@@ -24,6 +24,9 @@ const ErrFormat gateway.PermanentError = "unreadable manifest"
 // writes that offset into its manifest as the revision. If another writer was faster, the record
 // lands at a later offset, and all readers ignore it. Each record has a unique key, so that
 // compaction keeps them all.
+//
+// The log costs a topic per application. Offset metadata could not replace it, because it expires
+// with the offsets and holds only 4 kB.
 type Log struct {
 	Gateway     gateway.Gateway
 	Application string

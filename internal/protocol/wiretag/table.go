@@ -23,6 +23,8 @@ const (
 	Conditions = 10_002
 	// Tiers is in a partition of a DescribeLogDirs response, and holds a varint for each size of
 	// dirstate.Tiers.
+	//
+	// Sizes and reassignment estimates thus need no credentials for the object store.
 	Tiers = 10_003
 
 	// StoredKeys is in an upsertion of an AlterUserScramCredentials request. It holds the StoredKey

@@ -4,6 +4,9 @@
 // are compiled to descriptors, from which the canonical text is printed. Imports come only from the
 // source's references and from the built-in files.
 //
+// Both forms thus get the same ID. The text is the output of protoprint, so TestText pins it across
+// upgrades of that library.
+//
 // A record names its message by position, so no form of a schema changes the order of messages. As
 // in a descriptor, the entry type of a map field has a position too.
 //

@@ -3,5 +3,8 @@
 // to administrators in DescribeLogDirs responses. Apache Kafka ignores the field, as do Odradek 0.3
 // and earlier.
 //
+// Only the controller can know which replica is healthy. Reporting such a directory as offline
+// instead would stop its reads and deletions until a restart.
+//
 // The package is deterministic. See docs/operate/disks.md.
 package dirstate

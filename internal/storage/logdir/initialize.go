@@ -19,6 +19,8 @@ import (
 // markerName is the empty file that Initialize creates to mark a directory as initialized.
 // Initialize cannot write meta.properties, because the node may first have to request its cluster
 // ID and node ID.
+//
+// Apache Kafka therefore cannot start on the directory before an Odradek node has.
 const markerName = "odradek.initialized"
 
 // IsInitialized reports whether a node or Initialize has used the directory.

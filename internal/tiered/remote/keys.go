@@ -31,6 +31,9 @@ func SharesDirectory(a, b kafka.TopicID) bool {
 
 // RestoredID returns an ID for a restored topic. It differs from the original, because the topic
 // may have lost records and will reuse their offsets, but has the same TopicPrefix.
+//
+// No object is therefore copied, and the topic's config needs no pointer to the objects, which
+// tools would copy to other topics. Applications that store topic IDs see a recreated topic.
 func RestoredID(original kafka.TopicID, random uint64) kafka.TopicID {
 	id := original
 	binary.BigEndian.PutUint32(id[directoryBytes:], uint32(random))

@@ -21,6 +21,9 @@ type Format interface {
 
 // Numbered is a Format whose payloads identify fields by numbers. A reader with an older schema
 // takes a renumbered field for another, and no compatibility level forbids that.
+//
+// Confluent's converter numbers fields by position, so a dropped or omitted column renumbers the
+// rest. Here a new schema reads all versions of its subject, and a renamed column is a new field.
 type Numbered interface {
 	// Redefine is like Define, but keeps the numbers that the fields have in earlier versions of the
 	// message, and gives none of their numbers to another field. The first version takes precedence.

@@ -6,5 +6,8 @@
 // the reader send their requests through kgo instead, so kgo's consumer options have no effect, and
 // readers always fetch from the leader.
 //
+// Restores and event-time ordering need that position and lag. The cost is that readers have
+// neither fetch sessions nor truncation detection.
+//
 // This package is not simulated. The contract test and "odradek jepsen streams" cover it.
 package franz

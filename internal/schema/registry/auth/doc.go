@@ -2,6 +2,9 @@
 // credentials to a broker, and asks that broker which operations they permit on a topic. It never
 // evaluates an ACL itself.
 //
+// Subjects follow the ACLs of topics, because Apache Kafka's nodes could not read the ACLs of a new
+// resource type.
+//
 // Invariants:
 //   - A broker's decision is used for at most Lifetime.
 //   - An outage is never reported as a rejection or a denial.

@@ -14,6 +14,8 @@ var ownChallenge = regexp.MustCompile(`(?i)\brealm="odradek`)
 // identity is a transport that repeats a request with the user's credentials if an Odradek registry
 // asks for them. It keeps no verdict, because another server can take over the registry's address.
 // A request that has the console's configured credentials is never repeated.
+//
+// The extra request keeps a Kafka password from reaching any other registry.
 type identity struct {
 	next          http.RoundTripper
 	authorization string // empty without sign-in
