@@ -11,5 +11,5 @@
 // same response for a name whether or not the resource exists. An API without a table entry or a
 // check in this package is denied.
 //
-// Read guard.go first, and see docs/operate/authorization.md.
+// Read guard.go first, and see docs/internals/access-control.md.
 package authorize

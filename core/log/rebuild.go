@@ -18,7 +18,7 @@ import (
 
 // Apart from the segments, every file of a partition is derived from the batches or from the State.
 // A corrupt derived file is rebuilt in two phases: a scan that holds no lock, and a replacement
-// that holds the maintenance lock and reads nothing. docs/operate/corruption.md lists the files.
+// that holds the maintenance lock and reads nothing. docs/internals/integrity.md lists the files.
 
 // RebuiltFiles counts the corrupt or missing files that the logs of a home have rebuilt.
 type RebuiltFiles struct {

@@ -3,7 +3,7 @@
 //
 // A Lineage is derived from committed records alone. Nothing is added to the log, so it can also be
 // computed for a log written by Apache Kafka or by any Odradek release. Package quorum compares a
-// node's Lineage with those of its peers. See docs/operate/membership.md.
+// node's Lineage with those of its peers. See docs/internals/failures.md.
 //
 // A random ID in the log would not survive a snapshot by Apache Kafka. The comparison costs one or
 // two round trips per connection and epoch, and the Lineage a file write after commits.

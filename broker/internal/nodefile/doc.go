@@ -2,5 +2,5 @@
 // as meta.properties and quorum-state.
 //
 // A File keeps the contents that it last wrote, so the scrub can restore it from memory. It never
-// interprets the contents. See docs/operate/corruption.md.
+// interprets the contents. See docs/internals/integrity.md.
 package nodefile

@@ -20,5 +20,5 @@
 //   - Only three things wait for the store: a read of remote records, an unclean election, and a
 //     follower that is behind the leader's local log.
 //
-// Read manager.go first, then lead.go. See docs/operate/tiered-storage.md.
+// Read manager.go first, then lead.go. See docs/internals/tiering.md.
 package tiering

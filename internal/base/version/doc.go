@@ -9,5 +9,5 @@
 // In Debian's order, all of these sort after the release and before the next one, and commits sort
 // by time. The version must not reach deterministic code, where it would change trace hashes.
 //
-// docs/operate/operations.md lists the releases.
+// docs/operate/upgrade.md lists the releases.
 package version

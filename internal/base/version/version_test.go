@@ -35,11 +35,11 @@ func TestVersionOfABuild(t *testing.T) {
 }
 
 func TestTheManualListsTheRelease(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/operate/operations.md")
+	manual, err := os.ReadFile("../../../docs/operate/upgrade.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(Release) + ` \|`).Match(manual) {
-		t.Errorf("the table of versions in docs/operate/operations.md has no row for %s", Release)
+		t.Errorf("the table of versions in docs/operate/upgrade.md has no row for %s", Release)
 	}
 }

@@ -6,5 +6,5 @@
 // point after the log end is not enough either, because it can predate a truncation or belong to a
 // deleted topic of the same name.
 //
-// See "Missing records" in docs/operate/corruption.md.
+// See "Logs without a state" in docs/internals/integrity.md.
 package logholes

@@ -22,5 +22,5 @@
 //   - A writer never reuses the objects of a commit that may have failed.
 //   - The Writer of a manifest never decreases.
 //
-// Read manifest.go first, then bucket.go and orphans.go. See docs/operate/tiered-storage.md.
+// Read manifest.go first, then bucket.go and orphans.go. See docs/internals/tiering.md.
 package remote

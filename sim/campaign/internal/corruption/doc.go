@@ -2,5 +2,5 @@
 // missing files, invalid metadata records and appends by another program.
 //
 // A cluster must repair the corruption from another replica. A single node must recover or report
-// it, and must not lose records silently. See docs/operate/corruption.md.
+// it, and must not lose records silently. See docs/internals/integrity.md.
 package corruption

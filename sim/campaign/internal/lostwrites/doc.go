@@ -3,5 +3,5 @@
 //
 // No client check is relaxed. The node must repair itself, or refuse to start with an error that
 // names a remedy, and all replicas must end up with the same batches. The damage that no node can
-// detect is listed in limits.go. Read workload.go first. See docs/operate/corruption.md.
+// detect is listed in limits.go. Read workload.go first. See docs/internals/integrity.md.
 package lostwrites
