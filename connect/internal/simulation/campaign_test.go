@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -35,6 +36,9 @@ func TestCampaign(t *testing.T) {
 		if f := report.Failure; f != nil {
 			t.Errorf("seed %d violates %s: %v\n%sreplay: ODRADEK_SEED=%[1]d ODRADEK_EXPLAIN=1 "+
 				"go test ./connect/internal/simulation -run Campaign", seed, f.Rule, f, f.Detail)
+			if flag.Lookup("test.failfast").Value.String() == "true" {
+				return
+			}
 		} else if testing.Verbose() {
 			t.Logf("seed %d: hash %s, %v, %d commits",
 				seed, report.Hash, report.Simulated, report.Reached["commit.committed"])
