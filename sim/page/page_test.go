@@ -8,16 +8,17 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/story"
 	"odradek/sim/trace"
 )
 
-// written performs a short run and returns it with its page.
-func written(t *testing.T) (*Run, string) {
+// written performs a run and returns it with its page.
+func written(t *testing.T, seed uint64) (*Run, string) {
 	t.Helper()
-	result := campaign.Do(sim.Config{Seed: 42, Faults: campaign.Everything(), Swarm: true,
+	result := campaign.Do(sim.Config{Seed: seed, Faults: campaign.Everything(), Swarm: true,
 		Record: true})
 	run := &Run{Report: result.Report, Shape: result.Shape,
 		Events: story.Events(result.Report.Recording)}
@@ -43,7 +44,7 @@ func between(t *testing.T, page, begin, end string) string {
 
 // The page contains every event, and summing the time deltas restores the times.
 func TestPageHasTheEvents(t *testing.T) {
-	run, page := written(t)
+	run, page := written(t, 42)
 	var d data
 	text := between(t, page, `id="data">`, "</script>")
 	if err := json.Unmarshal([]byte(text), &d); err != nil {
@@ -66,7 +67,7 @@ func TestPageHasTheEvents(t *testing.T) {
 
 // Only a run with an analysis has one in its data, which is what makes the page show it.
 func TestPageHasTheAnalysis(t *testing.T) {
-	run, page := written(t)
+	run, page := written(t, suite.Size[uint64](42, 1))
 	if strings.Contains(between(t, page, `id="data">`, "</script>"), `"analysis":`) {
 		t.Error("a run without an analysis has one in its page")
 	}
@@ -96,7 +97,7 @@ func TestNamesAreReadable(t *testing.T) {
 
 // A page references no external resources.
 func TestPageIsOneFile(t *testing.T) {
-	_, page := written(t)
+	_, page := written(t, suite.Size[uint64](42, 1))
 	for _, mark := range []string{styleMark, scriptMark, dataMark, titleMark} {
 		if strings.Contains(page, mark) {
 			t.Errorf("%s was not replaced", mark)
@@ -111,7 +112,7 @@ func TestPageIsOneFile(t *testing.T) {
 
 // Browsers refuse to run the page unless its policy has the hashes of the exact inline texts.
 func TestPolicyAllowsScriptAndStyle(t *testing.T) {
-	_, page := written(t)
+	_, page := written(t, suite.Size[uint64](42, 1))
 	policy := between(t, page, `"Content-Security-Policy" content="`, `"`)
 	for _, want := range []string{
 		"default-src 'none';",
