@@ -12,8 +12,8 @@ import (
 func permissionsTable() string {
 	var out strings.Builder
 	out.WriteString("\n## Permissions\n\n" +
-		"The ACL operations that each API requires when an [authorizer](../authorization.md) is\n" +
-		"enabled, from `core/wire/rights.go`. The APIs at the end are available only on the\n" +
+		"The ACL operations that each API requires when an [authorizer](../operate/authorization.md)" +
+		" is\nenabled, from `core/wire/rights.go`. The APIs at the end are available only on the\n" +
 		"controller listener.\n\n" +
 		"| key | API | cluster | transactional ID | group | topic | alternative on the cluster |" +
 		" notes |\n|--:|---|---|---|---|---|---|---|\n")
