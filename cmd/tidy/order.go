@@ -73,7 +73,7 @@ const importOrder = `
 	internal/base/wait, netio/certs < internal/security/oauth;
 	internal/client/clientconfig, internal/security/oauth < internal/security/nodelogin;
 	core/telemetry < internal/telemetry/clientmetrics;
-	broker, netio, diskio/providers, internal/admin, internal/base/memlimit,
+	broker, netio, diskio/providers, internal/admin, internal/base/memlimit, internal/base/version,
 		internal/security/nodelogin, internal/storage/logdir, internal/telemetry/clientmetrics,
 		internal/tiered/objectstore < node;
 

@@ -246,6 +246,16 @@ func TestInternalLayers(t *testing.T) {
 	}
 }
 
+// The determinism rules do not inspect internal/base, which the broker may import.
+func TestBrokerCannotImportTheEnvironment(t *testing.T) {
+	o := parseOrder(importOrder)
+	for _, name := range []string{"memlimit", "version", "wait"} {
+		if o.allows("broker", "internal/base/"+name) {
+			t.Errorf("the broker may import %s, which depends on the machine or the build", name)
+		}
+	}
+}
+
 func TestCamelParts(t *testing.T) {
 	for name, want := range map[string]string{
 		"hw": "hw", "HW": "hw", "newHW": "new hw", "hwMark": "hw mark", "HTTPServer": "http server",
