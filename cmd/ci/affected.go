@@ -9,6 +9,11 @@ import (
 // buildFiles can affect every target.
 var buildFiles = []string{"go.mod", "go.sum", "Makefile", ".ci"}
 
+// museumDirs has the code that builds, provokes and detects the planted bugs.
+var museumDirs = []string{"sim", "jepsen/check", "jepsen/oracle", "cmd/museum",
+	"cmd/internal/explore", "cmd/internal/gotool", "cmd/internal/seedrun",
+	"internal/testing/requestfuzz", "internal/tiered/simobjects"}
+
 // inputs describes what a target runs. The import graph supplies the rest.
 type inputs struct {
 	// perPackage means that the target accepts PACKAGES.
@@ -40,7 +45,7 @@ var targetInputs = map[string]inputs{
 			"docs/guides/console.md"}},
 	"deploy":         {servers: true, tests: []string{"deploy"}},
 	"embedding":      {tests: []string{"node", "examples/wordcount"}},
-	"portable-tests": {tests: []string{"netio", "diskio", "node"}},
+	"portable-tests": {tests: []string{"netio", "diskio", "node"}, files: []string{"tools.mod"}},
 	"connectors": {servers: true,
 		tests: []string{"connect/postgres", "connect/s3", "connect/file", "internal/tiered/objectstore",
 			"internal/testing/testserver"},
@@ -119,7 +124,7 @@ func (i *impact) affectsServers() bool {
 // checkers can hide any bug, and selects all of them.
 func (i *impact) narrowMuseum(t *target) bool {
 	for dir := range i.edited {
-		if under(dir, "sim", "jepsen/check", "cmd/museum") {
+		if under(dir, museumDirs...) {
 			return true
 		}
 	}

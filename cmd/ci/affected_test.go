@@ -30,6 +30,8 @@ func TestAffectedTargets(t *testing.T) {
 		"client/a_test.go":              `package client; import _ "odradek/broker"`,
 		"app/a.go":                      `package app; import _ "odradek/client"`,
 		"app/a_test.go":                 `package app; const data = "../log/testdata/*.txt"`,
+		"app/b_test.go":                 `package app; const a, b = "sub/testdata/a", "f=../log/b.txt"`,
+		"app/sub/a.go":                  `package sub`,
 		"live/a_test.go":                `package live; const program = "odradek/cmd/odradek"`,
 		"sim/a.go":                      "package sim\nimport \"embed\"\n//go:embed *.js\nvar f embed.FS",
 		"sim/a.js":                      ``,
@@ -57,6 +59,11 @@ func TestAffectedTargets(t *testing.T) {
 		{name: "an untracked test", edit: "log/a_test.go", packages: "log", targets: "long* museum*"},
 		{name: "shared test data", edit: "log/testdata/a.txt",
 			packages: "app log", targets: "long* museum*"},
+		{name: "a subpackage's test data", edit: "app/sub/testdata/a",
+			packages: "app app/sub", targets: "long* museum*"},
+		{name: "a path in a setting", edit: "log/b.txt", packages: "app log", targets: "long* museum*"},
+		{name: "the museum's runner", edit: "cmd/internal/seedrun/a.go",
+			packages: "cmd/internal/seedrun", targets: "long* museum"},
 		{name: "an embedded file", edit: "sim/a.js",
 			packages: simulator, targets: "long* explore museum"},
 		{name: "a deleted embedded file", remove: "sim/a.js",
@@ -93,7 +100,7 @@ func TestAffectedTargets(t *testing.T) {
 // A path that has moved would silently stop selecting its target.
 func TestInputsExist(t *testing.T) {
 	for name, in := range targetInputs {
-		for _, path := range slices.Concat(in.tests, in.programs, in.files, buildFiles) {
+		for _, path := range slices.Concat(in.tests, in.programs, in.files, buildFiles, museumDirs) {
 			if _, err := os.Stat(filepath.Join("..", "..", path)); err != nil {
 				t.Errorf("an input of %s: %v", name, err)
 			}

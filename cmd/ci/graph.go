@@ -30,7 +30,7 @@ type node struct {
 
 type edges struct {
 	packages []string
-	// paths are the files and directories of literals that start with "../".
+	// paths are the files and directories of literals that start with "../" or name test data.
 	paths []string
 }
 
@@ -108,7 +108,8 @@ func (e *edges) scan(dir string, source []byte) {
 		if imported, ok := strings.CutPrefix(text, module+"/"); ok {
 			e.packages = append(e.packages, imported)
 		}
-		if strings.HasPrefix(text, "../") {
+		text = text[strings.LastIndex(text, "=")+1:] // the value of a flag or a setting
+		if strings.HasPrefix(text, "../") || strings.Contains(text, "/testdata") {
 			if wildcard := strings.IndexAny(text, "*%"); wildcard >= 0 {
 				text = path.Dir(text[:wildcard])
 			}
