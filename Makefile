@@ -28,7 +28,7 @@ FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
 TIME     := 5m
-SINCE    := main
+SINCE    ?= main
 PACKAGES :=
 FAILED   :=
 ONLY     :=
@@ -54,16 +54,19 @@ GO_BATCH := GOGC=300 $(GO)
 
 GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modules
 
+# The output of `go list`. Its failure stops make, because an empty list would test nothing.
+go-list = $(shell $(GO) list $(1))$(if $(filter-out 0,$(.SHELLSTATUS)),$(error $(2)))
+
 # PACKAGES as plain directories. The go command expands patterns, and reports a misspelled name.
-DIRS = $(if $(PACKAGES),$(patsubst odradek/%,%,$(shell $(GO) list -find $(addprefix ./,$(PACKAGES))) \
-	$(if $(filter-out 0,$(.SHELLSTATUS)),$(error PACKAGES must list directories of Go packages))))
+DIRS = $(if $(PACKAGES),$(patsubst odradek/%,%, \
+	$(call go-list,-find $(addprefix ./,$(PACKAGES)),PACKAGES must list directories of Go packages)))
 
 # Packages that need the race detector: those with a go statement or an import of sync, and the
 # packages below them. Simulations and the stream engine are exempt: they are single-threaded, only
 # their tests start goroutines, and they would take minutes.
 THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% odradek/streams/streamstest \
 	%/simulation, \
-	$(shell $(GO) list $(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) '$(CONCURRENT)' .))))))
+	$(call go-list,$(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) '$(CONCURRENT)' .)))),go list failed))
 RACE_PACKAGES = $(filter $(or $(addprefix odradek/,$(DIRS)),%),$(THREADED))
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 
@@ -407,7 +410,8 @@ LONG_BACKGROUND := race-build seeds explore museum
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))
 RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./cmd/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \
-	$(call flag,$(FAILED),-failed) $(call flag,$(LIST),-list) $(call flag,$(JSON),-json)
+	$(call flag,$(FAILED),-failed) $(call flag,$(LIST),-list) $(call flag,$(JSON),-json) \
+	$(if $(findstring i,$(firstword -$(MAKEFLAGS))),$(error omit -i: it would record failures as passes))
 
 gate:
 	@$(RUN_TIER) -foreground '$(SMOKE)' -background '$(STATIC) smoke-seeds'

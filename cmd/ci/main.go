@@ -59,8 +59,12 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if len(selected) == 0 && o.failed && len(targets) > 0 {
+		// Success would vouch for changes that were made after the last run.
+		return errors.New("no target is left to rerun; omit FAILED=1 to check the current tree")
+	}
 	if len(selected) == 0 {
-		fmt.Fprintln(stderr, "ci: no target needs to run")
+		fmt.Fprintf(stderr, "ci: the changes since %s affect no selected target\n", o.since)
 	}
 	if o.list && o.json {
 		return json.NewEncoder(stdout).Encode(selected)

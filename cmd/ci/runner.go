@@ -48,6 +48,10 @@ func (r *runner) run(ctx context.Context, selected []*target) error {
 			foreground = append(foreground, t)
 		}
 	}
+	// A run that is killed during the build must not leave the earlier results behind.
+	if err := saveResults(r.dir, r.all); err != nil {
+		return err
+	}
 	// The binary is built once, because it must not be replaced while another target runs it.
 	binary := &target{Name: "binary"}
 	if err := r.runTarget(ctx, binary); err != nil || binary.Status != passed {

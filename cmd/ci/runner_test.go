@@ -76,6 +76,17 @@ func TestRunContinuesAfterAFailureAndRerunsIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	expectRun(t, o, true, "a passed, b passed earlier, c passed earlier")
+	if err := run(t.Context(), o, io.Discard, io.Discard); err == nil {
+		t.Error("a rerun of no target succeeded")
+	}
+}
+
+func TestEarlierResultsAreDiscardedBeforeTheBuild(t *testing.T) {
+	o := newTier(t)
+	write(t, "Makefile", "binary:\n\t@! grep -s passed logs/ci/results.json\na b c:\n")
+	for range 2 {
+		expectRun(t, o, true, "a passed, b passed, c passed")
+	}
 }
 
 func TestBrokenBuildDiscardsEarlierResults(t *testing.T) {
