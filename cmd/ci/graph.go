@@ -120,7 +120,9 @@ func (e *edges) scan(dir string, source []byte) {
 
 // under reports whether name is one of the paths, or lies below one.
 func under(name string, paths ...string) bool {
-	return slices.ContainsFunc(paths, func(p string) bool { return strings.HasPrefix(name+"/", p+"/") })
+	return slices.ContainsFunc(paths, func(p string) bool {
+		return strings.HasPrefix(name+"/", p+"/")
+	})
 }
 
 // owner returns the closest package that contains a file.
