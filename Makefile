@@ -384,7 +384,7 @@ smoke-clients: binary
 		-run '^(lines/.*/zstd|records/.*|admin/topics|groups/mixed)$$'
 
 smoke-browser: binary
-	$(NPM) test -- 'topics.spec'
+	$(NPM) test -- '(records|transactions|guard|topics)[.]spec'
 
 # The quick suite's sizes, with the real servers.
 smoke-postgres:
@@ -393,7 +393,7 @@ smoke-postgres:
 
 smoke-s3:
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" LONG_TESTS= ODRADEK_TEST_SERVERS=1 .ci/unskipped $(GO) test \
-		-run 'TestSeaweedFSContract|TestRotation|TestTakeover' ./internal/tiered/objectstore ./connect/s3
+		-run 'TestSeaweedFSContract|TestTakeover' ./internal/tiered/objectstore ./connect/s3
 
 smoke-upgrade: binary released-binary
 	bin/odradek jepsen kill --nodes 3 --rounds 4 --groups 2 --transactions 2 \

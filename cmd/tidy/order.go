@@ -12,8 +12,8 @@ import (
 // everything that a may import. Names in the same comma-separated list may not import each other. A
 // name also covers its subpackages, unless they are listed separately.
 //
-// This is the architecture. Do not change it to make a build pass: a change here needs a row in
-// docs/internals/design.md.
+// This is the architecture. Do not change it to make a build pass: a change here must agree with
+// docs/internals/architecture.md.
 const importOrder = `
 	# The broker.
 	core/assert, core/kafka, internal/base
