@@ -52,8 +52,8 @@ func topicConfigsPage() string {
 }
 
 func groupConfigsPage() string {
-	return generatedNote + "# Consumer group settings\n\n" +
-		"These apply to groups that use the consumer protocol (KIP-848). Set them with\n\n" +
+	return generatedNote + "# Group settings\n\n" +
+		"These apply to consumer groups (KIP-848), share groups and streams groups. Set them with\n\n" +
 		"    odradek configs alter group GROUP NAME=VALUE\n\n" +
 		"The group need not exist yet. A group without an override uses the broker setting in the\n" +
 		"last column. The corresponding `min` and `max` broker settings limit the value.\n\n" +

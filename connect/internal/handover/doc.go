@@ -13,5 +13,5 @@
 // A run yields to any successor. A worker's connector yields only once an operator has stopped or
 // deleted it. The state of Java workers is copied, and never changed.
 //
-// Read claim.go first. See docs/guides/connect.md.
+// Read claim.go first. See docs/guides/connect-workers.md.
 package handover

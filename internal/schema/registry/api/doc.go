@@ -4,5 +4,5 @@
 //   - Every failure is a JSON object with an error code and a message.
 //   - With authentication, no response contains or describes a schema that its user may not read.
 //
-// Read routes.go first, then handler.go. See docs/guides/schemas.md.
+// Read routes.go first, then handler.go. See docs/reference/registry.md.
 package api

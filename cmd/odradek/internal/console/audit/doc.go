@@ -7,5 +7,5 @@
 //
 // What it must never do: log a form field that no Action lists, or a line of unbounded length.
 //
-// Read handler.go first. See docs/guides/console.md.
+// Read handler.go first. See docs/reference/console.md.
 package audit

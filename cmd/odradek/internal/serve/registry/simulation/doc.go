@@ -5,5 +5,5 @@
 //
 //	ODRADEK_SEED=1-200 go test ./cmd/odradek/internal/serve/registry/simulation -run Campaign
 //
-// Read run.go first. See docs/guides/schemas.md.
+// Read run.go first. See docs/reference/registry.md.
 package simulation
