@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/suite"
 )
 
 const (
@@ -63,7 +64,7 @@ func (u *tutorial) followBroker() {
 
 	u.runIfInstalled("kcat", allRecords)
 	u.runIfInstalled("kafka-topics.sh", `(?m)^orders$`)
-	u.check(broker.Stop(syscall.SIGINT, stepTimeout))
+	suite.NoError(u.t, broker.Stop(syscall.SIGINT, stepTimeout))
 }
 
 func (u *tutorial) followCluster() {
@@ -74,8 +75,8 @@ func (u *tutorial) followCluster() {
 	u.run(u.next("produce"), "")
 
 	pid, err := strconv.Atoi(u.awaitLog(cluster, `node 2 has PID (\d+)`)[1])
-	u.check(err)
-	u.check(syscall.Kill(pid, syscall.SIGKILL))
+	suite.NoError(u.t, err)
+	suite.NoError(u.t, syscall.Kill(pid, syscall.SIGKILL))
 
 	// The columns are topic, partition, leader, epoch, replicas and ISR.
 	describe := u.next("topics describe")
@@ -88,8 +89,8 @@ func (u *tutorial) followCluster() {
 	restart := u.awaitLog(cluster, `to restart it.*\n\s+(.*)\n`)[1]
 	node := u.start(restart, nodeReady)
 	u.awaitOutput(node, describe, `\A(orders\t\d\t\d\t\d+\t\d,\d,\d\t\d,\d,\d\t.*\n){3}\z`)
-	u.check(node.Stop(syscall.SIGINT, stepTimeout))
-	u.check(cluster.Stop(syscall.SIGINT, stepTimeout))
+	suite.NoError(u.t, node.Stop(syscall.SIGINT, stepTimeout))
+	suite.NoError(u.t, cluster.Stop(syscall.SIGINT, stepTimeout))
 }
 
 func (u *tutorial) followSimulation() {
@@ -110,9 +111,9 @@ type tutorial struct {
 func newTutorial(t *testing.T, binary string) *tutorial {
 	u := &tutorial{t: t, dir: t.TempDir(), port: freeClusterPort(t)}
 	bin := t.TempDir()
-	u.check(os.Symlink(binary, filepath.Join(bin, "odradek")))
+	suite.NoError(u.t, os.Symlink(binary, filepath.Join(bin, "odradek")))
 	_, err := os.Stat(filepath.Join(bin, "odradek"))
-	u.check(err)
+	suite.NoError(u.t, err)
 
 	// Nothing else is inherited, so no profile or variable can select another cluster.
 	u.env = []string{
@@ -122,7 +123,7 @@ func newTutorial(t *testing.T, binary string) *tutorial {
 	}
 
 	page, err := os.ReadFile(tutorialPage)
-	u.check(err)
+	suite.NoError(u.t, err)
 	addresses := strings.NewReplacer(
 		"127.0.0.1:9092", u.address(1),
 		"127.0.0.1:9093", u.address(2),
@@ -149,13 +150,6 @@ func newTutorial(t *testing.T, binary string) *tutorial {
 }
 
 func (u *tutorial) address(node int) string { return fmt.Sprint("127.0.0.1:", u.port+node-1) }
-
-func (u *tutorial) check(err error) {
-	u.t.Helper()
-	if err != nil {
-		u.t.Fatal(err)
-	}
-}
 
 // next returns the page's next command, which must contain the text.
 func (u *tutorial) next(text string) string {
@@ -195,7 +189,7 @@ func (u *tutorial) run(line, pattern string) {
 	u.t.Helper()
 	ctx, cancel := context.WithTimeout(u.t.Context(), stepTimeout)
 	defer cancel()
-	u.check(u.try(ctx, line, pattern))
+	suite.NoError(u.t, u.try(ctx, line, pattern))
 }
 
 // runIfInstalled runs the page's next command, which needs a program of another project.
@@ -222,7 +216,7 @@ func (u *tutorial) start(line, pattern string) server {
 	// SIGKILL would orphan the nodes of a cluster.
 	options := process.Options{Name: line, LogPath: logPath, OrphanSignal: syscall.SIGTERM}
 	started, err := process.Start(u.shell(context.Background(), "exec env "+line), options)
-	u.check(err)
+	suite.NoError(u.t, err)
 	u.t.Cleanup(func() {
 		_ = started.Stop(syscall.SIGTERM, stepTimeout) // it has exited, unless the test has failed
 	})
@@ -234,7 +228,7 @@ func (u *tutorial) start(line, pattern string) server {
 // awaitLog waits until a server's log matches the pattern, and returns the submatches.
 func (u *tutorial) awaitLog(s server, pattern string) (match []string) {
 	u.t.Helper()
-	u.check(s.Await(u.t.Context(), pollInterval, stepTimeout, func(context.Context) error {
+	err := s.Await(u.t.Context(), pollInterval, stepTimeout, func(context.Context) error {
 		log, err := os.ReadFile(s.logPath)
 		if err != nil {
 			return err
@@ -244,16 +238,18 @@ func (u *tutorial) awaitLog(s server, pattern string) (match []string) {
 			return fmt.Errorf("the log does not match %s", pattern)
 		}
 		return nil
-	}))
+	})
+	suite.NoError(u.t, err)
 	return match
 }
 
 // awaitOutput repeats a command until its stdout matches the pattern, while the server runs.
 func (u *tutorial) awaitOutput(s server, line, pattern string) {
 	u.t.Helper()
-	u.check(s.Await(u.t.Context(), pollInterval, stepTimeout, func(ctx context.Context) error {
+	err := s.Await(u.t.Context(), pollInterval, stepTimeout, func(ctx context.Context) error {
 		return u.try(ctx, line, pattern)
-	}))
+	})
+	suite.NoError(u.t, err)
 }
 
 // freeClusterPort returns a --port for which the client and controller ports of three nodes are
