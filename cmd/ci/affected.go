@@ -58,6 +58,10 @@ var targetInputs = map[string]inputs{
 		tests: []string{"sim/campaign", "streams/streamstest/internal/simulation",
 			"connect/internal/simulation", commandsDir + "serve/registry/simulation"}},
 	"explore": {programs: []string{commandsDir + "sim"}},
+	"simtest": {tests: []string{"sim/simtest", "examples/billing", "cmd/seededtest"}},
+	"applications": {programs: []string{commandsDir + "sim"},
+		tests: []string{"cmd/conformance/internal/applications"},
+		files: []string{"examples/billing/python", binaryDir + "/main.go"}},
 }
 
 var upgradeInputs = inputs{servers: true, tests: []string{"connect/internal/upgrade"},
