@@ -106,6 +106,7 @@ func (o *unitTests) importersOf(ctx context.Context, path string) ([]string, err
 	o.importers = map[string][]string{}
 	for _, p := range packages {
 		if strings.HasPrefix(p.ImportPath, "odradek/sim") ||
+			strings.HasPrefix(p.ImportPath, "odradek/internal/lab") ||
 			strings.HasPrefix(p.ImportPath, "odradek/cmd/museum") {
 			continue
 		}

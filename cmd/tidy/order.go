@@ -66,6 +66,7 @@ const importOrder = `
 	core/env < internal/tiered/simobjects;
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;
+	sim < internal/lab/invariants < sim/campaign, internal/lab < cmd;
 
 	# A real node, which links neither the simulator nor the command line.
 	internal/telemetry/logging, netio/certs < internal/nodeopts;
@@ -114,6 +115,7 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire;
+	sim/campaign < sim;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
 	internal/testing/testserver < internal/tiered/objectstore, internal/security/kerberos;

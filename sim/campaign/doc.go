@@ -19,7 +19,7 @@
 //	history, coverage, reserved   the recorded operations, expected topics and coverage sites
 //	rpc, metadatalog              request builders, error classes, offline metadata edits
 //	harness                       world, nodes, actors and failure reporting
-//	invariants                    continuous checks of the nodes' internal state
+//	inspection                    continuous checks of the nodes' state, errors and settings
 //	causes                        a fault behind every election, fencing and ISR shrink
 //	transitions                   what a run reaches, for guided search
 //	degradation                   causes of late responses, closed connections and rebalances

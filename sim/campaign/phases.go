@@ -6,6 +6,7 @@ import (
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/corruption"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/requests"
 	"odradek/sim/campaign/internal/scenarios"
 	"odradek/sim/campaign/internal/shape"
@@ -116,7 +117,7 @@ func (r *Run) runScenarios() {
 	if !h.Followed() {
 		r.runIndependentScenarios()
 	} else if r.checker != nil {
-		r.checker.CompareReplicas()
+		inspection.CompareReplicas(h, r.checker)
 	}
 	h.AwaitQuorum()
 	if r.checker != nil && h.World.Failure() == nil {
@@ -138,7 +139,7 @@ func (r *Run) runIndependentScenarios() {
 		scenarios.ImpairDisk(h)
 	}
 	if r.checker != nil {
-		r.checker.CompareReplicas()
+		inspection.CompareReplicas(h, r.checker)
 	}
 	scenarios.DamageBucket(h)
 	scenarios.IsolateBucket(h)

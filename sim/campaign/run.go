@@ -2,6 +2,7 @@ package campaign
 
 import (
 	"odradek/core/task"
+	"odradek/internal/lab/invariants"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/admin"
 	"odradek/sim/campaign/internal/badinput"
@@ -14,7 +15,7 @@ import (
 	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/lostwrites"
 	"odradek/sim/campaign/internal/modelcheck"
 	"odradek/sim/campaign/internal/queues"
@@ -64,13 +65,13 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	h.Corruption = r.bitRot
 	r.fileRot, r.nodeRot = corruption.NewFileRot(h), corruption.NewNodeFileRot(h)
 	r.cleanup = cleanup.New(h)
-	invariants.CheckSettings(h)
+	inspection.CheckSettings(h)
 	scenarios.MoveControllers(h)
 	scenarios.FailCallSites(h)
 	r.addClients()
 	degradation.Watch(h)
-	invariants.WatchResponses(h)
-	r.checker = invariants.Start(h)
+	inspection.WatchResponses(h)
+	r.checker = inspection.Start(h)
 	causes.Watch(h)
 	r.lostWrite = lostwrites.New(h, r.checker)
 	return r, nil

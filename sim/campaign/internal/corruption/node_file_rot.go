@@ -8,8 +8,8 @@ import (
 
 	"odradek/controller/raft"
 	"odradek/core/metadata/config"
+	"odradek/internal/lab/invariants"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/metadatalog"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
@@ -234,7 +234,7 @@ func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool
 	switch kind := draw.Below(8); {
 	case kind < 2 && len(state.contents()) > 0:
 		state.destroy(n, draw)
-		checker.QuorumStateLost(n)
+		checker.QuorumStateLost(n.Node)
 	case !recoverable || len(logs) == 0:
 	case kind < 5 && findsVoters:
 		anyOf(draw, logs).flip(n, draw)
@@ -243,7 +243,7 @@ func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool
 	case findsVoters:
 		n.Disk().RemoveAll(metadatalog.Dir)
 		noteFault(n, "loses", metadatalog.Dir)
-		checker.QuorumStateLost(n)
+		checker.QuorumStateLost(n.Node)
 	}
 	return restored
 }

@@ -14,7 +14,7 @@ import (
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
@@ -101,7 +101,7 @@ func (s *scenario) remount() {
 		!follower.StartsWithout(leader) {
 		return
 	}
-	o := clients.AddTopicOwner(r, "remounter", invariants.UncleanTopic)
+	o := clients.AddTopicOwner(r, "remounter", inspection.UncleanTopic)
 	o.Do("the topic is created", func(t *task.Task) { o.Create(t, false, 1, leader, follower) })
 	o.Await("the topic is known", func(*image.Partition) bool { return true })
 	s.move(replica{node: follower, topic: o.Topic.Name}, s.target)

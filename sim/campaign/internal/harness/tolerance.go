@@ -9,7 +9,7 @@ import (
 
 // Tolerates reports whether a client of a cluster must tolerate an error. In a steady period (see
 // steady_state.go), a client tolerates only the errors that its own stale metadata or a topic with
-// too few replicas can cause. invariants.WatchResponses verifies that such an error really has one
+// too few replicas can cause. inspection.WatchResponses verifies that such an error really has one
 // of those causes.
 func (r *Run) Tolerates(code kafka.ErrorCode) bool {
 	if r.Shape.Nodes < 2 || !rpc.IsTransientInCluster(code) {

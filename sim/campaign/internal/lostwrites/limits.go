@@ -89,7 +89,7 @@ func (w *Workload) onBoot(n *harness.Node, world *env.World) {
 			w.caughtUp == nil && (isJournalEnd(n.Disk(), b) || w.mayBeInLastCommit(i, b)) {
 			b.Restore()
 		} else if isQuorumState(b) {
-			w.checker.QuorumStateLost(n)
+			w.checker.QuorumStateLost(n.Node)
 		}
 	}
 	w.noteVisible()
@@ -106,7 +106,7 @@ func (w *Workload) loseJournalEnd() {
 	r.Sometimes("campaign: a node loses its last commit undetectably", true)
 	r.Heal()
 	n.PowerLoss()
-	w.caughtUp = w.checker.DiskRestored(n, false)
+	w.caughtUp = w.checker.DiskRestored(n.Node, false)
 }
 
 // survivesLoss reports whether all nodes serve, and two others have whatever the victim may forget.

@@ -60,7 +60,7 @@ func (w *Workload) replaceDisk() {
 			"that cannot be replayed, keeps a node from starting.", "it exits with: %v", n.LastWord())
 	}
 	r.Sometimes("campaign: a disk is replaced after lost writes", true)
-	w.checker.DiskLost(n)
+	w.checker.DiskLost(n.Node)
 	for _, name := range n.Disk().Names("") {
 		n.Disk().RemoveAll(name)
 	}

@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/inspection"
 )
 
 // AfterHeal exposes all remaining damage and expects the victim to repair it.
@@ -47,7 +48,7 @@ func (w *Workload) AfterHeal() {
 	r.World.RunFor(harness.SettleTime) // a leadership transfer may be in flight
 	r.AwaitReplicas()
 	w.repaired = true
-	w.checker.CompareReplicas()
+	inspection.CompareReplicas(w.run, w.checker)
 	if r.AwaitQuorum(); r.World.Failure() == nil {
 		w.checker.CheckEpochs()
 	}

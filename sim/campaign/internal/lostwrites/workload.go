@@ -7,9 +7,9 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/internal/lab/invariants"
 	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/disk"

@@ -3,8 +3,8 @@ package scenarios
 import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/lab/invariants"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
@@ -68,7 +68,7 @@ func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
 	n.RestoreFiles(d.files)
 	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "gets back",
 		Subject: "an old copy of its disk"})
-	caughtUp := checker.DiskRestored(n, detectable)
+	caughtUp := checker.DiskRestored(n.Node, detectable)
 	r.AwaitReplicas()
 	caughtUp()
 }

@@ -6,8 +6,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/internal/lab/invariants"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
@@ -33,7 +33,7 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	}
 	what := ""
 	if wholly {
-		checker.DiskLost(n)
+		checker.DiskLost(n.Node)
 		for _, name := range n.Disk().Names("") {
 			n.Disk().RemoveAll(name)
 		}

@@ -9,9 +9,10 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/lab/invariants"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -59,13 +60,13 @@ func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
 			cases[e.draw.Below(uint64(len(cases)))]()
 		}
 		e.write(e.newKey())
-		if checker.CompareReplicas(); r.World.Failure() == nil {
+		if inspection.CompareReplicas(r, checker); r.World.Failure() == nil {
 			checker.CheckEpochs()
 		}
 		e.a, e.b, e.c = e.c, e.a, e.b
 	}
 	e.awaitExpiry()
-	checker.CompareReplicas()
+	inspection.CompareReplicas(r, checker)
 	e.keepCleanersBusy()
 	e.Close()
 }
@@ -207,7 +208,7 @@ func (e *expiry) awaitExpiry() {
 
 func (e *expiry) expirableOn(n *harness.Node) int {
 	if r := e.replicaOn(n); r != nil {
-		return invariants.CountExpirable(n, r)
+		return invariants.CountExpirable(n.Node, r)
 	}
 	return 0
 }

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
+	"odradek/internal/lab/invariants"
 	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/disk"

@@ -5,7 +5,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/internal/tiered/remote"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/invariants"
+	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/chance"
 )
 
@@ -21,7 +21,7 @@ const (
 )
 
 const (
-	uncleanTopic = invariants.UncleanTopic
+	uncleanTopic = inspection.UncleanTopic
 	// In one run in unconditionalOneIn the store ignores conditions, so nothing may be uploaded.
 	unconditionalOneIn = 24
 )

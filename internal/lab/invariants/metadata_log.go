@@ -10,7 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/server"
 )
 
 // observedLog is the observed state of the metadata log on a node's current disk.
@@ -23,7 +23,7 @@ type observedLog struct {
 }
 
 // checkMetadataLog checks a node's metadata log against its earlier state and the other logs.
-func (c *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkMetadataLog(n *server.Node, q *quorum.Quorum) {
 	was := c.logs[n.ID]
 	if was == nil {
 		was = &observedLog{}
@@ -61,13 +61,13 @@ func (c *Checker) checkMetadataLog(n *harness.Node, q *quorum.Quorum) {
 }
 
 // refetchesLog reports whether a node is recovering a log that a fault may have corrupted.
-func refetchesLog(n *harness.Node, q *quorum.Quorum) bool {
+func refetchesLog(n *server.Node, q *quorum.Quorum) bool {
 	return q.Loss.Log.End > 0 && n.Disk().Harm().Flips+n.Disk().Harm().Edits > 0
 }
 
 // checkIdentity checks that a directory ID is new. It is called when a node is first seen with a
 // disk.
-func (c *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
+func (c *Checker) checkIdentity(n *server.Node, self raft.Voter) {
 	if slices.Contains(c.directories, self.Directory) {
 		c.violation("R-IdentityNotReused", "Each new log directory has a unique ID.", n,
 			"directory ID %v was used before", self.Directory)
@@ -78,7 +78,7 @@ func (c *Checker) checkIdentity(n *harness.Node, self raft.Voter) {
 // checkCommit checks that newly committed records match the other nodes' records and, on the
 // leader, that a majority of voters has flushed them. It is called when a node's high watermark
 // advances.
-func (c *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka.Offset) {
+func (c *Checker) checkCommit(n *server.Node, q *quorum.Quorum, committed kafka.Offset) {
 	got, want := q.Log.EpochAt(committed-1), c.metadata.epochAt(committed-1)
 	if committed <= c.metadata.end && got != want && got >= 0 && want >= 0 {
 		c.violation("R-LogMatching", "All nodes have the same committed metadata.", n,
@@ -98,7 +98,7 @@ func (c *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 	for _, voter := range voters {
 		// A stopped node or a replaced disk cannot be inspected, so assume that it has the records.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
-		other := c.run.Cluster.Node(voter.ID).Quorum()
+		other := c.node(voter.ID).Quorum()
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||
 			other.Loss.Log.End >= committed {
 			have++
@@ -115,7 +115,7 @@ func (c *Checker) checkCommit(n *harness.Node, q *quorum.Quorum, committed kafka
 }
 
 // checkControlVersions checks the control records of a leader's epoch at its first commit.
-func (c *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkControlVersions(n *server.Node, q *quorum.Quorum) {
 	for _, name := range n.Disk().Names(q.Log.Dir()) {
 		if !strings.HasSuffix(name, ".log") {
 			continue
@@ -136,7 +136,7 @@ func (c *Checker) checkControlVersions(n *harness.Node, q *quorum.Quorum) {
 }
 
 // checkVoters compares two consecutive voter sets.
-func (c *Checker) checkVoters(n *harness.Node, before, now []record.VoterNode) {
+func (c *Checker) checkVoters(n *server.Node, before, now []record.VoterNode) {
 	both := 0
 	for _, one := range now {
 		if slices.ContainsFunc(before, func(old record.VoterNode) bool { return old.ID == one.ID }) {
@@ -151,7 +151,7 @@ func (c *Checker) checkVoters(n *harness.Node, before, now []record.VoterNode) {
 }
 
 // snapshotInstalled is called when a node has installed a snapshot from another node.
-func (c *Checker) snapshotInstalled(n *harness.Node) {
+func (c *Checker) snapshotInstalled(n *server.Node) {
 	if q := n.Quorum(); q != nil && q.Leads() {
 		c.violation("R-LeaderNeverLoadsSnapshot", "A quorum leader never installs a snapshot.", n,
 			"it has installed a snapshot in epoch %d", q.Epoch())

@@ -9,7 +9,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/replica"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/disk"
+	"odradek/sim/server"
 )
 
 // Each replica compacts on its own schedule, so replicas hold different records. A read_committed
@@ -39,11 +40,9 @@ func (k keyVersion) String() string {
 	return fmt.Sprint("the value at offset ", k.offset)
 }
 
-// CompareReplicas checks each compacted partition's followers against its leader.
+// CompareReplicas checks each compacted partition's followers against its leader. It skips
+// followers that have not caught up.
 func (c *Checker) CompareReplicas() {
-	if c.run.AwaitReplicas(); c.run.World.Failure() != nil {
-		return
-	}
 	c.Check()
 	for _, leader := range c.replicas {
 		for _, other := range c.replicas {
@@ -89,7 +88,7 @@ func (c *Checker) compareStates(leader, other observedReplica) {
 // time, so no compaction interferes. It returns nil if a fault has corrupted the files.
 func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 	s := &effectiveState{latest: map[string]keyVersion{}, open: map[kafka.ProducerID][]keyVersion{}}
-	disk := r.node.DiskOf(r.Log.Dir())
+	disk := r.disk()
 	if r.Log.Failed() != nil || len(disk.FlippedBits()) > 0 {
 		return nil
 	}
@@ -108,6 +107,16 @@ func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 		}
 	}
 	return s
+}
+
+// disk returns the disk that contains the replica's directory.
+func (r observedReplica) disk() *disk.Disk {
+	for _, dir := range r.node.LogDirs {
+		if dir.Disk.Names(r.Log.Dir()) != nil {
+			return dir.Disk
+		}
+	}
+	return r.node.Disk()
 }
 
 func (s *effectiveState) apply(b batch.Batch, start kafka.Offset) {
@@ -151,7 +160,7 @@ func (s *effectiveState) commit(versions []keyVersion) {
 }
 
 // CountExpirable counts the tombstones and the markers of empty transactions in a node's replica.
-func CountExpirable(n *harness.Node, r *replica.Replica) int {
+func CountExpirable(n *server.Node, r *replica.Replica) int {
 	if s := (observedReplica{Replica: r, node: n}).replay(r.Log.LogStartOffset()); s != nil {
 		return s.expirable
 	}

@@ -6,11 +6,11 @@ import (
 	"odradek/broker/quorum"
 	"odradek/controller/raft"
 	"odradek/core/kafka"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/server"
 )
 
 // checkQuorum checks a node's announced epoch and vote against all earlier announcements.
-func (c *Checker) checkQuorum(n *harness.Node, now raft.State) {
+func (c *Checker) checkQuorum(n *server.Node, now raft.State) {
 	leads := now.Leader == n.ID
 	if other, known := c.led[now.Epoch]; leads && known && other != n.ID {
 		c.violation("R-ElectionSafety", "An epoch of the quorum has one leader at most.", n,
@@ -32,7 +32,7 @@ func (c *Checker) checkQuorum(n *harness.Node, now raft.State) {
 }
 
 // checkQuorumLeader checks the commits and voter changes of a quorum leader.
-func (c *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkQuorumLeader(n *server.Node, q *quorum.Quorum) {
 	if !q.Leads() {
 		return
 	}
@@ -72,7 +72,7 @@ func (c *Checker) checkQuorumLeader(n *harness.Node, q *quorum.Quorum) {
 
 // checkController checks that a controller becomes active only after applying all records of
 // earlier epochs, and that its metadata includes all records that it has committed since.
-func (c *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkController(n *server.Node, q *quorum.Quorum) {
 	if len(n.Shards()) == 0 {
 		return
 	}
@@ -97,14 +97,14 @@ func (c *Checker) checkController(n *harness.Node, q *quorum.Quorum) {
 // clients would never find the new leader. It runs only between turns of the leader's event loop,
 // because during a turn the leader may not have checked its timer yet.
 func (c *Checker) checkMajorities() {
-	for _, n := range c.run.Cluster.All {
+	for _, n := range c.config.Nodes {
 		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {
 			c.checkMajority(n, q)
 		}
 	}
 }
 
-func (c *Checker) checkMajority(n *harness.Node, q *quorum.Quorum) {
+func (c *Checker) checkMajority(n *server.Node, q *quorum.Quorum) {
 	timeout := 3*kafka.Milliseconds(q.Cluster.FetchMs)/2 + timerLateMax
 	now, fetching, voters, followers := q.World.Loop.Now(), 0, q.Voters(), q.Followers()
 	for _, voter := range voters {

@@ -38,6 +38,9 @@ func (c *Checker) checkCommitted(r observedReplica) {
 
 // CheckAcknowledged is called when a batch is acknowledged with acks=all.
 func (c *Checker) CheckAcknowledged(id kafka.TopicPartition, last kafka.Offset) {
+	if c == nil {
+		return
+	}
 	if r := c.lacking(id, last); r != nil {
 		c.violation("I-AckImpliesCommitted", "Records acknowledged with acks=all are committed.", r.node,
 			"%s-%d: offset %d was acknowledged, but the replica is durable only up to %d",
@@ -57,7 +60,7 @@ func (c *Checker) CheckRead(consumer string, id kafka.TopicPartition, b batch.Ba
 	}
 	if known := c.committed[id]; known != nil && last < known.end {
 		if want := known.epochAt(last); want >= 0 && want != b.LeaderEpoch() {
-			c.run.Violation("I-ConsistentRead", "A record that a consumer has received is never replaced.",
+			c.fail("I-ConsistentRead", "A record that a consumer has received is never replaced.",
 				consumer, "offset %d of partition %d has leader epoch %d but was committed with epoch %d", last,
 				id.Partition, b.LeaderEpoch(), want)
 		}

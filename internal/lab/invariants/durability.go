@@ -5,18 +5,27 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/server"
 )
 
-// cacheMayHoldLastCopy reports whether the node's page cache may hold the last copy of committed
+func flushesInBackground(n *server.Node) bool {
+	policy, _, _ := config.StaticLayers(n.Static).BrokerValue(config.FlushPolicy)
+	return policy == config.FlushBackground
+}
+
+// CacheMayHoldLastCopy reports whether the node's page cache may hold the last copy of committed
 // records.
-func (c *Checker) cacheMayHoldLastCopy(n *harness.Node) bool {
-	if !n.Run.Shape.Durability.BackgroundFlush {
+func (c *Checker) CacheMayHoldLastCopy(n *server.Node) bool {
+	if !c.backgroundFlush {
 		return false
 	}
 	newest := c.newest
-	for _, other := range n.Run.Cluster.Brokers {
+	for _, other := range c.config.Nodes {
+		if !config.StaticLayers(other.Static).Roles().Broker {
+			continue
+		}
 		for _, shard := range other.Shards() {
 			if img := shard.Metadata(); img.Provenance().LastOffset > newest.Provenance().LastOffset {
 				newest = img
@@ -24,7 +33,7 @@ func (c *Checker) cacheMayHoldLastCopy(n *harness.Node) bool {
 		}
 	}
 	survives := func(id kafka.BrokerID) bool {
-		return id != n.ID && len(n.Run.Cluster.Node(id).Shards()) > 0
+		return id != n.ID && len(c.node(id).Shards()) > 0
 	}
 	for topic := range newest.Topics() {
 		for _, p := range topic.Partitions() {
@@ -43,8 +52,8 @@ func (c *Checker) mayRecover(p *image.Partition) bool {
 	if !controller.NeedsRecovery(p) || len(p.LastKnownELR) != 1 {
 		return false
 	}
-	return c.run.Shape.Durability.BackgroundFlush ||
-		c.run.Cluster.Node(p.LastKnownELR[0]).LostLogDir ||
+	return c.backgroundFlush ||
+		(c.config.LostLogDir != nil && c.config.LostLogDir(p.LastKnownELR[0])) ||
 		c.rolledBack != nil && c.rolledBack.ID == p.LastKnownELR[0]
 }
 

@@ -1,4 +1,4 @@
-package invariants
+package inspection
 
 import (
 	"fmt"

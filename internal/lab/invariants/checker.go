@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
@@ -9,7 +10,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/replica"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim"
+	"odradek/sim/server"
 )
 
 // Clients notice a violated guarantee late, if at all: an ISR member that lacks a record is
@@ -28,9 +30,26 @@ const (
 	unknownTurn = kafka.Never
 )
 
-// Checker checks a cluster's invariants against its earlier observations.
+// Config describes the cluster to check.
+type Config struct {
+	World *sim.World
+	// Nodes lists all brokers and controllers.
+	Nodes []*server.Node
+
+	// ExemptTopic names a topic that loses committed records on purpose, if there is one.
+	ExemptTopic string
+	// CoordinatorReplicas is the fewest replicas with which a coordinator topic may be created.
+	CoordinatorReplicas int
+	// LostLogDir, if set, reports whether a node has ever started without one of its disks.
+	LostLogDir func(kafka.BrokerID) bool
+}
+
+// Checker checks a cluster's invariants against its earlier observations. HandleEvent,
+// CheckAcknowledged, CheckEpochs and QuorumStateLost do nothing on a nil Checker.
 type Checker struct {
-	run *harness.Run
+	config Config
+	// backgroundFlush is set if any node has flush.policy=background.
+	backgroundFlush bool
 	// polls counts the polls. checkedAfter is the number of simulator events other than polls at the
 	// last check.
 	polls, checkedAfter uint64
@@ -57,9 +76,9 @@ type Checker struct {
 	listed   []shardReplicas
 	// restored is a node that was restored from an old copy of its disk without the cluster being able
 	// to detect that, or nil. It may be in the ELR until it has caught up.
-	restored *harness.Node
+	restored *server.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
-	rolledBack *harness.Node
+	rolledBack *server.Node
 	// uncleanElections holds the leader epochs that an operator has asked to end with an unclean
 	// election.
 	uncleanElections map[kafka.TopicPartition]kafka.LeaderEpoch
@@ -85,7 +104,7 @@ type shardReplicas struct {
 type observedReplica struct {
 	*replica.Replica
 	id    kafka.TopicPartition
-	node  *harness.Node
+	node  *server.Node
 	known *committed
 	past  *replicaSnapshot
 }
@@ -110,31 +129,33 @@ type replicaSnapshot struct {
 type replicaFacts struct {
 	turn       kafka.Instant
 	newest     *image.Image
-	restored   *harness.Node
+	restored   *server.Node
 	start, end kafka.Offset
 }
 
-// Start checks a cluster for the rest of the run. It returns nil for a single node.
-func Start(r *harness.Run) *Checker {
-	if r.Shape.Nodes < 2 {
+// Start checks a cluster for the rest of the run. Call it before the world runs. It returns nil for
+// a single node.
+func Start(config Config) *Checker {
+	if len(config.Nodes) < 2 {
 		return nil
 	}
-	v := &Checker{run: r, seen: map[kafka.BrokerID]*image.Image{},
+	v := &Checker{config: config, seen: map[kafka.BrokerID]*image.Image{},
 		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, announced: map[kafka.BrokerID]raft.State{},
 		logs: map[kafka.BrokerID]*observedLog{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
 		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(),
 		committed: map[kafka.TopicPartition]*committed{}}
-	r.Commits, v.nextPoll = v, v.poll
-	r.OnEvent(v.handleEvent)
-	for _, n := range r.Cluster.All {
-		n.KeepsCache = func() bool { return v.cacheMayHoldLastCopy(n) }
-	}
+	v.backgroundFlush = slices.ContainsFunc(config.Nodes, flushesInBackground)
+	v.nextPoll = v.poll
 	v.schedulePoll()
 	return v
 }
 
-// handleEvent checks the nodes at the moments when a violation is visible only briefly.
-func (c *Checker) handleEvent(n *harness.Node, kind, _ string) {
+// HandleEvent checks the nodes at the moments when a violation is visible only briefly. Call it for
+// every trace event of a broker.
+func (c *Checker) HandleEvent(n *server.Node, kind string) {
+	if c == nil {
+		return
+	}
 	switch kind {
 	case broker.SnapshotInstalled:
 		c.snapshotInstalled(n)
@@ -146,12 +167,12 @@ func (c *Checker) handleEvent(n *harness.Node, kind, _ string) {
 	}
 }
 
-// LatestImage implements harness.CommitTracker.
+// LatestImage returns the newest metadata image that any node has had.
 func (c *Checker) LatestImage() *image.Image { return c.newest }
 
 // DiskRestored records that a node restarts from an old copy of its disk. If the cluster cannot
 // detect that, the node may be in the ELR with an incomplete log until caughtUp is called.
-func (c *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func()) {
+func (c *Checker) DiskRestored(n *server.Node, detectable bool) (caughtUp func()) {
 	c.announced[n.ID], c.logs[n.ID] = raft.State{}, &observedLog{}
 	if c.rolledBack = n; !detectable {
 		c.restored = n
@@ -160,7 +181,7 @@ func (c *Checker) DiskRestored(n *harness.Node, detectable bool) (caughtUp func(
 }
 
 // DiskLost records that a node has lost its disk, including its election state.
-func (c *Checker) DiskLost(n *harness.Node) {
+func (c *Checker) DiskLost(n *server.Node) {
 	delete(c.announced, n.ID)
 	delete(c.logs, n.ID)
 }
@@ -168,21 +189,21 @@ func (c *Checker) DiskLost(n *harness.Node) {
 // QuorumStateLost records that a node has lost its election state. The Checker discards its record
 // of that state only for a node that is not a controller. A controller must recover the state, so
 // it is still checked against what it announced earlier.
-func (c *Checker) QuorumStateLost(n *harness.Node) {
+func (c *Checker) QuorumStateLost(n *server.Node) {
 	if c != nil && !n.IsController() {
 		delete(c.announced, n.ID)
 	}
 }
 
 func (c *Checker) schedulePoll() {
-	c.run.World.RunAt(c.run.World.Now().Plus(pollInterval), c.nextPoll)
+	c.config.World.RunAt(c.config.World.Now().Plus(pollInterval), c.nextPoll)
 }
 
 // poll runs a check if one is due. Nodes change only through simulator events, so it skips most
 // checks if there has been no event since the last one, which is common.
 func (c *Checker) poll() {
 	c.polls++
-	others := c.run.World.Trace().Events() - c.polls // each poll is itself an event
+	others := c.config.World.Trace().Events() - c.polls // each poll is itself an event
 	changed := others != c.checkedAfter
 	if changed && c.hasNewMetadata() || c.polls%checkEvery == 0 {
 		if changed {
@@ -196,7 +217,7 @@ func (c *Checker) poll() {
 
 // hasNewMetadata reports whether any node has new metadata.
 func (c *Checker) hasNewMetadata() (changed bool) {
-	for _, n := range c.run.Cluster.All {
+	for _, n := range c.config.Nodes {
 		if shards := n.Shards(); len(shards) > 0 && c.seen[n.ID] != shards[0].Metadata() {
 			c.seen[n.ID], changed = shards[0].Metadata(), true
 		}
@@ -214,7 +235,7 @@ func (c *Checker) Check() {
 func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	c.replicas = c.replicas[:0]
 	shards := 0
-	for _, n := range c.run.Cluster.All {
+	for _, n := range c.config.Nodes {
 		if q := n.Quorum(); q != nil {
 			if refetchesLog(n, q) {
 				c.QuorumStateLost(n) // a crash may have kept it from copying the file to its new log
@@ -285,7 +306,7 @@ func (c *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
 // replicasOf returns the cached replicas of the shard at the given index in c.listed. It also
 // checks the shard's metadata image if that has changed, since one shard may be ahead of the
 // others.
-func (c *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []observedReplica {
+func (c *Checker) replicasOf(n *server.Node, shard *broker.Shard, index int) []observedReplica {
 	if index == len(c.listed) {
 		c.listed = append(c.listed, shardReplicas{})
 	}
@@ -303,7 +324,7 @@ func (c *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []
 		at := slices.IndexFunc(before, func(one observedReplica) bool { return one.Replica == r })
 		if at >= 0 {
 			l.replicas, before = append(l.replicas, before[at]), before[at+1:]
-		} else if r.Topic != UncleanTopic {
+		} else if r.Topic != c.config.ExemptTopic {
 			l.replicas = append(l.replicas, observedReplica{r, id, n, c.committedOf(id), &replicaSnapshot{}})
 		}
 	}
@@ -311,9 +332,23 @@ func (c *Checker) replicasOf(n *harness.Node, shard *broker.Shard, index int) []
 }
 
 // violation fails the run for a rule that a node has broken.
-func (c *Checker) violation(rule, expected string, n *harness.Node, format string, args ...any) {
-	n.Violation(rule, expected, format, args...)
+func (c *Checker) violation(rule, expected string, n *server.Node, format string, args ...any) {
+	c.fail(rule, expected, n.Name(), format, args...)
 }
 
-// UncleanTopic is exempt from the invariants: its scenario loses committed records on purpose.
-const UncleanTopic = "unclean"
+// fail fails the run for a rule that the named node or client has found broken.
+func (c *Checker) fail(rule, expected, who, format string, args ...any) {
+	actual := fmt.Sprintf(format, args...)
+	c.config.World.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + actual, Rule: rule,
+		Expected: expected, Came: actual})
+}
+
+// node returns the node with the given ID, or nil.
+func (c *Checker) node(id kafka.BrokerID) *server.Node {
+	for _, n := range c.config.Nodes {
+		if n.ID == id {
+			return n
+		}
+	}
+	return nil
+}

@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/server"
 )
 
 // committed tracks a partition's committed offset, epoch start offsets and leaders.
@@ -144,7 +144,7 @@ func (c *Checker) checkJoining(r observedReplica) {
 			c.violation("I-FollowerFetchedThisEpoch", "A replica that joins the ISR has fetched in the "+
 				"current leader epoch.",
 				r.node, "%s-%d: the leader proposes adding %d to the ISR", r.Topic, r.id.Partition, m.ID)
-		case end < begun && c.endsBefore(c.run.Cluster.Node(m.ID), r.id, begun):
+		case end < begun && c.endsBefore(c.node(m.ID), r.id, begun):
 			c.violation("I-AppliedHW", "A replica that joins the ISR has all records committed in earlier "+
 				"epochs.",
 				r.node, "%s-%d: the leader proposes adding %d to the ISR, whose log ends at %d, below %d",
@@ -156,7 +156,7 @@ func (c *Checker) checkJoining(r observedReplica) {
 
 // endsBefore reports whether a node's durable log ends before an offset. It returns false for a
 // stopped node, which cannot be inspected.
-func (c *Checker) endsBefore(n *harness.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
+func (c *Checker) endsBefore(n *server.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
 	return len(n.Shards()) > 0 && !slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
 		return r.node == n && r.id == id && r.Log.FlushedEndOffset() >= offset
 	})
@@ -211,7 +211,7 @@ func (c *Checker) checkProgress(r observedReplica) {
 	if r.past.highWatermark, r.past.isr = now, nil; r.Leads() {
 		r.past.isr = r.ISR()
 	}
-	if c.run.Shape.Durability.BackgroundFlush && was.highWatermark == 0 {
+	if c.backgroundFlush && was.highWatermark == 0 {
 		// Update the known log start offset from this replica: a leader may have deleted committed
 		// records after the last check and then lost power, so that no check saw the deletion.
 		r.known.start = max(r.known.start, min(r.Log.LogStartOffset(), r.known.end))
@@ -275,6 +275,9 @@ func (c *Checker) checkHistory(r observedReplica) {
 // divergent records. checkHistory compares only the last record, so it misses a divergent record
 // before an epoch boundary.
 func (c *Checker) CheckEpochs() {
+	if c == nil {
+		return
+	}
 	c.Check()
 	for _, r := range c.replicas {
 		for _, one := range r.known.epochs {

@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
+	"odradek/sim/server"
 )
 
 // imageSummary is a fingerprint of a metadata image.
@@ -42,7 +42,7 @@ func summarizeImage(img *image.Image) imageSummary {
 }
 
 // checkImage compares a node's metadata with that of other nodes at the same offset.
-func (c *Checker) checkImage(n *harness.Node, img *image.Image) {
+func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 	at, now := img.Provenance(), summarizeImage(img)
 	before, known := c.images[at.LastOffset]
 	if known && before != now {
@@ -66,7 +66,7 @@ func (c *Checker) checkImage(n *harness.Node, img *image.Image) {
 }
 
 // checkSuccession checks the epoch and leader changes between two images.
-func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
+func (c *Checker) checkSuccession(n *server.Node, before, now *image.Image) {
 	const rise = "Broker, partition and leader epochs never decrease."
 	for b := range now.Brokers() {
 		if was := before.Broker(b.ID); was != nil && b.Epoch < was.Epoch {
@@ -85,7 +85,7 @@ func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 			// both add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
-				topic.Name != UncleanTopic && !c.mayRecover(was) &&
+				topic.Name != c.config.ExemptTopic && !c.mayRecover(was) &&
 				!c.awaitsUncleanElection(topic.ID, i, was) {
 				c.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
 					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,
@@ -104,7 +104,7 @@ func mayBeElected(p *image.Partition, id kafka.BrokerID) bool {
 }
 
 // checkMembership checks the leader, ISR and ELR in the metadata.
-func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
+func (c *Checker) checkMembership(n *server.Node, img *image.Image) {
 	for topic := range img.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
@@ -143,20 +143,17 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 // checkCoordinatorTopics checks the replication factor of the coordinator topics created between
 // two images. These topics never gain replicas, so the controller must not create them on only the
 // brokers that registered first.
-func (c *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
-	s := c.run.Shape
-	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
-		return // skip: the final cluster size is unknown, or a setting may ask for fewer replicas
-	}
+func (c *Checker) checkCoordinatorTopics(n *server.Node, before, now *image.Image) {
+	want := c.config.CoordinatorReplicas
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
 		kafka.ShareGroupStateTopic} {
 		created := now.Topic(name)
 		if created == nil || before.Topic(name) != nil {
 			continue
 		}
-		if p := created.Partition(0); p != nil && len(p.Replicas) < min(3, s.Nodes) {
+		if p := created.Partition(0); p != nil && len(p.Replicas) < want {
 			c.violation("I-CoordinatorsCopied", "Coordinator topics are created with three replicas.",
-				n, "%s has %v, in a cluster of %d", name, p.Replicas, s.Nodes)
+				n, "%s has %v, instead of %d replicas", name, p.Replicas, want)
 		}
 	}
 }

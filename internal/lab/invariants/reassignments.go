@@ -6,12 +6,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/replica"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/server"
 )
 
 // checkReassignments checks the reassignments completed between two images. Old replicas may be
 // removed only when the new ones have caught up and the ISR stays large enough (KAFKA-15665).
-func (c *Checker) checkReassignments(n *harness.Node, before, now *image.Image) {
+func (c *Checker) checkReassignments(n *server.Node, before, now *image.Image) {
 	for topic := range now.Topics() {
 		old := before.TopicByID(topic.ID)
 		if old == nil {
