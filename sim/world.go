@@ -47,6 +47,10 @@ type Config struct {
 	Record bool
 	// Log adds the log of every node to the report's Story. It changes nothing else.
 	Log bool
+	// LongRunning keeps the world's memory from growing with time. The world then periodically drops
+	// its past fault decisions and disturbances, so Report.Decisions cannot be replayed, and trims its
+	// disks; see disk.Disk.Trim. This changes the run of a seed. It does not bound Record.
+	LongRunning bool
 	// WatchFrom and WatchTo bound the events that are logged in full.
 	WatchFrom, WatchTo uint64
 }
@@ -114,7 +118,22 @@ func New(c Config) *World {
 	for _, b := range c.Branches {
 		w.RunAt(b.At, func() { w.branch(b) })
 	}
+	if c.LongRunning {
+		w.later(trimInterval, schedule.Fault, w.trim)
+	}
 	return w
+}
+
+// trimInterval is how often a long-running world drops its history.
+const trimInterval = 10 * time.Second
+
+func (w *World) trim() {
+	w.plan.DropMade()
+	w.Trace().Disturbances.DropEnded()
+	for _, n := range w.nodes {
+		n.eachDisk((*disk.Disk).Trim)
+	}
+	w.later(trimInterval, schedule.Fault, w.trim)
 }
 
 // Plan returns the run's fault plan, from which clients also draw their operations.

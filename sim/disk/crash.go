@@ -19,6 +19,7 @@ func (d *Disk) Kill() {
 // PowerLoss simulates a power loss, which discards the page cache.
 func (d *Disk) PowerLoss() {
 	d.disturb(disturbance.PowerLoss, 0)
+	d.powerLosses++
 	d.countCrash()
 	d.settleThroughs()
 	for _, n := range d.lostFiles() {
@@ -31,6 +32,9 @@ func (d *Disk) PowerLoss() {
 	d.root.restore(d)
 	d.unclean = nil
 }
+
+// PowerLosses returns how often the disk has lost its page cache.
+func (d *Disk) PowerLosses() int { return d.powerLosses }
 
 // settleThroughs completes or tears every in-flight write-through.
 func (d *Disk) settleThroughs() {

@@ -50,6 +50,8 @@ type change struct {
 	entry      entry // for a rename, entry has the new name
 	fromSynced bool
 	toSynced   bool
+	// old is set if the change was pending at the last Trim.
+	old bool
 }
 
 // apply makes the change durable.

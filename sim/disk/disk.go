@@ -79,6 +79,7 @@ type Disk struct {
 	// crashCounter is the counter that the imminent crash increments; see countCrash.
 	crashCounter *uint64
 	crashes      int
+	powerLosses  int
 	harm         Harm
 	kinds        []*fileKind
 	// kindsByName caches kindOf.

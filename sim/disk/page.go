@@ -18,8 +18,10 @@ type page struct {
 // pagePool reuses released pages, so that overwriting a synced file does not allocate.
 type pagePool struct {
 	free []*page
-	// slabs back all of the pool's pages.
-	slabs []*slab
+	// slabs back all of the pool's pages, unless collected is set. New pages are then allocated one by
+	// one, so that the garbage collector can free those of deleted files.
+	slabs     []*slab
+	collected bool
 }
 
 // pooledPagesMax limits the free list to 4 MiB.
@@ -52,6 +54,9 @@ func (p *pagePool) replacement(from *page, whole bool) *page {
 // take returns an uninitialised page with one holder.
 func (p *pagePool) take() *page {
 	n := len(p.free)
+	if n == 0 && p.collected {
+		return &page{holders: 1}
+	}
 	if n == 0 {
 		fresh := takeSlab()
 		p.slabs = append(p.slabs, fresh)

@@ -217,6 +217,9 @@ func slack(k Kind) time.Duration {
 // Made returns the decisions made so far. Passing them as Config.Replay reproduces the run.
 func (p *Plan) Made() []Decision { return p.made }
 
+// DropMade discards the decisions made so far. It does not affect later ones.
+func (p *Plan) DropMade() { p.made = nil }
+
 // Tally counts the outcomes of a kind's decisions.
 type Tally struct {
 	// Planned counts the decisions to inject the fault.

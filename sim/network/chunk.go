@@ -1,6 +1,7 @@
 package network
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/env"
@@ -83,9 +84,16 @@ func (q *chunks) pop(buffers *bufferPool) {
 	}
 	*c = chunk{}
 	q.first++
-	if q.first == len(q.list) {
-		q.list, q.first = q.list[:0], 0
+	q.list, q.first = compact(q.list, q.first)
+}
+
+// compact removes a queue's consumed elements, which precede first, once they make up half of it.
+// Under backpressure a queue may never become empty.
+func compact[T any](queue []T, first int) ([]T, int) {
+	if 2*first < len(queue) {
+		return queue, first
 	}
+	return slices.Delete(queue, 0, first), 0
 }
 
 func (q *chunks) drop(buffers *bufferPool) {

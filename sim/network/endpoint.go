@@ -405,4 +405,5 @@ func (e *endpoint) die(notify bool, linger time.Duration) {
 	e.unlist()
 	e.state, e.broken = ended, true
 	e.stack = nil
+	e.door = nil // a half-open peer must not keep the program in memory
 }

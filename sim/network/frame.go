@@ -47,9 +47,7 @@ func (a *arrivals) pop(buffers *bufferPool) {
 	a.list[a.first] = segment{}
 	a.first++
 	a.taken = 0
-	if a.first == len(a.list) {
-		a.list, a.first = a.list[:0], 0
-	}
+	a.list, a.first = compact(a.list, a.first)
 }
 
 func (a *arrivals) drop(buffers *bufferPool) {

@@ -148,7 +148,8 @@ func (h *Host) freePort() int {
 		if h.ephemeral > 65535 {
 			h.ephemeral = firstEphemeral
 		}
-		if len(h.group(h.ephemeral).listeners) == 0 {
+		listens := func(g *group) bool { return g.port == h.ephemeral && len(g.listeners) > 0 }
+		if !slices.ContainsFunc(h.groups, listens) {
 			return h.ephemeral
 		}
 	}

@@ -76,9 +76,7 @@ func (s *stream) Act(*schedule.Event) {
 	g := s.segments[s.first]
 	s.segments[s.first] = segment{}
 	s.first++
-	if s.first == len(s.segments) {
-		s.segments, s.first = s.segments[:0], 0
-	}
+	s.segments, s.first = compact(s.segments, s.first)
 	if s.silent {
 		n.buffers.put(g.data)
 		return

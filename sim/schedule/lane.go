@@ -150,6 +150,9 @@ func (l *Lane) Kill() {
 	l.scheduler.Unset(l.wake)
 	l.inbox, l.spare, l.AfterTurn = nil, nil, nil
 	l.Loop.Close()
+	// The loop's timers and hooks refer to the whole program, so the scheduler keeps a stand-in.
+	l.scheduler.lanes[l.number] = &Lane{Name: l.Name, Loop: task.NewLoop(l.Loop.Now()),
+		scheduler: l.scheduler, number: l.number, base: l.base, wake: NewEvent(Wake, nil, l), state: dead}
 }
 
 // Stall suspends the lane until a matching Resume. Stalls nest.
@@ -241,5 +244,5 @@ func (l *Lane) FinishDoom() {
 	}
 }
 
-// Lanes returns all lanes, including dead ones, in creation order.
+// Lanes returns all lanes, including a stand-in for each dead one, in creation order.
 func (s *Scheduler) Lanes() []*Lane { return s.lanes }

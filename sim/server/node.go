@@ -25,6 +25,9 @@ const (
 	controllers = "CONTROLLER"
 )
 
+// noticesMax limits the operator messages kept for a process. Half are its first, half its latest.
+const noticesMax = 2048
+
 // Config configures a simulated broker.
 type Config struct {
 	ID kafka.BrokerID
@@ -107,6 +110,9 @@ func Add(world *sim.World, c Config) (*Node, error) {
 			SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
 			SigningKeys: c.Security.SigningKeys, Kerberos: c.Security.Kerberos, ClusterID: n.ClusterID,
 			Tell: func(notice error) {
+				if len(n.notices) == noticesMax {
+					n.notices = slices.Delete(n.notices, noticesMax/2, noticesMax/2+1)
+				}
 				n.notices = append(n.notices, notice.Error())
 				w.Trace.Event("tells", notice.Error(), 0, 0)
 				if logger := n.Logger(); logger != nil {

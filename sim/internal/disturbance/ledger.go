@@ -100,6 +100,27 @@ func (l *Ledger) End(s Subject, kinds Kind) {
 	}
 }
 
+// DropEnded discards the disturbances that ended before now.
+func (l *Ledger) DropEnded() {
+	now := l.now()
+	for s, t := range l.subjects {
+		var kept timeline
+		for i, e := range t.entries {
+			if e.To < now {
+				continue
+			}
+			if at := slices.IndexFunc(t.active, func(a active) bool { return a.entry == i }); at >= 0 {
+				kept.active = append(kept.active, active{t.active[at].source, len(kept.entries)})
+			}
+			kept.entries = append(kept.entries, e)
+		}
+		*t = kept
+		if len(t.entries) == 0 {
+			delete(l.subjects, s)
+		}
+	}
+}
+
 // During returns the disturbances of the given kinds and subjects that overlap or touch the
 // interval, clipped to it.
 func (l *Ledger) During(from, to kafka.Instant, kinds Kind, subjects ...Subject) (found Entries) {

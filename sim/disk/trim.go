@@ -1,0 +1,35 @@
+package disk
+
+import "slices"
+
+// Trim releases the memory of deleted files. A long run calls it periodically.
+//
+// It narrows the outcomes of a later power loss to some that are legal anyway: directory operations
+// from before the previous call become durable, as in a file system's periodic commit, and a
+// deleted file that reappears has lost all of its unsynced writes.
+func (d *Disk) Trim() {
+	d.commitOldChanges()
+	for _, n := range d.unclean {
+		n.unclean = !n.freed
+	}
+	d.unclean = slices.DeleteFunc(d.unclean, func(n *inode) bool { return n.freed })
+	d.pages.slabs = nil
+	d.pages.collected = true
+	clear(d.kindsByName)
+}
+
+func (d *Disk) commitOldChanges() {
+	committed := 0 // the old changes are at the front
+	for i := range d.changes {
+		c := &d.changes[i]
+		if c.old {
+			c.apply()
+			committed++
+		}
+		c.old = true
+	}
+	d.changes = slices.Delete(d.changes, 0, committed)
+	for _, o := range d.operations {
+		o.changes = max(0, o.changes-committed)
+	}
+}
