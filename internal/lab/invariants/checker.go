@@ -35,6 +35,10 @@ type Config struct {
 	World *sim.World
 	// Nodes lists all brokers and controllers.
 	Nodes []*server.Node
+	// Unscripted means that arbitrary clients, settings and crashes act on the cluster, for any length
+	// of time. The Checker then works out where data loss is legal (unscripted.go), and bounds its own
+	// cost (limits.go). Each node must have one shard and one disk, which no fault corrupts.
+	Unscripted bool
 
 	// ExemptTopic names a topic that loses committed records on purpose, if there is one.
 	ExemptTopic string
@@ -53,6 +57,10 @@ type Checker struct {
 	// polls counts the polls. checkedAfter is the number of simulator events other than polls at the
 	// last check.
 	polls, checkedAfter uint64
+	// truncationCheckedAt is the value of polls at the last check that a truncation caused.
+	truncationCheckedAt uint64
+	// processes holds each node's process at the last check, if the cluster is unscripted.
+	processes map[kafka.BrokerID]process
 	// seen holds each node's metadata at the last check.
 	seen map[kafka.BrokerID]*image.Image
 	// led records the quorum leader of each epoch. announced records the election state that each node
@@ -74,6 +82,8 @@ type Checker struct {
 	// the order in which shards are checked.
 	replicas []observedReplica
 	listed   []shardReplicas
+	// indexed is the number of entries of listed that replicas covers, or -1 if one has changed.
+	indexed int
 	// restored is a node that was restored from an old copy of its disk without the cluster being able
 	// to detect that, or nil. It may be in the ELR until it has caught up.
 	restored *server.Node
@@ -143,7 +153,7 @@ func Start(config Config) *Checker {
 		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, announced: map[kafka.BrokerID]raft.State{},
 		logs: map[kafka.BrokerID]*observedLog{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
 		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(),
-		committed: map[kafka.TopicPartition]*committed{}}
+		committed: map[kafka.TopicPartition]*committed{}, processes: map[kafka.BrokerID]process{}}
 	v.backgroundFlush = slices.ContainsFunc(config.Nodes, flushesInBackground)
 	v.nextPoll = v.poll
 	v.schedulePoll()
@@ -163,7 +173,9 @@ func (c *Checker) HandleEvent(n *server.Node, kind string) {
 		// Check now, because the evidence would be gone by the next poll: a follower soon refetches
 		// records that it wrongly truncated, and followers soon replicate records that were committed too
 		// early.
-		c.Check()
+		if kind != broker.LogIsCut || c.admitsTruncationCheck() {
+			c.Check()
+		}
 	}
 }
 
@@ -205,7 +217,7 @@ func (c *Checker) poll() {
 	c.polls++
 	others := c.config.World.Trace().Events() - c.polls // each poll is itself an event
 	changed := others != c.checkedAfter
-	if changed && c.hasNewMetadata() || c.polls%checkEvery == 0 {
+	if changed && c.hasNewMetadata() || c.polls%c.pollsPerCheck() == 0 {
 		if changed {
 			c.checkAll((*broker.Shard).LastTurn)
 			c.checkedAfter = others
@@ -233,7 +245,9 @@ func (c *Checker) Check() {
 // checkAll updates the expected state and checks each node against it. lastTurn returns the time of
 // a shard's last turn, which is used to skip shards that have not run since the last check.
 func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
-	c.replicas = c.replicas[:0]
+	if c.config.Unscripted {
+		c.noteExits()
+	}
 	shards := 0
 	for _, n := range c.config.Nodes {
 		if q := n.Quorum(); q != nil {
@@ -247,14 +261,33 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 			c.checkMetadataLog(n, q)
 		}
 		for _, shard := range n.Shards() {
-			c.replicas = append(c.replicas, c.replicasOf(n, shard, shards)...)
+			c.listReplicas(n, shard, shards)
 			c.checkLeaders(&c.listed[shards], lastTurn(shard))
 			shards++
 		}
 	}
+	if c.indexed != shards {
+		c.indexReplicas(shards)
+	}
 	for i := range shards {
 		c.checkReplicas(&c.listed[i])
 	}
+}
+
+// indexReplicas collects the replicas of the first entries of c.listed, in all and by partition.
+func (c *Checker) indexReplicas(shards int) {
+	for _, one := range c.replicas {
+		one.known.replicas = nil
+	}
+	clear(c.replicas)
+	c.replicas = c.replicas[:0]
+	for _, l := range c.listed[:shards] {
+		c.replicas = append(c.replicas, l.replicas...)
+	}
+	for _, one := range c.replicas {
+		one.known.replicas = append(one.known.replicas, one)
+	}
+	c.indexed = shards
 }
 
 // checkLeaders checks a shard's leader replicas unless they are unchanged.
@@ -264,6 +297,9 @@ func (c *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
 	}
 	l.turn, l.newest = turn, c.newest
 	for _, one := range l.replicas {
+		if one.known.exempt {
+			continue
+		}
 		if one.Leads() {
 			c.checkLeader(one)
 		} else if one.past.isr != nil {
@@ -277,6 +313,9 @@ func (c *Checker) checkLeaders(l *shardReplicas, turn kafka.Instant) {
 // checkReplicas checks the replicas of a shard that may have changed.
 func (c *Checker) checkReplicas(l *shardReplicas) {
 	for _, one := range l.replicas {
+		if one.known.exempt {
+			continue
+		}
 		facts := replicaFacts{l.turn, c.newest, c.restored, one.known.start, one.known.end}
 		same := l.turn != unknownTurn && facts == one.past.facts
 		if same && one.past.settled {
@@ -303,32 +342,38 @@ func (c *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
 	}
 }
 
-// replicasOf returns the cached replicas of the shard at the given index in c.listed. It also
+// listReplicas updates the cached replicas of the shard at the given index in c.listed. It also
 // checks the shard's metadata image if that has changed, since one shard may be ahead of the
 // others.
-func (c *Checker) replicasOf(n *server.Node, shard *broker.Shard, index int) []observedReplica {
+func (c *Checker) listReplicas(n *server.Node, shard *broker.Shard, index int) {
 	if index == len(c.listed) {
 		c.listed = append(c.listed, shardReplicas{})
 	}
 	l := &c.listed[index]
 	if l.shard == shard && l.metadata == shard.Metadata() && l.moves == shard.Moves() {
-		return l.replicas
+		return
 	}
 	if l.metadata != shard.Metadata() {
 		c.checkImage(n, shard.Metadata())
 	}
-	before := l.replicas
+	if c.config.Unscripted {
+		c.noteServing(n, shard)
+	}
+	c.indexed = -1
+	var before []observedReplica
+	if l.shard == shard {
+		before = l.replicas
+	}
 	*l = shardReplicas{shard: shard, metadata: shard.Metadata(), moves: shard.Moves(),
 		replicas: make([]observedReplica, 0, len(before))}
 	for id, r := range shard.Replicas() {
 		at := slices.IndexFunc(before, func(one observedReplica) bool { return one.Replica == r })
 		if at >= 0 {
 			l.replicas, before = append(l.replicas, before[at]), before[at+1:]
-		} else if r.Topic != c.config.ExemptTopic {
+		} else if r.Topic != c.config.ExemptTopic && !c.isDropped(id) {
 			l.replicas = append(l.replicas, observedReplica{r, id, n, c.committedOf(id), &replicaSnapshot{}})
 		}
 	}
-	return l.replicas
 }
 
 // violation fails the run for a rule that a node has broken.

@@ -60,8 +60,13 @@ func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 		c.checkReassignments(n, c.newest, img)
 		c.checkCoordinatorTopics(n, c.newest, img)
 		c.checkSuccession(n, c.newest, img)
+		c.checkMembership(n, c.newest, img)
+		if c.config.Unscripted {
+			c.exemptUncleanElections(c.newest, img)
+			c.exemptLostCaches(img)
+			c.dropHistory(c.newest, img)
+		}
 		c.newest = img
-		c.checkMembership(n, img)
 	}
 }
 
@@ -86,7 +91,8 @@ func (c *Checker) checkSuccession(n *server.Node, before, now *image.Image) {
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
 				topic.Name != c.config.ExemptTopic && !c.mayRecover(was) &&
-				!c.awaitsUncleanElection(topic.ID, i, was) {
+				!c.awaitsUncleanElection(topic.ID, i, was) &&
+				!c.allowsUncleanElection(before, now, topic, i) {
 				c.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
 					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)
@@ -104,7 +110,7 @@ func mayBeElected(p *image.Partition, id kafka.BrokerID) bool {
 }
 
 // checkMembership checks the leader, ISR and ELR in the metadata.
-func (c *Checker) checkMembership(n *server.Node, img *image.Image) {
+func (c *Checker) checkMembership(n *server.Node, before, img *image.Image) {
 	for topic := range img.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
@@ -127,9 +133,12 @@ func (c *Checker) checkMembership(n *server.Node, img *image.Image) {
 					"%s-%d has an empty ISR", topic.Name, i)
 			}
 			for _, id := range p.ELR {
-				// The ELR must be empty once the ISR has min.insync.replicas members. The simulated clusters
+				// The ELR must be empty once the ISR has min.insync.replicas members. The scripted clusters
 				// set it to 2, but the transaction log may use another value and is skipped.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
+				if c.config.Unscripted {
+					enough = c.reachedMinISR(before, img, topic, i)
+				}
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
 					c.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
 						"below its minimum size.", n,

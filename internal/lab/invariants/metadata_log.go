@@ -87,7 +87,8 @@ func (c *Checker) checkCommit(n *server.Node, q *quorum.Quorum, committed kafka.
 	if !q.Leads() || committed <= c.metadata.end {
 		return
 	}
-	if q.Log.EpochAt(c.metadata.end-1) != q.Epoch() {
+	// This check reads the whole log, so an unscripted cluster gets it only once.
+	if q.Log.EpochAt(c.metadata.end-1) != q.Epoch() && (!c.config.Unscripted || c.metadata.end == 0) {
 		c.checkControlVersions(n, q)
 	}
 	c.metadata.grow(q.Log, committed)

@@ -34,6 +34,9 @@ func (c *Checker) checkReassignments(n *server.Node, before, now *image.Image) {
 				return slices.Contains(was.Replicas, id) && !slices.Contains(was.AddingReplicas, id)
 			}
 			for _, id := range p.Replicas {
+				if c.config.Unscripted && was.Leader == kafka.NoBroker && slices.Contains(candidates(was), id) {
+					continue // a leaderless partition keeps a new replica that may have the only full log
+				}
 				if !had(id) && !slices.Contains(p.AddingReplicas, id) && !slices.Contains(p.ISR, id) {
 					c.violation("I-MovesInSync", "A reassignment completes only when the new replicas are in "+
 						"the ISR.", n,

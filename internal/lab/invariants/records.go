@@ -58,7 +58,7 @@ func (c *Checker) CheckRead(consumer string, id kafka.TopicPartition, b batch.Ba
 			r.Topic, id.Partition, last,
 			r.Log.FlushedEndOffset())
 	}
-	if known := c.committed[id]; known != nil && last < known.end {
+	if known := c.committed[id]; known != nil && !known.exempt && last < known.end {
 		if want := known.epochAt(last); want >= 0 && want != b.LeaderEpoch() {
 			c.fail("I-ConsistentRead", "A record that a consumer has received is never replaced.",
 				consumer, "offset %d of partition %d has leader epoch %d but was committed with epoch %d", last,
@@ -72,17 +72,24 @@ func (c *Checker) CheckRead(consumer string, id kafka.TopicPartition, b batch.Ba
 // has seen cannot prove that, because a leader may commit and crash between two checks.
 func (c *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observedReplica {
 	known := c.committed[id]
-	if known == nil || offset < known.end ||
-		slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
-			return r.known == known && r.Leads() && offset < r.HighWatermark()
-		}) {
+	if known == nil || offset < known.end {
+		return nil
+	}
+	lacks := func(r observedReplica) bool {
+		return r.Log.FlushedEndOffset() <= offset && c.electable(r) != nil
+	}
+	commits := func(r observedReplica) bool { return r.Leads() && offset < r.HighWatermark() }
+	suspect := !slices.ContainsFunc(known.replicas, commits)
+	if c.config.Unscripted {
+		// Periodic checks are too rare here to catch a high watermark that advances early.
+		suspect = slices.ContainsFunc(known.replicas, lacks)
+	}
+	if !suspect {
 		return nil
 	}
 	c.Check()
-	for i, r := range c.replicas {
-		if r.known == known && r.Log.FlushedEndOffset() <= offset && c.electable(r) != nil {
-			return &c.replicas[i]
-		}
+	if i := slices.IndexFunc(known.replicas, lacks); i >= 0 {
+		return &known.replicas[i]
 	}
 	return nil
 }

@@ -21,6 +21,12 @@ type committed struct {
 	lastEpoch kafka.LeaderEpoch
 	epochs    []epochSince
 	terms     []term
+	// termsFrom is above the epoch of every term that trim has dropped.
+	termsFrom kafka.LeaderEpoch
+	// replicas are the partition's entries in Checker.replicas.
+	replicas []observedReplica
+	// exempt is set once the partition may have lost committed records legally.
+	exempt bool
 }
 
 // term records the leader of a leader epoch. begun is the committed offset at the start of the
@@ -37,6 +43,9 @@ func (c *committed) termOf(epoch kafka.LeaderEpoch, leader kafka.BrokerID) term 
 		if one.epoch == epoch {
 			return one
 		}
+	}
+	if epoch < c.termsFrom {
+		return term{epoch: epoch, leader: leader}
 	}
 	c.terms = append(c.terms, term{epoch, leader, c.end})
 	return c.terms[len(c.terms)-1]
@@ -103,6 +112,9 @@ func (c *Checker) checkLeader(r observedReplica) {
 		r.known.lastEpoch = r.Epoch()
 	}
 	r.known.grow(r.Log, r.HighWatermark())
+	if c.config.Unscripted {
+		r.known.trim()
+	}
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
 		c.violation("IL-WritesAcked", "Records that are durable on all ISR members are committed.",
 			r.node,
@@ -144,7 +156,7 @@ func (c *Checker) checkJoining(r observedReplica) {
 			c.violation("I-FollowerFetchedThisEpoch", "A replica that joins the ISR has fetched in the "+
 				"current leader epoch.",
 				r.node, "%s-%d: the leader proposes adding %d to the ISR", r.Topic, r.id.Partition, m.ID)
-		case end < begun && c.endsBefore(c.node(m.ID), r.id, begun):
+		case end < begun && r.known.endsBefore(c.node(m.ID), begun):
 			c.violation("I-AppliedHW", "A replica that joins the ISR has all records committed in earlier "+
 				"epochs.",
 				r.node, "%s-%d: the leader proposes adding %d to the ISR, whose log ends at %d, below %d",
@@ -156,9 +168,9 @@ func (c *Checker) checkJoining(r observedReplica) {
 
 // endsBefore reports whether a node's durable log ends before an offset. It returns false for a
 // stopped node, which cannot be inspected.
-func (c *Checker) endsBefore(n *server.Node, id kafka.TopicPartition, offset kafka.Offset) bool {
+func (c *committed) endsBefore(n *server.Node, offset kafka.Offset) bool {
 	return len(n.Shards()) > 0 && !slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
-		return r.node == n && r.id == id && r.Log.FlushedEndOffset() >= offset
+		return r.node == n && r.Log.FlushedEndOffset() >= offset
 	})
 }
 
@@ -198,7 +210,7 @@ func (c *Checker) checkReplica(r observedReplica) {
 func (c *Checker) electable(r observedReplica) *image.Partition {
 	p := c.newest.Partition(r.id)
 	_, unconfirmed := errors.AsType[*log.MissingError](r.Log.Failed())
-	if p == nil || unconfirmed || !mayBeElected(p, r.node.ID) ||
+	if p == nil || unconfirmed || r.known.exempt || !mayBeElected(p, r.node.ID) ||
 		r.node == c.restored && !slices.Contains(p.ISR, r.node.ID) {
 		return nil
 	}
@@ -233,8 +245,8 @@ func (c *Checker) checkProgress(r observedReplica) {
 			"%s-%d is committed up to %d, and was up to %d", r.Topic, r.id.Partition, now,
 			was.highWatermark)
 	case now > was.highWatermark && was.isr != nil && r.Leads():
-		for _, other := range c.replicas {
-			if other.known == r.known && other.Log.FlushedEndOffset() < now &&
+		for _, other := range r.known.replicas {
+			if other.Log.FlushedEndOffset() < now &&
 				slices.Contains(was.isr, other.node.ID) && slices.Contains(r.ISR(), other.node.ID) &&
 				c.newest.Partition(r.id) != nil && mayBeElected(c.newest.Partition(r.id), other.node.ID) {
 				c.violation("I-WeakISR", "A leader commits only records that all members of its ISR have.",
@@ -280,6 +292,9 @@ func (c *Checker) CheckEpochs() {
 	}
 	c.Check()
 	for _, r := range c.replicas {
+		if r.known.exempt {
+			continue
+		}
 		for _, one := range r.known.epochs {
 			start := r.Log.LogStartOffset()
 			if one.epoch <= 0 || start > 0 && one.start <= start || one.start >= r.HighWatermark() {
