@@ -56,3 +56,19 @@ func TestLedger(t *testing.T) {
 		}
 	}
 }
+
+func TestDropEndedKeepsCurrentDisturbances(t *testing.T) {
+	var now kafka.Instant
+	l := New(func() kafka.Instant { return now })
+	l.Add(Link(1, 2), Jitter, 5)
+	l.Until(Node(1), DiskSlow, "disk", 5)
+	l.Set(Node(1), Paused, "shard", true)
+	now = 10
+	l.DropEnded()
+	now = 20
+	l.Set(Node(1), Paused, "shard", false)
+	found := l.During(0, 100, All, Node(1), Link(1, 2))
+	if len(found) != 1 || found[0] != (Entry{Node(1), Paused, 0, 20}) || len(l.subjects) != 1 {
+		t.Errorf("found %v in %d subjects, want only the pause", found, len(l.subjects))
+	}
+}
