@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
+	"odradek/sim/server"
 )
 
 // imageSummary is a fingerprint of a metadata image.
@@ -42,7 +42,7 @@ func summarizeImage(img *image.Image) imageSummary {
 }
 
 // checkImage compares a node's metadata with that of other nodes at the same offset.
-func (c *Checker) checkImage(n *harness.Node, img *image.Image) {
+func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 	at, now := img.Provenance(), summarizeImage(img)
 	before, known := c.images[at.LastOffset]
 	if known && before != now {
@@ -60,13 +60,18 @@ func (c *Checker) checkImage(n *harness.Node, img *image.Image) {
 		c.checkReassignments(n, c.newest, img)
 		c.checkCoordinatorTopics(n, c.newest, img)
 		c.checkSuccession(n, c.newest, img)
+		c.checkMembership(n, c.newest, img)
+		if c.config.Unscripted {
+			c.exemptUncleanElections(c.newest, img)
+			c.exemptLostCaches(img)
+			c.dropHistory(c.newest, img)
+		}
 		c.newest = img
-		c.checkMembership(n, img)
 	}
 }
 
 // checkSuccession checks the epoch and leader changes between two images.
-func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
+func (c *Checker) checkSuccession(n *server.Node, before, now *image.Image) {
 	const rise = "Broker, partition and leader epochs never decrease."
 	for b := range now.Brokers() {
 		if was := before.Broker(b.ID); was != nil && b.Epoch < was.Epoch {
@@ -85,8 +90,9 @@ func (c *Checker) checkSuccession(n *harness.Node, before, now *image.Image) {
 			// both add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
-				topic.Name != UncleanTopic && !c.mayRecover(was) &&
-				!c.awaitsUncleanElection(topic.ID, i, was) {
+				topic.Name != c.config.ExemptTopic && !c.mayRecover(was) &&
+				!c.awaitsUncleanElection(topic.ID, i, was) &&
+				!c.allowsUncleanElection(before, now, topic, i) {
 				c.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
 					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,
 					was.ELR)
@@ -104,7 +110,7 @@ func mayBeElected(p *image.Partition, id kafka.BrokerID) bool {
 }
 
 // checkMembership checks the leader, ISR and ELR in the metadata.
-func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
+func (c *Checker) checkMembership(n *server.Node, before, img *image.Image) {
 	for topic := range img.Topics() {
 		for i, p := range topic.Partitions() {
 			if p.Leader != kafka.NoBroker && !slices.Contains(p.ISR, p.Leader) {
@@ -127,9 +133,12 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 					"%s-%d has an empty ISR", topic.Name, i)
 			}
 			for _, id := range p.ELR {
-				// The ELR must be empty once the ISR has min.insync.replicas members. The simulated clusters
+				// The ELR must be empty once the ISR has min.insync.replicas members. The scripted clusters
 				// set it to 2, but the transaction log may use another value and is skipped.
 				enough := len(p.ISR) > 1 && topic.Name != kafka.TransactionStateTopic
+				if c.config.Unscripted {
+					enough = c.reachedMinISR(before, img, topic, i)
+				}
 				if slices.Contains(p.ISR, id) || !slices.Contains(p.Replicas, id) || enough {
 					c.violation("I-ELRShape", "The ELR is disjoint from the ISR, and empty unless the ISR is "+
 						"below its minimum size.", n,
@@ -143,20 +152,17 @@ func (c *Checker) checkMembership(n *harness.Node, img *image.Image) {
 // checkCoordinatorTopics checks the replication factor of the coordinator topics created between
 // two images. These topics never gain replicas, so the controller must not create them on only the
 // brokers that registered first.
-func (c *Checker) checkCoordinatorTopics(n *harness.Node, before, now *image.Image) {
-	s := c.run.Shape
-	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
-		return // skip: the final cluster size is unknown, or a setting may ask for fewer replicas
-	}
+func (c *Checker) checkCoordinatorTopics(n *server.Node, before, now *image.Image) {
+	want := c.config.CoordinatorReplicas
 	for _, name := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
 		kafka.ShareGroupStateTopic} {
 		created := now.Topic(name)
 		if created == nil || before.Topic(name) != nil {
 			continue
 		}
-		if p := created.Partition(0); p != nil && len(p.Replicas) < min(3, s.Nodes) {
+		if p := created.Partition(0); p != nil && len(p.Replicas) < want {
 			c.violation("I-CoordinatorsCopied", "Coordinator topics are created with three replicas.",
-				n, "%s has %v, in a cluster of %d", name, p.Replicas, s.Nodes)
+				n, "%s has %v, instead of %d replicas", name, p.Replicas, want)
 		}
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/replica"
-	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/server"
 )
 
 // checkReassignments checks the reassignments completed between two images. Old replicas may be
 // removed only when the new ones have caught up and the ISR stays large enough (KAFKA-15665).
-func (c *Checker) checkReassignments(n *harness.Node, before, now *image.Image) {
+func (c *Checker) checkReassignments(n *server.Node, before, now *image.Image) {
 	for topic := range now.Topics() {
 		old := before.TopicByID(topic.ID)
 		if old == nil {
@@ -34,6 +34,9 @@ func (c *Checker) checkReassignments(n *harness.Node, before, now *image.Image) 
 				return slices.Contains(was.Replicas, id) && !slices.Contains(was.AddingReplicas, id)
 			}
 			for _, id := range p.Replicas {
+				if c.config.Unscripted && was.Leader == kafka.NoBroker && slices.Contains(candidates(was), id) {
+					continue // a leaderless partition keeps a new replica that may have the only full log
+				}
 				if !had(id) && !slices.Contains(p.AddingReplicas, id) && !slices.Contains(p.ISR, id) {
 					c.violation("I-MovesInSync", "A reassignment completes only when the new replicas are in "+
 						"the ISR.", n,
