@@ -67,6 +67,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;
 	sim < internal/lab/invariants < sim/campaign, internal/lab < cmd;
+	internal/lab < sim/simtest < examples;
 
 	# A real node, which links neither the simulator nor the command line.
 	internal/telemetry/logging, netio/certs < internal/nodeopts;
@@ -140,11 +141,13 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
 		< jepsen/live, internal/admin, internal/client/gateway, streams, connect, node, cmd,
-		internal/client/rawfetch, internal/client/truncation, examples/connector, tests;
+		internal/client/rawfetch, internal/client/truncation, examples/connector, examples/billing,
+		tests;
 	github.com/twmb/franz-go/pkg/kerr
 		< jepsen/live, internal/admin, internal/tiered/restore, internal/client/gateway, sim/gateway,
 		connect, node, cmd, internal/security/saslcheck, internal/schema/registry/auth,
-		internal/client/rawconn, internal/client/rawfetch, internal/security/kerberos/initiator, tests;
+		internal/client/rawconn, internal/client/rawfetch, internal/security/kerberos/initiator,
+		internal/lab, tests;
 	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork
 		< internal/security/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl
@@ -185,7 +188,8 @@ const moduleOrder = `
 		< netio/certs, internal/security/oauth;
 	golang.org/x/sys < netio, diskio, internal/client/rawconn, internal/testing/procfs, cmd;
 	github.com/tidwall/gjson
-		< cmd/odradek/internal/console/records/filter, internal/schema/registry/state;
+		< cmd/odradek/internal/console/records/filter, internal/schema/registry/state,
+		internal/lab/pipeline;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/telemetry/clientmetrics;

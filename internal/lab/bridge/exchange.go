@@ -1,0 +1,194 @@
+package bridge
+
+import (
+	"encoding/binary"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/wire"
+	"odradek/sim/server"
+)
+
+// Exchange is a client's request, and later its response. Observers see only the APIs that move
+// records, offsets, transactions and group members.
+type Exchange struct {
+	Process *Process
+	Broker  *server.Node
+	// Request is decoded, except for Fetch, of which it has only the version.
+	Request  kmsg.Request
+	Response kmsg.Response
+
+	link          *link
+	correlationID int32
+	onResponse    []func()
+	// metadata is the broker's at the time of the request, or nil if it was not ready.
+	metadata *image.Image
+}
+
+// OnResponse calls fn when the response arrives, before the observers see it.
+func (x *Exchange) OnResponse(fn func()) { x.onResponse = append(x.onResponse, fn) }
+
+// Hold delays the message, and all later traffic on its connection, until release is called.
+func (x *Exchange) Hold() (release func()) {
+	x.link.holds++
+	return func() { x.link.holds-- }
+}
+
+// Disconnect drops the message, and closes its connection.
+func (x *Exchange) Disconnect() { x.link.abort() }
+
+// TopicName returns the name of a topic that a message identifies by its name or its ID.
+func (x *Exchange) TopicName(name string, id kafka.TopicID) string {
+	if name != "" {
+		return name
+	}
+	if t := x.link.cluster.Metadata().TopicByID(id); t != nil {
+		return t.Name
+	}
+	return ""
+}
+
+// ProduceResult returns the part of a Produce response for a partition of the request, or nil.
+func (x *Exchange) ProduceResult(topic *kmsg.ProduceRequestTopic,
+	partition int32) *kmsg.ProduceResponseTopicPartition {
+	for _, t := range x.Response.(*kmsg.ProduceResponse).Topics {
+		if t.Topic != topic.Topic || t.TopicID != topic.TopicID {
+			continue
+		}
+		for i := range t.Partitions {
+			if t.Partitions[i].Partition == partition {
+				return &t.Partitions[i]
+			}
+		}
+	}
+	return nil
+}
+
+// Fetched is a partition that a response returns without an error.
+type Fetched struct {
+	Topic     string
+	Partition int32
+	Batches   []byte
+}
+
+// Fetched returns the partitions of a Fetch or ShareFetch response, and nil for any other.
+func (x *Exchange) Fetched() (all []Fetched) {
+	switch r := x.Response.(type) {
+	case *kmsg.FetchResponse:
+		for _, t := range r.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode == 0 {
+					all = append(all, Fetched{x.TopicName(t.Topic, t.TopicID), p.Partition, p.RecordBatches})
+				}
+			}
+		}
+	case *kmsg.ShareFetchResponse:
+		for _, t := range r.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode == 0 {
+					all = append(all, Fetched{x.TopicName("", t.TopicID), p.Partition, p.Records})
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (l *link) observeRequest(payload []byte) {
+	header, body, err := wire.ParseRequestHeader(payload)
+	if err != nil {
+		return // the broker handles it
+	}
+	l.process.Requests++
+	request := decodeRequest(header, body)
+	if request == nil {
+		return
+	}
+	x := &Exchange{Process: l.process, Broker: l.broker, Request: request, link: l,
+		correlationID: header.CorrelationID}
+	if Accepts(l.broker) {
+		x.metadata = l.broker.ShardMetadata(0)
+	}
+	if produce, ok := request.(*kmsg.ProduceRequest); !ok || produce.Acks != 0 {
+		l.pending = append(l.pending, x)
+	}
+	for _, o := range l.cluster.observers {
+		if o.Request != nil {
+			o.Request(x)
+		}
+	}
+}
+
+// decodeRequest returns nil for a malformed request, and for an API that is not observed. The
+// broker's parsers check the body first, because kmsg does not bound its work.
+func decodeRequest(h wire.RequestHeader, body []byte) kmsg.Request {
+	switch h.Key {
+	case wire.KeyFetch:
+		return &kmsg.FetchRequest{Version: h.Version}
+	case wire.KeyProduce:
+		request := &kmsg.ProduceRequest{Version: h.Version}
+		if new(wire.ProduceRequest).Parse(h.Version, body) == nil && request.ReadFrom(body) == nil {
+			return request
+		}
+	case wire.KeyListOffsets, wire.KeyOffsetCommit, wire.KeyTxnOffsetCommit, wire.KeyEndTxn,
+		wire.KeyJoinGroup, wire.KeySyncGroup, wire.KeyConsumerGroupHeartbeat,
+		wire.KeyShareGroupHeartbeat, wire.KeyStreamsGroupHeartbeat, wire.KeyShareFetch,
+		wire.KeyShareAcknowledge:
+		if request, err := wire.ParseKmsg(h.Key, h.Version, body); err == nil {
+			return request
+		}
+	}
+	return nil
+}
+
+func (l *link) observeResponse(payload []byte) {
+	if len(l.pending) == 0 || int32(binary.BigEndian.Uint32(payload)) != l.pending[0].correlationID {
+		return
+	}
+	x := l.pending[0]
+	l.pending[0] = nil
+	l.pending = l.pending[1:]
+	body := payload[4:]
+	if x.Request.IsFlexible() {
+		body = body[1:] // the header's empty tagged fields
+	}
+	x.Response = x.Request.ResponseKind()
+	x.Response.SetVersion(x.Request.GetVersion())
+	if x.Response.ReadFrom(body) != nil {
+		return // the client has reused a correlation ID
+	}
+	l.cluster.checkAcknowledged(x)
+	for _, fn := range x.onResponse {
+		fn()
+	}
+	for _, o := range l.cluster.observers {
+		if o.Response != nil {
+			o.Response(x)
+		}
+	}
+}
+
+// checkAcknowledged checks that the records of an acks=all response are committed.
+func (c *Cluster) checkAcknowledged(x *Exchange) {
+	request, ok := x.Request.(*kmsg.ProduceRequest)
+	if !ok || request.Acks != -1 || c.checker == nil || x.metadata == nil {
+		return
+	}
+	for _, topic := range x.Response.(*kmsg.ProduceResponse).Topics {
+		id := kafka.TopicID(topic.TopicID)
+		if t := x.metadata.Topic(topic.Topic); t != nil {
+			id = t.ID
+		}
+		if c.Metadata().TopicByID(id) == nil {
+			continue // the name may belong to a new topic by now
+		}
+		for _, p := range topic.Partitions {
+			if p.ErrorCode == 0 {
+				partition := kafka.TopicPartition{Topic: id, Partition: kafka.Partition(p.Partition)}
+				c.checker.CheckAcknowledged(partition, kafka.Offset(p.BaseOffset))
+			}
+		}
+	}
+}

@@ -1,0 +1,14 @@
+// Package lab runs ordinary Kafka applications against simulated brokers. It is the engine of its
+// two front ends: sim/simtest on virtual time, and `odradek sim serve` on real ports.
+//
+//	bridge       the cluster, and its connections to real clients
+//	invariants   the checks of the brokers, which the campaign uses too
+//	supervisor   the application's instances
+//	nemesis      the faults
+//	pipeline     the input, and the checks of the output
+//
+// A run must never pass without evidence. If the application does not start, stalls, or escapes the
+// faults, the verdict is Inconclusive.
+//
+// Read run.go first, then check.go. See docs/internals/application-testing.md.
+package lab

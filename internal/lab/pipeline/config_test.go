@@ -1,0 +1,55 @@
+package pipeline
+
+import (
+	"strings"
+	"testing"
+
+	"odradek/core/batch"
+	"odradek/internal/testing/suite"
+)
+
+func TestInvalidPlans(t *testing.T) {
+	a := Record{Key: []byte("a"), Value: []byte(`{"id":1}`)}
+	b := Record{Key: []byte("b"), Value: []byte(`{"id":2}`)}
+	for _, c := range []struct {
+		config Config
+		want   string
+	}{
+		{Config{Expect: "once"}, "unknown guarantee"},
+		{Config{Match: "json:"}, "cannot match"},
+		{Config{Match: "key=id"}, "cannot match"},
+		{Config{Count: RecordsMax + 1}, "1 to 200000 records"},
+		{Config{Duration: 30}, "at least 100ms"},
+		{Config{Records: []Record{}}, "no records"},
+		{Config{Records: []Record{a}, Count: 1}, "either"},
+		{Config{Records: []Record{a, {}}}, "record 2 has no key"},
+		{Config{Records: []Record{a, b, a}}, "records 1 and 3 have the same key"},
+		{Config{Records: []Record{a, b}, Ordered: true}, "no two input records share a key"},
+		{Config{Ordered: true, Match: "key"}, "the same key"},
+	} {
+		c.config.Input, c.config.Output = "in", "out"
+		if _, err := NewPlan(c.config); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("NewPlan(%+v) returns %v, want %q", c.config, err, c.want)
+		}
+	}
+}
+
+func TestSelectors(t *testing.T) {
+	r := Record{Key: []byte("k"), Value: []byte(`{"a":{"id":9007199254740993},"s":"\u0078","n":null}`),
+		Headers: []batch.Header{{Key: "id", Value: []byte("old")}, {Key: "id", Value: []byte("new")}}}
+	for text, want := range map[string]string{
+		"key":       "k",
+		"value":     string(r.Value),
+		"header:id": "new",
+		"header:ID": "",
+		"json:a.id": "9007199254740993",
+		"json:$.s":  "x",
+		"json:.s":   "x",
+		"json:n":    "",
+		"json:id":   "",
+	} {
+		if got, ok := suite.Must(parseSelector(text)).of(r); got != want || ok != (want != "") {
+			t.Errorf("%s selects %q, %t; want %q", text, got, ok, want)
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package pipeline
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"odradek/internal/lab/bridge"
+)
+
+const (
+	// stepsMax limits the steps of one record. The first and the last ones are kept.
+	stepsMax = 16
+	// causeWindow is how far from a step a fault may be to appear in the story. It covers the longest
+	// drawn fault.
+	causeWindow = 6 * time.Second
+)
+
+// step is a request or a truncation that concerns one or more records.
+type step struct {
+	at        time.Duration
+	who, text string
+	// outcome is what became of a request.
+	outcome string
+	// broker has received a request that has not succeeded, or whose records it has truncated.
+	broker string
+	// wrote is where a Produce request has put the record, or nil.
+	wrote *write
+}
+
+// write is an acknowledged copy of a record.
+type write struct {
+	position
+	broker string
+}
+
+func (in *input) add(s *step) {
+	if slices.Contains(in.steps, s) {
+		return
+	}
+	if len(in.steps) == stepsMax {
+		in.steps = slices.Delete(in.steps, stepsMax/2, stepsMax/2+1)
+	}
+	in.steps = append(in.steps, s)
+}
+
+// tell adds the story of a record to a violation.
+func (t *Test) tell(v *Violation, in *input, out *scan) {
+	v.Record = in.id
+	add := func(at time.Duration, who, text string) {
+		v.Story = append(v.Story, bridge.Event{At: at, Kind: bridge.Notice, Who: who, Text: text})
+	}
+	add(in.fedAt, bridge.Tester,
+		fmt.Sprintf("produces it to %s-%d offset %d", t.plan.Input, in.partition, in.offset))
+	for _, s := range in.steps {
+		text := s.text
+		if s.outcome != "" {
+			text += ": " + s.outcome
+		}
+		add(s.at, s.who, text)
+	}
+	v.Story = append(v.Story, t.causes(in)...)
+	slices.SortStableFunc(v.Story, func(a, b bridge.Event) int { return cmp.Compare(a.At, b.At) })
+	add(t.cluster.Now(), bridge.Tester, conclusion(in, out))
+}
+
+// causes returns the faults and exits that have probably affected a record: those of the processes
+// that handled it, and those of the brokers that failed one of its requests.
+func (t *Test) causes(in *input) (causes []bridge.Event) {
+	if len(in.steps) == 0 {
+		return nil
+	}
+	last := in.steps[len(in.steps)-1].at
+	restarted := map[string]bool{}
+	for _, e := range t.tracker.events {
+		concerns := func(s *step) bool {
+			if e.Who == s.broker {
+				return e.Kind == bridge.Fault && e.At > s.at-causeWindow && e.At <= last+time.Second
+			}
+			return e.Who == s.who && e.At >= s.at && e.At < s.at+causeWindow
+		}
+		if e.Kind == bridge.Launch {
+			restarted[e.Who] = e.At >= last
+		} else if !restarted[e.Who] && slices.ContainsFunc(in.steps, concerns) {
+			causes = append(causes, e)
+		}
+	}
+	return causes
+}
+
+// conclusion says what the output topic has of a record.
+func conclusion(in *input, out *scan) string {
+	c := out.copies[in.index]
+	var places []string
+	for _, p := range c.positions {
+		places = append(places, out.describe(p))
+	}
+	if more := c.committed - len(places); more > 0 {
+		places = append(places, fmt.Sprint(more, " more"))
+	}
+	switch {
+	case c.committed > 0:
+		return "finds its output at " + strings.Join(places, " and ")
+	case c.aborted > 0:
+		return "finds its output only in an aborted transaction"
+	case c.open > 0:
+		return "finds its output only in a transaction that was never committed"
+	case !in.fetched:
+		return "finds no output: the record was never fetched"
+	case slices.ContainsFunc(in.steps, func(s *step) bool { return s.wrote != nil }):
+		return "finds no output in " + out.topic + ", although a write was acknowledged"
+	}
+	return "finds no output: it was never written to " + out.topic
+}

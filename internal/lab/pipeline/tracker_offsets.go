@@ -1,0 +1,158 @@
+package pipeline
+
+import (
+	"fmt"
+	"sort"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/lab/bridge"
+)
+
+// before returns how many inputs of the partition are known to be below an offset.
+func (p *partition) before(offset int64) int {
+	return sort.Search(len(p.inputs), func(i int) bool {
+		return p.inputs[i].offset < 0 || p.inputs[i].offset >= offset
+	})
+}
+
+// uncommitted returns the inputs that a commit of the given offset would pass for the first time.
+func (p *partition) uncommitted(offset int64) []*input {
+	return p.inputs[p.committed:max(p.committed, p.before(offset))]
+}
+
+// advance records a successful commit.
+func (k *tracker) advance(p *partition, offset int64) {
+	for _, in := range p.uncommitted(offset) {
+		in.committed = true
+		p.committed++
+		k.progressAt = k.cluster.Now()
+	}
+}
+
+// commit adds the step of a commit to the records that it passes.
+func (k *tracker) commit(x *bridge.Exchange, p *partition, offset int64, how string) *step {
+	s := k.newRequest(x, fmt.Sprintf("commits offset %d of %s-%d %s", offset, k.plan.Input, p.number, how))
+	for _, in := range p.uncommitted(offset) {
+		in.add(s)
+	}
+	return s
+}
+
+func (k *tracker) offsetCommit(x *bridge.Exchange, r *kmsg.OffsetCommitRequest) {
+	for _, topic := range r.Topics {
+		for _, entry := range topic.Partitions {
+			p := k.inputPartition(x.TopicName(topic.Topic, topic.TopicID), entry.Partition)
+			if p == nil {
+				continue
+			}
+			s := k.commit(x, p, entry.Offset, fmt.Sprintf("for group %.80q", r.Group))
+			x.OnResponse(func() {
+				if s.resolve(k.commitCode(x, p)) {
+					k.advance(p, entry.Offset)
+				}
+			})
+		}
+	}
+}
+
+func (k *tracker) txnOffsetCommit(x *bridge.Exchange, r *kmsg.TxnOffsetCommitRequest) {
+	txn := k.transaction(x, r.TransactionalID)
+	for _, topic := range r.Topics {
+		for _, entry := range topic.Partitions {
+			p := k.inputPartition(x.TopicName(topic.Topic, topic.TopicID), entry.Partition)
+			if p == nil {
+				continue
+			}
+			s := k.commit(x, p, entry.Offset, "in the transaction")
+			for _, in := range p.uncommitted(entry.Offset) {
+				txn.inputs[in] = true
+			}
+			x.OnResponse(func() {
+				if s.resolve(k.commitCode(x, p)) {
+					txn.offsets[p] = entry.Offset
+				}
+			})
+		}
+	}
+}
+
+// commitCode returns a partition's error code in the response to either kind of commit.
+func (k *tracker) commitCode(x *bridge.Exchange, p *partition) int16 {
+	switch r := x.Response.(type) {
+	case *kmsg.OffsetCommitResponse:
+		for _, topic := range r.Topics {
+			for _, entry := range topic.Partitions {
+				if entry.Partition == p.number && x.TopicName(topic.Topic, topic.TopicID) == k.plan.Input {
+					return entry.ErrorCode
+				}
+			}
+		}
+	case *kmsg.TxnOffsetCommitResponse:
+		for _, topic := range r.Topics {
+			for _, entry := range topic.Partitions {
+				if entry.Partition == p.number && x.TopicName(topic.Topic, topic.TopicID) == k.plan.Input {
+					return entry.ErrorCode
+				}
+			}
+		}
+	}
+	return -1 // UNKNOWN_SERVER_ERROR
+}
+
+// listedOffsets notes the records that a consumer without a committed offset may skip.
+func (k *tracker) listedOffsets(x *bridge.Exchange) {
+	for _, topic := range x.Response.(*kmsg.ListOffsetsResponse).Topics {
+		for _, entry := range topic.Partitions {
+			p := k.inputPartition(topic.Topic, entry.Partition)
+			if p == nil || entry.ErrorCode != 0 || p.committed > 0 {
+				continue
+			}
+			s := k.newStep(x, fmt.Sprintf("looks up offset %d of %s-%d, as auto.offset.reset=latest does "+
+				"when nothing is committed", entry.Offset, k.plan.Input, p.number))
+			for _, in := range p.uncommitted(entry.Offset) {
+				in.add(s)
+			}
+		}
+	}
+}
+
+func (k *tracker) shareFetch(x *bridge.Exchange, r *kmsg.ShareFetchRequest) {
+	for _, topic := range r.Topics {
+		for _, entry := range topic.Partitions {
+			p := k.inputPartition(x.TopicName("", topic.TopicID), entry.Partition)
+			for _, b := range entry.AcknowledgementBatches {
+				k.acknowledge(x, p, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+			}
+		}
+	}
+}
+
+func (k *tracker) shareAcknowledge(x *bridge.Exchange, r *kmsg.ShareAcknowledgeRequest) {
+	for _, topic := range r.Topics {
+		for _, entry := range topic.Partitions {
+			p := k.inputPartition(x.TopicName("", topic.TopicID), entry.Partition)
+			for _, b := range entry.AcknowledgementBatches {
+				k.acknowledge(x, p, b.FirstOffset, b.LastOffset, b.AcknowledgeTypes)
+			}
+		}
+	}
+}
+
+// acknowledgements names the types of a share group's acknowledgements. Source: KIP-932, KIP-1222.
+var acknowledgements = map[int8]string{1: "accept", 2: "release", 3: "reject", 4: "renew"}
+
+// acknowledge adds a step to the records in [first, last]. types has one entry for all of them, or
+// one for each.
+func (k *tracker) acknowledge(x *bridge.Exchange, p *partition, first, last int64, types []int8) {
+	if p == nil || len(types) == 0 || first < 0 {
+		return
+	}
+	for _, in := range p.inputs[p.before(first):] {
+		if in.offset < first || in.offset > last {
+			return
+		}
+		kind := types[min(in.offset-first, int64(len(types)-1))]
+		in.add(k.newStep(x, "sends an acknowledgement to "+acknowledgements[kind]+" it"))
+	}
+}

@@ -1,0 +1,104 @@
+package lab
+
+import (
+	"context"
+	"slices"
+
+	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/nemesis"
+	"odradek/internal/lab/pipeline"
+	"odradek/internal/lab/supervisor"
+)
+
+// ClientName names the machine of the clients that the supervisor does not run.
+const ClientName = "client"
+
+// Config describes a run.
+type Config struct {
+	Cluster bridge.Config
+	Faults  nemesis.Config
+	// OnEvent, if set, is called with the cluster's lock held.
+	OnEvent func(bridge.Event)
+}
+
+// Run is one seed's cluster, applications and faults. Its methods take the cluster's lock, and
+// those of its fields require it; see package bridge.
+type Run struct {
+	Cluster *bridge.Cluster
+	Apps    *supervisor.Supervisor
+	Nemesis *nemesis.Nemesis
+	// Client is the process of the machine ClientName.
+	Client *bridge.Process
+
+	counts *pipeline.Counts
+}
+
+// Start boots a cluster without faults or applications. The caller must call Close.
+func Start(config Config) (*Run, error) {
+	c, err := bridge.Start(config.Cluster)
+	if err != nil {
+		return nil, err
+	}
+	r := &Run{Cluster: c}
+	c.Do(func() {
+		c.Observe(bridge.Observer{Event: config.OnEvent})
+		r.Client = c.StartProcess(ClientName)
+		r.Apps = supervisor.New(c)
+		r.Nemesis = nemesis.New(c, r.Apps, config.Cluster.Seed, config.Faults)
+	})
+	return r, nil
+}
+
+// do calls fn with the lock held, unless the cluster has stopped.
+func (r *Run) do(fn func() error) (err error) {
+	r.Cluster.Do(func() {
+		if err = r.Cluster.Err(); err == nil {
+			err = fn()
+		}
+	})
+	return err
+}
+
+// StartApp launches the instances of an application.
+func (r *Run) StartApp(app supervisor.App) (instances []*supervisor.Instance, err error) {
+	err = r.do(func() (err error) {
+		instances, err = r.Apps.Start(app)
+		return err
+	})
+	return instances, inconclusive(err)
+}
+
+// Inject applies a fault, or makes it wait for its time or its request.
+func (r *Run) Inject(f nemesis.Fault) error {
+	return r.do(func() error { return r.Nemesis.Inject(f) })
+}
+
+// StartFaults begins the faults of Config.Faults.
+func (r *Run) StartFaults() error { return r.do(r.Nemesis.Start) }
+
+// Heal ends all faults. Brokers and instances then take some time to recover.
+func (r *Run) Heal() error {
+	return r.do(func() error {
+		r.Nemesis.Heal()
+		return nil
+	})
+}
+
+// StopApps shuts all instances down cleanly, and waits until they have exited.
+func (r *Run) StopApps(ctx context.Context) error {
+	return r.Cluster.Await(ctx, 0, func() bool {
+		for _, i := range r.Apps.Instances {
+			i.Finished = true
+			i.Terminate()
+		}
+		return every(r.Apps.Instances, (*supervisor.Instance).Down)
+	})
+}
+
+func (r *Run) notify(text string) {
+	r.Cluster.Emit(bridge.Event{Kind: bridge.Notice, Who: bridge.Tester, Text: text})
+}
+
+func every(instances []*supervisor.Instance, holds func(*supervisor.Instance) bool) bool {
+	return !slices.ContainsFunc(instances, func(i *supervisor.Instance) bool { return !holds(i) })
+}
