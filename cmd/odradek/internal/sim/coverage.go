@@ -102,7 +102,7 @@ func (r *coverageRun) check(seedsSet bool) (err error) {
 		return clierr.Usagef("--load runs nothing, so it excludes --save, --seeds, --workload and " +
 			"--nodes")
 	}
-	r.first, r.last, err = parseRange("seeds", r.seeds)
+	r.first, r.last, err = cmdline.ParseRange("seeds", r.seeds)
 	return err
 }
 

@@ -7,7 +7,6 @@ import (
 	"os"
 	"runtime"
 	"runtime/pprof"
-	"strconv"
 	"strings"
 	"syscall"
 
@@ -162,7 +161,8 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 		return err
 	}
 	if r.trace != "" {
-		if r.config.WatchFrom, r.config.WatchTo, err = parseRange("trace", r.trace); err != nil {
+		r.config.WatchFrom, r.config.WatchTo, err = cmdline.ParseRange("trace", r.trace)
+		if err != nil {
 			return err
 		}
 		r.config.WatchTo = max(r.config.WatchTo, r.config.WatchTo+1) // exclusive; must not overflow
@@ -172,7 +172,7 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 			r.decisions != "" {
 			return clierr.Usagef("--trace, --explain, --shrink, --html and --decisions require --seed")
 		}
-		r.first, r.last, err = parseRange("seeds", r.seeds)
+		r.first, r.last, err = cmdline.ParseRange("seeds", r.seeds)
 		return err
 	}
 	if r.decisions != "" {
@@ -185,20 +185,6 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 		}
 	}
 	return nil
-}
-
-// parseRange parses FROM-TO or a single number.
-func parseRange(flag, text string) (first, last uint64, err error) {
-	low, high, isRange := strings.Cut(text, "-")
-	if !isRange {
-		high = low
-	}
-	first, errLow := strconv.ParseUint(low, 10, 64)
-	last, errHigh := strconv.ParseUint(high, 10, 64)
-	if errLow != nil || errHigh != nil || first > last {
-		return 0, 0, clierr.Usagef("--%s: invalid range %q: use FROM-TO, such as 1-1000", flag, text)
-	}
-	return first, last, nil
 }
 
 // runSeed runs one seed and prints its report.

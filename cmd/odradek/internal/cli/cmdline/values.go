@@ -74,6 +74,20 @@ func ParseNodeIDs(args []string) (ids []kafka.BrokerID, err error) {
 	return ids, nil
 }
 
+// ParseRange parses FROM-TO or a single number.
+func ParseRange(flag, text string) (first, last uint64, err error) {
+	low, high, isRange := strings.Cut(text, "-")
+	if !isRange {
+		high = low
+	}
+	first, errLow := strconv.ParseUint(low, 10, 64)
+	last, errHigh := strconv.ParseUint(high, 10, 64)
+	if errLow != nil || errHigh != nil || first > last {
+		return 0, 0, clierr.Usagef("--%s: invalid range %q: use FROM-TO, such as 1-1000", flag, text)
+	}
+	return first, last, nil
+}
+
 // ParseEnums maps words to their spelling in known, ignoring case and word separators:
 // preparing-rebalance becomes PreparingRebalance.
 func ParseEnums(flag string, words, known []string) ([]string, error) {
