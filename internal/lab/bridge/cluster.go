@@ -21,6 +21,9 @@ const (
 	// tick is not a round number, so that the clients' timers do not fire at the same instant. In a
 	// bubble, every client goroutine is therefore blocked when the driver wakes.
 	tick = 1_000_003 * time.Nanosecond
+	// idleTick replaces tick once no frame has crossed the bridge for that long. Waking the driver
+	// would otherwise take half of the CPU time.
+	idleTick = 7 * tick
 	// stepMax limits the simulated time of one tick. A simulator that was starved or suspended
 	// therefore slows down, and does not expire every session at once.
 	stepMax = 100 * time.Millisecond
@@ -66,7 +69,9 @@ type Cluster struct {
 	observers    []Observer
 	waiters      []*waiter
 	recorder     recorder
-	closing      bool
+	// activeAt is when a frame last crossed the bridge.
+	activeAt time.Duration
+	closing  bool
 	// stopped is closed when the driver returns.
 	stopped chan struct{}
 }
@@ -109,12 +114,17 @@ func (c *Cluster) Now() time.Duration { return time.Duration(c.World.Now()) }
 func (c *Cluster) drive() {
 	defer close(c.stopped)
 	last := time.Now()
+	pause := tick
 	for running := true; running; {
-		time.Sleep(tick)
+		time.Sleep(pause)
 		now := time.Now()
 		c.Do(func() {
 			c.step(min(now.Sub(last), stepMax))
 			running = c.Err() == nil
+			pause = tick
+			if c.Now()-c.activeAt > idleTick {
+				pause = idleTick
+			}
 		})
 		last = now
 	}

@@ -3,7 +3,7 @@
 //
 //	client <-> socket or pipe <-> link <-> simulated network <-> broker
 //
-// A driver goroutine advances the world in ticks of about a millisecond, and moves frames across
+// A driver goroutine advances the world in ticks of 1 to 7 milliseconds, and moves frames across
 // each link. A link buffers about 1 MiB or one frame in each direction, and then stops reading, so
 // a slow peer causes backpressure as it does on TCP.
 //

@@ -14,9 +14,8 @@ import (
 // Exchange is a client's request, and later its response. Observers see only the APIs that move
 // records, offsets, transactions and group members.
 type Exchange struct {
-	Process *Process
-	Broker  *server.Node
-	// Request is decoded, except for Fetch, of which it has only the version.
+	Process  *Process
+	Broker   *server.Node
 	Request  kmsg.Request
 	Response kmsg.Response
 
@@ -126,7 +125,10 @@ func (l *link) observeRequest(payload []byte) {
 func decodeRequest(h wire.RequestHeader, body []byte) kmsg.Request {
 	switch h.Key {
 	case wire.KeyFetch:
-		return &kmsg.FetchRequest{Version: h.Version}
+		request := &kmsg.FetchRequest{Version: h.Version}
+		if new(wire.FetchRequest).Parse(h.Version, body) == nil && request.ReadFrom(body) == nil {
+			return request
+		}
 	case wire.KeyProduce:
 		request := &kmsg.ProduceRequest{Version: h.Version}
 		if new(wire.ProduceRequest).Parse(h.Version, body) == nil && request.ReadFrom(body) == nil {

@@ -86,6 +86,7 @@ func (l *link) forwardRequests() {
 				return
 			}
 			l.request = frame
+			l.cluster.activeAt = l.cluster.Now()
 			l.observeRequest(frame[lengthBytes:])
 		}
 		if !l.flows() {
@@ -126,6 +127,7 @@ func (l *link) forwardResponses() {
 			break
 		}
 		l.response = frame
+		l.cluster.activeAt = l.cluster.Now()
 		l.observeResponse(frame[lengthBytes:])
 	}
 	if l.throttled && !l.backlogged() {

@@ -40,10 +40,12 @@ type sessions struct {
 	cluster *bridge.Cluster
 	apps    *supervisor.Supervisor
 	members map[*bridge.Process][]member
+	ghosts  *ghosts
 }
 
 func trackSessions(c *bridge.Cluster, apps *supervisor.Supervisor) *sessions {
-	s := &sessions{cluster: c, apps: apps, members: map[*bridge.Process][]member{}}
+	s := &sessions{cluster: c, apps: apps, members: map[*bridge.Process][]member{},
+		ghosts: trackGhosts(c)}
 	c.Observe(bridge.Observer{Request: s.observe, Response: s.observe})
 	apps.OnEnd = func(p *bridge.Process) {
 		s.expire(p, expiryDelay)
@@ -93,7 +95,15 @@ func (s *sessions) expire(p *bridge.Process, delay time.Duration) {
 	for _, m := range s.members[p] {
 		s.cluster.Go("expire a session", func(cl bridge.Client) {
 			cl.Task.Sleep(delay)
-			err := cl.Retry(func() error { return m.leave(cl, p) })
+			err := cl.Retry(func() error {
+				if p.Alive() && !p.Paused() {
+					return errResumed
+				}
+				return leave(cl, m.group, m.leaveRequest())
+			})
+			if !errors.Is(err, errResumed) {
+				s.ghosts.add(m)
+			}
 			if err == nil { // otherwise the member has left or resumed, or the coordinator expires it
 				s.cluster.Emit(bridge.Event{Kind: bridge.Notice, Who: p.Name,
 					Text: fmt.Sprintf("its old session in group %q expires", m.group)})
@@ -102,15 +112,12 @@ func (s *sessions) expire(p *bridge.Process, delay time.Duration) {
 	}
 }
 
-func (m member) leave(cl bridge.Client, p *bridge.Process) error {
-	conn := cl.Coordinator(cl.Task, m.group, 4)
+func leave(cl bridge.Client, group string, request kmsg.Request) error {
+	conn := cl.Coordinator(cl.Task, group, 4)
 	if conn != nil {
 		defer conn.Close()
 	}
-	if p.Alive() && !p.Paused() {
-		return errResumed
-	}
-	response, err := bridge.Send[kmsg.Response](cl, conn, m.leaveRequest())
+	response, err := bridge.Send[kmsg.Response](cl, conn, request)
 	switch r := response.(type) {
 	case *kmsg.LeaveGroupResponse:
 		return kerr.ErrorForCode(r.ErrorCode)

@@ -16,14 +16,17 @@ const (
 	// causeWindow is how far from a step a fault may be to appear in the story. It covers the longest
 	// drawn fault.
 	causeWindow = 6 * time.Second
+	// slowResponse is the latency from which a story mentions it.
+	slowResponse = 200 * time.Millisecond
 )
 
 // step is a request or a truncation that concerns one or more records.
 type step struct {
 	at        time.Duration
 	who, text string
-	// outcome is what became of a request.
+	// outcome is what became of a request, and took is how long its response took.
 	outcome string
+	took    time.Duration
 	// broker has received a request that has not succeeded, or whose records it has truncated.
 	broker string
 	// wrote is where a Produce request has put the record, or nil.
@@ -46,6 +49,10 @@ func (in *input) add(s *step) {
 	in.steps = append(in.steps, s)
 }
 
+func (in *input) wasWritten() bool {
+	return slices.ContainsFunc(in.steps, func(s *step) bool { return s.wrote != nil })
+}
+
 // tell adds the story of a record to a violation.
 func (t *Test) tell(v *Violation, in *input, out *scan) {
 	v.Record = in.id
@@ -58,6 +65,9 @@ func (t *Test) tell(v *Violation, in *input, out *scan) {
 		text := s.text
 		if s.outcome != "" {
 			text += ": " + s.outcome
+		}
+		if s.took >= slowResponse {
+			text += fmt.Sprintf(" (after %v)", s.took.Round(100*time.Millisecond))
 		}
 		add(s.at, s.who, text)
 	}
@@ -72,9 +82,12 @@ func (t *Test) causes(in *input) (causes []bridge.Event) {
 	if len(in.steps) == 0 {
 		return nil
 	}
-	last := in.steps[len(in.steps)-1].at
+	last := slices.MaxFunc(in.steps, func(a, b *step) int { return cmp.Compare(a.at, b.at) }).at
 	restarted := map[string]bool{}
 	for _, e := range t.tracker.events {
+		if e.At > last+slowResponse && in.wasWritten() {
+			break // the record's fate was decided by then
+		}
 		concerns := func(s *step) bool {
 			if e.Who == s.broker {
 				return e.Kind == bridge.Fault && e.At > s.at-causeWindow && e.At <= last+time.Second
@@ -109,7 +122,7 @@ func conclusion(in *input, out *scan) string {
 		return "finds its output only in a transaction that was never committed"
 	case !in.fetched:
 		return "finds no output: the record was never fetched"
-	case slices.ContainsFunc(in.steps, func(s *step) bool { return s.wrote != nil }):
+	case in.wasWritten():
 		return "finds no output in " + out.topic + ", although a write was acknowledged"
 	}
 	return "finds no output: it was never written to " + out.topic

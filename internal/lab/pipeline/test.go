@@ -42,7 +42,9 @@ type input struct {
 	fedAt  time.Duration
 	// committed is set once a group's offset has passed the record.
 	fetched, committed bool
-	steps              []*step
+	// commitSent is set if a commit has tried to pass the record since it was last fetched.
+	commitSent bool
+	steps      []*step
 }
 
 // partition is a partition of the input topic.

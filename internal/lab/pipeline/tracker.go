@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
 	"odradek/sim/server"
@@ -56,6 +57,7 @@ func (k *tracker) request(x *bridge.Exchange) {
 	}
 	switch r := x.Request.(type) {
 	case *kmsg.FetchRequest:
+		k.fetchRequest(x, r)
 		x.OnResponse(func() { k.fetched(x) })
 	case *kmsg.ShareFetchRequest:
 		k.shareFetch(x, r)
@@ -92,6 +94,7 @@ func (k *tracker) newRequest(x *bridge.Exchange, text string) *step {
 	s := k.newStep(x, text)
 	s.outcome = "no response"
 	s.broker = x.Broker.Name()
+	x.OnResponse(func() { s.took = k.cluster.Now() - s.at })
 	return s
 }
 
@@ -104,6 +107,19 @@ func (s *step) resolve(code int16) bool {
 	s.outcome = ""
 	s.broker = ""
 	return true
+}
+
+// fetchRequest notes the partitions in which a consumer has chosen its offset. A share group does so
+// only when the broker handles its request.
+func (k *tracker) fetchRequest(x *bridge.Exchange, r *kmsg.FetchRequest) {
+	for _, topic := range r.Topics {
+		name := x.TopicName(topic.Topic, topic.TopicID)
+		for _, entry := range topic.Partitions {
+			if p := k.inputPartition(name, entry.Partition); p != nil {
+				p.polled = true
+			}
+		}
+	}
 }
 
 func (k *tracker) fetched(x *bridge.Exchange) {
@@ -122,6 +138,7 @@ func (k *tracker) fetched(x *bridge.Exchange) {
 				k.progressAt = s.at
 			}
 			in.fetched = true
+			in.commitSent = false
 			in.add(s)
 		})
 	}
@@ -153,11 +170,8 @@ func (k *tracker) produceRequest(x *bridge.Exchange, r *kmsg.ProduceRequest) {
 		}
 		for _, p := range topic.Partitions {
 			text := fmt.Sprintf("sends its output to %s %s", x.Broker.Name(), how)
-			for b := range batchesOf(p.Records) {
-				if b.ProducerID() == kafka.NoProducerID {
-					text += ", without idempotence"
-				}
-				break
+			if b, _, err := batch.Next(p.Records); err == nil && b.ProducerID() == kafka.NoProducerID {
+				text += ", without idempotence"
 			}
 			k.eachInput(p.Records, k.plan.outputID, func(in *input, delta int64) {
 				s := k.newRequest(x, text)

@@ -30,13 +30,27 @@ func (k *tracker) advance(p *partition, offset int64) {
 	}
 }
 
-// commit adds the step of a commit to the records that it passes.
-func (k *tracker) commit(x *bridge.Exchange, p *partition, offset int64, how string) *step {
-	s := k.newRequest(x, fmt.Sprintf("commits offset %d of %s-%d %s", offset, k.plan.Input, p.number, how))
+// commit adds the step of a commit to the records that it passes. A client may send many that
+// fail, so a record gets only the first after each fetch, and the one that succeeds.
+func (k *tracker) commit(x *bridge.Exchange, p *partition, offset int64, how string,
+	succeeded func()) {
+	text := fmt.Sprintf("commits offset %d of %s-%d %s", offset, k.plan.Input, p.number, how)
+	s := k.newRequest(x, text)
 	for _, in := range p.uncommitted(offset) {
-		in.add(s)
+		if !in.commitSent {
+			in.add(s)
+		}
+		in.commitSent = true
 	}
-	return s
+	x.OnResponse(func() {
+		if !s.resolve(k.commitCode(x, p)) {
+			return
+		}
+		for _, in := range p.uncommitted(offset) {
+			in.add(s)
+		}
+		succeeded()
+	})
 }
 
 func (k *tracker) offsetCommit(x *bridge.Exchange, r *kmsg.OffsetCommitRequest) {
@@ -46,12 +60,8 @@ func (k *tracker) offsetCommit(x *bridge.Exchange, r *kmsg.OffsetCommitRequest) 
 			if p == nil {
 				continue
 			}
-			s := k.commit(x, p, entry.Offset, fmt.Sprintf("for group %.80q", r.Group))
-			x.OnResponse(func() {
-				if s.resolve(k.commitCode(x, p)) {
-					k.advance(p, entry.Offset)
-				}
-			})
+			how := fmt.Sprintf("for group %.80q", r.Group)
+			k.commit(x, p, entry.Offset, how, func() { k.advance(p, entry.Offset) })
 		}
 	}
 }
@@ -64,15 +74,10 @@ func (k *tracker) txnOffsetCommit(x *bridge.Exchange, r *kmsg.TxnOffsetCommitReq
 			if p == nil {
 				continue
 			}
-			s := k.commit(x, p, entry.Offset, "in the transaction")
+			k.commit(x, p, entry.Offset, "in the transaction", func() { txn.offsets[p] = entry.Offset })
 			for _, in := range p.uncommitted(entry.Offset) {
 				txn.inputs[in] = true
 			}
-			x.OnResponse(func() {
-				if s.resolve(k.commitCode(x, p)) {
-					txn.offsets[p] = entry.Offset
-				}
-			})
 		}
 	}
 }
