@@ -37,6 +37,8 @@ type comparison[R fmt.Stringer] struct {
 
 	// clusters has an entry for each contender that start returned.
 	clusters map[*measure.Contender[R]]*cluster
+	// warmingUp is set during the turns of --warm-up.
+	warmingUp bool
 }
 
 // turnFunc measures a cluster once. turn counts the turns of all clusters from 1, so that topics
@@ -105,6 +107,8 @@ func (o *comparison[R]) start(ctx context.Context, r *run, f turnFunc[R],
 
 func (o *comparison[R]) warmUpAndPause(ctx context.Context, c *cluster,
 	turn func(context.Context) (R, error)) error {
+	o.warmingUp = true
+	defer func() { o.warmingUp = false }()
 	for loaded := time.Duration(0); loaded < o.warmUp; {
 		began := time.Now()
 		result, err := turn(ctx)

@@ -23,6 +23,10 @@ const fromCache, fromDisk = "cached", "disk"
 
 var replaySources = []string{fromCache, fromDisk}
 
+// warmUpRereads is how often a warm-up turn reads each backlog again. Writing takes ten times as
+// long as reading, so single reads are too few for a JVM to compile its fetch path.
+const warmUpRereads = 30
+
 // replayBench holds the flags of bench replay.
 type replayBench struct {
 	comparison[firstReads]
@@ -44,6 +48,9 @@ func (reads firstReads) String() string {
 	for _, source := range replaySources {
 		if read, ok := reads[source]; ok {
 			parts = append(parts, fmt.Sprintf("%s %.0f MiB/s", source, read.mibPerSecond))
+			if read.cpuSecondsPerGiB > 0 {
+				parts[len(parts)-1] += fmt.Sprintf(" (%.2f CPU s/GiB)", read.cpuSecondsPerGiB)
+			}
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -108,6 +115,9 @@ func (b *replayBench) turn(ctx context.Context, c *cluster, turn int) (firstRead
 		}
 		if err == nil {
 			reads[source], err = c.measureRead(ctx, log)
+		}
+		for i := 0; b.warmingUp && err == nil && i < warmUpRereads; i++ {
+			err = c.consume(ctx, log)
 		}
 		if err == nil {
 			err = c.discard(ctx, log.topic)
