@@ -1,0 +1,22 @@
+// Command seededtest runs `go test` with a seeded Go runtime, on which package odradek/sim/simtest
+// replays a seed exactly and shrinks failures. It takes the arguments of `go test`:
+//
+//	go run odradek/cmd/seededtest -run TestBilling ./...
+//
+// It copies some source files of the user's toolchain to the user's cache directory, edits the
+// copies, and passes them as an -overlay. The toolchain does not change. A Go version or a source
+// text that it does not know is an error. It adds the build tag synctests, and -parallel=1.
+//
+// In a synctest bubble that simtest has seeded:
+//
+//   - One goroutine runs at a time, until it blocks or yields. The others wait in order of arrival.
+//     Preemption, system calls, garbage collection and GOMAXPROCS therefore have no effect.
+//   - The seed determines select, simultaneous timers, map order, math/rand and crypto/rand.
+//   - A sync.Pool keeps nothing.
+//
+// In every bubble, virtual time advances while a goroutine waits for a mutex. In the whole program,
+// maps have a fixed hash function. Use this runtime only for tests.
+//
+// The command imports only the standard library, so that it builds quickly. Read runtime.go.txt
+// first, then edits.go. See docs/guides/simtest.md.
+package main

@@ -1,0 +1,112 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"go/version"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+// toolchain has the output of `go env`.
+type toolchain struct{ GOROOT, GOVERSION, GOMODCACHE, GOFLAGS string }
+
+// overlay is a seeded runtime on disk.
+type overlay struct {
+	// file is the value for -overlay, and goroot is the GOROOT to which it applies.
+	file, goroot string
+}
+
+// editedSources returns the new text of each file that changes.
+func (tc toolchain) editedSources() (map[string]string, error) {
+	name, _, _ := strings.Cut(tc.GOVERSION, " ")
+	if version.Lang(name) != knownRelease {
+		return nil, fmt.Errorf("the seeded runtime needs %s, not %s; %s", knownRelease, tc.GOVERSION,
+			selectToolchain)
+	}
+	sources := map[string]string{}
+	for _, e := range edits {
+		path := filepath.Join(tc.GOROOT, "src", e.file)
+		text, loaded := sources[e.file]
+		if !loaded {
+			data, err := os.ReadFile(path)
+			if err != nil {
+				return nil, fmt.Errorf("read the toolchain's source: %w; %s", err, selectToolchain)
+			}
+			text = string(data)
+		}
+		if e.old == "" {
+			sources[e.file] = text + "\n" + e.new
+			continue
+		}
+		if n := strings.Count(text, e.old); n != e.count {
+			return nil, fmt.Errorf("unknown source text in %s: %q occurs %d times, not %d; %s", path,
+				e.old, n, e.count, selectToolchain)
+		}
+		sources[e.file] = strings.ReplaceAll(text, e.old, e.new)
+	}
+	return sources, nil
+}
+
+const selectToolchain = "set GOTOOLCHAIN=" + knownRelease + ".8"
+
+// writeOverlay writes below cache, in a directory that is named after its contents.
+func (tc toolchain) writeOverlay(cache string) (overlay, error) {
+	sources, err := tc.editedSources()
+	if err != nil {
+		return overlay{}, err
+	}
+	sum := sha256.Sum256(fmt.Appendln(nil, tc.GOROOT, tc.GOMODCACHE, sources))
+	dir := filepath.Join(cache, fmt.Sprintf("%x", sum[:8]))
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return overlay{}, err
+	}
+	o := overlay{file: filepath.Join(dir, "overlay.json"), goroot: tc.GOROOT}
+	if tc.isDownloaded() {
+		// An overlay cannot name a path below GOMODCACHE, so the toolchain gets a second path.
+		o.goroot = filepath.Join(dir, "goroot")
+		if err := os.Symlink(tc.GOROOT, o.goroot); err != nil && !errors.Is(err, fs.ErrExist) {
+			return overlay{}, fmt.Errorf("link to the downloaded toolchain: %w; allow symbolic links, "+
+				"or install %s", err, tc.GOVERSION)
+		}
+	}
+	replace := map[string]string{}
+	for file, text := range sources {
+		path := filepath.Join(dir, strings.ReplaceAll(file, "/", "-"))
+		if err := writeFile(path, text); err != nil {
+			return overlay{}, err
+		}
+		replace[filepath.Join(o.goroot, "src", file)] = path
+	}
+	index, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		return overlay{}, err
+	}
+	return o, writeFile(o.file, string(index))
+}
+
+func (tc toolchain) isDownloaded() bool {
+	relative, err := filepath.Rel(tc.GOMODCACHE, tc.GOROOT)
+	return err == nil && filepath.IsLocal(relative)
+}
+
+// writeFile replaces a file atomically, because a concurrent build may be reading it.
+func writeFile(path, text string) error {
+	if old, err := os.ReadFile(path); err == nil && string(old) == text {
+		return nil
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), "partial-")
+	if err != nil {
+		return err
+	}
+	defer os.Remove(file.Name())
+	_, err = file.WriteString(text)
+	if err := errors.Join(err, file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
+}
