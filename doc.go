@@ -6,6 +6,10 @@
 //   - [odradek/node] runs a node inside a Go program.
 //   - [odradek/node/nodetest] starts a node or a cluster for a test.
 //
+// # Testing applications
+//
+//   - [odradek/sim/simtest] tests a Kafka application under simulated faults, on virtual time.
+//
 // # Stream processing
 //
 //   - [odradek/streams] builds and runs topologies, exactly once by default.

@@ -1,0 +1,113 @@
+package simtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"odradek/internal/lab"
+	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/supervisor"
+	"odradek/sim/simtest/internal/bubble"
+)
+
+// execute is one run, inside its bubble. It calls progress whenever the cluster advances.
+func execute(config lab.Config, limit time.Duration, test func(*Cluster) error,
+	progress func()) (*outcome, error) {
+	run, err := lab.Start(config)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	c := newCluster(ctx, config.Cluster.Seed, run)
+
+	progress()
+	var goroutine atomic.Value
+	go guard("the test", func() error {
+		goroutine.Store(bubble.GoroutineID())
+		return test(c)
+	}, c.end)
+	err = run.Cluster.Await(ctx, limit, func() bool {
+		progress()
+		return c.ended.Load()
+	})
+	time.Sleep(time.Nanosecond) // lets the clients handle their last responses
+	if errors.Is(err, bridge.ErrTimeout) {
+		c.end(inconclusive{fmt.Errorf("the test has not returned within %v of virtual time; raise "+
+			"Config.TimeLimit if it needs more. It is waiting in:\n%s", limit,
+			bubble.Stack(goroutine.Load().(string)))})
+	}
+
+	result := run.Close(c.conclude(run))
+	if _, ok := errors.AsType[inconclusive](result.Err); ok && result.Verdict == lab.Fail {
+		result.Verdict = lab.Inconclusive
+	}
+	return &outcome{Result: result, warnings: run.Cluster.Warnings,
+		startedFaults: c.startedFaults.Load()}, nil
+}
+
+// end ends the run with the result of the test function, or with a reason not to wait for it.
+func (c *Cluster) end(err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	// An instance can still panic between a successful return of the test and the next tick.
+	if c.ended.Swap(true) && c.err != nil {
+		return
+	}
+	switch {
+	case c.err == nil || errors.Is(err, c.err):
+		c.err = err
+	case err != nil:
+		c.err = fmt.Errorf("%w\nafterwards: %v", c.err, err) // the first error decides the verdict
+	}
+	if c.err == nil && c.checks.Load() > 0 {
+		c.err = inconclusive{errors.New("the test returned while Cluster.Check was running")}
+	}
+}
+
+// remember returns err, and makes the first such error fail the run.
+func (c *Cluster) remember(err error) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.err == nil && !c.ended.Load() {
+		c.err = err
+	}
+	return err
+}
+
+// conclude detaches the cluster from a run that has ended, and returns the run's error.
+func (c *Cluster) conclude(run *lab.Run) error {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	apps := c.apps
+	c.apps = nil
+	c.run.Store(nil)
+	err := c.err
+	if isAbrupt(err) {
+		return err
+	}
+	run.Cluster.Do(func() {
+		for _, instances := range apps {
+			if !slices.ContainsFunc(instances, (*supervisor.Instance).Connected) {
+				err = errors.Join(err, notConnected(instances[0]))
+			}
+		}
+	})
+	if errors.Is(err, lab.ErrNotConnected) {
+		return fmt.Errorf("%w\nGive the Kafka client Instance.Addrs, and Instance.DialContext as its "+
+			"dialer", err)
+	}
+	return err
+}
+
+func notConnected(i *supervisor.Instance) error {
+	err := fmt.Errorf("%s %w", i.Name, lab.ErrNotConnected)
+	if i.Exits > 0 {
+		err = fmt.Errorf("%w; %s", err, i.ExitSummary())
+	}
+	return inconclusive{err}
+}

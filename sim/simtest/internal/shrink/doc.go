@@ -1,0 +1,2 @@
+// Package shrink searches for a short part of a list that still causes a failure.
+package shrink

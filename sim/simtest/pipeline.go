@@ -1,0 +1,96 @@
+package simtest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"odradek/core/batch"
+	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/pipeline"
+)
+
+// Guarantee is the number of committed output records that each input record must have.
+type Guarantee string
+
+// The guarantees.
+const (
+	AtLeastOnce Guarantee = "at-least-once"
+	ExactlyOnce Guarantee = "exactly-once"
+)
+
+// Record is an input record. A nil key or value is null.
+type Record struct {
+	Key, Value []byte
+	Headers    map[string]string
+}
+
+// Pipeline describes an application that writes an output record for each input record. App, Input
+// and Output are required.
+type Pipeline struct {
+	App App
+	// Instances defaults to 2. They are named app-1, app-2 and so on.
+	Instances int
+	// Input and Output are topics. They are created if necessary, and must be empty.
+	Input, Output string
+	// Expect defaults to AtLeastOnce.
+	Expect Guarantee
+	// Ordered requires the first outputs for the records of one input key to be in their order.
+	Ordered bool
+	// Match is the part that identifies a record: "key", "value", "header:NAME" or "json:PATH", or
+	// one for each topic as "INPUT=OUTPUT". The default is "key", or "json:id" with Ordered.
+	Match string
+	// Records is the input. If it is nil, Count JSON records are generated, or 10 for each second of
+	// Duration. Their ID is in the field "id", in the header "id" and, without Ordered, in the key.
+	Records []Record
+	Count   int
+	// Partitions applies to the topics that are created. The default is 3.
+	Partitions int
+	// Duration is how long the input and the faults last. The default is 30 seconds.
+	Duration time.Duration
+	// Timeout limits the wait for the application to start, and to make progress after the faults.
+	// Settle replaces it once the application has skipped all missing records. The defaults are 90
+	// and 10 seconds.
+	Timeout, Settle time.Duration
+}
+
+// Check starts a pipeline's application, and feeds it during the faults of [Config]. It then heals
+// the cluster, waits for the output, stops all applications, and compares the two topics.
+func (c *Cluster) Check(p Pipeline) error {
+	c.checks.Add(1)
+	defer c.checks.Add(-1)
+	run := c.run.Load()
+	if run == nil {
+		return bridge.ErrClosed
+	}
+	plan, err := p.plan()
+	if err != nil {
+		return c.remember(inconclusive{fmt.Errorf("invalid Pipeline: %w", err)})
+	}
+	return c.remember(run.Check(c.ctx, plan, c.supervised("app", cmp.Or(p.Instances, 2), p.App)))
+}
+
+func (p Pipeline) plan() (*pipeline.Plan, error) {
+	if p.App == nil {
+		return nil, errors.New("its App is nil")
+	}
+	config := pipeline.Config{
+		Input: p.Input, Output: p.Output, Partitions: p.Partitions, Count: p.Count,
+		Match: p.Match, Expect: pipeline.Guarantee(p.Expect), Ordered: p.Ordered,
+		Duration: cmp.Or(p.Duration, 30*time.Second), Timeout: p.Timeout, Settle: p.Settle,
+	}
+	if p.Records != nil {
+		config.Records = make([]pipeline.Record, len(p.Records))
+	}
+	for i, r := range p.Records {
+		record := pipeline.Record{Key: r.Key, Value: r.Value}
+		for _, key := range slices.Sorted(maps.Keys(r.Headers)) {
+			record.Headers = append(record.Headers, batch.Header{Key: key, Value: []byte(r.Headers[key])})
+		}
+		config.Records[i] = record
+	}
+	return pipeline.NewPlan(config)
+}
