@@ -23,6 +23,8 @@ type importer struct {
 	keepPartitions bool
 	newTimestamps  bool
 
+	// flag is the name of the flag that sets enabled.
+	flag string
 	// partitions is the topic's partition count. It is set only with keepPartitions.
 	partitions int
 	// oldest is the lowest positive timestamp imported, in milliseconds, or 0.
@@ -30,6 +32,7 @@ type importer struct {
 }
 
 func (m *importer) register(flags *pflag.FlagSet) {
+	m.flag = "--json"
 	flags.BoolVar(&m.enabled, "json", false,
 		"import records from consume --json or a console export")
 	flags.BoolVar(&m.keepPartitions, "keep-partitions", false,
@@ -60,8 +63,8 @@ func (m *importer) parse(
 	case err != nil:
 		return named, &clierr.Error{
 			Message: fmt.Sprintf("%s is not a record: %v", excerpt(line), err),
-			Hint: "--json reads what `odradek consume --json` prints, one object per line, such as " +
-				`{"key":"k","value":"text"}; to send each line as a value, omit --json`}
+			Hint: m.flag + " reads what `odradek consume --json` prints, one object per line, such as " +
+				`{"key":"k","value":"text"}; to send each line as a value, omit ` + m.flag}
 	case m.keepPartitions && record.Partition < 0:
 		return named, &clierr.Error{Message: `"partition" is missing`, Hint: "omit --keep-partitions"}
 	case m.keepPartitions && int(record.Partition) >= m.partitions:

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -106,19 +107,13 @@ func Command(c *console.Console) *cobra.Command {
 	flags := command.Flags()
 	flags.StringArrayVarP(&o.files, "file", "f", nil,
 		"read this `FILE` instead of standard input; may be repeated")
-	flags.BoolVar(&o.raw, "raw", false, "keep byte-order marks, carriage returns and UTF-16")
-	flags.BoolVar(&o.skipBlank, "skip-blank", false, "omit lines that have only white space")
+	o.registerLines(flags)
 	flags.BoolVar(&o.force, "force", false, "write even to an internal topic")
 	flags.BoolVarP(&o.tombstone, "tombstone", "Z", false, "send an empty value as null")
 	flags.Func("key", "give every record this `KEY`", func(key string) error {
 		o.key = []byte(key)
 		return nil
 	})
-	flags.StringVarP(&o.separator, "key-separator", "k", "",
-		"`TEXT` between key and value, such as : or \\t;\nby default, records have no key")
-	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that terminates a record, such "+
-		"as \\0")
-	flags.Lookup("delimiter").DefValue = "\n" // the help text prints this newline as \n
 	flags.StringVar(&o.null, "null", "", "send a key or value equal to this `TEXT` as null")
 	flags.StringArrayVarP(&o.headers, "header", "H", nil,
 		"add a header (`NAME=VALUE`) to each record; may be repeated")
@@ -139,6 +134,17 @@ func Command(c *console.Console) *cobra.Command {
 	o.registerSpellings(command)
 	o.Connector = connection.Register(c, command)
 	return command
+}
+
+// registerLines adds the flags that split the input into keys and values.
+func (o *produce) registerLines(flags *pflag.FlagSet) {
+	flags.BoolVar(&o.raw, "raw", false, "keep byte-order marks, carriage returns and UTF-16")
+	flags.BoolVar(&o.skipBlank, "skip-blank", false, "omit lines that have only white space")
+	flags.StringVarP(&o.separator, "key-separator", "k", "",
+		"`TEXT` between key and value, such as : or \\t;\nby default, records have no key")
+	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n", "`TEXT` that terminates a record, such "+
+		"as \\0")
+	flags.Lookup("delimiter").DefValue = "\n" // the help text prints this newline as \n
 }
 
 func (o *produce) run(command *cobra.Command) error {
