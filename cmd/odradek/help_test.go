@@ -71,6 +71,7 @@ func checkExample(t *testing.T, commandPath string, words []string) string {
 		t.Errorf("%s: example %q: %v", commandPath, words, err)
 		return ""
 	}
+	command.InitDefaultHelpFlag()
 	command.InitDefaultVersionFlag()
 	if err := command.ParseFlags(rest); err != nil {
 		t.Errorf("%s: example %q: %v", commandPath, words, err)

@@ -17,6 +17,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
 	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/odradek/internal/sim/simserve"
 	"odradek/sim"
 	faults "odradek/sim/fault"
 )
@@ -34,10 +35,11 @@ is then checked against Kafka's guarantees. The same seed always produces the sa
 			"odradek sim run --seeds 1-1000   # a campaign",
 			"odradek sim explore --time 10m   # a guided search",
 			"odradek sim coverage             # code that no run covers",
+			"odradek sim serve                # a cluster with faults for your own application",
 		),
 	}
 	return cmdline.Group(command, runCommand(c), exploreCommand(c), whyCommand(c),
-		coverageCommand(c))
+		coverageCommand(c), simserve.Command(c))
 }
 
 func runCommand(c *console.Console) *cobra.Command {

@@ -15,12 +15,25 @@ const (
 	ExitInterrupted = 130 // 128 + SIGINT, by shell convention
 )
 
+// StatusError gives an error an exit status that its command documents.
+type StatusError struct {
+	Status int
+	Err    error
+}
+
+// Error returns the message.
+func (e *StatusError) Error() string { return e.Err.Error() }
+
 // Report prints the error, if any, that a command returned, and returns the exit status.
 func Report(stderr io.Writer, commandPath string, err error) int {
 	var usage *UsageError
+	var status *StatusError
 	switch {
 	case err == nil:
 		return ExitOK
+	case errors.As(err, &status):
+		fmt.Fprintf(stderr, "odradek: %s\n", Format(status.Err))
+		return status.Status
 	case errors.Is(err, ErrLogged) && errors.As(err, &usage):
 		return ExitUsage
 	case errors.Is(err, ErrLogged):

@@ -23,6 +23,10 @@ const ProfileVariable = "ODRADEK_PROFILE"
 // ClusterVariables are the environment variables that select a cluster without a profile.
 var ClusterVariables = []string{BootstrapVariable, commandConfigVariable}
 
+// CredentialVariables are the environment variables that can supply credentials for a cluster.
+var CredentialVariables = []string{ProfileVariable, commandConfigVariable, userVariable,
+	passwordVariable}
+
 // ProfileFlag is --profile. The zero value is a flag that was not given.
 type ProfileFlag struct {
 	name *string

@@ -1,0 +1,96 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"time"
+
+	"odradek/internal/lab"
+	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/nemesis"
+	"odradek/sim/server"
+)
+
+const (
+	healTimeout        = time.Minute
+	annotationBytesMax = 2000
+)
+
+// do calls fn with the cluster's lock held, unless the cluster has stopped. The ports reflect any
+// change when it returns.
+func (a *API) do(fn func() error) (err error) {
+	a.Run.Cluster.Do(func() {
+		if err = a.Run.Cluster.Err(); err != nil {
+			return
+		}
+		if err = fn(); err != nil {
+			err = rejection{err, http.StatusConflict}
+		}
+		a.SyncPorts()
+	})
+	return err
+}
+
+func (a *API) inject(r *http.Request) error {
+	var body struct {
+		Fault string `json:"fault"`
+	}
+	if err := decode(r, &body, `{"fault":"kill broker-1 for 2s"}`); err != nil {
+		return err
+	}
+	fault, err := nemesis.Parse(body.Fault)
+	if err != nil {
+		return rejection{err, http.StatusBadRequest}
+	}
+	return a.do(func() error { return a.Run.Nemesis.Inject(fault) })
+}
+
+func (a *API) startFaults(r *http.Request) error {
+	if err := expectNoFields(r); err != nil {
+		return err
+	}
+	if !a.HasFaults {
+		return reject(http.StatusConflict, "there are no faults to start with --faults none; to defer "+
+			"random faults, omit that flag and begin with POST /heal")
+	}
+	return a.do(a.Run.Nemesis.Start)
+}
+
+func (a *API) heal(r *http.Request) error {
+	if err := expectNoFields(r); err != nil {
+		return err
+	}
+	if err := a.Run.Heal(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), healTimeout)
+	defer cancel()
+	c := a.Run.Cluster
+	shuttingDown := func(n *server.Node) bool { return n.WasStopped(n.Incarnations()) }
+	err := c.Await(ctx, 0, func() bool {
+		return c.Healthy() && !slices.ContainsFunc(c.Brokers, shuttingDown)
+	})
+	if errors.Is(err, context.DeadlineExceeded) {
+		return reject(http.StatusGatewayTimeout, "the faults have ended, but the brokers have not "+
+			"recovered within %v; see GET /status", healTimeout)
+	}
+	return err
+}
+
+func (a *API) annotate(r *http.Request) error {
+	var body struct {
+		Text string `json:"text"`
+	}
+	if err := decode(r, &body, `{"text":"the order is placed"}`); err != nil {
+		return err
+	}
+	if body.Text == "" || len(body.Text) > annotationBytesMax {
+		return reject(http.StatusBadRequest, `"text" must have 1 to %d bytes`, annotationBytesMax)
+	}
+	return a.do(func() error {
+		a.Run.Cluster.Emit(bridge.Event{Kind: bridge.Annotation, Who: lab.ClientName, Text: body.Text})
+		return nil
+	})
+}

@@ -1,0 +1,59 @@
+package child
+
+import (
+	"io"
+	"os"
+	"strings"
+	"time"
+)
+
+const (
+	// tailBytes and tailLines limit the output that is kept for error messages.
+	tailBytes = 4000
+	tailLines = 30
+	// pipeBytesMax is the capacity of the largest pipe.
+	pipeBytesMax = 1 << 20
+	// daemonTimeout limits the wait for the end of a pipe that a daemon has inherited.
+	daemonTimeout = time.Second
+)
+
+// output copies a pipe to a log, and keeps its end.
+type output struct {
+	pipe   *os.File
+	log    io.WriteCloser
+	tail   []byte
+	copied chan struct{}
+}
+
+func readOutput(pipe *os.File, log io.WriteCloser) *output {
+	o := &output{pipe: pipe, log: log, copied: make(chan struct{})}
+	go func() {
+		_, _ = io.Copy(o, pipe) // until the end, or until finish interrupts it
+		close(o.copied)
+	}()
+	return o
+}
+
+// Write implements io.Writer.
+func (o *output) Write(data []byte) (int, error) {
+	o.tail = append(o.tail, data...)
+	o.tail = o.tail[max(0, len(o.tail)-tailBytes):]
+	return o.log.Write(data)
+}
+
+// finish copies what is left in the pipe. It reads all of it first, so that a slow log cannot make
+// it miss the deadline.
+func (o *output) finish() {
+	_ = o.pipe.SetReadDeadline(time.Now())
+	<-o.copied
+	_ = o.pipe.SetReadDeadline(time.Now().Add(daemonTimeout))
+	rest, _ := io.ReadAll(io.LimitReader(o.pipe, pipeBytesMax))
+	_, _ = o.Write(rest)
+	o.pipe.Close()
+	o.log.Close()
+}
+
+func (o *output) lastLines() string {
+	lines := strings.Split(strings.TrimSpace(string(o.tail)), "\n")
+	return strings.Join(lines[max(0, len(lines)-tailLines):], "\n")
+}

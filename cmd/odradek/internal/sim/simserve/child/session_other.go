@@ -1,0 +1,9 @@
+//go:build !linux
+
+package child
+
+// adoptOrphans does nothing: the system's first process collects them.
+func adoptOrphans() {}
+
+// groupsOf returns the process group of a session's leader.
+func groupsOf(session int) []int { return []int{session} }
