@@ -26,4 +26,5 @@ while True:
     invoice = json.dumps({"order": order["id"], "total": order["amount"]})
     producer.produce("invoices", invoice, message.key(), on_delivery=check)
     producer.flush()
-    consumer.commit(message=message)  # A crash before this line only repeats the order.
+    # A crash before this commit only repeats the order.
+    consumer.commit(message=message, asynchronous=False)

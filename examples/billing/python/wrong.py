@@ -22,7 +22,8 @@ while True:
     if message is None:
         continue
     check(message.error(), message)
-    consumer.commit(message=message)  # The bug: a crash after this line can lose the order.
+    # The bug: a crash after this commit can lose the order.
+    consumer.commit(message=message, asynchronous=False)
     order = json.loads(message.value() or b"")
     invoice = json.dumps({"order": order["id"], "total": order["amount"]})
     producer.produce("invoices", invoice, message.key(), on_delivery=check)
