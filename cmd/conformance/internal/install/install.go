@@ -126,6 +126,16 @@ func KcatKerberos(ctx context.Context) error {
 	})
 }
 
+// JDK installs Java and its compiler if they are missing.
+func JDK(ctx context.Context) error {
+	return debian(ctx, "default-jdk-headless", func() bool { return command.Exists("javac") })
+}
+
+// Maven installs Maven if it is missing.
+func Maven(ctx context.Context) error {
+	return debian(ctx, "maven", func() bool { return command.Exists("mvn") })
+}
+
 // KafkaPython installs kafka-python if it is missing.
 func KafkaPython(ctx context.Context) error { return pythonModule(ctx, "python3-kafka", "kafka") }
 
