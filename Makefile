@@ -73,6 +73,9 @@ CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 # The race detector needs cgo. Programs that the tests build keep the caller's setting.
 RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
 
+# Packages that run franz-go on virtual time, which needs its build tag synctests.
+SIMTEST := ./examples/billing ./sim/simtest/...
+
 # Packages whose tests have golden files and the flag -rewrite.
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/script"' --include=*_test.go .)))
 
@@ -83,6 +86,7 @@ GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/sc
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows
 .PHONY: gate affected museum-check tutorial released-binary upgrade-previous
 .PHONY: smoke-seeds smoke-clients smoke-browser smoke-postgres smoke-s3 smoke-upgrade
+.PHONY: applications simtest smoke-applications lint-python
 
 all: fmt lint test
 
@@ -97,6 +101,8 @@ lint:
 	@out=$$(gofmt -l .); test -z "$$out" || { echo "not gofmt-ed, run make fmt:"; echo "$$out"; exit 1; }
 	$(GO_BATCH) vet ./...
 	$(GO) tool -modfile=tools.mod staticcheck ./...
+	$(GO_BATCH) vet -tags synctests $(SIMTEST)
+	$(GO) tool -modfile=tools.mod staticcheck -tags synctests $(SIMTEST)
 	$(GO) run ./cmd/tidy
 
 # The JavaScript and CSS of the console, the simulator's timeline and the conformance clients: Biome,
@@ -106,6 +112,12 @@ fmt-js:
 
 lint-js:
 	$(NPM) run lint
+
+# The Python examples. Needs Ruff and mypy, which .ci/servers installs.
+lint-python:
+	bin/_python/bin/ruff format --no-cache --diff examples/billing/python
+	bin/_python/bin/ruff check --no-cache examples/billing/python
+	bin/_python/bin/mypy --strict --cache-dir bin/_mypy examples/billing/python
 
 # Needs actionlint, which .ci/servers installs.
 lint-workflows:
@@ -255,6 +267,20 @@ tutorial: binary
 conformance: binary
 	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek"
 
+TEST_APPLICATIONS = ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test \
+	./cmd/conformance/internal/applications -parallel 3 -timeout 20m
+
+# Runs the Python examples, kcat and a Java application against `odradek sim serve`.
+applications: binary
+	$(TEST_APPLICATIONS)
+
+# Tests sim/simtest and the Go example: also from another module, and with the seeded runtime.
+simtest:
+	$(GO) test -tags synctests -timeout 20m $(SIMTEST)
+	.ci/unskipped $(GO) test -tags synctests -timeout 30m -run '^TestDocumentedModule' ./sim/simtest \
+		-external-module -seeded-runtime
+	.ci/unskipped $(GO) test -timeout 20m ./cmd/seededtest -seeded-runtime
+
 # Tests the connectors against real servers with the race detector, and runs each fault of their kill
 # test once. Needs the system's PostgreSQL, PostgreSQL 18, SeaweedFS and logrotate, which
 # .ci/servers installs. Also runs a short `make tiered-kill`.
@@ -383,6 +409,10 @@ smoke-clients: binary
 	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" \
 		-run '^(lines/.*/zstd|records/.*|admin/topics|groups/mixed)$$'
 
+smoke-applications: binary
+	LONG_TESTS= $(TEST_APPLICATIONS) -run '^TestExamples$$'
+	LONG_TESTS= $(GO) test -tags synctests $(SIMTEST)
+
 smoke-browser: binary
 	$(NPM) test -- '(records|transactions|guard|topics)[.]spec'
 
@@ -402,11 +432,12 @@ smoke-upgrade: binary released-binary
 # cmd/ci runs two sequences of targets at once: tests that use real time in the foreground, and
 # CPU-bound checks in the background, which also compiles what the foreground needs later.
 # cmd/ci/affected.go describes the inputs of the LONG targets.
-STATIC          := api lint lint-js lint-workflows museum-check size
-SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade
+STATIC          := api lint lint-js lint-python lint-workflows museum-check size
+SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade \
+	smoke-applications
 LONG_FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race \
-	upgrade upgrade-previous
-LONG_BACKGROUND := race-build seeds explore museum
+	upgrade upgrade-previous applications
+LONG_BACKGROUND := race-build seeds explore simtest museum
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))
 RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./cmd/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \

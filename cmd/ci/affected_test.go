@@ -35,6 +35,8 @@ func TestAffectedTargets(t *testing.T) {
 		"live/a_test.go":                `package live; const program = "odradek/cmd/odradek"`,
 		"sim/a.go":                      "package sim\nimport \"embed\"\n//go:embed *.js\nvar f embed.FS",
 		"sim/a.js":                      ``,
+		"sim/simtest/a.go":              `package simtest`,
+		"sim/simtest/a_test.go":         "//go:build synctests\npackage simtest\nimport \"odradek/sim\"",
 		"sim/b.js":                      ``,
 		"cmd/odradek/internal/sim/a.go": `package sim; import _ "odradek/sim"`,
 		"cmd/odradek/a.go":              `package main; import _ "odradek/broker"`,
@@ -46,11 +48,13 @@ func TestAffectedTargets(t *testing.T) {
 	git(t, "add", ".")
 	git(t, "commit", "-m", "start")
 
-	const simulator = "cmd/odradek cmd/odradek/internal/sim live sim"
+	const simulator = "cmd/odradek cmd/odradek/internal/sim live sim sim/simtest"
+	const all = "long deploy explore simtest applications museum"
 	for _, c := range []struct{ name, edit, remove, packages, targets string }{
 		{name: "no change"},
 		{name: "a page", edit: "docs/a.md"},
-		{name: "the build", edit: "go.sum", targets: "long deploy explore museum"},
+		{name: "the build", edit: "go.sum", targets: all},
+		{name: "a Python example", edit: "examples/billing/python/a.py", targets: "applications"},
 		{name: "a planted bug", edit: "docs/breaks/a.patch", targets: "museum"},
 		{name: "importers, but not those of tests", edit: "log/a.go",
 			packages: "broker client cmd/odradek live log", targets: "long* deploy museum*"},
@@ -65,9 +69,9 @@ func TestAffectedTargets(t *testing.T) {
 		{name: "the museum's runner", edit: "cmd/internal/seedrun/a.go",
 			packages: "cmd/internal/seedrun", targets: "long* museum"},
 		{name: "an embedded file", edit: "sim/a.js",
-			packages: simulator, targets: "long* explore museum"},
+			packages: simulator, targets: "long* explore simtest applications museum"},
 		{name: "a deleted embedded file", remove: "sim/a.js",
-			packages: simulator, targets: "long* explore museum"},
+			packages: simulator, targets: "long* explore simtest applications museum"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			git(t, "stash", "--include-untracked")
@@ -83,7 +87,7 @@ func TestAffectedTargets(t *testing.T) {
 			for _, name := range strings.Fields(c.targets) { // a star stands for the packages
 				want.WriteString("make " + strings.Replace(name, "*", " PACKAGES='"+c.packages+"'", 1) + "\n")
 			}
-			o := options{foreground: "long deploy explore museum", since: "HEAD", list: true}
+			o := options{foreground: all, since: "HEAD", list: true}
 			if err := run(t.Context(), o, &got, io.Discard); err != nil {
 				t.Fatal(err)
 			}
