@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/env"
+	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -53,7 +54,8 @@ func newCluster(t *testing.T, seed uint64, size int, settings ...string) *cluste
 	var nodes []*server.Node
 	for _, id := range ids {
 		n := suite.Must(server.Add(c.world, server.Config{ID: id, Cluster: ids, Shards: 1,
-			Settings: sources, Boots: func(w *env.World) { w.Trace = checkedTrace{w.Trace, c, id} }}))
+			Journal: journal.Options{FileBytes: 1 << 20, FilesMax: 4}, Settings: sources,
+			Boots: func(w *env.World) { w.Trace = checkedTrace{w.Trace, c, id} }}))
 		n.KeepDown()
 		nodes = append(nodes, n)
 	}

@@ -34,8 +34,8 @@ func (c *Checker) checkReassignments(n *server.Node, before, now *image.Image) {
 				return slices.Contains(was.Replicas, id) && !slices.Contains(was.AddingReplicas, id)
 			}
 			for _, id := range p.Replicas {
-				if c.config.Unscripted && was.Leader == kafka.NoBroker && slices.Contains(candidates(was), id) {
-					continue // a leaderless partition keeps a new replica that may have the only full log
+				if c.config.Unscripted && slices.Contains(candidates(was), id) {
+					continue // it had caught up; an election in the same change may have replaced the ISR
 				}
 				if !had(id) && !slices.Contains(p.AddingReplicas, id) && !slices.Contains(p.ISR, id) {
 					c.violation("I-MovesInSync", "A reassignment completes only when the new replicas are in "+
