@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/broker"
+	"odradek/broker/quorum"
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -46,6 +47,8 @@ type Config struct {
 	CoordinatorReplicas int
 	// LostLogDir, if set, reports whether a node has ever started without one of its disks.
 	LostLogDir func(kafka.BrokerID) bool
+	// Unmounted, if set, reports whether a node lacks its metadata disk now. It then counts as down.
+	Unmounted func(kafka.BrokerID) bool
 }
 
 // Checker checks a cluster's invariants against its earlier observations. HandleEvent,
@@ -230,7 +233,7 @@ func (c *Checker) poll() {
 // hasNewMetadata reports whether any node has new metadata.
 func (c *Checker) hasNewMetadata() (changed bool) {
 	for _, n := range c.config.Nodes {
-		if shards := n.Shards(); len(shards) > 0 && c.seen[n.ID] != shards[0].Metadata() {
+		if shards := c.shardsOf(n); len(shards) > 0 && c.seen[n.ID] != shards[0].Metadata() {
 			c.seen[n.ID], changed = shards[0].Metadata(), true
 		}
 	}
@@ -250,7 +253,7 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 	}
 	shards := 0
 	for _, n := range c.config.Nodes {
-		if q := n.Quorum(); q != nil {
+		if q := c.quorumOf(n); q != nil {
 			if refetchesLog(n, q) {
 				c.QuorumStateLost(n) // a crash may have kept it from copying the file to its new log
 			}
@@ -260,7 +263,7 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 			c.checkQuorumLeader(n, q)
 			c.checkMetadataLog(n, q)
 		}
-		for _, shard := range n.Shards() {
+		for _, shard := range c.shardsOf(n) {
 			c.listReplicas(n, shard, shards)
 			c.checkLeaders(&c.listed[shards], lastTurn(shard))
 			shards++
@@ -386,6 +389,22 @@ func (c *Checker) fail(rule, expected, who, format string, args ...any) {
 	actual := fmt.Sprintf(format, args...)
 	c.config.World.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + actual, Rule: rule,
 		Expected: expected, Came: actual})
+}
+
+// quorumOf returns a node's quorum member, or nil if it cannot be inspected.
+func (c *Checker) quorumOf(n *server.Node) *quorum.Quorum {
+	if c.config.Unmounted != nil && c.config.Unmounted(n.ID) {
+		return nil
+	}
+	return n.Quorum()
+}
+
+// shardsOf returns a node's shards, or nil if they cannot be inspected.
+func (c *Checker) shardsOf(n *server.Node) []*broker.Shard {
+	if c.config.Unmounted != nil && c.config.Unmounted(n.ID) {
+		return nil
+	}
+	return n.Shards()
 }
 
 // node returns the node with the given ID, or nil.

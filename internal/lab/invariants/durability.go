@@ -26,14 +26,14 @@ func (c *Checker) CacheMayHoldLastCopy(n *server.Node) bool {
 		if !config.StaticLayers(other.Static).Roles().Broker {
 			continue
 		}
-		for _, shard := range other.Shards() {
+		for _, shard := range c.shardsOf(other) {
 			if img := shard.Metadata(); img.Provenance().LastOffset > newest.Provenance().LastOffset {
 				newest = img
 			}
 		}
 	}
 	survives := func(id kafka.BrokerID) bool {
-		return id != n.ID && len(c.node(id).Shards()) > 0
+		return id != n.ID && len(c.shardsOf(c.node(id))) > 0
 	}
 	for topic := range newest.Topics() {
 		for _, p := range topic.Partitions() {

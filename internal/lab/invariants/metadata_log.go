@@ -99,7 +99,7 @@ func (c *Checker) checkCommit(n *server.Node, q *quorum.Quorum, committed kafka.
 	for _, voter := range voters {
 		// A stopped node or a replaced disk cannot be inspected, so assume that it has the records.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
-		other := c.node(voter.ID).Quorum()
+		other := c.quorumOf(c.node(voter.ID))
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||
 			other.Loss.Log.End >= committed {
 			have++
@@ -153,7 +153,7 @@ func (c *Checker) checkVoters(n *server.Node, before, now []record.VoterNode) {
 
 // snapshotInstalled is called when a node has installed a snapshot from another node.
 func (c *Checker) snapshotInstalled(n *server.Node) {
-	if q := n.Quorum(); q != nil && q.Leads() {
+	if q := c.quorumOf(n); q != nil && q.Leads() {
 		c.violation("R-LeaderNeverLoadsSnapshot", "A quorum leader never installs a snapshot.", n,
 			"it has installed a snapshot in epoch %d", q.Epoch())
 	}

@@ -98,7 +98,7 @@ func (c *Checker) checkController(n *server.Node, q *quorum.Quorum) {
 // because during a turn the leader may not have checked its timer yet.
 func (c *Checker) checkMajorities() {
 	for _, n := range c.config.Nodes {
-		if q := n.Quorum(); q != nil && q.Leads() && q.Idle() {
+		if q := c.quorumOf(n); q != nil && q.Leads() && q.Idle() {
 			c.checkMajority(n, q)
 		}
 	}

@@ -156,7 +156,7 @@ func (c *Checker) checkJoining(r observedReplica) {
 			c.violation("I-FollowerFetchedThisEpoch", "A replica that joins the ISR has fetched in the "+
 				"current leader epoch.",
 				r.node, "%s-%d: the leader proposes adding %d to the ISR", r.Topic, r.id.Partition, m.ID)
-		case end < begun && r.known.endsBefore(c.node(m.ID), begun):
+		case end < begun && c.endsBefore(c.node(m.ID), r.known, begun):
 			c.violation("I-AppliedHW", "A replica that joins the ISR has all records committed in earlier "+
 				"epochs.",
 				r.node, "%s-%d: the leader proposes adding %d to the ISR, whose log ends at %d, below %d",
@@ -168,8 +168,8 @@ func (c *Checker) checkJoining(r observedReplica) {
 
 // endsBefore reports whether a node's durable log ends before an offset. It returns false for a
 // stopped node, which cannot be inspected.
-func (c *committed) endsBefore(n *server.Node, offset kafka.Offset) bool {
-	return len(n.Shards()) > 0 && !slices.ContainsFunc(c.replicas, func(r observedReplica) bool {
+func (c *Checker) endsBefore(n *server.Node, p *committed, offset kafka.Offset) bool {
+	return len(c.shardsOf(n)) > 0 && !slices.ContainsFunc(p.replicas, func(r observedReplica) bool {
 		return r.node == n && r.Log.FlushedEndOffset() >= offset
 	})
 }

@@ -21,6 +21,10 @@ func Start(r *harness.Run) *invariants.Checker {
 		ExemptTopic:         UncleanTopic,
 		CoordinatorReplicas: coordinatorReplicas(r.Shape),
 		LostLogDir:          func(id kafka.BrokerID) bool { return r.Cluster.Node(id).LostLogDir },
+		Unmounted: func(id kafka.BrokerID) bool {
+			n := r.Cluster.Node(id)
+			return n.Quorum() != n.Node.Quorum() // the harness hides the quorum of such a node
+		},
 	}
 	for _, n := range r.Cluster.All {
 		config.Nodes = append(config.Nodes, n.Node)
