@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,11 +33,12 @@ func (r *Run) Check(ctx context.Context, plan *pipeline.Plan, app supervisor.App
 	if _, violated := errors.AsType[*pipeline.Violation](err); violated || err == nil {
 		return err
 	}
-	return inconclusive(r.withExits(err))
+	return MarkInconclusive(r.withExits(err))
 }
 
 func (r *Run) check(ctx context.Context, plan *pipeline.Plan, app supervisor.App) error {
-	test, err := pipeline.New(ctx, r.Cluster, plan, func(p *bridge.Process) bool { return p != r.Client })
+	isApp := func(p *bridge.Process) bool { return p != r.Client }
+	test, err := pipeline.New(ctx, r.Cluster, plan, isApp)
 	if err != nil {
 		return err
 	}
@@ -50,6 +52,9 @@ func (r *Run) check(ctx context.Context, plan *pipeline.Plan, app supervisor.App
 	if err := r.feed(ctx, plan, test); err != nil {
 		return err
 	}
+	// These two errors do not end the check, because a violation takes precedence.
+	unexposed := r.Do(func() error { return r.checkExposure(test) })
+	unrecovered := r.awaitRecovery(ctx, plan, test, instances)
 	if err := test.Drain(ctx); err != nil {
 		return err
 	}
@@ -63,7 +68,7 @@ func (r *Run) check(ctx context.Context, plan *pipeline.Plan, app supervisor.App
 	if r.counts, err = test.Verdict(ctx); err != nil {
 		return err
 	}
-	return r.do(r.checkExposure)
+	return cmp.Or(unrecovered, unexposed)
 }
 
 // awaitConsumers waits until the application is consuming, so that neither its startup time nor
@@ -82,7 +87,7 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *pipeline.Plan, test *pip
 	if err != nil {
 		return err
 	}
-	err = r.do(func() error {
+	err = r.Do(func() error {
 		switch {
 		case consuming():
 			return nil
@@ -96,6 +101,31 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *pipeline.Plan, test *pip
 	if err != nil {
 		return err
 	}
+	return r.awaitAssignment(ctx, test)
+}
+
+// awaitRecovery waits until each instance has restarted and connected. Otherwise the others could
+// finish the input before its recovery code has run.
+func (r *Run) awaitRecovery(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test,
+	instances []*supervisor.Instance) error {
+	waiting := slices.Clone(instances)
+	err := r.Cluster.Await(ctx, plan.Timeout, func() bool {
+		waiting = slices.DeleteFunc(waiting, func(i *supervisor.Instance) bool {
+			return i.Running() && i.Process.Requests > 0
+		})
+		return len(waiting) == 0
+	})
+	if errors.Is(err, bridge.ErrTimeout) {
+		return fmt.Errorf("%s has not restarted and connected within %v after the faults",
+			waiting[0].Name, plan.Timeout)
+	}
+	if err != nil {
+		return err
+	}
+	return r.awaitAssignment(ctx, test)
+}
+
+func (r *Run) awaitAssignment(ctx context.Context, test *pipeline.Test) error {
 	return r.Cluster.Wait(ctx, assignmentWait, func() bool {
 		_, all := test.Polled()
 		return all
@@ -104,7 +134,7 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *pipeline.Plan, test *pip
 
 // feed is the fault phase.
 func (r *Run) feed(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test) error {
-	err := r.do(func() error {
+	err := r.Do(func() error {
 		r.notify(fmt.Sprintf("feeding %d records to %s over %v", len(plan.Records), plan.Input,
 			plan.Duration))
 		test.Feed()
@@ -117,75 +147,28 @@ func (r *Run) feed(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test
 	if err != nil {
 		return err
 	}
-	return r.do(func() error {
+	return r.Do(func() error {
 		r.notify("the faults end")
 		r.Nemesis.Heal()
 		return test.FeedErr()
 	})
 }
 
-// checkExposure rejects a pass that no fault has put to the test.
-func (r *Run) checkExposure() error {
-	if r.Nemesis.Fired == 0 && r.Nemesis.Untried() != 0 {
-		return errors.New("the output is correct, but no fault took effect; use more records or a " +
-			"longer run, or select no faults")
+// checkExposure rejects a run in which the faults have not put the application to the test.
+func (r *Run) checkExposure(test *pipeline.Test) error {
+	var problem string
+	switch untried := r.Nemesis.Untried(); {
+	case r.Nemesis.Fired == 0 && untried != 0:
+		problem = "no fault took effect"
+	case r.Nemesis.Fired > 0 && !test.Fetched():
+		problem = "the application received no record during the faults"
+	case untried&nemesis.AppFaults != 0:
+		problem = "no instance was crashed or paused"
+	default:
+		return nil
 	}
-	if r.Nemesis.Untried()&nemesis.AppFaults != 0 {
-		r.notify("no instance was crashed or paused in this run; use more records or a longer run")
-	}
-	return nil
-}
-
-// Watch runs an application that checks itself, such as a test suite, until each instance has
-// exited. The faults start when it has connected, and end after d unless that is 0. An instance
-// that exits with an error fails the run. Pass the result to Close.
-func (r *Run) Watch(ctx context.Context, app supervisor.App, d time.Duration) error {
-	app.Finite = true
-	instances, err := r.StartApp(app)
-	if err != nil {
-		return err
-	}
-	failed := func(i *supervisor.Instance) bool { return i.Down() && i.LastErr != nil }
-	finished := func(i *supervisor.Instance) bool { return i.Down() && i.Finished }
-	ended := func() bool { return every(instances, finished) || slices.ContainsFunc(instances, failed) }
-	err = r.Cluster.Await(ctx, 0, func() bool {
-		return ended() || slices.ContainsFunc(instances, (*supervisor.Instance).Connected)
-	})
-	if err == nil {
-		err = r.StartFaults()
-	}
-	if err == nil {
-		err = r.Cluster.Wait(ctx, d, ended)
-	}
-	if err == nil {
-		err = r.do(func() error {
-			if !ended() {
-				r.notify("the faults end; waiting for the application to exit")
-				r.Nemesis.Heal()
-			}
-			return nil
-		})
-	}
-	if err == nil {
-		err = r.Cluster.Await(ctx, 0, ended)
-	}
-	if err != nil {
-		return inconclusive(err)
-	}
-	return r.do(func() error {
-		at := slices.IndexFunc(instances, failed)
-		if at < 0 {
-			if r.Nemesis.Fired == 0 && r.Nemesis.Untried() != 0 {
-				r.notify("the application exited before any random fault")
-			}
-			return inconclusive(checkConnected(instances))
-		}
-		i := instances[at]
-		if !i.Connected() {
-			return inconclusive(fmt.Errorf("%s %w, and exited: %w", i.Name, ErrNotConnected, i.LastErr))
-		}
-		return fmt.Errorf("%s failed: %w", i.Name, i.LastErr)
-	})
+	return fmt.Errorf("the output is correct, but %s; use more records or a longer run, or select "+
+		"no faults", problem)
 }
 
 func checkConnected(instances []*supervisor.Instance) error {
@@ -197,7 +180,7 @@ func checkConnected(instances []*supervisor.Instance) error {
 	return nil
 }
 
-// withExits adds the last error of the instance that has exited most often, which is a likely cause.
+// withExits adds the last error of the instance that has exited most often, a likely cause.
 func (r *Run) withExits(err error) error {
 	r.Cluster.Do(func() {
 		if len(r.Apps.Instances) == 0 {

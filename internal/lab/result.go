@@ -27,13 +27,13 @@ const (
 	BrokerBug Verdict = "broker-bug"
 )
 
-// inconclusiveError marks an error that proves nothing about the application's guarantees.
 type inconclusiveError struct{ error }
 
 // Unwrap returns the cause.
 func (e inconclusiveError) Unwrap() error { return e.error }
 
-func inconclusive(err error) error {
+// MarkInconclusive wraps an error that proves nothing about the application. It keeps nil.
+func MarkInconclusive(err error) error {
 	if err == nil {
 		return nil
 	}
@@ -70,8 +70,8 @@ func (r *Run) Close(err error) *Result {
 			result.Exits += i.Exits
 		}
 		if missed := r.Nemesis.Missed(); err == nil && len(missed) > 0 {
-			err = inconclusive(fmt.Errorf("the fault %q never took effect: its time, request or target "+
-				"did not come before the faults ended", missed[0]))
+			err = MarkInconclusive(fmt.Errorf("the fault %q never took effect: its time, request or "+
+				"target did not come before the faults ended", missed[0]))
 		}
 	})
 	result.Verdict, result.Err = verdictOf(result.Report.Failure, err)

@@ -49,8 +49,8 @@ func Start(config Config) (*Run, error) {
 	return r, nil
 }
 
-// do calls fn with the lock held, unless the cluster has stopped.
-func (r *Run) do(fn func() error) (err error) {
+// Do calls fn with the lock held, unless the cluster has stopped.
+func (r *Run) Do(fn func() error) (err error) {
 	r.Cluster.Do(func() {
 		if err = r.Cluster.Err(); err == nil {
 			err = fn()
@@ -61,24 +61,24 @@ func (r *Run) do(fn func() error) (err error) {
 
 // StartApp launches the instances of an application.
 func (r *Run) StartApp(app supervisor.App) (instances []*supervisor.Instance, err error) {
-	err = r.do(func() (err error) {
+	err = r.Do(func() (err error) {
 		instances, err = r.Apps.Start(app)
 		return err
 	})
-	return instances, inconclusive(err)
+	return instances, MarkInconclusive(err)
 }
 
 // Inject applies a fault, or makes it wait for its time or its request.
 func (r *Run) Inject(f nemesis.Fault) error {
-	return r.do(func() error { return r.Nemesis.Inject(f) })
+	return r.Do(func() error { return r.Nemesis.Inject(f) })
 }
 
 // StartFaults begins the faults of Config.Faults.
-func (r *Run) StartFaults() error { return r.do(r.Nemesis.Start) }
+func (r *Run) StartFaults() error { return r.Do(r.Nemesis.Start) }
 
 // Heal ends all faults. Brokers and instances then take some time to recover.
 func (r *Run) Heal() error {
-	return r.do(func() error {
+	return r.Do(func() error {
 		r.Nemesis.Heal()
 		return nil
 	})

@@ -55,6 +55,25 @@ func (c *Cluster) startBrokers(cfg Config) error {
 	return nil
 }
 
+// createOffsetsTopic runs the world at full speed until the group coordinators have loaded, as
+// they have in any cluster that is in use. Some clients mishandle the errors before that.
+func (c *Cluster) createOffsetsTopic() {
+	c.Go("create the offsets topic", func(cl Client) {
+		if conn := cl.Coordinator(cl.Task, Tester, 4); conn != nil {
+			conn.Close()
+		}
+	})
+	const interval = 100 * time.Millisecond
+	for range 50 {
+		ready := c.checkLeaders(kafka.ConsumerOffsetsTopic) == nil
+		if !c.World.RunFor(interval) || ready {
+			return
+		}
+	}
+	c.Warnings = append(c.Warnings, "consumer groups will not work, because "+
+		kafka.ConsumerOffsetsTopic+" cannot be created; check the offsets.topic settings")
+}
+
 // boot adapts the environment of a broker's new process.
 func (c *Cluster) boot(n *server.Node, w *env.World) {
 	w.Clock = clientClock{w.Clock}

@@ -69,6 +69,8 @@ type Cluster struct {
 	observers    []Observer
 	waiters      []*waiter
 	recorder     recorder
+	// lostTime is how far simulated time has fallen behind real time.
+	lostTime time.Duration
 	// activeAt is when a frame last crossed the bridge.
 	activeAt time.Duration
 	closing  bool
@@ -96,6 +98,7 @@ func Start(config Config) (*Cluster, error) {
 	}
 	c.tester = c.World.AddClient(Tester, func(*env.World) {})
 	c.tester.Start()
+	c.createOffsetsTopic()
 	go c.drive()
 	return c, nil
 }
@@ -120,6 +123,7 @@ func (c *Cluster) drive() {
 		now := time.Now()
 		c.Do(func() {
 			c.step(min(now.Sub(last), stepMax))
+			c.noteDelay(now.Sub(last) - stepMax)
 			running = c.Err() == nil
 			pause = tick
 			if c.Now()-c.activeAt > idleTick {
@@ -129,6 +133,17 @@ func (c *Cluster) drive() {
 		last = now
 	}
 	c.Do(func() { c.disconnect(func(*link) bool { return true }) })
+}
+
+// noteDelay tells the user once that the driver lacks CPU time.
+func (c *Cluster) noteDelay(d time.Duration) {
+	const noticeable = 5 * time.Second
+	before := c.lostTime
+	c.lostTime += max(d, 0)
+	if before < noticeable && c.lostTime >= noticeable {
+		c.Emit(Event{Kind: Notice, Who: Tester,
+			Text: "the simulation is slower than real time; run fewer seeds or programs at once"})
+	}
 }
 
 // step is one tick.

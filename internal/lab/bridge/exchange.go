@@ -65,10 +65,11 @@ func (x *Exchange) ProduceResult(topic *kmsg.ProduceRequestTopic,
 	return nil
 }
 
-// Fetched is a partition that a response returns without an error.
+// Fetched is a partition of a response.
 type Fetched struct {
 	Topic     string
 	Partition int32
+	ErrorCode kafka.ErrorCode
 	Batches   []byte
 }
 
@@ -78,17 +79,15 @@ func (x *Exchange) Fetched() (all []Fetched) {
 	case *kmsg.FetchResponse:
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
-				if p.ErrorCode == 0 {
-					all = append(all, Fetched{x.TopicName(t.Topic, t.TopicID), p.Partition, p.RecordBatches})
-				}
+				all = append(all, Fetched{x.TopicName(t.Topic, t.TopicID), p.Partition,
+					kafka.ErrorCode(p.ErrorCode), p.RecordBatches})
 			}
 		}
 	case *kmsg.ShareFetchResponse:
 		for _, t := range r.Topics {
 			for _, p := range t.Partitions {
-				if p.ErrorCode == 0 {
-					all = append(all, Fetched{x.TopicName("", t.TopicID), p.Partition, p.Records})
-				}
+				all = append(all, Fetched{x.TopicName("", t.TopicID), p.Partition,
+					kafka.ErrorCode(p.ErrorCode), p.Records})
 			}
 		}
 	}

@@ -136,7 +136,9 @@ func (l *link) forwardResponses() {
 	}
 }
 
-func (l *link) backlogged() bool { return l.arrived.size()+l.socket.responses.size() >= bufferBytes }
+func (l *link) backlogged() bool {
+	return l.arrived.size()+l.socket.responses.size() >= bufferBytes
+}
 
 // Opened implements env.Door.
 func (l *link) Opened(env.Conn) {}

@@ -32,6 +32,8 @@ var defaults = []string{
 	"group.share.min.heartbeat.interval.ms=500",
 	"group.streams.heartbeat.interval.ms=500",
 	"group.streams.min.heartbeat.interval.ms=500",
+	// Each crash uses up a delivery attempt.
+	"group.share.delivery.count.limit=10",
 }
 
 // reserved lists the prefixes of the settings that a user cannot change, by reason.
@@ -42,11 +44,17 @@ var reserved = []struct {
 	{"the simulator chooses each node's identity, listeners and disk", []string{
 		"node.id", "broker.id", "process.roles", "listener", "advertised.", "controller.listener",
 		"controller.quorum.voters", "controller.quorum.bootstrap", "controller.quorum.auto",
-		"inter.broker.listener", "log.dirs", "metadata.log.dir"}},
+		"inter.broker.listener", "log.dir=", "log.dirs", "metadata.log.dir"}},
 	{"simulated listeners have no TLS, authentication or ACLs", []string{
 		"ssl.", "sasl.", "security.", "authorizer."}},
 	{"simulated brokers have no object store or HTTP server", []string{
 		"remote.", "metrics.listener", "console.", "schema.registry."}},
+}
+
+// CheckSettings returns the error that Start would return for invalid settings.
+func CheckSettings(c Config) error {
+	_, _, err := parseSettings(c)
+	return err
 }
 
 // parseSettings returns the settings that all brokers share.
@@ -73,7 +81,7 @@ func parseSettings(c Config) (entries []config.Entry, warnings []string, err err
 func checkChangeable(name string) error {
 	for _, group := range reserved {
 		for _, prefix := range group.prefixes {
-			if strings.HasPrefix(name, prefix) || name == "log.dir" {
+			if strings.HasPrefix(name+"=", prefix) {
 				return fmt.Errorf("broker setting %.80q cannot be changed: %s", name, group.reason)
 			}
 		}

@@ -21,8 +21,6 @@ type drawer struct {
 	nemesis *Nemesis
 	lanes   []*lane
 	untried Classes
-	// reached has the time at which a client last reached each moment.
-	reached map[moment]time.Duration
 }
 
 // moment is the request or the response of a point.
@@ -32,7 +30,10 @@ type moment struct {
 }
 
 type lane struct {
-	random chance.Stream
+	class Classes
+	// reached has the time at which a possible target last reached each moment.
+	reached map[moment]time.Duration
+	random  chance.Stream
 	// draw returns false if the class has no target now.
 	draw func(*lane) (Fault, bool)
 	// gapMin and gapMax bound the time between two faults.
@@ -46,11 +47,11 @@ type lane struct {
 }
 
 func newDrawer(n *Nemesis, seed uint64, classes Classes) *drawer {
-	d := &drawer{nemesis: n, untried: classes, reached: map[moment]time.Duration{}}
+	d := &drawer{nemesis: n, untried: classes}
 	add := func(class Classes, draw func(*lane) (Fault, bool), gapMin, gapMax time.Duration) {
 		if classes&class != 0 {
 			d.lanes = append(d.lanes, &lane{random: chance.New(seed, "faults of "+class.String()),
-				draw: draw, gapMin: gapMin, gapMax: gapMax})
+				class: class, reached: map[moment]time.Duration{}, draw: draw, gapMin: gapMin, gapMax: gapMax})
 		}
 	}
 	add(AppFaults, d.appFault, 300*time.Millisecond, 2500*time.Millisecond)
@@ -60,7 +61,27 @@ func newDrawer(n *Nemesis, seed uint64, classes Classes) *drawer {
 }
 
 func (d *drawer) observe(x *bridge.Exchange, p Point) {
-	d.reached[moment{p, x.Response != nil}] = d.nemesis.cluster.Now()
+	m := moment{p, x.Response != nil}
+	for _, l := range d.lanes {
+		if l.class == AppFaults && d.nemesis.apps.Instance(x.Process.Name) == nil {
+			continue
+		}
+		l.reached[m] = d.nemesis.cluster.Now()
+		if l.class == AppFaults && m == (moment{Fetch, true}) {
+			d.interruptProcessing(l, x.Process)
+		}
+	}
+}
+
+// interruptProcessing postpones a fault that is waiting for a Fetch response, so that the process
+// is working on the records. That work may have effects outside Kafka, which no request reveals.
+func (d *drawer) interruptProcessing(l *lane, p *bridge.Process) {
+	in := l.current
+	if in == nil || in.state != waiting || in.Point != Fetch {
+		return
+	}
+	in.Fault = Fault{Kind: in.Kind, Target: p.Name, For: in.For}
+	in.due = d.nemesis.cluster.Now() + min(l.random.Tail(10*time.Millisecond), time.Second)
 }
 
 func (d *drawer) tick() {
@@ -92,12 +113,12 @@ var moments = []moment{
 	{Produce, false}, {Produce, false}, {Produce, false}, {Produce, true}, {Produce, true},
 	{Commit, false}, {Commit, true}, {Commit, true},
 	{EndTxn, false}, {EndTxn, false}, {EndTxn, true}, {EndTxn, true},
-	{Fetch, true},
+	{Fetch, true}, {Fetch, true},
 }
 
 // aim sets a fault's point to one that the clients have used recently, if there is any.
 func (d *drawer) aim(l *lane, f *Fault) bool {
-	used := func(m moment) bool { return d.reachedWithin(m, recent) }
+	used := func(m moment) bool { return d.reachedWithin(l, m, recent) }
 	if !slices.ContainsFunc(moments, used) {
 		return false
 	}
@@ -109,17 +130,17 @@ func (d *drawer) aim(l *lane, f *Fault) bool {
 	return true
 }
 
-func (d *drawer) reachedWithin(m moment, period time.Duration) bool {
-	at, ok := d.reached[m]
+func (d *drawer) reachedWithin(l *lane, m moment, period time.Duration) bool {
+	at, ok := l.reached[m]
 	return ok && d.nemesis.cluster.Now()-at <= period
 }
 
 func (d *drawer) appFault(l *lane) (Fault, bool) {
 	f := Fault{Target: AnyApp}
-	if len(d.nemesis.apps.Instances) == 0 || !d.aim(l, &f) {
+	if !d.aim(l, &f) {
 		return f, false
 	}
-	if _, hasGroup := d.reached[moment{Rebalance, false}]; hasGroup && l.rebalancing {
+	if _, hasGroup := l.reached[moment{Rebalance, false}]; hasGroup && l.rebalancing {
 		f.Point = Rebalance
 	}
 	l.rebalancing = false
@@ -133,7 +154,7 @@ func (d *drawer) appFault(l *lane) (Fault, bool) {
 	}
 	// The records are lost if the application commits their input while the request is held.
 	f.Hold = holdTime
-	if !d.reachedWithin(moment{Commit, false}, 2*holdTime) && l.random.OneIn(2) {
+	if !d.reachedWithin(l, moment{Commit, false}, 2*holdTime) && l.random.OneIn(2) {
 		f.Hold = recent // it probably commits periodically
 	}
 	return f, true
@@ -165,7 +186,7 @@ func (d *drawer) networkFault(l *lane) (Fault, bool) {
 	f.Kind = pick(l, Disconnect, Disconnect, Disconnect, Disconnect, Delay, Isolate)
 	if f.Kind != Disconnect {
 		f.For = l.between(200*time.Millisecond, 2*time.Second)
-	} else if d.reachedWithin(moment{f.Point, true}, recent) && l.random.OneIn(2) {
+	} else if d.reachedWithin(l, moment{f.Point, true}, recent) && l.random.OneIn(2) {
 		f.After = true // a lost response is harder to handle than a lost request
 	}
 	return f, true

@@ -178,7 +178,9 @@ func (n *Nemesis) tick() {
 	for _, in := range n.injections {
 		n.advance(in)
 	}
-	n.injections = slices.DeleteFunc(n.injections, func(in *injection) bool { return in.state == over })
+	n.injections = slices.DeleteFunc(n.injections, func(in *injection) bool {
+		return in.state == over
+	})
 }
 
 // advance makes the transitions that depend on time.
@@ -239,7 +241,7 @@ func (n *Nemesis) fire(in *injection) {
 		in.undo()
 	}
 	if in.victim.check(in.Kind) != nil {
-		in.state = over // it has ended by itself during the hold
+		n.end(in) // the victim has ended during the hold
 		return
 	}
 	n.Fired++
@@ -263,7 +265,7 @@ func (n *Nemesis) end(in *injection) {
 			n.cluster.Emit(bridge.Event{Kind: bridge.Recovery, Who: in.victim.name, Text: text})
 		}
 		in.undo()
-	case in.state == waiting && in.origin != drawn && len(n.missed) < historyMax:
+	case in.state < active && in.origin != drawn && len(n.missed) < historyMax:
 		n.missed = append(n.missed, in.Fault)
 	}
 	in.state = over

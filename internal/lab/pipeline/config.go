@@ -58,7 +58,8 @@ type Config struct {
 	// Duration is the length of the fault phase, over which the input is spread.
 	Duration time.Duration
 	// Timeout limits the wait for the application to start, and for it to make progress after the
-	// faults. Settle replaces it if the application has evidently skipped all missing records.
+	// faults. Settle replaces it if the application has evidently skipped all missing records. With
+	// ExactlyOnce, Settle is also the wait for late duplicates.
 	Timeout, Settle time.Duration
 }
 

@@ -15,11 +15,14 @@ import (
 const (
 	// feedInterval is the minimum time between two batches of a partition.
 	feedInterval = 50 * time.Millisecond
+	// burstInterval is how often the records of a whole second are sent at once, so that a concurrent
+	// application has several records of a partition in flight.
+	burstInterval = 2 * time.Second
 	// batchBytes is the producer's default batch.size.
 	batchBytes = 16 << 10
 )
 
-// Feed starts to produce the input at a steady pace, with acks=all and idempotence.
+// Feed starts to produce the input over the plan's duration, with acks=all and idempotence.
 func (t *Test) Feed() {
 	t.feedStart = t.cluster.Now()
 	for _, p := range t.partitions {
@@ -52,7 +55,11 @@ func (t *Test) due(p *partition, position int) bool {
 		return t.healed && position < len(p.inputs)
 	}
 	interval := t.plan.Duration / time.Duration(len(t.inputs))
-	return t.cluster.Now() >= t.feedStart+interval*time.Duration(p.inputs[position].index)
+	at := interval * time.Duration(p.inputs[position].index)
+	if second := at.Truncate(time.Second); second%burstInterval == time.Second {
+		at = second
+	}
+	return t.cluster.Now() >= t.feedStart+at
 }
 
 func (t *Test) feed(cl bridge.Client, p *partition) error {
@@ -129,5 +136,8 @@ func (t *Test) produce(cl bridge.Client, partition int32, b batch.Batch) (offset
 		return 0, err
 	}
 	result := response.Topics[0].Partitions[0]
+	if result.ErrorCode == kerr.OutOfOrderSequenceNumber.Code {
+		return 0, errInputLost
+	}
 	return result.BaseOffset, kerr.ErrorForCode(result.ErrorCode)
 }

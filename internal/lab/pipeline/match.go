@@ -24,7 +24,7 @@ func (p *Plan) parseMatch() (err error) {
 	if p.inputID, err = parseSelector(input); err != nil {
 		return err
 	}
-	if p.Records == nil && !both && p.inputID.name != "" {
+	if p.Records == nil && !both && p.inputID.name != "" && p.inputID != (selector{"json", "amount"}) {
 		p.inputID.name = "id" // the given name is the output's
 	}
 	p.outputID, err = parseSelector(output)

@@ -83,6 +83,10 @@ func (s *scan) catchUp(cl bridge.Client) error {
 		if topic == nil {
 			return kerr.UnknownTopicOrPartition
 		}
+		if id, known := s.test.topicIDs[s.topic]; known && id != topic.ID {
+			return errors.New("the topic was deleted and recreated, so it cannot be checked")
+		}
+		s.test.topicIDs[s.topic] = topic.ID
 		for len(s.next) < topic.PartitionCount() {
 			s.next = append(s.next, 0)
 		}

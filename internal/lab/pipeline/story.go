@@ -92,7 +92,7 @@ func (t *Test) causes(in *input) (causes []bridge.Event) {
 			if e.Who == s.broker {
 				return e.Kind == bridge.Fault && e.At > s.at-causeWindow && e.At <= last+time.Second
 			}
-			return e.Who == s.who && e.At >= s.at && e.At < s.at+causeWindow
+			return e.Who == s.who && e.At >= s.at-slowResponse && e.At < s.at+causeWindow
 		}
 		if e.Kind == bridge.Launch {
 			restarted[e.Who] = e.At >= last

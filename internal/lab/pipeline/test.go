@@ -8,12 +8,16 @@ import (
 	"time"
 
 	"odradek/core/batch"
+	"odradek/core/kafka"
 	"odradek/internal/client/gateway"
 	"odradek/internal/lab/bridge"
 )
 
 // scanInterval is the time between two reads of the output topic after the faults.
 const scanInterval = 250 * time.Millisecond
+
+// TopicConfigs keep all records of the input and the output topic.
+var TopicConfigs = []string{"cleanup.policy=delete", "retention.ms=-1", "retention.bytes=-1"}
 
 // Test is one run of a Plan.
 type Test struct {
@@ -23,6 +27,10 @@ type Test struct {
 	partitions []*partition
 	codecs     batch.Codecs
 	tracker    *tracker
+	// topicIDs identifies the two topics as they were first read.
+	topicIDs map[string]kafka.TopicID
+	// waited is how long Drain has waited after the last progress.
+	waited time.Duration
 	// feedStart is when the fault phase began. healed is set once it has ended.
 	feedStart time.Duration
 	healed    bool
@@ -40,7 +48,7 @@ type input struct {
 	// offset is -1 until it is known.
 	offset int64
 	fedAt  time.Duration
-	// committed is set once a group's offset has passed the record.
+	// committed is set once a group's offset has passed the record, or a queue has finished with it.
 	fetched, committed bool
 	// commitSent is set if a commit has tried to pass the record since it was last fetched.
 	commitSent bool
@@ -53,21 +61,22 @@ type partition struct {
 	inputs []*input
 	// fed and committed count the leading inputs that are acknowledged and committed.
 	fed, committed int
-	// polled is set once the application has fetched from the partition.
-	polled bool
+	// consumer is the last process that has fetched from the partition, or nil.
+	consumer *bridge.Process
+	// fetchOffset is the offset in the consumer's last Fetch request.
+	fetchOffset int64
 }
 
 // New creates the topics of a test. isApp tells the application's processes from other clients.
 func New(ctx context.Context, c *bridge.Cluster, plan *Plan,
 	isApp func(*bridge.Process) bool) (*Test, error) {
 	for _, topic := range []string{plan.Input, plan.Output} {
-		err := c.CreateTopic(ctx, topic, plan.Partitions, "cleanup.policy=delete", "retention.ms=-1",
-			"retention.bytes=-1")
+		err := c.CreateTopic(ctx, topic, plan.Partitions, TopicConfigs...)
 		if err != nil && !errors.Is(err, bridge.ErrTopicExists) {
 			return nil, err
 		}
 	}
-	t := &Test{plan: plan, cluster: c}
+	t := &Test{plan: plan, cluster: c, topicIDs: map[string]kafka.TopicID{}}
 	err := c.Call(ctx, "prepare the topics", func(cl bridge.Client) error {
 		in, out, err := t.scanBoth(cl)
 		if err != nil {
@@ -99,11 +108,20 @@ func (t *Test) distribute(partitions int32) {
 	}
 }
 
-// Polled reports whether the application has fetched from some input partition, and from all.
+// Polled reports whether live processes have fetched from some input partition, and from all.
 func (t *Test) Polled() (some, all bool) {
-	some = slices.ContainsFunc(t.partitions, func(p *partition) bool { return p.polled })
-	all = !slices.ContainsFunc(t.partitions, func(p *partition) bool { return !p.polled })
-	return some, all
+	count := 0
+	for _, p := range t.partitions {
+		if p.consumer != nil && p.consumer.Alive() {
+			count++
+		}
+	}
+	return count > 0, count == len(t.partitions)
+}
+
+// Fetched reports whether the application has received any input record.
+func (t *Test) Fetched() bool {
+	return slices.ContainsFunc(t.inputs, func(in *input) bool { return in.fetched })
 }
 
 // Drain feeds the last records, and waits until the output is complete or the application makes no
@@ -123,7 +141,8 @@ func (t *Test) Drain(ctx context.Context) error {
 			if out.distinct > before {
 				t.progressAt = now
 			}
-			if now-t.progressAt >= t.idleLimit(out) {
+			t.waited = now - t.progressAt
+			if t.waited >= t.idleLimit(out) {
 				return t.checkFed()
 			}
 			if missing := len(t.inputs) - out.distinct; missing > 0 && now-reportedAt >= reportInterval {
@@ -137,20 +156,21 @@ func (t *Test) Drain(ctx context.Context) error {
 	})
 }
 
-const (
-	// reportInterval is the time between two progress messages.
-	reportInterval = 5 * time.Second
-	// duplicateWait is how long a complete output is watched for late duplicates.
-	duplicateWait = time.Second
-)
+// reportInterval is the time between two progress messages.
+const reportInterval = 5 * time.Second
 
 // idleLimit returns how long to wait for progress.
 func (t *Test) idleLimit(out *scan) time.Duration {
-	if t.checkFed() != nil {
+	complete := out.distinct == len(t.inputs)
+	switch {
+	case t.checkFed() != nil:
 		return max(t.plan.Timeout, DefaultTimeout)
-	}
-	if out.distinct == len(t.inputs) {
-		return duplicateWait
+	case complete && t.plan.Expect == ExactlyOnce:
+		return t.plan.Settle // duplicates can still come
+	case complete:
+		return 0
+	case t.tracker.otherTopic != "":
+		return t.plan.Timeout // the records may be waiting for a later stage
 	}
 	for in, overtaken := range t.missing(out) {
 		if !in.committed || !overtaken || out.copies[in.index].open > 0 {

@@ -109,14 +109,15 @@ func (s *step) resolve(code int16) bool {
 	return true
 }
 
-// fetchRequest notes the partitions in which a consumer has chosen its offset. A share group does so
-// only when the broker handles its request.
+// fetchRequest notes the partitions in which a consumer has chosen its offset. A share group does
+// so only when the broker handles its request.
 func (k *tracker) fetchRequest(x *bridge.Exchange, r *kmsg.FetchRequest) {
 	for _, topic := range r.Topics {
 		name := x.TopicName(topic.Topic, topic.TopicID)
 		for _, entry := range topic.Partitions {
 			if p := k.inputPartition(name, entry.Partition); p != nil {
-				p.polled = true
+				p.consumer = x.Process
+				p.fetchOffset = entry.FetchOffset
 			}
 		}
 	}
@@ -126,13 +127,22 @@ func (k *tracker) fetched(x *bridge.Exchange) {
 	s := k.newStep(x, "fetches it")
 	for _, f := range x.Fetched() {
 		p := k.inputPartition(f.Topic, f.Partition)
-		if p == nil {
+		if p == nil || (f.ErrorCode != kafka.None && f.ErrorCode != kafka.ErrOffsetOutOfRange) {
 			continue
 		}
-		p.polled = true
+		if p.consumer != x.Process {
+			p.consumer, p.fetchOffset = x.Process, 0
+		}
+		if f.ErrorCode == kafka.ErrOffsetOutOfRange {
+			k.event(bridge.Event{At: s.at, Kind: bridge.Fault, Who: s.who, Text: fmt.Sprintf(
+				"gets OFFSET_OUT_OF_RANGE for %s-%d from %s", f.Topic, f.Partition, x.Broker.Name())})
+		}
 		k.eachInput(f.Batches, k.plan.inputID, func(in *input, offset int64) {
 			if in.offset < 0 {
 				in.offset = offset
+			}
+			if offset < p.fetchOffset {
+				return // the client skips the start of the batch
 			}
 			if !in.fetched {
 				k.progressAt = s.at
@@ -165,7 +175,7 @@ func (k *tracker) produceRequest(x *bridge.Exchange, r *kmsg.ProduceRequest) {
 	}
 	for _, topic := range r.Topics {
 		if name := x.TopicName(topic.Topic, topic.TopicID); name != k.plan.Output {
-			k.otherTopic = name
+			k.producedElsewhere(x, name, &topic)
 			continue
 		}
 		for _, p := range topic.Partitions {
@@ -182,6 +192,14 @@ func (k *tracker) produceRequest(x *bridge.Exchange, r *kmsg.ProduceRequest) {
 				x.OnResponse(func() { k.produced(x, s, x.ProduceResult(&topic, p.Partition), delta) })
 			})
 		}
+	}
+}
+
+func (k *tracker) producedElsewhere(x *bridge.Exchange, name string, t *kmsg.ProduceRequestTopic) {
+	k.otherTopic = name
+	s := k.newStep(x, fmt.Sprintf("sends it to topic %.300q", name))
+	for _, p := range t.Partitions {
+		k.eachInput(p.Records, k.plan.inputID, func(in *input, _ int64) { in.add(s) })
 	}
 }
 

@@ -1,6 +1,7 @@
 package pipeline
 
 import (
+	"cmp"
 	"fmt"
 	"sort"
 
@@ -33,7 +34,7 @@ func (k *tracker) advance(p *partition, offset int64) {
 // commit adds the step of a commit to the records that it passes. A client may send many that
 // fail, so a record gets only the first after each fetch, and the one that succeeds.
 func (k *tracker) commit(x *bridge.Exchange, p *partition, offset int64, how string,
-	succeeded func()) {
+	succeeded func()) *step {
 	text := fmt.Sprintf("commits offset %d of %s-%d %s", offset, k.plan.Input, p.number, how)
 	s := k.newRequest(x, text)
 	for _, in := range p.uncommitted(offset) {
@@ -51,6 +52,7 @@ func (k *tracker) commit(x *bridge.Exchange, p *partition, offset int64, how str
 		}
 		succeeded()
 	})
+	return s
 }
 
 func (k *tracker) offsetCommit(x *bridge.Exchange, r *kmsg.OffsetCommitRequest) {
@@ -68,13 +70,22 @@ func (k *tracker) offsetCommit(x *bridge.Exchange, r *kmsg.OffsetCommitRequest) 
 
 func (k *tracker) txnOffsetCommit(x *bridge.Exchange, r *kmsg.TxnOffsetCommitRequest) {
 	txn := k.transaction(x, r.TransactionalID)
+	how := "in the transaction"
+	if r.MemberID == "" {
+		how += ", without the group metadata that would fence it"
+	}
 	for _, topic := range r.Topics {
 		for _, entry := range topic.Partitions {
 			p := k.inputPartition(x.TopicName(topic.Topic, topic.TopicID), entry.Partition)
 			if p == nil {
 				continue
 			}
-			k.commit(x, p, entry.Offset, "in the transaction", func() { txn.offsets[p] = entry.Offset })
+			s := k.commit(x, p, entry.Offset, how, func() { txn.offsets[p] = entry.Offset })
+			for in := range txn.inputs {
+				if in.committed && in.partition == p.number {
+					in.add(s) // it is being processed again
+				}
+			}
 			for _, in := range p.uncommitted(entry.Offset) {
 				txn.inputs[in] = true
 			}
@@ -157,7 +168,33 @@ func (k *tracker) acknowledge(x *bridge.Exchange, p *partition, first, last int6
 		if in.offset < first || in.offset > last {
 			return
 		}
-		kind := types[min(in.offset-first, int64(len(types)-1))]
-		in.add(k.newStep(x, "sends an acknowledgement to "+acknowledgements[kind]+" it"))
+		kind := acknowledgements[types[min(in.offset-first, int64(len(types)-1))]]
+		in.add(k.newStep(x, "sends an acknowledgement to "+kind+" it"))
+		x.OnResponse(func() {
+			if (kind == "accept" || kind == "reject") && acknowledgementsSucceeded(x.Response) {
+				in.committed = true
+			}
+		})
 	}
+}
+
+func acknowledgementsSucceeded(response kmsg.Response) bool {
+	var code int16
+	switch r := response.(type) {
+	case *kmsg.ShareFetchResponse:
+		code = r.ErrorCode
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				code = cmp.Or(code, p.AcknowledgeErrorCode)
+			}
+		}
+	case *kmsg.ShareAcknowledgeResponse:
+		code = r.ErrorCode
+		for _, topic := range r.Topics {
+			for _, p := range topic.Partitions {
+				code = cmp.Or(code, p.ErrorCode)
+			}
+		}
+	}
+	return code == 0
 }

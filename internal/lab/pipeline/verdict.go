@@ -2,6 +2,7 @@ package pipeline
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -13,6 +14,9 @@ import (
 
 // RuleOrder is the rule of Config.Ordered. The other rules are the guarantees.
 const RuleOrder = "order-per-key"
+
+var errInputLost = errors.New("the input topic has lost acknowledged records; unless it was " +
+	"deleted or its settings permit data loss, this is a bug in Odradek")
 
 // Counts summarizes the comparison of the two topics.
 type Counts struct {
@@ -57,10 +61,8 @@ func (t *Test) Verdict(ctx context.Context) (counts *Counts, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if lost := len(t.inputs) - in.distinct; lost > 0 {
-		return nil, fmt.Errorf("%s has lost %d acknowledged input records, which is not the "+
-			"application's fault; unless the topic was deleted or its settings permit data loss, this is "+
-			"a bug in Odradek", t.plan.Input, lost)
+	if in.distinct < len(t.inputs) {
+		return nil, errInputLost
 	}
 	t.cluster.Do(func() { counts, err = t.judge(out) })
 	return counts, err
@@ -106,6 +108,9 @@ func (t *Test) judge(out *scan) (*Counts, error) {
 	case len(lost) > 0:
 		v.Expected = "Each input record has an output record."
 		v.Observed = fmt.Sprintf("%s has no output for %s", t.plan.Output, share(counts.Missing))
+		if t.waited < t.plan.Timeout {
+			v.Observed += fmt.Sprintf(" after a settle time of %v", t.plan.Settle)
+		}
 		t.tell(v, lost[0], out)
 	case len(duplicated) > 0 && t.plan.Expect == ExactlyOnce:
 		v.Expected = "Each input record has exactly one committed output record."
@@ -115,9 +120,10 @@ func (t *Test) judge(out *scan) (*Counts, error) {
 		earlier, later := inversions[0][0], inversions[0][1]
 		v.Rule = RuleOrder
 		v.Expected = "The outputs for one input key are in one partition, in the order of the input."
-		v.Observed = fmt.Sprintf("the output is out of order for %s; %.80q precedes %.80q in key %.80q, "+
-			"but their outputs are at %s and at %s", share(len(inversions)), earlier.id, later.id,
-			t.plan.Records[later.index].Key, out.describe(out.first(earlier)), out.describe(out.first(later)))
+		v.Observed = fmt.Sprintf("the output is out of order for %s; %.80q precedes %.80q in key "+
+			"%.80q, but their outputs are at %s and at %s", share(len(inversions)), earlier.id, later.id,
+			t.plan.Records[later.index].Key, out.describe(out.first(earlier)),
+			out.describe(out.first(later)))
 		t.tell(v, earlier, out)
 	case counts.Missing > 0:
 		return counts, fmt.Errorf("the application made no progress for %v after the faults had ended: "+
@@ -130,8 +136,8 @@ func (t *Test) judge(out *scan) (*Counts, error) {
 
 func (t *Test) noOutput(out *scan) error {
 	if out.unmatched > 0 {
-		return fmt.Errorf("none of the %d records in %s has the ID of an input record, such as %.80q, in "+
-			"its %v; match by another part. One of them has %s", out.unmatched, t.plan.Output,
+		return fmt.Errorf("none of the %d records in %s has the ID of an input record, such as "+
+			"%.80q, in its %v; match by another part. One of them has %s", out.unmatched, t.plan.Output,
 			t.inputs[0].id, t.plan.outputID, out.sample)
 	}
 	hint := ""
