@@ -1,6 +1,6 @@
 //go:build synctests
 
-package billing
+package main
 
 import (
 	"context"

@@ -1,7 +1,8 @@
-package billing
+package main
 
 import (
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -17,10 +18,7 @@ func Asynchronous(ctx context.Context, buggy bool, options ...kgo.Opt) error {
 			client.Produce(ctx, invoice, results.Promise())
 		}
 		if !buggy {
-			if err := client.Flush(ctx); err != nil {
-				return err
-			}
-			if err := results.Err(); err != nil {
+			if err := errors.Join(client.Flush(ctx), results.Err()); err != nil {
 				return err
 			}
 		}
@@ -61,6 +59,10 @@ func Retrying(ctx context.Context, buggy bool, options ...kgo.Opt) error {
 // Transactional needs the option kgo.TransactionalID. If it commits its offsets outside the
 // transaction, a crash between the two commits bills the orders again.
 func Transactional(ctx context.Context, buggy bool, options ...kgo.Opt) error {
+	// A deposed leader can answer OFFSET_OUT_OF_RANGE for a committed offset. By default the client
+	// would then start over, and bill every order again.
+	options = append(options, kgo.ConsumeStartOffset(kgo.NewOffset().AtStart()),
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()))
 	session, err := kgo.NewGroupTransactSession(append(options, kgo.ConsumeTopics("orders"),
 		kgo.ConsumerGroup("billing"), kgo.FetchIsolationLevel(kgo.ReadCommitted()))...)
 	if err != nil {
@@ -73,7 +75,11 @@ func Transactional(ctx context.Context, buggy bool, options ...kgo.Opt) error {
 		return err
 	}
 	for ctx.Err() == nil {
-		orders := session.PollFetches(ctx).Records()
+		fetches := session.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return err
+		}
+		orders := fetches.Records()
 		if err := session.Begin(); err != nil {
 			return err
 		}
