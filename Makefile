@@ -274,9 +274,12 @@ TEST_APPLICATIONS = ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test
 applications: binary
 	$(TEST_APPLICATIONS)
 
-# Tests sim/simtest and the Go example: also from another module, and with the seeded runtime.
+# Tests sim/simtest, also from another module. The Go example's 1,000 seeds use the seeded runtime,
+# so that they are the same runs every time.
 simtest:
-	$(GO) test -tags synctests -timeout 20m $(SIMTEST)
+	$(GO) test -tags synctests ./sim/simtest/...
+	$(GO) run ./cmd/seededtest -run 'Franz|Seeded' ./sim/simtest
+	$(GO) run ./cmd/seededtest -v -timeout 60m ./examples/billing
 	.ci/unskipped $(GO) test -tags synctests -timeout 30m -run '^TestDocumentedModule' ./sim/simtest \
 		-external-module -seeded-runtime
 	.ci/unskipped $(GO) test -timeout 20m ./cmd/seededtest -seeded-runtime
