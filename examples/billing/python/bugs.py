@@ -14,6 +14,7 @@ Any error ends the process. After a restart, it continues from the committed off
 """
 
 import argparse
+import faulthandler
 import json
 import os
 from collections.abc import Iterator
@@ -68,6 +69,9 @@ def transaction(consumer: Consumer, wrong: bool) -> None:
     for message in messages(consumer):
         offsets = [position_after(message)]
         membership = consumer.consumer_group_metadata()
+        # In librdkafka 2.16, send_offsets_to_transaction() can hang after the group's coordinator
+        # has failed. A watchdog then ends the process.
+        faulthandler.dump_traceback_later(30, exit=True)
         producer.begin_transaction()
         bill(producer, message)
         if wrong:
@@ -76,6 +80,7 @@ def transaction(consumer: Consumer, wrong: bool) -> None:
         else:
             producer.send_offsets_to_transaction(offsets, membership)
             producer.commit_transaction()
+        faulthandler.cancel_dump_traceback_later()
 
 
 def cluster() -> dict[str, str]:
