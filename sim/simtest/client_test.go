@@ -61,7 +61,7 @@ func fetch(m machine, offset int64) ([]byte, error) {
 	return result.RecordBatches, kerr.ErrorForCode(result.ErrorCode)
 }
 
-func produce(m machine, from batch.Batch) error {
+func produce(m machine, topic string, from batch.Batch) error {
 	b := batch.NewBuilder()
 	for records := from.Records(batch.Limits{}); records.Next(); {
 		r := records.Record()
@@ -69,7 +69,7 @@ func produce(m machine, from batch.Batch) error {
 	}
 	response, err := call[*kmsg.ProduceResponse](m, &kmsg.ProduceRequest{Version: 7, Acks: -1,
 		TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{
-			{Topic: "out", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
+			{Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func copier(savesFirst bool) Pipeline {
 			if savesFirst {
 				position.Store(int64(b.NextOffset()))
 			}
-			if err := produce(in, b); err != nil {
+			if err := produce(in, "out", b); err != nil {
 				return err
 			}
 			position.Store(int64(b.NextOffset()))
