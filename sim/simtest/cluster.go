@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 
@@ -29,7 +30,9 @@ type Cluster struct {
 	// keep the world's memory.
 	run atomic.Pointer[lab.Run]
 
-	ended, startedFaults atomic.Bool
+	ended atomic.Bool
+	// expectsFaults is set by Start and StartFaults.
+	expectsFaults atomic.Bool
 	// checks counts the calls of Check that are in progress.
 	checks atomic.Int32
 
@@ -81,7 +84,10 @@ func (c *Cluster) CreateTopic(name string, partitions int, configs ...string) er
 
 // Start starts 1 to 32 instances of an application, named NAME-1, NAME-2 and so on, and does not
 // wait for them. The run fails if none of them ever sends a request.
+//
+// It starts no faults: call [Cluster.StartFaults] or [Cluster.Inject], or set Faults to "none".
 func (c *Cluster) Start(name string, instances int, app App) error {
+	c.expectsFaults.Store(true)
 	return c.control(func(run *lab.Run) error {
 		if app == nil {
 			return errors.New("the application of Cluster.Start is nil")
@@ -109,13 +115,23 @@ func (c *Cluster) Inject(text string) error {
 		if err != nil {
 			return err
 		}
-		return run.Inject(f)
+		err = run.Inject(f)
+		if err == nil || !strings.HasPrefix(f.Target, checkedApp+"-") {
+			return err
+		}
+		run.Cluster.Do(func() {
+			if run.Apps.Instance(checkedApp+"-1") == nil {
+				err = fmt.Errorf("%w; for an instance that Cluster.Check starts, put the fault in "+
+					"Config.Script", err)
+			}
+		})
+		return err
 	})
 }
 
 // StartFaults begins the faults of [Config].Faults or Script. They continue until [Cluster.Heal].
 func (c *Cluster) StartFaults() {
-	c.startedFaults.Store(true)
+	c.expectsFaults.Store(true)
 	_ = c.control((*lab.Run).StartFaults) // an error fails the run
 }
 
@@ -135,8 +151,5 @@ func (c *Cluster) control(fn func(*lab.Run) error) error {
 	if run == nil {
 		return bridge.ErrClosed
 	}
-	if err := fn(run); err != nil {
-		return c.remember(inconclusive{err})
-	}
-	return nil
+	return c.remember(lab.MarkInconclusive(fn(run)))
 }

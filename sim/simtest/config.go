@@ -38,14 +38,17 @@ type Config struct {
 }
 
 func (c Config) withDefaults() (Config, error) {
-	if c.Seeds < 0 || c.TimeLimit < 0 || c.Watchdog < 0 {
-		return c, errors.New("invalid Config: Seeds, TimeLimit and Watchdog must not be negative")
+	if c.Seeds < 0 {
+		return c, errors.New("invalid Config: Seeds must not be negative")
 	}
 	c.Seeds = cmp.Or(c.Seeds, 20)
 	c.FirstSeed = cmp.Or(c.FirstSeed, 1)
 	c.Nodes = cmp.Or(c.Nodes, 3)
 	c.TimeLimit = cmp.Or(c.TimeLimit, 10*time.Minute)
 	c.Watchdog = cmp.Or(c.Watchdog, 10*time.Second)
+	if min(c.TimeLimit, c.Watchdog) < 100*time.Millisecond {
+		return c, errors.New("invalid Config: TimeLimit and Watchdog must be at least 100ms")
+	}
 	return c, nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"odradek/internal/lab"
 	"odradek/internal/lab/pipeline"
 )
 
@@ -14,15 +15,9 @@ var (
 	errGoexit = errors.New("called runtime.Goexit")
 )
 
-// inconclusive marks an error that proves nothing about the application.
-type inconclusive struct{ error }
-
-// Unwrap returns the cause.
-func (e inconclusive) Unwrap() error { return e.error }
-
 // guard calls fn, and passes its result to done, even if fn panics or ends the goroutine.
 func guard(who string, fn func() error, done func(error)) {
-	var err error = inconclusive{fmt.Errorf("%s %w", who, errGoexit)}
+	err := lab.MarkInconclusive(fmt.Errorf("%s %w", who, errGoexit))
 	defer func() {
 		if cause := recover(); cause != nil {
 			err = fmt.Errorf("%s %w: %v\n%s", who, errPanic, cause, bytes.TrimSpace(debug.Stack()))

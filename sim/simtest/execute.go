@@ -37,17 +37,15 @@ func execute(config lab.Config, limit time.Duration, test func(*Cluster) error,
 	})
 	time.Sleep(time.Nanosecond) // lets the clients handle their last responses
 	if errors.Is(err, bridge.ErrTimeout) {
-		c.end(inconclusive{fmt.Errorf("the test has not returned within %v of virtual time; raise "+
+		err = fmt.Errorf("the test has not returned within %v of virtual time; raise "+
 			"Config.TimeLimit if it needs more. It is waiting in:\n%s", limit,
-			bubble.Stack(goroutine.Load().(string)))})
+			bubble.Stack(goroutine.Load().(string)))
+		c.end(lab.MarkInconclusive(err))
 	}
 
 	result := run.Close(c.conclude(run))
-	if _, ok := errors.AsType[inconclusive](result.Err); ok && result.Verdict == lab.Fail {
-		result.Verdict = lab.Inconclusive
-	}
 	return &outcome{Result: result, warnings: run.Cluster.Warnings,
-		startedFaults: c.startedFaults.Load()}, nil
+		expectsFaults: c.expectsFaults.Load()}, nil
 }
 
 // end ends the run with the result of the test function, or with a reason not to wait for it.
@@ -65,7 +63,7 @@ func (c *Cluster) end(err error) {
 		c.err = fmt.Errorf("%w\nafterwards: %v", c.err, err) // the first error decides the verdict
 	}
 	if c.err == nil && c.checks.Load() > 0 {
-		c.err = inconclusive{errors.New("the test returned while Cluster.Check was running")}
+		c.err = lab.MarkInconclusive(errors.New("the test returned while Cluster.Check was running"))
 	}
 }
 
@@ -109,5 +107,5 @@ func notConnected(i *supervisor.Instance) error {
 	if i.Exits > 0 {
 		err = fmt.Errorf("%w; %s", err, i.ExitSummary())
 	}
-	return inconclusive{err}
+	return lab.MarkInconclusive(err)
 }

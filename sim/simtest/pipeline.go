@@ -9,9 +9,13 @@ import (
 	"time"
 
 	"odradek/core/batch"
+	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
 	"odradek/internal/lab/pipeline"
 )
+
+// checkedApp is the name of a Pipeline's application.
+const checkedApp = "app"
 
 // Guarantee is the number of committed output records that each input record must have.
 type Guarantee string
@@ -44,7 +48,8 @@ type Pipeline struct {
 	// one for each topic as "INPUT=OUTPUT". The default is "key", or "json:id" with Ordered.
 	Match string
 	// Records is the input. If it is nil, Count JSON records are generated, or 10 for each second of
-	// Duration. Their ID is in the field "id", in the header "id" and, without Ordered, in the key.
+	// Duration and at least 10 for each partition. Their ID is in the field "id", in the header "id"
+	// and, without Ordered, in the key.
 	Records []Record
 	Count   int
 	// Partitions applies to the topics that are created. The default is 3.
@@ -52,9 +57,11 @@ type Pipeline struct {
 	// Duration is how long the input and the faults last. The default is 30 seconds.
 	Duration time.Duration
 	// Timeout limits the wait for the application to start, and to make progress after the faults.
-	// Settle replaces it once the application has skipped all missing records. The defaults are 90
-	// and 10 seconds.
-	Timeout, Settle time.Duration
+	// The default is 90 seconds.
+	Timeout time.Duration
+	// Settle replaces Timeout once the application has skipped all missing records. With ExactlyOnce,
+	// it is also the wait for late duplicates. The default is Timeout.
+	Settle time.Duration
 }
 
 // Check starts a pipeline's application, and feeds it during the faults of [Config]. It then heals
@@ -68,9 +75,10 @@ func (c *Cluster) Check(p Pipeline) error {
 	}
 	plan, err := p.plan()
 	if err != nil {
-		return c.remember(inconclusive{fmt.Errorf("invalid Pipeline: %w", err)})
+		return c.remember(lab.MarkInconclusive(fmt.Errorf("invalid Pipeline: %w", err)))
 	}
-	return c.remember(run.Check(c.ctx, plan, c.supervised("app", cmp.Or(p.Instances, 2), p.App)))
+	app := c.supervised(checkedApp, cmp.Or(p.Instances, 2), p.App)
+	return c.remember(run.Check(c.ctx, plan, app))
 }
 
 func (p Pipeline) plan() (*pipeline.Plan, error) {
@@ -80,7 +88,8 @@ func (p Pipeline) plan() (*pipeline.Plan, error) {
 	config := pipeline.Config{
 		Input: p.Input, Output: p.Output, Partitions: p.Partitions, Count: p.Count,
 		Match: p.Match, Expect: pipeline.Guarantee(p.Expect), Ordered: p.Ordered,
-		Duration: cmp.Or(p.Duration, 30*time.Second), Timeout: p.Timeout, Settle: p.Settle,
+		Duration: cmp.Or(p.Duration, 30*time.Second), Timeout: p.Timeout,
+		Settle: cmp.Or(p.Settle, p.Timeout, pipeline.DefaultTimeout),
 	}
 	if p.Records != nil {
 		config.Records = make([]pipeline.Record, len(p.Records))

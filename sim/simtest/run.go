@@ -82,7 +82,7 @@ type search struct {
 type outcome struct {
 	*lab.Result
 	warnings      []string
-	startedFaults bool
+	expectsFaults bool
 	// replay describes the replay and the shrinking of a failure, if they were attempted.
 	replay string
 }
@@ -117,7 +117,7 @@ func (s *search) run(c Config) (*outcome, error) {
 		if o.Verdict != lab.Pass {
 			return o, nil
 		}
-		expectsFaults = expectsFaults || o.startedFaults
+		expectsFaults = expectsFaults || o.expectsFaults
 		fired += o.Faults
 		if seed == last {
 			break
@@ -125,7 +125,7 @@ func (s *search) run(c Config) (*outcome, error) {
 	}
 	if expectsFaults && faults.Classes != 0 && fired == 0 {
 		return nil, errors.New("no fault took effect in any seed; call Cluster.StartFaults, and keep " +
-			"the clients working for 10s or more")
+			`the clients working for 10s or more, or set Config.Faults to "none"`)
 	}
 	return nil, nil
 }

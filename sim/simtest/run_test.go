@@ -52,6 +52,8 @@ func TestSeeds(t *testing.T) {
 func TestInvalidConfig(t *testing.T) {
 	for want, config := range map[string]Config{
 		"must not be negative":     {Seeds: -1},
+		"at least 100ms":           {Watchdog: 30},
+		"TimeLimit":                {TimeLimit: 30},
 		"1 to 9 nodes":             {Nodes: 10},
 		"NAME=VALUE":               {Settings: []string{"x"}},
 		"Config.Faults":            {Faults: "disk"},
@@ -61,6 +63,29 @@ func TestInvalidConfig(t *testing.T) {
 		s := &search{t: t, test: func(*Cluster) error { return nil }}
 		_, err := s.run(config)
 		expectText(t, err, want)
+	}
+}
+
+func TestStartWithoutFaultsIsNoPass(t *testing.T) {
+	s := &search{t: t, test: func(c *Cluster) error {
+		c.Start("app", 1, idle)
+		elapse(time.Second)
+		return nil
+	}}
+	_, err := s.run(once())
+	expectText(t, err, "no fault took effect", "Cluster.StartFaults")
+}
+
+func TestSettleDefaultsToTimeout(t *testing.T) {
+	for _, c := range []struct{ timeout, settle, want time.Duration }{
+		{0, 0, 90 * time.Second},
+		{time.Minute, 0, time.Minute},
+		{time.Minute, time.Second, time.Second},
+	} {
+		p := Pipeline{App: idle, Input: "in", Output: "out", Timeout: c.timeout, Settle: c.settle}
+		if got := suite.Must(p.plan()).Settle; got != c.want {
+			t.Errorf("%v: got %v", c, got)
+		}
 	}
 }
 
@@ -114,6 +139,7 @@ func TestNoFalsePass(t *testing.T) {
 		{"runtime.Goexit", lab.Inconclusive, func(*Cluster) { runtime.Goexit() }},
 		{"invalid fault", lab.Inconclusive, func(c *Cluster) { c.Inject("explode") }},
 		{"unknown target", lab.Inconclusive, func(c *Cluster) { c.Inject("kill broker-7") }},
+		{"Config.Script", lab.Inconclusive, func(c *Cluster) { c.Inject("kill app-1 in 2s") }},
 		{"never took effect", lab.Inconclusive, func(c *Cluster) { c.Inject("kill broker-1 in 1h") }},
 		{"create topic", lab.Inconclusive, func(c *Cluster) { c.CreateTopic("a b", 1) }},
 		{"instances, not 0", lab.Inconclusive, func(c *Cluster) { c.Start("app", 0, idle) }},
@@ -171,7 +197,7 @@ func TestInstanceLifecycle(t *testing.T) {
 
 func TestAbandonedGoroutinesKeepNoWorld(t *testing.T) {
 	var worlds []weak.Pointer[sim.World]
-	Run(t, Config{Seeds: 2, Nodes: 1}, func(c *Cluster) error {
+	Run(t, Config{Seeds: 2, Nodes: 1, Faults: "none"}, func(c *Cluster) error {
 		worlds = append(worlds, weak.Make(c.run.Load().Cluster.World))
 		c.Start("app", 1, func(_ context.Context, in *Instance) error {
 			conn := suite.Must(in.Dial("tcp", in.Addrs()[0]))

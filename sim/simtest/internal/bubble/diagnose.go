@@ -9,6 +9,8 @@ import (
 // stacksMax limits the goroutines in a diagnosis.
 const stacksMax = 3
 
+const needsSeeded = "It needs the seeded runtime: replace `go test` with `" + SeededCommand + "`."
+
 // causes lists what stops virtual time. One that can result from another comes after it: a mutex
 // may be held by a goroutine in a system call, for example.
 var causes = []struct {
@@ -40,7 +42,12 @@ var causes = []struct {
 	{
 		locksIn("github.com/IBM/sarama", "github.com/Shopify/sarama"),
 		"sarama is waiting for a mutex",
-		"It needs the seeded runtime: replace `go test` with `" + SeededCommand + "`.",
+		needsSeeded,
+	},
+	{
+		locksIn("github.com/segmentio/kafka-go"),
+		"kafka-go is waiting for a mutex",
+		needsSeeded,
 	},
 	{
 		locksIn(""),

@@ -19,6 +19,7 @@ func TestDiagnose(t *testing.T) {
 	for _, c := range []struct{ dump, want string }{
 		{franz, "-tags synctests"},
 		{entry("sync.RWMutex.RLock", lock, "github.com/IBM/sarama.(*Broker).send"), "sarama is waiting"},
+		{entry("sync.Mutex.Lock", lock, "github.com/segmentio/kafka-go.(*Conn).do"), "kafka-go is"},
 		{entry("sync.Mutex.Lock", lock, "main.callback", kgo), "a goroutine is waiting for a mutex"},
 		{franz + entry("IO wait", "net.(*conn).Read"), "real network"},
 		{franz + entry("coroutine (durable)", "odradek/sim.(*World).RunFor"), "<nil>"},
