@@ -44,7 +44,10 @@ func TestDeadBrokerRefusesConnectionsUntilHealed(t *testing.T) {
 	v := start(t, "--port 0 --faults none --topic orders:2 --json --nodes "+suite.Size("1", "3"))
 	url := v.ready().API
 	s := call(t, url, 200, "GET /status")
-	if len(s.Partitions) != 2 || len(s.Partitions[1].ISR) != len(s.Brokers) || s.Controller < 1 {
+	orders := slices.DeleteFunc(s.Partitions, func(p api.Partition) bool {
+		return p.Topic != "orders"
+	})
+	if len(orders) != 2 || len(orders[1].ISR) != len(s.Brokers) || s.Controller < 1 {
 		t.Fatalf("at first: %+v", s)
 	}
 	address := s.Brokers[0].Address

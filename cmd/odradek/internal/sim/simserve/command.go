@@ -150,8 +150,8 @@ func (o *options) registerApplication() {
 		"run `N` instances of the command (default 1, or 2 with --input)")
 	f.StringVar(&o.appLog, "app-log", "", "write the command's output to this `FILE`, or - for "+
 		"stderr\n(default: stderr; with --input, errors quote its end)")
-	f.DurationVar(&o.timeout, "timeout", 0, "limit the command to this `TIME`; with --input, limit "+
-		"the wait for its startup or progress (default there: "+pipeline.DefaultTimeout.String()+")")
+	f.DurationVar(&o.timeout, "timeout", 0, "send SIGTERM after this `TIME`; with --input, limit "+
+		"the wait for startup or progress (default there: "+pipeline.DefaultTimeout.String()+")")
 	f.StringVar(&o.check.Input, "input", "", "feed records to this `TOPIC`")
 	f.StringVar(&o.check.Output, "output", "", "check the records in this `TOPIC`")
 	f.StringVar((*string)(&o.check.Expect), "expect", string(pipeline.AtLeastOnce),
@@ -159,11 +159,13 @@ func (o *options) registerApplication() {
 	f.BoolVar(&o.check.Ordered, "ordered", false, "also check the order of each key's records")
 	f.StringVar(&o.check.Match, "match", "", "the `PART` that identifies a record: key, value, "+
 		"header:NAME, json:PATH, or two of them as INPUT=OUTPUT (default key, or json:id with --ordered)")
-	f.IntVar(&o.check.Count, "records", 0, "generate `N` input records (default: 10 per second)")
+	f.IntVar(&o.check.Count, "records", 0,
+		"generate `N` input records (default: 10 per second, and at least 10 per partition)")
 	f.StringVar(&o.recordsFile, "records-file", "", "feed the lines of this `FILE`, or - for stdin")
 	f.IntVar(&o.check.Partitions, "partitions", pipeline.DefaultPartitions,
 		"create --input and --output with `N` partitions")
 	f.DurationVar(&o.check.Settle, "settle", pipeline.DefaultSettle,
-		"wait this `TIME` for records that the application has skipped")
+		"wait this `TIME` for records that the application has skipped and, with exactly-once, for "+
+			"late duplicates")
 	o.formatFlags = o.format.Register(f)
 }

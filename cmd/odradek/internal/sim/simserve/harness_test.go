@@ -73,18 +73,23 @@ type invocation struct {
 }
 
 func start(t *testing.T, flags string, more ...string) *invocation {
-	return startWith(t, io.Discard, flags, more...)
+	return startWith(t, io.Discard, io.Discard, flags, more...)
 }
 
-// startWith also writes stdout to out.
-func startWith(t *testing.T, out io.Writer, flags string, more ...string) *invocation {
+// startWith also writes stdout to out, and stderr to errOut.
+func startWith(t *testing.T, out, errOut io.Writer, flags string, more ...string) *invocation {
 	ctx, cancel := context.WithCancel(t.Context())
 	v := &invocation{t: t, interrupt: cancel}
-	command := Command(&console.Console{Out: io.MultiWriter(&v.stdout, out), Err: &v.stderr})
+	con := &console.Console{Out: io.MultiWriter(&v.stdout, out)}
+	con.Err = io.MultiWriter(&v.stderr, errOut)
+	command := Command(con)
 	command.SilenceErrors = true
 	command.SilenceUsage = true
 	command.SetArgs(append(strings.Fields(flags), more...))
-	v.running.Go(func() { v.status = clierr.Report(&v.stderr, "serve", command.ExecuteContext(ctx)) })
+	v.running.Go(func() {
+		err := command.ExecuteContext(ctx)
+		v.status = clierr.Report(con.Err, "serve", err)
+	})
 	t.Cleanup(v.running.Wait)
 	return v
 }

@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/sim/simserve/api"
 	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/pipeline"
 	"odradek/internal/lab/supervisor"
 	"odradek/sim"
 )
@@ -56,6 +57,7 @@ func (c *campaign) runSeed(parent context.Context, seed uint64) (*outcome, error
 	}
 	if err = r.open(ctx); err != nil {
 		abort(err)
+		err = lab.MarkInconclusive(err)
 	} else {
 		defer r.serveAPI(apiListener).Close()
 		err = r.test(ctx)
@@ -99,16 +101,8 @@ func (r *seedRun) startCluster() (err error) {
 	for _, l := range r.listeners {
 		config.Cluster.Listeners = append(config.Cluster.Listeners, l.addresses())
 	}
-	r.run, err = lab.Start(config)
-	_, isBug := errors.AsType[*sim.Failure](err)
-	switch {
-	case err != nil && len(r.settings) > 0:
-		return clierr.Usagef("--set: %v", err)
-	case isBug:
-		return &clierr.StatusError{Status: exitBrokerBug,
-			Err: fmt.Errorf("seed %d: this is a bug in Odradek: %w", r.seed, err)}
-	case err != nil:
-		return err
+	if r.run, err = lab.Start(config); err != nil {
+		return r.bootError(err)
 	}
 	r.warnOnce.Do(func() {
 		for _, warning := range r.run.Cluster.Warnings {
@@ -118,11 +112,27 @@ func (r *seedRun) startCluster() (err error) {
 	return nil
 }
 
+// bootError chooses the exit status for a cluster that has not started.
+func (r *seedRun) bootError(err error) error {
+	if _, isBug := errors.AsType[*sim.Failure](err); isBug {
+		return &clierr.StatusError{Status: exitBrokerBug,
+			Err: fmt.Errorf("seed %d: this is a bug in Odradek: %w", r.seed, err)}
+	}
+	if len(r.settings) > 0 {
+		return clierr.Usagef("--set: %v", err)
+	}
+	return err
+}
+
 // open creates the topics and then opens the ports, so a client that can connect finds the topics.
 func (r *seedRun) open(ctx context.Context) (err error) {
 	c := r.run.Cluster
 	for _, t := range r.newTopics {
-		if err := c.CreateTopic(ctx, t.name, t.partitions); err != nil {
+		var configs []string
+		if r.isChecked(t.name) {
+			configs = pipeline.TopicConfigs
+		}
+		if err := c.CreateTopic(ctx, t.name, t.partitions, configs...); err != nil {
 			return err
 		}
 	}
@@ -170,10 +180,21 @@ func (r *seedRun) test(ctx context.Context) error {
 	case r.timeout == 0:
 		return r.run.Watch(ctx, app, r.time)
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, r.timeout,
-		fmt.Errorf("the command has not exited within the --timeout of %v", r.timeout))
+	return r.watchUntilTimeout(ctx, app)
+}
+
+// watchUntilTimeout lets a command that exceeds --timeout shut down without faults.
+func (r *seedRun) watchUntilTimeout(ctx context.Context, app supervisor.App) error {
+	expired := fmt.Errorf("the command has not exited within the --timeout of %v", r.timeout)
+	limited, cancel := context.WithTimeoutCause(ctx, r.timeout, expired)
 	defer cancel()
-	return r.run.Watch(ctx, app, r.time)
+	err := r.run.Watch(limited, app, r.time)
+	if errors.Is(err, expired) {
+		r.hurry()
+		_ = r.run.Heal()        // Close reports a cluster that has failed
+		_ = r.run.StopApps(ctx) // Close kills any process that remains
+	}
+	return err
 }
 
 // adjustVerdict accounts for what package lab does not see. cause is why this seed was cancelled,
@@ -181,6 +202,7 @@ func (r *seedRun) test(ctx context.Context) error {
 func (r *seedRun) adjustVerdict(result *lab.Result, cause, campaignCause error) {
 	switch {
 	case result.Verdict == lab.BrokerBug:
+	case result.Verdict == lab.Fail && !errors.Is(result.Err, cause): // proved
 	case cause != nil && !errors.Is(cause, campaignCause): // aborted
 		result.Verdict, result.Err = lab.Inconclusive, cause
 	case cause != nil && r.instances == 0: // the normal end of a server

@@ -46,6 +46,10 @@ type campaign struct {
 	warnOnce sync.Once
 	// stop cancels all seeds.
 	stop context.CancelCauseFunc
+	// hurry limits all further waits for output that is not being read.
+	hurry context.CancelFunc
+	// draining is set once no more seeds may start.
+	draining atomic.Bool
 
 	mu     sync.Mutex
 	passed uint64
@@ -70,7 +74,8 @@ func run(signalled context.Context, con *console.Console, s *setup) error {
 
 	ctx, stop := context.WithCancelCause(signalled)
 	defer stop(nil)
-	c := &campaign{setup: s, console: con, stop: stop}
+	hurried, hurry := context.WithCancel(signalled)
+	c := &campaign{setup: s, console: con, stop: stop, hurry: hurry}
 	c.log = &child.Log{To: io.Discard, Fail: c.fail}
 	if s.logsToStderr() {
 		c.log.To = con.RawErr()
@@ -82,12 +87,14 @@ func run(signalled context.Context, con *console.Console, s *setup) error {
 		defer file.Close()
 		c.log.To = file
 	}
+	c.log.To = c.limitWrites(hurried, c.log.To)
+	con.Err = c.limitWrites(hurried, con.Err) // also for the error that this function returns
 	c.out = &printer{spool: newSpool(con.Out, stop), asJSON: *s.asJSON, withSeed: s.jobs > 1}
 	c.runSeeds(ctx)
 	c.report()
-	err := c.out.close(signalled)
+	err := c.out.close(hurried)
 	interrupted := signalled.Err() != nil
-	if err != nil && !errors.Is(err, syscall.EPIPE) && !interrupted {
+	if err != nil && !errors.Is(err, syscall.EPIPE) && hurried.Err() == nil {
 		c.fail(err)
 	}
 	return c.exitError(interrupted, context.Cause(ctx))
@@ -98,7 +105,7 @@ func (c *campaign) runSeeds(ctx context.Context) {
 	var jobs sync.WaitGroup
 	for range c.jobs {
 		jobs.Go(func() {
-			for ctx.Err() == nil {
+			for ctx.Err() == nil && !c.draining.Load() {
 				index := taken.Add(1) - 1
 				if index > c.last-c.first {
 					return
@@ -122,19 +129,22 @@ func (c *campaign) fail(err error) {
 	c.stop(err)
 }
 
-// record prints a pass. Any other verdict stops all seeds, and is printed after their last events.
+// record prints a pass. Any other verdict is printed after the last events of all seeds.
 func (c *campaign) record(o *outcome) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.decisive == nil || o.supersedes(c.decisive) {
 		c.decisive = o
 	}
-	if o.Verdict != lab.Pass {
+	switch o.Verdict {
+	case lab.Pass:
+		c.passed++
+		c.out.result(o)
+	case lab.Inconclusive:
+		c.draining.Store(true) // a running seed may still prove a failure
+	default:
 		c.stop(errOtherSeed)
-		return
 	}
-	c.passed++
-	c.out.result(o)
 }
 
 func (o *outcome) supersedes(other *outcome) bool {

@@ -19,7 +19,7 @@ import (
 
 const (
 	plain   = "--nodes 1 --faults none "
-	checked = plain + "--input in --output out --instances 1 --time 200ms "
+	checked = plain + "--input in --output out --instances 1 --time 200ms --settle 200ms "
 )
 
 func TestSeedsStopAtTheFirstFailure(t *testing.T) {
@@ -86,8 +86,8 @@ func TestClosedStdout(t *testing.T) {
 	reader, writer, err := os.Pipe()
 	suite.NoError(t, err, reader.Close())
 	defer writer.Close()
-	startWith(t, writer, checked+"-- sleep 600").expect(3, "broken pipe")
-	startWith(t, writer, plain+"--port 0").expect(0)
+	startWith(t, writer, io.Discard, checked+"-- sleep 600").expect(3, "broken pipe")
+	startWith(t, writer, io.Discard, plain+"--port 0").expect(0)
 }
 
 func TestUnreadStdoutIsBounded(t *testing.T) {
@@ -128,4 +128,33 @@ func TestCheckReportsViolations(t *testing.T) {
 	crash := append([]string{"kill app after produce for 1ms"}, shell("$0 none")...)
 	start(t, checked+"--json --time 5s --expect exactly-once --fault", crash...).expect(1,
 		`"verdict":"fail","rule":"exactly-once"`, `"story":[{"at_ms":`)
+}
+
+func TestInconclusiveSeedLetsRunningJobsFinish(t *testing.T) {
+	stopped := false
+	c := &campaign{setup: &setup{options: &options{jobs: 2}}, stop: func(error) { stopped = true }}
+	c.record(&outcome{Result: &lab.Result{Verdict: lab.Inconclusive}})
+	c.runSeeds(t.Context()) // a seed of this empty setup would fail to start
+	if stopped {
+		t.Errorf("the running seeds were cancelled; error: %v", c.err)
+	}
+	c.record(&outcome{Result: &lab.Result{Verdict: lab.Fail}})
+	if !stopped || c.decisive.Verdict != lab.Fail {
+		t.Errorf("after a failure: stopped=%v, verdict %s", stopped, c.decisive.Verdict)
+	}
+}
+
+func TestUnreadStderrDoesNotBlockTheExit(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	reader, writer := io.Pipe()
+	defer reader.Close()
+	watched := startWith(t, writer, writer, plain+"--timeout 1s -- yes")
+	fed := startWith(t, io.Discard, writer, checked+"--timeout 1s --app-log - -- yes")
+	signalled := startWith(t, io.Discard, writer, plain+"-- yes flood")
+	signalled.await("flood")
+	signalled.interrupt()
+	signalled.expect(clierr.ExitInterrupted)
+	watched.expect(3, "--timeout of 1s")
+	fed.expect(3)
 }

@@ -99,6 +99,9 @@ func (s *setup) parseCluster() (err error) {
 		}
 		s.config.Cluster.Settings = append(s.config.Cluster.Settings, pair[0]+"="+value)
 	}
+	if err := bridge.CheckSettings(s.config.Cluster); err != nil {
+		return fmt.Errorf("--set: %w", err)
+	}
 	return nil
 }
 
@@ -112,19 +115,22 @@ func (s *setup) parseTopics() error {
 		if err := checkTopicName("topic", name); err != nil {
 			return err
 		}
-		checked := name == s.check.Input || name == s.check.Output
 		switch {
 		case t.partitions < 1 || t.partitions > bridge.PartitionsMax:
 			return fmt.Errorf("--topic %.300q: expected NAME or NAME:N, with 1 to %d partitions", text,
 				bridge.PartitionsMax)
 		case slices.ContainsFunc(s.newTopics, func(other topic) bool { return other.name == name }):
 			return fmt.Errorf("--topic %s is given twice", name)
-		case checked && s.flags.Changed("partitions"):
+		case s.isChecked(name) && s.flags.Changed("partitions"):
 			return fmt.Errorf("--topic and --partitions both apply to %s; omit one of them", name)
 		}
 		s.newTopics = append(s.newTopics, t)
 	}
 	return nil
+}
+
+func (s *setup) isChecked(topic string) bool {
+	return topic == s.check.Input || topic == s.check.Output
 }
 
 func checkTopicName(flag, name string) error {

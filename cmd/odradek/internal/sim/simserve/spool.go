@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// flushTimeout limits the wait for a blocked stdout after a signal.
+// flushTimeout limits the wait for blocked output after a signal or a timeout.
 const flushTimeout = 2 * time.Second
 
 // spool writes lines on another goroutine. Events are printed with the cluster's lock held, so a

@@ -18,19 +18,16 @@ const (
 	annotationBytesMax = 2000
 )
 
-// do calls fn with the cluster's lock held, unless the cluster has stopped. The ports reflect any
-// change when it returns.
-func (a *API) do(fn func() error) (err error) {
-	a.Run.Cluster.Do(func() {
-		if err = a.Run.Cluster.Err(); err != nil {
-			return
+// do is like lab.Run.Do, but an error of fn is a conflict. The ports reflect any change when it
+// returns.
+func (a *API) do(fn func() error) error {
+	return a.Run.Do(func() error {
+		defer a.SyncPorts()
+		if err := fn(); err != nil {
+			return rejection{err, http.StatusConflict}
 		}
-		if err = fn(); err != nil {
-			err = rejection{err, http.StatusConflict}
-		}
-		a.SyncPorts()
+		return nil
 	})
-	return err
 }
 
 func (a *API) inject(r *http.Request) error {

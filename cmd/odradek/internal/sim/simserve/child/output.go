@@ -1,6 +1,7 @@
 package child
 
 import (
+	"cmp"
 	"io"
 	"os"
 	"strings"
@@ -23,6 +24,8 @@ type output struct {
 	log    io.WriteCloser
 	tail   []byte
 	copied chan struct{}
+	// midLine is set if tail lacks the start of its first line.
+	midLine bool
 }
 
 func readOutput(pipe *os.File, log io.WriteCloser) *output {
@@ -37,7 +40,10 @@ func readOutput(pipe *os.File, log io.WriteCloser) *output {
 // Write implements io.Writer.
 func (o *output) Write(data []byte) (int, error) {
 	o.tail = append(o.tail, data...)
-	o.tail = o.tail[max(0, len(o.tail)-tailBytes):]
+	if excess := len(o.tail) - tailBytes; excess > 0 {
+		o.midLine = o.tail[excess-1] != '\n'
+		o.tail = o.tail[excess:]
+	}
 	return o.log.Write(data)
 }
 
@@ -54,6 +60,11 @@ func (o *output) finish() {
 }
 
 func (o *output) lastLines() string {
-	lines := strings.Split(strings.TrimSpace(string(o.tail)), "\n")
+	text := string(o.tail)
+	if o.midLine {
+		partial, rest, _ := strings.Cut(text, "\n")
+		text = cmp.Or(strings.TrimSpace(rest), "..."+strings.ToValidUTF8(partial, ""))
+	}
+	lines := strings.Split(strings.TrimSpace(text), "\n")
 	return strings.Join(lines[max(0, len(lines)-tailLines):], "\n")
 }
