@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"odradek/internal/base/readable"
@@ -59,6 +60,7 @@ func (c *Cluster) Emit(e Event) {
 	e.At = c.Now()
 	note := trace.Note{At: c.World.Now(), Who: e.Who, Kind: string(e.Kind) + ":", Subject: e.Text}
 	if e.Kind == Fault {
+		note.Kind, note.Subject, _ = strings.Cut(e.Text, " ") // a short label has only the first word
 		c.World.Trace().Alarm(note)
 	} else {
 		c.World.Trace().Note(note)
