@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -43,7 +44,7 @@ func (b classicBug) check(buggy bool) func(*simtest.Cluster) error {
 	}
 	return func(c *simtest.Cluster) error {
 		return c.Check(simtest.Pipeline{App: app, Instances: b.instances, Input: "orders",
-			Output: "invoices", Expect: b.expect})
+			Output: "invoices", Expect: b.expect, Settle: 10 * time.Second})
 	}
 }
 
