@@ -119,6 +119,7 @@ func New(c Config) *World {
 		w.RunAt(b.At, func() { w.branch(b) })
 	}
 	if c.LongRunning {
+		w.network.Trim()
 		w.later(trimInterval, schedule.Fault, w.trim)
 	}
 	return w
@@ -129,6 +130,7 @@ const trimInterval = 10 * time.Second
 
 func (w *World) trim() {
 	w.plan.DropMade()
+	w.network.Trim()
 	w.Trace().Disturbances.DropEnded()
 	for _, n := range w.nodes {
 		n.eachDisk((*disk.Disk).Trim)

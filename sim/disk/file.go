@@ -385,6 +385,9 @@ func (f *file) release() {
 		return
 	}
 	f.closed = true
+	if f.node.tracker == f {
+		f.node.tracker = nil // the file must not keep an ended process in memory
+	}
 	files := f.mount.files
 	last := len(files) - 1
 	files[f.place] = files[last]

@@ -1,6 +1,7 @@
 package disk
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/kafka"
@@ -135,7 +136,7 @@ func (w *writeBehind) Act(*schedule.Event) {
 func (d *Disk) removeWriteBehind(w *writeBehind) bool {
 	for i, other := range d.writeBehinds {
 		if other == w {
-			d.writeBehinds = append(d.writeBehinds[:i], d.writeBehinds[i+1:]...)
+			d.writeBehinds = slices.Delete(d.writeBehinds, i, i+1)
 			return true
 		}
 	}

@@ -364,6 +364,9 @@ func (e *endpoint) close() {
 	assert.That(e.state == ending, "an endpoint is notified of its closure once")
 	e.state = ended
 	e.unlist()
+	if n := e.network(); n.trimmed {
+		n.closed = append(n.closed, e)
+	}
 	e.door.Closed(e, e.cause)
 }
 
@@ -404,6 +407,5 @@ func (e *endpoint) die(notify bool, linger time.Duration) {
 	e.drop()
 	e.unlist()
 	e.state, e.broken = ended, true
-	e.stack = nil
-	e.door = nil // a half-open peer must not keep the program in memory
+	e.forgetProgram()
 }

@@ -35,6 +35,10 @@ type Network struct {
 	hosts     []*Host
 	buffers   bufferPool
 	endpoints uint64
+
+	// closed has the closed endpoints that await Trim. It stays empty until trimmed is set.
+	closed  []*endpoint
+	trimmed bool
 }
 
 // New creates a network without hosts.
