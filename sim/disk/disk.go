@@ -123,8 +123,8 @@ func (d *Disk) free() int64 {
 	return max(0, d.config.Total-d.squeezed-d.used*pageSize-d.config.Aside)
 }
 
-// full reports whether the disk is out of inodes or has little free space beyond the reserve.
-func (d *Disk) full() bool { return d.free() <= d.config.Aside/4 || d.inodes.out }
+// Full reports whether the disk is out of inodes or has little free space beyond the reserve.
+func (d *Disk) Full() bool { return d.free() <= d.config.Aside/4 || d.inodes.out }
 
 // losesReserve decides whether a write fails although the file had already allocated space for it
 // (fault.DiskLostReserve). That happens only on a completely full disk.

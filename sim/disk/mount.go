@@ -302,7 +302,7 @@ func (m *Mount) Buffer(size int) []byte {
 func (m *Mount) Space() (free, total int64) { return m.disk.free(), m.disk.config.Total }
 
 // Full reports whether the disk is out of inodes or has little free space beyond the reserve.
-func (m *Mount) Full() bool { return m.disk.full() }
+func (m *Mount) Full() bool { return m.disk.Full() }
 
 func (m *Mount) handle(n *inode, name string) *file {
 	f := &file{mount: m, node: n, name: name, size: n.size, reportedFailures: n.failures,

@@ -94,6 +94,7 @@ func Start(config Config) (*Cluster, error) {
 		c.World.Close()
 		return nil, err
 	}
+	c.watchDisks()
 	c.tester = c.World.AddClient(Tester, func(*env.World) {})
 	c.tester.Start()
 	go c.drive()
