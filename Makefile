@@ -52,7 +52,7 @@ export LONG_TESTS := 1
 # For commands that only compile or analyze: less garbage collection, for more memory.
 GO_BATCH := GOGC=300 $(GO)
 
-GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modules
+GREP_GO := grep -rlE --include='*.go' --exclude-dir=bin --exclude-dir=node_modules --exclude-dir=testdata
 
 # The output of `go list`. Its failure stops make, because an empty list would test nothing.
 go-list = $(shell $(GO) list $(1))$(if $(filter-out 0,$(.SHELLSTATUS)),$(error $(2)))
