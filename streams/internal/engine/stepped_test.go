@@ -25,7 +25,7 @@ type steppedEngine struct {
 	config engine.Config // optional settings
 
 	skew          time.Duration // added to the clock; counts toward the transaction timeout
-	timeout       time.Duration // transaction timeout of the latest producer
+	timeout       time.Duration // longest transaction timeout of any producer
 	loseResponses bool          // commits succeed, but their outcome is unknown
 }
 
@@ -71,7 +71,7 @@ func (s *steppedEngine) ListOffsets(
 
 func (s *steppedEngine) NewProducer(config gateway.ProducerConfig) (gateway.Producer, error) {
 	p, err := s.Gateway.NewProducer(config)
-	s.timeout = config.Timeout
+	s.timeout = max(s.timeout, config.Timeout)
 	return &steppedProducer{p, s, s.skew}, err
 }
 
