@@ -5,10 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
-	"strings"
 	"time"
 
+	"odradek/internal/base/numrange"
 	"odradek/internal/lab/nemesis"
 )
 
@@ -58,13 +57,8 @@ func (c Config) seeds() (first, last uint64, err error) {
 	if text == "" {
 		return c.FirstSeed, c.FirstSeed + uint64(c.Seeds-1), nil
 	}
-	from, to, isRange := strings.Cut(text, "-")
-	if !isRange {
-		to = from
-	}
-	first, firstErr := strconv.ParseUint(from, 10, 64)
-	last, lastErr := strconv.ParseUint(to, 10, 64)
-	if firstErr != nil || lastErr != nil || last < first {
+	first, last, ok := numrange.Parse(text)
+	if !ok {
 		return 0, 0, fmt.Errorf("invalid %s %.80q; set a seed or a range, such as 7 or 1-200",
 			seedVariable, text)
 	}

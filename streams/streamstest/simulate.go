@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/base/numrange"
 	"odradek/streams"
 	"odradek/streams/internal/driver"
 	"odradek/streams/internal/graph"
@@ -234,12 +235,8 @@ func parseSeeds(text string, count int) (first, last uint64, err error) {
 	if text == "" {
 		return 1, uint64(count), nil
 	}
-	from, to, isRange := strings.Cut(text, "-")
-	first, err = strconv.ParseUint(from, 10, 64)
-	if last = first; isRange && err == nil {
-		last, err = strconv.ParseUint(to, 10, 64)
-	}
-	if err != nil || last < first {
+	first, last, ok := numrange.Parse(text)
+	if !ok {
 		return 0, 0, fmt.Errorf("invalid %s %q; set a seed or a range, such as 7 or 1-1000",
 			seedVariable, text)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/kafka"
+	"odradek/internal/base/numrange"
 )
 
 // Unescape expands \n \t \r \0 \\ and \xHH, so that flags can specify any separator.
@@ -76,13 +77,8 @@ func ParseNodeIDs(args []string) (ids []kafka.BrokerID, err error) {
 
 // ParseRange parses FROM-TO or a single number.
 func ParseRange(flag, text string) (first, last uint64, err error) {
-	low, high, isRange := strings.Cut(text, "-")
-	if !isRange {
-		high = low
-	}
-	first, errLow := strconv.ParseUint(low, 10, 64)
-	last, errHigh := strconv.ParseUint(high, 10, 64)
-	if errLow != nil || errHigh != nil || first > last {
+	first, last, ok := numrange.Parse(text)
+	if !ok {
 		return 0, 0, clierr.Usagef("--%s: invalid range %q: use FROM-TO, such as 1-1000", flag, text)
 	}
 	return first, last, nil
