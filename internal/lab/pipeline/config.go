@@ -87,11 +87,12 @@ func NewPlan(c Config) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{Config: c}
-	if err := p.parseMatch(); err != nil {
-		return nil, err
-	}
-	if c.Records == nil {
+	generated := c.Records == nil
+	if generated {
 		p.generate()
+	}
+	if err := p.parseMatch(generated); err != nil {
+		return nil, err
 	}
 	if err := p.index(); err != nil {
 		return nil, err

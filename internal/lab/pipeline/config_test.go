@@ -53,3 +53,16 @@ func TestSelectors(t *testing.T) {
 		}
 	}
 }
+
+func TestGeneratedIDs(t *testing.T) {
+	for match, want := range map[string]string{
+		"json:amount":   "1",
+		"json:order.id": "r1",
+		"header:order":  "r1",
+	} {
+		plan := suite.Must(NewPlan(Config{Input: "in", Output: "out", Match: match}))
+		if plan.ids[0] != want {
+			t.Errorf("%s: the first ID is %q, want %q", match, plan.ids[0], want)
+		}
+	}
+}

@@ -1,7 +1,7 @@
 // Package pipeline checks an application that writes one output record for each input record. It
 // feeds the input during the faults, and then compares the two topics.
 //
-// Which records are missing, duplicated or reordered depends only on the logs, which are read anew
+// Which records are missing, duplicated or reordered depends only on the logs, which are read again
 // after the application has stopped. The requests that cross the bridge distinguish a lost record
 // from a stalled application, and tell the story of one record.
 //

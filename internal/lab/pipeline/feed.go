@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	// feedInterval is the minimum time between two batches of a partition.
+	// feedInterval is the wait before the feeder retries, or checks again for due records.
 	feedInterval = 50 * time.Millisecond
 	// burstInterval is how often the records of a whole second are sent at once, so that a concurrent
 	// application has several records of a partition in flight.

@@ -16,7 +16,7 @@ type selector struct {
 	place, name string
 }
 
-func (p *Plan) parseMatch() (err error) {
+func (p *Plan) parseMatch(generated bool) (err error) {
 	input, output, both := strings.Cut(p.Match, "=")
 	if !both {
 		output = input
@@ -24,8 +24,8 @@ func (p *Plan) parseMatch() (err error) {
 	if p.inputID, err = parseSelector(input); err != nil {
 		return err
 	}
-	if p.Records == nil && !both && p.inputID.name != "" && p.inputID != (selector{"json", "amount"}) {
-		p.inputID.name = "id" // the given name is the output's
+	if _, found := p.inputID.of(p.Records[0]); generated && !both && !found {
+		p.inputID.name = "id" // the given name is only the output's
 	}
 	p.outputID, err = parseSelector(output)
 	return err
@@ -81,7 +81,7 @@ func (t *Test) eachRecord(b batch.Batch, by selector, visit func(Record, *input)
 	for records.Next() {
 		r := records.Record()
 		id, hasID := by.of(r)
-		if index, known := t.plan.byID[id]; hasID && known && t.inputs != nil {
+		if index, known := t.plan.byID[id]; hasID && known {
 			visit(r, t.inputs[index])
 		} else {
 			visit(r, nil)

@@ -122,6 +122,9 @@ func conclusion(in *input, out *scan) string {
 		return "finds its output only in a transaction that was never committed"
 	case !in.fetched:
 		return "finds no output: the record was never fetched"
+	case in.deliveries > 1 && !in.committed:
+		return fmt.Sprintf("finds no output: none of its %d deliveries was accepted, and a queue "+
+			"archives a record at group.share.delivery.count.limit", in.deliveries)
 	case in.wasWritten():
 		return "finds no output in " + out.topic + ", although a write was acknowledged"
 	}

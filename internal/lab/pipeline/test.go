@@ -52,6 +52,8 @@ type input struct {
 	fetched, committed bool
 	// commitSent is set if a commit has tried to pass the record since it was last fetched.
 	commitSent bool
+	// deliveries is the record's delivery count in a share group.
+	deliveries int16
 	steps      []*step
 }
 
@@ -76,13 +78,13 @@ func New(ctx context.Context, c *bridge.Cluster, plan *Plan,
 			return nil, err
 		}
 	}
-	t := &Test{plan: plan, cluster: c, topicIDs: map[string]kafka.TopicID{}}
+	t := newTest(plan, c)
 	err := c.Call(ctx, "prepare the topics", func(cl bridge.Client) error {
 		in, out, err := t.scanBoth(cl)
 		if err != nil {
 			return err
 		}
-		if in.unmatched+out.unmatched > 0 {
+		if slices.Max(in.next) > 0 || slices.Max(out.next) > 0 {
 			return fmt.Errorf("%s and %s must be empty before a check", plan.Input, plan.Output)
 		}
 		t.distribute(int32(len(in.next)))
@@ -92,17 +94,25 @@ func New(ctx context.Context, c *bridge.Cluster, plan *Plan,
 	return t, err
 }
 
+func newTest(plan *Plan, c *bridge.Cluster) *Test {
+	t := &Test{plan: plan, cluster: c, topicIDs: map[string]kafka.TopicID{}}
+	for i, id := range plan.ids {
+		t.inputs = append(t.inputs, &input{index: i, id: id, offset: -1})
+	}
+	return t
+}
+
 // distribute assigns the records to partitions as Java's producer does.
 func (t *Test) distribute(partitions int32) {
 	for number := range partitions {
 		t.partitions = append(t.partitions, &partition{number: number})
 	}
 	for i, r := range t.plan.Records {
-		in := &input{index: i, id: t.plan.ids[i], partition: int32(i) % partitions, offset: -1}
+		in := t.inputs[i]
+		in.partition = int32(i) % partitions
 		if r.Key != nil {
 			in.partition = gateway.Partition(r.Key, partitions)
 		}
-		t.inputs = append(t.inputs, in)
 		p := t.partitions[in.partition]
 		p.inputs = append(p.inputs, in)
 	}

@@ -61,6 +61,7 @@ func (k *tracker) request(x *bridge.Exchange) {
 		x.OnResponse(func() { k.fetched(x) })
 	case *kmsg.ShareFetchRequest:
 		k.shareFetch(x, r)
+		x.OnResponse(func() { k.countDeliveries(x) })
 		x.OnResponse(func() { k.fetched(x) })
 	case *kmsg.ShareAcknowledgeRequest:
 		k.shareAcknowledge(x, r)
@@ -196,6 +197,9 @@ func (k *tracker) produceRequest(x *bridge.Exchange, r *kmsg.ProduceRequest) {
 }
 
 func (k *tracker) producedElsewhere(x *bridge.Exchange, name string, t *kmsg.ProduceRequestTopic) {
+	if name == "" {
+		return // no running broker knows the topic ID
+	}
 	k.otherTopic = name
 	s := k.newStep(x, fmt.Sprintf("sends it to topic %.300q", name))
 	for _, p := range t.Partitions {

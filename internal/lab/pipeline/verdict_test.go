@@ -13,14 +13,14 @@ import (
 	"odradek/sim"
 )
 
-// newTest returns a test whose input is a1, a2, b1 and b2 in one partition. The letter is the key.
-func newTest(c Config) *Test {
+// fourInputs returns a test with a1, a2, b1 and b2 in one partition. The letter is the key.
+func fourInputs(c Config) *Test {
 	c.Input, c.Output = "in", "out"
 	c.Match = "value"
 	for _, id := range []string{"a1", "a2", "b1", "b2"} {
 		c.Records = append(c.Records, Record{Key: []byte(id[:1]), Value: []byte(id)})
 	}
-	t := &Test{plan: suite.Must(NewPlan(c)), cluster: &bridge.Cluster{World: sim.New(sim.Config{})}}
+	t := newTest(suite.Must(NewPlan(c)), &bridge.Cluster{World: sim.New(sim.Config{})})
 	t.distribute(1)
 	t.tracker = &tracker{Test: t}
 	return t
@@ -86,7 +86,7 @@ func TestVerdicts(t *testing.T) {
 		{ordered, "a1 a2 b2 b1 b2", "order-per-key", "b1"},
 		{ordered, "a1 | b1 b2 a2", "order-per-key", "a1"},
 	} {
-		test := newTest(c.config)
+		test := fourInputs(c.config)
 		out, err := scanOf(test, c.output)
 		if err == nil {
 			_, err = test.judge(out)
@@ -103,7 +103,7 @@ func TestVerdicts(t *testing.T) {
 
 // The last record of a partition has no successor whose output could show that it was skipped.
 func TestCommittedLastRecordIsLost(t *testing.T) {
-	test := newTest(Config{})
+	test := fourInputs(Config{})
 	test.inputs[3].committed = true
 	counts, err := test.judge(suite.Must(scanOf(test, "a1 a1 a2 b1 other")))
 	if v, ok := errors.AsType[*Violation](err); !ok || v.Record != "b2" {
@@ -111,5 +111,15 @@ func TestCommittedLastRecordIsLost(t *testing.T) {
 	}
 	if want := (Counts{Input: 4, Missing: 1, Duplicated: 1, Unmatched: 1}); *counts != want {
 		t.Errorf("got %+v, want %+v", *counts, want)
+	}
+}
+
+func TestStoryNamesTheDeliveryLimit(t *testing.T) {
+	test := fourInputs(Config{})
+	test.inputs[0].fetched = true
+	test.inputs[0].deliveries = 10
+	_, err := test.judge(suite.Must(scanOf(test, "a2 b1 b2")))
+	if !strings.Contains(fmt.Sprint(err), "none of its 10 deliveries") {
+		t.Errorf("got %v", err)
 	}
 }
