@@ -278,7 +278,7 @@ applications: binary
 # so that they are the same runs every time.
 simtest:
 	$(GO) test -tags synctests ./sim/simtest/...
-	$(GO) run ./cmd/seededtest -run 'Franz|Seeded' ./sim/simtest
+	.ci/unskipped $(GO) run ./cmd/seededtest -run 'Franz|Seeded' ./sim/simtest
 	$(GO) run ./cmd/seededtest -v -timeout 60m ./examples/billing
 	.ci/unskipped $(GO) test -tags synctests -timeout 30m -run '^TestDocumentedModule' ./sim/simtest \
 		-external-module -seeded-runtime
