@@ -156,19 +156,28 @@ func (r *Run) feed(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test
 
 // checkExposure rejects a run in which the faults have not put the application to the test.
 func (r *Run) checkExposure(test *pipeline.Test) error {
-	var problem string
-	switch untried := r.Nemesis.Untried(); {
-	case r.Nemesis.Fired == 0 && untried != 0:
-		problem = "no fault took effect"
-	case r.Nemesis.Fired > 0 && !test.Fetched():
-		problem = "the application received no record during the faults"
-	case untried&nemesis.AppFaults != 0:
-		problem = "no instance was crashed or paused"
-	default:
-		return nil
+	switch {
+	case r.Nemesis.Fired == 0:
+		return r.checkFired()
+	case !test.Fetched():
+		return untested("the application received no record during the faults")
+	case r.Nemesis.Untried()&nemesis.AppFaults != 0:
+		return untested("no instance was crashed or paused")
 	}
-	return fmt.Errorf("the output is correct, but %s; use more records or a longer run, or select "+
-		"no faults", problem)
+	return nil
+}
+
+// checkFired rejects a run that was to have random faults, and had no fault at all.
+func (r *Run) checkFired() error {
+	if r.Nemesis.Fired == 0 && r.Nemesis.Untried() != 0 {
+		return untested("no fault took effect")
+	}
+	return nil
+}
+
+func untested(problem string) error {
+	return fmt.Errorf(`nothing failed, but %s; use more records or a longer run, or set the faults `+
+		`to "none"`, problem)
 }
 
 func checkConnected(instances []*supervisor.Instance) error {

@@ -1,6 +1,7 @@
 package lab
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -50,10 +51,7 @@ func (r *Run) Watch(ctx context.Context, app supervisor.App, d time.Duration) er
 	return r.Do(func() error {
 		at := slices.IndexFunc(instances, failed)
 		if at < 0 {
-			if r.Nemesis.Fired == 0 && r.Nemesis.Untried() != 0 {
-				r.notify("the application exited before any random fault")
-			}
-			return MarkInconclusive(checkConnected(instances))
+			return MarkInconclusive(cmp.Or(checkConnected(instances), r.checkFired()))
 		}
 		i := instances[at]
 		if !i.Connected() {

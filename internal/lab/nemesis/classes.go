@@ -57,7 +57,7 @@ func classOf(f Fault) Classes {
 	switch {
 	case f.targetsBroker():
 		return BrokerFaults
-	case needsInstance(f.Kind):
+	case NeedsInstance(f.Kind):
 		return AppFaults
 	}
 	return NetworkFaults

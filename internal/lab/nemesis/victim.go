@@ -23,8 +23,8 @@ type victim struct {
 
 var errOtherMachine = errors.New("the request does not involve the target")
 
-// needsInstance reports whether a kind applies to a client only if the supervisor runs it.
-func needsInstance(k Kind) bool { return k == Kill || k == Stop || k == Pause || k == Expire }
+// NeedsInstance reports whether a kind applies to a client only if the supervisor runs it.
+func NeedsInstance(k Kind) bool { return k == Kill || k == Stop || k == Pause || k == Expire }
 
 // checkTarget rejects a fault that can never take effect.
 func (n *Nemesis) checkTarget(f Fault) error {
@@ -35,7 +35,7 @@ func (n *Nemesis) checkTarget(f Fault) error {
 		return fmt.Errorf("unknown target; use %s", n.targets())
 	case f.targetsBroker() && f.Kind == Isolate && len(n.cluster.Brokers) == 1:
 		return errors.New("the only broker has no peers; isolate a client instead")
-	case !symbolic && !f.targetsBroker() && needsInstance(f.Kind) && n.apps.Instance(f.Target) == nil:
+	case !symbolic && !f.targetsBroker() && NeedsInstance(f.Kind) && n.apps.Instance(f.Target) == nil:
 		return errors.New("the simulator did not start this client; use isolate or disconnect")
 	}
 	return nil
@@ -101,7 +101,7 @@ func (v victim) check(k Kind) error {
 	switch {
 	case v.broker != nil:
 		running = v.broker.Up()
-	case needsInstance(k):
+	case NeedsInstance(k):
 		running = v.process.Alive() && v.instance != nil && v.instance.Running()
 	default:
 		running = v.process.Alive()

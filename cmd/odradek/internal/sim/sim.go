@@ -29,7 +29,8 @@ func Command(c *console.Console) *cobra.Command {
 		Short: "Run the broker in a deterministic simulation with fault injection",
 		Long: `Run the production broker code in a deterministic simulation. A seed determines the client
 workload and the injected crashes, power losses, disk faults and network faults. The client history
-is then checked against Kafka's guarantees. The same seed always produces the same events.`,
+is then checked against Kafka's guarantees. The same seed always produces the same events, except
+with the real clients of sim serve.`,
 		Example: cmdline.Examples(
 			"odradek sim run --seed 42        # one run and its verdict",
 			"odradek sim run --seeds 1-1000   # a campaign",

@@ -67,6 +67,7 @@ func TestDirectorySurvivesARestart(t *testing.T) {
 func TestNoPassWithoutEvidence(t *testing.T) {
 	t.Parallel()
 	start(t, plain+"-- true").expect(3, "has not connected", "$ODRADEK_BOOTSTRAP")
+	start(t, "--nodes 1 --faults app", shell("$0 ping")...).expect(3, "no fault took effect")
 	start(t, plain+"-- ./missing").expect(3, "cannot start")
 	start(t, plain+"--timeout 10ms -- sleep 600").expect(3, "--timeout of 10ms")
 	start(t, checked, shell("echo no module; exit 9")...).expect(3, "exit status 9", "    no module")

@@ -168,15 +168,17 @@ func (s *setup) checkFault(f nemesis.Fault) error {
 	clients := append(numbered(appName, s.instances), nemesis.AnyApp, lab.ClientName)
 	isBroker := slices.Contains(brokers, f.Target) || strings.HasPrefix(f.Target, "leader:")
 	isExternal := !isBroker && (s.instances == 0 || f.Target == lab.ClientName)
-	onNetwork := f.Kind == nemesis.Isolate || f.Kind == nemesis.Disconnect || f.Kind == nemesis.Delay
+	haltsInstance := !isBroker && nemesis.NeedsInstance(f.Kind)
 	switch {
 	case !isBroker && !slices.Contains(clients, f.Target):
 		return fmt.Errorf("unknown target; use %s or leader:TOPIC-PARTITION",
 			strings.Join(slices.Concat(brokers, clients), ", "))
-	case isExternal && !onNetwork:
+	case isExternal && haltsInstance:
 		return fmt.Errorf("%s applies only to a broker or to a command after --", f.Kind)
 	case isBroker && f.Kind == nemesis.Isolate && s.nodes == 1:
 		return errors.New("the only broker has no peers; isolate a client instead")
+	case haltsInstance && s.instances == 1 && f.For == 0 && s.time == 0 && s.timeout == 0:
+		return errors.New(`the command would never continue; add "for DURATION", or --time`)
 	case s.time > 0 && f.In >= s.time:
 		return fmt.Errorf("the faults end after %v; raise --time", s.time)
 	}

@@ -37,6 +37,7 @@ func TestUsageErrors(t *testing.T) {
 		{"--faults app", "requires a command"},
 		{"--faults none --time 1s -- true", "--timeout limits the command"},
 		{"--faults all --fault kill+broker-1", "omit --faults"},
+		{"--fault kill+app-1 -- true", "would never continue"},
 		{"--fault kill+broker-4", "unknown target"},
 		{"--fault kill+app+before+commit", "applies only to a broker or"},
 		{"--fault kill+broker-1+in+2s --time 1s", "raise --time"},
