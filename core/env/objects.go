@@ -2,6 +2,8 @@ package env
 
 import (
 	"errors"
+	"fmt"
+	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -22,6 +24,9 @@ var (
 	ErrUnavailable = errors.New("the object store is unavailable")
 	// ErrTooLarge means that an object exceeds GetRequest.BytesMax.
 	ErrTooLarge = errors.New("the object is too large")
+	// ErrArchived means that an object is in an archive class, from which an operator must retrieve
+	// it. It wraps ErrDenied.
+	ErrArchived = fmt.Errorf("%w: the object is archived", ErrDenied)
 )
 
 // ObjectStore is a bucket, or a prefix of one. Keys are slash-separated, and no key is the parent
@@ -42,6 +47,31 @@ type ObjectStore interface {
 	Delete(t *task.Task, q DeleteRequest) error
 }
 
+// RangeReader is an optional interface of an ObjectStore.
+type RangeReader interface {
+	// GetRange returns the bytes of a range that an object has, which may be none. The caller must
+	// verify the data.
+	GetRange(t *task.Task, q RangeRequest) (ObjectRange, error)
+}
+
+// RangeRequest is the argument of RangeReader.GetRange.
+type RangeRequest struct {
+	Key string
+	// Offset is not negative, and Length is positive.
+	Offset, Length int64
+	// Buffer, Deadline and IdleTimeout are as in a GetRequest.
+	Buffer      []byte
+	Deadline    kafka.Instant
+	IdleTimeout time.Duration
+}
+
+// ObjectRange is the result of RangeReader.GetRange.
+type ObjectRange struct {
+	Data []byte
+	// Size is that of the whole object. If Data is empty, it is only known to be at most the offset.
+	Size int64
+}
+
 // ObjectVersion identifies the contents of an object, as an ETag does. It is never empty. Two
 // writes of the same bytes may have the same version.
 type ObjectVersion string
@@ -55,6 +85,8 @@ type PutRequest struct {
 	IfAbsent  bool
 	IfVersion ObjectVersion
 	Deadline  kafka.Instant
+	// IdleTimeout is as in a GetRequest.
+	IdleTimeout time.Duration
 }
 
 // GetRequest is the argument of ObjectStore.Get.
@@ -65,6 +97,9 @@ type GetRequest struct {
 	// Buffer is used for Object.Data if its capacity suffices. It may be nil.
 	Buffer   []byte
 	Deadline kafka.Instant
+	// IdleTimeout, unless 0, lets a transfer continue past Deadline until it has made no progress for
+	// this long.
+	IdleTimeout time.Duration
 }
 
 // Object is the result of ObjectStore.Get.
@@ -99,6 +134,8 @@ type ObjectEntry struct {
 	// Key includes ListRequest.Prefix.
 	Key  string
 	Size int64
+	// ArchiveClass names the storage class, if the object cannot be read until it is retrieved.
+	ArchiveClass string
 }
 
 // DeleteRequest is the argument of ObjectStore.Delete.
