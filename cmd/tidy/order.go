@@ -33,6 +33,8 @@ const importOrder = `
 	internal/protocol/wiretag < internal/storage/dirstate, internal/tiered/remote
 		< controller, internal/admin;
 	core/env, internal/storage/textsum < internal/tiered/remote;
+	core/kafka, internal/protocol/wiretag < internal/protocol/ancestry, internal/protocol/statetopic
+		< core/metadata/config, internal/tiered/remote, internal/client/gateway;
 
 	# Real I/O implements core/env. Neither netio nor diskio imports the other or the broker.
 	core/wire < netio;
@@ -136,7 +138,7 @@ const testOrder = `
 const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg
 		< ^core/wire, jepsen, internal/client/gateway, streams/internal/assign, connect,
-		internal/client/rawconn, internal/storage/dirstate, internal/tiered/remote,
+		internal/client/rawconn, internal/storage/dirstate, internal/tiered/remote, internal/protocol,
 		internal/security/saslcheck, internal/schema/registry/auth, internal/client/rawfetch, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion

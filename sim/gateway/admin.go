@@ -9,6 +9,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/statetopic"
 )
 
 // The protocol's isolation levels, and ListOffsets' special timestamps.
@@ -38,6 +40,23 @@ func (g *Gateway) DescribeTopics(names []string) (topics []gateway.Topic, err er
 		topics = append(topics, describe(m, name))
 	}
 	return topics, nil
+}
+
+// DescribeAncestry implements gateway.Admin.
+func (g *Gateway) DescribeAncestry(names []string) (report ancestry.Report, err error) {
+	q := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{}}
+	for _, name := range names {
+		q.Topics = append(q.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
+	ancestry.Request(q)
+	err = g.retry(func() error {
+		r, err := call[*kmsg.MetadataResponse](g.task, &g.router, g.router.anyBroker(), q)
+		if err == nil {
+			report, err = ancestry.Read(r, names)
+		}
+		return err
+	})
+	return report, err
 }
 
 // ListTopics implements gateway.Admin.
@@ -73,6 +92,7 @@ func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
 			topic.Configs = append(topic.Configs,
 				kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: &c.Value})
 		}
+		statetopic.Mark(&topic, spec.State)
 		q.Topics = append(q.Topics, topic)
 	}
 	return g.retry(func() error {

@@ -5,6 +5,9 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/statetopic"
 )
 
 // Admin manages topics and looks up offsets. Results are in the order of the arguments. If any
@@ -15,6 +18,9 @@ type Admin interface {
 	// DescribeTopics describes the named topics, and never creates them. A topic has 0 partitions if
 	// it does not exist or the responding broker does not know it yet.
 	DescribeTopics(names []string) ([]Topic, error)
+	// DescribeAncestry reports the restores of the cluster and of the named topics. Like that of
+	// DescribeTopics, the result may be stale, so compare its topic IDs with those in use.
+	DescribeAncestry(names []string) (ancestry.Report, error)
 	// ListTopics returns all topics but the brokers' internal ones, sorted by name.
 	ListTopics() ([]Topic, error)
 	// CreateTopics creates the topics that do not exist, and leaves the others unchanged.
@@ -55,6 +61,7 @@ type TopicSpec struct {
 	Partitions        int32
 	ReplicationFactor int16 // 0 or -1 selects the broker's default
 	Configs           []TopicConfig
+	State             statetopic.Kind // what the topic holds, if it is a state topic
 }
 
 // TopicConfig is a topic setting, such as cleanup.policy.

@@ -5,12 +5,18 @@ const (
 	// Lineage is in a Fetch response for the metadata log. It summarizes the responder's history.
 	Lineage = 10_001
 
+	// Ancestry is empty in a Metadata request. In the response it holds an ancestry.Cluster, and in
+	// each restored topic its ancestors.
+	Ancestry = 10_000
+
 	// Software is empty, in an ApiVersions response to another node. It identifies the responder as
 	// Odradek.
 	Software = 10_000
 
 	// Adoption is in a topic of a CreateTopics request, and holds a remote.Adoption.
 	Adoption = 10_000
+	// StateKind is in a topic of a CreateTopics request, and holds a statetopic.Kind.
+	StateKind = 10_001
 
 	// ExpiredEnd is in a partition of OffsetForLeaderEpoch. It is empty in the request. In the
 	// response it is the leader's log.Log.ExpiredEndOffset, an int64.

@@ -10,15 +10,6 @@ import (
 	"odradek/internal/protocol/wiretag"
 )
 
-func readTag(tags *kmsg.Tags, number uint32) (value []byte, present bool) {
-	tags.Each(func(tag uint32, field []byte) {
-		if tag == number {
-			value, present = field, true
-		}
-	})
-	return value, present
-}
-
 // Adoption is a tagged field of a topic in CreateTopics. It creates the topic for a claimed
 // directory, whose manifests the leaders adopt before they serve.
 type Adoption struct {
@@ -42,7 +33,7 @@ func (a Adoption) Write(topic *kmsg.CreateTopicsRequestTopic) {
 
 // ReadAdoption returns a topic's field. A malformed one is present, and has the zero value.
 func ReadAdoption(topic *kmsg.CreateTopicsRequestTopic) (a Adoption, present bool) {
-	value, present := readTag(&topic.UnknownTags, wiretag.Adoption)
+	value, present := wiretag.Read(&topic.UnknownTags, wiretag.Adoption)
 	if len(value) != 28 {
 		return a, present
 	}
@@ -59,7 +50,7 @@ func WriteStoredKeys(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion, stored, 
 // ReadStoredKeys returns the keys of WriteStoredKeys. The caller must check their lengths.
 func ReadStoredKeys(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (
 	stored, server []byte, present bool) {
-	value, present := readTag(&u.UnknownTags, wiretag.StoredKeys)
+	value, present := wiretag.Read(&u.UnknownTags, wiretag.StoredKeys)
 	return slices.Clone(value[:len(value)/2]), slices.Clone(value[len(value)/2:]), present
 }
 
@@ -76,7 +67,7 @@ func WriteWitnesses(tags *kmsg.Tags, ids []ID) {
 
 // ReadWitnesses returns the IDs of WriteWitnesses.
 func ReadWitnesses(tags *kmsg.Tags) (ids []ID, present bool) {
-	value, present := readTag(tags, wiretag.Witnesses)
+	value, present := wiretag.Read(tags, wiretag.Witnesses)
 	for ; len(value) >= len(ID{}); value = value[len(ID{}):] {
 		ids = append(ids, ID(value))
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/statetopic"
 )
 
 // The protocol's isolation levels, and ListOffsets' special timestamps.
@@ -41,20 +43,46 @@ func (g *Gateway) CountBrokers() (count int, err error) {
 func (g *Gateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
 	found := map[string]gateway.Topic{}
 	err := g.call("describe topics", func(ctx context.Context) error {
-		response, err := metadataRequest(names).RequestWith(ctx, g.admin)
+		response, err := g.describe(ctx, metadataRequest(names))
 		if err != nil {
 			return err
 		}
 		for _, t := range response.Topics {
 			name := text(t.Topic)
-			if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-				return fmt.Errorf("%s: %w", name, gateway.CodeError(t.ErrorCode))
-			}
 			found[name] = gateway.Topic{Name: name, ID: t.TopicID, Partitions: int32(len(t.Partitions))}
 		}
 		return nil
 	})
 	return inOrder(names, found, err)
+}
+
+// DescribeAncestry implements gateway.Admin.
+func (g *Gateway) DescribeAncestry(names []string) (report ancestry.Report, err error) {
+	request := metadataRequest(names)
+	ancestry.Request(request)
+	err = g.call("describe topics", func(ctx context.Context) error {
+		response, err := g.describe(ctx, request)
+		if err == nil {
+			report, err = ancestry.Read(response, names)
+		}
+		return err
+	})
+	return report, err
+}
+
+// describe sends a request, and fails if a topic that may exist has an error.
+func (g *Gateway) describe(ctx context.Context, request *kmsg.MetadataRequest) (
+	*kmsg.MetadataResponse, error) {
+	response, err := request.RequestWith(ctx, g.admin)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range response.Topics {
+		if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+			return nil, fmt.Errorf("%s: %w", text(t.Topic), gateway.CodeError(t.ErrorCode))
+		}
+	}
+	return response, nil
 }
 
 // ListTopics implements gateway.Admin.
@@ -87,6 +115,7 @@ func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
 			t.Configs = append(t.Configs,
 				kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: &c.Value})
 		}
+		statetopic.Mark(&t, spec.State)
 		request.Topics = append(request.Topics, t)
 	}
 	return g.call("create topics", func(ctx context.Context) error {
