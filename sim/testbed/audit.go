@@ -19,6 +19,9 @@ type audit struct {
 	// syncedCommits is the number of leading entries of Bed.commits whose outcome was final at the
 	// last Sync.
 	syncedCommits int
+	// stopped asks the auditor's task to end, and done reports whether it has.
+	stopped bool
+	done    func() bool
 }
 
 type partitionLog struct {
@@ -96,7 +99,7 @@ func (b *Bed) discover() {
 // learn follows the new partitions among the topics, if Config.FollowAll is set.
 func (b *Bed) learn(topics []gateway.Topic) {
 	for _, t := range topics {
-		if !b.config.FollowAll || slices.Contains(b.audit.deleted, t.ID) {
+		if !b.config.FollowAll || b.audit.stopped || slices.Contains(b.audit.deleted, t.ID) {
 			continue
 		}
 		for i := range t.Partitions {
@@ -172,9 +175,26 @@ func (a *audit) find(p gateway.TopicPartition) *partitionLog {
 	return nil
 }
 
+func (b *Bed) startAuditor() {
+	b.audit.stopped = false
+	b.discover()
+	b.audit.done = b.Spawn("auditor", b.audit.tail)
+}
+
+// forget treats all topics as deleted. Partitions that are followed by name start again.
+func (a *audit) forget() {
+	for _, l := range a.logs {
+		if l.id == [16]byte{} {
+			*l = partitionLog{TopicPartition: l.TopicPartition}
+		} else {
+			a.deleted = append(a.deleted, l.id)
+		}
+	}
+}
+
 // tail is the auditor's task.
 func (a *audit) tail(g gateway.Gateway) error {
-	return a.read(g, 2*tick, func() bool { return false })
+	return a.read(g, 2*tick, func() bool { return a.stopped })
 }
 
 // read appends newly committed records to the logs until done returns true. It sleeps for interval

@@ -41,6 +41,8 @@ type Config struct {
 	Stretch int
 	// FollowAll makes the auditor read every topic, identified by its ID; see Bed.Follow.
 	FollowAll bool
+	// Tiered gives the brokers a bucket, and tiers the topics that the test creates; see LoseCluster.
+	Tiered bool
 	// Log adds the logs of brokers and instances to the report's story. It changes nothing else.
 	Log bool
 }
@@ -69,8 +71,10 @@ type Bed struct {
 	faults    faults
 	operator  chance.Stream
 	audit     audit
+	disaster  disaster
 	input     []Input
 	fed       func() bool // reports whether the released input is acknowledged
+	fedEnd    int         // the end of the acknowledged input
 	commits   []*Commit   // all commit attempts, indexed by the number in their receipt record
 	// lastCommit is when a process last saw a commit succeed.
 	lastCommit kafka.Instant
@@ -108,8 +112,7 @@ func (b *Bed) Run(input []Input) {
 	if b.Failed() {
 		return
 	}
-	b.discover()
-	b.Spawn("auditor", b.audit.tail)
+	b.startAuditor()
 	b.input = input
 	b.startFeed(len(input) - b.Operation.Held)
 	for i := range b.config.Instances + 1 {
@@ -139,7 +142,7 @@ func (b *Bed) feed(g gateway.Gateway, end int) error {
 	if err != nil {
 		return err
 	}
-	for next := max(int(position[0].Offset), 0); next < end && err == nil; {
+	for next := max(int(position[0].Offset), b.fedEnd); next < end && err == nil; {
 		due := min(end, 1+len(input)*b.faults.progress/b.faults.end())
 		if err = g.Sleep(tick); err != nil || due <= next {
 			continue
@@ -150,13 +153,16 @@ func (b *Bed) feed(g gateway.Gateway, end int) error {
 		position[0].Offset = int64(next)
 		err = p.Commit(gateway.Generation{Group: id, ID: -1}, position).Err
 	}
+	if err == nil {
+		b.fedEnd = end // the committed position does not survive LoseCluster
+	}
 	return err
 }
 
 // CreateTopics creates topics and waits for their leaders.
 func (b *Bed) CreateTopics(topics []gateway.TopicSpec) {
 	b.Do("create topics", func(g gateway.Gateway) error {
-		err := g.CreateTopics(b.withRetention(topics))
+		err := g.CreateTopics(b.withRetention(b.tier(topics)))
 		for i := 0; i < len(topics) && err == nil; i++ {
 			_, err = g.ListOffsets(gateway.HighWatermark,
 				[]gateway.TopicPartition{{Topic: topics[i].Name}})

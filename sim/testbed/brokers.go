@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/client/gateway"
+	"odradek/internal/tiered/simobjects"
 	"odradek/sim/server"
 )
 
@@ -21,19 +22,40 @@ func (b *Bed) startBrokers() {
 	for id := kafka.BrokerID(1); id <= count && count > 1; id++ {
 		voters = append(voters, id)
 	}
+	settings := brokerSettings(b.config.Brokers)
+	if b.config.Tiered {
+		b.disaster.bucket = simobjects.New()
+		settings = append(settings, []config.Entry{{Name: config.RemoteStorageURL, Value: "s3://bucket"},
+			{Name: "remote.log.manager.task.interval.ms", Value: fmt.Sprint(uploadInterval.Milliseconds())},
+			{Name: "remote.storage.loss.window.ms", Value: fmt.Sprint(lossWindow.Milliseconds())}}...)
+	}
 	for id := range count {
 		n, err := server.Add(b.World, server.Config{ID: id + 1, Cluster: voters, Shards: 1,
-			Settings: config.Sources{Flags: brokerSettings(b.config.Brokers)},
+			Settings: config.Sources{Flags: settings},
 			Journal:  journal.Options{FileBytes: 2 << 20, FilesMax: 4},
-			Boots:    func(w *env.World) { w.Trace = transitions{w.Trace, b.brokers[id]} }})
+			Boots:    func(w *env.World) { b.wrap(w, b.brokers[id]) }})
 		if err != nil {
 			b.fail(RuleCluster, "tester", "%v", err)
 			return
 		}
+		n.Bucket = b.disaster.bucket
 		b.brokers = append(b.brokers, n)
 	}
+	b.awaitBrokers()
+}
+
+// wrap puts the testbed between a broker and its world.
+func (b *Bed) wrap(w *env.World, n *server.Node) {
+	w.Trace = transitions{w.Trace, n}
+	if b.config.Tiered {
+		w.Objects = heldStore{w.Objects.(*simobjects.Client), &b.disaster}
+	}
+}
+
+func (b *Bed) awaitBrokers() {
 	b.require("start the brokers", func() bool {
-		return !slices.ContainsFunc(b.brokers, func(n *server.Node) bool { return !n.Serves() })
+		return !slices.ContainsFunc(b.brokers,
+			func(n *server.Node) bool { return !n.Up() || !n.Serves() })
 	})
 }
 

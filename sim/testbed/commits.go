@@ -31,6 +31,7 @@ type Commit struct {
 // Committed returns the committed transactions in the order of their receipts in the log. The list
 // is complete after Stop and Sync.
 func (b *Bed) Committed() (commits []*Commit) {
+	commits = slices.Clone(b.disaster.committed)
 	for _, r := range b.Records(receipts()) {
 		c := b.commits[binary.BigEndian.Uint32(r.Value)]
 		c.logged = true
@@ -40,10 +41,12 @@ func (b *Bed) Committed() (commits []*Commit) {
 }
 
 // countOutcomes checks the outcome that a process saw for each commit against the receipts in the
-// log, and counts the outcomes in b.reached. It covers the commits up to the last Sync.
+// log, and counts the outcomes in b.reached. It covers the commits from the last restore to the
+// last Sync.
 func (b *Bed) countOutcomes() {
 	b.Committed()
-	for _, c := range b.commits[:b.audit.syncedCommits] {
+	end := b.audit.syncedCommits
+	for _, c := range b.commits[min(b.disaster.attempts, end):end] {
 		actual := gateway.Aborted
 		if c.logged {
 			actual = gateway.Committed

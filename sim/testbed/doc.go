@@ -14,7 +14,7 @@
 // stale or corrupt files. Compacted topics are cleaned within the run.
 //
 // An [Operation] adds what an operator does meanwhile: deploying another version, changing topics
-// or keeping an instance away.
+// or keeping an instance away. With Config.Tiered, it can lose all disks and restore the cluster.
 //
 // The testbed does not rely on the outcomes that the program observes. It adds a receipt record to
 // each transaction, so the brokers' log shows which transactions committed, and in which order.

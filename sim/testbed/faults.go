@@ -121,6 +121,9 @@ func (f *faults) operate() {
 // new outages, and it ends current ones if the stall is long. It returns the units of progress for
 // this tick.
 func (f *faults) pace() int {
+	if f.disaster.calm {
+		return 1
+	}
 	w := f.World
 	stalled := w.Now().Since(f.lastCommit)
 	if f.lastCommit > 0 && stalled < stallTime {

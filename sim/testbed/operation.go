@@ -124,7 +124,7 @@ func (b *Bed) ProvideTopic(spec gateway.TopicSpec) {
 		if exists {
 			return g.CreatePartitions(spec.Name, spec.Partitions)
 		}
-		return g.CreateTopics([]gateway.TopicSpec{spec})
+		return g.CreateTopics(b.tier([]gateway.TopicSpec{spec}))
 	})
 	b.Do("describe "+spec.Name, func(g gateway.Gateway) error {
 		topics, err := g.DescribeTopics([]string{spec.Name})

@@ -1,0 +1,203 @@
+package testbed
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/statetopic"
+	"odradek/internal/tiered/remote"
+	"odradek/internal/tiered/restore"
+	"odradek/internal/tiered/simobjects"
+	"odradek/sim/client"
+	"odradek/sim/fault"
+	"odradek/sim/server"
+)
+
+// With Config.Tiered, state topics are uploaded every uploadInterval, and others within lossWindow.
+const (
+	uploadInterval = 200 * time.Millisecond
+	lossWindow     = 3 * uploadInterval
+)
+
+// disaster is the state of a run with Config.Tiered.
+type disaster struct {
+	bucket *simobjects.Bucket
+	// held are the prefixes to which brokers cannot write.
+	held []string
+	// calm suspends the faults of the cluster.
+	calm bool
+	// committed are the transactions that the auditor saw in lost clusters. attempts counts all of
+	// their commit attempts.
+	committed []*Commit
+	attempts  int
+}
+
+// tier enables tiered storage for the topics that are not state topics and do not disable it.
+func (b *Bed) tier(topics []gateway.TopicSpec) []gateway.TopicSpec {
+	topics = slices.Clone(topics)
+	for i, t := range topics {
+		decided := slices.ContainsFunc(t.Configs,
+			func(c gateway.TopicConfig) bool { return c.Name == config.RemoteStorageEnable })
+		isState := statetopic.Of(t.Name, string(t.State)) != ""
+		if b.config.Tiered && !decided && !isState && t.Name != receipts().Topic {
+			topics[i].Configs = append(slices.Clone(t.Configs),
+				gateway.TopicConfig{Name: config.RemoteStorageEnable, Value: "true"})
+		}
+	}
+	return topics
+}
+
+// HoldUploads makes the uploads of existing partitions fail until LoseCluster.
+func (b *Bed) HoldUploads(partitions ...gateway.TopicPartition) {
+	for _, p := range partitions {
+		b.Do("find "+p.String(), func(g gateway.Gateway) error {
+			topics, err := g.DescribeTopics([]string{p.Topic})
+			if err != nil {
+				return err
+			}
+			if topics[0].Partitions == 0 {
+				return fmt.Errorf("topic %s is unknown", p.Topic)
+			}
+			id := kafka.TopicPartition{Topic: topics[0].ID, Partition: kafka.Partition(p.Partition)}
+			b.disaster.held = append(b.disaster.held, remote.PartitionPrefix(id))
+			return nil
+		})
+	}
+}
+
+// heldStore is a broker's store, which obeys HoldUploads.
+type heldStore struct {
+	*simobjects.Client
+	disaster *disaster
+}
+
+// Put implements env.ObjectStore.
+func (s heldStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
+	for _, prefix := range s.disaster.held {
+		if strings.HasPrefix(q.Key, prefix) {
+			return "", fmt.Errorf("put %s: %w", q.Key, env.ErrDenied)
+		}
+	}
+	return s.Client.Put(t, q)
+}
+
+// AwaitUploads suspends the cluster's faults until the bucket must have all that was committed
+// before the call, except in the partitions of HoldUploads.
+func (b *Bed) AwaitUploads() {
+	b.suspendFaults()
+	b.Sync()
+	const settled = SessionTimeout + 2*lossWindow
+	began := b.World.Now()
+	b.require("upload", func() bool {
+		return b.World.Now().Since(max(began, b.disaster.bucket.DisturbedUntil)) > settled
+	})
+	b.disaster.calm = false
+}
+
+// suspendFaults ends the faults of the cluster, and waits until its brokers serve.
+func (b *Bed) suspendFaults() {
+	b.disaster.calm = true
+	b.World.Plan().Suspend(fault.Everything())
+	b.World.Relieve()
+	b.awaitBrokers()
+}
+
+// LoseCluster replaces the brokers by ones with empty disks. Instances keep running, unless StopAll
+// has stopped them. Call it after Run, or in an Operation that holds input back.
+//
+// Afterwards RecordsOf has what the auditor had read of the lost topics, and Committed starts with
+// the transactions that it had seen. Both are complete if the instances were stopped before a Sync.
+// The cluster has no faults, and the auditor reads nothing, until RestoreCluster.
+func (b *Bed) LoseCluster() {
+	b.suspendFaults()
+	b.require("produce the input", b.fed)
+	b.audit.stopped = true
+	b.require("stop the auditor", b.audit.done)
+	b.disaster.committed = b.Committed()
+	b.audit.forget()
+	for _, n := range b.brokers {
+		n.Kill()
+		n.Disk().Heal()
+		for _, name := range n.Disk().Names("") {
+			n.Disk().RemoveAll(name)
+		}
+	}
+	b.disaster.held = nil
+	for _, n := range b.brokers {
+		n.Start()
+	}
+	b.Reach("cluster.lost")
+	b.Wait(tick)
+	b.awaitBrokers()
+}
+
+// RestoreCluster repeats `odradek remote restore --all --yes` until it succeeds. Records and Topic
+// then refer to the restored topics, which the auditor reads from their start.
+func (b *Bed) RestoreCluster() {
+	err := error(client.ErrGone)
+	b.tester.Spawn(0, "restore", func(t *task.Task, w *env.World) {
+		for err != nil {
+			t.Sleep(4 * tick)
+			err = b.restore(t, w)
+		}
+	})
+	if !b.Await(func() bool { return err == nil }) {
+		b.fail(RuleCluster, "tester", "the restore fails: %v", err)
+		return
+	}
+	b.Reach("cluster.restored")
+	b.disaster.attempts = len(b.commits)
+	b.CreateTopics([]gateway.TopicSpec{{Name: receipts().Topic, Partitions: 1}})
+	b.startAuditor()
+	b.disaster.calm = false
+}
+
+func (b *Bed) restore(t *task.Task, w *env.World) error {
+	command := restore.Client{Bucket: &remote.Bucket{Store: b.disaster.bucket, Random: w.Random},
+		Cluster: restoreLink{b.brokers, w}, Now: w.Clock.Wall}
+	plan, err := command.Plan(t, restore.Options{Wait: RecoveryTimeout / 2})
+	if err != nil {
+		return err
+	}
+	return plan.Apply(t)
+}
+
+// restoreLink is a restore.Cluster that has a connection for each request.
+type restoreLink struct {
+	brokers []*server.Node
+	world   *env.World
+}
+
+// Request implements restore.Cluster.
+func (l restoreLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
+	kmsg.Response, error) {
+	options := client.Options{World: l.world, ClientID: "restore"}
+	address := l.brokers[max(to, 1)-1].Address()
+	conn, err := client.Dial(t, options, address, t.Now().Plus(client.DialPatience))
+	if err != nil {
+		return nil, err
+	}
+	defer conn.Close()
+	_, response := conn.Call(t, kmsg.NewPtrApiVersionsRequest())
+	if response == nil {
+		return nil, client.ErrGone
+	}
+	for _, api := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
+		if api.ApiKey == q.Key() {
+			q.SetVersion(min(api.MaxVersion, q.MaxVersion()))
+		}
+	}
+	if _, response = conn.Call(t, q); response == nil {
+		return nil, client.ErrGone
+	}
+	return response, nil
+}
