@@ -6,15 +6,16 @@ import (
 	"time"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/schema/registry/state"
 )
 
 // The defaults of Config, and the suffix of the topic with the highest IDs.
 const (
-	DefaultTopic   = "_schemas"
+	DefaultTopic   = statetopic.SchemasTopic
 	DefaultGroup   = "schema-registry"
 	DefaultTimeout = 10 * time.Second
-	IDsSuffix      = "_ids"
+	IDsSuffix      = statetopic.SchemaIDsSuffix
 )
 
 // Config is what a Follower and a Writer share. Zero values select the defaults.

@@ -6,7 +6,7 @@
 // share a thread, or each have their own.
 //
 // A second topic repeats each context's highest ID, so that no ID is assigned twice even if the
-// first topic is lost.
+// first topic is lost. After a restore from a bucket, both may be behind, so IDs are skipped.
 //
 // Read follower.go first, then transaction.go. See docs/guides/schemas.md.
 package instance

@@ -10,6 +10,8 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/statetopic"
+	"odradek/internal/schema/registry/state"
 )
 
 const (
@@ -61,11 +63,31 @@ func createTopics(admin gateway.Admin, c Config, names []string) error {
 	}
 	var specs []gateway.TopicSpec
 	for _, name := range names {
-		specs = append(specs, gateway.TopicSpec{Name: name, Partitions: 1,
+		kind := statetopic.SchemaIDs
+		if name == c.Topic {
+			kind = statetopic.Schemas
+		}
+		specs = append(specs, gateway.TopicSpec{Name: name, Partitions: 1, State: kind,
 			ReplicationFactor: c.ReplicationFactor,
 			Configs:           []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"}}})
 	}
 	return admin.CreateTopics(specs)
+}
+
+// describeRestores returns the restores of a snapshot's main topic. It fails during a restore.
+func describeRestores(admin gateway.Admin, c Config, s *Snapshot) (state.Restores, error) {
+	report, err := admin.DescribeAncestry([]string{c.Topic})
+	switch {
+	case err != nil:
+		return state.Restores{}, err
+	case report.Unfinished:
+		return state.Restores{}, errors.New("the cluster is being restored; if the restore was " +
+			"interrupted, run `odradek remote restore --all` again")
+	case report.Topics[0].ID != s.TopicID():
+		return state.Restores{}, errors.New("the topic has been replaced")
+	}
+	count := len(report.Topics[0].Ancestors)
+	return state.Restores{Generation: report.Generation, Topic: int64(count)}, nil
 }
 
 // checkWritable verifies that the topics keep their records and that no other registry writes them.

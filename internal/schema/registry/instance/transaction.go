@@ -22,6 +22,8 @@ type transaction struct {
 	deadline time.Time
 	// doubt is the state on which the requests were decided, if their commit may have succeeded.
 	doubt *Snapshot
+	// restores is set by begin.
+	restores state.Restores
 }
 
 func (t *transaction) attempt() error {
@@ -67,6 +69,9 @@ func (t *transaction) begin() (*Snapshot, error) {
 	}
 	bytesMax, err := checkWritable(t.gateway, t.config)
 	if err != nil {
+		return nil, err
+	}
+	if t.restores, err = describeRestores(t.gateway, t.config, before); err != nil {
 		return nil, err
 	}
 	if t.topicIDs != before.topicIDs || t.bytesMax != bytesMax {
@@ -136,6 +141,10 @@ func (t *transaction) decide(start *Snapshot) (records [topicCount][]state.Recor
 		records[schemasTopic] = append(records[schemasTopic], more...)
 	}
 	add(draft.Unrecorded(start.floors()))
+	if skips := draft.SkipLostIDs(t.restores); len(skips) > 0 {
+		t.config.Logger.Info("skipping the IDs that a restore may have lost")
+		add(skips)
+	}
 	add(draft.Repairs())
 	for _, r := range t.requests {
 		if !r.wanted() {

@@ -137,6 +137,10 @@ func (s *State) applyNoop(subject string, value []byte) error {
 	case subject == copiedSubject:
 		s.foreign.copiedRecorded = true
 		return s.acceptCopy()
+	case subject == restoredSubject:
+		if err := json.Unmarshal(value, &s.restored); err != nil {
+			return fmt.Errorf("invalid value: %w", err)
+		}
 	case isFloor:
 		var v floorValue
 		if err := json.Unmarshal(value, &v); err != nil {

@@ -25,7 +25,7 @@ func (s *State) Floors() (floors []Floor) {
 // HighestID returns a context's floor.
 func (s *State) HighestID(context string) int {
 	id, _ := s.highest.get(context)
-	return id
+	return max(id, s.restored.Floor)
 }
 
 // Unrecorded returns the records that s lacks in order to keep the floors.

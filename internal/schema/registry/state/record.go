@@ -27,8 +27,9 @@ const (
 
 // Other registries ignore NOOP records, so those with the following subjects carry our own data.
 const (
-	floorPrefix   = "odradek:highest-id:" // followed by a context
-	copiedSubject = "odradek:copied"
+	floorPrefix     = "odradek:highest-id:" // followed by a context
+	copiedSubject   = "odradek:copied"
+	restoredSubject = "odradek:restored"
 )
 
 // key is the meaning of a record's key, which has many spellings.

@@ -32,7 +32,8 @@ type State struct {
 	highest table[int] // by context: the highest ID in any record
 	floors  table[int] // by context: the highest ID in a Floor record
 
-	foreign foreign
+	foreign  foreign
+	restored restoredValue
 }
 
 // Version is a version of a subject. Its references and metadata must not be modified.

@@ -14,6 +14,9 @@ import (
 // seedsDefault applies unless ODRADEK_SEED selects a seed or a range.
 const seedsDefault = 8
 
+// restoreOneIn selects the seeds in which the cluster is lost and restored.
+const restoreOneIn = 7
+
 // A campaign of at least coverageSeedsMin seeds must reach every coverage event.
 const coverageSeedsMin = 100
 
@@ -27,7 +30,11 @@ func TestCampaign(t *testing.T) {
 	}
 	events := map[string]int{}
 	for seed := first; seed <= last; seed++ {
-		report := Run(seed, explain)
+		run := Run
+		if seed%restoreOneIn == 0 {
+			run = RunRestores
+		}
+		report := run(seed, explain)
 		if explain {
 			t.Log(strings.Join(report.Story, "\n"))
 		}
@@ -55,7 +62,7 @@ func checkCoverage(t *testing.T, events map[string]int) {
 	wanted := strings.Fields(`instance.crash instance.pause instance.restart
 		compacted.schema compacted.tombstone reload instance.disconnected
 		commit.fenced commit.unknown.committed commit.unknown.aborted
-		topic.deleted topic.deleted-while-down topic.ids-deleted
+		topic.deleted topic.deleted-while-down topic.ids-deleted cluster.restored schema.lost
 		register delete-version delete-subject set-level error.409`)
 	for _, name := range wanted {
 		if events[name] == 0 {

@@ -1,0 +1,41 @@
+package state
+
+import "math"
+
+// A restore can lose the latest schemas, while records and clients still have their IDs. Nothing
+// shows which IDs those were, so each restore moves every context to a new block of IDs. That is
+// safe unless a context has used half a block since its last upload.
+const idBlock = 1_000_000
+
+// Restores identifies the restores that a registry has been through. It comes from the cluster, so
+// it also counts those after which nothing was uploaded.
+type Restores struct {
+	// Generation is that of the cluster's latest restore, and Topic counts those of the topic.
+	Generation int64 `json:"generation"`
+	Topic      int64 `json:"topic"`
+}
+
+// restoredValue records that the IDs of Restores have been skipped.
+type restoredValue struct {
+	Restores
+	// Floor applies to every context, because a whole context may have been lost.
+	Floor int `json:"floor"`
+}
+
+// SkipLostIDs returns the records that reserve the IDs which restores may have lost, or none if the
+// state has them. If only a prefix is kept, the IDs are skipped again.
+func (s *State) SkipLostIDs(r Restores) (records []Record) {
+	if r == (Restores{}) || r == s.restored.Restores {
+		return nil
+	}
+	blocks := max(1, r.Generation-s.restored.Generation, r.Topic-s.restored.Topic)
+	skip := func(id int) int {
+		nearest := (int64(id) + idBlock/2) / idBlock
+		return int(min((nearest+blocks)*idBlock, math.MaxInt32))
+	}
+	for _, f := range s.Floors() {
+		records = append(records, Floor{f.Context, skip(f.ID)}.Record())
+	}
+	value := restoredValue{Restores: r, Floor: skip(s.restored.Floor)}
+	return append(records, key{Type: keyNoop, Subject: restoredSubject}.record(value))
+}
