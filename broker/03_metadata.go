@@ -10,6 +10,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/wiretag"
 )
 
 // Metadata (key 3) returns the brokers and the leader of each partition, with the addresses of the
@@ -22,7 +24,7 @@ import (
 // In version 0 an empty topic list means all topics. From version 1, null means all and empty means
 // none. Version 4 lets the client disable auto-creation. Version 7 adds leader epochs (KIP-320),
 // version 8 authorized operations (KIP-430), version 10 topic IDs (KIP-516), and version 12 lookup
-// by topic ID.
+// by topic ID. A request for the ancestry (see package ancestry) creates no topic.
 func (s *Shard) metadata(t *task.Task, q *session.Request,
 	body *kmsg.MetadataRequest) kmsg.Response {
 	if code := checkMetadataRequest(body); code != kafka.None {
@@ -38,7 +40,13 @@ func (s *Shard) metadata(t *task.Task, q *session.Request,
 	if body.IncludeClusterAuthorizedOperations && body.Version >= 8 && body.Version <= 10 {
 		response.AuthorizedOperations = controller.ClusterOperations
 	}
-	d := topicDescriber{s, q.Session, topicOperationsOmitted}
+	d := topicDescriber{s, q.Session, topicOperationsOmitted, ancestry.IsRequested(body)}
+	if d.withAncestry {
+		// The cluster and its topics must be from the same image, so nothing may wait after this.
+		s.cluster.AwaitMetadataApplied(t)
+		cluster := ancestry.FromSettings(s.ctx.Image.Config(image.ClusterResource()))
+		response.UnknownTags.Set(wiretag.Ancestry, cluster.Encode())
+	}
 	if body.IncludeTopicAuthorizedOperations {
 		d.operations = controller.TopicOperations
 	}
@@ -61,7 +69,8 @@ type topicDescriber struct {
 	shard   *Shard
 	session *session.Session
 	// operations holds the topics' authorized operations, or topicOperationsOmitted.
-	operations int32
+	operations   int32
+	withAncestry bool
 }
 
 // topicsByName describes the requested topics, ignoring duplicates.
@@ -89,7 +98,7 @@ func (d *topicDescriber) topicsByName(t *task.Task, q *session.Request,
 		result.ErrorCode = int16(kafka.ErrUnknownTopicOrPartition)
 		results = append(results, result)
 	}
-	if len(missing) == 0 {
+	if len(missing) == 0 || d.withAncestry {
 		return results
 	}
 	allowed := body.Version < 4 || body.AllowAutoTopicCreation
@@ -176,6 +185,9 @@ func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic
 	result.TopicID = topic.ID
 	result.IsInternal = controller.IsInternal(topic.Name)
 	result.AuthorizedOperations = d.operations
+	if d.withAncestry && topic.Ancestry != "" {
+		result.UnknownTags.Set(wiretag.Ancestry, []byte(topic.Ancestry))
+	}
 	for i, p := range topic.Partitions() {
 		partition := kmsg.MetadataResponseTopicPartition{
 			Partition: int32(i), Leader: int32(p.Leader), LeaderEpoch: int32(p.LeaderEpoch),

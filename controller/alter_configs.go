@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/ancestry"
 )
 
 // AlterConfigs handles an AlterConfigs request, versions 0 to 2. The listed settings replace all of
@@ -271,6 +272,9 @@ func (v View) checkBrokerName(name, what, unexpected string) *fault {
 func (a *alteration) put(name string, value *string) {
 	current, isSet := a.view.Image.Config(a.resource).Get(name)
 	same := value == nil && !isSet || value != nil && isSet && *value == current
+	if name == ancestry.Setting && a.resource.Type == record.BrokerResource {
+		return // only a restore changes it
+	}
 	if same && a.resource.Type != record.BrokerResource {
 		return
 	}

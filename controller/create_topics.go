@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -9,6 +10,8 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/tiered/remote"
 )
 
 // CreateTopics handles a CreateTopics request, versions 2 to 7.
@@ -65,7 +68,7 @@ func CreateTopics(v View, _ *kafka.Caller,
 	if request.ValidateOnly {
 		return nil, response
 	}
-	return c.records, response
+	return v.withEndedTopics(c.records), response
 }
 
 // creationResult completes a topic's result. A failed result has only the name and the error.
@@ -116,7 +119,15 @@ func (c *topicCreation) checkSize(request *kmsg.CreateTopicsRequest) *fault {
 // create validates one topic and adds its records.
 func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	result *kmsg.CreateTopicsResponseTopic) *fault {
-	if problem := c.checkName(topic.Topic); problem != nil {
+	if cluster, present := remote.ReadAnnouncement(topic); present {
+		return c.announce(cluster)
+	}
+	replaced := c.replaced(topic)
+	if problem := c.checkName(topic.Topic); problem != nil && replaced == nil {
+		return problem
+	}
+	succession, problem := c.succession(topic)
+	if problem != nil {
 		return problem
 	}
 	overrides, problem := c.configs(topic)
@@ -142,11 +153,15 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 		}
 	}
 	c.partitions += len(assignments)
-	id := newTopicID(c.view.Image, c.view.Random)
+	id := cmp.Or(succession.ID, newTopicID(c.view.Image, c.view.Random))
 	if adoption != nil {
 		id = adoption.ID
 	}
-	c.records = append(c.records, &record.TopicRecord{Name: topic.Topic, TopicID: id})
+	if replaced != nil {
+		c.records = append(c.records, &record.RemoveTopicRecord{TopicID: replaced.ID})
+	}
+	c.records = append(c.records, &record.TopicRecord{Name: topic.Topic, TopicID: id,
+		Ancestry: string(ancestry.EncodeAncestors(succession.Ancestors))})
 	for _, entry := range overrides.Entries() {
 		c.records = append(c.records, &record.ConfigRecord{ResourceType: record.TopicResource,
 			ResourceName: topic.Topic, Name: entry.Name, Value: &entry.Value})

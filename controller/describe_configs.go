@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/order"
+	"odradek/internal/protocol/ancestry"
 )
 
 // repeatedConfigBytesMax limits the response bytes for repeated resources. A small request can name
@@ -249,7 +250,8 @@ func (d *description) describeExtra(allBrokers bool) {
 	}
 	var names []string
 	for _, entry := range slices.Concat(own.Entries(), all.Entries()) {
-		if _, known := config.Broker(entry.Name); !known && d.wanted(entry.Name) {
+		_, known := config.Broker(entry.Name)
+		if !known && d.wanted(entry.Name) && entry.Name != ancestry.Setting {
 			names = append(names, entry.Name)
 		}
 	}

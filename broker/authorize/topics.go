@@ -19,11 +19,7 @@ const (
 )
 
 func (g *Guard) createTopics(q *kmsg.CreateTopicsRequest) kmsg.Response {
-	denied := removeDenied(&q.Topics, func(t kmsg.CreateTopicsRequestTopic) bool {
-		// A restore exposes the records of a topic that may have had another name and other ACLs.
-		_, restores := remote.ReadAdoption(&t)
-		return g.topic(t.Topic) && (!restores || g.mayAlterCluster())
-	})
+	denied := removeDenied(&q.Topics, g.mayCreate)
 	noConfigs := []kmsg.CreateTopicsResponseTopicConfig{}
 	return amendRest(g, q, len(q.Topics), func(r *kmsg.CreateTopicsResponse) {
 		for i := range r.Topics {
@@ -44,6 +40,19 @@ func (g *Guard) createTopics(q *kmsg.CreateTopicsRequest) kmsg.Response {
 			r.Topics = append(r.Topics, result)
 		}
 	})
+}
+
+func (g *Guard) mayCreate(t kmsg.CreateTopicsRequestTopic) bool {
+	if _, announces := remote.ReadAnnouncement(&t); announces {
+		return g.mayAlterCluster()
+	}
+	if !g.topic(t.Topic) {
+		return false
+	}
+	// A restore exposes the records of a topic that may have had another name and other ACLs.
+	_, adopts := remote.ReadAdoption(&t)
+	_, succeeds := remote.ReadSuccession(&t)
+	return !(adopts || succeeds) || g.mayAlterCluster()
 }
 
 // mayAlterCluster requires ALTER on the cluster, which the API's override does not replace.

@@ -14,6 +14,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/tiered/remote"
 )
 
 // sendRegistration retries until the active controller has assigned a broker epoch.
@@ -135,7 +136,7 @@ func (m *Manager) withTiering(features []record.Feature) []record.Feature {
 	if !m.Node.Remote.Enabled {
 		return features
 	}
-	return append(features, record.Feature{Name: controller.TieringFeature, Max: 1})
+	return append(features, record.Feature{Name: controller.TieringFeature, Max: remote.FeatureLevel})
 }
 
 // Features returns the feature ranges that a cluster node supports.

@@ -18,7 +18,7 @@ func (d *Delta) topic(id kafka.TopicID) *Topic {
 	if !ok {
 		return nil
 	}
-	private := &Topic{old.Name, old.ID, slices.Clone(old.partitions)}
+	private := &Topic{old.Name, old.ID, old.Ancestry, slices.Clone(old.partitions)}
 	d.topics[id] = private
 	addKey(&d.touched, id)
 	return private
@@ -49,7 +49,7 @@ func (d *Delta) addTopic(r *record.TopicRecord) error {
 	if d.topic(r.TopicID) != nil {
 		return contradiction("topic ID %s is already in use", r.TopicID)
 	}
-	d.topics[r.TopicID] = &Topic{Name: r.Name, ID: r.TopicID}
+	d.topics[r.TopicID] = &Topic{Name: r.Name, ID: r.TopicID, Ancestry: r.Ancestry}
 	d.named[r.Name] = r.TopicID
 	addKey(&d.touched, r.TopicID)
 	return nil

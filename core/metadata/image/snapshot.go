@@ -56,7 +56,7 @@ func (i *Image) putNodes(put func(record.Record)) {
 
 func (i *Image) putTopics(put func(record.Record)) {
 	for topic := range i.TopicsByID() {
-		put(&record.TopicRecord{Name: topic.Name, TopicID: topic.ID})
+		put(&record.TopicRecord{Name: topic.Name, TopicID: topic.ID, Ancestry: topic.Ancestry})
 		for p, partition := range topic.partitions {
 			put(partition.Record(topic.ID, p))
 		}

@@ -12,6 +12,8 @@ import (
 type Topic struct {
 	Name string
 	ID   kafka.TopicID
+	// Ancestry is that of the record.TopicRecord.
+	Ancestry string
 	// partitions is indexed by partition number. Invariant: in an Image, no element is nil.
 	partitions []*Partition
 }

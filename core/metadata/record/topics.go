@@ -9,7 +9,12 @@ import (
 type TopicRecord struct {
 	Name    string
 	TopicID kafka.TopicID
+	// Ancestry is opaque, and empty unless the topic was restored from an object store.
+	Ancestry string
 }
+
+// ancestryTag is a private tag, which Apache Kafka skips.
+const ancestryTag = 10_000
 
 // Key is KeyTopic.
 func (r *TopicRecord) Key() Key { return KeyTopic }
@@ -20,7 +25,16 @@ func (r *TopicRecord) Version() int16 { return 0 }
 func (r *TopicRecord) fields(c *schema.Coder, _ int16) {
 	c.Text(&r.Name)
 	schema.UUID(c, &r.TopicID)
-	c.Tags()
+	c.Tags(schema.Tag(ancestryTag, r.Ancestry != "", &r.Ancestry, byteString))
+}
+
+// byteString encodes or decodes bytes, which unlike text may exceed 32 KB.
+func byteString(c *schema.Coder, value *string) {
+	bytes := []byte(*value)
+	c.Blob(&bytes)
+	if !c.Writing() {
+		*value = string(bytes)
+	}
 }
 
 // RemoveTopicRecord deletes a topic with its partitions and configuration.

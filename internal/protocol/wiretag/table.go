@@ -17,6 +17,10 @@ const (
 	Adoption = 10_000
 	// StateKind is in a topic of a CreateTopics request, and holds a statetopic.Kind.
 	StateKind = 10_001
+	// Succession is in a topic of a CreateTopics request, and holds a remote.Succession.
+	Succession = 10_002
+	// Announcement is in a topic of a CreateTopics request; see remote.Announcement.
+	Announcement = 10_003
 
 	// ExpiredEnd is in a partition of OffsetForLeaderEpoch. It is empty in the request. In the
 	// response it is the leader's log.Log.ExpiredEndOffset, an int64.

@@ -17,6 +17,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 )
 
 const backupsPrefix = "backups/"
@@ -33,6 +34,8 @@ type Backup struct {
 	ClusterID string `json:"cluster_id"`
 	// Metadata.Generation is the backup's generation.
 	Metadata Position `json:"metadata"`
+	// Restore is the state of the latest restore into the cluster.
+	Restore ancestry.Cluster `json:"restore,omitzero"`
 	// Topics are neither tiered nor internal.
 	Topics []BackupTopic `json:"topics"`
 	// Tiered lists the live tiered topics, and Mirror is the ID of __consumer_offsets, once they have
@@ -56,11 +59,12 @@ type Backup struct {
 
 // BackupTopic defines a topic whose records are not in the bucket.
 type BackupTopic struct {
-	ID                ID                `json:"id"`
-	Name              string            `json:"name"`
-	Partitions        int32             `json:"partitions"`
-	ReplicationFactor int16             `json:"replication_factor"`
-	Configs           map[string]string `json:"configs"`
+	ID                ID                  `json:"id"`
+	Name              string              `json:"name"`
+	Partitions        int32               `json:"partitions"`
+	ReplicationFactor int16               `json:"replication_factor"`
+	Configs           map[string]string   `json:"configs"`
+	Ancestors         []ancestry.Ancestor `json:"ancestors,omitempty"`
 }
 
 // TieredTopic names a topic that has a directory.

@@ -6,6 +6,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 )
 
 // Owner identifies the only cluster that may write to the bucket.
@@ -89,6 +90,8 @@ type Topic struct {
 	Configs map[string]string `json:"configs"`
 	// Retention has the effective retention.ms and retention.bytes, as far as the controller knows.
 	Retention map[string]int64 `json:"retention,omitempty"`
+	// Ancestors are those of a restored topic. Their ends are provisional while it is Restoring.
+	Ancestors []ancestry.Ancestor `json:"ancestors,omitempty"`
 	// DeletedAt is when the state became Deleted.
 	DeletedAt kafka.Timestamp `json:"deleted_at,omitempty"`
 	// WaitedMs is the part of the grace period that controllers have counted on their monotonic

@@ -24,6 +24,9 @@ func (p *Plan) Apply(t *task.Task) error {
 	}
 	p.client.progressf("claiming the store")
 	err := p.Claim(t, ids...)
+	if err == nil {
+		err = p.begin(t)
+	}
 	if err == nil && p.backup != nil {
 		err = p.prepareCluster(t)
 	}
@@ -32,10 +35,12 @@ func (p *Plan) Apply(t *task.Task) error {
 	}
 	p.eachTopic(t, "creating", p.create)
 	p.commitOffsets(t)
+	p.await(t)
 	if p.backup != nil {
 		err = p.admitClients(t)
+	} else {
+		err = p.release(t)
 	}
-	p.await(t)
 	return errors.Join(p.Err(), err)
 }
 
@@ -66,6 +71,7 @@ func (p *Plan) create(t *task.Task, topic *Topic) error {
 		return err
 	}
 	j.Partitions, j.Offsets = topic.Partitions, clamp(j.Offsets, topic.Partitions)
+	topic.updateAncestor()
 	if err := p.writeJournal(t, topic); err != nil {
 		return err
 	}
@@ -85,7 +91,7 @@ func (p *Plan) claimTopic(t *task.Task, topic *Topic) error {
 		err := b.SwapTopic(t, &remote.Topic{ID: topic.journal.ID, Name: topic.Name,
 			State: remote.Restoring, Generation: p.Generation, Partitions: int32(len(topic.Partitions)),
 			ReplicationFactor: max(topic.replicas, 0), Configs: topic.configs, Retention: old.Retention,
-			Version: old.Version})
+			Ancestors: topic.journal.Ancestors, Version: old.Version})
 		if !errors.Is(err, env.ErrConflict) || attempt == conflictsMax {
 			return err
 		}
@@ -125,6 +131,7 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	}
 	topic.Partitions[partition] = partitionOf(m)
 	topic.Partitions[partition].Rebuilt = rebuilt
+	topic.damaged = topic.damaged || rebuilt
 	return m, nil
 }
 

@@ -52,6 +52,8 @@ type backupState struct {
 	Failed []string `json:"failed,omitempty"`
 	// SkippedACLs is set until a run finds an authorizer.
 	SkippedACLs bool `json:"skipped_acls,omitempty"`
+	// Untiered has the topics that are created empty, by name.
+	Untiered map[string]successor `json:"untiered,omitempty"`
 
 	version env.ObjectVersion
 }
@@ -151,7 +153,8 @@ func (p *Plan) planBackup(t *task.Task) error {
 	}
 	finished := state.Finished
 	if source != state.Source || state.isComplete() && p.options.BackupGeneration > 0 {
-		if state = (backupState{Source: source, version: state.version}); p.Owned {
+		state = backupState{Source: source, Untiered: state.Untiered, version: state.version}
+		if p.Owned {
 			p.Risks = append(p.Risks, fmt.Sprintf("the metadata of generation %d brings back any ACLs, "+
 				"users and topics that you have deleted since", source))
 		}
@@ -272,14 +275,18 @@ func (p *Plan) untieredIn(name string) int64 {
 }
 
 // planUntiered keeps the untiered topics that the cluster lacks and would create.
-func (p *Plan) planUntiered(t *task.Task) {
+func (p *Plan) planUntiered(t *task.Task) error {
 	b := p.backup
 	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool {
 		// The backup may be older than the topic's tiering.
 		return p.find(topic.Name) != nil ||
 			slices.ContainsFunc(p.Topics, func(other *Topic) bool { return other.Name == topic.Name })
 	})
+	if err := p.planSuccessors(t); err != nil {
+		return err
+	}
 	p.createUntiered(t, true)
+	return nil
 }
 
 // createUntiered creates or validates the untiered topics, and removes those that fail.
@@ -287,9 +294,11 @@ func (p *Plan) createUntiered(t *task.Task, validate bool) {
 	b := p.backup
 	task.Each(t, "create a topic", len(b.topics), topicsMax, func(t *task.Task, i int) {
 		topic := &b.topics[i]
-		_, err := p.client.createTopic(t, newCreation(topic.Name, topic.Partitions,
-			cmp.Or(p.options.ReplicationFactor, topic.ReplicationFactor), withoutThrottles(topic.Configs)),
-			validate)
+		replicas := cmp.Or(p.options.ReplicationFactor, topic.ReplicationFactor)
+		q := newCreation(topic.Name, topic.Partitions, replicas, withoutThrottles(topic.Configs))
+		s := b.state.Untiered[topic.Name]
+		remote.Succession{ID: kafka.TopicID(s.ID), Ancestors: s.Ancestors}.Write(&q)
+		_, err := p.client.createTopic(t, q, validate)
 		if err != nil && !errors.Is(err, kafka.ErrTopicAlreadyExists) {
 			b.failures = append(b.failures, wrap(err, "create the untiered topic %s", topic.Name))
 			b.state.Failed, topic.Name = append(b.state.Failed, topic.Name), ""
@@ -323,10 +332,13 @@ func (b *backup) effects() (effects []string) {
 func (p *Plan) prepareCluster(t *task.Task) error {
 	p.client.progressf("restoring configs, untiered topics and ACLs")
 	b := p.backup
-	if !b.state.Prepared { // so that a later run uses the same backup
+	if !b.state.Prepared || len(b.topics) > 0 { // a later run needs the source and the new IDs
+		failed := b.state.Failed
+		b.state.Failed = slices.Concat(failed, b.retried)
 		if err := p.writeBackupState(t); err != nil {
 			return err
 		}
+		b.state.Failed = failed
 	}
 	for _, configs := range byResource(b.configs) {
 		if err := p.setConfigs(t, configs, false); err != nil {
@@ -352,6 +364,9 @@ func (p *Plan) admitClients(t *task.Task) error {
 	err := p.setQuotas(t)
 	if err == nil {
 		err = p.createCredentials(t)
+	}
+	if err == nil {
+		err = p.release(t) // the ACLs may forbid it
 	}
 	if err == nil {
 		err = p.createACLs(t, true)

@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
@@ -118,6 +119,7 @@ func each(t *task.Task, count int, work func(t *task.Task, i int) error) error {
 // metadata describes the named topics, or all if there are none. It creates no topic.
 func (c *Client) metadata(t *task.Task, topics ...string) (m *kmsg.MetadataResponse, err error) {
 	q := kmsg.NewPtrMetadataRequest()
+	ancestry.Request(q)
 	for _, name := range topics {
 		q.Topics = append(q.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}

@@ -117,6 +117,7 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 	case missing != nil && m.Mirror && !p.options.AcceptLoss: // its leader needs every segment
 		return errDamaged(m.Partition, wrap(env.ErrNotExist, "read %s", m.Key(missing.Name)))
 	case missing != nil && (missing.End < m.End || !needsLastSegment(m)):
+		topic.damaged = true
 		p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LACKS at least the offsets %d "+
 			"to %d, because %s is lost; see `odradek remote verify`", m.Partition, topic.Name,
 			max(missing.Base, m.Start), missing.End-1, m.Key(missing.Name)))

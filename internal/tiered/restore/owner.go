@@ -121,7 +121,7 @@ func (c *Client) IsOwner(t *task.Task, owner remote.Owner) (bool, error) {
 }
 
 func errUnsupported(role string) error {
-	return fmt.Errorf("the %s runs Apache Kafka, or a release of Odradek without tiered storage; "+
+	return fmt.Errorf("the %s runs Apache Kafka, or an earlier release of Odradek; "+
 		"upgrade all nodes", role)
 }
 

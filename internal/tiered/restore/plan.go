@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
@@ -52,6 +53,8 @@ type Plan struct {
 	source remote.Backup
 	// suspects are the directories without a name that may have committed offsets; see findMirrors.
 	suspects []tiered.Directory
+	// announced is the ancestry that the cluster has.
+	announced ancestry.Cluster
 	// restored and groups count what Apply has done.
 	restored, groups int
 }
@@ -64,6 +67,9 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{Ownership: o, options: options}
+	if err := p.planAnnouncement(t); err != nil {
+		return nil, err
+	}
 	if err := p.findMirrors(t); err != nil {
 		return nil, err
 	}
@@ -103,7 +109,9 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 		if err := p.checkBackupCovers(t); err != nil {
 			return nil, err
 		}
-		p.planUntiered(t)
+		if err := p.planUntiered(t); err != nil {
+			return nil, err
+		}
 	}
 	if !p.Owned && p.HasWork() {
 		p.Risks = slices.Insert(p.Risks, 0, p.Fencing())
@@ -130,7 +138,7 @@ func (p *Plan) pending() (topics []*Topic) {
 }
 
 // HasWork reports whether Apply would change anything.
-func (p *Plan) HasWork() bool { return len(p.pending()) > 0 || p.backup != nil }
+func (p *Plan) HasWork() bool { return len(p.pending()) > 0 || p.backup != nil || p.mayRelease() }
 
 // Restored counts the topics that Apply has restored, without those of earlier runs.
 func (p *Plan) Restored() int { return p.restored }

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
@@ -35,6 +36,8 @@ type Topic struct {
 	configs           map[string]string
 	replicas          int16
 	compacted         bool
+	// damaged is set if records below the restored end are lost.
+	damaged bool
 }
 
 // ID returns the ID of the restored topic.
@@ -60,7 +63,7 @@ func partitionOf(m *remote.Manifest) Partition {
 		MaxTimestamp: kafka.NoTimestamp, Uploaded: kafka.NoTimestamp}
 	for _, e := range m.Entries {
 		// The markers that a claim appends are not records of the lost cluster.
-		if e.Level > 0 || e.HasProducers || m.Mirror || e.End != m.RestoredEnd {
+		if e.Level > 0 || e.HasProducers || m.Mirror || e.End != m.RestoredEnd || e.End < m.End {
 			p.MaxTimestamp, p.Uploaded = max(p.MaxTimestamp, e.MaxTimestamp), max(p.Uploaded, e.Uploaded)
 		} else {
 			p.End = max(e.Base, m.Start)
@@ -81,6 +84,8 @@ type journal struct {
 	Partitions  []Partition       `json:"partitions"`
 	LeaderEpoch kafka.LeaderEpoch `json:"leader_epoch"`
 	Offsets     []offset          `json:"offsets"`
+	// Ancestors have provisional ends until Partitions is set.
+	Ancestors []ancestry.Ancestor `json:"ancestors,omitempty"`
 	// Finished is set once the partitions have served and the offsets are committed.
 	Finished bool `json:"finished"`
 
@@ -103,6 +108,7 @@ func (p *Plan) writeJournal(t *task.Task, topic *Topic) (err error) {
 func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 	d, previous := &topic.directory, &topic.previous
 	version, err := p.client.Bucket.Read(t, journalKey(*d), previous)
+	found := *previous // a lost topic object has no ID to compare yet
 	if err != nil && !isLost(err) {
 		return err
 	} else if err != nil || previous.ID != d.Topic.ID && previous.From != d.Topic.ID {
@@ -146,6 +152,8 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 	if p.mayReuseID(topic, manifests) {
 		topic.journal.From, topic.journal.ID = previous.From, previous.ID
 	}
+	topic.journal.Ancestors = topic.ancestors(&found)
+	topic.updateAncestor()
 	return p.configure(t, topic, manifests)
 }
 
@@ -342,6 +350,7 @@ func (topic *Topic) creation(epoch kafka.LeaderEpoch,
 	floor kafka.ProducerID) kmsg.CreateTopicsRequestTopic {
 	q := newCreation(topic.Name, int32(len(topic.Partitions)), topic.replicas, topic.configs)
 	remote.Adoption{ID: topic.ID(), LeaderEpoch: epoch, ProducerIDFloor: floor}.Write(&q)
+	remote.Succession{ID: topic.ID(), Ancestors: topic.journal.Ancestors}.Write(&q)
 	return q
 }
 

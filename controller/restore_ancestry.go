@@ -1,0 +1,79 @@
+package controller
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/tiered/remote"
+)
+
+// A topic's ancestors are a tagged field of its TopicRecord, which Apache Kafka and Odradek 0.4
+// skip. The cluster's are in ancestry.Setting, which clients can neither see nor change.
+
+// succession validates and returns a topic's remote.Succession, which is zero if it has none.
+func (c *topicCreation) succession(topic *kmsg.CreateTopicsRequestTopic) (
+	remote.Succession, *fault) {
+	const code = kafka.ErrInvalidRequest
+	s, present := remote.ReadSuccession(topic)
+	if !present {
+		return s, nil
+	}
+	if s.ID.IsZero() || s.ID == kafka.MetadataTopicID() || IsInternal(topic.Topic) {
+		return s, faultf(code, "Invalid name, ID or ancestors of a restored topic.")
+	}
+	if other := c.sharingDirectory(s.ID); other != "" {
+		return s, faultf(code, "The directory %s in remote storage belongs to topic '%s'.",
+			remote.TopicPrefix(s.ID), other)
+	}
+	return s, c.view.checkNodesKeepAncestry()
+}
+
+// replaced returns the existing topic that a restored one replaces, or nil.
+func (c *topicCreation) replaced(topic *kmsg.CreateTopicsRequestTopic) *image.Topic {
+	s, _ := remote.ReadSuccession(topic)
+	existing := c.view.Image.Topic(topic.Topic)
+	if existing == nil || existing.ID != s.Replaces {
+		return nil
+	}
+	return existing
+}
+
+// announce records the state of a restore; see remote.Announcement.
+func (c *topicCreation) announce(cluster ancestry.Cluster) *fault {
+	if cluster.Generation == 0 {
+		return faultf(kafka.ErrInvalidRequest, "Invalid generation of a restore.")
+	}
+	if problem := c.view.checkNodesKeepAncestry(); problem != nil {
+		return problem
+	}
+	c.records = append(c.records, &record.ConfigRecord{ResourceType: record.BrokerResource,
+		Name: ancestry.Setting, Value: new(cluster.SettingValue())})
+	return nil
+}
+
+// checkNodesKeepAncestry returns an error that names a node which would neither serve the ancestry
+// nor keep it in its snapshots.
+func (v View) checkNodesKeepAncestry() *fault {
+	if !v.Layers().Clustered() {
+		return nil
+	}
+	if problem := v.checkNodesSupportTiering(); problem != nil {
+		return problem
+	}
+	for _, id := range v.members() {
+		var features []record.Feature
+		if b := v.Image.Broker(id); b != nil {
+			features = b.Features
+		} else {
+			features = v.Image.Controller(id).Features
+		}
+		if rangeOf(features, TieringFeature).Max < remote.FeatureLevel {
+			return faultf(kafka.ErrPolicyViolation, "Node %d runs an earlier release, so applications"+
+				" would not recognize their restored topics. Upgrade it, or remove it from the cluster.", id)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,78 @@
+package restore
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/tiered/remote"
+)
+
+func (p *Plan) isWhole() bool { return len(p.options.Topics) == 0 }
+
+// Unfinished reports whether applications are waiting for the restore of the whole cluster.
+func (p *Plan) Unfinished() bool { return p.announced.Unfinished }
+
+// planAnnouncement reads the cluster's ancestry, and checks that all nodes would keep a new one.
+func (p *Plan) planAnnouncement(t *task.Task) error {
+	report, err := ancestry.Read(p.metadata, nil)
+	if err != nil {
+		return err
+	}
+	p.announced = report.Cluster
+	q := remote.Announcement(ancestry.Cluster{Generation: p.Generation})
+	_, err = p.client.createTopic(t, q, true)
+	switch {
+	case errors.Is(err, kafka.ErrInvalidRequest):
+		return errUnsupported("active controller")
+	case errors.Is(err, kafka.ErrTopicAuthorizationFailed):
+		return nil // each topic reports it, unless nothing is left to create
+	}
+	return err
+}
+
+// begin announces the restore, before its first topic appears.
+func (p *Plan) begin(t *task.Task) error {
+	next := p.announced
+	isForeign := func(topic *Topic) bool { return topic.directory.Topic.Generation < p.Generation }
+	if p.backup != nil || slices.ContainsFunc(p.pending(), isForeign) {
+		next.Generation = p.Generation
+	}
+	addsTopics := len(p.pending()) > 0 || (p.backup != nil && len(p.backup.topics) > 0)
+	isFirstRun := p.backup != nil && !p.backup.state.Prepared
+	if p.isWhole() && next.Generation > 0 && (addsTopics || isFirstRun) {
+		next.Unfinished = true
+	}
+	return p.announce(t, next)
+}
+
+// mayRelease reports whether applications wait, and no failure keeps them from continuing.
+func (p *Plan) mayRelease() bool { return p.isWhole() && p.Unfinished() && p.Err() == nil }
+
+// release lets the applications continue, unless a topic has failed.
+func (p *Plan) release(t *task.Task) error {
+	if !p.mayRelease() {
+		return nil
+	}
+	next := p.announced
+	next.Unfinished = false
+	return p.announce(t, next)
+}
+
+func (p *Plan) announce(t *task.Task, next ancestry.Cluster) error {
+	if next == p.announced {
+		return nil
+	}
+	_, err := p.client.createTopic(t, remote.Announcement(next), false)
+	if errors.Is(err, kafka.ErrTopicAuthorizationFailed) {
+		err = fmt.Errorf("%w: a restore requires ALTER on the cluster", err)
+	}
+	if err != nil {
+		return wrap(err, "record the state of the restore")
+	}
+	p.announced = next
+	return nil
+}
