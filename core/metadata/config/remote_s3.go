@@ -15,6 +15,9 @@ const (
 	RemoteS3Profile           = "remote.storage.s3.profile"
 	remoteS3RoleARN           = "remote.storage.s3.role.arn"
 	remoteS3RoleExternalID    = "remote.storage.s3.role.external.id"
+	remoteS3Encryption        = "remote.storage.s3.ssea.name"
+	remoteS3KMSKeyID          = "remote.storage.s3.sse.kms.key.id"
+	remoteS3CustomerKey       = "remote.storage.s3.sse.customer.key"
 )
 
 // RemoteS3 holds the settings remote.storage.s3.*, some of which are secret. The zero value of each
@@ -29,6 +32,9 @@ type RemoteS3 struct {
 	AccessKeyID, SecretAccessKey, SessionToken string
 	CredentialsFile, Profile                   string
 	RoleARN, RoleExternalID                    string
+
+	// Encryption is the server-side encryption: AES256 or aws:kms. CustomerKey is in base64.
+	Encryption, KMSKeyID, CustomerKey string
 }
 
 func remoteS3Definitions() []Definition {
@@ -62,13 +68,21 @@ func remoteS3Definitions() []Definition {
 		{Name: remoteS3SessionToken, Type: Password, Unset: true, Importance: Low,
 			Doc: "The token of a temporary access key."},
 		{Name: RemoteS3CredentialsFile, Type: String, Unset: true, Importance: Low,
-			Doc: "An AWS credentials file with the access key. It is read at startup."},
+			Doc: "An AWS credentials file with the access key. It is read again when it changes."},
 		{Name: RemoteS3Profile, Type: String, Unset: true, Importance: Low,
 			Doc: "The profile in the credentials file. Defaults to \"default\"."},
 		{Name: remoteS3RoleARN, Type: String, Unset: true, Importance: Low,
 			Doc: "A role to assume with the credentials."},
 		{Name: remoteS3RoleExternalID, Type: Password, Unset: true, Importance: Low,
 			Doc: "The external ID that the role requires."},
+		{Name: remoteS3Encryption, Type: String, Unset: true, Importance: Low,
+			check: either("AES256", "aws:kms"),
+			Doc:   "The server-side encryption that uploads request. Defaults to that of the bucket."},
+		{Name: remoteS3KMSKeyID, Type: String, Unset: true, Importance: Low,
+			Doc: "The key for aws:kms."},
+		{Name: remoteS3CustomerKey, Type: Password, Unset: true, Importance: Low,
+			Doc: "Your own key for AES256: 32 bytes in base64. Objects are unreadable without it, so it" +
+				" cannot be added, changed or removed once the store is in use."},
 	}
 }
 
@@ -87,5 +101,8 @@ func (l Layers) remoteS3() RemoteS3 {
 		Profile:           l.brokerText(RemoteS3Profile),
 		RoleARN:           l.brokerText(remoteS3RoleARN),
 		RoleExternalID:    l.brokerText(remoteS3RoleExternalID),
+		Encryption:        l.brokerText(remoteS3Encryption),
+		KMSKeyID:          l.brokerText(remoteS3KMSKeyID),
+		CustomerKey:       l.brokerText(remoteS3CustomerKey),
 	}
 }
