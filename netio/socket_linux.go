@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
+	"odradek/internal/base/sendqueue"
 )
 
 // socket is the descriptor of a non-blocking TCP socket.
@@ -38,7 +39,7 @@ func peekSocket(fd socket, into []byte) int {
 
 // unacknowledged returns the number of bytes in the send buffer, or 0 if it is unknown.
 func unacknowledged(fd socket) int {
-	n, _ := sendQueueBytes(fd) // 0 after an error
+	n, _ := sendqueue.Bytes(fd) // 0 after an error
 	return n
 }
 

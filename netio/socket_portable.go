@@ -16,6 +16,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/env"
+	"odradek/internal/base/sendqueue"
 )
 
 // copyBytes is the size of the buffer through which file ranges are sent.
@@ -200,7 +201,7 @@ func shutdownWrite(s socket) error { return s.conn.(*net.TCPConn).CloseWrite() }
 
 // unacknowledged returns the number of bytes in the send buffer, or 0 if it is unknown.
 func unacknowledged(s socket) int {
-	n, _ := s.call(sendQueueBytes) // 0 after an error
+	n, _ := s.call(sendqueue.Bytes) // 0 after an error
 	return n
 }
 

@@ -43,7 +43,7 @@ func (c *objectClient) decide(q simobjects.Request) simobjects.Fate {
 	f.Effect = objectLatency + c.noise.Tail(objectLatency) + time.Duration(q.Bytes)*objectByteTime
 	f.Response = f.Effect + objectLatency + c.noise.Tail(objectLatency)
 	c.inject(fault.ObjectsOutage, q, c.outage)
-	c.inject(fault.ObjectsDelay, q, func(pick *chance.Stream) string { return delayFate(&f, pick) })
+	c.inject(fault.ObjectsDelay, q, func(pick *chance.Stream) string { return c.delay(q, &f, pick) })
 	c.inject(fault.ObjectsError, q, func(pick *chance.Stream) string { return failFate(&f, pick) })
 	if !q.Verb.Writes() {
 		c.inject(fault.ObjectsBadRead, q, func(pick *chance.Stream) string {
@@ -68,6 +68,33 @@ func (c *objectClient) inject(k fault.Kind, q simobjects.Request,
 		n.world.plan.Fired(k)
 		n.world.alarm(n.name, k.String(), fmt.Sprintf("%s %s %s", q.Verb, q.Key, apply(&pick)), 0, 0)
 	}
+}
+
+// delay slows the link down, stalls the transfer or delays the request.
+func (c *objectClient) delay(q simobjects.Request, f *simobjects.Fate, pick *chance.Stream) string {
+	if q.Bytes == 0 {
+		return delayFate(f, pick)
+	}
+	switch pick.Below(8) {
+	case 0:
+		return c.slowLink(q, pick)
+	case 1:
+		f.Stall = min(pick.Tail(2*time.Second), simobjects.LateMax/2)
+		return "stalls for " + f.Stall.String()
+	}
+	return delayFate(f, pick)
+}
+
+// slowLink temporarily limits the bandwidth, so that the request alone would take from an eighth of
+// a second to 16 seconds.
+func (c *objectClient) slowLink(q simobjects.Request, pick *chance.Stream) string {
+	n := c.shard.node
+	rate := max((8*q.Bytes)>>pick.Below(8), 1)
+	d := pick.Tail(2 * time.Second)
+	end := n.Bucket.SlowLink(rate)
+	n.world.outages = append(n.world.outages, end)
+	n.world.faultEnds(d, end)
+	return fmt.Sprintf("shares a link of %d bytes per second for %v", rate, d)
 }
 
 func delayFate(f *simobjects.Fate, pick *chance.Stream) string {

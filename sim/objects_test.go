@@ -96,3 +96,32 @@ func TestReusingTheBufferOfAFailedPutFailsTheRun(t *testing.T) {
 		t.Error("the run passed")
 	}
 }
+
+func TestTransfersShareASlowLink(t *testing.T) {
+	const size = 1000
+	b := simobjects.New()
+	b.Tamper("a", make([]byte, size))
+	b.SlowLink(size)
+	r := runWithBucket(t, Config{}, b, func(k *task.Task, objects env.ObjectStore) {
+		began := k.Now()
+		q := env.GetRequest{Key: "a", BytesMax: size, Deadline: began.Plus(time.Second / 2),
+			IdleTimeout: time.Second / 2}
+		task.Each(k, "get", 3, 3, func(k *task.Task, _ int) {
+			_, err := objects.Get(k, q)
+			if took := k.Now().Since(began); err != nil || took.Round(time.Second) != 3*time.Second {
+				t.Errorf("a download took %v: %v", took, err)
+			}
+		})
+		_, err := objects.Put(k, env.PutRequest{Key: "b", Data: make([]byte, size),
+			Deadline: k.Now().Plus(time.Second / 2)})
+		if !errors.Is(err, env.ErrUnavailable) {
+			t.Errorf("an upload without an idle timeout returned %v", err)
+		}
+	})
+	if r.Failure != nil || b.Peek("b") != nil {
+		t.Errorf("the bucket has %v after %s", b.Keys(""), r)
+	}
+	if sent := b.Bytes[simobjects.Put]; b.Bytes[simobjects.Get] != 3*size || sent == 0 || sent >= size {
+		t.Errorf("the bytes by verb are %v", b.Bytes)
+	}
+}

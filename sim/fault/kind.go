@@ -268,7 +268,8 @@ var catalogue = [Kinds]Entry{
 		"messages from one shard to another are delayed (workload races)", 10_000, Called, true},
 
 	ObjectsDelay: {"objects.delay",
-		"a request to the object store is slow or hangs", 20_000, Called, false},
+		"a request to the object store is slow, stalls or hangs, or all transfers share a slow link",
+		20_000, Called, false},
 	ObjectsError: {"objects.error",
 		"a request to the object store fails before or after its effect", 30_000, Called, false},
 	ObjectsLate: {"objects.late",

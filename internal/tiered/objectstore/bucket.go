@@ -49,7 +49,8 @@ func (b *bucket) put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, 
 	} else if q.IfVersion != "" {
 		options.SetMatchETag(string(q.IfVersion))
 	}
-	info, err := b.client.PutObject(ctx, b.name, b.prefix+q.Key, bytes.NewReader(q.Data),
+	body := withProgress(ctx, bytes.NewReader(q.Data))
+	info, err := b.client.PutObject(progressOf(ctx).watchSocket(ctx), b.name, b.prefix+q.Key, body,
 		int64(len(q.Data)), digest, "", options)
 	switch {
 	case isMissing(err) && q.IfVersion != "":
@@ -74,14 +75,14 @@ func (b *bucket) get(ctx context.Context, q env.GetRequest) (env.Object, error) 
 		return env.Object{}, errNotS3
 	}
 	if info.Size < 0 { // a proxy has replaced Content-Length with chunks
-		data, err := readChunked(body, q)
+		data, err := readChunked(withProgress(ctx, body), q)
 		return env.Object{Data: data, Version: env.ObjectVersion(info.ETag)}, err
 	}
 	data, err := objectBuffer(q, info.Size)
 	if err != nil {
 		return env.Object{}, err
 	}
-	if n, err := io.ReadFull(body, data); err != nil {
+	if n, err := io.ReadFull(withProgress(ctx, body), data); err != nil {
 		return env.Object{}, fmt.Errorf("%w: received %d of %d bytes: %w",
 			env.ErrUnavailable, n, len(data), err)
 	}
@@ -118,7 +119,8 @@ func (b *bucket) list(ctx context.Context, q env.ListRequest) (page env.ObjectPa
 	for _, object := range result.Contents {
 		// Other programs create objects that no request can name, such as "folder/" and ".DS_Store".
 		if checkKey(strings.TrimPrefix(object.Key, b.prefix)) == nil {
-			page.Entries = append(page.Entries, env.ObjectEntry{Key: object.Key, Size: object.Size})
+			page.Entries = append(page.Entries, env.ObjectEntry{Key: object.Key, Size: object.Size,
+				ArchiveClass: archiveClass(object.StorageClass)})
 		}
 	}
 	for _, directory := range result.CommonPrefixes {
@@ -135,6 +137,15 @@ func (b *bucket) list(ctx context.Context, q env.ListRequest) (page env.ObjectPa
 		page.Next = result.NextContinuationToken
 	}
 	return page, nil
+}
+
+// archiveClass returns a storage class if its objects must be retrieved, and otherwise "". An object
+// keeps that class while a retrieved copy is readable.
+func archiveClass(class string) string {
+	if class == "GLACIER" || class == "DEEP_ARCHIVE" {
+		return class
+	}
+	return ""
 }
 
 func compareKeys(a, b env.ObjectEntry) int { return strings.Compare(a.Key, b.Key) }
@@ -200,6 +211,7 @@ func classifyResponse(response minio.ErrorResponse) error {
 			remedy += fmt.Sprintf(" (the bucket is in %.63s)", response.Region)
 		}
 	case code == "InvalidObjectState":
+		kind = env.ErrArchived
 		remedy = "; restore the object from its archive class, and remove the rule that moved it there"
 	case code == "RequestTimeTooSkewed":
 		remedy = "; correct this machine's clock"

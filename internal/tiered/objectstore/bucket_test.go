@@ -44,7 +44,7 @@ func TestResponsesAreClassifiedAndNotRetried(t *testing.T) {
 		{"get", 400, "ExpiredToken", env.ErrDenied, "ExpiredToken"},
 		{"get", 301, "PermanentRedirect", env.ErrDenied, "the bucket is in north"},
 		{"put", 307, "TemporaryRedirect", env.ErrDenied, "s3.region"},
-		{"get", 403, "InvalidObjectState", env.ErrDenied, "archive class"},
+		{"get", 403, "InvalidObjectState", env.ErrArchived, "archive class"},
 		{"put get", 400, "KMS.ThrottlingException", env.ErrThrottled, ""},
 		{"swap", 501, "NotImplemented", env.ErrDenied, "conditional writes"},
 		{"put get", 503, "SlowDown", env.ErrThrottled, ""},

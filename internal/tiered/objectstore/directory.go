@@ -63,38 +63,58 @@ func (d *directory) openRoot() (*os.Root, error) {
 	return root, err
 }
 
-func (d *directory) get(_ context.Context, q env.GetRequest) (env.Object, error) {
-	object, err := d.read(q)
-	if errors.Is(err, fs.ErrNotExist) {
-		return env.Object{}, env.ErrNotExist
-	}
-	return object, classifyFile(err)
+func (d *directory) get(ctx context.Context, q env.GetRequest) (object env.Object, _ error) {
+	err := d.read(q.Key, func(file *os.File, size int64) (err error) {
+		if object.Data, err = objectBuffer(q, size); err != nil {
+			return err
+		}
+		_, err = io.ReadFull(withProgress(ctx, file), object.Data)
+		object.Version = versionOf(xxh3.Hash128(object.Data))
+		return err
+	})
+	return object, err
 }
 
-func (d *directory) read(q env.GetRequest) (object env.Object, err error) {
+func (d *directory) getRange(ctx context.Context, q env.RangeRequest) (env.ObjectRange, error) {
+	var part env.ObjectRange
+	err := d.read(q.Key, func(file *os.File, size int64) error {
+		part = env.ObjectRange{Data: rangeBuffer(q, size), Size: size}
+		section := io.NewSectionReader(file, q.Offset, q.Length)
+		_, err := io.ReadFull(withProgress(ctx, section), part.Data)
+		return err
+	})
+	return part, err
+}
+
+// read calls consume with an object's file, and classifies the error.
+func (d *directory) read(key string, consume func(file *os.File, size int64) error) error {
+	err := d.readFile(key, consume)
+	if errors.Is(err, fs.ErrNotExist) {
+		return env.ErrNotExist
+	}
+	return classifyFile(err)
+}
+
+func (d *directory) readFile(key string, consume func(file *os.File, size int64) error) error {
 	root, err := d.openRoot()
 	if err != nil {
-		return object, err
+		return err
 	}
 	defer root.Close()
-	file, size, err := openObject(root, q.Key)
+	file, size, err := openObject(root, key)
 	if err != nil {
-		return object, err
+		return err
 	}
 	defer file.Close()
-	if object.Data, err = objectBuffer(q, size); err != nil {
-		return object, err
+	if err := consume(file, size); err != nil {
+		return err
 	}
-	if _, err := io.ReadFull(file, object.Data); err != nil {
-		return object, err
-	}
-	object.Version = versionOf(xxh3.Hash128(object.Data))
 	// The writer may not have synced the rename yet, and the caller may delete its only other copy.
-	err = syncDirectory(root.Open(path.Dir(q.Key)))
+	err = syncDirectory(root.Open(path.Dir(key)))
 	if errors.Is(err, syscall.EROFS) || errors.Is(err, syscall.EINVAL) { // a read-only file system
-		err = nil
+		return nil
 	}
-	return object, err
+	return err
 }
 
 func openObject(root *os.Root, key string) (_ *os.File, size int64, _ error) {

@@ -24,6 +24,8 @@ const (
 	// temporaryAgeMax is the age at which a temporary file is taken for that of a crashed writer.
 	// Removing the file of a live writer only fails its Put.
 	temporaryAgeMax = time.Hour
+	// firstSyncBytes is the part of a file whose sync measures the speed of the file system.
+	firstSyncBytes = 512 << 10
 	// The lock is polled, because a blocking flock cannot be cancelled.
 	lockPollMin, lockPollMax = 100 * time.Microsecond, 10 * time.Millisecond
 )
@@ -57,7 +59,7 @@ func (d *directory) write(ctx context.Context, q env.PutRequest) error {
 	d.sweep(root)
 	temporary := path.Join(temporaryDirectory, rand.Text())
 	defer root.Remove(temporary) // fails after the rename
-	if err := writeFile(root, temporary, q.Data); err != nil {
+	if err := writeFile(ctx, root, temporary, q.Data); err != nil {
 		return err
 	}
 	return d.change(ctx, root, func() (*os.File, error) {
@@ -183,15 +185,32 @@ func (d *directory) prepare(root *os.Root, dir string) error {
 	return syncDirectory(os.Open(filepath.Dir(filepath.Join(d.path, dir))))
 }
 
-func writeFile(root *os.Root, name string, data []byte) error {
+func writeFile(ctx context.Context, root *os.Root, name string, data []byte) error {
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
 	}
-	if _, err = file.Write(data); err == nil {
-		err = file.Sync()
+	return errors.Join(writeSynced(ctx, file, data), file.Close())
+}
+
+// writeSynced writes data in parts, because a sync shows no progress until it ends. The parts grow
+// while the file system is fast, so that a segment needs only two syncs there.
+func writeSynced(ctx context.Context, file *os.File, data []byte) error {
+	for size := firstSyncBytes; ctx.Err() == nil; {
+		began := time.Now()
+		written, err := file.Write(data[:min(size, len(data))])
+		if err == nil {
+			err = file.Sync()
+		}
+		data = data[written:]
+		if err != nil || len(data) == 0 {
+			return err
+		}
+		progressOf(ctx).step()
+		bytesPerSecond := time.Duration(written) * time.Second / max(time.Since(began), time.Millisecond)
+		size = max(int(bytesPerSecond), stepBytes)
 	}
-	return errors.Join(err, file.Close())
+	return ctx.Err()
 }
 
 // syncDirectory syncs and closes the result of an Open.

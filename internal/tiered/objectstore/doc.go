@@ -7,8 +7,8 @@
 // What it must never do: retry a request, make a request in Open, wait for a request in Close, or
 // report an error other than env.ErrUnavailable for a write that may have taken effect.
 //
-// Invariants: a call returns by its deadline even if the request hangs. The number of requests that
-// access the store, including abandoned ones, is limited.
+// Invariants: a call returns by its deadline or idle timeout even if the request hangs. The number
+// of requests that access the store, including abandoned ones, is limited.
 //
 // Read store.go first. Package objecttest has the contract test.
 package objectstore

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"odradek/core/env"
@@ -22,6 +23,7 @@ const listLimitMax = 1000
 type backend interface {
 	put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, error)
 	get(ctx context.Context, q env.GetRequest) (env.Object, error)
+	getRange(ctx context.Context, q env.RangeRequest) (env.ObjectRange, error)
 	list(ctx context.Context, q env.ListRequest) (env.ObjectPage, error)
 	delete(ctx context.Context, key string) error
 	close()
@@ -34,6 +36,8 @@ type Store struct {
 	// slots has an element for each request in the backend, so that a hung file system blocks a
 	// limited number of threads.
 	slots chan struct{}
+	// steps counts the progress of all requests.
+	steps atomic.Int64
 }
 
 // Open returns the store at settings.URL. It reads local credentials and certificates, but does not
@@ -86,7 +90,10 @@ type Client struct {
 	post  func(func()) bool
 }
 
-var _ env.ObjectStore = (*Client)(nil)
+var (
+	_ env.ObjectStore = (*Client)(nil)
+	_ env.RangeReader = (*Client)(nil)
+)
 
 // Put implements env.ObjectStore.
 func (c *Client) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
@@ -94,14 +101,24 @@ func (c *Client) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) 
 	if q.IfAbsent && q.IfVersion != "" {
 		invalid = fmt.Errorf("%w: an object cannot both be absent and have a version", env.ErrConflict)
 	}
-	return request(c, t, call{"put", q.Key, q.Deadline, invalid},
+	return request(c, t, call{"put", q.Key, q.Deadline, q.IdleTimeout, invalid},
 		func(ctx context.Context) (env.ObjectVersion, error) { return c.store.backend.put(ctx, q) })
 }
 
 // Get implements env.ObjectStore.
 func (c *Client) Get(t *task.Task, q env.GetRequest) (env.Object, error) {
-	return request(c, t, call{"get", q.Key, q.Deadline, checkKey(q.Key)},
+	return request(c, t, call{"get", q.Key, q.Deadline, q.IdleTimeout, checkKey(q.Key)},
 		func(ctx context.Context) (env.Object, error) { return c.store.backend.get(ctx, q) })
+}
+
+// GetRange implements env.RangeReader.
+func (c *Client) GetRange(t *task.Task, q env.RangeRequest) (env.ObjectRange, error) {
+	invalid := checkKey(q.Key)
+	if q.Offset < 0 || q.Length < 1 {
+		invalid = fmt.Errorf("%w: invalid range of %d bytes at %d", env.ErrDenied, q.Length, q.Offset)
+	}
+	return request(c, t, call{"get", q.Key, q.Deadline, q.IdleTimeout, invalid},
+		func(ctx context.Context) (env.ObjectRange, error) { return c.store.backend.getRange(ctx, q) })
 }
 
 // List implements env.ObjectStore.
@@ -115,13 +132,13 @@ func (c *Client) List(t *task.Task, q env.ListRequest) (env.ObjectPage, error) {
 	case q.Prefix != "":
 		invalid = fmt.Errorf("%w: the prefix must end with a slash", env.ErrDenied)
 	}
-	return request(c, t, call{"list", q.Prefix, q.Deadline, invalid},
+	return request(c, t, call{"list", q.Prefix, q.Deadline, 0, invalid},
 		func(ctx context.Context) (env.ObjectPage, error) { return c.store.backend.list(ctx, q) })
 }
 
 // Delete implements env.ObjectStore.
 func (c *Client) Delete(t *task.Task, q env.DeleteRequest) error {
-	_, err := request(c, t, call{"delete", q.Key, q.Deadline, checkKey(q.Key)},
+	_, err := request(c, t, call{"delete", q.Key, q.Deadline, 0, checkKey(q.Key)},
 		func(ctx context.Context) (any, error) { return nil, c.store.backend.delete(ctx, q.Key) })
 	return err
 }
@@ -129,8 +146,9 @@ func (c *Client) Delete(t *task.Task, q env.DeleteRequest) error {
 // Call runs a blocking function on a goroutine and returns its result. Other tasks run in the
 // meantime. If the task is cancelled, so is the function's context, but the task does not wait.
 func (c *Client) Call(t *task.Task, work func(ctx context.Context) error) error {
-	_, err := await(c, t, kafka.Never,
-		func(ctx context.Context) (any, error) { return nil, work(ctx) })
+	result, cancel := start(c, func(ctx context.Context) (any, error) { return nil, work(ctx) })
+	defer cancel()
+	_, err := result.Await(t, kafka.Never, "the object store")
 	return err
 }
 
@@ -146,6 +164,7 @@ func checkKey(key string) error {
 type call struct {
 	verb, key string
 	deadline  kafka.Instant
+	idle      time.Duration
 	invalid   error
 }
 
@@ -153,23 +172,15 @@ func request[T any](
 	c *Client, t *task.Task, q call, work func(context.Context) (T, error),
 ) (T, error) {
 	var result, none T
-	start, err := t.Now(), q.invalid
+	began, err := t.Now(), q.invalid
 	if err == nil {
-		result, err = await(c, t, q.deadline, func(ctx context.Context) (T, error) {
-			select {
-			case c.store.slots <- struct{}{}:
-				defer func() { <-c.store.slots }()
-				if ctx.Err() != nil {
-					return none, ctx.Err()
-				}
-				return work(ctx)
-			case <-ctx.Done():
-				return none, ctx.Err() // the task no longer waits
-			}
-		})
+		result, err = await(c, t, q, work)
 	}
-	if errors.Is(err, task.ErrDeadline) {
-		err = fmt.Errorf("%w: no response within %v", env.ErrUnavailable, max(q.deadline.Since(start), 0))
+	switch timedOut := errors.Is(err, task.ErrDeadline); {
+	case timedOut && q.idle > 0:
+		err = fmt.Errorf("%w: no progress for %v", env.ErrUnavailable, q.idle)
+	case timedOut:
+		err = fmt.Errorf("%w: no response within %v", env.ErrUnavailable, max(q.deadline.Since(began), 0))
 	}
 	if err != nil {
 		return none, fmt.Errorf("%s %s/%s: %w", q.verb, c.store.url, q.key, err)
@@ -177,20 +188,54 @@ func request[T any](
 	return result, nil
 }
 
-// await runs work on a goroutine, whose context is cancelled when the task stops waiting.
+// await runs work in a slot of the store. Its context is cancelled when the task stops waiting.
 func await[T any](
-	c *Client, t *task.Task, deadline kafka.Instant, work func(context.Context) (T, error),
+	c *Client, t *task.Task, q call, work func(context.Context) (T, error),
 ) (T, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	var result task.Future[T]
-	if deadline > t.Now() {
-		go func() {
-			value, err := work(ctx)
-			c.post(func() { result.Resolve(value, err) })
-		}()
+	var none T
+	if q.deadline <= t.Now() {
+		return none, task.ErrDeadline
 	}
-	return result.Await(t, deadline, "the object store")
+	p := &progress{all: &c.store.steps}
+	result, cancel := start(c, func(ctx context.Context) (T, error) {
+		select {
+		case c.store.slots <- struct{}{}:
+			defer func() { <-c.store.slots }()
+		case <-ctx.Done():
+		}
+		if ctx.Err() != nil {
+			return none, ctx.Err() // the task no longer waits
+		}
+		p.started.Store(true)
+		value, err := work(context.WithValue(ctx, progressKey{}, p))
+		if ctx.Err() == nil {
+			p.step()
+		}
+		return value, err
+	})
+	defer cancel()
+	return awaitProgress(t, result, q.deadline, q.idle, p.position)
+}
+
+// start runs work on a goroutine, and resolves the future on the client's loop.
+func start[T any](c *Client, work func(context.Context) (T, error)) (
+	*task.Future[T], context.CancelFunc) {
+	ctx, cancel := context.WithCancel(context.Background())
+	result := new(task.Future[T])
+	go func() {
+		value, err := work(ctx)
+		c.post(func() { result.Resolve(value, err) })
+	}()
+	return result, cancel
+}
+
+// rangeBuffer returns the memory for the part of a range that an object of the given size has.
+func rangeBuffer(q env.RangeRequest, size int64) []byte {
+	length := max(min(q.Length, size-q.Offset), 0)
+	if length > int64(cap(q.Buffer)) {
+		return make([]byte, length)
+	}
+	return q.Buffer[:length]
 }
 
 // objectBuffer returns the memory for an object of the given size.

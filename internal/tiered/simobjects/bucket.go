@@ -37,6 +37,8 @@ type Bucket struct {
 	IgnoresConditions bool
 	// Requests counts the requests by verb, including those that fail.
 	Requests [verbs]int
+	// Bytes counts the downloaded (Get) and uploaded (Put) data, including that of failed transfers.
+	Bytes [verbs]int64
 	// DisturbedUntil is the Client.Now at which the last failed or slow request of a Client returns.
 	DisturbedUntil kafka.Instant
 
@@ -45,6 +47,9 @@ type Bucket struct {
 	objects   map[string]env.Object
 	observers []func(Change)
 	outages   []*Outage
+	link      link
+	// archived maps keys to archive classes.
+	archived map[string]string
 	// recent holds the latest changes that clients made, oldest first, for stale listings.
 	recent []pastChange
 }
@@ -59,7 +64,9 @@ type Change struct {
 }
 
 // New returns an empty bucket.
-func New() *Bucket { return &Bucket{objects: map[string]env.Object{}} }
+func New() *Bucket {
+	return &Bucket{objects: map[string]env.Object{}, archived: map[string]string{}}
+}
 
 // Observe calls fn after every change by a Put or Delete.
 func (b *Bucket) Observe(fn func(Change)) { b.observers = append(b.observers, fn) }
@@ -87,16 +94,28 @@ func (b *Bucket) Tamper(key string, data []byte) {
 	b.set(key, env.Object{Data: data, Version: version})
 }
 
+// Archive moves an object to an archive class until it is replaced. An empty class retrieves it.
+func (b *Bucket) Archive(key, class string) { b.archived[key] = class }
+
 // Put implements env.ObjectStore.
 func (b *Bucket) Put(_ *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
 	b.Requests[Put]++
+	b.Bytes[Put] += int64(len(q.Data))
 	return b.put("", q)
 }
 
 // Get implements env.ObjectStore.
 func (b *Bucket) Get(_ *task.Task, q env.GetRequest) (env.Object, error) {
 	b.Requests[Get]++
+	b.Bytes[Get] += int64(len(b.Peek(q.Key)))
 	return b.get(q)
+}
+
+// GetRange implements env.RangeReader. It counts as a Get.
+func (b *Bucket) GetRange(_ *task.Task, q env.RangeRequest) (env.ObjectRange, error) {
+	b.Requests[Get]++
+	b.Bytes[Get] += int64(len(b.peekRange(q)))
+	return b.getRange(q)
 }
 
 // List implements env.ObjectStore.
@@ -134,10 +153,11 @@ func (b *Bucket) put(node string, q env.PutRequest) (env.ObjectVersion, error) {
 }
 
 func (b *Bucket) get(q env.GetRequest) (env.Object, error) {
-	o, exists := b.objects[q.Key]
+	if err := b.checkReadable(q.Key); err != nil {
+		return env.Object{}, err
+	}
+	o := b.objects[q.Key]
 	switch {
-	case !exists:
-		return env.Object{}, fmt.Errorf("get %s: %w", q.Key, env.ErrNotExist)
 	case int64(len(o.Data)) > q.BytesMax:
 		return env.Object{}, fmt.Errorf("get %s of %d bytes: %w", q.Key, len(o.Data), env.ErrTooLarge)
 	case cap(q.Buffer) >= len(o.Data):
@@ -146,6 +166,34 @@ func (b *Bucket) get(q env.GetRequest) (env.Object, error) {
 		o.Data = bytes.Clone(o.Data)
 	}
 	return o, nil
+}
+
+func (b *Bucket) getRange(q env.RangeRequest) (env.ObjectRange, error) {
+	if err := b.checkReadable(q.Key); err != nil {
+		return env.ObjectRange{}, err
+	}
+	data := b.peekRange(q)
+	if len(data) == 0 {
+		return env.ObjectRange{Size: q.Offset}, nil // S3 does not report the size either
+	}
+	return env.ObjectRange{Data: append(q.Buffer[:0], data...), Size: int64(len(b.Peek(q.Key)))}, nil
+}
+
+func (b *Bucket) peekRange(q env.RangeRequest) []byte {
+	assert.That(q.Offset >= 0 && q.Length > 0, "a range is valid")
+	data := b.Peek(q.Key)
+	data = data[min(q.Offset, int64(len(data))):]
+	return data[:min(q.Length, int64(len(data)))]
+}
+
+func (b *Bucket) checkReadable(key string) error {
+	switch {
+	case b.Peek(key) == nil:
+		return fmt.Errorf("get %s: %w", key, env.ErrNotExist)
+	case b.archived[key] != "":
+		return fmt.Errorf("get %s: %w", key, env.ErrArchived)
+	}
+	return nil
 }
 
 // change stores or removes an object, and notifies the observers.
@@ -161,6 +209,7 @@ func (b *Bucket) change(node, key string, o env.Object) {
 }
 
 func (b *Bucket) set(key string, o env.Object) {
+	delete(b.archived, key)
 	i, exists := slices.BinarySearch(b.keys, key)
 	switch {
 	case o.Data != nil && !exists:
@@ -175,7 +224,8 @@ func (b *Bucket) set(key string, o env.Object) {
 
 func (b *Bucket) entries(prefix string) (list []env.ObjectEntry) {
 	for _, key := range b.Keys(prefix) {
-		list = append(list, env.ObjectEntry{Key: key, Size: int64(len(b.Peek(key)))})
+		list = append(list, env.ObjectEntry{Key: key, Size: int64(len(b.Peek(key))),
+			ArchiveClass: b.archived[key]})
 	}
 	return list
 }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// LateMax bounds the time from the start of a request to its effect.
+	// LateMax bounds the time from the end of a request's transfer to its effect.
 	LateMax = 30 * time.Second
 	// StaleMax bounds the age of a listing.
 	StaleMax = 5 * time.Second
@@ -27,12 +27,15 @@ type Request struct {
 	Verb Verb
 	// Key is the prefix for a List.
 	Key string
-	// Bytes is the size of the object to transfer.
+	// Bytes is the size of the object or range to transfer.
 	Bytes int
 }
 
-// Fate is what happens to a request. Its times count from the start of the request.
+// Fate is what happens to a request. Its times count from the end of the transfer, which is the
+// start of the request unless it stalls or the link is slow.
 type Fate struct {
+	// Stall is how long the transfer stops halfway. A request that times out then has no effect.
+	Stall time.Duration
 	// Effect is when the bucket handles the request, unless it is Dropped. It is at most LateMax, and
 	// independent of the caller's deadline and life.
 	Effect  time.Duration
@@ -96,10 +99,9 @@ const (
 )
 
 // do makes a request that the bucket handles by calling effect.
-func (c *Client) do(t *task.Task, q Request, deadline kafka.Instant,
-	effect func(Fate) error) error {
+func (c *Client) do(t *task.Task, q Request, limit timeout, effect func(Fate) error) error {
 	err := fmt.Errorf("%s %s: %w", q.Verb, q.Key, env.ErrUnavailable)
-	if deadline <= t.Now() {
+	if limit.deadline <= t.Now() {
 		return err
 	}
 	c.Bucket.Requests[q.Verb]++
@@ -110,6 +112,12 @@ func (c *Client) do(t *task.Task, q Request, deadline kafka.Instant,
 		fate = c.Decide(q)
 	}
 	assert.That(fate.Effect <= LateMax, "a request takes effect within LateMax")
+	limit.extend(t.Now())
+	if !fate.Dropped && !c.transfer(t, q, fate.Stall, &limit) {
+		c.Trace.Event("object transfer times out", q.Key, int64(q.Bytes), 0)
+		return err
+	}
+	deadline := limit.deadline
 	result := err
 	if !fate.Dropped {
 		c.Later(fate.Effect, func() {
@@ -141,7 +149,8 @@ func (c *Client) do(t *task.Task, q Request, deadline kafka.Instant,
 func (c *Client) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
 	var stored env.ObjectVersion
 	sent := versionOf(q.Data)
-	err := c.do(t, Request{Put, q.Key, len(q.Data)}, q.Deadline, func(Fate) (err error) {
+	limit := timeout{q.Deadline, q.IdleTimeout}
+	err := c.do(t, Request{Put, q.Key, len(q.Data)}, limit, func(Fate) (err error) {
 		assert.That(versionOf(q.Data) == sent, "the buffer of a Put is unchanged until its effect")
 		c.remember(q.Key)
 		stored, err = c.Bucket.put(c.Node, q)
@@ -155,7 +164,7 @@ func (c *Client) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) 
 
 // Delete implements env.ObjectStore.
 func (c *Client) Delete(t *task.Task, q env.DeleteRequest) error {
-	return c.do(t, Request{Verb: Delete, Key: q.Key}, q.Deadline, func(Fate) error {
+	return c.do(t, Request{Verb: Delete, Key: q.Key}, timeout{q.Deadline, 0}, func(Fate) error {
 		c.remember(q.Key)
 		c.Bucket.change(c.Node, q.Key, env.Object{})
 		return nil
@@ -167,26 +176,56 @@ func (c *Client) Delete(t *task.Task, q env.DeleteRequest) error {
 func (c *Client) Get(t *task.Task, q env.GetRequest) (env.Object, error) {
 	var o env.Object
 	request := Request{Get, q.Key, len(c.Bucket.Peek(q.Key))}
-	err := c.do(t, request, q.Deadline, func(fate Fate) (err error) {
-		if o, err = c.Bucket.get(q); fate.Garble != 0 && len(o.Data) > 0 {
-			at := (fate.Garble >> 4) % uint64(len(o.Data))
-			if o.Data[at] ^= 1 << (fate.Garble & 7); fate.Garble&8 != 0 {
-				o.Data = o.Data[:at]
-			}
-		}
+	err := c.do(t, request, timeout{q.Deadline, q.IdleTimeout}, func(fate Fate) (err error) {
+		o, err = c.Bucket.get(q)
+		o.Data = garble(o.Data, fate.Garble)
 		return err
 	})
 	if err != nil {
-		copy(q.Buffer[:cap(q.Buffer)], bytes.Repeat([]byte{0xDB}, min(cap(q.Buffer), 4096)))
+		spoil(q.Buffer)
 		return env.Object{}, err
 	}
 	return o, nil
 }
 
+// GetRange implements env.RangeReader. It is a Get in every other respect.
+func (c *Client) GetRange(t *task.Task, q env.RangeRequest) (env.ObjectRange, error) {
+	var part env.ObjectRange
+	request := Request{Get, q.Key, len(c.Bucket.peekRange(q))}
+	err := c.do(t, request, timeout{q.Deadline, q.IdleTimeout}, func(fate Fate) (err error) {
+		part, err = c.Bucket.getRange(q)
+		part.Data = garble(part.Data, fate.Garble)
+		return err
+	})
+	if err != nil {
+		spoil(q.Buffer)
+		return env.ObjectRange{}, err
+	}
+	return part, nil
+}
+
+// garble applies a Fate.Garble to downloaded data.
+func garble(data []byte, damage uint64) []byte {
+	if damage == 0 || len(data) == 0 {
+		return data
+	}
+	at := (damage >> 4) % uint64(len(data))
+	data[at] ^= 1 << (damage & 7)
+	if damage&8 != 0 {
+		return data[:at]
+	}
+	return data
+}
+
+// spoil overwrites the start of the buffer of a failed download.
+func spoil(buffer []byte) {
+	copy(buffer[:cap(buffer)], bytes.Repeat([]byte{0xDB}, min(cap(buffer), 4096)))
+}
+
 // List implements env.ObjectStore.
 func (c *Client) List(t *task.Task, q env.ListRequest) (env.ObjectPage, error) {
 	var page env.ObjectPage
-	err := c.do(t, Request{Verb: List, Key: q.Prefix}, q.Deadline, func(fate Fate) error {
+	err := c.do(t, Request{Verb: List, Key: q.Prefix}, timeout{q.Deadline, 0}, func(fate Fate) error {
 		entries := c.Bucket.entries(q.Prefix)
 		if fate.Garble&1 != 0 {
 			q.Limit = min(q.Limit, 1+int(fate.Garble>>1&3))

@@ -38,6 +38,7 @@ func Suite(t *testing.T, run func(t *testing.T, body Body), quirks ...Quirk) {
 		{"concurrent-swap", concurrentSwap}, {"atomic", atomicPut}, {"deadline", expiredDeadline},
 		{"cancel", cancel}, {"list", list}, {"list-shallow", listShallow},
 		{"list-deleted", listDeleted}, {"list-while-deleting", listWhileDeleting},
+		{"ranges", ranges}, {"range-buffer", rangeBuffer}, {"idle-timeout", idleTimeout},
 	} {
 		t.Run(c.name, func(test *testing.T) {
 			finished := false
