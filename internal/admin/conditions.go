@@ -37,6 +37,12 @@ func (h *Health) Warnings() (all []Problem) {
 	for _, id := range h.BrokerIDs() {
 		all = append(all, h.Brokers[id].matching(id, warningConditions)...)
 	}
+	if q := h.Quorum.State; q != nil &&
+		dirstate.ReadConditions(&q.UnknownTags)&dirstate.RemoteStorageFailing != 0 {
+		all = append(all, Problem{Kind: RemoteStorageFailing, Node: q.LeaderID,
+			Summary: fmt.Sprintf("controller %d cannot update the metadata in remote storage; its log "+
+				"has the cause and the remedy", q.LeaderID)})
+	}
 	return all
 }
 

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/protocol/wiretag"
+	"odradek/internal/storage/dirstate"
 )
 
 // DescribeQuorum (key 55) returns the voters and observers of the metadata log and their progress.
@@ -118,6 +119,9 @@ func (m *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPart
 	}
 	partition.LeaderID, partition.LeaderEpoch = int32(m.Node.NodeID), int32(m.quorum.Epoch())
 	partition.HighWatermark = int64(m.metadataLog.committedEnd())
+	if !m.IsBroker() && m.storeFailing() { // a broker reports this in DescribeLogDirs
+		dirstate.RemoteStorageFailing.Write(&partition.UnknownTags)
+	}
 	now, wall := m.World.Loop.Now(), m.World.Clock.Wall()
 	at := func(when kafka.Instant) int64 {
 		if when == 0 {

@@ -54,6 +54,8 @@ type Manager struct {
 	scrubber Scrubber
 	sessions Listener
 
+	storeFailing func() bool
+
 	metadataLog       *metadataLog
 	metadataLoader    *metadataLoader
 	metadataSnapshots *metadataSnapshots
@@ -97,6 +99,8 @@ type Dependencies struct {
 	Quotas   *quotas.Manager
 	Scrubber Scrubber
 	Sessions Listener
+	// StoreFailing reports whether the active controller cannot maintain remote storage.
+	StoreFailing func() bool
 }
 
 // New returns the Manager of a shard.
@@ -104,7 +108,8 @@ func New(ctx *shard.Context, d Dependencies,
 	firstUsers []*record.UserScramCredentialRecord) *Manager {
 	m := &Manager{Context: ctx, host: d.Host, store: d.Store, member: d.Member, dialer: d.Dialer,
 		access: d.Access, quotas: d.Quotas, scrubber: d.Scrubber, sessions: d.Sessions,
-		firstUsers: firstUsers, registered: -1, topicIDs: ctx.World.Random.Fork("topic ids")}
+		storeFailing: d.StoreFailing, firstUsers: firstUsers, registered: -1,
+		topicIDs: ctx.World.Random.Fork("topic ids")}
 	m.shards = shard.Register(ctx, m)
 	d.Store.OnDirFailed(m.recordFailedDir)
 	return m
