@@ -1,38 +1,87 @@
 package admin
 
 import (
-	"regexp"
-	"strings"
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/statetopic"
 )
 
-var brokerTopics = map[string]string{
-	kafka.ConsumerOffsetsTopic:  "the committed offsets of all groups",
-	kafka.TransactionStateTopic: "the state of all transactions",
-	kafka.ShareGroupStateTopic:  "the delivery state of all queues",
-	kafka.MetadataTopic:         "the cluster's metadata",
-	"__remote_log_metadata":     "the index of tiered storage",
-}
-
-// connectTopic matches the topics of the default groups of `connect worker` and `connect run`.
-var connectTopic = regexp.MustCompile(
-	`^odradek-connect-(configs|status|offsets|run-(configs|status|offsets(-.+)?))$`)
-
 // IsBrokerTopic reports whether the brokers create a topic and keep their own state in it.
-func IsBrokerTopic(name string) bool { return brokerTopics[name] != "" }
+func IsBrokerTopic(name string) bool { return statetopic.Of(name, "").IsBrokers() }
 
-// InternalTopic explains why a topic must not be changed by hand, or returns "" for a user's topic.
-// Leading underscores alone do not make a topic internal.
+// InternalTopic explains why a topic must not be changed by hand, or returns "" if its name does
+// not prove that. InternalTopics finds the other state topics too.
 func InternalTopic(name string) string {
-	contents := brokerTopics[name]
-	if id, found := strings.CutSuffix(name, "-streams-manifest"); found && id != "" {
-		contents = "the topology of streams application " + id
-	} else if connectTopic.MatchString(name) {
-		contents = "the state of connectors"
-	}
-	if contents == "" {
+	if len(statetopic.Manifests(name)) > 0 {
 		return ""
 	}
-	return "topic " + name + " is internal: it stores " + contents
+	return explainInternal(name, statetopic.Of(name, ""))
+}
+
+func explainInternal(name string, kind statetopic.Kind) string {
+	if kind == "" {
+		return ""
+	}
+	return "topic " + name + " is internal: it stores " + kind.Contents()
+}
+
+// InternalTopics is like InternalTopic for each name, but also uses statetopic.Setting and the
+// manifests of stream applications, as far as the caller may describe them.
+func InternalTopics(ctx context.Context, client kmsg.Requestor, names ...string) map[string]string {
+	operations := describeWithManifests(ctx, client, names)
+	exists := func(name string) bool {
+		_, found := operations[name]
+		return found
+	}
+	reasons := map[string]string{}
+	var describable []string // a denied request would appear in the audit log
+	for _, name := range names {
+		reasons[name] = InternalTopic(name)
+		if slices.ContainsFunc(statetopic.Manifests(name), exists) {
+			reasons[name] = explainInternal(name, statetopic.Of(name, ""))
+		}
+		if operations[name]&(1<<kmsg.ACLOperationDescribeConfigs) != 0 {
+			describable = append(describable, name)
+		}
+	}
+	configs, _ := describeConfigKeys(ctx, client, kmsg.ConfigResourceTypeTopic,
+		[]string{statetopic.Setting}, describable...) // after an error, the names decide
+	for _, topic := range configs {
+		for _, c := range topic.Configs {
+			if c.Key == statetopic.Setting && c.MaybeValue() != "" {
+				reasons[topic.Name] = explainInternal(topic.Name, statetopic.Of(topic.Name, *c.Value))
+			}
+		}
+	}
+	return reasons
+}
+
+// describeWithManifests returns the authorized operations of those that exist among the topics and
+// their possible manifests.
+func describeWithManifests(ctx context.Context, client kmsg.Requestor,
+	names []string) map[string]int32 {
+	q := &kmsg.MetadataRequest{IncludeTopicAuthorizedOperations: true}
+	for _, name := range slices.DeleteFunc(slices.Clone(names), IsBrokerTopic) {
+		for _, topic := range append(statetopic.Manifests(name), name) {
+			q.Topics = append(q.Topics, kmsg.MetadataRequestTopic{Topic: &topic})
+		}
+	}
+	if len(q.Topics) == 0 {
+		return nil
+	}
+	response, err := q.RequestWith(ctx, client)
+	if err != nil {
+		return nil
+	}
+	operations := map[string]int32{}
+	for _, t := range response.Topics {
+		if kafka.ErrorCode(t.ErrorCode) == kafka.None && t.Topic != nil {
+			operations[*t.Topic] = t.AuthorizedOperations
+		}
+	}
+	return operations
 }

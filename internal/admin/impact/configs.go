@@ -45,12 +45,15 @@ func ofTopicConfigs(ctx context.Context, client *kgo.Client, update admin.Config
 	now time.Time) (i Impact) {
 	current, tightened := topicConfigs(ctx, client, update.Names), map[string]values{}
 	brokers := sync.OnceValue(func() []brokerValues { return brokerConfigs(ctx, client, "") })
+	internal := sync.OnceValue(func() map[string]string {
+		return internalTopics(ctx, client, update.Names)
+	})
 	for _, topic := range update.Names {
 		t, next := current[topic], values{}
 		maps.Copy(next, t.effective)
 		if slices.ContainsFunc(update.Changes,
 			func(c kadm.AlterConfig) bool { return !routine(topic, c) }) {
-			i.Add(Internal(topic))
+			i.object(internal()[topic])
 		}
 		for _, change := range update.Changes {
 			name, old := change.Name, t.effective.text(change.Name)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"odradek/internal/admin"
 )
 
@@ -43,11 +45,18 @@ func (i *Impact) object(objection string) {
 }
 
 // Internal objects to those of the topics that are internal.
-func Internal(topics ...string) (i Impact) {
+func Internal(ctx context.Context, client *kgo.Client, topics ...string) (i Impact) {
+	reasons := internalTopics(ctx, client, topics)
 	for _, topic := range topics {
-		i.object(admin.InternalTopic(topic))
+		i.object(reasons[topic])
 	}
 	return i
+}
+
+func internalTopics(ctx context.Context, client *kgo.Client, names []string) map[string]string {
+	ctx, cancel := limit(ctx)
+	defer cancel()
+	return admin.InternalTopics(ctx, client, names...)
 }
 
 type unattendedKey struct{}

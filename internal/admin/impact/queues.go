@@ -18,7 +18,9 @@ func OfQueueSpec(ctx context.Context, client *kgo.Client, spec queue.Spec) Impac
 		return i
 	}
 	next := *cmp.Or(topic, new(""))
-	i.Add(Internal(next))
+	if next != "" {
+		i.Add(Internal(ctx, client, next))
+	}
 	ctx, cancel := limit(ctx)
 	defer cancel()
 	current, err := queues.Settings(ctx, spec.Name)

@@ -105,7 +105,7 @@ func (t Trim) Records() (total int64) {
 
 // Impact describes the deletion.
 func (t Trim) Impact(ctx context.Context, client *kgo.Client, topic kadm.TopicDetail) Impact {
-	i, lost := Internal(t.Topic), losses{}
+	i, lost := Internal(ctx, client, t.Topic), losses{}
 	if t.Records() == 0 {
 		return i
 	}

@@ -21,7 +21,7 @@ func OfCreation(configs map[string]*string, topics ...string) (i Impact) {
 	policy := kadm.AlterConfig{Op: kadm.SetConfig, Name: cleanupPolicy, Value: configs[cleanupPolicy]}
 	for _, topic := range topics {
 		if admin.IsBrokerTopic(topic) && (policy.Value == nil || !routine(topic, policy)) {
-			i.Add(Internal(topic))
+			i.object(admin.InternalTopic(topic))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(configs)) {
@@ -31,8 +31,8 @@ func OfCreation(configs map[string]*string, topics ...string) (i Impact) {
 }
 
 // OfGrowth describes raising a topic's partition count to total.
-func OfGrowth(topic kadm.TopicDetail, total int) Impact {
-	i := Internal(topic.Topic)
+func OfGrowth(ctx context.Context, client *kgo.Client, topic kadm.TopicDetail, total int) Impact {
+	i := Internal(ctx, client, topic.Topic)
 	i.effect("grow topic %s from %d to %s, which cannot be undone: keys will map to different "+
 		"partitions, so consumers can receive a key's new records before its old ones",
 		topic.Topic, len(topic.Partitions), units.Plural(int64(total), "partition"))
@@ -82,11 +82,12 @@ func lookUp(ctx context.Context, client *kgo.Client, names []string) (kadm.Topic
 // OfTopicDeletion describes deleting topics.
 func OfTopicDeletion(ctx context.Context, client *kgo.Client, topics kadm.TopicDetails) Impact {
 	i, logs, lost := Impact{}, measure(ctx, client, topics), losses{}
+	internal := internalTopics(ctx, client, topics.Names())
 	for _, name := range topics.Names() {
 		i.effect("delete topic %s (%s)", name, contents(topics[name], logs))
 		if admin.IsBrokerTopic(name) {
-			i.Add(Internal(name))
-		} else if reason := admin.InternalTopic(name); reason != "" {
+			i.object(internal[name])
+		} else if reason := internal[name]; reason != "" {
 			// No objection: this is how a worker group or an application is removed.
 			i.effect("break the programs that still use it (%s)", reason)
 		}

@@ -118,6 +118,20 @@ func Of(name, setting string) Kind {
 	return ""
 }
 
+// Manifests returns the manifest topics of the applications to which a changelog or a repartition
+// topic can belong. If none exists, it may be a user's topic, or belong to Kafka Streams.
+func Manifests(name string) (topics []string) {
+	if kind := Of(name, ""); kind != Changelog && kind != Repartition {
+		return nil
+	}
+	for i, c := range name[:strings.LastIndex(name, "-")] {
+		if c == '-' {
+			topics = append(topics, name[:i]+ManifestSuffix)
+		}
+	}
+	return topics
+}
+
 // SettingValues returns the valid values of Setting.
 func SettingValues() []string {
 	values := []string{None}

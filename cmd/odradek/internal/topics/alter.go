@@ -95,7 +95,7 @@ func (o *topicsAlter) run(command *cobra.Command, names []string) error {
 		found := impact.OfConfigs(ctx, client, update, o.Console.Now())
 		for _, topic := range topics {
 			if grow {
-				found.Add(impact.OfGrowth(topic, o.partitions))
+				found.Add(impact.OfGrowth(ctx, client, topic, o.partitions))
 			}
 		}
 		change.Impact = safety.From(found)

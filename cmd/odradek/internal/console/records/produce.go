@@ -9,6 +9,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/internal/admin/impact"
 )
 
 // batchBytesMax exceeds the size of any form, so that only the topic's max.message.bytes limits a
@@ -58,6 +59,9 @@ func (b *browser) produce(r *web.Request) error {
 	// Check first that the topic and partition exist. Otherwise the producer would wait for them to
 	// appear instead of failing.
 	if _, err := openTopic(r, max(0, record.Partition), false); err != nil {
+		return b.renderDraft(r, d, err)
+	}
+	if _, err := web.Review(impact.Internal(r.Context(), r.Client(), record.Topic)); err != nil {
 		return b.renderDraft(r, d, err)
 	}
 	if record.Value == nil && record.Key != nil {

@@ -74,7 +74,7 @@ func grow(r *topicRequest) error {
 		return growForm(r)
 	}
 	r.Audit().Change("partitions", current, count)
-	effects, err := web.Review(impact.OfGrowth(r.topic, int(count)))
+	effects, err := web.Review(impact.OfGrowth(r.Context(), r.Client(), r.topic, int(count)))
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,6 @@
 package produce
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -161,7 +160,7 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	options = append(options, transactional...)
-	if err := cmp.Or(o.checkSchemas(command), o.checkInternal()); err != nil {
+	if err := o.checkSchemas(command); err != nil {
 		return err
 	}
 	var in inputs
@@ -176,6 +175,9 @@ func (o *produce) run(command *cobra.Command) error {
 		return err
 	}
 	defer client.Close()
+	if err := o.checkInternal(ctx, client); err != nil {
+		return err
+	}
 	if err := o.checkPartition(ctx, client); err != nil {
 		return err
 	}
@@ -211,9 +213,14 @@ func (o *produce) run(command *cobra.Command) error {
 
 // checkInternal requires --force for an internal topic. It does not suggest the flag for the
 // brokers' own topics, most of which reject records from clients.
-func (o *produce) checkInternal() error {
-	objection := admin.InternalTopic(o.topic)
-	if objection == "" || o.force {
+func (o *produce) checkInternal(ctx context.Context, client *kgo.Client) error {
+	if o.force {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, o.Timeout/3)
+	defer cancel()
+	objection := admin.InternalTopics(ctx, client, o.topic)[o.topic]
+	if objection == "" {
 		return nil
 	}
 	objection += "; nothing was written"
