@@ -2,6 +2,7 @@ package statetopic
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -40,6 +41,7 @@ const None = "none"
 const (
 	SchemasTopic      = "_schemas"
 	SchemaIDsSuffix   = "_ids"
+	OffsetMapsTopic   = "mm2-offset-maps.internal"
 	ManifestSuffix    = "-streams-manifest"
 	ChangelogSuffix   = "-changelog"
 	RepartitionSuffix = "-repartition"
@@ -70,6 +72,7 @@ var list = []entry{
 	{kind: ConnectorConfigs, matches: connect(`(run-)?configs`), contents: "the state of connectors"},
 	{kind: ConnectorOffsets, matches: connect(`offsets|run-offsets(-.+)?`),
 		contents: "the state of connectors"},
+	{kind: ConnectorOffsets, matches: named(OffsetMapsTopic), contents: "the state of connectors"},
 	{kind: ConnectorStatus, matches: connect(`(run-)?status`), contents: "the state of connectors"},
 	{kind: StreamManifest, matches: endingIn(ManifestSuffix),
 		contents: "the topology of a streams application"},
@@ -136,7 +139,7 @@ func Manifests(name string) (topics []string) {
 func SettingValues() []string {
 	values := []string{None}
 	for _, e := range list {
-		if !e.broker {
+		if !e.broker && !slices.Contains(values, string(e.kind)) {
 			values = append(values, string(e.kind))
 		}
 	}
