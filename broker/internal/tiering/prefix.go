@@ -57,8 +57,8 @@ func (p *partition) prefixThrough(t *task.Task, m *remote.Manifest, last remote.
 	if !last.HasProducers || last.End <= m.RestoredEnd && m.ID() == p.Partition {
 		return prefix, nil
 	}
-	s, err := p.download(t, m, last)
-	prefix.Producers = append([]byte(nil), s.Producers...) // frees the batches
+	s, err := p.trailer(t, m, last)
+	prefix.Producers = s.Producers
 	return prefix, err
 }
 
@@ -68,4 +68,12 @@ func (p *partition) download(t *task.Task, m *remote.Manifest, e remote.Entry) (
 	p.manager.downloads.take(t)
 	defer p.manager.downloads.release()
 	return p.manager.bucket.Download(t, m, e, nil)
+}
+
+// trailer reads a segment's aborted transactions and producer state, which may take a download.
+func (p *partition) trailer(t *task.Task, m *remote.Manifest, e remote.Entry) (
+	remote.Segment, error) {
+	p.manager.downloads.take(t)
+	defer p.manager.downloads.release()
+	return p.manager.bucket.Trailer(t, m, e)
 }

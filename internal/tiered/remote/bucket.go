@@ -14,8 +14,8 @@ const (
 	// attemptsMax is how often a request is tried. The first retry comes after retryPause.
 	attemptsMax = 3
 	retryPause  = 100 * time.Millisecond
-	// requestTimeout is the timeout of a small request, and of the first attempt at a large one. Later
-	// attempts get longer, so that a hang is detected early and a slow link still makes progress.
+	// requestTimeout is how long a request may make no progress. Later attempts at a segment get
+	// longer, because buffers and proxies can hide its progress.
 	requestTimeout = 10 * time.Second
 	// documentBytesMax bounds the objects other than segments.
 	documentBytesMax = 64 << 20
@@ -33,6 +33,8 @@ type Bucket struct {
 	Beside func(t *task.Task, work func())
 	// PageEntries is the number of entries that Append moves into a page, or 0 for DefaultPageEntries.
 	PageEntries int
+	// ChunkBytes is the size of the chunks of an index, or 0 for DefaultChunkBytes.
+	ChunkBytes int64
 	// Requests and Failures count the attempts, and those that the store did not serve.
 	Requests, Failures int64
 
@@ -83,7 +85,7 @@ func (b *Bucket) Read(t *task.Task, key string, value any) (env.ObjectVersion, e
 
 func (b *Bucket) getDocument(t *task.Task, key string) (env.Object, error) {
 	return b.Store.Get(t, env.GetRequest{Key: key, BytesMax: documentBytesMax,
-		Deadline: t.Now().Plus(requestTimeout)})
+		Deadline: t.Now().Plus(requestTimeout), IdleTimeout: requestTimeout})
 }
 
 // Swap stores value as JSON if the object still has a version, or is absent if that is empty. It
@@ -91,7 +93,7 @@ func (b *Bucket) getDocument(t *task.Task, key string) (env.Object, error) {
 func (b *Bucket) Swap(t *task.Task, key string, version env.ObjectVersion, value any) (
 	env.ObjectVersion, error) {
 	q := env.PutRequest{Key: key, Data: encodeDocument(key, b.Random.Uint64(), value),
-		IfAbsent: version == "", IfVersion: version}
+		IfAbsent: version == "", IfVersion: version, IdleTimeout: requestTimeout}
 	var stored env.ObjectVersion
 	err := b.retry(t, func(attempt int) (err error) {
 		q.Deadline = t.Now().Plus(requestTimeout)
@@ -112,7 +114,7 @@ func (b *Bucket) Swap(t *task.Task, key string, version env.ObjectVersion, value
 func (b *Bucket) put(t *task.Task, key string, data []byte) error {
 	return wrap("write", key, b.retry(t, func(attempt int) error {
 		_, err := b.Store.Put(t, env.PutRequest{Key: key, Data: data,
-			Deadline: t.Now().Plus(requestTimeout << (2 * attempt))})
+			Deadline: t.Now().Plus(requestTimeout << (2 * attempt)), IdleTimeout: requestTimeout})
 		return err
 	}))
 }

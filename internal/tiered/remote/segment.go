@@ -1,11 +1,9 @@
 package remote
 
 import (
-	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math"
 
 	"odradek/core/batch"
@@ -15,19 +13,19 @@ import (
 	"odradek/internal/storage/textsum"
 )
 
-// A segment is one object, which is uploaded, downloaded and verified whole. Numbers are
-// big-endian, and the manifest has the object's size and checksum.
+// A segment is one object: batches and a trailer. Numbers are big-endian, and the manifest has the
+// object's size and checksum, and the size of the batches. The chunks are optional; see index.go.
 //
-//	+---------+----------------------+-----------+---------+----------------+--------+
-//	| batches | aborted transactions | producers | aborted | producer bytes | "ODS1" |
-//	|         | 24 bytes each        |           | int32   | int32          |        |
-//	+---------+----------------------+-----------+---------+----------------+--------+
+//	+---------+------------------------------+-----------+---------+----------------+--------+
+//	| batches | chunks, aborted transactions | producers | entries | producer bytes | "ODS1" |
+//	|         | entries of 24 bytes          |           | int32   | int32          |        |
+//	+---------+------------------------------+-----------+---------+----------------+--------+
 const (
 	footerMagic = "ODS1"
 	footerSize  = 12
 	abortedSize = 24
 	// SegmentBytes is the size of a segment's batches, unless it has one larger batch. It is large
-	// enough that requests cost little, and small enough to download for a single record.
+	// enough that requests cost little, and small enough to hold several in memory.
 	SegmentBytes = 8 << 20
 	// segmentObjectMax bounds the memory that a corrupt manifest can demand.
 	segmentObjectMax = math.MaxInt32
@@ -48,8 +46,10 @@ type Segment struct {
 	Aborted []AbortedTransaction
 	// Producers is the producer state at the segment's end as a .snapshot file, or nil.
 	Producers []byte
-	// Checksum is the CRC-32C of Batches. Only DecodeSegment sets it.
+	// Checksum is the CRC-32C of Batches. Chunks is the object's index, if it has one. Prepare
+	// ignores both.
 	Checksum uint32
+	Chunks   []Chunk
 }
 
 // Upload is a segment on its way into a manifest.
@@ -73,11 +73,36 @@ func (b *Bucket) Prepare(t *task.Task, s Segment, base kafka.Offset, w Writer,
 		MaxTimestamp: kafka.NoTimestamp, Uploaded: now}}
 	b.beside(t, func() {
 		if err = u.scan(s.Batches); err == nil {
+			s.Chunks = nil
+			if u.Entry.Bytes > b.chunkBytes() {
+				s.Chunks = divide(s.Batches, b.chunkBytes())
+			}
 			u.data = s.encode()
 			u.Entry.Size, u.Entry.Checksum = int64(len(u.data)), textsum.Sum(u.data)
 		}
 	})
 	return u, err
+}
+
+// Reproduce encodes a segment as the very object that an entry refers to, with or without an index.
+// It returns nil if the contents differ. It appends to s.Batches.
+func (b *Bucket) Reproduce(t *task.Task, s Segment, e Entry) *Upload {
+	u, err := b.Prepare(t, s, e.Base, e.Writer, e.Uploaded)
+	if err != nil {
+		return nil
+	}
+	if u.Entry.Size > e.Size {
+		s.Chunks = nil
+		b.beside(t, func() {
+			u.data = s.encode()
+			u.Entry.Checksum = textsum.Sum(u.data)
+		})
+	}
+	if int64(len(u.data)) != e.Size || u.Entry.Checksum != e.Checksum {
+		return nil
+	}
+	u.Entry = e
+	return u
 }
 
 func (u *Upload) scan(batches []byte) error {
@@ -115,14 +140,14 @@ func Fingerprint(b batch.Batch) uint32 {
 }
 
 func (s *Segment) encode() []byte {
-	data := s.Batches
+	data := appendChunks(s.Batches, s.Chunks)
 	for _, a := range s.Aborted {
 		data = binary.BigEndian.AppendUint64(data, uint64(a.ProducerID))
 		data = binary.BigEndian.AppendUint64(data, uint64(a.FirstOffset))
 		data = binary.BigEndian.AppendUint64(data, uint64(a.LastOffset))
 	}
 	data = append(data, s.Producers...)
-	data = binary.BigEndian.AppendUint32(data, uint32(len(s.Aborted)))
+	data = binary.BigEndian.AppendUint32(data, uint32(len(s.Chunks)+len(s.Aborted)))
 	data = binary.BigEndian.AppendUint32(data, uint32(len(s.Producers)))
 	return append(data, footerMagic...)
 }
@@ -144,7 +169,7 @@ func (b *Bucket) Download(t *task.Task, m *Manifest, e Entry, buffer []byte) (
 	key := m.Key(e.Name)
 	err = b.retry(t, func(attempt int) error {
 		o, err := b.Store.Get(t, env.GetRequest{Key: key, BytesMax: e.Size, Buffer: buffer,
-			Deadline: t.Now().Plus(requestTimeout << attempt)})
+			Deadline: t.Now().Plus(requestTimeout << attempt), IdleTimeout: requestTimeout})
 		if buffer = nil; errors.Is(err, env.ErrTooLarge) {
 			return fmt.Errorf("%w: %w", ErrCorrupt, err)
 		} else if err == nil {
@@ -155,50 +180,56 @@ func (b *Bucket) Download(t *task.Task, m *Manifest, e Entry, buffer []byte) (
 	return s, wrap("read", key, err)
 }
 
-// Check fails with env.ErrNotExist if a segment's object is missing or truncated. It downloads no
-// intact object.
-func (b *Bucket) Check(t *task.Task, m *Manifest, e Entry) error {
-	key := m.Key(e.Name)
-	return wrap("read", key, b.retry(t, func(attempt int) error {
-		_, err := b.Store.Get(t, env.GetRequest{Key: key, BytesMax: e.Size - 1,
-			Deadline: t.Now().Plus(requestTimeout << attempt)})
-		if errors.Is(err, env.ErrTooLarge) {
-			return nil
-		}
-		return cmp.Or(err, fmt.Errorf("it is truncated: %w", env.ErrNotExist))
-	}))
-}
-
 // DecodeSegment verifies the object of an entry. The result shares its memory.
 func DecodeSegment(e Entry, data []byte) (s Segment, err error) {
 	split := min(max(e.Bytes, 0), int64(len(data)))
 	checksum := textsum.Sum(data[:split])
-	if int64(len(data)) != e.Size ||
-		crc32.Update(checksum, crc32.MakeTable(crc32.Castagnoli), data[split:]) != e.Checksum {
+	if int64(len(data)) != e.Size || continueChecksum(checksum, data[split:]) != e.Checksum {
 		return s, fmt.Errorf("%w: checksum mismatch", ErrCorrupt)
 	}
-	footer := len(data) - footerSize
-	if footer < 0 || string(data[footer+8:]) != footerMagic {
-		return s, ErrFormat
-	}
-	abortedBytes := int64(binary.BigEndian.Uint32(data[footer:])) * abortedSize
-	producerBytes := int64(binary.BigEndian.Uint32(data[footer+4:]))
-	if e.Bytes < 0 || e.Bytes+abortedBytes+producerBytes != int64(footer) {
+	if split != e.Bytes {
 		return s, fmt.Errorf("%w: invalid trailer", ErrCorrupt)
 	}
-	s.Batches, s.Checksum = data[:e.Bytes:e.Bytes], checksum
-	for rest := data[e.Bytes:][:abortedBytes]; len(rest) > 0; rest = rest[abortedSize:] {
-		number := func(at int) int64 { return int64(binary.BigEndian.Uint64(rest[at:])) }
-		s.Aborted = append(s.Aborted, AbortedTransaction{kafka.ProducerID(number(0)),
-			kafka.Offset(number(8)), kafka.Offset(number(16))})
+	s, err = parseTrailer(e, data[split:])
+	if err != nil {
+		return Segment{}, err
 	}
-	if producerBytes > 0 {
-		s.Producers = data[e.Bytes+abortedBytes : footer]
+	s.Batches = data[:split:split]
+	s.Checksum = checksum
+	if err := verifyChunks(Chunk{}, s.Chunks, s.Batches); err != nil {
+		return Segment{}, err
 	}
 	end := kafka.NoOffset
 	err = s.Each(func(b batch.Batch) error { end = b.NextOffset(); return nil })
 	if err != nil || end != e.End {
 		return Segment{}, fmt.Errorf("%w: its batches do not end at offset %d", ErrCorrupt, e.End)
+	}
+	return s, nil
+}
+
+// parseTrailer returns a segment without its batches. It verifies no checksum.
+func parseTrailer(e Entry, trailer []byte) (Segment, error) {
+	footer := len(trailer) - footerSize
+	if footer < 0 || string(trailer[footer+8:]) != footerMagic {
+		return Segment{}, ErrFormat
+	}
+	listBytes := int64(binary.BigEndian.Uint32(trailer[footer:])) * abortedSize
+	producerBytes := int64(binary.BigEndian.Uint32(trailer[footer+4:]))
+	if listBytes+producerBytes != int64(footer) {
+		return Segment{}, fmt.Errorf("%w: invalid trailer", ErrCorrupt)
+	}
+	chunks, rest, err := parseChunks(e, trailer[:listBytes])
+	if err != nil {
+		return Segment{}, err
+	}
+	s := Segment{Chunks: chunks}
+	for ; len(rest) > 0; rest = rest[abortedSize:] {
+		number := func(at int) int64 { return int64(binary.BigEndian.Uint64(rest[at:])) }
+		s.Aborted = append(s.Aborted, AbortedTransaction{kafka.ProducerID(number(0)),
+			kafka.Offset(number(8)), kafka.Offset(number(16))})
+	}
+	if producerBytes > 0 {
+		s.Producers = trailer[listBytes:footer]
 	}
 	return s, nil
 }
