@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/tiered/remote"
 )
 
@@ -205,6 +206,9 @@ func (c *topicCreation) checkName(name string) *fault {
 func (c *topicCreation) configs(topic *kmsg.CreateTopicsRequestTopic) (*image.Config, *fault) {
 	var nulls []string
 	overrides := &image.Config{}
+	if kind := statetopic.Marked(topic); kind != "" {
+		overrides = overrides.With(statetopic.Setting, new(string(kind)))
+	}
 	for _, setting := range topic.Configs {
 		if setting.Value == nil {
 			nulls = append(nulls, setting.Name)

@@ -36,9 +36,9 @@ func (c *topicCreation) adoption(topic *kmsg.CreateTopicsRequestTopic,
 	case a.ID.IsZero() || a.ID == kafka.MetadataTopicID() || a.ProducerIDFloor < 0 ||
 		a.LeaderEpoch < 0 || a.LeaderEpoch > restoredEpochMax:
 		return nil, faultf(code, "Invalid topic ID, leader epoch or producer ID of a restored topic.")
-	case IsInternal(topic.Topic) || !config.IsTiered(overrides):
-		return nil, faultf(code, "Only a topic with %s=true that is not internal can be restored.",
-			config.RemoteStorageEnable)
+	case IsInternal(topic.Topic) || !mayBeStored(topic.Topic, overrides):
+		return nil, faultf(code, "Only a state topic or one with %s=true can be restored, unless it is"+
+			" internal.", config.RemoteStorageEnable)
 	}
 	if other := c.sharingDirectory(a.ID); other != "" {
 		return nil, faultf(code, "The directory %s in remote storage belongs to topic '%s'.",

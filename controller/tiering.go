@@ -8,6 +8,8 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/statetopic"
+	"odradek/internal/tiered/remote"
 )
 
 // endedTopicsMax keeps config.RemoteStorageEndedTopics within the size of a config value.
@@ -31,6 +33,31 @@ func (v View) HasTieredTopics() bool {
 	return count > 0
 }
 
+// BacksUpState reports whether state topics are copied to the object store even if they are not
+// tiered. Every voter must support that, or it would purge the copies as the active controller. A
+// broker without support only leaves out the partitions that it leads.
+func (v View) BacksUpState() bool {
+	settings := v.Layers().Remote()
+	switch {
+	case !settings.Enabled || !settings.BacksUpState:
+		return false
+	case settings.IsDefault:
+		return v.HasTieredTopics()
+	case !v.Layers().Clustered():
+		return true
+	}
+	return !slices.ContainsFunc(v.voters(), func(id kafka.BrokerID) bool {
+		level, registered := v.tieringLevel(id)
+		return registered && level < remote.FeatureLevel
+	})
+}
+
+// mayBeStored reports whether a topic is tiered, or holds state that a restore needs.
+func mayBeStored(name string, overrides *image.Config) bool {
+	kind, _ := overrides.Get(statetopic.Setting)
+	return config.IsTiered(overrides) || statetopic.Of(name, kind).IsBackedUp()
+}
+
 // withEndedTopics adds the topics that records delete, or whose tiering they disable, to
 // config.RemoteStorageEndedTopics. A later controller can then tell them from topics that the
 // metadata has lost, whose objects it must keep. The change comes first, in case only a prefix of
@@ -43,7 +70,7 @@ func (v View) withEndedTopics(records []record.Record) []record.Record {
 	list, _ := defaults.Get(config.RemoteStorageEndedTopics)
 	ids, added := strings.Fields(list), false
 	for _, r := range records {
-		if topic := v.endedBy(r); topic != nil && v.IsTiered(topic.Name) {
+		if topic := v.endedBy(r); topic != nil {
 			id := topic.ID.String()
 			ids = slices.DeleteFunc(ids, func(other string) bool { return other == id })
 			ids, added = append(ids[max(0, len(ids)+1-endedTopicsMax):], id), true
@@ -57,14 +84,18 @@ func (v View) withEndedTopics(records []record.Record) []record.Record {
 		Value: new(strings.Join(ids, " "))}))
 }
 
-// endedBy returns the topic that a record deletes or leaves without tiering, or nil.
+// endedBy returns the topic that a record deletes or leaves without tiering, if the store may have
+// it, and otherwise nil.
 func (v View) endedBy(r record.Record) *image.Topic {
 	switch r := r.(type) {
 	case *record.RemoveTopicRecord:
-		return v.Image.TopicByID(r.TopicID)
+		topic := v.Image.TopicByID(r.TopicID)
+		if topic != nil && mayBeStored(topic.Name, v.Image.Config(image.TopicResource(topic.Name))) {
+			return topic
+		}
 	case *record.ConfigRecord:
 		if r.ResourceType == record.TopicResource && r.Name == config.RemoteStorageEnable &&
-			!config.IsTiered(new(image.Config).With(r.Name, r.Value)) {
+			v.IsTiered(r.ResourceName) && !config.IsTiered(new(image.Config).With(r.Name, r.Value)) {
 			return v.Image.Topic(r.ResourceName)
 		}
 	}

@@ -124,9 +124,17 @@ func (v View) hasKafkaNode() bool {
 
 // supportsTiering reports whether a node's latest registration has TieringFeature.
 func (v View) supportsTiering(id kafka.BrokerID) bool {
-	if v.Image.Broker(id) != nil {
-		return v.hasFeature(id, TieringFeature)
+	level, _ := v.tieringLevel(id)
+	return level > 0
+}
+
+// tieringLevel returns the level of TieringFeature in a node's latest registration.
+func (v View) tieringLevel(id kafka.BrokerID) (level int16, registered bool) {
+	if b := v.Image.Broker(id); b != nil {
+		return rangeOf(b.Features, TieringFeature).Max, true
 	}
-	c := v.Image.Controller(id)
-	return c != nil && rangeOf(c.Features, TieringFeature).Max > 0
+	if c := v.Image.Controller(id); c != nil {
+		return rangeOf(c.Features, TieringFeature).Max, true
+	}
+	return 0, false
 }

@@ -2,15 +2,20 @@ package admin
 
 import (
 	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/tiering"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/replica"
 )
+
+// uploadWaitMax limits how long a request waits for the backup of the records that it deletes.
+const uploadWaitMax = 2 * time.Second
 
 // DeleteRecords (key 21) advances the log start offset of partitions. The new offset is durable
 // before the response is sent.
@@ -46,6 +51,8 @@ func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 			before = append(before, kafka.Offset(partition.Offset))
 		}
 	}
+	timeout := kafka.Milliseconds(int64(body.TimeoutMillis))
+	uploadWait := min(timeout/2, uploadWaitMax)
 	// one deadline per shard, because their clocks differ
 	deadlines := make([]kafka.Instant, h.World.Shards.Count())
 	h.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
@@ -54,8 +61,10 @@ func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 		if hosted != nil {
 			deadline := &deadlines[partitions.OwnerOf(ids[i], len(deadlines))]
 			if *deadline == 0 {
-				*deadline = t.Now().Plus(kafka.Milliseconds(int64(body.TimeoutMillis)))
+				*deadline = t.Now().Plus(timeout)
 			}
+			uploadBy := *deadline - kafka.Instant(timeout-uploadWait)
+			tiering.Of(hosted).UploadBeforeDeletion(t, hosted, before[i], uploadBy)
 			start, code = deleteBefore(t, hosted, before[i], *deadline)
 		}
 		results[i].ErrorCode = int16(code)
@@ -90,7 +99,7 @@ func deleteBefore(t *task.Task, hosted *partitions.Hosted, before kafka.Offset,
 	switch {
 	case hosted.Log.Failed() != nil:
 		return 0, kafka.ErrKafkaStorageError
-	case !hosted.Leads():
+	case !hosted.Leads() || hosted.Retired:
 		return 0, kafka.ErrNotLeaderOrFollower
 	case hosted.CompactOnly:
 		return 0, kafka.ErrPolicyViolation

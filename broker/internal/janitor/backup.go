@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
+	"time"
 
 	"odradek/controller"
 	"odradek/core/acl"
@@ -13,6 +14,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered/remote"
 )
 
@@ -35,7 +37,7 @@ type backupState struct {
 // updateBackup uploads the backup if it has changed, and returns when to call it again.
 func (m *term) updateBackup(t *task.Task) (due kafka.Instant) {
 	b, img := &m.backup, m.image()
-	if img == nil || !b.stale || b.listsNone && !m.View(img).HasTieredTopics() {
+	if img == nil || !b.stale || b.listsNone && !m.hasStoredTopics(img) {
 		b.failure = failure{}
 		return kafka.Never
 	}
@@ -51,8 +53,17 @@ func (m *term) updateBackup(t *task.Task) (due kafka.Instant) {
 		return b.failure.retryAt
 	}
 	b.stale = false
-	b.notBefore = t.Now().Plus(min(kafka.Milliseconds(m.Node.Remote.TaskIntervalMs), waitMax))
+	b.notBefore = t.Now().Plus(m.backupPause())
 	return kafka.Never
+}
+
+// backupPause is the least time between backups. It keeps them as recent as the records.
+func (m *term) backupPause() time.Duration {
+	ms := m.Node.Remote.TaskIntervalMs
+	if window := m.Node.Remote.LossWindowMs; window >= 0 {
+		ms = min(ms, window/3)
+	}
+	return min(kafka.Milliseconds(ms), waitMax)
 }
 
 func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
@@ -60,10 +71,9 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 	var secrets remote.Secrets
 	var digest [sha256.Size]byte
 	view := m.View(img)
-	tiered, mirror := m.inventory(img)
+	stored := m.inventory(img)
 	m.World.Beside(t, func() {
-		backup, secrets = collect(view)
-		backup.Tiered, backup.Mirror = tiered, mirror
+		backup, secrets = collect(view, stored)
 		text, err := json.Marshal([]any{backup, secrets})
 		assert.That(err == nil, "a backup has only plain fields")
 		digest = sha256.Sum256(text)
@@ -80,7 +90,7 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 		return err
 	case m.image() == nil || err == nil && m.contradicts(old.Metadata):
 		return m.rewind()
-	case len(old.Tiered) == 0 && !view.HasTieredTopics():
+	case len(old.Tiered) == 0 && !m.hasStoredTopics(img):
 		m.backup.listsNone = true
 		return nil
 	}
@@ -88,25 +98,26 @@ func (m *term) uploadBackup(t *task.Task, img *image.Image) error {
 	if err := m.bucket.SwapBackup(t, &backup); err != nil {
 		return err
 	}
-	m.backup.digest, m.backup.listsNone = digest, len(tiered) == 0
+	m.backup.digest, m.backup.listsNone = digest, len(backup.Tiered) == 0
 	return nil
 }
 
-// inventory returns the topics that are known to have a topic object in this generation. A Deleted
-// mirror counts, because it is kept for as long as any topic can be restored.
-func (m *term) inventory(img *image.Image) (tiered []remote.TieredTopic, mirror remote.ID) {
+// inventory returns a backup with the topics that are known to have a topic object in this
+// generation. A Deleted mirror counts, because it is kept for as long as any topic can be restored.
+func (m *term) inventory(img *image.Image) (b remote.Backup) {
 	for _, d := range m.directories {
 		switch topic := &d.topic; {
 		case d.derived || topic.Generation != m.owner.Generation || topic.State == remote.Purging:
+		case img.TopicByID(kafka.TopicID(topic.ID)) == nil:
 		case topic.Name == kafka.ConsumerOffsetsTopic:
-			if img.TopicByID(kafka.TopicID(topic.ID)) != nil {
-				mirror = topic.ID
-			}
+			b.Mirror = topic.ID
+		case topic.Name == kafka.ShareGroupStateTopic:
+			b.QueueMirror = topic.ID
 		case m.isStored(img, kafka.TopicID(topic.ID)):
-			tiered = append(tiered, remote.TieredTopic{ID: topic.ID, Name: topic.Name})
+			b.Tiered = append(b.Tiered, remote.TieredTopic{ID: topic.ID, Name: topic.Name})
 		}
 	}
-	return tiered, mirror
+	return b
 }
 
 // seal adds the encrypted secrets to a backup, or their counts if there is no key.
@@ -140,15 +151,20 @@ func (m *term) seal(t *task.Task, view controller.View, backup *remote.Backup,
 	return err
 }
 
-// collect extracts a backup from the metadata. It runs on a worker thread.
-func collect(view controller.View) (b remote.Backup, secrets remote.Secrets) {
+// collect adds the metadata to an inventory. It runs on a worker thread.
+func collect(view controller.View, b remote.Backup) (_ remote.Backup, secrets remote.Secrets) {
 	img := view.Image
 	b.ClusterID, b.NextProducerID = view.ClusterID, img.NextProducerID()
+	b.Restore = ancestry.FromSettings(img.Config(image.ClusterResource()))
+	stored := map[string]bool{}
+	for _, topic := range b.Tiered {
+		stored[topic.Name] = true
+	}
 	for topic := range img.Topics() {
-		if !controller.IsInternal(topic.Name) && !view.IsTiered(topic.Name) {
+		if !controller.IsInternal(topic.Name) && !view.IsTiered(topic.Name) && !stored[topic.Name] {
 			d := describe(img, topic.ID)
 			b.Topics = append(b.Topics, remote.BackupTopic{ID: d.ID, Name: d.Name, Configs: d.Configs,
-				Partitions: d.Partitions, ReplicationFactor: d.ReplicationFactor})
+				Partitions: d.Partitions, ReplicationFactor: d.ReplicationFactor, Ancestors: d.Ancestors})
 		}
 	}
 	for r, settings := range img.Configs() {
@@ -159,7 +175,7 @@ func collect(view controller.View) (b remote.Backup, secrets remote.Secrets) {
 		for _, e := range settings.Entries() {
 			c := remote.Config{ResourceType: int8(r.Type), Resource: r.Name, Name: e.Name, Value: e.Value}
 			switch {
-			case isDefault && (e.Name == config.RemoteStorageInUse ||
+			case isDefault && (e.Name == config.RemoteStorageInUse || e.Name == ancestry.Setting ||
 				e.Name == config.RemoteStorageEndedTopics): // a restored cluster records its own
 			case isDefault && isSensitive(e.Name):
 				secrets.Configs = append(secrets.Configs, c)

@@ -7,10 +7,12 @@ import (
 	"maps"
 	"slices"
 
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered/remote"
 )
 
@@ -37,6 +39,7 @@ type directory struct {
 	manifestsDeleted, empty bool
 	due                     kafka.Instant
 	failure                 failure
+	census                  census
 }
 
 // visit updates a directory. It makes no request if there is nothing to do.
@@ -81,7 +84,7 @@ func (m *term) update(t *task.Task, d *directory, r *round) error {
 		(d.topic.Generation == m.owner.Generation || len(d.tiered) > 0):
 		return m.purge(t, d, r)
 	case stored:
-		err = m.write(t, d, m.live(img, id))
+		err = m.keepLive(t, d, img)
 	case d.topic.Generation < m.owner.Generation:
 		r.keep(d)
 	case d.topic.State == remote.Deleted:
@@ -163,7 +166,7 @@ func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
 		}
 	case d.topic.State == remote.Restoring && !exists:
 		return nil // the restore has not created it yet
-	case exists && (d.topic.State == remote.Restoring || d.topic.Name == kafka.ConsumerOffsetsTopic):
+	case exists && (d.topic.State == remote.Restoring || isBackupOnly(&d.topic)):
 	case d.reported:
 		return nil
 	default:
@@ -194,7 +197,7 @@ func (m *term) markDeleted(t *task.Task, d *directory, r *round) error {
 // keep notes a topic that the term must leave alone. Every restore leaves an old mirror of the
 // offsets behind, which is no reason for a warning.
 func (r *round) keep(d *directory) {
-	if !d.reported && d.topic.Generation != 0 && d.topic.Name != kafka.ConsumerOffsetsTopic {
+	if !d.reported && d.topic.Generation != 0 && !controller.IsInternal(d.topic.Name) {
 		d.reported = true
 		r.kept, r.example = r.kept+1, cmp.Or(d.topic.Name, d.prefix)
 	}
@@ -205,6 +208,7 @@ func (m *term) write(t *task.Task, d *directory, next remote.Topic) error {
 	old := &d.topic
 	if d.written && old.ID == next.ID && old.State == next.State && old.WaitedMs == next.WaitedMs &&
 		old.Partitions == next.Partitions && old.ReplicationFactor == next.ReplicationFactor &&
+		old.Manifests == next.Manifests &&
 		maps.Equal(old.Configs, next.Configs) && maps.Equal(old.Retention, next.Retention) {
 		return nil
 	}
@@ -242,8 +246,10 @@ func describe(img *image.Image, id kafka.TopicID) remote.Topic {
 	for _, e := range img.Config(image.TopicResource(topic.Name)).Entries() {
 		configs[e.Name] = e.Value
 	}
+	ancestors, _ := ancestry.DecodeAncestors([]byte(topic.Ancestry)) // the controller has encoded it
 	return remote.Topic{ID: remote.ID(id), Name: topic.Name, State: remote.Live, Configs: configs,
-		Partitions: int32(topic.PartitionCount()), ReplicationFactor: replicationFactor(topic)}
+		Partitions: int32(topic.PartitionCount()), ReplicationFactor: replicationFactor(topic),
+		Ancestors: ancestors}
 }
 
 // replicationFactor is that of the first partition, after any reassignment.

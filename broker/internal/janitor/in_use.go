@@ -11,7 +11,7 @@ import (
 
 // A mistyped URL or an unmounted volume looks like a new store. The metadata therefore records that
 // the cluster has one: config.RemoteStorageInUse is set after the owner is written and before any
-// topic is, and is removed with the last tiered topic.
+// topic is, and is removed with the last topic that is tiered or backed up.
 
 // storeInUse returns the URL that the metadata has recorded, or "".
 func storeInUse(img *image.Image) string {
@@ -28,19 +28,19 @@ func (m *term) url() string {
 	return m.Node.Remote.URL
 }
 
-// recordStore records the store while a topic is tiered. The cluster must own it.
+// recordStore records the store while it has a topic. The cluster must own it.
 func (m *term) recordStore(t *task.Task) error {
 	img, url := m.image(), m.url()
-	if img == nil || !m.View(img).HasTieredTopics() || storeInUse(img) == url {
+	if img == nil || !m.hasStoredTopics(img) || storeInUse(img) == url {
 		return nil
 	}
 	return m.setInUse(t, &url)
 }
 
-// releaseStore removes the record if no topic is tiered. It needs no access to the store.
+// releaseStore removes the record if no topic is stored. It needs no access to the store.
 func (m *term) releaseStore(t *task.Task) error {
 	img := m.image()
-	if img == nil || storeInUse(img) == "" || m.View(img).HasTieredTopics() {
+	if img == nil || storeInUse(img) == "" || m.hasStoredTopics(img) {
 		return nil
 	}
 	return m.setInUse(t, nil)
@@ -55,16 +55,17 @@ func (m *term) setInUse(t *task.Task, url *string) error {
 	return nil
 }
 
-// checkMoved accepts a store under another URL than the recorded one only if it has a tiered topic.
-// The owner proves nothing: it remains in a store that the cluster has stopped using.
+// checkMoved accepts a store under another URL than the recorded one only if it has a tiered topic,
+// or a state topic if none is tiered. The owner proves nothing: it remains in a store that the
+// cluster has stopped using.
 func (m *term) checkMoved(t *task.Task, img *image.Image) error {
-	view := m.View(img)
-	if used := storeInUse(img); used == "" || used == m.url() || !view.HasTieredTopics() {
+	view, uploads := m.View(img), m.Uploads(img)
+	if used := storeInUse(img); used == "" || used == m.url() || uploads.IsEmpty() {
 		return nil
 	}
 	tiered, found := map[string]bool{}, false
 	for topic := range img.TopicsByID() {
-		if view.IsTiered(topic.Name) {
+		if view.IsTiered(topic.Name) || (!view.HasTieredTopics() && uploads.Includes(topic.Name)) {
 			tiered[remote.TopicPrefix(topic.ID)] = true
 		}
 	}

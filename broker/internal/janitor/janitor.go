@@ -60,9 +60,19 @@ func (j *Janitor) ImageApplied(before *image.Image, changes image.Changes) {
 	case j.term == nil || j.term.epoch != img.Provenance().LeaderEpoch:
 		j.term = newTerm(j, img.Provenance().LeaderEpoch)
 		j.term.request()
-	case (j.term.isNeeded(img) || storeInUse(img) != "") && isRelevant(before, j.Image, changes):
+	case j.term.isAffected(img, before, changes):
 		j.term.request()
 	}
+}
+
+// isAffected reports whether a metadata change needs a pass.
+func (m *term) isAffected(img, before *image.Image, changes image.Changes) bool {
+	// The registration of a dedicated controller can switch the backup of state topics.
+	switched := m.Uploads(before).BacksUpState() != m.Uploads(m.Image).BacksUpState()
+	if !switched && !isRelevant(before, m.Image, changes) {
+		return false
+	}
+	return m.isNeeded(img) || storeInUse(img) != ""
 }
 
 // isRelevant reports whether a change can affect the bucket. Elections and ISR changes cannot.
@@ -157,8 +167,10 @@ func (m *term) image() *image.Image {
 
 // isNeeded reports whether the cluster is known to use the bucket.
 func (m *term) isNeeded(img *image.Image) bool {
-	return m.owns || m.View(img).HasTieredTopics()
+	return m.owns || m.hasStoredTopics(img)
 }
+
+func (m *term) hasStoredTopics(img *image.Image) bool { return !m.Uploads(img).IsEmpty() }
 
 // request schedules a pass.
 func (m *term) request() {
@@ -260,9 +272,9 @@ func (m *term) assign(img *image.Image) {
 	for _, d := range m.directories {
 		d.tiered, d.ended = nil, nil
 	}
-	if view := m.View(img); view.HasTieredTopics() {
+	if uploads := m.Uploads(img); !uploads.IsOff() {
 		for topic := range img.TopicsByID() {
-			if m.isStored(img, topic.ID) {
+			if uploads.Includes(topic.Name) {
 				d := m.directory(remote.TopicPrefix(topic.ID))
 				d.tiered = append(d.tiered, topic.ID)
 			}
@@ -280,9 +292,7 @@ func (m *term) assign(img *image.Image) {
 
 // isStored reports whether a topic's leaders upload its records.
 func (m *term) isStored(img *image.Image, id kafka.TopicID) bool {
-	topic, view := img.TopicByID(id), m.View(img)
-	return topic != nil && (view.IsTiered(topic.Name) ||
-		topic.Name == kafka.ConsumerOffsetsTopic && view.HasTieredTopics())
+	return m.Uploads(img).IncludesID(id)
 }
 
 // visitAll updates the directories, and returns when the next one is due.

@@ -190,6 +190,13 @@ func (m *term) newOwner(t *task.Task, corrupt env.ObjectVersion) (remote.Owner, 
 			"the object `" + remote.OwnerKey + "` is corrupt, and the latest topics are not this cluster's",
 			"if no other cluster uses the prefix, take over with `odradek remote claim`"}
 	}
+	if latest > 0 && !ours && !m.View(img).HasTieredTopics() {
+		// The backup of state topics is on by default, so it is no decision to take a store over.
+		m.owns = false
+		return remote.Owner{}, &refusal{"the owner of remote storage is unknown, so nothing is uploaded",
+			"the object `" + remote.OwnerKey + "` is missing, and the latest topics are not this cluster's",
+			"take over with `odradek remote restore` or `odradek remote claim`, or use another prefix"}
+	}
 	backups, err := m.bucket.Backups(t)
 	if n := len(backups); n > 0 && backups[n-1] > latest {
 		add(backups[n-1], false, false)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -53,7 +54,7 @@ func (m *term) await(t *task.Task, d *directory, r *round) error {
 		d.due = d.since.Plus(min(left, interval))
 		return err
 	}
-	if next.Name == kafka.ConsumerOffsetsTopic && slices.ContainsFunc(m.directories, isRestorable) {
+	if controller.IsInternal(next.Name) && slices.ContainsFunc(m.directories, isRestorable) {
 		return nil
 	}
 	if r.sweepsLeft--; r.sweepsLeft < 0 {
@@ -73,7 +74,7 @@ func (m *term) await(t *task.Task, d *directory, r *round) error {
 
 // isRestorable reports whether a directory may have a topic that needs the committed offsets.
 func isRestorable(d *directory) bool {
-	return !d.gone && d.topic.Name != kafka.ConsumerOffsetsTopic && d.topic.State != remote.Purging
+	return !d.gone && !controller.IsInternal(d.topic.Name) && d.topic.State != remote.Purging
 }
 
 // purge takes one step in deleting a directory: the manifests, so that nothing refers to a missing

@@ -41,6 +41,10 @@ func (p *partition) expire(t *task.Task) error {
 	if start = p.LowWatermark(); start <= m.Start || r.rewriteTo > 0 {
 		return nil
 	}
+	start = p.neededStart(start)
+	if start <= m.Start {
+		return nil
+	}
 	next, err := p.nextManifest(t)
 	if err == nil {
 		err = p.manager.bucket.Trim(t, next, start)

@@ -25,14 +25,20 @@ type term struct {
 	expired   remote.Entry
 	// rewriteTo is the offset that a pending rewrite must reach, or 0.
 	rewriteTo kafka.Offset
+	// mergeFrom is the offset below which segments are not merged, because one is unreadable.
+	mergeFrom kafka.Offset
+	// repeats is set for __consumer_offsets, and is valid with manifest.
+	repeats *repeats
+	// deleted is a log start offset of a repartition topic that the manifest has yet to follow.
+	deleted mark
 	// conflicted is set if the last attempt lost a CAS.
 	conflicted bool
 }
 
-// isCurrent reports whether the partition is still tiered and led in this term.
+// isCurrent reports whether the partition is still stored and led in this term.
 func (r *term) isCurrent(p *partition) bool {
 	m := p.manager
-	return r.begun && p.Leads() && p.LeadershipsLost == r.number && m.isTiered(p.Hosted) &&
+	return r.begun && p.Leads() && p.LeadershipsLost == r.number && m.isStored(p.Hosted) &&
 		!m.Stopping && p.Log.Failed() == nil
 }
 
@@ -47,8 +53,10 @@ func (p *partition) lead(t *task.Task) (more bool, err error) {
 	if !r.begun { // the previous leader may have left orphans
 		*r = term{begun: true, number: p.LeadershipsLost, orphansAt: t.Now().Plus(limits.orphanDelay)}
 	}
-	if err := p.Log.RollIfOld(p.manager.World.Clock.Wall()); err != nil {
-		p.Dir.Fail(err)
+	if p.manager.isTiered(p.Hosted) {
+		if err := p.Log.RollIfOld(p.manager.World.Clock.Wall()); err != nil {
+			p.Dir.Fail(err)
+		}
 	}
 	if r.manifest == nil {
 		err = p.loadManifest(t)
@@ -80,6 +88,9 @@ func (p *partition) advance(t *task.Task) (more bool, _ error) {
 		return false, expireErr
 	}
 	more, err := p.upload(t)
+	if err == nil {
+		err = p.storeFirstManifest(t)
+	}
 	if err != nil {
 		return false, err
 	}
@@ -101,8 +112,11 @@ func (p *partition) loadManifest(t *task.Task) error {
 		return p.uncovered(m)
 	}
 	err = p.compareAll(t, m)
-	if errors.Is(err, errDiverged) && p.Topic == kafka.ConsumerOffsetsTopic {
-		// Group coordination never waits for the store, so here the log wins.
+	diverged := errors.Is(err, errDiverged)
+	if diverged {
+		p.exposure.saved = 0
+	}
+	if diverged && p.logWins() {
 		p.term.manifest, p.term.rewriteTo = m, max(p.Log.LogEndOffset(), 1)
 		return nil
 	} else if err != nil {
@@ -114,7 +128,35 @@ func (p *partition) loadManifest(t *task.Task) error {
 		m.Restart(p.Log.LogStartOffset())
 	}
 	p.term.manifest = m
+	p.term.repeats = p.newRepeats()
+	p.exposure.saved = m.End
 	return nil
+}
+
+// logWins reports whether the log replaces a backup that differs from it. Otherwise the backup is
+// kept for an operator, because it may be the only copy of committed records.
+func (p *partition) logWins() bool {
+	m := p.manager
+	if m.isTiered(p.Hosted) {
+		return false
+	}
+	return p.stateKind().IsBrokers() || m.View(m.Image).TopicConfig(p.Topic).UncleanLeaderElection
+}
+
+// storeFirstManifest gives an empty partition of a state topic a manifest; see
+// remote.Topic.Manifests.
+func (p *partition) storeFirstManifest(t *task.Task) error {
+	if p.term.manifest.IsStored() || p.Log.LogEndOffset() > 0 || !p.stateKind().IsBackedUp() {
+		return nil
+	}
+	next, err := p.nextManifest(t)
+	if errors.Is(err, errUnregistered) || errors.Is(err, errNotOwner) {
+		return nil // no record is at risk, and the controller reports the cause
+	} else if err != nil {
+		return err
+	}
+	next.Mirror = p.isMirror()
+	return p.commit(t, next)
 }
 
 func (p *partition) uncovered(m *remote.Manifest) error {
@@ -148,6 +190,7 @@ func (p *partition) commit(t *task.Task, next *remote.Manifest) error {
 	}
 	p.manager.World.Trace.Event(CommitEvent, p.Topic, int64(p.Partition.Partition), int64(next.End))
 	p.term.manifest, p.seen = next, next
+	p.exposure.saved = next.End
 	p.scanForOrphansIn(p.manager.limits.orphanInterval)
 	return nil
 }

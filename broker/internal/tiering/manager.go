@@ -8,6 +8,7 @@ import (
 
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/shard"
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -50,14 +51,17 @@ type Dependencies struct {
 }
 
 // Manager runs tiered storage for the partitions of a shard. It does nothing while no topic is
-// tiered.
+// tiered and state is not backed up.
 type Manager struct {
 	*shard.Context
 	Dependencies
 	shards shard.Siblings[*Manager]
 	// states has the state of each hosted partition; see partitions.StateOf.
 	states []*partition
-	// active is set while the metadata has a tiered topic, and running while loop runs.
+	// uploads has the topics that are copied to the store, and lastRound those at lastRoundAt.
+	uploads, lastRound shard.Uploads
+	lastRoundAt        kafka.Instant
+	// active is set unless uploads is off, and running while loop runs.
 	active, running bool
 
 	// The other fields are set by start.
@@ -80,8 +84,8 @@ type Manager struct {
 
 // limits are sizes and delays, which the simulator varies.
 type limits struct {
-	segmentBytes, stepBytes, mirrorSegments int
-	orphanDelay, orphanInterval             time.Duration
+	segmentBytes, stepBytes, mergedMin int
+	orphanDelay, orphanInterval        time.Duration
 }
 
 // New returns the Manager of a shard.
@@ -111,7 +115,7 @@ func (m *Manager) start() {
 	m.limits = limits{
 		segmentBytes:   w.Limit("bytes of a remote segment", 200, remote.SegmentBytes),
 		stepBytes:      w.Limit("bytes of a remote step", 100, stepBytes),
-		mirrorSegments: w.Limit("extra segments of a mirror", 2, mirrorSegmentsExtra),
+		mergedMin:      w.Limit("remote segments that are merged", 2, mergedMin),
 		orphanDelay:    seconds("seconds until remote orphans are deleted", 1, orphanDelay),
 		orphanInterval: seconds("seconds between scans for remote orphans", 5, orphanInterval),
 	}
@@ -125,27 +129,33 @@ func (m *Manager) start() {
 
 // ImageApplied is called when the shard has switched to a new image, before roles are assigned.
 func (m *Manager) ImageApplied() {
-	m.active = m.IsBroker() && m.View(m.Image).HasTieredTopics()
+	m.uploads = m.Uploads(m.Image)
+	m.active = m.IsBroker() && !m.uploads.IsOff()
+	if !m.Serving {
+		m.lastRound = m.uploads
+	}
 	if m.active && !m.running {
 		m.start()
 		m.running = true
+		m.lastRoundAt = m.World.Loop.Now()
 		m.World.Loop.Spawn("tiered storage", m.loop)
 	}
 }
 
-// loop queues the tiered partitions at intervals. It ends after a round without tiered topics.
+// loop queues the stored partitions at intervals. It ends after a round with uploads off.
 func (m *Manager) loop(t *task.Task) {
 	for m.running && !m.Stopping {
 		t.Sleep(m.interval())
-		active := m.active
+		active, uploads, began := m.active, m.uploads, t.Now()
 		for i, h := range m.Partitions.All() {
 			if i%shard.PartitionsPerTurn == shard.PartitionsPerTurn-1 {
 				t.Yield()
 			}
-			if p := partitions.PeekState(m.states, h); p != nil || m.isTiered(h) {
+			if p := partitions.PeekState(m.states, h); p != nil || m.isStored(h) {
 				m.enqueue(m.of(h))
 			}
 		}
+		m.lastRound, m.lastRoundAt = uploads, began
 		m.metrics.dropDeleted(m.Image)
 		m.running = active || m.active
 		if !m.running || t.Now().Since(m.buffersUsedAt) > m.interval()+spareTime {
@@ -154,16 +164,29 @@ func (m *Manager) loop(t *task.Task) {
 	}
 }
 
+// interval returns the time between rounds: the task interval, unless the loss window needs more.
 func (m *Manager) interval() time.Duration {
-	return kafka.Milliseconds(m.Node.Remote.TaskIntervalMs)
+	interval := kafka.Milliseconds(m.Node.Remote.TaskIntervalMs)
+	if window := m.window(); window != noWindow {
+		return min(interval, window/roundsPerWindow)
+	}
+	return interval
 }
 
-// isTiered reports whether a partition is copied to the store.
+// isStored reports whether a partition is copied to the store, because it is tiered or backed up.
+func (m *Manager) isStored(h *partitions.Hosted) bool {
+	return m.isTiered(h) || (!h.Retired && m.uploads.Includes(h.Topic))
+}
+
+// isTiered reports whether a partition's topic has tiered storage enabled.
 func (m *Manager) isTiered(h *partitions.Hosted) bool {
-	return !h.Retired && (h.Remote.Enabled || m.active && h.Topic == kafka.ConsumerOffsetsTopic)
+	// h.Remote follows the image with a delay, during which the partition must not become a mirror.
+	enabled := h.Remote.Enabled || m.View(m.Image).IsTiered(h.Topic)
+	return enabled && !h.Retired && !controller.IsInternal(h.Topic)
 }
 
 func (m *Manager) enqueue(p *partition) {
+	p.noteArrivals()
 	if p.queued || p.Retired {
 		return
 	}

@@ -1,6 +1,7 @@
 package tiering
 
 import (
+	"strconv"
 	"time"
 
 	"odradek/broker/internal/partitions"
@@ -55,22 +56,23 @@ func (m *metrics) dropDeleted(img *image.Image) {
 	}
 }
 
-// Sizes returns the sizes of a tiered partition, or nil unless this broker leads it.
+// Sizes returns the sizes of a stored partition, or nil unless this broker leads it.
 func (m *Manager) Sizes(h *partitions.Hosted) *dirstate.Tiers {
-	if !h.Leads() || !m.isTiered(h) || h.Log.Failed() != nil {
+	if !h.Leads() || !m.isStored(h) || h.Log.Failed() != nil {
 		return nil
 	}
 	local := h.Log.SizeBytes()
-	sizes := &dirstate.Tiers{Remote: -1, Total: -1, Copied: local}
-	p := partitions.PeekState(m.states, h)
-	if p == nil || p.seen == nil || !p.term.isCurrent(p) {
+	p := m.of(h)
+	sizes := &dirstate.Tiers{Remote: -1, Total: -1, Copied: local, Exposure: p.exposed()}
+	if !h.Log.HasOffloaded() && sizes.Exposure.BackupOnly {
+		sizes.Total = local
+	}
+	if p.seen == nil || !p.term.isCurrent(p) {
 		return sizes
 	}
 	sizes.Remote, sizes.Total = p.seen.Total().Bytes, local
 	if h.Log.HasOffloaded() {
-		_, closed := h.Log.ClosedAfter(kafka.NoOffset)
-		_, pending := h.Log.ClosedAfter(p.seen.End)
-		tail := local - closed + pending
+		tail := p.unsavedBytes()
 		if sizes.Total = sizes.Remote + tail; m.Node.Remote.FollowerStartsAtLastTiered {
 			sizes.Copied = tail
 		}
@@ -83,6 +85,7 @@ func (m *Manager) AddMetrics(into *stats.Snapshot) {
 	if m.bucket == nil {
 		return
 	}
+	m.addExposure(into)
 	const prefix = "kafka_server_brokertopicmetrics_remote"
 	for _, p := range m.states {
 		if p == nil || !p.term.isCurrent(p) {
@@ -126,4 +129,25 @@ func (m *Manager) AddMetrics(into *stats.Snapshot) {
 		"odradek_remote_copy_throttle_milliseconds_total")
 	into.Add(m.metrics.throttled[fetching].Milliseconds(),
 		"odradek_remote_fetch_throttle_milliseconds_total")
+}
+
+// addExposure adds the metrics of the records that are only local.
+func (m *Manager) addExposure(into *stats.Snapshot) {
+	var overdue int64
+	for _, p := range m.states {
+		if p == nil || !p.isResponsible() {
+			continue
+		}
+		e := p.exposed()
+		overdue += stats.One(e.IsOverdue())
+		if e.Records < 0 { // without the manifest, any local record may be missing from the store
+			e.Records = int64(p.HighWatermark() - p.firstUnsaved())
+			e.Bytes = p.unsavedBytes()
+		}
+		into.Add(e.Records, "odradek_remote_pending_records", "topic", p.Topic)
+		into.Add(e.Bytes, "odradek_remote_pending_bytes", "topic", p.Topic)
+		into.Add(e.AgeMs, "odradek_remote_pending_age_milliseconds", "topic", p.Topic,
+			"partition", strconv.Itoa(int(p.Partition.Partition)))
+	}
+	into.Add(overdue, "odradek_remote_overdue_partitions")
 }

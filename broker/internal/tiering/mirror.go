@@ -17,18 +17,16 @@ import (
 // The leader's cleaner therefore stops at the manifest's end. It may still overtake the uploads:
 // during an outage, or while this replica is a follower. The records to append then have gaps, and
 // the leader rewrites the mirror instead. It also does so when most of the mirror is obsolete.
+//
+// A state topic that is not tiered has a mirror too, whatever its cleanup policy.
 
-const (
-	// mirrorSegmentsExtra is how many more segments than a rewrite would give a mirror may have.
-	mirrorSegmentsExtra = 64
-	// noLimit lets the cleaner compact the whole log.
-	noLimit = kafka.Offset(math.MaxInt64)
-)
+// noLimit lets the cleaner compact the whole log.
+const noLimit = kafka.Offset(math.MaxInt64)
 
 // errCompacted means that records were compacted away before they were uploaded.
 var errCompacted = errors.New("the cleaner has overtaken the uploads")
 
-// mirror is upload for a compacted log.
+// mirror is upload for a log that stays local in full.
 func (p *partition) mirror(t *task.Task) (more bool, err error) {
 	r, m := &p.term, p.term.manifest
 	if p.Log.DurableEndOffset() < p.LastStableOffset() {
@@ -37,12 +35,18 @@ func (p *partition) mirror(t *task.Task) (more bool, err error) {
 	if r.rewriteTo > 0 || p.isMirrorObsolete() {
 		return false, p.rewrite(t)
 	}
-	p.LimitCleaner(m.End)
-	end := p.Log.ClosedEndAfter(m.End)
-	if p.Topic == kafka.ConsumerOffsetsTopic { // its segments roll too rarely
-		end = p.uploadLimit()
+	idle, err := p.skipRepeats(t)
+	if err != nil {
+		return false, err
 	}
-	if end <= m.End || end > p.uploadLimit() || m.End < p.Log.LogStartOffset() {
+	from := r.repeats.after(m.End)
+	p.LimitCleaner(from)
+	end := p.Log.ClosedEndAfter(from)
+	closed := end > from && end <= p.uploadLimit()
+	if !closed {
+		end = p.dueEnd(from)
+	}
+	if idle || end == from || m.End < p.Log.LogStartOffset() {
 		return false, nil
 	}
 	next, err := p.nextManifest(t)
@@ -50,20 +54,26 @@ func (p *partition) mirror(t *task.Task) (more bool, err error) {
 		return false, err
 	}
 	next.Mirror = true
-	if err = p.copy(t, &transfer{next: next, end: end, whole: true}); errors.Is(err, errCompacted) {
+	err = p.copy(t, &transfer{next: next, end: end, whole: true, repeats: r.repeats})
+	if errors.Is(err, errCompacted) {
 		p.manager.World.Trace.Sometimes("the cleaner overtakes a mirror", true)
 		return false, p.rewrite(t)
 	} else if err == nil {
 		p.LimitCleaner(next.End)
 	}
-	return p.Topic != kafka.ConsumerOffsetsTopic, err
+	return closed, err
 }
 
-// isMirrorObsolete reports whether a rewrite would at least halve the mirror.
+// isMirrorObsolete reports whether a rewrite would at least halve the mirror, replace a damaged
+// segment, or drop the records that a coordinator has deleted.
 func (p *partition) isMirrorObsolete() bool {
-	limits, total, local := &p.manager.limits, p.term.manifest.Total(), p.Log.SizeBytes()
-	size := int64(limits.segmentBytes)
-	return total.Bytes > 2*local+size || total.Segments > 2*(local/size)+int64(limits.mirrorSegments)
+	m := p.term.manifest
+	pruned := p.stateKind().IsBrokers() && m.Start < p.Log.LogStartOffset()
+	if pruned || p.term.mergeFrom > m.Start {
+		return true
+	}
+	limit := 2*p.Log.SizeBytes() + int64(p.manager.limits.segmentBytes)
+	return p.Rules.CompactedTopic && m.Total().Bytes > limit
 }
 
 // rewrite replaces the manifest's records by a copy of the log, once that can include every record
@@ -84,10 +94,12 @@ func (p *partition) rewrite(t *task.Task) error {
 	}
 	next.Restart(start)
 	next.Mirror = p.isMirror()
-	if err := p.copy(t, &transfer{next: next, end: end}); err != nil {
+	p.term.repeats = p.newRepeats()
+	if err := p.copy(t, &transfer{next: next, end: end, repeats: p.term.repeats}); err != nil {
 		return err
 	}
 	p.term.rewriteTo = 0
+	p.term.mergeFrom = 0
 	p.LimitCleaner(next.End)
 	p.scanForOrphansIn(p.manager.limits.orphanDelay)
 	return nil

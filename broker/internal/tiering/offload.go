@@ -32,7 +32,7 @@ func (b *backoff) extend() {
 
 // mayOffload reports whether local retention applies now.
 func (p *partition) mayOffload() bool {
-	return !p.Retired && p.Remote.Enabled && !p.Remote.CopyDisabled && !p.Rules.CompactedTopic &&
+	return p.Remote.Enabled && !p.isMirror() && !p.Remote.CopyDisabled && !p.Rules.CompactedTopic &&
 		p.Role() != replica.Offline && !p.Truncating && p.Log.Failed() == nil && !p.manager.Stopping
 }
 

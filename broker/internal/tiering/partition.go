@@ -7,10 +7,12 @@ import (
 	"slices"
 
 	"odradek/broker/internal/partitions"
+	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/tiered/remote"
 )
 
@@ -29,6 +31,7 @@ type partition struct {
 	// generation is the Owner's generation for which the topic was found to be writable, or 0.
 	generation int64
 	term       term
+	exposure   exposure
 	offloads   backoff
 	recovery   recovery
 	// blocks are the partition's entries in the cache. waiting is set while it is in cache.waiting.
@@ -65,11 +68,11 @@ func (p *partition) maintain(t *task.Task) (more bool) {
 	if p.recovery.running || p.IsUnresponsive() { // a hung disk would hold a worker
 		return false
 	}
-	tiered := p.manager.isTiered(p.Hosted) && p.Log.Failed() == nil
-	if !tiered || !p.term.isCurrent(p) {
+	stored := p.manager.isStored(p.Hosted) && p.Log.Failed() == nil
+	if !stored || !p.term.isCurrent(p) {
 		p.endTerm()
 	}
-	if !tiered {
+	if !stored {
 		p.seen, p.trusted, p.generation, p.tieredAt = nil, nil, 0, 0
 		p.report(nil)
 		return false
@@ -78,12 +81,13 @@ func (p *partition) maintain(t *task.Task) (more bool) {
 	var err error
 	if p.Leads() {
 		more, err = p.lead(t)
+		p.measureSaved(t)
 	}
 	if !interrupts(err) {
 		err = cmp.Or(err, p.offload(t))
 	}
 	p.report(err)
-	return more || !p.manager.isTiered(p.Hosted) // there may be no further round to end the term
+	return more || !p.manager.isStored(p.Hosted) // there may be no further round to end the term
 }
 
 // interrupts reports whether an error ends a partition's maintenance for this round. Other errors,
@@ -92,10 +96,13 @@ func interrupts(err error) bool {
 	return remote.IsOutage(err) || isChange(err) || errors.Is(err, env.ErrConflict)
 }
 
-// isMirror reports whether the partition is compacted, and so stays local in full.
+// isMirror reports whether the partition stays local in full: it is compacted or only backed up.
 func (p *partition) isMirror() bool {
-	return p.Topic == kafka.ConsumerOffsetsTopic || p.Rules.CompactedTopic && !p.Log.HasOffloaded()
+	return !p.manager.isTiered(p.Hosted) || (p.Rules.CompactedTopic && !p.Log.HasOffloaded())
 }
+
+// stateKind returns the state that the partition's topic holds, if any.
+func (p *partition) stateKind() statetopic.Kind { return shard.StateKind(p.manager.Image, p.Topic) }
 
 // readManifest returns the current manifest, which is new if the bucket has none.
 func (p *partition) readManifest(t *task.Task) (*remote.Manifest, error) {

@@ -19,7 +19,8 @@ const (
 	closedSegmentsMax = 16
 )
 
-// upload copies the next closed segments, and reports whether it did.
+// upload copies the next closed segments, or else the records that are due. It reports whether more
+// may follow.
 func (p *partition) upload(t *task.Task) (bool, error) {
 	m := p.term.manifest
 	if p.Remote.CopyDisabled {
@@ -36,6 +37,10 @@ func (p *partition) upload(t *task.Task) (bool, error) {
 	}
 	p.LimitCleaner(noLimit)
 	end := p.uploadEnd(m.End)
+	closed := end > m.End
+	if !closed {
+		end = p.dueEnd(m.End)
+	}
 	// Below the log start offset, expire restarts the manifest once the ISR has that offset.
 	if end == m.End || m.End < p.Log.LogStartOffset() {
 		return false, nil
@@ -49,7 +54,7 @@ func (p *partition) upload(t *task.Task) (bool, error) {
 	if errors.Is(err, errCompacted) {
 		return false, p.rewrite(t)
 	}
-	return true, err
+	return closed, err
 }
 
 // uploadEnd returns the end of the closed segments after an offset that the next transfer copies.
@@ -81,6 +86,8 @@ type transfer struct {
 	producers []byte
 	// whole requires that compaction has removed no record; see errCompacted.
 	whole bool
+	// repeats, unless nil, omits the batches that change nothing.
+	repeats *repeats
 	// pending counts the segments that are being stored, and err is the first of their errors.
 	pending int
 	stored  task.Signal
@@ -90,8 +97,8 @@ type transfer struct {
 // copy uploads a transfer's segments and commits its manifest.
 func (p *partition) copy(t *task.Task, x *transfer) error {
 	rewrites := p.Log.Rewrites()
-	var err error
-	if !x.next.Mirror && x.end > x.next.End {
+	err := p.merge(t, x)
+	if err == nil && !x.next.Mirror && x.end > x.next.End {
 		x.producers, err = p.producersAt(t, x.end)
 	}
 	for more := true; more && err == nil && x.err == nil; {
@@ -123,7 +130,7 @@ func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) 
 	if closed := p.Log.ClosedEndAfter(x.next.End); closed != kafka.NoOffset && !x.next.Mirror {
 		end = min(end, closed)
 	}
-	s, more, err := p.readSegment(t, x.next.End, end, m.limits.segmentBytes)
+	s, more, err := p.readFor(t, x, x.repeats.after(x.next.End), end, m.limits.segmentBytes)
 	if more = more || end < x.end; !more {
 		s.Producers = x.producers
 	}
@@ -134,7 +141,7 @@ func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) 
 	if errors.Is(err, batch.ErrCorrupt) {
 		err = fmt.Errorf("%w: %w", log.ErrCorrupt, err)
 		p.ReportReadError(err)
-	} else if err == nil && x.whole && (u == nil || u.Compacted) {
+	} else if err == nil && x.whole && (u == nil || (u.Compacted && x.repeats == nil)) {
 		err = errCompacted
 	}
 	if err == nil && u != nil {
@@ -158,8 +165,14 @@ func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) 
 // follow.
 func (p *partition) readSegment(t *task.Task, base, end kafka.Offset, size int) (
 	s remote.Segment, more bool, _ error) {
+	return p.readFor(t, &transfer{}, base, end, size)
+}
+
+// readFor is readSegment without the batches that a transfer omits.
+func (p *partition) readFor(t *task.Task, x *transfer, base, end kafka.Offset, size int) (
+	s remote.Segment, more bool, _ error) {
 	m := p.manager
-	s.Batches = m.takeBuffer(t, &m.buffers, min(int64(size), p.Log.SizeBytes()))
+	s.Batches = m.takeBuffer(t, &m.buffers, min(int64(size), p.bytesAfter(base)))
 	offset := base
 	for more = true; more && len(s.Batches) < size; t.Yield() {
 		data, next, err := p.readLocal(t, s.Batches, offset, end, m.limits.stepBytes)
@@ -167,6 +180,13 @@ func (p *partition) readSegment(t *task.Task, base, end kafka.Offset, size int) 
 			return s, false, err
 		}
 		more = len(data) > len(s.Batches) && next < end
+		if x.repeats != nil {
+			kept, whole := x.repeats.filter(data[len(s.Batches):], offset, end)
+			if x.whole && !whole {
+				return s, false, errCompacted
+			}
+			data = data[:len(s.Batches)+kept]
+		}
 		s.Batches, offset = data, next
 	}
 	aborted, err := p.Log.AbortedTransactions(t, nil, base, offset)

@@ -47,6 +47,8 @@ type Static struct {
 	quorum bool
 	// noStore is set by WithoutRemoteStorage.
 	noStore bool
+	// defaultStore is set if WithRemoteURL has only replaced the default URL.
+	defaultStore bool
 	// machineHost returns the machine's name or address. It is nil unless set by WithMachineHost.
 	machineHost func() string
 	jaas        jaasSources

@@ -22,6 +22,8 @@ const (
 	remoteCacheBytes           = "remote.storage.cache.bytes"
 	remoteDeletedRetentionMs   = "remote.storage.deleted.retention.ms"
 	remoteRecoveryRequired     = "remote.storage.recovery.required"
+	remoteLossWindowMs         = "remote.storage.loss.window.ms"
+	remoteStateBackupEnable    = "remote.storage.state.backup.enable"
 )
 
 // RemoteStorage holds a node's settings for tiered storage.
@@ -30,6 +32,14 @@ type RemoteStorage struct {
 	Enabled bool
 	// URL locates the store, and is empty unless Enabled is set. ParseRemoteURL splits it.
 	URL string
+	// RehearsalURL, unless empty, locates a store that is only read. URL then holds the changes to it.
+	RehearsalURL string
+	// IsDefault is set if URL is the default directory of a standalone node.
+	IsDefault bool
+	// BacksUpState is remote.storage.state.backup.enable.
+	BacksUpState bool
+	// LossWindowMs is the longest time that a record stays only local, or -1 for no limit.
+	LossWindowMs int64
 	// TaskIntervalMs is the time between checks for segments to upload or expire.
 	TaskIntervalMs int64
 	// CopyBytesPerSecond and FetchBytesPerSecond limit the whole node. math.MaxInt64 is unlimited.
@@ -75,6 +85,16 @@ func remoteDefinitions() []Definition {
 				" controllers. Records are not encrypted."},
 		{Name: remoteTaskIntervalMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "The interval in milliseconds between checks for segments to upload or expire."},
+		{Name: remoteLossWindowMs, Type: Long, Default: "300000", Importance: Medium,
+			Update: ClusterWide, check: least(-1),
+			Doc: "The longest time in milliseconds that a record of a tiered topic stays only on the" +
+				" brokers' disks, unless an open transaction or remote.copy.lag.ms delays it. With -1," +
+				" only closed segments are uploaded, as in Kafka."},
+		{Name: remoteStateBackupEnable, Type: Boolean, Default: "true", Importance: Medium,
+			Update: ClusterWide,
+			Doc: "Whether the state of groups, queues, schema registries, connectors and stream" +
+				" applications is backed up to remote storage. Committed offsets are always backed up" +
+				" while a topic is tiered."},
 		{Name: remoteCopyBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
 			Update: ClusterWide, check: least(1),
 			Doc: "The maximum rate in bytes per second at which a node uploads segments."},
@@ -83,8 +103,9 @@ func remoteDefinitions() []Definition {
 			Doc: "The maximum rate in bytes per second at which a node reads from remote storage."},
 		{Name: remoteFetchWaitMs, Type: Int, Default: "500", Importance: Medium,
 			Update: ClusterWide, check: least(1),
-			Doc: "The maximum time in milliseconds that a fetch waits for remote records. The download" +
-				" continues, so a later fetch finds them in the cache."},
+			Doc: "The time in milliseconds that a fetch without other records waits for a download, if" +
+				" its own maximum wait is shorter. The download continues, so a later fetch finds the" +
+				" records in the cache."},
 		{Name: remoteListOffsetsTimeoutMs, Type: Long, Default: "30000", Importance: Medium,
 			Update: ClusterWide, check: least(1),
 			Doc: "The maximum time in milliseconds that a ListOffsets request waits for remote storage," +
@@ -116,10 +137,14 @@ func (s *Static) WithoutRemoteStorage() *Static {
 	return &next
 }
 
-// WithRemoteURL returns a copy of the settings with another remote.storage.url.
+// WithRemoteURL returns a copy of the settings with another remote.storage.url. If they have none,
+// the store still counts as the default one.
 func (s *Static) WithRemoteURL(url string) *Static {
 	next := *s
 	next.entries = slices.Clone(s.entries)
+	if previous, _ := s.Get(RemoteStorageURL); previous == "" {
+		next.defaultStore = true
+	}
 	next.set(RemoteStorageURL, url)
 	return &next
 }
@@ -140,12 +165,23 @@ func (l Layers) remoteURL() string {
 	return defaultRemoteURL(append(directories, metadata))
 }
 
+func (l Layers) hasExplicitURL() bool {
+	if static, _ := l.Static.(*Static); static != nil && static.defaultStore {
+		return false
+	}
+	return l.brokerText(RemoteStorageURL) != ""
+}
+
 // Remote returns the node's settings for tiered storage, including the dynamic ones.
 func (l Layers) Remote() RemoteStorage {
 	url := l.remoteURL()
 	return RemoteStorage{
 		Enabled:                    url != "",
 		URL:                        url,
+		RehearsalURL:               l.brokerText(RemoteRehearsalURL),
+		IsDefault:                  url != "" && !l.hasExplicitURL(),
+		BacksUpState:               l.brokerText(remoteStateBackupEnable) == "true",
+		LossWindowMs:               l.brokerNumber(remoteLossWindowMs),
 		TaskIntervalMs:             l.brokerNumber(remoteTaskIntervalMs),
 		CopyBytesPerSecond:         l.brokerNumber(remoteCopyBytesPerSecond),
 		FetchBytesPerSecond:        l.brokerNumber(remoteFetchBytesPerSecond),
@@ -161,6 +197,9 @@ func (l Layers) Remote() RemoteStorage {
 
 // checkRemote validates the settings of the store.
 func (l Layers) checkRemote(directories []string) error {
+	if l.brokerText(RemoteRehearsalURL) != "" {
+		return l.checkRehearsal(directories)
+	}
 	if url := l.brokerText(RemoteStorageURL); url != "" {
 		return checkRemoteURL(url, directories)
 	}

@@ -1,5 +1,7 @@
 package config
 
+import "odradek/internal/protocol/statetopic"
+
 // Values of topic settings that other packages refer to.
 const (
 	// CompressionProducer keeps batches as their producer compressed them.
@@ -222,7 +224,7 @@ var topicDefinitions = [...]Definition{
 		Doc: "Whether remote.storage.enable may change to false, which deletes the records that are" +
 			" only in remote storage."},
 	{Name: RemoteStorageEnable, Type: Boolean, Default: "false", Importance: Medium,
-		Doc: "Whether closed segments are uploaded to remote storage; see remote.storage.url. A" +
+		Doc: "Whether the records are uploaded to remote storage; see remote.storage.url. A" +
 			" compacted topic is uploaded for restore only, and stays on the local disks in full."},
 	{Name: RetentionBytes, Type: Long, Default: "-1", Importance: Medium,
 		Synonyms: synonymOf("log.retention.bytes"),
@@ -254,6 +256,11 @@ var topicDefinitions = [...]Definition{
 		Synonyms: []Synonym{{"log.roll.ms", 1}, {"log.roll.hours", hourMs}},
 		Doc: "The time in milliseconds after which a segment rolls even if it is not full, so" +
 			" that retention can delete it."},
+	{Name: statetopic.Setting, Type: String, Importance: Low, Extension: true,
+		check: either(append(statetopic.SettingValues(), "")...),
+		Doc: "The state that the topic holds for a schema registry, connectors or a stream" +
+			" application. Such a topic is backed up to remote storage. If the value is empty, the" +
+			" topic's name decides; \"none\" marks an ordinary topic."},
 	{Name: UncleanLeaderElection, Type: Boolean, Default: "false", Importance: Medium,
 		Synonyms: synonymOf(UncleanLeaderElection),
 		Doc: "Whether a replica outside the ISR can be elected leader when no other is available." +

@@ -34,6 +34,9 @@ const (
 	StrayLogs
 	// RemoteStorageFailing means that tiered storage cannot upload, delete or read some records.
 	RemoteStorageFailing
+	// LossWindowExceeded means that some records have stayed only local for longer than
+	// remote.storage.loss.window.ms.
+	LossWindowExceeded
 )
 
 // AddIf adds a condition if it holds.

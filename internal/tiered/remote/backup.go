@@ -36,12 +36,14 @@ type Backup struct {
 	Metadata Position `json:"metadata"`
 	// Restore is the state of the latest restore into the cluster.
 	Restore ancestry.Cluster `json:"restore,omitzero"`
-	// Topics are neither tiered nor internal.
+	// Topics are neither in Tiered nor internal.
 	Topics []BackupTopic `json:"topics"`
-	// Tiered lists the live tiered topics, and Mirror is the ID of __consumer_offsets, once they have
-	// a topic object. They let a restore notice that a whole directory is lost.
-	Tiered []TieredTopic `json:"tiered,omitempty"`
-	Mirror ID            `json:"mirror,omitzero"`
+	// Tiered lists the live topics that are tiered or backed up, Mirror is the ID of
+	// __consumer_offsets and QueueMirror that of __share_group_state, once they have a topic object.
+	// They let a restore notice that a whole directory is lost.
+	Tiered      []TieredTopic `json:"tiered,omitempty"`
+	Mirror      ID            `json:"mirror,omitzero"`
+	QueueMirror ID            `json:"queue_mirror,omitzero"`
 	// Configs are those of groups, client metrics and the cluster-wide broker defaults.
 	Configs []Config `json:"configs"`
 	ACLs    []ACL    `json:"acls"`

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/protocol/statetopic"
 	"odradek/sim/chance"
 	"odradek/sim/model/ask"
 )
@@ -54,7 +55,8 @@ func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without 
 	list []config.Entry) (drawn []config.Entry) {
 	// These are reserved too, but removed before the draw, so that recorded seeds keep their choices.
 	table = slices.DeleteFunc(slices.Clone(table), func(d config.Definition) bool {
-		return d.Name == config.MaxDecompressedMessageBytes || strings.HasPrefix(d.Name, "remote.copy.")
+		return d.Name == config.MaxDecompressedMessageBytes || d.Name == statetopic.Setting ||
+			strings.HasPrefix(d.Name, "remote.copy.")
 	})
 	for range draw.Below(randomSettingsMax + 1) {
 		d := anyOf(draw, table, without)

@@ -1,0 +1,87 @@
+package janitor
+
+import (
+	"strings"
+	"time"
+
+	"odradek/broker/internal/shard"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/core/task"
+	"odradek/internal/protocol/statetopic"
+	"odradek/internal/tiered/remote"
+)
+
+// The leaders of a state topic store a manifest for every partition. Once the janitor has seen
+// them, it records that in the topic object, so that a restore can tell a lost partition directory
+// from an empty partition.
+
+// censusPauseMax limits the doubling pause between searches for a missing manifest.
+const censusPauseMax = time.Hour
+
+// census schedules the search for the manifests of a directory.
+type census struct {
+	at    kafka.Instant
+	pause time.Duration
+}
+
+// keepLive updates the object of a topic that is tiered or backed up.
+func (m *term) keepLive(t *task.Task, d *directory, img *image.Image) error {
+	next := m.live(img, kafka.TopicID(d.topic.ID))
+	next.Manifests = min(d.topic.Manifests, next.Partitions)
+	if err := m.write(t, d, next); err != nil {
+		return err
+	}
+	if next.Manifests == next.Partitions || !shard.StateKind(img, next.Name).IsBackedUp() {
+		d.census = census{}
+		return nil
+	}
+	c := &d.census
+	if t.Now() < c.at {
+		d.due = c.at
+		return nil
+	}
+	if c.pause > 0 { // the leaders have had time
+		if err := m.countManifests(t, &next); err != nil {
+			return err
+		}
+	}
+	interval := min(kafka.Milliseconds(m.Node.Remote.TaskIntervalMs), censusPauseMax)
+	c.pause = min(2*max(c.pause, interval), censusPauseMax)
+	c.at = t.Now().Plus(c.pause)
+	if next.Manifests < next.Partitions {
+		d.due = c.at
+	}
+	return m.write(t, d, next)
+}
+
+// countManifests advances topic.Manifests to the first partition that has no manifest.
+func (m *term) countManifests(t *task.Task, topic *remote.Topic) error {
+	id := kafka.TopicID(topic.ID)
+	found := map[string]bool{}
+	err := m.bucket.List(t, remote.TopicPrefix(id), false, func(e env.ObjectEntry) (bool, error) {
+		if strings.HasSuffix(e.Key, "/manifest") {
+			found[e.Key] = true
+		}
+		return true, nil
+	})
+	for ; topic.Manifests < topic.Partitions; topic.Manifests++ {
+		p := kafka.TopicPartition{Topic: id, Partition: kafka.Partition(topic.Manifests)}
+		if !found[remote.ManifestKey(p)] {
+			break
+		}
+	}
+	return err
+}
+
+// isBackupOnly reports whether an object is that of a state topic that is not tiered, so that the
+// brokers have all of its records.
+func isBackupOnly(topic *remote.Topic) bool {
+	kind := statetopic.Of(topic.Name, topic.Configs[statetopic.Setting])
+	enable := topic.Configs[config.RemoteStorageEnable]
+	tiered := config.IsTiered(new(image.Config).With(config.RemoteStorageEnable, &enable))
+	// A replacement of a lost object may have no configs.
+	return kind.IsBrokers() || (kind.IsBackedUp() && topic.Configs != nil && !tiered)
+}
