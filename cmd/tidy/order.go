@@ -41,7 +41,7 @@ const importOrder = `
 	internal/protocol/admission < netio, sim;
 	core/env < internal/storage/diskguard < netio, diskio, sim;
 	core/metadata/config < netio/certs, diskio/providers;
-	core/metadata/config, internal/security/awsauth < internal/tiered/objectstore;
+	core/metadata/config, internal/client/s3client < internal/tiered/objectstore;
 	core/env < internal/telemetry/logging;
 
 	# What Kafka clients share. These packages may use the system clock.
@@ -87,7 +87,7 @@ const importOrder = `
 	sim, streams < streams/streamstest;
 	diskio/providers, netio/certs, internal/client/clientconfig, internal/client/connectapi,
 		internal/client/gateway, internal/client/truncation, internal/schema,
-		internal/security/awsauth < connect;
+		internal/client/s3client < connect;
 	connect, sim < connect/internal/simulation;
 	connect, streams/schemas, streams/streamstest < examples;
 
@@ -168,7 +168,7 @@ const moduleOrder = `
 	github.com/jackc/pgx/v5, github.com/jackc/pglogrepl
 		< connect/postgres, internal/testing/testserver, jepsen/live, cmd, tests;
 	github.com/minio/minio-go/v7
-		< connect/s3, internal/security/awsauth, internal/tiered/objectstore,
+		< connect/s3, internal/client/s3client, internal/tiered/objectstore,
 		internal/testing/testserver;
 	github.com/parquet-go/parquet-go < connect/s3, internal/testing/testserver;
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
@@ -188,7 +188,8 @@ const moduleOrder = `
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8
 		< netio/certs, internal/security/oauth;
-	golang.org/x/sys < netio, diskio, internal/client/rawconn, internal/testing/procfs, cmd;
+	golang.org/x/sys
+		< netio, diskio, internal/base/sendqueue, internal/client/rawconn, internal/testing/procfs, cmd;
 	github.com/tidwall/gjson
 		< cmd/odradek/internal/console/records/filter, internal/schema/registry/state,
 		internal/lab/pipeline;

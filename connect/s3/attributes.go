@@ -1,7 +1,6 @@
 package s3
 
 import (
-	"encoding/base64"
 	"fmt"
 	"maps"
 	"strings"
@@ -39,6 +38,7 @@ type attributes struct {
 	tagsOptional bool
 }
 
+// newAttributes returns the attributes without the encryption, which the client has.
 func newAttributes(c connect.Config) (a attributes, err error) {
 	a.acl = c.String("s3.acl.canned")
 	a.tagsOptional = c.String("s3.object.behavior.on.tagging.error") == "ignore"
@@ -54,22 +54,7 @@ func newAttributes(c connect.Config) (a attributes, err error) {
 			return a, invalid(tagPairs, "must be at most 7 valid tags: "+err.Error())
 		}
 	}
-	name, keyID := c.String("s3.ssea.name"), c.String("s3.sse.kms.key.id")
-	switch own := strings.TrimSpace(c.String("s3.sse.customer.key")); {
-	case keyID != "" && name != "aws:kms":
-		err = invalid("s3.sse.kms.key.id", "requires s3.ssea.name=aws:kms")
-	case own != "":
-		key, malformed := base64.StdEncoding.DecodeString(own)
-		if a.customerKey, err = encrypt.NewSSEC(key); err != nil || malformed != nil || name != "AES256" {
-			err = invalid("s3.sse.customer.key", "must be 32 bytes in base64, with s3.ssea.name=AES256")
-		}
-		a.encryption = a.customerKey
-	case name == "aws:kms":
-		a.encryption, err = encrypt.NewSSEKMS(keyID, nil)
-	case name == "AES256":
-		a.encryption = encrypt.NewSSE()
-	}
-	return a, err
+	return a, nil
 }
 
 func (a attributes) putOptions() minio.PutObjectOptions {

@@ -1,9 +1,9 @@
 package s3
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,13 +11,10 @@ import (
 	"os"
 	"time"
 
-	"github.com/minio/minio-go/v7"
-	"github.com/minio/minio-go/v7/pkg/s3utils"
-
 	"odradek/connect"
 	"odradek/connect/internal/httptransport"
 	"odradek/core/metadata/config"
-	"odradek/internal/security/awsauth"
+	"odradek/internal/client/s3client"
 )
 
 // responseTimeout bounds the wait for a response once its request has been sent.
@@ -46,19 +43,59 @@ var clientSettings = []connect.Setting{
 	{Name: "s3.proxy.password", Type: connect.Password, Doc: "The password for the proxy."},
 }
 
-func endpoint(c connect.Config) (*url.URL, error) {
-	if err := s3utils.CheckValidBucketName(c.String("s3.bucket.name")); err != nil {
-		return nil, invalid("s3.bucket.name", err.Error())
+var clientNames = s3client.Names{
+	Bucket:          "s3.bucket.name",
+	Region:          "s3.region",
+	Endpoint:        "store.url",
+	Authorities:     tlsPrefix + config.SSLTruststoreLocation,
+	Source:          providerClass,
+	AccessKeyID:     "aws.access.key.id",
+	SecretAccessKey: "aws.secret.access.key",
+	File:            "aws.credentials.file",
+	Profile:         "aws.profile",
+	Instance:        "aws.instance.credentials.enable",
+	Encryption:      "s3.ssea.name",
+	KMSKeyID:        "s3.sse.kms.key.id",
+	CustomerKey:     "s3.sse.customer.key",
+	Environment:     "the worker's environment",
+	Permissions: "s3:ListBucket, s3:GetObject, s3:PutObject, s3:DeleteObject, " +
+		"s3:AbortMultipartUpload and s3:ListMultipartUploadParts",
+}
+
+func clientConfig(c connect.Config) s3client.Config {
+	o := s3client.Config{
+		Bucket:          c.String(clientNames.Bucket),
+		Region:          c.String(clientNames.Region),
+		Endpoint:        c.String(clientNames.Endpoint),
+		VirtualHosts:    !c.Bool("s3.path.style.access.enabled"),
+		Retries:         c.Int("s3.part.retries"),
+		Source:          providers[simpleName(c.String(providerClass))],
+		AccessKeyID:     c.String(clientNames.AccessKeyID),
+		SecretAccessKey: c.String(clientNames.SecretAccessKey),
+		SessionToken:    c.String("aws.session.token"),
+		File:            c.String(clientNames.File),
+		Instance:        c.Bool(clientNames.Instance),
+		RoleARN:         c.String(stsPrefix + "role.arn"),
+		RoleSessionName: c.String(stsPrefix + "role.session.name"),
+		RoleExternalID:  c.String(stsPrefix + "role.external.id"),
+		STSRegion:       c.String(stsPrefix + "region"),
+		Encryption:      c.String(clientNames.Encryption),
+		KMSKeyID:        c.String(clientNames.KMSKeyID),
+		CustomerKey:     c.String(clientNames.CustomerKey),
+		Names:           clientNames,
 	}
-	region := c.String("s3.region")
-	if err := awsauth.CheckRegion(region); err != nil {
-		return nil, invalid("s3.region", err.Error())
+	if c.Has(clientNames.Profile) {
+		o.Profile = c.String(clientNames.Profile)
 	}
-	u, err := awsauth.Endpoint(c.String("store.url"), region)
-	if err != nil {
-		return nil, invalid("store.url", err.Error())
+	return o
+}
+
+func validateClient(c connect.Config) error {
+	var all []error
+	for _, setting := range clientConfig(c).Check() {
+		all = append(all, invalid(setting.Name, setting.Reason))
 	}
-	return u, nil
+	return errors.Join(all...)
 }
 
 func proxy(c connect.Config) (*url.URL, error) {
@@ -87,12 +124,8 @@ func newTransport(c connect.Config, access connect.Access) (_ *http.Transport, e
 }
 
 // openStore creates a client that reaches only allowed hosts, and checks that the bucket exists.
-func openStore(ctx context.Context, task *connect.Task) (*store, error) {
+func openStore(ctx context.Context, task *connect.Task) (_ *store, err error) {
 	c, access := task.Config, task.Access
-	u, err := endpoint(c)
-	if err != nil {
-		return nil, err
-	}
 	s := &store{bucket: c.String("s3.bucket.name"), logger: task.Logger,
 		writer: fmt.Sprintf("%.8x", sha256.Sum256([]byte(task.Connector)))}
 	s.unconditional.Store(!c.Bool("enable.conditional.writes"))
@@ -101,37 +134,23 @@ func openStore(ctx context.Context, task *connect.Task) (*store, error) {
 	}
 	s.transport.ResponseHeaderTimeout = responseTimeout
 	s.transport.MaxIdleConnsPerHost = maxUploads
-	options := minio.Options{Secure: u.Scheme == "https", Transport: s.transport,
-		Region: c.String("s3.region"), MaxRetries: c.Int("s3.part.retries") + 1,
-		BucketLookup: minio.BucketLookupPath}
-	target := *u
-	if !c.Bool("s3.path.style.access.enabled") {
-		options.BucketLookup, target.Host = minio.BucketLookupDNS, s.bucket+"."+u.Host
-	}
-	if err := access.CheckURL(&target); err != nil {
-		return nil, err
-	}
 	if s.attributes, err = newAttributes(c); err != nil {
 		return nil, err
 	}
-	options.Creds, err = credentialOptions(c).Credentials(
-		awsauth.Access{Transport: s.transport, ReadFile: access.ReadFile, CheckURL: access.CheckURL})
+	client, err := s3client.New(clientConfig(c),
+		s3client.Access{Transport: s.transport, ReadFile: access.ReadFile, CheckURL: access.CheckURL})
 	if err != nil {
 		return nil, err
 	}
-	if s.client, err = minio.NewCore(u.Host, &options); err != nil {
-		return nil, err
-	}
-	s.client.SetS3EnableDualstack(false) // dual-stack would change the host that CheckURL approved
+	s.client = client.Core
+	s.encryption, s.customerKey = client.Encryption, client.CustomerKey
 	if exists, err := s.client.BucketExists(ctx, s.bucket); !exists {
 		s.transport.CloseIdleConnections()
 		if err == nil {
 			return nil, fmt.Errorf("bucket %s does not exist; create it", s.bucket)
 		}
-		remedy := "check store.url, s3.region, any proxy and the credentials"
-		if errors.As(err, new(*tls.CertificateVerificationError)) {
-			remedy = "for a private CA, set s3.ssl.truststore.location"
-		}
+		remedy := cmp.Or(clientNames.Remedy(err),
+			"check store.url, s3.region, any proxy and the credentials")
 		return nil, fmt.Errorf("open bucket %s (%s): %w", s.bucket, remedy, err)
 	}
 	return s, nil

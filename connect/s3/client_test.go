@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"odradek/connect"
-	"odradek/internal/security/awsauth"
+	"odradek/internal/client/s3client"
 	"odradek/internal/testing/suite"
 )
 
@@ -60,7 +60,7 @@ func TestCredentials(t *testing.T) {
 		}))
 	t.Setenv("AWS_SECRET_ACCESS_KEY", "s")
 	t.Setenv("AWS_SESSION_TOKEN", "")
-	t.Setenv(awsauth.TokenVariable, "")
+	t.Setenv(s3client.TokenVariable, "")
 	t.Setenv("AWS_SHARED_CREDENTIALS_FILE", "keys")
 	for _, c := range []struct{ settings, environment, allowed, want string }{
 		{"", "", dir, "environment lacks"},
@@ -96,7 +96,7 @@ func TestRoleAssumedWithWebIdentity(t *testing.T) {
 			r.FormValue("Action"), r.FormValue("RoleArn"))
 	})
 	for name, value := range map[string]string{"AWS_ENDPOINT_URL_STS": endpoint,
-		"AWS_ACCESS_KEY_ID": "", awsauth.TokenVariable: "token", "AWS_ROLE_ARN": "pod"} {
+		"AWS_ACCESS_KEY_ID": "", s3client.TokenVariable: "token", "AWS_ROLE_ARN": "pod"} {
 		t.Setenv(name, value)
 	}
 	f.open("aws.access.key.id= aws.secret.access.key= sts.role.arn=writer store.url=" + endpoint)

@@ -1,10 +1,8 @@
 package s3
 
 import (
-	"cmp"
-
 	"odradek/connect"
-	"odradek/internal/security/awsauth"
+	"odradek/internal/client/s3client"
 )
 
 const (
@@ -13,7 +11,7 @@ const (
 )
 
 // providers maps the simple names of Java's credentials providers to sources of credentials.
-var providers = map[string]awsauth.Source{
+var providers = map[string]s3client.Source{
 	"": "default", "DefaultAWSCredentialsProviderChain": "default",
 	"DefaultCredentialsProvider": "default", "EnvironmentVariableCredentialsProvider": "keys",
 	"AWSStaticCredentialsProvider": "keys", "StaticCredentialsProvider": "keys",
@@ -46,32 +44,9 @@ var roleSettings = []connect.Setting{
 	{Name: stsPrefix + "region", Doc: "The region of the STS endpoint. By default, s3.region."},
 }
 
-func credentialOptions(c connect.Config) awsauth.Options {
-	o := awsauth.Options{
-		Source:          providers[simpleName(c.String(providerClass))],
-		AccessKeyID:     c.String("aws.access.key.id"),
-		SecretAccessKey: c.String("aws.secret.access.key"),
-		SessionToken:    c.String("aws.session.token"),
-		File:            c.String("aws.credentials.file"),
-		Instance:        c.Bool("aws.instance.credentials.enable"),
-		RoleARN:         c.String(stsPrefix + "role.arn"),
-		RoleSessionName: c.String(stsPrefix + "role.session.name"),
-		RoleExternalID:  c.String(stsPrefix + "role.external.id"),
-		STSRegion:       cmp.Or(c.String(stsPrefix+"region"), c.String("s3.region")),
-		Names: awsauth.Names{Source: providerClass, AccessKeyID: "aws.access.key.id",
-			SecretAccessKey: "aws.secret.access.key", File: "aws.credentials.file",
-			Profile: "aws.profile", Instance: "aws.instance.credentials.enable",
-			Environment: "the worker's environment"},
-	}
-	if c.Has("aws.profile") {
-		o.Profile = c.String("aws.profile")
-	}
-	return o
-}
-
 func validateCredentials(c connect.Config) error {
-	o := credentialOptions(c)
-	switch regionErr := awsauth.CheckRegion(o.STSRegion); {
+	o := clientConfig(c)
+	switch regionErr := s3client.CheckRegion(o.STSRegion); {
 	case o.Source == "":
 		return invalid(providerClass, "Java classes cannot be loaded; use DefaultCredentialsProvider "+
 			"with aws.access.key.id, aws.credentials.file or "+stsPrefix+"role.arn")
@@ -82,9 +57,6 @@ func validateCredentials(c connect.Config) error {
 		return invalid(stsPrefix+"role.arn", "is required with AwsAssumeRoleCredentialsProvider")
 	case c.String(stsPrefix+"region") != "" && regionErr != nil:
 		return invalid(stsPrefix+"region", regionErr.Error())
-	}
-	if setting, reason := o.Conflict(); setting != "" {
-		return invalid(setting, reason)
 	}
 	return nil
 }

@@ -87,12 +87,11 @@ func validate(c connect.Config) error {
 		}
 		return nil
 	}
-	_, badEndpoint := endpoint(c)
 	_, badNaming := newNaming(c)
 	_, badFormat := newViews(c)
 	_, badAttributes := newAttributes(c)
 	_, badProxy := proxy(c)
-	return errors.Join(badEndpoint, badNaming, badFormat, badAttributes, badProxy,
+	return errors.Join(validateClient(c), badNaming, badFormat, badAttributes, badProxy,
 		validateCredentials(c),
 		between("filename.offset.zero.pad.width", 0, 40),
 		between("partitioner.max.open.files", -1, 10_000),

@@ -18,6 +18,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/metadata/config"
+	"odradek/internal/client/s3client"
 )
 
 // bucket is the backend for S3.
@@ -26,10 +27,10 @@ type bucket struct {
 	prefix string // empty, or ends with a slash
 	useMD5 bool
 
-	host      string
-	options   minio.Options
 	transport *http.Transport
-	client    *minio.Core
+	client    *s3client.Client
+	// versioned is called for each object that shows that the bucket keeps versions.
+	versioned func()
 }
 
 func (b *bucket) close() { b.transport.CloseIdleConnections() }
@@ -44,14 +45,23 @@ func (b *bucket) put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, 
 		options.UserMetadata = map[string]string{
 			minio.ChecksumCRC32C.Key(): minio.ChecksumCRC32C.ChecksumBytes(q.Data).Encoded()}
 	}
+	options.ServerSideEncryption = b.client.Encryption
 	if q.IfAbsent {
 		options.SetMatchETagExcept("*")
-	} else if q.IfVersion != "" {
-		options.SetMatchETag(string(q.IfVersion))
 	}
-	body := withProgress(ctx, bytes.NewReader(q.Data))
-	info, err := b.client.PutObject(progressOf(ctx).watchSocket(ctx), b.name, b.prefix+q.Key, body,
-		int64(len(q.Data)), digest, "", options)
+	var info minio.UploadInfo
+	send := func(options minio.PutObjectOptions) (err error) {
+		body := withProgress(ctx, bytes.NewReader(q.Data))
+		info, err = b.client.PutObject(progressOf(ctx).watchSocket(ctx), b.name, b.prefix+q.Key, body,
+			int64(len(q.Data)), digest, "", options)
+		return err
+	}
+	var err error
+	if q.IfVersion == "" {
+		err = send(options)
+	} else {
+		err = b.client.IfMatch(ctx, b.prefix+q.Key, string(q.IfVersion), options, send)
+	}
 	switch {
 	case isMissing(err) && q.IfVersion != "":
 		return "", fmt.Errorf("%w: it does not exist", env.ErrConflict)
@@ -64,7 +74,8 @@ func (b *bucket) put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, 
 }
 
 func (b *bucket) get(ctx context.Context, q env.GetRequest) (env.Object, error) {
-	body, info, _, err := b.client.GetObject(ctx, b.name, b.prefix+q.Key, minio.GetObjectOptions{})
+	options := minio.GetObjectOptions{ServerSideEncryption: b.client.CustomerKey}
+	body, info, _, err := b.client.GetObject(ctx, b.name, b.prefix+q.Key, options)
 	if isMissing(err) {
 		return env.Object{}, env.ErrNotExist
 	} else if err != nil {
@@ -73,6 +84,9 @@ func (b *bucket) get(ctx context.Context, q env.GetRequest) (env.Object, error) 
 	defer body.Close()
 	if info.ETag == "" {
 		return env.Object{}, errNotS3
+	}
+	if info.VersionID != "" && info.VersionID != "null" {
+		b.versioned()
 	}
 	if info.Size < 0 { // a proxy has replaced Content-Length with chunks
 		data, err := readChunked(withProgress(ctx, body), q)
@@ -102,7 +116,7 @@ func readChunked(body io.Reader, q env.GetRequest) ([]byte, error) {
 
 func (b *bucket) list(ctx context.Context, q env.ListRequest) (page env.ObjectPage, err error) {
 	// ListObjectsV2 takes no context, so it gets a client whose transport adds one.
-	client, err := b.newClient(contextTransport{ctx, b.transport})
+	client, err := b.client.Through(contextTransport{ctx, b.transport})
 	if err != nil {
 		return page, classify(err)
 	}
@@ -167,7 +181,7 @@ func isFromS3(response minio.ErrorResponse) bool { return response.XMLName.Local
 
 // isMissing reports whether the server has stated that the bucket exists but the object does not.
 func isMissing(err error) bool {
-	response, _ := errors.AsType[minio.ErrorResponse](err)
+	response := s3client.Response(err)
 	return response.Code == minio.NoSuchKey && isFromS3(response)
 }
 
@@ -176,8 +190,9 @@ func classify(err error) error {
 	if response, ok := errors.AsType[minio.ErrorResponse](err); ok && response.StatusCode != 0 {
 		return classifyResponse(response)
 	}
-	if errors.As(err, new(*tls.CertificateVerificationError)) {
-		return fmt.Errorf("%w: %w; for a private CA, set %s", env.ErrDenied, err, config.RemoteS3CAFile)
+	if errors.As(err, new(*tls.CertificateVerificationError)) ||
+		errors.Is(err, s3client.ErrNeverMatches) {
+		return fmt.Errorf("%w: %w", env.ErrDenied, settingNames.Explain(err))
 	}
 	if sts, ok := errors.AsType[credentials.ErrorResponse](err); ok {
 		if sts.STSError.Type == "Sender" && sts.STSError.Code != "Throttling" {
@@ -189,7 +204,7 @@ func classify(err error) error {
 }
 
 func classifyResponse(response minio.ErrorResponse) error {
-	kind, remedy := env.ErrDenied, ""
+	kind, remedy := env.ErrDenied, settingNames.Remedy(response)
 	switch status, code := response.StatusCode, response.Code; {
 	case status == http.StatusPreconditionFailed:
 		return env.ErrConflict
@@ -198,32 +213,23 @@ func classifyResponse(response minio.ErrorResponse) error {
 	case code == "ConditionalRequestConflict", code == "OperationAborted":
 		// A concurrent request may still fail, so this does not show that the condition is false.
 		kind = env.ErrThrottled
-	case code == "SlowDown", code == "QuotaExceeded", code == "XMinioAdminBucketQuotaExceeded",
-		strings.Contains(code, "Throttl"), // such as KMS.ThrottlingException, which may have status 400
-		status == http.StatusTooManyRequests, status == http.StatusInsufficientStorage:
+	case code == "QuotaExceeded", code == "XMinioAdminBucketQuotaExceeded",
+		status == http.StatusInsufficientStorage:
+		kind, remedy = errFull, "add space, or raise the bucket's quota"
+	case code == "SlowDown", status == http.StatusTooManyRequests,
+		strings.Contains(code, "Throttl"): // such as KMS.ThrottlingException, which may have status 400
 		kind = env.ErrThrottled
-	case code == minio.NoSuchBucket:
-		remedy = "; create the bucket, or correct " + config.RemoteStorageURL
-	case status/100 == 3, code == minio.AuthorizationHeaderMalformed,
-		code == "IllegalLocationConstraintException":
-		remedy = fmt.Sprintf("; check %s and %s", config.RemoteS3Region, config.RemoteS3Endpoint)
-		if response.Region != "" {
-			remedy += fmt.Sprintf(" (the bucket is in %.63s)", response.Region)
-		}
 	case code == "InvalidObjectState":
 		kind = env.ErrArchived
-		remedy = "; restore the object from its archive class, and remove the rule that moved it there"
-	case code == "RequestTimeTooSkewed":
-		remedy = "; correct this machine's clock"
-	case status == http.StatusForbidden, status == http.StatusUnauthorized:
-		remedy = "; check that the credentials are valid and allow s3:GetObject, s3:PutObject," +
-			" s3:DeleteObject and s3:ListBucket"
 	case status == http.StatusNotImplemented:
-		remedy = "; the server must support conditional writes and the checksum in " +
-			config.RemoteS3Checksum
+		remedy = fmt.Sprintf("the server must support conditional writes, the checksum in %s and any "+
+			"encryption in %s", config.RemoteS3Checksum, EncryptionSetting)
 	case status < 300, status >= 500, status == http.StatusRequestTimeout, status == 499,
 		code == "RequestTimeout", code == "BadDigest", code == "IncompleteBody":
 		kind = env.ErrUnavailable // 499 is a proxy's status for a cancelled request
+	}
+	if remedy != "" {
+		remedy = "; " + remedy
 	}
 	if !isFromS3(response) {
 		return fmt.Errorf("%w: HTTP %d%s", kind, response.StatusCode, remedy)

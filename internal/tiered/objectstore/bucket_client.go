@@ -11,11 +11,10 @@ import (
 	"os"
 	"time"
 
-	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/s3utils"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/security/awsauth"
+	"odradek/internal/client/s3client"
 )
 
 const (
@@ -26,59 +25,62 @@ const (
 	idleTimeout = 15 * time.Second
 )
 
-func openBucket(at config.RemoteLocation, s config.RemoteS3) (*bucket, error) {
-	if err := s3utils.CheckValidBucketName(at.Bucket); err != nil {
-		return nil, fmt.Errorf("%s: %w", config.RemoteStorageURL, err)
-	}
-	region := cmp.Or(s.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), "us-east-1")
-	if err := awsauth.CheckRegion(region); err != nil {
-		return nil, fmt.Errorf("%s: %w", config.RemoteS3Region, err)
-	}
-	endpoint, err := awsauth.Endpoint(s.Endpoint, region)
+// The settings for server-side encryption.
+const (
+	EncryptionSetting  = "remote.storage.s3.ssea.name"
+	KMSKeySetting      = "remote.storage.s3.sse.kms.key.id"
+	CustomerKeySetting = "remote.storage.s3.sse.customer.key"
+	// CustomerKeyVariable sets CustomerKeySetting for a node or a command.
+	CustomerKeyVariable = "ODRADEK_REMOTE_STORAGE_S3_SSE_CUSTOMER_KEY"
+)
+
+var settingNames = s3client.Names{
+	Bucket:          config.RemoteStorageURL,
+	Region:          config.RemoteS3Region,
+	Endpoint:        config.RemoteS3Endpoint,
+	Authorities:     config.RemoteS3CAFile,
+	Source:          config.RemoteS3CredentialsSource,
+	AccessKeyID:     config.RemoteS3AccessKeyID,
+	SecretAccessKey: config.RemoteS3SecretAccessKey,
+	File:            config.RemoteS3CredentialsFile,
+	Profile:         config.RemoteS3Profile,
+	Instance:        config.RemoteS3CredentialsSource + "=instance",
+	Encryption:      EncryptionSetting,
+	KMSKeyID:        KMSKeySetting,
+	CustomerKey:     CustomerKeySetting + " ($" + CustomerKeyVariable + ")",
+	Environment:     "the environment",
+	Permissions:     "s3:GetObject and s3:ListBucket, and for writes s3:PutObject and s3:DeleteObject",
+}
+
+func openBucket(at config.RemoteLocation, s config.RemoteS3, versioned func()) (*bucket, error) {
+	transport, err := newTransport(s.CAFile)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", config.RemoteS3Endpoint, err)
+		return nil, err
 	}
-	auth := credentialOptions(s, region)
-	if setting, reason := auth.Conflict(); setting != "" {
-		return nil, fmt.Errorf("%s: %s", setting, reason)
+	client, err := s3client.New(clientConfig(at.Bucket, s),
+		s3client.Access{Transport: transport, ReadFile: os.ReadFile})
+	if err != nil {
+		return nil, err
 	}
-	// MaxRetries counts attempts. A retry would turn a conditional write whose response was lost
-	// into a conflict.
-	b := &bucket{name: at.Bucket, host: endpoint.Host,
-		useMD5: s.Checksum == "md5" || s.Checksum == "" && !s3utils.IsAmazonEndpoint(*endpoint),
-		options: minio.Options{Secure: endpoint.Scheme == "https", Region: region, MaxRetries: 1,
-			BucketLookup: minio.BucketLookupPath}}
+	b := &bucket{name: at.Bucket, transport: transport, client: client, versioned: versioned}
+	onAWS := s3utils.IsAmazonEndpoint(*client.EndpointURL())
+	b.useMD5 = s.Checksum == "md5" || (s.Checksum == "" && !onAWS)
 	if at.Prefix != "" {
 		b.prefix = at.Prefix + "/"
 	}
-	if s.VirtualHosts {
-		b.options.BucketLookup = minio.BucketLookupDNS
-	}
-	if b.transport, err = newTransport(s.CAFile); err != nil {
-		return nil, err
-	}
-	b.options.Creds, err = auth.Credentials(
-		awsauth.Access{Transport: b.transport, ReadFile: os.ReadFile})
-	if err != nil {
-		return nil, err
-	}
-	b.client, err = b.newClient(b.transport)
-	return b, err
+	return b, nil
 }
 
-func (b *bucket) newClient(transport http.RoundTripper) (*minio.Core, error) {
-	options := b.options
-	options.Transport = transport
-	client, err := minio.NewCore(b.host, &options)
-	if err == nil {
-		client.SetS3EnableDualstack(false) // dual-stack would change the configured host
-	}
-	return client, err
-}
-
-func credentialOptions(s config.RemoteS3, region string) awsauth.Options {
-	return awsauth.Options{
-		Source:          awsauth.Source(s.CredentialsSource),
+// clientConfig allows no retries, which would turn a conditional write whose response was lost into
+// a conflict.
+func clientConfig(bucket string, s config.RemoteS3) s3client.Config {
+	region := cmp.Or(s.Region, os.Getenv("AWS_REGION"), os.Getenv("AWS_DEFAULT_REGION"), "us-east-1")
+	return s3client.Config{
+		Bucket:          bucket,
+		Region:          region,
+		Endpoint:        s.Endpoint,
+		VirtualHosts:    s.VirtualHosts,
+		Source:          s3client.Source(s.CredentialsSource),
 		AccessKeyID:     s.AccessKeyID,
 		SecretAccessKey: s.SecretAccessKey,
 		SessionToken:    s.SessionToken,
@@ -88,11 +90,10 @@ func credentialOptions(s config.RemoteS3, region string) awsauth.Options {
 		RoleARN:         s.RoleARN,
 		RoleSessionName: "odradek",
 		RoleExternalID:  s.RoleExternalID,
-		STSRegion:       region,
-		Names: awsauth.Names{Source: config.RemoteS3CredentialsSource,
-			AccessKeyID: config.RemoteS3AccessKeyID, SecretAccessKey: config.RemoteS3SecretAccessKey,
-			File: config.RemoteS3CredentialsFile, Profile: config.RemoteS3Profile,
-			Instance: config.RemoteS3CredentialsSource + "=instance", Environment: "the environment"},
+		Encryption:      s.Encryption,
+		KMSKeyID:        s.KMSKeyID,
+		CustomerKey:     s.CustomerKey,
+		Names:           settingNames,
 	}
 }
 

@@ -12,16 +12,16 @@ import (
 	"github.com/minio/minio-go/v7"
 
 	"odradek/core/env"
+	"odradek/internal/client/s3client"
 )
 
 func (b *bucket) getRange(ctx context.Context, q env.RangeRequest) (env.ObjectRange, error) {
 	q.Length = min(q.Length, math.MaxInt64-q.Offset)
-	options := minio.GetObjectOptions{}
+	options := minio.GetObjectOptions{ServerSideEncryption: b.client.CustomerKey}
 	options.Set("Range", fmt.Sprintf("bytes=%d-%d", q.Offset, q.Offset+q.Length-1))
 	body, info, header, err := b.client.GetObject(ctx, b.name, b.prefix+q.Key, options)
-	response, _ := errors.AsType[minio.ErrorResponse](err)
 	switch {
-	case response.StatusCode == http.StatusRequestedRangeNotSatisfiable:
+	case s3client.Response(err).StatusCode == http.StatusRequestedRangeNotSatisfiable:
 		return env.ObjectRange{Size: q.Offset}, nil
 	case isMissing(err):
 		return env.ObjectRange{}, env.ErrNotExist

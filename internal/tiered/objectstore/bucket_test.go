@@ -18,7 +18,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/security/awsauth"
+	"odradek/internal/client/s3client"
 	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
@@ -41,14 +41,17 @@ func TestResponsesAreClassifiedAndNotRetried(t *testing.T) {
 		{"swap", 412, "PreconditionFailed", env.ErrConflict, ""},
 		{"swap", 409, "ConditionalRequestConflict", env.ErrThrottled, ""},
 		{"put get", 403, "SignatureDoesNotMatch", env.ErrDenied, "credentials are valid"},
-		{"get", 400, "ExpiredToken", env.ErrDenied, "ExpiredToken"},
+		{"get", 400, "ExpiredToken", env.ErrDenied, "renew the temporary keys"},
 		{"get", 301, "PermanentRedirect", env.ErrDenied, "the bucket is in north"},
 		{"put", 307, "TemporaryRedirect", env.ErrDenied, "s3.region"},
 		{"get", 403, "InvalidObjectState", env.ErrArchived, "archive class"},
 		{"put get", 400, "KMS.ThrottlingException", env.ErrThrottled, ""},
 		{"swap", 501, "NotImplemented", env.ErrDenied, "conditional writes"},
 		{"put get", 503, "SlowDown", env.ErrThrottled, ""},
-		{"put", 507, "XMinioStorageFull", env.ErrThrottled, ""},
+		{"put", 507, "XMinioStorageFull", errFull, "add space"},
+		{"put", 403, "QuotaExceeded", errFull, "quota"},
+		{"put", 403, "AccessDenied", env.ErrDenied, EncryptionSetting},
+		{"put", 400, "KMS.NotFoundException", env.ErrDenied, KMSKeySetting},
 		{"put delete", 503, "", env.ErrUnavailable, "HTTP 503"},
 		{"swap list", 500, "InternalError", env.ErrUnavailable, ""},
 		{"put", 400, "BadDigest", env.ErrUnavailable, ""},
@@ -56,8 +59,10 @@ func TestResponsesAreClassifiedAndNotRetried(t *testing.T) {
 		t.Run(fmt.Sprint(c.status, c.code), func(t *testing.T) {
 			t.Parallel() // the client pauses after an error that it would retry
 			var requests atomic.Int32
-			s := open(t, serve(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-				requests.Add(1)
+			s := open(t, serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.Method != http.MethodHead { // the first conflict is checked
+					requests.Add(1)
+				}
 				w.Header().Set("X-Amz-Bucket-Region", "north")
 				if w.WriteHeader(c.status); c.code == "" {
 					fmt.Fprint(w, "<html></html>")
@@ -206,7 +211,7 @@ func TestInvalidSettings(t *testing.T) {
 		"s3.access.key.id: is required":       {SecretAccessKey: "hidden"},
 		"s3.credentials.file: is required":    {Profile: "a"},
 		"s3.credentials.file: open":           {CredentialsFile: t.TempDir() + "/missing"},
-		"needs " + awsauth.TokenVariable:      {CredentialsSource: "web"},
+		"needs " + s3client.TokenVariable:     {CredentialsSource: "web"},
 		"has no certificate":                  {CAFile: "doc.go"},
 		"set only one of":                     {CredentialsSource: "instance", CredentialsFile: "a"},
 	} {
@@ -229,7 +234,7 @@ func TestRejectedWebIdentityIsDenied(t *testing.T) {
 	}))
 	settings.S3 = config.RemoteS3{Endpoint: settings.S3.Endpoint}
 	t.Setenv("AWS_ENDPOINT_URL_STS", settings.S3.Endpoint)
-	t.Setenv(awsauth.TokenVariable, "doc.go")
+	t.Setenv(s3client.TokenVariable, "doc.go")
 	s := open(t, settings)
 	if requests.Load() != 0 {
 		t.Error("Open made a request")
@@ -283,9 +288,9 @@ func TestSeaweedFSErrors(t *testing.T) {
 	settings := settingsOf(server)
 	s := open(t, settings)
 	b := s.backend.(*bucket)
-	client, err := b.newClient(corruptingTransport{b.transport})
+	client, err := b.client.Through(corruptingTransport{b.transport})
 	suite.NoError(t, err)
-	b.client = client
+	b.client.Core = client
 	expect(t, do(t, s, "put"), env.ErrUnavailable, "BadDigest")
 	expect(t, do(t, open(t, settings), "get"), env.ErrNotExist, "")
 }

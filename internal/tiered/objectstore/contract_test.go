@@ -103,6 +103,8 @@ func doKey(t *testing.T, s *Store, verb, key string) error {
 		switch verb {
 		case "get":
 			_, err = c.Get(t, env.GetRequest{Key: key, BytesMax: 10, Deadline: kafka.Never})
+		case "range":
+			_, err = c.GetRange(t, env.RangeRequest{Key: key, Length: 1, Deadline: kafka.Never})
 		case "list":
 			prefix := key[:strings.LastIndex(key, "/")+1]
 			_, err = c.List(t, env.ListRequest{Prefix: prefix, Limit: 10, Deadline: kafka.Never})
@@ -118,4 +120,4 @@ func doKey(t *testing.T, s *Store, verb, key string) error {
 	})
 }
 
-var verbs = []string{"put", "swap", "get", "list", "delete"}
+var verbs = []string{"put", "swap", "get", "range", "list", "delete"}

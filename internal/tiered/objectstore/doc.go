@@ -4,8 +4,9 @@
 // loop, and Run provides a loop for programs that have no shard. Each request runs on its own
 // goroutine and completes as an event of the loop.
 //
-// What it must never do: retry a request, make a request in Open, wait for a request in Close, or
-// report an error other than env.ErrUnavailable for a write that may have taken effect.
+// What it must never do: repeat a request that may have taken effect, make a request in Open, wait
+// for a request in Close, or report an error other than env.ErrUnavailable for a write that may
+// have taken effect.
 //
 // Invariants: a call returns by its deadline or idle timeout even if the request hangs. The number
 // of requests that access the store, including abandoned ones, is limited.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -21,13 +22,20 @@ const listLimitMax = 1000
 // backend makes blocking requests with valid keys. It ignores their Deadline fields, and its errors
 // wrap those of env.ObjectStore.
 type backend interface {
+	reader
 	put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, error)
+	delete(ctx context.Context, key string) error
+}
+
+// reader is the part of a backend that changes nothing.
+type reader interface {
 	get(ctx context.Context, q env.GetRequest) (env.Object, error)
 	getRange(ctx context.Context, q env.RangeRequest) (env.ObjectRange, error)
 	list(ctx context.Context, q env.ListRequest) (env.ObjectPage, error)
-	delete(ctx context.Context, key string) error
 	close()
 }
+
+var errFull = fmt.Errorf("%w: %w", env.ErrThrottled, env.ErrNoSpace)
 
 // Store is a bucket or a directory. It is safe for concurrent use.
 type Store struct {
@@ -37,7 +45,8 @@ type Store struct {
 	// limited number of threads.
 	slots chan struct{}
 	// steps counts the progress of all requests.
-	steps atomic.Int64
+	steps     atomic.Int64
+	versioned func()
 }
 
 // Open returns the store at settings.URL. It reads local credentials and certificates, but does not
@@ -47,19 +56,34 @@ func Open(settings config.RemoteStorage) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("invalid %s: %w", config.RemoteStorageURL, err)
 	}
-	s := &Store{url: strings.TrimSuffix(settings.URL, "/")}
-	if at.Directory != "" {
-		s.slots = make(chan struct{}, directoryRequestsMax)
-		s.backend, err = openDirectory(at.Directory)
-	} else {
-		s.slots = make(chan struct{}, bucketRequestsMax)
-		s.backend, err = openBucket(at, settings.S3)
-	}
-	if err != nil {
+	s := &Store{url: strings.TrimSuffix(settings.URL, "/"), versioned: func() {},
+		slots: make(chan struct{}, bucketRequestsMax)}
+	if s.backend, err = s.openBackend(at, settings.S3); err != nil {
 		return nil, fmt.Errorf("open %s: %w", s.url, err)
 	}
 	return s, nil
 }
+
+// openBackend opens a location. A directory lowers the store's limit on requests.
+func (s *Store) openBackend(at config.RemoteLocation, settings config.RemoteS3) (backend, error) {
+	if at.Directory == "" {
+		return openBucket(at, settings, func() { s.versioned() })
+	}
+	s.slots = make(chan struct{}, directoryRequestsMax)
+	return openDirectory(at.Directory)
+}
+
+// The warning about a versioned bucket.
+const (
+	VersionedWarning = "the bucket keeps versions, so deleted records and replaced manifests stay " +
+		"stored and billed"
+	VersionedRemedy = "unless it has one, add a lifecycle rule that expires noncurrent versions and " +
+		"delete markers"
+)
+
+// OnVersioned calls report once, on any goroutine, if an object that is read has a version ID. That
+// needs no permission on the bucket's configuration. Call it before the first request.
+func (s *Store) OnVersioned(report func()) { s.versioned = sync.OnceFunc(report) }
 
 // closeTimeout bounds the wait of Close, because a file system may hang.
 const closeTimeout = 2 * time.Second

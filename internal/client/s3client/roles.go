@@ -1,4 +1,4 @@
-package awsauth
+package s3client
 
 import (
 	"cmp"
@@ -10,8 +10,10 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 )
 
-func (o Options) stsEndpoint() string {
-	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), awsEndpoint("sts", o.STSRegion))
+func (o Config) stsRegion() string { return cmp.Or(o.STSRegion, o.Region) }
+
+func (o Config) stsEndpoint() string {
+	return cmp.Or(os.Getenv("AWS_ENDPOINT_URL_STS"), awsEndpoint("sts", o.stsRegion()))
 }
 
 // assumedRole assumes a role with base credentials that may themselves expire.
@@ -20,12 +22,12 @@ type assumedRole struct {
 	base *credentials.Credentials
 }
 
-func (o Options) assumeRole(
+func (o Config) assumeRole(
 	client *http.Client, base *credentials.Credentials,
 ) *credentials.Credentials {
 	return credentials.New(&assumedRole{base: base, STSAssumeRole: credentials.STSAssumeRole{
 		Client: client, STSEndpoint: o.stsEndpoint(), Options: credentials.STSAssumeRoleOptions{
-			Location:        o.STSRegion,
+			Location:        o.stsRegion(),
 			RoleARN:         o.RoleARN,
 			RoleSessionName: o.RoleSessionName,
 			ExternalID:      o.RoleExternalID,
@@ -46,7 +48,7 @@ func (r *assumedRole) RetrieveWithCredContext(cc *credentials.CredContext) (
 }
 
 // webIdentity exchanges the token that the environment names, as in a pod on EKS.
-func (o Options) webIdentity(client *http.Client, tokenFile string) *credentials.Credentials {
+func (o Config) webIdentity(client *http.Client, tokenFile string) *credentials.Credentials {
 	return credentials.New(&credentials.STSWebIdentity{
 		Client: client, STSEndpoint: o.stsEndpoint(), RoleARN: os.Getenv("AWS_ROLE_ARN"),
 		GetWebIDTokenExpiry: func() (*credentials.WebIdentityToken, error) {

@@ -1,4 +1,4 @@
-package awsauth
+package s3client
 
 import (
 	"cmp"
@@ -18,8 +18,8 @@ func CheckRegion(region string) error {
 	return nil
 }
 
-// Endpoint parses the address of an S3 server. An empty address means that of AWS in the region.
-func Endpoint(address, region string) (*url.URL, error) {
+// parseEndpoint parses the address of an S3 server. An empty one means that of AWS in the region.
+func parseEndpoint(address, region string) (*url.URL, error) {
 	u, err := url.Parse(cmp.Or(address, awsEndpoint("s3", region)))
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" ||
 		strings.TrimSuffix(u.String(), "/") != u.Scheme+"://"+u.Host {

@@ -1,10 +1,9 @@
-package awsauth
+package s3client
 
 import (
 	"cmp"
 	"fmt"
 	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,7 +18,7 @@ const TokenVariable = "AWS_WEB_IDENTITY_TOKEN_FILE"
 // requestTimeout limits a request for credentials.
 const requestTimeout = time.Minute
 
-// Source selects the credentials when Options has no access key, file or Instance.
+// Source selects the credentials when Config has no access key, file or Instance.
 type Source string
 
 // Any other Source means the keys in the environment or, if it has none, its web identity.
@@ -30,38 +29,9 @@ const (
 	Anonymous   Source = "none"
 )
 
-// Options are the settings that select credentials.
-type Options struct {
-	Source                                     Source
-	AccessKeyID, SecretAccessKey, SessionToken string
-	File, Profile                              string
-	// Instance selects the role of the instance, container or pod.
-	Instance bool
-	// RoleARN, if set, is assumed with the selected credentials.
-	RoleARN, RoleSessionName, RoleExternalID string
-	// STSRegion is the region of the endpoint for roles and web identities.
-	STSRegion string
-	Names     Names
-}
-
-// Names are the caller's names for its settings and its environment, for error messages.
-type Names struct {
-	Source, AccessKeyID, SecretAccessKey, File, Profile, Instance string
-	Environment                                                   string
-}
-
-// Access is how credentials are read and requested.
-type Access struct {
-	// Transport must have a Proxy function.
-	Transport *http.Transport
-	ReadFile  func(path string) ([]byte, error)
-	// CheckURL, if set, may reject a request that bypasses Transport.Proxy.
-	CheckURL func(*url.URL) error
-}
-
-// Conflict returns the name of a setting that is missing or conflicts with another, and the reason.
+// conflict returns the name of a setting that is missing or conflicts with another, and the reason.
 // Both are empty if the options are valid.
-func (o Options) Conflict() (setting, reason string) {
+func (o Config) conflict() (setting, reason string) {
 	static, file, names := o.AccessKeyID != "", o.File != "", o.Names
 	switch {
 	case static && o.SecretAccessKey == "":
@@ -77,8 +47,8 @@ func (o Options) Conflict() (setting, reason string) {
 	return "", ""
 }
 
-// Credentials returns the credentials of the one source that o selects. It makes no request.
-func (o Options) Credentials(access Access) (base *credentials.Credentials, err error) {
+// credentials returns the credentials of the one source that o selects. It makes no request.
+func (o Config) credentials(access Access) (base *credentials.Credentials, err error) {
 	client := &http.Client{Transport: access.Transport, Timeout: requestTimeout}
 	switch token := os.Getenv(TokenVariable); {
 	case o.Instance:
@@ -93,7 +63,9 @@ func (o Options) Credentials(access Access) (base *credentials.Credentials, err 
 		o.Source != Keys && token != "" && os.Getenv("AWS_ACCESS_KEY_ID") == "":
 		base = o.webIdentity(client, token)
 	default:
-		base, err = o.staticKeys(o.Names.Environment, os.Getenv)
+		var keys credentials.Value
+		keys, err = o.lookUpKeys(o.Names.Environment, os.Getenv)
+		base = credentials.New(&credentials.Static{Value: keys})
 	}
 	if err != nil || o.RoleARN == "" {
 		return base, err
@@ -101,31 +73,34 @@ func (o Options) Credentials(access Access) (base *credentials.Credentials, err 
 	return o.assumeRole(client, base), nil
 }
 
-func (o Options) fileKeys(access Access) (*credentials.Credentials, error) {
+func (o Config) fileKeys(access Access) (*credentials.Credentials, error) {
 	path, name := o.File, cmp.Or(o.Profile, "default")
 	if path == "" {
 		path = cmp.Or(os.Getenv("AWS_SHARED_CREDENTIALS_FILE"),
 			filepath.Join(os.Getenv("HOME"), ".aws", "credentials"))
 		name = cmp.Or(o.Profile, os.Getenv("AWS_PROFILE"), name)
 	}
-	contents, err := access.ReadFile(path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", o.Names.File, err)
+	read := func() (credentials.Value, error) {
+		contents, err := access.ReadFile(path)
+		if err != nil {
+			return credentials.Value{}, fmt.Errorf("%s: %w", o.Names.File, err)
+		}
+		profile := readProfile(string(contents), name)
+		return o.lookUpKeys(fmt.Sprintf("profile %q of %s", name, path),
+			func(key string) string { return profile[key] })
 	}
-	profile := readProfile(string(contents), name)
-	return o.staticKeys(fmt.Sprintf("profile %q of %s", name, path),
-		func(key string) string { return profile[key] })
+	keys, err := read()
+	return credentials.New(&rotatingKeys{read: read, keys: keys}), err
 }
 
-func (o Options) staticKeys(
-	source string, lookup func(string) string,
-) (*credentials.Credentials, error) {
+func (o Config) lookUpKeys(source string, lookup func(string) string) (credentials.Value, error) {
 	id, secret := lookup("AWS_ACCESS_KEY_ID"), lookup("AWS_SECRET_ACCESS_KEY")
 	if id == "" || secret == "" {
-		return nil, fmt.Errorf("%s lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY; add them, or set "+
-			"%s, %s or %s", source, o.Names.AccessKeyID, o.Names.File, o.Names.Instance)
+		return credentials.Value{}, fmt.Errorf("%s lacks AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY; "+
+			"add them, or set %s, %s or %s", source, o.Names.AccessKeyID, o.Names.File, o.Names.Instance)
 	}
-	return credentials.NewStaticV4(id, secret, lookup("AWS_SESSION_TOKEN")), nil
+	return credentials.Value{AccessKeyID: id, SecretAccessKey: secret,
+		SessionToken: lookup("AWS_SESSION_TOKEN"), SignerType: credentials.SignatureV4}, nil
 }
 
 // readProfile returns one section of a credentials file, with its keys in upper case. It replaces
