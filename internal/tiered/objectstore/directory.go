@@ -92,7 +92,7 @@ func (d *directory) read(key string, consume func(file *os.File, size int64) err
 	if errors.Is(err, fs.ErrNotExist) {
 		return env.ErrNotExist
 	}
-	return classifyFile(err)
+	return d.classify(err)
 }
 
 func (d *directory) readFile(key string, consume func(file *os.File, size int64) error) error {
@@ -147,7 +147,7 @@ func (d *directory) list(ctx context.Context, q env.ListRequest) (page env.Objec
 		page.Entries, err = d.walk(ctx, q, nil)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return page, classifyFile(err)
+		return page, d.classify(err)
 	}
 	if len(page.Entries) > q.Limit {
 		page.Entries, page.Next = page.Entries[:q.Limit], page.Entries[q.Limit-1].Key
@@ -219,7 +219,7 @@ func classifyFile(err error) error {
 	case err == nil, is(env.ErrConflict, env.ErrDenied, env.ErrTooLarge, env.ErrUnavailable):
 		return err
 	case is(syscall.ENOSPC, syscall.EDQUOT):
-		return fmt.Errorf("%w: %w", env.ErrThrottled, err)
+		return fmt.Errorf("%w: %w", errFull, err)
 	case is(fs.ErrPermission, syscall.EROFS, syscall.ENOTDIR):
 		return fmt.Errorf("%w: %w; set %s to a writable directory on a persistent volume",
 			env.ErrDenied, err, config.RemoteStorageURL)

@@ -121,7 +121,7 @@ func TestHeldLockBlocksOnlyWrites(t *testing.T) {
 
 func TestFullDiskIsThrottled(t *testing.T) {
 	err := classifyFile(&fs.PathError{Op: "write", Path: "a", Err: syscall.ENOSPC})
-	expect(t, err, env.ErrThrottled, "no space left")
+	expect(t, err, errFull, "no space left")
 }
 
 // The test runs itself in child processes, which increment one counter.

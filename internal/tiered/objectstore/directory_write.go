@@ -32,7 +32,7 @@ const (
 
 func (d *directory) put(ctx context.Context, q env.PutRequest) (env.ObjectVersion, error) {
 	if err := d.write(ctx, q); err != nil {
-		return "", classifyFile(err)
+		return "", d.classify(err)
 	}
 	return versionOf(xxh3.Hash128(q.Data)), nil
 }
@@ -51,22 +51,23 @@ func (d *directory) write(ctx context.Context, q env.PutRequest) error {
 		return err
 	}
 	defer root.Close()
+	owned := withOwner(root)
 	if _, err := root.Lstat(temporaryDirectory); err != nil {
-		if err := d.prepare(root, temporaryDirectory); err != nil {
+		if err := d.prepare(owned, temporaryDirectory); err != nil {
 			return err
 		}
 	}
 	d.sweep(root)
 	temporary := path.Join(temporaryDirectory, rand.Text())
 	defer root.Remove(temporary) // fails after the rename
-	if err := writeFile(ctx, root, temporary, q.Data); err != nil {
+	if err := writeFile(ctx, owned, temporary, q.Data); err != nil {
 		return err
 	}
-	return d.change(ctx, root, func() (*os.File, error) {
+	return d.change(ctx, owned, func() (*os.File, error) {
 		if err := checkCondition(root, q); err != nil {
 			return nil, err
 		}
-		if err := d.prepare(root, path.Dir(q.Key)); err != nil {
+		if err := d.prepare(owned, path.Dir(q.Key)); err != nil {
 			return nil, err
 		}
 		parent, err := root.Open(path.Dir(q.Key))
@@ -80,14 +81,14 @@ func (d *directory) write(ctx context.Context, q env.PutRequest) error {
 func (d *directory) delete(ctx context.Context, key string) error {
 	root, err := d.openRoot()
 	if err != nil {
-		return classifyFile(ignoreMissing(err))
+		return d.classify(ignoreMissing(err))
 	}
 	defer root.Close()
 	d.sweep(root)
 	if info, err := root.Lstat(key); err != nil || info.IsDir() {
-		return classifyFile(ignoreMissing(err))
+		return d.classify(ignoreMissing(err))
 	}
-	return classifyFile(ignoreMissing(d.change(ctx, root, func() (*os.File, error) {
+	return d.classify(ignoreMissing(d.change(ctx, withOwner(root), func() (*os.File, error) {
 		parent, err := root.Open(path.Dir(key))
 		if err == nil {
 			err = root.Remove(key)
@@ -102,7 +103,7 @@ func (d *directory) delete(ctx context.Context, key string) error {
 // change calls apply under the lock. apply returns the directory that it has changed, which change
 // syncs after releasing the lock, and closes.
 func (d *directory) change(
-	ctx context.Context, root *os.Root, apply func() (*os.File, error),
+	ctx context.Context, root ownedRoot, apply func() (*os.File, error),
 ) error {
 	lock, err := acquire(ctx, root)
 	if err != nil {
@@ -122,10 +123,13 @@ func (d *directory) change(
 	return nil
 }
 
-func acquire(ctx context.Context, root *os.Root) (*os.File, error) {
+func acquire(ctx context.Context, root ownedRoot) (*os.File, error) {
 	lock, err := root.OpenFile(lockName, os.O_RDWR|os.O_CREATE, fileMode)
 	if err != nil {
 		return nil, err
+	}
+	if err := root.handOver(lockName); err != nil {
+		return nil, errors.Join(err, lock.Close())
 	}
 	for wait := lockPollMin; ctx.Err() == nil; wait = min(2*wait, lockPollMax) {
 		switch err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err {
@@ -166,7 +170,7 @@ func checkCondition(root *os.Root, q env.PutRequest) error {
 
 // prepare creates dir if it is missing, and makes its name durable. An empty directory may be one
 // whose creator crashed before that.
-func (d *directory) prepare(root *os.Root, dir string) error {
+func (d *directory) prepare(root ownedRoot, dir string) error {
 	file, err := root.Open(dir)
 	if err == nil {
 		_, err = file.Readdirnames(1)
@@ -182,13 +186,19 @@ func (d *directory) prepare(root *os.Root, dir string) error {
 	} else if !errors.Is(err, io.EOF) {
 		return err
 	}
+	if err := root.handOver(dir); err != nil {
+		return err
+	}
 	return syncDirectory(os.Open(filepath.Dir(filepath.Join(d.path, dir))))
 }
 
-func writeFile(ctx context.Context, root *os.Root, name string, data []byte) error {
+func writeFile(ctx context.Context, root ownedRoot, name string, data []byte) error {
 	file, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode)
 	if err != nil {
 		return err
+	}
+	if err := root.handOver(name); err != nil {
+		return errors.Join(err, file.Close())
 	}
 	return errors.Join(writeSynced(ctx, file, data), file.Close())
 }
