@@ -29,6 +29,8 @@ var (
 		// This is no problem, so that an outage of the store does not stop a rolling restart.
 		{dirstate.RemoteStorageFailing, RemoteStorageFailing, "cannot upload or read some records " +
 			"in remote storage; its log has the cause and the remedy"},
+		{dirstate.LossWindowExceeded, LossWindowExceeded, "has records that are not uploaded after " +
+			"remote.storage.loss.window.ms"},
 	}
 )
 
@@ -36,6 +38,10 @@ var (
 func (h *Health) Warnings() (all []Problem) {
 	for _, id := range h.BrokerIDs() {
 		all = append(all, h.Brokers[id].matching(id, warningConditions)...)
+	}
+	if h.restoring {
+		all = append(all, Problem{Kind: RestoreUnfinished, Node: -1, Summary: "a restore has not " +
+			"finished, so connectors, stream applications and schema registries wait"})
 	}
 	if q := h.Quorum.State; q != nil &&
 		dirstate.ReadConditions(&q.UnknownTags)&dirstate.RemoteStorageFailing != 0 {

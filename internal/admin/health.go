@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/storage/dirstate"
 )
 
@@ -28,6 +29,9 @@ type Health struct {
 	Quorum QuorumProbe
 	// Metadata is the source of the counts.
 	Metadata *kadm.Metadata
+
+	// restoring is set during a restore of the whole cluster.
+	restoring bool
 }
 
 // BrokerHealth is the state of one broker.
@@ -49,7 +53,7 @@ type BrokerHealth struct {
 	FailedDirs []string
 	// Dirs is empty if the caller may not describe the cluster.
 	Dirs []LogDir
-	// Logs holds the partitions that the broker serves as leader, as of Sampled. Only Survey sets it.
+	// Logs holds the partitions that the broker serves as leader, as of Sampled. See SampleLogs.
 	Logs    map[PartitionID]LogExtent
 	Sampled time.Time
 
@@ -73,11 +77,24 @@ func ReadHealth(ctx context.Context, broker kmsg.Requestor) (*Health, error) {
 		return nil, err
 	}
 	h := HealthOf(metadata)
+	h.restoring = isRestoring(ctx, broker)
 	for _, registered := range RegisteredBrokers(ctx, broker) {
 		b := h.broker(registered.NodeID)
 		b.Endpoint = cmp.Or(b.Endpoint, &registered)
 	}
 	return h, nil
+}
+
+// isRestoring is false after an error, which the probes then report.
+func isRestoring(ctx context.Context, broker kmsg.Requestor) bool {
+	q := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
+	ancestry.Request(q)
+	response, err := q.RequestWith(ctx, broker)
+	if err != nil {
+		return false
+	}
+	report, err := ancestry.Read(response, nil)
+	return err == nil && report.Unfinished
 }
 
 // HealthOf summarizes metadata without sending a request.
@@ -147,6 +164,8 @@ const (
 	CorruptReplicas
 	StrayLogs
 	RemoteStorageFailing
+	LossWindowExceeded
+	RestoreUnfinished
 )
 
 func problemf(format string, args ...any) Problem {

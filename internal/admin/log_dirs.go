@@ -102,7 +102,7 @@ func (d *LogDirs) add(broker int32, response *kmsg.DescribeLogDirsResponse) erro
 				dir.Topics[t.Topic][p.Partition] = kadm.DescribedLogDirPartition{Broker: broker,
 					Dir: r.Dir, Topic: t.Topic, Partition: p.Partition, Size: p.Size,
 					OffsetLag: p.OffsetLag, IsFuture: p.IsFuture}
-				if tiers := dirstate.ReadTiers(&p.UnknownTags); tiers != nil {
+				if tiers := dirstate.ReadTiers(&p.UnknownTags); tiers.IsTiered() {
 					d.tiers[replicaID{PartitionID{t.Topic, p.Partition}, broker}] = tiers
 				}
 			}

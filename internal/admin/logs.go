@@ -29,6 +29,20 @@ type LogExtent struct {
 	Start, End, Bytes int64
 	// Tiers is nil unless the partition is tiered.
 	Tiers *dirstate.Tiers
+	// Exposure is nil unless the partition is tiered or backed up, and its leader reports it.
+	Exposure *dirstate.Exposure
+}
+
+// setSizes reads the leader's entry in a DescribeLogDirs response.
+func (l *LogExtent) setSizes(local int64, tags *kmsg.Tags) {
+	l.Bytes = local
+	tiers := dirstate.ReadTiers(tags)
+	if tiers != nil {
+		l.Exposure = tiers.Exposure
+	}
+	if tiers.IsTiered() {
+		l.Tiers = tiers
+	}
 }
 
 func unknownExtent() *LogExtent { return &LogExtent{Start: -1, End: -1, Bytes: -1} }
@@ -128,7 +142,7 @@ func (l *LogExtents) query(ctx context.Context, broker kmsg.Requestor, id int32,
 	}
 	for key, replica := range currentReplicas(dirs) {
 		if log := l.logs[key]; log != nil {
-			log.Bytes, log.Tiers = replica.Size, dirstate.ReadTiers(&replica.UnknownTags)
+			log.setSizes(replica.Size, &replica.UnknownTags)
 		}
 	}
 }

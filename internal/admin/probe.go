@@ -116,7 +116,7 @@ func (b *BrokerHealth) probeDirs(ctx context.Context, broker kmsg.Requestor) err
 	}
 	for id, replica := range currentReplicas(response) {
 		if log, leads := b.Logs[id]; leads {
-			log.Bytes, log.Tiers = replica.Size, dirstate.ReadTiers(&replica.UnknownTags)
+			log.setSizes(replica.Size, &replica.UnknownTags)
 			b.Logs[id] = log
 		}
 	}

@@ -33,7 +33,8 @@ For each broker, the table counts:
   BEHIND      replicas that are not in the ISR
   LEADERLESS  replicas of offline partitions
   ALONE       partitions whose ISR is only this broker; they go offline if it fails
-On a terminal, a summary of the partitions and controllers follows.
+On a terminal, a summary of the partitions and controllers follows. A cluster that uses an object
+store also shows what the loss of all disks would cost.
 
 Every broker is contacted and must respond within 3 seconds, or within --timeout if set. The exit
 status is 1 if:
@@ -75,6 +76,7 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 	if command.Flags().Changed("timeout") {
 		timeout = k.Timeout
 	}
+	h.SampleLogs()
 	if h.Probe(command.Context(), client, timeout); command.Context().Err() != nil {
 		return clierr.ErrInterrupted
 	}
@@ -95,6 +97,11 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 	}
 	if q := h.Quorum.State; terminal && q != nil && (len(h.Brokers) > 1 || len(q.CurrentVoters) != 1) {
 		fmt.Fprintln(c.Out, quorumSummary(q))
+	}
+	if all := h.Exposures(); all.UsesStore() && terminal {
+		fmt.Fprintln(c.Out, console.Escape(all.Summary()))
+	} else if all.UsesStore() {
+		fmt.Fprintln(c.Err, "odradek: note: "+all.Summary())
 	}
 	if h.Quorum == (admin.QuorumProbe{}) {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")

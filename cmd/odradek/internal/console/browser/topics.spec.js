@@ -113,4 +113,17 @@ test.describe("with tiered storage", () => {
     await page.getByTitle("Show the first record").click();
     await expect(page.getByText("offloaded")).toBeVisible();
   });
+
+  test("shows what the loss of all disks would cost", async ({ page, cluster }) => {
+    const tiered = unique("trickle");
+    const local = unique("local");
+    await cluster.run(["topics", "create", tiered, "-c", "remote.storage.enable=true"]);
+    await cluster.run(["topics", "create", local]);
+    await cluster.run(["produce", tiered], { input: "a\nb\n" });
+    await page.goto("/");
+    await reloadUntil(page, page.getByText(/would lose up to 2 records .* without a backup/));
+    await page.getByRole("link", { name: "Show the backup" }).click();
+    await expect(page.getByRole("row", { name: `${tiered} tiered 2` })).toBeVisible();
+    await expect(page.getByRole("row", { name: `${local} none all` })).toBeVisible();
+  });
 });

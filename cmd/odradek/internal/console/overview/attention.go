@@ -35,8 +35,11 @@ var remedies = map[admin.ProblemKind]string{
 		"needed.",
 	admin.RemoteStorageFailing: "Check the object store, and its owner with " +
 		"`odradek remote list`. Local disks fill up while uploads fail.",
-	admin.BrokerIsolated: "Check the network between it and the controller listeners.",
-	admin.VoterStale:     "Check that it is running and can reach the other controllers.",
+	admin.LossWindowExceeded: "`odradek remote describe` lists the topics. Check the object store, " +
+		"the upload quota and open transactions.",
+	admin.RestoreUnfinished: "If it was interrupted, run `odradek remote restore --all` again.",
+	admin.BrokerIsolated:    "Check the network between it and the controller listeners.",
+	admin.VoterStale:        "Check that it is running and can reach the other controllers.",
 	admin.PartitionsOffline: "Reads and writes fail until an eligible replica returns. " +
 		"`odradek leaders describe` lists the brokers to restart.",
 }

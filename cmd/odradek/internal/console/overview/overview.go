@@ -18,11 +18,12 @@ var assets = []string{"overview/overview.css"}
 // plainAddress matches the addresses that are safe to paste into a shell.
 var plainAddress = regexp.MustCompile(`^[\w.:\[\]-]+$`)
 
-// Register adds the overview and the node pages.
+// Register adds the overview, the node pages and the backup page.
 func Register(router *web.Router) {
 	section := router.Section("overview", files, template.FuncMap{"spareVoters": admin.SpareVoters})
 	section.Handle("GET /{$}", show)
 	section.Handle("GET /nodes/{id}", showNode)
+	section.Handle("GET /backup", showBackup)
 }
 
 type overviewPage struct {

@@ -10,9 +10,11 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
@@ -21,34 +23,49 @@ import (
 
 func describeCommand(o *opener) *cobra.Command {
 	command := &cobra.Command{
-		Use:   "describe TOPIC [flags]",
-		Short: "Show the uploaded offsets and sizes of a topic's partitions",
-		Long: `Show which offsets of each partition are in the store: from start to just before end. If
-the topic is in the cluster, also show the first offset on the leader's disk, the log end offset,
-and the lag: the number of offsets that are not uploaded yet.
+		Use:   "describe [TOPIC] [flags]",
+		Short: "Show what is uploaded, and what would be lost with the disks",
+		Long: `Without a topic, show what each topic would lose if all disks were lost now. This needs
+Describe on the cluster, and no access to the store. Piped output is tab-separated: topic, backup
+(tiered, state, none or unknown), the records and bytes that are only local, the milliseconds for
+which the oldest has waited, and whether that exceeds remote.storage.loss.window.ms.
 
+With a topic, show which offsets of each partition are in the store: from start to just before end.
+If the topic is in the cluster, also show the first offset on the leader's disk, the log end offset,
+and the lag: the number of offsets that are not uploaded yet.
 Piped output is tab-separated: topic, partition, start, end, newest timestamp, segments, bytes,
 local start, log end, lag, error.`,
 		Example: cmdline.Examples(
+			"odradek remote describe",
 			"odradek remote describe events",
 			"odradek remote describe events --remote.storage.url s3://bucket/prefix --json",
 		),
-		Args: cmdline.Args(1, 1, "a topic"),
+		Args: cmdline.Args(0, 1, "a topic"),
 	}
 	id, asJSON := addIDFlag(command), console.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			if flags := command.Flags(); flags.Changed("id") || flags.Changed(config.RemoteStorageURL) {
+				return clierr.Usagef("name a topic; `odradek remote list` shows those in a store")
+			}
+			return o.describeExposure(command.Context(), *asJSON)
+		}
 		return o.withBucket(command, clusterOptional, func(t *task.Task, s *session) error {
 			d, partitions, err := s.readTopic(t, args[0], *id)
 			if err != nil {
 				return err
 			}
 			rows := s.describe(t, args[0], d, partitions)
-			if s.c.OutTerminal && !*asJSON {
-				printHeader(s.c, args[0], d)
-				rows.Drop("topic")
-				rows.DropEmptyColumns()
+			if *asJSON || !s.c.OutTerminal {
+				return s.c.Print(rows, *asJSON)
 			}
-			return s.c.Print(rows, *asJSON)
+			printHeader(s.c, args[0], d)
+			rows.Drop("topic")
+			rows.DropEmptyColumns()
+			if err := s.c.Print(rows, false); err != nil || s.prefixInCluster(args[0]) != d.Prefix {
+				return err
+			}
+			return s.printExposure(t, args[0])
 		})
 	}
 	return command
