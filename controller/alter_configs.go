@@ -62,6 +62,9 @@ func IncrementalAlterConfigs(v View, _ *kafka.Caller,
 		return int8(request.Resources[i].ResourceType), request.Resources[i].ResourceName
 	}
 	records, faults := alterEach(v, len(request.Resources), at, func(a *alteration, i int) *fault {
+		if problem := v.checkOnlyTopic(&request.Resources[i]); problem != nil {
+			return problem
+		}
 		return a.change(request.Resources[i].Configs)
 	})
 	for i, problem := range faults {

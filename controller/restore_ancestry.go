@@ -1,12 +1,14 @@
 package controller
 
 import (
+	"bytes"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/wiretag"
 	"odradek/internal/tiered/remote"
 )
 
@@ -39,6 +41,16 @@ func (c *topicCreation) replaced(topic *kmsg.CreateTopicsRequestTopic) *image.To
 		return nil
 	}
 	return existing
+}
+
+// checkOnlyTopic enforces wiretag.OnlyTopic.
+func (v View) checkOnlyTopic(resource *kmsg.IncrementalAlterConfigsRequestResource) *fault {
+	id, present := wiretag.Read(&resource.UnknownTags, wiretag.OnlyTopic)
+	topic := v.Image.Topic(resource.ResourceName)
+	if present && (topic == nil || !bytes.Equal(topic.ID[:], id)) {
+		return faultf(kafka.ErrInconsistentTopicID, "The topic has been deleted or replaced.")
+	}
+	return nil
 }
 
 // announce records the state of a restore; see remote.Announcement.

@@ -17,9 +17,13 @@ func (h *Handler) alterShareGroupOffsets(t *task.Task, _ *session.Request,
 	response := kmsg.NewPtrAlterShareGroupOffsetsResponse()
 	rejected := h.changeShareOffsets(t, body.GroupID,
 		func(t *task.Task, o *shareOperation) *share.Rejection {
+			states, rejected := o.restoredStates(body.Topics)
+			if rejected != nil {
+				return rejected
+			}
 			var starts []share.Start
 			starts, response.Topics = o.resolveStarts(body.Topics)
-			return o.reset(t, starts)
+			return o.reset(t, starts, states)
 		})
 	if rejected != nil {
 		return &kmsg.AlterShareGroupOffsetsResponse{ErrorCode: int16(rejected.Code),
@@ -78,7 +82,8 @@ func (h *Handler) resolveStarts(topics []kmsg.AlterShareGroupOffsetsRequestTopic
 
 // reset replaces the share state of partitions with new start offsets. If it returns a retriable
 // error, some of the partitions may have been reset nevertheless.
-func (o *shareOperation) reset(t *task.Task, starts []share.Start) *share.Rejection {
+func (o *shareOperation) reset(t *task.Task, starts []share.Start,
+	states []restoredState) *share.Rejection {
 	o.work(t) // finish any interrupted deletion, or BeginReset would fail
 	ids := partitionsOf(starts)
 	var epoch kafka.MemberEpoch
@@ -97,5 +102,10 @@ func (o *shareOperation) reset(t *task.Task, starts []share.Start) *share.Reject
 	}
 	o.World.Log.Info("resetting share group offsets", "group", o.groupID, "partitions", len(ids),
 		"epoch", epoch)
-	return o.finish(t, "reset", ids, o.initialize(t, starts, epoch), (*share.Group).StateInitialized)
+	results := o.initialize(t, starts, epoch)
+	rejected = o.finish(t, "reset", ids, results, (*share.Group).StateInitialized)
+	if rejected != nil {
+		return rejected
+	}
+	return o.restore(t, states, epoch)
 }

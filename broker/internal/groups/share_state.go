@@ -20,6 +20,7 @@ type Persister interface {
 	Initialize(t *task.Task, all []persister.Initialization) []persister.Result
 	Delete(t *task.Task, keys []persister.Key) []persister.Result
 	Summary(t *task.Task, keys []persister.Key) []persister.Summary
+	Write(t *task.Task, key persister.Key, u persister.Update) kafka.ErrorCode
 }
 
 // shareOperation changes a group's share state. It runs on the group coordinator's shard in three

@@ -92,7 +92,8 @@ func (p *partition) produce(h *Handler, e *produceEntry, version, acks int16, qu
 // validate checks an entry's batch against the topic's rules, or reuses an earlier result. verdict
 // must be empty.
 func (p *partition) validate(h *Handler, e *produceEntry, version int16, verdict *batch.Verdict) {
-	if e.verdict != nil {
+	// A restore seals a topic with max.message.bytes=0, which must also stop a batch that has waited.
+	if e.verdict != nil && p.Rules.MaxMessageBytes > 0 {
 		*verdict = *e.verdict
 		return
 	}

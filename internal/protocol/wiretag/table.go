@@ -37,6 +37,10 @@ const (
 	// Sizes and reassignment estimates thus need no credentials for the object store.
 	Tiers = 10_003
 
+	// OnlyTopic is a topic ID in a resource of an IncrementalAlterConfigs request. The change fails if
+	// the topic has another, so a delayed request cannot affect a successor.
+	OnlyTopic = 10_000
+
 	// StoredKeys is in an upsertion of an AlterUserScramCredentials request. It holds the StoredKey
 	// and the ServerKey of a restored user.
 	StoredKeys = 10_000
@@ -68,4 +72,8 @@ const (
 	// acquired, delayed, and waiting for a dead letter. They are 0, and the start offset is -1, if
 	// the share partition is not loaded.
 	LiveCounts = 10_002
+
+	// Deliveries is in a partition of an AlterShareGroupOffsets request. It holds the fields of each
+	// remote.Delivery.
+	Deliveries = 10_000
 )

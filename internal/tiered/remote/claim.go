@@ -92,6 +92,7 @@ func (b *Bucket) endTransactions(t *task.Task, next *Manifest, now kafka.Timesta
 		_, err = b.Put(t, next, u)
 	}
 	if err == nil {
+		u.Entry.IsMarkers = true
 		err = b.Append(t, next, u)
 	}
 	return err

@@ -32,6 +32,8 @@ type Entry struct {
 	Checksum uint32 `json:"checksum,omitempty"`
 	// HasProducers is set if a segment has a producer snapshot.
 	HasProducers bool `json:"producers,omitempty"`
+	// IsMarkers is set if a claim has appended the segment, to end the open transactions.
+	IsMarkers bool `json:"markers,omitempty"`
 	// Segments counts the segments, and Bytes their batches.
 	Segments int64 `json:"segments"`
 	Bytes    int64 `json:"bytes"`

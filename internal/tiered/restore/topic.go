@@ -63,7 +63,7 @@ func partitionOf(m *remote.Manifest) Partition {
 		MaxTimestamp: kafka.NoTimestamp, Uploaded: kafka.NoTimestamp}
 	for _, e := range m.Entries {
 		// The markers that a claim appends are not records of the lost cluster.
-		if e.Level > 0 || e.HasProducers || m.Mirror || e.End != m.RestoredEnd || e.End < m.End {
+		if !e.IsMarkers || e.End < m.End {
 			p.MaxTimestamp, p.Uploaded = max(p.MaxTimestamp, e.MaxTimestamp), max(p.Uploaded, e.Uploaded)
 		} else {
 			p.End = max(e.Base, m.Start)
