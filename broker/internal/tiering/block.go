@@ -23,13 +23,22 @@ const (
 	spareBytesMax = 1 << 30
 )
 
-// block is a segment in the cache.
+// block is a segment, or consecutive chunks of one, in the cache.
 type block struct {
 	partition *partition
-	// The block has the offsets [base, end) in size bytes. Until the segment is known, these are the
-	// requested offset and the usual size.
-	base, end kafka.Offset
-	size      int64
+	// offset is the one for which the block was requested.
+	offset kafka.Offset
+	// The block has the offsets [base, end) in size bytes. Until it is planned, it stands for offset
+	// alone.
+	base, end         kafka.Offset
+	size              int64
+	planned, admitted bool
+	// entry is the segment, and part is empty if all of it is downloaded. undivided is set if that is
+	// more than the reader needs.
+	entry     remote.Entry
+	part      remote.Part
+	undivided bool
+	flight    flight
 	// loading is set while a task fills the block, and changed is signalled when that ends. err is the
 	// reason why it failed.
 	loading, dropped bool
@@ -45,19 +54,18 @@ type block struct {
 	index    []boundary
 	aborted  []remote.AbortedTransaction
 
-	// following are the base offsets of the next segments, of which ahead are worth downloading once
-	// the block is read sequentially.
-	following []kafka.Offset
-	ahead     int
-	// nextRead is where the last read ended, and finished is set if that is the block's end.
-	nextRead kafka.Offset
-	finished bool
-	usedAt   kafka.Instant
+	// reader has made the last claim, or is nil. awaited counts the tasks that wait for the block.
+	reader       *reader
+	claimedUntil kafka.Instant
+	awaited      int
+	// Readers have waited for the block since demandedSince, and count as waiting until demandedUntil.
+	demandedSince, demandedUntil kafka.Instant
+	// readTo is the position at which the last read ended. usedAt is its time, or that of the load.
+	readTo int64
+	usedAt kafka.Instant
 }
 
-func (b *block) isEvictable(now kafka.Instant) bool {
-	return !b.loading && (b.finished || now.Since(b.usedAt) >= claimTime)
-}
+func (b *block) unread() int64 { return b.size - b.readTo }
 
 func (b *block) closeFile() {
 	if b.file != nil {
@@ -69,7 +77,10 @@ func (b *block) closeFile() {
 // load fills a new block. A failed block stays briefly, so that its readers do not spin.
 func (b *block) load(t *task.Task) {
 	p, m := b.partition, b.partition.manager
-	err := b.download(t)
+	err := b.awaitAdmission(t)
+	if err == nil {
+		err = b.download(t)
+	}
 	if isChange(err) {
 		m.cache.drop(b)
 	} else if err != nil {
@@ -88,7 +99,7 @@ func (b *block) loaded() {
 	b.loading, b.usedAt = false, m.World.Loop.Now()
 	b.changed.Broadcast()
 	b.partition.wakeReaders()
-	m.cache.freed.Notify()
+	m.cache.changed.Notify()
 }
 
 func (p *partition) wakeReaders() {
@@ -106,43 +117,90 @@ func (m *Manager) readFailed(p *partition, err error) {
 	m.logFailure("cannot read from remote storage", p, err)
 }
 
-// download finds and reads the block's segment.
-func (b *block) download(t *task.Task) error {
-	p, offset := b.partition, b.base
-	m, c := p.manager, &p.manager.cache
-	return p.withManifest(t, offset, func(manifest *remote.Manifest) error {
-		entries, err := m.bucket.Segments(t, manifest, offset, 1+aheadMax)
-		if len(entries) == 0 {
-			return err
-		}
-		e := entries[0]
-		b.end = b.base // so that find returns only other blocks
-		if other := p.find(offset); other != nil {
+// awaitAdmission plans the block, and waits until it may be downloaded.
+func (b *block) awaitAdmission(t *task.Task) error {
+	p := b.partition
+	c := &p.manager.cache
+	c.plans.take(t)
+	err := errChanged
+	if !b.dropped && (b.awaited > 0 || t.Now() < b.claimedUntil) {
+		err = p.withManifest(t, b.offset, func(m *remote.Manifest) error { return b.plan(t, m) })
+	}
+	c.plans.release()
+	if err != nil {
+		return err
+	}
+	if b.reader != nil {
+		b.reader.claim(b)
+		b.reader.readAhead()
+	}
+	c.changed.Notify()
+	for !b.admitted {
+		if b.dropped {
 			return errChanged
 		}
-		b.base, b.end, b.size, b.following = e.Base, e.End, e.Bytes, nil
-		for _, next := range entries[1:] {
-			b.following = append(b.following, next.Base)
+		_ = b.changed.Wait(t, kafka.Never, "room in the remote cache") // no deadline, so no error
+	}
+	return nil
+}
+
+// download fills an admitted block. A quota counts as a slow link.
+func (b *block) download(t *task.Task) error {
+	p := b.partition
+	m := p.manager
+	defer m.cache.link.end(b.flight)
+	began := t.Now()
+	if !m.awaitQuota(t, fetching, b.size, func() bool { return !b.dropped }) {
+		return errChanged
+	}
+	return p.withManifest(t, b.offset, func(manifest *remote.Manifest) error {
+		e, err := p.segmentAt(t, manifest, b.offset)
+		if err != nil {
+			return err
 		}
-		if !m.awaitQuota(t, fetching, e.Size, func() bool { return !b.dropped }) {
+		if e.Name != b.entry.Name {
 			return errChanged
 		}
 		p.counters().fetchRequests++
-		buffer := m.takeBuffer(t, &c.buffers, e.Size)
-		s, err := m.bucket.Download(t, manifest, e, buffer)
-		if err == nil {
-			p.counters().fetchBytes += e.Bytes
-			// Download clips the capacity, and retries into other memory.
-			if len(s.Batches) > 0 && &s.Batches[0] == &buffer[:1][0] {
-				s.Batches = buffer[:len(s.Batches)]
-			}
-			b.fill(t, &s)
+		s, err := b.get(t, manifest)
+		if err != nil {
+			return err
 		}
-		return err
+		p.counters().fetchBytes += b.size
+		m.cache.link.measure(b.flight, t.Now().Since(began))
+		if b.part.End == 0 && len(s.Chunks) == 0 && m.bucket.IsDivisible(e) {
+			m.cache.indexes.add(manifest.Key(e.Name), m.bucket.DeriveIndex(t, &s))
+		}
+		b.fill(t, &s)
+		return nil
 	})
 }
 
-// fill indexes a downloaded segment, and moves its batches to a file if a disk has room.
+// get reads and verifies the block's batches.
+func (b *block) get(t *task.Task, manifest *remote.Manifest) (s remote.Segment, err error) {
+	m := b.partition.manager
+	var buffer []byte
+	if b.isLarge() {
+		buffer = m.takeBuffer(t, &m.cache.buffers, b.entry.Size)
+	}
+	if b.part.End > 0 {
+		s, err = m.bucket.DownloadPart(t, manifest, b.entry, b.part, buffer)
+	} else {
+		s, err = m.bucket.Download(t, manifest, b.entry, buffer)
+	}
+	// Download clips the capacity, and retries into other memory.
+	if cap(buffer) > 0 && len(s.Batches) > 0 && &s.Batches[0] == &buffer[:1][0] {
+		s.Batches = buffer[:len(s.Batches)]
+	}
+	return s, err
+}
+
+// isLarge reports whether the block fills most of a spare buffer, which can hold a segment.
+func (b *block) isLarge() bool {
+	return b.size >= int64(b.partition.manager.limits.segmentBytes)*3/4
+}
+
+// fill indexes downloaded batches, and moves them to a file if a disk has room.
 func (b *block) fill(t *task.Task, s *remote.Segment) {
 	m, c := b.partition.manager, &b.partition.manager.cache
 	var index []boundary
@@ -155,7 +213,7 @@ func (b *block) fill(t *task.Task, s *remote.Segment) {
 		if b.closeFile(); !b.dropped {
 			b.data = s.Batches
 		}
-	} else if len(c.buffers) < aheadMax {
+	} else if b.isLarge() && len(c.buffers) < aheadMax {
 		c.buffers = append(c.buffers, s.Batches[:0])
 	}
 }

@@ -7,13 +7,14 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/tiered/remote"
 )
 
-// The cache has a block for each segment that readers need. A download belongs to its block, so
-// readers share it and no deadline of theirs cancels it.
+// The cache has a block for each part of a segment that readers need. A download belongs to its
+// block, so readers share it and no deadline of theirs cancels it.
 //
-// If more partitions are read than fit, evicting by age would discard every block before its reader
-// is done with it. A block that is being read therefore stays, and other readers wait their turn.
+//	requested  -->  planned  -->  admitted           -->  loaded    -->  dropped
+//	reader.go       plan.go       admit.go, link.go       block.go
 
 const (
 	// blocksMax limits a shard's blocks, each of which may hold a file descriptor.
@@ -22,24 +23,32 @@ const (
 	segmentsPerBlock = 6
 	// memoryBlocksMax limits the segments in memory: downloads, and blocks that no disk accepts.
 	memoryBlocksMax = 12
-	// aheadMax is the most blocks that are downloaded ahead of a sequential reader.
-	aheadMax = 8
-	// A block that was not read to its end may be evicted after claimTime without a read. Any block is
-	// dropped after idleTime.
-	claimTime, idleTime = 5 * time.Second, 5 * time.Minute
-	// tendInterval is the time between checks for idle blocks and full disks.
-	tendInterval = time.Second
+	// queuedMax limits the blocks that wait for their download.
+	queuedMax = 4096
+	// idleTime is how long a block without a claim stays after its last read.
+	idleTime = 5 * time.Minute
+	// The initial and the largest value of cache.allowance.
+	allowanceFirst, allowanceMax = 1 << 20, 64 << 20
 )
 
-// cache holds the downloaded segments of a shard.
+// cache holds the downloaded records of a shard.
 type cache struct {
 	manager *Manager
-	// blocks are in the order of their creation.
-	blocks               []*block
+	// blocks have been admitted, and those in queue wait for that. Both have the oldest first.
+	blocks, queue        []*block
 	blocksMax, memoryMax int
-	// waiting has the partitions whose readers found no room. freed signals that there may be some.
+	admittedAt           kafka.Instant
+	// allowance is how many unread bytes may be evicted despite their claims.
+	allowance int64
+	// readers is the number of readers with blocks in the last round of tend.
+	readers, round int64
+	link           link
+	indexes        indexCache
+	plans          slots
+	// waiting has the partitions whose readers wait for a block.
 	waiting []*partition
-	freed   task.Signal
+	// changed signals that a queued block may be admissible.
+	changed task.Signal
 	tending bool
 	// buffers are the spare buffers of downloads.
 	buffers [][]byte
@@ -57,71 +66,28 @@ func (c *cache) init(m *Manager) {
 	c.writes.limit = 1
 	c.memoryMax = m.MemoryShare(memoryDivisor,
 		m.World.Limit("remote blocks in memory", 1, memoryBlocksMax)*m.limits.segmentBytes)
+	c.plans.limit = plansMax
+	c.allowance = allowanceFirst
+	c.link.capacity = capacityFirst
+	c.indexes.byKey = map[string]remote.Index{}
+	c.indexes.bytesMax = m.MemoryShare(indexMemoryDivisor, indexBytesMax)
+	chunkBytes := m.World.Limit("bytes of a remote chunk", 64, remote.DefaultChunkBytes)
+	m.bucket.ChunkBytes = int64(chunkBytes)
 }
 
-// usage sums some blocks.
-type usage struct{ blocks, bytes, memory int64 }
-
-func (u *usage) add(b *block, sign int64) {
-	u.blocks, u.bytes = u.blocks+sign, u.bytes+sign*b.size
-	if b.file == nil || b.loading {
-		u.memory += sign * b.size
-	}
-}
-
-// exceeds reports whether another block would exceed a limit. The first block always fits.
-func (u usage) exceeds(limit usage, size int64) bool {
-	return u.blocks > 0 && (u.blocks >= limit.blocks || u.bytes+size > limit.bytes ||
-		u.memory > 0 && u.memory+size > limit.memory)
-}
-
-// admit evicts blocks until another one fits, and reports whether it does. Blocks that are read
-// ahead get only part of the cache, so that they cannot keep other readers waiting.
-func (c *cache) admit(size int64, ahead bool) bool {
+// request queues a block that starts at an offset, for a reader or nil. It returns nil if the queue
+// is full.
+func (c *cache) request(p *partition, offset kafka.Offset, r *reader) *block {
 	m := c.manager
-	now := m.World.Loop.Now()
-	limit := usage{int64(c.blocksMax), m.Node.Remote.CacheBytes / int64(m.World.Shards.Count()),
-		int64(c.memoryMax)}
-	var all, kept usage
-	for _, b := range c.blocks {
-		if all.add(b, 1); !b.isEvictable(now) {
-			kept.add(b, 1)
-		}
-	}
-	if kept.exceeds(limit, size) || ahead && (len(c.waiting) > 0 ||
-		kept.exceeds(usage{limit.blocks * 3 / 4, limit.bytes * 3 / 4, limit.memory * 3 / 4}, size)) {
-		return false
-	}
-	for all.exceeds(limit, size) {
-		// Evicting a file frees no memory.
-		onlyMemory := !(usage{all.blocks, all.bytes, 0}).exceeds(limit, size)
-		var oldest *block
-		for _, b := range c.blocks {
-			if b.isEvictable(now) && (b.file == nil || !onlyMemory) &&
-				(oldest == nil || b.usedAt < oldest.usedAt) {
-				oldest = b
-			}
-		}
-		m.World.Trace.Sometimes("a remote block is evicted before it is finished", !oldest.finished)
-		all.add(oldest, -1)
-		c.drop(oldest)
-	}
-	return true
-}
-
-// request starts to download the segment with an offset. It returns nil if there is no room.
-func (c *cache) request(p *partition, offset kafka.Offset, ahead bool) *block {
-	m := c.manager
-	size := int64(m.limits.segmentBytes)
-	admitted := !m.Stopping && !p.Retired && c.admit(size, ahead)
-	if m.World.Trace.Sometimes("a remote read waits for room in the cache", !admitted); !admitted {
-		if !ahead && !p.waiting {
-			p.waiting, c.waiting = true, append(c.waiting, p)
-		}
+	if m.Stopping || p.Retired || !c.makeQueueRoom() {
 		return nil
 	}
-	b := &block{partition: p, base: offset, end: offset + 1, size: size, loading: true, ahead: 1}
-	c.blocks, p.blocks = append(c.blocks, b), append(p.blocks, b)
+	b := &block{partition: p, offset: offset, base: offset, end: offset + 1, loading: true}
+	if r != nil {
+		r.claim(b)
+	}
+	c.queue = append(c.queue, b)
+	p.blocks = append(p.blocks, b)
 	m.World.Loop.Spawn("download a segment", b.load)
 	if !c.tending {
 		c.tending = true
@@ -130,14 +96,28 @@ func (c *cache) request(p *partition, offset kafka.Offset, ahead bool) *block {
 	return b
 }
 
+// makeQueueRoom reports whether the queue can take a block, if need be in place of a dormant one.
+func (c *cache) makeQueueRoom() bool {
+	if len(c.queue) < queuedMax {
+		return true
+	}
+	oldest := c.queue[0]
+	if !oldest.planned || oldest.priority(c.manager.World.Loop.Now()) != dormant {
+		return false
+	}
+	c.drop(oldest)
+	return true
+}
+
 // find returns the block that has or will have an offset, or nil.
 func (p *partition) find(offset kafka.Offset) *block {
+	var found *block
 	for _, b := range p.blocks {
-		if b.base <= offset && offset < b.end {
-			return b
+		if b.base <= offset && offset < b.end && (found == nil || !found.planned) {
+			found = b
 		}
 	}
-	return nil
+	return found
 }
 
 // drop removes a block. Responses that are being sent keep its file readable.
@@ -147,37 +127,66 @@ func (c *cache) drop(b *block) {
 	}
 	is := func(other *block) bool { return other == b }
 	c.blocks = slices.DeleteFunc(c.blocks, is)
+	c.queue = slices.DeleteFunc(c.queue, is)
 	b.partition.blocks = slices.DeleteFunc(b.partition.blocks, is)
 	b.dropped, b.data = true, nil
 	b.closeFile()
+	b.changed.Broadcast()
 }
 
 func (c *cache) dropIf(obsolete func(*block) bool) {
-	for _, b := range slices.Clone(c.blocks) {
+	for _, b := range slices.Concat(c.blocks, c.queue) {
 		if obsolete(b) {
 			c.drop(b)
 		}
 	}
 }
 
-// tend wakes waiting readers, and frees what is idle or on a disk that needs the space.
+// tend admits queued blocks, wakes waiting readers, and frees what is no longer needed.
 func (c *cache) tend(t *task.Task) {
-	for len(c.blocks)+len(c.waiting) > 0 && !c.manager.Stopping {
-		if c.freed.Wait(t, t.Now().Plus(tendInterval), "changes of the remote cache") != nil {
-			c.buffers = nil
+	sweepAt := t.Now().Plus(wakeInterval)
+	for len(c.blocks)+len(c.queue)+len(c.waiting) > 0 && !c.manager.Stopping {
+		c.countReaders(t.Now())
+		c.admitQueued(t.Now())
+		deadline := sweepAt
+		if len(c.queue) > 0 { // claims expire without a signal
+			deadline = min(deadline, t.Now().Plus(rereadTime))
 		}
-		c.dropIf(func(b *block) bool {
-			return !b.loading && (t.Now().Since(b.usedAt) >= idleTime ||
-				b.file != nil && (b.dir.Failed() != nil || b.dir.Disk.Full()))
-		})
-		waiting := c.waiting
-		c.waiting = nil
-		for _, p := range waiting {
-			p.waiting = false
-			p.wakeReaders()
+		_ = c.changed.Wait(t, deadline, "changes of the remote cache") // either way, check again
+		if t.Now() >= sweepAt {
+			c.sweep(t.Now())
+			sweepAt = t.Now().Plus(wakeInterval)
 		}
 	}
-	c.tending, c.buffers = false, nil
+	c.dropIf(func(b *block) bool { return !b.admitted })
+	c.tending = false
+	c.buffers = nil
+}
+
+func (c *cache) sweep(now kafka.Instant) {
+	if c.link.downloads == 0 && now.Since(c.admittedAt) > wakeInterval {
+		c.buffers = nil
+	}
+	c.dropIf(func(b *block) bool { return b.isObsolete(now) })
+	waiting := c.waiting
+	c.waiting = nil
+	for _, p := range waiting {
+		p.waiting = false
+		p.wakeReaders()
+	}
+}
+
+// isObsolete reports whether a block is abandoned, idle, or on a disk that needs the space.
+func (b *block) isObsolete(now kafka.Instant) bool {
+	switch {
+	case !b.admitted:
+		return b.planned && b.awaited == 0 && now >= b.claimedUntil
+	case b.loading:
+		return false
+	case b.file != nil && (b.dir.Failed() != nil || b.dir.Disk.Full()):
+		return true
+	}
+	return b.isEvictable(now) && now.Since(b.usedAt) >= idleTime
 }
 
 // mayLend reports whether a response may hold a block's file until the client has received it.

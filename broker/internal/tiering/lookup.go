@@ -143,7 +143,7 @@ func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found
 			} else if e.MaxTimestamp < timestamp {
 				return remote.Skip
 			} else if e.Level == 0 {
-				found, failed = s.searchSegment(t, e, timestamp, matches)
+				found, failed = s.searchSegment(t, manifest, e, timestamp, matches)
 				if found.Found || failed != nil {
 					return remote.Stop
 				}
@@ -172,7 +172,10 @@ func (s *search) maxTimestamp(t *task.Task, m *remote.Manifest) (kafka.Timestamp
 		return remote.Enter
 	})
 	if err == nil && partial.MaxTimestamp > newest {
-		_, err = s.searchSegment(t, partial, newest, func(at kafka.Timestamp) bool {
+		newest, err = s.maxOfChunksAfter(t, m, partial, start, newest)
+	}
+	if err == nil && partial.MaxTimestamp > newest {
+		_, err = s.searchSegment(t, m, partial, newest+1, func(at kafka.Timestamp) bool {
 			newest = max(newest, at)
 			return false
 		})
@@ -180,14 +183,36 @@ func (s *search) maxTimestamp(t *task.Task, m *remote.Manifest) (kafka.Timestamp
 	return newest, err
 }
 
-// searchSegment returns the first record of a segment whose timestamp matches. It skips the batches
-// that are older than a timestamp. match runs on a worker thread.
-func (s *search) searchSegment(t *task.Task, e remote.Entry, timestamp kafka.Timestamp,
-	match func(kafka.Timestamp) bool) (log.Found, error) {
+// maxOfChunksAfter raises a timestamp to those of a segment's chunks after the one with an offset.
+func (s *search) maxOfChunksAfter(t *task.Task, m *remote.Manifest, e remote.Entry,
+	offset kafka.Offset, newest kafka.Timestamp) (kafka.Timestamp, error) {
+	index, err := s.index(t, m, e)
+	for i := index.Find(offset) + 1; i < len(index.Chunks); i++ {
+		newest = max(newest, index.Chunks[i].MaxTimestamp)
+	}
+	return newest, err
+}
+
+// searchSegment returns the first record of a segment whose timestamp matches. It skips the chunks
+// and batches that are older than a timestamp. match runs on a worker thread.
+func (s *search) searchSegment(t *task.Task, m *remote.Manifest, e remote.Entry,
+	timestamp kafka.Timestamp, match func(kafka.Timestamp) bool) (log.Found, error) {
 	found, from := notFound(), max(e.Base, s.Log.LogStartOffset())
 	matches := func(o kafka.Offset, at kafka.Timestamp) bool { return o >= from && match(at) }
 	for offset := from; offset < e.End && !found.Found; {
-		r, err := s.readBytes(t, offset, searchBytes, s.deadline)
+		index, err := s.index(t, m, e) // the first download may derive it
+		if err != nil {
+			if !errors.Is(err, env.ErrNotExist) { // which may only mean that the manifest is outdated
+				s.manager.readFailed(s.partition, err)
+			}
+			return found, err
+		}
+		offset = skipOlder(index, offset, timestamp)
+		if offset >= e.End {
+			break
+		}
+		q := Query{Offset: offset, UpTo: noLimit, BytesMax: searchBytes, AtLeastOne: true}
+		r, err := s.readBytes(t, q, nil, s.deadline)
 		if err != nil {
 			return found, err
 		}
@@ -208,10 +233,18 @@ func (s *search) searchSegment(t *task.Task, e remote.Entry, timestamp kafka.Tim
 			return notFound(), err
 		}
 	}
-	if b := s.find(from); b != nil && b.nextRead == 0 { // no consumer is reading it
-		b.finished = true
-	}
 	return found, nil
+}
+
+// skipOlder advances an offset past the chunks whose records are all older than a timestamp.
+func skipOlder(index remote.Index, offset kafka.Offset, timestamp kafka.Timestamp) kafka.Offset {
+	for _, chunk := range index.Chunks[index.Find(offset):] {
+		if chunk.MaxTimestamp >= timestamp {
+			break
+		}
+		offset = chunk.End
+	}
+	return offset
 }
 
 // uploaded returns the last uploaded offset, or the first one that is not uploaded.

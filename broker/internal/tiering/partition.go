@@ -37,6 +37,8 @@ type partition struct {
 	// blocks are the partition's entries in the cache. waiting is set while it is in cache.waiting.
 	blocks  []*block
 	waiting bool
+	// readers are the recent readers of remote records, the latest last.
+	readers []*reader
 	// tieredAt is when maintenance first found the partition tiered, or 0.
 	tieredAt kafka.Instant
 	// problem is why the last maintenance failed, or nil.

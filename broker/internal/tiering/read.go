@@ -44,25 +44,33 @@ type Records struct {
 // other than ErrPending means that an object is lost or corrupt, or that access is denied.
 func (m *Manager) Read(h *partitions.Hosted, q Query) (Records, error) {
 	p := m.of(h)
-	b, r, err := p.read(q)
-	if err != nil || r.Length == 0 {
-		return r, err
+	reader := p.readerAt(q, m.World.Loop.Now())
+	b, r, err := p.read(q, reader)
+	if b != nil {
+		reader.record(b, &r)
+		reader.readAhead()
 	}
-	if b.ahead > 1 || q.Offset == b.nextRead || r.NextOffset == b.end {
-		b.readAhead()
+	if errors.Is(err, ErrPending) && !p.waiting {
+		p.waiting = true
+		m.cache.waiting = append(m.cache.waiting, p)
 	}
-	b.nextRead = r.NextOffset
-	return r, nil
+	return r, err
 }
 
-// read is Read without the read-ahead. It also returns the block, if there is one.
-func (p *partition) read(q Query) (*block, Records, error) {
+// read is Read without claims and read-ahead, for a reader or nil. It also returns the block, if
+// there is one.
+func (p *partition) read(q Query, reader *reader) (*block, Records, error) {
 	c := &p.manager.cache
+	now := p.manager.World.Loop.Now()
 	b := p.find(q.Offset)
+	if b == nil {
+		b = c.request(p, q.Offset, reader)
+	}
 	switch {
 	case b == nil:
-		return c.request(p, q.Offset, false), Records{}, ErrPending
+		return nil, Records{}, ErrPending
 	case b.loading || remote.IsOutage(b.err):
+		b.demand(now)
 		return b, Records{}, ErrPending
 	case b.err != nil:
 		return b, Records{}, b.err
@@ -74,32 +82,11 @@ func (p *partition) read(q Query) (*block, Records, error) {
 		return b, Records{}, ErrPending
 	} else if err != nil {
 		c.drop(b)
-		return c.request(p, q.Offset, false), Records{}, ErrPending
+		return p.read(q, reader)
 	}
-	b.usedAt, b.finished = p.manager.World.Loop.Now(), r.NextOffset == b.end
-	if b.finished && len(c.waiting) > 0 {
-		c.freed.Notify()
-	}
+	b.usedAt = now
+	b.readTo = int64(r.Position) + r.Length
 	return b, r, nil
-}
-
-// readAhead requests the blocks that follow, and lets each of them read twice as far ahead.
-func (b *block) readAhead() {
-	p := b.partition
-	// The caller is about to use the block's file, so the requests must not evict it.
-	finished := b.finished
-	b.finished = false
-	defer func() { b.finished = finished }()
-	for _, offset := range b.following[:min(b.ahead, len(b.following))] {
-		next := p.find(offset)
-		if next == nil && offset < p.Log.LocalStartOffset() {
-			next = p.manager.cache.request(p, offset, true)
-		}
-		if next == nil {
-			return
-		}
-		next.ahead, next.usedAt = max(next.ahead, min(2*b.ahead, aheadMax)), b.usedAt
-	}
 }
 
 // read locates batches in a loaded block. It fails with env.ErrCold if they are only on the disk.
@@ -194,16 +181,24 @@ func (b *block) bytes(position kafka.Position, length int64) ([]byte, error) {
 // log.ErrOutOfRange if the offset is deleted.
 func (m *Manager) ReadBytes(t *task.Task, h *partitions.Hosted, offset kafka.Offset, bytesMax int,
 	deadline kafka.Instant) (Records, error) {
-	return m.of(h).readBytes(t, offset, bytesMax, deadline)
+	p := m.of(h)
+	q := Query{Offset: offset, UpTo: noLimit, BytesMax: bytesMax, AtLeastOne: true}
+	return p.readBytes(t, q, p.readerAt(q, t.Now()), deadline)
 }
 
-func (p *partition) readBytes(t *task.Task, offset kafka.Offset, bytesMax int,
-	deadline kafka.Instant) (Records, error) {
+// readBytes is ReadBytes for a reader, or for nil, which downloads one chunk at a time.
+func (p *partition) readBytes(t *task.Task, q Query, reader *reader, deadline kafka.Instant) (
+	Records, error) {
 	for !p.Retired && !p.manager.Stopping {
-		if offset < p.Log.LogStartOffset() {
+		if q.Offset < p.Log.LogStartOffset() {
 			return Records{}, log.ErrOutOfRange
 		}
-		b, r, err := p.read(Query{offset, noLimit, bytesMax, true})
+		b, r, err := p.read(q, reader)
+		if b != nil && reader != nil {
+			reader.record(b, &r)
+		} else if err == nil && b.unread() > 0 {
+			b.claimedUntil = max(b.claimedUntil, t.Now().Plus(rereadTime))
+		}
 		if err == nil && r.File != nil {
 			if r.Copied, err = appendRange(t, nil, &r.Range); err != nil {
 				p.manager.cache.drop(b)
@@ -218,10 +213,21 @@ func (p *partition) readBytes(t *task.Task, offset kafka.Offset, bytesMax int,
 		if b == nil {
 			t.SleepUntil(min(deadline, t.Now().Plus(retryPauseMin)))
 		} else {
-			_ = b.changed.Wait(t, deadline, "a download from the object store") // checked above
+			b.await(t, deadline)
 		}
 	}
 	return Records{}, log.ErrClosed
+}
+
+// await waits for a change of the block, which meanwhile has the highest priority.
+func (b *block) await(t *task.Task, deadline kafka.Instant) {
+	c := &b.partition.manager.cache
+	b.awaited++
+	defer func() { // also if the task is cancelled
+		b.awaited--
+		c.changed.Notify()
+	}()
+	_ = b.changed.Wait(t, deadline, "a download from the object store") // the caller checks the time
 }
 
 // withManifest calls use with a manifest that has an offset. If an object is missing, or the
