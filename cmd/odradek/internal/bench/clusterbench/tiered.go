@@ -58,7 +58,8 @@ func tieredCommand(c *console.Console) *cobra.Command {
 
   - produce latency in a tiered topic that is being uploaded, with that in an untiered topic;
   - a cold read of one partition, with parallel downloads of its objects through the same proxy;
-  - the node's memory after reading ten times --bytes, with that after reading --bytes.
+  - the node's memory after reading ten times --bytes, with that after reading --bytes;
+  - the downloads for one record, a timestamp lookup and the cold read, with the data they need.
 
 The server is a temporary SeaweedFS, which needs weed in PATH. --endpoint selects another server,
 with the credentials in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. It must accept any Host header,
@@ -281,7 +282,7 @@ func (b *tieredBench) compareReads(ctx context.Context, c *cluster) error {
 	b.add("peak resident mib", after.peak, before.peak, tenth)
 	b.add("resident mib", after.resident, before.resident, tenth)
 	b.add("live heap mib", after.heap, before.heap, tenth)
-	return nil
+	return b.compareCosts(ctx, c, large)
 }
 
 // offload writes a backlog of one partition, and waits until it is only in the store.

@@ -45,6 +45,8 @@ type slowStore struct {
 	seaweed *testserver.S3Server
 	// uploaded sums the bodies of all requests.
 	uploaded atomic.Int64
+	// downloads counts the GET requests for segments, and downloaded sums their responses.
+	downloads, downloaded atomic.Int64
 	// used is set once the server has accepted a write.
 	used bool
 }
@@ -84,10 +86,11 @@ func startStore(endpoint, bucket string, delay time.Duration) (s *slowStore, err
 // handler forwards requests with their Host header, which the signature covers.
 func (s *slowStore) handler(target *url.URL, delay time.Duration) http.Handler {
 	forward := &httputil.ReverseProxy{
-		Rewrite:    func(r *httputil.ProxyRequest) { r.SetURL(target); r.Out.Host = r.In.Host },
-		Transport:  &http.Transport{MaxIdleConnsPerHost: proxyConnections, DisableCompression: true},
-		BufferPool: &proxyBuffers{},
-		ErrorLog:   log.New(io.Discard, "", 0), // the clients report failures
+		Rewrite:        func(r *httputil.ProxyRequest) { r.SetURL(target); r.Out.Host = r.In.Host },
+		Transport:      &http.Transport{MaxIdleConnsPerHost: proxyConnections, DisableCompression: true},
+		ModifyResponse: s.countDownload,
+		BufferPool:     &proxyBuffers{},
+		ErrorLog:       log.New(io.Discard, "", 0), // the clients report failures
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if wait.Sleep(r.Context(), delay) {
@@ -95,6 +98,14 @@ func (s *slowStore) handler(target *url.URL, delay time.Duration) http.Handler {
 			s.uploaded.Add(max(r.ContentLength, 0))
 		}
 	})
+}
+
+func (s *slowStore) countDownload(r *http.Response) error {
+	if r.Request.Method == http.MethodGet && path.Ext(r.Request.URL.Path) == ".segment" {
+		s.downloads.Add(1)
+		s.downloaded.Add(max(r.ContentLength, 0))
+	}
+	return nil
 }
 
 // proxyBuffers implements httputil.BufferPool.
