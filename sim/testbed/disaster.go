@@ -19,7 +19,6 @@ import (
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim/client"
 	"odradek/sim/fault"
-	"odradek/sim/server"
 )
 
 // With Config.Tiered, state topics are uploaded every uploadInterval, and others within lossWindow.
@@ -163,7 +162,7 @@ func (b *Bed) RestoreCluster() {
 
 func (b *Bed) restore(t *task.Task, w *env.World) error {
 	command := restore.Client{Bucket: &remote.Bucket{Store: b.disaster.bucket, Random: w.Random},
-		Cluster: restoreLink{b.brokers, w}, Now: w.Clock.Wall}
+		Cluster: restoreLink{b, w}, Now: w.Clock.Wall}
 	plan, err := command.Plan(t, restore.Options{Wait: RecoveryTimeout / 2})
 	if err != nil {
 		return err
@@ -173,15 +172,18 @@ func (b *Bed) restore(t *task.Task, w *env.World) error {
 
 // restoreLink is a restore.Cluster that has a connection for each request.
 type restoreLink struct {
-	brokers []*server.Node
-	world   *env.World
+	bed   *Bed
+	world *env.World
 }
 
 // Request implements restore.Cluster.
 func (l restoreLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
 	kmsg.Response, error) {
-	options := client.Options{World: l.world, ClientID: "restore"}
-	address := l.brokers[max(to, 1)-1].Address()
+	options := client.Options{World: l.world, ClientID: "restore",
+		Stamp:    func() int64 { return 0 },
+		Complain: func(text string) { l.bed.World.Fail("restore", text) },
+	}
+	address := l.bed.brokers[max(to, 1)-1].Address()
 	conn, err := client.Dial(t, options, address, t.Now().Plus(client.DialPatience))
 	if err != nil {
 		return nil, err
