@@ -26,7 +26,7 @@ import (
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 	"odradek/internal/client/rawconn"
-	"odradek/internal/security/awsauth"
+	"odradek/internal/client/s3client"
 )
 
 const (
@@ -93,8 +93,9 @@ func (b *tieredBench) check() error {
 	case b.bytes < segmentBytesMin || b.fill < segmentBytesMin:
 		return clierr.Usagef("--bytes and --fill must be at least %v", units.ByteSize(segmentBytesMin))
 	}
-	if _, err := awsauth.Endpoint(b.endpoint, ""); b.endpoint != "" && err != nil {
-		return clierr.Usagef("--endpoint %v", err)
+	store := s3client.Config{Bucket: "any", Region: "any", Endpoint: b.endpoint}
+	if invalid := store.Check(); len(invalid) > 0 {
+		return clierr.Usagef("--endpoint %s", invalid[0].Reason)
 	}
 	return nil
 }
