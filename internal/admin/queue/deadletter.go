@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/protocol/ancestry"
 )
 
 const (
@@ -35,6 +37,8 @@ type DeadLetter struct {
 	Reason     string
 	// job is the copy of the job without the broker's headers. It is nil if there is no copy.
 	job *kgo.Record
+	// lostSource means that a restore has lost the job at Source.
+	lostSource bool
 }
 
 // Job returns the key, value and headers of the job, or nil if the dead letter has no copy.
@@ -72,6 +76,8 @@ type duplicateFilter struct {
 	recent, older map[letterIdentity]int64
 	// replaced reports whether the record at a location was written in the interval (after, until].
 	replaced func(at Location, after, until time.Time) (bool, error)
+	// lostSource returns the field of that name.
+	lostSource func(DeadLetter) (bool, error)
 }
 
 // letterIdentity identifies a dead letter. It includes checksums of the content, because a
@@ -79,12 +85,13 @@ type duplicateFilter struct {
 type letterIdentity struct {
 	source     Location
 	key, value uint32
+	lostSource bool
 }
 
 // add records a dead letter and reports whether it is new. One that equals an earlier one is new if
 // its job is newer than that dead letter, because the job is then from a recreated topic.
 func (f *duplicateFilter) add(letter DeadLetter) (bool, error) {
-	id := letterIdentity{source: letter.Source}
+	id := letterIdentity{source: letter.Source, lostSource: letter.lostSource}
 	if letter.job != nil {
 		id.key, id.value = crc32.ChecksumIEEE(letter.job.Key), crc32.ChecksumIEEE(letter.job.Value)
 	}
@@ -112,6 +119,9 @@ func (f *duplicateFilter) newLetters(records []*kgo.Record, group string, end in
 		if !ok || record.Offset >= end {
 			continue
 		}
+		if letter.lostSource, err = f.lostSource(letter); err != nil {
+			return nil, err
+		}
 		if ok, err = f.add(letter); err != nil {
 			return nil, err
 		} else if ok {
@@ -130,6 +140,8 @@ func (c *Client) scanSpans(ctx context.Context, name string, spans []span,
 	seen := duplicateFilter{replaced: func(at Location, after, until time.Time) (bool, error) {
 		return sources.writtenBetween(ctx, at, after, until)
 	}}
+	restores := ancestries{client: c, known: map[string]ancestry.Topic{}}
+	seen.lostSource = func(letter DeadLetter) (bool, error) { return restores.lostSource(ctx, letter) }
 	for _, s := range spans {
 		for s.Offset < s.end {
 			got, err := c.fetchStored(ctx, s.Location, chunkBytes)

@@ -79,13 +79,21 @@ func (c *Client) pendingSpans(ctx context.Context, name, topic string, exact boo
 	if err != nil {
 		return nil, err
 	}
+	history, err := c.ancestry(ctx, topic)
+	if err != nil {
+		return nil, err
+	}
 	var spans []span
 	numbers := slices.Sorted(maps.Keys(detail.Partitions))
 	logs := c.offsets(detail).Readable(ctx, topic, numbers)
 	for _, p := range numbers {
 		s := span{Location: Location{topic, p, max(logs[p].Start, checkpoints[topic][p].StartOffset)},
 			topicID: detail.ID, end: logs[p].End, err: admin.PartitionError(topic, p, logs[p].Err)}
-		if o := commits[p]; o.Metadata == kafka.TopicID(detail.ID).String() && o.At > s.Offset {
+		o := commits[p]
+		if o.Metadata != kafka.TopicID(detail.ID).String() {
+			o.At = restoredProgress(history, Location{topic, p, o.At}, o.Metadata)
+		}
+		if o.At > max(s.Offset, 0) {
 			s.Offset, s.unsaved = o.At, true
 		}
 		spans = append(spans, s)

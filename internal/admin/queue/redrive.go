@@ -230,8 +230,12 @@ func (r *redrive) restoreHeaders(ctx context.Context, letter *Redriven) (
 }
 
 // checkAge returns a reason not to take the missing part of a job from a record that may belong to
-// a recreated topic, or "".
+// a recreated or restored topic, or "".
 func (r *redrive) checkAge(original *kgo.Record, letter *Redriven, missing string) string {
+	if letter.lostSource && len(r.Retry) == 0 {
+		return "the dead letter has no copy of " + missing + ", and a restore has lost the original; " +
+			"retry it only if the two topics were restored at different times"
+	}
 	if !original.Timestamp.After(letter.Time) || len(r.Retry) > 0 {
 		return ""
 	}
