@@ -31,6 +31,10 @@ type Plugin struct {
 	// AlterSinkOffsets applies an operator's change to the offsets that a stopped sink stores in
 	// its target. NoOffset deletes one offset, and a nil slice deletes all. It must be idempotent.
 	AlterSinkOffsets func(context.Context, *Task, []SinkOffset) error
+	// HandlesRestores declares that a Resumer passes the offsets that it has stored through
+	// Task.TranslateOffset, and identifies records with SinkOffset.TopicIDAt. Without it, a restored
+	// topic of a Resumer halts until an operator sets its offsets.
+	HandlesRestores bool
 }
 
 // Configure validates the plugin's own settings with NewConfig and Validate.

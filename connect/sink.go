@@ -26,7 +26,7 @@ type Sink interface {
 // SinkOffset is the position of a sink in a partition.
 type SinkOffset struct {
 	TopicPartition
-	// TopicID changes when the topic is deleted and created again. Commits ignore it.
+	// TopicID changes when the topic is deleted and created again, or restored. Commits ignore it.
 	TopicID [16]byte
 	// Offset is the offset of the next record to consume, or NoOffset.
 	Offset int64
@@ -42,6 +42,10 @@ type SinkOffset struct {
 	// cluster, the topic halts. A zero LastTime means unknown. Commits ignore both.
 	LastOffset int64
 	LastTime   time.Time
+	// Ancestry is set for Resume if the topic has ever been restored; see Plugin.HandlesRestores. The
+	// worker has limited a restored Offset to the restored end, but Metadata may still describe lost
+	// records. Commits ignore it.
+	Ancestry *Ancestry
 }
 
 // Resumer is a Sink that needs to know its partitions, or that stores offsets in its target.

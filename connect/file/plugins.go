@@ -42,6 +42,8 @@ func Sink() connect.Plugin {
 		Validate: validatePath,
 		Tasks:    func(connect.Config, int) int { return 1 },
 		OpenSink: openSink,
+
+		HandlesRestores: true,
 	}
 }
 

@@ -5,5 +5,5 @@
 // the sink commits the end of the range as offset metadata. It then divides the range into batches
 // based only on the records.
 //
-// Read sink.go first, then retry.go and client.go. See docs/guides/connectors/http.md.
+// Read sink.go first, then retry.go, client.go and restore.go. See docs/guides/connectors/http.md.
 package httpsink

@@ -17,7 +17,7 @@ const metadataPrefix = "http-sink "
 // partition is the progress in one assigned partition.
 type partition struct {
 	connect.TopicPartition
-	topicID [16]byte
+	resumed connect.SinkOffset
 	next    int64   // the offset after the last record that was handled or added to batch
 	ends    []int64 // end offsets of the ranges (see doc.go), ascending; no batch crosses one
 	dirty   bool    // there is progress to commit
@@ -25,11 +25,13 @@ type partition struct {
 	bytes   int
 
 	notBefore time.Time // the end of a Retry-After, or zero
+	// inheritedEnd is the restored end while ends are from before the restore, and otherwise 0.
+	inheritedEnd int64
 }
 
 // resumePartition is the inverse of position.
 func resumePartition(o connect.SinkOffset) (*partition, error) {
-	p := &partition{TopicPartition: o.TopicPartition, topicID: o.TopicID, next: o.Offset}
+	p := &partition{TopicPartition: o.TopicPartition, resumed: o, next: o.Offset}
 	if numbers, ok := strings.CutPrefix(o.Metadata, metadataPrefix); ok && o.Offset >= 0 {
 		if err := json.Unmarshal([]byte(numbers), &p.ends); err != nil {
 			return nil, &connect.TopicError{Topic: o.Topic, Err: fmt.Errorf(

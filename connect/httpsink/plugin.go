@@ -26,6 +26,8 @@ func Sink() connect.Plugin {
 			return err
 		},
 		OpenSink: open,
+
+		HandlesRestores: true,
 	}
 }
 

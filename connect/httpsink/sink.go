@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/restored"
 	"odradek/internal/base/wait"
 )
 
@@ -61,6 +62,11 @@ func (s *sink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
 		if err = cmp.Or(err, s.reporter.checkInput(o.Topic)); err != nil {
 			return err
 		}
+		if restored.IsStale(o) {
+			if err := s.inherit(p); err != nil {
+				return err
+			}
+		}
 		if p.notBefore.Sub(s.now()) > s.maxRetryAfter { // the limit has been lowered
 			p.notBefore = time.Time{}
 		}
@@ -100,6 +106,9 @@ func (s *sink) write(ctx context.Context, p *partition, r *connect.SinkRecord, e
 		return err
 	}
 	if len(p.ends) == 0 {
+		if err := s.checkNewRange(p, r.Origin.Offset); err != nil {
+			return err
+		}
 		if err := s.addRanges(p, end); err != nil {
 			return err
 		}
@@ -112,6 +121,11 @@ func (s *sink) write(ctx context.Context, p *partition, r *connect.SinkRecord, e
 
 // advance moves to an offset, and sends the batch if it is full or its range has ended.
 func (s *sink) advance(ctx context.Context, p *partition, offset int64) error {
+	if p.inheritedEnd > 0 && offset >= p.inheritedEnd {
+		if err := s.endInheritedRanges(p); err != nil {
+			return err
+		}
+	}
 	rewound := offset < p.next // the log was truncated
 	p.next, p.dirty = offset, p.dirty || offset != p.next
 	if !rewound && len(p.batch) < s.batchRecords && len(p.ends) > 0 && offset < p.ends[0] {
@@ -130,7 +144,7 @@ func (s *sink) advance(ctx context.Context, p *partition, offset int64) error {
 // before any request uses them.
 func (s *sink) addRanges(p *partition, ends ...int64) error {
 	p.ends, p.dirty = slices.Compact(slices.Concat(ends, p.ends)), true
-	if s.batchRecords == 1 || s.keyHeader == "" {
+	if !s.keysDependOnRanges() {
 		return nil
 	}
 	return s.commit()
@@ -235,12 +249,14 @@ func (s *sink) deliver(ctx context.Context, p *partition, n int) error {
 
 func (s *sink) newRequest(p *partition, items []item) request {
 	body, hash := s.join(items), sha256.New()
-	fmt.Fprintf(hash, "%q %x %s %d ", s.task.Connector, p.topicID, items[0].origin, len(items))
+	// The last record decides, so that a batch with any new record has a new key after a restore.
+	topicID := p.resumed.TopicIDAt(items[len(items)-1].origin.Offset)
+	fmt.Fprintf(hash, "%q %x %s %d ", s.task.Connector, topicID, items[0].origin, len(items))
 	hash.Write(body) // a corrected record needs a new key, to avoid a cached rejection
 	if items[0].method == http.MethodDelete {
 		fmt.Fprint(hash, items[0].url)
 	}
-	if p.topicID == [16]byte{} { // brokers before Kafka 2.8 have no topic IDs
+	if topicID == [16]byte{} { // brokers before Kafka 2.8 have no topic IDs
 		fmt.Fprintf(hash, " %q %d", s.task.Deployment, items[0].origin.Time.UnixMilli())
 	}
 	return request{items[0].target, body, hex.EncodeToString(hash.Sum(nil)[:16])}

@@ -26,6 +26,19 @@ type world struct {
 	rejected map[int64]bool
 	group    connect.SinkOffset
 	steps    int // steps left until the task crashes
+
+	commits  []connect.SinkOffset
+	topicID  [16]byte
+	ancestry *connect.Ancestry
+}
+
+// commit stores an offset, which is stale until it has passed the restored records.
+func (w *world) commit(o connect.SinkOffset) {
+	w.group = o
+	w.commits = append(w.commits, o)
+	if w.ancestry != nil && o.Offset >= w.ancestry.Ancestors[0].End {
+		w.ancestry = &connect.Ancestry{Ancestors: w.ancestry.Ancestors, GroupTopicID: w.topicID}
+	}
 }
 
 // step applies an effect unless the task has crashed. The step at which the task crashes applies
@@ -56,13 +69,15 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // run feeds the log to a sink in fetches of random sizes, until it ends or the task crashes.
-func (w *world) run(s *sink, log []connect.SinkRecord) {
+func (w *world) run(s *sink, log []connect.SinkRecord) error {
 	s.client.http.Transport = w
-	s.task.Commit = func(o []connect.SinkOffset) error { return w.step(func() { w.group = o[0] }) }
+	s.task.Commit = func(o []connect.SinkOffset) error { return w.step(func() { w.commit(o[0]) }) }
 	s.task.Reject = func(r connect.SinkRecord, _ error) error {
 		return w.step(func() { w.rejected[r.Origin.Offset] = true })
 	}
-	err := s.Resume(w.Context(), []connect.SinkOffset{w.group})
+	group := w.group
+	group.TopicID, group.Ancestry = w.topicID, w.ancestry
+	err := s.Resume(w.Context(), []connect.SinkOffset{group})
 	for next := int(w.group.Offset); next < len(log) && err == nil; {
 		fetched := slices.Clone(log[next:rapid.IntRange(next+1, len(log)).Draw(w.T, "fetch")])
 		next += len(fetched)
@@ -75,9 +90,7 @@ func (w *world) run(s *sink, log []connect.SinkRecord) {
 			}
 		}
 	}
-	if err != nil {
-		checkError(w, err, "crash")
-	}
+	return err
 }
 
 func TestKeysDeduplicateAcrossCrashes(t *testing.T) {
@@ -91,7 +104,9 @@ func TestKeysDeduplicateAcrossCrashes(t *testing.T) {
 		for _, w.steps = range append(rapid.SliceOf(rapid.IntRange(1, 9)).Draw(t, "crashes"), 1000) {
 			s, err := openSink(server, settings)
 			checkError(t, err, "")
-			w.run(s, log)
+			if err := w.run(s, log); err != nil {
+				checkError(t, err, "crash")
+			}
 		}
 		var want []string
 		for _, r := range log {
@@ -131,7 +146,8 @@ func TestKeysIdentifyTheTopic(t *testing.T) {
 	key := func(topicID byte, deployment string, millis int64) string {
 		s := sink{options: &options{}, task: &connect.Task{Connector: "c", Deployment: deployment}}
 		items := []item{{origin: connect.Origin{Time: time.UnixMilli(millis)}, body: []byte("a")}}
-		return s.newRequest(&partition{topicID: [16]byte{topicID}}, items).key
+		p := &partition{resumed: connect.SinkOffset{TopicID: [16]byte{topicID}}}
+		return s.newRequest(p, items).key
 	}
 	for _, k := range []string{
 		key(1, "a", 1), key(2, "a", 1), key(0, "a", 1), key(0, "b", 1), key(0, "a", 2)} {

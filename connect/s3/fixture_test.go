@@ -60,6 +60,8 @@ type fixture struct {
 	now      time.Time
 
 	topicID    byte
+	ancestors  []connect.Ancestor
+	losses     int
 	generation int
 	committed  [2]connect.SinkOffset
 }
@@ -110,6 +112,7 @@ func (f *fixture) task(settings string, dirs ...string) *connect.Task {
 	suite.NoError(f, err)
 	task.Access, err = storeAccess(f.with(settings), dirs...)
 	suite.NoError(f, err)
+	task.OnLoss = func(string, error) { f.losses++ }
 	f.generation++
 	generation := f.generation
 	task.Commit = func(offsets []connect.SinkOffset) error {
@@ -146,6 +149,10 @@ func (f *fixture) tryOpen(settings string) (*session, error) {
 	for i := range s.positions {
 		s.positions[i].TopicPartition = connect.TopicPartition{Topic: "t", Partition: int32(i)}
 		s.positions[i].TopicID[0] = f.topicID
+	}
+	if f.ancestors != nil {
+		s.positions[0].Ancestry = &connect.Ancestry{
+			Ancestors: f.ancestors, GroupTopicID: f.ancestors[0].TopicID}
 	}
 	return s, s.Resume(f.Context(), s.positions[:])
 }

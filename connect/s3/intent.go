@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/restored"
 )
 
 const (
@@ -25,11 +26,14 @@ type intent struct {
 	Manifest string   `json:"manifest,omitempty"`
 	// Rewound is set if the archive may have later ranges, so that the next sink needs a survey.
 	Rewound bool `json:"rewound,omitempty"`
+	// Period is the batch's sink.clockPeriod.
+	Period int64 `json:"period,omitempty"`
 }
 
 // encodeIntent returns the offset metadata of a batch, and writes its manifest if it needs one.
 func (s *sink) encodeIntent(ctx context.Context, b *batch) (string, error) {
-	in := intent{upload: b.objects[0].upload, Rewound: s.surveys[b.partition] != nil}
+	in := intent{upload: b.objects[0].upload, Rewound: s.surveys[b.partition] != nil,
+		Period: s.clockPeriod(b.firstTime)}
 	if len(b.objects) > 1 {
 		in.upload = upload{Bucket: in.Bucket, label: label{offsetRange: b.offsetRange}}
 		for _, o := range b.objects {
@@ -62,8 +66,8 @@ func (s *sink) retireManifest(
 // Resume resolves the uploads that the previous owners of the partitions had begun.
 func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 	for i, o := range offsets {
-		s.topicIDs[o.Topic] = fmt.Sprintf("%x", o.TopicID)
-		if o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
+		s.resumed[o.TopicPartition] = o
+		if restored.IsStale(o) || o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
 			s.surveys[o.TopicPartition] = &survey{position: o.Offset}
 		}
 		var in intent
@@ -81,7 +85,11 @@ func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 // resolve ends the uploads of an intent, and moves o past its range if the objects exist.
 func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) error {
 	if in.Manifest != "" {
-		if err := s.store.readManifest(ctx, &in); err != nil {
+		err := s.store.readManifest(ctx, &in)
+		if isMissing(err) && restored.IsStale(*o) {
+			return nil // a lost commit has retired it, and the survey finds its objects
+		}
+		if err != nil {
 			return err
 		}
 	}
@@ -95,20 +103,25 @@ func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) er
 	}); err != nil {
 		return err
 	}
-	if o.Offset == in.Start && !in.Rewound {
+	latest := !in.Rewound && !restored.IsStale(*o) && in.Period == s.clockPeriod(s.now())
+	if o.Offset == in.Start && latest {
 		delete(s.surveys, o.TopicPartition)
 	}
 	present, missing := slices.Index(uploaded, true), slices.Index(uploaded, false)
+	end, related := s.sharedEnd(o.TopicPartition, in.offsetRange)
 	switch {
-	case in.TopicID != s.topicIDs[o.Topic]:
+	case !related:
 		o.Offset = connect.NoOffset
-	case o.Offset != in.Start || present < 0:
+	case o.Offset != in.Start || present < 0 || end <= in.Start:
 	case missing < 0:
-		o.Offset = in.End
+		o.Offset = end
 	default:
 		return connect.Halt(fmt.Errorf("the upload of %v was lost, but %v of the same range exists; "+
 			"delete this partition's objects whose names have offsets from %d to %d, and restart the "+
 			"connector", in.Group[missing], in.Group[present], in.Start, in.End-1))
+	}
+	if present >= 0 {
+		s.reportLost(o.TopicPartition, in.offsetRange)
 	}
 	s.task.Logger.Info("resolved an interrupted upload",
 		"key", in.Group[0].Key, "uploaded", missing < 0)

@@ -26,6 +26,8 @@ func Sink() connect.Plugin {
 		Defaults: map[string]string{"key.converter": "ByteArrayConverter"},
 		Validate: validate,
 		OpenSink: open,
+
+		HandlesRestores: true,
 	}
 }
 

@@ -18,6 +18,9 @@ type replay struct {
 	stem       string // of the object that has the first of those records
 	archiveEnd int64  // the offset after the partition's last archived range, or 0 if unknown
 	byContents bool   // no stored checksum covers exactly those records
+	// byPresence means that the range only has to have all its objects, because it predates a restore.
+	// The topic's ancestry shows that they have the same records, and the last ones may be lost.
+	byPresence bool
 }
 
 // remedy returns the ways past a replay that cannot be verified.
@@ -35,24 +38,23 @@ func (b *batch) remedy() string {
 
 // detectReplay makes a new batch a replay if a survey has found its range, or if its key is taken.
 func (s *sink) detectReplay(ctx context.Context, b *batch, found *replay) error {
-	if o := b.objects[0]; found == nil && !s.pastArchive[b.partition] {
-		s.keepAlive()
-		_, existing, err := s.store.locate(ctx, o.stem, o.view.extension, b.TopicID)
-		if err != nil {
+	if found == nil && !s.pastArchive[b.partition] {
+		var err error
+		if found, err = s.findByKey(ctx, b); err != nil {
 			return topicError(b.partition.Topic, err)
-		} else if existing != nil {
-			found = &replay{label: *existing, stem: o.stem}
 		}
 	}
 	if s.pastArchive[b.partition] = found == nil; found == nil {
 		return nil
 	}
 	b.replay, found.byContents = found, found.Digest == "" || found.Start != b.Start
+	b.TopicID = found.TopicID
 	for _, o := range b.objects {
 		o.stem = found.stem
 	}
 	s.store.warnOnce("records are already archived, and are compared instead of written; the "+
-		"offsets were reset or another connector uses this topics.dir", "object", found.stem)
+		"offsets were reset or restored, or another connector uses this topics.dir",
+		"object", found.stem)
 	return nil
 }
 
@@ -97,6 +99,10 @@ func (s *sink) checkExisting(ctx context.Context, b *batch) (archived bool, err 
 
 // isArchived reports whether the bucket has the records of each object of a batch.
 func (s *sink) isArchived(ctx context.Context, b *batch) (bool, error) {
+	if b.replay != nil && b.replay.byPresence {
+		missing := func(o *object) bool { return o.existing == nil || o.existing.Start != b.replay.Start }
+		return !slices.ContainsFunc(b.objects, missing), nil
+	}
 	if b.replay == nil || !b.replay.byContents {
 		return !slices.ContainsFunc(b.objects, func(o *object) bool { return !o.equals(o.existing) }), nil
 	}

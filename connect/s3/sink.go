@@ -23,7 +23,7 @@ type sink struct {
 	interval, schedule                time.Duration
 	onNull, compatibility             string
 
-	topicIDs map[string]string
+	resumed  map[connect.TopicPartition]connect.SinkOffset
 	batches  map[connect.TopicPartition]*batch
 	buffered int // bytes in batches
 	surveys  map[connect.TopicPartition]*survey
@@ -41,7 +41,7 @@ func open(ctx context.Context, task *connect.Task) (_ connect.Sink, err error) {
 		schedule:      c.Duration("rotate.schedule.interval.ms"),
 		onNull:        c.String("behavior.on.null.values"),
 		compatibility: c.String("schema.compatibility"),
-		topicIDs:      map[string]string{},
+		resumed:       map[connect.TopicPartition]connect.SinkOffset{},
 		batches:       map[connect.TopicPartition]*batch{},
 		surveys:       map[connect.TopicPartition]*survey{},
 		pastArchive:   map[connect.TopicPartition]bool{},
@@ -159,7 +159,8 @@ func (s *sink) fits(b *batch, dir directory, at time.Time, offset int64) bool {
 }
 
 func (s *sink) startBatch(first connect.Origin, at, now time.Time) *batch {
-	b := &batch{offsetRange: offsetRange{TopicID: s.topicIDs[first.Topic], Start: first.Offset},
+	topicID := s.topicID(first.TopicPartition)
+	b := &batch{offsetRange: offsetRange{TopicID: topicID, Start: first.Offset},
 		partition: first.TopicPartition, firstTime: at, directories: map[directory][]*object{},
 		scheduled: s.naming.periodStart(now, s.schedule),
 		surveyed:  s.surveys[first.TopicPartition] == nil}

@@ -47,7 +47,24 @@ func (s *sink) offsetMetadata(p connect.TopicPartition, offset int64) string {
 	if s.surveys[p] != nil {
 		return ""
 	}
+	next := s.now()
+	if b := s.batches[p]; b != nil {
+		next = b.firstTime
+	}
+	if period := s.clockPeriod(next); period != 0 {
+		return fmt.Sprint("s3-sink ", offset, " ", period)
+	}
 	return fmt.Sprint("s3-sink ", offset)
+}
+
+// clockPeriod returns the period of a time if the wall clock chooses the directories, or else 0.
+// An offset from a backup of the brokers' disks may precede objects. Equal keys reveal them only
+// within the period of its commit, so a later sink needs a survey.
+func (s *sink) clockPeriod(at time.Time) int64 {
+	if s.naming.extractor != "Wallclock" {
+		return 0
+	}
+	return s.naming.periodStart(at, s.naming.period)
 }
 
 // findArchived returns the archived range that contains a record, or nil.
@@ -68,18 +85,23 @@ func (s *sink) findArchived(
 		}
 	}
 	for _, o := range slices.Backward(v.pass(r.Offset)) {
-		l, err := s.labelOf(ctx, o, r.Topic)
+		l, err := s.labelOf(ctx, o, r.TopicPartition)
 		if err != nil {
 			return nil, err
 		} else if l == nil {
 			continue
 		}
+		found := s.newReplay(r.TopicPartition, *l, s.naming.stemOf(o))
+		if found.End <= o.offset {
+			continue // a restore has lost all its records
+		}
 		own := l.writer == s.store.writer || s.couldWrite(o, stem)
-		if own && l.End > r.Offset {
-			return &replay{label: *l, stem: s.naming.stemOf(o), archiveEnd: v.archiveEnd}, nil
+		if own && found.End > r.Offset {
+			found.archiveEnd = v.archiveEnd
+			return found, nil
 		} else if own {
 			break
-		} else if l.End > r.Offset {
+		} else if found.End > r.Offset {
 			s.store.warnOnce("writing records that another connector or version 0.3 has archived in "+
 				"another directory or format", "key", s.naming.stemOf(o)+o.suffix.Value())
 		}
@@ -97,7 +119,9 @@ func (s *sink) couldWrite(o listedObject, stem string) bool {
 }
 
 // labelOf returns the label of a listed object, or nil unless it has records of the topic.
-func (s *sink) labelOf(ctx context.Context, o listedObject, topic string) (*label, error) {
+func (s *sink) labelOf(ctx context.Context, o listedObject, p connect.TopicPartition) (
+	*label, error,
+) {
 	s.keepAlive()
 	key := s.naming.stemOf(o) + o.suffix.Value()
 	l, err := s.store.stat(ctx, upload{Bucket: s.store.bucket, Key: key})
@@ -105,8 +129,11 @@ func (s *sink) labelOf(ctx context.Context, o listedObject, topic string) (*labe
 	case status == http.StatusBadRequest || status == http.StatusForbidden: // another key or owner
 		s.store.warnOnce("cannot check whether an object has the same records", "error", err)
 		return nil, nil
-	case l == nil || l.TopicID != s.topicIDs[topic]:
+	case l == nil:
 		return nil, err
+	}
+	if _, related := s.sharedEnd(p, l.offsetRange); !related {
+		return nil, nil
 	}
 	return l, nil
 }
@@ -134,13 +161,14 @@ func (s *sink) surveyTopic(ctx context.Context, topic, prefix string) error {
 		if v.listed = true; len(v.objects) == 0 {
 			continue
 		}
-		switch newest, err := s.labelOf(ctx, v.newest, topic); {
+		switch newest, err := s.labelOf(ctx, v.newest, p); {
 		case err != nil:
 			return err
 		case newest == nil: // an earlier topic or another program wrote this archive
 			v.objects = nil
 		case newest.writer == s.store.writer:
-			v.archiveEnd = newest.End
+			v.archiveEnd, _ = s.sharedEnd(p, newest.offsetRange)
+			s.reportLost(p, newest.offsetRange)
 		}
 		v.trim()
 	}

@@ -35,6 +35,10 @@ type sinkSession struct {
 
 	unreadable, deleted map[string]bool // by topic, according to the reader
 
+	// stale has the stamp.delivered of the positions that predate a restore, by index.
+	stale     map[int]int64
+	unadopted []string // topics; see adoptRestored
+
 	unflushed                bool // a position has moved since the last flush
 	rejected, rejectedBySink int64
 	flushedAt, flushAt       time.Time
@@ -54,6 +58,12 @@ func (r *sinkRunner) run() (err error) {
 		return err
 	}
 	if err := r.inheritHalts(); err != nil {
+		return err
+	}
+	if err := r.group.discover(); err != nil {
+		return err
+	}
+	if ready, err := r.group.describeAncestry(); !ready {
 		return err
 	}
 	if err := r.group.join(); err != nil {
@@ -76,6 +86,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 		unreadable: map[string]bool{}, deleted: map[string]bool{}}
 	s.trial, s.partitions = r.nextSession()
 	s.fetched = make([]int64, len(s.partitions))
+	s.stale = map[int]int64{}
 	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},
@@ -100,6 +111,9 @@ func (s *sinkSession) open() (err error) {
 		gateway.ReaderConfig{TopicID: func(name string) [16]byte { return s.group.topic(name).ID }})
 	if err != nil || len(s.partitions) == 0 && len(s.group.assigned) > 0 {
 		return err // no sink is needed while all topics are suspended
+	}
+	if s.group.hadTopics && len(s.group.topics) == 0 {
+		return nil // the cluster may await a restore, so create no dead-letter or report topic
 	}
 	if err := s.deadLetters.createTopic(); err != nil {
 		return err
@@ -135,6 +149,7 @@ func (s *sinkSession) loop() error {
 	for fetchedAt := s.gateway.Now(); ; {
 		if !s.gateway.Now().Before(s.group.discoverAt) {
 			_ = s.group.discover() // after an error, the known topics remain in use
+			s.adoptRestored()
 		}
 		if status := s.group.member.Status(); status == gateway.Lost {
 			return errEvicted
@@ -196,7 +211,7 @@ func (s *sinkSession) write(batches []gateway.Batch) error {
 			s.delivered[i] = delivered
 		}
 		if len(b.Records) > 0 {
-			s.Owner.UseTopic(s.group.topic(b.Topic))
+			s.useTopic(b.Topic)
 		}
 	}
 	var failure error

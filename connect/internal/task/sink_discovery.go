@@ -33,6 +33,7 @@ func (m *membership) discover() error {
 	topics = slices.DeleteFunc(topics, func(t gateway.Topic) bool { return t.Partitions == 0 })
 	if err == nil && !slices.Equal(topics, m.topics) {
 		m.topics, m.current, m.discoveryInterval = topics, false, 0
+		m.hadTopics = true
 	}
 	m.discoveryInterval = min(max(2*m.discoveryInterval, discoveryIntervalMin), discoveryIntervalMax)
 	m.discoverAt = m.gateway.Now().Add(m.discoveryInterval)

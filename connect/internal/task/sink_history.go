@@ -6,18 +6,20 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/restored"
 	"odradek/internal/client/gateway"
 )
 
 // checkHistory halts a topic whose log no longer has the target's last record. A target is ahead of
-// the group after a crash, but also after a restore of the cluster, which keeps the topic IDs and
-// gives the same offsets to other records.
+// the group after a crash, but also after a restore of the brokers' disks, which keeps the topic
+// IDs and gives the same offsets to other records.
 func (s *sinkSession) checkHistory(chosen []connect.SinkOffset) error {
 	var pending []connect.SinkOffset
 	for _, o := range chosen {
 		p := gateway.TopicPartition(o.TopicPartition)
-		group := s.positions[s.index[p]].Offset
-		if !o.LastTime.IsZero() && max(group, 0) <= o.LastOffset && o.LastOffset < o.Offset {
+		group := s.positions[s.index[p]]
+		verified := max(group.Offset, restored.End(group))
+		if !o.LastTime.IsZero() && verified <= o.LastOffset && o.LastOffset < o.Offset {
 			pending = append(pending, o)
 			s.reader.Assign(p, o.LastOffset)
 		}

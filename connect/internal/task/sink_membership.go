@@ -13,6 +13,7 @@ import (
 
 	"odradek/core/pattern"
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/ancestry"
 )
 
 const heartbeatsPerSession = 10
@@ -30,6 +31,10 @@ type membership struct {
 	deletedIDs        map[string][16]byte // the latest results of confirmDeleted
 	discoverAt        time.Time
 	discoveryInterval time.Duration
+	hadTopics         bool
+
+	ancestries    map[string]ancestry.Topic // of the topics when the session began
+	awaitsRestore bool
 
 	current    bool // the assignment matches m.topics, and no commit has been fenced
 	generation gateway.Generation
@@ -47,9 +52,6 @@ func newMembership(r *runner) *membership {
 
 // join obtains an assignment, unless the previous one is still valid.
 func (m *membership) join() (err error) {
-	if err := m.discover(); err != nil {
-		return err
-	}
 	if m.member == nil {
 		m.member, err = m.gateway.NewMember(gateway.MemberConfig{
 			Group: m.Spec.Group(m.Task.Connector), InstanceID: m.InstanceID,

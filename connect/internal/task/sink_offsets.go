@@ -68,6 +68,10 @@ func (s *sinkSession) commitToGroup(offsets []gateway.Offset) error {
 func (s *sinkSession) groupOffset(i int, o connect.SinkOffset) gateway.Offset {
 	stamped := s.stamps[i]
 	stamped.delivered = max(stamped.delivered, min(s.delivered[i], o.Offset))
+	if _, stale := s.stale[i]; stale { // it stays so until it has passed the restored records
+		topic := s.group.ancestries[o.Topic]
+		stamped.topicID = topic.Origin(o.Partition, max(o.Offset, stamped.delivered))
+	}
 	return gateway.Offset{TopicPartition: gateway.TopicPartition(o.TopicPartition),
 		Offset: o.Offset, Metadata: stamped.encode(o.Metadata)}
 }

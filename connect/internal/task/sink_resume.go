@@ -31,22 +31,35 @@ func (s *sinkSession) resume() error {
 	chosen := slices.Clone(s.positions)
 	err := s.call("resuming the sink",
 		func(ctx context.Context) error { return s.writer.resume(ctx, chosen) })
+	var checked []int
+	if err == nil {
+		checked, err = s.checkRestored(chosen)
+	}
 	if err == nil {
 		err = s.checkHistory(chosen)
 	}
 	if err == nil {
 		err = s.seek(chosen)
 	}
+	if err == nil {
+		err = s.commitPositions(checked)
+	}
 	if err != nil {
 		return err
 	}
 	for _, name := range topicsOf(s.partitions) {
+		if s.group.restoredSinceUse(name) {
+			s.reportRestored(name)
+			s.unadopted = append(s.unadopted, name)
+			continue
+		}
 		s.reportRecreated(s.group.topic(name), "any records that the connector had not consumed are "+
 			"lost; it continues with the first record of the new topic")
 		if latest {
 			s.Owner.UseTopic(s.group.topic(name)) // startTopic needs the ID, even if no record arrives
 		}
 	}
+	s.adoptRestored()
 	// Commit the starting offsets even if no records arrive, so that a later loss is detected.
 	s.unflushed, s.flushedAt = true, s.gateway.Now()
 	return nil
@@ -79,6 +92,9 @@ func (s *sinkSession) startAtLatest() error {
 }
 
 func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
+	if s.group.restoredSinceUse(t.Name) && slices.ContainsFunc(t.All(), s.group.hasRestoredRecords) {
+		return true, nil
+	}
 	all, err := s.gateway.FetchOffsets(s.group.generation.Group, t.All())
 	if err != nil || slices.ContainsFunc(all, func(o gateway.Offset) bool { return o.Offset >= 0 }) {
 		return true, err
@@ -108,24 +124,31 @@ func (s *sinkSession) fetchPositions() (err error) {
 		return err
 	}
 	for i, o := range s.committed {
-		id := s.group.topic(o.Topic).ID
+		position := s.group.newPosition(o.TopicPartition)
+		deleted := func(id [16]byte) bool {
+			return differ(id, position.TopicID) && !s.group.isAncestor(o.Topic, id)
+		}
 		stamped, metadata := decodeStamp(o.Metadata)
-		if previous := cmp.Or(stamped.topicID, s.Owner.TopicID(o.Topic)); differ(previous, id) {
+		if previous := cmp.Or(stamped.topicID, s.Owner.TopicID(o.Topic)); deleted(previous) {
 			if err := s.group.confirmDeleted(o.Topic, previous); err != nil {
 				return err
 			}
 		}
-		if differ(stamped.topicID, id) {
+		if deleted(stamped.topicID) {
 			o.Offset, metadata, stamped = connect.NoOffset, "", stamp{delivered: connect.NoOffset}
 		} else if stamped.truncated {
 			return s.truncatedError(o)
 		}
-		initial := stamped.delivered == notStarted
-		stamped.topicID, stamped.delivered = id, max(stamped.delivered, connect.NoOffset)
+		position.Offset, position.Metadata = o.Offset, metadata
+		position.Initial = stamped.delivered == notStarted
+		stamped.topicID, stamped.delivered = position.TopicID, max(stamped.delivered, connect.NoOffset)
 		s.index[o.TopicPartition], s.stamps = i, append(s.stamps, stamped)
-		s.positions = append(s.positions, connect.SinkOffset{
-			TopicPartition: connect.TopicPartition(o.TopicPartition),
-			TopicID:        id, Offset: o.Offset, Metadata: metadata, Initial: initial})
+		s.positions = append(s.positions, position)
+		if position.Ancestry != nil {
+			if err := s.inheritPosition(i); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
@@ -177,6 +200,9 @@ func (s *sinkSession) checkStart(i int, chosen, logStart int64) (int64, error) {
 			s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: the target has lost its offset, and "+
 				"the records before offset %d have been deleted", p, logStart))
 		} else if group < 0 {
+			if err := s.checkRestoredStart(i, logStart); err != nil {
+				return 0, err
+			}
 			s.warnOfReplay(p, logStart)
 		}
 		s.stamps[i].delivered = connect.NoOffset

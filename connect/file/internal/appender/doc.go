@@ -10,5 +10,6 @@
 // replaces it.
 //
 // The journal and the metadata also describe the file after the last append. Comparing the three
-// reveals which of them was restored or replaced; see resume.go.
+// reveals which of them was restored or replaced; see resume.go. restore.go follows a restored
+// topic.
 package appender

@@ -52,6 +52,9 @@ func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 	if err := s.readJournal(); err != nil {
 		return err
 	}
+	if err := s.inherit(offsets); err != nil {
+		return err
+	}
 	var newest receipt
 	related, behind := false, false
 	journaled := s.last.byPartition()
@@ -177,7 +180,7 @@ func (s *sink) chooseOffsets(offsets []connect.SinkOffset) error {
 	journaled, repeats := s.last.byPartition(), false
 	for i := range offsets {
 		o := &offsets[i]
-		topicID, j := fmt.Sprintf("%x/", o.TopicID), journaled[o.TopicPartition]
+		topicID, j := tokenPrefix(o.TopicID), journaled[o.TopicPartition]
 		p := &partition{receipt: decodeReceipt(o.Metadata)}
 		s.partitions[o.TopicPartition] = p
 		id := tokenTopicID.FindString(p.token)

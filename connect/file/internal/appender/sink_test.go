@@ -24,6 +24,7 @@ type fixture struct {
 	next       int64
 	deployment string
 	path       string
+	losses     int
 }
 
 func newFixture(t *testing.T) *fixture {
@@ -47,6 +48,7 @@ func (f *fixture) tryRestart() error {
 	opened, err := Open(&connect.Task{
 		Access: connect.UnrestrictedAccess(), Logger: slog.New(slog.DiscardHandler),
 		Connector: "c", Deployment: f.deployment,
+		OnLoss: func(string, error) { f.losses++ },
 		Commit: func(offsets []connect.SinkOffset) error {
 			f.group.Offset, f.group.Metadata = offsets[0].Offset, offsets[0].Metadata
 			return nil

@@ -6,6 +6,7 @@
 //
 // Read sink.go first. change.go interprets a record, route.go chooses its table, history.go,
 // evolve.go, lag.go and reuse.go follow migrations, and writer.go turns it into a statement.
-// resume.go and audit.go detect a restored database and a lost table. waiting.go, retry.go and
-// joint.go handle the rows that arrive before a constraint allows them.
+// resume.go and audit.go detect a restored database and a lost table, and ancestry.go follows a
+// restored topic. waiting.go, retry.go and joint.go handle the rows that arrive before a constraint
+// allows them.
 package sink

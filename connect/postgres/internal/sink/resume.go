@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/connect"
 )
@@ -21,7 +22,7 @@ type mark struct {
 const (
 	startPending = connect.NoOffset // the worker's reset policy will choose it
 	startUnknown = -2               // another program or an operator chose the offset
-	startDeleted = -3               // it was in a deleted topic of the same name
+	startDeleted = -3               // a deleted topic or a restore of Kafka has lost records
 )
 
 // noRow stands for the offset of a partition that the offsets table lacks.
@@ -32,7 +33,8 @@ const (
 	lockOffset = upsertOffset + "next_offset = stored.next_offset RETURNING topic_id, next_offset"
 	// inspectRoutes returns the last three fields of a resumption.
 	inspectRoutes = `SELECT bool_or(topic = $2 AND partition = $3),
-		bool_or(topic = $2 AND topic_id <> $4 AND deployment <> $5 AND '' NOT IN (deployment, $5)),
+		bool_or(topic = $2 AND topic_id <> $4 AND deployment <> $5 AND '' NOT IN (deployment, $5)
+			AND topic_id <> ALL (string_to_array($6, ','))),
 		bool_or(topic = '') IS NOT TRUE
 		FROM ` + routesTable + " WHERE connector = $1 AND topic IN ($2, '')"
 	adoptRoutes = "UPDATE " + routesTable + ` SET topic_id = $3, deployment = $4,
@@ -53,6 +55,8 @@ type resumption struct {
 	offset int64
 	// recreated means that offset belongs to another topic of the same name.
 	recreated bool
+	// ahead means that the database has rows whose records a restore of Kafka has lost.
+	ahead bool
 	// routed means that the database has rows from the partition.
 	routed bool
 	// foreign means that another deployment has written another topic of the same name.
@@ -86,14 +90,19 @@ func (s *offsetStore) resumePartition(ctx context.Context, group connect.SinkOff
 	if err != nil {
 		return err
 	}
-	routes, err := s.query(ctx, inspectRoutes,
-		name, group.Topic, group.Partition, id, s.task.Deployment)
+	routes, err := s.query(ctx, inspectRoutes, name, group.Topic, group.Partition, id,
+		s.task.Deployment, strings.Join(ancestorIDs(group), ","))
 	if err != nil {
 		return err
 	}
 	r := resumption{group: group, offset: stored[0].integer(1), recreated: differ(stored[0][0], id),
 		routed: routes[0].flag(0), foreign: routes[0].flag(1),
 		inherited: routes[0].flag(2) && !s.temporary}
+	if r.recreated && group.Ancestry != nil {
+		if err := s.inherit(ctx, &r, stored[0][0]); err != nil {
+			return err
+		}
+	}
 	p, err := r.decide(s.options)
 	switch {
 	case err != nil:
@@ -125,6 +134,7 @@ func (r resumption) decide(o *options) (p *progress, err error) {
 	} else {
 		p.Metadata = ""
 	}
+	r.inheritStart(p)
 	switch {
 	case r.foreign:
 		return nil, errors.New("a connector of the same name has written to this database from " +
@@ -167,7 +177,8 @@ func (r resumption) decide(o *options) (p *progress, err error) {
 func (o *options) replayOffset(start int64) (int64, error) {
 	switch {
 	case start == startDeleted:
-		return 0, errors.New("some of the rows came from a deleted topic of the same name")
+		return 0, errors.New("some of the rows came from a deleted topic of the same name, or from " +
+			"records that a restore of the topic has lost")
 	case start != startUnknown:
 		return start, nil
 	case o.mode == insertRow:

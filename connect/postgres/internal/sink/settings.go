@@ -15,6 +15,7 @@ func Plugin() connect.Plugin {
 		},
 		OpenSink:         open,
 		AlterSinkOffsets: alterOffsets,
+		HandlesRestores:  true,
 	}
 }
 

@@ -1,0 +1,71 @@
+package sink
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"odradek/connect"
+	restore "odradek/connect/internal/restored"
+)
+
+const readLastOfAnyTopic = "SELECT topic_id, last_offset FROM " + lastRecordsTable +
+	" WHERE (connector, topic, partition) = ($1, $2, $3)"
+
+// ancestorIDs returns the stored forms of the IDs that a topic had before Kafka was restored.
+func ancestorIDs(o connect.SinkOffset) (ids []string) {
+	for _, a := range restore.Ancestors(o) {
+		ids = append(ids, topicID(connect.SinkOffset{TopicID: a.TopicID}))
+	}
+	return ids
+}
+
+// inherit translates the database's offset, which has another topic ID, if the topic was restored
+// from that one.
+func (s *offsetStore) inherit(ctx context.Context, r *resumption, storedID string) error {
+	o := r.group
+	last, err := s.query(ctx, readLastOfAnyTopic, s.task.Connector, o.Topic, o.Partition)
+	if err != nil {
+		return err
+	}
+	ids := ancestorIDs(o)
+	next := r.offset
+	if len(last) > 0 && next <= 0 && !slices.Contains(ids, storedID) {
+		// The restore may have replaced an empty topic, which a client had created in the meantime.
+		storedID = last[0][0]
+		next = last[0].integer(1) + 1
+	}
+	i := slices.Index(ids, storedID)
+	if i < 0 {
+		return nil
+	}
+	ancestor := o.Ancestry.Ancestors[i]
+	if len(last) > 0 && last[0].integer(1) < ancestor.End {
+		next = min(next, ancestor.End) // only markers and filtered records followed
+	}
+	r.ahead = next > ancestor.End
+	if r.ahead && s.keyMode == "kafka" {
+		return restore.Halt(s.task.Connector, o, fmt.Sprintf("with primary.key.mode=kafka new "+
+			"records would get the keys of lost ones, which only the database has; first move the rows "+
+			"from each partition's restored end on (here, offsets %d to %d) to another table",
+			ancestor.End, next-1))
+	}
+	r.offset, _ = s.task.TranslateOffset(o, ancestor.TopicID, next)
+	r.recreated = false
+	return nil
+}
+
+// inheritStart adapts the start of a partition's mark to a restore of Kafka.
+func (r resumption) inheritStart(p *progress) {
+	start := p.start
+	if r.ahead {
+		start = startDeleted
+	} else if restore.IsStale(r.group) {
+		end, _ := r.group.SharedEnd(r.group.Ancestry.GroupTopicID)
+		start = min(start, end)
+	}
+	if start != p.start {
+		p.start = start
+		p.Metadata = ""
+	}
+}
