@@ -30,6 +30,8 @@ type Topic struct {
 	ID [16]byte
 	// Ancestors are the topic's earlier IDs, oldest first.
 	Ancestors []Ancestor
+	// Losses are those under the current ID, by partition and then oldest first.
+	Losses []Loss
 }
 
 // Ancestor is a topic that a restore has replaced.
