@@ -1,6 +1,7 @@
 package node
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -10,10 +11,54 @@ import (
 
 	"odradek/core/metadata/config"
 	"odradek/internal/nodeopts"
+	"odradek/internal/storage/logdir"
+	"odradek/internal/tiered/objectstore"
 )
 
 // defaultStoreTimeout limits the check of the default store, which may be a hung network mount.
 const defaultStoreTimeout = time.Second
+
+// openStore opens the node's object store, if it has one.
+func (r *runner) openStore() (err error) {
+	if !r.node.Remote.Enabled {
+		return nil
+	}
+	if r.objects, err = objectstore.Open(r.node.Remote); err != nil {
+		return nodeopts.Configf("%w", err)
+	}
+	r.objects.OnVersioned(func() {
+		r.events().Warn(objectstore.VersionedWarning, "remedy", objectstore.VersionedRemedy)
+	})
+	return nil
+}
+
+// checkRehearsal begins a rehearsal on a new node, and keeps any other from entering or leaving one.
+// A real cluster would offload its records to a scratch store, and a rehearsal would act as the
+// cluster that it has copied.
+func (r *runner) checkRehearsal(ctx context.Context) error {
+	dir := r.node.LogDir
+	wanted, marked := r.node.Remote.RehearsalURL != "", logdir.IsRehearsal(dir)
+	switch {
+	case !wanted && marked:
+		return nodeopts.Configf("%s belongs to a rehearsal, which cannot become a real cluster; set %s "+
+			"again, or start with empty log directories", dir, config.RemoteRehearsalURL)
+	case !wanted:
+		return nil
+	case marked:
+	case logdir.HasSegments(dir):
+		return nodeopts.Configf("%s requires a new cluster, but %s is in use; remove the setting, or use "+
+			"other log directories", config.RemoteRehearsalURL, dir)
+	default:
+		if err := r.objects.BeginRehearsal(ctx); err != nil {
+			return err
+		}
+		if err := logdir.MarkRehearsal(dir); err != nil {
+			return err
+		}
+	}
+	r.events().Info("this cluster is a rehearsal, and only reads " + config.RemoteRehearsalURL)
+	return nil
+}
 
 // configureDefaultStore turns tiered storage off if a standalone node's default directory is
 // unsuitable. Topics then cannot be tiered, which is better than losing their only copy.
@@ -40,6 +85,9 @@ func (r *runner) configureDefaultStore() error {
 	}
 	remedy := fmt.Sprintf("set %s, or mount a writable volume at %s", config.RemoteStorageURL,
 		at.Directory)
+	if r.node.Remote.RehearsalURL != "" {
+		return nodeopts.Configf("a rehearsal requires a scratch store, but %w: %s", reason, remedy)
+	}
 	if enable, _, _ := r.layers().BrokerValue(config.RemoteSystemEnable); enable == "true" {
 		return nodeopts.Configf("%s=true requires an object store, but %w: %s",
 			config.RemoteSystemEnable, reason, remedy)

@@ -99,10 +99,8 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	if r.logins, err = nodelogin.Open(ctx, watchers, r.node.Cluster, r.events()); err != nil {
 		return nodeopts.Configf("%w", err)
 	}
-	if r.node.Remote.Enabled {
-		if r.objects, err = objectstore.Open(r.node.Remote); err != nil {
-			return nodeopts.Configf("%w", err)
-		}
+	if err := r.openStore(); err != nil {
+		return err
 	}
 	r.directories, err = dirset.OpenAll(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
@@ -113,6 +111,9 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		return err
 	}
 	if err := r.directories.CheckKafkaTiering(); err != nil {
+		return err
+	}
+	if err := r.checkRehearsal(ctx); err != nil {
 		return err
 	}
 	r.broker = broker.Config{

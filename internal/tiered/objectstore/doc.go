@@ -1,4 +1,5 @@
-// Package objectstore implements env.ObjectStore for an S3 bucket and for a directory.
+// Package objectstore implements env.ObjectStore for an S3 bucket and for a directory, and for a
+// rehearsal's copy-on-write overlay of either.
 //
 // Open returns a Store, which all loops of a process share. Store.Bind connects it to a shard's
 // loop, and Run provides a loop for programs that have no shard. Each request runs on its own

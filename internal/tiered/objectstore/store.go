@@ -37,7 +37,7 @@ type reader interface {
 
 var errFull = fmt.Errorf("%w: %w", env.ErrThrottled, env.ErrNoSpace)
 
-// Store is a bucket or a directory. It is safe for concurrent use.
+// Store is a bucket, a directory or the overlay of a rehearsal. It is safe for concurrent use.
 type Store struct {
 	url     string // without a final slash
 	backend backend
@@ -60,6 +60,11 @@ func Open(settings config.RemoteStorage) (*Store, error) {
 		slots: make(chan struct{}, bucketRequestsMax)}
 	if s.backend, err = s.openBackend(at, settings.S3); err != nil {
 		return nil, fmt.Errorf("open %s: %w", s.url, err)
+	}
+	if settings.RehearsalURL != "" {
+		if err := s.overlaySource(at, settings); err != nil {
+			return nil, err
+		}
 	}
 	return s, nil
 }

@@ -108,10 +108,14 @@ func (s *session) checkBrokers(t *task.Task, restoring bool) (objections []strin
 			broker, err = s.settingsOf(ctx, b.NodeID)
 			return err
 		})
+		if err != nil {
+			return nil, clierr.Wrap(fmt.Sprintf("read the settings of broker %d", b.NodeID), err)
+		}
+		if err := s.checkRehearsal(broker); err != nil {
+			return nil, err
+		}
 		address := describeStore(broker[config.RemoteStorageURL], broker[config.RemoteS3Endpoint])
 		switch {
-		case err != nil:
-			return nil, clierr.Wrap(fmt.Sprintf("read the settings of broker %d", b.NodeID), err)
 		case broker[config.RemoteStorageURL] == "":
 			return nil, &clierr.Error{Message: fmt.Sprintf("broker %d has no object store", b.NodeID),
 				Hint: "start every node with " + config.RemoteStorageURL + "=" + s.url}
@@ -127,7 +131,8 @@ func (s *session) checkBrokers(t *task.Task, restoring bool) (objections []strin
 				address, describeStore(s.url, s.endpoint)))
 		}
 	}
-	return objections, nil
+	stale, err := s.checkScratch(t)
+	return append(objections, stale...), err
 }
 
 func describeStore(url, endpoint string) string {

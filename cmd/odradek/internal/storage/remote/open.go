@@ -1,11 +1,14 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"path"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -27,11 +30,16 @@ import (
 type opener struct {
 	c *console.Console
 	k *connection.Connector
+	// onlyRehearsal is set by --rehearsal.
+	onlyRehearsal bool
 }
 
 func newOpener(c *console.Console, command *cobra.Command) *opener {
 	addStoreFlags(command.PersistentFlags())
-	return &opener{c, connection.Register(c, command)}
+	o := &opener{c: c, k: connection.Register(c, command)}
+	command.PersistentFlags().BoolVar(&o.onlyRehearsal, "rehearsal", false,
+		"fail unless the cluster is a rehearsal")
+	return o
 }
 
 // clusterUse says whether a command connects to a cluster.
@@ -51,6 +59,8 @@ type session struct {
 	bucket  *remote.Bucket
 	objects *objectstore.Client
 	url     string
+	// rehearsed is the URL of the store that a rehearsal reads, or empty.
+	rehearsed string
 	// endpoint is that of S3, or empty for the default.
 	endpoint string
 	// urlGiven is set if the URL is from the command line instead of the broker.
@@ -73,8 +83,9 @@ func (o *opener) withBucket(command *cobra.Command, use clusterUse,
 	if err != nil {
 		return err
 	}
-	s := &session{opener: o, urlGiven: given[config.RemoteStorageURL] != ""}
-	if use == clusterRequired || !s.urlGiven || command.Flags().Changed("bootstrap") ||
+	s := &session{opener: o, urlGiven: given[config.RemoteStorageURL] != "",
+		rehearsed: given[config.RemoteRehearsalURL]}
+	if use == clusterRequired || o.onlyRehearsal || !s.urlGiven || command.Flags().Changed("bootstrap") ||
 		command.Flags().Changed("profile") || command.Flags().Changed("command-config") {
 		if s.client, err = o.k.NewClient(command.Context()); err != nil {
 			return err
@@ -85,11 +96,27 @@ func (o *opener) withBucket(command *cobra.Command, use clusterUse,
 		}
 	}
 	settings := given.remote()
+	if key := o.c.Getenv(objectstore.CustomerKeyVariable); key != "" {
+		settings.S3.CustomerKey = key
+		settings.S3.Encryption = cmp.Or(settings.S3.Encryption, "AES256")
+	}
 	store, err := objectstore.Open(settings)
 	if err != nil {
 		return err
 	}
 	defer store.Close()
+	var versioned atomic.Bool
+	store.OnVersioned(func() { versioned.Store(true) })
+	defer func() {
+		if versioned.Load() {
+			fmt.Fprintf(o.c.Err, "warning: %s; %s\n", objectstore.VersionedWarning,
+				objectstore.VersionedRemedy)
+		}
+	}()
+	if s.rehearsed != "" {
+		fmt.Fprintf(o.c.Err, "rehearsal: %s is only read, and changes are kept in %s\n",
+			console.Escape(s.rehearsed), console.Escape(settings.URL))
+	}
 	s.url, s.endpoint = settings.URL, given[config.RemoteS3Endpoint]
 	return objectstore.Run(command.Context(), store,
 		func(t *task.Task, objects *objectstore.Client) error {
@@ -106,8 +133,11 @@ func (o *opener) withBucket(command *cobra.Command, use clusterUse,
 func (s *session) readCluster(ctx context.Context, given settings) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, 3*s.k.Timeout)
 	defer cancel()
-	if s.metadata, err = admin.ReadMetadata(ctx, s.client); err != nil || s.urlGiven {
+	if s.metadata, err = admin.ReadMetadata(ctx, s.client); err != nil {
 		return err
+	}
+	if s.urlGiven {
+		return s.checkGivenStore(ctx)
 	}
 	return s.addBrokerSettings(ctx, given)
 }
@@ -124,6 +154,9 @@ func (s *session) request(t *task.Task, work func(ctx context.Context) error) er
 // readOwner returns the bucket's owner, or an error with a hint if it has none.
 func (s *session) readOwner(t *task.Task) (remote.Owner, error) {
 	owner, err := s.bucket.Owner(t)
+	if errors.Is(err, fs.ErrPermission) {
+		return owner, err // it names the remedy
+	}
 	// A directory store denies access if its parent is missing.
 	if errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrDenied) && s.brokerPlace() != "" {
 		message := s.url + " has no tiered storage"
@@ -160,7 +193,7 @@ func (s *session) isOwner(owner remote.Owner) bool {
 // checkOwner is like readOwner, but also fails if the broker has named another cluster's bucket.
 func (s *session) checkOwner(t *task.Task) (remote.Owner, error) {
 	owner, err := s.readOwner(t)
-	if err != nil || s.urlGiven || s.isOwner(owner) {
+	if err != nil || s.urlGiven || s.rehearsed != "" || s.isOwner(owner) {
 		return owner, err
 	}
 	hint := "to use it anyway, pass --" + config.RemoteStorageURL + " " + cmdline.Quote(s.url)

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/url"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -15,6 +16,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/core/metadata/config"
 	"odradek/internal/admin"
+	"odradek/internal/tiered/objectstore"
 )
 
 const (
@@ -32,10 +34,13 @@ var storeFlags = []struct {
 	fromBroker  bool
 }{
 	{config.RemoteStorageURL, "the store's `URL`: s3://bucket/prefix or file:///path", true},
+	{config.RemoteRehearsalURL, "the `URL` of the store that a rehearsal reads", true},
 	{config.RemoteS3Endpoint, "the S3 server's `URL`, such as https://host:9000", true},
 	{config.RemoteS3Region, "the bucket's `REGION`", true},
 	{pathStyle, "a `BOOL`; false puts the bucket in the host", true},
 	{config.RemoteS3Checksum, "the checksum `TYPE`: crc32c or md5", true},
+	{objectstore.EncryptionSetting, "the encryption `TYPE`: AES256 or aws:kms", true},
+	{objectstore.KMSKeySetting, "the `KEY` for aws:kms", true},
 	{config.RemoteS3CAFile, "a PEM `FILE` with the S3 server's authorities", false},
 	{config.RemoteS3CredentialsSource, "`SOURCE`: keys, file, web, instance or none", false},
 	{config.RemoteS3CredentialsFile, "an AWS credentials `FILE`", false},
@@ -71,7 +76,7 @@ func givenSettings(flags *pflag.FlagSet) (settings, error) {
 		value, err := definition.Canonical(flags.Lookup(f.name).Value.String())
 		if err == nil && value == "" {
 			err = errors.New("the value is empty")
-		} else if err == nil && f.name == config.RemoteStorageURL {
+		} else if err == nil && strings.HasSuffix(f.name, ".url") {
 			_, err = config.ParseRemoteURL(value)
 		}
 		if err != nil {
@@ -111,7 +116,8 @@ func (s *session) addBrokerSettings(ctx context.Context, given settings) error {
 		}
 		given[f.name] = broker[f.name]
 	}
-	return nil
+	s.rehearsed = given[config.RemoteRehearsalURL]
+	return s.checkRehearsal(broker)
 }
 
 // brokerSettings returns the settings of the first broker that responds, with the URL in effect.
