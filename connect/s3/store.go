@@ -59,7 +59,7 @@ func (u upload) wrap(operation string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%s %v: %w", operation, u, err)
+	return fmt.Errorf("%s %v: %w", operation, u, clientNames.Explain(err))
 }
 
 // store makes the requests of the upload protocol. It is safe for concurrent use.
