@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/connect"
 	restore "odradek/connect/internal/restored"
@@ -44,8 +45,8 @@ func (s *offsetStore) inherit(ctx context.Context, r *resumption, storedID strin
 		next = min(next, ancestor.End) // only markers and filtered records followed
 	}
 	r.ahead = next > ancestor.End
-	if r.ahead && s.keyMode == "kafka" {
-		return restore.Halt(s.task.Connector, o, fmt.Sprintf("with primary.key.mode=kafka new "+
+	if r.ahead && s.keyedByOffset() {
+		return restore.Halt(s.task.Connector, o, fmt.Sprintf("with the offset in the key, new "+
 			"records would get the keys of lost ones, which only the database has; first move the rows "+
 			"from each partition's restored end on (here, offsets %d to %d) to another table",
 			ancestor.End, next-1))
@@ -53,6 +54,13 @@ func (s *offsetStore) inherit(ctx context.Context, r *resumption, storedID strin
 	r.offset, _ = s.task.TranslateOffset(o, ancestor.TopicID, next)
 	r.recreated = false
 	return nil
+}
+
+// keyedByOffset reports whether keys contain the record's offset. If a transform has inserted it,
+// only the name of its field shows that.
+func (o *options) keyedByOffset() bool {
+	isOffset := func(field string) bool { return strings.Contains(strings.ToLower(field), "offset") }
+	return o.keyMode == "kafka" || slices.ContainsFunc(o.keyFields, isOffset)
 }
 
 // inheritStart adapts the start of a partition's mark to a restore of Kafka.

@@ -88,3 +88,13 @@ func TestRestoreReplacesAnEmptyTopic(t *testing.T) {
 	s.group = restoredAt(s.group, 3)
 	s.expectRestartAt(2)
 }
+
+func TestLostRecordsKeepAnInsertedOffset(t *testing.T) {
+	s := newDatabase(t, "").open(`primary.key.mode=record_value primary.key.fields=kafkaOffset
+		insert.mode=upsert schema.evolution=basic transforms=i transforms.i.offset.field=kafkaOffset
+		transforms.i.type=org.apache.kafka.connect.transforms.InsertField$Value`)
+	s.write(flat(0, `{"v":"kept"}`), flat(0, `{"v":"lost"}`))
+	s.group = restoredAt(s.group, 1)
+	_, err := s.restart()
+	s.expectStop(err, true, "offsets 1 to 1")
+}
