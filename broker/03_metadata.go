@@ -45,6 +45,7 @@ func (s *Shard) metadata(t *task.Task, q *session.Request,
 		// The cluster and its topics must be from the same image, so nothing may wait after this.
 		s.cluster.AwaitMetadataApplied(t)
 		cluster := ancestry.FromSettings(s.ctx.Image.Config(image.ClusterResource()))
+		cluster.Rehearsal = s.ctx.Node.Remote.RehearsalURL != ""
 		response.UnknownTags.Set(wiretag.Ancestry, cluster.Encode())
 	}
 	if body.IncludeTopicAuthorizedOperations {
