@@ -34,14 +34,18 @@ func (p *Plan) planAnnouncement(t *task.Task) error {
 	return err
 }
 
+// isForeign reports whether an earlier cluster had a topic.
+func (p *Plan) isForeign(topic *Topic) bool {
+	return topic.directory.Topic.Generation < p.Generation
+}
+
 // begin announces the restore, before its first topic appears.
 func (p *Plan) begin(t *task.Task) error {
 	next := p.announced
-	isForeign := func(topic *Topic) bool { return topic.directory.Topic.Generation < p.Generation }
-	if p.backup != nil || slices.ContainsFunc(p.pending(), isForeign) {
+	if p.backup != nil || slices.ContainsFunc(p.pending(), p.isForeign) {
 		next.Generation = p.Generation
 	}
-	addsTopics := len(p.pending()) > 0 || (p.backup != nil && len(p.backup.topics) > 0)
+	addsTopics := len(p.pending()) > 0 || len(uncreated(p.untiered())) > 0
 	isFirstRun := p.backup != nil && !p.backup.state.Prepared
 	if p.isWhole() && next.Generation > 0 && (addsTopics || isFirstRun) {
 		next.Unfinished = true
@@ -59,7 +63,11 @@ func (p *Plan) release(t *task.Task) error {
 	}
 	next := p.announced
 	next.Unfinished = false
-	return p.announce(t, next)
+	err := p.announce(t, next)
+	if b := p.backup; err == nil && b != nil && b.state.ReleasedAt == 0 {
+		b.state.ReleasedAt = p.client.Now()
+	}
+	return err
 }
 
 func (p *Plan) announce(t *task.Task, next ancestry.Cluster) error {

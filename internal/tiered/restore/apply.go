@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -27,13 +29,16 @@ func (p *Plan) Apply(t *task.Task) error {
 	if err == nil {
 		err = p.begin(t)
 	}
+	if err == nil && p.isWhole() {
+		err = p.awaitGroups(t)
+	}
 	if err == nil && p.backup != nil {
 		err = p.prepareCluster(t)
 	}
 	if err != nil {
 		return err
 	}
-	p.eachTopic(t, "creating", p.create)
+	p.eachOf(t, p.pending(), "creating", p.create)
 	p.commitOffsets(t)
 	p.await(t)
 	if p.backup != nil {
@@ -70,14 +75,23 @@ func (p *Plan) create(t *task.Task, topic *Topic) error {
 	if err != nil {
 		return err
 	}
-	j.Partitions, j.Offsets = topic.Partitions, clamp(j.Offsets, topic.Partitions)
+	j.Partitions = topic.Partitions
+	topic.clampGroups()
 	topic.updateAncestor()
 	if err := p.writeJournal(t, topic); err != nil {
 		return err
 	}
 	// The margin is for producers that started after the last upload.
 	floor := min(producer, math.MaxInt64/2) + remote.StaleProducerIDs
-	_, err = p.client.createTopic(t, topic.creation(j.LeaderEpoch, floor), false)
+	return p.createInCluster(t, topic, topic.creation(j.LeaderEpoch, floor))
+}
+
+// createInCluster creates a topic, in place of its placeholder if it has one.
+func (p *Plan) createInCluster(t *task.Task, topic *Topic, q kmsg.CreateTopicsRequestTopic) error {
+	if err := p.seal(t, topic); err != nil {
+		return err
+	}
+	_, err := p.client.createTopic(t, q, false)
 	if err != nil && !errors.Is(err, kafka.ErrTopicAlreadyExists) { // a response may have been lost
 		return wrap(err, "create it")
 	}
@@ -91,7 +105,7 @@ func (p *Plan) claimTopic(t *task.Task, topic *Topic) error {
 		err := b.SwapTopic(t, &remote.Topic{ID: topic.journal.ID, Name: topic.Name,
 			State: remote.Restoring, Generation: p.Generation, Partitions: int32(len(topic.Partitions)),
 			ReplicationFactor: max(topic.replicas, 0), Configs: topic.configs, Retention: old.Retention,
-			Ancestors: topic.journal.Ancestors, Version: old.Version})
+			Ancestors: topic.journal.Ancestors, Manifests: old.Manifests, Version: old.Version})
 		if !errors.Is(err, env.ErrConflict) || attempt == conflictsMax {
 			return err
 		}
@@ -120,7 +134,8 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	if rebuilt {
 		p.client.progressf("rebuilding the manifest of partition %d of topic %s", partition, topic.Name)
 		from := kafka.TopicPartition{Topic: kafka.TopicID(topic.journal.From), Partition: partition}
-		if err = b.Rebuild(t, from, topic.compacted, p.client.Now()); err == nil {
+		mirrored := topic.compacted || topic.isImplicit()
+		if err = b.Rebuild(t, from, mirrored, p.client.Now()); err == nil {
 			m, err = b.Claim(t, id, p.Generation, p.client.Now())
 		}
 		if err != nil {
@@ -145,22 +160,29 @@ func (p *Plan) checkCreated(t *task.Task, topic *Topic) error {
 		found := &m.Topics[0]
 		if found.TopicID == (kafka.TopicID{}) {
 			return wrap(kafka.ErrorCode(found.ErrorCode), "find the created topic")
+		} else if found.TopicID == topic.replaces {
+			return fmt.Errorf("%w: a broker still has the replaced topic", errNotYet)
 		} else if found.TopicID != topic.ID() {
-			return fmt.Errorf("it has the ID %v instead of %v: %w", kafka.TopicID(found.TopicID),
-				topic.ID(), errExists)
+			return fmt.Errorf("a client has just created a topic with this name and the ID %v; run the "+
+				"command again", kafka.TopicID(found.TopicID))
 		}
 		topic.created = true
 		return nil
 	})
 }
 
-// clamp limits offsets to the restored end, so that a group does not skip new records.
-func clamp(offsets []offset, partitions []Partition) []offset {
-	offsets = slices.DeleteFunc(offsets, func(o offset) bool {
-		return o.Partition < 0 || int(o.Partition) >= len(partitions)
+// clampGroups limits the groups' progress to the restored end, so that they skip no new records.
+func (topic *Topic) clampGroups() {
+	j := &topic.journal
+	j.Offsets = slices.DeleteFunc(j.Offsets, func(o offset) bool {
+		return o.Partition < 0 || int(o.Partition) >= len(topic.Partitions)
 	})
-	for i := range offsets {
-		offsets[i].Offset = min(offsets[i].Offset, partitions[offsets[i].Partition].End)
+	for i, o := range j.Offsets {
+		j.Offsets[i].Offset = min(o.Offset, topic.Partitions[o.Partition].End)
 	}
-	return offsets
+	for _, q := range j.Queues {
+		for i, restored := range topic.Partitions {
+			q.Partitions[i] = q.Partitions[i].clamp(restored)
+		}
+	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"odradek/core/acl"
 	"odradek/core/env"
@@ -21,7 +20,7 @@ type backup struct {
 	generation     int64
 	at             kafka.Timestamp
 	nextProducerID kafka.ProducerID
-	topics         []remote.BackupTopic
+	topics         []*Topic // untiered
 	configs        []remote.Config
 	acls           []remote.ACL
 	quotas         []remote.Quota
@@ -29,7 +28,8 @@ type backup struct {
 	// opened is set if the secrets are included, and skipsACLs if the cluster has no authorizer.
 	opened, skipsACLs bool
 	state             backupState
-	failures          []error
+	// missing names the tiered topics whose directories are lost.
+	missing []string
 	// retried names the topics that failed in an earlier run. repeats is set if the cluster has
 	// finished the restore of a backup, and starts another.
 	retried []string
@@ -52,8 +52,10 @@ type backupState struct {
 	Failed []string `json:"failed,omitempty"`
 	// SkippedACLs is set until a run finds an authorizer.
 	SkippedACLs bool `json:"skipped_acls,omitempty"`
-	// Untiered has the topics that are created empty, by name.
-	Untiered map[string]successor `json:"untiered,omitempty"`
+	// Untiered has the journals of the topics that are created empty, by name.
+	Untiered map[string]journal `json:"untiered,omitempty"`
+	// ReleasedAt is when the restore first let the applications continue, or 0.
+	ReleasedAt kafka.Timestamp `json:"released_at,omitempty"`
 
 	version env.ObjectVersion
 }
@@ -74,6 +76,7 @@ func (p *Plan) readBackupState(t *task.Task, generation int64) (s backupState, e
 }
 
 func (p *Plan) writeBackupState(t *task.Task) (err error) {
+	p.backup.recordUntiered()
 	s := &p.backup.state
 	s.version, err = p.client.Bucket.Swap(t, backupStateKey(p.Generation), s.version, s)
 	return err
@@ -95,11 +98,9 @@ func (p *Plan) chooseBackup(t *task.Task) (source int64, _ error) {
 		if generation >= p.Generation {
 			continue
 		}
-		s, err := p.readBackupState(t, generation)
+		generation, err := p.completeBackup(t, generation)
 		if err != nil {
 			return 0, err
-		} else if s.Source > 0 && !s.Finished {
-			generation = s.Source
 		}
 		if slices.Contains(p.backups, generation) {
 			source = generation
@@ -121,6 +122,29 @@ func (p *Plan) chooseBackup(t *task.Task) (source int64, _ error) {
 		p.warnf("the store has no earlier generation, so %s", lacks)
 	}
 	return source, nil
+}
+
+// completeBackup returns a generation, or the source of its restore if its own backup is older than
+// the end of that restore.
+func (p *Plan) completeBackup(t *task.Task, generation int64) (int64, error) {
+	// A backup that is this much later belongs to another run of the restore.
+	const clockSkewMaxMs = 10 * 60 * 1000
+	s, err := p.readBackupState(t, generation)
+	if err != nil || s.Source == 0 {
+		return generation, err
+	}
+	if !s.Finished {
+		return s.Source, nil
+	}
+	own, err := p.client.Bucket.Backup(t, generation)
+	if isLost(err) {
+		return generation, nil // the caller reports it
+	}
+	isPartial := own.Restore.Unfinished || own.Restore.Generation != generation
+	if isPartial && s.ReleasedAt > 0 && own.Metadata.Timestamp < s.ReleasedAt+clockSkewMaxMs {
+		return s.Source, err
+	}
+	return generation, err
 }
 
 // earlierBackups returns the generations before the cluster's own that have a backup.
@@ -191,18 +215,13 @@ func remainder(stored *remote.Backup, state backupState) *backup {
 	if !state.Finished {
 		b.quotas = stored.Quotas
 	}
-	for _, topic := range stored.Topics {
-		if !state.Prepared || slices.Contains(state.Failed, topic.Name) {
-			b.topics = append(b.topics, topic)
-		}
-	}
 	for _, a := range stored.ACLs {
 		if !state.Prepared || state.SkippedACLs ||
 			!state.Finished && acl.ResourceType(a.ResourceType) == acl.Cluster {
 			b.acls = append(b.acls, a)
 		}
 	}
-	b.retried, b.state.Failed = state.Failed, nil // this run tries them again
+	b.retried = state.Failed // this run tries them again
 	return b
 }
 
@@ -265,61 +284,14 @@ func (p *Plan) openSecrets(b *backup, stored *remote.Backup) error {
 	return nil
 }
 
-// untieredIn returns the backup's generation if it has an untiered topic with a name, or else 0.
-func (p *Plan) untieredIn(name string) int64 {
-	if slices.ContainsFunc(p.source.Topics,
-		func(topic remote.BackupTopic) bool { return topic.Name == name }) {
-		return p.source.Metadata.Generation
-	}
-	return 0
-}
-
-// planUntiered keeps the untiered topics that the cluster lacks and would create.
-func (p *Plan) planUntiered(t *task.Task) error {
-	b := p.backup
-	b.topics = slices.DeleteFunc(b.topics, func(topic remote.BackupTopic) bool {
-		// The backup may be older than the topic's tiering.
-		return p.find(topic.Name) != nil ||
-			slices.ContainsFunc(p.Topics, func(other *Topic) bool { return other.Name == topic.Name })
-	})
-	if err := p.planSuccessors(t); err != nil {
-		return err
-	}
-	p.createUntiered(t, true)
-	return nil
-}
-
-// createUntiered creates or validates the untiered topics, and removes those that fail.
-func (p *Plan) createUntiered(t *task.Task, validate bool) {
-	b := p.backup
-	task.Each(t, "create a topic", len(b.topics), topicsMax, func(t *task.Task, i int) {
-		topic := &b.topics[i]
-		replicas := cmp.Or(p.options.ReplicationFactor, topic.ReplicationFactor)
-		q := newCreation(topic.Name, topic.Partitions, replicas, withoutThrottles(topic.Configs))
-		s := b.state.Untiered[topic.Name]
-		remote.Succession{ID: kafka.TopicID(s.ID), Ancestors: s.Ancestors}.Write(&q)
-		_, err := p.client.createTopic(t, q, validate)
-		if err != nil && !errors.Is(err, kafka.ErrTopicAlreadyExists) {
-			b.failures = append(b.failures, wrap(err, "create the untiered topic %s", topic.Name))
-			b.state.Failed, topic.Name = append(b.state.Failed, topic.Name), ""
-		}
-	})
-	b.topics = slices.DeleteFunc(b.topics,
-		func(topic remote.BackupTopic) bool { return topic.Name == "" })
-}
-
 func (b *backup) effects() (effects []string) {
-	if len(b.topics) > 0 {
-		const shownMax = 10
-		var names []string
-		for _, topic := range b.topics[:min(len(b.topics), shownMax)] {
-			names = append(names, topic.Name)
-		}
-		if len(b.topics) > shownMax {
-			names = append(names, "...")
-		}
-		effects = append(effects, fmt.Sprintf("create %s EMPTY and without committed offsets: %s",
-			units.Plural(int64(len(b.topics)), "untiered topic"), strings.Join(names, ", ")))
+	var names []string
+	for _, topic := range uncreated(pendingOf(b.topics)) {
+		names = append(names, topic.Name)
+	}
+	if len(names) > 0 {
+		effects = append(effects, fmt.Sprintf("create %s EMPTY: %s",
+			units.Plural(int64(len(names)), "untiered topic"), listNames(names)))
 	}
 	count := func(n int, noun string) string { return units.Plural(int64(n), noun) }
 	return append(effects, fmt.Sprintf("restore %s, %s, %s and %s from the metadata of generation "+
@@ -332,20 +304,15 @@ func (b *backup) effects() (effects []string) {
 func (p *Plan) prepareCluster(t *task.Task) error {
 	p.client.progressf("restoring configs, untiered topics and ACLs")
 	b := p.backup
-	if !b.state.Prepared || len(b.topics) > 0 { // a later run needs the source and the new IDs
-		failed := b.state.Failed
-		b.state.Failed = slices.Concat(failed, b.retried)
-		if err := p.writeBackupState(t); err != nil {
-			return err
-		}
-		b.state.Failed = failed
+	if err := p.writeBackupState(t); err != nil { // a later run needs the source and the new IDs
+		return err
 	}
 	for _, configs := range byResource(b.configs) {
 		if err := p.setConfigs(t, configs, false); err != nil {
 			return err
 		}
 	}
-	p.createUntiered(t, false)
+	p.eachOf(t, p.untiered(), "creating", p.createUntiered)
 	if err := p.createACLs(t, false); err != nil {
 		return err
 	}

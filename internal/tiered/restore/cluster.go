@@ -49,6 +49,9 @@ func (c *Client) progressf(format string, args ...any) {
 // errNoResponse wraps the errors of Cluster.
 var errNoResponse = errors.New("no response")
 
+// errNotYet marks a state of the cluster that should pass.
+var errNotYet = errors.New("the cluster is not ready")
+
 // send sends a request once.
 func send[R kmsg.Response](t *task.Task, c *Client, broker kafka.BrokerID, q kmsg.Request) (
 	R, error) {
@@ -62,8 +65,13 @@ func send[R kmsg.Response](t *task.Task, c *Client, broker kafka.BrokerID, q kms
 
 // call sends a request to any broker until it and check have a final result.
 func call[R kmsg.Response](t *task.Task, c *Client, q kmsg.Request, check func(R) error) error {
+	return callAt(t, c, kafka.NoBroker, q, check)
+}
+
+func callAt[R kmsg.Response](t *task.Task, c *Client, broker kafka.BrokerID, q kmsg.Request,
+	check func(R) error) error {
 	return retry(t, func() error {
-		response, err := send[R](t, c, kafka.NoBroker, q)
+		response, err := send[R](t, c, broker, q)
 		if err != nil {
 			return err
 		}
@@ -86,7 +94,7 @@ func isRetriable(err error) bool {
 		kafka.ErrUnknownTopicOrPartition, kafka.ErrUnknownTopicID, kafka.ErrUnstableOffsetCommit:
 		return true
 	}
-	return errors.Is(err, errNoResponse)
+	return errors.Is(err, errNoResponse) || errors.Is(err, errNotYet)
 }
 
 func isDenied(err error) bool {
@@ -116,14 +124,18 @@ func each(t *task.Task, count int, work func(t *task.Task, i int) error) error {
 	return tiered.Each(t, count, requestsMax, work)
 }
 
-// metadata describes the named topics, or all if there are none. It creates no topic.
-func (c *Client) metadata(t *task.Task, topics ...string) (m *kmsg.MetadataResponse, err error) {
+func metadataRequest(topics ...string) *kmsg.MetadataRequest {
 	q := kmsg.NewPtrMetadataRequest()
 	ancestry.Request(q)
 	for _, name := range topics {
 		q.Topics = append(q.Topics, kmsg.MetadataRequestTopic{Topic: &name})
 	}
-	err = call(t, c, q, func(r *kmsg.MetadataResponse) error {
+	return q
+}
+
+// metadata describes the named topics, or all if there are none. It creates no topic.
+func (c *Client) metadata(t *task.Task, topics ...string) (m *kmsg.MetadataResponse, err error) {
+	err = call(t, c, metadataRequest(topics...), func(r *kmsg.MetadataResponse) error {
 		if m = r; len(r.Topics) < len(topics) {
 			return errors.New("the response omits a topic")
 		}

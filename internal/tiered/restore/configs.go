@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
 )
@@ -36,7 +37,7 @@ func describeResource(c remote.Config) string {
 func (p *Plan) planConfigs(t *task.Task) error {
 	var kept []remote.Config
 	for _, configs := range byResource(p.backup.configs) {
-		current, err := p.dynamicConfigs(t, configs[0])
+		current, err := p.dynamicConfigs(t, kafka.NoBroker, configs[0])
 		if err != nil {
 			return err
 		}
@@ -69,11 +70,12 @@ func (p *Plan) planConfigs(t *task.Task) error {
 const RecoveryRequired = "remote.storage.recovery.required"
 
 // dynamicConfigs returns what is set on the resource of a config. A sensitive value is nil.
-func (p *Plan) dynamicConfigs(t *task.Task, of remote.Config) (map[string]*string, error) {
+func (p *Plan) dynamicConfigs(t *task.Task, broker kafka.BrokerID, of remote.Config) (
+	map[string]*string, error) {
 	q, values := kmsg.NewPtrDescribeConfigsRequest(), map[string]*string{}
 	q.Resources = []kmsg.DescribeConfigsRequestResource{
 		{ResourceType: kmsg.ConfigResourceType(of.ResourceType), ResourceName: of.Resource}}
-	err := call(t, p.client, q, func(r *kmsg.DescribeConfigsResponse) (err error) {
+	err := callAt(t, p.client, broker, q, func(r *kmsg.DescribeConfigsResponse) (err error) {
 		for _, resource := range r.Resources {
 			err = cmp.Or(err, codeError(resource.ErrorCode, resource.ErrorMessage))
 			for _, c := range resource.Configs {
@@ -101,13 +103,18 @@ func (p *Plan) setConfigs(t *task.Task, configs []remote.Config, validate bool) 
 		resource.Configs = append(resource.Configs,
 			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: c.Name, Value: &c.Value})
 	}
+	err := p.alterConfigs(t, resource, validate)
+	return wrap(err, "set the configs of %s", describeResource(configs[0]))
+}
+
+func (p *Plan) alterConfigs(t *task.Task, resource kmsg.IncrementalAlterConfigsRequestResource,
+	validate bool) error {
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Resources, q.ValidateOnly = append(q.Resources, resource), validate
-	err := call(t, p.client, q, func(r *kmsg.IncrementalAlterConfigsResponse) (err error) {
+	return call(t, p.client, q, func(r *kmsg.IncrementalAlterConfigsResponse) (err error) {
 		for _, result := range r.Resources {
 			err = cmp.Or(err, codeError(result.ErrorCode, result.ErrorMessage))
 		}
 		return err
 	})
-	return wrap(err, "set the configs of %s", describeResource(configs[0]))
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -20,6 +21,9 @@ func (p *Plan) groupsOf(topics []*Topic) (groups []string) {
 	for _, topic := range topics {
 		for _, o := range topic.journal.Offsets {
 			groups = append(groups, o.Group)
+		}
+		for _, q := range topic.journal.Queues {
+			groups = append(groups, q.Group)
 		}
 	}
 	slices.Sort(groups)
@@ -38,11 +42,16 @@ func (topic *Topic) offsetsOf(group string) []offset {
 	return all[first:end]
 }
 
-// checkGroups fails the topics of groups that have members, which would not start at the restored
+func (topic *Topic) hasProgressOf(group string) bool {
+	return len(topic.offsetsOf(group)) > 0 || topic.queueOf(group) != nil
+}
+
+// activeGroups returns the topics' groups that have members, which would not start at the restored
 // offsets. It does not look for coordinators, because that would create __consumer_offsets.
-func (p *Plan) checkGroups(t *task.Task, topics []*Topic) error {
-	if len(p.groupsOf(topics)) == 0 {
-		return nil
+func (p *Plan) activeGroups(t *task.Task, topics []*Topic) ([]string, error) {
+	groups := p.groupsOf(topics)
+	if len(groups) == 0 {
+		return nil, nil
 	}
 	var listed []kmsg.ListGroupsResponseGroup
 	err := retry(t, func() error {
@@ -56,14 +65,52 @@ func (p *Plan) checkGroups(t *task.Task, topics []*Topic) error {
 		}
 		return err
 	})
+	active := map[string]bool{}
 	for _, g := range listed {
-		for _, topic := range topics {
-			if g.GroupState != "Empty" && g.GroupState != "Dead" && len(topic.offsetsOf(g.Group)) > 0 {
-				topic.Err = cmp.Or(topic.Err, errActive(g.Group))
-			}
+		active[g.Group] = g.GroupState != "Empty" && g.GroupState != "Dead"
+	}
+	groups = slices.DeleteFunc(groups, func(group string) bool { return !active[group] })
+	return groups, wrap(err, "list the groups")
+}
+
+// checkGroups reports the groups that have members.
+func (p *Plan) checkGroups(t *task.Task) error {
+	active, err := p.activeGroups(t, uncreated(p.pending()))
+	if !p.isWhole() {
+		p.failTopicsOf(active)
+	} else if len(active) > 0 {
+		p.warnf("these groups have members: %s. Odradek's connectors and stream applications leave by "+
+			"themselves; stop any others, or their topics are not restored", listNames(active))
+	}
+	return err
+}
+
+// leaveTimeout exceeds the default session timeout.
+const leaveTimeout = time.Minute
+
+// awaitGroups gives the members of groups time to notice the restore and leave.
+func (p *Plan) awaitGroups(t *task.Task) error {
+	deadline := t.Now().Plus(min(cmp.Or(p.options.Wait, leaveTimeout), leaveTimeout))
+	for {
+		active, err := p.activeGroups(t, uncreated(slices.Concat(p.pending(), p.untiered())))
+		if err != nil || len(active) == 0 {
+			return err
+		}
+		if t.Now() >= deadline {
+			p.failTopicsOf(active)
+			return nil
+		}
+		p.client.progressf("waiting for the members of group %s to leave", active[0])
+		t.Sleep(pollPauseMax)
+	}
+}
+
+func (p *Plan) failTopicsOf(active []string) {
+	for _, topic := range uncreated(p.pending()) {
+		if i := slices.IndexFunc(active, topic.hasProgressOf); i >= 0 {
+			topic.Err = errActive(active[i])
 		}
 	}
-	return wrap(err, "list the groups")
 }
 
 func errActive(group string) error {
@@ -74,7 +121,10 @@ func errActive(group string) error {
 // commitOffsets commits the offsets of the pending topics. It does not wait for their partitions,
 // so that the offsets are there before a consumer can read.
 func (p *Plan) commitOffsets(t *task.Task) {
-	topics := p.pending()
+	if p.options.SkipOffsets {
+		return
+	}
+	topics := slices.Concat(p.pending(), p.untiered())
 	groups := p.groupsOf(topics)
 	// unavailable spares the other groups the timeout.
 	var unavailable error
@@ -82,26 +132,50 @@ func (p *Plan) commitOffsets(t *task.Task) {
 		p.client.progressf("committing the offsets of group %s (%d of %d)", groups[i], i+1, len(groups))
 		changed := false
 		for _, topic := range topics {
-			offsets, err, sent := topic.offsetsOf(groups[i]), unavailable, false
-			if len(offsets) == 0 {
+			if !topic.hasProgressOf(groups[i]) {
 				continue
-			} else if err == nil {
-				err = retry(t, func() error { return p.commit(t, topic, offsets, &sent) })
 			}
+			if unavailable != nil {
+				topic.Err = cmp.Or(topic.Err, unavailable)
+				continue
+			}
+			sent, err := p.restoreGroup(t, topic, groups[i])
 			if isRetriable(err) {
 				unavailable = err
 			}
-			if errors.Is(err, kafka.ErrUnknownMemberID) {
-				err = errActive(groups[i])
-			} else {
-				err = wrap(err, "commit the offsets of group %s", groups[i])
-			}
-			topic.Err, changed = cmp.Or(topic.Err, err), changed || sent && err == nil
+			topic.Err = cmp.Or(topic.Err, err)
+			changed = changed || (sent && err == nil)
 		}
 		if changed {
 			p.groups++
 		}
 	})
+	for _, topic := range topics {
+		switch {
+		case topic.untiered && topic.Err == nil:
+			topic.journal = journal{ID: topic.journal.ID, Ancestors: topic.journal.Ancestors, Finished: true}
+		case !topic.untiered && len(topic.journal.Queues) > 0: // a later run must not reset them
+			topic.Err = cmp.Or(topic.Err, p.writeJournal(t, topic))
+		}
+	}
+}
+
+// restoreGroup restores a group's progress in a topic, and reports whether it had any to send.
+func (p *Plan) restoreGroup(t *task.Task, topic *Topic, group string) (sent bool, err error) {
+	if offsets := topic.offsetsOf(group); len(offsets) > 0 {
+		err = retry(t, func() error { return p.commit(t, topic, offsets, &sent) })
+	} else {
+		sent = true
+		err = p.restoreQueue(t, topic, topic.queueOf(group))
+	}
+	hasMembers := errors.Is(err, kafka.ErrUnknownMemberID) || errors.Is(err, kafka.ErrNonEmptyGroup)
+	switch {
+	case hasMembers && topic.untiered: // they already consume it
+		return false, nil
+	case hasMembers:
+		return false, errActive(group)
+	}
+	return sent, wrap(err, "commit the offsets of group %s", group)
 }
 
 // commit commits a group's offsets in the partitions for which it has none. It sets sent if
@@ -118,7 +192,7 @@ func (p *Plan) commit(t *task.Task, topic *Topic, offsets []offset, sent *bool) 
 	}
 	missing := kmsg.OffsetCommitRequestTopic{Topic: topic.Name, TopicID: topic.ID()}
 	for _, o := range offsets {
-		if !committed[o.Partition] {
+		if !committed[o.Partition] || !topic.replaces.IsZero() { // a placeholder's offset may linger
 			partition := kmsg.NewOffsetCommitRequestTopicPartition()
 			partition.Partition, partition.Offset = int32(o.Partition), int64(o.Offset)
 			partition.LeaderEpoch, partition.Metadata = int32(kafka.NoLeaderEpoch), &o.Metadata

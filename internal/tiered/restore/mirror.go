@@ -10,13 +10,14 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
 
 // A topic's committed offsets are in the mirror of __consumer_offsets that has the topic's
-// generation. If that cluster was itself restored and lost soon after, the mirror may lack the
-// restored offsets, so those in the journal are the base.
+// generation, and its queues in that of __share_group_state. If that cluster was itself restored
+// and lost soon after, the mirrors may lack what was restored, so the journal is the base.
 
 // journalAgeMaxMs is how long a cluster must have used a restored topic until its mirror alone
 // counts. The mirror's tombstones of deleted groups last at least that long.
@@ -54,7 +55,7 @@ func (table *offsetTable) set(o offset, replace bool) {
 
 // planOffsets finds the offsets of the topics that are yet to be created, and checks their groups.
 func (p *Plan) planOffsets(t *task.Task) error {
-	topics := slices.DeleteFunc(p.pending(), func(topic *Topic) bool { return topic.created })
+	topics := uncreated(slices.Concat(p.pending(), p.untiered()))
 	for rest := topics; len(rest) > 0; {
 		generation := rest[0].directory.Topic.Generation
 		other := func(topic *Topic) bool { return topic.directory.Topic.Generation != generation }
@@ -63,15 +64,14 @@ func (p *Plan) planOffsets(t *task.Task) error {
 		}
 		rest = slices.DeleteFunc(slices.Clone(rest), func(topic *Topic) bool { return !other(topic) })
 	}
-	return p.checkGroups(t, topics)
+	return p.checkGroups(t)
 }
 
 // mirrorOf returns a generation's mirror, unless it has none or it is this cluster's.
-func (p *Plan) mirrorOf(generation int64) (mirror *tiered.Directory) {
-	own, _ := p.existing(kafka.ConsumerOffsetsTopic)
+func (p *Plan) mirrorOf(name string, generation int64) (mirror *tiered.Directory) {
+	own, _ := p.existing(name)
 	for i, d := range p.directories {
-		if d.Topic.Name != kafka.ConsumerOffsetsTopic || d.Topic.Generation != generation ||
-			d.Topic.State == remote.Purging {
+		if d.Topic.Name != name || d.Topic.Generation != generation || d.Topic.State == remote.Purging {
 			continue
 		} else if d.ID() == own || p.isCurrent(d) {
 			return nil
@@ -82,54 +82,78 @@ func (p *Plan) mirrorOf(generation int64) (mirror *tiered.Directory) {
 	return mirror
 }
 
-// readOffsets sets the offsets in the journals of a generation's topics.
+// mirrors is what the mirrors of a generation show.
+type mirrors struct {
+	generation int64
+	tables     map[string]*offsetTable
+	queues     *queueTable
+	// uploaded is the time of the last upload, and damage the first lost object.
+	uploaded kafka.Timestamp
+	damage   error
+}
+
+// readOffsets sets the offsets and queues in the journals of a generation's topics.
 func (p *Plan) readOffsets(t *task.Task, generation int64, topics []*Topic) error {
-	tables := map[string]*offsetTable{}
+	m := &mirrors{generation: generation, tables: map[string]*offsetTable{}, queues: newQueueTable()}
 	for _, topic := range topics {
-		tables[topic.Name] = &offsetTable{topic: topic, index: map[offsetKey]int{}}
+		m.tables[topic.Name] = &offsetTable{topic: topic, index: map[offsetKey]int{}}
 	}
-	mirror, uploaded, damage := p.mirrorOf(generation), kafka.NoTimestamp, error(nil)
-	var err error
-	if mirror != nil {
-		uploaded, damage, err = p.readMirror(t, *mirror, tables)
-	} else {
-		damage, err = p.checkMirror(t, generation)
-	}
-	if err != nil {
+	if err := p.readMirror(t, m, kafka.ConsumerOffsetsTopic, m.replayGroups); err != nil {
 		return wrap(err, "read the committed offsets")
 	}
-	if damage != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
-		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, damage)
-		damage = nil
+	if err := p.readMirror(t, m, kafka.ShareGroupStateTopic, m.queues.replayState); err != nil {
+		return wrap(err, "read the progress of queues")
 	}
-	found := mirror != nil
+	if m.damage != nil && (p.options.AcceptLoss || p.options.SkipOffsets) {
+		p.warnf("some committed offsets of generation %d are lost or outdated: %v", generation, m.damage)
+		m.damage = nil
+	}
+	found := p.mirrorOf(kafka.ConsumerOffsetsTopic, generation) != nil
+	var stored []*Topic
 	for _, topic := range topics {
-		table, used := tables[topic.Name], max(uploaded, topic.directory.Topic.DeletedAt)
-		for _, partition := range topic.Partitions {
-			used = max(used, partition.Uploaded)
+		p.setGroups(topic, m)
+		if topic.untiered {
+			topic.clampGroups()
+			continue
 		}
-		// If this cluster has deleted the topic, it has deleted those offsets too.
-		if j := &topic.previous; !j.Finished ||
-			used < j.At+journalAgeMaxMs && !p.isCurrent(topic.directory) {
-			for _, o := range j.Offsets {
-				table.set(o, false)
-			}
-		}
-		topic.journal.Offsets = slices.DeleteFunc(table.offsets,
-			func(o offset) bool { return o.Offset < 0 })
-		slices.SortFunc(topic.journal.Offsets, func(a, b offset) int {
-			return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Partition, b.Partition))
-		})
-		if found = found || len(topic.journal.Offsets) > 0; damage != nil {
+		stored = append(stored, topic)
+		found = found || len(topic.journal.Offsets) > 0
+		if m.damage != nil {
 			topic.Err = fmt.Errorf("read its committed offsets: %w; recover the object, or pass "+
-				"--accept-loss to restore the offsets that remain", damage)
+				"--accept-loss to restore the offsets that remain", m.damage)
 		}
 	}
-	if !found && !p.options.SkipOffsets {
+	if !found && len(stored) > 0 && !p.options.SkipOffsets {
 		p.warnf("the store has no committed offsets for %s: either none were uploaded, or their "+
-			"objects are lost. Consumers start at their auto.offset.reset", nameTopics(topics))
+			"objects are lost. Consumers start at their auto.offset.reset", nameTopics(stored))
 	}
 	return nil
+}
+
+// setGroups sets a topic's offsets and queues, from the mirrors and its previous journal.
+func (p *Plan) setGroups(topic *Topic, m *mirrors) {
+	if topic.kind() == statetopic.ConnectorConfigs {
+		return // the offset that workers commit there has no meaning
+	}
+	used := max(m.uploaded, topic.directory.Topic.DeletedAt)
+	for _, partition := range topic.Partitions {
+		used = max(used, partition.Uploaded)
+	}
+	base := topic.previous
+	// If this cluster has deleted the topic, it has deleted its offsets too.
+	if base.Finished && (used >= base.At+journalAgeMaxMs || p.isCurrent(topic.directory)) {
+		base = journal{}
+	}
+	table := m.tables[topic.Name]
+	for _, o := range base.Offsets {
+		table.set(o, false)
+	}
+	j := &topic.journal
+	j.Offsets = slices.DeleteFunc(table.offsets, func(o offset) bool { return o.Offset < 0 })
+	slices.SortFunc(j.Offsets, func(a, b offset) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Partition, b.Partition))
+	})
+	j.Queues = m.queues.queuesOf(topic, base.Queues)
 }
 
 func nameTopics(topics []*Topic) string {
@@ -139,20 +163,32 @@ func nameTopics(topics []*Topic) string {
 	return "topic " + topics[0].Name
 }
 
-// readMirror replays all partitions of a mirror, and returns the time of its last upload and the
-// first damage. A partition's replay ends at a damaged object, so its offsets are at worst too low.
-func (p *Plan) readMirror(t *task.Task, d tiered.Directory, tables map[string]*offsetTable) (
-	uploaded kafka.Timestamp, damage, err error) {
-	partitions, err := tiered.Partitions(t, p.client.Bucket, d)
-	if err != nil {
-		return 0, nil, err
+// replayer applies a committed record of a mirror.
+type replayer func(key, value []byte) error
+
+// readMirror replays all partitions of a mirror. A partition's replay ends at a damaged object, so
+// its offsets are at worst too low.
+func (p *Plan) readMirror(t *task.Task, all *mirrors, name string, apply replayer) error {
+	d := p.mirrorOf(name, all.generation)
+	if d == nil {
+		damage, err := p.checkMirror(t, name, all.generation)
+		all.damage = cmp.Or(all.damage, damage)
+		return err
 	}
-	err = each(t, len(partitions), func(t *task.Task, i int) error {
-		p.client.progressf("reading the committed offsets (partition %d of %d)", i+1, len(partitions))
+	partitions, err := tiered.Partitions(t, p.client.Bucket, *d)
+	if err != nil {
+		return err
+	}
+	return each(t, len(partitions), func(t *task.Task, i int) error {
+		p.client.progressf("reading %s (partition %d of %d)", name, i+1, len(partitions))
 		m, err := partitions[i].Manifest, partitions[i].Err
+		if err == nil && !m.IsStored() && int32(m.Partition) < d.Topic.Manifests {
+			lost := fmt.Errorf("all objects in %s are lost", remote.PartitionPrefix(m.ID()))
+			all.damage = cmp.Or(all.damage, lost)
+		}
 		for attempt := 1; m != nil; attempt++ {
-			uploaded = max(uploaded, m.Total().Uploaded)
-			if err = p.replay(t, m, tables); !isLost(err) || attempt == conflictsMax {
+			all.uploaded = max(all.uploaded, m.Total().Uploaded)
+			if err = p.replay(t, m, apply); !isLost(err) || attempt == conflictsMax {
 				break
 			}
 			// A surviving cluster may have rewritten the mirror.
@@ -163,21 +199,21 @@ func (p *Plan) readMirror(t *task.Task, d tiered.Directory, tables map[string]*o
 			m = next
 		}
 		if isLost(err) {
-			damage, err = cmp.Or(damage, err), nil
+			all.damage = cmp.Or(all.damage, err)
+			return nil
 		}
 		return err
 	})
-	return uploaded, damage, err
 }
 
-func (p *Plan) replay(t *task.Task, m *remote.Manifest, tables map[string]*offsetTable) error {
+func (p *Plan) replay(t *task.Task, m *remote.Manifest, apply replayer) error {
 	return p.eachSegment(t, m, func(e remote.Entry, s *remote.Segment) error {
 		err := s.Each(func(b batch.Batch) error {
 			if b.NextOffset() <= max(m.Start, e.Base) || b.IsControl() ||
 				b.IsTransactional() && s.IsAborted(b.ProducerID(), b.BaseOffset()) {
 				return nil
 			}
-			return replayBatch(b, tables)
+			return replayBatch(b, apply)
 		})
 		return wrap(err, "read %s", m.Key(e.Name))
 	})
@@ -203,25 +239,39 @@ func (p *Plan) eachSegment(t *task.Task, m *remote.Manifest,
 	return nil
 }
 
-func replayBatch(b batch.Batch, tables map[string]*offsetTable) error {
+func replayBatch(b batch.Batch, apply replayer) error {
 	records := b.Records(batch.Limits{})
 	for records.Next() {
-		parsed, err := record.Parse(records.Record().Key, records.Record().Value)
-		if err != nil && !errors.Is(err, record.ErrUnknown) {
+		if err := apply(records.Record().Key, records.Record().Value); err != nil {
 			return err
 		}
-		commit, ok := parsed.(*record.OffsetCommit)
-		if !ok || tables[commit.Topic] == nil {
-			continue
-		}
-		table := tables[commit.Topic]
-		o := offset{Group: commit.Group, Partition: commit.Partition, Offset: kafka.NoOffset}
-		// After a deletion, an offset without an ID may belong to a later topic with the same name.
-		if d, v := &table.topic.directory, commit.Value; v != nil &&
-			(v.TopicID == d.ID() || v.TopicID.IsZero() && d.Topic.State != remote.Deleted) {
-			o.Offset, o.Metadata = v.Offset, v.Metadata
-		}
-		table.set(o, true)
 	}
 	return records.Err()
+}
+
+// replayGroups applies a record of __consumer_offsets.
+func (m *mirrors) replayGroups(key, value []byte) error {
+	parsed, err := record.Parse(key, value)
+	if err != nil && !errors.Is(err, record.ErrUnknown) {
+		return err
+	}
+	switch r := parsed.(type) {
+	case *record.ShareGroupStatePartitionMetadata:
+		m.queues.replayGroup(r)
+	case *record.OffsetCommit:
+		if table := m.tables[r.Topic]; table != nil {
+			table.replay(r)
+		}
+	}
+	return nil
+}
+
+func (table *offsetTable) replay(commit *record.OffsetCommit) {
+	o := offset{Group: commit.Group, Partition: commit.Partition, Offset: kafka.NoOffset}
+	// After a deletion, an offset without an ID may belong to a later topic with the same name.
+	if d, v := &table.topic.directory, commit.Value; v != nil &&
+		(v.TopicID == d.ID() || v.TopicID.IsZero() && d.Topic.State != remote.Deleted) {
+		o.Offset, o.Metadata = v.Offset, v.Metadata
+	}
+	table.set(o, true)
 }

@@ -68,15 +68,17 @@ func (p *Plan) reportMissing(topic remote.TieredTopic, generation int64, outdate
 			func(other *Topic) bool { return other.Name == topic.Name && !other.created })
 		p.Topics = append(p.Topics, &Topic{Name: topic.Name, Err: fmt.Errorf("%s; recover them, or "+
 			"pass --accept-loss to do without the topic", cause)})
-		p.backup.state.Failed = append(p.backup.state.Failed, topic.Name)
+		p.backup.missing = append(p.backup.missing, topic.Name)
 	}
 }
 
 // checkMirror returns the damage if a generation that seems to have no mirror had or may have had
 // one.
-func (p *Plan) checkMirror(t *task.Task, generation int64) (damage, _ error) {
-	if damage = p.checkSuspects(generation); damage != nil ||
-		!slices.Contains(p.earlierBackups(), generation) {
+func (p *Plan) checkMirror(t *task.Task, name string, generation int64) (damage, _ error) {
+	if name == kafka.ConsumerOffsetsTopic {
+		damage = p.checkSuspects(generation)
+	}
+	if damage != nil || !slices.Contains(p.earlierBackups(), generation) {
 		return damage, nil
 	}
 	stored, err := p.client.Bucket.Backup(t, generation)
@@ -84,6 +86,9 @@ func (p *Plan) checkMirror(t *task.Task, generation int64) (damage, _ error) {
 		return nil, err
 	}
 	id := kafka.TopicID(stored.Mirror)
+	if name == kafka.ShareGroupStateTopic {
+		id = kafka.TopicID(stored.QueueMirror)
+	}
 	if id.IsZero() || slices.ContainsFunc(p.directories, func(d tiered.Directory) bool {
 		return remote.SharesDirectory(d.ID(), id) && d.Topic.Name != "" && d.Topic.State != remote.Purging
 	}) {
@@ -125,19 +130,24 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 	return p.checkLastSegment(t, topic, m)
 }
 
-// findMissing reads all pages, and returns the first segment that does not exist, if any.
+// findMissing reads all pages, and returns the first segment that does not exist, if any. It fails
+// if one is archived.
 func (p *Plan) findMissing(t *task.Task, m *remote.Manifest) (missing *remote.Entry, failed error) {
 	if len(m.Entries) == 0 {
 		return nil, nil
 	}
 	b, prefix, listed := p.client.Bucket, remote.PartitionPrefix(m.ID()), map[string]bool{}
+	archived := map[string]bool{}
 	failed = b.List(t, prefix, false, func(e env.ObjectEntry) (bool, error) {
 		listed[e.Key] = true
+		archived[e.Key] = e.ArchiveClass != ""
 		return true, nil
 	})
 	err := b.Walk(t, m, m.Start, func(e remote.Entry) remote.Step {
 		if failed != nil {
 			return remote.Stop
+		} else if e.Level == 0 && archived[m.Key(e.Name)] {
+			failed = b.Check(t, m, e) // a retrieved object is still listed with its class
 		} else if e.Level == 0 && missing == nil && !listed[m.Key(e.Name)] { // a listing may be stale
 			if _, failed = b.Download(t, m, e, nil); isLost(failed) {
 				missing, failed = &e, nil

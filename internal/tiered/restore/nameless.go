@@ -23,12 +23,19 @@ const (
 	otherContents
 )
 
-// findMirrors recognizes the mirrors of __consumer_offsets whose topic objects are lost, and gives
-// their directories that name. It changes nothing in the store.
+// findMirrors recognizes the mirrors whose topic objects are lost, and gives their directories
+// their names. It changes nothing in the store.
 func (p *Plan) findMirrors(t *task.Task) error {
 	for i, d := range p.directories {
 		if d.Topic.Name != "" || d.Topic.State == remote.Purging ||
 			remote.SharesDirectory(d.ID(), p.options.ID) {
+			continue
+		}
+		named, err := p.nameQueueMirror(t, &p.directories[i])
+		if err != nil {
+			return err
+		}
+		if named {
 			continue
 		}
 		found, err := p.examine(t, &d)
@@ -47,6 +54,22 @@ func (p *Plan) findMirrors(t *task.Task) error {
 		}
 	}
 	return nil
+}
+
+// nameQueueMirror names a directory if a backup lists it as that of __share_group_state.
+func (p *Plan) nameQueueMirror(t *task.Task, d *tiered.Directory) (named bool, _ error) {
+	for _, generation := range slices.Backward(p.backups) {
+		stored, err := p.client.Bucket.Backup(t, generation)
+		if err != nil && !isLost(err) {
+			return false, err
+		}
+		if remote.SharesDirectory(d.ID(), kafka.TopicID(stored.QueueMirror)) {
+			d.Topic = remote.Topic{ID: stored.QueueMirror, Name: kafka.ShareGroupStateTopic,
+				Generation: generation}
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // examine reads a directory's manifests, from which it sets the ID and the generation, and as few

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"odradek/core/kafka"
@@ -20,6 +19,8 @@ import (
 type Options struct {
 	// Topics are names. If there are none, the whole cluster is restored.
 	Topics []string
+	// Skip names topics that the restore of the whole cluster finishes without.
+	Skip []string
 	// ID, unless zero, selects the directory of the only topic.
 	ID kafka.TopicID
 	// ReplicationFactor, unless 0, replaces the stored one.
@@ -73,50 +74,76 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 	if err := p.findMirrors(t); err != nil {
 		return nil, err
 	}
-	if len(options.Topics) == 0 {
-		if err := p.planBackup(t); err != nil {
-			return nil, err
-		}
-		p.selectAll()
+	if p.isWhole() {
+		err = p.planWhole(t)
+	} else {
+		err = p.planNamed(t)
 	}
-	for _, name := range slices.Compact(slices.Sorted(slices.Values(options.Topics))) {
+	if err != nil {
+		return nil, err
+	}
+	for _, topic := range uncreated(p.pending()) {
+		p.reportEmpty(topic)
+		p.reportQueues(topic)
+	}
+	p.reportPlaceholders()
+	p.reportReplicas()
+	if !p.Owned && p.HasWork() && !p.announced.Rehearsal {
+		p.Risks = slices.Insert(p.Risks, 0, p.Fencing())
+	}
+	return p, nil
+}
+
+func (p *Plan) planNamed(t *task.Task) error {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(p.options.Topics))) {
 		topic := &Topic{Name: name}
 		topic.directory, topic.Err = p.selectNamed(name)
 		p.Topics = append(p.Topics, topic)
 	}
-	p.eachTopic(t, "checking", p.inspect)
-	if len(options.Topics) == 0 {
-		p.dropNamesakes()
-	}
-	if p.backup != nil {
-		if err := p.checkDirectories(t); err != nil {
-			return nil, err
-		}
-	}
+	p.eachOf(t, p.pending(), "checking", p.inspect)
 	if err := p.planOffsets(t); err != nil {
-		return nil, err
+		return err
 	}
-	if len(options.Topics) > 0 {
-		if err := cmp.Or(p.Err(), p.reportACLs(t)); err != nil {
-			return nil, err
-		}
+	p.reportLeftBehind()
+	return cmp.Or(p.Err(), p.reportACLs(t))
+}
+
+func (p *Plan) planWhole(t *task.Task) error {
+	if err := p.planBackup(t); err != nil {
+		return err
 	}
-	for _, topic := range p.pending() {
-		p.reportEmpty(topic)
-	}
-	p.reportReplicas()
+	p.selectAll()
+	p.eachOf(t, p.withoutSkipped(p.pending()), "checking", p.inspect)
+	p.dropNamesakes()
 	if p.backup != nil {
-		if err := p.checkBackupCovers(t); err != nil {
-			return nil, err
-		}
-		if err := p.planUntiered(t); err != nil {
-			return nil, err
+		for _, step := range []func(*task.Task) error{p.checkDirectories, p.checkBackupCovers,
+			p.planUntiered} {
+			if err := step(t); err != nil {
+				return err
+			}
 		}
 	}
-	if !p.Owned && p.HasWork() {
-		p.Risks = slices.Insert(p.Risks, 0, p.Fencing())
+	for _, name := range p.options.Skip {
+		if !p.hasTopic(name) && p.untieredIn(name) == 0 {
+			return fmt.Errorf("cannot skip topic %s: it is not part of the restore", name)
+		}
+		p.riskf("topic %s is NOT restored, and applications continue without it", name)
 	}
-	return p, nil
+	p.Topics = p.withoutSkipped(p.Topics)
+	return p.planOffsets(t)
+}
+
+func (p *Plan) hasTopic(name string) bool {
+	return slices.ContainsFunc(p.Topics, func(topic *Topic) bool { return topic.Name == name })
+}
+
+func (p *Plan) withoutSkipped(topics []*Topic) []*Topic {
+	return slices.DeleteFunc(topics,
+		func(topic *Topic) bool { return slices.Contains(p.options.Skip, topic.Name) })
+}
+
+func (p *Plan) riskf(format string, args ...any) {
+	p.Risks = append(p.Risks, fmt.Sprintf(format, args...))
 }
 
 func (p *Plan) warnf(format string, args ...any) {
@@ -128,13 +155,20 @@ func (p *Plan) objectf(format string, args ...any) {
 }
 
 // pending returns the topics that have neither failed nor been restored.
-func (p *Plan) pending() (topics []*Topic) {
-	for _, topic := range p.Topics {
+func (p *Plan) pending() []*Topic { return pendingOf(p.Topics) }
+
+func pendingOf(all []*Topic) (topics []*Topic) {
+	for _, topic := range all {
 		if topic.Err == nil && !topic.Restored {
 			topics = append(topics, topic)
 		}
 	}
 	return topics
+}
+
+// uncreated removes the topics that the cluster already has.
+func uncreated(topics []*Topic) []*Topic {
+	return slices.DeleteFunc(topics, func(topic *Topic) bool { return topic.created })
 }
 
 // HasWork reports whether Apply would change anything.
@@ -146,9 +180,9 @@ func (p *Plan) Restored() int { return p.restored }
 // Groups counts the groups for which Apply has committed offsets.
 func (p *Plan) Groups() int { return p.groups }
 
-// eachTopic takes a step for each pending topic. An error stops only that topic.
-func (p *Plan) eachTopic(t *task.Task, doing string, step func(*task.Task, *Topic) error) {
-	topics := p.pending()
+// eachOf takes a step for each of some topics. An error stops only that topic.
+func (p *Plan) eachOf(t *task.Task, topics []*Topic, doing string,
+	step func(*task.Task, *Topic) error) {
 	task.Each(t, "restore a topic", len(topics), topicsMax, func(t *task.Task, i int) {
 		p.client.progressf("%s topic %s (%d of %d)", doing, topics[i].Name, i+1, len(topics))
 		topics[i].Err = step(t, topics[i])
@@ -162,136 +196,11 @@ func (p *Plan) Err() error {
 		all = append(all, wrap(topic.Err, "restore topic %s", topic.Name))
 	}
 	if p.backup != nil {
-		all = append(all, p.backup.failures...)
+		for _, topic := range p.backup.topics {
+			all = append(all, wrap(topic.Err, "create the untiered topic %s", topic.Name))
+		}
 	}
 	return errors.Join(all...)
-}
-
-// selectNamed returns the only directory that a name and Options.ID can mean.
-func (p *Plan) selectNamed(name string) (none tiered.Directory, _ error) {
-	if name == kafka.ConsumerOffsetsTopic {
-		return none, errors.New("committed offsets are restored with the topics that they refer to")
-	}
-	id := p.options.ID
-	existing, exists := p.existing(name)
-	if id.IsZero() && exists {
-		id = existing
-	}
-	var found []tiered.Directory
-	for _, d := range p.directories {
-		if id.IsZero() && d.Topic.Name == name && d.Topic.State != remote.Purging ||
-			!id.IsZero() && remote.SharesDirectory(id, d.ID()) {
-			found = append(found, d)
-		}
-	}
-	if i := slices.IndexFunc(found, p.isInterrupted); i >= 0 && len(found) > 1 &&
-		!slices.ContainsFunc(found[i+1:], p.isInterrupted) {
-		found = found[i : i+1]
-	}
-	switch {
-	case len(found) > 1:
-		return none, errAmbiguous(found)
-	case len(found) == 0 && exists && p.options.ID.IsZero():
-		return none, errExists
-	case len(found) == 0:
-		return none, errors.New("the store has no such topic, or is purging it; " +
-			"see `odradek remote list`")
-	case found[0].Topic.Name != name && found[0].Topic.Name != "":
-		return none, fmt.Errorf("the ID %v belongs to topic %s", id, found[0].Topic.Name)
-	}
-	return found[0], nil
-}
-
-func (p *Plan) isInterrupted(d tiered.Directory) bool {
-	return p.isCurrent(d) && d.Topic.State == remote.Restoring
-}
-
-var errExists = errors.New("the cluster has a topic with this name. Delete it only if you do not " +
-	"need its records, and stop any client that would create it again")
-
-func errAmbiguous(found []tiered.Directory) error {
-	var text strings.Builder
-	for _, d := range found {
-		fmt.Fprintf(&text, "\n  --id %v  %s", d.ID(), describeState(&d.Topic))
-	}
-	return fmt.Errorf("the store has %d topics with this name; choose one:%s", len(found), &text)
-}
-
-func describeState(topic *remote.Topic) string {
-	state := string(topic.State)
-	if topic.State == remote.Deleted {
-		state = fmt.Sprintf("deleted or disabled at %v", units.Timestamp(topic.DeletedAt))
-	}
-	return fmt.Sprintf("%s, generation %d", state, topic.Generation)
-}
-
-// selectAll selects, for each name, the topic that was live in the latest generation with the name.
-func (p *Plan) selectAll() {
-	for rest := p.directories; len(rest) > 0; {
-		name, count := rest[0].Topic.Name, 1
-		for name != "" && count < len(rest) && rest[count].Topic.Name == name {
-			count++
-		}
-		if d := rest[0]; name == "" && d.Topic.State != remote.Purging {
-			p.Topics = append(p.Topics, &Topic{Name: d.Prefix, Err: fmt.Errorf("%w; if you know its "+
-				"name, run `odradek remote restore NAME --id %v`",
-				cmp.Or(d.Err, errors.New("its name is lost")), d.ID())})
-		} else if name != "" && name != kafka.ConsumerOffsetsTopic {
-			p.selectLatest(name, rest[:count])
-		}
-		rest = rest[count:]
-	}
-}
-
-func (p *Plan) selectLatest(name string, all []tiered.Directory) {
-	existing, exists := p.existing(name)
-	// A namesake that a client has created in this cluster must not hide the lost topic.
-	isLocal := func(d tiered.Directory) bool { return p.isCurrent(d) && !p.isInterrupted(d) }
-	latest := p.untieredIn(name)
-	for _, d := range all {
-		if !isLocal(d) || d.ID() != existing {
-			latest = max(latest, d.Topic.Generation)
-		}
-	}
-	var live, skipped []tiered.Directory
-	for _, d := range all {
-		switch state := d.Topic.State; {
-		case d.ID() == existing:
-			p.Topics = append(p.Topics, &Topic{Name: name, directory: d})
-		case state == remote.Purging || isLocal(d):
-		case state == remote.Deleted || d.Topic.Generation < latest:
-			skipped = append(skipped, d)
-		default:
-			live = append(live, d)
-		}
-	}
-	for _, d := range skipped {
-		first := ""
-		if exists || len(live) > 0 {
-			first = "delete the other topic with its name and "
-		} else if p.untieredIn(name) > 0 {
-			first = "delete the EMPTY untiered topic that gets its name, and "
-		}
-		p.warnf("%v is not restored (%s); to get its uploaded records, %srun `odradek remote restore %s "+
-			"--id %v`", d, describeState(&d.Topic), first, name, d.ID())
-	}
-	if len(live) > 1 {
-		p.Topics = append(p.Topics, &Topic{Name: name, Err: errAmbiguous(live)})
-	} else if len(live) == 1 {
-		p.Topics = append(p.Topics, &Topic{Name: name, directory: live[0]})
-	}
-}
-
-// dropNamesakes removes the cluster's own topics, and those whose name an earlier run has given to
-// another.
-func (p *Plan) dropNamesakes() {
-	restored := map[string]bool{}
-	for _, topic := range p.Topics {
-		restored[topic.Name] = restored[topic.Name] || topic.created
-	}
-	p.Topics = slices.DeleteFunc(p.Topics, func(topic *Topic) bool {
-		return topic.native || restored[topic.Name] && !topic.created
-	})
 }
 
 // Effects describes what Apply will do. Each entry completes "this will".
@@ -324,6 +233,9 @@ func (p *Plan) Effects() (effects []string) {
 	}
 	if p.backup != nil {
 		effects = append(effects, p.backup.effects()...)
+	}
+	if p.mayRelease() {
+		effects = append(effects, "let the waiting applications continue")
 	}
 	return effects
 }

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/tiered/remote"
 )
 
@@ -69,6 +70,9 @@ func (p *Plan) checkCleanup(topic *Topic, effective map[string]string,
 		return
 	}
 	compacted := slices.ContainsFunc(manifests, func(m *remote.Manifest) bool { return m.Mirror })
+	if topic.isImplicit() { // it is mirrored under any policy
+		compacted = topic.kind() != statetopic.Repartition
+	}
 	if _, own := topic.configs[cleanupPolicy]; !own && compacted != topic.compacted {
 		if policy = "delete"; compacted {
 			policy = "compact"

@@ -18,7 +18,7 @@ import (
 	"odradek/internal/tiered/remote"
 )
 
-// Topic is a tiered topic in a Plan.
+// Topic is a topic in a Plan.
 type Topic struct {
 	Name string
 	// Partitions are provisional until Restored is set, because a surviving cluster may still upload.
@@ -38,6 +38,10 @@ type Topic struct {
 	compacted         bool
 	// damaged is set if records below the restored end are lost.
 	damaged bool
+	// untiered is set if the topic has no directory; see untiered.go.
+	untiered bool
+	// replaces, unless zero, is the ID of its placeholder.
+	replaces kafka.TopicID
 }
 
 // ID returns the ID of the restored topic.
@@ -80,10 +84,11 @@ type journal struct {
 	ID         remote.ID       `json:"id"`
 	Generation int64           `json:"generation"`
 	At         kafka.Timestamp `json:"at"`
-	// Partitions and LeaderEpoch are set, and Offsets clamped, before the topic is created.
+	// Partitions and LeaderEpoch are set, and the groups clamped, before the topic is created.
 	Partitions  []Partition       `json:"partitions"`
 	LeaderEpoch kafka.LeaderEpoch `json:"leader_epoch"`
 	Offsets     []offset          `json:"offsets"`
+	Queues      []queue           `json:"queues,omitempty"`
 	// Ancestors have provisional ends until Partitions is set.
 	Ancestors []ancestry.Ancestor `json:"ancestors,omitempty"`
 	// Finished is set once the partitions have served and the offsets are committed.
@@ -115,14 +120,18 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 		*previous = journal{}
 	}
 	previous.version = version
-	if id, exists := p.existing(topic.Name); exists {
-		if id != d.ID() || previous.ID != d.Topic.ID {
-			topic.native = id == d.ID()
+	if id, exists := p.existing(topic.Name); exists && id != d.ID() {
+		if err := p.planReplacement(t, topic); err != nil {
+			return err
+		}
+	} else if exists {
+		if previous.ID != d.Topic.ID {
+			topic.native = true
 			return errExists
 		}
 		topic.journal, topic.Partitions = *previous, previous.Partitions
 		topic.created = true
-		err := p.checkConfigsApplied(d.Topic.Configs)
+		err := p.checkConfigsApplied(topic)
 		if len(p.options.Topics) > 0 || !previous.Finished { // otherwise see reportReplicas
 			err = cmp.Or(err, p.checkReplicasApplied(topic.Name))
 		}
@@ -157,10 +166,26 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 	return p.configure(t, topic, manifests)
 }
 
+// overrides returns the configs in the options. Of those for a whole cluster, a state topic gets
+// only an unlimited retention.
+func (p *Plan) overrides(topic *Topic) map[string]string {
+	if !p.isWhole() || !topic.isImplicit() {
+		return p.options.Configs
+	}
+	configs := map[string]string{}
+	for _, name := range []string{retentionMs, retentionBytes} {
+		if value := p.options.Configs[name]; value == "-1" {
+			configs[name] = value
+		}
+	}
+	return configs
+}
+
 // checkConfigsApplied returns an error unless a topic that exists has the configs in the options.
-func (p *Plan) checkConfigsApplied(configs map[string]string) error {
+func (p *Plan) checkConfigsApplied(topic *Topic) error {
+	configs := topic.directory.Topic.Configs
 	wanted := withoutThrottles(configs)
-	if maps.Copy(wanted, p.options.Configs); maps.Equal(wanted, withoutThrottles(configs)) {
+	if maps.Copy(wanted, p.overrides(topic)); maps.Equal(wanted, withoutThrottles(configs)) {
 		return nil
 	}
 	return errors.New("an earlier run has created it with other configs; change them with " +
@@ -220,8 +245,7 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 			return nil, fmt.Errorf("partition %d was written in generation %d, but the store is in %d; "+
 				"run `odradek remote claim --new-generation` until it has caught up", i, m.Writer.Generation,
 				p.Generation)
-		case partition.Err == nil && !m.IsStored() && int(i) < len(topic.previous.Partitions):
-			// The restore that wrote the journal left a manifest in each partition.
+		case partition.Err == nil && !m.IsStored() && int(i) < topic.manifests():
 			if !p.options.AcceptLoss {
 				return nil, fmt.Errorf("partition %d: all objects in %s are lost; recover them, or pass "+
 					"--accept-loss to restore it empty", i, remote.PartitionPrefix(partition.ID))
@@ -245,12 +269,18 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 	return readable, nil
 }
 
+// manifests returns how many of the first partitions are known to have had a manifest. A restore
+// leaves one in each.
+func (topic *Topic) manifests() int {
+	return max(len(topic.previous.Partitions), int(topic.directory.Topic.Manifests))
+}
+
 // reportEmpty reports the partitions that get no records. Leaders create a manifest only with their
 // first upload, so the store cannot show whether there was one.
 func (p *Plan) reportEmpty(topic *Topic) {
 	var empty []kafka.Partition
 	for i, partition := range topic.Partitions {
-		if partition.End == 0 && !partition.Rebuilt && !topic.created {
+		if partition.End == 0 && !partition.Rebuilt && i >= int(topic.directory.Topic.Manifests) {
 			empty = append(empty, kafka.Partition(i))
 		}
 	}
@@ -315,8 +345,10 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 	stored := &topic.directory.Topic
 	topic.replicas = cmp.Or(p.options.ReplicationFactor, stored.ReplicationFactor, -1)
 	topic.configs = withoutThrottles(stored.Configs)
-	maps.Copy(topic.configs, p.options.Configs)
-	topic.configs[config.RemoteStorageEnable] = "true"
+	maps.Copy(topic.configs, p.overrides(topic))
+	if !topic.isImplicit() {
+		topic.configs[config.RemoteStorageEnable] = "true"
+	}
 	result, err := p.client.createTopic(t, topic.creation(1, 0), true)
 	if errors.Is(err, kafka.ErrInvalidConfig) { // the local retention may exceed the default
 		p.keepRetention(topic, map[string]string{})
@@ -349,8 +381,11 @@ func withoutThrottles(configs map[string]string) map[string]string {
 func (topic *Topic) creation(epoch kafka.LeaderEpoch,
 	floor kafka.ProducerID) kmsg.CreateTopicsRequestTopic {
 	q := newCreation(topic.Name, int32(len(topic.Partitions)), topic.replicas, topic.configs)
-	remote.Adoption{ID: topic.ID(), LeaderEpoch: epoch, ProducerIDFloor: floor}.Write(&q)
-	remote.Succession{ID: topic.ID(), Ancestors: topic.journal.Ancestors}.Write(&q)
+	if !topic.untiered {
+		remote.Adoption{ID: topic.ID(), LeaderEpoch: epoch, ProducerIDFloor: floor}.Write(&q)
+	}
+	remote.Succession{ID: topic.ID(), Replaces: topic.replaces,
+		Ancestors: topic.journal.Ancestors}.Write(&q)
 	return q
 }
 

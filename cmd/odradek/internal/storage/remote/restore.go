@@ -26,17 +26,19 @@ import (
 // keyVariable also sets the broker's encryption key.
 const keyVariable = "ODRADEK_REMOTE_STORAGE_ENCRYPTION_KEY"
 
-const restoreHelp = `Recreate topics with their configs and committed offsets. A topic
+const restoreHelp = `Recreate topics with their configs, committed offsets and queues. A topic
 gets back what was uploaded, with the same offsets and a new topic ID. A deleted topic can be
 restored until its grace period ends.
 
---all restores every tiered topic that was live, and the metadata backup: configs, ACLs, quotas,
-untiered topics (empty), and SCRAM users if you have the encryption key. The key comes from
---encryption-key-file or $` + keyVariable + `.
+--all restores every tiered topic that was live, the state of schema registries, connectors and
+stream applications, and the metadata backup: configs, ACLs, quotas, untiered topics (empty), and
+SCRAM users if you have the encryption key. The key comes from --encryption-key-file or
+$` + keyVariable + `.
+Those services wait until every topic is restored, or left out with --skip.
 
 The cluster becomes the store's owner. If the previous owner is still running, it is fenced and
-uploads nothing more. Nothing that this cluster already has is replaced. To resume an interrupted
-restore, run the same command again.
+uploads nothing more. An existing topic is replaced only if it holds no data. To resume an
+interrupted restore, run the same command again.
 
 Piped output is tab-separated: topic, partition, start offset, end offset, newest record, last
 upload, bytes, topic ID, status, error. The status is planned, restored, rebuilt or failed.`
@@ -65,11 +67,14 @@ func restoreCommand(o *opener) *cobra.Command {
 	}
 	flags := command.Flags()
 	flags.BoolVar(&r.all, "all", false, "restore all live topics and the metadata backup")
+	flags.StringArrayVar(&r.options.Skip, "skip", nil,
+		"finish --all without this `TOPIC`; may be repeated")
 	flags.Int16Var(&r.options.ReplicationFactor, "replication-factor", 0,
 		"use `N` replicas instead of each topic's number")
 	flags.StringArrayVarP(&r.configs.Set, "config", "c", nil,
 		"replace a config of the tiered topics (`NAME=VALUE`); may be repeated")
-	flags.BoolVar(&r.options.SkipOffsets, "no-offsets", false, "do not restore committed offsets")
+	flags.BoolVar(&r.options.SkipOffsets, "no-offsets", false,
+		"do not restore committed offsets or the progress of queues")
 	flags.BoolVar(&r.options.AcceptLoss, "accept-loss", false,
 		"restore what remains of damaged partitions and committed offsets")
 	flags.StringVar(&r.keyFile, "encryption-key-file", "",
@@ -104,6 +109,8 @@ func (r *restoration) parse(command *cobra.Command, c *console.Console) error {
 		return clierr.Usagef("--id requires exactly one topic")
 	case !r.all && (changed("encryption-key-file") || changed("backup-generation")):
 		return clierr.Usagef("--encryption-key-file and --backup-generation require --all")
+	case !r.all && changed("skip"):
+		return clierr.Usagef("--skip requires --all")
 	case changed("replication-factor") && o.ReplicationFactor < 1,
 		changed("backup-generation") && o.BackupGeneration < 1:
 		return clierr.Usagef("--replication-factor and --backup-generation must be at least 1")
@@ -170,6 +177,10 @@ func (r *restoration) run(t *task.Task) error {
 		r.summarize(plan, err)
 	} else if !plan.HasWork() && err == nil {
 		fmt.Fprintln(r.c.Err, "nothing is left to restore; nothing was changed")
+	}
+	if plan.Unfinished() {
+		fmt.Fprintln(r.c.Err, "schema registries, connectors and stream applications wait until "+
+			"`odradek remote restore --all` succeeds; to do without a topic, add --skip TOPIC")
 	}
 	return err
 }
@@ -244,8 +255,8 @@ func (r *restoration) summarize(plan *restore.Plan, err error) {
 	if restored := int64(plan.Restored()); restored > 0 || err == nil {
 		fmt.Fprintf(r.c.Err, "restored %s and the offsets of %s\n",
 			units.Plural(restored, "tiered topic"), units.Plural(int64(plan.Groups()), "group"))
-		fmt.Fprintln(r.c.Err, "not restored: records and commits after the last upload, the progress of "+
-			"queues (share groups), transactional IDs and delegation tokens")
+		fmt.Fprintln(r.c.Err, "not restored: records and commits after the last upload, "+
+			"transactional IDs and delegation tokens")
 	}
 	if err != nil {
 		fmt.Fprintln(r.c.Err, "the restore is incomplete; fix the errors below, and run it again")
