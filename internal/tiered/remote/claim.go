@@ -39,6 +39,9 @@ func (b *Bucket) claim(t *task.Task, id kafka.TopicPartition, generation int64,
 	case m.IsStored() && m.ID() == id && m.Writer.Generation == generation:
 		return m, nil
 	}
+	if err := b.pinMirror(t, m); err != nil {
+		return nil, err
+	}
 	next := m.Next(Writer{generation, max(m.Writer.Epoch, m.EpochAt(m.End-1))})
 	next.Topic = ID(id.Topic)
 	if !m.Mirror && m.Start < m.End && m.RestoredEnd < m.End {

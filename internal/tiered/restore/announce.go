@@ -16,15 +16,10 @@ func (p *Plan) isWhole() bool { return len(p.options.Topics) == 0 }
 // Unfinished reports whether applications are waiting for the restore of the whole cluster.
 func (p *Plan) Unfinished() bool { return p.announced.Unfinished }
 
-// planAnnouncement reads the cluster's ancestry, and checks that all nodes would keep a new one.
-func (p *Plan) planAnnouncement(t *task.Task) error {
-	report, err := ancestry.Read(p.metadata, nil)
-	if err != nil {
-		return err
-	}
-	p.announced = report.Cluster
+// checkAnnouncement checks that all nodes would keep the ancestry.
+func (p *Plan) checkAnnouncement(t *task.Task) error {
 	q := remote.Announcement(ancestry.Cluster{Generation: p.Generation})
-	_, err = p.client.createTopic(t, q, true)
+	_, err := p.client.createTopic(t, q, true)
 	switch {
 	case errors.Is(err, kafka.ErrInvalidRequest):
 		return errUnsupported("active controller")

@@ -41,8 +41,8 @@ func (p *Plan) await(t *task.Task) {
 				w.Err = p.finish(t, w.Topic)
 			case expired:
 				w.Err = fmt.Errorf("partition %d does not serve after %v, but its leader keeps trying; "+
-					"see its log. Run the command again to keep waiting or, if an object is lost, delete "+
-					"the topic and restore it with --accept-loss", first, p.options.Wait)
+					"its log has the cause and the remedy. Run the command again to keep waiting",
+					first, p.options.Wait)
 			}
 		})
 		waiters = slices.DeleteFunc(waiters, func(w *waiter) bool { return w.Err != nil || w.Restored })

@@ -135,7 +135,7 @@ func testExistingMetadata(t *testing.T, store string) {
 	s.expectRejected(restore.Options{Passphrase: "wrong"}, "does not match")
 	plan := s.restore(restore.Options{})
 	s.expectText(plan.Warnings, "without the encryption key", "stays 333333")
-	s.expectText(plan.Effects(), "EMPTY and without committed offsets: plain")
+	s.expectText(plan.Effects(), "EMPTY: plain")
 	s.expectText(s.describe(),
 		"acls=2 ann=0 bob=1 quota=1000000 quota=2000000 12345678 22222222 333333")
 

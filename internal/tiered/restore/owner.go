@@ -10,6 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
@@ -39,6 +40,8 @@ type Ownership struct {
 	directories []tiered.Directory
 	backups     []int64
 	metadata    *kmsg.MetadataResponse
+	// announced is the ancestry that the cluster has.
+	announced ancestry.Cluster
 }
 
 // Ownership reads the bucket's owner and topics, and the cluster's metadata. It fails with
@@ -61,6 +64,11 @@ func (c *Client) Ownership(t *task.Task) (o *Ownership, err error) {
 	if o.metadata, err = c.metadata(t); err != nil {
 		return nil, err
 	}
+	report, err := ancestry.Read(o.metadata, nil)
+	if err != nil {
+		return nil, err
+	}
+	o.announced = report.Cluster
 	id, err := c.identify(t, o.Previous)
 	if err != nil {
 		return nil, err
@@ -135,6 +143,9 @@ func (o *Ownership) Renew() {
 
 // Fencing describes the effect of a claim on another cluster.
 func (o *Ownership) Fencing() string {
+	if o.announced.Rehearsal {
+		return "this is a rehearsal, so it takes over only the scratch store"
+	}
 	who := "its unknown owner"
 	switch {
 	case o.Previous.ClusterID == o.ClusterID:

@@ -10,7 +10,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/base/units"
-	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
@@ -54,8 +53,6 @@ type Plan struct {
 	source remote.Backup
 	// suspects are the directories without a name that may have committed offsets; see findMirrors.
 	suspects []tiered.Directory
-	// announced is the ancestry that the cluster has.
-	announced ancestry.Cluster
 	// restored and groups count what Apply has done.
 	restored, groups int
 }
@@ -68,7 +65,7 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 		return nil, err
 	}
 	p := &Plan{Ownership: o, options: options}
-	if err := p.planAnnouncement(t); err != nil {
+	if err := p.checkAnnouncement(t); err != nil {
 		return nil, err
 	}
 	if err := p.findMirrors(t); err != nil {

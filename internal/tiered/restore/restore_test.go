@@ -195,7 +195,7 @@ func TestCompactedTopicWithALostSegment(t *testing.T) {
 		suite.NoError(s, os.WriteFile(path, []byte("corrupt"), 0o600)) // which only the leader notices
 	}
 	_, err := s.try(t.Context(), restore.Options{Topics: []string{"table"}, Wait: time.Second / 4})
-	s.expectText(err, "does not serve", "--accept-loss")
+	s.expectText(err, "does not serve", "its log")
 	s.eventually(func() error { return s.checkState(s.topicID("table"), remote.Live) })
 	s.deleteTopic("table")
 	began := kafka.Timestamp(time.Now().UnixMilli())
@@ -273,13 +273,15 @@ func TestOffsetsOfOtherTopicsAndTransactions(t *testing.T) {
 	session.Close()
 	abortCommit(old, "g", "events", 3)
 	old.awaitUploads("events", offsetsTopic)
+	awaitObject(old, remote.BackupKey(1), func(b *remote.Backup) bool { return len(b.Topics) == 1 })
 	old.Kill()
 
 	s := start(t, old.store)
 	s.restore(restore.Options{})
 	offsets, err := s.admin.FetchOffsets(t.Context(), "g")
 	suite.NoError(s, err)
-	if all := offsets.Sorted(); len(all) != 1 || all[0].At != 1 || all[0].LeaderEpoch != -1 {
+	all := offsets.Sorted()
+	if len(all) != 2 || all[0].At != 1 || all[0].LeaderEpoch != -1 || all[1].At != 0 {
 		t.Errorf("got %+v", all)
 	}
 }
@@ -479,6 +481,7 @@ func TestAllContinuesAfterAFailedTopic(t *testing.T) {
 
 	s := start(t, old.store)
 	s.CreateTopic("taken", 1)
+	s.produce(s.client, "taken", 0, "new")
 	plan, err := s.try(t.Context(), restore.Options{})
 	s.expectText(err, "topic damaged: partition 0", "topic taken: the cluster has a topic")
 	s.expectText(plan.Warnings, "topic deleted", "is not restored")

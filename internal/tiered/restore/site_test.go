@@ -47,6 +47,7 @@ func start(t *testing.T, store string, options ...nodetest.Option) *site {
 		nodetest.Setting(config.RemoteStorageURL, "file://"+store),
 		nodetest.Setting("remote.log.manager.task.interval.ms", "25"),
 		nodetest.Setting("offsets.topic.num.partitions", "2"),
+		nodetest.Setting("share.coordinator.state.topic.num.partitions", "1"),
 		nodetest.Setting("transaction.state.log.num.partitions", "1"),
 		nodetest.Setting("group.initial.rebalance.delay.ms", "0")}, options...)...)}
 	s.client = s.connect()
@@ -331,7 +332,7 @@ func isWrite(q kmsg.Request) bool {
 	case *kmsg.IncrementalAlterConfigsRequest:
 		return !q.ValidateOnly
 	case *kmsg.OffsetCommitRequest, *kmsg.CreateACLsRequest, *kmsg.AlterClientQuotasRequest,
-		*kmsg.AlterUserSCRAMCredentialsRequest:
+		*kmsg.AlterUserSCRAMCredentialsRequest, *kmsg.AlterShareGroupOffsetsRequest:
 		return true
 	}
 	return false

@@ -10,6 +10,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 	"odradek/sim/campaign/internal/harness"
@@ -51,6 +52,8 @@ type restorer struct {
 	visible map[string]bool
 	// claims holds each partition's state just before a restore took it from the deleted topic.
 	claims map[kafka.Partition]*claim
+	// ancestors are the topic's earlier IDs, with the ends of their claims.
+	ancestors []ancestry.Ancestor
 
 	versions *kmsg.ApiVersionsResponse
 	// writesLeft counts down to the interruption of the running restore, which wake announces.
@@ -93,6 +96,7 @@ func (c *restorer) loop(t *task.Task) {
 	for round := 0; round == 0 || round < roundsMax && !c.Run.Healed; round++ {
 		if !restored || c.draw.OneIn(2) { // otherwise a restored topic is restored again
 			c.create(t, fmt.Sprint(restoredPrefix, round))
+			c.ancestors = nil
 		}
 		c.fill(t)
 		c.claims = map[kafka.Partition]*claim{}

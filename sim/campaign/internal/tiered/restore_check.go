@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 	"odradek/sim/campaign/internal/clients"
@@ -77,6 +78,7 @@ func (c *restorer) onCommit(who string, was, now *stored) {
 // check compares a restored topic with the claimed manifests.
 func (c *restorer) check(t *task.Task, topic *restore.Topic) {
 	claims := c.claims
+	parent := ancestry.Ancestor{ID: c.topic.ID}
 	c.topic.ID, c.claims = topic.ID(), nil
 	if len(claims) != int(c.topic.Partitions) || len(topic.Partitions) != len(claims) {
 		c.workload.fail(ruleRestore, c.Name, "%s had %d partitions; %d were claimed and %d restored",
@@ -85,6 +87,7 @@ func (c *restorer) check(t *task.Task, topic *restore.Topic) {
 	}
 	for i, reported := range topic.Partitions {
 		want := claims[kafka.Partition(i)]
+		parent.Ends = append(parent.Ends, int64(want.End))
 		problem := c.compare(t, want)
 		if reported.Start != want.Start || reported.End != want.End {
 			problem = fmt.Sprintf("is reported with the offsets %d to %d", reported.Start, reported.End)
@@ -92,6 +95,41 @@ func (c *restorer) check(t *task.Task, topic *restore.Topic) {
 		if problem != "" {
 			c.workload.fail(ruleRestore, c.Name, "%s-%d, whose manifest had the offsets %d to %d, %s",
 				c.topic.Name, i, want.Start, want.End, problem)
+		}
+	}
+	c.ancestors = append(c.ancestors, parent)
+	c.checkAncestry(t)
+}
+
+// checkAncestry compares the ancestry that a broker serves with the manifests that were claimed.
+func (c *restorer) checkAncestry(t *task.Task) {
+	c.status = "reads the ancestry of topic " + c.topic.Name
+	got := c.readAncestry(t)
+	if got.Cluster.Unfinished {
+		c.workload.fail(ruleRestore, c.Name, "a restore by name makes applications wait")
+	}
+	for _, ancestor := range c.ancestors {
+		for i, want := range ancestor.Ends {
+			end, related := got.Topics[0].Shared(ancestor.ID, int32(i))
+			if !related || end != want {
+				c.workload.fail(ruleRestore, c.Name, "%s has the ancestors %+v instead of %+v", c.topic.Name,
+					got.Topics[0].Ancestors, c.ancestors)
+			}
+		}
+	}
+}
+
+func (c *restorer) readAncestry(t *task.Task) ancestry.Report {
+	q := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &c.topic.Name}}}
+	ancestry.Request(q)
+	for ; ; t.Sleep(restorePause) {
+		response, err := c.Request(t, kafka.NoBroker, q)
+		if err != nil {
+			continue
+		}
+		report, err := ancestry.Read(response.(*kmsg.MetadataResponse), []string{c.topic.Name})
+		if err == nil && report.Topics[0].ID == c.topic.ID {
+			return report
 		}
 	}
 }
