@@ -50,8 +50,15 @@ func Add(r *harness.Run) *Workload {
 	draw := chance.New(r.Shape.Seed, "tiered workload")
 	r.Bucket.IgnoresConditions = draw.OneIn(unconditionalOneIn)
 	r.Bucket.Observe(w.onChange)
+	ranges := chance.New(r.Shape.Seed, "range reads")
+	hasRanges := !ranges.OneIn(withoutRangesOneIn)
 	r.OnBoot(func(n *harness.Node, world *env.World) {
-		world.Objects = watchedStore{world.Objects, w, n}
+		watched := watchedStore{world.Objects, w, n}
+		if hasRanges {
+			world.Objects = rangeStore{watched, world.Objects.(env.RangeReader)}
+		} else {
+			world.Objects = watched
+		}
 	})
 	r.OnResponse(w.checkFetch)
 	r.Ledger.Ignore(func(name string) bool { return name == sizedTopic })
@@ -61,4 +68,13 @@ func Add(r *harness.Run) *Workload {
 	w.addRestorer()
 	r.World.RunAt(r.World.Now(), w.poll)
 	return w
+}
+
+// In one run in withoutRangesOneIn, the store reads only whole objects.
+const withoutRangesOneIn = 8
+
+// rangeStore restores the optional interface that a watchedStore hides.
+type rangeStore struct {
+	watchedStore
+	env.RangeReader
 }
