@@ -96,7 +96,7 @@ func (l *Log) syncFiles(t *task.Task) error {
 	if err := l.writeEpochs(t); err != nil {
 		return err
 	}
-	if err := l.markOffloaded(); err != nil {
+	if err := l.markOffloaded(t); err != nil {
 		return err
 	}
 	if err := l.chain.Sync(t); err != nil {

@@ -123,8 +123,9 @@ type Log struct {
 	logStartOffset kafka.Offset
 	// offloadedEnd is the offset below which records are only in remote storage; see tiered.go.
 	offloadedEnd kafka.Offset
-	// hasMarker is set once the file filename.Offloaded is known to exist.
-	hasMarker bool
+	// hasMarker is set once the file filename.Offloaded is known to exist and to have markedStart.
+	hasMarker   bool
+	markedStart kafka.Offset
 	// flushedStartOffset is the durable log start offset. Clients see this one, because a crash can
 	// revert logStartOffset. pendingStarts are the uncommitted advances, in order. Invariant:
 	// flushedStartOffset <= logStartOffset.

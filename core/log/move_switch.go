@@ -66,7 +66,7 @@ func (m *Move) completeCopy(t *task.Task) error {
 			textfile.EncodeMetadata(l.partition.Topic))
 	}
 	if err == nil && l.HasOffloaded() {
-		err = fileio.Replace(t, disk, m.dir+"/"+filename.Offloaded, nil)
+		err = fileio.Replace(t, disk, m.dir+"/"+filename.Offloaded, l.encodeMarker())
 	}
 	_, absent := fileio.List(t, disk, l.chain.Dir)
 	if err == nil && !errors.Is(absent, env.ErrNotExist) {

@@ -332,7 +332,7 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	}
 	l.live.Topic, l.live.FirstDirty = l.Topic, l.checkpointed.firstDirty
 	l.live.LogStartOffset = max(c.Segments[0].Base, min(start, c.End()))
-	l.assumeOffloaded(list)
+	l.assumeOffloaded(r.task, r.disk, list)
 	l.state.Durable.Base = c.Segments[0].Base
 	if err := r.syncRecovered(l); err != nil {
 		return err

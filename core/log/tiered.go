@@ -9,7 +9,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/producer"
@@ -328,42 +327,4 @@ func offloadedEndOf(e *journal.Entry) kafka.Offset {
 		return 0
 	}
 	return kafka.Offset(binary.LittleEndian.Uint64(e.Data))
-}
-
-// A log without a State, such as one that an operator has moved, would start at its first segment,
-// and as the leader it would then delete the remote records. A marker file prevents that.
-
-// markOffloaded creates the marker, unless the disk is full. The next sync makes it durable.
-func (l *Log) markOffloaded() error {
-	if l.hasMarker || !l.HasOffloaded() {
-		return nil
-	}
-	file, err := fileio.OpenOrCreate(l.home.Disk, l.chain.Dir+"/"+filename.Offloaded)
-	if errors.Is(err, env.ErrNoSpace) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	l.hasMarker, l.chain.DirDirty = true, true
-	return file.Close()
-}
-
-// assumeOffloaded treats the offsets before the first segment of a marked log without a State as
-// offloaded, as far back as leader-epoch-checkpoint does not show them to be deleted.
-func (l *RecoveredLog) assumeOffloaded(list files) {
-	s := l.live
-	if list.size(filename.Offloaded) < 0 || s.LogStartOffset != l.chain.Segments[0].Base {
-		return
-	}
-	start := kafka.Offset(0)
-	if n := len(l.offloadedEpochs); n > 0 && l.offloadedEpochs[n-1].Start < s.LogStartOffset {
-		s.Epochs, start = l.offloadedEpochs, l.offloadedEpochs[0].Start
-	} else if l.hasEpochs && len(s.Epochs) == 0 {
-		return // no epoch has a record, so all were deleted
-	} else if l.hasEpochs {
-		start = s.Epochs[0].Start
-	}
-	if start < s.LogStartOffset {
-		s.LogStartOffset, s.OffloadedEnd = start, s.LogStartOffset
-	}
 }
