@@ -39,7 +39,12 @@ func Read(response *kmsg.MetadataResponse, names []string) (Report, error) {
 		if err != nil {
 			return Report{}, fmt.Errorf("topic %s: %w", *t.Topic, err)
 		}
-		found[*t.Topic] = Topic{ID: t.TopicID, Ancestors: ancestors}
+		field, _ = wiretag.Read(&t.UnknownTags, wiretag.Losses)
+		losses, err := DecodeLosses(field)
+		if err != nil {
+			return Report{}, fmt.Errorf("topic %s: %w", *t.Topic, err)
+		}
+		found[*t.Topic] = Topic{ID: t.TopicID, Ancestors: ancestors, Losses: losses}
 	}
 	report := Report{Cluster: cluster}
 	for _, name := range names {

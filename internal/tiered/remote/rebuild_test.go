@@ -25,15 +25,15 @@ func TestRebuild(t *testing.T) {
 		"repeated upload": {[]stored{{0, 2, 1, true}, {0, 2, 1, true}, {2, 4, 1, true}},
 			false, "0-2@1 2-4@1 "},
 		"partial upload": {[]stored{{0, 1, 1, false}, {1, 2, 1, true}, {2, 4, 1, false}},
-			false, "0-1@1 1-2@1 "},
+			false, "0-1@1 1-2@1 2-4@1 "},
 		"reused offsets": {[]stored{{0, 2, 1, true}, {2, 9, 1, true}, {2, 3, 2, true}},
 			false, "0-2@1 2-3@2 "},
 		"reused to one end": {[]stored{{0, 2, 1, true}, {0, 2, 2, true}, {2, 3, 2, true}},
 			false, "0-2@2 2-3@2 "},
 		"lost segment": {[]stored{{0, 2, 1, true}, {4, 9, 1, true}},
-			false, "4-9@1 "},
+			false, "0-2@1 gap 2-4@1 4-9@1 "},
 		"upload with a gap": {[]stored{{0, 5, 1, true}, {7, 9, 2, true}},
-			false, "0-5@1 "},
+			false, "0-5@1 gap 5-7@1 7-9@2 "},
 		"partial rewrite": {[]stored{{0, 3, 1, false}, {3, 6, 1, false}, {0, 2, 2, false}},
 			true, "0-3@1 3-6@1 "},
 		"rewritten mirror": {[]stored{{0, 2, 1, false}, {2, 4, 1, false}, {0, 4, 1, false}},
@@ -59,6 +59,9 @@ func TestRebuild(t *testing.T) {
 			for _, e := range entries {
 				_, err := b.Download(t, m, e, nil)
 				suite.NoError(w, err)
+				if e.IsGap() {
+					got += "gap "
+				}
 				got += fmt.Sprintf("%d-%d@%d ", e.Base, e.End, m.EpochAt(e.Base))
 			}
 		})
@@ -84,7 +87,10 @@ func TestRebuildShortensAnIntactManifest(t *testing.T) {
 		suite.NoError(w, b.DeleteAll(t, []string{old.Key(entries[1].Name), old.Key(entries[5].Name)}))
 		suite.NoError(w, b.Rebuild(t, testPartition, false, 6000))
 		m, err := b.Claim(t, restored(1), 2, 6000)
-		if suite.NoError(w, err); m.Start != 0 || m.End != 4 || len(m.Epochs) != 1 {
+		suite.NoError(w, err)
+		gaps, err := b.Gaps(t, m)
+		suite.NoError(w, err)
+		if m.Start != 0 || m.End != 5 || len(m.Epochs) != 2 || len(gaps) != 1 || gaps[0].Base != 1 {
 			w.Fatalf("got %+v", m)
 		}
 	})
