@@ -189,6 +189,9 @@ func (d *topicDescriber) describe(topic *image.Topic) kmsg.MetadataResponseTopic
 	if d.withAncestry && topic.Ancestry != "" {
 		result.UnknownTags.Set(wiretag.Ancestry, []byte(topic.Ancestry))
 	}
+	if d.withAncestry {
+		d.addLosses(topic, &result.UnknownTags)
+	}
 	for i, p := range topic.Partitions() {
 		partition := kmsg.MetadataResponseTopicPartition{
 			Partition: int32(i), Leader: int32(p.Leader), LeaderEpoch: int32(p.LeaderEpoch),
@@ -244,4 +247,17 @@ func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []st
 		creation.Answered(created)
 	}
 	return creation.Codes
+}
+
+// addLosses adds a topic's accepted losses to its tagged fields.
+func (d *topicDescriber) addLosses(topic *image.Topic, tags *kmsg.Tags) {
+	settings := d.shard.ctx.Image.Config(image.ClusterResource())
+	var losses []ancestry.Loss
+	for i := range topic.Partitions() {
+		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		losses = append(losses, ancestry.LossesOf(settings, id).Losses...)
+	}
+	if len(losses) > 0 {
+		tags.Set(wiretag.Losses, ancestry.EncodeLosses(losses))
+	}
 }

@@ -78,6 +78,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	for _, change := range changes.Topics {
 		if change.New != nil {
 			s.replication.ReplaceMissing(t, change)
+			s.replication.ReplaceLost(t, next, change)
 			s.partitions.OpenTopic(t, next, change)
 		}
 	}

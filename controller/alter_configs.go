@@ -275,7 +275,7 @@ func (v View) checkBrokerName(name, what, unexpected string) *fault {
 func (a *alteration) put(name string, value *string) {
 	current, isSet := a.view.Image.Config(a.resource).Get(name)
 	same := value == nil && !isSet || value != nil && isSet && *value == current
-	if name == ancestry.Setting && a.resource.Type == record.BrokerResource {
+	if ancestry.IsHidden(name) && a.resource.Type == record.BrokerResource {
 		return // only a restore changes it
 	}
 	if same && a.resource.Type != record.BrokerResource {

@@ -52,6 +52,7 @@ func AlterPartition(v View, _ *kafka.Caller,
 			change, code := v.alterPartition(from.ID, topic, p)
 			if change != nil {
 				records = append(records, change)
+				records = append(records, v.endPendingLoss(change)...)
 			}
 			if result.ErrorCode = int16(code); code == kafka.None || code == kafka.ErrNewLeaderElected {
 				fillAltered(&result, topic.Partition(kafka.Partition(p.Partition)), change)

@@ -251,7 +251,7 @@ func (d *description) describeExtra(allBrokers bool) {
 	var names []string
 	for _, entry := range slices.Concat(own.Entries(), all.Entries()) {
 		_, known := config.Broker(entry.Name)
-		if !known && d.wanted(entry.Name) && entry.Name != ancestry.Setting {
+		if !known && d.wanted(entry.Name) && !ancestry.IsHidden(entry.Name) {
 			names = append(names, entry.Name)
 		}
 	}

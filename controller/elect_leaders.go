@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/tiered/remote"
 )
 
 // The election types of ElectLeaders (KIP-460).
@@ -32,10 +33,16 @@ const electionMessageBytesMax = 16 << 20
 // If Topics is nil, the request covers all partitions. The response then lists every topic, but
 // omits the partitions that need no election.
 //
-// Version 1 adds unclean elections and a top-level error (KIP-460).
+// Version 1 adds unclean elections and a top-level error (KIP-460). Odradek adds an election
+// type with which an operator accepts the loss of records; see accept_loss.go.
 func ElectLeaders(v View, _ *kafka.Caller,
 	request *kmsg.ElectLeadersRequest) ([]record.Record, *kmsg.ElectLeadersResponse) {
 	response := request.ResponseKind().(*kmsg.ElectLeadersResponse)
+	if acceptance, ok := remote.ReadAcceptance(request); ok {
+		records, result := v.acceptLosses(request.Topics[0].Topic, acceptance)
+		response.Topics = append(response.Topics, result)
+		return records, response
+	}
 	problem := checkElection(request)
 	response.ErrorCode, _ = problem.fields()
 	e := &election{view: v, kind: request.ElectionType}

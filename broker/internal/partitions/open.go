@@ -44,7 +44,7 @@ func (tbl *Table) OpenTopic(t *task.Task, next *image.Image, change image.TopicC
 		assigned := topic.Partition(id.Partition).Directory(tbl.Node.NodeID)
 		l, dir, err := tbl.store.OpenLog(t, topic.Name, id, assigned, logConfig(tbl.Node, settings))
 		if err != nil {
-			tbl.markOffline(topic, id, err)
+			tbl.markOffline(topic, id, tbl.store.WithBucketRemedy(next, topic.Name, err))
 			return
 		}
 		hosted := tbl.host(topic.Name, id, l, dir, settings)

@@ -37,12 +37,13 @@ func (s *Store) replicas(img *image.Image) iter.Seq[assignedReplica] {
 // currentCopy returns the directory with the log to use for a replica, or nil if there is none. A
 // replica can have logs in two directories after an interrupted move, or after a disk was
 // unavailable for a while.
-func (s *Store) currentCopy(id kafka.TopicPartition, p *image.Partition) (best *Dir) {
+func (s *Store) currentCopy(img *image.Image, id kafka.TopicPartition, p *image.Partition) (
+	best *Dir) {
 	var newest *log.RecoveredLog
 	assigned := p.Directory(s.Node.NodeID)
 	for d := range s.recovered() {
 		known, ok := d.Recovered.Find(id)
-		if !ok {
+		if !ok || d.isStandIn(img, known) {
 			continue
 		}
 		if best != nil {

@@ -24,7 +24,8 @@ func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string
 			continue
 		}
 		// A restored partition starts at a higher epoch, and has no records until it has recovered.
-		restoring := r.RecoveryState == record.Recovering && s.View(s.Image).IsTiered(r.topic.Name)
+		restoring := r.RecoveryState == record.Recovering &&
+			(r.topic.Ancestry != "" || s.View(s.Image).IsTiered(r.topic.Name))
 		for d := range s.recovered() {
 			// At leader epoch 0, a recovery point written by Odradek is no evidence of loss. It belongs to
 			// a deleted topic of the same name, and a crash interrupted the creation of the new topic.
@@ -82,7 +83,7 @@ func (s *Store) reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 		for d := range s.recovered() {
 			for _, known := range d.Recovered.Logs {
 				if p := img.Partition(known.Partition); has(p) && hasOwnTopicID(img, known) {
-					current[known.Partition] = s.currentCopy(known.Partition, p)
+					current[known.Partition] = s.currentCopy(img, known.Partition, p)
 				}
 			}
 		}
@@ -166,6 +167,9 @@ func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 	return aside, nil
 }
 
+const emptyLogRemedy = " or, to start with an empty log, remove its line from " +
+	"recovery-point-offset-checkpoint"
+
 // checkMissingLog keeps a partition offline if its log is missing and there is evidence that it had
 // records. An empty log would hide that loss. Without such evidence, the node is assumed to have
 // stopped just before it created the log. isCurrent is set if a recovery point with the partition's
@@ -180,9 +184,7 @@ func checkMissingLog(found *log.Recovered, r assignedReplica, isCurrent bool) {
 			"%s\" to that file to recover the records", dir, topic.ID)
 	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && isCurrent:
 		found.Miss(topic.Name, id, "the directory %s is missing but had records up to offset %d; "+
-			"restore it or, to start with an empty log, remove its line from "+
-			"recovery-point-offset-checkpoint", dir,
-			found.RecoveryPoint(topic.Name, id.Partition))
+			"restore it"+emptyLogRemedy, dir, found.RecoveryPoint(topic.Name, id.Partition))
 	}
 }
 

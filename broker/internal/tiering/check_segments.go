@@ -68,11 +68,10 @@ func (p *partition) storeAgain(t *task.Task, m *remote.Manifest, e remote.Entry,
 	if err != nil {
 		return err
 	}
-	u, err := manager.bucket.Prepare(t, s, e.Base, e.Writer, e.Uploaded)
-	if err != nil || u.Entry.Size != e.Size || u.Entry.Checksum != e.Checksum {
+	u := manager.bucket.Reproduce(t, s, e)
+	if u == nil {
 		return lost
 	}
-	u.Entry = e
 	if _, err = manager.bucket.Put(t, m, u); err == nil {
 		manager.World.Log.Warn("stored a lost remote segment again", p.LogAttrs("object", m.Key(e.Name),
 			"remedy", "find out what deletes objects, and run `odradek remote verify`")...)

@@ -106,3 +106,12 @@ func (p *partition) compareFirst(t *task.Task, m *remote.Manifest, diverged erro
 	})
 	return diverged
 }
+
+// descendsFrom reports whether the log may have some of a manifest's history. One that has replaced
+// a lost log has none, so it must never replace the manifest.
+func (p *partition) descendsFrom(m *remote.Manifest) bool {
+	if m.Start == m.End || p.Log.LogStartOffset() > 0 {
+		return true
+	}
+	return p.Log.LogEndOffset() > 0 && p.Log.EpochAt(0) <= m.EpochAt(m.End-1)
+}

@@ -116,7 +116,7 @@ func (p *partition) loadManifest(t *task.Task) error {
 	if diverged {
 		p.exposure.saved = 0
 	}
-	if diverged && p.logWins() {
+	if diverged && p.logWins() && p.descendsFrom(m) {
 		p.term.manifest, p.term.rewriteTo = m, max(p.Log.LogEndOffset(), 1)
 		return nil
 	} else if err != nil {

@@ -36,7 +36,7 @@ func mergeCount(entries []remote.Entry, l *limits, eligible func(remote.Entry) b
 
 // mayMerge reports whether a segment may be merged with all later ones.
 func (p *partition) mayMerge(m *remote.Manifest, e remote.Entry) bool {
-	if e.Base < max(m.Start, m.RestoredEnd, p.Log.LocalStartOffset(), p.term.mergeFrom) {
+	if e.IsGap() || e.Base < max(m.Start, m.RestoredEnd, p.Log.LocalStartOffset(), p.term.mergeFrom) {
 		return false
 	}
 	// Retention deletes whole segments, so a remote one must not be longer than the local one.

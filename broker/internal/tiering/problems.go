@@ -2,6 +2,7 @@ package tiering
 
 import (
 	"errors"
+	"strings"
 	"time"
 
 	"odradek/core/env"
@@ -27,6 +28,10 @@ var (
 const startOver = "set remote.storage.enable=false and remote.log.delete.on.disable=true, run " +
 	"`odradek remote purge`, and enable tiering again"
 
+// startBackupOver is startOver for a state topic that is not tiered.
+const startBackupOver = "set state.kind=none on the topic, run `odradek remote purge`, and unset " +
+	"it again"
+
 // remedy returns what an operator can do about an error.
 func remedy(err error) string {
 	switch {
@@ -39,13 +44,14 @@ func remedy(err error) string {
 		return "use another remote.storage.url or, if the other cluster is lost, run " +
 			"`odradek remote restore` or `odradek remote claim`"
 	case errors.Is(err, errDiverged), errors.Is(err, errFenced):
-		return "if this persists, choose a history: to keep the bucket's, delete the topic and run " +
-			"`odradek remote restore`; to keep only the local records, " + startOver
+		return "if this persists, choose a history: to keep the bucket's, run `odradek remote " +
+			"repair TOPIC --replace-log PARTITION`; to keep only the local records, " + startOver
 	case errors.Is(err, errUncovered), errors.Is(err, env.ErrNotExist),
-		errors.Is(err, remote.ErrCorrupt):
+		errors.Is(err, remote.ErrCorrupt), errors.Is(err, remote.ErrManifestLost):
 		return "check remote.storage.url, run `odradek remote verify` and put the objects back; or " +
-			"accept the loss of segments with `odradek delete-records`; or, to keep only the local " +
-			"records, " + startOver
+			"run `odradek remote repair`, which loses only the records that no replica has"
+	case errors.Is(err, env.ErrArchived):
+		return "retrieve the objects that `odradek remote verify` lists, and remove the lifecycle rule"
 	case errors.Is(err, errNotCompacted):
 		return "set cleanup.policy=delete on the topic, which takes compact from the broker's default"
 	case errors.Is(err, remote.ErrNoConditions):
@@ -98,10 +104,8 @@ func (m *Manager) logFailure(message string, p *partition, err error) {
 		write = m.World.Log.Warn
 	}
 	advice := remedy(err)
-	if p.isMirror() && (errors.Is(err, env.ErrNotExist) || errors.Is(err, remote.ErrCorrupt)) {
-		// A compacted topic rejects DeleteRecords, and has no local records during its restore.
-		advice = "check remote.storage.url, and follow the remedies of `odradek remote verify`; during " +
-			"a restore, put the objects back, or delete the topic and restore it with --accept-loss"
+	if !p.Remote.Enabled {
+		advice = strings.Replace(advice, startOver, startBackupOver, 1)
 	}
 	write(message, p.LogAttrs("error", err, "remedy", advice)...)
 }

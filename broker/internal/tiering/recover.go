@@ -25,7 +25,8 @@ import (
 // A restored topic is the extreme case. While the metadata shows such a partition as RECOVERING,
 // its leader stays offline until it has
 //
-//  1. committed the manifest in its own epoch, so that no earlier leader extends it;
+//  1. committed the manifest in its own epoch, so that no earlier leader extends it, with a gap
+//     for the lost offsets if an operator has accepted the loss of all replicas;
 //  2. replaced its log by the manifest, unless the log has all of that;
 //  3. ended the transactions whose markers were lost, with the outcomes that the bucket records.
 //
@@ -45,7 +46,8 @@ type recovery struct {
 	running bool
 	// epoch is the last leader epoch in which the partition has recovered.
 	epoch kafka.LeaderEpoch
-	// restoring is set once a manifest has shown restored records that the log lacks.
+	// restoring is set once a manifest has shown restored records that the log lacks, or a download
+	// has begun to replace the log.
 	restoring bool
 	// appended counts the bytes appended since the task last yielded.
 	appended int
@@ -55,8 +57,12 @@ type recovery struct {
 // the recovery, which assigns the role at its end.
 func (m *Manager) MayLead(h *partitions.Hosted, metadata *image.Partition) bool {
 	if metadata.RecoveryState != record.Recovering || metadata.Leader != m.Node.NodeID ||
-		h.Epoch() >= metadata.LeaderEpoch || h.Log.Failed() != nil ||
-		!m.View(m.Image).IsTiered(h.Topic) {
+		h.Epoch() >= metadata.LeaderEpoch || h.Log.Failed() != nil {
+		return true
+	}
+	known := partitions.PeekState(m.states, h)
+	replacing := known != nil && known.recovery.running && known.recovery.restoring
+	if !replacing && m.needOf(h) == needless {
 		return true
 	}
 	p := m.of(h)
@@ -100,8 +106,7 @@ func (p *partition) recover(t *task.Task) {
 				"that): %w", err)
 		}
 		p.report(err)
-		if err == nil || p.Log.Failed() != nil || !m.View(m.Image).IsTiered(p.Topic) ||
-			p.maySkipRecovery() && !isChange(err) {
+		if err == nil || p.Log.Failed() != nil || p.maySkipRecovery(err) {
 			p.recovery.epoch, p.recovery.restoring = epoch, false
 			continue
 		}
@@ -111,13 +116,6 @@ func (p *partition) recover(t *task.Task) {
 	p.recovery.running = false
 	m.Partitions.AssignRole(t, p.Hosted)
 	p.reportRecovered(t)
-}
-
-// maySkipRecovery reports whether the log may be served without its manifest. An empty log may be
-// that of a restored topic.
-func (p *partition) maySkipRecovery() bool {
-	return !p.manager.Node.Remote.RecoveryRequiresStore && !p.recovery.restoring &&
-		p.Log.LogEndOffset() > 0
 }
 
 // adopt makes the log continue the manifest.
@@ -159,6 +157,9 @@ func (p *partition) fence(t *task.Task, epoch kafka.LeaderEpoch) (*remote.Manife
 	if err := p.checkAwaited(epoch); err != nil {
 		return nil, err
 	}
+	if end := storage.AcceptedEnd(p.manager.Image, p.Partition); end > 0 {
+		return p.fenceAt(t, epoch, end)
+	}
 	m, err := p.readManifest(t)
 	if err != nil || m.ID() != p.Partition {
 		return nil, err
@@ -175,6 +176,33 @@ func (p *partition) fence(t *task.Task, epoch kafka.LeaderEpoch) (*remote.Manife
 	}
 	next := m.Next(w)
 	return next, p.manager.bucket.Commit(t, next)
+}
+
+// fenceAt is fence for a partition that has lost its records up to an offset.
+func (p *partition) fenceAt(t *task.Task, epoch kafka.LeaderEpoch, end kafka.Offset) (
+	*remote.Manifest, error) {
+	bucket := p.manager.bucket
+	m, err := bucket.ManifestOrNew(t, p.Partition)
+	if err != nil {
+		return nil, err
+	}
+	w, err := p.writer(t, m, epoch)
+	if err != nil {
+		return nil, err
+	}
+	next := m.Next(w)
+	if !m.IsStored() { // after a crash, a gap without a manifest would look like a lost manifest
+		if err := bucket.Commit(t, next); err != nil {
+			return nil, err
+		}
+	}
+	if m.End < end {
+		next.Mirror = m.Mirror || p.isMirror()
+		if err := bucket.SkipTo(t, next, end, p.manager.World.Clock.Wall()); err != nil {
+			return nil, err
+		}
+	}
+	return next, bucket.Commit(t, next)
 }
 
 // setAside keeps a copy of a diverged log, unless the topic accepts the loss of committed records.
@@ -242,6 +270,7 @@ func (p *partition) downloadLog(t *task.Task, m *remote.Manifest, epoch kafka.Le
 				return nil
 			} else if first {
 				base := min(m.Start, b.BaseOffset())
+				p.recovery.restoring = true
 				if err := p.reset(epoch, func() error { return p.Log.StartAt(t, base) }); err != nil {
 					return err
 				}
@@ -291,7 +320,7 @@ func (p *partition) endTransactions(t *task.Task, m *remote.Manifest,
 			continue
 		}
 		if last == nil && len(m.Entries) > 0 {
-			s, err := p.download(t, m, m.Entries[len(m.Entries)-1])
+			s, err := p.trailer(t, m, m.Entries[len(m.Entries)-1])
 			if err != nil {
 				return err
 			}
@@ -300,7 +329,9 @@ func (p *partition) endTransactions(t *task.Task, m *remote.Manifest,
 		if last == nil {
 			continue // its records are deleted, and the coordinator may still be running it
 		}
-		b := marker(&producer, last.IsAborted(producer.ID, m.End-1), p.manager.World.Clock.Wall())
+		// After a gap the outcome is unknown, and a commit could expose aborted records.
+		aborted := last.IsAborted(producer.ID, m.End-1) || m.Entries[len(m.Entries)-1].IsGap()
+		b := marker(&producer, aborted, p.manager.World.Clock.Wall())
 		b.SetBaseOffset(p.Log.LogEndOffset())
 		b.SetLeaderEpoch(epoch)
 		p.manager.World.Trace.Sometimes("a recovering leader ends a transaction", true)
