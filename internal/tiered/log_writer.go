@@ -50,6 +50,10 @@ func (w *logWriter) add(p *piece) error {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	m, s := w.manifest, &p.segment
+	// A later marker of the same producer must not decide a transaction that has lost its own.
+	if (p.IsGap() || p.Base == m.RestoredEnd) && len(w.open) > 0 {
+		return w.errOpenTransaction()
+	}
 	// A mirror's segments may be compacted to different degrees, and so lack markers.
 	keepsProducers := w.receipt.Verbatim && !m.Mirror
 	err := s.Each(func(b batch.Batch) (err error) {
@@ -150,8 +154,7 @@ func (w *logWriter) commit() (err error) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	if len(w.open) > 0 {
-		return fmt.Errorf("write %s: the bucket lacks the end of a transaction, so only a download"+
-			" that is not verbatim is possible", w.path)
+		return w.errOpenTransaction()
 	}
 	if w.file == nil { // an empty log keeps its end offset
 		err = w.roll(w.receipt.Start)
@@ -173,6 +176,11 @@ func (w *logWriter) commit() (err error) {
 		return fmt.Errorf("write %s: %w", w.path, err)
 	}
 	return nil
+}
+
+func (w *logWriter) errOpenTransaction() error {
+	return fmt.Errorf("write %s: the bucket lacks the end of a transaction, so only a download"+
+		" that is not verbatim is possible", w.path)
 }
 
 func syncDir(path string) error {

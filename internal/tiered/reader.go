@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
@@ -53,7 +54,7 @@ func (r *Reader) next(t *task.Task, m *remote.Manifest, from kafka.Offset) ([]pi
 		}
 		return remote.Enter
 	})
-	if err != nil && !IsDamage(err) {
+	if err != nil && !isUnreadable(err) {
 		return nil, err
 	} else if err != nil {
 		pieces = append(pieces, piece{Entry: last, err: err}) // the page that could not be read
@@ -66,7 +67,7 @@ func (r *Reader) next(t *task.Task, m *remote.Manifest, from kafka.Offset) ([]pi
 		if p.err == nil {
 			r.beside(t, func() { p.err = p.check(m) })
 		}
-		if p.err != nil && !IsDamage(p.err) {
+		if p.err != nil && !isUnreadable(p.err) {
 			return p.err
 		}
 		if r.Progress != nil {
@@ -75,6 +76,9 @@ func (r *Reader) next(t *task.Task, m *remote.Manifest, from kafka.Offset) ([]pi
 		return nil
 	})
 }
+
+// isUnreadable reports whether an error concerns only one object.
+func isUnreadable(err error) bool { return IsDamage(err) || errors.Is(err, env.ErrArchived) }
 
 func (r *Reader) beside(t *task.Task, work func()) {
 	if r.Bucket.Beside == nil {
@@ -123,7 +127,7 @@ func (r *Reader) supersede(t *task.Task, m *remote.Manifest, p piece) (*remote.M
 		return nil, nil
 	}
 	// If a page is unreadable, the next attempt reports it.
-	if live, err := r.Bucket.Refers(t, current, p.Name); live || err != nil && !IsDamage(err) {
+	if live, err := r.Bucket.Refers(t, current, p.Name); live || err != nil && !isUnreadable(err) {
 		return nil, err
 	}
 	return current, nil

@@ -21,6 +21,8 @@ type Verdict struct {
 	// Segments and Bytes count the intact segments. Those that expired meanwhile are not checked.
 	Segments, Bytes int64
 	Faults          []Fault
+	// Gaps stand for the records whose loss was accepted.
+	Gaps []remote.Entry
 	// LocalStart is the leader's first local offset, or NoOffset unless Cover has set it.
 	LocalStart kafka.Offset
 	// Mirror is set if the manifest is that of a compacted partition.
@@ -51,10 +53,10 @@ func (v *Verdict) Cover(logStart, localStart kafka.Offset) {
 // Fault is a range of offsets [Base, End) that cannot be read. Both are NoOffset for the manifest.
 type Fault struct {
 	Base, End kafka.Offset
-	// Err names the object, and satisfies IsDamage unless it is ErrUncovered.
+	// Err names the object, and satisfies IsDamage unless it is ErrUncovered or env.ErrArchived.
 	Err error
-	// Page is set if the object is a page of the manifest, which a broker cannot rebuild.
-	Page bool
+	// Object is the segment or page, or zero if the manifest has none for the range.
+	Object remote.Entry
 }
 
 // Verify downloads and checks every segment. It fails only if it cannot finish the check.
@@ -80,6 +82,9 @@ func (r *Reader) verify(t *task.Task, partition Partition, v *Verdict) error {
 			return err
 		}
 		for _, p := range pieces {
+			if p.err == nil && p.IsGap() {
+				v.Gaps = append(v.Gaps, p.Entry)
+			}
 			if p.err == nil {
 				v.Segments, v.Bytes, from, rereads = v.Segments+1, v.Bytes+p.Bytes, p.End, 0
 				continue
@@ -88,7 +93,7 @@ func (r *Reader) verify(t *task.Task, partition Partition, v *Verdict) error {
 			if err != nil {
 				return err
 			} else if current == nil {
-				v.Faults, from = append(v.Faults, Fault{max(p.Base, from), p.End, p.err, p.Level > 0}), p.End
+				v.Faults, from = append(v.Faults, Fault{max(p.Base, from), p.End, p.err, p.Entry}), p.End
 				continue
 			}
 			if rereads++; rereads > rereadsMax {

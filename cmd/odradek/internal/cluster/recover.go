@@ -17,9 +17,11 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/odradek/internal/storage/remote"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/tiered/repair"
 )
 
 func recoverCommand(k *connection.Connector) *cobra.Command {
@@ -27,17 +29,20 @@ func recoverCommand(k *connection.Connector) *cobra.Command {
 		Use:   "recover NODE... [flags]",
 		Short: "Assess data loss and recover after permanently losing nodes",
 		Long: `Show which partitions lose data if the given nodes are permanently lost. A partition
-without a surviving replica loses all records; one without a surviving ISR member may lose its
-latest records. Without --execute or --yes this is a dry run.
+without a surviving replica loses all records that are not in the object store; one without a
+surviving ISR member may lose its latest records. Without --execute or --yes this is a dry run.
 
 A cluster that has lost the majority of its voters cannot change its metadata. Restart each
 surviving voter once with its usual settings and --lost-voters. The survivors continue from their
 own metadata, and the lost nodes can rejoin only with empty log directories.
 
 --execute then runs an unclean leader election for each partition without a surviving ISR member.
-Records that the new leader does not have are permanently lost.
+Records that the new leader does not have are permanently lost. An offline partition without a
+surviving replica is recovered from the store, if it is tiered or backed up. A node that runs
+without its disk may be named too. The store is accessed as by 'odradek remote'.
 
-Piped output is tab-separated: partition, surviving replicas, lost records (latest or all).`,
+Piped output is tab-separated: partition, surviving replicas, lost records (latest or all) and, if
+the store has any of the partitions, the start and end offsets there.`,
 		Example: cmdline.Examples(
 			"odradek cluster recover 2 3                # a dry run",
 			"odradek serve --lost-voters 2,3            # once, if the quorum majority is lost",
@@ -47,6 +52,7 @@ Piped output is tab-separated: partition, surviving replicas, lost records (late
 	}
 	asJSON := console.JSONFlag(command)
 	guard := safety.New(command, k.Console, safety.Execute)
+	store := remote.NewRecoverer(k, command)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		lostNodes, err := cmdline.ParseNodeIDs(args)
 		if err != nil {
@@ -59,19 +65,10 @@ Piped output is tab-separated: partition, surviving replicas, lost records (late
 				return c, err
 			}
 			l := lossOf(metadata, lostNodes)
-			c.Show = func() error { return l.show(k.Console, *asJSON) }
-			if l.stale == 0 {
-				return c, nil
+			if l.lost > 0 {
+				l.consult(store)
 			}
-			c.Basis = l.table
-			c.Effects = []string{"elect out-of-sync leaders for " +
-				units.Plural(int64(l.stale), "partition") + ", and permanently lose the records that they lack"}
-			c.Apply = func(ctx context.Context) error {
-				adm := kadm.NewClient(client)
-				adm.SetTimeoutMillis(int32(k.Timeout.Milliseconds()))
-				return electUnclean(ctx, k.Console, adm, l)
-			}
-			return c, nil
+			return l.change(k, client, store, *asJSON), nil
 		})
 	}
 	return command
@@ -90,11 +87,16 @@ type loss struct {
 	elect kadm.TopicsSet
 	// unknown holds the given nodes that are not brokers of the cluster, and may be mistyped.
 	unknown []kafka.BrokerID
+	// unreplicated holds the partitions without a surviving replica. Those of stored are in the object
+	// store and not counted in lost, and those of offline need it now.
+	unreplicated    kadm.TopicsSet
+	stored, offline []*repair.Recovery
+	storeErr        error
 }
 
 func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 	l := &loss{table: &console.Table{Columns: []string{"partition", "left", "lost"}},
-		elect: kadm.TopicsSet{}}
+		elect: kadm.TopicsSet{}, unreplicated: kadm.TopicsSet{}}
 	brokers := admin.HealthOf(metadata).Brokers
 	for _, id := range lostNodes {
 		if brokers[int32(id)] == nil {
@@ -121,6 +123,7 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 				extent = "latest"
 			default:
 				l.lost++
+				l.unreplicated.Add(p.Topic, p.Partition)
 			}
 			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), joinIDs(left), extent)
 		}
@@ -128,12 +131,68 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 	return l
 }
 
+// consult adds what the object store has of the partitions without a surviving replica.
+func (l *loss) consult(store *remote.Recoverer) {
+	l.stored, l.offline, l.storeErr = store.Plan(l.unreplicated)
+	if len(l.stored) == 0 {
+		return
+	}
+	l.lost -= len(l.stored)
+	byName := map[any]*repair.Recovery{}
+	for _, p := range l.stored {
+		byName[p.String()] = p
+	}
+	l.table.Columns = append(l.table.Columns, "store start", "store end")
+	for i, row := range l.table.Rows {
+		if p := byName[row[0]]; p != nil {
+			l.table.Rows[i] = []any{row[0], row[1], "latest", int64(p.Manifest.Start), int64(p.Manifest.End)}
+		} else {
+			l.table.Rows[i] = append(row, nil, nil)
+		}
+	}
+}
+
+// change returns the elections and recoveries that the loss needs.
+func (l *loss) change(k *connection.Connector, client *kgo.Client, store *remote.Recoverer,
+	asJSON bool) (c connection.Change) {
+	c.Show = func() error { return l.show(k.Console, asJSON) }
+	if l.stale > 0 {
+		c.Effects = []string{"elect out-of-sync leaders for " +
+			units.Plural(int64(l.stale), "partition") + ", and permanently lose the records that they lack"}
+	}
+	for _, p := range l.offline {
+		c.Effects = append(c.Effects, remote.DescribeRecovery(p))
+		c.Risks = []string{remote.RecoveryRisk}
+	}
+	if len(c.Effects) == 0 {
+		return c
+	}
+	c.Basis = []kadm.TopicsSet{l.elect, l.unreplicated}
+	c.Apply = func(ctx context.Context) (err error) {
+		if l.stale > 0 {
+			adm := kadm.NewClient(client)
+			adm.SetTimeoutMillis(int32(k.Timeout.Milliseconds()))
+			err = electUnclean(ctx, k.Console, adm, l)
+		}
+		if len(l.offline) > 0 {
+			err = errors.Join(err, store.Apply(l.offline), l.storeErr)
+		}
+		return err
+	}
+	return c
+}
+
 func (l *loss) show(c *console.Console, asJSON bool) error {
 	if err := c.Print(l.table, asJSON); err != nil {
 		return err
 	}
+	partial := l.stale + len(l.stored)
 	fmt.Fprintf(c.Err, "%s: %d intact, %d missing their latest records, %d completely lost\n",
-		units.Plural(int64(l.intact+l.stale+l.lost), "partition"), l.intact, l.stale, l.lost)
+		units.Plural(int64(l.intact+partial+l.lost), "partition"), l.intact, partial, l.lost)
+	if l.storeErr != nil {
+		fmt.Fprintf(c.Err, "odradek: note: an object store may have records that count as lost: %v\n",
+			l.storeErr)
+	}
 	for _, id := range l.unknown {
 		fmt.Fprintf(c.Err, "odradek: note: node %d hosts no replicas; check its ID\n", id)
 	}

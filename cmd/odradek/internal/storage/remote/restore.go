@@ -140,6 +140,9 @@ func (r *restoration) parse(command *cobra.Command, c *console.Console) error {
 }
 
 func (r *restoration) run(t *task.Task) error {
+	if handled, err := r.recoverInPlace(t); handled {
+		return err
+	}
 	objections, err := r.checkBrokers(t, true)
 	if err != nil {
 		return err

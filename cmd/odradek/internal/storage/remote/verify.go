@@ -27,12 +27,13 @@ func verifyCommand(o *opener) *cobra.Command {
 		Long: `Download every segment of a topic, and check that the offsets are contiguous and that the
 checksums, record batches and leader epochs are intact. The cluster may keep running. If the
 command is connected to it, it also checks that the store has every record that the leaders no
-longer have locally. The exit status is 1 if anything is damaged.
+longer have locally. The exit status is 1 if anything is damaged or archived.
 
 Each partition has one row, followed by one for each damaged range of offsets. Piped output is
-tab-separated: topic, partition, start, end, status (ok, empty, damaged or, for a range,
-unreadable), intact segments, their bytes, error, remedy. The store has nothing of an empty
-partition: either nothing was uploaded, or all its objects are lost.`,
+tab-separated: topic, partition, start, end, status (ok, empty, damaged, archived or, for a range,
+unreadable or lost), intact segments, their bytes, error, remedy. The store has nothing of an empty
+partition: either nothing was uploaded, or all its objects are lost. A lost range is one whose loss
+was accepted, and is no fault.`,
 		Example: cmdline.Examples(
 			"odradek remote verify events",
 			"odradek remote verify events --remote.storage.url s3://bucket/prefix",
@@ -104,24 +105,27 @@ func (s *session) report(name string, d tiered.Directory, verdicts []tiered.Verd
 	asJSON bool) error {
 	rows := &console.Table{Empty: "no partitions", Columns: []string{"topic", "partition", "start",
 		"end", "status", "segments", "size", "error", "remedy"}}
-	terminal, damaged, details := s.c.OutTerminal && !asJSON, int64(0), ""
+	terminal := s.c.OutTerminal && !asJSON
+	counts := map[string]int64{}
+	details := ""
 	for _, v := range verdicts {
-		status := "ok"
-		if len(v.Faults) > 0 {
-			status, damaged = "damaged", damaged+1
-		} else if v.End == 0 {
-			status = "empty"
-		}
+		counts[statusOf(v)]++
 		rows.Add(name, int32(v.Partition), console.NonNegative(int64(v.Start)),
-			console.NonNegative(int64(v.End)), status, v.Segments, units.ByteSize(v.Bytes), nil, nil)
-		for _, f := range v.Faults {
-			remedy := remedyFor(name, v, f)
+			console.NonNegative(int64(v.End)), statusOf(v), v.Segments, units.ByteSize(v.Bytes), nil, nil)
+		add := func(f tiered.Fault, status, remedy string) {
 			if !terminal {
 				rows.Add(name, int32(v.Partition), console.NonNegative(int64(f.Base)),
-					console.NonNegative(int64(f.End)), "unreadable", nil, nil, f.Err.Error(), remedy)
+					console.NonNegative(int64(f.End)), status, nil, nil, f.Err.Error(), remedy)
 			}
 			details += fmt.Sprintf("\npartition %d%s: %s\n  %s\n", v.Partition, rangeOf(f),
 				console.Escape(f.Err.Error()), console.Escape(remedy))
+		}
+		for _, gap := range v.Gaps {
+			add(tiered.Fault{Base: max(gap.Base, v.Start), End: gap.End, Err: errAccepted}, "lost",
+				"none is needed: consumers pass these offsets")
+		}
+		for _, f := range v.Faults {
+			add(f, "unreadable", remedyFor(name, v, f))
 		}
 	}
 	if terminal {
@@ -132,10 +136,29 @@ func (s *session) report(name string, d tiered.Directory, verdicts []tiered.Verd
 	} else if terminal {
 		fmt.Fprint(s.c.Out, details)
 	}
-	if damaged > 0 {
-		return fmt.Errorf("%v has %s", d, units.Plural(damaged, "damaged partition"))
+	for _, status := range []string{"damaged", "archived"} {
+		if counts[status] > 0 {
+			return fmt.Errorf("%v has %s", d, units.Plural(counts[status], status+" partition"))
+		}
 	}
 	return clierr.Wrap("the records are intact, but the topic's name and settings are not", d.Err)
+}
+
+var errAccepted = errors.New("the loss of these records was accepted")
+
+func statusOf(v tiered.Verdict) string {
+	for _, f := range v.Faults {
+		if !errors.Is(f.Err, env.ErrArchived) {
+			return "damaged"
+		}
+	}
+	switch {
+	case len(v.Faults) > 0:
+		return "archived"
+	case v.End == 0:
+		return "empty"
+	}
+	return "ok"
 }
 
 func rangeOf(f tiered.Fault) string {
@@ -146,51 +169,26 @@ func rangeOf(f tiered.Fault) string {
 }
 
 func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
-	recover := "recover the object from a backup or an earlier version in the bucket"
-	if f.Page && !v.Mirror {
-		recover += fmt.Sprintf("; or rebuild the page from the segments, which keeps their records, "+
-			"with `%s` (if the cluster has the topic, first delete it, which loses its committed offsets "+
-			"and any records that are not uploaded)",
-			cmdline.Quote("odradek", "remote", "restore", name, "--accept-loss"))
-	}
-	const reupload = "the leader has these records, and uploads them again before it deletes them"
-	const startOver = "disable tiering, run `odradek remote purge` and enable it again"
-	deleteBelow := func(end kafka.Offset) string {
-		return fmt.Sprintf("delete all records of the partition below offset %d with `%s`", end,
-			cmdline.Quote("odradek", "delete-records", name, "--partition", fmt.Sprint(v.Partition),
-				"--before", fmt.Sprint(end)))
-	}
+	const putBack = "recover the object from a backup or an earlier version in the bucket"
+	repair := fmt.Sprintf("run `%s`", cmdline.Quote("odradek", "remote", "repair", name))
 	switch {
+	case errors.Is(f.Err, env.ErrArchived):
+		return "nothing is lost: retrieve the object, copy it to a storage class that can be read at " +
+			"once, and remove the lifecycle rule"
 	case errors.Is(f.Err, remote.ErrFormat):
 		return "run this command with the release of Odradek that the cluster runs"
-	case errors.Is(f.Err, remote.ErrManifestLost):
-		return "if the partition's first upload is in progress, verify again later; otherwise " + recover
-	case f.End < 0:
-		return recover + "; or delete the object, which loses the records that are no longer local, " +
-			"and verify again"
-	case errors.Is(f.Err, tiered.ErrUncovered):
-		return "check the store's URL, and recover the partition's objects; or " + deleteBelow(f.End)
-	case v.Mirror && v.LocalStart < 0: // no leader is known to have the records
-		return recover + "; or, if verifying with --bootstrap does not find the records on the " +
-			"leader, restore with --accept-loss"
-	case name == kafka.ConsumerOffsetsTopic:
-		return recover + "; the leader has these records, and the next rewrite of the mirror " +
-			"replaces the object"
-	case v.Mirror:
-		return recover + "; or, because the leader has all records, " + startOver
 	case v.LocalStart < 0:
-		return recover + "; or, if verifying with --bootstrap does not find the records on the " +
-			"leader, " + deleteBelow(f.End)
-	case f.End <= v.LocalStart:
-		return recover + "; or " + deleteBelow(f.End)
-	case f.Page:
-		return fmt.Sprintf("%s; or, to keep only the local records, from offset %d, %s", recover,
-			v.LocalStart, startOver)
-	case f.Base < v.LocalStart: // the broker can rebuild only a whole segment
-		return fmt.Sprintf("%s; or save the records from offset %d, which are still local, and %s",
-			recover, v.LocalStart, deleteBelow(f.End))
-	case errors.Is(f.Err, env.ErrNotExist):
-		return "none is needed: " + reupload
+		return putBack + "; or restore the topic with --accept-loss or, if a cluster has it, " + repair
+	case errors.Is(f.Err, remote.ErrManifestLost):
+		return "if the partition's first upload is in progress, verify again later; otherwise " +
+			repair + ", which rebuilds the manifest from the segments"
+	case f.End < 0 || f.Object.Level > 0:
+		return repair + ", which rebuilds the object from the segments"
+	case errors.Is(f.Err, tiered.ErrUncovered):
+		return "check the store's URL, and recover the partition's objects; or " + repair +
+			", which keeps the records that segments or replicas still have"
+	case f.Base >= v.LocalStart:
+		return repair + ", which copies the records from the leader"
 	}
-	return "delete the object: " + reupload
+	return putBack + "; or " + repair + ", which loses only those of its records that no replica has"
 }

@@ -11,39 +11,24 @@ import (
 	"odradek/internal/tiered/remote"
 )
 
-func TestRemedyKeepsLocalRecords(t *testing.T) {
+func TestRemedyKeepsIntactRecords(t *testing.T) {
 	for _, c := range []struct {
 		localStart kafka.Offset
 		err        error
 		want       string
 	}{
-		{30, env.ErrNotExist, "--before 20`"},
-		{15, env.ErrNotExist, "from offset 15, which are still local"},
-		{10, env.ErrNotExist, "none is needed"},
-		{10, remote.ErrCorrupt, "delete the object"},
-		{kafka.NoOffset, remote.ErrCorrupt, "--bootstrap"},
+		{30, env.ErrNotExist, "loses only"},
+		{15, env.ErrNotExist, "loses only"},
+		{10, remote.ErrCorrupt, "copies the records"},
+		{kafka.NoOffset, remote.ErrCorrupt, "--accept-loss"},
+		{30, env.ErrArchived, "retrieve"},
+		{kafka.NoOffset, env.ErrArchived, "retrieve"},
 	} {
 		got := remedyFor("t", tiered.Verdict{LocalStart: c.localStart},
 			tiered.Fault{Base: 10, End: 20, Err: c.err})
-		if !strings.Contains(got, c.want) || strings.Contains(got, "--before") == (c.localStart == 10) {
+		repairs := strings.Contains(got, "`odradek remote repair t`")
+		if !strings.Contains(got, c.want) || repairs == (c.err == env.ErrArchived) {
 			t.Errorf("%+v: %s", c, got)
-		}
-	}
-	for localStart, want := range map[kafka.Offset]string{0: "disable tiering", -1: "--accept-loss"} {
-		got := remedyFor("t", tiered.Verdict{LocalStart: localStart, Mirror: true},
-			tiered.Fault{Base: 10, End: 20, Err: env.ErrNotExist})
-		if !strings.Contains(got, want) || strings.Contains(got, "delete-records") {
-			t.Errorf("a mirror with the local start %d: %s", localStart, got)
-		}
-	}
-	page := tiered.Fault{Base: 10, End: 20, Err: env.ErrNotExist, Page: true}
-	if got := remedyFor("t", tiered.Verdict{}, page); !strings.Contains(got, "disable tiering") {
-		t.Errorf("a page: %s", got)
-	}
-	for _, localStart := range []kafka.Offset{kafka.NoOffset, 0, 15, 30} {
-		got := remedyFor("t", tiered.Verdict{LocalStart: localStart}, page)
-		if !strings.Contains(got, "`odradek remote restore t --accept-loss`") {
-			t.Errorf("a page with the local start %d: %s", localStart, got)
 		}
 	}
 }
