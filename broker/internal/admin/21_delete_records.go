@@ -15,7 +15,7 @@ import (
 )
 
 // uploadWaitMax limits how long a request waits for the backup of the records that it deletes.
-const uploadWaitMax = 2 * time.Second
+const uploadWaitMax = time.Second
 
 // DeleteRecords (key 21) advances the log start offset of partitions. The new offset is durable
 // before the response is sent.

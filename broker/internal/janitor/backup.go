@@ -32,6 +32,7 @@ type backupState struct {
 	failure   failure
 	sealer    *remote.Sealer
 	warned    bool
+	old       oldBackups
 }
 
 // updateBackup uploads the backup if it has changed, and returns when to call it again.

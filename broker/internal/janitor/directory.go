@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"odradek/controller"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -40,6 +41,7 @@ type directory struct {
 	due                     kafka.Instant
 	failure                 failure
 	census                  census
+	stall                   stall
 }
 
 // visit updates a directory. It makes no request if there is nothing to do.
@@ -47,12 +49,16 @@ func (m *term) visit(t *task.Task, d *directory, r *round) {
 	d.due = kafka.Never
 	held := isRestorable(d)
 	err := m.update(t, d, r)
+	full := errors.Is(err, env.ErrNoSpace)
+	if full {
+		err = cmp.Or(m.freeSpace(t, d), err)
+	}
 	if m.note(&d.failure, err); err != nil {
 		if _, refused := errors.AsType[*refusal](err); !refused {
 			d.read, d.written = false, false
 		}
 		d.due = d.failure.retryAt
-		r.interrupted = r.interrupted || remote.IsOutage(err) || errors.Is(err, errOutdated)
+		r.interrupted = r.interrupted || (remote.IsOutage(err) && !full) || errors.Is(err, errOutdated)
 		return
 	}
 	// The mirror of the offsets may have waited for this topic.

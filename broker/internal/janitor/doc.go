@@ -5,12 +5,12 @@
 // relevant metadata change and when a deadline is due, and has no task or timer in between:
 //
 //	check the owner -> record the store -> update each topic's directory
-//	  -> shorten the list of ended topics -> upload the backup
+//	  -> shorten the list of ended topics -> upload the backup -> delete old backups
 //
 // # Invariants
 //
 //   - Nothing is written to a bucket that another cluster owns.
-//   - While a topic is tiered, the cluster takes no new store unless an operator tells it to.
+//   - While a topic is tiered or backed up, the cluster changes its store only if an operator says so.
 //   - A term's generation never decreases.
 //   - Only committed metadata is used, and the controller never waits for the store.
 //   - A topic is marked as deleted only in its own generation, and only with proof that this

@@ -46,7 +46,7 @@ func (f *failure) isFault() bool {
 }
 
 func (m *term) isFailing() bool {
-	return m.failure.isFault() || m.backup.failure.isFault() ||
+	return m.failure.isFault() || m.backup.failure.isFault() || m.backup.old.failure.isFault() ||
 		slices.ContainsFunc(m.directories, func(d *directory) bool { return d.failure.isFault() })
 }
 
@@ -85,6 +85,9 @@ func explain(err error) (message, remedy string) {
 	case errors.Is(err, env.ErrDenied):
 		return "remote storage rejects the controller's requests", "check that the bucket in " +
 			config.RemoteStorageURL + " exists, and that the credentials may get, put, list and delete"
+	case errors.Is(err, env.ErrNoSpace):
+		return "remote storage is full",
+			"add space, lower the retention of a tiered topic, or run `odradek remote purge`"
 	case remote.IsOutage(err):
 		return "the controller cannot reach remote storage",
 			"check the object store and the network; the controller keeps retrying"

@@ -147,6 +147,9 @@ type term struct {
 	// rechecks lists the topics that the next pass must read.
 	rechecks []kafka.TopicID
 	backup   backupState
+	// uploads caches the stored topics of uploadsImage.
+	uploads      shard.Uploads
+	uploadsImage *image.Image
 	// logged holds the failures that have been logged since everything last succeeded.
 	logged map[string]bool
 }
@@ -218,7 +221,7 @@ func (m *term) pass(t *task.Task) (due kafka.Instant) {
 	if m.note(&m.failure, err); err != nil {
 		return m.failure.retryAt
 	}
-	due = min(m.visitAll(t, changed), m.forgetEnded(t), m.updateBackup(t))
+	due = min(m.visitAll(t, changed), m.forgetEnded(t), m.updateBackup(t), m.deleteOldBackups(t))
 	if len(m.logged) > 0 && !m.isFailing() && m.image() != nil {
 		clear(m.logged)
 		m.World.Log.Info("the controller can maintain remote storage again")
@@ -292,7 +295,10 @@ func (m *term) assign(img *image.Image) {
 
 // isStored reports whether a topic's leaders upload its records.
 func (m *term) isStored(img *image.Image, id kafka.TopicID) bool {
-	return m.Uploads(img).IncludesID(id)
+	if img != m.uploadsImage {
+		m.uploads, m.uploadsImage = m.Uploads(img), img
+	}
+	return m.uploads.IncludesID(id)
 }
 
 // visitAll updates the directories, and returns when the next one is due.

@@ -71,7 +71,10 @@ func (m *term) checkOwner(t *task.Task) error {
 		return err
 	}
 	o.Witnesses, o.Metadata, m.owner.Version = current, positionOf(img, o.Generation), ""
-	if err := m.bucket.SwapOwner(t, &o); err != nil {
+	err = m.bucket.SwapOwner(t, &o)
+	if errors.Is(err, env.ErrNoSpace) && o.Generation == m.owner.Generation && !m.replaces {
+		return nil // the term's earlier witnesses must do until a purge has freed space
+	} else if err != nil {
 		return err
 	}
 	if m.replaces {

@@ -37,6 +37,7 @@ func TestTopicsAreKeptCurrent(t *testing.T) {
 	n.expectMetric("odradek_remote_owner", 1)
 	n.commit(partition(id, 1), set(record.TopicResource, "events", "retention.ms", "-1"))
 	n.commit(remove(plain))
+	n.upload(offsets, 1, 0)
 	n.run(time.Minute)
 	if got := n.topic(id); got.Name != "events" || got.Partitions != 2 || got.ReplicationFactor != 1 ||
 		got.Configs["retention.ms"] != "-1" {

@@ -18,13 +18,21 @@ import (
 // them, it records that in the topic object, so that a restore can tell a lost partition directory
 // from an empty partition.
 
-// censusPauseMax limits the doubling pause between searches for a missing manifest.
-const censusPauseMax = time.Hour
+// censusPauseMax limits the doubling pause between searches for a missing manifest. From then on,
+// only the passes that have another cause search.
+const censusPauseMax = 30 * time.Minute
 
 // census schedules the search for the manifests of a directory.
 type census struct {
 	at    kafka.Instant
 	pause time.Duration
+}
+
+func (c *census) due() kafka.Instant {
+	if c.pause == censusPauseMax {
+		return kafka.Never
+	}
+	return c.at
 }
 
 // keepLive updates the object of a topic that is tiered or backed up.
@@ -40,7 +48,7 @@ func (m *term) keepLive(t *task.Task, d *directory, img *image.Image) error {
 	}
 	c := &d.census
 	if t.Now() < c.at {
-		d.due = c.at
+		d.due = c.due()
 		return nil
 	}
 	if c.pause > 0 { // the leaders have had time
@@ -52,7 +60,7 @@ func (m *term) keepLive(t *task.Task, d *directory, img *image.Image) error {
 	c.pause = min(2*max(c.pause, interval), censusPauseMax)
 	c.at = t.Now().Plus(c.pause)
 	if next.Manifests < next.Partitions {
-		d.due = c.at
+		d.due = c.due()
 	}
 	return m.write(t, d, next)
 }

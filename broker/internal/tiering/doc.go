@@ -1,7 +1,9 @@
 // Package tiering moves the old records of a shard's partitions to an object store, and reads them
-// from there. Package remote defines the objects.
+// from there. It also backs up state topics. Package remote defines the objects.
 //
 //	leader          upload.go, mirror.go   copies committed records, and commits the manifest
+//	                exposure.go            decides when they are due, and reports what is only local
+//	                merge.go, repeats.go   merges small segments, and omits repeated offset commits
 //	                expire.go              applies the total retention, and deletes orphans
 //	                recover.go             adopts the manifest after an unclean election or a restore
 //	every replica   offload.go             deletes local segments that the manifest covers
@@ -18,7 +20,8 @@
 //     agrees with its log.
 //   - Objects are deleted only after the ISR has stored a log start offset above them.
 //   - Only three things wait for the store: a read of remote records, an unclean election, and a
-//     follower that is behind the leader's local log.
+//     follower that is behind the leader's local log. DeleteRecords on a repartition topic waits
+//     briefly, and then succeeds without it.
 //
 // Read manager.go first, then lead.go. See docs/internals/tiering.md.
 package tiering

@@ -128,3 +128,43 @@ func (p *partition) deleteOrphans(t *task.Task) error {
 	}
 	return nil
 }
+
+// freeSpace applies the retention to a full store. That may reject even a commit, so it deletes
+// the expired segments first. The ISR has stored a log start offset above them.
+func (p *partition) freeSpace(t *task.Task) error {
+	r, m := &p.term, p.term.manifest
+	if !r.isCurrent(p) {
+		return errChanged
+	}
+	end := m.Start
+	if !m.Mirror && r.rewriteTo == 0 { // a recovery needs all of a mirror, and else the last segment
+		end = max(end, min(p.neededStart(p.LowWatermark()), m.End-1))
+	}
+	if end > r.freedTo {
+		if err := p.deleteThrough(t, end); err != nil {
+			return err
+		}
+	}
+	if err := p.expire(t); err != nil {
+		return err
+	}
+	return p.deleteOrphans(t)
+}
+
+// deleteThrough deletes segments up to an offset without a commit, if the manifest is unchanged.
+func (p *partition) deleteThrough(t *task.Task, end kafka.Offset) error {
+	bucket := p.manager.bucket
+	keys, err := bucket.SegmentsThrough(t, remote.PartitionPrefix(p.Partition), end)
+	if err != nil {
+		return err
+	}
+	if len(keys) == 0 {
+		p.term.freedTo = end
+		return nil
+	}
+	if err := p.checkCurrent(t, p.term.manifest); err != nil {
+		return err
+	}
+	p.counters().deleteRequests += int64(len(keys))
+	return bucket.DeleteAll(t, keys)
+}

@@ -25,6 +25,8 @@ type term struct {
 	expired   remote.Entry
 	// rewriteTo is the offset that a pending rewrite must reach, or 0.
 	rewriteTo kafka.Offset
+	// freedTo is the offset up to which freeSpace has found no segment.
+	freedTo kafka.Offset
 	// mergeFrom is the offset below which segments are not merged, because one is unreadable.
 	mergeFrom kafka.Offset
 	// repeats is set for __consumer_offsets, and is valid with manifest.
@@ -63,6 +65,9 @@ func (p *partition) lead(t *task.Task) (more bool, err error) {
 	}
 	if err == nil {
 		more, err = p.advance(t)
+		if errors.Is(err, env.ErrNoSpace) && remote.IsOutage(err) {
+			err = cmp.Or(p.freeSpace(t), err)
+		}
 	}
 	// A deposed leader's commit, or a late one of our own, causes one harmless conflict.
 	conflict, repeated := errors.Is(err, env.ErrConflict), r.conflicted

@@ -58,6 +58,8 @@ func (p *partition) merge(t *task.Task, x *transfer) error {
 	s, err := p.concatenate(t, next, run)
 	if errors.Is(err, env.ErrNotExist) || errors.Is(err, remote.ErrCorrupt) {
 		p.term.mergeFrom = next.End // a mirror is then rewritten
+		m.World.Log.Warn("cannot merge small remote segments", p.LogAttrs("error", err,
+			"remedy", "run `odradek remote verify`")...)
 	}
 	if err != nil {
 		return nil // new records must not wait for old ones
