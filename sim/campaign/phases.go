@@ -145,6 +145,7 @@ func (r *Run) runIndependentScenarios() {
 	scenarios.IsolateBucket(h)
 	scenarios.ElectOverBucket(h)
 	scenarios.PauseUploads(h)
+	scenarios.Trickle(h)
 	scenarios.FailOver(h, r.checker)
 	scenarios.RaceTombstoneExpiry(h, r.checker)
 	scenarios.SaturateLink(h)

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/protocol/statetopic"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/history"
@@ -140,5 +141,5 @@ func (a *admin) replaceSettings(t *task.Task, op *chance.Stream, target *history
 func isPreservedSetting(name string) bool {
 	return slices.Contains([]string{config.RetentionMs, config.RetentionBytes, config.CleanupPolicy,
 		config.DeleteRetentionMs, config.RemoteStorageEnable, config.RemoteLogDeleteOnDisable,
-		config.LocalRetentionMs, config.LocalRetentionBytes}, name)
+		config.LocalRetentionMs, config.LocalRetentionBytes, statetopic.Setting}, name)
 }

@@ -26,6 +26,12 @@ func (r *Run) RemoteWait(request kmsg.Request) time.Duration {
 		return 0
 	}
 	switch request := request.(type) {
+	case *kmsg.DeleteRecordsRequest:
+		for _, t := range request.Topics {
+			if r.Shape.IsRepartition(t.Topic) {
+				return min(kafka.Milliseconds(int64(request.TimeoutMillis))/2, time.Second)
+			}
+		}
 	case *kmsg.ShareFetchRequest:
 		return r.Shape.Tiering.FetchWait
 	case *kmsg.FetchRequest:

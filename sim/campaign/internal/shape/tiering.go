@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/protocol/statetopic"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 )
@@ -24,6 +25,8 @@ const (
 // Tiering holds the node settings of a run with an object store.
 type Tiering struct {
 	TaskInterval, FetchWait, ListTimeout, GracePeriod time.Duration
+	// LossWindow is negative if it is off.
+	LossWindow time.Duration
 	// KeepsRecords omits DeleteRecords, so that manifests grow and timestamp lookups are checked.
 	KeepsRecords bool
 	// Hurried lowers the limits that count seconds, so that orphans and purges fit into the run.
@@ -55,6 +58,33 @@ func (s *Shape) DrawTiering() {
 			t.Settings = s.Tier(t.Name, t.Settings)
 		}
 	}
+	s.drawStateTopics(&draw)
+}
+
+// drawStateTopics marks some topics as those of a stream application, so that they are backed up.
+func (s *Shape) drawStateTopics(draw *chance.Stream) {
+	for i := range s.Topics {
+		t := &s.Topics[i]
+		odds := uint64(2)
+		if valueOf(t.Settings, config.RemoteStorageEnable) != "" {
+			odds = 5
+		}
+		if !draw.OneIn(odds) {
+			continue
+		}
+		kind := statetopic.Repartition
+		if t.Compacted {
+			kind = statetopic.Changelog
+		}
+		t.Settings = append(slices.Clone(t.Settings), entry(statetopic.Setting, kind))
+	}
+}
+
+// IsRepartition reports whether a topic is marked as a repartition topic.
+func (s *Shape) IsRepartition(name string) bool {
+	return slices.ContainsFunc(s.Topics, func(t Topic) bool {
+		return t.Name == name && valueOf(t.Settings, statetopic.Setting) == string(statetopic.Repartition)
+	})
 }
 
 func drawTiering(draw chance.Stream) *Tiering {
@@ -78,6 +108,8 @@ func drawTiering(draw chance.Stream) *Tiering {
 		}
 	}
 	t.KeepsRecords = draw.OneIn(3)
+	t.LossWindow = ms(-1, 300, 1000, 2000)
+	t.settings = append(t.settings, entry("remote.storage.loss.window.ms", t.LossWindow.Milliseconds()))
 	return t
 }
 

@@ -112,12 +112,14 @@ func (w *Workload) checkManifest(dir string, c simobjects.Change) {
 	now.outcomes, w.partitions[dir] = was.outcomes, now
 	w.expand(c.Node, was, now, now.Entries)
 	end := now.Start
+	checked := was.End // a merge or a rewrite goes back
 	for i, e := range now.segments {
 		if e.Base > end || i > 0 && e.Base < end {
 			w.fail(ruleContiguous, c.Node, "%s continues at %d with %v", c.Key, end, e.Name)
 		}
 		if end = e.End; !was.live[now.Key(e.Name)] {
-			w.checkSegment(c.Node, now, e, e.Base == was.End || i > 0)
+			w.checkSegment(c.Node, now, e, e.Base == checked)
+			checked = e.End
 		}
 	}
 	if end != now.End {

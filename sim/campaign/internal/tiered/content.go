@@ -2,7 +2,6 @@ package tiered
 
 import (
 	"bytes"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,7 +33,7 @@ func (w *Workload) checkSegment(who string, p *stored, e remote.Entry, follows b
 		clear(p.outcomes)
 	}
 	if p.Mirror {
-		return // replicas compact differently; see compareMirror
+		return // replicas compact differently; see mirrorDifference
 	}
 	all := batchesOf(s.Batches)
 	for i, b := range all {
@@ -121,55 +120,4 @@ func localBatches(n *harness.Node, r *replica.Replica, from, to kafka.Offset) (a
 	}
 	return slices.DeleteFunc(all,
 		func(b batch.Batch) bool { return b.NextOffset() <= from || b.NextOffset() > to })
-}
-
-// values maps each key that has a committed value to that value's offset.
-type values map[string]kafka.Offset
-
-func (v values) apply(b batch.Batch, start kafka.Offset, aborted bool) {
-	for records := b.Records(batch.Limits{}); !b.IsControl() && !aborted && records.Next(); {
-		one := records.Record()
-		if b.Offset(one) < start || one.Key == nil {
-			continue
-		}
-		if v[string(one.Key)] = b.Offset(one); one.Value == nil {
-			delete(v, string(one.Key))
-		}
-	}
-}
-
-// compareMirror checks that a restore of a compacted partition would neither lose nor resurrect a
-// key. The mirror must have caught up.
-func (w *Workload) compareMirror(n *harness.Node, r *replica.Replica, p *stored) {
-	if len(n.DiskOf(r.Log.Dir()).FlippedBits()) > 0 || w.run.Corruption.Affects(p.ID()) {
-		return
-	}
-	start, mirrored, local := max(p.Start, r.Log.LogStartOffset()), values{}, values{}
-	for _, e := range p.segments {
-		s, _ := remote.DecodeSegment(e, w.run.Bucket.Peek(p.Key(e.Name))) // see checkSegment
-		for _, b := range batchesOf(s.Batches) {
-			mirrored.apply(b, start, b.IsTransactional() && s.IsAborted(b.ProducerID(), b.BaseOffset()))
-		}
-	}
-	all := localBatches(n, r, start, r.Log.LogEndOffset())
-	aborted, aborts := make([]bool, len(all)), map[kafka.ProducerID]bool{}
-	for i, b := range slices.Backward(all) {
-		if _, kind, ok := batch.ReadEnd(b); b.IsControl() && ok {
-			aborts[b.ProducerID()] = kind == batch.Abort
-		}
-		aborted[i] = b.IsTransactional() && aborts[b.ProducerID()]
-	}
-	for i, b := range all {
-		local.apply(b, start, aborted[i] || b.NextOffset() > p.End)
-	}
-	keys := slices.AppendSeq(slices.Collect(maps.Keys(local)), maps.Keys(mirrored))
-	slices.Sort(keys)
-	for _, key := range keys {
-		want, exists := local[key]
-		if got, found := mirrored[key]; got != want || found != exists {
-			w.fail(ruleContent, n.Name(), "%s up to offset %d, key %q: the mirror has offset %d (%v), "+
-				"the log %d (%v)", r.Log.Dir(), p.End, key, got, found, want, exists)
-			return
-		}
-	}
 }

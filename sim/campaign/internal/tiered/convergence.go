@@ -7,7 +7,8 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/simobjects"
 	"odradek/replica"
@@ -38,7 +39,9 @@ func (w *Workload) Converge() {
 			if r != leader {
 				w.compareProducers(leader, r, n)
 			} else if p != nil && p.Mirror && r.Log.ClosedEndAfter(p.End) == kafka.NoOffset {
-				w.compareMirror(n, r, p)
+				if text := w.mirrorDifference(n, r, p, p.End); text != "" {
+					w.fail(ruleContent, n.Name(), "%s %s", r.Log.Dir(), text)
+				}
 			}
 		}
 	}
@@ -100,14 +103,13 @@ func (w *Workload) backlog() string {
 				if r.Log.Failed() != nil || w.run.Corruption.Affects(id) {
 					continue
 				}
-				mirrored := r.Topic == kafka.ConsumerOffsetsTopic && view.HasTieredTopics()
-				if !view.IsTiered(r.Topic) && !mirrored {
-					if r.Log.HasOffloaded() {
-						return fmt.Sprintf("%s on %s is not tiered, but has remote records", r.Log.Dir(), n.Name())
-					}
+				if !view.IsTiered(r.Topic) && r.Log.HasOffloaded() {
+					return fmt.Sprintf("%s on %s is not tiered, but has remote records", r.Log.Dir(), n.Name())
+				}
+				if !view.IsTiered(r.Topic) && !isState(view, r.Topic) {
 					continue
 				}
-				if left := w.backlogOf(n, r, id, view.TopicConfig(r.Topic)); left != "" {
+				if left := w.backlogOf(n, r, id, view); left != "" {
 					return fmt.Sprintf("%s on %s %s", r.Log.Dir(), n.Name(), left)
 				}
 			}
@@ -116,8 +118,33 @@ func (w *Workload) backlog() string {
 	return ""
 }
 
+// isState reports whether a topic must be backed up.
+func isState(view controller.View, topic string) bool {
+	setting, _ := view.Image.Config(image.TopicResource(topic)).Get(statetopic.Setting)
+	return statetopic.Of(topic, setting).IsBackedUp()
+}
+
+// unsaved describes what a leader has yet to upload, or returns "".
+func (w *Workload) unsaved(n *harness.Node, r *replica.Replica, p *stored, state bool) string {
+	from, end := max(p.End, r.Log.LogStartOffset()), r.LastStableOffset()
+	if r.Topic == kafka.ConsumerOffsetsTopic { // its mirror omits repeated commits
+		return w.mirrorDifference(n, r, p, end)
+	}
+	if !state && w.run.Shape.Tiering.LossWindow < 0 {
+		end = r.Log.ClosedEndAfter(from)
+		if end > min(r.LastStableOffset(), r.Log.DurableEndOffset()) {
+			return ""
+		}
+	}
+	if end <= from {
+		return ""
+	}
+	return fmt.Sprintf("is uploaded up to offset %d instead of %d", p.End, end)
+}
+
 func (w *Workload) backlogOf(n *harness.Node, r *replica.Replica, id kafka.TopicPartition,
-	settings config.TopicConfig) string {
+	view controller.View) string {
+	settings := view.TopicConfig(r.Topic)
 	p := w.partitions[remote.PartitionPrefix(id)]
 	if p == nil {
 		p = &stored{Manifest: new(remote.Manifest)}
@@ -125,15 +152,15 @@ func (w *Workload) backlogOf(n *harness.Node, r *replica.Replica, id kafka.Topic
 	start, uploadable := r.Log.LogStartOffset(), p.End
 	if r.Leads() {
 		uploadable = min(r.LastStableOffset(), r.Log.DurableEndOffset())
-		if end := r.Log.ClosedEndAfter(max(p.End, start)); end > start && end <= uploadable &&
+		if left := w.unsaved(n, r, p, isState(view, r.Topic)); left != "" &&
 			!settings.Remote.CopyDisabled {
-			return fmt.Sprintf("is uploaded up to offset %d instead of %d", p.End, end)
+			return left
 		}
 		if len(p.segments) > 0 && p.segments[0].End <= start {
 			return fmt.Sprintf("starts at offset %d, but its manifest has %v", start, p.segments[0].Name)
 		}
 	}
-	if settings.CleanupCompact {
+	if settings.CleanupCompact || !view.IsTiered(r.Topic) {
 		return ""
 	}
 	if local := localSegments(n, r); len(local) > 0 && local[0].end <= uploadable &&
@@ -177,7 +204,7 @@ func (w *Workload) garbage() string {
 		dir, last := path.Split(key)
 		_, immutable := remote.ParseName(last)
 		switch {
-		case t != nil && (view.IsTiered(t.Name) || t.Name == kafka.ConsumerOffsetsTopic):
+		case t != nil && (view.IsTiered(t.Name) || isState(view, t.Name)):
 			if p := w.partitions[dir]; immutable && (p == nil || !p.live[key]) && !w.late[key] {
 				return "the bucket has the orphan " + key
 			}
