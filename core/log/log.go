@@ -126,6 +126,8 @@ type Log struct {
 	// hasMarker is set once the file filename.Offloaded is known to exist and to have markedStart.
 	hasMarker   bool
 	markedStart kafka.Offset
+	// replayed is the latest result of ProducerSnapshotAt that is within a segment, or nil.
+	replayed *replayed
 	// flushedStartOffset is the durable log start offset. Clients see this one, because a crash can
 	// revert logStartOffset. pendingStarts are the uncommitted advances, in order. Invariant:
 	// flushedStartOffset <= logStartOffset.

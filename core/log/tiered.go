@@ -213,7 +213,8 @@ func (l *Log) ProducerSnapshotAt(t *task.Task, end kafka.Offset) ([]byte, error)
 	segments, rewrites := slices.Clone(l.chain.Segments), l.Rewrites()
 	var known producer.Table
 	from := l.chain.Find(end)
-	for intact := false; ; from-- {
+	position := l.replayed.resume(segments[from], end, rewrites, &known)
+	for intact := false; position == 0; from-- {
 		var err error
 		known, intact, err = l.readSnapshot(t, segments[from].Base, &l.producers)
 		if err != nil {
@@ -230,26 +231,55 @@ func (l *Log) ProducerSnapshotAt(t *task.Task, end kafka.Offset) ([]byte, error)
 		} else if s.Retired {
 			return nil, ErrInterrupted
 		}
-		if err := replayProducers(t, s, &known, end); err != nil {
+		reached, err := replayProducers(t, s, position, &known, end)
+		if err != nil {
 			return nil, err
 		}
+		if s == l.chain.Active() {
+			l.replayed = &replayed{s, reached, end, rewrites, known.EncodeSnapshot()}
+		}
+		position = 0
 	}
 	return known.EncodeSnapshot(), interruptedIf(rewrites != l.Rewrites())
 }
 
-// replayProducers applies a segment's batches below end to a producer state.
-func replayProducers(t *task.Task, s *segment.Segment, to *producer.Table, end kafka.Offset) error {
-	err := s.Scan(t, 0, func(b segment.Scanned) error {
+// replayed is the producer state at a position of a segment. It lets successive uploads from the
+// active segment read each batch once.
+type replayed struct {
+	segment  *segment.Segment
+	position int64
+	end      kafka.Offset
+	rewrites int64
+	snapshot []byte
+}
+
+// resume loads the state and returns its position, or returns 0 if it does not apply.
+func (r *replayed) resume(s *segment.Segment, end kafka.Offset, rewrites int64,
+	into *producer.Table) int64 {
+	if r == nil || r.segment != s || r.end > end || r.rewrites != rewrites {
+		return 0
+	}
+	err := into.DecodeSnapshot(r.snapshot)
+	assert.That(err == nil, "an encoded snapshot can be decoded")
+	return r.position
+}
+
+// replayProducers applies a segment's batches from a position up to end to a producer state. It
+// returns the position after them.
+func replayProducers(t *task.Task, s *segment.Segment, position int64, to *producer.Table,
+	end kafka.Offset) (int64, error) {
+	err := s.Scan(t, position, func(b segment.Scanned) error {
 		if b.Batch.NextOffset() > end {
 			return errStop
 		}
 		_, _ = to.Apply(b.Batch) // the .txnindex files have the aborts
+		position = b.Position + int64(len(b.Batch))
 		return nil
 	})
 	if err == errStop {
-		return nil
+		err = nil
 	}
-	return err
+	return position, err
 }
 
 // EpochStart is a leader epoch and its first offset.

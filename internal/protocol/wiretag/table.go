@@ -32,7 +32,7 @@ const (
 	// Conditions is in a DescribeLogDirs response, and holds dirstate.Conditions as a uvarint.
 	Conditions = 10_002
 	// Tiers is in a partition of a DescribeLogDirs response, and holds a varint for each size of
-	// dirstate.Tiers.
+	// dirstate.Tiers, followed by those of its Exposure.
 	//
 	// Sizes and reassignment estimates thus need no credentials for the object store.
 	Tiers = 10_003
