@@ -93,9 +93,20 @@ func (p *partition) concatenate(t *task.Task, m *remote.Manifest, run []remote.E
 		all.Aborted = append(all.Aborted, s.Aborted...)
 		all.Producers = s.Producers
 	}
-	slices.SortStableFunc(all.Aborted, func(a, b remote.AbortedTransaction) int {
-		return cmp.Compare(a.LastOffset, b.LastOffset)
-	})
-	all.Aborted = slices.Compact(all.Aborted)
+	all.Aborted = distinctAborted(all.Aborted)
 	return all, nil
+}
+
+// distinctAborted lists each transaction once, in the order of the markers. A repaired segment may
+// give its own end for a later marker, so the highest last offset counts.
+func distinctAborted(all []remote.AbortedTransaction) []remote.AbortedTransaction {
+	type aborted = remote.AbortedTransaction
+	byStart := func(a, b aborted) int {
+		return cmp.Or(cmp.Compare(a.FirstOffset, b.FirstOffset), cmp.Compare(a.ProducerID, b.ProducerID))
+	}
+	byEnd := func(a, b aborted) int { return cmp.Compare(a.LastOffset, b.LastOffset) }
+	slices.SortFunc(all, func(a, b aborted) int { return cmp.Or(byStart(a, b), byEnd(b, a)) })
+	all = slices.CompactFunc(all, func(a, b aborted) bool { return byStart(a, b) == 0 })
+	slices.SortStableFunc(all, byEnd)
+	return all
 }
