@@ -41,7 +41,7 @@ func CreateTopics(v View, _ *kafka.Caller,
 		names.add(request.Topics[i].Topic)
 	}
 	tooMany := c.checkSize(request)
-	var size recordsSize
+	size := recordsSize{extra: extraPartitions(request)}
 	for i := range request.Topics {
 		topic := &request.Topics[i]
 		if names.isDuplicate(topic.Topic) {
@@ -110,7 +110,7 @@ func (c *topicCreation) checkSize(request *kmsg.CreateTopicsRequest) *fault {
 			partitions += c.view.setting(config.NumPartitions)
 		}
 	}
-	if partitions > partitionsPerRequestMax {
+	if partitions > int64(partitionsPerRequestMax+extraPartitions(request)) {
 		return faultf(kafka.ErrPolicyViolation,
 			"Excessively large number of partitions per request.")
 	}

@@ -49,17 +49,20 @@ func checkRecords(records []record.Record) *fault {
 type recordsSize struct {
 	records, bytes int
 	encoded        []byte
+	// extra raises the limit on the number of records.
+	extra int
 }
 
 // check adds the records appended since the last call, and checks the limits.
 func (s *recordsSize) check(records []record.Record) *fault {
-	for len(records) <= recordsPerRequestMax && s.bytes <= recordBytesPerRequestMax &&
+	countMax := recordsPerRequestMax + s.extra
+	for len(records) <= countMax && s.bytes <= recordBytesPerRequestMax &&
 		s.records < len(records) {
 		s.encoded = record.Append(s.encoded[:0], records[s.records])
 		s.records++
 		s.bytes += len(s.encoded)
 	}
-	if len(records) > recordsPerRequestMax || s.bytes > recordBytesPerRequestMax {
+	if len(records) > countMax || s.bytes > recordBytesPerRequestMax {
 		return faultf(kafka.ErrPolicyViolation, "Unable to perform excessively large batch operation.")
 	}
 	return nil

@@ -33,6 +33,18 @@ func (c *topicCreation) succession(topic *kmsg.CreateTopicsRequestTopic) (
 	return s, c.view.checkNodesKeepAncestry()
 }
 
+// extraPartitions returns by how much a request may exceed partitionsPerRequestMax. A restored
+// topic may have grown in several requests, but must come back in one.
+func extraPartitions(request *kmsg.CreateTopicsRequest) int {
+	if len(request.Topics) != 1 {
+		return 0
+	}
+	if _, restores := wiretag.Read(&request.Topics[0].UnknownTags, wiretag.Succession); !restores {
+		return 0
+	}
+	return partitionsPerTopicMax - partitionsPerRequestMax
+}
+
 // replaced returns the existing topic that a restored one replaces, or nil.
 func (c *topicCreation) replaced(topic *kmsg.CreateTopicsRequestTopic) *image.Topic {
 	s, _ := remote.ReadSuccession(topic)

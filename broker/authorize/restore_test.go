@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered/remote"
 )
 
@@ -25,12 +26,20 @@ func TestRestoreRequiresCreateAndAlter(t *testing.T) {
 			Caller: &kafka.Caller{Principal: kafka.Anonymous()},
 			View:   controller.View{Image: image.Empty(), Static: &config.Static{}},
 			Audit:  &Audit{Log: func(string) {}, Now: func() kafka.Instant { return 0 }}}
-		q := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "events"}}}
-		remote.Adoption{ID: kafka.TopicID{1}}.Write(&q.Topics[0])
-		handled := false
-		g.Answer(q, func() kmsg.Response { handled = true; return q.ResponseKind() })
-		if handled != (len(granted) == 2) {
-			t.Errorf("with %v on the cluster: handled is %t", granted, handled)
+		expect := func(topic kmsg.CreateTopicsRequestTopic, want bool) {
+			q := &kmsg.CreateTopicsRequest{Topics: []kmsg.CreateTopicsRequestTopic{topic}}
+			handled := false
+			g.Answer(q, func() kmsg.Response { handled = true; return q.ResponseKind() })
+			if handled != want {
+				t.Errorf("%s with %v on the cluster: handled is %t", topic.Topic, granted, handled)
+			}
 		}
+		tiered := kmsg.CreateTopicsRequestTopic{Topic: "tiered"}
+		remote.Adoption{ID: kafka.TopicID{1}}.Write(&tiered)
+		expect(tiered, len(granted) == 2)
+		untiered := kmsg.CreateTopicsRequestTopic{Topic: "untiered"}
+		remote.Succession{ID: kafka.TopicID{1}}.Write(&untiered)
+		expect(untiered, len(granted) == 2)
+		expect(remote.Announcement(ancestry.Cluster{Generation: 2}), granted[0] == acl.Alter)
 	}
 }
