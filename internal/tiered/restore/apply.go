@@ -125,10 +125,8 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	*remote.Manifest, error) {
 	b, id := p.client.Bucket, kafka.TopicPartition{Topic: topic.ID(), Partition: partition}
 	m, err := b.Claim(t, id, p.Generation, p.client.Now())
-	if err == nil && m.Mirror && p.options.AcceptLoss { // its leader needs every segment
-		err = p.eachSegment(t, m, func(remote.Entry, *remote.Segment) error { return nil })
-	} else if err == nil && p.options.AcceptLoss {
-		err = b.Walk(t, m, m.Start, func(remote.Entry) remote.Step { return remote.Enter })
+	if err == nil && p.options.AcceptLoss {
+		err = p.checkComplete(t, m)
 	}
 	rebuilt := isLost(err) && p.options.AcceptLoss
 	if rebuilt {
@@ -146,8 +144,23 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	}
 	topic.Partitions[partition] = partitionOf(m)
 	topic.Partitions[partition].Rebuilt = rebuilt
-	topic.damaged = topic.damaged || rebuilt
-	return m, nil
+	gaps, err := b.Gaps(t, m)
+	// A compacted log starts at 0, unless its first segment was lost together with its manifest.
+	lacksStart := rebuilt && topic.compacted && m.Start > 0
+	topic.damaged = topic.damaged || len(gaps) > 0 || lacksStart
+	return m, err
+}
+
+// checkComplete fails if an object of a manifest is lost.
+func (p *Plan) checkComplete(t *task.Task, m *remote.Manifest) error {
+	if m.Mirror { // its leader needs every segment
+		return p.eachSegment(t, m, func(remote.Entry, *remote.Segment) error { return nil })
+	}
+	missing, err := p.findMissing(t, m)
+	if err == nil && missing != nil {
+		return env.ErrNotExist
+	}
+	return err
 }
 
 // checkCreated waits until the metadata shows the topic, and checks its ID.

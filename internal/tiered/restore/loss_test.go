@@ -8,9 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
@@ -248,6 +250,9 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 	plan, err := s.plan(named("events"))
 	suite.NoError(s, err)
 	s.expectText(plan.Risks, "LACKS at least the offsets 1 to 1")
+	s.restore(restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, Damaged: true})
+	s.expect("events", 0, "0:a", "2:c", "3:d")
 
 	s = start(t, old.store)
 	s.remove(directory + "*.page")
@@ -256,5 +261,47 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 	if s.expectText(plan.Risks, "is rebuilt"); !plan.Topics[0].Partitions[0].Rebuilt {
 		t.Error("the partition is not reported as rebuilt")
 	}
+	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}})
 	s.expect("events", 0, "0:a", "1:b", "2:c", "3:d")
+}
+
+// archive lists the first segment of each partition with an archive class.
+type archive struct {
+	link
+	retrieved bool
+}
+
+func isFirstSegment(key string) bool { return strings.Contains(key, "/00000000000000000000-") }
+
+func (a archive) List(t *task.Task, q env.ListRequest) (env.ObjectPage, error) {
+	page, err := a.link.List(t, q)
+	for i, e := range page.Entries {
+		if isFirstSegment(e.Key) {
+			page.Entries[i].ArchiveClass = "GLACIER"
+		}
+	}
+	return page, err
+}
+
+func (a archive) GetRange(t *task.Task, q env.RangeRequest) (env.ObjectRange, error) {
+	if isFirstSegment(q.Key) && !a.retrieved {
+		return env.ObjectRange{}, env.ErrArchived
+	}
+	return a.link.GetRange(t, q)
+}
+
+func TestArchivedSegment(t *testing.T) {
+	t.Parallel()
+	store, _ := lostCluster(t)
+	s := start(t, store)
+	for retrieved, want := range map[bool]error{false: env.ErrArchived, true: nil} {
+		err := s.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+			c.Bucket.Store = archive{c.Bucket.Store.(link), retrieved}
+			_, err := c.Plan(t, restore.Options{Topics: []string{"events"}, AcceptLoss: true})
+			return err
+		})
+		if !errors.Is(err, want) {
+			t.Errorf("got %v, want %v", err, want)
+		}
+	}
 }

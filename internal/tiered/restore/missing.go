@@ -114,7 +114,7 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 	case isLost(err) && p.options.AcceptLoss:
 		topic.Partitions[m.Partition].Rebuilt = true
 		p.Risks = append(p.Risks, fmt.Sprintf("the manifest of partition %d of topic %s is rebuilt by "+
-			"reading all its segments, and those on one side of any gap are deleted: %v", m.Partition,
+			"reading all its segments: %v", m.Partition,
 			topic.Name, err))
 		return nil
 	case err != nil:
@@ -124,7 +124,8 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 	case missing != nil && (missing.End < m.End || !needsLastSegment(m)):
 		topic.damaged = true
 		p.Risks = append(p.Risks, fmt.Sprintf("partition %d of topic %s LACKS at least the offsets %d "+
-			"to %d, because %s is lost; see `odradek remote verify`", m.Partition, topic.Name,
+			"to %d, because %s is lost. Consumers pass them only after a restore with --accept-loss; "+
+			"see `odradek remote verify`", m.Partition, topic.Name,
 			max(missing.Base, m.Start), missing.End-1, m.Key(missing.Name)))
 	}
 	return p.checkLastSegment(t, topic, m)

@@ -262,8 +262,7 @@ func (p *Plan) readManifests(t *task.Task, topic *Topic) (readable []*remote.Man
 		default:
 			topic.Partitions[i].Rebuilt = true
 			p.Risks = append(p.Risks, fmt.Sprintf("the manifest of partition %d of topic %s is rebuilt "+
-				"by reading all its segments. Deleted records may reappear, and the segments on one side "+
-				"of any gap are deleted", i, topic.Name))
+				"by reading all its segments. Deleted records may reappear", i, topic.Name))
 		}
 	}
 	return readable, nil
