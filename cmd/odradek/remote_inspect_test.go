@@ -65,7 +65,7 @@ func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.expectLines(t,
-		"odradek remote verify events"+store, `damaged.*delete-records events.*exit status 1`,
+		"odradek remote verify events"+store, `damaged.*remote repair events.*exit status 1`,
 		"odradek remote download events --to DATA-other"+store, `damaged.*exit status 1`,
 		"odradek remote purge events --cluster-lost --yes --id="+store, `not a topic ID.*exit status 2`,
 		"odradek remote purge events --yes"+store, `may use it.*--cluster-lost.*exit status 1`,
@@ -82,11 +82,11 @@ func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
 		return paths
 	}
 	const verify = "odradek remote verify events"
-	const accept = "delete-records events --partition 0 --before 3"
+	const accept = "remote repair events"
 	if err := os.Truncate(objects("0/manifest")[0], 10); err != nil {
 		t.Fatal(err)
 	}
-	b.expectLines(t, verify, `or delete the object.*\t0\t3\tunreadable.*`+accept+`.*exit status 1`)
+	b.expectLines(t, verify, `rebuilds the object.*\t0\t3\tunreadable.*`+accept+`.*exit status 1`)
 	if err := os.RemoveAll(objects("0")[0]); err != nil {
 		t.Fatal(err)
 	}

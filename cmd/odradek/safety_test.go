@@ -55,7 +55,7 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 		}
 	}
 	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges,
-		remoteChanges, restoreChanges, schemaChanges)
+		remoteChanges, repairChanges, restoreChanges, schemaChanges)
 	for _, command := range allCommands(newRoot(console.New())) {
 		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
 		switch guarded := safety.Guarded(command); {

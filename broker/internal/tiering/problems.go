@@ -58,6 +58,9 @@ func remedy(err error) string {
 		return "use an object store that supports conditional writes"
 	case errors.Is(err, env.ErrDenied):
 		return "check the bucket, the credentials and their permissions"
+	case errors.Is(err, env.ErrNoSpace):
+		return "the object store is full: add space, lower a topic's retention, or run " +
+			"`odradek remote purge`"
 	case remote.IsOutage(err):
 		return "check the object store; local disks fill up until it is back"
 	}

@@ -18,8 +18,8 @@ import (
 const recoveryWait = 5 * time.Minute
 
 // RecoveryRisk is what a recovery from the store costs.
-const RecoveryRisk = "records that were not uploaded are permanently lost, even if a disk returns; " +
-	"transactions that had some of them stay partial"
+const RecoveryRisk = "records that were not uploaded are permanently lost, even if a disk " +
+	"returns; transactions that had some of them stay partial"
 
 // recoverInPlace recovers the offline partitions of the named topics, if the cluster has any.
 func (r *restoration) recoverInPlace(t *task.Task) (handled bool, _ error) {
