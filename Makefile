@@ -84,7 +84,7 @@ GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/sc
 .PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows
-.PHONY: gate affected museum-check tutorial released-binary upgrade-previous
+.PHONY: gate affected museum-check tutorial released-binary upgrade-previous platform
 .PHONY: smoke-seeds smoke-clients smoke-browser smoke-postgres smoke-s3 smoke-upgrade
 .PHONY: applications simtest smoke-applications lint-python
 
@@ -357,6 +357,14 @@ upgrade: binary released-binary
 upgrade-previous: binary
 	$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$(PREVIOUS)
 
+# Runs a pipeline of all features through a rolling upgrade, a lost node and the loss of all disks.
+# Needs PostgreSQL and SeaweedFS. The logs stay in bin/_platform.
+platform: binary released-binary
+	@rm -rf bin/_platform; mkdir bin/_platform
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
+		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" .ci/unskipped $(GO) test \
+		./cmd/internal/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
+
 # Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, the
 # libs/* of Kafka 3.9 to 4.4 in KAFKA_CLASSPATH, and for the kerberos case MIT's KDC.
 migration:
@@ -439,7 +447,7 @@ STATIC          := api lint lint-js lint-python lint-workflows museum-check size
 SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade \
 	smoke-applications
 LONG_FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race \
-	upgrade upgrade-previous applications
+	upgrade upgrade-previous platform applications
 LONG_BACKGROUND := race-build seeds explore simtest museum
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))

@@ -54,6 +54,7 @@ var targetInputs = map[string]inputs{
 		"connect/mirror", binaryDir}},
 	"upgrade":          upgradeInputs,
 	"upgrade-previous": upgradeInputs,
+	"platform":         {servers: true, tests: []string{"cmd/internal/platform"}},
 	"seeds": {programs: []string{commandsDir + "sim"},
 		tests: []string{"sim/campaign", "streams/streamstest/internal/simulation",
 			"connect/internal/simulation", commandsDir + "serve/registry/simulation"}},
