@@ -86,8 +86,9 @@ func describeRestores(admin gateway.Admin, c Config, s *Snapshot) (state.Restore
 	case report.Topics[0].ID != s.TopicID():
 		return state.Restores{}, errors.New("the topic has been replaced")
 	}
-	count := len(report.Topics[0].Ancestors)
-	return state.Restores{Generation: report.Generation, Topic: int64(count)}, nil
+	topic := report.Topics[0]
+	return state.Restores{Generation: report.Generation, Topic: int64(len(topic.Ancestors)),
+		Losses: int64(len(topic.Losses))}, nil
 }
 
 // checkWritable verifies that the topics keep their records and that no other registry writes them.

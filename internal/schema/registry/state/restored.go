@@ -13,6 +13,8 @@ type Restores struct {
 	// Generation is that of the cluster's latest restore, and Topic counts those of the topic.
 	Generation int64 `json:"generation"`
 	Topic      int64 `json:"topic"`
+	// Losses counts the times that the topic alone has lost records, and was recovered in place.
+	Losses int64 `json:"losses"`
 }
 
 // restoredValue records that the IDs of Restores have been skipped.
@@ -28,7 +30,10 @@ func (s *State) SkipLostIDs(r Restores) (records []Record) {
 	if r == (Restores{}) || r == s.restored.Restores {
 		return nil
 	}
-	blocks := max(1, r.Generation-s.restored.Generation, r.Topic-s.restored.Topic)
+	// A count falls if the topic is replaced, or the cluster moves to another bucket.
+	restores := max(0, r.Generation-s.restored.Generation) + max(0, r.Topic-s.restored.Topic)
+	losses := max(0, r.Losses-s.restored.Losses)
+	blocks := max(1, restores+losses)
 	skip := func(id int) int {
 		nearest := (int64(id) + idBlock/2) / idBlock
 		return int(min((nearest+blocks)*idBlock, math.MaxInt32))
