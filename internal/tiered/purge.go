@@ -3,6 +3,7 @@ package tiered
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"odradek/core/env"
@@ -24,11 +25,8 @@ var ErrChanged = errors.New("the topic has changed in the bucket")
 // object then stays for its controller, which waits for delayed deletions before any reuse.
 func Purge(t *task.Task, b *remote.Bucket, d Directory, reusable bool,
 	progress func(objects int)) error {
-	if topic := d.Topic; topic.State != remote.Purging {
-		topic.State = remote.Purging
-		if err := b.SwapTopic(t, &topic); errors.Is(err, env.ErrConflict) {
-			return ErrChanged
-		} else if err != nil {
+	if d.Topic.State != remote.Purging {
+		if err := markPurging(t, b, d, progress); err != nil {
 			return err
 		}
 	}
@@ -69,6 +67,36 @@ func Purge(t *task.Task, b *remote.Bucket, d Directory, reusable bool,
 		return fmt.Errorf("the purge is incomplete: %w", err)
 	}
 	return nil
+}
+
+// markPurging changes the topic's state. In a full store, it deletes segments until that succeeds.
+func markPurging(t *task.Task, b *remote.Bucket, d Directory, progress func(objects int)) error {
+	topic := d.Topic
+	topic.State = remote.Purging
+	for {
+		swapErr := b.SwapTopic(t, &topic)
+		if errors.Is(swapErr, env.ErrConflict) {
+			return ErrChanged
+		}
+		if !errors.Is(swapErr, env.ErrNoSpace) {
+			return swapErr
+		}
+		keys, err := b.SegmentsThrough(t, d.Prefix, math.MaxInt64)
+		if err != nil || len(keys) == 0 {
+			return errors.Join(swapErr, err)
+		}
+		now, err := b.Topic(t, d.Prefix)
+		if err != nil && !IsDamage(err) {
+			return err
+		}
+		if now.Version != topic.Version {
+			return ErrChanged
+		}
+		if err := b.DeleteAll(t, keys); err != nil {
+			return err
+		}
+		progress(len(keys))
+	}
 }
 
 // removeContents passes all keys of a directory, except that of the topic object, to remove.

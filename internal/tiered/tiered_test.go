@@ -297,6 +297,30 @@ func TestPurgeDeletesManifestsFirstAndTheTopicLast(t *testing.T) {
 	})
 }
 
+// full rejects writes while it has more than a number of objects.
+type full struct {
+	*fixture
+	objectsMax int
+}
+
+func (s full) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
+	if len(s.Keys("")) > s.objectsMax {
+		return "", env.ErrNoSpace
+	}
+	return s.fixture.Put(t, q)
+}
+
+func TestPurgeFreesAFullStore(t *testing.T) {
+	run(t, func(f *fixture) {
+		f.commit(nil, segments(0, 3)...)
+		d, _ := f.read()
+		b := f.bucket()
+		b.Store = full{f, len(f.Keys("")) - 1}
+		suite.NoError(f.test, Purge(f.task, b, d, false, func(int) {}))
+		f.expect(len(f.Keys("")), 0)
+	})
+}
+
 func TestPurgeStopsIfTheDirectoryIsTaken(t *testing.T) {
 	run(t, func(f *fixture) {
 		f.commit(nil, segments(0, 3)...)

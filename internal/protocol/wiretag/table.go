@@ -8,6 +8,8 @@ const (
 	// Ancestry is empty in a Metadata request. In the response it holds an ancestry.Cluster, and in
 	// each restored topic its ancestors.
 	Ancestry = 10_000
+	// Losses is in a topic of the same response, and holds its ancestry.Loss values.
+	Losses = 10_001
 
 	// Software is empty, in an ApiVersions response to another node. It identifies the responder as
 	// Odradek.
@@ -40,6 +42,9 @@ const (
 	// OnlyTopic is a topic ID in a resource of an IncrementalAlterConfigs request. The change fails if
 	// the topic has another, so a delayed request cannot affect a successor.
 	OnlyTopic = 10_000
+
+	// Acceptance is in the topic of an ElectLeaders request, and holds a remote.Acceptance as JSON.
+	Acceptance = 10_000
 
 	// StoredKeys is in an upsertion of an AlterUserScramCredentials request. It holds the StoredKey
 	// and the ServerKey of a restored user.

@@ -91,11 +91,26 @@ func (p *Plan) append(t *task.Task, one patch) error {
 		next.LastBatch = 0
 	}
 	if p.NewManifest {
-		if err := bucket.Trim(t, next, p.logStart); err != nil {
-			return err
-		}
+		return p.commitNew(t, next)
 	}
 	return bucket.Commit(t, next)
+}
+
+// commitNew replaces a lost manifest. It deletes the objects that are not listed again, because a
+// broker would use its copy of the old manifest for as long as a corrupt one exists.
+func (p *Plan) commitNew(t *task.Task, next *remote.Manifest) error {
+	bucket := p.Client.Bucket
+	if err := bucket.Trim(t, next, p.logStart); err != nil {
+		return err
+	}
+	if err := bucket.Commit(t, next); err != nil {
+		return err
+	}
+	_, _, err := bucket.DeleteOrphans(t, next, next.Writer, next.End-1)
+	if errors.Is(err, env.ErrConflict) {
+		return nil // the leader has committed, and deletes them later
+	}
+	return err
 }
 
 // splice replaces damaged objects in the current manifest.
