@@ -186,6 +186,9 @@ func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition, requestedAt time
 				LastStableOffset: part.LastStableOffset, RequestedAt: requestedAt}
 		}
 		c.fetched.GapEnd = max(c.fetched.GapEnd, gateway.GapEnd(b, c.fetched.Next))
+		if c.transactions {
+			c.fetched.Transactions = gateway.AppendProduced(c.fetched.Transactions, b)
+		}
 		c.fetched.Next = int64(b.NextOffset())
 		if b.IsControl() {
 			if _, kind, ok := batch.ReadEnd(b); ok && kind == batch.Abort {

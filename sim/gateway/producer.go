@@ -228,3 +228,6 @@ func (p *producer) batchError(o *output, err error) error {
 	return &gateway.Rejection{TopicPartition: o.TopicPartition, Cause: cause, Err: err,
 		First: o.inFlightFirst, Records: int(o.inFlight.RecordCount()), Bytes: len(o.inFlight)}
 }
+
+// ID implements gateway.Producer.
+func (p *producer) ID() (int64, error) { return p.id, nil }

@@ -28,6 +28,7 @@ type reader struct {
 // any fetch in flight is discarded.
 type cursor struct {
 	gateway.TopicPartition
+	transactions     bool     // see gateway.ReaderConfig
 	topicID          [16]byte // from ReaderConfig.TopicID, or zero
 	position         int64
 	lastStableOffset int64 // -1 until known
@@ -51,6 +52,7 @@ func (r *reader) Assign(p gateway.TopicPartition, offset int64) {
 	r.Unassign(p)
 	i, _ := r.find(p)
 	c := &cursor{TopicPartition: p, position: offset, lastStableOffset: -1}
+	c.transactions = r.config.Transactions
 	if r.config.TopicID != nil {
 		c.topicID = r.config.TopicID(p.Topic)
 	}

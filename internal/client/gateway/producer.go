@@ -10,6 +10,8 @@ type Producer interface {
 	// Flush waits for the records sent since the last Commit, and returns their end offsets, as in
 	// CommitResult.Ends. After a failure it returns nil, and the next Commit reports the failure.
 	Flush() []Offset
+	// ID returns the producer ID of the open transaction, or else of the next one.
+	ID() (int64, error)
 	// Commit waits for the records sent since the last Commit, then commits the offsets for the
 	// generation's group. A transactional producer commits both atomically. There may be no
 	// records, or no offsets; without offsets the generation is not checked.

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"cmp"
+	"slices"
 	"time"
 
 	"odradek/core/batch"
@@ -40,6 +42,8 @@ type ReaderConfig struct {
 	// TopicID, if set, is called by Assign. Unless it returns zero, the partition is read only from
 	// the topic with that ID, and fails with ErrUnknownTopic as soon as no live broker knows the ID.
 	TopicID func(name string) [16]byte
+	// Transactions requests Batch.Transactions.
+	Transactions bool
 }
 
 // Batch is the progress of one partition.
@@ -47,6 +51,8 @@ type Batch struct {
 	TopicPartition
 	// Records are committed records in offset order. There are none if only Next has advanced.
 	Records []Record
+	// Transactions covers at least the transactional ones of Records, in offset order.
+	Transactions []Produced
 	// Next is the position after this batch. It advances past transaction markers, aborted records and
 	// compacted offsets, so it eventually reaches the last stable offset.
 	Next int64
@@ -59,6 +65,27 @@ type Batch struct {
 	// Err is a permanent error of this partition, such as ErrOffsetOutOfRange or ErrUnknownTopic.
 	// The batch then has no records, and the partition has been unassigned.
 	Err error
+}
+
+// Produced states that a transactional producer has written the offsets [Start, End).
+type Produced struct{ ProducerID, Start, End int64 }
+
+// AppendProduced adds a record batch to Batch.Transactions, if it is transactional.
+func AppendProduced(all []Produced, b batch.Batch) []Produced {
+	if b.Magic() != batch.MagicV2 || !b.IsTransactional() {
+		return all
+	}
+	return append(all, Produced{int64(b.ProducerID()), int64(b.BaseOffset()), int64(b.NextOffset())})
+}
+
+// ProducerOf returns the producer ID of one of the records, if it is transactional.
+func (b *Batch) ProducerOf(offset int64) (id int64, transactional bool) {
+	i, _ := slices.BinarySearchFunc(b.Transactions, offset+1,
+		func(p Produced, end int64) int { return cmp.Compare(p.End, end) })
+	if i == len(b.Transactions) || b.Transactions[i].Start > offset {
+		return 0, false
+	}
+	return b.Transactions[i].ProducerID, true
 }
 
 // GapEnd returns Batch.GapEnd for one record batch, which is the first at or after position.

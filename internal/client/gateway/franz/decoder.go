@@ -104,6 +104,21 @@ func (c *cursor) noteGap() {
 	}
 }
 
+// producedBefore returns Batch.Transactions for the record batches that start before an offset.
+func producedBefore(end int64, fetched []byte) (all []gateway.Produced) {
+	for len(fetched) > 0 {
+		var first []byte
+		first, fetched = rawfetch.Split(fetched)
+		b, _, err := batch.Next(first)
+		if len(first) == 0 || (err == nil && int64(b.BaseOffset()) >= end) {
+			break
+		} else if err == nil {
+			all = gateway.AppendProduced(all, b)
+		}
+	}
+	return all
+}
+
 // popBatch removes and returns the first buffered record batch.
 func (c *cursor) popBatch() []byte {
 	first, rest := rawfetch.Split(c.fetched)

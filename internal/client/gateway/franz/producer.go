@@ -127,6 +127,13 @@ func (p *producer) Flush() []gateway.Offset {
 	return ends
 }
 
+func (p *producer) ID() (int64, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), p.config.Timeout)
+	defer cancel()
+	id, _, err := p.client.ProducerID(ctx)
+	return id, classify(err)
+}
+
 func (p *producer) Commit(
 	generation gateway.Generation, offsets []gateway.Offset,
 ) gateway.CommitResult {

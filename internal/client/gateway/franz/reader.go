@@ -168,7 +168,11 @@ func (r *reader) advance() {
 		if c.err != nil {
 			batch.Err = partitionError{c.TopicPartition, c.err}
 		} else {
+			fetched := c.fetched
 			batch.Records = r.decoder.decode(c)
+			if r.config.Transactions {
+				batch.Transactions = producedBefore(c.position, fetched)
+			}
 		}
 		batch.Next, batch.GapEnd, c.gapEnd = c.position, c.gapEnd, 0
 		batch.LastStableOffset, batch.RequestedAt = c.lastStableOffset, c.requestedAt

@@ -36,6 +36,7 @@ func Cases() []Case {
 		newCase("stale-generation", staleGeneration),
 		newCase("fenced-producer", fencedProducer),
 		newCase("interleaved-producers", interleavedProducers),
+		newCase("producer-ids", producerIDs),
 		newCase("record-too-large", recordTooLarge),
 		newCase("batch-limits", batchLimits),
 		newCase("rejected-records", rejectedRecords),

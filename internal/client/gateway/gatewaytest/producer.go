@@ -3,6 +3,7 @@ package gatewaytest
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"odradek/internal/client/gateway"
 )
@@ -81,4 +82,31 @@ func interleavedProducers(s *script) {
 	s.send(producer, p, "c")
 	equal("ranges", producer.Commit(gateway.Generation{}, nil).Ranges,
 		[]gateway.Range{{TopicPartition: p, End: 2}, {TopicPartition: p, Start: 3, End: 4}})
+}
+
+func producerIDs(s *script) {
+	p := s.topic(1)[0]
+	var want, got []int64
+	for _, name := range []string{s.name, "", s.name + "-other"} {
+		producer := s.producer(name)
+		s.write(producer, p, "a", "b")
+		if id := must(producer.ID()); name != "" {
+			want = append(want, id, id)
+		}
+	}
+	reader := must(s.NewReader(gateway.ReaderConfig{Transactions: true}))
+	defer reader.Close()
+	reader.Assign(p, 0)
+	for count := 0; count < 6; {
+		for _, batch := range must(reader.Poll(time.Second)) {
+			equal("error", batch.Err, nil)
+			for _, r := range batch.Records {
+				count++
+				if id, transactional := batch.ProducerOf(r.Offset); transactional {
+					got = append(got, id)
+				}
+			}
+		}
+	}
+	equal("producer IDs", got, want)
 }
