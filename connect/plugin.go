@@ -35,6 +35,10 @@ type Plugin struct {
 	// Task.TranslateOffset, and identifies records with SinkOffset.TopicIDAt. Without it, a restored
 	// topic of a Resumer halts until an operator sets its offsets.
 	HandlesRestores bool
+	// ChecksOutput declares that a source compares its offsets with its restored topics by itself.
+	// Otherwise, and with a routing transform, the worker does so. If they disagree, it halts a
+	// CommitObserver, and opens any other source with earlier offsets.
+	ChecksOutput bool
 }
 
 // Configure validates the plugin's own settings with NewConfig and Validate.

@@ -22,9 +22,9 @@ type Task struct {
 	// rejects records for such a topic, and a connector must not change it by other means.
 	IsInternalTopic func(topic string) bool
 	// Deployment identifies the place where the connector's offsets are stored. It is opaque, stays
-	// the same across restarts and workers, and differs in another cluster. A running task with the
-	// same Deployment, Connector and Index is a predecessor that has been fenced. It is empty if
-	// unknown.
+	// the same across restarts, workers and restores, and differs in another cluster or a rehearsal. A
+	// running task with the same Deployment, Connector and Index is a predecessor that has been
+	// fenced. It is empty if unknown.
 	Deployment string
 	// Suspended lists the parts of the task that wait while this source or sink is open. A source must
 	// not read them, and must keep their offsets; see Batch.Part. A sink's parts are named

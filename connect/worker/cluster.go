@@ -3,8 +3,6 @@ package worker
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -66,7 +64,7 @@ func openCluster(ctx context.Context, config *Config) (*cluster, error) {
 		return err
 	})
 	if err == nil {
-		err = c.checkCompacted(ctx, config.layout().Topics())
+		err = c.checkTopics(ctx, config)
 	}
 	if err != nil {
 		c.close()
@@ -101,19 +99,6 @@ func retry(
 	}
 }
 
-// deployment returns Task.Deployment. The offset topic's ID distinguishes clusters that share a
-// cluster ID. The group is included because only tasks of one group fence each other.
-func (c *cluster) deployment(ctx context.Context, config *Config) (id string, err error) {
-	err = c.await(config, func() error {
-		metadata, err := c.admin.Metadata(ctx, config.OffsetTopic)
-		topic := metadata.Topics[config.OffsetTopic]
-		sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %x", metadata.Cluster, config.Group, topic.ID[:]))
-		id = hex.EncodeToString(sum[:8])
-		return gateway.Classify(cmp.Or(err, topic.Err))
-	})
-	return id, err
-}
-
 // checkGroup rejects the group of Java workers even while it is empty, because they could not
 // rejoin it while it has other members.
 func (c *cluster) checkGroup(ctx context.Context, config *Config) error {
@@ -131,10 +116,10 @@ func (c *cluster) checkGroup(ctx context.Context, config *Config) error {
 	return nil
 }
 
-// checkCompacted rejects topics whose retention would delete connectors or offsets. It skips a
+// checkTopics rejects topics whose retention would delete connectors or offsets. It skips a
 // topic that it cannot describe, so that the worker does not need the DescribeConfigs permission.
-func (c *cluster) checkCompacted(ctx context.Context, topics []string) error {
-	described, _ := c.admin.DescribeTopicConfigs(ctx, topics...)
+func (c *cluster) checkTopics(ctx context.Context, config *Config) error {
+	described, _ := c.admin.DescribeTopicConfigs(ctx, config.layout().Topics()...)
 	for _, topic := range described {
 		for _, setting := range topic.Configs {
 			if value := setting.MaybeValue(); setting.Key == "cleanup.policy" && value != "compact" {
@@ -143,6 +128,7 @@ func (c *cluster) checkCompacted(ctx context.Context, topics []string) error {
 			}
 		}
 	}
+	c.declareState(ctx, config, described)
 	return nil
 }
 

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"slices"
@@ -60,20 +61,15 @@ func RunConnector(
 	if err != nil {
 		return err
 	}
-	spec := w.runSpec(p)
-	c, err := w.takeOver(ctx, p, spec)
-	if errors.As(err, new(*connect.HaltError)) { // the process may continue with other connectors
-		w.config.Logger.Error("connector halted", "connector", p.Name, "error", err)
-	}
-	if err != nil {
-		return unlessStopped(ctx, err)
-	}
-	c.close()
-	hc := herder.Config{Only: p.Name, OnlySpec: spec}
+	hc := herder.Config{Only: p.Name}
+	var latest herder.Snapshot
 	if progress != nil {
-		var latest herder.Snapshot
 		var reported time.Time
-		defer func() { progress(summarize(p, latest)) }()
+		defer func() {
+			if !reported.IsZero() {
+				progress(summarize(p, latest))
+			}
+		}()
 		hc.Observe = func(s herder.Snapshot) {
 			if latest = s; time.Since(reported) >= progressInterval {
 				reported = time.Now()
@@ -81,6 +77,29 @@ func RunConnector(
 			}
 		}
 	}
+	for {
+		err := w.runUntilRestored(ctx, p, settings, hc)
+		if !errors.Is(err, herder.ErrRestored) {
+			return err
+		}
+		hc.Totals = latest
+		w.config.ID = rand.Text() // the restored spec has the previous ID
+	}
+}
+
+// runUntilRestored takes a connector over and runs it, at most until herder.ErrRestored.
+func (w *Worker) runUntilRestored(
+	ctx context.Context, p parsed, settings map[string]string, hc herder.Config,
+) error {
+	hc.OnlySpec = w.runSpec(p)
+	c, err := w.takeOver(ctx, p, hc.OnlySpec)
+	if errors.As(err, new(*connect.HaltError)) { // the process may continue with other connectors
+		w.config.Logger.Error("connector halted", "connector", p.Name, "error", err)
+	}
+	if err != nil {
+		return unlessStopped(ctx, err)
+	}
+	c.close()
 	err = w.runHerder(ctx, hc, func(*herder.Task) map[string]string { return settings })
 	if errors.Is(err, herder.ErrReplaced) {
 		return fmt.Errorf("connector %q: %w", p.Name, ErrReplaced)
@@ -117,6 +136,10 @@ func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*clu
 	if err != nil {
 		return nil, err
 	}
+	if err := checkRehearsal(c, p); err != nil {
+		c.close()
+		return nil, err
+	}
 	var topic string
 	err = c.await(&w.config, func() (err error) {
 		topic, err = handover.Register(c.gateway, c.store, w.config.layout(), p.Name, spec)
@@ -130,7 +153,7 @@ func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*clu
 		}
 	}
 	if err == nil {
-		w.deployment, err = c.deployment(ctx, &w.config)
+		err = w.identify(ctx, c)
 	}
 	if err == nil {
 		claim := w.newClaim(c.gateway, p, spec.Source)

@@ -11,6 +11,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
+	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
 )
@@ -103,16 +104,21 @@ func (w *Worker) sourceOffsetWrites(
 	if err != nil {
 		return nil, err
 	}
+	accepted, err := ledger.Accept(c.gateway, stored)
+	if err != nil {
+		return nil, err
+	}
 	// A reset is not checked: it is the remedy for offsets that the plugin rejects.
 	if changes == nil {
-		return handover.Writes(c.gateway, stored, handover.Deletions(stored), offsets.Place{})
+		writes, err := handover.Writes(c.gateway, stored, handover.Deletions(stored), offsets.Place{})
+		return append(writes, herder.Write(accepted)), err
 	}
 	all := forPlugin(changes)
 	writes, err := handover.Writes(c.gateway, stored, all, offsets.Place{})
 	if err = cmp.Or(err, p.checkOffsets(all)); err != nil {
 		return nil, control.Errorf(control.ErrInvalid, "invalid offsets: %v", err)
 	}
-	return writes, nil
+	return append(writes, herder.Write(accepted)), nil
 }
 
 func (p parsed) checkOffsets(all []connect.SourceOffset) error {

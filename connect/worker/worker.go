@@ -22,8 +22,8 @@ type Worker struct {
 	resolver   *secretResolver
 	operations control.Operations
 
-	// deployment is Task.Deployment. It is set before any task or operation runs.
-	deployment  string
+	// deployment is Task.Deployment. It is set before tasks or operations run, and after a restore.
+	deployment  atomic.Value
 	notices     sync.Map // the last notice about ignored settings, by connector
 	searched    sync.Map // the connectors for which warnOfOtherGroups has searched
 	movedTopics sync.Map // Claim.Topics by connector, until a task has inherited them
@@ -78,7 +78,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	if err != nil {
 		return unlessStopped(ctx, err)
 	}
-	if w.deployment, err = c.deployment(ctx, &w.config); err != nil {
+	if err := w.identify(ctx, c); err != nil {
 		c.close()
 		return unlessStopped(ctx, err)
 	}
@@ -94,9 +94,27 @@ func (w *Worker) Run(ctx context.Context) error {
 	w.forOffsets <- c
 	defer release(w.forOffsets)
 	defer w.member.Store(false)
-	return w.runHerder(ctx,
-		herder.Config{Observe: func(s herder.Snapshot) { w.member.Store(s.Member) }},
-		func(t *herder.Task) map[string]string { return t.Config })
+	for {
+		err := w.runHerder(ctx,
+			herder.Config{Observe: func(s herder.Snapshot) { w.member.Store(s.Member) }},
+			func(t *herder.Task) map[string]string { return t.Config })
+		if !errors.Is(err, herder.ErrRestored) {
+			return err
+		}
+		if err := w.reload(ctx); err != nil {
+			return unlessStopped(ctx, err)
+		}
+	}
+}
+
+// reload repeats the steps of the startup that depend on the internal topics.
+func (w *Worker) reload(ctx context.Context) error {
+	c, err := openCluster(ctx, &w.config)
+	if err != nil {
+		return err
+	}
+	defer c.close()
+	return w.identify(ctx, c)
 }
 
 // runHerder fills in config, and runs a herder and its tasks.
@@ -165,10 +183,11 @@ func (w *Worker) logIgnored(p parsed) {
 }
 
 func (w *Worker) newTask(p parsed, index, count int) connect.Task {
+	deployment, _ := w.deployment.Load().(string)
 	return connect.Task{Connector: p.Name, Index: index, Count: count, Config: p.Config,
 		Logger: p.scrubber.Logger(w.config.Logger.With("connector", p.Name, "task", index)),
 		Access: w.config.Access, ClientOptions: w.config.ClientOptions,
-		IsInternalTopic: w.config.isInternal, Deployment: w.deployment}
+		IsInternalTopic: w.config.isInternal, Deployment: deployment}
 }
 
 func unlessStopped(ctx context.Context, err error) error {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -68,6 +69,13 @@ func (f *fixture) TopicID(name string) [16]byte {
 	stored, _ := f.topicIDs.Load(name)
 	id, _ := stored.([16]byte)
 	return id
+}
+func (f *fixture) Topics() (names []string) {
+	for name := range f.topicIDs.Range {
+		names = append(names, name.(string))
+	}
+	slices.Sort(names)
+	return names
 }
 func (f *fixture) Add(records, rejected int64) {
 	f.records.Add(records)

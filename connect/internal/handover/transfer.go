@@ -10,6 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
+	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/internal/client/gateway"
 )
@@ -110,7 +111,7 @@ func Deletions(s *offsets.Snapshot) []connect.SourceOffset {
 }
 
 // Writes returns the records that apply changes to s, and that name the place which then holds the
-// offsets. The zero Place is the topic of s.
+// offsets. The zero Place is the topic of s. They delete the ledgers of the earlier offsets.
 func Writes(
 	clock gateway.Clock, s *offsets.Snapshot, changes []connect.SourceOffset, holder offsets.Place,
 ) (writes []herder.Write, _ error) {
@@ -124,6 +125,9 @@ func Writes(
 			return nil, err
 		}
 		add(partition, record)
+	}
+	for _, w := range ledger.Discard(s) {
+		add(w.Partition, w.Record)
 	}
 	add(s.EncodeCustody(holder))
 	return writes, nil

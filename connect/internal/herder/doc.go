@@ -10,7 +10,8 @@
 // former owner therefore cannot overwrite the status of the current one.
 //
 // A connector's record also has its halts (halt.go) and the ID of its offset topic. The statuses of
-// active topics have their IDs (identity.go).
+// active topics have their IDs (identity.go). A herder waits during a restore and then ends, and
+// in a rehearsal it holds the restored connectors (restore.go).
 //
 // Store serves an operator's requests, and Herder runs a worker's tasks. Each needs its own
 // gateway. Neither resolves config providers or calls a connector. Read records.go first.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"odradek/connect/internal/control"
 	"odradek/internal/client/gateway"
@@ -55,6 +56,10 @@ func (h *Herder) storeHalts() error {
 	for key, o := range h.owned.Entries() {
 		if len(o.newHalts) == 0 || o.revoked {
 			continue
+		}
+		h.nextRestoreCheck = time.Time{} // the task may have halted because the cluster is empty
+		if err := h.checkRestore(); err != nil {
+			return err
 		}
 		err := h.view.transact(h.config.Only, gateway.Generation{}, func(t *transaction) error {
 			if c := h.view.connector(key.Connector).clone(); !h.view.obsolete(key) {

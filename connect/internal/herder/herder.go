@@ -39,6 +39,8 @@ type Config struct {
 	Spawn func(*Task) (stop func())
 	// Observe is optional. It is called after each step, and by Close.
 	Observe func(Snapshot)
+	// Totals is the last snapshot of the herder that this one replaces, if its counts continue.
+	Totals Snapshot
 
 	// Only, if set, restricts the herder to the named connector, which it owns while the connector's
 	// spec equals OnlySpec. The herder then joins no group. OnlySpec and WorkerID must be unique.
@@ -68,11 +70,15 @@ type Herder struct {
 	producer  gateway.Producer // for statuses and markers; nil after a failure
 	newTopics *order.Map[statusKey, topicID]
 	swept     time.Time
+
+	history          history // of the first view
+	nextRestoreCheck time.Time
 }
 
 // New returns a Herder. It sends no request.
 func New(g gateway.Gateway, config Config) *Herder {
 	return &Herder{config: config, gateway: g, view: view{Layout: config.Layout, gateway: g},
+		totals:    config.Totals,
 		owned:     order.NewMap[statusKey, *ownedTask](statusKey.compare),
 		newTopics: order.NewMap[statusKey, topicID](statusKey.compare)}
 }
@@ -85,6 +91,15 @@ func (h *Herder) Run() error {
 	failures, warnAt := 0, h.gateway.Now().Add(warningDelay)
 	for err == nil {
 		err = h.step()
+		if err != nil {
+			h.nextRestoreCheck = time.Time{}
+		}
+		if errors.Is(err, gateway.ErrUnknownTopic) { // a write can be the first to notice a restore
+			err = cmp.Or(h.checkRestore(), err)
+		}
+		if concernsRestore(err) {
+			err = h.awaitRestore(err)
+		}
 		if errors.Is(err, gateway.ErrInstanceFenced) && h.mayReclaimID() {
 			h.group.member.Leave()
 			h.view.complete, err = false, h.newMember()
@@ -134,7 +149,16 @@ func (h *Herder) Close() {
 
 func (h *Herder) step() error {
 	unreachable := h.probe()
+	if unreachable == nil {
+		unreachable = h.checkRestore()
+	}
+	if concernsRestore(unreachable) {
+		return unreachable
+	}
 	if err := h.read(); err != nil {
+		return err
+	}
+	if err := h.checkHistory(); err != nil {
 		return err
 	}
 	if h.replaced() {
@@ -177,6 +201,7 @@ func (h *Herder) observe() {
 		return
 	}
 	s := h.totals
+	s.Tasks = nil
 	s.Member = len(h.group.members) > 0 && !h.group.cutOff
 	for _, o := range h.owned.Entries() {
 		s.Tasks = append(s.Tasks, o.status.Task)

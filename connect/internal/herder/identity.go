@@ -32,6 +32,9 @@ type identity struct {
 
 // identify creates the missing internal topics, and updates v.topicIDs.
 func (v *view) identify() error {
+	if _, err := v.describeRestores(); err != nil {
+		return err
+	}
 	if err := v.createTopics(v.gateway); err != nil {
 		return err
 	}
@@ -43,20 +46,47 @@ func (v *view) identify() error {
 	if _, err := v.gateway.ListOffsets(gateway.LogStartOffset, partitions); err != nil {
 		return err
 	}
-	topics, err := v.gateway.DescribeTopics(v.Topics())
+	report, err := v.describeRestores()
 	if err != nil {
 		return err
 	}
 	ids := map[string]topicID{}
-	for _, t := range topics {
-		if ids[t.Name] = t.ID; t.Partitions == 0 {
-			return fmt.Errorf("a broker does not know topic %q yet", t.Name)
-		}
+	for i, name := range v.Topics() {
+		ids[name] = report.Topics[i].ID
 	}
-	if known := v.topicIDs[v.ConfigTopic]; known != (topicID{}) && known != ids[v.ConfigTopic] {
-		return fmt.Errorf("topic %q %w", v.ConfigTopic, errConfigsLost)
+	if err := v.checkKnown(ids); err != nil {
+		return err
+	}
+	switch known := v.history.configs; {
+	case known != topicID{} && !v.history.precedes(report):
+		if known != ids[v.ConfigTopic] {
+			return fmt.Errorf("topic %q %w", v.ConfigTopic, errConfigsLost)
+		}
+	case known != topicID{} && v.reader != nil:
+		v.close()
+		return fmt.Errorf("topic %q was restored, and will be read again", v.ConfigTopic)
+	default:
+		v.history = history{configs: ids[v.ConfigTopic], generation: report.Generation}
+		v.rehearsal = report.Rehearsal && len(report.Topics[0].Ancestors) > 0
 	}
 	v.topicIDs = ids
+	return nil
+}
+
+// checkKnown fails if an ID is missing for another reason than a broker without topic IDs.
+func (v *view) checkKnown(ids map[string]topicID) error {
+	for _, name := range v.Topics() {
+		if ids[name] != (topicID{}) {
+			continue
+		}
+		topics, err := v.gateway.DescribeTopics([]string{name})
+		if err != nil {
+			return err
+		}
+		if topics[0].Partitions == 0 || topics[0].ID != ids[name] {
+			return fmt.Errorf("a broker does not know topic %q yet", name)
+		}
+	}
 	return nil
 }
 

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/statetopic"
 )
 
 // ErrForeign means that a group or topic belongs to other software or to another group.
@@ -39,6 +40,17 @@ func (l Layout) owner() string {
 
 // Topics returns the names of the internal topics.
 func (l Layout) Topics() []string { return []string{l.ConfigTopic, l.StatusTopic, l.OffsetTopic} }
+
+// KindOf returns what one of the internal topics holds.
+func (l Layout) KindOf(topic string) statetopic.Kind {
+	switch topic {
+	case l.ConfigTopic:
+		return statetopic.ConnectorConfigs
+	case l.StatusTopic:
+		return statetopic.ConnectorStatus
+	}
+	return statetopic.ConnectorOffsets
+}
 
 func (l Layout) configPartition() gateway.TopicPartition {
 	return gateway.TopicPartition{Topic: l.ConfigTopic}
@@ -84,6 +96,7 @@ func (l Layout) createTopics(admin gateway.Admin) error {
 		if t.Partitions == 0 {
 			missing = append(missing, gateway.TopicSpec{
 				Name: t.Name, Partitions: 1, ReplicationFactor: l.ReplicationFactor,
+				State: l.KindOf(t.Name),
 				Configs: []gateway.TopicConfig{{Name: "cleanup.policy", Value: "compact"},
 					{Name: "segment.bytes", Value: strconv.Itoa(segmentBytes)}}})
 		}

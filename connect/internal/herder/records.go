@@ -35,6 +35,8 @@ type connector struct {
 	Halts    []halt `json:"halts,omitempty"`
 	// OffsetTopic is where a source has stored its offsets since they were last altered.
 	OffsetTopic identity `json:"offsetTopic,omitzero"`
+	// ReleasedIn is the config topic of the rehearsal in which an operator has let the connector run.
+	ReleasedIn topicID `json:"releasedIn,omitzero"`
 
 	Version     int64 `json:"version"`     // the epoch that last replaced all tasks
 	TopicsEpoch int64 `json:"topicsEpoch"` // the epoch that last reset the active topics

@@ -82,6 +82,7 @@ func (s *Store) Put(
 		}
 		if created || !bytes.Equal(encode(spec), encode(c.Spec)) {
 			c.replaceTasks(spec, c.Target, epoch)
+			s.view.release(c, epoch)
 		}
 		result = s.view.describe(*c)
 		return nil
@@ -112,6 +113,9 @@ func (s *Store) SetState(name string, target control.State) error {
 			c.replaceTasks(c.Spec, target, epoch)
 		}
 		c.Target = target
+		if target == control.Running {
+			s.view.release(c, epoch)
+		}
 		return nil
 	}, nil)
 }
@@ -174,6 +178,9 @@ func (s *Store) AlterOffsets(name string, prepare func(Spec) ([]Write, error)) e
 	if len(stopped.Slots) > 0 {
 		return control.Errorf(control.ErrInvalid, "Connectors must be in the STOPPED state before "+
 			"their offsets can be modified. Stop connector %s first.", name)
+	}
+	if !stopped.Source && s.view.isHeld(stopped) { // a sink may store offsets in its target
+		return control.Errorf(control.ErrInvalid, "%s", heldCause(name))
 	}
 	if err := s.retry(func() error { return s.view.fence(stopped) }); err != nil {
 		return err

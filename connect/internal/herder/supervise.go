@@ -98,7 +98,7 @@ func (h *Herder) own(key statusKey) *ownedTask {
 
 func (h *Herder) supervise(o *ownedTask) {
 	c, now := h.view.connector(o.key.Connector), h.gateway.Now()
-	cause, halted := c.haltOf(o.key.Task)
+	cause, halted := h.view.haltOf(c, o.key.Task)
 	switch r := o.run; {
 	case o.revoked || h.group.cutOff:
 		r.requestStop()

@@ -2,6 +2,8 @@ package herder
 
 import (
 	"errors"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -102,6 +104,12 @@ func (t *Task) UseTopic(topic gateway.Topic) {
 func (t *Task) TopicID(name string) (id [16]byte) {
 	t.locked(func() { id = t.topicIDs[name] })
 	return id
+}
+
+// Topics returns the sorted names of the topics that TopicID knows.
+func (t *Task) Topics() (names []string) {
+	t.locked(func() { names = slices.Sorted(maps.Keys(t.topicIDs)) })
+	return names
 }
 
 // Exit reports the end of the run. The error is published, so it must contain no secrets.

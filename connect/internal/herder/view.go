@@ -27,6 +27,9 @@ type view struct {
 	gateway  gateway.Gateway
 	reader   gateway.Reader     // nil until the first catchUp
 	topicIDs map[string]topicID // of the internal topics
+	history  history
+	// rehearsal is set if the connectors were copied from a cluster that may still run them.
+	rehearsal bool
 
 	connectors *order.Map[string, connector]
 	statuses   *order.Map[statusKey, status]
@@ -241,7 +244,7 @@ func (v *view) describe(c connector) control.Connector {
 		if !found || s.MemberID != slot.ID {
 			s.Task = control.Task{State: control.Unassigned, Worker: slot.Worker}
 		}
-		if cause, halted := c.haltOf(i); halted {
+		if cause, halted := v.haltOf(c, i); halted {
 			showHalt(&s.Task, cause)
 		}
 		d.Tasks = append(d.Tasks, s.Task)

@@ -43,6 +43,10 @@ func (s *Snapshot) addNote(at location, r gateway.Record) {
 		s.custody.recorded = json.Unmarshal(r.Value, &s.custody.Place) == nil
 	case location{0, string(noteKey(destinationField, s.connector))}:
 		_ = json.Unmarshal(r.Value, &s.destination) // a malformed one counts as unknown
+	case location{0, string(noteKey(deploymentField, s.connector))}:
+		_ = json.Unmarshal(r.Value, &s.deployment) // likewise
+	default:
+		s.addLedgerNote(at, r)
 	}
 }
 

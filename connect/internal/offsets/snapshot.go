@@ -16,10 +16,13 @@ import (
 // Snapshot is the immutable set of one connector's offsets.
 type Snapshot struct {
 	topic, connector string
+	topicID          [16]byte
 	partitions       int32
 	entries          map[string]entry // keyed by the result of encodeKey
 	custody          custody
 	destination      destination
+	deployment       Deployment // of the group whose name is connector
+	ledger           map[string][]byte
 }
 
 // location is the partition and exact key of a stored offset. Another writer may have encoded the
@@ -33,6 +36,7 @@ type location struct {
 type entry struct {
 	location
 	source    connect.SourceOffset
+	stored    Stored
 	timestamp int64
 	err       error // the value is malformed
 }
@@ -87,7 +91,7 @@ func read(g gateway.Gateway, topic, connector string, timeout time.Duration, fin
 		return nil, err
 	}
 	s := &Snapshot{topic: topic, connector: connector, partitions: described[0].Partitions,
-		entries: map[string]entry{}}
+		topicID: described[0].ID, entries: map[string]entry{}, ledger: map[string][]byte{}}
 	if s.partitions == 0 {
 		return nil, fmt.Errorf("offset topic %s does not exist; a worker creates it at startup", topic)
 	}
@@ -100,7 +104,7 @@ func read(g gateway.Gateway, topic, connector string, timeout time.Duration, fin
 		if at := (location{partition, string(r.Key)}); r.Value == nil {
 			delete(latest, at)
 		} else {
-			latest[at] = gateway.Record{Value: bytes.Clone(r.Value), Timestamp: r.Timestamp}
+			latest[at] = r.Clone()
 		}
 	})
 	if err != nil {
@@ -171,7 +175,7 @@ func (s *Snapshot) add(at location, r gateway.Record) {
 		s.addNote(at, r)
 		return
 	}
-	e := entry{location: at, timestamp: r.Timestamp}
+	e := entry{location: at, stored: storedOf(at, r), timestamp: r.Timestamp}
 	e.source.Partition = partition
 	e.source.Offset, e.err = decodeObject(r.Value)
 	key, _ := encodeKey(s.connector, partition) // decoded JSON always encodes

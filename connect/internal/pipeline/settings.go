@@ -38,7 +38,12 @@ var commonSettings = []connect.Setting{
 		Doc: "The maximum bytes of a record batch, up to 64 MiB. Match the topics' max.message.bytes."},
 	{Name: "producer.override.compression.type", Default: "none",
 		Values: []string{"none", "gzip", "snappy", "lz4", "zstd"}, Doc: "The codec of record batches."},
+	{Name: RehearsalSetting, Type: connect.Boolean, Default: "false",
+		Doc: "Let connect run continue a restored connector in the rehearsal of a restore."},
 }
+
+// RehearsalSetting releases a foreground run in a rehearsal.
+const RehearsalSetting = "run.in.rehearsal"
 
 var sourceSettings = []connect.Setting{
 	{Name: "exactly.once.support", Default: "requested", Values: []string{"requested", "required"},

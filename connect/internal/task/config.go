@@ -62,6 +62,8 @@ type Owner interface {
 	UseTopic(gateway.Topic)
 	// TopicID returns the ID that a topic had when the connector last used it, or zero.
 	TopicID(name string) [16]byte
+	// Topics returns the sorted names of the topics that TopicID knows.
+	Topics() []string
 
 	// FailPart lists a part as failed until RecoverPart.
 	FailPart(control.Part)

@@ -3,10 +3,10 @@ package task
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/internal/client/gateway"
 )
@@ -27,6 +27,12 @@ type sourceSession struct {
 	poller   *poller // belongs to the thread
 	producer gateway.Producer
 	routes   routes
+
+	// See source_restore.go.
+	ledger     *ledger.Ledger
+	start      []connect.SourceOffset
+	restored   []gateway.Topic
+	survivorAt time.Time
 
 	open       transaction
 	commitAt   time.Time
@@ -66,8 +72,13 @@ func (r *sourceRunner) run() error {
 	if err != nil {
 		return err
 	}
-	s := &sourceSession{sourceRunner: r, thread: r.NewThread(), poller: newPoller(r, stored),
-		producer: producer, routes: newRoutes(r.runner, len(stored.All()) > 0), began: began}
+	s := &sourceSession{sourceRunner: r, producer: producer, began: began,
+		routes: newRoutes(r.runner, len(stored.All()) > 0)}
+	if err := s.openLedger(stored); err != nil {
+		return s.isolate(err)
+	}
+	s.thread = r.NewThread()
+	s.poller = newPoller(r, stored, s.start)
 	defer r.stopThread(s.thread,
 		func(ctx context.Context) error { return s.poller.close(ctx, s.unreported) })
 	err = r.call(s.thread, "opening the source", s.poller.open,
@@ -75,29 +86,27 @@ func (r *sourceRunner) run() error {
 	if err != nil {
 		return err
 	}
+	if err := s.beginLedger(); err != nil {
+		return err
+	}
 	r.Owner.Started()
 	r.suspended.resume()
 	s.opened = r.gateway.Now()
-	if err = s.loop(); errors.Is(err, errTopicChanged) {
+	err = s.loop()
+	if errors.Is(err, errTopicChanged) || errors.Is(err, ledger.ErrChanged) {
 		return nil
 	}
 	return s.isolate(err)
 }
 
-// readOffsets returns the committed offsets. It halts if their topic has been replaced, because the
-// source would silently start over.
+// readOffsets returns the committed offsets.
 func (r *sourceRunner) readOffsets() (*offsets.Snapshot, error) {
 	stored, err := offsets.ReadFinal(r.gateway, r.OffsetTopic, r.Task.Connector, r.SessionTimeout)
 	if err != nil {
 		return nil, err
 	}
-	topics, err := r.gateway.DescribeTopics([]string{r.OffsetTopic})
-	if err != nil {
+	if err := r.checkOffsetTopic(); err != nil {
 		return nil, err
-	} else if differ(r.Owner.TopicID(r.OffsetTopic), topics[0].ID) {
-		return nil, connect.Halt(fmt.Errorf("topic %s was deleted, and with it the source's offsets, "+
-			"or offset.storage.topic has changed; undo such a change and restart the connector, or %s",
-			r.OffsetTopic, r.offsetsRemedy()))
 	}
 	return stored, stored.Check()
 }
@@ -141,7 +150,7 @@ func (s *sourceSession) loop() error {
 		if s.expireTrials(); s.beginTrials() {
 			return nil
 		}
-		if err := s.routes.refresh(); err != nil {
+		if err := s.refresh(); err != nil {
 			return err
 		}
 	}
@@ -177,6 +186,12 @@ func (s *sourceSession) send(b *sourceBatch) error {
 		if err := s.routes.add(b.topics); err != nil {
 			return err
 		}
+		if err := s.admit(b.topics); err != nil {
+			return err
+		}
+	}
+	if err := s.dropSurvivors(b); err != nil {
+		return err
 	}
 	for _, rejected := range b.rejected {
 		s.logRejection(rejected)
@@ -209,17 +224,30 @@ func (s *sourceSession) throttle() {
 	}
 }
 
-// commit ends the transaction, if there is one. The source offsets are sent last, because an open
-// transaction in the offset topic delays other tasks, which read that topic when they start.
+// commit ends the transaction, if there is one.
 func (s *sourceSession) commit() error {
-	t := &s.open
-	if t.batches == 0 {
+	if s.open.batches == 0 {
 		return nil
 	}
+	if err := s.endTransaction(); err != nil {
+		return err
+	}
+	s.recovered()
+	return nil
+}
+
+// endTransaction sends the source offsets and commits. They are sent last, because an open
+// transaction in the offset topic delays other tasks, which read that topic when they start.
+func (s *sourceSession) endTransaction() error {
+	t := &s.open
 	began := s.gateway.Now()
-	for _, o := range t.offsets {
-		o.Timestamp = began.UnixMilli()
-		s.producer.Send(o.to, o.Record)
+	writes, err := s.closingWrites()
+	if err != nil {
+		return err
+	}
+	for _, w := range writes {
+		w.Record.Timestamp = began.UnixMilli()
+		s.producer.Send(w.Partition, w.Record)
 	}
 	result := s.producer.Commit(gateway.Generation{}, nil)
 	if result.Outcome != gateway.Committed {
@@ -227,7 +255,7 @@ func (s *sourceSession) commit() error {
 	}
 	s.unreported = append(s.unreported, t.commits(result)...)
 	s.Owner.Add(t.records, t.rejected)
-	s.recovered()
+	s.useRestored()
 	s.passTrials(t.tried)
 	now := s.gateway.Now()
 	s.commitAt = now.Add(commitGap(t.records+int64(t.batches), now.Sub(began)))

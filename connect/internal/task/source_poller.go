@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
 	"odradek/internal/client/gateway"
@@ -67,6 +68,7 @@ type poller struct {
 	blocked     map[string]error       // see sourceRunner
 	untried     map[string]*suspension // the parts on trial that have had no record yet
 	stored      *offsets.Snapshot
+	start       []connect.SourceOffset
 	recordLimit int
 	pipeline    *pipeline.Pipeline
 	source      connect.Source
@@ -77,8 +79,8 @@ type poller struct {
 	topicIndex  map[string]int // each topic's index in the current sourceBatch.topics
 }
 
-func newPoller(r *sourceRunner, stored *offsets.Snapshot) *poller {
-	p := &poller{Config: &r.Config, task: r.health.newTask(), stored: stored,
+func newPoller(r *sourceRunner, stored *offsets.Snapshot, start []connect.SourceOffset) *poller {
+	p := &poller{Config: &r.Config, task: r.health.newTask(), stored: stored, start: start,
 		blocked: maps.Clone(r.blocked), untried: maps.Clone(r.trials),
 		recordLimit: r.Spec.Common.Int(recordLimitSetting), topicIndex: map[string]int{}}
 	p.task.Suspended = r.suspendedParts()
@@ -87,7 +89,7 @@ func newPoller(r *sourceRunner, stored *offsets.Snapshot) *poller {
 
 func (p *poller) open(ctx context.Context) (err error) {
 	task := p.task
-	task.Offsets, task.Reroutes, task.IsOutbox = p.stored.All(), p.Spec.Reroutes(), p.Spec.IsOutbox
+	task.Offsets, task.Reroutes, task.IsOutbox = p.start, p.Spec.Reroutes(), p.Spec.IsOutbox
 	if p.pipeline, err = p.openPipeline(); err != nil {
 		return err
 	}
@@ -148,6 +150,7 @@ func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBa
 		return err
 	}
 	for i := range b.topics {
+		b.topics[i].written.Last = ledger.DigestOf(b.records[b.topics[i].last].Record)
 		largest := &b.topics[i].largest
 		largest.position, largest.part = position(batch, largest.index), part(batch, largest.index)
 	}
@@ -256,6 +259,8 @@ func (p *poller) useTopic(b *sourceBatch, to gateway.TopicPartition, size, index
 		p.topicIndex[to.Topic], b.topics = i, append(b.topics, topicUse{name: to.Topic, partitionsMin: 1})
 	}
 	t := &b.topics[i]
+	t.written.Records++
+	t.last = len(b.records)
 	if t.partitionsMin = max(t.partitionsMin, to.Partition+1); size > t.largest.size {
 		t.largest.size, t.largest.index = size, index
 	}

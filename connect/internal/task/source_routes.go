@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/connect/internal/ledger"
 	"odradek/internal/client/gateway"
 )
 
@@ -25,6 +26,8 @@ var errTopicChanged = errors.New("a topic was recreated or has new partitions")
 type topicUse struct {
 	name          string
 	partitionsMin int32
+	written       ledger.Written
+	last          int // the index of its last record in sourceBatch.records
 	largest       largestRecord
 }
 
@@ -65,12 +68,26 @@ func (r *routes) add(topics []topicUse) error {
 		} else if known > 0 {
 			return errTopicChanged
 		}
-		if r.topics[t.name] = topic; r.continues {
-			r.reportRecreated(topic, "it lacks the connector's earlier records; to write them again, "+
-				"reset the connector's offsets")
+		if err := r.checkReplaced(topic); err != nil {
+			return err
 		}
+		r.topics[t.name] = topic
 	}
 	return nil
+}
+
+// checkReplaced reports a loss if a topic has another ID than before, and was not restored.
+func (r *routes) checkReplaced(topic gateway.Topic) error {
+	known := r.Owner.TopicID(topic.Name)
+	if !r.continues || !differ(known, topic.ID) {
+		return nil
+	}
+	report, err := r.gateway.DescribeAncestry([]string{topic.Name})
+	if err == nil && !report.Topics[0].Continues(known) {
+		r.reportRecreated(topic, "it lacks the connector's earlier records; to write them again, "+
+			"reset the connector's offsets")
+	}
+	return err
 }
 
 func (r *routes) topicSpec(name string) gateway.TopicSpec {
@@ -85,9 +102,6 @@ func (r *routes) topicSpec(name string) gateway.TopicSpec {
 }
 
 func (r *routes) refresh() error {
-	if r.gateway.Now().Sub(r.refreshed) < routeRefreshInterval {
-		return nil
-	}
 	// Ignore an error: the cached counts remain in use until the next refresh.
 	topics, _ := r.gateway.DescribeTopics(slices.Sorted(maps.Keys(r.topics)))
 	r.refreshed = r.gateway.Now()

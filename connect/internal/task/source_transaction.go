@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/ledger"
 	"odradek/internal/client/gateway"
 )
 
@@ -18,6 +19,7 @@ type transaction struct {
 	batches                   int
 	polled, records, rejected int64
 	topics                    map[string]topicUse
+	written                   map[string]ledger.Written
 	tried                     []string // see sourceBatch.tried
 
 	offsets     []sourceRecord // the latest offset of each source partition
@@ -42,12 +44,16 @@ func (t *transaction) full() bool {
 func (t *transaction) add(b *sourceBatch) {
 	if t.batches++; t.batches == 1 {
 		t.offsetIndex, t.topics = map[string]int{}, map[string]topicUse{}
+		t.written = map[string]ledger.Written{}
 	}
 	t.polled += int64(b.polled)
 	t.records += int64(len(b.records))
 	t.rejected += int64(len(b.rejected))
 	t.tried = append(t.tried, b.tried...)
 	for _, topic := range b.topics {
+		written := t.written[topic.name]
+		written.Add(topic.written)
+		t.written[topic.name] = written
 		if topic.largest.size > t.topics[topic.name].largest.size {
 			t.topics[topic.name] = topic
 		}
