@@ -21,8 +21,9 @@ func (s *source) reportAbsent(ctx context.Context, problems map[string]error) er
 			}
 		}
 	}
-	for topic := range s.names.otherWorkers {
-		if s.source.Topics.Has(topic) && s.names.include.match(topic) && !s.names.exclude.match(topic) &&
+	for topic := range s.source.Topics {
+		holdsState := s.names.otherWorkers[topic] || s.names.targetState[topic] != ""
+		if holdsState && s.names.include.match(topic) && !s.names.exclude.match(topic) &&
 			owns(s.task, topic, 0) {
 			reasons[topic] = s.names.rejects(topic)
 		}

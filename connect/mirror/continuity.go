@@ -26,9 +26,9 @@ type divergence string
 
 func (d divergence) Error() string { return string(d) }
 
-// sourceWitness identifies the history of a source log by the record before the offset Next. A
-// restored log keeps its topic ID and reuses leader epochs, so those cannot. The zero value matches
-// every log.
+// sourceWitness identifies the history of a source log by the record before the offset Next. A log
+// that is restored from a disk backup keeps its topic ID and reuses leader epochs, so those cannot.
+// The zero value matches every log.
 type sourceWitness struct {
 	Next     int64
 	Checksum uint32
@@ -82,6 +82,13 @@ func (w targetWitness) check(ctx context.Context, log *cluster.Log) error {
 		return targetLoss(w.Next)
 	}
 	return readError("target", err)
+}
+
+// contradicts reports whether the offset of the next copy shows that the log has lost its end. A
+// partition that is recovered from a bucket skips at least recoveryLeap offsets.
+func (w targetWitness) contradicts(offset int64) bool {
+	const recoveryLeap = 1 << 29
+	return offset < w.Next || (w.Next > 0 && offset-w.Next > recoveryLeap)
 }
 
 // lookupTarget is Lookup. Without the permission to read, it checks only the length of the log.
@@ -140,9 +147,9 @@ func changed(stored, current string) bool {
 func (s *source) checkIDs(p *partition) error {
 	var cause string
 	switch source, target := s.logs(p.TopicPartition); {
-	case changed(p.sourceID, idText(source.ID)):
+	case isUnrelated(p.sourceID, source):
 		cause = "the source topic was deleted and recreated"
-	case changed(p.targetID, idText(target.ID)):
+	case isUnrelated(p.targetID, target):
 		cause = "the target topic was recreated, or its name has changed"
 	case p.targetID != "" && !s.target.Topics.Has(target.Topic):
 		cause = "the target topic " + target.Topic + " was deleted, or is not authorized"

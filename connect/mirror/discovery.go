@@ -71,6 +71,9 @@ func (s *source) refresh(ctx context.Context) error {
 	if err := cmp.Or(s.listTopics(ctx), s.checkJavaStopped(ctx)); err != nil {
 		return err
 	}
+	if err := s.checkRunning(); err != nil {
+		return err
+	}
 	s.javaOffsets = sync.OnceValues(func() (nextOffsets, error) { return s.readJavaOffsets(ctx) })
 	s.addPartitions()
 	problems := map[string]error{}
@@ -182,7 +185,11 @@ func (s *source) prepareTopics(ctx context.Context) map[string]error {
 // growTarget creates a topic's mirror or adds partitions to it. Other tasks may do the same.
 func (s *source) growTarget(ctx context.Context, topic kadm.TopicDetail, existing int) error {
 	if existing == 0 {
-		return s.settings.createTarget(ctx, topic)
+		err := s.settings.createTarget(ctx, topic)
+		if err == nil {
+			s.established[topic.Topic] = true
+		}
+		return err
 	}
 	name := s.names.target(topic.Topic)
 	grown, err := s.target.Admin.UpdatePartitions(ctx, len(topic.Partitions), name)

@@ -21,6 +21,9 @@ type link struct {
 	task           *connect.Task
 	names          naming
 	source, target *cluster.Cluster
+	// established has the topics that have offsets, or whose mirror the task has created. It is nil
+	// in a connector that copies no records.
+	established map[string]bool
 }
 
 func openLink(ctx context.Context, task *connect.Task) (_ *link, err error) {
@@ -79,6 +82,11 @@ func (l *link) listTopics(ctx context.Context) error {
 		return fmt.Errorf("list the target cluster's topics: %w", err)
 	}
 	l.names.otherWorkers = l.otherWorkersTopics(ctx)
+	reasons, err := l.targetStateTopics(ctx)
+	if err != nil {
+		return err
+	}
+	l.names.targetState = reasons
 	return l.compareClusters()
 }
 

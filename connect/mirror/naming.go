@@ -48,6 +48,8 @@ type naming struct {
 	isWorkerTopic func(string) bool
 	// otherWorkers is the latest result of link.otherWorkersTopics.
 	otherWorkers map[string]bool
+	// targetState is the latest result of link.targetStateTopics.
+	targetState map[string]string
 }
 
 // keepsNames reports whether a config has identity naming. Before MirrorMaker had a policy for it,
@@ -117,6 +119,8 @@ func (n *naming) rejects(topic string) string {
 		return "it matches topics.exclude"
 	case n.otherWorkers[topic]:
 		return "it appears to store the state of Connect workers; to copy it, add its name to topics"
+	case n.targetState[topic] != "":
+		return n.targetState[topic]
 	case n.isCycle(topic):
 		return "its prefix shows that it came from the target cluster; to copy it back, use a " +
 			"connector with only this topic and another target.cluster.alias"

@@ -37,8 +37,10 @@ func newPlugin(name string, own []connect.Setting) connect.Plugin {
 		Name:     javaPackage + name + "Connector",
 		Aliases:  []string{name + "Connector", name},
 		Settings: settings,
-		Defaults: map[string]string{"key.converter": converter, "value.converter": converter},
-		Validate: func(c connect.Config) error { return validate(c, settings) },
-		Tasks:    func(_ connect.Config, limit int) int { return limit },
+		// Checkpoints and heartbeats replace their predecessors, so a restore loses nothing of them.
+		ChecksOutput: true,
+		Defaults:     map[string]string{"key.converter": converter, "value.converter": converter},
+		Validate:     func(c connect.Config) error { return validate(c, settings) },
+		Tasks:        func(_ connect.Config, limit int) int { return limit },
 	}
 }

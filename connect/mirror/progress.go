@@ -96,7 +96,7 @@ func (g *progress) addRecords(s span, targets []int64) {
 	for first, end := 0, 1; first < s.count; first, end = end, end+1 {
 		if targets[first] == connect.NoOffset {
 			continue
-		} else if targets[first] < offsets.Target.Next {
+		} else if offsets.Target.contradicts(targets[first]) {
 			g.overwritten[s.partition] = true
 			return
 		}

@@ -104,7 +104,8 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 }
 
 func (s *source) loadOffsets() error {
-	known := map[string]bool{}
+	known, clusters := map[string]bool{}, map[string]bool{}
+	s.established = map[string]bool{}
 	for _, o := range s.task.Offsets {
 		if o.Partition["cluster"] != s.names.sourceAlias {
 			continue
@@ -113,12 +114,16 @@ func (s *source) loadOffsets() error {
 		if err != nil {
 			return connect.Halt(fmt.Errorf("stored offset of %v: %w", o.Partition, err))
 		}
-		if id, _ := o.Offset["cluster_id"].(string); p.own && changed(id, s.source.ID) {
-			return connect.Halt(fmt.Errorf("the offsets belong to the source cluster %s, not to %s; "+
-				"correct source.cluster.bootstrap.servers, or to copy the new cluster from the start, %s",
-				id, s.source.ID, offsetsCommand(s.task, "reset", "")))
+		id, _ := o.Offset["cluster_id"].(string)
+		if p.own && changed(id, s.source.ID) && !clusters[id] {
+			if err := s.checkSourceCluster(id); err != nil {
+				return err
+			}
+			clusters[id] = true
 		}
-		if p.Topic == heartbeatTopic && p.targetID == s.target.Topics[heartbeatTopic].ID.String() {
+		s.established[p.Topic] = true
+		if p.Topic == heartbeatTopic && p.targetID != "" && s.target.Topics.Has(heartbeatTopic) &&
+			!isUnrelated(p.targetID, s.target.Log(heartbeatTopic, 0)) {
 			s.names.prefixHeartbeats = false // version 0.3 has started this mirror without a prefix
 		}
 		if owns(s.task, p.Topic, p.Partition) {

@@ -50,6 +50,7 @@ func (s *source) start(ctx context.Context, partitions []*partition) {
 		}
 		p.position, p.consuming, p.fetched, p.err = starters[i].position, true, false, nil
 		p.checkedConnections, p.checkedAt = connections, time.Now()
+		s.established[p.Topic] = true
 		s.storePosition(p, starters[i].targetEnd)
 		if offsets[p.Topic] == nil {
 			offsets[p.Topic] = map[int32]kgo.Offset{}
@@ -66,6 +67,9 @@ func (t *starter) run(ctx context.Context) (err error) {
 	}
 	if t.targetStart, t.targetEnd, err = t.targetLog.Bounds(ctx); err != nil {
 		return readError("target", err)
+	}
+	if err := t.followRestores(ctx); err != nil {
+		return err
 	}
 	if t.next == connect.NoOffset {
 		if err := t.chooseOffset(); err != nil {
@@ -137,6 +141,9 @@ func (t *starter) checkTarget(ctx context.Context) error {
 	if _, diverged := errors.AsType[divergence](err); diverged && !t.own {
 		offsets.clear() // an operator has accepted the loss, and it is unknown which segments are valid
 		offsets.Target, err = targetWitness{}, nil
+	}
+	if err == nil && offsets.Target.contradicts(t.targetEnd) {
+		offsets.Target = targetWitness{} // the log has skipped offsets, but has lost no copy
 	}
 	return err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect/mirror/internal/cluster"
+	"odradek/internal/protocol/statetopic"
 )
 
 // topicSettings copies the settings that source topics override.
@@ -37,7 +38,9 @@ func newTopicSettings(l *link) topicSettings {
 func (t *topicSettings) copied(settings map[string]string) map[string]string {
 	values := map[string]string{}
 	for name, value := range settings {
-		if !strings.HasPrefix(name, timestampSettings) && !t.exclude.match(name) {
+		// Kafka rejects statetopic.Setting, and a copy is not the state of a service in the target.
+		local := name == statetopic.Setting || strings.HasPrefix(name, timestampSettings)
+		if !local && !t.exclude.match(name) {
 			values[name] = value
 		}
 	}

@@ -114,11 +114,12 @@ func (t *translator) translate(o kadm.Offset) (checkpoint, bool) {
 		return checkpoint{}, false
 	}
 	offset := t.forward.maps[m.id].downstream(o.At)
-	if reverse := t.reverse.maps[m.id.opposite()]; reverse != nil {
+	source, target := t.logs(m.TopicPartition)
+	if reverse := t.reverse.inherited(target, source); reverse.found {
 		// The target also has records that were produced there and mirrored to the source. The two logs
 		// interleave the records differently, so use the earlier of the two translations to skip no
 		// unread record.
-		offset = min(offset, reverse.upstream(o.At))
+		offset = min(offset, reverse.upstream(min(o.At, reverse.targetKept)), reverse.sourceKept)
 	}
 	// Clamp the offset to the target's log start offset. A lower one would make the consumer reset, by
 	// default to the end of the log.

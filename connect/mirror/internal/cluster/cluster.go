@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/ancestry"
 )
 
 const (
@@ -35,7 +37,10 @@ type Cluster struct {
 	Admin  *kadm.Client
 	// Topics is the result of the latest Refresh.
 	Topics kadm.TopicDetails
+	// Restored is set if the cluster has taken over the bucket of another.
+	Restored bool
 
+	ancestries  map[string]ancestry.Topic
 	brokers     kadm.BrokerDetails
 	connections atomic.Int64
 	timedOut    sync.Map // the time of each broker's latest timeout
@@ -86,6 +91,9 @@ func (c *Cluster) Refresh(ctx context.Context) error {
 		return err
 	} else if c.ID != "" && c.ID != metadata.Cluster {
 		return fmt.Errorf("the cluster ID has changed from %s to %s", c.ID, metadata.Cluster)
+	}
+	if err := c.refreshAncestry(ctx, metadata.Topics); err != nil {
+		return err
 	}
 	c.ID, c.brokers, c.Topics = metadata.Cluster, metadata.Brokers, metadata.Topics
 	return nil

@@ -17,6 +17,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/rawfetch"
+	"odradek/internal/protocol/ancestry"
 )
 
 const (
@@ -28,7 +29,7 @@ const (
 	earliest, latest = -2, -1
 )
 
-// ErrPastEnd means that a log ends before the requested offset.
+// ErrPastEnd means that a log ends before the requested offset, or did so after a recovery.
 var ErrPastEnd = errors.New("the offset is past the end of the log")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -45,7 +46,8 @@ type Log struct {
 	ID        kadm.TopicID
 	Partition int32
 
-	cluster *Cluster
+	cluster  *Cluster
+	ancestry ancestry.Topic
 	// window holds the records in [from, to), from the latest Lookup.
 	window   []*kgo.Record
 	from, to int64
@@ -53,7 +55,8 @@ type Log struct {
 
 // Log returns a partition of one of the Topics.
 func (c *Cluster) Log(topic string, partition int32) *Log {
-	return &Log{Topic: topic, ID: c.Topics[topic].ID, Partition: partition, cluster: c}
+	return &Log{Topic: topic, ID: c.Topics[topic].ID, Partition: partition, cluster: c,
+		ancestry: c.ancestries[topic]}
 }
 
 // Start returns the log start offset.
@@ -61,6 +64,18 @@ func (l *Log) Start(ctx context.Context) (int64, error) { return l.listOffset(ct
 
 // End returns the high watermark.
 func (l *Log) End(ctx context.Context) (int64, error) { return l.listOffset(ctx, latest) }
+
+// FirstAt returns an offset before which all records are older than millis.
+func (l *Log) FirstAt(ctx context.Context, millis int64) (int64, error) {
+	if millis < 0 {
+		return 0, nil
+	}
+	offset, err := l.listOffset(ctx, millis)
+	if err == nil && offset < 0 {
+		return l.End(ctx)
+	}
+	return offset, err
+}
 
 // Bounds returns Start and End.
 func (l *Log) Bounds(ctx context.Context) (start, end int64, err error) {
@@ -73,6 +88,9 @@ func (l *Log) Bounds(ctx context.Context) (start, end int64, err error) {
 // Lookup returns the record or transaction marker at an offset, even if it was aborted. It returns
 // nil if retention or compaction has removed it. Lookups in ascending order share fetches.
 func (l *Log) Lookup(ctx context.Context, offset int64) (*kgo.Record, error) {
+	if l.isLost(offset) {
+		return nil, ErrPastEnd
+	}
 	if offset < l.from || offset >= l.to {
 		if err := l.moveWindow(ctx, offset); err != nil {
 			return nil, err
@@ -144,14 +162,26 @@ func (l *Log) Scan(ctx context.Context, from int64, visit func(*kgo.Record)) err
 	if err != nil {
 		return err
 	}
-	for from = max(from, start); from < end; {
+	return l.ScanRange(ctx, max(from, start), end, func(r *kgo.Record) bool {
+		visit(r)
+		return true
+	})
+}
+
+// ScanRange is like Scan for the offsets [from, to) of the log, and ends if visit returns false.
+func (l *Log) ScanRange(ctx context.Context, from, to int64, visit func(*kgo.Record) bool) error {
+	for from < to {
 		fetched, next, err := l.fetch(ctx, from, scanBytes, true)
 		if err != nil {
 			return err
 		} else if next <= from {
 			return fmt.Errorf("an open transaction at offset %d: %w", from, kerr.UnstableOffsetCommit)
 		}
-		fetched.EachRecord(visit)
+		for _, r := range fetched.Records {
+			if r.Offset >= to || !visit(r) {
+				return nil
+			}
+		}
 		from = next
 	}
 	return nil

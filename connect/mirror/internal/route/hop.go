@@ -23,12 +23,13 @@ const (
 	hopBytesMax   = hopFixedBytes + binary.MaxVarintLen64
 )
 
-// Tag identifies a partition. A recreated topic has new tags.
+// Tag identifies a partition. A recreated topic has new tags, and a restored one keeps them.
 type Tag uint32
 
 // TagOf returns the tag of a log. Brokers without topic IDs fall back on the names.
 func TagOf(clusterID string, l *cluster.Log) Tag {
-	identity := l.ID[:]
+	ids := l.IDs()
+	identity := ids[len(ids)-1][:]
 	if l.ID == (kadm.TopicID{}) {
 		identity = fmt.Appendf(nil, "%s/%s", clusterID, l.Topic)
 	}
@@ -61,6 +62,15 @@ func (s Stream) AppendHop(dst []byte, r *kgo.Record) []byte {
 	}
 	raw = binary.AppendUvarint(append(raw, uint8(len(r.Headers))), uint64(r.Offset))
 	return base64.RawURLEncoding.AppendEncode(dst, raw)
+}
+
+// MayHaveWritten reports whether the headers of r are those of a copy between the stream's logs.
+func (s Stream) MayHaveWritten(r *kgo.Record) bool {
+	p := (&Filter{Stream: s}).pathOf(r.Headers)
+	if p.hasLast {
+		return p.last.From == s.From && p.last.To == s.To
+	}
+	return p.origins > 0
 }
 
 func parseHop(text []byte) (hop, bool) {
