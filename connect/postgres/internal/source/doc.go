@@ -5,7 +5,8 @@
 //   - A position is a commit LSN and a count of that transaction's changes, so a transaction of any
 //     size can be split into batches. The LSNs of rows are neither unique nor ordered.
 //   - The slot is confirmed only up to a committed offset, which identifies the server's history. A
-//     slot that is missing or ahead, or another history, halts the task (origin.go).
+//     slot that is missing or ahead, or another history, halts the task (origin.go). An idle source
+//     confirms late, so that it can continue from a restored offset (confirm.go).
 //   - A table whose change cannot be sent keeps its own position, which also holds back the slot. A
 //     later stream starts there, and sends only that table until it has caught up (hold.go).
 //   - DDL is not in the stream, so a survey compares the catalog with each table's state,

@@ -200,7 +200,8 @@ func (h *harness) next() []connect.Record {
 	batch := h.poll()
 	if batch.Offsets != nil {
 		h.store(batch.Offsets)
-		suite.NoError(h, h.source.Committed(h.ctx, connect.Commit{Offsets: batch.Offsets}))
+		commit := connect.Commit{Offsets: batch.Offsets, Targets: make([]int64, len(batch.Records))}
+		suite.NoError(h, h.source.Committed(h.ctx, commit))
 	}
 	return batch.Records
 }

@@ -141,6 +141,7 @@ func (s *source) start(ctx context.Context, offset map[string]any) error {
 	if err := s.startStream(ctx, sender); err != nil {
 		return err
 	}
+	s.confirmed = s.earliest(true)
 	if s.position == s.returned { // still at the stored offset, which may not have been confirmed yet
 		s.confirm(s.earliest(true))
 		s.batch.Commit(s.position.lsn)

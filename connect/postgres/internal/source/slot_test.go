@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"odradek/internal/testing/suite"
 )
@@ -40,6 +41,9 @@ func TestQuietTablesDoNotRetainWAL(t *testing.T) {
 		"SELECT pg_current_wal_insert_lsn()")
 	for !h.slotHas("confirmed_flush_lsn >= '" + end + "'") {
 		h.equal(len(h.next()), 0)
+		for i := range h.source.confirmations.pending {
+			h.source.confirmations.pending[i].due = time.Now()
+		}
 	}
 	h.open() // would fail if the slot were ahead of the offset
 	h.expect()

@@ -59,6 +59,8 @@ type source struct {
 	urgent        bool      // the offset has changed in more than its position
 	// batches and commits count the batches that Poll has returned and the worker has committed.
 	batches, commits int64
+	confirmations    confirmations
+	confirmed        replication.LSN
 
 	healthy  bool              // no call has failed
 	faults   map[string]string // the reported cause of each failed part
@@ -69,6 +71,7 @@ type source struct {
 func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 	s.batch.Reset()
 	s.batchBytes, s.spans = 0, s.spans[:0]
+	s.confirmDue()
 	err := s.fill(ctx)
 	if ctx.Err() != nil {
 		return connect.Batch{}, ctx.Err()
@@ -128,18 +131,13 @@ func (s *source) Committed(ctx context.Context, commit connect.Commit) error {
 	if held, isHeld := commit.Offsets[0].Offset[heldField].(int64); isHeld {
 		committed.lsn = replication.LSN(held)
 	}
-	s.confirm(committed.lsn)
+	s.confirmations.add(committed.lsn, len(commit.Targets) == 0, time.Now())
+	s.confirmDue()
 	if s.commits++; s.adopting {
 		s.adopting, s.nextSurvey = false, time.Time{}
 	}
 	s.respond()
 	return nil
-}
-
-func (s *source) confirm(lsn replication.LSN) {
-	if s.confirms {
-		s.stream.Confirm(lsn)
-	}
 }
 
 // Close implements connect.Source.

@@ -107,6 +107,7 @@ func (s *source) handle(ctx context.Context, m *replication.Message) (err error)
 		}
 		if m.ReplyRequested { // return an offset now: a stopping server waits until all WAL is confirmed
 			s.nextHeartbeat = time.Time{}
+			s.confirmations.hurried = true
 		}
 	case replication.Begin:
 		s.transaction = transaction{commit: m.LSN, xid: m.XID, time: m.Time}
