@@ -135,3 +135,15 @@ func TestRemoteReadsContinueAfterSlowReadersHaveLeft(t *testing.T) {
 		t.Errorf("a new consumer waits for %v", result.longestWait)
 	}
 }
+
+func TestRemoteReadsOfSmallPartitionsTakeQuickTurns(t *testing.T) {
+	a := newArchive(t, archiveShape{scale: 16, shards: 2, partitions: 40, partitionBytes: 128 << 10})
+	a.blocksMax = 2
+	a.restart()
+	if result := a.replay(archiveReplay{}); result.took > 600*time.Millisecond {
+		t.Errorf("the replay takes %v", result.took)
+	}
+	a.restart()
+	result := a.replay(archiveReplay{pause: 2 * time.Second, responseBytes: 170 << 10})
+	a.expectDownloads("a replay whose responses omit a shard", result.bytes*6/5)
+}

@@ -58,6 +58,9 @@ func (leg *fetchLeg) reread(h *Handler) (cold bool) {
 			continue
 		}
 		hosted.SentTo(left.follower, -dropped)
+		if dropped > 0 && e.offset < hosted.Log.LocalStartOffset() {
+			h.tiering.Unread(hosted.Hosted, e.offset, dropped)
+		}
 		hosted.read(e, left, false)
 		cold = cold || e.outcome.cold
 		left.bytesLeft -= e.outcome.bytes()

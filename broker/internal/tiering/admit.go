@@ -30,7 +30,7 @@ const (
 	wakeInterval, presentTime = 500 * time.Millisecond, 1500 * time.Millisecond
 	// If the queue stands still for starveTime, a waiting reader may revoke claims within the cache's
 	// allowance, and after starveTimeMax beyond it.
-	starveTime, starveTimeMax = time.Second, 10 * time.Second
+	starveTime, starveTimeMax = 200 * time.Millisecond, 10 * time.Second
 	// Each download adds 1/allowanceDivisor of its size to the allowance.
 	allowanceDivisor = 16
 )
@@ -122,7 +122,7 @@ func (c *cache) countReaders(now kafka.Instant) {
 }
 
 // admitQueued starts downloads by priority and age, up to the first that has to wait.
-func (c *cache) admitQueued(now kafka.Instant) {
+func (c *cache) admitQueued(now kafka.Instant) (blocked bool) {
 	for p := blocking; p < dormant; p++ {
 		for i := 0; i < len(c.queue); {
 			if c.queue[i].priority(now) != p {
@@ -130,11 +130,12 @@ func (c *cache) admitQueued(now kafka.Instant) {
 				continue
 			}
 			if !c.admit(c.queue[i], p, now) {
-				return
+				return true
 			}
 			c.queue = slices.Delete(c.queue, i, i+1)
 		}
 	}
+	return false
 }
 
 // admit lets a block download, if the link and the cache have room.
@@ -175,23 +176,37 @@ func (c *cache) fits(b *block, p priority, now kafka.Instant) bool {
 // revokeClaim releases the block with the fewest unread bytes for one whose reader is starving, and
 // reports whether it did. Readers that have left would otherwise stop the others.
 func (c *cache) revokeClaim(waiting *block, now kafka.Instant) bool {
-	starved := now.Since(max(waiting.demandedSince, c.admittedAt))
+	seenAt := now
+	if waiting.awaited == 0 { // its fetch may have returned other records since
+		seenAt = waiting.demandedUntil.Plus(-presentTime)
+	}
+	starved := seenAt.Since(max(waiting.demandedSince, c.admittedAt))
 	if starved < starveTime || c.link.downloads > 0 {
 		return false
 	}
 	var cheapest *block
 	for _, b := range c.blocks {
-		inUse := b.loading || b.awaited > 0 || (b.unread() > 0 && now.Since(b.usedAt) < claimTime)
-		if !inUse && !b.isEvictable(now) && (cheapest == nil || b.unread() < cheapest.unread()) {
+		if c.mayRevoke(b, starved, now) && (cheapest == nil || b.unread() < cheapest.unread()) {
 			cheapest = b
 		}
 	}
-	if cheapest == nil || (cheapest.unread() > c.allowance && starved < starveTimeMax) {
+	if cheapest == nil {
 		return false
 	}
 	c.allowance = max(c.allowance-cheapest.unread(), 0)
 	cheapest.claimedUntil = 0
 	return true
+}
+
+func (c *cache) mayRevoke(b *block, starved time.Duration, now kafka.Instant) bool {
+	if b.loading || b.awaited > 0 || b.isEvictable(now) {
+		return false
+	}
+	idle := now.Since(b.usedAt)
+	if b.unread() <= c.allowance {
+		return idle >= starveTime
+	}
+	return starved >= starveTimeMax && idle >= claimTime
 }
 
 // evictFor makes room for a block that fits. It evicts finished blocks first, and then by age.

@@ -147,9 +147,9 @@ func (c *cache) tend(t *task.Task) {
 	sweepAt := t.Now().Plus(wakeInterval)
 	for len(c.blocks)+len(c.queue)+len(c.waiting) > 0 && !c.manager.Stopping {
 		c.countReaders(t.Now())
-		c.admitQueued(t.Now())
+		blocked := c.admitQueued(t.Now())
 		deadline := sweepAt
-		if len(c.queue) > 0 { // claims expire without a signal
+		if blocked { // claims expire without a signal
 			deadline = min(deadline, t.Now().Plus(rereadTime))
 		}
 		_ = c.changed.Wait(t, deadline, "changes of the remote cache") // either way, check again

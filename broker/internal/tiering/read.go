@@ -57,6 +57,14 @@ func (m *Manager) Read(h *partitions.Hosted, q Query) (Records, error) {
 	return r, err
 }
 
+// Unread keeps the records that Read has just returned for an offset, because they were not sent.
+func (m *Manager) Unread(h *partitions.Hosted, offset kafka.Offset, bytes int64) {
+	if b := m.of(h).find(offset); b != nil && b.reader != nil {
+		b.readTo = max(b.readTo-bytes, 0)
+		b.reader.claim(b)
+	}
+}
+
 // read is Read without claims and read-ahead, for a reader or nil. It also returns the block, if
 // there is one.
 func (p *partition) read(q Query, reader *reader) (*block, Records, error) {
@@ -85,7 +93,9 @@ func (p *partition) read(q Query, reader *reader) (*block, Records, error) {
 		return p.read(q, reader)
 	}
 	b.usedAt = now
-	b.readTo = int64(r.Position) + r.Length
+	if r.Length > 0 {
+		b.readTo = int64(r.Position) + r.Length
+	}
 	return b, r, nil
 }
 

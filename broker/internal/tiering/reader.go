@@ -22,9 +22,9 @@ const (
 	// sequentialClaimTime once it is sequential. After pauseMax it counts as a new reader.
 	claimTime, sequentialClaimTime = 5 * time.Second, 30 * time.Second
 	pauseMax                       = time.Hour
-	// rereadTime is the shortest claim on a block that has been read to its end. A fetch that exceeds
-	// its size reads it again, and so does a share group.
-	rereadTime = 100 * time.Millisecond
+	// rereadTime is the claim on a block that has been read to its end. It lasts until the fetch has
+	// found out whether the records fit into its response.
+	rereadTime = 20 * time.Millisecond
 )
 
 // reader is a series of reads in a partition, each of which starts within or right after the result
@@ -43,6 +43,8 @@ type reader struct {
 	consumed int64
 	// outran is the value of consumed when the reader last waited for the store, or 0 if it is slow.
 	outran int64
+	// rereads is set if the reader has used only part of a result, as a share group does.
+	rereads bool
 	// countedIn is the last round of the cache that has counted the reader.
 	countedIn int64
 }
@@ -80,6 +82,7 @@ func (r *reader) advance(offset kafka.Offset) {
 		r.partition.manager.cache.changed.Notify()
 	}
 	passed := r.length * int64(offset-r.offset) / int64(r.next-r.offset)
+	r.rereads = r.rereads || offset < r.next
 	r.consumed += passed
 	r.length -= passed
 	r.offset = offset
@@ -97,7 +100,10 @@ func (r *reader) record(b *block, result *Records) {
 	}
 	if result.Length > 0 && result.NextOffset == b.end {
 		b.reader = r
-		b.claimedUntil = r.readAt.Plus(rereadTime + 2*r.pause)
+		b.claimedUntil = r.readAt.Plus(rereadTime)
+		if r.rereads {
+			b.claimedUntil = b.claimedUntil.Plus(2 * r.pause)
+		}
 	} else {
 		r.claim(b)
 	}
