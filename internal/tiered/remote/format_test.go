@@ -64,9 +64,11 @@ func TestFormatIsWrittenUnchanged(t *testing.T) {
 }
 
 // frozenWorld returns a store with the objects of formatFile.
-func frozenWorld(t tester) *world {
+func frozenWorld(t tester) *world { return loadWorld(t, formatFile) }
+
+func loadWorld(t tester, file string) *world {
 	w := newWorld(t)
-	text, err := os.ReadFile(formatFile)
+	text, err := os.ReadFile(file)
 	suite.NoError(w, err)
 	for line := range bytes.Lines(text) {
 		key, data, _ := bytes.Cut(line, []byte(" "))
