@@ -110,6 +110,9 @@ func (m *Manager) metadataCommitted(b batch.Batch) {
 	}
 	l.logChanges(before, changes)
 	if l.publishing && l.image != before {
+		if replacesTopic(changes, l.image) {
+			changes = l.publishDeletions(changes, before.Provenance().LastOffset)
+		}
 		l.publish(changes)
 	}
 	l.advanced.Broadcast()
@@ -157,6 +160,31 @@ func (l *metadataLoader) start() {
 func (l *metadataLoader) publish(changes image.Changes) {
 	l.publisher.publish(ImageUpdate{Image: l.image, Changes: changes,
 		upTo: l.image.Provenance().LastOffset})
+}
+
+// publishDeletions publishes the deleted topics in an update of their own, so that a recreated
+// topic's name is free when the shards create it; see publisher. It returns the other changes.
+func (l *metadataLoader) publishDeletions(changes image.Changes, upTo kafka.Offset) image.Changes {
+	var deleted, others []image.TopicChange
+	for _, change := range changes.Topics {
+		if change.New == nil {
+			deleted = append(deleted, change)
+		} else {
+			others = append(others, change)
+		}
+	}
+	update := ImageUpdate{Image: l.image, Changes: image.Changes{Topics: deleted}, upTo: upTo}
+	l.publisher.publish(update)
+	changes.Topics = others
+	return changes
+}
+
+// replacesTopic reports whether changes delete a topic and create another with its name, as those
+// of a restore can.
+func replacesTopic(changes image.Changes, next *image.Image) bool {
+	return slices.ContainsFunc(changes.Topics, func(c image.TopicChange) bool {
+		return c.New == nil && next.Topic(c.Old.Name) != nil
+	})
 }
 
 // appliedBy records a shard's progress.

@@ -3,7 +3,6 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
@@ -180,14 +179,7 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	l.image, l.delta = loaded, loaded.Begin()
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
-		// Publish the deleted topics in a separate, earlier update, so that a recreated topic's name is
-		// free when the shards create it. See publisher.
-		removed := image.Changes{Topics: slices.Clone(changes.Topics)}
-		remains := func(c image.TopicChange) bool { return c.New != nil }
-		removed.Topics = slices.DeleteFunc(removed.Topics, remains)
-		changes.Topics = slices.DeleteFunc(changes.Topics,
-			func(c image.TopicChange) bool { return !remains(c) })
-		l.publisher.publish(ImageUpdate{Image: loaded, Changes: removed, upTo: before})
+		changes = l.publishDeletions(changes, before)
 		l.publish(changes)
 	}
 }

@@ -133,14 +133,16 @@ func testExistingMetadata(t *testing.T, store string) {
 	s.setQuota("bob", 2e6)
 	s.setDefault("message.max.bytes", "333333")
 	s.expectRejected(restore.Options{Passphrase: "wrong"}, "does not match")
-	plan := s.restore(restore.Options{})
+	plan, err := s.plan(restore.Options{})
+	suite.NoError(s, err)
+	s.restore(restore.Options{})
 	s.expectText(plan.Warnings, "without the encryption key", "stays 333333")
 	s.expectText(plan.Effects(), "EMPTY: plain")
 	s.expectText(s.describe(),
 		"acls=2 ann=0 bob=1 quota=1000000 quota=2000000 12345678 22222222 333333")
 
 	// A later run adds the secrets, but not what has been deleted since.
-	_, err := s.admin.DeleteACLs(t.Context(), kadm.NewACLs().Clusters().Allow().AllowHosts().
+	_, err = s.admin.DeleteACLs(t.Context(), kadm.NewACLs().Clusters().Allow().AllowHosts().
 		Operations().ResourcePatternType(kadm.ACLPatternAny))
 	suite.NoError(s, err)
 	s.expectText(s.restore(restore.Options{Passphrase: passphrase}).Warnings, "user bob exists")

@@ -25,7 +25,7 @@ import (
 //
 //  1. seal it with max.message.bytes=0, and wait until every broker enforces that;
 //  2. read it again, to the end of each log;
-//  3. delete it and create the restored topic in one batch of the metadata.
+//  3. delete it and create the restored topic in one change of the metadata.
 
 const (
 	sealedBytesMax = "0"

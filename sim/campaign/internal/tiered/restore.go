@@ -102,6 +102,9 @@ func (c *restorer) loop(t *task.Task) {
 		c.claims = map[kafka.Partition]*claim{}
 		c.delete(t, c.topic.ID)
 		t.Sleep(c.draw.Tail(100 * time.Millisecond))
+		if c.draw.OneIn(2) {
+			c.createPlaceholder(t)
+		}
 		topic := c.restore(t)
 		if restored = topic != nil; restored {
 			c.Run.Sometimes(siteRestored, true)
@@ -137,8 +140,8 @@ func (c *restorer) restore(t *task.Task) *restore.Topic {
 			(state == remote.Purging || state == "") && c.Run.Shape.Tiering.GracePeriod < time.Minute {
 			return nil
 		}
-		// A delayed request may have created the topic again.
-		if other := c.Run.NewestImage().Topic(c.topic.Name); other != nil &&
+		// A placeholder cannot be replaced once a delayed record or marker has reached it.
+		if other := c.Run.NewestImage().Topic(c.topic.Name); other != nil && result.Done() &&
 			!remote.SharesDirectory(other.ID, c.topic.ID) {
 			c.delete(t, other.ID)
 		}

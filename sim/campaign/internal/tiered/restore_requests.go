@@ -62,6 +62,14 @@ func (c *restorer) create(t *task.Task, name string) {
 	}
 }
 
+// createPlaceholder makes one attempt to create an empty topic that the restore must replace.
+func (c *restorer) createPlaceholder(t *task.Task) {
+	one := kmsg.CreateTopicsRequestTopic{Topic: c.topic.Name, NumPartitions: 2,
+		ReplicationFactor: int16(min(3, c.Run.Shape.Nodes))}
+	c.Call(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: rpc.AdminTimeoutMillis,
+		Topics: []kmsg.CreateTopicsRequestTopic{one}})
+}
+
 // fill waits for an upload of each partition, and then writes what may or may not be uploaded:
 // plain records, and transactions that overlap and may stay open.
 func (c *restorer) fill(t *task.Task) {
