@@ -33,7 +33,10 @@ func AcceptedEnd(img *image.Image, id kafka.TopicPartition) kafka.Offset {
 // the bucket. Startup ignores it.
 func (d *Dir) isStandIn(img *image.Image, known *log.RecoveredLog) bool {
 	empty := known.Err == nil && known.LogEndOffset() == 0
-	byHand := known.Adopted() && !d.Recovered.FromKafka
+	// An interrupted creation looks the same, but is not assigned to another directory.
+	assigned := img.Partition(known.Partition).Directory(d.store.Node.NodeID)
+	elsewhere := (assigned.IsAssigned() && assigned != d.ID) || assigned == record.LostDirectory()
+	byHand := known.Adopted() && elsewhere && !d.Recovered.FromKafka
 	return empty && byHand && d.store.Uploads(img).Includes(known.Topic)
 }
 
