@@ -24,6 +24,7 @@ var (
 	ruleBootstrap  = rule{"O-Bootstrap", "All replicas have the same producer state."}
 	ruleBounded    = rule{"O-Bounded", "The cache, responses and requests stay within their limits."}
 	ruleRestore    = rule{"O-Restore", "A restore yields exactly the claimed manifests."}
+	ruleRepair     = rule{"O-Repair", "A lost object costs only its own records."}
 	ruleConverges  = rule{"OL-Converges", "Without faults, uploads and deletions catch up."}
 )
 
@@ -121,6 +122,9 @@ func (w *Workload) checkManifest(dir string, c simobjects.Change) {
 			w.checkSegment(c.Node, now, e, e.Base == checked)
 			checked = e.End
 		}
+	}
+	if checked < now.End {
+		clear(now.outcomes) // they are those of a repaired segment, which the next one does not follow
 	}
 	if end != now.End {
 		w.fail(ruleContiguous, c.Node, "%s ends at %d, but its segments at %d", c.Key, now.End, end)

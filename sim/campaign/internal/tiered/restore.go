@@ -114,6 +114,9 @@ func (c *restorer) loop(t *task.Task) {
 			c.end(t, &c.producers[i], false)
 		}
 	}
+	if restored {
+		c.loseObject(t)
+	}
 }
 
 // restore repeats the command until it succeeds. It returns nil if a purge has come first.

@@ -18,6 +18,7 @@ const (
 	siteRestored    = "campaign: a deleted topic is restored"
 	siteInterrupted = "campaign: a restore is interrupted"
 	siteMarkers     = "campaign: a restore ends a transaction"
+	siteDiscarded   = "campaign: a repair discards records"
 )
 
 const (
