@@ -78,7 +78,7 @@ func NewApp(t *Topology, config Config) (*App, error) {
 //
 // Run returns an error only if a retry cannot help: for example rejected credentials, missing
 // permissions, inputs that are not co-partitioned, an internal topic whose configs would lose data,
-// a deleted changelog, or a change that conflicts with the application's stored state
+// a deleted changelog, or a change or restore that conflicts with the application's stored state
 // ([ErrIncompatible]). After a [*RecordError], the records before the failed one have been
 // committed, unless the failure occurred in a coalesced update.
 func (a *App) Run(ctx context.Context) error {

@@ -90,22 +90,31 @@ func (l *Log) read(from, end int64) (latest *Manifest, err error) {
 // Append tries to make m the successor of Latest, and reports whether it has succeeded. If it has
 // not, it refreshes the log. After an error, the manifest may have been appended.
 func (l *Log) Append(m *Manifest) (won bool, err error) {
-	producer, err := l.Gateway.NewProducer(gateway.ProducerConfig{Timeout: writeTimeout})
+	now, next := l.Gateway.Now(), *m
+	next.Revision, next.Time = l.end, now.UnixMilli()
+	offset, err := l.write(next.encode(), now)
 	if err != nil {
 		return false, err
 	}
-	defer producer.Close()
-	now, next := l.Gateway.Now(), *m
-	next.Revision, next.Time = l.end, now.UnixMilli()
-	producer.Send(l.partition(), gateway.Record{Timestamp: next.Time, Value: next.encode(),
-		Key: fmt.Appendf(nil, "%d %s %d", next.Revision, l.Writer, now.UnixNano())})
-	result := producer.Commit(gateway.Generation{}, nil)
-	if result.Err != nil {
-		return false, fmt.Errorf("write to topic %q: %w", l.partition().Topic, result.Err)
-	}
-	if won = result.Ends[0].Offset == next.Revision+1; won {
+	if offset == next.Revision {
 		l.Latest, l.end = &next, next.Revision+1
 		return true, nil
 	}
 	return false, l.Refresh(l.ID)
+}
+
+// write appends a record with a unique key, and returns its offset.
+func (l *Log) write(value []byte, now time.Time) (offset int64, err error) {
+	producer, err := l.Gateway.NewProducer(gateway.ProducerConfig{Timeout: writeTimeout})
+	if err != nil {
+		return 0, err
+	}
+	defer producer.Close()
+	producer.Send(l.partition(), gateway.Record{Timestamp: now.UnixMilli(), Value: value,
+		Key: fmt.Appendf(nil, "%d %s %d", l.end, l.Writer, now.UnixNano())})
+	result := producer.Commit(gateway.Generation{}, nil)
+	if result.Err != nil {
+		return 0, fmt.Errorf("write to topic %q: %w", l.partition().Topic, result.Err)
+	}
+	return result.Ends[0].Offset - 1, nil
 }

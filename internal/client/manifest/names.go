@@ -3,13 +3,15 @@ package manifest
 import (
 	"regexp"
 	"strings"
+
+	"odradek/internal/protocol/statetopic"
 )
 
 // The suffixes of an application's internal topics.
 const (
-	changelogSuffix   = "-changelog"
-	repartitionSuffix = "-repartition"
-	logSuffix         = "-streams-manifest"
+	changelogSuffix   = statetopic.ChangelogSuffix
+	repartitionSuffix = statetopic.RepartitionSuffix
+	logSuffix         = statetopic.ManifestSuffix
 )
 
 // ChangelogTopic returns the name of a store's changelog.

@@ -12,17 +12,23 @@ import (
 //
 //	| CRC-32 of a name: 32 | CRC-32 of a topic ID: 32 | value: 64 |
 //
-// Readers ignore entries with names that they do not know. There are three kinds:
+// Readers ignore entries with names that they do not know. There are four kinds:
 //
 //	a changelog's name   its ID       its end offset
-//	inputEntry           the input's  0
+//	inputEntry           the input's  the offset, which a restore may lower; 0 in version 0.4
 //	deploymentEntry      the Log's    deployment: 32 | CRC-32 of the subtopology's hash: 32
+//	factsEntry           zero         the length of the facts, which follow as the rest of the stamp
 const (
 	stampSeparator  = ";changelogs:"
 	entryBytes      = 16
 	inputEntry      = "(input)" // not a valid topic name
 	deploymentEntry = "(deployment)"
+	factsEntry      = "(facts)"
 )
+
+// StampedEndsMax keeps the offset metadata within a broker's default limit of 4,096 bytes. Further
+// stores are restored up to their changelogs' high watermarks.
+const StampedEndsMax = 188
 
 // Stamp is the part of a committed offset's metadata that identifies the topics and the topology
 // that the offset belongs to. Offsets that a tool has set have an empty stamp.
@@ -57,8 +63,16 @@ func (s Stamp) End(changelog string, id ID) (end int64, sameID bool) {
 	return int64(value), sameID || !found
 }
 
-// WithInput adds the ID of the offset's own topic.
-func (s Stamp) WithInput(id ID) Stamp { return s.with(inputEntry, id, 0) }
+// WithInput adds the offset itself and the ID of its topic.
+func (s Stamp) WithInput(id ID, offset int64) Stamp {
+	return s.with(inputEntry, id, uint64(offset))
+}
+
+// Position returns the offset that the task committed, or 0 if the stamp lacks it.
+func (s Stamp) Position() int64 {
+	value, _, _ := s.entry(inputEntry, ID{})
+	return int64(value)
+}
 
 // Input reports whether the stamp names its topic, and whether that has another ID than id.
 func (s Stamp) Input(id ID) (found, recreated bool) {
@@ -79,6 +93,26 @@ func (s Stamp) Deployment(log ID, hash string) (deployment int64, otherHash bool
 		return -1, false
 	}
 	return int64(value >> 32), uint32(value) != checksum([]byte(hash))
+}
+
+// IsOf reports whether a subtopology with this hash wrote the stamp, under any log.
+func (s Stamp) IsOf(hash string) bool {
+	value, found, _ := s.entry(deploymentEntry, ID{})
+	return found && uint32(value) == checksum([]byte(hash))
+}
+
+// WithFacts completes a stamp with what the task needs to know after a restore.
+func (s Stamp) WithFacts(facts []byte) Stamp {
+	return append(s.with(factsEntry, ID{}, uint64(len(facts))), facts...)
+}
+
+// Facts returns the argument of WithFacts, or nothing.
+func (s Stamp) Facts() []byte {
+	length, _, _ := s.entry(factsEntry, ID{})
+	if length > uint64(len(s)) {
+		return nil
+	}
+	return s[len(s)-int(length):]
 }
 
 func (s Stamp) with(name string, id ID, value uint64) Stamp {

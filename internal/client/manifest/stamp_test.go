@@ -7,12 +7,16 @@ func FuzzStamp(f *testing.F) {
 	f.Add("task"+stampSeparator+"AAAA", int64(0), uint32(0))
 	f.Fuzz(func(t *testing.T, metadata string, end int64, deployment uint32) {
 		own, foreign := CutStamp(metadata)
+		foreign.Facts()
 		foreign.End("changelog", ID{1}) // must not panic
-		stamp := Stamp{}.WithEnd("changelog", ID{1}, end).WithInput(ID{2}).
-			WithDeployment(ID{3}, int64(deployment), "hash")
+		stamp := Stamp{}.WithEnd("changelog", ID{1}, end).WithInput(ID{2}, end).
+			WithDeployment(ID{3}, int64(deployment), "hash").WithFacts([]byte(metadata))
 		rest, got := CutStamp(own + stamp.String())
 		if rest != own {
 			t.Errorf("the task's metadata %q became %q", own, rest)
+		}
+		if got.Position() != end || string(got.Facts()) != metadata {
+			t.Errorf("the position is %d, and the facts are %q", got.Position(), got.Facts())
 		}
 		if gotEnd, sameID := got.End("changelog", ID{1}); gotEnd != end || !sameID {
 			t.Errorf("the end is %d, same ID %v", gotEnd, sameID)

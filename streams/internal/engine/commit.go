@@ -166,15 +166,17 @@ func (e *Engine) sendPending(tasks []*assigned) error {
 		// There is no transaction, so wait until the output is acknowledged before sending the changelog
 		// records. A changelog must not record that a timer fired or a window closed while its output can
 		// still be lost.
-		if result := e.txn.producer.Commit(e.group.generation, nil); result.Err != nil {
+		result := e.txn.producer.Commit(e.group.generation, nil)
+		if result.Err != nil {
 			return fmt.Errorf("write output: %w", result.Err)
+		}
+		for _, t := range tasks {
+			e.advanceFacts(t, result.Ends)
 		}
 	}
 	for _, t := range tasks {
-		for _, s := range t.stores {
-			if err := s.SendChanges(e.txn.producer.Send); err != nil {
-				return err
-			}
+		if err := e.sendChanges(t); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -93,6 +93,8 @@ func (e *Engine) Step() error {
 	switch err = e.explainRejection(err); {
 	case isFailure(err):
 		return err
+	case awaitsRestore(err):
+		err = e.withdraw(err)
 	case errors.Is(err, state.ErrCorrupt):
 		err = e.discardState(err)
 	case errors.Is(err, errTopicsChanged), errors.Is(err, gateway.ErrUnknownTopic):

@@ -40,6 +40,8 @@ type membership struct {
 	join   *join     // the join in progress, if any
 	joins  int
 	retry  backoff
+	// withdrawnAt is the value of joins when the member last left to wait for a restore.
+	withdrawnAt int
 
 	// These fields describe the last assignment.
 	assignedAt time.Time

@@ -8,6 +8,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
+	"odradek/streams/internal/recovery"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
@@ -41,6 +42,9 @@ type assigned struct {
 	unstamped bool             // one of the offsets lacks a current stamp
 	counted   task.Counters    // the part of runner's counters that is in the totals
 	used      time.Duration    // processing time, minus that of the task that has run least
+
+	facts  recovery.Facts // if active and prepared
+	routed bool           // it chooses output topics per record
 
 	retry    backoff
 	retryAt  time.Time

@@ -16,7 +16,7 @@ func (e *Engine) maintain() error {
 		e.maintenanceAt = e.gateway.Now().Add(e.config.MaintenanceInterval)
 	}
 	err := e.followManifest()
-	if gateway.Retriable(err) {
+	if gateway.Retriable(err) && !awaitsRestore(err) {
 		e.logger.warnLimited("cannot check the application's topics; retrying", "error", err)
 		return nil
 	}

@@ -44,6 +44,9 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 	if err := replica.LoadEnds(t.stores, stamps, d.manifest.Discarded); err != nil {
 		return err
 	}
+	if err := e.loadFacts(t, stamps); err != nil {
+		return err
+	}
 	starts, err := e.gateway.ListOffsets(gateway.LogStartOffset, inputs)
 	if err != nil {
 		return err
@@ -142,8 +145,14 @@ func (e *Engine) offsetsOf(t *assigned, ends []gateway.Offset) []gateway.Offset 
 	stamp := replica.StampEnds(t.stores, ends).
 		WithDeployment(e.deployment.log.ID, version.Revision, version.Subtopologies[t.sub.ID].Hash)
 	offsets := t.runner.Offsets()
-	for i := range offsets {
-		offsets[i].Metadata += stamp.WithInput(e.layout.IDs[offsets[i].Topic]).String()
+	e.advanceFacts(t, ends)
+	for i, o := range offsets {
+		own := stamp.WithInput(e.layout.IDs[o.Topic], o.Offset)
+		if i == 0 {
+			offsets[i].Metadata = t.facts.Stamp(o.Metadata, own)
+		} else {
+			offsets[i].Metadata += own.String()
+		}
 	}
 	return offsets
 }

@@ -107,7 +107,8 @@ func (e *Engine) enqueue(batch gateway.Batch) error {
 	case batch.Err != nil:
 		return batch.Err
 	default:
-		t.runner.Input(batch.Topic).Add(batch.Records, batch.Next)
+		records := t.facts.WithoutVoid(batch.TopicPartition, batch.Records)
+		t.runner.Input(batch.Topic).Add(records, batch.Next)
 	}
 	return nil
 }

@@ -1,12 +1,14 @@
 package engine
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"reflect"
 	"time"
 
 	"odradek/internal/client/manifest"
+	"odradek/streams/internal/recovery"
 	"odradek/streams/internal/topics"
 )
 
@@ -19,12 +21,15 @@ const (
 	settleDelayMin = 50 * time.Millisecond
 	// emptyWaitMax bounds the wait for the sessions of crashed members to expire.
 	emptyWaitMax = 2 * time.Minute
+	// repairTimeouts is how many transaction timeouts the repair after a restore may take.
+	repairTimeouts = 6
 )
 
 // deployment relates the engine to the application's manifest.
 type deployment struct {
 	log      manifest.Log
 	manifest *manifest.Manifest // the revision that the layout was checked against
+	logID    manifest.ID        // the topic of that revision
 	mode     topics.Mode
 	existing []string // see topics.Setup.Existing
 	// rollback is set if the instance was already superseded when it started. It deploys its topology
@@ -51,7 +56,9 @@ func (e *Engine) setup() topics.Setup {
 	return topics.Setup{Gateway: e.gateway, Graph: c.Graph, Logger: c.Logger,
 		DeadLetterTopic: c.Policy.DeadLetterTopic, ReplicationFactor: c.ReplicationFactor,
 		AtLeastOnce: c.AtLeastOnce, Log: &d.log, Mode: d.mode, Existing: &d.existing,
-		EmptyWait: min(c.SessionTimeout*3/2, emptyWaitMax)}
+		Known: d.manifest, KnownLog: d.logID,
+		RepairTimeout: min(repairTimeouts*c.TransactionTimeout, transactionTimeoutMax),
+		EmptyWait:     min(c.SessionTimeout*3/2, emptyWaitMax)}
 }
 
 // setUp prepares the topics while the engine has no layout.
@@ -67,6 +74,7 @@ func (e *Engine) setUp() error {
 			"subtopologies that are unchanged; it rolls the application back once that version has stopped")
 	}
 	d.mode, d.manifest, d.stale = topics.Follow, d.log.Latest, false
+	d.logID = d.log.ID
 	e.upstream = make([]upstreamCheck, len(e.config.Graph.Subtopologies))
 	e.maintenanceAt = now.Add(e.config.MaintenanceInterval)
 	return e.setLayout(set)
@@ -182,4 +190,25 @@ func (e *Engine) leaveGroup() error {
 	g.rejoin, g.valid, g.join = true, false, nil
 	g.member.Leave()
 	return e.newMember()
+}
+
+func awaitsRestore(err error) bool {
+	_, waits := errors.AsType[recovery.Wait](err)
+	return waits
+}
+
+// withdraw stops all tasks and leaves the group, whose members would block a restore.
+func (e *Engine) withdraw(cause error) error {
+	e.logger.warnLimited("waiting outside the group", "reason", cause)
+	e.abort()
+	if e.layout != nil {
+		if err := e.closeState(); err != nil {
+			return err
+		}
+	}
+	if e.group.joins == e.group.withdrawnAt {
+		return nil
+	}
+	e.group.withdrawnAt = e.group.joins
+	return e.leaveGroup()
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
 	"odradek/streams/state"
@@ -126,7 +127,11 @@ func (e *Engine) positions() map[TaskID]int64 {
 	positions := map[TaskID]int64{}
 	for _, s := range e.inventory() {
 		spec, sub := e.config.Graph.Store(s.Name)
-		if sub != nil && s.Checkpoint.TopicID == e.layout.IDs[spec.Changelog] {
+		if sub == nil {
+			continue
+		}
+		p := gateway.TopicPartition{Topic: spec.Changelog, Partition: s.Partition}
+		if e.layout.Holds(p, s.Checkpoint.TopicID, s.Checkpoint.Offset) {
 			positions[TaskID{sub.ID, s.Partition}] += s.Checkpoint.Offset
 		}
 	}

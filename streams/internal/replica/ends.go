@@ -12,14 +12,10 @@ import (
 const ErrChangelogLost gateway.PermanentError = "run odradek streams reset to reprocess the " +
 	"input, or reset the group's offsets to continue without that state"
 
-// stampedEndsMax keeps the offset metadata within a broker's default limit of 4,096 bytes. Further
-// stores are restored up to their changelogs' high watermarks.
-const stampedEndsMax = 188
-
 // StampEnds returns a stamp with the end offsets of the stores' changelogs, which a task commits
 // with its input offsets. The argument ends is the result of Producer.Flush.
 func StampEnds(stores []*Store, ends []gateway.Offset) (stamp manifest.Stamp) {
-	for _, s := range stores[:min(len(stores), stampedEndsMax)] {
+	for _, s := range stores[:min(len(stores), manifest.StampedEndsMax)] {
 		if l := s.logs[0]; l.end(ends) > 0 {
 			stamp = stamp.WithEnd(l.Topic, l.topicID, l.end(ends))
 		}

@@ -109,7 +109,7 @@ func (l *changelog) unusable(logStartOffset int64) string {
 	switch c := l.checkpoint; {
 	case c.Offset == 0:
 	case c.TopicID != l.topicID:
-		return "it belongs to another cluster or to a deleted topic"
+		return "it belongs to another cluster or to a deleted topic, or is ahead of a restored one"
 	case l.store.global != nil && l.store.global.respelled:
 		return "an earlier library version or key codec may have stored keys in another spelling"
 	case c.Offset < logStartOffset || c.Offset > l.target && !l.shortfall.suspected:

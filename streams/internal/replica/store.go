@@ -60,20 +60,24 @@ func Open(b state.Backend, at state.Location, spec *graph.Store, set *topics.Set
 		partitions = partitions[at.Partition:][:1]
 	}
 	s.Store = store.New(backend, store.Options{TTLMillis: spec.TTLMillis})
+	related := set.Continues(spec.Changelog, backend.Checkpoint().TopicID)
 	for _, p := range partitions {
 		l := &changelog{
 			TopicPartition: p, store: s, topicID: set.IDs[p.Topic], checkpoint: backend.Checkpoint()}
 		// If the files have another topic ID, they may not be in globalBackend's format, so do not read
 		// per-partition checkpoints from them. Restorer.Follow discards such files.
-		if spec.Global && l.checkpoint.TopicID == l.topicID {
+		if spec.Global && related {
 			if l.checkpoint, err = s.global.checkpointOf(p.Partition); err != nil {
 				return nil, DiskError(errors.Join(err, s.Clear(), s.Close()))
 			}
 		}
+		if set.Holds(p, l.checkpoint.TopicID, l.checkpoint.Offset) {
+			l.checkpoint.TopicID = l.topicID
+		}
 		l.overlap.pending = l.checkpoint.Offset > 0
 		s.logs = append(s.logs, l)
 	}
-	if spec.Global && backend.Checkpoint().TopicID == set.IDs[spec.Changelog] {
+	if spec.Global && related {
 		if err := s.global.checkSpelling(spec); err != nil {
 			return nil, DiskError(errors.Join(err, s.Clear(), s.Close()))
 		}

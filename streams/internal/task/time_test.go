@@ -124,7 +124,7 @@ func TestMetadataFitsTheBrokersLimit(t *testing.T) {
 		s := store.NewMemory(store.Options{TTLMillis: 1})
 		s.SetTime(100)
 		task.config.Store = func(*graph.Store) *store.Store { return s }
-		stamp := manifest.Stamp{}.WithInput(manifest.ID{}).WithDeployment(manifest.ID{}, 1, "")
+		stamp := manifest.Stamp{}.WithInput(manifest.ID{}, 0).WithDeployment(manifest.ID{}, 1, "")
 		for range stores {
 			sub := task.config.Graph.Subtopologies[0]
 			sub.Stores, stamp = append(sub.Stores, &graph.Store{}), stamp.WithEnd("", manifest.ID{}, 1)

@@ -21,6 +21,7 @@ type observation struct {
 	// suspicious is set if the previous round has found a conflict.
 	suspicious bool
 	err        error // the first error in a callback of Cluster
+	foreign    error // the first result of checkOrigin
 }
 
 // observe reads the manifest, then the topics and then the offsets. In that order, nothing that the
@@ -30,9 +31,12 @@ func (s Setup) observe(suspicious bool) (o *observation, err error) {
 		Application: s.Graph.Application, Topology: s.Graph.Describe(),
 		Declarations: s.Graph.Declarations}}
 	if o.last, err = s.readManifest(); err != nil {
-		return nil, err
+		return nil, s.explainUnreadable(err)
 	}
 	if o.set, err = s.describe(); err != nil {
+		return nil, err
+	}
+	if err := s.describeAncestry(o.set); err != nil {
 		return nil, err
 	}
 	if *s.Existing == nil {
@@ -40,6 +44,9 @@ func (s Setup) observe(suspicious bool) (o *observation, err error) {
 			func(name string) bool { return o.set.Partitions[name] == 0 })
 	}
 	if err := s.checkSources(o.set); err != nil {
+		return nil, err
+	}
+	if err := s.followRestore(o.set); err != nil {
 		return nil, err
 	}
 	if o.required, err = s.required(o.set, o.last); err != nil {
@@ -139,6 +146,9 @@ func (o *observation) peekOffsets(former []gateway.Topic) (err error) {
 	if err == nil && o.suspicious && !slices.ContainsFunc(o.offsets, exists) {
 		// The first transaction may have reached a changelog, but not yet the group's coordinator.
 		o.offsets, err = o.Gateway.FetchOffsets(o.Graph.Application, partitions)
+	}
+	for _, offset := range o.offsets {
+		o.foreign = cmp.Or(o.foreign, o.checkOrigin(offset))
 	}
 	o.offsets = slices.DeleteFunc(o.offsets, func(offset gateway.Offset) bool {
 		_, stamp := manifest.CutStamp(offset.Metadata)

@@ -6,6 +6,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
+	"odradek/internal/protocol/ancestry"
 	"odradek/streams/internal/graph"
 )
 
@@ -13,14 +14,30 @@ import (
 type Set struct {
 	Partitions graph.Partitions
 	IDs        map[string][16]byte
+	Ancestry   map[string]ancestry.Topic
 	Version    Version
 	Configs    Configs
 	names      []string // sorted
+	restored   bool     // a topic has ancestors
+	losses     int      // the number of ancestry.Loss in all topics
 }
 
 // All returns the partitions of a topic.
 func (s *Set) All(topic string) []gateway.TopicPartition {
 	return gateway.Topic{Name: topic, Partitions: s.Partitions[topic]}.All()
+}
+
+// Continues reports whether a topic has an ID, or was restored from the topic that had it.
+func (s *Set) Continues(topic string, id [16]byte) bool {
+	return s.IDs[topic] == id || s.Ancestry[topic].Continues(id)
+}
+
+// Holds reports whether a partition has the records that the topic with an ID had below an offset.
+func (s *Set) Holds(p gateway.TopicPartition, id [16]byte, offset int64) bool {
+	t := s.Ancestry[p.Topic]
+	end, related := t.Shared(id, p.Partition)
+	damaged := slices.ContainsFunc(t.Ancestors, func(a ancestry.Ancestor) bool { return a.Damaged })
+	return s.IDs[p.Topic] == id || (related && offset <= end && !damaged)
 }
 
 // Recreated returns a topic of s that has another ID in next, or "".
@@ -33,12 +50,22 @@ func (s *Set) Recreated(next *Set) string {
 	return ""
 }
 
-// Changed reports whether a topic has grown, has been recreated or newly matches a pattern, or the
-// manifest's topic is missing.
+// Changed reports whether a topic has grown, has been recreated or newly matches a pattern, the
+// manifest's topic is missing, records were lost, or a restore has begun.
 func (s Setup) Changed(set *Set) (bool, error) {
 	current, err := s.describe()
 	if err != nil {
 		return false, err
+	}
+	report, err := s.Gateway.DescribeAncestry(current.names)
+	if err != nil {
+		return false, err
+	}
+	for _, t := range report.Topics {
+		current.losses += len(t.Losses)
+	}
+	if report.Unfinished || current.losses > set.losses {
+		return true, nil
 	}
 	grown := func(name string) bool { return current.Partitions[name] > set.Partitions[name] }
 	return slices.ContainsFunc(current.names, grown) || set.Recreated(current) != "" ||

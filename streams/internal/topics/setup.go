@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -50,6 +51,11 @@ type Setup struct {
 	Existing *[]string
 	// EmptyWait is how long an exclusive change waits for the group's members to leave or expire.
 	EmptyWait time.Duration
+	// Known is the revision that the instance last ran with, or nil. KnownLog is the ID of its topic.
+	Known    *manifest.Manifest
+	KnownLog manifest.ID
+	// RepairTimeout is the timeout of the transaction that follows a restore.
+	RepairTimeout time.Duration
 }
 
 // run is the state of one call of Setup.Run.
@@ -86,10 +92,14 @@ func (r *run) round() (*Set, error) {
 		}
 	}
 	o, err := r.observe(r.conflicts > 0)
+	if errors.Is(err, outdated{}) {
+		return nil, r.Gateway.Sleep(visibilityInterval)
+	}
 	if err != nil {
 		return nil, err
 	}
 	plan := manifest.Reconcile(o.last, o.instance, o.Cluster)
+	plan.Err = cmp.Or(o.foreign, plan.Err)
 	switch {
 	case o.err != nil:
 		return nil, o.err

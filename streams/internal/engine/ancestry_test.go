@@ -1,0 +1,138 @@
+package engine_test
+
+import (
+	"errors"
+	"log/slog"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
+	"odradek/internal/client/manifest"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/testing/suite"
+	"odradek/streams"
+	"odradek/streams/internal/engine"
+	"odradek/streams/internal/graph"
+)
+
+func TestAncestry(t *testing.T) {
+	scenarios(t, map[string]func(*fixture){
+		"unfinished restore":       unfinishedRestore,
+		"output restored by name":  outputRestoredByName,
+		"lost changelog partition": lostChangelogPartition,
+		"restore without ancestry": restoreWithoutAncestry,
+	})
+}
+
+// restoredCluster runs the word count on a cluster whose ancestry the test supplies.
+type restoredCluster struct {
+	gateway.Gateway
+	f          *fixture
+	engine     *engine.Engine
+	unfinished bool
+	topics     map[string]ancestry.Topic
+}
+
+// newRestoredCluster returns once the engine has counted some words.
+func newRestoredCluster(f *fixture) *restoredCluster {
+	cluster := suite.Must(franz.New(
+		f.Context(), slog.New(slog.DiscardHandler), kgo.SeedBrokers(f.cluster.Addrs()...)))
+	f.Cleanup(cluster.Close)
+	c := &restoredCluster{Gateway: cluster, f: f, topics: map[string]ancestry.Topic{}}
+	c.start()
+	f.Cleanup(func() { suite.NoError(f, c.engine.Close()) })
+	suite.NoError(f, c.count())
+	return c
+}
+
+func (c *restoredCluster) DescribeAncestry(names []string) (ancestry.Report, error) {
+	report, err := c.Gateway.DescribeAncestry(names)
+	report.Unfinished = c.unfinished
+	for i := range report.Topics {
+		report.Topics[i].Ancestors = c.topics[names[i]].Ancestors
+		report.Topics[i].Losses = c.topics[names[i]].Losses
+	}
+	return report, err
+}
+
+func (c *restoredCluster) start() {
+	c.engine = suite.Must(engine.New(engine.Config{Graph: suite.Must(graph.Of(wordCount()).Build()),
+		Gateway: c, InstanceID: "1", MaintenanceInterval: 100 * time.Millisecond}))
+}
+
+func (c *restoredCluster) until(what string, done func() bool) (err error) {
+	c.f.await(what, func() bool {
+		err = c.engine.Step()
+		return err != nil || done()
+	})
+	return err
+}
+
+// count processes a line of ten words.
+func (c *restoredCluster) count() error {
+	before := c.engine.View().Processed
+	c.f.write(10)
+	return c.until("the input", func() bool { return c.engine.View().Processed >= before+11 })
+}
+
+// acceptStop expects the engine to stop, also after a restart, until the incident is accepted.
+func (c *restoredCluster) acceptStop(text string) {
+	var stop *manifest.IncidentError
+	for range 2 {
+		err := c.until("a stop", func() bool { return false })
+		if !errors.As(err, &stop) || !strings.Contains(err.Error(), text) {
+			c.f.Fatalf("the engine stopped with %v, want an incident with %q", err, text)
+		}
+		suite.NoError(c.f, c.engine.Close())
+		c.start()
+	}
+	log := manifest.Log{Gateway: c, Application: "app"}
+	suite.NoError(c.f, log.Record(manifest.Incident{ID: stop.ID, Accepted: true}))
+	suite.NoError(c.f, c.count())
+}
+
+func unfinishedRestore(f *fixture) {
+	c := newRestoredCluster(f)
+	c.unfinished = true
+	suite.NoError(f,
+		c.until("an empty group", func() bool { return suite.Must(c.CountMembers("app")) == 0 }))
+	c.unfinished = false
+	suite.NoError(f, c.count())
+	f.expectCounts()
+}
+
+// outputRestoredByName also shows that an acceptance does not cover the next restore.
+func outputRestoredByName(f *fixture) {
+	c := newRestoredCluster(f)
+	var ancestors []ancestry.Ancestor
+	for i, text := range []string{"results are lost", "damaged backup"} {
+		id := c.engine.Topics().IDs["counts"]
+		suite.NoError(f, c.DeleteTopics([][16]byte{id}))
+		suite.NoError(f, c.CreateTopics([]gateway.TopicSpec{{Name: "counts", Partitions: 2}}))
+		ancestors = append(ancestors, ancestry.Ancestor{ID: id, Damaged: i == 1})
+		c.topics["counts"] = ancestry.Topic{Ancestors: ancestors}
+		c.acceptStop(text)
+	}
+	if count := string(f.read("counts", 1)[0].Value); count != "3" {
+		f.Errorf("the count is %s, want 3", count)
+	}
+}
+
+func lostChangelogPartition(f *fixture) {
+	c := newRestoredCluster(f)
+	c.topics[changelog] = ancestry.Topic{Losses: []ancestry.Loss{{Start: 1, End: 2, Tail: true}}}
+	c.acceptStop("its store may lack updates")
+}
+
+func restoreWithoutAncestry(f *fixture) {
+	stamp := manifest.Stamp{}.WithInput(manifest.ID{1}, 0).WithDeployment(manifest.ID{2}, 1, "")
+	var offsets kadm.Offsets
+	offsets.Add(kadm.Offset{Topic: "lines", LeaderEpoch: -1, Metadata: "odradek1:" + stamp.String()})
+	suite.NoError(f, f.admin.CommitAllOffsets(f.Context(), "app", offsets))
+	f.start(wordCount(), streams.Config{}).expectError("come from another cluster")
+}

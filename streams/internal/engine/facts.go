@@ -1,0 +1,121 @@
+package engine
+
+import (
+	"cmp"
+	"slices"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
+	"odradek/streams/internal/recovery"
+)
+
+// checkpointedBytesMax is the size up to which a changelog record carries a checkpoint if the
+// topic's limit is unknown.
+const checkpointedBytesMax = 512 << 10
+
+// loadFacts continues the facts of a task's last commit. An output that they lack starts at its
+// current end, which covers whatever the task has written to it before.
+func (e *Engine) loadFacts(t *assigned, stamps []manifest.Stamp) error {
+	facts, found := recovery.FactsOf(stamps)
+	names, routed := recovery.OutputsOf(t.sub, e.config.Policy.DeadLetterTopic)
+	facts.Outputs = slices.DeleteFunc(facts.Outputs, func(o recovery.Output) bool {
+		if slices.Contains(names, o.Topic) {
+			return t.unstamped // another subtopology may have written it
+		}
+		return !routed
+	})
+	if t.unstamped || len(facts.Totals) != len(t.stores) {
+		facts.Totals = nil
+	}
+	facts.Void = slices.DeleteFunc(facts.Void, func(r gateway.Range) bool {
+		return !slices.ContainsFunc(t.offsets, func(o gateway.Offset) bool {
+			return o.TopicPartition == r.TopicPartition && o.Offset != gateway.NoOffset
+		})
+	})
+	for _, name := range names {
+		if facts.Partial || facts.Tracks(name, e.layout.IDs[name]) {
+			continue
+		}
+		ends, err := e.gateway.ListOffsets(gateway.LastStableOffset, e.layout.All(name))
+		if err != nil {
+			return err
+		}
+		facts.Track(name, e.layout.IDs[name], ends)
+		found = false
+	}
+	t.facts = facts
+	t.routed = routed
+	t.unstamped = t.unstamped || !found
+	return nil
+}
+
+// advanceFacts adds a transaction, whose end offsets are ends, to a task's facts.
+func (e *Engine) advanceFacts(t *assigned, ends []gateway.Offset) {
+	if t.routed && !t.facts.Partial {
+		for _, end := range ends {
+			id := cmp.Or(e.layout.IDs[end.Topic], e.routes.known[end.Topic].ID)
+			internal := manifest.IsInternal(e.config.Graph.Application, end.Topic)
+			if !internal && !t.facts.Tracks(end.Topic, id) {
+				t.facts.Track(end.Topic, id, []int64{0})
+			}
+		}
+	}
+	t.facts.Advance(ends)
+	t.facts.Alone = len(e.running) == len(e.layout.ids)
+}
+
+// sendChanges sends a task's changelog records. The last one of each store carries a checkpoint.
+func (e *Engine) sendChanges(t *assigned) error {
+	var checkpoint recovery.Checkpoint
+	lasts := make([]gateway.Record, len(t.stores))
+	for i, s := range t.stores {
+		mark := recovery.StoreMark{Before: s.Checkpoint().Offset}
+		if i == len(t.facts.Totals) {
+			t.facts.Totals = append(t.facts.Totals, mark.Before)
+		}
+		mark.Total = min(t.facts.Totals[i], mark.Before) // a discarded store starts again
+		err := s.SendChanges(func(p gateway.TopicPartition, r gateway.Record) {
+			if mark.Written {
+				e.send(p, lasts[i])
+			}
+			lasts[i] = r
+			mark.Written = true
+			mark.Total++
+		})
+		if err != nil {
+			return err
+		}
+		t.facts.Totals[i] = mark.Total
+		checkpoint.Stores = append(checkpoint.Stores, mark)
+	}
+	var headers []gateway.Header
+	for i, r := range lasts {
+		if !checkpoint.Stores[i].Written {
+			continue
+		}
+		if headers == nil {
+			headers = []gateway.Header{e.withPositions(checkpoint, t).Header()}
+		}
+		p := gateway.TopicPartition{Topic: t.stores[i].Spec.Changelog, Partition: t.id.Partition}
+		r.Headers = headers
+		limits := e.limitsOfTopic(p.Topic)
+		if limits.rejected || gateway.BatchBytes(&r) > cmp.Or(limits.bytesMax, checkpointedBytesMax) {
+			r.Headers = nil // a commit must not fail because of its checkpoint
+		}
+		e.send(p, r)
+	}
+	return nil
+}
+
+func (e *Engine) withPositions(c recovery.Checkpoint, t *assigned) recovery.Checkpoint {
+	offsets := t.runner.Offsets()
+	slices.SortFunc(offsets, func(a, b gateway.Offset) int { return a.Compare(b.TopicPartition) })
+	var ids [][16]byte
+	for _, o := range offsets {
+		ids = append(ids, e.layout.IDs[o.Topic])
+		c.Positions = append(c.Positions, o.Offset)
+		c.Metadata = o.Metadata
+	}
+	c.Identity = recovery.IdentityOf(ids, t.sub.Stores)
+	return c
+}
