@@ -80,7 +80,9 @@ func (a *App) inspect(p *Part) (err error) {
 	case t.Partitions == 0:
 		p.Problem = "the topic does not exist"
 	case bound && b.ID != t.ID:
-		p.Problem = "the topic was deleted and created again"
+		if p.Problem, err = a.explainNewID(b); err != nil {
+			return err
+		}
 	case bound && p.Role != "store" && b.Partitions != t.Partitions:
 		p.Problem = fmt.Sprintf("the topic had %d partitions", b.Partitions)
 	}

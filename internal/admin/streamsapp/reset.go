@@ -41,10 +41,18 @@ type Step struct {
 type Scope struct {
 	Inputs []string // topics to read again from their beginning
 	Stores []string // stores to empty
+	// AcceptRestore resets nothing, and lets the application continue after a restore has stopped it.
+	AcceptRestore bool
 }
 
 // PlanReset returns the steps of a reset.
 func (a *App) PlanReset(scope Scope) ([]Step, error) {
+	if err := a.checkRestoreFinished(); err != nil {
+		return nil, err
+	}
+	if scope.AcceptRestore {
+		return a.planAcceptance()
+	}
 	if len(scope.Inputs)+len(scope.Stores) > 0 {
 		return a.planPartial(scope)
 	}

@@ -38,6 +38,9 @@ are kept. To start elsewhere than at the application's start position, use
 
 --input and --store reset only those parts, and keep all other state and offsets.
 
+--accept-restore deletes nothing. If an application has stopped because its restored topics and
+offsets disagree, it lists the differences, and records that the application may continue.
+
 Without --execute this is a dry run. Stop all instances first. If a reset is interrupted, run it
 again.
 
@@ -47,6 +50,7 @@ Piped output is tab-separated: action, object, effect.`,
 			"odradek streams reset wordcount --execute",
 			"odradek streams reset wordcount --input lines --execute    # after recreating the topic",
 			"odradek streams reset wordcount --store counts --execute",
+			"odradek streams reset wordcount --accept-restore --execute",
 		),
 		Args: cmdline.Args(1, 1, "the application ID"),
 		RunE: func(command *cobra.Command, args []string) error {
@@ -63,9 +67,14 @@ Piped output is tab-separated: action, object, effect.`,
 	flags.StringSliceVar(&o.scope.Inputs, "input", nil,
 		"only read `TOPIC` again from its beginning; may be repeated")
 	flags.StringSliceVar(&o.scope.Stores, "store", nil, "only empty store `NAME`; may be repeated")
+	flags.BoolVar(&o.scope.AcceptRestore, "accept-restore", false,
+		"keep all state, and accept the differences that a restore has left")
 	o.guard = safety.New(command, o.Console, safety.Execute)
 	o.asJSON = console.JSONFlag(command)
 	command.PreRunE = func(*cobra.Command, []string) error {
+		if o.scope.AcceptRestore && (flags.Changed("input") || flags.Changed("store")) {
+			return clierr.Usagef("--accept-restore cannot be combined with --input or --store")
+		}
 		// An empty value, such as an unset shell variable, must not widen the reset to everything.
 		for name, values := range map[string][]string{"input": o.scope.Inputs, "store": o.scope.Stores} {
 			if flags.Changed(name) && len(values) == 0 {
@@ -131,6 +140,10 @@ func (o *resetOptions) reset(
 		return runningError(app)
 	} else if err != nil {
 		return clierr.Wrap("reset application "+app.ID, err)
+	}
+	if o.scope.AcceptRestore {
+		fmt.Fprintf(o.Console.Err, "application %s continues at its next start\n", app.ID)
+		return nil
 	}
 	fmt.Fprintf(o.Console.Err, "reset application %s\n", app.ID)
 	return nil
