@@ -8,5 +8,7 @@
 // A run can include one operation: the deployment of an upgrade, or an incident of our campaign.
 // The replay identifies partitions by topic ID, and runs each step on the version that ran it.
 //
+// TestRestoreCampaign has its own application and checks for the loss and restore of a cluster.
+//
 // Read run.go first, then replay.go. See docs/internals/simulation.md.
 package simulation
