@@ -59,6 +59,14 @@ func awaitObject[T any](s *site, key string, holds func(*T) bool) {
 	})
 }
 
+// awaitRestoredBackup waits for a backup from after the end of the restore.
+func (s *site) awaitRestoredBackup(generation int64) {
+	s.Helper()
+	want := ancestry.Cluster{Generation: generation}
+	awaitObject(s, remote.BackupKey(generation),
+		func(b *remote.Backup) bool { return b.Restore == want })
+}
+
 // platform is a lost cluster with a tiered, an untiered and a state topic, a group and a queue.
 type platform struct {
 	store string
@@ -81,7 +89,7 @@ func lostPlatform(t *testing.T) platform {
 		old.awaitUploads(name)
 		p.ids[name] = old.topicID(name)
 		awaitObject(old, remote.TopicKey(remote.TopicPrefix(p.ids[name])),
-			func(topic *remote.Topic) bool { return name == "events" || topic.Manifests == topic.Partitions })
+			func(o *remote.Topic) bool { return name == "events" || o.Manifests == o.Partitions })
 	}
 	awaitObject(old, remote.BackupKey(1),
 		func(b *remote.Backup) bool { return len(b.Tiered) == 2 && b.QueueMirror != remote.ID{} })
@@ -145,16 +153,23 @@ func testThreeDisasters(t *testing.T, p platform) {
 		s.awaitUploads("events")
 		events = append(events, ancestry.Ancestor{ID: s.topicID("events"), Ends: []int64{4 + round}})
 		plain = append(plain, ancestry.Ancestor{ID: s.topicID("plain"), NotBackedUp: true})
-		if round == 1 { // the next restore has only an outdated backup
-			s.Kill()
-			s.remove("backups/3")
-			continue
-		}
-		awaitObject(s, remote.BackupKey(2+round), func(b *remote.Backup) bool {
-			return b.Restore == ancestry.Cluster{Generation: 2 + round}
-		})
+		s.awaitRestoredBackup(2 + round)
 		s.Kill()
+		if round == 1 {
+			s.rewindBackup(3)
+		}
 	}
+}
+
+// rewindBackup replaces a backup by one from the beginning of its cluster's restore.
+func (s *site) rewindBackup(generation int64) {
+	suite.NoError(s, s.inTask(s.Context(), func(t *task.Task, c *restore.Client) error {
+		backup, err := c.Bucket.Backup(t, generation)
+		if err != nil {
+			return err
+		}
+		return c.Bucket.SwapBackup(t, &remote.Backup{Metadata: backup.Metadata, Version: backup.Version})
+	}))
 }
 
 // createPlaceholders does what services and clients do in an empty cluster.

@@ -71,7 +71,8 @@ func (p *Plan) announce(t *task.Task, next ancestry.Cluster) error {
 	}
 	_, err := p.client.createTopic(t, remote.Announcement(next), false)
 	if errors.Is(err, kafka.ErrTopicAuthorizationFailed) {
-		err = fmt.Errorf("%w: a restore requires ALTER on the cluster", err)
+		err = fmt.Errorf("%w: run the command as a user with ALTER on the cluster",
+			kafka.ErrClusterAuthorizationFailed)
 	}
 	if err != nil {
 		return wrap(err, "record the state of the restore")

@@ -323,7 +323,8 @@ func (p *Plan) prepareCluster(t *task.Task) error {
 // admitClients restores the rest of the metadata. The credentials come this late so that
 // applications cannot connect before their topics and offsets are there.
 func (p *Plan) admitClients(t *task.Task) error {
-	if slices.ContainsFunc(p.Topics, func(topic *Topic) bool { return isDenied(topic.Err) }) {
+	denied := func(topic *Topic) bool { return isDenied(topic.Err) }
+	if slices.ContainsFunc(slices.Concat(p.Topics, p.backup.topics), denied) {
 		return errors.New("quotas, users and the ACLs of the cluster resource are not restored yet, so " +
 			"that you can grant yourself the missing permissions and run the command again")
 	}

@@ -213,7 +213,7 @@ func testWithoutAuthorizer(t *testing.T, store string) {
 	plan, err = s.plan(restore.Options{})
 	suite.NoError(s, err)
 	s.expectText(plan.Objections, "no authorizer") // the ACLs are still to be restored
-	s.eventually(func() error { return s.read(remote.BackupKey(2), new(remote.Backup)) })
+	s.awaitRestoredBackup(2)
 	s.Kill()
 
 	plan, err = start(t, store, withACLs()...).plan(restore.Options{})
@@ -257,6 +257,7 @@ func testLockout(t *testing.T, store string) {
 	suite.NoError(s, err)
 	s.eventually(func() error { // a broker may not have the ACL yet
 		_, err := s.try(t.Context(), options)
+		t.Log(err)
 		return err
 	})
 

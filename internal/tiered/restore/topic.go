@@ -339,6 +339,9 @@ func (p *Plan) mayReuseID(topic *Topic, manifests []*remote.Manifest) bool {
 		})
 }
 
+var errHidden = fmt.Errorf("%w: it exists, but is hidden from you or has just been created",
+	kafka.ErrTopicAuthorizationFailed)
+
 // configure chooses the topic's settings, and validates them at the controller.
 func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifest) error {
 	stored := &topic.directory.Topic
@@ -357,6 +360,8 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 	case errors.Is(err, kafka.ErrTopicAuthorizationFailed):
 		return fmt.Errorf("%w: a restore requires CREATE on the topic and ALTER on the cluster",
 			kafka.ErrTopicAuthorizationFailed)
+	case errors.Is(err, kafka.ErrTopicAlreadyExists):
+		return errHidden
 	case err != nil:
 		return err
 	case result.TopicID != topic.ID():

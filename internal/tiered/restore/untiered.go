@@ -124,6 +124,9 @@ func (p *Plan) inspectUntiered(t *task.Task, topic *Topic) error {
 			kind.Contents())
 	}
 	_, err := p.client.createTopic(t, topic.creation(0, 0), true)
+	if errors.Is(err, kafka.ErrTopicAlreadyExists) {
+		return errHidden
+	}
 	return err
 }
 
