@@ -10,6 +10,7 @@
 //	                check_segments.go      checks that their objects exist, and replaces lost ones
 //	                history.go             checks that the manifest has this log's records
 //	                cache.go, read.go      serves remote records
+//	                reader.go, admit.go    decides what to download, and when
 //	                prefix.go              lets a follower start after the remote records
 //
 // # Invariants
