@@ -255,3 +255,24 @@ func TestRetentionOfOffloadedLog(t *testing.T) {
 		}
 	})
 }
+
+// The producer state within the active segment does not depend on earlier calls.
+func TestProducerSnapshotResumes(t *testing.T) {
+	config := tiered()
+	config.SegmentBytes = 1 << 20
+	withLog(t, disktest.New(), config, func(tt *task.Task, _ *node, l *log.Log) {
+		if err := appendEpochs(tt, l, 4); err != nil {
+			t.Error(err)
+		}
+		first := map[kafka.Offset][]byte{}
+		for _, end := range []kafka.Offset{12, 9, 3, 9, 9, 12} {
+			got, err := l.ProducerSnapshotAt(tt, end)
+			if first[end] == nil {
+				first[end] = got
+			}
+			if err != nil || !bytes.Equal(got, first[end]) || (end < 12 && bytes.Equal(got, first[12])) {
+				t.Errorf("at offset %d: %x, and first %x: %v", end, got, first[end], err)
+			}
+		}
+	})
+}
