@@ -18,6 +18,7 @@ import (
 	"odradek/core/task"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 )
@@ -154,6 +155,11 @@ func (p *purge) checkUnused(t *task.Task, owner remote.Owner, d tiered.Directory
 	switch state := d.Topic.State; {
 	case tiers && d.Topic.Name == kafka.ConsumerOffsetsTopic:
 		return fmt.Errorf("%v is mirrored while any topic is tiered; nothing was changed", d)
+	case exists && !tiers && state == remote.Live &&
+		statetopic.Of(d.Topic.Name, d.Topic.Configs[statetopic.Setting]).IsBackedUp():
+		return &clierr.Error{Message: fmt.Sprintf("%v is backed up as state; nothing was changed", d),
+			Hint: "first delete the topic, set state.kind=none on it, or set" +
+				" remote.storage.state.backup.enable=false"}
 	case tiers:
 		return &clierr.Error{Message: fmt.Sprintf("%v is tiered in the cluster; nothing was changed", d),
 			Hint: "delete the topic, or disable its tiering, first"}
