@@ -478,6 +478,21 @@ tests:
               summary: a uploads t more slowly than it grows.
               description: Check the object store, the copy quota and odradek transactions hanging.
 
+  - name: LossWindowExceeded
+    interval: 1m
+    input_series:
+      - series: odradek_remote_overdue_partitions{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekLossWindowExceeded, eval_time: 14m}
+      - alertname: OdradekLossWindowExceeded
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has records that are overdue for upload.
+              description: Run odradek remote describe and odradek transactions hanging.
+
   - name: RemoteStorageNotOwned
     interval: 1m
     input_series:

@@ -252,6 +252,14 @@ groups:
           summary: "{{ $labels.instance }} uploads {{ $labels.topic }} more slowly than it grows."
           description: Check the object store, the copy quota and odradek transactions hanging.
 
+      - alert: OdradekLossWindowExceeded
+        expr: odradek_remote_overdue_partitions{job=~"odradek.*"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has records that are overdue for upload."
+          description: Run odradek remote describe and odradek transactions hanging.
+
       - alert: OdradekRemoteStorageNotOwned
         expr: odradek_remote_owner{job=~"odradek.*"} == 0
         for: 10m
