@@ -13,12 +13,14 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/protocol/ancestry"
 	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/repair"
 	"odradek/internal/tiered/simobjects"
+	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
@@ -242,5 +244,30 @@ func TestTheLogStartOffsetSurvivesTheLossOfStateAndEpochs(t *testing.T) {
 	if l := s.log(s.first); l.LogStartOffset() != 2 || l.LocalStartOffset() != 4 {
 		t.Errorf("the log starts at %d, and locally at %d: %v", l.LogStartOffset(), l.LocalStartOffset(),
 			l.Failed())
+	}
+}
+
+func TestARecoveredStandalonePartitionRestartsWithoutTheStore(t *testing.T) {
+	s := &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}
+	defer s.world.Close()
+	n, err := server.Add(s.world, server.Config{ID: 1, Shards: 1,
+		Settings: config.Sources{File: config.RemoteStorageURL + "=s3://bucket"}})
+	suite.NoError(t, err)
+	n.Bucket = simobjects.New()
+	s.world.RunFor(5 * time.Second)
+	id := kafka.TopicPartition{Topic: kafka.TopicID{1, 2, 3}}
+	topic := kmsg.CreateTopicsRequestTopic{Topic: "restored", NumPartitions: 1, ReplicationFactor: 1,
+		Configs: []kmsg.CreateTopicsRequestTopicConfig{
+			{Name: config.RemoteStorageEnable, Value: new("true")}}}
+	remote.Adoption{ID: id.Topic, LeaderEpoch: 5}.Write(&topic)
+	s.call(n, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
+		Topics: []kmsg.CreateTopicsRequestTopic{topic}})
+	s.world.RunFor(10 * time.Second)
+	n.Bucket.Begin(simobjects.Outage{Reads: true, Err: env.ErrUnavailable})
+	s.kill(n, 5*time.Second)
+	n.Start()
+	s.world.RunFor(10 * time.Second)
+	if !n.Shards()[0].Replica(id).Leads() {
+		t.Error("the partition waits for the store again")
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"odradek/broker/peer"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
@@ -105,12 +106,30 @@ func (m *Manager) AlterPartition(t *task.Task, q *kmsg.AlterPartitionRequest,
 	timeout time.Duration) (response kmsg.Response) {
 	m.shards.On(t, 0, "AlterPartition", func(t *task.Task, first *Manager) {
 		if first.quorum == nil {
-			response = first.handleLocally(t, access.Self(), q)
+			response = first.alterStandalone(t, q)
 		} else {
 			response = first.callController(t, isrChannel, q, t.Now().Plus(timeout))
 		}
 	})
 	return response
+}
+
+// alterStandalone handles AlterPartition on a standalone node, whose ISRs never change. Its
+// controller decides only the request with which a leader ends the state RECOVERING.
+func (m *Manager) alterStandalone(t *task.Task, q *kmsg.AlterPartitionRequest) kmsg.Response {
+	c := m.controller
+	if c == nil || len(q.Topics) != 1 || len(q.Topics[0].Partitions) != 1 {
+		return m.handleLocally(t, access.Self(), q)
+	}
+	p := c.image.Partition(kafka.TopicPartition{Topic: q.Topics[0].TopicID,
+		Partition: kafka.Partition(q.Topics[0].Partitions[0].Partition)})
+	if p != nil && p.RecoveryState == record.Recovering {
+		c.runDecision(t, func(v controller.View) []record.Record {
+			records, _ := controller.AlterPartition(v, access.Self(), q)
+			return records
+		})
+	}
+	return nil // the metadata shows the result
 }
 
 // SendLogReports sends an AlterPartition request that describes this broker's logs, which the

@@ -292,6 +292,9 @@ func (r *repair) remedy() string {
 	if len(h.Log.Corruptions()) > 0 {
 		text = fmt.Sprintf("copy a backup of the directory to %s.backup-stray", h.Dir.PathOf(h.Log.Dir()))
 	}
+	if h.Log.Failed() != nil && h.manager.Uploads(h.manager.Image).Includes(h.Topic) {
+		text += fmt.Sprintf("; or recover the uploaded records with `odradek remote restore %s`", h.Topic)
+	}
 	if h.ReplicaCount > 1 {
 		text = "start a broker that has an intact replica, or " + text
 	}
