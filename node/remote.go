@@ -32,7 +32,7 @@ func (r *runner) openStore() (err error) {
 	return nil
 }
 
-// checkRehearsal begins a rehearsal on a new node, and keeps any other from entering or leaving one.
+// checkRehearsal begins a rehearsal on a new node, and lets no other node enter or leave one.
 // A real cluster would offload its records to a scratch store, and a rehearsal would act as the
 // cluster that it has copied.
 func (r *runner) checkRehearsal(ctx context.Context) error {
@@ -46,8 +46,8 @@ func (r *runner) checkRehearsal(ctx context.Context) error {
 		return nil
 	case marked:
 	case logdir.HasSegments(dir):
-		return nodeopts.Configf("%s requires a new cluster, but %s is in use; remove the setting, or use "+
-			"other log directories", config.RemoteRehearsalURL, dir)
+		return nodeopts.Configf("%s requires a new cluster, but %s is in use; remove the setting, or "+
+			"use other log directories", config.RemoteRehearsalURL, dir)
 	default:
 		if err := r.objects.BeginRehearsal(ctx); err != nil {
 			return err

@@ -121,7 +121,8 @@ func TestTransfersShareASlowLink(t *testing.T) {
 	if r.Failure != nil || b.Peek("b") != nil {
 		t.Errorf("the bucket has %v after %s", b.Keys(""), r)
 	}
-	if sent := b.Bytes[simobjects.Put]; b.Bytes[simobjects.Get] != 3*size || sent == 0 || sent >= size {
+	sent := b.Bytes[simobjects.Put]
+	if b.Bytes[simobjects.Get] != 3*size || sent == 0 || sent >= size {
 		t.Errorf("the bytes by verb are %v", b.Bytes)
 	}
 }

@@ -18,6 +18,7 @@ func TestRotatedFileIsReadAgain(t *testing.T) {
 			{"first", "first"}, {"second", "second"}, {"", "second"}, {"third", "third"},
 		} {
 			contents = start + step.written
+			//tidy:allow sleeping-test the time is virtual
 			time.Sleep(rereadInterval)
 			if got, err := keys.GetWithContext(nil); err != nil || got.AccessKeyID != step.want {
 				t.Errorf("after writing %q: got %q, %v", step.written, got.AccessKeyID, err)

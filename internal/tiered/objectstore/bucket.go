@@ -153,7 +153,7 @@ func (b *bucket) list(ctx context.Context, q env.ListRequest) (page env.ObjectPa
 	return page, nil
 }
 
-// archiveClass returns a storage class if its objects must be retrieved, and otherwise "". An object
+// archiveClass returns a storage class if its objects must be retrieved, or else "". An object
 // keeps that class while a retrieved copy is readable.
 func archiveClass(class string) string {
 	if class == "GLACIER" || class == "DEEP_ARCHIVE" {

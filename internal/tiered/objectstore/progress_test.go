@@ -20,6 +20,7 @@ type slowBackend struct{ backend }
 
 func (slowBackend) get(ctx context.Context, q env.GetRequest) (env.Object, error) {
 	for range 60 {
+		//tidy:allow sleeping-test the time is virtual
 		time.Sleep(time.Second)
 		progressOf(ctx).step()
 	}

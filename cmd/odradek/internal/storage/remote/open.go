@@ -85,8 +85,9 @@ func (o *opener) withBucket(command *cobra.Command, use clusterUse,
 	}
 	s := &session{opener: o, urlGiven: given[config.RemoteStorageURL] != "",
 		rehearsed: given[config.RemoteRehearsalURL]}
-	if use == clusterRequired || o.onlyRehearsal || !s.urlGiven || command.Flags().Changed("bootstrap") ||
-		command.Flags().Changed("profile") || command.Flags().Changed("command-config") {
+	if use == clusterRequired || o.onlyRehearsal || !s.urlGiven ||
+		command.Flags().Changed("bootstrap") || command.Flags().Changed("profile") ||
+		command.Flags().Changed("command-config") {
 		if s.client, err = o.k.NewClient(command.Context()); err != nil {
 			return err
 		}
