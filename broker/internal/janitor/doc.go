@@ -10,7 +10,7 @@
 // # Invariants
 //
 //   - Nothing is written to a bucket that another cluster owns.
-//   - While a topic is tiered or backed up, the cluster changes its store only if an operator says so.
+//   - While a topic is tiered or backed up, only an operator can give the cluster a new store.
 //   - A term's generation never decreases.
 //   - Only committed metadata is used, and the controller never waits for the store.
 //   - A topic is marked as deleted only in its own generation, and only with proof that this

@@ -24,7 +24,8 @@ func Trickle(r *harness.Run) {
 	}
 	r.AwaitReplicas()
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]
-	g := &tieredTopic{uncleanElection{TopicOwner: clients.AddTopicOwner(r, "tiered-trickle", "trickle")}}
+	owner := clients.AddTopicOwner(r, "tiered-trickle", "trickle")
+	g := &tieredTopic{uncleanElection{TopicOwner: owner}}
 	g.Settings = [][2]string{{config.RemoteStorageEnable, "true"}, {config.SegmentMs, "3600000"},
 		{config.RetentionBytes, "-1"}, {config.CleanupPolicy, config.CleanupDelete}}
 	g.Do("the topic is made", func(t *task.Task) { g.Create(t, false, 1, n) })

@@ -109,7 +109,8 @@ func drawTiering(draw chance.Stream) *Tiering {
 	}
 	t.KeepsRecords = draw.OneIn(3)
 	t.LossWindow = ms(-1, 300, 1000, 2000)
-	t.settings = append(t.settings, entry("remote.storage.loss.window.ms", t.LossWindow.Milliseconds()))
+	t.settings = append(t.settings,
+		entry("remote.storage.loss.window.ms", t.LossWindow.Milliseconds()))
 	return t
 }
 
