@@ -25,7 +25,7 @@ func (b *block) plan(t *task.Task, manifest *remote.Manifest) error {
 	}
 	// A download of the whole segment needs no index.
 	var index remote.Index
-	partial := b.offset > e.Base || b.gapEnd(e) < e.End || !isAbout(e.Bytes, b.wantedBytes())
+	partial := b.offset > e.Base || b.gapEnd(e) < e.End || e.Bytes > withSlack(b.wantedBytes())
 	if partial {
 		if index, err = p.index(t, manifest, e); err != nil {
 			return err
@@ -58,8 +58,8 @@ func (b *block) wantedBytes() int64 {
 	return b.reader.blockBytes()
 }
 
-// isAbout reports whether bytes exceed a size by too little to be worth another request.
-func isAbout(bytes, size int64) bool { return bytes <= size+size/4 }
+// withSlack adds to a size what is too little to be worth another request.
+func withSlack(size int64) int64 { return size + size/4 }
 
 // gapEnd returns how far a segment's records, from the block's offset on, are in no other block.
 func (b *block) gapEnd(e remote.Entry) kafka.Offset {
@@ -75,7 +75,7 @@ func (b *block) gapEnd(e remote.Entry) kafka.Offset {
 // choosePart returns the first chunks of the offsets [from, end): about size bytes, at least one.
 func choosePart(index remote.Index, from, end kafka.Offset, size int64) remote.Part {
 	part := remote.Part{Index: index, First: index.Find(from), End: index.Find(end-1) + 1}
-	if isAbout(part.Bytes(), size) {
+	if part.Bytes() <= withSlack(size) {
 		return part
 	}
 	for part.End > part.First+1 && part.Bytes() > size {
