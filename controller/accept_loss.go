@@ -79,8 +79,12 @@ func lossRecord(id kafka.TopicPartition, losses ancestry.PartitionLosses) record
 // checkLost returns an error if a running replica may have more records than the bucket.
 func (c *partitionChange) checkLost(loss remote.AcceptedLoss) *fault {
 	led := c.old.Leader != kafka.NoBroker
-	if c.old.LeaderEpoch != loss.LeaderEpoch || (led && len(c.old.ISR) > 1) {
+	if c.old.LeaderEpoch != loss.LeaderEpoch {
 		return faultf(kafka.ErrFencedLeaderEpoch, "A replica may have returned. Check again.")
+	}
+	if led && len(c.old.ISR) > 1 {
+		return faultf(kafka.ErrPolicyViolation, "The partition has several in-sync replicas. To replace"+
+			" its log anyway, first reassign it to its leader alone.")
 	}
 	for _, id := range c.replicas {
 		if led || !c.mayLead(id) {

@@ -24,6 +24,7 @@ func TestConsumersPassARepairedGap(t *testing.T) {
 	suite.NoError(t, os.Remove(lost[0]))
 	b.expectLines(t, "odradek remote repair events", `pass --yes.*exit status 1`)
 	b.checkChanges(t, repairChanges)
+	b.eventually(t, "odradek consume events", "c\n5\n")
 	b.expectLines(t,
 		"odradek consume events --committed", "^a\nb\nc\n5\n$",
 		"odradek remote verify events", `^events\t0\t0\t5\tok\t.*\t3\t4\tlost\t[^\n]*\n$`,

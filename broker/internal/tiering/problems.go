@@ -107,7 +107,10 @@ func (m *Manager) logFailure(message string, p *partition, err error) {
 		write = m.World.Log.Warn
 	}
 	advice := remedy(err)
-	if !p.Remote.Enabled {
+	if p.stateKind().IsBrokers() {
+		key := remote.ManifestKey(p.Partition)
+		advice = strings.Replace(advice, startOver, "delete the object "+key, 1)
+	} else if !p.Remote.Enabled {
 		advice = strings.Replace(advice, startOver, startBackupOver, 1)
 	}
 	write(message, p.LogAttrs("error", err, "remedy", advice)...)

@@ -75,6 +75,7 @@ type Partition struct {
 	lostEnd kafka.Offset
 }
 
+// String returns TOPIC-PARTITION.
 func (p *Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.ID.Partition) }
 
 // Describe returns the partitions of a topic, in order.

@@ -3,6 +3,7 @@ package remote
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -16,6 +17,10 @@ import (
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/repair"
 )
+
+// failedReadTime exceeds the time for which a broker remembers a failed download, such as one that
+// the search of the replicas has caused.
+const failedReadTime = 1500 * time.Millisecond
 
 // repairing is one run of `odradek remote repair`.
 type repairing struct {
@@ -103,6 +108,9 @@ func (r *repairing) run(t *task.Task, partitions []repair.Partition) error {
 		for _, s := range p.Steps() {
 			rows.Add(r.name, int32(p.ID.Partition), int64(s.Base), int64(s.End), string(s.Action), status)
 		}
+	}
+	if approved {
+		t.Sleep(failedReadTime)
 	}
 	return errors.Join(failed, r.c.Print(rows, r.asJSON))
 }

@@ -31,9 +31,9 @@ longer have locally. The exit status is 1 if anything is damaged or archived.
 
 Each partition has one row, followed by one for each damaged range of offsets. Piped output is
 tab-separated: topic, partition, start, end, status (ok, empty, damaged, archived or, for a range,
-unreadable or lost), intact segments, their bytes, error, remedy. The store has nothing of an empty
-partition: either nothing was uploaded, or all its objects are lost. A lost range is one whose loss
-was accepted, and is no fault.`,
+unreadable or lost), intact segments, their bytes, error, remedy. The store has nothing of an
+empty partition: either nothing was uploaded, or all its objects are lost. A lost range is one
+whose loss was accepted, and is no fault.`,
 		Example: cmdline.Examples(
 			"odradek remote verify events",
 			"odradek remote verify events --remote.storage.url s3://bucket/prefix",
