@@ -59,6 +59,7 @@ func TestDefaults(t *testing.T) {
 			TopicMinISR: 2, TopicSegmentBytes: 100 << 20},
 		Streams: config.StreamsSettings{Protocol: true, MaxSize: 1<<31 - 1},
 		Remote: config.RemoteStorage{Enabled: true, URL: "file:odradek-data-remote",
+			IsDefault: true, BacksUpState: true, LossWindowMs: 300_000,
 			TaskIntervalMs: 30_000, CopyBytesPerSecond: math.MaxInt64, FetchBytesPerSecond: math.MaxInt64,
 			FetchWaitMs: 500, ListOffsetsTimeoutMs: 30_000, FollowerStartsAtLastTiered: true,
 			CacheBytes: 1 << 30, DeletedRetentionMs: 86_400_000, RecoveryRequiresStore: true,
