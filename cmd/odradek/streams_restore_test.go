@@ -2,6 +2,9 @@ package main
 
 import (
 	"errors"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,12 +17,25 @@ import (
 func TestStreamsAcceptRestore(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
+	store := t.TempDir()
 	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0",
-		"--remote.storage.url", "file://"+t.TempDir(), "--remote.log.manager.task.interval.ms", "100",
+		"--remote.storage.url", "file://"+store, "--remote.log.manager.task.interval.ms", "100",
 		"--remote.storage.loss.window.ms", "1000")}
 	f.broker.mustRunAll(t, "topics create orders -c remote.storage.enable=true",
 		"topics create shop-stock-changelog", "produce orders")
-	suite.NoError(t, f.process("1", nil))
+	suite.NoError(t, f.process("1", func() {
+		suite.Await(t, time.Minute, "the manifest to record the commits", func() bool {
+			revisions := strings.Split(f.run("", "consume shop-streams-manifest"), "formatVersion")
+			return !strings.Contains(revisions[len(revisions)-1], `"starts"`)
+		})
+	}))
+	suite.Await(t, time.Minute, "the topic in the store", func() bool {
+		paths, _ := filepath.Glob(filepath.Join(store, "topics/*/topic")) // the pattern is valid
+		return slices.ContainsFunc(paths, func(path string) bool {
+			data, err := os.ReadFile(path)
+			return err == nil && strings.Contains(string(data), `"orders"`)
+		})
+	})
 	f.expect("streams reset shop --accept-restore", "no differences to accept", "exit status 1")
 	f.expect("streams reset shop --accept-restore --store total", "cannot be combined")
 

@@ -26,6 +26,7 @@ const skippedMark = "skipped by odradek streams reset"
 func isSkipped(o gateway.Offset) bool { return o.Metadata == skippedMark }
 
 const (
+	acceptAction        = "accept"
 	deleteTopicAction   = "delete topic"
 	deleteGroupAction   = "delete group"
 	deleteOffsetsAction = "delete offsets"
@@ -178,6 +179,9 @@ func (a *App) Impact(ctx context.Context, client *kgo.Client, steps []Step) (
 	snapshot := impact.Observe(ctx, client, slices.Compact(observed), a.ID)
 	topics, _, err := impact.FindTopics(ctx, client, deleted)
 	found := impact.Impact{Effects: []string{"reset application " + a.ID + " as listed"}}
+	if steps[0].Action == acceptAction {
+		found.Effects = []string{"let application " + a.ID + " continue with the listed differences"}
+	}
 	found.Add(impact.OfTopicDeletion(ctx, client, topics))
 	return found, snapshot, err
 }

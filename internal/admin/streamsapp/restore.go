@@ -23,7 +23,7 @@ func (a *App) planAcceptance() (steps []Step, err error) {
 	incident := incidents[len(incidents)-1]
 	incident.Accepted = true
 	for _, difference := range incident.Differences {
-		steps = append(steps, Step{"accept", a.ID, difference, nil})
+		steps = append(steps, Step{acceptAction, a.ID, difference, nil})
 	}
 	record := func(context.Context) error { return a.log.Record(incident) }
 	return append(steps, Step{"update manifest", manifest.LogTopic(a.ID),

@@ -88,10 +88,7 @@ func (c *comparison) recover() error {
 	if err := c.checkUnchanged(); err != nil {
 		return err
 	}
-	if _, err := c.decide(c.restoreID()); err != nil {
-		return err
-	}
-	if err := c.repair(); err != nil {
+	if err := c.stopOrRepair(); err != nil {
 		return err
 	}
 	if len(c.differences) > 0 {

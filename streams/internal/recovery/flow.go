@@ -18,7 +18,7 @@ func (c *comparison) compareInputs(t *commit) {
 		case in.origin == lost:
 			in.position = log.restoredEnd(in.Partition)
 			c.differ(in.Topic, "the committed offset of %s was not restored, so the task would skip to "+
-				"offset %d", in, in.position)
+				"offset %d, and results may be lost", in, in.position)
 		case c.isRepartition(in.Topic): // see compareRepartition
 		case in.position > end:
 			c.differ(in.Topic, "input %s ends at offset %d, but was processed up to %d, so the results "+
@@ -89,7 +89,8 @@ func (c *comparison) writesTo(name string) (w writes) {
 		w.mayRepeat = w.mayRepeat || c.mayRepeat(t)
 		w.uncertain = w.uncertain || !recorded || t.moved || t.has(lost)
 		if !recorded {
-			w.unverifiable = w.unverifiable || t.facts.Partial || (t.has(committed) && !t.hasFacts)
+			w.unverifiable = w.unverifiable || t.facts.Partial || t.has(lost) ||
+				(t.has(committed) && !t.hasFacts)
 			continue
 		}
 		o := t.facts.Outputs[i]

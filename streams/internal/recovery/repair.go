@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -8,9 +9,14 @@ import (
 	"odradek/internal/client/manifest"
 )
 
-// repair commits the result of the comparison. All instances use the same transactional ID for it,
-// so one whose comparison is outdated either notices that or is fenced.
-func (c *comparison) repair() error {
+// stopOrRepair acts on the comparison. Those of two instances can differ, because compaction
+// continues. All use one transactional ID, and record a stop before they initialize it. So an
+// instance that repairs either sees the stop, is fenced, or commits before the other one stops.
+func (c *comparison) stopOrRepair() error {
+	id := c.restoreID()
+	if _, err := c.decide(id); err != nil && !errors.Is(err, manifest.ErrIncompatible) {
+		return err
+	}
 	config := gateway.ProducerConfig{Timeout: c.Timeout}
 	if !c.AtLeastOnce {
 		config.TransactionalID = c.Graph.Application + "-restore"
@@ -23,6 +29,17 @@ func (c *comparison) repair() error {
 	if err := c.checkUnchanged(); err != nil {
 		return err
 	}
+	if err := c.Log.Refresh(c.Log.ID); err != nil {
+		return err
+	}
+	if _, err := c.decide(id); err != nil {
+		return err
+	}
+	return c.repair(producer)
+}
+
+// repair commits the undo records and the offsets.
+func (c *comparison) repair(producer gateway.Producer) error {
 	for _, t := range c.commits {
 		for _, l := range t.stores {
 			for _, r := range l.undo {
