@@ -24,6 +24,7 @@ func TestAncestry(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){
 		"unfinished restore":       unfinishedRestore,
 		"output restored by name":  outputRestoredByName,
+		"match restored by name":   matchRestoredByName,
 		"lost changelog partition": lostChangelogPartition,
 		"restore without ancestry": restoreWithoutAncestry,
 	})
@@ -61,7 +62,12 @@ func (c *restoredCluster) DescribeAncestry(names []string) (ancestry.Report, err
 }
 
 func (c *restoredCluster) start() {
-	c.engine = suite.Must(engine.New(engine.Config{Graph: suite.Must(graph.Of(wordCount()).Build()),
+	t := streams.NewTopology("app")
+	lines := streams.FromPattern(t, "lines.*", streams.String, streams.String)
+	streams.GroupBy(streams.FlatMapValues(lines, strings.Fields), "words",
+		func(_, word string) string { return word }, streams.String, streams.String).
+		Count("counts").ToStream().To("counts", streams.String, streams.Decimal)
+	c.engine = suite.Must(engine.New(engine.Config{Graph: suite.Must(graph.Of(t).Build()),
 		Gateway: c, InstanceID: "1", MaintenanceInterval: 100 * time.Millisecond}))
 }
 
@@ -121,6 +127,16 @@ func outputRestoredByName(f *fixture) {
 	if count := string(f.read("counts", 1)[0].Value); count != "3" {
 		f.Errorf("the count is %s, want 3", count)
 	}
+}
+
+func matchRestoredByName(f *fixture) {
+	c := newRestoredCluster(f)
+	suite.NoError(f, c.CreateTopics([]gateway.TopicSpec{{Name: "lines2", Partitions: 1}}))
+	f.produce("lines2", "", "counted before")
+	deleted := ancestry.Ancestor{ID: [16]byte{1}, Ends: []int64{1}}
+	c.topics["lines2"] = ancestry.Topic{Ancestors: []ancestry.Ancestor{deleted}}
+	c.acceptStop("offset of lines2-0 was not restored")
+	f.expectCounts()
 }
 
 func lostChangelogPartition(f *fixture) {

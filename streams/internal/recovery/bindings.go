@@ -35,6 +35,20 @@ func (c *Check) isUnrestored(b manifest.Binding) bool {
 	return c.isInternal(b.Topic) && b.ID != manifest.ID{} && !c.Ancestry[b.Topic].Continues(b.ID)
 }
 
+// isForgotten reports whether a pattern may have read a restored topic before it was deleted, which
+// has removed its binding.
+func (c *Check) isForgotten(topic string) bool {
+	m := c.Log.Latest
+	if m == nil || len(c.Ancestry[topic].Ancestors) == 0 {
+		return false
+	}
+	_, bound := m.Binding(topic)
+	return !bound && slices.ContainsFunc(m.Topology.Patterns, func(pattern string) bool {
+		matches, err := manifest.CompilePattern(c.Graph.Application, pattern)
+		return err == nil && matches(topic)
+	})
+}
+
 // rebound returns the manifest with the IDs of the restored topics.
 func (c *Check) rebound() *manifest.Manifest {
 	next := c.Log.Latest.Clone()

@@ -93,6 +93,9 @@ func (c *Check) load(t *commit, offsets []gateway.Offset) {
 		if in.origin == committed {
 			stamps = append(stamps, in.stamp)
 		}
+		if in.origin == lost && c.isForgotten(in.Topic) {
+			t.restores = max(t.restores, 1)
+		}
 		t.restores = max(t.restores, restoresSince(c.Ancestry[in.Topic], in.id))
 	}
 	t.stamped = len(stamps) > 0 && !t.has(lost)
@@ -145,7 +148,7 @@ func (c *Check) loadInput(in *input, offset gateway.Offset) {
 // loadStart handles an input without a committed offset.
 func (c *Check) loadStart(in *input) {
 	m := c.Log.Latest
-	if m == nil {
+	if m == nil || c.isForgotten(in.Topic) {
 		in.origin = lost
 		return
 	}
