@@ -20,6 +20,25 @@ const seedsDefault = 12
 const coverageSeedsMin = 200
 
 func TestCampaign(t *testing.T) {
+	// Do not require the testbed's file events: workers have no local files.
+	wanted := slices.DeleteFunc(testbed.Events(),
+		func(name string) bool { return strings.HasPrefix(name, "files.") })
+	wanted = append(wanted, strings.Fields(`task.zombie task.stall connector.hang source.error
+		sink.request-lost sink.response-lost sink.conflict sink.range-repeated
+		instance.pause.after-confirm instance.pause.before-write instance.crash.after-write
+		operator.PAUSED operator.restart operator.delete operator.seek operator.halt operator.gap
+		operator.delete-topic operator.add-partitions operator.await-start target.restored
+		errors.tolerance.none sink.topic-error source.suspended parts.isolated`)...)
+	runSeeds(t, Run, wanted)
+}
+
+func TestSinkRestoreCampaign(t *testing.T) {
+	runSeeds(t, RunSinkRestores, strings.Fields(
+		"restore.offsets-behind restore.target-ahead restore.twice operator.alter"))
+}
+
+// runSeeds runs a campaign that should reach the wanted events.
+func runSeeds(t *testing.T, run func(seed uint64, log bool) testbed.Report, wanted []string) {
 	var first, last uint64 = 1, suite.Size[uint64](1, seedsDefault)
 	seeds, explain := os.Getenv("ODRADEK_SEED"), os.Getenv("ODRADEK_EXPLAIN") == "1"
 	if n, _ := fmt.Sscanf(seeds, "%d-%d", &first, &last); n == 1 {
@@ -29,13 +48,13 @@ func TestCampaign(t *testing.T) {
 	}
 	events := map[string]int{}
 	for seed := first; seed <= last; seed++ {
-		report := Run(seed, explain)
+		report := run(seed, explain)
 		if explain {
 			t.Log(strings.Join(report.Story, "\n"))
 		}
 		if f := report.Failure; f != nil {
 			t.Errorf("seed %d violates %s: %v\n%sreplay: ODRADEK_SEED=%[1]d ODRADEK_EXPLAIN=1 "+
-				"go test ./connect/internal/simulation -run Campaign", seed, f.Rule, f, f.Detail)
+				"go test ./connect/internal/simulation -run %[5]s", seed, f.Rule, f, f.Detail, t.Name())
 			if flag.Lookup("test.failfast").Value.String() == "true" {
 				return
 			}
@@ -48,23 +67,14 @@ func TestCampaign(t *testing.T) {
 		}
 	}
 	if last-first+1 >= coverageSeedsMin {
-		checkCoverage(t, events)
+		checkCoverage(t, events, wanted)
 	}
 }
 
-func checkCoverage(t *testing.T, events map[string]int) {
+func checkCoverage(t *testing.T, events map[string]int, wanted []string) {
 	for _, name := range slices.Sorted(maps.Keys(events)) {
 		t.Logf("%8d %s", events[name], name)
 	}
-	// Do not require the testbed's file events: workers have no local files.
-	wanted := slices.DeleteFunc(testbed.Events(),
-		func(name string) bool { return strings.HasPrefix(name, "files.") })
-	wanted = append(wanted, strings.Fields(`task.zombie task.stall connector.hang source.error
-		sink.request-lost sink.response-lost sink.conflict sink.range-repeated
-		instance.pause.after-confirm instance.pause.before-write instance.crash.after-write
-		operator.PAUSED operator.restart operator.delete operator.seek operator.halt operator.gap
-		operator.delete-topic operator.add-partitions operator.await-start target.restored
-		errors.tolerance.none sink.topic-error source.suspended parts.isolated`)...)
 	for _, name := range wanted {
 		if events[name] == 0 {
 			t.Errorf("no run reached %s", name)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 
+	"odradek/connect"
 	"odradek/connect/internal/herder"
 	"odradek/internal/client/gateway"
 	"odradek/sim"
@@ -40,6 +41,10 @@ type run struct {
 	// The last incarnation of changingTopic, and its records.
 	changing gateway.Topic
 	changed  testbed.Records
+
+	// restoreSink is set in a run of sinkRestores, which checks the halts and losses itself.
+	restoreSink func(*owner) connect.Plugin
+	losses      int
 }
 
 // Run runs one seed. With log set, the report's story includes the logs of brokers and workers.

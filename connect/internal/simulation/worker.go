@@ -25,6 +25,9 @@ func (r *run) worker(p *testbed.Process) error {
 	err := h.Run()
 	p.Wait()
 	h.Close()
+	if errors.Is(err, herder.ErrRestored) {
+		return r.worker(p)
+	}
 	return err
 }
 
@@ -62,6 +65,8 @@ func (r *run) runTask(p *testbed.Process, o *owner) error {
 	plugin := o.sinkPlugin()
 	if t.Source {
 		plugin = o.sourcePlugin()
+	} else if r.restoreSink != nil {
+		plugin = r.restoreSink(o)
 	}
 	plugin.Settings = []connect.Setting{{Name: "revision", Type: connect.Int}}
 	spec, err := pipeline.Parse(plugin, t.Config, nil)
@@ -106,10 +111,15 @@ func (o *owner) Confirm(clock gateway.Clock) error {
 }
 
 func (o *owner) HaltPart(name, cause string) {
-	if name != "topic "+brokenTopic {
+	if name != "topic "+brokenTopic && o.restoreSink == nil {
 		o.fail(ruleHalt, "%s halted without a danger: %s", name, cause)
 	}
 	o.Task.HaltPart(name, cause)
+}
+
+func (o *owner) CountLoss() {
+	o.losses++
+	o.Task.CountLoss()
 }
 
 // thread implements task.Thread. A call takes effect at the end of a random latency.
