@@ -13,6 +13,8 @@ import (
 	"odradek/internal/protocol/ancestry"
 )
 
+// The rules for restored topics are in docs/guides/connect-errors.md; see also package restored.
+
 // describeAncestry updates m.ancestries. It waits briefly and returns false if the task must not
 // join its group yet: a restore has still to commit the offsets, or the brokers disagree on an ID.
 func (m *membership) describeAncestry() (ready bool, err error) {
