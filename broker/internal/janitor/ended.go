@@ -67,6 +67,9 @@ func (m *term) awaitsMark(img *image.Image, id kafka.TopicID) bool {
 		return false
 	}
 	d := m.directories[i]
+	if kafka.TopicID(d.topic.ID) != id && !slices.Contains(d.ended, id) {
+		return true // it was restored and ended during this pass, so d.topic is outdated
+	}
 	return !d.read || kafka.TopicID(d.topic.ID) == id && d.topic.Generation == m.owner.Generation &&
 		(d.topic.State == remote.Live || d.topic.State == remote.Restoring)
 }
