@@ -5,13 +5,18 @@ import (
 	"reflect"
 	"strings"
 
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/ancestry"
 )
 
 // fieldsOf formats a metadata or control record as {Name:orders TopicID:...}. It hides the value of
 // a broker setting that is a password or is unknown.
 func fieldsOf(entry any) string {
+	if topic, ok := entry.(*record.TopicRecord); ok {
+		return topicFields(topic)
+	}
 	c, ok := entry.(*record.ConfigRecord)
 	if ok && c.ResourceType == record.BrokerResource && c.Value != nil {
 		definition, known := config.Broker(c.Name)
@@ -25,6 +30,20 @@ func fieldsOf(entry any) string {
 		}
 	}
 	return valueText(reflect.ValueOf(entry))
+}
+
+// topicFields formats a topic, with its ancestors if it was restored.
+func topicFields(topic *record.TopicRecord) string {
+	text := fmt.Sprintf("Name:%s TopicID:%v", topic.Name, topic.TopicID)
+	ancestors, err := ancestry.DecodeAncestors([]byte(topic.Ancestry))
+	if err != nil {
+		text += fmt.Sprintf(" Ancestry:%x", topic.Ancestry)
+	}
+	for _, a := range ancestors {
+		text += fmt.Sprintf(" Ancestor:{ID:%v Ends:%v NotBackedUp:%t Damaged:%t}", kafka.TopicID(a.ID),
+			a.Ends, a.NotBackedUp, a.Damaged)
+	}
+	return "{" + text + "}"
 }
 
 // valueText formats a value like %+v, but follows pointers instead of printing their addresses.
