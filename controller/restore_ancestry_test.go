@@ -28,7 +28,8 @@ func (n *node) expectCreation(t *testing.T, q kmsg.CreateTopicsRequestTopic, wan
 }
 
 func successor(partitions int32, s remote.Succession) kmsg.CreateTopicsRequestTopic {
-	q := kmsg.CreateTopicsRequestTopic{Topic: "events", NumPartitions: partitions, ReplicationFactor: 1}
+	q := kmsg.CreateTopicsRequestTopic{Topic: "events", NumPartitions: partitions,
+		ReplicationFactor: 1}
 	s.Write(&q)
 	return q
 }
@@ -73,6 +74,7 @@ func TestDelayedRequestsOfARestoreSpareTheSuccessor(t *testing.T) {
 func TestAnnouncementNeedsCurrentNodesAndIsHidden(t *testing.T) {
 	n := newNode(t)
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{
+		{Name: "listeners", Value: "PLAINTEXT://a:9092,CONTROLLER://a:9093"},
 		{Name: config.QuorumVoters, Value: "1@a:9093,2@b:9093"}}})
 	if err != nil {
 		t.Fatal(err)

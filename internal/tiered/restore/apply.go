@@ -142,6 +142,11 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	} else if err != nil {
 		return nil, errDamaged(partition, err)
 	}
+	// A rehearsal does not stop the store's owner from purging the topic.
+	if !rebuilt && m.End == 0 && topic.Partitions[partition].End > 0 {
+		return nil, fmt.Errorf("the objects of partition %d were deleted during the restore; run the "+
+			"command again to see what remains", partition)
+	}
 	topic.Partitions[partition] = partitionOf(m)
 	topic.Partitions[partition].Rebuilt = rebuilt
 	gaps, err := b.Gaps(t, m)

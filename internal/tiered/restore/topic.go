@@ -339,8 +339,10 @@ func (p *Plan) mayReuseID(topic *Topic, manifests []*remote.Manifest) bool {
 		})
 }
 
-var errHidden = fmt.Errorf("%w: it exists, but is hidden from you or has just been created",
-	kafka.ErrTopicAuthorizationFailed)
+func errHidden() error {
+	return fmt.Errorf("%w: it exists, but is hidden from you or has just been created",
+		kafka.ErrTopicAuthorizationFailed)
+}
 
 // configure chooses the topic's settings, and validates them at the controller.
 func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifest) error {
@@ -361,7 +363,7 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 		return fmt.Errorf("%w: a restore requires CREATE on the topic and ALTER on the cluster",
 			kafka.ErrTopicAuthorizationFailed)
 	case errors.Is(err, kafka.ErrTopicAlreadyExists):
-		return errHidden
+		return errHidden()
 	case err != nil:
 		return err
 	case result.TopicID != topic.ID():

@@ -125,7 +125,7 @@ func (p *Plan) inspectUntiered(t *task.Task, topic *Topic) error {
 	}
 	_, err := p.client.createTopic(t, topic.creation(0, 0), true)
 	if errors.Is(err, kafka.ErrTopicAlreadyExists) {
-		return errHidden
+		return errHidden()
 	}
 	return err
 }
