@@ -20,7 +20,6 @@ const (
 	checkpointBytesMax = 512 << 10
 	// checkpointByteTime spaces large checkpoints, to about 4 KB per second.
 	checkpointByteTime = 250 * time.Microsecond
-	producersMax       = 64
 	// leapMin is below the distance that a partition skips when it is recovered from the bucket.
 	leapMin = 1 << 28
 	// suspicionTime is how long a task must write without repeating a suspect to clear them.
@@ -134,15 +133,6 @@ func (l *Ledger) isUnexpected(end gateway.Offset) bool {
 	return growth <= 0 || growth > leapMin
 }
 
-func (l *Ledger) addProducer(id int64) {
-	known := l.identity.Producers
-	if slices.Contains(known, id) {
-		return
-	}
-	l.identity.Producers = append(slices.Clone(known[max(len(known)-producersMax+1, 0):]), id)
-	l.put(taskNote, l.identity)
-}
-
 // addCheckpoint stores the position before a transaction, if a checkpoint is due and fits.
 func (l *Ledger) addCheckpoint(producer int64) {
 	now := l.Gateway.Now()
@@ -186,6 +176,7 @@ func (l *Ledger) advance(t Transaction) {
 	for _, topic := range sortedKeys(t.Topics) {
 		o := l.position.Outputs[topic]
 		o.Add(t.Topics[topic])
+		o.Eras = appendRecent(o.Eras, era{TopicID: o.ID, Generation: l.generation}, erasMax)
 		o.Ends = o.Ends.withAll(ends[topic])
 		if now.Sub(l.writingSince) > suspicionTime {
 			o.Suspects = nil

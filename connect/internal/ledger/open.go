@@ -18,7 +18,8 @@ import (
 func Open(c Config) (*Ledger, error) {
 	l := &Ledger{Config: c, accounts: loadAccounts(c.Stored), topics: map[string]ancestry.Topic{},
 		position: position{Offsets: map[string]offset{}, Outputs: map[string]output{}},
-		due:      map[string][]byte{}, changedOffsets: map[string]bool{}, changedTopics: map[string]bool{}}
+		due:      map[string][]byte{}, changedOffsets: map[string]bool{},
+		changedTopics: map[string]bool{}}
 	for _, r := range c.Stored.Records() {
 		own := c.Task.Count == 1 || r.Writer == l.writer()
 		l.position.Offsets[r.Key] = offset{Value: r.Value, Own: own}

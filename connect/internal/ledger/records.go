@@ -37,7 +37,7 @@ type identity struct {
 	First   version `json:"first"`
 	Offsets version `json:"offsets"`
 	// Producers are the task's latest producer IDs, oldest first.
-	Producers []int64 `json:"producers"`
+	Producers []producer `json:"producers"`
 	// Acknowledges is set if the source's system may discard what has been committed.
 	Acknowledges bool `json:"acknowledges,omitempty"`
 	// Blind is set if the source started without offsets in a topic that a restore had left empty.
@@ -61,6 +61,7 @@ type output struct {
 	// Ends has the offset after the task's last record, or 0.
 	Ends perPartition `json:"ends,omitempty"`
 	Written
+	Eras []era `json:"eras,omitempty"`
 	// Suspects are restored records that the task may have written with an unrecorded producer ID.
 	Suspects []Digest `json:"suspects,omitempty"`
 	// Unsearched is set if the topic has survivors, although the restored ledger did not list it.

@@ -100,7 +100,7 @@ func (l *Ledger) findCheckpoint(own *account, cause string) (position, error) {
 	for _, name := range names {
 		c := own.checkpoints[name]
 		p, valid := c.position()
-		if valid && slices.Contains(own.Producers, c.Producer) && l.missing(own, p) == "" {
+		if valid && own.hasProducer(c.Producer) && l.missing(own, p) == "" {
 			l.Task.Logger.Info("going back to a checkpoint after a restore", "cause", cause,
 				"checkpoint", time.UnixMilli(c.Millis).UTC())
 			return p, nil
@@ -174,7 +174,7 @@ func (l *Ledger) revertOutput(t gateway.Topic, base, latest output, search bool)
 		kept := latest.kept(topic, p.Partition)
 		start := min(latest.Starts.at(p.Partition), kept)
 		o.Starts = o.Starts.with(p.Partition, start)
-		windows = append(windows, &window{TopicPartition: p, kept: kept,
+		windows = append(windows, &window{TopicPartition: p, kept: kept, eras: latest.Eras,
 			from:     max(start, base.Ends.at(p.Partition)),
 			recorded: min(latest.Ends.at(p.Partition), kept)})
 	}

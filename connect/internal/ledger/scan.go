@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// survivorsMax bounds the memory of a repair, and the restored offsets that it reads per partition.
+	// survivorsMax bounds the memory of a repair, and the offsets that it reads per partition.
 	survivorsMax = 4 << 20
 	suspectsMax  = 256 // of one topic
 )
@@ -21,6 +21,7 @@ type window struct {
 	// Up to recorded, the ledger has all of the task's producer IDs. A restore has cut the partition
 	// at kept. If to is 0, the window ends at the high watermark.
 	from, recorded, kept, to int64
+	eras                     []era
 
 	// The results of a scan.
 	ownEnd     int64 // after the last survivor, or 0
@@ -114,7 +115,7 @@ func (l *Ledger) examine(w *window, batch gateway.Batch, found *survivors) {
 		producer, transactional := batch.ProducerOf(r.Offset)
 		switch {
 		case !transactional:
-		case slices.Contains(l.identity.Producers, producer):
+		case l.isOwn(producer, w.TopicPartition, r.Offset, w.eras):
 			w.ownEnd = r.Offset + 1
 			if !found.add(w.TopicPartition, r) {
 				w.incomplete = true
@@ -132,13 +133,6 @@ func (l *Ledger) examine(w *window, batch gateway.Batch, found *survivors) {
 func (l *Ledger) isRestoredOffset(w *window, offset int64) bool {
 	topic := l.topics[w.Topic]
 	return offset < w.kept || topic.Origin(w.Partition, offset) != topic.ID
-}
-
-// isPeer reports whether a producer ID belongs to another task of the connector.
-func (l *Ledger) isPeer(producer int64) bool {
-	return slices.ContainsFunc(sortedKeys(l.accounts), func(index int) bool {
-		return index != l.Task.Index && slices.Contains(l.accounts[index].Producers, producer)
-	})
 }
 
 // mayHaveRemoved reports whether a gap in a partition can be more than a lost tail.
