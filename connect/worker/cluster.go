@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
@@ -33,6 +34,7 @@ type cluster struct {
 	gateway *franz.Gateway
 	store   *herder.Store
 	admin   *kadm.Client
+	client  *kgo.Client // of admin
 }
 
 // newCluster creates the clients. It does not connect.
@@ -47,7 +49,7 @@ func newCluster(ctx context.Context, config *Config) (*cluster, error) {
 		return nil, err
 	}
 	return &cluster{gateway: g, store: herder.OpenStore(g, config.layout()),
-		admin: kadm.NewClient(admin)}, nil
+		admin: kadm.NewClient(admin), client: admin}, nil
 }
 
 // openCluster waits for the brokers, and creates and validates the internal topics.
@@ -64,18 +66,20 @@ func openCluster(ctx context.Context, config *Config) (*cluster, error) {
 		return err
 	})
 	if err == nil {
-		err = c.checkTopics(ctx, config)
+		err = c.checkCompacted(ctx, config.layout().Topics())
 	}
 	if err != nil {
 		c.close()
 		return nil, err
 	}
+	c.declareState(ctx, config)
 	return c, nil
 }
 
 // await repeats a step of the startup until it succeeds or fails permanently.
 func (c *cluster) await(config *Config, attempt func() error) error {
-	return retry(c.gateway, config.Logger, connectDelayMax, attempt)
+	return retry(c.gateway, config.Logger, connectDelayMax,
+		func() error { return herder.UnlessSealed(attempt()) })
 }
 
 // retry implements await. Its delays are random, because attempts can fence each other.
@@ -116,10 +120,10 @@ func (c *cluster) checkGroup(ctx context.Context, config *Config) error {
 	return nil
 }
 
-// checkTopics rejects topics whose retention would delete connectors or offsets. It skips a
+// checkCompacted rejects topics whose retention would delete connectors or offsets. It skips a
 // topic that it cannot describe, so that the worker does not need the DescribeConfigs permission.
-func (c *cluster) checkTopics(ctx context.Context, config *Config) error {
-	described, _ := c.admin.DescribeTopicConfigs(ctx, config.layout().Topics()...)
+func (c *cluster) checkCompacted(ctx context.Context, topics []string) error {
+	described, _ := c.admin.DescribeTopicConfigs(ctx, topics...)
 	for _, topic := range described {
 		for _, setting := range topic.Configs {
 			if value := setting.MaybeValue(); setting.Key == "cleanup.policy" && value != "compact" {
@@ -128,7 +132,6 @@ func (c *cluster) checkTopics(ctx context.Context, config *Config) error {
 			}
 		}
 	}
-	c.declareState(ctx, config, described)
 	return nil
 }
 

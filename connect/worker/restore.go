@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
@@ -67,21 +68,40 @@ func (c *cluster) deployment(ctx context.Context, config *Config) (d offsets.Dep
 
 // declareState has brokers back up the internal topics that an operator or version 0.4 has created
 // under names of their own. It does nothing if the brokers lack the setting.
-func (c *cluster) declareState(ctx context.Context, config *Config, topics kadm.ResourceConfigs) {
-	unset := func(s kadm.Config) bool { return s.Key == statetopic.Setting && s.MaybeValue() == "" }
-	for _, topic := range topics {
-		if statetopic.Of(topic.Name, "") != "" || !slices.ContainsFunc(topic.Configs, unset) {
-			continue
-		}
-		kind := string(config.layout().KindOf(topic.Name))
+func (c *cluster) declareState(ctx context.Context, config *Config) {
+	for _, topic := range c.undeclared(ctx, config.layout().Topics()) {
+		kind := string(config.layout().KindOf(topic))
 		all, err := c.admin.AlterTopicConfigs(ctx,
-			[]kadm.AlterConfig{{Name: statetopic.Setting, Value: &kind}}, topic.Name)
-		altered, missing := all.On(topic.Name, nil)
+			[]kadm.AlterConfig{{Name: statetopic.Setting, Value: &kind}}, topic)
+		altered, missing := all.On(topic, nil)
 		if err := cmp.Or(err, missing, altered.Err); err != nil {
 			config.Logger.Warn("an internal topic is not backed up as a state topic", "error", err,
-				"remedy", fmt.Sprintf("odradek topics alter %s -c %s=%s", topic.Name, statetopic.Setting, kind))
+				"remedy", fmt.Sprintf("odradek topics alter %s -c %s=%s", topic, statetopic.Setting, kind))
 		}
 	}
+}
+
+// undeclared returns the topics that brokers are known to treat as ordinary ones by default.
+func (c *cluster) undeclared(ctx context.Context, topics []string) (names []string) {
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	for _, topic := range topics {
+		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
+			ConfigNames: []string{statetopic.Setting}})
+	}
+	response, err := request.RequestWith(ctx, c.client)
+	if err != nil {
+		return nil
+	}
+	unset := func(s kmsg.DescribeConfigsResponseResourceConfig) bool {
+		return s.Name == statetopic.Setting && (s.Value == nil || *s.Value == "")
+	}
+	for _, topic := range response.Resources {
+		if statetopic.Of(topic.ResourceName, "") == "" && slices.ContainsFunc(topic.Configs, unset) {
+			names = append(names, topic.ResourceName)
+		}
+	}
+	return names
 }
 
 // checkRehearsal halts a run that was restored into a rehearsal, unless its settings allow that.

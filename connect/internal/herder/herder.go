@@ -83,14 +83,14 @@ func New(g gateway.Gateway, config Config) *Herder {
 		newTopics: order.NewMap[statusKey, topicID](statusKey.compare)}
 }
 
-// Run runs the herder until the gateway stops, when it returns nil, or until a permanent error. It
-// signals all tasks to stop before it returns. Wait for them to exit, then call Close.
+// Run runs the herder until the gateway stops, when it returns nil, or until a permanent error such
+// as ErrRestored. It signals all tasks to stop first. Wait for them to exit, then call Close.
 func (h *Herder) Run() error {
 	defer h.stopTasks()
 	err := h.newMember()
 	failures, warnAt := 0, h.gateway.Now().Add(warningDelay)
 	for err == nil {
-		err = h.step()
+		err = UnlessSealed(h.step())
 		if err != nil {
 			h.nextRestoreCheck = time.Time{}
 		}

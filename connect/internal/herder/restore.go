@@ -92,6 +92,15 @@ func (h *Herder) checkHistory() error {
 	return nil
 }
 
+// UnlessSealed makes the error of a write to an internal topic retriable if a restore may have
+// caused it. A restore has an unused topic reject every record as too large before it replaces it.
+func UnlessSealed(err error) error {
+	if errors.Is(err, gateway.ErrRecordTooLarge) {
+		return fmt.Errorf("%v; unless a restore is replacing the topic, raise its max.message.bytes", err)
+	}
+	return err
+}
+
 func concernsRestore(err error) bool {
 	return errors.Is(err, ErrRestored) || errors.As(err, new(restorePending))
 }
