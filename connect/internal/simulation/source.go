@@ -26,6 +26,8 @@ type origin struct {
 	end          int64 // the final length of every shard, or 0 while they still grow
 	seeks        [shardCount][]seek
 	acknowledged []acknowledgement
+	// replayable is set if the source does not acknowledge commits.
+	replayable bool
 }
 
 // seek is an operator's change of a shard's offset.
@@ -119,6 +121,9 @@ func (o *owner) sourcePlugin() connect.Plugin {
 					continue
 				}
 				s.next = append(s.next, item{shard, storedPosition(t.Offsets, shard)})
+			}
+			if o.origin.replayable {
+				return struct{ connect.Source }{s}, nil
 			}
 			return s, nil
 		}}
