@@ -207,7 +207,12 @@ func (b *Bed) Options(w *env.World, name string) simgateway.Options {
 // Await advances the run until done returns true. It returns false if the run fails or
 // RecoveryTimeout passes first.
 func (b *Bed) Await(done func() bool) bool {
+	healAt := b.World.Now().Plus(healInterval)
 	for deadline := b.World.Now().Plus(RecoveryTimeout); !b.Failed() && !done(); {
+		if b.config.Tiered && b.faults.active && b.World.Now() > healAt {
+			b.endLastingFaults()
+			healAt = healAt.Plus(healInterval)
+		}
 		if b.World.Now() > deadline {
 			return false
 		}
@@ -218,6 +223,17 @@ func (b *Bed) Await(done func() bool) bool {
 		}
 	}
 	return !b.Failed()
+}
+
+// healInterval is how long a lasting fault may hold up one step of an Operation.
+const healInterval = RecoveryTimeout / 4
+
+// endLastingFaults ends the faults that would otherwise last as long as the fault phase.
+func (b *Bed) endLastingFaults() {
+	b.World.ResetSilentConnections()
+	for _, n := range b.brokers {
+		n.Disk().Heal()
+	}
 }
 
 func (b *Bed) require(what string, done func() bool) {
