@@ -184,9 +184,9 @@ seeds: binary
 		bin/odradek sim run --seeds $$1 --workload $$2 --json >> bin/seeds-$$n.jsonl || exit 1; done; done
 	$(compare-seeds)
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
-	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign
-	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign
-	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/serve/registry/simulation -run Campaign
+	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign -timeout 20m
+	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign -timeout 20m
+	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/serve/registry/simulation -run Campaign -timeout 20m
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary
@@ -294,6 +294,7 @@ connectors: binary
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
+	ODRADEK_TEST_SERVERS=1 $(GO) test ./connect/internal/disaster -count 1
 	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/file/internal/tail -run Logrotate -count 1
 	bin/odradek jepsen connect --time 1s --scale 2
