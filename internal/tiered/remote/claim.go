@@ -39,7 +39,7 @@ func (b *Bucket) claim(t *task.Task, id kafka.TopicPartition, generation int64,
 	case m.IsStored() && m.ID() == id && m.Writer.Generation == generation:
 		return m, nil
 	}
-	if err := b.pinMirror(t, m); err != nil {
+	if err := b.pinReplaceable(t, m); err != nil {
 		return nil, err
 	}
 	next := m.Next(Writer{generation, max(m.Writer.Epoch, m.EpochAt(m.End-1))})

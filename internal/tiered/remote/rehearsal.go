@@ -1,8 +1,8 @@
 package remote
 
 import (
-	"cmp"
 	"errors"
+	"slices"
 
 	"odradek/core/env"
 	"odradek/core/task"
@@ -15,31 +15,64 @@ type overlay interface {
 	Pin(t *task.Task, q env.GetRequest) error
 }
 
-// pinMirror pins the objects of a mirror that a rehearsal is about to claim. The running cluster
-// may rewrite it at any time, and a restored leader needs every segment.
+// pinnedPagesMax is how many of a log's oldest pages are pinned. They list about 4,000 segments.
+const pinnedPagesMax = 64
+
+// pinReplaceable pins the objects that the running cluster may delete although their records have
+// not expired, before a rehearsal claims their manifest. That cluster rewrites a whole mirror. In
+// another log it merges the last segments, and drops a page when its retention reaches it.
 //
 // It skips missing objects. Either they are lost, or m is outdated and the claim's commit fails.
-func (b *Bucket) pinMirror(t *task.Task, m *Manifest) error {
+func (b *Bucket) pinReplaceable(t *task.Task, m *Manifest) error {
 	store, ok := b.Store.(overlay)
-	if !ok || !store.Rehearses() || !m.Mirror {
+	if !ok || !store.Rehearses() {
 		return nil
 	}
-	var failed error
+	var entries []Entry
 	err := b.Walk(t, m, m.Start, func(e Entry) Step {
+		if m.Mirror || e.Level > 0 {
+			entries = append(entries, e)
+		}
+		if !m.Mirror && len(entries) == pinnedPagesMax {
+			return Stop
+		}
+		return Enter
+	})
+	if err != nil && !isUnpinnable(err) {
+		return err
+	}
+	if !m.Mirror {
+		entries = append(entries, mergeable(m.Entries)...)
+	}
+	for _, e := range entries {
 		q := env.GetRequest{Key: m.Key(e.Name), BytesMax: max(e.Size, documentBytesMax),
 			IdleTimeout: requestTimeout}
 		err := b.retry(t, func(attempt int) error {
 			q.Deadline = t.Now().Plus(requestTimeout << (2 * attempt))
 			return store.Pin(t, q)
 		})
-		if err != nil && !errors.Is(err, env.ErrNotExist) {
-			failed = err
-			return Stop
+		if err != nil && !isUnpinnable(err) {
+			return err
 		}
-		return Enter
-	})
-	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrCorrupt) {
-		err = nil
 	}
-	return cmp.Or(failed, err)
+	return nil
+}
+
+// isUnpinnable reports whether an error concerns one object, and would not fail a real claim.
+func isUnpinnable(err error) bool {
+	return errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrCorrupt) ||
+		errors.Is(err, env.ErrArchived)
+}
+
+// mergeable returns the last entries that a leader may yet merge with later ones. The result of a
+// merge has at most SegmentBytes, and at least twice the size of each part.
+func mergeable(entries []Entry) []Entry {
+	var total int64
+	for i, e := range slices.Backward(entries) {
+		total += e.Bytes
+		if e.Level > 0 || e.Bytes > SegmentBytes/2 || total > SegmentBytes {
+			return entries[i+1:]
+		}
+	}
+	return entries
 }
