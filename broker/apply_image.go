@@ -31,7 +31,9 @@ func (s *Shard) applyUpdates(t *task.Task) {
 			changes[i] = step[i].Changes
 		}
 		last := step[len(step)-1]
+		s.partitions.ImageIsAhead = s.partitions.ImageIsAhead || last.Partial
 		s.applyImage(t, last.Image, image.Merge(changes))
+		s.partitions.ImageIsAhead = last.Partial
 		s.cluster.ReportApplied(last)
 		s.updates = s.updates[len(step):]
 	}

@@ -173,8 +173,8 @@ func (l *metadataLoader) publishDeletions(changes image.Changes, upTo kafka.Offs
 			others = append(others, change)
 		}
 	}
-	update := ImageUpdate{Image: l.image, Changes: image.Changes{Topics: deleted}, upTo: upTo}
-	l.publisher.publish(update)
+	l.publisher.publish(ImageUpdate{Image: l.image, Changes: image.Changes{Topics: deleted},
+		Partial: true, upTo: upTo})
 	changes.Topics = others
 	return changes
 }

@@ -11,6 +11,8 @@ import (
 type ImageUpdate struct {
 	Image   *image.Image
 	Changes image.Changes
+	// Partial is set if Changes has only the deleted topics. The next update has the rest.
+	Partial bool
 	// upTo is the last metadata offset that the update applies.
 	upTo kafka.Offset
 	// number is the update's sequence number.

@@ -17,14 +17,15 @@ import (
 const offlineCode = kafka.ErrKafkaStorageError
 
 // AbsentCode returns the error for a partition that was routed to this shard but is not open: it is
-// offline, has no local replica, was just deleted, or the node is stopping.
+// offline, has no local replica, was just created or deleted, or the node is stopping.
 //
 // Only an offline partition gets a storage error, which some clients treat as fatal.
 // NOT_LEADER_OR_FOLLOWER makes every client refresh its metadata and discover a deleted or
 // recreated topic.
 func (tbl *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 	p := tbl.Image.Partition(id)
-	if tbl.Stopping || p == nil || !tbl.HasReplica(id, p) || slices.Contains(tbl.deleting, id.Topic) {
+	changing := tbl.ImageIsAhead || slices.Contains(tbl.deleting, id.Topic)
+	if tbl.Stopping || changing || p == nil || !tbl.HasReplica(id, p) {
 		return kafka.ErrNotLeaderOrFollower
 	}
 	return offlineCode

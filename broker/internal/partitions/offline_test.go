@@ -61,8 +61,8 @@ func TestOpenErrors(t *testing.T) {
 	}
 }
 
-// A partition that is not open is offline, unless its topic is being deleted. Then the client must
-// refresh its metadata.
+// A partition that is not open is offline, unless its topic is being created or deleted. Then the
+// client must refresh its metadata.
 func TestAbsentCode(t *testing.T) {
 	node, topic := shardtest.New(t), kafka.TopicID{1}
 	self := []kafka.BrokerID{node.Node.NodeID}
@@ -73,6 +73,11 @@ func TestAbsentCode(t *testing.T) {
 	if got := tbl.AbsentCode(existing); got != kafka.ErrKafkaStorageError {
 		t.Errorf("existing topic: %v", got)
 	}
+	tbl.ImageIsAhead = true
+	if got := tbl.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
+		t.Errorf("topic being created: %v", got)
+	}
+	tbl.ImageIsAhead = false
 	tbl.deleting = []kafka.TopicID{topic}
 	if got := tbl.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
 		t.Errorf("topic being deleted: %v", got)

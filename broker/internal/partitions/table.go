@@ -66,6 +66,8 @@ type Table struct {
 	reopening bool
 	// deleting are the topics that are being deleted while the image still has them.
 	deleting []kafka.TopicID
+	// ImageIsAhead is set while the image may have replicas that the shard has not tried to open.
+	ImageIsAhead bool
 	// changingPartitions is set while a task opens or removes partitions.
 	changingPartitions bool
 	partitionsChanged  task.Signal
