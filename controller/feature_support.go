@@ -69,8 +69,8 @@ func (v View) HasOptInLevels() bool {
 // source is sufficient: a registration may be that of an earlier process, and Odradek 0.3 reports
 // the features of its ID's last broker registration.
 func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka.ErrorCode, error) {
-	if err := v.checkTieringVoter(id); err != nil {
-		return kafka.ErrInvalidRequest, err
+	if code, err := v.checkTieringVoter(id); err != nil {
+		return code, err
 	}
 	level, c, b := "", v.controllerOnly(id), v.Image.Broker(id)
 	if c != nil {

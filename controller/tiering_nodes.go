@@ -64,11 +64,16 @@ func (v View) TieringRejection(code kafka.ErrorCode) error {
 }
 
 // checkTieringVoter returns an error if the tiered topics prevent a node from becoming a voter.
-func (v View) checkTieringVoter(id kafka.BrokerID) error {
-	if !v.HasTieredTopics() || v.hasKafkaNode() || v.supportsTiering(id) {
-		return nil
+func (v View) checkTieringVoter(id kafka.BrokerID) (kafka.ErrorCode, error) {
+	level, registered := v.tieringLevel(id)
+	if !v.HasTieredTopics() || v.hasKafkaNode() || level > 0 {
+		return kafka.None, nil
 	}
-	return fmt.Errorf("the cluster has tiered topics, but node %d has not registered an object"+
+	code := kafka.ErrInvalidRequest
+	if !registered { // it may be starting, so a retry can succeed
+		code = kafka.ErrRequestTimedOut
+	}
+	return code, fmt.Errorf("the cluster has tiered topics, but node %d has not registered an object"+
 		" store; start it with %s", id, config.RemoteStorageURL)
 }
 

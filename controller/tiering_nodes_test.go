@@ -90,7 +90,11 @@ func TestTieringNodes(t *testing.T) {
 					c.Printf("! %v", kafka.ErrorCode(code))
 				}
 			case "add-voter":
-				_, err = n.view.CheckNewVoter(kafka.BrokerID(c.Int(0)), nil)
+				var code kafka.ErrorCode
+				code, err = n.view.CheckNewVoter(kafka.BrokerID(c.Int(0)), nil)
+				if code != kafka.None {
+					c.Printf("! %v", code)
+				}
 			case "start":
 				err = n.view.CheckTiering()
 			default:
