@@ -76,6 +76,26 @@ func lossRecord(id kafka.TopicPartition, losses ancestry.PartitionLosses) record
 		Value: new(losses.SettingValue())}
 }
 
+// withoutLosses appends the removal of the losses of each topic that records delete, as far as the
+// limit on a request's records allows.
+func (v View) withoutLosses(records []record.Record) []record.Record {
+	settings := v.Image.Config(image.ClusterResource())
+	for _, r := range records {
+		removal, ok := r.(*record.RemoveTopicRecord)
+		if !ok {
+			continue
+		}
+		for i := range v.Image.TopicByID(removal.TopicID).Partitions() {
+			id := kafka.TopicPartition{Topic: removal.TopicID, Partition: kafka.Partition(i)}
+			name := ancestry.LossSetting(id)
+			if _, found := settings.Get(name); found && len(records) < recordsPerRequestMax {
+				records = append(records, &record.ConfigRecord{ResourceType: record.BrokerResource, Name: name})
+			}
+		}
+	}
+	return records
+}
+
 // checkLost returns an error if a running replica may have more records than the bucket.
 func (c *partitionChange) checkLost(loss remote.AcceptedLoss) *fault {
 	led := c.old.Leader != kafka.NoBroker

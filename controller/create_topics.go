@@ -69,7 +69,7 @@ func CreateTopics(v View, _ *kafka.Caller,
 	if request.ValidateOnly {
 		return nil, response
 	}
-	return v.withEndedTopics(c.records), response
+	return v.withEndedTopics(v.withoutLosses(c.records)), response
 }
 
 // creationResult completes a topic's result. A failed result has only the name and the error.

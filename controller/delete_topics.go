@@ -52,7 +52,7 @@ func DeleteTopics(v View, _ *kafka.Caller,
 		}
 		return nil, response
 	}
-	return v.withEndedTopics(d.records), response
+	return v.withEndedTopics(v.withoutLosses(d.records)), response
 }
 
 // deletionDisabled returns the error for delete.topic.enable=false, which has its own code from v3.
