@@ -176,7 +176,7 @@ func collect(view controller.View, b remote.Backup) (_ remote.Backup, secrets re
 		for _, e := range settings.Entries() {
 			c := remote.Config{ResourceType: int8(r.Type), Resource: r.Name, Name: e.Name, Value: e.Value}
 			switch {
-			case isDefault && (e.Name == config.RemoteStorageInUse || e.Name == ancestry.Setting ||
+			case isDefault && (e.Name == config.RemoteStorageInUse || ancestry.IsHidden(e.Name) ||
 				e.Name == config.RemoteStorageEndedTopics): // a restored cluster records its own
 			case isDefault && isSensitive(e.Name):
 				secrets.Configs = append(secrets.Configs, c)

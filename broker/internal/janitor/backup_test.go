@@ -16,6 +16,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/simobjects"
 )
@@ -33,6 +34,7 @@ func TestBackupHasTheOtherMetadata(t *testing.T) {
 		set(record.ClientMetricsResource, "all", "interval.ms", "1000"),
 		set(record.BrokerResource, "", "log.retention.ms", "5"),
 		set(record.BrokerResource, "1", "log.retention.ms", "6"),
+		set(record.BrokerResource, "", ancestry.LossSetting(kafka.TopicPartition{Topic: plain}), "AQ"),
 		&record.ProducerIDsRecord{NextProducerID: 3000},
 		&record.ClientQuotaRecord{Entity: []record.QuotaEntity{{Type: "user", Name: &user}},
 			Name: "producer_byte_rate", Value: int64(math.Float64bits(1.5))},
@@ -63,7 +65,8 @@ func TestBackupHasTheOtherMetadata(t *testing.T) {
 
 func TestBackupIsUploadedOnChangeAndRarely(t *testing.T) {
 	n := newSite(t).newCluster()
-	n.filled("events")
+	n.create("events", true)
+	n.run(time.Second)
 	before := n.writes()
 	for i := range kafka.ProducerID(100) {
 		n.commit(&record.ProducerIDsRecord{NextProducerID: 1000 * (i + 1)})
