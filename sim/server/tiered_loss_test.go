@@ -198,6 +198,37 @@ func checkRecovery(t *testing.T, configs []string, lose func(*tieredSet)) {
 	s.objectWith("key-e")
 }
 
+func TestANewReplicaCopiesAGap(t *testing.T) {
+	suite.LongOnly(t)
+	for _, policy := range []string{"compact", "delete"} {
+		t.Run(policy, func(t *testing.T) {
+			s := newTieredSet(t, "cleanup.policy="+policy, "min.cleanable.dirty.ratio=0")
+			s.configure("state.kind=changelog", "remote.storage.enable=false",
+				"remote.log.delete.on.disable=true")
+			s.assignTo(s.first)
+			s.writeKeys("ab")
+			s.steps(s.first.Stop, func() { emptyDisk(s.first) }, s.first.Start)
+			suite.NoError(t, s.operate("orders", recoverFromBucket))
+			if got, _ := s.log(s.first).ClosedAfter(4); got > 2 {
+				t.Errorf("the gap has %d segments", got)
+			}
+			s.steps(s.first.Kill, s.first.Start)
+			s.world.RunFor(30 * time.Second)
+			s.writeKeys("cd")
+			s.world.RunFor(time.Minute)
+			s.assignTo(s.second)
+			s.steps(s.second.Kill, s.second.Start)
+			s.world.RunFor(time.Minute)
+			s.steps(s.second.Stop, s.second.Start)
+			s.writeKeys("e")
+			s.expect(s.second, 1)
+			s.expectKeys(s.second, 0, "abcde")
+			s.expectKeys(s.second, 5_000_000_000, "cde")
+			s.objectWith("key-e")
+		})
+	}
+}
+
 func TestAReplicaWithMoreRecordsIsPreferredToTheBucket(t *testing.T) {
 	s := newTieredSet(t)
 	s.assignTo(s.first, s.second)

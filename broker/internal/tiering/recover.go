@@ -274,6 +274,8 @@ func (p *partition) downloadLog(t *task.Task, m *remote.Manifest, epoch kafka.Le
 				if err := p.reset(epoch, func() error { return p.Log.StartAt(t, base) }); err != nil {
 					return err
 				}
+			} else if p.isWithinGap(entries[0], b) {
+				return nil
 			}
 			if first = false; b.NextOffset() <= m.RestoredEnd {
 				b = s.Settle(b)
@@ -289,6 +291,13 @@ func (p *partition) downloadLog(t *task.Task, m *remote.Manifest, epoch kafka.Le
 		return err
 	}
 	return p.reset(epoch, func() error { return p.Log.DeleteRecords(m.Start) })
+}
+
+// isWithinGap reports whether the next batch is one of a gap that neither starts a leader epoch nor
+// ends the gap. Each would need its own segment, and so its own fetch response. librdkafka reports
+// an error once it has received about ten responses with only empty batches.
+func (p *partition) isWithinGap(e remote.Entry, b batch.Batch) bool {
+	return e.IsGap() && b.NextOffset() < e.End && b.LeaderEpoch() == p.Log.LastLeaderEpoch()
 }
 
 // append appends a batch that has its offsets.
