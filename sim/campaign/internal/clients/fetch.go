@@ -163,7 +163,7 @@ func checkStorageError(a *harness.Actor, topic *history.Topic, partition int32, 
 	}
 	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
 	if healthy && !a.Run.Shape.BitRot && topic.DeleteSent == check.Never {
-		a.Fail("%s-%d: %s returned a storage error on a healthy disk", topic.Name, partition,
-			kmsg.NameForKey(call.Request.Key()))
+		a.Fail("%s-%d: %s returned a storage error or timed out on a healthy disk", topic.Name,
+			partition, kmsg.NameForKey(call.Request.Key()))
 	}
 }
