@@ -16,7 +16,9 @@ import (
 
 func TestRestoreRequiresCreateAndAlter(t *testing.T) {
 	for _, granted := range [][]acl.Operation{{acl.Create}, {acl.Alter}, {acl.Alter, acl.Create}} {
-		var entries []acl.Entry
+		entries := []acl.Entry{{Principal: "User:ANONYMOUS", Host: "*",
+			Pattern:   acl.Pattern{Resource: acl.Topic, Type: acl.Literal, Name: "deletable"},
+			Operation: acl.Delete, Permission: acl.Allow}}
 		for _, operation := range granted {
 			entries = append(entries, acl.Entry{Principal: "User:ANONYMOUS", Host: "*",
 				Pattern:   acl.Pattern{Resource: acl.Cluster, Type: acl.Literal, Name: acl.ClusterName},
@@ -40,6 +42,11 @@ func TestRestoreRequiresCreateAndAlter(t *testing.T) {
 		untiered := kmsg.CreateTopicsRequestTopic{Topic: "untiered"}
 		remote.Succession{ID: kafka.TopicID{1}}.Write(&untiered)
 		expect(untiered, len(granted) == 2)
+		for _, name := range []string{"deletable", "protected"} {
+			replacing := kmsg.CreateTopicsRequestTopic{Topic: name}
+			remote.Succession{ID: kafka.TopicID{1}, Replaces: kafka.TopicID{2}}.Write(&replacing)
+			expect(replacing, len(granted) == 2 && name == "deletable")
+		}
 		expect(remote.Announcement(ancestry.Cluster{Generation: 2}), granted[0] == acl.Alter)
 	}
 }

@@ -51,15 +51,22 @@ func (g *Guard) mayCreate(t kmsg.CreateTopicsRequestTopic) bool {
 	}
 	// A restore exposes the records of a topic that may have had another name and other ACLs.
 	_, adopts := remote.ReadAdoption(&t)
-	_, succeeds := remote.ReadSuccession(&t)
+	succession, succeeds := remote.ReadSuccession(&t)
+	if !succession.Replaces.IsZero() && !g.withoutOverride().require(acl.Delete, acl.Topic, t.Topic) {
+		return false
+	}
 	return !(adopts || succeeds) || g.mayAlterCluster()
 }
 
 // mayAlterCluster requires ALTER on the cluster, which the API's override does not replace.
 func (g *Guard) mayAlterCluster() bool {
+	return g.withoutOverride().require(acl.Alter, acl.Cluster, acl.ClusterName)
+}
+
+func (g *Guard) withoutOverride() *Guard {
 	strict := *g
 	strict.override = acl.Decision{}
-	return strict.require(acl.Alter, acl.Cluster, acl.ClusterName)
+	return &strict
 }
 
 func (g *Guard) createPartitions(q *kmsg.CreatePartitionsRequest) kmsg.Response {
