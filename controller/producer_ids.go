@@ -22,7 +22,7 @@ func AllocateProducerIDs(v View, _ *kafka.Caller,
 	request *kmsg.AllocateProducerIDsRequest) ([]record.Record, *kmsg.AllocateProducerIDsResponse) {
 	response := request.ResponseKind().(*kmsg.AllocateProducerIDsResponse)
 	broker := v.Image.Broker(kafka.BrokerID(request.BrokerID))
-	first := v.Image.NextProducerID()
+	first := v.nextProducerID()
 	code := kafka.None
 	switch {
 	case broker == nil || broker.Epoch != kafka.BrokerEpoch(request.BrokerEpoch):
@@ -37,4 +37,18 @@ func AllocateProducerIDs(v View, _ *kafka.Caller,
 	response.ProducerIDStart, response.ProducerIDLen = int64(first), producerIDBlock
 	return []record.Record{&record.ProducerIDsRecord{BrokerID: broker.ID,
 		BrokerEpoch: broker.Epoch, NextProducerID: first + producerIDBlock}}, response
+}
+
+// nextProducerID returns the start of the next block. A new cluster with a store may replace a lost
+// one whose producers still run, and serves clients before a restore skips their IDs. Its first
+// block therefore depends on the clock: with equal IDs, new batches would be dropped as duplicates.
+func (v View) nextProducerID() kafka.ProducerID {
+	if next := v.Image.NextProducerID(); next > 0 {
+		return next
+	}
+	if store := v.Layers().Remote(); !store.Enabled || store.IsDefault {
+		return 0
+	}
+	const blocks = producerIDRange / 4 / producerIDBlock
+	return kafka.ProducerID(uint64(v.Wall)%blocks) * producerIDBlock
 }
