@@ -75,6 +75,8 @@ type platform struct {
 
 func lostPlatform(t *testing.T) platform {
 	old := start(t, t.TempDir())
+	old.configureQueue("q")
+	old.configureQueue("recent")
 	old.CreateTopic("plain", 2)
 	old.createTiered("events", 1)
 	old.CreateTopic(schemasTopic, 1, "cleanup.policy=compact")
@@ -82,8 +84,8 @@ func lostPlatform(t *testing.T) platform {
 	old.produce(old.client, schemasTopic, 0, "order=1")
 	old.commit("g", "events", 0, 2)
 	old.commit("g", "plain", 0, 7)
-	old.resetQueue("events", 1)
-	old.resetQueue("plain", 7)
+	old.resetQueue("q", "events", 1)
+	old.resetQueue("q", "plain", 7)
 	p := platform{old.store, map[string]kafka.TopicID{"plain": old.topicID("plain")}}
 	for _, name := range []string{"events", schemasTopic, offsetsTopic, kafka.ShareGroupStateTopic} {
 		old.awaitUploads(name)
@@ -97,9 +99,9 @@ func lostPlatform(t *testing.T) platform {
 	return p
 }
 
-func (s *site) resetQueue(topic string, offset int64) {
+func (s *site) resetQueue(group, topic string, offset int64) {
 	s.Helper()
-	q := &kmsg.AlterShareGroupOffsetsRequest{GroupID: "q",
+	q := &kmsg.AlterShareGroupOffsetsRequest{GroupID: group,
 		Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{{Topic: topic,
 			Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{StartOffset: offset}}}}}
 	s.eventually(func() error {
@@ -130,7 +132,8 @@ func TestPlatform(t *testing.T) {
 	for name, test := range map[string]func(*testing.T, platform){"disasters": testThreeDisasters,
 		"placeholders": testPlaceholders, "race": testWriteRacesTheReplacement, "skip": testSkip,
 		"name": testRestoreByName, "lost": testLostStateDirectories, "members": testMembersLeave,
-		"interrupted": testInterruptedReplacement} {
+		"interrupted": testInterruptedReplacement, "schemas": testReusedSchemaIDs,
+		"sealed": testSealedTopicStays, "pause": testPauseNeedsConsent, "queues": testUnknownQueues} {
 		t.Run(name, func(t *testing.T) { test(t, platform{copyStore(t, p.store), p.ids}) })
 	}
 }
@@ -246,7 +249,8 @@ func testWriteRacesTheReplacement(t *testing.T, p platform) {
 	}
 	_, err := s.try(t.Context(), restore.Options{})
 	s.expectText(sealed, "MESSAGE_TOO_LARGE")
-	s.expectText(err, "topic _schemas: the cluster has a topic", "delete it")
+	s.expectText(err, "registry in topic _schemas was used", "cached those IDs")
+	s.expectAncestors("events")
 	s.expectCluster(ancestry.Cluster{Generation: 2, Unfinished: true})
 	s.expect(schemasTopic, 0, `0:{"keytype":"NOOP"}=`, "1:new=1")
 
@@ -313,4 +317,60 @@ func testMembersLeave(t *testing.T, p platform) {
 	}
 	s.expectText(s.restore(restore.Options{}).Warnings, "these groups have members: g")
 	s.expectPlatform()
+}
+
+func testReusedSchemaIDs(t *testing.T, p platform) {
+	s := start(t, p.store)
+	s.createPlaceholders()
+	s.produce(s.client, schemasTopic, 0, "refund=1")
+	s.expectRejected(restore.Options{}, "cached those IDs", "odradek topics delete _schemas")
+	s.expectText(s.restore(restore.Options{Skip: []string{schemasTopic}}).Risks, "WRONG schema")
+}
+
+func testSealedTopicStays(t *testing.T, p platform) {
+	s := start(t, p.store)
+	s.createPlaceholders()
+	rejectCreations := func(validations bool) {
+		s.intercept = func(q kmsg.Request) {
+			c, ok := q.(*kmsg.CreateTopicsRequest)
+			if ok && (validations || !c.ValidateOnly) && s.ancestry().Unfinished {
+				c.Topics[0].ReplicationFactor = 9
+			}
+		}
+		_, err := s.try(t.Context(), restore.Options{})
+		s.expectText(err, "INVALID_REPLICATION_FACTOR")
+		s.intercept = nil
+	}
+	rejectCreations(true)
+	s.expect("plain", 0) // which was not sealed
+	rejectCreations(false)
+	plan := s.restore(restore.Options{Skip: []string{"events"}})
+	s.expectText(plan.Warnings, "odradek topics alter events --unset max.message.bytes")
+}
+
+func testPauseNeedsConsent(t *testing.T, p platform) {
+	s := start(t, p.store)
+	s.restore(named("events"))
+	s.expectText(s.restore(restore.Options{}).Risks, "PAUSE")
+	if plan := s.restore(restore.Options{}); plan.HasWork() || len(plan.Risks) > 0 {
+		t.Errorf("a healthy cluster has the effects %q and the risks %q", plan.Effects(), plan.Risks)
+	}
+}
+
+func (s *site) configureQueue(group string) {
+	s.Helper()
+	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceName: group,
+		ResourceType: kmsg.ConfigResourceTypeGroupConfig,
+		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+			{Name: "share.auto.offset.reset", Value: new("latest")}}}}
+	_, err := q.RequestWith(s.Context(), s.client)
+	suite.NoError(s, err)
+}
+
+func testUnknownQueues(t *testing.T, p platform) {
+	s := start(t, p.store)
+	s.createPlaceholders()
+	s.resetQueue("running", "events", 0)
+	s.expectText(s.restore(restore.Options{}).Warnings, "these queues: recent, running.")
 }

@@ -35,7 +35,10 @@ func (p *Plan) isForeign(topic *Topic) bool {
 }
 
 // begin announces the restore, before its first topic appears.
-func (p *Plan) begin(t *task.Task) error {
+func (p *Plan) begin(t *task.Task) error { return p.announce(t, p.beginning()) }
+
+// beginning returns what begin announces.
+func (p *Plan) beginning() ancestry.Cluster {
 	next := p.announced
 	if p.backup != nil || slices.ContainsFunc(p.pending(), p.isForeign) {
 		next.Generation = p.Generation
@@ -45,7 +48,16 @@ func (p *Plan) begin(t *task.Task) error {
 	if p.isWhole() && next.Generation > 0 && (addsTopics || isFirstRun) {
 		next.Unfinished = true
 	}
-	return p.announce(t, next)
+	return next
+}
+
+// reportPause asks for consent before applications wait in a cluster that may be in production. Any
+// other cluster needs consent for its claim.
+func (p *Plan) reportPause() {
+	if p.Owned && !p.Unfinished() && p.beginning().Unfinished {
+		p.riskf("all connectors and stream applications of this cluster PAUSE, and no schema can be " +
+			"registered, until this command succeeds; to avoid that, restore topics by name")
+	}
 }
 
 // mayRelease reports whether applications wait, and no failure keeps them from continuing.

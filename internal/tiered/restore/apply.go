@@ -35,6 +35,9 @@ func (p *Plan) Apply(t *task.Task) error {
 	if err == nil && p.backup != nil {
 		err = p.prepareCluster(t)
 	}
+	if err == nil {
+		err = p.createSchemas(t)
+	}
 	if err != nil {
 		return err
 	}
@@ -88,7 +91,7 @@ func (p *Plan) create(t *task.Task, topic *Topic) error {
 
 // createInCluster creates a topic, in place of its placeholder if it has one.
 func (p *Plan) createInCluster(t *task.Task, topic *Topic, q kmsg.CreateTopicsRequestTopic) error {
-	if err := p.seal(t, topic); err != nil {
+	if err := p.seal(t, topic, q); err != nil {
 		return err
 	}
 	_, err := p.client.createTopic(t, q, false)

@@ -7,7 +7,7 @@
 //  1. claim the bucket, which fences its previous owner;
 //  2. announce the restore [as unfinished, and wait until applications have left their groups];
 //  3. [set configs, create untiered topics, and create the ACLs that protect records];
-//  4. for each topic: write its journal, claim its topic object and manifests, and create it;
+//  4. for each topic, schemas first: write its journal, claim its objects, and create it;
 //  5. restore the committed offsets and the queues;
 //  6. wait until each partition serves the offsets of its manifest;
 //  7. [set quotas and credentials, announce the end, and create the cluster's ACLs, which may lock

@@ -53,6 +53,16 @@ func (p *Plan) activeGroups(t *task.Task, topics []*Topic) ([]string, error) {
 	if len(groups) == 0 {
 		return nil, nil
 	}
+	listed, err := p.listGroups(t)
+	active := map[string]bool{}
+	for _, g := range listed {
+		active[g.Group] = g.GroupState != "Empty" && g.GroupState != "Dead"
+	}
+	groups = slices.DeleteFunc(groups, func(group string) bool { return !active[group] })
+	return groups, err
+}
+
+func (p *Plan) listGroups(t *task.Task) ([]kmsg.ListGroupsResponseGroup, error) {
 	var listed []kmsg.ListGroupsResponseGroup
 	err := retry(t, func() error {
 		m, err := p.client.metadata(t)
@@ -65,12 +75,7 @@ func (p *Plan) activeGroups(t *task.Task, topics []*Topic) ([]string, error) {
 		}
 		return err
 	})
-	active := map[string]bool{}
-	for _, g := range listed {
-		active[g.Group] = g.GroupState != "Empty" && g.GroupState != "Dead"
-	}
-	groups = slices.DeleteFunc(groups, func(group string) bool { return !active[group] })
-	return groups, wrap(err, "list the groups")
+	return listed, wrap(err, "list the groups")
 }
 
 // checkGroups reports the groups that have members.

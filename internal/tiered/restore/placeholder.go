@@ -94,12 +94,32 @@ func (p *Plan) reportPlaceholders() {
 	}
 }
 
-// seal makes a topic's placeholder reject all writes, unless it has been used since the plan.
-func (p *Plan) seal(t *task.Task, topic *Topic) error {
+// reportSealed warns if an interrupted run may have sealed a topic that now stays.
+func (p *Plan) reportSealed(t *task.Task, name string) {
+	if !p.Unfinished() || p.find(name) == nil {
+		return
+	}
+	configs, _ := p.dynamicConfigs(t, kafka.NoBroker, topicResource(name)) // they may be hidden
+	if isSealed(configs) {
+		p.warnf("topic %s rejects all writes, as after an interrupted replacement; run `odradek "+
+			"topics alter %[1]s --unset %s`", name, config.MaxMessageBytes)
+	}
+}
+
+func topicResource(name string) remote.Config {
+	return remote.Config{ResourceType: int8(kmsg.ConfigResourceTypeTopic), Resource: name}
+}
+
+// seal makes a topic's placeholder reject all writes, unless it has been used since the plan, or
+// the controller now rejects the creation.
+func (p *Plan) seal(t *task.Task, topic *Topic, creation kmsg.CreateTopicsRequestTopic) error {
 	if topic.replaces.IsZero() {
 		return nil
 	}
-	resource := remote.Config{ResourceType: int8(kmsg.ConfigResourceTypeTopic), Resource: topic.Name}
+	if _, err := p.client.createTopic(t, creation, true); err != nil {
+		return wrap(err, "replace it")
+	}
+	resource := topicResource(topic.Name)
 	before, err := p.dynamicConfigs(t, kafka.NoBroker, resource)
 	if err != nil {
 		return err
@@ -181,6 +201,9 @@ func (p *Plan) checkUnused(t *task.Task, name string, id kafka.TopicID,
 			return logReader{p.client, topic, &topic.Partitions[i]}.checkUnused(t, kind)
 		})
 	})
+	if errors.Is(err, errExists) && kind == statetopic.Schemas {
+		return reusedIDsError{name}
+	}
 	if errors.Is(err, errExists) {
 		return err
 	}

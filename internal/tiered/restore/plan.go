@@ -85,6 +85,7 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 	}
 	p.reportPlaceholders()
 	p.reportReplicas()
+	p.reportPause()
 	if !p.Owned && p.HasWork() && !p.announced.Rehearsal {
 		p.Risks = slices.Insert(p.Risks, 0, p.Fencing())
 	}
@@ -125,9 +126,17 @@ func (p *Plan) planWhole(t *task.Task) error {
 			return fmt.Errorf("cannot skip topic %s: it is not part of the restore", name)
 		}
 		p.riskf("topic %s is NOT restored, and applications continue without it", name)
+		p.reportSkippedSchemas(name)
+		p.reportSealed(t, name)
 	}
 	p.Topics = p.withoutSkipped(p.Topics)
-	return p.planOffsets(t)
+	if err := p.checkSchemaIDs(); err != nil {
+		return err
+	}
+	if err := p.planOffsets(t); err != nil {
+		return err
+	}
+	return p.reportUnknownQueues(t)
 }
 
 func (p *Plan) hasTopic(name string) bool {

@@ -339,6 +339,11 @@ func (p *Plan) mayReuseID(topic *Topic, manifests []*remote.Manifest) bool {
 		})
 }
 
+func errMayNotCreate() error {
+	return fmt.Errorf("%w: a restore requires CREATE on the topic and ALTER on the cluster, and "+
+		"DELETE on a topic that it replaces", kafka.ErrTopicAuthorizationFailed)
+}
+
 func errHidden() error {
 	return fmt.Errorf("%w: it exists, but is hidden from you or has just been created",
 		kafka.ErrTopicAuthorizationFailed)
@@ -360,8 +365,7 @@ func (p *Plan) configure(t *task.Task, topic *Topic, manifests []*remote.Manifes
 	}
 	switch {
 	case errors.Is(err, kafka.ErrTopicAuthorizationFailed):
-		return fmt.Errorf("%w: a restore requires CREATE on the topic and ALTER on the cluster",
-			kafka.ErrTopicAuthorizationFailed)
+		return errMayNotCreate()
 	case errors.Is(err, kafka.ErrTopicAlreadyExists):
 		return errHidden()
 	case err != nil:

@@ -54,7 +54,8 @@ func (p *Plan) planUntiered(t *task.Task) error {
 			topic.journal = j
 			topic.created = true
 			topic.Restored = j.Finished
-		case b.state.Prepared && !slices.Contains(b.retried, stored.Name), exists && b.repeats:
+		case b.state.Prepared && !slices.Contains(b.retried, stored.Name), exists && b.repeats,
+			exists && id == kafka.TopicID(stored.ID):
 			continue
 		default:
 			topic.journal = journal{ID: p.newTopicID(), Ancestors: untieredAncestors(stored, later)}
@@ -109,6 +110,7 @@ func (p *Plan) inspectUntiered(t *task.Task, topic *Topic) error {
 		err := p.planReplacement(t, topic)
 		if errors.Is(err, errExists) {
 			topic.Restored = true
+			p.reportSealed(t, topic.Name)
 			if !p.isRestored(topic.Name) {
 				p.warnf("the untiered topic %s is kept as it is, because it is in use. To applications, it "+
 					"is unrelated to the lost one", topic.Name)
@@ -126,6 +128,9 @@ func (p *Plan) inspectUntiered(t *task.Task, topic *Topic) error {
 	_, err := p.client.createTopic(t, topic.creation(0, 0), true)
 	if errors.Is(err, kafka.ErrTopicAlreadyExists) {
 		return errHidden()
+	}
+	if errors.Is(err, kafka.ErrTopicAuthorizationFailed) {
+		return errMayNotCreate()
 	}
 	return err
 }
