@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -441,4 +442,21 @@ func TestRestoreWithARestartedInstance(t *testing.T) {
 	if id := s.register(r, "new", 10); id != 4 {
 		t.Errorf("the next ID is %d, want 4", id)
 	}
+}
+
+func TestExistingTopicIsDeclaredAsState(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nodetest.Topic("own", 1, "cleanup.policy=compact", "state.kind=none"),
+		nodetest.Topic("own_ids", 1, "cleanup.policy=compact"))
+	r := suite.Must(Open(Config{Connect: s.connect, Topic: "own", timeout: s.timeout}))
+	defer r.Close()
+	suite.Eventually(t, time.Minute, func() error {
+		configs := suite.Must(s.admin.DescribeConfigs([]string{"own", "own_ids"}))
+		for i, kind := range []string{"none", "schema-ids"} {
+			if !slices.Contains(configs[i], gateway.TopicConfig{Name: "state.kind", Value: kind}) {
+				return fmt.Errorf("no state.kind=%s in %v", kind, configs[i])
+			}
+		}
+		return nil
+	})
 }

@@ -2,10 +2,12 @@ package registry
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/statetopic"
 	"odradek/internal/schema/registry/instance"
 )
 
@@ -42,7 +44,12 @@ func (k *cluster) runWriter(g gateway.Gateway) {
 	writer := instance.NewWriter(g, k, k.config)
 	defer writer.Close()
 	log := failureLog{logger: k.config.Logger, message: "cannot change the schemas"}
+	declared := false
 	for {
+		if !declared && k.snapshot.Load() != nil {
+			k.declareState(g)
+			declared = true
+		}
 		select {
 		case <-k.ctx.Done():
 			return
@@ -63,5 +70,20 @@ func (k *cluster) runWriter(g gateway.Gateway) {
 				close(q.done)
 			}
 		}
+	}
+}
+
+// declareState has the brokers back up the topics, even if this registry has not created them.
+func (k *cluster) declareState(g gateway.Gateway) {
+	declarer, ok := g.(interface {
+		DeclareState(string, statetopic.Kind) error
+	})
+	if !ok {
+		return
+	}
+	err := errors.Join(declarer.DeclareState(k.config.Topic, statetopic.Schemas),
+		declarer.DeclareState(k.config.Topic+instance.IDsSuffix, statetopic.SchemaIDs))
+	if err != nil && k.ctx.Err() == nil {
+		k.config.Logger.Warn("the schemas may not be backed up to remote storage", "error", err)
 	}
 }
