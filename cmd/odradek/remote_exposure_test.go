@@ -1,6 +1,16 @@
 package main
 
-import "testing"
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/suite"
+)
 
 func TestRecordsThatAreOnlyLocalAreShown(t *testing.T) {
 	t.Parallel()
@@ -22,6 +32,32 @@ func TestStateTopicsAreGuarded(t *testing.T) {
 		"topics create registry -c state.kind=schemas")
 	b.expectLines(t,
 		"odradek produce registry", `is internal: it stores the schemas.*--force`,
+		"odradek topics alter registry --unset state.kind --dry-run", `end any backup of topic registry`,
 		"odradek topics alter shop-sums-changelog -p 9 --yes", `is internal: it stores a store`)
 	b.mustRun(t, "a\n", "produce", "web-site-changelog")
+}
+
+func TestHealthShowsTheFailingStoreOfADedicatedController(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	address := loopback.MustFreeAddress(t)
+	volume := filepath.Join(t.TempDir(), "unmounted")
+	common := []string{"--controller.quorum.voters", "9@" + address,
+		"--controller.listener.names", "CONTROLLER", "--remote.log.manager.task.interval.ms", "20",
+		"--remote.storage.url", "file://" + filepath.Join(volume, "store")}
+	startCommand(t, append([]string{"serve", "--process.roles", "controller", "--node.id", "9",
+		"--listeners", "CONTROLLER://" + address, "--log.dirs", t.TempDir(), "--shards", "1"},
+		common...)...)
+	b := startTestBroker(t, append(common, "--process.roles", "broker", "--node.id", "1")...)
+	b.mustRunAll(t, "topics create events -c remote.storage.enable=true")
+	const warning = "controller 9 cannot update the metadata in remote storage"
+	b.eventually(t, "odradek cluster health", warning)
+
+	suite.NoError(t, os.Mkdir(volume, 0o700))
+	suite.Eventually(t, time.Minute, func() error {
+		if got := b.runLine(t, "odradek cluster health"); strings.Contains(got, warning) {
+			return errors.New(got)
+		}
+		return nil
+	})
 }

@@ -16,6 +16,7 @@ import (
 	"odradek/internal/admin"
 	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/statetopic"
 )
 
 // OfConfigs describes an update that the brokers have validated.
@@ -56,6 +57,10 @@ func ofTopicConfigs(ctx context.Context, client *kgo.Client, update admin.Config
 			i.object(internal()[topic])
 		}
 		for _, change := range update.Changes {
+			if removesStateKind(topic, change) && internal()[topic] != "" {
+				i.effect("end any backup of topic %s as a state topic, so that a restore creates it "+
+					"empty unless it is tiered (%s)", topic, internal()[topic])
+			}
 			name, old := change.Name, t.effective.text(change.Name)
 			var candidates []string
 			if _, set := t.own[name]; change.Op != kadm.DeleteConfig {
@@ -77,6 +82,15 @@ func ofTopicConfigs(ctx context.Context, client *kgo.Client, update admin.Config
 	}
 	i.Add(ofRetention(ctx, client, tightened, now))
 	return i
+}
+
+// removesStateKind reports whether a change makes a topic an ordinary one.
+func removesStateKind(topic string, change kadm.AlterConfig) bool {
+	setting := ""
+	if change.Op == kadm.SetConfig && change.Value != nil {
+		setting = *change.Value
+	}
+	return change.Name == statetopic.Setting && statetopic.Of(topic, setting) == ""
 }
 
 // ofBrokerConfigs describes a change to the topic defaults of one broker, or of all for id "".
