@@ -41,8 +41,9 @@ func (s *site) spawn(run func(context.Context, worker.Config) error) *process {
 	p := &process{site: s, log: new(suite.Log), stop: func() { cancel(); running.Wait() }}
 	config := worker.Config{ID: "a", SessionTimeout: 5 * time.Second,
 		Access: connect.UnrestrictedAccess(), ClientOptions: []kgo.Opt{s.seeds()},
-		Plugins: []connect.Plugin{file.Source(), postgres.Source(), mirror.Source(), mirror.Checkpoint()},
-		Logger:  slog.New(slog.NewTextHandler(p.log, nil))}
+		Plugins: []connect.Plugin{
+			file.Source(), file.Sink(), postgres.Source(), mirror.Source(), mirror.Checkpoint()},
+		Logger: slog.New(slog.NewTextHandler(p.log, nil))}
 	running.Go(func() {
 		if err := run(ctx, config); err != nil && !errors.As(err, new(*connect.HaltError)) {
 			s.Errorf("the process has exited: %v", err)

@@ -38,6 +38,7 @@ type sinkSession struct {
 	// stale has the stamp.delivered of the positions that predate a restore, by index.
 	stale     map[int]int64
 	unadopted []string // topics; see adoptRestored
+	gaps      map[gateway.TopicPartition]gap
 
 	unflushed                bool // a position has moved since the last flush
 	rejected, rejectedBySink int64
@@ -87,6 +88,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 	s.trial, s.partitions = r.nextSession()
 	s.fetched = make([]int64, len(s.partitions))
 	s.stale = map[int]int64{}
+	s.gaps = map[gateway.TopicPartition]gap{}
 	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},
@@ -205,6 +207,7 @@ func (s *sinkSession) write(batches []gateway.Batch) error {
 	for _, b := range batches {
 		i := s.index[b.TopicPartition]
 		if b.Err == nil {
+			s.noteGap(s.positions[i].Offset, b)
 			s.positions[i].Offset = b.Next
 		}
 		if delivered, ok := s.writer.delivered[b.TopicPartition]; ok {
@@ -253,6 +256,9 @@ func (s *sinkSession) flush(closing bool) error {
 	s.flushedAt = began
 	if len(s.positions) == 0 || !s.unflushed && s.writer.checkpointer == nil {
 		return nil
+	}
+	if err := s.reportGaps(); err != nil {
+		return err
 	}
 	durable := slices.Clone(s.positions)
 	err := s.call("flushing the sink", func(ctx context.Context) (err error) {
