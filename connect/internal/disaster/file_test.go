@@ -180,3 +180,41 @@ func TestOffsetsThatWereNotBackedUpHalt(t *testing.T) {
 		})
 	}
 }
+
+func TestSourceThatRanBeforeTheRestoreHalts(t *testing.T) {
+	s := begin(t)
+	in := s.newFile("lines", 1)
+	w := s.worker(in.settings...)
+	in.commit("a b")
+	w.stop()
+	s.loseDisk()
+	w = s.worker(in.settings...)
+	s.expect("lines", "a b")
+	w.stop()
+	// The restore asks for this, but keeps the untiered topic.
+	suite.Must(s.admin().DeleteTopics(t.Context(), offsetTopic, group+"-configs"))
+	s.restore()
+	in.write("c")
+	w = s.worker()
+	w.awaitHalt("delete the topic and restart the connector")
+	s.expect("lines", "a b")
+	suite.Must(s.admin().DeleteTopic(t.Context(), "lines"))
+	suite.NoError(t, w.api.RestartTask(t.Context(), "in", 0))
+	s.expect("lines", "a b c")
+}
+
+// A restore by version 0.4 leaves the records, empty worker topics and no ancestry.
+func TestSourceWithoutOffsetsWarnsOfExistingRecords(t *testing.T) {
+	const warning = "a source without offsets writes to a topic that is not empty"
+	s := begin(t)
+	in := s.newFile("lines", 1)
+	s.produce("lines", "a")
+	w := s.worker(in.settings...)
+	in.commit("a")
+	w.awaitLog(warning)
+	w.reset()
+	s.expect("lines", "a a a")
+	if strings.Count(w.log.String(), warning) != 1 {
+		t.Error("the source has also warned after a reset")
+	}
+}

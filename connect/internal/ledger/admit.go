@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 
 	"odradek/internal/client/gateway"
@@ -45,6 +46,9 @@ func (l *Ledger) Admit(t gateway.Topic) error {
 		if survived, err = l.searchUnlisted(t, &o); err != nil {
 			return err
 		}
+	} else if len(o.Starts) > 0 && l.isFirstUse(t.Name) {
+		l.Task.Logger.Warn("a source without offsets writes to a topic that is not empty; if its "+
+			"offsets were lost, as in a restore by version 0.4, it repeats records", "topic", t.Name)
 	}
 	l.setOutput(t.Name, o)
 	l.put(topicPrefix+t.Name, o)
@@ -52,6 +56,13 @@ func (l *Ledger) Admit(t gateway.Topic) error {
 		return ErrChanged
 	}
 	return nil
+}
+
+// isFirstUse reports whether nothing shows that the connector has written to a topic. With several
+// tasks, another may just have done so.
+func (l *Ledger) isFirstUse(topic string) bool {
+	return l.Task.Count == 1 && len(l.Stored.Records()) == 0 && !l.isAccepted() &&
+		!slices.Contains(l.knownTopics(), topic)
 }
 
 func (l *Ledger) dropCheckpoints() {

@@ -92,6 +92,8 @@ type Replay struct {
 	committed map[string]int64
 	last      map[string]Digest
 	advanced  map[string]bool
+	// namesakes has the suspects of each topic that has replaced a lost one.
+	namesakes map[string][]Digest
 }
 
 // Trial returns a replay with which to verify the source before it writes, or nil if the source
@@ -102,7 +104,7 @@ func (l *Ledger) Trial() *Replay {
 	}
 	return &Replay{ledger: l, cause: l.replay.cause, survivors: l.replay.survivors.clone(),
 		committed: maps.Clone(l.replay.committed), last: maps.Clone(l.replay.last),
-		advanced: maps.Clone(l.replay.advanced)}
+		advanced: maps.Clone(l.replay.advanced), namesakes: l.replay.namesakes}
 }
 
 // Record accounts for a record of the source. Its partition is negative if the source chose none.
@@ -112,6 +114,11 @@ func (r *Replay) Record(to gateway.TopicPartition, record gateway.Record) error 
 		delete(r.committed, to.Topic)
 	}
 	d := DigestOf(record)
+	if slices.Contains(r.namesakes[to.Topic], d) {
+		return r.ledger.halt("topic %s was created again and already has the source's records, as if "+
+			"the source ran before the restore; delete the topic and restart the connector, or else",
+			to.Topic)
+	}
 	if r.last[to.Topic] == d {
 		delete(r.last, to.Topic)
 	}

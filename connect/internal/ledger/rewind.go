@@ -37,7 +37,7 @@ func (l *Ledger) rewind(own *account) error {
 		}
 	}
 	l.replay = &Replay{cause: cause, committed: map[string]int64{}, last: map[string]Digest{},
-		advanced: map[string]bool{}}
+		advanced: map[string]bool{}, namesakes: map[string][]Digest{}}
 	l.position = position{Offsets: base.Offsets, Outputs: map[string]output{}}
 	l.revertOffsets(latest)
 	if err := l.revertOutputs(own, base); err != nil {
@@ -145,6 +145,9 @@ func (l *Ledger) revertOutputs(own *account, base position) error {
 			l.obsolete = append(l.obsolete, l.noteName(topicPrefix+name))
 		}
 	}
+	if err := l.searchNamesakes(own); err != nil {
+		return err
+	}
 	topics, err := l.existing(related)
 	if err != nil {
 		return err
@@ -154,6 +157,30 @@ func (l *Ledger) revertOutputs(own *account, base position) error {
 	for _, t := range topics {
 		if err := l.revertOutput(t, base.Outputs[t.Name], own.outputs[t.Name], search); err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// searchNamesakes reads the start of each topic that has replaced a lost one. The source may have
+// filled it in the empty cluster, with offsets that the restore has replaced.
+func (l *Ledger) searchNamesakes(own *account) error {
+	related := func(name string) bool { return own.outputs[name].isOf(l.topics[name]) }
+	topics, err := l.existing(slices.DeleteFunc(sortedKeys(l.replay.committed), related))
+	if err != nil {
+		return err
+	}
+	for _, t := range topics {
+		var heads []*window
+		for _, p := range t.All() {
+			heads = append(heads,
+				&window{TopicPartition: p, kept: unlistedOffsetsMax, to: unlistedOffsetsMax})
+		}
+		if err := l.scan(heads, unlistedOffsetsMax, new(survivors)); err != nil {
+			return err
+		}
+		for _, w := range heads {
+			l.replay.namesakes[t.Name] = addSuspects(l.replay.namesakes[t.Name], w.suspects)
 		}
 	}
 	return nil
