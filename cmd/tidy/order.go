@@ -131,8 +131,8 @@ const testOrder = `
 	node < internal/schema/registry < connect, internal/schema, streams/schemas, cmd;
 	node < internal/client/truncation, internal/tiered/restore;
 	core/assert/golden, internal/testing/process, node < connect, examples;
-	internal/tiered/remote, internal/tiered/restore, internal/tiered/objectstore
-		< connect/internal/disaster;
+	internal/tiered/remote, internal/tiered/repair, internal/tiered/restore,
+		internal/tiered/objectstore < connect/internal/disaster;
 `
 
 // moduleOrder lists the packages that may import each third-party module, as "modules < packages".
