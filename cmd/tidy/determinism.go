@@ -164,8 +164,8 @@ func (t *tree) checkVariables(f *file, d *ast.GenDecl) {
 	}
 }
 
-// isSentinel reports whether a variable is ErrX = errors.New("..."), one that wraps another with
-// fmt.Errorf, or a re-export, ErrX = pkg.ErrX.
+// isSentinel reports whether a variable is ErrX = errors.New("...") or its re-export,
+// ErrX = pkg.ErrX.
 func isSentinel(name string, value ast.Expr) bool {
 	if alias, ok := value.(*ast.SelectorExpr); ok {
 		return strings.HasPrefix(name, "Err") && alias.Sel.Name == name
@@ -175,15 +175,11 @@ func isSentinel(name string, value ast.Expr) bool {
 		return false
 	}
 	fn, ok := call.Fun.(*ast.SelectorExpr)
-	if !ok {
+	if !ok || fn.Sel.Name != "New" {
 		return false
 	}
 	from, ok := fn.X.(*ast.Ident)
-	if !ok {
-		return false
-	}
-	constructor := from.Name + "." + fn.Sel.Name
-	return constructor == "errors.New" || constructor == "fmt.Errorf"
+	return ok && from.Name == "errors"
 }
 
 // checkSignatures reports adjacent int64 parameters, which a caller can swap by mistake.

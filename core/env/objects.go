@@ -2,7 +2,6 @@ package env
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"odradek/core/kafka"
@@ -24,10 +23,17 @@ var (
 	ErrUnavailable = errors.New("the object store is unavailable")
 	// ErrTooLarge means that an object exceeds GetRequest.BytesMax.
 	ErrTooLarge = errors.New("the object is too large")
-	// ErrArchived means that an object is in an archive class, from which an operator must retrieve
-	// it. It wraps ErrDenied.
-	ErrArchived = fmt.Errorf("%w: the object is archived", ErrDenied)
 )
+
+// ErrArchived means that an object is in an archive class, from which an operator must retrieve it.
+// It wraps ErrDenied.
+const ErrArchived = denial("the object is archived")
+
+// denial is a reason for ErrDenied.
+type denial string
+
+func (d denial) Error() string { return ErrDenied.Error() + ": " + string(d) }
+func (denial) Unwrap() error   { return ErrDenied }
 
 // ObjectStore is a bucket, or a prefix of one. Keys are slash-separated, and no key is the parent
 // of another.
