@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -26,7 +27,11 @@ func explainInternal(name string, kind statetopic.Kind) string {
 	if kind == "" {
 		return ""
 	}
-	return "topic " + name + " is internal: it stores " + kind.Contents()
+	contents := kind.Contents()
+	if id, found := strings.CutSuffix(name, statetopic.ManifestSuffix); found {
+		contents = "the topology of streams application " + id
+	}
+	return "topic " + name + " is internal: it stores " + contents
 }
 
 // InternalTopics is like InternalTopic for each name, but also uses statetopic.Setting and the
