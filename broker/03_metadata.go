@@ -47,6 +47,7 @@ func (s *Shard) metadata(t *task.Task, q *session.Request,
 		cluster := ancestry.FromSettings(s.ctx.Image.Config(image.ClusterResource()))
 		cluster.Rehearsal = s.ctx.Node.Remote.RehearsalURL != ""
 		response.UnknownTags.Set(wiretag.Ancestry, cluster.Encode())
+		d.addOffsetLosses(&response.UnknownTags)
 	}
 	if body.IncludeTopicAuthorizedOperations {
 		d.operations = controller.TopicOperations
@@ -251,13 +252,29 @@ func (s *Shard) createAutomatically(t *task.Task, q *session.Request, names []st
 
 // addLosses adds a topic's accepted losses to its tagged fields.
 func (d *topicDescriber) addLosses(topic *image.Topic, tags *kmsg.Tags) {
+	if losses := d.lossesOf(topic); len(losses) > 0 {
+		tags.Set(wiretag.Losses, ancestry.EncodeLosses(losses))
+	}
+}
+
+// addOffsetLosses adds an ancestry.Offsets to the response, if the broker has a store.
+func (d *topicDescriber) addOffsetLosses(tags *kmsg.Tags) {
+	if d.shard.ctx.World.Objects == nil {
+		return
+	}
+	var offsets ancestry.Offsets
+	if topic := d.shard.ctx.Image.Topic(kafka.ConsumerOffsetsTopic); topic != nil {
+		offsets.Partitions = int64(topic.PartitionCount())
+		offsets.Losses = d.lossesOf(topic)
+	}
+	tags.Set(wiretag.Losses, offsets.Encode())
+}
+
+func (d *topicDescriber) lossesOf(topic *image.Topic) (losses []ancestry.Loss) {
 	settings := d.shard.ctx.Image.Config(image.ClusterResource())
-	var losses []ancestry.Loss
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
 		losses = append(losses, ancestry.LossesOf(settings, id).Losses...)
 	}
-	if len(losses) > 0 {
-		tags.Set(wiretag.Losses, ancestry.EncodeLosses(losses))
-	}
+	return losses
 }

@@ -10,6 +10,9 @@ type Report struct {
 	Cluster
 	// Topics are in the order of the request.
 	Topics []Topic
+	// HasStore is set if the broker has a store, without which nothing is restored or recovered.
+	HasStore bool
+	Offsets  Offsets
 }
 
 // Cluster describes the latest restore from another cluster's bucket. It is zero if there was none.

@@ -47,6 +47,12 @@ func Read(response *kmsg.MetadataResponse, names []string) (Report, error) {
 		found[*t.Topic] = Topic{ID: t.TopicID, Ancestors: ancestors, Losses: losses}
 	}
 	report := Report{Cluster: cluster}
+	field, report.HasStore = wiretag.Read(&response.UnknownTags, wiretag.Losses)
+	if report.HasStore {
+		if report.Offsets, err = decodeOffsets(field); err != nil {
+			return Report{}, err
+		}
+	}
 	for _, name := range names {
 		report.Topics = append(report.Topics, found[name])
 	}

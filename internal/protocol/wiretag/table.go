@@ -8,7 +8,8 @@ const (
 	// Ancestry is empty in a Metadata request. In the response it holds an ancestry.Cluster, and in
 	// each restored topic its ancestors.
 	Ancestry = 10_000
-	// Losses is in a topic of the same response, and holds its ancestry.Loss values.
+	// Losses is in a topic of the same response, and holds its ancestry.Loss values. In the response
+	// itself it holds an ancestry.Offsets.
 	Losses = 10_001
 
 	// Software is empty, in an ApiVersions response to another node. It identifies the responder as
