@@ -16,6 +16,8 @@ type Incident struct {
 	Differences []string `json:"differences"`
 	// Accepted is set if the application may continue.
 	Accepted bool `json:"accepted,omitempty"`
+	// Settled identifies losses of records that were harmless or have been accepted.
+	Settled []string `json:"settled,omitempty"`
 }
 
 // Incidents returns the records of incidents up to the last Refresh, oldest first.

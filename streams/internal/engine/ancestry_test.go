@@ -3,6 +3,7 @@ package engine_test
 import (
 	"errors"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -25,7 +26,6 @@ func TestAncestry(t *testing.T) {
 		"unfinished restore":       unfinishedRestore,
 		"output restored by name":  outputRestoredByName,
 		"match restored by name":   matchRestoredByName,
-		"lost changelog partition": lostChangelogPartition,
 		"restore without ancestry": restoreWithoutAncestry,
 	})
 }
@@ -37,6 +37,9 @@ type restoredCluster struct {
 	engine     *engine.Engine
 	unfinished bool
 	topics     map[string]ancestry.Topic
+	offsets    ancestry.Offsets
+	routed     bool   // the next start chooses the output per record
+	denied     string // a topic that the engine may not describe
 }
 
 // newRestoredCluster returns once the engine has counted some words.
@@ -52,8 +55,13 @@ func newRestoredCluster(f *fixture) *restoredCluster {
 }
 
 func (c *restoredCluster) DescribeAncestry(names []string) (ancestry.Report, error) {
+	if slices.Contains(names, c.denied) {
+		return ancestry.Report{}, gateway.ErrAuthorization
+	}
 	report, err := c.Gateway.DescribeAncestry(names)
 	report.Unfinished = c.unfinished
+	report.HasStore = true
+	report.Offsets = c.offsets
 	for i := range report.Topics {
 		report.Topics[i].Ancestors = c.topics[names[i]].Ancestors
 		report.Topics[i].Losses = c.topics[names[i]].Losses
@@ -61,12 +69,35 @@ func (c *restoredCluster) DescribeAncestry(names []string) (ancestry.Report, err
 	return report, err
 }
 
+// NewReader denies reading the output, for which an application needs no permission.
+func (c *restoredCluster) NewReader(config gateway.ReaderConfig) (gateway.Reader, error) {
+	reader, err := c.Gateway.NewReader(config)
+	return deniedOutput{reader}, err
+}
+
+type deniedOutput struct{ gateway.Reader }
+
+func (r deniedOutput) Poll(timeout time.Duration) ([]gateway.Batch, error) {
+	batches, err := r.Reader.Poll(timeout)
+	for i, b := range batches {
+		if b.Topic == "counts" {
+			batches[i] = gateway.Batch{TopicPartition: b.TopicPartition, Err: gateway.ErrAuthorization}
+		}
+	}
+	return batches, err
+}
+
 func (c *restoredCluster) start() {
 	t := streams.NewTopology("app")
+	to := streams.Destination[string, int64]{Topic: "counts"}
+	if c.routed {
+		to.Topic = ""
+		to.TopicFor = func(streams.Record[string, int64]) string { return "counts" }
+	}
 	lines := streams.FromPattern(t, "lines.*", streams.String, streams.String)
 	streams.GroupBy(streams.FlatMapValues(lines, strings.Fields), "words",
 		func(_, word string) string { return word }, streams.String, streams.String).
-		Count("counts").ToStream().To("counts", streams.String, streams.Decimal)
+		Count("counts").ToStream().ToWith(to, streams.String, streams.Decimal)
 	c.engine = suite.Must(engine.New(engine.Config{Graph: suite.Must(graph.Of(t).Build()),
 		Gateway: c, InstanceID: "1", MaintenanceInterval: 100 * time.Millisecond}))
 }
@@ -137,12 +168,6 @@ func matchRestoredByName(f *fixture) {
 	c.topics["lines2"] = ancestry.Topic{Ancestors: []ancestry.Ancestor{deleted}}
 	c.acceptStop("offset of lines2-0 was not restored")
 	f.expectCounts()
-}
-
-func lostChangelogPartition(f *fixture) {
-	c := newRestoredCluster(f)
-	c.topics[changelog] = ancestry.Topic{Losses: []ancestry.Loss{{Start: 1, End: 2, Tail: true}}}
-	c.acceptStop("its store may lack updates")
 }
 
 func restoreWithoutAncestry(f *fixture) {

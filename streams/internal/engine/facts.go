@@ -6,6 +6,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
+	"odradek/streams/internal/graph"
 	"odradek/streams/internal/recovery"
 )
 
@@ -18,12 +19,14 @@ const checkpointedBytesMax = 512 << 10
 func (e *Engine) loadFacts(t *assigned, stamps []manifest.Stamp) error {
 	facts, found := recovery.FactsOf(stamps)
 	names, routed := recovery.OutputsOf(t.sub, e.config.Policy.DeadLetterTopic)
-	facts.Outputs = slices.DeleteFunc(facts.Outputs, func(o recovery.Output) bool {
+	facts.Outputs = slices.DeleteFunc(facts.Outputs, func(o recovery.Extent) bool {
 		if slices.Contains(names, o.Topic) {
 			return t.unstamped // another subtopology may have written it
 		}
 		return !routed
 	})
+	facts.Globals = slices.DeleteFunc(facts.Globals,
+		func(g recovery.Extent) bool { return e.layout.Partitions[g.Topic] == 0 })
 	if t.unstamped || len(facts.Totals) != len(t.stores) {
 		facts.Totals = nil
 	}
@@ -33,14 +36,14 @@ func (e *Engine) loadFacts(t *assigned, stamps []manifest.Stamp) error {
 		})
 	})
 	for _, name := range names {
-		if facts.Partial || facts.Tracks(name, e.layout.IDs[name]) {
+		if facts.Partial || facts.Outputs.Tracks(name, e.layout.IDs[name]) {
 			continue
 		}
 		ends, err := e.gateway.ListOffsets(gateway.LastStableOffset, e.layout.All(name))
 		if err != nil {
 			return err
 		}
-		facts.Track(name, e.layout.IDs[name], ends)
+		facts.Outputs.Track(name, e.layout.IDs[name], ends)
 		found = false
 	}
 	t.facts = facts
@@ -55,9 +58,15 @@ func (e *Engine) advanceFacts(t *assigned, ends []gateway.Offset) {
 		for _, end := range ends {
 			id := cmp.Or(e.layout.IDs[end.Topic], e.routes.known[end.Topic].ID)
 			internal := manifest.IsInternal(e.config.Graph.Application, end.Topic)
-			if !internal && !t.facts.Tracks(end.Topic, id) {
-				t.facts.Track(end.Topic, id, []int64{0})
+			if !internal && !t.facts.Outputs.Tracks(end.Topic, id) {
+				t.facts.Outputs.Track(end.Topic, id, []int64{0})
 			}
+		}
+	}
+	for _, g := range e.globals {
+		uses := func(n *graph.Node) bool { return slices.Contains(n.Stores, g.spec) }
+		if e.layout.HasStore && !t.facts.Partial && slices.ContainsFunc(t.sub.Nodes, uses) {
+			t.facts.Globals.Raise(g.spec.Changelog, e.layout.IDs[g.spec.Changelog], g.store.Positions())
 		}
 	}
 	t.facts.Advance(ends)

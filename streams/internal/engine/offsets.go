@@ -47,6 +47,9 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 	if err := e.loadFacts(t, stamps); err != nil {
 		return err
 	}
+	if err := e.checkLosses(t.routedOutputs()); err != nil {
+		return err
+	}
 	starts, err := e.gateway.ListOffsets(gateway.LogStartOffset, inputs)
 	if err != nil {
 		return err

@@ -102,6 +102,9 @@ func (e *Engine) resolveRoute(name string) error {
 	if err == nil {
 		described, err = e.gateway.DescribeTopics([]string{name}) // for the topic ID
 	}
+	if err == nil {
+		err = e.checkLosses([]string{name})
+	}
 	switch {
 	case errors.Is(err, gateway.ErrAuthorization):
 		r.known[name] = route{err: fmt.Errorf("allow Write on output topic %q, and Create unless it "+
@@ -148,7 +151,7 @@ func (e *Engine) refreshRoutes(now time.Time) error {
 		r.forget()
 		e.abort()
 	}
-	return nil
+	return e.checkRoutedLosses()
 }
 
 func (r *routes) forget() { r.known, r.names = map[string]route{}, nil }

@@ -32,6 +32,7 @@ type deployment struct {
 	logID    manifest.ID        // the topic of that revision
 	mode     topics.Mode
 	existing []string // see topics.Setup.Existing
+	routed   []string // see topics.Setup.Routed
 	// rollback is set if the instance was already superseded when it started. It deploys its topology
 	// as soon as no member runs the latest one.
 	rollback bool
@@ -56,7 +57,7 @@ func (e *Engine) setup() topics.Setup {
 	return topics.Setup{Gateway: e.gateway, Graph: c.Graph, Logger: c.Logger,
 		DeadLetterTopic: c.Policy.DeadLetterTopic, ReplicationFactor: c.ReplicationFactor,
 		AtLeastOnce: c.AtLeastOnce, Log: &d.log, Mode: d.mode, Existing: &d.existing,
-		Known: d.manifest, KnownLog: d.logID,
+		Known: d.manifest, KnownLog: d.logID, Routed: d.routed,
 		RepairTimeout: min(repairTimeouts*c.TransactionTimeout, transactionTimeoutMax),
 		EmptyWait:     min(c.SessionTimeout*3/2, emptyWaitMax)}
 }
@@ -128,6 +129,7 @@ func (e *Engine) checkTopics() error {
 		}
 	}
 	d.manifest, d.stale = d.log.Latest, false
+	old.History = set.History
 	if maps.Equal(old.Partitions, set.Partitions) && reflect.DeepEqual(old.Version, set.Version) &&
 		reflect.DeepEqual(old.Configs, set.Configs) {
 		return nil

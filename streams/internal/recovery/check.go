@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"slices"
@@ -34,6 +33,10 @@ type Check struct {
 	Names      []string
 	Partitions graph.Partitions
 	Ancestry   map[string]ancestry.Topic
+	// Routed lists topics chosen per record. Run adds them, and those of the commits, to Ancestry.
+	Routed []string
+	// OffsetLosses are those of the partition that stores the group's offsets.
+	OffsetLosses []ancestry.Loss
 }
 
 // comparison is the state of one call of Check.Run.
@@ -42,6 +45,9 @@ type comparison struct {
 	commits     []*commit
 	inputs      []gateway.TopicPartition // of all commits
 	offsets     []gateway.Offset         // of inputs
+	allNames    []string                 // the topics of Ancestry
+	generation  int64                    // of the cluster
+	losses      []loss                   // unsettled, those of the offsets first
 	topics      map[string]topic
 	differences []difference
 }
@@ -56,11 +62,18 @@ func (check *Check) Run() (changed bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	if err := c.completeAncestry(); err != nil {
+		return false, err
+	}
+	if c.losses, err = c.unsettledLosses(); err != nil {
+		return false, err
+	}
 	outdated := c.isManifestOutdated()
-	needsRepair := false
+	needsRepair := c.hasLostCommits()
 	offsets := c.offsets
 	for _, t := range c.commits {
 		c.load(t, offsets)
+		t.rewound = t.rewound || c.hasLostCommits()
 		offsets = offsets[len(t.inputs):]
 		needsRepair = needsRepair || t.restores > 0 || (outdated && !t.isComplete())
 	}
@@ -71,7 +84,7 @@ func (check *Check) Run() (changed bool, err error) {
 		_, err := c.Log.Append(c.rebound())
 		return true, err
 	}
-	return false, c.checkLosses()
+	return len(c.losses) > 0, c.checkLosses()
 }
 
 func (c *comparison) recover() error {
@@ -80,7 +93,7 @@ func (c *comparison) recover() error {
 		return err
 	}
 	if members > 0 {
-		return Wait("topics were restored, so all instances must leave the group before any continues")
+		return Wait("data was restored, so all instances must leave the group before any continues")
 	}
 	if err := c.compare(); err != nil {
 		return err
@@ -96,47 +109,53 @@ func (c *comparison) recover() error {
 	} else {
 		c.Logger.Info("continuing after a restore; the state, the offsets and the output agree")
 	}
-	return nil
+	return c.settleLosses()
 }
 
 // compare chooses where each task continues, and collects the differences. It writes nothing.
 func (c *comparison) compare() error {
-	names := slices.Clone(c.Names)
-	for _, t := range c.commits {
-		for _, o := range t.facts.Outputs {
-			names = append(names, o.Topic)
-		}
-	}
-	slices.Sort(names)
-	names = slices.Compact(names)
-	for _, name := range names {
-		// A former output may no longer be accessible. It then counts as missing.
-		err := c.describe(name)
-		if err != nil && (c.Partitions[name] > 0 || !errors.Is(err, gateway.ErrAuthorization)) {
+	for _, name := range c.allNames {
+		if err := c.describe(name); err != nil {
 			return err
 		}
 	}
-	c.compareTopics(names)
+	c.compareTopics(c.allNames)
+	c.compareLosses()
 	for _, t := range c.commits {
 		if err := c.align(t); err != nil {
 			return err
 		}
 		c.compareInputs(t)
+		c.compareGlobals(t)
 		c.checkVerifiable(t)
 	}
-	for _, name := range names {
+	for _, name := range c.allNames {
 		if err := c.compareOutput(name); err != nil {
 			return err
 		}
 	}
+	if c.AtLeastOnce && len(c.differences) > 0 {
+		c.differ("", "with AtLeastOnce nothing is rolled back, so stores count repeated input again")
+	}
 	return nil
 }
 
-// checkUnchanged fails if another instance has committed since the comparison began.
+// checkUnchanged refreshes the log. It fails if another instance has committed or has settled a
+// loss since the comparison began.
 func (c *comparison) checkUnchanged() error {
 	offsets, err := c.Gateway.FetchOffsets(c.Graph.Application, c.inputs)
-	if err == nil && !slices.Equal(offsets, c.offsets) {
+	if err != nil {
+		return err
+	}
+	if err := c.Log.Refresh(c.Log.ID); err != nil {
+		return err
+	}
+	losses, err := c.unsettledLosses()
+	if err != nil {
+		return err
+	}
+	if !slices.Equal(offsets, c.offsets) || !slices.Equal(losses, c.losses) {
 		return fmt.Errorf("another instance of %q has handled the restore", c.Graph.Application)
 	}
-	return err
+	return nil
 }

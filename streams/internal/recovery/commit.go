@@ -116,7 +116,7 @@ func (c *Check) load(t *commit, offsets []gateway.Offset) {
 		t.restores = max(t.restores, restoresSince(c.Ancestry[l.Topic], l.id))
 	}
 	t.facts, t.hasFacts = FactsOf(stamps)
-	for _, o := range t.facts.Outputs {
+	for _, o := range slices.Concat(t.facts.Outputs, t.facts.Globals) {
 		a := c.Ancestry[o.Topic]
 		t.restores = max(t.restores, restoresSince(a, o.idIn(a)))
 	}

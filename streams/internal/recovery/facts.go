@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"hash/crc32"
 	"slices"
-	"strings"
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
@@ -20,24 +19,17 @@ const metadataBytesMax = 4096
 type Facts struct {
 	// Alone is set if the member ran all tasks, so that no other had an open transaction.
 	Alone bool
-	// Partial is set if Outputs omits topics for lack of space.
+	// Partial is set if Outputs and Globals omit topics for lack of space.
 	Partial bool
 	// Totals counts the committed records of each changelog, which reveals those that compaction has
 	// removed. A count that is unknown starts at the end offset.
 	Totals []int64
-	// Outputs includes the repartition and dead-letter topics. It is sorted by name.
-	Outputs []Output
+	// Outputs includes the repartition and dead-letter topics.
+	Outputs Extents
 	// Void lists the input that lost commits wrote. Its writers repeat it, so the task skips it.
 	Void []gateway.Range
-}
-
-// Output is a topic that a task writes.
-type Output struct {
-	Topic string
-	ID    uint32 // the checksum of the topic ID
-	// Ends has, for each partition, an offset that follows all records of the task, and that the
-	// partition had reached at the commit. It is empty if there was no space for it.
-	Ends []int64
+	// Globals has the topics of the global tables that the task uses, if the brokers have a store.
+	Globals Extents
 }
 
 // FactsOf returns the facts in the stamps of a task, and whether there are any. After subtopologies
@@ -67,21 +59,6 @@ func OutputsOf(sub *graph.Subtopology, deadLetterTopic string) (names []string, 
 	}
 	slices.Sort(names)
 	return slices.Compact(names), routed
-}
-
-// Tracks reports whether the facts cover the output with this name and ID.
-func (f *Facts) Tracks(topic string, id [16]byte) bool {
-	i, found := f.find(topic)
-	return found && f.Outputs[i].ID == checksum(id)
-}
-
-// Track adds or replaces an output. It copies ends.
-func (f *Facts) Track(topic string, id [16]byte, ends []int64) {
-	i, found := f.find(topic)
-	if !found {
-		f.Outputs = slices.Insert(f.Outputs, i, Output{})
-	}
-	f.Outputs[i] = Output{Topic: topic, ID: checksum(id), Ends: slices.Clone(ends)}
 }
 
 // Advance records the end offsets of a transaction in the tracked outputs. The argument is sorted.
@@ -116,7 +93,7 @@ func (f *Facts) WithoutVoid(p gateway.TopicPartition, records []gateway.Record) 
 	return records
 }
 
-// Stamp appends a stamp with the facts to a task's own metadata. It discards the largest outputs
+// Stamp appends a stamp with the facts to a task's own metadata. It discards the largest extents
 // until that fits a broker's limit, since a commit must not fail because of them.
 func (f *Facts) Stamp(metadata string, s manifest.Stamp) string {
 	space := metadataBytesMax - len(metadata) - len(manifest.Stamp{}.String())
@@ -125,7 +102,7 @@ func (f *Facts) Stamp(metadata string, s manifest.Stamp) string {
 		if base64.RawStdEncoding.EncodedLen(len(full)) <= space {
 			return metadata + full.String()
 		}
-		if len(f.Outputs) == 0 {
+		if len(f.Outputs)+len(f.Globals) == 0 {
 			return metadata + s.String()
 		}
 		f.shrink()
@@ -133,10 +110,12 @@ func (f *Facts) Stamp(metadata string, s manifest.Stamp) string {
 }
 
 func (f *Facts) shrink() {
-	largest := &f.Outputs[0]
-	for i := range f.Outputs {
-		if len(f.Outputs[i].Ends) > len(largest.Ends) {
-			largest = &f.Outputs[i]
+	largest := &Extent{}
+	for _, all := range []Extents{f.Outputs, f.Globals} {
+		for i := range all {
+			if len(all[i].Ends) > len(largest.Ends) {
+				largest = &all[i]
+			}
 		}
 	}
 	if len(largest.Ends) > len(f.Outputs) {
@@ -144,12 +123,8 @@ func (f *Facts) shrink() {
 		return
 	}
 	f.Outputs = nil // it is the number of topics that takes the space
+	f.Globals = nil
 	f.Partial = true
-}
-
-func (f *Facts) find(topic string) (int, bool) {
-	return slices.BinarySearchFunc(f.Outputs, topic,
-		func(o Output, topic string) int { return strings.Compare(o.Topic, topic) })
 }
 
 // encode writes the fields in their order. Readers ignore what follows them.
@@ -158,18 +133,16 @@ func (f *Facts) encode() []byte {
 	e.flag(f.Alone)
 	e.flag(f.Partial)
 	e.numbers(f.Totals)
-	e.count(len(f.Outputs))
-	for _, o := range f.Outputs {
-		e.text(o.Topic)
-		e.number(int64(o.ID))
-		e.numbers(o.Ends)
-	}
+	e.extents(f.Outputs)
 	e.count(len(f.Void))
 	for _, r := range f.Void {
 		e.text(r.Topic)
 		e.number(int64(r.Partition))
 		e.number(r.Start)
 		e.number(r.End)
+	}
+	if len(f.Globals) > 0 {
+		e.extents(f.Globals)
 	}
 	return e
 }
@@ -179,12 +152,13 @@ func decodeFacts(data []byte) (f Facts, ok bool) {
 	f.Alone = d.flag()
 	f.Partial = d.flag()
 	f.Totals = d.numbers()
-	for range d.count() {
-		f.Outputs = append(f.Outputs, Output{Topic: d.text(), ID: uint32(d.number()), Ends: d.numbers()})
-	}
+	f.Outputs = d.extents()
 	for range d.count() {
 		p := gateway.TopicPartition{Topic: d.text(), Partition: int32(d.number())}
 		f.Void = append(f.Void, gateway.Range{TopicPartition: p, Start: d.number(), End: d.number()})
+	}
+	if len(d.data) > 0 {
+		f.Globals = d.extents()
 	}
 	return f, !d.failed
 }

@@ -27,10 +27,14 @@ func TestFactsFitTheMetadata(t *testing.T) {
 			ends[p] = 1e12 + int64(p%2)*1e6
 		}
 		for i := range c.topics {
-			facts.Track(fmt.Sprint("output-", i), [16]byte{1}, ends)
+			facts.Outputs.Track(fmt.Sprint("output-", i), [16]byte{1}, ends)
 		}
+		facts.Globals.Track("table", [16]byte{2}, []int64{4, 9})
 		metadata := facts.Stamp(strings.Repeat("x", c.ownBytes), nil)
-		_, stamp := manifest.CutStamp(metadata)
+		own, stamp := manifest.CutStamp(metadata)
+		if len(own) != c.ownBytes {
+			t.Errorf("%+v: the task's own metadata has %d bytes", c, len(own))
+		}
 		got, _ := FactsOf([]manifest.Stamp{stamp})
 		if len(metadata) > metadataBytesMax || !reflect.DeepEqual(got, facts) {
 			t.Fatalf("%+v: %d bytes decode as %+v, want %+v", c, len(metadata), got, facts)

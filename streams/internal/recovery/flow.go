@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"errors"
 	"slices"
 
 	"odradek/internal/client/gateway"
@@ -30,6 +31,27 @@ func (c *comparison) compareInputs(t *commit) {
 	}
 }
 
+// compareGlobals finds the global tables that lack rows which a task may have used.
+func (c *comparison) compareGlobals(t *commit) {
+	for _, g := range t.facts.Globals {
+		log := c.topics[g.Topic]
+		id := g.idIn(log.Topic)
+		if restoresSince(log.Topic, id) == 0 {
+			continue
+		}
+		if len(g.Ends) == 0 {
+			c.differ(g.Topic, "global table %q has too many partitions to record their ends, so it "+
+				"may lack rows that results have used", g.Topic)
+		}
+		for p, end := range g.Ends {
+			if survived := log.shared(id, int32(p)); survived < end {
+				c.differ(g.Topic, "global table %s-%d ends at offset %d, but was loaded up to %d, so it "+
+					"lacks updates until they are produced again", g.Topic, p, survived, end)
+			}
+		}
+	}
+}
+
 // checkVerifiable finds the tasks whose output cannot be compared.
 func (c *comparison) checkVerifiable(t *commit) {
 	outputs, routed := OutputsOf(t.sub, c.DeadLetterTopic)
@@ -47,6 +69,10 @@ func (c *comparison) checkVerifiable(t *commit) {
 	case routed && c.mayRepeat(t):
 		c.differ(topic, "%s chooses topics per record, and may have processed more input than its "+
 			"offsets show"+effect, t)
+	case c.hasLostCommits() && len(outputs) > 0 && c.mayRepeat(t):
+		// The ends prove nothing, because a task that kept running may have committed since.
+		c.differ(topic, "the offsets of %s were recovered from a backup, and it may have processed "+
+			"more input than they show, so results may be repeated", t)
 	}
 }
 
@@ -80,7 +106,7 @@ func (c *comparison) writesTo(name string) (w writes) {
 	w.grow(len(log.ends))
 	for _, t := range c.commits {
 		declared, _ := OutputsOf(t.sub, c.DeadLetterTopic)
-		i, recorded := t.facts.find(name)
+		i, recorded := t.facts.Outputs.find(name)
 		if !recorded && !slices.Contains(declared, name) {
 			continue
 		}
@@ -176,7 +202,13 @@ func (c *comparison) findSurplus(name string, w writes) ([]bool, error) {
 			surplus[i] = true
 			return false
 		})
-		if err != nil {
+		if errors.Is(err, gateway.ErrAuthorization) && !c.isRepartition(name) {
+			// An output needs no Read permission. A lost transaction takes a record and a marker.
+			if log.ends[i] > w.survived[i]+1 {
+				c.differ(name, "output %s continues after offset %d, where the application may not "+
+					"read it, so results may be repeated", p, w.survived[i])
+			}
+		} else if err != nil {
 			return nil, err
 		}
 	}
@@ -202,7 +234,7 @@ func (c *comparison) compareRepartition(p gateway.TopicPartition, w writes, surp
 	if in == nil || in.origin == unbound || w.uncertain {
 		return false
 	}
-	if t.moved && position > end+1 {
+	if (t.moved || c.hasLostCommits()) && position > end+1 {
 		c.differ(p.Topic, "%s was processed up to offset %d, but its writers continue from %d, so "+
 			"records may be processed twice", p, position, end)
 	}

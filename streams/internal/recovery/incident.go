@@ -44,7 +44,7 @@ func (c *comparison) summary() (lines []string) {
 	return lines
 }
 
-// restoreID identifies what is compared: the restored topics, the offsets and the topology.
+// restoreID identifies what is compared: the restored topics, offsets, losses and the topology.
 func (c *comparison) restoreID() string {
 	topology := c.Graph.Describe()
 	data := []byte(topology.Hash())
@@ -56,73 +56,38 @@ func (c *comparison) restoreID() string {
 	for _, o := range c.offsets {
 		data = fmt.Appendln(data, o.Offset, o.Metadata)
 	}
+	for _, l := range c.losses {
+		data = append(data, l.key...)
+	}
 	return digest(data)
 }
 
-// decide reports whether the incident with an ID has been accepted. Otherwise it records the
-// differences for the operator and fails, unless neither this comparison nor an earlier one has
-// found any.
-func (c *comparison) decide(id string) (accepted bool, err error) {
+// decide records the differences for the operator and fails, unless the incident with an ID has
+// been accepted, or neither this comparison nor an earlier one has found any.
+func (c *comparison) decide(id string) error {
 	recorded, err := c.Log.Incidents()
 	if err != nil {
-		return false, err
+		return err
 	}
 	incident := manifest.Incident{ID: id, Differences: c.summary()}
 	var last manifest.Incident
 	for _, last = range recorded {
 		if last.ID == id && last.Accepted {
-			return true, nil
+			return nil
 		}
 		if last.ID == id && len(c.differences) == 0 {
 			incident = last
 		}
 	}
 	if len(incident.Differences) == 0 {
-		return false, nil
+		return nil
 	}
 	if last.ID != id || !slices.Equal(last.Differences, incident.Differences) {
 		if err := c.Log.Record(incident); err != nil {
-			return false, err
+			return err
 		}
 	}
-	return false, &manifest.IncidentError{Application: c.Graph.Application, Incident: incident}
-}
-
-// checkLosses handles the changelogs and repartition topics that have kept their ID but lost a
-// range of offsets, as when one partition is recovered from the bucket.
-func (c *comparison) checkLosses() error {
-	var losses []byte
-	for _, t := range c.commits {
-		for _, l := range t.stores {
-			for _, loss := range c.Ancestry[l.Topic].Losses {
-				if loss.Partition != l.Partition {
-					continue
-				}
-				losses = fmt.Appendln(losses, l.TopicPartition, loss.End)
-				if l.end > loss.Start || !t.stamped {
-					c.differ(l.Topic, "%s has lost records from offset %d on, so its store may lack updates",
-						l, loss.Start)
-				}
-			}
-		}
-		for _, in := range t.inputs {
-			for _, loss := range c.Ancestry[in.Topic].Losses {
-				if loss.Partition == in.Partition && c.isRepartition(in.Topic) {
-					losses = fmt.Appendln(losses, in.TopicPartition, loss.End)
-					c.differ(in.Topic, "%s may have lost unprocessed records from offset %d on", in, loss.Start)
-				}
-			}
-		}
-	}
-	if len(losses) == 0 {
-		return nil
-	}
-	id := digest(losses)
-	if accepted, err := c.decide(id); accepted || err != nil {
-		return err
-	}
-	// Later commits pass the lost offsets, and then no longer show that they held nothing.
-	return c.Log.Record(manifest.Incident{ID: id, Accepted: true})
+	return &manifest.IncidentError{Application: c.Graph.Application, Incident: incident}
 }
 
 func digest(data []byte) string {

@@ -14,7 +14,7 @@ import (
 // instance that repairs either sees the stop, is fenced, or commits before the other one stops.
 func (c *comparison) stopOrRepair() error {
 	id := c.restoreID()
-	if _, err := c.decide(id); err != nil && !errors.Is(err, manifest.ErrIncompatible) {
+	if err := c.decide(id); err != nil && !errors.Is(err, manifest.ErrIncompatible) {
 		return err
 	}
 	config := gateway.ProducerConfig{Timeout: c.Timeout}
@@ -29,10 +29,7 @@ func (c *comparison) stopOrRepair() error {
 	if err := c.checkUnchanged(); err != nil {
 		return err
 	}
-	if err := c.Log.Refresh(c.Log.ID); err != nil {
-		return err
-	}
-	if _, err := c.decide(id); err != nil {
+	if err := c.decide(id); err != nil {
 		return err
 	}
 	return c.repair(producer)
@@ -106,7 +103,12 @@ func (c *comparison) factsOf(t *commit) Facts {
 	}
 	for _, name := range names {
 		if log, exists := c.topics[name]; exists {
-			facts.Track(name, log.ID, log.ends)
+			facts.Outputs.Track(name, log.ID, log.ends)
+		}
+	}
+	for _, g := range t.facts.Globals {
+		if log, exists := c.topics[g.Topic]; exists {
+			facts.Globals.Track(g.Topic, log.ID, log.ends)
 		}
 	}
 	for _, in := range t.inputs {

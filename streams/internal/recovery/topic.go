@@ -1,10 +1,12 @@
 package recovery
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
 	"odradek/internal/protocol/ancestry"
 )
 
@@ -13,25 +15,74 @@ type topic struct {
 	ancestry.Topic
 	// starts and ends are the boundaries of its partitions.
 	starts, ends []int64
+	// live is set if lost commits may have used all of its records, and not only the restored ones.
+	live bool
+}
+
+// Describe returns the ancestry of the cluster and of outputs that the topology does not name. One
+// that is no longer accessible counts as missing.
+func Describe(g gateway.Gateway, application string, names []string) (ancestry.Report, error) {
+	if len(names) > 0 {
+		report, err := g.DescribeAncestry(names)
+		if !errors.Is(err, gateway.ErrAuthorization) {
+			return report, err
+		}
+	}
+	report, err := g.DescribeAncestry([]string{manifest.LogTopic(application)})
+	if err != nil {
+		return report, err
+	}
+	report.Topics = make([]ancestry.Topic, len(names))
+	for i := range names {
+		single, err := g.DescribeAncestry(names[i : i+1])
+		if err == nil {
+			report.Topics[i] = single.Topics[0]
+		} else if !errors.Is(err, gateway.ErrAuthorization) {
+			return report, err
+		}
+	}
+	return report, nil
+}
+
+// completeAncestry adds the outputs that the topology does not name. It also confirms that
+// OffsetLosses was current when the offsets were fetched.
+func (c *comparison) completeAncestry() error {
+	names := slices.Clone(c.Routed)
+	for _, offset := range c.offsets {
+		_, stamp := manifest.CutStamp(offset.Metadata)
+		facts, _ := FactsOf([]manifest.Stamp{stamp})
+		for _, o := range facts.Outputs {
+			names = append(names, o.Topic)
+		}
+	}
+	slices.Sort(names)
+	names = slices.DeleteFunc(slices.Compact(names),
+		func(name string) bool { return slices.Contains(c.Names, name) })
+	report, err := Describe(c.Gateway, c.Graph.Application, names)
+	if err != nil {
+		return err
+	}
+	if len(report.Offsets.LossesOf(c.Graph.Application)) > len(c.OffsetLosses) {
+		return errors.New("the group's offsets have just been recovered")
+	}
+	for i, name := range names {
+		c.Ancestry[name] = report.Topics[i]
+	}
+	c.allNames = slices.Concat(c.Names, names)
+	c.generation = report.Generation
+	return nil
 }
 
 // describe adds a topic to the comparison.
 func (c *comparison) describe(name string) error {
-	if _, known := c.topics[name]; known {
-		return nil
-	}
-	a, declared := c.Ancestry[name]
+	a := c.Ancestry[name]
 	found := gateway.Topic{Name: name, Partitions: c.Partitions[name]}
-	if !declared {
+	if found.Partitions == 0 && a.ID != [16]byte{} {
 		described, err := c.Gateway.DescribeTopics([]string{name})
 		if err != nil {
 			return err
 		}
-		report, err := c.Gateway.DescribeAncestry([]string{name})
-		if err != nil {
-			return err
-		}
-		found, a = described[0], report.Topics[0]
+		found = described[0]
 		if found.ID != a.ID {
 			return fmt.Errorf("topic %q has not reached all brokers yet", name)
 		}
@@ -47,7 +98,7 @@ func (c *comparison) describe(name string) error {
 	if err != nil {
 		return err
 	}
-	t := topic{Topic: a, starts: starts, ends: ends}
+	t := topic{Topic: a, starts: starts, ends: ends, live: c.hasLostCommits()}
 	for p := range found.Partitions {
 		if ends[p] < t.restoredEnd(p) {
 			return fmt.Errorf("%s-%d does not serve its restored records yet", name, p)
@@ -63,7 +114,7 @@ func (t topic) end(partition int32) int64 { return at(t.ends, partition) }
 
 // restoredEnd returns the offset at which the records from after the last restore begin.
 func (t topic) restoredEnd(partition int32) int64 {
-	if len(t.Ancestors) == 0 {
+	if len(t.Ancestors) == 0 || t.live {
 		return t.end(partition)
 	}
 	return t.Ancestors[len(t.Ancestors)-1].End(partition)
@@ -95,10 +146,6 @@ func restoresSince(t ancestry.Topic, id [16]byte) int {
 		return 0
 	}
 	return len(t.Ancestors) - i
-}
-
-func (o Output) idIn(t ancestry.Topic) [16]byte {
-	return identify(t, func(id [16]byte) bool { return checksum(id) == o.ID })
 }
 
 func at(offsets []int64, partition int32) int64 {

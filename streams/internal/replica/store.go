@@ -107,6 +107,14 @@ func (s *Store) Remaining() (offsets int64) {
 	return offsets
 }
 
+// Positions returns the offset that the store has reached in each of its partitions.
+func (s *Store) Positions() (offsets []int64) {
+	for _, l := range s.logs {
+		offsets = append(offsets, l.checkpoint.Offset)
+	}
+	return offsets
+}
+
 // Restored reports whether the store is followed and has reached its target.
 func (s *Store) Restored() bool { return s.following && s.Remaining() == 0 }
 

@@ -7,6 +7,7 @@ import (
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
 	"odradek/internal/protocol/ancestry"
+	"odradek/streams/internal/graph"
 	"odradek/streams/internal/recovery"
 )
 
@@ -31,7 +32,7 @@ func (s Setup) explainUnreadable(cause error) error {
 	return cause
 }
 
-// describeAncestry fills set.Ancestry. It fails with a recovery.Wait until a restore has finished.
+// describeAncestry fills set.History. It fails with a recovery.Wait until a restore has finished.
 func (s Setup) describeAncestry(set *Set) error {
 	report, err := s.Gateway.DescribeAncestry(set.names)
 	if err != nil {
@@ -40,15 +41,11 @@ func (s Setup) describeAncestry(set *Set) error {
 	if report.Unfinished {
 		return errUnfinished
 	}
-	set.Ancestry = map[string]ancestry.Topic{}
-	for i, name := range set.names {
-		t := report.Topics[i]
-		if t.ID != set.IDs[name] {
+	set.History = s.historyOf(set.names, report)
+	for _, name := range set.names {
+		if set.Ancestry[name].ID != set.IDs[name] {
 			return outdated{}
 		}
-		set.Ancestry[name] = t
-		set.restored = set.restored || len(t.Ancestors) > 0
-		set.losses += len(t.Losses)
 	}
 	if s.Known == nil || len(s.Known.Topics) == 0 || set.restored {
 		return nil
@@ -60,9 +57,29 @@ func (s Setup) describeAncestry(set *Set) error {
 	return nil
 }
 
+func (s Setup) historyOf(names []string, report ancestry.Report) History {
+	h := History{Ancestry: map[string]ancestry.Topic{}, HasStore: report.HasStore,
+		OffsetLosses: report.Offsets.LossesOf(s.Graph.Application)}
+	h.losses = len(h.OffsetLosses)
+	for i, t := range report.Topics {
+		h.Ancestry[names[i]] = t
+		h.restored = h.restored || len(t.Ancestors) > 0
+		h.losses += len(t.Losses)
+	}
+	return h
+}
+
+func isRouted(sub *graph.Subtopology) bool {
+	_, routed := recovery.OutputsOf(sub, "")
+	return routed
+}
+
 // followRestore makes the offsets and the manifest refer to the restored topics, if there are any.
 func (s Setup) followRestore(set *Set) error {
-	if !set.restored && set.losses == 0 {
+	// Only the commits name the topics that were chosen per record.
+	hasOthers := set.HasStore && s.Log.Latest != nil &&
+		slices.ContainsFunc(s.Graph.Subtopologies, isRouted)
+	if !set.restored && set.losses == 0 && !hasOthers {
 		return nil
 	}
 	log := s.logTopic()
@@ -78,7 +95,8 @@ func (s Setup) followRestore(set *Set) error {
 	}
 	check := recovery.Check{Gateway: s.Gateway, Graph: s.Graph, DeadLetterTopic: s.DeadLetterTopic,
 		AtLeastOnce: s.AtLeastOnce, Logger: s.Logger, Timeout: s.RepairTimeout, Log: s.Log,
-		Names: set.names, Partitions: set.Partitions, Ancestry: set.Ancestry}
+		Names: set.names, Partitions: set.Partitions, Ancestry: set.Ancestry,
+		Routed: s.Routed, OffsetLosses: set.OffsetLosses}
 	changed, err := check.Run()
 	if changed && err == nil {
 		return outdated{}

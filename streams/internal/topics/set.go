@@ -14,12 +14,20 @@ import (
 type Set struct {
 	Partitions graph.Partitions
 	IDs        map[string][16]byte
-	Ancestry   map[string]ancestry.Topic
 	Version    Version
 	Configs    Configs
 	names      []string // sorted
-	restored   bool     // a topic has ancestors
-	losses     int      // the number of ancestry.Loss in all topics
+	History
+}
+
+// History describes the restores and losses that Setup.Run has compared with the commits.
+type History struct {
+	Ancestry map[string]ancestry.Topic
+	// OffsetLosses are those of the partition that stores the group's offsets.
+	OffsetLosses []ancestry.Loss
+	HasStore     bool // see ancestry.Report
+	restored     bool // a topic has ancestors
+	losses       int  // the number of ancestry.Loss in the offsets and the topics of the topology
 }
 
 // All returns the partitions of a topic.
@@ -61,10 +69,8 @@ func (s Setup) Changed(set *Set) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	for _, t := range report.Topics {
-		current.losses += len(t.Losses)
-	}
-	if report.Unfinished || current.losses > set.losses {
+	history := s.historyOf(current.names, report)
+	if report.Unfinished || history.losses > set.losses || (history.HasStore && !set.HasStore) {
 		return true, nil
 	}
 	grown := func(name string) bool { return current.Partitions[name] > set.Partitions[name] }

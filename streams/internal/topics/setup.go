@@ -54,6 +54,8 @@ type Setup struct {
 	// Known is the revision that the instance last ran with, or nil. KnownLog is the ID of its topic.
 	Known    *manifest.Manifest
 	KnownLog manifest.ID
+	// Routed lists the topics chosen per record in which the engine has seen a loss or a restore.
+	Routed []string
 	// RepairTimeout is the timeout of the transaction that follows a restore.
 	RepairTimeout time.Duration
 }

@@ -64,7 +64,7 @@ func runRestore(t *testing.T, d disaster, seed uint64) *restoreRun {
 }
 
 func (r *restoreRun) main(p *testbed.Process) error {
-	g, err := graph.Of(ledger(r.sized)).Build()
+	g, err := graph.Of(ledger(r.disaster, r.sized)).Build()
 	if err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (r *restoreRun) main(p *testbed.Process) error {
 		maintenance = 2 * time.Second
 	}
 	e, err := engine.New(engine.Config{Graph: g, Gateway: p.Gateway, InstanceID: p.ID,
-		Logger: p.Logger, Observer: r, Standbys: 1, CommitInterval: 50 * ms,
+		Logger: p.Logger, Observer: r, Standbys: 1, CommitInterval: 50 * ms, AtLeastOnce: r.atLeastOnce,
 		Backend:        state.Memory{Files: p.Files, SnapshotBytes: 64},
 		SessionTimeout: testbed.SessionTimeout, ProcessingTimeout: 2 * testbed.SessionTimeout,
 		TransactionTimeout: testbed.TransactionTimeout, MaintenanceInterval: maintenance})
@@ -96,6 +96,9 @@ func (r *restoreRun) Opened(engine.TaskID, []gateway.Offset) { r.opened++ }
 func (r *restoreRun) createTopics() {
 	var specs []gateway.TopicSpec
 	names := []string{entries, lists, sizes, regrouped, listsLog, sizesLog, ledgerManifest}
+	if r.global {
+		names = append(names, rates)
+	}
 	for _, name := range names {
 		spec := gateway.TopicSpec{Name: name, Partitions: r.partitions}
 		set := func(name, value string) {
@@ -131,6 +134,7 @@ func (r *restoreRun) entries(count int) (input []testbed.Input) {
 }
 
 func (r *restoreRun) operate() {
+	r.updateRates()
 	r.awaitProcessed()
 	if r.legacy {
 		r.bed.StopAll()
@@ -168,6 +172,7 @@ func (r *restoreRun) operate() {
 func (r *restoreRun) diverge() {
 	if len(r.stale) > 0 {
 		r.bed.HoldUploads(r.partitionsOf(r.stale)...)
+		r.updateRates()
 		r.produce(2 * accounts)
 		r.awaitProcessed()
 	}
@@ -246,6 +251,18 @@ func (r *restoreRun) alterOffsets(topics []string, alter func(*gateway.Offset)) 
 
 func (r *restoreRun) produce(count int) {
 	r.bed.Do("produce", func(g gateway.Gateway) error { return write(g, r.entries(count), nil) })
+}
+
+// updateRates adds a row to the global table, if there is one, and lets the instances load it.
+func (r *restoreRun) updateRates() {
+	if !r.global {
+		return
+	}
+	row := testbed.Input{To: gateway.TopicPartition{Topic: rates},
+		Record: gateway.Record{Key: []byte("a"), Value: []byte("1")}}
+	r.bed.Do("add a row", func(g gateway.Gateway) error { return write(g, []testbed.Input{row}, nil) })
+	r.bed.StopAll()
+	r.bed.StartAll(0)
 }
 
 func write(g gateway.Gateway, input []testbed.Input, offsets []gateway.Offset) error {

@@ -17,6 +17,7 @@ import (
 // The topics of the ledger.
 const (
 	entries        = "entries"
+	rates          = "rates"
 	lists          = "lists"
 	sizes          = "sizes"
 	regrouped      = "ledger-accounts-repartition"
@@ -30,12 +31,24 @@ const accounts = 6
 
 // ledger lists the entries of each account, so its state shows each one that is lost or repeated.
 // With sized, the same task also counts them in a second store.
-func ledger(sized bool) *streams.Topology {
+func ledger(d disaster, sized bool) *streams.Topology {
 	t := streams.NewTopology("ledger")
-	grouped := streams.GroupBy(streams.From(t, entries, streams.String, streams.String), "accounts",
+	input := streams.From(t, entries, streams.String, streams.String)
+	if d.global {
+		table := streams.FromGlobalTable(t, rates, "rates", streams.String, streams.String)
+		input = streams.LeftJoinGlobal(input, table,
+			func(_, entry string) string { return accountOf(entry) },
+			func(entry string, _ *string) string { return entry })
+	}
+	to := streams.Destination[string, string]{Topic: lists}
+	if d.routed {
+		to.Topic = ""
+		to.TopicFor = func(streams.Record[string, string]) string { return lists }
+	}
+	grouped := streams.GroupBy(input, "accounts",
 		func(_, entry string) string { return accountOf(entry) }, streams.String, streams.String)
 	grouped.Reduce("lists", func(a, b string) string { return a + " " + b }).
-		ToStream().To(lists, streams.String, streams.String)
+		ToStream().ToWith(to, streams.String, streams.String)
 	if sized {
 		grouped.Count("sizes").ToStream().To(sizes, streams.String, streams.Decimal)
 	}
@@ -53,6 +66,9 @@ type disaster struct {
 	scattered   []string
 	notBackedUp []string
 	legacy      bool // the last commits have no facts, like those of version 0.4
+	global      bool // the ledger joins a global table
+	routed      bool // it chooses an output per record
+	atLeastOnce bool
 	// stop is part of the error with which the application must stop. If it is empty, the application
 	// must continue, unless mayStop is set.
 	stop    string
@@ -80,6 +96,11 @@ func disasters() []disaster {
 		{name: "no-state", notBackedUp: []string{ledgerManifest, listsLog, regrouped}, stop: listsLog},
 		{name: "no-output", notBackedUp: []string{lists}, stop: "results are lost", accept: true},
 		{name: "legacy", legacy: true, stop: "version 0.4", accept: true},
+		{name: "global-routed", global: true, routed: true},
+		{name: "global-behind", global: true, stale: []string{rates}, stop: "global table", accept: true},
+		{name: "routed-behind", routed: true, stale: []string{lists}, stop: "results are lost"},
+		{name: "at-least-once", atLeastOnce: true, scattered: slices.Concat(data, state), mayStop: true},
+		{name: "at-least-once-quiet", atLeastOnce: true},
 	}
 }
 
@@ -117,6 +138,10 @@ func (r *restoreRun) check() {
 		if len(updates) == 0 {
 			r.Fatalf("account %s has no output", account)
 		}
+		if r.atLeastOnce {
+			r.checkAtLeastOnce(updates, want[account])
+			continue
+		}
 		if r.stopped == nil {
 			r.checkExactlyOnce(updates, gotSizes[account])
 		}
@@ -150,6 +175,15 @@ func (r *restoreRun) checkExactlyOnce(lists, sizes []string) {
 	for i, size := range sizes {
 		if size != fmt.Sprint(i+1) {
 			r.Fatalf("without a stop, the sizes are %v", sizes)
+		}
+	}
+}
+
+func (r *restoreRun) checkAtLeastOnce(lists, want []string) {
+	got := strings.Fields(strings.Join(lists, " "))
+	for _, entry := range want {
+		if !slices.Contains(got, entry) {
+			r.Errorf("the output lacks entry %s", entry)
 		}
 	}
 }
