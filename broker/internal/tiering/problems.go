@@ -29,8 +29,8 @@ const startOver = "set remote.storage.enable=false and remote.log.delete.on.disa
 	"`odradek remote purge`, and enable tiering again"
 
 // startBackupOver is startOver for a state topic that is not tiered.
-const startBackupOver = "set state.kind=none on the topic, run `odradek remote purge`, and unset " +
-	"it again"
+const startBackupOver = "set state.kind=none on the topic, run `odradek remote purge`, and then " +
+	"restore the previous state.kind"
 
 // remedy returns what an operator can do about an error.
 func remedy(err error) string {
