@@ -66,6 +66,8 @@ func TestBackupHasTheOtherMetadata(t *testing.T) {
 func TestBackupIsUploadedOnChangeAndRarely(t *testing.T) {
 	n := newSite(t).newCluster()
 	n.create("events", true)
+	n.run(3 * censusPauseMax) // no leader stores a manifest
+	n.commit(&record.ProducerIDsRecord{NextProducerID: 1})
 	n.run(time.Second)
 	before := n.writes()
 	for i := range kafka.ProducerID(100) {

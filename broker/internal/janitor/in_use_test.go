@@ -152,6 +152,7 @@ func TestGenerationNeverDecreases(t *testing.T) {
 		n.expect(id, remote.Live, 3, 5)
 		n.expect(fresh, remote.Live, 3, 5)
 		n.expectFailing(false)
+		n.run(3 * censusPauseMax) // no leader stores a manifest
 		n.expectIdle()
 	}
 }

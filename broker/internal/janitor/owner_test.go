@@ -47,6 +47,7 @@ func TestTopicsAreKeptCurrent(t *testing.T) {
 	if got := n.owner().Witnesses; !slices.Equal(got, want) {
 		t.Errorf("witnesses %v; want %v", got, want)
 	}
+	n.run(3 * censusPauseMax)  // no leader stores a manifest
 	n.commit(partition(id, 0)) // as for an election
 	n.expectIdle()
 }
@@ -284,6 +285,7 @@ func TestFailuresAreLoggedOnceAndRetried(t *testing.T) {
 			n.expect(id, remote.Live, 1, 1)
 			n.expectFailing(false)
 			n.expectLogged("again", 1)
+			n.run(3 * censusPauseMax) // no leader stores a manifest
 			n.expectIdle()
 		})
 	}

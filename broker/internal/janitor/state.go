@@ -1,10 +1,8 @@
 package janitor
 
 import (
-	"strings"
 	"time"
 
-	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -14,7 +12,7 @@ import (
 	"odradek/internal/tiered/remote"
 )
 
-// The leaders of a state topic store a manifest for every partition. Once the janitor has seen
+// Leaders store a manifest for every partition, even an empty one. Once the janitor has seen
 // them, it records that in the topic object, so that a restore can tell a lost partition directory
 // from an empty partition.
 
@@ -42,7 +40,7 @@ func (m *term) keepLive(t *task.Task, d *directory, img *image.Image) error {
 	if err := m.write(t, d, next); err != nil {
 		return err
 	}
-	if next.Manifests == next.Partitions || !shard.StateKind(img, next.Name).IsBackedUp() {
+	if next.Manifests == next.Partitions {
 		d.census = census{}
 		return nil
 	}
@@ -65,19 +63,18 @@ func (m *term) keepLive(t *task.Task, d *directory, img *image.Image) error {
 	return m.write(t, d, next)
 }
 
-// countManifests advances topic.Manifests to the first partition that has no manifest.
+// countManifests advances topic.Manifests to the first partition that has no objects. It lists only
+// directories, because a topic can have millions of segments.
 func (m *term) countManifests(t *task.Task, topic *remote.Topic) error {
 	id := kafka.TopicID(topic.ID)
 	found := map[string]bool{}
-	err := m.bucket.List(t, remote.TopicPrefix(id), false, func(e env.ObjectEntry) (bool, error) {
-		if strings.HasSuffix(e.Key, "/manifest") {
-			found[e.Key] = true
-		}
+	err := m.bucket.List(t, remote.TopicPrefix(id), true, func(e env.ObjectEntry) (bool, error) {
+		found[e.Key] = true
 		return true, nil
 	})
 	for ; topic.Manifests < topic.Partitions; topic.Manifests++ {
 		p := kafka.TopicPartition{Topic: id, Partition: kafka.Partition(topic.Manifests)}
-		if !found[remote.ManifestKey(p)] {
+		if !found[remote.PartitionPrefix(p)] {
 			break
 		}
 	}

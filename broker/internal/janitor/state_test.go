@@ -132,5 +132,23 @@ func TestOnlyBackupsThatARestoreCanNeedAreKept(t *testing.T) {
 	if got := fmt.Sprint(n.store.Keys("backups/")); got != want {
 		t.Errorf("the store has %s", got)
 	}
+	n.run(3 * censusPauseMax) // no leader stores a manifest
 	n.expectIdle()
+}
+
+func TestATieredTopicRecordsItsManifestsUntilItIsPurged(t *testing.T) {
+	n := newSite(t).newCluster()
+	id := n.filled("events")
+	n.run(2 * time.Minute)
+	if got := n.topic(id).Manifests; got != 1 {
+		t.Errorf("%d manifests are recorded", got)
+	}
+	n.commit(tier("events", false))
+	n.runUntilPurging(id)
+	n.commit(tier("events", true))
+	n.run(purgeTime)
+	n.expect(id, remote.Live, 1, 1)
+	if got := n.topic(id).Manifests; got != 0 {
+		t.Errorf("%d manifests are recorded after the purge", got)
+	}
 }

@@ -148,10 +148,9 @@ func (p *partition) logWins() bool {
 	return p.stateKind().IsBrokers() || m.View(m.Image).TopicConfig(p.Topic).UncleanLeaderElection
 }
 
-// storeFirstManifest gives an empty partition of a state topic a manifest; see
-// remote.Topic.Manifests.
+// storeFirstManifest gives an empty partition a manifest; see remote.Topic.Manifests.
 func (p *partition) storeFirstManifest(t *task.Task) error {
-	if p.term.manifest.IsStored() || p.Log.LogEndOffset() > 0 || !p.stateKind().IsBackedUp() {
+	if p.term.manifest.IsStored() || p.Log.LogEndOffset() > 0 || p.Remote.CopyDisabled {
 		return nil
 	}
 	next, err := p.nextManifest(t)

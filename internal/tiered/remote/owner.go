@@ -86,8 +86,8 @@ type Topic struct {
 	Generation        int64 `json:"generation"`
 	Partitions        int32 `json:"partitions"`
 	ReplicationFactor int16 `json:"replication_factor"`
-	// Manifests is the number of leading partitions that are known to have had a manifest. It is
-	// counted only for state topics, whose leaders store one even for an empty partition.
+	// Manifests is the number of leading partitions that are known to have had a manifest. Leaders
+	// store one even for an empty partition.
 	Manifests int32 `json:"manifests,omitempty"`
 	// Configs are the topic's overrides.
 	Configs map[string]string `json:"configs"`

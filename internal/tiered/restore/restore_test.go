@@ -36,6 +36,8 @@ func lostCluster(t *testing.T) (store string, id kafka.TopicID) {
 	old.awaitUploads(offsetsTopic)
 	old.eventually(func() error { return old.read(remote.BackupKey(1), new(remote.Backup)) })
 	id = old.topicID("events")
+	awaitObject(old, remote.TopicKey(remote.TopicPrefix(id)),
+		func(o *remote.Topic) bool { return o.Manifests == 1 })
 	old.Kill()
 	return old.store, id
 }

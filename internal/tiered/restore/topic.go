@@ -274,12 +274,13 @@ func (topic *Topic) manifests() int {
 	return max(len(topic.previous.Partitions), int(topic.directory.Topic.Manifests))
 }
 
-// reportEmpty reports the partitions that get no records. Leaders create a manifest only with their
-// first upload, so the store cannot show whether there was one.
+// reportEmpty reports the partitions that get no records. It omits those of a state topic that have
+// a manifest, because they are often empty and their records are uploaded promptly.
 func (p *Plan) reportEmpty(topic *Topic) {
 	var empty []kafka.Partition
 	for i, partition := range topic.Partitions {
-		if partition.End == 0 && !partition.Rebuilt && i >= int(topic.directory.Topic.Manifests) {
+		expected := topic.kind().IsBackedUp() && i < int(topic.directory.Topic.Manifests)
+		if partition.End == 0 && !partition.Rebuilt && !expected {
 			empty = append(empty, kafka.Partition(i))
 		}
 	}
