@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/batch"
+	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -196,5 +198,29 @@ func TestNewPartitionsAvoidAFullBroker(t *testing.T) {
 		if p.Leader == s.first.ID || p.Leader == kafka.NoBroker {
 			t.Errorf("partition %d has leader %d", i, p.Leader)
 		}
+	}
+}
+
+func TestProduceDoesNotQueueBehindAStalledDisk(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+	_, err := s.first.Reconfigure(func(c *server.Config) {
+		c.Journal = journal.Options{FileBytes: 256 << 10, FilesMax: 4}
+	})
+	suite.NoError(t, err)
+	s.addDataDisk(s.first).Stall()
+	produce := func(timeoutMillis int32) kafka.ErrorCode {
+		b := batch.NewBuilder()
+		b.Append(s.driver.Wall(), nil, make([]byte, 100<<10))
+		response := s.call(s.first, &kmsg.ProduceRequest{Version: 9, Acks: -1,
+			TimeoutMillis: timeoutMillis, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders",
+				Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
+		return kafka.ErrorCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
+	}
+	for range 12 { // more than the journal holds
+		produce(1)
+	}
+	s.world.RunFor(stallNoticed)
+	if code := produce(500); code != kafka.ErrNotLeaderOrFollower {
+		t.Errorf("the former leader responds with %v", code)
 	}
 }

@@ -248,13 +248,23 @@ func (leg *produceLeg) begin(h *Handler) {
 		hosted := h.hostedOf(e)
 		if queue := h.queueOf(e, hosted); len(h.delayed[queue]) > 0 ||
 			hosted != nil && hosted.isCongested(e) || !leg.appendEntry(h, i, hosted) {
-			h.delayProduce(leg, i, queue)
+			leg.delayUnlessStalled(i, hosted, queue)
 		}
 	}
 	if leg.waiting > 1 && h != leg.produce.handler {
 		h.listRemoteLeg(leg)
 	}
 	leg.entryDone()
+}
+
+// delayUnlessStalled queues an entry, or rejects it if its disk is stalled. That queue may never
+// advance, and a timeout would not send the client to the partition's next leader.
+func (leg *produceLeg) delayUnlessStalled(i int, hosted *partition, queue int) {
+	if hosted == nil || hosted.Retired || !hosted.IsUnresponsive() {
+		leg.handler.delayProduce(leg, i, queue)
+		return
+	}
+	leg.appendTo(hosted, i) // which only sets the error
 }
 
 // isCongested reports whether an entry must wait for journal space, or for the next turn.
