@@ -129,7 +129,7 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 	b, id := p.client.Bucket, kafka.TopicPartition{Topic: topic.ID(), Partition: partition}
 	m, err := b.Claim(t, id, p.Generation, p.client.Now())
 	if err == nil && p.options.AcceptLoss {
-		err = p.checkComplete(t, m)
+		err = p.checkComplete(t, topic, m)
 	}
 	rebuilt := isLost(err) && p.options.AcceptLoss
 	if rebuilt {
@@ -160,11 +160,11 @@ func (p *Plan) claimPartition(t *task.Task, topic *Topic, partition kafka.Partit
 }
 
 // checkComplete fails if an object of a manifest is lost.
-func (p *Plan) checkComplete(t *task.Task, m *remote.Manifest) error {
+func (p *Plan) checkComplete(t *task.Task, topic *Topic, m *remote.Manifest) error {
 	if m.Mirror { // its leader needs every segment
 		return p.eachSegment(t, m, func(remote.Entry, *remote.Segment) error { return nil })
 	}
-	missing, err := p.findMissing(t, m)
+	missing, err := p.findMissing(t, topic, m)
 	if err == nil && missing != nil {
 		return env.ErrNotExist
 	}

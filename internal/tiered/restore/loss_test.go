@@ -255,6 +255,15 @@ func TestLostPageOrInnerSegment(t *testing.T) {
 	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, Damaged: true})
 	s.expect("events", 0, "0:a", "2:c", "3:d")
 
+	// The lost cluster had accepted the loss.
+	s = start(t, copyStore(t, old.store))
+	s.remove(directory + entries[1].Name.String())
+	suite.NoError(s, s.inTask(t.Context(), func(t *task.Task, c *restore.Client) error {
+		return c.Bucket.Rebuild(t, id, false, c.Now())
+	}))
+	s.restore(named("events"))
+	s.expectAncestors("events", ancestry.Ancestor{ID: id.Topic, Ends: []int64{4}, Damaged: true})
+
 	s = start(t, old.store)
 	s.remove(directory + "*.page")
 	s.expectRejected(named("events"), ".page", "--accept-loss")

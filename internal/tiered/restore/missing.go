@@ -100,7 +100,7 @@ func (p *Plan) checkMirror(t *task.Task, name string, generation int64) (damage,
 
 // checkObjects reads all pages of a manifest, and checks that its segments exist.
 func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) error {
-	missing, err := p.findMissing(t, m)
+	missing, err := p.findMissing(t, topic, m)
 	for attempt := 1; (missing != nil || isLost(err)) && attempt < conflictsMax; attempt++ {
 		// A surviving cluster may have expired or rewritten the objects.
 		next, failed := p.client.Bucket.Manifest(t, m.ID())
@@ -108,7 +108,7 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 			break
 		}
 		m = next
-		missing, err = p.findMissing(t, m)
+		missing, err = p.findMissing(t, topic, m)
 	}
 	switch {
 	case isLost(err) && p.options.AcceptLoss:
@@ -132,8 +132,10 @@ func (p *Plan) checkObjects(t *task.Task, topic *Topic, m *remote.Manifest) erro
 }
 
 // findMissing reads all pages, and returns the first segment that does not exist, if any. It fails
-// if one is archived.
-func (p *Plan) findMissing(t *task.Task, m *remote.Manifest) (missing *remote.Entry, failed error) {
+// if one is archived. A gap since the last restore marks the topic as damaged, because its accepted
+// losses end with its ID, and an application may not have seen them.
+func (p *Plan) findMissing(t *task.Task, topic *Topic, m *remote.Manifest) (
+	missing *remote.Entry, failed error) {
 	if len(m.Entries) == 0 {
 		return nil, nil
 	}
@@ -145,6 +147,9 @@ func (p *Plan) findMissing(t *task.Task, m *remote.Manifest) (missing *remote.En
 		return true, nil
 	})
 	err := b.Walk(t, m, m.Start, func(e remote.Entry) remote.Step {
+		if e.IsGap() && e.End > m.RestoredEnd {
+			topic.damaged = true
+		}
 		if failed != nil {
 			return remote.Stop
 		} else if e.Level == 0 && archived[m.Key(e.Name)] {
