@@ -8,7 +8,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
-	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -202,21 +201,19 @@ func TestNewPartitionsAvoidAFullBroker(t *testing.T) {
 }
 
 func TestProduceDoesNotQueueBehindAStalledDisk(t *testing.T) {
-	s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
-	_, err := s.first.Reconfigure(func(c *server.Config) {
-		c.Journal = journal.Options{FileBytes: 256 << 10, FilesMax: 4}
-	})
-	suite.NoError(t, err)
+	suite.LongOnly(t)
+	s := startReplicaSet(t, nil, nodeIDs(1, 2, 3),
+		config.Entry{Name: "message.max.bytes", Value: "20000000"})
 	s.addDataDisk(s.first).Stall()
 	produce := func(timeoutMillis int32) kafka.ErrorCode {
 		b := batch.NewBuilder()
-		b.Append(s.driver.Wall(), nil, make([]byte, 100<<10))
+		b.Append(s.driver.Wall(), nil, make([]byte, 16<<20))
 		response := s.call(s.first, &kmsg.ProduceRequest{Version: 9, Acks: -1,
 			TimeoutMillis: timeoutMillis, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders",
 				Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
 		return kafka.ErrorCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
 	}
-	for range 12 { // more than the journal holds
+	for range 5 { // more than the journal stages
 		produce(1)
 	}
 	s.world.RunFor(stallNoticed)
