@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
@@ -34,7 +33,6 @@ type cluster struct {
 	gateway *franz.Gateway
 	store   *herder.Store
 	admin   *kadm.Client
-	client  *kgo.Client // of admin
 }
 
 // newCluster creates the clients. It does not connect.
@@ -49,7 +47,7 @@ func newCluster(ctx context.Context, config *Config) (*cluster, error) {
 		return nil, err
 	}
 	return &cluster{gateway: g, store: herder.OpenStore(g, config.layout()),
-		admin: kadm.NewClient(admin), client: admin}, nil
+		admin: kadm.NewClient(admin)}, nil
 }
 
 // openCluster waits for the brokers, and creates and validates the internal topics.
@@ -72,7 +70,7 @@ func openCluster(ctx context.Context, config *Config) (*cluster, error) {
 		c.close()
 		return nil, err
 	}
-	c.declareState(ctx, config)
+	c.declareState(config)
 	return c, nil
 }
 

@@ -7,16 +7,11 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"slices"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/connect"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
 	"odradek/internal/client/gateway"
-	"odradek/internal/protocol/statetopic"
 )
 
 // identify sets Task.Deployment, and stores it for the time after a restore.
@@ -68,40 +63,13 @@ func (c *cluster) deployment(ctx context.Context, config *Config) (d offsets.Dep
 
 // declareState has brokers back up the internal topics that an operator or version 0.4 has created
 // under names of their own. It does nothing if the brokers lack the setting.
-func (c *cluster) declareState(ctx context.Context, config *Config) {
-	for _, topic := range c.undeclared(ctx, config.layout().Topics()) {
-		kind := string(config.layout().KindOf(topic))
-		all, err := c.admin.AlterTopicConfigs(ctx,
-			[]kadm.AlterConfig{{Name: statetopic.Setting, Value: &kind}}, topic)
-		altered, missing := all.On(topic, nil)
-		if err := cmp.Or(err, missing, altered.Err); err != nil {
-			config.Logger.Warn("an internal topic is not backed up as a state topic", "error", err,
-				"remedy", fmt.Sprintf("odradek topics alter %s -c %s=%s", topic, statetopic.Setting, kind))
+func (c *cluster) declareState(config *Config) {
+	layout := config.layout()
+	for _, topic := range layout.Topics() {
+		if err := c.gateway.DeclareState(topic, layout.KindOf(topic)); err != nil {
+			config.Logger.Warn("an internal topic is not backed up as a state topic", "error", err)
 		}
 	}
-}
-
-// undeclared returns the topics that brokers are known to treat as ordinary ones by default.
-func (c *cluster) undeclared(ctx context.Context, topics []string) (names []string) {
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	for _, topic := range topics {
-		request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
-			ConfigNames: []string{statetopic.Setting}})
-	}
-	response, err := request.RequestWith(ctx, c.client)
-	if err != nil {
-		return nil
-	}
-	unset := func(s kmsg.DescribeConfigsResponseResourceConfig) bool {
-		return s.Name == statetopic.Setting && (s.Value == nil || *s.Value == "")
-	}
-	for _, topic := range response.Resources {
-		if statetopic.Of(topic.ResourceName, "") == "" && slices.ContainsFunc(topic.Configs, unset) {
-			names = append(names, topic.ResourceName)
-		}
-	}
-	return names
 }
 
 // checkRehearsal halts a run that was restored into a rehearsal, unless its settings allow that.
