@@ -32,7 +32,8 @@ type SinkOffset struct {
 	Offset int64
 	// Metadata is committed with the offset. Brokers accept 4,096 bytes by default, of which the
 	// worker needs 100 to discard the offsets of a deleted topic. If Metadata contains TopicID in
-	// hexadecimal, the worker adds nothing, and Resume must compare the IDs.
+	// hexadecimal, the worker adds nothing, and Resume must compare the IDs. After a recovery of
+	// __consumer_offsets, it needs 80 more bytes in either case.
 	Metadata string
 	// Initial is set for Resume if auto.offset.reset=latest has just chosen Offset, so that it does
 	// not show that earlier records were written. Commits ignore it.
@@ -46,6 +47,9 @@ type SinkOffset struct {
 	// worker has limited a restored Offset to the restored end, but Metadata may still describe lost
 	// records. Commits ignore it.
 	Ancestry *Ancestry
+	// InDoubtEnd is positive for Resume if a recovery of __consumer_offsets may have lost later
+	// commits. The target may then have any record before that offset. Commits ignore it.
+	InDoubtEnd int64
 }
 
 // Resumer is a Sink that needs to know its partitions, or that stores offsets in its target.

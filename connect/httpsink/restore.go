@@ -9,6 +9,7 @@ import (
 // A restore of the cluster can lose the last commits, so that accepted records are sent again. A
 // request with one record then has its earlier key. A batch has it only if its range is known and
 // all its records were restored. Any other batch would be applied twice, so its topic halts.
+// The same holds after a recovery of __consumer_offsets.
 
 // keysDependOnRanges reports whether a repeated request needs the same batch boundaries.
 func (o *options) keysDependOnRanges() bool { return o.batchRecords > 1 && o.keyHeader != "" }
@@ -30,7 +31,8 @@ func (s *sink) inherit(p *partition) error {
 
 // checkNewRange returns an error if a lost commit may have had another range at offset.
 func (s *sink) checkNewRange(p *partition, offset int64) error {
-	if s.keysDependOnRanges() && restored.IsStale(p.resumed) && offset < restored.End(p.resumed) {
+	inherited := restored.IsStale(p.resumed) && offset < restored.End(p.resumed)
+	if s.keysDependOnRanges() && (inherited || offset < p.resumed.InDoubtEnd) {
 		return s.haltInDoubt(p, offset)
 	}
 	return nil

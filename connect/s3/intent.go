@@ -67,7 +67,7 @@ func (s *sink) retireManifest(
 func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 	for i, o := range offsets {
 		s.resumed[o.TopicPartition] = o
-		if restored.IsStale(o) || o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
+		if restored.MayLackCommits(o) || o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
 			s.surveys[o.TopicPartition] = &survey{position: o.Offset}
 		}
 		var in intent
@@ -86,7 +86,7 @@ func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) error {
 	if in.Manifest != "" {
 		err := s.store.readManifest(ctx, &in)
-		if isMissing(err) && restored.IsStale(*o) {
+		if isMissing(err) && restored.MayLackCommits(*o) {
 			return nil // a lost commit has retired it, and the survey finds its objects
 		}
 		if err != nil {
@@ -103,7 +103,7 @@ func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) er
 	}); err != nil {
 		return err
 	}
-	latest := !in.Rewound && !restored.IsStale(*o) && in.Period == s.clockPeriod(s.now())
+	latest := !in.Rewound && !restored.MayLackCommits(*o) && in.Period == s.clockPeriod(s.now())
 	if o.Offset == in.Start && latest {
 		delete(s.surveys, o.TopicPartition)
 	}

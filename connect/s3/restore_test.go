@@ -126,3 +126,24 @@ func TestOffsetsFromADiskBackupOnAnotherDay(t *testing.T) {
 		f.expectEachOnce(6)
 	}
 }
+
+func TestRecoveredOffsetsAreSurveyed(t *testing.T) {
+	for _, kind := range []string{"offset", "intent", "manifest"} {
+		f := newFixture(t)
+		s := f.open("flush.size=2")
+		suite.NoError(t, s.consume(0, 2))
+		if kind == "offset" {
+			suite.NoError(t, s.checkpoint(false))
+		}
+		backup := f.committed[0]
+		if kind == "manifest" {
+			backup.Metadata = fmt.Sprintf(`{"bucket":%q,"manifest":"gone"}`, f.reader.bucket)
+		}
+		// Only a survey finds objects in another directory.
+		f.archive("partitioner.class=DailyPartitioner flush.size=2", 4)
+		backup.InDoubtEnd = 4
+		f.committed[0] = backup
+		f.archive("flush.size=3", 6)
+		f.expectEachOnce(6)
+	}
+}

@@ -14,6 +14,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
+	"odradek/connect/internal/task"
 )
 
 // The keys of a sink's offsets in the REST API.
@@ -64,11 +65,46 @@ func (w *Worker) changeSinkOffsets(
 			return fmt.Errorf("change the offsets in the sink's target: %w", err)
 		}
 	}
+	report, err := c.gateway.DescribeAncestry(nil)
+	if err != nil {
+		return err
+	}
+	if metadata := task.AlteredMetadata(report, group); metadata != "" {
+		return c.commitAfterLoss(ctx, group, all, metadata)
+	}
 	if all == nil {
 		deleted, err := c.admin.DeleteGroup(ctx, group)
 		return groupError("reset offsets", group, err, deleted.Err)
 	}
 	return c.commitSinkOffsets(ctx, group, all)
+}
+
+// commitAfterLoss alters the offsets of a group that has lost commits, or resets them if all is
+// nil. It commits NoOffset instead of deleting an offset, which would look like part of the loss.
+func (c *cluster) commitAfterLoss(
+	ctx context.Context, group string, all []connect.SinkOffset, metadata string,
+) error {
+	var commits kadm.Offsets
+	add := func(topic string, partition int32, offset int64) {
+		commits.Add(kadm.Offset{
+			Topic: topic, Partition: partition, At: offset, LeaderEpoch: -1, Metadata: metadata})
+	}
+	for _, o := range all {
+		add(o.Topic, o.Partition, o.Offset)
+	}
+	if all == nil {
+		fetched, err := c.admin.FetchOffsets(ctx, group)
+		if err != nil || len(fetched) == 0 {
+			return groupError("read offsets", group, err)
+		}
+		for _, o := range fetched.Sorted() {
+			add(o.Topic, o.Partition, connect.NoOffset)
+		}
+	}
+	if err := c.admin.CommitAllOffsets(ctx, group, commits); err != nil {
+		return fmt.Errorf("commit offsets of group %q: %w", group, err)
+	}
+	return nil
 }
 
 func (c *cluster) parseSinkOffsets(changes []control.Offset) (all []connect.SinkOffset, err error) {

@@ -1,6 +1,10 @@
 package disaster
 
 import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +14,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/client/gateway"
 	"odradek/internal/testing/suite"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/repair"
@@ -96,5 +101,141 @@ func TestSinksReportARecoveredPartitionOnce(t *testing.T) {
 		if count := strings.Count(p.log.String(), "data was lost"); count != 1 {
 			t.Errorf("the sink has reported %d losses", count)
 		}
+	}
+}
+
+const lostCommits = "__consumer_offsets was recovered"
+
+// endpoint returns the settings of a batching HTTP sink of topic t, and a function that waits until
+// it has received exactly the given values.
+func (s *site) endpoint() (settings []string, expect func(string)) {
+	received := new(suite.Log)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		if body, err := io.ReadAll(r.Body); err == nil {
+			fmt.Fprintf(received, "%s ", body)
+		}
+	}))
+	s.Cleanup(server.Close)
+	settings = []string{"connector.class=http-sink", "topics=t", "batch.max.size=10",
+		"http.api.url=" + server.URL}
+	return settings, func(want string) {
+		s.Helper()
+		s.eventually(func() error {
+			values := strings.FieldsFunc(received.String(), func(r rune) bool { return r < 'a' })
+			if strings.Join(values, " ") != want {
+				return fmt.Errorf("the endpoint has %v, want [%s]", values, want)
+			}
+			return nil
+		})
+	}
+}
+
+// freezeOffsets freezes __consumer_offsets, for which awaitUploads does not wait.
+func (s *site) freezeOffsets() {
+	topic := s.topic(kafka.ConsumerOffsetsTopic)
+	end := suite.Must(s.gateway.ListOffsets(gateway.HighWatermark, topic.All()))[0]
+	suite.Await(s, timeout, "the upload of the offsets", func() bool {
+		var m remote.Manifest
+		err := s.readObject(remote.ManifestKey(partitionOf(topic, 0)), &m)
+		return err == nil && int64(m.End) >= end
+	})
+	s.freeze(topic.Name)
+}
+
+// awaitActive waits until the worker has stored that a connector uses topic t.
+func (p *process) awaitActive(name string) {
+	suite.Await(p, timeout, "the active topic of "+name, func() bool {
+		response := suite.Must(http.Get(p.api.URL + "/connectors/" + name + "/topics"))
+		defer response.Body.Close()
+		body := suite.Must(io.ReadAll(response.Body))
+		return strings.Contains(string(body), `"t"`)
+	})
+}
+
+// awaitOffset waits until the sink has committed an offset in t-0.
+func (s *site) awaitOffset(want int64) {
+	s.Helper()
+	suite.Await(s, timeout, fmt.Sprint("offset ", want), func() bool {
+		offsets, err := s.gateway.FetchOffsets("connect-in", s.topic("t").All())
+		return err == nil && offsets[0].Offset == want
+	})
+}
+
+func TestBatchingSinkHaltsAfterItsOffsetsAreRecovered(t *testing.T) {
+	for _, state := range []string{"running", "stopped"} {
+		t.Run(state, func(t *testing.T) {
+			s := begin(t)
+			s.CreateTopic("t", 1, tiered)
+			settings, expect := s.endpoint()
+			w := s.worker(settings...)
+			s.produce("t", "a")
+			s.awaitOffset(1)
+			s.freezeOffsets()
+			s.produce("t", "b")
+			s.awaitOffset(2)
+			if state == "stopped" {
+				w.stop()
+			}
+			s.losePartition(kafka.ConsumerOffsetsTopic)
+			if state == "stopped" {
+				w = s.worker()
+			}
+			w.awaitHalt("t-0 may have lost commits in __consumer_offsets up to offset 2")
+			expect("a b")
+			w.accept()
+			s.produce("t", "c")
+			s.awaitOffset(3)
+			expect("a b b c")
+
+			w.stop()
+			s.produce("t", "d")
+			w = s.worker()
+			s.awaitOffset(4)
+			w.reset()
+			expect("a b b c d a b c d")
+			if strings.Contains(w.log.String(), lostCommits) {
+				t.Error("the loss was reported again")
+			}
+		})
+	}
+}
+
+func TestSinksWhoseFirstCommitsAreLost(t *testing.T) {
+	s := begin(t)
+	s.CreateTopic("t", 1, tiered)
+	s.produce("t", "a")
+	w := s.worker()
+	s.freezeOffsets()
+	create := func(name string, settings ...string) {
+		suite.NoError(t, w.api.Put(t.Context(), name, settingsOf(append(settings, "name="+name))))
+	}
+	path := filepath.Join(t.TempDir(), "out")
+	expectFile := func(want string) {
+		t.Helper()
+		suite.Await(t, timeout, want+" in the file", func() bool {
+			data, _ := os.ReadFile(path) // it may not exist yet
+			return string(data) == want
+		})
+	}
+	settings, expect := s.endpoint()
+	create("in", settings...)
+	create("file", "connector.class=file-sink", "topics=t", "file="+path)
+	s.awaitOffset(1)
+	expectFile("a\n")
+	w.awaitActive("in")
+	w.awaitActive("file")
+	w.stop()
+	s.losePartition(kafka.ConsumerOffsetsTopic)
+	s.produce("t", "b")
+	w = s.worker()
+	w.awaitHalt("from offset 0 on")
+	expect("a")
+	expectFile("a\nb\n")
+
+	settings, expect = s.endpoint()
+	create("new", settings...)
+	expect("a b")
+	if count := strings.Count(w.log.String(), lostCommits); count != 2 {
+		t.Errorf("two sinks have reported %d losses", count)
 	}
 }

@@ -15,6 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file"
+	"odradek/connect/httpsink"
 	"odradek/connect/mirror"
 	"odradek/connect/postgres"
 	"odradek/connect/worker"
@@ -41,7 +42,7 @@ func (s *site) spawn(run func(context.Context, worker.Config) error) *process {
 	p := &process{site: s, log: new(suite.Log), stop: func() { cancel(); running.Wait() }}
 	config := worker.Config{ID: "a", SessionTimeout: 5 * time.Second,
 		Access: connect.UnrestrictedAccess(), ClientOptions: []kgo.Opt{s.seeds()},
-		Plugins: []connect.Plugin{
+		Plugins: []connect.Plugin{httpsink.Sink(),
 			file.Source(), file.Sink(), postgres.Source(), mirror.Source(), mirror.Checkpoint()},
 		Logger: slog.New(slog.NewTextHandler(p.log, nil))}
 	running.Go(func() {

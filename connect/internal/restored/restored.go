@@ -27,13 +27,21 @@ func IsStale(o connect.SinkOffset) bool {
 	return o.Ancestry != nil && o.Ancestry.GroupTopicID != o.TopicID
 }
 
+// MayLackCommits reports whether a restore or a recovery may have lost commits after the group's.
+func MayLackCommits(o connect.SinkOffset) bool { return IsStale(o) || o.InDoubtEnd > 0 }
+
 // Halt stops a topic until an operator sets its offsets. A reset is not a remedy, because it looks
 // like the loss of the offsets in the restore.
 func Halt(connector string, o connect.SinkOffset, cause string) error {
-	err := fmt.Errorf("%v was restored up to offset %d, and %s; stop the connector, set each "+
-		"partition of %s to the first restored offset that the target lacks, or else to its restored "+
-		"end, with `odradek connect offsets alter %s FILE` (for `connect run`, add --run and give the "+
+	event := fmt.Sprint("was restored up to offset ", End(o))
+	target := "the first restored offset that the target lacks, or else to its restored end"
+	if o.InDoubtEnd > End(o) {
+		event = fmt.Sprint("may have lost commits in __consumer_offsets up to offset ", o.InDoubtEnd)
+		target = "the first offset that the target lacks"
+	}
+	err := fmt.Errorf("%v %s, and %s; stop the connector, set each partition of %s to %s, with "+
+		"`odradek connect offsets alter %s FILE` (for `connect run`, add --run and give the "+
 		"connector's configuration file instead of its name), and start it again",
-		o.TopicPartition, End(o), cause, o.Topic, connector)
+		o.TopicPartition, event, cause, o.Topic, target, connector)
 	return &connect.TopicError{Topic: o.Topic, Err: connect.Halt(err)}
 }

@@ -39,6 +39,7 @@ type sinkSession struct {
 	stale     map[int]int64
 	unadopted []string // topics; see adoptRestored
 	gaps      map[gateway.TopicPartition]gap
+	marks     map[gateway.TopicPartition]lossMark
 
 	unflushed                bool // a position has moved since the last flush
 	rejected, rejectedBySink int64
@@ -89,6 +90,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 	s.fetched = make([]int64, len(s.partitions))
 	s.stale = map[int]int64{}
 	s.gaps = map[gateway.TopicPartition]gap{}
+	s.marks = map[gateway.TopicPartition]lossMark{}
 	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},
@@ -152,6 +154,7 @@ func (s *sinkSession) loop() error {
 		if !s.gateway.Now().Before(s.group.discoverAt) {
 			_ = s.group.discover() // after an error, the known topics remain in use
 			s.adoptRestored()
+			s.group.watchLosses()
 		}
 		if status := s.group.member.Status(); status == gateway.Lost {
 			return errEvicted

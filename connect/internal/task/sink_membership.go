@@ -35,6 +35,8 @@ type membership struct {
 
 	ancestries    map[string]ancestry.Topic // of the topics when the session began
 	awaitsRestore bool
+	hasStore      bool
+	losses        uint32 // the lossesID when the session began
 
 	current    bool // the assignment matches m.topics, and no commit has been fenced
 	generation gateway.Generation

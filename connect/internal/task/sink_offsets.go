@@ -60,7 +60,7 @@ func (s *sinkSession) commitToGroup(offsets []gateway.Offset) error {
 	if len(offsets) == 0 {
 		return nil
 	}
-	result := s.producer.Commit(s.group.generation, offsets)
+	result := s.producer.Commit(s.group.generation, s.withMarks(offsets))
 	s.group.current = s.group.current && result.Outcome != gateway.Fenced
 	return result.Err
 }

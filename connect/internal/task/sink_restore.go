@@ -34,6 +34,8 @@ func (m *membership) describeAncestry() (ready bool, err error) {
 		m.leave() // the restore cannot commit for a group that has members
 		return false, m.gateway.Sleep(clusterBackoffMax)
 	}
+	m.hasStore = report.HasStore
+	m.losses = lossesID(report, m.Spec.Group(m.Task.Connector))
 	m.ancestries = map[string]ancestry.Topic{}
 	for i, t := range m.topics {
 		if report.Topics[i].ID != t.ID {

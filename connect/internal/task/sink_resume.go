@@ -123,6 +123,9 @@ func (s *sinkSession) fetchPositions() (err error) {
 	if s.committed, err = s.gateway.FetchOffsets(s.group.generation.Group, s.partitions); err != nil {
 		return err
 	}
+	if err := s.settleLosses(); err != nil {
+		return err
+	}
 	for i, o := range s.committed {
 		position := s.group.newPosition(o.TopicPartition)
 		deleted := func(id [16]byte) bool {
@@ -140,6 +143,9 @@ func (s *sinkSession) fetchPositions() (err error) {
 			return s.truncatedError(o)
 		}
 		position.Offset, position.Metadata = o.Offset, metadata
+		if end := s.marks[o.TopicPartition].end; o.Offset < end {
+			position.InDoubtEnd = end
+		}
 		position.Initial = stamped.delivered == notStarted
 		stamped.topicID, stamped.delivered = position.TopicID, max(stamped.delivered, connect.NoOffset)
 		s.index[o.TopicPartition], s.stamps = i, append(s.stamps, stamped)

@@ -43,23 +43,36 @@ func (s stamp) encode(metadata string) string {
 	} else if strings.Contains(metadata, hex.EncodeToString(s.topicID[:])) {
 		return metadata
 	}
-	var digits [4 * stampBytes]byte
-	for i := range digits {
-		digits[i] = stampDigits[raw[i/4]>>(i%4*2)&3]
-	}
-	return metadata + string(digits[:])
+	return metadata + encodeDigits(raw)
 }
 
 // decodeStamp splits committed metadata. Without a stamp, the topic ID is zero.
 func decodeStamp(committed string) (s stamp, metadata string) {
-	start := len(committed) - 4*stampBytes
-	if start < len(strings.TrimRight(committed, stampDigits)) {
+	metadata, raw := cutDigits(committed, stampBytes)
+	if raw == nil {
 		return stamp{delivered: connect.NoOffset}, committed
 	}
-	var raw [stampBytes]byte
-	for i, digit := range committed[start:] {
+	s = stamp{[16]byte(raw), int64(binary.BigEndian.Uint64(raw[16:])), raw[stampBytes-1] == 1}
+	return s, metadata
+}
+
+func encodeDigits(raw []byte) string {
+	digits := make([]byte, 4*len(raw))
+	for i := range digits {
+		digits[i] = stampDigits[raw[i/4]>>(i%4*2)&3]
+	}
+	return string(digits)
+}
+
+// cutDigits decodes size bytes from the end of text. raw is nil if it has too few stampDigits.
+func cutDigits(text string, size int) (before string, raw []byte) {
+	start := len(text) - 4*size
+	if start < len(strings.TrimRight(text, stampDigits)) {
+		return text, nil
+	}
+	raw = make([]byte, size)
+	for i, digit := range text[start:] {
 		raw[i/4] |= byte(strings.IndexRune(stampDigits, digit)) << (i % 4 * 2)
 	}
-	s = stamp{[16]byte(raw[:]), int64(binary.BigEndian.Uint64(raw[16:])), raw[stampBytes-1] == 1}
-	return s, committed[:start]
+	return text[:start], raw
 }

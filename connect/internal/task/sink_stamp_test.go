@@ -18,6 +18,23 @@ func TestOlderWorkersCanReadTheMetadata(t *testing.T) {
 	}
 }
 
+func TestLossMarkKeepsTheStampReadable(t *testing.T) {
+	want := lossMark{losses: 1, partitions: 2, end: 3}
+	for _, plain := range []string{"", "{}", stamp{topicID: [16]byte{1}}.encode("[3]")} {
+		if got := (lossMark{}).insert(plain); got != plain {
+			t.Errorf("without a loss, %q becomes %q", plain, got)
+		}
+		marked := want.insert(plain)
+		if got, rest := cutMark(marked); got != want || rest != plain {
+			t.Errorf("%q decodes to %v and %q", marked, got, rest)
+		}
+		before, _ := decodeStamp(plain)
+		if after, _ := decodeStamp(marked); after != before {
+			t.Errorf("the stamp %v becomes %v", before, after)
+		}
+	}
+}
+
 func FuzzStamp(f *testing.F) {
 	f.Add("", int64(-1), false)
 	f.Add("x y \n", int64(7), true)

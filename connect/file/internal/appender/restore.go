@@ -20,7 +20,7 @@ func (s *sink) inherit(offsets []connect.SinkOffset) error {
 	for i := range offsets {
 		o := &offsets[i]
 		j := journaled[o.TopicPartition]
-		inherited := j != nil && s.translateProgress(*o, j)
+		inherited := j != nil && (s.translateProgress(*o, j) || s.mayLackReceipt(*o, *j))
 		if r, _, ok := translateReceipt(*o, o.Metadata); ok {
 			o.Metadata = r.encode()
 		}
@@ -36,9 +36,15 @@ func (s *sink) inherit(offsets []connect.SinkOffset) error {
 		return nil
 	}
 	// Once the journal has the new ID, a missing receipt means that the offsets were reset.
-	s.task.Logger.Info("the topic was restored without its last commits; continuing after the "+
+	s.task.Logger.Info("the group has lost its last commits; continuing after the "+
 		"file's last record", "file", s.path)
 	return s.task.Commit(recovered)
+}
+
+// mayLackReceipt reports whether a recovery of __consumer_offsets may have lost the receipt of j.
+func (s *sink) mayLackReceipt(o connect.SinkOffset, j progress) bool {
+	return o.InDoubtEnd > 0 && s.last.Deployment == s.task.Deployment &&
+		strings.HasPrefix(j.Token, tokenPrefix(o.TopicID))
 }
 
 // translateProgress rewrites j, and reports whether it had an earlier ID of the topic.
@@ -70,7 +76,7 @@ func tokenPrefix(topicID [16]byte) string { return fmt.Sprintf("%x/", topicID) }
 // recoverReceipt gives o the receipt that the group had during the journal's last append, unless it
 // has a later one or an operator has chosen its offset.
 func recoverReceipt(o *connect.SinkOffset, j progress) bool {
-	altered := o.Offset >= 0 && o.Metadata == "" && !o.Initial && !restored.IsStale(*o)
+	altered := o.Offset >= 0 && o.Metadata == "" && !o.Initial && !restored.MayLackCommits(*o)
 	r := decodeReceipt(j.Token)
 	later := decodeReceipt(o.Metadata).file.Sequence > r.file.Sequence
 	if altered || later || o.Metadata == j.Token {
