@@ -205,6 +205,9 @@ func (r *run) outlastTombstones() {
 		return
 	}
 	restore := r.bed.Withdraw(absent, !r.incident.Down)
+	if !r.incident.Down { // until then, no other instance can write its changelogs
+		r.bed.Wait(testbed.SessionTimeout + testbed.TransactionTimeout)
+	}
 	r.bed.Wait(absence)
 	for _, topic := range slices.Sorted(maps.Keys(keys)) {
 		for i := range r.bed.Topic(topic).Partitions {
