@@ -131,7 +131,9 @@ func (s *source) Committed(ctx context.Context, commit connect.Commit) error {
 	if held, isHeld := commit.Offsets[0].Offset[heldField].(int64); isHeld {
 		committed.lsn = replication.LSN(held)
 	}
-	s.confirmations.add(committed.lsn, len(commit.Targets) == 0, time.Now())
+	// A standby cannot keep its copy of a slot until the slot has advanced.
+	mayWait := len(commit.Targets) == 0 && !s.failover
+	s.confirmations.add(committed.lsn, mayWait, time.Now())
 	s.confirmDue()
 	if s.commits++; s.adopting {
 		s.adopting, s.nextSurvey = false, time.Time{}
