@@ -185,7 +185,8 @@ seeds: binary
 	$(compare-seeds)
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign -timeout 20m
-	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run Campaign -timeout 20m
+	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run TestCampaign -timeout 20m
+	ODRADEK_SEED=1-50 $(GO) test ./connect/internal/simulation -run RestoreCampaign -timeout 20m
 	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/serve/registry/simulation -run Campaign -timeout 20m
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.

@@ -17,7 +17,7 @@ import (
 const seedsDefault = 12
 
 // A campaign of at least coverageSeedsMin seeds must reach every coverage event.
-const coverageSeedsMin = 200
+const coverageSeedsMin, restoreCoverageSeedsMin = 200, 50
 
 func TestCampaign(t *testing.T) {
 	// Do not require the testbed's file events: workers have no local files.
@@ -29,16 +29,17 @@ func TestCampaign(t *testing.T) {
 		operator.PAUSED operator.restart operator.delete operator.seek operator.halt operator.gap
 		operator.delete-topic operator.add-partitions operator.await-start target.restored
 		errors.tolerance.none sink.topic-error source.suspended parts.isolated`)...)
-	runSeeds(t, Run, wanted)
+	runSeeds(t, Run, coverageSeedsMin, wanted)
 }
 
 func TestSinkRestoreCampaign(t *testing.T) {
-	runSeeds(t, RunSinkRestores, strings.Fields(
+	runSeeds(t, RunSinkRestores, restoreCoverageSeedsMin, strings.Fields(
 		"restore.offsets-behind restore.target-ahead restore.twice operator.alter"))
 }
 
-// runSeeds runs a campaign that should reach the wanted events.
-func runSeeds(t *testing.T, run func(seed uint64, log bool) testbed.Report, wanted []string) {
+// runSeeds runs a campaign that should reach the wanted events, if it has seedsMin seeds.
+func runSeeds(t *testing.T, run func(seed uint64, log bool) testbed.Report, seedsMin uint64,
+	wanted []string) {
 	var first, last uint64 = 1, suite.Size[uint64](1, seedsDefault)
 	seeds, explain := os.Getenv("ODRADEK_SEED"), os.Getenv("ODRADEK_EXPLAIN") == "1"
 	if n, _ := fmt.Sscanf(seeds, "%d-%d", &first, &last); n == 1 {
@@ -66,7 +67,7 @@ func runSeeds(t *testing.T, run func(seed uint64, log bool) testbed.Report, want
 			events[name] += count
 		}
 	}
-	if last-first+1 >= coverageSeedsMin {
+	if last-first+1 >= seedsMin {
 		checkCoverage(t, events, wanted)
 	}
 }

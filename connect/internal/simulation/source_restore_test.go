@@ -6,6 +6,7 @@ import (
 )
 
 func TestSourceRestoreCampaign(t *testing.T) {
-	runSeeds(t, RunSourceRestores, strings.Fields(`restore.not-backed-up restore.twice
+	runSeeds(t, RunSourceRestores, restoreCoverageSeedsMin, strings.Fields(`
+		restore.not-backed-up restore.twice
 		restore.during-faults restore.held.configs restore.held.offsets restore.held.events0`))
 }
