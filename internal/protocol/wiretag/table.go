@@ -32,7 +32,8 @@ const (
 	// DirStates is in a DescribeLogDirs response and a BrokerHeartbeat request, and holds a
 	// dirstate.Report. Each entry is a state byte, a uvarint length and a name.
 	DirStates = 10_001
-	// Conditions is in a DescribeLogDirs response, and holds dirstate.Conditions as a uvarint.
+	// Conditions is in a DescribeLogDirs response, and holds dirstate.Conditions as a uvarint. A
+	// dedicated controller sends it in the partition of a DescribeQuorum response.
 	Conditions = 10_002
 	// Tiers is in a partition of a DescribeLogDirs response, and holds a varint for each size of
 	// dirstate.Tiers, followed by those of its Exposure.

@@ -8,8 +8,8 @@ import (
 	"odradek/internal/protocol/wiretag"
 )
 
-// Conditions is a set of storage faults of a whole node. It is sent only in DescribeLogDirs
-// responses.
+// Conditions is a set of storage faults of a whole node. It is sent in DescribeLogDirs responses,
+// or by a dedicated controller in those of DescribeQuorum.
 type Conditions uint64
 
 // The conditions. Their values are part of the protocol.

@@ -33,7 +33,7 @@ func SharesDirectory(a, b kafka.TopicID) bool {
 // may have lost records and will reuse their offsets, but has the same TopicPrefix.
 //
 // No object is therefore copied, and the topic's config needs no pointer to the objects, which
-// tools would copy to other topics. Applications that store topic IDs see a recreated topic.
+// tools would copy to other topics. Package ancestry relates the two IDs for applications.
 func RestoredID(original kafka.TopicID, random uint64) kafka.TopicID {
 	id := original
 	binary.BigEndian.PutUint32(id[directoryBytes:], uint32(random))
