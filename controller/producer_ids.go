@@ -46,7 +46,7 @@ func (v View) nextProducerID() kafka.ProducerID {
 	if next := v.Image.NextProducerID(); next > 0 {
 		return next
 	}
-	if store := v.Layers().Remote(); !store.Enabled || store.IsDefault {
+	if !v.Layers().Remote().Enabled {
 		return 0
 	}
 	const blocks = producerIDRange / 4 / producerIDBlock

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"bytes"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"

@@ -40,7 +40,7 @@ func (s *site) resend(b []byte) {
 
 func TestSurvivingProducerMeetsOneOfTheEmptyCluster(t *testing.T) {
 	t.Parallel()
-	old := start(t, t.TempDir())
+	old := startWithDefaultStore(t)
 	old.createTiered("events", 1)
 	old.CreateTopic("draft", 1)
 	old.produce(old.client, "draft", 0, "survivor")
@@ -49,7 +49,8 @@ func TestSurvivingProducerMeetsOneOfTheEmptyCluster(t *testing.T) {
 	old.awaitUploads("events")
 	old.Kill()
 
-	s := start(t, old.store)
+	s := startWithDefaultStore(t)
+	suite.NoError(s, os.CopyFS(s.store, os.DirFS(old.store)))
 	_, _, err := s.client.ProducerID(t.Context())
 	suite.NoError(s, err)
 	s.restore(named("events"))
@@ -72,10 +73,24 @@ func startWithDefaultStore(t *testing.T) *site {
 	return s
 }
 
-// With the default store of a standalone node, both clusters assign the same producer IDs.
+// startBeforeStore starts a node that had no store when it assigned its first producer ID. All such
+// nodes assign the same IDs.
+func startBeforeStore(t *testing.T) *site {
+	s := startWithDefaultStore(t)
+	s.Stop()
+	suite.NoError(s, os.WriteFile(s.store, nil, 0o600))
+	s.Restart()
+	_, _, err := s.connect().ProducerID(t.Context())
+	suite.NoError(s, err)
+	s.Stop()
+	suite.NoError(s, os.Remove(s.store))
+	s.Restart()
+	return s
+}
+
 func TestRestoredRecordsHaveTheIDOfANewProducer(t *testing.T) {
 	t.Parallel()
-	old := startWithDefaultStore(t)
+	old := startBeforeStore(t)
 	old.createTiered("events", 1)
 	old.createTiered("table", 1, "cleanup.policy=compact")
 	producer := old.begin("shop")
@@ -87,7 +102,7 @@ func TestRestoredRecordsHaveTheIDOfANewProducer(t *testing.T) {
 	oldID, _, _ := producer.ProducerID(t.Context())
 	old.Kill()
 
-	s := startWithDefaultStore(t)
+	s := startBeforeStore(t)
 	suite.NoError(s, os.CopyFS(s.store, os.DirFS(old.store)))
 	producer = s.begin("shop")
 	if id, _, err := producer.ProducerID(t.Context()); id != oldID || err != nil {
