@@ -185,6 +185,40 @@ func (s fullStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error
 	return s.ObjectStore.Put(t, q)
 }
 
+// dyingStore accepts no write after the first segment of a partition.
+type dyingStore struct {
+	env.ObjectStore
+	prefix string
+	dead   *bool
+}
+
+func (s dyingStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error) {
+	if *s.dead {
+		return "", env.ErrDenied
+	}
+	_, *s.dead = remote.ParseName(strings.TrimPrefix(q.Key, s.prefix))
+	return s.ObjectStore.Put(t, q)
+}
+
+func TestAnInterruptedFirstUploadLeavesAManifest(t *testing.T) {
+	for _, setting := range []string{"remote.storage.enable=true", "state.kind=changelog"} {
+		s := newStoredSet(t)
+		dead := false
+		s.boots = func(w *env.World) {
+			w.Objects = dyingStore{w.Objects, remote.PartitionPrefix(s.topic), &dead}
+		}
+		for _, n := range []*server.Node{s.first, s.second, s.third} {
+			s.steps(n.Stop, n.Start)
+		}
+		s.configure(setting)
+		s.world.RunFor(2 * testWindow)
+		if !dead || s.bucket.Peek(remote.ManifestKey(s.topic)) == nil {
+			t.Errorf("%s: no manifest precedes a segment (uploaded: %v)", setting, dead)
+		}
+		s.expectStored(0, 0)
+	}
+}
+
 func TestRetentionFreesAFullStore(t *testing.T) {
 	s := newTieredSet(t, "local.retention.ms=1")
 	s.write("expired", "kept")

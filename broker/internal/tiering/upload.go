@@ -97,7 +97,10 @@ type transfer struct {
 // copy uploads a transfer's segments and commits its manifest.
 func (p *partition) copy(t *task.Task, x *transfer) error {
 	rewrites := p.Log.Rewrites()
-	err := p.merge(t, x)
+	err := p.commitBeforeFirstSegment(t, x.next)
+	if err == nil {
+		err = p.merge(t, x)
+	}
 	if err == nil && !x.next.Mirror && x.end > x.next.End {
 		x.producers, err = p.producersAt(t, x.end)
 	}
@@ -119,6 +122,26 @@ func (p *partition) copy(t *task.Task, x *transfer) error {
 		}
 	}
 	return err
+}
+
+// commitBeforeFirstSegment stores a new manifest while it is still empty, so that an interrupted
+// first upload does not look like a lost manifest. One that is really lost stays missing.
+func (p *partition) commitBeforeFirstSegment(t *task.Task, next *remote.Manifest) error {
+	if next.IsStored() {
+		return nil
+	}
+	_, err := p.manager.bucket.ManifestOrNew(t, p.Partition)
+	if errors.Is(err, remote.ErrManifestLost) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	empty := next.Next(next.Writer)
+	if err := p.commit(t, empty); err != nil {
+		return err
+	}
+	*next = *empty.Next(empty.Writer)
+	return nil
 }
 
 // copySegment reads the next segment, and starts to store it. It reports whether more follow.

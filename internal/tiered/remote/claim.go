@@ -54,7 +54,7 @@ func (b *Bucket) claim(t *task.Task, id kafka.TopicPartition, generation int64,
 }
 
 // ErrManifestLost means that a partition has segments but no manifest. Either the manifest was
-// lost, or the partition's first upload was interrupted.
+// lost, or the partition's first upload was interrupted under release 0.4.
 var ErrManifestLost = errors.New("the partition has segments, but its manifest is missing")
 
 // ManifestOrNew is like Manifest, but returns NewManifest if the partition has no objects. It fails
