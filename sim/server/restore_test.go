@@ -5,37 +5,20 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 	"odradek/sim/client"
+	"odradek/sim/internal/restorelink"
 )
 
-// restoreLink is a restore.Cluster.
-type restoreLink struct {
-	*tieredSet
-	on *env.World
-}
-
-func (l restoreLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
-	kmsg.Response, error) {
-	of := l.client(l.on)
-	defer of.Close()
-	conn := mustConnect(func() *client.Conn { return of.Broker(t, max(to, 1)) })
-	_, versions := conn.Call(t, kmsg.NewPtrApiVersionsRequest())
-	for _, api := range versions.(*kmsg.ApiVersionsResponse).ApiKeys {
-		if api.ApiKey == q.Key() {
-			q.SetVersion(min(api.MaxVersion, q.MaxVersion()))
-		}
-	}
-	if _, response := conn.Call(t, q); response != nil {
-		return response, nil
-	}
-	return nil, client.ErrGone
+func (s *tieredSet) link(w *env.World) restorelink.Link {
+	options := client.Options{World: w, Stamp: func() int64 { return 0 },
+		Complain: func(text string) { s.t.Error(text) }}
+	address := func(id kafka.BrokerID) env.Address { return s.all[max(id, 1)-1].Address() }
+	return restorelink.Link{Options: options, Address: address}
 }
 
 // restoreAll runs `odradek remote restore --all`, and points the set at the restored topic.
@@ -46,7 +29,7 @@ func (s *tieredSet) restoreAll() {
 	done := false
 	s.driver.Spawn(0, "restore", func(t *task.Task, w *env.World) {
 		c := restore.Client{Bucket: &remote.Bucket{Store: s.bucket, Random: w.Random},
-			Cluster: restoreLink{s, w}, Now: w.Clock.Wall}
+			Cluster: s.link(w), Now: w.Clock.Wall}
 		if plan, err = c.Plan(t, restore.Options{}); err == nil {
 			err = plan.Apply(t)
 		}

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -19,6 +17,7 @@ import (
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim/client"
 	"odradek/sim/fault"
+	"odradek/sim/internal/restorelink"
 )
 
 // With Config.Tiered, state topics are uploaded every uploadInterval, and others within lossWindow.
@@ -27,12 +26,15 @@ const (
 	lossWindow     = 3 * uploadInterval
 )
 
+// restoreFaultTime is how long a restore runs under the faults of the cluster.
+const restoreFaultTime = 3 * time.Second
+
 // disaster is the state of a run with Config.Tiered.
 type disaster struct {
 	bucket *simobjects.Bucket
 	// held are the prefixes to which brokers cannot write.
 	held []string
-	// calm suspends the faults of the cluster.
+	// calm keeps faults.pace from resuming the faults of the cluster.
 	calm bool
 	// committed are the transactions that the auditor saw in lost clusters. attempts counts all of
 	// their commit attempts.
@@ -149,7 +151,9 @@ func (b *Bed) RestoreCluster() {
 			err = b.restore(t, w)
 		}
 	})
-	if !b.Await(func() bool { return err == nil }) {
+	restored := func() bool { return err == nil }
+	b.disturbRestore(restored)
+	if !b.Await(restored) {
 		b.fail(RuleCluster, "tester", "the restore fails: %v", err)
 		return
 	}
@@ -160,9 +164,22 @@ func (b *Bed) RestoreCluster() {
 	b.disaster.calm = false
 }
 
+// disturbRestore allows the faults of the cluster for a while, unless the fault phase is over.
+// faults.pace would suspend them, because nothing is committed during a restore.
+func (b *Bed) disturbRestore(restored func() bool) {
+	if !b.faults.active {
+		return
+	}
+	b.World.Plan().Suspend(0)
+	end := b.World.Now().Plus(restoreFaultTime)
+	b.Await(func() bool { return restored() || b.World.Now() > end })
+	b.suspendFaults()
+	b.endLastingFaults()
+}
+
 func (b *Bed) restore(t *task.Task, w *env.World) error {
 	command := restore.Client{Bucket: &remote.Bucket{Store: b.disaster.bucket, Random: w.Random},
-		Cluster: restoreLink{b, w}, Now: w.Clock.Wall}
+		Cluster: b.link(w), Now: w.Clock.Wall}
 	plan, err := command.Plan(t, restore.Options{Wait: RecoveryTimeout / 2})
 	if err != nil {
 		return err
@@ -170,36 +187,11 @@ func (b *Bed) restore(t *task.Task, w *env.World) error {
 	return plan.Apply(t)
 }
 
-// restoreLink is a restore.Cluster that has a connection for each request.
-type restoreLink struct {
-	bed   *Bed
-	world *env.World
-}
-
-// Request implements restore.Cluster.
-func (l restoreLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
-	kmsg.Response, error) {
-	options := client.Options{World: l.world, ClientID: "restore",
+func (b *Bed) link(w *env.World) restorelink.Link {
+	options := client.Options{World: w, ClientID: "restore",
 		Stamp:    func() int64 { return 0 },
-		Complain: func(text string) { l.bed.World.Fail("restore", text) },
+		Complain: func(text string) { b.World.Fail("restore", text) },
 	}
-	address := l.bed.brokers[max(to, 1)-1].Address()
-	conn, err := client.Dial(t, options, address, t.Now().Plus(client.DialPatience))
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	_, response := conn.Call(t, kmsg.NewPtrApiVersionsRequest())
-	if response == nil {
-		return nil, client.ErrGone
-	}
-	for _, api := range response.(*kmsg.ApiVersionsResponse).ApiKeys {
-		if api.ApiKey == q.Key() {
-			q.SetVersion(min(api.MaxVersion, q.MaxVersion()))
-		}
-	}
-	if _, response = conn.Call(t, q); response == nil {
-		return nil, client.ErrGone
-	}
-	return response, nil
+	address := func(id kafka.BrokerID) env.Address { return b.brokers[max(id, 1)-1].Address() }
+	return restorelink.Link{Options: options, Address: address}
 }

@@ -15,6 +15,7 @@ import (
 	"odradek/internal/testing/suite"
 	"odradek/sim/chance"
 	"odradek/sim/client"
+	"odradek/sim/internal/restorelink"
 )
 
 const (
@@ -101,10 +102,10 @@ func (r *queueRun) holdState() {
 	}
 }
 
-func (r *queueRun) inTask(step func(*task.Task, restoreLink) error) {
+func (r *queueRun) inTask(step func(*task.Task, restorelink.Link) error) {
 	done := false
 	r.tester.Spawn(0, "queue", func(t *task.Task, w *env.World) {
-		if err := step(t, restoreLink{r.Bed, w}); err != nil {
+		if err := step(t, r.link(w)); err != nil {
 			r.fail(ruleQueue, "tester", "%v", err)
 		}
 		done = true
@@ -112,7 +113,7 @@ func (r *queueRun) inTask(step func(*task.Task, restoreLink) error) {
 	r.require("use the queue", func() bool { return done })
 }
 
-func (r *queueRun) createQueue(t *task.Task, link restoreLink) error {
+func (r *queueRun) createQueue(t *task.Task, link restorelink.Link) error {
 	find := &kmsg.FindCoordinatorRequest{CoordinatorKeys: []string{jobsGroup}}
 	reset := &kmsg.AlterShareGroupOffsetsRequest{GroupID: jobsGroup,
 		Topics: []kmsg.AlterShareGroupOffsetsRequestTopic{{Topic: jobsTopic,
@@ -131,18 +132,16 @@ func (r *queueRun) createQueue(t *task.Task, link restoreLink) error {
 }
 
 // work adds jobs to each partition, receives all that are open, and accepts some.
-func (r *queueRun) work(t *task.Task, link restoreLink) error {
+func (r *queueRun) work(t *task.Task, link restorelink.Link) error {
 	describe := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: new(jobsTopic)}}}
 	response, err := link.Request(t, kafka.NoBroker, describe)
 	if err != nil {
 		return err
 	}
 	topic := response.(*kmsg.MetadataResponse).Topics[0]
-	options := client.Options{World: link.world, Stamp: func() int64 { return 0 },
-		Complain: func(text string) { r.World.Fail("worker", text) }}
 	for i, p := range topic.Partitions {
 		address := r.brokers[p.Leader-1].Address()
-		conn, err := client.Dial(t, options, address, t.Now().Plus(client.DialPatience))
+		conn, err := client.Dial(t, link.Options, address, t.Now().Plus(client.DialPatience))
 		if err != nil {
 			return err
 		}

@@ -15,10 +15,9 @@ import (
 	"odradek/internal/tiered/restore"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
-	"odradek/sim/client"
+	"odradek/sim/internal/restorelink"
 )
 
 const (
@@ -55,7 +54,6 @@ type restorer struct {
 	// ancestors are the topic's earlier IDs, with the ends of their claims.
 	ancestors []ancestry.Ancestor
 
-	versions *kmsg.ApiVersionsResponse
 	// writesLeft counts down to the interruption of the running restore, which wake announces.
 	writesLeft int
 	wake       task.Signal
@@ -184,36 +182,22 @@ func (s countedStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, er
 	return s.ObjectStore.Put(t, q)
 }
 
-// Request implements restore.Cluster. Each request has its own connection, so successive ones see
-// the metadata of different brokers.
+// Request implements restore.Cluster.
 func (c *restorer) Request(t *task.Task, broker kafka.BrokerID, q kmsg.Request) (
 	kmsg.Response, error) {
-	address := c.DrawBroker(&c.draw)
+	link := restorelink.Link{Options: c.Options(), Address: c.address, BeforeSend: c.countCreation}
+	return link.Request(t, broker, q)
+}
+
+func (c *restorer) address(broker kafka.BrokerID) env.Address {
 	if n := c.Run.Cluster.Node(broker); n != nil {
-		address = n.Address()
+		return n.Address()
 	}
-	conn, err := client.Dial(t, c.Options(), address, t.Now().Plus(client.DialPatience))
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	if c.versions == nil {
-		_, response := rpc.Call(t, conn, kmsg.NewPtrApiVersionsRequest())
-		if response == nil {
-			return nil, client.ErrGone
-		}
-		c.versions = response.(*kmsg.ApiVersionsResponse)
-	}
-	for _, api := range c.versions.ApiKeys {
-		if api.ApiKey == q.Key() {
-			q.SetVersion(min(api.MaxVersion, q.MaxVersion()))
-		}
-	}
+	return c.DrawBroker(&c.draw)
+}
+
+func (c *restorer) countCreation(q kmsg.Request) {
 	if creation, ok := q.(*kmsg.CreateTopicsRequest); ok && !creation.ValidateOnly {
 		c.countWrite()
 	}
-	if _, response := conn.Call(t, q); response != nil {
-		return response, nil
-	}
-	return nil, client.ErrGone
 }

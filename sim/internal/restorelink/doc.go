@@ -1,0 +1,2 @@
+// Package restorelink connects `odradek remote restore` to a simulated cluster.
+package restorelink
