@@ -15,7 +15,8 @@
 // Committed offsets also carry a [Stamp], which is written in the same transaction as the work. It
 // catches what a member with a stale revision would miss.
 //
-// The log also records each [Incident]: a restore about which an operator must decide.
+// The log also records each [Incident]: a restore about which an operator must decide. And it
+// records each [Omission]: a topic that a stamp had no space for.
 //
 // The streams engine and the command line share this package. Read manifest.go first, then
 // reconcile.go.

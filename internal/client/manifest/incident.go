@@ -22,18 +22,11 @@ type Incident struct {
 
 // Incidents returns the records of incidents up to the last Refresh, oldest first.
 func (l *Log) Incidents() (all []Incident, err error) {
-	partitions := []gateway.TopicPartition{l.partition()}
-	starts, err := l.Gateway.ListOffsets(gateway.LogStartOffset, partitions)
-	if err != nil {
-		return nil, err
-	}
-	ranges := []gateway.Range{{TopicPartition: l.partition(), Start: starts[0], End: l.end}}
-	err = Scan(l.Gateway, ranges, func(r gateway.Record) bool {
+	err = l.scanAll(func(r gateway.Record) {
 		var i Incident
 		if json.Unmarshal(r.Value, &i) == nil && i.ID != "" {
 			all = append(all, i)
 		}
-		return true
 	})
 	return all, err
 }

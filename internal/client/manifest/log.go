@@ -36,6 +36,9 @@ type Log struct {
 	ID     ID
 	Latest *Manifest
 	end    int64 // the offset up to which the log has been read
+
+	omitted map[string][]uint32 // the Omission.ID by topic
+	skipped bool                // Refresh has passed records, which omitted may lack
 }
 
 func (l *Log) partition() gateway.TopicPartition {
@@ -47,6 +50,7 @@ func (l *Log) partition() gateway.TopicPartition {
 func (l *Log) Refresh(id ID) error {
 	if id != l.ID {
 		l.ID, l.Latest, l.end = id, nil, 0
+		l.omitted = nil
 	}
 	ends, err := l.Gateway.ListOffsets(gateway.HighWatermark, []gateway.TopicPartition{l.partition()})
 	if err != nil || ends[0] <= l.end {
@@ -62,6 +66,8 @@ func (l *Log) Refresh(id ID) error {
 	latest, err := l.read(tail, end)
 	if latest == nil && err == nil {
 		latest, err = l.read(from, tail)
+	} else if from < tail {
+		l.skipped = true
 	}
 	if err != nil {
 		return err
@@ -79,12 +85,28 @@ func (l *Log) Refresh(id ID) error {
 func (l *Log) read(from, end int64) (latest *Manifest, err error) {
 	ranges := []gateway.Range{{TopicPartition: l.partition(), Start: from, End: end}}
 	err = Scan(l.Gateway, ranges, func(r gateway.Record) bool {
-		if m := decode(r.Value); m != nil && m.Revision == r.Offset {
+		if m := decode(r.Value); m == nil {
+			l.addOmissions(r.Value)
+		} else if m.Revision == r.Offset {
 			latest = m
 		}
 		return true
 	})
 	return latest, err
+}
+
+// scanAll visits all records up to the last Refresh.
+func (l *Log) scanAll(visit func(gateway.Record)) error {
+	partitions := []gateway.TopicPartition{l.partition()}
+	starts, err := l.Gateway.ListOffsets(gateway.LogStartOffset, partitions)
+	if err != nil {
+		return err
+	}
+	ranges := []gateway.Range{{TopicPartition: l.partition(), Start: starts[0], End: l.end}}
+	return Scan(l.Gateway, ranges, func(r gateway.Record) bool {
+		visit(r)
+		return true
+	})
 }
 
 // Append tries to make m the successor of Latest, and reports whether it has succeeded. If it has
