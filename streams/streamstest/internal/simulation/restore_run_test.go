@@ -195,7 +195,7 @@ func (r *restoreRun) judge() {
 	case r.stopped == nil:
 	case r.opened > 0:
 		r.Fatalf("a task has started despite this stop: %v", r.stopped)
-	case r.atLeastOnce && !r.mayStop && r.hasRepeatedOutput():
+	case r.atLeastOnce && !r.mayStop && r.hasOnlyLateOutput():
 		// Nothing fences a former owner, whose late output looks like that of a lost commit.
 	case r.stop == "" && !r.mayStop, !strings.Contains(r.stopped.Error(), r.stop):
 		r.Fatalf("unexpected stop: %v", r.stopped)
@@ -206,11 +206,21 @@ func (r *restoreRun) judge() {
 	}
 }
 
-// hasRepeatedOutput reports whether an entry has caused two updates.
-func (r *restoreRun) hasRepeatedOutput() bool {
+// hasOnlyLateOutput reports whether each difference names surplus records of an output in which an
+// entry has caused two updates.
+func (r *restoreRun) hasOnlyLateOutput() bool {
 	r.bed.Sync()
-	count := len(r.read(entries))
-	return len(r.read(lists)) > count || len(r.read(sizes)) > count
+	for _, difference := range r.stopped.Differences {
+		if strings.HasPrefix(difference, "with AtLeastOnce") {
+			continue
+		}
+		topic, _, _ := strings.Cut(difference, "-")
+		surplus := strings.Contains(difference, "no restored commit accounts for")
+		if !surplus || len(r.read(topic)) <= len(r.read(entries)) {
+			return false
+		}
+	}
+	return true
 }
 
 func isCertain(difference string) bool { return !strings.Contains(difference, "several instances") }
