@@ -39,6 +39,7 @@ type restoredCluster struct {
 	topics     map[string]ancestry.Topic
 	offsets    ancestry.Offsets
 	routed     bool   // the next start chooses the output per record
+	archived   bool   // the next start also writes the archives
 	denied     string // a topic that the engine may not describe
 }
 
@@ -95,6 +96,9 @@ func (c *restoredCluster) start() {
 		to.TopicFor = func(streams.Record[string, int64]) string { return "counts" }
 	}
 	lines := streams.FromPattern(t, "lines.*", streams.String, streams.String)
+	if c.archived {
+		archive(t, lines)
+	}
 	streams.GroupBy(streams.FlatMapValues(lines, strings.Fields), "words",
 		func(_, word string) string { return word }, streams.String, streams.String).
 		Count("counts").ToStream().ToWith(to, streams.String, streams.Decimal)

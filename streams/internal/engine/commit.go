@@ -193,6 +193,9 @@ func (e *Engine) commitOffsets(tasks []*assigned) error {
 		ids = append(ids, t.id)
 		offsets = append(offsets, e.offsetsOf(t, ends)...)
 	}
+	if err := e.recordOmissions(tasks); err != nil {
+		return err
+	}
 	e.config.Observer.Committing(ids)
 	generation := e.group.generation
 	generation.Renewer = renewer{e}

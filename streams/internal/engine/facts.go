@@ -36,14 +36,15 @@ func (e *Engine) loadFacts(t *assigned, stamps []manifest.Stamp) error {
 		})
 	})
 	for _, name := range names {
-		if facts.Partial || facts.Outputs.Tracks(name, e.layout.IDs[name]) {
+		id := e.layout.IDs[name]
+		if e.omits(&facts, name, id) || facts.Outputs.Tracks(name, id) {
 			continue
 		}
 		ends, err := e.gateway.ListOffsets(gateway.LastStableOffset, e.layout.All(name))
 		if err != nil {
 			return err
 		}
-		facts.Outputs.Track(name, e.layout.IDs[name], ends)
+		facts.Outputs.Track(name, id, ends)
 		found = false
 	}
 	t.facts = facts
@@ -54,23 +55,49 @@ func (e *Engine) loadFacts(t *assigned, stamps []manifest.Stamp) error {
 
 // advanceFacts adds a transaction, whose end offsets are ends, to a task's facts.
 func (e *Engine) advanceFacts(t *assigned, ends []gateway.Offset) {
-	if t.routed && !t.facts.Partial {
+	if t.routed {
 		for _, end := range ends {
 			id := cmp.Or(e.layout.IDs[end.Topic], e.routes.known[end.Topic].ID)
 			internal := manifest.IsInternal(e.config.Graph.Application, end.Topic)
-			if !internal && !t.facts.Outputs.Tracks(end.Topic, id) {
+			if !internal && !t.facts.Outputs.Tracks(end.Topic, id) && !e.omits(&t.facts, end.Topic, id) {
 				t.facts.Outputs.Track(end.Topic, id, []int64{0})
 			}
 		}
 	}
 	for _, g := range e.globals {
 		uses := func(n *graph.Node) bool { return slices.Contains(n.Stores, g.spec) }
-		if e.layout.HasStore && !t.facts.Partial && slices.ContainsFunc(t.sub.Nodes, uses) {
-			t.facts.Globals.Raise(g.spec.Changelog, e.layout.IDs[g.spec.Changelog], g.store.Positions())
+		name := g.spec.Changelog
+		id := e.layout.IDs[name]
+		if e.layout.HasStore && !e.omits(&t.facts, name, id) && slices.ContainsFunc(t.sub.Nodes, uses) {
+			t.facts.Globals.Raise(name, id, g.store.Positions())
 		}
 	}
 	t.facts.Advance(ends)
 	t.facts.Alone = len(e.running) == len(e.layout.ids)
+}
+
+// omits reports whether facts that have overflowed need not list a topic.
+func (e *Engine) omits(facts *recovery.Facts, topic string, id manifest.ID) bool {
+	if !facts.Partial {
+		return false
+	}
+	if !e.layout.HasStore {
+		return len(facts.Omitted) > 0 // they are kept in case the brokers get a store
+	}
+	return e.deployment.log.IsOmitted(topic, id)
+}
+
+// recordOmissions must succeed before the tasks commit their facts.
+func (e *Engine) recordOmissions(tasks []*assigned) error {
+	if !e.layout.HasStore {
+		return nil
+	}
+	var all []manifest.Omission
+	for _, t := range tasks {
+		all = append(all, t.facts.Omitted...)
+		t.facts.Omitted = nil // after a failure, the task loads its committed facts again
+	}
+	return e.deployment.log.RecordOmissions(all)
 }
 
 // sendChanges sends a task's changelog records. The last one of each store carries a checkpoint.

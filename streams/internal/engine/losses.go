@@ -22,7 +22,8 @@ func (e *Engine) checkLosses(routed []string) error {
 	for i, name := range routed {
 		current, known := report.Topics[i], e.layout.Ancestry[name]
 		outdated := func(t *assigned) bool { return t.facts.Outputs.IsRestored(name, current) }
-		affected := len(current.Losses) > 0 || slices.ContainsFunc(e.tasks, outdated)
+		affected := len(current.Losses) > 0 || slices.ContainsFunc(e.tasks, outdated) ||
+			recovery.IsOmittedAndRestored(&d.log, name, current)
 		compared := current.ID == known.ID && len(current.Losses) <= len(known.Losses)
 		if !affected || compared {
 			continue
@@ -38,9 +39,17 @@ func (e *Engine) checkLosses(routed []string) error {
 	return nil
 }
 
-// checkRoutedLosses calls checkLosses for the topics that the running tasks have chosen.
+// checkRoutedLosses calls checkLosses for the topics that the running tasks have chosen, and for
+// those that commits omit.
 func (e *Engine) checkRoutedLosses() error {
-	names := slices.Clone(e.routes.names)
+	if !e.layout.HasStore {
+		return nil
+	}
+	names, err := e.deployment.log.OmittedTopics()
+	if err != nil {
+		return err
+	}
+	names = append(names, e.routes.names...)
 	for _, t := range e.running {
 		names = append(names, t.routedOutputs()...)
 	}

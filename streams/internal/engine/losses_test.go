@@ -81,16 +81,13 @@ func lostCommits(f *fixture) {
 
 func lostRoutedOutput(f *fixture) {
 	c := newRestoredCluster(f)
-	id := c.engine.Topics().IDs["counts"]
 	c.routed = true
 	c.restart()
 	suite.NoError(f, c.count())
 	c.loseTails("counts", 0)
 	c.acceptStop("results may be lost")
 
-	suite.NoError(f, c.DeleteTopics([][16]byte{id}))
-	suite.NoError(f, c.CreateTopics([]gateway.TopicSpec{{Name: "counts", Partitions: 2}}))
-	c.topics["counts"] = ancestry.Topic{Ancestors: []ancestry.Ancestor{{ID: id}}}
+	c.restoreEmpty("counts")
 	c.acceptStop("results are lost")
 
 	c.denied = "counts"

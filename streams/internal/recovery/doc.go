@@ -18,5 +18,6 @@
 // One transaction carries out the repair and stamps the offsets with the new topic IDs. It
 // therefore happens once, and nothing changes before it. Read check.go first, then align.go.
 //
-// A partition that is recovered in place keeps its topic ID; see loss.go.
+// A partition that is recovered in place keeps its topic ID; see loss.go. That also handles the
+// restore of a topic that the facts had no space for, which a manifest.Omission names instead.
 package recovery

@@ -30,6 +30,10 @@ type Facts struct {
 	Void []gateway.Range
 	// Globals has the topics of the global tables that the task uses, if the brokers have a store.
 	Globals Extents
+
+	// Omitted has the topics that Stamp has discarded. It is not encoded: the manifest's log must
+	// record them before the commit.
+	Omitted []manifest.Omission
 }
 
 // FactsOf returns the facts in the stamps of a task, and whether there are any. After subtopologies
@@ -121,6 +125,9 @@ func (f *Facts) shrink() {
 	if len(largest.Ends) > len(f.Outputs) {
 		largest.Ends = nil
 		return
+	}
+	for _, x := range slices.Concat(f.Outputs, f.Globals) {
+		f.Omitted = append(f.Omitted, manifest.Omission{Topic: x.Topic, ID: x.ID})
 	}
 	f.Outputs = nil // it is the number of topics that takes the space
 	f.Globals = nil

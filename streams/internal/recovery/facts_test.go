@@ -35,6 +35,10 @@ func TestFactsFitTheMetadata(t *testing.T) {
 		if len(own) != c.ownBytes {
 			t.Errorf("%+v: the task's own metadata has %d bytes", c, len(own))
 		}
+		if n := len(facts.Outputs) + len(facts.Globals) + len(facts.Omitted); n != c.topics+1 {
+			t.Errorf("%+v: %d topics are listed or omitted", c, n)
+		}
+		facts.Omitted = nil
 		got, _ := FactsOf([]manifest.Stamp{stamp})
 		if len(metadata) > metadataBytesMax || !reflect.DeepEqual(got, facts) {
 			t.Fatalf("%+v: %d bytes decode as %+v, want %+v", c, len(metadata), got, facts)

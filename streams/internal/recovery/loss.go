@@ -3,6 +3,7 @@ package recovery
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
@@ -20,6 +21,14 @@ type loss struct {
 	key   string // see manifest.Incident.Settled
 	start int64
 	tail  bool
+	// restored is set for the restore of a topic that commits omit, which may have lost any record.
+	restored bool
+}
+
+// IsOmittedAndRestored reports whether a restore has replaced a topic that commits have omitted.
+func IsOmittedAndRestored(log *manifest.Log, name string, t ancestry.Topic) bool {
+	return slices.ContainsFunc(t.Ancestors,
+		func(a ancestry.Ancestor) bool { return log.IsOmitted(name, a.ID) })
 }
 
 // unsettledLosses returns the losses of the application's topics and offsets.
@@ -33,16 +42,24 @@ func (c *comparison) unsettledLosses() (losses []loss, err error) {
 	}
 	add(offsetsTopic, c.generation, c.OffsetLosses)
 	for _, name := range c.allNames {
-		add(name, c.Ancestry[name].ID, c.Ancestry[name].Losses)
+		t := c.Ancestry[name]
+		add(name, t.ID, t.Losses)
+		if IsOmittedAndRestored(c.Log, name, t) {
+			p := gateway.TopicPartition{Topic: name}
+			losses = append(losses, loss{TopicPartition: p, key: digest(t.ID[:]), restored: true})
+		}
 	}
 	if len(losses) == 0 {
 		return nil, nil
 	}
 	incidents, err := c.Log.Incidents()
+	settled := map[string]bool{}
 	for _, i := range incidents {
-		losses = slices.DeleteFunc(losses, func(l loss) bool { return slices.Contains(i.Settled, l.key) })
+		for _, key := range i.Settled {
+			settled[key] = true
+		}
 	}
-	return losses, err
+	return slices.DeleteFunc(losses, func(l loss) bool { return settled[l.key] }), err
 }
 
 // isNew reports whether the application has not run since its creation or its last reset.
@@ -73,12 +90,23 @@ func (c *comparison) compareLosses() (harmful []byte) {
 	if c.isNew() {
 		return nil
 	}
+	var restored []string
 	for _, l := range c.losses {
-		if effect := c.effectOf(l); effect != "" {
+		if l.restored {
+			restored = append(restored, l.Topic)
+			harmful = append(harmful, l.key...)
+		} else if effect := c.effectOf(l); effect != "" {
 			c.differ(l.Topic, "%s has lost any records that it had from offset %d on, so "+effect,
 				l.TopicPartition, l.start)
 			harmful = append(harmful, l.key...)
 		}
+	}
+	if more := len(restored) - differencesMax; more > 0 {
+		restored = append(restored[:differencesMax], fmt.Sprintf("and %d more", more))
+	}
+	if len(restored) > 0 {
+		c.differ("", "a task uses too many topics to record their ends, so results or rows may be "+
+			"lost in these restored ones: %s", strings.Join(restored, ", "))
 	}
 	return harmful
 }
@@ -91,6 +119,11 @@ func (c *comparison) effectOf(l loss) string {
 	loads := func(s *graph.Store) bool { return s.Changelog == l.Topic }
 	if slices.ContainsFunc(c.Graph.Globals, loads) {
 		return "its global table may differ between instances until the rows are produced again"
+	}
+	a := c.Ancestry[l.Topic]
+	omitted := c.Log.IsOmitted(l.Topic, a.ID) || IsOmittedAndRestored(c.Log, l.Topic, a)
+	if l.tail && omitted {
+		return "results may be lost"
 	}
 	reached := func(offset int64) bool { return offset > l.start || c.hasLostCommits() }
 	for _, t := range c.commits {
@@ -134,8 +167,10 @@ func (c *comparison) settleLosses() error {
 	incident := manifest.Incident{ID: c.losses[0].key, Accepted: true}
 	for _, l := range c.losses {
 		incident.Settled = append(incident.Settled, l.key)
-		c.Logger.Warn("continuing although a partition has lost records",
-			"partition", l.String(), "from", l.start)
+		if !l.restored {
+			c.Logger.Warn("continuing although a partition has lost records",
+				"partition", l.String(), "from", l.start)
+		}
 	}
 	return c.Log.Record(incident)
 }

@@ -47,7 +47,11 @@ func (c *comparison) repair(producer gateway.Producer) error {
 	ends := producer.Flush()
 	var offsets []gateway.Offset
 	for _, t := range c.commits {
+		t.facts = c.factsOf(t)
 		offsets = append(offsets, c.offsetsOf(t, ends)...)
+		if err := c.Log.RecordOmissions(t.facts.Omitted); err != nil {
+			return err
+		}
 	}
 	result := producer.Commit(gateway.Generation{Group: c.Graph.Application, ID: -1}, offsets)
 	if result.Err != nil {
@@ -58,7 +62,7 @@ func (c *comparison) repair(producer gateway.Producer) error {
 
 // offsetsOf returns a task's offsets in the restored topics. ends is the result of Producer.Flush.
 func (c *comparison) offsetsOf(t *commit, ends []gateway.Offset) (offsets []gateway.Offset) {
-	stamp, facts := c.stampOf(t, ends), c.factsOf(t)
+	stamp := c.stampOf(t, ends)
 	for _, in := range t.inputs {
 		if in.origin == unbound {
 			continue
@@ -71,7 +75,7 @@ func (c *comparison) offsetsOf(t *commit, ends []gateway.Offset) (offsets []gate
 		own := stamp.WithInput(log.ID, position)
 		metadata := in.metadata + own.String()
 		if len(offsets) == 0 {
-			metadata = facts.Stamp(in.metadata, own)
+			metadata = t.facts.Stamp(in.metadata, own)
 		}
 		offsets = append(offsets,
 			gateway.Offset{TopicPartition: in.TopicPartition, Offset: position, Metadata: metadata})

@@ -47,7 +47,11 @@ func Describe(g gateway.Gateway, application string, names []string) (ancestry.R
 // completeAncestry adds the outputs that the topology does not name. It also confirms that
 // OffsetLosses was current when the offsets were fetched.
 func (c *comparison) completeAncestry() error {
-	names := slices.Clone(c.Routed)
+	names, err := c.Log.OmittedTopics()
+	if err != nil {
+		return err
+	}
+	names = append(names, c.Routed...)
 	for _, offset := range c.offsets {
 		_, stamp := manifest.CutStamp(offset.Metadata)
 		facts, _ := FactsOf([]manifest.Stamp{stamp})

@@ -76,9 +76,9 @@ func isRouted(sub *graph.Subtopology) bool {
 
 // followRestore makes the offsets and the manifest refer to the restored topics, if there are any.
 func (s Setup) followRestore(set *Set) error {
-	// Only the commits name the topics that were chosen per record.
+	// The set lacks the topics that this or an earlier topology has chosen per record.
 	hasOthers := set.HasStore && s.Log.Latest != nil &&
-		slices.ContainsFunc(s.Graph.Subtopologies, isRouted)
+		(len(s.Routed) > 0 || slices.ContainsFunc(s.Graph.Subtopologies, isRouted))
 	if !set.restored && set.losses == 0 && !hasOthers {
 		return nil
 	}
