@@ -54,7 +54,7 @@ const importOrder = `
 	core/quota, core/sasl < internal/admin;
 	internal/admin, internal/client/manifest < internal/admin/streamsapp;
 	core/metadata/config, internal/tiered/remote < internal/tiered < internal/tiered/restore;
-	internal/tiered < internal/tiered/repair < sim;
+	internal/storage/dirstate, internal/tiered < internal/tiered/repair < sim;
 
 	# Schemas. The registry is a Kafka client too.
 	internal/client/gateway, internal/schema < internal/schema/registry;
@@ -149,8 +149,7 @@ const moduleOrder = `
 		internal/client/rawfetch, internal/client/truncation, examples/connector, examples/billing,
 		tests;
 	github.com/twmb/franz-go/pkg/kerr
-		< internal/tiered/repair,
-		jepsen/live, internal/admin, internal/tiered/restore, internal/client/gateway, sim/gateway,
+		< jepsen/live, internal/admin, internal/tiered/restore, internal/client/gateway, sim/gateway,
 		connect, node, cmd, internal/security/saslcheck, internal/schema/registry/auth,
 		internal/client/rawconn, internal/client/rawfetch, internal/security/kerberos/initiator,
 		internal/lab, tests;

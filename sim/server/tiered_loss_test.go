@@ -45,7 +45,8 @@ func (l operatorLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
 	}
 	defer conn.Close()
 	q.SetVersion(map[kmsg.Key]int16{kmsg.Metadata: 12, kmsg.ListOffsets: 8, kmsg.Fetch: 13,
-		kmsg.ElectLeaders: 2, kmsg.OffsetForLeaderEpoch: 4, kmsg.DescribeConfigs: 4}[kmsg.Key(q.Key())])
+		kmsg.ElectLeaders: 2, kmsg.OffsetForLeaderEpoch: 4, kmsg.DescribeConfigs: 4,
+		kmsg.DescribeLogDirs: 4}[kmsg.Key(q.Key())])
 	if _, response := conn.Call(t, q); response != nil {
 		return response, nil
 	}

@@ -29,6 +29,9 @@ func repairObjects(t *task.Task, p *repair.Partition) error {
 		return err
 	}
 	plan, err := p.PlanRepair(t, v.Faults)
+	if err == nil && len(plan.Down) > 0 {
+		err = fmt.Errorf("the brokers %v cannot be read", plan.Down)
+	}
 	if err == nil {
 		err = plan.Record(t)
 	}
@@ -133,6 +136,28 @@ func TestAFollowersRecordsArePreferredToAGap(t *testing.T) {
 	suite.NoError(t, s.operate("orders", repairObjects))
 	s.expectKeys(s.first, 0, "abc")
 	s.expectGaps("")
+}
+
+// A bad disk causes the same error as the lost object, although it may have the records.
+func TestAReplicaOnABadDiskPreventsADiscard(t *testing.T) {
+	for _, stalls := range []bool{true, false} {
+		s := newTieredSet(t, "local.retention.ms=1")
+		d := s.addDataDisk(s.second)
+		s.writeKeys("ab")
+		s.expectOffloaded(s.first)
+		if stalls {
+			d.Stall()
+		} else {
+			d.Break(false)
+		}
+		s.world.RunFor(stallNoticed)
+		s.expectFenced(s.second, false)
+		s.bucket.Tamper(s.objectWith("key-a"), nil)
+		err := s.operate("orders", repairObjects)
+		if want := fmt.Sprintf("the brokers [%d] cannot be read", s.second.ID); fmt.Sprint(err) != want {
+			t.Errorf("stalls %v: got %v, want %q", stalls, err, want)
+		}
+	}
 }
 
 func TestAnArchivedObjectIsNotDiscarded(t *testing.T) {

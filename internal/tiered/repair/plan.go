@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -71,6 +72,7 @@ func (p *Plan) Steps() (all []Step) {
 // and those of a later format, and changes nothing.
 func (p *Partition) PlanRepair(t *task.Task, faults []tiered.Fault) (*Plan, error) {
 	plan := &Plan{Partition: *p}
+	plan.Running = slices.Clone(p.Running) // read reorders it
 	var objects []remote.Entry
 	for _, f := range faults {
 		intact := errors.Is(f.Err, env.ErrArchived) || errors.Is(f.Err, remote.ErrFormat)
@@ -87,6 +89,9 @@ func (p *Partition) PlanRepair(t *task.Task, faults []tiered.Fault) (*Plan, erro
 	}
 	if err != nil {
 		return nil, fmt.Errorf("plan the repair of %v: %w", p, err)
+	}
+	if slices.ContainsFunc(plan.Steps(), func(s Step) bool { return s.Action == Discard }) {
+		plan.checkDisks(t)
 	}
 	return plan, nil
 }

@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/storage/dirstate"
 	"odradek/internal/tiered/remote"
 )
 
@@ -44,6 +45,35 @@ func (p *Plan) read(t *task.Task, offset, end kafka.Offset) (fetched, error) {
 		p.Running = append(p.Running, broker)
 	}
 	return fetched{}, nil
+}
+
+// checkDisks adds the replicas on failed or stalled disks to p.Down. They may have the records,
+// but a fetch fails with the same error as for the lost object.
+func (p *Plan) checkDisks(t *task.Task) {
+	for _, broker := range p.Running {
+		if !p.hasWorkingDisk(t, broker) {
+			p.Down = append(p.Down, broker)
+		}
+	}
+}
+
+func (p *Partition) hasWorkingDisk(t *task.Task, broker kafka.BrokerID) bool {
+	q := kmsg.NewPtrDescribeLogDirsRequest()
+	q.Topics = []kmsg.DescribeLogDirsRequestTopic{{Topic: p.Topic,
+		Partitions: []int32{int32(p.ID.Partition)}}}
+	r, err := send[*kmsg.DescribeLogDirsResponse](t, p.Client, broker, q)
+	if err != nil {
+		return false
+	}
+	impaired := dirstate.Read(&r.UnknownTags)
+	for _, dir := range r.Dirs { // a failed one lists no topics
+		for _, topic := range dir.Topics {
+			if len(topic.Partitions) > 0 && !topic.Partitions[0].IsFuture {
+				return impaired.Of(dir.Dir)&dirstate.Stalled == 0
+			}
+		}
+	}
+	return false
 }
 
 // cut returns the leading intact batches of a response that are below an offset.
