@@ -170,6 +170,9 @@ func (h *Herder) step() error {
 	}
 	// A failure to publish must not prevent joining the group, and vice versa.
 	unpublished := h.publish()
+	if concernsRestore(unpublished) || !h.view.complete {
+		return unpublished
+	}
 	if err := h.join(); err != nil {
 		return err
 	}

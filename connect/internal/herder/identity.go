@@ -70,7 +70,35 @@ func (v *view) identify() error {
 		v.rehearsal = report.Rehearsal && len(report.Topics[0].Ancestors) > 0
 	}
 	v.topicIDs = ids
+	v.hasStore = report.HasStore
 	return nil
+}
+
+// checkMarker fails unless a marker that ends at an offset was written to the topic that the view
+// has read. Producers find topics by name, so they also reach one in an empty or restored cluster.
+func (v *view) checkMarker(end int64) error {
+	if end <= v.configOffset {
+		return v.discard()
+	}
+	return v.checkCurrent()
+}
+
+// checkCurrent fails if a cluster that can be restored no longer has the view's config topic.
+func (v *view) checkCurrent() error {
+	if !v.hasStore {
+		return nil
+	}
+	report, err := v.describeRestores()
+	if err == nil && report.Topics[0].ID != v.history.configs {
+		return v.discard()
+	}
+	return err
+}
+
+// discard closes an outdated view, and returns a retriable error.
+func (v *view) discard() error {
+	v.close()
+	return fmt.Errorf("topic %q was replaced, and will be read again", v.ConfigTopic)
 }
 
 // checkKnown fails if an ID is missing for another reason than a broker without topic IDs.

@@ -37,7 +37,16 @@ func (h *Herder) publish() error {
 	if len(waiting) > 0 {
 		writes = append(writes, Write{h.view.configPartition(), h.view.marker()})
 	}
+	if len(writes) == 0 {
+		return nil
+	}
+	if err := h.view.checkCurrent(); err != nil {
+		return err
+	}
 	markerEnd, err := h.write(writes)
+	if err == nil && len(waiting) > 0 {
+		err = h.view.checkMarker(markerEnd)
+	}
 	if err != nil {
 		return err
 	}

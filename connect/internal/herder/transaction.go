@@ -76,7 +76,12 @@ func (v *view) begin(producer gateway.Producer) ([]gateway.Offset, error) {
 	if len(ends) == 0 {
 		return nil, fmt.Errorf("write topic %q: %w", v.ConfigTopic,
 			producer.Commit(gateway.Generation{}, nil).Err)
-	} else if v.Foreground {
+	}
+	// No other cluster accepts the rest of a transaction that has begun in this one.
+	if err := v.checkMarker(ends[0].Offset); err != nil {
+		return nil, err
+	}
+	if v.Foreground {
 		return ends, nil
 	}
 	return ends, v.readTo(ends[0].Offset-1, 0)

@@ -28,6 +28,7 @@ type view struct {
 	reader   gateway.Reader     // nil until the first catchUp
 	topicIDs map[string]topicID // of the internal topics
 	history  history
+	hasStore bool
 	// rehearsal is set if the connectors were copied from a cluster that may still run them.
 	rehearsal bool
 
