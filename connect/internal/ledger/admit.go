@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 
+	"odradek/connect/internal/offsets"
 	"odradek/internal/client/gateway"
 )
 
@@ -46,7 +47,7 @@ func (l *Ledger) Admit(t gateway.Topic) error {
 		if survived, err = l.searchUnlisted(t, &o); err != nil {
 			return err
 		}
-	} else if len(o.Starts) > 0 && l.isFirstUse(t.Name) {
+	} else if len(o.Starts) > 0 && l.isFirstUse(t.Name) && !l.isWrittenByPeers(t) {
 		l.Task.Logger.Warn("a source without offsets writes to a topic that is not empty; if its "+
 			"offsets were lost, as in a restore by version 0.4, it repeats records", "topic", t.Name)
 	}
@@ -58,11 +59,41 @@ func (l *Ledger) Admit(t gateway.Topic) error {
 	return nil
 }
 
-// isFirstUse reports whether nothing shows that the connector has written to a topic. With several
-// tasks, another may just have done so.
+// isFirstUse reports whether nothing shows that the connector has written to a topic.
 func (l *Ledger) isFirstUse(topic string) bool {
-	return l.Task.Count == 1 && len(l.Stored.Records()) == 0 && !l.isAccepted() &&
-		!slices.Contains(l.knownTopics(), topic)
+	return !l.hasOffsets() && !l.isAccepted() && !slices.Contains(l.knownTopics(), topic)
+}
+
+// isWrittenByPeers reports whether other tasks may have written a topic's records since the ledger
+// was opened. It assumes so without a store, and reports false if a request fails.
+func (l *Ledger) isWrittenByPeers(t gateway.Topic) bool {
+	if l.Task.Count == 1 {
+		return false
+	}
+	if !l.hasStore || l.isListedByPeer(t.Name) {
+		return true
+	}
+	// A task lists a topic in the transaction that first writes to it.
+	stable, err := l.Gateway.ListOffsets(gateway.LastStableOffset, t.All())
+	if err != nil {
+		return false
+	}
+	if slices.Max(stable) == 0 {
+		return true
+	}
+	stored, err := offsets.Read(l.Gateway, l.Stored.Topic(), l.Task.Connector, l.Interval)
+	if err != nil {
+		return false
+	}
+	l.peers = loadAccounts(stored)
+	return l.isListedByPeer(t.Name)
+}
+
+func (l *Ledger) isListedByPeer(topic string) bool {
+	return slices.ContainsFunc(sortedKeys(l.peers), func(index int) bool {
+		_, listed := l.peers[index].outputs[topic]
+		return listed
+	})
 }
 
 func (l *Ledger) dropCheckpoints() {

@@ -46,7 +46,10 @@ type Ledger struct {
 	accounts   map[int]*account // as stored when the session began
 	topics     map[string]ancestry.Topic
 	generation int64
+	hasStore   bool
 	opened     version // of the offset topic
+	// peers are the accounts as isWrittenByPeers has last read them.
+	peers map[int]*account
 
 	identity identity
 	position position

@@ -129,9 +129,7 @@ func (l *Ledger) adopt() error {
 			l.obsolete = append(l.obsolete, l.accounts[index].notes...)
 		}
 	}
-	inherits := slices.ContainsFunc(l.Stored.Records(), func(r offsets.Stored) bool {
-		return r.Writer == l.writer() || !strings.HasSuffix(r.Writer, "/"+strconv.Itoa(l.Task.Count))
-	})
+	inherits := l.hasOffsets()
 	emptied := slices.ContainsFunc(l.offsetTopic().Ancestors, isNotBackedUp)
 	l.identity = identity{Tasks: l.Task.Count, First: l.opened, Offsets: l.opened,
 		Blind: emptied && !inherits && !l.isAccepted()}
@@ -154,6 +152,13 @@ func (l *Ledger) adopt() error {
 		l.setOutput(t.Name, output{version: versionOf(l.topics[t.Name]), Ends: ends})
 	}
 	return nil
+}
+
+// hasOffsets reports whether any stored offset may belong to this task.
+func (l *Ledger) hasOffsets() bool {
+	return slices.ContainsFunc(l.Stored.Records(), func(r offsets.Stored) bool {
+		return r.Writer == l.writer() || !strings.HasSuffix(r.Writer, "/"+strconv.Itoa(l.Task.Count))
+	})
 }
 
 // existing describes those of the topics that had an ID when the ledger was opened.

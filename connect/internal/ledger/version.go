@@ -92,6 +92,7 @@ func (l *Ledger) describe(names []string) error {
 		return errUnfinished
 	}
 	l.generation = report.Generation
+	l.hasStore = report.HasStore
 	for i, name := range names {
 		l.topics[name] = report.Topics[i]
 	}
