@@ -83,6 +83,7 @@ func RunConnector(
 			return err
 		}
 		hc.Totals = latest
+		hc.Survived = true
 		w.config.ID = rand.Text() // the restored spec has the previous ID
 	}
 }

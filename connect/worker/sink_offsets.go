@@ -15,6 +15,7 @@ import (
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/pipeline"
 	"odradek/connect/internal/task"
+	"odradek/internal/protocol/ancestry"
 )
 
 // The keys of a sink's offsets in the REST API.
@@ -69,42 +70,29 @@ func (w *Worker) changeSinkOffsets(
 	if err != nil {
 		return err
 	}
-	if metadata := task.AlteredMetadata(report, group); metadata != "" {
-		return c.commitAfterLoss(ctx, group, all, metadata)
-	}
 	if all == nil {
+		return c.resetSinkOffsets(ctx, report, group)
+	}
+	return c.commitSinkOffsets(ctx, report, group, all)
+}
+
+func (c *cluster) resetSinkOffsets(
+	ctx context.Context, report ancestry.Report, group string,
+) error {
+	if len(report.Offsets.LossesOf(group)) == 0 {
 		deleted, err := c.admin.DeleteGroup(ctx, group)
 		return groupError("reset offsets", group, err, deleted.Err)
 	}
-	return c.commitSinkOffsets(ctx, group, all)
-}
-
-// commitAfterLoss alters the offsets of a group that has lost commits, or resets them if all is
-// nil. It commits NoOffset instead of deleting an offset, which would look like part of the loss.
-func (c *cluster) commitAfterLoss(
-	ctx context.Context, group string, all []connect.SinkOffset, metadata string,
-) error {
-	var commits kadm.Offsets
-	add := func(topic string, partition int32, offset int64) {
-		commits.Add(kadm.Offset{
-			Topic: topic, Partition: partition, At: offset, LeaderEpoch: -1, Metadata: metadata})
+	fetched, err := c.admin.FetchOffsets(ctx, group)
+	if err != nil {
+		return groupError("read offsets", group, err)
 	}
-	for _, o := range all {
-		add(o.Topic, o.Partition, o.Offset)
+	var all []connect.SinkOffset
+	for _, o := range fetched.Sorted() {
+		all = append(all, connect.SinkOffset{Offset: connect.NoOffset,
+			TopicPartition: connect.TopicPartition{Topic: o.Topic, Partition: o.Partition}})
 	}
-	if all == nil {
-		fetched, err := c.admin.FetchOffsets(ctx, group)
-		if err != nil || len(fetched) == 0 {
-			return groupError("read offsets", group, err)
-		}
-		for _, o := range fetched.Sorted() {
-			add(o.Topic, o.Partition, connect.NoOffset)
-		}
-	}
-	if err := c.admin.CommitAllOffsets(ctx, group, commits); err != nil {
-		return fmt.Errorf("commit offsets of group %q: %w", group, err)
-	}
-	return nil
+	return c.commitSinkOffsets(ctx, report, group, all)
 }
 
 func (c *cluster) parseSinkOffsets(changes []control.Offset) (all []connect.SinkOffset, err error) {
@@ -155,16 +143,20 @@ func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string)
 	return groupError("remove members", group, err, described.Error())
 }
 
+// commitSinkOffsets alters offsets. In a group that has lost commits, it commits NoOffset instead
+// of deleting an offset, which would look like part of the loss.
 func (c *cluster) commitSinkOffsets(
-	ctx context.Context, group string, all []connect.SinkOffset,
+	ctx context.Context, report ancestry.Report, group string, all []connect.SinkOffset,
 ) error {
 	var commits kadm.Offsets
 	var deletes kadm.TopicsSet
 	for _, o := range all {
-		if o.Offset == connect.NoOffset {
+		metadata := task.AlteredMetadata(report, group, o)
+		if o.Offset == connect.NoOffset && metadata == "" {
 			deletes.Add(o.Topic, o.Partition)
 		} else {
-			commits.AddOffset(o.Topic, o.Partition, o.Offset, -1)
+			commits.Add(kadm.Offset{
+				Topic: o.Topic, Partition: o.Partition, At: o.Offset, LeaderEpoch: -1, Metadata: metadata})
 		}
 	}
 	if len(commits) > 0 {

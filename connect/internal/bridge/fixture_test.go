@@ -63,6 +63,7 @@ func (f *fixture) FailPart(p control.Part)     { f.parts.Store(p.Name, p) }
 func (f *fixture) RecoverPart(name string)     { f.parts.Delete(name) }
 func (f *fixture) HaltPart(_, _ string)        {}
 func (f *fixture) HaltedParts() []control.Part { return nil }
+func (f *fixture) PredatesRestore() bool       { return false }
 func (f *fixture) CountFailure()               { f.failures.Add(1) }
 func (f *fixture) CountLoss()                  { f.losses.Add(1) }
 func (f *fixture) TopicID(name string) [16]byte {

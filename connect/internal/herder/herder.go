@@ -46,6 +46,8 @@ type Config struct {
 	// spec equals OnlySpec. The herder then joins no group. OnlySpec and WorkerID must be unique.
 	Only     string
 	OnlySpec Spec
+	// Survived is set if this process ran that connector before a restore, which may have lost it.
+	Survived bool
 }
 
 // Snapshot is the state of a worker.

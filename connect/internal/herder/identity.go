@@ -71,6 +71,10 @@ func (v *view) identify() error {
 	}
 	v.topicIDs = ids
 	v.hasStore = report.HasStore
+	v.restoredEnd = 0
+	if ancestors := report.Topics[0].Ancestors; len(ancestors) > 0 {
+		v.restoredEnd = ancestors[len(ancestors)-1].End(0)
+	}
 	return nil
 }
 

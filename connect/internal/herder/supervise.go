@@ -120,6 +120,7 @@ func (h *Herder) supervise(o *ownedTask) {
 			Config: c.Config, TransactionalID: h.view.transactionalID(c.Name, o.key.Task),
 			seen: map[string]bool{}, topicIDs: h.view.knownTopics(c),
 			parts: order.NewMap[string, control.Part](strings.Compare)}
+		t.restored = h.config.Survived || c.TopicsEpoch < h.view.restoredEnd
 		o.run = &run{task: t, since: now, stop: h.config.Spawn(t)}
 	}
 }

@@ -27,6 +27,7 @@ type Task struct {
 	Source          bool
 	Config          map[string]string // unresolved and read-only
 	TransactionalID string            // the same on every worker; also a sink's instance ID
+	restored        bool
 
 	mutex     sync.Mutex // never held while blocking
 	report    report
@@ -111,6 +112,9 @@ func (t *Task) Topics() (names []string) {
 	t.locked(func() { names = slices.Sorted(maps.Keys(t.topicIDs)) })
 	return names
 }
+
+// PredatesRestore reports whether a restore may have lost some of the connector's active topics.
+func (t *Task) PredatesRestore() bool { return t.restored }
 
 // Exit reports the end of the run. The error is published, so it must contain no secrets.
 func (t *Task) Exit(err error) { t.locked(func() { t.report.exited, t.report.err = true, err }) }

@@ -29,6 +29,8 @@ type view struct {
 	topicIDs map[string]topicID // of the internal topics
 	history  history
 	hasStore bool
+	// restoredEnd is the offset after the restored records of the config topic, or 0.
+	restoredEnd int64
 	// rehearsal is set if the connectors were copied from a cluster that may still run them.
 	rehearsal bool
 

@@ -22,8 +22,8 @@ type sinkRestores struct {
 	rows      map[connect.TopicPartition]offsetRow
 	next      item
 	// With untiered, the second topic is restored empty. With withoutOffsets, the first restore finds
-	// no offsets of the sink.
-	untiered, withoutOffsets bool
+	// no offsets of the sink, and with withoutStatus no active topics either.
+	untiered, withoutOffsets, withoutStatus bool
 	// settled are the records whose offsets were uploaded, and which no sink may receive again.
 	settled []position
 	// remedies counts the times that the operator has set the offsets.
@@ -41,6 +41,7 @@ func RunSinkRestores(seed uint64, log bool) testbed.Report {
 	r.latest = r.random.OneIn(3)
 	r.untiered = r.random.OneIn(3)
 	r.withoutOffsets = seed%4 == 0
+	r.withoutStatus = seed%8 == 4
 	brokers := 1 + 2*r.below(2)
 	r.layout.ReplicationFactor = int16(brokers)
 	r.bed = testbed.New(testbed.Config{
@@ -88,11 +89,14 @@ func (r *sinkRestores) operate() {
 	r.checkCopies(copies)
 }
 
-// start runs the sink until it has records of every partition, and its status is in the bucket.
+// start runs the sink until it has records of every partition, and has published its status.
 func (r *sinkRestores) start() {
 	if r.withoutOffsets {
 		r.bed.AwaitUploads()
 		r.holdOffsets()
+	}
+	if r.withoutStatus {
+		r.bed.HoldUploads(gateway.TopicPartition{Topic: r.layout.StatusTopic})
 	}
 	r.awaitOperator("the sink was not created", func(o *operator) error {
 		o.configure(sinkName)

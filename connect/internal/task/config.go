@@ -64,6 +64,8 @@ type Owner interface {
 	TopicID(name string) [16]byte
 	// Topics returns the sorted names of the topics that TopicID knows.
 	Topics() []string
+	// PredatesRestore reports whether a restore may have made TopicID forget a topic.
+	PredatesRestore() bool
 
 	// FailPart lists a part as failed until RecoverPart.
 	FailPart(control.Part)

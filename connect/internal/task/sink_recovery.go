@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"odradek/connect"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
 )
@@ -40,10 +41,14 @@ func lossesID(report ancestry.Report, group string) uint32 {
 	return max(crc32.ChecksumIEEE(identity), 1)
 }
 
-// AlteredMetadata returns the metadata of an offset that an operator sets. It is empty unless the
-// group has lost commits.
-func AlteredMetadata(report ancestry.Report, group string) string {
-	return lossMark{losses: lossesID(report, group)}.insert("")
+// AlteredMetadata returns the metadata of an offset that an operator sets. It shows whether a
+// restore or a recovery has followed, and is empty in a cluster without a store.
+func AlteredMetadata(report ancestry.Report, group string, o connect.SinkOffset) string {
+	stamped := ""
+	if report.HasStore && o.Offset >= 0 {
+		stamped = stamp{topicID: o.TopicID, delivered: altered}.encode("")
+	}
+	return lossMark{losses: lossesID(report, group)}.insert(stamped)
 }
 
 // insert adds the mark to metadata, which may have a stamp.
@@ -156,6 +161,19 @@ func (s *sinkSession) partitionsBeforeLoss(topic gateway.Topic) (int32, error) {
 		return topic.Partitions, err
 	}
 	return slices.Max(counts), err
+}
+
+// mayHaveLost reports whether a recovery may be the reason why all offsets of a topic are missing.
+func (s *sinkSession) mayHaveLost(topic gateway.Topic, missing []gateway.Offset) (bool, error) {
+	if s.Owner.TopicID(topic.Name) != topic.ID {
+		return false, nil
+	}
+	losses, err := s.group.describeLosses()
+	wasReset := slices.ContainsFunc(missing, func(o gateway.Offset) bool {
+		mark, _ := cutMark(o.Metadata)
+		return mark == lossMark{losses: losses}
+	})
+	return losses != 0 && !wasReset, err
 }
 
 // withMarks returns offsets as the group stores them.

@@ -1,6 +1,7 @@
 package task
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -74,7 +75,19 @@ func (m *membership) isAncestor(topic string, id [16]byte) bool {
 
 // restoredSinceUse reports whether a topic was restored after the connector last used it.
 func (m *membership) restoredSinceUse(topic string) bool {
-	return m.isAncestor(topic, m.Owner.TopicID(topic))
+	return m.isAncestor(topic, m.usedID(topic))
+}
+
+// usedID returns the ID that a topic had when the connector last used it, or zero. A restore can
+// lose the status with the first commits, so an older connector may have used any restored topic.
+func (m *membership) usedID(topic string) [16]byte {
+	id := m.Owner.TopicID(topic)
+	if m.Owner.PredatesRestore() {
+		for _, a := range slices.Backward(m.ancestries[topic].Ancestors) {
+			id = cmp.Or(id, a.ID)
+		}
+	}
+	return id
 }
 
 // committedID returns the ID in a partition's ancestry to which offset metadata refers, or zero.
@@ -100,7 +113,7 @@ func (s *sinkSession) inheritPosition(i int) error {
 	o := &s.positions[i]
 	id := committedID(*o, s.committed[i].Metadata)
 	if o.Offset < 0 {
-		id = s.Owner.TopicID(o.Topic)
+		id = s.group.usedID(o.Topic)
 	}
 	if !s.group.isAncestor(o.Topic, id) {
 		return nil
@@ -141,8 +154,10 @@ func (s *sinkSession) checkRestored(chosen []connect.SinkOffset) (checked []int,
 			// This reports the loss unless the sink has, which knows its extent better.
 			s.Task.TranslateOffset(group, group.Ancestry.GroupTopicID, delivered)
 		}
-		if !s.ignoresAncestry() || restored.End(group) == 0 ||
-			committedID(group, s.committed[i].Metadata) == group.TopicID {
+		metadata := s.committed[i].Metadata
+		stamped, _ := decodeStamp(metadata)
+		agreed := committedID(group, metadata) == group.TopicID && stamped.delivered != altered
+		if !s.ignoresAncestry() || restored.End(group) == 0 || agreed {
 			continue
 		}
 		if max(o.Offset, 0) != max(group.Offset, 0) {
@@ -168,11 +183,15 @@ func (s *sinkSession) commitPositions(indexes []int) error {
 // offset, may start at logStart.
 func (s *sinkSession) checkRestoredStart(i int, logStart int64) error {
 	o := s.positions[i]
+	// With latest, even a sink that detects repeated records does not know where it began.
+	latest := s.Spec.Common.String(resetSetting) == "latest"
+	if latest && logStart < o.InDoubtEnd {
+		return restored.Halt(s.Task.Connector, o, "the group has no offset in it")
+	}
 	if logStart >= restored.End(o) {
 		return nil
 	}
-	// With latest, even a sink that detects repeated records does not know where it began.
-	canRepeat := s.Spec.Plugin.HandlesRestores && s.Spec.Common.String(resetSetting) != "latest"
+	canRepeat := s.Spec.Plugin.HandlesRestores && !latest
 	if restored.IsStale(o) && !canRepeat {
 		return restored.Halt(s.Task.Connector, o, "the group has no offset in it")
 	}
@@ -184,7 +203,7 @@ func (s *sinkSession) checkRestoredStart(i int, logStart int64) error {
 // reportRestored logs that a topic was restored, and reports the records that the sink may lack.
 func (s *sinkSession) reportRestored(topic string) {
 	s.Task.Logger.Info("continuing in a restored topic", "topic", topic)
-	used := s.Owner.TopicID(topic)
+	used := s.group.usedID(topic)
 	ancestors := s.group.ancestries[topic].Ancestors
 	first := slices.IndexFunc(ancestors, func(a ancestry.Ancestor) bool { return a.ID == used })
 	for _, a := range ancestors[max(first, 0):] {

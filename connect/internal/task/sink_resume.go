@@ -98,15 +98,22 @@ func (s *sinkSession) startTopic(t gateway.Topic) (started bool, err error) {
 	all, err := s.gateway.FetchOffsets(s.group.generation.Group, t.All())
 	if err != nil || slices.ContainsFunc(all, func(o gateway.Offset) bool { return o.Offset >= 0 }) {
 		return true, err
-	} else if !slices.Contains(s.partitions, gateway.TopicPartition{Topic: t.Name}) {
+	}
+	if lost, err := s.mayHaveLost(t, all); err != nil || lost {
+		return true, err
+	}
+	if !slices.Contains(s.partitions, gateway.TopicPartition{Topic: t.Name}) {
 		return false, nil
 	}
 	boundary := gateway.LastStableOffset
-	if known := s.Owner.TopicID(t.Name); differ(known, t.ID) || s.group.appeared(t) {
+	if known := s.group.usedID(t.Name); differ(known, t.ID) || s.group.appeared(t) {
 		boundary = gateway.LogStartOffset
 	} else if known != [16]byte{} {
 		s.Task.ReportLoss(topicPart+t.Name, errors.New("the offsets have expired or were reset, and "+
 			resetSetting+"=latest skips any records that had not been consumed"))
+	} else if len(s.group.ancestries[t.Name].Ancestors) > 0 {
+		s.Task.Logger.Warn("a restored topic has no committed offsets, and is read from its end; if "+
+			"the connector ran before the restore, alter its offsets", "topic", t.Name)
 	}
 	starts, err := s.gateway.ListOffsets(boundary, t.All())
 	if err != nil {

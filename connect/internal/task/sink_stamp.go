@@ -15,6 +15,8 @@ const (
 	stampBytes  = 16 + 8 + 1
 	// notStarted replaces stamp.delivered in the starting offsets of auto.offset.reset=latest.
 	notStarted = -2
+	// altered replaces it in an offset that an operator has set; see AlteredMetadata.
+	altered = -3
 )
 
 // stamp is what the worker appends to a sink's offset metadata, in stampDigits:
@@ -22,7 +24,7 @@ const (
 //	| topicID: 16 bytes | delivered: 8 | truncated: 1 |
 //
 // Brokers store offsets by topic name, so a late commit can apply to a recreated topic. An offset
-// that an operator or an older worker has committed has no stamp.
+// that another tool or an older worker has committed has no stamp.
 type stamp struct {
 	// topicID is an earlier ID of a restored topic while the offset is stale; see restored.IsStale.
 	topicID [16]byte
