@@ -16,6 +16,7 @@ import { loadSchemas } from "./schemas.js";
 const demoTours = {
   "nodes and topics": {
     overview: ["/"],
+    backup: ["/backup"],
     node: ["/nodes/1"],
     topics: ["/topics"],
     "topic-new": ["/new/topic"],
