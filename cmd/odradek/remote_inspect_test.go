@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -9,11 +10,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/johannesboyne/gofakes3"
 	"github.com/johannesboyne/gofakes3/backend/s3mem"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/internal/testing/suite"
 )
 
 // startTieredBroker returns a broker whose topic "events" has 3 records, which are only remote.
@@ -74,6 +77,35 @@ func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
 		"odradek remote list"+store, `^$`)
 }
 
+// awaitCensus waits until the controller has counted the manifest of the store's only topic, and
+// returns the directory of its partition.
+func (b *testBroker) awaitCensus(t *testing.T) (directory string) {
+	store := b.dir + "-remote/"
+	suite.Await(t, time.Minute, "the count of the manifests", func() bool {
+		paths, _ := filepath.Glob(store + "topics/*/topic")
+		if len(paths) == 0 {
+			return false
+		}
+		directory = filepath.Join(filepath.Dir(paths[0]), "0")
+		return bytes.Contains(suite.Must(os.ReadFile(paths[0])), []byte(`"manifests":1`))
+	})
+	return directory
+}
+
+func TestALostDirectoryOfLocalRecordsIsUploadedAgain(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t, "--remote.log.manager.task.interval.ms", "20")
+	b.mustRunAll(t, "topics create events -c remote.storage.enable=true -c segment.ms=20")
+	b.mustRun(t, "a\n", "produce", "events")
+	const verify = "odradek remote verify events"
+	b.eventually(t, verify, "\t0\t1\tok\t")
+	suite.NoError(t, os.RemoveAll(b.awaitCensus(t)))
+	const remedy = `directory is lost.*after the next write.*exit status 1`
+	b.expectLines(t, verify, remedy, "odradek remote repair events --yes", remedy)
+	b.mustRun(t, "b\n", "produce", "events")
+	b.eventually(t, verify, "\t0\t2\tok\t")
+}
+
 func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
 	t.Parallel()
 	b := startTieredBroker(t)
@@ -83,6 +115,7 @@ func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
 	}
 	const verify = "odradek remote verify events"
 	const accept = "remote repair events"
+	b.awaitCensus(t)
 	if err := os.Truncate(objects("0/manifest")[0], 10); err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +125,8 @@ func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
 	}
 	b.expectLines(t, verify, `\t0\t3\tunreadable.*no longer local.*`+accept+`.*exit status 1`)
 	b.expectLines(t, verify+" --remote.storage.url file://DATA-remote",
-		`\tempty\t.*no records of partition 0 .*objects are lost`)
+		`\tdamaged\t.*directory is lost.*exit status 1`)
+	b.expectLines(t, "odradek remote download events --to DATA-copy", `damaged.*exit status 1`)
 	b.mustRunAll(t, accept+" --yes")
 	b.eventually(t, verify, "\tok\t")
 }

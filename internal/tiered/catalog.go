@@ -46,7 +46,7 @@ func (d Directory) String() string {
 func IsDamage(err error) bool {
 	return errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrTooLarge) ||
 		errors.Is(err, remote.ErrCorrupt) || errors.Is(err, remote.ErrFormat) ||
-		errors.Is(err, remote.ErrManifestLost)
+		errors.Is(err, remote.ErrManifestLost) || errors.Is(err, ErrDirectoryLost)
 }
 
 // Directories returns all directories of the bucket that have an object, sorted by topic name and
@@ -141,6 +141,19 @@ func Partitions(t *task.Task, b *remote.Bucket, d Directory) ([]Partition, error
 	})
 }
 
+// ErrDirectoryLost means that a partition has no objects, although the controller has seen some.
+var ErrDirectoryLost = errors.New("the partition's directory is lost")
+
+// MarkLost sets ErrDirectoryLost in the partitions to which it applies.
+func MarkLost(d Directory, partitions []Partition) {
+	for i, p := range partitions {
+		if p.Err == nil && !p.Manifest.IsStored() && int32(p.ID.Partition) < d.Topic.Manifests {
+			lost := fmt.Errorf("%w, with all objects in %s", ErrDirectoryLost, remote.PartitionPrefix(p.ID))
+			partitions[i] = Partition{ID: p.ID, Err: lost}
+		}
+	}
+}
+
 // DescribeEmpty explains why the store has nothing of some partitions.
 func DescribeEmpty(topic string, partitions []kafka.Partition) string {
 	const shownMax = 10
@@ -155,8 +168,8 @@ func DescribeEmpty(topic string, partitions []kafka.Partition) string {
 	if len(partitions) > shownMax {
 		which += fmt.Sprintf(" and %d more", len(partitions)-shownMax)
 	}
-	return fmt.Sprintf("the store has no records of %s of topic %s: either no segment was closed and "+
-		"uploaded (see segment.ms), or the objects are lost", which, topic)
+	return fmt.Sprintf("the store has no records of %s of topic %s: either none was uploaded "+
+		"(see remote.storage.loss.window.ms), or the objects are lost", which, topic)
 }
 
 // Bytes returns the size of the batches in the readable manifests.

@@ -179,13 +179,10 @@ func (p *Plan) readMirror(t *task.Task, all *mirrors, name string, apply replaye
 	if err != nil {
 		return err
 	}
+	tiered.MarkLost(*d, partitions)
 	return each(t, len(partitions), func(t *task.Task, i int) error {
 		p.client.progressf("reading %s (partition %d of %d)", name, i+1, len(partitions))
 		m, err := partitions[i].Manifest, partitions[i].Err
-		if err == nil && !m.IsStored() && int32(m.Partition) < d.Topic.Manifests {
-			lost := fmt.Errorf("all objects in %s are lost", remote.PartitionPrefix(m.ID()))
-			all.damage = cmp.Or(all.damage, lost)
-		}
 		for attempt := 1; m != nil; attempt++ {
 			all.uploaded = max(all.uploaded, m.Total().Uploaded)
 			if err = p.replay(t, m, apply); !isLost(err) || attempt == conflictsMax {

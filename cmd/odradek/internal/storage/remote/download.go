@@ -58,6 +58,7 @@ func (s *session) download(t *task.Task, to tiered.Target, id kafka.TopicID, asJ
 	if err != nil {
 		return err
 	}
+	tiered.MarkLost(d, partitions)
 	plan, err := to.Plan(partitions)
 	if err != nil {
 		return clierr.Wrap("download "+d.String(), err)

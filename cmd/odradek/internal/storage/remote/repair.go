@@ -14,6 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/repair"
 )
@@ -128,6 +129,12 @@ func (r *repairing) plan(t *task.Task, partitions []repair.Partition) (
 	}
 	for _, v := range verdicts {
 		if len(v.Faults) == 0 || int(v.Partition) >= len(partitions) {
+			continue
+		}
+		isLocal := v.LocalStart >= 0 && len(v.Faults) == 1
+		if f := v.Faults[0]; isLocal && errors.Is(f.Err, tiered.ErrDirectoryLost) {
+			// An empty manifest would only hide the loss.
+			failed = errors.Join(failed, fmt.Errorf("%w; %s", f.Err, remedyFor(r.name, v, f)))
 			continue
 		}
 		for _, f := range v.Faults {

@@ -32,8 +32,8 @@ longer have locally. The exit status is 1 if anything is damaged or archived.
 Each partition has one row, followed by one for each damaged range of offsets. Piped output is
 tab-separated: topic, partition, start, end, status (ok, empty, damaged, archived or, for a range,
 unreadable or lost), intact segments, their bytes, error, remedy. The store has nothing of an
-empty partition: either nothing was uploaded, or all its objects are lost. A lost range is one
-whose loss was accepted, and is no fault.`,
+empty partition: nothing was uploaded, or its objects were lost before the controller counted
+them. A lost range is one whose loss was accepted, and is no fault.`,
 		Example: cmdline.Examples(
 			"odradek remote verify events",
 			"odradek remote verify events --remote.storage.url s3://bucket/prefix",
@@ -70,6 +70,7 @@ func (s *session) verify(t *task.Task, name string, d tiered.Directory,
 			return nil, err
 		}
 	}
+	tiered.MarkLost(d, partitions)
 	s.warnOfEmpty(name, partitions)
 	reader, status := s.newReader("verified", tiered.Bytes(partitions))
 	verdicts, err = reader.Verify(t, partitions)
@@ -179,6 +180,9 @@ func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
 		return "run this command with the release of Odradek that the cluster runs"
 	case v.LocalStart < 0:
 		return putBack + "; or restore the topic with --accept-loss or, if a cluster has it, " + repair
+	case errors.Is(f.Err, tiered.ErrDirectoryLost):
+		return "recover the objects; otherwise the leader uploads its local records again after the " +
+			"next write or a restart"
 	case errors.Is(f.Err, remote.ErrManifestLost):
 		return "if the partition's first upload is in progress, verify again later; otherwise " +
 			repair + ", which rebuilds the manifest from the segments"
