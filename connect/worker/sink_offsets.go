@@ -148,10 +148,18 @@ func (c *cluster) removeTasks(ctx context.Context, group, instancePrefix string)
 func (c *cluster) commitSinkOffsets(
 	ctx context.Context, report ancestry.Report, group string, all []connect.SinkOffset,
 ) error {
+	var names []string
+	for _, o := range all {
+		names = append(names, o.Topic)
+	}
+	topics, err := c.gateway.DescribeTopics(names)
+	if err != nil {
+		return err
+	}
 	var commits kadm.Offsets
 	var deletes kadm.TopicsSet
-	for _, o := range all {
-		metadata := task.AlteredMetadata(report, group, o)
+	for i, o := range all {
+		metadata := task.AlteredMetadata(report, group, topics[i], o.Offset)
 		if o.Offset == connect.NoOffset && metadata == "" {
 			deletes.Add(o.Topic, o.Partition)
 		} else {

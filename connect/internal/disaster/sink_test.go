@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/client/connectapi"
+	"odradek/internal/client/gateway"
 	"odradek/internal/testing/suite"
 )
 
@@ -123,4 +124,23 @@ func TestLatestSkipsNothingAfterARecoveryOfTheOffsets(t *testing.T) {
 	suite.NoError(t, w.api.Resume(t.Context(), "in"))
 	s.awaitOffset(3)
 	expect("a b")
+}
+
+func TestAlteringOnePartitionLeavesTheOthersInDoubt(t *testing.T) {
+	s := begin(t)
+	s.CreateTopic("t", 2, tiered)
+	s.produceTo(gateway.TopicPartition{Topic: "t", Partition: 1}, "a")
+	w := s.worker()
+	s.freezeOffsets()
+	settings, expect := s.endpoint()
+	suite.NoError(t, w.api.Put(t.Context(), "in", settingsOf(settings)))
+	expect("a")
+	w.awaitActive("in")
+	w.alter(0)
+	w.stop()
+	s.losePartition(kafka.ConsumerOffsetsTopic)
+	w = s.worker()
+	w.seek(0)
+	w.awaitHalt("t-1 may have lost commits")
+	expect("a")
 }

@@ -87,12 +87,15 @@ func (s *site) topic(name string) gateway.Topic {
 
 // produce writes space-separated values, which are also the keys, to partition 0.
 func (s *site) produce(topic, values string) {
+	s.produceTo(gateway.TopicPartition{Topic: topic}, values)
+}
+
+func (s *site) produceTo(p gateway.TopicPartition, values string) {
 	producer := suite.Must(s.gateway.NewProducer(gateway.ProducerConfig{Timeout: timeout}))
 	defer producer.Close()
 	now := time.Now().UnixMilli()
 	for value := range strings.FieldsSeq(values) {
-		producer.Send(gateway.TopicPartition{Topic: topic},
-			gateway.Record{Key: []byte(value), Value: []byte(value), Timestamp: now})
+		producer.Send(p, gateway.Record{Key: []byte(value), Value: []byte(value), Timestamp: now})
 	}
 	suite.NoError(s, producer.Commit(gateway.Generation{}, nil).Err)
 }

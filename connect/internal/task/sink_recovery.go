@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/connect"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
 )
@@ -24,8 +23,8 @@ const (
 //	| markMagic | losses: 4 bytes | partitions: 4 | end: 8 |
 type lossMark struct {
 	losses uint32 // see lossesID
-	// partitions is the topic's partition count when the loss was noticed, or 0 if the offset was
-	// never in doubt. A later partition has had no offset to lose.
+	// partitions is the topic's partition count when the loss was noticed or the offset was altered,
+	// or else 0. A later partition has had no offset to lose.
 	partitions int32
 	end        int64 // see connect.SinkOffset.InDoubtEnd
 }
@@ -42,13 +41,15 @@ func lossesID(report ancestry.Report, group string) uint32 {
 }
 
 // AlteredMetadata returns the metadata of an offset that an operator sets. It shows whether a
-// restore or a recovery has followed, and is empty in a cluster without a store.
-func AlteredMetadata(report ancestry.Report, group string, o connect.SinkOffset) string {
-	stamped := ""
-	if report.HasStore && o.Offset >= 0 {
-		stamped = stamp{topicID: o.TopicID, delivered: altered}.encode("")
+// restore or a recovery has followed, and is empty in a cluster without a store. The topic's other
+// partitions stay in doubt.
+func AlteredMetadata(report ancestry.Report, group string, t gateway.Topic, offset int64) string {
+	mark := lossMark{losses: lossesID(report, group)}
+	if !report.HasStore || offset < 0 {
+		return mark.insert("")
 	}
-	return lossMark{losses: lossesID(report, group)}.insert(stamped)
+	mark.partitions = t.Partitions
+	return mark.insert(stamp{topicID: t.ID, delivered: altered}.encode(""))
 }
 
 // insert adds the mark to metadata, which may have a stamp.

@@ -114,6 +114,9 @@ func (s *sinkSession) inheritPosition(i int) error {
 	id := committedID(*o, s.committed[i].Metadata)
 	if o.Offset < 0 {
 		id = s.group.usedID(o.Topic)
+	} else if id == [16]byte{} && s.group.restoredSinceUse(o.Topic) {
+		s.Task.Logger.Warn("another tool has set the offset of a restored partition; if it did so "+
+			"before the restore, records can be repeated", "partition", o.TopicPartition, "offset", o.Offset)
 	}
 	if !s.group.isAncestor(o.Topic, id) {
 		return nil
