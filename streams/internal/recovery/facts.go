@@ -98,7 +98,8 @@ func (f *Facts) WithoutVoid(p gateway.TopicPartition, records []gateway.Record) 
 }
 
 // Stamp appends a stamp with the facts to a task's own metadata. It discards the largest extents
-// until that fits a broker's limit, since a commit must not fail because of them.
+// until that fits a broker's limit, since a commit must not fail because of them. Void stays even
+// above the limit: without it, input would be processed twice.
 func (f *Facts) Stamp(metadata string, s manifest.Stamp) string {
 	space := metadataBytesMax - len(metadata) - len(manifest.Stamp{}.String())
 	for {
@@ -106,10 +107,14 @@ func (f *Facts) Stamp(metadata string, s manifest.Stamp) string {
 		if base64.RawStdEncoding.EncodedLen(len(full)) <= space {
 			return metadata + full.String()
 		}
-		if len(f.Outputs)+len(f.Globals) == 0 {
+		switch {
+		case len(f.Outputs)+len(f.Globals) > 0:
+			f.shrink()
+		case len(f.Void) > 0:
+			return metadata + full.String()
+		default:
 			return metadata + s.String()
 		}
-		f.shrink()
 	}
 }
 

@@ -61,3 +61,12 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestVoidInputIsKeptWithoutSpace(t *testing.T) {
+	facts := Facts{Void: []gateway.Range{{Start: 3, End: 7}}}
+	_, stamp := manifest.CutStamp(facts.Stamp(strings.Repeat("x", metadataBytesMax), nil))
+	got, _ := FactsOf([]manifest.Stamp{stamp})
+	if !reflect.DeepEqual(got.Void, facts.Void) {
+		t.Errorf("got %v, want %v", got.Void, facts.Void)
+	}
+}
