@@ -27,7 +27,7 @@ const (
 )
 
 // restoreFaultTime is how long a restore runs under the faults of the cluster.
-const restoreFaultTime = 3 * time.Second
+const restoreFaultTime = 12 * time.Second
 
 // disaster is the state of a run with Config.Tiered.
 type disaster struct {
