@@ -24,11 +24,14 @@ import (
 func TestAgainstBroker(t *testing.T) {
 	t.Parallel()
 	script.Run(t, "testdata/broker/*.txt", shellFormat, func(t *testing.T, cs script.Commands) {
-		b := startTestBroker(t)
+		b := startTestBroker(t, withoutStore)
 		defer b.stop(t)
 		b.runScript(t, cs)
 	})
 }
+
+// withoutStore makes a broker's producer IDs start at 0.
+const withoutStore = "--remote.log.storage.system.enable=false"
 
 func (b *testBroker) runScript(t *testing.T, commands script.Commands) {
 	for c := range commands {

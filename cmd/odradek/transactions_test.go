@@ -56,7 +56,7 @@ func (b *testBroker) mustFail(t *testing.T, want string, args ...string) {
 // An open transaction that its coordinator still tracks is not reported as hanging, and can be
 // aborted with --id.
 func TestOpenTransactionIsAbortedByItsID(t *testing.T) {
-	b := startTestBroker(t)
+	b := startTestBroker(t, withoutStore)
 	defer b.stop(t)
 	b.mustRun(t, "", "topics", "create", "orders")
 	b.leaveOpen(t, "orders", "one")
