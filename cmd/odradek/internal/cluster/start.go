@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -19,6 +18,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
@@ -228,25 +229,34 @@ func (c *localCluster) relay(out io.Reader, node int, lock *sync.Mutex) {
 	}
 }
 
-// announce starts the console and the registry and explains how to connect, once all nodes accept
-// connections.
+// awaitBrokers waits until every node lists all the others. A node accepts connections before it
+// has registered, and a topic that is created by then gets too few replicas.
+func awaitBrokers(ctx context.Context, addresses []string) error {
+	client, err := kgo.NewClient(kgo.SeedBrokers(addresses...))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for pending := client.SeedBrokers(); len(pending) > 0 && ctx.Err() == nil; {
+		request := kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}
+		response, err := request.RequestWith(ctx, pending[0])
+		if err == nil && len(response.Brokers) >= len(addresses) {
+			pending = pending[1:]
+		} else {
+			time.Sleep(100 * time.Millisecond)
+		}
+	}
+	return ctx.Err()
+}
+
+// announce starts the console and the registry and explains how to connect, once all nodes serve.
 func (c *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 	var addresses []string
 	for n := 1; n <= c.nodes; n++ {
 		addresses = append(addresses, c.member(n).Clients)
 	}
-	for up := 0; up < c.nodes; time.Sleep(100 * time.Millisecond) {
-		if ctx.Err() != nil {
-			return
-		}
-		for up < c.nodes {
-			conn, err := net.DialTimeout("tcp", addresses[up], time.Second)
-			if err != nil {
-				break
-			}
-			conn.Close()
-			up++
-		}
+	if err := awaitBrokers(ctx, addresses); err != nil {
+		return // the nodes are stopping
 	}
 	if url := c.registry.URL(); url != "" {
 		c.web.UseRegistry(url, c.registry.Transport())
