@@ -184,7 +184,7 @@ func remedyFor(name string, v tiered.Verdict, f tiered.Fault) string {
 		return "recover the objects; otherwise the leader uploads its local records again after the " +
 			"next write or a restart"
 	case errors.Is(f.Err, remote.ErrManifestLost):
-		return "if the partition's first upload is in progress, verify again later; otherwise " +
+		return "if an upload is in progress, verify again later; otherwise " +
 			repair + ", which rebuilds the manifest from the segments"
 	case f.End < 0 || f.Object.Level > 0:
 		return repair + ", which rebuilds the object from the segments"
