@@ -19,6 +19,7 @@ func Boot(w *env.World, c Config) *Shard {
 		w.Halt(err)
 		return nil
 	}
+	w.Loop.SliceWork = w.Limit("work in a time slice", 1, task.SliceWork)
 	s := newShard(ctx, &c)
 	if ctx.Index() == 0 {
 		w.Loop.Spawn(startTask, func(t *task.Task) {

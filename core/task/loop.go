@@ -43,6 +43,9 @@ type Loop struct {
 	// then leaves its remaining tasks to the next turn, so that a long queue of ordinary tasks does
 	// not delay I/O and urgent tasks.
 	ReadClock func() kafka.Instant
+	// SliceWork is the work after which Task.Pace yields if ReadClock is nil. Zero means the default.
+	SliceWork int
+	slice     slice
 }
 
 // NewLoop returns a loop whose clock starts at now.

@@ -230,6 +230,7 @@ func (l *Loop) resume(t *Task) {
 	}
 	t.state = running
 	l.running = t
+	l.slice = slice{}
 	t.next()
 	l.running = nil
 	if t.failure != nil { //sim:unreached only a failing run gets here
