@@ -94,7 +94,7 @@ const importOrder = `
 
 	# Test support.
 	internal/base/wait < internal/testing/suite;
-	internal/testing/requestfuzz < sim;
+	internal/testing/cost, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	core/assert, internal/testing/script < core/assert/golden;
@@ -119,6 +119,7 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire;
+	internal/testing/cost < core/order, core/task, core/acl, internal/admin;
 	sim/campaign < sim;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
