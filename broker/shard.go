@@ -76,6 +76,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s := &Shard{ctx: ctx, certificates: c.Certificates, outOfDescriptors: c.OutOfDescriptors}
 	s.shards = shard.Register(ctx, s)
 	ctx.Refuse = s.abort
+	s.limitClientState()
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
 	s.scrubber = scrub.New(ctx, s.store, s.scrubLogs)

@@ -31,6 +31,8 @@ var (
 			"in remote storage; its log has the cause and the remedy"},
 		{dirstate.LossWindowExceeded, LossWindowExceeded, "has records that are not uploaded after " +
 			"remote.storage.loss.window.ms"},
+		{dirstate.ClientStateFull, ClientStateFull, "rejects new client state at " +
+			"client.state.max.bytes; its log names the cause"},
 	}
 )
 

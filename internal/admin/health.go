@@ -166,6 +166,7 @@ const (
 	RemoteStorageFailing
 	LossWindowExceeded
 	RestoreUnfinished
+	ClientStateFull
 )
 
 func problemf(format string, args ...any) Problem {

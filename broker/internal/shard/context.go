@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/budget"
 )
 
 // Context is the state that all components of a shard read. It changes only during startup,
@@ -17,6 +18,8 @@ type Context struct {
 	Node   *config.Node
 	// MemoryBytes is the memory available to the node, or 0 without a limit; see MemoryShare.
 	MemoryBytes int64
+	// Budget counts the state that clients accumulate on this shard.
+	Budget budget.Budget
 	// Image is the metadata that this shard has applied. The shard has already opened those of the
 	// image's partitions that it hosts.
 	Image *image.Image

@@ -139,7 +139,8 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
 	shareCoordinatorDefinitions(), streamsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions(),
-	topicDefaultDefinitions(), remoteS3Definitions(), rehearsalDefinitions())
+	topicDefaultDefinitions(), remoteS3Definitions(), rehearsalDefinitions(),
+	clientStateDefinitions())
 
 // brokerIndex and topicIndex map names to definitions. Lookups must be fast, because each
 // configuration change looks up every setting of the node or topic.

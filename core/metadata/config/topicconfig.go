@@ -119,6 +119,8 @@ type Node struct {
 	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.
 	RequireInitializedDirs bool
 	LogDirStallTimeoutMs   int64
+	// ClientStateMaxBytes is 0 to derive the limit from the node's memory.
+	ClientStateMaxBytes int64
 	// Shards is 0 for one shard per CPU.
 	Shards int
 	// MetricsListener is host:port, or "" if disabled.
@@ -199,6 +201,7 @@ func (l Layers) Node() (Node, error) {
 		LogDirFailureTimeoutMs:   long(LogDirFailureTimeoutMs),
 		RequireInitializedDirs:   text(AutoInitLogDirs) == "false",
 		LogDirStallTimeoutMs:     long(LogDirStallTimeoutMs),
+		ClientStateMaxBytes:      long(clientStateMaxBytes),
 		Shards:                   int(long(Shards)),
 		MetricsListener:          text(MetricsListener),
 		FlushDurable:             text(FlushPolicy) == FlushDurable,

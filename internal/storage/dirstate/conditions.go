@@ -8,7 +8,7 @@ import (
 	"odradek/internal/protocol/wiretag"
 )
 
-// Conditions is a set of storage faults of a whole node. It is sent in DescribeLogDirs responses,
+// Conditions is a set of faults of a whole node. It is sent in DescribeLogDirs responses,
 // or by a dedicated controller in those of DescribeQuorum.
 type Conditions uint64
 
@@ -37,6 +37,8 @@ const (
 	// LossWindowExceeded means that some records have stayed only local for longer than
 	// remote.storage.loss.window.ms.
 	LossWindowExceeded
+	// ClientStateFull means that the node has recently rejected new client state for lack of memory.
+	ClientStateFull
 )
 
 // AddIf adds a condition if it holds.

@@ -37,6 +37,8 @@ var remedies = map[admin.ProblemKind]string{
 		"`odradek remote list`. Local disks fill up while uploads fail.",
 	admin.LossWindowExceeded: "`odradek remote describe` lists the topics. Check the object store, " +
 		"the upload quota and open transactions.",
+	admin.ClientStateFull: "Fix the application that keeps creating producers or groups, or raise " +
+		"client.state.max.bytes.",
 	admin.RestoreUnfinished: "If it was interrupted, run `odradek remote restore --all` again.",
 	admin.BrokerIsolated:    "Check the network between it and the controller listeners.",
 	admin.VoterStale:        "Check that it is running and can reach the other controllers.",

@@ -1,0 +1,13 @@
+package config
+
+const clientStateMaxBytes = "client.state.max.bytes"
+
+func clientStateDefinitions() []Definition {
+	return []Definition{
+		{Name: clientStateMaxBytes, Type: Long, Default: "0", Importance: Medium, Update: ClusterWide,
+			check: least(0),
+			Doc: "The memory that a node may use for producer IDs, groups, transactional IDs, sessions" +
+				" and other state that clients accumulate. With 0, it is 3/8 of the memory limit, or of" +
+				" the machine's memory."},
+	}
+}
