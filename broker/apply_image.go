@@ -123,7 +123,7 @@ func (s *Shard) reconfigureNode(next *image.Image) {
 		return
 	}
 	s.ctx.Node = &node
-	s.limitClientState()
+	s.clientState.Configure()
 	if s.certificates != nil && s.ctx.Index() == 0 { //sim:unreached the simulator has no TLS
 		s.certificates.Configure(s.ctx.View(next).Layers())
 	}

@@ -30,6 +30,7 @@ func (s *Shard) conditions(t *task.Task) (all dirstate.Conditions) {
 
 func (s *Shard) ownConditions() (c dirstate.Conditions) {
 	repairs := s.replication.RepairCounts()
+	c.AddIf(dirstate.ClientStateFull, s.clientState.IsFull())
 	c.AddIf(dirstate.CorruptReplicas, repairs.Pending > 0)
 	c.AddIf(dirstate.UnverifiedReplacements, repairs.Unverified > 0)
 	c.AddIf(dirstate.RemoteStorageFailing, s.tiering.Failing())

@@ -45,6 +45,9 @@ type Config struct {
 	// MemoryBytes is the memory available to the node, or 0 for no limit. The node reduces its buffer
 	// limits to fit.
 	MemoryBytes int64
+	// MachineMemoryBytes is the physical memory, or 0 if it is unknown. It bounds the state that
+	// clients accumulate if MemoryBytes is 0.
+	MachineMemoryBytes int64
 	// Telemetry receives the metrics that clients push if telemetry.enable is set. It may be called on
 	// any thread, and returns an error for a malformed payload.
 	Telemetry func(*telemetry.Push) error

@@ -4,6 +4,7 @@ import (
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/admin"
 	"odradek/broker/internal/clientmetrics"
+	"odradek/broker/internal/clientstate"
 	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/deadletter"
@@ -35,6 +36,7 @@ type Shard struct {
 
 	// The components, in construction order. Each calls those listed before it directly, and those
 	// listed after it through callbacks.
+	clientState  *clientstate.Limiter
 	store        *storage.Store
 	scrubber     *scrub.Scrubber
 	access       *access.Control
@@ -76,7 +78,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s := &Shard{ctx: ctx, certificates: c.Certificates, outOfDescriptors: c.OutOfDescriptors}
 	s.shards = shard.Register(ctx, s)
 	ctx.Refuse = s.abort
-	s.limitClientState()
+	s.clientState = clientstate.New(ctx, c.MachineMemoryBytes)
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
 	s.scrubber = scrub.New(ctx, s.store, s.scrubLogs)

@@ -130,7 +130,8 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		Tell:         r.log.Notice,
 		SetLogLevel:  r.log.SetLevel,
 
-		OutOfDescriptors: r.outOfDescriptors,
+		OutOfDescriptors:   r.outOfDescriptors,
+		MachineMemoryBytes: memlimit.MachineBytes(),
 	}
 	r.broker.FirstUsers, err = logdir.InitialUsers(r.node.LogDir, broker.ParseFirstUsers)
 	if err != nil {

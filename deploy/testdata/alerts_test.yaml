@@ -391,6 +391,21 @@ tests:
               summary: a had no descriptor to open a file.
               description: Raise the limit on open files.
 
+  - name: ClientStateFull
+    interval: 1m
+    input_series:
+      - series: odradek_client_state_full_shards{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekClientStateFull, eval_time: 9m}
+      - alertname: OdradekClientStateFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a rejects new client state for lack of memory.
+              description: Its log names the kind of state, the owner and the remedy.
+
   - name: ReplacementUnverified
     interval: 1m
     input_series:

@@ -208,6 +208,13 @@ groups:
           summary: "{{ $labels.instance }} had no descriptor to open a file."
           description: Raise the limit on open files.
 
+      - alert: OdradekClientStateFull
+        expr: odradek_client_state_full_shards{job=~"odradek.*"} > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects new client state for lack of memory."
+          description: Its log names the kind of state, the owner and the remedy.
+
       - alert: OdradekReplacementUnverified
         expr: odradek_replicas_awaiting_verification{job=~"odradek.*"} > 0
         for: 15m
