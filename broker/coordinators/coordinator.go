@@ -2,6 +2,7 @@ package coordinators
 
 import (
 	"cmp"
+	"time"
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
@@ -9,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 	"odradek/internal/base/opaque"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -23,6 +25,12 @@ type Coordinator struct {
 
 	// machine is nil while the log is being loaded.
 	machine coordinator.Machine
+	// account belongs to the machine that is running or being loaded.
+	account *budget.Account
+	// deciding is the coordinator's task while the machine computes a decision, and otherwise nil.
+	deciding *task.Task
+	// sliceUsed is set if the task has yielded for the request that it is handling.
+	sliceUsed bool
 	// rejectCode is the error for new requests, or kafka.None if they are accepted.
 	rejectCode kafka.ErrorCode
 	ended      bool
@@ -30,11 +38,16 @@ type Coordinator struct {
 	work, loaded task.Signal
 	// expireAfter is the earliest time to retry an expiration whose records could not be written.
 	expireAfter kafka.Instant
+	// expireBy is the time from which due timeouts no longer wait for queued requests. It is
+	// kafka.Never if none is due.
+	expireBy kafka.Instant
 
 	lastTicket coordinator.Ticket
 	// arrived holds the requests for the next step, and current those of the running step. Both lists
 	// are bounded, because each connection has at most one request in them.
 	arrived, current requests
+	// spare is an empty list whose memory postpone reuses.
+	spare requests
 	// waiting holds the callers whose responses were deferred to a later step.
 	waiting opaque.Map[coordinator.Ticket, Caller]
 	jobs    []*job
@@ -59,6 +72,8 @@ type Caller interface {
 // by the shard's coordinators.
 func Begin(w *env.World, batches *Batches, o Options) *Coordinator {
 	c := &Coordinator{Options: o, world: w, batches: batches,
+		account:    &budget.Account{},
+		expireBy:   kafka.Never,
 		rejectCode: kafka.ErrCoordinatorLoadInProgress,
 		waiting:    order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])}
 	c.writeTimer = w.Loop.NewTimer(c.onWriteTimeout)
@@ -71,7 +86,9 @@ func Begin(w *env.World, batches *Batches, o Options) *Coordinator {
 func (c *Coordinator) End() {
 	assert.That(!c.ended, "a coordinator ends once")
 	c.ended = true
-	c.failOrDefer(0, len(c.current.callers), kafka.ErrNotCoordinator)
+	if c.deciding == nil { // otherwise the machine still reads the requests, and its step fails them
+		c.failOrDefer(0, len(c.current.callers), kafka.ErrNotCoordinator)
+	}
 	c.unload(kafka.ErrNotCoordinator)
 	c.world.Trace.Event(Ends, c.Topic, int64(c.Partition), 0)
 	c.failHeld(kafka.ErrNotCoordinator)
@@ -86,27 +103,45 @@ func (c *Coordinator) Refusal() kafka.ErrorCode { return c.rejectCode }
 // Machine returns the current state machine, or nil while the log is being loaded.
 func (c *Coordinator) Machine() coordinator.Machine { return c.machine }
 
-// run is the coordinator's main loop. It handles queued requests before timeouts, so that a member
-// whose heartbeat has already arrived is not expired.
+// run is the coordinator's main loop. Requests, jobs and timeouts take turns.
 func (c *Coordinator) run(t *task.Task) {
 	for !c.ended {
-		switch {
-		case c.machine == nil:
+		if c.machine == nil {
 			c.load(t)
-		case len(c.arrived.bodies) > 0:
-			c.handleRequests(t)
-		case len(c.jobs) > 0:
-			c.runJob(t)
-		case c.nextDeadline() <= t.Now():
-			if c.step(t, c.machine.Expire) != kafka.None {
-				c.expireAfter = t.Now().Plus(retryPause)
-			}
-			t.Yield()
-		default:
-			// Ignore the error: a timeout means that an expiration is due, which the next iteration handles.
-			_ = c.work.Wait(t, c.nextDeadline(), "requests to a coordinator")
+			continue
 		}
+		if len(c.arrived.bodies) == 0 && len(c.jobs) == 0 && c.nextDeadline() > t.Now() {
+			// Ignore the error: a timeout means that an expiration is due.
+			_ = c.work.Wait(t, c.nextDeadline(), "requests to a coordinator")
+			continue
+		}
+		c.handleRequests(t)
+		c.runJobs(t)
+		c.expire(t)
 	}
+}
+
+// expiryDelayMax is how long a queue of requests that never empties can delay timeouts.
+const expiryDelayMax = time.Second
+
+// expire runs one step for the timeouts that are due. Queued requests come first, so that a member
+// whose heartbeat has already arrived is not expired.
+func (c *Coordinator) expire(t *task.Task) {
+	if c.machine == nil || c.nextDeadline() > t.Now() {
+		c.expireBy = kafka.Never
+		return
+	}
+	c.expireBy = min(c.expireBy, t.Now().Plus(expiryDelayMax))
+	if len(c.arrived.bodies) > 0 && t.Now() < c.expireBy {
+		return
+	}
+	if c.step(t, c.machine.Expire) != kafka.None {
+		c.expireAfter = t.Now().Plus(retryPause)
+	}
+	if c.machine == nil || c.nextDeadline() > t.Now() {
+		c.expireBy = kafka.Never
+	}
+	t.Yield()
 }
 
 func (c *Coordinator) nextDeadline() kafka.Instant {
@@ -168,6 +203,7 @@ func (c *call) Refused(code kafka.ErrorCode) {
 // unload discards the state machine and fails all queued and deferred requests and jobs.
 func (c *Coordinator) unload(code kafka.ErrorCode) {
 	c.machine, c.rejectCode = nil, code
+	c.account.Close()
 	callers := c.waiting
 	c.waiting = order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])
 	for _, caller := range callers.Entries() {

@@ -52,11 +52,16 @@ func (c *Coordinator) Ask(t *task.Task,
 	return kafka.None
 }
 
-// runJob runs the oldest job.
-func (c *Coordinator) runJob(t *task.Task) {
-	j := c.jobs[0]
-	c.jobs[0] = nil
-	c.jobs = c.jobs[1:]
-	j.run(t)
-	j.done.Resolve(kafka.None, nil)
+// runJobs runs the queued jobs in order, until the time slice ends.
+func (c *Coordinator) runJobs(t *task.Task) {
+	for len(c.jobs) > 0 {
+		j := c.jobs[0]
+		c.jobs[0] = nil
+		c.jobs = c.jobs[1:]
+		j.run(t)
+		j.done.Resolve(kafka.None, nil)
+		if t.Pace(stepUnits) {
+			return
+		}
+	}
 }

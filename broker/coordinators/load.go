@@ -35,15 +35,23 @@ var errEnded = errors.New("the coordinator has stopped")
 // load replays the log into a new state machine. Meanwhile requests fail with a retriable error.
 func (c *Coordinator) load(t *task.Task) {
 	machine := c.NewMachine(c)
+	account := c.Budget.Open(c.BudgetKind)
+	c.account = &account
+	if m, ok := machine.(budgeted); ok {
+		m.UseBudget(c.account)
+	}
 	records, began := int64(0), t.Now()
 	err := c.Log.EachBatch(t, func(b batch.Batch) error {
 		if c.ended {
 			return errEnded
 		}
-		count, err := replay(machine, b)
+		count, err := replay(t.Pace, machine, b)
 		records += count
 		return err
 	})
+	if err != nil {
+		account.Close()
+	}
 	if c.ended {
 		return
 	}
@@ -68,7 +76,8 @@ func (c *Coordinator) load(t *task.Task) {
 }
 
 // replay applies a batch's records to a state machine that is being loaded.
-func replay(machine coordinator.Machine, b batch.Batch) (count int64, err error) {
+func replay(pace func(int) bool, machine coordinator.Machine,
+	b batch.Batch) (count int64, err error) {
 	transactional, _ := machine.(coordinator.Transactional)
 	if b.IsControl() {
 		if _, kind, ok := batch.ReadEnd(b); ok && transactional != nil {
@@ -92,6 +101,7 @@ func replay(machine coordinator.Machine, b batch.Batch) (count int64, err error)
 			machine.Apply(parsed)
 		}
 		count++
+		pace(1 + len(r.Value)/bytesPerUnit)
 	}
 	return count, records.Err()
 }

@@ -43,7 +43,7 @@ func TestReplay(t *testing.T) {
 	}
 	replayed := func(machine coordinator.Machine) (records int64) {
 		for _, b := range log {
-			count, err := replay(machine, b)
+			count, err := replay(neverYield, machine, b)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -63,8 +63,10 @@ func TestReplay(t *testing.T) {
 	if replayed(plain); !slices.Equal(counts(plain), []string{"a=1 until 0", "b=2 until 0"}) {
 		t.Errorf("without transactions: %q", counts(plain))
 	}
-	_, err := replay(plain, record(batch.NewBuilder().At(41, 0), "a", "nonsense"))
+	_, err := replay(neverYield, plain, record(batch.NewBuilder().At(41, 0), "a", "nonsense"))
 	if !errors.Is(err, errNoCount) || !strings.Contains(err.Error(), "offset 41") {
 		t.Errorf("a record that can't be read: %v", err)
 	}
 }
+
+func neverYield(int) bool { return false }

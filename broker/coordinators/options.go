@@ -7,7 +7,10 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 	"odradek/replica"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // Options configures a Coordinator.
@@ -23,7 +26,17 @@ type Options struct {
 	// WriteTimeout limits how long records may take to become durable. The request then fails,
 	// although its records may still become durable.
 	WriteTimeout time.Duration
+	// Budget counts the state machine's memory as BudgetKind. It may be nil.
+	Budget     *budget.Budget
+	BudgetKind budget.Kind
 }
+
+// budgeted is a state machine that counts its memory. It receives its account before loading, and
+// the runtime closes the account when it discards the machine.
+type budgeted interface{ UseBudget(*budget.Account) }
+
+// keyed is a state machine whose requests may be reordered if their keys differ.
+type keyed interface{ KeyOf(kmsg.Request) string }
 
 // Log is the leader's view of a coordinator's partition.
 type Log interface {

@@ -95,7 +95,7 @@ func (w *world) checkState(t *rapid.T) {
 	}
 	replayed := newCounter(nil)
 	for _, b := range w.log.batches {
-		if _, err := replay(replayed, b); err != nil {
+		if _, err := replay(neverYield, replayed, b); err != nil {
 			t.Fatal(err)
 		}
 	}

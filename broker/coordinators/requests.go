@@ -35,6 +35,8 @@ func (c *Coordinator) handleRequests(t *task.Task) {
 			break
 		}
 		part := c.current.bodies[next:]
+		key := c.keyOf(part[0]) // the caller owns the request again after its response
+		c.sliceUsed = false
 		code := c.step(t, func(m coordinator.Moment) coordinator.Decision {
 			d, taken := c.machine.Handle(m, part)
 			part = part[:taken]
@@ -42,8 +44,44 @@ func (c *Coordinator) handleRequests(t *task.Task) {
 		})
 		c.failOrDefer(next, next+len(part), code)
 		next += len(part)
+		if t.Pace(stepUnits*len(part)) || c.sliceUsed {
+			c.postpone(key, next)
+		}
 	}
 	c.current.clear()
+}
+
+// keyOf returns the key of a request, or "" if it has none.
+func (c *Coordinator) keyOf(r coordinator.Request) string {
+	if m, ok := c.machine.(keyed); ok {
+		return m.KeyOf(r.Body)
+	}
+	return ""
+}
+
+// postpone is called when a request has used up a time slice. It ends the current round at next,
+// and moves the requests with that key behind all others. Requests with equal keys keep their order.
+func (c *Coordinator) postpone(key string, next int) {
+	if key == "" || c.machine == nil {
+		return
+	}
+	rest := requests{c.current.bodies[next:], c.current.callers[next:]}
+	c.current = requests{c.current.bodies[:next], c.current.callers[:next]}
+	queue := c.spare
+	for _, last := range [2]bool{false, true} {
+		for _, list := range [2]requests{rest, c.arrived} {
+			for i, r := range list.bodies {
+				if (c.keyOf(r) == key) == last {
+					c.lastTicket++
+					r.Ticket = c.lastTicket
+					queue.add(r, list.callers[i])
+				}
+			}
+		}
+	}
+	rest.clear()
+	c.arrived.clear()
+	c.arrived, c.spare = queue, c.arrived
 }
 
 // failOrDefer handles the current requests in [from, end) that got no response in their step. If

@@ -7,6 +7,20 @@ import (
 	"odradek/core/task"
 )
 
+// Units of work for task.Pace: of one step, and the size of encoded records that counts as one.
+const (
+	stepUnits    = 16
+	bytesPerUnit = 64
+)
+
+// Pace is task.Pace for a state machine that computes a long decision. Other tasks may run, but no
+// other step does, so the machine's state does not change. Outside a decision it does nothing.
+func (c *Coordinator) Pace(units int) {
+	if c.deciding != nil && c.deciding.Pace(units) {
+		c.sliceUsed = true
+	}
+}
+
 // step gets a decision from the state machine and carries it out. An error code means that the
 // records could not be written and had no effect.
 func (c *Coordinator) step(t *task.Task,
@@ -24,7 +38,15 @@ func (c *Coordinator) execute(t *task.Task,
 	var d coordinator.Decision
 	code := kafka.None
 	for continues := true; continues && code == kafka.None; continues = d.Continues {
+		c.deciding = t
 		d = decide(coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall()})
+		if d.Continues {
+			c.Pace(stepUnits + len(d.Records))
+		}
+		c.deciding = nil
+		if c.ended {
+			return kafka.ErrNotCoordinator
+		}
 		code = c.write(t, d.Records, d.Producer)
 	}
 	if code == kafka.None {

@@ -9,6 +9,7 @@ import (
 	"odradek/broker/coordinators"
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/internal/base/budget"
 )
 
 // Kind describes one type of coordinator: how to locate it by key and how to run it.
@@ -54,6 +55,17 @@ func (k *Kinds) ofTopic(name string) *Kind {
 			return kind
 		}
 	}
+}
+
+// budgetKind returns the kind of client state that a type of coordinator holds.
+func (k *Kinds) budgetKind(kind *Kind) budget.Kind {
+	switch kind {
+	case &k.Transaction:
+		return budget.Transactions
+	case &k.Share:
+		return budget.ShareState
+	}
+	return budget.Groups
 }
 
 // coordinatorPartition maps a key to its partition. It uses Java's string hash, so that the topic

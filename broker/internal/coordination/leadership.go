@@ -20,6 +20,8 @@ func (r *Router) BecameLeader(hosted *partitions.Hosted) {
 	o := kind.Options()
 	o.Topic, o.Partition = hosted.Topic, hosted.Partition.Partition
 	o.Log = coordinatorLog{hosted, r}
+	o.Budget = &r.Budget
+	o.BudgetKind = r.Kinds.budgetKind(kind)
 	r.coordinators[hosted.Partition] = coordinators.Begin(r.World, &r.coordinatorBatches, o)
 }
 
