@@ -12,7 +12,8 @@
 //
 // Invariants: at most one task per loop runs at a time. A task has at most one pending wait. A
 // cancelled task runs only its deferred functions. Tasks run in the order in which they became
-// ready, except that urgent tasks run before ordinary ones.
+// ready, except that urgent tasks run before ordinary ones. On an overloaded loop that order holds
+// only within a flow (see Class), and there separately for the tasks that have yielded.
 //
 // Read loop.go first. See docs/internals/simulation.md.
 package task

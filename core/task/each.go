@@ -16,7 +16,7 @@ func Each(t *Task, name string, count, width int, work func(t *Task, i int)) {
 	}()
 	for range min(count, width) {
 		running++
-		handles = append(handles, t.loop.Spawn(name, func(t *Task) {
+		handles = append(handles, t.loop.SpawnIn(t.class, name, func(t *Task) {
 			defer func() {
 				running--
 				ended.Notify()

@@ -11,12 +11,12 @@ import (
 // cannot starve network I/O.
 const runsPerTurnMax = 4096
 
-// turnTimeMax limits the time for which a Turn runs ordinary tasks. The clock is read once every
-// runsPerClockRead switches, so a short turn never reads it.
-const (
-	turnTimeMax      = 20 * time.Millisecond
-	runsPerClockRead = 4
-)
+// turnTimeMax limits the time that a Turn spends on each of timers, Priority tasks and other tasks.
+// Urgent tasks have no limit.
+const turnTimeMax = 3 * sliceTime
+
+// timersPerClockRead is the number of timers that fire between two checks of turnTimeMax.
+const timersPerClockRead = 16
 
 // idleTasksMax limits the number of finished coroutines pooled for reuse.
 const idleTasksMax = 1024
@@ -43,9 +43,22 @@ type Loop struct {
 	// then leaves its remaining tasks to the next turn, so that a long queue of ordinary tasks does
 	// not delay I/O and urgent tasks.
 	ReadClock func() kafka.Instant
-	// SliceWork is the work after which Task.Pace yields if ReadClock is nil. Zero means the default.
+	// CountsWork declares that computing does not advance ReadClock, as in a simulation. The work that
+	// tasks report to Pace then counts as time. That is always so if ReadClock is nil.
+	CountsWork bool
+	// SliceWork is the work that counts as one time slice. Zero means the default.
 	SliceWork int
-	slice     slice
+	// ObserveTurn, if set, is called by EndTurn.
+	ObserveTurn func(TurnReport)
+
+	// backlog is empty unless a turn has run out of time. Until it is empty again, every task passes
+	// from ready through backlog.
+	backlog backlog
+	// work is what the running task has reported to Pace since it was resumed or read the clock.
+	work int
+	// lapped is when the last step ended, and turn sums up the steps since Advance.
+	lapped kafka.Instant
+	turn   TurnReport
 }
 
 // NewLoop returns a loop whose clock starts at now.
@@ -65,52 +78,71 @@ func (l *Loop) AtTurnEnd(fn func()) { l.atEnd = append(l.atEnd, fn) }
 // idle period sees the current time. No timer fires and no task runs until the next Turn.
 func (l *Loop) Advance(now kafka.Instant) {
 	assert.That(l.running == nil, "Advance is not called from a task")
-	l.now = max(l.now, now)
+	l.setClock(now)
+	l.turn = TurnReport{}
 }
 
 // Turn runs one iteration of the loop. It sets the clock, fires expired timers, runs ready tasks
-// until they block, and calls the AtTurnEnd functions. It reports whether tasks are still ready, in
+// until they block, and calls the AtTurnEnd functions. It reports whether work is left over, in
 // which case the caller should poll for I/O and call Turn again.
 //
 // The environment calls Turn after delivering each batch of events.
 func (l *Loop) Turn(now kafka.Instant) (more bool) {
 	assert.That(l.running == nil, "Turn is not called from a task")
-	if now > l.now {
-		l.now = now
-	}
-	l.timers.fire(l.now)
+	l.setClock(now)
+	timersLeft := l.fireTimers()
 	l.runReady()
 	for _, fn := range l.atEnd {
 		fn()
 	}
+	l.Lap("end of turn")
 	for l.later.len() > 0 {
 		l.ready.push(l.later.pop())
 	}
-	return l.hasReady()
+	return timersLeft || l.hasReady()
 }
 
-func (l *Loop) hasReady() bool { return l.urgent.len()+l.ready.len() > 0 }
-
-// popReady removes the next task to run. There must be one.
-func (l *Loop) popReady() *Task {
-	if l.urgent.len() > 0 {
-		return l.urgent.pop()
+// fireTimers runs the expired timers, including any that their callbacks set for the current time.
+// It reports whether it ran out of time.
+func (l *Loop) fireTimers() (more bool) {
+	fired := 0
+	for !more && l.timers.fireNext(l.now) {
+		fired++
+		more = fired%timersPerClockRead == 0 && l.SinceLap() >= turnTimeMax
 	}
-	return l.ready.pop()
+	if fired > 0 {
+		l.Lap("timers")
+	}
+	return more
 }
 
+func (l *Loop) hasReady() bool { return l.urgent.len()+l.ready.len() > 0 || !l.backlog.empty() }
+
+// runReady runs tasks until none is ready or the turn's time is used up.
 func (l *Loop) runReady() {
-	until, ordinary := kafka.Never, 0
-	for runs := 0; l.hasReady() && runs < runsPerTurnMax; runs++ {
-		if l.urgent.len() == 0 && l.ReadClock != nil {
-			if ordinary++; ordinary%runsPerClockRead == 0 {
-				now := l.ReadClock()
-				if until = min(until, now.Plus(turnTimeMax)); now >= until {
-					return
-				}
-			}
+	b := &l.backlog
+	overloaded := !b.empty()
+	if !overloaded {
+		b.flows = nil
+	}
+	var spent, spentOnPriority time.Duration
+	for range runsPerTurnMax {
+		overloaded = overloaded || spent >= turnTimeMax
+		for overloaded && l.ready.len() > 0 {
+			b.add(l.ready.pop())
 		}
-		l.resume(l.popReady())
+		switch {
+		case l.urgent.len() > 0:
+			l.resume(l.urgent.pop())
+		case l.ready.len() > 0:
+			spent += l.resume(l.ready.pop())
+		case b.priority.len() > 0 && spentOnPriority < turnTimeMax:
+			spentOnPriority += l.resume(b.priority.pop())
+		case len(b.active) > 0 && spent < turnTimeMax:
+			spent += b.runNext(l)
+		default:
+			return
+		}
 	}
 }
 
@@ -132,7 +164,7 @@ func (l *Loop) Close() {
 		t := l.live
 		t.cancel()
 		for l.hasReady() {
-			l.resume(l.popReady())
+			l.runReady()
 		}
 		for l.later.len() > 0 {
 			l.ready.push(l.later.pop())

@@ -34,6 +34,10 @@ type Task struct {
 	state state
 	// urgent is set by SpawnUrgent.
 	urgent bool
+	class  Class
+	used   time.Duration
+	// yielding is set while the task is suspended in Yield, and pacing if Pace has called that.
+	yielding, pacing bool
 	// unwinding is set by cancel. Every blocking call then panics with unwind, so only deferred
 	// functions run.
 	unwinding bool
@@ -65,14 +69,21 @@ type Handle struct {
 
 // Spawn creates a task that runs fn, starting in this turn or the next. The name appears in
 // diagnostics and traces; use a constant, or derive it from the task's subject.
-func (l *Loop) Spawn(name string, fn func(*Task)) Handle { return l.spawn(name, fn, false) }
+func (l *Loop) Spawn(name string, fn func(*Task)) Handle { return l.SpawnIn(Ordinary, name, fn) }
+
+// SpawnIn is like Spawn for a task of the given class.
+func (l *Loop) SpawnIn(class Class, name string, fn func(*Task)) Handle {
+	return l.spawn(class, name, fn, false)
+}
 
 // SpawnUrgent is like Spawn, but the task starts and wakes ahead of all ordinary tasks. If it calls
-// Yield, however, it queues behind the ordinary tasks. Use it for short work whose delay a peer
+// Yield, however, it queues as a task of class Priority. Use it for short work whose delay a peer
 // would mistake for a failure.
-func (l *Loop) SpawnUrgent(name string, fn func(*Task)) Handle { return l.spawn(name, fn, true) }
+func (l *Loop) SpawnUrgent(name string, fn func(*Task)) Handle {
+	return l.spawn(Priority, name, fn, true)
+}
 
-func (l *Loop) spawn(name string, fn func(*Task), urgent bool) Handle {
+func (l *Loop) spawn(class Class, name string, fn func(*Task), urgent bool) Handle {
 	if l.closing {
 		return Handle{} // a cancelled task's deferred function may call Spawn during Close
 	}
@@ -80,6 +91,8 @@ func (l *Loop) spawn(name string, fn func(*Task), urgent bool) Handle {
 	t.name, t.fn, t.since = name, fn, l.now
 	t.generation++
 	t.unwinding, t.urgent = false, urgent
+	t.class = class
+	t.used = 0
 	t.prevLive, t.nextLive = l.newest, nil
 	if l.newest != nil {
 		l.newest.nextLive = t
@@ -107,6 +120,9 @@ func (h Handle) Alive() bool {
 
 // Name returns the name passed to Spawn.
 func (t *Task) Name() string { return t.name }
+
+// Class returns the class in which the task was spawned.
+func (t *Task) Class() Class { return t.class }
 
 // Loop returns the task's loop.
 func (t *Task) Loop() *Loop { //sim:unreached only other programs call it
@@ -143,6 +159,7 @@ func (t *Task) SleepUntil(at kafka.Instant) {
 func (t *Task) Yield() {
 	t.checkUnwinding()
 	t.state = ready
+	t.yielding = true
 	t.loop.later.push(t)
 	t.waitReason = "its next turn"
 	t.switchOut()
@@ -222,15 +239,16 @@ func (t *Task) cancel() {
 	}
 }
 
-// resume runs t until it blocks or finishes.
-func (l *Loop) resume(t *Task) {
+// resume runs t until it blocks or finishes, and returns the time that this took.
+func (l *Loop) resume(t *Task) time.Duration {
 	assert.That(t.state == ready, "only a ready task is resumed")
 	if l.Observe != nil {
 		l.Observe(t)
 	}
 	t.state = running
 	l.running = t
-	l.slice = slice{}
+	l.work = 0
+	t.yielding, t.pacing = false, false
 	t.next()
 	l.running = nil
 	if t.failure != nil { //sim:unreached only a failing run gets here
@@ -241,11 +259,13 @@ func (l *Loop) resume(t *Task) {
 	if t.state == running {
 		l.finish(t)
 	}
+	return l.endSlice(t)
 }
 
 func (l *Loop) finish(t *Task) {
 	t.state = finished
 	t.fn = nil
+	t.pacing = false // a cancelled task may have unwound from Pace
 	l.unlist(t)
 	if len(l.idle) < idleTasksMax {
 		l.idle = append(l.idle, t)

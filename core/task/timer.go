@@ -49,13 +49,15 @@ func (h *timers) next() kafka.Instant {
 	return h.heap[0].at
 }
 
-// fire runs all expired timers, including any that their callbacks set for the current time.
-func (h *timers) fire(now kafka.Instant) {
-	for len(h.heap) > 0 && h.heap[0].at <= now {
-		t := h.heap[0]
-		h.remove(t)
-		t.fire()
+// fireNext runs the earliest timer if it has expired, and reports whether it did.
+func (h *timers) fireNext(now kafka.Instant) bool {
+	if len(h.heap) == 0 || h.heap[0].at > now {
+		return false
 	}
+	t := h.heap[0]
+	h.remove(t)
+	t.fire()
+	return true
 }
 
 func (h *timers) add(t *Timer) {

@@ -59,6 +59,7 @@ func (s *Scheduler) NewLane(name string, start kafka.Instant, cost time.Duration
 		scheduler: s, number: int32(len(s.lanes)), base: start - s.now,
 	}
 	l.Loop.ReadClock = func() kafka.Instant { return max(l.busyUntil, s.now) + l.base }
+	l.Loop.CountsWork = true
 	l.wake = NewEvent(Wake, l, l)
 	s.lanes = append(s.lanes, l)
 	return l
@@ -186,6 +187,7 @@ func (l *Lane) turn() {
 	for _, fn := range l.AfterTurn {
 		fn()
 	}
+	l.Loop.EndTurn()
 	s.running = nil
 	if l.state == doomed {
 		end := l.onDoom

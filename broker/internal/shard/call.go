@@ -45,9 +45,10 @@ func find[T any](components []any) (found T) {
 	return found
 }
 
-// call is a function that runs in a task on another shard.
+// call is a function that runs in a task on another shard, in the caller's class.
 type call struct {
 	name   string
+	class  task.Class
 	origin int
 	run    func(t *task.Task, components []any)
 	done   task.Future[struct{}]
@@ -62,7 +63,7 @@ func (s *siblings[T]) On(t *task.Task, shard int, name string, fn func(*task.Tas
 		fn(t, s.self)
 		return
 	}
-	s.send(shard, name, fn).await(t)
+	s.send(t, shard, name, fn).await(t)
 }
 
 // OnEach implements Siblings.
@@ -70,7 +71,7 @@ func (s *siblings[T]) OnEach(t *task.Task, shards []int, name string, fn func(*t
 	var remote []*call
 	for _, shard := range shards {
 		if shard != s.ctx.Index() {
-			remote = append(remote, s.send(shard, name, fn))
+			remote = append(remote, s.send(t, shard, name, fn))
 		}
 	}
 	if len(remote) < len(shards) {
@@ -90,10 +91,9 @@ func (s *siblings[T]) OnAll(t *task.Task, name string, fn func(*task.Task, T)) {
 	s.OnEach(t, shards, name, fn)
 }
 
-func (s *siblings[T]) send(shard int, name string, fn func(*task.Task, T)) *call {
-	c := &call{name: name, origin: s.ctx.Index(), run: func(t *task.Task, components []any) {
-		fn(t, find[T](components))
-	}}
+func (s *siblings[T]) send(t *task.Task, shard int, name string, fn func(*task.Task, T)) *call {
+	c := &call{name: name, class: t.Class(), origin: s.ctx.Index()}
+	c.run = func(t *task.Task, components []any) { fn(t, find[T](components)) }
 	s.ctx.World.Shards.Send(shard, c)
 	return c
 }
@@ -104,7 +104,7 @@ func (c *call) await(t *task.Task) { _, _ = c.done.Await(t, kafka.Never, "shard 
 func (c *Context) Receive(message any) bool {
 	switch m := message.(type) {
 	case *call:
-		c.World.Loop.Spawn(m.name, func(t *task.Task) {
+		c.World.Loop.SpawnIn(m.class, m.name, func(t *task.Task) {
 			m.run(t, c.components)
 			c.World.Shards.Send(m.origin, callDone{m})
 		})
