@@ -48,6 +48,8 @@ type conn struct {
 	// closeAfterSend is set by CloseAfterSend. From then on, no more frames are delivered and no more
 	// data is queued for sending.
 	closeAfterSend bool
+	// priority is set for a connection between nodes; see rotation.
+	priority bool
 	// index is the connection's position in shard.conns.
 	index int
 	// encryption is nil without TLS.
@@ -66,6 +68,7 @@ func (s *Shard) open(c *conn) error {
 		return err
 	}
 	c.token = t
+	c.priority = c.listener == nil
 	c.index = len(s.conns)
 	s.conns = append(s.conns, c)
 	if c.encryption != nil {
@@ -81,10 +84,8 @@ func (c *conn) ready(events uint32) {
 		c.markDirty()
 	}
 	if events&(eventRead|eventPeerClosed|eventFailed) != 0 {
-		c.readable(events)
-		if c.lender != nil {
-			c.lender.FrameProgress(c.body.bytes[:c.received])
-		}
+		c.events |= events
+		c.markInput()
 	}
 }
 

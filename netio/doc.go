@@ -3,7 +3,8 @@
 //
 // In one turn a shard polls for events, delivers each complete frame to the connection's handler
 // (an env.Door), runs the tasks, wakes the shards it has sent messages to, and flushes each
-// connection once. An idle shard sleeps until its next deadline and uses no CPU.
+// connection once. Each of these phases has a time limit, beyond which connections take turns
+// (rotation.go). An idle shard sleeps until its next deadline and uses no CPU.
 //
 // The package must never parse more of a frame than its length, import broker or diskio, or block a
 // shard outside the poller. Only a shard's own thread accesses its state. Shards communicate

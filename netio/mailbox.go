@@ -3,6 +3,7 @@ package netio
 import (
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"odradek/core/assert"
 )
@@ -11,9 +12,12 @@ const (
 	// laneChunkMessages is the capacity of a lane chunk. A chunk takes about 512 bytes, and each pair
 	// of shards needs at least one.
 	laneChunkMessages = 32
-	// messagesPerTurnMax bounds the messages delivered from one sender per turn, so that a busy sender
-	// cannot starve the receiver's sockets.
-	messagesPerTurnMax = 1024
+	// mailTimeMax bounds the time that a turn spends on messages, so that a busy sender cannot starve
+	// the receiver's sockets. It exceeds the time after which task.Loop.Overloaded is true, so that
+	// handlers can pass the remaining work to tasks, and later messages need not wait for it.
+	mailTimeMax = 6 * time.Millisecond
+	// messagesPerRound is the number of messages from one sender before the next is served.
+	messagesPerRound = 16
 )
 
 // lane is an unbounded, lock-free, single-producer single-consumer queue from one shard to another.
@@ -182,20 +186,30 @@ func (m *mailboxes) Receive(handler func(from int, message any)) {
 	m.handler = handler
 }
 
-// deliver passes queued messages to the handler, at most messagesPerTurnMax per sender.
+// deliver passes queued messages to the handler, for about mailTimeMax at most.
 func (m *mailboxes) deliver() {
 	if m.handler == nil || m.shard.closing {
 		return
 	}
+	more := m.deliverRound()
+	for more && m.shard.loop.SinceLap() < mailTimeMax {
+		more = m.deliverRound()
+	}
+}
+
+// deliverRound serves each sender once, and reports whether any may have more messages.
+func (m *mailboxes) deliverRound() (more bool) {
 	for from, l := range m.incoming {
-		for range messagesPerTurnMax {
+		for n := 1; n <= messagesPerRound; n++ {
 			message, ok := l.take()
 			if !ok {
 				break
 			}
 			m.handler(from, message)
+			more = more || n == messagesPerRound
 		}
 	}
+	return more
 }
 
 func (m *mailboxes) empty() bool {

@@ -65,7 +65,6 @@ func (s *limitedShard) receive(sizes ...int) *conn {
 			s.t.Fatal(err)
 		}
 	}
-	s.workLeft = workPerTurnMax
 	c.readable(eventRead)
 	return c
 }
@@ -123,27 +122,5 @@ func TestStuckQueueClosesTheLargestHolder(t *testing.T) {
 	s.resumeWaiting()
 	if waiter.readable(eventRead); waiter.delivered != 600 {
 		t.Errorf("%d bytes delivered", waiter.delivered)
-	}
-}
-
-func TestSmallFramesPassAnExhaustedTurn(t *testing.T) {
-	for size, passes := range map[int]bool{smallFrameBytes / 2: true, 2 * smallFrameBytes: false} {
-		s := newLimitedShard(t)
-		c, peer := connected(t, s.Shard, &s.holdingDoor, &env.Options{FrameBytesMax: 1 << 20})
-		frame := append(binary.BigEndian.AppendUint32(nil, uint32(size)), make([]byte, size)...)
-		for _, s.workLeft = range []int{workPerTurnMax, 0} {
-			if _, err := unix.Write(peer, frame); err != nil {
-				t.Fatal(err)
-			}
-			c.readable(eventRead)
-		}
-		c.Send([]env.Chunk{{Bytes: frame}})
-		s.sendLeft = 0
-		s.flush()
-		received := len(s.holdingDoor.frames)
-		if (received == 2) != passes || (c.unsent == 0) != passes || (len(s.dirty) == 0) != passes {
-			t.Errorf("%d bytes: received %d frames, %d bytes are unsent", size, received, c.unsent)
-		}
-		c.end(env.ErrClosed)
 	}
 }

@@ -13,8 +13,9 @@ import (
 	"odradek/core/assert"
 )
 
-// eventsPerPoll is the maximum number of events from one epoll_wait. It bounds the work of a turn.
-const eventsPerPoll = 512
+// eventsPerPoll is the maximum number of events from one epoll_wait. Connections that wait in a
+// rotation are reported again, so a low value would hide the events of the others.
+const eventsPerPoll = 4096
 
 // Readiness events. eventFailed is reported even if not requested. Events are level-triggered by
 // default.

@@ -30,16 +30,6 @@ const (
 	// being processed.
 	readBytesPerTurnMax = 256 << 10
 	finishBytesMax      = 2 << 20
-	// workPerTurnMax is the shard's read budget per turn in bytes, about 2 ms of work. Each frame is
-	// charged frameWork bytes in addition to its size. Data beyond the budget is read in the next
-	// turn.
-	workPerTurnMax = 8 << 20
-	frameWork      = 2 << 10
-	// When the turn's read budget is used up, connections whose frames are at most smallFrameBytes,
-	// such as heartbeats, may together read another smallWorkReserve. Likewise, a send of at most
-	// smallFrameBytes is never deferred to the next turn.
-	smallFrameBytes  = 1 << 10
-	smallWorkReserve = workPerTurnMax / 8
 	// initialBodyBytesMax bounds the initial buffer of an incomplete frame. The buffer grows by
 	// growthFactor as data arrives.
 	initialBodyBytesMax = 32 << 10
@@ -85,14 +75,21 @@ type receiving struct {
 	evictable *list.Element
 	// waitsForMemory is set while the connection is in shard.waitingForMemory.
 	waitsForMemory bool
-	// resuming is set while the connection is in shard.resumed.
-	resuming bool
+	// hasInput is set while the connection awaits serveInput. That calls resume if resuming is set,
+	// and handles the events that the poller has reported in the meantime.
+	hasInput, resuming bool
+	events             uint32
+	// framesServed counts the frames of the current serveInput, and preempted is set once its time is
+	// used up. weight is the cost of the previous one.
+	framesServed int
+	preempted    bool
+	weight       weight
 }
 
 // readable reads until the socket is empty, the turn's budget is exhausted, or delivery stops.
 func (c *conn) readable(events uint32) {
 	budget := readBytesPerTurnMax
-	for c.hasWorkLeft() && (budget > 0 || budget > -finishBytesMax && c.needsDirectRead()) {
+	for !c.preempted && (budget > 0 || budget > -finishBytesMax && c.needsDirectRead()) {
 		if !c.mayRead() {
 			if events&eventFailed != 0 && c.state != connEnded {
 				c.end(causeOf(pendingError(c.fd)))
@@ -104,7 +101,6 @@ func (c *conn) readable(events uint32) {
 		if c.encryption != nil {
 			n, more := c.encryption.read()
 			budget -= n
-			c.shard.workLeft -= n
 			if !more {
 				return
 			}
@@ -135,14 +131,7 @@ func (c *conn) readable(events uint32) {
 			return // the socket is drained
 		}
 		budget -= n
-		c.shard.workLeft -= n
 	}
-}
-
-// hasWorkLeft reports whether the turn's budget allows another read.
-func (c *conn) hasWorkLeft() bool {
-	left := c.shard.workLeft
-	return left > 0 || left > -smallWorkReserve && max(c.latest, c.size) <= smallFrameBytes
 }
 
 // readInto returns the destination of the next read: the frame's own buffer for the rest of a large
@@ -189,9 +178,7 @@ func (c *conn) mayRead() bool {
 // mayDeliver reports whether another frame may be delivered to the connection's handler.
 func (c *conn) mayDeliver() bool {
 	return c.state == connOpen && !c.paused && !c.closeAfterSend && !c.shard.closing &&
-		c.unsent <= int64(c.options.UnsentBytesMax) &&
-		(c.copied <= limitedCopiedBytesMax || c.copied <= copiedBytesMax && !c.limited ||
-			c.listener == nil)
+		!c.preempted && c.unsent <= int64(c.options.UnsentBytesMax) && c.hasResponseRoom()
 }
 
 // parseFrames splits the input into frames and delivers them. If delivery stops, it returns the
@@ -343,9 +330,9 @@ func (c *conn) deliverBody() {
 
 func (c *conn) deliver(b buffer, size int) {
 	c.largest, c.latest = max(c.largest, size), size
-	c.shard.workLeft -= frameWork
 	c.shard.endExemption(c)
 	c.door.Received(c, c.shard.wrap(c, b, size))
+	c.countFrame()
 }
 
 // stashRest saves the bytes that could not be delivered.
@@ -378,7 +365,7 @@ func (c *conn) maybeResume() {
 	if c.stashTo > 0 || !c.isReading() || c.body.bytes != nil && c.received == c.size ||
 		c.encryption.pending() {
 		c.resuming = true
-		c.shard.resumed = append(c.shard.resumed, c)
+		c.markInput()
 	}
 }
 
@@ -412,7 +399,7 @@ func (c *conn) endOfStream() {
 	}
 	c.state = connEnding
 	c.watch(false)
-	c.shard.ending = append(c.shard.ending, c)
+	c.markDirty()
 }
 
 func (c *conn) dropReceiving() {

@@ -52,7 +52,6 @@ func TestTurnFinishesLargeFrame(t *testing.T) {
 		t.Fatalf("the pipe takes %d bytes of %d: %v", n, len(stream), err)
 	}
 	for turn, want := range []int{first, first + second} {
-		s.workLeft = workPerTurnMax
 		c.readable(eventRead)
 		if door.bytes != want {
 			t.Errorf("%d bytes of frames after turn %d, want %d", door.bytes, turn+1, want)

@@ -14,10 +14,8 @@ import (
 
 // Limits of the send path.
 const (
-	// sendBytesPerTurnMax is the approximate send budget of one connection per turn, and
-	// allBytesPerTurnMax that of the shard. Sending that much takes a few milliseconds.
+	// sendBytesPerTurnMax is the approximate send budget of one connection per turn.
 	sendBytesPerTurnMax = 4 << 20
-	allBytesPerTurnMax  = 16 << 20
 	// vectorsMax is the maximum number of pieces per system call.
 	vectorsMax = 64
 	// pieceBytesMin and pieceBytesMax bound the size of a send buffer. Small responses share one.
@@ -45,6 +43,8 @@ const (
 type piece struct {
 	next   *piece
 	buffer buffer
+	// shared is set if the buffer comes from SendShared instead of the pool.
+	shared bool
 	// from and to delimit the unsent part of the buffer.
 	from, to int
 	file     realFile
@@ -63,10 +63,11 @@ type sending struct {
 	first, newest *piece
 	// unsent is the number of queued bytes, and copied the part of them that is in buffers.
 	unsent, copied int64
-	// dirty is set while the connection is on shard.dirty.
+	// dirty is set while the connection awaits serveOutput.
 	dirty bool
-	// blocked is set while the socket's send buffer is full.
-	blocked bool
+	// blocked is set while the socket's send buffer is full, which it has been since blockedAt.
+	blocked   bool
+	blockedAt kafka.Instant
 	// bufferFixed is set once the socket's send buffer will grow no further, so that block stops
 	// calling growSendBuffer.
 	bufferFixed bool
@@ -133,6 +134,7 @@ func (c *conn) queueBytes(bytes []byte) bool {
 		}
 		p := c.shard.allocPiece()
 		p.buffer = b
+		c.shard.unread.bytes += int64(len(b.bytes))
 		p.to = copy(b.bytes, bytes)
 		bytes = bytes[p.to:]
 		c.push(p)
@@ -179,7 +181,10 @@ func (s *Shard) allocPiece() *piece {
 }
 
 func (s *Shard) freePiece(p *piece) {
-	if p.buffer.bytes != nil {
+	if p.shared {
+		s.unread.releaseShared(p.buffer.bytes)
+	} else if p.buffer.bytes != nil {
+		s.unread.bytes -= int64(len(p.buffer.bytes))
 		s.memory.free(p.buffer)
 	}
 	if p.file != nil {
@@ -217,7 +222,6 @@ func (c *conn) flush() {
 		}
 		c.unsent -= sent
 		budget -= sent
-		c.shard.sendLeft -= sent
 	}
 	if c.state == connEnded {
 		return
@@ -346,6 +350,7 @@ func (c *conn) checkSend(errno unix.Errno) bool {
 // block suspends sending until the socket is writable.
 func (c *conn) block() {
 	c.blocked = true
+	c.blockedAt = c.shard.loop.Now()
 	c.lagged = true
 	c.bufferFixed = c.bufferFixed || c.options.SendBufferBytes > 0 || growSendBuffer(c.fd)
 	c.watch(c.isReading())
@@ -367,6 +372,7 @@ func (c *conn) inline(p *piece) bool {
 	}
 	p.unpin()
 	p.buffer, p.from, p.to = b, 0, n
+	c.shard.unread.bytes += int64(len(b.bytes))
 	c.copied += int64(n)
 	return true
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"runtime"
 	"runtime/debug"
-	"slices"
 	"sync/atomic"
 
 	"odradek/core/env"
@@ -31,13 +30,15 @@ type Shard struct {
 	conns     []*conn
 	// These lists of connections are processed once per turn:
 	//   - dirty: data is queued and needs a flush.
-	//   - resumed: delivery of frames restarts.
-	//   - ending: the peer has sent EOF.
+	//   - input: the socket is readable, or delivery of frames restarts.
 	//   - ended: the socket is closed, and Door.Closed is pending.
-	dirty, dirtyNow     []*conn
-	resumed, resumedNow []*conn
-	ending              []*conn
-	ended, endedNow     []*conn
+	dirty, dirtyNow []*conn
+	input, inputNow []*conn
+	ended, endedNow []*conn
+	// receivers and senders serve the connections from input and dirty.
+	receivers, senders rotation
+	unread             unread
+	jobLimits          map[jobKey]*jobLimit
 	// waitingForMemory holds the connections throttled by BufferedBytesMax, oldest first.
 	waitingForMemory []*conn
 	// evictable holds the unauthenticated connections, oldest first.
@@ -68,9 +69,6 @@ type Shard struct {
 	// limitedBytes is the part of bufferedBytes held by unauthenticated connections, to which
 	// Options.InitialFrameBytesMax applies. If it exceeds limitedBytesMax, some of them are evicted.
 	limitedBytes, limitedBytesMax int64
-	// workLeft and sendLeft are the turn's remaining receive and send budgets in bytes.
-	workLeft int
-	sendLeft int64
 
 	// trimAt is the next time at which idle buffers are unmapped.
 	trimAt kafka.Instant
@@ -95,6 +93,10 @@ func newShard(n *Node, index int) (*Shard, error) {
 	s.loop = task.NewLoop(s.clock.read())
 	s.clock.loop, s.loop.ReadClock = s.loop, s.clock.read
 	s.memoryTimer = s.loop.NewTimer(s.onMemoryTimeout)
+	s.receivers.serve = (*conn).serveInput
+	s.senders.serve = (*conn).serveOutput
+	s.unread = unread{shared: map[sharedKey]int{}, check: s.loop.NewTimer(s.closeStalledReaders)}
+	s.jobLimits = map[jobKey]*jobLimit{}
 	s.mail = mailboxes{shard: s, needsWake: make([]bool, n.count)}
 	for range n.count {
 		s.mail.incoming = append(s.mail.incoming, newLane())
@@ -158,29 +160,6 @@ func (s *Shard) world(seed *random) *env.World {
 	}
 }
 
-// runInBackground runs work on its own goroutine. The task waits, but the shard keeps running.
-func (s *Shard) runInBackground(t *task.Task, work func()) {
-	var ended task.Signal
-	finished := false
-	s.node.helpers.Go(func() {
-		defer func() {
-			if value := recover(); value != nil {
-				s.node.fail(&Failure{Shard: s.index, Value: value, Stack: debug.Stack()})
-				s.node.stopAll()
-			}
-		}()
-		work()
-		s.Post(func() { // fails only if the shard has stopped
-			finished = true
-			ended.Broadcast()
-		})
-	})
-	for !finished {
-		// A wait without a deadline cannot fail.
-		_ = ended.Wait(t, kafka.Never, "a background computation")
-	}
-}
-
 // halt stops the whole node. The rest of the turn runs, but nothing more is sent.
 func (s *Shard) halt(reason error) {
 	s.closing = true
@@ -233,11 +212,11 @@ func (s *Shard) step() {
 	s.loaded = events > 1
 	now := s.clock.read()
 	s.loop.Advance(now) // callbacks compute deadlines from the current time
-	s.workLeft, s.sendLeft = workPerTurnMax, allBytesPerTurnMax
 	s.poller.dispatch(events)
 	s.posts.run()
 	s.mail.deliver()
-	s.resume()
+	s.loop.Lap("events and messages")
+	s.receive()
 	s.more = s.loop.Turn(now)
 	s.mail.wakeReceivers()
 	if s.stop.Load() {
@@ -249,18 +228,21 @@ func (s *Shard) step() {
 	}
 	s.notifyAllClosed()
 	s.resumeWaiting()
+	s.watchUnread()
 	s.mail.wakeReceivers() // closing a connection can send messages too
 	if now >= s.trimAt {
 		s.trimAt = now.Plus(trimInterval)
 		s.memory.trim()
 		processors.Store(int64(runtime.GOMAXPROCS(0)))
 	}
+	s.loop.Lap("close connections")
+	s.loop.EndTurn()
 }
 
 // busy reports whether work is pending that needs no event.
 func (s *Shard) busy() bool {
-	return s.more || len(s.dirty) > 0 || len(s.resumed) > 0 || len(s.ended) > 0 ||
-		s.loop.NextDeadline() <= s.loop.Now()
+	return s.more || len(s.dirty) > 0 || len(s.input) > 0 || len(s.ended) > 0 ||
+		s.receivers.pending() || s.senders.pending() || s.loop.NextDeadline() <= s.loop.Now()
 }
 
 // sleep waits for an event, the next deadline, or a wake-up.
@@ -285,35 +267,6 @@ func (s *Shard) sleep() int {
 		n = s.poller.poll()
 	}
 	return n
-}
-
-// resume delivers the frames that paused connections have buffered.
-func (s *Shard) resume() {
-	s.resumedNow, s.resumed = s.resumed, s.resumedNow[:0]
-	for i, c := range s.resumedNow {
-		s.resumedNow[i] = nil
-		c.resume()
-	}
-}
-
-// flush sends the queued data of dirty connections, with one call each if possible.
-func (s *Shard) flush() {
-	s.dirtyNow, s.dirty = s.dirty, s.dirtyNow[:0]
-	deferred := s.dirtyNow[:0]
-	for _, c := range s.dirtyNow {
-		if s.sendLeft <= 0 && c.unsent > smallFrameBytes {
-			deferred = append(deferred, c)
-		} else {
-			c.flush()
-		}
-	}
-	s.dirty = slices.Insert(s.dirty, 0, deferred...) // deferred connections go first in the next turn
-	clear(s.dirtyNow)
-	for i, c := range s.ending {
-		s.ending[i] = nil
-		c.end(nil)
-	}
-	s.ending = s.ending[:0]
 }
 
 // notifyAllClosed calls Door.Closed for the connections that have ended.
@@ -344,11 +297,10 @@ func (s *Shard) shutDown() {
 	s.closing = true
 	s.posts.close()
 	graceful := s.node.failure() == nil
-	if graceful {
-		s.sendLeft = allBytesPerTurnMax
-		s.flush() // the responses of the last turn
-	}
 	for _, c := range s.conns {
+		if graceful && c.dirty {
+			c.serveOutput() // the responses of the last turn
+		}
 		c.end(env.ErrClosed)
 	}
 	if graceful {

@@ -34,7 +34,6 @@ func (e *encryption) flush() {
 			c.end(err)
 		}
 		budget -= encryptionWork * e.outPlain
-		c.shard.sendLeft -= encryptionWork * e.outPlain
 	}
 	if c.state == connEnded {
 		return
@@ -129,12 +128,14 @@ func (e *encryption) reserve(more int) error {
 		copy(larger.bytes, e.out.bytes[:e.outTo])
 		memory.free(e.out)
 	}
+	e.conn.shard.unread.bytes += int64(len(larger.bytes) - len(e.out.bytes))
 	e.out = larger
 	return nil
 }
 
 func (e *encryption) dropOut() {
 	if e.out.bytes != nil {
+		e.conn.shard.unread.bytes -= int64(len(e.out.bytes))
 		e.conn.shard.memory.free(e.out)
 	}
 	e.out, e.outFrom, e.outTo, e.outPlain = buffer{}, 0, 0, 0
