@@ -41,7 +41,7 @@ func (s *Session) receiveRawToken(frame *env.Frame) {
 	frame.Release()
 	s.exclusive = true
 	s.updatePause()
-	server.World.Loop.Spawn("a message of SASL", func(t *task.Task) {
+	server.World.Loop.SpawnIn(s.Class(len(message)), "a message of SASL", func(t *task.Task) {
 		result, _ := s.stepAuthentication(t, message)
 		if result.Failure != nil || result.NoReply {
 			k.SkipResponse()

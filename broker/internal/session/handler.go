@@ -25,7 +25,7 @@ type Request struct {
 }
 
 // Handler handles a request in its own task, on the connection's shard. A nil response closes the
-// connection.
+// connection. A response may be encoded on a worker thread, so it must not refer to mutable state.
 type Handler func(t *task.Task, q *Request) kmsg.Response
 
 // unsupportedAPIVersions returns the version 0 response to an unsupported ApiVersions version. The
@@ -69,32 +69,73 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	if r.Header.Key == wire.KeyJoinGroup || r.Header.Key == wire.KeySyncGroup {
 		r.detach()
 	}
-	body, err := wire.ParseKmsgWithin(r.Header.Key, r.Header.Version, r.Body,
-		s.ElementsMax(r.Header.Key))
-	if err != nil {
-		r.Frame.Release()
-		k.Disconnect()
+	assert.That(handle != nil, "every API that is served has a handler")
+	key := r.Header.Key
+	c := &call{Request: Request{r.Header, r.Caller, k.Session, nil}, ticket: k, raw: r, handle: handle}
+	// Votes, heartbeats and their connection setup go first.
+	urgent := k.Session.ControllerListener && key != wire.KeyEnvelope && !isReport(key)
+	inline := urgent || len(r.Body) <= s.inlineRequestBytesMax
+	if inline && !c.accept(r.decode(s.ElementsMax(key))) {
 		return
 	}
-	assert.That(handle != nil, "every API that is served has a handler")
-	k.Session.ExemptNode(&r, isInterBroker(body))
-	q := &Request{r.Header, r.Caller, k.Session, body}
-	spawn := s.World.Loop.Spawn
-	if k.Session.ControllerListener && r.Header.Key != wire.KeyEnvelope {
-		spawn = s.World.Loop.SpawnUrgent // prioritize votes, heartbeats and their connection setup
+	if urgent {
+		s.World.Loop.SpawnUrgent(kmsg.NameForKey(key), c.run)
+		return
 	}
-	spawn(kmsg.NameForKey(r.Header.Key), func(t *task.Task) {
-		defer r.Frame.Release()
-		response := s.handleTimed(t, q, handle, r.TimeQuota)
-		if s.Stopping {
-			return // the response may be incomplete, and the connection is about to close
-		}
-		if response == nil {
-			k.Disconnect()
-			return
-		}
-		k.RespondKmsg(response, r.Header.Version, r.Header.CorrelationID)
-	})
+	s.World.Loop.SpawnIn(k.Session.classOf(shapeOf(key, len(r.Body))), kmsg.NameForKey(key), c.run)
+}
+
+// call is a request that runs in its own task. Body is nil until it has been decoded.
+type call struct {
+	Request
+	ticket Ticket
+	raw    RawRequest
+	handle Handler
+}
+
+// accept sets the decoded body. If that is nil, it closes the connection and returns false.
+func (c *call) accept(body kmsg.Request) bool {
+	if body == nil {
+		c.raw.Frame.Release()
+		c.ticket.Disconnect()
+		return false
+	}
+	c.Body = body
+	c.Session.ExemptNode(&c.raw, isInterBroker(body))
+	return true
+}
+
+// run serves the request, in its lane if it may be an expensive report, and records its cost.
+func (c *call) run(t *task.Task) {
+	shape, costs := shapeOf(c.Header.Key, len(c.raw.Body)), &c.Session.costs
+	var responseBytes int64
+	if isReport(shape.key) && costs.of(shape) != cheap {
+		lane := c.Session.server.laneOf(laneKey{shape.key, t.Class()})
+		generation := lane.enter(t)
+		responseBytes = c.serve(t)
+		lane.leave(generation, responseBytes)
+	} else {
+		responseBytes = c.serve(t)
+	}
+	costs.record(shape, t.Used()+c.Session.server.World.Loop.SinceLap(), responseBytes)
+}
+
+// serve calls the handler, and returns the size of the response that it has sent.
+func (c *call) serve(t *task.Task) (responseBytes int64) {
+	s := c.Session.server
+	if c.Body == nil && !c.accept(s.decodeOnWorker(t, &c.raw)) {
+		return 0
+	}
+	defer c.raw.Frame.Release()
+	response := s.handleTimed(t, &c.Request, c.handle, c.raw.TimeQuota)
+	if s.Stopping {
+		return 0 // the response may be incomplete, and the connection is about to close
+	}
+	if response == nil {
+		c.ticket.Disconnect()
+		return 0
+	}
+	return c.ticket.respondFrom(t, response, &c.Header)
 }
 
 // detach copies a request out of the shard's limited request memory. A JoinGroup or SyncGroup may

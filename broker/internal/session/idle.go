@@ -52,10 +52,24 @@ func (s *Server) closeIdleLoop(t *task.Task) {
 	limit := kafka.Milliseconds(s.Node.ConnectionsMaxIdleMs)
 	for {
 		t.Sleep(max(limit/4, time.Millisecond))
+		var expired []*Session
 		for c := s.sessions.first; c != nil; c = c.following {
-			if (c.idle() || c.Closed) && t.Now().Since(c.lastActive) > limit {
-				c.Conn.Close()
+			if c.isIdleFor(limit) {
+				expired = append(expired, c)
 			}
 		}
+		for _, c := range expired {
+			if c.isIdleFor(limit) { // a request may have arrived during Pace
+				c.Conn.Close()
+			}
+			t.Pace(closeWork)
+		}
 	}
+}
+
+// closeWork is the cost of closing a socket, in the units of task.Task.Pace.
+const closeWork = 20
+
+func (s *Session) isIdleFor(limit time.Duration) bool {
+	return (s.idle() || s.Closed) && s.server.World.Loop.Now().Since(s.lastActive) > limit
 }

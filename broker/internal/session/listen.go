@@ -119,6 +119,9 @@ func (s *Server) queuedBytesMax() int64 {
 // Serve starts serving clients and resumes the connections accepted during startup.
 func (s *Server) Serve() {
 	s.Serving = true
+	if network, ok := s.World.Network.(responseMemory); ok { //sim:unreached only netio counts it
+		s.limitResponses(network)
+	}
 	for _, early := range s.early {
 		early.updatePause()
 	}

@@ -66,4 +66,6 @@ func (s *Server) AddMetrics(into *stats.Snapshot) {
 	into.Add(s.auth.counts.Expired, prefix+"expired_connections_killed_count")
 	into.Add(muted, "odradek_throttled_connections")
 	into.Add(s.access.Denied(), "odradek_authorization_denied_total")
+	into.Add(s.responseBytes(), "odradek_unsent_response_bytes")
+	s.addTurnMetrics(into)
 }

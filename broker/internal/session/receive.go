@@ -40,6 +40,9 @@ func (a *acceptor) Opened(c env.Conn) {
 	if a.sasl != nil {
 		s.requireAuthentication(a.sasl)
 	}
+	if a.controller {
+		s.prioritize()
+	}
 	c.Attach(s)
 	a.server.sessions.add(s)
 	s.limitConnectionRate()
@@ -184,6 +187,9 @@ func (s *Session) begin(r *RawRequest) {
 		s.PauseUntilIdle()
 	}
 	s.server.dispatcher.Dispatch(s.newTicket(), r)
+	if s.Follower {
+		s.prioritize()
+	}
 }
 
 // PauseUntilIdle pauses the connection until every request in flight has its response.

@@ -27,18 +27,29 @@ func (s *Server) TrimScratch() {
 // RespondKmsg encodes and sends a response.
 func (k Ticket) RespondKmsg(response kmsg.Response, version int16, correlationID int32) {
 	s := k.Session.server
-	if s.Counters != nil {
-		s.Counters.Requests.CountErrors(response)
-	}
-	k.Session.setThrottle(response)
+	k.prepare(response)
 	s.Scratch = wire.AppendKmsgResponse(s.Scratch[:0], response, version, correlationID)
 	if s.Scratch == nil {
-		s.World.Log.Warn("closing a connection: a string in the response exceeds 32,767 bytes",
-			"request", kmsg.NameForKey(response.Key()), "client_id", k.Session.Caller.ClientID)
-		k.Disconnect()
+		k.rejectLongString(response)
 		return
 	}
 	s.RespondScratch(k)
+}
+
+// prepare counts a response's errors and sets its throttle time.
+func (k Ticket) prepare(response kmsg.Response) {
+	if counters := k.Session.server.Counters; counters != nil {
+		counters.Requests.CountErrors(response)
+	}
+	k.Session.setThrottle(response)
+}
+
+// rejectLongString ends a request whose response cannot be encoded.
+func (k Ticket) rejectLongString(response kmsg.Response) {
+	s := k.Session.server
+	s.World.Log.Warn("closing a connection: a string in the response exceeds 32,767 bytes",
+		"request", kmsg.NameForKey(response.Key()), "client_id", k.Session.Caller.ClientID)
+	k.Disconnect()
 }
 
 // NotHosted is Kafka's message for UNKNOWN_TOPIC_OR_PARTITION.

@@ -38,6 +38,14 @@ type Server struct {
 	// received is the request being dispatched. A local variable would escape to the heap.
 	received RawRequest
 
+	lanes map[laneKey]*lane
+	turns turnStats
+	// responses is nil if the network does not count response memory.
+	responses        responseMemory
+	responseBytesMax int64
+	// These are the constants of the same names, unless the simulator has lowered them.
+	laneWidth, inlineRequestBytesMax, inlineElementsMax int
+
 	// Scratch is the buffer in which a response is encoded; the connection copies it.
 	Scratch []byte
 	chunk   [1]env.Chunk
@@ -49,6 +57,12 @@ func New(ctx *shard.Context, control *access.Control, limits *quotas.Manager,
 	s := &Server{Context: ctx, access: control, quotas: limits, dispatcher: dispatcher,
 		auth: authShared{nonces: ctx.World.Random.Fork("nonces"), keys: keys}}
 	s.shards = shard.Register(ctx, s)
+	s.lanes = map[laneKey]*lane{}
+	w := ctx.World
+	s.laneWidth = w.Limit("reports in a lane", 1, laneWidth)
+	s.inlineRequestBytesMax = w.Limit("request bytes decoded on the shard", 16, inlineRequestBytesMax)
+	s.inlineElementsMax = w.Limit("response elements encoded on the shard", 1, inlineElementsMax)
+	w.Loop.ObserveTurn = s.observeTurn
 	return s
 }
 

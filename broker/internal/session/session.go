@@ -71,6 +71,9 @@ type Session struct {
 	// request's slot.
 	counting countedRequest
 
+	// costs predicts the cost of the next request; see class.go.
+	costs costHistory
+
 	// Commit holds the reusable OffsetCommit state of package groups.
 	Commit shard.Attachment
 

@@ -1,0 +1,83 @@
+package session
+
+import (
+	"reflect"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// Larger requests are decoded, and larger reports encoded, on a worker thread.
+const (
+	inlineRequestBytesMax = 32 << 10
+	inlineElementsMax     = 4096
+)
+
+// decodeOnWorker returns nil if the request is malformed. If the task is cancelled, the worker may
+// still be reading the frame, so the frame must not be released.
+func (s *Server) decodeOnWorker(t *task.Task, r *RawRequest) (body kmsg.Request) {
+	elements := s.ElementsMax(r.Header.Key)
+	s.World.Beside(t, func() { body = r.decode(elements) })
+	return body
+}
+
+// decode returns nil if the request is malformed or has too many elements.
+func (r *RawRequest) decode(elementsMax int) kmsg.Request {
+	body, err := wire.ParseKmsgWithin(r.Header.Key, r.Header.Version, r.Body, elementsMax)
+	if err != nil {
+		return nil
+	}
+	return body
+}
+
+// respondFrom is RespondKmsg for a task. It returns the number of bytes that it has queued.
+func (k Ticket) respondFrom(t *task.Task, response kmsg.Response, h *wire.RequestHeader) int64 {
+	s, conn := k.Session.server, k.Session.Conn
+	if !s.isHuge(response) {
+		before := conn.Unsent()
+		k.RespondKmsg(response, h.Version, h.CorrelationID)
+		return conn.Unsent() - before
+	}
+	k.prepare(response)
+	var frame []byte
+	s.World.Beside(t, func() {
+		frame = wire.AppendKmsgResponse(nil, response, h.Version, h.CorrelationID)
+	})
+	if frame == nil {
+		k.rejectLongString(response)
+		return 0
+	}
+	k.Respond([]env.Chunk{{Bytes: frame}})
+	return int64(len(frame))
+}
+
+// isHuge reports whether a response takes too long to encode on the shard. Responses other than
+// reports are bounded by the size of their requests.
+func (s *Server) isHuge(response kmsg.Response) bool {
+	return isReport(response.Key()) &&
+		subtractElements(s.inlineElementsMax, reflect.ValueOf(response).Elem()) < 0
+}
+
+// subtractElements subtracts the number of array elements in v from left. It stops early once the
+// result is negative.
+func subtractElements(left int, v reflect.Value) int {
+	const scalarsPerElement = 32
+	switch v.Kind() {
+	case reflect.Struct:
+		for i := range v.NumField() {
+			left = subtractElements(left, v.Field(i))
+		}
+	case reflect.Slice:
+		if v.Type().Elem().Kind() != reflect.Struct {
+			return left - v.Len()/scalarsPerElement
+		}
+		left -= v.Len()
+		for i := 0; i < v.Len() && left >= 0; i++ {
+			left = subtractElements(left, v.Index(i))
+		}
+	}
+	return left
+}
