@@ -14,7 +14,7 @@ import (
 func (s *Shard) enqueueImage(update cluster.ImageUpdate) {
 	s.updates = append(s.updates, update)
 	if len(s.updates) == 1 {
-		s.ctx.World.Loop.Spawn("apply metadata", s.applyUpdates)
+		s.ctx.World.Loop.SpawnIn(task.Priority, "apply metadata", s.applyUpdates)
 	}
 }
 

@@ -128,7 +128,7 @@ func (s *Shard) serve() {
 		s.ctx.World.Loop.Spawn("cleaner", s.partitions.CompactionLoop)
 	}
 	if s.ctx.Node.Cluster != nil {
-		s.ctx.World.Loop.Spawn("in-sync replicas", s.replication.ISRLoop)
+		s.ctx.World.Loop.SpawnIn(task.Priority, "in-sync replicas", s.replication.ISRLoop)
 	}
 }
 

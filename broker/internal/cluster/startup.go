@@ -60,7 +60,7 @@ func (m *Manager) joinQuorum(t *task.Task) error {
 			m.DiskFailed(err)
 		}
 	})
-	m.World.Loop.Spawn("follow the metadata", m.followMetadata)
+	m.World.Loop.SpawnIn(task.Priority, "follow the metadata", m.followMetadata)
 	m.watchMetadataFiles()
 	m.member.Watch(t, m)
 	return nil

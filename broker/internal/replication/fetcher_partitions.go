@@ -5,6 +5,7 @@ import (
 
 	"odradek/broker/internal/partitions"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/replica"
 )
 
@@ -55,7 +56,7 @@ func (m *Manager) fetcherOf(leader kafka.BrokerID) *fetcher {
 	}
 	f := &fetcher{manager: m, leader: leader, session: newFetchSession(), sizer: m.newFetchSizer()}
 	m.fetchers = append(m.fetchers, f)
-	m.World.Loop.Spawn(fmt.Sprint("follow broker ", leader), f.run)
+	m.World.Loop.SpawnIn(task.Priority, fmt.Sprint("follow broker ", leader), f.run)
 	return f
 }
 
