@@ -48,6 +48,7 @@ type laneKey struct {
 // responses, and keeps the queues of coordinators and workers short for other requests.
 type lane struct {
 	server *Server
+	api    int16
 	// running counts the requests that have entered in this generation. A stall begins a new one.
 	running, generation int
 	lastEntry           kafka.Instant
@@ -60,7 +61,7 @@ type lane struct {
 
 func (s *Server) laneOf(key laneKey) *lane {
 	if s.lanes[key] == nil {
-		s.lanes[key] = &lane{server: s}
+		s.lanes[key] = &lane{server: s, api: key.api}
 	}
 	return s.lanes[key]
 }
@@ -72,9 +73,9 @@ func (l *lane) enter(t *task.Task) (generation int) {
 	if l.waiting > 1 {
 		_ = l.queue.Wait(t, kafka.Never, reason) // cannot fail without a deadline
 	}
-	for l.running >= l.server.laneWidth || (l.large && l.server.responseMemoryFull()) {
+	for l.isFull() || (l.large && l.server.responseMemoryFull()) {
 		_ = l.room.Wait(t, t.Now().Plus(lanePollInterval), reason) // a timeout is the next poll
-		if l.running >= l.server.laneWidth && l.isStalled(t.Now()) {
+		if l.isFull() && l.isStalled(t.Now()) {
 			l.running = 0
 			l.generation++
 		}
@@ -84,6 +85,13 @@ func (l *lane) enter(t *task.Task) (generation int) {
 	l.running++
 	l.lastEntry = t.Now()
 	return l.generation
+}
+
+func (l *lane) isFull() bool {
+	if l.api == wire.KeyMetadata && !l.large {
+		return false // requests that create topics wait for the controller, and should do so together
+	}
+	return l.running >= l.server.laneWidth
 }
 
 func (l *lane) isStalled(now kafka.Instant) bool {
