@@ -28,7 +28,7 @@ const clientNameBytesMax = 255
 // Version 3 adds the client's software name and version (KIP-511), and features (KIP-584). Version
 // 4 adds features with minimum level 0 (KIP-1022). Version 5 adds the cluster ID and node ID that
 // the client expects (KIP-1242); it must send both or neither.
-func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
+func (s *Shard) apiVersions(t *task.Task, q *session.Request,
 	body *kmsg.ApiVersionsRequest) kmsg.Response {
 	response := kmsg.NewPtrApiVersionsResponse()
 	if body.Version >= 3 {
@@ -51,6 +51,7 @@ func (s *Shard) apiVersions(_ *task.Task, q *session.Request,
 	s.addFeatures(response, body.Version)
 	if body.ClientSoftwareName == peer.SoftwareName {
 		response.UnknownTags.Set(peer.SoftwareTag, nil)
+		s.timekeeper.Respond(t, &body.UnknownTags, &response.UnknownTags)
 	}
 	return response
 }

@@ -43,6 +43,7 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		return err
 	}
 	s.identified = true
+	s.timekeeper.Restore(t)
 	if err := s.store.Recover(t); err != nil {
 		return err
 	}
@@ -70,9 +71,11 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 		return err
 	}
 	s.ctx.Image = s.cluster.LoadedImage()
+	s.timekeeper.InferFrom(s.ctx.Image.Provenance().Timestamp)
 	s.access.WarnUnenforcedACLs()
 	aside, err := s.cluster.Join(t, removed, listeners)
 	if err == nil {
+		s.timekeeper.Start(t, s.cluster.Quorum())
 		err = s.store.Setup(func() error { return s.store.RequireJournals(t, true) })
 	}
 	if err != nil || s.startupAborted {

@@ -45,5 +45,5 @@ func (s *Shard) ownConditions() (c dirstate.Conditions) {
 	c.AddIf(dirstate.RemoteStorageFailing, s.janitor.Failing())
 	c.AddIf(dirstate.RecoveringMetadata, s.cluster.IsRecovering())
 	c.AddIf(dirstate.StrayLogs, s.store.CountStrays() > 0)
-	return c
+	return c | s.timekeeper.Conditions()
 }

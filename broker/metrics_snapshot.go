@@ -16,6 +16,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 			other.ctx.Counters.Traffic.AddTo(into)
 			other.sessions.AddMetrics(into)
 			other.clientState.AddMetrics(into)
+			other.timekeeper.AddMetrics(into)
 			other.quotas.AddMetrics(into)
 			if other.ctx.Serving {
 				other.partitions.AddMetrics(t, into)

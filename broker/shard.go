@@ -25,6 +25,7 @@ import (
 	"odradek/broker/internal/share"
 	"odradek/broker/internal/storage"
 	"odradek/broker/internal/tiering"
+	"odradek/broker/internal/timekeeper"
 	"odradek/broker/internal/transactions"
 )
 
@@ -43,6 +44,7 @@ type Shard struct {
 	quotas       *quotas.Manager
 	sessions     *session.Server
 	dialer       *dial.Dialer
+	timekeeper   *timekeeper.Keeper
 	member       *membership.Member
 	cluster      *cluster.Manager
 	janitor      *janitor.Janitor
@@ -90,10 +92,12 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 		s.sessions.LocalSecret = c.LocalSecret
 	}
 	s.dialer = dial.New(ctx, s.sessions)
+	s.timekeeper = timekeeper.New(ctx, s.store, s.dialer)
 	s.member = membership.New(ctx, s.dialer, c.Lost)
 	s.cluster = cluster.New(ctx, cluster.Dependencies{Host: up, Store: s.store, Member: s.member,
 		Dialer: s.dialer, Access: s.access, Quotas: s.quotas, Scrubber: s.scrubber,
-		Sessions: s.sessions, StoreFailing: func() bool { return s.janitor.Failing() }}, c.FirstUsers)
+		Sessions: s.sessions, WrongClocks: s.timekeeper.DisagreeingVoters,
+		StoreFailing: func() bool { return s.janitor.Failing() }}, c.FirstUsers)
 	s.janitor = janitor.New(ctx, s.cluster)
 	s.partitions = partitions.New(ctx, s.store, up)
 	s.replication = replication.New(ctx, replication.Dependencies{Store: s.store,

@@ -16,6 +16,7 @@ import (
 	"odradek/core/task"
 	"odradek/core/telemetry"
 	"odradek/core/wire"
+	"odradek/internal/protocol/walltime"
 	"odradek/internal/testing/suite"
 )
 
@@ -120,6 +121,11 @@ func (n *testNode) runUntilIdle() {
 
 func (n *testNode) Now() kafka.Instant    { return n.loop.Now() }
 func (n *testNode) Wall() kafka.Timestamp { return 1_700_000_000_000 + n.wallOffset }
+
+// CheckedWall implements walltime.Simulated, so that a constant clock does not count as wrong.
+func (n *testNode) CheckedWall() kafka.Timestamp {
+	return walltime.Origin(1_700_000_000_000).At(n.Now())
+}
 
 func (n *testNode) Listen(_ env.Address, _ env.Options, door env.Door) (env.Listener, error) {
 	n.acceptor = door

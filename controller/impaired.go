@@ -34,6 +34,9 @@ func reportIn(q *kmsg.BrokerHeartbeatRequest) dirstate.Report {
 			report.Add(dirstate.MetadataDir, dirstate.Full)
 		}
 	})
+	if dirstate.ReadConditions(&q.UnknownTags)&dirstate.ClockDisagrees != 0 {
+		report.Add(dirstate.Clock, dirstate.Wrong)
+	}
 	return report
 }
 
@@ -86,18 +89,21 @@ func (s *Sessions) noBrokerAppliesMetadata(img *image.Image, id kafka.BrokerID) 
 }
 
 // RelieveFullBrokers returns the records that remove replicas in full or stalled directories from
-// leadership and the ISR, for a bounded number of partitions.
+// leadership and the ISR, and brokers with a wrong clock from leadership, for a bounded number of
+// partitions.
 func (v View) RelieveFullBrokers() (records []record.Record) {
 	s := v.Sessions
 	for topic := range v.Image.Topics() {
 		for p, old := range topic.Partitions() {
 			impaired := func(id kafka.BrokerID) bool { return s.stateOf(old, id) != 0 }
 			healthy := func(id kafka.BrokerID) bool { return s.hasReported(id) && !impaired(id) }
-			if old.Leader == kafka.NoBroker || !slices.ContainsFunc(old.ISR, impaired) ||
-				!slices.ContainsFunc(old.ISR, healthy) {
+			needsClock := s.hasBetterClock(old)
+			needsRelief := needsClock || slices.ContainsFunc(old.ISR, impaired)
+			if old.Leader == kafka.NoBroker || !needsRelief || !slices.ContainsFunc(old.ISR, healthy) {
 				continue
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
+			c.needsClock = needsClock
 			c.needsHealthy = true
 			c.dropImpaired(nil)
 			if change := c.record(); change != nil && change.Leader != kafka.NoBroker {
@@ -153,6 +159,9 @@ func (c *partitionChange) rejectsImpairedJoiners() bool {
 // avoidsImpaired reports whether this change must not elect a replica because it is impaired.
 func (c *partitionChange) avoidsImpaired(id kafka.BrokerID) bool {
 	replacesLeader := c.preferred && c.old.Leader != kafka.NoBroker && id != c.old.Leader
+	if (c.needsClock || replacesLeader) && c.view.Sessions.hasWrongClock(id) {
+		return true
+	}
 	return (c.needsHealthy || replacesLeader) && c.isImpaired(id)
 }
 

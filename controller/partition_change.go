@@ -32,6 +32,8 @@ type partitionChange struct {
 	preferred, unclean bool
 	// needsHealthy keeps replicas in full or stalled directories from leading.
 	needsHealthy bool
+	// needsClock keeps brokers with a wrong clock from leading.
+	needsClock bool
 	// directories, if not nil, holds the replicas' new log directories.
 	directories []record.UUID
 	// recovered is set if the leader has recovered from an unclean election.

@@ -88,7 +88,7 @@ func (v View) RemoveExpiredTokens() []record.Record {
 func (v View) pruneTokens(requester string) (removals []record.Record, full bool) {
 	all, own := 0, 0
 	for token := range v.Image.Tokens() {
-		if token.ExpirationTimestamp >= v.Wall {
+		if token.ExpirationTimestamp >= v.Wall || v.WallInDoubt {
 			if all++; token.Requester == requester {
 				own++
 			}

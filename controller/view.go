@@ -22,6 +22,8 @@ type View struct {
 	Next kafka.Offset
 	// Wall is the controller's wall-clock time. It is set only for decisions.
 	Wall kafka.Timestamp
+	// WallInDoubt is set if nothing may be deleted because of Wall.
+	WallInDoubt bool
 	// Random generates IDs and placements. It may be nil for requests that create nothing.
 	Random Random
 	// Mutations is the quota for the current request, or nil.

@@ -207,7 +207,7 @@ func (m *nemesis) harmNode(k fault.Kind, n *Node, pick *chance.Stream) (bool, st
 	d := 10*time.Millisecond + pick.Tail(300*time.Millisecond)
 	switch k {
 	case fault.NodeClockJump:
-		n.jump(jump(pick))
+		n.injectJump(jump(pick))
 		return true, "skew is now " + n.skew.String()
 	case fault.DiskFull:
 		left, full := int64(pick.Below(1<<20)), n.drawDisk(pick)
@@ -354,7 +354,7 @@ func (m *nemesis) harmLink(k fault.Kind, pick *chance.Stream) {
 }
 
 // Calm ends all faults, heals links and disks, resumes stalled shards and restarts crashed nodes.
-// Lost data and clock skew remain.
+// It corrects clock errors (see Node.MissetClock). Lost data and other clock skew remain.
 func (w *World) Calm() {
 	w.calm = true
 	w.plan.Calm()
@@ -372,6 +372,7 @@ func (w *World) Calm() {
 	}
 	for _, n := range w.nodes {
 		n.eachDisk((*disk.Disk).Heal)
+		n.correctClock()
 		if n.restarts && !n.Up() {
 			w.later(0, schedule.Start, n.Start)
 		}

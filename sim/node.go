@@ -51,6 +51,8 @@ type Node struct {
 	Leading func() int
 	// KeepsCache, when set, reports whether a power loss now leaves the page cache intact.
 	KeepsCache func() bool
+	// JumpsAreErrors makes the fault node.clock-jump act like MissetClock instead of JumpClock.
+	JumpsAreErrors bool
 	// hasNews, when set, is called by HasNews.
 	hasNews func()
 
@@ -60,6 +62,9 @@ type Node struct {
 	// skew is the wall clock's offset from simulated time: the sum of all clock jumps.
 	skew  time.Duration
 	jumps []Jump
+	// clockError is the part of skew that a broker can detect. It last changed at missetAt.
+	clockError time.Duration
+	missetAt   kafka.Instant
 	// restarts is set if the node restarts automatically after its process exits.
 	restarts bool
 	// client is set by AddClient. No fault crashes such a node.
@@ -117,7 +122,7 @@ func (n *Node) Wall() kafka.Timestamp {
 }
 
 // JumpClock moves the node's wall clock, independently of the fault plan. Use it for runs in which
-// days must pass.
+// days must pass: a broker takes the new time for true. See also MissetClock.
 func (n *Node) JumpClock(by time.Duration) {
 	n.jump(by)
 	n.world.alarm(n.name, "clock", "skew is now "+n.skew.String(), 0, 0)

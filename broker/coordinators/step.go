@@ -5,6 +5,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/walltime"
 )
 
 // Units of work for task.Pace: of one step, and the size of encoded records that counts as one.
@@ -39,7 +40,8 @@ func (c *Coordinator) execute(t *task.Task,
 	code := kafka.None
 	for continues := true; continues && code == kafka.None; continues = d.Continues {
 		c.deciding = t
-		d = decide(coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall()})
+		d = decide(coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall(),
+			SkippedMs: walltime.Guard(c.world.Clock).DoubtMs()})
 		if d.Continues {
 			c.Pace(stepUnits + len(d.Records))
 		}

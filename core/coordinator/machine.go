@@ -74,4 +74,9 @@ type Moment struct {
 	Now kafka.Instant
 	// Wall is the wall-clock time, for timestamps in records.
 	Wall kafka.Timestamp
+	// SkippedMs is how far Wall may have jumped ahead. It does not count towards the age of state.
+	SkippedMs int64
 }
+
+// Expiry returns the time by which state expires.
+func (m Moment) Expiry() kafka.Timestamp { return m.Wall - kafka.Timestamp(m.SkippedMs) }

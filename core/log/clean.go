@@ -199,8 +199,9 @@ func (p *pass) run() error {
 		return err
 	}
 	p.keysSeen, p.keyBytes = p.keys.Keys(), p.keys.Bytes()
-	p.filter = compact.Thinning{Keys: p.keys, End: p.end, Now: c.home.Clock.Wall(),
-		DeleteRetentionMs: l.config.DeleteRetentionMs, Work: &c.work,
+	now, retentionMs := l.horizonTimes()
+	p.filter = compact.Thinning{Keys: p.keys, End: p.end, Now: now,
+		DeleteRetentionMs: retentionMs, Work: &c.work,
 		Replicated: l.config.Replicated, FirstDirty: l.compaction.firstDirty}
 	if err := p.rewrite(); err != nil {
 		return err

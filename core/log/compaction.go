@@ -120,14 +120,14 @@ func (l *Log) Dirt(now kafka.Timestamp, upTo kafka.Offset) Dirt {
 		next := l.chain.Segments[i+1].Base
 		if next > d.from {
 			tooYoung := l.config.MinCompactionLagMs > 0 &&
-				int64(now-s.MaxTimestamp) < l.config.MinCompactionLagMs
+				int64(now-l.youngSince(i, now)) < l.config.MinCompactionLagMs
 			if next > upTo || tooYoung {
 				break
 			}
 			d.end = next
 			d.dirty += s.Size
 			d.overdue = d.overdue || s.FirstTimestamp > 0 &&
-				int64(now-s.FirstTimestamp) > l.config.MaxCompactionLagMs
+				int64(now-dirtySince(s, now)) > l.config.MaxCompactionLagMs
 		}
 		if s.Base < d.from {
 			d.clean += s.Size
@@ -145,7 +145,7 @@ func (l *Log) RollForCompaction(now kafka.Timestamp) error {
 	}
 	s := l.chain.Active()
 	if s.Size == 0 || s.FirstTimestamp <= 0 ||
-		int64(now-s.FirstTimestamp) <= l.config.MaxCompactionLagMs {
+		int64(now-dirtySince(s, now)) <= l.config.MaxCompactionLagMs {
 		return nil
 	}
 	return l.Roll()

@@ -36,6 +36,8 @@ type Config struct {
 	// Compact is set if cleanup.policy includes compact. A Cleaner then keeps only the latest record
 	// of each key.
 	Compact bool
+	// LogAppendTime is set if the broker assigns the timestamps of the records.
+	LogAppendTime bool
 	// Tiered is set if old records may be in remote storage only.
 	Tiered bool
 	// Replicated is set if the partition has other replicas. Compaction then retains the first batch

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/walltime"
 )
 
 // Special results of RetentionDeadline and CompactionDeadline.
@@ -49,6 +50,10 @@ func (l *Log) oldestSegmentDeadline(highWatermark kafka.Offset) kafka.Timestamp 
 	case s.MaxTimestamp < 0:
 		return deadlineAfter(s.Created, c.RetentionMs)
 	}
+	byArrival := deadlineAfter(l.arrival(0), c.RetentionMs)
+	if walltime.IsFuture(s.MaxTimestamp, byArrival) {
+		return byArrival
+	}
 	return deadlineAfter(s.MaxTimestamp, c.RetentionMs)
 }
 
@@ -64,15 +69,15 @@ func (l *Log) CompactionDeadline(now kafka.Timestamp, upTo kafka.Offset) kafka.T
 	}
 	deadline := NeverDue
 	if s := l.chain.Active(); s.Size > 0 && s.FirstTimestamp > 0 {
-		deadline = deadlineAfter(s.FirstTimestamp, l.config.MaxCompactionLagMs)
+		deadline = deadlineAfter(dirtySince(s, now), l.config.MaxCompactionLagMs)
 	}
 	for i, s := range l.chain.Segments[:len(l.chain.Segments)-1] {
 		if l.chain.Segments[i+1].Base <= dirt.from {
 			continue
 		}
 		for _, at := range [...]kafka.Timestamp{
-			deadlineAfter(s.MaxTimestamp, l.config.MinCompactionLagMs),
-			deadlineAfter(s.FirstTimestamp, l.config.MaxCompactionLagMs),
+			deadlineAfter(l.youngSince(i, now), l.config.MinCompactionLagMs),
+			deadlineAfter(dirtySince(s, now), l.config.MaxCompactionLagMs),
 		} {
 			if at >= now { // a deadline in the past is already accounted for by dirt.Due above
 				deadline = min(deadline, at)

@@ -434,7 +434,11 @@ func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at logstate.Locatio
 		if s, err = c.Add(at.Base); err != nil {
 			return err
 		}
-		s.Created = b.MaxTimestamp()
+		// If the timestamps are out of order, leave the creation time to CatchUp: retention may count
+		// the age of the previous segment from it.
+		if b.MaxTimestamp() >= c.Segments[len(c.Segments)-2].MaxTimestamp {
+			s.Created = b.MaxTimestamp()
+		}
 	}
 	if err := mustEndAt(s, l.Dir, at); err != nil {
 		return err

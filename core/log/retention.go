@@ -148,7 +148,8 @@ func (l *Log) journalStart() journal.Sequence {
 
 // RetentionStep deletes a limited number of segments that exceed retention.ms or retention.bytes or
 // are below the log start offset, and expires a limited number of producers. It deletes nothing at
-// or above the high watermark. It reports whether more work is due now, and does not block.
+// or above the high watermark. It reports whether more work is due now, and does not block. If now
+// is NoTimestamp, nothing expires by time.
 //
 // If all segments are deletable, it first rolls the active one, unless that is empty. A log is
 // therefore never larger than retention.bytes plus its oldest segment, and is empty with
@@ -161,7 +162,10 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 		return false, err
 	}
 	l.DropOffloaded()
-	more := l.producers.ExpireStep(now, l.config.ProducerExpirationMs,
+	if err := l.ageFutureSegments(now); err != nil {
+		return false, err
+	}
+	more := l.producers.ExpireStep(now, l.home.extended(l.config.ProducerExpirationMs),
 		l.home.limits.producersPerStep)
 	n, err := l.deletable(now, highWatermark)
 	if err != nil || n == 0 {
@@ -192,7 +196,7 @@ func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, e
 			end = l.chain.Segments[i+1].Base
 		}
 		tooBig := l.config.Delete && l.config.RetentionBytes >= 0 && excess >= s.Size
-		tooOld := l.config.Delete && l.config.RetentionMs >= 0 && l.isTooOld(s, now)
+		tooOld := l.config.Delete && l.config.RetentionMs >= 0 && l.isTooOld(i, now)
 		below := !last && end <= l.logStartOffset
 		if end > highWatermark || s.Size == 0 && last || !tooBig && !tooOld && !below {
 			return i, nil
@@ -200,10 +204,6 @@ func (l *Log) deletable(now kafka.Timestamp, highWatermark kafka.Offset) (int, e
 		excess -= s.Size
 	}
 	return len(l.chain.Segments), nil
-}
-
-func (l *Log) isTooOld(s *segment.Segment, now kafka.Timestamp) bool {
-	return ageOf(s, now) > l.config.RetentionMs
 }
 
 // ageOf returns the age in milliseconds of a segment's newest record.

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
+	"odradek/internal/protocol/walltime"
 )
 
 // pendingSnapshot is a producer snapshot that has not been written yet.
@@ -61,7 +62,7 @@ func (l *Log) rollTo(base kafka.Offset) error {
 }
 
 // mustRoll reports whether a batch must go into a new segment. The rules are
-// Kafka's (LogSegment.shouldRoll).
+// Kafka's (LogSegment.shouldRoll), except that a timestamp in the future does not delay a roll.
 func mustRoll(s *segment.Segment, b batch.Batch, config *Config, now kafka.Timestamp) bool {
 	last := b.LastOffset()
 	if s.Size == 0 {
@@ -71,7 +72,9 @@ func mustRoll(s *segment.Segment, b batch.Batch, config *Config, now kafka.Times
 		return true
 	}
 	age := int64(now - s.Created)
-	if s.FirstTimestamp >= 0 {
+	if walltime.IsFuture(s.FirstTimestamp, now) {
+		age = max(age, int64(b.MaxTimestamp()-s.FirstTimestamp))
+	} else if s.FirstTimestamp >= 0 {
 		age = int64(b.MaxTimestamp() - s.FirstTimestamp)
 	}
 	if age > config.rollMs()-s.Jitter {

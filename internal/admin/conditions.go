@@ -14,12 +14,16 @@ type condition struct {
 	text string
 }
 
+const clockDisagrees = "has a clock that disagrees with other nodes, and suspends time-based " +
+	"deletion"
+
 var (
 	failingConditions = []condition{
 		{dirstate.OutOfDescriptors, OutOfDescriptors, "is out of file descriptors"},
 		{dirstate.HistoryConflict, HistoryConflict, "rejects a node with another metadata history; " +
 			"look for unmounted disks"},
 		{dirstate.RecoveringMetadata, RecoveringMetadata, "is recovering corrupt metadata"},
+		{dirstate.ClockDisagrees, ClockDisagrees, clockDisagrees},
 	}
 	warningConditions = []condition{
 		{dirstate.CorruptReplicas, CorruptReplicas, "has corrupt replicas that are not repaired yet"},
@@ -31,6 +35,8 @@ var (
 			"in remote storage; its log has the cause and the remedy"},
 		{dirstate.LossWindowExceeded, LossWindowExceeded, "has records that are not uploaded after " +
 			"remote.storage.loss.window.ms"},
+		{dirstate.ClockUnconfirmed, ClockUnconfirmed, "suspends time-based deletion until its clock " +
+			"is confirmed; its log has the cause"},
 		{dirstate.ClientStateFull, ClientStateFull, "rejects new client state at " +
 			"client.state.max.bytes; its log names the cause"},
 	}

@@ -41,6 +41,8 @@ func TestHealthReportsConditions(t *testing.T) {
 		{broker: reportingBroker{conditions: dirstate.OutOfDescriptors | dirstate.StrayLogs},
 			problems: []string{"broker 1 is out of file descriptors"},
 			warnings: []string{"broker 1 has set logs aside in *-stray directories"}},
+		{broker: reportingBroker{conditions: dirstate.ClockDisagrees},
+			problems: []string{"broker 1 " + clockDisagrees}},
 		{broker: reportingBroker{conditions: dirstate.RemoteStorageFailing},
 			warnings: []string{"broker 1 cannot upload or read some records in remote storage; its log " +
 				"has the cause and the remedy"}},

@@ -167,6 +167,8 @@ const (
 	LossWindowExceeded
 	RestoreUnfinished
 	ClientStateFull
+	ClockDisagrees
+	ClockUnconfirmed
 )
 
 func problemf(format string, args ...any) Problem {
@@ -204,6 +206,11 @@ func (h *Health) Problems() (all []Problem) {
 	if h.Quorum.State != nil {
 		for _, id := range StaleVoters(h.Quorum.State) {
 			add(VoterStale, id, "voter %d is not fetching from the quorum leader", id)
+		}
+		for _, id := range dirstate.ReadWrongClocks(&h.Quorum.State.UnknownTags) {
+			if h.Brokers[id] == nil { // a broker reports its own clock
+				add(ClockDisagrees, id, "controller %d %s", id, clockDisagrees)
+			}
 		}
 	}
 	if n := len(h.Offline); n > 0 {

@@ -156,6 +156,7 @@ func (r *Run) runIndependentScenarios() {
 	scenarios.IsolateVoter(h)
 	scenarios.CrashInSnapshotInstall(h)
 	scenarios.BootWithoutDisks(h)
+	scenarios.MissetClock(h)
 }
 
 // runIdleScenarios checks idle brokers for leaks, and then disrupts their shutdown and startup.

@@ -66,6 +66,9 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 		one := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
 		one.ProducerID, one.ProducerEpoch = int64(p.ID), int32(p.Epoch)
 		one.LastSequence, one.LastTimestamp = -1, p.Latest.MaxTimestamp
+		if at >= 0 {
+			one.LastTimestamp = k.lastUse(p.Latest, seen[at].LastTimestamp)
+		}
 		if n := len(p.Newest); n > 0 {
 			one.LastSequence = int32(p.Newest[n-1].lastSequence())
 		}

@@ -242,6 +242,7 @@ func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
 	wider := map[*Exchange]*Exchange{}
 	for _, k := range states {
 		next := copyOf(k)
+		next.observeTrough(least)
 		next.advanceClock(most)
 		for i, x := range next.Late {
 			if x.Seen != nil || x.Silent {

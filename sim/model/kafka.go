@@ -31,6 +31,8 @@ type Kafka struct {
 	// Now is the highest reading of the broker's wall clock during any request. Peak is the highest
 	// reading at any time, including between requests.
 	Now, Peak kafka.Timestamp
+	// Trough is the lowest reading at any time.
+	Trough kafka.Timestamp
 	// Sessions holds the client's fetch sessions. SessionsLost is set if a response was lost, so the
 	// broker may have sessions that are not listed here.
 	Sessions     []*Session
@@ -72,6 +74,7 @@ func New(prefix string, broker Broker) *Kafka { return &Kafka{Prefix: prefix, Br
 // modelled, and a deferredResponse for a request that waits for other requests.
 func (k *Kafka) Answer(x *Exchange) kmsg.Response {
 	k.Broken, k.Now = "", max(k.Now, x.WallUntil)
+	k.observeTrough(x.WallFrom)
 	k.advanceClock(x.WallUntil)
 	defer k.finishRequest()
 	for _, part := range []func(*Exchange) kmsg.Response{k.handleTopics, k.handleRecords,

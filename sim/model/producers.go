@@ -129,7 +129,7 @@ func (k *Kafka) expireToFit(l *Log, id kafka.ProducerID, now kafka.Timestamp,
 		if p.Open && all[i].Attributes&transactionalBit != 0 && all[i].FirstOffset >= int64(p.First) {
 			continue
 		}
-		if int64(now)-all[i].MaxTimestamp >= k.Setting("producer.id.expiration.ms") {
+		if int64(now)-k.earliestUse(all[i]) >= k.Setting("producer.id.expiration.ms") {
 			forgotten := *p
 			if forgotten.Forgotten = i == last; i < last {
 				forgotten.Newest = p.Newest[min(i+1, len(p.Newest)):]

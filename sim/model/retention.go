@@ -57,6 +57,7 @@ func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 		return
 	}
 	l.StartMost = max(l.StartMost, l.Start)
+	byArrival := k.mayAgeByArrival(l, int64(now)-ms)
 	stays := int64(0)
 	for _, b := range l.Batches {
 		stays += b.maxSize()
@@ -66,7 +67,7 @@ func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 		if b.Last() < l.StartMost {
 			continue
 		}
-		old := ms >= 0 && l.mayBeOld(b, int64(now)-ms)
+		old := ms >= 0 && (byArrival || l.mayBeOld(b, int64(now)-ms))
 		if !old && (bytes < 0 || stays < bytes) {
 			return
 		}

@@ -169,6 +169,7 @@ func (c *activeController) view() controller.View {
 	view := c.manager.View(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()
 	view.Wall = c.manager.World.Clock.Wall()
+	view.WallInDoubt = !c.manager.Clock.IsTrusted()
 	view.Sessions, view.Now = c.sessions, c.manager.World.Loop.Now()
 	return view
 }

@@ -8,6 +8,7 @@ import (
 	"odradek/controller/raft"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/walltime"
 	"odradek/internal/storage/dirstate"
 )
 
@@ -24,10 +25,13 @@ func (c *activeController) relieveBrokers(t *task.Task) {
 	}
 	c.nextRelief = t.Now().Plus(kafka.Milliseconds(m.Node.Cluster.HeartbeatMs))
 	var impaired []kafka.BrokerID
+	wrongClock := false
 	for b := range c.image.Brokers() {
 		var state dirstate.State
 		for _, e := range c.sessions.Impaired(b.ID) {
-			if e.Name != dirstate.MetadataDir {
+			if e.Name == dirstate.Clock {
+				wrongClock = wrongClock || !b.Fenced
+			} else if e.Name != dirstate.MetadataDir {
 				state |= e.State
 			}
 		}
@@ -39,7 +43,7 @@ func (c *activeController) relieveBrokers(t *task.Task) {
 				"broker", b.ID, "remedy", "free space or check the device; the broker's log names it")
 		}
 	}
-	if c.impaired = impaired; len(impaired) > 0 {
+	if c.impaired = impaired; len(impaired) > 0 || wrongClock {
 		c.runDecision(t, controller.View.RelieveFullBrokers)
 	}
 }
@@ -65,12 +69,13 @@ const (
 	resignInterval = 10 * time.Minute
 )
 
-// resignIfImpaired resigns as quorum leader if this node cannot apply metadata, or if its metadata
-// directory is stalled or full. On a full disk it resigns before the reserved space runs out. It
-// runs outside the controller's tasks, which may be blocked on the disk.
+// resignIfImpaired resigns as quorum leader if this node cannot apply metadata, if its clock is
+// wrong, or if its metadata directory is stalled or full. On a full disk it resigns before the
+// reserved space runs out. It runs outside the controller's tasks, which may be blocked on the
+// disk.
 func (m *Manager) resignIfImpaired() {
 	w, dir, now := &m.resignation, m.store.Metadata, m.World.Loop.Now()
-	if !m.MetadataStalled && dir.State() == 0 {
+	if !m.MetadataStalled && dir.State() == 0 && m.Clock.Status() != walltime.Wrong {
 		*w = resignation{}
 		return
 	}
@@ -88,7 +93,8 @@ func (m *Manager) resignIfImpaired() {
 	}
 	*w = resignation{notBefore: now.Plus(resignInterval)}
 	m.World.Log.Warn("resigning as quorum leader", "epoch", m.quorum.Epoch(),
-		"metadata_directory", dir.State().String(), "applies_metadata", !m.MetadataStalled)
+		"metadata_directory", dir.State().String(), "applies_metadata", !m.MetadataStalled,
+		"clock", m.Clock.Status().String())
 	m.quorum.Resign()
 }
 

@@ -16,6 +16,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/storage/dirstate"
 )
 
 // Scrubber is the part of scrub.Scrubber that this package uses.
@@ -55,6 +56,7 @@ type Manager struct {
 	sessions Listener
 
 	storeFailing func() bool
+	wrongClocks  func() dirstate.WrongClocks
 
 	metadataLog       *metadataLog
 	metadataLoader    *metadataLoader
@@ -101,6 +103,8 @@ type Dependencies struct {
 	Sessions Listener
 	// StoreFailing reports whether the active controller cannot maintain remote storage.
 	StoreFailing func() bool
+	// WrongClocks returns the voters whose clocks disagree with the others.
+	WrongClocks func() dirstate.WrongClocks
 }
 
 // New returns the Manager of a shard.
@@ -108,7 +112,7 @@ func New(ctx *shard.Context, d Dependencies,
 	firstUsers []*record.UserScramCredentialRecord) *Manager {
 	m := &Manager{Context: ctx, host: d.Host, store: d.Store, member: d.Member, dialer: d.Dialer,
 		access: d.Access, quotas: d.Quotas, scrubber: d.Scrubber, sessions: d.Sessions,
-		storeFailing: d.StoreFailing, firstUsers: firstUsers, registered: -1,
+		storeFailing: d.StoreFailing, wrongClocks: d.WrongClocks, firstUsers: firstUsers, registered: -1,
 		topicIDs: ctx.World.Random.Fork("topic ids")}
 	m.shards = shard.Register(ctx, m)
 	d.Store.OnDirFailed(m.recordFailedDir)

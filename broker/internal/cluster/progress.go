@@ -12,6 +12,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/walltime"
 	"odradek/internal/storage/dirstate"
 )
 
@@ -136,7 +137,7 @@ func (m *Manager) needsKafkaFence() bool {
 	return false
 }
 
-// addProgress adds the state of the directories to a heartbeat.
+// addProgress adds the state of the directories and the clock to a heartbeat.
 func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	report := m.store.HeartbeatReport()
 	// For an Odradek 0.3 controller, also set the full-disk flag. That version ignores the
@@ -146,6 +147,9 @@ func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	}
 	if m.MetadataStalled {
 		report.Add(dirstate.Node, dirstate.Stalled)
+	}
+	if m.Clock.Status() == walltime.Wrong {
+		dirstate.ClockDisagrees.Write(&q.UnknownTags)
 	}
 	report.Write(&q.UnknownTags)
 	q.WantFence = m.wantsFence() && !q.WantShutdown

@@ -36,11 +36,10 @@ func (h *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machi
 func (h *Handler) CleanupLoop(t *task.Task) {
 	for {
 		t.Sleep(kafka.Milliseconds(h.Node.Groups.Offsets.RetentionCheckIntervalMs))
-		for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Group) {
-			_ = c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+		h.router.Expire(t, &h.router.Kinds.Group, h.Node.Groups.Offsets.RetentionMs,
+			func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 				return machine.(*group.Coordinator).CleanUp(m)
 			})
-		}
 	}
 }
 

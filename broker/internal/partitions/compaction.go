@@ -62,7 +62,7 @@ func (tbl *Table) cleanDirtiest(t *task.Task) bool {
 		tbl.cleaningFailed(hosted, err)
 		return false
 	}
-	dirt := hosted.Log.Dirt(tbl.World.Clock.Wall(), hosted.cleanableEnd())
+	dirt := hosted.Log.Dirt(hosted.compactionTime(), hosted.cleanableEnd())
 	if !hosted.isMaintainable() || !dirt.Due() { // the log changed while tbl.dirtiest was yielding
 		return false
 	}
@@ -111,7 +111,7 @@ func (tbl *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
 		if hosted.compacting || hosted.Dir.IsUnresponsive() {
 			continue // a later sweep visits it again
 		}
-		now := tbl.World.Clock.Wall()
+		now := hosted.compactionTime()
 		if hosted.Log.HoldsExpired() && !hosted.HoldsTombstones() {
 			hosted.Log.ReleaseExpired()
 		}
@@ -122,7 +122,8 @@ func (tbl *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
 		if d.Due() && (found == nil || d.Ratio() > highest.Ratio()) {
 			found, highest = hosted, d
 		}
-		hosted.skipUntil(compactionSweep, hosted.Log.CompactionDeadline(now, hosted.cleanableEnd()))
+		deadline := hosted.Log.CompactionDeadline(tbl.Clock.Wall(), hosted.cleanableEnd())
+		hosted.skipUntil(compactionSweep, deadline)
 	}
 	return found, nil
 }

@@ -44,6 +44,7 @@ func (tbl *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
 func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Log.SetConfig(logConfig(node, settings))
 	h.minISR, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
+	h.minCompactionLagMs = settings.MinCompactionLagMs
 	h.CompactOnly = settings.CleanupCompact && !settings.CleanupDelete
 	h.Remote, h.Retention = settings.Remote, log.Retention{Ms: -1, Bytes: -1}
 	if settings.CleanupDelete {
@@ -85,6 +86,7 @@ func logConfig(node *config.Node, settings config.TopicConfig) log.Config {
 	return log.Config{
 		SegmentBytes:         int64(settings.SegmentBytes),
 		SegmentMs:            settings.SegmentMs,
+		LogAppendTime:        settings.LogAppendTime,
 		SegmentJitterMs:      settings.SegmentJitterMs,
 		SegmentIndexBytes:    int64(settings.SegmentIndexBytes),
 		IndexIntervalBytes:   int64(settings.IndexIntervalBytes),

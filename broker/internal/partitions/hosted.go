@@ -22,6 +22,8 @@ type Hosted struct {
 	// minISR is min.insync.replicas, and ReplicaCount is the replication factor. acks=all requires an
 	// ISR of at least min(minISR, ReplicaCount).
 	minISR, ReplicaCount int
+	// minCompactionLagMs is min.compaction.lag.ms.
+	minCompactionLagMs int64
 	// Throttled lists the replicas that replication throttles apply to.
 	Throttled config.Throttled
 	// CompactOnly is set if cleanup.policy is compact without delete.

@@ -19,6 +19,7 @@ func (tbl *Table) RetentionLoop(t *task.Task) {
 }
 
 func (tbl *Table) retainDue(t *task.Task) {
+	tbl.followClock(t)
 	for hosted := range tbl.due(t, retentionSweep) {
 		if err := tbl.retain(t, hosted); err != nil {
 			hosted.Dir.Fail(err)
@@ -26,19 +27,32 @@ func (tbl *Table) retainDue(t *task.Task) {
 		if tbl.DiskError != nil {
 			return
 		}
-		hosted.skipUntil(retentionSweep, hosted.retentionDeadline())
+		if tbl.Clock.IsTrusted() { // otherwise the visit has left out all that depends on the time
+			hosted.skipUntil(retentionSweep, hosted.retentionDeadline())
+		}
 	}
 }
 
 func (tbl *Table) retain(t *task.Task, hosted *Hosted) error {
 	for hosted.isMaintainable() && hosted.Log.Failed() == nil {
-		more, err := hosted.Log.RetentionStep(tbl.World.Clock.Wall(), hosted.retentionLimit())
+		start := hosted.Log.LogStartOffset()
+		more, err := hosted.Log.RetentionStep(tbl.Clock.Expiry(), hosted.retentionLimit())
+		hosted.LogRetention(start)
 		if err != nil || !more {
 			return err
 		}
 		t.Yield()
 	}
 	return nil
+}
+
+// LogRetention logs the deletion if retention has moved the log start offset beyond start.
+func (h *Hosted) LogRetention(start kafka.Offset) {
+	if end := h.Log.LogStartOffset(); end > start {
+		h.table.World.Log.Info("retention deleted records", "topic", h.Topic,
+			"partition", h.Partition.Partition, "from_offset", start, "log_start_offset", end,
+			"retention_ms", h.Retention.Ms, "retention_bytes", h.Retention.Bytes)
+	}
 }
 
 // retentionLimit returns the offset below which retention may delete. On a follower it is the log

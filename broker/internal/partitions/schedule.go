@@ -75,6 +75,7 @@ func (h *Hosted) skipUntil(k sweep, at kafka.Timestamp) {
 	if h.Retired || h.Truncating {
 		return
 	}
+	h.table.visitedAt = max(h.table.visitedAt, h.table.Clock.Wall())
 	h.setDue(k, at)
 	h.WatchChange(&h.watch)
 }
@@ -135,7 +136,7 @@ func (h *Hosted) CheckSchedules() error {
 		return errors.New("the high watermark has changed, but its checkpoint skips the partition")
 	case h.dueAt[retentionSweep] > now && h.dueAt[retentionSweep] > h.retentionDeadline():
 		return errors.New("retention skips the partition beyond its deadline")
-	case h.dueAt[compactionSweep] > now && h.isMaintainable() &&
+	case h.dueAt[compactionSweep] > now && now >= h.table.visitedAt && h.isMaintainable() &&
 		h.Log.Dirt(now, h.cleanableEnd()).Due():
 		return errors.New("compaction is due, but the cleaner skips the partition")
 	}

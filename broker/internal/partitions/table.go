@@ -43,6 +43,8 @@ type Table struct {
 	routes routes
 	// lastTopic caches the route that CountTraffic used last.
 	lastTopic *TopicRoute
+	// visitedAt is the latest wall time at which a sweep has set a deadline.
+	visitedAt kafka.Timestamp
 	byID      map[kafka.TopicPartition]*Hosted
 	sorted    sortedList
 	slots     slots

@@ -97,7 +97,7 @@ func (p *partition) validate(h *Handler, e *produceEntry, version int16, verdict
 		*verdict = *e.verdict
 		return
 	}
-	p.Rules.Now, p.Rules.ProduceVersion = h.World.Clock.Wall(), version
+	p.Rules.Now, p.Rules.ProduceVersion = p.ProduceTime(), version
 	verdict.Validate(e.records, &p.Rules)
 }
 

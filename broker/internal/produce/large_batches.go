@@ -98,7 +98,7 @@ func (h *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 func (h *Handler) validateOnWorker(t *task.Task, hosted *partition, records []byte, version int16,
 	codecs *batch.Codecs) *batch.Verdict {
 	rules := hosted.Rules
-	rules.Now, rules.ProduceVersion = h.World.Clock.Wall(), version
+	rules.Now, rules.ProduceVersion = hosted.ProduceTime(), version
 	rules.AtOnce, rules.Codecs = false, codecs
 	records = bytes.Clone(records)
 	verdict := new(batch.Verdict)

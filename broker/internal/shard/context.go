@@ -7,12 +7,15 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/internal/base/budget"
+	"odradek/internal/protocol/walltime"
 )
 
 // Context is the state that all components of a shard read. It changes only during startup,
 // shutdown, metadata updates and disk failures, apart from the counters.
 type Context struct {
 	World *env.World
+	// Clock is World.Clock. Whatever deletes by time must ask it whether the time is trusted.
+	Clock *walltime.Clock
 	// Static is the configuration that the node started with; Node adds the dynamic settings.
 	Static *config.Static
 	Node   *config.Node
@@ -57,7 +60,8 @@ func NewContext(w *env.World, static *config.Static, notify func(error)) (*Conte
 		return nil, err
 	}
 	c := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify,
-		Refuse: w.Halt}
+		Refuse: w.Halt, Clock: walltime.Guard(w.Clock)}
+	w.Clock = c.Clock
 	if node.MetricsListener != "" {
 		c.Counters = &Counters{Opened: map[string]int64{}}
 	}

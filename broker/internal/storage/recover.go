@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 
 	"odradek/broker/internal/shard"
@@ -74,7 +75,8 @@ func (s *Store) recoverDir(t *task.Task, d *Dir) error {
 			"remedy", "check the disk; the next clean shutdown rewrites the file")
 	}
 	d.guardJournalNote()
-	found.CatchUp(w.Clock.Wall(), s.Node.ProducerIDExpirationMs)
+	// The clock is not confirmed yet, so the first retention check expires the producers.
+	found.CatchUp(w.Clock.Wall(), math.MaxInt64)
 	w.Trace.Sometimes("a directory is restored from the journal", found.Restored > 0)
 	d.Recovered = found
 	return nil

@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
@@ -35,8 +36,10 @@ func (p *partition) expire(t *task.Task) error {
 	}
 	// An earlier leader may have deleted more than this replica knows of.
 	if start = min(max(start, m.Start), p.HighWatermark()); start > p.Log.LogStartOffset() {
+		before := p.Log.LogStartOffset()
 		// After a timeout the records stay deleted, and a later call finds the new low watermark.
 		_, _ = p.DeleteRecords(t, start, t.Now().Plus(p.manager.interval()))
+		p.LogRetention(before)
 	}
 	if start = p.LowWatermark(); start <= m.Start || r.rewriteTo > 0 {
 		return nil
@@ -79,14 +82,20 @@ func (p *partition) retainedStart(t *task.Task, m *remote.Manifest) (kafka.Offse
 		}
 		excess += local
 	}
-	now := p.manager.World.Clock.Wall()
+	age := ageLimit{now: p.manager.Clock.Expiry(), limitMs: limit.Ms,
+		skippedMs:     p.manager.Clock.SkippedMs(limit.Ms),
+		logAppendTime: p.Rules.TimestampType == batch.LogAppendTime}
 	err := p.manager.bucket.Walk(t, m, 0, func(e remote.Entry) remote.Step {
 		if e.Level > 0 && e.End > start {
 			return remote.Enter
 		}
-		if e.End > start && (limit.Bytes < 0 || excess < e.Bytes) &&
-			(limit.Ms < 0 || int64(now-e.Newest()) <= limit.Ms) {
-			return remote.Stop
+		if e.End > start && (limit.Bytes < 0 || excess < e.Bytes || age.hasUndated) {
+			if age.defers(&e) {
+				return remote.Skip
+			}
+			if !age.isExceededBy(&e) {
+				return remote.Stop
+			}
 		}
 		start, excess = max(start, e.End), excess-e.Bytes
 		return remote.Skip

@@ -38,7 +38,7 @@ func (p *partition) mayOffload() bool {
 
 // expiredLocally returns the end of the segments that exceed the local retention.
 func (p *partition) expiredLocally() kafka.Offset {
-	end, err := p.Log.ExpiredLocally(p.manager.World.Clock.Wall(),
+	end, err := p.Log.ExpiredLocally(p.manager.Clock.Expiry(),
 		log.Retention{Ms: p.Remote.LocalRetentionMs, Bytes: p.Remote.LocalRetentionBytes})
 	if err != nil {
 		p.Dir.Fail(err)

@@ -60,11 +60,10 @@ func (h *Handler) transactionVersion() int16 {
 func (h *Handler) CleanupLoop(t *task.Task) {
 	for {
 		t.Sleep(kafka.Milliseconds(h.Node.Transactions.CleanupIntervalMs))
-		for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Transaction) {
-			_ = c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
+		h.router.Expire(t, &h.router.Kinds.Transaction, h.Node.Transactions.IDExpirationMs,
+			func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
 				return machine.(*txn.Coordinator).CleanUp(m)
 			})
-		}
 	}
 }
 

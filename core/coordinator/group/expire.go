@@ -78,7 +78,7 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 		if !ok {
 			return seen
 		}
-		seen, allExpired = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Wall,
+		seen, allExpired = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Expiry(),
 			room, s.Decision)
 	}
 	if allExpired && g.Idle() {

@@ -135,7 +135,7 @@ func (c *Coordinator) onTransition(e *entry) {
 			Committed: v.State == record.PrepareCommit, Partitions: v.Partitions, Version: v.Version})
 	case v.State == record.Ongoing:
 		// Clamp the elapsed time, because the wall clock may have jumped.
-		elapsed := min(max(int64(c.moment.Wall-v.Begun), 0), int64(v.TimeoutMs))
+		elapsed := min(max(int64(c.moment.Expiry()-v.Begun), 0), int64(v.TimeoutMs))
 		e.due = deadline{c.moment.Now.Plus(kafka.Milliseconds(int64(v.TimeoutMs) - elapsed)), e.id}
 		c.deadlines.Put(e.due, e)
 	}

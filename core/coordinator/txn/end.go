@@ -199,7 +199,7 @@ func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 // CleanUp deletes transactional IDs that have been idle for ExpirationMs. Source: KIP-98.
 func (c *Coordinator) CleanUp(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
-	cutoff := m.Wall - kafka.Timestamp(c.options.Settings().ExpirationMs)
+	cutoff := m.Expiry() - kafka.Timestamp(c.options.Settings().ExpirationMs)
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
 	seen := 0
 	for id, e := range c.ids.From(c.cleanUpFrom) {

@@ -119,6 +119,7 @@ type Node struct {
 	// RequireInitializedDirs is set if auto.init.log.dirs.enable is false.
 	RequireInitializedDirs bool
 	LogDirStallTimeoutMs   int64
+	ClockProbationMs       int64
 	// ClientStateMaxBytes is 0 to derive the limit from the node's memory.
 	ClientStateMaxBytes int64
 	// Shards is 0 for one shard per CPU.
@@ -201,6 +202,7 @@ func (l Layers) Node() (Node, error) {
 		LogDirFailureTimeoutMs:   long(LogDirFailureTimeoutMs),
 		RequireInitializedDirs:   text(AutoInitLogDirs) == "false",
 		LogDirStallTimeoutMs:     long(LogDirStallTimeoutMs),
+		ClockProbationMs:         long(clockProbationMs),
 		ClientStateMaxBytes:      long(clientStateMaxBytes),
 		Shards:                   int(long(Shards)),
 		MetricsListener:          text(MetricsListener),

@@ -13,6 +13,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/internal/lab/invariants"
+	"odradek/internal/protocol/walltime"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -76,7 +77,7 @@ func (c *Cluster) createOffsetsTopic() {
 
 // boot adapts the environment of a broker's new process.
 func (c *Cluster) boot(n *server.Node, w *env.World) {
-	w.Clock = clientClock{w.Clock}
+	w.Clock = clientClock{w.Clock, w.Clock.(walltime.Simulated)}
 	w.Trace = brokerTrace{w.Trace, c, n}
 	halt := w.Halt
 	w.Halt = func(reason error) {
@@ -94,7 +95,10 @@ func (c *Cluster) boot(n *server.Node, w *env.World) {
 }
 
 // clientClock gives a broker the wall clock of its clients, which set the timestamps of records.
-type clientClock struct{ env.Clock }
+type clientClock struct {
+	env.Clock
+	walltime.Simulated
+}
 
 // Wall implements env.Clock.
 func (clientClock) Wall() kafka.Timestamp { return kafka.Timestamp(time.Now().UnixMilli()) }

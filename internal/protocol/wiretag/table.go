@@ -15,6 +15,8 @@ const (
 	// Software is empty, in an ApiVersions response to another node. It identifies the responder as
 	// Odradek.
 	Software = 10_000
+	// Clock is empty in an ApiVersions request. In the response it holds a walltime.Reading.
+	Clock = 10_001
 
 	// Adoption is in a topic of a CreateTopics request, and holds a remote.Adoption.
 	Adoption = 10_000
@@ -33,7 +35,8 @@ const (
 	// dirstate.Report. Each entry is a state byte, a uvarint length and a name.
 	DirStates = 10_001
 	// Conditions is in a DescribeLogDirs response, and holds dirstate.Conditions as a uvarint. A
-	// dedicated controller sends it in the partition of a DescribeQuorum response.
+	// dedicated controller sends it in the partition of a DescribeQuorum response, and a broker with a
+	// wrong clock in its heartbeats.
 	Conditions = 10_002
 	// Tiers is in a partition of a DescribeLogDirs response, and holds a varint for each size of
 	// dirstate.Tiers, followed by those of its Exposure.
@@ -59,6 +62,8 @@ const (
 	// LocalView is empty, in a DescribeQuorum request. It prevents forwarding, so that a client can
 	// learn the voters while there is no leader.
 	LocalView = 10_002
+	// WrongClocks is a list of int32 node IDs in the partition of a DescribeQuorum response.
+	WrongClocks = 10_003
 
 	// LogReport is in a partition of an AlterPartition request, and holds a controller.LogReport.
 	LogReport = 10_000

@@ -39,6 +39,10 @@ const (
 	LossWindowExceeded
 	// ClientStateFull means that the node has recently rejected new client state for lack of memory.
 	ClientStateFull
+	// ClockDisagrees means that the system clock differs from those of other nodes.
+	ClockDisagrees
+	// ClockUnconfirmed means that the system clock is on probation, or awaits other nodes.
+	ClockUnconfirmed
 )
 
 // AddIf adds a condition if it holds.

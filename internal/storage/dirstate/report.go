@@ -17,6 +17,8 @@ const (
 	// Stalled means that an I/O operation exceeded log.dir.stall.timeout.ms, and no operation has
 	// completed promptly since then.
 	Stalled
+	// Wrong is the state of the entry Clock.
+	Wrong
 )
 
 // String returns the reasons in words.
@@ -40,6 +42,8 @@ const (
 	AllDirs = "all"
 	// MetadataDir is the name that a heartbeat uses for the directory of the metadata log.
 	MetadataDir = "metadata"
+	// Clock is the entry that the controller adds for a heartbeat with ClockDisagrees.
+	Clock = "clock"
 )
 
 // Report lists the impaired directories of a node. It is empty for a healthy node.

@@ -40,6 +40,7 @@ var fileKinds = []fileKind{
 	{BrokerEpochFile, globOf("odradek.broker-epoch*"), replacedOr(disk.Remove)},
 	{WatermarksFile, globOf("odradek.high-watermarks*"), replacedOr(disk.Remove)},
 	{ScrubFile, globOf("odradek.scrub-*"), replacedOr(disk.Remove)},
+	{ClockFile, globOf("odradek.clock*"), replacedOr(disk.Remove)},
 	{"log states", globOf("odradek.log-states*"), replacedOr(disk.Remove)},
 	{"meta.properties", globOf("meta.properties*"), replacedOr(disk.Remove)},
 	{"recovery point checkpoint", globOf("recovery-point-offset-checkpoint*"),
@@ -78,6 +79,7 @@ const (
 	QuorumState      = "quorum state"
 	BrokerEpochFile  = "broker epoch"
 	WatermarksFile   = "high watermark checkpoint"
+	ClockFile        = "recorded time"
 	ScrubFile        = "scrub position"
 	TransactionIndex = "transaction index"
 	DeletedByKafka   = "file that Kafka has deleted"

@@ -64,6 +64,7 @@ func newNode(r *Run, id kafka.BrokerID,
 	if draw := chance.New(r.Shape.Seed, "cluster ID"); r.Shape.Nodes > 1 && !joins && draw.OneIn(2) {
 		n.ClusterID = "formattedByKafkaTool0A"
 	}
+	n.JumpsAreErrors = r.Shape.JumpsAreErrors()
 	n.Bucket, n.Disk().Spare = r.Bucket, OutsideChecksum
 	n.Disk().Descriptors().OnSegmentOpened = n.checkOpenSegments
 	n.Disk().FileKind, n.Places = crashpoints.FileKindOf, r.Shape.CrashPoints()

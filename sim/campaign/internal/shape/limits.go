@@ -18,6 +18,9 @@ func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	if t := s.Tiering; t != nil && t.Hurried && strings.HasPrefix(name, "seconds ") {
 		return lowest + int(draw.Below(2))
 	}
+	if name == "milliseconds of clock probation" {
+		return min(int(ClockProbation.Milliseconds()), usual)
+	}
 	if name == "bytes of a remote chunk" && !draw.OneIn(4) { // segments have a few small batches
 		return lowest << draw.Below(4)
 	}

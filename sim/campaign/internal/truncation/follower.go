@@ -196,6 +196,7 @@ func followerPlaces() []disk.Place {
 	return slices.DeleteFunc(crashpoints.All(),
 		func(p disk.Place) bool {
 			return p.File == crashpoints.WatermarksFile || p.File == crashpoints.ScrubFile ||
-				p.File == crashpoints.OffloadMarker || p.File == crashpoints.RemoteCache
+				p.File == crashpoints.OffloadMarker || p.File == crashpoints.RemoteCache ||
+				p.File == crashpoints.ClockFile
 		})
 }

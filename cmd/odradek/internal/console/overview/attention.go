@@ -37,6 +37,10 @@ var remedies = map[admin.ProblemKind]string{
 		"`odradek remote list`. Local disks fill up while uploads fail.",
 	admin.LossWindowExceeded: "`odradek remote describe` lists the topics. Check the object store, " +
 		"the upload quota and open transactions.",
+	admin.ClockDisagrees: "Synchronize the system clocks, for example with NTP. No restart is " +
+		"needed.",
+	admin.ClockUnconfirmed: "Check its system clock. If the time is right, deletion resumes after " +
+		"clock.probation.ms.",
 	admin.ClientStateFull: "Fix the application that keeps creating producers or groups, or raise " +
 		"client.state.max.bytes.",
 	admin.RestoreUnfinished: "If it was interrupted, run `odradek remote restore --all` again.",

@@ -1,0 +1,23 @@
+package controller
+
+import (
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/internal/storage/dirstate"
+)
+
+// A broker whose clock is wrong applies no retention, so its partitions get other leaders. It stays
+// in the ISR, because replication does not depend on the clock.
+
+func (s *Sessions) hasWrongClock(id kafka.BrokerID) bool {
+	return s.Impaired(id).Of(dirstate.Clock) != 0
+}
+
+// hasBetterClock reports whether a healthy ISR member can replace a leader whose clock is wrong.
+func (s *Sessions) hasBetterClock(p *image.Partition) bool {
+	return s.hasWrongClock(p.Leader) && slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool {
+		return s.hasReported(id) && s.stateOf(p, id) == 0 && !s.hasWrongClock(id)
+	})
+}

@@ -1,0 +1,185 @@
+package walltime
+
+import (
+	"time"
+
+	"odradek/core/kafka"
+)
+
+const (
+	// downtimeMax is how far the time at startup may be ahead of the recorded time without counting
+	// as a step.
+	downtimeMax = 5 * time.Minute
+	// The baseline follows the elected time by at most 1/slewDivisor of the monotonic time, so that
+	// many small steps add up to a large one.
+	slewDivisor = 100
+)
+
+// Source is the origin of a baseline. The values are stored.
+type Source uint8
+
+const (
+	// NoSource means that the node is new.
+	NoSource Source = iota
+	// Inferred is the time of the last metadata record. The node may have run long after it.
+	Inferred
+	// Recorded is the time that the previous process stored last.
+	Recorded
+	// Observed is a time that this process has trusted.
+	Observed
+)
+
+// Judge is the state machine that decides on a node's system clock. Each Check elects a time, which
+// on a standalone node is that of the system clock, and then applies the first matching rule:
+//
+//	too few nodes respond                        keep the verdict, unless the clock has stepped
+//	no time has a majority                       Disputed
+//	the elected time continues the baseline      accept it
+//	another node already trusts it               accept it
+//	it has been stable for the probation         accept it
+//	otherwise                                    Probation
+//
+// A system clock that differs from the elected time is Wrong.
+type Judge struct {
+	verdict Verdict
+	source  Source
+	// slewedAt is when the baseline last followed the elected time.
+	slewedAt kafka.Instant
+	// candidate is the time on probation, and candidateSince is kafka.Never if there is none.
+	candidate      Origin
+	candidateSince kafka.Instant
+	// elected is the result of the last election or, in a dispute, another node's clock.
+	elected Origin
+}
+
+// NewJudge returns the Judge of a starting node.
+func NewJudge(baseline Origin, source Source) *Judge {
+	known := source != NoSource
+	return &Judge{source: source, candidateSince: kafka.Never, verdict: Verdict{Status: Unconfirmed,
+		Baseline: baseline, HasBaseline: known, Estimate: baseline, HasEstimate: known}}
+}
+
+// Verdict returns the result of the last Check.
+func (j *Judge) Verdict() Verdict { return j.verdict }
+
+// Source returns the source of the baseline.
+func (j *Judge) Source() Source { return j.source }
+
+// ProbationStart returns when the current probation began, or kafka.Never.
+func (j *Judge) ProbationStart() kafka.Instant { return j.candidateSince }
+
+// ErrorMs returns how far a clock is ahead of the time that this node compares clocks with.
+func (j *Judge) ErrorMs(system Origin) int64 {
+	switch v := &j.verdict; {
+	case v.Status.Disagrees():
+		return int64(system - j.elected)
+	case v.HasBaseline:
+		return int64(system - v.Baseline)
+	}
+	return 0
+}
+
+// Reading returns this node's response to a poll, without its gaps.
+func (j *Judge) Reading(system Origin) Reading {
+	status, _ := j.verdict.apply(system)
+	return Reading{System: system, Status: status, Steady: j.continues(system)}
+}
+
+// Change describes how a Check affects the node's Gaps.
+type Change struct {
+	// StepMs is the size of an accepted step, or 0.
+	StepMs int64
+	// Sponsor is set if a starting node has taken the time from a running one, whose gaps it must
+	// adopt: the node's own downtime is no gap in the cluster's time.
+	Sponsor *Reading
+}
+
+// Check updates the verdict.
+func (j *Judge) Check(now kafka.Instant, system Origin, p *Poll, probation time.Duration) Change {
+	v := &j.verdict
+	// The nodes that have contradicted this one may be the ones that are missing.
+	lostWitnesses := v.Status.Disagrees() && len(p.Readings) == 0 && p.Abstained < p.Asked
+	if !p.hasQuorum() || lostWitnesses {
+		v.Status, _ = v.apply(system)
+		return Change{}
+	}
+	v.Witnessed = len(p.Readings) > 0
+	v.HasEstimate = true
+	tolerance := Tolerance
+	if v.Status.Disagrees() {
+		tolerance /= 2 // a clock at the limit must not move leadership back and forth
+	}
+	elected, ok := p.elect(j.Reading(system), tolerance)
+	if !ok {
+		v.Status = Disputed
+		v.Estimate = p.latest(system)
+		j.elected = p.Readings[0].System
+		j.candidateSince = kafka.Never
+		return Change{}
+	}
+	j.elected = elected
+	change, accepted := j.consider(now, p, probation)
+	v.Status = Trusted
+	v.Estimate = v.Baseline
+	if !accepted {
+		v.Status = Probation
+		v.Estimate = max(elected, v.Baseline)
+	}
+	if !system.within(tolerance, elected) {
+		v.Status = Wrong
+	}
+	return change
+}
+
+// consider moves the baseline to the elected time, unless that is on probation.
+func (j *Judge) consider(now kafka.Instant, p *Poll, probation time.Duration) (Change, bool) {
+	var change Change
+	sponsor := p.sponsor(j.elected)
+	switch {
+	case j.source == Observed && j.continues(j.elected):
+		j.slew(now)
+		j.candidateSince = kafka.Never
+		return change, true
+	case j.source != Observed && sponsor != nil:
+		change.Sponsor = sponsor
+	case j.source == NoSource, j.continues(j.elected):
+	case j.source == Inferred && support(p.Readings, j.elected, Tolerance) > 0:
+	case sponsor == nil && j.stableFor(now) < probation:
+		return change, false
+	case j.source != Inferred:
+		change.StepMs = int64(j.elected - j.verdict.Baseline)
+	}
+	j.verdict.Baseline = j.elected
+	j.verdict.HasBaseline = true
+	j.source = Observed
+	j.slewedAt = now
+	j.candidateSince = kafka.Never
+	return change, true
+}
+
+// continues reports whether a clock agrees with the baseline.
+func (j *Judge) continues(clock Origin) bool {
+	baseline := j.verdict.Baseline
+	if j.source == NoSource {
+		return false
+	}
+	if j.source != Observed && clock > baseline {
+		return clock.within(downtimeMax, baseline)
+	}
+	return clock.within(Tolerance, baseline)
+}
+
+func (j *Judge) slew(now kafka.Instant) {
+	limit := Origin(now.Since(j.slewedAt).Milliseconds() / slewDivisor)
+	j.verdict.Baseline += min(max(j.elected-j.verdict.Baseline, -limit), limit)
+	j.slewedAt = now
+}
+
+// stableFor puts the elected time on probation, and returns how long it has been so.
+func (j *Judge) stableFor(now kafka.Instant) time.Duration {
+	if j.candidateSince == kafka.Never || !j.elected.within(Tolerance, j.candidate) {
+		j.candidate = j.elected
+		j.candidateSince = now
+	}
+	return now.Since(j.candidateSince)
+}

@@ -1,0 +1,135 @@
+package walltime
+
+import (
+	"math"
+	"reflect"
+	"testing"
+	"time"
+
+	"odradek/core/kafka"
+)
+
+const (
+	right     = Origin(1_700_000_000_000)
+	day       = 86_400_000
+	probation = time.Minute
+)
+
+// bench checks a Judge once a second.
+type bench struct {
+	*Judge
+	now    kafka.Instant
+	stepMs int64
+}
+
+func (b *bench) run(d time.Duration, system Origin, p Poll) (Status, Origin) {
+	for until := b.now.Plus(d); b.now < until; b.now = b.now.Plus(time.Second) {
+		b.stepMs += b.Check(b.now, system, &p, probation).StepMs
+	}
+	return b.verdict.apply(system)
+}
+
+func newBench(source Source) *bench {
+	if source != Observed {
+		return &bench{Judge: NewJudge(right, source)}
+	}
+	b := newBench(NoSource)
+	b.run(time.Second, right, Poll{})
+	return b
+}
+
+func pollOf(readings ...Reading) Poll { return Poll{Asked: len(readings), Readings: readings} }
+
+func TestVerdicts(t *testing.T) {
+	good := Reading{System: right, Steady: true}
+	ahead := Reading{System: right + day, Status: Unconfirmed}
+	for name, c := range map[string]struct {
+		source Source
+		offset Origin
+		poll   Poll
+		// first and estimate apply during a probation, last and stepMs after it.
+		first    Status
+		estimate Origin
+		last     Status
+		stepMs   int64
+	}{
+		"first startup":   {NoSource, day, Poll{}, Trusted, day, Trusted, 0},
+		"restart":         {Recorded, 90_000, Poll{}, Trusted, 90_000, Trusted, 0},
+		"long downtime":   {Recorded, day, Poll{}, Probation, day, Trusted, day},
+		"upgrade":         {Inferred, day, Poll{}, Probation, day, Trusted, 0},
+		"future record":   {Recorded, -day, Poll{}, Probation, 0, Trusted, -day},
+		"suspend":         {Observed, day, Poll{}, Probation, day, Trusted, day},
+		"among Kafka":     {Observed, day, Poll{Asked: 2, Abstained: 1}, Probation, day, Trusted, day},
+		"ahead":           {Observed, day, pollOf(good, good), Wrong, 0, Wrong, 0},
+		"boots behind":    {NoSource, -day, pollOf(good, good), Wrong, 0, Wrong, 0},
+		"one of two":      {Observed, day, pollOf(good), Wrong, 0, Wrong, 0},
+		"other of two":    {Observed, 0, pollOf(ahead), Trusted, 0, Trusted, 0},
+		"two new nodes":   {NoSource, 0, pollOf(ahead), Disputed, day, Disputed, 0},
+		"all step":        {Observed, day, pollOf(ahead, ahead), Probation, day, Trusted, day},
+		"two step":        {Observed, day, pollOf(ahead, good), Probation, day, Trusted, day},
+		"starts isolated": {Recorded, 0, Poll{Asked: 2}, Unconfirmed, 0, Unconfirmed, 0},
+		"steps isolated":  {Observed, -day, Poll{Asked: 2}, Unconfirmed, 0, Unconfirmed, 0},
+		"only isolated":   {Observed, 0, Poll{Asked: 2}, Trusted, 0, Trusted, 0},
+		"rejoins":         {Recorded, day, pollOf(Reading{System: right + day}), Trusted, day, Trusted, 0},
+	} {
+		b := newBench(c.source)
+		first, estimate := b.run(probation, right+c.offset, c.poll)
+		last, _ := b.run(probation, right+c.offset, c.poll)
+		if first != c.first || estimate-right != c.estimate || last != c.last || b.stepMs != c.stepMs {
+			t.Errorf("%s: %v at %d, then %v after a step of %d", name, first, estimate-right, last,
+				b.stepMs)
+		}
+	}
+}
+
+func TestAStepIsSeenBeforeTheNextCheck(t *testing.T) {
+	b := newBench(Observed)
+	b.run(time.Second, right, pollOf(Reading{System: right}))
+	if status, estimate := b.verdict.apply(right + day); status == Trusted || estimate != right {
+		t.Errorf("%v at %d", status, estimate-right)
+	}
+}
+
+func TestOnlySlowDriftIsFollowed(t *testing.T) {
+	for msPerSecond, want := range map[Origin]Status{5: Trusted, -5: Trusted, 5000: Probation} {
+		b := newBench(Observed)
+		var status Status
+		for second := range Origin(10_000) {
+			status, _ = b.run(time.Second, right+second*msPerSecond, Poll{})
+		}
+		if status != want || b.stepMs != 0 {
+			t.Errorf("%d ms per second: %v after steps of %d ms", msPerSecond, status, b.stepMs)
+		}
+	}
+}
+
+func TestGapsDoNotCountAsAge(t *testing.T) {
+	gaps := Gaps{}.After(100, 200).After(50, 260) // the node has run from 200 to 210
+	for lifetime, want := range map[int64]int64{5: 0, 6: 50, 15: 50, 16: 150, math.MaxInt64: 150} {
+		if got := gaps.skippedMs(265, lifetime); got != want {
+			t.Errorf("lifetime %d: skipped %d, want %d", lifetime, got, want)
+		}
+	}
+	if got := gaps.After(-160, 105); !reflect.DeepEqual(got, Gaps{{100, 105}}) {
+		t.Errorf("after a step back: %v", got)
+	}
+	for i := range kafka.Timestamp(100) {
+		gaps = gaps.After(1, 300+2*i)
+	}
+	if len(gaps) != gapsMax || gaps[0] != (Gap{100, 200}) {
+		t.Errorf("after many short steps: %v", gaps)
+	}
+}
+
+func TestReadingRoundTrip(t *testing.T) {
+	want := Reading{System: right, Status: Wrong, Steady: true, Gaps: Gaps{{1, 2}, {3, 4}}}
+	field := want.Encode(0)
+	if got, _ := Decode(field, 0); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v", got)
+	}
+	for length := range field {
+		if _, ok := Decode(field[:length], 0); ok {
+			t.Errorf("%d bytes are accepted", length)
+		}
+	}
+}

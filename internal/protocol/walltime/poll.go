@@ -1,0 +1,79 @@
+package walltime
+
+import (
+	"slices"
+	"time"
+)
+
+// Reading is what a node reports of its system clock.
+type Reading struct {
+	System Origin
+	Status Status
+	// Steady is set if the clock agrees with the node's own baseline.
+	Steady bool
+	Gaps   Gaps
+}
+
+// Poll is the result of requesting the clocks of other nodes. It is zero on a standalone node.
+type Poll struct {
+	// Asked counts the requests.
+	Asked int
+	// Abstained counts the responses without a Reading, from Apache Kafka or Odradek 0.4.
+	Abstained int
+	Readings  []Reading
+}
+
+// Confirms reports whether a majority trusts a time, whatever the missing responses are.
+func (p *Poll) Confirms(system Origin) bool {
+	return 2*(1+support(p.Readings, system, Tolerance/2)) > 1+p.Asked
+}
+
+func (p *Poll) responses() int { return p.Abstained + len(p.Readings) }
+
+// hasQuorum reports whether this node and those that have responded are a majority.
+func (p *Poll) hasQuorum() bool { return 2*(1+p.responses()) > 1+p.Asked }
+
+// elect returns a clock that most clocks agree with, preferably this node's. Without a majority,
+// the clocks that have stepped do not count.
+func (p *Poll) elect(own Reading, tolerance time.Duration) (Origin, bool) {
+	all := append([]Reading{own}, p.Readings...)
+	if elected, ok := majority(all, tolerance); ok {
+		return elected, true
+	}
+	return majority(slices.DeleteFunc(all, func(r Reading) bool { return !r.Steady }), tolerance)
+}
+
+func majority(all []Reading, tolerance time.Duration) (Origin, bool) {
+	for _, r := range all {
+		if 2*support(all, r.System, tolerance) > len(all) {
+			return r.System, true
+		}
+	}
+	return 0, false
+}
+
+func support(all []Reading, candidate Origin, tolerance time.Duration) (votes int) {
+	for _, r := range all {
+		if r.System.within(tolerance, candidate) {
+			votes++
+		}
+	}
+	return votes
+}
+
+// sponsor returns the reading of a node that already trusts a time, or nil.
+func (p *Poll) sponsor(elected Origin) *Reading {
+	for i, r := range p.Readings {
+		if r.Status == Trusted && r.System.within(Tolerance, elected) {
+			return &p.Readings[i]
+		}
+	}
+	return nil
+}
+
+func (p *Poll) latest(system Origin) Origin {
+	for _, r := range p.Readings {
+		system = max(system, r.System)
+	}
+	return system
+}
