@@ -54,11 +54,25 @@ func (d *Delta) setAccess(entry record.Record) (ok bool) {
 }
 
 func (d *Delta) storeAccess(entry record.Record, name string) {
-	d.next.access = tree.Set(d.next.access, accessKey{entry.Key(), name}, entry)
+	key := accessKey{entry.Key(), name}
+	d.releaseAccess(key)
+	d.next.usage.countAccess(entry, 1)
+	d.next.access = tree.Set(d.next.access, key, entry)
 }
 
 func (d *Delta) deleteAccess(kind record.Key, name string) {
-	d.next.access = tree.Delete(d.next.access, accessKey{kind, name})
+	key := accessKey{kind, name}
+	d.releaseAccess(key)
+	d.next.access = tree.Delete(d.next.access, key)
+}
+
+// releaseAccess accounts for an entry that is about to be set or removed.
+func (d *Delta) releaseAccess(key accessKey) {
+	old, _ := tree.Get(d.next.access, key)
+	d.next.usage.countAccess(old, -1)
+	if key.kind == record.KeyUserScramCredential || key.kind == record.KeyDelegationToken {
+		d.next.credentials = new(byte)
+	}
 }
 
 func credentialName(user string, mechanism int8) string {

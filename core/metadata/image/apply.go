@@ -60,6 +60,9 @@ func (d *Delta) removeTopic(r *record.RemoveTopicRecord) error {
 	if topic == nil {
 		return contradiction("cannot remove unknown topic %s", r.TopicID)
 	}
+	for _, p := range topic.partitions {
+		d.next.countReplicas(p, -1)
+	}
 	d.topics[r.TopicID] = nil
 	delete(d.named, topic.Name)
 	if resource := TopicResource(topic.Name); len(d.next.Config(resource).entries) > 0 {
@@ -84,7 +87,7 @@ func (d *Delta) addPartition(r *record.PartitionRecord) error {
 	for int(r.PartitionID) >= len(topic.partitions) {
 		topic.partitions = append(topic.partitions, nil)
 	}
-	topic.partitions[r.PartitionID] = newPartition(r)
+	d.setPartition(topic, r.PartitionID, newPartition(r))
 	return nil
 }
 
@@ -94,8 +97,17 @@ func (d *Delta) changePartition(r *record.PartitionChangeRecord) error {
 		return contradiction("cannot change unknown partition %d of topic %s",
 			r.PartitionID, r.TopicID)
 	}
-	topic.partitions[r.PartitionID] = topic.partitions[r.PartitionID].changed(r)
+	d.setPartition(topic, r.PartitionID, topic.partitions[r.PartitionID].changed(r))
 	return nil
+}
+
+func (d *Delta) setPartition(topic *Topic, index kafka.Partition, p *Partition) {
+	old := topic.partitions[index]
+	if old == nil || !slices.Equal(old.Replicas, p.Replicas) {
+		d.next.countReplicas(old, -1)
+		d.next.countReplicas(p, 1)
+	}
+	topic.partitions[index] = p
 }
 
 // clearELR empties the ELR and last known ELR of one topic's partitions, or of all partitions. The
@@ -135,8 +147,11 @@ func (d *Delta) setConfig(r *record.ConfigRecord) {
 }
 
 func (d *Delta) replaceConfig(resource Resource, config *Config) {
+	old := d.next.Config(resource)
+	d.next.usage.countConfig(resource, old, -1)
+	d.next.usage.countConfig(resource, config, 1)
 	if resource.Type == record.TopicResource {
-		d.next.tieredCount += config.tiered() - d.next.Config(resource).tiered()
+		d.next.tieredCount += config.tiered() - old.tiered()
 	}
 	if len(config.entries) == 0 {
 		d.next.configs = tree.Delete(d.next.configs, resource)

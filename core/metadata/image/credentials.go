@@ -34,7 +34,7 @@ func (i *Image) Tokens() iter.Seq[*record.DelegationTokenRecord] {
 
 // SharesCredentials reports, in constant time, whether two images are known to have the same
 // credentials and tokens. False means that they may differ.
-func (i *Image) SharesCredentials(other *Image) bool { return tree.Same(i.access, other.access) }
+func (i *Image) SharesCredentials(other *Image) bool { return i.credentials == other.credentials }
 
 func accessOfKind[R record.Record](i *Image, kind record.Key) iter.Seq[R] {
 	return func(yield func(R) bool) {

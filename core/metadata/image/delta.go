@@ -128,6 +128,7 @@ func (d *Delta) flushTopics() error {
 		old, existed := tree.Get(d.next.topicsByID, id)
 		if _, copied := d.topics[id]; copied && existed {
 			d.next.partitionCount -= old.PartitionCount()
+			d.next.usage.countTopic(old, -1)
 			d.next.removeName(old.Name)
 			d.next.topicsByID = tree.Delete(d.next.topicsByID, id)
 		}
@@ -143,6 +144,7 @@ func (d *Delta) flushTopics() error {
 		d.next.addName(topic)
 		d.next.topicsByID = tree.Set(d.next.topicsByID, id, topic)
 		d.next.partitionCount += topic.PartitionCount()
+		d.next.usage.countTopic(topic, 1)
 	}
 	clear(d.topics)
 	clear(d.named)

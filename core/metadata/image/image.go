@@ -32,6 +32,11 @@ type Image struct {
 	tieredCount int
 	quorum      Quorum
 	acls        ACLs
+	usage       Usage
+	// replicas holds the number of replicas of each broker.
+	replicas tree.Tree[kafka.BrokerID, int]
+	// credentials is replaced whenever a credential or token changes. Only its address matters.
+	credentials *byte
 }
 
 // Provenance identifies the last record that an image includes.
@@ -58,6 +63,7 @@ func Empty() *Image {
 		access:         tree.New[accessKey, record.Record](accessKey.compare),
 		nextProducerID: kafka.NoProducerID,
 		acls:           newACLs(),
+		replicas:       tree.New[kafka.BrokerID, int](cmp.Compare),
 	}
 }
 
@@ -151,6 +157,17 @@ func (i *Image) Config(of Resource) *Config {
 
 // Configs yields all non-empty configurations in resource order.
 func (i *Image) Configs() iter.Seq2[Resource, *Config] { return tree.All(i.configs) }
+
+// Configured yields the resources of one type that have a configuration, in name order.
+func (i *Image) Configured(kind record.ResourceType) iter.Seq[Resource] {
+	return func(yield func(Resource) bool) {
+		for resource := range tree.From(i.configs, Resource{Type: kind}) {
+			if resource.Type != kind || !yield(resource) {
+				return
+			}
+		}
+	}
+}
 
 // Feature returns a feature's finalized level, and reports whether it has one.
 func (i *Image) Feature(name string) (level int16, ok bool) { return tree.Get(i.features, name) }

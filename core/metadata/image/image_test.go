@@ -298,6 +298,10 @@ func TestSnapshotRoundTrip(t *testing.T) {
 		if diff := cmp.Diff(bytesOf(w.img), bytesOf(loaded)); diff != "" {
 			t.Fatal(diff)
 		}
+		if loaded.Usage() != w.img.Usage() {
+			t.Fatalf("the usage is %+v, but %+v after a snapshot", w.img.Usage(), loaded.Usage())
+		}
+		checkReplicaCounts(t, w.img)
 		if loaded.PartitionCount() != w.img.PartitionCount() {
 			t.Fatal("partitions are counted differently")
 		}

@@ -19,6 +19,30 @@ func (i *Image) Quotas() iter.Seq[*record.ClientQuotaRecord] {
 	}
 }
 
+// ChangedQuotas yields the old and new record of each quota that differs from an earlier image. The
+// old record is nil for an added quota, and the new one for a removed quota. It does not visit the
+// quotas that the images share.
+func (i *Image) ChangedQuotas(
+	before *Image) iter.Seq2[*record.ClientQuotaRecord, *record.ClientQuotaRecord] {
+	first, end := accessKey{kind: record.KeyClientQuota}, accessKey{kind: record.KeyClientQuota + 1}
+	return func(yield func(old, next *record.ClientQuotaRecord) bool) {
+		for key, entry := range tree.Unshared(i.access, before.access, first, end) {
+			found, _ := tree.Get(before.access, key)
+			old, _ := found.(*record.ClientQuotaRecord)
+			next := entry.(*record.ClientQuotaRecord)
+			if (old == nil || old.Value != next.Value) && !yield(old, next) {
+				return
+			}
+		}
+		for key, entry := range tree.Unshared(before.access, i.access, first, end) {
+			_, kept := tree.Get(i.access, key)
+			if !kept && !yield(entry.(*record.ClientQuotaRecord), nil) {
+				return
+			}
+		}
+	}
+}
+
 // Quota returns the quota that a record would replace or remove, or nil.
 func (i *Image) Quota(r *record.ClientQuotaRecord) *record.ClientQuotaRecord {
 	entry, _ := tree.Get(i.access, accessKey{record.KeyClientQuota, quotaName(r)})

@@ -89,6 +89,38 @@ func From[K, V any](t Tree[K, V], first K) iter.Seq2[K, V] {
 	return func(yield func(K, V) bool) { walkFrom(t, t.root, first, yield) }
 }
 
+// Unshared yields, in key order, the entries of a in [first, end) whose nodes b does not share.
+// They include every entry that b lacks or maps to another value. If one tree was derived from the
+// other, the cost depends on the number of changes.
+func Unshared[K, V any](a, b Tree[K, V], first, end K) iter.Seq2[K, V] {
+	return func(yield func(K, V) bool) { walkUnshared(a.root, b, first, end, yield) }
+}
+
+func walkUnshared[K, V any](n *node[K, V], b Tree[K, V], first, end K, yield func(K, V) bool) bool {
+	switch {
+	case n == nil || hasNode(b, n):
+		return true
+	case b.compare(n.key, first) < 0:
+		return walkUnshared(n.right, b, first, end, yield)
+	case b.compare(n.key, end) >= 0:
+		return walkUnshared(n.left, b, first, end, yield)
+	}
+	return walkUnshared(n.left, b, first, end, yield) && yield(n.key, n.value) &&
+		walkUnshared(n.right, b, first, end, yield)
+}
+
+func hasNode[K, V any](t Tree[K, V], wanted *node[K, V]) bool {
+	n := t.root
+	for n != nil && n != wanted {
+		if t.compare(wanted.key, n.key) < 0 {
+			n = n.left
+		} else {
+			n = n.right
+		}
+	}
+	return n != nil
+}
+
 func walk[K, V any](n *node[K, V], yield func(K, V) bool) bool {
 	return n == nil || walk(n.left, yield) && yield(n.key, n.value) && walk(n.right, yield)
 }
