@@ -84,11 +84,8 @@ type quotaAlteration struct {
 }
 
 func newQuotaAlteration(img *image.Image) *quotaAlteration {
-	a := &quotaAlteration{image: img}
-	for r := range img.Quotas() {
-		a.count, a.bytes = a.count+1, a.bytes+quotaEntity(r.Entity).bytes()
-	}
-	return a
+	usage := img.Usage()
+	return &quotaAlteration{image: img, count: usage.Quotas, bytes: usage.QuotaNameBytes}
 }
 
 // alter validates and applies the operations on one entity. It omits records that change nothing.

@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -16,12 +18,7 @@ func (v View) Subscriptions() (all []image.Resource) {
 	if !v.Layers().Telemetry() {
 		return nil
 	}
-	for resource := range v.Image.Configs() {
-		if resource.Type == record.ClientMetricsResource {
-			all = append(all, resource)
-		}
-	}
-	return all
+	return slices.Collect(v.Image.Configured(record.ClientMetricsResource))
 }
 
 // checkSubscription validates the settings of a client-metrics resource.

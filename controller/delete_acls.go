@@ -9,8 +9,8 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// aclsExaminedMax limits the total number of entries that one request's filters scan, because the
-// scan runs in a single step of the event loop.
+// aclsExaminedMax limits the total number of entries that one request's filters scan, because other
+// decisions wait for the scan.
 const aclsExaminedMax = 4 * aclsMax
 
 // DeleteACLs handles a DeleteAcls request, versions 1 to 3.

@@ -2,6 +2,7 @@ package controller
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -44,17 +45,76 @@ func DescribeACLs(v View, _ *kafka.Caller,
 	return response
 }
 
-// candidateACLs yields the entries that may match a filter: those of its resource pattern if it
-// names exactly one, and otherwise all entries.
+// candidateACLs yields, in order, the entries that may match a filter. It uses an index if the
+// filter has a resource name or a principal.
 func (v View) candidateACLs(f *acl.Filter) iter.Seq[*image.ACL] {
-	if f.Resource == acl.AnyResource || f.Type < acl.Literal || f.Name == nil {
-		return v.Image.ACLs().From(acl.Entry{})
+	all := v.Image.ACLs()
+	switch {
+	case f.Name != nil && (f.Type != acl.Match || len(*f.Name) <= kafka.TopicNameMax):
+		return aclsOfPatterns(all, candidatePatterns(f), f.Principal)
+	case f.Principal != nil:
+		return aclsOfPrincipal(all, *f.Principal)
 	}
-	pattern := acl.Pattern{Resource: f.Resource, Type: f.Type, Name: *f.Name}
+	return all.From(acl.Entry{})
+}
+
+// candidatePatterns returns, in order, the patterns that a filter with a name may match.
+func candidatePatterns(f *acl.Filter) (patterns []acl.Pattern) {
+	name := *f.Name
+	literals := []string{name}
+	shortest := len(name)
+	if f.Type == acl.Match {
+		literals = slices.Compact([]string{min(name, acl.Wildcard), max(name, acl.Wildcard)})
+		shortest = 0
+	}
+	first, last := f.Resource, f.Resource
+	if f.Resource == acl.AnyResource {
+		first, last = acl.Topic, acl.User
+	}
+	for i := range last - first + 1 {
+		for _, literal := range literals {
+			patterns = append(patterns, acl.Pattern{Resource: first + i, Type: acl.Literal, Name: literal})
+		}
+		for n := shortest; n <= len(name); n++ {
+			patterns = append(patterns, acl.Pattern{Resource: first + i, Type: acl.Prefixed, Name: name[:n]})
+		}
+	}
+	return patterns
+}
+
+// aclsOfPatterns yields the entries of the patterns, for all principals if principal is nil.
+func aclsOfPatterns(all *image.ACLs, patterns []acl.Pattern,
+	principal *string) iter.Seq[*image.ACL] {
 	return func(yield func(*image.ACL) bool) {
-		for one := range v.Image.ACLs().From(acl.Entry{Pattern: pattern}) {
-			if one.Pattern != pattern || !yield(one) {
-				return
+		for _, pattern := range patterns {
+			first := acl.Entry{Pattern: pattern}
+			if principal != nil {
+				first.Principal = *principal
+			}
+			for one := range all.From(first) {
+				if one.Pattern != pattern || (principal != nil && one.Principal != *principal) {
+					break
+				}
+				if !yield(one) {
+					return
+				}
+			}
+		}
+	}
+}
+
+func aclsOfPrincipal(all *image.ACLs, principal string) iter.Seq[*image.ACL] {
+	return func(yield func(*image.ACL) bool) {
+		var last *acl.Entry
+		for e := range all.OfPrincipal(principal) {
+			if last != nil && last.Pattern == e.Pattern {
+				continue
+			}
+			last = e
+			for one := range aclsOfPatterns(all, []acl.Pattern{e.Pattern}, &principal) {
+				if !yield(one) {
+					return
+				}
 			}
 		}
 	}

@@ -1,6 +1,7 @@
 package controller
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -28,7 +29,7 @@ const repeatedConfigBytesMax = 16 << 20
 // Errors are per resource: UNKNOWN_TOPIC_OR_PARTITION, INVALID_TOPIC_EXCEPTION, or INVALID_REQUEST
 // for another broker. An unknown resource type fails the whole request with INVALID_REQUEST. As in
 // Kafka, a repeated resource is described again, but once the repeats exceed
-// repeatedConfigBytesMax, further repeats get INVALID_REQUEST.
+// repeatedConfigBytesMax, further repeats get INVALID_REQUEST. Results may share their Configs.
 //   - v1: each value's source, and synonyms on request (KIP-226).
 //   - v3: the type, and documentation on request (KIP-569).
 func DescribeConfigs(v View, _ *kafka.Caller,
@@ -37,9 +38,12 @@ func DescribeConfigs(v View, _ *kafka.Caller,
 	malformed := hasUnknownType(request)
 	seen := map[image.Resource]bool{}
 	repeatedBytes := 0
+	layers := v.Layers()
+	described := map[string]*description{}
 	for i := range request.Resources {
 		resource := &request.Resources[i]
-		d := description{view: v, layers: v.Layers(), request: request, resource: resource}
+		d := description{view: v, layers: layers, request: request, resource: resource,
+			described: described}
 		result := kmsg.NewDescribeConfigsResponseResource()
 		result.ResourceType, result.ResourceName = resource.ResourceType, resource.ResourceName
 		key := image.Resource{Type: record.ResourceType(resource.ResourceType),
@@ -97,6 +101,8 @@ type description struct {
 	configs  []kmsg.DescribeConfigsResponseResourceConfig
 	// bytes is the approximate size of the strings in configs.
 	bytes int
+	// described holds the request's earlier descriptions; see describeOnce.
+	described map[string]*description
 }
 
 func (d *description) describe() *fault {
@@ -109,7 +115,7 @@ func (d *description) describe() *fault {
 		if d.view.Image.Topic(name) == nil {
 			return &fault{code: kafka.ErrUnknownTopicOrPartition}
 		}
-		d.describeOwn(config.Topics(), d.view.Image.Config(image.TopicResource(name)),
+		d.describeOnce(config.Topics(), d.view.Image.Config(image.TopicResource(name)),
 			config.FromTopic)
 		return nil
 	case record.BrokerResource:
@@ -130,7 +136,7 @@ func (d *description) describe() *fault {
 		}
 		if d.layers.Telemetry() {
 			own := d.view.Image.Config(image.Resource{Type: record.ClientMetricsResource, Name: name})
-			d.describeOwn(config.Subscriptions(), own, config.FromSubscription)
+			d.describeOnce(config.Subscriptions(), own, config.FromSubscription)
 		}
 		return nil
 	}
@@ -139,13 +145,27 @@ func (d *description) describe() *fault {
 	if name == "" {
 		return faultf(kafka.ErrInvalidRequest, "Group name must not be empty")
 	}
-	d.describeOwn(config.Groups(), d.view.Image.Config(image.GroupResource(name)), config.FromGroup)
+	d.describeOnce(config.Groups(), d.view.Image.Config(image.GroupResource(name)), config.FromGroup)
 	return nil
 }
 
 // wanted reports whether the request selects a setting. An empty list selects all.
 func (d *description) wanted(name string) bool {
 	return len(d.resource.ConfigNames) == 0 || slices.Contains(d.resource.ConfigNames, name)
+}
+
+// describeOnce is like describeOwn, but resources with equal overrides share one list of settings.
+// A list takes several KiB, and tools describe thousands of similar topics at once.
+func (d *description) describeOnce(definitions []config.Definition, overrides *image.Config,
+	own config.Source) {
+	key := fmt.Sprintf("%d%q%q", own, overrides.Entries(), d.resource.ConfigNames)
+	if earlier := d.described[key]; earlier != nil {
+		d.configs = slices.Clip(earlier.configs)
+		d.bytes = earlier.bytes
+		return
+	}
+	d.describeOwn(definitions, overrides, own)
+	d.described[key] = d
 }
 
 // describeOwn adds the settings of a topic, group or subscription. The parameter own is the config

@@ -35,6 +35,7 @@ func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
 
 // unclean reports whether a topic allows unclean leader election.
 func (v View) unclean(topic *image.Topic) bool {
+	v.pace()
 	overrides := v.Image.Config(image.TopicResource(topic.Name))
 	return v.Layers().TopicValue(overrides, config.UncleanLeaderElection) == "true"
 }

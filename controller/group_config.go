@@ -66,37 +66,19 @@ func (v View) CheckDeadLetterName(topic string) string {
 	return CheckTopicName(topic)
 }
 
-// groupBudget counts, for one request, the groups with overrides and the size of their names.
+// groupBudget counts the groups that a request gives overrides, and the size of their names.
 type groupBudget struct {
-	counted bool
-	groups  int
-	bytes   int
+	groups int
+	bytes  int
 	// subscriptions counts the existing client metrics subscriptions plus those that the request adds.
 	subscriptions int
 }
 
 // take counts one more group, and reports whether that exceeds a limit.
 func (b *groupBudget) take(img *image.Image, name string) (tooMany bool) {
-	if !b.counted {
-		b.counted = true
-		for resource := range img.Configs() {
-			if resource.Type == record.GroupResource {
-				b.groups++
-				b.bytes += len(resource.Name)
-			}
-		}
-	}
 	b.groups++
 	b.bytes += len(name)
-	return b.groups > configuredGroupsMax || b.bytes > configuredNamesBytesMax
-}
-
-// configuredGroups calls add with the name of every group that has settings, in
-// order.
-func (v View) configuredGroups(add func(name string)) {
-	for resource := range v.Image.Configs() {
-		if resource.Type == record.GroupResource {
-			add(resource.Name)
-		}
-	}
+	usage := img.Usage()
+	return usage.Groups+b.groups > configuredGroupsMax ||
+		usage.GroupNameBytes+b.bytes > configuredNamesBytesMax
 }

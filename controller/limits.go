@@ -7,9 +7,8 @@ import (
 
 // Per-request and per-cluster limits.
 const (
-	// partitionsPerRequestMax limits the partitions that one request creates across all topics. They
-	// are handled in one step of the event loop, and their records must fit into one metadata batch.
-	// Kafka has the same limit.
+	// partitionsPerRequestMax limits the partitions that one request creates across all topics. Their
+	// records must fit into one metadata batch. Kafka has the same limit.
 	partitionsPerRequestMax = 10_000
 	// recordsPerRequestMax limits the records of one request, which are committed together. Kafka has
 	// the same limit.

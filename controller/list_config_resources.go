@@ -54,7 +54,9 @@ func ListConfigResources(v View, _ *kafka.Caller,
 		}
 	}
 	if wanted(record.GroupResource) {
-		v.configuredGroups(func(name string) { add(record.GroupResource, name) })
+		for resource := range v.Image.Configured(record.GroupResource) {
+			add(resource.Type, resource.Name)
+		}
 	}
 	return response
 }

@@ -19,6 +19,8 @@ type MutationQuota struct {
 	strict bool
 	// Throttle is the throttle time for the response.
 	Throttle time.Duration
+	// Charged is the number of partitions that the request has been charged for.
+	Charged int64
 }
 
 // NewMutationQuota returns a quota that charges b for the partitions that a request creates or
@@ -47,6 +49,7 @@ func (m *MutationQuota) charge(partitions int) *fault {
 		return &fault{code: kafka.ErrThrottlingQuotaExceeded}
 	}
 	m.bucket.Charge(int64(partitions), m.now)
+	m.Charged += int64(partitions)
 	if !m.strict {
 		m.Throttle = m.bucket.Debt(m.now)
 	}

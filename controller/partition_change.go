@@ -45,6 +45,7 @@ type partitionChange struct {
 // changeOf returns an empty change to a partition.
 func (v View) changeOf(topic kafka.TopicID, id kafka.Partition,
 	old *image.Partition) *partitionChange {
+	v.pace()
 	return &partitionChange{view: v, topic: topic, id: id, old: old, isr: old.ISR,
 		replicas: old.Replicas, gone: kafka.NoBroker, adding: old.AddingReplicas,
 		removing: old.RemovingReplicas, disqualified: kafka.NoBroker}

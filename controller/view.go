@@ -32,6 +32,16 @@ type View struct {
 	// is the controller's monotonic time. Both are set only for decisions in a cluster.
 	Sessions *Sessions
 	Now      kafka.Instant
+	// Pacer, if set, is called for each topic or partition that may change, so that the caller's
+	// task can yield. A decision must keep other decisions out meanwhile.
+	Pacer interface{ Pace(units int) bool }
+}
+
+// pace reports the work for one topic or partition.
+func (v View) pace() {
+	if v.Pacer != nil {
+		v.Pacer.Pace(1)
+	}
 }
 
 // Layers returns the current sources of this node's settings.
