@@ -3,6 +3,7 @@ package broker
 import (
 	"odradek/broker/internal/admin"
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/topology"
 	"odradek/core/assert"
 	"odradek/core/wire"
 )
@@ -10,7 +11,7 @@ import (
 // addRoutes registers the handlers of the APIs whose requests each run in their own task.
 func (s *Shard) addRoutes(administration *admin.Handler) {
 	s.handlers = session.Routes{}
-	session.Route(s.handlers, s.metadata)
+	topology.New(s.ctx, s.access, s.store, s.cluster).AddRoutes(s.handlers)
 	session.Route(s.handlers, s.apiVersions)
 	for _, component := range []interface{ AddRoutes(session.Routes) }{s.sessions, s.cluster,
 		s.router, s.persister, s.groups, s.transactions, s.fetch, s.share, s.telemetry, s.logDirs,

@@ -11,7 +11,7 @@
 //	data         partitions, replication, storage, scrub
 //	metadata     cluster, membership, snapshot
 //
-// A file that serves one API is named after its key, as in 03_metadata.go.
+// A file that serves one API is named after its key, as in 18_api_versions.go.
 //
 // A shard never waits outside a task, and never modifies another shard's memory except through a
 // message sent there. Shards share read-only data such as metadata images. A shard exposes an image

@@ -1,9 +1,11 @@
 package authorize
 
 import (
+	"odradek/broker/internal/topicacl"
 	"odradek/controller"
 	"odradek/core/acl"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/core/wire"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -20,6 +22,8 @@ type Guard struct {
 	// arrived in an Envelope, in which case the forwarding node has already written the request's
 	// changes to its audit log.
 	AtControllers, Forwarded bool
+	// Task, if set, is the task that calls Answer. It may then yield between two resources.
+	Task *task.Task
 
 	subject acl.Subject
 	key     int16
@@ -28,6 +32,8 @@ type Guard struct {
 	// checks.
 	override acl.Decision
 	handle   func() kmsg.Response
+	// topics is set for a request that names many topics.
+	topics *topicacl.Checker
 }
 
 // Answer authorizes a request and returns its response, or nil to close the connection. It removes
@@ -35,6 +41,7 @@ type Guard struct {
 func (g *Guard) Answer(q kmsg.Request, handle func() kmsg.Response) kmsg.Response {
 	g.begin(q.Key())
 	g.handle = handle
+	g.topics = nil
 	if g.Authorizer.IsSuperUser(&g.subject) && !g.Audit.LogChanges {
 		return handle()
 	}
@@ -85,6 +92,7 @@ func (g *Guard) topic(name string) bool { return g.require(g.rights.Topic, acl.T
 func (g *Guard) deniesTopic(name string) bool { return !g.topic(name) }
 
 func (g *Guard) require(operation acl.Operation, resource acl.ResourceType, name string) bool {
+	g.pace(resource)
 	action := acl.Action{Operation: operation, Resource: resource, Name: name}
 	decision := g.override
 	if !decision.Allowed {
@@ -99,8 +107,16 @@ func (g *Guard) require(operation acl.Operation, resource acl.ResourceType, name
 // may authorizes an action without logging it. It is used for resources that the request does not
 // name; a denied one is silently omitted from the response.
 func (g *Guard) may(operation acl.Operation, resource acl.ResourceType, name string) bool {
+	g.pace(resource)
 	action := acl.Action{Operation: operation, Resource: resource, Name: name}
 	return g.Authorizer.Authorize(&g.subject, action).Allowed
+}
+
+// pace reports the work of one check. The cluster is a single resource, so its checks never yield.
+func (g *Guard) pace(resource acl.ResourceType) {
+	if g.Task != nil && resource != acl.Cluster {
+		g.Task.Pace(1)
+	}
 }
 
 // notLoaded reports whether the caller must be denied because the node has not loaded the ACLs yet.
@@ -138,7 +154,11 @@ func (g *Guard) limitOperations(bits *int32, resource acl.ResourceType, name str
 	case *bits == operationsOmitted:
 	case resource == acl.Cluster && !g.may(acl.Describe, resource, name):
 		*bits = 0
+	case resource == acl.Topic && g.topics != nil:
+		g.pace(resource)
+		*bits = g.topics.Operations(name)
 	default:
+		g.pace(resource)
 		*bits = g.Authorizer.Operations(&g.subject, resource, name)
 	}
 }

@@ -3,6 +3,7 @@ package authorize
 import (
 	"slices"
 
+	"odradek/broker/internal/topicacl"
 	"odradek/core/acl"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -11,6 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
+// manyTopics is the number of topics from which a topicacl.Checker saves time.
+const manyTopics = 32
+
 // metadata authorizes topic names before calling the handler, which may create topics. Topics found
 // by ID or by listing all topics are authorized in the response.
 func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
@@ -18,6 +22,9 @@ func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 	byID := slices.ContainsFunc(q.Topics, func(t kmsg.MetadataRequestTopic) bool {
 		return t.Topic == nil || !kafka.TopicID(t.TopicID).IsZero()
 	})
+	if len(q.Topics) >= manyTopics {
+		g.topics = topicacl.New(g.Authorizer, g.Caller)
+	}
 	var denied []kmsg.MetadataResponseTopic
 	if !byID {
 		denied = g.removeDeniedTopics(q)
@@ -34,7 +41,7 @@ func (g *Guard) metadata(q *kmsg.MetadataRequest) kmsg.Response {
 		for i := range r.Topics {
 			switch t := &r.Topics[i]; {
 			case t.Topic == nil:
-			case byID && t.ErrorCode == 0 && !g.topic(*t.Topic):
+			case byID && t.ErrorCode == 0 && !g.describes(*t.Topic):
 				*t = deniedTopic(nil, t.TopicID)
 			default:
 				g.limitOperations(&t.AuthorizedOperations, acl.Topic, *t.Topic)
@@ -53,20 +60,29 @@ func (g *Guard) removeDeniedTopics(q *kmsg.MetadataRequest) (denied []kmsg.Metad
 	creation := *g
 	creation.begin(wire.KeyCreateTopics)
 	creation.key = g.key
-	seen := map[string]bool{}
+	seen := make(map[string]bool, len(q.Topics))
 	removeDenied(&q.Topics, func(t kmsg.MetadataRequestTopic) bool {
 		name := *t.Topic
 		if seen[name] {
 			return false
 		}
 		seen[name] = true
-		if g.topic(name) && (!creates || g.View.Image.Topic(name) != nil || creation.topic(name)) {
+		if g.describes(name) && (!creates || g.View.Image.Topic(name) != nil || creation.topic(name)) {
 			return true
 		}
 		denied = append(denied, deniedTopic(t.Topic, kafka.TopicID{}))
 		return false
 	})
 	return denied
+}
+
+// describes is like Guard.topic, for Metadata.
+func (g *Guard) describes(name string) bool {
+	if g.topics != nil && g.topics.Allows(g.rights.Topic, name) {
+		g.pace(acl.Topic)
+		return true
+	}
+	return g.topic(name) // logs a denial with its reason
 }
 
 func deniedTopic(name *string, id kafka.TopicID) kmsg.MetadataResponseTopic {

@@ -62,15 +62,18 @@ func (a *API) addTo(s *Snapshot, name string) {
 }
 
 // CountError counts an error code other than NONE.
-func (a *API) CountError(code kafka.ErrorCode) {
-	if code == kafka.None {
+func (a *API) CountError(code kafka.ErrorCode) { a.AddErrors(code, 1) }
+
+// AddErrors is like n calls of CountError.
+func (a *API) AddErrors(code kafka.ErrorCode, n int64) {
+	if code == kafka.None || n == 0 {
 		return
 	}
 	if a.errors == nil {
 		a.errors = order.NewMap[kafka.ErrorCode, int64](cmp.Compare)
 	}
 	count, _ := a.errors.Get(code)
-	a.errors.Put(code, count+1)
+	a.errors.Put(code, count+n)
 }
 
 // CountErrors counts all error codes in a response, including nested ones.

@@ -41,10 +41,11 @@ func unsupportedAPIVersions() kmsg.ApiVersionsResponse {
 
 // handleAuthorized passes the authorized part of a request to its handler.
 func (s *Server) handleAuthorized(t *task.Task, q *Request, handle Handler) kmsg.Response {
-	if s.Node.Authorization == nil {
+	if s.Node.Authorization == nil || q.Header.Key == wire.KeyMetadata { // it calls the guard
 		return handle(t, q)
 	}
 	guard := s.access.Guard(q.Caller, q.Session.ControllerListener)
+	guard.Task = t
 	return guard.Answer(q.Body, func() kmsg.Response { return handle(t, q) })
 }
 

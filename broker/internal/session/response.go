@@ -26,6 +26,10 @@ func (s *Server) TrimScratch() {
 
 // RespondKmsg encodes and sends a response.
 func (k Ticket) RespondKmsg(response kmsg.Response, version int16, correlationID int32) {
+	if shared, ok := response.(*SharedResponse); ok {
+		k.respondShared(shared, version, correlationID)
+		return
+	}
 	s := k.Session.server
 	k.prepare(response)
 	s.Scratch = wire.AppendKmsgResponse(s.Scratch[:0], response, version, correlationID)
