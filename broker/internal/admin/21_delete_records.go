@@ -39,6 +39,7 @@ func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 		result.Partitions = make([]kmsg.DeleteRecordsResponseTopicPartition, len(partitions))
 		response.Topics = append(response.Topics, result)
 		for i, partition := range partitions {
+			t.Pace(1)
 			entry := &result.Partitions[i]
 			*entry = kmsg.NewDeleteRecordsResponseTopicPartition()
 			entry.Partition, entry.LowWatermark = partition.Partition, int64(kafka.NoOffset)

@@ -21,7 +21,9 @@ func (h *Handler) delegationTokens(t *task.Task, q *session.Request) kmsg.Respon
 		return controller.RefuseTokens(q.Caller, q.Body, kafka.ErrDelegationTokenRequestNotAllowed)
 	}
 	if body, ok := q.Body.(*kmsg.DescribeDelegationTokenRequest); ok {
-		return controller.DescribeTokens(h.View(h.Image), q.Caller, body)
+		return h.scan(t, len(body.Owners), func(v controller.View) kmsg.Response {
+			return controller.DescribeTokens(v, q.Caller, body)
+		})
 	}
 	return h.forward(t, q)
 }

@@ -15,24 +15,25 @@ import (
 
 // DescribeClientQuotas (key 48) lists the quotas of users, client IDs and IP addresses. An invalid
 // filter is rejected with Kafka's message. Source: KIP-546.
-func (h *Handler) describeClientQuotas(_ *task.Task, _ *session.Request,
+func (h *Handler) describeClientQuotas(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeClientQuotasRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeClientQuotasResponse()
 	code, problem := checkQuotaFilter(body.Components)
 	response.ErrorCode, response.ErrorMessage = int16(code), &problem
 	if code == kafka.None {
-		response.Entries = h.listQuotas(body)
+		response.Entries = h.listQuotas(t, body)
 	}
 	return response
 }
 
 // listQuotas returns the quotas that match a filter, grouped by entity.
-func (h *Handler) listQuotas(filter *kmsg.DescribeClientQuotasRequest) (
+func (h *Handler) listQuotas(t *task.Task, filter *kmsg.DescribeClientQuotasRequest) (
 	entries []kmsg.DescribeClientQuotasResponseEntry) {
 	// Start with an empty list, because a null list is sent only with an error.
 	entries = []kmsg.DescribeClientQuotasResponseEntry{}
 	var last []record.QuotaEntity
 	for quota := range h.Image.Quotas() {
+		t.Pace(1)
 		if !matchesFilter(filter, quota.Entity) {
 			continue
 		}

@@ -6,15 +6,23 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/image"
 	"odradek/core/sasl"
 	"odradek/core/task"
 )
 
 // DescribeUserScramCredentials (key 50) lists the SCRAM mechanisms of the requested users, once
 // each, or of all users. It never returns salts or keys. Source: KIP-554.
-func (h *Handler) describeUserSCRAMCredentials(_ *task.Task, _ *session.Request,
+func (h *Handler) describeUserSCRAMCredentials(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
+	return h.scan(t, len(body.Users), func(v controller.View) kmsg.Response {
+		return describeUsers(v.Image, body)
+	})
+}
+
+func describeUsers(img *image.Image, body *kmsg.DescribeUserSCRAMCredentialsRequest) kmsg.Response {
 	response := kmsg.NewPtrDescribeUserSCRAMCredentialsResponse()
 	response.ErrorMessage = new(string) // empty, as in Kafka
 	var users []string
@@ -25,18 +33,18 @@ func (h *Handler) describeUserSCRAMCredentials(_ *task.Task, _ *session.Request,
 		}
 	}
 	if len(users) == 0 {
-		for credential := range h.Image.Credentials() {
+		for credential := range img.Credentials() {
 			users = append(users, credential.Name)
 		}
 		slices.Sort(users)
 	}
 	for _, user := range slices.Compact(users) {
-		response.Results = append(response.Results, h.describeUser(user, counts[user] > 1))
+		response.Results = append(response.Results, describeUser(img, user, counts[user] > 1))
 	}
 	return response
 }
 
-func (h *Handler) describeUser(user string,
+func describeUser(img *image.Image, user string,
 	duplicate bool) kmsg.DescribeUserSCRAMCredentialsResponseResult {
 	result := kmsg.DescribeUserSCRAMCredentialsResponseResult{User: user, ErrorMessage: new(string)}
 	if duplicate {
@@ -46,7 +54,7 @@ func (h *Handler) describeUser(user string,
 		return result
 	}
 	for _, mechanism := range []sasl.SCRAM{sasl.SHA256, sasl.SHA512} {
-		if c := h.Image.Credential(user, int8(mechanism)); c != nil {
+		if c := img.Credential(user, int8(mechanism)); c != nil {
 			result.CredentialInfos = append(result.CredentialInfos,
 				kmsg.DescribeUserSCRAMCredentialsResponseResultCredentialInfo{Mechanism: c.Mechanism,
 					Iterations: c.Iterations})

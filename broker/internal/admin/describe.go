@@ -1,9 +1,12 @@
 package admin
 
 import (
+	"cmp"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/task"
 )
@@ -13,19 +16,44 @@ import (
 // their behaviour and versions. Requests that change metadata are forwarded; controller.Decisions
 // lists them.
 
-func (h *Handler) describeConfigs(_ *task.Task, q *session.Request,
+// settingsPerResource is about how many settings a topic has.
+const settingsPerResource = 40
+
+func (h *Handler) describeConfigs(t *task.Task, q *session.Request,
 	body *kmsg.DescribeConfigsRequest) kmsg.Response {
-	return h.addLogLevel(body, controller.DescribeConfigs(h.View(h.Image), q.Caller, body))
+	size := 0
+	for _, resource := range body.Resources {
+		size += settingsPerResource + len(resource.ConfigNames)
+	}
+	view := h.View(h.Image)
+	var response *kmsg.DescribeConfigsResponse
+	h.Compute(t, size, func() { response = controller.DescribeConfigs(view, q.Caller, body) })
+	return h.addLogLevel(body, response)
 }
 
-func (h *Handler) listConfigResources(_ *task.Task, q *session.Request,
+func (h *Handler) listConfigResources(t *task.Task, q *session.Request,
 	body *kmsg.ListConfigResourcesRequest) kmsg.Response {
-	return controller.ListConfigResources(h.View(h.Image), q.Caller, body)
+	return h.scan(t, len(body.ResourceTypes), func(v controller.View) kmsg.Response {
+		return controller.ListConfigResources(v, q.Caller, body)
+	})
 }
 
-func (h *Handler) describeTopicPartitions(_ *task.Task, q *session.Request,
-	body *kmsg.DescribeTopicPartitionsRequest) kmsg.Response {
-	return controller.DescribeTopicPartitions(h.View(h.Image), q.Caller, body)
+func (h *Handler) describeTopicPartitions(t *task.Task, q *session.Request,
+	body *kmsg.DescribeTopicPartitionsRequest) (response kmsg.Response) {
+	view := h.View(h.Image)
+	h.Compute(t, cmp.Or(len(body.Topics), h.Image.PartitionCount()), func() {
+		response = controller.DescribeTopicPartitions(view, q.Caller, body)
+	})
+	return response
+}
+
+// scan builds a response from the shard's image, on a worker thread if the image is large or the
+// request has many elements.
+func (h *Handler) scan(t *task.Task, elements int,
+	describe func(controller.View) kmsg.Response) (response kmsg.Response) {
+	view := h.View(h.Image)
+	h.Compute(t, elements+shard.Entries(view.Image), func() { response = describe(view) })
+	return response
 }
 
 func (h *Handler) describeCluster(t *task.Task, q *session.Request,

@@ -36,7 +36,7 @@ type alteration struct {
 // The last entry for a partition wins, and topics without partitions are omitted. Source: KIP-113.
 func (m *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.AlterReplicaLogDirsRequest) kmsg.Response {
-	all := m.alterationsOf(body)
+	all := m.alterationsOf(t, body)
 	codes := make([]kafka.ErrorCode, len(all))
 	if len(m.store.Dirs) > 1 {
 		m.shards.OnAll(t, "AlterReplicaLogDirs", func(t *task.Task, other *Manager) {
@@ -46,6 +46,7 @@ func (m *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
 	response := kmsg.NewPtrAlterReplicaLogDirsResponse()
 	topics := map[string]int{}
 	for i, a := range all {
+		t.Pace(1)
 		if _, found := topics[a.topic]; !found {
 			topics[a.topic] = len(response.Topics)
 			response.Topics = append(response.Topics, kmsg.AlterReplicaLogDirsResponseTopic{Topic: a.topic})
@@ -57,12 +58,14 @@ func (m *Manager) alterReplicaLogDirs(t *task.Task, _ *session.Request,
 	return response
 }
 
-func (m *Manager) alterationsOf(body *kmsg.AlterReplicaLogDirsRequest) (all []alteration) {
+func (m *Manager) alterationsOf(t *task.Task,
+	body *kmsg.AlterReplicaLogDirsRequest) (all []alteration) {
 	indexes := map[namedPartition]int{}
 	for _, dir := range body.Dirs {
 		at := slices.IndexFunc(m.store.Dirs, func(d *storage.Dir) bool { return d.Path == dir.Dir })
 		for _, topic := range dir.Topics {
 			for _, p := range topic.Partitions {
+				t.Pace(1)
 				name := namedPartition{topic.Topic, kafka.Partition(p)}
 				if _, found := indexes[name]; !found {
 					indexes[name], all = len(all), append(all, alteration{})
@@ -97,6 +100,7 @@ func (m *Manager) alter(t *task.Task, all []alteration, codes []kafka.ErrorCode)
 	m.partitions.BeginChange(t)
 	defer m.partitions.EndChange()
 	for i, a := range all {
+		t.Pace(1)
 		switch h := m.partitions.Get(a.id); {
 		case a.code == kafka.ErrReplicaNotAvailable, a.code == kafka.ErrUnknownTopicOrPartition:
 			m.prefer(a)

@@ -29,19 +29,20 @@ type describedLog struct {
 // Version 5 adds cordoned directories (KIP-1066).
 func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	body *kmsg.DescribeLogDirsRequest) kmsg.Response {
-	ids := m.requestedReplicas(body)
+	ids := m.requestedReplicas(t, body)
 	logs := make([][]describedLog, len(ids))
 	owners := slices.DeleteFunc(m.ownersOf(ids), m.store.IsShardBlocked)
-	m.shards.OnEach(t, owners, "DescribeLogDirs", func(_ *task.Task, owner *Manager) {
+	m.shards.OnEach(t, owners, "DescribeLogDirs", func(t *task.Task, owner *Manager) {
 		for i, id := range ids {
+			t.Pace(1)
 			if h := owner.partitions.Get(id); h != nil && !h.Retired {
 				logs[i] = owner.describeReplica(h)
 			}
 		}
 	})
-	response, all := kmsg.NewPtrDescribeLogDirsResponse(), slices.Concat(logs...)
+	response := kmsg.NewPtrDescribeLogDirsResponse()
 	for _, d := range m.store.Dirs {
-		response.Dirs = append(response.Dirs, describeDir(d, all))
+		response.Dirs = append(response.Dirs, describeDir(t, d, logs))
 	}
 	var impaired dirstate.Report
 	for _, d := range m.store.All {
@@ -56,25 +57,30 @@ func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 }
 
 // requestedReplicas lists each requested local replica once. A null topic list means all.
-func (m *Manager) requestedReplicas(q *kmsg.DescribeLogDirsRequest) (ids []kafka.TopicPartition) {
+func (m *Manager) requestedReplicas(t *task.Task,
+	q *kmsg.DescribeLogDirsRequest) (ids []kafka.TopicPartition) {
 	if q.Topics == nil {
 		for topic := range m.Image.Topics() {
-			for p := range topic.Partitions() {
-				ids = append(ids, kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(p)})
+			t.Pace(topic.PartitionCount())
+			for i, p := range topic.Partitions() {
+				if !m.lacksReplica(p) {
+					ids = append(ids, kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)})
+				}
 			}
 		}
 	}
 	seen := map[kafka.TopicPartition]bool{}
 	for _, topic := range q.Topics {
 		for _, p := range topic.Partitions {
+			t.Pace(1)
 			id, known := m.partitions.PartitionNamed(topic.Topic, kafka.Partition(p))
-			if known && !seen[id] {
-				seen[id], ids = true, append(ids, id)
+			if known && !seen[id] && !m.lacksReplica(m.Image.Partition(id)) {
+				seen[id] = true
+				ids = append(ids, id)
 			}
 		}
 	}
-	return slices.DeleteFunc(ids,
-		func(id kafka.TopicPartition) bool { return m.lacksReplica(m.Image.Partition(id)) })
+	return ids
 }
 
 func (m *Manager) describeReplica(h *partitions.Hosted) []describedLog {
@@ -93,7 +99,8 @@ func (m *Manager) describeReplica(h *partitions.Hosted) []describedLog {
 	return []describedLog{current, future}
 }
 
-func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsResponseDir {
+func describeDir(t *task.Task, d *storage.Dir,
+	logs [][]describedLog) kmsg.DescribeLogDirsResponseDir {
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	if dir.Dir = d.Path; d.Failed() != nil {
 		dir.ErrorCode = int16(kafka.ErrKafkaStorageError)
@@ -107,16 +114,19 @@ func describeDir(d *storage.Dir, logs []describedLog) kmsg.DescribeLogDirsRespon
 		dir.UsableBytes = 0 // the remaining space is reserved
 	}
 	topics := map[string]int{}
-	for _, l := range logs {
-		if l.dir != d.Index {
-			continue
+	for _, copies := range logs {
+		t.Pace(1)
+		for _, l := range copies {
+			if l.dir != d.Index {
+				continue
+			}
+			if _, found := topics[l.topic]; !found {
+				topics[l.topic] = len(dir.Topics)
+				dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: l.topic})
+			}
+			topic := &dir.Topics[topics[l.topic]]
+			topic.Partitions = append(topic.Partitions, l.entry)
 		}
-		if _, found := topics[l.topic]; !found {
-			topics[l.topic] = len(dir.Topics)
-			dir.Topics = append(dir.Topics, kmsg.DescribeLogDirsResponseDirTopic{Topic: l.topic})
-		}
-		topic := &dir.Topics[topics[l.topic]]
-		topic.Partitions = append(topic.Partitions, l.entry)
 	}
 	return dir
 }
