@@ -23,7 +23,16 @@ func (m *Manager) listPartitionReassignments(t *task.Task, q *session.Request,
 		return controller.ErrorResponse(q.Caller, body, kafka.ErrRequestTimedOut,
 			kmsg.StringPtr("This node could not catch up with the active controller."))
 	}
-	return controller.ListPartitionReassignments(m.View(current), q.Caller, body)
+	return m.listReassignments(t, current, body)
+}
+
+func (m *Manager) listReassignments(t *task.Task, img *image.Image,
+	body *kmsg.ListPartitionReassignmentsRequest) (response kmsg.Response) {
+	view := m.View(img)
+	m.Compute(t, img.PartitionCount()+len(body.Topics), func() {
+		response = controller.ListPartitionReassignments(view, nil, body)
+	})
+	return response
 }
 
 // committedImage returns a metadata image that reaches the quorum leader's high watermark, or nil

@@ -13,6 +13,9 @@ import (
 	"odradek/internal/protocol/wiretag"
 )
 
+// decodedBytesPerRecord converts the length of a message into a size for shard.Context.Compute.
+const decodedBytesPerRecord = 128
+
 // Envelope (key 58) carries a client's request from a broker to the active controller, which
 // authorizes it with the client's principal. The check is needed because an Apache Kafka broker
 // forwards requests without authorizing them. Source: KIP-590.
@@ -40,7 +43,12 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	q := &session.Request{Header: header, Caller: &caller, Session: outer.Session}
 	if isQuorumRequest(header.Key) || header.Key == wire.KeyListPartitionReassignments ||
 		c.decisions[header.Key].Decide != nil { // ParseKmsg supports only some keys
-		q.Body, err = wire.ParseKmsg(header.Key, header.Version, inner)
+		m.Compute(t, len(inner)/decodedBytesPerRecord, func() {
+			q.Body, err = wire.ParseKmsg(header.Key, header.Version, inner)
+		})
+	}
+	if c != nil && c != m.leadingController() { // it has resigned during the decoding
+		return reject(kafka.ErrNotController)
 	}
 	if q.Body == nil || err != nil {
 		return reject(kafka.ErrInvalidRequest)
@@ -79,6 +87,7 @@ func (m *Manager) authorizeForwarded(t *task.Task, c *activeController,
 	// Setting Forwarded keeps the guard from logging changes that the forwarding broker has already
 	// written to its audit log. An Apache Kafka broker does not log them, so they are logged here.
 	guard.Forwarded = q.Session.SoftwareName != kafkaSoftwareName
+	guard.Task = t
 	return guard.Answer(q.Body, func() kmsg.Response { return m.handleForwarded(t, c, q) })
 }
 
@@ -96,7 +105,7 @@ func (m *Manager) handleForwarded(t *task.Task, c *activeController,
 	case *kmsg.RemoveRaftVoterRequest:
 		return m.removeRaftVoter(t, q, body)
 	case *kmsg.ListPartitionReassignmentsRequest:
-		return controller.ListPartitionReassignments(m.View(c.loader.image), q.Caller, body)
+		return m.listReassignments(t, c.loader.image, body)
 	case *kmsg.CreateDelegationTokenRequest, *kmsg.RenewDelegationTokenRequest,
 		*kmsg.ExpireDelegationTokenRequest:
 		if q.Caller.ByToken {

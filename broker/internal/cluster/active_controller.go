@@ -80,7 +80,8 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 			return response
 		}
 	}
-	if !c.lock(t) {
+	unlock, locked := c.lockFor(t, q)
+	if !locked {
 		if c.resigned {
 			return controller.Refuse(q, kafka.ErrNotController)
 		}
@@ -88,23 +89,29 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	}
 	if update := asKRaftVersionUpdate(q); update != nil && c.sessions != nil {
 		response := c.upgradeKRaftVersion(t, update)
-		c.unlock()
+		unlock()
 		if response == nil || response.ErrorCode == 0 && !c.awaitKRaftVersion(t, update) {
 			return nil
 		}
 		return response
 	}
 	decision := c.decisions[q.Key()]
-	records, response := c.decideWithinQuota(decision, caller, q)
+	records, response := c.decideRequest(t, decision, caller, q)
+	if c.hasStopped() {
+		unlock()
+		return controller.Refuse(q, kafka.ErrNotController)
+	}
 	c.logUnclean(q, records)
-	err := c.propose(t, records)
+	err := c.proposeWithin(t, records, isLimited(q, records))
 	basis := c.image.Provenance().LastOffset
-	c.unlock()
+	unlock()
 	switch {
 	case errors.Is(err, errNotLeader):
 		return nil // the outcome is unknown: some records may have been written
 	case errors.Is(err, errTooLarge):
 		decision.Fail(response, kafka.ErrPolicyViolation) // as for the controller's own size limits
+	case errors.Is(err, errMetadataFull):
+		c.manager.rejectGrowth(caller, decision, response, err)
 	case err != nil:
 		decision.Fail(response, kafka.ErrKafkaStorageError)
 	}
@@ -124,12 +131,16 @@ func (c *activeController) lock(t *task.Task) bool {
 		// Wait cannot fail without a deadline.
 		_ = c.unlocked.Wait(t, kafka.Never, "another decision of the controller")
 	}
-	if c.resigned || c.manager.Stopping && c.sessions == nil {
+	if c.hasStopped() {
 		c.unlocked.Notify()
 		return false
 	}
 	c.deciding = true
 	return true
+}
+
+func (c *activeController) hasStopped() bool {
+	return c.resigned || (c.manager.Stopping && c.sessions == nil)
 }
 
 func (c *activeController) unlock() {
@@ -177,6 +188,12 @@ func (c *activeController) view() controller.View {
 // propose appends a decision's records to the log. It first applies them to a copy of the image,
 // because an inconsistent record in the log would prevent every node from restarting.
 func (c *activeController) propose(t *task.Task, records []record.Record) error {
+	return c.proposeWithin(t, records, false)
+}
+
+// proposeWithin is like propose. If limited is set, it can also fail with errMetadataFull.
+func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
+	limited bool) error {
 	if len(records) == 0 {
 		return nil
 	}
@@ -189,7 +206,7 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	var err error
 	var batches []batch.Batch
 	before, batchMax := c.image, c.log.batchMax()
-	c.compute(t, len(records), func() {
+	c.manager.Compute(t, len(records), func() {
 		next, err = snapshot.ApplyRecords(before, level, records, provenance)
 		batches = encodeBatches(records, level, batchMax, provenance.Timestamp)
 	})
@@ -199,6 +216,11 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	if c.resigned { // leadership was lost during compute, and the metadata may differ now
 		return errNotLeader
 	}
+	if limited {
+		if err := c.manager.checkGrowth(before, next); err != nil {
+			return err
+		}
+	}
 	if err := c.log.appendAll(t, batches); err != nil {
 		c.manager.resignation.appendFailed = shard.IsFullDisk(err)
 		return err
@@ -207,16 +229,6 @@ func (c *activeController) propose(t *task.Task, records []record.Record) error 
 	c.image = next
 	c.watchTokens()
 	return nil
-}
-
-// compute runs work, on a worker thread if size, a count of records or partitions, is large. That
-// is safe because work only reads images, which are immutable.
-func (c *activeController) compute(t *task.Task, size int, work func()) {
-	if size < c.manager.World.Limit("records that are worked out at once", 1, shard.WorkerRecordsMin) {
-		work()
-		return
-	}
-	c.manager.World.Beside(t, work)
 }
 
 // activateStandalone starts a standalone node's epoch. It aborts any open metadata transaction and

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/broker/internal/dial"
+	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -140,7 +141,7 @@ func (c *activeController) decide(t *task.Task,
 	decide func(controller.View) []record.Record) (written bool) {
 	var records []record.Record
 	view := c.view()
-	c.compute(t, c.image.PartitionCount(), func() { records = decide(view) })
+	c.manager.Compute(t, shard.Entries(c.image), func() { records = decide(view) })
 	return c.propose(t, records) == nil
 }
 

@@ -53,7 +53,9 @@ func (m *Manager) forwardTo(t *task.Task, leader *peer.Peer, caller *kafka.Calle
 		return nil, tags, err
 	}
 	envelope := reply.(*kmsg.EnvelopeResponse)
-	response, err = openEnvelope(q, version, envelope)
+	m.Compute(t, len(envelope.ResponseData)/decodedBytesPerRecord, func() {
+		response, err = openEnvelope(q, version, envelope)
+	})
 	if err == nil || errors.Is(err, kafka.ErrNotController) {
 		return response, envelope.UnknownTags, err
 	}

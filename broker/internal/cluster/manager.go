@@ -84,7 +84,11 @@ type Manager struct {
 	controller *activeController
 	// firstUsers are the SCRAM credentials of a new cluster.
 	firstUsers []*record.UserScramCredentialRecord
-	topicIDs   env.Random
+	// clients admits one client request to the controller. Its holder may use topicIDs on a worker.
+	clients  shard.Gate
+	topicIDs env.Random
+	// growthRejections counts the requests that failed with errMetadataFull.
+	growthRejections int64
 	// reservedIDs are the node IDs given to joining nodes.
 	reservedIDs []reservedID
 	resignation resignation

@@ -54,27 +54,24 @@ func (w changeLogger) write(before, after *image.Image, changes image.Changes) {
 			w.Log.Info("feature level changed", "feature", name, "from", previous, "to", 0)
 		}
 	}
-	if !after.SharesAccess(before) {
-		w.quotas("quota set", after, before, true)
-		w.quotas("quota removed", before, after, false)
+	for old, q := range after.ChangedQuotas(before) {
+		if q != nil {
+			w.quota("quota set", q)
+		} else {
+			w.quota("quota removed", old)
+		}
 	}
 	if from, to := imageVoters(before), imageVoters(after); !slices.Equal(from, to) {
 		w.Log.Info("voter set changed", "from", from, "to", to)
 	}
 }
 
-// quotas logs the quotas in img that are missing from other. If changed is set, it also logs quotas
-// that are in both images with different values.
-func (w changeLogger) quotas(message string, img, other *image.Image, changed bool) {
-	for q := range img.Quotas() {
-		if o := other.Quota(q); o == nil || changed && o.Value != q.Value {
-			attrs := []any{"name", q.Name}
-			for _, e := range q.Entity {
-				attrs = append(attrs, e.Type, *cmp.Or(e.Name, new("<default>")))
-			}
-			w.Log.Info(message, attrs...)
-		}
+func (w changeLogger) quota(message string, q *record.ClientQuotaRecord) {
+	attrs := []any{"name", q.Name}
+	for _, e := range q.Entity {
+		attrs = append(attrs, e.Type, *cmp.Or(e.Name, new("<default>")))
 	}
+	w.Log.Info(message, attrs...)
 }
 
 func imageVoters(img *image.Image) []kafka.BrokerID {

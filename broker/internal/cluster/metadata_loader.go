@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/broker/internal/shard"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
 	"odradek/controller"
@@ -27,6 +28,8 @@ type metadataLoader struct {
 	image *image.Image
 	// delta holds the changes after image, which are the records of an open transaction.
 	delta *image.Delta
+	// pending counts the records in delta.
+	pending int
 	// next is the offset of the next batch to load. Unlike image, it also advances during a
 	// transaction.
 	next kafka.Offset
@@ -86,20 +89,50 @@ func (m *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error
 		m.member.ForkEpoch())
 	m.metadataLoader = loader
 	m.metadataSnapshots = newMetadataSnapshots(m, l, newest)
-	m.metadataLog = &metadataLog{manager: m, committed: m.metadataCommitted,
+	m.metadataLog = &metadataLog{manager: m,
 		leader: replica.New(kafka.MetadataTopic, l, id, m.Node.NodeID)}
 	m.metadataLog.leader.SetLeader(m.Node.NodeID, epoch)
 	return loader.removed, nil
 }
 
-// metadataCommitted loads and publishes a committed batch of the metadata log.
-func (m *Manager) metadataCommitted(b batch.Batch) {
+// errReplaced means that a snapshot has replaced the metadata while a batch was being loaded.
+var errReplaced = errors.New("a snapshot has replaced the metadata")
+
+// loadCommitted loads and publishes a committed batch. It waits only if the batch is large, so t
+// may otherwise be nil.
+func (m *Manager) loadCommitted(t *task.Task, b batch.Batch) error {
 	l := m.metadataLoader
 	if l.failed {
-		return
+		return nil
 	}
+	delta, proposal := l.delta, m.recovery.proposal
+	var result loadedBatch
+	apply := func() { result = applyBatch(delta, proposal, b) }
+	if l.isLarge(b) {
+		m.World.Beside(t, apply)
+	} else {
+		apply()
+	}
+	if l.delta != delta {
+		return errReplaced
+	}
+	m.publishBatch(b, result)
+	return nil
+}
+
+// isLarge reports whether the next batch is loaded on a worker thread. A standalone node's startup
+// relies on batches being loaded as they are committed.
+func (l *metadataLoader) isLarge(b batch.Batch) bool {
+	m := l.manager
+	records := l.pending + int(b.NextOffset()-b.BaseOffset())
+	return (m.Serving || m.quorum != nil) &&
+		records >= m.World.Limit("metadata records that are loaded at once", 4, shard.WorkerRecordsMin)
+}
+
+func (m *Manager) publishBatch(b batch.Batch, result loadedBatch) {
+	l := m.metadataLoader
 	before := l.image
-	changes, err := l.load(b)
+	changes, err := l.advance(b, result)
 	if err == nil && l.publishing { // before that, a later record may lower the level again
 		err = controller.CheckFeatures(l.image.Features())
 	}
@@ -124,20 +157,39 @@ func (m *Manager) metadataCommitted(b batch.Batch) {
 // transaction is open. An error is fatal: the log is inconsistent or has records of a newer
 // version.
 func (l *metadataLoader) load(b batch.Batch) (image.Changes, error) {
-	l.next = b.NextOffset()
-	if err := l.manager.recovery.proposal.ApplyBefore(l.delta, b); err != nil {
-		return image.Changes{}, err
+	return l.advance(b, applyBatch(l.delta, l.manager.recovery.proposal, b))
+}
+
+// loadedBatch is the result of applyBatch. image is nil after an error and within a transaction.
+type loadedBatch struct {
+	image   *image.Image
+	changes image.Changes
+	err     error
+}
+
+// applyBatch changes nothing but delta, so it may run on a worker thread.
+func applyBatch(delta *image.Delta, proposal snapshot.Proposal, b batch.Batch) loadedBatch {
+	if err := proposal.ApplyBefore(delta, b); err != nil {
+		return loadedBatch{err: err}
 	}
-	if err := snapshot.ApplyBatch(l.delta, b); err != nil || l.delta.InTransaction() {
-		return image.Changes{}, err
+	if err := snapshot.ApplyBatch(delta, b); err != nil || delta.InTransaction() {
+		return loadedBatch{err: err}
 	}
-	next, changes, err := l.delta.Finish(image.Provenance{LastOffset: b.LastOffset(),
+	next, changes, err := delta.Finish(image.Provenance{LastOffset: b.LastOffset(),
 		LeaderEpoch: b.LeaderEpoch(), Timestamp: b.MaxTimestamp()})
-	if err == nil {
-		l.image, l.delta = next, next.Begin()
-		l.noteRemoved(changes)
+	return loadedBatch{next, changes, err}
+}
+
+// advance moves the loader past a batch that was applied to its delta.
+func (l *metadataLoader) advance(b batch.Batch, result loadedBatch) (image.Changes, error) {
+	l.next = b.NextOffset()
+	l.pending += int(b.NextOffset() - b.BaseOffset())
+	if result.image != nil {
+		l.image, l.delta = result.image, result.image.Begin()
+		l.pending = 0
+		l.noteRemoved(result.changes)
 	}
-	return changes, err
+	return result.changes, result.err
 }
 
 // noteRemoved records deleted topics until publishing starts, so that startup can delete their

@@ -31,10 +31,10 @@ type metadataLog struct {
 	// committed records.
 	leader      *replica.Replica
 	committedTo kafka.Offset
-	// uncommitted holds the appended batches that are not yet committed, in order.
-	uncommitted []batch.Batch
-	// committed is called in order with each committed batch. It must not wait.
-	committed func(batch.Batch)
+	// unloaded holds a standalone node's appended batches until they are committed and loaded.
+	unloaded []batch.Batch
+	// loading is set while a task loads them.
+	loading bool
 	// advanced is notified when the committed offset advances.
 	advanced task.Signal
 }
@@ -197,7 +197,7 @@ func (l *metadataLog) append(t *task.Task, b batch.Batch) error {
 		return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 	}
 	assert.That(b.NextOffset() == appended.LastOffset+1, "Append assigns the offsets in the batch")
-	l.uncommitted = append(l.uncommitted, b)
+	l.unloaded = append(l.unloaded, b)
 	if b.NextOffset() <= l.committedEnd() {
 		l.Acknowledged(0)
 	} else {
@@ -206,18 +206,35 @@ func (l *metadataLog) append(t *task.Task, b batch.Batch) error {
 	return nil
 }
 
-// Acknowledged implements replica.AckWaiter. It delivers the newly committed batches.
+// Acknowledged implements replica.AckWaiter. It loads the newly committed batches, in a task from
+// the first large one.
 func (l *metadataLog) Acknowledged(int) {
-	n := 0
-	for n < len(l.uncommitted) && l.uncommitted[n].NextOffset() <= l.committedEnd() {
-		n++
-	}
-	ready := l.uncommitted[:n]
-	l.uncommitted = l.uncommitted[n:]
-	for _, b := range ready {
-		l.committed(b)
+	for !l.loading && l.hasCommitted() {
+		if !l.manager.metadataLoader.isLarge(l.unloaded[0]) {
+			l.loadNext(nil)
+			continue
+		}
+		l.loading = true
+		l.manager.World.Loop.Spawn("load metadata", func(t *task.Task) {
+			for l.hasCommitted() {
+				l.loadNext(t)
+			}
+			l.loading = false
+		})
 	}
 	l.advanced.Broadcast()
+}
+
+func (l *metadataLog) hasCommitted() bool {
+	return len(l.unloaded) > 0 && l.unloaded[0].NextOffset() <= l.committedEnd()
+}
+
+func (l *metadataLog) loadNext(t *task.Task) {
+	b := l.unloaded[0]
+	l.unloaded[0] = nil
+	l.unloaded = l.unloaded[1:]
+	err := l.manager.loadCommitted(t, b)
+	assert.That(err == nil, "a standalone node installs no snapshot")
 }
 
 // Abandoned implements replica.AckWaiter. It does nothing, because the metadata log's replica is

@@ -99,7 +99,7 @@ func (m *Manager) followMetadata(t *task.Task) {
 		l := log.leader.Log
 		err := storage.EachBatchRead(t, l, m.readMetadata, loader.next, upTo, func(b batch.Batch) error {
 			if b.BaseOffset() >= loader.next { // skip batches that an installed snapshot covers
-				m.metadataCommitted(b)
+				return m.loadCommitted(t, b)
 			}
 			return nil
 		})
@@ -177,6 +177,7 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 		l.noteRemoved(changes)
 	}
 	l.image, l.delta = loaded, loaded.Begin()
+	l.pending = 0
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
 		changes = l.publishDeletions(changes, before)

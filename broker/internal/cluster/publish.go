@@ -30,8 +30,10 @@ type publisher struct {
 	// published is the number of the last update sent, and applied the last one applied by each shard.
 	published int
 	applied   []int
-	// deleting lists the deleted topics that some shard has not removed yet.
+	// deleting lists the deleted topics that some shard has not removed yet, in order. taken holds
+	// their names.
 	deleting []deletingTopic
+	taken    map[string]bool
 }
 
 // deletingTopic is the name of a topic and the number of the update that deletes it.
@@ -41,7 +43,8 @@ type deletingTopic struct {
 }
 
 func newPublisher(m *Manager) *publisher {
-	return &publisher{manager: m, applied: make([]int, m.World.Shards.Count())}
+	return &publisher{manager: m, applied: make([]int, m.World.Shards.Count()),
+		taken: map[string]bool{}}
 }
 
 // publish queues an update and sends it as soon as possible.
@@ -54,9 +57,10 @@ func (p *publisher) publish(update ImageUpdate) {
 func (p *publisher) appliedBy(shard, number int) {
 	p.applied[shard] = number
 	everywhere := slices.Min(p.applied)
-	p.deleting = slices.DeleteFunc(p.deleting, func(l deletingTopic) bool {
-		return l.deletion <= everywhere
-	})
+	for len(p.deleting) > 0 && p.deleting[0].deletion <= everywhere {
+		delete(p.taken, p.deleting[0].name)
+		p.deleting = p.deleting[1:]
+	}
 	p.release()
 }
 
@@ -64,12 +68,14 @@ func (p *publisher) appliedBy(shard, number int) {
 func (p *publisher) release() {
 	for len(p.waiting) > 0 && p.canPublish(&p.waiting[0]) {
 		update := p.waiting[0]
+		p.waiting[0] = ImageUpdate{} // release the image
 		p.waiting = p.waiting[1:]
 		p.published++
 		update.number = p.published
 		for _, change := range update.Changes.Topics {
 			if change.New == nil {
 				p.deleting = append(p.deleting, deletingTopic{change.Old.Name, p.published})
+				p.taken[change.Old.Name] = true
 			}
 		}
 		for i := range p.applied {
@@ -86,9 +92,7 @@ func (p *publisher) release() {
 // shard.
 func (p *publisher) canPublish(update *ImageUpdate) bool {
 	return !slices.ContainsFunc(update.Changes.Topics, func(c image.TopicChange) bool {
-		return c.Old == nil && slices.ContainsFunc(p.deleting, func(l deletingTopic) bool {
-			return l.name == c.New.Name
-		})
+		return c.Old == nil && p.taken[c.New.Name]
 	})
 }
 

@@ -121,7 +121,7 @@ func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 	if m.hasSlowHeartbeats() {
 		features = append(features, record.Feature{Name: controller.SlowHeartbeatFeature, Max: 1})
 	}
-	for _, f := range m.withTiering(features) {
+	for _, f := range m.withMemoryLimit(m.withTiering(features)) {
 		item := kmsg.NewBrokerRegistrationRequestFeature()
 		item.Name, item.MinSupportedVersion, item.MaxSupportedVersion = f.Name, f.Min, f.Max
 		q.Features = append(q.Features, item)

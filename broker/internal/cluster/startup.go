@@ -28,7 +28,7 @@ func (m *Manager) openAsVoter(t *task.Task, loader *metadataLoader, l *log.Log,
 	id kafka.TopicPartition) error {
 	m.metadataLoader = loader
 	m.metadataSnapshots = newMetadataSnapshots(m, l, loader.image)
-	m.metadataLog = &metadataLog{manager: m, committed: m.metadataCommitted,
+	m.metadataLog = &metadataLog{manager: m,
 		leader: replica.New(kafka.MetadataTopic, l, id, m.Node.NodeID)}
 	if err := quorum.FinishInstall(t, m.World.Disk, l, metadataMachine{m}.Snapshot()); err != nil {
 		return err

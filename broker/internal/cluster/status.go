@@ -88,6 +88,7 @@ func (m *Manager) IsFenced() bool {
 // AddMetrics adds the quorum and cluster metrics to a snapshot. It runs on shard 0.
 func (m *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	m.Counters.Changes.AddTo(into)
+	m.addMemoryMetrics(into)
 	if q := m.quorum; q != nil {
 		into.Add(stats.One(m.IsRecovering()), "odradek_metadata_recovering")
 		into.Add(int64(q.Leader()), "kafka_server_raftmetrics_current_leader")

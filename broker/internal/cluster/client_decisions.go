@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"reflect"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/shard"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/quota"
+	"odradek/core/task"
+	"odradek/core/wire"
+)
+
+// recordsPerElement weighs an element of a request, such as a topic, for shard.Context.Compute.
+const recordsPerElement = 10
+
+// isFromNode reports whether only nodes send a request to the controller.
+func isFromNode(q kmsg.Request) bool { return wire.ForPeers(q.Key()) }
+
+// lockFor locks the controller for a request. Clients first queue among themselves, so heartbeats,
+// ISR changes and fencing wait for at most one client's decision.
+func (c *activeController) lockFor(t *task.Task, q kmsg.Request) (unlock func(), locked bool) {
+	if isFromNode(q) {
+		return c.unlock, c.lock(t)
+	}
+	clients := &c.manager.clients
+	clients.Enter(t)
+	if !c.lock(t) {
+		clients.Leave()
+		return nil, false
+	}
+	return func() {
+		c.unlock()
+		clients.Leave()
+	}, true
+}
+
+// decideRequest makes a decision without blocking the shard. A node's request may change the broker
+// sessions, so it stays on the shard and yields. A client's request can run on a worker thread.
+//
+// Only the active controller counts controller_mutation_rate, so that quota is cluster-wide. The
+// response gets the throttle time, and the client's broker then mutes the connection; see
+// session.setThrottle.
+func (c *activeController) decideRequest(t *task.Task, decision controller.Decision,
+	caller *kafka.Caller, q kmsg.Request) (records []record.Record, response kmsg.Response) {
+	m, view := c.manager, c.view()
+	if isFromNode(q) {
+		view.Pacer = t
+		return decision.Decide(view, caller, q)
+	}
+	limit := m.quotas.Rules.Find(quota.Mutations, caller.Principal.Name, caller.ClientID)
+	if limit != nil {
+		bucket := *m.quotas.BucketOf(limit) // a copy for the worker
+		view.Mutations = controller.NewMutationQuota(&bucket, t.Now(), q)
+	}
+	size := shard.Entries(view.Image) + recordsPerElement*countElements(reflect.ValueOf(q).Elem())
+	m.Compute(t, size, func() { records, response = decision.Decide(view, caller, q) })
+	if limit != nil {
+		m.quotas.BucketOf(limit).Charge(view.Mutations.Charged, t.Now())
+		if throttle := view.Mutations.Throttle; throttle > 0 {
+			response.(kmsg.SetThrottleResponse).SetThrottle(quota.Millis(throttle))
+		}
+	}
+	return records, response
+}
+
+// countElements counts the array elements in a message. It stops early if there are many.
+func countElements(v reflect.Value) (count int) {
+	switch {
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			count += countElements(v.Field(i))
+		}
+	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() != reflect.Uint8:
+		count = v.Len()
+		for i := 0; i < v.Len() && count < shard.WorkerRecordsMin; i++ {
+			count += countElements(v.Index(i))
+		}
+	}
+	return count
+}

@@ -1,0 +1,214 @@
+package broker
+
+import (
+	"encoding/binary"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/core/wire"
+	"odradek/internal/base/budget"
+	"odradek/internal/testing/cost"
+)
+
+// complete sends a request, runs the node until it is idle, and decodes the response.
+func complete[R kmsg.Response](n *testNode, q kmsg.Request) R {
+	n.t.Helper()
+	c := n.connect()
+	c.receive(frameOf(q, q.Key()))
+	n.runUntilIdle()
+	header := 8
+	if q.IsFlexible() {
+		header++
+	}
+	r := q.ResponseKind()
+	if err := r.ReadFrom(c.output[header:]); err != nil {
+		n.t.Fatal(err)
+	}
+	if length := int(binary.BigEndian.Uint32(c.output)); length != len(c.output)-4 {
+		n.t.Fatalf("a frame of %d bytes has the length %d", len(c.output), length)
+	}
+	return r.(R)
+}
+
+func manyTopics(prefix string, topics int, partitions int32) *kmsg.CreateTopicsRequest {
+	q := &kmsg.CreateTopicsRequest{Version: 4}
+	for i := range topics {
+		q.Topics = append(q.Topics, kmsg.CreateTopicsRequestTopic{Topic: fmt.Sprint(prefix, i),
+			NumPartitions: partitions, ReplicationFactor: 1})
+	}
+	return q
+}
+
+// manyACLs denies everything on the topics that start with the prefix and a number.
+func manyACLs(prefix string, count int) *kmsg.CreateACLsRequest {
+	q := &kmsg.CreateACLsRequest{Version: 3}
+	for i := range count {
+		q.Creations = append(q.Creations, kmsg.CreateACLsRequestCreation{Principal: "User:*", Host: "*",
+			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: fmt.Sprint(prefix, i),
+			ResourcePatternType: kmsg.ACLResourcePatternTypePrefixed, Operation: kmsg.ACLOperationAll,
+			PermissionType: kmsg.ACLPermissionTypeDeny})
+	}
+	return q
+}
+
+// sharingConn notes the distinct slices that it is given to send without a copy.
+type sharingConn struct {
+	*testConn
+	distinct map[*byte]int
+}
+
+func (c sharingConn) SendShared(bytes []byte) { c.distinct[&bytes[0]] = len(bytes) }
+
+func TestMetadataResponsesShareTheirBytes(t *testing.T) {
+	n := newTestNode(t, 1)
+	complete[kmsg.Response](n, manyTopics("t", 600, 10))
+	distinct := map[*byte]int{}
+	burst := func(clients int) (total int) {
+		for range clients {
+			c := sharingConn{&testConn{node: n}, distinct}
+			n.acceptor.Opened(c)
+			c.receive(frameOf(&kmsg.MetadataRequest{Version: 12}, wire.KeyMetadata))
+		}
+		turns := 1
+		for n.turn() {
+			turns++
+		}
+		if turns < clients {
+			t.Errorf("%d requests took %d turns", clients, turns)
+		}
+		for _, length := range distinct {
+			total += length
+		}
+		return total
+	}
+	one := burst(1)
+	complete[kmsg.Response](n, manyTopics("new", 1, 1))
+	if all := burst(20); one < 100_000 || all > one*7/4 {
+		t.Errorf("one response has %d bytes, and 21 from two images have %d", one, all)
+	}
+	used := n.shard.ctx.Budget.Used(budget.Responses)
+	n.loop.Turn(n.loop.Now().Plus(6 * time.Second))
+	if left := n.shard.ctx.Budget.Used(budget.Responses); used < int64(one)*9/10 || left != 0 {
+		t.Errorf("the cache counts %d bytes, and %d when idle", used, left)
+	}
+}
+
+// With World.Verifies, the handler also compares each response with the encoding of package kmsg.
+func TestPagedMetadataFollowsVersionsAndACLs(t *testing.T) {
+	n := newTestNode(t, 1, withAuthorizer()...)
+	complete[kmsg.Response](n, manyTopics("t", 100, 3))
+	n.shard.ctx.World.Verifies = true
+	byName := []kmsg.MetadataRequestTopic{{Topic: new("in valid")}}
+	byID := []kmsg.MetadataRequestTopic{{TopicID: kafka.TopicID{7}}}
+	for topic := range n.shard.ctx.Image.Topics() {
+		byName = append(byName, kmsg.MetadataRequestTopic{Topic: &topic.Name})
+		byID = append(byID, kmsg.MetadataRequestTopic{TopicID: topic.ID})
+	}
+	check := func(want int, version int16, topics []kmsg.MetadataRequestTopic) {
+		for _, operations := range []bool{false, true} {
+			q := &kmsg.MetadataRequest{Version: version, Topics: topics,
+				IncludeTopicAuthorizedOperations: operations, IncludeClusterAuthorizedOperations: operations}
+			described := slices.DeleteFunc(complete[*kmsg.MetadataResponse](n, q).Topics,
+				func(topic kmsg.MetadataResponseTopic) bool { return len(topic.Partitions) == 0 })
+			if len(described) != want {
+				t.Errorf("v%d for %d topics: got %d, want %d", version, len(topics), len(described), want)
+			}
+		}
+	}
+	api, _ := wire.Lookup(wire.KeyMetadata)
+	for _, visible := range []int{101, 89} {
+		for version := api.Min; version <= api.Max; version++ {
+			check(visible, version, nil)
+			check(visible, version, byName)
+		}
+		check(visible, api.Max, byID)
+		complete[kmsg.Response](n, manyACLs("t", 2))
+	}
+}
+
+func TestLargeMetadataWorkLeavesTheShard(t *testing.T) {
+	n := newTestNode(t, 1, withAuthorizer()...)
+	var onWorkers int64
+	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) { onWorkers += cost.Allocated(work) }
+	c, frame := n.connect(), frameOf(manyACLs("t", 3000), wire.KeyCreateACLs)
+	total := cost.Allocated(func() {
+		c.receive(frame)
+		n.runUntilIdle()
+	})
+	if n.shard.ctx.Image.ACLs().Len() != 3000 || onWorkers < total*8/10 {
+		t.Errorf("workers allocated %d of %d bytes", onWorkers, total)
+	}
+}
+
+func TestNodesDoNotQueueBehindClientDecisions(t *testing.T) {
+	n := newTestNode(t, 1, withAuthorizer()...)
+	n.shard.ctx.World.Beside = func(t *task.Task, work func()) {
+		t.Yield()
+		work()
+	}
+	for i := range 40 {
+		n.connect().receive(frameOf(manyACLs(fmt.Sprint(i, "-"), 100), wire.KeyCreateACLs))
+	}
+	n.turn()
+	decided := math.MaxInt
+	n.loop.Spawn("node", func(t *task.Task) {
+		n.shard.cluster.SendToController(t, &kafka.Caller{}, &kmsg.AllocateProducerIDsRequest{})
+		decided = n.shard.ctx.Image.ACLs().Len() / 100
+	})
+	n.runUntilIdle()
+	if decided > 15 {
+		t.Errorf("the node waited for %d of 40 clients", decided)
+	}
+}
+
+func TestMetadataLimit(t *testing.T) {
+	const limit, full = 8 << 20, int16(kafka.ErrPolicyViolation)
+	for _, partitions := range []int32{1, 50} {
+		n := newTestNode(t, 1, append(withAuthorizer(),
+			config.Entry{Name: config.MetadataMemoryMaxBytes, Value: fmt.Sprint(limit)})...)
+		round := 0
+		create := func(topics int, partitions int32) kmsg.CreateTopicsResponseTopic {
+			round++
+			q := manyTopics(fmt.Sprint("tenant.", round, "-"), topics, partitions)
+			return complete[*kmsg.CreateTopicsResponse](n, q).Topics[0]
+		}
+		before := cost.Live()
+		for round < 200 && create(int(50/partitions), partitions).ErrorCode == 0 {
+		}
+		for round < 200 && create(1, 1).ErrorCode == 0 {
+		}
+		live := cost.Live() - before
+		t.Logf("%d partitions use %d bytes", n.shard.ctx.Image.PartitionCount(), live)
+		if live < limit/2 || live > limit*5/4 {
+			t.Errorf("the heap has grown by %d bytes", live)
+		}
+		r := create(1, 1)
+		if r.ErrorCode != full || !strings.Contains(*r.ErrorMessage, config.MetadataMemoryMaxBytes) {
+			t.Fatalf("at the limit: %+v", r)
+		}
+		autoCreate := func(name string) int16 {
+			q := &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{{Topic: &name}}}
+			return complete[*kmsg.MetadataResponse](n, q).Topics[0].ErrorCode
+		}
+		addACLs := func(count int) int16 {
+			return complete[*kmsg.CreateACLsResponse](n, manyACLs("x", count)).Results[0].ErrorCode
+		}
+		got := []int16{autoCreate("automatically-created")}
+		complete[kmsg.Response](n,
+			&kmsg.DeleteTopicsRequest{Version: 4, TopicNames: []string{testTopic, "tenant.1-0"}})
+		got = append(got, autoCreate("automatically-created"), addACLs(2000), addACLs(500),
+			autoCreate(kafka.ConsumerOffsetsTopic))
+		if want := []int16{full, 0, full, 0, 0}; !slices.Equal(got, want) {
+			t.Errorf("got the codes %v, want %v", got, want)
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package server_test
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim"
+	"odradek/sim/server"
+)
+
+// The controller enforces the limit of a broker with less memory, until an operator raises it.
+func TestMetadataLimitOfAnotherBroker(t *testing.T) {
+	c := &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}
+	for i, memory := range []int64{0, 0, 8 << 20} {
+		n, err := server.Add(c.world, server.Config{ID: kafka.BrokerID(i + 1), Shards: 1,
+			Cluster: []kafka.BrokerID{1, 2}, MemoryBytes: memory})
+		if err != nil {
+			t.Fatal(err)
+		}
+		c.nodes = append(c.nodes, n)
+	}
+	c.world.RunFor(5 * time.Second)
+	var got []string
+	c.world.AddClient("admin", func(w *env.World) {
+		w.Loop.Spawn("create topics", func(on *task.Task) {
+			of := c.client(w)
+			defer of.Close()
+			conn := of.Any(on)
+			create := func(name string, partitions int32) {
+				_, response := conn.Call(on, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 10_000,
+					Topics: []kmsg.CreateTopicsRequestTopic{
+						{Topic: name, NumPartitions: partitions, ReplicationFactor: 3}}})
+				message := response.(*kmsg.CreateTopicsResponse).Topics[0].ErrorMessage
+				got = append(got, *cmp.Or(message, new("created")))
+			}
+			create("large", 6000)
+			for _, limit := range []string{"1000", "100000"} {
+				conn.Call(on, &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
+					ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: "2",
+					Configs: []kmsg.AlterConfigsRequestResourceConfig{
+						{Name: config.MetadataMemoryMaxBytes, Value: &limit}}}}})
+				create("small", 1)
+			}
+		})
+	})
+	c.world.RunFor(5 * time.Second)
+	if !slices.EqualFunc(got, []string{"node 3", "node 2", "created"}, strings.Contains) {
+		t.Errorf("got %q", got)
+	}
+}
