@@ -87,6 +87,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	before := s.ctx.Image
 	s.ctx.Image = next
 	s.sessions.RevalidateCredentials(before)
+	s.clientState.Configure()
 	s.tiering.ImageApplied()
 	s.groups.TopicsChanged(changes.Topics)
 	deleted := s.partitions.DropRoutes(changes.Topics)

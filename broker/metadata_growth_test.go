@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -11,12 +12,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/internal/base/budget"
 	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 // complete sends a request, runs the node until it is idle, and decodes the response.
@@ -171,44 +174,66 @@ func TestNodesDoNotQueueBehindClientDecisions(t *testing.T) {
 }
 
 func TestMetadataLimit(t *testing.T) {
-	const limit, full = 8 << 20, int16(kafka.ErrPolicyViolation)
-	for _, partitions := range []int32{1, 50} {
-		n := newTestNode(t, 1, append(withAuthorizer(),
-			config.Entry{Name: config.MetadataMemoryMaxBytes, Value: fmt.Sprint(limit)})...)
-		round := 0
-		create := func(topics int, partitions int32) kmsg.CreateTopicsResponseTopic {
-			round++
-			q := manyTopics(fmt.Sprint("tenant.", round, "-"), topics, partitions)
-			return complete[*kmsg.CreateTopicsResponse](n, q).Topics[0]
-		}
-		before := cost.Live()
-		for round < 200 && create(int(50/partitions), partitions).ErrorCode == 0 {
-		}
-		for round < 200 && create(1, 1).ErrorCode == 0 {
-		}
-		live := cost.Live() - before
-		t.Logf("%d partitions use %d bytes", n.shard.ctx.Image.PartitionCount(), live)
-		if live < limit/2 || live > limit*5/4 {
-			t.Errorf("the heap has grown by %d bytes", live)
-		}
-		r := create(1, 1)
-		if r.ErrorCode != full || !strings.Contains(*r.ErrorMessage, config.MetadataMemoryMaxBytes) {
-			t.Fatalf("at the limit: %+v", r)
-		}
-		autoCreate := func(name string) int16 {
-			q := &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{{Topic: &name}}}
-			return complete[*kmsg.MetadataResponse](n, q).Topics[0].ErrorCode
-		}
-		addACLs := func(count int) int16 {
-			return complete[*kmsg.CreateACLsResponse](n, manyACLs("x", count)).Results[0].ErrorCode
-		}
-		got := []int16{autoCreate("automatically-created")}
-		complete[kmsg.Response](n,
-			&kmsg.DeleteTopicsRequest{Version: 4, TopicNames: []string{testTopic, "tenant.1-0"}})
-		got = append(got, autoCreate("automatically-created"), addACLs(2000), addACLs(500),
-			autoCreate(kafka.ConsumerOffsetsTopic))
-		if want := []int16{full, 0, full, 0, 0}; !slices.Equal(got, want) {
-			t.Errorf("got the codes %v, want %v", got, want)
+	const limit, full = 1 << 20, int16(kafka.ErrPolicyViolation)
+	n := newTestNode(t, 1, append(withAuthorizer(),
+		config.Entry{Name: config.MetadataMemoryMaxBytes, Value: fmt.Sprint(limit)})...)
+	round := 0
+	create := func(topics int, partitions int32) kmsg.CreateTopicsResponseTopic {
+		round++
+		q := manyTopics(fmt.Sprint("tenant.", round, "-"), topics, partitions)
+		return complete[*kmsg.CreateTopicsResponse](n, q).Topics[0]
+	}
+	for round < 200 && create(1, 20).ErrorCode == 0 {
+	}
+	for round < 200 && create(1, 1).ErrorCode == 0 {
+	}
+	r := create(1, 1)
+	if r.ErrorCode != full || !strings.Contains(*r.ErrorMessage, config.MetadataMemoryMaxBytes) {
+		t.Fatalf("at the limit: %+v", r)
+	}
+	autoCreate := func(name string) int16 {
+		q := &kmsg.MetadataRequest{Version: 1, Topics: []kmsg.MetadataRequestTopic{{Topic: &name}}}
+		return complete[*kmsg.MetadataResponse](n, q).Topics[0].ErrorCode
+	}
+	addACLs := func(count int) int16 {
+		return complete[*kmsg.CreateACLsResponse](n, manyACLs("x", count)).Results[0].ErrorCode
+	}
+	validation := manyTopics("validated", 1, 2)
+	validation.ValidateOnly = true
+	validate := func() int16 {
+		return complete[*kmsg.CreateTopicsResponse](n, validation).Topics[0].ErrorCode
+	}
+	got := []int16{autoCreate("automatically-created"), validate(), addACLs(100)}
+	complete[kmsg.Response](n,
+		&kmsg.DeleteTopicsRequest{Version: 4, TopicNames: []string{testTopic, "tenant.1-0"}})
+	got = append(got, validate(), validate(), autoCreate("automatically-created"), addACLs(500),
+		autoCreate(kafka.ConsumerOffsetsTopic))
+	if want := []int16{full, full, 0, 0, 0, 0, full, 0}; !slices.Equal(got, want) {
+		t.Errorf("got the codes %v, want %v", got, want)
+	}
+}
+
+func TestMetadataFootprintMatchesHeap(t *testing.T) {
+	suite.LongOnly(t)
+	// measure returns the memory of a node that has handled q, without that of its in-memory disk.
+	measure := func(q kmsg.Request) (heap, estimate int64) {
+		n := newTestNode(t, 1, withAuthorizer()...)
+		complete[kmsg.Response](n, q)
+		estimate = shard.FootprintOf(n.shard.ctx.Image, n.shard.ctx.Node.NodeID).Total()
+		defer runtime.KeepAlive(n.shard.ctx.World.Disk)
+		heap = cost.Live()
+		n.loop.Close()
+		runtime.KeepAlive(n)
+		return heap - cost.Live(), estimate
+	}
+	empty, _ := measure(manyTopics("t", 1, 1))
+	for i, q := range []kmsg.Request{manyTopics("t.", 4000, 1), manyTopics("t", 1, 4000),
+		manyACLs("t", 10_000)} {
+		heap, estimate := measure(q)
+		heap -= empty
+		t.Logf("request %d: %d bytes, estimated %d", i, heap, estimate)
+		if heap < estimate/2 || heap > estimate*3/2 {
+			t.Error("the estimate is too far off")
 		}
 	}
 }

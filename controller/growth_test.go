@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 // The indexes find the same ACLs as a scan.
@@ -55,6 +56,7 @@ func TestACLFiltersAgreeWithScan(t *testing.T) {
 }
 
 func TestManyTopics(t *testing.T) {
+	suite.LongOnly(t)
 	n := newNode(t)
 	var names []string
 	for i := range 6000 {

@@ -38,7 +38,7 @@ func New(ctx *shard.Context, machineBytes int64) *Limiter {
 	return l
 }
 
-// Configure applies client.state.max.bytes.
+// Configure applies client.state.max.bytes. Its default shrinks if the metadata is large.
 func (l *Limiter) Configure() { l.ctx.Budget.LimitBytes = l.shardLimit() }
 
 func (l *Limiter) shardLimit() int64 {
@@ -49,7 +49,10 @@ func (l *Limiter) shardLimit() int64 {
 	if l.memoryBytes == 0 {
 		return 0
 	}
-	return max(l.memoryBytes/8*defaultEighths/shards, defaultBytesMin)
+	eighth := l.memoryBytes / 8
+	metadata := shard.FootprintOf(l.ctx.Image, l.ctx.Node.NodeID).Total()
+	left := max(eighth*shard.StateEighths-metadata, eighth)
+	return max(min(eighth*defaultEighths, left)/shards, defaultBytesMin)
 }
 
 // IsFull reports whether the shard has recently rejected state that a client needs.

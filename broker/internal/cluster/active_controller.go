@@ -96,13 +96,19 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 		return response
 	}
 	decision := c.decisions[q.Key()]
+	q, validateOnly := withoutValidateOnly(q)
 	records, response := c.decideRequest(t, decision, caller, q)
 	if c.hasStopped() {
 		unlock()
 		return controller.Refuse(q, kafka.ErrNotController)
 	}
 	c.logUnclean(q, records)
-	err := c.proposeWithin(t, records, isLimited(q, records))
+	var err error
+	if limited := isLimited(q, records); !validateOnly {
+		err = c.proposeWithin(t, records, limited)
+	} else if limited {
+		err = c.validateGrowth(t, records)
+	}
 	basis := c.image.Provenance().LastOffset
 	unlock()
 	switch {

@@ -10,12 +10,17 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/snapshot"
 	"odradek/broker/stats"
 	"odradek/controller"
+	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // A node cannot reject metadata that is committed, so the active controller limits it for all
@@ -25,29 +30,14 @@ const (
 	// in units of memoryUnit.
 	memoryFeature = controller.OwnFeaturePrefix + "metadata.memory"
 	memoryUnit    = 4 << 20
-	// By default, metadata may use metadataEighths/8 of the memory limit, but at least
-	// metadataBytesMin.
-	metadataEighths  = 3
+	// metadataBytesMin is the lowest default limit.
 	metadataBytesMin = 16 << 20
-	// replicaBytes is the heap that a hosted replica needs, without client state.
-	replicaBytes = 3500
 	// A part of the metadata may always grow to 1/reserveDivisor of the limit, so that an operator can
 	// still add an ACL or a setting when topics have used up the rest.
 	reserveDivisor = 16
 )
 
 var errMetadataFull = errors.New("the memory for metadata is full")
-
-// footprint is the memory of a node's topics and replicas, configurations, and access records.
-type footprint [3]int64
-
-func footprintOf(img *image.Image, node kafka.BrokerID) footprint {
-	u := img.Usage()
-	topics := u.TopicBytes + replicaBytes*img.ReplicaCount(node)
-	return footprint{int64(topics), int64(u.ConfigBytes), int64(u.AccessBytes)}
-}
-
-func (f footprint) total() int64 { return f[0] + f[1] + f[2] }
 
 // isLimited reports whether the memory limit applies to a decision. It does not apply to internal
 // topics, which existing applications need, or to broker settings, which include the limit.
@@ -66,6 +56,34 @@ func isLimited(q kmsg.Request, records []record.Record) bool {
 	})
 }
 
+// withoutValidateOnly turns a request that only validates new partitions into one that yields
+// records, so that their size can be checked. It returns any other request unchanged.
+func withoutValidateOnly(request kmsg.Request) (_ kmsg.Request, validateOnly bool) {
+	switch q := request.(type) {
+	case *kmsg.CreateTopicsRequest:
+		effective := *q
+		effective.ValidateOnly = false
+		return &effective, q.ValidateOnly
+	case *kmsg.CreatePartitionsRequest:
+		effective := *q
+		effective.ValidateOnly = false
+		return &effective, q.ValidateOnly
+	}
+	return request, false
+}
+
+// validateGrowth checks records against the limit without proposing them.
+func (c *activeController) validateGrowth(t *task.Task, records []record.Record) (err error) {
+	before := c.image
+	var after *image.Image
+	c.manager.Compute(t, len(records), func() {
+		after, err = snapshot.ApplyRecords(before, snapshot.MetadataLevel(before), records,
+			before.Provenance())
+	})
+	assert.That(err == nil, "a decision is consistent with its image")
+	return c.manager.checkGrowth(before, after)
+}
+
 // checkGrowth returns errMetadataFull if a change adds too much to a broker or to this node.
 func (m *Manager) checkGrowth(before, after *image.Image) error {
 	for b := range after.Brokers() {
@@ -78,8 +96,8 @@ func (m *Manager) checkGrowth(before, after *image.Image) error {
 
 func (m *Manager) checkNodeGrowth(before, after *image.Image, node kafka.BrokerID) error {
 	limit := m.memoryLimitOf(after, node)
-	old, next := footprintOf(before, node), footprintOf(after, node)
-	if limit == 0 || next.total() <= max(limit, old.total()) {
+	old, next := shard.FootprintOf(before, node), shard.FootprintOf(after, node)
+	if limit == 0 || next.Total() <= max(limit, old.Total()) {
 		return nil
 	}
 	parts := [...]string{"topics", "topic and group configs", "ACLs, users, tokens or quotas"}
@@ -87,7 +105,7 @@ func (m *Manager) checkNodeGrowth(before, after *image.Image, node kafka.BrokerI
 		if next[i] > max(old[i], limit/reserveDivisor) {
 			largest := parts[slices.Index(next[:], slices.Max(next[:]))]
 			return fmt.Errorf("%w: node %d would need %d bytes, and its %s is %d; delete unused %s, or "+
-				"raise the setting if the node has memory to spare", errMetadataFull, node, next.total(),
+				"raise the setting if the node has memory to spare", errMetadataFull, node, next.Total(),
 				config.MetadataMemoryMaxBytes, limit, largest)
 		}
 	}
@@ -102,7 +120,7 @@ func (m *Manager) memoryLimitOf(img *image.Image, node kafka.BrokerID) int64 {
 		return limit
 	}
 	if node == m.Node.NodeID {
-		return m.staticMemoryLimit()
+		return m.ownMemoryLimit(m.clientStateBytes())
 	}
 	for _, f := range img.Broker(node).Features {
 		if f.Name == memoryFeature {
@@ -112,13 +130,24 @@ func (m *Manager) memoryLimitOf(img *image.Image, node kafka.BrokerID) int64 {
 	return 0
 }
 
-// staticMemoryLimit returns this node's limit in the absence of a dynamic setting, or 0.
-func (m *Manager) staticMemoryLimit() int64 {
+// ownMemoryLimit returns this node's limit in the absence of a dynamic setting, or 0.
+func (m *Manager) ownMemoryLimit(clientState int64) int64 {
 	limit, _ := configuredMemory(config.StaticLayers(m.Static))
 	if limit > 0 || m.MemoryBytes == 0 {
 		return limit
 	}
-	return max(m.MemoryBytes/8*metadataEighths, metadataBytesMin)
+	left := max(m.MemoryBytes/8*shard.StateEighths-clientState, m.MemoryBytes/4)
+	return max(min(m.MemoryBytes/2, left), metadataBytesMin)
+}
+
+// clientStateBytes estimates the node's client state from that of this shard.
+func (m *Manager) clientStateBytes() (bytes int64) {
+	for kind := range budget.Kinds {
+		if !kind.IsCache() {
+			bytes += m.Budget.Used(kind)
+		}
+	}
+	return bytes * int64(m.World.Shards.Count())
 }
 
 func configuredMemory(layers config.Layers) (int64, config.Source) {
@@ -129,7 +158,7 @@ func configuredMemory(layers config.Layers) (int64, config.Source) {
 
 // withMemoryLimit appends the feature of a broker that has a limit.
 func (m *Manager) withMemoryLimit(features []record.Feature) []record.Feature {
-	limit := m.staticMemoryLimit()
+	limit := m.ownMemoryLimit(0)
 	if limit == 0 {
 		return features
 	}
@@ -174,7 +203,7 @@ func explainSuccesses(entry reflect.Value, message *string) {
 
 func (m *Manager) addMemoryMetrics(into *stats.Snapshot) {
 	self := m.Node.NodeID
-	into.Add(footprintOf(m.Image, self).total(), "odradek_metadata_memory_bytes")
+	into.Add(shard.FootprintOf(m.Image, self).Total(), "odradek_metadata_memory_bytes")
 	into.Add(m.memoryLimitOf(m.Image, self), "odradek_metadata_memory_limit_bytes")
 	into.Add(m.growthRejections, "odradek_metadata_memory_rejections_total")
 }

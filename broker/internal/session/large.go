@@ -57,7 +57,8 @@ func (k Ticket) respondFrom(t *task.Task, response kmsg.Response, h *wire.Reques
 // isHuge reports whether a response takes too long to encode on the shard. Responses other than
 // reports are bounded by the size of their requests.
 func (s *Server) isHuge(response kmsg.Response) bool {
-	return isReport(response.Key()) &&
+	_, encoded := response.(*SharedResponse)
+	return !encoded && isReport(response.Key()) &&
 		subtractElements(s.inlineElementsMax, reflect.ValueOf(response).Elem()) < 0
 }
 

@@ -1,0 +1,27 @@
+package shard
+
+import (
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+)
+
+// StateEighths is how many eighths of its memory a node gives by default to metadata and client
+// state together.
+const StateEighths = 5
+
+// replicaBytes is the heap that a hosted replica needs, without client state.
+const replicaBytes = 4800
+
+// Footprint is the memory that a node needs for topics and replicas, for configurations, and for
+// ACLs, credentials and quotas.
+type Footprint [3]int64
+
+// FootprintOf estimates the memory that an image takes on a node.
+func FootprintOf(img *image.Image, node kafka.BrokerID) Footprint {
+	u := img.Usage()
+	topics := u.TopicBytes + replicaBytes*img.ReplicaCount(node)
+	return Footprint{int64(topics), int64(u.ConfigBytes), int64(u.AccessBytes)}
+}
+
+// Total returns the sum of the parts.
+func (f Footprint) Total() int64 { return f[0] + f[1] + f[2] }
