@@ -391,6 +391,36 @@ tests:
               summary: a had no descriptor to open a file.
               description: Raise the limit on open files.
 
+  - name: ClockDisagrees
+    interval: 1m
+    input_series:
+      - series: odradek_clock_disagrees{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekClockDisagrees, eval_time: 10m}
+      - alertname: OdradekClockDisagrees
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek, instance: a}
+            exp_annotations:
+              summary: a has a clock that disagrees with other nodes.
+              description: Time-based deletion is suspended. Synchronize the system clocks.
+
+  - name: DeletionSuspended
+    interval: 1m
+    input_series:
+      - series: odradek_clock_deletion_suspended{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekDeletionSuspended, eval_time: 10m}
+      - alertname: OdradekDeletionSuspended
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a does not trust its clock, and deletes nothing by time.
+              description: Check its system clock now. Unless other nodes contradict it, it is accepted after clock.probation.ms.
+
   - name: ClientStateFull
     interval: 1m
     input_series:

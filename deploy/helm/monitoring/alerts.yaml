@@ -208,6 +208,22 @@ groups:
           summary: "{{ $labels.instance }} had no descriptor to open a file."
           description: Raise the limit on open files.
 
+      - alert: OdradekClockDisagrees
+        expr: odradek_clock_disagrees{job=~"odradek.*"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has a clock that disagrees with other nodes."
+          description: Time-based deletion is suspended. Synchronize the system clocks.
+
+      - alert: OdradekDeletionSuspended
+        expr: odradek_clock_deletion_suspended{job=~"odradek.*"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not trust its clock, and deletes nothing by time."
+          description: Check its system clock now. Unless other nodes contradict it, it is accepted after clock.probation.ms.
+
       - alert: OdradekClientStateFull
         expr: odradek_client_state_full_shards{job=~"odradek.*"} > 0
         labels: {severity: warning}
