@@ -41,6 +41,8 @@ type activeController struct {
 	sessions *controller.Sessions
 	// balancedAt is the last offset of the image that preferLeaders most recently scanned.
 	balancedAt kafka.Offset
+	// hadWrongClock is set if a broker had a wrong clock when relieveBrokers last ran.
+	hadWrongClock bool
 	// impaired lists the brokers that had a full or stalled log directory when relieveBrokers last
 	// ran. nextRelief is when it runs again.
 	impaired   []kafka.BrokerID

@@ -43,6 +43,10 @@ func (c *activeController) relieveBrokers(t *task.Task) {
 				"broker", b.ID, "remedy", "free space or check the device; the broker's log names it")
 		}
 	}
+	if c.hadWrongClock {
+		c.balancedAt = kafka.NoOffset // a corrected clock changes no metadata
+	}
+	c.hadWrongClock = wrongClock
 	if c.impaired = impaired; len(impaired) > 0 || wrongClock {
 		c.runDecision(t, controller.View.RelieveFullBrokers)
 	}

@@ -89,7 +89,12 @@ func (k *Keeper) run(t *task.Task) {
 }
 
 func (k *Keeper) check(t *task.Task) {
+	k.chooseWitnesses()
 	poll := k.poll(t)
+	k.chooseWitnesses()
+	if len(k.witnesses) > poll.Asked { // brokers stand in for voters that have sent no clock
+		poll = k.poll(t)
+	}
 	source := k.judge.Source()
 	change := k.judge.Check(t.Now(), k.Clock.System(), &poll, k.probation())
 	k.Clock.Verdict = k.judge.Verdict()

@@ -54,7 +54,6 @@ func (k *Keeper) Respond(t *task.Task, request, response *kmsg.Tags) {
 
 // poll requests the witnesses' clocks, and waits until the outcome is certain or the time is up.
 func (k *Keeper) poll(t *task.Task) walltime.Poll {
-	k.chooseWitnesses()
 	poll := &walltime.Poll{Asked: len(k.witnesses)}
 	deadline := t.Now().Plus(pollTimeout)
 	pending := 0
