@@ -55,6 +55,9 @@ type Coordinator struct {
 	// writeTimer fails held responses after WriteTimeout. timerSet reports whether it is running.
 	writeTimer *task.Timer
 	timerSet   bool
+	// warned holds the units that have been logged as too large since warnedAt.
+	warned   map[string]bool
+	warnedAt kafka.Instant
 }
 
 // Caller receives the result of a request. Exactly one of its methods is called, once, on the

@@ -8,22 +8,8 @@ import (
 	"odradek/internal/protocol/walltime"
 )
 
-// Units of work for task.Pace: of one step, and the size of encoded records that counts as one.
-const (
-	stepUnits    = 16
-	bytesPerUnit = 64
-)
-
-// Pace is task.Pace for a state machine that computes a long decision. Other tasks may run, but no
-// other step does, so the machine's state does not change. Outside a decision it does nothing.
-func (c *Coordinator) Pace(units int) {
-	if c.deciding != nil && c.deciding.Pace(units) {
-		c.sliceUsed = true
-	}
-}
-
 // step gets a decision from the state machine and carries it out. An error code means that the
-// records could not be written and had no effect.
+// records could not all be written.
 func (c *Coordinator) step(t *task.Task,
 	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
 	code := c.execute(t, decide)
@@ -67,32 +53,22 @@ func (c *Coordinator) execute(t *task.Task,
 	return code
 }
 
-// write appends records as one batch and applies them. After an error, nothing has changed.
+// write appends records and applies them. After an error nothing has changed, unless they needed
+// several batches.
 func (c *Coordinator) write(t *task.Task, records []coordinator.Record,
 	producer *coordinator.Producer) kafka.ErrorCode {
 	if len(records) == 0 {
 		return kafka.None
 	}
-	b := c.batches.build(records, producer, c.world.Clock.Wall(), c.Compression)
-	if len(b) > c.Log.BatchBytesMax() {
-		return kafka.ErrMessageTooLarge
+	b := c.buildOne(records, producer)
+	if b == nil {
+		return c.writeOversized(t, records, producer)
 	}
-	for ; ; t.Yield() {
-		c.Log.AwaitRoom(t, len(b))
-		if c.ended {
-			return kafka.ErrNotCoordinator
-		}
-		from := c.Log.LogEndOffset()
-		code, congested := c.Log.Append(b)
-		if congested {
-			continue
-		}
-		if code == kafka.None {
-			c.world.Trace.Event(Writes, c.Topic, int64(c.Partition), int64(from))
-			c.apply(records, producer)
-		}
-		return code
+	code := c.append(t, b)
+	if code == kafka.None {
+		c.apply(records, producer)
 	}
+	return code
 }
 
 func (c *Coordinator) apply(records []coordinator.Record, producer *coordinator.Producer) {
@@ -103,12 +79,6 @@ func (c *Coordinator) apply(records []coordinator.Record, producer *coordinator.
 		}
 		c.machine.Apply(r)
 	}
-}
-
-// Fits reports whether a batch of records is within the partition's max.message.bytes.
-func (c *Coordinator) Fits(records ...coordinator.Record) bool {
-	b := c.batches.build(records, nil, c.world.Clock.Wall(), c.Compression)
-	return len(b) <= c.Log.BatchBytesMax()
 }
 
 // respond sends responses as soon as all applied records are durable.
@@ -126,5 +96,19 @@ func (c *Coordinator) respond(responses []coordinator.Answer) {
 		} else {
 			c.hold(heldResponse{end, c.world.Loop.Now(), caller, a.Response})
 		}
+	}
+}
+
+// Units of work for task.Pace: of one step, and the size of encoded records that counts as one.
+const (
+	stepUnits    = 16
+	bytesPerUnit = 64
+)
+
+// Pace is task.Pace for a state machine that computes a long decision. Other tasks may run, but no
+// other step does, so the machine's state does not change. Outside a decision it does nothing.
+func (c *Coordinator) Pace(units int) {
+	if c.deciding != nil && c.deciding.Pace(units) {
+		c.sliceUsed = true
 	}
 }

@@ -8,7 +8,8 @@ import (
 
 // Decision is the output of one step of a Machine: records to append and responses to send.
 type Decision struct {
-	// Records are appended atomically, in order and in one batch, and then passed to Apply.
+	// Records are appended atomically, in order and in one batch, and then passed to Apply. If they
+	// exceed a batch, the runtime may split them where the machine allows it.
 	Records []Record
 	// Producer, if set, is the producer whose open transaction contains Records. The records are then
 	// passed to ApplyOpen instead of Apply.

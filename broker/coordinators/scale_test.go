@@ -1,0 +1,120 @@
+package coordinators
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/base/budget"
+)
+
+// slowCounter is a counter with the optional interfaces. Each request takes a whole time slice.
+type slowCounter struct {
+	*counter
+	pace    func(int)
+	handled []string
+}
+
+func (s *slowCounter) UseBudget(a *budget.Account) { a.Add(100) }
+
+func (s *slowCounter) KeyOf(q kmsg.Request) string { return q.(*counterRequest).name }
+
+func (s *slowCounter) UnitOf(r coordinator.Record) (string, bool) {
+	return r.(count).name[:1], false
+}
+
+func (s *slowCounter) Handle(m coordinator.Moment, requests []coordinator.Request) (
+	coordinator.Decision, int) {
+	s.pace(task.SliceWork)
+	q := requests[0].Body.(*counterRequest)
+	s.handled = append(s.handled, fmt.Sprint(q.name, q.by))
+	return s.counter.Handle(m, requests[:1])
+}
+
+func newSlowWorld(t *testing.T) (*world, *slowCounter) {
+	w, machine := newWorld(t), &slowCounter{}
+	w.env.Beside = func(_ *task.Task, work func()) { work() }
+	w.coordinator = Begin(w.env, &w.batches, Options{Log: leaderLog{w.log, w.term},
+		WriteTimeout: time.Minute, Budget: &budget.Budget{}, BudgetKind: budget.Groups,
+		NewMachine: func(c *Coordinator) coordinator.Machine {
+			*machine = slowCounter{counter: newCounter(c.Fits), pace: c.Pace}
+			return machine
+		}})
+	w.settle()
+	return w, machine
+}
+
+func TestBusyKeyDoesNotDelayOthers(t *testing.T) {
+	w, machine := newSlowWorld(t)
+	for i := range 5 {
+		w.submit(&counterRequest{verb: "read", name: "busy", by: i})
+	}
+	w.submit(&counterRequest{verb: "read", name: "other"})
+	w.settle()
+	got := strings.Join(machine.handled, " ")
+	if got != "busy0 other0 busy1 busy2 busy3 busy4" || len(w.waiting) > 0 {
+		t.Errorf("handled %s; %d requests have no response", got, len(w.waiting))
+	}
+}
+
+// A caller reuses its request after the response, so the machine must have finished reading it.
+func TestEndDuringDecision(t *testing.T) {
+	w, _ := newSlowWorld(t)
+	shared := w.coordinator.Budget
+	w.submit(&counterRequest{verb: "add", name: "a", by: 1})
+	w.loop.Turn(w.loop.Now())
+	if shared.Used(budget.Groups) != 100 {
+		t.Error("the machine's account is not part of the budget")
+	}
+	w.end(false)
+	if len(w.waiting) != 1 {
+		t.Error("the request failed while the machine was reading it")
+	}
+	w.settle()
+	if len(w.waiting) != 0 || len(w.log.batches) != 0 || shared.Used(budget.Groups) != 0 {
+		t.Errorf("%d requests, %d batches and %d bytes are left", len(w.waiting), len(w.log.batches),
+			shared.Used(budget.Groups))
+	}
+}
+
+func TestOversizedDecision(t *testing.T) {
+	for _, c := range []struct {
+		names   string
+		padding int
+		code    kafka.ErrorCode
+		batches []int
+	}{
+		{"a b c d e", 400, kafka.None, []int{2, 2, 1}},
+		{"a b1 b2 c", 400, kafka.None, []int{1, 2, 1}},
+		{"a b1 b2 b3 b4 c", 400, kafka.None, []int{1, 4, 1}},
+		{"a b1 b2", 9000, kafka.ErrMessageTooLarge, nil},
+	} {
+		w, _ := newSlowWorld(t)
+		var d coordinator.Decision
+		for name := range strings.FieldsSeq(c.names) {
+			d.Write(count{name: name, padding: strings.Repeat("x", c.padding)})
+		}
+		decide := func(coordinator.Machine, coordinator.Moment) coordinator.Decision { return d }
+		var code kafka.ErrorCode
+		w.loop.Spawn("ask", func(t *task.Task) { code = w.coordinator.Ask(t, decide) })
+		w.settle()
+		var batches []int
+		for _, b := range w.log.batches {
+			batches = append(batches, len(w.log.countsOf(b)))
+			if len(b) > w.log.BatchBytesMax() {
+				t.Errorf("%s: a batch has %d bytes", c.names, len(b))
+			}
+		}
+		if code != c.code || !slices.Equal(batches, c.batches) {
+			t.Errorf("%s: %v and batches of %v records, want %v and %v", c.names, code, batches, c.code,
+				c.batches)
+		}
+	}
+}
