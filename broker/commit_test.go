@@ -1,8 +1,8 @@
 package broker
 
 import (
+	"math/rand/v2"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -60,7 +60,7 @@ func TestOffsetCommitsAreBatchedPerTurn(t *testing.T) {
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{2, 2, 1}) {
 		t.Errorf("five commits, where two fit, are batches of %v records", got)
 	}
-	c.commits[1] = frameOf(commitOf(groupName(1), rules.MaxMessageBytes), wire.KeyOffsetCommit)
+	c.commits[1] = frameOf(commitOf(groupName(1), 2*rules.MaxMessageBytes), wire.KeyOffsetCommit)
 	if got := c.batchesOf(c.round); !slices.Equal(got, []int32{1, 2, 1}) {
 		t.Errorf("four commits and one that is too large are batches of %v records", got)
 	}
@@ -76,6 +76,16 @@ func commitOf(group string, metadataBytes int) *kmsg.OffsetCommitRequest {
 	q.Version, q.Group, q.Generation = 9, group, -1
 	q.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: testTopic,
 		Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1, LeaderEpoch: -1,
-			Metadata: kmsg.StringPtr(strings.Repeat("m", metadataBytes))}}}}
+			Metadata: kmsg.StringPtr(incompressible(metadataBytes))}}}}
 	return q
+}
+
+// incompressible returns text with 6 bits of entropy per byte.
+func incompressible(length int) string {
+	random := rand.New(rand.NewPCG(1, 2))
+	text := make([]byte, length)
+	for i := range text {
+		text[i] = '0' + byte(random.IntN(64))
+	}
+	return string(text)
 }

@@ -160,7 +160,7 @@ func TestOversizedAssignment(t *testing.T) {
 	joined = c.join(joined.MemberID)
 	running, hosted := c.node.coordinatorOf("readers")
 	groups, max := running.Machine(), hosted.Rules.MaxMessageBytes
-	hosted.Rules.MaxMessageBytes = 100 << 10
+	hosted.Rules.MaxMessageBytes = 4 << 10
 	if code := c.sync(joined); code != kafka.ErrUnknownServerError {
 		t.Errorf("sync with more than max.message.bytes: %v", code)
 	}
@@ -184,7 +184,7 @@ func TestOversizedSubscription(t *testing.T) {
 	c.join("")
 	running, hosted := c.node.coordinatorOf("readers")
 	groups := running.Machine()
-	hosted.Rules.MaxMessageBytes = 100 << 10
+	hosted.Rules.MaxMessageBytes = 4 << 10
 	q := kmsg.NewPtrConsumerGroupHeartbeatRequest()
 	q.Version, q.Group, q.MemberID, q.RebalanceTimeoutMillis = 1, "readers", "m", 10_000
 	q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}

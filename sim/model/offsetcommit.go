@@ -138,18 +138,14 @@ func (k *Kafka) partsOf(q *kmsg.OffsetCommitRequest,
 	return parts
 }
 
-// Bounds on the size of an offset commit record without its strings. The size depends on the record
-// version.
-const (
-	committedOverheadLeast = 30
-	committedOverheadMost  = 70
-)
+// committedOverheadMost is the largest size of an offset commit record without its strings.
+const committedOverheadMost = 70
 
-// commitTooLarge reports whether a commit's batch exceeds the size limit. If that depends on the
-// record version, the observed response decides.
+// commitTooLarge reports whether a commit may exceed the batch size limit and was rejected. Kafka
+// rejects such a commit, and Odradek splits it, so the observed response decides.
 func (k *Kafka) commitTooLarge(x *Exchange, q *kmsg.OffsetCommitRequest,
 	topics []kmsg.OffsetCommitRequestTopic) bool {
-	least, most := int64(batchHeaderBytes), int64(batchHeaderBytes)
+	most := int64(batchHeaderBytes)
 	for _, t := range topics {
 		topic, _ := k.resolveTopic(q.Version >= 10, t.Topic, t.TopicID)
 		for _, p := range t.Partitions {
@@ -160,16 +156,12 @@ func (k *Kafka) commitTooLarge(x *Exchange, q *kmsg.OffsetCommitRequest,
 			if p.Metadata != nil {
 				texts += len(*p.Metadata)
 			}
-			least += int64(texts + committedOverheadLeast)
 			most += int64(texts + committedOverheadMost)
 		}
 	}
 	limit := k.Number(&Topic{}, "max.message.bytes")
 	seen, responded := x.Seen.(*kmsg.OffsetCommitResponse)
-	if responded && slices.ContainsFunc(seen.Topics, hasServerError) {
-		return most > limit
-	}
-	return least > limit
+	return responded && slices.ContainsFunc(seen.Topics, hasServerError) && most > limit
 }
 
 func hasServerError(t kmsg.OffsetCommitResponseTopic) bool {

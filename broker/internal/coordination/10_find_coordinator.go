@@ -20,8 +20,9 @@ import (
 func (r *Router) findCoordinator(t *task.Task, q *session.Request,
 	body *kmsg.FindCoordinatorRequest) kmsg.Response {
 	response := kmsg.NewPtrFindCoordinatorResponse()
+	known := map[Location]foundCoordinator{}
 	if body.Version < 4 {
-		found := r.coordinatorOf(t, q, body.CoordinatorType, body.CoordinatorKey, body.Version)
+		found := r.coordinatorOf(t, q, body.CoordinatorType, body.CoordinatorKey, body.Version, known)
 		response.ErrorCode = int16(found.code)
 		response.NodeID, response.Host, response.Port = found.node.ID, found.node.Host, found.node.Port
 		response.ErrorMessage = found.message
@@ -31,7 +32,8 @@ func (r *Router) findCoordinator(t *task.Task, q *session.Request,
 		return response
 	}
 	for _, key := range body.CoordinatorKeys {
-		found := r.coordinatorOf(t, q, body.CoordinatorType, key, body.Version)
+		t.Pace(1)
+		found := r.coordinatorOf(t, q, body.CoordinatorType, key, body.Version, known)
 		c := kmsg.NewFindCoordinatorResponseCoordinator()
 		c.Key, c.NodeID, c.Host, c.Port = key, found.node.ID, found.node.Host, found.node.Port
 		c.ErrorCode, c.ErrorMessage = int16(found.code), found.message
@@ -55,8 +57,10 @@ func noCoordinator(code kafka.ErrorCode, message string) foundCoordinator {
 		&message}
 }
 
+// coordinatorOf looks up one key. known holds the request's earlier results; the zero Location
+// stands for an internal topic that could not be created.
 func (r *Router) coordinatorOf(t *task.Task, q *session.Request, keyType int8, key string,
-	version int16) foundCoordinator {
+	version int16, known map[Location]foundCoordinator) foundCoordinator {
 	kind := r.Kinds.byKeyType(keyType)
 	switch {
 	case kind == nil || keyType == shareKeyType && version < 4:
@@ -66,10 +70,20 @@ func (r *Router) coordinatorOf(t *task.Task, q *session.Request, keyType int8, k
 	case kind.ValidKey != nil && !kind.ValidKey(key, version):
 		return noCoordinator(kafka.ErrInvalidRequest, "")
 	}
-	location, ok := r.LocateOrCreate(t, q, kind, key)
-	if !ok { // the client retries
-		return noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
+	location, _ := r.Locate(kind, key)
+	if found, ok := known[location]; ok {
+		return found
 	}
+	location, ok := r.LocateOrCreate(t, q, kind, key)
+	if ok {
+		known[location] = r.leaderOf(q, location)
+	} else { // the client retries
+		known[location] = noCoordinator(kafka.ErrCoordinatorNotAvailable, coordinatorNotAvailable)
+	}
+	return known[location]
+}
+
+func (r *Router) leaderOf(q *session.Request, location Location) foundCoordinator {
 	leader := r.Image.Partition(location.Partition).Leader
 	for _, b := range q.Session.ReachableBrokers() {
 		if b.ID == int32(leader) {

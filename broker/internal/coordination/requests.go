@@ -77,16 +77,19 @@ func (r *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []s
 	part func(indexes []int) kmsg.Request, merge func(response kmsg.Response, indexes []int)) {
 	var parts []*coordinatorPart
 	var shards []int
+	byLocation := map[Location]int{}
 	for index, key := range keys {
+		t.Pace(1)
 		location, ok := r.Locate(kind, key)
 		if !ok {
 			indexes := []int{index}
 			merge(kind.Reject(part(indexes), kafka.ErrNotCoordinator), indexes)
 			continue
 		}
-		i := slices.IndexFunc(parts, func(p *coordinatorPart) bool { return p.location == location })
-		if i < 0 {
+		i, found := byLocation[location]
+		if !found {
 			i = len(parts)
+			byLocation[location] = i
 			parts = append(parts, &coordinatorPart{location: location})
 		}
 		parts[i].indexes = append(parts[i].indexes, index)
@@ -96,6 +99,7 @@ func (r *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []s
 	}
 	for _, p := range parts {
 		p.request = part(p.indexes)
+		t.Pace(len(p.indexes))
 	}
 	from := q.Client()
 	r.shards.OnEach(t, shards, kmsg.NameForKey(q.Header.Key)+" at the coordinators",
@@ -108,6 +112,7 @@ func (r *Router) SendEach(t *task.Task, q *session.Request, kind *Kind, keys []s
 		})
 	for _, p := range parts {
 		merge(p.response, p.indexes)
+		t.Pace(len(p.indexes))
 	}
 }
 

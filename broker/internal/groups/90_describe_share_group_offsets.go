@@ -60,6 +60,7 @@ func (h *Handler) shareOffsets(t *task.Task,
 	var ids []kafka.TopicPartition
 	var entries []*shareOffsetsPartition
 	for _, topic := range q.Topics {
+		t.Pace(1 + len(topic.Partitions))
 		topicID, exists := h.topics().TopicID(topic.Topic)
 		result := kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: topic.Topic, TopicID: topicID,
 			Partitions: make([]shareOffsetsPartition, len(topic.Partitions))}

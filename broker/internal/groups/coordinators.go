@@ -28,7 +28,17 @@ func (h *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machi
 		Topics:        func() group.Topics { return h.topics() },
 		ShareSettings: h.shareSettings, StreamsSettings: h.streamsSettings,
 		GroupConfig: h.groupConfig, Fits: c.Fits, Trace: h.World.Trace, Log: h.World.Log,
-		BatchBytesMax: c.Log.BatchBytesMax})
+		BatchBytesMax: c.Log.BatchBytesMax, Pace: c.Pace, Peers: h.groupMachines})
+}
+
+// groupMachines returns the state machines of the shard's loaded group coordinators.
+func (h *Handler) groupMachines() (machines []*group.Coordinator) {
+	for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Group) {
+		if machine, ok := c.Machine().(*group.Coordinator); ok {
+			machines = append(machines, machine)
+		}
+	}
+	return machines
 }
 
 // CleanupLoop expires offsets and groups every offsets.retention.check.interval.ms. Failures are

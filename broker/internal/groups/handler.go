@@ -69,9 +69,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		Topic:    kafka.ConsumerOffsetsTopic,
 		Creation: controller.OffsetsTopicRequest,
 		Options:  h.groupCoordinatorOptions,
-		Reject: func(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
-			return group.Refuse(q, group.WriteError(q, code))
-		},
+		Reject:   group.RefuseWrite,
 	}
 	return h
 }

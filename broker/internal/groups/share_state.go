@@ -64,6 +64,12 @@ func (h *Handler) administerShareGroup(t *task.Task, id string,
 			o := &shareOperation{Handler: owner, coordinator: c, groupID: id, exclusive: true}
 			owner.shareOperations[id] = o
 			defer o.end()
+			// A queued join can run after a job. Requests of one group keep their order, so this one waits
+			// for it.
+			_, code := c.Call(t, coordinator.Client{}, &kmsg.HeartbeatRequest{Group: id})
+			if code != kafka.None {
+				return rejection(code)
+			}
 			return fn(t, o)
 		})
 }
@@ -220,7 +226,11 @@ func rejection(code kafka.ErrorCode) *share.Rejection {
 	if code == kafka.None {
 		return nil
 	}
-	return &share.Rejection{Code: group.WriteError(nil, code)}
+	rejected := &share.Rejection{Code: group.WriteError(nil, code)}
+	if code == kafka.ErrMessageTooLarge {
+		rejected.Message = new(group.TooLargeMessage)
+	}
+	return rejected
 }
 
 func shareKeys(groupID string, ids []kafka.TopicPartition) []persister.Key {

@@ -24,8 +24,10 @@ func (c *Coordinator) Apply(r record.Record) {
 		c.applyOffsetCommit(r)
 	case *record.GroupMetadata:
 		c.applyGroupMetadata(r)
+		c.recount(r.Group)
 	case record.ShareRecord:
 		c.applyShare(r)
+		c.recount(r.ShareGroup())
 	case record.Streams:
 		c.applyStreams(r)
 	default:
@@ -58,6 +60,7 @@ func (c *Coordinator) applyOffsetCommit(r *record.OffsetCommit) {
 func (c *Coordinator) ensureGroupForOffset(r *record.OffsetCommit) {
 	if r.Value != nil && c.group(r.Group) == nil {
 		c.newClassic(r.Group, kafka.NoTimestamp)
+		c.recount(r.Group)
 	}
 }
 

@@ -150,6 +150,7 @@ func (c *Coordinator) applyConsumer(id string, r record.Record, tombstone bool) 
 	if _, epoch := r.(*record.ConsumerGroupMetadata); epoch {
 		c.dropConsumer(g)
 	}
+	c.recount(id)
 }
 
 // dropConsumer removes a group if it has no records.
@@ -170,6 +171,7 @@ func (c *Coordinator) dropConsumers() {
 	}
 	for _, g := range empty {
 		c.dropConsumer(g)
+		c.recount(g.ID())
 	}
 }
 

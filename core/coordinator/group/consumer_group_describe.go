@@ -12,6 +12,7 @@ func (c *Coordinator) consumerGroupDescribe(s *Step, q *kmsg.ConsumerGroupDescri
 	response := kmsg.NewPtrConsumerGroupDescribeResponse()
 	response.Version = q.Version
 	for _, id := range q.Groups {
+		c.options.Pace.Work(groupUnits)
 		group := kmsg.NewConsumerGroupDescribeResponseGroup()
 		group.Group = id
 		g, ok := c.consumer(id)

@@ -75,5 +75,6 @@ func (s *Step) consumer(id string) *consumer.Call {
 	}
 	return &consumer.Call{Moment: s.Moment, Client: s.From, Settings: settings, Topics: s.Topics,
 		Hashes: &s.coordinator.hashes, Random: s.coordinator.options.Random,
-		Log: &s.coordinator.options.Log}
+		Log: &s.coordinator.options.Log, Pace: s.coordinator.options.Pace,
+		BatchBytesMax: s.coordinator.batchBytesMax()}
 }

@@ -1,11 +1,12 @@
 package group
 
 import (
-	"cmp"
+	"strings"
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/offset"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/share"
@@ -21,13 +22,16 @@ import (
 // Coordinator manages the groups of one __consumer_offsets partition.
 //
 // It starts empty, replays the log through Apply, and handles requests after Loaded. One shard
-// calls all its methods, and none blocks.
+// calls all its methods, and none waits except in Options.Pace and Options.Fits.
 type Coordinator struct {
 	options Options
 	groups  *order.Map[string, Group]
 	offsets *offset.Store
 	timers  *timer.Queue
 	hashes  consumer.TopicHashes
+	ledger  ledger
+	// deleting is the progress of a DeleteGroups that takes several decisions.
+	deleting deleteProgress
 	// loaded is set by Loaded. From then on, Apply receives only records that this Coordinator has
 	// just written.
 	loaded bool
@@ -65,6 +69,10 @@ type Options struct {
 	Trace         env.Trace
 	// Log receives rebalances and their causes. It may be nil.
 	Log env.Log
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
+	// Peers returns the loaded coordinators that share a budget, including this one. It may be nil.
+	Peers func() []*Coordinator
 }
 
 // Topics is the coordinator's view of the metadata image.
@@ -75,12 +83,16 @@ type Topics interface {
 
 // New returns an empty coordinator.
 func New(o Options) *Coordinator {
-	return &Coordinator{
+	c := &Coordinator{
 		options: o,
-		groups:  order.NewMap[string, Group](cmp.Compare[string]),
+		groups:  order.NewMap[string, Group](strings.Compare),
 		offsets: offset.NewStore(),
 		timers:  timer.NewQueue(),
+		ledger:  newLedger(),
 	}
+	c.offsets.Pace = o.Pace
+	c.offsets.OnResize(c.ledger.addOffsets)
+	return c
 }
 
 // Loaded starts the sessions of all members. It is called once, after replay and before any
@@ -91,8 +103,10 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 	c.dropConsumers()
 	var d coordinator.Decision
 	s := c.step(m, &d)
-	for _, g := range c.groups.Entries() {
+	for id, g := range c.groups.Entries() {
 		g.Begin(s)
+		c.recount(id)
+		c.options.Pace.Work(1)
 	}
 	return d
 }
@@ -119,10 +133,16 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 		s.respond(Refuse(r.Body, code))
 		return d, 1
 	}
+	id := c.KeyOf(r.Body)
+	if !c.admitsMember(s, id, r.Body) {
+		s.respond(withMessage(Refuse(r.Body, kafka.ErrGroupMaxSizeReached), memoryMessage))
+		return d, 1
+	}
 	c.handle(s, r.Body)
+	c.recount(id)
 	if s.tooLarge {
 		d = coordinator.Decision{}
-		s.respond(Refuse(r.Body, WriteError(r.Body, kafka.ErrMessageTooLarge)))
+		s.respond(RefuseWrite(r.Body, kafka.ErrMessageTooLarge))
 	}
 	return d, 1
 }

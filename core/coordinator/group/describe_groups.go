@@ -17,6 +17,7 @@ func (c *Coordinator) describeGroups(s *Step, q *kmsg.DescribeGroupsRequest) {
 	response := kmsg.NewPtrDescribeGroupsResponse()
 	response.Version = q.Version
 	for _, id := range q.Groups {
+		c.options.Pace.Work(groupUnits)
 		group := kmsg.NewDescribeGroupsResponseGroup()
 		group.Group = id
 		if g := c.classic(id); g != nil {

@@ -14,7 +14,8 @@
 //
 // Invariants: a coordinator loaded from the records written so far, compacted or not, has the same
 // persistent state as the live one (property_test.go). Every request gets exactly one response.
-// Committed offsets always belong to an existing group.
+// Committed offsets always belong to an existing group. All state is counted in the memory budget
+// (memory.go), which limits new state only (admission.go).
 //
 // Read coordinator.go first, then group.go. See docs/internals/groups.md. Sources: Kafka's
 // GroupCoordinatorService, GroupMetadataManager and OffsetMetadataManager; KIP-848.

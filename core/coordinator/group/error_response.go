@@ -20,6 +20,32 @@ func Refuse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	return response
 }
 
+// TooLargeMessage is the error message for records that exceed a batch.
+const TooLargeMessage = "The group's state exceeds max.message.bytes of " +
+	kafka.ConsumerOffsetsTopic + ". Raise that topic config."
+
+// RefuseWrite is Refuse for an error of the coordinator's partition; see WriteError.
+func RefuseWrite(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
+	response := Refuse(q, WriteError(q, code))
+	if code == kafka.ErrMessageTooLarge {
+		return withMessage(response, TooLargeMessage)
+	}
+	return response
+}
+
+// withMessage sets the error message of a response, if its API has one.
+func withMessage(response kmsg.Response, message string) kmsg.Response {
+	switch r := response.(type) {
+	case *kmsg.ConsumerGroupHeartbeatResponse:
+		r.ErrorMessage = &message
+	case *kmsg.ShareGroupHeartbeatResponse:
+		r.ErrorMessage = &message
+	case *kmsg.StreamsGroupHeartbeatResponse:
+		r.ErrorMessage = &message
+	}
+	return response
+}
+
 func errorResponse(q kmsg.Request, code kafka.ErrorCode) kmsg.Response {
 	switch q := q.(type) {
 	case *kmsg.JoinGroupRequest:

@@ -12,6 +12,8 @@ const (
 	// expiredMax limits the timers handled per call to Expire. After the broker has been paused, all
 	// sessions expire at once, and the limit lets it serve requests between the calls.
 	expiredMax = 256
+	// groupUnits is the work of one operation on a group, for Options.Pace.
+	groupUnits = 16
 	// offsetsSeenMax limits the offsets scanned per CleanUp, to a few milliseconds of work.
 	offsetsSeenMax = 50_000
 	// orphanAgeMs is how old an offset must be before CleanUp deletes it for its unknown topic. A new
@@ -27,6 +29,7 @@ func (c *Coordinator) NextDeadline() kafka.Instant { return c.timers.Next() }
 func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
+	s.timed = true
 	for range expiredMax {
 		t := c.timers.Take(m.Now)
 		if t == nil {
@@ -34,7 +37,9 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 		}
 		if g := c.group(t.Group); g != nil {
 			g.Expired(s, t)
+			c.recount(t.Group)
 		}
+		c.options.Pace.Work(groupUnits)
 		if room.Full() {
 			break
 		}
@@ -52,6 +57,7 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	first := c.cleanUpFrom
 	c.cleanUpFrom = ""
 	for id, g := range c.groups.From(first) {
+		c.options.Pace.Work(groupUnits)
 		if !room.Full() && seen < offsetsSeenMax {
 			seen += 1 + c.cleanUp(s, room, id, g)
 		} else {
@@ -92,13 +98,22 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 // and whether it found any such offset.
 func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) (seen int,
 	found bool) {
+	var existing kafka.TopicID // the last topic that was found
 	for key, value := range c.offsets.Of(id) {
 		seen++
+		if value.TopicID == existing {
+			continue
+		}
+		c.options.Pace.Work(1)
 		if age := s.Wall - value.CommitTimestamp; value.TopicID.IsZero() || max(age, -age) < orphanAgeMs {
 			continue
 		}
+		if _, exists := s.Topics.TopicName(value.TopicID); exists {
+			existing = value.TopicID
+			continue
+		}
 		// A tombstone would also discard pending offsets, which may be those of a recreated topic.
-		if _, exists := s.Topics.TopicName(value.TopicID); exists || c.offsets.Unstable(id, key) {
+		if c.offsets.Unstable(id, key) {
 			continue
 		}
 		if room.Full() {
@@ -116,8 +131,9 @@ func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) 
 type Deletion struct {
 	// Topics are the names of the deleted topics.
 	Topics []string
-	// next is the group ID at which to resume.
-	next string
+	// topic and next are the index in Topics and the group ID at which to resume.
+	topic int
+	next  string
 }
 
 // TopicsDeleted deletes the offsets of deleted topics. If the decision has More set, call it again
@@ -126,15 +142,19 @@ type Deletion struct {
 func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
-	for id := range c.offsets.Groups(deleted.next) {
-		for _, name := range deleted.Topics {
-			currentID, _ := s.Topics.TopicID(name)
+	for ; deleted.topic < len(deleted.Topics); deleted.topic++ {
+		name := deleted.Topics[deleted.topic]
+		currentID, _ := s.Topics.TopicID(name)
+		for id := range c.offsets.GroupsOf(name, deleted.next) {
 			c.offsets.TopicDeleted(id, name, currentID, room, &d)
+			if d.More {
+				deleted.next = id
+				return d
+			}
+			c.options.Pace.Work(1)
 		}
-		if d.More {
-			deleted.next = id
-			break
-		}
+		deleted.next = ""
+		c.options.Pace.Work(1)
 	}
 	return d
 }

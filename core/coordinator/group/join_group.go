@@ -1,6 +1,8 @@
 package group
 
 import (
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -11,6 +13,10 @@ import (
 // fails. A member with an ID gets UNKNOWN_MEMBER_ID if the group does not exist.
 func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 	q.Protocols = distinctProtocols(q.Protocols)
+	if q.MemberID == "" && !c.fitsAlone(emptyGeneration(q)) {
+		s.tooLarge = true
+		return
+	}
 	if g, ok := c.consumer(q.Group); ok {
 		if !g.Empty() {
 			d, down := g.Join(s.consumer(q.Group), s.Ticket, q)
@@ -41,6 +47,13 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 		g.WriteEmpty(step)
 	}
 	g.Join(step, q)
+}
+
+// emptyGeneration returns a record like the one that a group must write when its last member leaves.
+func emptyGeneration(q *kmsg.JoinGroupRequest) (d coordinator.Decision) {
+	d.Write(&record.GroupMetadata{Group: q.Group,
+		Value: &record.GroupMetadataValue{ProtocolType: q.ProtocolType}})
+	return d
 }
 
 // distinctProtocols drops protocols with duplicate names. Apache Kafka has a bug here: it counts a

@@ -23,6 +23,7 @@ func (c *Coordinator) listGroups(s *Step, q *kmsg.ListGroupsRequest) {
 	response := kmsg.NewPtrListGroupsResponse()
 	response.Version = q.Version
 	for id, g := range c.groups.Entries() {
+		c.options.Pace.Work(1)
 		if len(states) > 0 && !states[strings.ToLower(g.State())] ||
 			len(types) > 0 && !types[string(g.Type())] {
 			continue

@@ -8,19 +8,17 @@ import (
 )
 
 // finishConsumerStep adds a consumer group's decision to the step. It then reschedules the group's
-// timer or, after a downgrade, replaces the group with a classic one. If the records that remove
-// members do not fit in a batch, the group stays unchanged and the request, if any, is rejected.
+// timer or, after a downgrade, replaces the group with a classic one. If the records do not fit
+// in a batch, the group stays unchanged and the request, if any, is rejected.
 func (c *Coordinator) finishConsumerStep(s *Step, g consumerGroup, d coordinator.Decision,
 	down *consumer.Downgrade) {
 	var created *classic.Group
 	if down != nil {
 		created = c.downgradeToClassic(s, g, &d, down)
 	}
-	// Check whether d is too large. room.Full is the cheap test: it measures only d, and a decision
-	// below half a batch always fits. s.fits runs only if needed, because it also measures the step's
-	// earlier records, which is too slow to repeat for each of thousands of groups that expire
-	// together.
-	if d.Volatile && c.room(&d).Full() && !s.fits(d) {
+	// The failed write of a volatile or timed step would affect other groups.
+	if (d.Volatile || s.timed) && !c.fitsAlone(d) {
+		g.TooLarge(d.Records, down)
 		if created != nil {
 			created.Retire()
 		}

@@ -30,7 +30,7 @@ func (c *Coordinator) commit(m coordinator.Moment,
 
 // batchableCommits returns the number of OffsetCommits at the start of requests whose records are
 // certain to fit in one batch together. The first commit is counted even if it may exceed the limit
-// on its own. If it does, it is later rejected as too large.
+// on its own. If it does, the runtime splits it.
 func (c *Coordinator) batchableCommits(requests []coordinator.Request) int {
 	bytes, bytesMax := 0, c.batchBytesMax()
 	for i := range requests {
@@ -82,11 +82,14 @@ func (c *Coordinator) mayCommit(s *Step, q *kmsg.OffsetCommitRequest, committer 
 	g := c.group(q.Group)
 	switch {
 	case g != nil:
-		return g.MayCommit(s, committer, commit.Topics)
+		if code := g.MayCommit(s, committer, commit.Topics); code != kafka.None {
+			return code
+		}
 	case q.Generation < 0:
-		return kafka.None
 	case q.Version >= 9:
 		return kafka.ErrGroupIDNotFound
+	default:
+		return kafka.ErrIllegalGeneration
 	}
-	return kafka.ErrIllegalGeneration
+	return c.admitCommit(s, g, q, commit, committer.Transactional)
 }

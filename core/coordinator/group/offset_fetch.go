@@ -12,6 +12,7 @@ func (c *Coordinator) offsetFetch(s *Step, q *kmsg.OffsetFetchRequest) {
 	var groups []kmsg.OffsetFetchResponseGroup
 	fetches := offset.Fetches(q)
 	for i := range fetches {
+		c.options.Pace.Work(1)
 		fetch := &fetches[i]
 		code := kafka.None
 		if g := c.group(fetch.Group); g != nil {

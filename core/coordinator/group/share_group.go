@@ -82,8 +82,14 @@ func (c *Coordinator) UpdateShareGroup(m coordinator.Moment, id string,
 	*share.Rejection) {
 	var d coordinator.Decision
 	g, rejected := c.forShare(id)
-	if rejected == nil {
-		rejected = operation(g, c.step(m, &d).share(id))
+	if rejected != nil {
+		return d, rejected
+	}
+	s := c.step(m, &d)
+	rejected = operation(g, s.share(id))
+	if len(d.Records) > 0 && !g.Exists() && !c.admitsGroup(s, id, 0) {
+		return coordinator.Decision{}, &share.Rejection{Code: kafka.ErrGroupMaxSizeReached,
+			Message: new(memoryMessage)}
 	}
 	return d, rejected
 }
@@ -124,5 +130,5 @@ func (s *Step) share(id string) *share.Call {
 		settings = c.options.ShareSettings(id)
 	}
 	return &share.Call{Moment: s.Moment, Client: s.From, Settings: settings, Topics: s.Topics,
-		Hashes: &c.hashes, Log: c.options.Log, Decision: s.Decision}
+		Hashes: &c.hashes, Log: c.options.Log, Pace: c.options.Pace, Decision: s.Decision}
 }

@@ -26,6 +26,7 @@ func (c *Coordinator) shareGroupHeartbeat(s *Step, q *kmsg.ShareGroupHeartbeatRe
 func (c *Coordinator) shareGroupDescribe(s *Step, q *kmsg.ShareGroupDescribeRequest) {
 	response := q.ResponseKind().(*kmsg.ShareGroupDescribeResponse)
 	for _, id := range q.GroupIDs {
+		c.options.Pace.Work(groupUnits)
 		group := kmsg.NewShareGroupDescribeResponseGroup()
 		if g := c.ShareGroup(id); g != nil {
 			group = g.Describe(s.Topics)

@@ -25,6 +25,10 @@ type Step struct {
 	// tooLarge is set if the step was abandoned because its records do not fit in a batch. The request
 	// is then rejected.
 	tooLarge bool
+	// timed is set if the step handles timers, of any number of groups.
+	timed bool
+	// claimed is the memory that the step has admitted. The ledger counts it only in Apply.
+	claimed int64
 
 	coordinator *Coordinator
 	// classicStep holds the result of Step.classic, which returns a pointer to this field.
@@ -46,11 +50,17 @@ func (s *Step) fits(d coordinator.Decision) bool {
 	return fits == nil || len(records) == 0 || fits(records...)
 }
 
+// fitsAlone reports whether one group's records fit in a batch of their own. A decision below half
+// a batch needs no exact test.
+func (c *Coordinator) fitsAlone(d coordinator.Decision) bool {
+	return c.options.Fits == nil || !c.room(&d).Full() || c.options.Fits(d.Records...)
+}
+
 // classic returns the context for an operation on a classic group. It is valid until the next call.
 func (s *Step) classic() *classic.Step {
 	s.classicStep = classic.Step{Moment: s.Moment, From: s.From, Ticket: s.Ticket,
-		Settings: s.Settings.Classic,
-		Random:   s.coordinator.options.Random, Log: s.coordinator.options.Log,
+		Settings: s.Settings.Classic, Pace: s.coordinator.options.Pace,
+		Random: s.coordinator.options.Random, Log: s.coordinator.options.Log,
 		Trace: s.coordinator.options.Trace, Fits: s.coordinator.options.Fits, Decision: s.Decision}
 	return &s.classicStep
 }

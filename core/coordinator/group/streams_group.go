@@ -33,12 +33,11 @@ func (g streamsGroup) Begin(s *Step) {
 	g.scheduleTimer(s)
 }
 
-// Expired implements Group. If the group's records do not fit in the step's batch, they are
-// dropped, because an oversized batch would fail for the other groups in it too. The group produces
-// the dropped records again later.
+// Expired implements Group. Records that do not fit in a batch are dropped, because they would fail
+// the step for other groups too. The next heartbeat produces them again, and gets the error.
 func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	d := coordinator.Decision{Records: g.Expire(s.streams(g.ID()))}
-	if !s.coordinator.room(&d).Full() || s.fits(d) {
+	if s.coordinator.fitsAlone(d) {
 		s.Decision.Add(d)
 	}
 	g.scheduleTimer(s)
@@ -103,13 +102,15 @@ func (c *Coordinator) applyStreams(r record.Streams) {
 	if g.Apply(r); !g.Exists() {
 		c.remove(id)
 	}
+	c.recount(id)
 }
 
 // streams returns the context for an operation on a streams group.
 func (s *Step) streams(id string) *streams.Call {
 	c := s.coordinator
 	call := &streams.Call{Moment: s.Moment, Client: s.From, Settings: streams.DefaultSettings(),
-		Topics: streamsTopics{s.Topics, &c.hashes}, BatchBytesMax: c.batchBytesMax(), Log: c.options.Log}
+		Topics: streamsTopics{s.Topics, &c.hashes}, BatchBytesMax: c.batchBytesMax(),
+		Log: c.options.Log, Pace: c.options.Pace}
 	if c.options.StreamsSettings != nil {
 		call.Settings = c.options.StreamsSettings(id)
 	}

@@ -9,6 +9,7 @@ func (c *Coordinator) streamsGroupDescribe(s *Step, q *kmsg.StreamsGroupDescribe
 	response := kmsg.NewPtrStreamsGroupDescribeResponse()
 	response.Version = q.Version
 	for _, id := range q.Groups {
+		c.options.Pace.Work(groupUnits)
 		described := kmsg.NewStreamsGroupDescribeResponseGroup()
 		if g, ok := c.streams(id); ok {
 			described = g.Describe(streamsTopics{s.Topics, &c.hashes})

@@ -27,10 +27,17 @@ func (c *Coordinator) streamsDescriptionUpdate(s *Step,
 	s.respond(q.ResponseKind())
 }
 
-// streamsGroups yields the streams groups.
+// streamsGroups yields the streams groups. The caller may drop their descriptions.
 func (c *Coordinator) streamsGroups(yield func(*streams.Group) bool) {
-	for _, g := range c.groups.Entries() {
-		if g, ok := g.(streamsGroup); ok && !yield(g.Group) {
+	for id, g := range c.groups.Entries() {
+		c.options.Pace.Work(1)
+		g, ok := g.(streamsGroup)
+		if !ok {
+			continue
+		}
+		more := yield(g.Group)
+		c.recount(id)
+		if !more {
 			return
 		}
 	}

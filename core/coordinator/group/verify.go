@@ -35,6 +35,7 @@ func (c *Coordinator) Verify() {
 	for id := range c.offsets.Groups("") {
 		assert.That(c.groups.Has(id), "committed offsets belong to an existing group")
 	}
+	c.verifyLedger()
 	if c.verified%storedVerifiedEvery == 0 {
 		c.verifyStored()
 	}

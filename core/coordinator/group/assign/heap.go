@@ -1,7 +1,5 @@
 package assign
 
-import "slices"
-
 // memberHeap is a min-heap of member indices, ordered by less. Only the first member's load may
 // change, and the caller must then call fixFirst.
 type memberHeap struct {
@@ -9,9 +7,9 @@ type memberHeap struct {
 	less    func(a, b int32) bool
 }
 
-// newMemberHeap builds a heap from a copy of members.
+// newMemberHeap builds a heap in place.
 func newMemberHeap(members []int32, before func(a, b int32) bool) *memberHeap {
-	r := &memberHeap{slices.Clone(members), before}
+	r := &memberHeap{members, before}
 	for i := len(members)/2 - 1; i >= 0; i-- {
 		r.down(i)
 	}

@@ -19,11 +19,13 @@ func (o *owners) balanceHeterogeneous() {
 	subscribers := o.subscribers()
 	byLoad := o.byLoad(subscribers)
 	for _, t := range byLoad {
+		o.spec.Pace.Work(len(subscribers[t]))
 		o.assignToLeastLoaded(t, subscribers[t])
 	}
 	for range roundsMax {
 		moved := false
 		for _, t := range byLoad {
+			o.spec.Pace.Work(len(subscribers[t]))
 			if o.balanceTopic(t, subscribers[t]) {
 				moved = true
 			}
@@ -34,17 +36,49 @@ func (o *owners) balanceHeterogeneous() {
 	}
 }
 
-// subscribers returns the subscribers of each topic.
+// audience is a linked list of the cohorts that subscribe to a topic. Topics with the same cohorts
+// share one.
+type audience struct {
+	cohort *cohort
+	rest   *audience
+}
+
+// subscribers returns the subscribers of each topic. Equal lists share memory.
 func (o *owners) subscribers() [][]int32 {
-	subscribers := make([][]int32, len(o.spec.Topics))
-	for m := range o.spec.Members {
-		for _, id := range o.spec.Members[m].Topics {
-			if t, known := o.spec.topicIndex(id); known {
-				subscribers[t] = append(subscribers[t], int32(m))
+	audiences := make([]*audience, len(o.spec.Topics))
+	cohorts, _ := o.spec.cohorts()
+	for _, c := range cohorts {
+		extended := map[*audience]*audience{}
+		for _, t := range c.topics {
+			old := audiences[t]
+			if extended[old] == nil {
+				extended[old] = &audience{c, old}
 			}
+			audiences[t] = extended[old]
 		}
+		o.spec.Pace.Work(len(c.topics))
+	}
+	subscribers := make([][]int32, len(o.spec.Topics))
+	lists := map[*audience][]int32{}
+	for t, first := range audiences {
+		list := lists[first]
+		if list == nil {
+			for a := first; a != nil; a = a.rest {
+				list = append(list, a.cohort.members...)
+			}
+			slices.Sort(list)
+			lists[first] = list
+			o.spec.Pace.Work(len(list))
+		}
+		subscribers[t] = list
 	}
 	return subscribers
+}
+
+// leastLoaded returns a heap of subscribers, which is valid until the next call.
+func (o *owners) leastLoaded(subscribers []int32) *memberHeap {
+	o.scratch = append(o.scratch[:0], subscribers...)
+	return newMemberHeap(o.scratch, o.lessLoaded)
 }
 
 // byLoad returns the indices of the subscribed topics, in the order in which to assign them. Topics
@@ -75,7 +109,7 @@ func (o *owners) assignToLeastLoaded(t int, subscribers []int32) {
 			continue
 		}
 		if least == nil {
-			least = newMemberHeap(subscribers, func(a, b int32) bool { return o.lessLoaded(a, b) })
+			least = o.leastLoaded(subscribers)
 		}
 		o.assign(t, p, int(least.first()))
 		least.fixFirst()
@@ -88,7 +122,7 @@ func (o *owners) balanceTopic(t int, subscribers []int32) (moved bool) {
 	if o.spread(subscribers) <= 1 {
 		return false
 	}
-	held := make(map[int32][]int, len(subscribers))
+	held := map[int32][]int{}
 	var donors []int32
 	for p, owner := range o.of[t] {
 		if len(held[owner]) == 0 {
@@ -96,7 +130,7 @@ func (o *owners) balanceTopic(t int, subscribers []int32) (moved bool) {
 		}
 		held[owner] = append(held[owner], p)
 	}
-	least := newMemberHeap(subscribers, func(a, b int32) bool { return o.lessLoaded(a, b) })
+	least := o.leastLoaded(subscribers)
 	most := newMemberHeap(donors, func(a, b int32) bool { return o.lessLoaded(b, a) })
 	for most.len() > 0 {
 		from, to := most.first(), least.first()

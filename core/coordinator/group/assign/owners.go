@@ -17,6 +17,8 @@ type owners struct {
 	of [][]int32
 	// counts[member] is the number of partitions assigned to that member.
 	counts []int
+	// scratch is the memory of leastLoaded.
+	scratch []int32
 }
 
 // currentOwners builds owners from the members' current targets. It skips unsubscribed topics,
@@ -28,6 +30,7 @@ func currentOwners(spec *Spec) *owners {
 	}
 	for m := range spec.Members {
 		member := &spec.Members[m]
+		spec.Pace.Work(1 + len(member.Target))
 		for _, held := range member.Target {
 			if _, subscribed := slices.BinarySearchFunc(member.Topics, held.Topic,
 				kafka.TopicID.Compare); !subscribed {
@@ -65,6 +68,7 @@ func (o *owners) unassign(topic, partition int) {
 func (o *owners) sets() []Set {
 	sets := make([]Set, len(o.spec.Members))
 	for t, partitions := range o.of {
+		o.spec.Pace.Work(len(partitions))
 		for p, owner := range partitions {
 			if owner != unassigned {
 				sets[owner] = sets[owner].add(o.spec.Topics[t].ID, kafka.Partition(p))

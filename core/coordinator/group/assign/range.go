@@ -18,26 +18,25 @@ import (
 func Range(spec Spec) []Set {
 	spec.check()
 	subscribers := make([]int, len(spec.Topics))
-	for m := range spec.Members {
-		for _, id := range spec.Members[m].Topics {
-			if t, known := spec.topicIndex(id); known {
-				subscribers[t]++
-			}
+	cohorts, cohortOf := spec.cohorts()
+	for _, c := range cohorts {
+		for _, t := range c.topics {
+			subscribers[t] += len(c.members)
 		}
 	}
 	sets := make([]Set, len(spec.Members))
 	served := make([]int, len(spec.Topics))
 	for _, m := range spec.rangeOrder() {
-		for _, id := range spec.Members[m].Topics {
-			t, known := spec.topicIndex(id)
-			if !known {
-				continue
-			}
+		// Drop the topics that have no partitions left, so that the work is linear in the result.
+		c := cohortOf[m]
+		spec.Pace.Work(1 + len(c.topics))
+		c.topics = slices.DeleteFunc(c.topics, func(t int32) bool {
+			return served[t] >= spec.Topics[t].Partitions
+		})
+		for _, t := range c.topics {
 			start, end := nthRange(spec.Topics[t].Partitions, subscribers[t], served[t])
 			served[t]++
-			if start < end {
-				sets[m] = append(sets[m], TopicPartitions{id, interval(start, end)})
-			}
+			sets[m] = append(sets[m], TopicPartitions{spec.Topics[t].ID, interval(start, end)})
 		}
 		if sets[m].Equal(spec.Members[m].Target) {
 			sets[m] = spec.Members[m].Target

@@ -26,7 +26,7 @@ func MakeSet(topics []TopicPartitions) Set {
 			set = append(set, TopicPartitions{t.Topic, slices.Clone(t.Partitions)})
 		}
 	}
-	order.SortStable(set, func(a, b TopicPartitions) int { return a.Topic.Compare(b.Topic) })
+	order.Sort(set, func(a, b TopicPartitions) int { return a.Topic.Compare(b.Topic) })
 	merged := set[:0]
 	for _, t := range set {
 		if last := len(merged) - 1; last >= 0 && merged[last].Topic == t.Topic {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/kafka"
 )
 
@@ -13,6 +14,8 @@ type Spec struct {
 	Topics []Topic
 	// Members is sorted by member ID.
 	Members []Member
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
 }
 
 // Topic is an existing topic.
@@ -84,4 +87,42 @@ func (s *Spec) topicIndex(id kafka.TopicID) (index int, found bool) {
 	return slices.BinarySearchFunc(s.Topics, id, func(t Topic, id kafka.TopicID) int {
 		return t.ID.Compare(id)
 	})
+}
+
+// cohort is a set of members that share one slice of topics.
+type cohort struct {
+	members []int32
+	// topics has indices into Spec.Topics.
+	topics []int32
+}
+
+// cohorts returns the distinct cohorts, and the cohort of each member.
+func (s *Spec) cohorts() (all, of []*cohort) {
+	type identity struct {
+		first  *kafka.TopicID
+		length int
+	}
+	known := map[identity]*cohort{}
+	for m := range s.Members {
+		topics := s.Members[m].Topics
+		var key identity
+		if len(topics) > 0 {
+			key = identity{&topics[0], len(topics)}
+		}
+		c := known[key]
+		if c == nil {
+			c = &cohort{}
+			for _, id := range topics {
+				if t, found := s.topicIndex(id); found {
+					c.topics = append(c.topics, int32(t))
+				}
+			}
+			known[key] = c
+			all = append(all, c)
+			s.Pace.Work(len(topics))
+		}
+		c.members = append(c.members, int32(m))
+		of = append(of, c)
+	}
+	return all, of
 }

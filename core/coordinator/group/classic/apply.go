@@ -11,7 +11,10 @@ import (
 // Apply stores the group's latest record in g.stored, and changes nothing else. A live group
 // already updated its other fields when it wrote the record, and a loading group sets them in
 // Begin.
-func (g *Group) Apply(value *record.GroupMetadataValue) { g.stored = value }
+func (g *Group) Apply(value *record.GroupMetadataValue) {
+	g.stored = value
+	g.storedBytes = storedSize(value)
+}
 
 // Begin restores a loaded group from its last record and starts a full session for each member. It
 // triggers a rebalance if the record has no state timestamp, which is how TakeOver marks an
@@ -34,7 +37,7 @@ func (g *Group) Begin(s *Step) {
 			g.leaderID = *value.Leader
 		}
 	}
-	g.updateSubscribedTopics()
+	g.updateSubscribedTopics(s)
 	for _, m := range g.members {
 		g.resetSession(s, m)
 	}

@@ -60,6 +60,10 @@ type Group struct {
 	join, sync timer.Timer
 	// delay applies to the first rebalance of an empty group.
 	delay initialDelay
+
+	// liveBytes is the approximate memory of members and pending. storedBytes is that of stored, and
+	// subscribedBytes that of subscribed.
+	liveBytes, storedBytes, subscribedBytes int
 }
 
 // New returns an empty group that has no record yet.
@@ -118,6 +122,7 @@ func (g *Group) add(m *member) {
 // index adds a member to the lookup maps and counters.
 func (g *Group) index(m *member) {
 	g.byID[m.memberID] = m
+	g.liveBytes += m.size()
 	if m.isStatic() {
 		assert.That(g.static[*m.groupInstanceID] == "", "an instance ID maps to one member")
 		g.static[*m.groupInstanceID] = m.memberID
@@ -136,6 +141,7 @@ func (g *Group) index(m *member) {
 // unindex undoes index.
 func (g *Group) unindex(m *member) {
 	delete(g.byID, m.memberID)
+	g.liveBytes -= m.size()
 	if m.isStatic() {
 		delete(g.static, *m.groupInstanceID)
 	}
@@ -185,6 +191,9 @@ func (g *Group) removeWhere(s *Step, matches func(*member) bool) (count int) {
 			g.leaderID = g.members[0].memberID
 		}
 	}
+	if len(g.members) == 0 {
+		g.shrink()
+	}
 	return before - len(g.members)
 }
 
@@ -192,6 +201,7 @@ func (g *Group) dropPending(memberID string) {
 	if p, ok := g.pending.Get(memberID); ok {
 		g.timers.Stop(&p.session)
 		g.pending.Delete(memberID)
+		g.liveBytes -= pendingBytes + len(memberID)
 	}
 }
 

@@ -70,6 +70,7 @@ func (g *Group) joinNew(s *Step, q *kmsg.JoinGroupRequest) {
 	}
 	p := &pendingMember{timer.Timer{Group: g.id, Member: newID}}
 	g.pending.Put(newID, p)
+	g.liveBytes += pendingBytes + len(newID)
 	g.timers.Start(&p.session, s.after(q.SessionTimeoutMillis))
 	s.failJoin(w, newID, kafka.ErrMemberIDRequired)
 }
@@ -120,6 +121,9 @@ func (g *Group) rejoin(s *Step, q *kmsg.JoinGroupRequest, m *member) {
 	if g.state == CompletingRebalance && unchanged || g.state == Stable && unchanged && !leader {
 		s.respondJoin(waiter{s.Ticket, q.Version}, g.joinResponse(m.memberID, leader))
 		return
+	}
+	if unchanged {
+		protocols = m.protocols // keep sharing memory with the stored record
 	}
 	g.update(s, q, m, protocols)
 	g.rebalance(s, "member rejoined")

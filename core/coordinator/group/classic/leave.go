@@ -12,6 +12,7 @@ func (g *Group) Leave(s *Step, members []kmsg.LeaveGroupRequestMember) []kafka.E
 	codes := make([]kafka.ErrorCode, len(members))
 	left := false
 	for i := range members {
+		s.Pace.Work(1)
 		codes[i] = g.leave(s, &members[i])
 		left = left || codes[i] == kafka.None
 	}

@@ -78,7 +78,7 @@ func TakeOver(id string, timers *timer.Queue, s *Step, generation kafka.Generati
 	}
 	protocol := g.selectProtocol()
 	g.protocol = &protocol
-	g.updateSubscribedTopics()
+	g.updateSubscribedTopics(s)
 	g.state = Stable
 	if rebalance {
 		g.currentStateTimestamp = kafka.NoTimestamp

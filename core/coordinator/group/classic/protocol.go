@@ -1,10 +1,12 @@
 package classic
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
 
 	"odradek/core/assert"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -74,7 +76,8 @@ func (g *Group) selectProtocol() string {
 }
 
 // updateSubscribedTopics recomputes subscribed after the members or the protocol change.
-func (g *Group) updateSubscribedTopics() {
+func (g *Group) updateSubscribedTopics(s *Step) {
+	g.subscribedBytes = 0
 	g.subscribed, g.subscribedKnown = nil, false
 	if g.protocolType != ProtocolType {
 		return
@@ -87,13 +90,22 @@ func (g *Group) updateSubscribedTopics() {
 		return
 	}
 	seen := map[string]bool{}
+	var parsed []byte // the last subscription that was parsed, up to the end of its topics
 	for _, m := range g.members {
-		topics, ok := subscriptionTopics(m.metadata(*g.protocol))
+		raw := m.metadata(*g.protocol)
+		rest, same := bytes.CutPrefix(raw, parsed)
+		if parsed != nil && same && hasUserData(rest) {
+			continue
+		}
+		topics, ok := subscriptionTopics(raw)
+		s.Pace.Work(len(topics))
 		if !ok {
 			g.subscribed = nil
 			return
 		}
+		parsed = raw[:6]
 		for _, topic := range topics {
+			parsed = raw[:len(parsed)+2+len(topic)]
 			if !seen[topic] {
 				seen[topic] = true
 				g.subscribed = append(g.subscribed, topic)
@@ -101,6 +113,7 @@ func (g *Group) updateSubscribedTopics() {
 		}
 	}
 	slices.Sort(g.subscribed)
+	g.subscribedBytes = namelist.Bytes(g.subscribed)
 	g.subscribedKnown = true
 }
 
@@ -132,8 +145,13 @@ func subscriptionTopics(raw []byte) (topics []string, ok bool) {
 		topics = append(topics, string(raw[:length]))
 		raw = raw[length:]
 	}
-	if len(raw) < 4 || int(int32(binary.BigEndian.Uint32(raw))) > len(raw)-4 {
+	if !hasUserData(raw) {
 		return nil, false
 	}
 	return topics, true
+}
+
+// hasUserData reports whether raw starts with a complete user data field.
+func hasUserData(raw []byte) bool {
+	return len(raw) >= 4 && int(int32(binary.BigEndian.Uint32(raw))) <= len(raw)-4
 }

@@ -36,7 +36,7 @@ func (g *Group) prepareRebalance(s *Step, cause string) {
 	s.Decision.Volatile = true
 	if g.state == CompletingRebalance {
 		for _, m := range g.members {
-			m.assignment = nil
+			g.setAssignment(m, nil)
 			if m.sync != nil {
 				s.failSync(*m.sync, kafka.ErrRebalanceInProgress)
 				m.sync = nil
@@ -116,14 +116,14 @@ func (g *Group) completeJoin(s *Step) {
 		"members", len(g.members))
 	if len(g.members) == 0 {
 		g.protocol = nil
-		g.updateSubscribedTopics()
+		g.updateSubscribedTopics(s)
 		g.transition(Empty, s.Wall)
 		s.Decision.Write(g.record())
 		return
 	}
 	protocol := g.selectProtocol()
 	g.protocol = &protocol
-	g.updateSubscribedTopics()
+	g.updateSubscribedTopics(s)
 	g.transition(CompletingRebalance, s.Wall)
 	for _, m := range g.members {
 		g.sendJoinResponse(s, m)

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -23,6 +24,8 @@ type Step struct {
 	Log      env.Log
 	// Fits reports whether the records fit in one batch. Nil means no limit.
 	Fits func(...record.Record) bool
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
 	// Decision collects the step's records and responses.
 	Decision *coordinator.Decision
 }

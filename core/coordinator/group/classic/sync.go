@@ -75,7 +75,7 @@ func (g *Group) assign(s *Step, q *kmsg.SyncGroupRequest) {
 	}
 	for _, m := range g.members {
 		// Copy the bytes, which alias the connection's buffer. Avoid nil, which kmsg encodes as null.
-		m.assignment = append([]byte{}, assignments[m.memberID]...)
+		g.setAssignment(m, append([]byte{}, assignments[m.memberID]...))
 	}
 	metadata := g.record()
 	if !s.fits(metadata) {

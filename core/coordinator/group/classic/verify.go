@@ -17,6 +17,7 @@ func (g *Group) Verify(id string) {
 		"outside PreparingRebalance, a group is Empty exactly when it has no members")
 	g.verifyMembers()
 	g.verifyCounts()
+	g.verifySize()
 	assert.That(g.leaderID == "" && len(g.members) == 0 || g.byID[g.leaderID] != nil,
 		"the leader is a member")
 	assert.That(g.state != PreparingRebalance || g.join.Set(), "the join phase has a timeout")
@@ -73,4 +74,15 @@ func (g *Group) verifyCounts() {
 	assert.That(syncing == g.awaitingSync, "awaitingSync matches the members")
 	assert.That(len(g.byID) == len(g.members) && len(g.static) == static,
 		"the member indexes have no stale entries")
+}
+
+func (g *Group) verifySize() {
+	bytes := 0
+	for _, m := range g.members {
+		bytes += m.size()
+	}
+	for id := range g.pending.Entries() {
+		bytes += pendingBytes + len(id)
+	}
+	assert.That(bytes == g.liveBytes, "the memory estimate matches the members")
 }

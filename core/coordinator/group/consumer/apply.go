@@ -3,6 +3,7 @@ package consumer
 import (
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 )
 
@@ -47,6 +48,7 @@ func (g *Group) applyAssignmentEpoch(value *record.ConsumerGroupTargetAssignment
 }
 
 func (g *Group) applyTarget(id string, value *record.ConsumerGroupTargetAssignmentMemberValue) {
+	g.counts.bytes -= targetSize(g.target(id))
 	if value == nil {
 		g.targets.Delete(id)
 		return
@@ -55,7 +57,9 @@ func (g *Group) applyTarget(id string, value *record.ConsumerGroupTargetAssignme
 	for _, t := range value.TopicPartitions {
 		topics = append(topics, assign.TopicPartitions{Topic: t.TopicID, Partitions: t.Partitions})
 	}
-	g.targets.Put(id, assign.MakeSet(topics))
+	set := assign.MakeSet(topics)
+	g.targets.Put(id, set)
+	g.counts.bytes += targetSize(set)
 }
 
 // applyMetadata applies a member's metadata record, which creates, updates or removes the member.
@@ -70,6 +74,7 @@ func (g *Group) applyMetadata(id string, value *record.ConsumerGroupMemberMetada
 		if old.hasCurrent() {
 			g.extra.orphans.Put(id, old.withoutMetadata())
 		}
+		g.shrink()
 		return
 	}
 	next := newMember(id)
@@ -81,7 +86,7 @@ func (g *Group) applyMetadata(id string, value *record.ConsumerGroupMemberMetada
 		g.extra.orphans.Delete(id)
 	}
 	next.metadata = *value
-	next.SubscribedTopicNames = sortedNames(value.SubscribedTopicNames)
+	next.SubscribedTopicNames, _ = g.counts.lists.Find(namelist.Sorted(value.SubscribedTopicNames))
 	g.members.Put(id, next)
 	g.counts.addMember(next)
 }
@@ -116,6 +121,7 @@ func (g *Group) applyCurrent(id string,
 }
 
 func (g *Group) applyRegex(regex string, value *record.ConsumerGroupRegularExpressionValue) {
+	g.regexTooLarge = false
 	if old, known := g.regexes.Get(regex); known {
 		g.counts.subtractRegex(old.Topics)
 		g.regexes.Delete(regex)
@@ -124,7 +130,7 @@ func (g *Group) applyRegex(regex string, value *record.ConsumerGroupRegularExpre
 		return
 	}
 	resolved := *value
-	resolved.Topics = sortedNames(value.Topics)
+	resolved.Topics = namelist.Sorted(value.Topics)
 	g.regexes.Put(regex, &resolved)
 	g.counts.addRegex(resolved.Topics)
 }

@@ -2,12 +2,12 @@ package consumer
 
 import (
 	"bytes"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
@@ -161,7 +161,7 @@ func (m *member) withJoin(c *Call, q *kmsg.JoinGroupRequest,
 	if rebalance != -1 {
 		next.RebalanceTimeoutMs = rebalance
 	}
-	next.SubscribedTopicNames = sortedNames(subscription.Topics)
+	next.SubscribedTopicNames = namelist.Sorted(subscription.Topics)
 	none := ""
 	next.SubscribedTopicRegex = &none
 	next.ClientID, next.ClientHost = c.Client.ID, c.Client.Host
@@ -174,10 +174,10 @@ func (m *member) withJoin(c *Call, q *kmsg.JoinGroupRequest,
 // of duplicate names wins.
 func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
 	var protocols []record.ClassicProtocol
+	seen := map[string]bool{}
 	for _, p := range q.Protocols {
-		if !slices.ContainsFunc(protocols, func(have record.ClassicProtocol) bool {
-			return have.Name == p.Name
-		}) {
+		if !seen[p.Name] {
+			seen[p.Name] = true
 			protocols = append(protocols,
 				record.ClassicProtocol{Name: p.Name, Metadata: bytes.Clone(p.Metadata)})
 		}

@@ -57,7 +57,7 @@ func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,
 	m, code := g.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	if code == kafka.None {
 		g.startClassicSession(c, m)
-		if m.epoch < g.assignmentEpoch || m.state == UnrevokedPartitions ||
+		if m.epoch < g.assignmentEpoch || m.state == UnrevokedPartitions || g.needsJoin(c) ||
 			m.state == UnreleasedPartitions && !g.hasUnreleased(m) {
 			g.waitForJoin(c, m)
 			code = kafka.ErrRebalanceInProgress
@@ -68,6 +68,13 @@ func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,
 	var d coordinator.Decision
 	d.Answer(t, response)
 	return d
+}
+
+// needsJoin reports whether a target assignment is due that only a JoinGroup can trigger, because
+// the group has only classic members but could not be downgraded.
+func (g *Group) needsJoin(c *Call) bool {
+	s := step{Call: c, g: g}
+	return g.counts.classic == g.members.Len() && g.assignmentEpoch < g.epoch && s.intervalPassed()
 }
 
 // classicMember looks up and validates the classic member that sent a request.

@@ -4,12 +4,17 @@ import (
 	"cmp"
 
 	"odradek/core/assert"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/kafka"
 	"odradek/core/order"
 )
 
 // counts holds aggregates over the members, so that requests need not scan them.
 type counts struct {
+	// bytes is the approximate memory of the group's contents, except for lists.
+	bytes int
+	// lists holds the members' lists of topic names.
+	lists namelist.Pool
 	// names counts the subscriptions to each topic.
 	names *order.Map[string, nameCount]
 	// regexes counts the members that use each regular expression.
@@ -28,8 +33,8 @@ type counts struct {
 	protocols map[string]int
 }
 
-// nameCount is the number of members and regular expressions that subscribe to a topic.
-type nameCount struct{ members, regexes int }
+// nameCount is the number of distinct lists and regular expressions that subscribe to a topic.
+type nameCount struct{ lists, regexes int }
 
 func newCounts() counts {
 	return counts{
@@ -49,8 +54,11 @@ func (c *counts) addMember(m *member) { c.count(m, 1) }
 func (c *counts) removeMember(m *member) { c.count(m, -1) }
 
 func (c *counts) count(m *member, delta int) {
-	for _, name := range m.SubscribedTopicNames {
-		c.countName(name, nameCount{members: delta})
+	c.bytes += delta * m.metadataSize()
+	if c.lists.Add(m.SubscribedTopicNames, delta) {
+		for _, name := range m.SubscribedTopicNames {
+			c.countName(name, nameCount{lists: delta})
+		}
 	}
 	if m.regex() != "" {
 		countText(c.regexes, m.regex(), delta)
@@ -71,6 +79,9 @@ func (c *counts) count(m *member, delta int) {
 		c.classic += delta
 		for _, protocol := range m.ClassicMemberMetadata.SupportedProtocols {
 			c.protocols[protocol.Name] += delta
+			if c.protocols[protocol.Name] == 0 {
+				delete(c.protocols, protocol.Name)
+			}
 		}
 	}
 }
@@ -88,9 +99,9 @@ func countText(m *order.Map[string, int], key string, delta int) {
 
 func (c *counts) countName(name string, delta nameCount) {
 	count, _ := c.names.Get(name)
-	count.members += delta.members
+	count.lists += delta.lists
 	count.regexes += delta.regexes
-	assert.That(count.members >= 0 && count.regexes >= 0,
+	assert.That(count.lists >= 0 && count.regexes >= 0,
 		"subscription counts are never negative")
 	if count == (nameCount{}) {
 		c.names.Delete(name)
@@ -100,12 +111,14 @@ func (c *counts) countName(name string, delta nameCount) {
 }
 
 func (c *counts) addRegex(topics []string) {
+	c.bytes += namelist.Bytes(topics)
 	for _, name := range topics {
 		c.countName(name, nameCount{regexes: 1})
 	}
 }
 
 func (c *counts) subtractRegex(topics []string) {
+	c.bytes -= namelist.Bytes(topics)
 	for _, name := range topics {
 		c.countName(name, nameCount{regexes: -1})
 	}
@@ -128,6 +141,7 @@ func (c *counts) countHeld(m *member, delta int) {
 					delete(c.owners, at)
 				}
 			}
+			c.bytes += delta * (topicBytes + ownedBytes*len(t.Partitions))
 		}
 	}
 }

@@ -19,6 +19,7 @@ func (g *Group) Describe(c *Call) kmsg.ConsumerGroupDescribeResponseGroup {
 	blank := newMember("")
 	d.AssignorName = g.assignorAfter(&c.Settings, blank, blank)
 	for id, m := range g.members.Entries() {
+		c.Pace.Work(1 + len(m.assigned))
 		d.Members = append(d.Members, m.describe(g.target(id), c.Topics))
 	}
 	return d
@@ -38,7 +39,7 @@ func (m *member) describe(target assign.Set,
 	d.RackID = m.RackID
 	d.MemberEpoch = int32(m.epoch)
 	d.ClientID, d.ClientHost = m.ClientID, m.ClientHost
-	d.SubscribedTopics = slices.Clone(m.SubscribedTopicNames)
+	d.SubscribedTopics = slices.Clip(m.SubscribedTopicNames)
 	d.SubscribedTopicRegex = m.SubscribedTopicRegex
 	// Include the partitions pending revocation, because the member still owns them.
 	held := slices.Concat(m.assigned.set(), m.revoking.set())

@@ -30,6 +30,9 @@ type ClassicMember struct {
 
 // downgradesWithout reports whether removing these members downgrades the group.
 func (g *Group) downgradesWithout(s *Settings, removed []*member) bool {
+	if g.downgradeTooLarge {
+		return false
+	}
 	classic, size := g.counts.classic, g.members.Len()-len(removed)
 	for _, m := range removed {
 		if m.classic() {
@@ -42,7 +45,7 @@ func (g *Group) downgradesWithout(s *Settings, removed []*member) bool {
 // downgradesFor reports whether the group is downgraded when a classic member joins with the given
 // instance ID. That happens only if it replaces the last consumer-protocol member.
 func (g *Group) downgradesFor(s *Settings, instance *string) bool {
-	if instance == nil {
+	if instance == nil || g.downgradeTooLarge {
 		return false
 	}
 	replaced := g.staticMember(*instance)
@@ -77,6 +80,7 @@ func (s *step) convertToClassic(removed []*member, joining *member, rebalance bo
 			SessionTimeoutMs: m.ClassicMemberMetadata.SessionTimeoutMs,
 			Protocols:        m.ClassicMemberMetadata.SupportedProtocols}
 		converted.Assignment = assignmentBytes(s.g.target(targetOf), m.protocol().Metadata, s.Topics)
+		s.Pace.Work(1 + len(s.g.target(targetOf)))
 		down.Members = append(down.Members, converted)
 	}
 	replaced := ""

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -34,6 +35,9 @@ type Group struct {
 	// needsRebalance makes the next step raise the group epoch. Upgrade sets it if the classic group
 	// left some partitions unassigned, or may have. Applying the new epoch clears it.
 	needsRebalance bool
+	// regexTooLarge is set while the last resolution could not be stored, and downgradeTooLarge after
+	// a downgrade could not. See TooLarge.
+	regexTooLarge, downgradeTooLarge bool
 
 	extra  extraRecords
 	counts counts
@@ -89,8 +93,12 @@ type Call struct {
 	// next.
 	Hashes *TopicHashes
 	Random env.Random
-	// Log may be nil. It is a pointer so that Call is comparable.
+	// Log may be nil.
 	Log *env.Log
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
+	// BatchBytesMax is the size limit of a batch of records, or 0 for none.
+	BatchBytesMax int
 }
 
 func (c *Call) log() env.Log {

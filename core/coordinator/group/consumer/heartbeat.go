@@ -1,12 +1,11 @@
 package consumer
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
@@ -92,6 +91,11 @@ func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
 	if f != nil {
 		return nil, f
 	}
+	if s.g.regexTooLarge && known.regex() != "" && known.regex() == updated.regex() {
+		return nil, reject(kafka.ErrUnknownServerError, "The names of the topics that match the group's "+
+			"regular expressions exceed max.message.bytes of %s. Raise that topic config, or narrow the "+
+			"expressions.", kafka.ConsumerOffsetsTopic)
+	}
 	held := ownedTopics(q.Topics)
 	if f := updated.checkKnownState(held); f != nil {
 		return nil, f
@@ -131,7 +135,7 @@ func (m *member) withHeartbeat(c *Call, q *kmsg.ConsumerGroupHeartbeatRequest) *
 		next.RebalanceTimeoutMs = q.RebalanceTimeoutMillis
 	}
 	if q.SubscribedTopicNames != nil {
-		next.SubscribedTopicNames = sortedNames(q.SubscribedTopicNames)
+		next.SubscribedTopicNames = namelist.Sorted(q.SubscribedTopicNames)
 	}
 	next.ClientID, next.ClientHost = c.Client.ID, c.Client.Host
 	next.ClassicMemberMetadata = nil
@@ -157,7 +161,7 @@ func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
 	namesChanged := false
 	if !known.sameMetadata(updated) {
 		s.write(updated.metadataRecord(s.g.id))
-		namesChanged = !slices.Equal(known.SubscribedTopicNames, updated.SubscribedTopicNames)
+		namesChanged = !namelist.Equal(known.SubscribedTopicNames, updated.SubscribedTopicNames)
 	}
 	regex, f := s.changeRegex(known, updated)
 	if f != nil {

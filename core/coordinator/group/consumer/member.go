@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
@@ -109,7 +110,7 @@ func (m *member) sameMetadata(other *member) bool {
 	a, b := &m.metadata, &other.metadata
 	return sameText(a.InstanceID, b.InstanceID) && sameText(a.RackID, b.RackID) &&
 		a.ClientID == b.ClientID && a.ClientHost == b.ClientHost &&
-		slices.Equal(a.SubscribedTopicNames, b.SubscribedTopicNames) &&
+		namelist.Equal(a.SubscribedTopicNames, b.SubscribedTopicNames) &&
 		sameText(a.SubscribedTopicRegex, b.SubscribedTopicRegex) &&
 		a.RebalanceTimeoutMs == b.RebalanceTimeoutMs &&
 		sameText(a.ServerAssignor, b.ServerAssignor) &&
@@ -140,9 +141,4 @@ func sameText(a, b *string) bool {
 		return a == b
 	}
 	return *a == *b
-}
-
-// sortedNames returns a sorted copy of names without duplicates.
-func sortedNames(names []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(names)))
 }

@@ -192,10 +192,13 @@ func (s *step) fence(members []*member) {
 	change := s.g.subscriptionChange()
 	s.dropRegexes(members, change)
 	for _, m := range members {
-		change.members(m, -1)
+		change.removed.Add(m.SubscribedTopicNames, 1)
 	}
 	s.logRebalance("member left or timed out")
 	s.write(s.g.epochRecord(s.g.epoch+1, change.hash(s.Call)))
+	if s.g.extra.partitionMetadata == nil { // otherwise the next check must delete it
+		s.g.refresh = refresh{true, s.Topics.Version(), s.g.epoch + 1}
+	}
 	if len(members) == s.g.members.Len() {
 		// Without a timestamp, the next member does not wait for the assignment interval.
 		s.write(assignmentRecord(s.g.id, s.g.epoch+1, 0))

@@ -4,6 +4,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/kafka"
+	"slices"
 )
 
 // reconcile moves a member as far towards its target assignment as possible, and writes the
@@ -99,15 +100,18 @@ func (s *step) diffAssignment(m *member, p plan) *assignmentDiff {
 	var d assignmentDiff
 	wanted := s.subscribedTopics(m)
 	for _, t := range m.assigned {
+		s.Pace.Work(len(t.Partitions))
+		subscribed := wanted.has(t.TopicID)
 		for i, partition := range t.Partitions {
 			into := &d.revoke
-			if wanted.has(t.TopicID) && p.target.Has(t.TopicID, partition) {
+			if subscribed && p.target.Has(t.TopicID, partition) {
 				into = &d.keep
 			}
 			into.add(t.TopicID, partition, t.AssignmentEpochs[i])
 		}
 	}
 	for _, t := range p.target {
+		s.Pace.Work(len(t.Partitions))
 		if !wanted.has(t.Topic) {
 			continue
 		}
@@ -156,19 +160,25 @@ func (s *step) dropUnsubscribed(m *member, held *reported) *member {
 	return next
 }
 
-// topicSet is a set of topics. It is never iterated over, so Go's random map order cannot affect
-// the simulation.
-type topicSet map[kafka.TopicID]bool
+// topicSet is a member's subscription.
+type topicSet struct {
+	topics Topics
+	// named and matched are sorted.
+	named, matched []string
+}
 
-func (t topicSet) has(id kafka.TopicID) bool { return t[id] }
+// has reports whether a topic exists and is subscribed to.
+func (t topicSet) has(id kafka.TopicID) bool {
+	name, exists := t.topics.TopicName(id)
+	_, named := slices.BinarySearch(t.named, name)
+	_, matched := slices.BinarySearch(t.matched, name)
+	return exists && (named || matched)
+}
 
-// subscribedTopics returns the existing topics that a member subscribes to.
 func (s *step) subscribedTopics(m *member) topicSet {
-	set := topicSet{}
-	for _, name := range s.g.subscription(m) {
-		if id, found := s.Topics.TopicID(name); found {
-			set[id] = true
-		}
+	set := topicSet{topics: s.Topics, named: m.SubscribedTopicNames}
+	if resolved := s.g.resolved(m.regex()); resolved != nil {
+		set.matched = resolved.Topics
 	}
 	return set
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -32,6 +33,7 @@ type resolution struct {
 	// resolution.
 	topics  Topics
 	started kafka.Timestamp
+	pace    pace.Func
 	// filter limits the topics that can match. Nil allows all.
 	filter coordinator.TopicFilter
 	// todo lists the remaining expressions. For todo[0], next is the name at which to resume and
@@ -124,7 +126,7 @@ func (s *step) resolveDue(before, after string, fresh bool) bool {
 // resolve advances the resolution by one step, and writes the results when it finishes.
 func (g *Group) resolve(c *Call) coordinator.Decision {
 	if g.resolving == nil {
-		g.resolving = &resolution{topics: c.Topics, started: c.Moment.Wall,
+		g.resolving = &resolution{topics: c.Topics, started: c.Moment.Wall, pace: c.Pace,
 			done: order.NewMap[string, *record.ConsumerGroupRegularExpressionValue](
 				cmp.Compare[string])}
 		g.resolving.filter, g.resolveFor = g.resolveFor, nil
@@ -165,6 +167,7 @@ func (r *resolution) matchFirst(regex pattern.Pattern, work int) (left int) {
 			r.next = name
 			return 0
 		}
+		r.pace.Work(regex.Size)
 		work -= regex.Size * (1 + len(name))
 		if regex.Matches(name) && (r.filter == nil || r.filter.MayDescribe(name)) {
 			r.matched = append(r.matched, name)

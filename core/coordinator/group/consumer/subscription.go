@@ -3,6 +3,7 @@ package consumer
 import (
 	"cmp"
 
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/metadatahash"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
@@ -35,8 +36,8 @@ func (s *step) logRebalance(cause string) {
 // topics has changed. It returns the group epoch after the step.
 func (s *step) changeSubscription(bump bool, known, updated *member) kafka.MemberEpoch {
 	change := s.g.subscriptionChange()
-	change.members(known, -1)
-	change.members(updated, 1)
+	change.removed.Add(known.SubscribedTopicNames, 1)
+	change.added.Add(updated.SubscribedTopicNames, 1)
 	if old := known.regex(); old != "" && old != updated.regex() && s.g.countRegex(old) == 1 {
 		change.regex(s.g.resolved(old), -1)
 	}
@@ -66,18 +67,23 @@ func (g *Group) epochRecord(epoch kafka.MemberEpoch, hash int64) record.Record {
 
 // change holds a step's deltas to the group's subscription counts.
 type change struct {
-	g     *Group
-	names *order.Map[string, nameCount]
+	g *Group
+	// removed and added hold the lists of the members that change. hash merges them into names.
+	removed, added namelist.Pool
+	names          *order.Map[string, nameCount]
 }
 
 func (g *Group) subscriptionChange() *change {
-	return &change{g, order.NewMap[string, nameCount](cmp.Compare[string])}
+	return &change{g: g, names: order.NewMap[string, nameCount](cmp.Compare[string])}
 }
 
-// members adds delta for each topic that a member subscribes to by name.
-func (c *change) members(m *member, delta int) {
-	for _, name := range m.SubscribedTopicNames {
-		c.add(name, nameCount{members: delta})
+// lists adds delta for each topic of the given lists.
+func (c *change) lists(call *Call, lists [][]string, delta int) {
+	for _, list := range lists {
+		for _, name := range list {
+			c.add(name, nameCount{lists: delta})
+		}
+		call.Pace.Work(len(list))
 	}
 }
 
@@ -93,15 +99,22 @@ func (c *change) regex(resolved *record.ConsumerGroupRegularExpressionValue, del
 
 func (c *change) add(name string, delta nameCount) {
 	count, _ := c.names.Get(name)
-	count.members += delta.members
+	count.lists += delta.lists
 	count.regexes += delta.regexes
 	c.names.Put(name, count)
 }
 
-// hash returns the metadata hash of the subscribed topics after the step.
+// hash returns the metadata hash of the subscribed topics after the step. Call it once.
 func (c *change) hash(call *Call) int64 {
+	leaving, entering := c.g.counts.lists.Diff(&c.removed, &c.added)
+	c.lists(call, leaving, -1)
+	c.lists(call, entering, 1)
+	if c.names.Len() == 0 && !c.g.refresh.due(c.g, call.Topics) {
+		return c.g.metadataHash
+	}
 	var hashes []int64
 	include := func(name string) {
+		call.Pace.Work(1)
 		if id, found := call.Topics.TopicID(name); found {
 			hashes = append(hashes, call.Hashes.Of(call.Topics, id, name))
 		}
@@ -119,7 +132,7 @@ func (c *change) hash(call *Call) int64 {
 		if changed {
 			pending = pending[1:]
 		}
-		if count.members+delta.members > 0 || count.regexes+delta.regexes > 0 {
+		if count.lists+delta.lists > 0 || count.regexes+delta.regexes > 0 {
 			include(name)
 		}
 	}
@@ -134,7 +147,7 @@ func (c *change) hash(call *Call) int64 {
 // isNew reports whether a previously unsubscribed topic gains a subscriber.
 func (c *change) isNew(name string) bool {
 	count, _ := c.names.Get(name)
-	return count.members > 0 || count.regexes > 0
+	return count.lists > 0 || count.regexes > 0
 }
 
 func (c *change) sortedNames() []string {

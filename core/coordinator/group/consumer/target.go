@@ -2,11 +2,11 @@ package consumer
 
 import (
 	"slices"
-	"strings"
 	"time"
 
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -94,8 +94,9 @@ func (s *step) spec(updated *member) assign.Spec {
 			replaced = previous.id
 		}
 	}
-	r := resolver{s: s, byText: map[string][]kafka.TopicID{}, sizes: map[kafka.TopicID]int{}}
-	var spec assign.Spec
+	r := resolver{s: s, cache: map[subscriptionKey][]kafka.TopicID{},
+		sizes: map[kafka.TopicID]int{}}
+	spec := assign.Spec{Pace: s.Pace}
 	add := func(m *member, target assign.Set) {
 		spec.Members = append(spec.Members, assign.Member{
 			ID: m.id, InstanceID: text(m.InstanceID), Topics: r.topics(m), Target: target})
@@ -122,23 +123,31 @@ func (s *step) spec(updated *member) assign.Spec {
 
 // resolver looks up the topics of each distinct subscription once.
 type resolver struct {
-	s *step
-	// byText caches topic IDs, keyed by the subscription's names and regular expression.
-	byText map[string][]kafka.TopicID
+	s     *step
+	cache map[subscriptionKey][]kafka.TopicID
 	// sizes holds partition counts. seen lists the topics in the order found.
 	sizes map[kafka.TopicID]int
 	seen  []kafka.TopicID
 }
 
+// subscriptionKey identifies a subscription by the address of its shared list of names.
+type subscriptionKey struct {
+	names *string
+	regex string
+}
+
 // topics returns the existing topics that a member subscribes to, sorted by ID.
 func (r *resolver) topics(m *member) []kafka.TopicID {
-	// Newlines separate the parts of the cache key, because valid topic names cannot contain one.
-	key := strings.Join(m.SubscribedTopicNames, "\n") + "\n\n" + m.regex()
-	if topics, found := r.byText[key]; found {
+	key := subscriptionKey{regex: m.regex()}
+	if shared, _ := r.s.g.counts.lists.Find(m.SubscribedTopicNames); len(shared) > 0 {
+		key.names = &shared[0]
+	}
+	if topics, found := r.cache[key]; found {
 		return topics
 	}
 	var topics []kafka.TopicID
 	for _, name := range r.s.g.subscription(m) {
+		r.s.Pace.Work(1)
 		if id, found := r.s.Topics.TopicID(name); found {
 			topics = append(topics, id)
 			if _, known := r.sizes[id]; !known {
@@ -148,7 +157,7 @@ func (r *resolver) topics(m *member) []kafka.TopicID {
 		}
 	}
 	slices.SortFunc(topics, kafka.TopicID.Compare)
-	r.byText[key] = topics
+	r.cache[key] = topics
 	return topics
 }
 
@@ -159,7 +168,7 @@ func (g *Group) subscription(m *member) []string {
 	if resolved == nil {
 		return m.SubscribedTopicNames
 	}
-	return sortedNames(slices.Concat(m.SubscribedTopicNames, resolved.Topics))
+	return namelist.Sorted(slices.Concat(m.SubscribedTopicNames, resolved.Topics))
 }
 
 // targetRecord returns the record for a member's target assignment.

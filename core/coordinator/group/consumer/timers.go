@@ -118,6 +118,8 @@ const (
 	fencedMax = 100
 	// fencedBytesMax roughly limits the size of those tombstones, because IDs can be long.
 	fencedBytesMax = 256 << 10
+	// tombstoneBytes is the size of a tombstone apart from its IDs.
+	tombstoneBytes = 16
 )
 
 // Expire removes up to fencedMax timed-out members or, if there are none, runs one step of regular
@@ -125,7 +127,11 @@ const (
 func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
 	var expired []*member
 	resolve, bytes := false, 0
-	for g.timers.next() <= c.Moment.Now && len(expired) < fencedMax && bytes < fencedBytesMax {
+	bytesMax := fencedBytesMax
+	if c.BatchBytesMax > 0 {
+		bytesMax = min(bytesMax, 1+c.BatchBytesMax/2)
+	}
+	for g.timers.next() <= c.Moment.Now && len(expired) < fencedMax && bytes < bytesMax {
 		t, epoch, _ := g.timers.byTime.First()
 		if t.kind == timerResolve && len(expired) > 0 {
 			break
@@ -138,7 +144,7 @@ func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
 		if m, found := g.members.Get(t.member); found && m.timedOut(t.kind, epoch) {
 			c.log().Warn("group member timed out", "group", g.id, "member", m.id)
 			expired = append(expired, m)
-			bytes += 3*(len(g.id)+len(m.id)) + len(m.regex())
+			bytes += 3*(tombstoneBytes+len(g.id)+len(m.id)) + len(m.regex())
 		}
 	}
 	switch {

@@ -3,6 +3,7 @@ package consumer
 import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
@@ -34,16 +35,19 @@ func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 		m.epoch, m.previousEpoch = epoch, epoch
 		set = claimUnowned(set, taken, c.Topics)
 		m.assigned = own(set, epoch)
+		m.SubscribedTopicNames, _ = change.added.Find(m.SubscribedTopicNames)
+		change.added.Add(m.SubscribedTopicNames, 1)
+		c.Pace.Work(1 + len(m.SubscribedTopicNames))
 		d.Write(m.metadataRecord(id))
 		targets = append(targets, targetRecord(id, m.id, set))
 		current = append(current, m.currentRecord(id))
-		change.members(m, 1)
 	}
 	d.Write(g.epochRecord(epoch, change.hash(c)))
 	d.Write(targets...)
 	d.Write(assignmentRecord(id, epoch, 0))
 	d.Write(current...)
 	for _, r := range d.Records {
+		c.Pace.Work(1)
 		g.Apply(r)
 	}
 	g.needsRebalance = !settled || !allAssigned(change.sortedNames(), taken, c.Topics)
@@ -111,7 +115,7 @@ func (cm *ClassicMember) upgraded(c *Call) (*member, assign.Set, UpgradeFault) {
 	}
 	m.RebalanceTimeoutMs = cm.RebalanceTimeoutMs
 	m.ClientID, m.ClientHost = cm.ClientID, cm.ClientHost
-	m.SubscribedTopicNames = sortedNames(subscription.Topics)
+	m.SubscribedTopicNames = namelist.Sorted(subscription.Topics)
 	m.ClassicMemberMetadata = &record.ClassicMemberMetadata{
 		SessionTimeoutMs: cm.SessionTimeoutMs, SupportedProtocols: cm.Protocols}
 	return m, set, ""

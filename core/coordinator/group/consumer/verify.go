@@ -24,6 +24,11 @@ func (g *Group) Verify(id string) {
 	for _, value := range g.regexes.Entries() {
 		counts.addRegex(value.Topics)
 	}
+	for _, set := range g.targets.Entries() {
+		counts.bytes += targetSize(set)
+	}
+	assert.That(counts.bytes == g.counts.bytes, "the memory estimate matches the members")
+	assert.That(counts.lists.Bytes() == g.counts.lists.Bytes(), "the shared lists match the members")
 	g.verifyCounts(&counts)
 	g.verifyTargets()
 }

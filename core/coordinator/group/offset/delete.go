@@ -16,6 +16,7 @@ func (s *Store) Delete(topics Topics, q *kmsg.OffsetDeleteRequest, subscribed fu
 	var existing []kmsg.OffsetDeleteResponseTopic
 	for i := range q.Topics {
 		t := &q.Topics[i]
+		s.Pace.Work(1 + len(t.Partitions))
 		count := int32(0)
 		if id, known := topics.TopicID(t.Topic); known {
 			count = topics.PartitionCount(id)

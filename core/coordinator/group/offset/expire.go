@@ -43,6 +43,7 @@ func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) 
 	for key, value := range s.Of(group) {
 		if seen++; seen == 1 || topic != key.Topic {
 			topic, isSubscribed = key.Topic, subscribed(key.Topic)
+			s.Pace.Work(1)
 		}
 		if isSubscribed || !from.passed(value, settings, wall) || s.Unstable(group, key) {
 			all = false
@@ -71,8 +72,8 @@ func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room 
 		}
 		d.Write(tombstone(group, key))
 	}
-	for key := range s.pendingOnly(group) {
-		if key.Topic != topic || s.open.hasTopicID(groupKey{group, key}, currentID) {
+	for key := range s.pendingOnly(group, topic) {
+		if s.open.hasTopicID(groupKey{group, key}, currentID) {
 			continue
 		}
 		if room.Full() {

@@ -90,6 +90,7 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 	sent := map[Key]bool{} // partitions whose metadata is already in the response
 	for i := range q.Topics {
 		t := &q.Topics[i]
+		s.Pace.Work(1 + len(t.Partitions))
 		name := t.Topic
 		if version >= 10 {
 			var known bool
@@ -136,6 +137,7 @@ func (s *Store) fetchAll(topics Topics, version int16, group string,
 	var response []kmsg.OffsetFetchResponseGroupTopic
 	last := ""
 	for key, value := range s.Of(group) {
+		s.Pace.Work(1)
 		if len(response) == 0 || last != key.Topic {
 			topic := kmsg.NewOffsetFetchResponseGroupTopic()
 			topic.Topic, last = key.Topic, key.Topic

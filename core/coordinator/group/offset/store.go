@@ -3,8 +3,10 @@ package offset
 import (
 	"cmp"
 	"iter"
+	"strings"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
@@ -18,13 +20,20 @@ type Key struct {
 
 // Compare orders by topic, then by partition.
 func (k Key) Compare(other Key) int {
-	return cmp.Or(cmp.Compare(k.Topic, other.Topic), cmp.Compare(k.Partition, other.Partition))
+	if k.Topic != other.Topic {
+		return strings.Compare(k.Topic, other.Topic)
+	}
+	return cmp.Compare(k.Partition, other.Partition)
 }
 
 // Store holds committed offsets. Create one with NewStore.
 type Store struct {
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
+
 	groups *order.Map[string, *offsets]
 	open   open
+	usage  *usage
 }
 
 // offsets holds the offsets of one group.
@@ -32,10 +41,11 @@ type offsets = order.Map[Key, *record.OffsetCommitValue]
 
 // NewStore returns an empty store.
 func NewStore() *Store {
-	return &Store{groups: order.NewMap[string, *offsets](compareGroups), open: newOpen()}
+	u := &usage{topics: order.NewMap[topicGroup, *topicUsage](topicGroup.compare)}
+	return &Store{groups: order.NewMap[string, *offsets](compareGroups), open: newOpen(u), usage: u}
 }
 
-func compareGroups(a, b string) int { return cmp.Compare(a, b) }
+func compareGroups(a, b string) int { return strings.Compare(a, b) }
 
 // Apply applies an offset record. A tombstone for an unknown key has no effect.
 func (s *Store) Apply(r *record.OffsetCommit) {
@@ -45,6 +55,7 @@ func (s *Store) Apply(r *record.OffsetCommit) {
 		s.put(r.Group, key, r.Value)
 		return
 	}
+	s.usage.add(r.Group, r.Topic, -committedSize(s.Get(r.Group, key)))
 	if byKey, ok := s.groups.Get(r.Group); ok && byKey.Delete(key) && byKey.Len() == 0 {
 		s.groups.Delete(r.Group)
 	}
@@ -56,6 +67,8 @@ func (s *Store) put(group string, key Key, value *record.OffsetCommitValue) {
 		byKey = order.NewMap[Key, *record.OffsetCommitValue](Key.Compare)
 		s.groups.Put(group, byKey)
 	}
+	old, _ := byKey.Get(key)
+	key.Topic = s.usage.add(group, key.Topic, committedSize(value)-committedSize(old))
 	byKey.Put(key, value)
 }
 
@@ -110,7 +123,7 @@ func (s *Store) Forget(group string, room *coordinator.Room, d *coordinator.Deci
 		}
 		d.Write(tombstone(group, key))
 	}
-	for key := range s.pendingOnly(group) {
+	for key := range s.pendingOnly(group, "") {
 		if room.Full() {
 			return false
 		}

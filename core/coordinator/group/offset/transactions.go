@@ -39,11 +39,12 @@ type open struct {
 	// producers lists the keys for which each producer wrote a pending offset. A key stays listed even
 	// if a tombstone has since deleted that offset.
 	producers map[kafka.ProducerID][]groupKey
+	usage     *usage
 }
 
-func newOpen() open {
+func newOpen(u *usage) open {
 	return open{groups: order.NewMap[string, *order.Map[Key, []openOffset]](compareGroups),
-		producers: map[kafka.ProducerID][]groupKey{}}
+		producers: map[kafka.ProducerID][]groupKey{}, usage: u}
 }
 
 // ApplyOpen applies a record of a producer's open transaction. As in Kafka, a tombstone takes
@@ -130,6 +131,8 @@ func (o *open) put(at groupKey, offsets []openOffset) {
 		byKey = order.NewMap[Key, []openOffset](Key.Compare)
 		o.groups.Put(at.group, byKey)
 	}
+	old, _ := byKey.Get(at.key)
+	at.key.Topic = o.usage.add(at.group, at.key.Topic, pendingSize(offsets)-pendingSize(old))
 	if len(offsets) > 0 {
 		byKey.Put(at.key, offsets)
 		return
@@ -140,14 +143,18 @@ func (o *open) put(at groupKey, offsets []openOffset) {
 	}
 }
 
-// pendingOnly yields a group's partitions that have pending offsets but no committed one.
-func (s *Store) pendingOnly(group string) func(yield func(Key) bool) {
+// pendingOnly yields a group's partitions that have pending offsets but no committed one. A topic
+// other than "" limits it to that topic.
+func (s *Store) pendingOnly(group, topic string) func(yield func(Key) bool) {
 	return func(yield func(Key) bool) {
 		byKey, ok := s.open.groups.Get(group)
 		if !ok {
 			return
 		}
-		for key := range byKey.Entries() {
+		for key := range byKey.From(Key{topic, -1 << 31}) {
+			if topic != "" && key.Topic != topic {
+				return
+			}
 			if s.Get(group, key) == nil && !yield(key) {
 				return
 			}

@@ -3,6 +3,7 @@ package record
 import (
 	"odradek/core/kafka"
 	"odradek/core/wire/schema"
+	"slices"
 )
 
 // GroupMetadata stores a classic group and its members. It is written when the leader sends an
@@ -54,7 +55,20 @@ func (r *GroupMetadata) AppendValue(dst []byte) []byte {
 	if r.Value == nil {
 		return nil
 	}
-	return appendValue(dst, 3, r.Value)
+	return appendValue(slices.Grow(dst, r.ValueBytesMin()), 3, r.Value)
+}
+
+// ValueBytesMin returns a lower bound of the value's size without encoding it. This is the only
+// record that grows with the product of members and topics.
+func (r *GroupMetadata) ValueBytesMin() (bytes int) {
+	if r.Value == nil {
+		return 0
+	}
+	for i := range r.Value.Members {
+		m := &r.Value.Members[i]
+		bytes += len(m.MemberID) + len(m.ClientID) + len(m.Subscription) + len(m.Assignment)
+	}
+	return bytes
 }
 
 func (r *GroupMetadata) keyFields(c *schema.Coder) { c.Text(&r.Group) }

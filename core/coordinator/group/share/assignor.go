@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/kafka"
 	"odradek/core/order"
 )
@@ -15,9 +16,13 @@ const assignorName = "simple"
 // assignSimple returns a target for each member. Every topic in assignable must have a subscriber.
 // If all members have the same subscription, all partitions are balanced together. Otherwise each
 // topic is balanced separately.
-func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
+func assignSimple(members []assign.Member, assignable assign.Set, pace pace.Func) []assign.Set {
 	pools := [][]kafka.TopicPartition{flatten(assignable)}
-	differs := func(m assign.Member) bool { return !slices.Equal(m.Topics, members[0].Topics) }
+	differs := func(m assign.Member) bool {
+		a, b := m.Topics, members[0].Topics
+		shared := len(a) > 0 && len(a) == len(b) && &a[0] == &b[0]
+		return !shared && !slices.Equal(a, b)
+	}
 	if len(assignable) == 0 || slices.ContainsFunc(members, differs) {
 		pools = nil
 		for i := range assignable {
@@ -37,10 +42,12 @@ func assignSimple(members []assign.Member, assignable assign.Set) []assign.Set {
 		// split.
 		order.SortStable(subscribers, func(a, b *holder) int { return len(a.next) - len(b.next) })
 		newPool(partitions, subscribers).balance()
+		pace.Work(len(members) + len(partitions))
 	}
 	targets := make([]assign.Set, len(members))
 	for i := range holders {
 		targets[i] = setOf(holders[i].next)
+		pace.Work(len(holders[i].next))
 	}
 	return targets
 }
@@ -51,6 +58,8 @@ type holder struct {
 	next     []kafka.TopicPartition
 	// count is the member's number of partitions in the current pool.
 	count int
+	// visited points to the partition that fill is visiting, if the member holds it.
+	visited *kafka.TopicPartition
 }
 
 // pool divides partitions among members that subscribe to all of them. Each partition has
@@ -76,24 +85,54 @@ func newPool(partitions []kafka.TopicPartition, members []*holder) *pool {
 
 // balance keeps as much of the previous assignment as the quotas allow, then assigns the rest.
 func (p *pool) balance() {
-	p.fill(p.quota, true)
-	p.fill(p.quota+1, true)
-	p.fill(p.quota, false)
-	p.fill(p.quota+1, false)
+	previous := p.previousHolders()
+	p.fill(p.quota, previous)
+	p.fill(p.quota+1, previous)
+	p.fill(p.quota, nil)
+	p.fill(p.quota+1, nil)
 	assert.That(p.remainder == 0, "the simple assignor fills every slot")
 }
 
-// fill gives free slots to members with fewer than limit partitions. If sticky is set, a member
-// gets only partitions that it held before.
-func (p *pool) fill(limit int, sticky bool) {
+// previousHolders lists the members that held each partition before.
+func (p *pool) previousHolders() [][]*holder {
+	previous := make([][]*holder, len(p.partitions))
+	first, last := p.partitions[0].Topic, p.partitions[len(p.partitions)-1].Topic
+	for _, m := range p.members {
+		held := m.previous
+		if first == last {
+			held = assign.Set{{Topic: first, Partitions: held.Of(first)}}
+		}
+		for _, partition := range flatten(held) {
+			if i, ok := slices.BinarySearchFunc(p.partitions, partition, kafka.TopicPartition.Compare); ok {
+				previous[i] = append(previous[i], m)
+			}
+		}
+	}
+	return previous
+}
+
+// fill gives free slots to members with fewer than limit partitions. If previous is not nil, a
+// member gets only partitions that it held before.
+func (p *pool) fill(limit int, previous [][]*holder) {
+	full := func(m *holder) bool {
+		return m.count >= limit || (m.count == p.quota && p.remainder == 0)
+	}
+	candidates := p.members
 	for i, partition := range p.partitions {
-		for _, m := range p.members {
+		if previous != nil {
+			candidates = previous[i]
+		}
+		for len(candidates) > 0 && full(candidates[0]) {
+			candidates = candidates[1:]
+		}
+		for _, m := range p.holders[i] {
+			m.visited = &p.partitions[i]
+		}
+		for _, m := range candidates {
 			if len(p.holders[i]) == p.sharing {
 				break
 			}
-			if m.count >= limit || m.count == p.quota && p.remainder == 0 ||
-				sticky && !m.previous.Has(partition.Topic, partition.Partition) ||
-				slices.Contains(p.holders[i], m) {
+			if full(m) || m.visited == &p.partitions[i] {
 				continue
 			}
 			if m.count == p.quota {

@@ -27,7 +27,7 @@ func TestSimpleAssignorIsBalancedAndSticky(t *testing.T) {
 		}
 		holders := map[kafka.TopicPartition]int{}
 		var loads []int
-		for i, target := range assignSimple(members, setOf(all)) {
+		for i, target := range assignSimple(members, setOf(all), nil) {
 			members[i].Target, loads = target, append(loads, len(flatten(target)))
 			for _, p := range flatten(target) {
 				holders[p]++
@@ -41,7 +41,7 @@ func TestSimpleAssignorIsBalancedAndSticky(t *testing.T) {
 				t.Fatalf("%v has %d holders, want %d", p, holders[p], want)
 			}
 		}
-		for i, target := range assignSimple(members, setOf(all)) {
+		for i, target := range assignSimple(members, setOf(all), nil) {
 			if !target.Equal(members[i].Target) {
 				t.Fatalf("member %d moved from %v to %v", i, members[i].Target, target)
 			}

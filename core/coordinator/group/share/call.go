@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/env"
 	"odradek/core/kafka"
 )
@@ -36,6 +37,8 @@ type Call struct {
 	Topics   consumer.Topics
 	Hashes   *consumer.TopicHashes
 	Log      env.Log
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
 	// Decision receives the records. They must be applied before the group's next operation.
 	Decision *coordinator.Decision
 }

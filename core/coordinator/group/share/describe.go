@@ -17,7 +17,7 @@ func (g *Group) Describe(topics consumer.Topics) kmsg.ShareGroupDescribeResponse
 		current := g.currentOf(id)
 		entry := kmsg.ShareGroupDescribeResponseGroupMember{MemberID: id, RackID: m.RackID,
 			MemberEpoch: int32(current.MemberEpoch), ClientID: m.ClientID, ClientHost: m.ClientHost,
-			SubscribedTopicNames: slices.Clone(m.SubscribedTopicNames)}
+			SubscribedTopicNames: slices.Clip(m.SubscribedTopicNames)}
 		for _, t := range current.AssignedPartitions {
 			if name, ok := topics.TopicName(t.TopicID); ok {
 				entry.Assignment.TopicPartitions = append(entry.Assignment.TopicPartitions,

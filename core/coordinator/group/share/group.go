@@ -7,6 +7,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/coordinator/group/consumer"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
@@ -35,11 +36,18 @@ type Group struct {
 	targets    opaque.Map[string, assign.Set]
 	current    opaque.Map[string, *currentAssignment]
 
+	// lists holds the members' subscriptions.
+	lists namelist.Pool
+	// summary is nil if listed or the distinct subscriptions have changed since it was computed.
+	summary *summary
+	// bytes is the approximate memory of the records, except for lists.
+	bytes int
+
 	// sessions fires no later than the first session deadline.
 	sessions timer.Timer
 	timers   *timer.Queue
-	// settled is set if the group had no pending work at topic metadata version settledAt, and no
-	// record has been applied since. Routine heartbeats then skip the checks that scan all members.
+	// settled is set if the group had no pending work at topic metadata version settledAt, and only
+	// current assignments have changed since. Heartbeats then skip the checks that scan all members.
 	settled   bool
 	settledAt int64
 }
@@ -83,6 +91,7 @@ func (g *Group) State() string {
 // Verify asserts the invariants that hold between two operations.
 func (g *Group) Verify() {
 	assert.That(g.Exists(), "a share group in memory has records")
+	g.verifySize()
 	for _, m := range g.members.Entries() {
 		assert.That(g.sessions.Set(), "a share group with members has a session timer")
 		assert.That(slices.IsSorted(m.SubscribedTopicNames), "a subscription is sorted")
@@ -112,21 +121,4 @@ func (g *Group) currentOf(memberID string) currentAssignment {
 
 func (g *Group) isSettled(topics consumer.Topics) bool {
 	return g.settled && g.settledAt == topics.Version()
-}
-
-// subscription returns the sorted union of the topic names in extra and the topics that members
-// subscribe to. It skips the members whose IDs are in except.
-func (g *Group) subscription(extra []string, except ...string) []string {
-	names, last := slices.Clone(extra), extra
-	for id, m := range g.members.Entries() {
-		if !slices.Equal(last, m.SubscribedTopicNames) && !slices.Contains(except, id) {
-			last = m.SubscribedTopicNames
-			names = append(names, last...)
-		}
-	}
-	return sortedNames(names)
-}
-
-func sortedNames(names []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(names)))
 }

@@ -2,12 +2,12 @@ package share
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
@@ -60,7 +60,7 @@ func (g *Group) Heartbeat(c *Call, q *kmsg.ShareGroupHeartbeatRequest) (
 	switch {
 	case !known:
 		h.updateGroup("member joined")
-	case !slices.Equal(h.names, m.SubscribedTopicNames):
+	case !namelist.Equal(h.names, m.SubscribedTopicNames):
 		h.updateGroup("subscription changed")
 	case !g.isSettled(c.Topics):
 		h.updateGroup("")
@@ -83,11 +83,11 @@ func (g *Group) Heartbeat(c *Call, q *kmsg.ShareGroupHeartbeatRequest) (
 func (h *heartbeat) updateMember(m *member, q *kmsg.ShareGroupHeartbeatRequest) {
 	h.names = m.SubscribedTopicNames
 	if q.SubscribedTopicNames != nil {
-		h.names = sortedNames(q.SubscribedTopicNames)
+		h.names, _ = h.g.lists.Find(namelist.Sorted(q.SubscribedTopicNames))
 	}
 	sameRack := q.RackID == nil || m.RackID != nil && *m.RackID == *q.RackID
 	if sameRack && m.ClientID == h.Client.ID && m.ClientHost == h.Client.Host &&
-		slices.Equal(h.names, m.SubscribedTopicNames) {
+		namelist.Equal(h.names, m.SubscribedTopicNames) {
 		return
 	}
 	h.Decision.Write(h.g.memberRecord(h.memberID, memberMetadata{RackID: cmp.Or(q.RackID, m.RackID),
@@ -98,14 +98,13 @@ func (h *heartbeat) updateMember(m *member, q *kmsg.ShareGroupHeartbeatRequest) 
 // state in the share coordinator. A nonempty cause, which is logged, forces a new epoch.
 func (h *heartbeat) updateGroup(cause string) {
 	g := h.g
-	names := g.subscription(h.names, h.memberID)
-	hash, states := metadataHash(h.Call, names), g.states(h.Topics)
-	assignable, targeted := restrict(states.initialized, names, h.Topics), g.targeted()
+	summary, states := h.summarize()
+	hash, assignable := summary.hash, summary.assignable
 	switch {
 	case cause != "":
 	case g.metadata == nil || g.metadata.MetadataHash != hash:
 		cause = "topic metadata changed"
-	case h.assignmentEpoch >= h.epoch && !assignable.Equal(targeted):
+	case h.assignmentEpoch >= h.epoch && !assignable.Equal(g.targeted(h.Call)):
 		cause = "partitions initialized"
 	}
 	if cause != "" {
@@ -114,14 +113,12 @@ func (h *heartbeat) updateGroup(cause string) {
 	}
 	// The assignment interval exists to limit partition movement. The first assignment moves nothing,
 	// so it is not delayed.
-	first := len(targeted) == 0 && len(assignable) > 0
+	first := len(assignable) > 0 && !g.hasTargets()
 	if h.assignmentEpoch < h.epoch && (first || h.assignmentDelay() == 0) {
 		h.retarget(assignable)
 	}
-	subscribed := topicIDs(names, h.Topics)
-	states.add(subscribed, h.Topics)
 	g.writeStates(h.Call, states)
-	h.initializing = !states.work(subscribed, h.Topics).Empty()
+	h.initializing = summary.initializing
 	g.settled = len(h.Decision.Records) == 0 && h.assignmentEpoch >= h.epoch && !h.initializing
 	g.settledAt = h.Topics.Version()
 }

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
+	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
@@ -13,7 +14,10 @@ import (
 // Apply applies one of the group's records.
 func (g *Group) Apply(r record.ShareRecord) {
 	assert.That(r.ShareGroup() == g.id, "a share group applies only its own records")
-	g.settled = false
+	if _, current := r.(*record.ShareGroupCurrentMemberAssignment); !current {
+		g.settled = false
+	}
+	g.bytes -= g.sizeAt(r)
 	switch r := r.(type) {
 	case *record.ShareGroupMetadata:
 		g.metadata = r.Value
@@ -21,6 +25,7 @@ func (g *Group) Apply(r record.ShareRecord) {
 		g.assignment = r.Value
 	case *record.ShareGroupStatePartitionMetadata:
 		g.listed = r.Value
+		g.summary = nil
 	case *record.ShareGroupMemberMetadata:
 		g.applyMember(r.MemberID, r.Value)
 	case *record.ShareGroupTargetAssignmentMember:
@@ -36,21 +41,28 @@ func (g *Group) Apply(r record.ShareRecord) {
 			g.current.Put(r.MemberID, r.Value)
 		}
 	}
+	g.bytes += g.sizeAt(r)
 }
 
 func (g *Group) applyMember(id string, value *memberMetadata) {
+	m, known := g.members.Get(id)
+	if known && g.lists.Add(m.SubscribedTopicNames, -1) {
+		g.summary = nil
+	}
 	if value == nil {
 		g.members.Delete(id)
 		return
 	}
-	m, known := g.members.Get(id)
 	if !known {
 		m = &member{}
 		g.members.Put(id, m)
 		g.wakeBy(0) // Apply has no clock: fire the timer now, so that Expire starts the session
 	}
 	m.memberMetadata = *value
-	m.SubscribedTopicNames = sortedNames(value.SubscribedTopicNames)
+	m.SubscribedTopicNames, _ = g.lists.Find(namelist.Sorted(value.SubscribedTopicNames))
+	if g.lists.Add(m.SubscribedTopicNames, 1) {
+		g.summary = nil
+	}
 }
 
 // Stored yields the group's records as they would remain in a fully compacted log.

@@ -45,7 +45,7 @@ func (g *Group) wakeBy(deadline kafka.Instant) {
 // to assign, so its assignment epoch follows at once, and its next member need not wait for the
 // assignment interval.
 func (g *Group) membersRemoved(c *Call, cause string, ids ...string) {
-	hash := metadataHash(c, g.subscription(nil, ids...))
+	hash := g.hashWithout(c, ids)
 	epoch := g.epoch() + kafka.MemberEpoch(len(ids))
 	g.rebalance(c, epoch, hash, cause)
 	if len(ids) == g.members.Len() {

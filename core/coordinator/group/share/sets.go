@@ -9,9 +9,13 @@ import (
 )
 
 func setOf(partitions []kafka.TopicPartition) assign.Set {
-	topics := make([]assign.TopicPartitions, len(partitions))
+	var topics []assign.TopicPartitions
 	for i, p := range partitions {
-		topics[i] = assign.TopicPartitions{Topic: p.Topic, Partitions: []kafka.Partition{p.Partition}}
+		if i == 0 || p.Topic != partitions[i-1].Topic {
+			topics = append(topics, assign.TopicPartitions{Topic: p.Topic})
+		}
+		last := &topics[len(topics)-1]
+		last.Partitions = append(last.Partitions, p.Partition)
 	}
 	return assign.MakeSet(topics)
 }

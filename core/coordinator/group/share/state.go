@@ -51,7 +51,10 @@ func (g *Group) Work(topics consumer.Topics) Work {
 	if g.isSettled(topics) {
 		return Work{}
 	}
-	w := g.states(topics).work(topicIDs(g.subscription(nil), topics), topics)
+	if cached := g.cachedSummary(topics); cached != nil && !cached.initializing {
+		return Work{StateEpoch: g.epoch()}
+	}
+	w := g.states(topics).work(topicIDs(g.subscription(nil, nil, nil), topics), topics)
 	w.StateEpoch = g.epoch()
 	return w
 }

@@ -23,6 +23,7 @@ func (g *Group) rebalance(c *Call, epoch kafka.MemberEpoch, hash int64, cause st
 func metadataHash(c *Call, names []string) int64 {
 	var hashes []int64
 	for _, name := range names {
+		c.Pace.Work(1)
 		if id, ok := c.Topics.TopicID(name); ok {
 			hashes = append(hashes, c.Hashes.Of(c.Topics, id, name))
 		}
@@ -31,13 +32,30 @@ func metadataHash(c *Call, names []string) int64 {
 }
 
 // targeted returns the union of the members' target assignments.
-func (g *Group) targeted() assign.Set {
-	var all []assign.TopicPartitions
+func (g *Group) targeted(c *Call) assign.Set {
+	var all []kafka.TopicPartition
+	seen := map[kafka.TopicPartition]bool{}
 	for id := range g.members.Entries() {
 		target, _ := g.targets.Get(id)
-		all = append(all, target...)
+		for _, p := range flatten(target) {
+			if !seen[p] {
+				seen[p] = true
+				all = append(all, p)
+			}
+		}
+		c.Pace.Work(len(target))
 	}
-	return assign.MakeSet(all)
+	return setOf(all)
+}
+
+// hasTargets reports whether any member's target assignment has a partition.
+func (g *Group) hasTargets() bool {
+	for id := range g.members.Entries() {
+		if target, _ := g.targets.Get(id); len(target) > 0 {
+			return true
+		}
+	}
+	return false
 }
 
 // assignmentDelay returns the time left in the assignment interval. A timestamp in the future means
@@ -54,19 +72,30 @@ func (h *heartbeat) assignmentDelay() time.Duration {
 // retarget computes the target assignment and writes the targets that change.
 func (h *heartbeat) retarget(assignable assign.Set) {
 	g := h.g
-	members := []assign.Member{{ID: h.memberID, Topics: topicIDs(h.names, h.Topics), Target: h.target}}
+	resolved := map[*string][]kafka.TopicID{} // by the address of a shared list
+	resolve := func(names []string) []kafka.TopicID {
+		if len(names) == 0 {
+			return nil
+		}
+		ids, found := resolved[&names[0]]
+		if !found {
+			ids = topicIDs(names, h.Topics)
+			slices.SortFunc(ids, kafka.TopicID.Compare)
+			resolved[&names[0]] = ids
+			h.Pace.Work(len(names))
+		}
+		return ids
+	}
+	members := []assign.Member{{ID: h.memberID, Topics: resolve(h.names), Target: h.target}}
 	for id, m := range g.members.Entries() {
 		if id != h.memberID {
 			target, _ := g.targets.Get(id)
 			members = append(members, assign.Member{ID: id, Target: target,
-				Topics: topicIDs(m.SubscribedTopicNames, h.Topics)})
+				Topics: resolve(m.SubscribedTopicNames)})
 		}
 	}
 	order.Sort(members, func(a, b assign.Member) int { return cmp.Compare(a.ID, b.ID) })
-	for _, m := range members {
-		slices.SortFunc(m.Topics, kafka.TopicID.Compare)
-	}
-	for i, target := range assignSimple(members, assignable) {
+	for i, target := range assignSimple(members, assignable, h.Pace) {
 		id := members[i].ID
 		if id == h.memberID {
 			h.target = target

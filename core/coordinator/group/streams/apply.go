@@ -19,6 +19,7 @@ func (g *Group) Apply(r record.Streams) {
 		g.assignment = r.Value
 	case *record.StreamsGroupTopology:
 		g.topology = nil
+		g.topologyBytes = topologySize(r.Value)
 		if r.Value != nil {
 			g.topology = topology.New(r.Value)
 		}
@@ -52,7 +53,9 @@ func (g *Group) change(id string, edit func(*member)) {
 		g.members.Put(id, m)
 	}
 	g.owners.count(m, -1)
+	g.bytes -= m.size()
 	edit(m)
+	g.bytes += m.size()
 	g.owners.count(m, 1)
 	if m.hasMetadata || m.hasTarget || m.hasCurrent {
 		return
@@ -61,12 +64,14 @@ func (g *Group) change(id string, edit func(*member)) {
 	g.forget(id)
 	if g.Empty() {
 		g.shutdownBy = ""
+		g.owners.shrink()
 	}
 }
 
 // forget drops the in-memory state of a member that is not in the group.
 func (g *Group) forget(id string) {
 	g.timers.remove(id)
+	g.bytes -= g.progress[id].size()
 	delete(g.progress, id)
 }
 

@@ -40,6 +40,7 @@ func (s *step) appendEndpoint(table []endpointPartitions, m *member) []endpointP
 	if endpoint == nil {
 		return table
 	}
+	s.Pace.Work(1 + len(m.assigned.Active))
 	entry := endpointPartitions{UserEndpoint: kmsg.Endpoint{Host: endpoint.Host, Port: endpoint.Port},
 		ActivePartitions: s.inputPartitions(m.assigned.Active)}
 	for _, topic := range s.inputPartitions(m.assigned.Standby) {

@@ -32,6 +32,8 @@ type Group struct {
 	// endpointEpoch versions the routing table for interactive queries. It increases when a member
 	// with an endpoint gets different tasks.
 	endpointEpoch int32
+	// bytes is the approximate memory of members and progress, and topologyBytes that of topology.
+	bytes, topologyBytes int
 }
 
 // initialEpoch is the group epoch and the assignment epoch before the first member joins.

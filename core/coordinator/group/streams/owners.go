@@ -60,3 +60,9 @@ func (o *owners) remember(m *member) {
 		o.former[id] = list[max(len(list)-formerMax, 0):]
 	}
 }
+
+// shrink replaces the counts of a group without members, because Go never shrinks a map.
+func (o *owners) shrink() {
+	o.active = map[tasks.ID]int{}
+	o.copies = map[processTask]int{}
+}

@@ -25,6 +25,7 @@ func (g *Group) recordProgress(q *kmsg.StreamsGroupHeartbeatRequest) {
 	if q.TaskEndOffsets != nil {
 		p.endOffsets = sortedOffsets(q.TaskEndOffsets)
 	}
+	g.bytes += p.size() - g.progress[q.MemberID].size()
 	g.progress[q.MemberID] = p
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/env"
 )
 
@@ -51,4 +52,6 @@ type Call struct {
 	BatchBytesMax int
 	// Log may be nil.
 	Log env.Log
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
 }

@@ -74,7 +74,7 @@ func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 	if sender != nil && !s.g.members.Has(sender.id) {
 		members = append(members, sender)
 	}
-	spec := sticky.Spec{Standbys: s.Settings.StandbyReplicas, Former: s.g.owners.former}
+	spec := sticky.Spec{Standbys: s.Settings.StandbyReplicas, Former: s.g.owners.former, Pace: s.Pace}
 	spec.Tasks, spec.Stateful = s.topology.Tasks(s.layout)
 	for _, m := range members {
 		spec.Members = append(spec.Members, sticky.Member{Process: m.metadata.ProcessID,

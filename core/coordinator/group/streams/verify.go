@@ -13,6 +13,7 @@ func (g *Group) Verify() {
 	assert.That(g.Exists(), "a streams group in memory has records")
 	assert.That(g.assignmentEpoch() <= g.inputs().Epoch, "assignment epoch <= group epoch")
 	recount, targeted, instances := newOwners(), map[tasks.ID]bool{}, map[string]bool{}
+	bytes := 0
 	for _, m := range g.members.Entries() {
 		assert.That(m.epoch <= g.assignmentEpoch(), "member epoch <= assignment epoch")
 		if instance := m.metadata.InstanceID; instance != nil {
@@ -22,6 +23,7 @@ func (g *Group) Verify() {
 		own := g.timers.members[m.id]
 		assert.That(own != nil && own.session.Set(), "every member has a session")
 		assert.That(m.state != unrevoked || own.revocation.Set(), "every revocation has a deadline")
+		bytes += m.size() + g.progress[m.id].size()
 		recount.count(m, 1)
 		for _, id := range slices.Concat(m.assigned.Active, m.revoking.Active) {
 			assert.That(g.owners.active[id] == 1, "a task has one active owner")
@@ -30,6 +32,9 @@ func (g *Group) Verify() {
 			assert.That(!targeted[id], "a task is active in only one target assignment")
 			targeted[id] = true
 		}
+	}
+	if len(g.timers.members) == g.members.Len() { // otherwise a failed join has left task offsets
+		assert.That(bytes == g.bytes, "the memory estimate matches the members")
 	}
 	assert.That(len(g.progress) <= len(g.timers.members), "task offsets expire with their member")
 	assert.That(len(recount.active) == len(g.owners.active) &&

@@ -33,6 +33,8 @@ func (t *Timer) Due() kafka.Instant {
 // Queue orders a coordinator's timers by deadline. Create one with NewQueue.
 type Queue struct {
 	heap *order.Heap[entry]
+	// entries is the size of heap, and running the number of timers that are set.
+	entries, running int
 }
 
 // entry is a heap entry. It may be stale.
@@ -43,11 +45,14 @@ type entry struct {
 
 // NewQueue returns an empty queue.
 func NewQueue() *Queue {
-	return &Queue{order.NewHeap(func(a, b entry) int { return cmp.Compare(a.at, b.at) })}
+	return &Queue{heap: order.NewHeap(func(a, b entry) int { return cmp.Compare(a.at, b.at) })}
 }
 
 // Start starts a timer, or moves its deadline.
 func (q *Queue) Start(t *Timer, due kafka.Instant) {
+	if !t.set {
+		q.running++
+	}
 	t.due, t.set = due, true
 	if !t.inHeap || due < t.heapDue {
 		q.push(t)
@@ -55,7 +60,36 @@ func (q *Queue) Start(t *Timer, due kafka.Instant) {
 }
 
 // Stop cancels a timer.
-func (q *Queue) Stop(t *Timer) { t.set = false }
+func (q *Queue) Stop(t *Timer) {
+	if !t.set {
+		return
+	}
+	t.set = false
+	q.running--
+	if q.entries > 2*q.running+staleEntriesMin {
+		q.dropStale()
+	}
+}
+
+// staleEntriesMin keeps a small queue from being rebuilt at every Stop.
+const staleEntriesMin = 8
+
+// dropStale rebuilds the heap, because a stale entry keeps its timer's owner in memory.
+func (q *Queue) dropStale() {
+	old, count := q.heap, q.entries
+	q.heap = NewQueue().heap
+	q.entries = 0
+	for range count {
+		e := old.Pop()
+		switch t := e.timer; {
+		case !t.set:
+			t.inHeap = false
+		case t.heapDue == e.at:
+			q.heap.Push(e)
+			q.entries++
+		}
+	}
+}
 
 // Next returns the earliest deadline, or kafka.Never.
 func (q *Queue) Next() kafka.Instant {
@@ -75,6 +109,8 @@ func (q *Queue) Take(now kafka.Instant) *Timer {
 		return nil
 	}
 	q.heap.Pop()
+	q.entries--
+	q.running--
 	first.timer.inHeap, first.timer.set = false, false
 	return first.timer
 }
@@ -83,6 +119,7 @@ func (q *Queue) Take(now kafka.Instant) *Timer {
 func (q *Queue) push(t *Timer) {
 	t.heapDue, t.inHeap = t.due, true
 	q.heap.Push(entry{t.due, t})
+	q.entries++
 }
 
 // fixTop drops stale entries and reinserts extended timers until the top entry is an actual
@@ -99,6 +136,7 @@ func (q *Queue) fixTop() {
 			return
 		}
 		q.heap.Pop()
+		q.entries--
 		if !valid {
 			continue
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/order"
 )
@@ -21,6 +22,8 @@ type Spec struct {
 	// Former lists, for each task, the processes whose departed members owned it. They may still have
 	// its state on disk.
 	Former map[tasks.ID][]string
+	// Pace is called during long computations. It may be nil.
+	Pace pace.Func
 }
 
 // Member is a member with its previous target assignment.
@@ -50,6 +53,7 @@ func Assign(spec *Spec) []tasks.Assignment {
 	a := assignor{spec, newLoads(spec.Members), map[tasks.ID][]*member{}, map[tasks.ID][]*member{},
 		map[tasks.ID][]report{}}
 	for i, m := range spec.Members {
+		spec.Pace.Work(len(m.Previous.Active) + len(m.Offsets))
 		for _, id := range m.Previous.Active {
 			a.wasActive[id] = append(a.wasActive[id], a.members[i])
 		}
@@ -64,6 +68,7 @@ func Assign(spec *Spec) []tasks.Assignment {
 	a.assignStandbys(min(spec.Standbys, len(a.processes)-1))
 	result := make([]tasks.Assignment, len(a.members))
 	for i, m := range a.members {
+		a.Pace.Work(m.load())
 		result[i] = tasks.Assignment{Active: tasks.NewSet(m.active), Standby: tasks.NewSet(m.standby)}
 	}
 	return result
@@ -81,6 +86,7 @@ func (a *assignor) assignActive() {
 
 	queue := a.processQueue()
 	for _, id := range tasks.NewSet(left) {
+		a.Pace.Work(1)
 		p := queue.Pop()
 		// Skip processes that are full. The queue cannot run empty: the quotas add up to the task count,
 		// so some member is below its quota.
@@ -108,6 +114,7 @@ func (a *assignor) assignStandbys(count int) {
 	queue := a.processQueue()
 	var visited []*process
 	for _, id := range slices.Backward(a.Stateful) {
+		a.Pace.Work(1)
 		for visited = visited[:0]; len(a.copies[id]) <= count; {
 			p := queue.Pop()
 			visited = append(visited, p)
@@ -123,6 +130,7 @@ func (a *assignor) assignStandbys(count int) {
 
 // offer gives a copy of a task to the least loaded eligible candidate, if there is one.
 func (a *assignor) offer(id tasks.ID, candidates []*member) bool {
+	a.Pace.Work(1)
 	var best *member
 	for _, m := range candidates {
 		if a.belowQuota(m) && !slices.Contains(a.copies[id], m.process) &&

@@ -1,0 +1,145 @@
+package group
+
+import (
+	"strings"
+	"unicode"
+
+	"odradek/core/assert"
+	"odradek/core/order"
+	"odradek/internal/base/budget"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// entryBytes is the approximate memory of a group in the coordinator's tables, apart from its ID.
+const entryBytes = 320
+
+// sized is implemented by every type of group.
+type sized interface {
+	Bytes() int
+	Growth(kmsg.Request) int
+}
+
+// ledger holds the approximate memory of each group and family. Invariant: the groups add up to the
+// account's balance.
+type ledger struct {
+	account  *budget.Account
+	groups   *order.Map[string, usage]
+	families *order.Map[family, int]
+	// ceiling is the balance up to which existing groups may grow although the budget is full. It is 0
+	// while the budget has room.
+	ceiling int64
+}
+
+// usage is the memory of one group, in bytes.
+type usage struct {
+	// state is everything except the offsets. peak is its highest value since loading.
+	state, peak int
+	offsets     int
+}
+
+func (u usage) total() int { return u.state + u.offsets }
+
+func newLedger() ledger {
+	return ledger{
+		account:  &budget.Account{},
+		groups:   order.NewMap[string, usage](strings.Compare),
+		families: order.NewMap[family, int](family.compare),
+	}
+}
+
+// UseBudget makes an empty coordinator count its memory in account, and reject new state that the
+// account does not admit.
+func (c *Coordinator) UseBudget(account *budget.Account) { c.ledger.account = account }
+
+// recount updates the ledger after an operation on a group, which need not exist.
+func (c *Coordinator) recount(id string) {
+	u, _ := c.ledger.groups.Get(id)
+	delta := c.stateBytes(id) - u.state
+	if delta == 0 {
+		return
+	}
+	u.state += delta
+	if c.loaded {
+		u.peak = max(u.peak, u.state, u.state-delta)
+	}
+	c.ledger.update(id, u, delta)
+}
+
+func (c *Coordinator) stateBytes(id string) int {
+	if g, ok := c.group(id).(sized); ok {
+		return entryBytes + len(id) + g.Bytes()
+	}
+	return 0
+}
+
+func (l *ledger) addOffsets(id string, bytes int) {
+	u, _ := l.groups.Get(id)
+	u.offsets += bytes
+	l.update(id, u, bytes)
+}
+
+// update stores a group's usage, whose total has changed by delta.
+func (l *ledger) update(id string, u usage, delta int) {
+	l.account.Add(int64(delta))
+	if u.total() == 0 {
+		l.groups.Delete(id)
+	} else {
+		l.groups.Put(id, u)
+	}
+	for _, f := range [2]family{familyOf(id), lengthFamily(id)} {
+		held, _ := l.families.Get(f)
+		if held+delta == 0 {
+			l.families.Delete(f)
+		} else {
+			l.families.Put(f, held+delta)
+		}
+	}
+}
+
+// verifyLedger asserts that the ledger matches the groups and their offsets.
+func (c *Coordinator) verifyLedger() {
+	assert.That(c.ledger.groups.Len() == c.groups.Len(), "the ledger has one entry per group")
+	total, inFamilies := 0, 0
+	for id, u := range c.ledger.groups.Entries() {
+		assert.That(u.state == c.stateBytes(id), "the ledger has each group's memory")
+		assert.That(u.offsets == c.offsets.Recount(id), "the ledger has the memory of all offsets")
+		total += u.total()
+	}
+	for _, bytes := range c.ledger.families.Entries() {
+		inFamilies += bytes
+	}
+	assert.That(inFamilies == 2*total, "a group counts in two families")
+	assert.That(int64(total) == c.ledger.account.Bytes(), "the account matches the ledger")
+}
+
+// family is a set of group IDs that one application has probably generated. It depends only on the
+// IDs, because the log does not store which client committed an offset, and because default client
+// IDs are either shared by all applications or as random as the group ID.
+type family struct {
+	length int
+	prefix string
+}
+
+// anyPrefix cannot be the result of familyOf, because it is a digit.
+const anyPrefix = "0"
+
+// familyOf returns the IDs with the same length, and the same text before the first word that
+// contains a digit.
+func familyOf(id string) family {
+	digit := strings.IndexAny(id, "0123456789")
+	if digit < 0 {
+		return family{len(id), id}
+	}
+	return family{len(id), strings.TrimRightFunc(id[:digit], unicode.IsLetter)}
+}
+
+// lengthFamily returns the IDs with the same length. It catches IDs that consist of random letters.
+func lengthFamily(id string) family { return family{len(id), anyPrefix} }
+
+func (f family) compare(other family) int {
+	if f.length != other.length {
+		return f.length - other.length
+	}
+	return strings.Compare(f.prefix, other.prefix)
+}

@@ -1,0 +1,88 @@
+package server_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/testing/suite"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A commit that needs several batches, and a subscription that fits only when compressed, are
+// replicated and loaded by the next coordinator.
+func TestStateLargerThanABatchSurvivesFailover(t *testing.T) {
+	suite.LongOnly(t)
+	const offsets, names = 600, 5000
+	c := newCluster(t, 3, false)
+	c.world.RunFor(5 * time.Second)
+	c.stop = true
+
+	topic := kmsg.OffsetCommitRequestTopic{TopicID: c.topic.Topic}
+	for i := range int64(offsets) {
+		topic.Partitions = append(topic.Partitions, kmsg.OffsetCommitRequestTopicPartition{
+			Offset: i + 1, Metadata: new(strings.Repeat("m", 4000))})
+	}
+	commit := &kmsg.OffsetCommitRequest{Version: 10, Group: "large", Generation: -1,
+		Topics: []kmsg.OffsetCommitRequestTopic{topic}}
+	c.callGroupUntil("commit", commit, func(r kmsg.Response) bool {
+		return r.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode == 0
+	})
+	join := &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: "large", MemberID: "m",
+		Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+	for i := range names {
+		join.SubscribedTopicNames = append(join.SubscribedTopicNames, fmt.Sprintf("%0240d", i))
+	}
+	coordinator := c.callGroupUntil("join", join, func(r kmsg.Response) bool {
+		return r.(*kmsg.ConsumerGroupHeartbeatResponse).ErrorCode == 0
+	})
+
+	c.nodes[coordinator-1].Kill()
+	c.world.RunFor(5 * time.Second)
+	fetch := &kmsg.OffsetFetchRequest{Version: 7, Group: "large"}
+	c.callGroupUntil("fetch", fetch, func(r kmsg.Response) bool {
+		topics := r.(*kmsg.OffsetFetchResponse).Topics
+		return len(topics) == 1 && topics[0].Partitions[0].Offset == offsets
+	})
+	describe := &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"large"}}
+	c.callGroupUntil("describe", describe, func(r kmsg.Response) bool {
+		members := r.(*kmsg.ConsumerGroupDescribeResponse).Groups[0].Members
+		return len(members) == 1 && slices.Equal(members[0].SubscribedTopics, join.SubscribedTopicNames)
+	})
+	c.end()
+}
+
+// callGroupUntil repeats a request for the group "large" until the response is as expected, and
+// returns the coordinator.
+func (c *cluster) callGroupUntil(name string, q kmsg.Request,
+	expected func(kmsg.Response) bool) kafka.BrokerID {
+	coordinator := kafka.NoBroker
+	c.world.AddClient(name, func(w *env.World) {
+		w.Loop.Spawn(name, func(on *task.Task) {
+			of := c.client(w)
+			defer of.Close()
+			for ; coordinator == kafka.NoBroker; on.Sleep(time.Second) {
+				conn := of.Coordinator(on, "large", 4)
+				if conn == nil {
+					continue
+				}
+				if _, response := conn.Call(on, q); response != nil && expected(response) {
+					coordinator = conn.Broker()
+				}
+			}
+		})
+	})
+	for waited := 0; coordinator == kafka.NoBroker; waited++ {
+		if waited == 20 {
+			c.t.Fatalf("%s: no response was as expected", name)
+		}
+		c.world.RunFor(time.Second)
+	}
+	return coordinator
+}
