@@ -36,13 +36,14 @@ type Conn struct {
 	correlationID int32
 	queued        []byte
 
-	in    *bufio.Reader
-	frame []byte
+	in               *bufio.Reader
+	frame            []byte
+	responseBytesMax int64
 }
 
 // New takes ownership of conn and closes it when ctx is done.
 func New(ctx context.Context, conn net.Conn) *Conn {
-	c := &Conn{conn: conn, in: bufio.NewReader(conn),
+	c := &Conn{conn: conn, in: bufio.NewReader(conn), responseBytesMax: ResponseBytesMax,
 		stop: context.AfterFunc(ctx, func() { conn.Close() })}
 	c.SetClientID(ClientID)
 	return c
@@ -52,6 +53,9 @@ func New(ctx context.Context, conn net.Conn) *Conn {
 func (c *Conn) SetClientID(id string) {
 	c.format = kmsg.NewRequestFormatter(kmsg.FormatterClientID(id))
 }
+
+// SetResponseLimit replaces ResponseBytesMax for this connection.
+func (c *Conn) SetResponseLimit(bytes int64) { c.responseBytesMax = bytes }
 
 // RoundTrip sends a request and decodes its response. Byte slices in the response are valid until
 // the next response is read.
@@ -101,8 +105,9 @@ func (c *Conn) Receive() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if size > ResponseBytesMax {
-		return nil, fmt.Errorf("response of %d bytes exceeds the limit of %d", size, ResponseBytesMax)
+	if size > c.responseBytesMax {
+		return nil, fmt.Errorf("response of %d bytes exceeds the limit of %d",
+			size, c.responseBytesMax)
 	}
 	_, err = io.ReadFull(c.in, c.buffer(size))
 	return c.frame, err
