@@ -19,6 +19,9 @@ while [ $# -gt 0 ]; do
 	log.dirs=*) data=${setting#*=} ;;
 	node.id=*) id=${setting#*=} ;;
 	listeners=*) listeners=${setting#*=} ;;
+	log.retention.check.interval.ms=*) # Kafka would delay the first check by 30 s
+		settings="$settings
+log.initial.task.delay.ms=${setting#*=}" ;;
 	esac
 	settings="$settings
 $setting"
@@ -33,6 +36,6 @@ offsets.topic.replication.factor=1"
 fi
 printf '%s\n' "$settings" >"$data.properties"
 if [ ! -e "$data/meta.properties" ]; then
-	java kafka.tools.StorageTool format -t odradekFailoverCluster -c "$data.properties"
+	java -XX:TieredStopAtLevel=1 kafka.tools.StorageTool format -t odradekFailoverCluster -c "$data.properties"
 fi
 exec java -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 kafka.Kafka "$data.properties"

@@ -44,6 +44,8 @@ type Process struct {
 	Settings []string
 	// Arguments, if not nil, replaces all arguments of Binary, which may then be any broker.
 	Arguments []string
+	// Environment holds additional environment variables, each as NAME=VALUE.
+	Environment []string
 	// LosePower, if not nil, is called before the first start after each Kill. It must discard
 	// unsynced data from the broker's disk.
 	LosePower func() error
@@ -87,9 +89,10 @@ func (p *Process) Launch() error {
 	}
 	p.logStart = log.Size()
 	command := exec.Command(p.Binary, arguments...)
+	command.Env = append(os.Environ(), p.Environment...)
 	if len(p.Cluster) == 0 && p.Self.Peers != "" {
 		// A single Apache Kafka node still needs a controller listener; see apache-kafka.sh.
-		command.Env = append(os.Environ(), "STANDALONE_CONTROLLER="+p.Self.Peers)
+		command.Env = append(command.Env, "STANDALONE_CONTROLLER="+p.Self.Peers)
 	}
 	p.child, err = process.Start(command, process.Options{Name: "the broker", LogPath: p.logPath()})
 	return err
