@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/odradek/internal/bench/clusterbench"
+	"odradek/cmd/odradek/internal/bench/growth"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
@@ -21,8 +22,8 @@ func Command(c *console.Console) *cobra.Command {
 		Long: `Measure the throughput and latency of any Kafka-compatible broker. To compare two brokers,
 alternate their runs on an otherwise idle machine, and rely on the ratio of the results.
 
-idle, partitions, bulk, distance, replay, latency and mixed start their own nodes. The other
-commands connect to a running broker.`,
+idle, partitions, bulk, distance, replay, latency, mixed, tiered and growth start their own nodes.
+The other commands connect to a running broker.`,
 		Example: cmdline.Examples(
 			"odradek bench records",
 			"odradek bench commits --connections 64",
@@ -32,12 +33,13 @@ commands connect to a running broker.`,
 			"odradek bench quota --limit 10MB/s",
 			"odradek bench queue --workers 1,64",
 			"odradek bench idle --partitions 4000",
+			"odradek bench growth groups topics",
 		),
 	}
 	return cmdline.Group(command, append(clusterbench.Commands(c),
 		recordsCommand(c), commitsCommand(c),
 		transactionsCommand(c), committedCommand(c), compactionCommand(c),
-		quotaCommand(c), queueCommand(c))...)
+		quotaCommand(c), queueCommand(c), growth.Command(c))...)
 }
 
 // runBench returns a RunE function that validates the flags, measures and prints the result.

@@ -74,15 +74,15 @@ func (r *run) startProgram(ctx context.Context, program string, roundTrip time.D
 	}
 	c.admin = kadm.NewClient(c.client)
 	r.clusters = append(r.clusters, c)
-	if err := c.eachNode(checkExeced); err != nil {
+	if err := c.eachNode(CheckExeced); err != nil {
 		return c, err
 	}
 	return c, c.awaitBrokers(ctx)
 }
 
-// checkExeced fails if a node's process has started the broker as a child, whose CPU time and
+// CheckExeced fails if a node's process has started the broker as a child, whose CPU time and
 // signals the benchmark would miss. It kills the child, which would otherwise outlive the run.
-func checkExeced(node *live.Process) error {
+func CheckExeced(node *live.Process) error {
 	children := procfs.Children(node.PID())
 	for _, child := range children {
 		_ = syscall.Kill(child, syscall.SIGKILL) // fails if it has exited

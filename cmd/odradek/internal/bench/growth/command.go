@@ -1,0 +1,195 @@
+package growth
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/bench/clusterbench"
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cli/gctune"
+	"odradek/internal/base/units"
+)
+
+const (
+	// factor is the ratio between the sizes of a row's trials.
+	factor = 10
+	// scaleMax keeps every size within the protocol's 32-bit counts.
+	scaleMax = 1000
+	// gcPercent is lower than in other benchmarks, because the load holds large responses, and its
+	// collections do not delay the probe.
+	gcPercent = 200
+)
+
+// benchmark holds the flags of one invocation.
+type benchmark struct {
+	clusterbench.Setup
+	console     *console.Console
+	selected    []dimension
+	scale       float64
+	shards      int
+	memoryLimit units.ByteSize
+	list        bool
+	combined    bool
+	kill        bool
+	noRatio     bool
+}
+
+// Command returns `odradek bench growth`.
+func Command(c *console.Console) *cobra.Command {
+	b := &benchmark{console: c}
+	command := clusterbench.NewCommand(c, &cobra.Command{
+		Use:   "growth [DIMENSION...]",
+		Short: "Measure the cost of large state, and its effect on other clients",
+		Long: `Grow each dimension, such as topics, groups or connections, to N and to 10N, each time on
+a new broker and controller. Use the state, restart the broker, and check the responses. Report CPU
+time, peak memory, restart cost, fencing and the longest wait of an unrelated client.
+
+Without arguments, all dimensions run, which takes several minutes. A row that fails does not end
+the run, but makes the exit status 1. For Apache Kafka, set CLASSPATH to its jars and use
+--binary jepsen/live/apache-kafka.sh, which ignores --shards and --memory-limit.`,
+		Example: cmdline.Examples(
+			"odradek bench growth --list",
+			"odradek bench growth --json",
+			"odradek bench growth groups producer-ids --scale 3 --memory-limit 256MiB",
+		),
+		ValidArgs: dimensionNames(),
+	}, b)
+	b.addFlags(command)
+	command.Args = func(_ *cobra.Command, names []string) error { return b.choose(names) }
+	measure := command.RunE
+	command.RunE = func(command *cobra.Command, names []string) error {
+		if target := os.Getenv(probeVariable); target != "" {
+			return serveProbe(command.Context(), target, c.Out)
+		}
+		if b.list {
+			return b.printList(command)
+		}
+		return measure(command, names)
+	}
+	return command
+}
+
+func (b *benchmark) addFlags(command *cobra.Command) {
+	flags := command.Flags()
+	flags.BoolVar(&b.list, "list", false, "list the dimensions and their sizes, then exit")
+	flags.Float64Var(&b.scale, "scale", 1, "multiply every N by this `FACTOR`")
+	flags.IntVar(&b.shards, "shards", 1, "run the broker with `N` shards")
+	flags.Var(&b.memoryLimit, "memory-limit", "set the nodes' GOMEMLIMIT to this `SIZE`")
+	flags.Lookup("memory-limit").DefValue = "0" // omits the default from the help
+	flags.BoolVar(&b.combined, "combined", false,
+		"run one node with both roles, which does not test fencing")
+	flags.BoolVar(&b.kill, "kill", false, "restart after SIGKILL instead of a clean shutdown")
+	flags.BoolVar(&b.noRatio, "no-ratio", false, "measure only 10N")
+	flags.Lookup("timeout").Usage = "fail a row that takes longer than this `TIME`"
+	flags.Lookup("profile").Usage = "save the nodes' CPU profiles and logs under `DIR`"
+}
+
+func dimensionNames() (names []string) {
+	for _, d := range dimensions {
+		names = append(names, d.name)
+	}
+	return names
+}
+
+// choose selects the named dimensions, or all if there are no names.
+func (b *benchmark) choose(names []string) error {
+	known := dimensionNames()
+	if len(names) == 0 {
+		names = known
+	}
+	b.selected = nil
+	for _, name := range names {
+		i := slices.Index(known, name)
+		if i >= 0 {
+			b.selected = append(b.selected, dimensions[i])
+			continue
+		}
+		if similar := cmdline.Suggest(name, known); similar != "" {
+			return clierr.Usagef("unknown dimension %q; did you mean %s?", name, similar)
+		}
+		return clierr.Usagef("unknown dimension %q; --list shows all dimensions", name)
+	}
+	return nil
+}
+
+// Check implements clusterbench.External.
+func (b *benchmark) Check() error {
+	if math.IsNaN(b.scale) || b.scale <= 0 || b.scale > scaleMax {
+		return clierr.Usagef("--scale must be positive and at most %d", scaleMax)
+	}
+	if b.shards < 1 {
+		return clierr.Usagef("--shards must be positive")
+	}
+	return nil
+}
+
+func (b *benchmark) printList(command *cobra.Command) error {
+	if err := b.Check(); err != nil {
+		return err
+	}
+	asJSON, err := command.Flags().GetBool("json")
+	if err != nil {
+		return err
+	}
+	table := &console.Table{Columns: []string{"dimension", "base size", "size", "unit"}}
+	for _, d := range b.selected {
+		size := scaled(d.size, b.scale)
+		table.Add(d.name, size, factor*size, d.unit)
+	}
+	return b.console.Print(table, asJSON)
+}
+
+// Measure implements clusterbench.External.
+func (b *benchmark) Measure(ctx context.Context, setup clusterbench.Setup) (*console.Table, error) {
+	b.Setup = setup
+	if slices.Contains(b.Arguments, "--shards") {
+		return nil, clierr.Usagef("--set cannot change the number of shards; use --shards")
+	}
+	gctune.SetGCPercent(gcPercent)
+	var rows []row
+	var failed []string
+	for i, d := range b.selected {
+		b.Progress("%s (%d of %d): %s", d.name, i+1, len(b.selected), d.unit)
+		r := b.measureRow(ctx, d)
+		if ctx.Err() != nil {
+			break
+		}
+		rows = append(rows, r)
+		if r.last.failed() {
+			failed = append(failed, d.name)
+		}
+	}
+	table := tabulate(rows, b.console.OutTerminal && !b.JSON)
+	if len(failed) > 0 {
+		return table, fmt.Errorf("%s did not complete: %s",
+			units.Plural(int64(len(failed)), "row"), strings.Join(failed, ", "))
+	}
+	return table, nil
+}
+
+// measureRow runs the trial at N and, if that succeeds, the trial at 10N.
+func (b *benchmark) measureRow(ctx context.Context, d dimension) row {
+	ctx, cancel := context.WithTimeoutCause(ctx, b.Timeout, errTimeout)
+	defer cancel()
+	r := row{dimension: d, scale: b.scale}
+	size := scaled(d.size, b.scale)
+	if !b.noRatio {
+		r.last = b.runTrial(ctx, d, size)
+		if r.last.err != nil {
+			return r
+		}
+		r.base = r.last
+	}
+	r.last = b.runTrial(ctx, d, factor*size)
+	return r
+}
+
+func scaled(n int, scale float64) int { return max(1, int(math.Round(float64(n)*scale))) }

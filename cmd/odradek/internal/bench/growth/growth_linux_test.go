@@ -1,0 +1,159 @@
+package growth
+
+import (
+	"context"
+	"encoding/json"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/bench/clusterbench"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/serve"
+	"odradek/internal/testing/suite"
+)
+
+// TestMain lets the benchmark run the test binary as its nodes and its probe.
+func TestMain(m *testing.M) {
+	if len(os.Args) < 2 || !slices.Contains([]string{"serve", "bench"}, os.Args[1]) {
+		os.Exit(m.Run())
+	}
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	c := console.New()
+	c.Args = os.Args[1:]
+	if newRoot(c).ExecuteContext(ctx) != nil {
+		os.Exit(1)
+	}
+}
+
+func newRoot(c *console.Console) *cobra.Command {
+	bench := &cobra.Command{Use: "bench"}
+	bench.AddCommand(Command(c))
+	root := &cobra.Command{SilenceUsage: true}
+	root.AddCommand(bench, serve.Command(c))
+	root.SetErr(c.Err)
+	return root
+}
+
+type printedRow struct {
+	Dimension, Result, Detail string
+	Size, PeakMemory, WaitMs  int64
+	CPURatio                  float64
+}
+
+// runLine runs the command, and checks that it has cleaned up.
+func runLine(t *testing.T, line string) (rows []printedRow, err error) {
+	var out strings.Builder
+	dir := t.TempDir()
+	root := newRoot(&console.Console{Out: &out, Err: t.Output()})
+	root.SetArgs(append(strings.Fields("bench growth --json "+line), "--dir", dir))
+	err = root.ExecuteContext(t.Context())
+	for printed := range strings.Lines(out.String()) {
+		var r printedRow
+		suite.NoError(t, json.Unmarshal([]byte(printed), &r))
+		rows = append(rows, r)
+	}
+	if left, _ := os.ReadDir(dir); len(left) > 0 {
+		t.Errorf("%s left %v", line, left)
+	}
+	return rows, err
+}
+
+// tiny also keeps a busy machine from fencing the broker.
+const tiny = " --scale 0.002 --set broker.session.timeout.ms=60000"
+
+func TestEveryDimensionCompletes(t *testing.T) {
+	suite.LongOnly(t)
+	for _, d := range dimensions {
+		t.Run(d.name, func(t *testing.T) {
+			t.Parallel()
+			rows, err := runLine(t, d.name+" --no-ratio"+tiny)
+			r := first(rows)
+			if err != nil || r.Result != "ok" || r.Detail != "" || r.PeakMemory == 0 || r.WaitMs == 0 {
+				t.Errorf("got %+v, %v", rows, err)
+			}
+		})
+	}
+}
+
+func TestRejectionFailsOnlyItsRow(t *testing.T) {
+	suite.LongOnly(t)
+	rows, err := runLine(t,
+		"consumer-members groups --combined --shards 2 --set group.consumer.max.size=5"+tiny)
+	if err == nil || len(rows) != 2 {
+		t.Fatalf("got %+v, %v", rows, err)
+	}
+	r := rows[0]
+	if r.Result != "rejected" || r.CPURatio != 0 || !strings.Contains(r.Detail, "GROUP_MAX_SIZE") {
+		t.Errorf("got %+v, want a rejection without a ratio", r)
+	}
+	if r := rows[1]; r.Result != "ok" || r.CPURatio == 0 {
+		t.Errorf("got %+v, want a complete row", r)
+	}
+}
+
+func TestFencingIsDetected(t *testing.T) {
+	suite.LongOnly(t)
+	b := &benchmark{shards: 1, Setup: clusterbench.Setup{
+		Binary: os.Args[0], Dir: t.TempDir(), Timeout: time.Minute, Progress: t.Logf}}
+	stall := func(t *trial) {
+		t.step("stall")
+		t.check(t.cluster.broker.Freeze())
+		t.await("fencings", 1, func() int {
+			return min(1, strings.Count(t.cluster.nodes[1].Said(), "broker fenced"))
+		})
+		t.check(t.cluster.broker.Thaw())
+	}
+	b.noRatio = true
+	r := b.measureRow(t.Context(), dimension{name: "stall", script: stall})
+	if r.last.err != nil || !slices.Contains(r.missed(), "fencing") {
+		t.Errorf("got %s", r.last.summary())
+	}
+}
+
+// A script has no error handling, so it must return without a broker once its load has failed.
+func TestScriptsEndAfterAFailure(t *testing.T) {
+	b := &benchmark{scale: 0.002, Setup: clusterbench.Setup{Dir: t.TempDir()}}
+	for _, d := range dimensions {
+		c, err := b.newCluster(d, factor)
+		suite.NoError(t, err)
+		failed := &trial{load: newLoad(t.Context(), c.plain), bench: b, cluster: c}
+		failed.size = factor
+		failed.check(errTimeout)
+		failed.admin = failed.dial()
+		d.script(failed)
+		if err := failed.failure(); err != errTimeout || len(failed.steps) > 0 {
+			t.Errorf("%s: got %v and the steps %v", d.name, err, failed.steps)
+		}
+	}
+}
+
+func TestListIsScaled(t *testing.T) {
+	rows, err := runLine(t, "groups --list --scale 2")
+	if err != nil || !slices.Equal(rows, []printedRow{{Dimension: "groups", Size: 60_000}}) {
+		t.Errorf("got %+v, %v", rows, err)
+	}
+}
+
+func TestErrorsNameTheirCause(t *testing.T) {
+	for line, want := range map[string]string{
+		"gruops":                     "did you mean groups?",
+		"zzz":                        "--list",
+		"--scale 0":                  "--scale",
+		"--scale NaN --list":         "--scale",
+		"--shards 0":                 "--shards",
+		"--set shards=2":             "use --shards",
+		"acls quotas --binary false": "2 rows did not complete: acls, quotas",
+	} {
+		if _, err := runLine(t, line); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", line, err, want)
+		}
+	}
+}
