@@ -5,10 +5,13 @@ import "time"
 const (
 	// shareTime is how long a turn serves each of a rotation's three groups of connections.
 	shareTime = 2 * time.Millisecond
-	// deliveryTimeMax is how long one connection may deliver frames before the next is served. The
-	// clock is read after every framesPerClockRead frames.
-	deliveryTimeMax    = time.Millisecond
-	framesPerClockRead = 8
+	// One connection may deliver frames for deliveryTimeMax, so that a pipeline shares one commit. If
+	// at least crowdMin heavy connections wait, the limit is crowdedDeliveryTimeMax. The clock is read
+	// after every framesPerClockRead frames.
+	deliveryTimeMax        = 5 * time.Millisecond
+	crowdedDeliveryTimeMax = time.Millisecond
+	crowdMin               = 8
+	framesPerClockRead     = 8
 	// Receiving is light if it took at most lightTimeMax the last time. Sending is light if at most
 	// lightBytesMax are queued.
 	lightTimeMax  = 200 * time.Microsecond
@@ -120,9 +123,14 @@ func (c *conn) serveInput() time.Duration {
 // countFrame stops the delivery of frames once the connection has used up its time.
 func (c *conn) countFrame() {
 	c.framesServed++
-	if c.framesServed%framesPerClockRead == 0 {
-		c.preempted = c.shard.loop.SinceLap() >= deliveryTimeMax
+	if c.framesServed%framesPerClockRead != 0 {
+		return
 	}
+	limit := deliveryTimeMax
+	if len(c.shard.receivers.heavy) >= crowdMin {
+		limit = crowdedDeliveryTimeMax
+	}
+	c.preempted = c.shard.loop.SinceLap() >= limit
 }
 
 // flush sends the queued data of dirty connections, with one call each if possible.
