@@ -156,7 +156,7 @@ func measure(t *task.Task, records []coordinator.Record, bytesMax int) (bytes in
 	return bytes
 }
 
-// compress builds a batch of at most bytesMax on a worker thread, or returns nil. The long window of
+// compress builds a batch of at most bytesMax on a worker thread, or returns nil. The window of
 // zstd finds the topic names that the members of a group repeat.
 func (c *Coordinator) compress(t *task.Task, records []coordinator.Record,
 	producer *coordinator.Producer, bytesMax int) batch.Batch {

@@ -60,7 +60,7 @@ func (c *Coordinator) keyOf(r coordinator.Request) string {
 }
 
 // postpone is called when a request has used up a time slice. It ends the current round at next,
-// and moves the requests with that key behind all others. Requests with equal keys keep their order.
+// and moves the requests with that key behind all others. Requests of one key keep their order.
 func (c *Coordinator) postpone(key string, next int) {
 	if key == "" || c.machine == nil {
 		return

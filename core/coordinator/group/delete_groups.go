@@ -41,7 +41,7 @@ type deleteProgress struct {
 	next   int
 }
 
-// deleteOffsets writes tombstones for the offsets of the groups that can be deleted, until the batch
+// deleteOffsets writes tombstones for the offsets of groups that can be deleted, until the batch
 // is full. It reports whether it covered all of them.
 func (c *Coordinator) deleteOffsets(s *Step, ids []string) (all bool) {
 	if c.deleting.ticket != s.Ticket {

@@ -49,7 +49,7 @@ func (c *Coordinator) joinGroup(s *Step, q *kmsg.JoinGroupRequest) {
 	g.Join(step, q)
 }
 
-// emptyGeneration returns a record like the one that a group must write when its last member leaves.
+// emptyGeneration returns a record like the one that a group writes when its last member leaves.
 func emptyGeneration(q *kmsg.JoinGroupRequest) (d coordinator.Decision) {
 	d.Write(&record.GroupMetadata{Group: q.Group,
 		Value: &record.GroupMetadataValue{ProtocolType: q.ProtocolType}})

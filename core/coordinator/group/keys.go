@@ -38,7 +38,7 @@ func (c *Coordinator) KeyOf(q kmsg.Request) string {
 	return ""
 }
 
-// UnitOf returns a record's group, and whether the record is valid without the rest of its decision.
+// UnitOf returns a record's group, and whether it is valid without the rest of its decision.
 // The other consecutive records of one group must be written atomically: part of a rebalance could
 // give a partition to two members.
 func (c *Coordinator) UnitOf(r record.Record) (id string, independent bool) {

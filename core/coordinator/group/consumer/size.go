@@ -61,7 +61,7 @@ func (g *Group) sender(id string, instance *string) *member {
 }
 
 // TooLarge tells the group that a decision was discarded because its records exceed a batch. If it
-// was a downgrade, the group keeps its type from now on, so that members can still be removed. If it
+// was a downgrade, the group keeps its type until empty, so that members can be removed. If it
 // resolved regular expressions, their members get an error until a resolution is stored.
 func (g *Group) TooLarge(records []record.Record, down *Downgrade) {
 	if down != nil {
