@@ -32,6 +32,8 @@ type activeController struct {
 	// image is the metadata with all proposed records applied. Invariant: once those records are
 	// committed, it equals the loader's image.
 	image *image.Image
+	// sharedBytes is the size of the last image that was shared with the loader.
+	sharedBytes int64
 	// deciding is set while a decision is made and appended.
 	deciding bool
 	unlocked task.Signal
@@ -180,11 +182,18 @@ func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
 	return true
 }
 
+// shareImage replaces the controller's image with the loader's if they are equal. Until then, the
+// node holds two copies of everything that was proposed.
+func (c *activeController) shareImage() {
+	if at := c.image.Provenance().LastOffset; c.loader.image.Provenance().LastOffset == at {
+		c.image = c.loader.image
+		c.sharedBytes = shard.FootprintOf(c.image, kafka.NoBroker).Total()
+	}
+}
+
 // view returns the input for the next decision.
 func (c *activeController) view() controller.View {
-	if c.loader.image.Provenance().LastOffset == c.image.Provenance().LastOffset {
-		c.image = c.loader.image // equal images: keep the one that the shards share, to save memory
-	}
+	c.shareImage()
 	view := c.manager.View(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()
 	view.Wall = c.manager.World.Clock.Wall()

@@ -17,6 +17,10 @@ import (
 // recordsPerElement weighs an element of a request, such as a topic, for shard.Context.Compute.
 const recordsPerElement = 10
 
+// unsharedBytesMax is how far the proposed metadata may grow before clients wait for its commit;
+// see shareImage.
+const unsharedBytesMax = 4 << 20
+
 // isFromNode reports whether only nodes send a request to the controller.
 func isFromNode(q kmsg.Request) bool { return wire.ForPeers(q.Key()) }
 
@@ -28,6 +32,10 @@ func (c *activeController) lockFor(t *task.Task, q kmsg.Request) (unlock func(),
 	}
 	clients := &c.manager.clients
 	clients.Enter(t)
+	unshared := shard.FootprintOf(c.image, kafka.NoBroker).Total() - c.sharedBytes
+	if unshared > int64(c.manager.World.Limit("bytes of proposed metadata", 1, unsharedBytesMax)) {
+		c.awaitCommitted(t, c.image.Provenance().LastOffset) // lock notices a loss of leadership
+	}
 	if !c.lock(t) {
 		clients.Leave()
 		return nil, false

@@ -141,6 +141,9 @@ func (m *Manager) publishBatch(b batch.Batch, result loadedBatch) {
 		m.Refuse(fmt.Errorf("%w: %w", snapshot.ErrMetadataLog, err))
 		return
 	}
+	if c := m.leadingController(); c != nil {
+		c.shareImage()
+	}
 	l.logChanges(before, changes)
 	if l.publishing && l.image != before {
 		if replacesTopic(changes, l.image) {

@@ -10,7 +10,9 @@ import (
 	"odradek/core/kafka"
 )
 
-func alice() *kafka.Caller { return &kafka.Caller{Principal: kafka.User("alice"), Host: "10.0.0.1"} }
+func alice() *kafka.Caller {
+	return &kafka.Caller{Principal: kafka.User("alice"), Host: "10.0.0.1"}
+}
 
 func pick[T any](r *rand.Rand, from ...T) T { return from[r.IntN(len(from))] }
 
