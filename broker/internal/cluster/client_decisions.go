@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"reflect"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/shard"
@@ -64,7 +62,7 @@ func (c *activeController) decideRequest(t *task.Task, decision controller.Decis
 		bucket := *m.quotas.BucketOf(limit) // a copy for the worker
 		view.Mutations = controller.NewMutationQuota(&bucket, t.Now(), q)
 	}
-	size := shard.Entries(view.Image) + recordsPerElement*countElements(reflect.ValueOf(q).Elem())
+	size := shard.Entries(view.Image) + recordsPerElement*shard.Elements(q, shard.WorkerRecordsMin)
 	m.Compute(t, size, func() { records, response = decision.Decide(view, caller, q) })
 	if limit != nil {
 		m.quotas.BucketOf(limit).Charge(view.Mutations.Charged, t.Now())
@@ -73,20 +71,4 @@ func (c *activeController) decideRequest(t *task.Task, decision controller.Decis
 		}
 	}
 	return records, response
-}
-
-// countElements counts the array elements in a message. It stops early if there are many.
-func countElements(v reflect.Value) (count int) {
-	switch {
-	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			count += countElements(v.Field(i))
-		}
-	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() != reflect.Uint8:
-		count = v.Len()
-		for i := 0; i < v.Len() && count < shard.WorkerRecordsMin; i++ {
-			count += countElements(v.Index(i))
-		}
-	}
-	return count
 }

@@ -32,6 +32,8 @@ const (
 	memoryUnit    = 4 << 20
 	// metadataBytesMin is the lowest default limit.
 	metadataBytesMin = 16 << 20
+	// clientStateBytesMin is what the default limit leaves for client state that does not exist yet.
+	clientStateBytesMin = 48 << 20
 	// A part of the metadata may always grow to 1/reserveDivisor of the limit, so that an operator can
 	// still add an ACL or a setting when topics have used up the rest.
 	reserveDivisor = 16
@@ -136,6 +138,7 @@ func (m *Manager) ownMemoryLimit(clientState int64) int64 {
 	if limit > 0 || m.MemoryBytes == 0 {
 		return limit
 	}
+	clientState = max(clientState, clientStateBytesMin)
 	left := max(m.MemoryBytes/8*shard.StateEighths-clientState, m.MemoryBytes/4)
 	return max(min(m.MemoryBytes/2, left), metadataBytesMin)
 }

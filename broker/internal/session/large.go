@@ -1,11 +1,9 @@
 package session
 
 import (
-	"reflect"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/env"
+	"odradek/broker/internal/shard"
 	"odradek/core/task"
 	"odradek/core/wire"
 )
@@ -50,7 +48,7 @@ func (k Ticket) respondFrom(t *task.Task, response kmsg.Response, h *wire.Reques
 		k.rejectLongString(response)
 		return 0
 	}
-	k.Respond([]env.Chunk{{Bytes: frame}})
+	k.respondImmutable(frame, nil)
 	return int64(len(frame))
 }
 
@@ -59,26 +57,5 @@ func (k Ticket) respondFrom(t *task.Task, response kmsg.Response, h *wire.Reques
 func (s *Server) isHuge(response kmsg.Response) bool {
 	_, encoded := response.(*SharedResponse)
 	return !encoded && isReport(response.Key()) &&
-		subtractElements(s.inlineElementsMax, reflect.ValueOf(response).Elem()) < 0
-}
-
-// subtractElements subtracts the number of array elements in v from left. It stops early once the
-// result is negative.
-func subtractElements(left int, v reflect.Value) int {
-	const scalarsPerElement = 32
-	switch v.Kind() {
-	case reflect.Struct:
-		for i := range v.NumField() {
-			left = subtractElements(left, v.Field(i))
-		}
-	case reflect.Slice:
-		if v.Type().Elem().Kind() != reflect.Struct {
-			return left - v.Len()/scalarsPerElement
-		}
-		left -= v.Len()
-		for i := 0; i < v.Len() && left >= 0; i++ {
-			left = subtractElements(left, v.Index(i))
-		}
-	}
-	return left
+		shard.Elements(response, s.inlineElementsMax) > s.inlineElementsMax
 }

@@ -68,20 +68,25 @@ func (k Ticket) respondShared(r *SharedResponse, version int16, correlationID in
 		tailBytes += int64(len(chunk))
 	}
 	wire.EndFrame(head, 0, tailBytes)
+	k.respondImmutable(head, r.Tail)
+}
+
+// respondImmutable is like Respond for bytes that never change, which it need not copy.
+func (k Ticket) respondImmutable(head []byte, tail [][]byte) {
 	s := k.Session
 	conn, canShare := s.Conn.(interface{ SendShared([]byte) })
-	chunks := []env.Chunk{{Bytes: head}}
-	if !canShare || s.Closed || k.number != s.first || wire.TooLong(head) {
-		for _, chunk := range r.Tail {
-			chunks = append(chunks, env.Chunk{Bytes: chunk})
+	//sim:unreached simulated connections copy
+	if canShare && !s.Closed && k.number == s.first && !wire.TooLong(head) {
+		conn.SendShared(head)
+		for _, chunk := range tail {
+			conn.SendShared(chunk)
 		}
-		k.Respond(chunks)
+		k.SkipResponse() // it has been sent
 		return
 	}
-	//sim:unreached simulated connections copy
-	s.Conn.Send(chunks)
-	for _, chunk := range r.Tail {
-		conn.SendShared(chunk)
+	chunks := []env.Chunk{{Bytes: head}}
+	for _, chunk := range tail {
+		chunks = append(chunks, env.Chunk{Bytes: chunk})
 	}
-	k.SkipResponse() // it has been sent
+	k.Respond(chunks)
 }
