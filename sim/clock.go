@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/walltime"
 )
 
 // MissetClock adds an error to the node's wall clock. Unlike after JumpClock, no time has passed,
@@ -17,13 +18,18 @@ func (n *Node) MissetClock(by time.Duration) {
 func (n *Node) ClockError() time.Duration { return n.clockError }
 
 // HadClockError reports whether the node's wall clock has had an error at or after an instant.
+// It ignores errors that are too small to make two clocks disagree.
 func (n *Node) HadClockError(from kafka.Instant) bool {
-	return n.clockError != 0 || (n.missetAt > 0 && n.missetAt >= from)
+	return n.hasLargeError() || (n.wrongUntil > 0 && n.wrongUntil >= from)
 }
 
+func (n *Node) hasLargeError() bool { return n.clockError.Abs() > walltime.Tolerance/2 }
+
 func (n *Node) addError(by time.Duration) {
+	if n.hasLargeError() {
+		n.wrongUntil = n.world.Now()
+	}
 	n.clockError += by
-	n.missetAt = n.world.Now()
 }
 
 // CheckedWall implements walltime.Simulated.

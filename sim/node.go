@@ -62,9 +62,10 @@ type Node struct {
 	// skew is the wall clock's offset from simulated time: the sum of all clock jumps.
 	skew  time.Duration
 	jumps []Jump
-	// clockError is the part of skew that a broker can detect. It last changed at missetAt.
+	// clockError is the part of skew that a broker can detect.
 	clockError time.Duration
-	missetAt   kafka.Instant
+	// wrongUntil is when a large clockError last changed, or 0.
+	wrongUntil kafka.Instant
 	// restarts is set if the node restarts automatically after its process exits.
 	restarts bool
 	// client is set by AddClient. No fault crashes such a node.

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"odradek/broker/internal/shard"
@@ -75,8 +74,7 @@ func (s *Store) recoverDir(t *task.Task, d *Dir) error {
 			"remedy", "check the disk; the next clean shutdown rewrites the file")
 	}
 	d.guardJournalNote()
-	// The clock is not confirmed yet, so the first retention check expires the producers.
-	found.CatchUp(w.Clock.Wall(), math.MaxInt64)
+	found.CatchUp(w.Clock.Wall(), s.Clock.StartupLifetimeMs(s.Node.ProducerIDExpirationMs))
 	w.Trace.Sometimes("a directory is restored from the journal", found.Restored > 0)
 	d.Recovered = found
 	return nil

@@ -29,6 +29,7 @@ func TestDefaults(t *testing.T) {
 	node, warnings := load(t, config.Sources{})
 	want := config.Node{NodeID: 1, LogDir: "odradek-data", FlushDurable: true,
 		LogDirs: []string{"odradek-data"}, LogDirFailureTimeoutMs: 30000, LogDirStallTimeoutMs: 8000,
+		ClockProbationMs: 300000,
 		AutoCreateTopics: true, DeleteTopics: true, NumPartitions: 1, DefaultReplicationFactor: 1,
 		Listeners: []config.Listener{{Name: "PLAINTEXT", Host: "127.0.0.1", Port: 9092,
 			AdvertisedHost: "127.0.0.1", AdvertisedPort: 9092}},

@@ -1,6 +1,8 @@
 package walltime
 
 import (
+	"math"
+
 	"odradek/core/env"
 	"odradek/core/kafka"
 )
@@ -100,6 +102,17 @@ func (c *Clock) SkippedMs(lifetimeMs int64) int64 {
 		return 0
 	}
 	return c.Gaps.skippedMs(c.Wall(), lifetimeMs)
+}
+
+// StartupLifetimeMs extends a lifetime for use with a Wall that is not confirmed yet. State exceeds
+// the result only if it has expired by both the system clock and the recorded time.
+func (c *Clock) StartupLifetimeMs(lifetimeMs int64) int64 {
+	if !c.Verdict.HasBaseline {
+		return math.MaxInt64
+	}
+	earliest := c.system.Wall() - kafka.Timestamp(max(c.System()-c.Verdict.Baseline, 0))
+	extraMs := max(int64(c.Wall()-earliest), 0) + c.Gaps.skippedMs(earliest, lifetimeMs)
+	return lifetimeMs + min(extraMs, math.MaxInt64-lifetimeMs)
 }
 
 // DoubtMs returns how far Wall is ahead of the baseline while the clock is not trusted.

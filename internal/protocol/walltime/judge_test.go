@@ -42,6 +42,7 @@ func pollOf(readings ...Reading) Poll { return Poll{Asked: len(readings), Readin
 
 func TestVerdicts(t *testing.T) {
 	good := Reading{System: right, Steady: true}
+	running := Reading{System: right + day, Steady: true}
 	ahead := Reading{System: right + day, Status: Unconfirmed}
 	for name, c := range map[string]struct {
 		source Source
@@ -70,7 +71,7 @@ func TestVerdicts(t *testing.T) {
 		"starts isolated": {Recorded, 0, Poll{Asked: 2}, Unconfirmed, 0, Unconfirmed, 0},
 		"steps isolated":  {Observed, -day, Poll{Asked: 2}, Unconfirmed, 0, Unconfirmed, 0},
 		"only isolated":   {Observed, 0, Poll{Asked: 2}, Trusted, 0, Trusted, 0},
-		"rejoins":         {Recorded, day, pollOf(Reading{System: right + day}), Trusted, day, Trusted, 0},
+		"rejoins":         {Recorded, day, pollOf(running), Trusted, day, Trusted, 0},
 	} {
 		b := newBench(c.source)
 		first, estimate := b.run(probation, right+c.offset, c.poll)
@@ -118,6 +119,22 @@ func TestGapsDoNotCountAsAge(t *testing.T) {
 	}
 	if len(gaps) != gapsMax || gaps[0] != (Gap{100, 200}) {
 		t.Errorf("after many short steps: %v", gaps)
+	}
+}
+
+type stoppedClock Origin
+
+func (c stoppedClock) Now() kafka.Instant    { return 0 }
+func (c stoppedClock) Wall() kafka.Timestamp { return kafka.Timestamp(c) }
+
+func TestStartupExpiresByTheEarlierTime(t *testing.T) {
+	for _, system := range []Origin{right - day, right, right + day} {
+		c := Guard(stoppedClock(system))
+		c.Verdict = NewJudge(right, Recorded).Verdict()
+		cutoff := Origin(c.Wall()) - Origin(c.StartupLifetimeMs(1000))
+		if want := min(system, right) - 1000; cutoff != want {
+			t.Errorf("at %d the cutoff is %d, want %d", system, cutoff, want)
+		}
 	}
 }
 

@@ -11,10 +11,15 @@ import (
 // responses from the other nodes first.
 const verdictMemory = 10 * time.Second
 
-// mayHaveWrongClock reports whether a node may have reported a wrong clock since an instant. That
-// takes an error in its own clock, or in that of another node that outvotes it.
-func (w *watcher) mayHaveWrongClock(from kafka.Instant) bool {
-	return w.run.Cluster.Any(func(n *harness.Node) bool {
-		return n.HadClockError(from.Plus(-verdictMemory))
-	})
+// mayHaveWrongClock reports whether a leader may have reported a wrong clock since an instant.
+func (w *watcher) mayHaveWrongClock(leader *harness.Node, from kafka.Instant) bool {
+	from = from.Plus(-verdictMemory)
+	wrong := 0
+	for _, n := range w.run.Cluster.All {
+		if n.HadClockError(from) {
+			wrong++
+		}
+	}
+	// A clock that is right can be outvoted by two others, or lose a tie in a cluster of two.
+	return leader.HadClockError(from) || wrong >= 2 || 2*wrong >= len(w.run.Cluster.All)
 }

@@ -81,7 +81,8 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 	}
 	if old := before.Leader; old != kafka.NoBroker && old != after.Leader &&
 		!mayBePreferredElection(before, after) && !c.mustGiveUp(old, after) &&
-		!c.mayHaveWrongClock(c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs))) {
+		!c.mayHaveWrongClock(c.run.Cluster.Node(old),
+			c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs))) {
 		n := c.run.Cluster.Node(old)
 		c.fail(electionRule, n, c.since(c.decided.Plus(-resumeTime), disturbance.All, node(n)),
 			"is replaced by broker %d as the leader of %s-%d", after.Leader, topic, id.Partition)

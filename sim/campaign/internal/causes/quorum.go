@@ -30,7 +30,7 @@ func (w *watcher) checkQuorumElection(candidate *harness.Node, epoch kafka.Leade
 	case w.since(t.began, exits, node(t.leader)).Has(exits):
 	case !slices.Contains(t.voters, t.leader): // it was removed from the voter set
 	case t.last.Since(t.began) < fetch.limit: // a rival in the same election has won its pre-vote
-	case w.mayHaveWrongClock(t.last):
+	case w.mayHaveWrongClock(t.leader, t.last):
 	case fetch.explainedBy(found, t.last, w.now()), w.impaired(t.leader, t.last):
 	default:
 		w.fail(quorumRule, candidate, found, "starts epoch %d although %s has led since %v, with a "+

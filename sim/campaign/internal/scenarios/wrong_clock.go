@@ -40,7 +40,7 @@ type wrongClock struct {
 func MissetClock(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "wrong clock")
 	if !r.Shape.IsMixed() || !r.Shape.AllowsClockErrors() || r.Shape.BitRot ||
-		r.Shape.RandomSettings || !draw.OneIn(wrongClockOneIn) {
+		r.Shape.RandomSettings || r.Shape.Traits.DeletionDisabled || !draw.OneIn(wrongClockOneIn) {
 		return
 	}
 	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.LostVoter() != nil {
