@@ -7,8 +7,13 @@ import (
 )
 
 const (
-	// BucketsMax limits the buckets in a table. A full table takes about 20 MB with the longest names.
+	// BucketsMax limits the buckets that random client IDs can create in a table. They take about
+	// 20 MB with the longest names.
 	BucketsMax = 1 << 15
+	// bucketsMin is the number of buckets that a table may have whatever Buckets.MayGrow returns.
+	bucketsMin = 1024
+	// bucketBytes is the memory of a bucket without its names.
+	bucketBytes = 256
 	// evictionSample is the number of buckets compared for each eviction.
 	evictionSample = 16
 	// ReportCostMax is the cost that a shard may accumulate in one bucket before it must report the
@@ -24,6 +29,10 @@ const (
 // counter would be nondeterministic. Shards can overdraw until a report arrives, and repay it
 // later.
 type Buckets struct {
+	// MayGrow, if set, reports whether there is memory for a table of the given size.
+	MayGrow func(bytes int64) bool
+
+	bytes                  int64
 	window, mutationWindow Window
 	byKey                  map[Key]*Bucket
 	all                    []*Bucket
@@ -47,10 +56,11 @@ func NewBuckets(window, mutationWindow Window) *Buckets {
 func (t *Buckets) All() []*Bucket { return t.all }
 
 // Get returns the bucket for a limit and updates its rate. If the bucket is new and the table is
-// full, another bucket is evicted.
+// full, another bucket may be evicted.
 func (t *Buckets) Get(limit *Limit, now kafka.Instant) *Bucket {
 	if b := t.byKey[limit.Key]; b != nil {
 		b.setRate(limit.Rate, now)
+		b.anyClient = limit.anyClient
 		return b
 	}
 	window := t.window
@@ -59,28 +69,68 @@ func (t *Buckets) Get(limit *Limit, now kafka.Instant) *Bucket {
 	}
 	b := newBucket(limit, window, now)
 	t.byKey[limit.Key] = b
-	if len(t.all) < BucketsMax {
-		t.all = append(t.all, b)
+	t.bytes += b.bytes()
+	if victim := t.victim(now); victim >= 0 {
+		t.evict(t.all[victim])
+		t.all[victim] = b
 	} else {
-		t.all[t.evict()] = b
+		t.all = append(t.all, b)
 	}
 	return b
 }
 
-// evict removes the bucket with the least debt among a sample, and returns its index. A flood of
-// new client IDs therefore does not evict a throttled client's bucket and erase its debt.
-func (t *Buckets) evict() int {
-	victim := t.cursor
+// victim returns the index of the bucket that a new one replaces, or -1. It is the one with the
+// least debt among a sample.
+//
+// A flood of client IDs must not reset another quota. A bucket of a user, an address or a named
+// client ID is therefore evicted only with its full credit. Other buckets keep a debt unless the
+// table has reached BucketsMax. Their clients could shed it anyway by changing the client ID.
+func (t *Buckets) victim(now kafka.Instant) int {
+	full := len(t.all) >= BucketsMax
+	if !full && (len(t.all) < bucketsMin || t.MayGrow == nil || t.MayGrow(t.bytes)) {
+		return -1
+	}
+	victim := -1
 	for range evictionSample {
-		if t.all[t.cursor].paidAt < t.all[victim].paidAt {
+		t.cursor = (t.cursor + 1) % len(t.all)
+		b := t.all[t.cursor]
+		eligible := now.Since(b.paidAt) >= b.burst || (b.anyClient && (full || b.Debt(now) == 0))
+		if eligible && (victim < 0 || b.paidAt < t.all[victim].paidAt) {
 			victim = t.cursor
 		}
-		t.cursor = (t.cursor + 1) % len(t.all)
 	}
-	t.all[victim].Evicted = true
-	delete(t.byKey, t.all[victim].Key)
 	return victim
 }
+
+func (t *Buckets) evict(b *Bucket) {
+	b.Evicted = true
+	t.bytes -= b.bytes()
+	delete(t.byKey, b.Key)
+}
+
+// Expire evicts the buckets that have had their full credit for the given time.
+func (t *Buckets) Expire(now kafka.Instant, unused time.Duration) {
+	var kept []*Bucket
+	for _, b := range t.all {
+		if now.Since(b.paidAt) >= b.burst+unused {
+			t.evict(b)
+		} else {
+			kept = append(kept, b)
+		}
+	}
+	if len(kept) < len(t.all)/2 { // a map never shrinks
+		t.byKey = make(map[Key]*Bucket, len(kept))
+		for _, b := range kept {
+			t.byKey[b.Key] = b
+		}
+	}
+	t.all = kept
+}
+
+// Bytes estimates the memory of the buckets.
+func (t *Buckets) Bytes() int64 { return t.bytes }
+
+func (b *Bucket) bytes() int64 { return int64(bucketBytes + len(b.Subject) + len(b.Client)) }
 
 // Note records a cost charged to b, so that the next Report includes it. If too much has
 // accumulated to wait for that, Note returns usage that the caller must send to the other shards

@@ -4,7 +4,6 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"iter"
-	//tidy:allow banned-import it only parses and prints addresses
 	"net/netip"
 	"strings"
 
@@ -42,6 +41,9 @@ type pattern struct {
 type Limit struct {
 	Key
 	Rate Rate
+	// anyClient is set if the quota comes from the default for client IDs, so that every new client ID
+	// gets a bucket.
+	anyClient bool
 }
 
 // Key names a bucket: all clients with the same key share one quota.
@@ -121,7 +123,8 @@ func (r *Rules) Find(kind Kind, subject, client string) *Limit {
 				return nil
 			}
 			if found {
-				return &Limit{Key{kind, s.key(subject), c.key(client), c.present}, rate}
+				key := Key{kind, s.key(subject), c.key(client), c.present}
+				return &Limit{key, rate, c.present && !c.named}
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/quota"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // Manager holds the quota rules and token buckets of a shard. Other packages only read its exported
@@ -26,6 +27,9 @@ type Manager struct {
 	Accepts map[string][]*quota.Limit
 	Window  quota.Window
 	buckets *quota.Buckets
+	// memory counts the buckets. expiry is armed while there are any.
+	memory budget.Account
+	expiry *task.Timer
 	// report is the timer for the next usage report. It is armed while reportDue is set.
 	report    *task.Timer
 	reportDue bool
@@ -46,6 +50,9 @@ func New(ctx *shard.Context) *Manager {
 	m.Window = window(config.QuotaWindowNum, config.QuotaWindowSeconds)
 	m.buckets = quota.NewBuckets(m.Window,
 		window(config.ControllerQuotaWindowNum, config.ControllerQuotaWindowSeconds))
+	m.memory = ctx.Budget.Open(budget.Quotas)
+	m.buckets.MayGrow = m.mayGrow
+	m.expiry = m.World.Loop.NewTimer(m.expireBuckets)
 	m.report = m.World.Loop.NewTimer(func() {
 		m.reportDue = false
 		m.reportUsage(m.buckets.Report())
@@ -58,6 +65,7 @@ func (m *Manager) Receive(message any) bool {
 	switch report := message.(type) {
 	case quotaReport:
 		m.buckets.Merge(report, m.World.Loop.Now())
+		m.countBuckets()
 	default:
 		return false
 	}
@@ -131,7 +139,9 @@ func (m *Manager) reportUsage(report quotaReport) {
 
 // BucketOf returns this shard's copy of a limit's bucket.
 func (m *Manager) BucketOf(limit *quota.Limit) *quota.Bucket {
-	return m.buckets.Get(limit, m.World.Loop.Now())
+	b := m.buckets.Get(limit, m.World.Loop.Now())
+	m.countBuckets()
+	return b
 }
 
 // CountThrottle records that a bucket has delayed a connection.
