@@ -22,6 +22,9 @@ const evictAfter = 2 * time.Minute
 
 // Cache holds the sessions of one shard.
 type Cache struct {
+	// OnRemove, if set, is called when a session has been closed or evicted.
+	OnRemove func(*Session)
+
 	max      int
 	sessions map[int32]*Session
 	// ids gives eviction a deterministic order in which to scan the sessions. An LRU list would cost a
@@ -53,6 +56,9 @@ func (c *Cache) Find(
 	s.lastUsed = now
 	return s, kafka.None
 }
+
+// IsFull reports whether all slots are taken.
+func (c *Cache) IsFull() bool { return len(c.sessions) >= c.max }
 
 // Want adds a partition to a session or updates its fetch parameters.
 func (c *Cache) Want(s *Session, key Key, wanted Wanted) { s.want(key, wanted) }
@@ -86,6 +92,9 @@ func (c *Cache) Remove(id int32) {
 	}
 	c.sessions[id].removed = true
 	c.sessions[id].ActivateAll() // cancels the idle partitions' subscriptions
+	if c.OnRemove != nil {
+		c.OnRemove(c.sessions[id])
+	}
 	delete(c.sessions, id)
 	for i, other := range c.ids {
 		if other == id {

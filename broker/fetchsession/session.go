@@ -2,6 +2,7 @@ package fetchsession
 
 import (
 	"math"
+	"strings"
 
 	"odradek/core/assert"
 	"odradek/core/kafka"
@@ -38,6 +39,8 @@ type Partition struct {
 	logStartOffset kafka.Offset
 	// resolved is set once the topic has been found.
 	resolved bool
+	// ownsName is set if the partition does not share its topic name with an earlier one.
+	ownsName bool
 	// listed is set while the partition is in Session.active, and forgotten once it has left the
 	// session.
 	listed, forgotten bool
@@ -69,6 +72,8 @@ type Session struct {
 	active   []*Partition
 	lastRank uint64
 	removed  bool
+	// lenMax is the highest Len so far. nameBytes sums the names that the partitions own.
+	lenMax, nameBytes int
 }
 
 // ID returns the session ID, which is never zero.
@@ -79,6 +84,10 @@ func (s *Session) Removed() bool { return s.removed }
 
 // Len returns the number of partitions.
 func (s *Session) Len() int { return len(s.index) }
+
+// Footprint returns what determines the session's memory: the most partitions that it has had,
+// because its index never shrinks, and the bytes of its topic names.
+func (s *Session) Footprint() (partitions, nameBytes int) { return s.lenMax, s.nameBytes }
 
 // First returns the first partition in serving order. Use Next to iterate.
 func (s *Session) First() *Partition { return s.first }
@@ -106,12 +115,17 @@ func (s *Session) want(key Key, wanted Wanted) {
 		}
 		return
 	}
-	if key.Name != "" {
-		key.Name = string(append([]byte(nil), key.Name...)) // copy: the name aliases the request frame
+	ownsName := s.last == nil || s.last.Name != key.Name
+	if ownsName {
+		key.Name = strings.Clone(key.Name) // the name may alias the request frame
+		s.nameBytes += len(key.Name)
+	} else {
+		key.Name = s.last.Name
 	}
-	p := &Partition{Key: key, Wanted: wanted, session: s,
+	p := &Partition{Key: key, Wanted: wanted, session: s, ownsName: ownsName,
 		highWatermark: kafka.NoOffset, logStartOffset: kafka.NoOffset}
 	s.index[key] = p
+	s.lenMax = max(s.lenMax, len(s.index))
 	s.append(p)
 	p.Activate()
 }
@@ -120,6 +134,9 @@ func (s *Session) forget(key Key) {
 	if p := s.index[key]; p != nil {
 		delete(s.index, key)
 		s.unlink(p)
+		if p.ownsName {
+			s.nameBytes -= len(p.Name)
+		}
 		p.forgotten = true
 		p.unsubscribe()
 	}

@@ -1,9 +1,11 @@
 package fetch
 
 import (
+	"slices"
 	"time"
 
 	"odradek/broker/fetchsession"
+	"odradek/broker/internal/gate"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
@@ -12,6 +14,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/base/budget"
 )
 
 // Fetch (key 1) returns whole batches, sent from the page cache to the socket without copying.
@@ -59,7 +62,7 @@ type fetch struct {
 	// number identifies this use of the pooled instance, so that late messages are ignored.
 	number uint64
 	// waiting is set while the fetch watches its partitions. woken is set while the fetch is queued in
-	// Handler.wokenFetches. expired is set once the deadline has passed.
+	// Handler.woken. expired is set once the deadline has passed.
 	waiting, woken, expired bool
 	// parking is set while a leg may be waiting on the shard parkedOn, and recalled once the fetch has
 	// asked for it back; see park.go.
@@ -72,6 +75,14 @@ type fetch struct {
 	rereads int
 	// authorizedAt is the metadata offset at which the entries were authorized.
 	authorizedAt kafka.Offset
+
+	// requested is the number of partitions in the request. loaded is set once entries were built.
+	requested int
+	loaded    bool
+	// These fields bound the memory of the entries; see wide.go and poll_memory.go.
+	pass   gate.Pass
+	charge budget.Charge
+	dozing bool
 }
 
 // fetchName identifies an entry as the client does, and links it to the fetch session.
@@ -104,11 +115,16 @@ func (leg *fetchLeg) isNeeded() bool { return len(leg.entries) > 0 || leg.barrie
 func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	f := h.takeFetch()
 	f.ticket, f.raw = k, *raw
-	if err := f.request.Parse(raw.Header.Version, raw.Body); err != nil {
+	f.charge.Owner = raw.Caller.ClientID
+	if len(raw.Body) >= copiedBodyMin {
+		f.raw.Body = slices.Clone(raw.Body)
+	}
+	if err := f.request.Parse(raw.Header.Version, f.raw.Body); err != nil {
 		h.recycleFetch(f)
 		k.Disconnect()
 		return
 	}
+	f.requested = f.request.Entries()
 	f.began = h.World.Loop.Now()
 	f.deadline = f.began.Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
 	f.bytesMax = min(int64(f.request.MaxBytes), h.fetchBytesMax())
@@ -126,9 +142,7 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 		f.reject(code)
 		return
 	}
-	f.route()
-	f.beginBarrier()
-	f.read()
+	f.load()
 }
 
 // reject responds with a top-level error.
@@ -146,7 +160,7 @@ func (f *fetch) rejectEach(code kafka.ErrorCode) {
 		f.reject(code)
 		return
 	}
-	f.listRequest()
+	f.listRequest(nil)
 	for i := range f.entries {
 		f.entries[i].outcome = failedFetch(code)
 		f.entries[i].outcome.unread = true
@@ -157,8 +171,11 @@ func (f *fetch) rejectEach(code kafka.ErrorCode) {
 }
 
 // route resolves and authorizes each entry, and assigns it to a leg.
-func (f *fetch) route() {
+func (f *fetch) route(t *task.Task) {
+	f.rejected = 0
+	f.authorizedAt = f.handler.Image.Provenance().LastOffset
 	for i := range f.entries {
+		pace(t)
 		e, name := &f.entries[i], &f.names[i]
 		route, code := f.routeOf(name)
 		if f.handler.Node.Authorization != nil {
@@ -238,9 +255,19 @@ func (f *fetch) read() {
 // begin reads a leg's partitions, on the shard that owns them.
 func (leg *fetchLeg) begin(h *Handler) {
 	leg.handler = h
+	if leg.isWide(h) {
+		leg.fetch.spawn(h, leg.read)
+	} else {
+		leg.read(nil)
+	}
+}
+
+// read is the work of begin. t is nil unless the leg is wide.
+func (leg *fetchLeg) read(t *task.Task) {
+	h := leg.handler
 	if leg.rereadFrom > 0 {
-		if leg.reread(h) {
-			h.World.Loop.Spawn("cold fetch", leg.readCold)
+		if leg.reread(t, h) {
+			h.World.Loop.SpawnIn(leg.fetch.class(), "cold fetch", leg.readCold)
 		} else {
 			leg.finish()
 		}
@@ -262,10 +289,11 @@ func (leg *fetchLeg) begin(h *Handler) {
 		}
 		left.bytesLeft -= e.outcome.bytes()
 		cold = cold || e.outcome.cold
+		e.paceRead(t)
 	}
 	if cold {
 		leg.pin()
-		h.World.Loop.Spawn("cold fetch", leg.readCold)
+		h.World.Loop.SpawnIn(leg.fetch.class(), "cold fetch", leg.readCold)
 	} else if !parks || !leg.park() {
 		leg.finish()
 	}
@@ -306,6 +334,7 @@ func (leg *fetchLeg) readCold(t *task.Task) {
 			}
 		}
 		left.bytesLeft -= e.outcome.bytes()
+		e.paceRead(t)
 	}
 	leg.rereadFrom = 0
 	leg.finish()
@@ -363,8 +392,13 @@ func (f *fetch) legDone() {
 		f.finish()
 		return
 	}
-	f.unpin()
-	f.wait()
+	if f.mayWatch() {
+		f.unpin()
+		f.pass.Release()
+		f.wait()
+	} else if !f.doze() {
+		f.finish()
+	}
 }
 
 // isReady reports whether to respond now.
@@ -527,43 +561,10 @@ func (o *fetchOutcome) drop() {
 	o.records, o.copied, o.aborted = log.Range{}, nil, nil
 }
 
-// takeFetch returns a fetch from the pool, or a new one.
-func (h *Handler) takeFetch() *fetch {
-	var f *fetch
-	if n := len(h.freeFetches); n > 0 {
-		f = h.freeFetches[n-1]
-		h.freeFetches = h.freeFetches[:n-1]
-	} else {
-		f = &fetch{handler: h, legs: make([]fetchLeg, h.World.Shards.Count())}
-		for i := range f.legs {
-			f.legs[i].fetch = f
-		}
-		f.timer = h.World.Loop.NewTimer(f.Expire)
-	}
-	h.fetches++
-	f.number = h.fetches
-	return f
-}
-
-func (h *Handler) recycleFetch(f *fetch) {
-	f.timer.Stop()
-	f.raw.Frame.Release()
-	f.raw, f.ticket = session.RawRequest{}, session.Ticket{}
-	f.incremental, f.waiting, f.woken, f.expired = false, false, false, false
-	f.rereads = 0
-	f.clearEntries()
-	clear(f.chunks)
-	f.chunks = f.chunks[:0]
-	f.number = 0
-	if len(h.freeFetches) < shard.PooledRequestsMax && cap(f.entries) <= shard.PooledEntriesMax {
-		h.freeFetches = append(h.freeFetches, f)
-	}
-}
-
 func (f *fetch) clearEntries() {
 	clear(f.entries)
 	clear(f.names)
-	f.entries, f.names, f.rejected = f.entries[:0], f.names[:0], 0
+	f.entries, f.names = f.entries[:0], f.names[:0]
 	for i := range f.legs {
 		f.legs[i].entries = f.legs[i].entries[:0]
 	}

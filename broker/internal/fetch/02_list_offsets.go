@@ -27,15 +27,16 @@ import (
 // timestamp lookup (KIP-734). Versions 8, 9 and 11 add lookups for tiered storage.
 func (h *Handler) listOffsets(t *task.Task, _ *session.Request,
 	body *kmsg.ListOffsetsRequest) kmsg.Response {
-	response := h.listOffsetsNow(t, body)
+	response := h.ListOffsets(t, body)
 	if h.shouldRetryListOffsets(response) {
 		h.cluster.AwaitReceivedMetadata(t)
-		return h.listOffsetsNow(t, body)
+		return h.ListOffsets(t, body)
 	}
 	return response
 }
 
-func (h *Handler) listOffsetsNow(t *task.Task,
+// ListOffsets serves a request from the current metadata, without authorization.
+func (h *Handler) ListOffsets(t *task.Task,
 	body *kmsg.ListOffsetsRequest) *kmsg.ListOffsetsResponse {
 	response := kmsg.NewPtrListOffsetsResponse()
 	var ids []kafka.TopicPartition
@@ -48,8 +49,9 @@ func (h *Handler) listOffsetsNow(t *task.Task,
 		result := kmsg.NewListOffsetsResponseTopic()
 		result.Topic = topic.Topic
 		result.Partitions = make([]kmsg.ListOffsetsResponseTopicPartition, 0, len(topic.Partitions))
-		repeats := countPartitions(topic.Partitions)
+		repeats := countPartitions(t, topic.Partitions)
 		for _, partition := range topic.Partitions {
+			t.Pace(1)
 			times := repeats[partition.Partition]
 			if times == 0 {
 				continue // a duplicate
@@ -113,6 +115,7 @@ func (h *Handler) listEach(t *task.Task, body *kmsg.ListOffsetsRequest, ids []ka
 		} else {
 			store(i, hosted, found, code)
 		}
+		t.Pace(1)
 	})
 	if !slices.ContainsFunc(remote, func(l *tiering.Lookup) bool { return l != nil }) {
 		return
@@ -144,9 +147,11 @@ func timeoutOf(body *kmsg.ListOffsetsRequest) time.Duration {
 }
 
 // countPartitions counts the occurrences of each partition.
-func countPartitions(partitions []kmsg.ListOffsetsRequestTopicPartition) map[int32]int {
+func countPartitions(t *task.Task,
+	partitions []kmsg.ListOffsetsRequestTopicPartition) map[int32]int {
 	counts := make(map[int32]int, len(partitions))
 	for i := range partitions {
+		t.Pace(1)
 		counts[partitions[i].Partition]++
 	}
 	return counts
@@ -237,6 +242,9 @@ func specialTimestampSince(timestamp kafka.Timestamp) int16 {
 func (h *Handler) shouldRetryListOffsets(response *kmsg.ListOffsetsResponse) bool {
 	return slices.ContainsFunc(response.Topics, func(topic kmsg.ListOffsetsResponseTopic) bool {
 		return slices.ContainsFunc(topic.Partitions, func(p kmsg.ListOffsetsResponseTopicPartition) bool {
+			if p.ErrorCode == int16(kafka.None) {
+				return false
+			}
 			id, _ := h.partitions.PartitionNamed(topic.Topic, kafka.Partition(p.Partition))
 			return h.partitions.MetadataMayLag(id, kafka.ErrorCode(p.ErrorCode))
 		})

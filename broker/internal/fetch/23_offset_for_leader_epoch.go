@@ -28,6 +28,7 @@ func (h *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 		result.Partitions = make([]kmsg.OffsetForLeaderEpochResponseTopicPartition, len(topic.Partitions))
 		response.Topics = append(response.Topics, result)
 		for i, partition := range topic.Partitions {
+			t.Pace(1)
 			entry := &result.Partitions[i]
 			*entry = kmsg.NewOffsetForLeaderEpochResponseTopicPartition()
 			entry.Partition, entry.EndOffset = partition.Partition, int64(kafka.NoOffset)
@@ -40,13 +41,14 @@ func (h *Handler) offsetForLeaderEpoch(t *task.Task, _ *session.Request,
 		}
 	}
 	h.partitions.AtPartitions(t, "OffsetForLeaderEpoch", ids,
-		func(_ *task.Task, hosted *partitions.Hosted,
+		func(t *task.Task, hosted *partitions.Hosted,
 			absent kafka.ErrorCode, i int) {
 			if hosted == nil {
 				results[i].ErrorCode = int16(absent)
 				return
 			}
 			epochEnd(hosted, requested[i], results[i])
+			t.Pace(1)
 		})
 	return response
 }

@@ -13,7 +13,6 @@ import (
 func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 	found kafka.ErrorCode) kafka.ErrorCode {
 	s := f.ticket.Session
-	f.authorizedAt = f.handler.Image.Provenance().LastOffset
 	if f.request.ReplicaID == replication.RepairReplicaID && s.MayActAsNode() {
 		return found
 	}

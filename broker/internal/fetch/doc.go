@@ -2,7 +2,7 @@
 // for each shard that owns some of its partitions. The response refers to file ranges, which are
 // sent with sendfile.
 //
-// The common path starts no task and allocates nothing; cold reads and checksum verification use a
-// task. Invariant: a consumer receives nothing at or above the high watermark. Read 01_fetch.go,
-// read.go, long_poll.go and idle.go.
+// The common path starts no task and allocates nothing; cold reads, checksum verification and wide
+// fetches use a task. Invariant: a consumer receives nothing at or above the high watermark. Read
+// 01_fetch.go, read.go, long_poll.go, idle.go and wide.go.
 package fetch

@@ -2,6 +2,7 @@ package fetch
 
 import (
 	"odradek/broker/fetchsession"
+	"odradek/broker/internal/gate"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/session"
@@ -13,6 +14,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // Metadata is the part of cluster.Manager that this package uses.
@@ -52,6 +54,8 @@ type Handler struct {
 
 	// Followers have their own cache, so that consumers cannot take their slots.
 	consumerSessions, followerSessions *fetchsession.Cache
+	sessionMemory                      *budget.Shares
+	sweep                              *task.Timer
 	sessionIDs                         env.Random
 	omissionsBeforeIdle                int
 	// These fields limit and count the records that are copied into responses; see copy.go.
@@ -65,21 +69,24 @@ type Handler struct {
 	// that it checked.
 	aclVersion int
 	aclImage   *image.Image
-	// freeFetches pools finished requests for reuse.
+	// freeFetches pools finished requests for reuse, and may take poolRoom more entries.
 	freeFetches []*fetch
-	// wokenFetches lists the fetches to retry at the end of the turn. RetryWoken swaps it with
-	// spareFetches, to avoid allocating.
-	wokenFetches, spareFetches []*fetch
+	poolRoom    int
+	// woken has the polls to retry, and wokenCount is their total; see woken.go.
+	woken                    [wokenQueues][]wokenPoll
+	wokenCount, retryWorkMax int
+	// These fields bound the work and memory of large fetches; see wide.go and poll_memory.go.
+	wideEntries        int
+	wideGate, hugeGate *gate.Gate
+	pollMemory         *budget.Shares
 	// fetches counts the requests so far. It supplies fetch.number.
 	fetches uint64
 	// remoteWaiters holds this shard's fetches that watch partitions on other shards, by number.
 	// remoteWatches holds the watches that other shards have on this one.
 	remoteWaiters map[uint64]*fetch
 	remoteWatches map[unwatchRequest]*remoteWatch
-	// parkedLegs holds the legs of other shards' fetches that wait on this one. wokenLegs lists those
-	// to read again at the end of the turn.
+	// parkedLegs holds the legs of other shards' fetches that wait on this one.
 	parkedLegs map[recall]*fetchLeg
-	wokenLegs  []*fetchLeg
 }
 
 // Dependencies are the components that a Handler uses.
@@ -104,6 +111,15 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	shards := ctx.World.Shards.Count()
 	h.consumerSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
 	h.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
+	h.consumerSessions.OnRemove = h.sessionRemoved
+	h.followerSessions.OnRemove = h.sessionRemoved
+	h.sessionMemory = ctx.Budget.OpenShares(budget.FetchSessions)
+	h.sweep = ctx.World.Loop.NewTimer(h.sweepSessions)
+	h.pollMemory = ctx.Budget.OpenShares(budget.Responses)
+	h.poolRoom = ctx.MemoryShare(pooledDivisor, pooledBytes) / entryBytes
+	h.retryWorkMax = ctx.World.Limit("work on woken fetches per turn", 1, retryWorkMax)
+	h.wideEntries = ctx.World.Limit("partitions of a fetch without a task", 1, wideEntries)
+	h.wideGate, h.hugeGate = h.newGate(), h.newGate()
 	h.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
 		omissionsBeforeIdle)
 	h.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))

@@ -4,6 +4,7 @@ import (
 	"odradek/broker/fetchsession"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
+	"odradek/internal/base/budget"
 )
 
 // An incremental fetch routes, authorizes, reads and watches only the active partitions of its
@@ -25,6 +26,8 @@ const (
 	// replica.lag.time.max.ms. A heartbeat tells the shard that the follower is still fetching, so
 	// this sets the resolution of the follower's caught-up time for idle partitions.
 	heartbeatsPerLag = 100
+	// subscriptionsMax limits the partitions that become idle with one response.
+	subscriptionsMax = 8192
 )
 
 // sessionState is this package's state of a fetch session, on the connection's shard.
@@ -35,8 +38,10 @@ type sessionState struct {
 	subscribers []*subscriber
 	// fetch is the latest request while it is in progress.
 	fetch *fetch
-	// connection is the connection of a follower's latest request.
+	// connection is the connection of the latest request, and used is when that request ended.
 	connection *session.Session
+	used       kafka.Instant
+	charge     budget.Charge
 	// activated is set if a partition has become active since the fetch listed its entries.
 	activated bool
 	// nextHeartbeat is the earliest time of the next heartbeat.
@@ -62,9 +67,7 @@ func (f *fetch) joinSession(joined *fetchsession.Session) {
 		earlier.Expire()
 	}
 	f.state.fetch = f
-	if f.sessionCache == f.handler.followerSessions {
-		f.state.connection = f.ticket.Session
-	}
+	f.state.connection = f.ticket.Session
 }
 
 // checkContext activates all partitions if the fetchContext has changed since they became idle.
@@ -92,7 +95,9 @@ func (h *Handler) currentACLVersion() int {
 func (f *fetch) listActive() {
 	f.checkContext()
 	f.state.activated = false
-	for _, p := range f.session.Active() {
+	active := f.session.Active()
+	f.growEntries(len(active))
+	for _, p := range active {
 		f.listMember(p)
 	}
 }
@@ -105,12 +110,10 @@ func (f *fetch) readAgain() {
 	if f.state != nil {
 		f.checkContext()
 	}
-	if f.hasActivated() {
-		rejected := f.rejected
-		f.clearEntries()
-		f.listActive()
-		f.route()
-		f.expired = f.expired || f.rejected > rejected // report a deleted topic immediately
+	if f.hasActivated() || f.dozing {
+		f.dozing = false
+		f.load()
+		return
 	}
 	f.read()
 }
@@ -162,7 +165,8 @@ func (f *fetch) subscribeIdle() {
 	if f.state == nil || f.session.Removed() {
 		return
 	}
-	for i := range f.entries {
+	left := subscriptionsMax
+	for i := 0; i < len(f.entries) && left > 0; i++ {
 		e, member := &f.entries[i], f.names[i].member
 		if !e.outcome.caughtUp || member.Omissions() < h.omissionsBeforeIdle {
 			continue
@@ -173,6 +177,7 @@ func (f *fetch) subscribeIdle() {
 			f.state.subscribers[e.shard] = b
 		}
 		b.idle++
+		left--
 		sub := &subscription{subscriber: b, member: member, id: e.id, wanted: member.Wanted,
 			highWatermark: e.outcome.highWatermark, logStartOffset: e.outcome.logStartOffset}
 		member.SetIdle(sub)

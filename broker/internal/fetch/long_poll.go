@@ -81,7 +81,7 @@ func (f *fetch) wake() {
 		f.recallLeg()
 	} else if f.waiting && !f.woken {
 		f.woken = true
-		f.handler.wokenFetches = append(f.handler.wokenFetches, f)
+		f.handler.enqueue(f, f.isFollower(), max(len(f.entries), f.requested))
 	}
 }
 
@@ -91,23 +91,10 @@ func (f *fetch) Expire() {
 	f.wake()
 }
 
-// RetryWoken reads the woken fetches again and sends the queued events. It runs at the end of every
-// turn, after everything that can wake them.
-func (h *Handler) RetryWoken() {
-	for len(h.wokenFetches) > 0 || len(h.wokenLegs) > 0 {
-		h.resumeLegs()
-		woken := h.wokenFetches
-		h.wokenFetches = h.spareFetches[:0]
-		for i, f := range woken {
-			woken[i] = nil
-			f.stopWaiting()
-			f.readAgain()
-		}
-		h.spareFetches = woken[:0]
-	}
-	for shard := range h.outbox {
-		h.sendEvents(shard)
-	}
+// retry reads a woken fetch again.
+func (f *fetch) retry() {
+	f.stopWaiting()
+	f.readAgain()
 }
 
 // stopWaiting ends all watches.
@@ -159,7 +146,9 @@ type remoteWatch struct {
 
 func (f *fetch) watchRemote(leg *fetchLeg, shard int) {
 	h := f.handler
-	w := watchRequest{origin: h.Index(), fetch: f.number, limits: leg.limits}
+	w := watchRequest{origin: h.Index(), fetch: f.number, limits: leg.limits,
+		ids:  make([]kafka.TopicPartition, 0, len(leg.entries)),
+		seen: make([]kafka.Offset, 0, len(leg.entries))}
 	for _, i := range leg.entries {
 		w.ids = append(w.ids, f.entries[i].id)
 		w.seen = append(w.seen, f.entries[i].outcome.mark)

@@ -30,13 +30,17 @@ func (f *fetch) mayPark(leg *fetchLeg) bool {
 			return false
 		}
 	}
-	return f.rejected == 0 && f.minBytes() > 0 && !f.mustRespond()
+	if leg.isWide(f.handler) {
+		return false // a recall that arrives while the read yields would be lost
+	}
+	return f.rejected == 0 && f.minBytes() > 0 && !f.mustRespond() && f.mayWatch()
 }
 
 // beginParking starts the wait of a fetch whose leg is about to be sent to a shard.
 func (f *fetch) beginParking(shard int) {
 	f.legs[shard].parks, f.parkedOn = true, shard
 	f.parking, f.recalled = true, false
+	f.pass.Release()
 	f.timer.Set(f.deadline.Plus(emptyFetchDelay))
 	f.ticket.Session.AddWaiting(f)
 }
@@ -88,17 +92,12 @@ func (leg *fetchLeg) Moved(*replica.Watch) { leg.handler.wakeLeg(leg.key()) }
 func (h *Handler) wakeLeg(key recall) {
 	if leg := h.parkedLegs[key]; leg != nil {
 		delete(h.parkedLegs, key)
-		h.wokenLegs = append(h.wokenLegs, leg)
+		h.enqueue(leg, leg.fetch.isFollower(), len(leg.entries))
 	}
 }
 
-// resumeLegs reads and returns the legs that have been woken. A read may wake further legs.
-func (h *Handler) resumeLegs() {
-	for i := 0; i < len(h.wokenLegs); i++ {
-		leg := h.wokenLegs[i]
-		leg.unwatch()
-		h.beginRemote(leg)
-	}
-	clear(h.wokenLegs)
-	h.wokenLegs = h.wokenLegs[:0]
+// retry reads and returns a leg that has been woken.
+func (leg *fetchLeg) retry() {
+	leg.unwatch()
+	leg.handler.beginRemote(leg)
 }

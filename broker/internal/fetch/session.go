@@ -1,16 +1,18 @@
 package fetch
 
 import (
+	"slices"
+
 	"odradek/broker/fetchsession"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/core/wire"
 )
 
 // sessionPartitionsMax bounds the partitions that incremental requests can add to a session.
 const sessionPartitionsMax = 2 * wire.RequestEntriesMax
 
-// openSession builds the fetch's entries from the request or, for an incremental fetch, from the
-// session's active partitions. Source: KIP-227.
+// openSession creates, updates or closes the session that the request names. Source: KIP-227.
 func (f *fetch) openSession() kafka.ErrorCode {
 	r := &f.request
 	cache := f.handler.consumerSessions
@@ -27,7 +29,6 @@ func (f *fetch) openSession() kafka.ErrorCode {
 		if r.SessionEpoch == fetchsession.InitialEpoch {
 			f.createSession(topicIDs)
 		}
-		f.listRequest()
 		return kafka.None
 	}
 	session, code := cache.Find(now, r.SessionID, r.SessionEpoch, topicIDs)
@@ -42,31 +43,20 @@ func (f *fetch) openSession() kafka.ErrorCode {
 		f.leaveSession()
 		return kafka.None
 	}
-	if session.Len() > sessionPartitionsMax { //sim:unreached simulated sessions are small
+	if session.Len() > sessionPartitionsMax || !f.chargeSession() {
 		cache.Remove(session.ID())
 		return kafka.ErrFetchSessionIDNotFound // the client starts over with a full fetch
 	}
-	f.listActive()
 	return kafka.None
 }
 
-// createSession opens a session if the cache has a slot. It first frees the sessions of followers
-// that have disconnected, which are large and never resumed.
-func (f *fetch) createSession(topicIDs bool) {
-	h := f.handler
-	h.followerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
-		return other.State.(*sessionState).connection.Closed
-	})
-	created := f.sessionCache.Create(h.World.Loop.Now(), topicIDs, f.request.Entries(),
-		h.sessionIDs.Uint64)
-	if created != nil {
-		f.joinSession(created)
-	}
-}
+// isFollower reports whether the fetch comes from a broker that is authorized to replicate.
+func (f *fetch) isFollower() bool { return f.sessionCache == f.handler.followerSessions }
 
 func (f *fetch) leaveSession() {
 	if f.state != nil {
 		f.state.fetch = nil
+		f.state.used = f.handler.World.Loop.Now()
 	}
 	f.session, f.state = nil, nil
 }
@@ -86,20 +76,22 @@ func (f *fetch) updateSession() {
 	}
 }
 
-// listRequest builds the entries of a full fetch, and adds the partitions to its new session, if
-// any.
-func (f *fetch) listRequest() {
-	if f.session != nil {
-		cache := f.sessionCache
-		f.eachWanted(func(key fetchsession.Key, wanted fetchsession.Wanted) {
-			cache.Want(f.session, key, wanted)
-		})
-		f.listActive()
-		return
-	}
+// fillSession adds the partitions of a full fetch to its new session.
+func (f *fetch) fillSession(t *task.Task) {
+	f.eachWanted(func(key fetchsession.Key, wanted fetchsession.Wanted) {
+		pace(t)
+		f.sessionCache.Want(f.session, key, wanted)
+	})
+	f.chargeSession() // createSession has admitted it
+}
+
+// listRequest builds the entries of a fetch without a session.
+func (f *fetch) listRequest(t *task.Task) {
+	f.growEntries(f.request.Entries())
 	for i := range f.request.Topics {
 		topic := &f.request.Topics[i]
 		for j := range topic.Partitions {
+			pace(t)
 			name := fetchName{topic: topic.Name, id: topic.TopicID,
 				partition: topic.Partitions[j].Partition}
 			if !f.replaceListed(name, wantedOf(&topic.Partitions[j])) {
@@ -135,10 +127,11 @@ func (f *fetch) replaceListed(name fetchName, wanted fetchsession.Wanted) bool {
 func (f *fetch) eachWanted(use func(fetchsession.Key, fetchsession.Wanted)) {
 	for i := range f.request.Topics {
 		topic := &f.request.Topics[i]
+		name := string(topic.Name)
 		for j := range topic.Partitions {
 			wanted := wantedOf(&topic.Partitions[j])
 			wanted.Follower = f.request.ReplicaID >= 0
-			use(fetchsession.Key{Topic: topic.TopicID, Name: string(topic.Name),
+			use(fetchsession.Key{Topic: topic.TopicID, Name: name,
 				Partition: topic.Partitions[j].Partition}, wanted)
 		}
 	}
@@ -155,7 +148,18 @@ func wantedOf(p *wire.FetchPartition) fetchsession.Wanted {
 }
 
 func (f *fetch) listMember(p *fetchsession.Partition) {
-	f.list(fetchName{topic: []byte(p.Name), id: p.Topic, partition: p.Partition, member: p}, p.Wanted)
+	name := fetchName{id: p.Topic, partition: p.Partition, member: p}
+	if n := len(f.names); n > 0 && string(f.names[n-1].topic) == p.Name {
+		name.topic = f.names[n-1].topic
+	} else {
+		name.topic = []byte(p.Name)
+	}
+	f.list(name, p.Wanted)
+}
+
+func (f *fetch) growEntries(count int) {
+	f.names = slices.Grow(f.names, count)
+	f.entries = slices.Grow(f.entries, count)
 }
 
 func (f *fetch) list(name fetchName, wanted fetchsession.Wanted) {

@@ -1,5 +1,7 @@
 package fetch
 
+import "odradek/core/task"
+
 // A fetch has one leg for each shard that owns some of its partitions. The legs run concurrently,
 // so each gets the full max_bytes, and together they may exceed it:
 //
@@ -29,9 +31,14 @@ func (f *fetch) shrink() (pending bool) {
 				f.handler.World.Shards.Send(e.shard, leg)
 				return true
 			}
-			if leg.reread(f.handler) {
+			if leg.isWide(f.handler) {
 				f.pendingLegs = 1
-				f.handler.World.Loop.Spawn("cold fetch", leg.readCold)
+				leg.begin(f.handler)
+				return true
+			}
+			if leg.reread(nil, f.handler) {
+				f.pendingLegs = 1
+				f.handler.World.Loop.SpawnIn(f.class(), "cold fetch", leg.readCold)
 				return true
 			}
 		}
@@ -43,7 +50,7 @@ func (f *fetch) shrink() (pending bool) {
 
 // reread reads the leg's entries again, starting at rereadFrom, on the shard that owns them. It
 // reports whether readCold must follow.
-func (leg *fetchLeg) reread(h *Handler) (cold bool) {
+func (leg *fetchLeg) reread(t *task.Task, h *Handler) (cold bool) {
 	left := leg.limits
 	for _, i := range leg.entries {
 		if i < leg.rereadFrom {
@@ -64,6 +71,7 @@ func (leg *fetchLeg) reread(h *Handler) (cold bool) {
 		hosted.read(e, left, false)
 		cold = cold || e.outcome.cold
 		left.bytesLeft -= e.outcome.bytes()
+		e.paceRead(t)
 	}
 	if !cold {
 		leg.rereadFrom = 0

@@ -9,6 +9,9 @@ import (
 	"odradek/replica"
 )
 
+// keptSubscriptionsMax is the largest empty list of subscriptions that a partition retains.
+const keptSubscriptionsMax = 8
+
 // subscriber links a fetch session to its idle partitions on one shard. The origin shard has the
 // session, and the owner shard has the partitions.
 type subscriber struct {
@@ -134,6 +137,9 @@ func (p *partition) removeSubscription(sub *subscription) {
 	p.subscriptions, sub.hosted = slices.Delete(p.subscriptions, last, last+1), nil
 	if last > 0 {
 		return
+	}
+	if cap(p.subscriptions) > keptSubscriptionsMax {
+		p.subscriptions = nil
 	}
 	p.watch.Unwatch()
 	if p.unwatchLog != nil {

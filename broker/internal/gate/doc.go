@@ -1,0 +1,6 @@
+// Package gate limits the total size of the work that is in progress, and so its memory. Work that
+// does not fit waits in order, without a task.
+//
+// Work that hangs, on a disk or another broker, must not block the rest. If nothing has finished
+// for a while, the gate therefore stops counting the work that is in progress.
+package gate
