@@ -14,6 +14,7 @@ import (
 	"odradek/core/coordinator/sharestate"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
+	"odradek/internal/base/budget"
 )
 
 // Client reads and writes share state for one shard, and runs the shard's share coordinators.
@@ -35,6 +36,8 @@ type Client struct {
 	// cleaner is nil until a share coordinator starts on this shard.
 	cleaner *cleaner
 	metrics metrics
+	// workers counts the tasks of runAll.
+	workers int
 }
 
 // Dependencies are the components that a Client uses.
@@ -87,6 +90,7 @@ func (c *Client) newMachine(coord *coordinators.Coordinator) coordinator.Machine
 	return sharestate.New(sharestate.Options{
 		UpdatesPerSnapshot: func() int { return min(updatesMax, c.Node.Share.UpdatesPerSnapshot) },
 		BatchBytesMax:      coord.Log.BatchBytesMax,
+		UsedBytes:          func() int64 { return c.Budget.Used(budget.ShareState) },
 		Exists: func(id kafka.TopicPartition) bool {
 			return c.Image.Partition(id) != nil && c.leadsInImage(coord)
 		},

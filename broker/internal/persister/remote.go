@@ -87,7 +87,7 @@ func outcomesOf(response kmsg.Response) outcomes {
 // retries.
 func (c *Client) serve(t *task.Task, ops []operation) []outcome {
 	seen := map[kafka.TopicPartition]bool{}
-	return runAll(t, len(ops), t.Now().Plus(c.timeout()), func(t *task.Task, i int) outcome {
+	return c.runAll(t, len(ops), t.Now().Plus(c.timeout()), func(t *task.Task, i int) outcome {
 		op := &ops[i]
 		if seen[op.Key.Partition] {
 			return sharestate.Failure(kafka.ErrInvalidRequest, "The request repeats this partition.")

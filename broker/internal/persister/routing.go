@@ -18,32 +18,37 @@ const (
 	// The delay between attempts doubles from backoffMin to backoffMax.
 	backoffMin = 2 * time.Millisecond
 	backoffMax = 200 * time.Millisecond
-	// concurrentOperationsMax limits the operations of one call or request that run concurrently.
-	// Concurrent operations share disk flushes.
+	// concurrentOperationsMax limits the operations of all calls and requests that run concurrently,
+	// but each call may run concurrentOperationsMin. Concurrent operations share disk flushes.
 	concurrentOperationsMax = 1024
+	concurrentOperationsMin = 8
 )
 
 // executeAll runs operations concurrently, with a common deadline.
 func (c *Client) executeAll(t *task.Task, ops []operation) []outcome {
 	deadline := t.Now().Plus(c.timeout())
-	return runAll(t, len(ops), deadline, func(t *task.Task, i int) outcome {
+	return c.runAll(t, len(ops), deadline, func(t *task.Task, i int) outcome {
 		return c.execute(t, &ops[i], deadline)
 	})
 }
 
 // runAll collects the outcomes of count concurrent calls. It starts none after the deadline.
-func runAll(t *task.Task, count int, deadline kafka.Instant,
+func (c *Client) runAll(t *task.Task, count int, deadline kafka.Instant,
 	run func(*task.Task, int) outcome) []outcome {
 	if count == 1 {
 		return []outcome{run(t, 0)}
 	}
 	outcomes := make([]outcome, count)
-	task.Each(t, "share state operation", count, concurrentOperationsMax, func(t *task.Task, i int) {
+	width := min(count, max(concurrentOperationsMax-c.workers, concurrentOperationsMin))
+	c.workers += width
+	defer func() { c.workers -= width }()
+	task.Each(t, "share state operation", count, width, func(t *task.Task, i int) {
 		if t.Now() > deadline {
 			outcomes[i] = unavailable()
 		} else {
 			outcomes[i] = run(t, i)
 		}
+		t.Pace(1)
 	})
 	return outcomes
 }
@@ -154,6 +159,8 @@ func (c *Client) logRejection(op *operation, code kafka.ErrorCode) {
 	switch code {
 	case kafka.ErrMessageTooLarge:
 		remedy = "raise max.message.bytes of " + kafka.ShareGroupStateTopic
+	case kafka.ErrPolicyViolation:
+		remedy = "delete unused share groups, or raise client.state.max.bytes"
 	case kafka.ErrClusterAuthorizationFailed:
 		remedy = "add this node's principal to super.users on all nodes"
 	default:

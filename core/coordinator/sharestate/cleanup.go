@@ -49,11 +49,20 @@ func (c *Coordinator) RemoveTopics(s *Scan, deleted func(kafka.TopicID) bool) co
 	})
 }
 
-// scan collects the records that visit returns until a batch is full.
+// visitsPerStep limits the share partitions that one step of a pass inspects.
+const visitsPerStep = 4096
+
+// scan collects the records that visit returns until a batch is full or the step ends.
 func (c *Coordinator) scan(s *Scan, visit func(record.Key, *partition) *record.Snapshot) (
 	d coordinator.Decision) {
 	space := c.newSpace()
+	visits := 0
 	for key, p := range c.partitions.From(s.next) {
+		if visits == visitsPerStep {
+			s.next, d.More = key, true
+			break
+		}
+		visits++
 		r := visit(key, p)
 		if r == nil {
 			continue

@@ -8,6 +8,7 @@ import (
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/budget"
 	"odradek/internal/base/opaque"
 )
 
@@ -20,6 +21,8 @@ type Options struct {
 	// Exists reports whether a partition is in the metadata. It is called only for share partitions
 	// that have no state.
 	Exists func(kafka.TopicPartition) bool
+	// UsedBytes returns the memory of all share state on the shard. It may be nil.
+	UsedBytes func() int64
 }
 
 // Coordinator is the state machine of one partition of __share_group_state.
@@ -30,6 +33,9 @@ type Coordinator struct {
 	records int
 	// written is Handle's scratch set of the keys in the current batch.
 	written map[record.Key]bool
+	// account and keysByTopic summarize the partitions; see memory.go.
+	account     *budget.Account
+	keysByTopic map[kafka.TopicID]int64
 }
 
 // partition is the state of a share partition. Its ranges never alias a record or a response.
@@ -42,6 +48,7 @@ type partition struct {
 // New returns a coordinator without state.
 func New(o Options) *Coordinator {
 	return &Coordinator{options: o, written: map[record.Key]bool{},
+		account: &budget.Account{}, keysByTopic: map[kafka.TopicID]int64{},
 		partitions: order.NewMap[record.Key, *partition](record.Key.Compare)}
 }
 
@@ -60,20 +67,22 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 	switch r := r.(type) {
 	case *record.Snapshot:
 		if r.Value == nil {
-			c.partitions.Delete(r.Key)
+			c.put(r.Key, nil)
 			return
 		}
 		p := &partition{State: *r.Value}
 		p.Ranges = trim(normalize(p.Ranges, replayOrder), p.StartOffset)
-		c.partitions.Put(r.Key, p)
+		c.put(r.Key, p)
 	case *record.Update:
 		p, ok := c.partitions.Get(r.Key)
 		if !ok { // The snapshot before this update was pruned. A later snapshot or tombstone replaces p.
 			p = &partition{}
 			p.SnapshotEpoch, p.StartOffset = r.Value.SnapshotEpoch, kafka.NoOffset
-			c.partitions.Put(r.Key, p)
+			c.put(r.Key, p)
 		}
+		before := sizeOf(r.Key, p)
 		p.apply(&r.Value)
+		c.account.Add(sizeOf(r.Key, p) - before)
 	default:
 		assert.Unreachable("a share state record is a snapshot or an update")
 	}
@@ -138,7 +147,9 @@ func (c *Coordinator) Keys() (keys []record.Key) {
 // Verify implements coordinator.Verifier.
 func (c *Coordinator) Verify() {
 	assert.That(c.records >= c.Len(), "pruning keeps a record of every share partition")
-	for _, p := range c.partitions.Entries() {
+	var bytes int64
+	for key, p := range c.partitions.Entries() {
+		bytes += sizeOf(key, p)
 		for i, r := range p.Ranges {
 			assert.That(r.ValidOffsets(), "a stored range is not empty")
 			assert.That(r.First >= p.StartOffset, "no stored range is below the start offset")
@@ -148,4 +159,5 @@ func (c *Coordinator) Verify() {
 			}
 		}
 	}
+	assert.That(bytes == c.account.Bytes(), "the budget counts exactly the share partitions")
 }

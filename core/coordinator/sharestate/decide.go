@@ -27,6 +27,10 @@ func (c *Coordinator) decide(now kafka.Timestamp, op *Operation) (coordinator.Re
 		return nil, Failure(kafka.ErrUnknownTopicOrPartition,
 			"This server does not host this topic-partition.")
 	case op.API == kmsg.InitializeShareGroupState:
+		if p == nil && !c.admits(op.Key) {
+			return nil, Failure(kafka.ErrPolicyViolation,
+				"The share coordinator has reached client.state.max.bytes.")
+		}
 		return initialize(now, p, op)
 	case op.API == kmsg.ReadShareGroupStateSummary:
 		return nil, summary(p)
