@@ -17,7 +17,7 @@ import (
 // listOffsetsTimeout is the timeout of a ListOffsets request to another broker.
 const listOffsetsTimeout = 2 * time.Second
 
-// AskForMetrics handles a request from the node's metrics endpoint. The endpoint reads offsets and
+// AskForMetrics handles a request from an in-process exporter. The exporter reads offsets and
 // groups like a client but bypasses the listeners, so it needs no certificate, credentials or ACL.
 // payload is a frame without its length prefix. done receives a complete frame, or nil if the
 // request is not an allowed read. The parameter to is the address of the target broker. Only
@@ -71,6 +71,21 @@ func isForMetrics(key int16) bool {
 		return true
 	}
 	return false
+}
+
+// listOffsetsAt sends q to a broker, which may be this one. It returns nil on failure.
+func (s *Shard) listOffsetsAt(t *task.Task, id kafka.BrokerID,
+	q *kmsg.ListOffsetsRequest) kmsg.Response {
+	if s.ctx.Stopping {
+		return nil
+	}
+	if id == s.ctx.Node.NodeID {
+		return s.fetch.ListOffsets(t, q)
+	}
+	if address, ok := s.ctx.BrokerAddress(id); ok {
+		return s.sendToBroker(t, address, q)
+	}
+	return nil
 }
 
 // sendToBroker sends q to the broker at an address. It returns nil if no other broker has that

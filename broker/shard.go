@@ -10,6 +10,7 @@ import (
 	"odradek/broker/internal/deadletter"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/fetch"
+	"odradek/broker/internal/groupmetrics"
 	"odradek/broker/internal/groups"
 	"odradek/broker/internal/janitor"
 	"odradek/broker/internal/logdirs"
@@ -27,6 +28,7 @@ import (
 	"odradek/broker/internal/tiering"
 	"odradek/broker/internal/timekeeper"
 	"odradek/broker/internal/transactions"
+	"odradek/internal/base/budget"
 )
 
 // Shard is one single-threaded part of a broker. It owns some connections and some partitions, and
@@ -60,6 +62,7 @@ type Shard struct {
 	deadLetters  *deadletter.Writer
 	fetch        *fetch.Handler
 	share        *share.Handler
+	groupMetrics *groupmetrics.Collector
 	telemetry    *clientmetrics.Handler // nil without telemetry.enable
 
 	handlers     session.Routes
@@ -72,6 +75,8 @@ type Shard struct {
 	identified, stopRequested bool
 	// startupAborted is set while a failed startup closes the log directories.
 	startupAborted bool
+	// metricsMemory is this shard's part of SetMetricsBytes.
+	metricsMemory budget.Account
 }
 
 // newShard builds the components and connects them.
@@ -125,6 +130,9 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.share = share.New(ctx, share.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Persister: s.persister, DeadLetters: s.deadLetters,
 		Replication: s.replication, Scrubber: s.scrubber, Tiering: s.tiering})
+	s.groupMetrics = groupmetrics.New(ctx, groupmetrics.Dependencies{Router: s.router,
+		Persister: s.persister, Topics: s.groups.Topics, ListOffsets: s.listOffsetsAt})
+	s.metricsMemory = ctx.Budget.Open(budget.Metrics)
 	s.telemetry = clientmetrics.New(ctx, c.Telemetry)
 	s.addRoutes(admin.New(ctx, s.partitions, s.cluster, c.Certificates, c.SetLogLevel))
 	ctx.World.Shards.Receive(s.receive)

@@ -75,7 +75,8 @@ func (r *runner) run(ctx context.Context) (err error) {
 		return err
 	}
 	// Open the metrics listener first, so that a wrong port fails startup before any data is touched.
-	if r.metrics, err = metrics.Listen(r.log, &r.node, r.layers().Telemetry()); err != nil {
+	r.metrics, err = metrics.Listen(r.log, &r.node, r.layers().Telemetry(), r.memory.Bytes)
+	if err != nil {
 		return err
 	}
 	defer func() { r.release(err) }()

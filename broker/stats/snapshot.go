@@ -1,9 +1,13 @@
 package stats
 
+import "slices"
+
 // Snapshot is a copy of one shard's counters.
 type Snapshot struct {
 	Samples   []Sample
 	Latencies []LatencySample
+	// OmittedTopics are the topics whose samples Add discards.
+	OmittedTopics map[string]bool
 }
 
 // Series identifies a Prometheus time series. Counter names end in _total.
@@ -27,6 +31,12 @@ type LatencySample struct {
 
 // Add appends a sample.
 func (s *Snapshot) Add(value int64, name string, labels ...string) {
+	if len(labels) > 0 && labels[0] == "topic" && s.OmittedTopics[labels[1]] {
+		return
+	}
+	if len(s.Samples) == cap(s.Samples) {
+		s.Samples = slices.Grow(s.Samples, len(s.Samples)) // doubling leaves less garbage than append
+	}
 	s.Samples = append(s.Samples, Sample{Series{name, labels}, value})
 }
 

@@ -5,9 +5,6 @@ import (
 	"odradek/core/quota"
 )
 
-// throttledClientsMax bounds the throttled clients that a shard reports by name.
-const throttledClientsMax = 1000
-
 // AddMetrics adds the throttling metrics to a snapshot.
 func (m *Manager) AddMetrics(into *stats.Snapshot) {
 	for kind := range quota.Kinds {
@@ -15,12 +12,10 @@ func (m *Manager) AddMetrics(into *stats.Snapshot) {
 		into.Add(m.throttled[kind].Milliseconds(), "odradek_throttle_time_ms_total",
 			"quota", kind.String())
 	}
-	left := throttledClientsMax
 	for _, b := range m.buckets.All() {
-		if b.Throttled == 0 || b.Kind == quota.Accepts || left == 0 {
+		if b.Throttled == 0 || b.Kind == quota.Accepts {
 			continue
 		}
-		left--
 		labels := []string{"quota", b.Kind.String(), "user", b.Subject, "client_id", b.Client}
 		if b.Kind == quota.Connections {
 			labels = append(labels[:2], "ip", b.Subject)

@@ -27,6 +27,7 @@ func (r *request) shareFetch(t *task.Task, body *kmsg.ShareFetchRequest) kafka.E
 	}
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
+			t.Pace(1)
 			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
 		}
 	}
@@ -35,6 +36,11 @@ func (r *request) shareFetch(t *task.Task, body *kmsg.ShareFetchRequest) kafka.E
 	}
 	r.deadline = t.Now().Plus(kafka.Milliseconds(int64(body.MaxWaitMillis)))
 	if code := r.enterSession(t, body); code != kafka.None {
+		if code == kafka.ErrShareSessionLimitReached && !r.connection.closed {
+			// Wait for max_wait before returning the error, so that the client does not retry in a tight
+			// loop. A timeout is the expected result.
+			_ = r.connection.wake.Wait(t, r.deadline, "max_wait at the share session limit")
+		}
 		return code
 	}
 	r.acknowledge(t, body.IsRenewAck)
@@ -79,11 +85,7 @@ func (r *request) enterSession(t *task.Task, body *kmsg.ShareFetchRequest) (code
 	case r.acks != nil:
 		return kafka.ErrInvalidRequest
 	default:
-		if code = r.openSession(t); code != kafka.None && !r.connection.closed {
-			// Wait for max_wait before returning the error, so that the client does not retry in a tight
-			// loop. A timeout is the expected result.
-			_ = r.connection.wake.Wait(t, r.deadline, "max_wait at the share session limit")
-		}
+		code = r.openSession(t)
 	}
 	if code != kafka.None {
 		return code

@@ -7,6 +7,7 @@ import (
 
 	"odradek/broker/internal/persister"
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
@@ -30,6 +31,7 @@ func (r *request) shareAcknowledge(t *task.Task,
 	}
 	for _, topic := range body.Topics {
 		for _, p := range topic.Partitions {
+			t.Pace(1)
 			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
 		}
 	}
@@ -69,9 +71,14 @@ func newAck[B wireBatch | kmsg.ShareFetchRequestTopicPartitionAcknowledgementBat
 
 // acknowledge applies the request's acknowledgements on their shards, and waits for the results.
 func (r *request) acknowledge(t *task.Task, renews bool) {
-	r.mergeAcks()
+	if len(r.acks) < shard.WorkerRecordsMin {
+		r.mergeAcks()
+	} else {
+		r.handler.World.Beside(t, r.mergeAcks)
+	}
 	shards := make([]int, 0, 8)
 	for i := range r.acks {
+		t.Pace(1)
 		a := &r.acks[i]
 		owner, code := r.route(a.id)
 		if code != kafka.ErrUnknownTopicID && !sharepartition.WellFormed(a.batches, renews) {
@@ -110,6 +117,7 @@ func (r *request) acknowledgeOn(t *task.Task, h *Handler) {
 	for i := range r.acks {
 		if a := &r.acks[i]; a.shard == self {
 			h.apply(r.key, a)
+			t.Pace(len(a.batches))
 		}
 	}
 	deadline := t.Now().Plus(kafka.Milliseconds(h.Node.Share.WriteTimeoutMs))

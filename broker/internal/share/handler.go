@@ -2,8 +2,10 @@ package share
 
 import (
 	"cmp"
+	"iter"
 
 	"odradek/broker/internal/deadletter"
+	"odradek/broker/internal/gate"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/persister"
 	"odradek/broker/internal/quotas"
@@ -15,6 +17,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/order"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 	"odradek/internal/base/opaque"
 )
 
@@ -58,6 +61,10 @@ type Handler struct {
 	loaded   opaque.Map[persister.Key, *partition]
 	configs  configCache
 	counters counters
+	// These fields bound memory; see memory.go.
+	sessionMemory, partitionMemory  *budget.Shares
+	readGate                        *gate.Gate
+	narrowEntries, confirmationsMax int
 
 	// scan, rows and chunks are buffers for work that does not block.
 	scan   scan
@@ -70,8 +77,34 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, Dependencies: d,
 		loaded: order.NewMap[persister.Key, *partition](compareKeys)}
 	h.registry.sessions = map[sessionKey]*shareSession{}
+	h.sessionMemory = ctx.Budget.OpenShares(budget.ShareState)
+	h.partitionMemory = ctx.Budget.OpenShares(budget.ShareState)
+	reads := ctx.World.Limit("concurrent share state reads", 1, readsMax)
+	h.readGate = gate.New(ctx.World.Loop, reads, readGrace)
+	h.narrowEntries = ctx.World.Limit("partitions of a narrow share session", 1, narrowEntries)
+	h.confirmationsMax = ctx.World.Limit("concurrent share confirmations", 1, confirmationsMax)
 	h.shards = shard.Register(ctx, h)
 	return h
+}
+
+// loadedFrom yields the share partitions in key order, starting with a group. Other tasks may run
+// between two partitions.
+func (h *Handler) loadedFrom(t *task.Task, group string) iter.Seq2[persister.Key, *partition] {
+	return func(yield func(persister.Key, *partition) bool) {
+		for next, more := (persister.Key{Group: group}), true; more; {
+			more = false
+			for key, p := range h.loaded.From(next) {
+				if !yield(key, p) {
+					return
+				}
+				if t.Pace(1) { // the iterator is no longer valid
+					next, more = key, true
+					next.Partition.Partition++
+					break
+				}
+			}
+		}
+	}
 }
 
 func compareKeys(a, b persister.Key) int {

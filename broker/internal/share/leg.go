@@ -1,6 +1,8 @@
 package share
 
 import (
+	"slices"
+
 	"odradek/broker/internal/persister"
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -52,19 +54,9 @@ func (l *leg) visit(t *task.Task, h *Handler) {
 	r := l.request
 	l.woken = true // suppresses wake-ups during the visit
 	l.bind(t, h)
-	// start the writes that confirm leadership first, so that they overlap
-	for _, e := range l.entries {
-		if e.isUsable() {
-			r.requestConfirmation(e)
-		}
-	}
 	deadline := t.Now().Plus(staleAfter)
-	for _, e := range l.entries {
-		if e.isUsable() {
-			if e.served = true; !r.isFull() && r.awaitConfirmation(t, e, deadline) {
-				e.partition.acquire(t, &r.fetch, &e.outcome)
-			}
-		}
+	for entries := range slices.Chunk(l.entries, h.confirmationsMax) {
+		r.acquireFrom(t, entries, deadline)
 	}
 	if r.waits && !r.hasRecords {
 		l.enqueue(h)
@@ -73,45 +65,76 @@ func (l *leg) visit(t *task.Task, h *Handler) {
 	}
 }
 
+// acquireFrom acquires records from some entries of a leg, until the response is full.
+func (r *request) acquireFrom(t *task.Task, entries []*entry, deadline kafka.Instant) {
+	// start the writes that confirm leadership first, so that they overlap
+	for _, e := range entries {
+		if !r.isFull() && e.isUsable() {
+			r.requestConfirmation(e)
+		}
+	}
+	for _, e := range entries {
+		t.Pace(1)
+		if !e.isUsable() {
+			continue
+		}
+		e.served = true
+		if !r.isFull() && r.awaitConfirmation(t, e, deadline) {
+			e.partition.acquire(t, &r.fetch, &e.outcome)
+		}
+	}
+}
+
 // bind finds the share partitions of the entries, and briefly waits for their state.
 func (l *leg) bind(t *task.Task, h *Handler) {
-	group := l.request.key.group
 	for _, e := range l.entries {
-		e.bind(h, group)
+		t.Pace(1)
+		e.bind(h, l.request)
 	}
 	for _, e := range l.entries {
 		for e.code == kafka.None && !e.isUsable() && e.partition.awaitRead(t) {
-			e.bind(h, group)
+			e.bind(h, l.request)
 		}
 	}
 }
 
 // bind attaches an entry to its share partition, or sets its error.
-func (e *entry) bind(h *Handler, group string) {
+func (e *entry) bind(h *Handler, r *request) {
 	switch p := e.partition; {
 	case e.code != kafka.None:
 		return
 	case p != nil && !p.isClosed():
 		if p.isStale() {
 			e.read = max(e.read, p.reads.done+1)
-			p.requestRead(e.read)
+			e.requestRead(r)
 		}
 	case p != nil && e.bound && !p.wasReset:
 		e.code = p.code
 		return
 	default:
 		e.queued = false
-		e.partition, e.code = h.open(persister.Key{Group: group, Partition: e.id})
+		key := persister.Key{Group: r.key.group, Partition: e.id}
+		e.partition, e.code = h.open(key, r.raw.Caller.ClientID)
 		if e.code != kafka.None {
+			// A limit lasts for a while, so the fetch waits; see mayFindRecords.
+			e.bound = e.bound || e.code == kafka.ErrKafkaStorageError
 			return
 		}
 		// Require a state read that begins after now. An operator can reset offsets only while the group
 		// is empty, so the members that fetch after a reset have new entries, and this read detects the
 		// reset.
 		e.read = e.partition.reads.begun + 1
-		e.partition.requestRead(e.read)
+		e.requestRead(r)
 	}
 	e.bound, e.partition.used = true, h.World.Loop.Now()
+}
+
+func (e *entry) requestRead(r *request) {
+	if p := e.partition; len(r.entries) > p.handler.narrowEntries {
+		p.requestReadInTurn(e.read)
+	} else {
+		p.requestRead(e.read)
+	}
 }
 
 func (e *entry) isUsable() bool {

@@ -41,6 +41,7 @@ func (h *Handler) liveCounts(t *task.Task,
 			topic := kmsg.DescribeShareGroupOffsetsResponseGroupTopic{Topic: requested.Topic,
 				Partitions: make([]describedPartition, len(requested.Partitions))}
 			for i, index := range requested.Partitions {
+				t.Pace(1)
 				topic.Partitions[i] = describedPartition{Partition: index, StartOffset: -1, Lag: -1,
 					LeaderEpoch: -1, ErrorCode: int16(kafka.ErrUnknownTopicOrPartition)}
 				if id, ok := h.Partitions.PartitionNamed(topic.Topic, kafka.Partition(index)); ok {
@@ -53,8 +54,9 @@ func (h *Handler) liveCounts(t *task.Task,
 		}
 		response.Groups = append(response.Groups, group)
 	}
-	h.shards.OnAll(t, "share counts", func(_ *task.Task, owner *Handler) {
+	h.shards.OnAll(t, "share counts", func(t *task.Task, owner *Handler) {
 		for i, key := range keys {
+			t.Pace(1)
 			if owner.Partitions.Owns(key.Partition) {
 				owner.describe(key, results[i])
 			}

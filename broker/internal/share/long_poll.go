@@ -104,6 +104,7 @@ func (r *request) awaitMinBytes(t *task.Task) {
 			r.handler.shards.On(t, l.shard, "share fetch", r.charged(func(t *task.Task, h *Handler) {
 				l.bind(t, h)
 				for _, e := range l.entries {
+					t.Pace(1)
 					if missing > 0 && e.isUsable() {
 						missing -= e.partition.availableBytes(missing)
 					}
@@ -120,11 +121,11 @@ func (r *request) awaitMinBytes(t *task.Task) {
 // enqueue joins the queues of the leg's partitions, and keeps the positions that it already has.
 func (l *leg) enqueue(h *Handler) {
 	l.woken = false
+	l.queues = l.queues[:0]
 	for _, e := range l.entries {
 		p := e.partition
 		if e.queued && !e.isUsable() { // the entry has failed, or needs a newer state read
 			e.queued = false
-			l.queues = slices.DeleteFunc(l.queues, func(other *partition) bool { return other == p })
 			p.leave(l)
 		}
 		switch {
@@ -134,8 +135,9 @@ func (l *leg) enqueue(h *Handler) {
 		default:
 			if !e.queued {
 				e.queued = true
-				p.queue, l.queues = append(p.queue, waiter{l, e.read}), append(l.queues, p)
+				p.queue = append(p.queue, waiter{l, e.read})
 			}
+			l.queues = append(l.queues, p)
 			p.wakeNext()
 		}
 	}

@@ -1,12 +1,13 @@
 package share
 
 import (
+	"iter"
+
+	"odradek/broker/internal/persister"
 	"odradek/broker/stats"
 	"odradek/core/sharepartition"
+	"odradek/core/task"
 )
-
-// reportedGroupsMax bounds the groups that a shard reports by name.
-const reportedGroupsMax = 1000
 
 type counters struct {
 	// acknowledged, delivered, redelivered and expired count records.
@@ -31,8 +32,8 @@ func (r *request) count(resp *response) {
 	}
 }
 
-// AddMetrics adds the share group metrics to a snapshot.
-func (h *Handler) AddMetrics(into *stats.Snapshot) {
+// AddMetrics adds the share group metrics to a snapshot. It yields.
+func (h *Handler) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	c := &h.counters
 	into.Add(int64(len(h.registry.sessions)), "odradek_share_sessions")
 	into.Add(c.sessionsLost, "odradek_share_sessions_lost_total")
@@ -44,7 +45,8 @@ func (h *Handler) AddMetrics(into *stats.Snapshot) {
 	for kind, name := range [...]string{"gap", "accept", "release", "reject", "renew"} {
 		into.Add(c.acknowledged[kind], "odradek_share_acknowledgements_total", "type", name)
 	}
-	for _, g := range h.groupTotals() {
+	for _, g := range groupTotals(h.loadedFrom(t, "")) {
+		t.Pace(1)
 		into.Add(g.backlog, "odradek_share_backlog_records", "group", g.name)
 		into.Add(g.Acquired, "odradek_share_acquired_records", "group", g.name)
 		into.Add(g.Delayed, "odradek_share_delayed_records", "group", g.name)
@@ -55,7 +57,7 @@ func (h *Handler) AddMetrics(into *stats.Snapshot) {
 
 // Usage counts the registered share sessions and the locked records.
 func (h *Handler) Usage() (sessions int, locked int64) {
-	for _, g := range h.groupTotals() {
+	for _, g := range groupTotals(h.loaded.Entries()) {
 		locked += g.Acquired
 	}
 	return len(h.registry.sessions), locked
@@ -68,15 +70,12 @@ type groupTotal struct {
 	sharepartition.Counts
 }
 
-func (h *Handler) groupTotals() (totals []groupTotal) {
-	for key, p := range h.loaded.Entries() {
+func groupTotals(loaded iter.Seq2[persister.Key, *partition]) (totals []groupTotal) {
+	for key, p := range loaded {
 		if p.state == nil {
 			continue
 		}
 		if n := len(totals); n == 0 || totals[n-1].name != key.Group {
-			if n == reportedGroupsMax {
-				break
-			}
 			totals = append(totals, groupTotal{name: key.Group})
 		}
 		g, c := &totals[len(totals)-1], p.state.Counts()

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 	"odradek/replica"
 )
 
@@ -24,6 +25,7 @@ type partition struct {
 	key     persister.Key
 	hosted  *partitions.Hosted
 	config  *groupConfig
+	charge  budget.Charge
 	// state is nil until it is loaded.
 	state *sharepartition.Partition
 	store
@@ -61,7 +63,7 @@ func (h *Handler) leading(id kafka.TopicPartition) (*partitions.Hosted, kafka.Er
 }
 
 // open returns a share partition, which is loaded by its first state read.
-func (h *Handler) open(key persister.Key) (*partition, kafka.ErrorCode) {
+func (h *Handler) open(key persister.Key, clientID string) (*partition, kafka.ErrorCode) {
 	if p, ok := h.loaded.Get(key); ok && !p.isClosed() {
 		return p, kafka.None
 	}
@@ -74,7 +76,12 @@ func (h *Handler) open(key persister.Key) (*partition, kafka.ErrorCode) {
 			"group", key.Group, "remedy", "add brokers, or use fewer share groups or partitions")
 		return nil, kafka.ErrKafkaStorageError // an error that clients retry
 	}
+	if !h.partitionMemory.Admits(clientID, partitionBytes) {
+		return nil, kafka.ErrKafkaStorageError
+	}
 	p := &partition{handler: h, key: key, hosted: hosted, timerAt: kafka.Never}
+	p.charge.Owner = clientID
+	p.chargeRanges(0)
 	p.leaderEpoch, p.watch.Owner = hosted.Epoch(), p
 	p.timer = h.World.Loop.NewTimer(p.onTimer)
 	hosted.Watch(&p.watch)
@@ -111,6 +118,7 @@ func (p *partition) close(code kafka.ErrorCode) {
 	p.trace("share partition closed", int64(code))
 	p.code, p.state = code, nil
 	p.handler.loaded.Delete(p.key)
+	p.handler.partitionMemory.Set(&p.charge, 0)
 	p.watch.Unwatch()
 	p.timer.Stop()
 	for _, w := range p.queue {
@@ -132,6 +140,7 @@ func (p *partition) refresh() {
 // settle starts the work that a state change requires: it stores the state, sets the timer and
 // wakes a waiting fetch.
 func (p *partition) settle() {
+	p.chargeRanges(p.state.Counts().Ranges)
 	if p.state.Dirty() {
 		p.startStoring()
 	}

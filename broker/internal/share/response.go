@@ -38,6 +38,9 @@ func (r *request) respond() {
 	}
 	clear(resp.rows)
 	h.rows = resp.rows
+	if cap(h.rows) > keptRowsMax {
+		h.rows, h.chunks = nil, nil
+	}
 }
 
 // addRows adds one row for each partition with a result, in order of topic and partition.

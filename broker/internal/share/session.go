@@ -7,12 +7,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/partitions"
-	"odradek/broker/internal/persister"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/core/kafka"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // The share session epochs that open and close a session.
@@ -45,6 +45,7 @@ type shareSession struct {
 	// fetches increases with each fetch, and selects the entry that is served first.
 	fetches uint64
 	ended   bool
+	charge  budget.Charge
 }
 
 // registry lists the node's sessions on shard 0. It limits their number, and finds a member's
@@ -93,6 +94,7 @@ func (r *request) openSession(t *task.Task) kafka.ErrorCode {
 	h := r.handler
 	opened := &shareSession{key: r.key, shard: h.Index(), connection: r.connection, epoch: 1,
 		byID: map[kafka.TopicPartition]*entry{}}
+	opened.charge.Owner = r.raw.Caller.ClientID
 	r.connection.sessions = append(r.connection.sessions, opened)
 	var replaced *shareSession
 	h.shards.On(t, 0, "open a share session", func(_ *task.Task, first *Handler) {
@@ -147,7 +149,7 @@ func (h *Handler) closeSession(t *task.Task, closed *shareSession, lost bool) {
 		return
 	}
 	h.shards.OnAll(t, "release share locks", func(t *task.Task, owner *Handler) {
-		for key, p := range owner.loaded.From(persister.Key{Group: closed.key.group}) {
+		for key, p := range owner.loadedFrom(t, closed.key.group) {
 			if key.Group != closed.key.group {
 				break
 			}
@@ -166,6 +168,7 @@ func (s *shareSession) detach() {
 	c := s.connection
 	c.sessions = slices.DeleteFunc(c.sessions, func(other *shareSession) bool { return other == s })
 	s.ended = true
+	c.handler.sessionMemory.Set(&s.charge, 0)
 	c.wake.Notify()
 }
 
@@ -180,10 +183,10 @@ func (s *shareSession) update(body *kmsg.ShareFetchRequest) kafka.ErrorCode {
 				s.byID[id] = &entry{id: id, unreported: true}
 				s.entries = append(s.entries, s.byID[id])
 			}
+			if len(s.entries) > sessionPartitionsMax {
+				return kafka.ErrInvalidRequest
+			}
 		}
-	}
-	if len(s.entries) > sessionPartitionsMax {
-		return kafka.ErrInvalidRequest
 	}
 	if len(s.entries) > before && s.countUnknown() > unknownPartitionsMax {
 		return kafka.ErrShareSessionNotFound // retriable, because this node's metadata may lag
@@ -195,6 +198,9 @@ func (s *shareSession) update(body *kmsg.ShareFetchRequest) kafka.ErrorCode {
 			}
 		}
 		s.entries = slices.DeleteFunc(s.entries, func(e *entry) bool { return s.byID[e.id] == nil })
+	}
+	if !s.connection.handler.chargeSession(s) {
+		return kafka.ErrShareSessionLimitReached
 	}
 	return kafka.None
 }

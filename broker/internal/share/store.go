@@ -4,6 +4,7 @@ import (
 	"math"
 	"time"
 
+	"odradek/broker/internal/gate"
 	"odradek/broker/internal/persister"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -32,6 +33,9 @@ type store struct {
 	reads, writes sequence
 	storing       bool
 	ranges        []persister.Range
+	// gated is set while a read waits for pass, which is held until the read ends.
+	gated bool
+	pass  gate.Pass
 }
 
 // sequence numbers a partition's state reads, or its state writes, starting at 1.
@@ -60,11 +64,15 @@ func (p *partition) isStale() bool {
 
 // requestRead schedules the state read with the given number.
 func (p *partition) requestRead(number uint64) {
+	p.wantRead(number)
+	p.startStoring()
+}
+
+func (p *partition) wantRead(number uint64) {
 	if p.reads.wanted <= p.reads.done {
 		p.graceUntil = p.handler.World.Loop.Now().Plus(readGrace)
 	}
 	p.reads.wanted = max(p.reads.wanted, number)
-	p.startStoring()
 }
 
 // awaitRead waits until a state read succeeds or the partition closes. It returns false after
@@ -103,10 +111,12 @@ func (p *partition) runStore(t *task.Task) {
 		if p.reads.wanted > p.reads.done || p.isStale() && p.writes.wanted <= p.writes.done {
 			p.readState(t)
 		}
+		p.pass.Release()
 		if !p.isClosed() && p.state.Dirty() {
 			p.writeChanges(t)
 		}
 	}
+	p.pass.Release()
 	p.storing = false
 }
 

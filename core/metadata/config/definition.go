@@ -137,7 +137,7 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	providerDefinitions(), replicationDefinitions(), connectionDefinitions(),
 	aclDefinitions(), quotaDefinitions(), telemetryDefinitions(), roleDefinitions(),
 	loggerDefinitions(), shareMembershipDefinitions(), shareDeliveryDefinitions(),
-	shareCoordinatorDefinitions(), streamsDefinitions(),
+	shareCoordinatorDefinitions(), streamsDefinitions(), metricsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions(),
 	topicDefaultDefinitions(), remoteS3Definitions(), rehearsalDefinitions(),
 	clientStateDefinitions(), clockDefinitions())

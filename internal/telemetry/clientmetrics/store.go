@@ -1,9 +1,8 @@
 package clientmetrics
 
 import (
-	"bufio"
+	"cmp"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strconv"
@@ -29,9 +28,13 @@ const (
 
 // Store has the latest push of each client. Any thread may use it; the zero value is empty.
 type Store struct {
+	// LimitBytes, if positive, lowers bytesMax. It must be set before the first use.
+	LimitBytes int64
+
 	mutex   sync.Mutex
 	clients map[clientKey]latest
 	bytes   int
+	usage   map[application]usage
 	sweptAt time.Time
 	// dropped counts the series that exceeded a limit.
 	pushes, dropped int
@@ -39,8 +42,14 @@ type Store struct {
 
 type clientKey struct{ user, instance string }
 
+// application is the unit of fairness. One that restarts in a loop leaves many instances behind.
+type application struct{ user, clientID string }
+
+type usage struct{ clients, bytes int }
+
 // latest is a client's most recent push, formatted as lines of text.
 type latest struct {
+	owner   application
 	lines   []string
 	bytes   int
 	expires time.Time
@@ -61,19 +70,41 @@ func (s *Store) Receive(push *telemetry.Push, now time.Time) error {
 	key := clientKey{push.User, push.Client.InstanceID}
 	s.remove(key)
 	s.pushes, s.dropped = s.pushes+1, s.dropped+dropped
-	if next.bytes == 0 || len(s.clients) >= clientsMax || s.bytes+next.bytes > bytesMax {
+	next.owner = application{push.User, push.Client.ID}
+	if next.bytes == 0 || !s.fits(next) {
 		s.dropped += len(next.lines)
 		return nil
 	}
 	if s.clients == nil {
 		s.clients = map[clientKey]latest{}
+		s.usage = map[application]usage{}
 	}
-	s.clients[key], s.bytes = next, s.bytes+next.bytes
+	s.clients[key] = next
+	s.count(next, 1)
 	return nil
 }
 
-// WritePrometheus writes the metrics of all clients, and the store's own.
-func (s *Store) WritePrometheus(w io.Writer, now time.Time) error {
+// fits reports whether a push leaves an eighth of its application's usage free for the others.
+func (s *Store) fits(next latest) bool {
+	held, limit := s.usage[next.owner], min(cmp.Or(s.LimitBytes, bytesMax), bytesMax)
+	return len(s.clients)+held.clients/8 < clientsMax &&
+		int64(s.bytes+next.bytes+held.bytes/8) <= limit
+}
+
+// count adds a push to the totals, or subtracts it if sign is -1.
+func (s *Store) count(push latest, sign int) {
+	held := s.usage[push.owner]
+	held.clients += sign
+	held.bytes += sign * push.bytes
+	s.bytes += sign * push.bytes
+	s.usage[push.owner] = held
+	if held.clients == 0 {
+		delete(s.usage, push.owner)
+	}
+}
+
+// Lines returns the metrics of all clients, and the store's own, without copying their text.
+func (s *Store) Lines(now time.Time) []string {
 	s.mutex.Lock()
 	s.sweep(now)
 	lines := []string{fmt.Sprintln("odradek_telemetry_clients", len(s.clients)),
@@ -84,11 +115,7 @@ func (s *Store) WritePrometheus(w io.Writer, now time.Time) error {
 	}
 	s.mutex.Unlock()
 	slices.Sort(lines) // Prometheus requires the series of one metric to be adjacent
-	out := bufio.NewWriter(w)
-	for _, line := range lines {
-		_, _ = out.WriteString(line) // Flush returns the error
-	}
-	return out.Flush()
+	return lines
 }
 
 // sweep removes expired pushes, at most once a second.
@@ -105,8 +132,10 @@ func (s *Store) sweep(now time.Time) {
 }
 
 func (s *Store) remove(key clientKey) {
-	s.bytes -= s.clients[key].bytes
-	delete(s.clients, key)
+	if push, ok := s.clients[key]; ok {
+		s.count(push, -1)
+		delete(s.clients, key)
+	}
 }
 
 // render formats each distinct series in the client's subscription as a line.

@@ -8,9 +8,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"odradek/core/telemetry"
-
 	"github.com/VictoriaMetrics/easyproto"
+
+	"odradek/core/telemetry"
 )
 
 // gauge encodes a MetricsData with one point. Concatenated results are also a valid MetricsData.
@@ -33,10 +33,22 @@ func pushOf(instance string, metrics []byte) *telemetry.Push {
 		Assignment: telemetry.Assignment{Metrics: []string{"org."}}, Metrics: metrics}
 }
 
-func page(s *Store, now time.Time) string {
-	var text strings.Builder
-	_ = s.WritePrometheus(&text, now)
-	return text.String()
+func page(s *Store, now time.Time) string { return strings.Join(s.Lines(now), "") }
+
+func TestRestartingClientLeavesRoomForOthers(t *testing.T) {
+	s, now := &Store{LimitBytes: 10_000}, time.Unix(1, 0)
+	for i := range 1000 {
+		push := pushOf(fmt.Sprint(i), gauge("org.x", 1))
+		if i == 999 {
+			push.Client.ID = "other"
+		}
+		if err := s.Receive(push, now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if s.bytes > 10_000 || s.dropped == 0 || !strings.Contains(page(s, now), "other") {
+		t.Errorf("%d bytes, %d dropped, usage %v", s.bytes, s.dropped, s.usage)
+	}
 }
 
 func TestLatestPushIsExportedUntilItExpires(t *testing.T) {

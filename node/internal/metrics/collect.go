@@ -4,23 +4,22 @@ import (
 	"context"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
-
-	"github.com/VictoriaMetrics/metrics"
 
 	"odradek/broker"
 	"odradek/broker/stats"
 	"odradek/core/kafka"
 	"odradek/diskio"
 	"odradek/internal/base/version"
-	"odradek/internal/telemetry/clientmetrics"
 	"odradek/node/internal/health"
 )
 
 // collect returns the metrics that are available in the current state of the node.
-func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
-	set, shards := gauges{metrics.NewSet()}, s.shards.Load()
+func (s *Server) collect(ctx context.Context) (*page, error) {
+	set, shards := &page{}, s.shards.Load()
+	if s.pushed != nil {
+		set.pushed = s.pushed.Lines(time.Now())
+	}
 	set.put(1, "odradek_build_info", "version", version.Current(), "go_version", runtime.Version())
 	set.put(stats.One(shards.NotReady(ctx) == ""), "odradek_ready")
 	if directories := s.directories.Load(); directories != nil {
@@ -37,7 +36,8 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 		set.put(gauge.Value, gauge.Name, gauge.Labels...)
 	}
 	if !shards.Responsive() {
-		return set.Set, nil
+		set.seal()
+		return set, nil
 	}
 	snapshots, err := health.Call(ctx, shards, (*broker.Shard).Snapshots)
 	if err != nil {
@@ -52,38 +52,27 @@ func (s *Server) collect(ctx context.Context) (*metrics.Set, error) {
 	set.addSnapshots(snapshots, &s.latencies, time.Now())
 	// A failure to collect offsets does not fail the scrape, because the other metrics matter most
 	// when part of the cluster is down.
-	set.put(stats.One(s.serving.Load() && s.addOffsets(ctx, set) == nil),
-		"odradek_offsets_scrape_success")
-	return set.Set, nil
+	complete := s.serving.Load() && set.collectGroups(ctx, shards)
+	set.put(stats.One(complete), "odradek_offsets_scrape_success")
+	set.seal()
+	shards.Post(func(first *broker.Shard) { first.SetMetricsBytes(set.bytes) })
+	return set, nil
 }
 
-// gauges are the values of one scrape.
-type gauges struct{ *metrics.Set }
-
-// put sets a gauge. labels alternate between keys and values.
-func (g gauges) put(value int64, name string, labels ...string) {
-	g.GetOrCreateGauge(seriesText(name, labels...), nil).Set(float64(value))
-}
-
-// seriesText formats a metric name with its labels.
-func seriesText(name string, labels ...string) string {
-	var text strings.Builder
-	text.WriteString(name)
-	for i := 0; i < len(labels); i += 2 {
-		separator := ","
-		if i == 0 {
-			separator = "{"
-		}
-		text.WriteString(separator + labels[i] + `="` + clientmetrics.EscapeLabel(labels[i+1]) + `"`)
+// collectGroups adds the groups that the node coordinates, and reports whether all could be read.
+func (p *page) collectGroups(ctx context.Context, shards *health.Shards) bool {
+	ctx, cancel := context.WithTimeout(ctx, offsetsTimeout)
+	defer cancel()
+	groups, err := health.Call(ctx, shards, (*broker.Shard).GroupMetrics)
+	if err != nil {
+		return false
 	}
-	if len(labels) > 0 {
-		text.WriteString("}")
-	}
-	return text.String()
+	p.addGroups(groups)
+	return groups.Complete
 }
 
 // addDiskSpace adds the space of each directory whose file system reports it.
-func (g gauges) addDiskSpace(directories []*diskio.Directory) {
+func (p *page) addDiskSpace(directories []*diskio.Directory) {
 	for _, d := range directories {
 		r, known := d.Room()
 		if !known {
@@ -93,26 +82,28 @@ func (g gauges) addDiskSpace(directories []*diskio.Directory) {
 		if len(directories) > 1 {
 			labels = []string{"directory", d.Path()}
 		}
-		g.put(r.Free, "odradek_disk_free_bytes", labels...)
-		g.put(r.Total, "odradek_disk_total_bytes", labels...)
-		g.put(r.Aside, "odradek_disk_kept_aside_bytes", labels...)
-		g.put(stats.One(r.Full), "odradek_disk_full", labels...)
-		g.put(stats.One(r.OutOfInodes), "odradek_disk_out_of_inodes", labels...)
+		p.put(r.Free, "odradek_disk_free_bytes", labels...)
+		p.put(r.Total, "odradek_disk_total_bytes", labels...)
+		p.put(r.Aside, "odradek_disk_kept_aside_bytes", labels...)
+		p.put(stats.One(r.Full), "odradek_disk_full", labels...)
+		p.put(stats.One(r.OutOfInodes), "odradek_disk_out_of_inodes", labels...)
 		if r.TotalInodes > 0 {
-			g.put(r.FreeInodes, "odradek_disk_free_inodes", labels...)
-			g.put(r.TotalInodes, "odradek_disk_total_inodes", labels...)
-			g.put(r.AsideInodes, "odradek_disk_kept_aside_inodes", labels...)
+			p.put(r.FreeInodes, "odradek_disk_free_inodes", labels...)
+			p.put(r.TotalInodes, "odradek_disk_total_inodes", labels...)
+			p.put(r.AsideInodes, "odradek_disk_kept_aside_inodes", labels...)
 		}
 	}
 }
 
 // addDescriptors adds the open files of all directories, which share one limit.
-func (g gauges) addDescriptors(directories []*diskio.Directory) {
-	for _, d := range directories {
+func (p *page) addDescriptors(directories []*diskio.Directory) {
+	for i, d := range directories {
 		use := d.Descriptors()
-		g.put(use.Open, "odradek_files_open")
-		g.put(use.Limit, "odradek_files_limit")
-		g.GetOrCreateCounter("odradek_files_exhausted_total").AddInt64(use.Exhaustions)
+		if i == 0 {
+			p.put(use.Open, "odradek_files_open")
+			p.put(use.Limit, "odradek_files_limit")
+		}
+		p.put(use.Exhaustions, "odradek_files_exhausted_total")
 	}
 }
 
@@ -129,18 +120,14 @@ type latencyHistory struct {
 }
 
 // addSnapshots adds up the counters of all shards.
-func (g gauges) addSnapshots(shards []stats.Snapshot, history *latencyHistory, now time.Time) {
+func (p *page) addSnapshots(shards []stats.Snapshot, history *latencyHistory, now time.Time) {
 	latencies := map[string]stats.LatencySample{}
 	for _, shard := range shards {
-		for _, s := range shard.Samples {
-			if series := seriesText(s.Name, s.Labels...); strings.HasSuffix(s.Name, "_total") {
-				g.GetOrCreateCounter(series).AddInt64(s.Value)
-			} else {
-				g.GetOrCreateGauge(series, nil).Add(float64(s.Value))
-			}
+		for i := range shard.Samples {
+			p.add(&shard.Samples[i])
 		}
 		for _, l := range shard.Latencies {
-			series := seriesText(l.Name, l.Labels...)
+			series := string(appendSeries(nil, l.Name, l.Labels...))
 			sum := latencies[series]
 			l.Merge(&sum.Latency)
 			latencies[series] = l
@@ -151,18 +138,17 @@ func (g gauges) addSnapshots(shards []stats.Snapshot, history *latencyHistory, n
 	}
 	for series, l := range latencies {
 		earlier := history.older[series]
-		g.addLatency(&l, &earlier.Latency)
+		p.addLatency(&l, &earlier.Latency)
 	}
 }
 
 // addLatency adds a distribution in milliseconds, as the JMX exporter does.
-func (g gauges) addLatency(l *stats.LatencySample, earlier *stats.Latency) {
-	g.GetOrCreateCounter(seriesText(l.Name+"_count", l.Labels...)).AddInt64(l.Count)
-	g.GetOrCreateFloatCounter(seriesText(l.Name+"_sum", l.Labels...)).Add(float64(l.SumMicros) / 1000)
+func (p *page) addLatency(l *stats.LatencySample, earlier *stats.Latency) {
+	p.put(l.Count, l.Name+"_count", l.Labels...)
+	p.putMicros(l.SumMicros, l.Name+"_sum", l.Labels...)
 	for label, thousandths := range map[string]int64{"0.50": 500, "0.75": 750, "0.95": 950,
 		"0.98": 980, "0.99": 990, "0.999": 999} {
-		series := seriesText(l.Name, append(slices.Clip(l.Labels), "quantile", label)...)
 		micros := l.Quantile(thousandths, earlier).Microseconds()
-		g.GetOrCreateGauge(series, nil).Set(float64(micros) / 1000)
+		p.putMicros(micros, l.Name, append(slices.Clip(l.Labels), "quantile", label)...)
 	}
 }

@@ -4,5 +4,5 @@
 //
 // The package must never register a global metric, or let a scrape delay startup or a health probe.
 //
-// Read server.go first, then collect.go. See also docs/operate/metrics.md.
+// Read server.go first, then collect.go, page.go and rounds.go. See also docs/operate/metrics.md.
 package metrics

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/VictoriaMetrics/metrics"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -33,6 +32,8 @@ const (
 	// offsetsTimeout is the part of scrapeTimeout for collecting offsets and groups, which may involve
 	// other brokers.
 	offsetsTimeout = 8 * time.Second
+	// Client telemetry may use 1/telemetryDivisor of the memory limit.
+	telemetryDivisor = 32
 )
 
 // Server is the HTTP server of one node.
@@ -55,15 +56,15 @@ type Server struct {
 	certificates atomic.Pointer[certs.Store]
 	serving      atomic.Bool
 
-	// mutex serializes scrapes. client is created by the first scrape that collects offsets.
-	mutex     sync.Mutex
-	client    *kgo.Client
+	rounds rounds
+	// latencies belongs to the round that is collecting.
 	latencies latencyHistory
 }
 
 // Listen starts the server. If metrics.listener is not set, it returns a Server that serves
-// nothing.
-func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Server, error) {
+// nothing. memoryBytes is the node's memory limit, or 0.
+func Listen(log *logging.Handler, node *config.Node, withTelemetry bool,
+	memoryBytes int64) (*Server, error) {
 	s := &Server{nodeID: int32(node.NodeID)}
 	if node.MetricsListener == "" && withTelemetry {
 		return nil, nodeopts.Configf("%s needs %s, which serves the client metrics",
@@ -82,7 +83,7 @@ func Listen(log *logging.Handler, node *config.Node, withTelemetry bool) (*Serve
 	}
 	s.addr = listener.Addr().String()
 	if withTelemetry {
-		s.pushed = &clientmetrics.Store{}
+		s.pushed = &clientmetrics.Store{LimitBytes: memoryBytes / telemetryDivisor}
 	}
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /metrics", s.scrape)
@@ -117,7 +118,7 @@ func (s *Server) Attach(directories []*diskio.Directory, certificates *certs.Sto
 // Observe sets the running shards, or nil when they have stopped.
 func (s *Server) Observe(shards *health.Shards) { s.shards.Store(shards) }
 
-// SetServing enables the metrics that are collected with Kafka requests.
+// SetServing enables the group metrics.
 func (s *Server) SetServing() { s.serving.Store(true) }
 
 // ReceiveTelemetry stores the metrics that a client has pushed. It implements
@@ -134,9 +135,6 @@ func (s *Server) Close() {
 	s.cancel()
 	_ = s.http.Close()
 	s.running.Wait()
-	if s.client != nil {
-		s.client.Close()
-	}
 }
 
 func (s *Server) track(conn net.Conn, state http.ConnState) {
@@ -150,21 +148,31 @@ func (s *Server) track(conn net.Conn, state http.ConnState) {
 }
 
 func (s *Server) scrape(w http.ResponseWriter, r *http.Request) {
-	s.mutex.Lock()
-	defer s.mutex.Unlock()
-	ctx, cancel := context.WithTimeout(r.Context(), scrapeTimeout)
-	defer cancel()
-	set, err := s.collect(ctx)
-	if err != nil {
-		http.Error(w, "collect metrics: "+err.Error(), http.StatusServiceUnavailable)
+	scraper := &reader{abort: func() {
+		_ = http.NewResponseController(w).SetWriteDeadline(time.Now()) // fails only if it is closed
+	}}
+	shared, isNew := s.rounds.join(scraper, time.Now())
+	defer s.rounds.leave(shared, scraper)
+	if isNew {
+		// The collection continues if this scraper disconnects, because others may be waiting for it.
+		ctx, cancel := context.WithTimeout(s.ctx, scrapeTimeout)
+		collected, err := s.collect(ctx)
+		cancel()
+		s.rounds.finish(shared, collected, err)
+	}
+	select {
+	case <-shared.done:
+	case <-r.Context().Done():
+		panic(http.ErrAbortHandler) // returning would send an empty page as a success
+	}
+	if shared.err != nil {
+		http.Error(w, "collect metrics: "+shared.err.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
-	set.WritePrometheus(w)
-	metrics.WriteProcessMetrics(w)
-	metrics.WriteFDMetrics(w)
-	if s.pushed != nil {
-		_ = s.pushed.WritePrometheus(w, time.Now()) // fails only if the scraper has disconnected
+	if shared.page.write(w) == nil { // an error closes the connection
+		metrics.WriteProcessMetrics(w)
+		metrics.WriteFDMetrics(w)
 	}
 }
 

@@ -7,9 +7,6 @@ import (
 	"strings"
 )
 
-// Size returns the number of members.
-func (g *Group) Size() int { return g.members.Len() }
-
 // Internals dumps the persistent state that responses do not expose.
 func (g *Group) Internals() string {
 	var out strings.Builder

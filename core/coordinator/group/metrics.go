@@ -1,0 +1,30 @@
+package group
+
+import (
+	"iter"
+
+	"odradek/core/coordinator/group/offset"
+	"odradek/core/coordinator/group/record"
+)
+
+// MemberCounts yields the ID and the number of members of each group whose ID is at least from, in
+// order. The coordinator must not change during iteration.
+func (c *Coordinator) MemberCounts(from string) iter.Seq2[string, int] {
+	return func(yield func(string, int) bool) {
+		for id, g := range c.groups.From(from) {
+			if !yield(id, g.(sized).Size()) {
+				return
+			}
+		}
+	}
+}
+
+type sized interface{ Size() int }
+
+var _, _, _, _ sized = classicGroup{}, (*consumerGroup)(nil), shareGroup{}, (*streamsGroup)(nil)
+
+// Offsets yields a group's offsets in key order, without those of open transactions. Their records
+// may not be committed yet. The coordinator must not change during iteration.
+func (c *Coordinator) Offsets(id string) iter.Seq2[offset.Key, *record.OffsetCommitValue] {
+	return c.offsets.Of(id)
+}
