@@ -93,7 +93,8 @@ func TestFetchSessionsStayWithinTheBudget(t *testing.T) {
 }
 
 func TestDeadFetchSessionsReturnTheirMemory(t *testing.T) {
-	n := newTestNode(t, 300)
+	n := newTestNode(t, 300, config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
+	n.skipTime(time.Minute) // background tasks allocate their buffers
 	survivor := newIdleReader(n, kafka.NoBroker)
 	memory := &n.shard.ctx.Budget
 	one, before := memory.Used(budget.FetchSessions), cost.Live()
@@ -114,7 +115,7 @@ func TestDeadFetchSessionsReturnTheirMemory(t *testing.T) {
 }
 
 func TestWideLongPollsStayWithinTheBudget(t *testing.T) {
-	n := newTestNode(t, 300)
+	n := newTestNode(t, 300, config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
 	memory, before := &n.shard.ctx.Budget, cost.Live()
 	memory.LimitBytes = 16 << 20
 	var conns []*testConn
