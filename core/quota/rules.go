@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"iter"
+	//tidy:allow banned-import it only parses and prints addresses
 	"net/netip"
 	"strings"
 

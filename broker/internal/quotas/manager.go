@@ -2,13 +2,11 @@ package quotas
 
 import (
 	"math"
-	"slices"
 	"time"
 
 	"odradek/broker/internal/shard"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/core/metadata/record"
 	"odradek/core/quota"
 	"odradek/core/task"
 	"odradek/internal/base/budget"
@@ -19,9 +17,11 @@ import (
 type Manager struct {
 	*shard.Context
 
-	// Rules is built from records. Version increases when they change.
+	// Rules is built from the quotas of applied, which records counts. Version increases when they
+	// change.
 	Rules   quota.Rules
-	records []*record.ClientQuotaRecord
+	applied *image.Image
+	records int
 	Version int
 	// Accepts are the limits of max.connection.creation.rate, by listener.
 	Accepts map[string][]*quota.Limit
@@ -40,7 +40,7 @@ type Manager struct {
 
 // New returns the Manager of a shard.
 func New(ctx *shard.Context) *Manager {
-	m := &Manager{Context: ctx}
+	m := &Manager{Context: ctx, applied: image.Empty()}
 	layers := config.StaticLayers(m.Static)
 	window := func(samples, seconds string) (w quota.Window) {
 		w.Samples, _ = layers.Integer(samples)
@@ -93,21 +93,28 @@ type quotaReport []quota.Usage
 
 // Apply loads the quotas of the shard's next image and reports whether they changed.
 func (m *Manager) Apply(t *task.Task, next *image.Image) (changed bool) {
-	if next.SharesAccess(m.Image) {
-		return false
+	before := m.applied
+	m.applied = next
+	for old, now := range next.ChangedQuotas(before) {
+		t.Pace(1)
+		changed = true
+		if old == nil {
+			m.records++
+		} else if now == nil {
+			m.records--
+		}
 	}
-	records := slices.Collect(next.Quotas())
-	if slices.Equal(records, m.records) {
+	if !changed {
 		return false
 	}
 	var rules quota.Rules
-	index := func() { rules = quota.NewRules(slices.Values(records)) }
-	if len(records) < shard.WorkerRecordsMin {
+	index := func() { rules = quota.NewRules(next.Quotas()) }
+	if m.records < shard.WorkerRecordsMin {
 		index()
 	} else {
 		m.World.Beside(t, index)
 	}
-	m.Rules, m.records = rules, records
+	m.Rules = rules
 	m.Version++
 	return true
 }
