@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/core/wire"
 	"odradek/internal/base/budget"
 	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
@@ -142,6 +143,21 @@ func TestWideLongPollsStayWithinTheBudget(t *testing.T) {
 	wide.MinBytes = 1 << 20
 	if n.fetchAs("tidy", narrow).responses != 0 || n.fetchAs("many", wide).spliced == 0 {
 		t.Error("without memory, a narrow poll must wait and a wide one must respond")
+	}
+}
+
+func TestWideFetchesReuseTheirBuffers(t *testing.T) {
+	const partitions = 5000
+	n := newTestNode(t, 1)
+	c, frame := n.connect(), frameOf(fullFetch(partitions, -1, 0), wire.KeyFetch)
+	fetch := func() {
+		c.receive(frame)
+		n.runUntilIdle()
+	}
+	fetch()
+	first := slices.Clone(c.output)
+	if bytes := cost.Allocated(fetch); bytes > 100*partitions || !slices.Equal(c.output, first) {
+		t.Errorf("allocated %d bytes, for a response of %d after %d", bytes, len(c.output), len(first))
 	}
 }
 

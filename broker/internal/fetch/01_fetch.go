@@ -119,7 +119,7 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	if len(raw.Body) >= copiedBodyMin {
 		f.raw.Body = slices.Clone(raw.Body)
 	}
-	if err := f.request.Parse(raw.Header.Version, f.raw.Body); err != nil {
+	if err := f.parse(); err != nil {
 		h.recycleFetch(f)
 		k.Disconnect()
 		return
@@ -460,6 +460,7 @@ func (f *fetch) trim() {
 // respond copies the outcomes into the response. Consecutive partitions of a topic share a topic
 // entry, and omitted partitions do not split it. Source: Kafka, FetchResponse.toMessage.
 func (f *fetch) respond() {
+	f.borrowResponse()
 	r := &f.response
 	r.Reset()
 	if f.session != nil {

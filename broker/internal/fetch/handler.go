@@ -72,6 +72,9 @@ type Handler struct {
 	// freeFetches pools finished requests for reuse, and may take poolRoom more entries.
 	freeFetches []*fetch
 	poolRoom    int
+	// dropSpares clears spares when they are no longer used.
+	spares     spares
+	dropSpares *task.Timer
 	// woken has the polls to retry, and wokenCount is their total; see woken.go.
 	woken                    [wokenQueues][]wokenPoll
 	wokenCount, retryWorkMax int
@@ -117,6 +120,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.sweep = ctx.World.Loop.NewTimer(h.sweepSessions)
 	h.pollMemory = ctx.Budget.OpenShares(budget.Responses)
 	h.poolRoom = ctx.MemoryShare(pooledDivisor, pooledBytes) / entryBytes
+	h.dropSpares = ctx.World.Loop.NewTimer(func() { h.spares = spares{} })
 	h.retryWorkMax = ctx.World.Limit("work on woken fetches per turn", 1, retryWorkMax)
 	h.wideEntries = ctx.World.Limit("partitions of a fetch without a task", 1, wideEntries)
 	h.wideGate, h.hugeGate = h.newGate(), h.newGate()

@@ -97,6 +97,7 @@ func (f *fetch) releaseFrame() {
 
 // shed frees the memory of a fetch without entries, apart from its encoded request.
 func (f *fetch) shed() {
+	f.donate()
 	f.dropBuffers()
 	f.handler.pollMemory.Set(&f.charge, min(f.charge.Bytes(), int64(len(f.raw.Body))))
 }
@@ -117,7 +118,7 @@ func (f *fetch) dropBuffers() {
 // reparse restores the request's partitions if dropBuffers has freed them.
 func (f *fetch) reparse() {
 	if f.request.Entries() < f.requested {
-		err := f.request.Parse(f.raw.Header.Version, f.raw.Body)
+		err := f.parse()
 		assert.That(err == nil, "a request that was valid stays valid")
 	}
 }
@@ -162,5 +163,7 @@ func (h *Handler) recycleFetch(f *fetch) {
 	if fits && len(h.freeFetches) < shard.PooledRequestsMax {
 		h.freeFetches = append(h.freeFetches, f)
 		h.poolRoom -= size
+	} else {
+		f.donate()
 	}
 }

@@ -1,8 +1,6 @@
 package fetch
 
 import (
-	"slices"
-
 	"odradek/broker/fetchsession"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -155,11 +153,6 @@ func (f *fetch) listMember(p *fetchsession.Partition) {
 		name.topic = []byte(p.Name)
 	}
 	f.list(name, p.Wanted)
-}
-
-func (f *fetch) growEntries(count int) {
-	f.names = slices.Grow(f.names, count)
-	f.entries = slices.Grow(f.entries, count)
 }
 
 func (f *fetch) list(name fetchName, wanted fetchsession.Wanted) {
