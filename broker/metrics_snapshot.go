@@ -34,7 +34,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 				other.snapshotIntegrity(into)
 				other.persister.AddMetrics(into)
 				other.deadLetters.AddMetrics(into)
-				other.tiering.AddMetrics(into)
+				other.tiering.AddMetrics(t, into)
 			}
 		})
 		s.janitor.AddMetrics(&all[0])

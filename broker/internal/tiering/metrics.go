@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/order"
+	"odradek/core/task"
 	"odradek/internal/base/opaque"
 	"odradek/internal/storage/dirstate"
 )
@@ -80,14 +81,16 @@ func (m *Manager) Sizes(h *partitions.Hosted) *dirstate.Tiers {
 	return sizes
 }
 
-// AddMetrics adds the metrics of tiered storage to a snapshot, once a topic has been tiered.
-func (m *Manager) AddMetrics(into *stats.Snapshot) {
+// AddMetrics adds the metrics of tiered storage to a snapshot, once a topic has been tiered. It
+// yields.
+func (m *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	if m.bucket == nil {
 		return
 	}
-	m.addExposure(into)
+	m.addExposure(t, into)
 	const prefix = "kafka_server_brokertopicmetrics_remote"
-	for _, p := range m.states {
+	for i := 0; i < len(m.states); i++ {
+		p := m.states[i]
 		if p == nil || !p.term.isCurrent(p) {
 			continue
 		}
@@ -105,6 +108,7 @@ func (m *Manager) AddMetrics(into *stats.Snapshot) {
 		add(segments*stats.One(!p.Remote.CopyDisabled), "copylagsegments")
 		add(p.term.expired.Bytes, "deletelagbytes")
 		add(p.term.expired.Segments, "deletelagsegments")
+		t.Pace(1)
 	}
 	for _, c := range m.metrics.topics.Entries() {
 		add := func(value int64, name string) { into.Add(value, prefix+name+"_total", "topic", c.topic) }
@@ -132,9 +136,10 @@ func (m *Manager) AddMetrics(into *stats.Snapshot) {
 }
 
 // addExposure adds the metrics of the records that are only local.
-func (m *Manager) addExposure(into *stats.Snapshot) {
+func (m *Manager) addExposure(t *task.Task, into *stats.Snapshot) {
 	var overdue int64
-	for _, p := range m.states {
+	for i := 0; i < len(m.states); i++ {
+		p := m.states[i]
 		if p == nil || !p.isResponsible() {
 			continue
 		}
@@ -148,6 +153,7 @@ func (m *Manager) addExposure(into *stats.Snapshot) {
 		into.Add(e.Bytes, "odradek_remote_pending_bytes", "topic", p.Topic)
 		into.Add(e.AgeMs, "odradek_remote_pending_age_milliseconds", "topic", p.Topic,
 			"partition", strconv.Itoa(int(p.Partition.Partition)))
+		t.Pace(1)
 	}
 	into.Add(overdue, "odradek_remote_overdue_partitions")
 }

@@ -12,16 +12,16 @@ import (
 func (c *Coordinator) MemberCounts(from string) iter.Seq2[string, int] {
 	return func(yield func(string, int) bool) {
 		for id, g := range c.groups.From(from) {
-			if !yield(id, g.(sized).Size()) {
+			if !yield(id, g.(populated).Size()) {
 				return
 			}
 		}
 	}
 }
 
-type sized interface{ Size() int }
+type populated interface{ Size() int }
 
-var _, _, _, _ sized = classicGroup{}, (*consumerGroup)(nil), shareGroup{}, (*streamsGroup)(nil)
+var _ = []populated{classicGroup{}, (*consumerGroup)(nil), shareGroup{}, (*streamsGroup)(nil)}
 
 // Offsets yields a group's offsets in key order, without those of open transactions. Their records
 // may not be committed yet. The coordinator must not change during iteration.

@@ -146,6 +146,8 @@ func (p *page) addSnapshots(shards []stats.Snapshot, history *latencyHistory, no
 func (p *page) addLatency(l *stats.LatencySample, earlier *stats.Latency) {
 	p.put(l.Count, l.Name+"_count", l.Labels...)
 	p.putMicros(l.SumMicros, l.Name+"_sum", l.Labels...)
+	p.families[l.Name+"_count"].isCounter = true
+	p.families[l.Name+"_sum"].isCounter = true
 	for label, thousandths := range map[string]int64{"0.50": 500, "0.75": 750, "0.95": 950,
 		"0.98": 980, "0.99": 990, "0.999": 999} {
 		micros := l.Quantile(thousandths, earlier).Microseconds()

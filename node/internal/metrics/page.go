@@ -33,7 +33,8 @@ type page struct {
 type family struct {
 	samples []*stats.Sample
 	// micros is set if the values are microseconds, which are written as milliseconds.
-	micros bool
+	micros    bool
+	isCounter bool
 }
 
 // put adds to a series. labels alternate between keys and values.
@@ -53,7 +54,7 @@ func (p *page) add(s *stats.Sample) {
 	}
 	f := p.families[s.Name]
 	if f == nil {
-		f = &family{}
+		f = &family{isCounter: strings.HasSuffix(s.Name, "_total")}
 		p.families[s.Name] = f
 	}
 	for i, label := range s.Labels {

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/VictoriaMetrics/metrics"
+
 	"odradek/broker/stats"
 	"odradek/internal/testing/cost"
 )
@@ -44,6 +46,21 @@ odradek_metrics_unknown_lags 1
 `
 	if got := textOf(t, p); got != strings.ReplaceAll(want, "?", "\uFFFD") {
 		t.Error(got)
+	}
+}
+
+func TestEachFamilyHasOneType(t *testing.T) {
+	metrics.ExposeMetadata(true)
+	defer metrics.ExposeMetadata(false)
+	p := &page{groups: []stats.Group{{Offsets: make([]stats.GroupOffset, 2)}}}
+	p.put(1, "a_total")
+	p.addLatency(&stats.LatencySample{Series: stats.Series{Name: "b"}}, &stats.Latency{})
+	got := textOf(t, p)
+	for _, want := range []string{"a_total counter", "b gauge", "b_count counter", "b_sum counter",
+		"kafka_consumergroup_lag gauge", "kafka_consumergroup_members gauge"} {
+		if strings.Count(got, "# TYPE "+want+"\n") != 1 {
+			t.Errorf("want one type %q in:\n%s", want, got)
+		}
 	}
 }
 

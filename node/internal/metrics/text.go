@@ -5,6 +5,9 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
+
+	"github.com/VictoriaMetrics/metrics"
 
 	"odradek/broker/stats"
 	"odradek/internal/telemetry/clientmetrics"
@@ -18,6 +21,8 @@ type encoder struct {
 	to   io.Writer
 	text []byte
 	err  error
+	// family is the name of the metric in the last line.
+	family string
 }
 
 // write streams the page, one metric after the other.
@@ -27,12 +32,14 @@ func (p *page) write(w io.Writer) error {
 		func(o stats.GroupOffset) int64 { return int64(o.Offset) })
 	e.offsets(p.groups, "kafka_consumergroup_lag", func(o stats.GroupOffset) int64 { return o.Lag })
 	for _, g := range p.groups {
-		e.text = appendSeries(e.text, "kafka_consumergroup_members", "consumergroup", g.ID)
+		e.beginLine("kafka_consumergroup_members", false)
+		e.text = appendSeries(e.text, e.family, "consumergroup", g.ID)
 		e.endLine(int64(g.Members), false)
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.families)) {
 		f := p.families[name]
 		for i := 0; i < len(f.samples) && e.err == nil; i++ {
+			e.beginLine(name, f.isCounter)
 			e.text = appendSeries(e.text, name, f.samples[i].Labels...)
 			e.endLine(f.samples[i].Value, f.micros)
 		}
@@ -58,6 +65,7 @@ func (e *encoder) offsets(groups []stats.Group, name string, value func(stats.Gr
 				prefix = append(prefix[:len(prefix)-1], `,partition="`...)
 			}
 			if v := value(o); v >= 0 {
+				e.beginLine(name, false)
 				e.text = append(e.text, prefix...)
 				e.text = strconv.AppendInt(e.text, int64(o.Partition), 10)
 				e.text = append(e.text, `"}`...)
@@ -65,6 +73,21 @@ func (e *encoder) offsets(groups []stats.Group, name string, value func(stats.Gr
 			}
 		}
 	}
+}
+
+// beginLine writes a metric's type before its first series, if the process exposes metadata.
+func (e *encoder) beginLine(name string, isCounter bool) {
+	if name == e.family {
+		return
+	}
+	e.family = name
+	kind := "gauge"
+	if isCounter {
+		kind = "counter"
+	}
+	var comments strings.Builder
+	metrics.WriteMetadataIfNeeded(&comments, name, kind)
+	e.text = append(e.text, comments.String()...)
 }
 
 func (e *encoder) endLine(value int64, micros bool) {
