@@ -26,6 +26,7 @@ const importOrder = `
 		< core/metadata/image, core/quota, core/telemetry, core/sasl, controller/raft
 		< controller;
 	replica, controller < broker;
+	core/env < core/internal/chunked < core/journal;
 
 	# Formats that the broker shares with its tools.
 	internal/storage/textsum < core/journal;

@@ -109,28 +109,41 @@ func (j *Journal) writeEndFrame(t *task.Task, next *journalFile, first Sequence)
 }
 
 // put appends a frame to the current file. next is the number of the following file in an end
-// frame, and otherwise 0. A full disk can fail a write even to preallocated blocks; put then
-// retries the whole frame until it succeeds.
-func (j *Journal) put(t *task.Task, f *frame, next uint32) error {
+// frame, and otherwise 0.
+func (j *Journal) put(t *task.Task, f *frame, next uint32) (err error) {
 	at, began := j.current, t.Now()
-	blocks := f.seal(frameHeader{
+	header := frameHeader{
 		run: j.options.Run.Number, generation: at.generation, oldest: j.oldest(), shard: j.shard,
 		next: next,
-	}, j.options.Run.Salt)
-	err := at.file.WriteThrough(t, blocks, kafka.Position(at.position))
+	}
+	if f.streamed != nil {
+		err = j.writeStreamed(t, f, header, at)
+	} else {
+		err = j.writeBlocks(t, at, f.seal(header, j.options.Run.Salt), at.position)
+	}
+	if err != nil {
+		return err
+	}
+	at.position += int64(padded(f.used))
+	j.stats.count(padded(f.used), t.Now().Since(began))
+	return nil
+}
+
+// writeBlocks makes blocks durable. A full disk can fail a write even to preallocated blocks;
+// writeBlocks then retries until it succeeds.
+func (j *Journal) writeBlocks(t *task.Task, at *journalFile, blocks []byte, position int64) error {
+	err := at.file.WriteThrough(t, blocks, kafka.Position(position))
 	for isFull(err) {
 		// A timeout just triggers the retry.
 		_ = j.files.Wait(t, t.Now().Plus(fileRetryInterval), "journal space for a commit")
 		if j.failed != nil {
 			return j.failed
 		}
-		err = at.file.WriteThrough(t, blocks, kafka.Position(at.position))
+		err = at.file.WriteThrough(t, blocks, kafka.Position(position))
 	}
 	if err != nil {
-		return fmt.Errorf("commit to %s at %d: %w", at.name, at.position, err)
+		return fmt.Errorf("commit to %s at %d: %w", at.name, position, err)
 	}
-	at.position += int64(len(blocks))
-	j.stats.count(len(blocks), t.Now().Since(began))
 	return nil
 }
 

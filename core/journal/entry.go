@@ -45,6 +45,9 @@ type Entry struct {
 	Position kafka.Position
 	// Data is the payload. During replay it is valid only until the callback returns.
 	Data []byte
+	// Pieces continue Data, and must never change: the journal may write them later instead of copying
+	// them. Replay returns the whole payload in Data.
+	Pieces [][]byte
 	// Sequence and Shard are set only during replay, by Past. Entries from the base file have sequence
 	// 0.
 	Sequence Sequence
@@ -58,10 +61,19 @@ type Entry struct {
 // entryHeaderSize is the size of an entry without its data. See doc.go for the layout.
 const entryHeaderSize = 48
 
+// DataBytes returns the size of the payload.
+func (e *Entry) DataBytes() int {
+	size := len(e.Data)
+	for _, piece := range e.Pieces {
+		size += len(piece)
+	}
+	return size
+}
+
 func putEntryHeader(dst []byte, e *Entry) {
 	_ = dst[entryHeaderSize-1]
 	binary.LittleEndian.PutUint32(dst[0:], uint32(e.Kind))
-	binary.LittleEndian.PutUint32(dst[4:], uint32(len(e.Data)))
+	binary.LittleEndian.PutUint32(dst[4:], uint32(e.DataBytes()))
 	copy(dst[8:24], e.Log.Topic[:])
 	binary.LittleEndian.PutUint64(dst[24:], uint64(uint32(e.Log.Partition)))
 	binary.LittleEndian.PutUint64(dst[32:], uint64(e.Base))

@@ -245,6 +245,9 @@ func (j *Journal) janitorLoop(t *task.Task) {
 			j.stage(&Entry{Kind: Nothing})
 		case len(j.checkpointQueue) > 0:
 			err = j.runRequestedCheckpoint(t)
+			t.Pace(1)
+		case j.mustShrink():
+			err = j.shrink(t)
 		case j.noSpace:
 			// Retry after a while: the disk may have space again, and there may be no file to release.
 			if j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a journal file") != nil {
@@ -266,9 +269,8 @@ func (j *Journal) janitorLoop(t *task.Task) {
 
 func (j *Journal) runRequestedCheckpoint(t *task.Task) error {
 	w := j.checkpointQueue[0]
-	copy(j.checkpointQueue, j.checkpointQueue[1:])
-	j.checkpointQueue[len(j.checkpointQueue)-1] = nil
-	j.checkpointQueue = j.checkpointQueue[:len(j.checkpointQueue)-1]
+	j.checkpointQueue[0] = nil
+	j.checkpointQueue = j.checkpointQueue[1:]
 	w.checkpointRequested = false
 	if w.owner == nil {
 		return nil

@@ -100,6 +100,8 @@ type frame struct {
 	// bytes is allocated by Disk.Buffer.
 	bytes []byte
 	used  int
+	// streamed is the payload of a frame that is larger than bytes, or nil; see stream.go.
+	streamed [][]byte
 	// limit is the number of bytes that the frame may hold. It is set by begin. Invariant: used <=
 	// limit.
 	limit int
@@ -140,12 +142,19 @@ func (f *frame) fits(dataBytes int) bool {
 
 // add copies an entry into the frame, and checksums it while it is still in the CPU cache.
 func (f *frame) add(e *Entry, table *crc32.Table) {
-	assert.That(f.fits(len(e.Data)), "an entry fits into its frame")
+	assert.That(f.fits(e.DataBytes()), "an entry fits into its frame")
 	start := f.used
 	putEntryHeader(f.bytes[start:], e)
 	copy(f.bytes[start+entryHeaderSize:], e.Data)
 	f.used = start + entryHeaderSize + len(e.Data)
+	for _, piece := range e.Pieces {
+		f.used += copy(f.bytes[f.used:], piece)
+	}
 	f.crc = crc32.Update(f.crc, table, f.bytes[start:f.used])
+	f.count(e)
+}
+
+func (f *frame) count(e *Entry) {
 	f.entries++
 	f.kinds.add(e)
 	if e.Kind != Nothing {
@@ -155,12 +164,16 @@ func (f *frame) add(e *Entry, table *crc32.Table) {
 
 // seal pads the frame, fills in its header and returns the blocks to write.
 func (f *frame) seal(h frameHeader, salt uint64) []byte {
-	h.sequence, h.entries, h.payloadCRC = f.first, f.entries, f.crc
-	h.length = uint32(f.used - frameHeaderSize)
 	end := padded(f.used)
 	clear(f.bytes[f.used:end])
-	h.put(f.bytes, salt)
+	f.putHeader(h, salt)
 	return f.bytes[:end]
+}
+
+func (f *frame) putHeader(h frameHeader, salt uint64) {
+	h.sequence, h.entries, h.payloadCRC = f.first, f.entries, f.crc
+	h.length = uint32(f.used - frameHeaderSize)
+	h.put(f.bytes, salt)
 }
 
 // last returns the sequence of the frame's last entry.

@@ -72,8 +72,12 @@ type Journal struct {
 	// noSpace is set if a full disk prevented creating a file. It is cleared when a file is released,
 	// or after fileRetryInterval.
 	noSpace bool
-	// longestState is the largest space ever reserved for one log's next State.
+	// longStates counts the logs whose next State may need a large file, even those that have not
+	// written yet. longestState is the largest space reserved for a State since that count was 0.
+	longStates   int
 	longestState int64
+	// returnedBytes is the reserved space that deleted logs have returned since the last shrink.
+	returnedBytes int64
 	// rollNext is set if the next frame must go into a new file, even if it fits in the current one.
 	rollNext bool
 	// corruptUpTo is the newest generation with a corrupt file, or 0: see scrub.go.
@@ -96,6 +100,7 @@ type Journal struct {
 
 	writers         writers
 	checkpointQueue []*Writer
+	tombstones      tombstones
 
 	unique uint64
 
@@ -195,7 +200,7 @@ func Open(
 	j.endFrame = &frame{bytes: disk.Buffer(env.BlockSize)}
 	j.filling = j.takeFrame(0)
 	j.tasks = append(j.tasks,
-		loop.Spawn(fmt.Sprintf("journal %d: commit", shard), j.commitLoop),
+		loop.SpawnIn(task.Priority, fmt.Sprintf("journal %d: commit", shard), j.commitLoop),
 		loop.Spawn(fmt.Sprintf("journal %d: files", shard), j.janitorLoop))
 	return j, nil
 }
@@ -356,13 +361,19 @@ func (j *Journal) Close(t *task.Task) error {
 // stage adds an entry to the filling frame, starting a new frame if it does not fit.
 func (j *Journal) stage(e *Entry) Sequence {
 	j.granted = 0
-	if !j.filling.fits(len(e.Data)) {
+	size := e.DataBytes()
+	if len(e.Pieces) > 0 && sizeOf(size) > int64(j.options.CommitBytes) {
+		j.stageStreamed(e)
+		j.appended++
+		return j.appended
+	}
+	if !j.filling.fits(size) {
 		if j.filling.entries > 0 {
 			j.full = append(j.full, j.filling)
 		} else {
 			j.idle = append(j.idle, j.filling)
 		}
-		j.filling = j.takeFrame(len(e.Data))
+		j.filling = j.takeFrame(size)
 	}
 	before := padded(j.filling.used)
 	if j.filling.entries == 0 {

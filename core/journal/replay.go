@@ -50,6 +50,8 @@ type ShardSummary struct {
 type Past struct {
 	disk env.Disk
 	base base
+	// entryBuffer is reused by visitBase.
+	entryBuffer []byte
 	// note is non-nil if the previous run did not shut down cleanly.
 	note *note
 	// fromStates is set if base was read from the states file of a clean shutdown. There are then no
@@ -107,7 +109,7 @@ func (p *Past) Close() {
 // order. A log stays on one shard for a whole run, so its entries arrive in order. Visit stops at
 // the first error from visit.
 func (p *Past) Visit(t *task.Task, visit func(Entry) error) (Summary, error) {
-	return p.visit(visit, func(visitOne func(t *task.Task, i int)) {
+	return p.visit(t, visit, func(visitOne func(t *task.Task, i int)) {
 		for i := range p.shards {
 			visitOne(t, i)
 		}
@@ -117,19 +119,17 @@ func (p *Past) Visit(t *task.Task, visit func(Entry) error) (Summary, error) {
 // Survey is like Visit, but reads the journals concurrently, so the entries of different shards may
 // interleave. visit must not block.
 func (p *Past) Survey(t *task.Task, visit func(Entry) error) (Summary, error) {
-	return p.visit(visit, func(visitOne func(t *task.Task, i int)) {
+	return p.visit(t, visit, func(visitOne func(t *task.Task, i int)) {
 		task.Each(t, "read a journal", len(p.shards), concurrentReadsMax, visitOne)
 	})
 }
 
 func (p *Past) visit(
-	visit func(Entry) error, all func(visitOne func(t *task.Task, i int)),
+	t *task.Task, visit func(Entry) error, all func(visitOne func(t *task.Task, i int)),
 ) (Summary, error) {
 	summary := Summary{Run: p.base.run}
-	if p.base.run.Number > 0 {
-		if err := visitEntries(p.base.entries, p.base.count, 0, 0, visit); err != nil {
-			return summary, err
-		}
+	if err := p.visitBase(t, visit); err != nil {
+		return summary, err
 	}
 	each := make([]ShardSummary, len(p.shards))
 	errs := make([]error, len(p.shards))
@@ -510,7 +510,7 @@ func (f *oldFile) read(t *task.Task, at int64, n int) ([]byte, error) {
 	}
 	size := min(int64(max(n, replayBytes)), f.file.Size()-at)
 	if capacity := max(size, int64(n)); int64(cap(w.buf)) < capacity {
-		w.buf = make([]byte, capacity)
+		w.buf = make([]byte, capacity+capacity/4) // the next State may be a little larger
 	}
 	buf := w.buf[:size]
 	w.of = nil

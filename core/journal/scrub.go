@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"odradek/core/env"
+	"odradek/core/internal/chunked"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
@@ -54,9 +55,12 @@ func (j *Journal) verify(t *task.Task, f *journalFile, pace func(bytes int64) bo
 	}
 	generation, end := f.generation, f.position
 	var buffer, rest []byte
-	for at, need := int64(0), int64(env.BlockSize); at < end; {
-		if int64(len(rest)) < need {
-			size := min(max(need, replayBytes), end-at)
+	var h frameHeader
+	var sum uint32
+	unchecked := 0 // the rest of the current frame's payload
+	for at := int64(0); at < end; at += env.BlockSize {
+		if len(rest) == 0 {
+			size := min(replayBytes, end-at)
 			buffer = slices.Grow(buffer[:0], int(size))[:size]
 			if _, err := file.ReadAt(t, buffer, kafka.Position(at)); err != nil {
 				return fmt.Errorf("read %s at %d: %w", f.name, at, err)
@@ -65,17 +69,24 @@ func (j *Journal) verify(t *task.Task, f *journalFile, pace func(bytes int64) bo
 				return nil
 			}
 		}
-		h, ok := parseFrameHeader(rest, j.options.Run.Salt)
-		if !ok || h.run != j.options.Run.Number || h.generation != generation || h.size() > end-at {
+		block := rest[:env.BlockSize]
+		rest = rest[env.BlockSize:]
+		if unchecked == 0 {
+			var ok bool
+			h, ok = parseFrameHeader(block, j.options.Run.Salt)
+			if !ok || h.run != j.options.Run.Number || h.generation != generation || h.size() > end-at {
+				return ErrCorrupt
+			}
+			block = block[frameHeaderSize:]
+			unchecked = int(h.length)
+			sum = 0
+		}
+		block = block[:min(len(block), unchecked)]
+		sum = crc32.Update(sum, j.table, block)
+		unchecked -= len(block)
+		if unchecked == 0 && sum != h.payloadCRC {
 			return ErrCorrupt
 		}
-		if need = h.size(); int64(len(rest)) < need {
-			continue
-		}
-		if crc32.Checksum(rest[frameHeaderSize:][:h.length], j.table) != h.payloadCRC {
-			return ErrCorrupt
-		}
-		at, rest, need = at+need, rest[need:], env.BlockSize
 	}
 	return nil
 }
@@ -112,15 +123,16 @@ func (j *Journal) mustLeaveCurrent() bool {
 // returns the number of bytes read and the name of the repaired file, if any, or ErrCorrupt if both
 // are lost. Call it for only one journal of a log directory.
 func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err error) {
-	var intact []byte
+	var intact *base
 	var lost []string
 	for _, name := range []string{baseName, baseCopyName} {
 		found, err := readBase(t, j.disk, name)
 		if err != nil && !errors.Is(err, ErrCorrupt) {
 			return read, "", err
 		}
-		if read += int64(len(found.bytes)); found.run == j.options.Run {
-			intact = found.bytes
+		if found.run == j.options.Run {
+			read += baseHeaderSize + found.length
+			intact = &found
 		} else {
 			lost = append(lost, name)
 		}
@@ -142,7 +154,16 @@ func (j *Journal) ScrubBase(t *task.Task) (read int64, repaired string, err erro
 		j.writesBase = false
 		j.files.Broadcast()
 	}()
-	if err = env.ReplaceFile(t, j.disk, lost[0], baseNewName, intact); err == nil {
+	var unreadable error
+	err = chunked.Replace(t, j.disk, lost[0], baseNewName, func(w *chunked.Writer) error {
+		w.Append(intact.header())
+		unreadable = intact.reread(t, j.disk, w.Append)
+		return unreadable
+	})
+	if unreadable != nil {
+		return read, "", unreadable
+	}
+	if err == nil {
 		err = j.disk.SyncDir(t, directory)
 	}
 	if errors.Is(err, env.ErrIO) {

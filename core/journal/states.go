@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"iter"
@@ -15,7 +14,7 @@ import (
 // base file's format, so that the next startup need not scan the logs.
 //
 // Kafka ignores this file, so it goes stale if Kafka runs on the directory. To detect that, the
-// caller stores the file's mark (see markOf) in a place that Kafka deletes when it runs.
+// caller stores the file's mark (see base.mark) in a place that Kafka deletes when it runs.
 const (
 	statesName    = "odradek.log-states"
 	statesNewName = statesName + ".new"
@@ -25,20 +24,15 @@ const (
 // must be closed.
 func WriteStates(t *task.Task, disk env.Disk, run Run, states iter.Seq[Entry]) (
 	mark string, err error) {
-	bytes := encodeBase(run, 0, false, states)
-	err = env.ReplaceFile(t, disk, statesName, statesNewName, bytes)
+	b := base{run: run}
+	err = b.write(t, disk, statesName, statesNewName, states)
 	if err == nil {
 		err = disk.SyncDir(t, "")
 	}
 	if err != nil {
 		return "", fmt.Errorf("write %s: %w", statesName, err)
 	}
-	return markOf(run, bytes), nil
-}
-
-// markOf returns the mark of a base or states file: its run number and checksum.
-func markOf(run Run, bytes []byte) string {
-	return fmt.Sprintf("%d-%08x", run.Number, binary.LittleEndian.Uint32(bytes[60:]))
+	return b.mark(), nil
 }
 
 // NeedNoMore removes the note file (see note.go) and then the journals. The journaled data must
@@ -112,7 +106,7 @@ func (p *Past) Mark() string {
 	if !p.fromStates {
 		return ""
 	}
-	return p.base.mark
+	return p.base.mark()
 }
 
 // Name returns the path that p was read from, relative to the log directory.
@@ -125,4 +119,4 @@ func (p *Past) Name() string {
 
 // Forget discards the States from a clean shutdown, because another program has since written to
 // the logs.
-func (p *Past) Forget() { p.base.entries, p.base.count = nil, 0 }
+func (p *Past) Forget() { p.base.count = 0 }

@@ -52,8 +52,17 @@ func (w *Writer) Expect(stateBytes int) {
 func (w *Writer) resize(stateBytes int) {
 	j := w.journal
 	reserve := j.stateReserve(stateBytes)
+	if reserve > j.writers.regularMax {
+		j.longStates++
+	}
+	if w.stateReserve > j.writers.regularMax {
+		j.longStates--
+	}
 	j.writers.resize(w, reserve)
 	j.longestState = max(j.longestState, reserve)
+	if j.longStates == 0 {
+		j.longestState = 0
+	}
 }
 
 // Append stages an entry, copying data. end is the log end offset after the entry, and is passed to
@@ -61,12 +70,20 @@ func (w *Writer) resize(stateBytes int) {
 func (w *Writer) Append(
 	kind Kind, base kafka.Offset, position kafka.Position, data []byte, end kafka.Offset,
 ) Sequence {
+	return w.append(&Entry{Kind: kind, Log: w.log, Base: base, Position: position, Data: data}, end)
+}
+
+// AppendState is like Append for a State in pieces, which must never change.
+func (w *Writer) AppendState(pieces [][]byte, end kafka.Offset) Sequence {
+	return w.append(&Entry{Kind: State, Log: w.log, Pieces: pieces}, end)
+}
+
+func (w *Writer) append(e *Entry, end kafka.Offset) Sequence {
 	j := w.journal
 	if j.failed != nil {
 		return never
 	}
-	e := Entry{Kind: kind, Log: w.log, Base: base, Position: position, Data: data}
-	sequence := j.stage(&e)
+	sequence := j.stage(e)
 	f := j.filling
 	if w.frame == f.number {
 		f.touched[w.slot].end = end
@@ -74,8 +91,8 @@ func (w *Writer) Append(
 		w.frame, w.slot = f.number, len(f.touched)
 		f.touched = append(f.touched, touch{w, end})
 	}
-	if kind == State {
-		w.resize(len(data))
+	if e.Kind == State {
+		w.resize(e.DataBytes())
 	}
 	if w.generation == 0 {
 		j.writers.add(w, j.current.generation)
@@ -100,38 +117,14 @@ func (w *Writer) Forget(before Mark) {
 	w.journal.writers.add(w, before.generation)
 }
 
-// Bury detaches the owner of a deleted log. The caller must first append a Delete entry, and pass
-// that entry's Base as base. For the rest of the run, the journal appends the entry again whenever
-// its file is to be released. Otherwise replay could restore the log from the base file, which may
-// still list it.
-func (w *Writer) Bury(base kafka.Offset) {
-	w.Detach()
-	w.owner = &deletedOwner{w, base}
-	w.journal.writers.add(w, w.journal.current.generation)
-}
-
-// deletedOwner is the Owner of a deleted log.
-type deletedOwner struct {
-	writer *Writer
-	base   kafka.Offset
-}
-
-// Flushed implements Owner.
-func (o *deletedOwner) Flushed(kafka.Offset) {}
-
-// Checkpoint implements Owner by rewriting the Delete entry.
-func (o *deletedOwner) Checkpoint(*task.Task) error {
-	mark := o.writer.Mark()
-	o.writer.Append(Delete, o.base, 0, nil, 0)
-	o.writer.Forget(mark)
-	return nil
-}
-
 // Rest detaches the owner of a closed log, whose final State is state. That State is the only
 // record of the log's end, and its file may be recycled while other logs are still closing. For the
 // rest of the run, the journal therefore appends the State again whenever its file is to be
 // released.
-func (w *Writer) Rest(state []byte) { w.owner = &closedOwner{w, state} }
+func (w *Writer) Rest(state []byte) { w.RestPieces([][]byte{state}) }
+
+// RestPieces is Rest for a State in pieces.
+func (w *Writer) RestPieces(state [][]byte) { w.owner = &closedOwner{w, state} }
 
 // SayAgain rewrites the final State if Rest has been called. It serves a checkpoint that was
 // requested while the log was closing.
@@ -145,7 +138,7 @@ func (w *Writer) SayAgain(t *task.Task) error {
 // closedOwner is the Owner of a closed log.
 type closedOwner struct {
 	writer *Writer
-	state  []byte
+	state  [][]byte
 }
 
 // Flushed implements Owner.
@@ -154,7 +147,7 @@ func (o *closedOwner) Flushed(kafka.Offset) {}
 // Checkpoint implements Owner by rewriting the final State.
 func (o *closedOwner) Checkpoint(*task.Task) error {
 	mark := o.writer.Mark()
-	o.writer.Append(State, 0, 0, o.state, 0)
+	o.writer.AppendState(o.state, 0)
 	o.writer.Forget(mark)
 	return nil
 }

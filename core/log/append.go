@@ -43,11 +43,11 @@ func (l *Log) Append(b batch.Batch, epoch kafka.LeaderEpoch) (Appended, kafka.Er
 		return Appended{}, kafka.None, err
 	}
 	if b.ProducerID() >= 0 && !b.IsControl() {
-		known, code := l.producers.Check(b)
+		known, duplicate, code := l.producers.Check(b)
 		if code != kafka.None {
 			return Appended{}, code, nil
 		}
-		if known != nil {
+		if duplicate {
 			return Appended{
 				BaseOffset: known.BaseOffset(), LastOffset: known.LastOffset, Duplicate: true,
 				LogAppendTime: known.Timestamp,

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/journal"
+	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
@@ -19,6 +20,7 @@ func (r *Recovered) Begin(
 ) (journal.Run, error) {
 	previous := r.Journal
 	previous.Served = !r.FromKafka
+	r.inBase = map[kafka.TopicPartition]bool{}
 	run, err := journal.Begin(t, disk, previous, salt, shards, r.states())
 	if err == nil {
 		err = fileio.RemoveIfExists(disk, filename.CleanShutdown)
@@ -31,17 +33,24 @@ func (r *Recovered) Begin(
 // run.
 func (r *Recovered) states() iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
+		encoder := stateEncoder{unpackedMax: journaledUnpackedMax}
 		for _, l := range slices.Concat(r.Logs, r.missing) {
 			if l.Err != nil && !l.known {
 				continue // the journal has no State for this log, and recovery from its files failed
 			}
 			s := *l.state
 			s.SyncedSequence, s.Truncated = 0, false
-			e := journal.Entry{Kind: journal.State, Log: l.Partition, Data: s.Encode(nil)}
-			l.stateBytes = len(e.Data)
+			e := encoder.entry(l.Partition, &s)
+			l.stateBytes = e.DataBytes()
+			r.inBase[l.Partition] = true
 			if !yield(e) {
 				return
 			}
 		}
 	}
+}
+
+// mayBeInBase reports whether the run may have begun with a State of a partition.
+func (h *Home) mayBeInBase(partition kafka.TopicPartition) bool {
+	return h.Recovered == nil || h.Recovered.inBase[partition]
 }

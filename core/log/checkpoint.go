@@ -47,25 +47,25 @@ func (l *Log) checkpoint(t *task.Task) error {
 		return l.writer.SayAgain(t)
 	}
 	mark := l.writer.Mark()
-	before := l.state()
-	var encoded []byte
+	var before logstate.State
+	var encoded encodedState
 	if l.config.FlushPolicy == Background {
 		// The batches are not journaled, so recovery can get the producer state at the durable point only
 		// from a State that is captured now.
+		before = l.state()
 		before.SyncedSequence, before.Durable = l.home.Journal.Appended(), l.endPoint()
 		// Deferred tells recovery that the directory may not be durable. syncFiles is about to make an
 		// existing directory durable, so set it only if there is no directory yet.
 		before.Deferred = l.chain.Status == segment.DirAbsent
-		encoded = before.Encode(make([]byte, 0, l.stateSize))
+		encoded = l.encode(before)
 	}
 	if err := l.syncFiles(t); err != nil {
 		return fmt.Errorf("checkpoint %s: %w", l.chain.Dir, err)
 	}
 	if l.config.FlushPolicy != Background {
-		now := l.state()
-		encoded = now.Encode(make([]byte, 0, l.stateSize))
+		encoded = l.encode(l.state())
 	}
-	waited, err := l.home.Journal.PrepareState(t, len(encoded))
+	waited, err := l.home.Journal.PrepareState(t, encoded.size())
 	if err != nil {
 		return fmt.Errorf("checkpoint %s: %w", l.chain.Dir, err)
 	}
@@ -168,7 +168,7 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 			err := segment.ErrDeleting
 			if !l.chain.Deleting && failed == nil {
 				name := filename.Of(l.chain.Dir, pending[i].offset, filename.SnapshotSuffix)
-				err = l.replaceDerived(t, name, pending[i].bytes)
+				err = l.writeSnapshot(t, name, &pending[i].producers)
 			}
 			if err == nil && !l.needsSnapshotAt(pending[i].offset) {
 				err = l.removeSnapshot(pending[i].offset) // its segment was removed during the write
@@ -253,7 +253,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	for first := true; first || l.durable.Offset < l.logEndOffset; first = false {
 		// An append that was already in progress may arrive during the sync.
 		if l.snapshotAt != l.logEndOffset {
-			last := pendingSnapshot{l.logEndOffset, l.producers.EncodeSnapshot()}
+			last := pendingSnapshot{l.logEndOffset, l.producers.Clone()}
 			l.snapshots = append(l.snapshots, last)
 		}
 		l.chain.Active().Seal()
@@ -263,7 +263,9 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 		}
 	}
 	final := l.state()
-	encoded := final.Encode(make([]byte, 0, l.stateSize))
+	final.Producers = l.producers.Clone()
+	final.Epochs = slices.Clone(final.Epochs)
+	encoded := l.encode(final)
 	// A log that has not changed since it was opened needs no new State: the one that the journal
 	// wrote at startup still describes it.
 	unchanged := l.stateSize == 0 && l.durable == opened && l.flushedStartOffset == l.logStartOffset
@@ -274,8 +276,8 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	}
 	// After Rest, the journal rewrites the final State itself and no longer calls l.Checkpoint.
 	l.closed, l.failed = true, ErrClosed
-	l.lastState = encoded
-	l.writer.Rest(encoded)
+	l.lastState = &final
+	l.writer.RestPieces(encoded)
 	if unchanged {
 		return 0, l.chain.Close()
 	}

@@ -199,6 +199,7 @@ func (l *Log) Remove(t *task.Task) error {
 		return err
 	}
 	if l.chain.Status == segment.DirAbsent {
+		l.release()
 		return nil
 	}
 	l.abandonFiles()
@@ -211,6 +212,7 @@ func (l *Log) Remove(t *task.Task) error {
 		l.home.Journal.Fail(err)
 		return fmt.Errorf("remove log %s: %w", l.chain.Dir, err)
 	}
+	l.release()
 	l.home.Loop.Spawn("remove "+renamed, func(t *task.Task) { l.removeLater(t, renamed) })
 	return nil
 }
@@ -246,6 +248,17 @@ func (l *Log) appendDeletion() journal.Sequence {
 	l.closed = true
 	l.writer.Bury(incarnation)
 	return deletion
+}
+
+// release frees the journal space and the largest state of a deleted log, once no crash can restore
+// its directory. Readers and the removal of its files may keep the Log itself for a while.
+func (l *Log) release() {
+	l.writer.Release(l.home.mayBeInBase(l.partition))
+	l.producers.Clear()
+	l.snapshots = nil
+	l.replayed = nil
+	l.recentlyAborted = nil
+	l.onChange = nil
 }
 
 // uniqueName returns an unused name for the log's directory, in the form that Kafka uses for

@@ -4,6 +4,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/producer"
 	"odradek/core/task"
 )
 
@@ -30,4 +31,12 @@ func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
 		return env.ErrNoInodes
 	}
 	return fileio.Replace(t, l.home.files, name, bytes)
+}
+
+// writeSnapshot is replaceDerived for a producer snapshot.
+func (l *Log) writeSnapshot(t *task.Task, name string, producers *producer.Table) error {
+	if env.OutOfInodes(l.home.Disk) {
+		return env.ErrNoInodes
+	}
+	return producers.WriteSnapshot(t, l.home.files, name)
 }

@@ -13,9 +13,9 @@ import (
 
 // loadSnapshot loads the producer state from the newest snapshot at or below end, and returns the
 // snapshot's offset. Without one it returns the base offset of the first segment. It skips corrupt
-// snapshots, because the state can be rebuilt from the batches. current is the latest state.
+// snapshots, because the state can be rebuilt from the batches.
 func (l *Log) loadSnapshot(
-	t *task.Task, end kafka.Offset, current *producer.Table,
+	t *task.Task, end kafka.Offset, into *producer.Table,
 ) (kafka.Offset, error) {
 	entries, err := l.home.Disk.List(l.chain.Dir)
 	if err != nil {
@@ -26,7 +26,7 @@ func (l *Log) loadSnapshot(
 		if !ok || offset > end {
 			continue
 		}
-		known, intact, err := l.readSnapshot(t, offset, current)
+		known, intact, err := l.readSnapshot(t, offset, &l.producers)
 		if err != nil {
 			return 0, err
 		}
@@ -34,7 +34,7 @@ func (l *Log) loadSnapshot(
 		// canReplayFrom, because the batches after it may have been compacted.
 		own := offset >= l.chain.Segments[l.chain.Find(end)].Base
 		if intact && (own || l.canReplayFrom(offset, &known)) {
-			l.producers = known
+			*into = known
 			return offset, nil
 		}
 	}
@@ -53,19 +53,28 @@ func (l *Log) canReplayFrom(offset kafka.Offset, known *producer.Table) bool {
 func (l *Log) readSnapshot(
 	t *task.Task, offset kafka.Offset, current *producer.Table,
 ) (known producer.Table, intact bool, err error) {
-	var bytes []byte
-	for _, pending := range l.snapshots {
-		if pending.offset == offset {
-			bytes = pending.bytes
-		}
-	}
-	if bytes == nil {
+	known, pending := l.pendingSnapshotAt(offset)
+	if !pending {
 		name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
-		bytes, err = producer.ReadSnapshot(t, l.home.Disk, name)
+		_, err = producer.ReadSnapshot(t, l.home.Disk, name, &known)
 	}
-	if err != nil && !errors.Is(err, env.ErrNotExist) {
+	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrSnapshot) {
+		return producer.Table{}, false, nil
+	}
+	if err != nil {
 		return producer.Table{}, false, err
 	}
-	intact = known.DecodeSnapshot(bytes) == nil && !current.Contradicts(&known, offset)
-	return known, intact, nil
+	return known, !current.Contradicts(t, &known, offset), nil
+}
+
+// pendingSnapshotAt returns the producers of a snapshot that has not been written yet.
+func (l *Log) pendingSnapshotAt(offset kafka.Offset) (known producer.Table, ok bool) {
+	for _, pending := range slices.Backward(l.snapshots) {
+		if pending.offset == offset {
+			known = pending.producers.Clone()
+			known.MarkReplicated() // as in a snapshot file
+			return known, true
+		}
+	}
+	return producer.Table{}, false
 }

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"iter"
 	"slices"
 
 	"odradek/core/batch"
@@ -26,6 +27,8 @@ type Home struct {
 	Journal *journal.Journal
 	// Beside runs work on a worker thread, as env.World.Beside does.
 	Beside func(t *task.Task, work func())
+	// Recovered, if set, has begun the journal's run. It lets the journal forget deleted logs.
+	Recovered *Recovered
 
 	// files wraps Disk, and tracks and limits the open files.
 	files       *segment.Pool
@@ -58,6 +61,7 @@ type limits struct {
 	bufferedBytes, segmentsPerStep, producersPerStep             int
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, groupSegments int
 	bypassedBytes, directoriesPerStep                            int
+	unpackedProducers, recentAborts                              int
 	trackedBytes, followerCachedBytes                            int
 }
 
@@ -75,6 +79,8 @@ func limitsOf(w *env.World) limits {
 		directoriesPerStep:  w.Limit("directories per step", 1, directoriesPerStep),
 		trackedBytes:        w.Limit("bytes before a segment is tracked", 1, segment.TrackedBytesMin),
 		followerCachedBytes: w.Limit("cached bytes of a follower", 2, followerCachedBytes),
+		unpackedProducers:   w.Limit("unpacked producers in a State", 1, journaledUnpackedMax),
+		recentAborts:        w.Limit("aborts between checkpoints", 8, recentAbortsMax),
 	}
 }
 
@@ -172,8 +178,8 @@ type Log struct {
 	obsolete  []obsoleteSegment
 	sweeping  bool
 	stateSize int
-	// lastState is the encoded State of a closed log.
-	lastState []byte
+	// lastState is the State of a closed log.
+	lastState *logstate.State
 	// foundOffline is set if recovery found the log corrupt.
 	foundOffline *Left
 	// flushQueued is set while the log is in its home's flushQueue.
@@ -246,10 +252,25 @@ func (l *Log) SizeBytes() int64 {
 // Producers returns the state of the log's idempotent and transactional producers.
 func (l *Log) Producers() []ProducerSnapshot {
 	list := make([]ProducerSnapshot, 0, l.producers.Len())
-	for _, p := range l.producers.Summaries() {
+	for p := range l.producers.Summaries {
 		list = append(list, ProducerSnapshot(p))
 	}
 	return list
+}
+
+// AllProducers returns the number of producers, and an iterator over their state at the time of the
+// call. It does not copy that state, and the caller may wait while it iterates.
+func (l *Log) AllProducers() (int, iter.Seq[ProducerSnapshot]) {
+	frozen := l.producers.Clone()
+	return frozen.Len(), func(yield func(ProducerSnapshot) bool) {
+		frozen.Summaries(func(p producer.Summary) bool { return yield(ProducerSnapshot(p)) })
+	}
+}
+
+// ProducerBytes estimates the memory that the log needs for producers and their transactions. The
+// function passed to OnChange is called after it grows.
+func (l *Log) ProducerBytes() int64 {
+	return l.producers.MemoryBytes() + abortedBytes*int64(len(l.recentlyAborted))
 }
 
 // SetConfig changes the configuration, except for the FlushPolicy.
@@ -370,17 +391,6 @@ func (l *Log) state() logstate.State {
 		s.Segments = append(s.Segments, known)
 	}
 	return s
-}
-
-// journalState appends a State entry.
-func (l *Log) journalState(s logstate.State) journal.Sequence {
-	return l.journalEncoded(s.Encode(make([]byte, 0, l.stateSize)))
-}
-
-func (l *Log) journalEncoded(bytes []byte) journal.Sequence {
-	l.stateSize = len(bytes) + len(bytes)/8
-	l.allowBypass()
-	return l.writer.Append(journal.State, 0, 0, bytes, l.logEndOffset)
 }
 
 // ProducerSnapshot is the state of one producer in a log.

@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"odradek/core/env"
+	"odradek/core/internal/chunked"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
-	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
@@ -222,19 +222,27 @@ func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
 		return nil
 	}
 	l, base := m.log, c.segment.Base
-	data, err := producer.ReadSnapshot(t, m.source.Disk,
-		filename.Of(l.chain.Dir, base, filename.SnapshotSuffix))
-	for _, pending := range l.snapshots {
-		if pending.offset == base {
-			data, err = pending.bytes, nil
-		}
+	name := filename.Of(m.dir, base, filename.SnapshotSuffix)
+	if pending, ok := l.pendingSnapshotAt(base); ok {
+		err := pending.WriteSnapshot(t, m.target.Disk, name)
+		c.hasSnapshot = err == nil
+		return m.targetError(err)
 	}
+	file, err := m.source.Disk.Open(filename.Of(l.chain.Dir, base, filename.SnapshotSuffix))
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	err = fileio.Replace(t, m.target.Disk, filename.Of(m.dir, base, filename.SnapshotSuffix), data)
+	defer func() { _ = file.Close() }() // it was only read
+	var unreadable error
+	err = chunked.Replace(t, m.target.Disk, name, name+".tmp", func(w *chunked.Writer) error {
+		unreadable = chunked.Read(t, file, w.Append)
+		return unreadable
+	})
+	if unreadable != nil {
+		return unreadable
+	}
 	c.hasSnapshot = err == nil
 	return m.targetError(err)
 }

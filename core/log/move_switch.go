@@ -88,7 +88,7 @@ type arrival struct {
 	incarnation uint64
 	synced      journal.Sequence
 	start       kafka.Offset
-	encoded     []byte
+	encoded     encodedState
 }
 
 func (m *Move) newArrival() *arrival {
@@ -100,7 +100,7 @@ func (m *Move) newArrival() *arrival {
 	for i, one := range l.chain.Segments {
 		s.Segments[i] = one.State()
 	}
-	a.encoded, a.writer = s.Encode(nil), j.NewWriter(l.partition, a)
+	a.encoded, a.writer = l.encode(s), j.NewWriter(l.partition, a)
 	return a
 }
 
@@ -118,7 +118,7 @@ func (a *arrival) Checkpoint(t *task.Task) error {
 	}
 	if a.encoded != nil {
 		mark := a.writer.Mark()
-		a.writer.Append(journal.State, 0, 0, a.encoded, 0)
+		a.writer.AppendState(a.encoded, 0)
 		a.writer.Forget(mark)
 	}
 	return nil
@@ -134,10 +134,10 @@ func appendDelete(w *journal.Writer, incarnation uint64) journal.Sequence {
 // commit creates the log in the target, and then deletes it in the source.
 func (m *Move) commit(t *task.Task, a *arrival) error {
 	l, target := m.log, m.target
-	if err := target.Journal.AwaitReadyForSwap(t, len(a.encoded)); err != nil {
+	if err := target.Journal.AwaitReadyForSwap(t, a.encoded.size()); err != nil {
 		return err
 	}
-	err := target.Journal.Await(t, a.writer.Append(journal.State, 0, 0, a.encoded, 0), kafka.Never)
+	err := target.Journal.Await(t, a.writer.AppendState(a.encoded, 0), kafka.Never)
 	if err == nil {
 		err = m.targetError(target.Disk.Rename(m.dir, l.chain.Dir))
 	}
@@ -160,9 +160,10 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 	// if this fails, the old log may reappear; see Switch
 	_ = m.source.Journal.Await(t, deletion, kafka.Never)
 	obsolete := l.uniqueName(filename.DeleteSuffix)
+	buried := l.writer
 	m.switchSegments()
 	m.switchJournal(a)
-	m.removeSource(obsolete)
+	m.removeSource(obsolete, buried)
 	m.dir, m.copies, l.move.departed = "", nil, false
 	return nil
 }
@@ -194,12 +195,12 @@ func (m *Move) switchJournal(a *arrival) {
 	dirty.logs = slices.DeleteFunc(dirty.logs, func(other *Log) bool { return other == l })
 	l.home, l.writer, l.incarnation, l.listedDirty = m.target, a.writer, a.incarnation, false
 	l.syncedSequence, l.durable = a.synced, l.endPoint()
-	l.bypass, l.stateSize, a.encoded = bypass{base: l.durable.Base}, len(a.encoded), nil
+	l.bypass, l.stateSize, a.encoded = bypass{base: l.durable.Base}, a.encoded.size(), nil
 	assert.That(len(l.pendingStarts) == 0, "a log switches after its entries are committed")
 }
 
 // removeSource renames the old directory, and removes it in the background.
-func (m *Move) removeSource(obsolete string) {
+func (m *Move) removeSource(obsolete string, buried *journal.Writer) {
 	source := m.source
 	if source.Journal.Failed() != nil {
 		return
@@ -211,6 +212,7 @@ func (m *Move) removeSource(obsolete string) {
 	source.Loop.Spawn("remove "+obsolete, func(t *task.Task) {
 		err := source.Disk.SyncDir(t, "")
 		if err == nil {
+			buried.Release(source.mayBeInBase(m.log.partition))
 			err = RemoveLeftover(t, source.Disk, obsolete)
 		}
 		if errors.Is(err, env.ErrIO) {

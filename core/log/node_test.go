@@ -73,6 +73,7 @@ func boot(t *task.Task, disk *disktest.Disk, options journal.Options) (*node, er
 	}
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
 		Random: &counterRandom{}, Beside: runInline}, j)
+	n.home.Recovered = n.recovered
 	return n, nil
 }
 

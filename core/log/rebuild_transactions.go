@@ -78,6 +78,7 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	}
 	l.recentlyAborted = slices.Concat(producer.DropAborted(l.recentlyAborted, s.Base, math.MaxInt64),
 		found, producer.DropAborted(l.recentlyAborted, 0, s.Next))
+	l.notifyChange()
 	l.writer.RequestCheckpoint()
 	if corrupt {
 		l.home.noteRebuilt(x.Name)

@@ -43,6 +43,8 @@ type Recovered struct {
 	// missing has the States of the logs in Missing. They are carried over from run to run.
 	missing []*RecoveredLog
 	kafka   checkpoints
+	// inBase has the logs whose States Begin has written.
+	inBase map[kafka.TopicPartition]bool
 	// metadataEnd is the end offset of the metadata log in a discarded State, or 0.
 	metadataEnd kafka.Offset
 	// FromKafka is set if the directory has logs that no run of this node has served.
@@ -87,6 +89,8 @@ type RecoveredLog struct {
 	deleted bool
 	// inherited is set if that State is from before the run.
 	inherited bool
+	// stateSequence is the sequence of the last State. Only its producers are decoded.
+	stateSequence journal.Sequence
 	// newest is the sequence of the last journal entry that changed the log's files. The log needs
 	// replay if newest is above state.SyncedSequence.
 	newest journal.Sequence
@@ -319,7 +323,7 @@ func (r *recovery) survey(e journal.Entry) error {
 	}
 	switch e.Kind {
 	case journal.State:
-		s, err := logstate.Decode(e.Data)
+		s, err := logstate.DecodeWithoutProducers(e.Data)
 		if err != nil {
 			return fmt.Errorf("%w: log %v: %w", journal.ErrCorrupt, e.Log, err)
 		}
@@ -327,6 +331,7 @@ func (r *recovery) survey(e journal.Entry) error {
 			l.start = 0
 		}
 		*l.state, l.known, l.deleted, l.inherited = s, true, false, e.Sequence == 0
+		l.stateSequence = e.Sequence
 		if s.Truncated {
 			l.newest = e.Sequence
 		}
@@ -370,13 +375,21 @@ func (r *recovery) apply(e journal.Entry) error {
 		return nil
 	}
 	l, _ := r.logs.Get(e.Log)
+	if e.Kind == journal.State && e.Sequence == l.stateSequence && !l.deleted {
+		// Even a log that stays offline keeps its producers.
+		s, err := logstate.Decode(e.Data)
+		if err != nil {
+			return fmt.Errorf("%w: log %v: %w", journal.ErrCorrupt, e.Log, err)
+		}
+		l.state.Producers = s.Producers
+	}
 	if l.Dir == "" || l.deleted || l.Err != nil {
 		return nil
 	}
 	pending := e.Sequence > l.state.SyncedSequence
 	switch e.Kind {
 	case journal.State:
-		s, err := logstate.Decode(e.Data)
+		s, err := logstate.DecodeWithoutProducers(e.Data)
 		if err != nil {
 			return fmt.Errorf("%w: log %v: %w", journal.ErrCorrupt, e.Log, err)
 		}
@@ -385,6 +398,7 @@ func (r *recovery) apply(e journal.Entry) error {
 			s.OffloadedEnd = max(s.OffloadedEnd, l.live.OffloadedEnd)
 		}
 		s.Swapping = nil // finishSwaps has completed the last swap
+		s.Producers = l.state.Producers.Clone()
 		*l.live = s
 		if pending && s.Truncated && FlushPolicy(s.Policy) == Durable {
 			l.Err = r.applyTruncate(l, s.End)
@@ -397,7 +411,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		if err := b.Check(); err != nil {
 			return fmt.Errorf("%w: %s: %w", journal.ErrCorrupt, l.Dir, err)
 		}
-		l.live.Apply(b, l.live.End.Offset)
+		l.applyBatch(e.Sequence, b)
 		if pending && e.Base >= l.bases[0] {
 			l.Err = r.applyData(l, b,
 				logstate.Location{Base: e.Base, Position: int64(e.Position), Offset: b.BaseOffset()})
@@ -409,7 +423,7 @@ func (r *recovery) apply(e journal.Entry) error {
 		if err != nil {
 			return err
 		}
-		l.live.Apply(header, l.live.End.Offset)
+		l.applyBatch(e.Sequence, header)
 		if pending && e.Base >= l.bases[0] {
 			l.Err = r.applyHeader(l, header, logstate.Location{Base: e.Base, Position: int64(e.Position),
 				Offset: header.BaseOffset()})
@@ -421,6 +435,13 @@ func (r *recovery) apply(e journal.Entry) error {
 		return l.Err
 	}
 	return r.files.Trim(r.task)
+}
+
+// applyBatch updates the live State for a batch, unless a later State includes it.
+func (r *RecoveredLog) applyBatch(sequence journal.Sequence, b batch.Batch) {
+	if sequence > r.stateSequence {
+		r.live.Apply(b, r.live.End.Offset)
+	}
 }
 
 // applyData writes a journaled batch at its original position.

@@ -1,9 +1,11 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -195,15 +197,18 @@ func isTemporary(name string) bool {
 }
 
 func (l *RecoveredLog) hasSegment(base kafka.Offset) bool {
-	if slices.Contains(l.replayedDeleted, base) {
-		return true
-	}
+	_, found := l.findSegment(base)
+	return found || slices.Contains(l.replayedDeleted, base)
+}
+
+// findSegment returns the index of a segment in l.chain or, if that is nil, in l.live.
+func (l *RecoveredLog) findSegment(base kafka.Offset) (int, bool) {
 	if l.chain == nil {
-		return slices.ContainsFunc(l.live.Segments,
-			func(s segment.State) bool { return s.Base == base })
+		states := l.live.Segments
+		return sort.Find(len(states), func(i int) int { return cmp.Compare(base, states[i].Base) })
 	}
-	return slices.ContainsFunc(l.chain.Segments,
-		func(s *segment.Segment) bool { return s.Base == base })
+	segments := l.chain.Segments
+	return sort.Find(len(segments), func(i int) int { return cmp.Compare(base, segments[i].Base) })
 }
 
 // scanUnsynced recovers the batches after the durable point of a log whose appends are not
@@ -319,7 +324,8 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 		}
 	}
 	if known := r.stale[l.Partition]; known != nil {
-		l.live.Producers.MergeOlderBatches(&known.Producers)
+		l.live.Producers.MergeOlderBatches(r.task, &known.Producers)
+		known.Producers.Clear()
 	}
 	if err := r.readEpochs(l); err != nil {
 		return err

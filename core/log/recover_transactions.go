@@ -1,8 +1,6 @@
 package log
 
 import (
-	"slices"
-
 	"odradek/core/kafka"
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/producer"
@@ -20,12 +18,11 @@ const transactionTopic = "__transaction_state"
 
 // hasTransactionIndex reports whether the segment with a base offset should have a .txnindex.
 func (l *RecoveredLog) hasTransactionIndex(base kafka.Offset) bool {
+	i, found := l.findSegment(base)
 	if l.chain == nil {
-		return slices.ContainsFunc(l.live.Segments,
-			func(s segment.State) bool { return s.Base == base && s.Aborted.Entries > 0 })
+		return found && l.live.Segments[i].Aborted.Entries > 0
 	}
-	return slices.ContainsFunc(l.chain.Segments,
-		func(s *segment.Segment) bool { return s.Base == base && s.Aborted.Count() > 0 })
+	return found && l.chain.Segments[i].Aborted.Count() > 0
 }
 
 // retraceTransactions rebuilds the transaction state from all batches if Odradek 0.1, which did not

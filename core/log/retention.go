@@ -39,9 +39,11 @@ func (r *Recovered) CatchUp(now kafka.Timestamp, producerExpirationMs int64) {
 }
 
 const (
-	// segmentsPerStep is the maximum number of segments that one RetentionStep deletes.
-	segmentsPerStep = 8
-	// producersPerStep is the maximum number of producers that one RetentionStep checks.
+	// segmentsPerStep is the number of segments that one RetentionStep deletes. Each step scans the
+	// list of segments, so it deletes 1/retentionStepsDivisor of that list if this is more.
+	segmentsPerStep       = 8
+	retentionStepsDivisor = 16
+	// producersPerStep is about the number of producers that one RetentionStep checks.
 	producersPerStep = 1024
 )
 
@@ -176,7 +178,7 @@ func (l *Log) RetentionStep(now kafka.Timestamp, highWatermark kafka.Offset) (bo
 			return false, err
 		}
 	}
-	limit := min(n, l.home.limits.segmentsPerStep)
+	limit := min(n, max(l.home.limits.segmentsPerStep, len(l.chain.Segments)/retentionStepsDivisor))
 	// Recovery can leave segments below the log start offset. Use max so that deleting them does not
 	// move that offset back.
 	l.advanceStart(max(l.chain.Segments[limit].Base, l.logStartOffset))

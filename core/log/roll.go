@@ -6,6 +6,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/internal/protocol/walltime"
 )
@@ -13,7 +14,8 @@ import (
 // pendingSnapshot is a producer snapshot that has not been written yet.
 type pendingSnapshot struct {
 	offset kafka.Offset
-	bytes  []byte
+	// producers is never changed.
+	producers producer.Table
 }
 
 // rollIfDue rolls the active segment if a batch does not fit into it.
@@ -56,7 +58,7 @@ func (l *Log) rollTo(base kafka.Offset) error {
 	s.NoteRoll()
 	l.tail.Clear()
 	l.notifyChange()
-	l.snapshots = append(l.snapshots, pendingSnapshot{base, l.producers.EncodeSnapshot()})
+	l.snapshots = append(l.snapshots, pendingSnapshot{base, l.producers.Clone()})
 	l.writer.RequestCheckpoint()
 	return nil
 }

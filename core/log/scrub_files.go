@@ -63,15 +63,15 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	s := l.chain.Segments[l.chain.Find(offset)]
 	name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
 	at := l.cursorAt(s)
-	stored, err := producer.ReadSnapshot(t, l.home.Disk, name)
-	l.integrity.scanned += int64(len(stored))
+	size, err := producer.ReadSnapshot(t, l.home.Disk, name, nil)
+	l.integrity.scanned += size
 	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}
-	var known producer.Table
-	if err != nil || known.DecodeSnapshot(stored) == nil {
+	if !errors.Is(err, ErrSnapshot) {
 		return err
 	}
+	var known producer.Table
 	if offset == s.Base {
 		if known, err = l.producersAtStart(t, s, l.canReplayFrom); err != nil {
 			return err
@@ -82,10 +82,10 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	}
 	defer l.maintenance.Release()
 	if offset == l.logEndOffset {
-		known = l.producers
+		known = l.producers.Clone()
 	}
 	if offset == s.Base || offset == l.logEndOffset {
-		err = fileio.Replace(t, l.home.Disk, name, known.EncodeSnapshot())
+		err = known.WriteSnapshot(t, l.home.Disk, name)
 	} else {
 		// This snapshot was written by an earlier shutdown and is no longer needed, so just remove it.
 		err = fileio.RemoveIfExists(l.home.Disk, name)

@@ -10,6 +10,7 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
+	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/order"
@@ -27,7 +28,7 @@ type Left struct {
 	logStartOffset kafka.Offset
 	firstDirty     kafka.Offset
 	// state is the log's last State, or nil if it has none.
-	state []byte
+	state *logstate.State
 	// unclean is set if the log needs a full recovery, as after a crash of Kafka.
 	unclean bool
 	// absent is set for a deferred log without a directory.
@@ -108,7 +109,7 @@ func (r *RecoveredLog) left() Left {
 	s := *r.state
 	s.SyncedSequence, s.Truncated = 0, false
 	return Left{topic: r.Topic, partition: r.Partition, recoveryPoint: s.End.Offset,
-		logStartOffset: s.LocalStartOffset(), firstDirty: s.FirstDirty, state: s.Encode(nil),
+		logStartOffset: s.LocalStartOffset(), firstDirty: s.FirstDirty, state: &s,
 		absent: r.absent}
 }
 
@@ -142,14 +143,18 @@ func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.Bro
 
 func lastStates(logs []Left) iter.Seq[journal.Entry] {
 	return func(yield func(journal.Entry) bool) {
+		encoder := stateEncoder{unpackedMax: savedUnpackedMax}
 		for _, l := range logs {
-			e := journal.Entry{Kind: journal.State, Log: l.partition, Data: l.state}
+			if l.state == nil {
+				continue
+			}
+			e := encoder.entry(l.partition, l.state)
 			if l.absent {
 				// Store the State under the kind Nothing, which Odradek 0.2 skips. Like Kafka, that version
 				// then creates the empty log itself. This version restores the kind in unhide.
 				e.Kind = journal.Nothing
 			}
-			if l.state != nil && !yield(e) {
+			if !yield(e) {
 				return
 			}
 		}

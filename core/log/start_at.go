@@ -119,7 +119,6 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment, install func()) error 
 	l.chain.Segments = []*segment.Segment{s}
 	l.setStart(s.Base)
 	l.logEndOffset, l.flushedEndOffset = s.Base, s.Base
-	l.notifyChange()
 	l.snapshots, l.recentlyAborted = nil, nil
 	l.epochs.Entries, l.epochs.Dirty = nil, true
 	l.compaction.noteTruncation(kafka.NoOffset)
@@ -129,6 +128,7 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment, install func()) error 
 	if install != nil {
 		install()
 	}
+	l.notifyChange()
 	l.syncedSequence, l.durable = l.home.Journal.Appended(), l.endPoint()
 	if err := l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 		return err

@@ -29,6 +29,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	if err != nil {
 		return "", fmt.Errorf("move %s aside: %w", l.chain.Dir, err)
 	}
+	l.release()
 	for _, one := range l.obsolete {
 		_ = one.segment.Retire() // its records are deleted, so errors do not matter
 	}

@@ -147,7 +147,7 @@ func (l *Log) beginSwap(
 	if background {
 		before.Swap(group, output)
 		before.FirstDirty, before.Swapping = firstDirty, l.compaction.swapping
-		sequence = l.journalEncoded(before.Encode(make([]byte, 0, l.stateSize)))
+		sequence = l.journalState(before)
 		if l.logStartOffset > before.LogStartOffset {
 			sequence = l.journalStart() // the log start offset advanced during the sync
 		}

@@ -56,11 +56,11 @@ func (l *Log) PrepareOffload(t *task.Task, end kafka.Offset) (kafka.Offset, erro
 	if _, intact, err := l.readSnapshot(t, base, &l.producers); intact || err != nil {
 		return base, err
 	}
-	bytes, err := l.ProducerSnapshotAt(t, base)
+	known, err := l.producersAt(t, base)
 	if err != nil {
 		return 0, err
 	}
-	l.snapshots = slices.Insert(l.snapshots, 0, pendingSnapshot{base, bytes})
+	l.snapshots = slices.Insert(l.snapshots, 0, pendingSnapshot{base, *known})
 	if err := l.Checkpoint(t); err != nil {
 		return 0, l.writeFailed(err)
 	}
@@ -205,6 +205,16 @@ func (l *Log) Rewrites() int64 {
 // ProducerSnapshotAt returns the producer state at a batch boundary, in the format of a .snapshot
 // file. It returns ErrInterrupted if the log changed meanwhile.
 func (l *Log) ProducerSnapshotAt(t *task.Task, end kafka.Offset) ([]byte, error) {
+	known, err := l.producersAt(t, end)
+	if err != nil {
+		return nil, err
+	}
+	rewrites := l.Rewrites()
+	encoded := known.EncodeSnapshot(t)
+	return encoded, interruptedIf(rewrites != l.Rewrites())
+}
+
+func (l *Log) producersAt(t *task.Task, end kafka.Offset) (*producer.Table, error) {
 	l.maintenance.Acquire(t) // no snapshot is then between memory and its file
 	defer l.maintenance.Release()
 	if l.Failed() != nil || end <= l.LocalStartOffset() || end > l.logEndOffset {
@@ -236,21 +246,22 @@ func (l *Log) ProducerSnapshotAt(t *task.Task, end kafka.Offset) ([]byte, error)
 			return nil, err
 		}
 		if s == l.chain.Active() {
-			l.replayed = &replayed{s, reached, end, rewrites, known.EncodeSnapshot()}
+			known.MarkReplicated()
+			l.replayed = &replayed{s, reached, end, rewrites, known.Clone()}
 		}
 		position = 0
 	}
-	return known.EncodeSnapshot(), interruptedIf(rewrites != l.Rewrites())
+	return &known, interruptedIf(rewrites != l.Rewrites())
 }
 
 // replayed is the producer state at a position of a segment. It lets successive uploads from the
 // active segment read each batch once.
 type replayed struct {
-	segment  *segment.Segment
-	position int64
-	end      kafka.Offset
-	rewrites int64
-	snapshot []byte
+	segment   *segment.Segment
+	position  int64
+	end       kafka.Offset
+	rewrites  int64
+	producers producer.Table
 }
 
 // resume loads the state and returns its position, or returns 0 if it does not apply.
@@ -259,8 +270,7 @@ func (r *replayed) resume(s *segment.Segment, end kafka.Offset, rewrites int64,
 	if r == nil || r.segment != s || r.end > end || r.rewrites != rewrites {
 		return 0
 	}
-	err := into.DecodeSnapshot(r.snapshot)
-	assert.That(err == nil, "an encoded snapshot can be decoded")
+	*into = r.producers.Clone()
 	return r.position
 }
 
@@ -304,7 +314,7 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 	assert.That(0 <= prefix.Start && prefix.Start <= prefix.End, "a prefix is a range of offsets")
 	var known producer.Table
 	if prefix.Producers != nil {
-		if err := known.DecodeSnapshot(prefix.Producers); err != nil {
+		if err := known.DecodeSnapshot(t, prefix.Producers); err != nil {
 			return err
 		}
 	}
@@ -327,7 +337,7 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 	// A truncation rebuilds the producer state from this file, so it must be durable with the segment.
 	name := filename.Of(l.chain.Dir, prefix.End, filename.SnapshotSuffix)
 	var s *segment.Segment
-	err := l.replaceDerived(t, name, known.EncodeSnapshot())
+	err := l.writeSnapshot(t, name, &known)
 	if err == nil {
 		s, err = l.chain.AddUnordered(prefix.End)
 	}

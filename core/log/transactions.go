@@ -133,10 +133,20 @@ func abortedIn(
 	return dst, false, s.Aborted.CloseIfIdle()
 }
 
+const (
+	// recentAbortsMax is the length of Log.recentlyAborted at which a checkpoint is requested.
+	recentAbortsMax = 4096
+	// abortedBytes estimates the memory of one element of that list.
+	abortedBytes = 48
+)
+
 // noteAborted adds an aborted transaction to the index of the segment with its marker.
 func (l *Log) noteAborted(s *segment.Segment, a producer.AbortedTransaction) {
 	s.Aborted.Add(a)
 	l.recentlyAborted = append(l.recentlyAborted, a)
+	if len(l.recentlyAborted)%l.home.limits.recentAborts == 0 {
+		l.writer.RequestCheckpoint()
+	}
 }
 
 // restoreAborted adds the transactions that the recovered State has and the .txnindex files lack.
@@ -155,10 +165,11 @@ func (l *Log) trimRecentlyAborted(end kafka.Offset) {
 		return
 	}
 	for i, s := range l.chain.Segments {
-		newer := producer.CountAborted(l.recentlyAborted, max(end, s.Base), l.chain.EndOf(i))
+		newer := len(producer.AbortedIn(l.recentlyAborted, max(end, s.Base), l.chain.EndOf(i)))
 		if s.Aborted.Durable() < s.Aborted.Count()-newer {
 			return // keep the list: a full disk has left some entries unwritten
 		}
 	}
 	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, 0, end)
+	l.notifyChange()
 }

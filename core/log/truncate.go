@@ -106,13 +106,7 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	// Commit the State before truncating the files. Otherwise a crash would leave files that are
 	// shorter than the last State's durable point.
 	before := l.state()
-	err = fileio.Retry(t, func() error {
-		err := l.rebuildProducers(t, to.Offset)
-		if err != nil {
-			l.producers = before.Producers
-		}
-		return err
-	})
+	err = fileio.Retry(t, func() error { return l.rebuildProducers(t, to.Offset) })
 	if err != nil {
 		return err
 	}
@@ -242,16 +236,15 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 		// that a metadata snapshot has superseded.
 		return nil
 	}
-	known := l.producers
-	l.producers.Clear()
-	from, err := l.loadSnapshot(t, end, &known)
+	var rebuilt producer.Table
+	from, err := l.loadSnapshot(t, end, &rebuilt)
 	if err != nil {
 		return err
 	}
 	if first := l.chain.Segments[0].Base; from < first {
 		// The batches between the snapshot and the first segment were deleted. An empty state is safe,
 		// because an unknown producer may start at any sequence. An outdated one is not.
-		l.producers.Clear()
+		rebuilt.Clear()
 		from = first
 	}
 	for _, s := range l.chain.Segments {
@@ -261,10 +254,10 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 		err := s.Scan(t, 0, func(b segment.Scanned) error {
 			if s.CorruptionAt(b.Position-1) != nil && b.Batch.BaseOffset() > from {
 				// the scan skipped a corrupt range of deleted batches, so the state is outdated
-				l.producers.Clear()
+				rebuilt.Clear()
 			}
 			if b.Batch.BaseOffset() >= from && b.Batch.NextOffset() <= end {
-				_, _ = l.producers.Apply(b.Batch) // the .txnindex files already have the aborts
+				_, _ = rebuilt.Apply(b.Batch) // the .txnindex files already have the aborts
 			}
 			if b.Batch.NextOffset() == end {
 				return errStop // stop before the batches to be truncated, which may be corrupt
@@ -275,7 +268,9 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 			return err
 		}
 	}
-	l.producers.MergeOlderBatches(&known)
+	rebuilt.MergeOlderBatches(t, &l.producers)
+	l.producers = rebuilt
+	l.notifyChange()
 	return nil
 }
 

@@ -75,6 +75,7 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 		world := *s.World
 		world.Disk = d.Disk
 		d.Logs = log.NewHome(&world, j)
+		d.Logs.Recovered = d.Recovered
 		d.Logs.LimitFiles(s.filesPerDir())
 		return nil
 	})

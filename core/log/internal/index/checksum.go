@@ -179,12 +179,9 @@ func (x *Transactions) below(t *task.Task, offset kafka.Offset) (p prefix, err e
 // Exclude updates the entry count and the checksum to omit some transactions: those in list whose
 // markers are in [from, end).
 func (s *TransactionsState) Exclude(list []producer.AbortedTransaction, from, end kafka.Offset) {
-	for _, a := range list {
-		if a.LastOffset >= from && a.LastOffset < end {
-			s.Entries--
-			s.Sum -= checksumOf(encodeAborted(a))
-		}
-	}
+	excluded := producer.AbortedIn(list, from, end)
+	s.Entries -= len(excluded)
+	s.Sum -= SumOf(excluded)
 }
 
 // ErrInterrupted means that the log changed while an operation was blocked.

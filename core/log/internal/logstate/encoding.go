@@ -9,6 +9,7 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/leaderepoch"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 )
 
@@ -25,6 +26,9 @@ const (
 	// offloadedVersion appends OffloadedEnd to the layout of version 3. Only logs with records in
 	// remote storage have it, so that releases without tiered storage reject just those.
 	offloadedVersion = 5
+	// packedVersion wraps a State of an earlier version that has no producers. The version is followed
+	// by the sizes of that State and of the packed producers, and then by these two.
+	packedVersion = 6
 )
 
 // ErrState means that a State entry is malformed.
@@ -76,8 +80,49 @@ func (s *State) Encode(dst []byte) []byte {
 	return w.bytes
 }
 
+// EncodePacked returns the encoded State in pieces that never change. It does not copy the
+// producers. Odradek 0.4 cannot decode the result.
+func (s *State) EncodePacked() [][]byte {
+	inner := *s
+	inner.Producers.Clear()
+	encoded := inner.Encode(nil)
+	pieces, size := s.Producers.Packed([][]byte{nil, encoded})
+	var header writer
+	header.number(packedVersion)
+	header.number(int64(len(encoded)))
+	header.number(int64(size))
+	pieces[0] = header.bytes
+	return pieces
+}
+
 // Decode decodes a State of any supported version.
-func Decode(bytes []byte) (s State, err error) {
+func Decode(bytes []byte) (State, error) {
+	var producers producer.Table
+	s, err := decode(bytes, &producers)
+	s.Producers = producers
+	return s, err
+}
+
+// DecodeWithoutProducers is like Decode, but leaves Producers empty.
+func DecodeWithoutProducers(bytes []byte) (State, error) { return decode(bytes, nil) }
+
+func decode(bytes []byte, producers *producer.Table) (State, error) {
+	r := reader{bytes: bytes}
+	if r.Number() != packedVersion {
+		return decodeUnpacked(bytes, producers)
+	}
+	innerSize := r.Count(1)
+	packedSize := r.Count(1)
+	if r.short || innerSize+packedSize != len(r.bytes) {
+		return State{}, fmt.Errorf("%w: wrong length", ErrState)
+	}
+	if producers != nil && !producers.ReadPacked(r.bytes[innerSize:]) {
+		return State{}, fmt.Errorf("%w: invalid producer", ErrState)
+	}
+	return decodeUnpacked(r.bytes[:innerSize], nil)
+}
+
+func decodeUnpacked(bytes []byte, producers *producer.Table) (s State, err error) {
 	r := reader{bytes: bytes}
 	version := r.Number()
 	if version < 1 || version > offloadedVersion {
@@ -101,7 +146,7 @@ func Decode(bytes []byte) (s State, err error) {
 		s.Epochs = append(s.Epochs,
 			leaderepoch.Entry{Epoch: kafka.LeaderEpoch(r.Number()), Start: kafka.Offset(r.Number())})
 	}
-	s.Producers.ReadState(&r)
+	producers.ReadState(&r)
 	s.FirstDirty = kafka.NoOffset
 	if version >= firstCompactedVersion {
 		s.FirstDirty, s.Swaps = kafka.Offset(r.Number()), r.Number()
@@ -110,6 +155,7 @@ func Decode(bytes []byte) (s State, err error) {
 		}
 	}
 	if s.Version = version; version >= FirstTransactionalVersion {
+		producers.ReadTransactions(&r)
 		r.transactions(&s)
 	}
 	if version == offloadedVersion {

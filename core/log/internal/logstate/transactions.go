@@ -47,7 +47,6 @@ func (w *writer) transactions(s *State) {
 }
 
 func (r *reader) transactions(s *State) {
-	s.Producers.ReadTransactions(r)
 	for i := range s.Segments {
 		s.Segments[i].Aborted.Entries = int(max(r.Number(), 0))
 	}

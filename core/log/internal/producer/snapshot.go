@@ -5,10 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"odradek/core/env"
+	"odradek/core/internal/chunked"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/task"
 )
@@ -33,24 +34,46 @@ const (
 	snapshotVersion    = 1
 	snapshotHeaderSize = 10
 	snapshotEntrySize  = 46
-	// snapshotBytesMax is enough for about ten million producers.
-	snapshotBytesMax = 512 << 20
 )
 
 // ErrSnapshot means that a producer snapshot is corrupt.
 var ErrSnapshot = errors.New("corrupt producer snapshot")
 
-// EncodeSnapshot returns the contents of a .snapshot file.
-func (tb *Table) EncodeSnapshot() []byte {
-	bytes := make([]byte, snapshotHeaderSize, snapshotHeaderSize+snapshotEntrySize*tb.Len())
-	binary.BigEndian.PutUint16(bytes, snapshotVersion)
-	binary.BigEndian.PutUint32(bytes[6:], uint32(tb.Len()))
-	for p := tb.oldest; p != nil; p = p.next {
+// WriteSnapshot atomically writes a .snapshot file. The table must not change meanwhile.
+func (tb *Table) WriteSnapshot(t *task.Task, disk env.Disk, name string) error {
+	return chunked.Replace(t, disk, name, name+".tmp", func(w *chunked.Writer) error {
+		header := tb.encodeSnapshot(w.Append)
+		w.SetHeader(header)
+		return nil
+	})
+}
+
+// EncodeSnapshot returns the contents of a .snapshot file. It may yield, and the table must not
+// change meanwhile.
+func (tb *Table) EncodeSnapshot(t *task.Task) []byte {
+	bytes := make([]byte, 0, snapshotHeaderSize+snapshotEntrySize*tb.Len())
+	header := tb.encodeSnapshot(func(piece []byte) {
+		bytes = append(bytes, piece...)
+		t.Pace(1)
+	})
+	copy(bytes, header)
+	return bytes
+}
+
+// encodeSnapshot passes a snapshot without its checksum to write, and returns the complete header.
+func (tb *Table) encodeSnapshot(write func([]byte)) (header []byte) {
+	header = make([]byte, snapshotHeaderSize)
+	binary.BigEndian.PutUint16(header, snapshotVersion)
+	binary.BigEndian.PutUint32(header[6:], uint32(tb.Len()))
+	write(header)
+	sum := updateChecksum(0, header[6:])
+	var bytes []byte
+	for p := range tb.all {
 		last := CachedBatch{kafka.NoSequence, kafka.NoOffset, 0, p.lastTimestamp}
 		if known := p.last(); known != nil {
 			last = *known
 		}
-		bytes = binary.BigEndian.AppendUint64(bytes, uint64(p.id))
+		bytes = binary.BigEndian.AppendUint64(bytes[:0], uint64(p.id))
 		bytes = binary.BigEndian.AppendUint16(bytes, uint16(p.epoch))
 		bytes = binary.BigEndian.AppendUint32(bytes, uint32(last.lastSequence))
 		bytes = binary.BigEndian.AppendUint64(bytes, uint64(last.LastOffset))
@@ -58,57 +81,123 @@ func (tb *Table) EncodeSnapshot() []byte {
 		bytes = binary.BigEndian.AppendUint64(bytes, uint64(p.lastTimestamp))
 		bytes = binary.BigEndian.AppendUint32(bytes, uint32(p.coordinatorEpoch))
 		bytes = binary.BigEndian.AppendUint64(bytes, uint64(p.transactionStart))
+		sum = updateChecksum(sum, bytes)
+		write(bytes)
 	}
-	binary.BigEndian.PutUint32(bytes[2:], snapshotChecksum(bytes))
-	return bytes
+	binary.BigEndian.PutUint32(header[2:], sum)
+	return header
 }
 
-func snapshotChecksum(bytes []byte) uint32 {
-	return crc32.Checksum(bytes[6:], crc32.MakeTable(crc32.Castagnoli))
+func updateChecksum(sum uint32, bytes []byte) uint32 {
+	return crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), bytes)
 }
 
-// DecodeSnapshot adds the producers of a snapshot file.
-func (tb *Table) DecodeSnapshot(bytes []byte) error {
-	if len(bytes) < snapshotHeaderSize || binary.BigEndian.Uint16(bytes) != snapshotVersion {
+// snapshotDecoder decodes a snapshot that arrives in chunks.
+type snapshotDecoder struct {
+	// into is nil if the snapshot is only verified.
+	into   *Table
+	header [snapshotHeaderSize]byte
+	// partial is the start of an entry that continues in the next chunk.
+	partial []byte
+	size    int64
+	sum     uint32
+}
+
+func (d *snapshotDecoder) add(chunk []byte) {
+	if d.size == 0 {
+		d.size = int64(copy(d.header[:], chunk))
+		d.sum = updateChecksum(0, d.header[6:])
+		chunk = chunk[d.size:]
+	}
+	d.size += int64(len(chunk))
+	d.sum = updateChecksum(d.sum, chunk)
+	for d.into != nil && len(chunk) > 0 {
+		n := min(len(chunk), snapshotEntrySize-len(d.partial))
+		d.partial = append(d.partial, chunk[:n]...)
+		chunk = chunk[n:]
+		if len(d.partial) == snapshotEntrySize {
+			d.into.addSnapshotEntry(d.partial)
+			d.partial = d.partial[:0]
+		}
+	}
+}
+
+func (d *snapshotDecoder) finish() error {
+	count := int64(binary.BigEndian.Uint32(d.header[6:]))
+	switch {
+	case binary.BigEndian.Uint16(d.header[:]) != snapshotVersion:
 		return fmt.Errorf("%w: expected version %d", ErrSnapshot, snapshotVersion)
-	}
-	if binary.BigEndian.Uint32(bytes[2:]) != snapshotChecksum(bytes) {
+	case binary.BigEndian.Uint32(d.header[2:]) != d.sum:
 		return fmt.Errorf("%w: checksum mismatch", ErrSnapshot)
+	case snapshotHeaderSize+count*snapshotEntrySize != d.size:
+		return fmt.Errorf("%w: %d producers in %d bytes", ErrSnapshot, count, d.size)
 	}
-	count := int64(int32(binary.BigEndian.Uint32(bytes[6:])))
-	if count < 0 || count*snapshotEntrySize != int64(len(bytes)-snapshotHeaderSize) {
-		return fmt.Errorf("%w: %d producers in %d bytes", ErrSnapshot, count, len(bytes))
-	}
-	for e := bytes[snapshotHeaderSize:]; len(e) > 0; e = e[snapshotEntrySize:] {
-		p := tb.get(kafka.ProducerID(binary.BigEndian.Uint64(e)))
-		p.epoch = kafka.ProducerEpoch(binary.BigEndian.Uint16(e[8:]))
-		p.lastTimestamp = kafka.Timestamp(binary.BigEndian.Uint64(e[26:]))
-		last := CachedBatch{
-			lastSequence: kafka.Sequence(binary.BigEndian.Uint32(e[10:])),
-			LastOffset:   kafka.Offset(binary.BigEndian.Uint64(e[14:])),
-			offsetDelta:  int32(binary.BigEndian.Uint32(e[22:])),
-			Timestamp:    p.lastTimestamp,
-		}
-		if last.LastOffset >= 0 {
-			p.add(p.epoch, last)
-		}
-		p.coordinatorEpoch = kafka.LeaderEpoch(binary.BigEndian.Uint32(e[34:]))
-		tb.restoreTransaction(p, kafka.Offset(binary.BigEndian.Uint64(e[38:])))
+	if d.into != nil {
+		d.into.transactions.sort()
 	}
 	return nil
+}
+
+func (tb *Table) addSnapshotEntry(e []byte) {
+	p := newEntry(kafka.ProducerID(binary.BigEndian.Uint64(e)))
+	p.epoch = kafka.ProducerEpoch(binary.BigEndian.Uint16(e[8:]))
+	p.lastTimestamp = kafka.Timestamp(binary.BigEndian.Uint64(e[26:]))
+	last := CachedBatch{
+		lastSequence: kafka.Sequence(binary.BigEndian.Uint32(e[10:])),
+		LastOffset:   kafka.Offset(binary.BigEndian.Uint64(e[14:])),
+		offsetDelta:  int32(binary.BigEndian.Uint32(e[22:])),
+		Timestamp:    p.lastTimestamp,
+	}
+	if last.LastOffset >= 0 {
+		p.add(p.epoch, last)
+	}
+	p.coordinatorEpoch = kafka.LeaderEpoch(binary.BigEndian.Uint32(e[34:]))
+	p.transactionStart = kafka.Offset(binary.BigEndian.Uint64(e[38:]))
+	tb.restore(&p)
+}
+
+// DecodeSnapshot fills an empty table with the contents of a snapshot file. It may yield. Discard
+// the table after an error.
+func (tb *Table) DecodeSnapshot(t *task.Task, bytes []byte) error {
+	d := snapshotDecoder{into: tb}
+	for chunk := range slices.Chunk(bytes, chunked.Bytes) {
+		d.add(chunk)
+		t.Pace(len(chunk) / snapshotEntrySize)
+	}
+	return d.finish()
+}
+
+// ReadSnapshot is DecodeSnapshot for a file, whose size it returns. If into is nil, it only
+// verifies the file.
+func ReadSnapshot(t *task.Task, disk env.Disk, name string, into *Table) (size int64, _ error) {
+	file, err := disk.Open(name)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { _ = file.Close() }() // it was only read
+	d := snapshotDecoder{into: into}
+	if err := chunked.Read(t, file, d.add); err != nil {
+		return 0, err
+	}
+	return d.size, d.finish()
 }
 
 // Contradicts reports whether snapshot cannot be the state at an offset of the log whose current
 // state is tb. A snapshot file names neither its log nor its offset, so after a lost or misdirected
 // write it can hold another snapshot with a valid CRC.
-func (tb *Table) Contradicts(snapshot *Table, offset kafka.Offset) bool {
-	for now := tb.oldest; now != nil; now = now.next {
-		if then := snapshot.byID[now.id]; now.transactionStart >= 0 && now.transactionStart < offset &&
-			(then == nil || then.transactionStart < 0) {
+// Contradicts may yield, and uses the state of tb at the time of the call.
+func (tb *Table) Contradicts(t *task.Task, snapshot *Table, offset kafka.Offset) bool {
+	current := tb.Clone()
+	var scratch entry
+	for _, open := range current.transactions.open {
+		t.Pace(1)
+		then := snapshot.find(open.producer, &scratch)
+		if open.first < offset && (then == nil || then.transactionStart < 0) {
 			return true
 		}
 	}
-	for then := snapshot.oldest; then != nil; then = then.next {
+	for then := range snapshot.all {
+		t.Pace(1)
 		last := kafka.NoOffset
 		if b := then.last(); b != nil {
 			last = b.LastOffset
@@ -116,7 +205,7 @@ func (tb *Table) Contradicts(snapshot *Table, offset kafka.Offset) bool {
 		if last >= offset || then.transactionStart >= offset {
 			return true
 		}
-		now := tb.byID[then.id]
+		now := current.find(then.id, &scratch)
 		if now == nil {
 			continue
 		}
@@ -129,25 +218,17 @@ func (tb *Table) Contradicts(snapshot *Table, offset kafka.Offset) bool {
 	return false
 }
 
-// ReadSnapshot returns the contents of a .snapshot file.
-func ReadSnapshot(t *task.Task, disk env.Disk, name string) ([]byte, error) {
-	return fileio.ReadAll(t, disk, name, snapshotBytesMax)
-}
-
 // LoadSnapshot returns the producer state in the snapshot at an offset. The state is empty if the
 // file is missing or corrupt.
 func LoadSnapshot(
 	t *task.Task, disk env.Disk, dir string, offset kafka.Offset,
 ) (known Table, err error) {
-	bytes, err := ReadSnapshot(t, disk, filename.Of(dir, offset, filename.SnapshotSuffix))
-	if errors.Is(err, env.ErrNotExist) {
+	_, err = ReadSnapshot(t, disk, filename.Of(dir, offset, filename.SnapshotSuffix), &known)
+	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrSnapshot) {
 		return Table{}, nil
 	}
 	if err != nil {
 		return Table{}, err
-	}
-	if err := known.DecodeSnapshot(bytes); err != nil {
-		return Table{}, nil
 	}
 	return known, nil
 }

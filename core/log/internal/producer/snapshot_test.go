@@ -3,13 +3,14 @@ package producer_test
 import (
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/producer"
+	"odradek/core/task"
 	_ "odradek/internal/testing/suite/fixedseed"
-
-	"github.com/google/go-cmp/cmp"
-	"pgregory.net/rapid"
 )
 
 func TestSnapshotRoundTrip(t *testing.T) {
@@ -21,17 +22,23 @@ func TestSnapshotRoundTrip(t *testing.T) {
 			b.Append(3, nil, nil)
 			table.Apply(b.Build())
 		}
-		encoded := table.EncodeSnapshot()
+		var encoded []byte
 		var decoded producer.Table
-		if err := decoded.DecodeSnapshot(encoded); err != nil {
+		var err error
+		run(func(tt *task.Task) {
+			encoded = table.EncodeSnapshot(tt)
+			err = decoded.DecodeSnapshot(tt, encoded)
+		})
+		if err != nil {
 			t.Fatal(err)
 		}
-		if diff := cmp.Diff(table.Summaries(), decoded.Summaries()); diff != "" {
+		if diff := cmp.Diff(summaries(&table), summaries(&decoded)); diff != "" {
 			t.Fatal(diff)
 		}
 		at := rapid.IntRange(0, len(encoded)-1).Draw(t, "at")
 		encoded[at] ^= 1
-		if err := new(producer.Table).DecodeSnapshot(encoded); err == nil {
+		run(func(tt *task.Task) { err = new(producer.Table).DecodeSnapshot(tt, encoded) })
+		if err == nil {
 			t.Fatal("a corrupt snapshot was accepted")
 		}
 	})
@@ -67,8 +74,10 @@ func TestContradicts(t *testing.T) {
 		{"an earlier snapshot", "aTab", "aT", true},
 		{"a snapshot without the open transaction's producer", "aTab", "a.a", true},
 	} {
-		if got := state(c.current).Contradicts(state(c.snapshot), offset); got != c.want {
-			t.Errorf("%s: Contradicts returns %v", c.name, got)
-		}
+		run(func(tt *task.Task) {
+			if got := state(c.current).Contradicts(tt, state(c.snapshot), offset); got != c.want {
+				t.Errorf("%s: Contradicts returns %v", c.name, got)
+			}
+		})
 	}
 }

@@ -40,7 +40,7 @@ func appendNumbers(dst []byte, numbers ...int64) []byte {
 // AppendState appends the producers with all their cached batches.
 func (tb *Table) AppendState(dst []byte) []byte {
 	dst = appendNumbers(dst, int64(tb.Len()))
-	for p := tb.oldest; p != nil; p = p.next {
+	for p := range tb.all {
 		dst = appendNumbers(dst, int64(p.id), int64(p.epoch), int64(p.lastTimestamp), int64(p.count))
 		for i := range p.count {
 			b := p.batch(i)
@@ -51,10 +51,10 @@ func (tb *Table) AppendState(dst []byte) []byte {
 	return dst
 }
 
-// ReadState reads the output of AppendState.
+// ReadState reads the output of AppendState. A nil table discards it.
 func (tb *Table) ReadState(r StateReader) {
 	for range r.Count(producerStateSize) {
-		p := tb.get(kafka.ProducerID(r.Number()))
+		p := newEntry(kafka.ProducerID(r.Number()))
 		p.epoch = kafka.ProducerEpoch(r.Number())
 		timestamp := kafka.Timestamp(r.Number())
 		for range min(r.Count(batchStateSize), batchesKept) {
@@ -64,6 +64,9 @@ func (tb *Table) ReadState(r StateReader) {
 			})
 		}
 		p.lastTimestamp = timestamp
+		if tb != nil {
+			tb.put(&p)
+		}
 	}
 }
 
@@ -71,7 +74,7 @@ func (tb *Table) ReadState(r StateReader) {
 func (tb *Table) AppendTransactions(dst []byte) []byte {
 	countAt, count := len(dst), uint64(0)
 	dst = appendNumbers(dst, 0)
-	for p := tb.oldest; p != nil; p = p.next {
+	for p := range tb.all {
 		if p.coordinatorEpoch >= 0 || p.transactionStart >= 0 {
 			count++
 			dst = appendNumbers(dst, int64(p.id), int64(p.coordinatorEpoch), int64(p.transactionStart))
@@ -81,11 +84,21 @@ func (tb *Table) AppendTransactions(dst []byte) []byte {
 	return dst
 }
 
-// ReadTransactions reads the output of AppendTransactions.
+// ReadTransactions reads the output of AppendTransactions. A nil table discards it.
 func (tb *Table) ReadTransactions(r StateReader) {
 	for range r.Count(transactionStateSize) {
-		p := tb.get(kafka.ProducerID(r.Number()))
-		p.coordinatorEpoch = kafka.LeaderEpoch(r.Number())
-		tb.restoreTransaction(p, kafka.Offset(r.Number()))
+		id := kafka.ProducerID(r.Number())
+		epoch := kafka.LeaderEpoch(r.Number())
+		start := kafka.Offset(r.Number())
+		if tb == nil {
+			continue
+		}
+		p := tb.get(id, new(entry))
+		p.coordinatorEpoch = epoch
+		p.transactionStart = start
+		tb.restore(p)
+	}
+	if tb != nil {
+		tb.transactions.sort()
 	}
 }

@@ -1,12 +1,9 @@
 package producer
 
 import (
-	"math"
-	"slices"
-
-	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/task"
 )
 
 // batchesKept is the number of cached batches per producer. An idempotent producer may have this
@@ -55,9 +52,13 @@ type entry struct {
 	batches [batchesKept]CachedBatch
 	first   int8
 	count   int8
-	// previous and next link all producers in insertion order.
-	previous *entry
-	next     *entry
+	// hot is set for an element of Table.hot.
+	hot bool
+}
+
+func newEntry(id kafka.ProducerID) entry {
+	return entry{id: id, epoch: kafka.NoProducerEpoch, lastTimestamp: kafka.NoTimestamp,
+		coordinatorEpoch: kafka.NoLeaderEpoch, transactionStart: kafka.NoOffset}
 }
 
 func (p *entry) batch(i int8) *CachedBatch {
@@ -105,30 +106,43 @@ func (p *entry) duplicate(b batch.Batch) *CachedBatch {
 	return nil
 }
 
-// Table is a log's producer state. The zero value is empty and ready to use.
+// Table is a log's producer state. The zero value is empty and ready to use. A copy by assignment is
+// valid only until the original changes; see Clone.
 //
 // Source: KIP-98, KIP-360; Kafka's ProducerStateManager.
 type Table struct {
-	byID   map[kafka.ProducerID]*entry
-	oldest *entry
-	newest *entry
+	// pages have count entries of packedBytes in total.
+	pages       []page
+	count       int
+	packedBytes int
+	// hot lists the values of hotByID. Each also has an outdated entry in pages.
+	hot     []*entry
+	hotByID map[kafka.ProducerID]*entry
 	// cursor is where the next ExpireStep starts.
-	cursor *entry
+	cursor kafka.ProducerID
 	// Invariant: transactions.open has exactly the producers with transactionStart >= 0.
 	transactions transactions
 }
 
 // Len returns the number of producers.
-func (tb *Table) Len() int { return len(tb.byID) }
+func (tb *Table) Len() int { return tb.count }
 
 // Check validates a client's batch before it is appended. It returns the original if the batch is a
 // duplicate, or an error code if it must be rejected.
-func (tb *Table) Check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
-	p := tb.byID[b.ProducerID()]
+func (tb *Table) Check(b batch.Batch) (original CachedBatch, duplicate bool, _ kafka.ErrorCode) {
+	p := tb.find(b.ProducerID(), new(entry))
 	if p == nil {
 		// The producer is new, has expired or had its batches deleted, so accept any sequence.
-		return nil, kafka.None
+		return CachedBatch{}, false, kafka.None
 	}
+	known, code := p.check(b)
+	if known == nil {
+		return CachedBatch{}, false, code
+	}
+	return *known, true, code
+}
+
+func (p *entry) check(b batch.Batch) (*CachedBatch, kafka.ErrorCode) {
 	if b.BaseSequence() == kafka.NoSequence { // the batch is from a coordinator, which never retries
 		if b.ProducerEpoch() < p.epoch {
 			return nil, kafka.ErrInvalidProducerEpoch
@@ -172,7 +186,8 @@ func (tb *Table) Apply(b batch.Batch) (aborted AbortedTransaction, ok bool) {
 	if b.IsControl() {
 		return tb.applyMarker(b)
 	}
-	p := tb.get(b.ProducerID())
+	p := tb.get(b.ProducerID(), new(entry))
+	busy := p.count == batchesKept
 	p.add(b.ProducerEpoch(), CachedBatch{
 		lastSequence: b.LastSequence(),
 		LastOffset:   b.LastOffset(),
@@ -183,96 +198,50 @@ func (tb *Table) Apply(b batch.Batch) (aborted AbortedTransaction, ok bool) {
 		p.transactionStart = b.BaseOffset()
 		tb.transactions.begin(openTransaction{p.transactionStart, p.id})
 	}
+	if busy {
+		tb.storeBusy(p)
+	} else {
+		tb.store(p)
+	}
 	return AbortedTransaction{}, false
-}
-
-// get returns a producer's entry, and creates it if necessary.
-func (tb *Table) get(id kafka.ProducerID) *entry {
-	if p := tb.byID[id]; p != nil {
-		return p
-	}
-	if tb.byID == nil {
-		tb.byID = map[kafka.ProducerID]*entry{}
-	}
-	p := &entry{id: id, epoch: kafka.NoProducerEpoch, lastTimestamp: kafka.NoTimestamp,
-		coordinatorEpoch: kafka.NoLeaderEpoch, transactionStart: kafka.NoOffset}
-	tb.byID[id] = p
-	p.previous = tb.newest
-	if tb.newest != nil {
-		tb.newest.next = p
-	} else {
-		tb.oldest = p
-	}
-	tb.newest = p
-	return p
-}
-
-func (tb *Table) remove(p *entry) {
-	delete(tb.byID, p.id)
-	if p.previous != nil {
-		p.previous.next = p.next
-	} else {
-		tb.oldest = p.next
-	}
-	if p.next != nil {
-		p.next.previous = p.previous
-	} else {
-		tb.newest = p.previous
-	}
-	if tb.cursor == p {
-		tb.cursor = p.next
-	}
 }
 
 // MergeOlderBatches adds the earlier cached batches from known to a table that was loaded from a
 // snapshot. A snapshot has only each producer's last batch, but a client may retry the others too.
-func (tb *Table) MergeOlderBatches(known *Table) {
-	for p := tb.oldest; p != nil; p = p.next {
-		before := known.byID[p.id]
-		if before == nil || before.epoch != p.epoch || p.count == 0 {
+// It may yield, and no other task may change either table meanwhile.
+func (tb *Table) MergeOlderBatches(t *task.Task, known *Table) {
+	var scratch entry
+	var all []CachedBatch
+	for before := range known.all {
+		t.Pace(1)
+		p := tb.find(before.id, &scratch)
+		if p == nil || before.epoch != p.epoch || p.count == 0 {
 			continue
 		}
-		var all []CachedBatch
+		all = all[:0]
 		for i := range before.count {
 			if b := before.batch(i); b.LastOffset < p.batch(0).LastOffset {
 				all = append(all, *b)
 			}
 		}
+		if len(all) == 0 {
+			continue
+		}
 		for i := range p.count {
 			all = append(all, *p.batch(i))
 		}
-		all = all[max(0, len(all)-batchesKept):]
-		p.first, p.count = 0, int8(copy(p.batches[:], all))
+		newest := all[max(0, len(all)-batchesKept):]
+		p.first, p.count = 0, int8(copy(p.batches[:], newest))
+		tb.store(p)
 	}
 }
 
 // Clear removes all producers.
 func (tb *Table) Clear() { *tb = Table{} }
 
-// ExpireStep checks up to max producers, continuing after the previous call. It removes those
-// without an open transaction whose last timestamp is at least expirationMs old. It reports whether
-// any producers remain to be checked before the scan restarts.
-func (tb *Table) ExpireStep(now kafka.Timestamp, expirationMs int64, max int) (more bool) {
-	if tb.cursor == nil {
-		tb.cursor = tb.oldest
-	}
-	for range max {
-		p := tb.cursor
-		if p == nil {
-			return false
-		}
-		tb.cursor = p.next
-		if p.transactionStart < 0 && int64(now)-int64(p.lastTimestamp) >= expirationMs {
-			tb.remove(p)
-		}
-	}
-	return tb.cursor != nil
-}
-
-// Summaries returns the state of each producer, in insertion order.
-func (tb *Table) Summaries() []Summary {
-	list := make([]Summary, 0, tb.Len())
-	for p := tb.oldest; p != nil; p = p.next {
+// Summaries iterates over the producers in ID order. The table must not change meanwhile.
+func (tb *Table) Summaries(yield func(Summary) bool) {
+	for p := range tb.all {
 		one := Summary{
 			ID: p.id, Epoch: p.epoch, LastTimestamp: p.lastTimestamp,
 			LastSequence: kafka.NoSequence, LastOffset: kafka.NoOffset,
@@ -281,20 +250,10 @@ func (tb *Table) Summaries() []Summary {
 		if last := p.last(); last != nil {
 			one.LastSequence, one.LastOffset = last.lastSequence, last.LastOffset
 		}
-		list = append(list, one)
-	}
-	assert.That(len(list) <= math.MaxInt32, "the producer count fits a snapshot's int32")
-	return list
-}
-
-// OldestExpirable returns the oldest last timestamp of the producers without an open transaction.
-func (tb *Table) OldestExpirable() (oldest kafka.Timestamp, ok bool) {
-	for p := tb.oldest; p != nil; p = p.next {
-		if p.transactionStart < 0 && (!ok || p.lastTimestamp < oldest) {
-			oldest, ok = p.lastTimestamp, true
+		if !yield(one) {
+			return
 		}
 	}
-	return oldest, ok
 }
 
 // DependsOn reports whether compaction must keep the header of a batch so that the producer state
@@ -304,7 +263,7 @@ func (tb *Table) OldestExpirable() (oldest kafka.Timestamp, ok bool) {
 // Batches from committedEnd on may still be truncated, so they do not count as committed. lastDirty
 // is the producer's last offset in the part of the log that is not compacted yet.
 func (tb *Table) DependsOn(b batch.Batch, committedEnd, lastDirty kafka.Offset) bool {
-	known := tb.byID[b.ProducerID()]
+	known := tb.find(b.ProducerID(), new(entry))
 	if known == nil {
 		return false
 	}
@@ -324,29 +283,13 @@ func (p *entry) isLastCommitted(b batch.Batch, committedEnd, lastDirty kafka.Off
 	return b.LastOffset() >= lastDirty
 }
 
-// Clone returns a deep copy.
-func (tb *Table) Clone() Table {
-	var copied Table
-	for p := tb.oldest; p != nil; p = p.next {
-		other := copied.get(p.id)
-		previous, next := other.previous, other.next
-		*other = *p
-		other.previous, other.next = previous, next
-	}
-	copied.transactions = transactions{replicated: tb.transactions.replicated,
-		open: slices.Clone(tb.transactions.open), ended: slices.Clone(tb.transactions.ended)}
-	return copied
-}
-
 // Replace overwrites the entries of the producers in known, and all transactions.
 //
 //sim:unreached only a State written by version 0.1 needs it
 func (tb *Table) Replace(known *Table) {
-	for p := known.oldest; p != nil; p = p.next {
-		mine := tb.get(p.id)
-		previous, next := mine.previous, mine.next
-		*mine = *p
-		mine.previous, mine.next = previous, next
+	tb.PackAll()
+	for p := range known.all {
+		tb.put(p)
 	}
 	tb.transactions = known.transactions
 }

@@ -1,11 +1,14 @@
 package producer
 
 import (
+	"cmp"
 	"slices"
+	"sort"
 
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/order"
 )
 
 // A transaction's records are appended like any others. A control batch with the same producer ID,
@@ -26,6 +29,10 @@ type openTransaction struct {
 	producer kafka.ProducerID
 }
 
+func (t openTransaction) compare(other openTransaction) int {
+	return cmp.Or(cmp.Compare(t.first, other.first), cmp.Compare(t.producer, other.producer))
+}
+
 // endedTransaction is a transaction whose marker, at offset last, may still be truncated.
 type endedTransaction struct{ first, last kafka.Offset }
 
@@ -42,7 +49,7 @@ type transactions struct {
 // begin adds an open transaction. It almost always belongs at the end.
 func (s *transactions) begin(t openTransaction) {
 	i := len(s.open)
-	for i > 0 && s.open[i-1].first > t.first {
+	for i > 0 && s.open[i-1].compare(t) > 0 {
 		i--
 	}
 	s.open = slices.Insert(s.open, i, t)
@@ -51,9 +58,14 @@ func (s *transactions) begin(t openTransaction) {
 // end records a transaction's marker at offset last. It returns the last stable offset that applies
 // once the marker is replicated: the start of the oldest open transaction, or last+1.
 func (s *transactions) end(t openTransaction, last kafka.Offset) kafka.Offset {
-	i := slices.Index(s.open, t)
-	assert.That(i >= 0, "the log tracks each producer's open transaction")
-	s.open = slices.Delete(s.open, i, i+1)
+	i, found := slices.BinarySearchFunc(s.open, t, openTransaction.compare)
+	assert.That(found, "the log tracks each producer's open transaction")
+	if i < len(s.open)/2 { // move the shorter side: old transactions usually end first
+		copy(s.open[1:], s.open[:i])
+		s.open = s.open[1:]
+	} else {
+		s.open = slices.Delete(s.open, i, i+1)
+	}
 	at := len(s.ended)
 	for at > 0 && s.ended[at-1].first > t.first {
 		at--
@@ -83,13 +95,15 @@ func (s *transactions) firstUnstable(highWatermark kafka.Offset) kafka.Offset {
 	return first
 }
 
-// restoreTransaction restores a producer's open transaction, unless start is negative.
-func (tb *Table) restoreTransaction(p *entry, start kafka.Offset) {
-	if p.transactionStart < 0 && start >= 0 {
-		p.transactionStart = start
-		tb.transactions.begin(openTransaction{start, p.id})
+// restore stores a decoded entry and its open transaction. Call transactions.sort after the last.
+func (tb *Table) restore(p *entry) {
+	tb.put(p)
+	if p.transactionStart >= 0 {
+		tb.transactions.open = append(tb.transactions.open, openTransaction{p.transactionStart, p.id})
 	}
 }
+
+func (s *transactions) sort() { order.Sort(s.open, openTransaction.compare) }
 
 // applyMarker is Apply for a transaction marker.
 func (tb *Table) applyMarker(b batch.Batch) (aborted AbortedTransaction, ok bool) {
@@ -97,14 +111,15 @@ func (tb *Table) applyMarker(b batch.Batch) (aborted AbortedTransaction, ok bool
 	if !found {
 		return AbortedTransaction{}, false
 	}
-	p := tb.get(b.ProducerID())
+	p := tb.get(b.ProducerID(), new(entry))
 	first := p.transactionStart
 	p.setEpoch(b.ProducerEpoch())
 	p.coordinatorEpoch, p.lastTimestamp = marker.CoordinatorEpoch, b.MaxTimestamp()
+	p.transactionStart = kafka.NoOffset
+	tb.store(p)
 	if first < 0 {
 		return AbortedTransaction{}, false // a duplicate or late marker
 	}
-	p.transactionStart = kafka.NoOffset
 	stable := tb.transactions.end(openTransaction{first, p.id}, b.LastOffset())
 	return AbortedTransaction{ProducerID: p.id, FirstOffset: first, LastOffset: b.LastOffset(),
 		LastStableOffset: stable}, kind == batch.Abort
@@ -117,30 +132,27 @@ func (tb *Table) FirstUnstableOffset(highWatermark kafka.Offset) kafka.Offset {
 }
 
 // MarkReplicated treats all transaction markers so far as below the high watermark.
-func (tb *Table) MarkReplicated() { tb.transactions.ended = nil }
+func (tb *Table) MarkReplicated() { tb.transactions = transactions{open: tb.transactions.open} }
 
 // OpenTransactions returns the number of transactions without a marker.
 func (tb *Table) OpenTransactions() int { return len(tb.transactions.open) }
 
 // InTransaction reports whether a producer has an open transaction in the given epoch.
 func (tb *Table) InTransaction(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
-	p := tb.byID[id]
+	p := tb.find(id, new(entry))
 	return p != nil && p.transactionStart >= 0 && p.epoch == epoch
 }
 
 // HasLaterEpoch reports whether a producer's epoch is higher than the given one.
 func (tb *Table) HasLaterEpoch(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
-	p := tb.byID[id]
+	p := tb.find(id, new(entry))
 	return p != nil && p.epoch > epoch
 }
-
-// Has reports whether the table has an entry for a producer.
-func (tb *Table) Has(id kafka.ProducerID) bool { return tb.byID[id] != nil }
 
 // CheckMarker validates the producer epoch and the coordinator epoch of a transaction marker.
 // bumped is set if the coordinator increments the producer epoch with each marker (KIP-890).
 func (tb *Table) CheckMarker(marker batch.Batch, bumped bool) kafka.ErrorCode {
-	p := tb.byID[marker.ProducerID()]
+	p := tb.find(marker.ProducerID(), new(entry))
 	m, _, ok := batch.ReadEnd(marker)
 	assert.That(ok, "a transaction ends with a transaction marker")
 	switch {
@@ -165,14 +177,12 @@ type AbortedTransaction struct {
 	LastStableOffset kafka.Offset
 }
 
-// CountAborted returns the number of transactions whose markers are in [from, end).
-func CountAborted(list []AbortedTransaction, from, end kafka.Offset) (n int) {
-	for _, a := range list {
-		if a.LastOffset >= from && a.LastOffset < end {
-			n++
-		}
-	}
-	return n
+// AbortedIn returns the transactions whose markers are in [from, end). list is in marker order.
+func AbortedIn(list []AbortedTransaction, from, end kafka.Offset) []AbortedTransaction {
+	first := sort.Search(len(list), func(i int) bool { return list[i].LastOffset >= from })
+	list = list[first:]
+	count := sort.Search(len(list), func(i int) bool { return list[i].LastOffset >= end })
+	return list[:count]
 }
 
 // DropAborted returns a new list without the transactions whose markers are in [from, end).

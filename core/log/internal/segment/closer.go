@@ -67,7 +67,7 @@ func (p *Pool) wakeCloser() {
 func (p *Pool) startCloser() {
 	if p.changed.Notify(); !p.closing {
 		p.closing = true
-		p.loop.Spawn("close idle files", p.runCloser)
+		p.loop.SpawnIn(task.Priority, "close idle files", p.runCloser)
 	}
 }
 

@@ -15,6 +15,9 @@ type Scanned struct {
 	Position int64
 }
 
+// batchesPerPace is the number of batches after which Scan may yield.
+const batchesPerPace = 16
+
 // Scan checks and visits every batch from a position to the segment's end. A batch is valid only
 // during its visit. Scan skips a known corrupt range if all its records are deleted, and fails at
 // any other corruption.
@@ -26,7 +29,10 @@ func (s *Segment) Scan(t *task.Task, from int64, visit func(Scanned) error) erro
 		return err
 	}
 	r := batchfile.Reader{File: s.File, End: s.Size, Task: t, Step: int64(s.Pool.scanBytes)}
-	for at := from; at < r.End; {
+	for at, count := from, 1; at < r.End; count++ {
+		if t != nil && count%batchesPerPace == 0 {
+			t.Pace(batchesPerPace)
+		}
 		if c := s.CorruptionAt(at); c != nil && c.deleted {
 			at = c.after().Position
 			continue
