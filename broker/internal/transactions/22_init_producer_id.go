@@ -63,14 +63,31 @@ func (h *Handler) takeProducerID(t *task.Task) (kafka.ProducerID, kafka.ErrorCod
 	return h.producerIDs.next - 1, kafka.None
 }
 
-// refillProducerIDs allocates a new block of IDs when the shard has none left.
+// refill is a request for a block of IDs. code is valid once done is notified.
+type refill struct {
+	code kafka.ErrorCode
+	done task.Signal
+}
+
+// refillProducerIDs allocates a new block of IDs when the shard has none left. Concurrent calls
+// share one request to the controller.
 func (h *Handler) refillProducerIDs(t *task.Task) kafka.ErrorCode {
-	block, code := h.allocateProducerIDs(t)
-	// If another task has refilled in the meantime, this block is discarded, which is harmless.
-	if code == kafka.None && h.producerIDs.next == h.producerIDs.end {
+	if r := h.refill; r != nil {
+		_ = r.done.Wait(t, kafka.Never, "a block of producer IDs") // cannot fail without a deadline
+		return r.code
+	}
+	r := &refill{}
+	h.refill = r
+	defer func() {
+		h.refill = nil
+		r.done.Broadcast()
+	}()
+	var block producerIDs
+	block, r.code = h.allocateProducerIDs(t)
+	if r.code == kafka.None {
 		h.producerIDs = block
 	}
-	return code
+	return r.code
 }
 
 // allocateProducerIDs requests a block of producer IDs from the controller.

@@ -57,6 +57,7 @@ func (h *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 		for i := range writes {
 			if owner.partitions.Owns(writes[i].id) {
 				writes[i].code = owner.writeMarker(t, &writes[i])
+				t.Pace(markerWork)
 			}
 		}
 		for i := range writes {
@@ -68,6 +69,9 @@ func (h *Handler) writeTxnMarkers(t *task.Task, _ *session.Request,
 	response.Markers = byProducer(response.Markers)
 	return response
 }
+
+// markerWork is the work of appending a marker, in the units of task.Task.Pace.
+const markerWork = 16
 
 // byProducer groups results by producer and topic. As in Kafka, the last result for a duplicate
 // partition wins.
@@ -127,6 +131,8 @@ type markerWrite struct {
 	// end is the offset after the marker. It is valid if code is None.
 	end  kafka.Offset
 	code kafka.ErrorCode
+	// appendedIn is the partition's LeadershipsLost at the time of the append.
+	appendedIn int
 }
 
 // ownersOf lists the shards that own the partitions.
@@ -194,6 +200,7 @@ func (h *Handler) appendMarker(t *task.Task, w *markerWrite) kafka.ErrorCode {
 		case err == nil:
 			w.hosted.CancelVerification(b, bumped || w.unversioned && w.hosted.IsAdding(b.ProducerID()))
 			w.end = appended.LastOffset + 1
+			w.appendedIn = w.hosted.LeadershipsLost
 			h.World.Trace.Event(MarkerEvent, w.hosted.Topic, int64(w.id.Partition),
 				int64(appended.LastOffset))
 			return code
@@ -212,6 +219,9 @@ const epochBumpVersion = 2
 
 // await waits until the marker is committed, and sets the result.
 func (w *markerWrite) await(t *task.Task) {
+	if w.code == kafka.None && w.appendedIn != w.hosted.LeadershipsLost {
+		w.code = kafka.ErrNotLeaderOrFollower // the marker may have been truncated
+	}
 	if w.code == kafka.None && w.hosted.AwaitAcknowledged(t, w.end, kafka.Never) != nil {
 		w.code = kafka.ErrNotLeaderOrFollower // the sender retries with the new leader
 	}

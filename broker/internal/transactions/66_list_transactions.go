@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/coordination"
 	"odradek/broker/internal/session"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
@@ -29,14 +30,14 @@ func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 			return response
 		}
 	}
-	for _, state := range body.StateFilters {
-		if !slices.Contains(record.States(), state) &&
-			!slices.Contains(response.UnknownStateFilters, state) {
+	distinct, _ := coordination.Distinct(body.StateFilters)
+	for _, state := range distinct {
+		if !slices.Contains(record.States(), state) {
 			response.UnknownStateFilters = append(response.UnknownStateFilters, state)
 		}
 	}
 	from := q.Client()
-	results := make([]kmsg.ListTransactionsResponse, h.World.Shards.Count())
+	results := make([]listing, h.World.Shards.Count())
 	h.shards.OnAll(t, "ListTransactions at the coordinators",
 		func(t *task.Task, owner *Handler) {
 			all := &results[owner.Index()]
@@ -45,19 +46,28 @@ func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 				switch rejected {
 				case kafka.None:
 					item := result.(*kmsg.ListTransactionsResponse)
-					all.TransactionStates = append(all.TransactionStates, item.TransactionStates...)
+					all.parts = append(all.parts, item.TransactionStates)
+					all.count += len(item.TransactionStates)
 				case kafka.ErrNotCoordinator: // leadership has moved
 				default:
-					all.ErrorCode = int16(rejected)
+					all.code = rejected
 				}
 			}
 		})
-	for i := range results {
-		if results[i].ErrorCode != 0 {
-			response.ErrorCode, response.TransactionStates = results[i].ErrorCode, nil
+	count := 0
+	for _, result := range results {
+		if result.code != kafka.None {
+			response.ErrorCode = int16(result.code)
 			return response
 		}
-		response.TransactionStates = append(response.TransactionStates, results[i].TransactionStates...)
+		count += result.count
+	}
+	response.TransactionStates = slices.Grow(response.TransactionStates, count)
+	for _, result := range results {
+		for _, part := range result.parts {
+			response.TransactionStates = append(response.TransactionStates, part...)
+			t.Pace(len(part))
+		}
 	}
 	if patterned {
 		h.World.Beside(t, func() { // on a worker thread, because matching may be slow
@@ -68,4 +78,11 @@ func (h *Handler) listTransactions(t *task.Task, q *session.Request,
 		})
 	}
 	return response
+}
+
+// listing has the transactional IDs of a shard, in one part for each coordinator.
+type listing struct {
+	parts [][]kmsg.ListTransactionsResponseTransactionState
+	count int
+	code  kafka.ErrorCode
 }

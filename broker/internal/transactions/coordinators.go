@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"hash/crc32"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -77,27 +78,38 @@ func (h *Handler) sendToCoordinator(t *task.Task, from coordinator.Client, id st
 	}
 	h.shards.On(t, location.Shard, kmsg.NameForKey(q.Key())+" at the coordinator",
 		func(t *task.Task, owner *Handler) {
-			response = owner.callCoordinator(t, location.Partition, from, q, timeout)
+			response = owner.callCoordinator(t, location.Partition, owner.endingsOf(id), from, q, timeout)
 		})
 	return response
 }
 
+// endings counts and signals the completed transactions of some transactional IDs. With one signal
+// for all IDs, every completion would make every waiting request retry.
+type endings struct {
+	count  int
+	signal task.Signal
+}
+
+func (h *Handler) endingsOf(id string) *endings {
+	return &h.endings[byte(crc32.ChecksumIEEE([]byte(id)))]
+}
+
 // callCoordinator runs on the coordinator's shard. It retries until the timeout while the previous
 // transaction with this transactional ID is completing.
-func (h *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, from coordinator.Client,
-	q kmsg.Request, timeout time.Duration) kmsg.Response {
+func (h *Handler) callCoordinator(t *task.Task, id kafka.TopicPartition, endings *endings,
+	from coordinator.Client, q kmsg.Request, timeout time.Duration) kmsg.Response {
 	for until := t.Now().Plus(timeout); ; {
 		if h.producerIDs.next == h.producerIDs.end && h.router.CoordinatorAt(id) != nil {
 			h.refillProducerIDs(t)
 		}
-		ended := h.transactionsEnded
+		ended := endings.count
 		response := h.router.Call(t, &h.router.Kinds.Transaction, id, from, q)
 		if !isConcurrent(response) || t.Now() >= until {
 			return response
 		}
-		if ended == h.transactionsEnded {
+		if ended == endings.count {
 			// After a timeout, the loop calls the coordinator once more and returns its response.
-			_ = h.transactionEnded.Wait(t, until, "the end of a transaction")
+			_ = endings.signal.Wait(t, until, "the end of a transaction")
 		}
 	}
 }

@@ -31,11 +31,14 @@ type Handler struct {
 
 	// producerIDs is the rest of this shard's block of producer IDs.
 	producerIDs producerIDs
-	// transactionsEnded counts the transactions completed here; transactionEnded signals each.
-	transactionsEnded int
-	transactionEnded  task.Signal
-	markers           dial.Channel[markerItem, markerResult]
-	verifications     dial.Channel[verificationItem, verificationResult]
+	// refill is the result of the request for the next block, while that is in flight.
+	refill *refill
+	// endings report the transactions completed here, by a hash of the transactional ID.
+	endings [256]endings
+	// verifying has the verifications that wait to be sent. A key is present while its task runs.
+	verifying     map[verificationKey][]*pendingVerification
+	markers       dial.Channel[markerItem, markerResult]
+	verifications dial.Channel[verificationItem, verificationResult]
 }
 
 // Dependencies are the components that a Handler uses.
@@ -49,7 +52,7 @@ type Dependencies struct {
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, partitions: d.Partitions, router: d.Router,
-		cluster: d.Cluster}
+		cluster: d.Cluster, verifying: map[verificationKey][]*pendingVerification{}}
 	h.markers = dial.NewChannel(ctx, d.Dialer, h.markerProtocol())
 	h.verifications = dial.NewChannel(ctx, d.Dialer, verificationProtocol())
 	h.shards = shard.Register(ctx, h)

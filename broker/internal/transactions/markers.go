@@ -1,6 +1,7 @@
 package transactions
 
 import (
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,8 +43,9 @@ func (h *Handler) startCompletion(c *coordinators.Coordinator, end txn.End) {
 		for h.router.CoordinatorAt(hosted.Partition) == c && !h.writeCompletion(t, c, &end) {
 			t.Sleep(retryBackoff)
 		}
-		h.transactionsEnded++
-		h.transactionEnded.Broadcast()
+		endings := h.endingsOf(end.ID)
+		endings.count++
+		endings.signal.Broadcast()
 	})
 }
 
@@ -64,10 +66,13 @@ func (h *Handler) writeCompletion(t *task.Task, c *coordinators.Coordinator, end
 // sendMarkers sends markers to the partitions' leaders and returns the partitions to retry.
 func (h *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.End,
 	partitions []record.Partition) (remaining []record.Partition) {
+	// Read the epoch before waiting: under its successor's epoch, a deposed coordinator is not fenced.
+	epoch := hosted.Epoch()
 	byLeader := map[kafka.BrokerID][]record.Partition{}
 	var leaders []kafka.BrokerID
 	var unknown []record.Partition
 	for _, p := range partitions {
+		t.Pace(1)
 		if !h.partitionExists(p) {
 			unknown = append(unknown, p)
 			continue
@@ -82,23 +87,30 @@ func (h *Handler) sendMarkers(t *task.Task, hosted *partitions.Hosted, end *txn.
 		}
 		byLeader[leader] = append(byLeader[leader], p)
 	}
-	results := make([]*kmsg.WriteTxnMarkersResponseMarker, len(leaders))
+	perRequest := h.World.Limit("markers of a transaction per request", 2, markersPerRequest)
 	task.Each(t, "tell a broker of an end", len(leaders), len(leaders), func(t *task.Task, i int) {
-		marker := markerOf(end, hosted.Epoch(), byLeader[leaders[i]])
-		results[i] = h.markers.Call(t, leaders[i], marker, kafka.Never)
-	})
-	for i, result := range results {
-		codes := markerCodes(result)
-		for _, p := range byLeader[leaders[i]] {
-			if code, ok := codes[p]; ok && isMarkerDone(code) {
-				h.markerDone(hosted, end, p)
-			} else {
-				remaining = append(remaining, p)
+		reachable := true
+		for part := range slices.Chunk(byLeader[leaders[i]], perRequest) {
+			var result *markerResult
+			if reachable {
+				result = h.markers.Call(t, leaders[i], markerOf(end, epoch, part), kafka.Never)
+			}
+			reachable = result != nil
+			codes := markerCodes(result)
+			for _, p := range part {
+				if code, ok := codes[p]; ok && isMarkerDone(code) {
+					h.markerDone(hosted, end, p)
+				} else {
+					remaining = append(remaining, p)
+				}
 			}
 		}
-	}
+	})
 	return append(remaining, h.resolveUnknown(t, hosted, end, unknown)...)
 }
+
+// markersPerRequest lets the markers of other transactions go between those of a very wide one.
+const markersPerRequest = 256
 
 // resolveUnknown handles partitions that are not in the metadata image, which are either new or
 // deleted. It waits for pending metadata, and returns those that then exist. The others were

@@ -3,10 +3,10 @@ package txn
 import (
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // addPartitions handles an AddPartitionsToTxn. The added partitions get a marker when the
@@ -28,7 +28,24 @@ func (c *Coordinator) addPartitions(t *kmsg.AddPartitionsToTxnRequestTransaction
 	if code == kafka.None {
 		next = c.withPartitions(v, t)
 	}
+	if next != nil && !c.fits(t.TransactionalID, next, c.options.BatchBytesMax()) {
+		next, code = nil, kafka.ErrPolicyViolation
+	}
 	return next, Added(q, func(string, int32) kafka.ErrorCode { return code })
+}
+
+// endMarginBytes covers the headers of a batch and a record, and the fields that the end of a
+// transaction adds to its value.
+const endMarginBytes = 112
+
+// fits reports whether a batch of the given size can hold the record that ends a transaction. One
+// that cannot end would block read_committed consumers forever.
+func (c *Coordinator) fits(id string, v *record.Value, batchBytes int) bool {
+	if sizeOf(id, v) <= int64(batchBytes) {
+		return true // the encoding is smaller than the memory
+	}
+	r := c.record(id, v)
+	return len(r.AppendValue(r.AppendKey(nil)))+endMarginBytes <= batchBytes
 }
 
 // Added builds the AddPartitionsToTxn response for one transaction, with a code for each partition.
@@ -85,18 +102,18 @@ func (c *Coordinator) withPartitions(v *record.Value,
 	if v.State != record.Ongoing {
 		next.State, next.Partitions, next.Begun = record.Ongoing, nil, c.moment.Wall
 	}
-	before := len(next.Partitions)
-	next.Partitions = slices.Clone(next.Partitions)
+	var added []record.Partition
 	for _, requested := range t.Topics {
 		for _, p := range requested.Partitions {
-			next.Partitions = append(next.Partitions,
-				record.Partition{Topic: requested.Topic, Partition: kafka.Partition(p)})
+			if !has(next.Partitions, requested.Topic, kafka.Partition(p)) {
+				added = append(added, record.Partition{Topic: requested.Topic, Partition: kafka.Partition(p)})
+			}
 		}
 	}
-	next.Partitions = record.Sorted(next.Partitions)
-	if v.State == record.Ongoing && len(next.Partitions) == before {
+	if v.State == record.Ongoing && len(added) == 0 {
 		return nil
 	}
+	next.Partitions = merge(next.Partitions, record.Sorted(added))
 	next.Updated = c.moment.Wall
 	return &next
 }
@@ -105,4 +122,16 @@ func has(list []record.Partition, topic string, p kafka.Partition) bool {
 	_, found := slices.BinarySearchFunc(list, record.Partition{Topic: topic, Partition: p},
 		record.Partition.Compare)
 	return found
+}
+
+// merge returns a new sorted list with the elements of two sorted, disjoint lists.
+func merge(known, added []record.Partition) []record.Partition {
+	all := make([]record.Partition, 0, len(known)+len(added))
+	for _, p := range added {
+		i, _ := slices.BinarySearchFunc(known, p, record.Partition.Compare)
+		all = append(all, known[:i]...)
+		all = append(all, p)
+		known = known[i:]
+	}
+	return append(all, known...)
 }

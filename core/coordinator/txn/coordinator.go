@@ -4,15 +4,15 @@ import (
 	"cmp"
 	"errors"
 	"math"
-	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
+	"odradek/internal/base/budget"
 )
 
 // Coordinator manages the transactional IDs of one __transaction_state partition.
@@ -26,6 +26,10 @@ type Coordinator struct {
 	loaded bool
 	// cleanUpFrom is the ID at which CleanUp resumes.
 	cleanUpFrom string
+	// completing counts the prepared transactions. expiredAt is the time of the last Expire.
+	completing int
+	expiredAt  kafka.Instant
+	memory     memory
 }
 
 var _ coordinator.Verifier = (*Coordinator)(nil)
@@ -34,8 +38,10 @@ var _ coordinator.Verifier = (*Coordinator)(nil)
 type entry struct {
 	id    string
 	value *record.Value
-	// pendingMarkers lists the partitions of a prepared transaction that have no marker yet.
-	pendingMarkers []record.Partition
+	// marked[i] is set once value.Partitions[i] of a prepared transaction has its marker.
+	// pendingMarkers counts the others.
+	marked         []bool
+	pendingMarkers int
 	due            deadline
 }
 
@@ -86,7 +92,8 @@ type End struct {
 // New returns an empty coordinator.
 func New(o Options) *Coordinator {
 	return &Coordinator{options: o, ids: order.NewMap[string, *entry](cmp.Compare[string]),
-		deadlines: order.NewMap[deadline, *entry](deadline.compare)}
+		deadlines: order.NewMap[deadline, *entry](deadline.compare),
+		memory:    memory{account: new(budget.Account)}}
 }
 
 // Parse implements coordinator.Machine.
@@ -104,6 +111,7 @@ func (c *Coordinator) Parse(key, value []byte) (coordinator.Record, error) {
 // Apply implements coordinator.Machine.
 func (c *Coordinator) Apply(r coordinator.Record) {
 	txn := r.(*record.Transaction)
+	c.count(txn.ID, c.valueOf(txn.ID), txn.Value)
 	e, known := c.ids.Get(txn.ID)
 	if known && e.due.id != "" {
 		c.deadlines.Delete(e.due)
@@ -118,7 +126,7 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 	}
 	assert.That(!c.loaded || !known || e.value.ProducerID != txn.Value.ProducerID ||
 		e.value.Epoch <= txn.Value.Epoch, "a producer epoch never decreases")
-	e.value, e.pendingMarkers, e.due = txn.Value, nil, deadline{}
+	*e = entry{id: e.id, value: txn.Value}
 	if c.loaded {
 		c.onTransition(e)
 	}
@@ -130,7 +138,8 @@ func (c *Coordinator) onTransition(e *entry) {
 	v := e.value
 	switch {
 	case v.State.Prepared():
-		e.pendingMarkers = slices.Clone(v.Partitions)
+		e.marked = make([]bool, len(v.Partitions))
+		e.pendingMarkers = len(v.Partitions)
 		c.options.Decided(End{ID: e.id, ProducerID: v.ProducerID, Epoch: v.Epoch,
 			Committed: v.State == record.PrepareCommit, Partitions: v.Partitions, Version: v.Version})
 	case v.State == record.Ongoing:
@@ -153,11 +162,18 @@ func (c *Coordinator) Loaded(m coordinator.Moment) coordinator.Decision {
 
 // NextDeadline implements coordinator.Machine.
 func (c *Coordinator) NextDeadline() kafka.Instant {
-	if first, _, ok := c.deadlines.First(); ok {
-		return first.at
+	first, _, ok := c.deadlines.First()
+	if !ok {
+		return kafka.Never
 	}
-	return kafka.Never
+	if c.completing >= timeoutsPerStep {
+		return max(first.at, c.expiredAt.Plus(timeoutPause))
+	}
+	return first.at
 }
+
+// KeyOf returns a request's transactional ID, or "". Requests for different IDs may be reordered.
+func (c *Coordinator) KeyOf(q kmsg.Request) string { return idOf(q) }
 
 // Handle batches requests for distinct transactional IDs, as long as their records fit in one
 // batch. The supported APIs and versions are InitProducerId (0-5) with a transactional ID,
@@ -169,6 +185,7 @@ func (c *Coordinator) Handle(m coordinator.Moment, requests []coordinator.Reques
 	c.moment = m
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
 	seen := map[string]bool{}
+	c.memory.claimed = 0
 	for taken < len(requests) {
 		id := idOf(requests[taken].Body)
 		if taken > 0 && (id == "" || seen[id]) {

@@ -2,12 +2,11 @@ package txn
 
 import (
 	"iter"
-	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // describe handles a DescribeTransactions (KIP-664). For a prepared transaction it lists only the
@@ -28,19 +27,17 @@ func (c *Coordinator) describe(q *kmsg.DescribeTransactionsRequest) kmsg.Respons
 		state.State, state.TimeoutMillis, state.StartTimestamp = v.State.String(), v.TimeoutMs,
 			int64(v.Begun)
 		state.ProducerID, state.ProducerEpoch = int64(v.ProducerID), int16(v.Epoch)
-		partitions := v.Partitions
-		if v.State.Prepared() {
-			partitions = e.pendingMarkers
-		}
-		state.Topics = byTopic(partitions)
+		state.Topics = e.unmarkedTopics()
 		response.TransactionStates = append(response.TransactionStates, state)
 	}
 	return response
 }
 
-func byTopic(
-	partitions []record.Partition) (topics []kmsg.DescribeTransactionsResponseTransactionStateTopic) {
-	for _, p := range partitions {
+func (e *entry) unmarkedTopics() (topics []kmsg.DescribeTransactionsResponseTransactionStateTopic) {
+	for i, p := range e.value.Partitions {
+		if e.marked != nil && e.marked[i] {
+			continue
+		}
 		if n := len(topics); n == 0 || topics[n-1].Topic != p.Topic {
 			topics = append(topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: p.Topic})
 		}
@@ -55,11 +52,13 @@ func byTopic(
 func (c *Coordinator) list(q *kmsg.ListTransactionsRequest) kmsg.Response {
 	response := kmsg.NewPtrListTransactionsResponse()
 	response.Version = q.Version
+	states := setOf(q.StateFilters)
+	producers := setOf(q.ProducerIDFilters)
 	for id, e := range c.ids.Entries() {
 		v := e.value
 		duration := int64(c.moment.Wall - v.Begun)
-		if len(q.StateFilters) > 0 && !slices.Contains(q.StateFilters, v.State.String()) ||
-			len(q.ProducerIDFilters) > 0 && !slices.Contains(q.ProducerIDFilters, int64(v.ProducerID)) ||
+		if len(q.StateFilters) > 0 && !states[v.State.String()] ||
+			len(q.ProducerIDFilters) > 0 && !producers[int64(v.ProducerID)] ||
 			q.Version >= 1 && q.DurationFilterMillis >= 0 && duration <= q.DurationFilterMillis {
 			continue
 		}
@@ -69,6 +68,14 @@ func (c *Coordinator) list(q *kmsg.ListTransactionsRequest) kmsg.Response {
 		response.TransactionStates = append(response.TransactionStates, state)
 	}
 	return response
+}
+
+func setOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, element := range list {
+		set[element] = true
+	}
+	return set
 }
 
 // Stored yields the state of each transactional ID, for inspection. The caller must not modify it.

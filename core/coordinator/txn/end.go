@@ -2,12 +2,13 @@ package txn
 
 import (
 	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // endTransaction handles an EndTxn. It responds once the Prepare record is durable, without waiting
@@ -156,8 +157,10 @@ func (c *Coordinator) Told(end *End, p record.Partition) {
 	if e == nil {
 		return
 	}
-	if i, found := slices.BinarySearchFunc(e.pendingMarkers, p, record.Partition.Compare); found {
-		e.pendingMarkers = slices.Delete(e.pendingMarkers, i, i+1)
+	i, found := slices.BinarySearchFunc(e.value.Partitions, p, record.Partition.Compare)
+	if found && !e.marked[i] {
+		e.marked[i] = true
+		e.pendingMarkers--
 	}
 }
 
@@ -174,7 +177,7 @@ func (c *Coordinator) preparedEntry(end *End) *entry {
 // Complete writes the Complete record if all partitions have their markers.
 func (c *Coordinator) Complete(m coordinator.Moment, end *End) (d coordinator.Decision) {
 	c.moment = m
-	if e := c.preparedEntry(end); e != nil && len(e.pendingMarkers) == 0 {
+	if e := c.preparedEntry(end); e != nil && e.pendingMarkers == 0 {
 		next := completed(e.value)
 		next.Updated = m.Wall
 		d.Write(c.record(e.id, next))
@@ -182,13 +185,25 @@ func (c *Coordinator) Complete(m coordinator.Moment, end *End) (d coordinator.De
 	return d
 }
 
+// Mass timeouts must not queue their markers ahead of everyone else's. A step aborts at most
+// timeoutsPerStep transactions. While that many are completing, the next step waits, but only for
+// timeoutPause: an offline partition can delay a completion indefinitely.
+const (
+	timeoutsPerStep = 16
+	timeoutPause    = time.Second
+)
+
 // Expire implements coordinator.Machine. It aborts timed-out transactions and fences their
 // producers.
 func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
+	c.expiredAt = m.Now
 	for at, e := range c.deadlines.Entries() {
-		if at.at > m.Now || room.Full() {
+		if at.at > m.Now || room.Full() || len(d.Records) == timeoutsPerStep {
+			break
+		}
+		if len(d.Records) > 0 && !c.fits(e.id, e.value, c.options.BatchBytesMax()/2) {
 			break
 		}
 		d.Write(c.record(e.id, c.fence(e.value)))

@@ -3,10 +3,10 @@ package txn
 import (
 	"math"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // initProducerID handles an InitProducerId. It bumps the epoch, which fences the previous producer.
@@ -35,6 +35,9 @@ func (c *Coordinator) initProducer(q *kmsg.InitProducerIDRequest) (*record.Value
 	}
 	v := c.valueOf(*q.TransactionalID)
 	if v == nil {
+		if !c.memory.admits(*q.TransactionalID) {
+			return nil, kafka.ErrThrottlingQuotaExceeded
+		}
 		return c.newProducerID(q,
 			&record.Value{ProducerID: kafka.NoProducerID, Epoch: kafka.NoProducerEpoch})
 	}

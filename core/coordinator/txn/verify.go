@@ -8,7 +8,8 @@ import (
 
 // Verify implements coordinator.Verifier.
 func (c *Coordinator) Verify() {
-	open := 0
+	var open, prepared int
+	var bytes int64
 	for id, e := range c.ids.Entries() {
 		v := e.value
 		assert.That(e.id == id && v.ProducerID >= 0 && v.Epoch >= 0,
@@ -17,13 +18,19 @@ func (c *Coordinator) Verify() {
 			"an Empty transaction has no partitions")
 		assert.That(v.NextProducerID == kafka.NoProducerID || v.State.Prepared(),
 			"only a prepared transaction has a next producer ID")
-		assert.That(len(e.pendingMarkers) == 0 || v.State.Prepared(),
+		assert.That(e.pendingMarkers == 0 || v.State.Prepared(),
 			"only a prepared transaction has pending markers")
+		bytes += sizeOf(id, v)
+		if v.State.Prepared() {
+			prepared++
+		}
 		if v.State == record.Ongoing {
 			open++
 			_, has := c.deadlines.Get(e.due)
 			assert.That(has, "an open transaction has a deadline")
 		}
 	}
+	assert.That(bytes == c.memory.account.Bytes(), "the account has the size of the state")
+	assert.That(prepared == c.completing, "the prepared transactions are counted")
 	assert.That(open == c.deadlines.Len(), "only open transactions have deadlines")
 }
