@@ -8,6 +8,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/core/task"
 )
 
 // limitedNetwork records the connection limits that were set.
@@ -21,7 +22,8 @@ func (n *limitedNetwork) LimitConnections(limits env.ConnectionLimits) { n.limit
 // A cluster-wide dynamic config takes effect without a restart.
 func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
 	network := &limitedNetwork{}
-	s := newTestNode(t, 1).shard
+	n := newTestNode(t, 1)
+	s := n.shard
 	s.ctx.World.Network = network
 	delta := s.ctx.Image.Begin()
 	for _, setting := range []config.Entry{{Name: config.ProducerIDExpirationMs, Value: "4711"},
@@ -36,7 +38,8 @@ func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.applyImage(nil, next, changes)
+	n.loop.Spawn("apply", func(tt *task.Task) { s.applyImage(tt, next, changes) })
+	n.runUntilIdle()
 	if got := s.ctx.Node.ProducerIDExpirationMs; got != 4711 {
 		t.Errorf("%s is %d", config.ProducerIDExpirationMs, got)
 	}
@@ -47,7 +50,8 @@ func TestDynamicBrokerConfigsAreApplied(t *testing.T) {
 
 // A topic that is deleted and recreated in one update is not found by its old ID.
 func TestRecreatedTopicLosesOldRoute(t *testing.T) {
-	s := newTestNode(t, 1).shard
+	n := newTestNode(t, 1)
+	s := n.shard
 	old, renewed := kafka.TopicID{1}, kafka.TopicID{2}
 	for _, records := range [][]record.Record{
 		{&record.TopicRecord{Name: "invoices", TopicID: old}},
@@ -64,7 +68,8 @@ func TestRecreatedTopicLosesOldRoute(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.applyImage(nil, next, changes)
+		n.loop.Spawn("apply", func(tt *task.Task) { s.applyImage(tt, next, changes) })
+		n.runUntilIdle()
 	}
 	if s.partitions.TopicByID(old) != nil ||
 		s.partitions.TopicNamed("invoices") != s.partitions.TopicByID(renewed) {

@@ -259,6 +259,7 @@ func (l *Log) release() {
 	l.replayed = nil
 	l.recentlyAborted = nil
 	l.onChange = nil
+	l.unlistDirty()
 }
 
 // uniqueName returns an unused name for the log's directory, in the form that Kafka uses for

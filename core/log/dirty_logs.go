@@ -58,6 +58,14 @@ func (l *Log) markDirty() {
 	}
 }
 
+// unlistDirty removes a deleted log from a short list. checkpointDirty cleans up a long one.
+func (l *Log) unlistDirty() {
+	if d := &l.home.dirty; l.listedDirty && !d.running {
+		d.logs = slices.DeleteFunc(d.logs, func(other *Log) bool { return other == l })
+		l.listedDirty = false
+	}
+}
+
 func (l *Log) isDirty() bool { return l.failed == nil && l.durable.Offset < l.logEndOffset }
 
 // checkpointDirty checkpoints logs until at most dirty.kept of them are dirty.

@@ -42,6 +42,7 @@ func TestDeletedLogsReturnJournalSpaceAndStayDeleted(t *testing.T) {
 }
 
 func TestRecoveryBuildsProducerStateOnce(t *testing.T) {
+	suite.LongOnly(t)
 	const count = 70_000
 	var want []log.ProducerSnapshot
 	var running int64

@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/partitions"
@@ -65,21 +67,24 @@ func (h *Handler) describeProducers(t *task.Task, _ *session.Request,
 		}
 	}
 	h.partitions.AtPartitions(t, "DescribeProducers", ids,
-		func(_ *task.Task, hosted *partitions.Hosted,
+		func(t *task.Task, hosted *partitions.Hosted,
 			absent kafka.ErrorCode, i int) {
 			if hosted == nil {
 				results[i].ErrorCode = int16(absent)
 				return
 			}
-			results[i].ActiveProducers = activeProducers(hosted)
+			results[i].ActiveProducers = activeProducers(t, hosted)
 		})
 	repeatProducers(repeats)
 	return response
 }
 
-func activeProducers(hosted *partitions.Hosted) (
+func activeProducers(t *task.Task, hosted *partitions.Hosted) (
 	list []kmsg.DescribeProducersResponseTopicPartitionActiveProducer) {
-	for _, p := range hosted.Log.Producers() {
+	count, producers := hosted.Log.AllProducers()
+	list = slices.Grow(list, count)
+	for p := range producers {
+		t.Pace(1)
 		active := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
 		active.ProducerID, active.ProducerEpoch = int64(p.ID), int32(p.Epoch)
 		active.LastSequence, active.LastTimestamp = int32(p.LastSequence), int64(p.LastTimestamp)

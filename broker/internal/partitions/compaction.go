@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"cmp"
 	"errors"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
+	"odradek/core/order"
 	"odradek/core/task"
 )
 
@@ -55,13 +57,27 @@ func (tbl *Table) keyMapBytes() int64 {
 	return int64(tbl.MemoryShare(shard.CleanerMemoryDivisor, int(bytes)))
 }
 
-// cleanDirtiest compacts the log with the highest dirty ratio and reports whether it made progress.
-func (tbl *Table) cleanDirtiest(t *task.Task) bool {
-	hosted, err := tbl.dirtiest(t)
-	if err != nil || hosted == nil {
-		tbl.cleaningFailed(hosted, err)
-		return false
+// cleanedPerScanDivisor keeps the cost of choosing logs linear: after a scan, the cleaner compacts
+// this fraction of the eligible logs.
+const cleanedPerScanDivisor = 8
+
+// cleanDirtiest compacts the logs with the highest dirty ratios and reports whether it made
+// progress.
+func (tbl *Table) cleanDirtiest(t *task.Task) (progress bool) {
+	eligible := tbl.dirtiest(t)
+	for i, one := range eligible {
+		stopped := tbl.cleaner == nil || tbl.DiskError != nil || tbl.Stopping
+		if stopped || i > len(eligible)/cleanedPerScanDivisor {
+			break
+		}
+		if tbl.cleanIfDue(t, one.hosted) {
+			progress = true
+		}
 	}
+	return progress
+}
+
+func (tbl *Table) cleanIfDue(t *task.Task, hosted *Hosted) bool {
 	dirt := hosted.Log.Dirt(hosted.compactionTime(), hosted.cleanableEnd())
 	if !hosted.isMaintainable() || !dirt.Due() { // the log changed while tbl.dirtiest was yielding
 		return false
@@ -99,10 +115,14 @@ func (tbl *Table) clean(t *task.Task, cleaner *log.Cleaner, hosted *Hosted, dirt
 	return cleaned.End > cleaned.From
 }
 
-// dirtiest returns the eligible log with the highest dirty ratio. It rolls logs that would
-// otherwise exceed the maximum compaction lag.
-func (tbl *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
-	var highest log.Dirt
+type dirtyLog struct {
+	hosted *Hosted
+	ratio  int64
+}
+
+// dirtiest returns the eligible logs by descending dirty ratio. It rolls logs that would otherwise
+// exceed the maximum compaction lag.
+func (tbl *Table) dirtiest(t *task.Task) (found []dirtyLog) {
 	for hosted := range tbl.due(t, compactionSweep) {
 		if !hosted.isMaintainable() {
 			hosted.skipUntil(compactionSweep, log.NeverDue)
@@ -116,16 +136,18 @@ func (tbl *Table) dirtiest(t *task.Task) (found *Hosted, err error) {
 			hosted.Log.ReleaseExpired()
 		}
 		if err := hosted.Log.RollForCompaction(now); err != nil {
-			return hosted, err
+			tbl.cleaningFailed(hosted, err)
+			return nil
 		}
 		d := hosted.Log.Dirt(now, hosted.cleanableEnd())
-		if d.Due() && (found == nil || d.Ratio() > highest.Ratio()) {
-			found, highest = hosted, d
+		if d.Due() {
+			found = append(found, dirtyLog{hosted, d.Ratio()})
 		}
 		deadline := hosted.Log.CompactionDeadline(tbl.Clock.Wall(), hosted.cleanableEnd())
 		hosted.skipUntil(compactionSweep, deadline)
 	}
-	return found, nil
+	order.SortStable(found, func(a, b dirtyLog) int { return cmp.Compare(b.ratio, a.ratio) })
+	return found
 }
 
 // cleaningFailed handles a cleaner error. An unreadable log is reported and skipped, temporarily or

@@ -13,6 +13,7 @@ import (
 
 // Reconfigure applies config changes to the affected partitions.
 func (tbl *Table) Reconfigure(t *task.Task, changed []image.Resource) {
+	defer tbl.noteExpiration()
 	for _, resource := range changed {
 		switch resource.Type {
 		case record.TopicResource:
@@ -23,11 +24,13 @@ func (tbl *Table) Reconfigure(t *task.Task, changed []image.Resource) {
 			for topic := range tbl.Image.Topics() {
 				tbl.reconfigureTopic(t, topic)
 			}
+			return // this covers the remaining changes
 		}
 	}
 }
 
 func (tbl *Table) reconfigureTopic(t *task.Task, topic *image.Topic) {
+	t.Pace(changeWork)
 	settings := tbl.View(tbl.Image).TopicConfig(topic.Name)
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}

@@ -9,18 +9,35 @@ import (
 	"odradek/core/task"
 )
 
-// dropTopic removes the partitions of a deleted topic. If keep is set, their logs become stray logs
-// instead of being deleted.
-func (tbl *Table) dropTopic(t *task.Task, topic *image.Topic, keep bool) {
+// concurrentDropsMax limits the partitions that a shard deletes concurrently. They share journal
+// commits and directory syncs.
+const concurrentDropsMax = 16
+
+// appendHosted appends the hosted partitions of a deleted topic, and forgets the others.
+func (tbl *Table) appendHosted(list []*Hosted, topic *image.Topic) []*Hosted {
 	for i := range topic.Partitions() {
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+		if hosted := tbl.byID[id]; hosted != nil {
+			list = append(list, hosted)
+		} else {
+			tbl.store.Forget(id)
+		}
+	}
+	return list
+}
+
+// dropAll removes partitions of deleted topics. If keep is set, their logs become stray logs
+// instead of being deleted.
+func (tbl *Table) dropAll(t *task.Task, list []*Hosted, keep bool) {
+	task.Each(t, "delete a partition", len(list), concurrentDropsMax, func(t *task.Task, i int) {
+		id := list[i].Partition
 		if hosted := tbl.byID[id]; hosted != nil && !keep {
 			tbl.Drop(t, hosted)
 		} else if hosted != nil {
 			tbl.DropAndKeep(t, hosted, "the recovered quorum does not know the topic")
 		}
 		tbl.store.Forget(id)
-	}
+	})
 }
 
 // DropReassigned removes a topic's partitions that have been reassigned to other brokers.
@@ -111,16 +128,20 @@ func isDeletion(c image.TopicChange) bool {
 // DropDeleted removes the partitions of deleted topics, before the shard switches to the new image.
 // If the image comes from a forked quorum, a topic may be missing although it was never deleted.
 func (tbl *Table) DropDeleted(t *task.Task, changes []image.TopicChange, forked bool) {
+	var list []*Hosted
+	tbl.deleting = map[kafka.TopicID]bool{}
 	for _, change := range changes {
 		if isDeletion(change) {
-			tbl.deleting = append(tbl.deleting, change.Old.ID)
+			tbl.deleting[change.Old.ID] = true
 		}
 	}
 	for _, change := range changes {
 		if isDeletion(change) {
-			tbl.dropTopic(t, change.Old, forked)
+			list = tbl.appendHosted(list, change.Old)
+			t.Pace(change.Old.PartitionCount())
 		}
 	}
+	tbl.dropAll(t, list, forked)
 }
 
 // DropRoutes removes the routes of deleted topics and returns their names. It follows DropDeleted,

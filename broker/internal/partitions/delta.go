@@ -33,4 +33,8 @@ func (tbl *Table) paceChange(t *task.Task) {
 		t.Yield()
 	}
 	tbl.updatedInTurn++
+	t.Pace(changeWork)
 }
+
+// changeWork is the work of updating a partition, in the units of task.Task.Pace.
+const changeWork = 4

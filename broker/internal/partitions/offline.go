@@ -3,7 +3,6 @@ package partitions
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
@@ -24,7 +23,7 @@ const offlineCode = kafka.ErrKafkaStorageError
 // recreated topic.
 func (tbl *Table) AbsentCode(id kafka.TopicPartition) kafka.ErrorCode {
 	p := tbl.Image.Partition(id)
-	changing := tbl.ImageIsAhead || slices.Contains(tbl.deleting, id.Topic)
+	changing := tbl.ImageIsAhead || tbl.deleting[id.Topic]
 	if tbl.Stopping || changing || p == nil || !tbl.HasReplica(id, p) {
 		return kafka.ErrNotLeaderOrFollower
 	}
@@ -88,8 +87,10 @@ func (tbl *Table) retryUnopened(t *task.Task) {
 	tbl.BeginChange(t)
 	defer tbl.EndChange()
 	var topics []kafka.TopicID
+	listed := map[kafka.TopicID]bool{}
 	for _, id := range tbl.unopened {
-		if !slices.Contains(topics, id.Topic) {
+		if !listed[id.Topic] {
+			listed[id.Topic] = true
 			topics = append(topics, id.Topic) // Reopen covers all partitions of the topic
 		}
 	}

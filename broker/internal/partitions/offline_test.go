@@ -78,7 +78,7 @@ func TestAbsentCode(t *testing.T) {
 		t.Errorf("topic being created: %v", got)
 	}
 	tbl.ImageIsAhead = false
-	tbl.deleting = []kafka.TopicID{topic}
+	tbl.deleting = map[kafka.TopicID]bool{topic: true}
 	if got := tbl.AbsentCode(existing); got != kafka.ErrNotLeaderOrFollower {
 		t.Errorf("topic being deleted: %v", got)
 	}

@@ -10,12 +10,31 @@ import (
 // requests.
 func (tbl *Table) RetentionLoop(t *task.Task) {
 	for {
-		t.Sleep(kafka.Milliseconds(tbl.Node.RetentionCheckIntervalMs))
+		tbl.awaitRetentionCheck(t)
 		tbl.retryUnopened(t)
 		if tbl.retainDue(t); tbl.DiskError != nil {
 			return
 		}
 	}
+}
+
+// awaitRetentionCheck waits for the interval, or until producer.id.expiration.ms is lowered, which
+// is how an operator frees producer state.
+func (tbl *Table) awaitRetentionCheck(t *task.Task) {
+	deadline := t.Now().Plus(kafka.Milliseconds(tbl.Node.RetentionCheckIntervalMs))
+	for !tbl.expirationLowered && t.Now() < deadline {
+		_ = tbl.retentionDue.Wait(t, deadline, "the next retention check") // the loop sees a timeout
+	}
+	tbl.expirationLowered = false
+}
+
+// noteExpiration is called once all logs have the current producer.id.expiration.ms.
+func (tbl *Table) noteExpiration() {
+	if tbl.Node.ProducerIDExpirationMs < tbl.expirationMs {
+		tbl.expirationLowered = true
+		tbl.retentionDue.Notify()
+	}
+	tbl.expirationMs = tbl.Node.ProducerIDExpirationMs
 }
 
 func (tbl *Table) retainDue(t *task.Task) {
@@ -38,6 +57,7 @@ func (tbl *Table) retain(t *task.Task, hosted *Hosted) error {
 		start := hosted.Log.LogStartOffset()
 		more, err := hosted.Log.RetentionStep(tbl.Clock.Expiry(), hosted.retentionLimit())
 		hosted.LogRetention(start)
+		hosted.recount()
 		if err != nil || !more {
 			return err
 		}

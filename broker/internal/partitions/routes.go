@@ -142,6 +142,7 @@ func (tbl *Table) AtPartitions(t *task.Task, name string, ids []kafka.TopicParti
 			if OwnerOf(id, count) != owner.Index() {
 				continue
 			}
+			t.Pace(1)
 			hosted, absent := owner.byID[id], kafka.None
 			if hosted == nil || hosted.Retired {
 				hosted, absent = nil, owner.AbsentCode(id)

@@ -48,7 +48,10 @@ func (h *Hosted) beginSweeps() {
 		h.dueAt[k] = log.NeverDue
 	}
 	h.watch.Owner = h
-	h.Log.OnChange(h.markChanged)
+	h.Log.OnChange(func() {
+		h.recount()
+		h.markChanged()
+	})
 	h.markChanged()
 }
 
@@ -114,6 +117,7 @@ func (tbl *Table) paced(t *task.Task, list []*Hosted) iter.Seq[*Hosted] {
 			if i > 0 && i%perTurn == 0 {
 				t.Yield()
 			}
+			t.Pace(1)
 			if tbl.byID[hosted.Partition] == hosted && !yield(hosted) {
 				return
 			}
@@ -132,6 +136,8 @@ func (h *Hosted) CheckSchedules() error {
 	}
 	now := h.table.World.Clock.Wall()
 	switch {
+	case h.memory != nil && h.countedBytes < h.Log.ProducerBytes():
+		return errors.New("the budget does not count all producer state")
 	case h.dueAt[watermarkSweep] > now && h.checkpointed != h.watermark():
 		return errors.New("the high watermark has changed, but its checkpoint skips the partition")
 	case h.dueAt[retentionSweep] > now && h.dueAt[retentionSweep] > h.retentionDeadline():

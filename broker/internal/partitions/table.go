@@ -1,6 +1,8 @@
 package partitions
 
 import (
+	"slices"
+
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
@@ -48,6 +50,12 @@ type Table struct {
 	byID      map[kafka.TopicPartition]*Hosted
 	sorted    sortedList
 	slots     slots
+	memory    map[kafka.TopicID]*topicMemory
+	// expirationMs is the producer.id.expiration.ms of the logs. expirationLowered is set, and
+	// retentionDue notified, when it decreases.
+	expirationMs      int64
+	expirationLowered bool
+	retentionDue      task.Signal
 	// schedules order the partitions by the time of each sweep's next visit.
 	schedules [sweepCount]opaque.Map[visit, struct{}]
 	// cleaner is nil before the node serves, or if log.cleaner.enable is false.
@@ -67,7 +75,7 @@ type Table struct {
 	detached  map[kafka.TopicPartition]bool
 	reopening bool
 	// deleting are the topics that are being deleted while the image still has them.
-	deleting []kafka.TopicID
+	deleting map[kafka.TopicID]bool
 	// ImageIsAhead is set while the image may have replicas that the shard has not tried to open.
 	ImageIsAhead bool
 	// changingPartitions is set while a task opens or removes partitions.
@@ -81,6 +89,7 @@ type Table struct {
 func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 	tbl := &Table{Context: ctx, store: store, observer: observer, codecs: new(batch.Codecs),
 		byID: map[kafka.TopicPartition]*Hosted{}, detached: map[kafka.TopicPartition]bool{}}
+	tbl.memory = map[kafka.TopicID]*topicMemory{}
 	store.Adopt = tbl.adopt
 	tbl.shards = shard.Register(ctx, tbl)
 	store.OnDirFailed(tbl.dirFailed)
@@ -105,6 +114,7 @@ type sortedList struct {
 // add inserts a partition into the table.
 func (tbl *Table) add(id kafka.TopicPartition, hosted *Hosted) {
 	tbl.byID[id] = hosted
+	hosted.beginCounting()
 	hosted.beginSweeps()
 	tbl.sorted.added = append(tbl.sorted.added, hosted)
 	tbl.sorted.version++
@@ -113,9 +123,17 @@ func (tbl *Table) add(id kafka.TopicPartition, hosted *Hosted) {
 // remove deletes a partition from the table.
 func (tbl *Table) remove(id kafka.TopicPartition) {
 	tbl.byID[id].endSweeps()
+	tbl.byID[id].endCounting()
 	delete(tbl.byID, id)
 	tbl.sorted.removed = true
 	tbl.sorted.version++
+	o := &tbl.sorted
+	if listed := len(o.list) + len(o.added); listed > len(tbl.byID)+len(tbl.byID)/8 {
+		// The lists must not keep removed partitions in memory until the next call of All.
+		isRetired := func(h *Hosted) bool { return h.memory == nil }
+		o.list = slices.DeleteFunc(slices.Clone(o.list), isRetired)
+		o.added = slices.DeleteFunc(slices.Clone(o.added), isRetired)
+	}
 }
 
 // All returns the shard's partitions in order. A caller that waits while iterating must check

@@ -37,11 +37,12 @@ import (
 
 // produce is the state of one request, on its connection's shard. Instances are pooled.
 type produce struct {
-	handler *Handler
-	ticket  session.Ticket
-	header  wire.RequestHeader
-	frame   *env.Frame
-	request wire.ProduceRequest
+	handler   *Handler
+	ticket    session.Ticket
+	header    wire.RequestHeader
+	frame     *env.Frame
+	bodyBytes int
+	request   wire.ProduceRequest
 	// response.Partitions[i] is the outcome of entries[i]. A leg's shard owns the outcomes of its
 	// entries until it returns the leg.
 	response wire.ProduceResponse
@@ -94,7 +95,9 @@ type produceLeg struct {
 	produce *produce
 	handler *Handler
 	entries []int
-	// waiting counts the unfinished entries, plus one while begin runs.
+	// next is the number of entries that have been started.
+	next int
+	// waiting counts the unfinished entries, plus one while begin runs or the leg is paced.
 	waiting int
 	// index is the leg's position in Handler.remoteLegs, or the constant unlisted. The leg has its own
 	// deadline because each shard has its own clock. timeoutSent is set once legTimedOut was sent.
@@ -117,6 +120,7 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 		k.Disconnect()
 		return
 	}
+	p.bodyBytes = len(raw.Body)
 	p.collect()
 	p.sample = k.Session.EnterWindow(len(raw.Body))
 	p.deadline = h.World.Loop.Now().Plus(time.Duration(p.request.TimeoutMillis) * time.Millisecond)
@@ -243,18 +247,29 @@ func (p *produce) hasTransactional() bool {
 func (leg *produceLeg) begin(h *Handler) {
 	leg.handler = h
 	leg.waiting = 1
-	for _, i := range leg.entries {
-		e := &leg.produce.entries[i]
-		hosted := h.hostedOf(e)
-		if queue := h.queueOf(e, hosted); len(h.delayed[queue]) > 0 ||
-			hosted != nil && hosted.isCongested(e) || !leg.appendEntry(h, i, hosted) {
-			leg.delayUnlessStalled(i, hosted, queue)
-		}
+	leg.next = 0
+	queued := len(h.paced) > 0 && h.paced[leg.produce.ticket.Session] != nil
+	if !queued && (h == leg.produce.handler || !h.World.Loop.Overloaded()) {
+		leg.appendInline(h)
+	}
+	if leg.next < len(leg.entries) {
+		h.pace(leg)
 	}
 	if leg.waiting > 1 && h != leg.produce.handler {
 		h.listRemoteLeg(leg)
 	}
 	leg.entryDone()
+}
+
+// startNext appends or queues e, the leg's next entry.
+func (leg *produceLeg) startNext(h *Handler, e *produceEntry, hosted *partition) {
+	i := leg.entries[leg.next]
+	leg.next++
+	queue := h.queueOf(e, hosted)
+	waits := len(h.delayed[queue]) > 0 || (hosted != nil && hosted.isCongested(e))
+	if waits || !leg.appendEntry(h, i, hosted) {
+		leg.delayUnlessStalled(i, hosted, queue)
+	}
 }
 
 // delayUnlessStalled queues an entry, or rejects it if its disk is stalled. That queue may never
@@ -269,7 +284,7 @@ func (leg *produceLeg) delayUnlessStalled(i int, hosted *partition, queue int) {
 
 // isCongested reports whether an entry must wait for journal space, or for the next turn.
 func (p *partition) isCongested(e *produceEntry) bool {
-	return p.Dir.Logs.Busy() || p.Log.Paused() ||
+	return p.awaitsTurn() || p.Log.Paused() ||
 		p.handler.Node.FlushDurable && p.Log.Ready(len(e.records)) == journal.ErrCongested
 }
 
@@ -301,7 +316,7 @@ func (leg *produceLeg) appendTo(hosted *partition, i int) (done bool) {
 	p := leg.produce
 	e, outcome := &p.entries[i], &p.response.Partitions[i]
 	queued := len(hosted.queues) > 0 && !e.verified && hosted.queues[p.ticket.Session].entries > 0
-	next, done := hosted.produce(leg.handler, e, p.header.Version, p.request.Acks, queued, outcome)
+	next, done := hosted.produce(leg.handler, e, &p.header, p.request.Acks, queued, outcome)
 	if !done {
 		return false
 	}

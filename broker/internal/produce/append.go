@@ -20,8 +20,8 @@ const AppendEvent = "append"
 //
 // next is the offset after the batch, which the acknowledgement waits for. If done is false,
 // nothing was appended, and e.spaceNeeded, e.large or e.unverified gives the reason.
-func (p *partition) produce(h *Handler, e *produceEntry, version, acks int16, queued bool,
-	outcome *wire.ProduceResponsePartition) (next kafka.Offset, done bool) {
+func (p *partition) produce(h *Handler, e *produceEntry, header *wire.RequestHeader, acks int16,
+	queued bool, outcome *wire.ProduceResponsePartition) (next kafka.Offset, done bool) {
 	e.spaceNeeded, e.unverified = 0, false
 	if p.Log.Failed() != nil {
 		outcome.Error = kafka.ErrKafkaStorageError
@@ -40,7 +40,7 @@ func (p *partition) produce(h *Handler, e *produceEntry, version, acks int16, qu
 		return 0, true
 	}
 	var verdict batch.Verdict
-	p.validate(h, e, version, &verdict)
+	p.validate(h, e, header.Version, &verdict)
 	if verdict.Deferred {
 		e.large = true
 		return 0, false
@@ -49,9 +49,15 @@ func (p *partition) produce(h *Handler, e *produceEntry, version, acks int16, qu
 		p.reject(outcome, &verdict)
 		return 0, true
 	}
+	// Admission precedes verification, or the transaction's marker would add the rejected producer.
+	id := verdict.Batch.ProducerID()
+	isNew := id >= 0 && !queued && !p.Log.KnowsProducer(id)
+	if isNew && !p.admit(verdict.Batch, header.ClientID, outcome) {
+		return 0, true
+	}
 	code := kafka.None
 	if e.unverified = queued; !queued && verdict.Batch.IsTransactional() {
-		code = p.checkTransaction(e, verdict.Batch, version)
+		code = p.checkTransaction(e, verdict.Batch, header.Version)
 	}
 	switch {
 	case e.unverified:

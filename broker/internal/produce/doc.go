@@ -3,5 +3,5 @@
 //
 // The common path starts no task and allocates nothing. A batch waits in a task only for journal
 // space, for decompression on a worker thread, or for transaction verification, and later batches
-// keep their order. Read 00_produce.go and append.go.
+// keep their order. A large request also continues in a task. Read 00_produce.go and append.go.
 package produce

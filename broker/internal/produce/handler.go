@@ -50,6 +50,13 @@ type Handler struct {
 	deferredBytes int
 	// verifyingBytes is the size of the batches that wait for transaction coordinators.
 	verifyingBytes int
+	// verifiers counts the tasks that append those batches.
+	verifiers     int
+	verifierEnded task.Signal
+	// paced has each connection's legs that continue in a task, in order; see paced.go.
+	paced      map[*session.Session][]*produceLeg
+	inlineWork int
+	rejections rejections
 }
 
 // Dependencies are the components that a Handler uses.
@@ -68,6 +75,8 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		quotas: d.Quotas, cluster: d.Cluster, transactions: d.Transactions,
 		delayed:           make([][]delayedEntry, len(d.Store.All)),
 		delayedPartitions: map[kafka.TopicPartition]delayedPartition{}}
+	h.paced = map[*session.Session][]*produceLeg{}
+	h.inlineWork = ctx.World.Limit("work of a Produce without a task", 1, inlineWorkMax)
 	h.shards = shard.Register(ctx, h)
 	h.produceSweep = ctx.World.Loop.NewTimer(h.sweepProduces)
 	return h

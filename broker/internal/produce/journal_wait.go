@@ -64,6 +64,7 @@ func (h *Handler) appendDelayed(t *task.Task, queue int) {
 	for len(h.delayed[queue]) > 0 {
 		d := h.delayed[queue][0]
 		e := &d.leg.produce.entries[d.entry]
+		t.Pace(workOf(e, h.hostedOf(e)))
 		for done := false; !done; done = d.leg.appendEntry(h, d.entry, h.hostedOf(e)) {
 			if hosted := h.hostedOf(e); hosted != nil {
 				hosted.awaitSpace(t, e)

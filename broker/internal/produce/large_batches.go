@@ -57,6 +57,7 @@ func (h *Handler) appendDeferred(t *task.Task) {
 	codecs := new(batch.Codecs) // the shard keeps using its own codecs concurrently
 	for len(h.deferred) > 0 {
 		d := h.deferred[0]
+		t.Pace(workOf(&d.leg.produce.entries[d.entry], d.hosted))
 		h.appendWaiting(t, &d, codecs)
 		// Dequeue only after the append, so that later entries cannot overtake this one.
 		d.hosted.deferred--

@@ -35,7 +35,7 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 			return h.partitions.AbsentCode(id)
 		}
 		var outcome wire.ProduceResponsePartition
-		next, done := hosted.produce(h, &e, api.Max, -1, false, &outcome)
+		next, done := hosted.produce(h, &e, &wire.RequestHeader{Version: api.Max}, -1, false, &outcome)
 		switch {
 		case outcome.Error != kafka.None:
 			return outcome.Error

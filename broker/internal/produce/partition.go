@@ -12,6 +12,8 @@ type partition struct {
 	handler *Handler
 	// deferred counts the partition's batches in Handler.deferred.
 	deferred int
+	// hasRejected is set once a new producer has been rejected; see admission.go.
+	hasRejected bool
 	// verifying holds the batches that wait for each producer's verification. queues tracks them by
 	// connection.
 	verifying map[kafka.ProducerID][]delayedEntry

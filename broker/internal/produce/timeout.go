@@ -116,7 +116,8 @@ func (p *produce) outcome(entry int) lateOutcome {
 		return lateOutcome{e.pending, p.response.Partitions[entry]}
 	}
 	leg := &p.legs[e.shard]
-	return leg.late[slices.Index(leg.entries, entry)]
+	i, _ := slices.BinarySearch(leg.entries, entry)
+	return leg.late[i]
 }
 
 // outcomes returns a copy of the leg's outcomes, in entry order.

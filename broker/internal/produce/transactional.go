@@ -74,6 +74,7 @@ func (h *Handler) queueForVerification(leg *produceLeg, entry int, hosted *parti
 	id := hosted.joinQueue(leg.produce.ticket.Session, e.verdict.Batch.ProducerID())
 	hosted.verifying[id] = append(hosted.verifying[id], delayedEntry{leg, entry})
 	if len(hosted.verifying[id]) == 1 {
+		h.verifiers++
 		h.World.Loop.Spawn("enter a transaction", func(t *task.Task) { h.drainVerifying(t, hosted, id) })
 	}
 }
@@ -90,6 +91,8 @@ func (h *Handler) drainVerifying(t *task.Task, hosted *partition, id kafka.Produ
 		d.leg.entryDone()
 	}
 	delete(hosted.verifying, id)
+	h.verifiers--
+	h.verifierEnded.Broadcast()
 }
 
 // verifyAndAppend verifies an entry's transaction, waits for journal space, and appends the entry.
@@ -107,6 +110,10 @@ func (h *Handler) verifyAndAppend(t *task.Task, hosted *partition, d *delayedEnt
 		outcome.Fail(verificationCode(code, version))
 		if version <= 10 && code == kafka.ErrTransactionAbortable {
 			outcome.ErrorMessage = "Partition was not added to the transaction"
+		}
+		if code == kafka.ErrPolicyViolation {
+			outcome.ErrorMessage = "the transaction has too many partitions; use fewer, or raise " +
+				"max.message.bytes of __transaction_state"
 		}
 		e.pending = false
 		return

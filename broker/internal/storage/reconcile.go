@@ -114,6 +114,10 @@ func hasOwnTopicID(img *image.Image, known *log.RecoveredLog) bool {
 func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 	removed []kafka.TopicID) (aside []string, err error) {
 	found := d.Recovered
+	isRemoved := map[kafka.TopicID]bool{}
+	for _, id := range removed {
+		isRemoved[id] = true
+	}
 	stays := func(id kafka.TopicPartition) bool { return current[id] == d }
 	for _, known := range found.Logs {
 		if stays(known.Partition) || d.failed != nil {
@@ -123,7 +127,7 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 		// aside counts as missing, which would keep the replica offline.
 		best, assigned := current[known.Partition]
 		ignored := assigned && best == nil && known.Err == nil && known.LogEndOffset() == 0
-		dir, err := d.dropUnknown(t, known, ignored || slices.Contains(removed, known.Partition.Topic))
+		dir, err := d.dropUnknown(t, known, ignored || isRemoved[known.Partition.Topic])
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
 		}

@@ -181,7 +181,9 @@ func (s *Store) Forget(id kafka.TopicPartition) { delete(s.placed, id) }
 
 // Discard makes later calls of OpenLog ignore the partition's previous log.
 func (s *Store) Discard(id kafka.TopicPartition) {
-	s.dropped[id] = true
+	if s.HasLog(id) || s.RecoveryError(id) != nil {
+		s.dropped[id] = true
+	}
 	s.Forget(id)
 }
 

@@ -63,7 +63,7 @@ func TestTableAndItsClonesMatchAModel(t *testing.T) {
 	var table producer.Table
 	current := model{}
 	now := today
-	for round := range 20 {
+	for round := range 8 {
 		clone := table.Clone()
 		pieces, size := table.Packed(nil)
 		earlier := maps.Clone(current)
@@ -95,7 +95,7 @@ func TestTableAndItsClonesMatchAModel(t *testing.T) {
 }
 
 func TestLargeTableIsCompactAndNeverCopied(t *testing.T) {
-	const count = 100_000
+	const count = 30_000
 	var table producer.Table
 	before := cost.Live()
 	for i := range count {

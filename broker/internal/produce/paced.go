@@ -1,0 +1,106 @@
+package produce
+
+import (
+	"math/bits"
+
+	"odradek/broker/internal/session"
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A leg normally runs to its end without a task. If it has too much work, or reaches an overloaded
+// shard, it continues in a task that yields. Only the later legs of the same connection wait for
+// it, which preserves request order.
+
+// Work is estimated in the units of task.Task.Pace.
+const (
+	// inlineWorkMax is the work after which a leg continues in a task.
+	inlineWorkMax = 2000
+	entryWork     = 4
+	bytesPerWork  = 1024
+	// codecWork is for a batch that is decompressed or compressed, whose size says little.
+	codecWork = 250
+)
+
+// verifiersMax bounds the verification tasks that paced legs start.
+const verifiersMax = 1024
+
+// workOf estimates the work of appending an entry. hosted may be nil.
+func workOf(e *produceEntry, hosted *partition) int {
+	work := entryWork + len(e.records)/bytesPerWork
+	b := batch.Batch(e.records)
+	if hosted == nil || len(b) < batch.HeaderSize {
+		return work
+	}
+	if b.Codec() != batch.Uncompressed || hosted.Rules.Compression != batch.ProducerCompression {
+		work += codecWork
+	}
+	return work
+}
+
+// appendInline starts as many entries as the caller can afford.
+func (leg *produceLeg) appendInline(h *Handler) {
+	for work := 0; leg.next < len(leg.entries); {
+		e := &leg.produce.entries[leg.entries[leg.next]]
+		hosted := h.hostedOf(e)
+		if leg.next > 0 {
+			work += workOf(e, hosted)
+		}
+		if work > h.inlineWork || (hosted != nil && hosted.awaitsTurn()) {
+			return
+		}
+		leg.startNext(h, e, hosted)
+	}
+}
+
+// awaitsTurn reports whether the log may have to create its directory, in a turn that has already
+// created too many.
+func (p *partition) awaitsTurn() bool { return p.Dir.Logs.Busy() && p.Log.LogEndOffset() == 0 }
+
+// pace queues the rest of a leg behind the paced legs of its connection.
+func (h *Handler) pace(leg *produceLeg) {
+	from := leg.produce.ticket.Session
+	leg.waiting++
+	h.paced[from] = append(h.paced[from], leg)
+	if len(h.paced[from]) == 1 {
+		h.startPaced(from)
+	}
+}
+
+// startPaced runs the first paced leg of a connection. Legs of similar size share a class.
+func (h *Handler) startPaced(from *session.Session) {
+	leg := h.paced[from][0]
+	class := task.Requests + task.Class(bits.Len(uint(leg.produce.bodyBytes)))
+	h.World.Loop.SpawnIn(class, "Produce in steps", func(t *task.Task) {
+		leg.appendPaced(t, h)
+		h.paced[from][0] = nil
+		h.paced[from] = h.paced[from][1:]
+		if len(h.paced[from]) > 0 {
+			h.startPaced(from)
+		} else {
+			delete(h.paced, from)
+		}
+		leg.entryDone()
+	})
+}
+
+func (leg *produceLeg) appendPaced(t *task.Task, h *Handler) {
+	p := leg.produce
+	for work := 0; leg.next < len(leg.entries); {
+		t.Pace(work)
+		for leg.next > 0 && p.request.TransactionalID != nil && h.verifiers >= verifiersMax {
+			_ = h.verifierEnded.Wait(t, kafka.Never, "other verifications") // it has no deadline
+		}
+		e := &p.entries[leg.entries[leg.next]]
+		if hosted := h.hostedOf(e); hosted != nil && hosted.awaitsTurn() {
+			hosted.Dir.Logs.Pace(t)
+		}
+		hosted := h.hostedOf(e)
+		work = workOf(e, hosted)
+		h.quotas.Timed(p.timeQuota, func() { leg.startNext(h, e, hosted) })
+		if len(h.delayedPartitions) > 0 {
+			t.Yield() // let the queue for journal space drain, because all connections share it
+		}
+	}
+}
