@@ -92,6 +92,8 @@ type call struct {
 	ticket Ticket
 	raw    RawRequest
 	handle Handler
+	// wasCheap is set if the connection's previous request of this shape was cheap.
+	wasCheap bool
 }
 
 // accept sets the decoded body. If that is nil, it closes the connection and returns false.
@@ -109,8 +111,9 @@ func (c *call) accept(body kmsg.Request) bool {
 // run serves the request, in its lane if it may be an expensive report, and records its cost.
 func (c *call) run(t *task.Task) {
 	shape, costs := shapeOf(c.Header.Key, len(c.raw.Body)), &c.Session.costs
+	c.wasCheap = costs.of(shape) == cheap
 	var responseBytes int64
-	if isReport(shape.key) && costs.of(shape) != cheap {
+	if isReport(shape.key) && !c.wasCheap {
 		lane := c.Session.server.laneOf(laneKey{shape.key, t.Class()})
 		generation := lane.enter(t)
 		responseBytes = c.serve(t)
@@ -136,7 +139,7 @@ func (c *call) serve(t *task.Task) (responseBytes int64) {
 		c.ticket.Disconnect()
 		return 0
 	}
-	return c.ticket.respondFrom(t, response, &c.Header)
+	return c.respond(t, response)
 }
 
 // detach copies a request out of the shard's limited request memory. A JoinGroup or SyncGroup may

@@ -31,10 +31,12 @@ func (r *RawRequest) decode(elementsMax int) kmsg.Request {
 	return body
 }
 
-// respondFrom is RespondKmsg for a task. It returns the number of bytes that it has queued.
-func (k Ticket) respondFrom(t *task.Task, response kmsg.Response, h *wire.RequestHeader) int64 {
+// respond sends the response, and returns the number of bytes that it has queued.
+func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
+	k, h := c.ticket, &c.Header
 	s, conn := k.Session.server, k.Session.Conn
-	if !s.isHuge(response) {
+	likelySmall := c.wasCheap && t.Used() < expensiveTimeMin
+	if likelySmall || !s.isHuge(response) {
 		before := conn.Unsent()
 		k.RespondKmsg(response, h.Version, h.CorrelationID)
 		return conn.Unsent() - before
