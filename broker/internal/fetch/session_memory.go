@@ -21,7 +21,7 @@ const (
 	reclaimAboveBytes = 4 << 20
 	// A consumer's session on an open connection counts as dead once it has been unused this long.
 	abandonedAfter = 10 * time.Minute
-	// sweepInterval is the interval at which dead sessions are removed. A client has at least that long
+	// sweepInterval is the interval at which dead sessions are removed. A client has that long
 	// to resume its session on another connection.
 	sweepInterval = 5 * time.Second
 	// sweepBytes is the size of the sessions after which a sweep continues in a later turn.
