@@ -2,15 +2,21 @@ package growth
 
 import (
 	"crypto/tls"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
 
-// idleTime is how long idle connections are watched.
-const idleTime = time.Second
+const (
+	// idleTime is how long idle connections are watched.
+	idleTime = time.Second
+	// handshakeAttempts limits the TLS handshakes of one client.
+	handshakeAttempts = 10
+)
 
 func growConnections(t *trial) {
 	t.step("connect")
@@ -32,7 +38,22 @@ func stormTLS(t *trial) {
 	// Apache Kafka has no post-quantum key exchange, which Go would prefer.
 	config := &tls.Config{
 		RootCAs: t.cluster.roots, ServerName: "localhost", CurvePreferences: []tls.CurveID{tls.X25519}}
-	t.storm(func() *conn { return t.dialAt(t.cluster.secure, config) })
+	var dropped atomic.Int64
+	t.storm(func() *conn {
+		// An overloaded broker may close a slow handshake, after which any client reconnects.
+		for attempt := 1; ; attempt++ {
+			c := newLoad(t.ctx, "").dialAt(t.cluster.secure, config)
+			c.do(&kmsg.ApiVersionsRequest{})
+			if c.ok() || attempt == handshakeAttempts {
+				t.check(c.failure())
+				return &conn{t.load, c.raw}
+			}
+			dropped.Add(1)
+		}
+	})
+	if n := dropped.Load(); n > 0 {
+		t.note = units.Plural(n, "failed handshake") + " had to be repeated"
+	}
 }
 
 func stormSCRAM(t *trial) {

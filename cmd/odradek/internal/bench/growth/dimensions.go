@@ -14,8 +14,8 @@ type dimension struct {
 }
 
 var dimensions = []dimension{
-	{"topics", 500, growTopics, "topics", ""},
-	{"partitions", 1000, growPartitions, "partitions of one topic", ""},
+	{"topics", 400, growTopics, "topics", ""},
+	{"partitions", 400, growPartitions, "partitions of one topic", ""},
 	{"partition-churn", 1000, churnPartitions, "partitions created and deleted, 1,000 at a time",
 		"log.segment.delete.delay.ms=100"},
 	{"topic-configs", 200, growConfigs, "topics whose configs are altered and described", ""},
@@ -46,8 +46,8 @@ var dimensions = []dimension{
 
 	{"fetch-sessions", 100, growFetchSessions, "abandoned fetch sessions of 2,000 partitions", ""},
 	{"long-polls", 300, growLongPolls, "fetches that wait on the same 10 partitions", ""},
-	{"wide-requests", 300, widenRequests, "partitions in one Produce, Fetch or ListOffsets", ""},
-	{"pipelining", 5000, deepenPipeline, "pipelined Produce requests on one connection", ""},
+	{"wide-requests", 200, widenRequests, "partitions in one Produce, Fetch or ListOffsets", ""},
+	{"pipelining", 20_000, deepenPipeline, "pipelined Produce requests on one connection", ""},
 
 	{"idle-connections", 400, growConnections, "idle connections", ""},
 	{"tls-storm", 200, stormTLS, "simultaneous TLS handshakes", protocolMap + "SSL"},

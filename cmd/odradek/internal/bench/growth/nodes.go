@@ -168,6 +168,14 @@ func (c *cluster) close() (err error) {
 		}
 		node.Kill()
 	}
+	// Deleting a partition's directory can wait for the disk, so delete many at a time. The final
+	// RemoveAll reports whatever fails here.
+	entries, _ := os.ReadDir(c.broker.DataDir())
+	together(workers, func(worker int) {
+		for i := worker; i < len(entries); i += workers {
+			_ = os.RemoveAll(filepath.Join(c.broker.DataDir(), entries[i].Name())) // see above
+		}
+	})
 	return errors.Join(err, os.RemoveAll(c.dir))
 }
 

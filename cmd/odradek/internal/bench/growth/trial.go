@@ -63,8 +63,12 @@ func (b *benchmark) runTrial(ctx context.Context, d dimension, size int) result 
 	if err := cmp.Or(c.exitError(), t.failure()); err != nil {
 		t.err = fmt.Errorf("%s: %w", t.phase, err)
 	}
+	interrupted := errors.Is(ctx.Err(), context.Canceled)
+	if interrupted {
+		b.Progress("  %s: interrupted; cleaning up", formatCount(size))
+	}
 	t.err = cmp.Or(t.err, c.close())
-	if !errors.Is(ctx.Err(), context.Canceled) {
+	if !interrupted {
 		b.Progress("  %s: %s", formatCount(size), t.summary())
 	}
 	return t.result
@@ -100,7 +104,9 @@ func (t *trial) endStep() {
 	used := t.meter.stop()
 	t.meter = nil
 	t.steps = append(t.steps, step{t.phase, used})
-	t.bench.Progress("  %s: %s: %v", formatCount(t.size), t.phase, used)
+	if t.ok() {
+		t.bench.Progress("  %s: %s: %v", formatCount(t.size), t.phase, used)
+	}
 }
 
 // resume starts the probe.
