@@ -15,6 +15,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/internal/base/budget"
 	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 // wideProduce returns a request with the same batch for the first partitions of testTopic.
@@ -158,5 +159,23 @@ func TestDeletedPartitionsLeaveTheHeap(t *testing.T) {
 	logs = slices.DeleteFunc(logs, func(l weak.Pointer[log.Log]) bool { return l.Value() == nil })
 	if used := n.shard.ctx.Budget.Used(budget.Producers); len(logs) > count/50 || used != 0 {
 		t.Errorf("%d logs and %d bytes of producer state remain", len(logs), used)
+	}
+}
+
+func TestDescribedProducersAreBounded(t *testing.T) {
+	suite.LongOnly(t)
+	const count = 300_000
+	n := newTestNode(t, 2, config.Entry{Name: "client.state.max.bytes", Value: "50000000"},
+		config.Entry{Name: config.FlushPolicy, Value: "background"})
+	for id := range kafka.ProducerID(2 * count) {
+		b := batch.NewBuilder().Producer(id, 0, 0)
+		b.Append(n.Wall(), nil, nil)
+		_, _, err := n.testLog(kafka.Partition(id%2)).Append(b.Build(), 0)
+		suite.NoError(t, err)
+	}
+	results, _ := n.connect().describeProducers(testTopic, []int32{0, 1})
+	code := kafka.ErrorCode(results[1].ErrorCode)
+	if listed := len(results[0].ActiveProducers); listed != count || code != kafka.ErrPolicyViolation {
+		t.Errorf("%d producers, and then %v", listed, code)
 	}
 }

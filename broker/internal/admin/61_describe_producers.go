@@ -23,6 +23,15 @@ const (
 	repeatedProducersMax = 1 << 19
 )
 
+// A producer takes more memory in a response than in its log. Each shard contributes as many as fit
+// in its share of client.state.max.bytes, but at least describedProducersMin.
+const (
+	describedProducerBytes = 128
+	describedProducersMin  = 1 << 19
+	tooManyProducers       = "too many producers for one response; describe fewer partitions, " +
+		"lower producer.id.expiration.ms or raise client.state.max.bytes"
+)
+
 // DescribeProducers (key 61) returns a partition's active producers, with the last sequence number
 // and open transaction of each. As in Kafka, followers serve it too. Source: KIP-664.
 func (h *Handler) describeProducers(t *task.Task, _ *session.Request,
@@ -66,6 +75,7 @@ func (h *Handler) describeProducers(t *task.Task, _ *session.Request,
 			ids, results = append(ids, id), append(results, entry)
 		}
 	}
+	listed := make([]int64, h.World.Shards.Count())
 	h.partitions.AtPartitions(t, "DescribeProducers", ids,
 		func(t *task.Task, hosted *partitions.Hosted,
 			absent kafka.ErrorCode, i int) {
@@ -73,16 +83,25 @@ func (h *Handler) describeProducers(t *task.Task, _ *session.Request,
 				results[i].ErrorCode = int16(absent)
 				return
 			}
-			results[i].ActiveProducers = activeProducers(t, hosted)
+			listProducers(t, hosted, results[i], &listed[hosted.Shard().Index()])
 		})
 	repeatProducers(repeats)
 	return response
 }
 
-func activeProducers(t *task.Task, hosted *partitions.Hosted) (
-	list []kmsg.DescribeProducersResponseTopicPartitionActiveProducer) {
+// listProducers fills in a partition's result. listed counts the shard's producers in the response.
+func listProducers(t *task.Task, hosted *partitions.Hosted,
+	result *kmsg.DescribeProducersResponseTopicPartition, listed *int64) {
 	count, producers := hosted.Log.AllProducers()
-	list = slices.Grow(list, count)
+	total := *listed + int64(count)
+	limit := hosted.Shard().Budget.LimitBytes
+	if limit > 0 && total > max(limit/describedProducerBytes, describedProducersMin) {
+		result.ErrorCode = int16(kafka.ErrPolicyViolation)
+		result.ErrorMessage = kmsg.StringPtr(tooManyProducers)
+		return
+	}
+	*listed = total
+	result.ActiveProducers = slices.Grow(result.ActiveProducers, count)
 	for p := range producers {
 		t.Pace(1)
 		active := kmsg.NewDescribeProducersResponseTopicPartitionActiveProducer()
@@ -90,9 +109,8 @@ func activeProducers(t *task.Task, hosted *partitions.Hosted) (
 		active.LastSequence, active.LastTimestamp = int32(p.LastSequence), int64(p.LastTimestamp)
 		active.CoordinatorEpoch = int32(p.CoordinatorEpoch)
 		active.CurrentTxnStartOffset = int64(p.TransactionStart)
-		list = append(list, active)
+		result.ActiveProducers = append(result.ActiveProducers, active)
 	}
-	return list
 }
 
 // repeatedProducers links the response entry of a duplicate partition to the first entry.

@@ -8,7 +8,7 @@ import (
 const (
 	// newProducerBytes estimates what a producer's first batch adds to log.Log.ProducerBytes.
 	newProducerBytes = 48
-	// excessWeight makes an application stop after about a third of the reserve that its topic may use.
+	// excessWeight stops an application after about a third of the reserve that its topic may use.
 	excessWeight = 16
 )
 

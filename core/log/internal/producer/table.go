@@ -106,8 +106,8 @@ func (p *entry) duplicate(b batch.Batch) *CachedBatch {
 	return nil
 }
 
-// Table is a log's producer state. The zero value is empty and ready to use. A copy by assignment is
-// valid only until the original changes; see Clone.
+// Table is a log's producer state. The zero value is empty and ready to use. A copy by assignment
+// is valid only until the original changes; see Clone.
 //
 // Source: KIP-98, KIP-360; Kafka's ProducerStateManager.
 type Table struct {
