@@ -121,7 +121,7 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire;
-	internal/testing/cost < core/order, core/task, core/acl, internal/admin;
+	internal/testing/cost < core/order, core/task, core/acl, internal/admin, controller, broker;
 	sim/campaign < sim;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;

@@ -11,7 +11,7 @@ import (
 )
 
 // ParseKmsg decodes a request of any supported API except Produce and Fetch, which have their own
-// parsers. The result does not alias body, and its strings are valid UTF-8 (see DecodeText). Like
+// parsers. Byte fields alias body. Strings are copies, and valid UTF-8 (see DecodeText). Like
 // Kafka, it ignores trailing bytes.
 //
 // On ErrMalformed or ErrTooLarge the caller closes the connection.

@@ -130,8 +130,10 @@ func (c *call) serve(t *task.Task) (responseBytes int64) {
 	if c.Body == nil && !c.accept(s.decodeOnWorker(t, &c.raw)) {
 		return 0
 	}
-	defer c.raw.Frame.Release()
 	response := s.handleTimed(t, &c.Request, c.handle, c.raw.TimeQuota)
+	// The body's byte fields point into the frame. If the task is cancelled in the handler, a worker
+	// or another shard may still be reading them, so the frame then stays allocated.
+	defer c.raw.Frame.Release()
 	if s.Stopping {
 		return 0 // the response may be incomplete, and the connection is about to close
 	}
