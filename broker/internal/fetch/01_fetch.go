@@ -463,6 +463,7 @@ func (f *fetch) respond() {
 	f.borrowResponse()
 	r := &f.response
 	r.Reset()
+	r.Partitions = slices.Grow(r.Partitions, len(f.entries))
 	if f.session != nil {
 		r.SessionID = f.session.ID()
 	}
