@@ -78,7 +78,7 @@ func growOpenTransactions(t *trial) {
 
 func widenTransaction(t *trial) {
 	t.startCoordinator(transactionCoordinator)
-	topic := t.createTopic("wide", t.size)
+	topic := t.createWrittenTopic("wide", t.size)
 	p := t.admin.initProducer(new("transactor"))
 	commit := p.endRequest()
 	commit.Commit = true
@@ -88,7 +88,7 @@ func widenTransaction(t *trial) {
 		t.admin.do(commit)
 		t.awaitTransactions("CompleteCommit", 1)
 	}
-	t.awaitRecords(topic, 2*rounds)
+	t.awaitRecords(topic, 1+2*rounds)
 }
 
 func (c *conn) initProducer(transactionalID *string) *producer {

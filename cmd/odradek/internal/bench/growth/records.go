@@ -113,7 +113,7 @@ func (t *trial) pipeline(n int, build func(i int) []byte) {
 }
 
 func widenRequests(t *trial) {
-	topic := t.createTopic("wide", t.size)
+	topic := t.createWrittenTopic("wide", t.size)
 	now := time.Now()
 	t.step("produce")
 	for range rounds {
@@ -126,8 +126,8 @@ func widenRequests(t *trial) {
 	}
 	t.step("list offsets")
 	for range rounds {
-		t.awaitRecords(topic, rounds)
-		t.expect("found offsets", t.size, countEqual(t.admin.listOffsets(topic, now.UnixMilli()), 0))
+		t.awaitRecords(topic, 1+rounds)
+		t.expect("found offsets", t.size, countEqual(t.admin.listOffsets(topic, now.UnixMilli()), 1))
 	}
 	t.step("delete records")
 	deleted := kmsg.DeleteRecordsRequestTopic{Topic: "wide"}
@@ -138,6 +138,14 @@ func widenRequests(t *trial) {
 	t.admin.do(&kmsg.DeleteRecordsRequest{Version: 2, TimeoutMillis: timeoutMillis,
 		Topics: []kmsg.DeleteRecordsRequestTopic{deleted}})
 	t.expect("truncated logs", t.size, countEqual(t.admin.listOffsets(topic, earliest), 1))
+}
+
+// createWrittenTopic creates a topic with an old record in each partition. A broker with many
+// partitions creates their files at the first write, which would otherwise count only at 10N.
+func (t *trial) createWrittenTopic(name string, partitions int) topicSet {
+	topic := t.createTopic(name, partitions)
+	t.admin.produce(topic, oneRecord(time.Now().Add(-time.Hour)))
+	return topic
 }
 
 // growFetchSessions acts as a consumer that crashes and restarts in a loop.
