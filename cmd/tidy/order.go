@@ -121,7 +121,6 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire;
-	internal/testing/cost < core/order, core/task, core/acl, internal/admin, controller, broker;
 	sim/campaign < sim;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
@@ -297,8 +296,9 @@ func checkImportOrder(t *tree) {
 		for _, f := range p.files {
 			t.eachImport(f, func(spec *ast.ImportSpec, path string) {
 				to, inside := strings.CutPrefix(path, t.module+"/")
+				forAnyTest := repo.nameOf(to) == suiteDir || to == "internal/testing/cost"
 				if !inside || to == p.dir || repo.allows(p.dir, to) ||
-					f.test && (tests.allows(p.dir, to) || repo.nameOf(to) == suiteDir) {
+					f.test && (tests.allows(p.dir, to) || forAnyTest) {
 					return
 				}
 				t.reportAt(f, spec.Pos(), "import-order",
