@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // The cost of a request is unknown until it has run. So that a cheap request does not wait for
 // expensive ones of the same API, its scheduling class combines three predictors:
 //
 //	the size of its body, rounded to a power of two
-//	its application, which is a hash of the client ID without digits
+//	its application, which is a hash of the client ID without generated words
 //	the cost of the connection's previous request of that API and size
 const (
 	sizeClasses  = 32
@@ -62,19 +63,23 @@ func (h *costHistory) record(shape requestShape, used time.Duration, responseByt
 	}
 }
 
-// applicationOf hashes a client ID. The instances of an application usually differ only in digits.
-// Application 0 is reserved for brokers, which are otherwise unknown until they have authenticated.
-func applicationOf(clientID string) int {
+// application caches the result of budget.Application for a connection's client ID.
+type application struct {
+	clientID string
+	number   int
+}
+
+// of returns a number below applications. The last is reserved for brokers, which are otherwise
+// unknown until they have authenticated.
+func (a *application) of(clientID string) int {
 	if strings.HasPrefix(clientID, "broker-") {
-		return 0
+		return applications - 1
 	}
-	hash := uint32(0)
-	for _, c := range clientID[:min(len(clientID), 64)] {
-		if c < '0' || c > '9' {
-			hash = (hash ^ uint32(c)) * 16777619 // FNV's prime
-		}
+	if clientID != a.clientID {
+		a.clientID = clientID
+		a.number = budget.Application(clientID) % (applications - 1)
 	}
-	return 1 + int(hash%(applications-1))
+	return a.number
 }
 
 // Class returns the scheduling class for a task that serves a request of this connection.
@@ -85,7 +90,7 @@ func (s *Session) classOf(shape requestShape) task.Class {
 		return task.Priority
 	}
 	class := int(s.costs.of(shape))
-	class = class*applications + applicationOf(s.Caller.ClientID)
+	class = class*applications + s.application.of(s.Caller.ClientID)
 	class = class*sizeClasses + int(shape.size)
 	return task.Requests + task.Class(class)
 }

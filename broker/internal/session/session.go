@@ -71,8 +71,9 @@ type Session struct {
 	// request's slot.
 	counting countedRequest
 
-	// costs predicts the cost of the next request; see class.go.
-	costs costHistory
+	// costs and application predict the cost of the next request; see class.go.
+	costs       costHistory
+	application application
 
 	// Commit holds the reusable OffsetCommit state of package groups.
 	Commit shard.Attachment
