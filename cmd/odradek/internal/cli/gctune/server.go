@@ -1,7 +1,6 @@
 package gctune
 
 import (
-	"os"
 	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
@@ -24,7 +23,7 @@ const (
 )
 
 // TuneBroker adapts the collector to the live heap after every collection, until done is closed.
-// memoryBytes is the memory limit of the process, or 0. GOGC and GOMEMLIMIT take precedence.
+// memoryBytes is the memory limit of the process, or 0. GOGC takes precedence.
 func TuneBroker(done <-chan struct{}, log env.Log, memoryBytes int64) {
 	tune(done, log, memoryBytes, headroomBytes)
 }
@@ -34,7 +33,8 @@ func TuneRegistry(done <-chan struct{}) { tune(done, nil, 0, registryHeadroomByt
 
 // tune uses log only if memoryBytes is positive.
 func tune(done <-chan struct{}, log env.Log, memoryBytes, headroom int64) {
-	limited, warned := memoryBytes > 0 && os.Getenv("GOMEMLIMIT") == "", false
+	limited, warned := memoryBytes > 0, false
+	ceiling := debug.SetMemoryLimit(-1) // GOMEMLIMIT, which does not cover off-heap buffers
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"},
 		{Name: "/memory/classes/heap/stacks:bytes"}}
 	for percent, limit := 0, int64(0); ; {
@@ -47,7 +47,7 @@ func tune(done <-chan struct{}, log env.Log, memoryBytes, headroom int64) {
 			percent = next
 			SetGCPercent(percent)
 		}
-		if next := softLimit(memoryBytes, live); limited && next != limit {
+		if next := min(softLimit(memoryBytes, live), ceiling); limited && next != limit {
 			limit = next
 			debug.SetMemoryLimit(limit)
 		}
