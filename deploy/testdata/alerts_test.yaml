@@ -421,6 +421,21 @@ tests:
               summary: a does not trust its clock, and deletes nothing by time.
               description: Check its system clock now. Unless other nodes contradict it, it is accepted after clock.probation.ms.
 
+  - name: MetadataMemoryFull
+    interval: 1m
+    input_series:
+      - series: odradek_metadata_memory_rejections_total{job="odradek",instance="a"}
+        values: 0x9 1x60
+    alert_rule_test:
+      - {alertname: OdradekMetadataMemoryFull, eval_time: 9m}
+      - alertname: OdradekMetadataMemoryFull
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a rejects new topics or other metadata for lack of memory.
+              description: Its log names the node that is full, and the remedy.
+
   - name: ClientStateFull
     interval: 1m
     input_series:

@@ -224,6 +224,13 @@ groups:
           summary: "{{ $labels.instance }} does not trust its clock, and deletes nothing by time."
           description: Check its system clock now. Unless other nodes contradict it, it is accepted after clock.probation.ms.
 
+      - alert: OdradekMetadataMemoryFull
+        expr: increase(odradek_metadata_memory_rejections_total{job=~"odradek.*"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects new topics or other metadata for lack of memory."
+          description: Its log names the node that is full, and the remedy.
+
       - alert: OdradekClientStateFull
         expr: odradek_client_state_full_shards{job=~"odradek.*"} > 0
         labels: {severity: warning}
