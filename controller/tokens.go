@@ -37,7 +37,7 @@ const (
 func CreateToken(v View, caller *kafka.Caller, request *kmsg.CreateDelegationTokenRequest) (
 	[]record.Record, *kmsg.CreateDelegationTokenResponse) {
 	token, code := v.newToken(caller, request)
-	records, full := v.pruneTokens(caller.Principal.String())
+	records, full := v.makeRoomForToken(caller.Principal.String())
 	if code == kafka.None && full {
 		code = kafka.ErrPolicyViolation
 	}
@@ -81,6 +81,14 @@ func (v View) newToken(caller *kafka.Caller, request *kmsg.CreateDelegationToken
 func (v View) RemoveExpiredTokens() []record.Record {
 	removals, _ := v.pruneTokens("")
 	return removals
+}
+
+// makeRoomForToken is like pruneTokens, but scans the tokens only at a limit.
+func (v View) makeRoomForToken(requester string) (removals []record.Record, full bool) {
+	if v.Image.Usage().Tokens < tokensMax && v.Image.TokenCount(requester) < tokensPerRequesterMax {
+		return nil, false
+	}
+	return v.pruneTokens(requester)
 }
 
 // pruneTokens returns records that remove expired tokens, and reports whether a limit on unexpired

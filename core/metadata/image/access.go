@@ -57,6 +57,7 @@ func (d *Delta) storeAccess(entry record.Record, name string) {
 	key := accessKey{entry.Key(), name}
 	d.releaseAccess(key)
 	d.next.usage.countAccess(entry, 1)
+	d.next.countToken(entry, 1)
 	d.next.access = tree.Set(d.next.access, key, entry)
 }
 
@@ -70,6 +71,7 @@ func (d *Delta) deleteAccess(kind record.Key, name string) {
 func (d *Delta) releaseAccess(key accessKey) {
 	old, _ := tree.Get(d.next.access, key)
 	d.next.usage.countAccess(old, -1)
+	d.next.countToken(old, -1)
 	if key.kind == record.KeyUserScramCredential || key.kind == record.KeyDelegationToken {
 		d.next.credentials = new(byte)
 	}

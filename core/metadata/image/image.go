@@ -35,6 +35,8 @@ type Image struct {
 	usage       Usage
 	// replicas holds the number of replicas of each broker.
 	replicas tree.Tree[kafka.BrokerID, int]
+	// requesters holds the number of delegation tokens of each requester.
+	requesters tree.Tree[string, int]
 	// credentials is replaced whenever a credential or token changes. Only its address matters.
 	credentials *byte
 }
@@ -64,6 +66,7 @@ func Empty() *Image {
 		nextProducerID: kafka.NoProducerID,
 		acls:           newACLs(),
 		replicas:       tree.New[kafka.BrokerID, int](cmp.Compare),
+		requesters:     tree.New[string, int](cmp.Compare),
 	}
 }
 

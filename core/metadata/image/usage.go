@@ -28,6 +28,8 @@ type Usage struct {
 	Groups, GroupNameBytes int
 	// Quotas counts the client quotas, and QuotaNameBytes the size of their entity names.
 	Quotas, QuotaNameBytes int
+	// Tokens counts the delegation tokens, including expired ones.
+	Tokens int
 }
 
 // Usage returns the image's size, in constant time.
@@ -39,6 +41,12 @@ func (i *Image) ReplicaCount(id kafka.BrokerID) int {
 	return count
 }
 
+// TokenCount returns the number of a requester's delegation tokens, without a scan.
+func (i *Image) TokenCount(requester string) int {
+	count, _ := tree.Get(i.requesters, requester)
+	return count
+}
+
 // The count methods add an entry if sign is 1, and subtract it if sign is -1.
 
 func (i *Image) countReplicas(p *Partition, sign int) {
@@ -47,6 +55,19 @@ func (i *Image) countReplicas(p *Partition, sign int) {
 	}
 	for _, id := range p.Replicas {
 		i.replicas = tree.Set(i.replicas, id, i.ReplicaCount(id)+sign)
+	}
+}
+
+func (i *Image) countToken(entry record.Record, sign int) {
+	token, ok := entry.(*record.DelegationTokenRecord)
+	if !ok {
+		return
+	}
+	i.usage.Tokens += sign
+	if count := i.TokenCount(token.Requester) + sign; count > 0 {
+		i.requesters = tree.Set(i.requesters, token.Requester, count)
+	} else {
+		i.requesters = tree.Delete(i.requesters, token.Requester)
 	}
 }
 

@@ -63,3 +63,28 @@ func TestChangedQuotas(t *testing.T) {
 		}
 	})
 }
+
+func TestTokenCounts(t *testing.T) {
+	img := image.Empty()
+	for _, step := range []struct {
+		change   record.Record
+		own, all int
+	}{
+		{&record.DelegationTokenRecord{TokenID: "1", Requester: "User:a"}, 1, 1},
+		{&record.DelegationTokenRecord{TokenID: "2", Requester: "User:b"}, 1, 2},
+		{&record.DelegationTokenRecord{TokenID: "1", Requester: "User:a", MaxTimestamp: 1}, 1, 2},
+		{&record.RemoveDelegationTokenRecord{TokenID: "1"}, 0, 1},
+	} {
+		delta := img.Begin()
+		err := delta.Apply(step.change)
+		if err == nil {
+			img, _, err = delta.Finish(image.Provenance{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if own, all := img.TokenCount("User:a"), img.Usage().Tokens; own != step.own || all != step.all {
+			t.Errorf("after %+v: %d of %d tokens", step.change, own, all)
+		}
+	}
+}
