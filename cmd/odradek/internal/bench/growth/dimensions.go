@@ -39,9 +39,12 @@ var dimensions = []dimension{
 	{"patterns", 200, growPatterns, "groups with a pattern each, among 1,000 topics", ""},
 	{"share-groups", 200, growShareGroups, "share groups that have read 4 partitions", ""},
 
-	{"producer-ids", 1000, growProducers, "idempotent producers on each of 50 partitions", ""},
+	{"producer-ids", 1000, growProducers, "idempotent producers on each of 50 partitions",
+		"log.retention.check.interval.ms=500 producer.id.expiration.check.interval.ms=500"},
 	{"transactional-ids", 3000, growTransactionalIDs, "transactional IDs", ""},
 	{"open-transactions", 500, growOpenTransactions, "open transactions on one partition", ""},
+	{"transaction-timeouts", 500, abandonTransactions, "transactions that time out",
+		"transaction.abort.timed.out.transaction.cleanup.interval.ms=500"},
 	{"wide-transaction", 200, widenTransaction, "partitions in one transaction", ""},
 
 	{"fetch-sessions", 100, growFetchSessions, "abandoned fetch sessions of 2,000 partitions", ""},

@@ -29,8 +29,11 @@ func growProducers(t *trial) {
 		t.awaitRecords(topic, t.size)
 		t.expect("producers", t.size, t.countProducers(topicSet{topic.names, 1}))
 	})
-	t.step("delete")
-	t.deleteTopics(topic, 0)
+	t.step("expire")
+	t.admin.setConfig(kmsg.ConfigResourceTypeBroker, []string{""}, "producer.id.expiration.ms", "1")
+	for _, checked := range []topicSet{{topic.names, 1}, topic} {
+		t.await("producer states", 0, func() int { return t.countProducers(checked) })
+	}
 }
 
 func growTransactionalIDs(t *trial) {
@@ -76,6 +79,21 @@ func growOpenTransactions(t *trial) {
 	t.expect("aborted transactions", t.size, len(fetched.AbortedTransactions))
 }
 
+// abandonTransactions acts as applications that crash within their transactions.
+func abandonTransactions(t *trial) {
+	const transactionMillis = 5000
+	t.startCoordinator(transactionCoordinator)
+	topic := t.createTopic("orders", 1)
+	ids := numbered("transactor", t.size)
+	t.step("begin")
+	t.each(t.size, func(c *conn, i int) {
+		c.write(c.initProducerWithTimeout(&ids[i], transactionMillis), topic)
+	})
+	t.step("time out")
+	t.awaitRecords(topic, 2*t.size)
+	t.awaitTransactions("CompleteAbort", t.size)
+}
+
 func widenTransaction(t *trial) {
 	t.startCoordinator(transactionCoordinator)
 	topic := t.createWrittenTopic("wide", t.size)
@@ -92,10 +110,14 @@ func widenTransaction(t *trial) {
 }
 
 func (c *conn) initProducer(transactionalID *string) *producer {
+	return c.initProducerWithTimeout(transactionalID, timeoutMillis)
+}
+
+func (c *conn) initProducerWithTimeout(transactionalID *string, millis int32) *producer {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.Version = 4
 	request.TransactionalID = transactionalID
-	request.TransactionTimeoutMillis = timeoutMillis
+	request.TransactionTimeoutMillis = millis
 	response := call[kmsg.InitProducerIDResponse](c, request)
 	return &producer{
 		transactionalID: transactionalID, id: response.ProducerID, epoch: response.ProducerEpoch}
