@@ -32,8 +32,10 @@ type group struct {
 	deferred map[string]bool
 	// rebalancedAt is when the last rebalance began.
 	rebalancedAt kafka.Instant
-	// expiredAt is when a member last timed out.
-	expiredAt kafka.Instant
+	// expiredAt holds, by node, the time of a member's timeout whose step may still be running.
+	expiredAt map[int]kafka.Instant
+	// incomplete is an epoch that may not reflect an earlier change, so that another may follow it.
+	incomplete int32
 	// generations lists the classic generations in which a member has yet to complete SyncGroup.
 	generations []*generation
 }
@@ -58,6 +60,8 @@ type member struct {
 	subscription string
 	// regex is set if the member subscribes by regular expression.
 	regex bool
+	// pattern is the last regular expression that the coordinator has confirmed.
+	pattern string
 	// renewedAt is when the last successful heartbeat was sent, and renewedBy the node that got it.
 	renewedAt kafka.Instant
 	renewedBy int
@@ -172,6 +176,18 @@ func (g *group) received(one *call, response kmsg.Response) {
 	}
 	m := g.member(q.member)
 	m.renewedAt, m.renewedBy = one.sent, one.node
+	if one.sent > g.expiredAt[one.node] {
+		delete(g.expiredAt, one.node)
+	}
+	if q.regex != nil && *q.regex != m.pattern {
+		// As in Kafka, a new expression does not raise the epoch. The next check of the topics does,
+		// because those of the old expression are gone. A static member may inherit the old one.
+		replaces := m.pattern != "" || g.rebalancedAt < one.sent
+		if replaces && len(g.epochs) > 0 {
+			g.incomplete = g.epochs[len(g.epochs)-1].number
+		}
+		m.pattern = *q.regex
+	}
 	// An earlier request of the member that got no response may still arrive, and replace the
 	// subscription.
 	overtaken := slices.ContainsFunc(g.changes, func(other *call) bool {
@@ -219,13 +235,33 @@ func (g *group) hasCause(node int, now kafka.Instant, topics uint64) bool {
 	overdue := func(one *generation) bool {
 		return one.node == node && now.Plus(timerSlack) >= one.began.Plus(min(g.rebalance, g.session))
 	}
-	return g.expiredAt == now || slices.ContainsFunc(g.generations, overdue) ||
-		slices.ContainsFunc(g.changes, func(one *call) bool { return one.node == node }) ||
-		slices.ContainsFunc(g.epochs, func(e epoch) bool { return e.topics != topics })
+	outdated := func(e epoch) bool { return e.topics != topics || e.number == g.incomplete }
+	return g.membersChange(node) || slices.ContainsFunc(g.generations, overdue) ||
+		slices.ContainsFunc(g.epochs, outdated)
+}
+
+// membersChange reports whether a node may be adding, updating or removing a member.
+func (g *group) membersChange(node int) bool {
+	_, expired := g.expiredAt[node]
+	return expired || slices.ContainsFunc(g.changes, func(one *call) bool { return one.node == node })
+}
+
+// expired records that a member has timed out at a node.
+func (g *group) expired(node int, now kafka.Instant) {
+	if g.expiredAt == nil {
+		g.expiredAt = map[int]kafka.Instant{}
+	}
+	g.expiredAt[node] = now
 }
 
 // rebalanced records the start of a rebalance at a node. next has the number 0 for a classic group.
 func (g *group) rebalanced(node int, now kafka.Instant, next epoch) {
+	// A step that yields keeps the metadata from its start, so it can miss a concurrent change.
+	topicsChanged := len(g.epochs) > 0 && g.epochs[len(g.epochs)-1].topics != next.topics
+	if topicsChanged && g.membersChange(node) {
+		g.incomplete = next.number
+	}
+	delete(g.expiredAt, node)
 	g.rebalancedAt = now
 	if next.number > 0 {
 		g.epochs, g.classicTopics = append(g.epochs, next), 0

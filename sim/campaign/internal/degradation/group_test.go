@@ -29,6 +29,13 @@ func stableGroup() *group {
 	return g
 }
 
+func changeRegex(g *group) {
+	one := &call{node: coordinator, sent: at(150), request: &kmsg.ConsumerGroupHeartbeatRequest{
+		MemberID: "m", MemberEpoch: 1, SubscribedTopicRegex: new("a.*")}}
+	g.sent(one)
+	g.received(one, &kmsg.ConsumerGroupHeartbeatResponse{MemberEpoch: 1})
+}
+
 func TestRebalanceCause(t *testing.T) {
 	for _, c := range []struct {
 		name   string
@@ -42,6 +49,19 @@ func TestRebalanceCause(t *testing.T) {
 		{"a leave", func(g *group) { heartbeat(g, 200, -1) }, sameTopics, true},
 		{"a join at another node", func(g *group) { heartbeat(g, 200, 0).node++ }, sameTopics, false},
 		{"a new partition", func(*group) {}, sameTopics + 1, true},
+		{"a timeout in a step that yields", func(g *group) {
+			g.expired(coordinator, at(200))
+		}, sameTopics, true},
+		{"a timeout that has had its rebalance", func(g *group) {
+			g.expired(coordinator, at(150))
+			g.rebalanced(coordinator, at(151), epoch{2, sameTopics})
+		}, sameTopics, false},
+		{"a new expression", changeRegex, sameTopics, true},
+		{"an expression that has had its rebalance", func(g *group) {
+			changeRegex(g)
+			g.rebalanced(coordinator, at(160), epoch{2, sameTopics})
+			g.received(heartbeat(g, 170, 1), &kmsg.ConsumerGroupHeartbeatResponse{MemberEpoch: 2})
+		}, sameTopics, false},
 	} {
 		g := stableGroup()
 		c.do(g)

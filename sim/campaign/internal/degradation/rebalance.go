@@ -103,7 +103,8 @@ func number(attrs []any, key string) int32 {
 
 func (c *checker) checkExpiry(n *harness.Node, id, member string) {
 	g := c.groups[id]
-	if g.expiredAt = c.now(); !c.run.Expiring && !g.mayExpire(member, n.Index(), c.now()) {
+	g.expired(n.Index(), c.now())
+	if !c.run.Expiring && !g.mayExpire(member, n.Index(), c.now()) {
 		c.run.Violation("rebalance-has-cause", rebalanceRule, n.Name(),
 			"member %q of group %q times out %v after a successful heartbeat, "+
 				"but its session timeout is %v", member, id,
