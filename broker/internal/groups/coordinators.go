@@ -28,7 +28,8 @@ func (h *Handler) newGroupMachine(c *coordinators.Coordinator) coordinator.Machi
 		Topics:        func() group.Topics { return h.topics() },
 		ShareSettings: h.shareSettings, StreamsSettings: h.streamsSettings,
 		GroupConfig: h.groupConfig, Fits: c.Fits, Trace: h.World.Trace, Log: h.World.Log,
-		BatchBytesMax: c.Log.BatchBytesMax, Pace: c.Pace, Peers: h.groupMachines})
+		BatchBytesMax: c.Log.BatchBytesMax, Pace: c.Pace, Peers: h.groupMachines,
+		Hashes: &h.topicHashes})
 }
 
 // groupMachines returns the state machines of the shard's loaded group coordinators.

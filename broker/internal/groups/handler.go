@@ -48,6 +48,7 @@ type Handler struct {
 	shareConfigs   configCache[share.Settings]
 	streamsConfigs configCache[streams.Settings]
 	topicVersions  topicVersions
+	topicHashes    consumer.TopicHashes
 	// creations maps the internal topics of streams groups to the error of a recent creation attempt,
 	// or to "" while the creation is in flight.
 	creations map[string]string

@@ -74,7 +74,7 @@ func (s *Step) consumer(id string) *consumer.Call {
 		settings = settings.For(config(id))
 	}
 	return &consumer.Call{Moment: s.Moment, Client: s.From, Settings: settings, Topics: s.Topics,
-		Hashes: &s.coordinator.hashes, Random: s.coordinator.options.Random,
+		Hashes: s.coordinator.hashes, Random: s.coordinator.options.Random,
 		Log: &s.coordinator.options.Log, Pace: s.coordinator.options.Pace,
 		BatchBytesMax: s.coordinator.batchBytesMax()}
 }

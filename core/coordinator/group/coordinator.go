@@ -1,6 +1,7 @@
 package group
 
 import (
+	"cmp"
 	"strings"
 
 	"odradek/core/assert"
@@ -28,7 +29,7 @@ type Coordinator struct {
 	groups  *order.Map[string, Group]
 	offsets *offset.Store
 	timers  *timer.Queue
-	hashes  consumer.TopicHashes
+	hashes  *consumer.TopicHashes
 	ledger  ledger
 	// deleting is the progress of a DeleteGroups that takes several decisions.
 	deleting deleteProgress
@@ -71,6 +72,8 @@ type Options struct {
 	Log env.Log
 	// Pace is called during long computations. It may be nil.
 	Pace pace.Func
+	// Hashes is a cache that coordinators with the same Topics can share. It may be nil.
+	Hashes *consumer.TopicHashes
 	// Peers returns the loaded coordinators that share a budget, including this one. It may be nil.
 	Peers func() []*Coordinator
 }
@@ -88,6 +91,7 @@ func New(o Options) *Coordinator {
 		groups:  order.NewMap[string, Group](strings.Compare),
 		offsets: offset.NewStore(),
 		timers:  timer.NewQueue(),
+		hashes:  cmp.Or(o.Hashes, &consumer.TopicHashes{}),
 		ledger:  newLedger(),
 	}
 	c.offsets.Pace = o.Pace

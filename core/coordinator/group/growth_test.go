@@ -271,3 +271,22 @@ func TestOversizedResolution(t *testing.T) {
 		t.Errorf("after raising the limit: %+v", r)
 	}
 }
+
+// The new expression matches nothing, so only the metadata hash shows that the target is outdated.
+func TestReplacedRegexReleasesItsTopics(t *testing.T) {
+	f := newFleet(1)
+	q := f.join(group.Consumer, "g", 0).(*kmsg.ConsumerGroupHeartbeatRequest)
+	q.SubscribedTopicNames = nil
+	for i, regex := range []string{"topic.*", "none.*"} {
+		q.SubscribedTopicRegex = &regex
+		for range 3 {
+			q.MemberEpoch = f.call(q).(*kmsg.ConsumerGroupHeartbeatResponse).MemberEpoch
+			f.pass(11 * time.Second)
+		}
+		r := f.call(&kmsg.ConsumerGroupDescribeRequest{Groups: []string{"g"}})
+		target := r.(*kmsg.ConsumerGroupDescribeResponse).Groups[0].Members[0].TargetAssignment
+		if len(target.TopicPartitions) != 1-i {
+			t.Errorf("%s: the target is %v", regex, target.TopicPartitions)
+		}
+	}
+}

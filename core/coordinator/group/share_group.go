@@ -130,5 +130,5 @@ func (s *Step) share(id string) *share.Call {
 		settings = c.options.ShareSettings(id)
 	}
 	return &share.Call{Moment: s.Moment, Client: s.From, Settings: settings, Topics: s.Topics,
-		Hashes: &c.hashes, Log: c.options.Log, Pace: c.options.Pace, Decision: s.Decision}
+		Hashes: c.hashes, Log: c.options.Log, Pace: c.options.Pace, Decision: s.Decision}
 }

@@ -109,7 +109,7 @@ func (c *Coordinator) applyStreams(r record.Streams) {
 func (s *Step) streams(id string) *streams.Call {
 	c := s.coordinator
 	call := &streams.Call{Moment: s.Moment, Client: s.From, Settings: streams.DefaultSettings(),
-		Topics: streamsTopics{s.Topics, &c.hashes}, BatchBytesMax: c.batchBytesMax(),
+		Topics: streamsTopics{s.Topics, c.hashes}, BatchBytesMax: c.batchBytesMax(),
 		Log: c.options.Log, Pace: c.options.Pace}
 	if c.options.StreamsSettings != nil {
 		call.Settings = c.options.StreamsSettings(id)

@@ -12,7 +12,7 @@ func (c *Coordinator) streamsGroupDescribe(s *Step, q *kmsg.StreamsGroupDescribe
 		c.options.Pace.Work(groupUnits)
 		described := kmsg.NewStreamsGroupDescribeResponseGroup()
 		if g, ok := c.streams(id); ok {
-			described = g.Describe(streamsTopics{s.Topics, &c.hashes})
+			described = g.Describe(streamsTopics{s.Topics, c.hashes})
 			if q.IncludeTopologyDescription {
 				g.AddDescription(&described)
 			}

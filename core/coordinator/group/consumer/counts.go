@@ -17,6 +17,8 @@ type counts struct {
 	lists namelist.Pool
 	// names counts the subscriptions to each topic.
 	names *order.Map[string, nameCount]
+	// hash is nil if names has changed since it was computed.
+	hash *namesHash
 	// regexes counts the members that use each regular expression.
 	regexes *order.Map[string, int]
 	// assignors counts the members that request each assignor.
@@ -32,6 +34,10 @@ type counts struct {
 	// protocols counts the classic members that support each protocol. It is never iterated over.
 	protocols map[string]int
 }
+
+// namesHash is the metadata hash of the subscribed topics at one Topics.Version. The group's stored
+// hash can be older, because dropping a regular expression does not raise the epoch.
+type namesHash struct{ version, value int64 }
 
 // nameCount is the number of distinct lists and regular expressions that subscribe to a topic.
 type nameCount struct{ lists, regexes int }
@@ -98,6 +104,7 @@ func countText(m *order.Map[string, int], key string, delta int) {
 }
 
 func (c *counts) countName(name string, delta nameCount) {
+	c.hash = nil
 	count, _ := c.names.Get(name)
 	count.lists += delta.lists
 	count.regexes += delta.regexes

@@ -5,7 +5,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// TopicHashes caches topic hashes for all groups of a coordinator. Hashing a large topic with racks
+// TopicHashes caches topic hashes for all groups of a shard. Hashing a large topic with racks
 // takes 0.1 ms, and every join hashes all of the group's topics. Any topic change clears the cache.
 // The zero value is ready to use.
 type TopicHashes struct {

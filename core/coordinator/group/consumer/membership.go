@@ -196,9 +196,6 @@ func (s *step) fence(members []*member) {
 	}
 	s.logRebalance("member left or timed out")
 	s.write(s.g.epochRecord(s.g.epoch+1, change.hash(s.Call)))
-	if s.g.extra.partitionMetadata == nil { // otherwise the next check must delete it
-		s.g.refresh = refresh{true, s.Topics.Version(), s.g.epoch + 1}
-	}
 	if len(members) == s.g.members.Len() {
 		// Without a timestamp, the next member does not wait for the assignment interval.
 		s.write(assignmentRecord(s.g.id, s.g.epoch+1, 0))

@@ -109,9 +109,17 @@ func (c *change) hash(call *Call) int64 {
 	leaving, entering := c.g.counts.lists.Diff(&c.removed, &c.added)
 	c.lists(call, leaving, -1)
 	c.lists(call, entering, 1)
-	if c.names.Len() == 0 && !c.g.refresh.due(c.g, call.Topics) {
-		return c.g.metadataHash
+	if c.names.Len() > 0 {
+		return c.computeHash(call)
 	}
+	counts, version := &c.g.counts, call.Topics.Version()
+	if counts.hash == nil || counts.hash.version != version {
+		counts.hash = &namesHash{version, c.computeHash(call)}
+	}
+	return counts.hash.value
+}
+
+func (c *change) computeHash(call *Call) int64 {
 	var hashes []int64
 	include := func(name string) {
 		call.Pace.Work(1)
