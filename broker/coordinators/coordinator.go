@@ -2,7 +2,7 @@ package coordinators
 
 import (
 	"cmp"
-	"time"
+	"slices"
 
 	"odradek/core/assert"
 	"odradek/core/coordinator"
@@ -38,9 +38,6 @@ type Coordinator struct {
 	work, loaded task.Signal
 	// expireAfter is the earliest time to retry an expiration whose records could not be written.
 	expireAfter kafka.Instant
-	// expireBy is the time from which due timeouts no longer wait for queued requests. It is
-	// kafka.Never if none is due.
-	expireBy kafka.Instant
 
 	lastTicket coordinator.Ticket
 	// arrived holds the requests for the next step, and current those of the running step. Both lists
@@ -76,7 +73,6 @@ type Caller interface {
 func Begin(w *env.World, batches *Batches, o Options) *Coordinator {
 	c := &Coordinator{Options: o, world: w, batches: batches,
 		account:    &budget.Account{},
-		expireBy:   kafka.Never,
 		rejectCode: kafka.ErrCoordinatorLoadInProgress,
 		waiting:    order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])}
 	c.writeTimer = w.Loop.NewTimer(c.onWriteTimeout)
@@ -124,25 +120,22 @@ func (c *Coordinator) run(t *task.Task) {
 	}
 }
 
-// expiryDelayMax is how long a queue of requests that never empties can delay timeouts.
-const expiryDelayMax = time.Second
-
-// expire runs one step for the timeouts that are due. Queued requests come first, so that a member
-// whose heartbeat has already arrived is not expired.
+// expire runs one step for the timeouts that were due before the oldest queued request arrived. A
+// heartbeat that arrived in time therefore counts, and a queue that never empties blocks no timer.
 func (c *Coordinator) expire(t *task.Task) {
-	if c.machine == nil || c.nextDeadline() > t.Now() {
-		c.expireBy = kafka.Never
+	due := t.Now()
+	if len(c.arrived.times) > 0 {
+		due = slices.Min(c.arrived.times) - 1
+	}
+	if c.machine == nil || c.nextDeadline() > due {
 		return
 	}
-	c.expireBy = min(c.expireBy, t.Now().Plus(expiryDelayMax))
-	if len(c.arrived.bodies) > 0 && t.Now() < c.expireBy {
-		return
-	}
-	if c.step(t, c.machine.Expire) != kafka.None {
+	code := c.step(t, func(m coordinator.Moment) coordinator.Decision {
+		m.Backlog = m.Now.Since(due)
+		return c.machine.Expire(m)
+	})
+	if code != kafka.None {
 		c.expireAfter = t.Now().Plus(retryPause)
-	}
-	if c.machine == nil || c.nextDeadline() > t.Now() {
-		c.expireBy = kafka.Never
 	}
 	t.Yield()
 }
@@ -168,7 +161,8 @@ func (c *Coordinator) Submit(from coordinator.Client, body kmsg.Request, caller 
 		return
 	}
 	c.lastTicket++
-	c.arrived.add(coordinator.Request{Ticket: c.lastTicket, From: from, Body: body}, caller)
+	request := coordinator.Request{Ticket: c.lastTicket, From: from, Body: body}
+	c.arrived.add(request, caller, c.world.Loop.Now())
 	c.work.Notify()
 }
 

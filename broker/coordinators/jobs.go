@@ -52,9 +52,9 @@ func (c *Coordinator) Ask(t *task.Task,
 	return kafka.None
 }
 
-// runJobs runs the queued jobs in order, until the time slice ends.
+// runJobs runs the jobs that are already queued, in order, until the time slice ends.
 func (c *Coordinator) runJobs(t *task.Task) {
-	for len(c.jobs) > 0 {
+	for left := len(c.jobs); left > 0 && len(c.jobs) > 0; left-- {
 		j := c.jobs[0]
 		c.jobs[0] = nil
 		c.jobs = c.jobs[1:]

@@ -12,9 +12,12 @@ type requests struct {
 	// callers[i] waits for the response to bodies[i]. It is nil once the request has completed, or has
 	// moved to Coordinator.waiting.
 	callers []Caller
+	// times holds the arrival times.
+	times []kafka.Instant
 }
 
-func (r *requests) add(request coordinator.Request, caller Caller) {
+func (r *requests) add(request coordinator.Request, caller Caller, at kafka.Instant) {
+	r.times = append(r.times, at)
 	r.bodies, r.callers = append(r.bodies, request), append(r.callers, caller)
 }
 
@@ -23,6 +26,7 @@ func (r *requests) clear() {
 	clear(r.bodies)
 	clear(r.callers)
 	r.bodies, r.callers = r.bodies[:0], r.callers[:0]
+	r.times = r.times[:0]
 }
 
 // handleRequests handles the queued requests in one step, or in several if the state machine cannot
@@ -65,8 +69,8 @@ func (c *Coordinator) postpone(key string, next int) {
 	if key == "" || c.machine == nil {
 		return
 	}
-	rest := requests{c.current.bodies[next:], c.current.callers[next:]}
-	c.current = requests{c.current.bodies[:next], c.current.callers[:next]}
+	rest := requests{c.current.bodies[next:], c.current.callers[next:], c.current.times[next:]}
+	c.current = requests{c.current.bodies[:next], c.current.callers[:next], c.current.times[:next]}
 	queue := c.spare
 	for _, last := range [2]bool{false, true} {
 		for _, list := range [2]requests{rest, c.arrived} {
@@ -74,7 +78,7 @@ func (c *Coordinator) postpone(key string, next int) {
 				if (c.keyOf(r) == key) == last {
 					c.lastTicket++
 					r.Ticket = c.lastTicket
-					queue.add(r, list.callers[i])
+					queue.add(r, list.callers[i], list.times[i])
 				}
 			}
 		}

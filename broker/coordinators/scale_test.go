@@ -118,3 +118,31 @@ func TestOversizedDecision(t *testing.T) {
 		}
 	}
 }
+
+// Each request takes seconds, and the queue never empties.
+func TestTimeoutsUnderBacklog(t *testing.T) {
+	w, machine := newSlowWorld(t)
+	w.submit(&counterRequest{verb: "add", name: "dead", by: 1})
+	w.submit(&counterRequest{verb: "add", name: "live", by: 1})
+	w.settle()
+	for range 20 {
+		w.submit(&counterRequest{verb: "read", name: "live"})
+	}
+	w.submit(&counterRequest{verb: "add", name: "live", by: 1})
+	total := func(name string) int {
+		entry, _ := machine.counts.Get(name)
+		return entry.total
+	}
+	renewed := false
+	for range 200 {
+		w.loop.Turn(w.loop.Now().Plus(time.Second))
+		w.submit(&counterRequest{verb: "read", name: "live"})
+		renewed = renewed || total("live") == 2
+	}
+	if !renewed {
+		t.Error("a count expired while its renewal was queued")
+	}
+	if total("dead") != 0 {
+		t.Error("the queue keeps an idle count from expiring")
+	}
+}

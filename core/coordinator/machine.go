@@ -1,6 +1,8 @@
 package coordinator
 
 import (
+	"time"
+
 	"odradek/core/kafka"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -76,7 +78,12 @@ type Moment struct {
 	Wall kafka.Timestamp
 	// SkippedMs is how far Wall may have jumped ahead. It does not count towards the age of state.
 	SkippedMs int64
+	// Backlog is how long the oldest queued request has waited. It is set only for Expire.
+	Backlog time.Duration
 }
+
+// Due returns the latest deadline that may expire. A queued request may renew a later one.
+func (m Moment) Due() kafka.Instant { return m.Now.Plus(-m.Backlog) }
 
 // Expiry returns the time by which state expires.
 func (m Moment) Expiry() kafka.Timestamp { return m.Wall - kafka.Timestamp(m.SkippedMs) }

@@ -31,7 +31,7 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	s, room := c.step(m, &d), c.room(&d)
 	s.timed = true
 	for range expiredMax {
-		t := c.timers.Take(m.Now)
+		t := c.timers.Take(m.Due())
 		if t == nil {
 			break
 		}

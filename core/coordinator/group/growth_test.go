@@ -2,6 +2,7 @@ package group_test
 
 import (
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -287,6 +288,23 @@ func TestReplacedRegexReleasesItsTopics(t *testing.T) {
 		target := r.(*kmsg.ConsumerGroupDescribeResponse).Groups[0].Members[0].TargetAssignment
 		if len(target.TopicPartitions) != 1-i {
 			t.Errorf("%s: the target is %v", regex, target.TopicPartitions)
+		}
+	}
+}
+
+func TestSessionsOutlastTheBacklog(t *testing.T) {
+	for _, kind := range groupTypes[1:] { // a classic group does not scan its sessions
+		f := newFleet(1)
+		for member := range 2 {
+			f.call(f.join(kind, "g", member))
+			f.pass(0)
+			f.pass(10 * time.Second)
+		}
+		f.moment.Now = f.moment.Now.Plus(time.Minute)
+		f.moment.Backlog = 30 * time.Second // since before the second session ended
+		f.apply(f.Expire(f.moment))
+		if members := maps.Collect(f.MemberCounts(""))["g"]; members != 1 {
+			t.Errorf("%s: %d members are left, want 1", kind, members)
 		}
 	}
 }

@@ -131,7 +131,7 @@ func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
 	if c.BatchBytesMax > 0 {
 		bytesMax = min(bytesMax, 1+c.BatchBytesMax/2)
 	}
-	for g.timers.next() <= c.Moment.Now && len(expired) < fencedMax && bytes < bytesMax {
+	for g.timers.next() <= c.Moment.Due() && len(expired) < fencedMax && bytes < bytesMax {
 		t, epoch, _ := g.timers.byTime.First()
 		if t.kind == timerResolve && len(expired) > 0 {
 			break

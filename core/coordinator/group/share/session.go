@@ -17,7 +17,7 @@ func (g *Group) Expire(c *Call, room *coordinator.Room) {
 		}
 		// Include expired members in next, so that their removal is retried if the write fails.
 		next = min(next, m.deadline)
-		if m.deadline <= c.Now && !room.Full() {
+		if m.deadline <= c.Due() && !room.Full() {
 			c.Log.Warn("group member timed out", "group", g.id, "member", id)
 			c.Decision.Write(g.memberTombstones(id)...)
 			expired = append(expired, id)

@@ -78,8 +78,8 @@ func (g *Group) Expire(c *Call) []record.Record {
 	// use half of the batch, because other groups share it
 	room := coordinator.NewRoom(&d, c.BatchBytesMax/2)
 	removed, delayEnded := map[string]bool{}, false
-	for g.NextDeadline() <= c.Now && !room.Full() {
-		t := g.timers.queue.Take(c.Now)
+	for g.NextDeadline() <= c.Due() && !room.Full() {
+		t := g.timers.queue.Take(c.Due())
 		m, found := g.members.Get(t.Member)
 		switch {
 		case t == g.timers.initialDelay:
