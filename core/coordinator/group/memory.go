@@ -1,8 +1,9 @@
 package group
 
 import (
+	"cmp"
+	"math/bits"
 	"strings"
-	"unicode"
 
 	"odradek/core/assert"
 	"odradek/core/order"
@@ -116,30 +117,17 @@ func (c *Coordinator) verifyLedger() {
 // family is a set of group IDs that one application has probably generated. It depends only on the
 // IDs, because the log does not store which client committed an offset, and because default client
 // IDs are either shared by all applications or as random as the group ID.
-type family struct {
-	length int
-	prefix string
-}
+type family struct{ length, application int }
 
-// anyPrefix cannot be the result of familyOf, because it is a digit.
-const anyPrefix = "0"
-
-// familyOf returns the IDs with the same length, and the same text before the first word that
-// contains a digit.
+// familyOf returns the IDs of the same application and of similar length. The length separates
+// UUIDs from short names such as "app1", which also look generated.
 func familyOf(id string) family {
-	digit := strings.IndexAny(id, "0123456789")
-	if digit < 0 {
-		return family{len(id), id}
-	}
-	return family{len(id), strings.TrimRightFunc(id[:digit], unicode.IsLetter)}
+	return family{bits.Len(uint(len(id))), budget.Application(id)}
 }
 
 // lengthFamily returns the IDs with the same length. It catches IDs that consist of random letters.
-func lengthFamily(id string) family { return family{len(id), anyPrefix} }
+func lengthFamily(id string) family { return family{len(id), -1} }
 
 func (f family) compare(other family) int {
-	if f.length != other.length {
-		return f.length - other.length
-	}
-	return strings.Compare(f.prefix, other.prefix)
+	return cmp.Or(f.length-other.length, f.application-other.application)
 }

@@ -1,10 +1,11 @@
 package consumer
 
 import (
+	"slices"
+
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/kafka"
-	"slices"
 )
 
 // reconcile moves a member as far towards its target assignment as possible, and writes the

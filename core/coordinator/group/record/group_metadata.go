@@ -1,9 +1,10 @@
 package record
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
 	"odradek/core/wire/schema"
-	"slices"
 )
 
 // GroupMetadata stores a classic group and its members. It is written when the leader sends an

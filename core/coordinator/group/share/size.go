@@ -2,8 +2,9 @@ package share
 
 import (
 	"cmp"
-	"github.com/twmb/franz-go/pkg/kmsg"
 	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/assert"
 	"odradek/core/coordinator/group/internal/namelist"

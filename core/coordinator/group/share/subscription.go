@@ -1,11 +1,12 @@
 package share
 
 import (
+	"slices"
+
 	"odradek/core/coordinator/group/assign"
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/internal/namelist"
 	"odradek/core/coordinator/group/internal/pace"
-	"slices"
 )
 
 // summary is what heartbeats derive from all subscribed topics. The group caches it, so that a
