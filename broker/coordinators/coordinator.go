@@ -27,7 +27,7 @@ type Coordinator struct {
 	machine coordinator.Machine
 	// account belongs to the machine that is running or being loaded.
 	account *budget.Account
-	// deciding is the coordinator's task while the machine computes a decision, and otherwise nil.
+	// deciding is the coordinator's task while the machine may call Pace, and otherwise nil.
 	deciding *task.Task
 	// sliceUsed is set if the task has yielded for the request that it is handling.
 	sliceUsed bool

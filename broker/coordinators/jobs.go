@@ -58,7 +58,9 @@ func (c *Coordinator) runJobs(t *task.Task) {
 		j := c.jobs[0]
 		c.jobs[0] = nil
 		c.jobs = c.jobs[1:]
+		c.deciding = t // a job may apply a transaction marker
 		j.run(t)
+		c.deciding = nil
 		j.done.Resolve(kafka.None, nil)
 		if t.Pace(stepUnits) {
 			return

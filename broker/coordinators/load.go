@@ -45,7 +45,9 @@ func (c *Coordinator) load(t *task.Task) {
 		if c.ended {
 			return errEnded
 		}
+		c.deciding = t
 		count, err := replay(t.Pace, machine, b)
+		c.deciding = nil
 		records += count
 		return err
 	})

@@ -85,12 +85,8 @@ func (c *Coordinator) writeOversized(t *task.Task, records []coordinator.Record,
 		if code := c.append(t, b); code != kafka.None {
 			return code
 		}
-		for i := range p.records {
-			c.apply(p.records[i:i+1], producer)
-			t.Pace(1)
-			if c.ended {
-				return kafka.ErrNotCoordinator
-			}
+		if code := c.apply(t, p.records, producer); code != kafka.None {
+			return code
 		}
 	}
 	return kafka.None

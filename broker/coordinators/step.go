@@ -64,21 +64,30 @@ func (c *Coordinator) write(t *task.Task, records []coordinator.Record,
 	if b == nil {
 		return c.writeOversized(t, records, producer)
 	}
-	code := c.append(t, b)
-	if code == kafka.None {
-		c.apply(records, producer)
+	if code := c.append(t, b); code != kafka.None {
+		return code
 	}
-	return code
+	return c.apply(t, records, producer)
 }
 
-func (c *Coordinator) apply(records []coordinator.Record, producer *coordinator.Producer) {
+// apply applies appended records. It yields only for a machine whose decisions can be large.
+func (c *Coordinator) apply(t *task.Task, records []coordinator.Record,
+	producer *coordinator.Producer) kafka.ErrorCode {
+	_, paced := c.machine.(divisible)
 	for _, r := range records {
 		if producer != nil {
 			c.machine.(coordinator.Transactional).ApplyOpen(producer.ID, r)
-			continue
+		} else {
+			c.machine.Apply(r)
 		}
-		c.machine.Apply(r)
+		if paced && t.Pace(1) {
+			c.sliceUsed = true
+		}
+		if c.ended {
+			return kafka.ErrNotCoordinator
+		}
 	}
+	return kafka.None
 }
 
 // respond sends responses as soon as all applied records are durable.
@@ -106,7 +115,8 @@ const (
 )
 
 // Pace is task.Pace for a state machine that computes a long decision. Other tasks may run, but no
-// other step does, so the machine's state does not change. Outside a decision it does nothing.
+// other step does, so the machine's state does not change. It does nothing outside a
+// decision, a job or a load.
 func (c *Coordinator) Pace(units int) {
 	if c.deciding != nil && c.deciding.Pace(units) {
 		c.sliceUsed = true

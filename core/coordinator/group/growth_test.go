@@ -308,3 +308,21 @@ func TestSessionsOutlastTheBacklog(t *testing.T) {
 		}
 	}
 }
+
+func TestCommitsAndMarkersReportTheirWork(t *testing.T) {
+	f := newFleet(1)
+	topic := kmsg.TxnOffsetCommitRequestTopic{Topic: f.names[0]}
+	for p := range int32(fleetPartitions) {
+		topic.Partitions = append(topic.Partitions,
+			kmsg.TxnOffsetCommitRequestTopicPartition{Partition: p})
+	}
+	f.commit("g", 0, "")
+	f.work = 0
+	f.call(&kmsg.TxnOffsetCommitRequest{Group: "g", ProducerID: 7,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{topic}})
+	commit := f.work
+	f.ApplyEnd(7, true)
+	if marker := f.work - commit; min(commit, marker) < fleetPartitions {
+		t.Errorf("the commit reports %d units, and the marker %d", commit, marker)
+	}
+}

@@ -14,6 +14,7 @@ import (
 func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
 	request := toOffsetCommit(q)
 	commit := offset.NewCommit(s.Topics, request)
+	commit.Pace = c.options.Pace
 	committer := offset.CommitterOf(request)
 	committer.Transactional = true
 	if code := c.mayCommit(s, request, committer, commit); code != kafka.None {

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/internal/pace"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 
@@ -45,6 +46,9 @@ func CommitterOf(q *kmsg.OffsetCommitRequest) Committer {
 
 // Commit is an OffsetCommit with its topics resolved.
 type Commit struct {
+	// Pace is called while Write builds the records. It may be nil.
+	Pace pace.Func
+
 	group string
 	// retentionMillis is the retention that the client requested (versions 2 to 4), or -1.
 	retentionMillis int64
@@ -149,6 +153,7 @@ func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 		t := &c.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
+			c.Pace.Work(1)
 			if tooLong(p.Metadata, settings) {
 				continue
 			}

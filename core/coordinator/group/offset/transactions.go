@@ -68,6 +68,7 @@ func (s *Store) End(producer kafka.ProducerID, committed bool) {
 	keys := s.open.producers[producer]
 	delete(s.open.producers, producer)
 	for _, at := range keys {
+		s.Pace.Work(1)
 		pending := slices.Clone(s.open.at(at))
 		i := slices.IndexFunc(pending, func(o openOffset) bool { return o.producer == producer })
 		if i < 0 {
