@@ -27,10 +27,15 @@ func (h *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
 			}
 		}
 		var code kafka.ErrorCode
-		if response, code = c.Call(t, from, body); code == kafka.None {
-			owner.startShareWork(c, body.GroupID)
+		response, code = c.Call(t, from, body)
+		if code != kafka.None {
+			return rejection(code)
 		}
-		return rejection(code)
+		tooLarge := owner.startShareWork(c, body.GroupID)
+		if leaves := body.MemberEpoch < 0; tooLarge && !leaves {
+			return rejection(kafka.ErrMessageTooLarge)
+		}
+		return nil
 	}
 	rejected := share.ValidateHeartbeat(body)
 	if rejected == nil {

@@ -91,11 +91,12 @@ func (h *Handler) awaitShareOperations(t *task.Task, c *coordinators.Coordinator
 }
 
 // startShareWork starts a group's pending work in the background. Every heartbeat calls it, so work
-// that failed or was interrupted by a failover is retried.
-func (h *Handler) startShareWork(c *coordinators.Coordinator, id string) {
+// that failed or was interrupted by a failover is retried. It reports whether the work has failed
+// because its result exceeds a batch.
+func (h *Handler) startShareWork(c *coordinators.Coordinator, id string) (tooLarge bool) {
 	g := shareGroupAt(c, id)
 	if g == nil || h.shareOperations[id] != nil || g.Work(h.topics()).Empty() {
-		return
+		return false
 	}
 	o := &shareOperation{Handler: h, coordinator: c, groupID: id}
 	h.shareOperations[id] = o
@@ -103,6 +104,7 @@ func (h *Handler) startShareWork(c *coordinators.Coordinator, id string) {
 		defer o.end()
 		o.work(t)
 	})
+	return g.WorkTooLarge
 }
 
 func (o *shareOperation) end() {
@@ -200,6 +202,10 @@ func (o *shareOperation) update(t *task.Task,
 			d, rejected = machine.(*group.Coordinator).UpdateShareGroup(m, o.groupID, operation)
 			return d
 		})
+	g := shareGroupAt(o.coordinator, o.groupID)
+	if g != nil && code == kafka.ErrMessageTooLarge && !o.exclusive {
+		g.WorkTooLarge = true
+	}
 	if code != kafka.None {
 		return rejection(code)
 	}

@@ -25,6 +25,9 @@ type (
 
 // Group is a share group.
 type Group struct {
+	// WorkTooLarge is set by the caller if the result of Work exceeds a batch. Storing one clears it.
+	WorkTooLarge bool
+
 	id string
 
 	// Each record type has its own field, because compaction can reorder or remove any of them. A
