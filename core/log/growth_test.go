@@ -78,3 +78,96 @@ func TestRecoveryBuildsProducerStateOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestCostlyRollsArePostponed(t *testing.T) {
+	withFullSizeLog(t, log.Durable, func(tt *task.Task, n *node, l *log.Log) {
+		appendProducers(t, tt, n, l, 4050)
+		rollEveryBatch(t, tt, n, l, 200)
+		if got := len(bases(t, n.disk)); got != 12 {
+			t.Errorf("%d segments, want 12", got)
+		}
+		n.clock.wall += 600_000
+		appendOne(t, tt, n, l, records(1, 10, n.clock.wall))
+		appendOne(t, tt, n, l, records(1, 300<<10, n.clock.wall+2))
+		if got := len(bases(t, n.disk)); got != 14 {
+			t.Errorf("%d segments after an old and a large one, want 14", got)
+		}
+	})
+}
+
+func appendProducers(t *testing.T, tt *task.Task, n *node, l *log.Log, count kafka.ProducerID) {
+	for id := range count {
+		b := batch.NewBuilder().Producer(id, 0, 0)
+		b.Append(n.clock.wall, nil, nil)
+		appendOne(t, tt, n, l, b.Build())
+	}
+}
+
+// rollEveryBatch appends batches that each exceed segment.ms.
+func rollEveryBatch(t *testing.T, tt *task.Task, n *node, l *log.Log, count int) {
+	config := log.DefaultConfig()
+	config.SegmentMs = 1
+	l.SetConfig(config)
+	for range count {
+		n.clock.wall += 2
+		appendOne(t, tt, n, l, records(1, 10, n.clock.wall))
+	}
+}
+
+func TestManySegmentsExpireInFewSteps(t *testing.T) {
+	withFullSizeLog(t, log.Durable, func(tt *task.Task, n *node, l *log.Log) {
+		rollEveryBatch(t, tt, n, l, 2000)
+		if got := len(bases(t, n.disk)); got != 1025 {
+			t.Errorf("%d segments, want 1025", got)
+		}
+		steps := 0
+		for ; l.LogStartOffset() < l.LogEndOffset() && steps < 1000; steps++ {
+			_, err := l.RetentionStep(2*n.clock.wall, l.LogEndOffset())
+			suite.NoError(t, err)
+		}
+		if steps > 60 {
+			t.Errorf("retention scans the segments %d times", steps)
+		}
+	})
+}
+
+func TestReplayOfManyBatchesYields(t *testing.T) {
+	const count = 20 * task.SliceWork
+	withFullSizeLog(t, log.Durable, func(tt *task.Task, n *node, l *log.Log) {
+		for range count {
+			appendOne(t, tt, n, l, records(1, 10, n.clock.wall))
+		}
+		suite.NoError(t, l.Checkpoint(tt))
+		before := tt.Used() // the loop counts reported work as time
+		_, err := l.ProducerSnapshotAt(tt, count-1)
+		suite.NoError(t, err)
+		if slices := (tt.Used() - before).Milliseconds(); slices < 15 {
+			t.Errorf("the scan reports %d slices of work", slices)
+		}
+	})
+}
+
+func TestOpenedLogsKeepLittleOfTheirRecovery(t *testing.T) {
+	const count = 1000
+	var killed *disktest.Disk
+	withFullSizeLog(t, log.Durable, func(tt *task.Task, n *node, _ *log.Log) {
+		for i := 1; i < count; i++ {
+			_, err := log.CreateDeferred(tt, n.home, "orders", partition(i), tiny())
+			suite.NoError(t, err)
+		}
+		killed = n.disk.Kill()
+	})
+	drive(task.NewLoop(0), 0, func(tt *task.Task) {
+		found, err := log.Recover(tt, killed)
+		suite.NoError(t, err)
+		for _, l := range found.Logs {
+			l.Release()
+		}
+		kept := cost.Live()
+		clear(found.Logs)
+		kept -= cost.Live()
+		if len(found.Logs) != count || kept > 200*count {
+			t.Errorf("%d logs keep %d bytes", len(found.Logs), kept)
+		}
+	})
+}

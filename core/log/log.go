@@ -61,7 +61,7 @@ type limits struct {
 	bufferedBytes, segmentsPerStep, producersPerStep             int
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, groupSegments int
 	bypassedBytes, directoriesPerStep                            int
-	unpackedProducers, recentAborts                              int
+	unpackedProducers, recentAborts, cheapRollBytes              int
 	trackedBytes, followerCachedBytes                            int
 }
 
@@ -81,6 +81,7 @@ func limitsOf(w *env.World) limits {
 		followerCachedBytes: w.Limit("cached bytes of a follower", 2, followerCachedBytes),
 		unpackedProducers:   w.Limit("unpacked producers in a State", 1, journaledUnpackedMax),
 		recentAborts:        w.Limit("aborts between checkpoints", 8, recentAbortsMax),
+		cheapRollBytes:      w.Limit("bytes of a cheap roll", 32<<10, cheapRollBytes),
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/filename"
-	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
@@ -40,8 +39,9 @@ func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
 
 // Miss adds a partition to r.Missing, with a formatted reason. Call it before any log is opened.
 func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format string, args ...any) {
-	l := &RecoveredLog{Topic: topic, Partition: partition, state: new(logstate.State),
-		Err: Missing(format, args...)}
+	l := newRecoveredLog(partition)
+	l.Topic = topic
+	l.Err = Missing(format, args...)
 	l.checkpointed = r.kafka.left(topic, partition)
 	r.missing = append(r.missing, l)
 	r.Missing = append(r.Missing, partition)

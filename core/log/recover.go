@@ -79,14 +79,19 @@ type RecoveredLog struct {
 	// Err is set if the log must stay offline. It wraps ErrCorrupt, and names the file and position.
 	Err error
 
-	// state is nil after Release.
+	// state and recoveryNotes are nil after Release. The rest stays in memory for the whole run.
 	state *logstate.State
-	// stateBytes is the size of the State that Begin wrote.
-	stateBytes int
+	*recoveryNotes
 	// known is set if the journal has a State of the log, either as an entry or among the States
 	// written at the last startup or shutdown. deleted is set if the log was deleted after that State.
 	known   bool
 	deleted bool
+}
+
+// recoveryNotes is what recovery knows about a log, besides its State.
+type recoveryNotes struct {
+	// stateBytes is the size of the State that Begin wrote.
+	stateBytes int
 	// inherited is set if that State is from before the run.
 	inherited bool
 	// stateSequence is the sequence of the last State. Only its producers are decoded.
@@ -133,6 +138,11 @@ type RecoveredLog struct {
 	checkpointed Left
 }
 
+func newRecoveredLog(partition kafka.TopicPartition) *RecoveredLog {
+	return &RecoveredLog{Partition: partition, state: new(logstate.State),
+		recoveryNotes: &recoveryNotes{live: new(logstate.State)}}
+}
+
 // LogStartOffset returns the first local offset of the recovered log.
 func (r *RecoveredLog) LogStartOffset() kafka.Offset { return r.state.LocalStartOffset() }
 
@@ -141,7 +151,7 @@ func (r *RecoveredLog) LogEndOffset() kafka.Offset { return r.state.End.Offset }
 
 // Release frees the recovered state of a log that has been opened. Afterwards only the exported
 // fields may be used, and Recovered.Left omits the log.
-func (r *RecoveredLog) Release() { r.state, r.bases = nil, nil }
+func (r *RecoveredLog) Release() { r.state, r.recoveryNotes = nil, nil }
 
 func (r *RecoveredLog) pending() bool { return r.newest > r.state.SyncedSequence }
 
@@ -310,7 +320,7 @@ func (r *recovery) survey(e journal.Entry) error {
 	}
 	l, _ := r.logs.Get(e.Log)
 	if l == nil {
-		l = &RecoveredLog{Partition: e.Log, state: new(logstate.State), live: new(logstate.State)}
+		l = newRecoveredLog(e.Log)
 		r.logs.Put(e.Log, l)
 	}
 	if e.Kind == journal.Delete {

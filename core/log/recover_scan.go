@@ -113,7 +113,7 @@ func (r *recovery) readDirectory(
 	l, _ := r.logs.Get(at)
 	switch {
 	case l == nil:
-		l = &RecoveredLog{Partition: at, state: new(logstate.State), live: new(logstate.State)}
+		l = newRecoveredLog(at)
 		r.logs.Put(at, l)
 	case l.Dir != "":
 		r.found.Strays = append(r.found.Strays, dir)

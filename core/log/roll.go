@@ -7,7 +7,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/producer"
-	"odradek/core/log/internal/segment"
 	"odradek/internal/protocol/walltime"
 )
 
@@ -20,7 +19,7 @@ type pendingSnapshot struct {
 
 // rollIfDue rolls the active segment if a batch does not fit into it.
 func (l *Log) rollIfDue(b batch.Batch) error {
-	if !mustRoll(l.chain.Active(), b, &l.config, l.home.Clock.Wall()) {
+	if !l.mustRoll(b) {
 		return nil
 	}
 	if err := l.checkInodes(); err != nil && !b.IsControl() {
@@ -63,28 +62,48 @@ func (l *Log) rollTo(base kafka.Offset) error {
 	return nil
 }
 
-// mustRoll reports whether a batch must go into a new segment. The rules are
-// Kafka's (LogSegment.shouldRoll), except that a timestamp in the future does not delay a roll.
-func mustRoll(s *segment.Segment, b batch.Batch, config *Config, now kafka.Timestamp) bool {
-	last := b.LastOffset()
-	if s.Size == 0 {
-		return last-s.Base > math.MaxInt32
+// mustRoll reports whether a batch must go into a new segment. The rules are Kafka's
+// (LogSegment.shouldRoll), except for postponesRoll and timestamps in the future.
+func (l *Log) mustRoll(b batch.Batch) bool {
+	s, config := l.chain.Active(), &l.config
+	overflows := b.LastOffset()-s.Base > math.MaxInt32
+	if overflows || s.Size == 0 {
+		return overflows
 	}
-	if s.Size > config.SegmentBytes-int64(len(b)) {
-		return true
-	}
+	now := l.home.Clock.Wall()
 	age := int64(now - s.Created)
 	if walltime.IsFuture(s.FirstTimestamp, now) {
 		age = max(age, int64(b.MaxTimestamp()-s.FirstTimestamp))
 	} else if s.FirstTimestamp >= 0 {
 		age = int64(b.MaxTimestamp() - s.FirstTimestamp)
 	}
-	if age > config.rollMs()-s.Jitter {
+	isDue := s.Size > config.SegmentBytes-int64(len(b)) || age > config.rollMs()-s.Jitter
+	if isDue && !l.postponesRoll(s.Size+int64(len(b)), now) {
 		return true
 	}
 	// Keep one time index entry free for the final entry that Seal adds.
 	entriesMax := config.SegmentIndexBytes / index.OffsetEntrySize
 	timesMax := config.SegmentIndexBytes/index.TimeEntrySize - 1
-	return int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax ||
-		last-s.Base > math.MaxInt32
+	return int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax
+}
+
+// A roll writes a snapshot of all producers and a State with all segments, and each segment stays
+// in memory. With a tiny segment.ms or segment.bytes, that cost would grow faster than the log.
+const (
+	rollBytesPerProducer = 64
+	rollBytesPerSegment  = 256
+	// cheapRollBytes is the cost up to which a roll is never postponed.
+	cheapRollBytes = 256 << 10
+	// A segment of this size or age is rolled at any cost.
+	postponedBytesMax = 1 << 30
+	postponedMsMax    = 10 * 60_000
+)
+
+// postponesRoll reports whether the active segment is too small and too young for a costly roll.
+func (l *Log) postponesRoll(sizeBytes int64, now kafka.Timestamp) bool {
+	cost := rollBytesPerProducer*l.producers.Len() + rollBytesPerSegment*len(l.chain.Segments)
+	isSmall := sizeBytes < min(int64(cost), postponedBytesMax)
+	ageMs := now - l.chain.Active().Created
+	isYoung := 0 <= ageMs && ageMs < postponedMsMax
+	return cost > l.home.limits.cheapRollBytes && isSmall && isYoung
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/broker/internal/shard/shardtest"
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
@@ -120,4 +121,24 @@ func TestFewChangedWatermarksGoToTheRecentFile(t *testing.T) {
 			return nil
 		})
 	}
+}
+
+func TestOneScanCompactsSeveralLogs(t *testing.T) {
+	node, tbl := ledPartitions(t)
+	settings := tbl.View(tbl.Image).TopicConfig("orders")
+	settings.CleanupCompact = true
+	for _, h := range tbl.All() {
+		h.configure(tbl.Node, settings)
+		node.Run(func(*task.Task) error { return h.Log.Roll() })
+		node.Run(h.Log.Checkpoint)
+	}
+	home := &log.Home{Clock: tbl.World.Clock}
+	tbl.cleaner = log.NewCleaner(home, tbl.World.Random, tbl.cleanerConfig())
+	node.Run(func(tt *task.Task) error {
+		tbl.cleanDirtiest(tt)
+		if left := len(tbl.dirtiest(tt)); left != 17 {
+			t.Errorf("%d of 20 logs are still dirty, want 17", left)
+		}
+		return nil
+	})
 }
