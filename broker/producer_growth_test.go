@@ -179,3 +179,24 @@ func TestDescribedProducersAreBounded(t *testing.T) {
 		t.Errorf("%d producers, and then %v", listed, code)
 	}
 }
+
+func TestConcurrentTransactionsStartFewVerifications(t *testing.T) {
+	const producers, partitions = 50, 60
+	n := newTestNode(t, partitions)
+	before := n.loop.Tasks()
+	var conns []*testConn
+	for id := range kafka.ProducerID(producers) {
+		q := n.wideProduce(batch.NewBuilder().Producer(id, 0, 0).Transactional(), partitions)
+		q.TransactionID = new(fmt.Sprint(id))
+		c := n.connect()
+		c.receive(frameOf(q, q.Key()))
+		conns = append(conns, c)
+	}
+	if tasks := n.loop.Tasks() - before; tasks > 1024+2*producers {
+		t.Errorf("%d tasks", tasks)
+	}
+	n.runUntilIdle()
+	if slices.ContainsFunc(conns, func(c *testConn) bool { return c.responses != 1 }) {
+		t.Error("a request has no response")
+	}
+}

@@ -23,7 +23,8 @@ const (
 	codecWork = 250
 )
 
-// verifiersMax bounds the verification tasks that paced legs start.
+// verifiersMax bounds the verification tasks of a shard. Only the first entry of a leg may
+// exceed it, so that small transactions do not wait for wide ones.
 const verifiersMax = 1024
 
 // workOf estimates the work of appending an entry. hosted may be nil.
@@ -47,11 +48,17 @@ func (leg *produceLeg) appendInline(h *Handler) {
 		if leg.next > 0 {
 			work += workOf(e, hosted)
 		}
-		if work > h.inlineWork || (hosted != nil && hosted.awaitsTurn()) {
+		if work > h.inlineWork || leg.awaitsVerifiers() || (hosted != nil && hosted.awaitsTurn()) {
 			return
 		}
 		leg.startNext(h, e, hosted)
 	}
+}
+
+// awaitsVerifiers reports whether the leg's next entry could exceed verifiersMax.
+func (leg *produceLeg) awaitsVerifiers() bool {
+	isFull := leg.handler.verifiers >= verifiersMax
+	return isFull && leg.next > 0 && leg.produce.request.TransactionalID != nil
 }
 
 // awaitsTurn reports whether the log may have to create its directory, in a turn that has already
@@ -89,7 +96,7 @@ func (leg *produceLeg) appendPaced(t *task.Task, h *Handler) {
 	p := leg.produce
 	for work := 0; leg.next < len(leg.entries); {
 		t.Pace(work)
-		for leg.next > 0 && p.request.TransactionalID != nil && h.verifiers >= verifiersMax {
+		for leg.awaitsVerifiers() {
 			_ = h.verifierEnded.Wait(t, kafka.Never, "other verifications") // it has no deadline
 		}
 		e := &p.entries[leg.entries[leg.next]]
