@@ -9,6 +9,7 @@ import (
 	"odradek/broker/quorum"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/budget"
 	"odradek/replica"
 )
 
@@ -105,3 +106,12 @@ func (s *Shard) Coordinators() []*coordinators.Coordinator {
 
 // ShareUsage counts the share sessions that the shard has registered, and its locked records.
 func (s *Shard) ShareUsage() (sessions int, locked int64) { return s.share.Usage() }
+
+// ClientStateBytes returns the shard's part of odradek_client_state_bytes, by the label kind.
+func (s *Shard) ClientStateBytes() map[string]int64 {
+	used := map[string]int64{}
+	for kind := range budget.Kinds {
+		used[kind.String()] = s.ctx.Budget.Used(kind)
+	}
+	return used
+}

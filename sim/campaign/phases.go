@@ -76,6 +76,7 @@ func (r *Run) injectFaults() {
 	r.lostWrite.Start()
 	scenarios.LimitBandwidth(h)
 	scenarios.InjectStaleDNS(h)
+	r.stateLimit = scenarios.LimitState(h)
 	h.RunFaults()
 	h.Heal()
 }
@@ -91,6 +92,7 @@ func (r *Run) drainClients() {
 	}
 	h.Stopping = true
 	h.Await("the clients finish", harness.StepTimeout, h.AllDone)
+	r.stateLimit.AwaitEnd()
 	r.eachWorkload(harness.Workload.AfterHeal)
 	// a cluster instead waits for its replicas in runScenarios
 	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 {

@@ -47,9 +47,10 @@ type Run struct {
 	lostWrite *lostwrites.Workload
 	// checker is nil for a single node.
 	checker *invariants.Checker
-	// follower and tiered are nil in most runs.
-	follower *truncation.Follower
-	tiered   *tiered.Workload
+	// follower, tiered and stateLimit are nil in most runs.
+	stateLimit *scenarios.StateLimit
+	follower   *truncation.Follower
+	tiered     *tiered.Workload
 }
 
 // compose creates the nodes, clients, scenarios and invariants of a shape.

@@ -16,6 +16,9 @@ func (s *survey) surveyResources() {
 	if s.stage < departed {
 		return
 	}
+	for _, shard := range s.shards {
+		s.surveyBudget(shard)
+	}
 	for _, client := range clientsOf(s.Run) {
 		if s.ConnectionsWith(client) > 0 {
 			s.add(ruleResources, "a connection with %s, which has exited", client.Name())
@@ -64,7 +67,8 @@ func isTransient(name string) bool {
 		"commit once more", "create streams topics", "end a transaction", "end share sessions",
 		"enter a transaction", "forget offsets of deleted topics", "initialize share state",
 		"Produce that came early", "produce long batches", "produce when the journal has room",
-		"remove what deletions left", "share request", "store share state", "write dead letters":
+		"remove what deletions left", "share request", "store share state", "write dead letters",
+		"enter partitions", "Produce in steps":
 		return true
 	}
 	for key := range int16(kmsg.MaxKey + 1) {

@@ -3,6 +3,7 @@ package clients
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -73,6 +74,8 @@ type pendingBatch struct {
 	inFlight bool
 	// inDoubt is set if an earlier attempt may have succeeded.
 	inDoubt bool
+	// limitedOn is the connection of the last attempt if that was rejected for lack of memory.
+	limitedOn *client.Conn
 	// overtaker is the first batch that was acknowledged ahead of this one despite a higher sequence
 	// number, or nil.
 	overtaker *history.Produced
@@ -234,6 +237,7 @@ func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 			one.number = s.sent
 		}
 		request.Add(s.topic, s.partition, one.bytes)
+		one.limitedOn = nil
 		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
 		f.batches = append(f.batches, one)
 	}
@@ -315,6 +319,7 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		one.record.Base = kafka.Offset(response.BaseOffset)
 		s.acknowledged = one.record.Base
 		p.checkCommitted(s, one.record.Base)
+		p.checkAdmissionOrder(one, f.conn)
 		s.begun = (s.begun || first) && !p.wasReordered(one)
 		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
 			earlier.overtaker = cmp.Or(earlier.overtaker, one.record)
@@ -343,6 +348,11 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		p.broken = true
 	case code == kafka.ErrOutOfOrderSequenceNumber:
 		// Expected: an earlier batch is still unacknowledged, and must be retried before this one.
+	case code == kafka.ErrNotEnoughReplicas && p.Run.MayRejectProducer(f.call):
+		if m := response.ErrorMessage; m != nil && strings.Contains(*m, "client.state.max.bytes") {
+			one.limitedOn = f.conn
+		}
+		p.World.Trace.Sometimes("campaign: a producer meets the state limit", one.limitedOn != nil)
 	case rpc.RejectsProduce(code):
 		checkRejection(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
 		p.broken = true
@@ -350,6 +360,20 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		p.Fail("%s-%d: Produce returned %v", s.topic.Name, s.partition, code)
 	}
 	one.inDoubt = one.inDoubt || !rpc.RejectsProduce(code)
+}
+
+// checkAdmissionOrder fails the run if an acknowledged batch has overtaken one that the same leader
+// has just rejected for lack of memory.
+func (p *idempotentProducer) checkAdmissionOrder(one *pendingBatch, conn *client.Conn) {
+	s := one.stream
+	if slices.ContainsFunc(s.unacked, func(b *pendingBatch) bool { return b.inDoubt }) {
+		return // a delayed attempt may have been admitted
+	}
+	first := s.unacked[0]
+	if first.limitedOn == conn && first.sentIn == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
+		p.Fail("%s-%d: producer %d: sequence %d has overtaken %d, which exceeded the state limit",
+			s.topic.Name, s.partition, p.id, one.bytes.BaseSequence(), first.bytes.BaseSequence())
+	}
 }
 
 // drop removes a completed batch from its queue.

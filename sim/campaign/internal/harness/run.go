@@ -45,6 +45,8 @@ type Run struct {
 	Expiring bool
 	// HealthySince is the event after which every request must succeed, or 0.
 	HealthySince check.Event
+	// StateLimitedUntil is the event until which client.state.max.bytes may be low, or 0.
+	StateLimitedUntil check.Event
 
 	// actors draw their operations from the plan; auxiliaries run tasks of their own.
 	actors, auxiliaries []*Actor

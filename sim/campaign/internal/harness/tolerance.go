@@ -3,8 +3,11 @@ package harness
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/client"
 )
 
 // Tolerates reports whether a client of a cluster must tolerate an error. In a steady period (see
@@ -53,4 +56,28 @@ func (r *Run) HasLedSince(broker kafka.BrokerID, id kafka.TopicPartition,
 	}
 	p := r.Commits.LatestImage().Partition(id)
 	return p != nil && p.Leader == broker && p.LeaderEpoch == e
+}
+
+// MayLimitState reports whether a request may have met a low client.state.max.bytes.
+func (r *Run) MayLimitState(call *client.Call) bool {
+	return check.Event(call.Called) < r.StateLimitedUntil
+}
+
+// MayRejectProducer is MayLimitState for a Produce request. A partition that has been at the limit
+// also makes an unknown producer retry later on, unless that starts at sequence 0.
+func (r *Run) MayRejectProducer(call *client.Call) bool {
+	request, ok := call.Request.(*kmsg.ProduceRequest)
+	if !ok || r.StateLimitedUntil == 0 {
+		return false
+	}
+	for _, t := range request.Topics {
+		for _, p := range t.Partitions {
+			b := batch.Batch(p.Records)
+			hasProducer := len(b) >= batch.HeaderSize && b.ProducerID() >= 0
+			if hasProducer && (r.MayLimitState(call) || b.BaseSequence() > 0) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -36,6 +36,9 @@ func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Respon
 		if !transient || !r.SteadyFor(took) {
 			return
 		}
+		if code == kafka.ErrNotEnoughReplicas && r.MayRejectProducer(call) {
+			return
+		}
 		for topic := range r.NewestImage().Topics() {
 			p := topic.Partition(kafka.Partition(index))
 			if topic.Name != name && topic.ID != id || p == nil || p.Leader != call.Conn().Broker() {
