@@ -2,6 +2,7 @@ package netio
 
 import (
 	"runtime/debug"
+	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -35,9 +36,15 @@ type jobLimit struct {
 // runInBackground runs work on its own goroutine. The task waits, but the shard keeps running.
 func (s *Shard) runInBackground(t *task.Task, work func()) {
 	var done task.Future[struct{}]
+	var spent time.Duration
+	timed := func() {
+		began := time.Now()
+		work()
+		spent = time.Since(began)
+	}
 	limits := s.joinLimits(t)
 	s.node.helpers.Go(func() {
-		if s.runJob(limits, work) {
+		if s.runJob(limits, timed) {
 			s.Post(func() { // fails only if the shard has stopped
 				s.leaveLimits(limits)
 				done.Resolve(struct{}{}, nil)
@@ -45,6 +52,7 @@ func (s *Shard) runInBackground(t *task.Task, work func()) {
 		}
 	})
 	_, _ = done.Await(t, kafka.Never, "a background computation") // cannot fail without a deadline
+	t.AddWorkerTime(spent)
 }
 
 // runJob calls work once the limits allow it. It returns false if the node is stopping instead.

@@ -18,10 +18,12 @@ const (
 	IP       = "ip"
 )
 
-// Rules holds the configured quotas. It is immutable, and the zero value has no quotas.
+// Rules holds the configured quotas. Only Update changes it, and the zero value has no quotas.
 type Rules struct {
-	rates map[rule]Rate
-	has   [Kinds]bool
+	rates  map[rule]Rate
+	counts [Kinds]int
+	// hasAliases is set if several records define one rule, such as two spellings of an address.
+	hasAliases bool
 }
 
 // rule identifies a configured quota by its kind and entity. The subject is a user, or an IP
@@ -61,14 +63,56 @@ type Key struct {
 // NewRules indexes the quota records of the metadata. It skips unrecognized ones, which another
 // broker may have written.
 func NewRules(records iter.Seq[*record.ClientQuotaRecord]) Rules {
-	rules := Rules{rates: map[rule]Rate{}}
+	var rules Rules
 	for entry := range records {
-		r, known := ruleOf(entry)
-		if rate, valid := RateOf(entry.Value); known && valid {
-			rules.rates[r], rules.has[r.kind] = rate, true
-		}
+		rules.add(entry)
 	}
 	return rules
+}
+
+// Update applies pairs of an old and a new record, either of which may be nil. If it returns false,
+// the result depends on the order of all records, and the caller must use NewRules.
+func (r *Rules) Update(changes [][2]*record.ClientQuotaRecord) bool {
+	if r.hasAliases {
+		return false
+	}
+	for _, change := range changes {
+		if key, _, ok := parseRecord(change[0]); ok {
+			delete(r.rates, key)
+			r.counts[key.kind]--
+		}
+	}
+	if len(r.rates) == 0 {
+		r.rates = nil // a map never shrinks
+	}
+	for _, change := range changes {
+		r.add(change[1])
+	}
+	return !r.hasAliases
+}
+
+func (r *Rules) add(entry *record.ClientQuotaRecord) {
+	key, rate, ok := parseRecord(entry)
+	if !ok {
+		return
+	}
+	if r.rates == nil {
+		r.rates = map[rule]Rate{}
+	}
+	_, exists := r.rates[key]
+	r.hasAliases = r.hasAliases || exists
+	r.rates[key] = rate
+	r.counts[key.kind]++
+}
+
+// parseRecord returns false if a record is nil or unrecognized.
+func parseRecord(entry *record.ClientQuotaRecord) (rule, Rate, bool) {
+	if entry == nil {
+		return rule{}, 0, false
+	}
+	key, known := ruleOf(entry)
+	rate, valid := RateOf(entry.Value)
+	return key, rate, known && valid
 }
 
 func ruleOf(entry *record.ClientQuotaRecord) (r rule, ok bool) {
@@ -104,14 +148,14 @@ func Address(text string) (canonical string, ok bool) {
 }
 
 // Has reports whether any quota of a kind is configured.
-func (r *Rules) Has(kind Kind) bool { return r.has[kind] }
+func (r *Rules) Has(kind Kind) bool { return r.counts[kind] > 0 }
 
 // Find returns the quota for a user and client ID, or for an address if kind is Connections. It
 // returns nil if there is none. The most specific rule applies. An exact name takes precedence over
 // the default entity, and the default over a rule that omits that entity type. The user is compared
 // before the client ID.
 func (r *Rules) Find(kind Kind, subject, client string) *Limit {
-	if !r.has[kind] {
+	if !r.Has(kind) {
 		return nil
 	}
 	if kind == Connections {

@@ -36,6 +36,8 @@ type Task struct {
 	urgent bool
 	class  Class
 	used   time.Duration
+	// delegated sums the calls of AddWorkerTime since Timed began.
+	delegated time.Duration
 	// yielding is set while the task is suspended in Yield, and pacing if Pace has called that.
 	yielding, pacing bool
 	// unwinding is set by cancel. Every blocking call then panics with unwind, so only deferred

@@ -7,7 +7,7 @@ import (
 )
 
 // Timed calls fn and returns its running time according to clock, excluding time spent blocked.
-// Calls must not be nested.
+// It adds the time of AddWorkerTime. Calls must not be nested.
 func (t *Task) Timed(clock func() kafka.Instant, fn func()) time.Duration {
 	var waited time.Duration
 	yield := t.yield
@@ -18,7 +18,13 @@ func (t *Task) Timed(clock func() kafka.Instant, fn func()) time.Duration {
 		return alive
 	}
 	defer func() { t.yield = yield }()
+	t.delegated = 0
 	began := clock()
 	fn()
-	return clock().Since(began) - waited
+	return clock().Since(began) - waited + t.delegated
+}
+
+// AddWorkerTime records that another thread has worked for the task; see Timed.
+func (t *Task) AddWorkerTime(d time.Duration) { //sim:unreached simulated work takes no time
+	t.delegated += d
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/broker/internal/shard"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/quota"
 	"odradek/core/task"
 	"odradek/internal/base/budget"
@@ -17,11 +18,9 @@ import (
 type Manager struct {
 	*shard.Context
 
-	// Rules is built from the quotas of applied, which records counts. Version increases when they
-	// change.
+	// Rules has the quotas of applied. Version increases when they change.
 	Rules   quota.Rules
 	applied *image.Image
-	records int
 	Version int
 	// Accepts are the limits of max.connection.creation.rate, by listener.
 	Accepts map[string][]*quota.Limit
@@ -84,6 +83,21 @@ func (m *Manager) Timed(limit *quota.Limit, work func()) {
 	m.Charge(m.BucketOf(limit), int64(m.World.Precise().Since(began)))
 }
 
+// TimedTask is like Timed for work that may block. It includes the time on worker threads.
+func (m *Manager) TimedTask(t *task.Task, limit *quota.Limit, work func()) {
+	if limit == nil {
+		work()
+		return
+	}
+	spent := t.Timed(m.World.Precise, work)
+	m.Charge(m.BucketOf(limit), int64(spent))
+}
+
+// Beside runs work on a worker thread, and charges its time unless limit is nil.
+func (m *Manager) Beside(t *task.Task, limit *quota.Limit, work func()) {
+	m.TimedTask(t, limit, func() { m.World.Beside(t, work) })
+}
+
 // quotaReportInterval is how long a shard accumulates small usage before reporting it to the
 // others.
 const quotaReportInterval = 250 * time.Millisecond
@@ -91,30 +105,26 @@ const quotaReportInterval = 250 * time.Millisecond
 // quotaReport carries one shard's usage to the others. Receivers must not modify it.
 type quotaReport []quota.Usage
 
+// updatesMax is the number of changed quotas above which a worker thread indexes all of them again.
+const updatesMax = 8192
+
 // Apply loads the quotas of the shard's next image and reports whether they changed.
 func (m *Manager) Apply(t *task.Task, next *image.Image) (changed bool) {
-	before := m.applied
-	m.applied = next
-	for old, now := range next.ChangedQuotas(before) {
+	var changes [][2]*record.ClientQuotaRecord
+	for old, now := range next.ChangedQuotas(m.applied) {
 		t.Pace(1)
-		changed = true
-		if old == nil {
-			m.records++
-		} else if now == nil {
-			m.records--
-		}
+		changes = append(changes, [2]*record.ClientQuotaRecord{old, now})
 	}
-	if !changed {
+	m.applied = next
+	if len(changes) == 0 {
 		return false
 	}
-	var rules quota.Rules
-	index := func() { rules = quota.NewRules(next.Quotas()) }
-	if m.records < shard.WorkerRecordsMin {
-		index()
-	} else {
-		m.World.Beside(t, index)
+	few := len(changes) <= m.World.Limit("quota changes without a new index", 1, updatesMax)
+	if !few || !m.Rules.Update(changes) {
+		var rules quota.Rules
+		m.Compute(t, shard.Entries(next), func() { rules = quota.NewRules(next.Quotas()) })
+		m.Rules = rules
 	}
-	m.Rules = rules
 	m.Version++
 	return true
 }

@@ -18,7 +18,7 @@ const (
 // still be reading the frame, so the frame must not be released.
 func (s *Server) decodeOnWorker(t *task.Task, r *RawRequest) (body kmsg.Request) {
 	elements := s.ElementsMax(r.Header.Key)
-	s.World.Beside(t, func() { body = r.decode(elements) })
+	s.quotas.Beside(t, r.TimeQuota, func() { body = r.decode(elements) })
 	return body
 }
 
@@ -43,7 +43,7 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	}
 	k.prepare(response)
 	var frame []byte
-	s.World.Beside(t, func() {
+	s.quotas.Beside(t, c.raw.TimeQuota, func() {
 		frame = wire.AppendKmsgResponse(nil, response, h.Version, h.CorrelationID)
 	})
 	if frame == nil {
