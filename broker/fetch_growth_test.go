@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -70,8 +71,8 @@ func TestFetchSessionsStayWithinTheBudget(t *testing.T) {
 	memory, q := &n.shard.ctx.Budget, fullFetch(100, 0, 0)
 	memory.LimitBytes = 4 << 20
 	var conns []*testConn
-	for range 50 {
-		conns = append(conns, n.fetchAs("many", q))
+	for i := range 50 {
+		conns = append(conns, n.fetchAs(fmt.Sprintf("m-%02d", i), q))
 	}
 	if used := memory.Used(budget.FetchSessions); conns[49].hasFetchSession() || used > 1<<20 {
 		t.Fatalf("sessions use %d bytes", used)
@@ -82,7 +83,7 @@ func TestFetchSessionsStayWithinTheBudget(t *testing.T) {
 	for _, c := range conns {
 		n.acceptor.Closed(c, nil)
 	}
-	if !n.fetchAs("many", q).hasFetchSession() {
+	if !n.fetchAs("m-50", q).hasFetchSession() {
 		t.Error("dead sessions did not make room")
 	}
 	memory.LimitBytes = 1
@@ -158,6 +159,95 @@ func TestWideFetchesReuseTheirBuffers(t *testing.T) {
 	first := slices.Clone(c.output)
 	if bytes := cost.Allocated(fetch); bytes > 100*partitions || !slices.Equal(c.output, first) {
 		t.Errorf("allocated %d bytes, for a response of %d after %d", bytes, len(c.output), len(first))
+	}
+}
+
+func TestIgnoredFetchSessionsMakeRoomForOthers(t *testing.T) {
+	n := newTestNode(t, 1, config.Entry{Name: config.FetchSessionCacheSlots, Value: "5"})
+	q := fullFetch(1, 0, 0)
+	reader, careless := newIdleReader(n, kafka.NoBroker), n.connect()
+	for range 10 {
+		exchange[*kmsg.FetchResponse](careless, q)
+	}
+	if !n.fetchAs("tidy", q).hasFetchSession() {
+		t.Error("another application has no session")
+	}
+	reader.poll()
+	if reader.next.SessionID == 0 {
+		t.Error("a session in use was evicted")
+	}
+}
+
+func TestPollWithoutMemoryDoesNotSpin(t *testing.T) {
+	n := newTestNode(t, 1)
+	n.shard.ctx.Budget.LimitBytes = 1
+	c := n.fetchAs("many", fullFetch(300, -1, 200))
+	n.skipTime(150 * time.Millisecond)
+	if c.responses != 1 || !c.paused {
+		t.Errorf("%d responses; paused: %v", c.responses, c.paused)
+	}
+	n.skipTime(100 * time.Millisecond)
+	if c.paused {
+		t.Error("the connection is still paused after max_wait")
+	}
+}
+
+func TestWidePollDoesNotReadAgainForEachRecord(t *testing.T) {
+	const records = 200
+	n, q, steps := newTestNode(t, 300), fullFetch(300, -1, 60_000), 0
+	q.MinBytes = int32(records * 100) // the size of a value
+	c, producer := n.fetchAs("many", q), n.connect()
+	n.loop.Observe = func(run *task.Task) {
+		if run != nil && run.Name() == "wide fetch" {
+			steps++
+		}
+	}
+	for range records {
+		producer.receive(n.produce(9, 0))
+		n.skipTime(100 * time.Microsecond)
+	}
+	n.skipTime(10 * time.Millisecond)
+	if c.responses != 1 || c.spliced < int64(q.MinBytes) || steps > records/4 {
+		t.Errorf("%d responses with %d bytes, after %d steps", c.responses, c.spliced, steps)
+	}
+}
+
+func TestHugeRequestsAllocateLittleInOneTurn(t *testing.T) {
+	const partitions = 50_000
+	n := newTestNode(t, 1)
+	var onWorkers int64
+	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) { onWorkers += cost.Allocated(work) }
+	incremental := fullFetch(partitions, 1, 0)
+	incremental.SessionID = exchange[*kmsg.FetchResponse](n.connect(), fullFetch(1, 0, 0)).SessionID
+	share := &kmsg.ShareFetchRequest{Version: 1, Topics: []kmsg.ShareFetchRequestTopic{
+		{Partitions: make([]kmsg.ShareFetchRequestTopicPartition, partitions)}}}
+	for i, q := range []kmsg.Request{fullFetch(partitions, -1, 0), incremental, share} {
+		c, frame := n.connect(), frameOf(q, q.Key())
+		c.output = make([]byte, 0, 64*partitions)
+		step := func() { c.receive(frame) }
+		for turns := 0; c.responses == 0; turns++ {
+			onWorkers = 0
+			total := cost.Allocated(step)
+			if total-onWorkers > 2<<20 || turns > partitions {
+				t.Fatalf("request %d allocated %d bytes in turn %d", i, total-onWorkers, turns)
+			}
+			step = func() { n.turn() }
+		}
+	}
+}
+
+func TestInterruptedUpdateEndsTheFetchSession(t *testing.T) {
+	n := newTestNode(t, 1)
+	first, next := fullFetch(20_000, 1, 0), fullFetch(1, 2, 0)
+	first.SessionID = exchange[*kmsg.FetchResponse](n.connect(), fullFetch(1, 0, 0)).SessionID
+	next.SessionID = first.SessionID
+	n.connect().receive(frameOf(first, wire.KeyFetch))
+	n.turn()
+	n.fetchAs("next", next)
+	next.SessionEpoch++
+	code := exchange[*kmsg.FetchResponse](n.connect(), next).ErrorCode
+	if code != int16(kafka.ErrFetchSessionIDNotFound) {
+		t.Errorf("a session that lacks partitions returned error %d", code)
 	}
 }
 

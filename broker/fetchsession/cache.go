@@ -20,6 +20,9 @@ const (
 // Source: Kafka, min.incremental.fetch.session.eviction.ms.
 const evictAfter = 2 * time.Minute
 
+// presizedMax limits the index that Create allocates in one step.
+const presizedMax = 4096
+
 // Cache holds the sessions of one shard.
 type Cache struct {
 	// OnRemove, if set, is called when a session has been closed or evicted.
@@ -77,8 +80,8 @@ func (c *Cache) Create(now kafka.Instant, topicIDs bool, size int, random func()
 	for id == 0 || c.sessions[id] != nil {
 		id = int32(random() & 0x7fffffff)
 	}
-	s := &Session{id: id, epoch: 1, topicIDs: topicIDs, index: make(map[Key]*Partition, size),
-		created: now, lastUsed: now}
+	index := make(map[Key]*Partition, min(size, presizedMax))
+	s := &Session{id: id, epoch: 1, topicIDs: topicIDs, index: index, created: now, lastUsed: now}
 	c.sessions[id] = s
 	c.ids = append(c.ids, id)
 	assert.That(len(c.sessions) <= c.max, "the cache keeps its limit")

@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"slices"
 	"time"
 
 	"odradek/broker/fetchsession"
@@ -83,6 +82,10 @@ type fetch struct {
 	pass   gate.Pass
 	charge budget.Charge
 	dozing bool
+	// ownsBody is set once raw.Body is a copy, and waited once the fetch has watched its partitions.
+	ownsBody, waited bool
+	// class is the scheduling class of the fetch's tasks.
+	class task.Class
 }
 
 // fetchName identifies an entry as the client does, and links it to the fetch session.
@@ -116,20 +119,29 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	f := h.takeFetch()
 	f.ticket, f.raw = k, *raw
 	f.charge.Owner = raw.Caller.ClientID
-	if len(raw.Body) >= copiedBodyMin {
-		f.raw.Body = slices.Clone(raw.Body)
+	f.began = h.World.Loop.Now()
+	if f.hasLargeBody() {
+		k.Session.ExemptNode(&f.raw, k.Session.Follower)
+		f.classify()
+		f.spawn(h, f.start)
+	} else {
+		f.start(nil)
 	}
-	if err := f.parse(); err != nil {
+}
+
+// start is the work of Begin. t is nil unless the request is large.
+func (f *fetch) start(t *task.Task) {
+	h, k := f.handler, f.ticket
+	if err := f.parse(t); err != nil {
 		h.recycleFetch(f)
 		k.Disconnect()
 		return
 	}
 	f.requested = f.request.Entries()
-	f.began = h.World.Loop.Now()
 	f.deadline = f.began.Plus(time.Duration(f.request.MaxWaitMillis) * time.Millisecond)
 	f.bytesMax = min(int64(f.request.MaxBytes), h.fetchBytesMax())
 	if f.request.IsolationLevel < 0 || f.request.IsolationLevel > 1 {
-		f.rejectEach(kafka.ErrUnknownServerError) // as in Kafka
+		f.rejectEach(t, kafka.ErrUnknownServerError) // as in Kafka
 		return
 	}
 	if !f.admit() {
@@ -138,10 +150,11 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	f.limits = fetchLimits{committed: f.request.IsolationLevel == 1,
 		follower: max(f.request.ReplicaID, kafka.NoBroker), brokerEpoch: f.request.ReplicaEpoch}
 	f.allowFollowerReads(&f.limits)
-	if code := f.openSession(); code != kafka.None {
+	if code := f.openSession(t); code != kafka.None {
 		f.reject(code)
 		return
 	}
+	f.classify()
 	f.load()
 }
 
@@ -150,24 +163,24 @@ func (f *fetch) reject(code kafka.ErrorCode) {
 	f.entries, f.names = f.entries[:0], f.names[:0]
 	f.response.Reset()
 	f.response.Error = code
-	f.send()
+	f.send(nil)
 }
 
 // rejectEach is like reject, but versions without topic IDs also get the error on each partition.
 // It does not use the fetch session.
-func (f *fetch) rejectEach(code kafka.ErrorCode) {
+func (f *fetch) rejectEach(t *task.Task, code kafka.ErrorCode) {
 	if f.raw.Header.Version >= 13 {
 		f.reject(code)
 		return
 	}
-	f.listRequest(nil)
+	f.listRequest(t)
 	for i := range f.entries {
 		f.entries[i].outcome = failedFetch(code)
 		f.entries[i].outcome.unread = true
 	}
-	f.respond()
+	f.respond(t)
 	f.response.Error = code
-	f.send()
+	f.send(t)
 }
 
 // route resolves and authorizes each entry, and assigns it to a leg.
@@ -267,7 +280,7 @@ func (leg *fetchLeg) read(t *task.Task) {
 	h := leg.handler
 	if leg.rereadFrom > 0 {
 		if leg.reread(t, h) {
-			h.World.Loop.SpawnIn(leg.fetch.class(), "cold fetch", leg.readCold)
+			h.World.Loop.SpawnIn(leg.fetch.class, "cold fetch", leg.readCold)
 		} else {
 			leg.finish()
 		}
@@ -293,7 +306,7 @@ func (leg *fetchLeg) read(t *task.Task) {
 	}
 	if cold {
 		leg.pin()
-		h.World.Loop.SpawnIn(leg.fetch.class(), "cold fetch", leg.readCold)
+		h.World.Loop.SpawnIn(leg.fetch.class, "cold fetch", leg.readCold)
 	} else if !parks || !leg.park() {
 		leg.finish()
 	}
@@ -395,8 +408,9 @@ func (f *fetch) legDone() {
 	if f.mayWatch() {
 		f.unpin()
 		f.pass.Release()
-		f.wait()
+		f.restAndWait()
 	} else if !f.doze() {
+		f.ticket.Session.BackOff(min(f.deadline, f.handler.World.Loop.Now().Plus(dozeInterval)))
 		f.finish()
 	}
 }
@@ -425,115 +439,6 @@ func (f *fetch) minBytes() int64 { return min(int64(f.request.MinBytes), f.bytes
 func (f *fetch) mustRespond() bool {
 	return f.expired || f.deadline <= f.handler.World.Loop.Now() || f.ticket.Session.Closed ||
 		f.ticket.Session.IsWoken()
-}
-
-// finish enforces the size limit and sends the response.
-func (f *fetch) finish() {
-	if f.shrink() {
-		return
-	}
-	if f.handler.Node.Authorization != nil {
-		f.reauthorize()
-	}
-	f.trim()
-	f.respond()
-	f.subscribeIdle()
-	f.send()
-}
-
-// trim drops the records that still exceed the size limit after shrink, leaving them for the next
-// fetch. The excess arises because legs run independently: each is given the full limit, and each
-// may return an oversized first batch in case it is first in the response.
-func (f *fetch) trim() {
-	left := f.bytesMax
-	hasRecords := false
-	for i := range f.entries {
-		o := &f.entries[i].outcome
-		if hasRecords && o.bytes() > min(left, int64(f.entries[i].bytesMax)) {
-			o.drop()
-		}
-		left -= o.bytes()
-		hasRecords = hasRecords || o.bytes() > 0
-	}
-}
-
-// respond copies the outcomes into the response. Consecutive partitions of a topic share a topic
-// entry, and omitted partitions do not split it. Source: Kafka, FetchResponse.toMessage.
-func (f *fetch) respond() {
-	f.borrowResponse()
-	r := &f.response
-	r.Reset()
-	r.Partitions = slices.Grow(r.Partitions, len(f.entries))
-	if f.session != nil {
-		r.SessionID = f.session.ID()
-	}
-	var topic *fetchName
-	for i := range f.entries {
-		name, o := &f.names[i], &f.entries[i].outcome
-		omit := name.member != nil && !f.recordInSession(name.member, o)
-		if topic == nil ||
-			!omit && (topic.id != name.id || string(topic.topic) != string(name.topic)) {
-			topic = name
-			r.AddTopic(name.topic, name.id)
-		}
-		p := r.AddPartition(name.partition)
-		p.Error, p.Omit = o.code, omit
-		if o.redirected {
-			p.PreferredReadReplica = o.preferred
-		}
-		if o.code == kafka.ErrNotLeaderOrFollower || o.code == kafka.ErrFencedLeaderEpoch {
-			hints := session.LeaderHints{Session: f.ticket.Session, Endpoints: &r.NodeEndpoints}
-			p.CurrentLeader = hints.LeaderOf(f.entries[i].id)
-		}
-		p.HighWatermark, p.LastStableOffset = o.highWatermark, o.lastStableOffset
-		p.LogStartOffset = o.logStartOffset
-		p.RecordsBytes = int32(o.bytes())
-		if p.Aborted = o.aborted; p.Aborted == nil &&
-			(o.unread || f.request.IsolationLevel == 1 && o.code == kafka.None) {
-			p.Aborted = noneAborted()
-		}
-		if o.diverging {
-			p.DivergingEpoch = wire.EpochEndOffset{Epoch: o.divergingEpoch, EndOffset: o.divergingEnd}
-		}
-	}
-}
-
-// recordInSession stores a partition's outcome in the fetch session, and reports whether the
-// response must include it.
-func (f *fetch) recordInSession(p *fetchsession.Partition, o *fetchOutcome) bool {
-	changed := f.session.Tell(p, fetchsession.Answered{Error: o.code, HighWatermark: o.highWatermark,
-		LogStartOffset: o.logStartOffset, Bytes: o.bytes(), Always: o.diverging || o.redirected})
-	return changed || !f.incremental
-}
-
-// noneAborted returns an empty, non-null list without allocating.
-func noneAborted() []wire.AbortedTransaction { return []wire.AbortedTransaction{} }
-
-// send encodes the response around its records and gives it to the connection.
-func (f *fetch) send() {
-	h, header := f.handler, f.raw.Header
-	f.leaveSession() // leave first: responding may start the session's next request
-	h.sessions.Scratch, f.splices = f.response.AppendFrame(
-		h.sessions.Scratch[:0], f.splices[:0], header.Version, header.CorrelationID)
-	f.throttle()
-	if h.Counters != nil {
-		f.count()
-	}
-	f.chunks = f.chunks[:0]
-	at := 0
-	for _, splice := range f.splices {
-		o := &f.entries[splice.Partition].outcome
-		f.chunks = append(f.chunks, env.Chunk{Bytes: h.sessions.Scratch[at:splice.At]}, env.Chunk{
-			Bytes: o.copied, File: o.records.File, Position: o.records.Position, Length: o.records.Length})
-		at = splice.At
-	}
-	if at < len(h.sessions.Scratch) {
-		f.chunks = append(f.chunks, env.Chunk{Bytes: h.sessions.Scratch[at:]})
-	}
-	f.ticket.Respond(f.chunks)
-	h.sessions.TrimScratch()
-	f.unpin()
-	h.recycleFetch(f)
 }
 
 // unpin releases the pinned files.

@@ -5,6 +5,7 @@ import (
 	"odradek/broker/internal/replication"
 	"odradek/core/acl"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/core/wire"
 )
 
@@ -27,11 +28,12 @@ func (f *fetch) authorize(route *partitions.TopicRoute, name []byte,
 
 // reauthorize applies ACL changes made while the fetch waited. Otherwise a client could choose a
 // long max_wait and read records written after its access was revoked.
-func (f *fetch) reauthorize() {
+func (f *fetch) reauthorize(t *task.Task) {
 	if f.authorizedAt == f.handler.Image.Provenance().LastOffset {
 		return
 	}
 	for i := range f.entries {
+		pace(t)
 		e := &f.entries[i]
 		if e.id.Topic.IsZero() {
 			continue // already rejected

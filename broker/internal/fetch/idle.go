@@ -4,6 +4,7 @@ import (
 	"odradek/broker/fetchsession"
 	"odradek/broker/internal/session"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/internal/base/budget"
 )
 
@@ -39,9 +40,12 @@ type sessionState struct {
 	// fetch is the latest request while it is in progress.
 	fetch *fetch
 	// connection is the connection of the latest request, and used is when that request ended.
-	connection *session.Session
-	used       kafka.Instant
-	charge     budget.Charge
+	connection  *session.Session
+	used        kafka.Instant
+	charge      budget.Charge
+	application int
+	// opener is the request that created the session. It is zero once another has continued it.
+	opener session.Ticket
 	// activated is set if a partition has become active since the fetch listed its entries.
 	activated bool
 	// nextHeartbeat is the earliest time of the next heartbeat.
@@ -67,6 +71,7 @@ func (f *fetch) joinSession(joined *fetchsession.Session) {
 		earlier.Expire()
 	}
 	f.state.fetch = f
+	f.state.opener = session.Ticket{}
 	f.state.connection = f.ticket.Session
 }
 
@@ -92,13 +97,15 @@ func (h *Handler) currentACLVersion() int {
 }
 
 // listActive lists the session's active partitions as the entries of the fetch.
-func (f *fetch) listActive() {
+func (f *fetch) listActive(t *task.Task) {
 	f.checkContext()
 	f.state.activated = false
 	active := f.session.Active()
-	f.growEntries(len(active))
-	for _, p := range active {
-		f.listMember(p)
+	f.growEntries(t, len(active))
+	// Only a later fetch, which clears f.state, can change these elements during a yield.
+	for i := 0; i < len(active) && f.state != nil; i++ {
+		f.listMember(active[i])
+		pace(t)
 	}
 }
 

@@ -3,11 +3,12 @@ package fetch
 import (
 	"odradek/broker/stats"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/core/wire"
 )
 
 // count records the metrics for each partition of the response.
-func (f *fetch) count() {
+func (f *fetch) count(t *task.Task) {
 	if f.ticket.Session.Closed {
 		return
 	}
@@ -17,6 +18,7 @@ func (f *fetch) count() {
 		f.ticket.CountAsFollower()
 	}
 	for i := range f.entries {
+		pace(t)
 		e := &f.entries[i]
 		h.partitions.CountTraffic(e.id.Topic, stats.Fetches, 1)
 		switch {

@@ -6,15 +6,16 @@ import (
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/core/assert"
+	"odradek/core/task"
 	"odradek/core/wire"
 )
 
-// A consumer's long poll is charged to its client ID, unless it is narrow. As the budget fills, a
-// new poll gets less:
+// A consumer's long poll is charged to its application, unless it is narrow. As the budget fills,
+// a new poll gets less:
 //
 //	watching   it keeps its entries, and a record wakes it
 //	dozing     it keeps only its request, and reads again every dozeInterval
-//	neither    it responds without waiting
+//	neither    it responds at once, and its connection is muted for up to dozeInterval
 //
 // A charged poll releases its frame, so that long polls do not use up the memory for requests.
 
@@ -116,9 +117,9 @@ func (f *fetch) dropBuffers() {
 }
 
 // reparse restores the request's partitions if dropBuffers has freed them.
-func (f *fetch) reparse() {
+func (f *fetch) reparse(t *task.Task) {
 	if f.request.Entries() < f.requested {
-		err := f.parse()
+		err := f.parse(t)
 		assert.That(err == nil, "a request that was valid stays valid")
 	}
 }
@@ -154,7 +155,7 @@ func (h *Handler) recycleFetch(f *fetch) {
 	h.pollMemory.Set(&f.charge, 0)
 	f.raw, f.ticket = session.RawRequest{}, session.Ticket{}
 	f.incremental, f.waiting, f.woken, f.expired = false, false, false, false
-	f.loaded = false
+	f.loaded, f.ownsBody, f.waited = false, false, false
 	f.rereads = 0
 	f.clearEntries()
 	clear(f.chunks)

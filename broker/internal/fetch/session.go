@@ -11,7 +11,7 @@ import (
 const sessionPartitionsMax = 2 * wire.RequestEntriesMax
 
 // openSession creates, updates or closes the session that the request names. Source: KIP-227.
-func (f *fetch) openSession() kafka.ErrorCode {
+func (f *fetch) openSession(t *task.Task) kafka.ErrorCode {
 	r := &f.request
 	cache := f.handler.consumerSessions
 	if r.ReplicaID >= 0 && f.handler.Node.Cluster != nil && f.ticket.Session.MayActAsNode() {
@@ -35,7 +35,11 @@ func (f *fetch) openSession() kafka.ErrorCode {
 	}
 	f.joinSession(session)
 	f.incremental = true
-	f.updateSession()
+	f.updateSession(t)
+	if f.state == nil { // a later request has interrupted the update
+		cache.Remove(session.ID())
+		return kafka.ErrFetchSessionIDNotFound
+	}
 	if session.Len() == 0 {
 		cache.Remove(session.ID())
 		f.leaveSession()
@@ -59,15 +63,22 @@ func (f *fetch) leaveSession() {
 	f.session, f.state = nil, nil
 }
 
-// updateSession applies an incremental request to its session.
-func (f *fetch) updateSession() {
+// updateSession applies an incremental request to its session, until a later one takes it over.
+func (f *fetch) updateSession(t *task.Task) {
 	cache := f.sessionCache
 	f.eachWanted(func(key fetchsession.Key, wanted fetchsession.Wanted) {
-		cache.Want(f.session, key, wanted)
+		if f.state != nil {
+			cache.Want(f.session, key, wanted)
+			pace(t)
+		}
 	})
 	for i := range f.request.Forgotten {
 		topic := &f.request.Forgotten[i]
 		for _, partition := range topic.Partitions {
+			pace(t)
+			if f.state == nil {
+				return
+			}
 			cache.Forget(f.session, fetchsession.Key{
 				Topic: topic.TopicID, Name: string(topic.Name), Partition: partition})
 		}
@@ -85,7 +96,7 @@ func (f *fetch) fillSession(t *task.Task) {
 
 // listRequest builds the entries of a fetch without a session.
 func (f *fetch) listRequest(t *task.Task) {
-	f.growEntries(f.request.Entries())
+	f.growEntries(t, f.request.Entries())
 	for i := range f.request.Topics {
 		topic := &f.request.Topics[i]
 		for j := range topic.Partitions {

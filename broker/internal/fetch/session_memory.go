@@ -6,10 +6,11 @@ import (
 	"odradek/broker/fetchsession"
 	"odradek/core/assert"
 	"odradek/core/kafka"
+	"odradek/internal/base/budget"
 )
 
-// Sessions are charged to the client ID that created them. At the bound, dead sessions are removed
-// first, and then a consumer continues with full fetches. A follower always gets its session.
+// Sessions are charged to the application that created them. At the bound, dead sessions are
+// removed first, and then a consumer continues with full fetches. A follower always gets a session.
 
 const (
 	// sessionBytes is the memory of an empty session, and memberBytes that of each partition,
@@ -48,12 +49,14 @@ func (f *fetch) createSession(topicIDs bool) {
 		h.sweep.Set(now.Plus(sweepInterval))
 	}
 	f.joinSession(created)
+	f.state.opener = f.ticket
 	f.state.charge.Owner = owner
+	f.state.application = budget.Application(owner)
 	h.sessionMemory.Set(&f.state.charge, bytes)
 }
 
 // admitSession reports whether a consumer's sessions may grow. It first removes dead sessions,
-// oldest first, in proportion to the growth.
+// oldest first, in proportion to the growth, and then those that other applications ignore.
 func (h *Handler) admitSession(owner string, bytes int64) bool {
 	memory := h.sessionMemory
 	if memory.Bytes() <= reclaimAboveBytes && !h.consumerSessions.IsFull() &&
@@ -65,6 +68,12 @@ func (h *Handler) admitSession(owner string, bytes int64) bool {
 		surplus := before - memory.Bytes() - bytes
 		needed := surplus < 0 || (surplus < sweepBytes && !memory.Fits(owner, bytes))
 		return needed && stateOf(other).isDead(now)
+	})
+	application := budget.Application(owner)
+	h.consumerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
+		state := stateOf(other)
+		return state.application != application && state.isIgnored() &&
+			(h.consumerSessions.IsFull() || !memory.Fits(owner, bytes))
 	})
 	return memory.Admits(owner, bytes)
 }
@@ -118,5 +127,9 @@ func (s *sessionState) isDead(now kafka.Instant) bool {
 	abandoned := !s.connection.Follower && now.Since(s.used) >= abandonedAfter
 	return s.fetch == nil && (s.connection.Closed || abandoned)
 }
+
+// isIgnored reports whether the client has sent further requests, but none in this session. Some
+// clients ask for a new session with every fetch.
+func (s *sessionState) isIgnored() bool { return s.opener.Session != nil && !s.opener.IsNewest() }
 
 func stateOf(s *fetchsession.Session) *sessionState { return s.State.(*sessionState) }

@@ -38,7 +38,7 @@ func (f *fetch) shrink() (pending bool) {
 			}
 			if leg.reread(nil, f.handler) {
 				f.pendingLegs = 1
-				f.handler.World.Loop.SpawnIn(f.class(), "cold fetch", leg.readCold)
+				f.handler.World.Loop.SpawnIn(f.class, "cold fetch", leg.readCold)
 				return true
 			}
 		}

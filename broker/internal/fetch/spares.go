@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/broker/internal/shard"
+	"odradek/core/task"
 	"odradek/core/wire"
 )
 
@@ -29,19 +30,32 @@ type entryList struct {
 	names   []fetchName
 }
 
-// parse decodes the request.
-func (f *fetch) parse() error {
+// parse decodes the request, on a worker thread if it is large and t is not nil.
+func (f *fetch) parse(t *task.Task) error {
 	if len(f.raw.Body) >= copiedBodyMin && cap(f.entries) <= wideEntries {
 		spare := &f.handler.spares.request
 		if spare.Entries() <= len(f.raw.Body)/8 { // a partition has at least 16 bytes
 			f.request, *spare = *spare, wire.FetchRequest{}
 		}
 	}
+	if t == nil || !f.hasLargeBody() {
+		return f.decode()
+	}
+	var err error
+	f.handler.World.Beside(t, func() { err = f.decode() })
+	return err
+}
+
+func (f *fetch) decode() error {
+	if len(f.raw.Body) >= copiedBodyMin && !f.ownsBody {
+		f.raw.Body = slices.Clone(f.raw.Body)
+		f.ownsBody = true
+	}
 	return f.request.Parse(f.raw.Header.Version, f.raw.Body)
 }
 
 // growEntries makes room in a fetch without entries.
-func (f *fetch) growEntries(count int) {
+func (f *fetch) growEntries(t *task.Task, count int) {
 	if count <= cap(f.entries) {
 		return
 	}
@@ -53,8 +67,8 @@ func (f *fetch) growEntries(count int) {
 			return
 		}
 	}
-	f.names = slices.Grow(f.names, count)
-	f.entries = slices.Grow(f.entries, count)
+	f.names = reserve(t, f.handler, f.names, count)
+	f.entries = reserve(t, f.handler, f.entries, count)
 }
 
 // borrowResponse gives the spare response to a fetch that will not be pooled.

@@ -1,21 +1,27 @@
 package fetch
 
 import (
+	"slices"
 	"time"
 
 	"odradek/broker/internal/gate"
 	"odradek/core/task"
 )
 
-// A wide fetch has so many partitions that it is listed and read in tasks, which yield. Its entries
+// A wide fetch has so many partitions that it is served in tasks, which yield. Its entries
 // take about 16 times the memory of its request, so a consumer's wide fetch first passes a gate. It
 // holds the pass until it responds or waits; see poll_memory.go for the wait.
 
 const (
 	// wideEntries is the number of partitions above which a fetch or a leg is wide.
 	wideEntries = 256
-	// Fetches of more than hugeEntries partitions have their own gate, and do not delay the others.
-	hugeEntries = 2048
+	// A huge fetch has hugeFactor times as many. It has its own gate, so that it does not delay the
+	// others, and a worker thread allocates its buffers and encodes its response.
+	hugeFactor = 8
+	// requestEntryBytes is the typical size of a partition in a request.
+	requestEntryBytes = 32
+	// restPerEntry is how long each partition adds to the pause of restAndWait.
+	restPerEntry = 20 * time.Microsecond
 	// Each gate admits gateBytes of entries, or 1/gateDivisor of the node's memory.
 	gateBytes   = 32 << 20
 	gateDivisor = 64
@@ -37,11 +43,11 @@ func (f *fetch) load() {
 	}
 	start := func() { f.spawn(h, f.listAndRead) }
 	entrance := h.wideGate
-	if width > hugeEntries {
+	if h.isHuge(width) {
 		entrance = h.hugeGate
 	}
 	f.pass.Release()
-	if f.isFollower() || entrance.Enter(&f.pass, width, start) {
+	if f.isFollower() || entrance.Enter(&f.pass, f.charge.Owner, width, start) {
 		start()
 	} else {
 		f.shed()
@@ -82,36 +88,61 @@ func (f *fetch) listEntries(t *task.Task) {
 	switch {
 	case f.incremental:
 	case f.session == nil:
-		f.reparse()
+		f.reparse(t)
 		f.listRequest(t)
 	case !f.loaded:
-		f.reparse()
+		f.reparse(t)
 		f.fillSession(t)
 	}
 	if f.state != nil {
-		f.listActive()
+		f.listActive(t)
 	}
 }
 
 // spawn runs a part of a wide fetch on the shard of h, and charges it to the request time quota.
 func (f *fetch) spawn(h *Handler, work func(*task.Task)) {
-	run := work
-	if limit := f.raw.TimeQuota; limit != nil {
-		run = func(t *task.Task) {
-			spent := t.Timed(h.World.Precise, func() { work(t) })
-			h.quotas.Charge(h.quotas.BucketOf(limit), int64(spent))
-		}
-	}
-	h.World.Loop.SpawnIn(f.class(), "wide fetch", run)
+	h.World.Loop.SpawnIn(f.class, "wide fetch", func(t *task.Task) {
+		h.quotas.TimedTask(t, f.raw.TimeQuota, func() { work(t) })
+	})
 }
 
-// class returns the scheduling class of the fetch's tasks.
-func (f *fetch) class() task.Class {
-	if f.isFollower() {
-		return task.Priority
+// classify sets the scheduling class. That of a follower is task.Priority.
+func (f *fetch) classify() { f.class = f.ticket.Session.Class(len(f.raw.Body)) }
+
+// restAndWait is like wait, but a consumer's wide fetch that was woken by too few bytes pauses
+// first. Otherwise it would read all of its partitions again for each record.
+func (f *fetch) restAndWait() {
+	if !f.waited || !f.isWide() || f.isFollower() {
+		f.waited = true
+		f.wait()
+		return
 	}
-	return task.Ordinary
+	f.spawn(f.handler, func(t *task.Task) {
+		t.SleepUntil(min(f.deadline, t.Now().Plus(time.Duration(len(f.entries))*restPerEntry)))
+		if f.mustRespond() {
+			f.readAgain()
+		} else {
+			f.wait()
+		}
+	})
 }
+
+// reserve returns an empty slice with room for count elements. A large allocation can take tens of
+// milliseconds, because its thread must assist the garbage collector.
+func reserve[T any](t *task.Task, h *Handler, empty []T, count int) []T {
+	if t == nil || count <= cap(empty) || !h.isHuge(count) {
+		return slices.Grow(empty, count)
+	}
+	var made []T
+	h.World.Beside(t, func() { made = make([]T, 0, count) })
+	return made
+}
+
+func (h *Handler) isHuge(entries int) bool { return entries > hugeFactor*h.wideEntries }
+
+func (f *fetch) hasLargeBody() bool { return f.handler.isHuge(len(f.raw.Body) / requestEntryBytes) }
+
+func (f *fetch) isWide() bool { return len(f.entries) > f.handler.wideEntries }
 
 func (leg *fetchLeg) isWide(h *Handler) bool { return len(leg.entries) > h.wideEntries }
 

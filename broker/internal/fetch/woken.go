@@ -3,7 +3,7 @@ package fetch
 import "odradek/core/task"
 
 // One record can wake thousands of long polls. A turn retries those of all followers, but only a
-// limited number of the others. Narrow polls have their own queue and do not wait behind wide ones.
+// limited number of the others. Each size of poll has its own queue, so none waits for wider ones.
 
 const (
 	// retryWorkMax is the work per turn for each queue of consumers, in partitions. Each response
@@ -17,6 +17,8 @@ const (
 	followerQueue = iota
 	narrowQueue
 	broadQueue
+	wideQueue
+	hugeQueue
 	wokenQueues
 )
 
@@ -31,9 +33,14 @@ type wokenPoll struct {
 // enqueue schedules a retry for the end of this turn or a later one.
 func (h *Handler) enqueue(p poller, follower bool, entries int) {
 	queue, work := broadQueue, entries+responseWork
-	if follower {
+	switch {
+	case follower:
 		queue, work = followerQueue, 0
-	} else if entries <= narrowEntries {
+	case h.isHuge(entries):
+		queue = hugeQueue
+	case entries > h.wideEntries:
+		queue = wideQueue
+	case entries <= narrowEntries:
 		queue = narrowQueue
 	}
 	h.woken[queue] = append(h.woken[queue], wokenPoll{p, work})

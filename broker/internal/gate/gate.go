@@ -1,11 +1,14 @@
 package gate
 
 import (
+	"slices"
+	"sort"
 	"time"
 
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // Gate belongs to one shard.
@@ -15,7 +18,11 @@ type Gate struct {
 	stallAfter time.Duration
 	// used is the size of the passes of the current generation.
 	used, generation int
-	queue            []waiter
+	// queue is sorted by rank. ranks has the highest rank of each application, and served that of the
+	// last waiter that started.
+	queue  []waiter
+	ranks  [budget.Applications]int64
+	served int64
 	// timer is armed while the queue is not empty.
 	timer   *task.Timer
 	stallAt kafka.Instant
@@ -25,6 +32,8 @@ type waiter struct {
 	pass  *Pass
 	size  int
 	start func()
+	// rank grows with the work that the application has queued.
+	rank int64
 }
 
 // Pass is a place among the work in progress. The zero value is not held.
@@ -42,14 +51,18 @@ func New(loop *task.Loop, limit int, stallAfter time.Duration) *Gate {
 
 // Enter acquires a pass and returns true if the work may start now. Otherwise the gate acquires the
 // pass later, and then calls start, which must not block.
-func (g *Gate) Enter(pass *Pass, size int, start func()) bool {
+func (g *Gate) Enter(pass *Pass, clientID string, size int, start func()) bool {
 	assert.That(pass.gate == nil, "a pass is acquired once")
 	if len(g.queue) == 0 && g.acquire(pass, size) {
 		return true
 	}
-	g.queue = append(g.queue, waiter{pass, size, start})
-	if len(g.queue) == 1 {
-		g.timer.Set(g.stallAt)
+	application := budget.Application(clientID)
+	rank := max(g.ranks[application], g.served) + int64(size)
+	g.ranks[application] = rank
+	at := sort.Search(len(g.queue), func(i int) bool { return g.queue[i].rank > rank })
+	g.queue = slices.Insert(g.queue, at, waiter{pass, size, start, rank})
+	if at == 0 {
+		g.timer.Set(g.loop.Now())
 	}
 	return false
 }
@@ -92,6 +105,7 @@ func (g *Gate) advance() {
 		}
 		g.queue[0] = waiter{}
 		g.queue = g.queue[1:]
+		g.served = next.rank
 		next.start()
 	}
 	g.queue = nil

@@ -14,7 +14,7 @@ func TestWorkStartsInOrderAndOvertakesAStall(t *testing.T) {
 	var passes [5]Pass
 	for i, size := range []int{6, 6, 1, 50, 1} {
 		start := func() { started += fmt.Sprint(i) }
-		if g.Enter(&passes[i], size, start) {
+		if g.Enter(&passes[i], "", size, start) {
 			start()
 		}
 	}
@@ -33,4 +33,18 @@ func TestWorkStartsInOrderAndOvertakesAStall(t *testing.T) {
 	expect(0, "0123")
 	passes[3].Release()
 	expect(0, "01234")
+}
+
+func TestApplicationsTakeTurns(t *testing.T) {
+	loop := task.NewLoop(1)
+	g, started := New(loop, 1, time.Second), ""
+	for _, clientID := range []string{"x-1", "x-2", "x-3", "x-4", "y-1", "y-2"} {
+		g.Enter(&Pass{}, clientID, 1, func() { started += " " + clientID })
+	}
+	for range 5 {
+		loop.Turn(loop.Now().Plus(time.Second))
+	}
+	if started != " x-2 y-1 x-3 y-2 x-4" {
+		t.Errorf("started%s", started)
+	}
 }

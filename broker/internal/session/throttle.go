@@ -26,6 +26,8 @@ type sessionQuota struct {
 	// times.
 	mutedUntil [quota.Kinds]kafka.Instant
 	unmute     *task.Timer
+	// backoffUntil is the end of a mute that no quota has caused.
+	backoffUntil kafka.Instant
 	// rejected is set if the connection is to be closed when the mute ends.
 	rejected bool
 	// fetchedBefore is set by the first Fetch under a quota.
@@ -96,8 +98,15 @@ func (s *Session) mute(b *quota.Bucket, span time.Duration) {
 	q.updateMute()
 }
 
+// BackOff mutes an open connection until a time, without reporting a throttle time.
+func (s *Session) BackOff(until kafka.Instant) {
+	q := s.quotaState()
+	q.backoffUntil = until
+	q.updateMute()
+}
+
 func (q *sessionQuota) updateMute() {
-	s, until := q.session, slices.Max(q.mutedUntil[:])
+	s, until := q.session, max(slices.Max(q.mutedUntil[:]), q.backoffUntil)
 	switch {
 	case until > s.server.World.Loop.Now():
 		s.muted = true

@@ -25,15 +25,6 @@ func (r *request) shareFetch(t *task.Task, body *kmsg.ShareFetchRequest) kafka.E
 	if body.IsRenewAck && body.MaxBytes|body.MinBytes|body.MaxRecords|body.MaxWaitMillis != 0 {
 		return kafka.ErrInvalidRequest
 	}
-	for _, topic := range body.Topics {
-		for _, p := range topic.Partitions {
-			t.Pace(1)
-			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
-		}
-	}
-	if !slices.ContainsFunc(r.acks, func(a ack) bool { return len(a.batches) > 0 }) {
-		r.acks = nil
-	}
 	r.deadline = t.Now().Plus(kafka.Milliseconds(int64(body.MaxWaitMillis)))
 	if code := r.enterSession(t, body); code != kafka.None {
 		if code == kafka.ErrShareSessionLimitReached && !r.connection.closed {
@@ -53,6 +44,26 @@ func (r *request) shareFetch(t *task.Task, body *kmsg.ShareFetchRequest) kafka.E
 		r.poll(t)
 	}
 	return kafka.None
+}
+
+// listFetchAcks lists the request's partitions, unless none of them has an acknowledgement.
+func (r *request) listFetchAcks(body *kmsg.ShareFetchRequest) {
+	count, batches := 0, 0
+	for _, topic := range body.Topics {
+		count += len(topic.Partitions)
+		for _, p := range topic.Partitions {
+			batches += len(p.AcknowledgementBatches)
+		}
+	}
+	if batches == 0 {
+		return
+	}
+	r.acks = make([]ack, 0, count)
+	for _, topic := range body.Topics {
+		for _, p := range topic.Partitions {
+			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
+		}
+	}
 }
 
 // The values of ShareAcquireMode.

@@ -29,12 +29,6 @@ func (r *request) shareAcknowledge(t *task.Task,
 	if code := r.findSession(body.ShareSessionEpoch); code != kafka.None {
 		return code
 	}
-	for _, topic := range body.Topics {
-		for _, p := range topic.Partitions {
-			t.Pace(1)
-			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
-		}
-	}
 	r.acknowledge(t, body.IsRenewAck)
 	if body.ShareSessionEpoch == finalEpoch {
 		r.handler.closeSession(t, r.session, false)
@@ -67,6 +61,14 @@ func newAck[B wireBatch | kmsg.ShareFetchRequestTopicPartitionAcknowledgementBat
 			Last: kafka.Offset(b.LastOffset), Types: b.AcknowledgeTypes}
 	}
 	return a
+}
+
+func (r *request) listAcks(body *kmsg.ShareAcknowledgeRequest) {
+	for _, topic := range body.Topics {
+		for _, p := range topic.Partitions {
+			r.acks = append(r.acks, newAck(topic.TopicID, p.Partition, p.AcknowledgementBatches))
+		}
+	}
 }
 
 // acknowledge applies the request's acknowledgements on their shards, and waits for the results.

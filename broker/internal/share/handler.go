@@ -65,6 +65,7 @@ type Handler struct {
 	sessionMemory, partitionMemory  *budget.Shares
 	readGate                        *gate.Gate
 	narrowEntries, confirmationsMax int
+	inlineBytesMax                  int
 
 	// scan, rows and chunks are buffers for work that does not block.
 	scan   scan
@@ -83,6 +84,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.readGate = gate.New(ctx.World.Loop, reads, readGrace)
 	h.narrowEntries = ctx.World.Limit("partitions of a narrow share session", 1, narrowEntries)
 	h.confirmationsMax = ctx.World.Limit("concurrent share confirmations", 1, confirmationsMax)
+	h.inlineBytesMax = ctx.World.Limit("bytes of a share request without a worker", 1, inlineBytesMax)
 	h.shards = shard.Register(ctx, h)
 	return h
 }

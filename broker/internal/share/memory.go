@@ -1,6 +1,6 @@
 package share
 
-// Sessions and loaded share partitions are charged to the client ID that created them.
+// Sessions and loaded share partitions are charged to the application that created them.
 
 // Estimates of memory, without group IDs. A partition keeps two lists of its ranges, and two
 // buffers for writing them.
@@ -59,7 +59,7 @@ func (p *partition) requestReadInTurn(number uint64) {
 		p.startStoring()
 	}
 	p.gated = true
-	if p.handler.readGate.Enter(&p.pass, 1, start) {
+	if p.handler.readGate.Enter(&p.pass, p.charge.Owner, 1, start) {
 		start()
 	}
 }

@@ -16,12 +16,16 @@ import (
 // memberIDLengthMax is the length of a UUID in text form.
 const memberIDLengthMax = 36
 
+// inlineBytesMax is the size above which a request is decoded on a worker thread.
+const inlineBytesMax = 16 << 10
+
 // request is a ShareFetch or ShareAcknowledge in flight. It belongs to the connection's shard. A
 // partition's shard uses it only while the connection's shard waits.
 type request struct {
 	handler    *Handler
 	ticket     session.Ticket
 	raw        session.RawRequest
+	body       kmsg.Request
 	connection *connection
 	key        sessionKey
 	session    *shareSession
@@ -33,38 +37,62 @@ type request struct {
 
 // Begin starts a ShareFetch or ShareAcknowledge request.
 func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
-	body, err := wire.ParseKmsg(raw.Header.Key, raw.Header.Version, raw.Body)
-	raw.Frame.Release() // neither request has a field that refers to the frame
-	if err != nil {
-		k.Disconnect()
-		return
-	}
 	r := &request{handler: h, ticket: k, raw: *raw, connection: h.connectionOf(k.Session)}
 	r.connection.busy = true
-	h.World.Loop.Spawn("share request", func(t *task.Task) {
-		if r.raw.TimeQuota == nil {
-			r.handle(t, body)
-		} else {
-			spent := t.Timed(h.World.Precise, func() { r.handle(t, body) })
-			if b := k.Session.Bucket(quota.RequestTime, r.raw.Caller); b != nil {
-				k.Session.Charge(b, int64(spent))
-			}
-		}
-		r.connection.busy = false
-		if r.connection.closed {
-			r.connection.onClose()
-		}
-		r.respond()
-	})
+	h.World.Loop.SpawnIn(k.Session.Class(len(raw.Body)), "share request", r.run)
 }
 
-func (r *request) handle(t *task.Task, body kmsg.Request) {
+func (r *request) run(t *task.Task) {
+	client, valid := r.ticket.Session, false
+	if r.raw.TimeQuota == nil {
+		valid = r.handle(t)
+	} else {
+		spent := t.Timed(r.handler.World.Precise, func() { valid = r.handle(t) })
+		if b := client.Bucket(quota.RequestTime, r.raw.Caller); b != nil {
+			client.Charge(b, int64(spent))
+		}
+	}
+	r.connection.busy = false
+	if r.connection.closed {
+		r.connection.onClose()
+	}
+	if valid {
+		r.respond()
+	} else {
+		r.ticket.Disconnect()
+	}
+}
+
+// decode sets body and acks if the request is well formed. It may run on a worker thread.
+func (r *request) decode() {
+	body, err := wire.ParseKmsg(r.raw.Header.Key, r.raw.Header.Version, r.raw.Body)
+	if err != nil {
+		return
+	}
+	r.body = body
 	switch body := body.(type) {
+	case *kmsg.ShareFetchRequest:
+		r.listFetchAcks(body)
+	case *kmsg.ShareAcknowledgeRequest:
+		r.listAcks(body)
+	}
+}
+
+// handle returns false if the request is malformed.
+func (r *request) handle(t *task.Task) bool {
+	if len(r.raw.Body) <= r.handler.inlineBytesMax {
+		r.decode()
+	} else {
+		r.handler.World.Beside(t, r.decode)
+	}
+	r.raw.Frame.Release() // neither request has a field that refers to the frame
+	switch body := r.body.(type) {
 	case *kmsg.ShareFetchRequest:
 		r.code = r.shareFetch(t, body)
 	case *kmsg.ShareAcknowledgeRequest:
 		r.code = r.shareAcknowledge(t, body)
 	}
+	return r.body != nil
 }
 
 // identify validates and authorizes the group and the member, in Kafka's order.
@@ -112,8 +140,7 @@ func (r *request) charged(work func(*task.Task, *Handler)) func(*task.Task, *Han
 			work(t, h)
 			return
 		}
-		spent := t.Timed(h.World.Precise, func() { work(t, h) })
-		h.Quotas.Charge(h.Quotas.BucketOf(r.raw.TimeQuota), int64(spent))
+		h.Quotas.TimedTask(t, r.raw.TimeQuota, func() { work(t, h) })
 	}
 }
 

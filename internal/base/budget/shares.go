@@ -1,30 +1,31 @@
 package budget
 
-// Shares is an Account that also keeps a balance for each owner.
+// Shares is an Account that also keeps a balance for each owner. Owners are client IDs, and those
+// of one Application share a balance.
 type Shares struct {
 	account Account
-	held    map[string]int64
+	held    [Applications]int64
 }
 
 // OpenShares returns an empty account with owners.
 func (b *Budget) OpenShares(kind Kind) *Shares {
-	return &Shares{account: b.Open(kind), held: map[string]int64{}}
+	return &Shares{account: b.Open(kind)}
 }
 
 // Bytes returns the balance of all owners.
 func (s *Shares) Bytes() int64 { return s.account.Bytes() }
 
 // Held returns an owner's balance.
-func (s *Shares) Held(owner string) int64 { return s.held[owner] }
+func (s *Shares) Held(owner string) int64 { return s.held[Application(owner)] }
 
 // Fits is Account.Fits for an owner.
 func (s *Shares) Fits(owner string, bytes int64) bool {
-	return s.account.Fits(Claim{owner, s.held[owner], bytes})
+	return s.account.Fits(Claim{owner, s.Held(owner), bytes})
 }
 
 // Admits is Account.Admits for an owner.
 func (s *Shares) Admits(owner string, bytes int64) bool {
-	return s.account.Admits(Claim{owner, s.held[owner], bytes})
+	return s.account.Admits(Claim{owner, s.Held(owner), bytes})
 }
 
 // Charge is the part of an owner's balance that one object holds.
@@ -45,8 +46,5 @@ func (s *Shares) Set(c *Charge, bytes int64) {
 	}
 	c.bytes = bytes
 	s.account.Add(change)
-	s.held[c.Owner] += change
-	if s.held[c.Owner] == 0 {
-		delete(s.held, c.Owner)
-	}
+	s.held[Application(c.Owner)] += change
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"odradek/core/telemetry"
+	"odradek/internal/base/budget"
 )
 
 const (
@@ -43,7 +44,10 @@ type Store struct {
 type clientKey struct{ user, instance string }
 
 // application is the unit of fairness. One that restarts in a loop leaves many instances behind.
-type application struct{ user, clientID string }
+type application struct {
+	user   string
+	number int
+}
 
 type usage struct{ clients, bytes int }
 
@@ -70,7 +74,7 @@ func (s *Store) Receive(push *telemetry.Push, now time.Time) error {
 	key := clientKey{push.User, push.Client.InstanceID}
 	s.remove(key)
 	s.pushes, s.dropped = s.pushes+1, s.dropped+dropped
-	next.owner = application{push.User, push.Client.ID}
+	next.owner = application{push.User, budget.Application(push.Client.ID)}
 	if next.bytes == 0 || !s.fits(next) {
 		s.dropped += len(next.lines)
 		return nil
