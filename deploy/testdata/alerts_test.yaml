@@ -630,3 +630,20 @@ tests:
             exp_annotations:
               summary: Group stuck has members and lag, but makes no progress.
               description: Check its consumers with `odradek groups describe`.
+
+  - name: MetricsOmitted
+    interval: 1m
+    input_series:
+      - series: odradek_metrics_omitted_groups{job="odradek",instance="a"}
+        values: 0x70
+      - series: odradek_metrics_omitted_group_offsets{job="odradek",instance="a"}
+        values: 0x9 5x60
+    alert_rule_test:
+      - {alertname: OdradekMetricsOmitted, eval_time: 24m}
+      - alertname: OdradekMetricsOmitted
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a omits the metrics of some groups or topics.
+              description: Delete unused groups and topics, or raise the `metrics.max.*` settings.

@@ -326,3 +326,14 @@ groups:
         annotations:
           summary: "Group {{ $labels.consumergroup }} has members and lag, but makes no progress."
           description: Check its consumers with `odradek groups describe`.
+
+      - alert: OdradekMetricsOmitted
+        expr: |-
+          odradek_metrics_omitted_groups{job=~"odradek.*"} > 0
+          or odradek_metrics_omitted_group_offsets{job=~"odradek.*"} > 0
+          or odradek_metrics_omitted_topics{job=~"odradek.*"} > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} omits the metrics of some groups or topics."
+          description: Delete unused groups and topics, or raise the `metrics.max.*` settings.
