@@ -31,7 +31,8 @@ const importOrder = `
 	# Formats that the broker shares with its tools.
 	internal/storage/textsum < core/journal;
 	internal/storage/logholes < core/log;
-	core/env < internal/protocol/walltime < core/log;
+	core/env < internal/protocol/walltime
+		< core/log, core/coordinator, internal/tiered/remote;
 	internal/protocol/wiretag < internal/storage/dirstate, internal/tiered/remote
 		< controller, internal/admin;
 	core/env, internal/storage/textsum < internal/tiered/remote;

@@ -47,6 +47,8 @@ type Plan struct {
 	Warnings, Risks, Objections []string
 
 	options Options
+	// aheadMs is how far the cluster's clock is ahead of the client's, or 0 if they agree.
+	aheadMs int64
 	// backup is nil unless metadata is restored.
 	backup *backup
 	// source is the whole of the selected backup, if there is one.
@@ -68,6 +70,7 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 	if err := p.checkAnnouncement(t); err != nil {
 		return nil, err
 	}
+	p.compareClocks(t)
 	if err := p.findMirrors(t); err != nil {
 		return nil, err
 	}

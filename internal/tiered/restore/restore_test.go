@@ -347,6 +347,16 @@ func TestRejectedBeforeTheFirstWrite(t *testing.T) {
 	suite.NoError(s, err)
 	s.expectText(plan.Warnings, "will be deleted from the store")
 
+	s.clockError = -48 * time.Hour
+	for retentionMs, want := range map[string]int{"86400000": 1, "604800000": 0, "-1": 0} {
+		plan, err = s.plan(restore.Options{Topics: []string{"events"}, SkipOffsets: true,
+			Configs: map[string]string{"retention.ms": retentionMs}})
+		suite.NoError(s, err)
+		if len(plan.Objections) != want {
+			t.Errorf("retention.ms=%s on a cluster that is ahead: %q", retentionMs, plan.Objections)
+		}
+	}
+
 	s.store = t.TempDir()
 	s.expectRejected(named("events"), restore.ErrEmpty.Error())
 }

@@ -5,12 +5,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/internal/base/units"
 	"odradek/internal/protocol/statetopic"
+	"odradek/internal/protocol/walltime"
 	"odradek/internal/tiered/remote"
 )
 
@@ -96,6 +99,36 @@ func (p *Plan) checkCleanup(topic *Topic, effective map[string]string,
 	}
 }
 
+// compareClocks sets aheadMs. A new cluster has no recorded time, and trusts a wrong clock.
+func (p *Plan) compareClocks(t *task.Task) {
+	err := call(t, p.client, walltime.LeaderTimeRequest(), func(r *kmsg.DescribeQuorumResponse) error {
+		if r.ErrorCode != 0 {
+			return kafka.ErrorCode(r.ErrorCode)
+		}
+		wall, ok := walltime.LeaderTime(r)
+		if !ok {
+			return errNotYet
+		}
+		if now := p.client.Now(); walltime.IsFuture(wall, now) {
+			p.aheadMs = int64(wall - now)
+		}
+		return nil
+	})
+	if err != nil {
+		p.warnf("cannot read the cluster's clock: %v. If it is ahead, retention deletes the restored "+
+			"records", err)
+	}
+}
+
+func (p *Plan) objectToClock() {
+	text := fmt.Sprintf("the cluster's clock is %v ahead of this machine's, so retention would "+
+		"delete restored records from the store; correct the clock and wait for clock.probation.ms, "+
+		"or pass -c %s=-1", kafka.Milliseconds(p.aheadMs).Round(time.Second), retentionMs)
+	if !slices.Contains(p.Objections, text) {
+		p.Objections = append(p.Objections, text)
+	}
+}
+
 func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int64) {
 	now := p.client.Now()
 	oldest, longerBefore := now, false
@@ -103,6 +136,9 @@ func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int6
 		first := m.Entries[0].Newest()
 		oldest = min(oldest, first)
 		longerBefore = longerBefore || int64(partitionOf(m).Uploaded-first)-expiryDelayMs > limitMs
+	}
+	if p.aheadMs > 0 && int64(now-oldest)+p.aheadMs > limitMs {
+		p.objectToClock()
 	}
 	if int64(now-oldest) <= limitMs {
 		return

@@ -35,6 +35,8 @@ type site struct {
 	store  string
 	client *kgo.Client
 	admin  *kadm.Client
+	// clockError is added to the clock of a restore.
+	clockError time.Duration
 	// intercept, if set, may change each request of a restore.
 	intercept func(kmsg.Request)
 	// wrote, if set, is called after each write of a restore to the store or the cluster.
@@ -220,7 +222,9 @@ func (s *site) inTask(ctx context.Context, body func(*task.Task, *restore.Client
 	return objectstore.Run(ctx, store, func(t *task.Task, objects *objectstore.Client) error {
 		l := link{objects, s}
 		return body(t, &restore.Client{Bucket: &remote.Bucket{Store: l, Random: l}, Cluster: l,
-			Now: func() kafka.Timestamp { return kafka.Timestamp(time.Now().UnixMilli()) }})
+			Now: func() kafka.Timestamp {
+				return kafka.Timestamp(time.Now().Add(s.clockError).UnixMilli())
+			}})
 	})
 }
 
