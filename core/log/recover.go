@@ -465,11 +465,8 @@ func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at logstate.Locatio
 		if s, err = c.Add(at.Base); err != nil {
 			return err
 		}
-		// If the timestamps are out of order, leave the creation time to CatchUp: retention may count
-		// the age of the previous segment from it.
-		if b.MaxTimestamp() >= c.Segments[len(c.Segments)-2].MaxTimestamp {
-			s.Created = b.MaxTimestamp()
-		}
+		// CatchUp sets the creation time. A client's timestamp could be too early, and retention may
+		// count the age of earlier records from it.
 	}
 	if err := mustEndAt(s, l.Dir, at); err != nil {
 		return err
