@@ -35,6 +35,7 @@ func (s *Shard) ownConditions() (c dirstate.Conditions) {
 	c.AddIf(dirstate.UnverifiedReplacements, repairs.Unverified > 0)
 	c.AddIf(dirstate.RemoteStorageFailing, s.tiering.Failing())
 	c.AddIf(dirstate.LossWindowExceeded, s.tiering.Overdue() > 0)
+	c.AddIf(dirstate.ClockBehindProducers, s.partitions.IsBehindProducers())
 	if s.ctx.Index() != 0 {
 		return c
 	}

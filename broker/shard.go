@@ -101,7 +101,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.member = membership.New(ctx, s.dialer, c.Lost)
 	s.cluster = cluster.New(ctx, cluster.Dependencies{Host: up, Store: s.store, Member: s.member,
 		Dialer: s.dialer, Access: s.access, Quotas: s.quotas, Scrubber: s.scrubber,
-		Sessions: s.sessions, WrongClocks: s.timekeeper.DisagreeingVoters,
+		Sessions: s.sessions, Timekeeper: s.timekeeper,
 		StoreFailing: func() bool { return s.janitor.Failing() }}, c.FirstUsers)
 	s.janitor = janitor.New(ctx, s.cluster)
 	s.partitions = partitions.New(ctx, s.store, up)

@@ -96,7 +96,7 @@ func (v View) makeRoomForToken(requester string) (removals []record.Record, full
 func (v View) pruneTokens(requester string) (removals []record.Record, full bool) {
 	all, own := 0, 0
 	for token := range v.Image.Tokens() {
-		if token.ExpirationTimestamp >= v.Wall || v.WallInDoubt {
+		if !v.mayRemove(token) {
 			if all++; token.Requester == requester {
 				own++
 			}

@@ -5,6 +5,8 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/internal/protocol/walltime"
 	"odradek/internal/storage/dirstate"
 )
 
@@ -20,4 +22,15 @@ func (s *Sessions) hasBetterClock(p *image.Partition) bool {
 	return s.hasWrongClock(p.Leader) && slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool {
 		return s.hasReported(id) && s.stateOf(p, id) == 0 && !s.hasWrongClock(id)
 	})
+}
+
+// mayRemove reports whether a token has certainly expired. One that a clock in the future has
+// issued would otherwise outlive its maximum lifetime.
+func (v View) mayRemove(token *record.DelegationTokenRecord) bool {
+	if v.WallInDoubt {
+		return false
+	}
+	outlived := walltime.IsFuture(token.IssueTimestamp, v.Wall) &&
+		v.FutureAgeMs > int64(token.MaxTimestamp-token.IssueTimestamp)
+	return outlived || token.ExpirationTimestamp < v.Wall
 }

@@ -12,6 +12,7 @@ import (
 	"odradek/core/task"
 	"odradek/internal/base/budget"
 	"odradek/internal/base/opaque"
+	"odradek/internal/protocol/walltime"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -55,6 +56,8 @@ type Coordinator struct {
 	// warned holds the units that have been logged as too large since warnedAt.
 	warned   map[string]bool
 	warnedAt kafka.Instant
+
+	stamper walltime.Stamper
 }
 
 // Caller receives the result of a request. Exactly one of its methods is called, once, on the

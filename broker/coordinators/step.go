@@ -19,6 +19,13 @@ func (c *Coordinator) step(t *task.Task,
 	return code
 }
 
+func (c *Coordinator) moment() coordinator.Moment {
+	m := coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall()}
+	m.SkippedMs = walltime.Guard(c.world.Clock).DoubtMs()
+	m.FutureAgeMs = c.stamper.FutureAgeMs(m.Wall, m.Now)
+	return m
+}
+
 // execute is step without the verification of the state machine's invariants.
 func (c *Coordinator) execute(t *task.Task,
 	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
@@ -26,8 +33,7 @@ func (c *Coordinator) execute(t *task.Task,
 	code := kafka.None
 	for continues := true; continues && code == kafka.None; continues = d.Continues {
 		c.deciding = t
-		d = decide(coordinator.Moment{Now: c.world.Loop.Now(), Wall: c.world.Clock.Wall(),
-			SkippedMs: walltime.Guard(c.world.Clock).DoubtMs()})
+		d = decide(c.moment())
 		if d.Continues {
 			c.Pace(stepUnits + len(d.Records))
 		}

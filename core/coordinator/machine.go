@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/walltime"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -80,6 +81,8 @@ type Moment struct {
 	SkippedMs int64
 	// Backlog is how long the oldest queued request has waited. It is set only for Expire.
 	Backlog time.Duration
+	// FutureAgeMs is the minimum age of state whose timestamp is in the future.
+	FutureAgeMs int64
 }
 
 // Due returns the latest deadline that may expire. A queued request may renew a later one.
@@ -87,3 +90,11 @@ func (m Moment) Due() kafka.Instant { return m.Now.Plus(-m.Backlog) }
 
 // Expiry returns the time by which state expires.
 func (m Moment) Expiry() kafka.Timestamp { return m.Wall - kafka.Timestamp(m.SkippedMs) }
+
+// AgeMs returns the age of state with a timestamp that a coordinator has assigned.
+func (m Moment) AgeMs(timestamp kafka.Timestamp) int64 {
+	if m.FutureAgeMs > 0 && walltime.IsFuture(timestamp, m.Wall) {
+		return m.FutureAgeMs
+	}
+	return int64(m.Expiry() - timestamp)
+}

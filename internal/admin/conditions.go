@@ -37,6 +37,8 @@ var (
 			"remote.storage.loss.window.ms"},
 		{dirstate.ClockUnconfirmed, ClockUnconfirmed, "suspends time-based deletion until its clock " +
 			"is confirmed; its log has the cause"},
+		{dirstate.ClockBehindProducers, ClockBehindProducers, "rejects records with timestamps ahead " +
+			"of its clock; check its clock and those of the producers"},
 		{dirstate.ClientStateFull, ClientStateFull, "rejects new client state at " +
 			"client.state.max.bytes; its log names the cause"},
 	}

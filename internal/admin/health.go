@@ -169,6 +169,7 @@ const (
 	ClientStateFull
 	ClockDisagrees
 	ClockUnconfirmed
+	ClockBehindProducers
 )
 
 func problemf(format string, args ...any) Problem {

@@ -10,7 +10,9 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/protocol/walltime"
 	"odradek/internal/storage/dirstate"
+	"odradek/sim/server"
 )
 
 func withAndWithoutRestart(t *testing.T, test func(t *testing.T, restart bool)) {
@@ -220,4 +222,88 @@ func TestWrongClocksKeepTokens(t *testing.T) {
 	if got := countTokens(active); got != 1 {
 		t.Errorf("%d tokens are left", got)
 	}
+}
+
+func TestBrokersOutvoteTheClockOfASoleController(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 4)
+	expectWrong := func(want ...int32) {
+		t.Helper()
+		s.world.RunFor(10 * time.Second)
+		r := s.call(s.first, walltime.LeaderTimeRequest()).(*kmsg.DescribeQuorumResponse)
+		got := dirstate.ReadWrongClocks(&r.Topics[0].Partitions[0].UnknownTags)
+		wall, ok := walltime.LeaderTime(r)
+		if !slices.Equal(got, want) || !ok || walltime.IsFuture(wall, s.first.Wall()) {
+			t.Errorf("wrong clocks %v, want %v; the controller's time is %d", got, want, wall)
+		}
+	}
+	s.controller().MissetClock(year)
+	expectWrong(4)
+	s.controller().MissetClock(-year)
+	expectWrong()
+}
+
+func TestNewNodeDoesNotEndAClockProbation(t *testing.T) {
+	s := newClockTest(t, nodeIDs(1), "", 0)
+	s.fill()
+	s.nodes[0].MissetClock(year)
+	n, err := server.Add(s.world, server.Config{ID: 2, Cluster: nodeIDs(1), Joins: true, Shards: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.misset(year, false, n)
+	s.expectKept("record", "offset")
+	s.world.RunFor(afterProbation)
+	s.expectConditions(n, 0)
+	s.expectKept("offset")
+}
+
+func TestStateFromAClockInTheFutureExpires(t *testing.T) {
+	s := newClockTest(t, nil, "transactional.id.expiration.ms=120000 "+
+		"transaction.state.log.num.partitions=1 "+
+		"transaction.remove.expired.transaction.cleanup.interval.ms=500", 0)
+	n := s.nodes[0]
+	expectIDs := func(want int) {
+		t.Helper()
+		r := s.call(n, kmsg.NewPtrListTransactionsRequest()).(*kmsg.ListTransactionsResponse)
+		if len(r.TransactionStates) != want {
+			t.Errorf("%d transactional IDs, want %d", len(r.TransactionStates), want)
+		}
+	}
+	s.call(n, &kmsg.FindCoordinatorRequest{Version: 1, CoordinatorKey: "x", CoordinatorType: 1})
+	s.world.RunFor(time.Minute)
+	n.MissetClock(year)
+	s.fill()
+	s.call(n, &kmsg.InitProducerIDRequest{TransactionalID: new("x"), TransactionTimeoutMillis: 1000})
+	n.MissetClock(-year)
+	s.world.RunFor(110 * time.Second)
+	s.expectKept("record", "offset")
+	expectIDs(1)
+	s.world.RunFor(20 * time.Second)
+	s.expectKept("record")
+	expectIDs(0)
+}
+
+func TestTokenFromAClockInTheFutureExpires(t *testing.T) {
+	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
+	clockTest{s}.misset(year, false, s.nodes...)
+	active, _, _ := s.roles()
+	s.envelope(active, "", alice, "10.0.0.7",
+		&kmsg.CreateDelegationTokenRequest{Version: 3, MaxLifetimeMillis: 90_000})
+	clockTest{s}.misset(-year, false, s.nodes...)
+	s.world.RunFor(time.Minute)
+	before := countTokens(active)
+	s.world.RunFor(2 * time.Minute)
+	if after := countTokens(active); before != 1 || after != 0 {
+		t.Errorf("%d tokens within the lifetime, %d after it", before, after)
+	}
+}
+
+func TestStandaloneClockBehindItsProducersIsReported(t *testing.T) {
+	s := newClockTest(t, nil, "", -3*time.Hour)
+	if code := s.tryProduce(0, "k", nil); code != kafka.ErrInvalidTimestamp {
+		t.Fatalf("Produce: %v", code)
+	}
+	s.expectConditions(s.nodes[0], dirstate.ClockBehindProducers)
+	s.world.RunFor(time.Minute)
+	s.expectConditions(s.nodes[0], 0)
 }

@@ -70,15 +70,19 @@ func (s clockTest) leader(topic string) *server.Node {
 // produce writes a record whose timestamp is ahead of the true time.
 func (s clockTest) produce(ahead time.Duration, key string, value []byte) {
 	s.t.Helper()
+	if code := s.tryProduce(ahead, key, value); code != kafka.None {
+		s.t.Fatalf("Produce: %v", code)
+	}
+}
+
+func (s clockTest) tryProduce(ahead time.Duration, key string, value []byte) kafka.ErrorCode {
 	n := s.leader("t")
 	b := batch.NewBuilder()
 	b.Append(n.Wall()+kafka.Timestamp((ahead-n.ClockError()).Milliseconds()), []byte(key), value)
 	r := s.call(n, &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: "t",
 			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
-	if code := r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode; code != 0 {
-		s.t.Fatalf("Produce: %v", kafka.ErrorCode(code))
-	}
+	return kafka.ErrorCode(r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
 }
 
 // fill writes a record and commits an offset.

@@ -122,7 +122,7 @@ func (m *Manager) describeVoters(partition *kmsg.DescribeQuorumResponseTopicPart
 	if !m.IsBroker() && m.storeFailing() { // a broker reports this in DescribeLogDirs
 		dirstate.RemoteStorageFailing.Write(&partition.UnknownTags)
 	}
-	m.wrongClocks().Write(&partition.UnknownTags)
+	m.timekeeper.DisagreeingVoters().Write(&partition.UnknownTags)
 	now, wall := m.World.Loop.Now(), m.World.Clock.Wall()
 	at := func(when kafka.Instant) int64 {
 		if when == 0 {

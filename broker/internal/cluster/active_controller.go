@@ -14,6 +14,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/protocol/walltime"
 )
 
 // activeController handles metadata changes on shard 0 of the quorum leader. Package controller
@@ -51,6 +52,8 @@ type activeController struct {
 	nextRelief kafka.Instant
 	// tokensWatched is set while a check for expired delegation tokens is scheduled.
 	tokensWatched bool
+
+	stamper walltime.Stamper
 }
 
 func newActiveController(m *Manager) *activeController {
@@ -78,6 +81,7 @@ func (m *Manager) leadingController() *activeController {
 func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && c.sessions != nil {
+		c.manager.timekeeper.ReadHeartbeat(beat)
 		c.sessions.Hears(t.Now(), beat)
 		defer func() { c.sessions.Answers(t.Now(), beat) }()
 		if response := c.sessions.Renew(t.Now(), c.loader.image, c.image, beat); response != nil {
@@ -197,6 +201,7 @@ func (c *activeController) view() controller.View {
 	view := c.manager.View(c.image)
 	view.Random, view.Next = c.manager.topicIDs, c.log.end()
 	view.Wall = c.manager.World.Clock.Wall()
+	view.FutureAgeMs = c.stamper.FutureAgeMs(view.Wall, c.manager.Clock.Now())
 	view.WallInDoubt = !c.manager.Clock.IsTrusted()
 	view.Sessions, view.Now = c.sessions, c.manager.World.Loop.Now()
 	return view

@@ -1,6 +1,8 @@
 package cluster
 
 import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/membership"
@@ -18,6 +20,13 @@ import (
 	"odradek/core/wire"
 	"odradek/internal/storage/dirstate"
 )
+
+// Timekeeper is the part of timekeeper.Keeper that this package uses.
+type Timekeeper interface {
+	DisagreeingVoters() dirstate.WrongClocks
+	AddToHeartbeat(*kmsg.BrokerHeartbeatRequest)
+	ReadHeartbeat(*kmsg.BrokerHeartbeatRequest)
+}
 
 // Scrubber is the part of scrub.Scrubber that this package uses.
 type Scrubber interface {
@@ -56,7 +65,7 @@ type Manager struct {
 	sessions Listener
 
 	storeFailing func() bool
-	wrongClocks  func() dirstate.WrongClocks
+	timekeeper   Timekeeper
 
 	metadataLog       *metadataLog
 	metadataLoader    *metadataLoader
@@ -107,8 +116,7 @@ type Dependencies struct {
 	Sessions Listener
 	// StoreFailing reports whether the active controller cannot maintain remote storage.
 	StoreFailing func() bool
-	// WrongClocks returns the voters whose clocks disagree with the others.
-	WrongClocks func() dirstate.WrongClocks
+	Timekeeper   Timekeeper
 }
 
 // New returns the Manager of a shard.
@@ -116,7 +124,7 @@ func New(ctx *shard.Context, d Dependencies,
 	firstUsers []*record.UserScramCredentialRecord) *Manager {
 	m := &Manager{Context: ctx, host: d.Host, store: d.Store, member: d.Member, dialer: d.Dialer,
 		access: d.Access, quotas: d.Quotas, scrubber: d.Scrubber, sessions: d.Sessions,
-		storeFailing: d.StoreFailing, wrongClocks: d.WrongClocks, firstUsers: firstUsers, registered: -1,
+		storeFailing: d.StoreFailing, timekeeper: d.Timekeeper, firstUsers: firstUsers, registered: -1,
 		topicIDs: ctx.World.Random.Fork("topic ids")}
 	m.shards = shard.Register(ctx, m)
 	d.Store.OnDirFailed(m.recordFailedDir)

@@ -151,6 +151,7 @@ func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	if m.Clock.Status() == walltime.Wrong {
 		dirstate.ClockDisagrees.Write(&q.UnknownTags)
 	}
+	m.timekeeper.AddToHeartbeat(q)
 	report.Write(&q.UnknownTags)
 	q.WantFence = m.wantsFence() && !q.WantShutdown
 }

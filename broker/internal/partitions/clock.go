@@ -1,6 +1,8 @@
 package partitions
 
 import (
+	"time"
+
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -14,6 +16,28 @@ func (h *Hosted) ProduceTime() kafka.Timestamp {
 	}
 	return h.table.Clock.ForValidation()
 }
+
+// behindMemory is how long a rejection for a timestamp in the future shows in the node's health.
+const behindMemory = time.Minute
+
+// NoteRejectedTimestamp reports a producer that is ahead of a clock that no other node confirms.
+// Nothing else reveals that such a clock is behind.
+func (h *Hosted) NoteRejectedTimestamp(newest kafka.Timestamp) {
+	tbl := h.table
+	now := tbl.Clock.Wall()
+	if tbl.Clock.Verdict.Witnessed || !walltime.IsFuture(newest, now) {
+		return
+	}
+	if !tbl.IsBehindProducers() {
+		tbl.World.Log.Warn("rejected records with timestamps ahead of the system clock",
+			"topic", h.Topic, "ahead", kafka.Milliseconds(int64(newest-now)).Round(time.Second),
+			"remedy", "correct the clock of this node or of the producer")
+	}
+	tbl.behindUntil = tbl.Clock.Now().Plus(behindMemory)
+}
+
+// IsBehindProducers reports whether NoteRejectedTimestamp has recently found such a producer.
+func (tbl *Table) IsBehindProducers() bool { return tbl.Clock.Now() < tbl.behindUntil }
 
 // compactionTime returns the time by which the compaction lags are measured.
 func (h *Hosted) compactionTime() kafka.Timestamp {

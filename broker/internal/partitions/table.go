@@ -45,6 +45,8 @@ type Table struct {
 	routes routes
 	// lastTopic caches the route that CountTraffic used last.
 	lastTopic *TopicRoute
+	// behindUntil is when IsBehindProducers becomes false.
+	behindUntil kafka.Instant
 	// visitedAt is the latest wall time at which a sweep has set a deadline.
 	visitedAt kafka.Timestamp
 	byID      map[kafka.TopicPartition]*Hosted

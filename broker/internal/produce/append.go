@@ -46,6 +46,9 @@ func (p *partition) produce(h *Handler, e *produceEntry, header *wire.RequestHea
 		return 0, false
 	}
 	if verdict.Error != kafka.None {
+		if verdict.Error == kafka.ErrInvalidTimestamp {
+			p.NoteRejectedTimestamp(batch.Batch(e.records).MaxTimestamp())
+		}
 		p.reject(outcome, &verdict)
 		return 0, true
 	}

@@ -35,6 +35,7 @@ type Keeper struct {
 	quorum    *quorum.Quorum
 	judge     *walltime.Judge
 	witnesses []*witness
+	reports   []brokerReport
 	responded task.Signal
 	// publishing marks the shards to which a verdict is on its way. version counts the verdicts.
 	publishing []bool
@@ -95,6 +96,7 @@ func (k *Keeper) check(t *task.Task) {
 	if len(k.witnesses) > poll.Asked { // brokers stand in for voters that have sent no clock
 		poll = k.poll(t)
 	}
+	k.addReports(&poll)
 	source := k.judge.Source()
 	change := k.judge.Check(t.Now(), k.Clock.System(), &poll, k.probation())
 	k.Clock.Verdict = k.judge.Verdict()

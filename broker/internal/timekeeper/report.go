@@ -15,6 +15,8 @@ const (
 	// unconfirmedGrace is how long a clock may be unconfirmed before that is reported. The nodes of
 	// a cluster start at different times.
 	unconfirmedGrace = 10 * time.Second
+	// ordinaryDowntime covers a long weekend. A startup after it is no cause for a warning.
+	ordinaryDowntime = 4 * 24 * time.Hour
 
 	suspended = "; time-based deletion is suspended"
 	remedy    = "synchronize the system clock, for example with NTP; no restart is needed"
@@ -61,7 +63,11 @@ func (k *Keeper) logStatus(status walltime.Status) {
 			"remedy", "start a majority of the voters and check that this node can reach them")
 	case walltime.Probation:
 		left := k.probation() - k.Clock.Now().Since(k.judge.ProbationStart())
-		log.Warn("the system clock has jumped, or the node was off or asleep"+suspended,
+		report := log.Warn
+		if k.judge.Source() != walltime.Observed && offset > 0 && offset <= ordinaryDowntime {
+			report = log.Info
+		}
+		report("the node was off or asleep, or the system clock has jumped"+suspended,
 			"offset", offset, "resumes_in", max(left, 0).Round(time.Second),
 			"remedy", "none if the time is right; otherwise correct the clock or stop the node by then")
 	case walltime.Disputed:

@@ -45,11 +45,15 @@ func (k *Keeper) Respond(t *task.Task, request, response *kmsg.Tags) {
 	if _, polls := wiretag.Read(request, wiretag.Clock); !polls {
 		return
 	}
-	k.shards.On(t, 0, "read the clock", func(t *task.Task, first *Keeper) {
-		reading := first.judge.Reading(first.Clock.System())
-		reading.Gaps = first.Clock.Gaps
-		response.Set(wiretag.Clock, reading.Encode(t.Now()))
+	k.shards.On(t, 0, "read the clock", func(_ *task.Task, first *Keeper) {
+		response.Set(wiretag.Clock, first.encodeReading())
 	})
+}
+
+func (k *Keeper) encodeReading() []byte {
+	reading := k.judge.Reading(k.Clock.System())
+	reading.Gaps = k.Clock.Gaps
+	return reading.Encode(k.Clock.Now())
 }
 
 // poll requests the witnesses' clocks, and waits until the outcome is certain or the time is up.
@@ -64,7 +68,7 @@ func (k *Keeper) poll(t *task.Task) walltime.Poll {
 		w.busy = true
 		pending++
 		k.World.Loop.Spawn("poll a clock", func(t *task.Task) {
-			w.ask(t, poll, deadline)
+			k.ask(t, w, poll, deadline)
 			w.busy = false
 			pending--
 			k.responded.Broadcast()
@@ -77,7 +81,7 @@ func (k *Keeper) poll(t *task.Task) walltime.Poll {
 }
 
 // ask adds the witness's response to a poll.
-func (w *witness) ask(t *task.Task, poll *walltime.Poll, deadline kafka.Instant) {
+func (k *Keeper) ask(t *task.Task, w *witness, poll *walltime.Poll, deadline kafka.Instant) {
 	q := kmsg.NewPtrApiVersionsRequest()
 	q.Version = 3
 	q.ClientSoftwareName = peer.SoftwareName
@@ -94,11 +98,25 @@ func (w *witness) ask(t *task.Task, poll *walltime.Poll, deadline kafka.Instant)
 	reading, ok := walltime.Decode(field, t.Now())
 	w.abstains = !ok
 	if !ok {
-		poll.Abstained++
+		k.askUnchecked(t, w, poll, deadline)
 		return
 	}
 	w.disagrees = reading.Status.Disagrees()
 	poll.Readings = append(poll.Readings, reading)
+}
+
+// askUnchecked handles Apache Kafka and Odradek 0.4, of which only a quorum leader reveals its
+// time. That is needed only while this node's clock is in doubt.
+func (k *Keeper) askUnchecked(t *task.Task, w *witness, poll *walltime.Poll,
+	deadline kafka.Instant) {
+	if w.isVoter && !k.Clock.IsTrusted() {
+		response, _ := w.peer.Ask(t, walltime.LeaderTimeRequest(), deadline) // the Peer logs failures
+		if wall, ok := walltime.LeaderTime(response); ok && t.Now() <= deadline {
+			poll.Readings = append(poll.Readings, k.judge.Unchecked(k.Clock.OriginOf(wall)))
+			return
+		}
+	}
+	poll.Abstained++
 }
 
 // chooseWitnesses follows changes to the voters, the brokers and their addresses.

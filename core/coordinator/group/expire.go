@@ -84,7 +84,7 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 		if !ok {
 			return seen
 		}
-		seen, allExpired = c.offsets.Expire(id, from, g.SubscribedTo, s.Settings.Offsets, s.Expiry(),
+		seen, allExpired = c.offsets.ExpireAt(id, from, g.SubscribedTo, s.Settings.Offsets, s.Moment,
 			room, s.Decision)
 	}
 	if allExpired && g.Idle() {

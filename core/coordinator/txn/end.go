@@ -214,7 +214,7 @@ func (c *Coordinator) Expire(m coordinator.Moment) (d coordinator.Decision) {
 // CleanUp deletes transactional IDs that have been idle for ExpirationMs. Source: KIP-98.
 func (c *Coordinator) CleanUp(m coordinator.Moment) (d coordinator.Decision) {
 	c.moment = m
-	cutoff := m.Expiry() - kafka.Timestamp(c.options.Settings().ExpirationMs)
+	lifetimeMs := c.options.Settings().ExpirationMs
 	room := coordinator.NewRoom(&d, c.options.BatchBytesMax())
 	seen := 0
 	for id, e := range c.ids.From(c.cleanUpFrom) {
@@ -223,7 +223,7 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) (d coordinator.Decision) {
 			return d
 		}
 		v := e.value
-		if v.State != record.Ongoing && !v.State.Prepared() && v.Updated <= cutoff {
+		if v.State != record.Ongoing && !v.State.Prepared() && m.AgeMs(v.Updated) >= lifetimeMs {
 			d.Write(&record.Transaction{ID: id})
 		}
 	}

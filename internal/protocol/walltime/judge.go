@@ -34,6 +34,7 @@ const (
 //
 //	too few nodes respond                        keep the verdict, unless the clock has stepped
 //	no time has a majority                       Disputed
+//	this node is new, and older ones undecided   Unconfirmed
 //	the elected time continues the baseline      accept it
 //	another node already trusts it               accept it
 //	it has been stable for the probation         accept it
@@ -82,7 +83,14 @@ func (j *Judge) ErrorMs(system Origin) int64 {
 // Reading returns this node's response to a poll, without its gaps.
 func (j *Judge) Reading(system Origin) Reading {
 	status, _ := j.verdict.apply(system)
-	return Reading{System: system, Status: status, Steady: j.continues(system)}
+	return Reading{System: system, Status: status, Steady: j.continues(system),
+		HasHistory: j.source >= Recorded}
+}
+
+// Unchecked returns the Reading of a node that does not check its clock. It is steady if it agrees
+// with this node's baseline, and cannot end a probation.
+func (j *Judge) Unchecked(clock Origin) Reading {
+	return Reading{System: clock, Status: Unconfirmed, Steady: j.continues(clock)}
 }
 
 // Change describes how a Check affects the node's Gaps.
@@ -118,6 +126,12 @@ func (j *Judge) Check(now kafka.Instant, system Origin, p *Poll, probation time.
 		return Change{}
 	}
 	j.elected = elected
+	if j.source < Recorded && p.awaitsSponsor(elected) {
+		// As a sponsor, this node would end the others' probation and erase their gaps.
+		v.Status = Unconfirmed
+		v.Estimate = elected
+		return Change{}
+	}
 	change, accepted := j.consider(now, p, probation)
 	v.Status = Trusted
 	v.Estimate = v.Baseline

@@ -44,6 +44,8 @@ func TestVerdicts(t *testing.T) {
 	good := Reading{System: right, Steady: true}
 	running := Reading{System: right + day, Steady: true}
 	ahead := Reading{System: right + day, Status: Unconfirmed}
+	waiting := Reading{System: right + day, Status: Probation, HasHistory: true}
+	older := newBench(Observed).Unchecked
 	for name, c := range map[string]struct {
 		source Source
 		offset Origin
@@ -71,6 +73,10 @@ func TestVerdicts(t *testing.T) {
 		"starts isolated": {Recorded, 0, Poll{Asked: 2}, Unconfirmed, 0, Unconfirmed, 0},
 		"steps isolated":  {Observed, -day, Poll{Asked: 2}, Unconfirmed, 0, Unconfirmed, 0},
 		"only isolated":   {Observed, 0, Poll{Asked: 2}, Trusted, 0, Trusted, 0},
+		"joins probation": {NoSource, day, pollOf(waiting), Unconfirmed, day, Unconfirmed, 0},
+		"older leader":    {Observed, day, pollOf(older(right)), Wrong, 0, Wrong, 0},
+		"older is wrong":  {Recorded, 0, pollOf(older(right + day)), Trusted, 0, Trusted, 0},
+		"older steps too": {Observed, day, pollOf(older(right + day)), Probation, day, Trusted, day},
 		"rejoins":         {Recorded, day, pollOf(running), Trusted, day, Trusted, 0},
 	} {
 		b := newBench(c.source)
@@ -139,7 +145,8 @@ func TestStartupExpiresByTheEarlierTime(t *testing.T) {
 }
 
 func TestReadingRoundTrip(t *testing.T) {
-	want := Reading{System: right, Status: Wrong, Steady: true, Gaps: Gaps{{1, 2}, {3, 4}}}
+	want := Reading{System: right, Status: Wrong, Steady: true, HasHistory: true,
+		Gaps: Gaps{{1, 2}, {3, 4}}}
 	field := want.Encode(0)
 	if got, _ := Decode(field, 0); !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v", got)
@@ -147,6 +154,19 @@ func TestReadingRoundTrip(t *testing.T) {
 	for length := range field {
 		if _, ok := Decode(field[:length], 0); ok {
 			t.Errorf("%d bytes are accepted", length)
+		}
+	}
+}
+
+func TestFutureAgeCountsFromTheLastStepBack(t *testing.T) {
+	var s Stamper
+	for second, c := range []struct {
+		offset Origin
+		wantMs int64
+	}{{0, 0}, {day, 1000}, {0, 0}, {0, 1000}, {-20_000, 2000}, {-40_000, 0}} {
+		now := kafka.Instant(0).Plus(time.Duration(1+second) * time.Second)
+		if got := s.FutureAgeMs((right + c.offset).At(now), now); got != c.wantMs {
+			t.Errorf("second %d: %d ms, want %d", second, got, c.wantMs)
 		}
 	}
 }

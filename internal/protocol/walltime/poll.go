@@ -11,7 +11,9 @@ type Reading struct {
 	Status Status
 	// Steady is set if the clock agrees with the node's own baseline.
 	Steady bool
-	Gaps   Gaps
+	// HasHistory is set if the node has ever trusted a time, and so can detect a step.
+	HasHistory bool
+	Gaps       Gaps
 }
 
 // Poll is the result of requesting the clocks of other nodes. It is zero on a standalone node.
@@ -69,6 +71,13 @@ func (p *Poll) sponsor(elected Origin) *Reading {
 		}
 	}
 	return nil
+}
+
+// awaitsSponsor reports whether nodes with a history have a time, but none trusts it yet.
+func (p *Poll) awaitsSponsor(elected Origin) bool {
+	return p.sponsor(elected) == nil && slices.ContainsFunc(p.Readings, func(r Reading) bool {
+		return r.HasHistory && r.System.within(Tolerance, elected)
+	})
 }
 
 func (p *Poll) latest(system Origin) Origin {

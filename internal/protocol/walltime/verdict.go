@@ -23,6 +23,9 @@ func (o Origin) At(now kafka.Instant) kafka.Timestamp {
 	return kafka.Timestamp(o) + kafka.Timestamp(now.Since(0).Milliseconds())
 }
 
+// Agrees reports whether two clocks differ by at most the Tolerance.
+func (o Origin) Agrees(with Origin) bool { return o.within(Tolerance, with) }
+
 func (o Origin) within(limit time.Duration, of Origin) bool {
 	return int64(max(o-of, of-o)) <= limit.Milliseconds()
 }

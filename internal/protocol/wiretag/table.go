@@ -38,6 +38,8 @@ const (
 	// dedicated controller sends it in the partition of a DescribeQuorum response, and a broker with a
 	// wrong clock in its heartbeats.
 	Conditions = 10_002
+	// BrokerClock is a walltime.Reading in a BrokerHeartbeat request.
+	BrokerClock = 10_003
 	// Tiers is in a partition of a DescribeLogDirs response, and holds a varint for each size of
 	// dirstate.Tiers, followed by those of its Exposure.
 	//

@@ -43,6 +43,9 @@ const (
 	ClockDisagrees
 	// ClockUnconfirmed means that the system clock is on probation, or awaits other nodes.
 	ClockUnconfirmed
+	// ClockBehindProducers means that the node rejects timestamps in the future, and that no other
+	// node confirms its clock.
+	ClockBehindProducers
 )
 
 // AddIf adds a condition if it holds.

@@ -21,15 +21,15 @@ func Since(moment kafka.Timestamp) Expiry { return Expiry{moment} }
 
 // passed reports whether an offset has expired. The offset's own ExpireTimestamp takes precedence.
 func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
-	wall kafka.Timestamp) bool {
+	m coordinator.Moment) bool {
 	if value.ExpireTimestamp != kafka.NoTimestamp {
-		return wall >= value.ExpireTimestamp
+		return m.AgeMs(value.CommitTimestamp) >= int64(value.ExpireTimestamp-value.CommitTimestamp)
 	}
 	since := e.since
 	if since == kafka.NoTimestamp {
 		since = value.CommitTimestamp
 	}
-	return wall-since >= settings.retentionMillis()
+	return m.AgeMs(since) >= int64(settings.retentionMillis())
 }
 
 // Expire writes tombstones for a group's expired offsets until the batch is full. It skips
@@ -38,6 +38,13 @@ func (e Expiry) passed(value *record.OffsetCommitValue, settings Settings,
 func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) bool,
 	settings Settings, wall kafka.Timestamp, room *coordinator.Room,
 	d *coordinator.Decision) (seen int, all bool) {
+	return s.ExpireAt(group, from, subscribed, settings, coordinator.Moment{Wall: wall}, room, d)
+}
+
+// ExpireAt is Expire for a clock that may have jumped.
+func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string) bool,
+	settings Settings, m coordinator.Moment, room *coordinator.Room,
+	d *coordinator.Decision) (seen int, all bool) {
 	all = !s.open.groups.Has(group)
 	topic, isSubscribed := "", false
 	for key, value := range s.Of(group) {
@@ -45,7 +52,7 @@ func (s *Store) Expire(group string, from Expiry, subscribed func(topic string) 
 			topic, isSubscribed = key.Topic, subscribed(key.Topic)
 			s.Pace.Work(1)
 		}
-		if isSubscribed || !from.passed(value, settings, wall) || s.Unstable(group, key) {
+		if isSubscribed || !from.passed(value, settings, m) || s.Unstable(group, key) {
 			all = false
 			continue
 		}

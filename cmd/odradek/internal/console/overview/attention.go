@@ -41,6 +41,7 @@ var remedies = map[admin.ProblemKind]string{
 		"needed.",
 	admin.ClockUnconfirmed: "Check its system clock. If the time is right, deletion resumes after " +
 		"clock.probation.ms.",
+	admin.ClockBehindProducers: "Its log has the topic and the difference. No restart is needed.",
 	admin.ClientStateFull: "Fix the application that keeps creating producers or groups, or raise " +
 		"client.state.max.bytes.",
 	admin.RestoreUnfinished: "If it was interrupted, run `odradek remote restore --all` again.",
