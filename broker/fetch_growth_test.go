@@ -163,10 +163,10 @@ func TestWideFetchesReuseTheirBuffers(t *testing.T) {
 }
 
 func TestIgnoredFetchSessionsMakeRoomForOthers(t *testing.T) {
-	n := newTestNode(t, 1, config.Entry{Name: config.FetchSessionCacheSlots, Value: "5"})
+	n := newTestNode(t, 1, config.Entry{Name: config.FetchSessionCacheSlots, Value: "100"})
 	q := fullFetch(1, 0, 0)
 	reader, careless := newIdleReader(n, kafka.NoBroker), n.connect()
-	for range 10 {
+	for range 200 {
 		exchange[*kmsg.FetchResponse](careless, q)
 	}
 	if !n.fetchAs("tidy", q).hasFetchSession() {
@@ -242,12 +242,34 @@ func TestInterruptedUpdateEndsTheFetchSession(t *testing.T) {
 	first.SessionID = exchange[*kmsg.FetchResponse](n.connect(), fullFetch(1, 0, 0)).SessionID
 	next.SessionID = first.SessionID
 	n.connect().receive(frameOf(first, wire.KeyFetch))
-	n.turn()
+	for range 5 { // the update takes about 20 turns
+		n.turn()
+	}
 	n.fetchAs("next", next)
 	next.SessionEpoch++
 	code := exchange[*kmsg.FetchResponse](n.connect(), next).ErrorCode
 	if code != int16(kafka.ErrFetchSessionIDNotFound) {
 		t.Errorf("a session that lacks partitions returned error %d", code)
+	}
+}
+
+func TestBurstOfFetchesDoesNotDelayAnotherApplication(t *testing.T) {
+	n, q := newTestNode(t, 1), fullFetch(200, -1, 0)
+	var conns []*testConn
+	for range 500 {
+		c := n.connect()
+		c.receive(frameOf(q, wire.KeyFetch))
+		conns = append(conns, c)
+	}
+	other, frame := n.connect(), frameOf(q, wire.KeyFetch)
+	copy(frame[10:14], "tidy")
+	other.receive(frame)
+	for other.responses == 0 && n.turn() {
+	}
+	ahead := responded(conns)
+	n.skipTime(0)
+	if ahead > 50 || responded(conns) != len(conns) {
+		t.Errorf("%d of %d responses came first", ahead, responded(conns))
 	}
 }
 

@@ -120,7 +120,7 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	f.ticket, f.raw = k, *raw
 	f.charge.Owner = raw.Caller.ClientID
 	f.began = h.World.Loop.Now()
-	if f.hasLargeBody() {
+	if f.hasLargeBody() || (!k.Session.Follower && h.defers(len(raw.Body)/requestEntryBytes)) {
 		k.Session.ExemptNode(&f.raw, k.Session.Follower)
 		f.classify()
 		f.spawn(h, f.start)
@@ -129,9 +129,12 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	}
 }
 
-// start is the work of Begin. t is nil unless the request is large.
+// start is the work of Begin. t is nil unless the request is large or deferred.
 func (f *fetch) start(t *task.Task) {
 	h, k := f.handler, f.ticket
+	if t != nil {
+		t.Pace(len(f.raw.Body) / requestEntryBytes)
+	}
 	if err := f.parse(t); err != nil {
 		h.recycleFetch(f)
 		k.Disconnect()
@@ -275,7 +278,7 @@ func (leg *fetchLeg) begin(h *Handler) {
 	}
 }
 
-// read is the work of begin. t is nil unless the leg is wide.
+// read is the work of begin. t is nil unless the leg is wide or deferred.
 func (leg *fetchLeg) read(t *task.Task) {
 	h := leg.handler
 	if leg.rereadFrom > 0 {

@@ -82,6 +82,8 @@ type Handler struct {
 	wideEntries        int
 	wideGate, hugeGate *gate.Gate
 	pollMemory         *budget.Shares
+	// directEntries counts the partitions that this turn has passed to defers.
+	directEntries int
 	// fetches counts the requests so far. It supplies fetch.number.
 	fetches uint64
 	// remoteWaiters holds this shard's fetches that watch partitions on other shards, by number.
@@ -138,6 +140,16 @@ func (h *Handler) AddRoutes(routes session.Routes) {
 	session.Route(routes, h.offsetForLeaderEpoch)
 }
 
+func (h *Handler) receiveLeg(leg *fetchLeg) {
+	if leg.fetch.isFollower() || !h.defers(len(leg.entries)) {
+		h.beginRemote(leg)
+		return
+	}
+	leg.handler = h
+	leg.parks = false // a recall that arrives before the read would be lost
+	leg.fetch.spawn(h, leg.read)
+}
+
 // beginRemote reads the leg of another shard's fetch.
 func (h *Handler) beginRemote(leg *fetchLeg) {
 	h.quotas.Timed(leg.fetch.raw.TimeQuota, func() { leg.begin(h) })
@@ -147,7 +159,7 @@ func (h *Handler) beginRemote(leg *fetchLeg) {
 func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *fetchLeg:
-		h.beginRemote(m)
+		h.receiveLeg(m)
 	case recall:
 		h.wakeLeg(m)
 	case fetchLegDone:

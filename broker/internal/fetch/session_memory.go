@@ -22,6 +22,8 @@ const (
 	reclaimAboveBytes = 4 << 20
 	// A consumer's session on an open connection counts as dead once it has been unused this long.
 	abandonedAfter = 10 * time.Minute
+	// An application keeps ignoredKept sessions that it has not continued yet.
+	ignoredKept = 64
 	// sweepInterval is the interval at which dead sessions are removed. A client has that long
 	// to resume its session on another connection.
 	sweepInterval = 5 * time.Second
@@ -69,13 +71,23 @@ func (h *Handler) admitSession(owner string, bytes int64) bool {
 		needed := surplus < 0 || (surplus < sweepBytes && !memory.Fits(owner, bytes))
 		return needed && stateOf(other).isDead(now)
 	})
+	h.evictIgnored(owner, bytes)
+	return memory.Admits(owner, bytes)
+}
+
+// evictIgnored makes room at the expense of other applications that ignore many of their sessions.
+func (h *Handler) evictIgnored(owner string, bytes int64) {
+	var ignored [budget.Applications]int
 	application := budget.Application(owner)
 	h.consumerSessions.RemoveFunc(func(other *fetchsession.Session) bool {
 		state := stateOf(other)
-		return state.application != application && state.isIgnored() &&
-			(h.consumerSessions.IsFull() || !memory.Fits(owner, bytes))
+		if state.application == application || !state.isIgnored() {
+			return false
+		}
+		ignored[state.application]++
+		return ignored[state.application] > ignoredKept &&
+			(h.consumerSessions.IsFull() || !h.sessionMemory.Fits(owner, bytes))
 	})
-	return memory.Admits(owner, bytes)
 }
 
 // chargeSession counts the current size of the fetch's session. It returns false if the session has

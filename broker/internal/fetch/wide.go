@@ -18,6 +18,8 @@ const (
 	// A huge fetch has hugeFactor times as many. It has its own gate, so that it does not delay the
 	// others, and a worker thread allocates its buffers and encodes its response.
 	hugeFactor = 8
+	// A fetch of up to 1/directDivisor of wideEntries is never deferred.
+	directDivisor = 16
 	// requestEntryBytes is the typical size of a partition in a request.
 	requestEntryBytes = 32
 	// restPerEntry is how long each partition adds to the pause of restAndWait.
@@ -104,6 +106,18 @@ func (f *fetch) spawn(h *Handler, work func(*task.Task)) {
 	h.World.Loop.SpawnIn(f.class, "wide fetch", func(t *task.Task) {
 		h.quotas.TimedTask(t, f.raw.TimeQuota, func() { work(t) })
 	})
+}
+
+// defers reports whether to serve a consumer's partitions in a task, because this turn has served
+// enough of them directly. Connections and messages from other shards are served in order, whereas
+// tasks give each application its share of the time.
+func (h *Handler) defers(entries int) bool {
+	if entries <= h.wideEntries/directDivisor {
+		return false
+	}
+	spent := h.directEntries
+	h.directEntries += entries
+	return spent >= h.wideEntries
 }
 
 // classify sets the scheduling class. That of a follower is task.Priority.

@@ -62,6 +62,7 @@ func (h *Handler) RetryWoken() {
 			break
 		}
 	}
+	h.directEntries = 0
 	for shard := range h.outbox {
 		h.sendEvents(shard)
 	}

@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"slices"
 	"strconv"
 
 	"odradek/broker/internal/shard"
@@ -13,6 +14,9 @@ import (
 
 // AddMetrics adds the topic and replica metrics to a snapshot. It yields during the scan.
 func (tbl *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
+	// Make room for the size and two offsets of each replica. A large allocation can be slow.
+	samples := 3*len(tbl.byID) + tbl.Image.TopicCount() + len(into.Samples)
+	tbl.Compute(t, len(tbl.byID), func() { into.Samples = slices.Grow(into.Samples, samples) })
 	var replicas, offline, leaders, under, underMin, atMin, reassigning, seen int64
 	for topic := range tbl.Image.Topics() {
 		if route := tbl.routes.byID[topic.ID]; route != nil {
