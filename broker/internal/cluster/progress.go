@@ -148,10 +148,10 @@ func (m *Manager) addProgress(q *kmsg.BrokerHeartbeatRequest) {
 	if m.MetadataStalled {
 		report.Add(dirstate.Node, dirstate.Stalled)
 	}
+	m.timekeeper.AddToHeartbeat(q)
 	if m.Clock.Status() == walltime.Wrong {
 		dirstate.ClockDisagrees.Write(&q.UnknownTags)
 	}
-	m.timekeeper.AddToHeartbeat(q)
 	report.Write(&q.UnknownTags)
 	q.WantFence = m.wantsFence() && !q.WantShutdown
 }
