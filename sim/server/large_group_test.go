@@ -58,6 +58,48 @@ func TestStateLargerThanABatchSurvivesFailover(t *testing.T) {
 	c.end()
 }
 
+// New partitions are recorded in the background, where no request could report the failure.
+func TestShareConsumersLearnOfOversizedState(t *testing.T) {
+	suite.LongOnly(t)
+	const partitions = 250
+	c := newCluster(t, 3, false)
+	c.world.RunFor(5 * time.Second)
+	c.stop = true
+	send := func(name string, q kmsg.Request) {
+		c.callGroupUntil(name, q, func(kmsg.Response) bool { return true })
+	}
+	setLimit := func(bytes string) {
+		send("limit "+bytes, &kmsg.IncrementalAlterConfigsRequest{
+			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: kafka.ConsumerOffsetsTopic,
+				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+					{Name: "max.message.bytes", Value: &bytes}}}}})
+	}
+	assigned := func(count int) func(kmsg.Response) bool {
+		return func(r kmsg.Response) bool {
+			a := r.(*kmsg.ShareGroupHeartbeatResponse).Assignment
+			return a != nil && len(a.TopicPartitions) == 1 && len(a.TopicPartitions[0].Partitions) == count
+		}
+	}
+	send("create", &kmsg.CreateTopicsRequest{Version: 5, TimeoutMillis: 5000,
+		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "jobs", NumPartitions: 1, ReplicationFactor: 1}}})
+	beat := &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: "large", MemberID: "m",
+		SubscribedTopicNames: []string{"jobs"}}
+	c.callGroupUntil("join", beat, assigned(1))
+
+	setLimit("280")
+	send("grow", &kmsg.CreatePartitionsRequest{TimeoutMillis: 5000,
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "jobs", Count: partitions}}})
+	c.callGroupUntil("first heartbeat", beat, assigned(1))
+	c.callGroupUntil("above the limit", beat, func(r kmsg.Response) bool {
+		message := r.(*kmsg.ShareGroupHeartbeatResponse).ErrorMessage
+		return message != nil && strings.Contains(*message, "max.message.bytes")
+	})
+	setLimit("100000")
+	c.callGroupUntil("below the limit", beat, assigned(partitions))
+	c.end()
+}
+
 // callGroupUntil repeats a request for the group "large" until the response is as expected, and
 // returns the coordinator.
 func (c *cluster) callGroupUntil(name string, q kmsg.Request,
