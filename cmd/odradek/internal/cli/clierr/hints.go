@@ -42,8 +42,11 @@ var hints = map[*kerr.Error]string{
 		"`odradek groups describe GROUP --members` shows them",
 	kerr.GroupSubscribedToTopic: "stop the members that subscribe to the topic; `odradek groups " +
 		"describe GROUP --members` shows them",
-	kerr.InvalidGroupID:      "the group ID must not be empty",
-	kerr.GroupMaxSizeReached: "the group has reached the broker's group.max.size",
+	kerr.InvalidGroupID: "the group ID must not be empty",
+	kerr.GroupMaxSizeReached: "the group has reached the broker's group.max.size, or the memory " +
+		"for groups is full (client.state.max.bytes)",
+	kerr.InvalidCommitOffsetSize: "the broker's memory for groups may be full; delete unused " +
+		"groups, or raise client.state.max.bytes",
 	kerr.InconsistentGroupProtocol: "the existing members use a different protocol or assignor; see " +
 		"`odradek groups describe GROUP`",
 	kerr.CoordinatorNotAvailable:    "the coordinator is not ready; retry later",
