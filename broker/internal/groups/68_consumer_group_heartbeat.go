@@ -21,5 +21,7 @@ func (h *Handler) consumerGroupHeartbeat(t *task.Task, q *session.Request,
 	if !h.Node.Groups.ConsumerProtocol || !controller.ConsumerGroupsEnabled(h.Image) {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
+	body.SubscribedTopicNames = h.subscriptions.share(body.SubscribedTopicNames)
+	defer h.subscriptions.release()
 	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
 }

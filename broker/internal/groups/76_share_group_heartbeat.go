@@ -19,6 +19,8 @@ func (h *Handler) shareGroupHeartbeat(t *task.Task, q *session.Request,
 	if !h.View(h.Image).ShareGroupsEnabled() {
 		return group.Refuse(body, kafka.ErrUnsupportedVersion)
 	}
+	body.SubscribedTopicNames = h.subscriptions.share(body.SubscribedTopicNames)
+	defer h.subscriptions.release()
 	from := q.Client()
 	send := func(t *task.Task, owner *Handler, c *coordinators.Coordinator) *share.Rejection {
 		if kafka.MemberEpoch(body.MemberEpoch) == kafka.JoinEpoch {

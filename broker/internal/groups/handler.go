@@ -49,6 +49,7 @@ type Handler struct {
 	streamsConfigs configCache[streams.Settings]
 	topicVersions  topicVersions
 	topicHashes    consumer.TopicHashes
+	subscriptions  subscriptions
 	// creations maps the internal topics of streams groups to the error of a recent creation attempt,
 	// or to "" while the creation is in flight.
 	creations map[string]string
