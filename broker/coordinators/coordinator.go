@@ -169,37 +169,6 @@ func (c *Coordinator) Submit(from coordinator.Client, body kmsg.Request, caller 
 	c.work.Notify()
 }
 
-// Call submits a request and waits for the result, which includes waiting for its records to become
-// durable and for any delay that the protocol imposes. It returns a response or an error code, as
-// described at Caller.
-func (c *Coordinator) Call(t *task.Task, from coordinator.Client, body kmsg.Request) (
-	response kmsg.Response, code kafka.ErrorCode) {
-	pending := &call{}
-	c.Submit(from, body, pending)
-	// Await cannot fail without a deadline.
-	_, _ = pending.done.Await(t, kafka.Never, "the coordinator's response")
-	return pending.response, pending.code
-}
-
-// call is a Caller that wakes a waiting task.
-type call struct {
-	done     task.Future[struct{}]
-	response kmsg.Response
-	code     kafka.ErrorCode
-}
-
-// Answered implements Caller.
-func (c *call) Answered(response kmsg.Response) {
-	c.response = response
-	c.done.Resolve(struct{}{}, nil)
-}
-
-// Refused implements Caller.
-func (c *call) Refused(code kafka.ErrorCode) {
-	c.code = code
-	c.done.Resolve(struct{}{}, nil)
-}
-
 // unload discards the state machine and fails all queued and deferred requests and jobs.
 func (c *Coordinator) unload(code kafka.ErrorCode) {
 	c.machine, c.rejectCode = nil, code

@@ -100,6 +100,10 @@ func (c *Coordinator) failOrDefer(from, end int, code kafka.ErrorCode) {
 			caller.Refused(code)
 		default:
 			c.waiting.Put(c.current.bodies[i].Ticket, caller)
+			if pending, ok := caller.(*call); ok {
+				pending.deferred = true
+				pending.changed.Notify()
+			}
 		}
 	}
 }

@@ -146,3 +146,25 @@ func TestTimeoutsUnderBacklog(t *testing.T) {
 		t.Error("the queue keeps an idle count from expiring")
 	}
 }
+
+func TestStartDoesNotWaitForOtherClients(t *testing.T) {
+	w, machine := newSlowWorld(t)
+	var read int
+	var response kmsg.Response
+	w.loop.Spawn("start", func(t *task.Task) {
+		await := w.coordinator.Start(t, coordinator.Client{}, &counterRequest{verb: "meet", name: "a"})
+		read = len(machine.handled)
+		response, _ = await(t)
+	})
+	w.settle()
+	if read != 1 || response != nil {
+		t.Fatalf("Start returned after %d requests, and the response is %v", read, response)
+	}
+	w.submit(&counterRequest{verb: "meet", name: "a"})
+	w.settle()
+	w.log.flushOne()
+	w.settle()
+	if response == nil {
+		t.Error("the deferred response is lost")
+	}
+}

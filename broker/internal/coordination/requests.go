@@ -29,8 +29,7 @@ func (r *Router) Locate(kind *Kind, key string) (location Location, ok bool) {
 		route.Partitions[p].Shard}, true
 }
 
-// Send passes a request to a key's coordinator and returns the response. It may wait for other
-// clients, as in a rebalance.
+// Send passes a request to a key's coordinator and returns the response.
 func (r *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) (
 	response kmsg.Response) {
 	location, ok := r.Locate(kind, key)
@@ -43,6 +42,36 @@ func (r *Router) Send(t *task.Task, q *session.Request, kind *Kind, key string) 
 		func(t *task.Task, owner *Router) {
 			response = owner.Call(t, kind, location.Partition, from, q.Body)
 		})
+	return response
+}
+
+// SendAndRelease is Send for a request that may wait minutes for other clients, whose requests need
+// the memory that it holds. It calls release as soon as the coordinator has read the request.
+func (r *Router) SendAndRelease(t *task.Task, q *session.Request, kind *Kind, key string,
+	release func()) (response kmsg.Response) {
+	code := kafka.ErrNotCoordinator
+	location, ok := r.Locate(kind, key)
+	if !ok {
+		return kind.Reject(q.Body, code)
+	}
+	from := q.Client()
+	from.Topics = q.TopicFilter()
+	name := kmsg.NameForKey(q.Header.Key) + " at the coordinator"
+	var await func(*task.Task) (kmsg.Response, kafka.ErrorCode)
+	r.shards.On(t, location.Shard, name, func(t *task.Task, owner *Router) {
+		if c := owner.coordinators[location.Partition]; c != nil {
+			await = c.Start(t, from, q.Body)
+		}
+	})
+	if await != nil {
+		release()
+		r.shards.On(t, location.Shard, name, func(t *task.Task, _ *Router) {
+			response, code = await(t)
+		})
+	}
+	if code != kafka.None {
+		return kind.Reject(q.Body, code)
+	}
 	return response
 }
 

@@ -16,5 +16,8 @@ import (
 // 9 the leader may skip the assignment (KIP-814).
 func (h *Handler) joinGroup(t *task.Task, q *session.Request,
 	body *kmsg.JoinGroupRequest) kmsg.Response {
-	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
+	return h.router.SendAndRelease(t, q, &h.router.Kinds.Group, body.Group, func() {
+		body.Protocols = nil
+		q.ReleaseFrame()
+	})
 }

@@ -13,5 +13,8 @@ import (
 // Version 3 adds static members (KIP-345). Version 5 adds the protocol type and name (KIP-559).
 func (h *Handler) syncGroup(t *task.Task, q *session.Request,
 	body *kmsg.SyncGroupRequest) kmsg.Response {
-	return h.router.Send(t, q, &h.router.Kinds.Group, body.Group)
+	return h.router.SendAndRelease(t, q, &h.router.Kinds.Group, body.Group, func() {
+		body.GroupAssignment = nil
+		q.ReleaseFrame()
+	})
 }

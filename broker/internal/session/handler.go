@@ -22,6 +22,8 @@ type Request struct {
 	// Session is the connection. Changes to it affect later requests.
 	Session *Session
 	Body    kmsg.Request
+	// source is nil if the request has no frame of its own.
+	source *RawRequest
 }
 
 // Handler handles a request in its own task, on the connection's shard. A nil response closes the
@@ -67,12 +69,10 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 		r.Frame.Release()
 		return
 	}
-	if r.Header.Key == wire.KeyJoinGroup || r.Header.Key == wire.KeySyncGroup {
-		r.detach()
-	}
 	assert.That(handle != nil, "every API that is served has a handler")
 	key := r.Header.Key
-	c := &call{Request: Request{r.Header, r.Caller, k.Session, nil}, ticket: k, raw: r, handle: handle}
+	c := &call{ticket: k, raw: r, handle: handle}
+	c.Request = Request{Header: r.Header, Caller: r.Caller, Session: k.Session, source: &c.raw}
 	// Votes, heartbeats and their connection setup go first.
 	urgent := k.Session.ControllerListener && key != wire.KeyEnvelope && !isReport(key)
 	inline := urgent || len(r.Body) <= s.inlineRequestBytesMax
@@ -144,15 +144,17 @@ func (c *call) serve(t *task.Task) (responseBytes int64) {
 	return c.respond(t, response)
 }
 
-// detach copies a request out of the shard's limited request memory. A JoinGroup or SyncGroup may
-// wait minutes for other group members, and must not hold the memory that those members' requests
-// need. The copies are bounded, because a connection has at most one such request in flight.
-func (r *RawRequest) detach() {
-	payload := bytes.Clone(r.Frame.Payload)
-	r.Header.ClientID = bytes.Clone(r.Header.ClientID)
-	r.Body = payload[len(payload)-len(r.Body):]
-	r.Frame.Release()
-	r.Frame = env.NewFrame(payload, nil)
+// ReleaseFrame returns the request's memory before the handler ends. The byte slices of the body
+// are invalid afterwards.
+func (q *Request) ReleaseFrame() {
+	if q.source == nil {
+		return
+	}
+	q.Header.ClientID = bytes.Clone(q.Header.ClientID)
+	q.source.Header = q.Header
+	q.source.Body = nil
+	q.source.Frame.Release()
+	q.source.Frame = env.NewFrame(nil, nil)
 }
 
 // Client returns the client ID and host in the form that coordinators use.

@@ -12,6 +12,7 @@ import (
 const (
 	inlineRequestBytesMax = 32 << 10
 	inlineElementsMax     = 4096
+	inlineMemberBytesMax  = 256 << 10
 )
 
 // decodeOnWorker returns nil if the request is malformed. If the task is cancelled, the worker may
@@ -36,7 +37,8 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	k, h := c.ticket, &c.Header
 	s, conn := k.Session.server, k.Session.Conn
 	likelySmall := c.wasCheap && t.Used() < expensiveTimeMin
-	if likelySmall || !s.isHuge(response) {
+	sizeHint := memberBytes(response)
+	if sizeHint <= inlineMemberBytesMax && (likelySmall || !s.isHuge(response)) {
 		before := conn.Unsent()
 		k.RespondKmsg(response, h.Version, h.CorrelationID)
 		return conn.Unsent() - before
@@ -44,7 +46,7 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	k.prepare(response)
 	var frame []byte
 	s.quotas.Beside(t, c.raw.TimeQuota, func() {
-		frame = wire.AppendKmsgResponse(nil, response, h.Version, h.CorrelationID)
+		frame = wire.AppendKmsgResponse(make([]byte, 0, sizeHint), response, h.Version, h.CorrelationID)
 	})
 	if frame == nil {
 		k.rejectLongString(response)
@@ -60,4 +62,23 @@ func (s *Server) isHuge(response kmsg.Response) bool {
 	_, encoded := response.(*SharedResponse)
 	return !encoded && isReport(response.Key()) &&
 		shard.Elements(response, s.inlineElementsMax) > s.inlineElementsMax
+}
+
+// memberBytes estimates the size of the classic group members in a response. They are few elements,
+// but each can list thousands of topics.
+func memberBytes(response kmsg.Response) (size int) {
+	const otherFieldsBytes = 256
+	switch r := response.(type) {
+	case *kmsg.JoinGroupResponse:
+		for _, m := range r.Members {
+			size += otherFieldsBytes + len(m.ProtocolMetadata)
+		}
+	case *kmsg.DescribeGroupsResponse:
+		for _, g := range r.Groups {
+			for _, m := range g.Members {
+				size += otherFieldsBytes + len(m.ProtocolMetadata) + len(m.MemberAssignment)
+			}
+		}
+	}
+	return size
 }

@@ -60,6 +60,8 @@ type Group struct {
 	join, sync timer.Timer
 	// delay applies to the first rebalance of an empty group.
 	delay initialDelay
+	// lastProtocols are those of the latest JoinGroup.
+	lastProtocols []record.ClassicProtocol
 
 	// liveBytes is the approximate memory of members and pending. storedBytes is that of stored, and
 	// subscribedBytes that of subscribed.

@@ -115,7 +115,7 @@ func (g *Group) joinKnown(s *Step, q *kmsg.JoinGroupRequest) {
 // again. The exception is the leader of a Stable group, whose JoinGroup always triggers a
 // rebalance: the leader may be rejoining because the topic metadata changed.
 func (g *Group) rejoin(s *Step, q *kmsg.JoinGroupRequest, m *member) {
-	protocols := protocolsOf(q)
+	protocols := g.protocolsOf(q)
 	leader := g.leaderID == m.memberID
 	unchanged := m.matches(protocols)
 	if g.state == CompletingRebalance && unchanged || g.state == Stable && unchanged && !leader {
@@ -158,7 +158,7 @@ func (g *Group) addAndRebalance(s *Step, q *kmsg.JoinGroupRequest, memberID stri
 		memberID: memberID, groupInstanceID: q.InstanceID,
 		clientID: s.From.ID, clientHost: s.From.Host,
 		rebalanceTimeoutMs: rebalance, sessionTimeoutMs: session,
-		protocols: protocolsOf(q), isNew: true, join: &waiter{s.Ticket, q.Version},
+		protocols: g.protocolsOf(q), isNew: true, join: &waiter{s.Ticket, q.Version},
 		session: timer.Timer{Group: g.id, Member: memberID},
 	}
 	if g.state == PreparingRebalance && g.previous == Empty {

@@ -12,13 +12,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// protocolsOf copies a JoinGroup's protocols, whose bytes alias the connection's buffer.
-func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
-	protocols := make([]record.ClassicProtocol, 0, len(q.Protocols))
-	for _, p := range q.Protocols {
-		protocols = append(protocols, record.ClassicProtocol{Name: p.Name,
-			Metadata: slices.Clone(p.Metadata)})
+// protocolsOf copies a JoinGroup's protocols, whose bytes alias the connection's buffer. Metadata
+// that equals that of the previous JoinGroup is shared.
+func (g *Group) protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
+	protocols := make([]record.ClassicProtocol, len(q.Protocols))
+	for i, p := range q.Protocols {
+		protocols[i].Name = p.Name
+		if i < len(g.lastProtocols) && bytes.Equal(p.Metadata, g.lastProtocols[i].Metadata) {
+			protocols[i].Metadata = g.lastProtocols[i].Metadata
+		} else {
+			protocols[i].Metadata = slices.Clone(p.Metadata)
+		}
 	}
+	g.lastProtocols = protocols
 	return protocols
 }
 

@@ -15,7 +15,8 @@ const (
 )
 
 // Bytes returns the group's approximate memory, in constant time. The members and the stored record
-// share their metadata.
+// share their metadata. Equal metadata counts for each member, because the leader's response and a
+// load need every copy.
 func (g *Group) Bytes() int {
 	return groupBytes + len(g.protocolType) + max(g.liveBytes, g.storedBytes) + g.subscribedBytes
 }
@@ -48,6 +49,7 @@ func (g *Group) setAssignment(m *member, assignment []byte) {
 // shrink replaces the indexes of a group without members, because Go never shrinks a map.
 func (g *Group) shrink() {
 	g.members = nil
+	g.lastProtocols = nil
 	g.byID = map[string]*member{}
 	g.static = map[string]string{}
 	g.supported = map[string]int{}

@@ -16,7 +16,7 @@ func (g *Group) replaceStatic(s *Step, q *kmsg.JoinGroupRequest, old *member, ne
 	assert.That(g.state != Empty, "an empty group has no static member")
 	oldLeader := g.leaderID
 	m := g.replaceMember(s, old, newID)
-	g.update(s, q, m, protocolsOf(q))
+	g.update(s, q, m, g.protocolsOf(q))
 	g.resetSession(s, m)
 	if g.state == Stable && g.selectProtocol() == *g.protocol {
 		if replaced := g.record(); s.fits(replaced) {
