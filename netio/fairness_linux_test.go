@@ -95,7 +95,7 @@ func TestSmallResponsePassesLargeOnesAndDisconnects(t *testing.T) {
 	served := 0
 	s.senders.serve = func(c *conn) time.Duration {
 		served++
-		return c.serveOutput() + shareTime
+		return c.serveOutput() + lightShareTime
 	}
 	for range 50 {
 		reader, _ := s.connect()

@@ -3,8 +3,11 @@ package netio
 import "time"
 
 const (
-	// shareTime is how long a turn serves each of a rotation's three groups of connections.
+	// shareTime is how long a turn serves new arrivals, and the queue of heavy connections.
 	shareTime = 2 * time.Millisecond
+	// lightShareTime is the share of the light queue. It exceeds the time of a turn's tasks, so that
+	// a backlog forms among the tasks, which are scheduled fairly, and not in this FIFO queue.
+	lightShareTime = 8 * time.Millisecond
 	// One connection may deliver frames for deliveryTimeMax, so that a pipeline shares one commit. If
 	// at least crowdMin heavy connections wait, the limit is crowdedDeliveryTimeMax. The clock is read
 	// after every framesPerClockRead frames.
@@ -56,12 +59,12 @@ func (r *rotation) offer(c *conn, w weight) {
 // finishTurn gives the queues their shares.
 func (r *rotation) finishTurn() {
 	r.spent = 0
-	r.light = r.serveQueue(r.light)
-	r.heavy = r.serveQueue(r.heavy)
+	r.light = r.serveQueue(r.light, lightShareTime)
+	r.heavy = r.serveQueue(r.heavy, shareTime)
 }
 
-func (r *rotation) serveQueue(queue []*conn) (rest []*conn) {
-	for spent := time.Duration(0); len(queue) > 0 && spent < shareTime; queue = queue[1:] {
+func (r *rotation) serveQueue(queue []*conn, share time.Duration) (rest []*conn) {
+	for spent := time.Duration(0); len(queue) > 0 && spent < share; queue = queue[1:] {
 		spent += r.serve(queue[0])
 		queue[0] = nil
 	}
