@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -13,7 +14,11 @@ import (
 // validate-only request, or one without valid entries, is handled locally.
 func (h *Handler) alterClientQuotas(t *task.Task, q *session.Request,
 	body *kmsg.AlterClientQuotasRequest) kmsg.Response {
-	_, response := controller.AlterClientQuotas(h.View(h.Image), q.Caller, body)
+	view := h.View(h.Image)
+	var response *kmsg.AlterClientQuotasResponse
+	h.Compute(t, shard.Elements(body, shard.WorkerRecordsMin), func() {
+		_, response = controller.AlterClientQuotas(view, q.Caller, body)
+	})
 	for _, entry := range response.Entries {
 		if !body.ValidateOnly && entry.ErrorCode != int16(kafka.ErrInvalidRequest) {
 			return h.forward(t, q)

@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -58,17 +59,19 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 		return nil
 	}
 	response := kmsg.NewPtrEnvelopeResponse()
-	frame := wire.AppendKmsgResponse(nil, reply, header.Version, header.CorrelationID)
+	if c != nil {
+		response.UnknownTags.Set(wiretag.MetadataOffset,
+			binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
+	}
+	var frame []byte
+	size := shard.Elements(reply, shard.WorkerRecordsMin)
+	m.Compute(t, size, func() { frame = shard.EncodeLarge(reply, &header) })
 	if frame == nil {
 		m.World.Log.Warn("dropping a forwarded request: a string in the response exceeds 32,767 bytes",
 			"request", kmsg.NameForKey(header.Key))
 		return nil
 	}
 	response.ResponseData = frame[4:]
-	if c != nil {
-		response.UnknownTags.Set(wiretag.MetadataOffset,
-			binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
-	}
 	return response
 }
 

@@ -45,9 +45,7 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	}
 	k.prepare(response)
 	var frame []byte
-	s.quotas.Beside(t, c.raw.TimeQuota, func() {
-		frame = wire.AppendKmsgResponse(make([]byte, 0, sizeHint), response, h.Version, h.CorrelationID)
-	})
+	s.quotas.Beside(t, c.raw.TimeQuota, func() { frame = shard.EncodeLarge(response, h) })
 	if frame == nil {
 		k.rejectLongString(response)
 		return 0
@@ -57,10 +55,11 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 }
 
 // isHuge reports whether a response takes too long to encode on the shard. Responses other than
-// reports are bounded by the size of their requests.
+// reports, and the settings of new topics, are bounded by the size of their requests.
 func (s *Server) isHuge(response kmsg.Response) bool {
 	_, encoded := response.(*SharedResponse)
-	return !encoded && isReport(response.Key()) &&
+	unbounded := isReport(response.Key()) || response.Key() == wire.KeyCreateTopics
+	return !encoded && unbounded &&
 		shard.Elements(response, s.inlineElementsMax) > s.inlineElementsMax
 }
 
