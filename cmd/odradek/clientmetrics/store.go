@@ -2,6 +2,7 @@ package clientmetrics
 
 import (
 	"io"
+	"strings"
 	"time"
 
 	"odradek/core/telemetry"
@@ -18,7 +19,8 @@ func (s *Store) Receive(push *telemetry.Push, now time.Time) error {
 
 // WritePrometheus writes the metrics of all clients, and metrics about the store itself.
 func (s *Store) WritePrometheus(w io.Writer, now time.Time) error {
-	return s.store.WritePrometheus(w, now)
+	_, err := io.WriteString(w, strings.Join(s.store.Lines(now), ""))
+	return err
 }
 
 // EscapeLabel escapes a label value for Prometheus's text format.
