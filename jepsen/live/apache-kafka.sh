@@ -19,8 +19,9 @@ while [ $# -gt 0 ]; do
 	log.dirs=*) data=${setting#*=} ;;
 	node.id=*) id=${setting#*=} ;;
 	listeners=*) listeners=${setting#*=} ;;
-	log.retention.check.interval.ms=*) # Kafka would delay the first check by 30 s
+	log.retention.check.interval.ms=*) # Kafka would delay the first check by 30 s, and check producers apart
 		settings="$settings
+producer.id.expiration.check.interval.ms=${setting#*=}
 log.initial.task.delay.ms=${setting#*=}" ;;
 	esac
 	settings="$settings

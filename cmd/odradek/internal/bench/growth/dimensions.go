@@ -40,11 +40,10 @@ var dimensions = []dimension{
 	{"share-groups", 200, growShareGroups, "share groups that have read 4 partitions", ""},
 
 	{"producer-ids", 1000, growProducers, "idempotent producers on each of 50 partitions",
-		"log.retention.check.interval.ms=500 producer.id.expiration.check.interval.ms=500"},
+		"log.retention.check.interval.ms=500"},
 	{"transactional-ids", 3000, growTransactionalIDs, "transactional IDs", ""},
 	{"open-transactions", 500, growOpenTransactions, "open transactions on one partition", ""},
-	{"transaction-timeouts", 500, abandonTransactions, "transactions that time out",
-		"transaction.abort.timed.out.transaction.cleanup.interval.ms=500"},
+	{"transaction-timeouts", 500, abandonTransactions, "transactions that time out", ""},
 	{"wide-transaction", 200, widenTransaction, "partitions in one transaction", ""},
 
 	{"fetch-sessions", 100, growFetchSessions, "abandoned fetch sessions of 2,000 partitions", ""},

@@ -30,7 +30,8 @@ const (
 )
 
 func growSegments(t *trial) {
-	topic := t.createTopic("log", 1, rollConfig)
+	// A full index starts a segment for every batch. Odradek would postpone so many rolls by age.
+	topic := t.createTopic("log", 1, "segment.index.bytes=12")
 	oldest := time.Now().Add(-24 * time.Hour)
 	timeOf := func(i int) time.Time { return oldest.Add(time.Duration(i) * rollGap) }
 	t.step("write")
