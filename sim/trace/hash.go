@@ -50,10 +50,10 @@ func (t *Trace) Event(at kafka.Instant, kind uint16, lane int32, a, b uint64) {
 	h := mix(t.hash, uint64(at))
 	h = mix(h, uint64(kind)<<32|uint64(uint32(lane)))
 	t.hash = mix(mix(h, a), b)
+	t.events++
 	if t.Watching() {
 		t.watched(at, kind, lane, a, b)
 	}
-	t.events++
 	if t.events%Window == 0 {
 		t.checkpoints = append(t.checkpoints, t.hash)
 	}

@@ -119,7 +119,10 @@ func (t *Trace) Story(lastNotes int) []string {
 func (t *Trace) Watch(from, to uint64) { t.watchFrom, t.watchTo = from, to }
 
 // Watching reports whether the current event is being logged.
-func (t *Trace) Watching() bool { return t.events >= t.watchFrom && t.events < t.watchTo }
+func (t *Trace) Watching() bool {
+	current := max(t.events, 1) - 1 // the setup before the first event belongs to it
+	return current >= t.watchFrom && current < t.watchTo
+}
 
 // Say logs a line about the current event. Call it only while Watching.
 func (t *Trace) Say(format string, args ...any) {
@@ -130,6 +133,6 @@ func (t *Trace) Say(format string, args ...any) {
 func (t *Trace) Watched() []string { return t.lines }
 
 func (t *Trace) watched(at kafka.Instant, kind uint16, lane int32, a, b uint64) {
-	t.lines = append(t.lines, fmt.Sprintf("event %d at %s: %s a=%d b=%d hash=%016x", t.events,
+	t.lines = append(t.lines, fmt.Sprintf("event %d at %s: %s a=%d b=%d hash=%016x", t.events-1,
 		readable.Seconds(time.Duration(at), 6), t.namer(kind, lane), int64(a), int64(b), t.hash))
 }
