@@ -37,8 +37,7 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	k, h := c.ticket, &c.Header
 	s, conn := k.Session.server, k.Session.Conn
 	likelySmall := c.wasCheap && t.Used() < expensiveTimeMin
-	sizeHint := memberBytes(response)
-	if sizeHint <= inlineMemberBytesMax && (likelySmall || !s.isHuge(response)) {
+	if memberBytes(response) <= inlineMemberBytesMax && (likelySmall || !s.isHuge(response)) {
 		before := conn.Unsent()
 		k.RespondKmsg(response, h.Version, h.CorrelationID)
 		return conn.Unsent() - before
