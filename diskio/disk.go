@@ -322,10 +322,16 @@ func (d *Disk) Full() bool { return d.directory.reserve.full.Load() || d.OutOfIn
 
 // onWorker runs fn on a worker while the task waits.
 func (d *Directory) onWorker(t *task.Task, reason string, fn func(w *worker) error) error {
+	return d.awaitJob(t, d.workers.submit, reason, fn)
+}
+
+// awaitJob passes fn to submit, and waits for its result.
+func (d *Directory) awaitJob(t *task.Task, submit func(func(*worker)) bool, reason string,
+	fn func(w *worker) error) error {
 	done := new(task.Future[struct{}])
 	reactor := d.reactorOf(t)
 	assert.That(reactor != nil, "a task that waits for disk I/O runs on a shard with a Disk")
-	if !d.workers.submit(func(w *worker) {
+	if !submit(func(w *worker) {
 		err := classify(fn(w))
 		reactor.Post(func() { done.Resolve(struct{}{}, err) })
 	}) {

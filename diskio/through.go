@@ -71,7 +71,8 @@ func (f *File) writeOnWorker(t *task.Task, p []byte, position int64) error {
 	if f.way == WayCached {
 		fd, synced = f.fd, true
 	}
-	return f.disk.directory.onWorker(t, "a durable write", func(*worker) error {
+	d := f.disk.directory
+	return d.awaitJob(t, d.workers.submitUrgent, "a durable write", func(*worker) error {
 		defer f.release()
 		if err := writeAll(fd, p, position); err != nil || !synced {
 			return err

@@ -48,6 +48,18 @@ func newWorkers() *workers {
 // submit queues a job. After close, it drops the job and returns false.
 func (w *workers) submit(job func(w *worker)) bool { return w.add(job, false) }
 
+// submitUrgent is like submit for a job that journal commits wait for. If the pool is exhausted,
+// the job gets its own goroutine. A journal has at most two such jobs at once.
+func (w *workers) submitUrgent(job func(w *worker)) bool {
+	w.mutex.Lock()
+	exhausted := !w.closed && w.started == workersCount && w.idle <= len(w.jobs)
+	if exhausted {
+		w.running.Go(func() { job(new(worker)) })
+	}
+	w.mutex.Unlock()
+	return exhausted || w.submit(job)
+}
+
 func (w *workers) add(job func(w *worker), droppable bool) bool {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()

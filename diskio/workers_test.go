@@ -15,3 +15,15 @@ func TestEachJobGetsAWorker(t *testing.T) {
 		t.Error("a job waits for a worker that has another to do")
 	}
 }
+
+func TestUrgentJobPassesBusyWorkers(t *testing.T) {
+	w := newWorkers()
+	defer w.close() // hangs if the urgent job is queued
+	committed := make(chan struct{})
+	for range 2 * workersCount {
+		w.submit(func(*worker) { <-committed })
+	}
+	if !w.submitUrgent(func(*worker) { close(committed) }) {
+		t.Fatal("the job was dropped")
+	}
+}

@@ -82,7 +82,7 @@ func (f *File) startZeroStep() {
 	f.frontier, f.stepEnd = to, to
 	f.hold()
 	d := f.disk
-	submitted := d.directory.workers.submit(func(*worker) {
+	submitted := d.directory.workers.submitUrgent(func(*worker) {
 		err := f.zero(from, to)
 		f.release()
 		d.reactor.Post(func() { f.onZeroStepDone(err) })
