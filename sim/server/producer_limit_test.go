@@ -15,7 +15,7 @@ import (
 // A follower counts the producers that it replicates, so the bound and the detection of duplicates
 // both survive a failover.
 func TestProducerLimitSurvivesAFailover(t *testing.T) {
-	s := newAdminScript(t, config.Entry{Name: "client.state.max.bytes", Value: "16000"})
+	s := newAdminScript(t, config.Entry{Name: "client.state.max.bytes", Value: "64000"})
 	active, a, b := s.roles()
 	s.create(active, "t", int32(a.ID), int32(b.ID), int32(active.ID))
 	s.world.RunFor(time.Second)
@@ -29,7 +29,7 @@ func TestProducerLimitSurvivesAFailover(t *testing.T) {
 	}
 	next := kafka.ProducerID(0)
 	fill := func(leader *server.Node) {
-		for next < 1000 && send(leader, next).ErrorCode == 0 {
+		for next < 4000 && send(leader, next).ErrorCode == 0 {
 			next++
 		}
 	}
@@ -38,7 +38,7 @@ func TestProducerLimitSurvivesAFailover(t *testing.T) {
 	s.kill(a, 20*time.Second)
 	fill(b)
 	// The new leader has a little more room, because it holds fewer fetch sessions of followers.
-	if admitted < 2 || next == 1000 || next > admitted*3/2 {
+	if admitted < 2 || next == 4000 || next > admitted*5/4 {
 		t.Fatalf("%d producers before the failover, and %d after it", admitted, next)
 	}
 	if retry := send(b, 1); retry.ErrorCode != 0 || retry.BaseOffset != 1 {
