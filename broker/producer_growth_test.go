@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 	"weak"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -198,5 +199,26 @@ func TestConcurrentTransactionsStartFewVerifications(t *testing.T) {
 	n.runUntilIdle()
 	if slices.ContainsFunc(conns, func(c *testConn) bool { return c.responses != 1 }) {
 		t.Error("a request has no response")
+	}
+}
+
+func TestRollsDoNotOutrunCheckpoints(t *testing.T) {
+	const batches = 200
+	n := newTestNode(t, 2, config.Entry{Name: "log.index.size.max.bytes", Value: "12"})
+	rolling, other := n.connect(), n.connect()
+	for range batches {
+		rolling.receive(n.produce(9, 0))
+	}
+	other.receive(n.produce(9, 1))
+	if rolled := n.testLog(0).LogEndOffset(); rolled > 40 || n.testLog(1).LogEndOffset() != 1 {
+		t.Errorf("%d segments before a checkpoint, or another partition has to wait", rolled)
+	}
+	loop := n.shard.ctx.World.Loop
+	for range batches {
+		loop.Advance(loop.Now().Plus(time.Millisecond))
+		n.runUntilIdle()
+	}
+	if end := n.testLog(0).LogEndOffset(); end != batches {
+		t.Errorf("%d of %d batches were appended", end, batches)
 	}
 }

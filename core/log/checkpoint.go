@@ -21,6 +21,13 @@ import (
 // RequestCheckpoint schedules a checkpoint, which advances SyncedEndOffset. It does not wait.
 func (l *Log) RequestCheckpoint() { l.writer.RequestCheckpoint() }
 
+// HasUnsyncedSegments reports whether at least count segments, which must be positive, begin after
+// SyncedEndOffset.
+func (l *Log) HasUnsyncedSegments(count int) bool {
+	first := len(l.chain.Segments) - count
+	return first >= 0 && l.chain.Segments[first].Base > l.durable.Offset
+}
+
 // Checkpoint implements journal.Owner. It syncs all earlier appends in the log's files and appends
 // a State, which makes the log's older journal entries obsolete. Appends continue meanwhile.
 func (l *Log) Checkpoint(t *task.Task) error {

@@ -48,7 +48,8 @@ func (leg *produceLeg) appendInline(h *Handler) {
 		if leg.next > 0 {
 			work += workOf(e, hosted)
 		}
-		if work > h.inlineWork || leg.awaitsVerifiers() || (hosted != nil && hosted.awaitsTurn()) {
+		awaitsLog := hosted != nil && (hosted.awaitsTurn() || hosted.rollsTooFast())
+		if work > h.inlineWork || leg.awaitsVerifiers() || awaitsLog {
 			return
 		}
 		leg.startNext(h, e, hosted)
@@ -94,12 +95,16 @@ func (h *Handler) startPaced(from *session.Session) {
 
 func (leg *produceLeg) appendPaced(t *task.Task, h *Handler) {
 	p := leg.produce
+	rollDeadline := t.Now().Plus(rollWaitMax)
 	for work := 0; leg.next < len(leg.entries); {
 		t.Pace(work)
+		e := &p.entries[leg.entries[leg.next]]
+		if hosted := h.hostedOf(e); hosted != nil {
+			hosted.awaitRolls(t, rollDeadline)
+		}
 		for leg.awaitsVerifiers() {
 			_ = h.verifierEnded.Wait(t, kafka.Never, "other verifications") // it has no deadline
 		}
-		e := &p.entries[leg.entries[leg.next]]
 		if hosted := h.hostedOf(e); hosted != nil && hosted.awaitsTurn() {
 			hosted.Dir.Logs.Pace(t)
 		}

@@ -22,6 +22,9 @@ const windowBytesMin = 256 << 10
 // idleTimeout is connections.max.idle.ms, which runs do not change.
 const idleTimeout = 10 * time.Minute
 
+// backlogWork is the time that a broker may need for a batch that rolls and syncs a segment.
+const backlogWork = 5 * time.Millisecond
+
 // connection checks one connection of an actor. It implements client.Watcher.
 type connection struct {
 	*checker
@@ -36,6 +39,9 @@ type connection struct {
 	unanswered scope
 	// produced counts the bytes of the records sent.
 	produced int
+	// backlog counts the latest consecutive Produce requests that have timed out. The broker still
+	// appends them before the connection's next batch.
+	backlog int
 	// misused is set once the client has sent raw bytes or stopped reading.
 	misused bool
 	// closable is set once the client has sent a request that a broker rejects by disconnecting.
@@ -98,6 +104,9 @@ func (c *connection) Received(response kmsg.Response) {
 	if late := one.lateness(); late != "" {
 		c.run.Violation("delay-has-cause", "A response is late only because of an injected fault.",
 			c.actor.Name, "%s responds to %s %s", c.node.Name(), one.name(), late)
+	}
+	if produced, ok := response.(*kmsg.ProduceResponse); ok {
+		c.countBacklog(produced)
 	}
 	if g := c.groupOf(one.request); g != nil {
 		g.received(one, response)
@@ -167,6 +176,18 @@ func (c *connection) hasCloseCause(how error) bool {
 		(since(disturbance.DiskError, c.broker()) || p.truncatedAt >= c.pending[0].sent)
 }
 
+func (c *connection) countBacklog(response *kmsg.ProduceResponse) {
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			if p.ErrorCode == int16(kafka.ErrRequestTimedOut) {
+				c.backlog++
+				return
+			}
+		}
+	}
+	c.backlog = 0
+}
+
 func readsRecords(request kmsg.Request) bool {
 	return request.Key() == wire.KeyFetch || request.Key() == wire.KeyShareFetch
 }
@@ -181,6 +202,9 @@ func (one *call) lateness() string {
 		return ""
 	}
 	due := c.deadlines.due(one.request, took) + c.deadlines.metadataWork(took)
+	if one.request.Key() == wire.KeyProduce {
+		due += time.Duration(c.backlog) * backlogWork
+	}
 	if c.to == c.node.SecureAddress() {
 		due += failedLoginDelay
 	}

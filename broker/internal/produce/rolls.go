@@ -1,0 +1,45 @@
+package produce
+
+import (
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/task"
+)
+
+// A journal file is reused only once its logs are synced. A producer that rolls segments faster
+// than they are synced would therefore stall all writes of the shard, so it waits instead.
+const (
+	// unsyncedRollsMax is the number of unsynced segments from which a log's producers wait.
+	unsyncedRollsMax = 32
+	// A leg waits for at most rollWaitMax, in case the checkpoint cannot make progress.
+	rollWaitMax      = 200 * time.Millisecond
+	rollPollInterval = time.Millisecond
+)
+
+// rollsTooFast reports whether an append must wait for a checkpoint. One that is going to be
+// rejected need not.
+func (p *partition) rollsTooFast() bool {
+	if p.Retired {
+		return false
+	}
+	isAhead := p.Log.HasUnsyncedSegments(unsyncedRollsMax) || p.hasQueuedRolls()
+	return isAhead && p.Leads() && p.Log.Failed() == nil && p.Dir.State() == 0
+}
+
+// hasQueuedRolls reports whether the batches that wait for journal space are likely to roll many
+// segments. They cannot wait for a checkpoint there, because all partitions share that queue.
+func (p *partition) hasQueuedRolls() bool {
+	delayed := p.handler.delayedPartitions
+	return len(delayed) > 0 && delayed[p.Partition].entries >= unsyncedRollsMax && p.Log.RollsOften()
+}
+
+// awaitRolls waits while rollsTooFast, until the deadline.
+func (p *partition) awaitRolls(t *task.Task, deadline kafka.Instant) {
+	for p.rollsTooFast() && t.Now() < deadline {
+		if p.Log.HasUnsyncedSegments(unsyncedRollsMax) {
+			p.Log.RequestCheckpoint() // recovered segments have requested none
+		}
+		t.Sleep(rollPollInterval)
+	}
+}
