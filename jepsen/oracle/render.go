@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/wiretag"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -38,6 +39,13 @@ const longBlock = 20
 
 var repeated = map[string]bool{"ApiKeys": true, "Configs": true}
 
+// isHealth reports whether a tag holds Odradek's health conditions. They depend on the earlier
+// scripts, such as one that produces a timestamp in the future.
+func isHealth(message reflect.Value, tag uint32) bool {
+	isLogDirs := message.Type() == reflect.TypeFor[kmsg.DescribeLogDirsResponse]()
+	return isLogDirs && tag == wiretag.Conditions
+}
+
 func (r *renderer) structure(v reflect.Value, path string) []string {
 	r.learnTopicID(v)
 	var plain, nested []string
@@ -46,6 +54,9 @@ func (r *renderer) structure(v reflect.Value, path string) []string {
 		at := strings.TrimPrefix(path+"."+name, ".")
 		if tags, ok := field.Interface().(kmsg.Tags); ok {
 			tags.Each(func(tag uint32, content []byte) {
+				if isHealth(v, tag) {
+					return
+				}
 				plain = append(plain, fmt.Sprintf("unknown tag %d of %d bytes", tag, len(content)))
 			})
 			continue
