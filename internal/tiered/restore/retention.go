@@ -136,9 +136,9 @@ func (p *Plan) checkAge(topic *Topic, manifests []*remote.Manifest, limitMs int6
 		first := m.Entries[0].Newest()
 		oldest = min(oldest, first)
 		longerBefore = longerBefore || int64(partitionOf(m).Uploaded-first)-expiryDelayMs > limitMs
-	}
-	if p.aheadMs > 0 && int64(now-oldest)+p.aheadMs > limitMs {
-		p.objectToClock()
+		if p.aheadMs > 0 && int64(now-first)+p.aheadMs > limitMs {
+			p.objectToClock()
+		}
 	}
 	if int64(now-oldest) <= limitMs {
 		return
