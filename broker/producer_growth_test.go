@@ -72,8 +72,10 @@ func TestLeakedProducersStopAtTheBudget(t *testing.T) {
 	if used := n.shard.ctx.Budget.Used(budget.Producers); used != 0 {
 		t.Fatalf("%d bytes remain after the expiration was lowered", used)
 	}
-	if accepts(rejected, 1) || accepts(rejected, 1) {
-		t.Error("a pipelined batch overtakes a rejected one")
+	for attempt := range 2 {
+		if accepts(rejected, 1) {
+			t.Errorf("attempt %d: a pipelined batch overtakes a rejected one", attempt)
+		}
 	}
 	if !accepts(rejected, 0) || !accepts(rejected, 1) {
 		t.Error("the rejected producer cannot continue")
