@@ -348,7 +348,7 @@ func TestRejectedBeforeTheFirstWrite(t *testing.T) {
 	s.expectText(plan.Warnings, "will be deleted from the store")
 
 	s.clockError = -48 * time.Hour
-	for retentionMs, want := range map[string]int{"86400000": 1, "604800000": 0, "-1": 0} {
+	for retentionMs, want := range map[string]int{"1": 1, "86400000": 0, "-1": 0} {
 		plan, err = s.plan(restore.Options{Topics: []string{"events"}, SkipOffsets: true,
 			Configs: map[string]string{"retention.ms": retentionMs}})
 		suite.NoError(s, err)
