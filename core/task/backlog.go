@@ -24,11 +24,13 @@ const (
 // pacedMax bounds the long requests that a flow interleaves, since each holds a partial result.
 const pacedMax = 8
 
-// backlog holds the ready tasks of an overloaded loop. It implements start-time fair queueing: the
-// flow that has used the least time runs next.
-type backlog struct {
-	priority queue[*Task]
-	flows    map[flowKey]*flow
+// backlog holds the ready tasks of an overloaded loop. Priority tasks need fairness too: a client's
+// new topic starts hundreds of them, and the journal must not wait for those.
+type backlog struct{ priority, others fairQueue }
+
+// fairQueue implements start-time fair queueing: the flow that has used the least time runs next.
+type fairQueue struct {
+	flows map[flowKey]*flow
 	// active are the flows with ready tasks, sorted by used. The running task's flow is not listed.
 	active []*flow
 	// floor is the highest value of used with which a flow was chosen.
@@ -54,18 +56,24 @@ type flow struct {
 	lead time.Duration
 }
 
-func (b *backlog) empty() bool { return b.priority.len() == 0 && len(b.active) == 0 }
+func (b *backlog) empty() bool { return b.priority.empty() && b.others.empty() }
 
 func (b *backlog) add(t *Task) {
 	if t.class == Priority {
-		b.priority.push(t)
-		return
+		b.priority.add(t)
+	} else {
+		b.others.add(t)
 	}
-	f := b.flowOf(t)
+}
+
+func (q *fairQueue) empty() bool { return len(q.active) == 0 }
+
+func (q *fairQueue) add(t *Task) {
+	f := q.flowOf(t)
 	if f.empty() {
 		// An idle flow saves up one slice, which puts it ahead of the busy flows.
-		f.used = max(f.used, b.floor-sliceTime)
-		b.activate(f)
+		f.used = max(f.used, q.floor-sliceTime)
+		q.activate(f)
 	}
 	if t.pacing {
 		f.paced++
@@ -77,33 +85,33 @@ func (b *backlog) add(t *Task) {
 	}
 }
 
-func (b *backlog) flowOf(t *Task) *flow {
+func (q *fairQueue) flowOf(t *Task) *flow {
 	word, _, _ := strings.Cut(t.name, " ")
 	key := flowKey{word, t.class}
-	f := b.flows[key]
+	f := q.flows[key]
 	if f == nil {
-		if b.flows == nil {
-			b.flows = map[flowKey]*flow{}
+		if q.flows == nil {
+			q.flows = map[flowKey]*flow{}
 		}
 		f = &flow{class: t.class}
-		b.flows[key] = f
+		q.flows[key] = f
 	}
 	return f
 }
 
-func (b *backlog) activate(f *flow) {
-	at := sort.Search(len(b.active), func(i int) bool { return b.active[i].used > f.used })
-	b.active = slices.Insert(b.active, at, f)
+func (q *fairQueue) activate(f *flow) {
+	at := sort.Search(len(q.active), func(i int) bool { return q.active[i].used > f.used })
+	q.active = slices.Insert(q.active, at, f)
 }
 
 // runNext runs a task of the first active flow, and returns the time that it took.
-func (b *backlog) runNext(l *Loop) time.Duration {
-	f := b.active[0]
-	b.active = slices.Delete(b.active, 0, 1)
-	b.floor = max(b.floor, f.used)
+func (q *fairQueue) runNext(l *Loop) time.Duration {
+	f := q.active[0]
+	q.active = slices.Delete(q.active, 0, 1)
+	q.floor = max(q.floor, f.used)
 	defer func() { // also after a panic, so that Close finds the remaining tasks
 		if !f.empty() {
-			b.activate(f)
+			q.activate(f)
 		}
 	}()
 	t, sign := f.pop()

@@ -44,6 +44,7 @@ func TestShortTaskOvertakesLongOnes(t *testing.T) {
 		{Requests, Requests + 1, "list", 100},
 		{Requests, Priority, "list", 100},
 		{Priority, Requests, "list", 100},
+		{Priority, Priority, "commit", 100},
 	} {
 		c := newCrowd(t, test.crowd)
 		for range test.after {

@@ -123,7 +123,8 @@ func (l *Loop) runReady() {
 	b := &l.backlog
 	overloaded := !b.empty()
 	if !overloaded {
-		b.flows = nil
+		b.priority.flows = nil
+		b.others.flows = nil
 	}
 	var spent, spentOnPriority time.Duration
 	for range runsPerTurnMax {
@@ -136,10 +137,10 @@ func (l *Loop) runReady() {
 			l.resume(l.urgent.pop())
 		case l.ready.len() > 0:
 			spent += l.resume(l.ready.pop())
-		case b.priority.len() > 0 && spentOnPriority < turnTimeMax:
-			spentOnPriority += l.resume(b.priority.pop())
-		case len(b.active) > 0 && spent < turnTimeMax:
-			spent += b.runNext(l)
+		case !b.priority.empty() && spentOnPriority < turnTimeMax:
+			spentOnPriority += b.priority.runNext(l)
+		case !b.others.empty() && spent < turnTimeMax:
+			spent += b.others.runNext(l)
 		default:
 			return
 		}
