@@ -68,7 +68,7 @@ const importOrder = `
 
 	# The simulator, and the checkers of simulated and real runs.
 	core/order < jepsen/check;
-	core/wire, internal/protocol/wiretag < jepsen/oracle;
+	core/wire, internal/storage/dirstate < jepsen/oracle;
 	core/env < internal/tiered/simobjects;
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;

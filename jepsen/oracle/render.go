@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/protocol/wiretag"
+	"odradek/internal/storage/dirstate"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -39,11 +40,12 @@ const longBlock = 20
 
 var repeated = map[string]bool{"ApiKeys": true, "Configs": true}
 
-// isHealth reports whether a tag holds Odradek's health conditions. They depend on the earlier
-// scripts, such as one that produces a timestamp in the future.
-func isHealth(message reflect.Value, tag uint32) bool {
+// isClockWarning reports whether a tag holds only the health condition that an earlier script
+// raises by producing a timestamp in the future.
+func isClockWarning(message reflect.Value, tags *kmsg.Tags, tag uint32) bool {
 	isLogDirs := message.Type() == reflect.TypeFor[kmsg.DescribeLogDirsResponse]()
-	return isLogDirs && tag == wiretag.Conditions
+	return isLogDirs && tag == wiretag.Conditions &&
+		dirstate.ReadConditions(tags) == dirstate.ClockBehindProducers
 }
 
 func (r *renderer) structure(v reflect.Value, path string) []string {
@@ -54,7 +56,7 @@ func (r *renderer) structure(v reflect.Value, path string) []string {
 		at := strings.TrimPrefix(path+"."+name, ".")
 		if tags, ok := field.Interface().(kmsg.Tags); ok {
 			tags.Each(func(tag uint32, content []byte) {
-				if isHealth(v, tag) {
+				if isClockWarning(v, &tags, tag) {
 					return
 				}
 				plain = append(plain, fmt.Sprintf("unknown tag %d of %d bytes", tag, len(content)))
