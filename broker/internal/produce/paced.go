@@ -9,9 +9,9 @@ import (
 	"odradek/core/task"
 )
 
-// A leg normally runs to its end without a task. If it has too much work, or reaches an overloaded
-// shard, it continues in a task that yields. Only the later legs of the same connection wait for
-// it, which preserves request order.
+// A leg normally runs to its end without a task. If it has too much work, reaches an overloaded
+// shard or must wait for a checkpoint (rolls.go), it continues in a task that yields. Only the
+// later legs of the same connection wait for it, which preserves request order.
 
 // Work is estimated in the units of task.Task.Pace.
 const (
