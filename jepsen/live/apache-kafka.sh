@@ -3,12 +3,14 @@
 #
 #	CLASSPATH='/opt/kafka/libs/*' odradek jepsen failover --binary jepsen/live/apache-kafka.sh
 #
-# Topics get three replicas, as in an Odradek cluster. All timeouts keep Kafka's defaults.
+# Topics get three replicas and listeners a backlog of 4096, as in an Odradek cluster.
+# All timeouts keep Kafka's defaults.
 # For a single node, the caller sets STANDALONE_CONTROLLER to a free HOST:PORT.
 set -eu
 : "${CLASSPATH:?set it to the jars of Apache Kafka}"
 settings='process.roles=broker,controller
-default.replication.factor=3'
+default.replication.factor=3
+socket.listen.backlog.size=4096'
 shift # serve
 while [ $# -gt 0 ]; do
 	case $1 in

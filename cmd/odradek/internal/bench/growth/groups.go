@@ -1,6 +1,7 @@
 package growth
 
 import (
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -99,6 +100,7 @@ func (t *trial) countOffsets(groups []string) (n int) {
 // deleteGroups is a step that deletes all groups in one request.
 func (t *trial) deleteGroups(groups []string) {
 	t.step("delete")
-	t.admin.do(&kmsg.DeleteGroupsRequest{Version: 2, Groups: groups})
+	// A retry does not find the groups that the first attempt has deleted.
+	t.admin.do(&kmsg.DeleteGroupsRequest{Version: 2, Groups: groups}, kerr.GroupIDNotFound)
 	t.await("groups", 0, t.countGroups)
 }

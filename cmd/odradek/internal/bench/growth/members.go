@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
@@ -28,6 +29,15 @@ type member struct {
 	pattern *string
 	// assigned holds the partitions by topic ID, or the tasks by subtopology.
 	assigned map[string][]int32
+}
+
+// tolerated returns the errors that a heartbeat may get. If a member retries leaving, its first
+// attempt may have succeeded.
+func (m *member) tolerated() []*kerr.Error {
+	if m.epoch == leaveEpoch {
+		return []*kerr.Error{kerr.UnknownMemberID}
+	}
+	return nil
 }
 
 // protocol is a group protocol in which the coordinator computes the assignment.
@@ -145,7 +155,7 @@ func consumerHeartbeat(c *conn, m *member) {
 		request.Topics = append(request.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{
 			TopicID: [16]byte([]byte(id)), Partitions: partitions})
 	}
-	response := call[kmsg.ConsumerGroupHeartbeatResponse](c, request)
+	response := call[kmsg.ConsumerGroupHeartbeatResponse](c, request, m.tolerated()...)
 	m.epoch = response.MemberEpoch
 	if response.Assignment == nil {
 		return
@@ -162,7 +172,7 @@ func shareHeartbeat(c *conn, m *member) {
 	if m.epoch == 0 {
 		request.SubscribedTopicNames = m.topics
 	}
-	response := call[kmsg.ShareGroupHeartbeatResponse](c, request)
+	response := call[kmsg.ShareGroupHeartbeatResponse](c, request, m.tolerated()...)
 	m.epoch = response.MemberEpoch
 	if response.Assignment == nil {
 		return
@@ -193,7 +203,7 @@ func streamsHeartbeat(c *conn, m *member) {
 		request.ActiveTasks = append(request.ActiveTasks,
 			kmsg.TaskIDs{SubtopologyID: id, Partitions: partitions})
 	}
-	response := call[kmsg.StreamsGroupHeartbeatResponse](c, request)
+	response := call[kmsg.StreamsGroupHeartbeatResponse](c, request, m.tolerated()...)
 	m.epoch = response.MemberEpoch
 	if response.ActiveTasks == nil {
 		return

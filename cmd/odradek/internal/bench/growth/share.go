@@ -64,7 +64,9 @@ func (c *conn) consumeShare(m *member, topicID [16]byte, partitions []int32) {
 		Topics: []kmsg.ShareFetchRequestTopic{fetched}}
 	acquired := 0
 	c.await("acquired records", len(partitions), func() int {
-		for _, p := range first(call[kmsg.ShareFetchResponse](c, request).Topics).Partitions {
+		// A partition's error also advances the session's epoch, so the request cannot be repeated.
+		response := call[kmsg.ShareFetchResponse](c, request, transient...)
+		for _, p := range first(response.Topics).Partitions {
 			acquired += len(p.AcquiredRecords)
 		}
 		request.ShareSessionEpoch++
