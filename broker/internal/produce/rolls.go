@@ -13,8 +13,10 @@ const (
 	// unsyncedRollsMax is the number of unsynced segments from which a log's producers wait.
 	unsyncedRollsMax = 32
 	// A leg waits for at most rollWaitMax, in case the checkpoint cannot make progress.
-	rollWaitMax      = 200 * time.Millisecond
-	rollPollInterval = time.Millisecond
+	rollWaitMax = 200 * time.Millisecond
+	// The pause between two checks doubles, so that many waiting connections cost little.
+	rollPauseMin = time.Millisecond
+	rollPauseMax = 16 * time.Millisecond
 )
 
 // rollsTooFast reports whether an append must wait for a checkpoint. One that is going to be
@@ -36,10 +38,12 @@ func (p *partition) hasQueuedRolls() bool {
 
 // awaitRolls waits while rollsTooFast, until the deadline.
 func (p *partition) awaitRolls(t *task.Task, deadline kafka.Instant) {
+	pause := rollPauseMin
 	for p.rollsTooFast() && t.Now() < deadline {
 		if p.Log.HasUnsyncedSegments(unsyncedRollsMax) {
 			p.Log.RequestCheckpoint() // recovered segments have requested none
 		}
-		t.Sleep(rollPollInterval)
+		t.Sleep(min(pause, deadline.Since(t.Now())))
+		pause = min(2*pause, rollPauseMax)
 	}
 }
