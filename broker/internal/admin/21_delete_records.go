@@ -27,7 +27,7 @@ func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 	body *kmsg.DeleteRecordsRequest) kmsg.Response {
 	response := kmsg.NewPtrDeleteRecordsResponse()
 	var ids []kafka.TopicPartition
-	var before []kafka.Offset
+	var deletions []recordDeletion
 	var results []*kmsg.DeleteRecordsResponseTopicPartition
 	for _, topic := range body.Topics {
 		if len(topic.Partitions) == 0 {
@@ -49,31 +49,48 @@ func (h *Handler) deleteRecords(t *task.Task, _ *session.Request,
 				continue
 			}
 			ids, results = append(ids, id), append(results, entry)
-			before = append(before, kafka.Offset(partition.Offset))
+			deletions = append(deletions, recordDeletion{before: kafka.Offset(partition.Offset)})
 		}
 	}
-	timeout := kafka.Milliseconds(int64(body.TimeoutMillis))
+	h.runDeletions(t, ids, deletions, kafka.Milliseconds(int64(body.TimeoutMillis)))
+	for i, d := range deletions {
+		results[i].ErrorCode = int16(d.code)
+		if d.code == kafka.None {
+			results[i].LowWatermark = int64(d.lowWatermark)
+		}
+	}
+	return response
+}
+
+// runDeletions begins all deletions before it waits for any, so that they share journal commits and
+// the fetches of followers.
+func (h *Handler) runDeletions(t *task.Task, ids []kafka.TopicPartition,
+	deletions []recordDeletion, timeout time.Duration) {
 	uploadWait := min(timeout/2, uploadWaitMax)
 	// one deadline per shard, because their clocks differ
 	deadlines := make([]kafka.Instant, h.World.Shards.Count())
 	h.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
-		code kafka.ErrorCode, i int) {
-		var start kafka.Offset
-		if hosted != nil {
-			deadline := &deadlines[partitions.OwnerOf(ids[i], len(deadlines))]
-			if *deadline == 0 {
-				*deadline = t.Now().Plus(timeout)
-			}
-			uploadBy := *deadline - kafka.Instant(timeout-uploadWait)
-			tiering.Of(hosted).UploadBeforeDeletion(t, hosted, before[i], uploadBy)
-			start, code = deleteBefore(t, hosted, before[i], *deadline)
+		absent kafka.ErrorCode, i int) {
+		d := &deletions[i]
+		if hosted == nil {
+			d.code = absent
+			return
 		}
-		results[i].ErrorCode = int16(code)
-		if code == kafka.None {
-			results[i].LowWatermark = int64(start)
+		deadline := &deadlines[partitions.OwnerOf(ids[i], len(deadlines))]
+		if *deadline == 0 {
+			*deadline = t.Now().Plus(timeout)
+		}
+		uploadBy := *deadline - kafka.Instant(timeout-uploadWait)
+		tiering.Of(hosted).UploadBeforeDeletion(t, hosted, d.before, uploadBy)
+		d.code = d.begin(hosted)
+	})
+	h.partitions.AtPartitions(t, "DeleteRecords", ids, func(t *task.Task, hosted *partitions.Hosted,
+		_ kafka.ErrorCode, i int) {
+		if d := &deletions[i]; d.code == kafka.None {
+			deadline := deadlines[partitions.OwnerOf(ids[i], len(deadlines))]
+			d.lowWatermark, d.code = d.await(t, hosted, deadline)
 		}
 	})
-	return response
 }
 
 // deduplicatePartitions keeps the last entry for each partition, at the position of the first.
@@ -93,28 +110,52 @@ func deduplicatePartitions(
 	return unique
 }
 
-// deleteBefore advances one partition's log start offset, on the shard that owns it.
-func deleteBefore(t *task.Task, hosted *partitions.Hosted, before kafka.Offset,
-	deadline kafka.Instant,
-) (kafka.Offset, kafka.ErrorCode) {
+// recordDeletion is the deletion in one partition. Its methods run on the shard that owns it.
+type recordDeletion struct {
+	before kafka.Offset
+	// begunAt and its LeadershipsLost, begunIn, identify the leadership that began the deletion.
+	begunAt *partitions.Hosted
+	begunIn int
+
+	code         kafka.ErrorCode
+	lowWatermark kafka.Offset
+}
+
+// begin advances the log start offset, without waiting.
+func (d *recordDeletion) begin(hosted *partitions.Hosted) kafka.ErrorCode {
 	switch {
 	case hosted.Log.Failed() != nil:
-		return 0, kafka.ErrKafkaStorageError
+		return kafka.ErrKafkaStorageError
 	case !hosted.Leads() || hosted.Retired:
-		return 0, kafka.ErrNotLeaderOrFollower
+		return kafka.ErrNotLeaderOrFollower
 	case hosted.CompactOnly:
-		return 0, kafka.ErrPolicyViolation
+		return kafka.ErrPolicyViolation
 	}
-	if before == kafka.NoOffset {
-		before = hosted.HighWatermark()
+	if d.before == kafka.NoOffset {
+		d.before = hosted.HighWatermark()
 	}
-	if before < 0 || before > hosted.HighWatermark() {
-		return 0, kafka.ErrOffsetOutOfRange
+	if d.before < 0 || d.before > hosted.HighWatermark() {
+		return kafka.ErrOffsetOutOfRange
+	}
+	if hosted.Log.DeleteRecords(d.before) != nil {
+		return kafka.ErrKafkaStorageError
+	}
+	d.begunAt = hosted
+	d.begunIn = hosted.LeadershipsLost
+	return kafka.None
+}
+
+// await returns the low watermark once the deletion is durable and replicated. hosted may be nil.
+func (d *recordDeletion) await(t *task.Task, hosted *partitions.Hosted,
+	deadline kafka.Instant) (kafka.Offset, kafka.ErrorCode) {
+	stillLeads := hosted == d.begunAt && hosted.Leads() && hosted.LeadershipsLost == d.begunIn
+	if !stillLeads || d.before > hosted.HighWatermark() {
+		return 0, kafka.ErrNotLeaderOrFollower
 	}
 	if p := hosted.Metadata(); p != nil && len(p.Replicas) == 1 {
 		deadline = kafka.Never // no followers to wait for: as in Kafka, this cannot time out
 	}
-	start, err := hosted.DeleteRecords(t, before, deadline)
+	start, err := hosted.DeleteRecords(t, d.before, deadline)
 	switch {
 	case errors.Is(err, task.ErrDeadline):
 		return 0, kafka.ErrRequestTimedOut
