@@ -259,6 +259,7 @@ func (l *Log) release() {
 	l.replayed = nil
 	l.recentlyAborted = nil
 	l.onChange = nil
+	l.admitsSegment = nil
 	l.unlistDirty()
 }
 

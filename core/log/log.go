@@ -193,6 +193,9 @@ type Log struct {
 	integrity  integrity
 	move       moveState
 
+	// admitsSegment is nil without LimitSegments.
+	admitsSegment func(bytes int64) bool
+
 	onChange  func()
 	onFlushed []*flushSubscriber
 	flushed   task.Signal

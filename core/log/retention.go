@@ -260,6 +260,7 @@ func (l *Log) removeObsolete() error {
 	s, replaced := l.obsolete[0].segment, l.obsolete[0].replaced
 	l.obsolete[0] = obsoleteSegment{}
 	l.obsolete = l.obsolete[1:]
+	l.notifyChange()
 	if err := s.Retire(); err != nil {
 		return fmt.Errorf("close %s: %w", s.Name, err)
 	}

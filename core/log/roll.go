@@ -70,7 +70,7 @@ func (l *Log) rollTo(base kafka.Offset) error {
 }
 
 // mustRoll reports whether a batch must go into a new segment. The rules are Kafka's
-// (LogSegment.shouldRoll), except for postponesRoll and timestamps in the future.
+// (LogSegment.shouldRoll), except for postponesRoll, affordsRoll and timestamps in the future.
 func (l *Log) mustRoll(b batch.Batch) bool {
 	s, config := l.chain.Active(), &l.config
 	overflows := b.LastOffset()-s.Base > math.MaxInt32
@@ -84,14 +84,14 @@ func (l *Log) mustRoll(b batch.Batch) bool {
 	} else if s.FirstTimestamp >= 0 {
 		age = int64(b.MaxTimestamp() - s.FirstTimestamp)
 	}
-	isDue := s.Size > config.SegmentBytes-int64(len(b)) || age > config.rollMs()-s.Jitter
-	if isDue && !l.postponesRoll(s.Size+int64(len(b)), now) {
-		return true
-	}
 	// Keep one time index entry free for the final entry that Seal adds.
 	entriesMax := config.SegmentIndexBytes / index.OffsetEntrySize
 	timesMax := config.SegmentIndexBytes/index.TimeEntrySize - 1
-	return int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax
+	if int64(s.Offsets.Count()) >= entriesMax || int64(s.Times.Count()) >= timesMax {
+		return config.Compact || l.affordsRoll() // the cleaner would split the segment anyway
+	}
+	isDue := s.Size > config.SegmentBytes-int64(len(b)) || age > config.rollMs()-s.Jitter
+	return isDue && !l.postponesRoll(s.Size+int64(len(b)), now) && l.affordsRoll()
 }
 
 // A roll writes a snapshot of all producers and a State with all segments, and each segment stays

@@ -111,6 +111,7 @@ func (l *Log) removeAllObsolete(t *task.Task) error {
 // a crash. install, if not nil, completes the log's state just before that commit.
 func (l *Log) startWith(t *task.Task, s *segment.Segment, install func()) error {
 	s.Created, s.Jitter = l.home.Clock.Wall(), l.randomJitter()
+	l.notifyChange()
 	sync := func() error { return l.chain.Sync(t) }
 	if err := fileio.Retry(t, sync); err != nil {
 		return err

@@ -136,7 +136,6 @@ func (l *Log) beginSwap(
 	}
 	l.compaction.firstDirty = firstDirty
 	l.compaction.noteSwap(p)
-	l.notifyChange()
 	end := l.chain.EndOf(slices.Index(l.chain.Segments, group[len(group)-1]))
 	l.recentlyAborted = producer.DropAborted(l.recentlyAborted, group[0].Base, end)
 	before.Aborted = producer.DropAborted(before.Aborted, group[0].Base, end)
@@ -157,6 +156,7 @@ func (l *Log) beginSwap(
 	for _, s := range group {
 		l.obsolete = append(l.obsolete, obsoleteSegment{segment: s, replaced: true, after: sequence})
 	}
+	l.notifyChange()
 	return sequence, nil
 }
 

@@ -102,7 +102,7 @@ func (l *Log) ExpiredLocally(now kafka.Timestamp, limit Retention) (kafka.Offset
 	}
 	var err error
 	if l.isIdle() {
-		err = l.Roll()
+		err = l.rollIfAffordable()
 	}
 	return l.chain.Active().Base, err
 }
@@ -132,7 +132,7 @@ func (l *Log) RollIfOld(now kafka.Timestamp) error {
 	if s := l.chain.Active(); int64(now-s.Created) <= l.config.SegmentMs-s.Jitter {
 		return nil
 	}
-	return l.Roll()
+	return l.rollIfAffordable()
 }
 
 // ClosedEndAfter returns the end of the last batch in the first closed segment that has a batch at

@@ -92,6 +92,8 @@ func remedy(kind budget.Kind) string {
 		return "reuse producers, lower producer.id.expiration.ms, or " + raise
 	case budget.Groups, budget.ShareState:
 		return "reuse group IDs, delete abandoned groups, or " + raise
+	case budget.Segments:
+		return "raise segment.ms, segment.bytes or segment.index.bytes, lower the retention, or " + raise
 	case budget.Transactions:
 		return "reuse transactional IDs, lower transactional.id.expiration.ms, or " + raise
 	}

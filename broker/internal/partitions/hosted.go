@@ -59,9 +59,10 @@ type Hosted struct {
 	// checkpointed is the high watermark that was last collected for the checkpoint.
 	checkpointed replica.Checkpoint
 
-	// memory includes countedBytes for this partition. It is nil once the partition is removed.
-	memory       *topicMemory
-	countedBytes int64
+	// memory includes producerBytes and segmentBytes. It is nil once the partition is removed.
+	memory        *topicMemory
+	producerBytes int64
+	segmentBytes  int64
 
 	// slot indexes the state that other components keep for the partition; see slots.go.
 	slot int

@@ -136,8 +136,10 @@ func (h *Hosted) CheckSchedules() error {
 	}
 	now := h.table.World.Clock.Wall()
 	switch {
-	case h.memory != nil && h.countedBytes < h.Log.ProducerBytes():
+	case h.memory != nil && h.producerBytes < h.Log.ProducerBytes():
 		return errors.New("the budget does not count all producer state")
+	case h.memory != nil && h.segmentBytes < h.Log.SegmentMemoryBytes():
+		return errors.New("the budget does not count all segments")
 	case h.dueAt[watermarkSweep] > now && h.checkpointed != h.watermark():
 		return errors.New("the high watermark has changed, but its checkpoint skips the partition")
 	case h.dueAt[retentionSweep] > now && h.dueAt[retentionSweep] > h.retentionDeadline():

@@ -1,8 +1,9 @@
 package budget
 
-// A kind or an owner may take 8/9 of the memory that the others leave, and a cache 1/4.
+// Of the memory that the others leave, a kind or an owner may take 8/9, segments 1/2, a cache 1/4.
 const (
 	reserveDivisor = 9
+	segmentDivisor = 2
 	cacheDivisor   = 4
 )
 
@@ -29,6 +30,11 @@ func (b *Budget) Rejections(kind Kind) int64 { return b.rejections[kind] }
 func (b *Budget) room(kind Kind) int64 {
 	used := b.used[kind]
 	available := b.LimitBytes - (b.total - used)
+	if kind == Segments {
+		return available/segmentDivisor - used
+	}
+	// Stored records can need more segments than that, which must not lock out all new clients.
+	available += max(b.used[Segments]-b.LimitBytes/segmentDivisor, 0)
 	if kind.IsCache() {
 		return available/cacheDivisor - used
 	}

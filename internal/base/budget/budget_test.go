@@ -67,3 +67,16 @@ func TestClosingReturnsRecoveredState(t *testing.T) {
 		t.Errorf("%d bytes are left", b.Used(Groups))
 	}
 }
+
+func TestSegmentsLeaveHalfOfTheLimit(t *testing.T) {
+	b := &Budget{LimitBytes: 1_620_000}
+	segments := b.Open(Segments)
+	if held := fill(&segments); held != 720_000 {
+		t.Errorf("one owner holds %d bytes, want 8/9 of half of the limit", held)
+	}
+	segments.Add(b.LimitBytes)
+	producers := b.Open(Producers)
+	if held := fill(&producers); held != 640_000 {
+		t.Errorf("recovered segments leave %d bytes for one owner of producers", held)
+	}
+}

@@ -10,6 +10,7 @@ const (
 	Transactions
 	ShareState
 	Quotas
+	Segments
 	FetchSessions
 	Responses
 	Metrics
@@ -20,7 +21,7 @@ const (
 // String returns the kind's label in metrics and log messages.
 func (k Kind) String() string {
 	return [Kinds]string{"producers", "groups", "transactions", "share_state", "quotas",
-		"fetch_sessions", "responses", "metrics"}[k]
+		"segments", "fetch_sessions", "responses", "metrics"}[k]
 }
 
 // IsCache reports whether clients still work if state of this kind is rejected.

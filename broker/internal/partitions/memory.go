@@ -12,43 +12,60 @@ const (
 	excessWeight = 16
 )
 
-// topicMemory is the producer state of a topic's partitions on a shard.
+// topicMemory counts the producers and segments of a topic's partitions on a shard.
 type topicMemory struct {
-	account    budget.Account
+	producers  budget.Account
+	segments   budget.Account
 	owner      string
 	partitions int
 	// excess is what each application has added since the topic reached its share, or nil.
 	excess *[budget.Applications]int64
 }
 
-// beginCounting adds a new partition's producer state to the budget.
+// beginCounting adds a new partition's state to the budget.
 func (h *Hosted) beginCounting() {
 	tbl := h.table
 	h.memory = tbl.memory[h.Partition.Topic]
 	if h.memory == nil {
-		h.memory = &topicMemory{account: tbl.Budget.Open(budget.Producers), owner: "topic " + h.Topic}
+		h.memory = &topicMemory{
+			producers: tbl.Budget.Open(budget.Producers),
+			segments:  tbl.Budget.Open(budget.Segments),
+			owner:     "topic " + h.Topic,
+		}
 		tbl.memory[h.Partition.Topic] = h.memory
 	}
 	h.memory.partitions++
+	h.Log.LimitSegments(h.memory.admitsSegment)
 	h.recount()
 }
 
-// endCounting returns a removed partition's producer state to the budget.
+// endCounting returns a removed partition's state to the budget.
 func (h *Hosted) endCounting() {
-	h.memory.account.Add(-h.countedBytes)
+	h.memory.producers.Add(-h.producerBytes)
+	h.memory.segments.Add(-h.segmentBytes)
 	h.memory.partitions--
 	if h.memory.partitions == 0 {
-		assert.That(h.memory.account.Bytes() == 0, "a topic without partitions has no producers")
+		assert.That(h.memory.producers.Bytes() == 0, "a topic without partitions has no producers")
+		assert.That(h.memory.segments.Bytes() == 0, "a topic without partitions has no segments")
 		delete(h.table.memory, h.Partition.Topic)
 	}
 	h.memory = nil
 }
 
 func (h *Hosted) recount() {
-	if bytes := h.Log.ProducerBytes(); bytes != h.countedBytes && h.memory != nil {
-		h.memory.account.Add(bytes - h.countedBytes)
-		h.countedBytes = bytes
+	if bytes := h.Log.ProducerBytes(); bytes != h.producerBytes && h.memory != nil {
+		h.memory.producers.Add(bytes - h.producerBytes)
+		h.producerBytes = bytes
 	}
+	if bytes := h.Log.SegmentMemoryBytes(); bytes != h.segmentBytes && h.memory != nil {
+		h.memory.segments.Add(bytes - h.segmentBytes)
+		h.segmentBytes = bytes
+	}
+}
+
+func (m *topicMemory) admitsSegment(bytes int64) bool {
+	claim := budget.Claim{Owner: m.owner, HeldBytes: m.segments.Bytes(), Bytes: bytes}
+	return m.segments.Admits(claim)
 }
 
 // AdmitsProducer reports whether the budget has room for a producer that is new to the partition.
@@ -58,9 +75,9 @@ func (h *Hosted) recount() {
 // producers soon exhausts its part, and the topic's other applications can still start.
 func (h *Hosted) AdmitsProducer(clientID []byte) bool {
 	m := h.memory
-	held := m.account.Bytes()
+	held := m.producers.Bytes()
 	claim := budget.Claim{Owner: m.owner, HeldBytes: held, Bytes: newProducerBytes}
-	if m.account.Fits(claim) {
+	if m.producers.Fits(claim) {
 		m.excess = nil
 		return true
 	}
@@ -70,7 +87,7 @@ func (h *Hosted) AdmitsProducer(clientID []byte) bool {
 	excess := &m.excess[budget.Application(string(clientID))]
 	claim.Owner += ", client " + string(clientID)
 	claim.HeldBytes = min(held, held/2+*excess*excessWeight)
-	if !m.account.Admits(claim) {
+	if !m.producers.Admits(claim) {
 		return false
 	}
 	*excess += newProducerBytes
