@@ -44,6 +44,8 @@ type Batch struct {
 	// observes it. Before is the producer's state before the marker, or nil.
 	End    *End
 	Before *Producer
+
+	arrived arrival
 }
 
 // constant implements sharable.
@@ -54,6 +56,7 @@ func (b *Batch) addTo(d *digest) {
 	d.add(uint64(b.FirstOffset))
 	d.add(uint64(uint32(b.CRC))<<32 | uint64(len(b.Whole)))
 	d.add(uint64(b.MaxTimestamp))
+	d.add(uint64(b.arrived.wall))
 	if b.TimeUnknown {
 		d.add(1)
 	}

@@ -14,12 +14,25 @@ func (k *Kafka) observeTrough(wall kafka.Timestamp) {
 	}
 }
 
-// mayAgeByArrival reports whether a batch in the future may have made its segment older than a
-// cutoff.
-func (k *Kafka) mayAgeByArrival(l *Log, before int64) bool {
-	if int64(k.Trough) >= before {
-		return false
+// arrival describes the broker's clock at the append of a batch.
+type arrival struct {
+	// wall is a lower bound of the reading, and jumps the length of Kafka.Jumps.
+	wall  kafka.Timestamp
+	jumps int
+}
+
+// lowestSince returns the lowest reading of the broker's clock since an append.
+func (k *Kafka) lowestSince(a arrival) int64 {
+	lowest := a.wall
+	for _, least := range k.Jumps[a.jumps:] {
+		lowest = min(lowest, least)
 	}
+	return int64(lowest)
+}
+
+// mayAgeByArrival reports whether a batch may have been in the future, and so any batch that shares
+// its segment ages from the roll.
+func (k *Kafka) mayAgeByArrival(l *Log) bool {
 	for _, b := range l.Batches {
 		if b.MaxTimestamp > int64(k.Trough)+futureMs {
 			return true

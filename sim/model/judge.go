@@ -243,6 +243,7 @@ func afterJump(states []*Kafka, least, most kafka.Timestamp) (all []*Kafka) {
 	for _, k := range states {
 		next := copyOf(k)
 		next.observeTrough(least)
+		next.Jumps = append(slices.Clip(next.Jumps), least)
 		next.advanceClock(most)
 		for i, x := range next.Late {
 			if x.Seen != nil || x.Silent {

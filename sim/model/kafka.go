@@ -33,6 +33,8 @@ type Kafka struct {
 	Now, Peak kafka.Timestamp
 	// Trough is the lowest reading at any time.
 	Trough kafka.Timestamp
+	// Jumps holds the lower reading of each clock jump.
+	Jumps []kafka.Timestamp
 	// Sessions holds the client's fetch sessions. SessionsLost is set if a response was lost, so the
 	// broker may have sessions that are not listed here.
 	Sessions     []*Session

@@ -50,6 +50,7 @@ func (l *Log) write(end End) {
 			MaxTimestamp: int64(end.After), ProducerID: end.Producer, ProducerEpoch: end.Epoch,
 			FirstSequence: -1, PartitionLeaderEpoch: -1}}
 	b.Entries = []kmsg.Record{{Key: []byte{0, 0, 0, 0}, Value: make([]byte, 6)}}
+	b.arrived = arrival{wall: end.After}
 	l.Batches = append(l.Batches, b)
 	l.End++
 	now := Producer{ID: id, Epoch: kafka.ProducerEpoch(end.Epoch), Marker: b, Latest: b}

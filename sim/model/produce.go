@@ -149,6 +149,7 @@ func (a *appending) do(records []byte) {
 	if b.Attributes&logAppendTimeBit != 0 {
 		a.stamp(b)
 	}
+	b.arrived = arrival{wall: a.x.WallFrom, jumps: len(a.k.Jumps)}
 	log.Batches = append(log.Batches, b)
 	log.End = b.Last() + 1
 	log.remember(b)

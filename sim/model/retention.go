@@ -57,7 +57,8 @@ func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 		return
 	}
 	l.StartMost = max(l.StartMost, l.Start)
-	byArrival := k.mayAgeByArrival(l, int64(now)-ms)
+	byArrival := k.mayAgeByArrival(l)
+	cutoff := int64(now) - ms
 	stays := int64(0)
 	for _, b := range l.Batches {
 		stays += b.maxSize()
@@ -67,7 +68,8 @@ func (k *Kafka) advanceStartBound(t *Topic, l *Log, now kafka.Timestamp) {
 		if b.Last() < l.StartMost {
 			continue
 		}
-		old := ms >= 0 && (byArrival || l.mayBeOld(b, int64(now)-ms))
+		arrivedBefore := byArrival && k.lowestSince(b.arrived) < cutoff
+		old := ms >= 0 && (arrivedBefore || l.mayBeOld(b, cutoff))
 		if !old && (bytes < 0 || stays < bytes) {
 			return
 		}
