@@ -126,6 +126,8 @@ func (m *member) advance(s *session, x *exchange, code kafka.ErrorCode) bool {
 		m.Run.Sometimes(coverage.ShareEpochRejected, true)
 	case code == kafka.ErrShareSessionNotFound && m.lostOpen:
 		s.epoch = 0
+	case code == kafka.ErrShareSessionLimitReached && m.Run.MayLimitState(x.call):
+		s.epoch = 0
 	default:
 		m.Run.Violation("Q-Session", "A share session lasts as long as its connection, and accepts "+
 			"only its next epoch.", m.Name, "%s of %s with epoch %d returned %v; the next epoch is %d",

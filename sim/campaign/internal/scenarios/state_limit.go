@@ -49,8 +49,7 @@ func LimitState(r *harness.Run) *StateLimit {
 
 // allowsStateLimit excludes clients that predict responses, and runs that may lose the last change.
 func allowsStateLimit(s *shape.Shape) bool {
-	predicts := s.ModelClients+s.GroupFuzzers+s.Probers+s.ShareGroups > 0 || s.Streams != nil ||
-		s.Takeover != 0
+	predicts := s.ModelClients+s.GroupFuzzers+s.Probers > 0 || s.Takeover != 0
 	return !predicts && !s.BitRot && s.Tiering == nil && s.Workload != shape.LostWrites
 }
 
@@ -134,6 +133,10 @@ func retryRejections(a *harness.Actor, call *client.Call, response kmsg.Response
 	case *kmsg.JoinGroupResponse:
 		replace(&r.ErrorCode, kafka.ErrGroupMaxSizeReached)
 	case *kmsg.ConsumerGroupHeartbeatResponse:
+		replace(&r.ErrorCode, kafka.ErrGroupMaxSizeReached)
+	case *kmsg.ShareGroupHeartbeatResponse:
+		replace(&r.ErrorCode, kafka.ErrGroupMaxSizeReached)
+	case *kmsg.StreamsGroupHeartbeatResponse:
 		replace(&r.ErrorCode, kafka.ErrGroupMaxSizeReached)
 	case *kmsg.OffsetCommitResponse:
 		for _, t := range r.Topics {
