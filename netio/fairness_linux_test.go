@@ -90,6 +90,37 @@ func TestConnectionsTakeTurns(t *testing.T) {
 	}
 }
 
+func TestEstablishedConnectionPassesNewOnes(t *testing.T) {
+	s := newMeteredShard(t)
+	client, toClient := s.connect()
+	for range setupReads + 1 {
+		s.write(toClient, 1, 0)
+		s.turn()
+	}
+	crowd := make([]int, 100)
+	for i := range crowd {
+		_, crowd[i] = s.connect()
+		s.write(crowd[i], 1, 0)
+	}
+	s.turn()
+	for _, peer := range crowd {
+		s.write(peer, 1, 1)
+	}
+	s.turn()
+	s.write(toClient, 1, 0)
+	s.receivers.spent = shareTime // as if more of the crowd had arrived first
+	s.turn()
+	if s.received[client] != setupReads+2 || !s.busy() {
+		t.Error("the client waits for the new connections")
+	}
+	for s.busy() {
+		s.turn()
+	}
+	if want := 2*len(crowd) + setupReads + 2; s.total != want {
+		t.Errorf("delivered %d of %d frames", s.total, want)
+	}
+}
+
 func TestSmallResponsePassesLargeOnesAndDisconnects(t *testing.T) {
 	s := newMeteredShard(t)
 	served := 0

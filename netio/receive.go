@@ -80,10 +80,11 @@ type receiving struct {
 	hasInput, resuming bool
 	events             uint32
 	// framesServed counts the frames of the current serveInput, and preempted is set once its time is
-	// used up. weight is the cost of the previous one.
+	// used up. weight is the cost of the previous one. lightReads counts up to setupReads.
 	framesServed int
 	preempted    bool
 	weight       weight
+	lightReads   uint8
 }
 
 // readable reads until the socket is empty, the turn's budget is exhausted, or delivery stops.

@@ -5,7 +5,7 @@ import "time"
 const (
 	// shareTime is how long a turn serves new arrivals, and the queue of heavy connections.
 	shareTime = 2 * time.Millisecond
-	// lightShareTime is the share of the light queue. It exceeds the time of a turn's tasks, so that
+	// lightShareTime is the share of a light queue. It exceeds the time of a turn's tasks, so that
 	// a backlog forms among the tasks, which are scheduled fairly, and not in this FIFO queue.
 	lightShareTime = 8 * time.Millisecond
 	// One connection may deliver frames for deliveryTimeMax, so that a pipeline shares one commit. If
@@ -19,6 +19,8 @@ const (
 	// lightBytesMax are queued.
 	lightTimeMax  = 200 * time.Microsecond
 	lightBytesMax = 4 << 10
+	// A connection's first setupReads say little about its next request, which may join a group.
+	setupReads = 8
 )
 
 // weight is the expected cost of serving a connection.
@@ -26,19 +28,21 @@ type weight uint8
 
 const (
 	unknownWeight weight = iota
+	// fresh is light, but within setupReads.
+	fresh
 	light
 	heavy
 )
 
 // rotation makes connections take turns at receiving, or at sending. A connection is served as soon
-// as it is offered, until that has taken shareTime in this turn. The rest wait in two queues with a
-// share each, so that a light connection does not wait for the heavy ones. Connections between
-// nodes never wait.
+// as it is offered, until that has taken shareTime in this turn. The rest wait in three queues with a
+// share each, so that a light connection waits for neither the heavy ones nor a crowd of new ones.
+// Connections between nodes never wait.
 type rotation struct {
 	// serve does a bounded amount of work for a connection, and returns the time that it took.
-	serve        func(*conn) time.Duration
-	spent        time.Duration
-	light, heavy []*conn
+	serve               func(*conn) time.Duration
+	spent               time.Duration
+	fresh, light, heavy []*conn
 }
 
 // offer serves or queues a connection, which must not be queued already.
@@ -49,6 +53,8 @@ func (r *rotation) offer(c *conn, w weight) {
 		r.serve(c)
 	case r.spent < shareTime && !overtakes:
 		r.spent += r.serve(c)
+	case w == fresh:
+		r.fresh = append(r.fresh, c)
 	case w == light:
 		r.light = append(r.light, c)
 	default:
@@ -60,6 +66,7 @@ func (r *rotation) offer(c *conn, w weight) {
 func (r *rotation) finishTurn() {
 	r.spent = 0
 	r.light = r.serveQueue(r.light, lightShareTime)
+	r.fresh = r.serveQueue(r.fresh, lightShareTime)
 	r.heavy = r.serveQueue(r.heavy, shareTime)
 }
 
@@ -71,7 +78,7 @@ func (r *rotation) serveQueue(queue []*conn, share time.Duration) (rest []*conn)
 	return queue
 }
 
-func (r *rotation) pending() bool { return len(r.light)+len(r.heavy) > 0 }
+func (r *rotation) pending() bool { return len(r.fresh)+len(r.light)+len(r.heavy) > 0 }
 
 // Prioritize marks an accepted connection as coming from another node. Like a dialled connection,
 // it is then served in every turn.
@@ -119,6 +126,10 @@ func (c *conn) serveInput() time.Duration {
 		c.weight = heavy
 	} else if c.framesServed > 0 {
 		c.weight = light
+		if c.lightReads < setupReads {
+			c.lightReads++
+			c.weight = fresh
+		}
 	}
 	return spent
 }
