@@ -67,6 +67,21 @@ func described(groups int) kmsg.Response {
 
 func describeOne(*task.Task, *Request) kmsg.Response { return described(1) }
 
+func TestMediumRequestIsDecodedInItsTask(t *testing.T) {
+	s := newBusyServer(t)
+	c, body := s.connect("app"), make([]byte, directRequestBytesMax+1)
+	body[0] = 1 // more groups than the request has bytes
+	s.BeginTask(c.newTicket(), RawRequest{Header: wire.RequestHeader{Key: wire.KeyDescribeGroups},
+		Caller: c.Caller, Body: body, Frame: env.NewFrame(body, nil)}, describeOne)
+	if s.World.Loop.Tasks() != 1 {
+		t.Error("the request was rejected as it was received")
+	}
+	s.run(1, 0)
+	if s.World.Loop.Tasks() != 0 || s.unread != 0 {
+		t.Error("a malformed request was served")
+	}
+}
+
 func TestCheapRequestPassesExpensiveOnesOfItsAPI(t *testing.T) {
 	s := newBusyServer(t)
 	regular := s.connect("app-1")

@@ -75,7 +75,7 @@ func (s *Server) BeginTask(k Ticket, r RawRequest, handle Handler) {
 	c.Request = Request{Header: r.Header, Caller: r.Caller, Session: k.Session, source: &c.raw}
 	// Votes, heartbeats and their connection setup go first.
 	urgent := k.Session.ControllerListener && key != wire.KeyEnvelope && !isReport(key)
-	inline := urgent || len(r.Body) <= s.inlineRequestBytesMax
+	inline := urgent || len(r.Body) <= min(directRequestBytesMax, s.inlineRequestBytesMax)
 	if inline && !c.accept(r.decode(s.ElementsMax(key))) {
 		return
 	}
@@ -127,7 +127,7 @@ func (c *call) run(t *task.Task) {
 // serve calls the handler, and returns the size of the response that it has sent.
 func (c *call) serve(t *task.Task) (responseBytes int64) {
 	s := c.Session.server
-	if c.Body == nil && !c.accept(s.decodeOnWorker(t, &c.raw)) {
+	if c.Body == nil && !c.accept(c.decode(t)) {
 		return 0
 	}
 	response := s.handleTimed(t, &c.Request, c.handle, c.raw.TimeQuota)

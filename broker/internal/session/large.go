@@ -15,11 +15,31 @@ const (
 	inlineMemberBytesMax  = 256 << 10
 )
 
-// decodeOnWorker returns nil if the request is malformed. If the task is cancelled, the worker may
-// still be reading the frame, so the frame must not be released.
-func (s *Server) decodeOnWorker(t *task.Task, r *RawRequest) (body kmsg.Request) {
-	elements := s.ElementsMax(r.Header.Key)
-	s.quotas.Beside(t, r.TimeQuota, func() { body = r.decode(elements) })
+// directRequestBytesMax is the largest request that is decoded as it is received. Connections are
+// served in order, whereas tasks give each application its share of the time.
+const directRequestBytesMax = 512
+
+// IsLarge reports whether a request must be decoded on a worker thread.
+func (k Ticket) IsLarge(r *RawRequest) bool {
+	return len(r.Body) > k.Session.server.inlineRequestBytesMax
+}
+
+// OnWorker runs work on a worker thread, and charges its time to a request. If the task is
+// cancelled, the worker may still be reading the frame, so the frame must not be released.
+func (k Ticket) OnWorker(t *task.Task, r *RawRequest, work func()) {
+	k.Session.server.quotas.Beside(t, r.TimeQuota, work)
+}
+
+// decode decodes the request in its task. It returns nil if the request is malformed.
+func (c *call) decode(t *task.Task) (body kmsg.Request) {
+	s := c.Session.server
+	elements := s.ElementsMax(c.Header.Key)
+	work := func() { body = c.raw.decode(elements) }
+	if c.ticket.IsLarge(&c.raw) {
+		c.ticket.OnWorker(t, &c.raw, work)
+	} else {
+		s.quotas.Timed(c.raw.TimeQuota, work)
+	}
 	return body
 }
 
@@ -42,9 +62,14 @@ func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 		k.RespondKmsg(response, h.Version, h.CorrelationID)
 		return conn.Unsent() - before
 	}
+	return k.RespondLarge(t, &c.raw, response)
+}
+
+// RespondLarge is like RespondKmsg, but encodes on a worker thread. It returns the response's size.
+func (k Ticket) RespondLarge(t *task.Task, r *RawRequest, response kmsg.Response) int64 {
 	k.prepare(response)
 	var frame []byte
-	s.quotas.Beside(t, c.raw.TimeQuota, func() { frame = shard.EncodeLarge(response, h) })
+	k.OnWorker(t, r, func() { frame = shard.EncodeLarge(response, &r.Header) })
 	if frame == nil {
 		k.rejectLongString(response)
 		return 0
