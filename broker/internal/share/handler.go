@@ -65,9 +65,9 @@ type Handler struct {
 	sessionMemory, partitionMemory  *budget.Shares
 	readGate                        *gate.Gate
 	narrowEntries, confirmationsMax int
-	inlineBytesMax                  int
+	inlineBytesMax, inlineRowsMax   int
 
-	// scan, rows and chunks are buffers for work that does not block.
+	// scan and chunks are buffers for work that does not block. A response borrows rows.
 	scan   scan
 	rows   []row
 	chunks []env.Chunk
@@ -85,6 +85,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.narrowEntries = ctx.World.Limit("partitions of a narrow share session", 1, narrowEntries)
 	h.confirmationsMax = ctx.World.Limit("concurrent share confirmations", 1, confirmationsMax)
 	h.inlineBytesMax = ctx.World.Limit("bytes of a share request without a worker", 1, inlineBytesMax)
+	h.inlineRowsMax = ctx.World.Limit("rows of a share response without a worker", 1, keptRowsMax)
 	h.shards = shard.Register(ctx, h)
 	return h
 }

@@ -17,7 +17,7 @@ type counters struct {
 }
 
 // count records the errors and the traffic of a response.
-func (r *request) count(resp *response) {
+func (r *request) count(t *task.Task, resp *response) {
 	h := r.handler
 	if h.Counters == nil {
 		return
@@ -25,6 +25,7 @@ func (r *request) count(resp *response) {
 	api := h.Counters.Requests.Of(resp.header.Key)
 	api.CountError(resp.code)
 	for i := range resp.rows {
+		t.Pace(1)
 		w := &resp.rows[i]
 		api.CountError(w.code)
 		api.CountError(w.ack.Code)

@@ -30,8 +30,9 @@ type request struct {
 	key        sessionKey
 	session    *shareSession
 	// code is the top-level error.
-	code kafka.ErrorCode
-	acks []ack
+	code     kafka.ErrorCode
+	acks     []ack
+	response response
 	fetch
 }
 
@@ -57,7 +58,7 @@ func (r *request) run(t *task.Task) {
 		r.connection.onClose()
 	}
 	if valid {
-		r.respond()
+		r.respond(t)
 	} else {
 		r.ticket.Disconnect()
 	}
