@@ -16,6 +16,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/budget"
 )
 
 // Metadata is the part of cluster.Manager that this package uses.
@@ -66,6 +67,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		leaders:   newEndOffsetChannel(ctx, d.Dialer),
 		creations: map[string]string{},
 		memberIDs: ctx.World.Random.Fork("member ids")}
+	h.topicHashes.Account = ctx.Budget.Open(budget.Responses)
 	h.shards = shard.Register(ctx, h)
 	h.router.Kinds.Group = coordination.Kind{
 		Topic:    kafka.ConsumerOffsetsTopic,

@@ -94,4 +94,7 @@ func (g groupTopics) PartitionCount(id kafka.TopicID) int32 {
 // TopicsChanged records the topic changes of the image that the shard has just applied.
 func (h *Handler) TopicsChanged(changes []image.TopicChange) {
 	h.topicVersions.record(h.Image.Provenance().LastOffset, changes)
+	if len(changes) > 0 {
+		h.topicHashes.Clear()
+	}
 }
