@@ -104,7 +104,7 @@ func (h *Handler) startShareWork(c *coordinators.Coordinator, id string) (tooLar
 		defer o.end()
 		o.work(t)
 	})
-	return g.WorkTooLarge
+	return g.WorkExceeds >= c.Log.BatchBytesMax()
 }
 
 func (o *shareOperation) end() {
@@ -197,6 +197,7 @@ func (o *shareOperation) finish(t *task.Task, action string, ids []kafka.TopicPa
 // update runs one operation on the group and waits until its records are committed.
 func (o *shareOperation) update(t *task.Task,
 	operation func(*share.Group, *share.Call) *share.Rejection) (rejected *share.Rejection) {
+	bytesMax := o.coordinator.Log.BatchBytesMax()
 	code := o.coordinator.Ask(t,
 		func(machine coordinator.Machine, m coordinator.Moment) (d coordinator.Decision) {
 			d, rejected = machine.(*group.Coordinator).UpdateShareGroup(m, o.groupID, operation)
@@ -204,7 +205,7 @@ func (o *shareOperation) update(t *task.Task,
 		})
 	g := shareGroupAt(o.coordinator, o.groupID)
 	if g != nil && code == kafka.ErrMessageTooLarge && !o.exclusive {
-		g.WorkTooLarge = true
+		g.WorkExceeds = bytesMax
 	}
 	if code != kafka.None {
 		return rejection(code)

@@ -25,8 +25,9 @@ type (
 
 // Group is a share group.
 type Group struct {
-	// WorkTooLarge is set by the caller if the result of Work exceeds a batch. Storing one clears it.
-	WorkTooLarge bool
+	// WorkExceeds is set by the caller to a batch size that the result of Work has exceeded. Storing
+	// a result clears it.
+	WorkExceeds int
 
 	id string
 

@@ -25,7 +25,7 @@ func (g *Group) Apply(r record.ShareRecord) {
 		g.assignment = r.Value
 	case *record.ShareGroupStatePartitionMetadata:
 		g.listed = r.Value
-		g.WorkTooLarge = false
+		g.WorkExceeds = 0
 		g.summary = nil
 	case *record.ShareGroupMemberMetadata:
 		g.applyMember(r.MemberID, r.Value)
