@@ -19,7 +19,8 @@ import (
 // Unknown topics and partitions fail individually; the rest is still committed.
 //
 // This is by far the most frequent group request, so it runs without a task. The coordinator
-// batches the commits of one turn and responds through a callback.
+// batches the commits of one turn and responds through a callback. See commit_large.go for the
+// exception.
 //
 // Version 3 adds throttling. Version 5 removes the per-request retention time (KIP-211). Version 6
 // adds the leader epoch (KIP-320), v7 static members (KIP-345), v9 the consumer protocol (KIP-848),
@@ -45,10 +46,16 @@ type commit struct {
 	first *kmsg.OffsetCommitResponse
 	// denied holds the results for the topics that authorize removed from the request.
 	denied []kmsg.OffsetCommitResponseTopic
+	// done is set for a large commit, whose task sends the response.
+	done *task.Future[struct{}]
 }
 
 // BeginCommit starts an OffsetCommit request. It never blocks.
 func (h *Handler) BeginCommit(k session.Ticket, raw *session.RawRequest) {
+	if k.IsLarge(raw) {
+		h.beginLargeCommit(k, *raw)
+		return
+	}
 	c := shard.Attached[commit](&k.Session.Commit)
 	if c.handler == nil {
 		*c = commit{handler: h, from: coordinator.Client{Host: "/" + raw.Caller.Host}}
@@ -61,7 +68,12 @@ func (h *Handler) BeginCommit(k session.Ticket, raw *session.RawRequest) {
 		k.Disconnect()
 		return
 	}
-	if h.Node.Authorization != nil {
+	c.start()
+}
+
+// start authorizes and sends a decoded commit.
+func (c *commit) start() {
+	if c.handler.Node.Authorization != nil {
 		c.authorize()
 		return
 	}
@@ -123,13 +135,7 @@ type commitDone struct{ commit *commit }
 // had already applied the update.
 func (c *commit) finish() {
 	response := c.response.(*kmsg.OffsetCommitResponse)
-	if c.first != nil {
-		mergeRetry(c.request.Version, c.first, response)
-		c.response = c.first
-		c.respond()
-		return
-	}
-	if !hasUnknownPartition(response) {
+	if c.first != nil || !hasUnknownPartition(response) {
 		c.respond()
 		return
 	}
@@ -138,19 +144,35 @@ func (c *commit) finish() {
 			c.respond()
 			return
 		}
-		c.first, c.request.Topics = response, unknownPartitions(&c.request, response)
+		c.first = response
+		c.handler.Compute(t, shard.Elements(response, shard.WorkerRecordsMin), func() {
+			c.request.Topics = unknownPartitions(&c.request, response)
+		})
 		c.send()
 	})
 }
 
 func (c *commit) respond() {
-	response := c.response
+	if c.done != nil {
+		c.done.Resolve(struct{}{}, nil)
+		return
+	}
+	c.ticket.RespondKmsg(c.takeResponse(), c.request.Version, c.correlationID)
+}
+
+// takeResponse combines the commit's results. It may run on a worker thread.
+func (c *commit) takeResponse() kmsg.Response {
+	response := c.response.(*kmsg.OffsetCommitResponse)
 	c.response = nil
+	if c.first != nil {
+		mergeRetry(c.request.Version, c.first, response)
+		response = c.first
+	}
 	if c.denied != nil {
-		topics := append(c.denied, response.(*kmsg.OffsetCommitResponse).Topics...)
+		topics := append(c.denied, response.Topics...)
 		response, c.denied = &kmsg.OffsetCommitResponse{Topics: topics}, nil
 	}
-	c.ticket.RespondKmsg(response, c.request.Version, c.correlationID)
+	return response
 }
 
 // hasUnknownPartition reports whether a response rejects a partition as unknown.

@@ -23,19 +23,26 @@ func (c *commit) authorize() {
 	unknown := func(t kmsg.OffsetCommitRequestTopic) bool {
 		return c.handler.Image.TopicByID(t.TopicID) == nil
 	}
-	if c.request.Version < 10 || !slices.ContainsFunc(c.request.Topics, unknown) {
-		c.authorizeTopics()
+	waits := c.request.Version >= 10 && slices.ContainsFunc(c.request.Topics, unknown)
+	if !waits && c.done == nil {
+		c.authorizeTopics(nil)
 		return
 	}
 	c.handler.World.Loop.Spawn("authorize a commit", func(t *task.Task) {
-		c.handler.cluster.AwaitMetadataApplied(t)
-		c.authorizeTopics()
+		if waits {
+			c.handler.cluster.AwaitMetadataApplied(t)
+		}
+		c.authorizeTopics(t)
 	})
 }
 
-func (c *commit) authorizeTopics() {
+// authorizeTopics is the rest of authorize. It yields unless t is nil.
+func (c *commit) authorizeTopics(t *task.Task) {
 	topics, kept := c.request.Topics, 0
 	for i := range topics {
+		if t != nil {
+			t.Pace(1)
+		}
 		if code := c.topicError(&topics[i]); code != kafka.None {
 			result := group.Refuse(&kmsg.OffsetCommitRequest{Topics: topics[i : i+1]}, code)
 			c.denied = append(c.denied, result.(*kmsg.OffsetCommitResponse).Topics...)

@@ -339,3 +339,12 @@ func TestClassicMembersShareMetadata(t *testing.T) {
 	}
 	f.Verify()
 }
+
+func TestCommitOfUnknownTopicsReportsItsWork(t *testing.T) {
+	f := newFleet(1)
+	f.work = 0
+	f.call(&kmsg.OffsetCommitRequest{Group: "g", Topics: make([]kmsg.OffsetCommitRequestTopic, 100)})
+	if f.work < 100 {
+		t.Errorf("the commit reports %d units", f.work)
+	}
+}

@@ -66,8 +66,7 @@ func commitBytesMax(q *kmsg.OffsetCommitRequest) int {
 // offsetCommit handles an OffsetCommit. The sender's membership is checked only if the request has
 // offsets to commit. A commit from a non-member creates the group if needed.
 func (c *Coordinator) offsetCommit(s *Step, q *kmsg.OffsetCommitRequest) {
-	commit := offset.NewCommit(s.Topics, q)
-	commit.Pace = c.options.Pace
+	commit := c.offsets.NewCommit(s.Topics, q)
 	if code := c.mayCommit(s, q, offset.CommitterOf(q), commit); code != kafka.None {
 		s.respond(commit.Refuse(code))
 		return

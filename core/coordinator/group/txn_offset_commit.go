@@ -13,8 +13,7 @@ import (
 // offsets are part of its transaction (KIP-447).
 func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
 	request := toOffsetCommit(q)
-	commit := offset.NewCommit(s.Topics, request)
-	commit.Pace = c.options.Pace
+	commit := c.offsets.NewCommit(s.Topics, request)
 	committer := offset.CommitterOf(request)
 	committer.Transactional = true
 	if code := c.mayCommit(s, request, committer, commit); code != kafka.None {

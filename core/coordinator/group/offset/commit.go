@@ -46,9 +46,7 @@ func CommitterOf(q *kmsg.OffsetCommitRequest) Committer {
 
 // Commit is an OffsetCommit with its topics resolved.
 type Commit struct {
-	// Pace is called while Write builds the records. It may be nil.
-	Pace pace.Func
-
+	pace  pace.Func
 	group string
 	// retentionMillis is the retention that the client requested (versions 2 to 4), or -1.
 	retentionMillis int64
@@ -86,10 +84,21 @@ type CommitTopic struct {
 // NewCommit resolves the topics of an OffsetCommit by name or, from version 10, by ID. Unknown
 // topics and partitions get an error without being checked against the group.
 func NewCommit(topics Topics, q *kmsg.OffsetCommitRequest) *Commit {
-	c := &Commit{group: q.Group, retentionMillis: q.RetentionTimeMillis, version: q.Version}
+	return newCommit(topics, q, nil)
+}
+
+// NewCommit is like the function NewCommit, but the commit reports its work to Pace.
+func (s *Store) NewCommit(topics Topics, q *kmsg.OffsetCommitRequest) *Commit {
+	return newCommit(topics, q, s.Pace)
+}
+
+func newCommit(topics Topics, q *kmsg.OffsetCommitRequest, pace pace.Func) *Commit {
+	c := &Commit{pace: pace, group: q.Group, retentionMillis: q.RetentionTimeMillis,
+		version: q.Version}
 	c.Topics = c.oneTopic[:0]
 	for i := range q.Topics {
 		t := &q.Topics[i]
+		pace.Work(1)
 		name, id, known := t.Topic, kafka.TopicID(t.TopicID), false
 		unknown := kafka.ErrUnknownTopicOrPartition
 		if q.Version >= 10 {
@@ -121,6 +130,7 @@ func (c *Commit) classify(t *kmsg.OffsetCommitRequestTopic, topic CommitTopic, c
 	}
 	var rejected []kmsg.OffsetCommitResponseTopicPartition
 	for _, p := range t.Partitions {
+		c.pace.Work(1)
 		if absent(p) {
 			rejected = append(rejected, committed(p.Partition, unknown))
 			continue
@@ -153,7 +163,7 @@ func (c *Commit) Write(settings Settings, wall kafka.Timestamp,
 		t := &c.Topics[i]
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
-			c.Pace.Work(1)
+			c.pace.Work(1)
 			if tooLong(p.Metadata, settings) {
 				continue
 			}
@@ -193,6 +203,7 @@ func (c *Commit) buildResponse(
 		}
 		for j := range t.Partitions {
 			p := &t.Partitions[j]
+			c.pace.Work(1)
 			partitions = append(partitions, committed(p.Partition, code(p)))
 		}
 		if noErrors {
