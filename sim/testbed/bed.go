@@ -230,6 +230,7 @@ const healInterval = RecoveryTimeout / 4
 
 // endLastingFaults ends the faults that would otherwise last as long as the fault phase.
 func (b *Bed) endLastingFaults() {
+	b.disaster.bucket.HealLink()
 	b.World.ResetSilentConnections()
 	for _, n := range b.brokers {
 		n.Disk().Heal()

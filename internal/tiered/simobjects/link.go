@@ -26,13 +26,15 @@ func (b *Bucket) SlowLink(bytesPerSecond int) (end func()) {
 	b.link.rates = append(b.link.rates, bytesPerSecond)
 	ended := false
 	return func() {
-		if !ended {
-			i := slices.Index(b.link.rates, bytesPerSecond)
+		if i := slices.Index(b.link.rates, bytesPerSecond); !ended && i >= 0 {
 			b.link.rates = slices.Delete(b.link.rates, i, i+1)
 		}
 		ended = true
 	}
 }
+
+// HealLink ends the limits of SlowLink.
+func (b *Bucket) HealLink() { b.link.rates = nil }
 
 // reserve takes the next turn for at most limit bytes. It returns their number, and the time until
 // they have arrived.
