@@ -228,7 +228,8 @@ func TestHugeRequestsAllocateLittleInOneTurn(t *testing.T) {
 		for turns := 0; c.responses == 0; turns++ {
 			onWorkers = 0
 			total := cost.Allocated(step)
-			if total-onWorkers > 2<<20 || turns > partitions {
+			// The session takes 16 MB in all. How much its map grows in one turn depends on the hash seed.
+			if total-onWorkers > 4<<20 || turns > partitions {
 				t.Fatalf("request %d allocated %d bytes in turn %d", i, total-onWorkers, turns)
 			}
 			step = func() { n.turn() }

@@ -1,6 +1,7 @@
 package disaster
 
 import (
+	"encoding/binary"
 	"fmt"
 	"slices"
 	"testing"
@@ -56,6 +57,7 @@ func TestMirrorFollowsARestoredTarget(t *testing.T) {
 			east.produce("t", "a b b")
 			west.expect("source.untiered", "x")
 			west.expect("source.t", "a b b")
+			west.awaitMapped(3)
 			for _, topic := range behind {
 				west.freeze(topic)
 			}
@@ -80,6 +82,16 @@ func TestMirrorFollowsARestoredTarget(t *testing.T) {
 			})
 		})
 	}
+}
+
+// awaitMapped waits for a segment of an offset map that ends at a source offset. The mirror writes
+// it only after the records have committed.
+func (s *site) awaitMapped(end uint64) {
+	suite.Await(s, timeout, "the offset map", func() bool {
+		return slices.ContainsFunc(s.read(statetopic.OffsetMapsTopic), func(r gateway.Record) bool {
+			return r.Value != nil && binary.BigEndian.Uint64(r.Value[8:]) == end
+		})
+	})
 }
 
 func TestMirrorSparesTheTargetsOwnState(t *testing.T) {
