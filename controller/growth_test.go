@@ -9,6 +9,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/acl"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/internal/testing/cost"
@@ -78,5 +79,47 @@ func TestManyTopics(t *testing.T) {
 	allocated := cost.Allocated(func() { controller.DescribeConfigs(n.view, client(), q) })
 	if allocated > 2<<20 {
 		t.Errorf("describing 1,000 topics allocates %d bytes", allocated)
+	}
+}
+
+func TestTokenLookupsDoNotScan(t *testing.T) {
+	n := newNode(t)
+	var err error
+	n.view.Static, _, err = config.Load(config.Sources{Flags: []config.Entry{
+		{Name: config.TokenSecret, Value: "a secret that is long enough for tokens"}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	n.view.Tokens = &controller.TokenIndex{}
+	caller := &kafka.Caller{Principal: kafka.User("a")}
+	create := func() []byte {
+		records, r := controller.CreateToken(n.view, caller, &kmsg.CreateDelegationTokenRequest{})
+		n.apply(t, records)
+		return r.HMAC
+	}
+	renew := func(mac []byte, want kafka.ErrorCode) {
+		_, r := controller.RenewToken(n.view, caller, &kmsg.RenewDelegationTokenRequest{HMAC: mac})
+		if r.ErrorCode != int16(want) {
+			t.Fatalf("a renewal returned %d, want %d", r.ErrorCode, want)
+		}
+	}
+	oldest := create()
+	cycles := func() {
+		for range 100 {
+			mac := create()
+			renew(mac, kafka.None)
+			records, _ := controller.ExpireToken(n.view, caller,
+				&kmsg.ExpireDelegationTokenRequest{HMAC: mac, ExpiryPeriodMillis: -1})
+			n.apply(t, records)
+			renew(mac, kafka.ErrDelegationTokenNotFound)
+			renew(oldest, kafka.None)
+		}
+	}
+	few := cost.Allocated(cycles)
+	for range 500 {
+		create()
+	}
+	if many := cost.Allocated(cycles); many > 4*few {
+		t.Errorf("%d bytes allocated with one token, and %d with 500", few, many)
 	}
 }

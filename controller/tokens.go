@@ -1,7 +1,6 @@
 package controller
 
 import (
-	"crypto/hmac"
 	"math"
 	"slices"
 	"strings"
@@ -23,7 +22,7 @@ const (
 	// tokensFrom is the first metadata.version with token records, 3.6-IV2.
 	tokensFrom = 14
 	// tokensMax and tokensPerRequesterMax limit the unexpired tokens, in total and per user. Any user
-	// can create tokens, and a lookup by HMAC scans them all.
+	// can create tokens.
 	tokensMax             = 20_000
 	tokensPerRequesterMax = 5_000
 	// tokenNamesBytesMax limits the total size of the principal names in one token.
@@ -49,6 +48,7 @@ func CreateToken(v View, caller *kafka.Caller, request *kmsg.CreateDelegationTok
 	response.ExpiryTimestamp = int64(token.ExpirationTimestamp)
 	response.MaxTimestamp = int64(token.MaxTimestamp)
 	response.TokenID, response.HMAC = token.TokenID, sasl.TokenHMAC(v.tokenSecret(), token.TokenID)
+	v.indexToken(token.TokenID, response.HMAC)
 	return append(records, token), response
 }
 
@@ -155,18 +155,15 @@ func (v View) ownToken(caller *kafka.Caller, mac []byte) (*record.DelegationToke
 	if code := v.checkTokens(); code != kafka.None {
 		return nil, code
 	}
-	secret := v.tokenSecret()
-	for token := range v.Image.Tokens() {
-		if !hmac.Equal(mac, sasl.TokenHMAC(secret, token.TokenID)) {
-			continue
-		}
-		principal := caller.Principal.String()
-		if principal != token.Owner && !slices.Contains(token.Renewers, principal) {
-			return nil, kafka.ErrDelegationTokenOwnerMismatch
-		}
-		return token, kafka.None
+	token := v.findToken(mac)
+	if token == nil {
+		return nil, kafka.ErrDelegationTokenNotFound
 	}
-	return nil, kafka.ErrDelegationTokenNotFound
+	principal := caller.Principal.String()
+	if principal != token.Owner && !slices.Contains(token.Renewers, principal) {
+		return nil, kafka.ErrDelegationTokenOwnerMismatch
+	}
+	return token, kafka.None
 }
 
 // DescribeTokens handles a DescribeDelegationToken request. It returns the tokens, HMACs included,

@@ -30,6 +30,8 @@ type View struct {
 	Random Random
 	// Mutations is the quota for the current request, or nil.
 	Mutations *MutationQuota
+	// Tokens, if set, saves decisions a scan of all delegation tokens.
+	Tokens *TokenIndex
 	// Sessions holds the brokers' heartbeat state and the reports on their directories and logs. Now
 	// is the controller's monotonic time. Both are set only for decisions in a cluster.
 	Sessions *Sessions
