@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
+	"odradek/core/order"
 	"odradek/core/task"
 )
 
@@ -20,8 +21,9 @@ func (r *Recovered) Begin(
 ) (journal.Run, error) {
 	previous := r.Journal
 	previous.Served = !r.FromKafka
-	r.inBase = map[kafka.TopicPartition]bool{}
+	r.inBase = make([]kafka.TopicPartition, 0, len(r.Logs)+len(r.missing))
 	run, err := journal.Begin(t, disk, previous, salt, shards, r.states())
+	order.Sort(r.inBase, kafka.TopicPartition.Compare)
 	if err == nil {
 		err = fileio.RemoveIfExists(disk, filename.CleanShutdown)
 	}
@@ -42,7 +44,7 @@ func (r *Recovered) states() iter.Seq[journal.Entry] {
 			s.SyncedSequence, s.Truncated = 0, false
 			e := encoder.entry(l.Partition, &s)
 			l.stateBytes = e.DataBytes()
-			r.inBase[l.Partition] = true
+			r.inBase = append(r.inBase, l.Partition)
 			if !yield(e) {
 				return
 			}
@@ -52,5 +54,9 @@ func (r *Recovered) states() iter.Seq[journal.Entry] {
 
 // mayBeInBase reports whether the run may have begun with a State of a partition.
 func (h *Home) mayBeInBase(partition kafka.TopicPartition) bool {
-	return h.Recovered == nil || h.Recovered.inBase[partition]
+	if h.Recovered == nil {
+		return true
+	}
+	_, found := slices.BinarySearchFunc(h.Recovered.inBase, partition, kafka.TopicPartition.Compare)
+	return found
 }

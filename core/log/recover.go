@@ -43,8 +43,8 @@ type Recovered struct {
 	// missing has the States of the logs in Missing. They are carried over from run to run.
 	missing []*RecoveredLog
 	kafka   checkpoints
-	// inBase has the logs whose States Begin has written.
-	inBase map[kafka.TopicPartition]bool
+	// inBase has the logs whose States Begin has written, in order.
+	inBase []kafka.TopicPartition
 	// metadataEnd is the end offset of the metadata log in a discarded State, or 0.
 	metadataEnd kafka.Offset
 	// FromKafka is set if the directory has logs that no run of this node has served.
@@ -88,8 +88,11 @@ type RecoveredLog struct {
 	deleted bool
 }
 
-// recoveryNotes is what recovery knows about a log, besides its State.
+// recoveryNotes is what recovery knows about a log until the log is opened.
 type recoveryNotes struct {
+	// stored is the memory of RecoveredLog.state. A separate allocation would alternate in the heap
+	// with live, which is freed much earlier, and leave the heap fragmented.
+	stored logstate.State
 	// stateBytes is the size of the State that Begin wrote.
 	stateBytes int
 	// inherited is set if that State is from before the run.
@@ -139,8 +142,8 @@ type recoveryNotes struct {
 }
 
 func newRecoveredLog(partition kafka.TopicPartition) *RecoveredLog {
-	return &RecoveredLog{Partition: partition, state: new(logstate.State),
-		recoveryNotes: &recoveryNotes{live: new(logstate.State)}}
+	notes := &recoveryNotes{live: new(logstate.State)}
+	return &RecoveredLog{Partition: partition, state: &notes.stored, recoveryNotes: notes}
 }
 
 // LogStartOffset returns the first local offset of the recovered log.

@@ -228,7 +228,10 @@ func (i *Image) addName(topic *Topic) {
 	}
 	unified := unifyCollisionChars(topic.Name)
 	names, _ := tree.Get(i.collisions, unified)
-	at, _ := slices.BinarySearch(names, topic.Name)
+	at, listed := slices.BinarySearch(names, topic.Name)
+	if listed {
+		return
+	}
 	i.collisions = tree.Set(i.collisions, unified, slices.Insert(slices.Clone(names), at, topic.Name))
 }
 

@@ -121,14 +121,17 @@ func (d *Delta) Finish(provenance Provenance) (*Image, Changes, error) {
 	return &next, d.changes(&next), nil
 }
 
-// flushTopics stores the changed topics in d.next. It removes all old versions first, because a new
+// flushTopics stores the changed topics in d.next. It releases the old names first, because a new
 // topic may reuse the name of a deleted one.
 func (d *Delta) flushTopics() error {
 	for _, id := range d.touched.keys {
 		old, existed := tree.Get(d.next.topicsByID, id)
-		if _, copied := d.topics[id]; copied && existed {
+		if topic, copied := d.topics[id]; copied && existed {
 			d.next.partitionCount -= old.PartitionCount()
 			d.next.usage.countTopic(old, -1)
+			if topic != nil && topic.Name == old.Name {
+				continue // it is replaced below
+			}
 			d.next.removeName(old.Name)
 			d.next.topicsByID = tree.Delete(d.next.topicsByID, id)
 		}
