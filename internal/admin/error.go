@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -30,7 +31,12 @@ func wrap(op string, err error) error {
 	if err == nil {
 		return nil
 	}
-	return &Error{Op: op, Err: err}
+	e := &Error{Op: op, Err: err}
+	var response *kadm.ErrAndMessage
+	if errors.As(err, &response) {
+		e.Detail = response.ErrMessage
+	}
+	return e
 }
 
 // ResponseError returns an *Error for the error code and message of a response, or nil if the code

@@ -44,3 +44,12 @@ func TestFormatJoined(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestOnlyAnUnexplainedPolicyViolationGetsAHint(t *testing.T) {
+	for _, reason := range []string{"", "it is full"} {
+		got := Format(WrapResponse("line 1", kerr.PolicyViolation, reason))
+		if strings.Contains(got, "hint:") != (reason == "") {
+			t.Errorf("got %s", got)
+		}
+	}
+}

@@ -73,6 +73,9 @@ func hintFor(err error) string {
 		return "start a local broker with `odradek serve`, or set the address with --bootstrap " +
 			"HOST:PORT or $ODRADEK_BOOTSTRAP"
 	}
+	if strings.Contains(Message(err), kerr.PolicyViolation.Description) { // the broker gave no reason
+		return "if a topic could not be created, `odradek topics create NAME --dry-run` shows why"
+	}
 	var code *kerr.Error
 	if errors.Is(err, kerr.InvalidConfig) && strings.Contains(err.Error(), tieringDisabled) {
 		return "start every node with --remote.storage.url s3://BUCKET/PREFIX or file:///PATH"
