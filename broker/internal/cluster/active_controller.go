@@ -52,6 +52,8 @@ type activeController struct {
 	nextRelief kafka.Instant
 	// tokensWatched is set while a check for expired delegation tokens is scheduled.
 	tokensWatched bool
+	// tokens belongs to the holder of the lock, which may use it on a worker thread.
+	tokens controller.TokenIndex
 
 	stamper walltime.Stamper
 }
@@ -204,6 +206,7 @@ func (c *activeController) view() controller.View {
 	view.FutureAgeMs = c.stamper.FutureAgeMs(view.Wall, c.manager.Clock.Now())
 	view.WallInDoubt = !c.manager.Clock.IsTrusted()
 	view.Sessions, view.Now = c.sessions, c.manager.World.Loop.Now()
+	view.Tokens = &c.tokens
 	return view
 }
 
@@ -249,6 +252,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	}
 	assert.That(c.log.end() == end, "only the active controller writes to the metadata log")
 	c.image = next
+	c.shareImage() // a standalone node may have loaded the records already
 	c.watchTokens()
 	return nil
 }

@@ -82,8 +82,9 @@ func (c *activeController) watchBrokers(t *task.Task) {
 		if c.fenceExpired(t) {
 			continue
 		}
-		if now := c.image; !now.SharesSettings(settled) &&
-			c.runDecision(t, controller.View.SettleEligible) &&
+		if now := c.image; now.SharesSettings(settled) {
+			settled = now // releases the old image
+		} else if c.runDecision(t, controller.View.SettleEligible) &&
 			c.runDecision(t, controller.View.ElectUnclean) {
 			settled = now
 		}

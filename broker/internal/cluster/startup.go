@@ -164,6 +164,7 @@ func (m *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 		return fmt.Errorf("register the broker: %w", err)
 	}
 	c.log.awaitCommitted(t)
+	c.shareImage() // the registration has copied every partition
 	m.controller = c
 	m.Image = image.Empty()
 	c.loader.start()
