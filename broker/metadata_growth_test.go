@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/shard"
+	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -213,18 +214,43 @@ func TestMetadataLimit(t *testing.T) {
 	}
 }
 
+func TestFullMetadataCanBeAdministered(t *testing.T) {
+	const full = int16(kafka.ErrPolicyViolation)
+	n := newTestNode(t, 20, withAuthorizer()...)
+	set := func(kind kmsg.ConfigResourceType, resource, name string, value any) int16 {
+		q := &kmsg.IncrementalAlterConfigsRequest{
+			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+				ResourceType: kind, ResourceName: resource,
+				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
+					{Name: name, Value: new(fmt.Sprint(value))}}}}}
+		return complete[*kmsg.IncrementalAlterConfigsResponse](n, q).Resources[0].ErrorCode
+	}
+	addACLs := func(prefix string, count int) int16 {
+		return complete[*kmsg.CreateACLsResponse](n, manyACLs(prefix, count)).Results[0].ErrorCode
+	}
+	addACLs("x", 100)
+	used := shard.FootprintOf(n.shard.ctx.Image, n.shard.ctx.Node.NodeID).Total()
+	got := []int16{
+		set(kmsg.ConfigResourceTypeBroker, "", config.MetadataMemoryMaxBytes, used),
+		complete[*kmsg.CreateTopicsResponse](n, manyTopics("t", 1, 1)).Topics[0].ErrorCode,
+		addACLs("y", 5),
+		addACLs("z", 50),
+		set(kmsg.ConfigResourceTypeBroker, "", config.MetadataMemoryMaxBytes, 100),
+		set(kmsg.ConfigResourceTypeTopic, testTopic, "retention.ms", 1000),
+		set(kmsg.ConfigResourceTypeTopic, testTopic, config.LeaderThrottledReplicas, "*"),
+	}
+	if want := []int16{0, full, 0, full, 0, full, 0}; !slices.Equal(got, want) {
+		t.Errorf("got the codes %v, want %v", got, want)
+	}
+}
+
 func TestMetadataFootprintMatchesHeap(t *testing.T) {
 	suite.LongOnly(t)
-	// measure returns the memory of a node that has handled q, without that of its in-memory disk.
 	measure := func(q kmsg.Request) (heap, estimate int64) {
 		n := newTestNode(t, 1, withAuthorizer()...)
 		complete[kmsg.Response](n, q)
 		estimate = shard.FootprintOf(n.shard.ctx.Image, n.shard.ctx.Node.NodeID).Total()
-		defer runtime.KeepAlive(n.shard.ctx.World.Disk)
-		heap = cost.Live()
-		n.loop.Close()
-		runtime.KeepAlive(n)
-		return heap - cost.Live(), estimate
+		return n.stopAndWeigh(), estimate
 	}
 	empty, _ := measure(manyTopics("t", 1, 1))
 	for i, q := range []kmsg.Request{manyTopics("t.", 4000, 1), manyTopics("t", 1, 4000),
@@ -235,5 +261,39 @@ func TestMetadataFootprintMatchesHeap(t *testing.T) {
 		if heap < estimate/2 || heap > estimate*3/2 {
 			t.Error("the estimate is too far off")
 		}
+	}
+}
+
+// stopAndWeigh returns the node's heap, without that of its in-memory disk. The caller must not use
+// the node again.
+func (n *testNode) stopAndWeigh() int64 {
+	defer runtime.KeepAlive(n.shard.ctx.World.Disk)
+	heap := cost.Live()
+	n.loop.Close()
+	runtime.KeepAlive(n)
+	return heap - cost.Live()
+}
+
+// A restarted node keeps a short record of each recovered log, and no second copy of the metadata.
+func TestRestartKeepsTheHeapOfTopics(t *testing.T) {
+	suite.LongOnly(t)
+	const topics, recoveredLogBytes = 4000, 200
+	disk := disktest.New()
+	n := bootTestNode(t, disk)
+	for i := range 40 {
+		complete[kmsg.Response](n, manyTopics(fmt.Sprint("t.", i, "."), topics/40, 1))
+	}
+	disk = disk.Kill()
+	running := n.stopAndWeigh()
+
+	n = bootTestNode(t, disk)
+	n.runUntilIdle()
+	if ctx := n.shard.ctx; !ctx.Serving || ctx.Image.TopicCount() != topics {
+		t.Fatal("the node does not serve its topics")
+	}
+	restarted := n.stopAndWeigh()
+	t.Logf("%d bytes before the restart, and %d after it", running, restarted)
+	if running < topics<<10 || restarted > running+topics*recoveredLogBytes {
+		t.Errorf("the restart added %d bytes per topic", (restarted-running)/topics)
 	}
 }

@@ -57,6 +57,14 @@ func journalOptions(t testing.TB) journal.Options {
 // newTestNode boots a node and creates testTopic.
 func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNode {
 	t.Helper()
+	n := bootTestNode(t, &ringDisk{Disk: disktest.New()}, settings...)
+	n.createTopic(partitions)
+	return n
+}
+
+// bootTestNode starts a node on a disk.
+func bootTestNode(t testing.TB, disk env.Disk, settings ...config.Entry) *testNode {
+	t.Helper()
 	static, _, err := config.Load(config.Sources{Flags: append(settings,
 		config.Entry{Name: config.Listeners, Value: "PLAINTEXT://127.0.0.1:9092"},
 		config.Entry{Name: "log.message.timestamp.after.max.ms", Value: "9223372036854775807"},
@@ -68,16 +76,15 @@ func newTestNode(t testing.TB, partitions int, settings ...config.Entry) *testNo
 	serves := false
 	n.shard = Boot(&env.World{
 		Loop: n.loop, Clock: n, Random: &counterRandom{}, Network: n,
-		Disk: &ringDisk{Disk: disktest.New()}, Shards: n, Trace: n,
+		Disk: disk, Shards: n, Trace: n,
 		Beside: func(_ *task.Task, work func()) { work() },
 		Halt:   func(reason error) { t.Errorf("halted: %v", reason) },
 	}, Config{Static: static, Journal: journalOptions(t),
 		Telemetry: func(p *telemetry.Push) error { n.telemetry(p); return nil },
 		Ready:     func([]config.Listener, Report) { serves = true }})
-	for i := 0; !serves && i < 1000; i++ {
+	for i := 0; !serves && i < 100_000; i++ {
 		n.turn()
 	}
-	n.createTopic(partitions)
 	return n
 }
 

@@ -20,7 +20,7 @@ import (
 // The controller enforces the limit of a broker with less memory, until an operator raises it.
 func TestMetadataLimitOfAnotherBroker(t *testing.T) {
 	c := &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}
-	for i, memory := range []int64{0, 0, 8 << 20} {
+	for i, memory := range []int64{0, 0, 72 << 20} {
 		n, err := server.Add(c.world, server.Config{ID: kafka.BrokerID(i + 1), Shards: 1,
 			Cluster: []kafka.BrokerID{1, 2}, MemoryBytes: memory})
 		if err != nil {
@@ -54,6 +54,9 @@ func TestMetadataLimitOfAnotherBroker(t *testing.T) {
 	})
 	c.world.RunFor(5 * time.Second)
 	if !slices.EqualFunc(got, []string{"node 3", "node 2", "created"}, strings.Contains) {
-		t.Errorf("got %q", got)
+		t.Fatalf("got %q", got)
+	}
+	if !strings.Contains(got[0], "allows 16777216") {
+		t.Errorf("the limit of 18 MiB was not rounded down: %s", got[0])
 	}
 }

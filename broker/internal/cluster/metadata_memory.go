@@ -27,22 +27,24 @@ import (
 // nodes. It estimates each node's memory from the image, and brokers register their limits.
 const (
 	// memoryFeature describes a broker and is never finalized. Its maximum level is the broker's limit
-	// in units of memoryUnit.
+	// in units of memoryUnit, rounded down.
 	memoryFeature = controller.OwnFeaturePrefix + "metadata.memory"
 	memoryUnit    = 4 << 20
 	// metadataBytesMin is the lowest default limit.
 	metadataBytesMin = 16 << 20
 	// clientStateBytesMin is what the default limit leaves for client state that does not exist yet.
 	clientStateBytesMin = 48 << 20
-	// A part of the metadata may always grow to 1/reserveDivisor of the limit, so that an operator can
-	// still add an ACL or a setting when topics have used up the rest.
+	// A part of the metadata may always grow to 1/reserveDivisor of the limit, and changes that add
+	// no topics or replicas may exceed the limit by as much. An operator can thus still add an ACL or
+	// a setting when topics have used up the memory.
 	reserveDivisor = 16
 )
 
 var errMetadataFull = errors.New("the memory for metadata is full")
 
 // isLimited reports whether the memory limit applies to a decision. It does not apply to internal
-// topics, which existing applications need, or to broker settings, which include the limit.
+// topics, which existing applications need, to broker settings, which include the limit, or to the
+// throttles with which replicas are moved off a full node.
 func isLimited(q kmsg.Request, records []record.Record) bool {
 	_, createsTopics := q.(*kmsg.CreateTopicsRequest)
 	return !isFromNode(q) && slices.ContainsFunc(records, func(entry record.Record) bool {
@@ -50,7 +52,9 @@ func isLimited(q kmsg.Request, records []record.Record) bool {
 		case *record.TopicRecord:
 			return !controller.IsInternal(r.Name)
 		case *record.ConfigRecord:
-			return !createsTopics && r.ResourceType != record.BrokerResource
+			isThrottle := r.Name == config.LeaderThrottledReplicas ||
+				r.Name == config.FollowerThrottledReplicas
+			return !createsTopics && !isThrottle && r.ResourceType != record.BrokerResource
 		case *record.RemoveTopicRecord:
 			return false
 		}
@@ -102,12 +106,17 @@ func (m *Manager) checkNodeGrowth(before, after *image.Image, node kafka.BrokerI
 	if limit == 0 || next.Total() <= max(limit, old.Total()) {
 		return nil
 	}
+	reserve := limit / reserveDivisor
+	addsTopics := next[0] > old[0]
+	if !addsTopics && next.Total()-limit <= reserve {
+		return nil
+	}
 	parts := [...]string{"topics", "topic and group configs", "ACLs, users, tokens or quotas"}
 	for i := range next {
-		if next[i] > max(old[i], limit/reserveDivisor) {
+		if next[i] > max(old[i], reserve) {
 			largest := parts[slices.Index(next[:], slices.Max(next[:]))]
-			return fmt.Errorf("%w: node %d would need %d bytes, and its %s is %d; delete unused %s, or "+
-				"raise the setting if the node has memory to spare", errMetadataFull, node, next.Total(),
+			return fmt.Errorf("%w: node %d would need %d bytes, and its %s allows %d; delete unused %s, "+
+				"or raise the setting if the node has memory to spare", errMetadataFull, node, next.Total(),
 				config.MetadataMemoryMaxBytes, limit, largest)
 		}
 	}
@@ -165,7 +174,7 @@ func (m *Manager) withMemoryLimit(features []record.Feature) []record.Feature {
 	if limit == 0 {
 		return features
 	}
-	units := min(1+(limit-1)/memoryUnit, math.MaxInt16)
+	units := min(max(limit/memoryUnit, 1), math.MaxInt16)
 	return append(features, record.Feature{Name: memoryFeature, Max: int16(units)})
 }
 
