@@ -169,6 +169,16 @@ func TestOnlyHugeMessagesUseAWorker(t *testing.T) {
 	}
 }
 
+func TestLargeMemberMetadataIsHugeAfterACheapJoin(t *testing.T) {
+	c := &call{Request: Request{Session: newBusyServer(t).connect("app")}, wasCheap: true}
+	for size, want := range map[int]bool{1 << 10: false, 1 << 20: true} {
+		members := []kmsg.JoinGroupResponseMember{{ProtocolMetadata: make([]byte, size)}}
+		if got := c.isHuge(nil, &kmsg.JoinGroupResponse{Members: members}); got != want {
+			t.Errorf("%d bytes: got %v", size, got)
+		}
+	}
+}
+
 func TestSlowTurnIsLoggedAndAgesOut(t *testing.T) {
 	s := newBusyServer(t)
 	var logged []any

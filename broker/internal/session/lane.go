@@ -3,6 +3,7 @@ package session
 import (
 	"time"
 
+	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -55,8 +56,8 @@ type lane struct {
 	// large is set if the latest response was large. Requests then also wait for response memory.
 	large bool
 	// The first of the waiting requests waits for room, and the others in queue.
-	waiting     int
-	room, queue task.Signal
+	room  task.Signal
+	queue shard.Gate
 }
 
 func (s *Server) laneOf(key laneKey) *lane {
@@ -69,10 +70,7 @@ func (s *Server) laneOf(key laneKey) *lane {
 // enter waits until the request may run, and returns the argument for leave.
 func (l *lane) enter(t *task.Task) (generation int) {
 	const reason = "earlier requests of its class"
-	l.waiting++
-	if l.waiting > 1 {
-		_ = l.queue.Wait(t, kafka.Never, reason) // cannot fail without a deadline
-	}
+	l.queue.Enter(t)
 	for l.isFull() || (l.large && l.server.responseMemoryFull()) {
 		_ = l.room.Wait(t, t.Now().Plus(lanePollInterval), reason) // a timeout is the next poll
 		if l.isFull() && l.isStalled(t.Now()) {
@@ -80,8 +78,7 @@ func (l *lane) enter(t *task.Task) (generation int) {
 			l.generation++
 		}
 	}
-	l.waiting--
-	l.queue.Notify()
+	l.queue.Leave()
 	l.running++
 	l.lastEntry = t.Now()
 	return l.generation

@@ -12,7 +12,6 @@ import (
 const (
 	inlineRequestBytesMax = 32 << 10
 	inlineElementsMax     = 4096
-	inlineMemberBytesMax  = 256 << 10
 )
 
 // directRequestBytesMax is the largest request that is decoded as it is received. Connections are
@@ -56,8 +55,7 @@ func (r *RawRequest) decode(elementsMax int) kmsg.Request {
 func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	k, h := c.ticket, &c.Header
 	s, conn := k.Session.server, k.Session.Conn
-	likelySmall := c.wasCheap && t.Used() < expensiveTimeMin
-	if memberBytes(response) <= inlineMemberBytesMax && (likelySmall || !s.isHuge(response)) {
+	if !c.isHuge(t, response) {
 		before := conn.Unsent()
 		k.RespondKmsg(response, h.Version, h.CorrelationID)
 		return conn.Unsent() - before
@@ -78,30 +76,20 @@ func (k Ticket) RespondLarge(t *task.Task, r *RawRequest, response kmsg.Response
 	return int64(len(frame))
 }
 
-// isHuge reports whether a response takes too long to encode on the shard. Responses other than
-// reports, and the settings of new topics, are bounded by the size of their requests.
-func (s *Server) isHuge(response kmsg.Response) bool {
-	_, encoded := response.(*SharedResponse)
-	unbounded := isReport(response.Key()) || response.Key() == wire.KeyCreateTopics
-	return !encoded && unbounded &&
-		shard.Elements(response, s.inlineElementsMax) > s.inlineElementsMax
+// isHuge reports whether a response takes too long to encode on the shard.
+func (c *call) isHuge(t *task.Task, response kmsg.Response) bool {
+	limit := c.Session.server.inlineElementsMax
+	return c.mayBeHuge(t, response) && shard.Elements(response, limit) > limit
 }
 
-// memberBytes estimates the size of the classic group members in a response. They are few elements,
-// but each can list thousands of topics.
-func memberBytes(response kmsg.Response) (size int) {
-	const otherFieldsBytes = 256
-	switch r := response.(type) {
-	case *kmsg.JoinGroupResponse:
-		for _, m := range r.Members {
-			size += otherFieldsBytes + len(m.ProtocolMetadata)
-		}
-	case *kmsg.DescribeGroupsResponse:
-		for _, g := range r.Groups {
-			for _, m := range g.Members {
-				size += otherFieldsBytes + len(m.ProtocolMetadata) + len(m.MemberAssignment)
-			}
-		}
+// mayBeHuge reports whether a response is worth measuring. Most are bounded by their requests.
+func (c *call) mayBeHuge(t *task.Task, response kmsg.Response) bool {
+	switch response.(type) {
+	case *SharedResponse:
+		return false
+	case *kmsg.JoinGroupResponse, *kmsg.DescribeGroupsResponse:
+		return true // the members' metadata takes no time to collect, however large it is
 	}
-	return size
+	likelySmall := c.wasCheap && t.Used() < expensiveTimeMin
+	return !likelySmall && (isReport(response.Key()) || response.Key() == wire.KeyCreateTopics)
 }
