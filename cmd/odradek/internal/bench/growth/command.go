@@ -23,6 +23,8 @@ const (
 	factor = 10
 	// scaleMax keeps every size within the protocol's 32-bit counts.
 	scaleMax = 1000
+	// memoryLimitMin catches a size that lacks its unit.
+	memoryLimitMin = 1 << 20
 	// gcPercent is lower than in other benchmarks, because the load holds large responses, and its
 	// collections do not delay the probe.
 	gcPercent = 200
@@ -127,6 +129,9 @@ func (b *benchmark) Check() error {
 	}
 	if b.shards < 1 {
 		return clierr.Usagef("--shards must be positive")
+	}
+	if b.memoryLimit > 0 && b.memoryLimit < memoryLimitMin {
+		return clierr.Usagef("--memory-limit is only %v; give a size such as 256MiB", b.memoryLimit)
 	}
 	return nil
 }

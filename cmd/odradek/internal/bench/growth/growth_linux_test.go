@@ -99,6 +99,24 @@ func TestRejectionFailsOnlyItsRow(t *testing.T) {
 	}
 }
 
+func TestRefusedConnectionsFailTheRowWithTheirCause(t *testing.T) {
+	suite.LongOnly(t)
+	b := &benchmark{shards: 1, scale: 1, Setup: clusterbench.Setup{
+		Binary: os.Args[0], Dir: t.TempDir(), Timeout: time.Minute, Progress: t.Logf}}
+	r := b.measureRow(t.Context(), dimension{
+		name: "refused", size: 1, settings: "max.connections=20", script: func(t *trial) {
+			newLoad(t.ctx, t.address).connect(30)
+			t.await("warnings", 1, func() int {
+				return strings.Count(t.cluster.broker.Said(), "connections are refused")
+			})
+			t.connect(30)
+		}})
+	explained := strings.Contains(r.last.detail(), "max.connections")
+	if !explained || !slices.Contains(r.missed(), "completion") {
+		t.Errorf("got %s, which missed %v", r.last.summary(), r.missed())
+	}
+}
+
 func TestFencingIsDetected(t *testing.T) {
 	suite.LongOnly(t)
 	b := &benchmark{shards: 1, Setup: clusterbench.Setup{
@@ -148,6 +166,7 @@ func TestErrorsNameTheirCause(t *testing.T) {
 		"zzz":                        "--list",
 		"--scale 0":                  "--scale",
 		"--scale NaN --list":         "--scale",
+		"--memory-limit 256":         "such as 256MiB",
 		"--shards 0":                 "--shards",
 		"--set shards=2":             "use --shards",
 		"acls quotas --binary false": "2 rows did not complete: acls, quotas",

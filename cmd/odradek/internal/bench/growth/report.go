@@ -202,6 +202,9 @@ func (r *row) fenced() any {
 // missed lists the targets that the row does not meet.
 func (r *row) missed() []string {
 	missed := []string{}
+	if r.last.failed() {
+		missed = append(missed, "completion")
+	}
 	if r.slowest().waits.longest().Length >= waitTarget {
 		missed = append(missed, "wait")
 	}

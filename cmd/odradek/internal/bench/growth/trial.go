@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"odradek/internal/base/wait"
@@ -61,7 +62,7 @@ func (b *benchmark) runTrial(ctx context.Context, d dimension, size int) result 
 	}
 	// Prefer a node's crash, which probably caused any other error.
 	if err := cmp.Or(c.exitError(), t.failure()); err != nil {
-		t.err = fmt.Errorf("%s: %w", t.phase, err)
+		t.err = fmt.Errorf("%s: %w%s", t.phase, err, connectionWarning(c.broker.Said()))
 	}
 	interrupted := errors.Is(ctx.Err(), context.Canceled)
 	if interrupted {
@@ -72,6 +73,18 @@ func (b *benchmark) runTrial(ctx context.Context, d dimension, size int) result 
 		b.Progress("  %s: %s", formatCount(size), t.summary())
 	}
 	return t.result
+}
+
+// connectionWarning returns a suffix for an error if a broker's log tells why it has closed
+// connections. The load sees only that they are closed.
+func connectionWarning(log string) string {
+	for _, warning := range []string{"connections are refused", "too many connections"} {
+		if _, rest, found := strings.Cut(log, warning); found {
+			rest, _, _ = strings.Cut(rest, "\n")
+			return "; the broker logged: " + warning + rest
+		}
+	}
+	return ""
 }
 
 // prepare waits until the broker is unfenced, and creates the probe's topic.
