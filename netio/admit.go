@@ -3,6 +3,7 @@ package netio
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"time"
 
@@ -28,6 +29,22 @@ func (s *Shard) OverrideConnectionLimits(overrides env.ConnectionOverrides) {
 	all.mutex.Lock()
 	defer all.mutex.Unlock()
 	all.overrides = overrides
+}
+
+// reserveDivisor gives the part of Config.ConnectionsMax that should stay free for new connections.
+const reserveDivisor = 16
+
+// ConnectionShare returns how many accepted connections each shard should keep, so that the node
+// can accept new ones. It is math.MaxInt unless the node is close to Config.ConnectionsMax.
+func (s *Shard) ConnectionShare() int {
+	all := &s.node.listeners
+	all.mutex.Lock()
+	defer all.mutex.Unlock()
+	usable := all.nodeMax - all.nodeMax/reserveDivisor
+	if all.nodeMax == 0 || all.count <= usable {
+		return math.MaxInt
+	}
+	return max(usable/s.node.count, 1)
 }
 
 // isHostOrListenerLimit reports whether err means that the connection limit of one host or one

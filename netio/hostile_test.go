@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"math"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -171,6 +172,23 @@ func TestConnectionLimits(t *testing.T) {
 				t.Errorf("refused because %v, and told %d times more", reason, len(refused))
 			}
 		})
+	}
+}
+
+func TestConnectionShareKeepsAReserve(t *testing.T) {
+	addresses := make(chan env.Address, 2)
+	node := startNodeWith(t, netio.Config{Shards: 2, ConnectionsMax: 32, Boot: func(w *env.World) {
+		addresses <- suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), new(echo))).Address()
+	}})
+	address := string(<-addresses)
+	for open := range 31 {
+		if share := node.Shard(0).ConnectionShare(); share != math.MaxInt {
+			t.Fatalf("the share is %d with %d connections", share, open)
+		}
+		expectEcho(t, dial(t, address), "served")
+	}
+	if share := node.Shard(0).ConnectionShare(); share != 15 {
+		t.Errorf("the share is %d, want 15", share)
 	}
 }
 

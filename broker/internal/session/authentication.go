@@ -145,6 +145,7 @@ func (s *Session) completeAuthentication(identity *sasl.Identity) (sessionMs int
 		s.server.auth.counts.Renewed++
 	} else {
 		s.server.auth.counts.Succeeded++
+		s.countMemory()
 	}
 	sessionMs = max(auth.settings.SessionMs[auth.mechanism], 0)
 	if left := max(int64(identity.Expires-clock.Wall()), 1); identity.Expires != 0 &&

@@ -72,7 +72,7 @@ type application struct {
 // of returns a number below applications. The last is reserved for brokers, which are otherwise
 // unknown until they have authenticated.
 func (a *application) of(clientID string) int {
-	if strings.HasPrefix(clientID, "broker-") {
+	if isBroker(clientID) {
 		return applications - 1
 	}
 	if clientID != a.clientID {
@@ -81,6 +81,8 @@ func (a *application) of(clientID string) int {
 	}
 	return a.number
 }
+
+func isBroker(clientID string) bool { return strings.HasPrefix(clientID, "broker-") }
 
 // Class returns the scheduling class for a task that serves a request of this connection.
 func (s *Session) Class(bodyBytes int) task.Class { return s.classOf(shapeOf(0, bodyBytes)) }

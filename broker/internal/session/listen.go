@@ -90,6 +90,7 @@ func (s *Server) listenWith(address string, a *acceptor) (port uint16, err error
 		SendBufferBytes:    s.Node.SocketSendBufferBytes,
 		ReceiveBufferBytes: s.Node.SocketReceiveBufferBytes,
 	}
+	a.encrypted = options.TLS != ""
 	if a.sasl = s.Node.Listener(a.listener).SASL; a.sasl != nil {
 		options.InitialFrameBytesMax = a.sasl.ReceiveBytesMax
 	}

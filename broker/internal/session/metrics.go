@@ -65,6 +65,8 @@ func (s *Server) AddMetrics(into *stats.Snapshot) {
 	into.Add(s.auth.counts.Renewed, prefix+"successful_reauthentication_total")
 	into.Add(s.auth.counts.Expired, prefix+"expired_connections_killed_count")
 	into.Add(muted, "odradek_throttled_connections")
+	into.Add(int64(s.shedder.used.bytes), "odradek_connection_memory_bytes")
+	into.Add(s.shedder.closed, "odradek_connections_shed_total")
 	into.Add(s.access.Denied(), "odradek_authorization_denied_total")
 	into.Add(s.responseBytes(), "odradek_unsent_response_bytes")
 	s.addTurnMetrics(into)

@@ -23,6 +23,8 @@ type acceptor struct {
 	controller bool
 	// sasl is nil if the listener does not use SASL.
 	sasl *config.SASL
+	// encrypted is set if the listener uses TLS.
+	encrypted bool
 }
 
 // Opened implements env.Door.
@@ -35,6 +37,7 @@ func (a *acceptor) Opened(c env.Conn) {
 	s := &Session{server: a.server, Conn: c, lastActive: a.server.World.Loop.Now(),
 		ControllerListener: a.controller,
 		Broker:             kafka.NoBroker,
+		encrypted:          a.encrypted,
 		Caller: &kafka.Caller{Principal: principal, Host: hostOf(c.Remote()),
 			Listener: a.listener}}
 	if a.sasl != nil {
@@ -45,6 +48,9 @@ func (a *acceptor) Opened(c env.Conn) {
 	}
 	c.Attach(s)
 	a.server.sessions.add(s)
+	if a.sasl == nil {
+		s.countMemory()
+	}
 	s.limitConnectionRate()
 	if a.server.Counters != nil {
 		a.server.Counters.Opened[a.listener]++
@@ -107,6 +113,7 @@ func (s *Session) receive(frame *env.Frame) {
 		return
 	}
 	request.Caller = s.callerOf(header)
+	s.noteRequest(header.Key, len(frame.Payload))
 	if s.mayBegin(header.Key) {
 		s.begin(request)
 		return

@@ -32,6 +32,7 @@ type Server struct {
 
 	listeners []env.Listener
 	sessions  sessionList
+	shedder   shedder
 	// early are the connections that opened before the node was ready.
 	early []*Session
 	auth  authShared
@@ -62,6 +63,7 @@ func New(ctx *shard.Context, control *access.Control, limits *quotas.Manager,
 	s.laneWidth = w.Limit("reports in a lane", 1, laneWidth)
 	s.inlineRequestBytesMax = w.Limit("request bytes decoded on the shard", 16, inlineRequestBytesMax)
 	s.inlineElementsMax = w.Limit("response elements encoded on the shard", 1, inlineElementsMax)
+	s.shedder.network, _ = w.Network.(descriptorBound)
 	w.Loop.ObserveTurn = s.observeTurn
 	return s
 }

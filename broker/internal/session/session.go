@@ -62,6 +62,11 @@ type Session struct {
 	// waiting are the connection's fetches that wait for records.
 	waiting []Waiter
 
+	// memoryBytes is the connection's part of shedder.used, or zero if it does not count. It
+	// depends on the sizes of the largest requests, and on TLS.
+	memoryBytes, largestRequest, largestCommit int
+	encrypted                                  bool
+
 	// quota is nil until a quota is looked up; muted is set while one throttles the connection.
 	quota *sessionQuota
 	muted bool
@@ -136,6 +141,7 @@ func (s *Session) grow() {
 		grown[n&uint64(len(grown)-1)] = s.slots[n&uint64(len(s.slots)-1)]
 	}
 	s.slots = grown
+	s.updateMemory()
 }
 
 // idle reports whether no request is in flight.
@@ -272,6 +278,7 @@ func (s *Session) proceed() {
 // their responses are discarded.
 func (s *Session) close() {
 	s.Closed = true
+	s.releaseMemory()
 	if s.auth != nil {
 		s.auth.deadline.Stop()
 	}
