@@ -104,7 +104,7 @@ func TestRefusedConnectionsFailTheRowWithTheirCause(t *testing.T) {
 	b := &benchmark{shards: 1, scale: 1, Setup: clusterbench.Setup{
 		Binary: os.Args[0], Dir: t.TempDir(), Timeout: time.Minute, Progress: t.Logf}}
 	r := b.measureRow(t.Context(), dimension{
-		name: "refused", size: 1, settings: "max.connections=20", script: func(t *trial) {
+		name: "refused", size: 1, settings: "max.connections.per.ip=20", script: func(t *trial) {
 			newLoad(t.ctx, t.address).connect(30)
 			t.await("warnings", 1, func() int {
 				return strings.Count(t.cluster.broker.Said(), "connections are refused")
