@@ -60,6 +60,8 @@ func describeType(flagType string) string {
 	switch flagType {
 	case "bool":
 		return "true or false"
+	case "float64":
+		return "a number such as 0.5"
 	case "int32Slice":
 		return "a list of integers such as 0,3"
 	}
