@@ -38,6 +38,10 @@ func (b *Budget) room(kind Kind) int64 {
 	if kind.IsCache() {
 		return available/cacheDivisor - used
 	}
+	// The same applies to a scrape, which is counted but never rejected.
+	scrape := b.used[Metrics]
+	share := max(available-used+scrape, 0) / cacheDivisor
+	available += max(scrape-share, 0)
 	return available - available/reserveDivisor - used
 }
 

@@ -80,3 +80,13 @@ func TestSegmentsLeaveHalfOfTheLimit(t *testing.T) {
 		t.Errorf("recovered segments leave %d bytes for one owner of producers", held)
 	}
 }
+
+func TestScrapeLeavesRoomForOtherOwners(t *testing.T) {
+	b := &Budget{LimitBytes: 1_620_000}
+	leaked, other, scrape := b.Open(Groups), b.Open(Groups), b.Open(Metrics)
+	fill(&leaked)
+	scrape.Set(b.LimitBytes / 2)
+	if held := fill(&other); held < b.LimitBytes/32 {
+		t.Errorf("the series of leaked groups leave %d bytes for other groups", held)
+	}
+}
