@@ -101,6 +101,7 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 		}
 		topic := kmsg.NewOffsetFetchResponseGroupTopic()
 		topic.Topic, topic.TopicID = name, t.TopicID
+		currentID, _ := topics.TopicID(name)
 		for _, partition := range t.Partitions {
 			p := kafka.Partition(partition)
 			if stable && s.Unstable(q.Group, Key{name, p}) {
@@ -108,7 +109,7 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 				continue
 			}
 			value := s.Get(q.Group, Key{name, p})
-			if value != nil && topicRecreated(value.TopicID, t.TopicID) {
+			if value != nil && topicRecreated(value.TopicID, currentID) {
 				value = nil
 			}
 			if value != nil && value.Metadata != "" {
@@ -126,9 +127,9 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 }
 
 // topicRecreated reports whether an offset belongs to an earlier topic of the same name: both IDs
-// are known and they differ.
-func topicRecreated(committed, requested kafka.TopicID) bool {
-	return !committed.IsZero() && !requested.IsZero() && committed != requested
+// are known and they differ. After a failover, such an offset can remain until the next cleanup.
+func topicRecreated(committed, current kafka.TopicID) bool {
+	return !committed.IsZero() && !current.IsZero() && committed != current
 }
 
 // fetchAll returns all offsets of a group. Version 10 omits topics whose ID is unknown.
@@ -136,13 +137,21 @@ func (s *Store) fetchAll(topics Topics, version int16, group string,
 	stable bool) []kmsg.OffsetFetchResponseGroupTopic {
 	var response []kmsg.OffsetFetchResponseGroupTopic
 	last := ""
+	var currentID kafka.TopicID
 	for key, value := range s.Of(group) {
 		s.Pace.Work(1)
-		if len(response) == 0 || last != key.Topic {
+		if last != key.Topic {
+			last = key.Topic
+			currentID, _ = topics.TopicID(last)
+		}
+		if topicRecreated(value.TopicID, currentID) {
+			continue
+		}
+		if len(response) == 0 || response[len(response)-1].Topic != key.Topic {
 			topic := kmsg.NewOffsetFetchResponseGroupTopic()
-			topic.Topic, last = key.Topic, key.Topic
+			topic.Topic = key.Topic
 			if version >= 10 {
-				topic.TopicID, _ = topics.TopicID(key.Topic)
+				topic.TopicID = currentID
 			}
 			response = append(response, topic)
 		}
