@@ -35,8 +35,8 @@ const (
 )
 
 // rotation makes connections take turns at receiving, or at sending. A connection is served as soon
-// as it is offered, until that has taken shareTime in this turn. The rest wait in three queues with a
-// share each, so that a light connection waits for neither the heavy ones nor a crowd of new ones.
+// as it is offered, until that has taken shareTime in this turn. The rest wait in three queues with
+// a share each, so that a light connection waits for neither heavy ones nor a crowd of new ones.
 // Connections between nodes never wait.
 type rotation struct {
 	// serve does a bounded amount of work for a connection, and returns the time that it took.
