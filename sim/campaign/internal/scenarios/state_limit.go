@@ -50,7 +50,7 @@ func LimitState(r *harness.Run) *StateLimit {
 // allowsStateLimit excludes clients that predict responses, and runs that may lose the last change.
 func allowsStateLimit(s *shape.Shape) bool {
 	predicts := s.ModelClients+s.GroupFuzzers+s.Probers > 0 || s.Takeover != 0
-	return !predicts && !s.BitRot && s.Tiering == nil && s.Workload != shape.LostWrites
+	return !predicts && !s.BitRot && s.Workload != shape.LostWrites
 }
 
 func (l *StateLimit) operate(t *task.Task) {
