@@ -54,7 +54,7 @@ func (r *RawRequest) decode(elementsMax int) kmsg.Request {
 // respond sends the response, and returns the number of bytes that it has queued.
 func (c *call) respond(t *task.Task, response kmsg.Response) int64 {
 	k, h := c.ticket, &c.Header
-	s, conn := k.Session.server, k.Session.Conn
+	conn := k.Session.Conn
 	if !c.isHuge(t, response) {
 		before := conn.Unsent()
 		k.RespondKmsg(response, h.Version, h.CorrelationID)

@@ -27,9 +27,8 @@ const (
 	tlsBytes          = 8 << 10
 	tlsBufferBytesMax = 40 << 10
 	slotBytes         = 128
-	// A connection keeps its decoded OffsetCommit. The cap keeps one request from closing it.
-	commitFactor   = 4
-	commitBytesMax = connectionMemoryMin / 2
+	// A connection keeps its decoded OffsetCommit, unless a worker has decoded it.
+	commitFactor = 4
 	// A shard frees 1/shedDivisor of its bound at a time, which amortizes the scan.
 	shedDivisor = 32
 	// abandonedAfter exceeds the usual interval between heartbeats.
@@ -80,7 +79,7 @@ func (s *Session) updateMemory() {
 // countMemory counts the connection with its current size. It must be in Server.sessions.
 func (s *Session) countMemory() {
 	bytes := connectionBytes + slotBytes*len(s.slots)
-	bytes += min(commitFactor*s.largestCommit, commitBytesMax)
+	bytes += commitFactor * min(s.largestCommit, inlineRequestBytesMax)
 	if s.encrypted {
 		bytes += tlsBytes + min(3*s.largestRequest, tlsBufferBytesMax)
 	}
