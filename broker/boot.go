@@ -75,7 +75,6 @@ func (s *Shard) start(t *task.Task, c *Config) error {
 	s.access.WarnUnenforcedACLs()
 	aside, err := s.cluster.Join(t, removed, listeners)
 	if err == nil {
-		s.timekeeper.Start(t, s.cluster.Quorum())
 		err = s.store.Setup(func() error { return s.store.RequireJournals(t, true) })
 	}
 	if err != nil || s.startupAborted {

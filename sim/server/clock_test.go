@@ -307,3 +307,25 @@ func TestStandaloneClockBehindItsProducersIsReported(t *testing.T) {
 	s.world.RunFor(time.Minute)
 	s.expectConditions(s.nodes[0], 0)
 }
+
+// An unfenced broker may lead partitions, so it must not be waiting for the clocks of other nodes.
+func TestClockIsCheckedBeforeUnfencing(t *testing.T) {
+	s := newClockTest(t, nodeIDs(1, 2, 3), "", 0, 0, 0)
+	leader := (&replicaSet{all: s.nodes}).controller()
+	n := s.nodes[int(leader.ID)%3]
+	silent := s.nodes[int(n.ID)%3]
+	s.kill(n, 0)
+	s.world.RunFor(15 * time.Second)
+	s.world.Cut(n.Node, silent.Node)
+	n.MissetClock(year) // the leader's response alone cannot end the poll
+	n.Start()
+	isFenced := func() bool { return !leader.ShardMetadata(0).Broker(n.ID).Active() }
+	if !isFenced() {
+		t.Fatal("the broker was not fenced while it was down")
+	}
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), isFenced)
+	s.world.RunFor(500 * time.Millisecond)
+	if !n.Serves() {
+		t.Error("the broker is unfenced, but does not serve")
+	}
+}

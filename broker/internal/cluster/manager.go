@@ -23,6 +23,7 @@ import (
 
 // Timekeeper is the part of timekeeper.Keeper that this package uses.
 type Timekeeper interface {
+	Start(*task.Task, *quorum.Quorum)
 	DisagreeingVoters() dirstate.WrongClocks
 	AddToHeartbeat(*kmsg.BrokerHeartbeatRequest)
 	ReadHeartbeat(*kmsg.BrokerHeartbeatRequest)

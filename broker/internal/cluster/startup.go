@@ -18,7 +18,8 @@ import (
 // A cluster node starts in this order, on shard 0:
 //
 //	open the metadata log -> join the quorum -> register with the active controller
-//	  -> catch up to the registration -> reconcile and open logs -> get unfenced -> serve
+//	  -> catch up to the registration -> reconcile and open logs -> check the clock
+//	  -> get unfenced -> serve
 //
 // Startup waits until a majority of the voters is available.
 
@@ -109,6 +110,7 @@ func (m *Manager) startBroker(t *task.Task, listeners []config.Listener) (
 		m.World.Log.Warn("the controller does not know of "+config.CordonedLogDirs+
 			", and may assign new replicas to this broker", "remedy", "raise metadata.version to 4.3")
 	}
+	m.timekeeper.Start(t, m.quorum) // it may wait for other nodes, which a leader must not
 	m.host.AwaitDisqualified(t)
 	var unfenced task.Future[struct{}]
 	m.World.Loop.SpawnUrgent("heartbeats", func(t *task.Task) {
@@ -119,16 +121,26 @@ func (m *Manager) startBroker(t *task.Task, listeners []config.Listener) (
 	return aside, err
 }
 
-// Join registers the node and waits until every shard has opened its assigned partitions. It
-// returns the new names of directories that were moved aside.
+// Join registers the node, waits until every shard has opened its assigned partitions, and checks
+// the clock. It returns the new names of directories that were moved aside.
 func (m *Manager) Join(t *task.Task, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
-	if !m.IsBroker() {
-		return nil, m.startControllerOnly(t, m.store.Metadata.Recovered)
-	}
-	if m.Node.Cluster != nil {
+	switch {
+	case !m.IsBroker():
+		err = m.startControllerOnly(t, m.store.Metadata.Recovered)
+	case m.Node.Cluster != nil:
 		return m.startBroker(t, listeners)
+	default:
+		aside, err = m.openStandalone(t, removed, listeners)
 	}
+	if err == nil {
+		m.timekeeper.Start(t, m.quorum)
+	}
+	return aside, err
+}
+
+func (m *Manager) openStandalone(t *task.Task, removed []kafka.TopicID,
+	listeners []config.Listener) (aside []string, err error) {
 	if err := m.checkMetadata(); err != nil {
 		return nil, err
 	}
