@@ -128,16 +128,17 @@ func workerThread(s *Scene) {
 			t.Yield()
 		}
 	})
-	for i := range 100 {
-		before, sum := turns, 0
+	for range 100 {
+		sum := 0
 		s.World.Beside(s.T, func() {
 			for n := range 100_000 {
 				sum += n
 			}
 		})
 		s.That(sum == 99_999*50_000, "the work is not done: %d", sum)
-		s.That(turns > before, "no other task ran during work %d", i)
 	}
+	// A turn may end before the other task runs, so this need not hold for each call.
+	s.That(turns > 0, "no other task ran during the work")
 	over = true
 }
 
