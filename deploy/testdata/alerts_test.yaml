@@ -647,3 +647,19 @@ tests:
             exp_annotations:
               summary: a omits the metrics of some groups or topics.
               description: Delete unused groups and topics, or raise the `metrics.max.*` settings.
+
+  - name: ConnectionsShed
+    interval: 1m
+    input_series:
+      - series: odradek_connections_shed_total{job="odradek",instance="a"}
+        values: 0x9 40x60
+    alert_rule_test:
+      - {alertname: OdradekConnectionsShed, eval_time: 9m}
+      - alertname: OdradekConnectionsShed
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, instance: a}
+            exp_annotations:
+              summary: a closes connections for lack of memory or descriptors.
+              description: Its log names the application that has the most, and the remedy.
+      - {alertname: OdradekConnectionsShed, eval_time: 25m}

@@ -337,3 +337,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} omits the metrics of some groups or topics."
           description: Delete unused groups and topics, or raise the `metrics.max.*` settings.
+
+      - alert: OdradekConnectionsShed
+        expr: increase(odradek_connections_shed_total{job=~"odradek.*"}[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} closes connections for lack of memory or descriptors."
+          description: Its log names the application that has the most, and the remedy.
