@@ -112,7 +112,7 @@ func (p *plan) adopt() {
 			p.claim(f, &cursor{})
 		case f.Temporary && p.age(f) < copyTime:
 			p.held[f.path] = true
-		case isNew && !p.matched[f.path] && !f.Temporary:
+		case isNew && !p.matched[f.path] && !f.Temporary && !p.isArchivedLog(f):
 			p.noteSkipped(f)
 		}
 		first = first && f.cursor == nil

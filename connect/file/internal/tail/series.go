@@ -42,6 +42,15 @@ func (s *scan) archivedLogs() (paths []string) {
 	return paths
 }
 
+// isArchivedLog reports whether f is the archive of another log in this series, which is read as
+// that log. It can be among the plan's files by chance, through a reused inode.
+func (p *plan) isArchivedLog(f *file) bool {
+	path := filepath.Join(filepath.Dir(f.path), filepath.Base(f.Stem))
+	inSeries := filepath.Dir(path) == filepath.Dir(p.origin) &&
+		f.Scheme() == rotation.Parse(p.origin).Scheme()
+	return f.Archive && !f.member && inSeries && f.modified > p.since && p.matchesPattern(path)
+}
+
 // isPastItsDate reports whether c's log has a date in its name, and was seen to be idle for a day.
 // Its writer has moved on, so its deletion loses no lines.
 func (s *scan) isPastItsDate(l *log, c *cursor) bool {

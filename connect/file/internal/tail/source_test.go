@@ -118,6 +118,8 @@ func TestPatterns(t *testing.T) {
 			"lost 1; logged b2"},
 		{"archived series", "*.log", "add 0.log x|; gzip 0.log; add 1.log 1|; expect 1; stop;" +
 			"gzip 1.log; add 2.log 2|; gzip 2.log; add 3.log 3|; pack 3.log copy.log.gz; expect 2 3; stop"},
+		{"archive with a reused inode", "*.log", "add 1.log 1|; expect 1; stop; pack 1.log 1.log.gz;" +
+			"add 2.log 2|; gzip 2.log; sh cp -p 2.log.gz 1.log; mv 1.log 2.log.gz; expect 2"},
 		{"decompressed", "*.log", "add a.log 1|2|; expect 1 2; gzip a.log; expect; add a.log 1|;" +
 			"expect; add a.log 2|; sh touch -r a.log.gz a.log; wait; expect; rm a.log.gz; expect"},
 		{"new after compression", "a", "add a 1|; expect 1; gzip a; expect; add a 1|; wait; expect 1"},
