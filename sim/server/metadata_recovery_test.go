@@ -407,3 +407,19 @@ func TestANodeServesBeforeItRecoversItsVote(t *testing.T) {
 	m.agree(5, all...)
 	m.expectRecovered(4)
 }
+
+func TestACorruptVoterRejectsAnotherVoterList(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	m.shutDown(2)
+	corruptFile(m.node[2].Disk(), metadataSegment, "truncated")
+	for _, voters := range [][]kafka.BrokerID{{2}, {2, 8, 9}} {
+		restore := m.configure(2, false, voters...)
+		m.expectMembershipError(2)
+		restore()
+	}
+	m.start(2)
+	m.agree(3, 1, 2, 3)
+	m.expectRecovered(2)
+}

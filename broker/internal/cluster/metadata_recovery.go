@@ -109,6 +109,11 @@ func (m *Manager) markLogLost(t *task.Task, cause error, end raft.Position) (err
 			return err
 		}
 	}
+	if len(loss.voters) == 0 {
+		if err := m.member.CheckSavedVoters(m.recovery.saved.Voters); err != nil {
+			return err
+		}
+	}
 	if loss.voters, err = m.member.RecoverySources(t, loss.voters); err != nil {
 		return fmt.Errorf("%w: %w; %w", snapshot.ErrMetadataLog, m.store.Metadata.Describe(cause), err)
 	}

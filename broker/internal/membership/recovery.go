@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
@@ -14,6 +15,20 @@ const backupRemedy = "replace the node's log directories with a backup"
 
 // HasBeenMember reports whether meta.properties records that the directory has been in a quorum.
 func (m *Member) HasBeenMember() bool { return m.identity.member.origin != "" }
+
+// CheckSavedVoters compares the static voters in the settings with those in quorum-state. It
+// replaces Check for a voter whose log is unreadable, before that log is set aside.
+func (m *Member) CheckSavedVoters(saved []kafka.BrokerID) error {
+	if !m.KeepsVoters() || !m.Node.Cluster.Roles.Controller || m.identity.member.forkEpoch > 0 {
+		return nil
+	}
+	listed := voterIDs(m.listedVoters())
+	saved = slices.Sorted(slices.Values(saved))
+	if len(listed) == 0 || len(saved) == 0 || slices.Equal(listed, saved) {
+		return nil
+	}
+	return errChangedVoters(listed, saved)
+}
 
 // RecoverySources returns the voters from which a node can fetch its corrupt metadata log again, or
 // nil if the settings list them. salvaged is the last voter set that is still readable, and may be
@@ -47,7 +62,8 @@ func (m *Member) RecoverySources(t *task.Task, salvaged []record.VoterNode) ([]r
 			"controller role once with --lost-voters %d and then start this one with empty log "+
 			"directories and --join", config.QuorumBootstrap, backupRemedy, self)
 	}
-	return nil, errors.New("no other node has the metadata; " + backupRemedy)
+	return nil, errors.New("no other node is known to have the metadata; if this node belongs to a " +
+		"cluster, start it with its usual settings, and otherwise " + backupRemedy)
 }
 
 // KeepsVoters reports whether the settings preserve the node's previous voter set.
