@@ -12,8 +12,9 @@ import (
 const (
 	// unsyncedRollsMax is the number of unsynced segments from which a log's producers wait.
 	unsyncedRollsMax = 32
-	// A leg waits for at most rollWaitMax, in case the checkpoint cannot make progress.
-	rollWaitMax = 200 * time.Millisecond
+	// A leg waits for at most rollWaitMax, in case the checkpoint cannot make progress. That also
+	// bounds the delay of its other partitions.
+	rollWaitMax = 100 * time.Millisecond
 	// The pause between two checks doubles, so that many waiting connections cost little.
 	rollPauseMin = time.Millisecond
 	rollPauseMax = 16 * time.Millisecond
