@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -145,10 +146,11 @@ func (c *cluster) expectExempt(topic string, want bool) {
 	}
 }
 
-func (c *cluster) expectViolation(rule string) {
+// expectViolation requires that one of the rules has failed.
+func (c *cluster) expectViolation(rules ...string) {
 	c.t.Helper()
-	if f := c.world.Failure(); f == nil || f.Rule != rule {
-		c.t.Fatalf("failure %v, want %s", f, rule)
+	if f := c.world.Failure(); f == nil || !slices.Contains(rules, f.Rule) {
+		c.t.Fatalf("failure %v, want %s", f, rules)
 	}
 }
 

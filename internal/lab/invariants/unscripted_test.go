@@ -152,7 +152,7 @@ func TestLostRecordIsDetected(t *testing.T) {
 	n.Disk().Put(segment, old)
 	n.Start()
 	c.world.RunFor(20 * time.Second)
-	c.expectViolation("I-NoCommittedLost")
+	c.expectViolation("I-NoCommittedLost", "I-LeaderCompleteness") // whichever is checked first
 }
 
 func TestEarlyAcknowledgementIsDetected(t *testing.T) {
