@@ -27,7 +27,7 @@ const (
 type weight uint8
 
 const (
-	unknownWeight weight = iota
+	_ weight = iota // unknown
 	// fresh is light, but within setupReads.
 	fresh
 	light
