@@ -28,6 +28,7 @@ func (w *watcher) checkQuorumElection(candidate *harness.Node, epoch kafka.Leade
 	found := w.ofTerm(t, fetch.since(t.last), w.now())
 	switch {
 	case w.since(t.began, exits, node(t.leader)).Has(exits):
+	case t.leader.HaltCauses.Unregistered && !t.leader.Serves(): // it aborts its startup
 	case !slices.Contains(t.voters, t.leader): // it was removed from the voter set
 	case t.last.Since(t.began) < fetch.limit: // a rival in the same election has won its pre-vote
 	case w.mayHaveWrongClock(t.leader, t.last):
