@@ -300,8 +300,9 @@ func (j *Journal) grow(t *task.Task) error {
 // releaseOldest releases the oldest used file, after checkpointing every log that may need it.
 func (j *Journal) releaseOldest(t *task.Task) error {
 	f := j.used[0]
+	began := t.Now()
 	for w := j.writers.first; w != nil && w.generation <= f.generation; w = j.writers.first {
-		if err := w.owner.Checkpoint(t); err != nil {
+		if err := j.checkpointFirst(t, f.generation, began); err != nil {
 			return err
 		}
 		if j.failed != nil {
@@ -309,7 +310,6 @@ func (j *Journal) releaseOldest(t *task.Task) error {
 		}
 		assert.That(j.writers.first != w || w.generation > f.generation,
 			"a checkpointed log needs no older journal file")
-		j.stats.Syncs++
 		if j.mustGrow() {
 			if err := j.grow(t); err != nil {
 				return err
