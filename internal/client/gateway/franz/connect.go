@@ -59,7 +59,7 @@ func (g *Gateway) diagnose(ctx context.Context, cause error) string {
 	}
 	if mechanisms := reflect.ValueOf(g.admin.OptValue(kgo.SASL)); mechanisms.Len() == 0 {
 		for _, seed := range g.admin.SeedBrokers() {
-			r, err := kmsg.NewPtrSASLHandshakeRequest().RequestWith(ctx, seed)
+			r, err := requestMechanisms(ctx, seed)
 			if err == nil && r.ErrorCode == kerr.UnsupportedSaslMechanism.Code {
 				return fmt.Sprintf("the listener requires SASL, so add a SASL option for one of %v",
 					r.SupportedMechanisms)
@@ -74,6 +74,17 @@ func (g *Gateway) diagnose(ctx context.Context, cause error) string {
 		return "the listener requires TLS, so add the TLS option"
 	}
 	return ""
+}
+
+// requestMechanisms retries, because the client's own Metadata requests share the connection, and
+// a SASL listener closes it in response to them.
+func requestMechanisms(ctx context.Context, seed *kgo.Broker) (*kmsg.SASLHandshakeResponse, error) {
+	for attempts := 1; ; attempts++ {
+		r, err := kmsg.NewPtrSASLHandshakeRequest().RequestWith(ctx, seed)
+		if err == nil || unreachable(err) || attempts == rejectionsMax {
+			return r, err
+		}
+	}
 }
 
 // anySeed sends ApiVersions to each seed broker through dial, until matches accepts the outcome.
