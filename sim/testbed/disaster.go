@@ -1,7 +1,9 @@
 package testbed
 
 import (
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -181,11 +183,32 @@ func (b *Bed) disturbRestore(restored func() bool) {
 func (b *Bed) restore(t *task.Task, w *env.World) error {
 	command := restore.Client{Bucket: &remote.Bucket{Store: b.disaster.bucket, Random: w.Random},
 		Cluster: b.link(w), Now: w.Clock.Wall}
-	plan, err := command.Plan(t, restore.Options{Wait: RecoveryTimeout / 2})
-	if err != nil {
-		return err
+	run := func(options restore.Options) error {
+		options.Wait = RecoveryTimeout / 2
+		plan, err := command.Plan(t, options)
+		if err != nil {
+			return err
+		}
+		return plan.Apply(t)
 	}
-	return plan.Apply(t)
+	err := run(restore.Options{})
+	for _, choice := range choicesIn(err) {
+		err = errors.Join(err, run(choice))
+	}
+	return err
+}
+
+// choicesIn answers the restore's requests to choose between a restored topic and its placeholder.
+// They arise if a cluster is lost before it has marked the placeholder as deleted in the bucket.
+func choicesIn(err error) (choices []restore.Options) {
+	request := regexp.MustCompile(
+		`restore topic (\S+): .*choose one:(?:\n  --id .*)*?\n  --id (\S+)  restoring`)
+	for _, match := range request.FindAllStringSubmatch(fmt.Sprint(err), -1) {
+		if id, err := kafka.ParseTopicID(match[2]); err == nil {
+			choices = append(choices, restore.Options{Topics: []string{match[1]}, ID: id})
+		}
+	}
+	return choices
 }
 
 func (b *Bed) link(w *env.World) restorelink.Link {
