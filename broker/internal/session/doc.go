@@ -1,5 +1,5 @@
 // Package session manages connections: listeners, SASL and TLS authentication, throttling,
-// backpressure, idle timeouts and the order of responses.
+// backpressure, idle timeouts, the bound on connections and the order of responses.
 //
 // Each request gets a Ticket and goes to the Dispatcher. Produce requests of a connection overlap;
 // any other request runs alone.

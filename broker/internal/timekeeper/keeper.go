@@ -64,7 +64,7 @@ func (k *Keeper) InferFrom(timestamp kafka.Timestamp) {
 }
 
 // Start checks the clock, and then continues to do so in the background. Call it on shard 0 before
-// the node serves clients. q is nil on a standalone node.
+// the broker is unfenced, because it may wait for other nodes. q is nil on a standalone node.
 func (k *Keeper) Start(t *task.Task, q *quorum.Quorum) {
 	k.quorum = q
 	k.check(t)
