@@ -116,12 +116,13 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	return nil
 }
 
-// matching looks in copies for a batch with the same length, base offset and CRC as the stored
-// bytes, and returns just that batch. If there is none, it returns all of copies. This drops
+// matching looks in copies for a batch with the same length, base offset, leader epoch and CRC as
+// the stored bytes, and returns just that batch. Otherwise it returns all of copies. This drops
 // neighbouring batches that the peer still has but compaction has removed from this log.
 func matching(stored batch.Batch, copies []batch.Batch) []batch.Batch {
 	for i, b := range copies {
-		if len(b) == len(stored) && b.BaseOffset() == stored.BaseOffset() && b.CRC() == stored.CRC() {
+		if len(b) == len(stored) && b.BaseOffset() == stored.BaseOffset() &&
+			b.LeaderEpoch() == stored.LeaderEpoch() && b.CRC() == stored.CRC() {
 			return copies[i : i+1]
 		}
 	}

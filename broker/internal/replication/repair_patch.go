@@ -62,11 +62,12 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 	attrs ...any) error {
 	h, m := r.hosted, r.hosted.manager
 	copies, err := h.copiesOf(t, c, c.Offset, source)
-	if err == nil {
+	isComplete := err == nil
+	if isComplete {
 		err = h.Log.Repair(t, c, copies)
 	}
 	if err != nil && !errors.Is(err, log.ErrInterrupted) && h.Log.Failed() == nil {
-		if copies = h.identify(t, c, copies, source); copies != nil {
+		if copies = h.identify(t, c, copies, isComplete, source); copies != nil {
 			err = h.Log.Repair(t, c, copies)
 			m.World.Trace.Sometimes("a batch is repaired from an incomplete copy", err == nil)
 		}
@@ -119,7 +120,7 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 // identify returns those of the source's batches that match the corrupt range's remaining bytes on
 // disk, or nil if there is no certain match; see salvage.Identify.
 func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
-	source batchSource) (found []batch.Batch) {
+	isComplete bool, source batchSource) (found []batch.Batch) {
 	file, err := p.Dir.Disk.Open(c.File)
 	if err != nil {
 		return nil
@@ -138,7 +139,7 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 		copies = append(copies, more...)
 	}
 	if len(copies) > 0 {
-		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies) })
+		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies, isComplete) })
 	}
 	return found
 }

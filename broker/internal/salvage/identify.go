@@ -18,16 +18,17 @@ const lengthAt, crcAt, bodyAt = 8, 17, 21
 // missing or extra batches. Equal offsets and sizes are therefore not enough: the intact part of
 // stored must identify each batch.
 //
-// A producer's retry can store the same batch at two offsets. A corrupt base offset is therefore
-// corrected only if one byte of it is wrong, and no other copy fits as well.
-func Identify(stored []byte, copies []batch.Batch) []batch.Batch {
+// A producer's retry can store the same batch twice, and only the base offset and the leader epoch
+// tell the two apart. Those fields are therefore corrected only if no other copy fits as well, and
+// isComplete says that the other replica has returned all its batches of the range.
+func Identify(stored []byte, copies []batch.Batch, isComplete bool) []batch.Batch {
 	found := firstMatch(stored, copies)
 	rest := batch.Batch(stored)
 	for _, b := range found {
-		if b.BaseOffset() != rest.BaseOffset() {
+		if b.BaseOffset() != rest.BaseOffset() || b.LeaderEpoch() != rest.LeaderEpoch() {
 			others := slices.DeleteFunc(slices.Clone(copies),
 				func(c batch.Batch) bool { return c.BaseOffset() == b.BaseOffset() })
-			if firstMatch(stored, others) != nil {
+			if !isComplete || firstMatch(stored, others) != nil {
 				return nil
 			}
 		}

@@ -40,7 +40,7 @@ func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
 			for _, mask := range []byte{1, 0x80, 0x5a} {
 				stored := slices.Clone(want)
 				stored[at] ^= mask
-				if got := slices.Concat(Identify(stored, copies)...); !bytes.Equal(got, want) {
+				if got := slices.Concat(Identify(stored, copies, true)...); !bytes.Equal(got, want) {
 					t.Fatalf("offset %d, byte %d, mask %x: got %x", want.BaseOffset(), at, mask, got)
 				}
 			}
@@ -55,11 +55,30 @@ func TestIdentifyNeverMovesADuplicate(t *testing.T) {
 		for at := range want {
 			stored := slices.Clone(want)
 			stored[at] ^= 0x40
-			got := slices.Concat(Identify(stored, copies)...)
+			got := slices.Concat(Identify(stored, copies, true)...)
 			isUnambiguous := at < lengthAt-1
 			if (got != nil || isUnambiguous) && !bytes.Equal(got, want) {
 				t.Errorf("byte %d: got %x", at, got)
 			}
+		}
+	}
+}
+
+// The stored batch belongs at offset 9. The copy at offset 3 is its duplicate from an older epoch.
+func TestIdentifyRejectsAnUncertainOffset(t *testing.T) {
+	inEpoch7 := func(base kafka.Offset) batch.Batch {
+		b := batchAt(base, "one")
+		binary.BigEndian.PutUint32(b[batch.PrefixSize:], 7)
+		return b
+	}
+	both := []batch.Batch{batchAt(3, "one"), inEpoch7(9)}
+	for name, found := range map[string][]batch.Batch{
+		"the duplicate's offset":          Identify(inEpoch7(3), both, true),
+		"that offset, and a missing copy": Identify(inEpoch7(3), both[:1], false),
+		"any offset, and a missing copy":  Identify(inEpoch7(73), []batch.Batch{inEpoch7(3)}, false),
+	} {
+		if found != nil {
+			t.Errorf("%s: identified as %x", name, found)
 		}
 	}
 }
@@ -80,7 +99,7 @@ func TestIdentifyRejectsOtherBatches(t *testing.T) {
 		"two wrong bytes in a compacted one":  flip(compacted(5, "one"), 40, 70),
 		"zeros":                               make(batch.Batch, len(copies[0])),
 	} {
-		if found := Identify(stored, copies); found != nil {
+		if found := Identify(stored, copies, true); found != nil {
 			t.Errorf("%s is identified as %x", name, found)
 		}
 	}
