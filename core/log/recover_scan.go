@@ -283,12 +283,10 @@ func (r *recovery) scanSegment(l *RecoveredLog, s *segment.Segment) (intact bool
 		if err != nil || b.BaseOffset() < s.Next {
 			return false, s.File.Truncate(s.Size)
 		}
-		// Rewrite what was read: after a failed sync it may exist only in the page cache. A full
-		// copy-on-write file system rejects that, which must not prevent the startup.
+		// Rewrite what was read: after a failed sync it may exist only in the page cache.
 		if s.Size+int64(len(b)) > rewrittenEnd {
 			read := reader.Buffered(s.Size)
-			err := s.File.WriteAt(read, kafka.Position(s.Size))
-			if err != nil && !errors.Is(err, env.ErrNoSpace) {
+			if err := s.File.WriteAt(read, kafka.Position(s.Size)); err != nil {
 				return false, err
 			}
 			rewrittenEnd = s.Size + int64(len(read))

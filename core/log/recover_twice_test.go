@@ -96,6 +96,16 @@ func TestRecoveryRewritesUnsyncedBatches(t *testing.T) {
 		tt.Yield()
 		disk = disk.Kill()
 	})
+	disk.Before = func(op disktest.Op) error {
+		if op.Kind == "write" && strings.HasSuffix(op.Name, ".log") {
+			return env.ErrNoSpace
+		}
+		return nil
+	}
+	if err := recoverOnly(disk); !errors.Is(err, env.ErrNoSpace) {
+		t.Fatalf("recovery on a full copy-on-write file system: %v", err)
+	}
+	disk = disk.Kill()
 	var rewritten int64
 	disk.Before = func(op disktest.Op) error {
 		if op.Kind == "write" && strings.HasSuffix(op.Name, ".log") {
