@@ -39,6 +39,7 @@ func (q *Quorum) Vote(t *task.Task, body *kmsg.VoteRequest) kmsg.Response {
 	} else {
 		result := q.handle(t, &raft.Vote{Epoch: kafka.LeaderEpoch(request.CandidateEpoch),
 			Candidate: q.voter(request.CandidateID, request.CandidateDirectoryID), Pre: request.PreVote,
+			Static: request.VoterDirectoryID == [16]byte{},
 			Last: raft.Position{Epoch: kafka.LeaderEpoch(request.LastOffsetEpoch),
 				End: kafka.Offset(request.LastOffset)}})
 		p.ErrorCode, p.VoteGranted = int16(result.Code), result.Granted

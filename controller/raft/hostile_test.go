@@ -65,8 +65,9 @@ func (p hostilePeer) position(most kafka.Offset) Position {
 
 func (p hostilePeer) request() Request {
 	epoch, id, last := p.epoch(), p.id(), p.position(math.MaxInt64)
-	return rapid.SampledFrom([]Request{&Begin{epoch, id}, &Vote{epoch, Voter{ID: id}, last, true},
-		&Vote{epoch, Voter{ID: id}, last, false}, &End{epoch, id, []kafka.BrokerID{id, 1, 2, 1}},
+	return rapid.SampledFrom([]Request{&Begin{epoch, id},
+		&Vote{epoch, Voter{ID: id}, last, true, true}, &Vote{epoch, Voter{ID: id}, last, false, false},
+		&End{epoch, id, []kafka.BrokerID{id, 1, 2, 1}},
 		&Fetch{epoch, Voter{ID: id}, last, last.End, time.Second}}).Draw(p.t, "request")
 }
 

@@ -29,6 +29,8 @@ type lossRecovery struct {
 	// in the first Fetch response from an epoch's leader. Once that leader has handled a Fetch, it no
 	// longer relies on the fetch offset that this node reported before the loss.
 	target Position
+	// isStatic is set once a log that reaches Loss.Log is known to have no voter set.
+	isStatic bool
 }
 
 // Fetcher returns the replica identity for the node's Fetch requests.
@@ -41,6 +43,14 @@ func (n *Node) Fetcher() Voter {
 
 // forbids reports whether the loss rules out a vote.
 func (l Loss) forbids(q *Vote) bool { return l.Vote || q.Last.before(l.Log) }
+
+// noteCandidate updates n.recovery from a Vote request. The settings cannot show that a quorum is
+// still static, and the other one of two voters cannot become leader to show it.
+func (n *Node) noteCandidate(q *Vote) {
+	if n.Loss.Vote && q.Static && !q.Last.before(n.Loss.Log) {
+		n.recovery.isStatic = true
+	}
+}
 
 // noteProgress updates n.recovery from a Fetch response, if the node is recovering from a Loss.
 func (n *Node) noteProgress(e *Answered) {
@@ -70,7 +80,7 @@ func (n *Node) recoverFromLoss() {
 	}
 	// Clearing Loss.Vote requires the current voter set. While the log is being re-replicated, the
 	// latest set in it may be outdated, and so may the initial set.
-	knowsVoters := n.Loss.Log == Position{} || caughtUp
+	knowsVoters := n.Loss.Log == Position{} || caughtUp || r.isStatic && len(n.Sets) == 0
 	if n.Loss.Vote && knowsVoters && len(n.unheard()) == 0 {
 		n.Loss.Vote, r.target = false, Position{}
 		if n.state.Leader == kafka.NoBroker {

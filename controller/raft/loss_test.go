@@ -117,7 +117,10 @@ func TestALostVoteNeedsTheCurrentVoterSet(t *testing.T) {
 		Loss: Loss{Log: Position{5, 9}, Vote: true}})
 	n.Step(1, &Answered{From: 1, Request: n.newFetch(),
 		Answer: &Answer{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
-	n.Step(2, &Asked{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1}, Last: Position{5, 9}}})
+	// A shorter log without a voter set does not show that the quorum is static.
+	n.Step(2, &Asked{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 1}, Last: Position{5, 4},
+		Pre: true, Static: true}})
+	n.Step(3, &Asked{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1}, Last: Position{5, 9}}})
 	if n.State().Voted != NoVoter() {
 		t.Errorf("the node has voted again: %+v", n.State())
 	}

@@ -44,6 +44,8 @@ type Vote struct {
 	// Last is the end of the candidate's log.
 	Last Position
 	Pre  bool
+	// Static is set in a received request if the candidate's log has no voter set.
+	Static bool
 }
 
 // Begin (BeginQuorumEpoch) announces the leader to a voter that is not fetching.

@@ -18,6 +18,7 @@ func (n *Node) onRequest(e *Asked) {
 	}
 	switch q := e.Request.(type) {
 	case *Vote:
+		n.noteCandidate(q)
 		granted := !n.Loss.forbids(q) && n.role.vote(n, q)
 		n.emit(&Reply{e.Tag, &Answer{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
 	case *Begin:

@@ -153,6 +153,20 @@ func TestACorruptVoterCompletesAMajority(t *testing.T) {
 	})
 }
 
+// Voter 1 cannot become leader alone, so voter 2 has to recover its vote without a leader.
+func TestOneOfTwoStaticVotersLosesItsLogAndVote(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nodeIDs(1, 2), 1, 2)
+	m.agree(2, 1, 2)
+	m.stop(1)
+	m.shutDown(2)
+	m.node[2].Disk().Corrupt(metadataSegment, batch.HeaderSize, 1)
+	corruptFile(m.node[2].Disk(), quorumState, "empty")
+	m.start(1, 2)
+	m.agree(2, 1, 2)
+	m.expectRecovered(2)
+}
+
 func TestAllVotersLoseTheirQuorumState(t *testing.T) {
 	eachQuorum(t, func(m *members, _ bool) {
 		before := m.node[1].Quorum().Epoch()
