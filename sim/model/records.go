@@ -30,6 +30,8 @@ type Log struct {
 	// Later holds all terms (see Term) except the first, which always has epoch 0 and starts at offset
 	// 0.
 	Later []Term
+	// IsEpochUnconfirmed is set from a restart until a response has shown the current leader epoch.
+	IsEpochUnconfirmed bool
 	// Bounds holds observations of the form "all offsets below X have a leader epoch of at most Y".
 	// They stay valid when terms are split or moved. Acknowledged is the offset after the last batch
 	// whose Produce was answered.
@@ -192,11 +194,12 @@ func (l *Log) checkEpoch(requested kafka.LeaderEpoch, seen kafka.ErrorCode) kafk
 		last = l.Later[len(l.Later)-1]
 		last.Least = max(last.Least, requested+1)
 	}
-	if seen == kafka.None && requested > last.Most && len(l.Later) > 0 {
+	if seen == kafka.None && requested > last.Most && l.IsEpochUnconfirmed {
 		l.newLeader() // the last term's epoch was learnt from a record of an earlier process
 		last = l.Later[len(l.Later)-1]
 	}
 	code := compareEpochs(requested, last.Least, last.Most, seen)
+	l.IsEpochUnconfirmed = l.IsEpochUnconfirmed && code != kafka.None
 	switch code {
 	case kafka.ErrFencedLeaderEpoch:
 		last.Least = max(last.Least, requested+1)

@@ -25,6 +25,7 @@ func (k *Kafka) newLeaders(again bool) {
 	for _, t := range k.Topics {
 		for _, p := range t.Partitions {
 			p.Log.requeueMarkers()
+			p.Log.IsEpochUnconfirmed = true
 			last := p.Log.terms()[len(p.Log.Later)]
 			if !again || last.Most < math.MaxInt32 || last.Start < p.Log.End {
 				p.Log.newLeader()

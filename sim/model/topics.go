@@ -67,6 +67,7 @@ func (k *Kafka) learnID(t *Topic, seen kafka.TopicID) kafka.TopicID {
 
 // learnEpoch returns a partition's expected leader epoch, given the observed one.
 func (p *Partition) learnEpoch(seen int32) int32 {
+	p.Log.IsEpochUnconfirmed = false
 	return int32(p.Log.epoch(len(p.Log.Later), kafka.LeaderEpoch(seen)))
 }
 

@@ -89,12 +89,9 @@ func (s *shardLogs) scan() {
 		}
 	}
 	if shard := shards[s.index]; s.metadata != shard.Metadata() || s.moves != shard.Moves() {
-		known := s.logs
-		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), nil
+		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), s.logs[:0]
 		for id, r := range shard.Replicas() {
-			if !slices.ContainsFunc(known, func(old sample) bool { return old.replica == r }) {
-				s.partition(id).openedEnd[s.node.ID] = r.Log.LogEndOffset()
-			}
+			s.partition(id).noteReplica(s.node, r.Log.LogEndOffset())
 			s.logs = append(s.logs, s.sampleOf(id, r))
 		}
 	}
@@ -124,7 +121,7 @@ func (s *shardLogs) checkReset(was sample) {
 		if id != r.Leader() && id != assigned.Leader {
 			continue
 		}
-		if s.damaged(n) || s.since(left, exits, node(n)).Has(exits) || p.openedEnd[id] > was.end {
+		if s.damaged(n) || s.since(left, exits, node(n)).Has(exits) || p.opened[id].end > was.end {
 			return // a leader that has restarted does not know which tombstones have expired
 		}
 		if other != nil && p.joined[id] > left && other.Log.ExpiredEndOffset() > was.end {

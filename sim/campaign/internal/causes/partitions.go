@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
 )
 
@@ -26,15 +27,32 @@ type partition struct {
 	// left and joined record when each broker last left and joined the ISR.
 	left, joined map[kafka.BrokerID]kafka.Instant
 	removals     []removal
-	// openedEnd is the log end offset with which each broker last opened its replica.
-	openedEnd map[kafka.BrokerID]kafka.Offset
+	opened       map[kafka.BrokerID]opening
+}
+
+// opening is the last process of a broker that has hosted a replica. end is the log end offset that
+// it recovered, or 0 if it created the replica.
+type opening struct {
+	process int
+	end     kafka.Offset
+}
+
+// noteReplica records that a node hosts a replica with the given log end offset.
+func (p *partition) noteReplica(n *harness.Node, end kafka.Offset) {
+	last, isKnown := p.opened[n.ID]
+	if !isKnown {
+		end = 0
+	}
+	if last.process != n.Incarnations() {
+		p.opened[n.ID] = opening{n.Incarnations(), end}
+	}
 }
 
 func (w *watcher) partition(id kafka.TopicPartition) *partition {
 	p := w.partitions[id]
 	if p == nil {
 		p = &partition{left: map[kafka.BrokerID]kafka.Instant{},
-			joined: map[kafka.BrokerID]kafka.Instant{}, openedEnd: map[kafka.BrokerID]kafka.Offset{}}
+			joined: map[kafka.BrokerID]kafka.Instant{}, opened: map[kafka.BrokerID]opening{}}
 		w.partitions[id] = p
 	}
 	return p
