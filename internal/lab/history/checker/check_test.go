@@ -110,6 +110,8 @@ func TestVerdicts(t *testing.T) {
 		{"undecided", "", inTxn + "abort txn:t > ok; commit txn:t > ok;" + isolated + "records:[[0,a]]"},
 		{PrecommittedRead, "", inTxn + isolated + "records:[[0,a]]; commit txn:t > ok"},
 		{LostWrite, "", inTxn + "commit txn:t > ok;" + isolated},
+		{LostWrite, "", inTxn + "send value:b txn:t > ok offset:1; commit txn:t > info;" +
+			isolated + "records:[[0,a]]"},
 		{"undecided", "", inTxn + "commit txn:t > ok;" + isolated + "stable:0 end:1"},
 		{"undecided", "", inTxn + sendB + isolated},
 		{"pass", "", inTxn + sendB + "commit txn:t > info;" + isolated + "records:[[1,b]]"},

@@ -78,6 +78,8 @@ func (a *analysis) stableOf(scan *operation) int64 {
 		return unbounded
 	case scan.stable != noOffset:
 		return scan.stable
+	case len(a.txnSends) == 0:
+		return unbounded
 	}
 	stable, known := a.stables[scan]
 	if known {
@@ -85,8 +87,9 @@ func (a *analysis) stableOf(scan *operation) int64 {
 	}
 	stable = unbounded
 	after := afterRecords(scan)
+	closed := a.closedFor(scan)
 	for _, send := range a.txnSends {
-		if send.call > scan.ret || send.txn.ended < scan.call {
+		if send.call > scan.ret || send.txn.ended < scan.call || closed[send.txn] {
 			continue
 		}
 		if a.spareCopies(send) > 0 || a.copies[send] > 0 {
@@ -97,6 +100,22 @@ func (a *analysis) stableOf(scan *operation) int64 {
 	}
 	a.stables[scan] = stable
 	return stable
+}
+
+// closedFor returns the transactions that cannot have stopped a read_committed scan, because it or
+// an earlier read of its partition has passed one of their records.
+func (a *analysis) closedFor(scan *operation) map[*transaction]bool {
+	closed := map[*transaction]bool{}
+	after := afterRecords(scan)
+	for _, e := range a.log {
+		if e.txn == nil || e.committedReader == nil {
+			continue
+		}
+		if e.offset < after || e.committedReader.ret < scan.call {
+			closed[e.txn] = true
+		}
+	}
+	return closed
 }
 
 // checkIsolation checks that read_committed reads return only committed records.

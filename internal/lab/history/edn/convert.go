@@ -85,9 +85,6 @@ func (c *converter) add(f form, line int) error {
 	c.size++
 	for _, s := range e.steps {
 		c.size += len(s.records)
-		if s.isSend && e.kind == history.Info {
-			c.doubtful[keyedValue{s.key, s.records[0].Value}] = false
-		}
 	}
 	c.subscribes = c.subscribes || e.f == "subscribe"
 	switch call := c.inFlight[e.process]; {
@@ -109,9 +106,20 @@ func (c *converter) add(f form, line int) error {
 	default:
 		call.other = e
 		delete(c.inFlight, e.process)
+		if e.kind == history.Info {
+			c.noteDoubtful(slices.Concat(call.steps, e.steps))
+		}
 	}
 	c.entries = append(c.entries, e)
 	return nil
+}
+
+func (c *converter) noteDoubtful(steps []step) {
+	for _, s := range steps {
+		if s.isSend {
+			c.doubtful[keyedValue{s.key, s.records[0].Value}] = false
+		}
+	}
 }
 
 func (c *converter) findPolled() {
@@ -213,7 +221,7 @@ func (c *converter) convertSteps(call, result *entry) {
 			invocation.F = history.Send
 			invocation.Values = []string{s.records[0].Value}
 			invocation.Producer = txn
-			completion = sendResult(s.records[0].Offset, result.kind, tookEffect)
+			completion = c.sendResult(s, result.kind, tookEffect)
 		} else {
 			// What a poll returned must be right, even if its transaction then fails.
 			invocation.F = history.Poll
@@ -237,9 +245,14 @@ func (c *converter) convertSteps(call, result *entry) {
 }
 
 // sendResult trusts the offset in an :info operation only if some of its records were polled.
-func sendResult(offset int64, kind history.Type, tookEffect bool) history.Event {
+// The others must then exist too, so they count as acknowledged even without an offset.
+func (c *converter) sendResult(s step, kind history.Type, tookEffect bool) history.Event {
+	offset := s.records[0].Offset
 	if offset >= 0 && (kind == history.OK || tookEffect) {
 		return history.Event{Type: history.OK, Offset: &offset}
+	}
+	if tookEffect && !c.doubtful[keyedValue{s.key, s.records[0].Value}] {
+		kind = history.OK
 	}
 	return history.Event{Type: kind}
 }

@@ -58,6 +58,7 @@ func TestVerdicts(t *testing.T) {
 	both := func(kind string) string {
 		return op("txn", `[[:send "4" 1] [:send "4" 2]]`, kind, `[[:send "4" [0 1]] [:send "4" [1 2]]]`)
 	}
+	withoutOffsets := op("txn", `[[:send "4" 1] [:send "4" 2]]`, "info", "nil")
 	for _, c := range []struct{ want, text string }{
 		{"pass", printed},
 		{"pass", sent + all + rewind + all},
@@ -78,6 +79,8 @@ func TestVerdicts(t *testing.T) {
 			op("txn", "[[:poll] [:send 1 5]]", "ok", "[[:poll {2 [[0 6]]}] [:send 1 [0 5]]]") +
 			line(1, "ok", "txn", "[[:poll {1 [[0 5]]}] [:send 2 [0 6]]]")},
 		{"undecided", sent + poll("[10 1]")},
+		{"undecided", withoutOffsets + poll("[0 1]")},
+		{"pass", withoutOffsets + poll("[0 1] [1 2]")},
 		{"undecided", sent + all + op("cas", "[1 2]", "ok", "[1 2]")},
 		{"undecided", sent + poll("[30 3]") + line(0, "invoke", "poll", "[[:poll]]")},
 	} {
