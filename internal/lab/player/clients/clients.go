@@ -128,6 +128,7 @@ func (c *Clients) Mark(stored observe.Stored) observe.Origin {
 		Producer:     r.Source.Client,
 		Acknowledged: r.Outcome == ledger.Acknowledged,
 		Offset:       kafka.Offset(r.Offset),
+		Broker:       kafka.BrokerID(r.Broker),
 	}
 }
 

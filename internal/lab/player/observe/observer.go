@@ -45,6 +45,8 @@ type Origin struct {
 	Acknowledged bool
 	// Offset is the acknowledged offset, or -1 if the producer has not learned one.
 	Offset kafka.Offset
+	// Broker sent the acknowledgement.
+	Broker kafka.BrokerID
 }
 
 // Observer follows the brokers of one world.

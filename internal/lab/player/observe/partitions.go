@@ -1,7 +1,6 @@
 package observe
 
 import (
-	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -154,22 +153,18 @@ func (r *replicaView) contradicts(e entry) bool {
 }
 
 // isExtraCopy reports whether the acknowledgement of a retried record refers to another copy: one
-// at another offset, or one that a later leader has appended at the same offset.
+// at another offset, or one that another leader has appended at the same offset.
 func (o *Observer) isExtraCopy(id kafka.TopicPartition, e entry, origin Origin) bool {
 	if origin.Offset >= 0 && origin.Offset != e.offset {
 		return true
 	}
-	return slices.ContainsFunc(o.nodes, func(n *nodeView) bool {
-		other := n.replicas[id]
-		return other != nil && other.hasLaterCopy(e)
-	})
-}
-
-func (r *replicaView) hasLaterCopy(e entry) bool {
-	i, found := slices.BinarySearchFunc(r.entries, e, func(a, b entry) int {
-		return cmp.Compare(a.offset, b.offset)
-	})
-	return found && r.entries[i].epoch > e.epoch && r.entries[i].identity() == e.identity()
+	responder := o.node(origin.Broker)
+	if responder == nil || responder.replicas[id] == nil {
+		return false
+	}
+	entries := responder.replicas[id].entries
+	i, found := search(entries, e.offset)
+	return found && entries[i].epoch != e.epoch && entries[i].identity() == e.identity()
 }
 
 func (o *Observer) mark(r *replicaView, e entry) Origin {

@@ -99,6 +99,8 @@ type Record struct {
 	Attempts int
 	// Offset is the acknowledged offset, or -1.
 	Offset int64
+	// Broker received the acknowledged attempt.
+	Broker int32
 	// Unconfirmed is set if the producer reported success without a response, as with acks=0.
 	Unconfirmed bool
 	// Refused is set if the record failed for a reason other than unavailability, such as its size.

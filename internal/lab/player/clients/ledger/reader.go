@@ -37,6 +37,7 @@ type delivery struct {
 
 // progress is a reader's way through one partition.
 type progress struct {
+	// first is the log start offset at the time of the reader's first position.
 	first int64
 	// positions has the latest position of each consumer.
 	positions map[string]Position
@@ -72,9 +73,24 @@ func (r *Reader) Deliver(consumer string, c Copy) (repeated bool) {
 // Move notes that a consumer is done with everything below a position.
 func (r *Reader) Move(consumer string, p Partition, to Position) {
 	if r.progress[p] == nil {
-		r.progress[p] = &progress{first: to.Offset, positions: map[string]Position{}}
+		first := r.ledger.logStart(p, to.Offset)
+		r.progress[p] = &progress{first: first, positions: map[string]Position{}}
 	}
 	r.progress[p].positions[consumer] = to
+}
+
+// logStart returns the offset of the first record that is not deleted, but at most limit.
+func (l *Ledger) logStart(p Partition, limit int64) int64 {
+	if limit == 0 {
+		return 0
+	}
+	entries, _ := l.cluster.Log(p) // without a leader, limit is the only bound
+	for _, e := range entries {
+		if !e.Deleted {
+			return min(e.Offset, limit)
+		}
+	}
+	return limit
 }
 
 // Read returns the records that a consumer has processed, in order and across its restarts.

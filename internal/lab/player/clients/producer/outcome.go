@@ -148,6 +148,7 @@ func (p *Producer) dropHopeless(q *queue) {
 func (p *Producer) acknowledge(b *pendingBatch, offset int64) {
 	for i, r := range b.records {
 		r.Unconfirmed = p.config.Acks == 0
+		r.Broker = b.broker
 		if offset >= 0 {
 			r.Offset = offset + int64(i)
 		}
