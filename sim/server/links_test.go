@@ -105,6 +105,27 @@ func TestFollowerCatchesUpOverASlowLink(t *testing.T) {
 	l.await("a full ISR", func() bool { return len(l.replica().ISR()) == 3 })
 }
 
+// The follower appends most of one large response while it arrives, but cannot flush it.
+func TestStreamedRecordsAreReportedOnlyOnceFlushed(t *testing.T) {
+	l := newLinkTest(t)
+	l.world.Cut(l.head.Node, l.follower.Node)
+	l.flood(-1, 64)
+	l.await("the backlog", func() bool { return l.replica().Log.LogEndOffset() == 64 })
+	l.limitAll(256 * floodBatchBytes)
+	l.world.Mend(l.head.Node, l.follower.Node)
+	copied := l.follower.Replica("bulk", 0).Log
+	l.await("an early append", func() bool { return copied.LogEndOffset() > 24 })
+	l.follower.Disk().Stall()
+	l.world.RunFor(time.Second)
+	_, reported, _ := l.replica().FollowerLog(l.follower.ID)
+	flushed := copied.FlushedEndOffset()
+	if reported > flushed || flushed == copied.LogEndOffset() {
+		t.Errorf("the follower reports %d, and has flushed %d of %d", reported, flushed,
+			copied.LogEndOffset())
+	}
+	l.follower.Disk().Resume()
+}
+
 func TestBackpressureKeepsFollowersInTheISR(t *testing.T) {
 	suite.LongOnly(t)
 	for _, acks := range []int16{-1, 0, 1} {

@@ -1,12 +1,14 @@
 package server_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/controller/raft"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -112,6 +114,24 @@ func TestStalledOnlyDisk(t *testing.T) {
 		s.commit()
 		s.expectStableLeaders()
 		s.expectReturn(n, n.Disk().Resume)
+	}
+}
+
+// While the link is cut, the observer asks the other voters for a new leader. That must not end its
+// repeated fetches, which tell the leader that it is alive.
+func TestStalledObserverKeepsFetchingAfterASearch(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+	leader, observer := s.controller(), s.third
+	observer.Disk().Stall()
+	s.call(s.first, creation("other", s.first.ID))
+	s.world.Cut(leader.Node, observer.Node)
+	s.world.RunFor(3 * time.Second)
+	s.world.Mend(leader.Node, observer.Node)
+	s.world.RunFor(6 * time.Second)
+	if !slices.ContainsFunc(leader.Quorum().Followers(), func(p raft.Progress) bool {
+		return p.Voter.ID == observer.ID && s.world.Now().Since(p.Heard) < time.Second
+	}) {
+		t.Errorf("at %v, the leader has %+v", s.world.Now(), leader.Quorum().Followers())
 	}
 }
 
