@@ -129,7 +129,7 @@ var topicDefinitions = [...]Definition{
 		Synonyms: synonymOf("log.flush.interval.messages"),
 		Doc: "In Kafka, the number of messages between flushes. It has no effect here:" +
 			" flush.policy=durable flushes every message before acknowledging it, and" +
-			" flush.policy=background flushes continuously."},
+			" flush.policy=background flushes at checkpoints and otherwise relies on the kernel."},
 	{Name: FlushMs, Type: Long, Default: longMax, Importance: Medium, Inert: true,
 		check:    least(0),
 		Synonyms: []Synonym{{"log.flush.interval.ms", 1}, {"log.flush.scheduler.interval.ms", 1}},
