@@ -139,7 +139,9 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 		copies = append(copies, more...)
 	}
 	if len(copies) > 0 {
-		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies, isComplete) })
+		known := salvage.Range{IsComplete: isComplete,
+			FirstEpoch: p.Log.EpochAt(c.Offset), LastEpoch: p.Log.EpochAt(c.End - 1)}
+		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies, known) })
 	}
 	return found
 }

@@ -8,10 +8,24 @@ import (
 	"slices"
 
 	"odradek/core/batch"
+	"odradek/core/kafka"
 )
 
 // Positions in a batch. The CRC covers everything from bodyAt on.
 const lengthAt, crcAt, bodyAt = 8, 17, 21
+
+// Range is what is known about the offsets of a corrupt range.
+type Range struct {
+	// IsComplete is set if the other replica has returned all its batches of the range.
+	IsComplete bool
+	// FirstEpoch and LastEpoch are the leader epochs of its first and last offset.
+	FirstEpoch, LastEpoch kafka.LeaderEpoch
+}
+
+// mayLack reports whether a batch of an epoch may be missing from the other replica's copies.
+func (r Range) mayLack(epoch kafka.LeaderEpoch) bool {
+	return !r.IsComplete && r.FirstEpoch <= epoch && epoch <= r.LastEpoch
+}
 
 // Identify returns intact versions of the batches in stored, a corrupt range of a log, or nil if it
 // cannot identify them all. copies are another replica's batches in offset order, and may have
@@ -20,15 +34,15 @@ const lengthAt, crcAt, bodyAt = 8, 17, 21
 //
 // A producer's retry can store the same batch twice, and only the base offset and the leader epoch
 // tell the two apart. Those fields are therefore corrected only if no other copy fits as well, and
-// isComplete says that the other replica has returned all its batches of the range.
-func Identify(stored []byte, copies []batch.Batch, isComplete bool) []batch.Batch {
+// none that would fit can be missing.
+func Identify(stored []byte, copies []batch.Batch, r Range) []batch.Batch {
 	found := firstMatch(stored, copies)
 	rest := batch.Batch(stored)
 	for _, b := range found {
 		if b.BaseOffset() != rest.BaseOffset() || b.LeaderEpoch() != rest.LeaderEpoch() {
 			others := slices.DeleteFunc(slices.Clone(copies),
 				func(c batch.Batch) bool { return c.BaseOffset() == b.BaseOffset() })
-			if !isComplete || firstMatch(stored, others) != nil {
+			if r.mayLack(rest.LeaderEpoch()) || firstMatch(stored, others) != nil {
 				return nil
 			}
 		}
@@ -85,7 +99,8 @@ func restoreCompacted(stored batch.Batch, copies []batch.Batch) batch.Batch {
 		fixed := slices.Clone(stored)
 		fixed[c.at] ^= c.mask
 		for _, b := range copies {
-			if b.BaseOffset() != stored.BaseOffset() && (c.mask != 0 || stored.RecordCount() == 0) {
+			isRestIntact := c.mask == 0 && b.LeaderEpoch() == stored.LeaderEpoch()
+			if b.BaseOffset() != stored.BaseOffset() && (!isRestIntact || stored.RecordCount() == 0) {
 				// Match a copy with a different base offset only if the rest of stored is intact and has
 				// records to compare.
 				continue

@@ -33,6 +33,8 @@ func compacted(base kafka.Offset, value string) batch.Batch {
 	return b
 }
 
+func whole() Range { return Range{IsComplete: true} }
+
 func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
 	copies := []batch.Batch{batchAt(3, "one"), batchAt(4, "two"), batchAt(5, "one", "two")}
 	for _, want := range []batch.Batch{copies[1], compacted(5, "one")} {
@@ -40,7 +42,7 @@ func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
 			for _, mask := range []byte{1, 0x80, 0x5a} {
 				stored := slices.Clone(want)
 				stored[at] ^= mask
-				if got := slices.Concat(Identify(stored, copies, true)...); !bytes.Equal(got, want) {
+				if got := slices.Concat(Identify(stored, copies, whole())...); !bytes.Equal(got, want) {
 					t.Fatalf("offset %d, byte %d, mask %x: got %x", want.BaseOffset(), at, mask, got)
 				}
 			}
@@ -55,8 +57,8 @@ func TestIdentifyNeverMovesADuplicate(t *testing.T) {
 		for at := range want {
 			stored := slices.Clone(want)
 			stored[at] ^= 0x40
-			got := slices.Concat(Identify(stored, copies, true)...)
-			isUnambiguous := at < lengthAt-1
+			got := slices.Concat(Identify(stored, copies, whole())...)
+			isUnambiguous := at < lengthAt-1 || at >= batch.PrefixSize && at < crcAt-1
 			if (got != nil || isUnambiguous) && !bytes.Equal(got, want) {
 				t.Errorf("byte %d: got %x", at, got)
 			}
@@ -72,10 +74,14 @@ func TestIdentifyRejectsAnUncertainOffset(t *testing.T) {
 		return b
 	}
 	both := []batch.Batch{batchAt(3, "one"), inEpoch7(9)}
+	part := Range{LastEpoch: 7}
+	if Identify(inEpoch7(3), both[:1], Range{LastEpoch: 6}) == nil {
+		t.Error("an epoch that does not occur in the range is not corrected")
+	}
 	for name, found := range map[string][]batch.Batch{
-		"the duplicate's offset":          Identify(inEpoch7(3), both, true),
-		"that offset, and a missing copy": Identify(inEpoch7(3), both[:1], false),
-		"any offset, and a missing copy":  Identify(inEpoch7(73), []batch.Batch{inEpoch7(3)}, false),
+		"the duplicate's offset":          Identify(inEpoch7(3), both, whole()),
+		"that offset, and a missing copy": Identify(inEpoch7(3), both[:1], part),
+		"any offset, and a missing copy":  Identify(inEpoch7(73), []batch.Batch{inEpoch7(3)}, part),
 	} {
 		if found != nil {
 			t.Errorf("%s: identified as %x", name, found)
@@ -99,7 +105,7 @@ func TestIdentifyRejectsOtherBatches(t *testing.T) {
 		"two wrong bytes in a compacted one":  flip(compacted(5, "one"), 40, 70),
 		"zeros":                               make(batch.Batch, len(copies[0])),
 	} {
-		if found := Identify(stored, copies, true); found != nil {
+		if found := Identify(stored, copies, whole()); found != nil {
 			t.Errorf("%s is identified as %x", name, found)
 		}
 	}
