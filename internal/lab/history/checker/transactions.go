@@ -108,10 +108,9 @@ func (a *analysis) closedFor(scan *operation) map[*transaction]bool {
 	closed := map[*transaction]bool{}
 	after := afterRecords(scan)
 	for _, e := range a.log {
-		if e.txn == nil || e.committedReader == nil {
-			continue
-		}
-		if e.offset < after || e.committedReader.ret < scan.call {
+		wasRead := e.committedReader != nil && e.committedReader.ret < scan.call
+		isPassed := len(scan.records) > 0 && e.offset < after && e.offset >= scan.records[0].offset
+		if e.txn != nil && (isPassed || wasRead) {
 			closed[e.txn] = true
 		}
 	}
