@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
 	"odradek/replica"
@@ -108,13 +109,18 @@ func TestFollowerCatchesUpOverASlowLink(t *testing.T) {
 // The follower appends most of one large response while it arrives, but cannot flush it.
 func TestStreamedRecordsAreReportedOnlyOnceFlushed(t *testing.T) {
 	l := newLinkTest(t)
-	l.world.Cut(l.head.Node, l.follower.Node)
-	l.flood(-1, 64)
-	l.await("the backlog", func() bool { return l.replica().Log.LogEndOffset() == 64 })
+	l.follower.KeepDown()
+	l.follower.Kill()
+	large := config.Entry{Name: config.ReplicaFetchBytes, Value: "4000000"}
+	suite.NoError(t, l.follower.AddFlags(large))
+	l.flood(-1, 96)
+	l.await("the backlog", func() bool { return l.replica().HighWatermark() == 96 })
 	l.limitAll(256 * floodBatchBytes)
-	l.world.Mend(l.head.Node, l.follower.Node)
+	l.follower.ComeBack()
+	l.await("the replica", func() bool { return l.follower.Replica("bulk", 0) != nil })
 	copied := l.follower.Replica("bulk", 0).Log
-	l.await("an early append", func() bool { return copied.LogEndOffset() > 24 })
+	// The leader limits its first response to 1 MiB, which is too little to be appended early.
+	l.await("an early append", func() bool { return copied.LogEndOffset() > 32 })
 	l.follower.Disk().Stall()
 	l.world.RunFor(time.Second)
 	_, reported, _ := l.replica().FollowerLog(l.follower.ID)

@@ -124,14 +124,16 @@ func TestStalledObserverKeepsFetchingAfterASearch(t *testing.T) {
 	leader, observer := s.controller(), s.third
 	observer.Disk().Stall()
 	s.call(s.first, creation("other", s.first.ID))
+	s.world.RunFor(time.Second)
 	s.world.Cut(leader.Node, observer.Node)
-	s.world.RunFor(3 * time.Second)
+	s.world.RunFor(6 * time.Second)
 	s.world.Mend(leader.Node, observer.Node)
 	s.world.RunFor(6 * time.Second)
+	now := leader.Quorum().World.Loop.Now()
 	if !slices.ContainsFunc(leader.Quorum().Followers(), func(p raft.Progress) bool {
-		return p.Voter.ID == observer.ID && s.world.Now().Since(p.Heard) < time.Second
+		return p.Voter.ID == observer.ID && now.Since(p.Heard) < time.Second
 	}) {
-		t.Errorf("at %v, the leader has %+v", s.world.Now(), leader.Quorum().Followers())
+		t.Errorf("at %v, the leader has %+v", now, leader.Quorum().Followers())
 	}
 }
 

@@ -91,7 +91,7 @@ func (s *shardLogs) scan() {
 	if shard := shards[s.index]; s.metadata != shard.Metadata() || s.moves != shard.Moves() {
 		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), s.logs[:0]
 		for id, r := range shard.Replicas() {
-			s.partition(id).noteReplica(s.node, r.Log.LogEndOffset())
+			s.partition(id).noteReplica(s.node, min(r.Log.LogEndOffset(), r.Log.ExpiredEndOffset()))
 			s.logs = append(s.logs, s.sampleOf(id, r))
 		}
 	}

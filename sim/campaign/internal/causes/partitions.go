@@ -37,13 +37,9 @@ type opening struct {
 	end     kafka.Offset
 }
 
-// noteReplica records that a node hosts a replica with the given log end offset.
+// noteReplica records that a node hosts a replica that it has recovered up to an offset.
 func (p *partition) noteReplica(n *harness.Node, end kafka.Offset) {
-	last, isKnown := p.opened[n.ID]
-	if !isKnown {
-		end = 0
-	}
-	if last.process != n.Incarnations() {
+	if p.opened[n.ID].process != n.Incarnations() {
 		p.opened[n.ID] = opening{n.Incarnations(), end}
 	}
 }
