@@ -82,9 +82,18 @@ func (j *Injector) begin(in *injection, text string, targets ...*stage.Machine) 
 	e.recordEnd = j.announce(in, text, targets...)
 	j.effects = append(j.effects, e)
 	if in.Fault.For > 0 {
-		j.stage.After(in.Fault.For, func() { j.end(e) })
+		j.stage.After(in.Fault.For, func() { j.expire(e) })
 	}
 	return e
+}
+
+// expire ends an effect whose time is up, unless that would run a client after Finish.
+func (j *Injector) expire(e *effect) {
+	halts := e.statement.Name == "kill" || e.statement.Name == "pause"
+	if j.finished && halts && e.targets[0].IsClient() {
+		return
+	}
+	j.end(e)
 }
 
 func (j *Injector) end(e *effect) {

@@ -20,6 +20,8 @@ type Injector struct {
 	effects  []*effect
 	// blocked has the links that are cut in the network.
 	blocked map[link]bool
+	// finished is set by Finish.
+	finished bool
 }
 
 // injection is a fault statement that is being run.
@@ -101,8 +103,9 @@ func (j *Injector) remove(in *injection) {
 	}
 }
 
-// Finish reports the faults that are still deferred.
+// Finish reports the faults that are still deferred. From then on, no client restarts or resumes.
 func (j *Injector) Finish() {
+	j.finished = true
 	for _, in := range slices.Clone(j.deferred) {
 		reason := "the scenario ended before its time"
 		if in.armed {
