@@ -264,8 +264,13 @@ func (r *run) linearizableValue(*scenario.Statement) (scenario.Value, error) {
 	if err != nil {
 		return nil, err
 	}
-	if report.Linearizable == checker.Undecided {
-		return nil, errors.New(strings.Join(report.Undecided, "; "))
+	if report.Linearizable != checker.Undecided {
+		return scenario.TruthValue(report.Linearizable == checker.Pass), nil
 	}
-	return scenario.TruthValue(report.Linearizable == checker.Pass), nil
+	for _, e := range events {
+		if e.Type == history.Incomplete { // the report would add a line number of the history
+			return nil, errors.New(e.Text)
+		}
+	}
+	return nil, errors.New(strings.Join(report.Undecided, "; "))
 }

@@ -40,6 +40,8 @@ func TestOutcomes(t *testing.T) {
 		{"step vote within=1s", player.Failed, "timed out"},
 		{"kill 2\nexpect log t on=2 lacks a", player.Failed, "unknown (the replica on broker-2 is down)"},
 		{"expect linearizable", player.Failed, "no operation has succeeded"},
+		{"consumer c topics=t\nproduce p t a\npoll c\nkill brokers\nexpect linearizable", player.Failed,
+			"unknown (the final read of t-0 failed"},
 		{"kill 1 in 10m", player.Failed, "ended before its time"},
 		{"kill 1 before commit", player.Failed, "no effect"},
 		{"kill 2 in 1s\nkill 2\nwait 2s", player.Failed, "no effect: broker-2 is not running"},

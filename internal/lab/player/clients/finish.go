@@ -33,11 +33,6 @@ func (c *Clients) Finish() error {
 	for _, e := range c.unfinished() {
 		c.stage.Record(e)
 	}
-	c.shared.History = func(e history.Event) {
-		if e.Process == stage.Admin { // a fault that is still to come may kill or restart a client
-			c.stage.Record(e)
-		}
-	}
 	for _, cl := range c.all {
 		cl.node.Pause()
 	}
@@ -57,35 +52,51 @@ func (c *Clients) Finish() error {
 }
 
 // Snapshot returns events that complete the history so far for a check: the sends in progress end
-// with an unknown outcome, and each settled partition is read in no time. It changes nothing.
+// with an unknown outcome, and each partition is read in no time. It changes nothing.
 func (c *Clients) Snapshot() []history.Event {
 	events := c.unfinished()
 	for _, read := range c.finalReads() {
-		leader := c.leaderOf(read.Partition)
-		if leader == nil || read.Isolation == history.ReadCommitted {
+		result, err := c.scanInstantly(read)
+		if err != nil {
+			events = append(events, failedRead(read, err))
 			continue
 		}
-		end := int64(leader.HighWatermark())
-		entries, err := c.leaderLog(read.Partition)
-		if err != nil || c.acknowledgedFrom(read.Partition, end) {
-			continue
-		}
-		isHidden := func(e ledger.Entry) bool { return e.Compacted || e.Deleted || e.Offset >= end }
 		invocation := scanEvent(read)
 		invocation.Type = history.Invoke
 		invocation.Process = stage.Admin
-		events = append(events, invocation, history.Event{
-			Type:    history.OK,
-			Process: stage.Admin,
-			Records: process.HistoryRecords(slices.DeleteFunc(entries, isHidden)),
-			Start:   new(int64(leader.Log.LogStartOffset())),
-			End:     &end,
-		})
+		events = append(events, invocation, result)
 	}
 	for i := range events {
 		events[i].Time = c.stage.Now()
 	}
 	return events
+}
+
+// scanInstantly is like scan, but inspects the leader instead of sending requests.
+func (c *Clients) scanInstantly(read process.Read) (history.Event, error) {
+	entries, err := c.leaderLog(read.Partition)
+	if err != nil {
+		return history.Event{}, err
+	}
+	leader := c.leaderOf(read.Partition)
+	if leader == nil || c.acknowledgedFrom(read.Partition, int64(leader.HighWatermark())) {
+		return history.Event{}, errUnsettled
+	}
+	result := history.Event{
+		Type:    history.OK,
+		Process: stage.Admin,
+		Start:   new(int64(leader.Log.LogStartOffset())),
+		End:     new(int64(leader.HighWatermark())),
+	}
+	limit := *result.End
+	if read.Isolation == history.ReadCommitted {
+		limit = int64(leader.LastStableOffset())
+		result.Stable = &limit
+		entries = slices.DeleteFunc(entries, func(e ledger.Entry) bool { return e.Aborted })
+	}
+	isHidden := func(e ledger.Entry) bool { return e.Compacted || e.Deleted || e.Offset >= limit }
+	result.Records = process.HistoryRecords(slices.DeleteFunc(entries, isHidden))
+	return result, nil
 }
 
 func (c *Clients) unfinished() (events []history.Event) {
@@ -125,16 +136,20 @@ func (c *Clients) finalReads() (reads []process.Read) {
 	return reads
 }
 
-// recordScan makes a final read. If that fails the history cannot pass, because a record may have
-// been lost after a consumer read it.
+// recordScan makes a final read.
 func (c *Clients) recordScan(t *task.Task, read process.Read) {
 	operation := c.admin.process.Invoke(scanEvent(read))
 	result, err := c.scan(t, read)
 	operation.Complete(result, err, false)
 	if err != nil {
-		text := fmt.Sprintf("the final read of %s failed: %v", read.Partition, err)
-		c.stage.Record(history.Event{Type: history.Incomplete, Text: text})
+		c.stage.Record(failedRead(read, err))
 	}
+}
+
+// failedRead keeps a history from passing: a record may have been lost after a consumer read it.
+func failedRead(read process.Read, err error) history.Event {
+	text := fmt.Sprintf("the final read of %s failed: %v", read.Partition, err)
+	return history.Event{Type: history.Incomplete, Text: text}
 }
 
 // scan reads a whole partition with Fetch requests, so that the history does not depend on how the
