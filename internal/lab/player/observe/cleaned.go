@@ -89,7 +89,7 @@ func (o *Observer) runningLeader(topic string, partition kafka.Partition) (*repl
 }
 
 // keepCleaned saves those of a replica's former entries that are gone although its log still
-// extends beyond them.
+// extends beyond them. It reports those that had diverged, because no truncation will.
 func (o *Observer) keepCleaned(r *replicaView, former []entry) {
 	last := len(former) - 1
 	if last < 0 || (last < len(r.entries) && r.entries[last].offset == former[last].offset) {
@@ -98,12 +98,47 @@ func (o *Observer) keepCleaned(r *replicaView, former []entry) {
 	if o.cleaned[r.id] == nil {
 		o.cleaned[r.id] = map[kafka.Offset]cleanedEntry{}
 	}
+	var diverged []entry
 	for _, e := range former {
 		_, kept := search(r.entries, e.offset)
 		deleted := int64(e.offset) < r.state.LogStartOffset
-		if !kept && int64(e.offset) < r.state.LogEndOffset && (deleted || !e.corrupt) {
-			e.corrupt = false
-			o.cleaned[r.id][e.offset] = cleanedEntry{e, deleted}
+		if kept || int64(e.offset) >= r.state.LogEndOffset || (e.corrupt && !deleted) {
+			continue
+		}
+		e.corrupt = false
+		if o.saveCleaned(r, cleanedEntry{e, deleted}) {
+			diverged = append(diverged, e)
 		}
 	}
+	o.tellRemoval(r, diverged, "has cleaned up %s that the leader of %s lacks")
+}
+
+// saveCleaned saves an entry, and reports whether it diverges from the latest leader's log. Only an
+// entry of that log replaces another, so a stale replica cannot change what was removed, or how.
+func (o *Observer) saveCleaned(r *replicaView, e cleanedEntry) (diverged bool) {
+	cleaned := o.cleaned[r.id]
+	leader := o.lastLeaderView(r.id)
+	if _, saved := cleaned[e.offset]; !saved || r == leader {
+		cleaned[e.offset] = e
+	}
+	if leader == nil {
+		return false
+	}
+	i, found := search(leader.entries, e.offset)
+	if !found {
+		return int64(e.offset) >= leader.state.LogEndOffset || cleaned[e.offset].epoch != e.epoch
+	}
+	if leader.entries[i].epoch != e.epoch {
+		return true
+	}
+	cleaned[e.offset] = e
+	return false
+}
+
+// lastLeaderView returns the replica of a partition's latest leader, or nil.
+func (o *Observer) lastLeaderView(id kafka.TopicPartition) *replicaView {
+	if n := o.node(o.lastLeaders[id]); n != nil {
+		return n.replicas[id]
+	}
+	return nil
 }

@@ -138,6 +138,46 @@ func TestLossBelowTheNewLeadersLogStart(t *testing.T) {
 	s.equal(*s.Measures().Lost, 1)
 }
 
+func TestCleanupOfDivergedRecords(t *testing.T) {
+	for _, cleanup := range []string{"delete-records t before=1", "say the stale leader is first"} {
+		s := start(t, "nodes 2 controllers=1", "set log.retention.check.interval.ms=1s",
+			"topic t retention.ms=30s unclean.leader.election.enable=true", "producer p", "kill 2",
+			"wait isr t == 1", "produce p t a", "isolate 1", "restart 2", "wait leader t == 2",
+			"producer q bootstrap=broker-2", "produce q t b", cleanup, "wait 40s")
+		s.told("broker-1 has cleaned up 1 record (a) that the leader of t-0 lacks; it was acknowledged")
+		s.do("heal", "wait healthy", "wait lost p == 1", "wait lost q == 0")
+	}
+}
+
+func TestReassignedReplicaIsDeletedOnce(t *testing.T) {
+	s := start(t, "nodes 3 controllers=1", "topic t on=1,2", "producer p acks=1", "produce p t a",
+		"wait healthy", "isolate 1", "produce p t b", "wait leader t == 2", "reassign t on=2,3",
+		"wait replicas t == 2,3", "heal", "wait healthy", "restart 1", "wait healthy", "wipe 1")
+	s.told("broker-1 deletes 2 records (a, b) of t-0 after a reassignment, " +
+		"including 2 acknowledged records, of which the partition now lacks 1")
+	s.equal(strings.Count(s.story(), "(a, b)"), 1)
+}
+
+func TestLostMarker(t *testing.T) {
+	for want, steps := range map[string][]string{
+		"open again":  nil,
+		"now aborted": {"begin p", "produce p t b", "abort p"},
+	} {
+		s := start(t, "nodes 3 controllers=1", "topic t on=2,3 unclean.leader.election.enable=true",
+			"producer p transactional-id=x", "begin p", "produce p t a", "kill 3", "wait isr t == 2",
+			"commit p", "wait 3s", "kill 2", "restart 3", "wait leader t == 3", "wait 2s")
+		s.do(steps...)
+		s.do("heal", "wait healthy")
+		s.told("from t-0; without its commit marker, a transaction is " + want)
+	}
+}
+
+func TestRetriedMarkerIsNotALoss(t *testing.T) {
+	s := start(t, "nodes 3 controllers=1", "topic t on=2,3", "producer p transactional-id=x",
+		"begin p", "produce p t a", "cut 2 3", "commit p", "wipe 2")
+	s.told("(a, commit marker) of t-0 with its disk; another replica has")
+}
+
 func TestCorruptionAndWipe(t *testing.T) {
 	s := start(t, "topic t", "producer p", "produce p t a", "produce p t b", "corrupt broker-3 t-0")
 	records := s.replica(2).Records

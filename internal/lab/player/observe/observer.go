@@ -191,6 +191,7 @@ func (o *Observer) sample(s *shardView) {
 		s.node.metadata = metadata
 		if o.follows(s.node) {
 			o.sampleMetadata(metadata)
+			o.dropReassigned(s.node)
 		}
 		s.listReplicas(shard)
 	}

@@ -25,19 +25,31 @@ func (o *Observer) tellRemoval(r *replicaView, removed []entry, format string) {
 	}
 	text := fmt.Sprintf(format, describeEntries(removed), r.name())
 	acknowledged, missing := o.countAcknowledged(r, removed)
-	switch {
-	case missing == 1 && len(removed) == 1:
-		o.tell(KindLoss, r.node.Name(), "%s; it was acknowledged", text)
-	case missing == len(removed):
-		o.tell(KindLoss, r.node.Name(), "%s; all were acknowledged", text)
-	case missing > 0:
-		o.tell(KindLoss, r.node.Name(), "%s, including %s", text,
-			units.Plural(int64(missing), "acknowledged record"))
+	text += describeLoss(len(removed), acknowledged, missing)
+	switch undone := o.describeLostMarkers(r, removed); {
+	case missing > 0 || undone != "":
+		o.tell(KindLoss, r.node.Name(), "%s%s", text, undone)
 	case acknowledged > 0:
 		o.tell(KindTruncation, r.node.Name(), "%s; another replica has what was acknowledged", text)
 	default:
 		o.tell(KindTruncation, r.node.Name(), "%s; none was acknowledged", text)
 	}
+}
+
+// describeLoss continues a sentence about removed records, or returns "" if none is missing.
+func describeLoss(removed, acknowledged, missing int) string {
+	including := ", including " + units.Plural(int64(acknowledged), "acknowledged record")
+	switch {
+	case missing == 0:
+		return ""
+	case missing < acknowledged:
+		return fmt.Sprintf("%s, of which the partition now lacks %d", including, missing)
+	case missing < removed:
+		return including
+	case removed == 1:
+		return "; it was acknowledged"
+	}
+	return "; all were acknowledged"
 }
 
 // countAcknowledged counts the acknowledged records among those that a replica has removed, and

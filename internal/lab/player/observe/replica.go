@@ -75,6 +75,28 @@ func (o *Observer) sampleReplica(r *replicaView, live *replica.Replica) {
 	}
 }
 
+// dropReassigned drops the replicas that a node has deleted after a reassignment. Its own metadata
+// does not suffice, because a node that is starting may have an image from before its assignment.
+func (o *Observer) dropReassigned(n *nodeView) {
+	for id := range partitionsOf(o.metadata) {
+		r := n.replicas[id]
+		if r == nil || slices.Contains(o.metadata.Partition(id).Replicas, n.ID) {
+			continue
+		}
+		if known := n.metadata.Partition(id); known != nil && !slices.Contains(known.Replicas, n.ID) {
+			o.dropReplica(r, "deletes %s of %s after a reassignment")
+		}
+	}
+}
+
+// dropReplica deletes a view, and reports its records as tellRemoval does.
+func (o *Observer) dropReplica(r *replicaView, format string) {
+	removed := r.entries
+	r.entries = nil
+	delete(r.node.replicas, r.id)
+	o.tellRemoval(r, removed, format)
+}
+
 func (r *replicaView) copyState(live *replica.Replica) {
 	r.log = live.Log
 	r.rewrites = r.log.Rewrites()

@@ -15,7 +15,7 @@ func (o *Observer) Wiped(node *server.Node) {
 	n := o.node(node.ID)
 	for id := range partitionsOf(o.metadata) {
 		if r := n.replicas[id]; r != nil {
-			o.tellRemoval(r, r.entries, "loses %s of %s with its disk")
+			o.dropReplica(r, "loses %s of %s with its disk")
 		}
 	}
 	clear(n.replicas)
