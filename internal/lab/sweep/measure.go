@@ -29,7 +29,7 @@ type Value struct {
 	Number float64
 	// Missing, if not empty, is the reason why there is no number.
 	Missing string
-	// AtLeast is set for a latency that includes records which were still on their way.
+	// AtLeast is set for a time that includes a latency or a stall which had not ended.
 	AtLeast bool
 }
 
@@ -72,6 +72,11 @@ func read(m ledger.Measures) []reading {
 		}
 		return count(name, n)
 	}
+	stall := func(name string, d *time.Duration) reading {
+		value := durationValue(d, nothingSent)
+		value.AtLeast = m.StallUnfinished
+		return reading{name, Milliseconds, value}
+	}
 	readings := []reading{
 		count("sent", &m.Sent),
 		count("acknowledged", &m.Acknowledged),
@@ -86,8 +91,8 @@ func read(m ledger.Measures) []reading {
 		consumption("consumed", &m.Consumed),
 		consumption("redelivered", &m.Redelivered),
 		consumption("skipped", m.Skipped),
-		{"unavailability", Milliseconds, durationValue(m.Unavailability, nothingSent)},
-		{"longest-stall", Milliseconds, durationValue(m.LongestStall, nothingSent)},
+		stall("unavailability", m.Unavailability),
+		stall("longest-stall", m.LongestStall),
 	}
 	return slices.Concat(readings, readLatency("latency", m.Latency, nothingSent),
 		readLatency("end-to-end", m.EndToEnd, "no record was consumed, or a log is unavailable"))

@@ -153,3 +153,18 @@ func TestInterruptionKeepsWholeSeeds(t *testing.T) {
 		t.Errorf("%d seeds and %d runs, want 2 and 6", result.Seeds(), result.Count(Passed))
 	}
 }
+
+func TestUnfinishedOutageIsALowerBound(t *testing.T) {
+	for steps, want := range map[string]bool{
+		"kill 1\nsend p t b\nwait 2s":                        true,
+		"producer q timeout=2s\nkill 1\nproduce q t b":       true,
+		"kill 1 for 2s\nproduce p t b\nsend p t c\nwait 1ms": false,
+	} {
+		run := runDesign(t, design(t, oneRecord+steps, 1), 1).Cells[0].Runs[0]
+		for _, name := range []string{"unavailability", "longest-stall"} {
+			if got := run.Value(measure(name)); got.AtLeast != want || got.Number == 0 {
+				t.Errorf("%q: %s is %+v", steps, name, got)
+			}
+		}
+	}
+}

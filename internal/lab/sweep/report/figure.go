@@ -92,8 +92,8 @@ func (r Report) caption() []string {
 	}
 	lines := append([]string{summary}, r.sizeWarning()...)
 	if r.has(isPartial) || r.has(isLowerBound) {
-		lines = append(lines, "A hollow marker lacks some runs, or is a lower bound because some "+
-			"records were still on their way.")
+		lines = append(lines, "A hollow marker lacks some runs, or is a lower bound because a "+
+			"latency or a stall had not ended.")
 	}
 	if failed := r.Count(sweep.Failed); failed > 0 {
 		lines = append(lines, "Not included: "+plural(failed, "failed run")+".")

@@ -44,7 +44,7 @@ func (r Report) legend() (lines []string) {
 		lines = append(lines, r.constantNote())
 	}
 	if r.has(isLowerBound) {
-		lines = append(lines, ">= marks a lower bound: it includes records that were still on their way.")
+		lines = append(lines, ">= marks a lower bound: a latency or a stall had not ended.")
 	}
 	if r.has(isPartial) {
 		lines = append(lines, "n= counts the runs that have a value. The others may well differ.")

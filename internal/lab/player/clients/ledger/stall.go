@@ -8,7 +8,7 @@ import (
 
 // A stall is ordinary if it is at most ordinaryFactor times the latency of its stream's fastest
 // record. It is conspicuous if it exceeds both conspicuousFactor times that and conspicuousMin.
-// These constants affect only the warnings.
+// These constants affect only the warnings and StallUnfinished.
 const (
 	ordinaryFactor    = 4
 	conspicuousFactor = 10
@@ -28,6 +28,9 @@ type Availability struct {
 	Unavailability *time.Duration `json:"unavailability_ns"`
 	// LongestStall does not depend on a threshold.
 	LongestStall *time.Duration `json:"longest_stall_ns"`
+	// StallUnfinished is set if no acknowledgement has ended the longest stall or a possible outage.
+	// Both durations are then lower bounds.
+	StallUnfinished bool `json:"stall_unfinished,omitempty"`
 	// ThresholdWarning is set if a threshold that suits the run would change Unavailability by more
 	// than a tenth.
 	ThresholdWarning string `json:"threshold_warning,omitempty"`
@@ -45,6 +48,7 @@ func (l *Ledger) endOf(r *Record) time.Duration {
 type stall struct {
 	from, to time.Duration
 	failed   bool
+	finished bool
 	source   Source
 	// fastest is the lowest latency of that producer's records in that partition, or 0.
 	fastest time.Duration
@@ -75,6 +79,9 @@ func (l *Ledger) Availability(f Filter) Availability {
 	}
 	total := timeCovered(stalls, stall.isOutage)
 	a := Availability{Unavailability: &total, LongestStall: &longest}
+	a.StallUnfinished = slices.ContainsFunc(stalls, func(s stall) bool {
+		return !s.finished && (s.isPossibleOutage() || s.to-s.from == longest)
+	})
 	switch {
 	case timeCovered(stalls, stall.isClearOutage) < total-total/10:
 		a.ThresholdWarning = warnOrdinary
@@ -132,11 +139,11 @@ func (l *Ledger) stalls(records []*Record) (stalls []stall) {
 	current := stall{from: firstDue[0], source: records[0].Source, fastest: lowestLatency(records)}
 	for i, r := range byEnd {
 		current.to = l.endOf(r)
-		endsStall := r.Outcome == Acknowledged || r.Refused
-		if !endsStall && r.Outcome != Pending {
+		current.finished = r.Outcome == Acknowledged || r.Refused
+		if !current.finished && r.Outcome != Pending {
 			current.failed = true
 		}
-		if endsStall && i+1 < len(byEnd) {
+		if current.finished && i+1 < len(byEnd) {
 			stalls = append(stalls, current)
 			current.from = max(r.Ended, firstDue[i+1])
 			current.failed = false
