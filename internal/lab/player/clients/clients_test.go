@@ -130,6 +130,35 @@ func TestLossIsUnknownDuringAnElection(t *testing.T) {
 	}
 }
 
+func TestEndToEndIncludesUnreachedPartitions(t *testing.T) {
+	for _, fault := range []string{"kill broker-2", "hold list-offsets to=broker-2"} {
+		result := play(t, `nodes 2 controllers=1
+			topic orders partitions=2 replicas=1
+			producer alice
+			produce alice orders count=10
+			`+fault+`
+			consumer bob topics=orders
+			consume bob
+			wait 1s`, 1)
+		if got := result.Measures.EndToEnd; got == nil || got.Count != 10 || got.Censored != 5 {
+			t.Errorf("%s: got %+v", fault, got)
+		}
+	}
+}
+
+func TestClientsStayDownAfterTheLastLine(t *testing.T) {
+	result := play(t, `nodes 2 controllers=1
+		topic orders partitions=2 replicas=1
+		producer alice
+		consumer bob topics=orders reset=latest
+		kill bob for 2s
+		produce alice orders a b
+		kill broker-2 for 5s`, 1)
+	if skipped := *result.Measures.Skipped; skipped != 0 {
+		t.Errorf("%d records are skipped", skipped)
+	}
+}
+
 func TestManualExamples(t *testing.T) {
 	page := string(suite.Must(os.ReadFile("../../../../docs/lab/clients.md")))
 	blocks := strings.Split(page, "```scenario\n")[1:]

@@ -25,6 +25,9 @@ func (c *Clients) addConsumer(s *scenario.Statement) error {
 	config := c.consumerConfig(s)
 	cl := &client{declaration: s, patience: config.SessionTimeout}
 	cl.application.Reader = c.ledger.AddConsumer(s.Get("name"), config.Group)
+	for _, name := range s.List("topics") {
+		cl.application.Reader.Subscribe(c.partitionsOf(name)...)
+	}
 	cl.application.Report = cl.report
 	c.all = append(c.all, cl)
 	boot := func() { cl.consumer = consumer.New(cl.process, config, &cl.application) }

@@ -149,6 +149,9 @@ func (c *Consumer) endOfEpoch(t *task.Task, r process.Read, epoch int32) (ledger
 
 // jump sets a position without reading up to it.
 func (c *Consumer) jump(cl *claim, to ledger.Position) {
+	if !cl.located && !cl.revoked {
+		c.app.Reader.TakeOver(cl.partition)
+	}
 	cl.moveTo(to)
 	cl.validatedIn = -1
 	c.app.Reader.Move(c.Name, cl.partition, to)

@@ -51,7 +51,8 @@ func (l *Ledger) Latency(f Filter) *Latency {
 }
 
 // endToEnd returns the time from when a record was due until each reader of its partition first
-// processed it. It is nil if no reader has processed any record, or if a log is unavailable.
+// processed it. It is nil if no reader has processed any record, or if a log in which a reader has
+// a position is unavailable.
 func (l *Ledger) endToEnd() *Latency {
 	var s sample
 	for _, r := range l.readers {
@@ -76,32 +77,36 @@ func (r *Reader) addTo(s *sample) error {
 			s.succeeded = append(s.succeeded, d.at-d.Record.Due)
 		}
 	}
-	for p, progress := range r.progress {
+	offline := map[Partition]bool{}
+	for p := range r.subscribed {
+		progress := r.progress[p]
 		entries, err := cluster.Log(p)
-		if err != nil {
+		if err != nil && progress != nil {
 			return err
 		}
+		offline[p] = err != nil
 		for _, e := range slices.Backward(entries) { // the last copy is the last to be passed
 			readable := !e.Aborted && !e.Compacted && !e.Deleted
-			if readable && !handled[e.Record] && !progress.hasPassed(e) {
+			passed := progress != nil && progress.hasPassed(e)
+			if readable && !handled[e.Record] && !passed {
 				s.ages = append(s.ages, cluster.Now()-e.Record.Due)
 			}
 			handled[e.Record] = true
 		}
 	}
 	for _, record := range r.ledger.records {
-		if !handled[record] && r.progress[record.Partition] != nil {
-			s.addAbsent(record, cluster.Now())
+		if !handled[record] && r.subscribed[record.Partition] {
+			s.addAbsent(record, cluster.Now(), offline[record.Partition])
 		}
 	}
 	return nil
 }
 
-// addAbsent adds a record that is not in the log.
-func (s *sample) addAbsent(r *Record, now time.Duration) {
+// addAbsent adds a record that is not in the log, or whose log is offline and so may have it.
+func (s *sample) addAbsent(r *Record, now time.Duration, offline bool) {
 	switch {
 	case r.Transaction != nil && r.Transaction.Aborted:
-	case r.Outcome == Pending || r.mayBeInTransit(now):
+	case r.Outcome == Pending || r.mayBeInTransit(now) || (offline && r.Outcome != Failed):
 		s.ages = append(s.ages, now-r.Due)
 	default:
 		s.failed++

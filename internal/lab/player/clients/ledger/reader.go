@@ -12,7 +12,9 @@ type Reader struct {
 	consumers  []string
 	deliveries []delivery
 	seen       map[Copy]bool
-	progress   map[Partition]*progress
+	subscribed map[Partition]bool
+	// progress has the subscribed partitions in which a consumer has had a position.
+	progress map[Partition]*progress
 }
 
 // Copy is a record at an offset.
@@ -39,7 +41,7 @@ type delivery struct {
 type progress struct {
 	// first is the log start offset at the time of the reader's first position.
 	first int64
-	// positions has the latest position of each consumer.
+	// positions has the latest position of each consumer since the last TakeOver.
 	positions map[string]Position
 }
 
@@ -52,14 +54,30 @@ func (l *Ledger) AddConsumer(name, group string) *Reader {
 		}
 	}
 	r := &Reader{
-		ledger:    l,
-		group:     group,
-		consumers: []string{name},
-		seen:      map[Copy]bool{},
-		progress:  map[Partition]*progress{},
+		ledger:     l,
+		group:      group,
+		consumers:  []string{name},
+		seen:       map[Copy]bool{},
+		subscribed: map[Partition]bool{},
+		progress:   map[Partition]*progress{},
 	}
 	l.readers = append(l.readers, r)
 	return r
+}
+
+// Subscribe notes partitions that the reader should process, whether or not it ever reaches them.
+func (r *Reader) Subscribe(partitions ...Partition) {
+	for _, p := range partitions {
+		r.subscribed[p] = true
+	}
+}
+
+// TakeOver discards the positions of a partition's former owners. Call it before a new owner's
+// first Move.
+func (r *Reader) TakeOver(p Partition) {
+	if r.progress[p] != nil {
+		clear(r.progress[p].positions)
+	}
 }
 
 // Deliver notes that a consumer has processed a record, and reports whether that is a redelivery.

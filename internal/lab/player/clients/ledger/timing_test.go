@@ -80,6 +80,7 @@ func TestEndToEndCountsRecordsThatTheLogLacks(t *testing.T) {
 	read := l.records[0]
 	l.cluster.Log = func(Partition) ([]Entry, error) { return []Entry{{Record: read}}, nil }
 	reader := l.AddConsumer("c", "")
+	reader.Subscribe(read.Partition)
 	reader.Deliver("c", Copy{Record: read})
 	reader.Move("c", read.Partition, Position{Offset: 1})
 	if got := l.endToEnd(); got.Count != 3 || got.Failed != 1 || got.Censored != 1 {
