@@ -40,6 +40,7 @@ func Read(in io.Reader, visit func(history.Event) error) error {
 	if err != nil && !isTruncated {
 		return &history.LineError{Line: p.line, Err: err}
 	}
+	c.findDoubtful()
 	c.findPolled()
 	c.emit(&entry{line: 1}, history.Event{Type: history.Topic, Rules: history.Rules{Consumed: true}})
 	for i := 0; i < len(c.entries) && c.err == nil; i++ {
@@ -104,20 +105,31 @@ func (c *converter) add(f form, line int) error {
 	case call == nil:
 		return fmt.Errorf("process %.40s completes an operation that it did not invoke", e.process)
 	default:
-		call.other = e
 		delete(c.inFlight, e.process)
-		if e.kind == history.Info {
-			c.noteDoubtful(slices.Concat(call.steps, e.steps))
-		}
+		err = call.complete(e)
 	}
 	c.entries = append(c.entries, e)
-	return nil
+	return err
 }
 
-func (c *converter) noteDoubtful(steps []step) {
-	for _, s := range steps {
-		if s.isSend {
-			c.doubtful[keyedValue{s.key, s.records[0].Value}] = false
+// findDoubtful sets the keys of c.doubtful. It leaves out a value that another operation may have
+// sent, because a poll of it proves nothing about either.
+func (c *converter) findDoubtful() {
+	senders := map[keyedValue]*entry{}
+	for _, e := range c.entries {
+		for _, s := range e.steps {
+			if s.isSend && e.kind == history.Info {
+				senders[s.sent()] = e
+				c.doubtful[s.sent()] = false
+			}
+		}
+	}
+	for _, e := range c.entries {
+		isOutcome := e.other == nil // a completion, or an invocation without one
+		for _, s := range e.steps {
+			if s.isSend && isOutcome && e.kind != history.Fail && senders[s.sent()] != e {
+				delete(c.doubtful, s.sent())
+			}
 		}
 	}
 }
@@ -165,7 +177,7 @@ func (c *converter) convert(e *entry) {
 	}
 	if e.other == nil {
 		c.incomplete(e, "the operation has no completion, but Jepsen records one for each")
-		e.other = &entry{kind: history.Info}
+		e.other = &entry{kind: history.Info, steps: e.sends()}
 	}
 	switch {
 	case e.f == "send" || e.f == "poll" || e.f == "txn":
@@ -201,16 +213,13 @@ func (c *converter) assign(call *entry) {
 func (c *converter) convertSteps(call, result *entry) {
 	isSend := func(s step) bool { return s.isSend }
 	steps := result.steps
-	if !slices.ContainsFunc(steps, isSend) {
-		steps = slices.Concat(call.steps, steps)
-	}
 	txn := ""
 	if len(steps) > 1 && slices.ContainsFunc(steps, isSend) {
 		c.lastID++
 		txn = "t" + strconv.FormatInt(c.lastID, 10)
 	}
 	tookEffect := result.kind == history.Info && slices.ContainsFunc(steps, func(s step) bool {
-		return s.isSend && c.doubtful[keyedValue{s.key, s.records[0].Value}]
+		return s.isSend && c.doubtful[s.sent()]
 	})
 	moved := map[string]int64{}
 	for _, s := range steps {
@@ -242,6 +251,9 @@ func (c *converter) convertSteps(call, result *entry) {
 	default:
 		maps.Copy(c.positions[call.process], moved)
 	}
+	for _, key := range result.keys {
+		delete(c.positions[call.process], key)
+	}
 }
 
 // sendResult trusts the offset in an :info operation only if some of its records were polled.
@@ -251,7 +263,7 @@ func (c *converter) sendResult(s step, kind history.Type, tookEffect bool) histo
 	if offset >= 0 && (kind == history.OK || tookEffect) {
 		return history.Event{Type: history.OK, Offset: &offset}
 	}
-	if tookEffect && !c.doubtful[keyedValue{s.key, s.records[0].Value}] {
+	if tookEffect && !c.doubtful[s.sent()] {
 		kind = history.OK
 	}
 	return history.Event{Type: kind}

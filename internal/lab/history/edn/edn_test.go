@@ -61,6 +61,11 @@ func TestVerdicts(t *testing.T) {
 	withoutOffsets := op("txn", `[[:send "4" 1] [:send "4" 2]]`, "info", "nil")
 	for _, c := range []struct{ want, text string }{
 		{"pass", printed},
+		{"pass", send(1, 0) + poll("[0N 1N]")},
+		{"pass", sent + all + op("poll", "nil", "ok", `nil :rebalance-log [{:keys ["4"]}]`) + all},
+		{"pass", both("info") + both("ok") + poll("[0 1] [1 2]")},
+		{"pass", op("txn", "[[:send 4 1] [:send 4 2]]", "info", "[[:send 4 [0 1]]]") +
+			poll("[0 1] [1 2]")},
 		{"pass", sent + all + rewind + all},
 		{"pass", sent + all + op("crash", "nil", "info", "nil") + all},
 		{"pass", sent + op("subscribe", "[4]", "ok", "[4]") + all + all},
@@ -124,6 +129,15 @@ func TestMistakesNameTheirLine(t *testing.T) {
 		_, err := checkText(t, send(1, 0)+text)
 		if err == nil || !strings.HasPrefix(err.Error(), "line 3: ") {
 			t.Errorf("%.40s: %v", text, err)
+		}
+	}
+}
+
+func TestACompletionMustMatchItsInvocation(t *testing.T) {
+	for _, result := range []string{"[[:send 4 [0 1]]]", "[[:send 4 [0 1]] [:send 4 [1 9]]]"} {
+		_, err := checkText(t, op("txn", "[[:send 4 1] [:send 4 2]]", "ok", result))
+		if err == nil || err.Error() != "line 2: the sends differ from the invocation on line 1" {
+			t.Errorf("%s: %v", result, err)
 		}
 	}
 }

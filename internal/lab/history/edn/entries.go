@@ -3,8 +3,8 @@ package edn
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
-	"strings"
 	"time"
 	"unique"
 
@@ -37,6 +37,34 @@ type step struct {
 
 func (e *entry) isNemesis() bool { return e.process == "nemesis" }
 
+// sent identifies the record of a send.
+func (s step) sent() keyedValue { return keyedValue{s.key, s.records[0].Value} }
+
+func (e *entry) sends() []step {
+	return slices.DeleteFunc(slices.Clone(e.steps), func(s step) bool { return !s.isSend })
+}
+
+// complete pairs an invocation with its completion, and adds the sends that the latter omits: all
+// of them, or those after an error.
+func (e *entry) complete(result *entry) error {
+	e.other = result
+	invoked := e.sends()
+	reported := result.sends()
+	if len(invoked) == 0 {
+		return nil
+	}
+	count := len(invoked)
+	if result.kind != history.OK || len(reported) == 0 {
+		count = min(count, len(reported))
+	}
+	isSame := func(x, y step) bool { return x.sent() == y.sent() }
+	if !slices.EqualFunc(invoked[:count], reported, isSame) {
+		return fmt.Errorf("the sends differ from the invocation on line %d", e.line)
+	}
+	result.steps = append(result.steps, invoked[count:]...)
+	return nil
+}
+
 func parseEntry(f form, line int) (*entry, error) {
 	if f.get(":process").isNil() || f.get(":f").isNil() {
 		return nil, errors.New("expected an operation with :type, :process and :f, as in history.edn")
@@ -54,6 +82,9 @@ func parseEntry(f form, line int) (*entry, error) {
 	if nanoseconds, err := strconv.ParseInt(f.get(":time").text, 10, 64); err == nil {
 		e.time = time.Duration(max(nanoseconds, 0))
 	}
+	for _, rebalance := range f.get(":rebalance-log").items {
+		e.addKeys(rebalance.get(":keys"))
+	}
 	value := f.get(":value")
 	switch {
 	case value.isNil():
@@ -62,9 +93,6 @@ func parseEntry(f form, line int) (*entry, error) {
 	case e.f == "assign":
 		e.addKeys(value)
 	case e.f == "send" || e.f == "poll" || e.f == "txn":
-		for _, rebalance := range f.get(":rebalance-log").items {
-			e.addKeys(rebalance.get(":keys"))
-		}
 		return e, e.addSteps(value)
 	}
 	return e, nil
@@ -143,7 +171,7 @@ func parseRecord(pair form) (history.Record, error) {
 		if pair.items[0].isNil() {
 			return history.Record{Offset: -1, Value: value}, nil
 		}
-		offset, err := strconv.ParseInt(strings.TrimSuffix(pair.items[0].text, "N"), 10, 64)
+		offset, err := strconv.ParseInt(pair.items[0].text, 10, 64)
 		if err == nil && offset >= -1 && offset <= history.OffsetMax {
 			return history.Record{Offset: offset, Value: value}, nil
 		}

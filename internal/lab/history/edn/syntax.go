@@ -161,7 +161,17 @@ func (p *parser) form(depth int) form {
 		p.fail(fmt.Errorf("invalid EDN: unexpected %q", c))
 		return form{}
 	}
-	return form{text: p.token()}
+	return form{text: trimBigInt(p.token())}
+}
+
+// trimBigInt turns 1N into 1, which Clojure considers equal.
+func trimBigInt(token string) string {
+	number, isBig := strings.CutSuffix(token, "N")
+	digits := strings.TrimPrefix(number, "-")
+	if isBig && digits != "" && strings.Trim(digits, "0123456789") == "" {
+		return number
+	}
+	return token
 }
 
 func (p *parser) collection(kind byte, depth int) form {
