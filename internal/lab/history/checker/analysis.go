@@ -36,6 +36,12 @@ type analysis struct {
 	// txnSends holds the transactional sends that did not fail.
 	txnSends []*operation
 	stables  map[*operation]int64
+	// passed holds when a read_committed read first got past a record of each transaction.
+	passed map[*transaction]moment
+	// included holds the result of deadlines for the finished log.
+	included []moment
+	// lowestReads[i] is the read in reads[i:] that returned the lowest offset.
+	lowestReads []*operation
 
 	findings
 	doubts  []string
@@ -50,6 +56,7 @@ func (r *run) newAnalysis(p *partition, assumed assumptions) *analysis {
 		copies:        map[*operation]int32{},
 		matchedValues: map[symbol]bool{},
 		stables:       map[*operation]int64{},
+		passed:        map[*transaction]moment{},
 	}
 	for _, op := range slices.Concat(p.reads, p.deletes) {
 		a.highestStart = max(a.highestStart, startOf(op))
@@ -62,6 +69,7 @@ func (r *run) newAnalysis(p *partition, assumed assumptions) *analysis {
 			a.txnSends = append(a.txnSends, send)
 		}
 	}
+	a.findLowestReads()
 	a.place()
 	if !a.guessing {
 		a.proveCommits()
@@ -73,7 +81,7 @@ func (r *run) newAnalysis(p *partition, assumed assumptions) *analysis {
 // prove that a transaction committed in another.
 func (a *analysis) findAnomalies() {
 	steps := []func(){
-		a.findDeletable, a.findSuperseded, a.buildClaims,
+		a.findSuperseded, a.buildClaims,
 		a.checkFinalScan, a.checkOffsets, a.checkReads, a.checkConsumed, a.checkIsolation,
 		a.checkRealTime, a.checkProducers, a.checkStarts, a.accountForRecords,
 	}

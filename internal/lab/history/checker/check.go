@@ -122,6 +122,7 @@ func (r *run) check() *Report {
 			report.analyses = append(report.analyses, r.newAnalysis(p, assumptions{}))
 		}
 	}
+	r.doubtOutcomes(report)
 	r.checkCycles(report.analyses)
 	for i, a := range report.analyses {
 		r.progress("checking %s", a.title)

@@ -48,8 +48,11 @@ const (
 
 func twice(operation string) string { return operation + operation }
 
+// verdict is a history, and its result or the names of its anomalies.
+type verdict struct{ want, rules, operations string }
+
 func TestVerdicts(t *testing.T) {
-	for _, c := range []struct{ want, rules, operations string }{
+	expectVerdicts(t, []verdict{
 		{"pass", "", sendA + sendB + scanBoth},
 		{"undecided", "", sendA + sendB + "poll > ok records:[[0,a]]"},
 		{"undecided", "", "send value:a > info; scan > ok"},
@@ -118,7 +121,87 @@ func TestVerdicts(t *testing.T) {
 		{LostWrite, "", inTxn + sendB + "send value:c txn:t partition:1 > ok; commit txn:t > info;" +
 			"poll partition:1 isolation:read_committed > ok records:[[0,c]];" +
 			isolated + "records:[[1,b]]"},
-	} {
+	})
+}
+
+func TestOnlyAnOpenTransactionStopsAScan(t *testing.T) {
+	const (
+		poll    = "poll isolation:read_committed > ok "
+		read    = sendA + sendB + poll + "records:[[0,a],[1,b]];"
+		pending = "send value:x txn:t > info;"
+		third   = "send value:c > ok offset:2; poll > ok records:[[2,c]];"
+		cutOff  = LostWrite + " " + StaleRead
+	)
+	expectVerdicts(t, []verdict{
+		{cutOff, "", read + pending + isolated},
+		{LostWrite, "", read + pending + isolated + "start:0 end:2"},
+		{"pass", "", sendA + pending + third + isolated + "records:[[0,a]]"},
+		{cutOff, "", inTxn + pending + sendB + third + isolated + "records:[[1,b]]"},
+		{cutOff, "", inTxn + sendB + poll + "records:[[1,b]];" + isolated},
+		{"pass", "", inTxn + sendB + "delete-records offset:1 > ok;" + scanB + ";" + isolated},
+
+		{LostWrite, "", read + isolated + "stable:0 end:2"},
+		{InvalidBounds, "", read + isolated + "records:[[0,a],[1,b]] stable:1 end:2"},
+		{InvalidBounds, "", read + isolated + "records:[[0,a],[1,b]] stable:9 end:2"},
+		{"undecided", "", inTxn + "commit txn:t > info; abort txn:t > ok;" +
+			isolated + "records:[[0,a]]"},
+
+		{"pass", "foreign:true", sendA + third + isolated + "records:[[0,a]] end:3"},
+		{"pass", "start:2", third + isolated + "stable:0 end:3"},
+		{LostWrite, "foreign:true", sendA + sendB + isolated + "records:[[0,a]] end:2"},
+	})
+}
+
+func TestRemovalsNeedACause(t *testing.T) {
+	const (
+		both      = sendA + sendB
+		newer     = both + "send value:c key:k txn:t > ok offset:2;"
+		first     = "send value:a key:k producer:p sequence:0 > "
+		deleteA   = "delete-records offset:1 > ok;"
+		skipA     = "poll offset:0 > ok records:[[1,b]];"
+		onlyB     = isolated + "records:[[1,b]] "
+		compacted = isolated + "records:[[1,b],[2,c]]"
+		scanCopy  = "scan > ok records:[[1,a]]"
+	)
+	expectVerdicts(t, []verdict{
+		{LostWrite, "compacted:true", newer + "commit txn:t > info;" + onlyB + "stable:4 end:4"},
+		{PollSkip, "compacted:true", newer + onlyB + "; commit txn:t > ok;" + compacted},
+		{"pass", "compacted:true", newer + "commit txn:t > info;" + compacted},
+
+		{Duplicate, "stale:true", first + "ok offset:0;" + first + "ok offset:1;" + deleteA + scanCopy},
+		{"pass", "stale:true", first + "ok offset:0;" + deleteA + first + "ok offset:1;" + scanCopy},
+		{NonmonotonicSend, "stale:true", "send value:b producer:p sequence:1 > ok offset:0;" +
+			first + "ok offset:1;" + deleteA + scanCopy},
+		{"pass", "stale:true compacted:true", first + "ok offset:0;" + deleteA +
+			"send value:b key:k > ok offset:1;" + first + "info; scan > ok records:[[2,a]]"},
+
+		{RealTimeOrder, "", sendA + "delete-records offset:9 > ok;" + sendB + "scan > ok"},
+		{RealTimeOrder, "", sendA + "delete-records > ok start:5;" + sendB + "scan > ok"},
+		{InvalidBounds, "", both + "delete-records offset:2 > ok start:0;" + scanBoth},
+		{DeletedRead, "", both + "delete-records > ok;" + scanB},
+		{"pass", "stale:true", both + "delete-records > ok;" + scanB},
+
+		{PollSkip, "retention:true", both + skipA + scanBoth},
+		{PollSkip, "retention:true", both + scanB + ";" + scanBoth},
+		{PollSkip, "", both + "delete-records offset:1 > info;" + skipA + scanBoth},
+		{"pass", "retention:true stale:true", both + skipA + scanBoth},
+	})
+}
+
+func TestDenseLogs(t *testing.T) {
+	expectVerdicts(t, []verdict{
+		{OffsetGap, "dense:true", sendB + "poll > ok records:[[1,b]]"},
+		{"pass", "dense:true", "send value:a > info;" + sendB + "poll > ok records:[[1,b]]"},
+		{"pass", "dense:true", "send value:a txn:t > fail; abort txn:t > ok;" + sendB + scanB},
+		{"pass", "dense:true", "send value:b producer:p sequence:1 > info;" +
+			"send value:a producer:p sequence:0 > ok offset:0;" +
+			"send value:b producer:p sequence:1 > ok offset:1;" + scanBoth + " start:0 end:2"},
+	})
+}
+
+func expectVerdicts(t *testing.T, cases []verdict) {
+	t.Helper()
+	for _, c := range cases {
 		events := sequential(c.rules, c.operations)
 		report := mustCheck(events)
 		got := string(report.Result)

@@ -14,12 +14,13 @@ import (
 //	append of offsets 4 and 5     4           6
 //	read of the end offset 6      6           6
 //	poll that returned 4 and 5    unbounded   6
+//	deletion below offset 6       unbounded   6
 //
 // So x must take effect before y if x.limit < y.reach.
 type claim struct {
 	// op is nil for the append of a foreign record.
 	op *operation
-	// appended is empty for a read.
+	// appended is empty for a read or a deletion.
 	appended     []*entry
 	limit, reach int64
 	// A read covered the offsets [from, to).
@@ -52,6 +53,11 @@ func (a *analysis) buildClaims() {
 			break
 		}
 		a.claims = append(a.claims, a.readClaim(read))
+	}
+	for _, op := range a.deletes {
+		if op.outcome == succeeded {
+			a.claims = append(a.claims, a.readClaim(op))
+		}
 	}
 	slices.SortFunc(a.claims, func(x, y claim) int {
 		if order := cmp.Compare(x.position(), y.position()); order != 0 {
@@ -87,18 +93,10 @@ func (a *analysis) readClaim(read *operation) claim {
 	if read.end != noOffset && (isScan || !a.rules.Stale) {
 		c.limit = read.end
 	}
-	firstRead := unbounded
-	if len(read.records) > 0 {
-		firstRead = read.records[0].offset
-		c.to = afterRecords(read)
-	}
-	c.from = firstRead
+	c.from = firstOffset(read)
+	c.to = afterRecords(read)
 	if isScan || read.offset != noOffset {
-		start := firstRead
-		if read.start != noOffset {
-			start = min(start, read.start)
-		}
-		c.from = max(read.offset, min(start, a.deletableBy(read.ret)))
+		c.from = max(read.offset, a.startBound(read))
 	}
 	if !isScan {
 		return c
@@ -121,6 +119,14 @@ func (a *analysis) readClaim(read *operation) claim {
 	return c
 }
 
+// firstOffset returns the offset of the first record of a read, or unbounded.
+func firstOffset(read *operation) int64 {
+	if len(read.records) == 0 {
+		return unbounded
+	}
+	return read.records[0].offset
+}
+
 // afterRecords returns the offset after the last record of a read, or 0.
 func afterRecords(read *operation) int64 {
 	if len(read.records) == 0 {
@@ -130,7 +136,7 @@ func afterRecords(read *operation) int64 {
 }
 
 func reachOf(read *operation) int64 {
-	return max(afterRecords(read), read.start, read.end)
+	return max(afterRecords(read), startOf(read), read.end)
 }
 
 // mayOmit reports whether a read may leave out a record within the range that it covers.

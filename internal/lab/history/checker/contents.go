@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+
+	"odradek/internal/lab/history"
 )
 
 // omissions yields the entries in [from, to) that a read did not return. Its records are sorted.
@@ -101,11 +103,22 @@ func (a *analysis) checkReads() {
 			if a.mayOmit(c.op, e) {
 				e.excused = true
 			} else if !e.lost && !returnedOffset(c.op, e.offset) {
-				a.report(PollSkip, about(e).with(c.op), "%s, but %s skipped it", e, c.op)
+				a.reportSkip(c.op, e)
 				break
 			}
 		}
 	}
+}
+
+func (a *analysis) reportSkip(read *operation, e *entry) {
+	later := a.lowestReadAfter(read)
+	if later != nil && e.offset < min(firstOffset(read), a.deletableBy(read.ret)) {
+		a.report(PollSkip, about(e).with(read, later),
+			"%s, but %s skipped it; it was not deleted, because %s still found offset %d",
+			e, read, later, firstOffset(later))
+		return
+	}
+	a.report(PollSkip, about(e).with(read), "%s, but %s skipped it", e, read)
 }
 
 func returnedOffset(read *operation, offset int64) bool {
@@ -115,6 +128,7 @@ func returnedOffset(read *operation, offset int64) bool {
 
 // checkResponse reports whether a response is consistent in itself.
 func (a *analysis) checkResponse(read *operation) bool {
+	hasStable := read.f == history.Scan && read.readCommitted && read.stable != noOffset
 	switch i := disorder(read); {
 	case i == 0:
 		a.report(NonmonotonicPoll, about().with(read), "%s was at offset %d, but returned offset %d",
@@ -128,6 +142,15 @@ func (a *analysis) checkResponse(read *operation) bool {
 	case read.end != noOffset && read.start > read.end:
 		a.report(InvalidBounds, about().with(read),
 			"%s returned the log start offset %d, above the end offset %d", read, read.start, read.end)
+	case hasStable && afterRecords(read) > read.stable:
+		a.report(InvalidBounds, about().with(read),
+			"%s returned offset %d, but the last stable offset %d", read, afterRecords(read)-1, read.stable)
+	case hasStable && read.end != noOffset && read.stable > read.end:
+		a.report(InvalidBounds, about().with(read),
+			"%s returned the last stable offset %d, above the end offset %d", read, read.stable, read.end)
+	case read.f == history.DeleteRecords && startOf(read) < read.offset:
+		a.report(InvalidBounds, about().with(read),
+			"%s returned the log start offset %d, below the requested %d", read, read.start, read.offset)
 	default:
 		return true
 	}

@@ -29,7 +29,8 @@ func about(entries ...*entry) evidence { return evidence{entries: entries} }
 func (v evidence) with(ops ...*operation) evidence {
 	for _, op := range ops {
 		list := &v.context
-		if op.f == history.Poll || op.f == history.Scan || op.f == history.Offsets {
+		switch op.f {
+		case history.Poll, history.Scan, history.Offsets, history.DeleteRecords:
 			list = &v.reads
 		}
 		if !slices.Contains(*list, op) {

@@ -18,10 +18,13 @@ const crossCheckClaimsMax = 200_000
 // checkDense checks a log whose offsets have no gaps. Package check then proves more, for example
 // that some send accounts for each offset that was deleted unread.
 func (a *analysis) checkDense() {
-	if !a.rules.Dense || len(a.txnSends) > 0 {
+	// Even a transaction whose sends all failed may write a marker.
+	isTransactional := func(send *operation) bool { return send.txn != nil }
+	if !a.rules.Dense || slices.ContainsFunc(a.sends, isTransactional) {
 		return
 	}
 	a.checkGaps()
+	a.checkLength()
 	if len(a.examples) > 0 || len(a.doubts) > 0 || a.records.Tail > 0 || !a.suitsCheck() {
 		return
 	}
@@ -55,6 +58,25 @@ func (a *analysis) checkGaps() {
 			a.report(OffsetGap, about().with(c.op), "%s returned only %s for the offsets %d to %d",
 				c.op, plural(len(c.op.records), "record"), c.from, c.to-1)
 		}
+	}
+}
+
+// checkLength finds a gap that no read spans, if the log is longer than all sends together.
+func (a *analysis) checkLength() {
+	// A deletion allows any number of copies; see mayForgetProducer.
+	mayHaveOthers := a.rules.Foreign || len(a.gaps) > 0 || a.deletableBy(never) > a.first
+	if mayHaveOthers || len(a.examples) > 0 {
+		return
+	}
+	end := a.first
+	for _, send := range a.sends {
+		if send.outcome != failed {
+			end += int64(send.attempts) * int64(len(send.records))
+		}
+	}
+	if beyond := a.between(end, unbounded); len(beyond) > 0 {
+		a.report(OffsetGap, about(beyond[0]),
+			"%s, but all sends together fill only the offsets below %d", beyond[0], end)
 	}
 }
 
@@ -136,6 +158,10 @@ func (a *analysis) toProduce(send *operation, partition kafka.TopicPartition) ch
 	}
 	if send.producer != 0 {
 		produce.ProducerID = kafka.ProducerID(send.producer)
+	}
+	if send.sequence >= 0 {
+		// Package check would order the batches by their calls, so each gets a producer of its own.
+		produce.ProducerID += kafka.ProducerID(send.call) << 32
 	}
 	for _, r := range send.records {
 		produce.Records = append(produce.Records, check.Hash(r.value))

@@ -7,7 +7,8 @@
 //  2. place.go reconstructs each log from acknowledgements and reads. A send with an unknown
 //     outcome took effect if it was read, and is otherwise left out. guess.go chooses among
 //     several such sends of one value.
-//  3. claims.go turns each append and read into a claim about the end of the log.
+//  3. claims.go turns each append and read into a claim about the end of the log. removal.go and
+//     stable.go determine what a read may omit.
 //  4. contents.go, order.go and transactions.go name the anomalies, without a search. dense.go adds
 //     the checks of jepsen/check where its requirements hold.
 //  5. Porcupine searches every partition without an anomaly (search.go), and the counterexample of

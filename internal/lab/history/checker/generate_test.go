@@ -239,6 +239,9 @@ func (x *execution) apply(call history.Event) history.Event {
 		if !x.Terse || call.F == history.Offsets {
 			result.Start, result.End = new(x.start), new(x.end)
 		}
+		if call.F == history.Scan && call.Isolation == history.ReadCommitted && x.oneIn(2) {
+			result.Stable = new(x.stable())
+		}
 		if x.Stale && call.F == history.Offsets {
 			result.Start, result.End = nil, new(int64(0))
 		}

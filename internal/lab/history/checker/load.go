@@ -340,10 +340,6 @@ func (l *loader) finish() *recording {
 	}
 	for _, txn := range l.transactions {
 		txn.decide()
-		if abort := txn.abort(); abort != nil && txn.confirmation != nil {
-			l.gaps = append(l.gaps, l.sprintf("transaction %.40q has two outcomes: %s and %s both succeeded",
-				txn.name, txn.confirmation, abort))
-		}
 	}
 	return l.recording
 }

@@ -106,13 +106,18 @@ func (a *analysis) place() {
 			o.placed = e
 		}
 	}
+	a.findDeletable()
 	for _, e := range unexplained {
 		if e.send == nil {
 			p.reportUnexplained(e)
 		}
 	}
 	a.log = slices.DeleteFunc(a.log, func(e *entry) bool { return e.send == nil && !e.foreign })
+	a.included = a.deadlines()
+	a.findPassed()
 	a.placeAcknowledgements()
+	a.included = a.deadlines() // the new acknowledgements can advance them
+	clear(a.stables)
 }
 
 func sortEntries(entries []*entry) {
@@ -122,6 +127,12 @@ func sortEntries(entries []*entry) {
 // firstAt returns the index of the first entry at or above an offset.
 func firstAt(log []*entry, offset int64) int {
 	return sort.Search(len(log), func(i int) bool { return log[i].offset >= offset })
+}
+
+// between returns the entries in [from, to).
+func (a *analysis) between(from, to int64) []*entry {
+	rest := a.log[firstAt(a.log, from):]
+	return rest[:firstAt(rest, to)]
 }
 
 func (p *placer) newEntry(at slot) *entry {
@@ -288,13 +299,13 @@ func (p *placer) firstUnused(queue *[]origin) *origin {
 }
 
 // deadlines returns, for each entry, the first moment at which the log was known to include it.
-func (p *placer) deadlines() []moment {
-	deadlines := make([]moment, len(p.log))
-	for i, e := range p.log {
+func (a *analysis) deadlines() []moment {
+	deadlines := make([]moment, len(a.log))
+	for i, e := range a.log {
 		deadlines[i] = e.known()
 	}
-	for _, read := range p.reads {
-		if i := firstAt(p.log, reachOf(read)) - 1; i >= 0 {
+	for _, read := range a.reads {
+		if i := firstAt(a.log, reachOf(read)) - 1; i >= 0 {
 			deadlines[i] = min(deadlines[i], read.ret)
 		}
 	}
@@ -304,9 +315,18 @@ func (p *placer) deadlines() []moment {
 	return deadlines
 }
 
+// endBefore returns an end offset that the log had certainly reached before a moment.
+func (a *analysis) endBefore(at moment) int64 {
+	count, _ := slices.BinarySearch(a.included, at)
+	if count == 0 {
+		return 0
+	}
+	return a.log[count-1].offset + 1
+}
+
 func (p *placer) reportUnexplained(e *entry) {
 	switch o := p.byValue[e.value]; {
-	case o.placed != nil && p.mayForgetProducer(o.placed.send, min(o.placed.offset, e.offset)):
+	case o.placed != nil && p.mayForgetProducer(o.placed, e):
 		e.send = o.placed.send
 		e.index = o.placed.index
 		e.txn = o.placed.txn
@@ -323,10 +343,17 @@ func (p *placer) reportUnexplained(e *entry) {
 	}
 }
 
-// mayForgetProducer reports whether an idempotent batch was deleted from a replicated log. A new
-// leader then has no state for its producer, and may append a retry again, as Apache Kafka does.
-func (a *analysis) mayForgetProducer(send *operation, offset int64) bool {
-	return send.producer != 0 && a.rules.Stale && offset < a.highestStart
+// mayForgetProducer reports whether the lower of two records of x's idempotent producer may have
+// been deleted from a replicated log before the other was appended. A new leader then has no state
+// for the producer, and may append a retry again, as Apache Kafka does.
+func (a *analysis) mayForgetProducer(x, y *entry) bool {
+	if x.send.producer == 0 || !a.rules.Stale {
+		return false
+	}
+	if x.offset > y.offset {
+		x, y = y, x
+	}
+	return x.offset < min(a.highestStart, a.deletableBy(y.known()))
 }
 
 // placeAcknowledgements attributes each acknowledgement without an offset to the first copy of its

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 
 	"odradek/internal/lab/history"
@@ -71,50 +72,15 @@ func (a *analysis) proveCommits() {
 	}
 }
 
-// stableOf returns the lowest offset at which an open transaction may have stopped a scan.
-func (a *analysis) stableOf(scan *operation) int64 {
-	switch {
-	case !scan.readCommitted, scan.stable != noOffset && scan.stable == scan.end:
-		return unbounded
-	case scan.stable != noOffset:
-		return scan.stable
-	case len(a.txnSends) == 0:
-		return unbounded
-	}
-	stable, known := a.stables[scan]
-	if known {
-		return stable
-	}
-	stable = unbounded
-	after := afterRecords(scan)
-	closed := a.closedFor(scan)
-	for _, send := range a.txnSends {
-		if send.call > scan.ret || send.txn.ended < scan.call || closed[send.txn] {
-			continue
-		}
-		if a.spareCopies(send) > 0 || a.copies[send] > 0 {
-			stable = after // a copy without an acknowledgement may be anywhere
-		} else if send.offset >= after {
-			stable = min(stable, send.offset)
+// doubtOutcomes finds the transactions that committed although an abort succeeded. That proves no
+// anomaly, because a client may report success for an abort that found no open transaction.
+func (r *run) doubtOutcomes(report *Report) {
+	for _, txn := range r.transactions {
+		if abort := txn.abort(); abort != nil && txn.isCommitted() {
+			report.doubt(r.sprintf("transaction %.40q has two outcomes: %s shows that it committed, "+
+				"but %s succeeded", txn.name, cmp.Or(txn.confirmation, txn.reader), abort))
 		}
 	}
-	a.stables[scan] = stable
-	return stable
-}
-
-// closedFor returns the transactions that cannot have stopped a read_committed scan, because it or
-// an earlier read of its partition has passed one of their records.
-func (a *analysis) closedFor(scan *operation) map[*transaction]bool {
-	closed := map[*transaction]bool{}
-	after := afterRecords(scan)
-	for _, e := range a.log {
-		wasRead := e.committedReader != nil && e.committedReader.ret < scan.call
-		isPassed := len(scan.records) > 0 && e.offset < after && e.offset >= scan.records[0].offset
-		if e.txn != nil && (isPassed || wasRead) {
-			closed[e.txn] = true
-		}
-	}
-	return closed
 }
 
 // checkIsolation checks that read_committed reads return only committed records.
