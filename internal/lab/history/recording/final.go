@@ -19,7 +19,12 @@ type Page struct {
 	Next int64
 	// Start is the log start offset, and End the high watermark.
 	Start, End int64
+	// Unstable is the distance from the last stable offset to End, in a read_committed fetch.
+	Unstable int64
 }
+
+// isLast reports whether a page ends the read of a log whose high watermark must reach end.
+func (p Page) isLast(end int64) bool { return p.Next+p.Unstable >= max(end, p.End) }
 
 // Result returns the completion of a read.
 func (p Page) Result() history.Event {
@@ -28,7 +33,8 @@ func (p Page) Result() history.Event {
 
 // FinalRead reads a partition from its log start offset to the high watermark, which must reach
 // end. call names the process and the partition. fetch must read from the current leader, and the
-// producers must have stopped. After an error, FinalRead may be repeated.
+// producers must have stopped. After an error, FinalRead may be repeated. With the isolation
+// read_committed, it stops at the last stable offset.
 func (r *Recorder) FinalRead(call history.Event, start, end int64,
 	fetch func(offset int64) (Page, error)) error {
 	next := start
@@ -42,7 +48,11 @@ func (r *Recorder) FinalRead(call history.Event, start, end int64,
 		}
 		poll.OK(page.Result())
 		next = page.Next
+		start = max(start, page.Start)
 		call.Offset = new(next)
+		if page.isLast(end) {
+			break
+		}
 	}
 	scan := r.Invoke(history.Scan, call)
 	var records []history.Record
@@ -54,8 +64,12 @@ func (r *Recorder) FinalRead(call history.Event, start, end int64,
 		}
 		records = append(records, page.Records...)
 		next = page.Next
-		if next >= max(end, page.End) {
-			scan.OK(history.Event{Records: records, Start: &start, End: &next})
+		if page.isLast(end) {
+			result := history.Event{Records: records, Start: &start, End: new(next + page.Unstable)}
+			if call.Isolation == history.ReadCommitted {
+				result.Stable = &next
+			}
+			scan.OK(result)
 			return nil
 		}
 	}
@@ -64,7 +78,7 @@ func (r *Recorder) FinalRead(call history.Event, start, end int64,
 // advance fetches a page, which must not be empty unless it is at the end.
 func advance(offset, end int64, fetch func(int64) (Page, error)) (Page, error) {
 	page, err := fetch(offset)
-	if err == nil && page.Next <= offset && offset < max(end, page.End) {
+	if err == nil && page.Next <= offset && !page.isLast(end) {
 		err = ErrBehind
 	}
 	return page, err

@@ -62,6 +62,28 @@ func TestFinalReadOfALongLog(t *testing.T) {
 	}
 }
 
+// Retention advances during the polls, and a transaction is open at offset 2.
+func TestFinalReadFollowsTheBoundsOfTheLog(t *testing.T) {
+	const stable, end = 2, 2 * scanRecordsMax
+	var file bytes.Buffer
+	r := newRecorder(&file)
+	r.Write(history.Event{Type: history.Topic, Rules: history.Rules{Retention: true}})
+	for offset, txn := range []string{"", "", "open"} {
+		call := history.Event{Process: "p", Values: []string{"a"}, Txn: txn}
+		r.Invoke(history.Send, call).Produced(kafka.None, int64(offset))
+	}
+	call := history.Event{Process: "c", Isolation: history.ReadCommitted}
+	err := r.FinalRead(call, 0, end, func(offset int64) (Page, error) {
+		page := Page{Next: min(offset+1, stable), Start: offset, End: end, Unstable: end - stable}
+		if offset < stable {
+			page.Records = []history.Record{{Offset: offset, Value: "a"}}
+		}
+		return page, nil
+	})
+	suite.NoError(t, err, r.Close())
+	historytest.Expect(t, file.String(), checker.Pass, `"stable":2`)
+}
+
 func TestFinalReadRejectsALaggingLeader(t *testing.T) {
 	empty := func(int64) (Page, error) { return Page{}, nil }
 	err := newRecorder(io.Discard).FinalRead(history.Event{}, 0, 1, empty)
