@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
@@ -18,6 +19,9 @@ const (
 	// recoveryTimeout limits the wait for the brokers, and then for each partition.
 	recoveryTimeout = 30 * time.Second
 	retryBackoff    = 100 * time.Millisecond
+	// markerTimeout limits the wait for all transaction markers. A client may have left a
+	// transaction open.
+	markerTimeout = 3 * time.Second
 )
 
 // Finish reads the topics that clients have used, and ends the history. The faults and the clients
@@ -41,6 +45,7 @@ func (c *Capture) Finish(ctx context.Context) error {
 }
 
 func (c *Capture) readTopics(cl bridge.Client) error {
+	markerDeadline := cl.Task.Now().Plus(markerTimeout)
 	for _, t := range c.topics {
 		current := c.metadata.TopicByID(t.id)
 		if current == nil {
@@ -48,6 +53,9 @@ func (c *Capture) readTopics(cl bridge.Client) error {
 			continue
 		}
 		for partition := range int32(current.PartitionCount()) {
+			for c.isUnstable(t, partition) && cl.Task.Now() < markerDeadline {
+				cl.Task.Sleep(retryBackoff)
+			}
 			if err := c.readPartition(cl, t, partition); err != nil {
 				return fmt.Errorf("%s-%d: %w", t.name, partition, err)
 			}
@@ -56,10 +64,33 @@ func (c *Capture) readTopics(cl bridge.Client) error {
 	return nil
 }
 
+// isUnstable reports whether a partition may still lack a transaction marker.
+func (c *Capture) isUnstable(t *topic, partition int32) bool {
+	leader, end, err := c.cluster.LogEnd(t.name, partition)
+	if err != nil {
+		return true
+	}
+	replica := c.cluster.Brokers[leader-1].Replica(t.name, kafka.Partition(partition))
+	return int64(replica.LastStableOffset()) < end
+}
+
+// readPartition ends with read_uncommitted, which no open transaction stops. Only read_committed
+// shows how the broker has ended each transaction.
 func (c *Capture) readPartition(cl bridge.Client, t *topic, partition int32) error {
+	if t.transactional {
+		call := t.call(bridge.Tester, partition)
+		call.Isolation = history.ReadCommitted
+		if err := c.read(cl, call); err != nil {
+			return err
+		}
+	}
+	return c.read(cl, t.call(bridge.Tester, partition))
+}
+
+func (c *Capture) read(cl bridge.Client, call history.Event) error {
 	deadline := cl.Task.Now().Plus(recoveryTimeout)
 	for {
-		err := c.tryRead(cl, t, partition)
+		err := c.tryRead(cl, call)
 		transient := bridge.Retriable(err) || errors.Is(err, recording.ErrBehind) ||
 			errors.Is(err, kerr.OffsetOutOfRange)
 		if !transient || cl.Task.Now() > deadline {
@@ -71,19 +102,47 @@ func (c *Capture) readPartition(cl bridge.Client, t *topic, partition int32) err
 
 // tryRead reads up to the log end offset, because a new leader's high watermark can be below
 // acknowledged records.
-func (c *Capture) tryRead(cl bridge.Client, t *topic, partition int32) error {
-	leader, end, err := c.cluster.LogEnd(t.name, partition)
+func (c *Capture) tryRead(cl bridge.Client, call history.Event) error {
+	leader, end, err := c.cluster.LogEnd(call.Topic, call.Partition)
 	if err != nil {
 		return err
 	}
-	replica := c.cluster.Brokers[leader-1].Replica(t.name, kafka.Partition(partition))
+	replica := c.cluster.Brokers[leader-1].Replica(call.Topic, kafka.Partition(call.Partition))
 	start := int64(replica.Log.LogStartOffset())
-	fetch := func(offset int64) (recording.Page, error) {
-		result, err := cl.FetchFrom(leader, t.name, partition, offset, 0)
-		if err != nil {
-			return recording.Page{}, err
-		}
-		return c.decodePage(offset, result)
+	return c.recorder.FinalRead(call, start, end, func(offset int64) (recording.Page, error) {
+		return c.fetchPage(cl, leader, call, offset)
+	})
+}
+
+func (c *Capture) fetchPage(cl bridge.Client, leader kafka.BrokerID, call history.Event,
+	offset int64) (recording.Page, error) {
+	request := fetchRequest(call, offset)
+	response, err := bridge.Send[*kmsg.FetchResponse](cl, cl.Broker(cl.Task, leader), request)
+	if err != nil || len(response.Topics) == 0 { // a throttled response is empty
+		return recording.Page{}, bridge.ErrUnavailable
 	}
-	return c.recorder.FinalRead(t.call(bridge.Tester, partition), start, end, fetch)
+	result := response.Topics[0].Partitions[0]
+	if err := kerr.ErrorForCode(result.ErrorCode); err != nil {
+		return recording.Page{}, err
+	}
+	page, err := c.decodePage(offset, result)
+	if call.Isolation == history.ReadCommitted {
+		page.Unstable = result.HighWatermark - result.LastStableOffset
+	}
+	return page, err
+}
+
+func fetchRequest(call history.Event, offset int64) *kmsg.FetchRequest {
+	p := kmsg.NewFetchRequestTopicPartition()
+	p.Partition = call.Partition
+	p.FetchOffset = offset
+	p.PartitionMaxBytes = 1 << 20
+	request := kmsg.NewPtrFetchRequest()
+	request.Version = 12
+	request.Topics = []kmsg.FetchRequestTopic{{Topic: call.Topic,
+		Partitions: []kmsg.FetchRequestTopicPartition{p}}}
+	if call.Isolation == history.ReadCommitted {
+		request.IsolationLevel = readCommitted
+	}
+	return request
 }

@@ -20,6 +20,8 @@ type topic struct {
 	number int
 	// rules are those of the last declaration.
 	rules history.Rules
+	// transactional is set if a client has sent a transactional batch.
+	transactional bool
 }
 
 // call returns the start of an invocation.

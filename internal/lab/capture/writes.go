@@ -32,6 +32,7 @@ func (c *Capture) produce(x *bridge.Exchange, to *kmsg.ProduceRequestTopic,
 		})
 		return
 	}
+	t.transactional = t.transactional || call.Txn != ""
 	send := c.recorder.Invoke(history.Send, call)
 	x.OnResponse(func() {
 		result := x.ProduceResult(to, p.Partition)
