@@ -65,8 +65,7 @@ func Start(cluster *bridge.Cluster, config Config) *Capture {
 	}
 	cluster.Do(func() {
 		c.metadata = cluster.Metadata()
-		// Deletions by clients count as retention.
-		rules := history.Rules{Retention: true, Stale: len(cluster.Brokers) > 1}
+		rules := history.Rules{Stale: len(cluster.Brokers) > 1}
 		c.recorder.Write(history.Event{Type: history.Topic, Rules: rules})
 		cluster.Observe(bridge.Observer{
 			Tick:    c.tick,
@@ -84,6 +83,9 @@ func (c *Capture) tick() {
 		return
 	}
 	c.flushedAt = c.cluster.Now()
+	for _, t := range c.topics {
+		c.declareExpiry(t)
+	}
 	if err := c.recorder.Flush(); err != nil {
 		c.config.Abort(err)
 	}
@@ -118,5 +120,11 @@ func (c *Capture) request(x *bridge.Exchange) {
 		c.fetch(x, request)
 	case *kmsg.ListOffsetsRequest:
 		c.listOffsets(x, request)
+	case *kmsg.DeleteRecordsRequest:
+		for _, named := range request.Topics {
+			if t := c.resolve(named.Topic, kafka.TopicID{}); t != nil {
+				c.declareRetention(t)
+			}
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/lab/bridge"
 	"odradek/internal/lab/history/checker"
@@ -41,6 +42,39 @@ func send(t *testing.T, client *kgo.Client, topic, value string, age time.Durati
 	r := &kgo.Record{Topic: topic, Key: []byte("k"), Value: []byte(value)}
 	r.Timestamp = time.Now().Add(-age)
 	suite.NoError(t, client.ProduceSync(t.Context(), r).FirstErr())
+}
+
+func TestRetentionIsDeclaredOnlyWhereItCanApply(t *testing.T) {
+	const month = 30 * 24 * time.Hour
+	deletion := kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
+		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "t",
+			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 1}}}}}
+	for _, c := range []struct {
+		settings string
+		age      time.Duration
+		deletes  bool
+		topics   int
+	}{
+		{},
+		{age: month, settings: "log.cleanup.policy=compact"},
+		{age: month, settings: "log.retention.ms=-1"},
+		{age: month, topics: 1},
+		{deletes: true, topics: 1},
+		{settings: "log.retention.ms=70000", topics: 2},
+		{settings: "log.retention.bytes=1000000", topics: 2},
+	} {
+		text := record(t, c.settings, func(t *testing.T, client *kgo.Client) {
+			send(t, client, "t", "a", c.age)
+			send(t, client, "other", "b", 0)
+			if c.deletes {
+				suite.Must(deletion.RequestWith(t.Context(), client))
+			}
+		})
+		historytest.Expect(t, text, checker.Pass)
+		if got := strings.Count(text, `"retention":true`); got != c.topics {
+			t.Errorf("%+v: %d topics have retention", c, got)
+		}
+	}
 }
 
 func TestFinalReadsShowHowTransactionsEnded(t *testing.T) {

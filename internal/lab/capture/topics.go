@@ -20,6 +20,11 @@ type topic struct {
 	number int
 	// rules are those of the last declaration.
 	rules history.Rules
+	// oldest is at most the timestamp of any batch, and retentionMillis the lowest retention.ms that
+	// has applied. mayShrink is set once the rule Retention is declared.
+	oldest          kafka.Timestamp
+	retentionMillis int64
+	mayShrink       bool
 	// transactional is set if a client has sent a transactional batch.
 	transactional bool
 }
@@ -45,7 +50,7 @@ func (c *Capture) resolve(name string, id kafka.TopicID) *topic {
 	t := c.byName[name]
 	recreated := t != nil && !t.id.IsZero() && !id.IsZero()
 	if t == nil || recreated {
-		t = &topic{name: name, number: len(c.topics) + 1}
+		t = &topic{name: name, number: len(c.topics) + 1, oldest: wallTime(), retentionMillis: unlimited}
 		c.topics = append(c.topics, t)
 		c.byName[name] = t
 	}
@@ -73,18 +78,29 @@ func (c *Capture) followMetadata() {
 
 // declare records a topic's rules if its settings have changed them.
 func (c *Capture) declare(t *topic) {
-	broker := c.cluster.Brokers[0]
-	view := controller.View{NodeID: broker.ID, Static: broker.Static, Image: c.metadata}
-	overrides := c.metadata.Config(image.TopicResource(t.name))
-	setting := func(name string) string { return view.Layers().TopicValue(overrides, name) }
+	setting := c.settings(t, 0)
 	rules := history.Rules{
 		Compacted: strings.Contains(setting(config.CleanupPolicy), config.CleanupCompact),
 		Foreign:   t.name == c.config.Fed || setting(config.DeadLetterEnable) == "true",
 	}
-	if rules == t.rules {
-		return
+	if rules != t.rules {
+		t.rules = rules
+		c.writeRules(t, rules)
 	}
-	t.rules = rules
+	for i := range c.cluster.Brokers {
+		c.followRetention(t, c.settings(t, i))
+	}
+}
+
+// settings returns a lookup of a topic's settings on the broker with an index.
+func (c *Capture) settings(t *topic, index int) func(name string) string {
+	broker := c.cluster.Brokers[index]
+	view := controller.View{NodeID: broker.ID, Static: broker.Static, Image: c.metadata}
+	overrides := c.metadata.Config(image.TopicResource(t.name))
+	return func(name string) string { return view.Layers().TopicValue(overrides, name) }
+}
+
+func (c *Capture) writeRules(t *topic, rules history.Rules) {
 	declaration := t.call("", 0)
 	declaration.Type = history.Topic
 	declaration.Rules = rules

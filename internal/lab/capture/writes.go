@@ -24,7 +24,11 @@ func (c *Capture) produce(x *bridge.Exchange, to *kmsg.ProduceRequestTopic,
 	}
 	call := t.call(x.Process.Name, p.Partition)
 	call.Acks = history.AcksOf(x.Request.(*kmsg.ProduceRequest).Acks)
-	if err := c.describeBatch(&call, p.Records); err != nil {
+	b, _, err := batch.Next(p.Records)
+	if err == nil {
+		err = c.describeBatch(&call, b)
+	}
+	if err != nil {
 		x.OnResponse(func() {
 			if result := x.ProduceResult(to, p.Partition); result != nil && result.ErrorCode == 0 {
 				c.recorder.Incomplete(fmt.Sprintf("decode a batch for %s: %v", t.name, err))
@@ -32,7 +36,9 @@ func (c *Capture) produce(x *bridge.Exchange, to *kmsg.ProduceRequestTopic,
 		})
 		return
 	}
-	t.transactional = t.transactional || call.Txn != ""
+	t.transactional = t.transactional || b.IsTransactional()
+	t.oldest = min(t.oldest, b.BaseTimestamp(), b.MaxTimestamp())
+	c.declareExpiry(t)
 	send := c.recorder.Invoke(history.Send, call)
 	x.OnResponse(func() {
 		result := x.ProduceResult(to, p.Partition)
@@ -49,12 +55,8 @@ func (c *Capture) produce(x *bridge.Exchange, to *kmsg.ProduceRequestTopic,
 }
 
 // describeBatch adds the records and the producer of a batch to a send.
-func (c *Capture) describeBatch(call *history.Event, data []byte) error {
-	b, _, err := batch.Next(data)
-	if err != nil {
-		return err
-	}
-	err = c.eachRecord(b, func(r batch.Record) {
+func (c *Capture) describeBatch(call *history.Event, b batch.Batch) error {
+	err := c.eachRecord(b, func(r batch.Record) {
 		call.Values = append(call.Values, history.ValueOf(r.Value))
 		call.Keys = append(call.Keys, history.ValueOf(r.Key))
 		call.Tombstones = append(call.Tombstones, r.Value == nil)
