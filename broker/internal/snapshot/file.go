@@ -161,46 +161,65 @@ func Parse(contents []byte, id ID) (*image.Image, error) {
 }
 
 func parse(contents []byte, id ID) (_ *image.Image, proposal Proposal, err error) {
+	batches, err := split(contents)
+	if err != nil {
+		return nil, nil, err
+	}
 	delta := image.Empty().Begin()
-	complete := false
-	timestamp := kafka.NoTimestamp
-	for rest := contents; len(rest) > 0; {
-		var b batch.Batch
-		if b, rest, err = batch.Next(rest); errors.Is(err, batch.ErrShort) {
-			return nil, nil, ErrTorn
-		} else if err != nil {
-			return nil, nil, err
-		}
-		if err := b.Check(); err != nil {
-			return nil, nil, err
-		}
+	for _, b := range batches {
 		if id.End == 0 && !b.IsControl() {
 			proposal = append(proposal, b)
 		} else if err := ApplyBatch(delta, b); err != nil {
 			return nil, nil, err
 		}
-		if complete = EndsWithFooter(b); b.BaseOffset() == 0 {
-			timestamp = lastTimestamp(b)
-		}
-	}
-	if !complete {
-		return nil, nil, ErrTorn
 	}
 	loaded, _, err := delta.Finish(image.Provenance{LastOffset: id.End - 1,
-		LeaderEpoch: id.Epoch, Timestamp: timestamp})
+		LeaderEpoch: id.Epoch, Timestamp: lastTimestamp(batches[0])})
 	return loaded, proposal, err
+}
+
+// split returns the batches of an intact snapshot. It runs before any record is decoded, because a
+// misdirected write can leave valid batches of another file, which would look like a newer format.
+func split(contents []byte) (batches []batch.Batch, _ error) {
+	for len(contents) > 0 {
+		b, rest, err := batch.Next(contents)
+		if errors.Is(err, batch.ErrShort) {
+			return nil, ErrTorn
+		} else if err != nil {
+			return nil, err
+		}
+		if err := b.Check(); err != nil {
+			return nil, err
+		}
+		batches = append(batches, b)
+		contents = rest
+	}
+	if len(batches) == 0 || !EndsWithFooter(batches[len(batches)-1]) {
+		return nil, ErrTorn
+	}
+	if headerOf(batches[0]) == nil {
+		return nil, fmt.Errorf("%w: the snapshot has no header", batch.ErrCorrupt)
+	}
+	return batches, nil
+}
+
+// headerOf returns the snapshot header with which a batch begins, or nil.
+func headerOf(b batch.Batch) *record.SnapshotHeader {
+	records := b.Records(batch.Limits{})
+	if !b.IsControl() || !records.Next() {
+		return nil
+	}
+	control, _ := record.ParseControl(records.Record().Key, records.Record().Value) // nil if invalid
+	header, _ := control.(*record.SnapshotHeader)
+	return header
 }
 
 // lastTimestamp returns the timestamp of the last log batch that a snapshot covers, if the header
 // was written by Batches. It returns NoTimestamp for a header from Apache Kafka, which stamps its
 // batches with the time of writing.
 func lastTimestamp(header batch.Batch) kafka.Timestamp {
-	if records := header.Records(batch.Limits{}); header.IsControl() && records.Next() {
-		control, _ := record.ParseControl(records.Record().Key, records.Record().Value) // nil if invalid
-		if h, ok := control.(*record.SnapshotHeader); ok &&
-			h.LastContainedLogTimestamp == header.MaxTimestamp() {
-			return h.LastContainedLogTimestamp
-		}
+	if last := headerOf(header).LastContainedLogTimestamp; last == header.MaxTimestamp() {
+		return last
 	}
 	return kafka.NoTimestamp
 }

@@ -48,6 +48,25 @@ func TestSnapshotIncludesVoters(t *testing.T) {
 	}
 }
 
+// A misdirected write must count as corruption, from which a node can recover.
+func TestBatchesOfAnotherFileAreCorruption(t *testing.T) {
+	builder := batch.NewBuilder()
+	builder.Append(1000, nil, []byte{0})
+	foreign := builder.Build()
+	intact := Batches(image.Empty(), RecordsPerBatch)
+	header, footer := intact[0], intact[len(intact)-1]
+	for name, contents := range map[string][]byte{
+		"the whole file":     foreign,
+		"exactly the header": slices.Concat(foreign, footer),
+		"part of the footer": slices.Concat(header, foreign, footer[5:]),
+	} {
+		_, err := Parse(contents, ID{End: 9})
+		if !errors.Is(err, ErrTorn) && !errors.Is(err, batch.ErrCorrupt) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestSnapshotNames(t *testing.T) {
 	id := ID{4711, 3}
 	if got := id.Name(); got != "00000000000000004711-0000000003.checkpoint" {
