@@ -70,8 +70,10 @@ THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% odradek/
 RACE_PACKAGES = $(filter $(or $(addprefix odradek/,$(DIRS)),%),$(THREADED))
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 
-# The race detector needs cgo. Programs that the tests build keep the caller's setting.
-RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
+# The race detector needs cgo. Programs that the tests build keep the caller's setting. The
+# manual's example of `sim why` would take ten minutes; TestWhyJSON covers its goroutines.
+RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)' \
+	-skip TestWhyExampleMatchesTheManual
 
 # Packages that run franz-go on virtual time, which needs its build tag synctests.
 SIMTEST := ./examples/billing ./sim/simtest/...
