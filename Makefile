@@ -71,7 +71,7 @@ RACE_PACKAGES = $(filter $(or $(addprefix odradek/,$(DIRS)),%),$(THREADED))
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 
 # The race detector needs cgo. Programs that the tests build keep the caller's setting. The
-# manual's example of `sim why` would take ten minutes; TestWhyJSON covers its goroutines.
+# manual's example of `sim why` would take ten minutes; the tests of simwhy cover its goroutines.
 RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)' \
 	-skip TestWhyExampleMatchesTheManual
 
