@@ -84,6 +84,8 @@ func (t *Test) causes(in *input) (causes []bridge.Event) {
 	}
 	last := slices.MaxFunc(in.steps, func(a, b *step) int { return cmp.Compare(a.at, b.at) }).at
 	restarted := map[string]bool{}
+	// An unwritten output stays in its process's queue for as long as faults delay the process.
+	delayed := map[string]time.Duration{}
 	for _, e := range t.tracker.events {
 		if e.At > last+slowResponse && in.wasWritten() {
 			break // the record's fate was decided by then
@@ -92,12 +94,16 @@ func (t *Test) causes(in *input) (causes []bridge.Event) {
 			if e.Who == s.broker {
 				return e.Kind == bridge.Fault && e.At > s.at-causeWindow && e.At <= last+time.Second
 			}
-			return e.Who == s.who && e.At >= s.at-slowResponse && e.At < s.at+causeWindow
+			until := max(s.at+s.took, delayed[s.who]) + causeWindow
+			return e.Who == s.who && e.At >= s.at-slowResponse && e.At < until
 		}
 		if e.Kind == bridge.Launch {
 			restarted[e.Who] = e.At >= last
 		} else if !restarted[e.Who] && slices.ContainsFunc(in.steps, concerns) {
 			causes = append(causes, e)
+			if !in.wasWritten() {
+				delayed[e.Who] = e.At
+			}
 		}
 	}
 	return causes
