@@ -11,15 +11,16 @@ import (
 	"odradek/core/kafka"
 )
 
-// FetchFrom makes one read_uncommitted fetch. The error is the partition's, or ErrUnavailable.
-func (cl Client) FetchFrom(leader kafka.BrokerID, topic string, partition int32,
-	offset int64, wait time.Duration) (result kmsg.FetchResponseTopicPartition, _ error) {
+// FetchFrom makes one fetch. The error is the partition's, or ErrUnavailable.
+func (cl Client) FetchFrom(leader kafka.BrokerID, topic string, partition int32, offset int64,
+	isolation int8, wait time.Duration) (result kmsg.FetchResponseTopicPartition, _ error) {
 	p := kmsg.NewFetchRequestTopicPartition()
 	p.Partition = partition
 	p.FetchOffset = offset
 	p.PartitionMaxBytes = 1 << 20
 	request := kmsg.NewPtrFetchRequest()
 	request.Version = 12
+	request.IsolationLevel = isolation
 	request.MinBytes = 1
 	request.MaxWaitMillis = int32(wait.Milliseconds())
 	request.Topics = []kmsg.FetchRequestTopic{{Topic: topic,

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
@@ -116,13 +115,12 @@ func (c *Capture) tryRead(cl bridge.Client, call history.Event) error {
 
 func (c *Capture) fetchPage(cl bridge.Client, leader kafka.BrokerID, call history.Event,
 	offset int64) (recording.Page, error) {
-	request := fetchRequest(call, offset)
-	response, err := bridge.Send[*kmsg.FetchResponse](cl, cl.Broker(cl.Task, leader), request)
-	if err != nil || len(response.Topics) == 0 { // a throttled response is empty
-		return recording.Page{}, bridge.ErrUnavailable
+	var isolation int8
+	if call.Isolation == history.ReadCommitted {
+		isolation = readCommitted
 	}
-	result := response.Topics[0].Partitions[0]
-	if err := kerr.ErrorForCode(result.ErrorCode); err != nil {
+	result, err := cl.FetchFrom(leader, call.Topic, call.Partition, offset, isolation, 0)
+	if err != nil {
 		return recording.Page{}, err
 	}
 	page, err := c.decodePage(offset, result)
@@ -130,19 +128,4 @@ func (c *Capture) fetchPage(cl bridge.Client, leader kafka.BrokerID, call histor
 		page.Unstable = result.HighWatermark - result.LastStableOffset
 	}
 	return page, err
-}
-
-func fetchRequest(call history.Event, offset int64) *kmsg.FetchRequest {
-	p := kmsg.NewFetchRequestTopicPartition()
-	p.Partition = call.Partition
-	p.FetchOffset = offset
-	p.PartitionMaxBytes = 1 << 20
-	request := kmsg.NewPtrFetchRequest()
-	request.Version = 12
-	request.Topics = []kmsg.FetchRequestTopic{{Topic: call.Topic,
-		Partitions: []kmsg.FetchRequestTopicPartition{p}}}
-	if call.Isolation == history.ReadCommitted {
-		request.IsolationLevel = readCommitted
-	}
-	return request
 }

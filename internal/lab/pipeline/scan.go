@@ -116,7 +116,9 @@ func (s *scan) readPartition(cl bridge.Client, partition int32) error {
 }
 
 func (s *scan) fetch(cl bridge.Client, leader kafka.BrokerID, partition int32) ([]byte, error) {
-	result, err := cl.FetchFrom(leader, s.topic, partition, s.next[partition], 500*time.Millisecond)
+	const readUncommitted = 0
+	result, err := cl.FetchFrom(leader, s.topic, partition, s.next[partition], readUncommitted,
+		500*time.Millisecond)
 	switch {
 	case errors.Is(err, kerr.OffsetOutOfRange):
 		return nil, errDeleted

@@ -197,3 +197,19 @@ func playRandomSession(t *testing.T, seed int) {
 	}
 	expectReplay(t, session)
 }
+
+// Two leaders append a record at the same offset, and only the second one's response arrives.
+func TestOnlyTheRespondersCopyIsAcknowledged(t *testing.T) {
+	session := start(t, `nodes 3 controllers=1
+topic t
+producer p acks=1 request-timeout=1s
+isolate 1
+hold produce response from=1
+produce p t a
+wait 1s`, player.Options{})
+	for _, r := range session.State().Partitions[0].Replicas {
+		if got := r.Records[0].Acknowledged; got != (r.Node != "broker-1") {
+			t.Errorf("the copy on %s is acknowledged: %v", r.Node, got)
+		}
+	}
+}
