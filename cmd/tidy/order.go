@@ -98,7 +98,7 @@ const importOrder = `
 	connect, streams/schemas, streams/streamstest < examples;
 
 	# Test support.
-	internal/base/wait < internal/testing/suite;
+	internal/base/wait < internal/testing/suite < internal/testing/enumerate;
 	internal/testing/cost, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
@@ -172,7 +172,8 @@ const moduleOrder = `
 	github.com/go-jose/go-jose/v4 < core/sasl, internal/security/oauth, tests;
 	github.com/anishathalye/porcupine < jepsen/check, internal/lab/history/checker;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
-		< sim, core/env/envtest, internal/testing/script, internal/testing/suite, tests;
+		< sim, core/env/envtest, internal/testing/script, internal/testing/suite,
+		internal/testing/enumerate, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4
 		< core/batch, internal/base/snappyblock, connect/s3, connect/file;
 	github.com/yuin/goldmark < internal/lab/playground;
@@ -307,7 +308,8 @@ func checkImportOrder(t *tree) {
 		for _, f := range p.files {
 			t.eachImport(f, func(spec *ast.ImportSpec, path string) {
 				to, inside := strings.CutPrefix(path, t.module+"/")
-				forAnyTest := repo.nameOf(to) == suiteDir || to == "internal/testing/cost"
+				forAnyTest := repo.nameOf(to) == suiteDir || to == "internal/testing/cost" ||
+					to == "internal/testing/enumerate"
 				if !inside || to == p.dir || repo.allows(p.dir, to) ||
 					f.test && (tests.allows(p.dir, to) || forAnyTest) {
 					return

@@ -1,0 +1,103 @@
+package enumerate
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestEveryCaseRunsOnce(t *testing.T) {
+	for bounds, want := range map[Bounds]int{
+		{}:                        2,
+		{Deviations: 1}:           2 * (1 + 3*2),
+		{Deviations: 3}:           2 * 27,
+		{Deviations: 3, Depth: 2}: 2 * 3,
+	} {
+		seen := map[string]bool{}
+		cleanups := 0
+		stats := Run(t, bounds, func(c *Case) {
+			c.Cleanup(func() { cleanups++ })
+			text := fmt.Sprint(c.Any("x", "y"))
+			for range 3 {
+				text += fmt.Sprint(c.Choose("a", "b", "c"))
+			}
+			seen[text] = true
+		})
+		if stats.Cases != want || len(seen) != want || cleanups != want {
+			t.Errorf("%+v: %+v, %d distinct, %d cleanups; want %d",
+				bounds, stats, len(seen), cleanups, want)
+		}
+	}
+}
+
+func TestMergingReachesEveryState(t *testing.T) {
+	stats := Run(t, Bounds{}, func(c *Case) {
+		sum := 0
+		for step := range 20 {
+			sum += c.Any("0", "1")
+			if c.Visited(func() uint64 { return uint64(100*step + sum) }) {
+				return
+			}
+		}
+	})
+	if want := (Stats{Cases: 211, States: 230}); stats != want {
+		t.Errorf("got %+v, want %+v", stats, want)
+	}
+}
+
+func failsAtSecondChoice(c *Case) {
+	c.Choose("a", "b")
+	second := c.Choose("complete", "crash")
+	c.Choose("a", "b")
+	if second == 1 {
+		panic("lost")
+	}
+}
+
+func TestFailureIsSimplestAndReplays(t *testing.T) {
+	wants := []string{"1 * crash", "panic: lost", "ENUMERATE_CASE=1:1 "}
+	wantFailure(t, Bounds{Deviations: 3}, failsAtSecondChoice, wants...)
+	t.Setenv(replayVariable, "1:1")
+	wantFailure(t, Bounds{}, failsAtSecondChoice, wants...)
+}
+
+func TestNondeterminismIsReported(t *testing.T) {
+	options := []string{"a"}
+	wantFailure(t, Bounds{Deviations: 1}, func(c *Case) {
+		options = append(options, "b")
+		c.Choose(options...)
+	}, "not deterministic")
+}
+
+func TestShrink(t *testing.T) {
+	failed := replay(t, path{{0, 1}, {1, 1}, {2, 1}}, failsAtSecondChoice)
+	if got := shrink(failed, failsAtSecondChoice).taken.String(); got != "1:1" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestRandomKeepsItsBounds(t *testing.T) {
+	most := 0
+	Random(t, Bounds{Deviations: 3, Depth: 10}, func(c *Case) {
+		sum := 0
+		for range 20 {
+			sum += c.Choose("0", "1")
+		}
+		most = max(most, sum)
+	})
+	if most != 3 {
+		t.Errorf("up to %d deviations, want 3", most)
+	}
+}
+
+func wantFailure(t *testing.T, bounds Bounds, body func(*Case), parts ...string) {
+	t.Helper()
+	outer := &Case{TB: t}
+	outer.run(func(c *Case) { Run(c, bounds, body) })
+	report := strings.Join(outer.failures, "\n")
+	for _, part := range parts {
+		if !strings.Contains(report, part) {
+			t.Errorf("no %q in:\n%s", part, report)
+		}
+	}
+}
