@@ -30,6 +30,8 @@ type diskNode struct {
 	home []string
 	// objects is the object store of the next process, or nil.
 	objects env.ObjectStore
+	// before is the hook of the next process's disks, or nil.
+	before func(disktest.Op) error
 }
 
 // newDiskNode starts a node with the metadata on disk m, and one record in each partition.
@@ -51,6 +53,7 @@ func newDiskNode(t *testing.T) *diskNode {
 func (n *diskNode) boot(metadata string, dirs ...string) {
 	for _, name := range append(dirs, metadata) {
 		n.disks[name] = cmp.Or(n.disks[name], disktest.New()).Kill()
+		n.disks[name].Before = n.before
 	}
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{
 		{Name: config.Listeners, Value: "PLAINTEXT://127.0.0.1:9092"}}})

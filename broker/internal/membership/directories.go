@@ -153,6 +153,16 @@ func (m *Member) formatMetadataDir(t *task.Task, clusterID string, store *storag
 
 // FormatNewDirs writes meta.properties to the directories that Identify has found empty.
 func (m *Member) FormatNewDirs(t *task.Task, store *storage.Store) error {
+	// A killed process may have left a meta.properties that is not durable. What this process writes
+	// to the other directories must not outlast it.
+	for _, d := range store.All {
+		if len(store.All) == 1 || !d.ID.IsAssigned() || d.Failed() != nil {
+			continue
+		}
+		if err := d.Tolerate(d.Disk.SyncDir(t, "")); err != nil {
+			return err
+		}
+	}
 	for _, d := range store.Dirs {
 		if d == store.Metadata || d.ID.IsAssigned() || d.Failed() != nil {
 			continue
