@@ -68,6 +68,9 @@ func (c *Coordinator) append(t *task.Task, b batch.Batch) kafka.ErrorCode {
 		}
 		if code == kafka.None {
 			c.world.Trace.Event(Writes, c.Topic, int64(c.Partition), int64(from))
+			if c.reload != nil {
+				c.reload.log.WriteBatch(b)
+			}
 		}
 		return code
 	}

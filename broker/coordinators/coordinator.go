@@ -28,6 +28,8 @@ type Coordinator struct {
 	machine coordinator.Machine
 	// account belongs to the machine that is running or being loaded.
 	account *budget.Account
+	// reload also belongs to that machine. It is nil outside the simulator.
+	reload *reloadCheck
 	// deciding is the coordinator's task while the machine may call Pace, and otherwise nil.
 	deciding *task.Task
 	// sliceUsed is set if the task has yielded for the request that it is handling.
@@ -173,6 +175,7 @@ func (c *Coordinator) Submit(from coordinator.Client, body kmsg.Request, caller 
 func (c *Coordinator) unload(code kafka.ErrorCode) {
 	c.machine, c.rejectCode = nil, code
 	c.account.Close()
+	c.reload = nil
 	callers := c.waiting
 	c.waiting = order.NewMap[coordinator.Ticket, Caller](cmp.Compare[coordinator.Ticket])
 	for _, caller := range callers.Entries() {

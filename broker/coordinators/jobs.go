@@ -28,6 +28,17 @@ func (c *Coordinator) Between(t *task.Task, fn func(t *task.Task)) kafka.ErrorCo
 	return code
 }
 
+// ApplyMarker applies a transaction marker that the caller has just appended, within Between.
+func (c *Coordinator) ApplyMarker(producer kafka.ProducerID, committed bool) {
+	if c.reload != nil {
+		c.reload.log.End(producer, committed)
+	}
+	if machine, ok := c.machine.(coordinator.Transactional); ok {
+		machine.ApplyEnd(producer, committed)
+		c.verify()
+	}
+}
+
 // Ask runs a step that is not triggered by a request, and waits until its records are appended.
 // decide returns the step's decision. Ask repeats the step while that decision has More set,
 // letting requests run in between. An error code means that the work was interrupted or that the

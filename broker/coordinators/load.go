@@ -40,6 +40,7 @@ func (c *Coordinator) load(t *task.Task) {
 	if m, ok := machine.(budgeted); ok {
 		m.UseBudget(c.account)
 	}
+	c.reload = c.newReloadCheck(machine)
 	records, began := int64(0), t.Now()
 	err := c.Log.EachBatch(t, func(b batch.Batch) error {
 		if c.ended {
@@ -49,6 +50,9 @@ func (c *Coordinator) load(t *task.Task) {
 		count, err := replay(t.Pace, machine, b)
 		c.deciding = nil
 		records += count
+		if err == nil && c.reload != nil {
+			c.reload.log.WriteBatch(b)
+		}
 		return err
 	})
 	if err != nil {

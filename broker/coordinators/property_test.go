@@ -8,6 +8,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"odradek/core/assert"
+	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
@@ -16,6 +18,8 @@ import (
 // test harness (world) detects responses that are early, duplicated or based on the wrong log
 // state. This test also checks that every request completes, and that the state equals a replay of
 // the log.
+//
+//soak:random
 func TestRandomOperations(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(t)
@@ -109,4 +113,24 @@ func counts(c *counter) (list []string) {
 		list = append(list, fmt.Sprintf("%s=%d until %d", name, entry.total, entry.until))
 	}
 	return slices.Clip(list)
+}
+
+// VerifyReload implements shadowlog.Reloadable.
+func (c *counter) VerifyReload(_ coordinator.Moment, replay func(coordinator.Machine)) {
+	loaded := newCounter(nil)
+	replay(loaded)
+	assert.That(slices.Equal(counts(c), counts(loaded)), "a reloaded counter has the same counts")
+}
+
+func TestReloadFindsUnwrittenState(t *testing.T) {
+	w := newWorld(t)
+	w.play("begin")
+	w.play("add a 1")
+	w.coordinator.Machine().Apply(count{name: "a", total: 2})
+	defer func() {
+		if _, ok := recover().(*assert.Violation); !ok {
+			t.Error("the reload check accepts state that is not in the log")
+		}
+	}()
+	w.coordinator.verify()
 }

@@ -13,9 +13,7 @@ import (
 func (c *Coordinator) step(t *task.Task,
 	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
 	code := c.execute(t, decide)
-	if verifier, ok := c.machine.(coordinator.Verifier); ok && c.world.Verifies && !c.ended {
-		verifier.Verify()
-	}
+	c.verify()
 	return code
 }
 

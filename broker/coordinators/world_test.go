@@ -36,7 +36,7 @@ type world struct {
 func newWorld(t rapid.TB) *world {
 	w := &world{t: t, loop: task.NewLoop(1), waiting: map[int]*caller{}}
 	w.log = &partitionLog{world: w, latest: map[string]int{}}
-	w.env = &env.World{Loop: w.loop, Clock: w, Trace: w}
+	w.env = &env.World{Loop: w.loop, Clock: w, Trace: w, Verifies: true}
 	return w
 }
 

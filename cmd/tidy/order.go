@@ -31,6 +31,7 @@ const importOrder = `
 	# Formats that the broker shares with its tools.
 	internal/storage/textsum < core/journal;
 	internal/storage/logholes < core/log;
+	core/coordinator < internal/storage/shadowlog < broker;
 	core/env < internal/protocol/walltime
 		< core/log, core/coordinator, internal/tiered/remote;
 	internal/protocol/wiretag < internal/storage/dirstate, internal/tiered/remote
@@ -127,6 +128,7 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire;
+	internal/storage/shadowlog < core/coordinator;
 	sim/campaign < sim;
 	internal/lab < jepsen/live;
 	core/env/envtest < sim, netio, diskio, cmd;

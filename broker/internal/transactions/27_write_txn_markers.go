@@ -8,7 +8,6 @@ import (
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/core/batch"
-	"odradek/core/coordinator"
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -161,9 +160,8 @@ func (h *Handler) writeMarker(t *task.Task, w *markerWrite) (code kafka.ErrorCod
 	}
 	rejected := c.Between(t, func(t *task.Task) {
 		code = h.appendMarker(t, w)
-		machine, transactional := c.Machine().(coordinator.Transactional)
-		if code == kafka.None && transactional {
-			machine.ApplyEnd(kafka.ProducerID(w.marker.ProducerID), w.marker.Committed)
+		if code == kafka.None {
+			c.ApplyMarker(kafka.ProducerID(w.marker.ProducerID), w.marker.Committed)
 		}
 	})
 	if rejected != kafka.None {
