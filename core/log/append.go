@@ -121,6 +121,9 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	if err := l.rollIfDue(b); err != nil {
 		return l.writeFailed(err)
 	}
+	if o := l.home.observer; o != nil {
+		o.LogAppending(l, b)
+	}
 	s := l.chain.Active()
 	position := s.Size
 	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {

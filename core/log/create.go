@@ -185,6 +185,7 @@ func Open(t *task.Task, home *Home, found *RecoveredLog, config Config) (*Log, e
 // As in Kafka, the directory is first renamed to <topic>-<partition>.<unique>-delete, which frees
 // its name immediately.
 func (l *Log) Remove(t *task.Task) error {
+	l.observe(observer.LogRemoving)
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	l.chain.Deleting = true
@@ -253,6 +254,7 @@ func (l *Log) appendDeletion() journal.Sequence {
 // release frees the journal space and the largest state of a deleted log, once no crash can restore
 // its directory. Readers and the removal of its files may keep the Log itself for a while.
 func (l *Log) release() {
+	l.observe(observer.LogRemoved)
 	l.writer.Release(l.home.mayBeInBase(l.partition))
 	l.producers.Clear()
 	l.snapshots = nil

@@ -36,6 +36,8 @@ type Home struct {
 	writeback   segment.Writeback
 	dirty       dirtyLogs
 	trace       env.Trace
+	// observer is nil in production.
+	observer observer
 	// flushQueue has the logs that flushAtTurnEnd was called for in this turn. spareQueue is the
 	// previous list, kept for reuse.
 	flushQueue, spareQueue []*Log
@@ -100,6 +102,7 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 	}
 	h.writeBuffer = segment.NewWriteBuffer(h.limits.bufferedBytes,
 		min(segment.BufferedBatchMax, h.limits.bypassedBytes))
+	h.observer, _ = world.Trace.(observer)
 	h.Loop.AtTurnEnd(h.endTurn)
 	h.Loop.AtTurnEnd(func() { h.newDirectories = 0 })
 	return h

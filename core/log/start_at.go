@@ -45,6 +45,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 		if err := l.truncate(t, offset); err != nil {
 			return l.startFailed(offset, err)
 		}
+		l.observe(observer.LogSettled)
 	}
 	if offset == l.logEndOffset {
 		if l.HasOffloaded() {
@@ -80,6 +81,7 @@ func (l *Log) startFailed(offset kafka.Offset, err error) error {
 // setStart sets the log start offset. Recovery assumes that the offset never decreases within one
 // incarnation of a log, so a decrease gives the log a new incarnation number.
 func (l *Log) setStart(offset kafka.Offset) {
+	l.observe(observer.LogResetting)
 	if offset < l.LocalStartOffset() {
 		l.incarnation = l.home.Journal.Unique()
 	}
@@ -134,6 +136,7 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment, install func()) error 
 	if err := l.home.Journal.Await(t, l.journalState(l.state()), kafka.Never); err != nil {
 		return err
 	}
+	l.observe(observer.LogSettled)
 	for _, old := range before {
 		if err := errors.Join(old.Retire(), old.Remove()); err != nil {
 			return err

@@ -20,6 +20,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 	if l.chain.Status == segment.DirAbsent {
 		return "", l.Remove(t)
 	}
+	l.observe(observer.LogRemoving)
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	dir, deletion, err := l.renameAndDelete(t)

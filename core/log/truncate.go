@@ -53,6 +53,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 		}
 		return err
 	}
+	l.observe(observer.LogSettled)
 	active := l.chain.Active()
 	if !active.Aborted.IsVerified() {
 		active.Aborted.Outdated = true
@@ -112,6 +113,9 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	}
 	if err := l.dropSnapshots(t, to.Offset); err != nil {
 		return err
+	}
+	if o := l.home.observer; o != nil {
+		o.LogTruncating(l, to.Offset)
 	}
 	l.logEndOffset = to.Offset
 	l.notifyChange()

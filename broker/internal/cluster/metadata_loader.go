@@ -63,6 +63,10 @@ func (m *Manager) OpenMetadata(t *task.Task) (removed []kafka.TopicID, err error
 		return nil, err
 	}
 	id, from := metadataLogID(), newest.Provenance().LastOffset+1
+	if m.Observer != nil {
+		m.Observer.LogHosted(id, l)
+		m.Observer.MetadataLoaded(newest)
+	}
 	loader := newMetadataLoader(m, newest)
 	if m.Node.Cluster != nil {
 		if err := m.member.Check(t, l, m.recovery.loss.withVoters(newest)); err != nil {
@@ -188,11 +192,19 @@ func (l *metadataLoader) advance(b batch.Batch, result loadedBatch) (image.Chang
 	l.next = b.NextOffset()
 	l.pending += int(b.NextOffset() - b.BaseOffset())
 	if result.image != nil {
-		l.image, l.delta = result.image, result.image.Begin()
-		l.pending = 0
+		l.setImage(result.image)
 		l.noteRemoved(result.changes)
 	}
 	return result.changes, result.err
+}
+
+// setImage continues from an image, outside any transaction.
+func (l *metadataLoader) setImage(next *image.Image) {
+	l.image, l.delta = next, next.Begin()
+	l.pending = 0
+	if o := l.manager.Observer; o != nil {
+		o.MetadataLoaded(next)
+	}
 }
 
 // noteRemoved records deleted topics until publishing starts, so that startup can delete their

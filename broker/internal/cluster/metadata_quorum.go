@@ -176,8 +176,7 @@ func (l *metadataLoader) replace(loaded *image.Image) {
 	if !forked {
 		l.noteRemoved(changes)
 	}
-	l.image, l.delta = loaded, loaded.Begin()
-	l.pending = 0
+	l.setImage(loaded)
 	l.next = loaded.Provenance().LastOffset + 1
 	if l.publishing {
 		changes = l.publishDeletions(changes, before)

@@ -95,19 +95,10 @@ func (m *Manager) startBroker(t *task.Task, listeners []config.Listener) (
 	if err := m.joinCluster(t, listeners); err != nil {
 		return nil, err
 	}
-	loader := m.metadataLoader
-	for before := (*image.Image)(nil); before != loader.image; {
-		now := loader.image
-		more, err := m.store.ReconcileInCluster(t, now, loader.removed)
-		if err != nil {
-			return nil, err
-		}
-		aside, before = append(aside, more...), now
+	if aside, err = m.openPartitions(t); err != nil {
+		return nil, err
 	}
-	m.Image = image.Empty()
-	loader.start()
-	loader.awaitApplied(t, loader.image.Provenance().LastOffset)
-	if m.Node.Cordons != nil && !controller.TracksCordons(loader.image) {
+	if m.Node.Cordons != nil && !controller.TracksCordons(m.metadataLoader.image) {
 		m.World.Log.Warn("the controller does not know of "+config.CordonedLogDirs+
 			", and may assign new replicas to this broker", "remedy", "raise metadata.version to 4.3")
 	}
@@ -122,11 +113,31 @@ func (m *Manager) startBroker(t *task.Task, listeners []config.Listener) (
 	return aside, err
 }
 
+// openPartitions reconciles a cluster node's recovered logs with the loaded metadata, and waits
+// until every shard has opened its partitions.
+func (m *Manager) openPartitions(t *task.Task) (aside []string, err error) {
+	loader := m.metadataLoader
+	for before := (*image.Image)(nil); before != loader.image; {
+		now := loader.image
+		more, err := m.store.ReconcileInCluster(t, now, loader.removed)
+		if err != nil {
+			return nil, err
+		}
+		aside, before = append(aside, more...), now
+	}
+	m.Image = image.Empty()
+	loader.start()
+	loader.awaitApplied(t, loader.image.Provenance().LastOffset)
+	return aside, nil
+}
+
 // Join registers the node, waits until every shard has opened its assigned partitions, and checks
 // the clock. It returns the new names of directories that were moved aside.
 func (m *Manager) Join(t *task.Task, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
 	switch {
+	case m.isIsolated():
+		return m.startIsolated(t)
 	case !m.IsBroker():
 		err = m.startControllerOnly(t, m.store.Metadata.Recovered)
 	case m.Node.Cluster != nil:

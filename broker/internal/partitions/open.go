@@ -68,6 +68,9 @@ const concurrentOpensMax = 128
 // host returns the partition for an open log.
 func (tbl *Table) host(topic string, id kafka.TopicPartition, l *log.Log, dir *storage.Dir,
 	settings config.TopicConfig) *Hosted {
+	if tbl.Observer != nil {
+		tbl.Observer.LogHosted(id, l)
+	}
 	h := &Hosted{Replica: replica.New(topic, l, id, tbl.Node.NodeID), Dir: dir, table: tbl,
 		slot: tbl.slots.allocate(), cleanerLimit: math.MaxInt64}
 	if tbl.Node.Cluster != nil {

@@ -43,6 +43,8 @@ type Context struct {
 	Refuse func(reason error)
 	// Counters is nil without metrics.listener.
 	Counters *Counters
+	// Observer is nil in production.
+	Observer Observer
 
 	notify func(error)
 	// components are the targets of calls from other shards.
@@ -62,6 +64,7 @@ func NewContext(w *env.World, static *config.Static, notify func(error)) (*Conte
 	c := &Context{World: w, Static: static, Node: &node, Image: image.Empty(), notify: notify,
 		Refuse: w.Halt, Clock: walltime.Guard(w.Clock)}
 	w.Clock = c.Clock
+	c.Observer, _ = w.Trace.(Observer)
 	if node.MetricsListener != "" {
 		c.Counters = &Counters{Opened: map[string]int64{}}
 	}
