@@ -16,15 +16,11 @@ import (
 	"odradek/sim/client"
 )
 
-// pauseStream numbers the random stream that selects the runs with PauseUploads: the first that
-// selects no seed of docs/breaks or sim/seeds.
-const pauseStream = 56
-
 // PauseUploads sets remote.log.copy.disable for a while. New records must stay local and old ones
 // readable, and ListOffsets must report where each part ends.
 func PauseUploads(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "paused uploads")
-	if share := draw.ForkNumber("share", pauseStream); !wantsTieredScenario(r, &share) {
+	if !wantsTieredScenario(r, &draw) {
 		return
 	}
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]

@@ -30,6 +30,7 @@ func reservedSettings() []string {
 		config.FetchMaxBytes, "message.max.", "log.cleaner.", "group.", "offset",
 		// All clients must be able to connect, send requests of any size and finish.
 		"max.connections", "connections.max.", "socket.", "queued.max.", "delete.topic.enable",
+		config.MaxDecompressedMessageBytes,
 		// Durability and retention.
 		"min.insync.", "unclean.", "log.retention.", "log.cleanup.", "log.message.timestamp.",
 		// Thousands of partitions take too long.
@@ -43,7 +44,7 @@ func reservedSettings() []string {
 func ReservedTopicSettings() []string {
 	return []string{config.CleanupPolicy, "retention.", "delete.retention.", "min.insync.",
 		"unclean.", "max.message.", "message.timestamp.", "min.clean", "max.compaction.",
-		"min.compaction.",
+		"min.compaction.", config.MaxDecompressedMessageBytes, statetopic.Setting,
 		// The settings of tiered storage depend on each other and on an object store.
 		"remote.", "local.",
 	}
@@ -53,11 +54,6 @@ func ReservedTopicSettings() []string {
 // names start with a prefix in without, and those already in list.
 func DrawRandomSettings(draw *chance.Stream, table []config.Definition, without []string,
 	list []config.Entry) (drawn []config.Entry) {
-	// These are reserved too, but removed before the draw, so that recorded seeds keep their choices.
-	table = slices.DeleteFunc(slices.Clone(table), func(d config.Definition) bool {
-		return d.Name == config.MaxDecompressedMessageBytes || d.Name == statetopic.Setting ||
-			strings.HasPrefix(d.Name, "remote.copy.")
-	})
 	for range draw.Below(randomSettingsMax + 1) {
 		d := anyOf(draw, table, without)
 		if d == nil || slices.ContainsFunc(slices.Concat(list, drawn),

@@ -14,10 +14,8 @@ import (
 )
 
 const (
-	// One eligible Mixed run in tieredOneIn has tiered topics. tieredStream numbers the random stream
-	// that selects them: the first that selects no untiered seed of docs/breaks or sim/seeds.
-	tieredOneIn  = 12
-	tieredStream = 52241417
+	// One eligible Mixed run in tieredOneIn has tiered topics.
+	tieredOneIn = 12
 	// SwitchedTopic is the topic whose tiering the admin disables and enables.
 	SwitchedTopic = "switched"
 )
@@ -38,7 +36,7 @@ type Tiering struct {
 // be called after SetNodes. The model and Apache Kafka's directories know no tiered storage.
 func (s *Shape) DrawTiering() {
 	draw := chance.New(s.Seed, "tiered storage")
-	share := draw.ForkNumber("share", tieredStream)
+	share := draw.Fork("share")
 	if s.Variant != Tiered && (s.Variant != "" || !s.IsMixed() || s.ModelClients > 0 ||
 		s.Takeover != 0 || s.LosesJournal || !share.OneIn(tieredOneIn)) {
 		return

@@ -22,9 +22,8 @@ import (
 )
 
 const (
-	// One run of the workload Tiered in restoreOneIn has a restorer. restoreStream numbers the random
-	// stream that selects them: the first that selects no seed of docs/breaks or sim/seeds.
-	restoreOneIn, restoreStream = 3, 27
+	// One run of the workload Tiered in restoreOneIn has a restorer.
+	restoreOneIn = 3
 	// restoredPrefix starts the names of the restorer's topics and transactional IDs.
 	restoredPrefix = "restored-"
 	// roundsMax limits the deletions in a run.
@@ -62,7 +61,7 @@ type restorer struct {
 
 func (w *Workload) addRestorer() {
 	r, draw := w.run, chance.New(w.run.Shape.Seed, "restore")
-	share := draw.ForkNumber("share", restoreStream)
+	share := draw.Fork("share")
 	if s := r.Shape; s.Variant != shape.Tiered || r.Bucket.IgnoresConditions || s.BitRot ||
 		s.MayLoseRecords() || s.Traits.DeletionDisabled || s.HasFixed() || !share.OneIn(restoreOneIn) {
 		return
