@@ -22,7 +22,7 @@ func TestCompressedBytesArePinned(t *testing.T) {
 		want   string
 	}{
 		{batch.Gzip, []int{batch.DefaultLevel, 1, 2, 3, 4, 6, 7, 8, 9}, "394d6c9b2eb069ee"},
-		{batch.Snappy, []int{batch.DefaultLevel}, "f84bedff855a0c8b"},
+		{batch.Snappy, []int{batch.DefaultLevel}, "545ad55de64f22c4"},
 		{batch.LZ4, []int{batch.DefaultLevel, 1, 17}, "b1b14c02d52258a0"},
 		{batch.Zstd, []int{batch.DefaultLevel, 1, 7, 22}, "bf39dcf3c4275fe1"},
 	} {

@@ -6,8 +6,7 @@ import (
 	"io"
 	"math"
 
-	"odradek/internal/base/snappyblock"
-
+	reference "github.com/golang/snappy"
 	"github.com/klauspost/compress/snappy"
 )
 
@@ -49,10 +48,12 @@ func appendXerialHeader(dst []byte) []byte {
 	return binary.BigEndian.AppendUint32(dst, xerialVersion)
 }
 
+// appendXerialBlock uses the reference encoder, whose output is the same on every platform. That of
+// klauspost/compress differs between assembly and Go, which would change simulated runs.
 func appendXerialBlock(dst, block []byte) []byte {
 	lengthAt := len(dst)
-	dst = grow(append(dst, 0, 0, 0, 0), snappy.MaxEncodedLen(len(block)))
-	encoded := snappyblock.Encode(dst[lengthAt+4:cap(dst)], block)
+	dst = grow(append(dst, 0, 0, 0, 0), reference.MaxEncodedLen(len(block)))
+	encoded := reference.Encode(dst[lengthAt+4:cap(dst)], block)
 	binary.BigEndian.PutUint32(dst[lengthAt:], uint32(len(encoded)))
 	return dst[:lengthAt+4+len(encoded)]
 }
