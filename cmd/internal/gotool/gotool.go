@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
 	"strings"
 )
@@ -42,7 +43,8 @@ func (t Tool) Run(ctx context.Context, arguments ...string) ([]byte, error) {
 // Package is the output of go list for one package.
 type Package struct {
 	ImportPath, Dir, Export            string
-	GoFiles                            []string
+	GoFiles, TestGoFiles, XTestGoFiles []string
+	Deps                               []string
 	Imports, TestImports, XTestImports []string
 	Module                             *struct{ Dir string }
 	DepOnly                            bool
@@ -91,4 +93,33 @@ func (t Tool) WriteOverlay(files map[string][]byte) (string, error) {
 	}
 	overlay := filepath.Join(dir, "overlay.json")
 	return overlay, os.WriteFile(overlay, text, 0o644)
+}
+
+// BuildTests builds the test binaries of package directories in Scratch, with the given files
+// replaced. It uses few go commands, since each loads and checks all dependencies again.
+func (t Tool) BuildTests(ctx context.Context, replaced map[string][]byte,
+	packages []string) (map[string]string, error) {
+	binaries := map[string]string{}
+	for len(binaries) < len(packages) {
+		overlay, err := t.WriteOverlay(replaced)
+		if err != nil {
+			return nil, err
+		}
+		out := filepath.Dir(overlay)
+		arguments := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", out}
+		// One command cannot build two binaries of the same name.
+		taken := map[string]bool{}
+		for _, p := range packages {
+			name := path.Base(path.Join("odradek", p)) + ".test"
+			if binaries[p] == "" && !taken[name] {
+				taken[name] = true
+				binaries[p] = filepath.Join(out, name)
+				arguments = append(arguments, "./"+p)
+			}
+		}
+		if _, err := t.Run(ctx, arguments...); err != nil {
+			return nil, err
+		}
+	}
+	return binaries, nil
 }

@@ -1,0 +1,13 @@
+// Command soak runs the component simulators with fresh seeds for a given time. Run it in the
+// repository root.
+//
+//	go run ./cmd/soak --time 10m                 # all tests that have a soak directive
+//	go run ./cmd/soak --time 1m ./controller/... # those of some packages
+//	go run ./cmd/soak --list
+//
+// The tests get equal CPU time. The time starts after the build, and rounds that are in flight at
+// its end are completed. A failure prints the command that replays it, and the other tests
+// continue. The exit status is 1 if a test failed, or if the time did not suffice to run each once.
+//
+// See package cmd/internal/soak and docs/internals/step-checks.md.
+package main
