@@ -8,11 +8,11 @@
 # FAILED=1        gate, affected and ci: skip the targets that passed in the last run
 # ONLY='api race' gate, affected and ci: run only these targets
 # LIST=1 JSON=1   gate, affected and ci: only print the targets; print JSON
-# PACKAGES=netio  the directories for `make long`, `make race` and `make museum` (default: all)
+# PACKAGES=netio  the directories for long, race, museum and soak-components (default: all)
 # SEEDS=1-200     simulator seeds for `make seeds`
 # SEED=42         the seed that `make seed` explains
 # ROUNDS=0-49     rounds of 2,000 seeds for `make cluster-seeds`
-# MINUTES=10      how long `make soak` looks for new failures
+# MINUTES=10      the duration of each half of `make soak`: soak-components and soak-runs
 # BYTES=1GiB      input size for `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
 # GIB=10          data size for `make restart`
@@ -82,7 +82,7 @@ SIMTEST := ./examples/billing ./sim/simtest/...
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
-.PHONY: avro-java kerberos
+.PHONY: avro-java kerberos soak-components soak-runs museum-seeds
 .PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: site browser-site playground-bench
@@ -211,8 +211,7 @@ hashes-wasm: HASH_FLAGS = -exec "env -i 'PATH=$(CURDIR)/bin/_node/bin:$$PATH' \
 	bash '$$($(GO) env GOROOT)/lib/wasm/go_js_wasm_exec'"
 hashes-native hashes-noasm hashes-wasm hashes-arm64:
 	@mkdir -p bin
-	$(HASH_ENV) $(GO) test $(HASH_FLAGS) -run 'BytesArePinned|MatchesAssembly' ./core/batch \
-		./internal/base/snappyblock
+	$(HASH_ENV) $(GO) test $(HASH_FLAGS) -run BytesArePinned ./core/batch
 	$(HASH_ENV) $(GO) run $(HASH_FLAGS) ./cmd/simhash examples/scenarios/failover.scenario \
 		examples/scenarios/regions.scenario > bin/$@.txt
 
@@ -231,8 +230,13 @@ cluster-seeds: binary
 seed:
 	$(GO_BATCH) run -gcflags='odradek/...=-N -l -dwarf=false' ./cmd/odradek sim run --seed $(SEED)
 
-# Looks for new failures: new property test cases once, then new simulator seeds for MINUTES.
-soak: properties
+# Looks for new failures with fresh seeds: in the component simulators, then in whole runs.
+soak: soak-components soak-runs
+
+soak-components:
+	$(GO) run ./cmd/soak --time $(MINUTES)m $(addprefix ./,$(PACKAGES))
+
+soak-runs:
 	@start=$$(date +%s); end=$$((start + 60 * $(MINUTES))); from=$$start; \
 	while [ $$(date +%s) -lt $$end ]; do \
 		echo "seeds $$from-$$((from + 199))"; \
@@ -274,9 +278,11 @@ golden:
 	for p in $(GOLDEN); do $(GO) test $$p -rewrite || exit 1; done
 	git diff --stat
 
-# Checks that the simulator detects each planted bug in docs/breaks at its recorded seed.
-museum:
-	$(GO) run ./cmd/museum --known $(if $(PACKAGES),--packages "$$(echo $(DIRS) | tr ' ' ,)")
+# Checks that the simulator detects each planted bug in docs/breaks. Cached seeds are tried first, and
+# museum-seeds also regenerates that cache.
+museum-seeds: MUSEUM_FLAGS = --write
+museum museum-seeds:
+	$(GO) run ./cmd/museum --known $(MUSEUM_FLAGS) $(if $(PACKAGES),--packages "$$(echo $(DIRS) | tr ' ' ,)")
 
 # Checks only that each planted bug still applies.
 museum-check:

@@ -19,8 +19,6 @@ const unfoundDir = breaksDir + "/unfound"
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
-	// unfound is set for a bug in unfoundDir.
-	unfound bool
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
 	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
 	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
@@ -60,7 +58,6 @@ func readPatches(patches []string) (bugs []*bug, err error) {
 		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
-		b.unfound = filepath.Dir(name) == unfoundDir
 		b.test = header(string(text), "test", "")
 		if b.files, err = applyPatch(string(text), os.ReadFile); err != nil {
 			b.problem = fmt.Errorf("the patch does not apply: %w", err)

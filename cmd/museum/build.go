@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path"
-	"path/filepath"
 	"slices"
 
 	"odradek/cmd/internal/gotool"
@@ -22,38 +21,50 @@ type build struct {
 	testBinaries map[string]string
 }
 
+// programs lists what a search for a bug runs.
+type programs struct {
+	seeds    bool
+	testDirs []string
+}
+
+// programs returns the bug's directed test, or else the seeds program.
+func (b *bug) programs() programs {
+	if b.test == "" {
+		return programs{seeds: true}
+	}
+	return programs{testDirs: []string{b.testDir()}}
+}
+
 // buildBugs builds the programs that the bugs need, and returns the build that is shared by all
 // bugs that change only function bodies. Every other bug gets its own build.
-func buildBugs(dir string, bugs []*bug) (*build, error) {
+func buildBugs(dir string, bugs []*bug, needs func(*bug) programs) (*build, error) {
 	packages, all, err := shareBugs(bugs)
 	if err != nil {
 		return nil, err
 	}
 	// Bugs in streams and connectors have directed tests, so the seeds program need not link them.
-	runsSeeds := func(number int) bool { return bugs[number-1].test == "" }
+	runsSeeds := func(number int) bool { return needs(bugs[number-1]).seeds }
 	shared := &build{replaced: all.sources(packages, runsSeeds)}
 	for _, b := range bugs {
 		b.build = shared
 		if b.number == 0 && b.problem == nil {
 			fmt.Fprintf(os.Stderr, "museum: %s needs a separate build\n", b.name)
 			b.build = &build{replaced: b.files}
-			b.problem = b.build.compile(dir, b)
+			b.problem = b.build.compile(dir, needs, b)
 		}
 	}
-	return shared, shared.compile(dir, bugs...)
+	return shared, shared.compile(dir, needs, bugs...)
 }
 
-// compile builds the programs that run the bugs' seeds and directed tests, below dir.
-func (b *build) compile(dir string, bugs ...*bug) (err error) {
+// compile builds the programs that the bugs need, below dir.
+func (b *build) compile(dir string, needs func(*bug) programs, bugs ...*bug) (err error) {
 	var tested []string
 	needsSeeds := false
 	for _, one := range bugs {
-		switch {
-		case one.problem != nil:
-		case one.test == "":
-			needsSeeds = true
-		case !slices.Contains(tested, one.testDir()):
-			tested = append(tested, one.testDir())
+		if one.problem == nil {
+			needed := needs(one)
+			needsSeeds = needsSeeds || needed.seeds
+			tested = append(tested, needed.testDirs...)
 		}
 	}
 	if needsSeeds {
@@ -61,43 +72,15 @@ func (b *build) compile(dir string, bugs ...*bug) (err error) {
 			return err
 		}
 	}
-	b.testBinaries, err = buildTests(dir, b.replaced, tested)
+	slices.Sort(tested)
+	tool := gotool.Tool{Scratch: dir}
+	b.testBinaries, err = tool.BuildTests(context.Background(), b.replaced, slices.Compact(tested))
 	return err
 }
 
 // buildSeeds builds the seeds program below dir, with the given files replaced.
 func buildSeeds(dir string, replaced map[string][]byte) (binary string, err error) {
 	return seedrun.Build(context.Background(), gotool.Tool{Scratch: dir}, replaced)
-}
-
-// buildTests builds the test binaries of the packages below dir, with the given files replaced.
-// It uses as few go commands as possible, since each loads and checks all dependencies again.
-func buildTests(dir string, replaced map[string][]byte,
-	packages []string) (map[string]string, error) {
-	tool := gotool.Tool{Scratch: dir}
-	binaries := map[string]string{}
-	for len(binaries) < len(packages) {
-		overlay, err := tool.WriteOverlay(replaced)
-		if err != nil {
-			return nil, err
-		}
-		out := filepath.Dir(overlay)
-		arguments := []string{"test", "-c", "-vet=off", "-ldflags=-s -w", "-overlay", overlay, "-o", out}
-		// One command cannot build two binaries of the same name.
-		taken := map[string]bool{}
-		for _, p := range packages {
-			name := path.Base(path.Join("odradek", p)) + ".test"
-			if binaries[p] == "" && !taken[name] {
-				taken[name] = true
-				binaries[p] = filepath.Join(out, name)
-				arguments = append(arguments, "./"+p)
-			}
-		}
-		if _, err := tool.Run(context.Background(), arguments...); err != nil {
-			return nil, err
-		}
-	}
-	return binaries, nil
 }
 
 // shareBugs numbers the bugs that can share a build by their position, from 1. It returns the

@@ -15,19 +15,15 @@ import (
 	"odradek/internal/base/units"
 )
 
-// checkBugs implements --check. It verifies that the bugs apply and type-check, and that each has
-// a recorded seed or a directed test unless it is in unfoundDir. It links and runs nothing.
+// checkBugs implements --check. It verifies that the bugs apply and type-check, and that their
+// directed tests exist. It links and runs nothing.
 func checkBugs(bugs []*bug) error {
-	seeds, err := readSeeds(knownFile)
-	if err != nil {
-		return err
-	}
 	if _, _, err := shareBugs(bugs); err != nil {
 		return err
 	}
 	var problems []error
 	for _, b := range bugs {
-		if err := errors.Join(b.checkPatch(), b.checkDetection(seeds)); err != nil {
+		if err := errors.Join(b.checkPatch(), b.checkTest()); err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", b.name, err))
 		}
 	}
@@ -59,20 +55,12 @@ func (b *bug) checkPatch() error {
 	return err
 }
 
-// checkDetection verifies that a bug's directed test exists, or else that it has a recorded seed.
-func (b *bug) checkDetection(seeds map[string]seedRange) error {
-	if b.test != "" {
-		return findTest(b.testDir(), b.testName())
-	}
-	if _, recorded := seeds[b.name]; recorded || b.unfound {
+// checkTest verifies that a bug's directed test exists, if it names one.
+func (b *bug) checkTest() error {
+	if b.test == "" {
 		return nil
 	}
-	return fmt.Errorf("no seed in %s and no directed test; run museum --only %s --write", knownFile,
-		b.name)
-}
-
-// findTest returns an error unless the package in dir has a test of the given name.
-func findTest(dir, name string) error {
+	dir, name := b.testDir(), b.testName()
 	p, err := gobuild.ImportDir(dir, 0)
 	if err != nil {
 		return fmt.Errorf("find the directed test %s: %w", name, err)

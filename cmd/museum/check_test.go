@@ -19,7 +19,6 @@ func TestCheck(t *testing.T) {
 		{"2-test", "# test: ./p TestIt\n" + valid, ""},
 		{"unfound/3-neither", valid, ""},
 		{"unfound/4-constant", hunk + "-const n = 1\n+const n = 2\n", ""},
-		{"5-neither", valid, "no seed"},
 		{"6-renamed", "# test: ./p TestI\n" + valid, "has no test"},
 		{"7-moved", "# test: ./q TestIt\n" + valid, "find the directed test"},
 		{"unfound/8-stale", hunk + "-return 5\n", "does not apply"},
@@ -29,7 +28,6 @@ func TestCheck(t *testing.T) {
 		"go.mod":      {Data: []byte("module example\n")},
 		"p/p.go":      {Data: []byte("package p\nconst n = 1\nfunc f() int {\nreturn n\n}\n")},
 		"p/p_test.go": {Data: []byte("package p\nfunc TestIt(t *testing.T) {}\n")},
-		knownFile:     {Data: []byte("1-seed 1-1\n")},
 	}
 	for _, c := range cases {
 		root[breaksDir+"/"+c.name+".patch"] = &fstest.MapFile{Data: []byte("# A bug.\n" + c.patch)}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -79,13 +78,7 @@ func (c *comparison) search(ctx context.Context, findings string) error {
 		searches = append(searches, &compare.Search{Method: m, Bugs: c.bugs, Budget: c.budget,
 			Execute: execute, CountsEndless: c.set == mutantSet, Dir: findings, Log: os.Stdout})
 	}
-	var taken atomic.Int64
-	err := inParallel(c.jobs, func() (err error) {
-		for i := taken.Add(1) - 1; i < int64(len(searches)); i = taken.Add(1) - 1 {
-			err = errors.Join(err, searches[i].Do())
-		}
-		return err
-	})
+	err := eachInParallel(c.jobs, searches, (*compare.Search).Do)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; the methods have not had equal time")
 	}

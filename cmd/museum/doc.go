@@ -2,8 +2,8 @@
 // planted bug in docs/breaks and runs seeds until one fails.
 //
 //	go run ./cmd/museum                    # try up to 1,000 seeds per bug
-//	go run ./cmd/museum --known            # try the seeds in docs/breaks/seeds.txt first
-//	go run ./cmd/museum --known --write    # also record newly found seeds there
+//	go run ./cmd/museum --known            # try the seeds cached in docs/breaks/seeds.txt first
+//	go run ./cmd/museum --known --write    # also update that cache
 //	go run ./cmd/museum --only 03,17       # select bugs by number or name prefix
 //	go run ./cmd/museum --only unfound     # search for the bugs in docs/breaks/unfound
 //	go run ./cmd/museum --only 03 --diff   # print a bug as a patch for git apply
@@ -16,8 +16,8 @@
 // that random seeds rarely trigger names a Go test written to trigger it (a directed test) instead;
 // see directed.go.
 //
-// --check verifies that every patch applies and type-checks, and that it has a recorded seed or an
-// existing directed test. It includes the bugs in unfound, which need neither.
+// --check verifies that every patch applies and type-checks, and that its directed test exists. It
+// includes the bugs in unfound.
 //
 // --packages selects the bugs that patch a file in one of the directories, or whose directed test
 // is in one, in addition to those of --only. Subdirectories do not count. If no bug is selected,
@@ -50,6 +50,11 @@
 //	go run ./cmd/museum --compare mutants --time 5m   # 40 mutations that survive seeds 1 to 30
 //
 // compare_sets.go selects the bugs, and package compare searches for them.
+//
+// With --generic, it measures which of the same planted bugs the tests of cmd/soak and whole runs
+// find in a given CPU time each; see generic.go.
+//
+//	go run ./cmd/museum --generic 1m
 //
 // museum must never modify the source tree, except for seeds.txt with --write.
 //

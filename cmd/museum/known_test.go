@@ -1,25 +1,29 @@
 package main
 
 import (
-	"errors"
 	"os"
-	"path/filepath"
 	"testing"
+	"testing/fstest"
 
 	"odradek/cmd/internal/seedrun"
+	"odradek/internal/testing/suite"
 )
 
-func TestWriteSeed(t *testing.T) {
-	name := filepath.Join(t.TempDir(), "seeds.txt")
-	err := errors.Join(os.WriteFile(name, []byte("# note\n1-ab 5-6\n1-a 2-2\n"), 0o644),
-		writeSeed(name, "1-a", 9), writeSeed(name, "2-c", 3))
-	text, errRead := os.ReadFile(name)
-	if err != nil || errRead != nil || string(text) != "# note\n1-ab 5-6\n1-a 9-9\n2-c 3-3\n" {
-		t.Fatalf("%q: %v, %v", text, err, errRead)
-	}
-	seeds, err := readSeeds(name)
-	if err != nil || len(seeds) != 3 || seeds["1-ab"] != (seedRange{5, 6}) {
-		t.Errorf("%v, %v", seeds, err)
+func TestCacheKeepsTheLatestSeedsOfExistingBugs(t *testing.T) {
+	const conflict = "2-b 1 2 3 4 5 6\n<<<<<<< ours\n1-a 2 x\r\n=======\n1-a 9 2\n4-gone 1\n5-test 1"
+	t.Chdir(t.TempDir())
+	suite.NoError(t, os.CopyFS(".", fstest.MapFS{
+		"seeds.txt":    {Data: []byte(conflict)},
+		"1-a.patch":    {},
+		"2-b.patch":    {},
+		"5-test.patch": {Data: []byte("# A bug.\n# test: ./p TestIt\n")},
+	}))
+	cache, err := readCache("seeds.txt")
+	suite.NoError(t, err)
+	suite.NoError(t, cache.put("1-a", 9), cache.put("2-b", 7), cache.put("3-c", 3))
+	got := string(suite.Must(os.ReadFile("seeds.txt")))
+	if want := knownHeader + "1-a 9 2\n2-b 7 1 2 3 4 5\n3-c 3\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

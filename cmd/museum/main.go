@@ -23,13 +23,13 @@ func main() {
 	flag.Func("packages", "select the bugs that patch, or have their test in, one of these `DIRS`, "+
 		"such as core/log,replica; adds to --only", selected.addPackages)
 	check := flag.Bool("check", false,
-		"verify that the bugs apply, type-check and have a seed or a test, without running them")
+		"verify that the bugs apply and type-check, and that their tests exist, without running them")
 	budget := flag.Uint64("budget", 0,
 		"maximum seeds per bug (default: 1,000; with --made 1,500)")
 	s := &sample{}
 	flag.IntVar(&s.count, "made", 0,
 		"number of generated mutations to test (default with --compare mutants: 40)")
-	flag.Uint64Var(&s.draw, "draw", 1, "with --made or --compare: random seed")
+	flag.Uint64Var(&s.draw, "draw", 1, "with --made, --compare or --generic: random seed")
 	flag.IntVar(&s.differing, "differing", 0,
 		"with --made: abandon a mutation that changes this many runs undetected (default: never)")
 	flag.IntVar(&s.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
@@ -40,6 +40,8 @@ func main() {
 	flag.StringVar(&c.set, "compare", "",
 		"compare sim explore with plain seeds on a `set` of bugs: planted or mutants")
 	flag.DurationVar(&c.budget, "time", 5*time.Minute, "with --compare: CPU time for each method")
+	generic := flag.Duration("generic", 0,
+		"measure which bugs the generic checks find in this CPU `time` each, such as 1m")
 	flag.Parse()
 	sampling := s.count > 0 || c.set != ""
 	switch {
@@ -47,6 +49,10 @@ func main() {
 		exitUsage(fmt.Sprintf("unexpected argument %q; select bugs with --only", flag.Arg(0)))
 	case sampling && selected.packages != nil:
 		exitUsage("--packages excludes --made and --compare")
+	case *generic < 0:
+		exitUsage("--generic must be positive")
+	case *generic > 0 && (sampling || *known || *write || *diff || *check):
+		exitUsage("--generic excludes --known, --write, --diff, --check, --made and --compare")
 	case *check && (sampling || *known || *write || *diff):
 		exitUsage("--check excludes --known, --write, --diff, --made and --compare")
 	}
@@ -71,6 +77,9 @@ func main() {
 		run = printDiffs
 	} else if *check {
 		run = checkBugs
+	} else if *generic > 0 {
+		all := *only == "" && selected.packages == nil
+		run = (&genericSearch{budget: *generic, draw: s.draw, jobs: s.jobs, hardOnly: all}).run
 	}
 	selected.only = *only
 	selected.unfound = *check

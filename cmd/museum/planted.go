@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -18,6 +19,7 @@ type museum struct {
 	known, write bool
 	budget       uint64
 	jobs         int
+	cache        *seedCache
 	// shared is the build that contains most bugs. With bug number 0 it behaves correctly.
 	shared *build
 	// The results of seeds and directed tests without a bug. Many bugs have the same seed or test.
@@ -34,31 +36,30 @@ func (m *museum) run(bugs []*bug) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	seeds, err := readSeeds(knownFile)
-	if err != nil {
+	if m.cache, err = readCache(knownFile); err != nil {
 		return err
 	}
-	if m.shared, err = buildBugs(dir, bugs); err != nil {
+	if m.shared, err = buildBugs(dir, bugs, (*bug).programs); err != nil {
 		return err
 	}
 	fmt.Printf(rowFormat, "bug", "seed", "result")
-	reported := make([]bool, len(bugs))
-	var taken atomic.Int64
-	err = inParallel(m.jobs, func() (err error) {
-		for i := taken.Add(1) - 1; i < int64(len(bugs)) && err == nil; i = taken.Add(1) - 1 {
-			if b := bugs[i]; b.problem != nil {
-				reported[i] = true
-				m.fail(b, summary(b.problem.Error()))
-			} else if b.test != "" {
-				reported[i], err = true, m.tryTest(b)
-			} else if known, has := seeds[b.name]; has && m.known {
-				reported[i], err = m.tryKnown(b, known)
-			}
+	var missed sync.Map
+	err = eachInParallel(m.jobs, bugs, func(b *bug) error {
+		if b.problem != nil {
+			m.fail(b, summary(b.problem.Error()))
+			return nil
+		}
+		if b.test != "" {
+			return m.tryTest(b)
+		}
+		hit, err := m.tryKnown(b)
+		if !hit {
+			missed.Store(b, true)
 		}
 		return err
 	})
-	for i, b := range bugs {
-		if !reported[i] && err == nil {
+	for _, b := range bugs {
+		if _, isMissed := missed.Load(b); isMissed && err == nil {
 			err = m.search(b)
 		}
 	}
@@ -75,8 +76,11 @@ func (m *museum) fail(b *bug, reason string) {
 
 // tryKnown runs a bug's known seeds and reports whether one of them fails. A failing seed must pass
 // without the bug, or the failure proves nothing.
-func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
-	for seed := seeds.first; seed <= seeds.last; seed++ {
+func (m *museum) tryKnown(b *bug) (bool, error) {
+	if !m.known {
+		return false, nil
+	}
+	for _, seed := range m.cache.get(b.name) {
 		with, err := runOnce(b.binary, seed, b.number, b.runs)
 		if err != nil {
 			return false, err
@@ -89,13 +93,25 @@ func (m *museum) tryKnown(b *bug, seeds seedRange) (bool, error) {
 			return false, err
 		}
 		if without.Verdict == "pass" {
-			fmt.Printf(rowFormat, b.name, seed, failure(with))
-		} else {
-			m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, failure(without)))
+			return true, m.report(b, with)
 		}
+		m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, failure(without)))
 		return true, nil
 	}
 	return false, nil
+}
+
+// report prints the run that has detected a bug, and with --write caches its seed.
+func (m *museum) report(b *bug, with seedrun.Result) error {
+	note := ""
+	if m.known && !slices.Contains(m.cache.get(b.name), with.Seed) {
+		note = "(new) "
+	}
+	fmt.Printf(rowFormat, b.name, with.Seed, note+failure(with))
+	if !m.write {
+		return nil
+	}
+	return m.cache.put(b.name, with.Seed)
 }
 
 // baseline returns the result of a seed without any bug, checked against all rules.
@@ -115,9 +131,6 @@ func (m *museum) search(b *bug) error {
 			with, err := m.nextFailure(b, &taken)
 			if with == nil {
 				return err
-			}
-			if with.Verdict == "endless" || !b.runs.detects(*with) {
-				continue // not a detection: large runs without a bug also come close to the CPU and heap limits
 			}
 			without, err := m.baseline(with.Seed, b.runs)
 			if err != nil {
@@ -141,19 +154,14 @@ func (m *museum) search(b *bug) error {
 	case err != nil:
 	case lowest == nil:
 		m.fail(b, fmt.Sprintf("survived %d seeds", m.budget))
-	case m.write:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(recorded in "+knownFile+") "+failure(*lowest))
-		err = writeSeed(knownFile, b.name, lowest.Seed)
-	case m.known:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, "(new: --write records it) "+failure(*lowest))
 	default:
-		fmt.Printf(rowFormat, b.name, lowest.Seed, failure(*lowest))
+		err = m.report(b, *lowest)
 	}
 	return err
 }
 
-// nextFailure claims and runs seeds until one detects the bug or terminates the process. It returns
-// nil when the budget is exhausted.
+// nextFailure claims and runs seeds until one detects the bug. It returns nil when the budget is
+// exhausted.
 func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*seedrun.Result, error) {
 	runner := seedrun.NewRunner(context.Background(), b.binary)
 	defer runner.Close()
@@ -162,7 +170,7 @@ func (m *museum) nextFailure(b *bug, taken *atomic.Uint64) (*seedrun.Result, err
 		if err != nil {
 			return nil, err
 		}
-		if b.runs.detects(result) || result.KilledProcess() {
+		if b.runs.detects(result) {
 			return &result, nil
 		}
 	}
@@ -187,4 +195,17 @@ func inParallel(jobs int, work func() error) error {
 	}
 	working.Wait()
 	return errors.Join(errs...)
+}
+
+// eachInParallel calls work for each item, on several goroutines. A goroutine stops at an error.
+func eachInParallel[T any](jobs int, items []T, work func(T) error) error {
+	var taken atomic.Int64
+	return inParallel(jobs, func() error {
+		for i := taken.Add(1) - 1; i < int64(len(items)); i = taken.Add(1) - 1 {
+			if err := work(items[i]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"odradek/internal/testing/suite"
 )
 
 func TestEachBaselineRunsOnce(t *testing.T) {
@@ -28,5 +30,19 @@ echo '{"verdict":"pass"}'
 	log, err := os.ReadFile(binary + ".log")
 	if err != nil || strings.Count(string(log), "\n") != 6 || strings.Contains(string(log), "I-One") {
 		t.Errorf("want 6 runs with all rules, got %v and\n%s", err, log)
+	}
+}
+
+func TestOnlyACrashOfTheProgramItselfIsADetection(t *testing.T) {
+	for script, want := range map[string]bool{
+		"echo 'fatal error: stack overflow' >&2; exit 2": true,
+		"kill -9 $$": false,
+	} {
+		binary := filepath.Join(t.TempDir(), "seeds")
+		suite.NoError(t, os.WriteFile(binary, []byte("#!/bin/sh\nread -r request\n"+script), 0o755))
+		result, err := runOnce(binary, 1, 1, defaultRun())
+		if got := err == nil && defaultRun().detects(result); got != want {
+			t.Errorf("%s: got %+v, %v", script, result, err)
+		}
 	}
 }

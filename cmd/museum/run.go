@@ -29,10 +29,13 @@ func (k runKind) request(seed uint64, cpuLimit time.Duration, numbers ...int) se
 		Rules: strings.FieldsFunc(k.rules, func(c rune) bool { return c == ',' })}
 }
 
-// detects reports whether a run failed by violating one of k.rules.
+// detects reports whether a run failed by violating one of k.rules. An endless run does not count:
+// large runs without a bug also come close to the CPU and heap limits.
 func (k runKind) detects(result seedrun.Result) bool {
-	return result.Verdict != "pass" &&
-		(k.rules == "" || slices.Contains(strings.Split(k.rules, ","), result.Rule))
+	if result.Verdict == "pass" || result.Verdict == "endless" {
+		return false
+	}
+	return k.rules == "" || slices.Contains(strings.Split(k.rules, ","), result.Rule)
 }
 
 // withAllRules returns a copy of k that accepts a violation of any rule as a detection.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"fmt"
 	"io"
 	"iter"
 	"os"
@@ -36,7 +37,7 @@ func (r *Runner) Run(request Request) (result Result, err error) {
 		}
 	}
 	result, err = r.process.send(request)
-	if result.KilledProcess() {
+	if err != nil || result.KilledProcess() {
 		r.Close()
 	}
 	return result, cmp.Or(r.ctx.Err(), err)
@@ -128,6 +129,10 @@ func (p *process) send(r Request) (result Result, err error) {
 	if !p.out.Scan() {
 		p.kill()
 		exited := p.command.ProcessState
+		if p.stderr.Len() == 0 && p.out.Err() == nil {
+			// The Go runtime explains every crash, so this says nothing about the simulated code.
+			return result, fmt.Errorf("the process for seed %d was stopped from outside: %v", r.Seed, exited)
+		}
 		reason, _, _ := strings.Cut(strings.TrimSpace(p.stderr.String()), "\n")
 		return Result{Seed: r.Seed, Verdict: "died", Reason: reason,
 			Crash: exited.String() + "\n" + p.stderr.String(),
