@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -127,7 +128,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	s := l.chain.Active()
 	position := s.Size
 	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {
-		return l.writeFailed(err)
+		return l.writeFailed(cmp.Or(l.undoRollPastEnd(), err))
 	}
 	s.NoteAppend(b.BaseOffset(), l.home.Loop.Now(), l.home.limits.trackedBytes)
 	l.epochs.Extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())

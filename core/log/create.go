@@ -63,8 +63,8 @@ func (l *Log) makeDirectory() error {
 func (l *Log) discardDirectory() {
 	// Best effort: what remains has no data, and recovery handles it.
 	disk, dir := l.home.Disk, l.chain.Dir
-	// if a hung disk prevents listing the directory, remove the known files by name
-	if err := fileio.RemoveFiles(disk, dir); errors.Is(err, env.ErrHung) {
+	// if the directory cannot be listed now, remove the known files by name
+	if err := fileio.RemoveFiles(disk, dir); fileio.IsTransient(err) {
 		_ = segment.New(l.home.files, dir, 0).Remove()
 		_ = disk.Remove(dir + "/" + filename.PartitionMetadata)
 	}

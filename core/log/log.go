@@ -171,7 +171,9 @@ type Log struct {
 	maintenance tasklock.Lock
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
-	closed     bool
+	// deferredStart is the highest offset that DeleteRecords was given during the truncation.
+	deferredStart kafka.Offset
+	closed        bool
 	// snapshots are the producer snapshots that have not been written yet, one per roll. snapshotAt is
 	// the offset of the newest written one. It starts at 0 for a new log, which needs no snapshot
 	// there.

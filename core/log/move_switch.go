@@ -68,9 +68,8 @@ func (m *Move) completeCopy(t *task.Task) error {
 	if err == nil && l.HasOffloaded() {
 		err = fileio.Replace(t, disk, m.dir+"/"+filename.Offloaded, l.encodeMarker())
 	}
-	_, absent := fileio.List(t, disk, l.chain.Dir)
-	if err == nil && !errors.Is(absent, env.ErrNotExist) {
-		_, err = l.renameToStray(disk)
+	if err == nil {
+		err = m.freeName(t)
 	}
 	for _, dir := range []string{m.dir, ""} {
 		if err == nil {
@@ -78,6 +77,18 @@ func (m *Move) completeCopy(t *task.Task) error {
 		}
 	}
 	return m.targetError(err)
+}
+
+// freeName moves aside a directory of the target that has the log's name.
+func (m *Move) freeName(t *task.Task) error {
+	_, err := fileio.List(t, m.target.Disk, m.log.chain.Dir)
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	}
+	if err == nil {
+		_, err = m.log.renameToStray(m.target.Disk)
+	}
+	return err
 }
 
 // arrival holds a log's first State in the target's journal. Until the log has switched, arrival

@@ -82,7 +82,8 @@ type pendingStart struct {
 // DeleteRecords advances the log start offset to before. Earlier records become unreadable
 // immediately, and the deletion is durable after the next journal commit. It ignores an offset that
 // is not above the log start offset, and returns ErrOutOfRange for one above the log end offset.
-// The caller must limit it to the high watermark. It does not block.
+// The caller must limit it to the high watermark. It does not block. During a truncation it takes
+// effect when that ends.
 func (l *Log) DeleteRecords(before kafka.Offset) error {
 	if err := l.Failed(); err != nil {
 		return err
@@ -90,7 +91,10 @@ func (l *Log) DeleteRecords(before kafka.Offset) error {
 	if before > l.logEndOffset {
 		return ErrOutOfRange
 	}
-	if l.move.frozen {
+	if l.truncating {
+		// The truncation is reading the segments, and is about to commit a State that lists them.
+		l.deferredStart = max(l.deferredStart, before)
+	} else if l.move.frozen {
 		// The log is switching disks. Move.Switch journals the new offset and deletes the segments
 		// afterwards.
 		l.logStartOffset = max(l.logStartOffset, before)

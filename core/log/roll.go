@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"math"
 
 	"odradek/core/batch"
@@ -25,7 +26,24 @@ func (l *Log) rollIfDue(b batch.Batch) error {
 	if err := l.checkInodes(); err != nil && !b.IsControl() {
 		return err
 	}
+	// A gap before a fetched batch belongs to the new segment, if its offsets allow that. Recovery
+	// would take a gap between two unsynced segments for the lost end of the first.
+	if b.LastOffset()-l.logEndOffset <= math.MaxInt32 {
+		return l.rollTo(l.logEndOffset)
+	}
 	return l.rollTo(b.BaseOffset())
+}
+
+// undoRollPastEnd follows a failed append. It removes an empty segment that was created for the
+// batch above the log end offset, because another leader may send a batch below it.
+func (l *Log) undoRollPastEnd() error {
+	s := l.chain.Active()
+	if s.Base <= l.logEndOffset {
+		return nil
+	}
+	l.chain.Segments = l.chain.Segments[:len(l.chain.Segments)-1]
+	l.snapshots = l.snapshots[:len(l.snapshots)-1]
+	return errors.Join(s.Retire(), s.Remove())
 }
 
 // Roll starts a new segment at the log end offset, unless the active one is empty or the log is

@@ -25,7 +25,7 @@ func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	l.truncating = true
-	defer func() { l.truncating = false }()
+	defer l.endTruncation()
 	if offset < l.chain.Segments[0].Base {
 		if err := l.removeAllObsolete(t); errors.Is(err, env.ErrNoSpace) {
 			return err // a checkpoint that fails on a full disk loses nothing

@@ -325,7 +325,7 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	l.truncating = true
-	defer func() { l.truncating = false }()
+	defer l.endTruncation()
 	l.acquireToTruncate(t, 0)
 	defer l.maintenance.Release()
 	if err := l.Failed(); err != nil {

@@ -44,7 +44,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 		return nil
 	}
 	l.truncating = true
-	defer func() { l.truncating = false }()
+	defer l.endTruncation()
 	end := l.logEndOffset
 	if err := l.truncate(t, max(offset, l.LocalStartOffset())); err != nil {
 		err = fmt.Errorf("truncate %s to %d: %w", l.chain.Dir, offset, err)
@@ -60,6 +60,14 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	}
 	l.rebuildSoon(active)
 	return nil
+}
+
+// endTruncation allows appends again, and finishes the DeleteRecords calls that had to wait.
+func (l *Log) endTruncation() {
+	before := min(l.deferredStart, l.logEndOffset)
+	l.truncating = false
+	l.deferredStart = 0
+	_ = l.DeleteRecords(before) // fails only if the log has
 }
 
 // acquireToTruncate takes the maintenance lock once no response is sending records from offset on.
