@@ -289,7 +289,12 @@ func (p *Past) findChain(t *task.Task, s *shardJournal) error {
 			return f.misplaced(end.oldest+uint64(i), f.first)
 		}
 	}
-	return nil
+	if len(chain) == 0 {
+		return nil
+	}
+	// After a kill, the last frame may be only in a cache. Recovery is about to act on it, for example
+	// by replacing segments, so a power loss must not take it back.
+	return chain[len(chain)-1].file.Sync(t)
 }
 
 // mayHoldMore returns the files that could hold frames newer than the last one found. A file is

@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
+	"odradek/core/task"
 )
 
 const (
@@ -242,13 +243,7 @@ func (p *pass) syncOutput() error {
 			}
 		}
 		s.Seal()
-		s.Acquire()
-		err := s.SyncAll(p.task)
-		s.Release()
-		if err != nil {
-			return err
-		}
-		if err := p.check(); err != nil {
+		if err := p.syncSegment(s); err != nil {
 			return err
 		}
 		if len(s.Aborted.PendingBytes()) > 0 {
@@ -259,6 +254,23 @@ func (p *pass) syncOutput() error {
 		return fmt.Errorf("sync directory %s: %w", l.chain.Dir, err)
 	}
 	return p.check()
+}
+
+// syncSegment syncs the files of an output segment. It stops once the pass is interrupted, because
+// an index opens its file by name, and the directory's name may then belong to another log.
+func (p *pass) syncSegment(s *segment.Segment) error {
+	s.Acquire()
+	defer s.Release()
+	syncs := [...]func(*task.Task) error{s.SyncBatches, s.Offsets.Sync, s.Times.Sync, s.Aborted.Sync}
+	for _, sync := range syncs {
+		if err := sync(p.task); err != nil {
+			return err
+		}
+		if err := p.check(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // discardOutput removes the output segments of an unfinished pass. If the log is being deleted it

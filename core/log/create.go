@@ -64,11 +64,17 @@ func (l *Log) discardDirectory() {
 	// Best effort: what remains has no data, and recovery handles it.
 	disk, dir := l.home.Disk, l.chain.Dir
 	// if the directory cannot be listed now, remove the known files by name
-	if err := fileio.RemoveFiles(disk, dir); fileio.IsTransient(err) {
-		_ = segment.New(l.home.files, dir, 0).Remove()
-		_ = disk.Remove(dir + "/" + filename.PartitionMetadata)
+	err := fileio.RemoveFiles(disk, dir)
+	if fileio.IsTransient(err) {
+		err = errors.Join(segment.New(l.home.files, dir, 0).Remove(),
+			fileio.RemoveIfExists(disk, dir+"/"+filename.PartitionMetadata))
 	}
-	_ = disk.Remove(dir)
+	if err == nil {
+		err = disk.Remove(dir)
+	}
+	if errors.Is(err, env.ErrIO) {
+		l.home.Journal.Fail(err)
+	}
 }
 
 func (l *Log) create(t *task.Task) error {
