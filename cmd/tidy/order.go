@@ -100,6 +100,7 @@ const importOrder = `
 
 	# Test support.
 	internal/base/wait < internal/testing/suite < internal/testing/enumerate;
+	core/env, internal/testing/enumerate < internal/testing/steps;
 	internal/testing/cost, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
@@ -128,6 +129,8 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire;
+	internal/testing/steps < core/log, sim;
+	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;
 	sim/campaign < sim;
 	internal/lab < jepsen/live;

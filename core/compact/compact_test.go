@@ -42,6 +42,8 @@ func TestSipHashReferenceVectors(t *testing.T) {
 
 // KeyMap returns the last offset of every key that it accepted, and NoOffset for others. It accepts
 // keys up to its limit, and stays within its memory limit.
+//
+//soak:random
 func TestKeyMapMatchesGoMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		bytes := rapid.Int64Range(0, 300_000).Draw(t, "bytes")
@@ -93,6 +95,8 @@ func checkKeyMap(t *rapid.T, m *KeyMap, distinct, step int64) {
 // For any log, map size and sequence of passes, exactly the last record of each key remains before
 // the cleaned offset, and later records are unchanged. Order is preserved, and repeating a pass
 // changes nothing.
+//
+//soak:random
 func TestThinningKeepsTheLastValues(t *testing.T) {
 	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {

@@ -154,6 +154,8 @@ func TestReplayPreservesOrder(t *testing.T) {
 
 // After a crash at any point, replay returns at least every committed entry, in order and without
 // gaps.
+//
+//soak:random
 func TestCrashAnywhere(t *testing.T) {
 	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {

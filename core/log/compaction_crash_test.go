@@ -81,6 +81,8 @@ type compactionTest struct {
 // After a crash at any point of a compaction pass, including the swap that installs its output,
 // every key has its latest record at its original offset. No record is invented, none above the
 // high watermark is lost, and the derived state agrees with the batches.
+//
+//soak:random
 func TestCrashAnywhereInCompaction(t *testing.T) {
 	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {

@@ -45,6 +45,8 @@ func (m *committedModel) commit(list []versionedKey) {
 
 // After any sequence of compactions and restarts, a read_committed consumer finds the latest
 // committed value of each key, and never an aborted one.
+//
+//soak:random
 func TestCompactionKeepsCommittedRecords(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	dropped := 0

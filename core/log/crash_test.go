@@ -65,6 +65,8 @@ type crashTest struct {
 
 // After a crash at any point, the recovered log is a prefix of the appended batches that includes
 // all flushed ones, and the derived state agrees with it.
+//
+//soak:random
 func TestCrashAnywhere(t *testing.T) {
 	suite.QuickChecks(t, 4)
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {

@@ -14,6 +14,8 @@ import (
 )
 
 // A lookup by timestamp equals a scan of all records, for any order of timestamps and any codec.
+//
+//soak:random
 func TestLookupByTimestamp(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	rapid.Check(t, func(t *rapid.T) {

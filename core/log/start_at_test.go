@@ -20,6 +20,8 @@ import (
 
 // StartAt is atomic across a crash at any point, for a higher or a lower offset, and the log
 // accepts appends afterwards.
+//
+//soak:random
 func TestStartAtCrashAnywhere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		config := tiny()
@@ -120,6 +122,8 @@ func checkStart(t *rapid.T, tt *task.Task, l *log.Log, end kafka.Offset) {
 
 // If the disk fills up at any point, StartAt at most fails with env.ErrNoSpace, and a retry
 // succeeds.
+//
+//soak:random
 func TestStartAtOnFullDisk(t *testing.T) {
 	suite.QuickChecks(t, 15)
 	rapid.Check(t, func(t *rapid.T) {

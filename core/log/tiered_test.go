@@ -57,6 +57,8 @@ func crash(t *rapid.T, disk *disktest.Disk, loop *task.Loop) *disktest.Disk {
 }
 
 // No crash turns offloaded records into deleted ones, or loses their leader epochs.
+//
+//soak:random
 func TestOffloadCrashAnywhere(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		config := tiered()
@@ -107,6 +109,8 @@ func checkTiered(t interface{ Fatalf(string, ...any) }, tt *task.Task, l *log.Lo
 }
 
 // A log never starts after its remote prefix without that prefix, and it then knows the producers.
+//
+//soak:random
 func TestContinueAtCrashAnywhere(t *testing.T) {
 	const start, end = 9, 60
 	prefix := log.RemotePrefix{Start: start, End: end}
