@@ -9,7 +9,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
-	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/order"
 	"odradek/core/task"
@@ -90,10 +89,17 @@ func (r *recovery) hasFilesOf(dir string, l *RecoveredLog) (bool, error) {
 		return false, nil // a dangling symbolic link
 	}
 	at := l.state.Durable.Location
-	if at.Base < l.bases[0] {
-		at = logstate.Location{Base: l.bases[0]}
+	size := func(base kafka.Offset) int64 {
+		return list.size(filename.Of(dir, base, filename.LogSuffix))
 	}
-	return list.size(filename.Of(dir, at.Base, filename.LogSuffix)) >= at.Position, err
+	hasDurable := size(at.Base) >= at.Position
+	if hasDurable || at.Base >= l.bases[0] {
+		return hasDurable, err
+	}
+	// The durable segments were deleted, and a power loss may have taken any of the later ones.
+	bases := list.segments()
+	hasOnlyLater := len(bases) == 0 || bases[0] > at.Base
+	return hasOnlyLater || size(l.bases[0]) >= 0, err
 }
 
 // rewriteMetadata replaces the partition.metadata of a log. On a full disk it leaves the file
