@@ -396,6 +396,9 @@ func (r *recovery) apply(e journal.Entry) error {
 		}
 		l.state.Producers = s.Producers
 	}
+	if l.Dir == "" {
+		l.skipEntry(&e)
+	}
 	if l.Dir == "" || l.deleted || l.Err != nil {
 		return nil
 	}

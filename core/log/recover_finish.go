@@ -54,6 +54,9 @@ func (r *recovery) complete(l *RecoveredLog) error {
 	if l.absent {
 		return nil
 	}
+	if l.hasSkippedEntries() {
+		return r.scanReturned(l)
+	}
 	files, err := r.currentFiles(l)
 	if err != nil {
 		return err

@@ -306,6 +306,11 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if s := r.formerMetadata(l.Partition); s != nil {
 		l.checkpointed.logStartOffset, l.checkpointed.recoveryPoint = s.LogStartOffset, s.End.Offset
 	}
+	return r.scanFiles(l)
+}
+
+// scanFiles builds the State of a log from its files and from l.checkpointed.
+func (r *recovery) scanFiles(l *RecoveredLog) error {
 	start := l.checkpointed.logStartOffset
 	list, err := r.listFiles(l.Dir)
 	if err != nil {
