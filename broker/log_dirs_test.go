@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/catalog"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -117,6 +118,8 @@ func (n *diskNode) write(disk, name string, data []byte) {
 	suite.NoError(n.t, err)
 	suite.NoError(n.t, file.WriteAt(data, 0))
 }
+
+func (n *diskNode) remove(disk, name string) { suite.NoError(n.t, n.disks[disk].Remove(name)) }
 
 func (n *diskNode) editProperties(disk, old, replacement string) {
 	text, err := n.disks[disk].Bytes("meta.properties")
@@ -269,8 +272,8 @@ func (n *diskNode) moveUnreported() {
 }
 
 // After a move, the node restarts with the target disk but without the source disk, where the
-// metadata still places the logs. The moved logs stay offline until the source disk returns or the
-// operator accepts its loss.
+// metadata still places the logs. Without a catalogue, as after release 0.4, the moved logs stay
+// offline until the source disk returns or the operator accepts its loss.
 func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 	for name, resolve := range map[string]func(n *diskNode){
 		"the source returns": func(n *diskNode) { n.boot("m", "a", "b", "c") },
@@ -288,6 +291,7 @@ func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newDiskNode(t)
 			n.moveUnreported()
+			n.remove("m", catalog.FileName)
 			n.boot("m", "c")
 			for run := range int64(3) {
 				n.boot("m", "b", "c")

@@ -79,7 +79,7 @@ func (s *Shard) stop(t *task.Task) []storage.Closed {
 	s.finishApplying(t)
 	s.cluster.FinishMetadata(t)
 	s.tiering.Close()
-	closed := s.store.CloseLogs(t, s.partitions.RetireAll(), s.partitions.Owns)
+	closed := s.store.CloseLogs(t, s.partitions.RetireAll())
 	if s.ctx.Serving && !s.partitions.HostsAll() {
 		return nil
 	}

@@ -139,6 +139,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 		l.tail.Clear() // the leader's compaction has left a gap
 	}
 	l.tail.Add(index.Boundary{Base: b.BaseOffset(), Position: position}, l.flushedEndOffset)
+	l.announceRecords()
 	l.logEndOffset = b.NextOffset()
 	l.notifyChange()
 	l.markDirty()

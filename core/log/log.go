@@ -29,6 +29,9 @@ type Home struct {
 	Beside func(t *task.Task, work func())
 	// Recovered, if set, has begun the journal's run. It lets the journal forget deleted logs.
 	Recovered *Recovered
+	// OnFirstRecords, if set, is called whenever a log's end offset is about to rise above 0. It may
+	// call HoldFlush, and must not block.
+	OnFirstRecords func(*Log, kafka.TopicPartition)
 
 	// files wraps Disk, and tracks and limits the open files.
 	files       *segment.Pool
@@ -147,6 +150,7 @@ type Log struct {
 	// not flushed. Invariant: flushedEndOffset <= logEndOffset.
 	logEndOffset     kafka.Offset
 	flushedEndOffset kafka.Offset
+	hold             flushHold
 
 	tail      index.Tail
 	reads     index.RecentReads
@@ -317,7 +321,7 @@ func (l *Log) AwaitFlushed(t *task.Task, end kafka.Offset, deadline kafka.Instan
 		if err := l.Failed(); err != nil {
 			return err
 		}
-		if l.config.FlushPolicy == Durable {
+		if l.config.FlushPolicy == Durable && l.hold.count == 0 {
 			if err := l.home.Journal.Await(t, l.home.Journal.Appended(), deadline); err != nil {
 				return err
 			}
@@ -347,6 +351,10 @@ func (l *Log) Flushed(end kafka.Offset) {
 func (l *Log) advanceFlushed(end kafka.Offset) (moved bool) {
 	l.sweepSoon()
 	if end <= l.flushedEndOffset {
+		return false
+	}
+	if l.hold.count > 0 {
+		l.hold.end = max(l.hold.end, end)
 		return false
 	}
 	l.flushedEndOffset = end

@@ -86,6 +86,8 @@ func (r *Recovered) ForgetNamesake(topic string, partition kafka.Partition) bool
 // RewriteRecoveryPoints writes the recovery point checkpoint without the entries that
 // ForgetNamesake dropped, because a later startup could not tell that they are stale. It ignores a
 // full disk, so that the node still starts.
+//
+// Deprecated: The broker records which replicas have had records, and ignores stale entries.
 func (r *Recovered) RewriteRecoveryPoints(t *task.Task, disk env.Disk) error {
 	err := textfile.WriteOffsets(t, disk, filename.RecoveryPoints, r.kafka.recovery)
 	if err == nil {

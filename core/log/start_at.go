@@ -18,6 +18,7 @@ import (
 //
 // Source: Kafka's UnifiedLog.truncateFullyAndStartAt.
 func (l *Log) StartAt(t *task.Task, offset kafka.Offset) error {
+	l.prepareStart(t, offset)
 	l.compaction.resets++
 	if err := l.Truncate(t, l.logStartOffset); err != nil {
 		return err
@@ -122,6 +123,7 @@ func (l *Log) startWith(t *task.Task, s *segment.Segment, install func()) error 
 	l.chain.Segments = []*segment.Segment{s}
 	l.setStart(s.Base)
 	l.logEndOffset, l.flushedEndOffset = s.Base, s.Base
+	l.hold.end = 0
 	l.snapshots, l.recentlyAborted = nil, nil
 	l.epochs.Entries, l.epochs.Dirty = nil, true
 	l.compaction.noteTruncation(kafka.NoOffset)

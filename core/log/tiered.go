@@ -318,6 +318,7 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 			return err
 		}
 	}
+	l.prepareStart(t, prefix.End)
 	// A log that started at End without its prefix would look as if the records had been deleted.
 	if err := l.StartAt(t, 0); err != nil || prefix.End == 0 {
 		return err

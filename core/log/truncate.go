@@ -128,6 +128,7 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	l.logEndOffset = to.Offset
 	l.notifyChange()
 	l.flushedEndOffset = min(l.flushedEndOffset, to.Offset)
+	l.hold.end = min(l.hold.end, to.Offset)
 	l.tail.Clear()
 	l.reads.Clear()
 	l.compaction.noteTruncation(to.Offset)

@@ -158,8 +158,10 @@ func lossyCrash(n *server.Node) func() {
 }
 
 // backUpDisk copies a node's files, and returns the function that restores them.
-func backUpDisk(n *server.Node) func() {
-	d, files := n.Disk(), map[string][]byte{}
+func backUpDisk(n *server.Node) func() { return backUpFiles(n.Disk()) }
+
+func backUpFiles(d *disk.Disk) (restore func()) {
+	files := map[string][]byte{}
 	for _, name := range d.Names("") {
 		if content, isFile := d.Contents(name); isFile {
 			files[name] = content

@@ -72,6 +72,15 @@ func (m *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrati
 	if err != nil {
 		return err
 	}
+	// The new registration replaces the one that would reveal a restored backup.
+	for m.store.HasRegistered() && !m.hasLoadedCommitted() && !m.Stopping {
+		_ = m.metadataLoader.advanced.Wait(t, t.Now().Plus(retryBackoff), "the node's last registration")
+	}
+	err = m.store.PrepareRegistration(t, m.metadataLoader.image, previous.pending,
+		request.IncarnationID)
+	if err != nil {
+		return err
+	}
 	if previous.pending != [16]byte{} {
 		repeated := *request
 		repeated.IncarnationID, repeated.PreviousBrokerEpoch = previous.pending, int64(previous.epoch)

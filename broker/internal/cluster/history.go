@@ -167,6 +167,12 @@ func (m *Manager) scrubHistory(t *task.Task) {
 	}
 }
 
+// hasLoadedCommitted reports whether the loader has reached the quorum leader's high watermark.
+func (m *Manager) hasLoadedCommitted() bool {
+	committed := max(m.history.leaderCommitted, m.quorum.HighWatermark())
+	return m.quorum.HasLeader() && committed > 0 && m.metadataLoader.next >= committed
+}
+
 // checkDataHistory protects a node that has lost its metadata directory but kept its data
 // directories. It returns an error if the quorum's metadata knows none of those directories or
 // their topics. Registering with that quorum would move all the node's partitions aside. Even a
@@ -178,8 +184,7 @@ func (m *Manager) checkDataHistory(t *task.Task) error {
 			(len(d.Recovered.Logs) > 0 || m.store.IsInventoryLost())
 	})
 	for used >= 0 && !m.Stopping && !slices.ContainsFunc(m.store.Dirs, m.isInMetadata) {
-		committed := max(m.history.leaderCommitted, m.quorum.HighWatermark())
-		if m.quorum.HasLeader() && committed > 0 && m.metadataLoader.next >= committed {
+		if m.hasLoadedCommitted() {
 			return fmt.Errorf("%w: it knows neither this node's log directories nor the topics in %s. "+
 				"If the voters' metadata directories (%s) are not mounted, stop them and mount the "+
 				"disks. To join without this node's data, empty its log directories",

@@ -3,7 +3,6 @@ package cluster
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"odradek/broker/quorum"
 	"odradek/controller"
@@ -17,7 +16,7 @@ import (
 
 // A cluster node starts in this order, on shard 0:
 //
-//	open the metadata log -> join the quorum -> register with the active controller
+//	open the metadata log -> join the quorum -> catch up -> register with the active controller
 //	  -> catch up to the registration -> reconcile and open logs -> check the clock
 //	  -> get unfenced -> serve
 //
@@ -119,7 +118,7 @@ func (m *Manager) openPartitions(t *task.Task) (aside []string, err error) {
 	loader := m.metadataLoader
 	for before := (*image.Image)(nil); before != loader.image; {
 		now := loader.image
-		more, err := m.store.ReconcileInCluster(t, now, loader.removed)
+		more, err := m.store.Reconcile(t, now, loader.removed)
 		if err != nil {
 			return nil, err
 		}
@@ -156,7 +155,7 @@ func (m *Manager) openStandalone(t *task.Task, removed []kafka.TopicID,
 	if err := m.checkMetadata(); err != nil {
 		return nil, err
 	}
-	if aside, err = m.store.Reconcile(t, removed); err != nil {
+	if aside, err = m.store.Reconcile(t, m.Image, removed); err != nil {
 		return nil, err
 	}
 	return aside, m.store.Setup(func() error { return m.startStandalone(t, listeners) })
@@ -183,7 +182,6 @@ func (m *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 		registration.LogDirs = m.store.OnlineIDs()
 	}
 	records := controller.RegisterBroker(c.view(), registration, c.log.end(), c.manager.topicIDs)
-	records = slices.DeleteFunc(records, m.store.EndsFirstEpochOfLost)
 	if err := c.propose(t, records); err != nil {
 		return fmt.Errorf("register the broker: %w", err)
 	}

@@ -156,6 +156,7 @@ func (m *Manager) copyAndSwitch(t *task.Task, mv *move) error {
 		if err := m.abortReason(mv); err != nil {
 			return err
 		}
+		mv.target.RecordMove(t, mv.hosted.Partition)
 		began := t.Now()
 		err := mv.Copy(t, step, func(bytes int64) error { return m.pace(t, mv, bytes) })
 		if err == nil {
@@ -211,10 +212,16 @@ func (m *Manager) isSwitchDue(mv *move, roundBegan kafka.Instant) (bool, error) 
 
 func (m *Manager) doSwitch(t *task.Task, mv *move) error {
 	h := mv.hosted
-	if err := mv.Switch(t); err != nil {
+	err := mv.Switch(t)
+	if err == nil {
+		h.Dir = mv.target
+	}
+	if !h.Retired {
+		h.Dir.RecordSwitch(h.Log, h.Partition)
+	}
+	if err != nil {
 		return err
 	}
-	h.Dir = mv.target
 	if !h.Retired {
 		m.store.Place(h.Partition, mv.target)
 	}

@@ -93,6 +93,7 @@ func New(ctx *shard.Context, store *storage.Store, observer Observer) *Table {
 		byID: map[kafka.TopicPartition]*Hosted{}, detached: map[kafka.TopicPartition]bool{}}
 	tbl.memory = map[kafka.TopicID]*topicMemory{}
 	store.Adopt = tbl.adopt
+	store.Owns = tbl.Owns
 	tbl.shards = shard.Register(ctx, tbl)
 	store.OnDirFailed(tbl.dirFailed)
 	tbl.routes = routes{map[string]*TopicRoute{}, map[kafka.TopicID]*TopicRoute{}}

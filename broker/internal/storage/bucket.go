@@ -29,17 +29,6 @@ func AcceptedEnd(img *image.Image, id kafka.TopicPartition) kafka.Offset {
 	return losses.TailEnd()
 }
 
-// isStandIn reports whether a log is an empty one that an operator has created for a partition of
-// the bucket. Startup ignores it.
-func (d *Dir) isStandIn(img *image.Image, known *log.RecoveredLog) bool {
-	empty := known.Err == nil && known.LogEndOffset() == 0
-	// An interrupted creation looks the same, but is not assigned to another directory.
-	assigned := img.Partition(known.Partition).Directory(d.store.Node.NodeID)
-	elsewhere := (assigned.IsAssigned() && assigned != d.ID) || assigned == record.LostDirectory()
-	byHand := known.Adopted() && elsewhere && !d.Recovered.FromKafka
-	return empty && byHand && d.store.Uploads(img).Includes(known.Topic)
-}
-
 // WithBucketRemedy replaces the remedies for a missing log that do not apply to a partition of the
 // bucket.
 func (s *Store) WithBucketRemedy(img *image.Image, topic string, err error) error {

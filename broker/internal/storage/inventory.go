@@ -14,11 +14,10 @@ import (
 	"odradek/internal/storage/textsum"
 )
 
-// The controller learns a replica's directory only some time after the replica is created. If a
-// replica has no log, the metadata therefore cannot show whether the replica is new or its
-// directory is missing. So a node that has had several directories lists them in an inventory file
-// before it opens any partition. The file is next to the metadata log, and has one "ID state" line
-// per directory.
+// A node that has had several directories lists them in an inventory file before it opens any
+// partition. The inventory shows which directories were removed or have returned, also to releases
+// without a replica catalogue. It is next to the metadata log, and has one "ID state" line per
+// directory.
 const (
 	inventoryName = "odradek.log-dirs"
 	// inventoryEntriesMax is the inventory length at which retired directories are no longer listed.

@@ -27,8 +27,15 @@ func (s *Store) BeginRuns(t *task.Task) (Runs, error) {
 			"remedy", "if its disk is only unmounted, stop the node and mount it")
 	}
 	salts := s.World.Random.Fork("journal run")
+	next := make([]journal.Run, len(s.All))
+	for d := range s.recovered() {
+		next[d.Index] = journal.Run{Number: d.Recovered.Journal.Run.Number + 1, Salt: salts.Uint64()}
+	}
+	if err := s.stampRuns(t, next); err != nil {
+		return Runs{}, err
+	}
 	err := s.eachOnline(t, "begin a journal run", func(t *task.Task, d *Dir) error {
-		d.run = journal.Run{Number: d.Recovered.Journal.Run.Number + 1, Salt: salts.Uint64()}
+		d.run = next[d.Index]
 		_, err := d.Recovered.Begin(t, d.Disk, d.run.Salt, d.journalCount())
 		return err
 	})
@@ -76,6 +83,7 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 		world.Disk = d.Disk
 		d.Logs = log.NewHome(&world, j)
 		d.Logs.Recovered = d.Recovered
+		d.Logs.OnFirstRecords = d.recordFirstRecords
 		d.Logs.LimitFiles(s.filesPerDir())
 		return nil
 	})

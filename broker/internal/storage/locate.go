@@ -4,12 +4,14 @@ import (
 	"iter"
 	"slices"
 
+	"odradek/broker/internal/catalog"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/core/task"
 )
+
+const recoveryPointsName = "recovery-point-offset-checkpoint"
 
 // assignedReplica is a replica that the metadata assigns to this node.
 type assignedReplica struct {
@@ -19,6 +21,8 @@ type assignedReplica struct {
 	// dir is its directory in the metadata.
 	dir record.UUID
 }
+
+func (r assignedReplica) dirName() string { return log.DirName(r.topic.Name, r.id.Partition) }
 
 func (s *Store) replicas(img *image.Image) iter.Seq[assignedReplica] {
 	return func(yield func(assignedReplica) bool) {
@@ -34,91 +38,169 @@ func (s *Store) replicas(img *image.Image) iter.Seq[assignedReplica] {
 	}
 }
 
-// currentCopy returns the directory with the log to use for a replica, or nil if there is none. A
-// replica can have logs in two directories after an interrupted move, or after a disk was
-// unavailable for a while.
-func (s *Store) currentCopy(img *image.Image, id kafka.TopicPartition, p *image.Partition) (
-	best *Dir) {
-	var newest *log.RecoveredLog
-	assigned := p.Directory(s.Node.NodeID)
+// finding is what startup has found of a replica.
+type finding struct {
+	assignedReplica
+	entry catalog.Entry
+	// home is the directory in which the replica should be.
+	home record.UUID
+	// known is the most complete copy, and best its directory. Both are nil if there is none.
+	best  *Dir
+	known *log.RecoveredLog
+	// trace is a directory for which hasTraceOf holds, or nil.
+	trace    *Dir
+	evidence catalog.Evidence
+}
+
+// examine collects the evidence for catalog.Decide.
+func (s *Store) examine(r assignedReplica, entry catalog.Entry, uploaded bool) finding {
+	f := finding{assignedReplica: r, entry: entry, home: entry.Dir}
+	f.best, f.known = s.bestCopy(r, entry.Dir)
+	e := &f.evidence
+	e.Records = entry.History != catalog.NoRecords
+	e.Candidate = s.isCandidate(r.Partition)
+	e.Uploaded = uploaded
+	switch {
+	case entry == catalog.Entry{}:
+		f.home = r.dir
+	case s.isRecovered(entry.Dir) && s.isUnrecovered(entry.Target):
+		f.home = entry.Target
+	}
+	switch {
+	case s.isRecovered(f.home), !e.Records && !f.home.IsAssigned():
+		e.Home = catalog.HomeOnline
+	case s.unreadDir() != nil:
+		e.Home = catalog.HomeFailed
+	default:
+		e.Home = catalog.HomeAbsent
+	}
 	for d := range s.recovered() {
-		known, ok := d.Recovered.Find(id)
-		if !ok || d.isStandIn(img, known) {
+		if d.hasTraceOf(r) {
+			f.trace = d
+			e.Trace = true
+		}
+	}
+	if f.known == nil {
+		e.LossAccepted = entry.Listed && s.isRecovered(f.home) && s.DirByID(f.home).hasUnlisted(r)
+		return f
+	}
+	e.Copy = catalog.WrittenCopy
+	if isEmpty(f.known) {
+		e.Copy = catalog.EmptyCopy
+	}
+	switch {
+	case f.best.ID == entry.Target, f.best.isPlacedByHand(f.known, entry):
+		e.Place = catalog.Moved
+	case s.isRecovered(entry.Dir) && s.DirByID(entry.Dir).copyOf(r) != nil:
+		e.Place = catalog.Recorded
+	default:
+		e.Place = catalog.Elsewhere
+		e.LossAccepted = e.Records && f.best.sizeOf(f.confirmationName()) >= 0
+	}
+	return f
+}
+
+// bestCopy returns the most complete log of a replica, or nil. There can be several after an
+// interrupted move, or after a disk was unavailable for a while. Among equal ones it prefers an
+// intact log, and then the given directory.
+func (s *Store) bestCopy(r assignedReplica, preferred record.UUID) (best *Dir,
+	newest *log.RecoveredLog) {
+	for d := range s.recovered() {
+		known := d.copyOf(r)
+		if known == nil {
 			continue
 		}
 		if best != nil {
 			s.World.Trace.Sometimes("a partition is in two log directories", true)
-			c := known.CompareProgress(newest)
-			if intact := known.Err == nil; c == 0 && intact != (newest.Err == nil) {
-				if !intact {
-					continue
-				}
-			} else if c < 0 || c == 0 && d.ID != assigned {
-				continue
-			}
 		}
-		best, newest = d, known
+		if best == nil || supersedes(known, newest, d.ID == preferred) {
+			best, newest = d, known
+		}
 	}
-	if best != nil && newest.Err == nil && newest.LogEndOffset() == 0 &&
-		best.isUnconfirmed(newest, p) {
-		// Ignore an empty log that is unconfirmed (see unconfirmed.go). An unconfirmed log stays offline
-		// until an operator creates a file in its directory, but an empty log may not have a directory
-		// yet.
+	return best, newest
+}
+
+func supersedes(a, b *log.RecoveredLog, winsTie bool) bool {
+	if c := a.CompareProgress(b); c != 0 {
+		return c > 0
+	}
+	if intact := a.Err == nil; intact != (b.Err == nil) {
+		return intact
+	}
+	return winsTie
+}
+
+// copyOf returns the directory's log of a replica, or nil. It ignores a log with another topic's
+// name, whose partition.metadata must be corrupt.
+func (d *Dir) copyOf(r assignedReplica) *log.RecoveredLog {
+	known, found := d.Recovered.Find(r.id)
+	if !found || known.Topic != r.topic.Name {
 		return nil
 	}
-	return best
+	return known
 }
+
+func isEmpty(known *log.RecoveredLog) bool { return known.Err == nil && known.LogEndOffset() == 0 }
+
+// hasTraceOf is the directory's part of catalog.Evidence.Trace.
+func (d *Dir) hasTraceOf(r assignedReplica) bool {
+	found := d.Recovered
+	if found.WhyMissing(r.id) != nil && !d.store.missed[r.id] {
+		return true
+	}
+	return len(found.Strays) > 0 && d.store.isCandidate(r.Partition) &&
+		slices.Contains(found.Strays, r.dirName())
+}
+
+// isPlacedByHand reports whether an operator has put a log here: it has no State, and nothing else
+// explains that.
+func (d *Dir) isPlacedByHand(known *log.RecoveredLog, entry catalog.Entry) bool {
+	found := d.Recovered
+	switch {
+	case !known.Adopted():
+		return false
+	case found.FromKafka && d.hasReturned():
+		return false // an outdated directory has lost all its States
+	case !isEmpty(known), found.Clean, found.Journal.Run.Number == 0:
+		return true
+	}
+	// A crash or a disk failure may have interrupted its creation, unless the replica was offline.
+	return entry.Offline && !d.hasReturned()
+}
+
+// confirmationName returns the file with which an operator confirms a copy. The name has the ID of
+// the directory that was given up, so the file has no effect if another one is lost later.
+func (f *finding) confirmationName() string {
+	return f.known.Dir + "/odradek.lost-" + kafka.TopicID(f.home).String()
+}
+
+// hasUnlisted reports whether the directory has a valid checkpoint without a replica's line.
+func (d *Dir) hasUnlisted(r assignedReplica) bool {
+	return d.recoveryPoint(r) < 0 && d.sizeOf(recoveryPointsName) > 0 &&
+		!slices.Contains(d.Recovered.Ignored, recoveryPointsName)
+}
+
+func (d *Dir) recoveryPoint(r assignedReplica) kafka.Offset {
+	return d.Recovered.RecoveryPoint(r.topic.Name, r.id.Partition)
+}
+
+// sizeOf returns the size of a file, or -1 if it cannot be opened.
+func (d *Dir) sizeOf(name string) int64 {
+	file, err := d.Disk.Open(name)
+	if err != nil {
+		return -1
+	}
+	defer file.Close()
+	return file.Size()
+}
+
+// isUnrecovered reports whether id names a directory that is absent or unreadable.
+func (s *Store) isUnrecovered(id record.UUID) bool { return id.IsAssigned() && !s.isRecovered(id) }
 
 // isCandidate reports whether the metadata expects this node to have all committed records.
 func (s *Store) isCandidate(p *image.Partition) bool {
 	return s.Node.Cluster == nil ||
 		slices.Contains(slices.Concat(p.ISR, p.ELR, p.LastKnownELR), s.Node.NodeID)
-}
-
-// findLost keeps a replica offline if its records may be in a failed, removed or replaced
-// directory. It then updates the inventory.
-func (s *Store) findLost(t *task.Task, img *image.Image) error {
-	unread := s.unreadDir()
-	absent, anyAbsent := s.absentDir()
-	clear(s.lost)
-	for r := range s.replicas(img) {
-		d, known := s.find(r.id)
-		if known != nil {
-			if err := d.checkConfirmed(known, r); err != nil {
-				s.lost[r.id], known.Err = err, err
-				continue
-			}
-		}
-		elsewhere := r.dir.IsAssigned() && !s.isRecovered(r.dir) ||
-			r.dir == record.LostDirectory() && known == nil
-		switch {
-		case known != nil && known.Adopted():
-		case elsewhere && unread != nil:
-			if s.lost[r.id] = unread.failed; known != nil {
-				known.Err = unread.failed // the failed directory may have a newer copy
-			}
-		case known != nil:
-		case elsewhere && r.dir.IsAssigned():
-			s.lost[r.id] = log.Missing("it is in another log directory, the one with directory.id=%s; "+
-				"mount that disk and add it to log.dirs", kafka.TopicID(r.dir))
-		case elsewhere && s.hasEveryDir():
-			// The replica was reported as lost while a directory was offline, but had never been created.
-		case elsewhere:
-			s.lost[r.id] = log.Missing("its log directory is gone; restore it and add it to log.dirs")
-		case unread != nil:
-			s.lost[r.id] = log.Missing("it may be in the failed log directory %s", unread.Path)
-		case anyAbsent:
-			s.lost[r.id] = log.Missing("it may be in the absent log directory with directory.id=%s; "+
-				"restore that and add it to log.dirs", kafka.TopicID(absent))
-		}
-	}
-	if len(s.lost) > 0 && !s.knowsEveryDir() {
-		s.inventory.entries = append(s.inventory.entries, inventoryEntry{state: dirRetired})
-	}
-	s.World.Trace.Sometimes("a replica's log directory is unavailable at startup", len(s.lost) > 0)
-	// Retire absent directories only if no replica is lost: a lost replica may have been moved to any
-	// of them.
-	return s.updateInventory(t, unread == nil && len(s.lost) == 0)
 }
 
 // unreadDir returns a directory that failed before it was recovered, or nil.

@@ -2,94 +2,33 @@ package storage
 
 import (
 	"fmt"
-	"slices"
 
+	"odradek/broker/internal/catalog"
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
-	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
-// Reconcile compares the recovered logs with the metadata of a standalone node. It returns the new
-// names of directories that were moved aside.
-func (s *Store) Reconcile(t *task.Task, removed []kafka.TopicID) (aside []string, err error) {
-	aside, err = s.reconcile(t, s.Image, removed, func(p *image.Partition) bool { return p != nil })
-	if err != nil {
-		return nil, err
-	}
-	reusedNames := make([]bool, len(s.All))
-	for r := range s.replicas(s.Image) {
-		if _, known := s.find(r.id); known != nil {
-			continue
-		}
-		// A restored partition starts at a higher epoch, and has no records until it has recovered.
-		restoring := r.RecoveryState == record.Recovering &&
-			(r.topic.Ancestry != "" || s.View(s.Image).IsTiered(r.topic.Name))
-		for d := range s.recovered() {
-			// At leader epoch 0, a recovery point written by Odradek is no evidence of loss. It belongs to
-			// a deleted topic of the same name, and a crash interrupted the creation of the new topic.
-			checkMissingLog(d.Recovered, r, d.Recovered.FromKafka || r.LeaderEpoch > 0 && !restoring)
-			if s.RecoveryError(r.id) == nil && d.Recovered.ForgetNamesake(r.topic.Name, r.id.Partition) {
-				reusedNames[d.Index] = true
-			}
-		}
-	}
-	return aside, s.eachOnline(t, "rewrite recovery points", func(t *task.Task, d *Dir) error {
-		if !reusedNames[d.Index] {
-			return nil
-		}
-		return d.Recovered.RewriteRecoveryPoints(t, d.Disk)
-	})
-}
-
-// ReconcileInCluster is like Reconcile for a cluster node, which re-replicates missing logs from
-// other brokers.
-func (s *Store) ReconcileInCluster(t *task.Task, img *image.Image, removed []kafka.TopicID) (
+// Reconcile compares the recovered logs with the metadata and the catalogue, and leaves at most one
+// log for each replica. It returns the new names of directories that were moved aside. It may be
+// repeated with a newer image until a partition is opened.
+func (s *Store) Reconcile(t *task.Task, img *image.Image, removed []kafka.TopicID) (
 	aside []string, err error) {
-	for d := range s.recovered() {
-		for _, known := range d.Recovered.Logs {
-			if img.TopicByID(known.Partition.Topic) == nil { // its recovery point is not its successor's
-				d.Recovered.ForgetNamesake(known.Topic, known.Partition.Partition)
-			}
-		}
-	}
-	aside, err = s.reconcile(t, img, removed, func(p *image.Partition) bool {
-		return p != nil && slices.Contains(p.Replicas, s.Node.NodeID)
-	})
-	if err != nil {
-		return nil, err
-	}
-	for r := range s.replicas(img) {
-		for d := range s.recovered() {
-			// Only a candidate could lead with an empty log. Leader epochs do not show whether a recovery
-			// point is outdated, so only those of a clean shutdown count.
-			if s.isCandidate(r.Partition) && !s.HasLog(r.id) && s.RecoveryError(r.id) == nil {
-				checkMissingLog(d.Recovered, r, d.Recovered.Clean)
-			}
-		}
-	}
-	return aside, nil
-}
-
-// reconcile leaves at most one recovered log for each partition that the node has.
-func (s *Store) reconcile(t *task.Task, img *image.Image, removed []kafka.TopicID,
-	has func(*image.Partition) bool) (aside []string, err error) {
 	err = s.Setup(func() error {
 		if err := s.correctTopicIDs(t, img); err != nil {
 			return err
 		}
-		current := map[kafka.TopicPartition]*Dir{{Topic: kafka.MetadataTopicID()}: s.Metadata}
-		for d := range s.recovered() {
-			for _, known := range d.Recovered.Logs {
-				if p := img.Partition(known.Partition); has(p) && hasOwnTopicID(img, known) {
-					current[known.Partition] = s.currentCopy(img, known.Partition, p)
-				}
-			}
+		current := s.resolveAll(img)
+		// Commit the decisions first, because dropping logs destroys some of their evidence.
+		if err := s.completeCatalog(t); err != nil {
+			return err
 		}
 		for d := range s.recovered() {
 			d.Recovered.ForgetMissing(func(id kafka.TopicPartition) bool {
-				return has(img.Partition(id)) && current[id] == nil
+				best, assigned := current[id]
+				return assigned && best == nil
 			})
 			more, err := d.dropOthers(t, current, removed)
 			if err != nil {
@@ -97,16 +36,84 @@ func (s *Store) reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 			}
 			aside = append(aside, more...)
 		}
-		return s.findLost(t, img)
+		if len(s.lost) > 0 && !s.knowsEveryDir() {
+			s.inventory.entries = append(s.inventory.entries, inventoryEntry{state: dirRetired})
+		}
+		s.World.Trace.Sometimes("a replica's log directory is unavailable at startup", len(s.lost) > 0)
+		// Retire absent directories only if no replica is lost: it may have been moved to any of them.
+		return s.updateInventory(t, s.unreadDir() == nil && len(s.lost) == 0)
 	})
 	return aside, err
 }
 
-// hasOwnTopicID reports whether a log's topic ID, which must be in the metadata, belongs to the
-// topic that its directory names. If not, partition.metadata is corrupt, and opening the log would
-// serve its records as those of another topic.
-func hasOwnTopicID(img *image.Image, known *log.RecoveredLog) bool {
-	return img.TopicByID(known.Partition.Topic).Name == known.Topic
+// resolveAll decides on every replica, and updates the catalogue in memory. It maps each replica to
+// the directory whose log stays, or to nil.
+func (s *Store) resolveAll(img *image.Image) map[kafka.TopicPartition]*Dir {
+	outdated := s.catalog.Node().Outdated || controller.RunsKafka(img, s.Node.NodeID)
+	current := map[kafka.TopicPartition]*Dir{{Topic: kafka.MetadataTopicID()}: s.Metadata}
+	if s.Node.Cluster != nil {
+		s.forgetNamesakes(img)
+	} else {
+		s.keepUnassigned(img, current)
+	}
+	clear(s.lost)
+	uploads := s.Uploads(img)
+	for r := range s.replicas(img) {
+		entry := s.catalog.Entry(r.id)
+		if outdated || entry.Inferred {
+			entry = s.adopt(img, r, entry)
+		}
+		f := s.examine(r, entry, uploads.Includes(r.topic.Name))
+		current[r.id] = s.resolve(&f)
+	}
+	for _, r := range s.catalog.Replicas() {
+		if _, assigned := current[r.ID]; !assigned {
+			s.catalog.Set(r.ID, catalog.Entry{})
+		}
+	}
+	return current
+}
+
+// keepUnassigned adds the logs of all existing partitions to current. A standalone node that was a
+// broker of a Kafka cluster may have the last copy of another broker's partition.
+func (s *Store) keepUnassigned(img *image.Image, current map[kafka.TopicPartition]*Dir) {
+	for d := range s.recovered() {
+		for _, known := range d.Recovered.Logs {
+			id := known.Partition
+			if p := img.Partition(id); p != nil {
+				r := assignedReplica{Partition: p, topic: img.TopicByID(id.Topic), id: id}
+				current[id], _ = s.bestCopy(r, d.ID)
+			}
+		}
+	}
+}
+
+// resolve carries out the decision on a replica. It returns the directory whose log stays, or nil.
+func (s *Store) resolve(f *finding) *Dir {
+	action := catalog.Decide(f.evidence)
+	written := f.evidence.Copy == catalog.WrittenCopy
+	var entry catalog.Entry
+	switch action {
+	case catalog.Open:
+		entry.Dir = f.best.ID
+		if written {
+			entry.History = catalog.HadRecords
+		}
+	case catalog.Create:
+		if f.evidence.Records {
+			s.World.Log.Warn("a missing partition starts empty, because its recovery point was removed",
+				"topic", f.topic.Name, "partition", f.id.Partition, "remedy", "reset its consumers' offsets")
+		}
+	default:
+		entry = f.entry
+		entry.Offline = f.evidence.Records
+		entry.Listed = s.keepOffline(f, action)
+	}
+	s.catalog.Set(f.id, entry)
+	if action == catalog.Open || written {
+		return f.best
+	}
+	return nil
 }
 
 // dropOthers discards the recovered logs that are unassigned or outdated. It returns the new names
@@ -123,10 +130,10 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 		if stays(known.Partition) || d.failed != nil {
 			continue
 		}
-		// Delete an empty log that currentCopy has ignored. After a crash, a log that was being moved
-		// aside counts as missing, which would keep the replica offline.
-		best, assigned := current[known.Partition]
-		ignored := assigned && best == nil && known.Err == nil && known.LogEndOffset() == 0
+		// Delete an unused empty log. After a crash, a log that was being moved aside counts as missing,
+		// which would keep the replica offline.
+		_, assigned := current[known.Partition]
+		ignored := assigned && isEmpty(known)
 		dir, err := d.dropUnknown(t, known, ignored || isRemoved[known.Partition.Topic])
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
@@ -169,42 +176,6 @@ func (d *Dir) dropUnknown(t *task.Task, known *log.RecoveredLog, removed bool) (
 	}
 	known.Release()
 	return aside, nil
-}
-
-const emptyLogRemedy = " or, to start with an empty log, remove its line from " +
-	"recovery-point-offset-checkpoint"
-
-// checkMissingLog keeps a partition offline if its log is missing and there is evidence that it had
-// records. An empty log would hide that loss. Without such evidence, the node is assumed to have
-// stopped just before it created the log. isCurrent is set if a recovery point with the partition's
-// name cannot be that of a deleted topic.
-func checkMissingLog(found *log.Recovered, r assignedReplica, isCurrent bool) {
-	topic, id := r.topic, r.id
-	switch dir := log.DirName(topic.Name, id.Partition); {
-	case found.WhyMissing(id) != nil:
-	case slices.Contains(found.Strays, dir):
-		found.Miss(topic.Name, id, "cannot read partition.metadata in %s; if the directory is a "+
-			"symbolic link, restore its target; otherwise write the lines \"version: 0\" and \"topic_id: "+
-			"%s\" to that file to recover the records", dir, topic.ID)
-	case found.RecoveryPoint(topic.Name, id.Partition) > 0 && isCurrent:
-		found.Miss(topic.Name, id, "the directory %s is missing but had records up to offset %d; "+
-			"restore it"+emptyLogRemedy, dir, found.RecoveryPoint(topic.Name, id.Partition))
-	}
-}
-
-// EndsFirstEpochOfLost reports whether r, one of the records that register a standalone node, would
-// do nothing but raise the leader epoch of a lost replica from 0. The caller must drop such a
-// record, so that the epoch stays 0: once all directories are back, checkMissingLog relies on epoch
-// 0 to recognize a log that was never created.
-func (s *Store) EndsFirstEpochOfLost(r record.Record) bool {
-	change, ok := r.(*record.PartitionChangeRecord)
-	if !ok {
-		return false
-	}
-	id := kafka.TopicPartition{Topic: change.TopicID, Partition: change.PartitionID}
-	p := s.Image.Partition(id)
-	return s.IsLost(id) && p != nil && p.LeaderEpoch == 0 && p.Leader == change.Leader &&
-		change.ISR == nil && change.Directories == nil && !p.Directory(s.Node.NodeID).IsAssigned()
 }
 
 // RemoveLeftovers finishes interrupted deletions in the background.

@@ -48,7 +48,10 @@ func (s *Store) Recover(t *task.Task) error {
 			}
 		}
 	}
-	return s.loadInventory(t)
+	if err := s.loadInventory(t); err != nil {
+		return err
+	}
+	return s.loadCatalog(t)
 }
 
 func (s *Store) recoverDir(t *task.Task, d *Dir) error {
@@ -106,9 +109,9 @@ func (s *Store) CheckMetadataLog() error {
 
 // LastShutdown returns the broker epoch at the last shutdown, or -1 if that shutdown was not clean
 // in every recovered directory. incomplete is set if flushed records may be gone, because journals
-// were removed or a directory was removed or replaced.
+// were removed or a directory was removed, replaced or restored.
 func (s *Store) LastShutdown() (epoch kafka.BrokerEpoch, incomplete bool) {
-	incomplete = s.hasNewRemoval()
+	incomplete = s.hasNewRemoval() || s.catalog.Node().RolledBack
 	var epochs []kafka.BrokerEpoch
 	for d := range s.recovered() {
 		if found := d.Recovered; d.holdsPartitions() && (found.Clean || len(found.Logs) > 0) {

@@ -41,9 +41,8 @@ type Closed struct {
 }
 
 // CloseLogs closes this shard's logs and journals. open lists the open logs of each directory. Both
-// open and the result are indexed like Store.All. owns selects the shard's partitions.
-func (s *Store) CloseLogs(t *task.Task, open [][]*log.Log,
-	owns func(kafka.TopicPartition) bool) []Closed {
+// open and the result are indexed like Store.All.
+func (s *Store) CloseLogs(t *task.Task, open [][]*log.Log) []Closed {
 	closed := make([]Closed, len(s.All))
 	// The error is ignored, because closed records which directories failed.
 	_ = s.eachOnline(t, "close a log directory", func(t *task.Task, d *Dir) error {
@@ -55,7 +54,7 @@ func (s *Store) CloseLogs(t *task.Task, open [][]*log.Log,
 		if d == s.Metadata && s.metadataLog != nil {
 			logs = append(logs, s.metadataLog)
 		}
-		if more, ok := d.openRemaining(t, owns); ok {
+		if more, ok := d.openRemaining(t); ok {
 			closed[d.Index] = d.closeLogs(t, append(logs, more...))
 		}
 		return nil
@@ -66,15 +65,14 @@ func (s *Store) CloseLogs(t *task.Task, open [][]*log.Log,
 // openRemaining opens the logs that were recovered after a crash, but not yet opened when the
 // shutdown interrupted startup. The caller then closes them, which writes the producer snapshots
 // and leader epochs that Kafka expects after a clean shutdown.
-func (d *Dir) openRemaining(t *task.Task, owns func(kafka.TopicPartition) bool) (
-	logs []*log.Log, ok bool) {
+func (d *Dir) openRemaining(t *task.Task) (logs []*log.Log, ok bool) {
 	s, all := d.store, d.Recovered.Logs
 	if s.Serving || d.Recovered.Clean {
 		return nil, true
 	}
 	ok = true
 	task.Each(t, "open a log", len(all), concurrentClosesMax, func(t *task.Task, i int) {
-		own := owns(all[i].Partition)
+		own := s.Owns(all[i].Partition)
 		if all[i].Topic == kafka.MetadataTopic {
 			own = s.Index() == 0
 		}
@@ -106,6 +104,10 @@ func (d *Dir) closeLogs(t *task.Task, logs []*log.Log) Closed {
 // have closed. It reports whether it finalized every directory. epoch is the broker epoch of this
 // process, or -1 if the broker has not registered.
 func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoch) bool {
+	if err := s.closeCatalog(t); err != nil {
+		s.Metadata.Fail(err)
+		return false
+	}
 	dirs, logs := 0, 0
 	err := s.eachOnline(t, "finalize a log directory", func(t *task.Task, d *Dir) error {
 		left, ok := d.finalState(shards)

@@ -6,6 +6,7 @@ import (
 	"iter"
 	"slices"
 
+	"odradek/broker/internal/catalog"
 	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -45,8 +46,16 @@ type Store struct {
 	// Adopt is called when a log creation finishes in the background, after OpenLog has returned
 	// ErrDetached for it. l is nil if the creation failed.
 	Adopt func(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log, d *Dir)
+	// Owns reports whether a partition belongs to this shard.
+	Owns func(kafka.TopicPartition) bool
+	// edits are the changes of the catalogue that are not committed. sendEdits runs while there are any.
+	edits []edit
 
-	// The remaining fields are used only on shard 0.
+	// The remaining fields are used only on shard 0. catalog is nil unless the node is a broker.
+	catalog       *catalog.File
+	catalogClosed bool
+	// missed has the replicas that markMissing has added to a directory's missing logs.
+	missed      map[kafka.TopicPartition]bool
 	metadataLog *log.Log
 	inventory   inventory
 	files       nodeFiles
@@ -59,7 +68,7 @@ type Store struct {
 func New(ctx *shard.Context, options journal.Options, segmentsOpen int) *Store {
 	s := &Store{Context: ctx, journalOptions: options, segmentsOpen: segmentsOpen,
 		placed: map[kafka.TopicPartition]*Dir{}, lost: map[kafka.TopicPartition]error{},
-		dropped: map[kafka.TopicPartition]bool{}}
+		dropped: map[kafka.TopicPartition]bool{}, missed: map[kafka.TopicPartition]bool{}}
 	s.shards = shard.Register(ctx, s)
 	for i, entry := range ctx.World.LogDirs {
 		d := &Dir{Index: i, Path: entry.Path, Disk: entry.Disk, store: s}
@@ -145,6 +154,8 @@ func (d *Dir) create(t *task.Task, topic string, id kafka.TopicPartition, settin
 	l, err := create(t, d.Logs, topic, id, settings)
 	if err != nil {
 		d.openFailed(err)
+	} else {
+		d.recordCreation(id)
 	}
 	if name := log.DirName(topic, id.Partition); slices.Contains(d.Recovered.Strays, name) {
 		w.Log.Warn("a directory without a topic ID is renamed to make way for a new log",
@@ -176,8 +187,11 @@ func (s *Store) OnPlaced(fn func(kafka.TopicPartition, *Dir)) {
 // DirOf returns the directory of a replica of this shard, even a failed one, or nil.
 func (s *Store) DirOf(id kafka.TopicPartition) *Dir { return s.placed[id] }
 
-// Forget undoes Place for a deleted replica.
-func (s *Store) Forget(id kafka.TopicPartition) { delete(s.placed, id) }
+// Forget undoes Place for a deleted replica, and removes it from the catalogue.
+func (s *Store) Forget(id kafka.TopicPartition) {
+	delete(s.placed, id)
+	s.recordRemoval(id)
+}
 
 // Discard makes later calls of OpenLog ignore the partition's previous log.
 func (s *Store) Discard(id kafka.TopicPartition) {

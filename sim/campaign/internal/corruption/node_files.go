@@ -50,7 +50,7 @@ func nodeFiles(n *harness.Node, matches func(name string) bool) (all []nodeFile)
 // flipped bit.
 func isCorrectable(name string) bool {
 	return slices.Contains([]string{metaProperties, quorumState, "odradek.broker-epoch",
-		"odradek.log-dirs", "odradek.journal-needed"}, name)
+		"odradek.log-dirs", "odradek.journal-needed", "odradek.replicas"}, name)
 }
 
 // isScrubbed matches the files that the scrub restores from memory.

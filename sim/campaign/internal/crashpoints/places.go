@@ -41,6 +41,7 @@ var fileKinds = []fileKind{
 	{WatermarksFile, globOf("odradek.high-watermarks*"), replacedOr(disk.Remove)},
 	{ScrubFile, globOf("odradek.scrub-*"), replacedOr(disk.Remove)},
 	{ClockFile, globOf("odradek.clock*"), replacedOr(disk.Remove)},
+	{"replica catalogue", globOf("odradek.replicas*"), replacedOr(disk.Remove)},
 	{"log states", globOf("odradek.log-states*"), replacedOr(disk.Remove)},
 	{"meta.properties", globOf("meta.properties*"), replacedOr(disk.Remove)},
 	{"recovery point checkpoint", globOf("recovery-point-offset-checkpoint*"),

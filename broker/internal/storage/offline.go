@@ -1,0 +1,91 @@
+package storage
+
+import (
+	"odradek/broker/internal/catalog"
+	"odradek/core/kafka"
+	"odradek/core/log"
+)
+
+// The remedies that let a missing replica start empty. Both begin with emptyLogRemedy.
+const (
+	emptyLogRemedy   = " or, to start with an empty log, "
+	removeLineRemedy = emptyLogRemedy + "remove its line from " + recoveryPointsName
+	createLogRemedy  = emptyLogRemedy + "stop the node and write the lines \"version: 0\" and " +
+		"\"topic_id: %s\" to %s/partition.metadata"
+)
+
+// keepOffline records why a replica is offline, for RecoveryError. It returns the new value of
+// catalog.Entry.Listed.
+func (s *Store) keepOffline(f *finding, action catalog.Action) (listed bool) {
+	var err error
+	switch {
+	case action == catalog.Missing:
+		return s.markMissing(f)
+	case action == catalog.Unconfirmed:
+		s.World.Trace.Sometimes("a log is unconfirmed while its directory is absent", true)
+		err = f.unconfirmedError()
+	case action == catalog.AwaitRepair:
+		err = s.unreadDir().failed
+	case f.entry.History == catalog.AfterBackup:
+		err = log.Missing(afterBackupReason, f.topic.ID, f.dirName())
+	case f.home.IsAssigned():
+		err = log.Missing("it is in another log directory, the one with directory.id=%s; "+
+			"mount that disk and add it to log.dirs", kafka.TopicID(f.home))
+	default:
+		err = log.Missing("its log directory is gone; restore it and add it to log.dirs")
+	}
+	s.lost[f.id] = err
+	if f.evidence.Copy == catalog.WrittenCopy {
+		f.known.Err = err
+	}
+	return false
+}
+
+const afterBackupReason = "it is newer than the backup from which the node was restored; restore " +
+	"a newer backup" + createLogRemedy
+
+// markMissing adds a replica to the missing logs of its directory, so that a shutdown keeps its
+// recovery point. It reports whether the error tells the operator to remove that.
+func (s *Store) markMissing(f *finding) (listed bool) {
+	d := f.trace
+	if d == nil {
+		d = s.DirByID(f.home)
+	}
+	miss := func(format string, args ...any) {
+		if d.Recovered.WhyMissing(f.id) == nil {
+			s.missed[f.id] = true
+			d.Recovered.Miss(f.topic.Name, f.id, format, args...)
+		}
+	}
+	name := d.PathOf(f.dirName())
+	end := d.recoveryPoint(f.assignedReplica)
+	switch {
+	case f.trace != nil: // if the trace is a State, recovery has already given the reason
+		miss("cannot read partition.metadata in %s; if the directory is a symbolic link, restore its "+
+			"target; otherwise write the lines \"version: 0\" and \"topic_id: %s\" to that file to "+
+			"recover the records", name, f.topic.ID)
+	case f.entry.History == catalog.AfterBackup:
+		miss(afterBackupReason, f.topic.ID, name)
+	case end > 0:
+		miss("the directory %s is missing but had records up to offset %d; restore it"+
+			removeLineRemedy, name, end)
+		return true
+	default:
+		miss("the directory %s is missing but had records; restore it"+createLogRemedy, name,
+			f.topic.ID, name)
+	}
+	return false
+}
+
+func (f *finding) unconfirmedError() error {
+	accept := "create the empty file " + f.best.PathOf(f.confirmationName()) + " and restart"
+	if len(f.Replicas) > 1 {
+		accept = "elect another replica with odradek leaders elect --unclean, or if none survives, " +
+			accept
+	}
+	format := "the log directory with directory.id=%s may have a newer copy; mount that disk"
+	if f.evidence.Home == catalog.HomeOnline {
+		format = "a newer copy is missing from the log directory with directory.id=%s; restore it"
+	}
+	return log.Missing(format+", or accept the loss of its records: %s", kafka.TopicID(f.home), accept)
+}

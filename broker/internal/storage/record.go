@@ -1,0 +1,114 @@
+package storage
+
+import (
+	"odradek/broker/internal/catalog"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// A shard sends the changes of its replicas to shard 0, which owns the catalogue. One batch is in
+// flight at a time, so the changes stay in order and share commits.
+
+// edit is a change of a replica's catalogue entry.
+type edit struct {
+	id kafka.TopicPartition
+	// apply runs on shard 0.
+	apply func(*catalog.Entry)
+	// committed, if set, runs on the replica's shard.
+	committed func()
+}
+
+// recordCreation records a new, empty log. It causes no write of its own.
+func (d *Dir) recordCreation(id kafka.TopicPartition) {
+	entry := catalog.Entry{Dir: d.ID}
+	d.store.record(edit{id: id, apply: func(e *catalog.Entry) { *e = entry }})
+}
+
+// recordFirstRecords implements log.Home.OnFirstRecords. The catalogue is committed while the
+// journal commits the records.
+func (d *Dir) recordFirstRecords(l *log.Log, id kafka.TopicPartition) {
+	if id.Topic == kafka.MetadataTopicID() {
+		return
+	}
+	dir := d.ID
+	d.store.record(edit{id: id, committed: l.HoldFlush(), apply: func(e *catalog.Entry) {
+		e.Dir = dir
+		e.History = catalog.HadRecords
+	}})
+}
+
+// RecordMove waits until the catalogue allows a replica to switch to this directory. Call
+// RecordSwitch after each attempt.
+func (d *Dir) RecordMove(t *task.Task, id kafka.TopicPartition) {
+	var done task.Future[struct{}]
+	target := d.ID
+	d.store.record(edit{id: id,
+		apply:     func(e *catalog.Entry) { e.Target = target },
+		committed: func() { done.Resolve(struct{}{}, nil) }})
+	_, _ = done.Await(t, kafka.Never, "the replica catalogue") // cannot fail without a deadline
+}
+
+// RecordSwitch records that a log is in this directory after an attempt to switch. The other
+// directory may still have a copy, so the log flushes nothing until the catalogue rules that out.
+func (d *Dir) RecordSwitch(l *log.Log, id kafka.TopicPartition) {
+	dir := d.ID
+	d.store.record(edit{id: id, committed: l.HoldFlush(), apply: func(e *catalog.Entry) {
+		e.Dir = dir
+		e.Target = record.UUID{}
+	}})
+}
+
+// recordRemoval records that the node no longer answers for a replica's records.
+func (s *Store) recordRemoval(id kafka.TopicPartition) {
+	if s.IsBroker() && s.Owns(id) {
+		s.record(edit{id: id, apply: func(e *catalog.Entry) { *e = catalog.Entry{} }})
+	}
+}
+
+func (s *Store) record(e edit) {
+	s.edits = append(s.edits, e)
+	if len(s.edits) == 1 {
+		s.World.Loop.SpawnIn(task.Priority, "update the replica catalogue", s.sendEdits)
+	}
+}
+
+// sendEdits drains s.edits. It leaves them there if the node halts or has closed its logs.
+func (s *Store) sendEdits(t *task.Task) {
+	for len(s.edits) > 0 {
+		batch := s.edits
+		committed := false
+		s.shards.On(t, 0, "commit the replica catalogue", func(t *task.Task, first *Store) {
+			committed = first.commitEdits(t, batch)
+		})
+		if !committed {
+			return
+		}
+		for _, e := range batch {
+			if e.committed != nil {
+				e.committed()
+			}
+			t.Pace(1)
+		}
+		s.edits = s.edits[len(batch):]
+	}
+	s.edits = nil
+}
+
+func (s *Store) commitEdits(t *task.Task, batch []edit) bool {
+	for _, e := range batch {
+		entry := s.catalog.Entry(e.id)
+		e.apply(&entry)
+		s.catalog.Set(e.id, entry)
+		t.Pace(1)
+	}
+	if s.catalogClosed {
+		return false
+	}
+	err := s.commitCatalog(t, &s.catalogClosed)
+	if err != nil {
+		s.Metadata.Fail(err)
+	}
+	return err == nil
+}
