@@ -8,7 +8,7 @@
 //	connections  session, access, quotas, dial
 //	APIs         produce, fetch, groups, transactions, admin, clientmetrics, coordination
 //	queues       share, persister, deadletter
-//	data         partitions, replication, storage, scrub
+//	data         partitions, replication, storage, catalog, scrub
 //	metadata     cluster, membership, snapshot
 //
 // A file that serves one API is named after its key, as in 18_api_versions.go.
