@@ -135,7 +135,7 @@ func (c *Coordinator) expire(t *task.Task) {
 	if c.machine == nil || c.nextDeadline() > due {
 		return
 	}
-	code := c.step(t, func(m coordinator.Moment) coordinator.Decision {
+	code := c.step(t, fromCoordinator, func(m coordinator.Moment) coordinator.Decision {
 		m.Backlog = m.Now.Since(due)
 		return c.machine.Expire(m)
 	})

@@ -43,11 +43,13 @@ func (c *Coordinator) ApplyMarker(producer kafka.ProducerID, committed bool) {
 // decide returns the step's decision. Ask repeats the step while that decision has More set,
 // letting requests run in between. An error code means that the work was interrupted or that the
 // last records could not be written.
+//
+// The records may exceed max.message.bytes. A step that stores new state for a client calls Fits.
 func (c *Coordinator) Ask(t *task.Task,
 	decide func(coordinator.Machine, coordinator.Moment) coordinator.Decision) (code kafka.ErrorCode) {
 	for more := true; more; t.Yield() {
 		rejected := c.Between(t, func(t *task.Task) {
-			code = c.step(t, func(m coordinator.Moment) coordinator.Decision {
+			code = c.step(t, fromCoordinator, func(m coordinator.Moment) coordinator.Decision {
 				d := decide(c.machine, m)
 				more = d.More
 				return d

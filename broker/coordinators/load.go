@@ -76,7 +76,7 @@ func (c *Coordinator) load(t *task.Task) {
 			"records", records, "took", t.Now().Since(began))
 	}
 	c.loaded.Broadcast()
-	if c.step(t, machine.Loaded) != kafka.None && c.machine == nil {
+	if c.step(t, fromCoordinator, machine.Loaded) != kafka.None && c.machine == nil {
 		t.Sleep(retryPause)
 	}
 }

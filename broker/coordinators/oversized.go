@@ -43,7 +43,7 @@ func (c *Coordinator) Fits(records ...coordinator.Record) bool {
 	if c.buildOne(records, nil) != nil {
 		return true
 	}
-	return c.deciding != nil && c.divide(c.deciding, records, nil) != nil
+	return c.deciding != nil && c.divide(c.deciding, fromRequest, records, nil) != nil
 }
 
 // buildOne returns records as one batch, or nil if they are too large for that.
@@ -69,11 +69,11 @@ func (c *Coordinator) limit(bytes int) int {
 	return bytes
 }
 
-// writeOversized writes and applies records in as many batches as they need. If one unit is too
-// large, it writes nothing.
-func (c *Coordinator) writeOversized(t *task.Task, records []coordinator.Record,
+// writeOversized writes and applies records in as many batches as they need. If one unit of a
+// request is too large, it writes nothing.
+func (c *Coordinator) writeOversized(t *task.Task, from origin, records []coordinator.Record,
 	producer *coordinator.Producer) kafka.ErrorCode {
-	parts := c.divide(t, records, producer)
+	parts := c.divide(t, from, records, producer)
 	if parts == nil {
 		return kafka.ErrMessageTooLarge
 	}
@@ -93,13 +93,16 @@ func (c *Coordinator) writeOversized(t *task.Task, records []coordinator.Record,
 }
 
 // divide packs records into batches. It returns nil if that is impossible.
-func (c *Coordinator) divide(t *task.Task, records []coordinator.Record,
+func (c *Coordinator) divide(t *task.Task, from origin, records []coordinator.Record,
 	producer *coordinator.Producer) (parts []part) {
 	machine, ok := c.machine.(divisible)
-	if !ok {
-		return nil
-	}
 	bytesMax := c.Log.BatchBytesMax()
+	if !ok {
+		if from == fromRequest {
+			return nil
+		}
+		return []part{{records, c.compress(t, from, records, producer, bytesMax)}}
+	}
 	room := 0 // in the last part
 	for len(records) > 0 {
 		unit, count := firstUnit(machine, records)
@@ -114,7 +117,7 @@ func (c *Coordinator) divide(t *task.Task, records []coordinator.Record,
 			parts = append(parts, part{records: atomic})
 			room = c.limit(min(bytesMax, splitBytesMax)) - batch.HeaderSize - bytes
 		default:
-			b := c.compress(t, atomic, producer, bytesMax)
+			b := c.compress(t, from, atomic, producer, bytesMax)
 			if b == nil {
 				c.warnTooLarge(unit, bytesMax)
 				return nil
@@ -152,12 +155,15 @@ func measure(t *task.Task, records []coordinator.Record, bytesMax int) (bytes in
 	return bytes
 }
 
-// compress builds a batch of at most bytesMax on a worker thread, or returns nil. The window of
-// zstd finds the topic names that the members of a group repeat.
-func (c *Coordinator) compress(t *task.Task, records []coordinator.Record,
+// compress builds a batch on a worker thread. It returns nil if a request's batch exceeds bytesMax.
+// The window of zstd finds the topic names that the members of a group repeat.
+func (c *Coordinator) compress(t *task.Task, from origin, records []coordinator.Record,
 	producer *coordinator.Producer, bytesMax int) batch.Batch {
 	wall := c.world.Clock.Wall()
 	plainMax := min(bytesMax, math.MaxInt32/expansionMax) * expansionMax
+	if from == fromCoordinator {
+		plainMax = math.MaxInt
+	}
 	var b batch.Batch
 	c.world.Beside(t, func() {
 		var private Batches
@@ -167,7 +173,7 @@ func (c *Coordinator) compress(t *task.Task, records []coordinator.Record,
 		}
 	})
 	c.sliceUsed = true
-	if len(b) > bytesMax {
+	if from == fromRequest && len(b) > bytesMax {
 		return nil
 	}
 	return b

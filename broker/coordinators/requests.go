@@ -41,7 +41,7 @@ func (c *Coordinator) handleRequests(t *task.Task) {
 		part := c.current.bodies[next:]
 		key := c.keyOf(part[0]) // the caller owns the request again after its response
 		c.sliceUsed = false
-		code := c.step(t, func(m coordinator.Moment) coordinator.Decision {
+		code := c.step(t, fromRequest, func(m coordinator.Moment) coordinator.Decision {
 			d, taken := c.machine.Handle(m, part)
 			part = part[:taken]
 			return d

@@ -40,7 +40,6 @@ func (s *slowCounter) Handle(m coordinator.Moment, requests []coordinator.Reques
 
 func newSlowWorld(t *testing.T) (*world, *slowCounter) {
 	w, machine := newWorld(t), &slowCounter{}
-	w.env.Beside = func(_ *task.Task, work func()) { work() }
 	w.coordinator = Begin(w.env, &w.batches, Options{Log: leaderLog{w.log, w.term},
 		WriteTimeout: time.Minute, Budget: &budget.Budget{}, BudgetKind: budget.Groups,
 		NewMachine: func(c *Coordinator) coordinator.Machine {
@@ -88,20 +87,24 @@ func TestOversizedDecision(t *testing.T) {
 	for _, c := range []struct {
 		names   string
 		padding int
-		code    kafka.ErrorCode
+		fits    bool
 		batches []int
 	}{
-		{"a b c d e", 400, kafka.None, []int{2, 2, 1}},
-		{"a b1 b2 c", 400, kafka.None, []int{1, 2, 1}},
-		{"a b1 b2 b3 b4 c", 400, kafka.None, []int{1, 4, 1}},
-		{"a b1 b2", 9000, kafka.ErrMessageTooLarge, nil},
+		{"a b c d e", 400, true, []int{2, 2, 1}},
+		{"a b1 b2 c", 400, true, []int{1, 2, 1}},
+		{"a b1 b2 b3 b4 c", 400, true, []int{1, 4, 1}},
+		{"a b1 b2", 9000, false, []int{1, 2}},
 	} {
 		w, _ := newSlowWorld(t)
 		var d coordinator.Decision
 		for name := range strings.FieldsSeq(c.names) {
 			d.Write(count{name: name, padding: strings.Repeat("x", c.padding)})
 		}
-		decide := func(coordinator.Machine, coordinator.Moment) coordinator.Decision { return d }
+		var fits bool
+		decide := func(coordinator.Machine, coordinator.Moment) coordinator.Decision {
+			fits = w.coordinator.Fits(d.Records...)
+			return d
+		}
 		var code kafka.ErrorCode
 		w.loop.Spawn("ask", func(t *task.Task) { code = w.coordinator.Ask(t, decide) })
 		w.settle()
@@ -112,9 +115,23 @@ func TestOversizedDecision(t *testing.T) {
 				t.Errorf("%s: a batch has %d bytes", c.names, len(b))
 			}
 		}
-		if code != c.code || !slices.Equal(batches, c.batches) {
-			t.Errorf("%s: %v and batches of %v records, want %v and %v", c.names, code, batches, c.code,
-				c.batches)
+		if code != kafka.None || fits != c.fits || !slices.Equal(batches, c.batches) {
+			t.Errorf("%+v: %v, fits %v, batches of %v records", c, code, fits, batches)
+		}
+	}
+}
+
+func TestBatchLimitStopsOnlyRequests(t *testing.T) {
+	atomic := newWorld(t)
+	atomic.play("begin")
+	divided, _ := newSlowWorld(t)
+	for _, w := range []*world{atomic, divided} {
+		w.play("add a 1")
+		w.log.bytesMax = 1
+		w.play("add a 1")
+		w.play("pass 11s")
+		if len(w.log.batches) != 2 || w.log.latest["a"] != 0 {
+			t.Errorf("want a rejected request and an expired count:\n%s", &w.transcript)
 		}
 	}
 }

@@ -8,11 +8,22 @@ import (
 	"odradek/internal/protocol/walltime"
 )
 
+// origin is the cause of a step.
+type origin int8
+
+const (
+	// fromRequest is a step that fails if its records exceed max.message.bytes.
+	fromRequest origin = iota
+	// fromCoordinator is a timeout or background work. No client could react to a rejection, and every
+	// retry would fail too, so records that cannot be divided may exceed the limit.
+	fromCoordinator
+)
+
 // step gets a decision from the state machine and carries it out. An error code means that the
 // records could not all be written.
-func (c *Coordinator) step(t *task.Task,
+func (c *Coordinator) step(t *task.Task, from origin,
 	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
-	code := c.execute(t, decide)
+	code := c.execute(t, from, decide)
 	c.verify()
 	return code
 }
@@ -25,7 +36,7 @@ func (c *Coordinator) moment() coordinator.Moment {
 }
 
 // execute is step without the verification of the state machine's invariants.
-func (c *Coordinator) execute(t *task.Task,
+func (c *Coordinator) execute(t *task.Task, from origin,
 	decide func(coordinator.Moment) coordinator.Decision) kafka.ErrorCode {
 	var d coordinator.Decision
 	code := kafka.None
@@ -39,7 +50,7 @@ func (c *Coordinator) execute(t *task.Task,
 		if c.ended {
 			return kafka.ErrNotCoordinator
 		}
-		code = c.write(t, d.Records, d.Producer)
+		code = c.write(t, from, d.Records, d.Producer)
 	}
 	if code == kafka.None {
 		c.respond(d.Answers)
@@ -59,14 +70,14 @@ func (c *Coordinator) execute(t *task.Task,
 
 // write appends records and applies them. After an error nothing has changed, unless they needed
 // several batches.
-func (c *Coordinator) write(t *task.Task, records []coordinator.Record,
+func (c *Coordinator) write(t *task.Task, from origin, records []coordinator.Record,
 	producer *coordinator.Producer) kafka.ErrorCode {
 	if len(records) == 0 {
 		return kafka.None
 	}
 	b := c.buildOne(records, producer)
 	if b == nil {
-		return c.writeOversized(t, records, producer)
+		return c.writeOversized(t, from, records, producer)
 	}
 	if code := c.append(t, b); code != kafka.None {
 		return code

@@ -35,8 +35,9 @@ type world struct {
 
 func newWorld(t rapid.TB) *world {
 	w := &world{t: t, loop: task.NewLoop(1), waiting: map[int]*caller{}}
-	w.log = &partitionLog{world: w, latest: map[string]int{}}
+	w.log = &partitionLog{world: w, bytesMax: 1000, latest: map[string]int{}}
 	w.env = &env.World{Loop: w.loop, Clock: w, Trace: w, Verifies: true}
+	w.env.Beside = func(_ *task.Task, work func()) { work() }
 	return w
 }
 
@@ -139,10 +140,11 @@ func (c *caller) end() {
 
 // partitionLog is a fake partition log with a flushed offset.
 type partitionLog struct {
-	world   *world
-	batches []batch.Batch
-	flushed kafka.Offset
-	waiters []ackWaiter
+	world    *world
+	batches  []batch.Batch
+	flushed  kafka.Offset
+	bytesMax int
+	waiters  []ackWaiter
 	// latest holds the last total written for each name.
 	latest map[string]int
 	// full makes appends fail, congested makes them block, and unreadable makes reads fail.
@@ -156,7 +158,7 @@ type ackWaiter struct {
 	tag    int
 }
 
-func (l *partitionLog) BatchBytesMax() int          { return 1000 }
+func (l *partitionLog) BatchBytesMax() int          { return l.bytesMax }
 func (l *partitionLog) HighWatermark() kafka.Offset { return l.flushed }
 
 func (l *partitionLog) LogEndOffset() kafka.Offset {

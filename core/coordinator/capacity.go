@@ -11,8 +11,7 @@ const (
 )
 
 // Room tracks the remaining capacity of a decision. Steps with unbounded work, such as offset
-// expiration, use it to stop early: a batch above the partition's size limit would fail on every
-// retry.
+// expiration, use it to stop early, so that their batches stay within the partition's size limit.
 type Room struct {
 	d     *Decision
 	limit int

@@ -198,11 +198,19 @@ func (o *shareOperation) finish(t *task.Task, action string, ids []kafka.TopicPa
 func (o *shareOperation) update(t *task.Task,
 	operation func(*share.Group, *share.Call) *share.Rejection) (rejected *share.Rejection) {
 	bytesMax := o.coordinator.Log.BatchBytesMax()
+	fits := true
 	code := o.coordinator.Ask(t,
 		func(machine coordinator.Machine, m coordinator.Moment) (d coordinator.Decision) {
 			d, rejected = machine.(*group.Coordinator).UpdateShareGroup(m, o.groupID, operation)
+			fits = len(d.Records) == 0 || o.coordinator.Fits(d.Records...)
+			if !fits {
+				return coordinator.Decision{}
+			}
 			return d
 		})
+	if code == kafka.None && !fits {
+		code = kafka.ErrMessageTooLarge
+	}
 	g := shareGroupAt(o.coordinator, o.groupID)
 	if g != nil && code == kafka.ErrMessageTooLarge && !o.exclusive {
 		g.WorkExceeds = bytesMax

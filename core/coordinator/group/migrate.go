@@ -9,15 +9,20 @@ import (
 
 // finishConsumerStep adds a consumer group's decision to the step. It then reschedules the group's
 // timer or, after a downgrade, replaces the group with a classic one. If the records do not fit
-// in a batch, the group stays unchanged and the request, if any, is rejected.
+// in a batch, the group stays unchanged and the request, if any, is rejected. The removal of
+// expired members is exempt: the runtime writes it whatever its size.
 func (c *Coordinator) finishConsumerStep(s *Step, g consumerGroup, d coordinator.Decision,
 	down *consumer.Downgrade) {
 	var created *classic.Group
 	if down != nil {
 		created = c.downgradeToClassic(s, g, &d, down)
 	}
-	// The failed write of a volatile or timed step would affect other groups.
-	if (d.Volatile || s.timed) && !c.fitsAlone(d) {
+	// A request's failed write would affect other groups only if it is volatile.
+	limited := d.Volatile
+	if s.timed {
+		limited = down != nil || !startsWithTombstone(d)
+	}
+	if limited && !c.fitsAlone(d) {
 		g.TooLarge(d.Records, down)
 		if created != nil {
 			created.Retire()

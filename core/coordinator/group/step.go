@@ -56,6 +56,11 @@ func (c *Coordinator) fitsAlone(d coordinator.Decision) bool {
 	return c.options.Fits == nil || !c.room(&d).Full() || c.options.Fits(d.Records...)
 }
 
+// startsWithTombstone distinguishes a timer's removal of members from its other decisions.
+func startsWithTombstone(d coordinator.Decision) bool {
+	return len(d.Records) > 0 && d.Records[0].AppendValue(nil) == nil
+}
+
 // classic returns the context for an operation on a classic group. It is valid until the next call.
 func (s *Step) classic() *classic.Step {
 	s.classicStep = classic.Step{Moment: s.Moment, From: s.From, Ticket: s.Ticket,

@@ -33,11 +33,11 @@ func (g streamsGroup) Begin(s *Step) {
 	g.scheduleTimer(s)
 }
 
-// Expired implements Group. Records that do not fit in a batch are dropped, because they would fail
-// the step for other groups too. The next heartbeat produces them again, and gets the error.
+// Expired implements Group. Members are always removed, but an assignment that does not fit in a
+// batch is dropped. The next heartbeat produces it again, and gets the error.
 func (g streamsGroup) Expired(s *Step, _ *timer.Timer) {
 	d := coordinator.Decision{Records: g.Expire(s.streams(g.ID()))}
-	if s.coordinator.fitsAlone(d) {
+	if startsWithTombstone(d) || s.coordinator.fitsAlone(d) {
 		s.Decision.Add(d)
 	}
 	g.scheduleTimer(s)
