@@ -49,6 +49,7 @@ type Handler struct {
 	shareConfigs   configCache[share.Settings]
 	streamsConfigs configCache[streams.Settings]
 	topicVersions  topicVersions
+	racks          map[kafka.BrokerID]string
 	topicHashes    consumer.TopicHashes
 	subscriptions  subscriptions
 	// creations maps the internal topics of streams groups to the error of a recent creation attempt,

@@ -2,6 +2,7 @@ package groups
 
 import (
 	"iter"
+	"maps"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -18,15 +19,14 @@ func (h *Handler) topics() groupTopics { return groupTopics{h.Image, h.topicVers
 
 // topicVersions records when the topics last changed, as offsets in the metadata log.
 type topicVersions struct {
-	// changed is the offset of the last image that created, deleted or altered a topic. created is the
-	// offset of the last image that created one. Invariant: created <= changed.
+	// changed is the offset of the last image that changed a topic or a broker's rack. created is the
+	// offset of the last image that created a topic. Invariant: created <= changed.
 	changed, created kafka.Offset
 }
 
-// record records the topic changes of a new image.
-func (v *topicVersions) record(at kafka.Offset, changes []image.TopicChange) {
+// recordCreations records the new topics of a new image.
+func (v *topicVersions) recordCreations(at kafka.Offset, changes []image.TopicChange) {
 	for _, change := range changes {
-		v.changed = at
 		if change.Old == nil || change.New != nil && change.New.ID != change.Old.ID {
 			v.created = at
 		}
@@ -93,8 +93,21 @@ func (g groupTopics) PartitionCount(id kafka.TopicID) int32 {
 
 // TopicsChanged records the topic changes of the image that the shard has just applied.
 func (h *Handler) TopicsChanged(changes []image.TopicChange) {
-	h.topicVersions.record(h.Image.Provenance().LastOffset, changes)
-	if len(changes) > 0 {
+	h.topicVersions.recordCreations(h.Image.Provenance().LastOffset, changes)
+	racks := racksOf(h.Image)
+	if len(changes) > 0 || !maps.Equal(racks, h.racks) { // a topic's hash covers its replicas' racks
+		h.topicVersions.changed = h.Image.Provenance().LastOffset
 		h.topicHashes.Clear()
 	}
+	h.racks = racks
+}
+
+func racksOf(i *image.Image) map[kafka.BrokerID]string {
+	racks := map[kafka.BrokerID]string{}
+	for broker := range i.Brokers() {
+		if broker.Rack != nil {
+			racks[broker.ID] = *broker.Rack
+		}
+	}
+	return racks
 }

@@ -70,6 +70,7 @@ func (g *Group) replaceMember(s *Step, old *member, newID string) *member {
 // follower.
 func (g *Group) writeReplaced(s *Step, replaced record.Record, m *member, oldLeader string) {
 	s.Decision.Write(replaced)
+	g.updateSubscribedTopics(s)
 	w := *m.join
 	g.setJoin(m, nil)
 	if w.version < 9 {

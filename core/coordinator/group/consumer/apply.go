@@ -108,6 +108,9 @@ func (g *Group) applyCurrent(id string,
 		next.state = memberState(value.State)
 		next.assigned = makeOwned(value.AssignedPartitions, value.MemberEpoch)
 		next.revoking = makeOwned(value.PartitionsPendingRevocation, value.MemberEpoch)
+		if next.state != UnrevokedPartitions {
+			g.timers.stop(timerRebalance, id)
+		}
 	}
 	g.counts.hold(next)
 	switch {

@@ -2,7 +2,6 @@ package consumer
 
 import (
 	"bytes"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -111,7 +110,7 @@ func (s *step) joinClassic(q *kmsg.JoinGroupRequest, id string,
 		s.updateTarget(known, updated, &p)
 		updated = s.reconcile(updated, p, held)
 		s.g.timers.stop(timerJoin, id)
-		s.g.startClassicSession(s.Call, updated)
+		s.g.startSession(s.Call, updated)
 		s.g.timers.start(timerSync, id, s.Moment.Now.Plus(updated.rebalanceTimeout()), 0)
 	}
 	protocolType, protocol := ClassicProtocolType, updated.protocol().Name
@@ -183,10 +182,4 @@ func protocolsOf(q *kmsg.JoinGroupRequest) []record.ClassicProtocol {
 		}
 	}
 	return protocols
-}
-
-// startClassicSession restarts a classic member's session, using the member's own timeout.
-func (g *Group) startClassicSession(c *Call, m *member) {
-	timeout := time.Duration(m.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond
-	g.timers.start(timerSession, m.id, c.Moment.Now.Plus(timeout), 0)
 }

@@ -28,7 +28,7 @@ func (g *Group) Sync(c *Call, t coordinator.Ticket, q *kmsg.SyncGroupRequest) co
 	}
 	if code == kafka.None {
 		g.timers.stop(timerSync, m.id)
-		g.startClassicSession(c, m)
+		g.startSession(c, m)
 		response.ProtocolType, response.Protocol = q.ProtocolType, q.Protocol
 		response.MemberAssignment = assignmentBytes(m.assigned.set(), m.protocol().Metadata, c.Topics)
 	}
@@ -56,7 +56,7 @@ func (g *Group) ClassicHeartbeat(c *Call, t coordinator.Ticket,
 	q *kmsg.HeartbeatRequest) coordinator.Decision {
 	m, code := g.classicMember(q.MemberID, q.InstanceID, q.Generation)
 	if code == kafka.None {
-		g.startClassicSession(c, m)
+		g.startSession(c, m)
 		if m.epoch < g.assignmentEpoch || m.state == UnrevokedPartitions || g.needsJoin(c) ||
 			m.state == UnreleasedPartitions && !g.hasUnreleased(m) {
 			g.waitForJoin(c, m)

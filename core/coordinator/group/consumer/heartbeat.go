@@ -102,7 +102,7 @@ func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
 	}
 	s.updateTarget(known, updated, &plan)
 	updated = s.reconcile(updated, plan, held)
-	s.g.startSession(s.Call, updated.id)
+	s.g.startSession(s.Call, updated)
 	s.watchRevocation(updated)
 
 	response := q.ResponseKind().(*kmsg.ConsumerGroupHeartbeatResponse)
@@ -179,17 +179,13 @@ func (s *step) changeMember(known, updated *member) (p plan, f *rejection) {
 	return p, nil
 }
 
-// watchRevocation starts the rebalance timeout when the member must revoke partitions, and stops it
-// when the member has done so.
+// watchRevocation starts the rebalance timeout when the member must revoke partitions. Only Apply
+// stops it, because the write of the member's acknowledgement can fail.
 func (s *step) watchRevocation(updated *member) {
 	before, known := s.g.members.Get(updated.id)
-	if known && before.sameCurrent(updated) {
-		return
-	}
-	if updated.state == UnrevokedPartitions {
+	running := known && before.mustRevoke() && before.sameCurrent(updated)
+	if updated.mustRevoke() && !running {
 		s.g.startRebalance(s.Call, updated)
-	} else {
-		s.g.timers.stop(timerRebalance, updated.id)
 	}
 }
 

@@ -104,9 +104,9 @@ func (g *Group) NextDeadline() kafka.Instant { return g.timers.next() }
 func (g *Group) Resume(c *Call) {
 	for id, m := range g.members.Entries() {
 		if !g.timers.isSet(timerSession, id) {
-			g.startSession(c, id)
+			g.startSession(c, m)
 		}
-		if m.state == UnrevokedPartitions && !m.classic() && !g.timers.isSet(timerRebalance, id) {
+		if m.mustRevoke() && !g.timers.isSet(timerRebalance, id) {
 			g.startRebalance(c, m)
 		}
 	}
@@ -161,7 +161,7 @@ func (g *Group) Expire(c *Call) (coordinator.Decision, *Downgrade) {
 func (m *member) timedOut(kind timerKind, epoch kafka.MemberEpoch) bool {
 	switch kind {
 	case timerRebalance:
-		return m.epoch == epoch && m.state == UnrevokedPartitions && !m.classic()
+		return m.epoch == epoch && m.mustRevoke()
 	case timerJoin, timerSync:
 		return m.classic()
 	}
@@ -181,9 +181,19 @@ func distinct(members []*member) []*member {
 	return unique
 }
 
-// startSession restarts a member's session timer.
-func (g *Group) startSession(c *Call, memberID string) {
-	g.timers.start(timerSession, memberID, c.Moment.Now.Plus(c.Settings.SessionTimeout), 0)
+// mustRevoke reports whether the rebalance timeout applies to a member. A static member that has
+// left has nothing to revoke, whatever its state.
+func (m *member) mustRevoke() bool {
+	return m.state == UnrevokedPartitions && !m.classic() && m.epoch != kafka.StaticLeaveEpoch
+}
+
+// startSession restarts a member's session timer. A classic member has its own timeout.
+func (g *Group) startSession(c *Call, m *member) {
+	timeout := c.Settings.SessionTimeout
+	if m.classic() {
+		timeout = time.Duration(m.ClassicMemberMetadata.SessionTimeoutMs) * time.Millisecond
+	}
+	g.timers.start(timerSession, m.id, c.Moment.Now.Plus(timeout), 0)
 }
 
 // startRebalance starts a member's deadline for revoking partitions at its current epoch.

@@ -52,7 +52,7 @@ func Upgrade(c *Call, id string, generation kafka.Generation, settled bool,
 	}
 	g.needsRebalance = !settled || !allAssigned(change.sortedNames(), taken, c.Topics)
 	for _, m := range g.members.Entries() {
-		g.startClassicSession(c, m)
+		g.startSession(c, m)
 	}
 	return g, d, ""
 }

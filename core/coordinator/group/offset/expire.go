@@ -66,11 +66,16 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 }
 
 // TopicDeleted writes tombstones for a group's offsets of a deleted topic, until the batch is full.
-// If the topic was recreated, currentID is its new ID, and offsets with that ID are kept.
+// If the topic was recreated, currentID is its new ID, and offsets with that ID are kept. A
+// tombstone also discards pending offsets, so an old offset stays if such a new one is pending.
+// OffsetFetch hides it, until the transaction replaces it or CleanUp deletes it.
 func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room *coordinator.Room,
 	d *coordinator.Decision) {
 	for key, value := range s.topic(group, topic) {
 		if !currentID.IsZero() && value.TopicID == currentID {
+			continue
+		}
+		if s.open.hasTopicID(groupKey{group, key}, currentID) {
 			continue
 		}
 		if room.Full() {
