@@ -29,6 +29,7 @@ type model struct {
 	history            []Write
 }
 
+//soak:random
 func TestAgainstPerOffsetModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := &model{fixture: newFixture()}
@@ -228,7 +229,9 @@ func (m *model) failOver(t *rapid.T) {
 }
 
 func (m *model) compare(t *rapid.T) {
+	m.checkReload(t)
 	var want Counts
+	deadline := kafka.Never
 	for i := range m.records {
 		o, r, got := kafka.Offset(i), &m.records[i], record{}
 		if o < m.p.start {
@@ -244,6 +247,9 @@ func (m *model) compare(t *rapid.T) {
 		if r.state == Available && got.state == Archived && !m.exists(o) {
 			r.state, r.until = Archived, 0
 		}
+		if r.until != 0 {
+			deadline = min(deadline, r.until)
+		}
 		switch {
 		case got != *r:
 			t.Fatalf("offset %d is %+v, want %+v", o, got, *r)
@@ -256,6 +262,9 @@ func (m *model) compare(t *rapid.T) {
 		case r.until != 0:
 			want.Delayed++
 		}
+	}
+	if m.p.Deadline() != deadline {
+		t.Fatalf("the deadline is %v, want %v: %s", m.p.Deadline(), deadline, m.describe())
 	}
 	if want.Ranges = min(int64(len(m.p.spans)), m.config.RangesMax+8); m.p.Counts() != want {
 		t.Fatalf("counts are %+v, want %+v: %s", m.p.Counts(), want, m.describe())

@@ -22,6 +22,7 @@ func TestScripts(t *testing.T) {
 			if result := f.run(c); result != nil {
 				c.Printf("%v", result)
 			}
+			f.checkReload(t)
 		}
 	})
 }

@@ -2,16 +2,17 @@ package group_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // batchBytesMax is Kafka's default max.message.bytes.
@@ -54,11 +55,7 @@ func TestAllMembersExpire(t *testing.T) {
 				w.coordinator.Apply(&record.ConsumerGroupCurrentMemberAssignment{GroupID: c.group,
 					MemberID: id, Value: &record.ConsumerGroupCurrentMemberAssignmentValue{MemberEpoch: 1}})
 			}
-			var log []entry
-			for r := range w.coordinator.Stored() {
-				log = append(log, entry{record: r})
-			}
-			w.load(log)
+			w.load(slices.Collect(w.coordinator.Stored()))
 			w.pass(time.Minute)
 			steps := 0
 			w.bounded(t, func() (coordinator.Decision, bool) {
@@ -119,11 +116,7 @@ func TestManyGroupsExpireTogether(t *testing.T) {
 		w.coordinator.Apply(&record.ConsumerGroupMemberMetadata{GroupID: fmt.Sprintf("g%04d", i),
 			MemberID: "m", Value: &record.ConsumerGroupMemberMetadataValue{}})
 	}
-	var log []entry
-	for r := range w.coordinator.Stored() {
-		log = append(log, entry{record: r})
-	}
-	w.load(log)
+	w.load(slices.Collect(w.coordinator.Stored()))
 	w.pass(time.Minute)
 	w.batchBytesMax = batchBytesMax
 	written := 0

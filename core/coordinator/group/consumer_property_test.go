@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/consumer"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
 
@@ -53,15 +54,13 @@ func (p *randomRun) beat(t *rapid.T) {
 	}
 	if q.MemberEpoch == 0 || rapid.IntRange(0, 3).Draw(t, "all is said") == 0 {
 		q.RebalanceTimeoutMillis = 8000
-		q.SubscribedTopicNames = rapid.SampledFrom([][]string{{"t"}, {"t", "u"}, {}, {"none"}}).
+		q.SubscribedTopicNames = rapid.SampledFrom([][]string{{"t"}, {"t", "u"}, {}, {"t\nu"}}).
 			Draw(t, "names")
 		regex := rapid.SampledFrom([]string{"", "", "u|none", "("}).Draw(t, "regex")
 		q.SubscribedTopicRegex = &regex
 	}
 	p.expire(t)
-	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	m.pending = ticket
-	p.applyDecision(t, d)
+	p.request(t, &m.pending, q)
 }
 
 func (m *fakeConsumer) onResponse(response kmsg.Response) {
@@ -105,7 +104,10 @@ func (p *randomRun) changePolicy(t *rapid.T) {
 
 // A group with both classic and consumer-protocol members becomes Stable if every member follows
 // its protocol. Classic members rejoin when a heartbeat fails.
+//
+//soak:random
 func TestMixedGroupConverges(t *testing.T) {
+	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		p := newRandomRun(t)
 		p.badLeaders = 1
@@ -147,9 +149,7 @@ func (p *randomRun) validHeartbeat(t *rapid.T, m *fakeConsumer) {
 		q.RebalanceTimeoutMillis, q.SubscribedTopicNames = 8000, []string{"v"}
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}
 	}
-	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	m.pending = ticket
-	p.applyDecision(t, d)
+	p.request(t, &m.pending, q)
 }
 
 // stepClassicMember sends a heartbeat and, if it fails, rejoins and syncs. The member owns no

@@ -38,8 +38,6 @@ type Coordinator struct {
 	loaded bool
 	// cleanUpFrom is the group ID at which CleanUp resumes after reaching its work limit.
 	cleanUpFrom string
-	// verified counts the calls of Verify.
-	verified int
 }
 
 var (

@@ -56,9 +56,9 @@ func TestAnyOrder(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld()
-			var log []entry
+			var log []record.Record
 			for _, r := range c.records {
-				log = append(log, entry{record: r})
+				log = append(log, r)
 			}
 			w.load(log)
 			w.coordinator.Verify()
@@ -109,8 +109,8 @@ func TestMemberIDTooLong(t *testing.T) {
 			t.Errorf("a long name, of an instance %t: %v", instance != nil, code)
 		}
 	}
-	if len(w.log) != 0 {
-		t.Errorf("%d records were written", len(w.log))
+	if w.log.Len() != 0 {
+		t.Errorf("%d records were written", w.log.Len())
 	}
 }
 
@@ -230,18 +230,17 @@ func TestManyGroups(t *testing.T) {
 	const groups, offsets = 10_000, 10
 	w := newWorld()
 	w.topics.create("t", offsets)
-	var log []entry
+	var log []record.Record
 	for g := range groups {
 		for p := range offsets {
 			r := &record.OffsetCommit{Group: fmt.Sprint("g", g), Topic: "t",
 				Partition: kafka.Partition(p), Value: &record.OffsetCommitValue{
 					Offset: kafka.Offset(g), CommitTimestamp: w.wall,
 					ExpireTimestamp: kafka.NoTimestamp}}
-			log = append(log, entry{key: r.AppendKey(nil), value: r.AppendValue(nil), record: r})
+			log = append(log, r)
 		}
 	}
 	w.load(log)
-	w.log = log
 	if offset := w.fetch(t, "g4711", "t", 9); offset != 4711 {
 		t.Fatal(offset)
 	}
@@ -256,8 +255,8 @@ func TestManyGroups(t *testing.T) {
 		return count
 	}
 	cleanUp := func() coordinator.Decision { return w.coordinator.CleanUp(w.moment()) }
-	if n := steps(cleanUp); n > 3 || len(w.log) != len(log) {
-		t.Errorf("nothing is too old: %d steps, %d records", n, len(w.log)-len(log))
+	if n := steps(cleanUp); n > 3 || w.log.Len() != len(log) {
+		t.Errorf("nothing is too old: %d steps, %d records", n, w.log.Len()-len(log))
 	}
 	w.wall += 7 * 24 * 3600 * 1000
 	if n := steps(cleanUp); n > groups*(offsets+1)/1000+1 {

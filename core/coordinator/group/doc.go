@@ -12,8 +12,8 @@
 // Classic, consumer (KIP-848), share (KIP-932) and streams groups (KIP-1071) implement the Group
 // interface. Package offset stores committed offsets independently of the group type.
 //
-// Invariants: a coordinator loaded from the records written so far, compacted or not, has the same
-// persistent state as the live one (property_test.go). Every request gets exactly one response.
+// Invariants: a coordinator loaded from the records written so far, compacted or not, responds like
+// the live one (verify_reload.go). Every request gets exactly one response.
 // Committed offsets always belong to an existing group. All state is counted in the memory budget
 // (memory.go), which limits new state only (admission.go).
 //

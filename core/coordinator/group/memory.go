@@ -101,16 +101,19 @@ func (l *ledger) update(id string, u usage, delta int) {
 // verifyLedger asserts that the ledger matches the groups and their offsets.
 func (c *Coordinator) verifyLedger() {
 	assert.That(c.ledger.groups.Len() == c.groups.Len(), "the ledger has one entry per group")
-	total, inFamilies := 0, 0
+	total := 0
+	families := map[family]int{}
 	for id, u := range c.ledger.groups.Entries() {
 		assert.That(u.state == c.stateBytes(id), "the ledger has each group's memory")
 		assert.That(u.offsets == c.offsets.Recount(id), "the ledger has the memory of all offsets")
 		total += u.total()
+		families[familyOf(id)] += u.total()
+		families[lengthFamily(id)] += u.total()
 	}
-	for _, bytes := range c.ledger.families.Entries() {
-		inFamilies += bytes
+	for f, bytes := range c.ledger.families.Entries() {
+		assert.That(bytes == families[f], "a family has the memory of its groups")
 	}
-	assert.That(inFamilies == 2*total, "a group counts in two families")
+	assert.That(c.ledger.families.Len() == len(families), "the ledger has every family")
 	assert.That(int64(total) == c.ledger.account.Bytes(), "the account matches the ledger")
 }
 

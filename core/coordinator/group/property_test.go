@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"pgregory.net/rapid"
 
@@ -15,33 +14,41 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-// TestReplayMatchesLiveState runs random operations. After each one it replays three forms of the
-// log (as written, compacted, and compacted without tombstones) and compares each result with the
-// live state.
+// TestReplayMatchesLiveState sends random requests of all group types for the same group IDs. After
+// each decision, written or not, a reload from each form of the log must respond like the live one.
+//
+//soak:random
 func TestReplayMatchesLiveState(t *testing.T) {
-	suite.QuickChecks(t, 10)
+	suite.QuickChecks(t, 5)
 	rapid.Check(t, func(t *rapid.T) {
 		p := newRandomRun(t)
-		t.Repeat(map[string]func(*rapid.T){
-			"join":      p.join,
-			"sync":      p.sync,
-			"settle":    p.stabilise,
-			"heartbeat": p.heartbeat,
-			"leave":     p.leave,
-			"commit":    p.commit,
-			"delete":    p.delete,
-			"look":      p.readOnly,
-			"pass":      p.passTime,
-			"clean up":  p.cleanUp,
-			"topics":    p.changeTopics,
-			"restart":   p.restart,
-			"beat":      p.beat,
-			"beat more": p.beat,
-			"commit 2":  p.commitAsConsumer,
-			"policy":    p.changePolicy,
-			"settings":  p.changeSettings,
-			"":          p.check,
-		})
+		actions := map[string]func(*rapid.T){
+			"join":       p.join,
+			"sync":       p.sync,
+			"settle":     p.stabilise,
+			"heartbeat":  p.heartbeat,
+			"leave":      p.leave,
+			"commit":     p.commit,
+			"delete":     p.delete,
+			"look":       p.readOnly,
+			"pass":       p.passTime,
+			"clean up":   p.cleanUp,
+			"topics":     p.changeTopics,
+			"restart":    p.failOver,
+			"beat":       p.beat,
+			"beat more":  p.beat,
+			"commit 2":   p.commitAsConsumer,
+			"policy":     p.changePolicy,
+			"settings":   p.changeSettings,
+			"fail":       p.failNextWrite,
+			"limit":      p.changeBatchLimit,
+			"transact":   p.transact,
+			"other type": p.beatOtherType,
+		}
+		for range 3 {
+			t.Repeat(actions)
+		}
+		p.checkDrains(t)
 	})
 }
 
@@ -54,6 +61,10 @@ type randomRun struct {
 	// badLeaders limits how faulty the assignment from a group leader may be: 0 allows only valid
 	// ones, 1 also allows assigning a partition twice, and 2 also allows unparsable bytes.
 	badLeaders int
+	// failWrite makes the next write fail.
+	failWrite bool
+	// deliver passes a response to its client.
+	deliver func(coordinator.Answer)
 }
 
 // fakeMember is the client-side state of a classic member.
@@ -69,25 +80,23 @@ type fakeMember struct {
 
 func newRandomRun(t *rapid.T) *randomRun {
 	p := &randomRun{world: newWorld(), badLeaders: 2}
+	p.reloads = true
+	p.deliver = p.dispatch
 	p.settings.Classic.GroupMaxSize = 4
 	p.topics.create("t", 2)
 	p.topics.create("u", 2)
 	return p
 }
 
-// applyDecision writes the records and delivers the responses to the members.
-func (p *randomRun) applyDecision(t *rapid.T, d coordinator.Decision) {
-	_, responses := p.write(t, d)
-	for _, a := range responses {
-		for i := range p.members {
-			if m := &p.members[i]; m.pending == a.Ticket {
-				m.onResponse(a.Response)
-			}
+func (p *randomRun) dispatch(a coordinator.Answer) {
+	for i := range p.members {
+		if m := &p.members[i]; m.pending == a.Ticket {
+			m.onResponse(a.Response)
 		}
-		for i := range p.consumers {
-			if m := &p.consumers[i]; m.pending == a.Ticket {
-				m.onResponse(a.Response)
-			}
+	}
+	for i := range p.consumers {
+		if m := &p.consumers[i]; m.pending == a.Ticket {
+			m.onResponse(a.Response)
 		}
 	}
 }
@@ -111,7 +120,7 @@ func (m *fakeMember) onResponse(response kmsg.Response) {
 }
 
 // drawGroup picks one of two group IDs.
-func drawGroup(t *rapid.T) string { return rapid.SampledFrom([]string{"a", "b"}).Draw(t, "group") }
+func drawGroup(t *rapid.T) string { return pick(t, "group", "a", "a", "a\x00\n:é") }
 
 // member picks a random member, creating it if needed.
 func (p *randomRun) member(t *rapid.T) *fakeMember {
@@ -128,9 +137,7 @@ func (p *randomRun) member(t *rapid.T) *fakeMember {
 }
 
 func (p *randomRun) sendAs(m *fakeMember, t *rapid.T, q kmsg.Request) {
-	ticket, d := p.send(t, coordinator.Client{ID: "c", Host: "/h"}, q)
-	m.pending = ticket
-	p.applyDecision(t, d)
+	p.request(t, &m.pending, q)
 }
 
 func (p *randomRun) join(t *rapid.T) {
@@ -193,7 +200,7 @@ func (p *randomRun) stabiliseGroup(t *rapid.T, group string) {
 	for range 3 {
 		for i := range p.members {
 			m := &p.members[i]
-			if m.group != group || m.pending != 0 {
+			if m.group != group || p.inFlight[m.pending] != nil {
 				continue
 			}
 			q := kmsg.NewPtrJoinGroupRequest()
@@ -208,7 +215,7 @@ func (p *randomRun) stabiliseGroup(t *rapid.T, group string) {
 	p.pass(3 * time.Second)
 	p.expire(t)
 	for i := range p.members {
-		if m := &p.members[i]; m.group == group && m.pending == 0 {
+		if m := &p.members[i]; m.group == group && p.inFlight[m.pending] == nil {
 			p.syncMember(t, m, 4, m.generation)
 		}
 	}
@@ -283,9 +290,9 @@ func (p *randomRun) readOnly(t *rapid.T) {
 	consumers := kmsg.NewPtrConsumerGroupDescribeRequest()
 	consumers.Version, consumers.Groups = 1, []string{drawGroup(t)}
 	for _, q := range []kmsg.Request{describe, fetch, list, consumers} {
-		before := len(p.log)
+		before := p.log.Len()
 		p.sendAs(&fakeMember{}, t, q)
-		if len(p.log) != before {
+		if p.log.Len() != before {
 			t.Fatalf("%T has written", q)
 		}
 	}
@@ -300,7 +307,6 @@ func (p *randomRun) passTime(t *rapid.T) {
 func (p *randomRun) expire(t *rapid.T) {
 	for p.coordinator.NextDeadline() <= p.now {
 		p.applyDecision(t, p.coordinator.Expire(p.moment()))
-		p.check(t)
 	}
 }
 
@@ -308,11 +314,7 @@ func (p *randomRun) cleanUp(t *rapid.T) {
 	if rapid.Bool().Draw(t, "after a week") {
 		p.wall += 7 * 24 * 3600 * 1000
 	}
-	for more := true; more; {
-		d := p.coordinator.CleanUp(p.moment())
-		more = d.More
-		p.applyDecision(t, d)
-	}
+	p.runJob(t, p.coordinator.CleanUp)
 }
 
 func (p *randomRun) changeTopics(t *rapid.T) {
@@ -320,21 +322,16 @@ func (p *randomRun) changeTopics(t *rapid.T) {
 	if rapid.Bool().Draw(t, "again") {
 		p.topics.create("u", 1)
 	}
-	deleted := group.Deletion{Topics: []string{"u"}}
-	for more := true; more; {
-		d := p.coordinator.TopicsDeleted(p.moment(), &deleted)
-		more = d.More
-		p.applyDecision(t, d)
+	if rapid.Bool().Draw(t, "notified") {
+		p.notifyDeletion(t)
 	}
 }
 
-// restart loads a new coordinator from the log. In-memory state is lost.
-func (p *randomRun) restart(t *rapid.T) {
-	if rapid.Bool().Draw(t, "compacted") {
-		p.log = compact(p.log, rapid.Bool().Draw(t, "tombstones too"))
-	}
-	clear(p.inFlight)
-	p.applyDecision(t, p.load(p.log))
+func (p *randomRun) notifyDeletion(t *rapid.T) {
+	deleted := group.Deletion{Topics: []string{"u"}}
+	p.runJob(t, func(m coordinator.Moment) coordinator.Decision {
+		return p.coordinator.TopicsDeleted(m, &deleted)
+	})
 }
 
 func (p *randomRun) changeSettings(t *rapid.T) {
@@ -343,19 +340,20 @@ func (p *randomRun) changeSettings(t *rapid.T) {
 	p.settings.Classic.GroupInitialRebalanceDelayMs = delay
 }
 
-// check asserts that replaying the log reproduces the live state.
-func (p *randomRun) check(t *rapid.T) {
-	p.coordinator.Verify()
-	live := stored(t, p.coordinator)
-	for name, log := range map[string][]entry{
-		"the log": p.log, "the compacted log": compact(p.log, false),
-		"the log without tombstones": compact(p.log, true),
-	} {
-		other := &world{settings: p.settings, topics: p.topics}
-		other.load(log)
-		other.coordinator.Verify()
-		if diff := cmp.Diff(live, stored(t, other.coordinator)); diff != "" {
-			t.Fatalf("loaded from %s: %s", name, diff)
-		}
+// transact commits an offset in a transaction, or ends one.
+func (p *randomRun) transact(t *rapid.T) {
+	producer := pick[int64](t, "producer", 1, 2)
+	if rapid.Bool().Draw(t, "ends") {
+		p.writeMarker(kafka.ProducerID(producer), rapid.Bool().Draw(t, "committed"))
+		return
 	}
+	p.sendAs(&fakeMember{}, t, txnCommit(drawGroup(t), producer, int64(p.tickets)))
+}
+
+// beatOtherType joins a share or streams group, whose ID other types may be using.
+func (p *randomRun) beatOtherType(t *rapid.T) {
+	f := fleet{names: pick(t, "names", []string{"t"}, []string{"t", "u"}, []string{"t\nu"})}
+	kind := pick(t, "type", group.Streams, group.Share)
+	id := pick(t, "ID", string(kind), drawGroup(t))
+	p.sendAs(&fakeMember{}, t, f.join(kind, id, rapid.IntRange(0, 2).Draw(t, "member")))
 }

@@ -46,6 +46,7 @@ func TestScripts(t *testing.T) {
 	format := script.Format{Prefixes: []string{"log:", "answer:", "next:"}}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
 		s := &scenario{world: newWorld(), ids: newLabels(), next: kafka.Never}
+		s.reloads = true
 		for s.command = range commands {
 			s.step(t)
 		}
@@ -79,7 +80,7 @@ func (s *scenario) step(t *testing.T) {
 	} else {
 		s.runEvent(t, s.command)
 	}
-	s.coordinator.Verify()
+	s.verify()
 	if next := s.coordinator.NextDeadline(); next != s.next {
 		s.next = next
 		if next == kafka.Never {
@@ -143,15 +144,12 @@ func (s *scenario) runEvent(t *testing.T, c *script.Command) {
 	case "open":
 		s.commitOpen(c)
 	case "end":
-		s.log = append(s.log, entry{producer: kafka.ProducerID(c.Int(0)),
-			committed: c.Arg(1) == "commit"})
-		s.apply(s.log[len(s.log)-1])
+		s.writeMarker(kafka.ProducerID(c.Int(0)), c.Arg(1) == "commit")
 	case "restart":
 		s.rejectCode = kafka.None
-		clear(s.inFlight)
-		s.applyDecision(t, s.load(s.log))
+		s.restart()
 	case "compact":
-		s.log = compact(s.log, c.Has("all"))
+		s.log = s.log.Compacted(s.log.Len(), c.Has("all"))
 	case "refuse":
 		s.refuse(t, c.Arg(0))
 	default:
@@ -187,10 +185,9 @@ func (s *scenario) commitOpen(c *script.Command) {
 		Partition: kafka.Partition(c.ParseInt(partition)), Value: &record.OffsetCommitValue{
 			Offset: kafka.Offset(c.ParseInt(offset)), LeaderEpoch: kafka.NoLeaderEpoch,
 			CommitTimestamp: s.wall, ExpireTimestamp: kafka.NoTimestamp}}
-	e := entry{key: r.AppendKey(nil), value: r.AppendValue(nil), record: r,
-		producer: kafka.ProducerID(c.Int(0))}
-	s.log = append(s.log, e)
-	s.apply(e)
+	r.Value.TopicID, _ = s.topics.TopicID(topic)
+	s.store(coordinator.Decision{Records: []record.Record{r},
+		Producer: &coordinator.Producer{ID: kafka.ProducerID(c.Int(0))}})
 }
 
 func (s *scenario) set(t *testing.T, name string, value int32) {

@@ -10,8 +10,8 @@ import (
 func (c *Coordinator) Inspect(id string) Group { return c.group(id) }
 
 // Stored yields the contents of the fully compacted log: the latest record of each key, without
-// tombstones. Replaying these records restores the persistent state. Stored is for tests, Verify
-// and inspection.
+// tombstones. Replaying these records restores the persistent state. Stored is for tests and
+// inspection.
 func (c *Coordinator) Stored() iter.Seq[record.Record] {
 	return func(yield func(record.Record) bool) {
 		for id, g := range c.groups.Entries() {

@@ -16,10 +16,11 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/storage/shadowlog"
+	"odradek/internal/testing/suite"
 )
 
-// world runs a coordinator with a fake log, clock and metadata image. Records are encoded and
-// parsed again before they are applied.
+// world runs a coordinator with a fake log, clock and metadata image.
 type world struct {
 	settings    group.Settings
 	topics      topics
@@ -31,42 +32,31 @@ type world struct {
 	measured int
 	now      kafka.Instant
 	wall     kafka.Timestamp
-	log      []entry
-	tickets  coordinator.Ticket
+	log      shadowlog.Log
+	// reloads makes every decision compare the coordinator with reloads of its log.
+	reloads bool
+	tickets coordinator.Ticket
 	// inFlight holds the requests that have no response yet.
 	inFlight map[coordinator.Ticket]kmsg.Request
-}
-
-// entry is a log record. producer is set within a transaction, and a nil record is a transaction
-// marker.
-type entry struct {
-	key, value []byte
-	record     record.Record
-	producer   kafka.ProducerID
-	committed  bool
-}
-
-// apply passes a log entry to the coordinator.
-func (w *world) apply(e entry) {
-	switch {
-	case e.record == nil:
-		w.coordinator.ApplyEnd(e.producer, e.committed)
-	case e.producer > 0:
-		w.coordinator.ApplyOpen(e.producer, e.record)
-	default:
-		w.coordinator.Apply(e.record)
-	}
 }
 
 func newWorld() *world {
 	w := &world{settings: group.DefaultSettings(), wall: 1_700_000_000_000,
 		inFlight: map[coordinator.Ticket]kmsg.Request{}}
-	w.load(w.log)
+	w.restart()
 	return w
 }
 
-// load creates a coordinator and replays log into it.
-func (w *world) load(log []entry) coordinator.Decision {
+// load restarts with another log.
+func (w *world) load(records []record.Record) {
+	w.log = shadowlog.Log{}
+	w.log.Write(coordinator.Decision{Records: records})
+	w.restart()
+}
+
+// restart loads a new coordinator from the log. Pending requests are lost.
+func (w *world) restart() {
+	clear(w.inFlight)
 	w.coordinator = group.New(group.Options{
 		Settings: func() group.Settings { return w.settings },
 		Random:   &w.random,
@@ -80,10 +70,33 @@ func (w *world) load(log []entry) coordinator.Decision {
 		},
 		Trace: nopTrace{},
 	})
-	for _, e := range log {
-		w.apply(e)
+	w.log.Replay(w.coordinator)
+	w.coordinator.Loaded(w.moment())
+}
+
+func (w *world) verify() {
+	if w.reloads {
+		w.coordinator.Verify()
+		w.log.Verify(w.coordinator, w.moment())
 	}
-	return w.coordinator.Loaded(w.moment())
+}
+
+// store appends and applies a decision's records.
+func (w *world) store(d coordinator.Decision) {
+	w.log.Write(d)
+	for _, r := range d.Records {
+		if d.Producer != nil {
+			w.coordinator.ApplyOpen(d.Producer.ID, r)
+		} else {
+			w.coordinator.Apply(r)
+		}
+	}
+}
+
+func (w *world) writeMarker(producer kafka.ProducerID, committed bool) {
+	w.log.End(producer, committed)
+	w.coordinator.ApplyEnd(producer, committed)
+	w.verify()
 }
 
 // fits reports whether the records fit in one batch.
@@ -124,20 +137,15 @@ func (w *world) receive(t rapid.TB, from coordinator.Client, q kmsg.Request) coo
 	return coordinator.Request{Ticket: w.tickets, From: from, Body: read}
 }
 
-// write appends and applies a decision's records, and round-trips its responses through their wire
-// format.
+// write appends and applies a decision's records, and round-trips them and the responses through
+// their encodings.
 func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Record,
 	responses []coordinator.Answer) {
 	t.Helper()
+	w.store(d)
+	w.verify()
 	for _, r := range d.Records {
-		e := entry{key: r.AppendKey(nil), value: r.AppendValue(nil)}
-		var err error
-		if e.record, err = record.Parse(e.key, e.value); err != nil {
-			t.Fatal(err)
-		}
-		w.log = append(w.log, e)
-		records = append(records, e.record)
-		w.coordinator.Apply(e.record)
+		records = append(records, suite.Must(record.Parse(r.AppendKey(nil), r.AppendValue(nil))))
 	}
 	for _, a := range d.Answers {
 		q := w.inFlight[a.Ticket]
@@ -156,21 +164,6 @@ func (w *world) write(t rapid.TB, d coordinator.Decision) (records []record.Reco
 		responses = append(responses, coordinator.Answer{Ticket: a.Ticket, Response: read})
 	}
 	return records, responses
-}
-
-// compact keeps the last record of each key and, with dropTombstones, also drops tombstones.
-func compact(log []entry, dropTombstones bool) []entry {
-	last := map[string]int{}
-	for i, e := range log {
-		last[string(e.key)] = i
-	}
-	var kept []entry
-	for i, e := range log {
-		if last[string(e.key)] == i && (e.value != nil || !dropTombstones) {
-			kept = append(kept, e)
-		}
-	}
-	return kept
 }
 
 // counter is an env.Random that returns consecutive numbers.
@@ -234,10 +227,13 @@ func (t topics) Names(first string) iter.Seq[string] {
 
 func (t topics) Racks(kafka.TopicID, kafka.Partition) []string { return nil }
 
-// Version changes whenever a topic is created, deleted or resized.
+// Version increases whenever a topic is created, deleted or grown.
 func (t topics) Version() (version int64) {
 	for _, topic := range t {
-		version = version*31 + int64(topic.id[15])*7 + int64(topic.partitions)
+		version += 1 + int64(topic.partitions)
+		if topic.name == "" {
+			version += 1 << 20 // more than the partitions that it had
+		}
 	}
 	return version
 }

@@ -143,21 +143,3 @@ func (c *Coordinator) Keys() (keys []record.Key) {
 	}
 	return keys
 }
-
-// Verify implements coordinator.Verifier.
-func (c *Coordinator) Verify() {
-	assert.That(c.records >= c.Len(), "pruning keeps a record of every share partition")
-	var bytes int64
-	for key, p := range c.partitions.Entries() {
-		bytes += sizeOf(key, p)
-		for i, r := range p.Ranges {
-			assert.That(r.ValidOffsets(), "a stored range is not empty")
-			assert.That(r.First >= p.StartOffset, "no stored range is below the start offset")
-			if i > 0 {
-				assert.That(p.Ranges[i-1].Last < r.First, "stored ranges are sorted and disjoint")
-				assert.That(!continues(p.Ranges[i-1], r), "stored ranges are coalesced")
-			}
-		}
-	}
-	assert.That(bytes == c.account.Bytes(), "the budget counts exactly the share partitions")
-}

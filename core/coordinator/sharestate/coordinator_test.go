@@ -11,6 +11,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
 
@@ -20,10 +21,12 @@ type world struct {
 	t       rapid.TB
 	log     []batch.Record
 	batches int
+	// reloads makes every decision compare the coordinator with a reload of its log.
+	reloads bool
 }
 
 func newWorld(t rapid.TB, updatesPerSnapshot, batchBytesMax int) *world {
-	return &world{t: t, Coordinator: New(Options{
+	return &world{t: t, reloads: true, Coordinator: New(Options{
 		UpdatesPerSnapshot: func() int { return updatesPerSnapshot },
 		BatchBytesMax:      func() int { return batchBytesMax },
 		Exists:             func(id kafka.TopicPartition) bool { return id.Partition < 100 }})}
@@ -43,7 +46,16 @@ func (w *world) commit(d coordinator.Decision) (more bool) {
 	}
 	w.batches += min(1, len(d.Records))
 	w.Verify()
+	if w.reloads {
+		w.VerifyReload(coordinator.Moment{Wall: 1}, w.replay)
+	}
 	return d.More
+}
+
+func (w *world) replay(machine coordinator.Machine) {
+	for _, r := range w.log {
+		machine.Apply(suite.Must(machine.Parse(r.Key, r.Value)))
+	}
 }
 
 // run submits operations together and returns their outcomes.

@@ -12,6 +12,7 @@ import (
 func TestRandomGroupsLeaveMemoryForOtherTopics(t *testing.T) {
 	w, memory := newWorld(t, 500, 1<<20), budget.Budget{LimitBytes: 4 << 20}
 	account := memory.Open(budget.ShareState)
+	w.reloads = false
 	w.UseBudget(&account)
 	w.run(initializeOp(1, 0))
 	before := cost.Live()

@@ -10,6 +10,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/coordinator/sharestate/record"
 	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
 )
 
 func drawWrite(t *rapid.T) Operation {
@@ -24,6 +25,8 @@ func drawWrite(t *rapid.T) Operation {
 }
 
 // In any order and with duplicates, writes give each offset its most advanced state.
+//
+//soak:random
 func TestWritesCommute(t *testing.T) {
 	rank := func(r record.Range) []int16 {
 		return []int16{min(1, int16(r.State)), r.DeliveryCount, int16(r.State)}
@@ -63,7 +66,10 @@ func TestWritesCommute(t *testing.T) {
 
 // Replaying the log gives the same state as the running coordinator has, even when requests
 // interleave with pruning.
+//
+//soak:random
 func TestReplayEqualsLiveState(t *testing.T) {
+	suite.QuickChecks(t, 30)
 	operations := rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Operation {
 		write, epoch := drawWrite(t), rapid.Int32Range(1, 2).Draw(t, "epoch")
 		return on(kafka.Partition(rapid.IntRange(0, 4).Draw(t, "partition")),
@@ -74,6 +80,10 @@ func TestReplayEqualsLiveState(t *testing.T) {
 		w := newWorld(t, 3, 320)
 		t.Repeat(map[string]func(*rapid.T){
 			"requests": func(t *rapid.T) { w.run(operations.Draw(t, "operations")...) },
+			"failed write": func(t *rapid.T) {
+				q := &Request{Operation: operations.Draw(t, "operations")[0]}
+				w.Handle(coordinator.Moment{Wall: 1}, []coordinator.Request{{Body: q}})
+			},
 			"prune": func(t *rapid.T) {
 				start, scan := len(w.log), w.BeginScan()
 				for w.commit(w.SnapshotAll(coordinator.Moment{Wall: 2}, scan)) {
@@ -91,13 +101,8 @@ func TestReplayEqualsLiveState(t *testing.T) {
 			},
 			"": func(t *rapid.T) {
 				loaded := New(w.options)
-				for _, encoded := range w.log {
-					r, err := loaded.Parse(encoded.Key, encoded.Value)
-					if err != nil {
-						t.Fatal(err)
-					}
-					loaded.Apply(r)
-				}
+				w.replay(loaded)
+				w.VerifyReload(coordinator.Moment{Wall: 1}, w.replay)
 				if got, want := describe(loaded), describe(w.Coordinator); got != want {
 					t.Fatalf("replayed: %s\nlive: %s", got, want)
 				}

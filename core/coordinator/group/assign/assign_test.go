@@ -116,6 +116,7 @@ func retarget(spec assign.Spec, sets []assign.Set) assign.Spec {
 	return spec
 }
 
+//soak:random
 func TestUniformHomogeneous(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, true)
@@ -155,6 +156,8 @@ func TestUniformHomogeneous(t *testing.T) {
 
 // With different subscriptions, no single move improves the balance, and a balanced assignment
 // stays unchanged.
+//
+//soak:random
 func TestUniformHeterogeneous(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, false)
@@ -177,6 +180,7 @@ func TestUniformHeterogeneous(t *testing.T) {
 	})
 }
 
+//soak:random
 func TestRange(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, rapid.Bool().Draw(t, "alike"))
@@ -206,6 +210,8 @@ func TestRange(t *testing.T) {
 }
 
 // Equally sized topics get the same ranges if all members subscribe to them.
+//
+//soak:random
 func TestRangeCopartitions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := group(t, true)

@@ -2,6 +2,7 @@ package classic
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"odradek/core/assert"
@@ -66,10 +67,9 @@ func (g *Group) verifyCounts() {
 		}
 		for _, p := range m.protocols {
 			supported[p.Name]++
-			assert.That(supported[p.Name] <= g.supported[p.Name], "protocol counts include every member")
 		}
 	}
-	assert.That(len(supported) == len(g.supported), "protocol counts have no stale entries")
+	assert.That(maps.Equal(supported, g.supported), "protocol counts match the members")
 	assert.That(joining == g.awaitingJoin, "awaitingJoin matches the members")
 	assert.That(syncing == g.awaitingSync, "awaitingSync matches the members")
 	assert.That(len(g.byID) == len(g.members) && len(g.static) == static,
@@ -81,7 +81,8 @@ func (g *Group) verifySize() {
 	for _, m := range g.members {
 		bytes += m.size()
 	}
-	for id := range g.pending.Entries() {
+	for id, p := range g.pending.Entries() {
+		assert.That(p.session.Set(), "a pending member ID expires")
 		bytes += pendingBytes + len(id)
 	}
 	assert.That(bytes == g.liveBytes, "the memory estimate matches the members")

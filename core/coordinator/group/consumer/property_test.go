@@ -230,7 +230,7 @@ func (c *client) subscribes(name string) bool {
 
 // drawSubscription gives a client a random subscription.
 func (c *client) drawSubscription(t *rapid.T) {
-	c.names = rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "ab", "b", "none"}), 0, 3,
+	c.names = rapid.SliceOfNDistinct(rapid.SampledFrom([]string{"a", "ab", "b", "a\nb"}), 0, 3,
 		rapid.ID[string]).Draw(t, "names")
 	c.regex = rapid.SampledFrom([]string{"", "", "a.*", "b|ab"}).Draw(t, "regex")
 	c.full = true
@@ -277,6 +277,17 @@ func (s *clientSet) leave(t *rapid.T) {
 	s.drop(c)
 }
 
+// failHeartbeat sends a heartbeat whose records are not written.
+func (s *clientSet) failHeartbeat(t *rapid.T) {
+	c := s.pick(t)
+	d, _ := s.w.group.Heartbeat(s.w.call(), 0, c.request())
+	c.full = true
+	if d.Volatile {
+		s.reload(t)
+	}
+	s.w.verify()
+}
+
 func (s *clientSet) changeTopics(t *rapid.T) {
 	name := rapid.SampledFrom([]string{"a", "ab", "b"}).Draw(t, "topic")
 	size := s.w.topics.sizes[name] + 1
@@ -305,10 +316,13 @@ func (s *clientSet) onePerInstance() {
 // The invariants hold after every step of a random run with joins, leaves, crashes, subscription
 // changes, static rejoins, lost responses, topic changes and broker restarts. Once the faults stop,
 // the group converges.
+//
+//soak:random
 func TestInvariants(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
+		w.reloads = true
 		w.topics = w.topics.with(map[string]int32{"a": 3, "ab": 2, "b": 4})
 		if rapid.Bool().Draw(t, "interval") {
 			w.settings.AssignmentInterval = time.Second
@@ -321,6 +335,7 @@ func TestInvariants(t *testing.T) {
 			"beat":        func(t *rapid.T) { w.beat(s.pick(t), false) },
 			"beat again":  func(t *rapid.T) { w.beat(s.pick(t), false) },
 			"beat lost":   func(t *rapid.T) { w.beat(s.pick(t), true) },
+			"beat fails":  s.failHeartbeat,
 			"want others": func(t *rapid.T) { s.pick(t).drawSubscription(t) },
 			"leave":       s.leave,
 			"die":         func(t *rapid.T) { s.drop(s.pick(t)) },
@@ -337,6 +352,7 @@ func TestInvariants(t *testing.T) {
 			},
 		})
 		s.onePerInstance()
+		w.reloads = false // most of the remaining heartbeats change nothing
 		w.pass(w.now.Plus(2*time.Minute), nil)
 		converge(t, w, s.clients)
 		checkSingleOwner(t, w, s.clients)

@@ -13,6 +13,7 @@ import (
 
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/record"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/internal/testing/suite"
 )
@@ -238,6 +239,8 @@ func TestRegexLength(t *testing.T) {
 }
 
 // Compaction can leave the keys in any order, and every order yields the same group.
+//
+//soak:random
 func TestRecordsInAnyOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld()
@@ -256,4 +259,55 @@ func TestRecordsInAnyOrder(t *testing.T) {
 			t.Fatal(diff)
 		}
 	})
+}
+
+func TestRebalanceLogsItsCause(t *testing.T) {
+	w, c := newWorld(), &client{id: "m"}
+	c.join()
+	var cause any
+	call := w.call()
+	call.Log = new(env.Log(func(_ env.Level, _ string, attrs ...any) {
+		cause = attrs[slices.Index(attrs, any("cause"))+1]
+	}))
+	for i, want := range []string{"member joined", "subscription or topic metadata changed"} {
+		c.names = []string{fmt.Sprint("topic", i)}
+		d, _ := w.group.Heartbeat(call, 0, c.request())
+		w.apply(d)
+		c.epoch = d.Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse).MemberEpoch
+		if cause != want {
+			t.Errorf("the cause is %v, want %s", cause, want)
+		}
+	}
+}
+
+func TestNameWithNewlineIsNotTwoNames(t *testing.T) {
+	w := newWorld()
+	w.topics = w.topics.with(map[string]int32{"a": 2, "b": 2})
+	both, odd := &client{id: "m", names: []string{"a", "b"}}, &client{id: "n", names: []string{"a\nb"}}
+	both.join()
+	odd.join()
+	for range 3 {
+		w.beat(both, false)
+		w.beat(odd, false)
+	}
+	if len(both.owned) != 4 || len(odd.owned) != 0 {
+		t.Errorf("the members own %v and %v", both.owned, odd.owned)
+	}
+}
+
+// The member acknowledges a revocation, but the write fails, so it still blocks the partition.
+func TestFailedWriteKeepsRevocationDeadline(t *testing.T) {
+	w := newWorld()
+	w.topics = w.topics.with(map[string]int32{"a": 2})
+	first, second := &client{id: "m", names: []string{"a"}}, &client{id: "n", names: []string{"a"}}
+	first.join()
+	second.join()
+	for _, c := range []*client{first, second, first} {
+		w.beat(c, false)
+	}
+	w.group.Heartbeat(w.call(), 0, first.request())
+	w.pass(w.now.Plus(31*time.Second), nil)
+	if w.group.Size() != 1 {
+		t.Errorf("%d members are left after the rebalance timeout, want 1", w.group.Size())
+	}
 }

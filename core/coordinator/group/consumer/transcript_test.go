@@ -31,6 +31,7 @@ func TestTranscripts(t *testing.T) {
 	format := script.Format{Prefixes: []string{"->", "log:"}}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
 		w := newWorld()
+		w.reloads = true
 		for c := range commands {
 			c.Printf("%s", strings.Join(w.do(c), "\n"))
 		}

@@ -97,6 +97,8 @@ type world struct {
 	setBack kafka.Timestamp
 	random  *counting
 	ticket  coordinator.Ticket
+	// reloads makes every decision compare the group with reloads of its log.
+	reloads bool
 }
 
 func newWorld() *world {
@@ -123,6 +125,20 @@ func (w *world) apply(d coordinator.Decision) {
 	for _, r := range d.Records {
 		w.log = append(w.log, r)
 		w.group.Apply(r)
+	}
+	if w.reloads {
+		w.verify()
+	}
+}
+
+func (w *world) verify() {
+	w.group.Verify("g")
+	for _, log := range [][]record.Record{w.log, compacted(w.log, true), compacted(w.log, false)} {
+		c, g := w.call(), loaded(log)
+		c.Hashes = &consumer.TopicHashes{}
+		g.Resume(c)
+		g.Verify("g")
+		w.group.VerifyReload(c, g)
 	}
 }
 

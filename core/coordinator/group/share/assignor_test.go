@@ -13,6 +13,8 @@ import (
 
 // Starting from any previous assignment, each partition gets ceil(members / partitions) holders,
 // loads differ by at most one, and a second run changes nothing.
+//
+//soak:random
 func TestSimpleAssignorIsBalancedAndSticky(t *testing.T) {
 	topics := []kafka.TopicID{{1}, {2}}
 	rapid.Check(t, func(t *rapid.T) {

@@ -1,13 +1,11 @@
 package share_test
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
 
-	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
 	"odradek/internal/testing/suite"
@@ -15,8 +13,10 @@ import (
 
 // Under random commands and failed writes, a compacted log replays to the live state, no state is
 // leaked or initialized while in use, and the group finally converges.
+//
+//soak:random
 func TestRandomHistories(t *testing.T) {
-	suite.QuickChecks(t, 20)
+	suite.QuickChecks(t, 8)
 	command := rapid.OneOf(
 		rapid.StringMatching(`(join|beat) [abc] (t|u|t u)`),
 		rapid.StringMatching(`beat [abc]|epoch [abc] (-1|3)|topic [tu] [0-4]`),
@@ -28,11 +28,9 @@ func TestRandomHistories(t *testing.T) {
 		for _, line := range rapid.SliceOfN(command, 40, 80).Draw(t, "commands") {
 			w.failWrites = rapid.IntRange(0, 9).Draw(t, "fault") == 5
 			w.run(line)
-			log := w.compacted(rapid.IntRange(0, len(w.log)).Draw(t, "compacted"),
+			log := w.log.Compacted(rapid.IntRange(0, w.log.Len()).Draw(t, "compacted"),
 				rapid.Bool().Draw(t, "tombstones"))
-			if live, replayed := stored(w.Coordinator), stored(w.load(log)); live != replayed {
-				t.Fatalf("after %q the live state is\n%sbut the log has\n%s", line, live, replayed)
-			}
+			w.VerifyReload(w.moment, log.Replay)
 			w.checkState()
 		}
 		w.failWrites = false
@@ -40,13 +38,6 @@ func TestRandomHistories(t *testing.T) {
 			w.checkConvergence()
 		}
 	})
-}
-
-func stored(c *group.Coordinator) (text string) {
-	for r := range c.Stored() {
-		text += fmt.Sprintf("%x %x\n", r.AppendKey(nil), r.AppendValue(nil))
-	}
-	return text
 }
 
 // assigned returns the partitions that members hold, which must be in their subscriptions.
@@ -90,11 +81,11 @@ func (w *world) checkConvergence() {
 			w.run(line)
 		}
 	}
-	want, written := 0, len(w.log)
+	want, written := 0, w.log.Len()
 	for _, count := range w.topics.counts {
 		want += int(count)
 	}
-	if w.run("beat a"); len(w.assigned()) != want || len(w.log) > written {
+	if w.run("beat a"); len(w.assigned()) != want || w.log.Len() > written {
 		w.t.Fatalf("the group has not converged on %d partitions:\n%s", want, &w.out)
 	}
 	if w.run("advance 45000"); !w.ShareGroup("g").Empty() {

@@ -59,7 +59,8 @@ func (w *world) execute(c *script.Command) {
 			return rejected
 		})
 	case "commit":
-		r := w.send(&kmsg.OffsetCommitRequest{Version: 8, Group: "g", Generation: -1,
+		r := w.send(&kmsg.OffsetCommitRequest{RetentionTimeMillis: -1,
+			Version: 8, Group: "g", Generation: -1,
 			Topics: []kmsg.OffsetCommitRequestTopic{{Topic: c.Arg(0),
 				Partitions: []kmsg.OffsetCommitRequestTopicPartition{{}}}}})
 		w.print(kafka.ErrorCode(r.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[0].ErrorCode))
@@ -77,7 +78,7 @@ func (w *world) execute(c *script.Command) {
 	case "clean-up":
 		w.write(w.CleanUp(w.moment))
 	case "failover":
-		w.Coordinator = w.load(w.compacted(len(w.log), true))
+		w.Coordinator = w.load(w.log.Compacted(w.log.Len(), false))
 	default:
 		c.Fatalf("unknown command")
 	}

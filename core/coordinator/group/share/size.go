@@ -73,8 +73,14 @@ func (g *Group) verifySize() {
 		bytes += g.sizeAt(r)
 	}
 	assert.That(bytes == g.bytes, "the memory estimate matches the records")
+	var lists namelist.Pool
+	for _, m := range g.members.Entries() {
+		lists.Add(m.SubscribedTopicNames, 1)
+	}
 	members := 0
-	for _, users := range g.lists.Lists() {
+	for list, users := range g.lists.Lists() {
+		_, subscribers := lists.Find(list)
+		assert.That(users == subscribers, "the users of a shared list are counted")
 		members += users
 	}
 	assert.That(members == g.members.Len(), "every member uses one shared list")

@@ -14,6 +14,7 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/coordinator/group/share"
 	"odradek/core/kafka"
+	"odradek/internal/storage/shadowlog"
 )
 
 // world runs a group coordinator with one group, "g", in place of the broker.
@@ -23,7 +24,7 @@ type world struct {
 	settings share.Settings
 	topics   topics
 	moment   coordinator.Moment
-	log      []entry
+	log      shadowlog.Log
 	// epochs has the last epoch that each member received.
 	epochs map[string]int32
 	// state has the start offsets at the share coordinator.
@@ -33,61 +34,41 @@ type world struct {
 	out        strings.Builder
 }
 
-type entry struct{ key, value []byte }
-
 func newWorld(t rapid.TB) *world {
 	w := &world{t: t, settings: share.DefaultSettings(), epochs: map[string]int32{},
 		moment: coordinator.Moment{Wall: 1}, state: map[kafka.TopicPartition]kafka.Offset{}}
-	w.Coordinator = w.load(nil)
+	w.Coordinator = w.load(w.log)
 	return w
 }
 
-func (w *world) load(log []entry) *group.Coordinator {
+func (w *world) load(log shadowlog.Log) *group.Coordinator {
 	c := group.New(group.Options{Settings: group.DefaultSettings,
 		Topics:        func() group.Topics { return &w.topics },
 		ShareSettings: func(string) share.Settings { return w.settings }})
-	for _, e := range log {
-		r, err := c.Parse(e.key, e.value)
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		c.Apply(r)
-	}
+	log.Replay(c)
 	c.Loaded(w.moment)
 	return c
 }
 
-// compacted returns the log after a cleaner has compacted its first n entries.
-func (w *world) compacted(n int, keepTombstones bool) (log []entry) {
-	last := map[string]int{}
-	for i, e := range w.log[:n] {
-		last[string(e.key)] = i
-	}
-	for i, e := range w.log {
-		if i >= n || last[string(e.key)] == i && (keepTombstones || e.value != nil) {
-			log = append(log, e)
-		}
-	}
-	return log
-}
-
 func (w *world) write(d coordinator.Decision) {
 	if w.failWrites {
-		return
+		d.Records = nil
 	}
+	w.log.Write(d)
 	var types []string
 	for _, r := range d.Records {
-		e := entry{r.AppendKey(nil), r.AppendValue(nil)}
-		w.log = append(w.log, e)
 		w.Apply(r)
-		if types = append(types, fmt.Sprint(e.key[1])); e.value == nil {
-			types[len(types)-1] = fmt.Sprint("-", e.key[1])
+		kind := fmt.Sprint(r.AppendKey(nil)[1])
+		if r.AppendValue(nil) == nil {
+			kind = "-" + kind
 		}
+		types = append(types, kind)
 	}
 	if len(types) > 0 {
 		w.print("records", types)
 	}
 	w.Verify()
+	w.log.Verify(w.Coordinator, w.moment)
 }
 
 func (w *world) print(values ...any) { fmt.Fprintln(&w.out, values...) }

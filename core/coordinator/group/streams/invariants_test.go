@@ -18,6 +18,8 @@ import (
 
 // TestInvariants checks the group from its clients' side, under lost responses, failed writes,
 // timeouts, topic changes and failovers to compacted logs. The group must then converge.
+//
+//soak:random
 func TestInvariants(t *testing.T) {
 	suite.QuickChecks(t, 10)
 	rapid.Check(t, func(t *rapid.T) {
@@ -73,7 +75,8 @@ func (m *model) step(t *rapid.T) {
 	case "rejoin":
 		*c = client{id: c.id}
 	case "failover":
-		m.failOver(len(m.log)-rapid.IntRange(0, len(m.log)).Draw(t, "tail"), rapid.Bool().Draw(t, "drop"))
+		tail := rapid.IntRange(0, m.log.Len()).Draw(t, "tail")
+		m.failOver(m.log.Len()-tail, rapid.Bool().Draw(t, "drop"))
 	case "fail":
 		m.failWrite = true
 	case "resize":

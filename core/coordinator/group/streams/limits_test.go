@@ -29,8 +29,8 @@ func TestMalformedAndOversizedTopologies(t *testing.T) {
 		w.topology.Subtopologies = subtopologies
 		r := w.call(w.request(&client{id: "a"})).(*kmsg.StreamsGroupHeartbeatResponse)
 		if kafka.ErrorCode(r.ErrorCode) != kafka.ErrStreamsInvalidTopology ||
-			!strings.Contains(*r.ErrorMessage, want) || len(w.log) > 0 {
-			t.Errorf("%s: got %+v and %d records", want, r, len(w.log))
+			!strings.Contains(*r.ErrorMessage, want) || w.log.Len() > 0 {
+			t.Errorf("%s: got %+v and %d records", want, r, w.log.Len())
 		}
 	}
 }
@@ -52,7 +52,7 @@ func TestLargestTopology(t *testing.T) {
 		w.createMissing()
 	}
 	size := 0
-	for _, r := range w.log {
+	for _, r := range w.written {
 		size += len(r.AppendValue(nil))
 	}
 	if len(c.assigned.Active) != topology.TasksMax || size > 1<<20 {

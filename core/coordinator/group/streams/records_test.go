@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"odradek/core/coordinator"
 	"odradek/core/coordinator/group/record"
 )
 
@@ -18,12 +19,12 @@ func TestKafkaDescriptionEpochsAreKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.log = append(w.log, fromKafka)
+	w.log.Write(coordinator.Decision{Records: []record.Record{fromKafka}})
 	w.load()
 	w.call(w.request(&client{id: "b"}))
 	w.call(w.request(&client{id: "a", epoch: -1}))
 	var last *record.StreamsGroupMetadata
-	for _, r := range w.log {
+	for _, r := range w.written {
 		if r, ok := r.(*record.StreamsGroupMetadata); ok {
 			last = r
 		}

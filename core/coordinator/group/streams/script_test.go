@@ -57,7 +57,7 @@ func (s *scenario) run(c *script.Command) {
 	case "create":
 		s.createMissing()
 	case "failover":
-		s.failOver(len(s.log), true)
+		s.failOver(s.log.Len(), true)
 	case "beat":
 		s.beat(c)
 	case "commit", "txn-commit": // MEMBER EPOCH TOPIC PARTITION
@@ -127,14 +127,14 @@ func (s *scenario) beat(c *script.Command) {
 	}
 	q := s.request(member)
 	applyOptions(q, c)
-	written := len(s.log)
+	written := s.log.Len()
 	r := s.call(q).(*kmsg.StreamsGroupHeartbeatResponse)
 	if !c.Has("lost") {
 		member.receive(r)
 	}
 	if r.ErrorCode != 0 {
 		c.Printf("%v: %s", kafka.ErrorCode(r.ErrorCode), *r.ErrorMessage)
-		if len(s.log) > written {
+		if s.log.Len() > written {
 			s.t.Errorf("a rejected heartbeat wrote records: %s", *r.ErrorMessage)
 		}
 		return

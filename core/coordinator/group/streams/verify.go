@@ -1,6 +1,7 @@
 package streams
 
 import (
+	"maps"
 	"slices"
 
 	"odradek/core/assert"
@@ -12,7 +13,7 @@ import (
 func (g *Group) Verify() {
 	assert.That(g.Exists(), "a streams group in memory has records")
 	assert.That(g.assignmentEpoch() <= g.inputs().Epoch, "assignment epoch <= group epoch")
-	recount, targeted, instances := newOwners(), map[tasks.ID]bool{}, map[string]bool{}
+	targeted, instances := map[tasks.ID]bool{}, map[string]bool{}
 	bytes := 0
 	for _, m := range g.members.Entries() {
 		assert.That(m.epoch <= g.assignmentEpoch(), "member epoch <= assignment epoch")
@@ -24,10 +25,6 @@ func (g *Group) Verify() {
 		assert.That(own != nil && own.session.Set(), "every member has a session")
 		assert.That(m.state != unrevoked || own.revocation.Set(), "every revocation has a deadline")
 		bytes += m.size() + g.progress[m.id].size()
-		recount.count(m, 1)
-		for _, id := range slices.Concat(m.assigned.Active, m.revoking.Active) {
-			assert.That(g.owners.active[id] == 1, "a task has one active owner")
-		}
 		for _, id := range m.target.Active {
 			assert.That(!targeted[id], "a task is active in only one target assignment")
 			targeted[id] = true
@@ -37,6 +34,22 @@ func (g *Group) Verify() {
 		assert.That(bytes == g.bytes, "the memory estimate matches the members")
 	}
 	assert.That(len(g.progress) <= len(g.timers.members), "task offsets expire with their member")
-	assert.That(len(recount.active) == len(g.owners.active) &&
-		len(recount.copies) == len(g.owners.copies), "the owner index matches the members")
+	g.verifyOwners()
+}
+
+// verifyOwners recomputes the owner index without its methods, which would repeat their mistakes.
+func (g *Group) verifyOwners() {
+	active, copies := map[tasks.ID]int{}, map[processTask]int{}
+	for _, m := range g.members.Entries() {
+		owned := slices.Concat(m.assigned.Active, m.revoking.Active)
+		for _, id := range owned {
+			assert.That(active[id] == 0, "a task has one active owner")
+			active[id] = 1
+		}
+		for _, id := range slices.Concat(owned, m.assigned.Standby, m.revoking.Standby) {
+			copies[processTask{m.metadata.ProcessID, id}]++
+		}
+	}
+	assert.That(maps.Equal(active, g.owners.active), "the active owners match the members")
+	assert.That(maps.Equal(copies, g.owners.copies), "the copies in each process match the members")
 }

@@ -15,6 +15,7 @@ import (
 	"odradek/core/coordinator/group/streams/internal/tasks"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/storage/shadowlog"
 )
 
 type heartbeat = kmsg.StreamsGroupHeartbeatRequest
@@ -27,7 +28,11 @@ type world struct {
 	topology kmsg.StreamsGroupHeartbeatRequestTopology
 	machine  *group.Coordinator
 	now      coordinator.Moment
-	log      []record.Record
+	log      shadowlog.Log
+	// written has every record that was written, in order.
+	written []record.Record
+	// decisions selects the form of the log for the next reload.
+	decisions int
 	// failWrite makes the next write fail.
 	failWrite bool
 	// missing has the topics that the last heartbeat asked the broker to create.
@@ -46,57 +51,38 @@ func (w *world) load() {
 	w.machine = group.New(group.Options{Settings: group.DefaultSettings, Random: new(counter),
 		Trace: noTrace{}, Topics: func() group.Topics { return w.cluster },
 		StreamsSettings: func(string) streams.Settings { return w.settings }})
-	for _, r := range w.log {
-		w.machine.Apply(r)
-	}
+	w.log.Replay(w.machine)
 	w.write(w.machine.Loaded(w.now))
 }
 
 // failOver compacts the first n records of the log, loads a new coordinator from it, and checks
-// that the new coordinator has the same state as the old one.
+// that the new coordinator responds like the old one.
 func (w *world) failOver(n int, dropTombstones bool) {
-	last := map[string]int{}
-	for i, r := range w.log[:n] {
-		last[string(r.AppendKey(nil))] = i
-	}
-	var kept []record.Record
-	for i, r := range w.log {
-		latest := last[string(r.AppendKey(nil))] == i
-		if i >= n || latest && (!dropTombstones || r.AppendValue(nil) != nil) {
-			kept = append(kept, r)
-		}
-	}
-	before := w.stored()
-	w.log = kept
+	w.log = w.log.Compacted(n, dropTombstones)
+	w.machine.VerifyReload(w.now, w.log.Replay)
 	w.load()
-	if after := w.stored(); after != before {
-		w.t.Fatalf("the compacted log loads as\n%swant\n%s", after, before)
-	}
 }
 
-func (w *world) stored() (text string) {
-	for r := range w.machine.Stored() {
-		text += fmt.Sprintf("%x %x\n", r.AppendKey(nil), r.AppendValue(nil))
-	}
-	return text + w.describe().State
+func (w *world) verify() {
+	w.machine.Verify()
+	w.decisions++
+	form := w.log.Form(w.decisions % shadowlog.Forms)
+	w.machine.VerifyReload(w.now, form.Replay)
 }
 
 // write applies a decision as the coordinator runtime does, and reports whether it succeeded.
 func (w *world) write(d coordinator.Decision) bool {
-	defer func() { w.machine.Verify() }()
+	defer w.verify()
 	if w.failWrite && len(d.Records) > 0 {
 		if w.failWrite = false; d.Volatile {
 			w.load()
 		}
 		return false
 	}
+	w.log.Write(coordinator.Decision{Records: d.Records}) // a transaction commits at once
+	w.written = append(w.written, d.Records...)
 	for _, r := range d.Records {
-		parsed, err := record.Parse(r.AppendKey(nil), r.AppendValue(nil))
-		if err != nil {
-			w.t.Fatal(err)
-		}
-		w.log = append(w.log, parsed)
-		w.machine.Apply(parsed)
+		w.machine.Apply(r)
 	}
 	return true
 }
@@ -130,8 +116,9 @@ func (w *world) createMissing() {
 }
 
 func (w *world) describe() kmsg.StreamsGroupDescribeResponseGroup {
-	r := w.call(&kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}})
-	return r.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
+	q := &kmsg.StreamsGroupDescribeRequest{Groups: []string{"g"}}
+	d, _ := w.machine.Handle(w.now, []coordinator.Request{{Body: q}})
+	return d.Answers[0].Response.(*kmsg.StreamsGroupDescribeResponse).Groups[0]
 }
 
 // push sends a topology description that consists of one processor.

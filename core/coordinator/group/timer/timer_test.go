@@ -12,6 +12,8 @@ import (
 )
 
 // TestQueueMatchesModel compares the queue with a plain slice of deadlines.
+//
+//soak:random
 func TestQueueMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		q := timer.NewQueue()

@@ -13,6 +13,8 @@ import (
 
 // TestAssign adds and removes members one at a time. Every assignment must be complete and
 // balanced, and move no more active tasks than the change requires.
+//
+//soak:random
 func TestAssign(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		spec := &Spec{Standbys: rapid.IntRange(0, 2).Draw(t, "standbys")}

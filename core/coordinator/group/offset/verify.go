@@ -1,0 +1,72 @@
+package offset
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/coordinator/group/record"
+	"odradek/core/coordinator/internal/reloaded"
+	"odradek/core/kafka"
+)
+
+// VerifyReload asserts that a store that was loaded from the log has the same committed and pending
+// offsets. It is for tests and the simulator.
+//
+// An offset with its own retention time (OffsetCommit 2 to 4) loses its topic ID, because Kafka's
+// record format cannot hold both.
+func (s *Store) VerifyReload(topics Topics, loaded *Store) {
+	live := *s
+	live.Pace = nil
+	groups := slices.Collect(s.Groups(""))
+	reloaded.Same("the groups that have offsets", groups, slices.Collect(loaded.Groups("")))
+	for _, group := range groups {
+		want, losesTopicID := s.contents(group)
+		got, _ := loaded.contents(group)
+		if !slices.Equal(want, got) {
+			reloaded.Same("a group's offsets", want, got)
+		}
+		if !losesTopicID {
+			reloaded.SameResponse("OffsetFetch", live.probe(topics, group), loaded.probe(topics, group))
+		}
+	}
+}
+
+// content is a committed or pending offset. Value is zero if it has been superseded.
+type content struct {
+	Key      Key
+	Producer kafka.ProducerID
+	Value    record.OffsetCommitValue
+}
+
+func (s *Store) contents(group string) (all []content, losesTopicID bool) {
+	add := func(key Key, producer kafka.ProducerID, value *record.OffsetCommitValue) {
+		c := content{Key: key, Producer: producer}
+		if value != nil {
+			c.Value = *value
+		}
+		if c.Value.ExpireTimestamp != kafka.NoTimestamp && !c.Value.TopicID.IsZero() {
+			c.Value.TopicID = kafka.TopicID{}
+			losesTopicID = true
+		}
+		all = append(all, c)
+	}
+	for key, value := range s.Of(group) {
+		add(key, kafka.NoProducerID, value)
+	}
+	if byKey, ok := s.open.groups.Get(group); ok {
+		for key, pending := range byKey.Entries() {
+			for _, o := range pending {
+				add(key, o.producer, o.value)
+			}
+		}
+	}
+	return all, losesTopicID
+}
+
+// probe fetches all stable offsets of a group.
+func (s *Store) probe(topics Topics, group string) kmsg.Response {
+	const version = 10
+	result := s.Fetch(topics, version, &kmsg.OffsetFetchRequestGroup{Group: group}, true)
+	return FetchResponse(version, []kmsg.OffsetFetchResponseGroup{result})
+}

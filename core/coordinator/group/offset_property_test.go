@@ -1,0 +1,121 @@
+package group_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"pgregory.net/rapid"
+
+	"odradek/core/coordinator"
+	"odradek/core/kafka"
+	"odradek/internal/testing/suite"
+)
+
+// OffsetFetch returns the last acknowledged commit for the current topic whose transaction, if any,
+// has committed. This holds while topics are recreated and the coordinator learns of it late.
+//
+//soak:random
+func TestOffsetsMatchModel(t *testing.T) {
+	suite.QuickChecks(t, 40)
+	rapid.Check(t, func(t *rapid.T) {
+		m := &offsetModel{randomRun: newRandomRun(t)}
+		t.Repeat(map[string]func(*rapid.T){
+			"commit":       m.commit,
+			"commit again": m.commit,
+			"end":          m.end,
+			"delete":       m.deleteGroup,
+			"notify":       m.notifyDeletion,
+			"fail over":    m.failOver,
+			"recreate": func(*rapid.T) {
+				m.topics.drop("u")
+				m.topics.create("u", 1)
+			},
+			"clean up": func(t *rapid.T) {
+				m.pass(time.Minute)
+				m.runJob(t, m.coordinator.CleanUp)
+			},
+			"": m.check,
+		})
+	})
+}
+
+// offsetModel follows the commits of one group for one partition.
+type offsetModel struct {
+	*randomRun
+	// commits holds those that are neither aborted nor deleted, in order.
+	commits []modelCommit
+}
+
+type modelCommit struct {
+	topic  kafka.TopicID
+	offset int64
+	// producer is 0 unless the commit's transaction is open.
+	producer int64
+}
+
+func (m *offsetModel) commit(t *rapid.T) {
+	c := modelCommit{offset: int64(m.tickets), producer: pick[int64](t, "producer", 0, 1, 2)}
+	c.topic, _ = m.topics.TopicID("u")
+	var q kmsg.Request = &kmsg.OffsetCommitRequest{Version: 9, Group: "a", Generation: -1,
+		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "u",
+			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: c.offset}}}}}
+	if c.producer != 0 {
+		q = txnCommit("a", c.producer, c.offset)
+	}
+	m.sendAs(&fakeMember{}, t, q)
+	m.commits = append(m.commits, c)
+}
+
+func txnCommit(group string, producer, offset int64) kmsg.Request {
+	return &kmsg.TxnOffsetCommitRequest{Version: 5, Group: group, ProducerID: producer, Generation: -1,
+		Topics: []kmsg.TxnOffsetCommitRequestTopic{{Topic: "u",
+			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Offset: offset}}}}}
+}
+
+func (m *offsetModel) end(t *rapid.T) {
+	producer, committed := pick[int64](t, "producer", 1, 2), rapid.Bool().Draw(t, "committed")
+	m.writeMarker(kafka.ProducerID(producer), committed)
+	for i, c := range m.commits {
+		if committed && c.producer == producer {
+			m.commits[i].producer = 0
+		}
+	}
+	m.commits = slices.DeleteFunc(m.commits, func(c modelCommit) bool {
+		return c.producer == producer
+	})
+}
+
+func (m *offsetModel) deleteGroup(t *rapid.T) {
+	m.sendAs(&fakeMember{}, t, &kmsg.DeleteGroupsRequest{Groups: []string{"a"}})
+	m.commits = nil
+}
+
+func (m *offsetModel) check(t *rapid.T) {
+	current, _ := m.topics.TopicID("u")
+	want := int64(kafka.NoOffset)
+	open := map[kafka.TopicID]bool{}
+	for _, c := range m.commits {
+		if c.producer != 0 {
+			open[c.topic] = true
+		} else if c.topic == current {
+			want = c.offset
+		}
+	}
+	if got := m.fetch(t, false).Offset; got != want {
+		t.Fatalf("the committed offset is %d, want %d", got, want)
+	}
+	// An open commit for a deleted topic may or may not have been discarded.
+	unstable := kafka.ErrorCode(m.fetch(t, true).ErrorCode) == kafka.ErrUnstableOffsetCommit
+	if (open[current] && !unstable) || (len(open) == 0 && unstable) {
+		t.Fatalf("unstable is %v after the commits %v", unstable, m.commits)
+	}
+}
+
+func (m *offsetModel) fetch(t *rapid.T, stable bool) kmsg.OffsetFetchResponseTopicPartition {
+	_, d := m.send(t, coordinator.Client{}, &kmsg.OffsetFetchRequest{Version: 7, Group: "a",
+		Topics:        []kmsg.OffsetFetchRequestTopic{{Topic: "u", Partitions: []int32{0}}},
+		RequireStable: stable})
+	return d.Answers[0].Response.(*kmsg.OffsetFetchResponse).Topics[0].Partitions[0]
+}
