@@ -40,7 +40,8 @@ type keyed interface{ KeyOf(kmsg.Request) string }
 
 // Log is the leader's view of a coordinator's partition.
 type Log interface {
-	// BatchBytesMax returns the topic's max.message.bytes.
+	// BatchBytesMax returns the topic's max.message.bytes, or a lower limit of the storage. Append
+	// does not enforce max.message.bytes.
 	BatchBytesMax() int
 	// AwaitRoom waits until an append of the given size is likely to find space.
 	AwaitRoom(t *task.Task, bytes int)

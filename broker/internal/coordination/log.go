@@ -18,8 +18,14 @@ type coordinatorLog struct {
 	router *Router
 }
 
-// BatchBytesMax implements coordinators.Log.
-func (l coordinatorLog) BatchBytesMax() int { return l.Rules.MaxMessageBytes }
+// journalBatchBytesMax is safely below the size of the largest journal entry, 32 MiB.
+const journalBatchBytesMax = 31 << 20
+
+// BatchBytesMax implements coordinators.Log. It includes the limits of the storage: a coordinator
+// would retry a batch above them forever, although it could divide or avoid it.
+func (l coordinatorLog) BatchBytesMax() int {
+	return min(l.Rules.MaxMessageBytes, l.SegmentBytes, journalBatchBytesMax)
+}
 
 // LogEndOffset implements coordinators.Log.
 func (l coordinatorLog) LogEndOffset() kafka.Offset { return l.Log.LogEndOffset() }

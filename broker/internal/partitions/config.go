@@ -49,6 +49,7 @@ func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.minISR, h.Throttled = settings.MinInsyncReplicas, settings.Throttled
 	h.minCompactionLagMs = settings.MinCompactionLagMs
 	h.CompactOnly = settings.CleanupCompact && !settings.CleanupDelete
+	h.SegmentBytes = settings.SegmentBytes
 	h.Remote, h.Retention = settings.Remote, log.Retention{Ms: -1, Bytes: -1}
 	if settings.CleanupDelete {
 		h.Retention = log.Retention{Ms: settings.RetentionMs, Bytes: settings.RetentionBytes}

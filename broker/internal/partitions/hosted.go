@@ -28,6 +28,8 @@ type Hosted struct {
 	Throttled config.Throttled
 	// CompactOnly is set if cleanup.policy is compact without delete.
 	CompactOnly bool
+	// SegmentBytes is segment.bytes, which no batch may exceed.
+	SegmentBytes int
 
 	// Remote has the settings of tiered storage, and Retention those of cleanup.policy=delete.
 	Remote    config.TopicRemote
