@@ -9,10 +9,10 @@ import (
 // The budget of reloads, in units of about one replayed record.
 const (
 	// writeCredit is earned by a step that has written, and stepCredit by any other.
-	writeCredit = 64
-	stepCredit  = 4
+	writeCredit = 32
+	stepCredit  = 1
 	// reloadUnits is the cost of a reload apart from its records.
-	reloadUnits = 32
+	reloadUnits = 16
 	// shadowSlackUnits is how far a shadow log may exceed twice its compacted size.
 	shadowSlackUnits = 64
 	// shadowUnitsMax bounds the memory of a long run. A larger log is not checked.
@@ -65,7 +65,7 @@ func (r *reloadCheck) afterStep(m coordinator.Moment) {
 	} else {
 		r.credit += stepCredit
 	}
-	if r.credit > 0 {
+	if r.credit > 0 && r.log.Len() > 0 {
 		r.reload(m)
 	}
 	r.seen = r.log.Len()

@@ -172,7 +172,7 @@ func (k *Kafka) validateHeartbeat(q *consumerHeartbeatRequest) *apiError {
 
 // admit finds or adds the member that sent a heartbeat. If an existing member joins with the
 // instance ID of a static member that left temporarily, the two are merged: the sender takes over
-// the static member's entry, and the sender's old entry is removed.
+// the static member's entry, and the sender's old entry is removed. Odradek rejects that join.
 func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
 	c *Consumers) (*Consumer, *apiError) {
 	joins := q.MemberEpoch == joinEpoch
@@ -194,8 +194,9 @@ func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
 		}
 		return m, err
 	}
+	merges := static != nil && m != nil && m != static
 	switch {
-	case static != nil && static.Epoch != staticLeaveEpoch:
+	case static != nil && static.Epoch != staticLeaveEpoch, merges && !k.Broker.Apache:
 		return nil, errorf(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.", q.MemberID,
 			*q.InstanceID, static.ID)

@@ -48,6 +48,9 @@ func (p *randomRun) beat(t *rapid.T) {
 		q.MemberEpoch = rapid.SampledFrom([]int32{-1, -2, 0, 1, 7}).Draw(t, "epoch")
 	case 1:
 		q.Topics = nil
+	case 2:
+		q.MemberEpoch = 0
+		q.InstanceID = new(pick(t, "another instance", "i", "j"))
 	}
 	if q.MemberEpoch == 0 {
 		q.Topics = []kmsg.ConsumerGroupHeartbeatRequestTopic{}

@@ -276,3 +276,18 @@ func TestManyGroups(t *testing.T) {
 		t.Errorf("%d bytes are left", len(left))
 	}
 }
+
+func TestDeletedLegacyOffsetStaysDeleted(t *testing.T) {
+	w := newWorld()
+	w.reloads = true
+	w.load([]record.Record{&record.OffsetCommit{Group: "g", Topic: "t", Legacy: true,
+		Value: &record.OffsetCommitValue{Offset: 5}}})
+	_, d := w.send(t, coordinator.Client{}, &kmsg.DeleteGroupsRequest{Groups: []string{"g"}})
+	w.write(t, d)
+	w.write(t, w.coordinator.CleanUp(w.moment()))
+	w.log = w.log.Compacted(w.log.Len(), true)
+	w.restart()
+	if left := stored(t, w.coordinator); left != "" {
+		t.Errorf("the compacted log loads as %s", left)
+	}
+}

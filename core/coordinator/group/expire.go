@@ -56,6 +56,12 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	seen := 0
 	first := c.cleanUpFrom
 	c.cleanUpFrom = ""
+	if first == "" {
+		c.offsets.DeleteLegacy(room, &d)
+	}
+	if d.More {
+		return d
+	}
 	for id, g := range c.groups.From(first) {
 		c.options.Pace.Work(groupUnits)
 		if !room.Full() && seen < offsetsSeenMax {

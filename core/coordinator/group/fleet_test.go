@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -16,6 +17,7 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/internal/base/budget"
+	"odradek/internal/storage/shadowlog"
 )
 
 // fleet runs a coordinator with a budget and many topics, and counts its work. Unlike world, it
@@ -166,3 +168,26 @@ func (f *fleet) PartitionCount(kafka.TopicID) int32            { return fleetPar
 func (f *fleet) Racks(kafka.TopicID, kafka.Partition) []string { return nil }
 func (f *fleet) Version() int64                                { return 1 }
 func (f *fleet) Created() int64                                { return 1 }
+
+// BenchmarkVerifyReload reloads and compares one group of three members and one topic.
+func BenchmarkVerifyReload(b *testing.B) {
+	for _, kind := range groupTypes {
+		b.Run(string(kind), func(b *testing.B) {
+			f := newFleet(1)
+			for member := range 3 {
+				f.call(f.join(kind, "g", member))
+			}
+			f.pass(3 * time.Second)
+			if kind == group.Classic {
+				r := f.call(&kmsg.DescribeGroupsRequest{Groups: []string{"g"}})
+				leader := r.(*kmsg.DescribeGroupsResponse).Groups[0].Members[0].MemberID
+				f.call(&kmsg.SyncGroupRequest{Group: "g", Generation: 1, MemberID: leader})
+			}
+			var log shadowlog.Log
+			log.Write(coordinator.Decision{Records: slices.Collect(f.Stored())})
+			for b.Loop() {
+				f.VerifyReload(f.moment, log.Replay)
+			}
+		})
+	}
+}

@@ -102,19 +102,25 @@ func (l *ledger) update(id string, u usage, delta int) {
 func (c *Coordinator) verifyLedger() {
 	assert.That(c.ledger.groups.Len() == c.groups.Len(), "the ledger has one entry per group")
 	total := 0
-	families := map[family]int{}
 	for id, u := range c.ledger.groups.Entries() {
 		assert.That(u.state == c.stateBytes(id), "the ledger has each group's memory")
 		assert.That(u.offsets == c.offsets.Recount(id), "the ledger has the memory of all offsets")
 		total += u.total()
+	}
+	assert.That(int64(total) == c.ledger.account.Bytes(), "the account matches the ledger")
+}
+
+// verifyFamilies recomputes the families. It parses every group ID, so only VerifyReload calls it.
+func (l *ledger) verifyFamilies() {
+	families := map[family]int{}
+	for id, u := range l.groups.Entries() {
 		families[familyOf(id)] += u.total()
 		families[lengthFamily(id)] += u.total()
 	}
-	for f, bytes := range c.ledger.families.Entries() {
+	for f, bytes := range l.families.Entries() {
 		assert.That(bytes == families[f], "a family has the memory of its groups")
 	}
-	assert.That(c.ledger.families.Len() == len(families), "the ledger has every family")
-	assert.That(int64(total) == c.ledger.account.Bytes(), "the account matches the ledger")
+	assert.That(l.families.Len() == len(families), "the ledger has every family")
 }
 
 // family is a set of group IDs that one application has probably generated. It depends only on the

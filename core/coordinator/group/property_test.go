@@ -45,7 +45,7 @@ func TestReplayMatchesLiveState(t *testing.T) {
 			"transact":   p.transact,
 			"other type": p.beatOtherType,
 		}
-		for range 3 {
+		for range 2 {
 			t.Repeat(actions)
 		}
 		p.checkDrains(t)

@@ -21,14 +21,15 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 	replay(loaded)
 	assert.That(len(loaded.Loaded(m).Records) == 0, "loading writes no records")
 	loaded.Verify()
+	c.ledger.verifyFamilies()
 	c.verifyTimers(m.Now)
 	loaded.verifyTimers(m.Now)
 
 	// The step belongs to the loaded coordinator, so that it has no shared cache, log or budget.
 	s := loaded.step(m, nil)
+	c.offsets.VerifyReload(s.Topics, loaded.offsets)
 	ids := c.durableGroups()
 	reloaded.Same("the groups", ids, loaded.durableGroups())
-	c.offsets.VerifyReload(s.Topics, loaded.offsets)
 	for _, id := range ids {
 		s.verifyReload(id, c.group(id), loaded.group(id))
 	}

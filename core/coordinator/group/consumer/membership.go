@@ -50,7 +50,10 @@ func (s *step) admit(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*member
 	}
 	// Another member has this instance ID. If that member uses the consumer protocol, it must leave
 	// first. If it is a classic member, it is replaced at once, as in the classic protocol.
-	if !existing.classic() && existing.epoch != kafka.StaticLeaveEpoch {
+	released := existing.classic() || existing.epoch == kafka.StaticLeaveEpoch
+	// A current member cannot replace another, which would leave its own partitions unassigned.
+	otherMember := id != existing.id && s.g.members.Has(id)
+	if !released || otherMember {
 		return nil, reject(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.",
 			id, *q.InstanceID, existing.id)

@@ -311,3 +311,22 @@ func TestFailedWriteKeepsRevocationDeadline(t *testing.T) {
 		t.Errorf("%d members are left after the rebalance timeout, want 1", w.group.Size())
 	}
 }
+
+func TestMemberCannotReplaceAnother(t *testing.T) {
+	w := newWorld()
+	w.topics = w.topics.with(map[string]int32{"a": 2})
+	static := &client{id: "m", instance: "i", names: []string{"a"}}
+	other := &client{id: "n", names: []string{"a"}}
+	for _, c := range []*client{static, other} {
+		c.join()
+		w.beat(c, false)
+	}
+	static.epoch = int32(kafka.StaticLeaveEpoch)
+	w.beat(static, false)
+	other.instance = "i"
+	other.join()
+	r := w.send(other.request()).Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	if code := kafka.ErrorCode(r.ErrorCode); code != kafka.ErrUnreleasedInstanceID {
+		t.Errorf("the join gets %v, and leaves %d members", code, w.group.Size())
+	}
+}

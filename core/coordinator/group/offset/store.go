@@ -10,6 +10,7 @@ import (
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/core/order"
+	"odradek/internal/base/opaque"
 )
 
 // Key identifies a partition by topic name, as offset records do.
@@ -34,6 +35,8 @@ type Store struct {
 	groups *order.Map[string, *offsets]
 	open   open
 	usage  *usage
+	// legacy lists the offsets that have a record with the old key type; see legacy.go.
+	legacy opaque.Map[groupKey, struct{}]
 }
 
 // offsets holds the offsets of one group.
@@ -42,22 +45,30 @@ type offsets = order.Map[Key, *record.OffsetCommitValue]
 // NewStore returns an empty store.
 func NewStore() *Store {
 	u := &usage{topics: order.NewMap[topicGroup, *topicUsage](topicGroup.compare)}
-	return &Store{groups: order.NewMap[string, *offsets](compareGroups), open: newOpen(u), usage: u}
+	return &Store{groups: order.NewMap[string, *offsets](compareGroups), open: newOpen(u), usage: u,
+		legacy: order.NewMap[groupKey, struct{}](groupKey.compare)}
 }
 
 func compareGroups(a, b string) int { return strings.Compare(a, b) }
 
 // Apply applies an offset record. A tombstone for an unknown key has no effect.
 func (s *Store) Apply(r *record.OffsetCommit) {
+	if r.Legacy {
+		s.trackLegacy(r)
+	}
 	key := Key{r.Topic, r.Partition}
 	s.open.supersede(groupKey{r.Group, key}, r.Value == nil)
 	if r.Value != nil {
 		s.put(r.Group, key, r.Value)
 		return
 	}
-	s.usage.add(r.Group, r.Topic, -committedSize(s.Get(r.Group, key)))
-	if byKey, ok := s.groups.Get(r.Group); ok && byKey.Delete(key) && byKey.Len() == 0 {
-		s.groups.Delete(r.Group)
+	s.remove(r.Group, key)
+}
+
+func (s *Store) remove(group string, key Key) {
+	s.usage.add(group, key.Topic, -committedSize(s.Get(group, key)))
+	if byKey, ok := s.groups.Get(group); ok && byKey.Delete(key) && byKey.Len() == 0 {
+		s.groups.Delete(group)
 	}
 }
 

@@ -14,8 +14,13 @@ import (
 // offsets. It is for tests and the simulator.
 //
 // An offset with its own retention time (OffsetCommit 2 to 4) loses its topic ID, because Kafka's
-// record format cannot hold both.
+// record format cannot hold both. A tombstone is assumed to outlast the next DeleteLegacy.
 func (s *Store) VerifyReload(topics Topics, loaded *Store) {
+	for at := range s.legacy.Entries() {
+		if s.Get(at.group, at.key) == nil {
+			loaded.remove(at.group, at.key)
+		}
+	}
 	live := *s
 	live.Pace = nil
 	groups := slices.Collect(s.Groups(""))

@@ -64,7 +64,7 @@ type offsetCommit struct {
 	byClient, unsure bool
 	// legacy marks a commit whose record key has the pre-0.9 format. The tombstone that deletes the
 	// commit has a key in the current format, so compaction never removes the commit. As in Kafka, the
-	// commit reappears once compaction drops the tombstone.
+	// commit reappears once compaction drops the tombstone, unless a retention check comes first.
 	legacy bool
 	// expired is set if the commit's own retention has elapsed.
 	expired bool

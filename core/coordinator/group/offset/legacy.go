@@ -1,0 +1,43 @@
+package offset
+
+import (
+	"cmp"
+
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/record"
+)
+
+// Brokers before 0.9 stored offsets under another key type. A tombstone with today's type deletes
+// such an offset, but compaction does not match the two keys. The offset would therefore return at
+// the first load after compaction has dropped the tombstone.
+
+func (k groupKey) compare(other groupKey) int {
+	return cmp.Or(cmp.Compare(k.group, other.group), k.key.Compare(other.key))
+}
+
+// trackLegacy applies a record with the old key type to s.legacy.
+func (s *Store) trackLegacy(r *record.OffsetCommit) {
+	at := groupKey{r.Group, Key{r.Topic, r.Partition}}
+	if r.Value == nil {
+		s.legacy.Delete(at)
+	} else {
+		s.legacy.Put(at, struct{}{})
+	}
+}
+
+// DeleteLegacy writes tombstones with the old key type for the deleted offsets that need one, until
+// the batch is full.
+func (s *Store) DeleteLegacy(room *coordinator.Room, d *coordinator.Decision) {
+	for at := range s.legacy.Entries() {
+		s.Pace.Work(1)
+		if s.Get(at.group, at.key) != nil || s.Unstable(at.group, at.key) {
+			continue
+		}
+		if room.Full() {
+			d.More = true
+			return
+		}
+		d.Write(&record.OffsetCommit{Group: at.group, Topic: at.key.Topic, Partition: at.key.Partition,
+			Legacy: true})
+	}
+}
