@@ -16,8 +16,8 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-// Applications that follow their protocol restart with either protocol, under failovers, failed
-// writes and topic changes. Whenever the faults stop, each subscribed partition gets one consumer.
+// Applications that follow their protocol stop, and start with either protocol, under failovers,
+// failed writes and topic changes. Whenever the faults end, each partition gets one consumer.
 //
 //soak:random
 func TestMigrationsAssignEveryPartition(t *testing.T) {
@@ -36,10 +36,10 @@ func TestMigrationsAssignEveryPartition(t *testing.T) {
 			m.applications = append(m.applications, a)
 		}
 		m.deliver = m.dispatch
-		actions := []func(*rapid.T){m.redeploy, m.pollOne, m.redeploy, m.pollOne, m.tick, m.growTopic,
+		actions := []func(*rapid.T){m.redeploy, m.stop, m.redeploy, m.pollOne, m.tick, m.growTopic,
 			m.failOver, m.failNextWrite, m.changeTopics}
-		for range 8 {
-			for range rapid.IntRange(1, 8).Draw(t, "faults") {
+		for range 12 {
+			for range rapid.IntRange(2, 6).Draw(t, "faults") {
 				actions[rapid.IntRange(0, len(actions)-1).Draw(t, "action")](t)
 			}
 			m.converge(t)
@@ -57,7 +57,8 @@ type application struct {
 	instance *string
 	topics   []string
 	// seen is the version of the topics that the application has reacted to.
-	seen int64
+	seen    int64
+	stopped bool
 	process
 }
 
@@ -87,8 +88,9 @@ func (m *migration) tick(t *rapid.T) {
 
 func (m *migration) growTopic(*rapid.T) { m.topics.create("t", m.topics[0].partitions+1) }
 
-func (m *migration) redeploy(t *rapid.T) {
-	a := m.drawApplication(t)
+func (m *migration) stop(t *rapid.T) { m.shutDown(t, m.drawApplication(t)) }
+
+func (m *migration) shutDown(t *rapid.T, a *application) {
 	if a.consumer != nil && rapid.Bool().Draw(t, "leaves") {
 		a.consumer.epoch = int32(kafka.LeaveEpoch)
 		if a.instance != nil {
@@ -97,15 +99,24 @@ func (m *migration) redeploy(t *rapid.T) {
 		m.poll(t, a)
 	}
 	a.process = process{}
+	a.stopped = true
+}
+
+func (m *migration) redeploy(t *rapid.T) {
+	a := m.drawApplication(t)
+	m.shutDown(t, a)
+	a.stopped = false
 	if rapid.Bool().Draw(t, "consumer protocol") {
 		a.consumer = &fakeConsumer{id: fmt.Sprint("m", m.tickets)}
 	}
-	m.poll(t, a)
+	for range pick(t, "requests", 3, 2, 1) {
+		m.poll(t, a)
+	}
 }
 
 // poll sends an application's next request, unless it is waiting for a response.
 func (m *migration) poll(t *rapid.T, a *application) {
-	if m.inFlight[a.pending] == nil {
+	if !a.stopped && m.inFlight[a.pending] == nil {
 		m.request(t, &a.pending, a.nextRequest(m.topics))
 	}
 }
@@ -231,6 +242,10 @@ func (m *migration) converge(t *rapid.T) {
 	m.verify()
 	want, got := map[string]int{}, map[string]int{}
 	for i, a := range m.applications {
+		a.seen = m.topics.Version()
+		if a.stopped {
+			continue
+		}
 		subscribed := map[string]int{}
 		for _, name := range a.topics {
 			id, _ := m.topics.TopicID(name)
