@@ -25,7 +25,7 @@ func (v View) ElectUnclean() []record.Record {
 	var records []record.Record
 	for topic := range v.Image.Topics() {
 		for p, partition := range topic.Partitions() {
-			if partition.Leader == kafka.NoBroker && v.unclean(topic) {
+			if partition.Leader == kafka.NoBroker && v.unclean(topic) && !v.hasSeveralCandidates(partition) {
 				e.elect(topic, kafka.Partition(p)) // does nothing if no replica is live
 				records, e.records = append(records, e.records...), nil
 			}

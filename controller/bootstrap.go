@@ -94,7 +94,7 @@ func predates(img *image.Image, id kafka.BrokerID, feature string) bool {
 // othersSupport reports whether all other registered brokers, even fenced ones, support a feature.
 func othersSupport(img *image.Image, self kafka.BrokerID, feature string) bool {
 	for b := range img.Brokers() {
-		if b.ID != self &&
+		if b.ID != self && hasBrokerRole(img, b.ID) &&
 			!slices.ContainsFunc(b.Features, func(f record.Feature) bool { return f.Name == feature }) {
 			return false
 		}

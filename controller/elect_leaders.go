@@ -128,6 +128,7 @@ func (e *election) elect(topic *image.Topic, id kafka.Partition) *fault {
 	}
 	c := e.view.changeOf(topic.ID, id, p)
 	c.preferred, c.unclean = e.kind == preferredElection, e.kind == uncleanElection
+	c.endsRecovery = true
 	// Ignore a change that does not elect the requested leader, such as one that only clears the ELR.
 	if change := c.record(); change != nil && change.Leader >= 0 &&
 		(c.unclean || change.Leader == c.replicas[0]) {

@@ -121,7 +121,7 @@ func (c *partitionChange) electEligible() bool {
 func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	c.disqualified = id
 	if NeedsRecovery(c.old) {
-		return !slices.Contains(c.old.LastKnownELR, id)
+		return !slices.Contains(c.view.lastCandidates(c.old), id)
 	}
 	if rest := without(c.isr, id); len(rest) > 0 || len(c.isr) == 0 {
 		c.isr = rest

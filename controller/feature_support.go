@@ -55,7 +55,10 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 }
 
 // HasOptInLevels reports whether the cluster has a feature level that Odradek 0.3 lacks.
-// A controller of that version does not check the levels itself.
+//
+// Deprecated: CheckNewVoter applies at all levels.
+//
+//sim:unreached only kept for compatibility
 func (v View) HasOptInLevels() bool {
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
 	share, _ := v.Image.Feature(ShareVersionFeature)
@@ -65,22 +68,17 @@ func (v View) HasOptInLevels() bool {
 // CheckNewVoter returns an error, with its code for AddRaftVoter, if a node cannot be a voter.
 // Unlike a broker, a controller can register without support for the cluster's feature levels.
 //
-// With HasOptInLevels, reported must be the features in the node's ApiVersions response. Neither
-// source is sufficient: a registration may be that of an earlier process, and Odradek 0.3 reports
-// the features of its ID's last broker registration.
+// reported holds the features in the node's ApiVersions response, if any. Its registration is
+// checked too, because Odradek 0.3 reports the features of its ID's last broker registration.
 func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka.ErrorCode, error) {
 	if code, err := v.checkTieringVoter(id); err != nil {
 		return code, err
 	}
-	level, c, b := "", v.controllerOnly(id), v.Image.Broker(id)
-	if c != nil {
+	level := ""
+	if c := v.controllerOnly(id); c != nil {
 		level = v.unsupportedLevel(c.Features)
 	}
-	if level == "" && v.HasOptInLevels() {
-		if c == nil && (b == nil || b.Fenced) {
-			return kafka.ErrRequestTimedOut, fmt.Errorf(
-				"node %d has not registered yet, or is a fenced broker; retry when it has started", id)
-		}
+	if level == "" && len(reported) > 0 {
 		level = v.unsupportedLevel(reported)
 	}
 	if level != "" {
@@ -90,15 +88,17 @@ func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka
 	return kafka.None, nil
 }
 
-// controllerOnly returns a node's controller registration, unless its broker registration takes
-// precedence. That of a fenced broker may be left from before the node lost the broker role. Apache
-// Kafka registers a node with both roles twice.
+// controllerOnly returns a node's controller registration if that may be its latest. If Odradek 0.4
+// or Apache Kafka wrote it, it does not name the fenced broker registration that it replaces.
 func (v View) controllerOnly(id kafka.BrokerID) *record.RegisterControllerRecord {
 	c, b := v.Image.Controller(id), v.Image.Broker(id)
-	if c != nil && b != nil && (!b.Fenced || registeredByKafka(c.Features)) {
-		return nil
+	if c == nil || b == nil || isFormerBroker(v.Image, id) {
+		return c
 	}
-	return c
+	if b.Fenced && !registeredByKafka(c.Features) {
+		return c
+	}
+	return nil
 }
 
 // unsupportedReason returns a message that names a registered node without support for a feature
@@ -109,6 +109,9 @@ func (v View) unsupportedReason(feature string, level int16) string {
 		return ""
 	}
 	for b := range v.Image.Brokers() {
+		if !hasBrokerRole(v.Image, b.ID) {
+			continue
+		}
 		if supported := rangeOf(b.Features, feature); level < supported.Min || level > supported.Max {
 			return onlySupports("Broker", b.ID, supported)
 		}

@@ -76,7 +76,7 @@ func TestFeatureUpgradeNeedsEveryBroker(t *testing.T) {
 	n.wantUpgrade(t, "")
 }
 
-// A controller of Odradek 0.3 keeps running at metadata.version 33, until it reads a new record.
+// A controller of Odradek 0.3 keeps running at metadata.version 33 if 0.4 has set that level.
 func TestAControllerWithoutTheClustersLevels(t *testing.T) {
 	n := newOlderCluster(t)
 	n.apply(t, []record.Record{
@@ -116,7 +116,7 @@ func brokerUpTo(id kafka.BrokerID, metadataVersion int16, fenced bool) record.Re
 }
 
 func TestNewVoterAtOptInLevels(t *testing.T) {
-	const retry, reject = kafka.ErrRequestTimedOut, kafka.ErrInvalidRequest
+	const reject = kafka.ErrInvalidRequest
 	running, fenced := brokerUpTo(9, 33, false), brokerUpTo(9, 33, true)
 	old, current := controllerUpTo(9, 30), controllerUpTo(9, 33)
 	for name, c := range map[string]struct {
@@ -128,8 +128,9 @@ func TestNewVoterAtOptInLevels(t *testing.T) {
 		"a broker":                            {[]record.Record{running}, 33, kafka.None},
 		"a broker that was a 0.3 controller":  {[]record.Record{old, running}, 33, kafka.None},
 		"a controller that was a broker":      {[]record.Record{fenced, current}, 33, kafka.None},
-		"an unregistered node":                {nil, 33, retry},
-		"a fenced broker":                     {[]record.Record{fenced}, 33, retry},
+		"an unregistered node":                {nil, 33, kafka.None},
+		"0.3 before it has registered":        {nil, 30, reject},
+		"a fenced broker":                     {[]record.Record{fenced}, 33, kafka.None},
 		"0.3":                                 {[]record.Record{old}, 30, reject},
 		"0.3 with the ID of a stopped broker": {[]record.Record{fenced, old}, 33, reject},
 		"0.3 with the ID of a controller":     {[]record.Record{current}, 30, reject},
@@ -151,6 +152,16 @@ func TestFeatureUpgradeNeedsAVoterThatWasABroker(t *testing.T) {
 	n.apply(t, []record.Record{brokerUpTo(2, 33, true)})
 	n.registerController(t, 2, 1, 1)
 	n.wantUpgrade(t, "Controller 2 only supports versions 0-1")
+}
+
+func TestFeatureUpgradeIgnoresAReplacedBrokerRegistration(t *testing.T) {
+	n := newOlderCluster(t)
+	n.apply(t, []record.Record{&record.RegisterBrokerRecord{BrokerID: 2, BrokerEpoch: 70}})
+	n.registerController(t, 2, 1, 2)
+	n.wantUpgrade(t, "Broker 2 does not support this feature.")
+	n.apply(t, n.view.Fence(2))
+	n.registerController(t, 2, 1, 2)
+	n.wantUpgrade(t, "")
 }
 
 func TestRetriedControllerRegistrationIsIdempotent(t *testing.T) {

@@ -22,15 +22,10 @@ const (
 	SlowHeartbeatFeature = OwnFeaturePrefix + "slow.heartbeats"
 )
 
-// RunsKafka reports whether a node's latest registration is from Apache Kafka. For a node with both
-// roles it uses the broker registration: after a switch from Kafka to Odradek, the node's old
-// controller registration remains in the metadata.
+// RunsKafka reports whether a node's latest registration is from Apache Kafka.
 func RunsKafka(img *image.Image, id kafka.BrokerID) bool {
-	if b := img.Broker(id); b != nil {
-		return registeredByKafka(b.Features)
-	}
-	c := img.Controller(id)
-	return c != nil && registeredByKafka(c.Features)
+	features, _ := latestFeatures(img, id)
+	return registeredByKafka(features)
 }
 
 // registeredByKafka reports whether a registration's features are those of Apache Kafka. Most

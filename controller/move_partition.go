@@ -22,7 +22,7 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 	c := v.changeOf(topic, id, p)
 	c.adding, c.removing = nil, nil
 	original := originalReplicas(p)
-	original = append(original, lastCompleteReplicas(p, slices.Concat(replicas, original))...)
+	original = append(original, v.lastCompleteReplicas(p, slices.Concat(replicas, original))...)
 	for _, next := range replicas {
 		if !slices.Contains(original, next) {
 			c.adding = append(c.adding, next)
@@ -50,8 +50,13 @@ func originalReplicas(p *image.Partition) []kafka.BrokerID {
 // stay, to avoid losing committed records. It returns nil if a replica in stay has all committed
 // records. Otherwise it returns the replicas that do: an earlier reassignment added them, and the
 // other replicas then fell behind. They must not be removed until another replica has joined the
-// ISR.
-func lastCompleteReplicas(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
+// ISR. Unclean recovery needs all of its last candidates.
+func (v View) lastCompleteReplicas(p *image.Partition, stay []kafka.BrokerID) []kafka.BrokerID {
+	if v.hasSeveralCandidates(p) {
+		return slices.DeleteFunc(slices.Clone(p.Replicas), func(id kafka.BrokerID) bool {
+			return slices.Contains(stay, id) || !slices.Contains(v.lastCandidates(p), id)
+		})
+	}
 	holders := p.ISR
 	if len(holders) == 0 { // Apache Kafka can leave the ISR empty
 		holders = slices.Concat(p.ELR, p.LastKnownELR)

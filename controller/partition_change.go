@@ -30,6 +30,8 @@ type partitionChange struct {
 	// preferred elects the preferred leader if possible. unclean allows electing any live replica if
 	// no ISR member can lead.
 	preferred, unclean bool
+	// endsRecovery lets an unclean election choose among several last candidates.
+	endsRecovery bool
 	// needsHealthy keeps replicas in full or stalled directories from leading.
 	needsHealthy bool
 	// needsClock keeps brokers with a wrong clock from leading.

@@ -26,7 +26,10 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 	}
 	id := kafka.BrokerID(request.ControllerID)
 	before := v.Image.Controller(id)
-	if before != nil && before.IncarnationID == record.UUID(request.IncarnationID) {
+	broker := v.Image.Broker(id)
+	replacesBroker := broker != nil && !broker.Active()
+	repeated := before != nil && before.IncarnationID == record.UUID(request.IncarnationID)
+	if repeated && replacesBroker == isFormerBroker(v.Image, id) {
 		return nil, response // a retry after a lost response
 	}
 	controller := &record.RegisterControllerRecord{ControllerID: id,
@@ -39,6 +42,9 @@ func RegisterController(v View, _ *kafka.Caller, request *kmsg.ControllerRegistr
 	for _, f := range request.Features {
 		controller.Features = append(controller.Features, record.Feature{Name: f.Name,
 			Min: f.MinSupportedVersion, Max: f.MaxSupportedVersion})
+	}
+	if replacesBroker {
+		controller.Features = append(controller.Features, replacementOf(broker))
 	}
 	if code := v.admitToTiered(controller.Features); code != kafka.None {
 		response.ErrorCode = int16(code)

@@ -89,13 +89,7 @@ func (v View) checkNodesKeepAncestry() *fault {
 		return problem
 	}
 	for _, id := range v.members() {
-		var features []record.Feature
-		if b := v.Image.Broker(id); b != nil {
-			features = b.Features
-		} else {
-			features = v.Image.Controller(id).Features
-		}
-		if rangeOf(features, TieringFeature).Max < remote.FeatureLevel {
+		if level, _ := v.tieringLevel(id); level < remote.FeatureLevel {
 			return faultf(kafka.ErrPolicyViolation, "Node %d runs an earlier release, so applications"+
 				" would not recognize their restored topics. Upgrade it, or remove it from the cluster.", id)
 		}

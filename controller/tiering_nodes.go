@@ -114,7 +114,9 @@ func (v View) checkNodesSupportTiering() *fault {
 // members returns the brokers, including fenced ones, followed by a cluster's voters.
 func (v View) members() (ids []kafka.BrokerID) {
 	for b := range v.Image.Brokers() {
-		ids = append(ids, b.ID)
+		if hasBrokerRole(v.Image, b.ID) {
+			ids = append(ids, b.ID)
+		}
 	}
 	if v.Layers().Clustered() {
 		ids = append(ids, v.voters()...)
@@ -135,11 +137,6 @@ func (v View) supportsTiering(id kafka.BrokerID) bool {
 
 // tieringLevel returns the level of TieringFeature in a node's latest registration.
 func (v View) tieringLevel(id kafka.BrokerID) (level int16, registered bool) {
-	if b := v.Image.Broker(id); b != nil {
-		return rangeOf(b.Features, TieringFeature).Max, true
-	}
-	if c := v.Image.Controller(id); c != nil {
-		return rangeOf(c.Features, TieringFeature).Max, true
-	}
-	return 0, false
+	features, registered := latestFeatures(v.Image, id)
+	return rangeOf(features, TieringFeature).Max, registered
 }

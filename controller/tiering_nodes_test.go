@@ -29,6 +29,7 @@ func featuresOf(kind string) []record.Feature {
 
 // register sends the registration of a command "broker ID KIND" or "controller ID KIND".
 func (n *node) register(c *script.Command) (records []record.Record, code int16) {
+	n.view.Next = n.next
 	id, incarnation := int32(c.Int(0)), [16]byte{byte(n.next)}
 	b := &kmsg.BrokerRegistrationRequest{BrokerID: id, ClusterID: n.view.ClusterID,
 		IncarnationID: incarnation, LogDirs: [][16]byte{{9, byte(id)}}}

@@ -20,6 +20,10 @@ import (
 // replica with the most complete log. It always waits for the last candidate, and for the other
 // replicas up to RecoveryTimeout.
 //
+// After a fork of the metadata, every surviving replica is a last candidate. The controller waits
+// for all of them and for no other. A topic that allows unclean election waits only up to
+// RecoveryTimeout.
+//
 // Whenever a partition has no leader, replicas outside the ISR and the ELR report their logs too,
 // so that an unclean election does not prefer an empty log to a complete one.
 //
@@ -33,7 +37,7 @@ import (
 // last candidate. It is long enough for machines that boot together after a power outage.
 const RecoveryTimeout = time.Minute
 
-// logReportBytes is the size of an encoded LogReport.
+// logReportBytes is the size of an encoded LogReport without its high watermark.
 const logReportBytes = 4 + 3*8
 
 // LogReport describes a replica's log for unclean recovery.
@@ -44,12 +48,14 @@ type LogReport struct {
 	EpochStart kafka.Offset
 	// The log holds the offsets [Start, End). End is NoOffset if the log is missing or corrupt.
 	Start, End kafka.Offset
+	// HighWatermark may lag after a crash. It is 0 from Odradek 0.4 and earlier.
+	HighWatermark kafka.Offset
 }
 
 // AttachTo adds the report to an entry of an AlterPartition request.
 func (r LogReport) AttachTo(p *kmsg.AlterPartitionRequestTopicPartition) {
 	value := binary.BigEndian.AppendUint32(nil, uint32(r.LastEpoch))
-	for _, offset := range []kafka.Offset{r.EpochStart, r.Start, r.End} {
+	for _, offset := range []kafka.Offset{r.EpochStart, r.Start, r.End, r.HighWatermark} {
 		value = binary.BigEndian.AppendUint64(value, uint64(offset))
 	}
 	p.UnknownTags.Set(wiretag.LogReport, value)
@@ -63,6 +69,9 @@ func logReportOf(p *kmsg.AlterPartitionRequestTopicPartition) (r LogReport, foun
 		offset := func(at int) kafka.Offset { return kafka.Offset(binary.BigEndian.Uint64(value[at:])) }
 		r, found = LogReport{LastEpoch: kafka.LeaderEpoch(binary.BigEndian.Uint32(value)),
 			EpochStart: offset(4), Start: offset(12), End: offset(20)}, true
+		if len(value) >= logReportBytes+8 {
+			r.HighWatermark = offset(logReportBytes)
+		}
 	})
 	return r, found
 }
@@ -71,6 +80,21 @@ func logReportOf(p *kmsg.AlterPartitionRequestTopicPartition) (r LogReport, foun
 func NeedsRecovery(p *image.Partition) bool {
 	return p.Leader == kafka.NoBroker && len(p.ISR)+len(p.ELR) == 0
 }
+
+// lastCandidates returns the replicas that may have the only copy of some records, if a partition
+// needs recovery.
+func (v View) lastCandidates(p *image.Partition) []kafka.BrokerID {
+	if !NeedsRecovery(p) {
+		return nil
+	}
+	if level, _ := v.Image.Feature(MetadataVersionFeature); level < eligibleFrom {
+		return p.Replicas // a fork cannot record its candidates at this level
+	}
+	return p.LastKnownELR
+}
+
+// hasSeveralCandidates reports whether only a comparison can show which log is the latest.
+func (v View) hasSeveralCandidates(p *image.Partition) bool { return len(v.lastCandidates(p)) > 1 }
 
 // recovery holds the reports for one partition. Logs do not grow while there is no leader, so a
 // report is valid until the leader epoch or its broker's epoch changes.
@@ -107,20 +131,40 @@ func (c *partitionChange) recoverPartition(from kafka.BrokerID,
 	}
 	r.deadline = min(r.deadline, v.Now.Plus(RecoveryTimeout))
 	for _, replica := range c.replicas {
-		got, reported := c.reportOf(replica)
-		if slices.Contains(c.old.LastKnownELR, replica) && (!reported || got.End < 0) {
-			return nil // the last candidate may have the only copy of some records
-		}
-		// A broker without RecoveryFeature (Kafka, or Odradek before 0.3) never reports.
-		expected := v.Image.Broker(replica) == nil || v.hasFeature(replica, RecoveryFeature)
-		if !reported && expected && v.Now < r.deadline {
+		if c.awaitsReport(replica, v.Now >= r.deadline) {
 			return nil
 		}
 	}
 	c.unclean = c.mostComplete() != kafka.NoBroker
+	c.endsRecovery = true
 	change := c.record()
-	delete(v.Sessions.recoveries, id)
+	if change != nil {
+		delete(v.Sessions.recoveries, id)
+	}
 	return change
+}
+
+// awaitsReport reports whether unclean recovery must wait for a replica.
+func (c *partitionChange) awaitsReport(id kafka.BrokerID, timedOut bool) bool {
+	v := c.view
+	got, reported := c.reportOf(id)
+	switch {
+	case timedOut && v.unclean(v.Image.TopicByID(c.topic)):
+		return false
+	case slices.Contains(v.lastCandidates(c.old), id):
+		return !reported || got.End < 0
+	case v.hasSeveralCandidates(c.old):
+		return false
+	}
+	// A broker without RecoveryFeature (Kafka, or Odradek before 0.3) never reports.
+	expected := v.Image.Broker(id) == nil || v.hasFeature(id, RecoveryFeature)
+	return expected && !reported && !timedOut
+}
+
+// isAboutToReport reports whether a running replica has yet to send its report.
+func (c *partitionChange) isAboutToReport(id kafka.BrokerID) bool {
+	_, reported := c.reportOf(id)
+	return !reported && c.mayLead(id) && c.view.hasFeature(id, RecoveryFeature)
 }
 
 // reportOf returns the valid report of a replica that can lead.
@@ -139,6 +183,11 @@ func (c *partitionChange) reportOf(id kafka.BrokerID) (replicaReport, bool) {
 // bestUnclean returns the replica for an unclean election, or NoBroker. A replica that has not
 // reported may have records, so it ranks above a replica with an empty or missing log.
 func (c *partitionChange) bestUnclean() kafka.BrokerID {
+	if c.view.hasSeveralCandidates(c.old) {
+		if !c.endsRecovery || slices.ContainsFunc(c.view.lastCandidates(c.old), c.isAboutToReport) {
+			return kafka.NoBroker
+		}
+	}
 	best := c.mostComplete()
 	if r, ok := c.reportOf(best); ok && (r.Start < r.End || NeedsRecovery(c.old)) {
 		return best
@@ -167,16 +216,7 @@ func (c *partitionChange) mostComplete() kafka.BrokerID {
 	if len(reports) == 0 {
 		return kafka.NoBroker
 	}
-	// Drop the logs that diverge from the last candidate's log. A crash can only shorten the last
-	// candidate's log, so records that conflict with it were never committed, even if their epoch is
-	// higher. This does not hold if the last candidate has DurableFeature. Such a broker loses nothing
-	// in a crash, so its unclean restart means that it runs on an old copy of its disk.
-	if last := reports[0]; slices.Contains(c.old.LastKnownELR, last.broker) &&
-		last.Start < last.End && !c.view.hasFeature(last.broker, DurableFeature) {
-		reports = slices.DeleteFunc(reports, func(r replicaReport) bool {
-			return r.LastEpoch > last.LastEpoch && r.EpochStart < last.End
-		})
-	}
+	reports = c.withoutDiverged(reports)
 	// deleted is the highest log start offset among the replicas. A log that ends at or before it
 	// holds only deleted records. Ignore such a log's epoch, so that it does not outrank an empty log,
 	// which has no epoch.
@@ -190,4 +230,30 @@ func (c *partitionChange) mostComplete() kafka.BrokerID {
 		return cmp.Or(cmp.Compare(epoch(a), epoch(b)), cmp.Compare(a.End, b.End),
 			cmp.Compare(a.Start, b.Start))
 	}).broker
+}
+
+// withoutDiverged drops the logs whose last epoch was never committed, although it is higher than
+// that of another log. A later leader can have committed the other log's records without writing
+// any of its own.
+func (c *partitionChange) withoutDiverged(reports []replicaReport) []replicaReport {
+	if c.view.hasSeveralCandidates(c.old) {
+		return slices.DeleteFunc(slices.Clone(reports), func(r replicaReport) bool {
+			conflicts := func(other replicaReport) bool {
+				return other.Start < other.End && other.LastEpoch < r.LastEpoch &&
+					other.HighWatermark > r.EpochStart
+			}
+			return r.HighWatermark <= r.EpochStart && slices.ContainsFunc(reports, conflicts)
+		})
+	}
+	// A crash can only shorten the last candidate's log, so records that conflict with it were never
+	// committed. This does not hold if the last candidate has DurableFeature. Such a broker loses
+	// nothing in a crash, so its unclean restart means that it runs on an old copy of its disk.
+	last := reports[0]
+	if !slices.Contains(c.old.LastKnownELR, last.broker) || last.Start >= last.End ||
+		c.view.hasFeature(last.broker, DurableFeature) {
+		return reports
+	}
+	return slices.DeleteFunc(reports, func(r replicaReport) bool {
+		return r.LastEpoch > last.LastEpoch && r.EpochStart < last.End
+	})
 }

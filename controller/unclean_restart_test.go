@@ -69,15 +69,15 @@ func TestUncleanRecoveryComparesLogs(t *testing.T) {
 		oldDisk     bool
 		leader      kafka.BrokerID
 	}{
-		"tie":                       {LogReport{1, 0, 0, 9}, LogReport{1, 0, 0, 9}, false, 1},
-		"longer":                    {LogReport{1, 0, 0, 5}, LogReport{1, 0, 0, 9}, false, 2},
-		"longer, of an older epoch": {LogReport{2, 4, 0, 5}, LogReport{1, 0, 0, 9}, false, 1},
-		"continued in a new epoch":  {LogReport{1, 0, 0, 5}, LogReport{2, 5, 0, 6}, false, 2},
-		"diverged":                  {LogReport{1, 0, 0, 5}, LogReport{2, 4, 0, 6}, false, 1},
-		"diverged from an old disk": {LogReport{1, 0, 0, 5}, LogReport{2, 4, 0, 6}, true, 2},
-		"all records deleted":       {LogReport{-1, -1, 9, 9}, LogReport{1, 0, 0, 9}, false, 1},
-		"other is corrupt":          {LogReport{1, 0, 0, 5}, LogReport{End: -1}, false, 1},
-		"last candidate is corrupt": {LogReport{End: -1}, LogReport{1, 0, 0, 5}, false, -1},
+		"tie":                  {LogReport{1, 0, 0, 9, 0}, LogReport{1, 0, 0, 9, 0}, false, 1},
+		"longer":               {LogReport{1, 0, 0, 5, 0}, LogReport{1, 0, 0, 9, 0}, false, 2},
+		"longer, older epoch":  {LogReport{2, 4, 0, 5, 0}, LogReport{1, 0, 0, 9, 0}, false, 1},
+		"continued":            {LogReport{1, 0, 0, 5, 0}, LogReport{2, 5, 0, 6, 0}, false, 2},
+		"diverged":             {LogReport{1, 0, 0, 5, 0}, LogReport{2, 4, 0, 6, 0}, false, 1},
+		"diverged, old disk":   {LogReport{1, 0, 0, 5, 0}, LogReport{2, 4, 0, 6, 0}, true, 2},
+		"all records deleted":  {LogReport{-1, -1, 9, 9, 0}, LogReport{1, 0, 0, 9, 0}, false, 1},
+		"other is corrupt":     {LogReport{1, 0, 0, 5, 0}, LogReport{End: -1}, false, 1},
+		"candidate is corrupt": {LogReport{End: -1}, LogReport{1, 0, 0, 5, 0}, false, -1},
 	} {
 		c := inRecovery(t, RecoveryFeature)
 		if test.oldDisk {

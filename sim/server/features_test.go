@@ -1,14 +1,18 @@
 package server_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/controller"
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
+	"odradek/internal/testing/suite"
 	"odradek/sim/server"
 )
 
@@ -59,7 +63,7 @@ func TestUnregisterController(t *testing.T) {
 	}
 }
 
-// At levels that Odradek 0.3 lacks, the leader asks a new voter for its features.
+// The leader asks a new voter for its features.
 func TestVotersRejoinAtTheLatestLevel(t *testing.T) {
 	m := newMembers(t)
 	m.add(true, nodeIDs(1, 2, 3), 1, 2, 3)
@@ -78,6 +82,64 @@ func TestVotersRejoinAtTheLatestLevel(t *testing.T) {
 			t.Fatalf("node 3 with a new disk is not a voter (only a controller: %v)", onlyController)
 		}
 		m.stop(3)
+	}
+}
+
+// Odradek 0.3 would ignore CIDR ranges in ACLs. It exits at a record type that it does not know.
+func TestRelease03CannotLoadTheLatestLevel(t *testing.T) {
+	for suffix, snapshotBytes := range map[string]string{".log": "1000000", ".checkpoint": "1"} {
+		m := newMembers(t)
+		m.add(false, nodeIDs(1, 2), 1, 2)
+		n := m.node[1]
+		suite.NoError(t, n.AddFlags(config.Entry{Name: config.MetadataSnapshotBytes,
+			Value: snapshotBytes}))
+		n.Kill()
+		m.agree(2, 1, 2)
+		if hasRecordUnknownTo03(t, n, suffix) {
+			t.Errorf("a %s file of a new cluster rules out a downgrade", suffix)
+		}
+		m.upgradeToLatest(n)
+		m.agree(2, 1, 2)
+		if !hasRecordUnknownTo03(t, n, suffix) {
+			t.Errorf("0.3 can load the %s files", suffix)
+		}
+	}
+}
+
+func hasRecordUnknownTo03(t *testing.T, n *server.Node, suffix string) bool {
+	const dir = kafka.MetadataTopic + "-0"
+	for _, name := range n.Disk().Names(dir) {
+		contents, _ := n.Disk().Contents(dir + "/" + name)
+		for strings.HasSuffix(name, suffix) && len(contents) > 0 {
+			b, rest, err := batch.Next(contents)
+			suite.NoError(t, err)
+			contents = rest
+			for records := b.Records(batch.Limits{}); !b.IsControl() && records.Next(); {
+				r, err := record.Parse(records.Record().Value)
+				suite.NoError(t, err)
+				if r.Key() > record.KeyClearELR {
+					return true
+				}
+			}
+		}
+	}
+	return false
+}
+
+// The node registers as a controller before the session of its broker process has expired.
+func TestFormerBrokerRegistersAgainOnceItIsFenced(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	n := m.node[m.node[1].Quorum().Leader()%3+1]
+	_, err := n.Reconfigure(func(c *server.Config) { c.OnlyController = true })
+	suite.NoError(t, err)
+	m.stop(n.ID)
+	m.start(n.ID)
+	m.agree(3, 1, 2, 3)
+	features := n.ShardMetadata(0).Controller(n.ID).Features
+	if !strings.HasPrefix(features[len(features)-1].Name, "replaces.broker.epoch.") {
+		t.Errorf("the registration does not replace the broker's: %v", features)
 	}
 }
 

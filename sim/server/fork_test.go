@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker"
+	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/suite"
@@ -141,11 +142,12 @@ func TestRunningBrokersFollowTheSnapshotOfAForkOrExit(t *testing.T) {
 	}
 }
 
-// In the surviving controller's outdated metadata, the ISR includes a replica that lacks the last
-// record. The other replicas are killed before they checkpoint their high watermarks, and must keep
-// that record in a stray directory.
-func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
-	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+// forkWithOutdatedISR recovers the quorum from a controller whose ISR includes the first replica,
+// which lacks the last record. Only that replica runs. The others were killed before they
+// checkpointed their high watermarks.
+func forkWithOutdatedISR(t *testing.T, flags ...config.Entry) *replicaSet {
+	flags = append(flags, config.Entry{Name: config.MinInsyncReplicas, Value: "2"})
+	s := startReplicaSet(t, nil, nodeIDs(4, 5, 6), flags...)
 	s.world.RunFor(20 * time.Second)
 	s.steps(s.all[3].Stop, s.first.Stop)
 	s.commit()
@@ -154,6 +156,42 @@ func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
 	s.fork()
 	s.steps(s.first.Start)
 	s.world.RunFor(40 * time.Second)
+	s.expect(nil, 0)
+	return s
+}
+
+func TestForkElectsTheMostCompleteLog(t *testing.T) {
+	s := forkWithOutdatedISR(t)
+	s.steps(s.all[3].Kill, s.all[3].Start)
+	s.world.RunFor(2 * controller.RecoveryTimeout)
+	s.expect(nil, 0)
+	s.steps(s.second.Start, s.third.Start)
+	s.world.RunFor(40 * time.Second)
+	s.commit()
+	s.do(s.readAll)
+}
+
+func TestForkWaitsBrieflyIfUncleanElectionIsEnabled(t *testing.T) {
+	s := forkWithOutdatedISR(t, config.Entry{Name: config.UncleanLeaderElection, Value: "true"})
+	s.steps(s.second.Start)
+	s.world.RunFor(controller.RecoveryTimeout)
+	s.commit()
+	s.do(s.readAll)
+}
+
+func TestForkDoesNotWaitForLostVoters(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
+	s.all[3].Lost = nodeIDs(3, 5)
+	s.all[2].Kill()
+	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start)
+	s.world.RunFor(30 * time.Second)
+	s.commit()
+	s.do(s.readAll)
+}
+
+func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
+	s := forkWithOutdatedISR(t)
+	s.call(s.first, &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1, TimeoutMillis: 5000})
 	s.steps(s.second.Start, s.third.Start)
 	s.world.RunFor(40 * time.Second)
 	s.expect(s.first, 3)

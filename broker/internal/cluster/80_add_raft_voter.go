@@ -50,19 +50,13 @@ func (m *Manager) addRaftVoter(t *task.Task, q *session.Request,
 
 // addVoterAt adds a voter if it is reachable and supports the cluster's features.
 func (m *Manager) addVoterAt(t *task.Task, node record.VoterNode, at env.Address) (int16, *string) {
-	var reported []record.Feature
-	if m.View(m.metadataLoader.image).HasOptInLevels() {
-		var err error
-		if reported, err = m.dialer.ControllerFeatures(t, at, node.ID); err != nil {
-			return int16(kafka.ErrRequestTimedOut), kmsg.StringPtr(
-				fmt.Sprintf("node %d is unreachable at %s: %v", node.ID, at, err))
-		}
-	}
+	reported, unreachable := m.dialer.ControllerFeatures(t, at, node.ID)
 	if code, err := m.View(m.metadataLoader.image).CheckNewVoter(node.ID, reported); err != nil {
 		return int16(code), kmsg.StringPtr(err.Error())
 	}
-	if !m.dialer.Reachable(t, at) {
-		return voterChangeError(kafka.ErrRequestTimedOut, node.Voter)
+	if unreachable != nil {
+		return int16(kafka.ErrRequestTimedOut), kmsg.StringPtr(
+			fmt.Sprintf("node %d is unreachable at %s: %v", node.ID, at, unreachable))
 	}
 	return voterChangeError(m.quorum.Add(t, node), node.Voter)
 }

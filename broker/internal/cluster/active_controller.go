@@ -223,7 +223,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 		return nil
 	}
 	level := snapshot.MetadataLevel(c.image)
-	records = c.log.atomic(level, records)
+	records = c.log.atomic(level, snapshot.WithBarrier(records))
 	end := c.log.end() + kafka.Offset(len(records))
 	provenance := image.Provenance{LastOffset: end - 1, LeaderEpoch: c.log.epoch(),
 		Timestamp: c.manager.World.Clock.Wall()}
@@ -271,6 +271,9 @@ func (c *activeController) activateStandalone(t *task.Task) error {
 	}
 	c.log.awaitCommitted(t)
 	c.image = c.loader.image
+	if err := c.proposeBarrier(t); err != nil {
+		return err
+	}
 	return c.propose(t, controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...))
 }
 

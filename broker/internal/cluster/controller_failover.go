@@ -46,6 +46,7 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 // full or hung. It returns false if leadership is lost first.
 func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bool {
 	m := c.manager
+	lost := c.lostVoters()
 	for _, step := range []func() error{
 		func() error { return c.abortOpenTransaction(t, leads) },
 		func() error { return c.initializeVoters(t) },
@@ -53,7 +54,8 @@ func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bo
 			return c.propose(t, controller.Bootstrap(c.image, m.Node.NodeID, m.firstUsers...))
 		},
 		func() error { return c.propose(t, controller.BootstrapCluster(c.image)) },
-		func() error { return c.propose(t, beginGeneration(c.image, c.log.epoch())) },
+		func() error { return c.proposeBarrier(t) },
+		func() error { return c.propose(t, c.beginGeneration(lost)) },
 	} {
 		for step() != nil {
 			if leads() {
@@ -65,6 +67,12 @@ func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bo
 		}
 	}
 	return true
+}
+
+// proposeBarrier repeats snapshot.Barrier. Odradek 0.4 and Apache Kafka write none, neither when
+// they raise the level nor in their snapshots.
+func (c *activeController) proposeBarrier(t *task.Task) error {
+	return c.propose(t, snapshot.Barrier(snapshot.MetadataLevel(c.image)))
 }
 
 // abortOpenTransaction aborts any metadata transaction that the previous leader left open.

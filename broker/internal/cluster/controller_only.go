@@ -59,17 +59,27 @@ func (m *Manager) awaitDynamicQuorum(t *task.Task) {
 // controllerRegistrationLoop registers this process whenever the metadata lacks its incarnation ID.
 // It keeps checking after a success, because a delayed request from the previous process can
 // overwrite the registration. Source: KIP-919.
+//
+// A former broker also registers with each active controller, once its broker registration is
+// inactive. Only then, and only after release 0.4, does a controller record which of them is newer.
 func (m *Manager) controllerRegistrationLoop(t *task.Task) {
 	q := m.controllerRegistration()
+	replacedIn := kafka.NoLeaderEpoch
 	for checked := false; !m.Stopping; t.Sleep(kafka.Milliseconds(m.Node.Cluster.FetchMs)) {
 		var err error
 		view := m.View(m.metadataLoader.image)
 		known := view.Image.Controller(m.Node.NodeID)
-		if known == nil || known.IncarnationID != q.IncarnationID {
+		broker := view.Image.Broker(m.Node.NodeID)
+		epoch := m.quorum.Epoch()
+		replacesBroker := broker != nil && !broker.Active() && replacedIn != epoch
+		if known == nil || known.IncarnationID != q.IncarnationID || replacesBroker {
 			// The next iteration retries after any other failure.
 			response := m.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout))
 			if r, ok := response.(*kmsg.ControllerRegistrationResponse); ok {
 				err = view.TieringRejection(kafka.ErrorCode(r.ErrorCode))
+				if replacesBroker && r.ErrorCode == 0 {
+					replacedIn = epoch
+				}
 			}
 		} else if !checked {
 			checked, err = true, view.CheckTiering()

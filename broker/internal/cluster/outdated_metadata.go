@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"slices"
+
+	"odradek/broker/internal/lineage"
 	"odradek/broker/quorum"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -33,9 +36,28 @@ func skipProducerIDs(next kafka.ProducerID) record.Record {
 	return &record.ProducerIDsRecord{BrokerID: kafka.NoBroker, BrokerEpoch: -1, NextProducerID: next}
 }
 
+// lostVoters returns the voters that a fork has removed, until initializeVoters records that. If
+// the controller fails over in between, partitions wait for those nodes until an operator acts.
+func (c *activeController) lostVoters() (lost []kafka.BrokerID) {
+	for _, v := range c.image.Quorum().Voters {
+		lost = append(lost, v.ID)
+	}
+	if len(lost) == 0 {
+		for _, v := range c.manager.Node.Cluster.Voters {
+			lost = append(lost, v.ID)
+		}
+	}
+	for _, v := range c.manager.quorum.Voters() {
+		lost = slices.DeleteFunc(lost, func(id kafka.BrokerID) bool { return id == v.ID })
+	}
+	return lost
+}
+
 // beginGeneration returns the records that move leader epochs and producer IDs into the range of
-// the quorum's generation, or nil if they are already there.
-func beginGeneration(current *image.Image, epoch kafka.LeaderEpoch) (records []record.Record) {
+// the quorum's generation, or nil if they are already there. In a cluster, they also discard the
+// ISRs, which may be outdated.
+func (c *activeController) beginGeneration(lost []kafka.BrokerID) (records []record.Record) {
+	current, epoch := c.image, c.log.epoch()
 	if current.NextProducerID() >= firstProducerID(epoch) {
 		return nil
 	}
@@ -44,6 +66,9 @@ func beginGeneration(current *image.Image, epoch kafka.LeaderEpoch) (records []r
 			r := p.Record(topic.ID, i)
 			r.LeaderEpoch = max(p.LeaderEpoch+1, epoch-epoch%quorum.GenerationGap)
 			r.PartitionEpoch++
+			if c.manager.quorum != nil {
+				lineage.DiscardISR(r, current, lost)
+			}
 			records = append(records, r)
 		}
 	}

@@ -168,7 +168,7 @@ func (m *Manager) startStandalone(t *task.Task, listeners []config.Listener) err
 	if err := c.activateStandalone(t); err != nil {
 		return fmt.Errorf("activate the controller: %w", err)
 	}
-	err := c.propose(t, beginGeneration(c.image, c.log.epoch()))
+	err := c.propose(t, c.beginGeneration(nil))
 	if err == nil {
 		err = c.propose(t, m.catchUpWithLogs(c.image))
 	}

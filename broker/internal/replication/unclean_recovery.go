@@ -107,6 +107,7 @@ func (m *Manager) logReport(id kafka.TopicPartition) controller.LogReport {
 		return controller.LogReport{End: kafka.NoOffset}
 	}
 	r := controller.LogReport{Start: hosted.Log.LogStartOffset(), End: hosted.Log.LogEndOffset()}
+	r.HighWatermark = hosted.HighWatermark()
 	r.LastEpoch = hosted.Log.EpochAt(r.End - 1)
 	_, r.EpochStart = hosted.Log.EndOffsetForEpoch(r.LastEpoch - 1)
 	return r

@@ -81,7 +81,7 @@ type loss struct {
 	// survivors, and with no surviving replica.
 	intact, stale, lost int
 	// unverified counts the intact partitions whose leader epochs show that the quorum was recovered
-	// with --lost-voters. Their ISRs may be out of date.
+	// with --lost-voters. The lost nodes may have had the only copy of their latest records.
 	unverified int
 	// elect holds the partitions counted in stale, which need an unclean leader election.
 	elect kadm.TopicsSet
@@ -197,9 +197,9 @@ func (l *loss) show(c *console.Console, asJSON bool) error {
 		fmt.Fprintf(c.Err, "odradek: note: node %d hosts no replicas; check its ID\n", id)
 	}
 	if l.unverified > 0 {
-		fmt.Fprintf(c.Err, "odradek: note: the ISRs of %s may predate a recovery with "+
-			"--lost-voters; if the survivors' metadata was behind, they lack records although they "+
-			"count as intact\n", units.Plural(int64(l.unverified), "partition"))
+		fmt.Fprintf(c.Err, "odradek: note: %s went through a recovery with --lost-voters; if the "+
+			"survivors' metadata was behind, records that only the lost nodes had are missing, even from "+
+			"a partition that counts as intact\n", units.Plural(int64(l.unverified), "partition"))
 	}
 	return nil
 }
