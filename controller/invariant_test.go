@@ -18,6 +18,8 @@ import (
 )
 
 // The test sends random valid and invalid requests, and checks the image after each.
+//
+//soak:random
 func TestAnySequenceOfRequestsKeepsTheInvariants(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		n := newNode(t)

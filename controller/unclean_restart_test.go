@@ -84,15 +84,33 @@ func TestUncleanRecoveryComparesLogs(t *testing.T) {
 			c.registerWith(1, RecoveryFeature, DurableFeature)
 		}
 		for i, report := range []LogReport{test.last, test.other} {
-			p := kmsg.AlterPartitionRequestTopicPartition{LeaderEpoch: int32(c.partition().LeaderEpoch)}
-			report.AttachTo(&p)
-			change, _ := c.view.alterPartition(kafka.BrokerID(i+1), c.view.Image.Topic("t"), &p)
-			if change != nil {
-				c.apply(change)
-			}
+			c.report(kafka.BrokerID(i+1), report)
 		}
 		if got := c.partition().Leader; got != test.leader {
 			t.Errorf("%s: leader %d, want %d", name, got, test.leader)
+		}
+	}
+}
+
+func (c *threeBrokers) report(from kafka.BrokerID, report LogReport) {
+	p := kmsg.AlterPartitionRequestTopicPartition{LeaderEpoch: int32(c.partition().LeaderEpoch)}
+	report.AttachTo(&p)
+	if change, _ := c.view.alterPartition(from, c.view.Image.Topic("t"), &p); change != nil {
+		c.apply(change)
+	}
+}
+
+// The two logs diverge at offset 4, where broker 2 has the higher epoch.
+func TestSeveralCandidatesKeepWhatIsKnownToBeCommitted(t *testing.T) {
+	for committed, want := range map[[2]kafka.Offset]kafka.BrokerID{{4, 4}: 2, {5, 4}: 1, {5, 5}: 2} {
+		c := inRecovery(t, RecoveryFeature)
+		change := record.NewPartitionChange(c.view.Image.Topic("t").ID, 0)
+		change.LastKnownELR = []kafka.BrokerID{1, 2}
+		c.apply(change)
+		c.report(1, LogReport{LastEpoch: 1, End: 9, HighWatermark: committed[0]})
+		c.report(2, LogReport{LastEpoch: 2, EpochStart: 4, End: 6, HighWatermark: committed[1]})
+		if got := c.partition().Leader; got != want {
+			t.Errorf("high watermarks %v: leader %d, want %d", committed, got, want)
 		}
 	}
 }

@@ -189,6 +189,19 @@ func TestForkDoesNotWaitForLostVoters(t *testing.T) {
 	s.do(s.readAll)
 }
 
+func TestForkWaitsForAnOperatorIfTheISRIsLost(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "1", 3, 4, 5)
+	s.steps(s.all[0].Stop, s.all[1].Stop)
+	s.all[3].Lost = nodeIDs(3, 5)
+	s.all[2].Kill()
+	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start, s.all[0].Start, s.all[1].Start)
+	s.world.RunFor(2 * controller.RecoveryTimeout)
+	s.expect(nil, 0)
+	s.call(s.all[0], &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1, TimeoutMillis: 5000})
+	s.commit()
+	s.do(s.readAll)
+}
+
 func TestReplicasKeepTheRecordsThatAForkLoses(t *testing.T) {
 	s := forkWithOutdatedISR(t)
 	s.call(s.first, &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1, TimeoutMillis: 5000})

@@ -71,8 +71,9 @@ func (m *Manager) controllerRegistrationLoop(t *task.Task) {
 		known := view.Image.Controller(m.Node.NodeID)
 		broker := view.Image.Broker(m.Node.NodeID)
 		epoch := m.quorum.Epoch()
-		replacesBroker := broker != nil && !broker.Active() && replacedIn != epoch
-		if known == nil || known.IncarnationID != q.IncarnationID || replacesBroker {
+		registered := known != nil && known.IncarnationID == q.IncarnationID
+		replacesBroker := registered && broker != nil && !broker.Active() && replacedIn != epoch
+		if !registered || replacesBroker {
 			// The next iteration retries after any other failure.
 			response := m.callController(t, lifecycleChannel, q, t.Now().Plus(registrationTimeout))
 			if r, ok := response.(*kmsg.ControllerRegistrationResponse); ok {

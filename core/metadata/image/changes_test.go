@@ -14,6 +14,8 @@ import (
 )
 
 // Merging the changes of several deltas gives the changes of one delta with all their records.
+//
+//soak:random
 func TestMergeMatchesSingleDelta(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base := Empty()

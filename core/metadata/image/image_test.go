@@ -272,6 +272,8 @@ func (w *recordGenerator) draw(t *rapid.T) []record.Record {
 
 // An image loaded from a snapshot equals the original. The test also checks that later deltas do
 // not modify earlier images, and that the indexes by name and by ID agree.
+//
+//soak:random
 func TestSnapshotRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := recordGenerator{img: image.Empty()}

@@ -29,6 +29,8 @@ func checkReplicaCounts(t *rapid.T, img *image.Image) {
 }
 
 // The changes between two images turn the quotas of the first into those of the second.
+//
+//soak:random
 func TestChangedQuotas(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		img, values := image.Empty(), map[string]int64{}
