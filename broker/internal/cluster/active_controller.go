@@ -35,6 +35,8 @@ type activeController struct {
 	image *image.Image
 	// sharedBytes is the size of the last image that was shared with the loader.
 	sharedBytes int64
+	// reloadBudget limits the work of verifyReload.
+	reloadBudget int
 	// deciding is set while a decision is made and appended.
 	deciding bool
 	unlocked task.Signal
@@ -192,6 +194,9 @@ func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
 // node holds two copies of everything that was proposed.
 func (c *activeController) shareImage() {
 	if at := c.image.Provenance().LastOffset; c.loader.image.Provenance().LastOffset == at {
+		if c.manager.World.Verifies {
+			c.verifyReload()
+		}
 		c.image = c.loader.image
 		c.sharedBytes = shard.FootprintOf(c.image, kafka.NoBroker).Total()
 	}
