@@ -247,12 +247,14 @@ func (k *Kafka) withOnlyPartitionsAdded(x *Exchange) *Kafka {
 	return other
 }
 
-// reloadTransactions applies a broker restart. Transaction.LastEpoch is not persisted, so it is
-// reset. The record that completed the last transaction may have been lost, in which case the
+// reloadTransactions applies a broker restart. Apache Kafka does not persist Transaction.LastEpoch.
+// The record that completed the last transaction may have been lost, in which case the
 // coordinator writes that transaction's markers again.
 func (k *Kafka) reloadTransactions() {
 	for _, t := range k.Transactions {
-		t.LastEpoch = int16(kafka.NoProducerEpoch)
+		if k.Broker.Apache {
+			t.LastEpoch = int16(kafka.NoProducerEpoch)
+		}
 		switch t.State {
 		case CompleteCommit:
 			t.State, t.Partitions = PrepareCommit, t.Last

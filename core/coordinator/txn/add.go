@@ -75,7 +75,7 @@ func mayVerify(v *record.Value, t *kmsg.AddPartitionsToTxnRequestTransaction) ka
 		return kafka.ErrInvalidRequest
 	case v == nil || v.ProducerID != kafka.ProducerID(t.ProducerID):
 		return kafka.ErrInvalidProducerIDMapping
-	case v.Epoch != kafka.ProducerEpoch(t.ProducerEpoch):
+	case isFenced(v, kafka.ProducerEpoch(t.ProducerEpoch)):
 		return kafka.ErrProducerFenced
 	case v.State.Prepared():
 		return kafka.ErrConcurrentTransactions

@@ -43,6 +43,8 @@ type entry struct {
 	marked         []bool
 	pendingMarkers int
 	due            deadline
+	// legacy is set if the record's format has no tagged fields.
+	legacy bool
 }
 
 type deadline struct {
@@ -126,7 +128,7 @@ func (c *Coordinator) Apply(r coordinator.Record) {
 	}
 	assert.That(!c.loaded || !known || e.value.ProducerID != txn.Value.ProducerID ||
 		e.value.Epoch <= txn.Value.Epoch, "a producer epoch never decreases")
-	*e = entry{id: e.id, value: txn.Value}
+	*e = entry{id: e.id, value: txn.Value, legacy: txn.Legacy}
 	if c.loaded {
 		c.onTransition(e)
 	}
@@ -259,3 +261,9 @@ const lastClientEpoch kafka.ProducerEpoch = math.MaxInt16 - 1
 
 // exhausted reports whether a producer ID has run out of client epochs.
 func exhausted(epoch kafka.ProducerEpoch) bool { return epoch >= lastClientEpoch }
+
+// isFenced reports whether a request may not use an epoch. A transaction in the reserved epoch
+// could never end, because its marker would need a higher one.
+func isFenced(v *record.Value, epoch kafka.ProducerEpoch) bool {
+	return epoch != v.Epoch || epoch > lastClientEpoch
+}

@@ -66,7 +66,7 @@ func (c *Coordinator) endWithoutEpochBump(v *record.Value, q *kmsg.EndTxnRequest
 	switch {
 	case v.ProducerID != kafka.ProducerID(q.ProducerID):
 		return nil, kafka.ErrInvalidProducerIDMapping
-	case v.Epoch != kafka.ProducerEpoch(q.ProducerEpoch):
+	case isFenced(v, kafka.ProducerEpoch(q.ProducerEpoch)):
 		return nil, kafka.ErrProducerFenced
 	case v.State.Prepared():
 		return nil, kafka.ErrConcurrentTransactions
@@ -101,7 +101,7 @@ func (c *Coordinator) endWithEpochBump(v *record.Value, q *kmsg.EndTxnRequest) (
 		return nil, kafka.ErrInvalidTxnState
 	case id != v.ProducerID:
 		return nil, kafka.ErrInvalidProducerIDMapping
-	case epoch != v.Epoch:
+	case isFenced(v, epoch):
 		return nil, kafka.ErrProducerFenced
 	case q.Commit && v.State != record.Ongoing:
 		return nil, kafka.ErrInvalidTxnState

@@ -25,6 +25,7 @@ import (
 //	clean                            delete idle transactional IDs
 //	reload                           load a new coordinator from the compacted log
 //	version N                        finalize transaction.version at level N
+//	exhaust                          repeat the last record with the last epoch for clients
 func TestScripts(t *testing.T) {
 	format := script.Format{Prefixes: []string{"log:", "answer:", "marker:"}}
 	script.Run(t, "testdata/*.txt", format, func(t *testing.T, commands script.Commands) {
@@ -45,6 +46,8 @@ func (w *world) execute(c *script.Command) {
 		w.reload()
 	case "version":
 		w.settings.Version = int16(c.Int(0))
+	case "exhaust":
+		w.exhaust()
 	case "tell":
 		w.writeMarkers(c.Rest())
 	case "clean":

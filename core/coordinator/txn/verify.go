@@ -2,6 +2,8 @@ package txn
 
 import (
 	"odradek/core/assert"
+	"odradek/core/coordinator"
+	"odradek/core/coordinator/internal/reloaded"
 	"odradek/core/coordinator/txn/record"
 	"odradek/core/kafka"
 )
@@ -33,4 +35,30 @@ func (c *Coordinator) Verify() {
 	assert.That(bytes == c.memory.account.Bytes(), "the account has the size of the state")
 	assert.That(prepared == c.completing, "the prepared transactions are counted")
 	assert.That(open == c.deadlines.Len(), "only open transactions have deadlines")
+}
+
+// VerifyReload asserts that a coordinator which replay loads from the log has the same state, and
+// resumes the same transactions. Only tests and the simulator call it.
+func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator.Machine)) {
+	resumed := map[string]bool{}
+	options := c.options
+	options.Decided = func(end End) { resumed[end.ID] = true }
+	loaded := New(options)
+	replay(loaded)
+	loaded.Loaded(m)
+	loaded.Verify()
+	reloaded.Same("the number of transactional IDs", c.ids.Len(), loaded.ids.Len())
+	for id, e := range c.ids.Entries() {
+		want := *e.value
+		if len(want.Partitions) == 0 {
+			want.Partitions = nil
+		}
+		if e.legacy {
+			want.PreviousProducerID, want.NextProducerID = kafka.NoProducerID, kafka.NoProducerID
+			want.LastEpoch = kafka.NoProducerEpoch
+			want.Version = 0
+		}
+		reloaded.Same("the state of a transactional ID", &want, loaded.valueOf(id))
+		reloaded.Same("the need for transaction markers", e.marked != nil, resumed[id])
+	}
 }

@@ -2,6 +2,7 @@ package txn_test
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -96,6 +97,13 @@ func (w *world) step(d coordinator.Decision) {
 		w.printf("answer: %s", formatResponse(a.Response))
 	}
 	w.machine.Verify()
+}
+
+func (w *world) exhaust() {
+	last := *w.log[len(w.log)-1].(*record.Transaction)
+	last.Value = new(*last.Value)
+	last.Value.Epoch = math.MaxInt16 - 1
+	w.step(coordinator.Decision{Records: []coordinator.Record{&last}})
 }
 
 func (w *world) send(q kmsg.Request) {

@@ -70,7 +70,7 @@ type Value struct {
 	// Version is the transaction.version whose protocol the client uses.
 	Version int16
 	// LastEpoch is the epoch before the last bump, if the producer itself requested that bump. It
-	// identifies a retry of that request. As in Kafka, it is not persisted.
+	// identifies a retry of that request.
 	LastEpoch kafka.ProducerEpoch
 }
 
@@ -169,8 +169,14 @@ func (v *Value) fields(c *schema.Coder, version int16) {
 			schema.Int64[kafka.ProducerID]),
 		schema.Tag(1, v.NextProducerID != kafka.NoProducerID, &v.NextProducerID,
 			schema.Int64[kafka.ProducerID]),
-		schema.Tag(2, v.Version != 0, &v.Version, schema.Int16[int16]))
+		schema.Tag(2, v.Version != 0, &v.Version, schema.Int16[int16]),
+		schema.Tag(lastEpochTag, v.LastEpoch != kafka.NoProducerEpoch, &v.LastEpoch,
+			schema.Int16[kafka.ProducerEpoch]))
 }
+
+// lastEpochTag is private. Apache Kafka 4.4 ignores it, and fences a producer that retries
+// InitProducerId across a coordinator failover.
+const lastEpochTag = 10_000
 
 // topicPartitions is the encoded form of one topic's partitions.
 type topicPartitions struct {
