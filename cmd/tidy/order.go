@@ -99,7 +99,8 @@ const importOrder = `
 	connect, streams/schemas, streams/streamstest < examples;
 
 	# Test support.
-	internal/base/wait < internal/testing/suite < internal/testing/enumerate;
+	internal/base/wait < internal/testing/suite
+		< internal/testing/enumerate, internal/testing/swarm;
 	core/env, internal/testing/enumerate < internal/testing/steps;
 	internal/testing/cost, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
@@ -178,7 +179,7 @@ const moduleOrder = `
 	github.com/anishathalye/porcupine < jepsen/check, internal/lab/history/checker;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, internal/testing/script, internal/testing/suite,
-		internal/testing/enumerate, tests;
+		internal/testing/enumerate, internal/testing/swarm, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4
 		< core/batch, connect/s3, connect/file;
 	github.com/golang/snappy < core/batch;
@@ -315,7 +316,7 @@ func checkImportOrder(t *tree) {
 			t.eachImport(f, func(spec *ast.ImportSpec, path string) {
 				to, inside := strings.CutPrefix(path, t.module+"/")
 				forAnyTest := repo.nameOf(to) == suiteDir || to == "internal/testing/cost" ||
-					to == "internal/testing/enumerate"
+					to == "internal/testing/enumerate" || to == "internal/testing/swarm"
 				if !inside || to == p.dir || repo.allows(p.dir, to) ||
 					f.test && (tests.allows(p.dir, to) || forAnyTest) {
 					return

@@ -5,6 +5,8 @@
 // computed for a log written by Apache Kafka or by any Odradek release. Package quorum compares a
 // node's Lineage with those of its peers. See docs/internals/failures.md.
 //
+// DiscardISR prepares a partition for a history that has forked.
+//
 // A random ID in the log would not survive a snapshot by Apache Kafka. The comparison costs one or
 // two round trips per connection and epoch, and the Lineage a file write after commits.
 package lineage
