@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
@@ -104,6 +106,7 @@ func (v View) newCredential(u *kmsg.AlterUserSCRAMCredentialsRequestUpsertion) (
 	case len(u.SaltedPassword) == 0: // anyone could authenticate with an empty one
 		return nil, faultf(code, "The salted password must not be empty")
 	}
+	salt := slices.Clone(u.Salt) // the image outlives the request's buffer
 	return withStoredKeys(
-		sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, u.Salt, u.Iterations), u)
+		sasl.SCRAM(u.Mechanism).Credential(u.Name, u.SaltedPassword, salt, u.Iterations), u)
 }

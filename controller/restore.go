@@ -1,6 +1,8 @@
 package controller
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
@@ -94,7 +96,7 @@ func withStoredKeys(c *record.UserScramCredentialRecord,
 	if len(stored) != len(c.StoredKey) || len(server) != len(c.ServerKey) {
 		return nil, faultf(kafka.ErrUnacceptableCredential, "The restored keys have the wrong length")
 	}
-	c.StoredKey, c.ServerKey = stored, server
+	c.StoredKey, c.ServerKey = slices.Clone(stored), slices.Clone(server)
 	return c, nil
 }
 

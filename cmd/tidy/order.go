@@ -129,7 +129,7 @@ const testOrder = `
 		core/metadata/record, replica, controller, controller/raft, broker, cmd;
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
-	internal/testing/requestfuzz < core/wire;
+	internal/testing/requestfuzz < core/wire, broker;
 	internal/testing/steps < core/log, sim;
 	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;

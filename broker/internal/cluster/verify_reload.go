@@ -9,7 +9,7 @@ import (
 // The budget for reloads from a snapshot, in units of shard.Entries.
 const (
 	// reloadCredit is earned by each committed decision.
-	reloadCredit = 32
+	reloadCredit = 24
 	// reloadUnits is the cost of the registrations and features.
 	reloadUnits = 16
 )

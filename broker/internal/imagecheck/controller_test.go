@@ -169,13 +169,21 @@ func (w *world) act(name string, decide func(controller.View) []record.Record) {
 // send returns the response to a request, or nil if its records were not written.
 func (w *world) send(q kmsg.Request) kmsg.Response {
 	q.SetVersion(q.MaxVersion())
+	var liveFrame []byte
+	defer func() { clear(liveFrame) }() // a node reuses it
 	var decision controller.Decision
 	handles := func(d controller.Decision) bool { return d.Key == q.Key() }
 	forClients := controller.Decisions()
 	records, response := w.decide(func(v controller.View) ([]record.Record, kmsg.Response) {
 		all := append(v.Sessions.Decisions(func() kafka.Instant { return w.now }), forClients...)
 		decision = all[slices.IndexFunc(all, handles)]
-		return decision.Decide(v, &kafka.Caller{Principal: kafka.User("admin")}, q)
+		frame := q.AppendTo(nil)
+		if v.Sessions == w.live.sessions {
+			liveFrame = frame
+		}
+		received := q.ResponseKind().RequestKind()
+		suite.MustSucceed(received.ReadFrom(frame))
+		return decision.Decide(v, &kafka.Caller{Principal: kafka.User("admin")}, received)
 	})
 	name := kmsg.NameForKey(q.Key())
 	w.t.Logf("  %s: %v, %d records", name, codesOf(response), len(records))
