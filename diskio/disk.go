@@ -100,10 +100,11 @@ func (d *Disk) open(name, verb string, flags int) (env.File, error) {
 		_ = unix.Close(fd) // nothing was written, so the error does not matter
 		return nil, fmt.Errorf("%s %s: %w", verb, name, classify(err))
 	}
+	f := &File{disk: d, name: name, fd: fd, index: len(d.files)}
 	if d.runner != nil {
 		skipAccessTimes(fd)
+		f.readsBlock = lacksNowait(fd)
 	}
-	f := &File{disk: d, name: name, fd: fd, index: len(d.files)}
 	f.size.Store(stat.Size)
 	f.holds.Store(1)
 	f.loaded.Store(flags&unix.O_CREAT == 0)

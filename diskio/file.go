@@ -14,7 +14,8 @@ import (
 )
 
 // File implements env.File. Only the shard that opened it may use it, except that any shard may
-// call Pin, Unpin, Descriptor, ReadNow, Resident, MayBlock and Prefetch while it is pinned.
+// call Pin, Unpin, Descriptor, ReadNow, ReadCopy, ReadsBlock, Resident, MayBlock and Prefetch while
+// it is pinned.
 type File struct {
 	disk *Disk
 	name string
@@ -31,6 +32,8 @@ type File struct {
 	loaded atomic.Bool
 	// noNowait is set if RWF_NOWAIT is unsupported, as on tmpfs. Reads then use pread.
 	noNowait atomic.Bool
+	// readsBlock is the result of ReadsBlock. It never changes.
+	readsBlock bool
 	// changing is set while a write, truncation or allocation holds the inode lock; see MayBlock. It
 	// is used only with Options.Guarded.
 	changing atomic.Bool

@@ -45,6 +45,17 @@ func (d *Disk) runOrWait(t *task.Task, call func()) {
 	}
 }
 
+// ReadsBlock reports whether the directory is guarded and the file system has no non-blocking
+// reads, like NFS and ZFS. ReadNow and sendfile may then hang even for a cached range.
+func (f *File) ReadsBlock() bool { return f.readsBlock }
+
+// lacksNowait tries a non-blocking read far beyond the end of a file, where it loads nothing.
+func lacksNowait(fd int) bool {
+	var one [1]byte
+	_, errno := rawReadNow(fd, one[:], 1<<62)
+	return errno == unix.EOPNOTSUPP || errno == unix.ENOSYS
+}
+
 // MayBlock reports whether sending a range with sendfile could block the shard. That is so if the
 // range is not cached and the file is being modified. The modification holds the inode lock and may
 // hang, and the read would wait behind it. It is also so if a tracked file turns out to lack the

@@ -1,6 +1,8 @@
 package diskio
 
 import (
+	"bytes"
+	"os"
 	"runtime"
 	"sync/atomic"
 	"testing"
@@ -9,6 +11,7 @@ import (
 	"odradek/core/task"
 	"odradek/internal/storage/diskguard"
 	"odradek/internal/storage/diskguard/guardtest"
+	"odradek/internal/testing/suite"
 )
 
 // gate makes the next call of a runner hang until the open channel is closed.
@@ -82,4 +85,33 @@ func TestSlowCallRaisesTheTimeout(t *testing.T) {
 			t.Errorf("the timeout is %d after a slow call", r.timeout())
 		}
 	})
+}
+
+// A guarded file knows from the start whether reads block, and returns the same bytes either way.
+// Most kernels have no non-blocking reads for /dev/shm.
+func TestGuardedReads(t *testing.T) {
+	dirs := []string{t.TempDir()}
+	if dir, err := os.MkdirTemp("/dev/shm", "odradek"); err == nil {
+		defer os.RemoveAll(dir)
+		dirs = append(dirs, dir)
+	}
+	want := letters(600_000)
+	for _, dir := range dirs {
+		onDiskWith(t, dir, guardedOptions(), func(tk *task.Task, d *Disk) {
+			d.runner.tick = time.Minute
+			file := suite.Must(d.Guard().Create("a"))
+			suite.MustSucceed(file.WriteAt(want, 0))
+			now, waited := make([]byte, 1<<20), make([]byte, 1<<20)
+			waited = waited[:suite.Must(file.ReadAt(tk, waited, 1))]
+			now = now[:suite.Must(file.ReadNow(now, 1))]
+			if !bytes.Equal(now, want[1:]) || !bytes.Equal(waited, want[1:]) || !file.Resident(0, 100) {
+				t.Errorf("%s: the reads return %d and %d bytes, or others", dir, len(now), len(waited))
+			}
+			inner := diskguard.Unwrap(file).(*File)
+			t.Logf("%s: ReadsBlock is %v", dir, inner.ReadsBlock())
+			if inner.ReadsBlock() != inner.noNowait.Load() {
+				t.Errorf("%s: ReadsBlock contradicts the reads", dir)
+			}
+		})
+	}
 }

@@ -94,6 +94,9 @@ func (f *File) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, err
 	if f.closed {
 		return 0, f.opError("read", position, env.ErrClosed)
 	}
+	if f.readsBlock && f.disk.runner.enabled.Load() {
+		return f.readCopy(t, p, position)
+	}
 	for range prefetchesMax {
 		n, err := f.ReadNow(p, position)
 		if !errors.Is(err, env.ErrCold) {
@@ -129,9 +132,18 @@ func (s *sequence) readaheadLength(position, length int64) int64 {
 	return length
 }
 
-// readCopy reads into a temporary buffer on a worker.
 func (f *File) readCopy(t *task.Task, p []byte, position kafka.Position) (int, error) {
-	own := make([]byte, len(p))
+	data, err := f.ReadCopy(t, position, len(p))
+	return copy(p, data), err
+}
+
+// ReadCopy reads a range into a new buffer on a worker. It returns less at the end of the file.
+func (f *File) ReadCopy(t *task.Task, position kafka.Position, length int) ([]byte, error) {
+	if !f.isOpen() {
+		return nil, f.opError("read", position, env.ErrClosed)
+	}
+	f.checkRead(int64(position), int64(length))
+	own := make([]byte, length)
 	read := 0
 	f.hold()
 	err := f.disk.directory.onWorker(t, "a disk read", func(*worker) error {
@@ -149,9 +161,9 @@ func (f *File) readCopy(t *task.Task, p []byte, position kafka.Position) (int, e
 		return nil
 	})
 	if err != nil {
-		return 0, f.opError("read", position, err)
+		return nil, f.opError("read", position, err)
 	}
-	return copy(p, own[:read]), nil
+	return own[:read], nil
 }
 
 // Resident reports whether a range is in memory.
@@ -161,6 +173,9 @@ func (f *File) Resident(position kafka.Position, length int64) bool {
 		return true // nothing to wait for
 	}
 	cached, errno := cachePages(f.fd, int64(position), length)
+	if f.readsBlock { // a trial read would tell nothing, and could hang
+		return errno != 0 || cached >= pagesOf(int64(position), length)
+	}
 	if errno != 0 {
 		return f.probe(int64(position), length)
 	}

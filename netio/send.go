@@ -71,7 +71,7 @@ type sending struct {
 	// bufferFixed is set once the socket's send buffer will grow no further, so that block stops
 	// calling growSendBuffer.
 	bufferFixed bool
-	// warming is set while a task prefetches the next range.
+	// warming is set while a task prefetches or copies the next range.
 	warming bool
 	// lagged is set when the socket fills up and cleared when the queue is empty. While it is set,
 	// queued ranges may have been evicted from the page cache.
@@ -84,6 +84,9 @@ type realFile interface {
 	Descriptor() int
 	// MayBlock reports whether sending a range could wait for the device. Call it before each send.
 	MayBlock(position kafka.Position, length int64) bool
+	// ReadsBlock reports whether even a cached range must be read with ReadCopy.
+	ReadsBlock() bool
+	ReadCopy(t *task.Task, position kafka.Position, length int) ([]byte, error)
 	// PinRange keeps a range readable until UnpinRange. Any shard may call either method.
 	PinRange(position kafka.Position, length int64)
 	UnpinRange(position kafka.Position, length int64)
@@ -281,6 +284,10 @@ func (c *conn) consume(n int) {
 
 // sendRange sends the next part of a file range from the page cache.
 func (c *conn) sendRange(p *piece) (sent int64) {
+	if p.file.ReadsBlock() {
+		c.copyRange(p)
+		return 0
+	}
 	step := min(p.left, rangeStepBytes)
 	if c.lagged && !p.isInMemory(step, c.shard.loop.Now()) ||
 		p.file.MayBlock(kafka.Position(p.position), step) {
@@ -358,7 +365,7 @@ func (c *conn) block() {
 
 // inline copies a small cached range into a buffer and reports whether it did.
 func (c *conn) inline(p *piece) bool {
-	if p.left > inlineRangeBytesMax {
+	if p.left > inlineRangeBytesMax || p.file.ReadsBlock() {
 		return false
 	}
 	b := c.shard.memory.alloc(int(p.left))

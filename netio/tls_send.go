@@ -78,6 +78,10 @@ func (e *encryption) encrypt() error {
 // readRange consumes the next bytes of the first piece, which must be a file range. If they are not
 // in the page cache, it starts a prefetch and returns 0.
 func (c *conn) readRange(p *piece, into []byte) (int, error) {
+	if p.file.ReadsBlock() {
+		c.copyRange(p)
+		return 0, nil
+	}
 	length := min(p.left, int64(len(into)))
 	n, err := 0, env.ErrCold
 	if !c.lagged || p.isInMemory(length, c.shard.loop.Now()) {

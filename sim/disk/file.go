@@ -153,7 +153,7 @@ func (f *file) load(t *task.Task, position, length int64, reason string) error {
 	if n.has(first, end, bad) {
 		return d.injectedError()
 	}
-	if !n.has(first, end, cold) && !d.noise.OneIn(warmWaitsOneIn) {
+	if !n.has(first, end, cold) && !f.ReadsBlock() && !d.noise.OneIn(warmWaitsOneIn) {
 		return nil
 	}
 	o := m.take()
@@ -200,6 +200,7 @@ func (f *file) ReadNow(p []byte, position kafka.Position) (int, error) {
 	if f.closed {
 		return 0, env.ErrClosed
 	}
+	f.blockInRead()
 	if !f.Resident(position, int64(len(p))) {
 		return 0, env.ErrCold
 	}

@@ -6,6 +6,7 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/schedule"
 )
 
 // abandonAfter is how long a shard waits for a hung call before it abandons the call and continues.
@@ -18,6 +19,9 @@ type hang struct {
 	spared uint64
 	device bool
 	calls  []*hungCall
+	// reads is set if cached reads hang too, as on NFS. blocked has the lanes that are stuck in one.
+	reads   bool
+	blocked []*schedule.Lane
 }
 
 // hungCall is a call that hangs, and for which the shard has stopped waiting.
@@ -29,14 +33,15 @@ type hungCall struct {
 
 // Hang makes synchronous disk calls hang until Thaw or the end of the process. It affects only
 // calls made through Mount.Run. spared is the number of calls that still complete normally first.
-// value seeds the random choices: in half of the cases the device stalls too.
+// value seeds the random choices: in half of the cases the device stalls too. If value%4 is 3,
+// the file system has no non-blocking reads, so a ReadNow that bypasses Mount.Run blocks its shard.
 func (d *Disk) Hang(value, spared uint64) {
 	d.recordWhile(fault.DiskStall, systemHangs, true)
 	if d.hang != nil {
 		return
 	}
 	pick := chance.New(value, "hang")
-	d.hang = &hang{spared: spared, device: pick.OneIn(2), pick: pick}
+	d.hang = &hang{spared: spared, device: pick.OneIn(2), pick: pick, reads: value%4 == 3}
 	d.disturbWhile(disturbance.DiskSlow, &d.hang, true)
 }
 
@@ -55,6 +60,9 @@ func (d *Disk) Thaw() {
 	if h.device && len(h.calls) > 0 {
 		d.Resume()
 	}
+	for _, lane := range h.blocked {
+		lane.Resume()
+	}
 	for _, c := range h.calls {
 		if !c.mount.lane.Gone() {
 			c.mount.lane.Post(c)
@@ -64,6 +72,7 @@ func (d *Disk) Thaw() {
 
 // Run implements diskguard.Runner. An abandoned call takes effect either at once or at Thaw.
 func (m *Mount) Run(call, returned func()) bool {
+	m.guarded = true
 	d, h := m.disk, m.disk.hang
 	if h == nil || m.lane.Gone() {
 		call()
@@ -71,7 +80,7 @@ func (m *Mount) Run(call, returned func()) bool {
 	}
 	if h.spared > 0 {
 		h.spared--
-		call()
+		m.runGuarded(call)
 		return true
 	}
 	c := &hungCall{mount: m, call: call, returned: returned}
@@ -82,15 +91,35 @@ func (m *Mount) Run(call, returned func()) bool {
 	}
 	if h.pick.OneIn(3) {
 		c.call = nil
-		call()
+		m.runGuarded(call)
 	}
 	return false
+}
+
+func (m *Mount) runGuarded(call func()) {
+	m.inRun = true
+	call()
+	m.inRun = false
+}
+
+// ReadsBlock reports to diskguard whether ReadNow may hang.
+func (f *file) ReadsBlock() bool {
+	h := f.mount.disk.hang
+	return h != nil && h.reads && f.mount.guarded
+}
+
+// blockInRead stalls the lane until Thaw, if a read hangs that cannot be abandoned.
+func (f *file) blockInRead() {
+	if m := f.mount; f.ReadsBlock() && !m.inRun {
+		m.lane.Stall()
+		m.disk.hang.blocked = append(m.disk.hang.blocked, m.lane)
+	}
 }
 
 // Deliver completes the call.
 func (c *hungCall) Deliver() {
 	if c.call != nil {
-		c.call()
+		c.mount.runGuarded(c.call)
 	}
 	c.returned()
 }

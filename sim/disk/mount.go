@@ -22,6 +22,8 @@ type Mount struct {
 	spare                 []*operation
 	// never is a signal that is never notified. The tasks of a crashed program wait on it.
 	never task.Signal
+	// guarded is set by the first Run, and inRun while that makes a call during a hang.
+	guarded, inRun bool
 }
 
 var _ env.Disk = (*Mount)(nil)

@@ -15,6 +15,8 @@ type Disk struct {
 	// free and total are the last result of Space.
 	free, total int64
 	write       write
+	// read is the buffer of the current read that may block.
+	read []byte
 }
 
 // New returns a Disk that guards disk. The runner may call disk and its files on another thread.

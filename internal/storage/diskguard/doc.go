@@ -10,6 +10,7 @@
 //	Rename, Remove, Truncate, Close   succeeds               succeeds; queued
 //	Sync, SyncDir, WriteThrough                              queued; the task waits
 //	ReadAt                                                   the same, if the file has queued calls
+//	ReadNow, if reads can block       ErrCold                ErrCold; Prefetch waits
 //
 // Callers retry the calls in the first two rows, as on a full disk. They could not recover from a
 // failure of the calls in the third row, so those report success at once. If a queued call then

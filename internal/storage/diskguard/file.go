@@ -9,11 +9,11 @@ import (
 	"odradek/core/task"
 )
 
-// writeBytesMax limits one write call, so that WriteVector's copy of the data stays in the CPU
+// callBytesMax limits one read or write call, so that the copy of the data stays in the CPU
 // cache, and a throttled device can finish the call before the Runner abandons it.
-const writeBytesMax = 256 << 10
+const callBytesMax = 256 << 10
 
-// file is an open file of a Disk. Other shards may call the same methods on it as on any env.File.
+// file is an open file of a Disk. Other shards may pin it, and read the result of Unwrap.
 type file struct {
 	env.File
 	disk *Disk
@@ -25,14 +25,17 @@ type file struct {
 	closed    bool
 }
 
-// Unwrap returns the underlying file of a guarded file, or else f, so that a connection can send
+// Unwrap returns the file beneath the guard and any other wrappers, so that a connection can send
 // from it.
 func Unwrap(f env.File) env.File {
-	if guarded, ok := f.(*file); ok {
-		return guarded.File
+	if wrapper, ok := f.(interface{ Unwrap() env.File }); ok {
+		return Unwrap(wrapper.Unwrap())
 	}
 	return f
 }
+
+// Unwrap returns the guarded file.
+func (f *file) Unwrap() env.File { return f.File }
 
 // Size implements env.File.
 func (f *file) Size() int64 {
@@ -89,13 +92,13 @@ func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
 	w.file, w.data, w.position = f.File, w.data[:0], position
 	for _, p := range pieces {
 		for len(p) > 0 {
-			if len(w.data) == writeBytesMax {
+			if len(w.data) == callBytesMax {
 				if err := f.writeCopy(); err != nil {
 					return err
 				}
-				w.data, w.position = w.data[:0], w.position+writeBytesMax
+				w.data, w.position = w.data[:0], w.position+callBytesMax
 			}
-			n := min(len(p), writeBytesMax-len(w.data))
+			n := min(len(p), callBytesMax-len(w.data))
 			w.data, p = append(w.data, p[:n]...), p[n:]
 		}
 	}
@@ -156,16 +159,6 @@ func (f *file) Close() error {
 	}
 	f.disk.steps = append(f.disk.steps, func(*task.Task) { f.disk.check(f.File.Close(), nil) })
 	return nil
-}
-
-// ReadAt implements env.File.
-func (f *file) ReadAt(t *task.Task, p []byte, position kafka.Position) (int, error) {
-	if f.pending > 0 {
-		if err := f.disk.await(t); err != nil {
-			return 0, f.describe("read", err)
-		}
-	}
-	return f.File.ReadAt(t, p, position)
 }
 
 // Sync implements env.File.
