@@ -242,6 +242,9 @@ func TestAppendsDoNotUseReservedInodes(t *testing.T) {
 		}
 		offsets, err := log.Create(tt, n.home, kafka.ConsumerOffsetsTopic, partition(3), tiny())
 		suite.NoError(t, err)
-		suite.NoError(t, n.close(tt, written, deferred, offsets))
+		suite.NoError(t, errors.Join(written.Close(tt), deferred.Close(tt), offsets.Close(tt)))
+		if _, ok := written.Left(); ok {
+			t.Error("a log without its leader epochs allows a clean shutdown")
+		}
 	})
 }

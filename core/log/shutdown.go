@@ -36,14 +36,24 @@ type Left struct {
 }
 
 // Left returns the shutdown information of a closed log. ok is false if the log failed while it was
-// open, in which case the journal must be kept.
+// open, or if a full disk has left its files incomplete. The journal must then be kept.
 func (l *Log) Left() (left Left, ok bool) {
 	if l.foundOffline != nil {
 		return *l.foundOffline, true
 	}
+	ok = l.lastState != nil && l.hasDerivedFiles()
 	return Left{topic: l.topic, partition: l.partition, recoveryPoint: l.logEndOffset,
 		logStartOffset: l.LocalStartOffset(), firstDirty: l.compaction.firstDirty,
-		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, l.lastState != nil
+		state: l.lastState, absent: l.chain.Status == segment.DirAbsent}, ok
+}
+
+// hasDerivedFiles reports whether the leader epochs, producer snapshots and transaction indexes are
+// written. Apache Kafka trusts them after a clean shutdown, and would serve aborted records.
+func (l *Log) hasDerivedFiles() bool {
+	if l.chain.Status == segment.DirAbsent {
+		return true
+	}
+	return !l.epochs.Dirty && len(l.snapshots) == 0 && len(l.recentlyAborted) == 0
 }
 
 // Left returns the shutdown information when the node stops before it has opened any log. It
