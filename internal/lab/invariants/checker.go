@@ -19,11 +19,13 @@ import (
 // harmless until it is elected. So the Checker inspects all nodes periodically. Rules R-* cover the
 // controller quorum, and I-* partition replicas.
 
-// The Checker polls every pollInterval. It runs a full check when a node has new metadata, and once
-// per checkEvery polls.
 const (
-	pollInterval = time.Millisecond
-	checkEvery   = 10
+	// checkInterval is the time between two periodic checks.
+	checkInterval = 10 * time.Millisecond
+	// New metadata causes a check at the next multiple of promptInterval.
+	promptInterval = time.Millisecond
+	// idleInterval is the time between two checks of I-Idle for an unchanged replica.
+	idleInterval = 80 * time.Millisecond
 	// timerLateMax bounds how late a timer may be handled.
 	timerLateMax = 5 * time.Millisecond
 	// A turn is one iteration of a shard's event loop, identified by its time. unknownTurn stands in
@@ -61,15 +63,15 @@ type Checker struct {
 	backgroundFlush bool
 	// wiped is set once DiskWiped has been called.
 	wiped bool
-	// polls counts the polls. checkedAfter is the number of simulator events other than polls at the
-	// last check.
+	// polls counts the Checker's own simulator events. checkedAfter is the number of all other events
+	// at the last check.
 	polls, checkedAfter uint64
-	// truncationCheckedAt is the value of polls at the last check that a truncation caused.
-	truncationCheckedAt uint64
+	// prompted is set while a check of new metadata is scheduled.
+	prompted bool
+	// nextTruncationCheck is the earliest time at which a truncation causes another check.
+	nextTruncationCheck kafka.Instant
 	// processes holds each node's process at the last check, if the cluster is unscripted.
 	processes map[kafka.BrokerID]process
-	// seen holds each node's metadata at the last check.
-	seen map[kafka.BrokerID]*image.Image
 	// led records the quorum leader of each epoch. announced records the election state that each node
 	// has shown to other nodes.
 	led       map[kafka.LeaderEpoch]kafka.BrokerID
@@ -99,9 +101,7 @@ type Checker struct {
 	// uncleanElections holds the leader epochs that an operator has asked to end with an unclean
 	// election.
 	uncleanElections map[kafka.TopicPartition]kafka.LeaderEpoch
-	// nextPoll caches the method value c.poll, to avoid an allocation per poll.
-	nextPoll func()
-	stopped  bool
+	stopped          bool
 }
 
 // shardReplicas caches a shard's replicas until its metadata image changes or it moves a replica
@@ -141,6 +141,14 @@ type replicaSnapshot struct {
 	// same inputs, so a third would find nothing new.
 	facts   replicaFacts
 	settled bool
+	// position is that of the last checkIdle, which is repeated at nextIdleCheck.
+	position      position
+	nextIdleCheck kafka.Instant
+}
+
+type position struct {
+	epoch                     kafka.LeaderEpoch
+	start, highWatermark, end kafka.Offset
 }
 
 // replicaFacts holds the inputs of all per-replica rules except I-AppliedHW.
@@ -157,13 +165,12 @@ func Start(config Config) *Checker {
 	if len(config.Nodes) < 2 {
 		return nil
 	}
-	v := &Checker{config: config, seen: map[kafka.BrokerID]*image.Image{},
+	v := &Checker{config: config,
 		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, announced: map[kafka.BrokerID]raft.State{},
 		logs: map[kafka.BrokerID]*observedLog{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
 		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(),
 		committed: map[kafka.TopicPartition]*committed{}, processes: map[kafka.BrokerID]process{}}
 	v.backgroundFlush = slices.ContainsFunc(config.Nodes, flushesInBackground)
-	v.nextPoll = v.poll
 	v.schedulePoll()
 	return v
 }
@@ -175,6 +182,8 @@ func (c *Checker) HandleEvent(n *server.Node, kind string) {
 		return
 	}
 	switch kind {
+	case "serves":
+		c.watchMetadata(n)
 	case broker.SnapshotInstalled:
 		c.snapshotInstalled(n)
 	case broker.LogIsCut, broker.VotersChange, broker.ISRChanges:
@@ -216,36 +225,53 @@ func (c *Checker) QuorumStateLost(n *server.Node) {
 }
 
 func (c *Checker) schedulePoll() {
-	c.config.World.RunAt(c.config.World.Now().Plus(pollInterval), c.nextPoll)
+	c.config.World.RunAt(c.config.World.Now().Plus(c.pollInterval()), func() {
+		c.poll()
+		if !c.stopped {
+			c.schedulePoll()
+		}
+	})
 }
 
-// poll runs a check if one is due. Nodes change only through simulator events, so it skips most
-// checks if there has been no event since the last one, which is common.
+// watchMetadata schedules a check whenever a node's current process has new metadata.
+func (c *Checker) watchMetadata(n *server.Node) {
+	shard := n.Shard(0)
+	if shard == nil {
+		return // the process is exiting
+	}
+	var seen *image.Image
+	n.AfterTurn(0, func() {
+		if seen != shard.Metadata() {
+			seen = shard.Metadata()
+			c.prompt()
+		}
+	})
+}
+
+func (c *Checker) prompt() {
+	if c.prompted {
+		return
+	}
+	c.prompted = true
+	at := time.Duration(c.config.World.Now()).Truncate(promptInterval) + promptInterval
+	c.config.World.RunAt(kafka.Instant(at), func() {
+		c.prompted = false
+		c.poll()
+	})
+}
+
+// poll checks the nodes between turns. They change only through simulator events, so it skips most
+// rules if there has been no event since the last check.
 func (c *Checker) poll() {
 	if c.stopped {
 		return
 	}
 	c.polls++
-	others := c.config.World.Trace().Events() - c.polls // each poll is itself an event
-	changed := others != c.checkedAfter
-	if changed && c.hasNewMetadata() || c.polls%c.pollsPerCheck() == 0 {
-		if changed {
-			c.checkAll((*broker.Shard).LastTurn)
-			c.checkedAfter = others
-		}
-		c.checkMajorities()
+	if others := c.config.World.Trace().Events() - c.polls; others != c.checkedAfter {
+		c.checkAll((*broker.Shard).LastTurn)
+		c.checkedAfter = others
 	}
-	c.schedulePoll()
-}
-
-// hasNewMetadata reports whether any node has new metadata.
-func (c *Checker) hasNewMetadata() (changed bool) {
-	for _, n := range c.config.Nodes {
-		if shards := c.shardsOf(n); len(shards) > 0 && c.seen[n.ID] != shards[0].Metadata() {
-			c.seen[n.ID], changed = shards[0].Metadata(), true
-		}
-	}
-	return changed
+	c.checkMajorities()
 }
 
 // Check inspects all nodes. It may be called during a shard's turn.
@@ -265,7 +291,7 @@ func (c *Checker) checkAll(lastTurn func(*broker.Shard) kafka.Instant) {
 			if refetchesLog(n, q) {
 				c.QuorumStateLost(n) // a crash may have kept it from copying the file to its new log
 			}
-			if !q.Loss.Vote { // skip a node that is still recovering its lost vote
+			if !q.Loss.Vote || !isDamaged(n) { // skip a node that is still recovering its lost vote
 				c.checkQuorum(n, q.Told())
 			}
 			c.checkQuorumLeader(n, q)
@@ -344,8 +370,16 @@ func (c *Checker) checkReplicas(l *shardReplicas) {
 	}
 }
 
-// checkIdle checks that a shard has missed no change of a partition that it treats as idle.
+// checkIdle checks that a shard has missed no change of a partition that it treats as idle. A miss
+// lasts until the next change, so an unchanged replica needs the check less often.
 func (c *Checker) checkIdle(r observedReplica, shard *broker.Shard) {
+	at := position{r.Epoch(), r.Log.LogStartOffset(), r.HighWatermark(), r.Log.LogEndOffset()}
+	now := c.config.World.Now()
+	if at == r.past.position && now < r.past.nextIdleCheck {
+		return
+	}
+	r.past.position = at
+	r.past.nextIdleCheck = now.Plus(idleInterval)
 	if err := shard.CheckIdle(r.id); err != nil {
 		c.violation("I-Idle", "Fetch sessions and sweeps skip only unchanged partitions.", r.node,
 			"%s-%d (%v, epoch %d, high watermark %d, log end offset %d): %v", r.Topic, r.id.Partition,

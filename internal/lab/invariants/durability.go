@@ -3,7 +3,6 @@ package invariants
 import (
 	"slices"
 
-	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
@@ -49,7 +48,7 @@ func (c *Checker) CacheMayHoldLastCopy(n *server.Node) bool {
 // mayRecover reports whether a fault justifies an unclean recovery of a partition, because its last
 // known ELR member may have lost records. A crash alone loses none under flush.policy=durable.
 func (c *Checker) mayRecover(p *image.Partition) bool {
-	if !controller.NeedsRecovery(p) || len(p.LastKnownELR) != 1 {
+	if p.Leader != kafka.NoBroker || len(p.ISR) > 0 || len(p.ELR) > 0 || len(p.LastKnownELR) != 1 {
 		return false
 	}
 	return c.backgroundFlush ||

@@ -2,6 +2,7 @@ package invariants
 
 import (
 	"slices"
+	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -11,7 +12,7 @@ import (
 // there.
 const (
 	// replicasPerInterval is the number of replicas that lengthens the interval between periodic
-	// checks by checkEvery polls. Their cost per second is then independent of the cluster's size.
+	// checks by checkInterval. Their cost per second is then independent of the cluster's size.
 	replicasPerInterval = 8
 	// epochsMax limits the leader epochs that are kept for each partition.
 	epochsMax = 32
@@ -19,19 +20,23 @@ const (
 	imagesMax = 4096
 )
 
-// pollsPerCheck returns the number of polls between two periodic checks.
-func (c *Checker) pollsPerCheck() uint64 {
+// pollInterval returns the time between two periodic checks.
+func (c *Checker) pollInterval() time.Duration {
 	if !c.config.Unscripted {
-		return checkEvery
+		return checkInterval
 	}
-	return checkEvery * uint64(1+len(c.replicas)/replicasPerInterval)
+	return checkInterval * time.Duration(1+len(c.replicas)/replicasPerInterval)
 }
 
-// admitsTruncationCheck allows one check per poll, since a failover can truncate every partition.
+// admitsTruncationCheck allows one check per promptInterval, since a failover can truncate every
+// partition.
 func (c *Checker) admitsTruncationCheck() bool {
-	first := c.truncationCheckedAt != c.polls
-	c.truncationCheckedAt = c.polls
-	return first || !c.config.Unscripted
+	now := c.config.World.Now()
+	if c.config.Unscripted && now < c.nextTruncationCheck {
+		return false
+	}
+	c.nextTruncationCheck = now.Plus(promptInterval)
+	return true
 }
 
 // trim drops the oldest epochs. The rules skip records whose epoch is unknown.

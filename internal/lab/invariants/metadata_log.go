@@ -10,6 +10,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/sim/disk"
 	"odradek/sim/server"
 )
 
@@ -62,7 +63,15 @@ func (c *Checker) checkMetadataLog(n *server.Node, q *quorum.Quorum) {
 
 // refetchesLog reports whether a node is recovering a log that a fault may have corrupted.
 func refetchesLog(n *server.Node, q *quorum.Quorum) bool {
-	return q.Loss.Log.End > 0 && n.Disk().Harm().Flips+n.Disk().Harm().Edits > 0
+	return q.Loss.Log.End > 0 && isDamaged(n)
+}
+
+// isDamaged reports whether a fault has corrupted or removed files of a node. Otherwise no rule
+// accepts the node's claim to have lost something.
+func isDamaged(n *server.Node) bool {
+	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool {
+		return d.Harm().Flips+d.Harm().Edits > 0
+	})
 }
 
 // checkIdentity checks that a directory ID is new. It is called when a node is first seen with a
@@ -101,7 +110,7 @@ func (c *Checker) checkCommit(n *server.Node, q *quorum.Quorum, committed kafka.
 		id := raft.Voter{ID: voter.ID, Directory: kafka.TopicID(voter.DirectoryID)}
 		other := c.quorumOf(c.node(voter.ID))
 		if other == nil || !other.Self.Is(id) || other.Log.FlushedEndOffset() >= committed ||
-			other.Loss.Log.End >= committed {
+			(other.Loss.Log.End >= committed && isDamaged(c.node(voter.ID))) {
 			have++
 		}
 	}

@@ -115,6 +115,7 @@ func (c *Checker) checkLeader(r observedReplica) {
 	if c.config.Unscripted {
 		r.known.trim()
 	}
+	// This finds a missed update. V-Shard recomputes the offset itself from the metadata.
 	if all := r.FlushedByAll(); r.HighWatermark() < all {
 		c.violation("IL-WritesAcked", "Records that are durable on all ISR members are committed.",
 			r.node,
