@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"errors"
 	"iter"
 	"slices"
 
@@ -42,19 +41,6 @@ func (s *Shard) Replica(id kafka.TopicPartition) *replica.Replica {
 		return hosted.Replica
 	}
 	return nil
-}
-
-// CheckIdle returns an error if a partition has pending work but is treated as idle by a fetch
-// session or a periodic sweep. Call it between turns of the event loop.
-func (s *Shard) CheckIdle(id kafka.TopicPartition) error {
-	hosted := s.partitions.Get(id)
-	if hosted == nil || hosted.Retired || hosted.Dir.Journal.Failed() != nil {
-		return nil
-	}
-	if hosted.MayShrinkISR() && !s.replication.InISRSweep(hosted) {
-		return errors.New("a follower lags, but the ISR sweep skips the partition")
-	}
-	return errors.Join(hosted.CheckSchedules(), s.fetch.CheckIdle(id))
 }
 
 // LastTurn returns when the event loop last ran, by the shard's clock. The shard's state cannot

@@ -67,6 +67,8 @@ func deleteRequest() []byte {
 
 // For any sequence of leader changes, each request gets one response, no write succeeds while
 // another broker leads, and the high watermark never decreases.
+//
+//soak:random
 func TestRequestsAcrossLeaderChanges(t *testing.T) {
 	codes := map[kafka.ErrorCode]int{}
 	n := newTestNode(t, 1)

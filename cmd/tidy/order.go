@@ -73,6 +73,7 @@ const importOrder = `
 	core/env < internal/tiered/simobjects;
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;
+	replica, core/metadata/config < internal/testing/logaudit < sim;
 	sim < internal/lab/invariants < sim/campaign, internal/lab < cmd;
 	internal/lab < sim/simtest < examples;
 	internal/lab/pagekit < sim;
@@ -134,6 +135,7 @@ const testOrder = `
 	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;
 	sim/campaign < sim;
+	internal/testing/logaudit < broker;
 	internal/lab < jepsen/live;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;

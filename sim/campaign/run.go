@@ -12,6 +12,7 @@ import (
 	"odradek/sim/campaign/internal/consumergroups"
 	"odradek/sim/campaign/internal/corruption"
 	"odradek/sim/campaign/internal/degradation"
+	"odradek/sim/campaign/internal/derived"
 	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
@@ -78,6 +79,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	inspection.WatchResponses(h)
 	r.checker = inspection.Start(h)
 	causes.Watch(h)
+	derived.Watch(h)
 	r.lostWrite = lostwrites.New(h, r.checker)
 	return r, nil
 }

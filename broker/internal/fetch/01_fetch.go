@@ -300,6 +300,9 @@ func (leg *fetchLeg) read(t *task.Task) {
 			continue
 		}
 		hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
+		if h.World.Verifies {
+			e.auditRead(hosted.Hosted, &leg.limits)
+		}
 		if e.outcome.copied != nil { // remote records; see copy.go
 			left.bytesLeft = min(left.bytesLeft, h.copiedPerLeg)
 		}

@@ -86,6 +86,8 @@ type Handler struct {
 	directEntries int
 	// fetches counts the requests so far. It supplies fetch.number.
 	fetches uint64
+	// live lists the requests in progress, only with World.Verifies.
+	live []*fetch
 	// remoteWaiters holds this shard's fetches that watch partitions on other shards, by number.
 	// remoteWatches holds the watches that other shards have on this one.
 	remoteWaiters map[uint64]*fetch

@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"slices"
 	"time"
 
 	"odradek/broker/internal/session"
@@ -141,6 +142,9 @@ func (h *Handler) takeFetch() *fetch {
 	}
 	h.fetches++
 	f.number = h.fetches
+	if h.World.Verifies {
+		h.live = append(h.live, f)
+	}
 	return f
 }
 
@@ -161,6 +165,9 @@ func (h *Handler) recycleFetch(f *fetch) {
 	clear(f.chunks)
 	f.chunks = f.chunks[:0]
 	f.number = 0
+	if h.World.Verifies {
+		h.live = slices.DeleteFunc(h.live, func(other *fetch) bool { return other == f })
+	}
 	if fits && len(h.freeFetches) < shard.PooledRequestsMax {
 		h.freeFetches = append(h.freeFetches, f)
 		h.poolRoom -= size

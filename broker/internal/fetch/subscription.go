@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"fmt"
 	"slices"
 
 	"odradek/broker/fetchsession"
@@ -172,18 +171,4 @@ func (p *partition) isIdleFor(sub *subscription) bool {
 	start, end, _ := p.FollowerLog(limits.follower)
 	return limits.follower == kafka.NoBroker ||
 		p.HasFetched(limits.follower, limits.brokerEpoch) && start == e.logStart && end == e.offset
-}
-
-// CheckIdle returns an error if a partition is idle in a session although it has changes to report.
-// The simulator calls it between turns.
-func (h *Handler) CheckIdle(id kafka.TopicPartition) error {
-	p := h.get(id)
-	for _, sub := range p.subscriptions {
-		if !p.isChanging() && !p.isIdleFor(sub) {
-			return fmt.Errorf("it is idle for replica ID %d, which requested %+v and received log start "+
-				"offset %d and high watermark %d", sub.subscriber.limits.follower, sub.wanted,
-				sub.logStartOffset, sub.highWatermark)
-		}
-	}
-	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -75,6 +76,9 @@ func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool
 		hosted.Assign(tbl.World.Loop.Now(), tbl.assignmentOf(p))
 	} else {
 		hosted.Suspend()
+	}
+	if tbl.World.Verifies {
+		assert.That(hosted.auditRole(p) == nil, "a replica takes the role that the metadata gives it")
 	}
 	tbl.sorted.version++
 	tbl.observer.AssignmentChanged(hosted)

@@ -2,7 +2,6 @@ package partitions
 
 import (
 	"cmp"
-	"errors"
 	"iter"
 
 	"odradek/broker/internal/shard"
@@ -127,26 +126,4 @@ func (tbl *Table) paced(t *task.Task, list []*Hosted) iter.Seq[*Hosted] {
 
 func (tbl *Table) partitionsPerTurn() int {
 	return tbl.World.Limit("hosted partitions per turn", 2, shard.PartitionsPerTurn)
-}
-
-// CheckSchedules returns an error if a sweep would skip the partition when it has work to do.
-func (h *Hosted) CheckSchedules() error {
-	if h.Truncating || h.IsSwitching() || h.Log.Failed() != nil {
-		return nil
-	}
-	now := h.table.World.Clock.Wall()
-	switch {
-	case h.memory != nil && h.producerBytes < h.Log.ProducerBytes():
-		return errors.New("the budget does not count all producer state")
-	case h.memory != nil && h.segmentBytes < h.Log.SegmentMemoryBytes():
-		return errors.New("the budget does not count all segments")
-	case h.dueAt[watermarkSweep] > now && h.checkpointed != h.watermark():
-		return errors.New("the high watermark has changed, but its checkpoint skips the partition")
-	case h.dueAt[retentionSweep] > now && h.dueAt[retentionSweep] > h.retentionDeadline():
-		return errors.New("retention skips the partition beyond its deadline")
-	case h.dueAt[compactionSweep] > now && now >= h.table.visitedAt && h.isMaintainable() &&
-		h.Log.Dirt(now, h.cleanableEnd()).Due():
-		return errors.New("compaction is due, but the cleaner skips the partition")
-	}
-	return nil
 }

@@ -62,6 +62,8 @@ func keyOf(topic [16]byte, partition int32) fetchsession.Key {
 }
 
 // The leader's session matches the follower's state, despite lost responses and evicted sessions.
+//
+//soak:random
 func TestFetchSessionStaysInSync(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		leader, follower := fakeLeader{cache: fetchsession.NewCache(1000)}, newFetchSession()

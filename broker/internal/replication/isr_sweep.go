@@ -43,12 +43,6 @@ func (p *partition) addToISRSweep() {
 // Moved implements replica.Watcher.
 func (e *sweepEntry) Moved(*replica.Watch) { e.partition.addToISRSweep() }
 
-// InISRSweep reports whether the next sweep visits a partition.
-func (m *Manager) InISRSweep(hosted *partitions.Hosted) bool {
-	e := m.stateOf(hosted).sweep
-	return e != nil && e.listed
-}
-
 // beginSweep returns the partitions that may need an ISR change because time has passed: a follower
 // lags, or a corrupt leader is due to hand over.
 func (m *Manager) beginSweep() []*partition {

@@ -15,6 +15,9 @@ func (s *Session) Authorize(key int16, resource acl.ResourceType, name string) b
 	action := acl.Action{Operation: wire.RightsOf(key).On(resource), Resource: resource, Name: name}
 	if s.permissions.Granted(s.Caller,
 		server.access.ACLImage(s.ControllerListener).Provenance().LastOffset, action) {
+		if server.World.Verifies {
+			s.auditGrant(action)
+		}
 		return true
 	}
 	authorizer := server.access.Authorizer(s.ControllerListener)

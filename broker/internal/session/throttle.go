@@ -64,6 +64,9 @@ func (s *Session) Bucket(kind quota.Kind, caller *kafka.Caller) *quota.Bucket {
 		*b = quotaBinding{caller: caller, version: all.Version,
 			limit: all.Rules.Find(kind, caller.Principal.Name, caller.ClientID)}
 	}
+	if all.World.Verifies {
+		s.auditLimit(b.limit, kind, caller)
+	}
 	// Look the bucket up again if its rate is not the limit's. That can happen after a usage report
 	// from a shard that temporarily has different quota rules.
 	if b.limit != nil && (b.bucket == nil || b.bucket.Evicted || b.bucket.Rate != b.limit.Rate) {

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/testing/logaudit"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
@@ -51,6 +52,8 @@ type shardLogs struct {
 	node  *harness.Node
 	index int
 	next  kafka.Instant
+	// noted is the shard's value of Moves at the last noteOpened.
+	noted int
 	// logs is valid while the shard has this metadata and this value of Moves.
 	metadata *image.Image
 	moves    int
@@ -74,7 +77,32 @@ func (s *shardLogs) sampleOf(id kafka.TopicPartition, r *replica.Replica) sample
 		r.Log.EpochAt(r.Log.LogStartOffset()), p != nil && slices.Contains(p.ISR, s.node.ID)}
 }
 
+// noteOpened records the log end offsets with which the shard opens its replicas. It runs after
+// every turn, also during startup, so no fetch can have extended them.
+func (s *shardLogs) noteOpened() {
+	shard := s.node.Shard(s.index)
+	if shard == nil || shard.Moves() == s.noted {
+		return
+	}
+	s.noted = shard.Moves()
+	for id, r := range shard.Replicas() {
+		s.partition(id).noteReplica(s.node, r.Log.LogEndOffset())
+	}
+}
+
+// compactedEnd returns the end of the last gap in the files of a node's replica, or 0.
+func compactedEnd(n *harness.Node, topic string, index kafka.Partition) kafka.Offset {
+	r := n.Replica(topic, index)
+	if r == nil || r.Log.CompactedEndOffset() == 0 {
+		return 0
+	}
+	var files logaudit.Files
+	files.Read(n.DiskOf(r.Log.Dir()), r.Log) // a compaction in progress only adds gaps
+	return files.CompleteFrom()
+}
+
 func (s *shardLogs) scan() {
+	s.noteOpened()
 	if s.now() < s.next {
 		return
 	}
@@ -91,7 +119,6 @@ func (s *shardLogs) scan() {
 	if shard := shards[s.index]; s.metadata != shard.Metadata() || s.moves != shard.Moves() {
 		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), s.logs[:0]
 		for id, r := range shard.Replicas() {
-			s.partition(id).noteReplica(s.node, min(r.Log.LogEndOffset(), r.Log.ExpiredEndOffset()))
 			s.logs = append(s.logs, s.sampleOf(id, r))
 		}
 	}
@@ -124,7 +151,7 @@ func (s *shardLogs) checkReset(was sample) {
 		if s.damaged(n) || s.since(left, exits, node(n)).Has(exits) || p.opened[id].end > was.end {
 			return // a leader that has restarted does not know which tombstones have expired
 		}
-		if other != nil && p.joined[id] > left && other.Log.ExpiredEndOffset() > was.end {
+		if joined := p.joined[id]; joined.at > left && joined.compactedEnd > was.end {
 			return // nor does one that has skipped compacted offsets while it was catching up
 		}
 	}

@@ -25,9 +25,16 @@ type partition struct {
 	// unclean is set once a leader has been elected that may lack committed records.
 	unclean bool
 	// left and joined record when each broker last left and joined the ISR.
-	left, joined map[kafka.BrokerID]kafka.Instant
-	removals     []removal
-	opened       map[kafka.BrokerID]opening
+	left     map[kafka.BrokerID]kafka.Instant
+	joined   map[kafka.BrokerID]joining
+	removals []removal
+	opened   map[kafka.BrokerID]opening
+}
+
+// joining is a replica's entry into the ISR, with the end of the last gap that its log then had.
+type joining struct {
+	at           kafka.Instant
+	compactedEnd kafka.Offset
 }
 
 // opening is the last process of a broker that has hosted a replica. end is the log end offset that
@@ -48,7 +55,7 @@ func (w *watcher) partition(id kafka.TopicPartition) *partition {
 	p := w.partitions[id]
 	if p == nil {
 		p = &partition{left: map[kafka.BrokerID]kafka.Instant{},
-			joined: map[kafka.BrokerID]kafka.Instant{}, opened: map[kafka.BrokerID]opening{}}
+			joined: map[kafka.BrokerID]joining{}, opened: map[kafka.BrokerID]opening{}}
 		w.partitions[id] = p
 	}
 	return p
@@ -92,7 +99,8 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 	}
 	for _, member := range after.ISR {
 		if !slices.Contains(before.ISR, member) {
-			p.joined[member] = c.now()
+			n := c.run.Cluster.Node(member)
+			p.joined[member] = joining{c.now(), compactedEnd(n, topic, id.Partition)}
 		}
 	}
 	if old := before.Leader; old != kafka.NoBroker && old != after.Leader &&

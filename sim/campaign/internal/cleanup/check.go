@@ -48,18 +48,35 @@ func New(r *harness.Run) *Checker {
 }
 
 // Idle runs the world for d, which must cover two retention checks. It fails the run if a process
-// has a leftover from beginning to end. It does not influence the run.
+// has a leftover from beginning to end.
 func (c *Checker) Idle(d time.Duration) {
 	before := c.takeSurvey(idle)
 	c.run.World.RunFor(d)
 	if len(before) == 0 || c.run.World.Failure() != nil {
 		return
 	}
-	for _, l := range c.takeSurvey(idle) {
-		if !l.scheduled && slices.ContainsFunc(before, l.same) {
-			l.report(d)
-		}
+	left := c.remaining(before)
+	if slices.ContainsFunc(left, leftover.mayAwaitProbation) {
+		c.run.World.RunFor(shape.ClockProbation)
+		d += shape.ClockProbation
+		left = c.remaining(left)
 	}
+	for _, l := range left {
+		l.report(d)
+	}
+}
+
+// remaining returns those leftovers that the idle nodes still have, and are not about to remove.
+func (c *Checker) remaining(before []leftover) []leftover {
+	return slices.DeleteFunc(c.takeSurvey(idle), func(l leftover) bool {
+		return l.scheduled || !slices.ContainsFunc(before, l.same)
+	})
+}
+
+// mayAwaitProbation reports whether a clock jump may have suspended the deletion of a leftover. A
+// node may notice the jump only at a later startup.
+func (l leftover) mayAwaitProbation() bool {
+	return l.rule == ruleRecords && len(l.node.Jumps()) > 0
 }
 
 // Finish ends all clients, and fails the run unless the nodes then remove every leftover. It must

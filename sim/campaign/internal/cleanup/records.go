@@ -2,10 +2,15 @@ package cleanup
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
+	"odradek/internal/testing/logaudit"
 	"odradek/replica"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/campaign/internal/takeover"
 	"odradek/sim/disk"
 )
@@ -25,11 +30,25 @@ func (s *survey) surveyReplicas() {
 			if s.stage >= abandoned {
 				s.surveyProducers(r)
 			}
-			if s.stage == expired && r.Log.Dirt(s.Wall(), r.LastStableOffset()).Due() {
+			if s.stage == expired && s.needsCompaction(r) {
 				s.add(ruleRecords, "records in %s that are due for compaction", r.Log.Dir())
 			}
 		}
 	}
+}
+
+// needsCompaction reports whether a log is due, by its own account or by the keys in its files.
+func (s *survey) needsCompaction(r *replica.Replica) bool {
+	if r.Log.Dirt(s.Wall(), r.LastStableOffset()).Due() {
+		return true
+	}
+	settings := s.view.TopicConfig(r.Topic)
+	if !settings.CleanupCompact || r.Log.HasOffloaded() || r.Log.Uncleanable() != nil {
+		return false
+	}
+	var files logaudit.Files
+	return files.Read(s.DiskOf(r.Log.Dir()), r.Log) &&
+		files.NeedsCompaction(r.LastStableOffset(), &settings, s.Wall())
 }
 
 // leaderOf returns a partition's leader, or nil.
@@ -47,7 +66,7 @@ func (s *survey) surveyProducers(r *replica.Replica) {
 		switch open := p.TransactionStart != kafka.NoOffset; {
 		case !open && s.hasExpired(p.LastTimestamp):
 			s.add(ruleRecords, "the state of the expired producer %d in %s", p.ID, r.Log.Dir())
-		case open && !s.mayHang(p.ID):
+		case open && !mayHang(s.Run.Shape, p.ID):
 			s.add(ruleTransactions, "an open transaction of producer %d at offset %d of %s", p.ID,
 				p.TransactionStart, r.Log.Dir())
 		}
@@ -56,8 +75,14 @@ func (s *survey) surveyProducers(r *replica.Replica) {
 
 // mayHang reports whether no coordinator may know a producer's open transaction, so that only an
 // operator can abort it.
-func (s *survey) mayHang(id kafka.ProducerID) bool {
-	return s.Run.Shape.MayLoseRecords() || s.Run.Shape.Takeover != 0 && id >= takeover.ProducersMin
+func mayHang(s *shape.Shape, id kafka.ProducerID) bool {
+	// Without verification, a broker appends a transactional batch outside a transaction.
+	unverified := slices.ContainsFunc(s.Settings, func(e config.Entry) bool {
+		isFalse := strings.EqualFold(strings.TrimSpace(e.Value), "false")
+		return e.Name == config.TransactionVerification && isFalse
+	})
+	fromKafka := s.Takeover != 0 && id >= takeover.ProducersMin
+	return unverified || fromKafka || s.MayLoseRecords()
 }
 
 // hasExpired reports whether state that was last used at the given time must be gone. Clients can

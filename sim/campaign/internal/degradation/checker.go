@@ -42,7 +42,7 @@ type checker struct {
 type process struct {
 	// booted is when the process started, and servesFrom when its startup ended, or kafka.Never.
 	booted, servesFrom kafka.Instant
-	// withdrawn is set once the broker has disconnected its clients because its metadata is stalled.
+	// withdrawn is set once the broker has disconnected its clients because a fault has stalled it.
 	withdrawn bool
 	// truncatedAt is when the broker last truncated a log.
 	truncatedAt kafka.Instant
@@ -94,12 +94,17 @@ func (c *checker) watchOpens(n *harness.Node) {
 	}
 }
 
+// stalling are the disturbances that can keep a node from applying metadata.
+const stalling = disturbance.DiskSlow | disturbance.DiskFull | disturbance.NoDescriptors |
+	disturbance.Paused | disturbance.Busy
+
 func (c *checker) onEvent(n *harness.Node, kind, _ string) {
 	switch kind {
 	case "serves":
 		c.processes[n].servesFrom = c.now()
 	case "withdrawn":
-		c.processes[n].withdrawn = true
+		p := c.processes[n]
+		p.withdrawn = len(c.ledger.During(p.booted, c.now(), stalling, disturbance.Node(n.Index()))) > 0
 	case "leads the quorum no more":
 		c.processes[n].deposedAt = c.now()
 	case broker.LogIsCut:

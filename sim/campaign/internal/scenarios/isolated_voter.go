@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )
@@ -15,7 +16,7 @@ const (
 	isolationTime = 3 * time.Second
 )
 
-// IsolateVoter partitions a voter that is not the leader from all other nodes. The voter must not
+// IsolateVoter partitions a voter from all other nodes. A leader must resign. The voter must not
 // increase its epoch, or it would depose the leader on its return. The check allows one increase,
 // which may already have been in progress.
 func IsolateVoter(r *harness.Run) {
@@ -25,12 +26,20 @@ func IsolateVoter(r *harness.Run) {
 	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	q := n.Quorum()
-	if q == nil || q.Leads() || !q.Votes() || !othersAreMajority(n) {
+	if q == nil || !q.Votes() || !othersAreMajority(n) {
 		return
 	}
 	before := q.Epoch()
 	r.Isolate(n)
-	r.World.RunFor(isolationTime)
+	lasts := isolationTime
+	if q.Leads() {
+		lasts = 3*kafka.Milliseconds(q.Cluster.FetchMs)/2 + harness.LatencyMax
+	}
+	r.World.RunFor(lasts)
+	if q == n.Quorum() && q.Leads() {
+		n.Violation("RL-CheckQuorum", "A quorum leader resigns when a majority stops fetching.",
+			"it leads epoch %d after %v in isolation", q.Epoch(), lasts)
+	}
 	if q.Epoch() > before+1 {
 		n.Violation("RL-PreVoteNoDisruption", "An isolated voter keeps its epoch.",
 			"it has gone from epoch %d to %d", before, q.Epoch())

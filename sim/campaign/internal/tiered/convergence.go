@@ -38,7 +38,7 @@ func (w *Workload) Converge() {
 		for n, r := range w.replicasOf(id) {
 			if r != leader {
 				w.compareProducers(leader, r, n)
-			} else if p != nil && p.Mirror && r.Log.ClosedEndAfter(p.End) == kafka.NoOffset {
+			} else if p != nil && p.Mirror && closedEndAfter(n, r, p.End) == kafka.NoOffset {
 				if text := w.mirrorDifference(n, r, p, p.End); text != "" {
 					w.fail(ruleContent, n.Name(), "%s %s", r.Log.Dir(), text)
 				}
@@ -131,7 +131,7 @@ func (w *Workload) unsaved(n *harness.Node, r *replica.Replica, p *stored, state
 		return w.mirrorDifference(n, r, p, end)
 	}
 	if !state && w.run.Shape.Tiering.LossWindow < 0 {
-		end = r.Log.ClosedEndAfter(from)
+		end = closedEndAfter(n, r, from)
 		if end > min(r.LastStableOffset(), r.Log.DurableEndOffset()) {
 			return ""
 		}
@@ -140,6 +140,22 @@ func (w *Workload) unsaved(n *harness.Node, r *replica.Replica, p *stored, state
 		return ""
 	}
 	return fmt.Sprintf("is uploaded up to offset %d instead of %d", p.End, end)
+}
+
+// closedEndAfter returns the end of the first closed segment file that has batches after an offset,
+// or NoOffset.
+func closedEndAfter(n *harness.Node, r *replica.Replica, offset kafka.Offset) kafka.Offset {
+	segments := localSegments(n, r)
+	for i, s := range segments {
+		if s.end <= offset || i == len(segments)-1 {
+			continue
+		}
+		data, _ := n.DiskOf(r.Log.Dir()).Contents(s.name)
+		if all := batchesOf(data); len(all) > 0 && all[len(all)-1].NextOffset() > offset {
+			return all[len(all)-1].NextOffset()
+		}
+	}
+	return kafka.NoOffset
 }
 
 func (w *Workload) backlogOf(n *harness.Node, r *replica.Replica, id kafka.TopicPartition,

@@ -1,0 +1,11 @@
+// Package derived compares the state that brokers derive with its sources, throughout a run.
+//
+//	V-Shard                    roles, routes, settings, waiting requests and counters  shard.go
+//	V-Log, V-Sweeps            what a replica derives from its batches                 logs.go
+//	offline-has-cause          a log or directory that the other rules skip            logs.go
+//	V-Checkpoint               checkpoint files                                        checkpoints.go
+//	V-LowWatermark             DeleteRecords responses                                 deletions.go
+//
+// The package only observes: it runs after the turns of a shard, and schedules no event. See
+// docs/internals/step-checks.md.
+package derived

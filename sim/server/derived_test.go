@@ -1,0 +1,54 @@
+package server_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/internal/testing/logaudit"
+	"odradek/internal/testing/suite"
+	"odradek/sim"
+	"odradek/sim/server"
+)
+
+// Apache Kafka trusts leader epochs and transaction indexes after a clean shutdown, so a node that
+// cannot write them must keep its journal, which Kafka rejects.
+func TestAShutdownWithIncompleteFilesIsNotClean(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 1, 2, 3)
+	disk := s.third.Disk()
+	disk.LimitInodes(0, 20, true)
+	s.steps(s.third.Stop)
+	if _, isClean := disk.Contents(".kafka_cleanshutdown"); isClean || s.third.Up() {
+		t.Errorf("up: %v, files %v and %v", s.third.Up(), disk.Names(""), disk.Names("orders-0"))
+	}
+	s.steps(disk.UnlimitInodes, s.third.Start)
+	s.expect(s.first, 3)
+	s.steps(s.third.Stop)
+	if err := logaudit.CheckClosed(disk, "orders-0", 0); err != nil {
+		t.Error(err)
+	}
+}
+
+// The reference model accepts a new leader epoch of a standalone node only after a restart.
+func TestAStandaloneNodeKeepsItsLeaderEpochThroughAStall(t *testing.T) {
+	s := &replicaSet{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}}
+	defer s.world.Close()
+	n, err := server.Add(s.world, server.Config{ID: 1, Shards: 2})
+	suite.NoError(t, err)
+	s.nodes = []*server.Node{n, n, n} // the client's bootstrap list
+	s.driver = s.world.AddClient("client", func(*env.World) {})
+	s.world.RunFor(time.Second)
+	s.request(&kmsg.CreateTopicsRequest{Version: 4, TimeoutMillis: 1000,
+		Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: "orders", NumPartitions: 1, ReplicationFactor: 1}}})
+	n.Disk().Stall()
+	resume := n.PauseShard(1)
+	s.world.RunFor(time.Minute)
+	s.steps(n.Disk().Resume, resume)
+	if r := n.Replica("orders", 0); !r.Leads() || r.Epoch() != 0 {
+		t.Errorf("its role is %v in epoch %d", r.Role(), r.Epoch())
+	}
+}
