@@ -33,6 +33,8 @@ type Result struct {
 	Activity Activity
 	// Searched is how much of the history the linearizability search covered.
 	Searched check.Searched
+	// CrashImages is the number of crash images that the run has recovered.
+	CrashImages int
 }
 
 // Activity measures how busy the clients of a run were during its fault phase.
@@ -47,11 +49,11 @@ func Do(c sim.Config) *Result {
 // do executes one run. collector may be nil. The Run is nil if its settings are invalid.
 func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 	c.Nodes = nodeCount(c)
-	fixed, err := settings.Parse(c.Settings, c.Workload, c.Nodes)
+	fixed, err := settings.Parse(c.Settings, baseWorkload(c), c.Nodes)
 	if err != nil && !errors.Is(err, ErrUnsafeSetting) {
 		return rejected(c, err), nil
 	}
-	s := shape.Draw(c.Seed, c.Workload, fixed...)
+	s := shape.Draw(c.Seed, baseWorkload(c), fixed...)
 	s.SetNodes(c.Nodes)
 	s.ApplyVariant()
 	s.DrawTraits()
@@ -71,7 +73,10 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 		return rejected(c, err), nil
 	}
 	transitions.Watch(r.harness, c.Branches, collector)
-	return r.execute(), r
+	images := takeCrashImages(r.harness, c.Workload)
+	result := r.execute()
+	result.CrashImages = images.Images
+	return result, r
 }
 
 // rejected returns the result of a run whose settings are invalid.

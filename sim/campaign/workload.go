@@ -36,10 +36,13 @@ const (
 	// Tiered runs the clients of Mixed, Transactions, Queues, Disks or Replication on tiered topics,
 	// with an object store that fails.
 	Tiered = shape.Tiered
+	// CrashImages is a run of Mixed, Transactions, Disks, Replication or Tiered that spends most of
+	// its time on recovering crash images.
+	CrashImages = "crash-images"
 )
 
 // Workloads returns the names of all workloads.
 func Workloads() []string {
 	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks, IOErrors, Races,
-		Requests, LostWrites, Tiered}
+		Requests, LostWrites, Tiered, CrashImages}
 }

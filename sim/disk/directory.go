@@ -53,6 +53,8 @@ type change struct {
 	fromSynced bool
 	toSynced   bool
 	at         kafka.Instant
+	// number is the value of Disk.changeCount after the change.
+	number uint64
 	// old is set if the change was pending at the last Trim.
 	old bool
 }
@@ -80,6 +82,8 @@ func (c *change) synced(d *directory) bool {
 
 // changed records a change of visible entries.
 func (d *Disk) changed(c change) {
+	d.changeCount++
+	c.number = d.changeCount
 	c.at = d.scheduler.Now()
 	d.changes = append(d.changes, c)
 	if c.from != nil {
@@ -93,9 +97,9 @@ func (d *Disk) changed(c change) {
 // concerns reports whether the change involves dir.
 func (c *change) concerns(dir *directory) bool { return c.from == dir || c.to == dir }
 
-// syncEntries makes durable the changes to dir that are among the first count of d.changes, which
-// are those made before the sync started.
-func (d *Disk) syncEntries(dir *directory, count int) {
+// syncEntries makes durable the changes to dir that are among the disk's first count, which are
+// those made before the sync started.
+func (d *Disk) syncEntries(dir *directory, count uint64) {
 	// Search backwards for the oldest change that involves dir, and start there. Thousands of earlier
 	// changes may belong to directories that are never synced.
 	kept, found := len(d.changes), 0
@@ -107,7 +111,7 @@ func (d *Disk) syncEntries(dir *directory, count int) {
 	dir.unsynced = found
 	for i := kept; i < len(d.changes); i++ {
 		c := &d.changes[i]
-		if i < count && c.concerns(dir) && c.synced(dir) {
+		if c.number <= count && c.concerns(dir) && c.synced(dir) {
 			c.apply()
 			dir.unsynced--
 			continue
@@ -238,6 +242,6 @@ func (d *Disk) RemoveAll(name string) bool {
 	}
 	i, _ := find(dir.visible, e.name)
 	d.unlink(dir, i)
-	d.syncEntries(dir, len(d.changes))
+	d.syncEntries(dir, d.changeCount)
 	return true
 }

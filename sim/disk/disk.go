@@ -50,8 +50,12 @@ type Disk struct {
 
 	root    *directory
 	changes []change
-	pages   pagePool
-	numbers uint64
+	// changeCount counts all directory changes so far.
+	changeCount uint64
+	// borrowed are the pages of another disk; see Borrow.
+	borrowed []borrowedPage
+	pages    pagePool
+	numbers  uint64
 	// unclean are the files that a power loss would change.
 	unclean []*inode
 	// used counts the allocated pages. squeezed is the number of bytes hidden from programs to
@@ -101,6 +105,8 @@ type Disk struct {
 	// fault.DiskLostWrite or fault.DiskMisdirectedWrite with a random number, which is 0 for no fault.
 	SilentFault func(name string) (fault.Kind, uint64)
 	badBlocks   []BadBlock
+	// OnStep, when set, is called at each Step of a running program.
+	OnStep func(Step)
 	// crashed holds the time of each crash.
 	crashed []kafka.Instant
 }

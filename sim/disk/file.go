@@ -60,7 +60,9 @@ func (f *file) WriteVector(pieces [][]byte, position kafka.Position) error {
 // wrote triggers any crash that is scheduled for just after a write, unless the write failed.
 func (f *file) wrote(err error) {
 	if err == nil && !f.mount.lane.Gone() {
-		f.mount.disk.crashAt(&f.node.kind.places[Write], After)
+		place := &f.node.kind.places[Write]
+		f.mount.step(place, After, f.name)
+		f.mount.disk.crashAt(place, After)
 	}
 }
 
@@ -233,7 +235,7 @@ func (f *file) Sync(t *task.Task) error {
 	}
 	m.trace(Sync, f.name)
 	o := m.take()
-	o.place = place
+	o.place, o.name = place, f.name
 	o.action, o.file, o.size = doSync, n, n.size
 	o.frozen = n.freeze(o.frozen[:0])
 	if len(o.frozen) > 0 {
@@ -267,7 +269,7 @@ func (f *file) WriteThrough(t *task.Task, p []byte, position kafka.Position) err
 	m.trace(WriteThrough, f.name)
 	tr.Bytes(p)
 	o := m.take()
-	o.place = place
+	o.place, o.name = place, f.name
 	o.action, o.file, o.data, o.position = doThrough, n, p, int64(position)
 	o.fail(m.disk, n.kind, fault.DiskThroughError)
 	if v, lost := m.disk.losesReserve(n); lost && o.fails == nil {

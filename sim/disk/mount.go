@@ -106,6 +106,7 @@ func (m *Mount) didChange(place *Reached, name string) {
 	place.Times++
 	m.trace(place.Verb, name)
 	m.record(place.Verb.String(), name)
+	m.step(place, After, name)
 	m.disk.countOperation(0, &place.Crashes[After])
 	if !m.lane.Gone() {
 		m.disk.crashAt(place, After)
@@ -287,8 +288,8 @@ func (m *Mount) SyncDir(t *task.Task, name string) error {
 	}
 	m.trace(SyncDir, name)
 	o := m.take()
-	o.place = place
-	o.action, o.dir, o.changes = doSyncDir, dir, len(m.disk.changes)
+	o.place, o.name = place, name
+	o.action, o.dir, o.changes = doSyncDir, dir, m.disk.changeCount
 	o.fail(m.disk, m.disk.kindOf(name), fault.DiskSyncDirError)
 	m.start(o, m.disk.after(m.disk.latency(m.disk.config.Sync, 1)))
 	return o.await(t, "a directory sync")

@@ -53,8 +53,8 @@ func (d *Disk) Put(name string, contents []byte) {
 	n.settle(n.freeze(nil))
 	n.settleSize(n.size)
 	d.link(dir, entry{name: last, file: n})
-	d.syncEntries(d.root, len(d.changes))
-	d.syncEntries(dir, len(d.changes))
+	d.syncEntries(d.root, d.changeCount)
+	d.syncEntries(dir, d.changeCount)
 }
 
 func lastPart(name string) string {

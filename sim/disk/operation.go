@@ -27,12 +27,13 @@ type operation struct {
 	action action
 	// place is nil for a read.
 	place *Reached
+	name  string
 	file  *inode
 	dir   *directory
 	// frozen is a sync's snapshot of the dirty pages.
 	frozen  []frozenPage
 	size    int64
-	changes int
+	changes uint64
 	// data and position are set for a write-through.
 	data     []byte
 	position int64
@@ -85,6 +86,7 @@ func (m *Mount) start(o *operation, at kafka.Instant) {
 	if o.place != nil {
 		takes := at.Since(d.scheduler.Now())
 		o.place.Times++
+		m.step(o.place, Before, o.name)
 		d.countOperation(takes, nil)
 		d.crashDuring(o.place, takes)
 	}
@@ -129,6 +131,7 @@ func (o *operation) Act(*schedule.Event) {
 	if i < 0 {
 		return // a crash has already resolved the operation
 	}
+	o.mount.step(o.place, Amid, o.name)
 	d.operations = slices.Delete(d.operations, i, i+1)
 	switch o.action {
 	case doSync:
@@ -142,6 +145,7 @@ func (o *operation) Act(*schedule.Event) {
 	case doRead:
 		o.file.warm(o.first, min(o.end, len(o.file.flags)))
 	}
+	o.mount.step(o.place, After, o.name)
 	if o.place != nil && o.fails == nil && !o.mount.lane.Gone() {
 		d.crashAt(o.place, After)
 	}

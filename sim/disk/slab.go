@@ -33,6 +33,7 @@ func takeSlab() *slab {
 
 // Close releases the disk's memory for reuse by other disks. The disk must not be used afterwards.
 func (d *Disk) Close() {
+	d.returnPages()
 	spareSlabs.Lock()
 	defer spareSlabs.Unlock()
 	capacity := spareSlabsMax - len(spareSlabs.list)

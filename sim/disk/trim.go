@@ -36,7 +36,4 @@ func (d *Disk) commitChanges(count int) {
 		d.changes[i].apply()
 	}
 	d.changes = slices.Delete(d.changes, 0, count)
-	for _, o := range d.operations {
-		o.changes = max(0, o.changes-count)
-	}
 }

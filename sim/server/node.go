@@ -15,6 +15,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim"
 	"odradek/sim/fault"
+	"odradek/sim/internal/crashimage"
 	"odradek/sim/internal/disturbance"
 	"odradek/sim/trace"
 )
@@ -74,6 +75,9 @@ type Node struct {
 	Lost   []kafka.BrokerID
 	// ClusterID is passed to broker.Config.
 	ClusterID string
+	// CrashImages, when set before the first start, checks the node's recovery at its disk operations.
+	// It is for the simulator's own campaigns and tests.
+	CrashImages *crashimage.Checker
 	// first is shard 0 of the current process. serves is set once that process is ready.
 	first  *broker.Shard
 	serves bool
@@ -110,8 +114,8 @@ func Add(world *sim.World, c Config) (*Node, error) {
 		if c.Boots != nil {
 			c.Boots(w)
 		}
-		shard := broker.Boot(w, broker.Config{Static: n.Static, Journal: c.Journal, Lost: n.Lost,
-			SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
+		shard := n.CrashImages.Boot(n.Node, w, broker.Config{Static: n.Static, Journal: c.Journal,
+			Lost: n.Lost, SegmentsOpen: c.SegmentsOpen, MemoryBytes: c.MemoryBytes,
 			SigningKeys: c.Security.SigningKeys, Kerberos: c.Security.Kerberos, ClusterID: n.ClusterID,
 			Tell: func(notice error) {
 				if len(n.notices) == noticesMax {

@@ -1,0 +1,20 @@
+// Package crashimage checks, at a node's disk operations, that the node would survive a crash at
+// that moment.
+//
+// A crash image is a copy of all of the node's disks to which a crash has been applied. The
+// production broker starts on it in a private world, and must recover what the node has promised:
+//
+//	running node --observer--> promises ------------------------------+
+//	     |                                                            v
+//	     +-- disk.Step --> sampler --> trial: copy, crash, start --> verify
+//
+// To take images in a test, set server.Node.CrashImages before the world runs:
+//
+//	node.CrashImages = crashimage.New(world, seed, crashimage.Dense)
+//
+// Images never change a run that passes: they schedule no event in it and draw none of its random
+// numbers. Expected contents come from the batches as they were appended, never from the files.
+//
+// Start with checker.go, then promises.go, trial.go and verify.go. See
+// docs/internals/step-checks.md.
+package crashimage

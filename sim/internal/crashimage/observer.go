@@ -1,0 +1,120 @@
+package crashimage
+
+import (
+	"odradek/core/batch"
+	"odradek/core/env"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+)
+
+// observer records the promises of a running node. It implements the optional interfaces of
+// env.Trace that core/log/observer.go and broker/internal/shard/observer.go describe.
+type observer struct {
+	env.Trace
+	node *node
+}
+
+// promiseOf returns nil if the log is not a replica, or the process has crashed in this turn.
+func (o observer) promiseOf(l *log.Log) *logPromise {
+	if !o.node.isAlive() {
+		return nil
+	}
+	return o.node.byLog[l]
+}
+
+// LogHosted continues a partition's promises with a newly opened log.
+func (o observer) LogHosted(id kafka.TopicPartition, l *log.Log) {
+	n := o.node
+	if !n.isAlive() {
+		return
+	}
+	p := n.byID[id]
+	if p == nil {
+		p = &logPromise{id: id, log: l, state: removing}
+		n.byID[id] = p
+		n.logs = append(n.logs, p)
+	}
+	delete(n.byLog, p.log)
+	n.byLog[l] = p
+	if l.Failed() != nil {
+		return // an offline log promises nothing new
+	}
+	p.compactedEnd = p.compactedTo()
+	p.log = l
+	p.settle()
+	l.OnFlushed(func() {
+		if o.promiseOf(l) != nil {
+			p.flushed()
+		}
+	})
+}
+
+// LogAppending records a batch.
+func (o observer) LogAppending(l *log.Log, b batch.Batch) {
+	if p := o.promiseOf(l); p != nil {
+		p.append(b)
+	}
+}
+
+// LogTruncating withdraws the promise of the records from end on.
+func (o observer) LogTruncating(l *log.Log, end kafka.Offset) {
+	p := o.promiseOf(l)
+	if p == nil {
+		return
+	}
+	p.end = min(p.end, end)
+	p.compactedEnd = p.compactedTo()
+	if end < p.compactedEnd {
+		p.batches = nil // see settle
+	}
+}
+
+// LogResetting withdraws the promise of the log's offsets.
+func (o observer) LogResetting(l *log.Log) {
+	if p := o.promiseOf(l); p != nil {
+		p.state = max(p.state, resetting)
+		p.batches = nil
+	}
+}
+
+// LogSettled promises that a truncation or a reset is durable.
+func (o observer) LogSettled(l *log.Log) {
+	if p := o.promiseOf(l); p != nil && p.state < removing {
+		p.settle()
+	}
+}
+
+// LogRemoving withdraws all promises of a log.
+func (o observer) LogRemoving(l *log.Log) {
+	if p := o.promiseOf(l); p != nil {
+		p.state = max(p.state, removing)
+	}
+}
+
+// LogRemoved promises that a log is gone.
+func (o observer) LogRemoved(l *log.Log) {
+	if p := o.promiseOf(l); p != nil {
+		p.state = removed
+		p.batches = nil
+	}
+}
+
+// MetadataLoaded records an image, and withdraws the promises of the replicas that it removes.
+func (o observer) MetadataLoaded(img *image.Image) {
+	n := o.node
+	last := img.Provenance().LastOffset
+	if !n.isAlive() || last <= n.metadata.Provenance().LastOffset {
+		return
+	}
+	n.metadata = img
+	n.history[last] = img
+	for _, p := range n.logs {
+		if p.state < removing && p.id != metadataLogID() && !isAssigned(img, p.id, n.id) {
+			p.state = removing
+		}
+	}
+}
+
+// CommittedMetadata returns nil, because the node has its peers.
+func (observer) CommittedMetadata() *image.Image { return nil }

@@ -1,0 +1,115 @@
+package crashimage
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+
+	"odradek/core/batch"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/task"
+)
+
+const readBytesMax = 1 << 20
+
+// contents is what a consumer can read from a range of a recovered log.
+type contents struct {
+	batches []batch.Batch
+	aborted []log.AbortedTransaction
+}
+
+// verifyRecords reads a recovered log up to end, and compares it with what was appended.
+func (t *trial) verifyRecords(on *task.Task, p *logPromise, l *log.Log, end kafka.Offset) error {
+	start := l.LocalStartOffset()
+	if start >= end {
+		return nil
+	}
+	want := p.batches[p.indexOf(start):p.indexOf(end)]
+	if len(want) == 0 {
+		return nil
+	}
+	c := t.node.checker
+	got, err := c.read(on, l, max(start, want[0].BaseOffset()), end)
+	t.work += batchWork * int64(len(want))
+	if l.LocalStartOffset() > start { // a metadata snapshot or retention has deleted some
+		return t.verifyRecords(on, p, l, end)
+	}
+	if err != nil {
+		return t.reported(err)
+	}
+	return got.verify(want, max(p.compactedTo(), l.CompactedEndOffset()), &c.codecs)
+}
+
+// read returns the offsets [from, end) of a log. The result is valid until the next call.
+func (c *Checker) read(on *task.Task, l *log.Log, from, end kafka.Offset) (contents, error) {
+	var got contents
+	var err error
+	if got.aborted, err = l.AbortedTransactions(on, nil, from, end); err != nil {
+		return got, fmt.Errorf("read the aborted transactions: %w", err)
+	}
+	c.buffer = c.buffer[:0]
+	for offset := from; offset < end; {
+		r, err := l.ReadCold(on, offset, end, readBytesMax, true)
+		if err == nil && r.Length == 0 {
+			break
+		}
+		if err == nil {
+			err = c.appendRange(on, r)
+		}
+		if err != nil {
+			return got, fmt.Errorf("read offset %d: %w", offset, err)
+		}
+		offset = r.NextOffset
+	}
+	for rest := c.buffer; len(rest) > 0; {
+		var b batch.Batch
+		if b, rest, err = batch.Next(rest); err != nil {
+			return got, fmt.Errorf("read batch %d after offset %d: %w", len(got.batches), from, err)
+		}
+		got.batches = append(got.batches, b)
+	}
+	return got, nil
+}
+
+func (c *Checker) appendRange(on *task.Task, r log.Range) error {
+	r.File.Pin()
+	defer r.File.Unpin()
+	at := len(c.buffer)
+	c.buffer = slices.Grow(c.buffer, int(r.Length))
+	n, err := r.File.ReadAt(on, c.buffer[at:at+int(r.Length)], r.Position)
+	c.buffer = c.buffer[:at+n]
+	return err
+}
+
+// verify requires exactly the batches of want, except for what compaction may remove before
+// compactedEnd.
+func (got contents) verify(want []*appended, compactedEnd kafka.Offset, codecs *batch.Codecs) error {
+	// found[i] is the recovered version of want[i], or nil.
+	found := make([]batch.Batch, len(want))
+	rest := got.batches
+	compacted := false
+	for i, w := range want {
+		if len(rest) > 0 && rest[0].LastOffset() <= w.LastOffset() {
+			found[i] = rest[0]
+			rest = rest[1:]
+		}
+		switch {
+		case bytes.Equal(found[i], w.Batch):
+		case w.BaseOffset() < compactedEnd:
+			compacted = true
+		case found[i] == nil:
+			return fmt.Errorf("the batch at offset %d is lost", w.BaseOffset())
+		default:
+			return fmt.Errorf("the batch at offset %d differs from the appended one", w.BaseOffset())
+		}
+	}
+	if len(rest) > 0 {
+		return fmt.Errorf("the batch at offset %d was never appended", rest[0].BaseOffset())
+	}
+	outcomes := outcomesOf(want)
+	if err := verifyAborted(found, outcomes, got.aborted); err != nil || !compacted {
+		return err
+	}
+	return verifyCompacted(want, found, outcomes, codecs)
+}

@@ -1,0 +1,200 @@
+package crashimage
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"odradek/controller/raft"
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+)
+
+// verify compares the recovered broker with the node's promises.
+func (t *trial) verify() error {
+	p := t.process
+	if !t.machine.Up() || (p.report == nil && !t.mayAwaitPeers()) {
+		return t.whyStuck()
+	}
+	if p.report == nil {
+		return nil
+	}
+	if err := t.verifyQuorum(); err != nil {
+		return err
+	}
+	if err := t.verifyMetadata(); err != nil {
+		return err
+	}
+	if err := t.verifyOnline(); err != nil {
+		return err
+	}
+	for _, promise := range t.node.logs {
+		if err := t.verifyLog(promise); err != nil {
+			return fmt.Errorf("%s: %w", promise.log.Dir(), err)
+		}
+	}
+	return nil
+}
+
+// reported returns a failure that the broker has reported, unless damage to its disks justifies it.
+func (t *trial) reported(err error) error {
+	if t.isDamaged() {
+		return nil
+	}
+	return err
+}
+
+// mayAwaitPeers reports whether the node may have to discover its cluster before it can start.
+func (t *trial) mayAwaitPeers() bool {
+	n := t.node
+	hasReplicas := slices.ContainsFunc(n.logs,
+		func(p *logPromise) bool { return p.id != metadataLogID() })
+	return n.inCluster && t.process.shards[0].Quorum() == nil && (t.isDamaged() || !hasReplicas)
+}
+
+// loss returns what the recovered node knows that it has lost of the quorum's state.
+func (t *trial) loss() raft.Loss {
+	if q := t.process.shards[0].Quorum(); q != nil {
+		return q.Loss
+	}
+	return raft.Loss{}
+}
+
+func (t *trial) verifyQuorum() error {
+	q := t.process.shards[0].Quorum()
+	if q == nil {
+		return nil
+	}
+	if q.Loss != (raft.Loss{}) && !t.isDamaged() {
+		return fmt.Errorf("the node has lost its metadata log or its vote: %+v", q.Loss)
+	}
+	return t.node.vote.verify(vote{State: q.Told(), loss: q.Loss})
+}
+
+// verify fails if the recovered node could vote in a way that v rules out.
+func (v vote) verify(got vote) error {
+	var intact raft.Position
+	switch {
+	case v.loss.Log != intact && got.loss.Log == intact:
+		return errors.New("the node no longer knows that its metadata log is incomplete")
+	case got.loss.Vote:
+		return nil
+	case v.loss.Vote:
+		return errors.New("the node no longer knows that it has lost its vote")
+	case got.Epoch < v.Epoch:
+		return fmt.Errorf("the quorum epoch goes back from %d to %d", v.Epoch, got.Epoch)
+	case got.Epoch > v.Epoch || got.Leader != kafka.NoBroker:
+		// The node grants no vote in v.Epoch.
+	case v.Leader != kafka.NoBroker:
+		return fmt.Errorf("the node no longer knows that node %d leads epoch %d", v.Leader, v.Epoch)
+	case v.Voted != raft.NoVoter() && got.Voted.ID != v.Voted.ID:
+		return fmt.Errorf("the vote for node %d in epoch %d is lost", v.Voted.ID, v.Epoch)
+	}
+	return nil
+}
+
+// verifyMetadata checks the snapshot. verifyLog checks the records after it.
+func (t *trial) verifyMetadata() error {
+	snapshot := t.process.snapshot
+	last := snapshot.Provenance().LastOffset
+	if start := t.process.logs[metadataLogID()].start; start > last+1 {
+		return fmt.Errorf("the metadata log starts at offset %d, but its snapshot ends at %d", start,
+			last+1)
+	}
+	want := t.node.history[last]
+	delete(t.node.history, last)
+	if want != nil && !slices.Equal(encode(want), encode(snapshot)) {
+		return fmt.Errorf("the metadata snapshot differs from the metadata at offset %d", last)
+	}
+	return nil
+}
+
+func encode(img *image.Image) (encoded []byte) {
+	for r := range img.Records() {
+		encoded = record.Append(encoded, r)
+	}
+	return encoded
+}
+
+// verifyOnline requires a usable log for every replica, even one that was still being created.
+func (t *trial) verifyOnline() error {
+	p := t.process
+	for topic := range p.metadata.Topics() {
+		for i := range topic.Partitions() {
+			id := kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(i)}
+			if !isAssigned(p.shards[0].Metadata(), id, t.node.id) || p.logs[id].isOnline() {
+				continue
+			}
+			if promise := t.node.byID[id]; promise != nil && promise.state >= removing {
+				continue // it is re-replicated
+			}
+			return t.reported(fmt.Errorf("%s is offline: %v", log.DirName(topic.Name, id.Partition),
+				errors.Join(p.report.Offline...)))
+		}
+	}
+	return nil
+}
+
+func (r *recovered) isOnline() bool { return r != nil && r.log.Failed() == nil }
+
+func (t *trial) verifyLog(p *logPromise) error {
+	got := t.process.logs[p.id]
+	if !got.isOnline() {
+		return nil // it is deleted, or verifyOnline has accepted it
+	}
+	// An interrupted process may have appended records, so the upper bounds apply to what it found.
+	first := got
+	if t.interrupted != nil && t.interrupted.logs[p.id] != nil {
+		first = t.interrupted.logs[p.id]
+	}
+	if p.state == removed && first.end > first.localStart {
+		return fmt.Errorf("the deleted log reappears with offsets %d to %d", first.start, first.end-1)
+	}
+	if p.state != kept || (t.isDamaged() && !t.node.isReliedOn(p.id)) {
+		return nil
+	}
+	end := p.requiredEnd(t.crash.losesCache() || t.node.hadDiskErrors())
+	if p.id == metadataLogID() {
+		if t.loss().Log != (raft.Position{}) && got.end == 0 {
+			return nil // verifyQuorum has accepted the loss
+		}
+		if first.end >= end && first.log.LogEndOffset() < first.end {
+			end = min(end, first.log.LogEndOffset()) // startup has finished installing a snapshot
+		}
+	}
+	if err := p.verifyOffsets(first, got, end); err != nil {
+		return err
+	}
+	if got.end == first.end {
+		if err := p.verifyProducers(got); err != nil {
+			return err
+		}
+	}
+	if len(p.batches) == 0 {
+		return nil
+	}
+	return t.onShard(got.shard, func(on *task.Task) error {
+		return t.verifyRecords(on, p, got.log, min(first.end, got.end))
+	})
+}
+
+// verifyOffsets checks the bounds of a log, as the first and the last process have recovered it.
+// The records before end must survive.
+func (p *logPromise) verifyOffsets(first, last *recovered, end kafka.Offset) error {
+	switch start, localStart := p.log.LogStartOffset(), p.log.LocalStartOffset(); {
+	case last.end < end:
+		return fmt.Errorf("the acknowledged offsets %d to %d are lost", last.end, end-1)
+	case first.end > p.writtenEnd:
+		return fmt.Errorf("the truncated offsets %d to %d reappear", p.writtenEnd, first.end-1)
+	case last.start < p.start:
+		return fmt.Errorf("the deleted offsets %d to %d reappear", last.start, p.start-1)
+	case first.start > start:
+		return fmt.Errorf("offsets %d to %d are lost from the start", start, first.start-1)
+	case first.localStart > localStart:
+		return fmt.Errorf("the local copy of offsets %d to %d is lost", localStart, first.localStart-1)
+	}
+	return nil
+}
