@@ -9,12 +9,6 @@ import (
 	"odradek/core/task"
 )
 
-// isIsolated reports whether the simulator starts this cluster node on a crash image, without
-// peers.
-func (m *Manager) isIsolated() bool {
-	return m.Node.Cluster != nil && m.Observer != nil && m.Observer.CommittedMetadata() != nil
-}
-
 // startIsolated runs the steps of Join that need no peers. The node neither votes nor registers.
 func (m *Manager) startIsolated(t *task.Task) (aside []string, err error) {
 	loader := m.metadataLoader

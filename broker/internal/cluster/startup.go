@@ -135,7 +135,7 @@ func (m *Manager) openPartitions(t *task.Task) (aside []string, err error) {
 func (m *Manager) Join(t *task.Task, removed []kafka.TopicID,
 	listeners []config.Listener) (aside []string, err error) {
 	switch {
-	case m.isIsolated():
+	case m.IsIsolated():
 		return m.startIsolated(t)
 	case !m.IsBroker():
 		err = m.startControllerOnly(t, m.store.Metadata.Recovered)

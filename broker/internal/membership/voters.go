@@ -65,6 +65,10 @@ func (m *Member) initialVoters(t *task.Task, l *log.Log, newest *image.Image) (
 	if len(first) > 0 {
 		return first, sets, nil
 	}
+	if peers := m.identity.member.peers; m.IsIsolated() && len(peers) > 0 {
+		// Discovery cannot succeed. The quorum will not run, so any voter set will do.
+		m.joins = &discoveredCluster{voters: []record.VoterNode{{Voter: record.Voter{ID: peers[0]}}}}
+	}
 	alone, err := m.wasStandalone(t, l, newest)
 	if err == nil && !alone && m.joins == nil && m.identity.member.forkEpoch == 0 {
 		if m.joins, err = m.findCluster(t, m.bootstrapServers()); m.joins != nil {

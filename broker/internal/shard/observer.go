@@ -19,3 +19,9 @@ type Observer interface {
 	// then stands in for the metadata that the node would fetch from them.
 	CommittedMetadata() *image.Image
 }
+
+// IsIsolated reports whether the simulator starts this cluster node on a crash image, without
+// peers.
+func (c *Context) IsIsolated() bool {
+	return c.Node.Cluster != nil && c.Observer != nil && c.Observer.CommittedMetadata() != nil
+}

@@ -68,7 +68,7 @@ func (c *Checker) TakeNow(machine *sim.Node, count int) {
 
 // step takes an image if the sampler chooses this step.
 func (c *Checker) step(n *node, d *disk.Disk, step disk.Step) {
-	if !c.mayTake(n) || !c.sampler.chooses(n.situation(d, step), c.world.Trace().Events()) {
+	if !c.sampler.chooses(n.situation(d, step), c.world.Trace().Events()) || !c.mayTake(n) {
 		return
 	}
 	random := drawCrash(&c.draw, n)

@@ -66,7 +66,7 @@ func (n *node) boot(w *env.World, c broker.Config) *broker.Shard {
 
 func (n *node) beginProcess(w *env.World, c broker.Config) {
 	n.noteVote()
-	if n.tampering() != n.tampered || n.lacksDisk() || len(c.Lost) > 0 {
+	if n.tampering() != n.tampered || n.disksChanged() || len(c.Lost) > 0 {
 		n.promises = newPromises()
 		n.damaged = true
 	}
@@ -106,10 +106,22 @@ func (n *node) hadDiskErrors() bool {
 	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return d.Harm().Errors > 0 })
 }
 
-// lacksDisk reports whether the next process lacks a directory that the last one had.
-func (n *node) lacksDisk() bool {
+// disksChanged reports whether the next process lacks a disk of the last one, or gets a used one.
+func (n *node) disksChanged() bool {
+	for _, dir := range n.LogDirs {
+		isAdded := dir.Disk != n.Disk() && !slices.Contains(n.logDirs, dir)
+		if isAdded && dir.Disk.Names("") != nil {
+			return true
+		}
+	}
 	return slices.ContainsFunc(n.logDirs,
 		func(dir sim.LogDir) bool { return !slices.Contains(n.LogDirs, dir) })
+}
+
+// hasFailedDir reports whether a log directory is offline.
+func (n *node) hasFailedDir() bool {
+	return slices.ContainsFunc(n.shards,
+		func(s *broker.Shard) bool { return s.FailedLogDirs() != nil })
 }
 
 func (n *node) situation(d *disk.Disk, step disk.Step) situation {

@@ -40,6 +40,11 @@ func (o observer) LogHosted(id kafka.TopicPartition, l *log.Log) {
 	if l.Failed() != nil {
 		return // an offline log promises nothing new
 	}
+	if p.shadowed {
+		p.batches = nil
+	}
+	isNew := l.LogEndOffset() == 0 && id != metadataLogID()
+	p.shadowed = (isNew || p.shadowed) && n.hasFailedDir()
 	p.compactedEnd = p.compactedTo()
 	p.log = l
 	p.settle()

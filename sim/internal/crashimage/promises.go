@@ -70,6 +70,9 @@ type logPromise struct {
 	writtenEnd kafka.Offset
 	// compactedEnd is the offset up to which earlier processes have compacted the log.
 	compactedEnd kafka.Offset
+	// shadowed is set if the log was created while a directory was offline. In an image that
+	// directory works, so recovery may choose an earlier copy if it has the acknowledged records.
+	shadowed bool
 	// batches are the last batches before writtenEnd, without omissions.
 	batches []*appended
 }

@@ -20,7 +20,8 @@ type contents struct {
 }
 
 // verifyRecords reads a recovered log up to end, and compares it with what was appended.
-func (t *trial) verifyRecords(on *task.Task, p *logPromise, l *log.Log, end kafka.Offset) error {
+func (t *trial) verifyRecords(p *logPromise, r *recovered, end kafka.Offset) error {
+	l := r.log
 	start := l.LocalStartOffset()
 	if start >= end {
 		return nil
@@ -30,10 +31,15 @@ func (t *trial) verifyRecords(on *task.Task, p *logPromise, l *log.Log, end kafk
 		return nil
 	}
 	c := t.node.checker
-	got, err := c.read(on, l, max(start, want[0].BaseOffset()), end)
+	var got contents
+	var err error
+	from := max(start, want[0].BaseOffset())
+	if !t.onShard(r.shard, func(on *task.Task) { got, err = c.read(on, l, from, end) }) {
+		return t.whyStuck()
+	}
 	t.work += batchWork * int64(len(want))
 	if l.LocalStartOffset() > start { // a metadata snapshot or retention has deleted some
-		return t.verifyRecords(on, p, l, end)
+		return t.verifyRecords(p, r, end)
 	}
 	if err != nil {
 		return t.reported(err)

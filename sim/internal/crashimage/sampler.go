@@ -61,7 +61,8 @@ const (
 	eventWork = 9
 	pageWork  = 2
 	batchWork = 2
-	// A Sparse run starts with initialCredit, and earns a unit for each of its own events.
+	// A Sparse run starts with initialCredit, and earns creditPercent units per 100 of its events.
+	creditPercent = 75
 	initialCredit = 5000
 	// ampleCredit is the credit from which Sparse samples as Dense does.
 	ampleCredit = 300_000
@@ -98,7 +99,7 @@ func (s *sampler) chooses(at situation, events uint64) bool {
 	if s.density == Dense {
 		return true
 	}
-	credit := initialCredit + int64(events) - s.spent
+	credit := initialCredit + int64(events)*creditPercent/100 - s.spent
 	if s.seen[at] == 1 && s.steps > commonSteps && at.odds() == 1 {
 		return credit > 0
 	}

@@ -144,6 +144,7 @@ func (t *trial) boot(w *env.World) {
 	p := t.process
 	t.work += shardWork
 	w.Verifies = false
+	w.Credentials = noCredentials{}
 	w.Lower = t.node.lower
 	w.Beside = func(_ *task.Task, work func()) { work() }
 	w.Clock = stoppedWall{wallClock: t.node.clock, loop: w.Loop}
@@ -154,18 +155,14 @@ func (t *trial) boot(w *env.World) {
 	p.shards = append(p.shards, broker.Boot(w, c))
 }
 
-// onShard runs fn as a task of the recovered broker.
-func (t *trial) onShard(shard int, fn func(*task.Task) error) (err error) {
-	done := false
+// onShard runs fn as a task of the recovered broker, and reports whether it has returned.
+func (t *trial) onShard(shard int, fn func(*task.Task)) (done bool) {
 	t.machine.Spawn(shard, "verify the crash image", func(on *task.Task, _ *env.World) {
-		err = fn(on)
+		fn(on)
 		done = true
 	})
 	t.world.RunWhile(t.world.Now().Plus(trialTimeout), func() bool { return !done && t.machine.Up() })
-	if !done {
-		return t.whyStuck()
-	}
-	return err
+	return done
 }
 
 // whyStuck explains why the broker makes no progress.
@@ -177,6 +174,15 @@ func (t *trial) whyStuck() error {
 		return t.reported(fmt.Errorf("the node halts: %w", t.machine.LastWord()))
 	}
 	return fmt.Errorf("the node hangs:\n%s", strings.Join(t.machine.Stories(), "\n"))
+}
+
+// noCredentials is the env.Credentials of a node that has no peer to present them to.
+type noCredentials struct{}
+
+// Begin implements env.Credentials.
+func (noCredentials) Begin(*task.Task, string, env.Address, kafka.Instant) (env.Authentication,
+	error) {
+	return env.Authentication{}, nil
 }
 
 // wallClock is the wall clock of a simulated node.

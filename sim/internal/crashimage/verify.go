@@ -10,7 +10,6 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
-	"odradek/core/task"
 )
 
 // verify compares the recovered broker with the node's promises.
@@ -49,10 +48,8 @@ func (t *trial) reported(err error) error {
 
 // mayAwaitPeers reports whether the node may have to discover its cluster before it can start.
 func (t *trial) mayAwaitPeers() bool {
-	n := t.node
-	hasReplicas := slices.ContainsFunc(n.logs,
-		func(p *logPromise) bool { return p.id != metadataLogID() })
-	return n.inCluster && t.process.shards[0].Quorum() == nil && (t.isDamaged() || !hasReplicas)
+	isNew := t.node.metadata.Provenance().LastOffset < 0 && t.node.vote.Epoch == 0
+	return t.node.inCluster && t.process.shards[0].Quorum() == nil && (isNew || t.isDamaged())
 }
 
 // loss returns what the recovered node knows that it has lost of the quorum's state.
@@ -147,23 +144,23 @@ func (t *trial) verifyLog(p *logPromise) error {
 	}
 	// An interrupted process may have appended records, so the upper bounds apply to what it found.
 	first := got
-	if t.interrupted != nil && t.interrupted.logs[p.id] != nil {
+	if t.interrupted != nil && t.interrupted.logs[p.id].isOnline() {
 		first = t.interrupted.logs[p.id]
 	}
-	if p.state == removed && first.end > first.localStart {
+	if p.state == removed && !p.shadowed && first.end > first.localStart {
 		return fmt.Errorf("the deleted log reappears with offsets %d to %d", first.start, first.end-1)
 	}
-	if p.state != kept || (t.isDamaged() && !t.node.isReliedOn(p.id)) {
+	if p.state != kept || t.mayReplace(p, got) {
 		return nil
 	}
 	end := p.requiredEnd(t.crash.losesCache() || t.node.hadDiskErrors())
-	if p.id == metadataLogID() {
-		if t.loss().Log != (raft.Position{}) && got.end == 0 {
-			return nil // verifyQuorum has accepted the loss
-		}
-		if first.end >= end && first.log.LogEndOffset() < first.end {
-			end = min(end, first.log.LogEndOffset()) // startup has finished installing a snapshot
-		}
+	if p.shadowed && got.end >= end {
+		return t.verifyRecords(p, got, end)
+	}
+	if first.end >= end {
+		// A recovered log reports all its records as flushed. Only the metadata log can shrink during
+		// startup, when that finishes the installation of a snapshot.
+		end = min(first.end, first.log.LogEndOffset())
 	}
 	if err := p.verifyOffsets(first, got, end); err != nil {
 		return err
@@ -173,12 +170,16 @@ func (t *trial) verifyLog(p *logPromise) error {
 			return err
 		}
 	}
-	if len(p.batches) == 0 {
-		return nil
+	return t.verifyRecords(p, got, min(first.end, got.end))
+}
+
+// mayReplace reports whether recovery may have replaced a log, because the node cannot be elected
+// until it has replicated that log again.
+func (t *trial) mayReplace(p *logPromise, got *recovered) bool {
+	if p.id == metadataLogID() {
+		return t.loss().Log != (raft.Position{}) && got.end == 0 // verifyQuorum has accepted the loss
 	}
-	return t.onShard(got.shard, func(on *task.Task) error {
-		return t.verifyRecords(on, p, got.log, min(first.end, got.end))
-	})
+	return (t.isDamaged() || p.shadowed) && !t.node.isReliedOn(p.id)
 }
 
 // verifyOffsets checks the bounds of a log, as the first and the last process have recovered it.

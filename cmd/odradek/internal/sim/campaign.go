@@ -117,6 +117,7 @@ type summary struct {
 	failed, undecided []uint64
 	simulated         time.Duration
 	operations        int
+	crashImages       int
 	searched          check.Searched
 	began             time.Time
 	faults            int64
@@ -154,6 +155,7 @@ func (s *summary) add(row *runResult) {
 	s.runs++
 	s.simulated += report.Simulated
 	s.operations += row.result.Operations
+	s.crashImages += row.result.CrashImages
 	s.searched.Add(row.result.Searched)
 	s.faults += faultsFired(report)
 	s.places = disk.Merge(s.places, report.Places)
@@ -202,6 +204,7 @@ func (s *summary) print(c *console.Console) {
 			s.searched.Left)
 	}
 	fmt.Fprintln(c.Err, ".")
+	fmt.Fprintf(c.Err, "Brokers started on %s.\n", units.Plural(int64(s.crashImages), "crash image"))
 	printCrashPoints(c, campaign.CountPlaces(s.places))
 }
 
@@ -212,6 +215,7 @@ type jsonRow struct {
 	Hash        string           `json:"hash"`
 	Events      uint64           `json:"events"`
 	Operations  int              `json:"operations"`
+	CrashImages int              `json:"crash_images"`
 	SimulatedMs int64            `json:"simulated_ms"`
 	WallMs      int64            `json:"wall_ms"`
 	Faults      map[string]int64 `json:"faults"`
@@ -224,7 +228,7 @@ type jsonRow struct {
 func (r *simRun) printJSON(row *runResult) {
 	report := row.result.Report
 	line := jsonRow{Seed: report.Seed, Verdict: row.result.Verdict.String(), Hash: report.Hash,
-		Events: report.Events, Operations: row.result.Operations,
+		Events: report.Events, Operations: row.result.Operations, CrashImages: row.result.CrashImages,
 		SimulatedMs: report.Simulated.Milliseconds(), WallMs: row.wall.Milliseconds(),
 		Faults: map[string]int64{}, Directed: map[string]int64{}, Places: jsonPlaces(report.Places)}
 	for _, f := range report.Faults {

@@ -49,6 +49,7 @@ func (r *simRun) printReport(row *runResult) {
 		units.Elapsed(report.Simulated), units.Plural(faults, "injected fault"))
 	fmt.Fprintf(out, "\n%s\ntrace: %s, hash %s\n", row.result.Shape,
 		units.Plural(int64(report.Events), "event"), report.Hash)
+	fmt.Fprintf(out, "crash images: %d\n", row.result.CrashImages)
 	if faults > 0 {
 		fmt.Fprintln(out, "\nFaults that fired:")
 	}

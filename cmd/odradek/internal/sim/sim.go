@@ -63,9 +63,9 @@ replaces the seed's value of a broker setting, on all nodes and topics, and skip
 need their own settings.
 
 --json prints one line per run: seed, verdict (pass, fail, undecided), hash, events, simulated_ms,
-wall_ms, operations, faults (counts by kind), directed_faults (those of them that scenarios
-injected) and places (for each crash point on disk, how often it was reached and the number of
-crashes before, during and after it).`,
+wall_ms, operations, crash_images, faults (counts by kind), directed_faults (those of them that
+scenarios injected) and places (for each crash point on disk, how often it was reached and the
+number of crashes before, during and after it).`,
 		Example: cmdline.Examples(
 			"odradek sim run --seed 42                     # one run and its verdict",
 			"odradek sim run --seeds 1-1000                # a campaign on all cores",
