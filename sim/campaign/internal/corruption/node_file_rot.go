@@ -217,11 +217,14 @@ func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 }
 
 // corruptFiles flips bits in up to two small files, and destroys quorum-state or corrupts the
-// metadata log. It returns the flips that the node must have corrected by the time it serves
-// clients.
+// metadata log. It may also destroy the replica catalogue. It returns the flips that the node must
+// have corrected by the time it serves clients.
 func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool) (
 	restored []flippedFile) {
 	n, draw := s.victim, &s.draw
+	if f := (nodeFile{n.Disk(), catalogue}); len(f.contents()) > 0 && draw.OneIn(4) {
+		f.destroy(draw)
+	}
 	// Keep the log states file intact if there is no clean shutdown marker. Without the marker, that
 	// file is the broker's only means of validating Kafka's checkpoint files.
 	small := slices.DeleteFunc(nodeFiles(n, isNodeFile), func(f nodeFile) bool {

@@ -15,6 +15,7 @@ import (
 const (
 	metaProperties = "meta.properties"
 	cleanShutdown  = ".kafka_cleanshutdown"
+	catalogue      = "odradek.replicas"
 	quorumState    = metadatalog.Dir + "/quorum-state"
 )
 
@@ -50,7 +51,7 @@ func nodeFiles(n *harness.Node, matches func(name string) bool) (all []nodeFile)
 // flipped bit.
 func isCorrectable(name string) bool {
 	return slices.Contains([]string{metaProperties, quorumState, "odradek.broker-epoch",
-		"odradek.log-dirs", "odradek.journal-needed", "odradek.replicas"}, name)
+		"odradek.log-dirs", "odradek.journal-needed", catalogue}, name)
 }
 
 // isScrubbed matches the files that the scrub restores from memory.
