@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	_ "odradek/internal/testing/suite/fixedseed" // the same cases on every run
 	"pgregory.net/rapid"
 )
 
