@@ -101,3 +101,58 @@ func wantFailure(t *testing.T, bounds Bounds, body func(*Case), parts ...string)
 		}
 	}
 }
+
+// mailbox is a System whose messages can arrive in any order, or all be lost.
+type mailbox struct{ sent, received string }
+
+func (m *mailbox) Events(events *Actions) {
+	for _, message := range strings.Split(m.sent, "") {
+		events.Add("deliver", message, func() {
+			m.sent = strings.Replace(m.sent, message, "", 1)
+			m.received += message
+		})
+	}
+}
+
+func (m *mailbox) Faults(faults *Actions) { faults.Add("lose all", nil, func() { m.sent = "" }) }
+func (m *mailbox) Check()                 {}
+func (m *mailbox) Fingerprint() uint64    { return NewHasher().Sum(m) }
+
+func TestPlayReachesEveryOutcome(t *testing.T) {
+	for _, want := range []struct {
+		order                Order
+		deviations, outcomes int
+	}{{DefaultOrder, 0, 1}, {DefaultOrder, 1, 7}, {EveryOrder, 0, 6}, {EveryOrder, 1, 16}} {
+		outcomes := map[string]bool{}
+		Run(t, Bounds{Deviations: want.deviations}, func(c *Case) {
+			m := &mailbox{}
+			var script Actions
+			script.Add("send", nil, func() { m.sent = "abc" })
+			if c.Play(m, script, want.order) {
+				outcomes[m.received] = true
+			}
+		})
+		if len(outcomes) != want.outcomes {
+			t.Errorf("got %v, want %+v", outcomes, want)
+		}
+	}
+}
+
+func TestHasher(t *testing.T) {
+	type state struct {
+		owner *state
+		value any
+	}
+	h := NewHasher("state.owner")
+	seen := map[uint64]bool{}
+	for _, value := range []any{nil, 0, 1, uint(1), true, "", []int{1, 2}, []int{2, 1},
+		map[int]int{1: 2, 3: 4}, map[int]int{1: 4, 3: 2}, new(int), (*int)(nil)} {
+		s := &state{value: value}
+		sum := h.Sum(s)
+		s.owner = s
+		if seen[sum] || h.Sum(s) != sum {
+			t.Errorf("the fingerprint of %#v collides or varies", value)
+		}
+		seen[sum] = true
+	}
+}
