@@ -27,9 +27,9 @@
 //   - These hold even if nodes lose their log or their vote, provided that they detect the loss.
 //     See loss.go.
 //
-// The tests are scripts in testdata and randomized runs that delay, drop and duplicate messages
-// and crash nodes. All invariants are checked after every step. The scripts are transcripts of the
-// protocol's messages and role changes; start with testdata/election.txt.
+// The tests are scripts in testdata, and enumerated and random runs that reorder, delay and drop
+// messages and crash nodes. Those runs check all invariants after every step. The scripts are
+// transcripts of the protocol's messages and role changes; start with testdata/election.txt.
 //
 // The package never blocks or interprets records, and takes random numbers only from the Random
 // it is given.

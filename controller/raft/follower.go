@@ -77,6 +77,9 @@ func (f *follower) tick(n *Node) {
 	// poll would outlast it.
 	q := n.newFetch()
 	q.MaxWait = min(q.MaxWait, f.until.Since(n.now)/2)
+	if n.seeksLogEnd() {
+		q.MaxWait = 0
+	}
 	n.send(n.state.Leader, q)
 }
 

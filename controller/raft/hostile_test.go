@@ -12,6 +12,8 @@ import (
 )
 
 // No sequence of peer messages makes a node panic, lower its epoch or drop committed records.
+//
+//soak:random
 func TestArbitraryPeerMessages(t *testing.T) { rapid.Check(t, arbitraryPeerMessages) }
 
 func FuzzPeerMessages(f *testing.F) { f.Fuzz(rapid.MakeFuzz(arbitraryPeerMessages)) }

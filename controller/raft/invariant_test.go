@@ -5,15 +5,16 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
+	"odradek/internal/testing/enumerate"
 
 	"pgregory.net/rapid"
 )
 
-// The invariants hold despite delays, message loss and crashes. Once the faults are healed, a
-// leader is elected and its records are committed on every node.
+// The invariants hold despite delays, message loss, crashes and lost state. Once the faults are
+// healed, a leader is elected and its records are committed on every node.
+//
+//soak:random
 func TestNothingCommittedIsLost(t *testing.T) {
-	suite.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		voters := rapid.SampledFrom([]int{3, 3, 3, 1, 2, 4, 5}).Draw(t, "voters")
 		observers := rapid.IntRange(0, 2).Draw(t, "observers")
@@ -21,32 +22,22 @@ func TestNothingCommittedIsLost(t *testing.T) {
 		w.fetchRecordsMax = rapid.IntRange(1, 3).Draw(t, "records in an answer")
 		steps := rapid.IntRange(0, 300).Draw(t, "steps")
 		for range steps {
-			w.act(t, voters)
+			w.act(t)
+			w.checkState()
 			if w.violation != "" {
 				t.Fatalf("%s\n%v", w.violation, w)
 			}
 		}
-		w.heal(voters)
-		w.settle(30 * time.Second)
-		before := len(w.committed)
-		for _, m := range w.machines {
-			m.propose("at last")
-		}
-		w.settle(5 * time.Second)
-		if w.violation != "" || len(w.committed) != before+1 {
-			t.Fatalf("after everything healed, nothing is committed: %s\n%v", w.violation, w)
-		}
-		for _, m := range w.machines {
-			if m.node.HighWatermark() != kafka.Offset(len(w.committed)) {
-				t.Fatalf("%d is behind\n%v", m.self.ID, w)
-			}
+		w.checkLiveness()
+		if w.violation != "" {
+			t.Fatalf("%s\n%v", w.violation, w)
 		}
 	})
 }
 
 // act performs a random action, weighted towards the common ones.
-func (w *world) act(t *rapid.T, voters int) {
-	kind := rapid.IntRange(0, 99).Draw(t, "action")
+func (w *world) act(t *rapid.T) {
+	kind := rapid.IntRange(0, 119).Draw(t, "action")
 	m := w.machines[rapid.IntRange(0, len(w.machines)-1).Draw(t, "machine")]
 	switch {
 	case kind < 45:
@@ -74,29 +65,18 @@ func (w *world) act(t *rapid.T, voters int) {
 		m.crash()
 	case kind < 97 && m.node == nil:
 		w.tracef("%d starts", m.self.ID)
-		m.start(voters)
-	case kind < 97:
-		m.step(Resign{})
-	case kind < 99 && !w.static:
-		other := w.machines[rapid.IntRange(0, len(w.machines)-1).Draw(t, "voter")].self
-		if m.node != nil && rapid.Bool().Draw(t, "add") {
-			m.step(&Change{Tag: -1, Add: other})
-		} else if m.node != nil {
-			m.step(&Change{Tag: -1, Remove: other})
+		m.start()
+	case kind < 118:
+		var faults enumerate.Actions
+		w.Faults(&faults)
+		if len(faults) > 0 {
+			fault := faults[rapid.IntRange(0, len(faults)-1).Draw(t, "fault")]
+			w.tracef("%v", fault)
+			fault.Do()
 		}
 	default:
 		other := w.machines[rapid.IntRange(0, len(w.machines)-1).Draw(t, "other")]
 		link := [2]kafka.BrokerID{m.self.ID, other.self.ID}
 		w.cut[link] = !w.cut[link]
-	}
-}
-
-// heal removes all network partitions and restarts all crashed nodes.
-func (w *world) heal(voters int) {
-	clear(w.cut)
-	for _, m := range w.machines {
-		if m.node == nil {
-			m.start(voters)
-		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 type Loss struct {
 	// Log is a position at or after the end of the lost log, or zero if the log is intact. The node
 	// votes only for candidates whose logs reach this position. Its own log is recovered once it
-	// reaches the position, or has all records that a leader had committed.
+	// reaches the position, or has had all records of a leader.
 	Log Position
 	// Vote is set if the saved epoch and vote are lost. Before the loss, the node may have voted for
 	// any other voter in that voter's current epoch. It therefore grants no vote until it has learnt
@@ -25,9 +25,9 @@ type Loss struct {
 type lossRecovery struct {
 	// heard lists the nodes that have reported their epoch to this process.
 	heard []kafka.BrokerID
-	// target is the position that this node's log must reach to count as caught up: the high watermark
-	// in the first Fetch response from an epoch's leader. Once that leader has handled a Fetch, it no
-	// longer relies on the fetch offset that this node reported before the loss.
+	// target is the position that this node's log must reach to count as caught up: the end of a
+	// leader's log, which a Fetch response without records shows. The high watermark is not enough. A
+	// Fetch from before the loss can still reach that leader, and commit any record that it had then.
 	target Position
 	// isStatic is set once a log that reaches Loss.Log is known to have no voter set.
 	isStatic bool
@@ -62,10 +62,16 @@ func (n *Node) noteProgress(e *Answered) {
 	if a.Epoch >= 0 && !slices.Contains(r.heard, e.From) {
 		r.heard = append(r.heard, e.From)
 	}
-	if a.Code == kafka.None && a.Snapshot == nil && a.Diverging == nil && q.From == n.Fetcher() &&
-		a.Epoch > r.target.Epoch {
-		r.target = Position{Epoch: a.Epoch, End: max(a.HighWatermark, 1)}
+	atEnd := a.Code == kafka.None && a.Snapshot == nil && a.Diverging == nil && len(a.Batches) == 0
+	if atEnd && q.From == n.Fetcher() && a.Epoch > r.target.Epoch {
+		r.target = Position{Epoch: a.Epoch, End: max(q.Last.End, a.HighWatermark, 1)}
 	}
+}
+
+// seeksLogEnd reports whether the recovery needs a Fetch response without records. A long poll of a
+// leader that appends regularly would never return one.
+func (n *Node) seeksLogEnd() bool {
+	return n.Loss.Log != Position{} && n.recovery.target.Epoch < n.state.Epoch
 }
 
 // recoverFromLoss clears the parts of the Loss that the node has recovered.

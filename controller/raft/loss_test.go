@@ -7,54 +7,38 @@ import (
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/testing/suite"
-
-	"pgregory.net/rapid"
 )
 
-// corrupt restarts a machine without its log, its vote or both. exact is set if it still knows
-// where the log ended.
-func (m *machine) corrupt(voters int, log, vote, exact bool) {
-	m.crash()
-	m.world.inFlight = slices.DeleteFunc(m.world.inFlight,
-		func(p *packet) bool { return p.response == nil && p.from == m.self.ID })
-	m.world.tracef("%d loses its log (%v, exact end %v) or its vote (%v)", m.self.ID, log, exact, vote)
-	if vote {
-		m.saved, m.loss.Vote = StateOfNew(), true
-	}
-	if end := m.log.Durable(); log {
-		if !exact && m.loss.Vote {
-			end = Position{math.MaxInt32, math.MaxInt64}
-		} else if !exact {
-			end = Position{m.saved.Epoch, math.MaxInt64}
-		}
-		if m.log = (memoryLog{}); m.loss.Log.before(end) {
-			m.loss.Log = end
-		}
-	}
-	m.start(voters)
+// mayCorrupt reports whether the quorum must recover if the machine loses state: no other machine
+// has lost any, and every voter set has had at least 3 members.
+func (m *machine) mayCorrupt() bool {
+	w := m.world
+	return w.fewestVoters >= 3 && (w.corrupted == 0 || w.corrupted == m.self.ID)
 }
 
-// No invariant breaks if a voter loses its log or its vote at any time, and the voter recovers.
-func TestALossBreaksNoInvariant(t *testing.T) {
-	suite.QuickChecks(t, 20)
-	rapid.Check(t, func(t *rapid.T) {
-		voters := rapid.SampledFrom([]int{3, 3, 5}).Draw(t, "voters")
-		w := newWorld(voters, 0, rapid.Uint64().Draw(t, "seed"))
-		w.static, w.fetchRecordsMax = true, rapid.IntRange(1, 3).Draw(t, "records in a response")
-		m := w.machines[0]
-		for range rapid.IntRange(0, 300).Draw(t, "steps") {
-			if kind := rapid.IntRange(0, 119).Draw(t, "loss"); kind < 6 {
-				m.corrupt(voters, kind%3 != 0, kind%3 != 1, kind < 3)
-			} else {
-				w.act(t, voters)
-			}
-		}
-		w.heal(voters)
-		if w.settle(30 * time.Second); w.violation != "" || m.node.Loss != (Loss{}) {
-			t.Fatalf("%s; the loss is %+v\n%v", w.violation, m.node.Loss, w)
-		}
-	})
+// corrupt restarts a machine without its log, its vote or both.
+func (m *machine) corrupt(loss Loss) {
+	m.crash()
+	m.world.corrupted = m.self.ID
+	if loss.Vote {
+		m.saved = StateOfNew()
+		m.loss.Vote = true
+	}
+	if loss.Log != (Position{}) {
+		m.log = memoryLog{}
+	}
+	if m.loss.Log.before(loss.Log) {
+		m.loss.Log = loss.Log
+	}
+	m.start()
+}
+
+// unknownEnd returns the loss of a log whose end is unknown, and optionally of the vote.
+func (m *machine) unknownEnd(vote bool) Loss {
+	if vote || m.loss.Vote {
+		return Loss{Log: Position{math.MaxInt32, math.MaxInt64}, Vote: vote}
+	}
+	return Loss{Log: Position{m.saved.Epoch, math.MaxInt64}}
 }
 
 // The test checks which votes node 2 grants after a loss. It is in epoch 3, and its log ended at
@@ -96,13 +80,13 @@ func TestALostVoteNeedsEveryVoter(t *testing.T) {
 	at := slices.IndexFunc(w.machines, func(m *machine) bool { return m.node.Role() == Leader })
 	leader, m, absent := w.machines[at], w.machines[(at+1)%3], w.machines[(at+2)%3]
 	absent.crash()
-	m.corrupt(3, false, true, true)
+	m.corrupt(Loss{Vote: true})
 	before := len(w.committed)
 	leader.propose("x")
 	if w.settle(10 * time.Second); len(w.committed) > before || !m.node.Loss.Vote {
 		t.Fatalf("the node has helped to commit\n%v", w)
 	}
-	absent.start(3)
+	absent.start()
 	if w.settle(20 * time.Second); len(w.committed) == before || m.node.Loss.Vote ||
 		w.violation != "" {
 		t.Fatalf("the node has not recovered: %s\n%v", w.violation, w)
@@ -123,5 +107,28 @@ func TestALostVoteNeedsTheCurrentVoterSet(t *testing.T) {
 	n.Step(3, &Asked{Request: &Vote{Epoch: 6, Candidate: Voter{ID: 1}, Last: Position{5, 9}}})
 	if n.State().Voted != NoVoter() {
 		t.Errorf("the node has voted again: %+v", n.State())
+	}
+}
+
+// A Fetch that reported a record before the loss can reach the leader at any later time, and commit
+// that record. The voter must not count as recovered while it lacks the record.
+func TestALostLogOutlivesItsDelayedFetch(t *testing.T) {
+	w := newWorld(3, 0, 1)
+	w.fetchRecordsMax = 1
+	w.prepare("timeout 1, isolate 3")
+	m := w.machine(2)
+	w.machine(1).propose("x")
+	for m.log.flushed < 2 {
+		w.runOnce(w.now)
+	}
+	w.hold(w.inFlight[len(w.inFlight)-1])
+	m.corrupt(m.unknownEnd(false))
+	for steps := 0; m.lost() != (Loss{}) && steps < 100; steps++ {
+		w.runOnce(w.now)
+	}
+	w.deliverLate(w.late[0])
+	w.checkState()
+	if w.violation != "" || len(w.committed) != 2 || m.lost() != (Loss{}) {
+		t.Fatalf("%s; the loss is %+v\n%v", w.violation, m.lost(), w)
 	}
 }

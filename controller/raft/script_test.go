@@ -45,8 +45,7 @@ func TestScripts(t *testing.T) {
 
 // player executes a script.
 type player struct {
-	w      *world
-	voters int
+	w *world
 	// shown is the last table printed.
 	shown string
 }
@@ -59,8 +58,9 @@ func (p *player) play(c *script.Command) {
 	}
 	switch w := p.w; c.Name {
 	case "cluster":
-		p.voters, p.shown = positive(c, "the option voters", c.IntOption("voters", 3)), ""
-		p.w = newWorld(p.voters, c.IntOption("observers", 0), 1)
+		voters := positive(c, "the option voters", c.IntOption("voters", 3))
+		p.shown = ""
+		p.w = newWorld(voters, c.IntOption("observers", 0), 1)
 		p.w.transcript = &transcript{world: p.w, last: map[stream]string{}, printed: map[int]bool{}}
 	case "partition":
 		w.partition(p.nodeIDs(c))
@@ -102,7 +102,7 @@ func (p *player) playOn(c *script.Command) {
 		// Any ID is allowed, so that scripts can show how a node rejects an unknown voter.
 		node(0).step(&Change{Tag: -1, Remove: Voter{ID: kafka.BrokerID(c.Int(1))}})
 	case "restart":
-		node(0).start(p.voters)
+		node(0).start()
 	case "drop":
 		p.w.cut[[2]kafka.BrokerID{node(0).self.ID, node(1).self.ID}] = true
 	case "snapshot":

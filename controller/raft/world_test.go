@@ -2,7 +2,9 @@ package raft
 
 import (
 	"fmt"
+	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -67,6 +69,8 @@ type machine struct {
 	incoming []entry
 	// role is the last role, epoch and leader added to the trace.
 	role string
+	// granted is the last vote that the machine has sent, for checkSent.
+	granted State
 }
 
 // counter is a seeded Random.
@@ -86,21 +90,34 @@ type packet struct {
 	tag      int
 	response *Answer
 	records  []entry
+	// abandoned is set if the requester has timed out or crashed. The request may still arrive.
+	abandoned bool
+}
+
+func (p *packet) requester() kafka.BrokerID {
+	if p.response != nil {
+		return p.to
+	}
+	return p.from
 }
 
 // world simulates machines and the network between them. The test chooses every action.
 type world struct {
 	now      kafka.Instant
 	machines []*machine
-	inFlight []*packet
+	// founders is the initial voter set.
+	founders []Voter
+	// late holds the packets that a fault has taken out of inFlight for later delivery.
+	inFlight, late []*packet
 	// pending holds, by tag, the delivered requests that await a response.
 	pending map[int]*packet
 	tags    int
 	cut     map[[2]kafka.BrokerID]bool
 	// onlySender, if not 0, is the only node whose requests are delivered.
 	onlySender kafka.BrokerID
-	// static disables voter changes.
-	static bool
+	// corrupted is the node that has lost state, or 0. fewestVoters is the smallest voter set's size.
+	corrupted    kafka.BrokerID
+	fewestVoters int
 	// fetchRecordsMax is the maximum number of records in a response.
 	fetchRecordsMax int
 	// leaders and committed are the history against which the invariants are checked.
@@ -108,6 +125,8 @@ type world struct {
 	committed []entry
 	violation string
 	trace     []string
+	// quiet disables the trace.
+	quiet bool
 	// transcript adds the messages to the trace. It is nil except in scripts.
 	transcript *transcript
 }
@@ -122,8 +141,12 @@ func newWorld(voters, observers int, seed uint64) *world {
 		w.machines = append(w.machines, &machine{world: w, self: Voter{ID: kafka.BrokerID(i + 1)},
 			saved: StateOfNew(), random: counter{seed + uint64(i)*977}})
 	}
+	w.fewestVoters = voters
+	for _, m := range w.machines[:voters] {
+		w.founders = append(w.founders, m.self)
+	}
 	for _, m := range w.machines {
-		m.start(voters)
+		m.start()
 	}
 	w.trace = nil // omit the initial role changes: every node starts unattached
 	return w
@@ -132,6 +155,9 @@ func newWorld(voters, observers int, seed uint64) *world {
 func (w *world) machine(id kafka.BrokerID) *machine { return w.machines[id-1] }
 
 func (w *world) tracef(format string, args ...any) {
+	if w.quiet {
+		return
+	}
 	w.trace = append(w.trace, w.transcript.timestamp()+fmt.Sprintf(format, args...))
 }
 
@@ -142,19 +168,15 @@ func (w *world) fail(format string, args ...any) {
 }
 
 // start boots a machine from its disk.
-func (m *machine) start(voters int) {
-	var all []Voter
-	for _, other := range m.world.machines[:voters] {
-		all = append(all, other.self)
-	}
+func (m *machine) start() {
 	var sets []VoterSet
 	for i, e := range m.log.entries {
 		if voters := votersOf(e); voters != nil {
 			sets = append(sets, VoterSet{kafka.Offset(i), voters})
 		}
 	}
-	m.node = New(m.now(), Config{Self: m.self, Voters: all, Sets: sets, Timing: testTiming,
-		Log: &m.log, Random: &m.random, State: m.saved, Loss: m.loss})
+	m.node = New(m.now(), Config{Self: m.self, Voters: m.world.founders, Sets: sets,
+		Timing: testTiming, Log: &m.log, Random: &m.random, State: m.saved, Loss: m.loss})
 	m.step(nil)
 }
 
@@ -173,12 +195,20 @@ func (m *machine) crash() {
 	if m.node != nil && len(m.saving) == 0 {
 		m.loss = m.node.Loss
 	}
+	for _, state := range m.saving {
+		if state.Leader == m.self.ID && state.Epoch > m.saved.Epoch {
+			delete(m.world.leaders, state.Epoch) // a sole voter's election has left no trace yet
+		}
+	}
 	m.node, m.saving, m.held, m.events, m.role = nil, nil, nil, nil, ""
 	m.log.entries = m.log.entries[:m.log.flushed]
 	w := m.world
 	w.inFlight = slices.DeleteFunc(w.inFlight, func(p *packet) bool {
 		return p.response != nil && p.to == m.self.ID
 	})
+	for _, p := range slices.Concat(w.inFlight, w.late, slices.Collect(maps.Values(w.pending))) {
+		p.abandoned = p.abandoned || p.requester() == m.self.ID
+	}
 	for tag := range w.tags + 1 { // iterate in tag order, not map order, to stay deterministic
 		if p := w.pending[tag]; p != nil && p.to == m.self.ID {
 			delete(w.pending, tag)
@@ -195,7 +225,9 @@ func (m *machine) step(event Event) {
 	}
 	for ; len(m.events) > 0 && m.node != nil; m.events = m.events[1:] {
 		m.execute(m.node.Step(m.now(), m.events[0]))
-		m.noteRole()
+		if !m.world.quiet {
+			m.noteRole()
+		}
 	}
 	m.events = nil
 	if m.node != nil {
@@ -220,10 +252,11 @@ func (m *machine) execute(effects []Effect) {
 		case *Store:
 			m.store(e.Answer)
 		case *Install:
-			m.install(&m.world.machine(e.Leader).log, int(e.Snapshot.End))
+			m.install(int(e.Snapshot.End))
 		case *Lead:
 			m.lead(e.Epoch)
 		case *AppendVoters:
+			m.checkVoterChange(m.node.State().Epoch)
 			m.append(votersText(e.Voters))
 		case *Commit:
 			m.commit(int(e.HighWatermark))
@@ -262,15 +295,11 @@ func (m *machine) takeSnapshot() {
 }
 
 // install installs the leader's snapshot and its voter set.
-func (m *machine) install(from *memoryLog, end int) {
+func (m *machine) install(end int) {
 	m.world.tracef("%d installs the snapshot that ends at offset %d", m.self.ID, end)
-	m.log = memoryLog{slices.Clone(from.entries[:end]), end, end, end}
-	for i := end - 1; i >= 0; i-- {
-		if voters := votersOf(m.log.entries[i]); voters != nil {
-			m.step(&VotersAppended{kafka.Offset(i), voters})
-			break
-		}
-	}
+	m.log = memoryLog{slices.Clone(m.world.committed[:end]), end, end, end}
+	voters, _ := m.loggedVoters()
+	m.step(&VotersAppended{kafka.Offset(end - 1), voters})
 	m.step(Flushed{})
 }
 
@@ -298,7 +327,7 @@ func (m *machine) send(effect Effect) {
 			return
 		}
 		reply := &packet{from: m.self.ID, to: request.from, request: request.request, tag: e.Tag,
-			response: e.Answer}
+			response: e.Answer, abandoned: request.abandoned}
 		if q, ok := request.request.(*Fetch); ok && e.Answer.Code == kafka.None &&
 			e.Answer.Diverging == nil {
 			from := min(int(q.Last.End), len(m.log.entries))
@@ -306,11 +335,12 @@ func (m *machine) send(effect Effect) {
 		}
 		w.inFlight = append(w.inFlight, reply)
 	}
+	m.checkSent(w.inFlight[len(w.inFlight)-1])
 }
 
 // deliver delivers a packet.
 func (w *world) deliver(p *packet) {
-	w.inFlight = slices.DeleteFunc(w.inFlight, func(other *packet) bool { return other == p })
+	w.inFlight = without(w.inFlight, p)
 	to := w.machine(p.to)
 	switch {
 	case w.cut[[2]kafka.BrokerID{p.from, p.to}] || to.node == nil ||
@@ -321,6 +351,8 @@ func (w *world) deliver(p *packet) {
 		w.transcript.add(p, true)
 		w.pending[p.tag] = p
 		to.step(&Asked{Request: p.request, Tag: p.tag})
+	case p.abandoned:
+		w.transcript.add(p, false)
 	default:
 		w.transcript.add(p, true)
 		response := *p.response
@@ -338,7 +370,10 @@ func (w *world) deliver(p *packet) {
 
 // drop drops a packet and fails the request at its sender.
 func (w *world) drop(p *packet) {
-	w.inFlight = slices.DeleteFunc(w.inFlight, func(other *packet) bool { return other == p })
+	w.inFlight = without(w.inFlight, p)
+	if p.abandoned {
+		return
+	}
 	if p.response == nil {
 		w.machine(p.from).step(&Failed{To: p.to, Request: p.request,
 			Refused: w.machine(p.to).node == nil})
@@ -369,10 +404,9 @@ func votersText(voters []Voter) string {
 func votersOf(e entry) []Voter {
 	var voters []Voter
 	if names, ok := strings.CutPrefix(e.Value, "voters:"); ok {
-		for _, name := range strings.Split(names, ":") {
-			var v Voter
-			_, _ = fmt.Sscan(name, &v.ID) // cannot fail: votersText wrote the number
-			voters = append(voters, v)
+		for name := range strings.SplitSeq(names, ":") {
+			id, _ := strconv.Atoi(name) // cannot fail: votersText wrote the number
+			voters = append(voters, Voter{ID: kafka.BrokerID(id)})
 		}
 	}
 	return voters
@@ -384,8 +418,10 @@ func (m *machine) lead(epoch kafka.LeaderEpoch) {
 		w.fail("R-ElectionSafety: %d and %d lead epoch %d", other, m.self.ID, epoch)
 	}
 	w.leaders[epoch] = m.self.ID
+	// A delayed vote can elect a node whose epoch has already been superseded.
+	superseded := slices.ContainsFunc(w.committed, func(e entry) bool { return e.Epoch > epoch })
 	for i, e := range w.committed {
-		if i >= len(m.log.entries) || m.log.entries[i] != e {
+		if !superseded && (i >= len(m.log.entries) || m.log.entries[i] != e) {
 			w.fail("R-LeaderCompleteness: %d leads epoch %d without the committed record %d", m.self.ID,
 				epoch, i)
 			break

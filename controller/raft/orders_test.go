@@ -1,0 +1,194 @@
+package raft
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/internal/testing/enumerate"
+	"odradek/internal/testing/suite"
+)
+
+// scenario is a situation of three voters. The setup runs without choices; see world.command for
+// the steps.
+type scenario struct {
+	name          string
+	observers     int
+	setup, script string
+}
+
+var scenarios = []scenario{
+	{name: "first election", script: "timeout 1, wait"},
+	{name: "replication", setup: "timeout 1", script: "append 1, append 1"},
+	{name: "resignation", setup: "timeout 1", script: "resign 1, wait"},
+	{name: "failover", setup: "timeout 1, isolate 3, append 1, isolate 1, timeout 2",
+		script: "timeout 3, timeout 2, timeout 2, wait"},
+	{name: "divergence", setup: "timeout 1, isolate 1, append 1, timeout 3, timeout 2",
+		script: "heal, timeout 1, wait"},
+	{name: "snapshot", setup: "timeout 1, isolate 3, append 1, snapshot 1, append 1",
+		script: "heal, wait, append 1"},
+	{name: "lost log", setup: "timeout 1, isolate 3", script: "append 1, lose 2, wait"},
+	{name: "new voter", observers: 1, setup: "timeout 1", script: "toggle 4"},
+	{name: "removed leader", setup: "timeout 1", script: "toggle 1"},
+}
+
+// Without faults, the invariants hold in every order of deliveries, writes and timers.
+//
+//soak:exhaustive
+func TestEveryMessageOrder(t *testing.T) {
+	explore(t, enumerate.EveryOrder, enumerate.Bounds{Depth: suite.Size(8, 0)})
+}
+
+// The invariants hold for every single fault or reordering.
+//
+//soak:exhaustive
+func TestEveryFault(t *testing.T) {
+	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 1})
+}
+
+// The invariants hold for every pair of them near the start of a script.
+//
+//soak:exhaustive
+func TestEveryPairOfFaults(t *testing.T) {
+	suite.LongOnly(t)
+	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 2, Depth: 7})
+}
+
+// The invariants hold for more faults, in random orders.
+//
+//soak:random
+func TestRandomMessageOrders(t *testing.T) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			enumerate.Random(t, enumerate.Bounds{Deviations: 16, Depth: 80},
+				func(c *enumerate.Case) { s.play(c, enumerate.EveryOrder) })
+		})
+	}
+}
+
+func explore(t *testing.T, order enumerate.Order, bounds enumerate.Bounds) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			enumerate.Run(t, bounds, func(c *enumerate.Case) { s.play(c, order) })
+		})
+	}
+}
+
+func (s scenario) play(c *enumerate.Case, order enumerate.Order) {
+	w := newWorld(3, s.observers, 1)
+	w.quiet = !c.Tracing()
+	w.fetchRecordsMax = 1
+	w.prepare(s.setup)
+	system := &quorumSystem{w, c, order}
+	system.Check()
+	if c.Play(system, w.parse(s.script), order) {
+		w.checkLiveness()
+		system.Check()
+	}
+}
+
+// prepare runs a script without choices.
+func (w *world) prepare(script string) {
+	const pause = 50 * time.Millisecond // outlasts two retries, and no timeout
+	w.settle(time.Millisecond)
+	for _, step := range w.parse(script) {
+		step.Do()
+		w.settle(pause)
+	}
+}
+
+func (w *world) parse(script string) (steps enumerate.Actions) {
+	for step := range strings.SplitSeq(script, ", ") {
+		if step != "" {
+			steps.Add(step, nil, func() { w.command(step) })
+		}
+	}
+	return steps
+}
+
+func (w *world) command(step string) {
+	verb, argument, _ := strings.Cut(step, " ")
+	var m *machine
+	if id, err := strconv.Atoi(argument); err == nil {
+		m = w.machine(kafka.BrokerID(id))
+	}
+	switch verb {
+	case "wait":
+		w.now = w.now.Plus(testTiming.Retry)
+	case "timeout":
+		m.timeOut()
+	case "append":
+		m.propose("r" + strconv.Itoa(len(m.log.entries)))
+	case "resign":
+		m.step(Resign{})
+	case "snapshot":
+		m.takeSnapshot()
+	case "toggle":
+		w.machine(1).toggleVoter(m)
+	case "lose":
+		if m.mayCorrupt() {
+			m.corrupt(Loss{Log: m.log.Durable()})
+		}
+	case "isolate":
+		isolated := func(id kafka.BrokerID) bool { return id == m.self.ID }
+		w.partition(slices.DeleteFunc([]kafka.BrokerID{1, 2, 3, 4}, isolated))
+	case "heal":
+		clear(w.cut)
+	default:
+		panic("unknown step " + step)
+	}
+}
+
+// quorumSystem implements enumerate.System.
+type quorumSystem struct {
+	*world
+	c     *enumerate.Case
+	order enumerate.Order
+}
+
+// Faults offers, in the default order, only the faults of the packet and the machine that are next.
+// The other machines do not change meanwhile, so their faults can wait for their turn.
+func (s *quorumSystem) Faults(faults *enumerate.Actions) {
+	writer := slices.IndexFunc(s.machines, (*machine).isWriting)
+	switch {
+	case s.order == enumerate.DefaultOrder && writer >= 0:
+		s.addFaults(faults, nil, s.machines[writer:writer+1])
+	case s.order == enumerate.DefaultOrder && len(s.inFlight) > 0:
+		s.addFaults(faults, s.inFlight[:1], []*machine{s.machine(s.inFlight[0].to)})
+	default:
+		s.world.Faults(faults)
+	}
+}
+
+func (s *quorumSystem) Check() {
+	s.checkState()
+	for _, line := range s.trace {
+		s.c.Log(line)
+	}
+	s.trace = nil
+	if s.violation != "" {
+		s.c.Fatalf("%s\n%s", s.violation, s.table())
+	}
+}
+
+// hasher ignores constants, scratch space and the tags, which only number the requests.
+var hasher = enumerate.NewHasher("machine.world", "machine.incoming", "machine.role",
+	"world.inFlight", "world.pending", "world.tags", "world.trace", "packet.tag", "parkedFetch.tag",
+	"Reply.Tag", "Node.effects", "Config.Log", "Config.Timing", "Config.State", "Voter.Directory")
+
+func (s *quorumSystem) Fingerprint() uint64 {
+	sum := hasher.Sum(s.world)
+	for i, p := range s.inFlight {
+		if s.order == enumerate.EveryOrder {
+			i = 0 // the position in the queue does not matter
+		}
+		sum += hasher.Sum(i, p)
+	}
+	for _, p := range s.pending {
+		sum += hasher.Sum(p)
+	}
+	return sum
+}
