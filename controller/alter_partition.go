@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/wiretag"
 )
 
 // AlterPartition handles an AlterPartition request, versions 2 to 3, in which a leader proposes a
@@ -26,6 +27,11 @@ import (
 // non-leader that has lost records sends an empty ISR to stop being a candidate for leader (see
 // MayDisqualify). A replica of a leaderless partition attaches a LogReport, which describes its log
 // for unclean recovery.
+//
+// After INELIGIBLE_REPLICA, the leader stops waiting for the replicas that it proposed to add. If
+// the request is a retry (wiretag.Repeated), that error therefore bumps the partition epoch. A
+// delayed earlier attempt then fails, and a deposed controller, whose successor may have accepted
+// that attempt, cannot commit the rejection.
 //
 // Source: KIP-497, KIP-841, KIP-903; Kafka's ReplicationControlManager.
 func AlterPartition(v View, _ *kafka.Caller,
@@ -53,6 +59,10 @@ func AlterPartition(v View, _ *kafka.Caller,
 			if change != nil {
 				records = append(records, change)
 				records = append(records, v.endPendingLoss(change)...)
+			}
+			_, repeated := wiretag.Read(&p.UnknownTags, wiretag.Repeated)
+			if repeated && code == kafka.ErrIneligibleReplica {
+				records = append(records, record.NewPartitionChange(topic.ID, kafka.Partition(p.Partition)))
 			}
 			if result.ErrorCode = int16(code); code == kafka.None || code == kafka.ErrNewLeaderElected {
 				fillAltered(&result, topic.Partition(kafka.Partition(p.Partition)), change)

@@ -39,6 +39,8 @@ func TestAcknowledgementsComeInOrderOfOffsets(t *testing.T) {
 }
 
 // TestWaitersCompleteOnTime checks that no waiter is completed early or lost.
+//
+//soak:random
 func TestWaitersCompleteOnTime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var q ackQueue

@@ -120,6 +120,9 @@ func (r *Replica) FetchedBy(now kafka.Instant, id kafka.BrokerID, brokerEpoch ka
 	if f == nil || r.role != Leader || offset > end {
 		return
 	}
+	if 0 <= brokerEpoch && brokerEpoch < f.brokerEpoch {
+		return // a delayed fetch of an earlier process, whose log may have been longer (KAFKA-15221)
+	}
 	if brokerEpoch != f.brokerEpoch || offset != f.end || start != f.start {
 		r.notifyChange()
 	}

@@ -12,6 +12,8 @@ import (
 
 // For any sequence of metadata changes, every waiter is completed exactly once. Only a leader
 // acknowledges, and only offsets below the high watermark, which never decreases.
+//
+//soak:random
 func TestEveryWaiterCompletesOnce(t *testing.T) {
 	acknowledged, abandoned := 0, 0
 	rapid.Check(t, func(t *rapid.T) {

@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/protocol/wiretag"
 	"odradek/replica"
 )
 
@@ -137,6 +138,9 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 		p := kmsg.NewAlterPartitionRequestTopicPartition()
 		p.Partition, p.LeaderEpoch = int32(item.hosted.Partition.Partition), int32(item.proposal.Epoch)
 		p.PartitionEpoch = int32(item.proposal.Version)
+		if item.proposal == item.hosted.unanswered {
+			p.UnknownTags.Set(wiretag.Repeated, nil)
+		}
 		for _, inSync := range item.proposal.ISR {
 			member := kmsg.NewAlterPartitionRequestTopicPartitionNewEpochISR()
 			member.BrokerID, member.BrokerEpoch = int32(inSync.ID), int64(inSync.Process)
@@ -170,6 +174,7 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 		default:
 			item.hosted.Unanswered(item.proposal)
 			item.hosted.scheduleISRCheck()
+			item.hosted.unanswered = item.proposal
 			succeeded = false
 		}
 	}

@@ -3,6 +3,7 @@ package replication
 import (
 	"odradek/broker/internal/partitions"
 	"odradek/core/kafka"
+	"odradek/replica"
 )
 
 // partition is a hosted partition with the state that this package keeps for it.
@@ -17,6 +18,8 @@ type partition struct {
 	isrCheckQueued bool
 	// joins delays ISR expansions after the controller has rejected one.
 	joins joinBackoff
+	// unanswered is the last proposal that was sent with an unknown outcome.
+	unanswered *replica.Proposal
 	// fetcher is nil unless the replica is a follower.
 	fetcher *fetcher
 	// followed is the leader epoch under which the partition is being fetched.

@@ -69,6 +69,9 @@ const (
 
 	// LogReport is in a partition of an AlterPartition request, and holds a controller.LogReport.
 	LogReport = 10_000
+	// Repeated is empty, in the same partition. It marks a proposal whose earlier attempt has an
+	// unknown outcome.
+	Repeated = 10_001
 
 	// MetadataOffset is an int64 in an Envelope response: the offset that the forwarding broker must
 	// apply before it responds to the client.

@@ -1,0 +1,103 @@
+package replication
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+
+	"odradek/core/kafka"
+	"odradek/internal/testing/enumerate"
+	"odradek/internal/testing/suite"
+)
+
+// scenario is a situation of a leader with two followers. The setup runs without choices. The steps
+// are "wait", "lag" and those of modelBroker.command.
+type scenario struct{ name, minISR, setup, script string }
+
+var scenarios = []scenario{
+	{"replication", "2", "", "produce 1, produce 1"},
+	{"lagging follower", "2", "stall 3, produce 1", "lag, heal 3"},
+	{"flapping follower", "1", "fence 3, heal 3", "wait, fence 3, wait, heal 3"},
+	{"hand-over", "2", "stall 3, produce 1", "hand-over 1"},
+	{"new disk", "1", "produce 1, fence 3, heal 3", "wait, stall 3, wipe 3"},
+	{"new disk before a commit", "1", "stall 2", "produce 1, stall 3, wipe 3"},
+	{"deposed leader", "2", "produce 1, outdate 1, fence 1, produce 1", "produce 2, heal 1"},
+	{"eligible leader", "2", "fence 2, produce 1, stall 3, produce 1, lag", "restart 1"},
+	{"reassignment", "2", "produce 1", "remove 3, add 3"},
+}
+
+// Without faults, the invariants hold in every order of deliveries, flushes and metadata updates.
+//
+//soak:exhaustive
+func TestEveryMessageOrder(t *testing.T) {
+	explore(t, enumerate.EveryOrder, enumerate.Bounds{Depth: suite.Size(5, 14)})
+}
+
+// The invariants hold for every single fault or reordering.
+//
+//soak:exhaustive
+func TestEveryFault(t *testing.T) {
+	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 1})
+}
+
+// The invariants hold for every pair of them near the start of a script.
+//
+//soak:exhaustive
+func TestEveryPairOfFaults(t *testing.T) {
+	suite.LongOnly(t)
+	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 2, Depth: 10})
+}
+
+// The invariants hold for more faults, in random orders.
+//
+//soak:random
+func TestRandomMessageOrders(t *testing.T) {
+	suite.QuickChecks(t, 30)
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			enumerate.Random(t, enumerate.Bounds{Deviations: 16, Depth: 60},
+				func(c *enumerate.Case) { s.play(c, enumerate.EveryOrder) })
+		})
+	}
+}
+
+func explore(t *testing.T, order enumerate.Order, bounds enumerate.Bounds) {
+	for _, s := range scenarios {
+		t.Run(s.name, func(t *testing.T) {
+			enumerate.Run(t, bounds, func(c *enumerate.Case) { s.play(c, order) })
+		})
+	}
+}
+
+func (s scenario) play(c *enumerate.Case, order enumerate.Order) {
+	w := newModel(c, order, s.minISR)
+	w.prepare(s.setup)
+	if c.Play(w, w.parse(s.script), order) {
+		w.checkLiveness()
+	}
+}
+
+// prepare runs a script without choices.
+func (w *model) prepare(script string) {
+	w.settle()
+	for _, step := range w.parse(script) {
+		step.Do()
+		w.settle()
+	}
+}
+
+func (w *model) parse(script string) (steps enumerate.Actions) {
+	for step := range strings.SplitSeq(script, ", ") {
+		switch verb, argument, _ := strings.Cut(step, " "); verb {
+		case "":
+		case "wait":
+			steps.Add(step, nil, func() { w.wait(joinBackoffMax) })
+		case "lag":
+			steps.Add(step, nil, func() { w.wait(2 * modelLag) })
+		default:
+			b := w.broker(kafka.BrokerID(suite.Must(strconv.Atoi(argument))))
+			steps.Add(step, nil, func() { b.command(verb) })
+		}
+	}
+	return steps
+}
