@@ -11,6 +11,9 @@ import (
 
 // checkState checks the invariants that hold between two actions.
 func (w *world) checkState() {
+	for _, p := range w.late {
+		w.checkStillTrue(p)
+	}
 	for i, m := range w.machines {
 		w.checkUnelectable(m)
 		for _, other := range w.machines[:i] {
@@ -67,6 +70,19 @@ func (w *world) checkUnelectable(m *machine) {
 	}
 	if 2*votes > len(voters) {
 		w.fail("R-LeaderCompleteness: %d could be elected without offset %d", m.self.ID, end-1)
+	}
+}
+
+// checkStillTrue checks that the sender of a delayed Fetch has the records of the current epoch that
+// the Fetch reports, or knows that it has lost them.
+func (w *world) checkStillTrue(p *packet) {
+	q, fetches := p.request.(*Fetch)
+	m := w.machine(p.from)
+	if !fetches || p.response != nil || m.node == nil || m.lost() != (Loss{}) {
+		return
+	}
+	if q.Last.Epoch == m.node.State().Epoch && q.Last.End > m.log.Durable().End {
+		w.fail("%d lacks the records that it reports in %v", p.from, p)
 	}
 }
 

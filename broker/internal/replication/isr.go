@@ -174,8 +174,8 @@ func (m *Manager) propose(t *task.Task, proposals []proposed) bool {
 		default:
 			item.hosted.Unanswered(item.proposal)
 			item.hosted.scheduleISRCheck()
-			item.hosted.unanswered = item.proposal
 			succeeded = false
+			item.hosted.unanswered = item.proposal
 		}
 	}
 	return succeeded

@@ -175,7 +175,6 @@ func (c *cluster) commandOn(n *server.Node, verb string) {
 		if !n.Disk().RemoveAll(kafka.MetadataTopic + "-0/00000000000000000000.log") {
 			c.c.Fatal("the metadata log has no first segment")
 		}
-		c.checker.DiskLost(n)
 	case "isolate":
 		for _, other := range c.nodes {
 			c.world.Network().Cut(n.Index(), other.Index())
