@@ -38,7 +38,9 @@ func (w *world) Events(events *enumerate.Actions) {
 	}
 }
 
-func (m *machine) isWriting() bool { return len(m.saving) > 0 || m.log.flushed < len(m.log.entries) }
+func (m *machine) isWriting() bool {
+	return len(m.saving) > 0 || m.log.flushed < len(m.log.entries)
+}
 
 // Faults adds the faults, and the operator's requests.
 func (w *world) Faults(faults *enumerate.Actions) { w.addFaults(faults, w.inFlight, w.machines) }

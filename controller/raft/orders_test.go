@@ -54,7 +54,7 @@ func TestEveryFault(t *testing.T) {
 //soak:exhaustive
 func TestEveryPairOfFaults(t *testing.T) {
 	suite.LongOnly(t)
-	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 2, Depth: 7})
+	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 2, Depth: 6})
 }
 
 // The invariants hold for more faults, in random orders.

@@ -73,8 +73,8 @@ func (w *world) checkUnelectable(m *machine) {
 	}
 }
 
-// checkStillTrue checks that the sender of a delayed Fetch has the records of the current epoch that
-// the Fetch reports, or knows that it has lost them.
+// checkStillTrue checks that the sender of a delayed Fetch has the records of the current epoch
+// that the Fetch reports, or knows that it has lost them.
 func (w *world) checkStillTrue(p *packet) {
 	q, fetches := p.request.(*Fetch)
 	m := w.machine(p.from)

@@ -262,7 +262,7 @@ func (d *modelDisk) flush() {
 	}
 }
 
-// inertWorld is a stopped clock, a constant source of random numbers and a trace that keeps nothing.
+// inertWorld is a stopped clock, a constant source of random numbers and a discarded trace.
 type inertWorld struct{}
 
 func (inertWorld) Now() kafka.Instant                 { return 0 }

@@ -43,7 +43,9 @@ type message struct {
 	ready func() bool
 }
 
-func (m *message) String() string { return fmt.Sprintf("%s of %d %+v", m.kind, m.requester, m.body) }
+func (m *message) String() string {
+	return fmt.Sprintf("%s of %d %+v", m.kind, m.requester, m.body)
+}
 
 func (m *message) isDue() bool { return m.ready == nil || m.ready() }
 
@@ -87,8 +89,8 @@ func (w *model) Events(events *enumerate.Actions) {
 	}
 }
 
-// Faults adds the faults, and the requests of clients and operators. In the default order, it offers
-// only the faults of the next message, and those of the brokers only while no event is due.
+// Faults adds the faults, and the requests of clients and operators. In the default order, it
+// offers only the faults of the next message, and those of the brokers only while no event is due.
 func (w *model) Faults(faults *enumerate.Actions) {
 	for _, m := range w.late {
 		faults.Add("deliver late", m, func() { w.deliver(m) })

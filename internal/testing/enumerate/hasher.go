@@ -5,8 +5,8 @@ import (
 	"slices"
 )
 
-// Hasher computes fingerprints by reflection, so they cover private fields and fields that are added
-// later. It follows pointers, and ignores functions. It is not safe for concurrent use.
+// Hasher computes fingerprints by reflection, so they cover private fields and fields that are
+// added later. It follows pointers, and ignores functions. It is not safe for concurrent use.
 type Hasher struct {
 	ignored []string
 	fields  map[reflect.Type][]int

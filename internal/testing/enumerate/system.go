@@ -56,8 +56,8 @@ const (
 const actionsMax = 1000
 
 // Play runs a system through a script, and checks it after every action. By default, a step of the
-// script waits until no event is due. A fault or an early step is a deviation. Play returns false if
-// the case has merged with another, and true if the script has ended and no event is due.
+// script waits until no event is due. A fault or an early step is a deviation. Play returns false
+// if the case has merged with another, and true if the script has ended and no event is due.
 func (c *Case) Play(s System, script Actions, order Order) (finished bool) {
 	var actions Actions
 	step := func() {

@@ -230,8 +230,8 @@ func (c *cluster) anyBroker() *server.Node {
 // create creates a topic. Its long name makes the metadata grow quickly.
 func (c *cluster) create() {
 	name := fmt.Sprintf("%0200d", len(c.created))
-	c.insist(c.anyBroker, func() kmsg.Request { return createTopic(name, 1, int32(c.anyBroker().ID)) },
-		kafka.ErrTopicAlreadyExists)
+	request := func() kmsg.Request { return createTopic(name, 1, int32(c.anyBroker().ID)) }
+	c.insist(c.anyBroker, request, kafka.ErrTopicAlreadyExists)
 	c.created = append(c.created, name)
 }
 

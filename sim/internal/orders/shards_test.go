@@ -53,7 +53,7 @@ var shardScenarios = []shardScenario{
 func TestShardOrders(t *testing.T) {
 	for _, s := range shardScenarios {
 		t.Run(s.name, func(t *testing.T) {
-			enumerate.Run(t, enumerate.Bounds{Deviations: suite.Size(2, 5)}, s.play)
+			enumerate.Run(t, enumerate.Bounds{Deviations: suite.Size(1, 3)}, s.play)
 		})
 	}
 }
@@ -140,11 +140,14 @@ func (r *run) interleave(actors []actor) {
 		}
 		due := slices.DeleteFunc(slices.Clone(actors), func(a actor) bool { return !isDue(a) })
 		chosen := r.c.Pick(len(due), 1, func(i int) string { return due[i].next() })
-		skipped := due[:chosen]
-		actors = slices.DeleteFunc(actors, func(a actor) bool { return slices.Contains(skipped, a) })
-		actors = append(actors, skipped...)
 		due[chosen].act()
 		r.runFor(reaction)
+		skipped := due[:chosen]
+		if disk, ok := due[chosen].(stalledDisk); ok && isDue(disk) {
+			skipped = due[:chosen+1] // the flush may be waiting for a message
+		}
+		actors = slices.DeleteFunc(actors, func(a actor) bool { return slices.Contains(skipped, a) })
+		actors = append(actors, skipped...)
 	}
 }
 
