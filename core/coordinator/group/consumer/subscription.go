@@ -23,6 +23,9 @@ type refresh struct {
 
 // due reports whether the topics may have changed since the last check.
 func (r *refresh) due(g *Group, topics Topics) bool {
+	if g.extra.partitionMetadata != nil {
+		return true // the check deletes this record, so its write has failed or it has not run
+	}
 	return !r.seen || r.version != topics.Version() || g.epoch < r.epoch
 }
 

@@ -330,3 +330,16 @@ func TestMemberCannotReplaceAnother(t *testing.T) {
 		t.Errorf("the join gets %v, and leaves %d members", code, w.group.Size())
 	}
 }
+
+func TestFailedDeletionOfPartitionMetadataIsRetried(t *testing.T) {
+	w, c := newWorld(), &client{id: "m", names: []string{"a"}}
+	c.join()
+	w.beat(c, false)
+	w.group = loaded(append(w.log, &record.ConsumerGroupPartitionMetadata{GroupID: "g",
+		Value: &record.ConsumerGroupPartitionMetadataValue{}}))
+	for attempt := range 2 {
+		if d, _ := w.group.Heartbeat(w.call(), 0, c.request()); len(d.Records) != 1 {
+			t.Errorf("attempt %d writes %v, want one tombstone", attempt, d.Records)
+		}
+	}
+}
