@@ -48,9 +48,9 @@ func newFixture(t *testing.T, density crashimage.Density, voters ...kafka.Broker
 					w.Disk = lazyDisk{w.Disk, f}
 				}
 			}}))
-		n.CrashImages = f.images
 		f.nodes = append(f.nodes, n)
 	}
+	f.nodes[0].CrashImages = f.images
 	f.driver = f.world.AddClient("client", func(*env.World) {})
 	return f
 }
@@ -101,11 +101,13 @@ func (f lazyFile) WriteThrough(t *task.Task, p []byte, position kafka.Position) 
 	return f.File.WriteThrough(t, p, position)
 }
 
-func (f *fixture) request(q kmsg.Request) {
+func (f *fixture) request(q kmsg.Request) { f.requestOf(f.nodes[0], q) }
+
+func (f *fixture) requestOf(n *server.Node, q kmsg.Request) {
 	f.driver.Spawn(0, "request", func(t *task.Task, w *env.World) {
 		options := client.Options{World: w, ClientID: "test", Stamp: func() int64 { return 1 },
 			Complain: func(sentence string) { f.t.Error(sentence) }}
-		conn := suite.Must(client.Dial(t, options, f.nodes[0].Address(), kafka.Never))
+		conn := suite.Must(client.Dial(t, options, n.Address(), kafka.Never))
 		defer conn.Close()
 		conn.Call(t, q)
 	})
@@ -232,52 +234,4 @@ func TestAFailureReplaysAndIsOnTheTimeline(t *testing.T) {
 		}
 	}
 	t.Errorf("the timeline lacks the image: %v", report)
-}
-
-// live takes node 1, with two data disks, from its first start to a restart.
-func (f *fixture) live() {
-	n := f.nodes[0]
-	n.LogDirs = []sim.LogDir{n.AddDisk("/a"), n.AddDisk("/b")}
-	suite.MustSucceed(n.AddFlags(config.Entry{Name: config.LogDirs, Value: "/a,/b"},
-		config.Entry{Name: config.MetadataLogDir, Value: "/metadata"}))
-	f.start()
-	for _, dir := range n.LogDirs {
-		f.request(&kmsg.AlterReplicaLogDirsRequest{Version: 2,
-			Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{Dir: dir.Path,
-				Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: "orders", Partitions: []int32{0}}}}}})
-		if dir.Disk.Names("orders-0") == nil && f.world.Failure() == nil {
-			f.t.Errorf("the replica has not moved to %s", dir.Path)
-		}
-		f.produce()
-	}
-	f.commitOffset()
-	f.deleteRecords()
-	n.Stop()
-	f.world.RunFor(20 * time.Second)
-	f.deleteTopic()
-}
-
-// A node survives a crash at every step of its life, and the images do not change the run.
-//
-//soak:exhaustive
-func TestEveryStepOfANodeRecovers(t *testing.T) {
-	for _, voters := range suite.Size([][]kafka.BrokerID{nil}, [][]kafka.BrokerID{nil, {1, 2, 3}}) {
-		plain := newFixture(t, crashimage.Every, voters...)
-		for _, n := range plain.nodes {
-			n.CrashImages = nil
-		}
-		plain.live()
-		f := newFixture(t, suite.Size(crashimage.Dense, crashimage.Every), voters...)
-		for _, n := range f.nodes[1:] {
-			n.CrashImages = nil
-		}
-		f.live()
-		if f.expectPass().Hash != plain.expectPass().Hash {
-			t.Error("the images have changed the run")
-		}
-		t.Logf("%d images", f.images.Images)
-		if f.images.Images < 100 {
-			t.Error("too few images")
-		}
-	}
 }

@@ -48,6 +48,7 @@ type process struct {
 type recovered struct {
 	log                    *log.Log
 	shard                  int
+	online                 bool
 	start, localStart, end kafka.Offset
 	producers              []log.ProducerSnapshot
 }
@@ -209,8 +210,9 @@ type recoveryObserver struct {
 
 // LogHosted records the state of a recovered log.
 func (o recoveryObserver) LogHosted(id kafka.TopicPartition, l *log.Log) {
-	o.trial.process.logs[id] = &recovered{log: l, shard: o.shard, start: l.LogStartOffset(),
-		localStart: l.LocalStartOffset(), end: l.LogEndOffset(), producers: l.Producers()}
+	o.trial.process.logs[id] = &recovered{log: l, shard: o.shard, online: l.Failed() == nil,
+		start: l.LogStartOffset(), localStart: l.LocalStartOffset(), end: l.LogEndOffset(),
+		producers: l.Producers()}
 }
 
 // MetadataLoaded records an image.

@@ -135,7 +135,7 @@ func (t *trial) verifyOnline() error {
 	return nil
 }
 
-func (r *recovered) isOnline() bool { return r != nil && r.log.Failed() == nil }
+func (r *recovered) isOnline() bool { return r != nil && r.online }
 
 func (t *trial) verifyLog(p *logPromise) error {
 	got := t.process.logs[p.id]
