@@ -118,6 +118,8 @@ func grown(p []byte, size int) []byte {
 
 // After any operations and a power loss at any time, each sector holds its last durable version or
 // a later one.
+//
+//soak:random
 func TestPowerLossLeavesOnlyWrittenVersions(t *testing.T) {
 	kinds := []fault.Kind{fault.DiskLostPages, fault.DiskTornPages}
 	rapid.Check(t, func(r *rapid.T) {

@@ -127,11 +127,11 @@ func (m *Mount) take() *operation {
 // Act completes the operation on the device.
 func (o *operation) Act(*schedule.Event) {
 	d := o.mount.disk
+	o.mount.step(o.place, Amid, o.name)
 	i := slices.Index(d.operations, o)
 	if i < 0 {
 		return // a crash has already resolved the operation
 	}
-	o.mount.step(o.place, Amid, o.name)
 	d.operations = slices.Delete(d.operations, i, i+1)
 	switch o.action {
 	case doSync:

@@ -71,8 +71,8 @@ const (
 // A situation is rare if it does not occur in the first commonSteps steps of a run.
 const commonSteps = 5000
 
-// sampler chooses the steps that get an image. The probability for the nth occurrence of a situation
-// is proportional to 1/n.
+// sampler chooses the steps that get an image. The probability for the nth occurrence of a
+// situation is proportional to 1/n.
 type sampler struct {
 	density Density
 	draw    chance.Stream

@@ -82,14 +82,13 @@ func newTrial(n *node, c crash) *trial {
 func (t *trial) borrow(d, source *disk.Disk) {
 	t.work += pageWork * int64(d.Borrow(source))
 	d.OnStep = func(step disk.Step) {
-		if step.Moment != disk.Before {
+		if step.Moment != disk.Amid {
 			return
 		}
 		t.process.steps++
 		due := t.process.steps == t.crash.interruptAt || t.crash.aim == (syncOf{source, step.Name})
 		if due && t.interrupted == nil {
-			t.crash.interrupted = momentOf(d, step)
-			t.machine.Doom(false) // run then cuts the power
+			t.interrupt(momentOf(d, step))
 		}
 	}
 }
@@ -101,15 +100,8 @@ func (t *trial) run() error {
 		t.removeLog()
 	}
 	t.awaitStartup()
-	if t.crash.interrupts() && t.machine.Up() && t.world.Failure() == nil {
-		t.crash.interrupted = "after startup"
-		t.machine.Kill()
-	}
-	if t.crash.interrupted != "" {
-		t.crashDisks(true)
-		t.interrupted = t.process
-		t.process = nil
-		t.world.RunAt(t.world.Now(), t.machine.Start)
+	if t.crash.interrupts() && t.interrupted == nil && t.machine.Up() && t.world.Failure() == nil {
+		t.interrupt("after startup")
 		t.awaitStartup()
 	}
 	if f := t.world.Failure(); f != nil {
@@ -117,6 +109,16 @@ func (t *trial) run() error {
 	}
 	t.node.recoverySteps = t.process.steps
 	return t.verify()
+}
+
+// interrupt cuts the power, and schedules the next process.
+func (t *trial) interrupt(moment string) {
+	t.crash.interrupted = moment
+	t.machine.Kill()
+	t.crashDisks(true)
+	t.interrupted = t.process
+	t.process = nil
+	t.world.RunAt(t.world.Now(), t.machine.Start)
 }
 
 func (t *trial) crashDisks(power bool) {
