@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/image"
 	"odradek/sim/chance"
 )
 
@@ -13,8 +14,9 @@ import (
 
 // removeLog removes the directory of a random log from the image, or unmounts its disk.
 func (t *trial) removeLog() {
-	logs := slices.DeleteFunc(slices.Clone(t.node.logs), func(p *logPromise) bool {
-		return p.state != kept || p.requiredEnd(true) == 0 || !t.node.isReliedOn(p.id)
+	n := t.node
+	logs := slices.DeleteFunc(slices.Clone(n.logs), func(p *logPromise) bool {
+		return p.state != kept || p.requiredEnd(true) == 0 || !n.isReliedOn(n.metadata, p.id)
 	})
 	if len(logs) == 0 {
 		return
@@ -37,11 +39,11 @@ func (t *trial) removeLog() {
 
 // isReliedOn reports whether the node could be elected with its log of a partition. Any other
 // replica may replace a missing log with an empty one.
-func (n *node) isReliedOn(id kafka.TopicPartition) bool {
+func (n *node) isReliedOn(img *image.Image, id kafka.TopicPartition) bool {
 	if !n.inCluster || id == metadataLogID() {
 		return true
 	}
-	p := n.metadata.Partition(id)
+	p := img.Partition(id)
 	return p != nil && (slices.Contains(p.ISR, n.id) || slices.Contains(p.ELR, n.id))
 }
 

@@ -179,7 +179,8 @@ func (t *trial) mayReplace(p *logPromise, got *recovered) bool {
 	if p.id == metadataLogID() {
 		return t.loss().Log != (raft.Position{}) && got.end == 0 // verifyQuorum has accepted the loss
 	}
-	return (t.isDamaged() || p.shadowed) && !t.node.isReliedOn(p.id)
+	// The image may have a snapshot that is newer than the metadata of the running node.
+	return (t.isDamaged() || p.shadowed) && !t.node.isReliedOn(t.process.metadata, p.id)
 }
 
 // verifyOffsets checks the bounds of a log, as the first and the last process have recovered it.
