@@ -58,6 +58,8 @@ type Injector struct {
 	Duration time.Duration
 	// Steps counts the armed steps, and Deviated those that have deviated.
 	Steps, Deviated int
+	// Last is the last armed step.
+	Last Step
 
 	pairs   int
 	offered []*Deviation
@@ -66,6 +68,7 @@ type Injector struct {
 // choose returns the outcome of an armed step.
 func (in *Injector) choose(s Step) Outcome {
 	in.Steps++
+	in.Last = s
 	in.offered = in.offered[:0]
 	for i := range in.Deviations {
 		if !in.Deviations[i].Applies(s) {

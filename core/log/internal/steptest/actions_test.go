@@ -67,8 +67,8 @@ func actions() []action {
 	}
 }
 
-// fill creates a log with deleted records, several segments and epochs, a gap, transactions in every
-// state, and a tail that is not synced.
+// fill creates a log with deleted records, several segments and epochs, a gap, transactions in
+// every state, and a tail that is not synced.
 func (p *process) fill(t *task.Task) error {
 	if err := p.create(t); err != nil {
 		return err

@@ -78,6 +78,10 @@ func (p *process) check(t *task.Task) error {
 		}
 		r.removed = !found
 	}
+	// A rebuild is for corruption: it needs batches that may have been deleted.
+	if p.homes[p.model.home].Rebuilt().TransactionIndexes > 0 && !p.hadIOError() {
+		return errors.New("a transaction index had to be rebuilt")
+	}
 	return errors.Join(h.checkEpochs(l), h.checkProducers(l))
 }
 

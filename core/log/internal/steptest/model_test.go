@@ -121,8 +121,8 @@ func (h *history) deleteBefore(offset kafka.Offset) {
 	h.localStart = max(h.localStart, offset)
 }
 
-// markerOf returns the marker that ends a transactional record, or nil. Each transaction has its own
-// producer.
+// markerOf returns the marker that ends a transactional record, or nil. Each transaction has its
+// own producer.
 func (h *history) markerOf(r *record) *record {
 	for i := range h.records {
 		if m := &h.records[i]; m.isMarker() && m.producer == r.producer {

@@ -222,7 +222,7 @@ func (p *process) afterPowerLoss(choose disktest.Choose) state {
 func loseUnsynced(int) int { return 0 }
 
 // runFor runs the process for some time, until it ends, or until done returns true. A turn without
-// any other step is a step too.
+// any other step is a step too, and so is the middle of a durable write.
 func (p *process) runFor(d time.Duration, done func() bool) {
 	const turnsMax = 100_000
 	deadline := p.loop.Now().Plus(d)
@@ -237,7 +237,9 @@ func (p *process) runFor(d time.Duration, done func() bool) {
 		}
 		before := p.world.injector.Steps
 		p.loop.Turn(next)
-		if p.world.injector.Steps == before && p.running == 1 {
+		if p.world.faults && p.world.injector.Last.Is(steps.Through) {
+			p.mounts[0].Wait(nil, "the write that is in flight")
+		} else if p.world.injector.Steps == before && p.running == 1 {
 			p.mounts[0].Wait(nil, "the next turn")
 		}
 	}
