@@ -119,6 +119,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	if err := l.ensureDirectory(); err != nil {
 		return l.writeFailed(err)
 	}
+	previous := l.chain.Active()
 	if err := l.rollIfDue(b); err != nil {
 		return l.writeFailed(err)
 	}
@@ -128,7 +129,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	s := l.chain.Active()
 	position := s.Size
 	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {
-		return l.writeFailed(cmp.Or(l.undoRollPastEnd(), err))
+		return l.writeFailed(cmp.Or(l.undoRollPastEnd(previous), err))
 	}
 	s.NoteAppend(b.BaseOffset(), l.home.Loop.Now(), l.home.limits.trackedBytes)
 	l.epochs.Extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())

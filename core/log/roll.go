@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/internal/protocol/walltime"
 )
 
@@ -34,11 +35,11 @@ func (l *Log) rollIfDue(b batch.Batch) error {
 	return l.rollTo(b.BaseOffset())
 }
 
-// undoRollPastEnd follows a failed append. It removes an empty segment that was created for the
-// batch above the log end offset, because another leader may send a batch below it.
-func (l *Log) undoRollPastEnd() error {
+// undoRollPastEnd follows a failed append. If that has rolled from the segment previous to one
+// above the log end offset, it removes the new one: another leader may send a batch below it.
+func (l *Log) undoRollPastEnd(previous *segment.Segment) error {
 	s := l.chain.Active()
-	if s.Base <= l.logEndOffset {
+	if s == previous || s.Base <= l.logEndOffset {
 		return nil
 	}
 	l.chain.Segments = l.chain.Segments[:len(l.chain.Segments)-1]
