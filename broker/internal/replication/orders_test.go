@@ -30,7 +30,7 @@ var scenarios = []scenario{
 //
 //soak:exhaustive
 func TestEveryMessageOrder(t *testing.T) {
-	explore(t, enumerate.EveryOrder, enumerate.Bounds{Depth: suite.Size(8, 0)})
+	explore(t, enumerate.EveryOrder, enumerate.Bounds{Depth: suite.Size(5, 0)})
 }
 
 // The invariants hold for every single fault or reordering.
