@@ -66,9 +66,9 @@ func drawCrash(draw *chance.Stream, n *node) crash {
 	return c
 }
 
-// aimedAt returns a kill after an unsynced change, and a power loss just before the next process has
-// synced it. That is the worst case for a recovery that trusts what it finds in the page cache. ok
-// is false if the step is no such change.
+// aimedAt returns a kill after an unsynced change, and a power loss just before the next process
+// has synced it. That is the worst case for a recovery that trusts what it finds in the page cache.
+// ok is false if the step is no such change.
 func (c crash) aimedAt(d *disk.Disk, step disk.Step) (_ crash, ok bool) {
 	name := step.Name
 	switch step.Verb {

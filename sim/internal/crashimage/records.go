@@ -90,7 +90,8 @@ func (c *Checker) appendRange(on *task.Task, r log.Range) error {
 
 // verify requires exactly the batches of want, except for what compaction may remove before
 // compactedEnd.
-func (got contents) verify(want []*appended, compactedEnd kafka.Offset, codecs *batch.Codecs) error {
+func (got contents) verify(want []*appended, compactedEnd kafka.Offset,
+	codecs *batch.Codecs) error {
 	// found[i] is the recovered version of want[i], or nil.
 	found := make([]batch.Batch, len(want))
 	rest := got.batches
