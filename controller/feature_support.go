@@ -59,7 +59,9 @@ func (v View) unsupportedLevel(features []record.Feature) string {
 // Deprecated: CheckNewVoter applies at all levels.
 //
 //sim:unreached only kept for compatibility
-func (v View) HasOptInLevels() bool {
+func (v View) HasOptInLevels() bool { return v.excludesRelease03() }
+
+func (v View) excludesRelease03() bool {
 	metadata, _ := v.Image.Feature(MetadataVersionFeature)
 	share, _ := v.Image.Feature(ShareVersionFeature)
 	return metadata > metadataVersion03 || share > 1
@@ -77,6 +79,9 @@ func (v View) CheckNewVoter(id kafka.BrokerID, reported []record.Feature) (kafka
 	level := ""
 	if c := v.controllerOnly(id); c != nil {
 		level = v.unsupportedLevel(c.Features)
+	} else if b := v.Image.Broker(id); b != nil && b.Fenced && v.excludesRelease03() {
+		return kafka.ErrRequestTimedOut, fmt.Errorf(
+			"node %d has not registered yet, or is a fenced broker; retry when it has started", id)
 	}
 	if level == "" && len(reported) > 0 {
 		level = v.unsupportedLevel(reported)

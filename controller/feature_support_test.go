@@ -116,7 +116,7 @@ func brokerUpTo(id kafka.BrokerID, metadataVersion int16, fenced bool) record.Re
 }
 
 func TestNewVoterAtOptInLevels(t *testing.T) {
-	const reject = kafka.ErrInvalidRequest
+	const retry, reject = kafka.ErrRequestTimedOut, kafka.ErrInvalidRequest
 	running, fenced := brokerUpTo(9, 33, false), brokerUpTo(9, 33, true)
 	old, current := controllerUpTo(9, 30), controllerUpTo(9, 33)
 	for name, c := range map[string]struct {
@@ -130,7 +130,7 @@ func TestNewVoterAtOptInLevels(t *testing.T) {
 		"a controller that was a broker":      {[]record.Record{fenced, current}, 33, kafka.None},
 		"an unregistered node":                {nil, 33, kafka.None},
 		"0.3 before it has registered":        {nil, 30, reject},
-		"a fenced broker":                     {[]record.Record{fenced}, 33, kafka.None},
+		"a fenced broker, or 0.3 with its ID": {[]record.Record{fenced}, 33, retry},
 		"0.3":                                 {[]record.Record{old}, 30, reject},
 		"0.3 with the ID of a stopped broker": {[]record.Record{fenced, old}, 33, reject},
 		"0.3 with the ID of a controller":     {[]record.Record{current}, 30, reject},
