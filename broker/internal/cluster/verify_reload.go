@@ -3,6 +3,8 @@ package cluster
 import (
 	"odradek/broker/internal/imagecheck"
 	"odradek/broker/internal/shard"
+	"odradek/broker/internal/snapshot"
+	"odradek/controller"
 	"odradek/core/assert"
 )
 
@@ -24,7 +26,10 @@ func (c *activeController) verifyReload() {
 	}
 	err := imagecheck.Compare(c.image, loaded)
 	c.reloadBudget += reloadCredit
-	if err == nil && c.reloadBudget > 0 {
+	// The simulator reaches the lowest level by forging a downgrade that no controller allows. The
+	// image then has fields that a snapshot at that level cannot hold.
+	downgraded := snapshot.MetadataLevel(loaded) == controller.MetadataVersionMin
+	if err == nil && c.reloadBudget > 0 && !downgraded {
 		c.reloadBudget -= reloadUnits + shard.Entries(loaded)
 		_, err = imagecheck.Reload(loaded)
 	}
