@@ -3,6 +3,7 @@ package server_test
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"testing"
 	"time"
 
@@ -186,6 +187,51 @@ func TestForkDoesNotWaitForLostVoters(t *testing.T) {
 	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start)
 	s.world.RunFor(30 * time.Second)
 	s.commit()
+	s.do(s.readAll)
+}
+
+func TestForkKnowsLostVotersThatTheSettingsOmit(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
+	_, err := s.all[3].Reconfigure(func(c *server.Config) { c.Cluster = nodeIDs(4) })
+	suite.NoError(t, err)
+	s.all[3].Lost = nodeIDs(3, 5)
+	s.all[2].Kill()
+	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start)
+	s.world.RunFor(30 * time.Second)
+	s.commit()
+}
+
+// Odradek 0.3 forked without raising epochs and producer IDs. The first later controller does that,
+// typically while a rolling upgrade has stopped a broker.
+func TestUpgradeLongAfterAForkKeepsTheLeaders(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
+	n := s.all[3]
+	s.steps(n.Stop, s.fork)
+	s.world.RunFor(30 * time.Second)
+	s.steps(s.third.Stop, n.Stop)
+	const epoch = 1 << 23
+	text, _ := n.Disk().Contents("meta.properties")
+	text = regexp.MustCompile(`(?i).*(fork\.epoch|checksum|crc).*\n`).ReplaceAll(text, nil)
+	n.Disk().Put("meta.properties", fmt.Appendf(text, "odradek.fork.epoch=%d\n", epoch))
+	s.steps(n.Start)
+	if p := s.partition(); p.LeaderEpoch < epoch || p.Leader == kafka.NoBroker {
+		t.Errorf("the partition is %+v", p)
+	}
+}
+
+func TestForkRecoversAReplicaWhoseDiskIsReplacedMeanwhile(t *testing.T) {
+	s := forkWithOutdatedISR(t)
+	for _, name := range s.third.Disk().Names("") {
+		s.third.Disk().RemoveAll(name)
+	}
+	s.steps(s.second.Start, s.third.Start)
+	s.world.RunFor(40 * time.Second)
+	s.expect(nil, 0)
+	s.call(s.first, &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1, TimeoutMillis: 5000})
+	s.world.RunFor(20 * time.Second)
+	if p := s.partition(); len(p.ISR) != 3 {
+		t.Errorf("the partition is %+v", p)
+	}
 	s.do(s.readAll)
 }
 

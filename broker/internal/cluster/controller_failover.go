@@ -46,16 +46,16 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 // full or hung. It returns false if leadership is lost first.
 func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bool {
 	m := c.manager
-	lost := c.lostVoters()
 	for _, step := range []func() error{
 		func() error { return c.abortOpenTransaction(t, leads) },
+		func() error { return c.propose(t, c.beginFork()) },
 		func() error { return c.initializeVoters(t) },
 		func() error {
 			return c.propose(t, controller.Bootstrap(c.image, m.Node.NodeID, m.firstUsers...))
 		},
 		func() error { return c.propose(t, controller.BootstrapCluster(c.image)) },
 		func() error { return c.proposeBarrier(t) },
-		func() error { return c.propose(t, c.beginGeneration(lost)) },
+		func() error { return c.propose(t, c.beginGeneration(nil)) },
 	} {
 		for step() != nil {
 			if leads() {

@@ -1,8 +1,6 @@
 package cluster
 
 import (
-	"slices"
-
 	"odradek/broker/internal/lineage"
 	"odradek/broker/quorum"
 	"odradek/core/kafka"
@@ -36,26 +34,20 @@ func skipProducerIDs(next kafka.ProducerID) record.Record {
 	return &record.ProducerIDsRecord{BrokerID: kafka.NoBroker, BrokerEpoch: -1, NextProducerID: next}
 }
 
-// lostVoters returns the voters that a fork has removed, until initializeVoters records that. If
-// the controller fails over in between, partitions wait for those nodes until an operator acts.
-func (c *activeController) lostVoters() (lost []kafka.BrokerID) {
-	for _, v := range c.image.Quorum().Voters {
-		lost = append(lost, v.ID)
+// beginFork is beginGeneration for a fork that the voter set does not show yet. Its records must
+// precede the new voter set, so that a failover cannot separate them from the list of lost voters.
+func (c *activeController) beginFork() []record.Record {
+	lost := c.manager.member.NewlyLost(c.image.Quorum().Voters)
+	if len(lost) == 0 || c.image.TopicCount() == 0 { // a log without topics may need bootstrapping
+		return nil
 	}
-	if len(lost) == 0 {
-		for _, v := range c.manager.Node.Cluster.Voters {
-			lost = append(lost, v.ID)
-		}
-	}
-	for _, v := range c.manager.quorum.Voters() {
-		lost = slices.DeleteFunc(lost, func(id kafka.BrokerID) bool { return id == v.ID })
-	}
-	return lost
+	return c.beginGeneration(lost)
 }
 
 // beginGeneration returns the records that move leader epochs and producer IDs into the range of
-// the quorum's generation, or nil if they are already there. In a cluster, they also discard the
-// ISRs, which may be outdated.
+// the quorum's generation, or nil if they are already there. If voters were just lost, they also
+// discard the ISRs, which may be outdated. A cluster that Odradek 0.3 has forked begins its
+// generation much later, during a rolling upgrade, and keeps its ISRs.
 func (c *activeController) beginGeneration(lost []kafka.BrokerID) (records []record.Record) {
 	current, epoch := c.image, c.log.epoch()
 	if current.NextProducerID() >= firstProducerID(epoch) {
@@ -66,7 +58,7 @@ func (c *activeController) beginGeneration(lost []kafka.BrokerID) (records []rec
 			r := p.Record(topic.ID, i)
 			r.LeaderEpoch = max(p.LeaderEpoch+1, epoch-epoch%quorum.GenerationGap)
 			r.PartitionEpoch++
-			if c.manager.quorum != nil {
+			if len(lost) > 0 {
 				lineage.DiscardISR(r, current, lost)
 			}
 			records = append(records, r)

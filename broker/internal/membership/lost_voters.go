@@ -107,3 +107,15 @@ func (m *Member) withoutLost(voters []record.VoterNode) []record.VoterNode {
 func (m *Member) ExcludesVoters(written []record.VoterNode) bool {
 	return len(m.identity.member.remaining(written)) < len(written)
 }
+
+// NewlyLost returns the lost voters whose removal the voter set in the metadata does not show yet.
+// That set is empty for a static quorum, until a fork makes the quorum dynamic.
+func (m *Member) NewlyLost(written []record.VoterNode) (ids []kafka.BrokerID) {
+	for _, lost := range m.identity.member.lost {
+		isLost := func(v record.VoterNode) bool { return v.Voter == lost }
+		if len(written) == 0 || slices.ContainsFunc(written, isLost) {
+			ids = append(ids, lost.ID)
+		}
+	}
+	return ids
+}
