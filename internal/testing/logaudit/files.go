@@ -79,6 +79,10 @@ func (f *Files) Read(disk Disk, l *log.Log) bool {
 // update reads the batches after the known ones.
 func (f *Files) update(l *log.Log) bool {
 	last := len(f.segments) - 1
+	for last >= 0 && f.segments[last].size == 0 {
+		last-- // an empty segment cannot reveal a truncation
+	}
+	f.segments = f.segments[:last+1]
 	if last >= 0 && !f.extend(&f.segments[last]) {
 		return false
 	}
@@ -129,7 +133,7 @@ func (f *Files) extend(s *segment) bool {
 		s.batches = s.batches[:known-1]
 		s.size -= int64(last.size)
 	}
-	data, exists := f.disk.ContentsFrom(s.stem+".log", s.size)
+	data, _ := f.disk.ContentsFrom(s.stem+".log", s.size)
 	f.Work += 1 + len(data)>>10
 	for len(data) > 0 {
 		b, rest, err := batch.Next(data)
@@ -140,10 +144,7 @@ func (f *Files) extend(s *segment) bool {
 		s.size += int64(len(b))
 		data = rest
 	}
-	if known == 0 {
-		return exists
-	}
-	return len(s.batches) >= known && s.batches[known-1] == last
+	return known == 0 || (len(s.batches) >= known && s.batches[known-1] == last)
 }
 
 func headerOf(b batch.Batch) header {
