@@ -1,9 +1,15 @@
 package broker
 
 import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"odradek/core/journal/disktest"
+	"odradek/internal/storage/dirstate"
+	"odradek/internal/testing/suite"
 )
 
 type diskSet = map[string]*disktest.Disk
@@ -46,4 +52,52 @@ func TestFormattingSurvivesAKillAndThenAPowerLoss(t *testing.T) {
 			}
 		}
 	}
+}
+
+func (n *diskNode) expectOffline(paths ...string) {
+	n.t.Helper()
+	suite.NoError(n.t, n.halted)
+	if got := n.shard.FailedLogDirs(); !slices.Equal(got, paths) {
+		n.t.Fatalf("the offline directories are %v, want %v", got, paths)
+	}
+}
+
+func TestTheMountPointOfAnUnmountedDiskIsNotFormatted(t *testing.T) {
+	for _, upgraded := range []bool{false, true} {
+		n := newDiskNode(t)
+		if upgraded { // Odradek 0.4 records no paths
+			text, err := n.disks["m"].Bytes("meta.properties")
+			suite.NoError(t, err)
+			n.write("m", "meta.properties", regexp.MustCompile(`odradek\..*\n`).ReplaceAll(text, nil))
+		}
+		unmounted := n.disks["b"]
+		delete(n.disks, "b")
+		n.boot("m", "a", "b")
+		n.expectOffline("b")
+		n.boot("m", "a", "b", "added")
+		n.expectOffline("b")
+		n.expect(map[string]int64{"a": 1})
+		if files := n.listing("b"); files != "[]\n" {
+			t.Errorf("the mount point has %s", files)
+		}
+		n.disks["b"] = unmounted
+		n.boot("m", "a", "b", "added")
+		n.expect(map[string]int64{"a": 2, "b": 1})
+	}
+}
+
+func TestReplacedDisksNeedInit(t *testing.T) {
+	n := newDiskNode(t)
+	delete(n.disks, "a")
+	delete(n.disks, "b")
+	n.boot("m", "a", "b")
+	if !strings.Contains(fmt.Sprint(n.halted), "`odradek init b`") {
+		t.Fatalf("without any data disk, the node is halted by %v", n.halted)
+	}
+	n.write("b", dirstate.InitializedFile, nil)
+	n.boot("m", "a", "b")
+	n.expectOffline("a")
+	n.boot("m", "b")
+	n.boot("m", "a", "b") // a path that has left log.dirs is new
+	n.expectOffline()
 }

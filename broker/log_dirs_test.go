@@ -18,6 +18,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/storage/dirstate"
 	"odradek/internal/testing/suite"
 )
 
@@ -234,7 +235,8 @@ func TestPartitionsAreCopiedBetweenDisks(t *testing.T) {
 		}, 2},
 		"loss accepted": {func(n *diskNode, older *disktest.Disk) {
 			n.copyToA(older, "partition.metadata")
-			delete(n.disks, "b")
+			n.disks["b"] = disktest.New()
+			n.write("b", dirstate.InitializedFile, nil)
 		}, 0},
 	} {
 		t.Run(name, func(t *testing.T) {

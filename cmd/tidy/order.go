@@ -81,6 +81,7 @@ const importOrder = `
 
 	# A real node, which links neither the simulator nor the command line.
 	internal/telemetry/logging, netio/certs < internal/nodeopts;
+	internal/storage/dirstate < internal/storage/logdir;
 	core/metadata/record, diskio, internal/base/wait, internal/nodeopts < internal/storage/logdir;
 	internal/base/wait, netio/certs < internal/security/oauth;
 	internal/client/clientconfig, internal/security/oauth < internal/security/nodelogin;

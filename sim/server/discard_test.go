@@ -12,6 +12,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/storage/dirstate"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -74,6 +75,7 @@ func loseLeaderWhileUnmounted(t *testing.T) (s *replicaSet, mount func(*server.N
 		at := slices.IndexFunc(n.LogDirs,
 			func(d sim.LogDir) bool { return d.Disk.Names("orders-0") != nil })
 		n.LogDirs[at] = n.AddDisk(n.LogDirs[at].Path)
+		n.LogDirs[at].Disk.Put(dirstate.InitializedFile, nil) // by mistake
 		s.steps(n.Start)
 	}
 	s.steps(s.first.Kill)

@@ -36,6 +36,9 @@ func (m *Member) Identify(t *task.Task, clusterID string, store *storage.Store) 
 	if err == nil {
 		err = m.checkRecordedPeers(props.member)
 	}
+	if err == nil {
+		err = m.failUnmounted(t, store)
+	}
 	if err == nil && props.formattedByKafka() {
 		err = log.AdoptFormatted(t, m.World.Disk)
 	}
@@ -151,7 +154,8 @@ func (m *Member) formatMetadataDir(t *task.Task, clusterID string, store *storag
 	return props, writeMetaProperties(t, m.metaFile(store.Metadata), props.text+member.String())
 }
 
-// FormatNewDirs writes meta.properties to the directories that Identify has found empty.
+// FormatNewDirs writes meta.properties to the directories that Identify has found empty and
+// online, and records their paths.
 func (m *Member) FormatNewDirs(t *task.Task, store *storage.Store) error {
 	// A killed process may have left a meta.properties that is not durable. What this process writes
 	// to the other directories must not outlast it.
@@ -178,7 +182,7 @@ func (m *Member) FormatNewDirs(t *task.Task, store *storage.Store) error {
 			m.World.Log.Info("formatted an empty log directory", "directory", d.Path, "directory_id", id)
 		}
 	}
-	return nil
+	return m.recordDataPaths(t, store)
 }
 
 func unusedID(random env.Random, store *storage.Store) kafka.TopicID {

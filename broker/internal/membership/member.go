@@ -27,6 +27,8 @@ type Member struct {
 	identity MetaProperties
 	// metaFiles has the meta.properties of each directory.
 	metaFiles map[env.Disk]*nodefile.File
+	// usedPaths has the pathKey of each empty directory that may have been in use.
+	usedPaths []string
 	// joins is the cluster that a new node joins.
 	joins *discoveredCluster
 	// lost are the voters that the operator has declared permanently lost.

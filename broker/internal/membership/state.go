@@ -14,7 +14,7 @@ import (
 
 // membership is a directory's cluster membership, as recorded in the odradek.* keys of
 // meta.properties. Apache Kafka ignores those keys. They are absent if the node has always been
-// standalone.
+// standalone and has one directory.
 type membership struct {
 	// origin is how the node entered its quorum; empty if it has not been in one.
 	origin string
@@ -28,6 +28,8 @@ type membership struct {
 	lost      []record.Voter
 	forkEpoch kafka.LeaderEpoch
 	forkCause string
+	// dataPaths has the pathKey of each data directory that has been formatted; see unmounted.go.
+	dataPaths []string
 }
 
 // Values of membership.origin.
@@ -66,7 +68,7 @@ func (m membership) String() string {
 	}
 	for _, p := range [][2]string{{"origin", m.origin}, {"peers", joinIDs(m.peers)},
 		{"rejoin", m.rejoin}, {"lost.voters", strings.Join(lost, ",")}, {"fork.epoch", epoch},
-		{"fork.cause", m.forkCause}} {
+		{"fork.cause", m.forkCause}, {"data.paths", strings.Join(m.dataPaths, ",")}} {
 		if p[1] != "" {
 			text += membershipPrefix + p[0] + "=" + p[1] + "\n"
 		}
@@ -86,6 +88,7 @@ func parseMembership(values map[string]string) (membership, error) {
 		return int32(n)
 	}
 	m := membership{origin: value("origin"), rejoin: value("rejoin"), forkCause: value("fork.cause")}
+	m.dataPaths = list("data.paths")
 	for _, id := range list("peers") {
 		m.peers = append(m.peers, kafka.BrokerID(number(id)))
 	}

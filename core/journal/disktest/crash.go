@@ -61,12 +61,15 @@ func carryChanges(from, to *directory) {
 		return n
 	}
 	for name, n := range from.durable.Entries() {
-		if now, ok := from.entries.Get(name); ok && now == n {
+		now, ok := from.entries.Get(name)
+		if ok && now == n {
 			to.durable.Put(name, at(name))
+		} else if ok && n.dir == nil { // a power loss can bring back the file that was replaced
+			to.durable.Put(name, &node{file: copyInode(n.file, nil, map[*inode]*inode{})})
 		}
 	}
 	for name := range from.entries.Entries() {
-		if !to.durable.Has(name) {
+		if durable, _ := to.durable.Get(name); durable != at(name) {
 			to.changes = append(to.changes, change{name: name, node: at(name)})
 		}
 	}

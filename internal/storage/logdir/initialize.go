@@ -14,14 +14,8 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/diskio"
 	"odradek/internal/nodeopts"
+	"odradek/internal/storage/dirstate"
 )
-
-// markerName is the empty file that Initialize creates to mark a directory as initialized.
-// Initialize cannot write meta.properties, because the node may first have to request its cluster
-// ID and node ID.
-//
-// Apache Kafka therefore cannot start on the directory before an Odradek node has.
-const markerName = "odradek.initialized"
 
 // IsInitialized reports whether a node or Initialize has used the directory.
 func IsInitialized(path string) (bool, error) {
@@ -30,19 +24,19 @@ func IsInitialized(path string) (bool, error) {
 		return false, nil
 	}
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		return e.Name() == markerName || e.Name() == metaPropertiesName ||
+		return e.Name() == dirstate.InitializedFile || e.Name() == metaPropertiesName ||
 			e.IsDir() && log.IsDirName(e.Name())
 	}), err
 }
 
 // Initialize creates the directory if necessary, and lets a node start on it even if
-// auto.init.log.dirs.enable is false.
+// auto.init.log.dirs.enable is false or its path has had another disk.
 func Initialize(ctx context.Context, path string) error {
 	directory, err := Open(ctx, path, diskio.Options{NoReserve: true})
 	if err != nil {
 		return err
 	}
-	err = os.WriteFile(filepath.Join(path, markerName), nil, 0o644)
+	err = os.WriteFile(filepath.Join(path, dirstate.InitializedFile), nil, 0o644)
 	if err == nil {
 		err = syncDir(path)
 	}

@@ -21,7 +21,7 @@ func InitCommand(c *console.Console) *cobra.Command {
 		Short: "Prepare a new log directory",
 		Long: `Prepare new log directories for a node that has auto.init.log.dirs.enable=false. Such a
 node does not use a missing or empty directory, because its disk may only be unmounted. With the
-default setting, this command is not needed.
+default setting, this command is needed only for a data disk that replaces one at the same path.
 
 Run it as the node's user, after mounting the disk, and check the mount point in the output. It
 creates DIR if necessary, and leaves a directory that is already initialized unchanged.

@@ -27,6 +27,7 @@ const (
 	ruleFailover   = "D-Failover"
 	ruleCordon     = "D-Cordon"
 	ruleReturned   = "D-ReturnedCopy"
+	ruleMountPoint = "D-MountPoint"
 )
 
 // replica is a partition that the metadata assigns to a node.

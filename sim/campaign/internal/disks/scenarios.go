@@ -160,7 +160,7 @@ func (s *scenario) fail() {
 	}
 	s.run.Sometimes(siteReplaced, true)
 	if s.draw.OneIn(2) {
-		s.others = append(s.others, n.AddDisk(s.target.Path))
+		s.others = append(s.others, initialized(n, n.AddDisk(s.target.Path)))
 	}
 	s.restartWith(func() { setLogDirs(n, s.others) })
 }

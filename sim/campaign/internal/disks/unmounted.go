@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/internal/storage/dirstate"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
@@ -22,10 +23,10 @@ import (
 	"odradek/sim/fault"
 )
 
-// A node that boots without one of its data disks finds an empty mount point, formats it and may
-// re-replicate to it. Mounting the disk again hides the files in the mount point. The hidden files
-// can hold the last copy of new records, so the operator finally adds the hidden directory to
-// log.dirs under another path.
+// A node that boots without one of its data disks finds an empty mount point, and must leave it
+// alone. If the operator initializes it by mistake, the node formats it and may re-replicate to it.
+// Mounting the disk again hides those files. They can hold the last copy of new records, so the
+// operator finally adds the hidden directory to log.dirs under another path.
 
 const (
 	// unmountInterval is the typical time between two reboots without a disk during the faults.
@@ -35,16 +36,38 @@ const (
 )
 
 // unmount configures an empty mount point in place of a data disk for the node's next process.
-func (w *Workload) unmount(n *harness.Node, dir sim.LogDir) {
-	empty := n.AddDisk(dir.Path)
+func (w *Workload) unmount(n *harness.Node, dir, empty sim.LogDir) {
 	w.unmounted[n], n.MountPoint, n.LostLogDir = dir, empty.Disk, true
 	n.Inject(fault.DiskBitRot, dir.Path+" is not mounted", func() { replace(n, empty) })
+}
+
+// initialized does what `odradek init` does.
+func initialized(n *harness.Node, dir sim.LogDir) sim.LogDir {
+	n.Run.Maintain(func() { dir.Disk.Put(dirstate.InitializedFile, nil) })
+	return dir
+}
+
+// isInUse reports whether a serving node has a replica in a directory.
+func isInUse(n *harness.Node, dir sim.LogDir) bool {
+	for _, shard := range n.Shards() {
+		for id := range shard.Replicas() {
+			if path, _ := shard.LogDirOf(id); path == dir.Path {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // mount undoes unmount. It returns the former mount point, whose files the disk now hides, as a log
 // directory with a new path.
 func (w *Workload) mount(n *harness.Node) (hidden sim.LogDir) {
 	dir := w.unmounted[n]
+	names := n.MountPoint.Names("")
+	if len(names) > 0 && !slices.Contains(names, dirstate.InitializedFile) {
+		n.Violation(ruleMountPoint, "A node does not use the mount point of an unmounted disk.",
+			"%s has %v", dir.Path, names)
+	}
 	note(n, "disk is mounted", dir.Path)
 	hidden = sim.LogDir{Path: fmt.Sprint(dir.Path, "-under-", len(n.Disks())), Disk: n.MountPoint}
 	delete(w.unmounted, n)
@@ -82,7 +105,11 @@ func (w *Workload) Start() {
 				if n.MountPoint == nil && len(n.LogDirs) <= logDirsMax && !draw.OneIn(3) {
 					r.Sometimes(siteUnmounted, true)
 					dir := oneOf(&draw, without(n.LogDirs, metadataPath))
-					r.WithFaults(func() { w.unmount(n, dir) }, fault.DiskBitRot)
+					empty := n.AddDisk(dir.Path)
+					if draw.OneIn(2) || !isInUse(n, dir) {
+						empty = initialized(n, empty)
+					}
+					r.WithFaults(func() { w.unmount(n, dir, empty) }, fault.DiskBitRot)
 					restart(n, shape.Kill)
 				}
 			}
@@ -126,7 +153,7 @@ func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end k
 	s.run.OnEvent(func(on *harness.Node, kind, subject string) {
 		recreated = recreated || on == n && kind == "fetched again" && subject == o.Topic.Name
 	})
-	s.unmount(n, s.target)
+	s.unmount(n, s.target, initialized(n, n.AddDisk(s.target.Path)))
 	restart(n, shape.Kill)
 	w.RunWhile(w.Now().Plus(reactionTime), func() bool { return !recreated })
 	leader.KeepDown()
