@@ -13,6 +13,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
@@ -303,6 +304,9 @@ func (p *pass) scan(
 		chunk := batchfile.CompletePrefix(r.Buffered(at))
 		var err error
 		next, err = p.log.checkHeaders(s, index.Boundary{Base: next, Position: at}, chunk)
+		if err == nil {
+			err = p.log.checkOwn(p.task, s, digest.Range{From: at, End: at + int64(len(chunk))})
+		}
 		if err != nil {
 			return cmp.Or(p.check(), classifyReadError(err))
 		}

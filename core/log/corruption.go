@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/tasklock"
@@ -43,6 +44,10 @@ type integrity struct {
 	epochsDiffer bool
 	// last describes the latest call of Verify.
 	last lastVerify
+	// divided has the long spans that readers are in, oldest first.
+	divided []dividedSpan
+	// digestsDropped is set while the journal may have digests that a repair has dropped.
+	digestsDropped bool
 	// rebuilding is held while a transaction index is rebuilt. rebuildsSoon is set while the task of
 	// rebuildSoon exists.
 	rebuilding   tasklock.Lock
@@ -64,6 +69,13 @@ func (l *Log) Corruptions() (all []*Corruption) {
 	return all
 }
 
+// HasCorruptSegment reports whether any segment has a known corrupt range, even one of deleted
+// records.
+func (l *Log) HasCorruptSegment() bool {
+	return l.integrity.suspect && l.failed == nil &&
+		slices.ContainsFunc(l.chain.Segments, (*segment.Segment).IsCorrupt)
+}
+
 // record adds a corrupt range, unless another task has found it in the meantime.
 func (l *Log) record(s *segment.Segment, c *Corruption) {
 	if !s.AddCorruption(c.stored(), c, l.LocalStartOffset()) {
@@ -83,6 +95,25 @@ var ErrDifferentCopy = errors.New("the peer's batches differ from the local ones
 // all of the peer's batches from c.Offset to c.End. No byte outside the range changes, so a crash
 // or an error loses nothing. It returns ErrInterrupted if the range is no longer part of the log.
 func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
+	err := l.repair(t, c, copies)
+	if !errors.Is(err, errDigestsDropped) {
+		return err
+	}
+	// The old digests must not return after a crash, or they would reject the new batches.
+	if err := l.Checkpoint(t); err != nil {
+		if errors.Is(err, env.ErrIO) {
+			l.home.Journal.Fail(err)
+		}
+		return err
+	}
+	if err := l.home.Journal.Await(t, l.home.Journal.Appended(), kafka.Never); err != nil {
+		return err
+	}
+	l.integrity.digestsDropped = false
+	return l.repair(t, c, copies)
+}
+
+func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	l.maintenance.Acquire(t)
 	defer l.maintenance.Release()
 	s := segment.Of(c.stored())
@@ -101,9 +132,14 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	copies = matching(stored, copies)
 	good := slices.Concat(copies...)
 	same := bytes.Equal(good, stored)
-	if len(good) != len(stored) || !l.fits(c, copies, same) ||
-		l.config.Replicated && followsForeign(c, stored, good) {
+	if len(good) != len(stored) || !l.fits(c, copies, same) {
 		return ErrDifferentCopy
+	}
+	if err := l.checkCopies(t, c, copies); err != nil {
+		return err
+	}
+	if l.integrity.digestsDropped {
+		return errDigestsDropped
 	}
 	if err := l.overwrite(t, c, good); err != nil {
 		return err
@@ -160,7 +196,7 @@ func (l *Log) overwrite(t *task.Task, c *Corruption, good []byte) error {
 // RollPastCorruption rolls the active segment if it has a corrupt range, so that deleting the
 // records up to the current log end offset removes the file.
 func (l *Log) RollPastCorruption() error {
-	if l.failed != nil || l.truncating || !l.chain.Active().IsCorrupt() {
+	if l.failed != nil || !l.chain.Active().IsCorrupt() {
 		return nil
 	}
 	return l.Roll()

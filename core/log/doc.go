@@ -62,6 +62,7 @@
 //
 //	segment      segment files, buffered appends and the limit of open files
 //	index        offset, time and transaction indexes
+//	digest       digests that bind batches to their segment
 //	producer     producer state and its snapshots
 //	leaderepoch  the leader epoch cache
 //	logstate     the State entry and its encoding

@@ -1,7 +1,11 @@
 package log
 
 import (
+	"fmt"
+	"slices"
+
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
 	"odradek/core/task"
 )
@@ -35,4 +39,29 @@ func (l *Log) DropChecksums() {
 			s.Aborted.Restore(index.TransactionsState{Entries: s.Aborted.Count()})
 		}
 	}
+}
+
+// SetSpanBytes sets the length of new spans.
+func (h *Home) SetSpanBytes(bytes int64) { h.files.SpanBytes = bytes }
+
+// DropDigests imitates a State from a release without digests.
+func (l *Log) DropDigests() {
+	for _, s := range l.chain.Segments {
+		known := s.State()
+		known.Spans = digest.Spans{}
+		s.RestoreSpans(known)
+	}
+}
+
+// CheckDigests fails unless all batches have digests, and match them.
+func (l *Log) CheckDigests(t *task.Task) error {
+	for _, s := range slices.Clone(l.chain.Segments) {
+		if !s.Spans.AreKnown() {
+			return fmt.Errorf("%s lacks digests", s.Name)
+		}
+		if err := l.checkOwn(t, s, digest.Range{End: s.Size}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

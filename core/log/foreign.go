@@ -1,170 +1,230 @@
 package log
 
 import (
-	"bytes"
-	"hash/crc32"
+	"errors"
 	"slices"
+	"sort"
 
 	"odradek/core/batch"
 	"odradek/core/env"
-	"odradek/core/kafka"
-	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
+	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
-// A lost or misdirected write can leave blocks of another segment in a file. Nothing in a batch
-// names its partition, so a foreign batch passes verification if its offsets and leader epoch fit.
+// A lost or misdirected write can leave blocks of another segment in a file. Their batches are
+// foreign: each may be valid, with fitting offsets and leader epoch. Verification therefore
+// compares the batch headers with the segment's digests (package digest) before it accepts a batch.
 //
-// In the middle of a file that does not matter, because foreign blocks begin within a batch, whose
-// CRC fails. But every segment starts with a batch, so foreign blocks at the start of a file are a
-// valid chain of batches, which breaks only where they end:
+// A digest covers a span of up to several megabytes. The first read in a long span compares all of
+// it, and divides it into pieces with digests of their own, which are kept in memory. Each read
+// then compares only its pieces.
 //
-//	|<------ foreign blocks ------>|<------ own blocks ------
-//	[ batch ][ batch ][ batch ][ ba ch ]?????[ batch ][ batch ]
-//	                           ^ break
-//
-// Verification of a replicated log therefore looks ahead from the start of a segment. If the chain
-// breaks in a way that a flipped bit does not explain, the batches before the break count as
-// corrupt too, unless the offset index confirms them.
-//
-// If the chain does not break, the scrub can still notice that the segment lacks the batch that it
-// has recorded as its newest. The whole segment then counts as corrupt.
+// foreign_locate.go handles a mismatch, foreign_repair.go the repair, and foreign_unknown.go the
+// batches without digests.
 
 const (
-	errForeign  defect = "the first blocks may belong to another file"
-	errReplaced defect = "the batch with the highest timestamp has been replaced by another"
+	errForeign defect = "the batches are not the ones that were written"
+	// piecesPerSpan is the number of pieces in a span that has not been merged.
+	piecesPerSpan = 8
+	// dividedMax limits a log's divided spans. A sequential reader needs one.
+	dividedMax = 16
 )
 
-// recordReplaced records all of a segment as corrupt.
-func (l *Log) recordReplaced(s *segment.Segment) {
-	l.record(s, &Corruption{File: s.Name, Offset: s.Base, Length: s.Size, End: s.Next,
-		Cause: errReplaced})
+// span is a digest.Span with both of its boundaries.
+type span struct {
+	from, to index.Boundary
+	digest.Digest
 }
 
-// refreshNewest scans a segment for its newest batch if a repair has shown that the recorded one
-// does not exist. Its timestamp then came from a corrupt header or a foreign batch, and would make
-// the scrub report the intact segment as replaced. The caller holds the maintenance lock.
-func refreshNewest(t *task.Task, s *segment.Segment, c *Corruption, good []batch.Batch) {
-	if s.MaxTimestampOffset < c.Offset || s.MaxTimestampOffset >= c.End ||
-		slices.ContainsFunc(good, func(b batch.Batch) bool {
-			return b.LastOffset() == s.MaxTimestampOffset && batchfile.MaxTimestamp(b) == s.MaxTimestamp
-		}) {
-		return
+// piece is the positions [from, end), and the digest.Digest.Sum of their batches.
+type piece struct {
+	from, end int64
+	sum       uint32
+}
+
+// dividedSpan has the pieces of a span. They omit the invalid batches.
+type dividedSpan struct {
+	// piece is the span when it was last divided. It may have grown since.
+	piece
+	pieces []piece
+	// The pieces are valid for segment while its Rewrites equals rewrites.
+	segment  *segment.Segment
+	rewrites int
+}
+
+// checkOwn compares the batches in a range with their digests, for a caller that reads them without
+// Verify. It returns a corrupt range among them, or a read error. It skips a segment that
+// is being truncated or is no longer part of the log.
+func (l *Log) checkOwn(t *task.Task, s *segment.Segment, r digest.Range) error {
+	if r.From >= r.End || !l.isValid(l.cursorAt(s)) {
+		return nil
 	}
-	newest, offset := kafka.NoTimestamp, s.Base
-	for end := int64(0); end < s.Size; { // batches may be appended during a scan
-		from := end
-		end = s.Size
-		if s.Scan(t, from, func(b segment.Scanned) error {
-			if timestamp := batchfile.MaxTimestamp(b.Batch); timestamp > newest {
-				newest, offset = timestamp, b.Batch.LastOffset()
+	v := verifier{log: l, task: t, until: r.End}
+	err := v.with(s, func() error {
+		for at := r.From; at < min(r.End, v.end.Position); at = v.ownEnd {
+			if err := v.compareAt(at); err != nil {
+				return err
 			}
-			return nil
-		}) != nil {
-			return // a read or the scrub reports the error
 		}
-	}
-	s.MaxTimestamp, s.MaxTimestampOffset = newest, offset
-	s.Rewrites++ // an audit that began during the scan has the old values
-}
-
-// checkStart records the start of the segment as corrupt if it may be foreign. It examines only the
-// bytes of the verifier's first read.
-func (v *verifier) checkStart() error {
-	if !v.log.config.Replicated || v.Position > 0 || v.end.Position < batch.HeaderSize ||
-		v.segment.CorruptionAt(0) != nil {
 		return nil
+	})
+	if errors.Is(err, ErrInterrupted) {
+		return l.checkOwn(t, s, r)
 	}
-	data, err := v.bytesAt(0, batch.HeaderSize)
-	if err != nil {
-		return unlessDefect(err)
-	}
-	at := chainBreak(data, v.end.Position)
-	if at == 0 {
-		return nil
-	}
-	if confirmed, err := v.isIndexedBefore(at); confirmed || err != nil {
-		return err
-	}
-	h, _, err := v.header(at)
-	if err := unlessDefect(err); err != nil {
-		return err
-	}
-	return v.isolateThrough(at, h, errForeign)
-}
-
-func unlessDefect(err error) error {
-	if isDefect(err) {
-		return nil
+	if c := s.CorruptionWithin(r, l.LocalStartOffset()); c != nil {
+		return (*Corruption)(c)
 	}
 	return err
 }
 
-// isIndexedBefore reports whether the first entry of the offset index matches an intact batch that
-// starts before a position.
-func (v *verifier) isIndexedBefore(position int64) (bool, error) {
-	first, err := v.lookUp(func(x *index.Offsets) (int64, error) { return x.After(0) })
-	if err != nil || first <= 0 || first >= position {
-		return false, err
+// spanAt returns the span that contains a position.
+func (v *verifier) spanAt(position int64) span {
+	i := v.spans.Find(position)
+	own := v.spans.At(i)
+	found := span{from: index.Boundary{Base: v.segment.Base},
+		to: index.Boundary{Base: own.Next, Position: own.End}, Digest: own.Digest}
+	if i > 0 {
+		previous := v.spans.At(i - 1)
+		found.from = index.Boundary{Base: previous.Next, Position: previous.End}
 	}
-	h, err := v.check(index.Boundary{Base: v.Base, Position: first})
-	return err == nil && v.follows(h, first), unlessDefect(err)
+	return found
 }
 
-// chainBreak returns the position at which the chain of batches in data breaks, or 0. data is the
-// start of a segment of the given size.
-func chainBreak(data []byte, size int64) int64 {
-	for at := int64(0); at+batch.HeaderSize <= int64(len(data)); {
-		rest := batch.Batch(data[at:])
-		if length := checksummedSize(rest); length > 0 {
-			at += length
-			continue
-		}
-		next := at + rest.SizeInHeader()
-		switch {
-		case rest.Magic() != batch.MagicV2 || next < at+batch.HeaderSize || next > size:
-			return at
-		case next+batch.HeaderSize > int64(len(data)):
-			return 0 // the chain reaches the end of data
-		case bytes.Count(data[next:][:batch.HeaderSize], []byte{0}) == batch.HeaderSize:
-			return 0 // blocks were zeroed, starting within this batch
-		case batch.Batch(data[next:]).Magic() != batch.MagicV2:
-			return at
-		}
-		at = next // the damage is confined to one batch
+func (v *verifier) pieceBytes() int64 { return v.segment.Pool.SpanBytes / piecesPerSpan }
+
+// compareAt compares the batches around a position with their digest, records foreign ones as
+// corrupt, and advances ownEnd past the position.
+func (v *verifier) compareAt(position int64) error {
+	sp := v.spanAt(position)
+	v.ownEnd = sp.to.Position
+	if !sp.IsKnown() {
+		return nil
 	}
-	return 0
+	d := v.divisionOf(sp)
+	next := piece{from: d.end, end: sp.to.Position, sum: sp.Sum - d.sum}
+	if position >= next.from && next.end-next.from > v.pieceBytes() {
+		var pieces []piece
+		var sum uint32
+		err := fileio.Reread(func() (err error) {
+			pieces, sum, err = v.lookAhead(sp).divide(digest.Range{From: next.from, End: next.end})
+			return err
+		})
+		if errors.Is(err, env.ErrIO) && next.end-next.from > verifyStepBytes {
+			return nil // a bad sector must not make megabytes around it unreadable
+		}
+		if unlessDefect(err) != nil {
+			return err
+		}
+		if err != nil || sum != next.sum {
+			return v.handleMismatch(sp)
+		}
+		d = v.remember(d, sp, pieces)
+	}
+	if position < d.end {
+		i := sort.Search(len(d.pieces), func(i int) bool { return d.pieces[i].end > position })
+		if i == len(d.pieces) { // the rest is corrupt
+			v.ownEnd = d.end
+			return nil
+		}
+		next = d.pieces[i]
+	}
+	matches, err := v.matches(next)
+	if err == nil && !matches {
+		return v.handleMismatch(sp)
+	}
+	v.ownEnd = next.end
+	return err
 }
 
-// checksummedSize returns the size of the batch at the start of data, if its CRC matches with the
-// stored length or with one bit of the length flipped. Otherwise it returns 0.
-func checksummedSize(data batch.Batch) int64 {
-	length := uint32(data.SizeInHeader() - batch.PrefixSize)
-	for bit := range 33 {
-		size := batch.PrefixSize + int64(length^uint32(uint64(1)<<bit>>1))
-		if size >= batch.HeaderSize && size <= int64(len(data)) && data.CRC() ==
-			crc32.Checksum(data[checksummedFrom:size], crc32.MakeTable(crc32.Castagnoli)) {
-			return size
-		}
+// matches compares a piece with the file. It reads all of the piece's headers at once, so that the
+// verification of their batches sees the same bytes.
+func (v *verifier) matches(p piece) (bool, error) {
+	_, err := v.bytesAt(p.from, int(min(p.end-p.from, v.pieceBytes()+batch.HeaderSize)))
+	if err != nil {
+		return false, unlessDefect(err)
 	}
-	return 0
+	found, err := v.readPiece(digest.Range{From: p.from, End: p.end})
+	return err == nil && found == p, unlessDefect(err)
 }
 
-// followsForeign reports whether a corrupt range starts with the header of another batch than the
-// peer's, in the middle of a block. That block came from a log with batches of the same size, so
-// the batches before the range are foreign too, and overwriting the range would not repair the log.
-func followsForeign(c *Corruption, stored, good batch.Batch) bool {
-	if c.Position%env.BlockSize == 0 || len(stored) < batch.HeaderSize ||
-		stored.Magic() != batch.MagicV2 || stored.BaseOffset() != good.BaseOffset() {
-		return false
+// lookAhead returns another verifier that is confined to a span.
+func (v *verifier) lookAhead(sp span) *verifier {
+	ahead := &verifier{cursor: v.cursor, log: v.log, task: v.task, end: sp.to}
+	ahead.Boundary = sp.from
+	return ahead
+}
+
+// divide returns the pieces of a range, and their total.
+func (v *verifier) divide(r digest.Range) (pieces []piece, sum uint32, _ error) {
+	for r.From < r.End {
+		next, err := v.readPiece(r)
+		if err != nil {
+			return nil, 0, err
+		}
+		pieces = append(pieces, next)
+		sum += next.sum
+		r.From = next.end
 	}
-	wrongBytes := 0
-	for difference := stored.CRC() ^ good.CRC(); difference != 0; difference >>= 8 {
-		if byte(difference) != 0 {
-			wrongBytes++
+	return pieces, sum, nil
+}
+
+// readPiece follows the lengths in the batch headers for the first piece of a range. It checks
+// nothing but those lengths.
+func (v *verifier) readPiece(r digest.Range) (piece, error) {
+	p := piece{from: r.From, end: r.From}
+	for p.end < min(r.End, r.From+v.pieceBytes()) {
+		if p.end+batch.HeaderSize > r.End {
+			return p, errLength
+		}
+		raw, err := v.bytesAt(p.end, batch.HeaderSize)
+		if err != nil {
+			return p, err
+		}
+		b := batch.Batch(raw[:batch.HeaderSize])
+		size := b.SizeInHeader()
+		if size < batch.HeaderSize || p.end+size > r.End {
+			return p, errLength
+		}
+		p.sum += digest.Of(p.end, b.CRC()).Sum
+		p.end += size
+	}
+	return p, nil
+}
+
+// divisionOf returns what is divided of a span, which may be nothing.
+func (v *verifier) divisionOf(sp span) dividedSpan {
+	for _, d := range v.log.integrity.divided {
+		isCurrent := d.segment == v.segment && d.rewrites == v.segment.Rewrites
+		if isCurrent && d.from == sp.from.Position && d.end <= sp.to.Position {
+			return d
 		}
 	}
-	return wrongBytes > 1 && stored.CRC() != 0
+	return v.undivided(sp)
+}
+
+func (v *verifier) undivided(sp span) dividedSpan {
+	return dividedSpan{piece: piece{from: sp.from.Position, end: sp.from.Position},
+		segment: v.segment, rewrites: v.segment.Rewrites}
+}
+
+// remember adds the remaining pieces of a span to d, and stores the result. It drops the previous
+// span, which a sequential reader has left.
+func (v *verifier) remember(d dividedSpan, sp span, pieces []piece) dividedSpan {
+	d.end, d.sum = sp.to.Position, sp.Sum
+	d.pieces = slices.Concat(d.pieces, pieces)
+	all := slices.DeleteFunc(v.log.integrity.divided, func(old dividedSpan) bool {
+		if old.segment == d.segment {
+			return old.from == d.from || old.end == d.from
+		}
+		isPrevious := old.segment.Next == sp.from.Base && old.end == old.segment.Size
+		return isPrevious || old.segment.Retired
+	})
+	if len(all) == dividedMax {
+		all = slices.Delete(all, 0, 1)
+	}
+	v.log.integrity.divided = append(all, d)
+	return d
 }

@@ -1,7 +1,9 @@
 package log_test
 
 import (
+	"bytes"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -11,6 +13,8 @@ import (
 	"odradek/core/log"
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
+
+	"pgregory.net/rapid"
 )
 
 // foreignSegment returns the first size bytes of another partition's segment, whose batches have
@@ -34,39 +38,173 @@ func TestForeignBatchesAtTheStartOfASegmentAreCorrupt(t *testing.T) {
 		{"a longer segment", foreignSegment(4, 50, 512)},
 		{"a shorter segment", foreignSegment(1, 50, 512)},
 	} {
-		withCorruptible(t, func(r *corruptible) {
-			r.edit(firstSegment, func(b []byte) { copy(b, c.foreign) })
-			_, err := r.log.Verify(r.task, 0, 1)
-			suite.NoError(r, err)
-			all := r.log.Corruptions()
-			if len(all) == 0 {
-				t.Fatalf("%s: the first batch passes verification", c.name)
-			}
-			r.expectOnly(c.name, 0, int(all[0].End/3)-1)
-		})
+		for _, hasDigests := range []bool{true, false} {
+			withCorruptible(t, func(r *corruptible) {
+				if !hasDigests {
+					r.log.DropDigests()
+				}
+				r.edit(firstSegment, func(b []byte) { copy(b, c.foreign) })
+				_, err := r.log.Verify(r.task, 0, 1)
+				suite.NoError(r, err)
+				all := r.log.Corruptions()
+				if len(all) == 0 {
+					t.Fatalf("%s: the first batch passes verification", c.name)
+				}
+				r.expectOnly(c.name, 0, int(all[0].End/3)-1)
+			})
+		}
 	}
 }
 
-func TestRepairDoesNotHideForeignBatchesOfTheSameSize(t *testing.T) {
+func TestAGarbledHeaderSparesEarlierBatches(t *testing.T) {
+	for _, hasDigests := range []bool{true, false} {
+		for _, filler := range []byte{0, 0x5a, 0xff} {
+			for _, from := range []int{0, 12, 17, 21} {
+				withCorruptible(t, func(r *corruptible) {
+					if !hasDigests {
+						r.log.DropDigests()
+					}
+					r.edit(firstSegment, func(b []byte) {
+						copy(b[2*len(r.batches[0])+from:], bytes.Repeat([]byte{filler}, batch.HeaderSize))
+					})
+					r.scrub()
+					r.expectOnly(fmt.Sprint(hasDigests, filler, from), 2, 2)
+				})
+			}
+		}
+	}
+}
+
+func TestTheScrubAddsMissingDigests(t *testing.T) {
 	withCorruptible(t, func(r *corruptible) {
-		foreign := foreignSegment(3, 60, 2*len(r.batches[0])+batch.HeaderSize)
-		r.edit(firstSegment, func(b []byte) {
-			b[copy(b, foreign)+20]++ // the test's records all have the same value
-		})
+		r.log.DropDigests()
+		mustAppend(t, r.log, records(3, 60, 2000), 3)
 		r.scrub()
-		err := r.log.Repair(r.task, r.log.Corruptions()[0], r.batches[2:3])
+		suite.NoError(r, r.log.CheckDigests(r.task))
+	})
+}
+
+func TestAForeignCopyRepairsNothing(t *testing.T) {
+	withCorruptible(t, func(r *corruptible) {
+		foreign := r.replaceSegment()
+		if _, err := r.log.OffsetForTimestamp(r.task, 1050, 36); !errors.Is(err, log.ErrCorrupt) {
+			t.Fatalf("a lookup in foreign batches returns %v", err)
+		}
+		err := r.log.Repair(r.task, r.log.Corruptions()[0], foreign)
 		if !errors.Is(err, log.ErrDifferentCopy) {
-			t.Fatalf("the repair returns %v, although the first two batches are foreign", err)
+			t.Fatalf("the repair returns %v", err)
 		}
 	})
 }
 
-func TestDirectoryWithTheTopicIDOfAnotherLogIsCorrected(t *testing.T) {
+// twinOf returns a batch that differs from b only in its timestamp and CRC.
+func twinOf(b batch.Batch) batch.Batch {
+	twin := slices.Clone(b)
+	twin.SetMaxTimestamp(b.TimestampType(), b.MaxTimestamp()+1)
+	return twin
+}
+
+func TestACompactedLogRejectsForeignBatchesButAcceptsADifferentCopy(t *testing.T) {
 	disk := disktest.New()
-	names, ids := []string{"audit", "orders"}, []kafka.TopicID{{1, 1, 1, 1}, {2, 2, 2, 2}}
+	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
+		r := &corruptible{T: t, task: tt, disk: disk, log: l}
+		fillCompacted(t, tt, l, 4)
+		suite.NoError(t, l.Checkpoint(tt))
+		batches, err := contents(tt, l)
+		suite.NoError(t, err)
+		batches[0] = twinOf(batches[0])
+		r.edit(firstSegment, func(b []byte) { copy(b, batches[0]) })
+		_, err = newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		if !errors.Is(err, log.ErrCorrupt) {
+			t.Fatalf("the compaction returns %v", err)
+		}
+		suite.NoError(t, l.Repair(tt, l.Corruptions()[0], batches[:2]))
+	})
+	withLog(t, disk.Kill(), compacted(), func(tt *task.Task, _ *node, l *log.Log) {
+		(&corruptible{T: t, task: tt, log: l}).scrub()
+		suite.NoError(t, l.CheckDigests(tt))
+	})
+}
+
+// Any range of a file is replaced by the same range of a log with equal sizes, offsets and epochs.
+// No verified read returns a foreign batch, and the right batches repair the log.
+//
+//soak:random
+func TestForeignBatchesAreNeverRead(t *testing.T) {
+	suite.QuickChecks(t, 50)
+	rapid.Check(t, func(rt *rapid.T) {
+		sizes := rapid.SliceOfN(rapid.IntRange(0, 3000), 1, 80).Draw(rt, "sizes")
+		from := rapid.IntRange(0, 1<<20).Draw(rt, "first foreign byte")
+		length := rapid.IntRange(1, 20_000).Draw(rt, "foreign bytes")
+		offset := rapid.IntRange(0, len(sizes)-1).Draw(rt, "offset")
+		readBefore := rapid.Bool().Draw(rt, "read before")
+		var own, foreign []batch.Batch
+		disk := disktest.New()
+		withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+			for i, size := range sizes {
+				own = append(own, records(1, size, 1000))
+				mustAppend(t, l, own[i], 1)
+				flush(t, tt, l)
+				foreign = append(foreign, twinOf(own[i]))
+			}
+			suite.NoError(t, n.close(tt, l))
+		})
+		want := slices.Concat(own...)
+		from %= len(want)
+		end := min(from+length, len(want))
+		var read, repaired []byte
+		withLog(t, disk.Kill(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+			r := &corruptible{T: t, task: tt, disk: n.disk, log: l}
+			if readBefore {
+				r.readVerified(kafka.Offset(offset))
+			}
+			r.edit(firstSegment, func(b []byte) { copy(b[from:end], slices.Concat(foreign...)[from:]) })
+			read = r.readVerified(kafka.Offset(offset))
+			r.scrub()
+			for _, c := range l.Corruptions() {
+				suite.NoError(t, l.Repair(tt, c, own[c.Offset:c.End]))
+			}
+			suite.NoError(t, l.CheckDigests(tt))
+			repaired = r.edit(firstSegment, nil)
+		})
+		if !bytes.HasPrefix(slices.Concat(own[offset:]...), read) {
+			rt.Fatal("the read returns foreign bytes")
+		}
+		if !bytes.Equal(repaired, want) {
+			rt.Fatal("the repaired file differs")
+		}
+	})
+}
+
+// readVerified returns what a fetch would send, which is nothing in a corrupt range.
+func (r *corruptible) readVerified(offset kafka.Offset) []byte {
+	_, err := r.log.Verify(r.task, offset, 5000)
+	suite.NoError(r, err)
+	found, err := r.log.ReadCold(r.task, offset, r.log.LogEndOffset(), 5000, true)
+	if errors.Is(err, log.ErrCorrupt) {
+		return nil
+	}
+	suite.NoError(r, err)
+	data, err := found.ReadAll(r.task)
+	suite.NoError(r, err)
+	return data
+}
+
+func TestDirectoryWithTheTopicIDOfAnotherLogIsCorrected(t *testing.T) {
+	for number := range kafka.Partition(2) {
+		correctTopicIDFrom(t, number)
+	}
+}
+
+// correctTopicIDFrom gives audit-0 the partition.metadata of the only partition of orders.
+func correctTopicIDFrom(t *testing.T, number kafka.Partition) {
+	disk := disktest.New()
+	names := []string{"audit", "orders"}
+	ids := []kafka.TopicPartition{{Topic: kafka.TopicID{1, 1, 1, 1}},
+		{Topic: kafka.TopicID{2, 2, 2, 2}, Partition: number}}
 	withNode(t, disk, func(tt *task.Task, n *node) {
 		for i, name := range names {
-			l, err := log.Create(tt, n.home, name, kafka.TopicPartition{Topic: ids[i]}, log.DefaultConfig())
+			l, err := log.Create(tt, n.home, name, ids[i], log.DefaultConfig())
 			if err == nil {
 				mustAppend(t, l, records(3, 60, 1000), 0)
 				err = l.Checkpoint(tt)
@@ -77,16 +215,46 @@ func TestDirectoryWithTheTopicIDOfAnotherLogIsCorrected(t *testing.T) {
 		}
 	})
 	disk = disk.Kill()
-	other, _ := disk.Bytes("orders-0/partition.metadata")
+	other, _ := disk.Bytes(log.DirName("orders", number) + "/partition.metadata")
 	(&filesTest{T: t}).corrupt(disk, "audit-0/partition.metadata",
 		damage{"misdirected", func([]byte) []byte { return other }})
 	withNode(t, disk, func(_ *task.Task, n *node) {
 		for i, name := range names {
-			if l, ok := n.recovered.Find(kafka.TopicPartition{Topic: ids[i]}); !ok || l.Dir != name+"-0" {
+			if l, ok := n.recovered.Find(ids[i]); !ok || l.Dir != log.DirName(name, ids[i].Partition) {
 				t.Errorf("%s is recovered as %+v", name, l)
 			}
 		}
 	})
+}
+
+// A lost write can expose the partition.metadata of a deleted topic. The batches show whether the
+// directory is still the log's.
+func TestAnUnknownTopicIDIsCorrectedOnlyIfTheBatchesMatch(t *testing.T) {
+	for _, c := range []struct{ synced, own bool }{{true, true}, {false, true}, {true, false}, {}} {
+		disk := disktest.New()
+		withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+			first := records(3, 60, 1000)
+			mustAppend(t, l, first, 0)
+			flush(t, tt, l)
+			if c.synced {
+				suite.NoError(t, l.Checkpoint(tt))
+			}
+			mustAppend(t, l, records(3, 60, 1000), 0)
+			flush(t, tt, l)
+			r := &corruptible{T: t, task: tt, disk: disk}
+			r.edit("orders-0/partition.metadata", func(b []byte) {
+				copy(b, fmt.Sprint("version: 0\ntopic_id: ", kafka.TopicID{9, 9, 9, 9, 9, 9}))
+			})
+			if !c.own {
+				r.edit(firstSegment, func(b []byte) { copy(b, twinOf(first)) })
+			}
+		})
+		withNode(t, disk.Kill(), func(_ *task.Task, n *node) {
+			if _, found := n.recovered.Find(partition(0)); found != c.own {
+				t.Errorf("%+v: the log is found: %v", c, found)
+			}
+		})
+	}
 }
 
 // replaceSegment overwrites every batch with a valid one of the same size, offsets and epoch.
@@ -114,6 +282,7 @@ func TestAReplacedSegmentIsCorrupt(t *testing.T) {
 
 func TestBatchesThatAPeerConfirmsAreNotRepairedAgain(t *testing.T) {
 	withCorruptible(t, func(r *corruptible) {
+		r.log.DropDigests()
 		confirmed := r.replaceSegment()
 		r.scrub()
 		suite.NoError(r, r.log.Repair(r.task, r.log.Corruptions()[0], confirmed))
@@ -126,6 +295,7 @@ func TestBatchesThatAPeerConfirmsAreNotRepairedAgain(t *testing.T) {
 
 func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
 	withCorruptible(t, func(r *corruptible) {
+		r.log.DropDigests()
 		confirmed := r.replaceSegment()
 		for range 700 { // the repair's scan must take more reads than loading the indexes
 			b := records(3, 12<<10, 500)

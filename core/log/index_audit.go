@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
@@ -13,8 +14,8 @@ import (
 // indexAudit compares a segment's offset and time indexes with its batches, and builds replacements
 // as it goes, for use if an index turns out to be wrong. An index is right if its entries describe
 // batches, in order. The spacing of the entries is not checked, because it depends on the
-// configuration when they were written. If a replicated segment also lacks the batch that was its
-// newest, the batches have been replaced: it is reported as corrupt, and keeps its indexes.
+// configuration when they were written. The audit also computes the digests that a segment lacks;
+// see foreign_unknown.go.
 type indexAudit struct {
 	cursor
 	log            *Log
@@ -34,6 +35,8 @@ type indexAudit struct {
 	// expected becomes kafka.NoTimestamp when that batch is visited.
 	expected       kafka.Timestamp
 	expectedOffset kafka.Offset
+	// spans describes the batches visited so far.
+	spans digest.Spans
 }
 
 func newIndexAudit(t *task.Task, l *Log, s *segment.Segment) (*indexAudit, error) {
@@ -62,6 +65,7 @@ func (a *indexAudit) visit(position int64, h batchfile.Header) {
 		a.offsets.Rebuilt, a.sinceEntry = append(a.offsets.Rebuilt, entry[:]...), 0
 		a.indexNewest()
 	}
+	a.spans.Add(h.Size, h.Next, h.CRC, s.Pool.SpanBytes)
 	a.sinceEntry += h.Size
 	a.Position = position + h.Size
 }
@@ -77,7 +81,9 @@ func (a *indexAudit) indexNewest() {
 // since the last visit get no entries, which only makes their lookup slower.
 func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	l, s := a.log, a.segment
-	if a.Position < a.size || s.IsCorrupt() || !a.offsets.IsWrong() && !a.times.IsWrong() {
+	lacksDigests := !s.Spans.AreKnown()
+	hasWork := lacksDigests || a.offsets.IsWrong() || a.times.IsWrong()
+	if a.Position < a.size || s.IsCorrupt() || !hasWork {
 		return nil, nil
 	}
 	if err := l.acquireQuiet(t, &a.cursor); err != nil {
@@ -87,9 +93,12 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	if s.Rewrites != a.rewrites {
 		return nil, ErrInterrupted // another task may have rebuilt the indexes
 	}
-	if a.times.IsWrong() && a.expected != kafka.NoTimestamp && l.config.Replicated {
+	if lacksDigests && a.times.IsWrong() && a.expected != kafka.NoTimestamp && l.config.Replicated {
 		l.recordReplaced(s) // the index is right, and the batches are not
 		return nil, nil
+	}
+	if lacksDigests && a.spans.End() == s.Size && !s.IsCorrupt() {
+		s.Spans = a.spans
 	}
 	s.Rewrites++
 	l.writer.RequestCheckpoint()

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/producer"
 	"odradek/core/task"
@@ -56,7 +57,7 @@ func (l *Log) readSnapshot(
 	known, pending := l.pendingSnapshotAt(offset)
 	if !pending {
 		name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
-		_, err = producer.ReadSnapshot(t, l.home.Disk, name, &known)
+		_, err = l.readSnapshotFile(t, name, &known)
 	}
 	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrSnapshot) {
 		return producer.Table{}, false, nil
@@ -65,6 +66,24 @@ func (l *Log) readSnapshot(
 		return producer.Table{}, false, err
 	}
 	return known, !current.Contradicts(t, &known, offset), nil
+}
+
+// readSnapshotFile is producer.ReadSnapshot, except that an unreadable file counts as corrupt.
+func (l *Log) readSnapshotFile(t *task.Task, name string, into *producer.Table) (int64, error) {
+	var size int64
+	err := fileio.Reread(func() (err error) {
+		if into != nil {
+			into.Clear()
+		}
+		size, err = producer.ReadSnapshot(t, l.home.Disk, name, into)
+		return err
+	})
+	if errors.Is(err, env.ErrIO) {
+		l.home.log.Warn("skipping an unreadable producer snapshot", "file", name, "error", err,
+			"remedy", "check the disk; the scrub rebuilds the file")
+		return 0, ErrSnapshot
+	}
+	return size, err
 }
 
 // pendingSnapshotAt returns the producers of a snapshot that has not been written yet.

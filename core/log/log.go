@@ -9,6 +9,7 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/logstate"
@@ -103,6 +104,7 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 		writeback: segment.NewWriteback(
 			world.Limit("bytes of a writeback step", 4096, segment.WritebackBytesMax), world.Loop.Now()),
 	}
+	h.files.SpanBytes = int64(world.Limit("bytes of a span", 256, digest.SpanBytes))
 	h.writeBuffer = segment.NewWriteBuffer(h.limits.bufferedBytes,
 		min(segment.BufferedBatchMax, h.limits.bypassedBytes))
 	h.observer, _ = world.Trace.(observer)

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
@@ -106,7 +107,9 @@ func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordA
 		return notFound(), err
 	}
 	found := notFound()
+	end := position
 	err = s.Scan(t, position, func(b segment.Scanned) error {
+		end = b.Position + int64(len(b.Batch))
 		if found.Found || b.Batch.MaxTimestamp() < atLeast || b.Batch.LastOffset() < start {
 			return nil
 		}
@@ -117,8 +120,8 @@ func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordA
 		}
 		return err
 	})
-	if err == errStop {
-		err = nil
+	if err == nil || err == errStop {
+		err = l.checkOwn(t, s, digest.Range{From: position, End: end})
 	}
 	return found, err
 }

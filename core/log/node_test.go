@@ -74,6 +74,7 @@ func boot(t *task.Task, disk *disktest.Disk, options journal.Options) (*node, er
 	n.home = log.NewHome(&env.World{Disk: disk, Loop: n.loop, Clock: n.clock,
 		Random: &counterRandom{}, Beside: runInline}, j)
 	n.home.Recovered = n.recovered
+	n.home.SetSpanBytes(4096)
 	return n, nil
 }
 
@@ -219,7 +220,7 @@ func contents(t *task.Task, l *log.Log) (batches []batch.Batch, err error) {
 		}
 		offset = r.NextOffset
 	}
-	return batches, nil
+	return batches, l.CheckDigests(t)
 }
 
 // removeJournal removes the journal and the saved States, which leaves a directory like Kafka's.

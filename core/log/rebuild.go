@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
@@ -84,6 +85,9 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 		visit(b)
 		return nil
 	})
+	if err == nil {
+		err = l.checkOwn(t, s, digest.Range{End: s.Size})
+	}
 	if !l.isValid(at) {
 		return ErrInterrupted
 	}

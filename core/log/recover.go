@@ -110,6 +110,8 @@ type recoveryNotes struct {
 	// of the journal.
 	bases []kafka.Offset
 	start kafka.Offset
+	// firstCRCs are the CRCs of the journaled batches that start a segment.
+	firstCRCs []uint32
 	// live is the log's State as of the journal entry being replayed. chain is nil until the files are
 	// opened.
 	live  *logstate.State
@@ -363,6 +365,9 @@ func (r *recovery) survey(e journal.Entry) error {
 		l.newest, l.bypassed, l.bypassedTo = e.Sequence, e.Sequence, int64(e.Position)+size
 	case journal.Data:
 		l.newest = e.Sequence
+		if e.Position == 0 && len(e.Data) >= batch.HeaderSize {
+			l.firstCRCs = append(l.firstCRCs, batch.Batch(e.Data).CRC())
+		}
 		if n := len(l.bases); n == 0 || l.bases[n-1] < e.Base {
 			l.bases = append(l.bases, e.Base)
 		}
@@ -498,7 +503,11 @@ func (r *recovery) applyTruncate(l *RecoveredLog, to logstate.Location) error {
 		// first remaining segment on matter, so truncate to its start.
 		to = logstate.Location{Base: first, Offset: first}
 	}
-	return c.Truncate(r.task, to.Offset, to.Base, to.Position)
+	if err := c.Truncate(r.task, to.Offset, to.Base, to.Position); err != nil {
+		return err
+	}
+	c.Active().RestoreSpans(l.live.Segments[len(l.live.Segments)-1])
+	return nil
 }
 
 // open opens a log's segments as of its durable point.

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/textfile"
@@ -19,7 +20,8 @@ import (
 // which comes from the journal or, if the journal does not know the directory, from the cluster
 // metadata. Topic IDs are random, so an ID that differs from the expected one in only a character
 // or two is corrupt. So is the ID of a topic with another name, which a lost or misdirected write
-// can leave in the file. Any other ID belongs to an earlier or later topic of the same name.
+// can leave in the file, and an ID without a State if the batches are those of the expected log.
+// Any other ID belongs to an earlier or later topic of the same name.
 
 // identify returns the topic ID of a partition directory. corrupt is set if partition.metadata has
 // to be rewritten. If that file is missing or malformed and nothing else identifies the directory,
@@ -38,18 +40,31 @@ func (r *recovery) identify(
 	if err != nil && !textfile.IsMissingOrMalformed(err) {
 		return id, false, err
 	}
-	if l, known := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition}); known {
-		if l.state.Topic == "" || l.state.Topic == topic {
-			return id, false, err
+	l, known := r.logs.Get(kafka.TopicPartition{Topic: id, Partition: partition})
+	if known && l.state.Topic == topic {
+		return id, false, err
+	}
+	if known || len(r.logsNamed(dir)) > 0 {
+		if other := r.nameOf(id); other != "" && other != topic {
+			text = nil
+			err = fmt.Errorf("%w: %s has the topic ID of %s", ErrTextFile, dir, other)
 		}
-		text, err = nil, fmt.Errorf("%w: %s has the topic ID of %s", ErrTextFile, dir, l.state.Topic)
 	}
 	for _, l := range r.logsNamed(dir) {
 		if l.isDeferred() && err != nil {
 			return l.Partition.Topic, false, nil // restoreDeferred writes the file
 		}
 		if err == nil && !textfile.Resembles(id[:], l.Partition.Topic[:]) {
-			continue
+			if known && l.isDeferred() {
+				continue // the directory of a deleted log may have reappeared
+			}
+			matches, err := r.startsLike(dir, l)
+			if err != nil {
+				return id, false, err
+			}
+			if !matches {
+				continue
+			}
 		}
 		if owns, err := r.hasFilesOf(dir, l); owns || err != nil {
 			return l.Partition.Topic, true, err
@@ -67,6 +82,19 @@ func (r *recovery) identify(
 	return id, corrupt, nil
 }
 
+// nameOf returns the name that the State of any partition has for a topic ID, or "".
+func (r *recovery) nameOf(id kafka.TopicID) string {
+	if id == kafka.MetadataTopicID() {
+		return kafka.MetadataTopic
+	}
+	for partition, l := range r.logs.Entries() {
+		if partition.Topic == id && l.state.Topic != "" {
+			return l.state.Topic
+		}
+	}
+	return ""
+}
+
 // logsNamed returns the logs in the journal whose directory would have the given name.
 func (r *recovery) logsNamed(dir string) []*RecoveredLog {
 	if r.byName == nil {
@@ -80,6 +108,26 @@ func (r *recovery) logsNamed(dir string) []*RecoveredLog {
 		}
 	}
 	return r.byName[dir]
+}
+
+// startsLike reports whether the first segment of a log is in a directory, and starts with the
+// batch that the journal expects. If none of it was synced, it may also start with no valid batch.
+func (r *recovery) startsLike(dir string, l *RecoveredLog) (bool, error) {
+	base := l.bases[0]
+	first, err := r.batchAt(filename.Of(dir, base, filename.LogSuffix), 0)
+	if errors.Is(err, env.ErrNotExist) {
+		return false, nil
+	}
+	if first == nil || err != nil {
+		return err == nil && l.state.Durable.Offset <= base, err
+	}
+	found := digest.Of(0, first.CRC()).First
+	for _, s := range l.state.Segments {
+		if s.Base == base && s.Spans.Len() > 0 {
+			return s.Spans.At(0).First == found, nil
+		}
+	}
+	return slices.Contains(l.firstCRCs, first.CRC()), nil
 }
 
 // hasFilesOf reports whether a directory has the durable data of a log.

@@ -48,12 +48,12 @@ func (l *Log) undoRollPastEnd(previous *segment.Segment) error {
 }
 
 // Roll starts a new segment at the log end offset, unless the active one is empty or the log is
-// switching disks.
+// being truncated or switching disks.
 func (l *Log) Roll() error {
 	if err := l.Failed(); err != nil {
 		return err
 	}
-	if l.chain.Active().Size == 0 || l.move.frozen {
+	if l.chain.Active().Size == 0 || l.truncating || l.move.frozen {
 		return nil
 	}
 	old := l.chain.Active()

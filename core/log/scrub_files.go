@@ -63,7 +63,7 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	s := l.chain.Segments[l.chain.Find(offset)]
 	name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
 	at := l.cursorAt(s)
-	size, err := producer.ReadSnapshot(t, l.home.Disk, name, nil)
+	size, err := l.readSnapshotFile(t, name, nil)
 	l.integrity.scanned += size
 	if errors.Is(err, env.ErrNotExist) {
 		return nil

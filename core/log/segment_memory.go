@@ -2,7 +2,7 @@ package log
 
 const (
 	// A segment takes segmentHeapBytes, and has the log's directory in namesPerSegment file names.
-	segmentHeapBytes = 1100
+	segmentHeapBytes = 1300
 	namesPerSegment  = 4
 	// earlyRollBytes is the size from which a segment rolls regardless of the memory.
 	earlyRollBytes = 32 << 20

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/producer"
@@ -242,6 +243,9 @@ func (l *Log) producersAt(t *task.Task, end kafka.Offset) (*producer.Table, erro
 			return nil, ErrInterrupted
 		}
 		reached, err := replayProducers(t, s, position, &known, end)
+		if err == nil {
+			err = l.checkOwn(t, s, digest.Range{From: position, End: reached})
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
@@ -28,7 +29,10 @@ import (
 // Source: KIP-101, KIP-279; Kafka's UnifiedLog.truncateTo.
 func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 	if l.failed == nil && offset < l.logEndOffset {
-		l.awaitFile(t, l.chain.Segments[l.chain.Find(offset)])
+		s := l.chain.Segments[l.chain.Find(offset)]
+		l.awaitFile(t, s)
+		// Only record foreign batches. rebuildProducers fails if it needs them.
+		_ = l.checkOwn(t, s, digest.Range{End: s.Size})
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
@@ -151,6 +155,7 @@ func (l *Log) truncate(t *task.Task, offset kafka.Offset) error {
 	if err := l.chain.Truncate(t, to.Offset, to.Base, to.Position); err != nil {
 		return err
 	}
+	l.chain.Active().RestoreSpans(truncated.Segments[len(truncated.Segments)-1])
 	if l.config.FlushPolicy == Background {
 		// Replay will not repeat the truncation, so without a sync the old bytes could reappear after a
 		// crash.
@@ -217,6 +222,7 @@ func (l *Log) truncatedState(
 	if err != nil {
 		return s, err
 	}
+	last.Spans = active.SpansBelow(t, to.Position, to.Offset)
 	last.Aborted = kept
 	last.Aborted.Exclude(s.Aborted, to.Base, math.MaxInt64)
 	if to.Offset >= s.Durable.Offset {
@@ -234,7 +240,7 @@ func (l *Log) truncatedState(
 	}
 	s.Durable = logstate.DurablePoint{Location: to, Recount: true, Segment: segment.State{
 		Base: to.Base, Next: to.Offset, Size: to.Position, Created: active.Created,
-		OffsetEntries: offsetEntries, TimeEntries: timeEntries,
+		OffsetEntries: offsetEntries, TimeEntries: timeEntries, Spans: last.Spans,
 	}}
 	s.SyncedSequence = l.home.Journal.Appended()
 	return s, nil

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/segment"
@@ -53,6 +54,13 @@ const (
 func isDefect(err error) bool {
 	var d defect
 	return errors.As(err, &d)
+}
+
+func unlessDefect(err error) error {
+	if isDefect(err) {
+		return nil
+	}
+	return err
 }
 
 // cursor is a batch boundary in a segment. Its Base is the end offset of the previous batch.
@@ -101,6 +109,10 @@ type verifier struct {
 	task *task.Task
 	// end is the end of the segment at the start of the run.
 	end index.Boundary
+	// spans are those of the segment up to end. ownEnd is the position up to which the batches after
+	// the cursor have been compared with them.
+	spans  digest.Spans
+	ownEnd int64
 	// visit, if set, is called for each intact batch.
 	visit func(position int64, h batchfile.Header)
 	// window holds the file's bytes from windowAt on. read counts all bytes read.
@@ -124,8 +136,26 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 		return nil
 	}
 	resumes := v.segment == s && v.Base == from && l.isValid(&v.cursor)
+	return v.with(s, func() error {
+		if !resumes {
+			if err := v.seek(from); err != nil {
+				return err
+			}
+		}
+		if err := v.checkStart(); err != nil {
+			return err
+		}
+		return v.advance(from, maxBytes)
+	})
+}
+
+// with prepares the verifier for a segment, and keeps that open while it calls work.
+func (v *verifier) with(s *segment.Segment, work func() error) error {
+	l := v.log
 	v.segment, v.generation = s, l.compaction.generation
 	v.end = index.Boundary{Base: s.Next, Position: s.Size}
+	v.spans = s.Spans
+	v.ownEnd = 0
 	s.Acquire()
 	defer s.Release()
 	if err := s.Open(); err != nil {
@@ -136,15 +166,7 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	}
 	v.window, l.home.verifyBuffer = l.home.verifyBuffer[:0], nil
 	defer func() { l.home.verifyBuffer = v.window }()
-	if !resumes {
-		if err := v.seek(from); err != nil {
-			return err
-		}
-	}
-	if err := v.checkStart(); err != nil {
-		return err
-	}
-	return v.advance(from, maxBytes)
+	return work()
 }
 
 // seek moves to a batch boundary at or before an offset. When the offset index points to a batch,
@@ -180,7 +202,7 @@ func (v *verifier) follows(h batchfile.Header, position int64) bool {
 	if err == nil && indexed == position {
 		return true
 	}
-	next, _, err := v.header(position + h.Size)
+	next, err := v.header(position + h.Size)
 	return err == nil && next.Base == h.Next
 }
 
@@ -196,7 +218,12 @@ func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, er
 			return position, err
 		}
 		v.log.noteCold(v.segment, err)
-		if err := v.log.prefetchCold(v.task); err != nil {
+		err = v.log.prefetchCold(v.task)
+		if errors.Is(err, env.ErrIO) {
+			v.segment.Offsets.Suspect = true
+			v.log.rebuildSoon(v.segment)
+		}
+		if err != nil {
 			return 0, err
 		}
 	}
@@ -213,9 +240,15 @@ func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 		}
 		if v.Base <= from {
 			first, v.until = v.Position, v.Position+maxBytes+batch.HeaderSize
-		} else if h, _, err := v.header(v.Position); err == nil &&
+		} else if h, err := v.header(v.Position); err == nil &&
 			v.Position+h.Size-first > maxBytes {
 			return nil
+		}
+		if v.Position >= v.ownEnd {
+			if err := v.compareAt(v.Position); err != nil {
+				return err
+			}
+			continue // the batch may be in a corrupt range now
 		}
 		h, err := v.check(v.Boundary)
 		if err != nil {
@@ -264,14 +297,14 @@ func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
 	return v.window, nil
 }
 
-// header reads and checks the header at a position, and returns it with its CRC.
-func (v *verifier) header(position int64) (batchfile.Header, uint32, error) {
+// header reads and checks the header at a position.
+func (v *verifier) header(position int64) (batchfile.Header, error) {
 	if position+batch.HeaderSize > v.end.Position {
-		return batchfile.Header{}, 0, errLength
+		return batchfile.Header{}, errLength
 	}
 	raw, err := v.bytesAt(position, batch.HeaderSize)
 	if err != nil {
-		return batchfile.Header{}, 0, err
+		return batchfile.Header{}, err
 	}
 	b := batch.Batch(raw[:batch.HeaderSize])
 	h := batchfile.ReadHeader(b)
@@ -283,7 +316,7 @@ func (v *verifier) header(position int64) (batchfile.Header, uint32, error) {
 	default:
 		err = v.log.checkHeader(h, v.segment.Base, v.end.Base)
 	}
-	return h, b.CRC(), err
+	return h, err
 }
 
 // checkHeader checks that a batch lies within [from, end) and has the leader epoch of its offsets.
@@ -311,28 +344,23 @@ func (l *Log) epochFits(offset kafka.Offset, epoch kafka.LeaderEpoch) bool {
 
 // check verifies the batch at a boundary.
 func (v *verifier) check(at index.Boundary) (batchfile.Header, error) {
-	h, want, err := v.header(at.Position)
+	h, err := v.header(at.Position)
 	if err != nil {
 		return h, err
 	}
 	if h.Base < at.Base {
 		return h, errOffsets
 	}
-	sum, end := uint32(0), at.Position+h.Size
-	for position := at.Position + checksummedFrom; position < end; {
-		piece, err := v.bytesAt(position, 1)
-		if err != nil {
-			return h, err
-		}
-		piece = piece[:min(int64(len(piece)), end-position)]
-		sum = crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), piece)
-		position += int64(len(piece))
+	end := at.Position + h.Size
+	sum, err := v.checksum(digest.Range{From: at.Position, End: end})
+	if err != nil {
+		return h, err
 	}
-	if sum != want {
+	if sum != h.CRC {
 		return h, errChecksum
 	}
 	if h.Base > at.Base { // either compaction left a gap, or the base offset is corrupt and too high
-		next, _, err := v.header(end)
+		next, err := v.header(end)
 		if err == nil && next.Base < h.Next {
 			return h, errOverlap
 		} else if err != nil && !isDefect(err) {
@@ -340,6 +368,20 @@ func (v *verifier) check(at index.Boundary) (batchfile.Header, error) {
 		}
 	}
 	return h, nil
+}
+
+// checksum computes the CRC of a batch that occupies a range.
+func (v *verifier) checksum(r digest.Range) (sum uint32, _ error) {
+	for position := r.From + checksummedFrom; position < r.End; {
+		data, err := v.bytesAt(position, 1)
+		if err != nil {
+			return 0, err
+		}
+		data = data[:min(int64(len(data)), r.End-position)]
+		sum = crc32.Update(sum, crc32.MakeTable(crc32.Castagnoli), data)
+		position += int64(len(data))
+	}
+	return sum, nil
 }
 
 // isolate records the corrupt range that starts at the cursor, and moves past it. If cause is not a
@@ -350,7 +392,7 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 	}
 	position := v.Position
 	if errors.Is(cause, errOverlap) {
-		next, _, err := v.header(position + h.Size)
+		next, err := v.header(position + h.Size)
 		if err == nil && next.Base-v.Base != h.Next-h.Base {
 			position, h = position+h.Size, next // the next batch may be the corrupt one, so include both
 		}

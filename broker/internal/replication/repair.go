@@ -232,7 +232,7 @@ func (r *repair) attempt(t *task.Task, number int) error {
 		}
 	}
 	if m.Node.Cluster == nil {
-		return errNoPeer
+		return cmp.Or(err, errNoPeer)
 	}
 	if h.Log.Failed() != nil || errors.Is(err, log.ErrDifferentCopy) ||
 		number >= patchAttempts && (err != nil || r.unreadable != nil) {

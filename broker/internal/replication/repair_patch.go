@@ -49,9 +49,14 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 		err = fmt.Errorf("copy from broker %d: %w", id, err)
 	}
 	for _, stray := range m.store.StraysOf(t, h.Partition) {
-		if !r.ended() && r.patchFrom(t, c, readerOf(stray), "directory", stray.Dir) == nil {
+		if r.ended() {
+			break
+		}
+		failed := r.patchFrom(t, c, readerOf(stray), "directory", stray.Dir)
+		if failed == nil {
 			return nil
 		}
+		err = fmt.Errorf("%w; copy from %s: %s", err, stray.Dir, failed.Error())
 	}
 	return err
 }
@@ -62,6 +67,9 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 	attrs ...any) error {
 	h, m := r.hosted, r.hosted.manager
 	copies, err := h.copiesOf(t, c, c.Offset, source)
+	if start := h.Log.LocalStartOffset(); err != nil && c.Offset < start {
+		copies, err = h.copiesOf(t, c, start, source) // only a stray still returns deleted records
+	}
 	isComplete := err == nil
 	if isComplete {
 		err = h.Log.Repair(t, c, copies)
@@ -91,7 +99,7 @@ var errUnconfirmed = errors.New("its batches are not known to be the committed o
 func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offset,
 	source batchSource) (copies []batch.Batch, unconfirmed error) {
 	size := 0
-	for offset = max(offset, p.Log.LocalStartOffset()); offset < c.End; {
+	for offset < c.End {
 		batches, highWatermark, err := source(t, offset, max(c.Length, patchFetchBytesMin))
 		if err != nil {
 			return copies, err
@@ -102,7 +110,8 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 			// A batch above the source's high watermark is trusted only if its leader epoch matches the
 			// local log's at that offset. Two batches with the same offset and leader epoch hold the same
 			// records (KIP-101).
-			if offset < c.End && b.NextOffset() > highWatermark && (b.BaseOffset() > offset ||
+			matters := offset < c.End && b.NextOffset() > p.Log.LocalStartOffset()
+			if matters && b.NextOffset() > highWatermark && (b.BaseOffset() > offset ||
 				b.LeaderEpoch() < 0 || b.LeaderEpoch() != p.Log.EpochAt(b.LastOffset())) {
 				unconfirmed = errUnconfirmed
 			}
@@ -135,6 +144,7 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 	// fetch again from the base offset that is stored in the corrupt batch.
 	if base := stored.BaseOffset(); base > c.Offset && base < c.End &&
 		(len(copies) == 0 || copies[len(copies)-1].NextOffset() <= base) {
+		base = max(base, p.Log.LocalStartOffset())
 		more, _ := p.copiesOf(t, c, base, source) // Identify tolerates incomplete copies
 		copies = append(copies, more...)
 	}

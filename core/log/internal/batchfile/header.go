@@ -17,6 +17,7 @@ type Header struct {
 	Base  kafka.Offset
 	Next  kafka.Offset
 	Epoch kafka.LeaderEpoch
+	CRC   uint32
 	// Timestamp is the result of MaxTimestamp.
 	Timestamp kafka.Timestamp
 	Size      int64
@@ -24,7 +25,7 @@ type Header struct {
 
 // ReadHeader decodes the header at the start of b without validating it.
 func ReadHeader(b batch.Batch) Header {
-	return Header{Base: b.BaseOffset(), Next: b.NextOffset(), Epoch: b.LeaderEpoch(),
+	return Header{Base: b.BaseOffset(), Next: b.NextOffset(), Epoch: b.LeaderEpoch(), CRC: b.CRC(),
 		Timestamp: MaxTimestamp(b), Size: b.SizeInHeader()}
 }
 

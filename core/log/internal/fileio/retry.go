@@ -36,3 +36,17 @@ func List(t *task.Task, disk env.Disk, dir string) (entries []env.Entry, err err
 	})
 	return entries, err
 }
+
+// readsMax is the number of I/O errors in a row after which data counts as unreadable.
+const readsMax = 3
+
+// Reread repeats read after an I/O error. If the result wraps env.ErrIO, the data is unreadable.
+func Reread(read func() error) (err error) {
+	for range readsMax {
+		err = read()
+		if !errors.Is(err, env.ErrIO) {
+			break
+		}
+	}
+	return err
+}

@@ -14,7 +14,7 @@ import (
 type Audit struct {
 	// unmatched are the file's entries that Match has not consumed yet.
 	unmatched []byte
-	// short is set if the file is missing or incomplete.
+	// short is set if the file is missing, unreadable or incomplete.
 	short bool
 	// Rebuilt collects the entries for a new index file, in case the existing file is wrong. The
 	// caller appends to it.
@@ -24,11 +24,15 @@ type Audit struct {
 // Load reads all entries of an index, including the pending ones.
 func (a *Audit) Load(t *task.Task, of *Index) error {
 	size, pending := of.stored*of.entrySize, bytes.Clone(of.pending)
-	entries, err := fileio.ReadAll(t, of.disk, of.Name, math.MaxInt32)
+	var entries []byte
+	err := fileio.Reread(func() (err error) {
+		entries, err = fileio.ReadAll(t, of.disk, of.Name, math.MaxInt32)
+		return err
+	})
 	if a.short = err != nil || len(entries) < size; !a.short {
 		a.unmatched = append(entries[:size], pending...)
 	}
-	if errors.Is(err, env.ErrNotExist) {
+	if errors.Is(err, env.ErrNotExist) || errors.Is(err, env.ErrIO) {
 		return nil
 	}
 	return err

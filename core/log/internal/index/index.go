@@ -200,8 +200,8 @@ func (x *Index) entry(t *task.Task, i int) ([]byte, error) {
 
 func (x *Index) isCached(i int) bool { return i >= x.cachedFrom && i < x.cachedFrom+x.cached }
 
-// fill caches the block that contains entry i. Entries beyond the end of the file read as zeros,
-// which are detected like any other corrupt entry.
+// fill caches the block that contains entry i. Entries that are unreadable or beyond the end of the
+// file read as zeros, which are detected like any other corrupt entry.
 func (x *Index) fill(t *task.Task, i int) error {
 	if err := x.open(); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
@@ -227,14 +227,23 @@ func (x *Index) fill(t *task.Task, i int) error {
 // DropCache frees the cached block.
 func (x *Index) DropCache() { x.cache, x.cached = nil, 0 }
 
-// read reads from the file, which stays open meanwhile.
+// read reads from the file, which stays open meanwhile. An unreadable range has no bytes.
 func (x *Index) read(t *task.Task, p []byte, at kafka.Position) (int, error) {
 	if x.file == nil {
 		return 0, nil
 	}
 	x.readers++
 	defer func() { x.readers-- }()
-	return fileio.ReadAt(t, x.file, p, at)
+	file := x.file
+	var n int
+	err := fileio.Reread(func() (err error) {
+		n, err = fileio.ReadAt(t, file, p, at)
+		return err
+	})
+	if errors.Is(err, env.ErrIO) {
+		return 0, nil
+	}
+	return n, err
 }
 
 // search returns the index of the first entry for which reached is true, or Count.

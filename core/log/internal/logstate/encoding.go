@@ -171,7 +171,7 @@ func decodeUnpacked(bytes []byte, producers *producer.Table) (s State, err error
 }
 
 // smallStateSize is enough for the State of a log with one segment and one producer.
-const smallStateSize = 512
+const smallStateSize = 576
 
 // Sizes of the list elements in bytes, for validating list lengths.
 const (

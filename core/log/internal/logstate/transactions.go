@@ -12,7 +12,7 @@ import (
 //	for each segment, the number of durable entries in its .txnindex
 //	a count, and for each aborted transaction: producer ID, first, last and last stable offset
 //
-// The last list starts with a checksum record for each non-empty, verified .txnindex. Such a record
+// The last list also has a checksum record for each non-empty, verified .txnindex. Such a record
 // reuses the four fields of an aborted transaction for the entry count, the segment's base offset,
 // checksumMark and the checksum. Odradek 0.2 and 0.3, which have no checksums, read it as a
 // transaction that ends before the first segment, and skip it.
@@ -29,7 +29,8 @@ func (w *writer) transactions(s *State) {
 			sums++
 		}
 	}
-	w.number(int64(sums + len(s.Aborted)))
+	w.number(int64(sums + s.spanCount() + len(s.Aborted)))
+	w.spans(s)
 	for i := range s.Segments {
 		if known := s.Segments[i].Aborted; known.Entries > 0 && known.Verified {
 			w.number(int64(known.Entries))
@@ -51,12 +52,17 @@ func (r *reader) transactions(s *State) {
 		s.Segments[i].Aborted.Entries = int(max(r.Number(), 0))
 	}
 	segments := s.Segments
+	var spans spanRecords
 	for range r.Count(abortedStateSize) {
 		first, second, third, fourth := r.Number(), r.Number(), r.Number(), r.Number()
 		if third != checksumMark {
 			s.Aborted = append(s.Aborted, producer.AbortedTransaction{ProducerID: kafka.ProducerID(first),
 				FirstOffset: kafka.Offset(second), LastOffset: kafka.Offset(third),
 				LastStableOffset: kafka.Offset(fourth)})
+			continue
+		}
+		if second < 0 {
+			spans.add(first, kafka.Offset(-second), fourth)
 			continue
 		}
 		for len(segments) > 0 && segments[0].Base < kafka.Offset(second) {
@@ -69,4 +75,5 @@ func (r *reader) transactions(s *State) {
 			segments[0].Aborted.Sum, segments[0].Aborted.Verified = index.Checksum(fourth), true
 		}
 	}
+	spans.assignTo(s)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
 	"odradek/core/task"
 )
@@ -48,6 +49,38 @@ func (s *Segment) AddCorruption(c *Corruption, err error, logStartOffset kafka.O
 	c.segment, c.err, c.deleted = s, err, c.End <= logStartOffset
 	s.corrupt = slices.Insert(s.corrupt, at, c)
 	return true
+}
+
+// Absorb extends a new corrupt range by the known ones that it overlaps, and discards those. If one
+// of them contains c, it changes nothing.
+func (s *Segment) Absorb(c *Corruption) {
+	first := s.CorruptionAt(c.Position)
+	last := s.CorruptionAt(c.after().Position - 1)
+	if first != nil && first == last {
+		return
+	}
+	end := c.after()
+	if first != nil {
+		c.Position, c.Offset = first.Position, first.Offset
+	}
+	if last != nil {
+		end = last.after()
+	}
+	c.Length, c.End = end.Position-c.Position, end.Base
+	s.corrupt = slices.DeleteFunc(s.corrupt, func(other *Corruption) bool {
+		return c.Position <= other.Position && other.Position < end.Position
+	})
+}
+
+// CorruptionWithin returns a corrupt range that overlaps r and ends after the log start offset, or
+// nil.
+func (s *Segment) CorruptionWithin(r digest.Range, logStartOffset kafka.Offset) *Corruption {
+	for _, c := range s.corrupt {
+		if c.Position < r.End && r.From < c.after().Position && c.End > logStartOffset {
+			return c
+		}
+	}
+	return nil
 }
 
 // EachCorruption visits the corrupt ranges that end after the log start offset. It marks the others

@@ -5,6 +5,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/task"
 )
 
@@ -48,6 +49,8 @@ type Pool struct {
 	loans
 	// scanBytes is the size of the reads of a scan.
 	scanBytes int
+	// SpanBytes is the length at which a segment starts a new digest.Span.
+	SpanBytes int64
 	scratch   []byte
 	root      rootSync
 }
@@ -64,7 +67,7 @@ func (AtBoundError) Unwrap() error { return env.ErrCold }
 // NewPool returns a pool without a limit. Scans of its segments read scanBytes at a time, or
 // the default if that is 0.
 func NewPool(disk env.Disk, scanBytes int) *Pool {
-	return &Pool{Disk: disk, scanBytes: scanBytes}
+	return &Pool{Disk: disk, scanBytes: scanBytes, SpanBytes: digest.SpanBytes}
 }
 
 // SetLimit sets the number of files that stay open. Call it before any file is opened. loop runs

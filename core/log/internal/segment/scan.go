@@ -79,6 +79,7 @@ func (s *Segment) RebuildIndexes(t *task.Task, indexIntervalBytes int64) error {
 		}
 	}
 	s.Size, s.Next = known.Size, known.Next
+	s.RestoreSpans(known) // the file is no evidence of what was written
 	if known.MaxTimestamp > s.MaxTimestamp {
 		s.MaxTimestamp, s.MaxTimestampOffset = known.MaxTimestamp, known.MaxTimestampOffset
 	}

@@ -12,6 +12,7 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/tasklock"
@@ -53,6 +54,8 @@ type Segment struct {
 	Size   int64
 	// Next is the offset after the last batch, or Base if there is none.
 	Next kafka.Offset
+	// Spans identifies the batches. Invariant: it ends at Size.
+	Spans digest.Spans
 	// reads decides which reads are verified.
 	reads verifiedReads
 	// ReadingAhead is set while a task loads data for a sequential reader. Evicted is the position up
@@ -206,6 +209,7 @@ func (s *Segment) Track(b batch.Batch, indexIntervalBytes int64) {
 	s.sinceEntry += size
 	s.Size += size
 	s.Next = b.NextOffset()
+	s.Spans.Add(size, s.Next, b.CRC(), s.Pool.SpanBytes)
 }
 
 // Seal is called when the segment stops being the active one. It adds a final time index entry with
@@ -247,6 +251,7 @@ func (s *Segment) truncate(
 	s.reserved, s.blankTail = position, false
 	s.Evicted = min(s.Evicted, position)
 	s.dropCorruption(position)
+	s.Spans = s.Spans.Resized(position, offset, digest.Digest{})
 	s.synced, s.written = -1, min(s.written, position) // the truncation must be synced too
 	return s.reload(t, position, offset, scratch)
 }

@@ -2,6 +2,7 @@ package segment
 
 import (
 	"odradek/core/kafka"
+	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
 )
 
@@ -23,6 +24,8 @@ type State struct {
 	// Aborted describes the durable entries of the .txnindex. It is not encoded for the segment in a
 	// logstate.DurablePoint.
 	Aborted index.TransactionsState
+	// Spans may end before Size, if an earlier release has written the State.
+	Spans digest.Spans
 }
 
 // State returns the segment's current sizes and timestamps.
@@ -33,7 +36,7 @@ func (s *Segment) State() State {
 		MaxTimestampOffset: s.MaxTimestampOffset,
 		OffsetEntries:      s.Offsets.Count(), TimeEntries: s.Times.Count(),
 		LastTimeEntry: s.Times.Last, SinceEntry: s.sinceEntry,
-		Aborted: s.Aborted.State(),
+		Aborted: s.Aborted.State(), Spans: s.Spans,
 	}
 }
 
@@ -47,6 +50,7 @@ func (s *Segment) Restore(known State) {
 	s.Times.Restore(known.TimeEntries)
 	s.Times.Last, s.sinceEntry = known.LastTimeEntry, known.SinceEntry
 	s.Aborted.Restore(known.Aborted)
+	s.RestoreSpans(known)
 }
 
 // DefaultCreated sets the creation time to now if it is unknown.

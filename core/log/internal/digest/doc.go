@@ -1,0 +1,13 @@
+// Package digest records which batches a segment has, in a few bytes per megabyte.
+//
+// Nothing in a batch names its log, so the batches that a lost or misdirected write leaves in a
+// file can pass every check of their own. A segment is therefore divided into spans, each with a
+// digest of the positions and CRCs of its batches. Computing one needs only their headers.
+//
+// Checking a batch means reading its whole span. Spans start short and are merged as the segment
+// grows, so that a reader near the end reads little, and a full segment has few:
+//
+//	|       span       |       span       |  span  | span |  |  |
+//
+// The package does no I/O. See docs/internals/integrity.md.
+package digest

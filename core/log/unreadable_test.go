@@ -1,0 +1,43 @@
+package log_test
+
+import (
+	"bytes"
+	"path"
+	"testing"
+
+	"odradek/core/env"
+	"odradek/core/journal/disktest"
+	"odradek/core/log"
+	"odradek/core/task"
+	"odradek/internal/testing/suite"
+)
+
+// An upload does not need the files that can be rebuilt, and the scrub replaces them.
+func TestUnreadableFilesCountAsCorrupt(t *testing.T) {
+	for _, extension := range []string{".snapshot", ".index", ".timeindex"} {
+		withLog(t, disktest.New(), tiered(), func(tt *task.Task, n *node, l *log.Log) {
+			suite.NoError(t, appendEpochs(tt, l, 10))
+			end := l.ClosedEndAfter(0)
+			want, err := l.ProducerSnapshotAt(tt, end)
+			suite.NoError(t, err)
+			n.disk.Before = func(op disktest.Op) error {
+				if op.Kind == "read" && path.Ext(op.Name) == extension {
+					return env.ErrIO
+				}
+				return nil
+			}
+			got, err := l.ProducerSnapshotAt(tt, end)
+			if err != nil || !bytes.Equal(got, want) {
+				t.Errorf("%s: the producers are %x, want %x: %v", extension, got, want, err)
+			}
+			r := &corruptible{T: t, task: tt, log: l}
+			if len(r.readVerified(end-1)) == 0 {
+				t.Errorf("%s: the records are unreadable", extension)
+			}
+			r.scrub()
+			if n.home.Rebuilt() == (log.RebuiltFiles{}) {
+				t.Errorf("%s: the scrub has rebuilt nothing", extension)
+			}
+		})
+	}
+}
