@@ -128,6 +128,7 @@ func (m *Manager) openMetadataFiles(t *task.Task) (l *log.Log, newest *image.Ima
 	// The metadata log is durable regardless of flush.policy. Only snapshots trim it, never retention.
 	settings := log.DefaultConfig()
 	settings.RetentionMs = -1
+	settings.FileDeleteDelayMs = 0 // a startup without a State would read a deleted, corrupt segment
 	if r.logErr == nil {
 		if l, err = m.store.OpenMetadataLog(t, settings); err != nil {
 			return nil, nil, fmt.Errorf("open the metadata log: %w", err)

@@ -25,10 +25,10 @@ func (m *Manager) ScrubMetadata(t *task.Task) {
 	machine, l := metadataMachine{m}, m.MetadataLog()
 	// The zero TopicPartition stands for the metadata log. It sorts before all real partitions.
 	m.scrubber.ScrubLog(t, kafka.TopicPartition{}, l, func(_, _ kafka.Offset, err error) {
-		if nodefile.IsLost(err) {
-			m.replaceSnapshot(err)
-		}
 		m.repairMetadataLog()
+		if nodefile.IsLost(err) {
+			m.replaceLogBySnapshot(err, l.Roll)
+		}
 	})
 	// A deleted active segment stays readable through its open file, so the scrub above misses the
 	// deletion. A node without other voters must detect it now, because it could not recover the log
@@ -62,6 +62,11 @@ func (m *Manager) repairMetadataLog() {
 	l := m.MetadataLog()
 	all := l.Corruptions()
 	if len(all) == 0 {
+		// A startup may have to read even the batches that a snapshot covers, so their segment must go.
+		if l.HasCorruptSegment() {
+			cause := fmt.Errorf("%w: %s, below offset %d", log.ErrCorrupt, l.Dir(), l.LogStartOffset())
+			m.replaceLogBySnapshot(cause, l.RollPastCorruption)
+		}
 		return
 	}
 	last := all[len(all)-1]
@@ -73,7 +78,8 @@ func (m *Manager) repairMetadataLog() {
 	m.replaceLogBySnapshot(last, l.RollPastCorruption)
 }
 
-// replaceLogBySnapshot rolls the log, and writes snapshots until one covers the earlier segments.
+// replaceLogBySnapshot rolls the log, writes snapshots until one covers the earlier segments, and
+// deletes those.
 func (m *Manager) replaceLogBySnapshot(cause error, roll func() error) {
 	if m.repairingMetadata {
 		return
@@ -90,7 +96,17 @@ func (m *Manager) replaceLogBySnapshot(cause error, roll func() error) {
 				m.replaceSnapshot(cause)
 			}
 		}
+		if !m.Stopping {
+			// If a snapshot covered the whole log already, none has deleted the segments.
+			if _, err := l.RetentionStep(kafka.NoTimestamp, l.LogStartOffset()); err != nil {
+				m.DiskFailed(err)
+			}
+		}
+		t.Sleep(time.Second)
 		m.repairingMetadata = false
+		if !m.Stopping {
+			m.repairMetadataLog() // the roll may have failed, or more corruption was found meanwhile
+		}
 	})
 }
 
