@@ -47,6 +47,13 @@ func (l Loss) forbids(q *Vote) bool { return l.Vote || q.Last.before(l.Log) }
 // noteCandidate updates n.recovery from a Vote request. The settings cannot show that a quorum is
 // still static, and the other one of two voters cannot become leader to show it.
 func (n *Node) noteCandidate(q *Vote) {
+	// Two voters commit nothing without each other, and gain a third only after committing a voter
+	// set. If the other one's log has no such set and is not lost too, it has every committed record.
+	isPair := q.Static && len(n.Sets) == 0 && n.isVoter() && len(n.peers) == 1 &&
+		n.peers[0].ID == q.Candidate.ID
+	if isPair && q.Last.End > 0 && q.Last.before(n.Loss.Log) {
+		n.Loss.Log = q.Last
+	}
 	if n.Loss.Vote && q.Static && !q.Last.before(n.Loss.Log) {
 		n.recovery.isStatic = true
 	}

@@ -93,14 +93,16 @@ func TestALostVoteNeedsEveryVoter(t *testing.T) {
 	}
 }
 
-// Node 2 has lost its vote, and the log that added voter 3. It voted for 3 in epoch 6, which voter
-// 1 has not seen, so the epoch of voter 1 is not enough.
+// Node 2 has lost its vote, and the log that added voter 4. It voted for 4 in epoch 6, which voters
+// 1 and 3 have not seen, so their epochs are not enough.
 func TestALostVoteNeedsTheCurrentVoterSet(t *testing.T) {
-	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}},
+	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}, {ID: 3}},
 		Timing: testTiming, Log: &memoryLog{}, Random: &counter{}, State: StateOfNew(),
 		Loss: Loss{Log: Position{5, 9}, Vote: true}})
-	n.Step(1, &Answered{From: 1, Request: n.newFetch(),
-		Answer: &Answer{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
+	for _, id := range []kafka.BrokerID{1, 3} {
+		n.Step(1, &Answered{From: id, Request: n.newFetch(),
+			Answer: &Answer{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
+	}
 	// A shorter log without a voter set does not show that the quorum is static.
 	n.Step(2, &Asked{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 1}, Last: Position{5, 4},
 		Pre: true, Static: true}})
@@ -130,5 +132,28 @@ func TestALostLogOutlivesItsDelayedFetch(t *testing.T) {
 	w.checkState()
 	if w.violation != "" || len(w.committed) != 2 || m.lost() != (Loss{}) {
 		t.Fatalf("%s; the loss is %+v\n%v", w.violation, m.lost(), w)
+	}
+}
+
+// One of two voters takes the other's log for complete only if that is neither empty nor dynamic.
+func TestVoteAfterALossAmongTwo(t *testing.T) {
+	for name, c := range map[string]struct {
+		vote    Vote
+		granted bool
+	}{
+		"a static log":           {Vote{Last: Position{3, 4}, Static: true}, true},
+		"a log with a voter set": {Vote{Last: Position{3, 4}}, false},
+		"an empty log":           {Vote{Static: true}, false},
+	} {
+		n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}},
+			Timing: testTiming, Log: &memoryLog{}, Random: &counter{},
+			Loss:  Loss{Log: Position{3, math.MaxInt64}},
+			State: State{Epoch: 3, Leader: kafka.NoBroker, Voted: NoVoter()}})
+		c.vote.Epoch = 4
+		c.vote.Candidate = Voter{ID: 1}
+		n.Step(1, &Asked{Request: &c.vote})
+		if granted := n.State().Voted != NoVoter(); granted != c.granted {
+			t.Errorf("%s: granted is %v", name, granted)
+		}
 	}
 }

@@ -437,3 +437,19 @@ func TestACorruptVoterRejectsAnotherVoterList(t *testing.T) {
 	m.agree(3, 1, 2, 3)
 	m.expectRecovered(2)
 }
+
+// The end of the lost log is unknown, but the other voter has every committed record.
+func TestOneOfTwoStaticVotersLosesItsMetadataDirectory(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nodeIDs(1, 2), 1, 2)
+	m.agree(2, 1, 2)
+	m.createTopic("orders", 1)
+	for _, id := range nodeIDs(1, 2) {
+		m.stop(1, 2)
+		m.node[id].Disk().RemoveAll(metadataDir)
+		m.start(1, 2)
+		m.agree(2, 1, 2)
+		m.expectRecovered(id)
+		m.hasTopic("orders", 1)
+	}
+}
