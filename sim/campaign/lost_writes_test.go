@@ -9,6 +9,18 @@ import (
 	"odradek/sim/fault"
 )
 
+// A standalone node serves no foreign batch, and backups repair it.
+func TestLostWritesOnOneNode(t *testing.T) {
+	var runs []seedRun
+	for seed := range suite.Size[uint64](2, 20) {
+		c := defaultConfig(1 + seed)
+		c.Workload = campaign.LostWrites
+		c.Nodes = 1
+		runs = append(runs, seedRun{c, "one node"})
+	}
+	runAll(t, runs, func(*campaign.Result) {})
+}
+
 // A cluster survives a disk that loses and misdirects writes.
 func TestLostWrites(t *testing.T) {
 	config := func(seed uint64) sim.Config {

@@ -31,7 +31,8 @@ const (
 	Races = shape.Races
 	// Requests sends generated requests of every API, many of them invalid or unauthorized.
 	Requests = shape.Requests
-	// LostWrites has a node whose disk loses and misdirects writes. It uses at least three brokers.
+	// LostWrites has a node whose disk loses and misdirects writes. It uses at least three brokers,
+	// unless Nodes is 1.
 	LostWrites = shape.LostWrites
 	// Tiered runs the clients of Mixed, Transactions, Queues, Disks or Replication on tiered topics,
 	// with an object store that fails.

@@ -2,6 +2,7 @@ package disk
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -107,6 +108,8 @@ type Disk struct {
 	badBlocks   []BadBlock
 	// OnStep, when set, is called at each Step of a running program.
 	OnStep func(Step)
+	// intended has what was written to each file that has had a bad block.
+	intended map[*inode][]byte
 	// crashed holds the time of each crash.
 	crashed []kafka.Instant
 }
@@ -235,7 +238,10 @@ func (d *Disk) Unclean() bool {
 
 // Heal ends all device faults: it resumes I/O, restores the free space and makes every page
 // readable.
-func (d *Disk) Heal() {
+func (d *Disk) Heal() { d.HealExcept() }
+
+// HealExcept is like Heal, but files with the given extensions keep their unreadable pages.
+func (d *Disk) HealExcept(extensions ...string) {
 	d.Thaw()
 	d.Resume()
 	d.Unsqueeze()
@@ -244,6 +250,9 @@ func (d *Disk) Heal() {
 	d.Repair()
 	d.DropAims()
 	d.eachFile(d.root, func(n *inode) {
+		if slices.Contains(extensions, path.Ext(n.label)) {
+			return
+		}
 		for i := range n.flags {
 			n.flags[i] &^= bad
 		}

@@ -93,6 +93,7 @@ func (n *inode) grow(pages int) {
 
 // write copies p to the cache and extends the file. It writes only part of p if the disk fills up.
 func (n *inode) write(p []byte, position int64) (written int, err error) {
+	n.noteIntended(p, position)
 	n.grow(pagesOf(position + int64(len(p))))
 	for written < len(p) {
 		at := position + int64(written)

@@ -78,15 +78,37 @@ func (d *Disk) Intended(name string) []byte {
 		return nil
 	}
 	e, _, _ := d.lookup(name)
-	for _, b := range slices.Backward(d.badBlocks) {
-		if b.file != e.file || b.length() == 0 {
-			continue
-		}
-		if part := contents[b.index*pageSize:][:b.length()]; bytes.HasPrefix(b.wrong.data[:], part) {
-			copy(part, b.right.data[:])
-		}
-	}
+	copy(contents, d.intended[e.file])
 	return contents
+}
+
+// noteIntended repeats a write in the intended contents of a file that has had a bad block.
+func (n *inode) noteIntended(p []byte, position int64) {
+	contents, ok := n.disk.intended[n]
+	if !ok {
+		return
+	}
+	contents = append(contents, make([]byte, max(int(position)+len(p)-len(contents), 0))...)
+	copy(contents[position:], p)
+	n.disk.intended[n] = contents
+}
+
+// Misdirect overwrites the durable blocks of a file from the given one on, as a write that was
+// meant for another file would. The page cache keeps its versions. It stops at a block with
+// unsynced changes.
+func (d *Disk) Misdirect(name string, block int, data []byte) {
+	e, _, _ := d.lookup(name)
+	n := e.file
+	for part := range slices.Chunk(data, pageSize) {
+		if n.syncs > 0 || n.flags[block]&dirty != 0 || n.platter[block] == nil {
+			return
+		}
+		var contents page
+		copy(contents.data[:], part)
+		n.spoil(block, &contents, false)
+		d.alarm(fault.DiskMisdirectedWrite, n)
+		block++
+	}
 }
 
 // EvictAll evicts every clean page, as memory pressure does.
@@ -117,6 +139,7 @@ func (n *inode) store(frozen []frozenPage) {
 
 // storeThrough writes blocks to the platter and the cache, subject to Disk.SilentFault.
 func (n *inode) storeThrough(first int, data []byte) {
+	n.noteIntended(data, int64(first)*pageSize)
 	var written []int
 	for i := 0; n.disk.SilentFault != nil && i < len(data)/pageSize; i++ {
 		written = append(written, first+i)
@@ -212,6 +235,13 @@ func (n *inode) misdirect(pages []int, pick *chance.Stream) {
 // spoil replaces page i on the platter with a copy of contents. The page cache keeps its version.
 func (n *inode) spoil(i int, contents *page, stale bool) {
 	d := n.disk
+	if d.intended == nil {
+		d.intended = map[*inode][]byte{}
+	}
+	if d.intended[n] == nil {
+		d.intended[n] = make([]byte, n.size)
+		n.read(d.intended[n], 0)
+	}
 	b := BadBlock{Name: n.label, Stale: stale, file: n, index: i, size: n.size, right: n.platter[i],
 		wrong: d.pages.copyOf(contents)}
 	d.badBlocks = append(d.badBlocks, b)

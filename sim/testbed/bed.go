@@ -233,7 +233,7 @@ func (b *Bed) endLastingFaults() {
 	b.disaster.bucket.HealLink()
 	b.World.ResetSilentConnections()
 	for _, n := range b.brokers {
-		n.Disk().Heal()
+		n.Disk().HealExcept(".snapshot", ".txnindex") // a broker must do without these
 	}
 }
 

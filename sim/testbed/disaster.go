@@ -97,7 +97,7 @@ func (s heldStore) Put(t *task.Task, q env.PutRequest) (env.ObjectVersion, error
 // before the call, except in the partitions of HoldUploads.
 func (b *Bed) AwaitUploads() {
 	b.suspendFaults()
-	b.endLastingFaults() // a broker cannot upload what it cannot read
+	b.endLastingFaults() // a broker cannot upload records that it cannot read
 	b.Sync()
 	const settled = SessionTimeout + 2*lossWindow
 	began := b.World.Now()

@@ -248,7 +248,7 @@ func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.C
 			}
 			c := reach.Campaign{Workload: workload, Nodes: count}
 			if workload == campaign.LostWrites && count > 0 {
-				c.Nodes = max(3, count) // as campaign.Do does
+				c.Nodes = max(3, count) // one node would not reach the repair from a peer
 			}
 			if !slices.Contains(list, c) {
 				list = append(list, c)

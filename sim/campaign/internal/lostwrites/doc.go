@@ -1,4 +1,4 @@
-// Package lostwrites is the workload in which one node of a cluster has a disk that loses and
+// Package lostwrites is the workload in which one node has a disk that loses and
 // misdirects writes while reporting success.
 //
 // No client check is relaxed. The node must repair itself, or refuse to start with an error that

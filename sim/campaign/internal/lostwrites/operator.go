@@ -39,12 +39,14 @@ func (w *Workload) operate() {
 	}
 	if w.run.Healed {
 		w.replaceDisk()
+		w.run.Maintain(w.restoreOfflineLogs)
 		w.run.Maintain(w.provideBackups)
 	}
 	w.run.World.RunAt(w.run.World.Now().Plus(operateEvery), w.operate)
 }
 
-// replaceDisk empties the victim's disk if the victim keeps refusing to start.
+// replaceDisk empties the victim's disk if the victim keeps refusing to start. A standalone node
+// gets a backup instead.
 func (w *Workload) replaceDisk() {
 	r, n := w.run, w.victim
 	if n.Serves() || n.Up() || n.LastWord() == nil ||
@@ -52,12 +54,16 @@ func (w *Workload) replaceDisk() {
 		return
 	}
 	n.KeepDown()
-	if r.QuorumLeader() == nil || !w.votersHaveMetadata() {
+	if !w.isStandalone() && (r.QuorumLeader() == nil || !w.votersHaveMetadata()) {
 		return
 	}
 	if !w.justifiesRefusal(n.LastWord()) {
 		n.Violation("IL-StartsAfterLostWrites", "Only a corrupt journal or meta.properties, or a log "+
 			"that cannot be replayed, keeps a node from starting.", "it exits with: %v", n.LastWord())
+	}
+	if w.isStandalone() {
+		r.Maintain(w.restoreBackup)
+		return
 	}
 	r.Sometimes("campaign: a disk is replaced after lost writes", true)
 	w.checker.DiskLost(n.Node)
@@ -76,6 +82,36 @@ func (w *Workload) replaceDisk() {
 		}
 		operator.Client.Close()
 	})
+}
+
+// restoreBackup undoes all lost and misdirected writes, and starts the victim.
+func (w *Workload) restoreBackup() {
+	n := w.victim
+	d := n.Disk()
+	for _, b := range slices.Backward(d.BadBlocks()) {
+		if intended := d.Intended(b.Name); path.Ext(b.Name) == ".log" && intended != nil {
+			d.Put(b.Name, intended) // the block may have been extended since
+		}
+		b.Restore()
+	}
+	n.StartsAtHeal = n.Incarnations()
+	n.ComeBack()
+}
+
+// restoreOfflineLogs restores the backup of a standalone node if a damaged log is offline.
+func (w *Workload) restoreOfflineLogs() {
+	for _, shard := range w.victim.Shards() {
+		for _, own := range shard.Replicas() {
+			failed := own.Log.Failed()
+			if w.isStandalone() && !w.restored && failed != nil && w.justifiesRefusal(failed) {
+				w.restored = true
+				w.victim.KeepDown()
+				w.victim.Kill()
+				w.restoreBackup()
+				return
+			}
+		}
+	}
 }
 
 // electUncleanly requests an unclean election for each partition whose only candidate was on the
@@ -116,6 +152,8 @@ func (w *Workload) justifiesRefusal(reason error) bool {
 			return path.Dir(b.Name) == "journal"
 		case errors.Is(reason, broker.ErrMetaProperties):
 			return strings.HasPrefix(b.Name, "meta.properties")
+		case errors.Is(reason, broker.ErrMetadataLog) && w.isStandalone():
+			return path.Dir(b.Name) == log.DirName(kafka.MetadataTopic, 0)
 		}
 		return errors.Is(reason, log.ErrCorrupt) && path.Ext(b.Name) == ".log" &&
 			strings.Contains(reason.Error(), path.Dir(b.Name))
@@ -132,7 +170,7 @@ func (w *Workload) provideBackups() {
 					continue
 				}
 				w.backedUp[c] = true
-				stray := fmt.Sprintf("%s.backup%d-stray/", own.Log.Dir(), len(w.backedUp))
+				stray := fmt.Sprintf("%.200s-%d.backup%d-stray/", own.Topic, id.Partition, len(w.backedUp))
 				d.Put(stray+path.Base(c.File), d.Intended(c.File))
 				d.Put(stray+"partition.metadata", fmt.Appendf(nil, "version: 0\ntopic_id: %s", id.Topic))
 				w.run.Sometimes("campaign: a backup repairs a lost write", true)
@@ -144,6 +182,9 @@ func (w *Workload) provideBackups() {
 // isOnlyCopy reports whether the victim is a partition's only ISR member, and no other replica can
 // supply a corrupt range: their logs end before it, or compaction may have changed it.
 func (w *Workload) isOnlyCopy(own *replica.Replica, c *log.Corruption) bool {
+	if w.isStandalone() {
+		return true
+	}
 	if !own.Leads() || !w.isWholeISR(own.ISR()) {
 		return false
 	}

@@ -20,21 +20,21 @@ import (
 // AfterHeal exposes all remaining damage and expects the victim to repair it.
 func (w *Workload) AfterHeal() {
 	r, n := w.run, w.victim
-	r.AwaitReplicas()
+	w.awaitReplicas()
 	if w.caughtUp != nil {
 		w.caughtUp()
 	}
 	if w.draw.OneIn(2) {
 		r.WithFaults(n.PowerLoss, fault.NodePowerLoss)
 	}
-	r.AwaitReplicas()
+	w.awaitReplicas()
 	r.Maintain(n.Disk().EvictAll)
 	w.noteVisible()
 	r.World.RunFor(scrubTime)
 	w.rewriteJournalBase()
 	var left harness.Blocker
 	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
-		if r.AwaitReplicas(); r.World.Failure() != nil {
+		if w.awaitReplicas(); r.World.Failure() != nil {
 			return
 		}
 		if left = w.difference(); left == (harness.Blocker{}) {
@@ -47,12 +47,25 @@ func (w *Workload) AfterHeal() {
 		r.World.RunFor(scrubTime / 4)
 	}
 	r.World.RunFor(harness.SettleTime) // a leadership transfer may be in flight
-	r.AwaitReplicas()
+	w.awaitReplicas()
 	w.repaired = true
+	if w.isStandalone() {
+		return
+	}
 	inspection.CompareReplicas(w.run, w.checker)
 	if r.AwaitQuorum(); r.World.Failure() == nil {
 		w.checker.CheckEpochs()
 	}
+}
+
+// awaitReplicas waits until the victim serves and, in a cluster, all replicas are in sync.
+func (w *Workload) awaitReplicas() {
+	if !w.isStandalone() {
+		w.run.AwaitReplicas()
+		return
+	}
+	w.run.Await("the broker serves", harness.StepTimeout,
+		func() bool { return len(w.victim.Shards()) > 0 })
 }
 
 // scrubTime is enough for a complete pass of the scrub, which starts once a second.
@@ -66,8 +79,12 @@ func (w *Workload) difference() harness.Blocker {
 			if all := own.Log.Corruptions(); len(all) > 0 {
 				return harness.Blockerf(rule, "%v", all[0])
 			}
-			if !isIntact(segments(w.victim, own), own.Log.LogStartOffset()) {
-				return harness.Blockerf(rule, "%s has a corrupt batch", own.Log.Dir())
+			if !isIntact(segments(w.victim, own)[w.deletedBytes(own):], own.Log.LogStartOffset()) {
+				return harness.Blockerf(rule, "%s has a corrupt batch, and the offsets %d to %d",
+					own.Log.Dir(), own.Log.LogStartOffset(), own.Log.LogEndOffset())
+			}
+			if at := w.firstTwinBatch(own); at != kafka.NoOffset {
+				return harness.Blockerf(rule, "%s has another log's batch at offset %d", own.Log.Dir(), at)
 			}
 			for _, n := range w.run.Cluster.Brokers {
 				other := n.Replica(own.Topic, id.Partition)
@@ -89,6 +106,22 @@ func (w *Workload) difference() harness.Blocker {
 func (w *Workload) isCompacted(r *replica.Replica) bool {
 	policy, _ := w.run.NewestImage().Config(image.TopicResource(r.Topic)).Get(config.CleanupPolicy)
 	return strings.Contains(policy, config.CleanupCompact)
+}
+
+// deletedBytes returns the size of the batches that were written below the log start offset.
+func (w *Workload) deletedBytes(own *replica.Replica) (size int) {
+	d := w.victim.Disk()
+	for _, name := range segmentNames(w.victim, own) {
+		for all := d.Intended(name); len(all) > 0; {
+			b, rest, err := batch.Next(all)
+			if err != nil || b.NextOffset() > own.Log.LogStartOffset() {
+				return size
+			}
+			size += len(b)
+			all = rest
+		}
+	}
+	return size
 }
 
 // isIntact reports whether all batches have a valid CRC. Deleted records are not repaired, so it
@@ -128,11 +161,18 @@ func firstDifference(m *harness.Node, a *replica.Replica, n *harness.Node,
 
 // segments returns the concatenated segment files of a replica.
 func segments(n *harness.Node, r *replica.Replica) (all []byte) {
-	for _, name := range n.Disk().Names(r.Log.Dir()) {
-		if path.Ext(name) == ".log" {
-			contents, _ := n.Disk().Contents(r.Log.Dir() + "/" + name)
-			all = slices.Concat(all, contents)
-		}
+	for _, name := range segmentNames(n, r) {
+		contents, _ := n.Disk().Contents(name)
+		all = slices.Concat(all, contents)
 	}
 	return all
+}
+
+func segmentNames(n *harness.Node, r *replica.Replica) (names []string) {
+	for _, name := range n.Disk().Names(r.Log.Dir()) {
+		if path.Ext(name) == ".log" {
+			names = append(names, r.Log.Dir()+"/"+name)
+		}
+	}
+	return names
 }

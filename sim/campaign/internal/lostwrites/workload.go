@@ -45,6 +45,12 @@ type Workload struct {
 	positions     []position
 	// backedUp holds the corrupt ranges for which the operator has provided a backup.
 	backedUp map[*log.Corruption]bool
+	// restored is set once restoreOfflineLogs has acted.
+	restored bool
+	// twin is the target of the next write from a twin log, or nil.
+	twin *twin
+	// twinCRCs has the CRCs of the batches of all twin logs.
+	twinCRCs map[uint32]bool
 	// repaired is set once the victim is known to have no damage left.
 	repaired bool
 	// caughtUp is set once the victim has lost writes undetectably; see limits.go.
@@ -55,15 +61,18 @@ type Workload struct {
 func New(r *harness.Run, checker *invariants.Checker) *Workload {
 	w := &Workload{run: r, checker: checker, draw: chance.New(r.Shape.Seed, "lost writes"),
 		odds: map[string]uint64{}, backedUp: map[*log.Corruption]bool{},
-		journalWrites: map[int]int{}}
+		journalWrites: map[int]int{}, twinCRCs: map[uint32]bool{}}
 	if r.Shape.Workload == shape.LostWrites {
 		w.victim = r.Cluster.Brokers[w.draw.Below(uint64(len(r.Cluster.Brokers)))]
-		w.losesEnd = w.draw.OneIn(losesEndOneIn) && r.Shape.Allows(fault.NodePowerLoss)
+		w.losesEnd = w.draw.OneIn(losesEndOneIn) && r.Shape.Allows(fault.NodePowerLoss) &&
+			!w.isStandalone()
 		r.Corruption = w
 		r.OnBoot(w.onBoot)
 	}
 	return w
 }
+
+func (w *Workload) isStandalone() bool { return w.run.Shape.Nodes == 1 }
 
 // Pending implements harness.InjectedCorruption.
 func (w *Workload) Pending() bool { return !w.repaired && len(w.victim.Disk().BadBlocks()) > 0 }
@@ -141,6 +150,7 @@ func (w *Workload) tick() {
 	if r.Healed {
 		return
 	}
+	w.stepTwin()
 	if w.burst > 0 {
 		switch w.burst = 0; w.draw.Below(8) {
 		case 0:
