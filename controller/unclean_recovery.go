@@ -90,7 +90,15 @@ func (v View) lastCandidates(p *image.Partition) []kafka.BrokerID {
 	if level, _ := v.Image.Feature(MetadataVersionFeature); level < eligibleFrom {
 		return p.Replicas // a fork cannot record its candidates at this level
 	}
+	if len(p.LastKnownELR) == 0 { // the level was raised since the fork
+		return slices.DeleteFunc(slices.Clone(p.Replicas), v.neverReports)
+	}
 	return p.LastKnownELR
+}
+
+// neverReports reports whether a broker lacks RecoveryFeature, like Kafka and Odradek before 0.3.
+func (v View) neverReports(id kafka.BrokerID) bool {
+	return v.Image.Broker(id) != nil && !v.hasFeature(id, RecoveryFeature)
 }
 
 // hasSeveralCandidates reports whether only a comparison can show which log is the latest.
@@ -156,9 +164,7 @@ func (c *partitionChange) awaitsReport(id kafka.BrokerID, timedOut bool) bool {
 	case v.hasSeveralCandidates(c.old):
 		return false
 	}
-	// A broker without RecoveryFeature (Kafka, or Odradek before 0.3) never reports.
-	expected := v.Image.Broker(id) == nil || v.hasFeature(id, RecoveryFeature)
-	return expected && !reported && !timedOut
+	return !v.neverReports(id) && !reported && !timedOut
 }
 
 // isAboutToReport reports whether a running replica has yet to send its report.

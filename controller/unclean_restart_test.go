@@ -115,6 +115,22 @@ func TestSeveralCandidatesKeepWhatIsKnownToBeCommitted(t *testing.T) {
 	}
 }
 
+// A fork at a level below eligibleFrom records no candidates, and the level may then be raised.
+func TestRecoveryWithoutCandidatesAwaitsEveryReport(t *testing.T) {
+	c := inRecovery(t, RecoveryFeature)
+	change := record.NewPartitionChange(c.view.Image.Topic("t").ID, 0)
+	change.LastKnownELR = []kafka.BrokerID{}
+	c.apply(change)
+	for range 2 {
+		c.report(1, LogReport{LastEpoch: 1, End: 5})
+		c.view.Now = c.view.Now.Plus(RecoveryTimeout)
+	}
+	c.report(2, LogReport{LastEpoch: 1, End: 9})
+	if c.partition().Leader != 2 {
+		t.Error(c.state())
+	}
+}
+
 func TestLastCandidateWithoutRecoveryFeatureIsElected(t *testing.T) {
 	if c := inRecovery(t); c.partition().Leader != 1 {
 		t.Error(c.state())
