@@ -29,12 +29,16 @@ func (e *MissingError) Is(target error) bool { return target == ErrCorrupt }
 
 // WhyMissing returns the error of a partition listed in r.Missing, and nil for any other partition.
 func (r *Recovered) WhyMissing(partition kafka.TopicPartition) error {
-	for _, l := range r.missing {
-		if l.Partition == partition {
-			return l.Err
-		}
+	if at, found := r.findMissing(partition); found {
+		return r.missing[at].Err
 	}
 	return nil
+}
+
+// findMissing searches r.missing, which is ordered by partition.
+func (r *Recovered) findMissing(partition kafka.TopicPartition) (at int, found bool) {
+	return slices.BinarySearchFunc(r.missing, partition,
+		func(l *RecoveredLog, p kafka.TopicPartition) int { return l.Partition.Compare(p) })
 }
 
 // Miss adds a partition to r.Missing, with a formatted reason. Call it before any log is opened.
@@ -43,7 +47,8 @@ func (r *Recovered) Miss(topic string, partition kafka.TopicPartition, format st
 	l.Topic = topic
 	l.Err = Missing(format, args...)
 	l.checkpointed = r.kafka.left(topic, partition)
-	r.missing = append(r.missing, l)
+	at, _ := r.findMissing(partition)
+	r.missing = slices.Insert(r.missing, at, l)
 	r.Missing = append(r.Missing, partition)
 }
 
