@@ -20,7 +20,8 @@ func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) ca
 		return catalog.Entry{Dir: best.ID}
 	}
 	metadataAgrees := r.dir == old.Dir || !r.dir.IsAssigned()
-	if old.History == catalog.HadRecords && !old.Inferred && metadataAgrees {
+	hasMoved := known != nil && !isEmpty(known) && s.hasLeftDir(r, old)
+	if old.History == catalog.HadRecords && !old.Inferred && metadataAgrees && !hasMoved {
 		return old
 	}
 	entry := old
@@ -41,6 +42,16 @@ func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) ca
 	}
 	entry.Listed = old.Listed && entry.Dir == old.Dir
 	return entry
+}
+
+// hasLeftDir reports whether a replica that was online is gone from its recorded directory without
+// a trace, as after a move. The metadata may not show that move, because it can be outdated too.
+func (s *Store) hasLeftDir(r assignedReplica, old catalog.Entry) bool {
+	if old.Offline || !s.isRecovered(old.Dir) {
+		return false
+	}
+	d := s.DirByID(old.Dir)
+	return d.copyOf(r) == nil && !d.hasTraceOf(r)
 }
 
 // inferWithoutRecords completes the entry of a replica that has no log, or an empty one.
