@@ -63,6 +63,9 @@ func (k *Kafka) consumerHeartbeat(x *Exchange, q *consumerHeartbeatRequest) kmsg
 	if err != nil {
 		return heartbeatError(err)
 	}
+	if len(c.Members) < were && !k.Broker.Apache {
+		return k.acceptUntracked(x, q.Group) // Odradek rebalances after it has merged two members
+	}
 	before, assignor := *m, k.assignor(c)
 	m.update(x, q)
 	k.learnTopicIDs(c, x)
@@ -172,7 +175,7 @@ func (k *Kafka) validateHeartbeat(q *consumerHeartbeatRequest) *apiError {
 
 // admit finds or adds the member that sent a heartbeat. If an existing member joins with the
 // instance ID of a static member that left temporarily, the two are merged: the sender takes over
-// the static member's entry, and the sender's old entry is removed. Odradek rejects that join.
+// the static member's entry, and the sender's old entry is removed.
 func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
 	c *Consumers) (*Consumer, *apiError) {
 	joins := q.MemberEpoch == joinEpoch
@@ -194,9 +197,8 @@ func (k *Kafka) admit(x *Exchange, q *consumerHeartbeatRequest,
 		}
 		return m, err
 	}
-	merges := static != nil && m != nil && m != static
 	switch {
-	case static != nil && static.Epoch != staticLeaveEpoch, merges && !k.Broker.Apache:
+	case static != nil && static.Epoch != staticLeaveEpoch:
 		return nil, errorf(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.", q.MemberID,
 			*q.InstanceID, static.ID)

@@ -68,13 +68,6 @@ func TestShareConsumersLearnOfOversizedState(t *testing.T) {
 	send := func(name string, q kmsg.Request) {
 		c.callGroupUntil(name, q, func(kmsg.Response) bool { return true })
 	}
-	setLimit := func(bytes string) {
-		send("limit "+bytes, &kmsg.IncrementalAlterConfigsRequest{
-			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-				ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: kafka.ConsumerOffsetsTopic,
-				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-					{Name: "max.message.bytes", Value: &bytes}}}}})
-	}
 	assigned := func(count int) func(kmsg.Response) bool {
 		return func(r kmsg.Response) bool {
 			a := r.(*kmsg.ShareGroupHeartbeatResponse).Assignment
@@ -87,7 +80,7 @@ func TestShareConsumersLearnOfOversizedState(t *testing.T) {
 		SubscribedTopicNames: []string{"jobs"}}
 	c.callGroupUntil("join", beat, assigned(1))
 
-	setLimit("280")
+	c.setOffsetsConfig("max.message.bytes", "280")
 	send("grow", &kmsg.CreatePartitionsRequest{TimeoutMillis: 5000,
 		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "jobs", Count: partitions}}})
 	c.callGroupUntil("first heartbeat", beat, assigned(1))
@@ -95,9 +88,46 @@ func TestShareConsumersLearnOfOversizedState(t *testing.T) {
 		message := r.(*kmsg.ShareGroupHeartbeatResponse).ErrorMessage
 		return message != nil && strings.Contains(*message, "max.message.bytes")
 	})
-	setLimit("100000")
+	c.setOffsetsConfig("max.message.bytes", "100000")
 	c.callGroupUntil("below the limit", beat, assigned(partitions))
 	c.end()
+}
+
+// The removal of an expired member exceeds max.message.bytes. The followers must copy it, and the
+// next coordinator must load it.
+func TestRemovalAboveTheBatchLimitSurvivesFailover(t *testing.T) {
+	suite.LongOnly(t)
+	c := newCluster(t, 3, false)
+	c.world.RunFor(5 * time.Second)
+	c.stop = true
+	join := &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: "large", MemberID: "m",
+		SubscribedTopicNames: []string{"orders"}, Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{}}
+	c.callGroupUntil("join", join, func(r kmsg.Response) bool {
+		return r.(*kmsg.ConsumerGroupHeartbeatResponse).ErrorCode == 0
+	})
+	c.setOffsetsConfig("max.message.bytes", "1")
+	c.world.RunFor(45 * time.Second)
+
+	describe := &kmsg.ConsumerGroupDescribeRequest{Groups: []string{"large"}}
+	empty := func(r kmsg.Response) bool {
+		return r.(*kmsg.ConsumerGroupDescribeResponse).Groups[0].State == "Empty"
+	}
+	coordinator := c.callGroupUntil("expired", describe, empty)
+	c.nodes[coordinator-1].Kill()
+	c.world.RunFor(5 * time.Second)
+	c.callGroupUntil("loaded", describe, empty)
+	c.end()
+}
+
+// setOffsetsConfig changes a config of __consumer_offsets.
+func (c *cluster) setOffsetsConfig(name, value string) {
+	q := &kmsg.IncrementalAlterConfigsRequest{
+		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: kafka.ConsumerOffsetsTopic,
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}}
+	c.callGroupUntil(name+" "+value, q, func(r kmsg.Response) bool {
+		return r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode == 0
+	})
 }
 
 // callGroupUntil repeats a request for the group "large" until the response is as expected, and

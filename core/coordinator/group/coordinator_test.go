@@ -278,16 +278,25 @@ func TestManyGroups(t *testing.T) {
 }
 
 func TestDeletedLegacyOffsetStaysDeleted(t *testing.T) {
+	value := &record.OffsetCommitValue{Offset: 5}
+	legacy := &record.OffsetCommit{Group: "g", Topic: "t", Legacy: true, Value: value}
 	w := newWorld()
 	w.reloads = true
-	w.load([]record.Record{&record.OffsetCommit{Group: "g", Topic: "t", Legacy: true,
-		Value: &record.OffsetCommitValue{Offset: 5}}})
-	_, d := w.send(t, coordinator.Client{}, &kmsg.DeleteGroupsRequest{Groups: []string{"g"}})
-	w.write(t, d)
-	w.write(t, w.coordinator.CleanUp(w.moment()))
-	w.log = w.log.Compacted(w.log.Len(), true)
-	w.restart()
-	if left := stored(t, w.coordinator); left != "" {
-		t.Errorf("the compacted log loads as %s", left)
+	check := func(name string, d coordinator.Decision) {
+		if _, independent := w.coordinator.UnitOf(d.Records[0]); independent {
+			t.Errorf("%s: a batch may end between the tombstones of the two key types", name)
+		}
+		w.write(t, d)
+		w.log = w.log.Compacted(w.log.Len(), true)
+		w.restart()
+		if left := stored(t, w.coordinator); left != "" {
+			t.Errorf("%s: the compacted log loads as %s", name, left)
+		}
 	}
+	w.load([]record.Record{legacy, &record.OffsetCommit{Group: "g", Topic: "t", Value: value}})
+	_, d := w.send(t, coordinator.Client{}, &kmsg.DeleteGroupsRequest{Groups: []string{"g"}})
+	check("deleted by a request", d)
+
+	w.load([]record.Record{legacy, &record.OffsetCommit{Group: "g", Topic: "t"}})
+	check("deleted by Kafka", w.coordinator.CleanUp(w.moment()))
 }

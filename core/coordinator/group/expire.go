@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
 
@@ -126,7 +125,7 @@ func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) 
 			s.Decision.More = true
 			return seen, true
 		}
-		s.Decision.Write(&record.OffsetCommit{Group: id, Topic: key.Topic, Partition: key.Partition})
+		c.offsets.WriteTombstone(id, key, s.Decision)
 		found = true
 	}
 	return seen, found

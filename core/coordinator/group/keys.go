@@ -43,7 +43,7 @@ func (c *Coordinator) KeyOf(q kmsg.Request) string {
 // give a partition to two members.
 func (c *Coordinator) UnitOf(r record.Record) (id string, independent bool) {
 	if r, ok := r.(*record.OffsetCommit); ok {
-		return r.Group, true
+		return r.Group, !r.Legacy // see offset.Store.WriteTombstone
 	}
 	// Every key starts with the record type and the group ID.
 	key := r.AppendKey(nil)

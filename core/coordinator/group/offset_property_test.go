@@ -58,7 +58,8 @@ type modelCommit struct {
 func (m *offsetModel) commit(t *rapid.T) {
 	c := modelCommit{offset: int64(m.tickets), producer: pick[int64](t, "producer", 0, 1, 2)}
 	c.topic, _ = m.topics.TopicID("u")
-	var q kmsg.Request = &kmsg.OffsetCommitRequest{Version: 9, Group: "a", Generation: -1,
+	var q kmsg.Request = &kmsg.OffsetCommitRequest{Version: pick[int16](t, "version", 9, 4),
+		Group: "a", Generation: -1, RetentionTimeMillis: 1 << 40,
 		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: "u",
 			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: c.offset}}}}}
 	if c.producer != 0 {

@@ -19,6 +19,8 @@ type step struct {
 	downgrade *Downgrade
 	// removed lists the members whose timers must be stopped.
 	removed []string
+	// overwritten is the former state of a member that takes over another member's instance ID.
+	overwritten *member
 }
 
 // decision finishes a successful step. The decision is Volatile if it removes members, because a
@@ -101,6 +103,9 @@ func (s *step) heartbeat(q *kmsg.ConsumerGroupHeartbeatRequest) (
 		return nil, f
 	}
 	s.updateTarget(known, updated, &plan)
+	if s.overwritten != nil {
+		s.finishMerge(known, updated, plan)
+	}
 	updated = s.reconcile(updated, plan, held)
 	s.g.startSession(s.Call, updated)
 	s.watchRevocation(updated)

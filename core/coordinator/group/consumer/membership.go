@@ -50,10 +50,7 @@ func (s *step) admit(q *kmsg.ConsumerGroupHeartbeatRequest, joins bool) (*member
 	}
 	// Another member has this instance ID. If that member uses the consumer protocol, it must leave
 	// first. If it is a classic member, it is replaced at once, as in the classic protocol.
-	released := existing.classic() || existing.epoch == kafka.StaticLeaveEpoch
-	// A current member cannot replace another, which would leave its own partitions unassigned.
-	otherMember := id != existing.id && s.g.members.Has(id)
-	if !released || otherMember {
+	if !existing.classic() && existing.epoch != kafka.StaticLeaveEpoch {
 		return nil, reject(kafka.ErrUnreleasedInstanceID, "Static member %s with instance id %s "+
 			"cannot join the group because the instance id is owned by %s member.",
 			id, *q.InstanceID, existing.id)
@@ -119,6 +116,7 @@ func (m *member) checkEpoch(epoch kafka.MemberEpoch, reported *reported) *reject
 func (s *step) replace(old *member, id string) *member {
 	if id != old.id {
 		s.removed = append(s.removed, old.id)
+		s.overwritten, _ = s.g.members.Get(id)
 	}
 	next := *old
 	next.id, next.epoch, next.previousEpoch = id, 0, 0
@@ -127,6 +125,23 @@ func (s *step) replace(old *member, id string) *member {
 	s.write(targetRecord(s.g.id, id, s.g.target(old.id)))
 	s.write(next.currentRecord(s.g.id))
 	return &next
+}
+
+// finishMerge releases what s.overwritten had. The response is Kafka's, which starts no rebalance.
+// Clearing the stored metadata hash makes the next heartbeat start one, also after a failover.
+func (s *step) finishMerge(known, updated *member, p plan) {
+	regex := s.overwritten.regex()
+	users := s.g.countRegex(regex) - 1
+	if known.regex() == regex {
+		users--
+	}
+	if regex != "" && regex != updated.regex() && users == 0 {
+		s.write(regexTombstone(s.g.id, regex))
+	}
+	// updateTarget omits a target that equals the overwritten member's.
+	s.write(targetRecord(s.g.id, updated.id, p.target))
+	s.write(s.g.epochRecord(p.epoch, 0))
+	s.g.refresh = refresh{}
 }
 
 // removeMember writes a member's tombstones.

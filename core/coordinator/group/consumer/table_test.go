@@ -312,22 +312,31 @@ func TestFailedWriteKeepsRevocationDeadline(t *testing.T) {
 	}
 }
 
-func TestMemberCannotReplaceAnother(t *testing.T) {
+func TestMemberThatReplacesAnotherGetsAllPartitions(t *testing.T) {
 	w := newWorld()
-	w.topics = w.topics.with(map[string]int32{"a": 2})
+	w.topics = w.topics.with(map[string]int32{"a": 2, "b": 1})
 	static := &client{id: "m", instance: "i", names: []string{"a"}}
-	other := &client{id: "n", names: []string{"a"}}
+	other := &client{id: "n", names: []string{"a"}, regex: "b"}
 	for _, c := range []*client{static, other} {
 		c.join()
 		w.beat(c, false)
 	}
+	w.pass(w.now.Plus(time.Second), nil)
+	w.beat(other, false)
 	static.epoch = int32(kafka.StaticLeaveEpoch)
 	w.beat(static, false)
 	other.instance = "i"
+	other.regex = ""
 	other.join()
-	r := w.send(other.request()).Answers[0].Response.(*kmsg.ConsumerGroupHeartbeatResponse)
-	if code := kafka.ErrorCode(r.ErrorCode); code != kafka.ErrUnreleasedInstanceID {
-		t.Errorf("the join gets %v, and leaves %d members", code, w.group.Size())
+	w.reloads = true
+	for range 3 {
+		w.beat(other, false)
+	}
+	if w.group.Subscribed("b") {
+		t.Error("the group still has the member's former expression")
+	}
+	if len(other.owned) != 2 || w.group.Size() != 1 {
+		t.Errorf("the member owns %v in a group of %d", other.owned, w.group.Size())
 	}
 }
 

@@ -36,7 +36,7 @@ func (s *Store) Delete(topics Topics, q *kmsg.OffsetDeleteRequest, subscribed fu
 			found.Partitions = append(found.Partitions, deleted(p.Partition, code))
 			key := Key{t.Topic, kafka.Partition(p.Partition)}
 			if code == kafka.None && (s.Get(q.Group, key) != nil || s.Unstable(q.Group, key)) {
-				d.Write(tombstone(q.Group, key))
+				s.WriteTombstone(q.Group, key, d)
 			}
 		}
 		switch {

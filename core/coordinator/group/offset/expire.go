@@ -60,7 +60,7 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 			d.More = true
 			return seen, false
 		}
-		d.Write(tombstone(group, key))
+		s.WriteTombstone(group, key, d)
 	}
 	return seen, all
 }
@@ -68,7 +68,7 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 // TopicDeleted writes tombstones for a group's offsets of a deleted topic, until the batch is full.
 // If the topic was recreated, currentID is its new ID, and offsets with that ID are kept. A
 // tombstone also discards pending offsets, so an old offset stays if such a new one is pending.
-// OffsetFetch hides it, until the transaction replaces it or CleanUp deletes it.
+// If it has a topic ID, OffsetFetch hides it until a commit replaces it or CleanUp deletes it.
 func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room *coordinator.Room,
 	d *coordinator.Decision) {
 	for key, value := range s.topic(group, topic) {
@@ -82,7 +82,7 @@ func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room 
 			d.More = true
 			return
 		}
-		d.Write(tombstone(group, key))
+		s.WriteTombstone(group, key, d)
 	}
 	for key := range s.pendingOnly(group, topic) {
 		if s.open.hasTopicID(groupKey{group, key}, currentID) {
@@ -92,7 +92,7 @@ func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room 
 			d.More = true
 			return
 		}
-		d.Write(tombstone(group, key))
+		s.WriteTombstone(group, key, d)
 	}
 }
 

@@ -25,8 +25,8 @@ func (s *Store) trackLegacy(r *record.OffsetCommit) {
 	}
 }
 
-// DeleteLegacy writes tombstones with the old key type for the deleted offsets that need one, until
-// the batch is full.
+// DeleteLegacy completes the deletions of Kafka and release 0.4, which write no tombstone with the
+// old key type, until the batch is full.
 func (s *Store) DeleteLegacy(room *coordinator.Room, d *coordinator.Decision) {
 	for at := range s.legacy.Entries() {
 		s.Pace.Work(1)
@@ -37,7 +37,6 @@ func (s *Store) DeleteLegacy(room *coordinator.Room, d *coordinator.Decision) {
 			d.More = true
 			return
 		}
-		d.Write(&record.OffsetCommit{Group: at.group, Topic: at.key.Topic, Partition: at.key.Partition,
-			Legacy: true})
+		s.WriteTombstone(at.group, at.key, d)
 	}
 }

@@ -120,9 +120,14 @@ func (s *Store) topic(group, topic string) iter.Seq2[Key, *record.OffsetCommitVa
 	}
 }
 
-// tombstone returns the record that deletes an offset.
-func tombstone(group string, key Key) record.Record {
-	return &record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition}
+// WriteTombstone deletes an offset. If it has a record with the old key type, a tombstone of that
+// type comes first, and the two must be written atomically.
+func (s *Store) WriteTombstone(group string, key Key, d *coordinator.Decision) {
+	if s.legacy.Has(groupKey{group, key}) {
+		d.Write(&record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition,
+			Legacy: true})
+	}
+	d.Write(&record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition})
 }
 
 // Forget writes tombstones for a group's offsets until the batch is full. It reports whether it
@@ -132,13 +137,13 @@ func (s *Store) Forget(group string, room *coordinator.Room, d *coordinator.Deci
 		if room.Full() {
 			return false
 		}
-		d.Write(tombstone(group, key))
+		s.WriteTombstone(group, key, d)
 	}
 	for key := range s.pendingOnly(group, "") {
 		if room.Full() {
 			return false
 		}
-		d.Write(tombstone(group, key))
+		s.WriteTombstone(group, key, d)
 	}
 	return true
 }

@@ -13,8 +13,7 @@ import (
 // VerifyReload asserts that a store that was loaded from the log has the same committed and pending
 // offsets. It is for tests and the simulator.
 //
-// An offset with its own retention time (OffsetCommit 2 to 4) loses its topic ID, because Kafka's
-// record format cannot hold both. A tombstone is assumed to outlast the next DeleteLegacy.
+// A pre-0.9 offset that Kafka or release 0.4 has deleted is exempt until the next DeleteLegacy.
 func (s *Store) VerifyReload(topics Topics, loaded *Store) {
 	for at := range s.legacy.Entries() {
 		if s.Get(at.group, at.key) == nil {
@@ -26,14 +25,12 @@ func (s *Store) VerifyReload(topics Topics, loaded *Store) {
 	groups := slices.Collect(s.Groups(""))
 	reloaded.Same("the groups that have offsets", groups, slices.Collect(loaded.Groups("")))
 	for _, group := range groups {
-		want, losesTopicID := s.contents(group)
-		got, _ := loaded.contents(group)
+		want := s.contents(group)
+		got := loaded.contents(group)
 		if !slices.Equal(want, got) {
 			reloaded.Same("a group's offsets", want, got)
 		}
-		if !losesTopicID {
-			reloaded.SameResponse("OffsetFetch", live.probe(topics, group), loaded.probe(topics, group))
-		}
+		reloaded.SameResponse("OffsetFetch", live.probe(topics, group), loaded.probe(topics, group))
 	}
 }
 
@@ -44,15 +41,11 @@ type content struct {
 	Value    record.OffsetCommitValue
 }
 
-func (s *Store) contents(group string) (all []content, losesTopicID bool) {
+func (s *Store) contents(group string) (all []content) {
 	add := func(key Key, producer kafka.ProducerID, value *record.OffsetCommitValue) {
 		c := content{Key: key, Producer: producer}
 		if value != nil {
 			c.Value = *value
-		}
-		if c.Value.ExpireTimestamp != kafka.NoTimestamp && !c.Value.TopicID.IsZero() {
-			c.Value.TopicID = kafka.TopicID{}
-			losesTopicID = true
 		}
 		all = append(all, c)
 	}
@@ -66,7 +59,7 @@ func (s *Store) contents(group string) (all []content, losesTopicID bool) {
 			}
 		}
 	}
-	return all, losesTopicID
+	return all
 }
 
 // probe fetches all stable offsets of a group.

@@ -33,7 +33,7 @@ type OffsetCommitValue struct {
 	// ExpireTimestamp overrides the group's retention, unless it is kafka.NoTimestamp. It is set only
 	// if the client requested a retention time (value version 1).
 	ExpireTimestamp kafka.Timestamp
-	// TopicID is zero if unknown (since version 4, KIP-848).
+	// TopicID is zero if unknown (since version 4, KIP-848; see also appendTopicID).
 	TopicID kafka.TopicID
 }
 
@@ -58,9 +58,25 @@ func (r *OffsetCommit) AppendValue(dst []byte) []byte {
 	case r.Legacy:
 		return appendValue(dst, 0, r.Value)
 	case r.Value.ExpireTimestamp != kafka.NoTimestamp:
-		return appendValue(dst, 1, r.Value)
+		return r.Value.appendTopicID(appendValue(dst, 1, r.Value))
 	}
 	return appendValue(dst, 4, r.Value)
+}
+
+// appendTopicID appends the topic ID to a value of version 1, which has no field for it. Without
+// it, a recreated topic could inherit the offset. Kafka and release 0.4 ignore trailing bytes.
+func (v *OffsetCommitValue) appendTopicID(dst []byte) []byte {
+	if v.TopicID.IsZero() {
+		return dst
+	}
+	return append(dst, v.TopicID[:]...)
+}
+
+// readTopicID reads what appendTopicID has written, if anything.
+func (v *OffsetCommitValue) readTopicID(trailing []byte) {
+	if len(trailing) == len(v.TopicID) {
+		v.TopicID = kafka.TopicID(trailing)
+	}
 }
 
 func (r *OffsetCommit) keyFields(c *schema.Coder) {

@@ -151,7 +151,7 @@ func TestKmsgAgrees(t *testing.T) {
 	key.Version, key.Group, key.Topic, key.Partition = 1, "g", "t", 3
 	commit := &record.OffsetCommit{Group: "g", Topic: "t", Partition: 3,
 		Value: &record.OffsetCommitValue{Offset: 9, Metadata: "x", CommitTimestamp: 5,
-			ExpireTimestamp: 8}}
+			ExpireTimestamp: 8, TopicID: kafka.TopicID{1}}}
 	if !bytes.Equal(key.AppendTo(nil), commit.AppendKey(nil)) {
 		t.Errorf("the key of a commit is %x", commit.AppendKey(nil))
 	}

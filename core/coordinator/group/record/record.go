@@ -87,8 +87,8 @@ func newRecord(k kind) (record keyed, versionMax int16) {
 }
 
 // Parse decodes a record, which shares no memory with the arguments. A nil value is a tombstone.
-// Errors wrap ErrUnknown, after which replay can continue, or ErrMalformed. As in Kafka, trailing
-// bytes are ignored.
+// Errors wrap ErrUnknown, after which replay can continue, or ErrMalformed. As in Kafka, unknown
+// trailing bytes are ignored.
 func Parse(key, value []byte) (Record, error) {
 	c := schema.Reader(key)
 	var k kind
@@ -117,6 +117,9 @@ func Parse(key, value []byte) (Record, error) {
 	record.newValue().fields(&c, version)
 	if c.Err() != nil {
 		return nil, fmt.Errorf("%w: value of type %d, version %d: %w", ErrMalformed, k, version, c.Err())
+	}
+	if commit, ok := record.(*OffsetCommit); ok && version == 1 {
+		commit.Value.readTopicID(c.Bytes())
 	}
 	return record, nil
 }
