@@ -78,7 +78,7 @@ func (f *follower) tick(n *Node) {
 	q := n.newFetch()
 	q.MaxWait = min(q.MaxWait, f.until.Since(n.now)/2)
 	if n.seeksLogEnd() {
-		q.MaxWait = 0
+		q = n.logEndQuery()
 	}
 	n.send(n.state.Leader, q)
 }

@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"math"
 	"slices"
 
 	"odradek/core/kafka"
@@ -26,8 +27,8 @@ type lossRecovery struct {
 	// heard lists the nodes that have reported their epoch to this process.
 	heard []kafka.BrokerID
 	// target is the position that this node's log must reach to count as caught up: the end of a
-	// leader's log, which a Fetch response without records shows. The high watermark is not enough. A
-	// Fetch from before the loss can still reach that leader, and commit any record that it had then.
+	// leader's log, from logEndQuery. The high watermark is not enough. A Fetch from before the loss
+	// can still reach that leader, and commit any record that it had then.
 	target Position
 	// isStatic is set once a log that reaches Loss.Log is known to have no voter set.
 	isStatic bool
@@ -69,16 +70,24 @@ func (n *Node) noteProgress(e *Answered) {
 	if a.Epoch >= 0 && !slices.Contains(r.heard, e.From) {
 		r.heard = append(r.heard, e.From)
 	}
-	atEnd := a.Code == kafka.None && a.Snapshot == nil && a.Diverging == nil && len(a.Batches) == 0
-	if atEnd && q.From == n.Fetcher() && a.Epoch > r.target.Epoch {
-		r.target = Position{Epoch: a.Epoch, End: max(q.Last.End, a.HighWatermark, 1)}
+	hasLogEnd := q.Last.End == math.MaxInt64 && a.Code == kafka.None && a.Diverging != nil
+	if hasLogEnd && a.Epoch > r.target.Epoch {
+		r.target = Position{Epoch: a.Epoch, End: a.Diverging.End}
 	}
 }
 
-// seeksLogEnd reports whether the recovery needs a Fetch response without records. A long poll of a
-// leader that appends regularly would never return one.
+// seeksLogEnd reports whether a lost log has reached the leader's epoch, and needs a target.
 func (n *Node) seeksLogEnd() bool {
-	return n.Loss.Log != Position{} && n.recovery.target.Epoch < n.state.Epoch
+	return n.Loss.Log != Position{} && n.recovery.target.Epoch < n.state.Epoch &&
+		n.Log.Durable().Epoch == n.state.Epoch
+}
+
+// logEndQuery returns an anonymous Fetch beyond the end of any log. Every leader, Apache Kafka
+// included, responds that the logs diverge at the end of its own. Ordinary responses would show
+// that end only by being empty, which a busy leader's never are.
+func (n *Node) logEndQuery() *Fetch {
+	return &Fetch{Epoch: n.state.Epoch, From: Voter{ID: kafka.NoBroker, Directory: n.Self.Directory},
+		Last: Position{Epoch: n.state.Epoch, End: math.MaxInt64}, HighWatermark: n.highWatermark}
 }
 
 // recoverFromLoss clears the parts of the Loss that the node has recovered.

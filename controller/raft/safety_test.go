@@ -81,7 +81,7 @@ func (w *world) checkStillTrue(p *packet) {
 	if !fetches || p.response != nil || m.node == nil || m.lost() != (Loss{}) {
 		return
 	}
-	if q.Last.Epoch == m.node.State().Epoch && q.Last.End > m.log.Durable().End {
+	if q.From == m.self && q.Last.Epoch == m.node.State().Epoch && q.Last.End > m.log.Durable().End {
 		w.fail("%d lacks the records that it reports in %v", p.from, p)
 	}
 }
