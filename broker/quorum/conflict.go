@@ -3,7 +3,6 @@ package quorum
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"odradek/broker/internal/lineage"
 	"odradek/broker/peer"
@@ -27,6 +26,7 @@ import (
 // metadata history from another.
 type lineageMachine interface {
 	Lineage() lineage.Lineage
+	HasRegistered(t *task.Task, id kafka.BrokerID) bool
 	LeaderCommitted(to kafka.Offset)
 	Conflict(fatal error)
 }
@@ -76,7 +76,7 @@ func (q *Quorum) exchangeChecked(t *task.Task, to *peer.Peer, e *raft.Send,
 			return nil, err
 		}
 	}
-	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(h, e.To) {
+	if p, known := q.probes[e.To]; known && votes && !q.mayRequestVote(t, h, e.To) {
 		return &raft.Answer{Epoch: p.epoch, Leader: p.leader}, nil
 	}
 	response, err := q.exchangeWithin(t, to, e, t.Now().Plus(timeout))
@@ -126,7 +126,7 @@ func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
 //
 // Apache Kafka counts the vote of an empty voter. Here, three static voters hold no election while
 // one is down and another is empty.
-func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
+func (q *Quorum) mayRequestVote(t *task.Task, h lineageMachine, id kafka.BrokerID) bool {
 	for _, v := range q.Voters() {
 		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {
 			return false
@@ -135,7 +135,7 @@ func (q *Quorum) mayRequestVote(h lineageMachine, id kafka.BrokerID) bool {
 	// Do not count on a voter that once had a log and now has none. A quorum of two voters is exempt,
 	// because each voter has all committed records.
 	if q.probes[id].empty && len(q.Voters()) > 2 && !q.Reconfigurable() &&
-		slices.Contains(h.Lineage().Nodes, id) {
+		h.HasRegistered(t, id) {
 		q.World.Log.Warn("a voter has lost its metadata log and cannot vote until it has caught up",
 			"broker", id, "remedy", "mount its disk or start the other voters; if a majority of the "+
 				"disks is permanently lost, stop those nodes and restart this one with --lost-voters")

@@ -15,6 +15,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
 	"odradek/core/task"
 )
 
@@ -78,6 +79,41 @@ func (m metadataMachine) Lineage() lineage.Lineage {
 		return known
 	}
 	return lineage.Of(loaded)
+}
+
+// HasRegistered reports whether a node may have held a part of the log. It also reads the records
+// after the lineage, which lags behind the commits, above all after a crash.
+func (m metadataMachine) HasRegistered(t *task.Task, id kafka.BrokerID) bool {
+	known := m.Lineage()
+	if slices.Contains(known.Nodes, id) || m.manager.Stopping {
+		return true
+	}
+	// Until some registration is committed, a voter of a new cluster can be registered and still
+	// empty. Its vote may be needed.
+	anyCommitted := len(known.Nodes) > 0
+	registered := false
+	scan := func(b batch.Batch) error {
+		records := b.Records(batch.Limits{})
+		for !b.IsControl() && records.Next() {
+			entry, err := record.Parse(records.Record().Value)
+			if err != nil {
+				return err
+			}
+			switch r := entry.(type) {
+			case *record.RegisterBrokerRecord:
+				registered = registered || r.BrokerID == id
+			case *record.RegisterControllerRecord:
+				registered = registered || r.ControllerID == id
+			case *record.BrokerRegistrationChangeRecord:
+				anyCommitted = anyCommitted || r.Fenced == record.Clear // see lineage.Evidence
+			}
+		}
+		return records.Err()
+	}
+	if storage.EachBatch(t, m.manager.MetadataLog(), known.Last.LastOffset+1, scan) != nil {
+		return true // the next election reads the log again
+	}
+	return registered && anyCommitted
 }
 
 // LeaderCommitted receives the high watermark in a Fetch response of the quorum leader.

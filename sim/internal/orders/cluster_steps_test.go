@@ -2,6 +2,7 @@ package orders
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,8 @@ type cluster struct {
 	stopped map[*server.Node]bool
 	// slow is the node whose links are slow, or nil.
 	slow *server.Node
+	// crashed is the node that crashInVoterChange has stopped.
+	crashed *server.Node
 	// faults counts the faults that have not ended yet.
 	faults int
 }
@@ -129,6 +132,10 @@ func (c *cluster) command(step string) {
 		c.snapshot()
 	case "resign":
 		c.commandOn(c.quorumLeader(), "stop")
+	case "crash-in-voter-change":
+		c.crashInVoterChange()
+	case "return":
+		c.commandOn(c.crashed, "start")
 	case "begin":
 		c.beginTransaction(1)
 		// Move the partition away from the coordinator, so that verification crosses the network.
@@ -193,6 +200,30 @@ func (c *cluster) commandOn(n *server.Node, verb string) {
 	default:
 		panic("unknown step " + verb)
 	}
+}
+
+// crashInVoterChange kills the quorum leader when only its own log has a new voter set: the first
+// one of a static quorum, or else one without the leader.
+func (c *cluster) crashInVoterChange() {
+	c.runFor(shortDelay) // commits the previous change
+	n := c.quorumLeader()
+	q := n.Quorum()
+	var change kmsg.Request = &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: timeoutMillis,
+		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{
+			{Feature: "kraft.version", MaxVersionLevel: 1, UpgradeType: 1}}}
+	if q.Reconfigurable() {
+		change = &kmsg.RemoveRaftVoterRequest{VoterID: int32(n.ID), VoterDirectoryID: q.Self.Directory}
+	}
+	before := len(q.Sets)
+	c.commandOn(n, "isolate")
+	c.connect(n).send(change)
+	c.await("a flushed voter set", func() bool {
+		return len(q.Sets) > before && q.Sets[before].From < q.Log.FlushedEndOffset()
+	})
+	c.commandOn(n, "kill")
+	c.quorumLeader() // waits for the successor
+	c.command("heal")
+	c.crashed = n
 }
 
 // endFault ends a fault after a delay.
@@ -273,6 +304,8 @@ func (c *cluster) lacks(n *server.Node) string {
 		return "a working quorum"
 	case n.IsController() && !n.Quorum().Votes():
 		return "a vote"
+	case !reflect.DeepEqual(n.Quorum().Voters(), c.anyBroker().Quorum().Voters()):
+		return "the voter set of the others"
 	case n.ShardMetadata(0).Provenance().LastOffset < c.checker.LatestImage().Provenance().LastOffset:
 		return "the latest metadata"
 	case p != nil && slices.Contains(p.Replicas, n.ID) && !slices.Contains(p.ISR, n.ID):

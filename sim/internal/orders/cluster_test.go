@@ -50,7 +50,9 @@ var electionKeys = []int16{wire.KeyVote, wire.KeyBeginQuorumEpoch, wire.KeyEndQu
 
 var quorumScenarios = []clusterScenario{
 	{name: "election", layout: staticVoters, script: "resign, create", keys: electionKeys},
-	// The first wait lets voter 3 record that the others have had a log.
+	// Voter 3 crashes before its history file lists the others.
+	{name: "early empty voter", layout: staticVoters, setup: "kill 3, create, kill 1 2, wipe 2",
+		script: "start 2 3, wait, start 1, converge", keys: electionKeys},
 	{name: "empty voter", layout: staticVoters, setup: "wait, kill 3, create, kill 1 2, wipe 2",
 		script: "start 2 3, wait, start 1, converge", keys: electionKeys},
 	{name: "lost log", layout: staticVoters, setup: "kill 3, create, stop 2, kill 1, lose-log 2",
@@ -60,6 +62,10 @@ var quorumScenarios = []clusterScenario{
 	{name: "replaced voters", layout: dynamicVoters,
 		setup: "kill 3, start 4 5, converge, retire 1 2", script: "start 3, converge",
 		keys: electionKeys},
+	{name: "truncated first voter set", layout: staticVoters, setup: "crash-in-voter-change, create",
+		script: "return, converge", keys: []int16{wire.KeyFetch}},
+	{name: "truncated voter removal", layout: dynamicVoters, setup: "crash-in-voter-change, create",
+		script: "return, converge", keys: []int16{wire.KeyFetch}},
 }
 
 // A partition keeps its guarantees, and recovers, whichever frame is delayed or lost.
