@@ -10,6 +10,7 @@ import (
 // Loss describes the durable state that a node has lost to corruption. The other voters still rely
 // on the node's earlier votes and acknowledgements, so it does not become a candidate until it has
 // recovered. The caller must persist a Loss across restarts until Step has cleared it.
+// Node.isFromPartner is the only exception to the restrictions on votes.
 type Loss struct {
 	// Log is a position at or after the end of the lost log, or zero if the log is intact. The node
 	// votes only for candidates whose logs reach this position. Its own log is recovered once it
@@ -45,16 +46,20 @@ func (n *Node) Fetcher() Voter {
 // forbids reports whether the loss rules out a vote.
 func (l Loss) forbids(q *Vote) bool { return l.Vote || q.Last.before(l.Log) }
 
+// isFromPartner reports whether a candidate is the other one of two static voters, and has a log.
+// No Loss rules out that vote. Two voters elect and commit nothing without each other, and gain a
+// third only after committing a voter set. The candidate therefore has every committed record, and
+// no rival in its epoch.
+//
+// That holds only for this request, which may be old, so it must not reduce the Loss.
+func (n *Node) isFromPartner(q *Vote) bool {
+	isStaticPair := q.Static && len(n.Sets) == 0 && n.isVoter() && len(n.peers) == 1
+	return isStaticPair && n.peers[0].ID == q.Candidate.ID && q.Last.End > 0
+}
+
 // noteCandidate updates n.recovery from a Vote request. The settings cannot show that a quorum is
-// still static, and the other one of two voters cannot become leader to show it.
+// still static, and there may be no leader to show it.
 func (n *Node) noteCandidate(q *Vote) {
-	// Two voters commit nothing without each other, and gain a third only after committing a voter
-	// set. If the other one's log has no such set and is not lost too, it has every committed record.
-	isPair := q.Static && len(n.Sets) == 0 && n.isVoter() && len(n.peers) == 1 &&
-		n.peers[0].ID == q.Candidate.ID
-	if isPair && q.Last.End > 0 && q.Last.before(n.Loss.Log) {
-		n.Loss.Log = q.Last
-	}
 	if n.Loss.Vote && q.Static && !q.Last.before(n.Loss.Log) {
 		n.recovery.isStatic = true
 	}

@@ -93,16 +93,14 @@ func TestALostVoteNeedsEveryVoter(t *testing.T) {
 	}
 }
 
-// Node 2 has lost its vote, and the log that added voter 4. It voted for 4 in epoch 6, which voters
-// 1 and 3 have not seen, so their epochs are not enough.
+// Node 2 has lost its vote, and the log that added voter 3. It voted for 3 in epoch 6, which voter
+// 1 has not seen, so the epoch of voter 1 is not enough.
 func TestALostVoteNeedsTheCurrentVoterSet(t *testing.T) {
-	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}, {ID: 3}},
+	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}},
 		Timing: testTiming, Log: &memoryLog{}, Random: &counter{}, State: StateOfNew(),
 		Loss: Loss{Log: Position{5, 9}, Vote: true}})
-	for _, id := range []kafka.BrokerID{1, 3} {
-		n.Step(1, &Answered{From: id, Request: n.newFetch(),
-			Answer: &Answer{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
-	}
+	n.Step(1, &Answered{From: 1, Request: n.newFetch(),
+		Answer: &Answer{Code: kafka.ErrFencedLeaderEpoch, Epoch: 5, Leader: kafka.NoBroker}})
 	// A shorter log without a voter set does not show that the quorum is static.
 	n.Step(2, &Asked{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 1}, Last: Position{5, 4},
 		Pre: true, Static: true}})
@@ -155,5 +153,19 @@ func TestVoteAfterALossAmongTwo(t *testing.T) {
 		if granted := n.State().Voted != NoVoter(); granted != c.granted {
 			t.Errorf("%s: granted is %v", name, granted)
 		}
+	}
+}
+
+// Voter 1 won epoch 4 in a static pair, added voter 3, and committed up to offset 20 with node 2.
+// Its Vote request arrives again after node 2 has lost that log.
+func TestADelayedVoteDoesNotReduceALoss(t *testing.T) {
+	n := New(0, Config{Self: Voter{ID: 2}, Voters: []Voter{{ID: 1}, {ID: 2}},
+		Timing: testTiming, Log: &memoryLog{}, Random: &counter{}, Loss: Loss{Log: Position{4, 20}},
+		State: State{Epoch: 4, Leader: 1, Voted: Voter{ID: 1}}})
+	n.Step(1, &Asked{Request: &Vote{Epoch: 4, Candidate: Voter{ID: 1}, Last: Position{3, 4},
+		Static: true}})
+	n.Step(2, &Asked{Request: &Vote{Epoch: 5, Candidate: Voter{ID: 3}, Last: Position{4, 10}}})
+	if n.State().Voted != NoVoter() {
+		t.Fatalf("the node votes for a log that lacks committed records; its loss is %+v", n.Loss)
 	}
 }

@@ -19,7 +19,8 @@ func (n *Node) onRequest(e *Asked) {
 	switch q := e.Request.(type) {
 	case *Vote:
 		n.noteCandidate(q)
-		granted := !n.Loss.forbids(q) && n.role.vote(n, q)
+		allowed := !n.Loss.forbids(q) || n.isFromPartner(q)
+		granted := allowed && n.role.vote(n, q)
 		n.emit(&Reply{e.Tag, &Answer{Epoch: n.state.Epoch, Leader: n.state.Leader, Granted: granted}})
 	case *Begin:
 		n.follow(q.Leader)
