@@ -17,8 +17,8 @@ import (
 	"odradek/internal/base/units"
 )
 
-// genericSearch implements --generic. It measures which bugs the generic checks find: the tests with
-// a soak directive, and whole runs. Of a bug, it uses only the names of the patched packages.
+// genericSearch implements --generic. It measures which bugs the generic checks find: the tests
+// with a soak directive, and whole runs. Of a bug, it uses only the names of the patched packages.
 type genericSearch struct {
 	// budget is the CPU time for each bug.
 	budget time.Duration
@@ -172,7 +172,7 @@ func (g *genericSearch) testStage(tests []soak.Test) stage {
 	}
 }
 
-// runRound runs a test with a bug enabled, or with none if number is 0. It does not shrink a failure.
+// runRound runs a test with a bug enabled, or with none if number is 0. It shrinks no failure.
 func (b *build) runRound(round soak.Round, number int, limit time.Duration) (soak.Result, error) {
 	runner := soak.Runner{Binaries: b.testBinaries, CPULimit: limit,
 		Environment: []string{fmt.Sprintf("%s=%d", bugVariable, number), "RAPID_SHRINKTIME=0s"}}

@@ -136,6 +136,7 @@ const testOrder = `
 	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;
 	sim/campaign < sim;
+	internal/lab/invariants < sim/internal/orders;
 	internal/testing/logaudit < broker;
 	internal/lab < jepsen/live;
 	core/env/envtest < sim, netio, diskio, cmd;

@@ -28,6 +28,7 @@ type Test struct {
 	Exhaustive bool   `json:"exhaustive"`
 }
 
+// String returns the directory and the name.
 func (t Test) String() string { return t.Dir + " " + t.Name }
 
 // Find returns the tests in the packages that match the patterns. The working directory must be the

@@ -7,8 +7,8 @@ import (
 )
 
 // Schedule gives the next round to the test that has had the least CPU time. A test's first round
-// has the size of the quick suite, and later ones that of the long suite. A test gets no more rounds
-// once it has failed, or once it is exhausted. A Schedule is not safe for concurrent use.
+// has the size of the quick suite, and later ones that of the long suite. A test gets no more
+// rounds once it has failed or is exhausted. A Schedule is not safe for concurrent use.
 type Schedule struct {
 	// Tallies has an entry for each test.
 	Tallies []*Tally

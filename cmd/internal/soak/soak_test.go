@@ -15,7 +15,7 @@ func TestRepositoryHasOnlyValidDirectives(t *testing.T) {
 	t.Chdir("../../..")
 	tests, err := Find(t.Context(), "./...")
 	suite.NoError(t, err)
-	for _, dir := range []string{"controller/raft", "core/coordinator/txn", "core/log"} {
+	for _, dir := range []string{"controller/raft", "broker/internal/transactions", "core/log"} {
 		if !slices.Contains(Dirs(tests), dir) {
 			t.Errorf("%s has no soak test", dir)
 		}
