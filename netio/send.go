@@ -231,6 +231,8 @@ func (c *conn) flush() {
 	}
 	if c.first == nil {
 		c.flushed()
+	} else if c.warming {
+		c.watch(c.isReading()) // write events would keep the shard spinning until the disk responds
 	}
 	c.maybeResume()
 }

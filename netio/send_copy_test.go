@@ -3,6 +3,7 @@ package netio_test
 import (
 	"bytes"
 	"testing"
+	"time"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -65,6 +66,37 @@ func sendHungFile(t *testing.T, world harness) {
 		other.Send([]env.Chunk{{Bytes: oneByte}})
 		if !suite.Must(equal.Await(tk, kafka.Never, "the file")) {
 			t.Error("other bytes arrived")
+		}
+	})
+}
+
+func TestShardRestsWhileAReadHangsAfterAFullSocket(t *testing.T) {
+	const frames = 16
+	content := framed(make([]byte, 900<<10))
+	world := harness{way: diskio.WayCached, newDir: inMemory}
+	world.Run(t, world.Directory(t), func(tk *task.Task, w *env.World) {
+		hung := &hungFile{File: suite.Must(w.Disk.Create("hung")).(*diskio.File)}
+		suite.MustSucceed(hung.WriteAt(content, 0))
+		var received, turns int
+		l := suite.Must(w.Network.Listen("127.0.0.1:0", highLimits(), &funcDoor{
+			received: func(_ env.Conn, f *env.Frame) {
+				received++
+				f.Release()
+			}}))
+		c := suite.Must(w.Network.Dial(tk, l.Address(), highLimits(), new(echo), kafka.Never))
+		c.Send([]env.Chunk{{Bytes: bytes.Repeat(content, frames)},
+			{File: hung, Length: int64(len(content))}})
+		for received < frames {
+			tk.Sleep(time.Millisecond)
+		}
+		w.Loop.AtTurnEnd(func() { turns++ })
+		tk.Sleep(50 * time.Millisecond)
+		if turns > 100 {
+			t.Errorf("the idle shard has run %d turns", turns)
+		}
+		hung.thawed.Resolve(true, nil)
+		for received == frames {
+			tk.Sleep(time.Millisecond)
 		}
 	})
 }
