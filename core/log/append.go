@@ -131,6 +131,9 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {
 		return l.writeFailed(cmp.Or(l.undoRollPastEnd(previous), err))
 	}
+	if !durable && s.Base > l.logEndOffset {
+		l.holdUntilCheckpoint() // recovery's scan would end at the gap before the segment
+	}
 	s.NoteAppend(b.BaseOffset(), l.home.Loop.Now(), l.home.limits.trackedBytes)
 	l.epochs.Extend(l.logEndOffset, b.LeaderEpoch(), b.BaseOffset())
 	if aborted, ok := l.producers.Apply(b); ok {

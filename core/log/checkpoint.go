@@ -140,6 +140,7 @@ func (l *Log) writeEpochs(t *task.Task) error {
 	err := l.replaceDerived(t, l.chain.Dir+"/"+filename.LeaderEpochs, l.epochs.Encode())
 	if errors.Is(err, env.ErrNoSpace) {
 		l.epochs.Dirty = true
+		l.lacksSpace = !fileio.IsTransient(err)
 		return nil
 	}
 	l.chain.DirDirty = true
@@ -185,6 +186,7 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 				return
 			}
 			unwritten = append(unwritten, pending[i])
+			l.lacksSpace = !fileio.IsTransient(err)
 			if !errors.Is(err, env.ErrNoSpace) {
 				failed = cmp.Or(failed, err)
 			}
@@ -257,13 +259,14 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 		return 0, err
 	}
 	opened := l.durable
-	for first := true; first || l.durable.Offset < l.logEndOffset; first = false {
+	for pass := 0; pass == 0 || l.syncsAgainToClose(t, pass); pass++ {
 		// An append that was already in progress may arrive during the sync.
 		if l.snapshotAt != l.logEndOffset {
 			last := pendingSnapshot{l.logEndOffset, l.producers.Clone()}
 			l.snapshots = append(l.snapshots, last)
 		}
 		l.chain.Active().Seal()
+		l.lacksSpace = false
 		if err := fileio.Retry(t, func() error { return l.syncFiles(t) }); err != nil {
 			l.home.Journal.Fail(err)
 			return 0, fmt.Errorf("close %s: %w", l.chain.Dir, err)
@@ -289,4 +292,21 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 		return 0, l.chain.Close()
 	}
 	return sequence, nil
+}
+
+// closePassesMax limits the attempts of Close to write the files that a clean shutdown requires.
+const closePassesMax = 50
+
+// syncsAgainToClose reports whether Close needs another pass, and waits until that is due. A pass
+// leaves a derived file outdated if the log changes meanwhile, if a slow call is abandoned, or if
+// descriptors run out. Unlike a full disk, none of these should make the shutdown unclean.
+func (l *Log) syncsAgainToClose(t *task.Task, passes int) bool {
+	if l.durable.Offset < l.logEndOffset {
+		return true
+	}
+	if l.hasDerivedFiles() || l.lacksSpace || passes >= closePassesMax {
+		return false
+	}
+	t.Sleep(fileio.RetryInterval)
+	return true
 }

@@ -1,7 +1,11 @@
 package log
 
 import (
+	"errors"
+
+	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
@@ -29,6 +33,27 @@ func (l *Log) HoldFlush() (release func()) {
 		}
 		l.flushed.Broadcast()
 	}
+}
+
+// holdUntilCheckpoint holds the flushed end offset until a durable State lists the active segment.
+func (l *Log) holdUntilCheckpoint() {
+	release := l.HoldFlush()
+	l.home.Loop.Spawn("checkpoint a held log", func(t *task.Task) {
+		defer release()
+		for l.Failed() == nil {
+			j := l.home.Journal
+			err := l.Checkpoint(t)
+			switch {
+			case err == nil:
+				_ = j.Await(t, j.Appended(), kafka.Never) // fails only if the journal has
+				return
+			case errors.Is(err, env.ErrNoSpace) && !errors.Is(err, env.ErrIO):
+				t.Sleep(segment.SpaceRetryInterval)
+			default:
+				j.Fail(err)
+			}
+		}
+	})
 }
 
 // announceRecords is called before the log end offset rises.

@@ -162,6 +162,8 @@ type Log struct {
 	// hasEpochs is set once leader-epoch-checkpoint is known to match epochs, apart from the changes
 	// that epochs.Dirty indicates.
 	hasEpochs bool
+	// lacksSpace tells Close that a retry would not help to write that file or a producer snapshot.
+	lacksSpace bool
 
 	// recentlyAborted are the aborted transactions that the .txnindex files may lack after a crash, in
 	// the order of their markers. Each State includes them.

@@ -145,9 +145,15 @@ func (r *recovery) hasFilesOf(dir string, l *RecoveredLog) (bool, error) {
 		return hasDurable, err
 	}
 	// The durable segments were deleted, and a power loss may have taken any of the later ones.
-	bases := list.segments()
-	hasOnlyLater := len(bases) == 0 || bases[0] > at.Base
-	return hasOnlyLater || size(l.bases[0]) >= 0, err
+	if slices.ContainsFunc(l.bases, func(base kafka.Offset) bool { return size(base) >= 0 }) {
+		return true, err
+	}
+	// Nothing identifies the directory. Replay can still use it if the journal has all live records,
+	// and if every record in it is among those that the log has deleted since its durable point.
+	hasOthers := slices.ContainsFunc(list.segments(), func(base kafka.Offset) bool {
+		return size(base) > 0 && (base <= at.Base || base > l.bases[0])
+	})
+	return FlushPolicy(l.state.Policy) == Durable && !hasOthers, err
 }
 
 // rewriteMetadata replaces the partition.metadata of a log. On a full disk it leaves the file

@@ -35,3 +35,36 @@ func TestALogWithoutDurableSegmentsIsIdentified(t *testing.T) {
 		})
 	}
 }
+
+// A directory that replaces such a log is not taken for it if that would destroy the directory's
+// records, or hide the loss of the log's.
+func TestAForeignDirectoryIsNotIdentified(t *testing.T) {
+	const foreign = "orders-0/00000000000000000500.log"
+	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
+		config := log.DefaultConfig()
+		config.FlushPolicy = policy
+		disk := disktest.New()
+		withLog(t, disk, config, func(tt *task.Task, n *node, l *log.Log) {
+			mustAppend(t, l, records(1, 100, n.clock.wall), 0)
+			suite.NoError(t, errors.Join(l.Checkpoint(tt), l.Roll()))
+			mustAppend(t, l, records(1, 100, n.clock.wall), 0)
+			suite.NoError(t, l.DeleteRecords(1))
+			suite.NoError(t, n.home.Journal.Await(tt, n.home.Journal.Appended(), kafka.Never))
+			disk = disk.Kill()
+		})
+		for _, e := range suite.Must(disk.List("orders-0")) {
+			suite.NoError(t, disk.Remove("orders-0/"+e.Name))
+		}
+		if policy == log.Durable {
+			suite.NoError(t, suite.Must(disk.Create(foreign)).WriteAt(records(1, 100, 0), 0))
+		}
+		withNode(t, disk, func(_ *task.Task, n *node) {
+			if len(n.recovered.Missing) != 1 {
+				t.Errorf("policy %v: the log is not reported as missing", policy)
+			}
+		})
+		if _, err := disk.Open(foreign); err != nil && policy == log.Durable {
+			t.Errorf("the foreign segment is gone: %v", err)
+		}
+	}
+}

@@ -91,7 +91,7 @@ func script(letters string) func(*process, *task.Task) error {
 
 // write appends a record for each letter of a kind, and waits until they are flushed. E begins an
 // epoch. An underscore begins one that gets no record, followed by a gap from the next leader. A
-// tilde is a gap that no segment can span. Under Background, recovery would end the log there.
+// tilde is a gap that no segment can span.
 func (p *process) write(t *task.Task, letters string) error {
 	l, m, h := p.log, p.model, p.model.history
 	var gap kafka.Offset
@@ -106,9 +106,7 @@ func (p *process) write(t *task.Task, letters string) error {
 			m.epoch += 2
 			gap = 2
 		case '~':
-			if p.world.policy == log.Durable {
-				gap = 1 << 32
-			}
+			gap = 1 << 32
 		default:
 			m.number++
 			r := record{kind: kind(letter), offset: h.end + gap, epoch: m.epoch, number: m.number}
@@ -458,6 +456,9 @@ func (p *process) putAway(t *task.Task) error {
 			return err
 		}
 		one, ok := p.log.Left()
+		if !ok && !p.world.faults {
+			return errors.New("the shutdown is unclean without a fault")
+		}
 		if !ok {
 			return p.log.Failed()
 		}
