@@ -103,17 +103,22 @@ func TestAPartitionThatIsCreatedWhileItsNodeIsDownStartsEmpty(t *testing.T) {
 }
 
 func TestRemovingTheRecoveryPointAcceptsALoss(t *testing.T) {
-	r := newWrittenRig(t, rigOptions{})
-	r.stop()
-	r.node.Disk().RemoveAll(ordersDir)
-	r.node.Disk().RemoveAll(logStatesFile)
-	for range 2 {
-		r.start()
-		r.expectOffline()
+	for _, adopted := range []bool{false, true} {
+		r := newWrittenRig(t, rigOptions{})
 		r.stop()
+		if adopted {
+			r.node.Disk().RemoveAll(catalogFile)
+		}
+		r.node.Disk().RemoveAll(ordersDir)
+		r.node.Disk().RemoveAll(logStatesFile)
+		for range 2 {
+			r.start()
+			r.expectOffline()
+			r.stop()
+		}
+		r.node.Disk().Put(recoveryPointsFile, []byte("0\n0\n"))
+		r.expectEmptyAfterRestart()
 	}
-	r.node.Disk().Put(recoveryPointsFile, []byte("0\n0\n"))
-	r.expectEmptyAfterRestart()
 }
 
 func TestAReplicaWithoutRecordsOutlivesItsDisk(t *testing.T) {
@@ -123,6 +128,20 @@ func TestAReplicaWithoutRecordsOutlivesItsDisk(t *testing.T) {
 	home := r.home()
 	r.losePower()
 	r.node.LogDirs = slices.Delete(r.node.LogDirs, home, home+1)
+	r.expectEmptyAfterRestart()
+}
+
+func TestADrainedDiskDoesNotOutdateTheCatalogue(t *testing.T) {
+	r := newDiskRig(t, twoDisks())
+	r.create()
+	drained := r.node.LogDirs[r.home()]
+	r.stop() // leaves a recovery point
+	r.start()
+	r.move()
+	r.node.Kill()
+	r.start()
+	r.node.Kill()
+	r.node.LogDirs = []sim.LogDir{drained}
 	r.expectEmptyAfterRestart()
 }
 

@@ -31,6 +31,8 @@ const (
 	// rigTimeout bounds the wait for something that must happen, and rigPause the wait for something
 	// that may.
 	rigTimeout, rigPause = 20 * time.Second, 200 * time.Millisecond
+	// rigLinesMax limits the log that a failure prints.
+	rigLinesMax = 30
 )
 
 // diskRig is a broker whose disks a test changes between runs, and one partition.
@@ -57,10 +59,17 @@ type rigOptions struct {
 
 // newDiskRig starts the nodes, without a topic.
 func newDiskRig(t testing.TB, o rigOptions) *diskRig {
-	r := &diskRig{t: t, world: sim.New(sim.Config{Seed: 1})}
+	r := &diskRig{t: t, world: sim.New(sim.Config{Seed: 1, Log: true})}
 	t.Cleanup(func() {
-		if report := r.world.Close(); report.Failure != nil {
+		report := r.world.Close()
+		if report.Failure != nil {
 			t.Error(report.Failure)
+		}
+		if t.Failed() {
+			lines := slices.DeleteFunc(report.Story,
+				func(line string) bool { return !strings.Contains(line, r.node.Name()) })
+			lines = lines[max(0, len(lines)-rigLinesMax):]
+			t.Logf("the node's last events:\n%s", strings.Join(lines, "\n"))
 		}
 	})
 	c := server.Config{ID: 1, Shards: 2, Journal: journal.Options{FileBytes: 64 << 10}}

@@ -63,7 +63,6 @@ type diskSequence struct {
 	// evidenceFault names the one way in which a case may lose or falsify what the node has recorded.
 	// Two together can make a loss undetectable.
 	evidenceFault string
-	recreated     bool
 }
 
 type diskAction struct {
@@ -118,7 +117,10 @@ func (s *diskSequence) requests() []diskAction {
 		{"wait", true, func() { s.world.RunFor(rigPause) }},
 		{"recreate the topic", true, s.recreate},
 		{"move", movable, s.moveAndRemember},
-		{"move and produce", movable, func() { s.moveAndRemember(); s.produce() }},
+		{"move and produce", movable, func() {
+			s.moveAndRemember()
+			s.produce()
+		}},
 		{"assign to the node", s.peer != nil, func() { s.reassign(1) }},
 		{"assign to the peer", s.peer != nil, func() { s.reassign(2) }},
 		{"assign to both", s.peer != nil, func() { s.reassign(1, 2) }},
@@ -175,10 +177,9 @@ func (s *diskSequence) isComplete() bool {
 }
 
 // isRecoverable reports whether the disks together suffice to bring the partition online. A node
-// that must rebuild its catalogue cannot tell a deleted topic's recovery point from that of a new
-// partition without a directory.
+// that must rebuild its catalogue cannot always tell that a partition without a directory is new.
 func (s *diskSequence) isRecoverable() bool {
-	isAmbiguous := s.recreated && s.evidenceFault != "" && len(s.copies()) == 0
+	isAmbiguous := s.evidenceFault != "" && len(s.acknowledged) == 0 && len(s.copies()) == 0
 	return !s.destroyed && !isAmbiguous
 }
 
@@ -191,7 +192,6 @@ func (s *diskSequence) recreate() {
 	s.create()
 	s.putBack, s.restoreSource = nil, nil
 	s.destroyed = false
-	s.recreated = true
 }
 
 func (s *diskSequence) reassign(replicas ...int32) {

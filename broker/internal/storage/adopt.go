@@ -37,6 +37,8 @@ func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) ca
 		entry.History = max(entry.History, catalog.Unknown)
 	case known != nil && !isEmpty(known):
 		return catalog.Entry{Dir: best.ID}
+	case known != nil && best.ID == old.Dir:
+		// an empty log is where the catalogue expects it
 	default:
 		entry = s.inferWithoutRecords(img, r, entry, known != nil)
 	}
@@ -60,7 +62,9 @@ func (s *Store) inferWithoutRecords(img *image.Image, r assignedReplica, entry c
 	if s.isRecovered(r.dir) || entry.History == catalog.NoRecords {
 		entry.Dir = r.dir
 	}
-	if hasLog && r.dir != record.LostDirectory() {
+	_, anyAbsent := s.absentDir()
+	mayBeElsewhere := r.dir == record.LostDirectory() && anyAbsent
+	if hasLog && !mayBeElsewhere {
 		return entry
 	}
 	if s.catalog.Node().Restored && len(r.Replicas) == 1 {

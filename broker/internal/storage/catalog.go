@@ -82,7 +82,8 @@ func (d *Dir) stamp(next journal.Run) {
 	default:
 		node.Outdated = true
 	}
-	if d.holdsPartitions() && d.Recovered.FromKafka {
+	// After a crash, FromKafka is also set for a directory whose logs have all been deleted.
+	if d.holdsPartitions() && d.Recovered.FromKafka && len(d.Recovered.Logs) > 0 {
 		node.Outdated = true
 	}
 	s.catalog.SetNode(node)
