@@ -20,7 +20,7 @@ import (
 func TestReleasedDirectoryGrowsIntoCluster(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
-	path := filepath.Join(releasedDir, "lost-power")
+	path := filepath.Join(releasedDir, "0.1", "lost-power")
 	text, err := os.ReadFile(path + ".txt")
 	if err != nil {
 		t.Fatal(err)

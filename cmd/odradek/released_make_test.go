@@ -22,18 +22,20 @@ import (
 var releasedProgram = flag.String("released", "", "regenerate testdata/released with this "+
 	"`PROGRAM`")
 
+var releasedVersion = flag.String("release", "", "the `VERSION` of the -released program")
+
 // TestMakeReleasedDirectories generates testdata/released with the binary of a release:
 //
 //	git worktree add /tmp/released ed381a3 # release 0.1
 //	(cd /tmp/released && go build -o odradek ./cmd/odradek)
-//	go test ./cmd/odradek -run MakeReleased -released /tmp/released/odradek
+//	go test ./cmd/odradek -run MakeReleased -release 0.1 -released /tmp/released/odradek
 //
 // It saves two data directories. The first is saved after a clean shutdown. For the second, it
 // restarts the broker on the same data, writes more records and simulates a power loss, so that
 // those records exist only in the journal.
 func TestMakeReleasedDirectories(t *testing.T) {
-	if *releasedProgram == "" {
-		t.Skip("generating testdata/released requires -released PROGRAM")
+	if *releasedProgram == "" || *releasedVersion == "" {
+		t.Skip("generating testdata/released requires -release VERSION and -released PROGRAM")
 	}
 	dir := filepath.Join(t.TempDir(), "data")
 	b, process := startReleased(t, dir)
@@ -64,7 +66,8 @@ func TestMakeReleasedDirectories(t *testing.T) {
 		}
 	})
 	b, process = startReleased(t, dir)
-	want, err := os.ReadFile(filepath.Join(releasedDir, releasedStates[1].name+".txt"))
+	path := filepath.Join(releasedDir, *releasedVersion, releasedStates[1].name)
+	want, err := os.ReadFile(path + ".txt")
 	if got := snapshotOf(t, b.address); err != nil || got != string(want) {
 		t.Errorf("the released binary does not fully recover the second directory: %v\n%s", err, got)
 	}
@@ -162,8 +165,8 @@ func (b *testBroker) interrupt(t *testing.T, process *os.Process) {
 func saveFixture(t *testing.T, b *testBroker, name string, end func()) {
 	text := snapshotOf(t, b.address)
 	end()
-	path := filepath.Join(releasedDir, name)
-	err := errors.Join(os.MkdirAll(releasedDir, 0o755),
+	path := filepath.Join(releasedDir, *releasedVersion, name)
+	err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o755),
 		os.WriteFile(path+".txt", []byte(text), 0o644), pack(b.dir, path+".tar.gz"))
 	if err != nil {
 		t.Fatal(err)

@@ -23,13 +23,19 @@ import (
 	"odradek/core/kafka"
 )
 
-// Data directories written by release 0.1 open without loss. testdata/released holds one directory
-// after a clean shutdown and one after a power loss. Each comes with the state that the broker
+// Data directories written by earlier releases open without loss. For each, testdata/released holds
+// one directory after a clean shutdown and one after a power loss, with the state that the broker
 // reported before it stopped. released_make_test.go generates them.
 func TestReleasedDirectoriesOpenWithoutLoss(t *testing.T) {
+	for _, release := range []string{"0.1", "0.2", "0.3", "0.4"} {
+		t.Run(release, func(t *testing.T) { checkReleasedDirectories(t, release) })
+	}
+}
+
+func checkReleasedDirectories(t *testing.T, release string) {
 	for _, state := range releasedStates {
 		t.Run(state.name, func(t *testing.T) {
-			path, last := filepath.Join(releasedDir, state.name), state.batches-1
+			path, last := filepath.Join(releasedDir, release, state.name), state.batches-1
 			want, err := os.ReadFile(path + ".txt")
 			if err != nil {
 				t.Fatal(err)
