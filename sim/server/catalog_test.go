@@ -212,6 +212,23 @@ func TestAnOutdatedCatalogueIsDetected(t *testing.T) {
 	}
 }
 
+func TestAnOutdatedCatalogueStillKnowsOfAMove(t *testing.T) {
+	r := newWrittenRig(t, twoDisks())
+	r.world.RunFor(time.Second)
+	source := r.node.LogDirs[r.home()]
+	restore := backUpFiles(source.Disk)
+	r.move()
+	r.produce()
+	r.losePower()
+	restore()
+	contents, _ := r.node.Disk().Contents(catalogFile)
+	clear(contents[64:128]) // the seal
+	r.node.Disk().Put(catalogFile, contents)
+	r.node.LogDirs = []sim.LogDir{source}
+	r.start()
+	r.expectOffline()
+}
+
 func TestARestoredDataDiskMakesARestartUnclean(t *testing.T) {
 	r := newWrittenRig(t, rigOptions{cluster: true, dataDirs: []string{"/a"}})
 	r.stop()

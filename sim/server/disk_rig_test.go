@@ -75,7 +75,8 @@ func newDiskRig(t testing.TB, o rigOptions) *diskRig {
 	c := server.Config{ID: 1, Shards: 2, Journal: journal.Options{FileBytes: 64 << 10}}
 	c.Boots = func(w *env.World) {
 		w.Lower = func(name string, lowest, usual int) int {
-			if o.lowLimits && (name == "logs created with a directory" || strings.Contains(name, "catalog")) {
+			applies := name == "logs created with a directory" || strings.Contains(name, "catalogue")
+			if o.lowLimits && applies {
 				return lowest
 			}
 			return usual
@@ -143,7 +144,7 @@ func (r *diskRig) losePower() {
 	}
 }
 
-// crashDuringStartup kills the node after it has begun new journals, and before it has the metadata.
+// crashDuringStartup kills the node after it has begun new journals, before it has the metadata.
 func (r *diskRig) crashDuringStartup() {
 	n := r.node
 	n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: "odradek.journal-needed"}, disk.After,

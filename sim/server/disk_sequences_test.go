@@ -138,7 +138,7 @@ func (s *diskSequence) changes() []diskAction {
 		s.falsify("lose the log states", !s.destroyed, s.removeStates),
 		s.falsify("restore the source of the move", s.restoreSource != nil, s.restoreSource),
 		{"assign to the peer", s.peer != nil, func() { s.reassign(2) }},
-		{"boot all nodes without their metadata disks", s.peer != nil, s.bootWithoutMetadata},
+		s.falsify("boot all nodes without their metadata disks", s.peer != nil, s.bootWithoutMetadata),
 	}
 	for i, d := range s.node.LogDirs {
 		hasOther := slices.ContainsFunc(s.node.LogDirs,
@@ -204,7 +204,10 @@ func (s *diskSequence) moveAndRemember() {
 	s.restoreSource = nil
 	isSole := len(s.partition().Replicas) == 1
 	if s.move() && isSole && len(s.acknowledged) > 0 {
-		s.restoreSource = restore
+		s.restoreSource = func() {
+			restore()
+			s.restoreSource = nil // its copy may be complete, and become the current one
+		}
 	}
 }
 

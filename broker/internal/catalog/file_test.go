@@ -141,7 +141,7 @@ func TestTranscript(t *testing.T) {
 	script.Check(t, "testdata/transcript.txt", out.String())
 }
 
-// A power loss at any disk operation leaves the committed entries and a prefix of the later changes,
+// A power loss at any disk operation leaves the committed entries and a prefix of later changes,
 // and never looks like corruption.
 //
 //soak:random

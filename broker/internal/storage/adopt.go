@@ -21,7 +21,11 @@ func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) ca
 	}
 	metadataAgrees := r.dir == old.Dir || !r.dir.IsAssigned()
 	hasMoved := known != nil && !isEmpty(known) && s.hasLeftDir(r, old)
-	if old.History == catalog.HadRecords && !old.Inferred && metadataAgrees && !hasMoved {
+	// The metadata may lack a move to a directory that is now absent.
+	mayHaveNewer := known != nil && s.isUnrecovered(old.Dir) &&
+		!slices.Contains(s.inventory.entries, inventoryEntry{old.Dir, dirRetired})
+	isPlausible := (metadataAgrees && !hasMoved) || mayHaveNewer
+	if old.History == catalog.HadRecords && !old.Inferred && isPlausible {
 		return old
 	}
 	entry := old
@@ -97,7 +101,7 @@ func (s *Store) possibleDir(r assignedReplica) (_ record.UUID, found bool) {
 	return s.absentDir()
 }
 
-// hasRecoveryPointOf reports whether the directory's checkpoint shows that a replica that could lead
+// hasRecoveryPointOf reports whether the directory's checkpoint shows that an electable replica
 // had records. A checkpoint has no topic IDs, so its line may be that of a deleted topic.
 func (d *Dir) hasRecoveryPointOf(img *image.Image, r assignedReplica) bool {
 	if d.recoveryPoint(r) <= 0 || !d.store.isCandidate(r.Partition) {

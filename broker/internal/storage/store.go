@@ -48,7 +48,7 @@ type Store struct {
 	Adopt func(t *task.Task, topic string, id kafka.TopicPartition, l *log.Log, d *Dir)
 	// Owns reports whether a partition belongs to this shard.
 	Owns func(kafka.TopicPartition) bool
-	// edits are the changes of the catalogue that are not committed. sendEdits runs while there are any.
+	// edits are the uncommitted changes of the catalogue. sendEdits runs while there are any.
 	edits []edit
 
 	// The remaining fields are used only on shard 0. catalog is nil unless the node is a broker.
