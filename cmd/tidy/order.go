@@ -104,7 +104,7 @@ const importOrder = `
 	internal/base/wait < internal/testing/suite
 		< internal/testing/enumerate, internal/testing/swarm;
 	core/env, internal/testing/enumerate < internal/testing/steps;
-	internal/testing/cost, internal/testing/requestfuzz < sim;
+	internal/testing/branchcount, internal/testing/cost, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	internal/base < internal/testing/script;
@@ -120,7 +120,7 @@ const importOrder = `
 		internal/schema, internal/security/httpguard, internal/security/saslcheck,
 		internal/telemetry/logging, internal/testing/loopback < cmd/odradek/internal/console;
 	node, jepsen/live, streams/schemas, streams/streamstest, cmd/odradek/internal/console,
-		internal/admin/streamsapp, internal/schema/registry/api, internal/testing/branchcount < cmd;
+		internal/admin/streamsapp, internal/schema/registry/api < cmd;
 `
 
 // testOrder lists the additional imports that tests may use.

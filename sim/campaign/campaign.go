@@ -65,7 +65,8 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 	s.DrawStreams()
 	requests.Draw(s)
 	s.ApplyFixed()
-	s.Disable(Everything() &^ c.Faults)
+	disabled := Everything() &^ c.Faults
+	s.Disable(disabled)
 	c.Faults = s.Faults(s.LimitTransitions(s.VariantFaults(c.Faults)))
 	c.Swarm = c.Swarm && s.Variant == ""
 	r, err := compose(c, s)
@@ -73,7 +74,7 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 		return rejected(c, err), nil
 	}
 	transitions.Watch(r.harness, c.Branches, collector)
-	images := takeCrashImages(r.harness, c.Workload)
+	images := r.takeCrashImages(c.Workload, disabled)
 	result := r.execute()
 	result.CrashImages = images.Images
 	return result, r

@@ -4,6 +4,7 @@ import (
 	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
+	"odradek/sim/fault"
 	"odradek/sim/internal/crashimage"
 )
 
@@ -21,12 +22,20 @@ func baseWorkload(c sim.Config) string {
 }
 
 // takeCrashImages enables crash images on all nodes of a run.
-func takeCrashImages(h *harness.Run, workload string) *crashimage.Checker {
+func (r *Run) takeCrashImages(workload string, disabled fault.Set) *crashimage.Checker {
+	h := r.harness
 	density := crashimage.Sparse
 	if workload == CrashImages {
 		density = crashimage.Dense
 	}
 	images := crashimage.New(h.World, h.Shape.Seed, density)
+	// In a run of CrashImages without any faults, the images are all that is asked for.
+	if workload != CrashImages || disabled != Everything() {
+		images.Disabled = disabled
+	}
+	if r.tiered != nil {
+		images.CheckBucket = r.tiered.CheckOffloaded
+	}
 	images.Skips = func(machine *sim.Node) bool {
 		return h.Cluster.Any(func(n *harness.Node) bool {
 			return n.Node.Node == machine && n.HaltCauses.Misconfigured

@@ -74,3 +74,13 @@ func TestDirectedFaultsAreCountedAndShown(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyItsOwnWorkloadTakesCrashImagesWithoutFaults(t *testing.T) {
+	suite.LongOnly(t)
+	for workload, want := range map[string]bool{campaign.Mixed: false, campaign.CrashImages: true} {
+		r := campaign.Do(sim.Config{Seed: 1, Workload: workload})
+		if r.Report.Failure != nil || (r.CrashImages > 0) != want {
+			t.Errorf("%s has %d crash images: %v", workload, r.CrashImages, r.Report)
+		}
+	}
+}

@@ -6,6 +6,9 @@ import (
 )
 
 func TestTakeReturnsEachReachedBranchOnce(t *testing.T) {
+	Pause()
+	Hit(5)
+	Resume()
 	Hit(Max - 1)
 	Hit(7)
 	Hit(7)

@@ -8,9 +8,11 @@ import (
 	"odradek/broker"
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/internal/testing/branchcount"
 	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
+	"odradek/sim/fault"
 	"odradek/sim/trace"
 )
 
@@ -26,6 +28,11 @@ type Checker struct {
 	Images int
 	// Skips, if set, reports whether a node is exempt now, because its startup is meant to fail.
 	Skips func(*sim.Node) bool
+	// Disabled are the faults that no image suffers. Without kills and power losses there are none.
+	Disabled fault.Set
+	// CheckBucket, if set, fails the run unless the bucket has all that a node has offloaded. It is
+	// called for each image, and whenever the node removes or renames a file.
+	CheckBucket func(*sim.Node)
 
 	world   *sim.World
 	nodes   map[*sim.Node]*node
@@ -68,6 +75,9 @@ func (c *Checker) TakeNow(machine *sim.Node, count int) {
 
 // step takes an image if the sampler chooses this step.
 func (c *Checker) step(n *node, d *disk.Disk, step disk.Step) {
+	if step.Verb == disk.Remove || step.Verb == disk.Rename {
+		c.checkBucket(n)
+	}
 	if !c.sampler.chooses(n.situation(d, step), c.world.Trace().Events()) || !c.mayTake(n) {
 		return
 	}
@@ -80,16 +90,28 @@ func (c *Checker) step(n *node, d *disk.Disk, step disk.Step) {
 	}
 }
 
+func (c *Checker) checkBucket(n *node) {
+	if c.CheckBucket != nil && n.isAlive() {
+		c.CheckBucket(n.Node)
+	}
+}
+
 func (c *Checker) mayTake(n *node) bool {
+	if c.Disabled.Has(fault.NodeKill) && c.Disabled.Has(fault.NodePowerLoss) {
+		return false
+	}
 	exempt := c.Skips != nil && c.Skips(n.Node)
 	return !exempt && c.world.Failure() == nil && n.isAlive() && n.tampering() == n.tampered
 }
 
 func (c *Checker) take(n *node, how crash, moment string) {
+	branchcount.Pause()
+	defer branchcount.Resume()
 	c.Images++
+	c.checkBucket(n)
 	n.noteVote()
 	n.noteHighWatermarks()
-	t := newTrial(n, how)
+	t := newTrial(n, how.without(c.Disabled))
 	err := t.run()
 	report := t.world.Close()
 	c.sampler.spend(t.work + eventWork*int64(report.Events))

@@ -17,6 +17,7 @@ import (
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/client"
+	"odradek/sim/fault"
 	"odradek/sim/internal/crashimage"
 	"odradek/sim/server"
 	"odradek/sim/story"
@@ -151,10 +152,15 @@ func (f *fixture) deleteTopic() {
 }
 
 func (f *fixture) truncate() {
-	f.nodes[0].Spawn(0, "truncate", func(t *task.Task, _ *env.World) {
+	f.asBroker(func(t *task.Task, _ *env.World) {
 		suite.MustSucceed(f.nodes[0].Replica("orders", 0).Log.StartAt(t, 0))
 	})
-	f.world.RunFor(200 * time.Millisecond)
+}
+
+func (f *fixture) removeLog() {
+	f.asBroker(func(t *task.Task, _ *env.World) {
+		suite.MustSucceed(f.nodes[0].Replica("orders", 0).Log.Remove(t))
+	})
 }
 
 // expectViolation ends the run, and requires a failure that matches a pattern.
@@ -214,6 +220,76 @@ func TestAFileThatIsNotDurableFails(t *testing.T) {
 			f.expectViolation(want)
 		})
 	}
+}
+
+// withoutImages runs a script during which no image is taken.
+func (f *fixture) withoutImages(script func()) {
+	f.images.Skips = func(*sim.Node) bool { return true }
+	script()
+	f.images.Skips = nil
+}
+
+// asBroker runs fn in the broker's process, so that its changes do not count as tampering.
+func (f *fixture) asBroker(fn func(*task.Task, *env.World)) {
+	f.nodes[0].Spawn(0, "test", fn)
+	f.world.RunFor(200 * time.Millisecond)
+}
+
+func TestASnapshotOfOtherMetadataFails(t *testing.T) {
+	f := newFixture(t, crashimage.Sparse, 1, 2, 3)
+	f.withoutImages(func() {
+		f.start()
+		f.deleteTopic()
+	})
+	f.images.ExpectNewestMetadata(f.nodes[0].Node)
+	f.expectViolation("the metadata snapshot differs")
+}
+
+func TestAnOfflineReplicaFails(t *testing.T) {
+	f := newFixture(t, crashimage.Sparse)
+	f.start()
+	f.nodes[0].Stop() // the journal releases its copy of the record
+	f.world.RunFor(20 * time.Second)
+	f.asBroker(func(_ *task.Task, w *env.World) {
+		suite.MustSucceed(w.Disk.Remove("orders-0/00000000000000000000.log"))
+	})
+	f.expectViolation("orders-0 is offline")
+}
+
+func TestDisabledFaultsSpareImages(t *testing.T) {
+	for _, disabled := range [][]fault.Kind{
+		{fault.NodePowerLoss},
+		{fault.DiskLostPages, fault.DiskTornPages},
+	} {
+		f := newFixture(t, crashimage.Sparse)
+		f.images.Disabled = fault.Set(0).With(disabled...)
+		f.unsynced = regexp.MustCompile("meta.properties")
+		f.start()
+		f.images.TakeNow(f.nodes[0].Node, 20)
+		f.require(f.images.Images >= 20, "there are only %d images", f.images.Images)
+		f.images.Disabled = 0
+		f.expectViolation("the node halts")
+	}
+}
+
+func TestTheBucketIsCheckedAtRemovalsAndImages(t *testing.T) {
+	f := newFixture(t, crashimage.Sparse)
+	f.start()
+	checks := 0
+	f.images.CheckBucket = func(*sim.Node) { checks++ }
+	f.images.TakeNow(f.nodes[0].Node, 1)
+	f.require(checks == 1, "an image has %d checks", checks)
+	f.withoutImages(f.removeLog)
+	f.require(checks > 1, "a removal has no check")
+	f.expectPass()
+}
+
+func TestARemovedLogThatReappearsFails(t *testing.T) {
+	f := newFixture(t, crashimage.Sparse)
+	f.start()
+	f.unsynced = regexp.MustCompile("^journal/|^$")
+	f.removeLog()
+	f.expectViolation("orders-0: the deleted log reappears with offsets 0 to 0")
 }
 
 func TestAFailureReplaysAndIsOnTheTimeline(t *testing.T) {

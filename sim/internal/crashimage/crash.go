@@ -57,9 +57,11 @@ func drawCrash(draw *chance.Stream, n *node) crash {
 	if kind == 0 || kind == 6 {
 		c.interruptAt = 1 + draw.Below(1+max(n.recoverySteps, firstRecoverySteps))
 	}
-	if draw.OneIn(reshardOneIn) {
+	switch {
+	case n.checker.Disabled.Has(fault.NodeReshard):
+	case draw.OneIn(reshardOneIn):
 		c.shards = 1 + int(draw.Below(shardsMax))
-	} else if draw.OneIn(2) {
+	case draw.OneIn(2):
 		c.shards = 1 // the cheapest
 	}
 	c.lacksLog = draw.OneIn(lacksLogOneIn)
@@ -79,6 +81,26 @@ func (c crash) aimedAt(d *disk.Disk, step disk.Step) (_ crash, ok bool) {
 		return c, false
 	}
 	return crash{seed: c.seed, losesAll: true, shards: c.shards, aim: syncOf{d, name}}, true
+}
+
+// without returns the closest crash that needs none of the disabled faults.
+func (c crash) without(disabled fault.Set) crash {
+	if disabled.Has(fault.NodeKill) {
+		c.power = true
+	}
+	if disabled.Has(fault.NodePowerLoss) {
+		c.power = false
+		c.interruptAt = 0
+		c.aim = syncOf{}
+	}
+	if disabled.Has(fault.DiskLostPages) || disabled.Has(fault.DiskLostEntries) {
+		c.losesAll = false
+	}
+	if disabled.Has(fault.DiskBitRot) {
+		c.lacksLog = false
+	}
+	c.effects &^= disabled
+	return c
 }
 
 func (c crash) interrupts() bool { return c.interruptAt > 0 || c.aim.disk != nil }

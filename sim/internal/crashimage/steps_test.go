@@ -2,6 +2,8 @@ package crashimage_test
 
 import (
 	"fmt"
+	"reflect"
+	"runtime"
 	"testing"
 	"time"
 
@@ -20,18 +22,26 @@ import (
 // checkEveryStep plays a script with an image at each disk operation of node 1, or at a sample of
 // them in the quick suite. The images must not change the run.
 func checkEveryStep(t *testing.T, script func(*fixture), voters ...kafka.BrokerID) {
+	goroutines := runtime.NumGoroutine()
 	f := newFixture(t, suite.Size(crashimage.Dense, crashimage.Every), voters...)
 	script(f)
 	f.require(f.nodes[0].LastWord() == nil, "the node has halted: %v", f.nodes[0].LastWord())
 	f.require(f.images.Images > 30, "there are only %d images", f.images.Images)
-	hash := f.expectPass().Hash
+	got := f.expectPass()
+	if leaked := runtime.NumGoroutine() - goroutines; leaked > 0 {
+		t.Errorf("%d goroutines are left", leaked)
+	}
 	t.Logf("%d images", f.images.Images)
 
 	plain := newFixture(t, crashimage.Every, voters...)
 	plain.nodes[0].CrashImages = nil
 	script(plain)
-	if plain.expectPass().Hash != hash {
+	want := plain.expectPass()
+	if got.Hash != want.Hash {
 		t.Error("the images have changed the run")
+	}
+	if !reflect.DeepEqual(got.Sites, want.Sites) || !reflect.DeepEqual(got.Places, want.Places) {
+		t.Error("the images count for probes or crash points")
 	}
 }
 

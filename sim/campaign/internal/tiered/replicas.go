@@ -16,6 +16,7 @@ import (
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
 	"odradek/replica"
+	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/client"
@@ -98,16 +99,40 @@ func (w *Workload) poll() {
 	}
 	r.World.RunAt(r.World.Now().Plus(interval), w.poll)
 	for _, n := range r.Cluster.Brokers {
+		for id, l := range w.offloadedLogs(n) {
+			r.Sometimes(siteOffloaded, !r.Healed)
+			w.checkCovered(n, id, l)
+		}
+		w.checkCache(n)
+	}
+}
+
+// CheckOffloaded checks that the bucket has every record that a machine has offloaded. It does not
+// change a run that passes, and may be called during a turn.
+func (w *Workload) CheckOffloaded(machine *sim.Node) {
+	for _, n := range w.run.Cluster.Brokers {
+		if n.Node.Node != machine {
+			continue
+		}
+		for id, l := range w.offloadedLogs(n) {
+			w.checkCovered(n, id, l)
+		}
+	}
+}
+
+// offloadedLogs yields the logs of a node that rely on the bucket.
+func (w *Workload) offloadedLogs(n *harness.Node) iter.Seq2[kafka.TopicPartition, *log.Log] {
+	return func(yield func(kafka.TopicPartition, *log.Log) bool) {
 		for _, shard := range n.Shards() {
 			for id, one := range shard.Replicas() {
-				if one.Log.Failed() == nil && one.Log.HasOffloaded() && one.Topic != shape.SwitchedTopic &&
-					r.NewestImage().TopicByID(id.Topic) != nil {
-					r.Sometimes(siteOffloaded, !r.Healed)
-					w.checkCovered(n, id, one.Log)
+				if one.Log.Failed() != nil || !one.Log.HasOffloaded() || one.Topic == shape.SwitchedTopic {
+					continue
+				}
+				if w.run.NewestImage().TopicByID(id.Topic) != nil && !yield(id, one.Log) {
+					return
 				}
 			}
 		}
-		w.checkCache(n)
 	}
 }
 
