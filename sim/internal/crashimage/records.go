@@ -2,10 +2,13 @@ package crashimage
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
+	"sort"
 
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -34,7 +37,13 @@ func (t *trial) verifyRecords(p *logPromise, r *recovered, end kafka.Offset) err
 	var got contents
 	var err error
 	from := max(start, want[0].BaseOffset())
-	if !t.onShard(r.shard, func(on *task.Task) { got, err = c.read(on, l, from, end) }) {
+	read := func(on *task.Task) {
+		got, err = c.read(on, l, from, end)
+		if errors.Is(err, env.ErrClosed) { // a resumed move has switched directories during the read
+			got, err = c.read(on, l, from, end)
+		}
+	}
+	if !t.onShard(r.shard, read) {
 		return t.whyStuck()
 	}
 	t.work += batchWork * int64(len(want))
@@ -44,7 +53,26 @@ func (t *trial) verifyRecords(p *logPromise, r *recovered, end kafka.Offset) err
 	if err != nil {
 		return t.reported(err)
 	}
-	return got.verify(want, max(p.compactedTo(), l.CompactedEndOffset()), &c.codecs)
+	return got.verify(want, t.rewrittenEnd(p, l), &c.codecs)
+}
+
+// rewrittenEnd returns the offset below which compaction may have changed a recovered log.
+//
+// A pass whose key map fills up ends inside a segment, but it removes aborted records and gives
+// markers a delete horizon in all of that segment. Only the active segment is sure to be unchanged.
+func (t *trial) rewrittenEnd(p *logPromise, l *log.Log) kafka.Offset {
+	end := max(p.compactedTo(), l.CompactedEndOffset())
+	if t.interrupted != nil && t.interrupted.logs[p.id].isOnline() {
+		end = max(end, t.interrupted.logs[p.id].log.CompactedEndOffset())
+	}
+	if end <= 0 {
+		return 0
+	}
+	rest := sort.Search(int(l.LogEndOffset()-end), func(i int) bool {
+		closed, _ := l.ClosedAfter(end + kafka.Offset(i))
+		return closed == 0
+	})
+	return end + kafka.Offset(rest)
 }
 
 // read returns the offsets [from, end) of a log. The result is valid until the next call.
