@@ -398,8 +398,11 @@ func TestLogWithoutJournal(t *testing.T) {
 	}{
 		{"intact", func(*disktest.Disk) error { return nil }, 100, ""},
 		{"torn at its end", func(disk *disktest.Disk) error {
-			return disk.Damage(last, 17*623+100)
+			return errors.Join(disk.Remove(shutdownMarker), disk.Damage(last, 17*623+100))
 		}, 98, ""},
+		{"corrupt at its end after a clean shutdown", func(disk *disktest.Disk) error {
+			return disk.Damage(last, 17*623+100)
+		}, 0, "the shutdown was clean"},
 		{"corrupt below its recovery point", func(disk *disktest.Disk) error {
 			return disk.Damage(last, 3*623+100)
 		}, 0, last + " at 1869"},

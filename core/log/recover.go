@@ -55,7 +55,7 @@ type Recovered struct {
 	BrokerEpoch kafka.BrokerEpoch
 	// Corrected names the checkpoint and marker files in which a flipped bit was corrected.
 	Corrected []string
-	// Ignored names the malformed checkpoint files whose offsets are not needed.
+	// Ignored names the malformed checkpoint and marker files that are not needed.
 	Ignored []string
 	// Restored counts the deferred logs whose directories were completed from the journal.
 	Restored int

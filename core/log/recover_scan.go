@@ -436,7 +436,7 @@ func (r *recovery) removeBelowStart(
 }
 
 // scanAdopted is scanSegment for a log without a State. At an invalid batch it truncates the
-// segment, unless the batch is below the recovery point or more segments follow: then it fails.
+// segment, unless the rest may be below the recovery point or more segments follow: then it fails.
 // keyless reports whether the segment's first record has no key.
 func (r *recovery) scanAdopted(
 	l *RecoveredLog, s *segment.Segment, size int64, more bool,
@@ -457,6 +457,9 @@ func (r *recovery) scanAdopted(
 			}
 			if fileio.IsDiskError(err) || more || s.Next < l.checkpointed.recoveryPoint {
 				return false, batchfile.WrapError(s.Name, s.Size, err)
+			}
+			if err := r.checkTorn(l, s); err != nil {
+				return false, err
 			}
 			return keyless, s.File.Truncate(s.Size)
 		}

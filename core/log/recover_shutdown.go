@@ -21,13 +21,15 @@ import (
 // shut down, and the directory still has the node's outdated journal.
 var ErrForeign = errors.New("log modified by another program")
 
-// readCleanShutdown reads the clean shutdown marker. It discards the saved States if the marker
-// does not refer to them, which means that another broker has used the directory since.
+// readCleanShutdown reads the clean shutdown marker. It discards the saved States if another broker
+// may have used the directory since: the marker is missing or Kafka's, or it is damaged and the
+// files have changed.
 func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	text, err := textfile.Read(r.task, r.disk, filename.CleanShutdown)
 	if err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
 	}
+	mayBeOurs := err == nil && !textfile.IsKafkaCleanShutdown(string(text))
 	text, status := textsum.Verify(text)
 	if status == textsum.Corrected {
 		r.found.Corrected = append(r.found.Corrected, filename.CleanShutdown)
@@ -39,13 +41,60 @@ func (r *recovery) readCleanShutdown(past *journal.Past) error {
 	if err := r.correctCheckpoints(string(text)); err != nil {
 		return err
 	}
-	if mark := past.Mark(); mark != "" && !strings.Contains(string(text), `"`+mark+`"`) {
-		if err := r.saveStaleStates(past); err != nil {
+	if mark := past.Mark(); mark == "" || strings.Contains(string(text), `"`+mark+`"`) {
+		return nil
+	}
+	if mayBeOurs {
+		err := r.compareStates(past)
+		if err == nil {
+			r.found.Ignored = append(r.found.Ignored, filename.CleanShutdown)
+		}
+		if !errors.Is(err, ErrForeign) {
 			return err
 		}
-		past.Forget()
 	}
+	if err := r.saveStaleStates(past); err != nil {
+		return err
+	}
+	past.Forget()
 	return nil
+}
+
+// compareStates returns ErrForeign if a log's segment sizes or start offset differ from its State.
+func (r *recovery) compareStates(past *journal.Past) error {
+	starts, err := textfile.ReadOffsets(r.task, r.disk, filename.LogStartOffsets)
+	if err != nil && !errors.Is(err, ErrTextFile) {
+		return err
+	}
+	_, err = past.Visit(r.task, func(e journal.Entry) error {
+		s, err := logstate.DecodeWithoutProducers(e.Data)
+		if err != nil {
+			return ErrForeign
+		}
+		list, err := r.listFiles(DirName(s.Topic, e.Log.Partition))
+		if err != nil && !errors.Is(err, env.ErrNotExist) {
+			return err
+		}
+		if s.Deferred && len(list) == 0 {
+			return nil
+		}
+		start := textfile.OffsetOf(starts, s.Topic, e.Log.Partition)
+		if start > s.LocalStartOffset() || !list.haveSegmentsOf(&s) {
+			return ErrForeign
+		}
+		return nil
+	})
+	return err
+}
+
+// haveSegmentsOf reports whether the segments have the sizes in a State, and none follows them.
+func (f files) haveSegmentsOf(state *logstate.State) bool {
+	for _, s := range state.Segments {
+		if f.size(filename.Of("", s.Base, filename.LogSuffix)) != s.Size {
+			return false
+		}
+	}
+	return !f.extendBeyond(logstate.DurablePoint{Location: state.End})
 }
 
 // saveStaleStates copies the States that are about to be discarded to r.stale. Their producer state

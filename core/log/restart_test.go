@@ -210,6 +210,9 @@ func foreignWriteTests() []foreignWriteTest {
 	}
 	return []foreignWriteTest{
 		{"Kafka was stopped", kafka, ""},
+		{"Kafka's marker is damaged", func(t *testing.T, disk *disktest.Disk, _ map[string][]byte) {
+			put(t, disk, marker, make([]byte, 30))
+		}, ""},
 		{"Kafka was killed", remove(marker), ""},
 		{"Kafka was stopped, and the journal put back", all(kafka, putBack), ""},
 		{"Kafka was killed, and the journal put back", all(remove(marker), putBack), ""},

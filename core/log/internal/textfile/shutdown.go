@@ -67,3 +67,11 @@ func CleanShutdownEpoch(text string) kafka.BrokerEpoch {
 	}
 	return epoch
 }
+
+// IsKafkaCleanShutdown reports whether text looks like a marker of Apache Kafka, whose older
+// releases leave the file empty.
+func IsKafkaCleanShutdown(text string) bool {
+	var version, epoch int64
+	_, err := fmt.Sscanf(text, `{"version":%d,"brokerEpoch":%d}`, &version, &epoch)
+	return text == "" || err == nil
+}
