@@ -50,6 +50,8 @@ type dividedSpan struct {
 	// piece is the span when it was last divided. It may have grown since.
 	piece
 	pieces []piece
+	// isUnconfirmed is set if the pieces could not be compared with the span's digest.
+	isUnconfirmed bool
 	// The pieces are valid for segment while its Rewrites equals rewrites.
 	segment  *segment.Segment
 	rewrites int
@@ -104,6 +106,9 @@ func (v *verifier) compareAt(position int64) error {
 		return nil
 	}
 	d := v.divisionOf(sp)
+	if d.isUnconfirmed {
+		v.noteGarbled(sp)
+	}
 	next := piece{from: d.end, end: sp.to.Position, sum: sp.Sum - d.sum}
 	if position >= next.from && next.end-next.from > v.pieceBytes() {
 		var pieces []piece
@@ -113,6 +118,7 @@ func (v *verifier) compareAt(position int64) error {
 			return err
 		})
 		if errors.Is(err, env.ErrIO) && next.end-next.from > verifyStepBytes {
+			v.noteUnconfirmed(sp, err)
 			return nil // a bad sector must not make megabytes around it unreadable
 		}
 		if unlessDefect(err) != nil {

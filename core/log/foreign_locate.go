@@ -21,7 +21,7 @@ import (
 //	                                                       |<---- corrupt ---->|
 //
 // In the last case, the valid batches at either end are kept only if the digest confirms the
-// outermost one.
+// outermost one. Some of them may still be foreign: see Log.Unconfirmed.
 
 // correctedMax is the number of invalid batches in a span whose CRCs are tried in all combinations.
 const correctedMax = 8
@@ -50,6 +50,7 @@ func (v *verifier) handleMismatch(sp span) error {
 	corrupt := found.invalid
 	if !found.explains(sp.Sum) {
 		corrupt = []*Corruption{found.unconfirmed(sp)}
+		d.isUnconfirmed = found.garbled
 	}
 	if !v.log.isValid(&v.cursor) || d.rewrites != v.segment.Rewrites {
 		return ErrInterrupted
@@ -58,6 +59,9 @@ func (v *verifier) handleMismatch(sp span) error {
 		c.File = v.segment.Name
 		v.segment.Absorb(c.stored())
 		v.log.record(v.segment, c)
+	}
+	if d.isUnconfirmed {
+		v.noteGarbled(sp)
 	}
 	v.remember(d, sp, found.pieces)
 	return nil

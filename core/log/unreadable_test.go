@@ -2,6 +2,7 @@ package log_test
 
 import (
 	"bytes"
+	"errors"
 	"path"
 	"testing"
 
@@ -40,4 +41,28 @@ func TestUnreadableFilesCountAsCorrupt(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnUnreadableSectorLeavesItsSpanReadableButUnconfirmed(t *testing.T) {
+	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		n.home.SetSpanBytes(256 << 10)
+		for range 80 {
+			mustAppend(t, l, records(1, 3000, 1000), 1)
+			flush(t, tt, l)
+		}
+		suite.NoError(t, l.Checkpoint(tt))
+		n.disk.Before = func(op disktest.Op) error {
+			if op.Kind == "read" && op.Name == firstSegment && op.Position+op.Length > 200_000 {
+				return env.ErrIO
+			}
+			return nil
+		}
+		r := &corruptible{T: t, task: tt, log: l}
+		if len(r.readVerified(0)) == 0 {
+			t.Error("the intact records are unreadable")
+		}
+		if from, end, cause := l.Unconfirmed(); from != 0 || end != 80 || !errors.Is(cause, env.ErrIO) {
+			t.Errorf("the offsets %d to %d are unconfirmed: %v", from, end, cause)
+		}
+	})
 }

@@ -83,7 +83,7 @@ func (l *Log) isValid(c *cursor) bool {
 // the log ends there. ErrInterrupted means that the log changed, and the call can be retried. Other
 // errors mean that the disk cannot be read.
 func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offset, error) {
-	v := verifier{log: l, task: t, cursor: l.integrity.last.cursor}
+	v := verifier{log: l, task: t, cursor: l.integrity.last.cursor, wanted: from}
 	err := v.run(from, int64(maxBytes))
 	if awaitShedding(t, err) {
 		v.cursor = cursor{}
@@ -92,14 +92,15 @@ func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offse
 	if err != nil {
 		return from, err
 	}
-	l.integrity.last = lastVerify{v.cursor, v.read}
+	l.integrity.last = lastVerify{v.cursor, v.read, v.unconfirmed}
 	return v.Base, nil
 }
 
 // lastVerify is where the latest call of Verify ended, and how many bytes it read.
 type lastVerify struct {
 	cursor
-	bytes int64
+	bytes       int64
+	unconfirmed *unconfirmedSpan
 }
 
 // verifier checks the batches of one segment.
@@ -113,6 +114,9 @@ type verifier struct {
 	// the cursor have been compared with them.
 	spans  digest.Spans
 	ownEnd int64
+	// unconfirmed is the first span that ends after the offset wanted and could not be compared.
+	unconfirmed *unconfirmedSpan
+	wanted      kafka.Offset
 	// visit, if set, is called for each intact batch.
 	visit func(position int64, h batchfile.Header)
 	// window holds the file's bytes from windowAt on. read counts all bytes read.

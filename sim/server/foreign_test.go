@@ -7,6 +7,9 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/sim/client"
+	"odradek/sim/server"
 )
 
 // misdirect stops the leader, and replaces its batches by valid ones with equal sizes, offsets and
@@ -45,4 +48,75 @@ func TestForeignBatchesOfEqualSizeAreNotReplicated(t *testing.T) {
 	s.expectSegment(intact, s.first)
 	s.world.RunFor(5 * time.Second)
 	s.expect(s.first, 2)
+}
+
+// newSpanOfFive returns two replicas with five batches in one span, and their segment.
+func newSpanOfFive(t *testing.T) (*replicaSet, []byte) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	for range 4 {
+		s.commit()
+	}
+	s.assignTo(s.first, s.second)
+	s.world.RunFor(2 * time.Minute) // earlier verifications expire
+	intact, _ := s.first.Disk().Contents(firstSegment)
+	return s, intact
+}
+
+// changeBatch changes the batch with a number on the disk of a running node.
+func changeBatch(n *server.Node, number int, change func(batch.Batch)) {
+	old, _ := n.Disk().Contents(firstSegment)
+	changed := bytes.Clone(old)
+	b, rest, _ := batch.Next(changed)
+	for range number {
+		b, rest, _ = batch.Next(rest)
+	}
+	change(b)
+	for i := range old {
+		if old[i] != changed[i] {
+			n.Disk().Corrupt(firstSegment, int64(i), old[i]^changed[i])
+		}
+	}
+	n.Disk().EvictAll()
+}
+
+func garbleHeader(b batch.Batch) { clear(b[batch.PrefixSize:batch.HeaderSize]) }
+
+// fetchFromFirst returns the records of one fetch at offset 0, or nil after an error.
+func (s *replicaSet) fetchFromFirst() (records []byte) {
+	s.do(func(on *task.Task, of *client.Client) {
+		conn := mustConnect(func() *client.Conn { return of.Broker(on, s.first.ID) })
+		if p := s.fetch(on, conn, 0, ""); p != nil {
+			records = bytes.Clone(p.RecordBatches)
+		}
+	})
+	return records
+}
+
+func TestAGarbledHeaderDoesNotHideAForeignBatch(t *testing.T) {
+	s, intact := newSpanOfFive(t)
+	changeBatch(s.first, 1, func(b batch.Batch) { b.SetMaxTimestamp(batch.LogAppendTime, 1) })
+	changeBatch(s.first, 3, garbleHeader)
+	if !bytes.HasPrefix(intact, s.fetchFromFirst()) {
+		t.Error("the foreign batch is served")
+	}
+	s.expectSegment(intact, s.first, s.second)
+}
+
+func TestReplicasWithGarbledHeadersInOneSpanRepairEachOther(t *testing.T) {
+	s, intact := newSpanOfFive(t)
+	changeBatch(s.first, 1, garbleHeader)
+	changeBatch(s.second, 3, garbleHeader)
+	s.fetchFromFirst()
+	s.expectSegment(intact, s.first, s.second)
+	s.do(s.readAll)
+}
+
+func TestTheOnlyReplicaServesTheBatchesBeforeAGarbledHeader(t *testing.T) {
+	s, intact := newSpanOfFive(t)
+	s.assignTo(s.first)
+	s.world.RunFor(2 * time.Minute)
+	changeBatch(s.first, 3, garbleHeader)
+	if got := s.fetchFromFirst(); len(got) == 0 || !bytes.HasPrefix(intact, got) {
+		t.Errorf("the fetch returns %x", got)
+	}
 }

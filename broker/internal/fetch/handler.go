@@ -29,6 +29,8 @@ type Replication interface {
 	ScheduleISRCheck(hosted *partitions.Hosted)
 	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
 		atLeastOne bool) (log.Range, error)
+	ReadForRepair(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool) (log.Range, error)
 	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
 }
 

@@ -264,8 +264,11 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 	e.outcome.highWatermark, e.outcome.lastStableOffset = p.HighWatermark(), p.LastStableOffset()
 	e.outcome.mark = limits.mark(p)
 	e.outcome.drop()
-	records, err := p.handler.replication.ReadVerified(t, p.Hosted, e.offset, upTo, bytesMax,
-		atLeastOne)
+	read := p.handler.replication.ReadVerified
+	if limits.salvages {
+		read = p.handler.replication.ReadForRepair
+	}
+	records, err := read(t, p.Hosted, e.offset, upTo, bytesMax, atLeastOne)
 	if err == nil && records.Length > 0 {
 		if records, err = p.load(t, e, records); err != nil {
 			e.outcome.unpin()

@@ -229,6 +229,8 @@ func (r *repair) attempt(t *task.Task, number int) error {
 	for _, c := range h.Log.Corruptions() {
 		if failed := r.patch(t, c); failed != nil {
 			err = failed
+		} else { // the repaired headers let the digests expose foreign batches around them
+			h.verifyAround(t, c)
 		}
 	}
 	if m.Node.Cluster == nil {
@@ -243,6 +245,15 @@ func (r *repair) attempt(t *task.Task, number int) error {
 		return cmp.Or(err, failed)
 	}
 	return err
+}
+
+// verifyAround compares the spans at both ends of a repaired range with their digests.
+func (p *partition) verifyAround(t *task.Task, c *log.Corruption) {
+	for _, offset := range []kafka.Offset{c.Offset, c.End - 1} {
+		if !p.Retired && p.Log.Failed() == nil {
+			_, _ = p.Log.Verify(t, offset, 1) // the next read or scrub reports an error
+		}
+	}
 }
 
 // locate verifies the offsets at which a read has failed. An error that does not repeat needs no
@@ -318,10 +329,40 @@ func (m *Manager) ReportVerified(p *partitions.Hosted, from, end kafka.Offset, e
 	m.stateOf(p).handleVerifyResult(from, end, err)
 }
 
+var errWithheld = errors.New("the records cannot be verified until nearby corruption is repaired")
+
 // ReadVerified is like log.Log.ReadCold, but verifies the records first. The result stops before
-// the first corrupt batch.
+// the first corrupt batch. If another replica is in sync, it also stops before unconfirmed batches:
+// see log.Log.Unconfirmed.
 func (m *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
 	bytesMax int, atLeastOne bool) (log.Range, error) {
+	withheld, err := m.verifyRead(t, h, offset, bytesMax)
+	if err != nil {
+		return log.Range{}, err
+	}
+	if withheld != kafka.NoOffset {
+		if withheld <= offset {
+			return log.Range{}, errWithheld
+		}
+		upTo = min(upTo, withheld)
+	}
+	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+}
+
+// ReadForRepair is like ReadVerified, but includes unconfirmed batches, which the peer compares
+// with its own digests. Two replicas with damage in the same span can thus repair each other.
+func (m *Manager) ReadForRepair(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
+	bytesMax int, atLeastOne bool) (log.Range, error) {
+	if _, err := m.verifyRead(t, h, offset, bytesMax); err != nil {
+		return log.Range{}, err
+	}
+	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+}
+
+// verifyRead verifies the records of a read, and starts a repair if needed. It returns the offset
+// from which readers should wait for that repair or for another leader, or NoOffset.
+func (m *Manager) verifyRead(t *task.Task, h *partitions.Hosted, offset kafka.Offset,
+	bytesMax int) (withheld kafka.Offset, _ error) {
 	for m.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating {
 		end, err := h.Log.Verify(t, offset, bytesMax)
 		if errors.Is(err, log.ErrInterrupted) {
@@ -329,10 +370,21 @@ func (m *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo 
 			continue
 		}
 		if m.ReportVerified(h, offset, offset+1, err); err != nil {
-			return log.Range{}, err
+			return kafka.NoOffset, err
+		}
+		from, to, cause := h.Log.Unconfirmed()
+		if cause != nil && m.hasInSyncPeer(h) {
+			m.ReportVerified(h, from, to, cause)
+			return from, nil
 		}
 		h.Log.NoteVerifiedRead(offset, end, t.Now())
 		break
 	}
-	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+	return kafka.NoOffset, nil
+}
+
+func (m *Manager) hasInSyncPeer(h *partitions.Hosted) bool {
+	p := m.Image.Partition(h.Partition)
+	return p != nil &&
+		slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return id != m.Node.NodeID })
 }
