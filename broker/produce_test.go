@@ -139,3 +139,24 @@ func TestABatchTooLargeForTheJournal(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// The simulator must not take such a request for one that the sweep has missed.
+func TestNegativeProduceTimeoutEndsAtTheNextSweep(t *testing.T) {
+	n := newTestNode(t, 1)
+	r := n.shard.Replica(kafka.TopicPartition{Topic: n.topic})
+	both := []kafka.BrokerID{n.shard.ctx.Node.NodeID, n.shard.ctx.Node.NodeID + 1}
+	r.Assign(n.Now(), replica.Assignment{Leader: both[0], Epoch: r.Epoch() + 1, Version: 1,
+		Replicas: both, ISR: both})
+	partitions := []kmsg.ProduceRequestTopicPartition{{Records: smallBatch(8, 0)}}
+	c := n.connect()
+	c.receive(frameOf(&kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: -1000,
+		Topics: []kmsg.ProduceRequestTopic{{Topic: testTopic, Partitions: partitions}}}, wire.KeyProduce))
+	n.runUntilIdle()
+	if err := n.shard.produce.Audit(); err != nil {
+		t.Error(err)
+	}
+	n.loop.Turn(n.Now().Plus(time.Second))
+	if c.responses != 1 {
+		t.Errorf("got %d responses", c.responses)
+	}
+}

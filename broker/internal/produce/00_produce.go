@@ -1,8 +1,6 @@
 package produce
 
 import (
-	"time"
-
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
@@ -123,7 +121,7 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	p.bodyBytes = len(raw.Body)
 	p.collect()
 	p.sample = k.Session.EnterWindow(len(raw.Body))
-	p.deadline = h.World.Loop.Now().Plus(time.Duration(p.request.TimeoutMillis) * time.Millisecond)
+	p.deadline = h.World.Loop.Now().Plus(p.timeout())
 	h.sendLegs(p)
 }
 

@@ -55,6 +55,11 @@ func (h *Handler) scheduleSweep() {
 	}
 }
 
+// timeout returns the request's timeout. A negative one counts as 0.
+func (p *produce) timeout() time.Duration {
+	return time.Duration(max(0, p.request.TimeoutMillis)) * time.Millisecond
+}
+
 // isOverdue reports whether a request has timed out. acks=0 never does: it has no response, and
 // only the legs' results determine whether to disconnect.
 func (p *produce) isOverdue(now kafka.Instant) bool {
@@ -146,8 +151,7 @@ func (m legTimedOut) arrive() {
 func (h *Handler) listRemoteLeg(leg *produceLeg) {
 	assert.That(leg.index == unlisted, "a leg is listed once")
 	h.scheduleSweep()
-	timeout := time.Duration(leg.produce.request.TimeoutMillis) * time.Millisecond
-	leg.deadline = h.World.Loop.Now().Plus(timeout)
+	leg.deadline = h.World.Loop.Now().Plus(leg.produce.timeout())
 	leg.index = len(h.remoteLegs)
 	h.remoteLegs = append(h.remoteLegs, leg)
 }
