@@ -206,6 +206,7 @@ func TestForkKnowsLostVotersThatTheSettingsOmit(t *testing.T) {
 func TestUpgradeLongAfterAForkKeepsTheLeaders(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	n := s.all[3]
+	s.world.RunFor(reportDelay) // the brokers exit if the fork lacks metadata that they have
 	s.steps(n.Stop, s.fork)
 	s.world.RunFor(30 * time.Second)
 	s.steps(s.third.Stop, n.Stop)

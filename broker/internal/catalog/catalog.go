@@ -74,9 +74,9 @@ func (s Stamp) Has(r Run) bool { return r == s.Served || r == s.Found || r == s.
 type Node struct {
 	// Outdated is set if replicas may have changed without the catalogue.
 	Outdated bool
-	// Restored is set if the cluster knows a later run of the node than its directories do.
+	// Restored is set if the cluster knows a later run or first write than the directories do.
 	Restored bool
-	// RolledBack is set if a data directory is older than the catalogue.
+	// RolledBack is set if a data directory is older than the catalogue, or that lacks first writes.
 	RolledBack bool
 	// Epoch is that of the last broker registration that a startup found in the metadata.
 	Epoch kafka.BrokerEpoch
@@ -107,6 +107,8 @@ const stampsMax = 1024
 // contents is the catalogue in memory.
 type contents struct {
 	node Node
+	// firstWrites counts the commits in which a replica got its first records.
+	firstWrites uint64
 	// stamps are ordered by their last change.
 	stamps   []Stamp
 	replicas []Replica
@@ -116,6 +118,9 @@ type contents struct {
 
 // Node returns the facts about the node.
 func (c *contents) Node() Node { return c.node }
+
+// FirstWrites returns the count of first writes, which may not be durable yet.
+func (c *contents) FirstWrites() uint64 { return c.firstWrites }
 
 // Stamp returns a directory's stamp, or zero.
 func (c *contents) Stamp(dir record.UUID) Stamp {

@@ -69,6 +69,14 @@ func (f *File) SetNode(n Node) {
 	}
 }
 
+// RaiseFirstWrites sets the count of first writes, unless that would lower it.
+func (f *File) RaiseFirstWrites(count uint64) {
+	if count > f.firstWrites {
+		f.firstWrites = count
+		f.stage(encodeFirstWrites(count), true)
+	}
+}
+
 // SetStamp changes the stamp of a directory.
 func (f *File) SetStamp(s Stamp) {
 	if s != f.Stamp(s.Dir) {

@@ -16,6 +16,7 @@ import (
 //	header   'H'  format          salt:8                                    slot 0
 //	seal     'S'                  slots:8                                   slot 1
 //	node     'N'  flags           epoch:8 incarnations:6*8
+//	writes   'W'                  first writes:8                            absent if 0
 //	stamp    'D'                  directory:16 (run:8 salt sum:4)*3
 //	replica  'R'  flags  history  topic:16 partition:4 directory:16 target:16
 //
@@ -33,6 +34,8 @@ const (
 	sealSlot, firstSlot = 1, 2
 
 	kindHeader, kindSeal, kindNode, kindStamp, kindReplica = 'H', 'S', 'N', 'D', 'R'
+
+	kindFirstWrites = 'W'
 )
 
 // Status is the condition in which a file was found.
@@ -88,6 +91,12 @@ func decodeNode(s *slot) Node {
 		n.Incarnations[i] = [8]byte(s[12+8*i:])
 	}
 	return n
+}
+
+func encodeFirstWrites(count uint64) slot {
+	s := slot{kindFirstWrites}
+	s.putUint64(4, count)
+	return s
 }
 
 func encodeStamp(stamp Stamp) slot {
@@ -151,7 +160,13 @@ func readSlot(data []byte, salt uint64, number int) (*slot, Status) {
 }
 
 // liveSlots returns the number of slots that encode writes.
-func (c *contents) liveSlots() int { return firstSlot + 1 + len(c.stamps) + len(c.replicas) }
+func (c *contents) liveSlots() int {
+	slots := firstSlot + 1 + len(c.stamps) + len(c.replicas)
+	if c.firstWrites > 0 {
+		slots++
+	}
+	return slots
+}
 
 // encode returns a whole file.
 func (c *contents) encode(salt uint64) []byte {
@@ -162,6 +177,9 @@ func (c *contents) encode(salt uint64) []byte {
 	add(header)
 	add(encodeSeal(c.liveSlots()))
 	add(encodeNode(c.node))
+	if c.firstWrites > 0 {
+		add(encodeFirstWrites(c.firstWrites))
+	}
 	for _, s := range c.stamps {
 		add(encodeStamp(s))
 	}
@@ -208,6 +226,8 @@ func (c *contents) apply(s *slot) bool {
 	switch {
 	case s[0] == kindNode:
 		c.node = decodeNode(s)
+	case s[0] == kindFirstWrites:
+		c.firstWrites = s.uint64At(4)
 	case s[0] == kindStamp:
 		c.putStamp(decodeStamp(s))
 	case s[0] == kindReplica && History(s[2]) <= HadRecords:

@@ -44,6 +44,8 @@ type activeController struct {
 	resigned bool
 	// sessions tracks broker heartbeats. It is nil on a standalone node.
 	sessions *controller.Sessions
+	// firstWrites has what each broker has reported.
+	firstWrites map[kafka.BrokerID]firstWritesReport
 	// balancedAt is the last offset of the image that preferLeaders most recently scanned.
 	balancedAt kafka.Offset
 	// hadWrongClock is set if a broker had a wrong clock when relieveBrokers last ran.
@@ -62,7 +64,8 @@ type activeController struct {
 
 func newActiveController(m *Manager) *activeController {
 	c := &activeController{manager: m, log: m.metadataLog, loader: m.metadataLoader,
-		decisions: map[int16]controller.Decision{}, image: m.metadataLoader.image}
+		decisions: map[int16]controller.Decision{}, image: m.metadataLoader.image,
+		firstWrites: map[kafka.BrokerID]firstWritesReport{}}
 	for _, decision := range controller.Decisions() {
 		c.decisions[decision.Key] = decision
 	}
@@ -86,6 +89,7 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
 	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && c.sessions != nil {
 		c.manager.timekeeper.ReadHeartbeat(beat)
+		c.readFirstWrites(beat)
 		c.sessions.Hears(t.Now(), beat)
 		defer func() { c.sessions.Answers(t.Now(), beat) }()
 		if response := c.sessions.Renew(t.Now(), c.loader.image, c.image, beat); response != nil {

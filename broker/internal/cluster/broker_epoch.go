@@ -76,8 +76,11 @@ func (m *Manager) registerWithEpoch(t *task.Task, request *kmsg.BrokerRegistrati
 	for m.store.HasRegistered() && !m.hasLoadedCommitted() && !m.Stopping {
 		_ = m.metadataLoader.advanced.Wait(t, t.Now().Plus(retryBackoff), "the node's last registration")
 	}
-	err = m.store.PrepareRegistration(t, m.metadataLoader.image, previous.pending,
-		request.IncarnationID)
+	img := m.metadataLoader.image
+	if m.store.CompareFirstWrites(firstWritesOf(img.Broker(m.Node.NodeID))) {
+		previous = epochFile{epoch: controller.UncleanEpoch}
+	}
+	err = m.store.PrepareRegistration(t, img, previous.pending, request.IncarnationID)
 	if err != nil {
 		return err
 	}

@@ -93,6 +93,7 @@ func (c *activeController) watchBrokers(t *task.Task) {
 			c.preferLeaders(t)
 		}
 		c.relieveBrokers(t)
+		c.recordFirstWrites(t)
 		interval := kafka.Milliseconds(c.manager.Node.Cluster.SessionMs) / 16
 		at := t.Now().Plus(interval)
 		t.SleepUntil(at)

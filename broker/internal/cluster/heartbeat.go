@@ -23,6 +23,7 @@ func (m *Manager) heartbeat(stop bool) *kmsg.BrokerHeartbeatRequest {
 	q.OfflineLogDirs = rawIDs(m.store.FailedIDs())
 	m.addCordons(q)
 	m.addProgress(q)
+	m.addFirstWrites(q)
 	return q
 }
 

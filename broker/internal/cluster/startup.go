@@ -124,6 +124,7 @@ func (m *Manager) openPartitions(t *task.Task) (aside []string, err error) {
 		}
 		aside, before = append(aside, more...), now
 	}
+	m.store.WarnOfEmptyReplicas()
 	m.Image = image.Empty()
 	loader.start()
 	loader.awaitApplied(t, loader.image.Provenance().LastOffset)

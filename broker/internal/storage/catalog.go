@@ -116,6 +116,39 @@ func (s *Store) HasRegistered() bool {
 	return node.HasRegistered() || epoch > 0
 }
 
+// CompareFirstWrites reports whether the count in the registration shows that the catalogue
+// was restored. PrepareRegistration makes the result durable.
+func (s *Store) CompareFirstWrites(registered uint64) (restored bool) {
+	node := s.catalog.Node()
+	restored = registered > s.catalog.FirstWrites() && node.HasRegistered() && !node.Outdated
+	if restored {
+		node.Outdated = true
+		node.Restored = true
+		node.RolledBack = true
+		s.catalog.SetNode(node)
+	}
+	s.catalog.RaiseFirstWrites(registered)
+	return restored
+}
+
+// namedReplicasMax bounds the names in a warning.
+const namedReplicasMax = 100
+
+// WarnOfEmptyReplicas names the sole replicas that a node creates after an unclean shutdown.
+// They are new, unless a snapshot was restored and no controller had recorded their first writes.
+func (s *Store) WarnOfEmptyReplicas() {
+	names := s.startedEmpty
+	s.startedEmpty = nil
+	cleanEpoch, _ := s.LastShutdown()
+	isRestart := s.catalog.Node().Epoch > 0
+	if len(names) == 0 || cleanEpoch > 0 || !isRestart {
+		return
+	}
+	s.World.Log.Warn("partitions without another replica start empty after an unclean shutdown",
+		"count", len(names), "partitions", names[:min(len(names), namedReplicasMax)],
+		"remedy", "none after a crash; if you restored a backup, reset their consumers' offsets")
+}
+
 // PrepareRegistration compares the broker's current registration with the catalogue, and durably
 // records the incarnation IDs that are about to replace it. If HasRegistered is true, img must be
 // up to date.

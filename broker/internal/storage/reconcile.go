@@ -57,6 +57,7 @@ func (s *Store) resolveAll(img *image.Image) map[kafka.TopicPartition]*Dir {
 		s.keepUnassigned(img, current)
 	}
 	clear(s.lost)
+	s.startedEmpty = nil
 	uploads := s.Uploads(img)
 	for r := range s.replicas(img) {
 		entry := s.catalog.Entry(r.id)
@@ -103,6 +104,8 @@ func (s *Store) resolve(f *finding) *Dir {
 		if f.evidence.Records {
 			s.World.Log.Warn("a missing partition starts empty, because its recovery point was removed",
 				"topic", f.topic.Name, "partition", f.id.Partition, "remedy", "reset its consumers' offsets")
+		} else if len(f.Replicas) == 1 && s.Node.Cluster != nil {
+			s.startedEmpty = append(s.startedEmpty, f.dirName())
 		}
 	default:
 		entry = f.entry

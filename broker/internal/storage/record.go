@@ -97,11 +97,21 @@ func (s *Store) sendEdits(t *task.Task) {
 }
 
 func (s *Store) commitEdits(t *task.Task, batch []edit) bool {
+	hasFirstWrite := false
 	for _, e := range batch {
 		entry := s.catalog.Entry(e.id)
+		before := entry.History
 		e.apply(&entry)
+		if entry.History > before {
+			hasFirstWrite = true
+		}
 		s.catalog.Set(e.id, entry)
 		t.Pace(1)
+	}
+	var firstWrites uint64
+	if hasFirstWrite && s.Node.Cluster != nil {
+		firstWrites = s.catalog.FirstWrites() + 1
+		s.catalog.RaiseFirstWrites(firstWrites)
 	}
 	if s.catalogClosed {
 		return false
@@ -109,6 +119,12 @@ func (s *Store) commitEdits(t *task.Task, batch []edit) bool {
 	err := s.commitCatalog(t, &s.catalogClosed)
 	if err != nil {
 		s.Metadata.Fail(err)
+		return false
 	}
-	return err == nil
+	s.firstWrites = max(s.firstWrites, firstWrites)
+	return true
 }
+
+// FirstWrites returns the catalogue's durable count of first writes, or 0 if this process has had
+// none. It runs on shard 0.
+func (s *Store) FirstWrites() uint64 { return s.firstWrites }

@@ -54,6 +54,10 @@ type Store struct {
 	// The remaining fields are used only on shard 0. catalog is nil unless the node is a broker.
 	catalog       *catalog.File
 	catalogClosed bool
+	// firstWrites is the result of FirstWrites.
+	firstWrites uint64
+	// startedEmpty names the sole replicas for which the last Reconcile has found no log or records.
+	startedEmpty []string
 	// missed has the replicas that markMissing has added to a directory's missing logs.
 	missed      map[kafka.TopicPartition]bool
 	metadataLog *log.Log

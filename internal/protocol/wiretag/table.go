@@ -83,6 +83,9 @@ const (
 	// DiskFull is empty, in a BrokerHeartbeat request. It reports a full disk to and from Odradek
 	// 0.3, which does not know DirStates.
 	DiskFull = 10_000
+	// FirstWrites is a uvarint in a BrokerHeartbeat request: the durable count of first writes in the
+	// broker's replica catalogue.
+	FirstWrites = 10_004
 
 	// LiveCounts is in DescribeShareGroupOffsets. A request that has it is served from the memory of
 	// the partition leader. Each listed partition returns it with three int64s: the records that are
