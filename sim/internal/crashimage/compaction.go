@@ -27,7 +27,10 @@ type thinnedBatch struct {
 
 // verifyCompacted requires that each key has its latest committed value, and that all remaining
 // records are unchanged. found[i] is what remains of want[i].
-func verifyCompacted(want []*appended, found []batch.Batch, outcomes []outcome,
+//
+// The first batch may have deleted records before start, which consumers skip. As in Kafka, the key
+// map begins at the log start offset, so their tombstones expire without removing them.
+func verifyCompacted(want []*appended, found []batch.Batch, outcomes []outcome, start kafka.Offset,
 	codecs *batch.Codecs) error {
 	// survives has the keys with a later committed record, and whether any of those remains.
 	survives := map[uint64]bool{}
@@ -52,6 +55,7 @@ func verifyCompacted(want []*appended, found []batch.Batch, outcomes []outcome,
 			case r.tombstone:
 			case !remains && !superseded:
 				return fmt.Errorf("the record at offset %d is lost, and is its key's latest", r.offset)
+			case r.offset < start:
 			case remains && superseded && !laterRemains:
 				return fmt.Errorf("the record at offset %d has outlived its tombstone", r.offset)
 			}

@@ -18,6 +18,8 @@ const readBytesMax = 1 << 20
 
 // contents is what a consumer can read from a range of a recovered log.
 type contents struct {
+	// start is the first offset of the range. It may be inside the first batch.
+	start   kafka.Offset
 	batches []batch.Batch
 	aborted []log.AbortedTransaction
 }
@@ -77,7 +79,7 @@ func (t *trial) rewrittenEnd(p *logPromise, l *log.Log) kafka.Offset {
 
 // read returns the offsets [from, end) of a log. The result is valid until the next call.
 func (c *Checker) read(on *task.Task, l *log.Log, from, end kafka.Offset) (contents, error) {
-	var got contents
+	got := contents{start: from}
 	var err error
 	if got.aborted, err = l.AbortedTransactions(on, nil, from, end); err != nil {
 		return got, fmt.Errorf("read the aborted transactions: %w", err)
@@ -146,5 +148,5 @@ func (got contents) verify(want []*appended, compactedEnd kafka.Offset,
 	if err := verifyAborted(found, outcomes, got.aborted); err != nil || !compacted {
 		return err
 	}
-	return verifyCompacted(want, found, outcomes, codecs)
+	return verifyCompacted(want, found, outcomes, got.start, codecs)
 }

@@ -67,18 +67,37 @@ func TestRecords(t *testing.T) {
 	expect(t, verify(4, keyed(0, "a=9"), a2), "offset 0 differs")
 }
 
+func TestOnlyADeletedRecordMayOutliveItsTombstone(t *testing.T) {
+	build := func(withTombstone bool) batch.Batch {
+		b := batch.NewBuilder().At(0, 0)
+		b.Append(1, []byte("a"), []byte("1"))
+		b.Append(1, []byte("b"), []byte("1"))
+		if withTombstone {
+			b.Append(1, []byte("b"), nil)
+			b.Append(1, []byte("c"), nil)
+		}
+		return b.Build()
+	}
+	verify := func(start kafka.Offset) error {
+		got := contents{start: start, batches: []batch.Batch{build(false)}}
+		return verifyContents(got, 4, build(true))
+	}
+	expect(t, verify(1), "offset 1 has outlived its tombstone")
+	expect(t, verify(3), "")
+}
+
 func TestTransactions(t *testing.T) {
 	index := []log.AbortedTransaction{{ProducerID: 7, FirstOffset: 1, LastOffset: 2}}
 	aborts := []batch.Batch{keyed(0, "a=1"), transactional(1), marker(2, batch.Abort)}
 	commits := []batch.Batch{keyed(0, "a=1"), transactional(1), marker(2, batch.Commit)}
-	expect(t, verifyContents(contents{aborts, index}, 0, aborts...), "")
-	expect(t, verifyContents(contents{commits, nil}, 0, commits...), "")
-	expect(t, verifyContents(contents{aborts, nil}, 0, aborts...), "reads as committed")
-	expect(t, verifyContents(contents{commits, index}, 0, commits...), "reads as aborted")
+	expect(t, verifyContents(contents{0, aborts, index}, 0, aborts...), "")
+	expect(t, verifyContents(contents{0, commits, nil}, 0, commits...), "")
+	expect(t, verifyContents(contents{0, aborts, nil}, 0, aborts...), "reads as committed")
+	expect(t, verifyContents(contents{0, commits, index}, 0, commits...), "reads as aborted")
 
 	// Only a committed record supersedes another.
-	expect(t, verifyContents(contents{commits[1:], nil}, 3, commits...), "")
-	expect(t, verifyContents(contents{aborts[1:], index}, 3, aborts...), "offset 0 is lost")
+	expect(t, verifyContents(contents{0, commits[1:], nil}, 3, commits...), "")
+	expect(t, verifyContents(contents{0, aborts[1:], index}, 3, aborts...), "offset 0 is lost")
 }
 
 func TestProducers(t *testing.T) {
