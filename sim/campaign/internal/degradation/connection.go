@@ -59,6 +59,14 @@ type call struct {
 	// sent is when the client sent the request. since is when the broker could begin with it: at that
 	// time, or after the previous response on the connection.
 	sent, since kafka.Instant
+	// metadata has the nodes' metadata offsets as of since.
+	metadata []kafka.Offset
+}
+
+// begin notes that the broker can now begin with the request.
+func (one *call) begin() {
+	one.since = one.conn.now()
+	one.metadata = one.conn.metadataOffsets()
 }
 
 // Sent implements client.Watcher.
@@ -77,8 +85,8 @@ func (c *connection) Sent(request kmsg.Request, expectResponse bool) {
 	s.controller = s.controller || c.unanswered.controller
 	s.cluster = s.cluster || c.unanswered.cluster || c.produced >= windowBytesMin
 	c.unanswered = scope{}
-	one := &call{conn: c, node: c.node.Index(), request: request, scope: s, sent: c.now(),
-		since: c.now()}
+	one := &call{conn: c, node: c.node.Index(), request: request, scope: s, sent: c.now()}
+	one.begin()
 	c.pending = append(c.pending, one)
 	c.deadlines.noteSent(request)
 	if g := c.groupOf(request); g != nil {
@@ -99,7 +107,7 @@ func (c *connection) Misused() { c.misused = true }
 func (c *connection) Received(response kmsg.Response) {
 	one := c.pending[0]
 	if c.pending = c.pending[1:]; len(c.pending) > 0 {
-		c.pending[0].since = c.now()
+		c.pending[0].begin()
 	}
 	if late := one.lateness(); late != "" {
 		c.run.Violation("delay-has-cause", "A response is late only because of an injected fault.",
@@ -202,6 +210,7 @@ func (one *call) lateness() string {
 		return ""
 	}
 	due := c.deadlines.due(one.request, took) + c.deadlines.metadataWork(took)
+	due += one.metadataFetching()
 	if one.request.Key() == wire.KeyProduce {
 		due += time.Duration(c.backlog) * backlogWork
 	}
