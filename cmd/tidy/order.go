@@ -73,7 +73,7 @@ const importOrder = `
 	core/env < internal/tiered/simobjects;
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;
-	replica, core/metadata/config < internal/testing/logaudit < sim;
+	core/log, core/metadata/config < internal/testing/logaudit < sim;
 	sim < internal/lab/invariants < sim/campaign, internal/lab < cmd;
 	internal/lab < sim/simtest < examples;
 	internal/lab/pagekit < sim;

@@ -201,9 +201,9 @@ func (w *peerWorld) check(t *rapid.T) {
 	sweeps := logaudit.Sweeps{Now: w.clock.wall, Settings: &settings,
 		ProducerExpirationMs: w.Node.ProducerIDExpirationMs}
 	sweeps.Retention, sweeps.Compaction = p.NextSweeps()
-	w.must(files.CheckSweeps(p.Replica, sweeps))
+	w.must(files.CheckSweeps(p.Log, p.Replica, sweeps))
 	w.must(files.CheckAborted(p.Log.SyncedEndOffset()))
-	w.must(files.Check(p.Replica, logaudit.Premises{Replicated: true,
+	w.must(files.Check(p.Log, p.Replica, logaudit.Premises{Replicated: true,
 		ExpiredUpTo: sweeps.Now - kafka.Timestamp(sweeps.ProducerExpirationMs)}))
 }
 

@@ -6,8 +6,16 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
-	"odradek/replica"
 )
+
+// Replica is the replication state of a log. A *replica.Replica implements it.
+type Replica interface {
+	Leader() kafka.BrokerID
+	Leads() bool
+	IsSettled() bool
+	HighWatermark() kafka.Offset
+	LastStableOffset() kafka.Offset
+}
 
 // Premises are the facts about a replica that its files do not show.
 type Premises struct {
@@ -18,10 +26,10 @@ type Premises struct {
 }
 
 // Check compares a replica with the batches that Read has just found.
-func (f *Files) Check(r *replica.Replica, premises Premises) error {
+func (f *Files) Check(l *log.Log, r Replica, premises Premises) error {
 	replayed := f.replay()
-	return cmp.Or(f.checkEpochs(r.Log.EpochAt, premises.Replicated),
-		replayed.checkProducers(r.Log.Producers(), premises.ExpiredUpTo), replayed.checkStable(r))
+	return cmp.Or(f.checkEpochs(l.EpochAt, premises.Replicated),
+		replayed.checkProducers(l.Producers(), premises.ExpiredUpTo), replayed.checkStable(l, r))
 }
 
 // checkEpochs checks both ends of each leader epoch.
@@ -91,13 +99,13 @@ func (r *replay) explains(p *producer, state log.ProducerSnapshot) bool {
 
 // checkStable checks a leader's last stable offset, and that compaction has respected it. On a
 // follower, reading that offset would prune the list of transactions, and so change the run.
-func (r *replay) checkStable(leader *replica.Replica) error {
+func (r *replay) checkStable(l *log.Log, leader Replica) error {
 	if !leader.Leads() {
 		return nil
 	}
-	start := leader.Log.LocalStartOffset()
-	decided := max(start, r.stableEnd(leader.Log.LogEndOffset()))
-	if end := leader.Log.CompactedEndOffset(); end > decided {
+	start := l.LocalStartOffset()
+	decided := max(start, r.stableEnd(l.LogEndOffset()))
+	if end := l.CompactedEndOffset(); end > decided {
 		return fmt.Errorf("it is compacted up to offset %d, but a transaction is open from %d", end,
 			decided)
 	}

@@ -5,8 +5,8 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/config"
-	"odradek/replica"
 )
 
 // Sweeps describes when a replica's background work next runs.
@@ -25,16 +25,16 @@ func (s *Sweeps) isLate(visit, since kafka.Timestamp, lifetimeMs int64) bool {
 }
 
 // CheckSweeps returns an error if the files and settings call for work before the next visit.
-func (f *Files) CheckSweeps(r *replica.Replica, s Sweeps) error {
-	if r.Role() == replica.Offline || len(f.segments) == 0 {
+func (f *Files) CheckSweeps(l *log.Log, r Replica, s Sweeps) error {
+	if r.Leader() == kafka.NoBroker || len(f.segments) == 0 {
 		return nil
 	}
-	for _, p := range r.Log.Producers() {
+	for _, p := range l.Producers() {
 		if p.TransactionStart < 0 && s.isLate(s.Retention, p.LastTimestamp, s.ProducerExpirationMs) {
 			return fmt.Errorf("the producer %+v expires before retention runs at %d", p, s.Retention)
 		}
 	}
-	if r.Log.HasOffloaded() {
+	if l.HasOffloaded() {
 		return nil
 	}
 	active := &f.segments[len(f.segments)-1]

@@ -85,13 +85,13 @@ func (s *shard) checkLog(l *watchedLog) {
 	if !isRead {
 		return
 	}
-	s.report(logRule, dir, l.files.Check(l.Replica,
+	s.report(logRule, dir, l.files.Check(l.Log, l.Replica,
 		logaudit.Premises{Replicated: s.Run.Shape.Nodes > 1, ExpiredUpTo: s.expiredUpTo()}))
 	if !isDamaged(on) { // a broker rebuilds a corrupt index only when it reads it
 		s.report(logRule, dir, l.files.CheckAborted(s.indexedEnd(l)))
 	}
 	if max(l.checked.retention, l.checked.compaction) > s.latest && !s.HadClockError(0) {
-		s.report(sweepsRule, dir, l.files.CheckSweeps(l.Replica, logaudit.Sweeps{
+		s.report(sweepsRule, dir, l.files.CheckSweeps(l.Log, l.Replica, logaudit.Sweeps{
 			Retention: l.checked.retention, Compaction: l.checked.compaction, Now: s.latest,
 			Settings: s.settings(l.Topic), ProducerExpirationMs: s.expirationMs}))
 	}
