@@ -56,11 +56,7 @@ func TestAnyOrder(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld()
-			var log []record.Record
-			for _, r := range c.records {
-				log = append(log, r)
-			}
-			w.load(log)
+			w.load(c.records)
 			w.coordinator.Verify()
 			describe := kmsg.NewPtrDescribeGroupsRequest()
 			describe.Groups = []string{"g"}
