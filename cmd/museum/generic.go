@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -52,31 +53,49 @@ func (g *genericSearch) run(bugs []*bug) error {
 	if err := g.findTests(); err != nil {
 		return err
 	}
+	if err := rejectSavedFailures(g.tests); err != nil {
+		return err
+	}
 	fmt.Fprintf(os.Stderr, "museum: building %s\n", units.Plural(int64(len(bugs)), "bug"))
 	if g.shared, err = buildBugs(dir, bugs, g.programs); err != nil {
 		return err
 	}
+	found, err := g.searchAll(bugs)
+	fmt.Printf("found %d of %d in %v of CPU time each\n", found, len(bugs), g.budget)
+	return err
+}
+
+// searchAll prints a row for each bug, and returns how many were found.
+func (g *genericSearch) searchAll(bugs []*bug) (int64, error) {
 	fmt.Printf(rowFormat, "bug", "CPU", "found by")
 	var found atomic.Int64
-	err = eachInParallel(g.jobs, bugs, func(b *bug) error {
-		if b.problem != nil {
-			return fmt.Errorf("%s: %w", b.name, b.problem)
-		}
+	err := eachInParallel(g.jobs, bugs, func(b *bug) error {
 		by, used, err := g.search(b)
 		switch {
 		case err != nil:
+			fmt.Printf(rowFormat, b.name, "-", "not measured")
+			return fmt.Errorf("%s: %w", b.name, err)
 		case by == "" || used > g.budget:
 			fmt.Printf(rowFormat, b.name, "-", "not found")
 		default:
 			found.Add(1)
 			fmt.Printf(rowFormat, b.name, used.Round(100*time.Millisecond), by)
 		}
-		return err
+		return nil
 	})
-	if err == nil {
-		fmt.Printf("found %d of %d in %v of CPU time each\n", found.Load(), len(bugs), g.budget)
+	return found.Load(), err
+}
+
+// rejectSavedFailures returns an error if rapid has saved a failing case of a test. It would replay
+// that case first, and so find a bug without a search.
+func rejectSavedFailures(tests []soak.Test) error {
+	for _, t := range tests {
+		saved := path.Join(t.Dir, "testdata/rapid")
+		if _, err := os.Stat(saved); err == nil {
+			return fmt.Errorf("the failures that rapid has saved would count as found; remove %s", saved)
+		}
 	}
-	return err
+	return nil
 }
 
 func (g *genericSearch) findTests() (err error) {
@@ -128,6 +147,9 @@ func (g *genericSearch) programs(b *bug) programs {
 
 // search gives each stage an equal share of the time that is left.
 func (g *genericSearch) search(b *bug) (by string, used time.Duration, err error) {
+	if b.problem != nil {
+		return "", 0, b.problem
+	}
 	var stages []stage
 	own, others := g.testsFor(b)
 	for _, tests := range [][]soak.Test{own, others} {
@@ -164,12 +186,19 @@ func (g *genericSearch) testStage(tests []soak.Test) stage {
 				return g.shared.runRound(round, 0, 0)
 			})
 			if err != nil || !without.Failed {
-				return round.Command(), used, err
+				return round.Command() + " # " + firstMessage(with.Output), used, err
 			}
 			fmt.Fprintf(os.Stderr, "museum: fails without a bug: %s\n", round.Command())
 		}
 		return "", used, nil
 	}
+}
+
+var testMessage = regexp.MustCompile(`(?ms)^( +\w+\.go:\d+|panic|fatal error): .*`)
+
+// firstMessage summarizes the output of a failed test.
+func firstMessage(output []byte) string {
+	return strings.TrimSpace(summary(string(testMessage.Find(output))))
 }
 
 // runRound runs a test with a bug enabled, or with none if number is 0. It shrinks no failure.
@@ -197,7 +226,7 @@ func (g *genericSearch) runSeeds(b *bug, budget time.Duration) (string, time.Dur
 		if !runs.detects(with) {
 			continue
 		}
-		by := fmt.Sprintf("sim run --seed %d %v: %s", seed, runs, failure(with))
+		by := fmt.Sprintf("odradek sim run --seed %d %v # %s", seed, runs, failure(with))
 		without, err := runOnce(g.shared.binary, seed, 0, runs)
 		if err != nil || without.Verdict == "pass" {
 			return by, used, err

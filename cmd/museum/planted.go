@@ -96,7 +96,6 @@ func (m *museum) tryKnown(b *bug) (bool, error) {
 			return true, m.report(b, with)
 		}
 		m.fail(b, fmt.Sprintf("without the bug, seed %d fails too: %s", seed, failure(without)))
-		return true, nil
 	}
 	return false, nil
 }
@@ -197,15 +196,13 @@ func inParallel(jobs int, work func() error) error {
 	return errors.Join(errs...)
 }
 
-// eachInParallel calls work for each item, on several goroutines. A goroutine stops at an error.
+// eachInParallel calls work for each item, on several goroutines, even after an error.
 func eachInParallel[T any](jobs int, items []T, work func(T) error) error {
 	var taken atomic.Int64
-	return inParallel(jobs, func() error {
+	return inParallel(jobs, func() (err error) {
 		for i := taken.Add(1) - 1; i < int64(len(items)); i = taken.Add(1) - 1 {
-			if err := work(items[i]); err != nil {
-				return err
-			}
+			err = errors.Join(err, work(items[i]))
 		}
-		return nil
+		return err
 	})
 }

@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -10,15 +9,11 @@ import (
 )
 
 func TestEachBaselineRunsOnce(t *testing.T) {
-	const program = `#!/bin/sh
-read -r request
+	const program = `read -r request
 echo "$request" >> "$0.log"
 echo '{"verdict":"pass"}'
 `
-	binary := filepath.Join(t.TempDir(), "seeds")
-	if err := os.WriteFile(binary, []byte(program), 0o755); err != nil {
-		t.Fatal(err)
-	}
+	binary := shellProgram(t, program)
 	m := &museum{shared: &build{binary: binary}}
 	for _, seed := range []uint64{1, 2, 1} {
 		for _, runs := range []runKind{{1, "a", "I-One"}, {1, "a", ""}, {3, "a", ""}, {1, "b", ""}} {
@@ -33,13 +28,22 @@ echo '{"verdict":"pass"}'
 	}
 }
 
+func TestCachedSeedThatAlwaysFailsIsReportedAndReplaced(t *testing.T) {
+	shared := &build{binary: shellProgram(t, `read -r request; echo '{"verdict":"fail"}'`)}
+	m := &museum{known: true, shared: shared, cache: &seedCache{seeds: map[string][]uint64{"a": {1}}}}
+	hit, err := m.tryKnown(&bug{name: "a", build: shared, number: 1})
+	suite.NoError(t, err)
+	if hit || !m.failed.Load() {
+		t.Errorf("got hit %v and failed %v", hit, m.failed.Load())
+	}
+}
+
 func TestOnlyACrashOfTheProgramItselfIsADetection(t *testing.T) {
 	for script, want := range map[string]bool{
 		"echo 'fatal error: stack overflow' >&2; exit 2": true,
 		"kill -9 $$": false,
 	} {
-		binary := filepath.Join(t.TempDir(), "seeds")
-		suite.NoError(t, os.WriteFile(binary, []byte("#!/bin/sh\nread -r request\n"+script), 0o755))
+		binary := shellProgram(t, "read -r request\n"+script)
 		result, err := runOnce(binary, 1, 1, defaultRun())
 		if got := err == nil && defaultRun().detects(result); got != want {
 			t.Errorf("%s: got %+v, %v", script, result, err)
