@@ -236,8 +236,9 @@ soak: soak-components soak-runs
 soak-components:
 	$(GO) run ./cmd/soak --time $(MINUTES)m $(addprefix ./,$(PACKAGES))
 
+# Each second has 10,000 seeds of its own, so that a later soak repeats none.
 soak-runs:
-	@start=$$(date +%s); end=$$((start + 60 * $(MINUTES))); from=$$start; \
+	@start=$$(date +%s); end=$$((start + 60 * $(MINUTES))); from=$$((start * 10000)); \
 	while [ $$(date +%s) -lt $$end ]; do \
 		echo "seeds $$from-$$((from + 199))"; \
 		$(ODRADEK) sim run --seeds $$from-$$((from + 199)) || exit 1; \

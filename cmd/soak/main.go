@@ -41,7 +41,9 @@ func main() {
 	if len(patterns) == 0 {
 		patterns = []string{"./..."}
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	// Each of these signals would otherwise leave the test binaries behind.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM,
+		syscall.SIGHUP, syscall.SIGPIPE)
 	err := run(ctx, o, patterns)
 	stop()
 	if err != nil {
@@ -51,6 +53,11 @@ func main() {
 }
 
 func run(ctx context.Context, o options, patterns []string) error {
+	for _, pattern := range patterns {
+		if strings.HasPrefix(pattern, "-") {
+			return fmt.Errorf("put %s before the packages", pattern)
+		}
+	}
 	tests, err := soak.Find(ctx, patterns...)
 	if err != nil {
 		return err

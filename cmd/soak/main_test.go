@@ -37,3 +37,10 @@ func TestFailureNamesItsReplay(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestFlagAfterPackagesIsRejected(t *testing.T) {
+	err := run(t.Context(), options{}, []string{".", "--time", "1m"})
+	if err == nil || err.Error() != "put --time before the packages" {
+		t.Errorf("got %v", err)
+	}
+}

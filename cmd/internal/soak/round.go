@@ -64,6 +64,7 @@ func (r Runner) Run(ctx context.Context, round Round) (Result, error) {
 	command := exec.CommandContext(ctx, arguments[0], arguments[1:]...)
 	command.Dir = round.Dir
 	command.Env = append(command.Environ(), "GOMAXPROCS=1", "GOGC=400", "RAPID_NOFAILFILE=true")
+	command.Env = append(command.Env, "ENUMERATE_CASE=") // an exported replay would end the search
 	command.Env = append(command.Env, round.environment()...)
 	command.Env = append(command.Env, r.Environment...)
 	output, err := command.CombinedOutput()

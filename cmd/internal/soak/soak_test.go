@@ -64,11 +64,12 @@ func TestScheduleSharesCPUTime(t *testing.T) {
 }
 
 func TestOnlyATestsOwnExitIsAFailure(t *testing.T) {
+	t.Setenv("ENUMERATE_CASE", "1:1")
 	for _, c := range []struct {
 		script         string
 		failed, errors bool
 	}{
-		{script: `test "$RAPID_SEED $LONG_TESTS $EXTRA" = "7 true 1"`},
+		{script: `test "$RAPID_SEED $LONG_TESTS $EXTRA$ENUMERATE_CASE" = "7 true 1"`},
 		{script: "exit 1", failed: true},
 		{script: "kill -9 $$", errors: true},
 		{script: "while :; do :; done"},
