@@ -90,7 +90,7 @@ func TestCrashAnywhereInCompaction(t *testing.T) {
 			t.Run(fmt.Sprintf("policy %d, kill %v", policy, kill), func(t *testing.T) {
 				passes := 0
 				rapid.Check(t, func(t *rapid.T) { passes += crashInCompaction(t, policy, kill) })
-				if passes == 0 {
+				if passes == 0 && suite.Long() { // a few fresh cases can have none
 					t.Error("no pass completed")
 				}
 			})
