@@ -55,10 +55,18 @@ func failsAtSecondChoice(c *Case) {
 }
 
 func TestFailureIsSimplestAndReplays(t *testing.T) {
-	wants := []string{"1 * crash", "panic: lost", "ENUMERATE_CASE=1:1 "}
+	wants := []string{"1 * crash", "panic: lost", "ENUMERATE_CASE=1:1 ",
+		"$' odradek/internal/testing/enumerate"}
 	wantFailure(t, Bounds{Deviations: 3}, failsAtSecondChoice, wants...)
 	t.Setenv(replayVariable, "1:1")
 	wantFailure(t, Bounds{}, failsAtSecondChoice, wants...)
+}
+
+func TestReplayOfAnUnknownCaseFails(t *testing.T) {
+	for _, unknown := range []string{"1:2", "3:1"} {
+		t.Setenv(replayVariable, unknown)
+		wantFailure(t, Bounds{}, failsAtSecondChoice, "has no case "+unknown)
+	}
 }
 
 func TestNondeterminismIsReported(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 
@@ -84,6 +86,10 @@ func replayRequested(t testing.TB, body func(*Case)) bool {
 	if c.Failed() {
 		t.Fatalf("%s", c.describe())
 	}
+	if !slices.Equal(c.taken, p) {
+		t.Fatalf("this test has no case %v, or its choices have changed; run it without %s", p,
+			replayVariable)
+	}
 	t.Logf("case %v passed:\n%s", c.taken, strings.Join(c.trace, "\n"))
 	return true
 }
@@ -103,6 +109,16 @@ func (c *Case) describe() string {
 		variables += " LONG_TESTS=1"
 	}
 	pattern := "^" + strings.ReplaceAll(regexp.QuoteMeta(c.Name()), "/", "$/^") + "$"
-	return fmt.Sprintf("choices (* marks a deviation):\n%s\n%s\nreplay: %s go test -run '%s'",
-		strings.Join(c.trace, "\n"), strings.Join(c.failures, "\n"), variables, pattern)
+	pattern = strings.ReplaceAll(pattern, "'", ".") // it would end the shell's quotes
+	return fmt.Sprintf("choices (* marks a deviation):\n%s\n%s\nreplay: %s go test -run '%s' %s",
+		strings.Join(c.trace, "\n"), strings.Join(c.failures, "\n"), variables, pattern, testedPackage())
+}
+
+// testedPackage returns the import path of the package whose tests are running.
+func testedPackage() string {
+	info, ok := debug.ReadBuildInfo()
+	if !ok {
+		return "."
+	}
+	return strings.TrimSuffix(info.Path, ".test")
 }
