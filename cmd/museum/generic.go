@@ -194,11 +194,16 @@ func (g *genericSearch) testStage(tests []soak.Test) stage {
 	}
 }
 
-var testMessage = regexp.MustCompile(`(?ms)^( +\w+\.go:\d+|panic|fatal error): .*`)
+var (
+	testMessage = regexp.MustCompile(`(?ms)^( +\w+\.go:\d+|panic|fatal error): .*`)
+	// preamble matches rapid's report of success, and the trace before an enumeration's failure.
+	preamble = regexp.MustCompile(`.*\[rapid\] OK.*\n|choices \(.*\n(( +\d+ [ *] | {17}).*\n)*`)
+)
 
 // firstMessage summarizes the output of a failed test.
 func firstMessage(output []byte) string {
-	return strings.TrimSpace(summary(string(testMessage.Find(output))))
+	message := testMessage.Find(preamble.ReplaceAll(output, nil))
+	return strings.Join(strings.Fields(summary(string(message))), " ")
 }
 
 // runRound runs a test with a bug enabled, or with none if number is 0. It shrinks no failure.

@@ -51,9 +51,15 @@ func TestGenericSearchRejectsSavedFailures(t *testing.T) {
 }
 
 func TestFirstMessage(t *testing.T) {
+	const enumerated = `
+        a_test.go:6: [rapid] OK, passed 100 tests
+        a_test.go:6: case 1 failed; choices (* marks a deviation):
+               0 * crash
+            lost`
 	for output, want := range map[string]string{
 		"--- FAIL: TestIt\n    a_test.go:3: lost": "a_test.go:3: lost",
-		"panic: test timed out\n\ngoroutine 1":    "panic: test timed out",
+		enumerated:                             "a_test.go:6: case 1 failed; lost",
+		"panic: test timed out\n\ngoroutine 1": "panic: test timed out",
 	} {
 		if got := firstMessage([]byte(output)); got != want {
 			t.Errorf("got %q, want %q", got, want)
