@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -188,6 +189,9 @@ func (w *peerWorld) check(t *rapid.T) {
 	if p.Log.LastLeaderEpoch() > p.Epoch() {
 		t.Fatalf("the log has epoch %d in epoch %d", p.Log.LastLeaderEpoch(), p.Epoch())
 	}
+	if p.Leads() {
+		w.checkFollowers(t)
+	}
 	settings := w.View(w.Image).TopicConfig("orders")
 	w.must(w.Halted)
 	w.must(w.table.Audit(w.manager.CheckIdle))
@@ -205,6 +209,21 @@ func (w *peerWorld) check(t *rapid.T) {
 	w.must(files.CheckAborted(p.Log.SyncedEndOffset()))
 	w.must(files.Check(p.Log, p.Replica, logaudit.Premises{Replicated: true,
 		ExpiredUpTo: sweeps.Now - kafka.Timestamp(sweeps.ProducerExpirationMs)}))
+}
+
+// checkFollowers requires that the leader knows of a follower's log only what a fetch in the
+// current leader epoch has reported. The follower may have truncated its log since an earlier one.
+func (w *peerWorld) checkFollowers(t *rapid.T) {
+	p := w.replica()
+	for _, id := range brokers()[1:] {
+		start, end, known := p.FollowerLog(id)
+		reported := func(f followerFetch) bool {
+			return f == followerFetch{id, f.brokerEpoch, p.Epoch(), start, end}
+		}
+		if known && !slices.ContainsFunc(w.fetches, reported) {
+			t.Fatalf("follower %d has not reported [%d, %d) in epoch %d", id, start, end, p.Epoch())
+		}
+	}
 }
 
 // testDisk implements logaudit.Disk.
