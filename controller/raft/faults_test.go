@@ -50,11 +50,7 @@ func (w *world) addFaults(faults *enumerate.Actions, packets []*packet, machines
 		faults.Add("lose", p, func() { w.drop(p) })
 		faults.Add("hold", p, func() { w.hold(p) })
 		if p.response == nil && !p.abandoned {
-			faults.Add("time out, but hold", p, func() {
-				w.drop(p)
-				p.abandoned = true
-				w.hold(p)
-			})
+			faults.Add("time out, but hold", p, func() { w.abandon(p) })
 		}
 	}
 	for _, p := range w.late {
@@ -95,6 +91,13 @@ func (w *world) hold(p *packet) {
 	w.late = append(w.late, p)
 }
 
+// abandon fails a request at its sender, and holds it.
+func (w *world) abandon(p *packet) {
+	w.drop(p)
+	p.abandoned = true
+	w.hold(p)
+}
+
 func (w *world) deliverLate(p *packet) {
 	w.late = without(w.late, p)
 	w.deliver(p)
@@ -115,14 +118,20 @@ func (m *machine) timeOut() {
 	m.step(nil)
 }
 
-// toggleVoter asks the machine to remove a voter, or to add a node that is none.
+// toggleVoter asks the machine to remove a voter, or to add a node that is none. A static pair
+// becomes dynamic instead, as an operator must arrange first.
 func (m *machine) toggleVoter(other *machine) {
 	w := m.world
 	voters, _ := m.loggedVoters()
-	if !slices.Contains(voters, other.self) {
+	switch {
+	case len(voters) == 2 && m.isStatic():
+		if w.corrupted == 0 {
+			m.propose(votersText(voters))
+		}
+	case !slices.Contains(voters, other.self):
 		m.step(&Change{Tag: -1, Add: other.self})
-	} else if len(voters) > 3 || w.corrupted == 0 {
-		w.fewestVoters = min(w.fewestVoters, len(voters)-1)
+	case len(voters) > 3 || w.corrupted == 0:
+		w.shrunk = w.shrunk || len(voters) <= 3
 		m.step(&Change{Tag: -1, Remove: other.self})
 	}
 }

@@ -16,7 +16,7 @@ import (
 //soak:random
 func TestNothingCommittedIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		voters := rapid.SampledFrom([]int{3, 3, 3, 1, 2, 4, 5}).Draw(t, "voters")
+		voters := rapid.SampledFrom([]int{3, 3, 3, 1, 2, 2, 4, 5}).Draw(t, "voters")
 		observers := rapid.IntRange(0, 2).Draw(t, "observers")
 		w := newWorld(voters, observers, rapid.Uint64().Draw(t, "seed"))
 		w.fetchRecordsMax = rapid.IntRange(1, 3).Draw(t, "records in an answer")

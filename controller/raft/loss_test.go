@@ -10,10 +10,19 @@ import (
 )
 
 // mayCorrupt reports whether the quorum must recover if the machine loses state: no other machine
-// has lost any, and every voter set has had at least 3 members.
+// has lost any, and there are at least three voters, or two static ones that have committed.
 func (m *machine) mayCorrupt() bool {
 	w := m.world
-	return w.fewestVoters >= 3 && (w.corrupted == 0 || w.corrupted == m.self.ID)
+	if w.shrunk || (w.corrupted != 0 && w.corrupted != m.self.ID) {
+		return false
+	}
+	if len(w.founders) != 2 {
+		return len(w.founders) > 2
+	}
+	if w.machine(1).isStatic() && w.machine(2).isStatic() {
+		return len(w.committed) > 0
+	}
+	return slices.ContainsFunc(w.committed, func(e entry) bool { return len(votersOf(e)) > 2 })
 }
 
 // corrupt restarts a machine without its log, its vote or both.

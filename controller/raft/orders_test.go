@@ -1,6 +1,7 @@
 package raft
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,12 +13,12 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-// scenario is a situation of three voters. The setup runs without choices; see world.command for
-// the steps.
+// scenario is a situation of a quorum, by default of three voters. The setup runs without choices;
+// see world.command for the steps.
 type scenario struct {
-	name          string
-	observers     int
-	setup, script string
+	name              string
+	voters, observers int
+	setup, script     string
 }
 
 var scenarios = []scenario{
@@ -33,20 +34,26 @@ var scenarios = []scenario{
 	{name: "lost log", setup: "timeout 1, isolate 3", script: "append 1, lose 2, wait"},
 	{name: "new voter", observers: 1, setup: "timeout 1", script: "toggle 4"},
 	{name: "removed leader", setup: "timeout 1", script: "toggle 1"},
+	{name: "static pair", voters: 2, setup: "timeout 1, append 1",
+		script: "lose 1, timeout 2, wait"},
+	{name: "grown pair", voters: 2, observers: 1, script: "lose 2, wait",
+		setup: "timeout 1, delay-vote 1, toggle 3, toggle 3, isolate 3, append 1"},
 }
 
 // Without faults, the invariants hold in every order of deliveries, writes and timers.
 //
 //soak:exhaustive
 func TestEveryMessageOrder(t *testing.T) {
-	explore(t, enumerate.EveryOrder, enumerate.Bounds{Depth: suite.Size(8, 24)})
+	bounds := enumerate.Bounds{Depth: suite.Size(8, 24)}
+	enumerate.RunEach(t, scenarios, enumerate.EveryOrder, bounds)
 }
 
 // The invariants hold for every single fault or reordering.
 //
 //soak:exhaustive
 func TestEveryFault(t *testing.T) {
-	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 1})
+	bounds := enumerate.Bounds{Deviations: 1}
+	enumerate.RunEach(t, scenarios, enumerate.DefaultOrder, bounds)
 }
 
 // The invariants hold for every pair of them near the start of a script.
@@ -54,37 +61,27 @@ func TestEveryFault(t *testing.T) {
 //soak:exhaustive
 func TestEveryPairOfFaults(t *testing.T) {
 	suite.LongOnly(t)
-	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 2, Depth: 6})
+	bounds := enumerate.Bounds{Deviations: 2, Depth: 6}
+	enumerate.RunEach(t, scenarios, enumerate.DefaultOrder, bounds)
 }
 
 // The invariants hold for more faults, in random orders.
 //
 //soak:random
 func TestRandomMessageOrders(t *testing.T) {
-	for _, s := range scenarios {
-		t.Run(s.name, func(t *testing.T) {
-			enumerate.Random(t, enumerate.Bounds{Deviations: 16, Depth: 80},
-				func(c *enumerate.Case) { s.play(c, enumerate.EveryOrder) })
-		})
-	}
+	enumerate.RandomEach(t, scenarios, enumerate.Bounds{Deviations: 16, Depth: 80})
 }
 
-func explore(t *testing.T, order enumerate.Order, bounds enumerate.Bounds) {
-	for _, s := range scenarios {
-		t.Run(s.name, func(t *testing.T) {
-			enumerate.Run(t, bounds, func(c *enumerate.Case) { s.play(c, order) })
-		})
-	}
-}
+func (s scenario) Name() string { return s.name }
 
-func (s scenario) play(c *enumerate.Case, order enumerate.Order) {
-	w := newWorld(3, s.observers, 1)
+func (s scenario) Play(c *enumerate.Case, order enumerate.Order) {
+	w := newWorld(cmp.Or(s.voters, 3), s.observers, 1)
 	w.quiet = !c.Tracing()
 	w.fetchRecordsMax = 1
 	w.prepare(s.setup)
 	system := &quorumSystem{w, c, order}
 	system.Check()
-	if c.Play(system, w.parse(s.script), order) {
+	if c.Play(system, enumerate.Script(s.script, w.command), order) {
 		w.checkLiveness()
 		system.Check()
 	}
@@ -94,19 +91,10 @@ func (s scenario) play(c *enumerate.Case, order enumerate.Order) {
 func (w *world) prepare(script string) {
 	const pause = 50 * time.Millisecond // outlasts two retries, and no timeout
 	w.settle(time.Millisecond)
-	for _, step := range w.parse(script) {
+	for _, step := range enumerate.Script(script, w.command) {
 		step.Do()
 		w.settle(pause)
 	}
-}
-
-func (w *world) parse(script string) (steps enumerate.Actions) {
-	for step := range strings.SplitSeq(script, ", ") {
-		if step != "" {
-			steps.Add(step, nil, func() { w.command(step) })
-		}
-	}
-	return steps
 }
 
 func (w *world) command(step string) {
@@ -124,6 +112,8 @@ func (w *world) command(step string) {
 		m.propose("r" + strconv.Itoa(len(m.log.entries)))
 	case "resign":
 		m.step(Resign{})
+	case "delay-vote":
+		m.delayVote()
 	case "snapshot":
 		m.takeSnapshot()
 	case "toggle":
@@ -139,6 +129,22 @@ func (w *world) command(step string) {
 		clear(w.cut)
 	default:
 		panic("unknown step " + step)
+	}
+}
+
+// delayVote restarts the machine, and holds its next Vote request until that has timed out.
+func (m *machine) delayVote() {
+	w := m.world
+	m.restart()
+	m.timeOut()
+	for {
+		w.runOnce(kafka.Never)
+		for _, p := range w.inFlight {
+			if q, ok := p.request.(*Vote); ok && !q.Pre {
+				w.abandon(p)
+				return
+			}
+		}
 	}
 }
 

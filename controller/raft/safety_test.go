@@ -42,6 +42,12 @@ func (m *machine) loggedVoters() (voters []Voter, end int) {
 	return m.world.founders, 0
 }
 
+// isStatic reports whether the log has no voter set.
+func (m *machine) isStatic() bool {
+	_, end := m.loggedVoters()
+	return end == 0
+}
+
 // lost returns what the machine has lost and not yet recovered.
 func (m *machine) lost() Loss {
 	if m.node == nil {

@@ -115,9 +115,10 @@ type world struct {
 	cut     map[[2]kafka.BrokerID]bool
 	// onlySender, if not 0, is the only node whose requests are delivered.
 	onlySender kafka.BrokerID
-	// corrupted is the node that has lost state, or 0. fewestVoters is the smallest voter set's size.
-	corrupted    kafka.BrokerID
-	fewestVoters int
+	// corrupted is the node that has lost state, or 0.
+	corrupted kafka.BrokerID
+	// shrunk is set once a removal may have left fewer than three voters.
+	shrunk bool
 	// fetchRecordsMax is the maximum number of records in a response.
 	fetchRecordsMax int
 	// leaders and committed are the history against which the invariants are checked.
@@ -141,7 +142,6 @@ func newWorld(voters, observers int, seed uint64) *world {
 		w.machines = append(w.machines, &machine{world: w, self: Voter{ID: kafka.BrokerID(i + 1)},
 			saved: StateOfNew(), random: counter{seed + uint64(i)*977}})
 	}
-	w.fewestVoters = voters
 	for _, m := range w.machines[:voters] {
 		w.founders = append(w.founders, m.self)
 	}
@@ -298,8 +298,10 @@ func (m *machine) takeSnapshot() {
 func (m *machine) install(end int) {
 	m.world.tracef("%d installs the snapshot that ends at offset %d", m.self.ID, end)
 	m.log = memoryLog{slices.Clone(m.world.committed[:end]), end, end, end}
-	voters, _ := m.loggedVoters()
-	m.step(&VotersAppended{kafka.Offset(end - 1), voters})
+	if !m.isStatic() || len(m.node.Sets) > 0 {
+		voters, _ := m.loggedVoters()
+		m.step(&VotersAppended{kafka.Offset(end - 1), voters})
+	}
 	m.step(Flushed{})
 }
 
@@ -316,6 +318,9 @@ func (m *machine) send(effect Effect) {
 	w := m.world
 	switch e := effect.(type) {
 	case *Send:
+		if q, ok := e.Request.(*Vote); ok {
+			q.Static = m.isStatic()
+		}
 		w.tags++
 		w.inFlight = append(w.inFlight,
 			&packet{from: m.self.ID, to: e.To, request: e.Request, tag: w.tags})

@@ -9,7 +9,7 @@ import (
 
 // intercept performs a step and the events after it, until a matching message is in flight.
 func (w *model) intercept(step string, matches func(*message) bool) *message {
-	w.parse(step)[0].Do()
+	w.command(step)
 	for {
 		w.Check()
 		if at := slices.IndexFunc(w.inFlight, matches); at >= 0 {

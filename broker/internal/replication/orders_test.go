@@ -30,14 +30,16 @@ var scenarios = []scenario{
 //
 //soak:exhaustive
 func TestEveryMessageOrder(t *testing.T) {
-	explore(t, enumerate.EveryOrder, enumerate.Bounds{Depth: suite.Size(5, 0)})
+	bounds := enumerate.Bounds{Depth: suite.Size(5, 0)}
+	enumerate.RunEach(t, scenarios, enumerate.EveryOrder, bounds)
 }
 
 // The invariants hold for every single fault or reordering.
 //
 //soak:exhaustive
 func TestEveryFault(t *testing.T) {
-	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 1})
+	bounds := enumerate.Bounds{Deviations: 1}
+	enumerate.RunEach(t, scenarios, enumerate.DefaultOrder, bounds)
 }
 
 // The invariants hold for every pair of them near the start of a script.
@@ -45,7 +47,8 @@ func TestEveryFault(t *testing.T) {
 //soak:exhaustive
 func TestEveryPairOfFaults(t *testing.T) {
 	suite.LongOnly(t)
-	explore(t, enumerate.DefaultOrder, enumerate.Bounds{Deviations: 2, Depth: 10})
+	bounds := enumerate.Bounds{Deviations: 2, Depth: 10}
+	enumerate.RunEach(t, scenarios, enumerate.DefaultOrder, bounds)
 }
 
 // The invariants hold for more faults, in random orders.
@@ -53,26 +56,15 @@ func TestEveryPairOfFaults(t *testing.T) {
 //soak:random
 func TestRandomMessageOrders(t *testing.T) {
 	suite.QuickChecks(t, 30)
-	for _, s := range scenarios {
-		t.Run(s.name, func(t *testing.T) {
-			enumerate.Random(t, enumerate.Bounds{Deviations: 16, Depth: 60},
-				func(c *enumerate.Case) { s.play(c, enumerate.EveryOrder) })
-		})
-	}
+	enumerate.RandomEach(t, scenarios, enumerate.Bounds{Deviations: 16, Depth: 60})
 }
 
-func explore(t *testing.T, order enumerate.Order, bounds enumerate.Bounds) {
-	for _, s := range scenarios {
-		t.Run(s.name, func(t *testing.T) {
-			enumerate.Run(t, bounds, func(c *enumerate.Case) { s.play(c, order) })
-		})
-	}
-}
+func (s scenario) Name() string { return s.name }
 
-func (s scenario) play(c *enumerate.Case, order enumerate.Order) {
+func (s scenario) Play(c *enumerate.Case, order enumerate.Order) {
 	w := newModel(c, order, s.minISR)
 	w.prepare(s.setup)
-	if c.Play(w, w.parse(s.script), order) {
+	if c.Play(w, enumerate.Script(s.script, w.command), order) {
 		w.checkLiveness()
 	}
 }
@@ -80,24 +72,20 @@ func (s scenario) play(c *enumerate.Case, order enumerate.Order) {
 // prepare runs a script without choices.
 func (w *model) prepare(script string) {
 	w.settle()
-	for _, step := range w.parse(script) {
+	for _, step := range enumerate.Script(script, w.command) {
 		step.Do()
 		w.settle()
 	}
 }
 
-func (w *model) parse(script string) (steps enumerate.Actions) {
-	for step := range strings.SplitSeq(script, ", ") {
-		switch verb, argument, _ := strings.Cut(step, " "); verb {
-		case "":
-		case "wait":
-			steps.Add(step, nil, func() { w.wait(joinBackoffMax) })
-		case "lag":
-			steps.Add(step, nil, func() { w.wait(2 * modelLag) })
-		default:
-			b := w.broker(kafka.BrokerID(suite.Must(strconv.Atoi(argument))))
-			steps.Add(step, nil, func() { b.command(verb) })
-		}
+func (w *model) command(step string) {
+	verb, argument, _ := strings.Cut(step, " ")
+	switch verb {
+	case "wait":
+		w.wait(joinBackoffMax)
+	case "lag":
+		w.wait(2 * modelLag)
+	default:
+		w.broker(kafka.BrokerID(suite.Must(strconv.Atoi(argument)))).command(verb)
 	}
-	return steps
 }
