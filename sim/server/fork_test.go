@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,8 +12,10 @@ import (
 
 	"odradek/broker"
 	"odradek/controller"
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/record"
 	"odradek/internal/testing/suite"
 	"odradek/sim/client"
 	"odradek/sim/server"
@@ -188,6 +191,46 @@ func TestForkDoesNotWaitForLostVoters(t *testing.T) {
 	s.world.RunFor(30 * time.Second)
 	s.commit()
 	s.do(s.readAll)
+}
+
+// A controller that finds the new voter set cannot tell which voters were lost. A failover may keep
+// any prefix of the log, so the ISRs must be discarded before that record.
+func TestForkSurvivesAFailoverAfterItsVoterSet(t *testing.T) {
+	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
+	n := s.all[3]
+	n.Lost = nodeIDs(3, 5)
+	s.all[2].Kill()
+	s.steps(s.all[4].Kill, n.Kill)
+	n.Start()
+	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool {
+		q := n.Quorum()
+		return q == nil || len(q.Sets) == 0 || q.Log.FlushedEndOffset() <= q.Sets[0].From
+	})
+	voterSet := n.Quorum().Sets[0].From
+	s.steps(n.Kill, n.Start)
+	s.world.RunFor(30 * time.Second)
+	s.commit()
+	s.do(s.readAll)
+
+	s.steps(n.Stop)
+	p := lastPartitionRecord(n, voterSet)
+	if len(p.ISR) > 0 || !slices.Equal(slices.Sorted(slices.Values(p.LastKnownELR)), nodeIDs(1, 2)) {
+		t.Errorf("before the voter set, the partition is %+v", p)
+	}
+}
+
+// lastPartitionRecord reads a stopped node's metadata log up to an offset.
+func lastPartitionRecord(n *server.Node, end kafka.Offset) (last *record.PartitionRecord) {
+	segment, _ := n.Disk().Contents(kafka.MetadataTopic + "-0/00000000000000000000.log")
+	for b := batch.Batch(segment); b.BaseOffset() < end; b = b[b.SizeInHeader():] {
+		records := b[:b.SizeInHeader()].Records(batch.Limits{})
+		for !b.IsControl() && records.Next() {
+			if p, ok := suite.Must(record.Parse(records.Record().Value)).(*record.PartitionRecord); ok {
+				last = p
+			}
+		}
+	}
+	return last
 }
 
 func TestForkKnowsLostVotersThatTheSettingsOmit(t *testing.T) {
