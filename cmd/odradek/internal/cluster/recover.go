@@ -85,6 +85,9 @@ type loss struct {
 	unverified int
 	// elect holds the partitions counted in stale, which need an unclean leader election.
 	elect kadm.TopicsSet
+	// awaited holds the surviving brokers that are down, and whose logs a recovery with --lost-voters
+	// has yet to compare.
+	awaited []int32
 	// unknown holds the given nodes that are not brokers of the cluster, and may be mistyped.
 	unknown []kafka.BrokerID
 	// unreplicated holds the partitions without a surviving replica. Those of stored are in the object
@@ -121,6 +124,9 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 				l.stale++
 				l.elect.Add(p.Topic, p.Partition)
 				extent = "latest"
+				if len(p.ISR) == 0 && p.LeaderEpoch >= quorum.GenerationGap {
+					l.await(left, metadata.Brokers.NodeIDs())
+				}
 			default:
 				l.lost++
 				l.unreplicated.Add(p.Topic, p.Partition)
@@ -129,6 +135,14 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 		}
 	}
 	return l
+}
+
+func (l *loss) await(survivors, running []int32) {
+	for _, id := range survivors {
+		if !slices.Contains(running, id) && !slices.Contains(l.awaited, id) {
+			l.awaited = append(l.awaited, id)
+		}
+	}
 }
 
 // consult adds what the object store has of the partitions without a surviving replica.
@@ -163,6 +177,10 @@ func (l *loss) change(k *connection.Connector, client *kgo.Client, store *remote
 	for _, p := range l.offline {
 		c.Effects = append(c.Effects, remote.DescribeRecovery(p))
 		c.Risks = []string{remote.RecoveryRisk}
+	}
+	for _, id := range l.awaited {
+		c.Risks = append(c.Risks, fmt.Sprintf("broker %d is down but not named as lost, and may have "+
+			"the records that this would lose; start it first", id))
 	}
 	if len(c.Effects) == 0 {
 		return c

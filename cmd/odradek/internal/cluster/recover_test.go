@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -19,5 +20,22 @@ func TestLossMarksISRUnverifiedAfterFork(t *testing.T) {
 	}}}}, []kafka.BrokerID{2})
 	if got := [4]int{l.intact, l.unverified, l.stale, l.lost}; got != [4]int{2, 1, 1, 1} {
 		t.Errorf("intact, unverified, stale and lost: %v", got)
+	}
+}
+
+// Brokers exit after a fork if their metadata is ahead, and may have the only complete logs.
+func TestRecoveryWithoutASurvivorNeedsConfirmation(t *testing.T) {
+	waiting := kadm.PartitionDetail{Replicas: []int32{1, 2, 3},
+		LeaderEpoch: int32(quorum.ForkEpoch(0, 0))}
+	metadata := &kadm.Metadata{Brokers: kadm.BrokerDetails{{NodeID: 1}},
+		Topics: kadm.TopicDetails{"orders": {Partitions: kadm.PartitionDetails{0: waiting, 1: waiting}}}}
+	risks := func(lost ...kafka.BrokerID) []string {
+		return lossOf(metadata, lost).change(nil, nil, nil, false).Risks
+	}
+	if got := risks(3); len(got) != 1 || !strings.HasPrefix(got[0], "broker 2 is down") {
+		t.Errorf("with broker 2 down, the risks are %q", got)
+	}
+	if got := risks(2, 3); len(got) != 0 {
+		t.Errorf("with broker 2 lost, the risks are %q", got)
 	}
 }
