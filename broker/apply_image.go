@@ -91,6 +91,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	s.tiering.ImageApplied()
 	s.groups.TopicsChanged(changes.Topics)
 	deleted := s.partitions.DropRoutes(changes.Topics)
+	s.groups.BeginDeletion(deleted)
 	for _, change := range changes.Topics {
 		if change.New != nil {
 			s.partitions.SetRoute(change)

@@ -120,6 +120,32 @@ func TestCommitOnFullDisk(t *testing.T) {
 	}
 }
 
+// An offset without a topic ID is hidden from a recreated topic until its tombstone is written.
+func TestTopicDeletionOnFullDisk(t *testing.T) {
+	c, full := newGroupNode(t)
+	n := c.node
+	running, _ := n.coordinatorOf("readers")
+	groupsOf(running).Apply(&record.OffsetCommit{Group: "readers", Topic: testTopic,
+		Value: &record.OffsetCommitValue{Offset: 5}})
+	expect := func(when string, offset kafka.Offset, stored int) {
+		n.loop.Turn(n.Now().Plus(2 * time.Second))
+		n.runUntilIdle()
+		records := slices.Collect(groupsOf(running).Stored())
+		if got := c.committed(); got != offset || len(records) != stored {
+			t.Errorf("%s: the offset is %d, and %d records are stored", when, got, len(records))
+		}
+	}
+	expect("before the deletion", 5, 1)
+	*full = true
+	c.roundTrip(&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic},
+		TimeoutMillis: 1000}, wire.KeyDeleteTopics)
+	n.runUntilIdle()
+	n.createTopic(1)
+	expect("on a full disk", kafka.NoOffset, 1)
+	*full = false
+	expect("with free space", kafka.NoOffset, 0)
+}
+
 // join joins the group as its only member and returns the response.
 func (c *testConn) join(memberID string) *kmsg.JoinGroupResponse {
 	q := kmsg.NewPtrJoinGroupRequest()

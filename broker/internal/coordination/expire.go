@@ -18,7 +18,11 @@ func (r *Router) Expire(t *task.Task, kind *Kind, lifetimeMs int64,
 			}
 			m.SkippedMs = r.Clock.SkippedMs(lifetimeMs)
 			d := cleanUp(machine, m)
-			deleted += len(d.Records)
+			for _, record := range d.Records {
+				if record.AppendValue(nil) == nil {
+					deleted++
+				}
+			}
 			return d
 		})
 		if deleted > 0 && code == kafka.None {

@@ -120,7 +120,7 @@ func (c *commit) Answered(response kmsg.Response) {
 // the error for an oversized commit. Unknown partitions are still reported as unknown.
 func (c *commit) Refused(code kafka.ErrorCode) {
 	if code == kafka.ErrMessageTooLarge {
-		existing := offset.NewCommit(groupTopics{c.owner.Image, c.owner.topicVersions}, &c.request)
+		existing := offset.NewCommit(c.owner.topics(), &c.request)
 		c.Answered(existing.Refuse(group.WriteError(&c.request, code)))
 		return
 	}

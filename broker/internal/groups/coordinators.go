@@ -53,24 +53,3 @@ func (h *Handler) CleanupLoop(t *task.Task) {
 			})
 	}
 }
-
-// TopicsDeleted removes the offsets of deleted topics from the shard's coordinators. If it is
-// interrupted, CleanupLoop removes the rest.
-func (h *Handler) TopicsDeleted(names []string) {
-	if len(names) == 0 {
-		return
-	}
-	for _, c := range h.router.CoordinatorsOf(&h.router.Kinds.Group) {
-		h.World.Loop.Spawn("forget offsets of deleted topics", func(t *task.Task) {
-			for c.AwaitLoaded(t) {
-				deleted := group.Deletion{Topics: names}
-				_ = c.Ask(t, func(machine coordinator.Machine, m coordinator.Moment) coordinator.Decision {
-					return machine.(*group.Coordinator).TopicsDeleted(m, &deleted)
-				})
-				if c.Refusal() == kafka.None {
-					return // done; if the coordinator is reloading, the loop retries
-				}
-			}
-		})
-	}
-}

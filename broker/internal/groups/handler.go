@@ -52,6 +52,8 @@ type Handler struct {
 	racks          map[kafka.BrokerID]string
 	topicHashes    consumer.TopicHashes
 	subscriptions  subscriptions
+	// deleting counts the deletions of each topic name whose offsets are still being removed.
+	deleting map[string]int
 	// creations maps the internal topics of streams groups to the error of a recent creation attempt,
 	// or to "" while the creation is in flight.
 	creations map[string]string
@@ -66,6 +68,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, router: d.Router, cluster: d.Cluster, partitions: d.Partitions,
 		persister: d.Persister, shareOperations: map[string]*shareOperation{},
 		leaders:   newEndOffsetChannel(ctx, d.Dialer),
+		deleting:  map[string]int{},
 		creations: map[string]string{},
 		memberIDs: ctx.World.Random.Fork("member ids")}
 	h.topicHashes.Account = ctx.Budget.Open(budget.Responses)

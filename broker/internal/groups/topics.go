@@ -12,10 +12,11 @@ import (
 type groupTopics struct {
 	image *image.Image
 	topicVersions
+	deleting map[string]int
 }
 
 // topics returns the topics of the shard's current image.
-func (h *Handler) topics() groupTopics { return groupTopics{h.Image, h.topicVersions} }
+func (h *Handler) topics() groupTopics { return groupTopics{h.Image, h.topicVersions, h.deleting} }
 
 // topicVersions records when the topics last changed, as offsets in the metadata log.
 type topicVersions struct {
@@ -38,6 +39,9 @@ func (g groupTopics) Version() int64 { return int64(g.changed) }
 
 // Created implements group.Topics.
 func (g groupTopics) Created() int64 { return int64(g.created) }
+
+// IsDeleting implements the optional method of offset.Topics.
+func (g groupTopics) IsDeleting(name string) bool { return g.deleting[name] > 0 }
 
 // Names implements group.Topics.
 func (g groupTopics) Names(first string) iter.Seq[string] {

@@ -232,7 +232,7 @@ func TestManyGroups(t *testing.T) {
 			r := &record.OffsetCommit{Group: fmt.Sprint("g", g), Topic: "t",
 				Partition: kafka.Partition(p), Value: &record.OffsetCommitValue{
 					Offset: kafka.Offset(g), CommitTimestamp: w.wall,
-					ExpireTimestamp: kafka.NoTimestamp}}
+					ExpireTimestamp: kafka.NoTimestamp, TopicID: w.topics[0].id}}
 			log = append(log, r)
 		}
 	}
@@ -270,6 +270,35 @@ func TestManyGroups(t *testing.T) {
 	}
 	if left := stored(t, w.coordinator); left != "" {
 		t.Errorf("%d bytes are left", len(left))
+	}
+}
+
+// The tombstone of an offset without a topic ID must precede a pending offset of the new topic.
+func TestTransactionalCommitAwaitsDeletion(t *testing.T) {
+	for committed, want := range map[bool]int64{true: 7, false: -1} {
+		w := newWorld()
+		w.reloads = true
+		w.topics.create("u", 1)
+		w.load([]record.Record{&record.OffsetCommit{Group: "g", Topic: "u",
+			Value: &record.OffsetCommitValue{Offset: 5, ExpireTimestamp: kafka.NoTimestamp}}})
+		commit := func(want kafka.ErrorCode) {
+			_, d := w.send(t, coordinator.Client{}, txnCommit("g", 1, 7))
+			w.write(t, d)
+			result := d.Answers[0].Response.(*kmsg.TxnOffsetCommitResponse).Topics[0].Partitions[0]
+			if got := kafka.ErrorCode(result.ErrorCode); got != want {
+				t.Fatalf("the commit returns %v, want %v", got, want)
+			}
+		}
+		w.topics.drop("u")
+		w.topics.create("u", 1)
+		commit(kafka.ErrCoordinatorLoadInProgress)
+		w.write(t, w.coordinator.TopicsDeleted(w.moment(), &group.Deletion{Topics: []string{"u"}}))
+		commit(kafka.None)
+		w.topics.endDeletions()
+		w.writeMarker(1, committed)
+		if got := w.fetch(t, "g", "u", 0); got != want {
+			t.Errorf("committed %v: the offset is %d, want %d", committed, got, want)
+		}
 	}
 }
 

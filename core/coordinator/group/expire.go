@@ -46,9 +46,9 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	return d
 }
 
-// CleanUp deletes expired offsets, offsets of deleted topics and unused groups. Call it every
-// offsets.retention.check.interval.ms and, if the decision has More set, again after applying the
-// records.
+// CleanUp deletes expired offsets, offsets of deleted topics and unused groups, and adds missing
+// topic IDs to offsets. Call it every offsets.retention.check.interval.ms and, if the decision has
+// More set, again after applying the records.
 func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
@@ -64,7 +64,11 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	for id, g := range c.groups.From(first) {
 		c.options.Pace.Work(groupUnits)
 		if !room.Full() && seen < offsetsSeenMax {
+			written := len(d.Records)
 			seen += 1 + c.cleanUp(s, room, id, g)
+			if len(d.Records) == written { // otherwise a rewritten offset could follow its tombstone
+				c.offsets.Adopt(s.Topics, id, room, &d)
+			}
 		} else {
 			d.More = true
 		}
@@ -98,9 +102,9 @@ func (c *Coordinator) cleanUp(s *Step, room *coordinator.Room, id string, g Grou
 	return seen
 }
 
-// removeOrphans deletes a group's offsets of topics that no longer exist, which a crash, a failover
-// or a failed write has kept TopicsDeleted from deleting. It returns the number of offsets scanned,
-// and whether it found any such offset.
+// removeOrphans deletes a group's offsets of topics that no longer exist, which a crash or a
+// failover has kept TopicsDeleted from deleting. It returns the number of offsets scanned, and
+// whether it found any such offset.
 func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) (seen int,
 	found bool) {
 	var existing kafka.TopicID // the last topic that was found

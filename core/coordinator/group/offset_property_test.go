@@ -9,12 +9,14 @@ import (
 	"pgregory.net/rapid"
 
 	"odradek/core/coordinator"
+	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 	"odradek/internal/testing/suite"
 )
 
 // OffsetFetch returns the last acknowledged commit for the current topic whose transaction, if any,
-// has committed. This holds while topics are recreated and the coordinator learns of it late.
+// has committed. This holds while topics are recreated and the coordinator learns of it late or
+// never, and for offsets that an earlier coordinator has stored without a topic ID.
 //
 //soak:random
 func TestOffsetsMatchModel(t *testing.T) {
@@ -26,17 +28,15 @@ func TestOffsetsMatchModel(t *testing.T) {
 			"commit again": m.commit,
 			"end":          m.end,
 			"delete":       m.deleteGroup,
-			"notify":       m.notifyDeletion,
+			"inherit":      m.inherit,
+			"notify":       m.notify,
 			"fail over":    m.failOver,
 			"recreate": func(*rapid.T) {
 				m.topics.drop("u")
 				m.topics.create("u", 1)
 			},
-			"clean up": func(t *rapid.T) {
-				m.pass(time.Minute)
-				m.runJob(t, m.coordinator.CleanUp)
-			},
-			"": m.check,
+			"clean up": m.cleanUp,
+			"":         m.check,
 		})
 	})
 }
@@ -46,6 +46,8 @@ type offsetModel struct {
 	*randomRun
 	// commits holds those that are neither aborted nor deleted, in order.
 	commits []modelCommit
+	// inherited is set while an offset may lack its topic ID.
+	inherited bool
 }
 
 type modelCommit struct {
@@ -65,8 +67,54 @@ func (m *offsetModel) commit(t *rapid.T) {
 	if c.producer != 0 {
 		q = txnCommit("a", c.producer, c.offset)
 	}
-	m.sendAs(&fakeMember{}, t, q)
+	_, d := m.send(t, coordinator.Client{}, q)
+	m.write(t, d)
+	if r, ok := d.Answers[0].Response.(*kmsg.TxnOffsetCommitResponse); ok {
+		code := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
+		if code == kafka.ErrCoordinatorLoadInProgress && m.inherited && m.topics.IsDeleting("u") {
+			return
+		}
+	}
 	m.commits = append(m.commits, c)
+}
+
+// inherit stores an offset without a topic ID, as Apache Kafka may.
+func (m *offsetModel) inherit(t *rapid.T) {
+	if m.topics.IsDeleting("u") {
+		m.notify(t)
+	}
+	c := modelCommit{offset: int64(m.tickets), producer: pick[int64](t, "producer", 0, 0, 1, 2)}
+	c.topic, _ = m.topics.TopicID("u")
+	var d coordinator.Decision
+	d.Write(&record.OffsetCommit{Group: "a", Topic: "u", Value: &record.OffsetCommitValue{
+		Offset: kafka.Offset(c.offset), CommitTimestamp: m.wall, ExpireTimestamp: kafka.NoTimestamp}})
+	if c.producer != 0 {
+		d.Producer = &coordinator.Producer{ID: kafka.ProducerID(c.producer)}
+	}
+	m.write(t, d)
+	m.commits = append(m.commits, c)
+	m.inherited = true
+}
+
+// notify ends the deletions. If all offsets have topic IDs, the coordinator may miss them.
+func (m *offsetModel) notify(t *rapid.T) {
+	if !m.topics.IsDeleting("u") {
+		t.Skip("no topic was deleted")
+	}
+	if m.inherited || rapid.Bool().Draw(t, "notified") {
+		m.notifyDeletion(t)
+	}
+	m.topics.endDeletions()
+	m.inherited = false
+}
+
+func (m *offsetModel) cleanUp(t *rapid.T) {
+	m.pass(time.Minute)
+	m.runJob(t, m.coordinator.CleanUp)
+	isOpen := func(c modelCommit) bool { return c.producer != 0 }
+	if !m.topics.IsDeleting("u") && !slices.ContainsFunc(m.commits, isOpen) {
+		m.inherited = false
+	}
 }
 
 func txnCommit(group string, producer, offset int64) kmsg.Request {

@@ -33,9 +33,11 @@ import (
 //	topic NAME PARTITIONS       create or resize a topic
 //	drop NAME                   delete a topic without notifying the coordinator
 //	hear NAME                   notify the coordinator of the deletion
+//	miss                        never notify the coordinator of the deletions so far
 //	advance MS                  advance the clock, firing timers on the way
 //	clean-up                    delete expired offsets and unused groups
-//	open PRODUCER GROUP T/P:N   commit an offset in the producer's open transaction
+//	open PRODUCER GROUP T/P:N   commit an offset in the producer's open transaction;
+//	                            "no-topic-id" stores it without one
 //	end PRODUCER commit|abort   end the producer's transaction
 //	restart                     load a new coordinator from the log
 //	compact, compact all        compact the log; "all" also drops tombstones
@@ -128,6 +130,9 @@ func (s *scenario) runEvent(t *testing.T, c *script.Command) {
 			more = d.More
 			s.applyDecision(t, d)
 		}
+		s.topics.endDeletions()
+	case "miss":
+		s.topics.endDeletions()
 	case "advance":
 		end := s.now.Plus(time.Duration(c.Int(0)) * time.Millisecond)
 		for next := s.coordinator.NextDeadline(); next <= end; next = s.coordinator.NextDeadline() {
@@ -185,7 +190,9 @@ func (s *scenario) commitOpen(c *script.Command) {
 		Partition: kafka.Partition(c.ParseInt(partition)), Value: &record.OffsetCommitValue{
 			Offset: kafka.Offset(c.ParseInt(offset)), LeaderEpoch: kafka.NoLeaderEpoch,
 			CommitTimestamp: s.wall, ExpireTimestamp: kafka.NoTimestamp}}
-	r.Value.TopicID, _ = s.topics.TopicID(topic)
+	if !c.Has("no-topic-id") {
+		r.Value.TopicID, _ = s.topics.TopicID(topic)
+	}
 	s.store(coordinator.Decision{Records: []record.Record{r},
 		Producer: &coordinator.Producer{ID: kafka.ProducerID(c.Int(0))}})
 }

@@ -16,7 +16,11 @@ func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
 	commit := c.offsets.NewCommit(s.Topics, request)
 	committer := offset.CommitterOf(request)
 	committer.Transactional = true
-	if code := c.mayCommit(s, request, committer, commit); code != kafka.None {
+	code := c.mayCommit(s, request, committer, commit)
+	if code == kafka.None && c.offsets.AwaitsDeletion(s.Topics, commit) {
+		code = kafka.ErrCoordinatorLoadInProgress
+	}
+	if code != kafka.None {
 		s.respond(toTxnResponse(commit.Refuse(code), q.Version))
 		return
 	}

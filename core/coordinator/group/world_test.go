@@ -186,6 +186,8 @@ type topic struct {
 	name       string
 	id         kafka.TopicID
 	partitions int32
+	// deleting is a deleted topic's name while a call to TopicsDeleted is outstanding.
+	deleting string
 }
 
 func (t topics) TopicID(name string) (kafka.TopicID, bool) {
@@ -256,15 +258,26 @@ func (t *topics) create(name string, partitions int32) {
 		}
 		nextID = max(nextID, topic.id[15]+1)
 	}
-	*t = append(*t, topic{name, kafka.TopicID{15: nextID}, partitions})
+	*t = append(*t, topic{name: name, id: kafka.TopicID{15: nextID}, partitions: partitions})
 }
 
 // drop deletes a topic but keeps its entry, so that the ID is not reused.
 func (t topics) drop(name string) {
 	for i := range t {
 		if t[i].name == name {
-			t[i].name, t[i].partitions = "", 0
+			t[i] = topic{id: t[i].id, deleting: name}
 		}
+	}
+}
+
+func (t topics) IsDeleting(name string) bool {
+	return slices.ContainsFunc(t, func(topic topic) bool { return topic.deleting == name })
+}
+
+// endDeletions records that TopicsDeleted has finished, or will never be called.
+func (t topics) endDeletions() {
+	for i := range t {
+		t[i].deleting = ""
 	}
 }
 

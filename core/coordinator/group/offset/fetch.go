@@ -109,7 +109,7 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 				continue
 			}
 			value := s.Get(q.Group, Key{name, p})
-			if value != nil && topicRecreated(value.TopicID, currentID) {
+			if value != nil && isStale(topics, name, value.TopicID, currentID) {
 				value = nil
 			}
 			if value != nil && value.Metadata != "" {
@@ -126,12 +126,6 @@ func (s *Store) Fetch(topics Topics, version int16, q *kmsg.OffsetFetchRequestGr
 	return response
 }
 
-// topicRecreated reports whether an offset belongs to an earlier topic of the same name: both IDs
-// are known and they differ. After a failover, such an offset can remain until the next cleanup.
-func topicRecreated(committed, current kafka.TopicID) bool {
-	return !committed.IsZero() && !current.IsZero() && committed != current
-}
-
 // fetchAll returns all offsets of a group. Version 10 omits topics whose ID is unknown.
 func (s *Store) fetchAll(topics Topics, version int16, group string,
 	stable bool) []kmsg.OffsetFetchResponseGroupTopic {
@@ -144,7 +138,7 @@ func (s *Store) fetchAll(topics Topics, version int16, group string,
 			last = key.Topic
 			currentID, _ = topics.TopicID(last)
 		}
-		if topicRecreated(value.TopicID, currentID) {
+		if isStale(topics, key.Topic, value.TopicID, currentID) {
 			continue
 		}
 		if len(response) == 0 || response[len(response)-1].Topic != key.Topic {
