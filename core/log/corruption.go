@@ -44,8 +44,6 @@ type integrity struct {
 	epochsDiffer bool
 	// last describes the latest call of Verify.
 	last lastVerify
-	// divided has the long spans that readers are in, oldest first.
-	divided []dividedSpan
 	// digestsDropped is set while the journal may have digests that a repair has dropped.
 	digestsDropped bool
 	// rebuilding is held while a transaction index is rebuilt. rebuildsSoon is set while the task of
@@ -82,6 +80,7 @@ func (l *Log) record(s *segment.Segment, c *Corruption) {
 		return
 	}
 	l.integrity.suspect = true
+	s.NoteCold() // the device has supplied pages, so earlier verifications no longer count
 	// Clear the cached positions, so that reads go through readSegment, which avoids corrupt ranges.
 	l.tail.Clear()
 	l.reads.Clear()

@@ -2,11 +2,11 @@ package log
 
 import (
 	"errors"
-	"slices"
 	"sort"
 
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/index"
@@ -22,15 +22,13 @@ import (
 // it, and divides it into pieces with digests of their own, which are kept in memory. Each read
 // then compares only its pieces.
 //
-// foreign_locate.go handles a mismatch, foreign_repair.go the repair, and foreign_unknown.go the
-// batches without digests.
+// foreign_pieces.go caches the pieces, foreign_locate.go and foreign_offsets.go handle a mismatch,
+// foreign_repair.go the repair, and foreign_unknown.go the batches without digests.
 
 const (
 	errForeign defect = "the batches are not the ones that were written"
 	// piecesPerSpan is the number of pieces in a span that has not been merged.
 	piecesPerSpan = 8
-	// dividedMax limits a log's divided spans. A sequential reader needs one.
-	dividedMax = 16
 )
 
 // span is a digest.Span with both of its boundaries.
@@ -39,32 +37,30 @@ type span struct {
 	digest.Digest
 }
 
+func (sp span) positions() digest.Range {
+	return digest.Range{From: sp.from.Position, End: sp.to.Position}
+}
+
 // piece is the positions [from, end), and the digest.Digest.Sum of their batches.
 type piece struct {
 	from, end int64
-	sum       uint32
-}
-
-// dividedSpan has the pieces of a span. They omit the invalid batches.
-type dividedSpan struct {
-	// piece is the span when it was last divided. It may have grown since.
-	piece
-	pieces []piece
-	// isUnconfirmed is set if the pieces could not be compared with the span's digest.
-	isUnconfirmed bool
-	// The pieces are valid for segment while its Rewrites equals rewrites.
-	segment  *segment.Segment
-	rewrites int
+	sum       digest.Sum
 }
 
 // checkOwn compares the batches in a range with their digests, for a caller that reads them without
 // Verify. It returns a corrupt range among them, or a read error. It skips a segment that
 // is being truncated or is no longer part of the log.
 func (l *Log) checkOwn(t *task.Task, s *segment.Segment, r digest.Range) error {
+	_, err := l.confirm(t, s, r)
+	return err
+}
+
+// confirm is like checkOwn, and also returns the first span that it could not compare, or nil.
+func (l *Log) confirm(t *task.Task, s *segment.Segment, r digest.Range) (*unconfirmedSpan, error) {
 	if r.From >= r.End || !l.isValid(l.cursorAt(s)) {
-		return nil
+		return nil, nil
 	}
-	v := verifier{log: l, task: t, until: r.End}
+	v := verifier{log: l, task: t, until: r.End, onlyCompares: true}
 	err := v.with(s, func() error {
 		for at := r.From; at < min(r.End, v.end.Position); at = v.ownEnd {
 			if err := v.compareAt(at); err != nil {
@@ -74,12 +70,12 @@ func (l *Log) checkOwn(t *task.Task, s *segment.Segment, r digest.Range) error {
 		return nil
 	})
 	if errors.Is(err, ErrInterrupted) {
-		return l.checkOwn(t, s, r)
+		return l.confirm(t, s, r)
 	}
 	if c := s.CorruptionWithin(r, l.LocalStartOffset()); c != nil {
-		return (*Corruption)(c)
+		return nil, (*Corruption)(c)
 	}
-	return err
+	return v.unconfirmed, err
 }
 
 // spanAt returns the span that contains a position.
@@ -112,7 +108,7 @@ func (v *verifier) compareAt(position int64) error {
 	next := piece{from: d.end, end: sp.to.Position, sum: sp.Sum - d.sum}
 	if position >= next.from && next.end-next.from > v.pieceBytes() {
 		var pieces []piece
-		var sum uint32
+		var sum digest.Sum
 		err := fileio.Reread(func() (err error) {
 			pieces, sum, err = v.lookAhead(sp).divide(digest.Range{From: next.from, End: next.end})
 			return err
@@ -128,6 +124,9 @@ func (v *verifier) compareAt(position int64) error {
 			return v.handleMismatch(sp)
 		}
 		d = v.remember(d, sp, pieces)
+		if v.onlyCompares {
+			return nil
+		}
 	}
 	if position < d.end {
 		i := sort.Search(len(d.pieces), func(i int) bool { return d.pieces[i].end > position })
@@ -164,7 +163,7 @@ func (v *verifier) lookAhead(sp span) *verifier {
 }
 
 // divide returns the pieces of a range, and their total.
-func (v *verifier) divide(r digest.Range) (pieces []piece, sum uint32, _ error) {
+func (v *verifier) divide(r digest.Range) (pieces []piece, sum digest.Sum, _ error) {
 	for r.From < r.End {
 		next, err := v.readPiece(r)
 		if err != nil {
@@ -194,43 +193,8 @@ func (v *verifier) readPiece(r digest.Range) (piece, error) {
 		if size < batch.HeaderSize || p.end+size > r.End {
 			return p, errLength
 		}
-		p.sum += digest.Of(p.end, b.CRC()).Sum
+		p.sum += digest.Of(p.end, batchfile.ReadHeader(b)).Sum
 		p.end += size
 	}
 	return p, nil
-}
-
-// divisionOf returns what is divided of a span, which may be nothing.
-func (v *verifier) divisionOf(sp span) dividedSpan {
-	for _, d := range v.log.integrity.divided {
-		isCurrent := d.segment == v.segment && d.rewrites == v.segment.Rewrites
-		if isCurrent && d.from == sp.from.Position && d.end <= sp.to.Position {
-			return d
-		}
-	}
-	return v.undivided(sp)
-}
-
-func (v *verifier) undivided(sp span) dividedSpan {
-	return dividedSpan{piece: piece{from: sp.from.Position, end: sp.from.Position},
-		segment: v.segment, rewrites: v.segment.Rewrites}
-}
-
-// remember adds the remaining pieces of a span to d, and stores the result. It drops the previous
-// span, which a sequential reader has left.
-func (v *verifier) remember(d dividedSpan, sp span, pieces []piece) dividedSpan {
-	d.end, d.sum = sp.to.Position, sp.Sum
-	d.pieces = slices.Concat(d.pieces, pieces)
-	all := slices.DeleteFunc(v.log.integrity.divided, func(old dividedSpan) bool {
-		if old.segment == d.segment {
-			return old.from == d.from || old.end == d.from
-		}
-		isPrevious := old.segment.Next == sp.from.Base && old.end == old.segment.Size
-		return isPrevious || old.segment.Retired
-	})
-	if len(all) == dividedMax {
-		all = slices.Delete(all, 0, 1)
-	}
-	v.log.integrity.divided = append(all, d)
-	return d
 }

@@ -33,7 +33,7 @@ type survey struct {
 	all    digest.Digest
 	// invalid are the ranges between them.
 	invalid []*Corruption
-	// sums are the values that the invalid ranges may have added to the digest.
+	// sums are the values that the invalid ranges may have added to the digest's Content.
 	sums []uint32
 	// garbled is set if some bytes in the place of a header cannot be a header of any log.
 	garbled bool
@@ -47,8 +47,19 @@ func (v *verifier) handleMismatch(sp span) error {
 	if err != nil {
 		return err
 	}
+	pieces, sum, err := v.lookAhead(sp).divide(sp.positions())
+	if unlessDefect(err) != nil {
+		return err
+	}
 	corrupt := found.invalid
-	if !found.explains(sp.Sum) {
+	switch {
+	case err == nil && sum != sp.Sum && sum.Content() == sp.Sum.Content():
+		found.pieces = pieces
+		corrupt, err = v.locateMoved(sp, found)
+		if err != nil {
+			return err
+		}
+	case !found.explains(sp.Sum):
 		corrupt = []*Corruption{found.unconfirmed(sp)}
 		d.isUnconfirmed = found.garbled
 	}
@@ -92,7 +103,7 @@ func (s *survey) addValid(position int64, h batchfile.Header, pieceBytes int64) 
 	if n == 0 || s.pieces[n-1].end != position || position-s.pieces[n-1].from >= pieceBytes {
 		s.pieces = append(s.pieces, piece{from: position})
 	}
-	one := digest.Of(position, h.CRC)
+	one := digest.Of(position, h)
 	last := &s.pieces[len(s.pieces)-1]
 	last.end = position + h.Size
 	last.sum += one.Sum
@@ -114,7 +125,7 @@ func (v *verifier) surveyInvalid(found *survey, h batchfile.Header, cause error)
 	}
 	if err != nil { // the length is wrong, so assume a single batch
 		found.garbled = true
-		chained = digest.Of(from.Position, h.CRC).Sum
+		chained = digest.Of(from.Position, h).Sum
 	} else {
 		header, err := v.bytesAt(from.Position, batch.HeaderSize)
 		if err != nil {
@@ -122,12 +133,12 @@ func (v *verifier) surveyInvalid(found *survey, h batchfile.Header, cause error)
 		}
 		found.garbled = found.garbled || isGarbled(header)
 	}
-	crc, err := v.checksum(digest.Range{From: from.Position, End: to.Position})
+	h.CRC, err = v.checksum(digest.Range{From: from.Position, End: to.Position})
 	var sums []uint32
 	for _, sum := range found.sums {
-		sums = append(sums, sum+chained)
+		sums = append(sums, sum+chained.Content())
 		if len(found.invalid) <= correctedMax {
-			sums = append(sums, sum+digest.Of(from.Position, crc).Sum)
+			sums = append(sums, sum+digest.Of(from.Position, h).Sum.Content())
 		}
 	}
 	found.sums = sums
@@ -145,7 +156,9 @@ func isGarbled(header batch.Batch) bool {
 }
 
 // explains reports whether the invalid ranges alone account for the difference from a digest.
-func (s *survey) explains(sum uint32) bool { return slices.Contains(s.sums, sum-s.all.Sum) }
+func (s *survey) explains(sum digest.Sum) bool {
+	return slices.Contains(s.sums, (sum - s.all.Sum).Content())
+}
 
 // unconfirmed returns the part of a span that may have foreign batches.
 func (s *survey) unconfirmed(sp span) *Corruption {

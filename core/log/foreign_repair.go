@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"odradek/core/batch"
+	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
@@ -14,9 +15,10 @@ var errDigestsDropped = errors.New("the digests of the corrupt range were droppe
 
 // checkCopies compares the digests of a segment with what it would hold after a repair.
 //
-// Each replica compacts on its own, so a copy from a compacted log may differ and yet be right. The
-// digests are then dropped. In any other log, the copy is rejected if it fills a span. If it does
-// not, the rest of the span may be at fault, and the next verification decides.
+// A copy that differs is rejected if it fills a span. If it does not, the rest of the span may be
+// at fault, and the next verification decides. However, each replica compacts on its own, so a copy
+// from a compacted log may differ and yet be right. The digests are then dropped, unless they are
+// the evidence that the rest of the span has foreign batches.
 func (l *Log) checkCopies(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	s := segment.Of(c.stored())
 	end := c.Position + c.Length
@@ -27,7 +29,7 @@ func (l *Log) checkCopies(t *task.Task, c *Corruption, copies []batch.Batch) err
 			sp := v.spanAt(at)
 			copied := piece{from: at, end: at}
 			for ; len(copies) > 0 && copied.end < sp.to.Position; copies = copies[1:] {
-				copied.sum += digest.Of(copied.end, copies[0].CRC()).Sum
+				copied.sum += digest.Of(copied.end, batchfile.ReadHeader(copies[0])).Sum
 				copied.end += int64(len(copies[0]))
 			}
 			at = copied.end
@@ -36,16 +38,23 @@ func (l *Log) checkCopies(t *task.Task, c *Corruption, copies []batch.Batch) err
 				continue
 			}
 			matches, err := v.matchesWith(sp, copied)
-			switch {
-			case err != nil:
+			if err != nil {
 				return err
-			case matches:
-			case mayBeCompacted:
+			}
+			if matches {
+				continue
+			}
+			if !mayBeCompacted {
+				return ErrDifferentCopy
+			}
+			found, err := v.lookAhead(sp).survey()
+			if err != nil {
+				return err
+			}
+			if fillsSpan || found.explains(sp.Sum) || copied.end > sp.to.Position {
 				s.Spans.Forget(digest.Range{From: c.Position, End: end})
 				l.integrity.digestsDropped = true
 				return nil
-			default:
-				return ErrDifferentCopy
 			}
 		}
 		return nil

@@ -323,3 +323,85 @@ func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
 		}
 	})
 }
+
+// The gaps are wide enough for most flips of a low bit to overlap no other batch.
+//
+//soak:exhaustive
+func TestEveryFlippedBaseOffsetBetweenGapsIsCorrected(t *testing.T) {
+	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		r := &corruptible{T: t, task: tt, disk: n.disk, log: l}
+		for _, base := range []kafka.Offset{0, 9, 25, 28, 70, 131} {
+			b := records(3, 60, 1000)
+			b.SetBaseOffset(base)
+			b.SetLeaderEpoch(1)
+			err := l.AppendFetched(b)
+			suite.NoError(t, err)
+			r.batches = append(r.batches, b)
+		}
+		suite.NoError(t, l.Checkpoint(tt))
+		for number, want := range r.batches {
+			for bit := range 64 {
+				r.flip(number, bit)
+				read := r.readVerified(want.BaseOffset())
+				all := l.Corruptions()
+				if len(read) > 0 || len(all) != 1 {
+					t.Fatalf("batch %d, bit %d: read %d bytes, found %v", number, bit, len(read), all)
+				}
+				stored := r.edit(firstSegment, nil)[all[0].Position:][:all[0].Length]
+				if !l.CorrectOffset(tt, all[0], stored) || !bytes.Equal(stored, want) {
+					t.Fatalf("batch %d, bit %d is not corrected: %v", number, bit, all)
+				}
+				suite.NoError(t, l.Repair(tt, all[0], []batch.Batch{stored}))
+			}
+		}
+	})
+}
+
+func TestARepairInACompactedLogDoesNotAdoptAForeignBatch(t *testing.T) {
+	withCorruptible(t, func(r *corruptible) {
+		config := log.DefaultConfig()
+		config.Compact = true
+		r.log.SetConfig(config)
+		size := len(r.batches[0])
+		r.edit(firstSegment, func(b []byte) {
+			copy(b[size:], twinOf(r.batches[1]))
+			clear(b[3*size:][batch.PrefixSize:batch.HeaderSize])
+		})
+		for range 2 {
+			r.scrub()
+			for _, c := range r.log.Corruptions() {
+				suite.NoError(t, r.log.Repair(r.task, c, r.batches[c.Offset/3:c.End/3]))
+			}
+		}
+		if !bytes.Equal(r.edit(firstSegment, nil), slices.Concat(r.batches...)) {
+			t.Error("the foreign batch remains")
+		}
+	})
+}
+
+func TestScatteredReadersCompareEachSpanOnce(t *testing.T) {
+	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		const readers, batchesApart, valueBytes = 40, 50, 2000
+		for range readers * batchesApart {
+			mustAppend(t, l, records(1, valueBytes, 1000), 1)
+			flush(t, tt, l)
+		}
+		suite.NoError(t, l.Checkpoint(tt))
+		suite.NoError(t, l.CheckDigests(tt))
+		var read int
+		n.disk.Before = func(op disktest.Op) error {
+			if op.Kind == "read" && op.Name == firstSegment {
+				read += int(op.Length)
+			}
+			return nil
+		}
+		for reader := range kafka.Offset(readers) {
+			_, err := l.Verify(tt, reader*batchesApart, valueBytes)
+			suite.NoError(t, err)
+		}
+		const seekBytes = 128 << 10
+		if read > readers*(seekBytes+20*valueBytes) {
+			t.Errorf("each reader reads %d bytes", read/readers)
+		}
+	})
+}

@@ -65,7 +65,7 @@ func (a *indexAudit) visit(position int64, h batchfile.Header) {
 		a.offsets.Rebuilt, a.sinceEntry = append(a.offsets.Rebuilt, entry[:]...), 0
 		a.indexNewest()
 	}
-	a.spans.Add(h.Size, h.Next, h.CRC, s.Pool.SpanBytes)
+	a.spans.Add(h, s.Pool.SpanBytes)
 	a.sinceEntry += h.Size
 	a.Position = position + h.Size
 }

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"cmp"
 	"errors"
 
 	"odradek/core/batch"
@@ -35,6 +36,8 @@ func (l *Log) OffsetForTimestamp(
 	if err := l.Failed(); err != nil {
 		return notFound(), err
 	}
+	var unconfirmed *unconfirmedSpan
+	defer func() { l.integrity.last.unconfirmed = unconfirmed }()
 	// Segments can be deleted or merged while this blocks, so track the progress by offset.
 	for next := l.LocalStartOffset(); l.failed == nil && next < upTo; {
 		s := l.chain.From(next)
@@ -46,6 +49,7 @@ func (l *Log) OffsetForTimestamp(
 			found, err := l.searchSegment(t, s, func(r recordAt) bool {
 				return r.offset >= from && r.timestamp >= timestamp
 			}, timestamp, from)
+			unconfirmed = cmp.Or(unconfirmed, l.integrity.last.unconfirmed)
 			if err != nil || found.Found {
 				return found.below(upTo), err
 			}
@@ -62,6 +66,7 @@ func (l *Log) OffsetOfMaxTimestamp(t *task.Task, upTo kafka.Offset) (Found, erro
 	if err := l.Failed(); err != nil {
 		return notFound(), err
 	}
+	l.integrity.last.unconfirmed = nil
 	newest := l.chain.Segments[0]
 	for _, s := range l.chain.Segments {
 		if s.MaxTimestamp > newest.MaxTimestamp {
@@ -92,7 +97,8 @@ type recordAt struct {
 }
 
 // searchSegment returns the first matching record of a segment. It starts at the time index's
-// position for the timestamp atLeast, and skips batches that end before the offset start.
+// position for the timestamp atLeast, and skips batches that end before the offset start. Unless
+// it fails, it sets the result of Unconfirmed.
 func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
 	s.Acquire()
@@ -121,7 +127,7 @@ func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordA
 		return err
 	})
 	if err == nil || err == errStop {
-		err = l.checkOwn(t, s, digest.Range{From: position, End: end})
+		l.integrity.last.unconfirmed, err = l.confirm(t, s, digest.Range{From: position, End: end})
 	}
 	return found, err
 }

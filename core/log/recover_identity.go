@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
@@ -121,7 +122,7 @@ func (r *recovery) startsLike(dir string, l *RecoveredLog) (bool, error) {
 	if first == nil || err != nil {
 		return err == nil && l.state.Durable.Offset <= base, err
 	}
-	found := digest.Of(0, first.CRC()).First
+	found := digest.Of(0, batchfile.ReadHeader(first)).First
 	for _, s := range l.state.Segments {
 		if s.Base == base && s.Spans.Len() > 0 {
 			return s.Spans.At(0).First == found, nil

@@ -14,10 +14,11 @@ import (
 func TestSegmentMemoryMatchesTheHeap(t *testing.T) {
 	withFullSizeLog(t, log.Durable, func(tt *task.Task, n *node, l *log.Log) {
 		rollEveryBatch(t, tt, n, l, 2)
+		pool := segment.NewPool(nil, 0)
 		before := cost.Live()
 		segments := make([]*segment.Segment, 5000)
 		for i := range segments {
-			segments[i] = segment.New(nil, l.Dir(), 0)
+			segments[i] = segment.New(pool, l.Dir(), 0)
 		}
 		heap := (cost.Live() - before) / int64(len(segments))
 		runtime.KeepAlive(segments)

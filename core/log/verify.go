@@ -24,8 +24,8 @@ import (
 //	leader epoch  as in the leader epoch cache
 //	magic         2
 //
-// A base offset that moves within a gap left by compaction cannot be detected. For batches of
-// another log, see foreign.go.
+// The segment's digests detect a base offset that moves within a gap left by compaction, and the
+// batches of another log; see foreign.go.
 
 const (
 	// verifyStepBytes is how much is read and checked before other tasks run. Batches are checked in
@@ -114,6 +114,8 @@ type verifier struct {
 	// the cursor have been compared with them.
 	spans  digest.Spans
 	ownEnd int64
+	// onlyCompares is set if the batches are not verified after that comparison.
+	onlyCompares bool
 	// unconfirmed is the first span that ends after the offset wanted and could not be compared.
 	unconfirmed *unconfirmedSpan
 	wanted      kafka.Offset
@@ -365,7 +367,7 @@ func (v *verifier) check(at index.Boundary) (batchfile.Header, error) {
 	}
 	if h.Base > at.Base { // either compaction left a gap, or the base offset is corrupt and too high
 		next, err := v.header(end)
-		if err == nil && next.Base < h.Next {
+		if err == nil && next.Base < h.Next && v.segment.CorruptionAt(end) == nil {
 			return h, errOverlap
 		} else if err != nil && !isDefect(err) {
 			return h, err

@@ -4,6 +4,7 @@ import (
 	"sort"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
 )
 
 const (
@@ -11,24 +12,40 @@ const (
 	SpanBytes = 256 << 10
 	// mergedMax limits a merged span to this multiple of that length.
 	mergedMax = 32
+	// lagPerByte is the number of bytes that must follow a merged span, for each of its own. A
+	// reader's first read thus costs a fraction of its lag.
+	lagPerByte = 8
 )
 
 // Digest identifies consecutive batches. The zero value means that they are unknown.
 type Digest struct {
 	// Sum is the sum of their fingerprints.
-	Sum uint32
+	Sum Sum
 	// First and Last identify the outer batches, for when a corrupt header makes Sum useless. They are
 	// never 0.
 	First, Last uint16
 }
 
+// Sum is a sum of fingerprints. Its lower half covers the positions and CRCs of the batches, and
+// its upper half their base offsets.
+type Sum uint64
+
+// Content returns the part that does not depend on the base offsets.
+func (s Sum) Content() uint32 { return uint32(s) }
+
 // Of returns the digest of one batch.
-func Of(position int64, crc uint32) Digest {
+func Of(position int64, h batchfile.Header) Digest {
+	content := mix(uint64(position)<<32 | uint64(h.CRC))
+	offset := mix(uint64(position)<<32 + ^uint64(h.Base))
+	short := max(uint16(content>>16), 1)
+	return Digest{Sum: Sum(offset)<<32 | Sum(content), First: short, Last: short}
+}
+
+func mix(x uint64) uint32 {
 	const odd = 0x9e3779b97f4a7c15
-	mixed := (uint64(position)<<32 | uint64(crc)) * odd
-	mixed = (mixed ^ mixed>>32) * odd
-	short := max(uint16(mixed>>48), 1)
-	return Digest{Sum: uint32(mixed >> 32), First: short, Last: short}
+	x *= odd
+	x = (x ^ x>>32) * odd
+	return uint32(x >> 32)
 }
 
 // IsKnown reports whether d has any batch.
@@ -114,9 +131,9 @@ func (s *Spans) AreKnown() bool {
 }
 
 // Add appends a batch. It starts a new span if the last one has spanBytes.
-func (s *Spans) Add(sizeBytes int64, next kafka.Offset, crc uint32, spanBytes int64) {
+func (s *Spans) Add(h batchfile.Header, spanBytes int64) {
 	position := s.last.End
-	added := Span{End: position + sizeBytes, Next: next, Digest: Of(position, crc)}
+	added := Span{End: position + h.Size, Next: h.Next, Digest: Of(position, h)}
 	hasRoom := s.last.IsKnown() && position-s.lastFrom < spanBytes
 	if hasRoom || position == 0 {
 		added.Digest = s.last.Plus(added.Digest)
@@ -126,14 +143,15 @@ func (s *Spans) Add(sizeBytes int64, next kafka.Offset, crc uint32, spanBytes in
 	*s = NewSpans(append(merge(s.first(s.Len()), mergedMax*spanBytes), added))
 }
 
-// merge joins neighbours in place, if the result is no longer than bytesMax or the data after it.
+// merge joins neighbours in place, as far as bytesMax and lagPerByte allow.
 func merge(all []Span, bytesMax int64) []Span {
 	end := all[len(all)-1].End
 	kept := all[:1]
 	var from int64
 	for _, next := range all[1:] {
 		last := &kept[len(kept)-1]
-		if next.End-from <= min(bytesMax, end-next.End) && last.IsKnown() && next.IsKnown() {
+		fits := next.End-from <= min(bytesMax, (end-next.End)/lagPerByte)
+		if fits && last.IsKnown() && next.IsKnown() {
 			next.Digest = last.Plus(next.Digest)
 			*last = next
 			continue

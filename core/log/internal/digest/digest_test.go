@@ -4,27 +4,32 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
 )
 
 // A full segment has few spans, and those near its end are short.
 func TestSpansAreBounded(t *testing.T) {
 	const batchBytes = 16 << 10
-	var spans Spans
-	for i := range 1 << 30 / batchBytes {
-		spans.Add(batchBytes, kafka.Offset(i+1), uint32(i), SpanBytes)
+	header := func(i int64) batchfile.Header {
+		return batchfile.Header{Base: kafka.Offset(i), Next: kafka.Offset(i + 1), CRC: uint32(i),
+			Size: batchBytes}
 	}
-	if spans.Len() > 170 {
+	var spans Spans
+	for i := range int64(1 << 30 / batchBytes) {
+		spans.Add(header(i), SpanBytes)
+	}
+	if spans.Len() > 180 {
 		t.Errorf("a segment of 1 GiB has %d spans", spans.Len())
 	}
 	var at int64
 	for i := range spans.Len() {
 		span := spans.At(i)
-		if span.End-at > min(8<<20, max(SpanBytes, spans.End()-span.End)) {
+		if span.End-at > min(8<<20, max(SpanBytes, (spans.End()-span.End)/8)) {
 			t.Errorf("the span from %d ends at %d", at, span.End)
 		}
 		var want Digest
 		for ; at < span.End; at += batchBytes {
-			want = want.Plus(Of(at, uint32(at/batchBytes)))
+			want = want.Plus(Of(at, header(at/batchBytes)))
 		}
 		if span.Digest != want {
 			t.Errorf("span %d has the digest %v, want %v", i, span.Digest, want)
@@ -38,6 +43,6 @@ func BenchmarkAdd(b *testing.B) {
 		if spans.End() >= 1<<30 {
 			spans = Spans{}
 		}
-		spans.Add(1024, 1, 7, SpanBytes)
+		spans.Add(batchfile.Header{Next: 1, CRC: 7, Size: 1024}, SpanBytes)
 	}
 }

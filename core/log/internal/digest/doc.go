@@ -2,7 +2,7 @@
 //
 // Nothing in a batch names its log, so the batches that a lost or misdirected write leaves in a
 // file can pass every check of their own. A segment is therefore divided into spans, each with a
-// digest of the positions and CRCs of its batches. Computing one needs only their headers.
+// digest of the positions, base offsets and CRCs of its batches, which are all in their headers.
 //
 // Checking a batch means reading its whole span. Spans start short and are merged as the segment
 // grows, so that a reader near the end reads little, and a full segment has few:

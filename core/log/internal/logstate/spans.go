@@ -8,7 +8,9 @@ import (
 
 // A span of a segment (package digest) is stored like a checksum record; see transactions.go:
 //
-//	end position, negated for the durable point | negated end offset | checksumMark | digest
+//	upper half of Sum, end position | negated end offset | checksumMark | lower half, First, Last
+//
+// The position has 32 bits, and is negated for the durable point.
 //
 // The negative offset matches no segment, so earlier releases skip the record. They omit it from
 // the State of any log that they open, and so never leave a wrong digest behind.
@@ -32,10 +34,10 @@ func (w *writer) spans(s *State) {
 func (w *writer) spansOf(spans *digest.Spans, sign int64) {
 	for i := range spans.Len() {
 		span := spans.At(i)
-		w.number(sign * span.End)
+		w.number(int64(span.Sum>>32)<<32 | int64(uint32(sign*span.End)))
 		w.number(-int64(span.Next))
 		w.number(checksumMark)
-		w.number(int64(span.Sum)<<32 | int64(span.First)<<16 | int64(span.Last))
+		w.number(int64(span.Sum.Content())<<32 | int64(span.First)<<16 | int64(span.Last))
 	}
 }
 
@@ -44,10 +46,14 @@ type spanRecords struct {
 	durable, segments []digest.Span
 }
 
-func (r *spanRecords) add(end int64, next kafka.Offset, packed int64) {
-	span := digest.Span{End: max(end, -end), Next: next,
-		Digest: digest.Digest{Sum: uint32(packed >> 32), First: uint16(packed >> 16),
-			Last: uint16(packed)}}
+func (r *spanRecords) add(first int64, next kafka.Offset, packed int64) {
+	end := int64(int32(first))
+	span := digest.Span{End: max(end, -end), Next: next}
+	if first != end { // a record without the upper half leaves the span unknown
+		span.Sum = digest.Sum(first>>32)<<32 | digest.Sum(packed)>>32
+		span.First = uint16(packed >> 16)
+		span.Last = uint16(packed)
+	}
 	if end < 0 {
 		r.durable = append(r.durable, span)
 	} else {

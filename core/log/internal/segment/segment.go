@@ -56,6 +56,8 @@ type Segment struct {
 	Next kafka.Offset
 	// Spans identifies the batches. Invariant: it ends at Size.
 	Spans digest.Spans
+	// Serial is unique in the pool. A cache can use it as a key without keeping the segment alive.
+	Serial int64
 	// reads decides which reads are verified.
 	reads verifiedReads
 	// ReadingAhead is set while a task loads data for a sequential reader. Evicted is the position up
@@ -111,8 +113,10 @@ type Segment struct {
 
 // New returns an empty segment with the given base offset. It does no I/O.
 func New(disk *Pool, dir string, base kafka.Offset) *Segment {
+	disk.created++
 	return &Segment{
-		Base: base, Next: base, Pool: disk, Name: filename.Of(dir, base, filename.LogSuffix),
+		Serial: disk.created,
+		Base:   base, Next: base, Pool: disk, Name: filename.Of(dir, base, filename.LogSuffix),
 		Offsets: index.NewOffsets(disk, dir, base), Times: index.NewTimes(disk, dir, base),
 		Aborted:      index.NewTransactions(disk, dir, base),
 		MaxTimestamp: kafka.NoTimestamp, MaxTimestampOffset: base,
@@ -209,7 +213,7 @@ func (s *Segment) Track(b batch.Batch, indexIntervalBytes int64) {
 	s.sinceEntry += size
 	s.Size += size
 	s.Next = b.NextOffset()
-	s.Spans.Add(size, s.Next, b.CRC(), s.Pool.SpanBytes)
+	s.Spans.Add(batchfile.ReadHeader(b), s.Pool.SpanBytes)
 }
 
 // Seal is called when the segment stops being the active one. It adds a final time index entry with

@@ -40,7 +40,7 @@ func (s *Segment) digestBelow(t *task.Task, position int64) (digest.Digest, erro
 		if err != nil {
 			return digest.Digest{}, err
 		}
-		all = all.Plus(digest.Of(at, h.CRC))
+		all = all.Plus(digest.Of(at, h))
 		at += h.Size
 	}
 	if all != span.Digest {
