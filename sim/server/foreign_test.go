@@ -5,7 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/batch"
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim/client"
@@ -64,7 +67,11 @@ func newSpanOfFive(t *testing.T) (*replicaSet, []byte) {
 
 // changeBatch changes the batch with a number on the disk of a running node.
 func changeBatch(n *server.Node, number int, change func(batch.Batch)) {
-	old, _ := n.Disk().Contents(firstSegment)
+	changeBatchOf(n, firstSegment, number, change)
+}
+
+func changeBatchOf(n *server.Node, segment string, number int, change func(batch.Batch)) {
+	old, _ := n.Disk().Contents(segment)
 	changed := bytes.Clone(old)
 	b, rest, _ := batch.Next(changed)
 	for range number {
@@ -73,11 +80,13 @@ func changeBatch(n *server.Node, number int, change func(batch.Batch)) {
 	change(b)
 	for i := range old {
 		if old[i] != changed[i] {
-			n.Disk().Corrupt(firstSegment, int64(i), old[i]^changed[i])
+			n.Disk().Corrupt(segment, int64(i), old[i]^changed[i])
 		}
 	}
 	n.Disk().EvictAll()
 }
+
+func makeForeign(b batch.Batch) { b.SetMaxTimestamp(batch.LogAppendTime, 1) }
 
 func garbleHeader(b batch.Batch) { clear(b[batch.PrefixSize:batch.HeaderSize]) }
 
@@ -94,7 +103,7 @@ func (s *replicaSet) fetchFromFirst() (records []byte) {
 
 func TestAGarbledHeaderDoesNotHideAForeignBatch(t *testing.T) {
 	s, intact := newSpanOfFive(t)
-	changeBatch(s.first, 1, func(b batch.Batch) { b.SetMaxTimestamp(batch.LogAppendTime, 1) })
+	changeBatch(s.first, 1, makeForeign)
 	changeBatch(s.first, 3, garbleHeader)
 	if !bytes.HasPrefix(intact, s.fetchFromFirst()) {
 		t.Error("the foreign batch is served")
@@ -119,4 +128,91 @@ func TestTheOnlyReplicaServesTheBatchesBeforeAGarbledHeader(t *testing.T) {
 	if got := s.fetchFromFirst(); len(got) == 0 || !bytes.HasPrefix(intact, got) {
 		t.Errorf("the fetch returns %x", got)
 	}
+}
+
+func TestAGarbledHeaderAmongDeletedRecordsDoesNotHideAForeignBatch(t *testing.T) {
+	s, intact := newSpanOfFive(t)
+	(&tieredSet{replicaSet: s}).trimBefore(2)
+	changeBatch(s.first, 1, garbleHeader)
+	changeBatch(s.first, 3, makeForeign)
+	s.do(func(on *task.Task, of *client.Client) {
+		conn := mustConnect(func() *client.Conn { return of.Broker(on, s.first.ID) })
+		if p := s.fetch(on, conn, 2, ""); p != nil && !bytes.Contains(intact, p.RecordBatches) {
+			t.Error("the foreign batch is served")
+		}
+	})
+	s.world.RunFor(20 * time.Second)
+	s.segmentWith(s.first, string(intact[len(intact)/2:]))
+	if isr := s.partition().ISR; len(isr) != 2 {
+		t.Errorf("the ISR is %v", isr)
+	}
+}
+
+func TestALookupByTimestampUsesNoUnconfirmedBatch(t *testing.T) {
+	s, intact := newSpanOfFive(t)
+	var timestamp kafka.Timestamp
+	changeBatch(s.first, 1, func(b batch.Batch) {
+		timestamp = b.MaxTimestamp()
+		makeForeign(b)
+	})
+	changeBatch(s.first, 3, garbleHeader)
+	p := kmsg.NewListOffsetsRequestTopicPartition()
+	p.Timestamp = int64(timestamp)
+	q := &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{
+		{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}}
+	response := (&tieredSet{replicaSet: s}).call(s.first, q).(*kmsg.ListOffsetsResponse)
+	got := response.Topics[0].Partitions[0]
+	if kafka.ErrorCode(got.ErrorCode) != kafka.ErrKafkaStorageError {
+		t.Errorf("the lookup returns %+v", got)
+	}
+	s.expectSegment(intact, s.first, s.second)
+}
+
+// The follower's log ends in the gap after the corrupt batch, so its copy cannot prove the offset.
+func TestAFlippedBaseOffsetBeforeAGapIsCorrected(t *testing.T) {
+	for _, mask := range []kafka.Offset{2, 64, 1 << 24} {
+		s := compactWithoutFollower(t, (*server.Node).Stop, "precious")
+		s.steps(s.first.Stop, s.first.Start)
+		_, intact := s.segmentWith(s.first, "precious")
+		changeBatch(s.first, 1, func(b batch.Batch) { b.SetBaseOffset(b.BaseOffset() ^ mask) })
+		s.second.Start()
+		s.expectSegment(intact[:bytes.LastIndex(intact, []byte("precious"))], s.first, s.second)
+		s.expect(s.first, 2)
+	}
+}
+
+func TestAStandaloneNodeLoadsNoForeignMetadata(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nil, 1)
+	m.world.RunFor(time.Second)
+	m.createTopic("orders", 1)
+	m.shutDown(1)
+	changeBatchOf(m.node[1], metadataSegment, 1, makeForeign)
+	m.failsToStart(1, "the batches are not the ones that were written")
+}
+
+func TestUnconfirmedMetadataIsNotReplicated(t *testing.T) {
+	m := newMembers(t)
+	m.add(true, nodeIDs(1, 2), 1, 2)
+	m.agree(1, 1, 2)
+	m.createTopic("orders", 1)
+	m.shutDown(2, 1)
+	m.wipe(2)
+	m.start(1)
+	m.agree(1, 1)
+	var foreign []byte
+	changeBatchOf(m.node[1], metadataSegment, 1, func(b batch.Batch) {
+		makeForeign(b)
+		foreign = b
+	})
+	changeBatchOf(m.node[1], metadataSegment, 3, garbleHeader)
+	m.start(2)
+	m.world.RunWhile(m.world.Now().Plus(3*time.Second), func() bool {
+		stored, _ := m.node[2].Disk().Contents(metadataSegment)
+		if bytes.Contains(stored, foreign) {
+			t.Error("the observer has the foreign batch")
+		}
+		return !t.Failed()
+	})
+	m.agree(1, 1, 2)
 }

@@ -110,7 +110,9 @@ func (m metadataMachine) HasRegistered(t *task.Task, id kafka.BrokerID) bool {
 		}
 		return records.Err()
 	}
-	if storage.EachBatch(t, m.manager.MetadataLog(), known.Last.LastOffset+1, scan) != nil {
+	l := m.manager.MetadataLog()
+	from := known.Last.LastOffset + 1
+	if storage.EachBatchRead(t, l, m.manager.readMetadata, from, l.LogEndOffset(), scan) != nil {
 		return true // the next election reads the log again
 	}
 	return registered && anyCommitted

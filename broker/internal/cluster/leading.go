@@ -58,7 +58,7 @@ func (m *Manager) HasBatch(t *task.Task, p image.Provenance) (has, known bool) {
 	if m.Stopping || p.LastOffset < l.LogStartOffset() {
 		return false, false
 	}
-	records, err := l.ReadCold(t, p.LastOffset, l.LogEndOffset(), 1, true)
+	records, err := m.readMetadata(t, p.LastOffset, l.LogEndOffset(), 1, true)
 	if err != nil {
 		return false, false
 	}

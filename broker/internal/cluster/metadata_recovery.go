@@ -167,18 +167,8 @@ func (m *Manager) loadVerified(t *task.Task, l *log.Log) (*image.Image, error) {
 		return nil, fmt.Errorf("%w: %s begins at offset %d, but its snapshots end at %d", log.ErrCorrupt,
 			l.Dir(), l.LogStartOffset(), from)
 	}
-	// A standalone node skips this check, because it reads the whole log next.
-	for at := from; m.Node.Cluster != nil && at < l.LogEndOffset(); {
-		next, err := l.Verify(t, at, verifyBytesMax)
-		if err != nil {
-			return nil, fmt.Errorf("verify the metadata log: %w", err)
-		}
-		at = max(next, at+1)
-	}
-	for _, c := range l.Corruptions() {
-		if c.End > from {
-			return nil, c
-		}
+	if err := m.verifyFrom(t, l, from); err != nil {
+		return nil, err
 	}
 	for _, c := range corrupt {
 		if err := m.setAside(c.File, c); err != nil {
@@ -186,6 +176,38 @@ func (m *Manager) loadVerified(t *task.Task, l *log.Log) (*image.Image, error) {
 		}
 	}
 	return newest, nil
+}
+
+// verifyFrom verifies the metadata log from an offset on. Unconfirmed batches count as corrupt if
+// another node can replace them.
+func (m *Manager) verifyFrom(t *task.Task, l *log.Log, from kafka.Offset) error {
+	var unconfirmed error
+	for at := from; at < l.LogEndOffset(); {
+		next, err := l.Verify(t, at, verifyBytesMax)
+		if err != nil {
+			return fmt.Errorf("verify the metadata log: %w", err)
+		}
+		if unconfirmed == nil {
+			_, _, unconfirmed = l.Unconfirmed()
+		}
+		at = max(next, at+1)
+	}
+	for _, c := range l.Corruptions() {
+		if c.End > from {
+			return c
+		}
+	}
+	if unconfirmed == nil || m.Node.Cluster == nil {
+		return nil
+	}
+	voters, err := salvageVoters(t, m.World, metadataLogDir())
+	if err != nil {
+		return err
+	}
+	if _, err := m.member.RecoverySources(t, voters); err != nil {
+		return nil // this is the only copy
+	}
+	return fmt.Errorf("%w: %w: %w", log.ErrCorrupt, errUnconfirmed, unconfirmed)
 }
 
 // verifyBytesMax is the size of one step of the verification at startup.

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,7 +53,35 @@ func (m *Manager) ScrubMetadata(t *task.Task) {
 func (m metadataMachine) VerifyLog(t *task.Task, from kafka.Offset, bytesMax int) error {
 	_, err := m.manager.MetadataLog().Verify(t, from, bytesMax)
 	m.manager.repairMetadataLog()
-	return err
+	if err != nil {
+		return err
+	}
+	return m.manager.rejectUnconfirmed()
+}
+
+// rejectUnconfirmed treats the batches that the last verification could not confirm as corrupt,
+// unless they are the only copy: neither the image nor another voter has them.
+func (m *Manager) rejectUnconfirmed() error {
+	l := m.MetadataLog()
+	_, end, cause := l.Unconfirmed()
+	switch {
+	case cause == nil:
+		return nil
+	case end <= m.metadataLoader.next:
+		m.replaceLogBySnapshot(cause, l.Roll)
+	case m.quorum == nil || m.quorum.SoleVoter():
+		return nil
+	default:
+		m.stopToFetchLog(cause)
+	}
+	return errUnconfirmed
+}
+
+var errUnconfirmed = errors.New("the metadata records cannot be verified")
+
+func (m *Manager) stopToFetchLog(cause error) {
+	m.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
+		"other voters", snapshot.ErrMetadataLog, cause))
 }
 
 // repairMetadataLog starts replacing a corrupt metadata log with a snapshot. That is impossible if
@@ -71,8 +100,7 @@ func (m *Manager) repairMetadataLog() {
 	}
 	last := all[len(all)-1]
 	if last.End > m.metadataLoader.next {
-		m.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
-			"other voters", snapshot.ErrMetadataLog, last))
+		m.stopToFetchLog(last)
 		return
 	}
 	m.replaceLogBySnapshot(last, l.RollPastCorruption)
@@ -146,11 +174,15 @@ func (m *Manager) checkSnapshot(t *task.Task, id snapshot.ID, contents []byte) (
 func (m *Manager) readMetadata(t *task.Task, offset, upTo kafka.Offset, bytesMax int,
 	atLeastOne bool) (log.Range, error) {
 	err := metadataMachine{m}.VerifyLog(t, offset, bytesMax)
+	for errors.Is(err, log.ErrInterrupted) && m.MetadataLog().Failed() == nil {
+		t.Sleep(time.Millisecond)
+		err = metadataMachine{m}.VerifyLog(t, offset, bytesMax)
+	}
 	if errors.Is(err, log.ErrCorrupt) {
 		m.DiskFailed(err)
 	}
-	if err != nil && !errors.Is(err, log.ErrInterrupted) {
-		return log.Range{}, err
+	if err != nil {
+		return log.Range{}, cmp.Or(m.MetadataLog().Failed(), err)
 	}
 	return m.MetadataLog().ReadCold(t, offset, upTo, bytesMax, atLeastOne)
 }

@@ -201,11 +201,8 @@ func listOffset(t *task.Task, p *partitions.Hosted, q kmsg.ListOffsetsRequestTop
 		return listedOffset{start, kafka.NoTimestamp, p.Log.EpochAt(start)}, kafka.None
 	case kafka.LatestTieredTimestamp, kafka.EarliestPendingUpload:
 		return noListedOffset(), kafka.None
-	case kafka.MaxTimestamp:
-		found, err := p.Log.OffsetOfMaxTimestamp(t, p.FetchLimit(committed))
-		return listed(p, found, err)
 	}
-	found, err := p.Log.OffsetForTimestamp(t, kafka.Timestamp(q.Timestamp), p.FetchLimit(committed))
+	found, err := p.OffsetForTimestamp(t, kafka.Timestamp(q.Timestamp), p.FetchLimit(committed))
 	return listed(p, found, err)
 }
 

@@ -263,6 +263,9 @@ func (r *repair) locate(t *task.Task) {
 	for ; r.from < r.end && !r.ended() && l.Failed() == nil; t.Sleep(time.Millisecond) {
 		from := r.from
 		next, err := l.Verify(t, from, repairStepBytes)
+		if _, _, cause := l.Unconfirmed(); storage.IsUnlocated(cause) && r.hosted.HasInSyncPeer() {
+			err = cmp.Or(err, cause) // there is no range to overwrite
+		}
 		switch {
 		case errors.Is(err, env.ErrIO) || errors.Is(err, log.ErrCorrupt):
 			if r.unreadable == nil {
@@ -373,7 +376,7 @@ func (m *Manager) verifyRead(t *task.Task, h *partitions.Hosted, offset kafka.Of
 			return kafka.NoOffset, err
 		}
 		from, to, cause := h.Log.Unconfirmed()
-		if cause != nil && m.hasInSyncPeer(h) {
+		if cause != nil && h.HasInSyncPeer() {
 			m.ReportVerified(h, from, to, cause)
 			return from, nil
 		}
@@ -381,10 +384,4 @@ func (m *Manager) verifyRead(t *task.Task, h *partitions.Hosted, offset kafka.Of
 		break
 	}
 	return kafka.NoOffset, nil
-}
-
-func (m *Manager) hasInSyncPeer(h *partitions.Hosted) bool {
-	p := m.Image.Partition(h.Partition)
-	return p != nil &&
-		slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return id != m.Node.NodeID })
 }

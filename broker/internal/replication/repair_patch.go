@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -34,6 +35,9 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 	} else if c.Length > patchBytesMax {
 		return fmt.Errorf("%d bytes are too many to overwrite in place", c.Length)
 	}
+	if h.correctOffset(t, c) {
+		return nil
+	}
 	for _, id := range p.Replicas {
 		if id == m.Node.NodeID || r.ended() {
 			continue
@@ -59,6 +63,40 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 		err = fmt.Errorf("%w; copy from %s: %s", err, stray.Dir, failed.Error())
 	}
 	return err
+}
+
+// correctOffset repairs a range whose only damage is a flipped bit in a base offset, which needs no
+// other copy.
+func (p *partition) correctOffset(t *task.Task, c *log.Corruption) bool {
+	stored := p.readCorrupt(t, c)
+	corrected := slices.Clone(stored)
+	if stored == nil || !p.Log.CorrectOffset(t, c, corrected) || bytes.Equal(corrected, stored) {
+		return false
+	}
+	if p.Log.Repair(t, c, intactBatches(corrected, c.Offset)) != nil {
+		if failed := p.Dir.Journal.Failed(); failed != nil {
+			p.Dir.Fail(failed)
+		}
+		return false
+	}
+	p.manager.repairs.Patched++
+	p.manager.World.Log.Info("corrected the base offset of a batch",
+		p.LogAttrs("file", c.File, "offset", c.Offset)...)
+	return true
+}
+
+// readCorrupt returns the bytes of a corrupt range, or nil if they cannot be read.
+func (p *partition) readCorrupt(t *task.Task, c *log.Corruption) batch.Batch {
+	file, err := p.Dir.Disk.Open(c.File)
+	if err != nil {
+		return nil
+	}
+	stored := make(batch.Batch, c.Length)
+	_, err = file.ReadAt(t, stored, kafka.Position(c.Position))
+	if errors.Join(err, file.Close()) != nil || len(stored) < batch.HeaderSize {
+		return nil
+	}
+	return stored
 }
 
 // patchFrom overwrites a corrupt range with the batches of one source, which attrs identify in the
@@ -130,15 +168,11 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 // disk, or nil if there is no certain match; see salvage.Identify.
 func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
 	isComplete bool, source batchSource) (found []batch.Batch) {
-	file, err := p.Dir.Disk.Open(c.File)
-	if err != nil {
+	stored := p.readCorrupt(t, c)
+	if stored == nil {
 		return nil
 	}
-	stored := make(batch.Batch, c.Length)
-	_, err = file.ReadAt(t, stored, kafka.Position(c.Position))
-	if errors.Join(err, file.Close()) != nil || len(stored) < batch.HeaderSize {
-		return nil
-	}
+	hasRightOffsets := p.Log.CorrectOffset(t, c, stored)
 	// Compaction may have left a gap between c.Offset and the corrupt batch. If the source still has
 	// records in that gap, or cannot read it, copies may end before the corrupt batch. In that case,
 	// fetch again from the base offset that is stored in the corrupt batch.
@@ -149,7 +183,7 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 		copies = append(copies, more...)
 	}
 	if len(copies) > 0 {
-		known := salvage.Range{IsComplete: isComplete,
+		known := salvage.Range{IsComplete: isComplete, HasRightOffsets: hasRightOffsets,
 			FirstEpoch: p.Log.EpochAt(c.Offset), LastEpoch: p.Log.EpochAt(c.End - 1)}
 		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies, known) })
 	}

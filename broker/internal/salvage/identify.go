@@ -18,6 +18,8 @@ const lengthAt, crcAt, bodyAt = 8, 17, 21
 type Range struct {
 	// IsComplete is set if the other replica has returned all its batches of the range.
 	IsComplete bool
+	// HasRightOffsets is set if the stored base offsets are known to be right.
+	HasRightOffsets bool
 	// FirstEpoch and LastEpoch are the leader epochs of its first and last offset.
 	FirstEpoch, LastEpoch kafka.LeaderEpoch
 }
@@ -34,12 +36,16 @@ func (r Range) mayLack(epoch kafka.LeaderEpoch) bool {
 //
 // A producer's retry can store the same batch twice, and only the base offset and the leader epoch
 // tell the two apart. Those fields are therefore corrected only if no other copy fits as well, and
-// none that would fit can be missing.
+// none that would fit can be missing. A base offset that is known to be right settles both.
 func Identify(stored []byte, copies []batch.Batch, r Range) []batch.Batch {
 	found := firstMatch(stored, copies)
 	rest := batch.Batch(stored)
 	for _, b := range found {
-		if b.BaseOffset() != rest.BaseOffset() || b.LeaderEpoch() != rest.LeaderEpoch() {
+		if r.HasRightOffsets {
+			if b.BaseOffset() != rest.BaseOffset() {
+				return nil
+			}
+		} else if b.BaseOffset() != rest.BaseOffset() || b.LeaderEpoch() != rest.LeaderEpoch() {
 			others := slices.DeleteFunc(slices.Clone(copies),
 				func(c batch.Batch) bool { return c.BaseOffset() == b.BaseOffset() })
 			if r.mayLack(rest.LeaderEpoch()) || firstMatch(stored, others) != nil {

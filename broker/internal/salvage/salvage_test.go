@@ -78,7 +78,12 @@ func TestIdentifyRejectsAnUncertainOffset(t *testing.T) {
 	if Identify(inEpoch7(3), both[:1], Range{LastEpoch: 6}) == nil {
 		t.Error("an epoch that does not occur in the range is not corrected")
 	}
+	exact := Range{LastEpoch: 7, HasRightOffsets: true}
+	if Identify(inEpoch7(3), both[:1], exact) == nil {
+		t.Error("the epoch of a batch with a known offset is not corrected")
+	}
 	for name, found := range map[string][]batch.Batch{
+		"a known offset without a copy":   Identify(inEpoch7(3), both[1:], exact),
 		"the duplicate's offset":          Identify(inEpoch7(3), both, whole()),
 		"that offset, and a missing copy": Identify(inEpoch7(3), both[:1], part),
 		"any offset, and a missing copy":  Identify(inEpoch7(73), []batch.Batch{inEpoch7(3)}, part),

@@ -83,7 +83,7 @@ func (p *partition) initialOffset(t *task.Task) kafka.Offset {
 	if tiering.NeedsLookup(h, since) {
 		found, err = p.handler.Tiering.Lookup(h, since, latest, 0).Await(t)
 	} else {
-		found, err = h.Log.OffsetForTimestamp(t, since, latest)
+		found, err = h.OffsetForTimestamp(t, since, latest)
 	}
 	if err != nil && !p.isClosed() {
 		h.ReportReadError(err)

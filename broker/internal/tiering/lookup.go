@@ -104,11 +104,7 @@ func (s *search) run(t *task.Task) (found log.Found, err error) {
 }
 
 func (s *search) searchLocal(t *task.Task) (found log.Found, err error) {
-	if s.timestamp == kafka.MaxTimestamp {
-		found, err = s.Log.OffsetOfMaxTimestamp(t, noLimit)
-	} else {
-		found, err = s.Log.OffsetForTimestamp(t, s.timestamp, noLimit)
-	}
+	found, err = s.OffsetForTimestamp(t, s.timestamp, noLimit)
 	if err != nil {
 		s.ReportReadError(err)
 	}

@@ -158,7 +158,7 @@ func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch
 
 // movesWithinGap reports whether the flip changes the batch's base offset so that the batch lands
 // in an offset gap left by compaction and overlaps no other batch. Such a flip is undetectable in
-// Kafka's log format.
+// a span whose digest a repair or truncation has dropped.
 func (f *flip) movesWithinGap() bool {
 	from, end := min(f.base, f.BaseOffset()), max(f.next, f.NextOffset())
 	if f.BaseOffset() == f.base || from < 0 || end > logOf(f.node, f.id).LogEndOffset() {
