@@ -273,8 +273,12 @@ func (r *Replica) FollowerLog(id kafka.BrokerID) (start, end kafka.Offset, known
 // end of its log to match the leader. Raising it to the log start offset is safe, because the
 // leader deletes only committed records.
 func (r *Replica) LogCut() {
-	r.highWatermark = min(max(r.highWatermark, r.Log.LocalStartOffset()), r.Log.LogEndOffset())
+	before := r.highWatermark
+	r.highWatermark = min(max(before, r.Log.LocalStartOffset()), r.Log.LogEndOffset())
 	r.notifyChange()
+	if r.highWatermark > before {
+		r.waiting.watches.notify()
+	}
 }
 
 // IsSettled reports whether a new leader has committed all the records that it had when it was

@@ -90,3 +90,29 @@ func TestLateFetchDoesNotLowerReportedStart(t *testing.T) {
 		t.Errorf("told: %q", outcomes)
 	}
 }
+
+// A consumer waits at a follower's high watermark while the leader deletes the records from there
+// on. It must learn that its offset is out of range.
+func TestANewLogStartWakesTheConsumersOfAFollower(t *testing.T) {
+	const other = 2
+	w := newWorld(t)
+	r := w.replica
+	both := []kafka.BrokerID{self, other}
+	r.Assign(0, Assignment{Leader: self, Epoch: 1, Version: 1, Replicas: both, ISR: both})
+	if _, err := w.append(10); err != nil {
+		t.Fatal(err)
+	}
+	w.settle()
+	r.Assign(0, Assignment{Leader: other, Epoch: 2, Version: 2, Replicas: both, ISR: both})
+	var consumer countingWatcher
+	r.Watch(&Watch{Owner: &consumer})
+
+	if err := r.Log.DeleteRecords(8); err != nil {
+		t.Fatal(err)
+	}
+	r.LogCut()
+	r.Followed(8)
+	if consumer.times != 1 {
+		t.Errorf("%d notifications of the high watermark %d, want 1", consumer.times, r.HighWatermark())
+	}
+}
