@@ -10,8 +10,8 @@ import (
 )
 
 // A fetcher visits only the partitions that are marked as changed in its session. A partition is
-// marked when its assignment changes and when a response lists it. It stays marked while its next
-// fetch depends on the clock, for example while it is paused or throttled.
+// marked when its assignment or log start offset changes, and when a response lists it. It stays
+// marked while its next fetch depends on the clock, for example while it is paused or throttled.
 
 // reconnectPartitionsMax is the most partitions that a fetcher may have and still end a long poll
 // by reconnecting. Reconnecting discards the fetch session; see UpdateFetchers.
@@ -28,16 +28,30 @@ func (m *Manager) AssignmentChanged(hosted *partitions.Hosted) {
 		h.markChanged()
 		h.fetcher.followed--
 		h.fetcher = nil
+		h.unwatchStart()
 	}
 	if h.Role() != replica.Follower || h.Log.Failed() != nil {
 		return
 	}
 	h.fetcher = m.fetcherOf(h.Leader())
 	h.fetcher.followed++
+	h.watchLogStart()
 	h.markChanged()
 	if h.followed != h.Epoch() {
 		h.followed, h.fetcher.added = h.Epoch(), true
 	}
+}
+
+// watchLogStart marks the partition whenever its durable log start offset changes. A follower of a
+// tiered topic also deletes records without a response from its leader.
+func (p *partition) watchLogStart() {
+	seen := p.Log.FlushedStartOffset()
+	p.unwatchStart = p.Log.OnFlushed(func() {
+		if start := p.Log.FlushedStartOffset(); start != seen {
+			seen = start
+			p.markChanged()
+		}
+	})
 }
 
 // markChanged makes the partition's fetcher, if any, visit it before the next request.

@@ -22,6 +22,8 @@ type partition struct {
 	unanswered *replica.Proposal
 	// fetcher is nil unless the replica is a follower.
 	fetcher *fetcher
+	// unwatchStart ends watchLogStart. It is valid while there is a fetcher.
+	unwatchStart func()
 	// followed is the leader epoch under which the partition is being fetched.
 	followed kafka.LeaderEpoch
 	// matched is set once a leader has found no divergence in the log.
