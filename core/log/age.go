@@ -32,16 +32,17 @@ func (l *Log) arrival(i int) kafka.Timestamp {
 
 // youngSince returns the time from which min.compaction.lag.ms counts for closed segment i.
 func (l *Log) youngSince(i int, now kafka.Timestamp) kafka.Timestamp {
-	if newest := l.chain.Segments[i].MaxTimestamp; !walltime.IsFuture(newest, now) {
-		return newest
+	newest := l.chain.Segments[i].MaxTimestamp
+	if walltime.IsFuture(newest, now) {
+		return min(newest, l.arrival(i))
 	}
-	return l.arrival(i)
+	return newest
 }
 
 // dirtySince returns the time from which max.compaction.lag.ms counts.
 func dirtySince(s *segment.Segment, now kafka.Timestamp) kafka.Timestamp {
 	if walltime.IsFuture(s.FirstTimestamp, now) {
-		return s.Created
+		return min(s.FirstTimestamp, s.Created) // both are ahead if the clock has moved back
 	}
 	return s.FirstTimestamp
 }

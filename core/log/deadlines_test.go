@@ -52,3 +52,27 @@ func TestDeadlinesPrecedeWork(t *testing.T) {
 		})
 	}
 }
+
+// After the clock has moved back, a segment's creation can be even further ahead than its records.
+func TestACompactionDeadlineIgnoresALaterCreationTime(t *testing.T) {
+	const lagMs, hourMs = 1000, 3600_000
+	config := log.DefaultConfig()
+	config.Compact = true
+	config.MinCompactionLagMs = lagMs
+	config.MaxCompactionLagMs = 2 * lagMs
+	withLog(t, disktest.New(), config, func(_ *task.Task, n *node, l *log.Log) {
+		stamped := n.clock.wall - 500
+		expect := func(want kafka.Timestamp) {
+			t.Helper()
+			if got := l.CompactionDeadline(stamped-hourMs, l.LogEndOffset()) - stamped; got != want {
+				t.Errorf("the deadline is %d ms after the record, want %d", got, want)
+			}
+		}
+		mustAppend(t, l, keyed(stamped, "a=1"), 0)
+		expect(2 * lagMs)
+		if err := l.Roll(); err != nil {
+			t.Fatal(err)
+		}
+		expect(lagMs)
+	})
+}
