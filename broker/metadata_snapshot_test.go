@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
@@ -75,6 +76,20 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 	if now, partial := newest(); now == first || partial != 0 {
 		t.Errorf("after freeing space: snapshot %s; %d partial files", now, partial)
+	}
+}
+
+// A snapshot at the log end offset cannot delete the active segment. If the next change rolls that
+// segment, it must not stay until another snapshot.
+func TestASegmentThatASnapshotCoversIsDeletedAfterItsRoll(t *testing.T) {
+	n := bootTestNode(t, disktest.New())
+	l := n.shard.cluster.MetadataLog()
+	if err := errors.Join(l.DeleteRecords(l.LogEndOffset()), l.Roll()); err != nil {
+		t.Fatal(err)
+	}
+	n.createTopic(1)
+	if segments, _ := l.ClosedAfter(0); segments != 0 {
+		t.Errorf("%d segments remain below the log start offset", segments)
 	}
 }
 

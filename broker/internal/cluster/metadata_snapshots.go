@@ -38,6 +38,7 @@ func newMetadataSnapshots(m *Manager, l *log.Log, loaded *image.Image) *metadata
 
 // addCommitted counts committed bytes and starts a snapshot if one is due.
 func (s *metadataSnapshots) addCommitted(bytes int) {
+	s.trimRolled()
 	s.bytes += int64(bytes)
 	if s.writing || !s.due() {
 		return
@@ -54,6 +55,12 @@ func (s *metadataSnapshots) addCommitted(bytes int) {
 		s.writing = false
 		s.written.Broadcast()
 	})
+}
+
+// trimRolled deletes a segment that was still active when a snapshot replaced all its records.
+func (s *metadataSnapshots) trimRolled() {
+	l := s.manager.MetadataLog()
+	_, _ = l.RetentionStep(kafka.NoTimestamp, l.LogStartOffset()) // fails only if the log has
 }
 
 // due reports whether to write a snapshot. None is written before the broker has registered.
