@@ -24,11 +24,7 @@ type Decision struct {
 func Decisions() []Decision {
 	createACLs, deleteACLs := aclDecisions()
 	return append(credentialDecisions(), []Decision{createACLs, deleteACLs,
-		newDecision(CreateTopics, func(r *kmsg.CreateTopicsResponse, each func(*int16)) {
-			for i := range r.Topics {
-				each(&r.Topics[i].ErrorCode)
-			}
-		}),
+		newDecision(CreateTopics, failCreations),
 		newDecision(DeleteTopics, func(r *kmsg.DeleteTopicsResponse, each func(*int16)) {
 			for i := range r.Topics {
 				each(&r.Topics[i].ErrorCode)
@@ -74,6 +70,16 @@ func Decisions() []Decision {
 		}),
 		newDecision(assignReplicasToDirs, assignmentCodes),
 	}...)
+}
+
+// failCreations also removes the ID, size and settings, which a failed topic does not have.
+func failCreations(r *kmsg.CreateTopicsResponse, each func(*int16)) {
+	for i, old := range r.Topics {
+		r.Topics[i] = kmsg.CreateTopicsResponseTopic{Topic: old.Topic, ErrorCode: old.ErrorCode,
+			ErrorMessage: old.ErrorMessage, NumPartitions: -1, ReplicationFactor: -1,
+			Configs: []kmsg.CreateTopicsResponseTopicConfig{}}
+		each(&r.Topics[i].ErrorCode)
+	}
 }
 
 func electionCodes(r *kmsg.ElectLeadersResponse, each func(*int16)) {

@@ -42,6 +42,11 @@ func TestFailedWriteReportsNoSuccess(t *testing.T) {
 			if kafka.ErrorCode(r.Topics[1].ErrorCode) != kafka.ErrTopicAlreadyExists {
 				t.Errorf("the topic that exists is answered with %d", r.Topics[1].ErrorCode)
 			}
+			failed := r.Topics[0]
+			if failed.TopicID != [16]byte{} || failed.NumPartitions != -1 || len(failed.Configs) > 0 {
+				t.Errorf("the failed topic has the ID %x, %d partitions and %d settings", failed.TopicID,
+					failed.NumPartitions, len(failed.Configs))
+			}
 		case *kmsg.AllocateProducerIDsResponse:
 			got = []kafka.ErrorCode{kafka.ErrorCode(r.ErrorCode)}
 		}

@@ -184,13 +184,6 @@ func (m *Manager) rejectGrowth(caller *kafka.Caller, decision controller.Decisio
 	m.growthRejections++
 	m.World.Log.Warn("rejecting new metadata for lack of memory", "api", kmsg.NameForKey(decision.Key),
 		"client_id", caller.ClientID, "error", cause)
-	if created, ok := response.(*kmsg.CreateTopicsResponse); ok {
-		for i, old := range created.Topics { // a failed topic has no ID, size or settings
-			created.Topics[i] = kmsg.CreateTopicsResponseTopic{Topic: old.Topic, ErrorCode: old.ErrorCode,
-				ErrorMessage: old.ErrorMessage, NumPartitions: -1, ReplicationFactor: -1,
-				Configs: []kmsg.CreateTopicsResponseTopicConfig{}}
-		}
-	}
 	explainSuccesses(reflect.ValueOf(response).Elem(), new(cause.Error()))
 	decision.Fail(response, kafka.ErrPolicyViolation)
 }
