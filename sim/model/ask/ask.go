@@ -71,6 +71,9 @@ func (a *Asker) request(api *wire.API) kmsg.Request {
 	if join, ok := request.(*kmsg.JoinGroupRequest); ok {
 		dedupeProtocols(join)
 	}
+	if creation, ok := request.(*kmsg.CreateTopicsRequest); ok && hasLargeTopic(creation) {
+		creation.ValidateOnly = true // makeOdd may have cleared it
+	}
 	if quotas, ok := request.(*kmsg.AlterClientQuotasRequest); ok {
 		// Only validate: after makeOdd, the request could set the default user's quota and so throttle
 		// all clients.

@@ -133,6 +133,16 @@ func (a *Asker) nearlyTooMany(q *kmsg.CreateTopicsRequest) {
 	q.Topics = append(q.Topics, one)
 }
 
+// hasLargeTopic reports whether a topic is within the limit, but too large for a simulated broker.
+func hasLargeTopic(q *kmsg.CreateTopicsRequest) bool {
+	for _, topic := range q.Topics {
+		if n := topic.NumPartitions; partitionsPerRequestMax/2 < n && n <= partitionsPerRequestMax {
+			return true
+		}
+	}
+	return false
+}
+
 func (a *Asker) deleteTopics(version int16) kmsg.Request {
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.TimeoutMillis = enoughMillis
