@@ -7,6 +7,7 @@ import (
 	"odradek/broker"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/causes"
 	"odradek/sim/campaign/internal/harness"
@@ -55,7 +56,7 @@ func Watch(r *harness.Run) {
 	c := &checker{run: r, ledger: r.World.Trace().Disturbances,
 		control: causes.WatchControlPlane(r), opens: disturbance.New(r.World.Now),
 		processes: map[*harness.Node]*process{}, groups: map[string]*group{}}
-	c.deadlines = deadlines{run: r, rebalances: map[string]int32{}}
+	c.deadlines = deadlines{run: r, rebalances: map[string]int32{}, loops: map[shardID]*task.Loop{}}
 	for _, n := range r.Cluster.All {
 		c.processes[n] = &process{servesFrom: kafka.Never}
 		c.watchOpens(n)
@@ -66,6 +67,7 @@ func Watch(r *harness.Run) {
 			*c.processes[n] = process{booted: c.now(), servesFrom: kafka.Never}
 		}
 		c.watchLog(n, w)
+		c.deadlines.loops[shardID{n.Index(), w.Shards.Self()}] = w.Loop
 	})
 	r.OnEvent(c.onEvent)
 	r.OnOptions(func(a *harness.Actor, o *client.Options) {

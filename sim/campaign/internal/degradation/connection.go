@@ -209,8 +209,7 @@ func (one *call) lateness() string {
 	if took <= harness.LatencyMax || !c.isTimed() {
 		return ""
 	}
-	due := c.deadlines.due(one.request, took) + c.deadlines.metadataWork(took)
-	due += one.metadataFetching()
+	due := c.deadlines.due(one.request, took) + one.metadataFetching()
 	if one.request.Key() == wire.KeyProduce {
 		due += time.Duration(c.backlog) * backlogWork
 	}
@@ -235,8 +234,10 @@ func (one *call) explained() disturbance.Entries {
 	from := one.since.Plus(-lookback)
 	s := one.scope
 	// The requests that occupy the broker's request memory may be waiting for any node.
-	s.cluster = s.cluster || len(c.run.Cluster.All) > 1 &&
-		len(c.ledger.During(one.since, now, disturbance.MemoryWait, c.link())) > 0
+	memoryWaits := c.ledger.During(one.since, now, disturbance.MemoryWait, c.link())
+	if len(memoryWaits) > 0 && len(c.run.Cluster.All) > 1 {
+		s.cluster = true
+	}
 	peers, controller := s.peers(c.node)
 	nodes := c.ledger.During(from, now, delaying, peers...)
 	if controller {
@@ -252,6 +253,7 @@ func (one *call) explained() disturbance.Entries {
 		explained(c.ledger.During(from, now, delaying, c.link()), one.since, now, false)...)
 	found = append(found,
 		c.opens.During(one.since, now, disturbance.Busy, append(peers, c.broker())...)...)
+	found = append(found, slowSenders(c.ledger, memoryWaits, one.node, len(c.run.World.Nodes()))...)
 	// After an unclean election a tiered partition needs the store, and so do its transactions.
 	if until := c.run.StoreSlowUntil(); controller && until > one.since &&
 		(c.recoveringAt >= one.since || c.run.RecoversTiered()) {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/client"
 )
@@ -22,6 +23,10 @@ const (
 	tinyJournalBytes = 64 << 10
 	// timePerRoleChange bounds the work to create or open a replica.
 	timePerRoleChange = 5 * time.Millisecond
+	// workPerPartition bounds the passes of a Fetch over its partitions; see task.Task.Pace.
+	workPerPartition = 8
+	// timePerTurn is the highest sim.Config.TurnCost that a seed chooses.
+	timePerTurn = 31 * time.Microsecond
 	// failedLoginDelay is connection.failed.authentication.delay.ms.
 	failedLoginDelay = 100 * time.Millisecond
 	// initialDelayMax is the default of group.initial.rebalance.delay.ms, which runs only lower.
@@ -39,6 +44,8 @@ type deadlines struct {
 	movedAt kafka.Instant
 	// journalWaitedAt is when an append last finished waiting for space in a journal.
 	journalWaitedAt kafka.Instant
+	// loops has the latest loop of each shard. That of an ended process has no tasks.
+	loops map[shardID]*task.Loop
 	// roleChanges lists when a replica became a leader or a follower.
 	roleChanges []kafka.Instant
 	// rebalances holds the longest rebalance timeout that a member of each group has sent, in ms.
@@ -57,6 +64,8 @@ type roll struct {
 	replica replicaDir
 }
 
+type shardID struct{ node, index int }
+
 type replicaDir struct {
 	node *harness.Node
 	dir  string
@@ -65,17 +74,18 @@ type replicaDir struct {
 // due returns the time allowed for a request that has now taken the given time.
 func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
 	due := harness.LatencyMax + d.run.RemoteWait(request)
-	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes ||
-		d.run.World.Now().Since(d.journalWaitedAt) < took {
+	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes || d.journalWasFull(took) {
 		due += harness.LatencyMax // a full journal waits for a checkpoint, which syncs every new segment
 	}
 	due += d.syncingSegments(took)
+	due += d.metadataWork(took)
 	if d.run.World.Now().Since(d.movedAt) < took {
 		due += harness.LatencyMax // a directory switch pauses appends and partition changes
 	}
 	switch request := request.(type) {
 	case *kmsg.FetchRequest:
 		due += milliseconds(request.MaxWaitMillis)
+		due += yielding(request, d.run.Shape.LowerLimit("work in a time slice", 1, task.SliceWork))
 	case *kmsg.ShareFetchRequest:
 		due += milliseconds(request.MaxWaitMillis)
 	case *kmsg.ProduceRequest:
@@ -86,6 +96,32 @@ func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration 
 		due += milliseconds(d.rebalances[request.Group])
 	}
 	return due
+}
+
+// journalWasFull reports whether an append has waited for journal space during a request. It may
+// still be waiting, if the request has given up on it.
+func (d *deadlines) journalWasFull(took time.Duration) bool {
+	if d.run.World.Now().Since(d.journalWaitedAt) < took {
+		return true
+	}
+	for _, loop := range d.loops {
+		for _, wait := range loop.Waits(0) {
+			if wait.Reason == "free space in the journal" {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// yielding returns the time for the turns that a Fetch needs. A turn has a fixed cost, even if the
+// run has lowered the work in a time slice to a single partition.
+func yielding(request *kmsg.FetchRequest, sliceWork int) time.Duration {
+	work := 0
+	for _, topic := range request.Topics {
+		work += workPerPartition * len(topic.Partitions)
+	}
+	return time.Duration(work/sliceWork) * timePerTurn
 }
 
 // metadataWork returns the time that nodes may have spent on partition changes during a request.

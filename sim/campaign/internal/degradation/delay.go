@@ -49,3 +49,17 @@ func explained(found disturbance.Entries, from, to kafka.Instant, peers bool) di
 	}
 	return found.During(from, to, delaying)
 }
+
+// slowSenders returns the parts of the waits for a broker's request memory during which one of its
+// links held data back. A request occupies its full size from its first byte on.
+func slowSenders(ledger *disturbance.Ledger, waits disturbance.Entries,
+	broker, nodes int) (found disturbance.Entries) {
+	const holding = disturbance.Delay | disturbance.Cut
+	for _, wait := range waits {
+		for sender := range nodes {
+			link := disturbance.Link(sender, broker)
+			found = append(found, ledger.During(wait.From, wait.To, holding, link)...)
+		}
+	}
+	return found
+}

@@ -34,3 +34,18 @@ func TestExplained(t *testing.T) {
 		}
 	}
 }
+
+func TestASlowSenderExplainsOnlyAWaitForMemory(t *testing.T) {
+	const broker, otherBroker, sender, nodes = 0, 1, 2, 3
+	ledger := disturbance.New(func() kafka.Instant { return at(1000) })
+	ledger.Add(disturbance.Link(sender, broker), disturbance.Delay, 300*time.Millisecond)
+	ledger.Add(disturbance.Link(sender, otherBroker), disturbance.Delay, time.Second)
+
+	if found := slowSenders(ledger, nil, broker, nodes); len(found) > 0 {
+		t.Errorf("without a wait, it explains %v", found.Duration())
+	}
+	waits := disturbance.Entries{{From: at(1100), To: at(2000)}}
+	if got := slowSenders(ledger, waits, broker, nodes).Duration(); got != 200*time.Millisecond {
+		t.Errorf("it explains %v, want the overlap of 200ms", got)
+	}
+}
