@@ -77,13 +77,27 @@ func (m *term) isAffected(img, before *image.Image, changes image.Changes) bool 
 
 // isRelevant reports whether a change can affect the bucket. Elections and ISR changes cannot.
 func isRelevant(before, after *image.Image, changes image.Changes) bool {
-	return len(changes.Configs)+len(changes.Brokers) > 0 || !before.SharesAccess(after) ||
+	for _, id := range changes.Brokers {
+		if !isSameBroker(before.Broker(id), after.Broker(id)) {
+			return true
+		}
+	}
+	return len(changes.Configs) > 0 || !before.SharesAccess(after) ||
 		before.NextProducerID() != after.NextProducerID() ||
 		len(before.Quorum().Voters) != len(after.Quorum().Voters) ||
 		slices.ContainsFunc(changes.Topics, func(c image.TopicChange) bool {
 			return c.Old == nil || c.New == nil || c.Old.PartitionCount() != c.New.PartitionCount() ||
 				replicationFactor(c.Old) != replicationFactor(c.New)
 		})
+}
+
+// isSameBroker reports whether two registrations, which may be nil, are equal for the janitor. A
+// broker's count of first writes can change with every heartbeat.
+func isSameBroker(a, b *image.Broker) bool {
+	if a == nil || b == nil {
+		return false
+	}
+	return a.Epoch == b.Epoch && a.Fenced == b.Fenced && slices.Equal(a.LogDirs, b.LogDirs)
 }
 
 // Recheck makes this node, if it is the active controller, read the owner and a topic again. An
