@@ -2,7 +2,6 @@ package server_test
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 	"time"
 
@@ -121,28 +120,31 @@ func TestRemovingTheRecoveryPointAcceptsALoss(t *testing.T) {
 	}
 }
 
-func TestAReplicaWithoutRecordsOutlivesItsDisk(t *testing.T) {
+func TestAnEmptyReplicaOutlivesTheSourceOfItsMove(t *testing.T) {
 	r := newDiskRig(t, twoDisks())
 	r.create()
+	r.stop()
+	r.start()
 	r.world.RunFor(time.Second)
-	home := r.home()
+	r.move()
+	target := r.node.LogDirs[r.home()]
 	r.losePower()
-	r.node.LogDirs = slices.Delete(r.node.LogDirs, home, home+1)
+	r.node.LogDirs = []sim.LogDir{target}
 	r.expectEmptyAfterRestart()
 }
 
 func TestADrainedDiskDoesNotOutdateTheCatalogue(t *testing.T) {
 	r := newDiskRig(t, twoDisks())
 	r.create()
-	drained := r.node.LogDirs[r.home()]
 	r.stop() // leaves a recovery point
 	r.start()
 	r.move()
 	r.node.Kill()
 	r.start()
-	r.node.Kill()
-	r.node.LogDirs = []sim.LogDir{drained}
-	r.expectEmptyAfterRestart()
+	r.expectOnline()
+	if r.hasLogged("rebuilt the replica catalogue") {
+		t.Errorf("log:\n%s", &r.messages)
+	}
 }
 
 func TestAMovedReplicaDoesNotNeedItsSource(t *testing.T) {

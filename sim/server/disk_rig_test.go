@@ -47,8 +47,8 @@ type diskRig struct {
 	topic        kafka.TopicID
 	acknowledged map[kafka.Offset][]byte
 	sent         int
-	// warnings has those of all nodes.
-	warnings bytes.Buffer
+	// messages is the log of all nodes.
+	messages bytes.Buffer
 }
 
 type rigOptions struct {
@@ -77,8 +77,8 @@ func newDiskRig(t testing.TB, o rigOptions) *diskRig {
 	c := server.Config{ID: 1, Shards: 2, Journal: journal.Options{FileBytes: 64 << 10}}
 	c.Boots = func(w *env.World) {
 		w.Log = func(level env.Level, message string, attrs ...any) {
-			if level == env.LevelWarn {
-				fmt.Fprintln(&r.warnings, message, attrs)
+			if level >= env.LevelInfo {
+				fmt.Fprintln(&r.messages, message, attrs)
 			}
 		}
 		w.Lower = func(name string, lowest, usual int) int {

@@ -60,6 +60,8 @@ type diskSequence struct {
 	unflushed, destroyed bool
 	// restoreSource, if set, returns the source of the last move to its state before that.
 	restoreSource func()
+	// restoreMetadata, if set, returns the metadata disk to its state before the first record.
+	restoreMetadata func()
 	// evidenceFault names the one way in which a case may lose or falsify what the node has recorded.
 	// Two together can make a loss undetectable.
 	evidenceFault string
@@ -75,6 +77,9 @@ func runDiskSequence(c *enumerate.Case, cluster bool, rounds, actions int) {
 	s := &diskSequence{c: c, diskRig: newDiskRig(c, rigOptions{cluster: cluster,
 		dataDirs: []string{"/a", "/b"}, lowLimits: c.Choose("", "lower the limits") == 1})}
 	s.create()
+	if !cluster {
+		s.restoreMetadata = backUpDisk(s.node)
+	}
 	if c.Choose("produce", "leave the partition empty") == 0 {
 		s.produce()
 	}
@@ -137,6 +142,7 @@ func (s *diskSequence) changes() []diskAction {
 		s.falsify("lose the catalogue", true, func() { s.node.Disk().RemoveAll(catalogFile) }),
 		s.falsify("lose the log states", !s.destroyed, s.removeStates),
 		s.falsify("restore the source of the move", s.restoreSource != nil, s.restoreSource),
+		s.falsify("restore the metadata disk", s.restoreMetadata != nil, s.restoreMetadata),
 		{"assign to the peer", s.peer != nil, func() { s.reassign(2) }},
 		s.falsify("boot all nodes without their metadata disks", s.peer != nil, s.bootWithoutMetadata),
 	}
@@ -191,6 +197,7 @@ func (s *diskSequence) cutPower() {
 func (s *diskSequence) recreate() {
 	s.create()
 	s.putBack, s.restoreSource = nil, nil
+	s.restoreMetadata = nil // it would bring back the old topic
 	s.destroyed = false
 }
 

@@ -18,7 +18,7 @@ const (
 	NoRecords History = iota
 	// Unknown means that only an unavailable directory can show whether the replica had records.
 	Unknown
-	// AfterBackup means that the node was restored from a backup that is older than the replica.
+	// AfterBackup means that the node was restored from a backup that may predate its records.
 	AfterBackup
 	// HadRecords means that the replica's log end offset has been above 0.
 	HadRecords
@@ -64,6 +64,8 @@ type Stamp struct {
 	// Served is the last run that has opened partitions. Found and Next are set while a startup is
 	// replacing the former run by the latter.
 	Served, Found, Next Run
+	// Closed is set once a shutdown has durably removed the journals of Served.
+	Closed bool
 }
 
 // Has reports whether the stamp lists a run.
@@ -74,9 +76,9 @@ func (s Stamp) Has(r Run) bool { return r == s.Served || r == s.Found || r == s.
 type Node struct {
 	// Outdated is set if replicas may have changed without the catalogue.
 	Outdated bool
-	// Restored is set if the cluster knows a later run or first write than the directories do.
+	// Restored is set if the cluster or a data directory shows that the catalogue is from a backup.
 	Restored bool
-	// RolledBack is set if a data directory is older than the catalogue, or that lacks first writes.
+	// RolledBack is set if a data directory or the catalogue is not as the last run left it.
 	RolledBack bool
 	// Epoch is that of the last broker registration that a startup found in the metadata.
 	Epoch kafka.BrokerEpoch
@@ -107,7 +109,8 @@ const stampsMax = 1024
 // contents is the catalogue in memory.
 type contents struct {
 	node Node
-	// firstWrites counts the commits in which a replica got its first records.
+	// firstWrites counts the commits in which a replica got its first records in a directory, and
+	// the shutdowns. A snapshot from before any of them has a lower count.
 	firstWrites uint64
 	// stamps are ordered by their last change.
 	stamps   []Stamp

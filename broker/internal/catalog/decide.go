@@ -20,7 +20,14 @@ type Evidence struct {
 	LossAccepted bool
 }
 
-// Home is the condition of the replica's recorded log directory.
+// MayHaveRecords reports whether an empty log could hide a loss. The catalogue may be an old one
+// from a backup, so only the replica's directory can confirm that it has no records. A replica that
+// must catch up before it can lead needs no confirmation.
+func (e Evidence) MayHaveRecords() bool {
+	return e.Records || (e.Home != HomeOnline && e.Candidate)
+}
+
+// Home is the condition of the log directory in which the replica should be.
 type Home uint8
 
 const (
@@ -28,7 +35,8 @@ const (
 	HomeOnline Home = iota
 	// HomeFailed means that the directory may be an entry of log.dirs that cannot be read.
 	HomeFailed
-	// HomeAbsent means that the directory was removed, replaced or not mounted.
+	// HomeAbsent means that the directory was removed, replaced or not mounted. It also applies to a
+	// replica without recorded records or a log, while any directory is unavailable.
 	HomeAbsent
 )
 
@@ -69,7 +77,7 @@ const (
 	AwaitRepair
 	// Unconfirmed means that the recorded directory may have had a newer copy.
 	Unconfirmed
-	// Lost means that the records are in an absent directory.
+	// Lost means that any records are in an absent directory.
 	Lost
 	// Missing means that the log is gone from a directory that is online.
 	Missing
@@ -84,7 +92,7 @@ func Decide(e Evidence) Action {
 		return AwaitRepair
 	case e.Copy == WrittenCopy:
 		return Unconfirmed
-	case e.Records && e.Home == HomeAbsent:
+	case e.MayHaveRecords() && e.Home == HomeAbsent:
 		return Lost
 	case e.Trace:
 		return Missing
@@ -101,7 +109,7 @@ func isUsable(e Evidence) bool {
 	switch {
 	case e.Copy == NoCopy:
 		return false
-	case !e.Records, e.Place == Recorded:
+	case !e.MayHaveRecords(), e.Place == Recorded:
 		return true
 	case e.Copy == EmptyCopy && e.Uploaded:
 		return false // it would reuse the offsets of the bucket's records

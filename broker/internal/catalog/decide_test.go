@@ -76,7 +76,10 @@ func TestDecisionsKeepTheGuarantees(t *testing.T) {
 		require("a log is served from its recorded directory", expected, online)
 		require("a moved log is served", explained && e.Copy == WrittenCopy, online)
 		require("a replica without records needs no operator",
-			!e.Records && !e.Trace && e.Home != HomeFailed, online)
+			!e.Records && !e.Trace && e.Home == HomeOnline, online)
+		require("an old catalogue lets no substitute for an unavailable log lead",
+			online && e.Candidate && e.Home != HomeOnline && !explained,
+			e.Copy == WrittenCopy && e.LossAccepted)
 		require("only a failed disk prevents re-replication", action == AwaitRepair, e.Home == HomeFailed)
 		require("a missing log has an online directory to report it", action == Missing,
 			e.Trace || e.Home == HomeOnline)

@@ -89,7 +89,8 @@ func (f *File) SetStamp(s Stamp) {
 func (f *File) Set(id kafka.TopicPartition, e Entry) {
 	if old := f.Entry(id); e != old {
 		f.putReplica(Replica{id, e})
-		f.stage(encodeReplica(Replica{id, e}), old.History != NoRecords || e.History != NoRecords)
+		hasRecords := old.History != NoRecords || e.History != NoRecords
+		f.stage(encodeReplica(Replica{id, e}), hasRecords || e.Target != old.Target)
 	}
 }
 
@@ -100,9 +101,9 @@ func (f *File) stage(s slot, urgent bool) {
 	}
 }
 
-// Commit makes the earlier changes durable. Concurrent calls share a sync. Changes of replicas
-// without records may wait for a later commit, because losing them is harmless. After
-// env.ErrNoSpace the call may be retried.
+// Commit makes the earlier changes durable. Concurrent calls share a sync. Except for moves,
+// changes of replicas without records may wait for a later commit, because losing them is harmless.
+// After env.ErrNoSpace the call may be retried.
 func (f *File) Commit(t *task.Task) error {
 	due := f.due
 	for f.busy && f.committed < due {

@@ -60,7 +60,7 @@ func sample() (*File, []byte) {
 	disk := disktest.New()
 	f, _ := load(disk, SlackSlots)
 	f.SetNode(Node{Restored: true, Epoch: 9, Incarnations: [6][8]byte{{1}, 5: {6}}})
-	f.SetStamp(Stamp{record.UUID{0xa}, Run{1, 2}, Run{3, 4}, Run{5, 6}})
+	f.SetStamp(Stamp{record.UUID{0xa}, Run{1, 2}, Run{3, 4}, Run{5, 6}, true})
 	f.Set(partition(1), Entry{record.UUID{0xa}, record.UUID{0xb}, Unknown, true, false, true})
 	suite.MustSucceed(run(f.Commit))
 	f.Set(partition(2), written(0xb))

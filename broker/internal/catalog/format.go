@@ -17,7 +17,7 @@ import (
 //	seal     'S'                  slots:8                                   slot 1
 //	node     'N'  flags           epoch:8 incarnations:6*8
 //	writes   'W'                  first writes:8                            absent if 0
-//	stamp    'D'                  directory:16 (run:8 salt sum:4)*3
+//	stamp    'D'  flags           directory:16 (run:8 salt sum:4)*3
 //	replica  'R'  flags  history  topic:16 partition:4 directory:16 target:16
 //
 // Bytes 60 to 63 are the CRC-32C of the rest. Except in the header, that is masked with the file's
@@ -100,7 +100,7 @@ func encodeFirstWrites(count uint64) slot {
 }
 
 func encodeStamp(stamp Stamp) slot {
-	s := slot{kindStamp}
+	s := slot{kindStamp, flags(stamp.Closed)}
 	copy(s[4:], stamp.Dir[:])
 	for i, run := range []Run{stamp.Served, stamp.Found, stamp.Next} {
 		s.putUint64(20+12*i, run.Number)
@@ -111,7 +111,8 @@ func encodeStamp(stamp Stamp) slot {
 
 func decodeStamp(s *slot) Stamp {
 	run := func(i int) Run { return Run{s.uint64At(20 + 12*i), s.uint32At(28 + 12*i)} }
-	return Stamp{Dir: record.UUID(s[4:]), Served: run(0), Found: run(1), Next: run(2)}
+	return Stamp{Dir: record.UUID(s[4:]), Served: run(0), Found: run(1), Next: run(2),
+		Closed: s.flag(0)}
 }
 
 func encodeReplica(r Replica) slot {

@@ -95,6 +95,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 		if response := c.sessions.Renew(t.Now(), c.loader.image, c.image, beat); response != nil {
 			return response
 		}
+		if beat.WantShutdown {
+			c.recordFirstWrites(t) // no later heartbeat could repeat the count to another controller
+		}
 	}
 	unlock, locked := c.lockFor(t, q)
 	if !locked {

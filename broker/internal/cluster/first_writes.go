@@ -21,7 +21,8 @@ import (
 //	the catalogue counts a first write -> sync -> heartbeat -> the controller amends the registration
 //
 // A crash cannot leave the catalogue with a lower count than the registration. The controller does
-// not wait for the fencing, because it may fail together with the broker.
+// not wait for the fencing, because it may fail together with the broker. A move between
+// directories and a controlled shutdown count like a first write.
 
 // firstWritesPrefix and the count form a feature name, which the metadata snapshots of Apache
 // Kafka and of earlier releases preserve.

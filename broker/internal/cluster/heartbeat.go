@@ -82,6 +82,9 @@ func (m *Manager) Leave(t *task.Task) {
 	if m.quorum == nil {
 		return
 	}
+	if m.Serving && m.registered >= 0 {
+		m.store.RecordShutdown(t)
+	}
 	lastResponse, until := t.Now(), t.Now().Plus(controlledShutdownTimeout)
 	if enabled, _ := m.Static.Get(config.ControlledShutdown); enabled == "false" {
 		until = t.Now()

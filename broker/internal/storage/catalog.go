@@ -51,11 +51,15 @@ func (s *Store) stampRuns(t *task.Task, next []journal.Run) error {
 	if s.catalog == nil {
 		return nil
 	}
+	last := catalog.RunOf(s.Metadata.Recovered.Journal.Run)
+	knowsLastRun := last.Number > 0 && s.catalog.Stamp(s.Metadata.ID).Has(last) &&
+		!s.catalog.Node().Outdated
 	for d := range s.recovered() {
-		d.stamp(next[d.Index])
+		d.stamp(next[d.Index], knowsLastRun)
 		for _, known := range d.Recovered.Logs {
 			entry := s.catalog.Entry(known.Partition)
-			if entry.History != catalog.NoRecords && d.isPlacedByHand(known, entry) {
+			mayHaveRecords := entry.History != catalog.NoRecords || entry.Offline
+			if mayHaveRecords && d.isPlacedByHand(known, entry) {
 				entry.Target = d.ID
 				s.catalog.Set(known.Partition, entry)
 			}
@@ -64,14 +68,19 @@ func (s *Store) stampRuns(t *task.Task, next []journal.Run) error {
 	return s.Metadata.Describe(s.catalog.Commit(t))
 }
 
-// stamp compares the directory with its stamp, and adds the next run to that.
-func (d *Dir) stamp(next journal.Run) {
+// stamp compares the directory with its stamp, and adds the next run to that. knowsLastRun is set
+// if the metadata directory shows that no earlier release has run since the catalogue was written.
+func (d *Dir) stamp(next journal.Run, knowsLastRun bool) {
 	s := d.store
 	node := s.catalog.Node()
 	old := s.catalog.Stamp(d.ID)
 	found := catalog.RunOf(d.Recovered.Journal.Run)
 	stamp := catalog.Stamp{Dir: d.ID, Found: found, Next: catalog.RunOf(next)}
+	hasJournals := !d.Recovered.Clean && len(d.Recovered.Journal.Shards) > 0
 	switch {
+	case old.Closed && found == old.Served && hasJournals:
+		node.RolledBack = true // to a snapshot of the running node
+		d.noteRollback()
 	case old.Has(found):
 		stamp.Served = old.Served
 	case old == catalog.Stamp{} && found.Number == 0 && len(d.Recovered.Logs) == 0:
@@ -79,6 +88,15 @@ func (d *Dir) stamp(next journal.Run) {
 	case d != s.Metadata && found.Number > 0 && found.Number < old.Served.Number:
 		node.RolledBack = true
 		d.noteRollback()
+	case knowsLastRun && old.Served.Number > 0:
+		// Run numbers do not order the copies of a directory that have both been in use.
+		node.Outdated = true
+		node.RolledBack = true
+		if s.Node.Cluster == nil {
+			node.Restored = true // no registration will show which of them was restored
+		}
+		s.World.Log.Warn("a log directory and the metadata directory are from different runs, "+
+			"and either may be outdated", "directory", d.Path, "remedy", restoredRemedy)
 	default:
 		node.Outdated = true
 	}
@@ -229,7 +247,23 @@ func (s *Store) commitCatalog(t *task.Task, cancel *bool) error {
 	}
 }
 
-// closeCatalog writes the catalogue for the last time.
+// stampClosed records that a shutdown has removed the journals of some directories. If those
+// return, the directory was restored.
+func (s *Store) stampClosed(t *task.Task, dirs []*Dir) error {
+	if s.catalog == nil {
+		return nil
+	}
+	for _, d := range dirs {
+		stamp := s.catalog.Stamp(d.ID)
+		if d != s.Metadata && stamp.Served == catalog.RunOf(d.run) {
+			stamp.Closed = true
+			s.catalog.SetStamp(stamp)
+		}
+	}
+	return s.closeCatalog(t)
+}
+
+// closeCatalog syncs the catalogue, and ends the changes of its replicas.
 func (s *Store) closeCatalog(t *task.Task) error {
 	s.catalogClosed = true
 	if s.catalog == nil {

@@ -54,32 +54,19 @@ type finding struct {
 
 // examine collects the evidence for catalog.Decide.
 func (s *Store) examine(r assignedReplica, entry catalog.Entry, uploaded bool) finding {
-	f := finding{assignedReplica: r, entry: entry, home: entry.Dir}
+	f := finding{assignedReplica: r, entry: entry}
 	f.best, f.known = s.bestCopy(r, entry.Dir)
 	e := &f.evidence
 	e.Records = entry.History != catalog.NoRecords
 	e.Candidate = s.isCandidate(r.Partition)
 	e.Uploaded = uploaded
-	switch {
-	case entry == catalog.Entry{}:
-		f.home = r.dir
-	case s.isRecovered(entry.Dir) && s.isUnrecovered(entry.Target):
-		f.home = entry.Target
-	}
-	switch {
-	case s.isRecovered(f.home), !e.Records && !f.home.IsAssigned():
-		e.Home = catalog.HomeOnline
-	case s.unreadDir() != nil:
-		e.Home = catalog.HomeFailed
-	default:
-		e.Home = catalog.HomeAbsent
-	}
 	for d := range s.recovered() {
 		if d.hasTraceOf(r) {
 			f.trace = d
 			e.Trace = true
 		}
 	}
+	f.home, e.Home = s.homeOf(&f)
 	if f.known == nil {
 		e.LossAccepted = entry.Listed && s.isRecovered(f.home) && s.DirByID(f.home).hasUnlisted(r)
 		return f
@@ -93,11 +80,43 @@ func (s *Store) examine(r assignedReplica, entry catalog.Entry, uploaded bool) f
 		e.Place = catalog.Moved
 	case s.isRecovered(entry.Dir) && s.DirByID(entry.Dir).copyOf(r) != nil:
 		e.Place = catalog.Recorded
+	case !e.Records && f.best.ID == r.dir:
+		e.Place = catalog.Recorded // a creation may reach the metadata before the catalogue
 	default:
 		e.Place = catalog.Elsewhere
-		e.LossAccepted = e.Records && f.best.sizeOf(f.confirmationName()) >= 0
+		e.LossAccepted = e.MayHaveRecords() && f.best.sizeOf(f.confirmationName()) >= 0
 	}
 	return f
+}
+
+// homeOf returns the directory in which a replica should be, and its condition.
+func (s *Store) homeOf(f *finding) (record.UUID, catalog.Home) {
+	hasRecords := f.evidence.Records
+	home := f.entry.Dir
+	switch {
+	case !hasRecords && !home.IsAssigned():
+		home = f.dir
+	case s.isRecovered(home) && s.isUnrecovered(f.entry.Target):
+		home = f.entry.Target
+	}
+	isOnline := s.isRecovered(home) || (!hasRecords && !home.IsAssigned())
+	switch {
+	case !isOnline && s.unreadDir() != nil:
+		return home, catalog.HomeFailed
+	case !isOnline:
+		return home, catalog.HomeAbsent
+	case hasRecords, f.known != nil, f.trace != nil:
+		return home, catalog.HomeOnline
+	}
+	// The replica looks new, but an old catalogue would lack its creation in, or move to, any other
+	// directory.
+	if s.isUnrecovered(f.dir) {
+		return f.dir, catalog.HomeAbsent
+	}
+	if absent, found := s.absentDir(); found || s.unreadDir() != nil {
+		return absent, catalog.HomeAbsent
+	}
+	return home, catalog.HomeOnline
 }
 
 // bestCopy returns the most complete log of a replica, or nil. There can be several after an

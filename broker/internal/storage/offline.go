@@ -28,6 +28,10 @@ func (s *Store) keepOffline(f *finding, action catalog.Action) (listed bool) {
 		err = s.unreadDir().failed
 	case f.entry.History == catalog.AfterBackup:
 		err = log.Missing(afterBackupReason, f.topic.ID, f.dirName())
+	case !f.evidence.Records && f.home.IsAssigned():
+		err = log.Missing("it has no known records, but only the log directory with directory.id=%s can "+
+			"confirm that; mount that disk and add it to log.dirs"+createLogRemedy,
+			kafka.TopicID(f.home), f.topic.ID, f.dirName())
 	case f.home.IsAssigned():
 		err = log.Missing("it is in another log directory, the one with directory.id=%s; "+
 			"mount that disk and add it to log.dirs", kafka.TopicID(f.home))
@@ -41,8 +45,8 @@ func (s *Store) keepOffline(f *finding, action catalog.Action) (listed bool) {
 	return false
 }
 
-const afterBackupReason = "it is newer than the backup from which the node was restored; restore " +
-	"a newer backup" + createLogRemedy
+const afterBackupReason = "it may have had records since the backup from which the node was " +
+	"restored; mount all disks, restore a newer backup" + createLogRemedy
 
 // markMissing adds a replica to the missing logs of its directory, so that a shutdown keeps its
 // recovery point. It reports whether the error tells the operator to remove that.

@@ -109,7 +109,7 @@ func (s *Store) resolve(f *finding) *Dir {
 		}
 	default:
 		entry = f.entry
-		entry.Offline = f.evidence.Records
+		entry.Offline = f.evidence.MayHaveRecords()
 		entry.Listed = s.keepOffline(f, action)
 	}
 	s.catalog.Set(f.id, entry)

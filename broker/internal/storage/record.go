@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"time"
+
 	"odradek/broker/internal/catalog"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -18,6 +20,8 @@ type edit struct {
 	apply func(*catalog.Entry)
 	// committed, if set, runs on the replica's shard.
 	committed func()
+	// counts is set if the edit counts as a first write, even if the replica's history stays.
+	counts bool
 }
 
 // recordCreation records a new, empty log. It causes no write of its own.
@@ -54,7 +58,7 @@ func (d *Dir) RecordMove(t *task.Task, id kafka.TopicPartition) {
 // directory may still have a copy, so the log flushes nothing until the catalogue rules that out.
 func (d *Dir) RecordSwitch(l *log.Log, id kafka.TopicPartition) {
 	dir := d.ID
-	d.store.record(edit{id: id, committed: l.HoldFlush(), apply: func(e *catalog.Entry) {
+	d.store.record(edit{id: id, counts: true, committed: l.HoldFlush(), apply: func(e *catalog.Entry) {
 		e.Dir = dir
 		e.Target = record.UUID{}
 	}})
@@ -65,6 +69,19 @@ func (s *Store) recordRemoval(id kafka.TopicPartition) {
 	if s.IsBroker() && s.Owns(id) {
 		s.record(edit{id: id, apply: func(e *catalog.Entry) { *e = catalog.Entry{} }})
 	}
+}
+
+// shutdownRecordTimeout limits how long a stalled or full disk delays a controlled shutdown.
+const shutdownRecordTimeout = 500 * time.Millisecond
+
+// RecordShutdown raises FirstWrites above the count in every earlier snapshot of the disk.
+func (s *Store) RecordShutdown(t *task.Task) {
+	var done task.Future[struct{}]
+	s.record(edit{counts: true,
+		apply:     func(*catalog.Entry) {},
+		committed: func() { done.Resolve(struct{}{}, nil) }})
+	// After a timeout, the heartbeats report the previous count until the new one is durable.
+	_, _ = done.Await(t, t.Now().Plus(shutdownRecordTimeout), "the replica catalogue")
 }
 
 func (s *Store) record(e edit) {
@@ -102,7 +119,7 @@ func (s *Store) commitEdits(t *task.Task, batch []edit) bool {
 		entry := s.catalog.Entry(e.id)
 		before := entry.History
 		e.apply(&entry)
-		if entry.History > before {
+		if entry.History > before || e.counts {
 			hasFirstWrite = true
 		}
 		s.catalog.Set(e.id, entry)

@@ -108,7 +108,8 @@ func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoc
 		s.Metadata.Fail(err)
 		return false
 	}
-	dirs, logs := 0, 0
+	var dirs []*Dir
+	logs := 0
 	err := s.eachOnline(t, "finalize a log directory", func(t *task.Task, d *Dir) error {
 		left, ok := d.finalState(shards)
 		if !ok {
@@ -121,18 +122,22 @@ func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoc
 		err := log.PutAway(t, d.Disk, d.run, marked, left)
 		if err == nil {
 			s.World.Trace.Sometimes("an unfinished startup removes its journals", !s.Serving)
-			dirs, logs = dirs+1, logs+len(left)
+			dirs = append(dirs, d)
+			logs += len(left)
 		}
 		return err
 	})
+	if err == nil {
+		err = s.stampClosed(t, dirs)
+	}
 	if err != nil {
 		s.World.Log.Warn("cannot record a clean shutdown", "error", err,
 			"remedy", "start and stop this node again before Apache Kafka uses its directories")
 	}
-	if dirs == len(s.All) && s.Serving {
+	if len(dirs) == len(s.All) && s.Serving {
 		s.World.Trace.Event("stopped cleanly", "", int64(logs), 0)
 	}
-	return dirs == len(s.All)
+	return len(dirs) == len(s.All)
 }
 
 // finalState returns the final state of the directory's logs, or false if its files must not be
