@@ -37,7 +37,7 @@ var scenarios = []scenario{
 	{name: "static pair", voters: 2, setup: "timeout 1, append 1",
 		script: "lose 1, timeout 2, wait"},
 	{name: "grown pair", voters: 2, observers: 1, script: "lose 2, wait",
-		setup: "timeout 1, delay-vote 1, toggle 3, toggle 3, isolate 3, append 1"},
+		setup: "timeout 2, delay-vote 2, toggle 3, toggle 3, isolate 3, append 1"},
 }
 
 // Without faults, the invariants hold in every order of deliveries, writes and timers.
@@ -132,11 +132,10 @@ func (w *world) command(step string) {
 	}
 }
 
-// delayVote restarts the machine, and holds its next Vote request until that has timed out.
+// delayVote makes the leader resign. Its successor's first Vote request times out, and is held.
 func (m *machine) delayVote() {
 	w := m.world
-	m.restart()
-	m.timeOut()
+	m.step(Resign{})
 	for {
 		w.runOnce(kafka.Never)
 		for _, p := range w.inFlight {
