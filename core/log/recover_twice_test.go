@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // Recovery reads the journal twice. If the second read lacks an entry that the first returned, the
@@ -83,6 +84,24 @@ func TestRecoverySyncsRemovalsOfTruncation(t *testing.T) {
 	if err != nil || !synced {
 		t.Errorf("recovered with %v; the directory was synced: %v", err, synced)
 	}
+}
+
+// A process can be killed in a truncation, after it has removed a producer snapshot. The repeated
+// truncation no longer sees the file, but must make its removal durable.
+func TestTruncationSyncsAnEarlierRemovalOfASnapshot(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		snapshot := l.Dir() + "/00000000000000000002.snapshot"
+		mustAppend(t, l, records(2, 300, 1), 0)
+		suite.NoError(t, l.Roll())
+		for range 50 { // let the roll's checkpoint run
+			tt.Yield()
+		}
+		suite.NoError(t, l.Checkpoint(tt), disk.Remove(snapshot), l.Truncate(tt, 0))
+		if _, err := disk.PowerLoss(func(int) int { return 0 }).Bytes(snapshot); err == nil {
+			t.Error("the snapshot of the truncated records has returned")
+		}
+	})
 }
 
 // A failed sync leaves pages that look clean, so a sync alone does not make them durable.

@@ -305,17 +305,13 @@ func (l *Log) dropSnapshots(t *task.Task, end kafka.Offset) error {
 	if err != nil {
 		return err
 	}
-	dropped := false
 	for _, entry := range entries {
 		if offset, ok := filename.Parse(entry.Name, filename.SnapshotSuffix); ok && offset > end {
-			dropped = true
 			if err := fileio.RemoveIfExists(l.home.Disk, l.chain.Dir+"/"+entry.Name); err != nil {
 				return err
 			}
 		}
 	}
-	if !dropped {
-		return nil
-	}
-	return l.home.Disk.SyncDir(t, l.chain.Dir)
+	// Sync even if none was listed: a killed process may have removed one without a sync.
+	return fileio.Retry(t, func() error { return l.home.Disk.SyncDir(t, l.chain.Dir) })
 }

@@ -232,11 +232,15 @@ func truncateTo(percent kafka.Offset) func(*process, *task.Task) error {
 		}
 		h.truncatingTo = h.records[i].offset + 1
 		p.model.epoch++
+		removes := h.truncatingTo < h.end
 		err := p.log.Truncate(t, h.truncatingTo)
 		if err == nil {
 			h.truncate(h.truncatingTo)
 		} else if p.log.Failed() == nil {
 			h.truncatingTo = notTruncating
+		}
+		if err == nil && removes {
+			return p.checkSnapshots()
 		}
 		return err
 	}

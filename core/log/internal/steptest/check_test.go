@@ -11,6 +11,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/core/log/internal/filename"
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
 )
@@ -201,6 +202,20 @@ func (p *process) checkFiles() (err error) {
 		}
 	}
 	return err
+}
+
+// checkSnapshots requires that no producer snapshot of truncated records survives a power loss.
+// Recovery would trust it once other records have those offsets.
+func (p *process) checkSnapshots() error {
+	image := p.disks[p.model.home].PowerLoss(loseUnsynced)
+	files, _ := image.List(logDir) // the directory may not be durable
+	for _, e := range files {
+		offset, isSnapshot := filename.Parse(e.Name, filename.SnapshotSuffix)
+		if isSnapshot && offset > p.model.end {
+			return fmt.Errorf("%s is beyond the log end offset %d", e.Name, p.model.end)
+		}
+	}
+	return nil
 }
 
 func checkSegments(files []env.Entry, l *log.Log) error {
