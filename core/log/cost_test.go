@@ -30,6 +30,7 @@ func withFullSizeLog(
 			t.Error(err)
 			return
 		}
+		n.home.SetSpanBytes(256 << 10)
 		l, err := n.openOne(tt, 0, config)
 		if err != nil {
 			t.Error(err)

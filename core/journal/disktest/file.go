@@ -112,13 +112,12 @@ func (f *file) Sync(t *task.Task) error {
 		return err
 	}
 	// Writes made during the sync stay dirty.
-	snapshot := append([]byte(nil), f.inode.cache...)
-	flushed := f.inode.dirty
-	f.inode.dirty = make([]bool, len(flushed))
-	before := f.inode.stable
-	f.inode.stable = snapshot
-	t.Yield()
-	_ = before // a simulated crash during the yield keeps the new bytes, which env allows
+	f.inode.dirty = make([]bool, len(f.inode.dirty))
+	if len(f.inode.stable) != len(f.inode.cache) {
+		f.inode.stable = make([]byte, len(f.inode.cache))
+	}
+	copy(f.inode.stable, f.inode.cache)
+	t.Yield() // a simulated crash during the yield keeps the new bytes, which env allows
 	return nil
 }
 
