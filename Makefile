@@ -186,7 +186,7 @@ seeds: binary
 		"1-20 tiered" "1-4 crash-images"; do set -- $$part; \
 		bin/odradek sim run --seeds $$1 --workload $$2 --json >> bin/seeds-$$n.jsonl || exit 1; done; done
 	$(compare-seeds)
-	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions
+	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions -timeout 20m
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign -timeout 20m
 	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run TestCampaign -timeout 20m
 	ODRADEK_SEED=1-50 $(GO) test ./connect/internal/simulation -run RestoreCampaign -timeout 20m
