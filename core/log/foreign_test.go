@@ -126,6 +126,42 @@ func TestACompactedLogRejectsForeignBatchesButAcceptsADifferentCopy(t *testing.T
 	})
 }
 
+// The key map is full before the garbled header, so the pass could rewrite the first segment.
+func TestAnUnconfirmedKeyDeletesNoRecord(t *testing.T) {
+	disk := disktest.New()
+	config := compacted()
+	config.SegmentBytes = 12_000
+	config.SegmentIndexBytes = 4096
+	withLog(t, disk, config, func(tt *task.Task, n *node, l *log.Log) {
+		n.home.SetSpanBytes(256 << 10)
+		precious := keyed(1000, "a=1")
+		mustAppend(t, l, precious, 0)
+		suite.NoError(t, l.Roll())
+		for key := 'b'; key <= 'z'; key++ {
+			mustAppend(t, l, keyed(1000, string(key)+"=1"), 0)
+		}
+		suite.NoError(t, l.Checkpoint(tt))
+
+		foreign := keyed(1000, "a=2")
+		foreign.SetBaseOffset(2)
+		foreign.SetLeaderEpoch(0)
+		r := &corruptible{T: t, task: tt, disk: disk, log: l}
+		r.edit("orders-0/00000000000000000001.log", func(b []byte) {
+			copy(b[len(foreign):], foreign)
+			clear(b[15*len(foreign):][batch.PrefixSize:batch.HeaderSize])
+		})
+		cleaner := log.NewCleaner(n.home, &counterRandom{},
+			log.CleanerConfig{KeyMapBytes: 1 << 20, LoadFactor: 80, ReadBytes: 4096}) // five keys
+		_, err := cleaner.Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		if err == nil {
+			t.Error("the compaction succeeds")
+		}
+		if stored, _ := disk.Bytes(firstSegment); !bytes.Equal(stored, precious) {
+			t.Error("the only record of key a is deleted")
+		}
+	})
+}
+
 // Any range of a file is replaced by the same range of a log with equal sizes, offsets and epochs.
 // No verified read returns a foreign batch, and the right batches repair the log.
 //

@@ -2,6 +2,8 @@ package server_test
 
 import (
 	"bytes"
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -215,4 +217,24 @@ func TestUnconfirmedMetadataIsNotReplicated(t *testing.T) {
 		return !t.Failed()
 	})
 	m.agree(1, 1, 2)
+}
+
+// A snapshot cannot replace batches that the leader has not applied, so it fetches its log again.
+func TestALeaderStopsAtUnconfirmedMetadataThatItHasNotApplied(t *testing.T) {
+	m := newMembers(t)
+	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
+	m.agree(3, 1, 2, 3)
+	leader := m.node[m.node[1].Quorum().Leader()]
+	m.beginCreation("orders", leader.ID)
+	m.world.RunWhile(m.world.Now().Plus(time.Second), func() bool {
+		stored, _ := leader.Disk().Contents(metadataSegment)
+		return !bytes.Contains(stored, []byte("orders"))
+	})
+	changeBatchOf(leader, metadataSegment, 3, garbleHeader)
+	m.world.RunWhile(m.world.Now().Plus(3*time.Second), leader.Up)
+	if err := leader.LastWord(); !strings.Contains(fmt.Sprint(err), "fetches the log") {
+		t.Fatalf("the leader's error is %v", err)
+	}
+	m.start(leader.ID)
+	m.agree(3, 1, 2, 3)
 }

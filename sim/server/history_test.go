@@ -93,6 +93,12 @@ func eachHistoryCase(t *testing.T, test func(*testing.T, historyCase)) {
 }
 
 func (m *members) createTopic(name string, on kafka.BrokerID) {
+	m.beginCreation(name, on)
+	m.world.RunFor(time.Second)
+	m.hasTopic(name, on)
+}
+
+func (m *members) beginCreation(name string, on kafka.BrokerID) {
 	m.world.AddClient("create "+name, func(w *env.World) {
 		w.Loop.Spawn("create", func(t *task.Task) {
 			of := client.New(client.Options{World: w, ClientID: "test", Stamp: func() int64 { return 1 },
@@ -101,8 +107,6 @@ func (m *members) createTopic(name string, on kafka.BrokerID) {
 			mustConnect(func() *client.Conn { return of.Any(t) }).Call(t, creation(name, on))
 		})
 	})
-	m.world.RunFor(time.Second)
-	m.hasTopic(name, on)
 }
 
 func (m *members) hasTopic(name string, on kafka.BrokerID) {
