@@ -49,8 +49,8 @@ func (c *Consumers) expirations(m *Consumer, until kafka.Instant) []func(*Kafka,
 	if c.Silenced {
 		for _, one := range all[:2] {
 			all = append(all, func(k *Kafka, g *Group) {
+				g.Consumers.Epoch-- // first, because an emptied group copies it to AssignmentEpoch
 				one(k, g)
-				g.Consumers.Epoch--
 			})
 		}
 	}
