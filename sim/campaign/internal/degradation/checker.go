@@ -57,6 +57,7 @@ func Watch(r *harness.Run) {
 		control: causes.WatchControlPlane(r), opens: disturbance.New(r.World.Now),
 		processes: map[*harness.Node]*process{}, groups: map[string]*group{}}
 	c.deadlines = deadlines{run: r, rebalances: map[string]int32{}, loops: map[shardID]*task.Loop{}}
+	c.deadlines.wideFetches = wideFetches{disturbance.New(r.World.Now)}
 	for _, n := range r.Cluster.All {
 		c.processes[n] = &process{servesFrom: kafka.Never}
 		c.watchOpens(n)
@@ -68,6 +69,7 @@ func Watch(r *harness.Run) {
 		}
 		c.watchLog(n, w)
 		c.deadlines.loops[shardID{n.Index(), w.Shards.Self()}] = w.Loop
+		c.deadlines.wideFetches.watch(n.Index(), w.Loop)
 	})
 	r.OnEvent(c.onEvent)
 	r.OnOptions(func(a *harness.Actor, o *client.Options) {

@@ -254,6 +254,7 @@ func (one *call) explained() disturbance.Entries {
 	found = append(found,
 		c.opens.During(one.since, now, disturbance.Busy, append(peers, c.broker())...)...)
 	found = append(found, slowSenders(c.ledger, memoryWaits, one.node, len(c.run.World.Nodes()))...)
+	found = append(found, c.deadlines.wideFetches.during(memoryWaits, one.node)...)
 	// After an unclean election a tiered partition needs the store, and so do its transactions.
 	if until := c.run.StoreSlowUntil(); controller && until > one.since &&
 		(c.recoveringAt >= one.since || c.run.RecoversTiered()) {

@@ -11,6 +11,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/client"
+	"odradek/sim/internal/disturbance"
 )
 
 const (
@@ -35,7 +36,8 @@ const (
 
 // deadlines computes how long a healthy broker may take to respond.
 type deadlines struct {
-	run *harness.Run
+	run         *harness.Run
+	wideFetches wideFetches
 	// produced lists a cluster's Produce requests in the order of their responses.
 	produced []producedBytes
 	// rolls lists the segments that the nodes of a cluster or a tiered run have created, oldest first.
@@ -122,6 +124,19 @@ func yielding(request *kmsg.FetchRequest, sliceWork int) time.Duration {
 		work += workPerPartition * len(topic.Partitions)
 	}
 	return time.Duration(work/sliceWork) * timePerTurn
+}
+
+// behindWideFetches returns how long wide fetches have kept an actor waiting for request memory
+// during a request.
+func (d *deadlines) behindWideFetches(a *harness.Actor, took time.Duration) time.Duration {
+	ledger, now := d.run.World.Trace().Disturbances, d.run.World.Now()
+	var found disturbance.Entries
+	for _, n := range d.run.Cluster.All {
+		link := disturbance.Link(a.Node.Index(), n.Index())
+		waits := ledger.During(now.Plus(-took), now, disturbance.MemoryWait, link)
+		found = append(found, d.wideFetches.during(waits, n.Index())...)
+	}
+	return found.Duration()
 }
 
 // metadataWork returns the time that nodes may have spent on partition changes during a request.
@@ -226,7 +241,8 @@ func (d *deadlines) checkSteady(a *harness.Actor, call *client.Call, _ kmsg.Resp
 	if took <= harness.LatencyMax || !sound || a.ExpectsDelays {
 		return
 	}
-	if due := d.due(call.Request, took); took > due && r.SteadyFor(took) {
+	due := d.due(call.Request, took) + d.behindWideFetches(a, took)
+	if took > due && r.SteadyFor(took) {
 		r.Violation("T-ResponseDue", "In a steady period responses arrive on time.", a.Name,
 			"%s to broker %d took %v and was due after %v", kmsg.NameForKey(call.Request.Key()),
 			call.Conn().Broker(), took, due)
