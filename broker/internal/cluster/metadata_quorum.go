@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"odradek/broker/internal/nodefile"
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
 	"odradek/broker/quorum"
@@ -109,7 +110,7 @@ func (m *Manager) followMetadata(t *task.Task) {
 		}
 		if err != nil {
 			m.World.Trace.Event("metadata can't be read now", err.Error(), int64(upTo), 0)
-			t.Yield()
+			t.Sleep(readBackoff)
 		}
 	}
 }
@@ -122,6 +123,14 @@ func (m metadataMachine) Snapshot() raft.Position {
 
 // ReadSnapshot implements quorum.Machine.
 func (m metadataMachine) ReadSnapshot(t *task.Task, at raft.Position) ([]byte, error) {
+	contents, err := m.readSnapshotFile(t, at)
+	if nodefile.IsLost(err) && at == m.Snapshot() {
+		m.manager.replaceSnapshot(err)
+	}
+	return contents, err
+}
+
+func (m metadataMachine) readSnapshotFile(t *task.Task, at raft.Position) ([]byte, error) {
 	id := snapshot.ID{End: at.End, Epoch: at.Epoch}
 	file, err := m.manager.World.Disk.Open(m.manager.MetadataLog().Dir() + "/" + id.Name())
 	if err != nil {

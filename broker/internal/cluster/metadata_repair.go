@@ -41,22 +41,48 @@ func (m *Manager) ScrubMetadata(t *task.Task) {
 		m.replaceLogBySnapshot(log.Missing("the segment of %s is missing", l.Dir()), l.Roll)
 	}
 	if at := machine.Snapshot(); at.End > 0 && m.scrubber.Enabled() {
-		contents, err := machine.ReadSnapshot(t, at) // also replaces a corrupt snapshot
-		if nodefile.IsLost(err) && at == machine.Snapshot() {
-			m.replaceSnapshot(err)
-		}
+		contents, _ := machine.ReadSnapshot(t, at) // which replaces a corrupt or lost snapshot
 		m.scrubber.CountScrubbed(len(contents))
 	}
 }
 
 // VerifyLog implements quorum.Verifier.
 func (m metadataMachine) VerifyLog(t *task.Task, from kafka.Offset, bytesMax int) error {
-	_, err := m.manager.MetadataLog().Verify(t, from, bytesMax)
+	err := m.manager.verifyReadable(t, from, bytesMax)
 	m.manager.repairMetadataLog()
 	if err != nil {
 		return err
 	}
 	return m.manager.rejectUnconfirmed()
+}
+
+const (
+	// readsMax is the number of I/O errors in a row after which records count as unreadable.
+	readsMax = 5
+	// readBackoff is the pause after a failed read of the metadata log.
+	readBackoff = 20 * time.Millisecond
+)
+
+// verifyReadable verifies a range, and replaces it with a snapshot if it is unreadable. If the
+// image lacks those records, the node stops instead of serving with metadata that cannot advance.
+func (m *Manager) verifyReadable(t *task.Task, from kafka.Offset, bytesMax int) (err error) {
+	l := m.MetadataLog()
+	for range readsMax {
+		_, err = l.Verify(t, from, bytesMax)
+		if !errors.Is(err, env.ErrIO) || l.Failed() != nil {
+			return err
+		}
+		t.Sleep(readBackoff)
+	}
+	switch {
+	case m.Stopping:
+	case from < m.metadataLoader.next:
+		m.replaceLogBySnapshot(err, l.Roll)
+	default:
+		m.DiskFailed(fmt.Errorf("the metadata log is unreadable: %w; restart the node, and replace "+
+			"its disk if the error recurs", err))
+	}
+	return err
 }
 
 // rejectUnconfirmed treats the batches that the last verification could not confirm as corrupt,
