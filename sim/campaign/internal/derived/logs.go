@@ -100,7 +100,8 @@ func (s *shard) checkLog(l *watchedLog) {
 // mayBeCorrupt reports whether a fault may have garbled the log's batches.
 func (n *node) mayBeCorrupt(l *watchedLog) bool {
 	on := n.DiskOf(l.Log.Dir())
-	return len(on.FlippedBits())+len(on.BadBlocks()) > 0 || n.Run.Corruption.Affects(l.Partition)
+	return len(on.FlippedBits())+len(on.BadBlocks()) > 0 ||
+		n.Run.Corruption.IsStored(n.Node, l.Partition)
 }
 
 // isDamaged reports whether a fault has corrupted or removed any file of a disk.

@@ -93,6 +93,9 @@ func (w *Workload) Affects(id kafka.TopicPartition) bool {
 	})
 }
 
+// IsStored implements harness.InjectedCorruption.
+func (w *Workload) IsStored(_ *harness.Node, id kafka.TopicPartition) bool { return w.Affects(id) }
+
 // Start injects faults until the fault phase ends.
 func (w *Workload) Start() {
 	if w.victim != nil {
