@@ -208,9 +208,16 @@ func TestRollsDoNotOutrunCheckpoints(t *testing.T) {
 	const batches = 200
 	n := newTestNode(t, 2, config.Entry{Name: "log.index.size.max.bytes", Value: "12"})
 	rolling, other := n.connect(), n.connect()
-	for range batches {
-		rolling.receive(n.produce(9, 0))
+	var sent int64
+	sendUntilPaused := func() {
+		for ; sent < batches && !rolling.paused; sent++ {
+			rolling.receive(n.produce(9, 0))
+		}
+		if waiting := sent - int64(n.testLog(0).LogEndOffset()); waiting > 1 {
+			t.Fatalf("%d requests hold request memory while they wait for a checkpoint", waiting)
+		}
 	}
+	sendUntilPaused()
 	other.receive(n.produce(9, 1))
 	if rolled := n.testLog(0).LogEndOffset(); rolled > 40 || n.testLog(1).LogEndOffset() != 1 {
 		t.Errorf("%d segments before a checkpoint, or another partition has to wait", rolled)
@@ -219,6 +226,7 @@ func TestRollsDoNotOutrunCheckpoints(t *testing.T) {
 	for range batches {
 		loop.Advance(loop.Now().Plus(time.Millisecond))
 		n.runUntilIdle()
+		sendUntilPaused()
 	}
 	if end := n.testLog(0).LogEndOffset(); end != batches {
 		t.Errorf("%d of %d batches were appended", end, batches)

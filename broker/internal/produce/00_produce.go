@@ -95,6 +95,8 @@ type produceLeg struct {
 	entries []int
 	// next is the number of entries that have been started.
 	next int
+	// paused is set once the leg has called pauseConnection.
+	paused bool
 	// waiting counts the unfinished entries, plus one while begin runs or the leg is paced.
 	waiting int
 	// index is the leg's position in Handler.remoteLegs, or the constant unlisted. The leg has its own
@@ -246,6 +248,7 @@ func (leg *produceLeg) begin(h *Handler) {
 	leg.handler = h
 	leg.waiting = 1
 	leg.next = 0
+	leg.paused = false
 	queued := len(h.paced) > 0 && h.paced[leg.produce.ticket.Session] != nil
 	if !queued && (h == leg.produce.handler || !h.World.Loop.Overloaded()) {
 		leg.appendInline(h)

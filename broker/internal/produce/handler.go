@@ -89,6 +89,8 @@ func (h *Handler) Receive(message any) bool {
 		h.quotas.Timed(m.produce.timeQuota, func() { m.begin(h) })
 	case produceLegDone:
 		m.arrive()
+	case legAwaitsRolls:
+		m.arrive()
 	case legTimedOut:
 		m.arrive()
 	default:

@@ -48,7 +48,11 @@ func (leg *produceLeg) appendInline(h *Handler) {
 		if leg.next > 0 {
 			work += workOf(e, hosted)
 		}
-		awaitsLog := hosted != nil && (hosted.awaitsTurn() || hosted.rollsTooFast())
+		if hosted != nil && hosted.rollsTooFast() {
+			leg.pauseConnection()
+			return
+		}
+		awaitsLog := hosted != nil && hosted.awaitsTurn()
 		if work > h.inlineWork || leg.awaitsVerifiers() || awaitsLog {
 			return
 		}
@@ -99,7 +103,8 @@ func (leg *produceLeg) appendPaced(t *task.Task, h *Handler) {
 	for work := 0; leg.next < len(leg.entries); {
 		t.Pace(work)
 		e := &p.entries[leg.entries[leg.next]]
-		if hosted := h.hostedOf(e); hosted != nil {
+		if hosted := h.hostedOf(e); hosted != nil && hosted.rollsTooFast() {
+			leg.pauseConnection()
 			hosted.awaitRolls(t, rollDeadline)
 		}
 		for leg.awaitsVerifiers() {

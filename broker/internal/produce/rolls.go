@@ -48,3 +48,29 @@ func (p *partition) awaitRolls(t *task.Task, deadline kafka.Instant) {
 		pause = min(2*pause, rollPauseMax)
 	}
 }
+
+// pauseConnection stops reading the connection of a leg that waits for a checkpoint. Its later
+// requests would queue behind the leg, and fill the request memory that all connections share.
+func (leg *produceLeg) pauseConnection() {
+	if leg.paused {
+		return
+	}
+	leg.paused = true
+	message := legAwaitsRolls{leg}
+	origin := leg.produce.handler
+	if leg.handler == origin {
+		message.arrive()
+		return
+	}
+	leg.handler.World.Shards.Send(origin.Index(), message)
+}
+
+// legAwaitsRolls asks the connection's shard for the pause. It arrives before the leg returns.
+type legAwaitsRolls struct{ leg *produceLeg }
+
+func (m legAwaitsRolls) arrive() {
+	// After a timeout the connection may be idle, and nothing would resume it.
+	if p := m.leg.produce; !p.responded {
+		p.ticket.Session.PauseUntilIdle()
+	}
+}
