@@ -19,7 +19,8 @@ var (
 )
 
 // Coder reads or writes a sequence of fields. Its methods take a pointer to each value. A read
-// error is sticky, so the caller can process all fields and check Err once at the end.
+// error is sticky, so the caller can process all fields and check Err once at the end. A writer
+// never stores through those pointers, so other goroutines may read the values meanwhile.
 type Coder struct {
 	// Compact selects compact lengths and tagged fields (KIP-482).
 	Compact bool
@@ -89,6 +90,9 @@ func (c *Coder) Bool(value *bool) {
 		raw = 1
 	}
 	Int8(c, &raw)
+	if c.writing {
+		return
+	}
 	if raw != 0 && raw != 1 {
 		c.fail(errBool)
 	}
@@ -188,6 +192,9 @@ func (c *Coder) putLength(length int) {
 func (c *Coder) Text(value *string) {
 	pointer := value
 	c.NullableText(&pointer)
+	if c.writing {
+		return
+	}
 	if pointer == nil {
 		c.fail(errNull)
 		return

@@ -3,6 +3,7 @@ package schema_test
 import (
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -142,4 +143,22 @@ func TestTaggedFieldValidation(t *testing.T) {
 			t.Errorf("%s: %+v, %v", c.name, m, err)
 		}
 	}
+}
+
+// The controller encodes records that share memory with the metadata image, which all shards read.
+// The race detector reports a writer that stores to a field, even if the value is the same.
+func TestConcurrentWritersShareAMessage(t *testing.T) {
+	rack := "rack"
+	m := message{Bool: true, Text: "text", Rack: &rack, Blob: []byte{1}, Texts: []string{"a"},
+		Numbers: []int32{1}, Hint: 1, Inner: &inner{Text: "inner"}}
+	want := write(&m, true)
+	var writers sync.WaitGroup
+	for range 2 {
+		writers.Go(func() {
+			if diff := cmp.Diff(want, write(&m, true)); diff != "" {
+				t.Error(diff)
+			}
+		})
+	}
+	writers.Wait()
 }
