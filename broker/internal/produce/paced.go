@@ -77,6 +77,8 @@ func (h *Handler) pace(leg *produceLeg) {
 	h.paced[from] = append(h.paced[from], leg)
 	if len(h.paced[from]) == 1 {
 		h.startPaced(from)
+	} else if h.paced[from][0].paused {
+		leg.pauseConnection() // it has resumed if the earlier requests have timed out
 	}
 }
 

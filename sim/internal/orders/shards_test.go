@@ -86,7 +86,10 @@ func (s shardScenario) play(c *enumerate.Case) {
 		box := mail[w.Shards.Self()]
 		box.Shards = w.Shards
 		w.Shards = box
-		w.Network = acceptor{w.Network, func() { acceptedOn = box.Self() }}
+		w.Network = acceptor{w.Network, func(conn env.Conn) env.Conn {
+			acceptedOn = box.Self()
+			return conn
+		}}
 	}})
 	r.await("startup", n.Serves)
 	r.insist(r.firstNode, func() kmsg.Request { return createTopic(topic, 2, 1) })
@@ -258,10 +261,10 @@ func (c *shardClient) check() {
 	}
 }
 
-// acceptor is a shard's env.Network, which reports each accepted connection.
+// acceptor is a shard's env.Network, which reports and may wrap each accepted connection.
 type acceptor struct {
 	env.Network
-	accepted func()
+	accepted func(env.Conn) env.Conn
 }
 
 func (a acceptor) Listen(at env.Address, o env.Options, door env.Door) (env.Listener, error) {
@@ -270,13 +273,10 @@ func (a acceptor) Listen(at env.Address, o env.Options, door env.Door) (env.List
 
 type acceptingDoor struct {
 	env.Door
-	accepted func()
+	accepted func(env.Conn) env.Conn
 }
 
-func (d acceptingDoor) Opened(c env.Conn) {
-	d.accepted()
-	d.Door.Opened(c)
-}
+func (d acceptingDoor) Opened(c env.Conn) { d.Door.Opened(d.accepted(c)) }
 
 // steadyNetwork is a network.Director that delivers every frame after a constant delay.
 type steadyNetwork struct{}
