@@ -12,12 +12,14 @@ import (
 
 	"odradek/broker/coordinators"
 	"odradek/broker/internal/partitions"
+	"odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/task"
 	"odradek/core/wire"
 )
 
@@ -135,15 +137,78 @@ func TestTopicDeletionOnFullDisk(t *testing.T) {
 			t.Errorf("%s: the offset is %d, and %d records are stored", when, got, len(records))
 		}
 	}
-	expect("before the deletion", 5, 1)
 	*full = true
-	c.roundTrip(&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic},
-		TimeoutMillis: 1000}, wire.KeyDeleteTopics)
-	n.runUntilIdle()
+	expect("before the deletion", 5, 1)
+	c.deleteTopic()
 	n.createTopic(1)
 	expect("on a full disk", kafka.NoOffset, 1)
 	*full = false
 	expect("with free space", kafka.NoOffset, 0)
+}
+
+func (c *testConn) deleteTopic() {
+	c.roundTrip(&kmsg.DeleteTopicsRequest{Version: 5, TopicNames: []string{testTopic},
+		TimeoutMillis: 1000}, wire.KeyDeleteTopics)
+	c.node.runUntilIdle()
+}
+
+func offsetRecord(offset kafka.Offset, topic kafka.TopicID) *record.OffsetCommit {
+	return &record.OffsetCommit{Group: "readers", Topic: testTopic, Value: &record.OffsetCommitValue{
+		Offset: offset, TopicID: topic, ExpireTimestamp: kafka.NoTimestamp}}
+}
+
+// A recreated topic does not inherit an offset without a topic ID, whether the missed deletion
+// comes before or after the coordinator first sees the offset.
+func TestInterruptedTopicDeletion(t *testing.T) {
+	for _, deletedFirst := range []bool{false, true} {
+		c, _ := newGroupNode(t)
+		n := c.node
+		running, hosted := n.coordinatorOf("readers")
+		if deletedFirst {
+			c.deleteTopic()
+		}
+		n.runTask(func(t *task.Task) {
+			running.Ask(t, func(coordinator.Machine, coordinator.Moment) (d coordinator.Decision) {
+				d.Write(offsetRecord(5, kafka.TopicID{}))
+				return d
+			})
+		})
+		n.shard.router.LostLeadership(hosted)
+		if !deletedFirst {
+			c.deleteTopic()
+		}
+		n.createTopic(1)
+		n.shard.router.BecameLeader(hosted)
+		n.runUntilIdle()
+		if got := c.committed(); got != kafka.NoOffset {
+			t.Errorf("deleted first %v: the offset is %d", deletedFirst, got)
+		}
+	}
+}
+
+// The tombstone of an offset without a topic ID waits for a pending offset of the new topic.
+func TestTopicDeletionAwaitsTransaction(t *testing.T) {
+	for committed, want := range map[bool]kafka.Offset{true: 7, false: kafka.NoOffset} {
+		c, full := newGroupNode(t)
+		n := c.node
+		running, _ := n.coordinatorOf("readers")
+		*full = true
+		groupsOf(running).Apply(offsetRecord(5, kafka.TopicID{}))
+		c.deleteTopic()
+		n.createTopic(1)
+		groupsOf(running).ApplyOpen(1, offsetRecord(7, n.topic))
+		*full = false
+		n.skipTime(3 * time.Second)
+		if got := c.committed(); got != kafka.NoOffset {
+			t.Errorf("the offset is %d during the transaction", got)
+		}
+		running.ApplyMarker(1, committed)
+		n.skipTime(3 * time.Second)
+		stored := len(slices.Collect(groupsOf(running).Stored())) > 0
+		if got := c.committed(); got != want || stored != committed {
+			t.Errorf("committed %v: the offset is %d, stored %v", committed, got, stored)
+		}
+	}
 }
 
 // join joins the group as its only member and returns the response.

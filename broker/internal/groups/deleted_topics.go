@@ -10,7 +10,7 @@ import (
 	"odradek/core/task"
 )
 
-// deletionBackoff is the pause after a failed write of the tombstones of deleted topics.
+// deletionBackoff is the pause between attempts to write the tombstones of deleted topics.
 const deletionBackoff = time.Second
 
 // BeginDeletion marks the names of deleted topics, before any request sees the image that deletes
@@ -62,7 +62,7 @@ func deleteOffsetsOf(t *task.Task, c *coordinators.Coordinator, topics []string)
 		if c.Refusal() != kafka.None {
 			continue // the coordinator is reloading
 		}
-		if code == kafka.None {
+		if code == kafka.None && !deleted.Waits {
 			return
 		}
 		t.Sleep(deletionBackoff)

@@ -302,6 +302,50 @@ func TestTransactionalCommitAwaitsDeletion(t *testing.T) {
 	}
 }
 
+// Adoption takes bounded steps, gets past offsets that must wait, and repeats a failed write. It
+// delays a transactional commit only if no transaction is in its way yet.
+func TestAdoptionOfManyOffsets(t *testing.T) {
+	const groups, unstable = 7000, 5000
+	w := newWorld()
+	w.topics.create("u", 1)
+	var log []record.Record
+	for g := range groups {
+		log = append(log, &record.OffsetCommit{Group: fmt.Sprintf("%04d", g), Topic: "u",
+			Value: &record.OffsetCommitValue{ExpireTimestamp: kafka.NoTimestamp}})
+	}
+	w.load(log)
+	w.store(coordinator.Decision{Records: log[:unstable], Producer: &coordinator.Producer{ID: 1}})
+	for id, want := range map[string]int{"0000": 1, "6999": 0} {
+		if _, d := w.send(t, coordinator.Client{}, txnCommit(id, 1, 7)); len(d.Records) != want {
+			t.Errorf("the commit of group %s writes %d records", id, len(d.Records))
+		}
+	}
+	adopt := func(want int, write func(coordinator.Decision)) {
+		t.Helper()
+		got := 0
+		for w.coordinator.NextDeadline() <= w.now {
+			d := w.coordinator.Expire(w.moment())
+			if len(d.Records) > 1000 {
+				t.Fatalf("%d records in one step", len(d.Records))
+			}
+			got += len(d.Records)
+			write(d)
+		}
+		if got != want {
+			t.Fatalf("%d offsets are rewritten, want %d", got, want)
+		}
+	}
+	adopt(groups-unstable, func(coordinator.Decision) {})
+	w.pass(time.Second)
+	adopt(groups-unstable, w.store)
+	w.writeMarker(1, false)
+	adopt(unstable, w.store)
+	w.restart()
+	if w.coordinator.NextDeadline() != kafka.Never {
+		t.Error("the next coordinator has work to do")
+	}
+}
+
 func TestDeletedLegacyOffsetStaysDeleted(t *testing.T) {
 	value := &record.OffsetCommitValue{Offset: 5}
 	legacy := &record.OffsetCommit{Group: "g", Topic: "t", Legacy: true, Value: value}

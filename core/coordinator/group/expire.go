@@ -15,19 +15,26 @@ const (
 	groupUnits = 16
 	// offsetsSeenMax limits the offsets scanned per CleanUp, to a few milliseconds of work.
 	offsetsSeenMax = 50_000
-	// orphanAgeMs is how old an offset must be before CleanUp deletes it for its unknown topic. A new
+	// orphanAgeMs is how old an offset must be before it is deleted for its unknown topic. A new
 	// coordinator's metadata may briefly lack a topic that its predecessor knew.
 	orphanAgeMs = 60_000
 )
 
 // NextDeadline returns the time at which to call Expire, or kafka.Never.
-func (c *Coordinator) NextDeadline() kafka.Instant { return c.timers.Next() }
+func (c *Coordinator) NextDeadline() kafka.Instant {
+	return min(c.timers.Next(), c.offsets.NextAdoption())
+}
 
-// Expire handles session and rebalance timeouts. Its work is bounded: if NextDeadline is still in
-// the past, the caller calls it again after applying the records.
+// Expire handles session and rebalance timeouts or, if none is due, adds missing topic IDs to
+// offsets. Its work is bounded: if NextDeadline is still in the past, the caller calls it again
+// after applying the records.
 func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
+	if c.timers.Next() > m.Due() && c.offsets.NextAdoption() <= m.Now {
+		c.offsets.Adopt(s.Topics, m, orphanAgeMs, room, &d)
+		return d
+	}
 	s.timed = true
 	for range expiredMax {
 		t := c.timers.Take(m.Due())
@@ -46,9 +53,9 @@ func (c *Coordinator) Expire(m coordinator.Moment) coordinator.Decision {
 	return d
 }
 
-// CleanUp deletes expired offsets, offsets of deleted topics and unused groups, and adds missing
-// topic IDs to offsets. Call it every offsets.retention.check.interval.ms and, if the decision has
-// More set, again after applying the records.
+// CleanUp deletes expired offsets, offsets of deleted topics and unused groups. Call it every
+// offsets.retention.check.interval.ms and, if the decision has More set, again after applying the
+// records.
 func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
@@ -64,11 +71,7 @@ func (c *Coordinator) CleanUp(m coordinator.Moment) coordinator.Decision {
 	for id, g := range c.groups.From(first) {
 		c.options.Pace.Work(groupUnits)
 		if !room.Full() && seen < offsetsSeenMax {
-			written := len(d.Records)
 			seen += 1 + c.cleanUp(s, room, id, g)
-			if len(d.Records) == written { // otherwise a rewritten offset could follow its tombstone
-				c.offsets.Adopt(s.Topics, id, room, &d)
-			}
 		} else {
 			d.More = true
 		}
@@ -140,14 +143,16 @@ func (c *Coordinator) removeOrphans(s *Step, room *coordinator.Room, id string) 
 type Deletion struct {
 	// Topics are the names of the deleted topics.
 	Topics []string
+	// Waits is set if a tombstone has to wait for the end of a transaction.
+	Waits bool
 	// topic and next are the index in Topics and the group ID at which to resume.
 	topic int
 	next  string
 }
 
 // TopicsDeleted deletes the offsets of deleted topics. If the decision has More set, call it again
-// with the same Deletion after applying the records. If the write fails, restart with a new
-// Deletion.
+// with the same Deletion after applying the records. If the write fails or Waits is set, restart
+// later with a new Deletion.
 func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coordinator.Decision {
 	var d coordinator.Decision
 	s, room := c.step(m, &d), c.room(&d)
@@ -159,6 +164,9 @@ func (c *Coordinator) TopicsDeleted(m coordinator.Moment, deleted *Deletion) coo
 			if d.More {
 				deleted.next = id
 				return d
+			}
+			if c.offsets.DeletionWaits(id, name, currentID) {
+				deleted.Waits = true
 			}
 			c.options.Pace.Work(1)
 		}

@@ -35,6 +35,7 @@ func TestOffsetsMatchModel(t *testing.T) {
 				m.topics.drop("u")
 				m.topics.create("u", 1)
 			},
+			"adopt":    m.adopt,
 			"clean up": m.cleanUp,
 			"":         m.check,
 		})
@@ -71,7 +72,7 @@ func (m *offsetModel) commit(t *rapid.T) {
 	m.write(t, d)
 	if r, ok := d.Answers[0].Response.(*kmsg.TxnOffsetCommitResponse); ok {
 		code := kafka.ErrorCode(r.Topics[0].Partitions[0].ErrorCode)
-		if code == kafka.ErrCoordinatorLoadInProgress && m.inherited && m.topics.IsDeleting("u") {
+		if code == kafka.ErrCoordinatorLoadInProgress && m.inherited {
 			return
 		}
 	}
@@ -111,6 +112,11 @@ func (m *offsetModel) notify(t *rapid.T) {
 func (m *offsetModel) cleanUp(t *rapid.T) {
 	m.pass(time.Minute)
 	m.runJob(t, m.coordinator.CleanUp)
+}
+
+func (m *offsetModel) adopt(t *rapid.T) {
+	m.pass(time.Second)
+	m.expire(t)
 	isOpen := func(c modelCommit) bool { return c.producer != 0 }
 	if !m.topics.IsDeleting("u") && !slices.ContainsFunc(m.commits, isOpen) {
 		m.inherited = false

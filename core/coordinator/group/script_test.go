@@ -130,7 +130,9 @@ func (s *scenario) runEvent(t *testing.T, c *script.Command) {
 			more = d.More
 			s.applyDecision(t, d)
 		}
-		s.topics.endDeletions()
+		if !deleted.Waits {
+			s.topics.endDeletions()
+		}
 	case "miss":
 		s.topics.endDeletions()
 	case "advance":

@@ -17,7 +17,7 @@ func (c *Coordinator) txnOffsetCommit(s *Step, q *kmsg.TxnOffsetCommitRequest) {
 	committer := offset.CommitterOf(request)
 	committer.Transactional = true
 	code := c.mayCommit(s, request, committer, commit)
-	if code == kafka.None && c.offsets.AwaitsDeletion(s.Topics, commit) {
+	if code == kafka.None && c.offsets.AwaitsRewrite(s.Topics, commit) {
 		code = kafka.ErrCoordinatorLoadInProgress
 	}
 	if code != kafka.None {

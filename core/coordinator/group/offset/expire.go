@@ -68,14 +68,11 @@ func (s *Store) ExpireAt(group string, from Expiry, subscribed func(topic string
 // TopicDeleted writes tombstones for a group's offsets of a deleted topic, until the batch is full.
 // If the topic was recreated, currentID is its new ID, and offsets with that ID are kept. A
 // tombstone also discards pending offsets, so an old offset stays if such a new one is pending.
-// OffsetFetch hides it until a commit replaces it or CleanUp deletes it. An offset without a topic
-// ID could not be hidden, and never stays; see AwaitsDeletion.
+// OffsetFetch hides it until a commit replaces it or CleanUp deletes it. For an offset without a
+// topic ID, see DeletionWaits.
 func (s *Store) TopicDeleted(group, topic string, currentID kafka.TopicID, room *coordinator.Room,
 	d *coordinator.Decision) {
-	stays := func(key Key) bool {
-		at := groupKey{group, key}
-		return s.open.hasTopicID(at, currentID) && !s.lacksTopicID(at)
-	}
+	stays := func(key Key) bool { return s.open.hasTopicID(groupKey{group, key}, currentID) }
 	for key, value := range s.topic(group, topic) {
 		if !currentID.IsZero() && value.TopicID == currentID {
 			continue

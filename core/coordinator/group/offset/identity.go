@@ -3,8 +3,6 @@ package offset
 import (
 	"slices"
 
-	"odradek/core/coordinator"
-	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
 )
 
@@ -28,24 +26,31 @@ func isStale(topics Topics, name string, committed, current kafka.TopicID) bool 
 
 // lacksTopicID reports whether a committed or pending offset of the key has no topic ID.
 func (s *Store) lacksTopicID(at groupKey) bool {
-	if value := s.Get(at.group, at.key); value != nil && value.TopicID.IsZero() {
+	if isUnidentified(s.Get(at.group, at.key)) {
 		return true
 	}
 	return slices.ContainsFunc(s.open.at(at), func(o openOffset) bool {
-		return o.value != nil && o.value.TopicID.IsZero()
+		return isUnidentified(o.value)
 	})
 }
 
-// AwaitsDeletion reports whether TopicDeleted has yet to delete an offset without a topic ID for
-// one of the commit's partitions. That tombstone would also discard a transactional commit.
-func (s *Store) AwaitsDeletion(topics Topics, c *Commit) bool {
+// AwaitsRewrite reports whether Adopt or TopicDeleted is about to replace an offset without a topic
+// ID for one of the commit's partitions. A transactional commit would make them wait.
+func (s *Store) AwaitsRewrite(topics Topics, c *Commit) bool {
 	for _, t := range c.Topics {
-		if !isDeleting(topics, t.Name) {
+		deleting := isDeleting(topics, t.Name)
+		if !deleting && s.adoption.keys.Len() == 0 {
 			continue
 		}
 		s.Pace.Work(len(t.Partitions))
 		for _, p := range t.Partitions {
-			if s.lacksTopicID(groupKey{c.group, Key{t.Name, kafka.Partition(p.Partition)}}) {
+			at := groupKey{c.group, Key{t.Name, kafka.Partition(p.Partition)}}
+			// If they already wait for a transaction, it may need this commit to end.
+			waits := s.Unstable(at.group, at.key)
+			if deleting {
+				waits = s.open.hasTopicID(at, t.ID)
+			}
+			if !waits && s.lacksTopicID(at) {
 				return true
 			}
 		}
@@ -53,29 +58,14 @@ func (s *Store) AwaitsDeletion(topics Topics, c *Commit) bool {
 	return false
 }
 
-// Adopt rewrites a group's offsets that lack a topic ID with that of their topic, until the batch
-// is full. A recreated topic then cannot inherit them even if the coordinator misses the deletion.
-func (s *Store) Adopt(topics Topics, group string, room *coordinator.Room,
-	d *coordinator.Decision) {
-	for key, value := range s.Of(group) {
-		if !value.TopicID.IsZero() {
-			continue
+// DeletionWaits reports whether TopicDeleted keeps an offset without a topic ID, because one for
+// the new topic is pending. The deletion must stay in progress to hide it, and be repeated.
+func (s *Store) DeletionWaits(group, topic string, currentID kafka.TopicID) bool {
+	for key := range s.open.keys(group, topic) {
+		at := groupKey{group, key}
+		if s.open.hasTopicID(at, currentID) && s.lacksTopicID(at) {
+			return true
 		}
-		s.Pace.Work(1)
-		id, exists := topics.TopicID(key.Topic)
-		if !exists || isDeleting(topics, key.Topic) {
-			continue
-		}
-		if s.Unstable(group, key) {
-			continue // the new record would supersede the pending offsets
-		}
-		if room.Full() {
-			d.More = true
-			return
-		}
-		adopted := *value
-		adopted.TopicID = id
-		d.Write(&record.OffsetCommit{Group: group, Topic: key.Topic, Partition: key.Partition,
-			Value: &adopted})
 	}
+	return false
 }

@@ -36,7 +36,8 @@ type Store struct {
 	open   open
 	usage  *usage
 	// legacy lists the offsets that have a record with the old key type; see legacy.go.
-	legacy opaque.Map[groupKey, struct{}]
+	legacy   opaque.Map[groupKey, struct{}]
+	adoption adoption
 }
 
 // offsets holds the offsets of one group.
@@ -46,7 +47,8 @@ type offsets = order.Map[Key, *record.OffsetCommitValue]
 func NewStore() *Store {
 	u := &usage{topics: order.NewMap[topicGroup, *topicUsage](topicGroup.compare)}
 	return &Store{groups: order.NewMap[string, *offsets](compareGroups), open: newOpen(u), usage: u,
-		legacy: order.NewMap[groupKey, struct{}](groupKey.compare)}
+		legacy:   order.NewMap[groupKey, struct{}](groupKey.compare),
+		adoption: adoption{keys: order.NewMap[groupKey, struct{}](groupKey.compare)}}
 }
 
 func compareGroups(a, b string) int { return strings.Compare(a, b) }
@@ -66,7 +68,9 @@ func (s *Store) Apply(r *record.OffsetCommit) {
 }
 
 func (s *Store) remove(group string, key Key) {
-	s.usage.add(group, key.Topic, -committedSize(s.Get(group, key)))
+	old := s.Get(group, key)
+	s.usage.add(group, key.Topic, -committedSize(old))
+	s.adoption.track(groupKey{group, key}, old, nil)
 	if byKey, ok := s.groups.Get(group); ok && byKey.Delete(key) && byKey.Len() == 0 {
 		s.groups.Delete(group)
 	}
@@ -81,6 +85,7 @@ func (s *Store) put(group string, key Key, value *record.OffsetCommitValue) {
 	old, _ := byKey.Get(key)
 	key.Topic = s.usage.add(group, key.Topic, committedSize(value)-committedSize(old))
 	byKey.Put(key, value)
+	s.adoption.track(groupKey{group, key}, old, value)
 }
 
 // Has reports whether a group has any committed or pending offset.

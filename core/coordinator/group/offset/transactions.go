@@ -82,6 +82,9 @@ func (s *Store) End(producer kafka.ProducerID, committed bool) {
 			s.put(at.group, at.key, value)
 		}
 		s.open.put(at, slices.Delete(pending, i, i+1))
+		if s.adoption.keys.Has(at) {
+			s.adoption.nextPass = 0
+		}
 	}
 }
 
@@ -144,11 +147,11 @@ func (o *open) put(at groupKey, offsets []openOffset) {
 	}
 }
 
-// pendingOnly yields a group's partitions that have pending offsets but no committed one. A topic
-// other than "" limits it to that topic.
-func (s *Store) pendingOnly(group, topic string) func(yield func(Key) bool) {
+// keys yields a group's partitions that have pending offsets. A topic other than "" limits it to
+// that topic.
+func (o *open) keys(group, topic string) func(yield func(Key) bool) {
 	return func(yield func(Key) bool) {
-		byKey, ok := s.open.groups.Get(group)
+		byKey, ok := o.groups.Get(group)
 		if !ok {
 			return
 		}
@@ -156,6 +159,17 @@ func (s *Store) pendingOnly(group, topic string) func(yield func(Key) bool) {
 			if topic != "" && key.Topic != topic {
 				return
 			}
+			if !yield(key) {
+				return
+			}
+		}
+	}
+}
+
+// pendingOnly is open.keys without the partitions that have a committed offset.
+func (s *Store) pendingOnly(group, topic string) func(yield func(Key) bool) {
+	return func(yield func(Key) bool) {
+		for key := range s.open.keys(group, topic) {
 			if s.Get(group, key) == nil && !yield(key) {
 				return
 			}
