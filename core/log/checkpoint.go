@@ -13,6 +13,7 @@ import (
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/leaderepoch"
 	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
@@ -55,7 +56,6 @@ func (l *Log) checkpoint(t *task.Task) error {
 	}
 	mark := l.writer.Mark()
 	var before logstate.State
-	var encoded encodedState
 	if l.config.FlushPolicy == Background {
 		// The batches are not journaled, so recovery can get the producer state at the durable point only
 		// from a State that is captured now.
@@ -64,12 +64,17 @@ func (l *Log) checkpoint(t *task.Task) error {
 		// Deferred tells recovery that the directory may not be durable. syncFiles is about to make an
 		// existing directory durable, so set it only if there is no directory yet.
 		before.Deferred = l.chain.Status == segment.DirAbsent
-		encoded = l.encode(before)
+		before.Producers = l.producers.Clone()
+		before.Epochs = slices.Clone(before.Epochs)
 	}
 	if err := l.syncFiles(t); err != nil {
 		return fmt.Errorf("checkpoint %s: %w", l.chain.Dir, err)
 	}
-	if l.config.FlushPolicy != Background {
+	var encoded encodedState
+	if l.config.FlushPolicy == Background {
+		l.updateSnapshotSums(before.Segments)
+		encoded = l.encode(before)
+	} else {
 		encoded = l.encode(l.state())
 	}
 	waited, err := l.home.Journal.PrepareState(t, encoded.size())
@@ -88,6 +93,16 @@ func (l *Log) checkpoint(t *task.Task) error {
 	}
 	l.writer.Forget(mark)
 	return nil
+}
+
+// updateSnapshotSums adds the snapshots that were written since a State was captured.
+func (l *Log) updateSnapshotSums(captured []segment.State) {
+	for i := range captured {
+		known := &captured[i]
+		if s := l.chain.Segments[l.chain.Find(known.Base)]; s.Base == known.Base {
+			known.Snapshot = s.Snapshot
+		}
+	}
 }
 
 // syncFiles syncs the files and advances the durable point to the log end offset at the time of the
@@ -173,15 +188,17 @@ func (l *Log) writeSnapshots(t *task.Task) error {
 	var failed error
 	task.Each(t, "write a snapshot", len(pending), segment.ConcurrentSyncsMax,
 		func(t *task.Task, i int) {
+			var sum producer.SnapshotSum
 			err := segment.ErrDeleting
 			if !l.chain.Deleting && failed == nil {
 				name := filename.Of(l.chain.Dir, pending[i].offset, filename.SnapshotSuffix)
-				err = l.writeSnapshot(t, name, &pending[i].producers)
+				sum, err = l.writeSnapshot(t, name, &pending[i].producers)
 			}
 			if err == nil && !l.needsSnapshotAt(pending[i].offset) {
 				err = l.removeSnapshot(pending[i].offset) // its segment was removed during the write
 			}
 			if err == nil {
+				l.recordSnapshot(pending[i].offset, sum)
 				l.chain.DirDirty, l.snapshotAt = true, max(l.snapshotAt, pending[i].offset)
 				return
 			}
@@ -252,6 +269,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 	if err := l.Failed(); err != nil {
 		return 0, err
 	}
+	l.keepSnapshotAtEnd(t)
 	if s := l.chain.Active(); s.HasReservation() {
 		l.awaitFile(t, s) // Seal, below, must open the file to release its reserved disk space
 	}
@@ -292,6 +310,19 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 		return 0, l.chain.Close()
 	}
 	return sequence, nil
+}
+
+// keepSnapshotAtEnd keeps Close from replacing the recorded snapshot of an empty active segment.
+// Producers may have expired, and after a crash the new file would differ from the last State.
+func (l *Log) keepSnapshotAtEnd(t *task.Task) {
+	s := l.chain.Active()
+	if s.Base != l.logEndOffset || s.Base == l.snapshotAt || !s.Snapshot.IsRecorded() {
+		return
+	}
+	file, err := l.readSnapshotFile(t, s.Base, nil)
+	if err == nil && file.Sum == s.Snapshot {
+		l.snapshotAt = s.Base
+	}
 }
 
 // closePassesMax limits the attempts of Close to write the files that a clean shutdown requires.

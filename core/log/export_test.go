@@ -65,3 +65,6 @@ func (l *Log) CheckDigests(t *task.Task) error {
 	}
 	return nil
 }
+
+// BlockCheckpoints makes all later checkpoints wait forever.
+func (l *Log) BlockCheckpoints(t *task.Task) { l.maintenance.Acquire(t) }

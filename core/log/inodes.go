@@ -34,9 +34,11 @@ func (l *Log) replaceDerived(t *task.Task, name string, bytes []byte) error {
 }
 
 // writeSnapshot is replaceDerived for a producer snapshot.
-func (l *Log) writeSnapshot(t *task.Task, name string, producers *producer.Table) error {
+func (l *Log) writeSnapshot(
+	t *task.Task, name string, producers *producer.Table,
+) (producer.SnapshotSum, error) {
 	if env.OutOfInodes(l.home.Disk) {
-		return env.ErrNoInodes
+		return producer.Unrecorded, env.ErrNoInodes
 	}
 	return producers.WriteSnapshot(t, l.home.files, name)
 }

@@ -9,37 +9,28 @@ import (
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
-// loadSnapshot loads the producer state from the newest snapshot at or below end, and returns the
-// snapshot's offset. Without one it returns the base offset of the first segment. It skips corrupt
-// snapshots, because the state can be rebuilt from the batches.
+// loadSnapshot finds the last of the log's leading segments with an intact snapshot that usable
+// accepts. It returns that segment's index, and the producers at its base offset. Without one it
+// returns the first segment, and what the current state shows of the deleted batches.
+//
+// The snapshot that a shutdown leaves within a segment has no recorded CRC, and is only for Kafka.
 func (l *Log) loadSnapshot(
-	t *task.Task, end kafka.Offset, into *producer.Table,
-) (kafka.Offset, error) {
-	entries, err := l.home.Disk.List(l.chain.Dir)
-	if err != nil {
-		return 0, err
-	}
-	for _, entry := range slices.Backward(entries) {
-		offset, ok := filename.Parse(entry.Name, filename.SnapshotSuffix)
-		if !ok || offset > end {
-			continue
-		}
-		known, intact, err := l.readSnapshot(t, offset, &l.producers)
+	t *task.Task, segments []*segment.Segment, usable func(kafka.Offset, *producer.Table) bool,
+) (int, producer.Table, error) {
+	for i, s := range slices.Backward(segments) {
+		known, intact, err := l.readSnapshot(t, s)
 		if err != nil {
-			return 0, err
+			return 0, producer.Table{}, err
 		}
-		// A snapshot within the segment that contains end is always usable. An earlier snapshot must pass
-		// canReplayFrom, because the batches after it may have been compacted.
-		own := offset >= l.chain.Segments[l.chain.Find(end)].Base
-		if intact && (own || l.canReplayFrom(offset, &known)) {
-			*into = known
-			return offset, nil
+		if intact && usable(s.Base, &known) {
+			return i, known, nil
 		}
 	}
-	return l.chain.Segments[0].Base, nil
+	return 0, l.producers.Below(t, segments[0].Base), nil
 }
 
 // canReplayFrom reports whether replaying the batches after a snapshot is certain to end the
@@ -49,15 +40,36 @@ func (l *Log) canReplayFrom(offset kafka.Offset, known *producer.Table) bool {
 	return offset >= l.compaction.firstDirty || known.OpenTransactions() == 0
 }
 
-// readSnapshot returns the producers at an offset, if there is an intact snapshot of it that is
-// consistent with the current state.
+// acceptsSnapshot reports whether a valid file counts as the snapshot at a segment's base offset.
+func (l *Log) acceptsSnapshot(s *segment.Segment, file producer.SnapshotFile) bool {
+	switch s.Snapshot {
+	case producer.Adopted:
+		return true
+	case producer.Unrecorded:
+		return s.Base <= l.LocalStartOffset() // otherwise the earlier batches can replace it
+	}
+	return file.Sum == s.Snapshot
+}
+
+// recordSnapshot notes the CRC of a snapshot for the next State, if a segment starts at its offset.
+func (l *Log) recordSnapshot(offset kafka.Offset, sum producer.SnapshotSum) {
+	if s := l.chain.Segments[l.chain.Find(offset)]; s.Base == offset {
+		s.Snapshot = sum
+	}
+}
+
+// readSnapshot returns the producers at a segment's base offset, if there is an intact snapshot of
+// it that is consistent with the current state.
 func (l *Log) readSnapshot(
-	t *task.Task, offset kafka.Offset, current *producer.Table,
+	t *task.Task, s *segment.Segment,
 ) (known producer.Table, intact bool, err error) {
-	known, pending := l.pendingSnapshotAt(offset)
+	known, pending := l.pendingSnapshotAt(s.Base)
 	if !pending {
-		name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
-		_, err = l.readSnapshotFile(t, name, &known)
+		var file producer.SnapshotFile
+		file, err = l.readSnapshotFile(t, s.Base, &known)
+		if err == nil && !l.acceptsSnapshot(s, file) {
+			err = ErrSnapshot
+		}
 	}
 	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrSnapshot) {
 		return producer.Table{}, false, nil
@@ -65,25 +77,28 @@ func (l *Log) readSnapshot(
 	if err != nil {
 		return producer.Table{}, false, err
 	}
-	return known, !current.Contradicts(t, &known, offset), nil
+	return known, !l.producers.Contradicts(t, &known, s.Base), nil
 }
 
 // readSnapshotFile is producer.ReadSnapshot, except that an unreadable file counts as corrupt.
-func (l *Log) readSnapshotFile(t *task.Task, name string, into *producer.Table) (int64, error) {
-	var size int64
+func (l *Log) readSnapshotFile(
+	t *task.Task, offset kafka.Offset, into *producer.Table,
+) (producer.SnapshotFile, error) {
+	name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
+	var file producer.SnapshotFile
 	err := fileio.Reread(func() (err error) {
 		if into != nil {
 			into.Clear()
 		}
-		size, err = producer.ReadSnapshot(t, l.home.Disk, name, into)
+		file, err = producer.ReadSnapshot(t, l.home.Disk, name, into)
 		return err
 	})
 	if errors.Is(err, env.ErrIO) {
 		l.home.log.Warn("skipping an unreadable producer snapshot", "file", name, "error", err,
 			"remedy", "check the disk; the scrub rebuilds the file")
-		return 0, ErrSnapshot
+		return file, ErrSnapshot
 	}
-	return size, err
+	return file, err
 }
 
 // pendingSnapshotAt returns the producers of a snapshot that has not been written yet.

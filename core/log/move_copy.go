@@ -12,6 +12,7 @@ import (
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
@@ -27,8 +28,10 @@ type segmentCopy struct {
 	rewrites int
 	// For each file in contentsOf, copied is the number of bytes that were copied and synced, and
 	// created is set if the copy exists.
-	copied      [4]int64
-	created     [4]bool
+	copied  [4]int64
+	created [4]bool
+	// snapshot identifies the copied producer snapshot, if hasSnapshot is set.
+	snapshot    producer.SnapshotSum
 	hasSnapshot bool
 }
 
@@ -218,13 +221,16 @@ func (c content) read(t *task.Task, file env.File, data []byte, at int64) (err e
 
 // copySnapshot copies the producer snapshot at the start of a segment, if there is one.
 func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
-	if c.hasSnapshot {
+	recorded := c.segment.Snapshot
+	replaced := recorded.IsRecorded() && recorded != c.snapshot
+	if c.hasSnapshot && !replaced {
 		return nil
 	}
 	l, base := m.log, c.segment.Base
 	name := filename.Of(m.dir, base, filename.SnapshotSuffix)
 	if pending, ok := l.pendingSnapshotAt(base); ok {
-		err := pending.WriteSnapshot(t, m.target.Disk, name)
+		sum, err := pending.WriteSnapshot(t, m.target.Disk, name)
+		c.snapshot = sum
 		c.hasSnapshot = err == nil
 		return m.targetError(err)
 	}
@@ -243,6 +249,7 @@ func (m *Move) copySnapshot(t *task.Task, c *segmentCopy) error {
 	if unreadable != nil {
 		return unreadable
 	}
+	c.snapshot = recorded
 	c.hasSnapshot = err == nil
 	return m.targetError(err)
 }

@@ -187,6 +187,9 @@ func (m *Move) switchSegments() {
 		assert.That(m.copies[i].copied[0] == old.Size, "a log switches to a complete copy")
 		s := segment.New(m.target.files, next.Dir, old.Base)
 		s.Restore(old.State())
+		if m.copies[i].hasSnapshot {
+			s.Snapshot = m.copies[i].snapshot
+		}
 		s.Jitter = old.Jitter
 		s.TakeCorruptions(old)
 		next.Segments = append(next.Segments, s)

@@ -54,8 +54,8 @@ func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
 	found, err := l.traceAborted(t, s, true)
 	if err == nil && x.Suspect && index.SumOf(producer.DropAborted(slices.Clone(found), end,
 		math.MaxInt64)) != sum {
-		// Either compaction has removed transactions, or the snapshot is wrong although its CRC is
-		// valid, as after a lost or misdirected write. Only the batches can tell.
+		// Either compaction has removed transactions, or an adopted snapshot is wrong, as after a lost or
+		// misdirected write. Only the batches can tell.
 		found, err = l.traceAborted(t, s, false)
 	}
 	if err == nil {
@@ -113,18 +113,11 @@ func (l *Log) producersAtStart(
 	t *task.Task, s *segment.Segment, usable func(kafka.Offset, *producer.Table) bool,
 ) (known producer.Table, err error) {
 	segments := slices.Clone(l.chain.Segments[:l.chain.Find(s.Base)+1])
-	first := len(segments) - 1
-	for ; first >= 0; first-- {
-		base, intact := segments[first].Base, false
-		if known, intact, err = l.readSnapshot(t, base, &l.producers); err != nil {
-			return producer.Table{}, err
-		}
-		if intact && usable(base, &known) {
-			break
-		}
-		known.Clear()
+	first, known, err := l.loadSnapshot(t, segments, usable)
+	if err != nil {
+		return producer.Table{}, err
 	}
-	for _, earlier := range segments[max(first, 0) : len(segments)-1] {
+	for _, earlier := range segments[first : len(segments)-1] {
 		err := l.scanVerified(t, earlier, func(b segment.Scanned) { _, _ = known.Apply(b.Batch) })
 		if err != nil {
 			return producer.Table{}, err

@@ -527,6 +527,7 @@ func (r *recovery) open(l *RecoveredLog) (*segment.Chain, error) {
 		s := segment.New(r.files, l.Dir, known.Base)
 		if known.Base == at.Base {
 			at.Segment.Aborted = known.Aborted
+			at.Segment.Snapshot = known.Snapshot
 			known = at.Segment
 			if l.bypassed > l.state.SyncedSequence {
 				s.BypassedTo = l.bypassedTo

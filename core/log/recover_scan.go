@@ -16,6 +16,7 @@ import (
 	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/logstate"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	"odradek/core/log/internal/textfile"
 	"odradek/internal/storage/logholes"
@@ -372,6 +373,7 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 	c := l.chain
 	for i, base := range bases {
 		s := segment.New(r.files, l.Dir, base)
+		s.Snapshot = producer.Adopted
 		size, err := r.openForScan(s)
 		if err != nil {
 			return nil, err

@@ -57,19 +57,28 @@ func (l *Log) scrubMetadata(t *task.Task) error {
 	return nil
 }
 
-// scrubSnapshot rebuilds the producer snapshot at an offset if it is corrupt. A missing one is not
-// an error: recovery writes none for the segments that it restores.
+// scrubSnapshot rebuilds the producer snapshot at an offset if it is corrupt or not accepted, and
+// otherwise records its CRC. A missing one is not an error: recovery writes none for the segments
+// that it restores.
 func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	s := l.chain.Segments[l.chain.Find(offset)]
 	name := filename.Of(l.chain.Dir, offset, filename.SnapshotSuffix)
 	at := l.cursorAt(s)
-	size, err := l.readSnapshotFile(t, name, nil)
-	l.integrity.scanned += size
-	if errors.Is(err, env.ErrNotExist) {
+	recorded := s.Snapshot
+	file, err := l.readSnapshotFile(t, offset, nil)
+	l.integrity.scanned += file.Size
+	corrupt := errors.Is(err, ErrSnapshot)
+	switch {
+	case errors.Is(err, env.ErrNotExist):
 		return nil
-	}
-	if !errors.Is(err, ErrSnapshot) {
+	case corrupt:
+	case err != nil || offset != s.Base:
 		return err
+	case l.acceptsSnapshot(s, file):
+		if s.Base <= l.durable.Base { // otherwise a checkpoint is about to replace the file
+			s.Snapshot = file.Sum
+		}
+		return nil
 	}
 	var known producer.Table
 	if offset == s.Base {
@@ -81,11 +90,15 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 		return err
 	}
 	defer l.maintenance.Release()
+	if s.Snapshot != recorded {
+		return nil // a checkpoint has written the file meanwhile
+	}
 	if offset == l.logEndOffset {
 		known = l.producers.Clone()
 	}
+	var sum producer.SnapshotSum
 	if offset == s.Base || offset == l.logEndOffset {
-		err = known.WriteSnapshot(t, l.home.Disk, name)
+		sum, err = known.WriteSnapshot(t, l.home.Disk, name)
 	} else {
 		// This snapshot was written by an earlier shutdown and is no longer needed, so just remove it.
 		err = fileio.RemoveIfExists(l.home.Disk, name)
@@ -93,9 +106,12 @@ func (l *Log) scrubSnapshot(t *task.Task, offset kafka.Offset) error {
 	if err != nil {
 		return l.rebuildFailed(name, err)
 	}
+	l.recordSnapshot(offset, sum)
 	l.chain.DirDirty = true
 	l.writer.RequestCheckpoint()
-	l.home.noteRebuilt(name)
+	if corrupt || recorded.IsRecorded() {
+		l.home.noteRebuilt(name)
+	}
 	return nil
 }
 

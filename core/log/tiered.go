@@ -54,7 +54,8 @@ func (l *Log) PrepareOffload(t *task.Task, end kafka.Offset) (kafka.Offset, erro
 		return 0, ErrInterrupted
 	}
 	base := l.keptBase(end)
-	if _, intact, err := l.readSnapshot(t, base, &l.producers); intact || err != nil {
+	kept := l.chain.Segments[l.chain.Find(base)]
+	if _, intact, err := l.readSnapshot(t, kept); intact || err != nil {
 		return base, err
 	}
 	known, err := l.producersAt(t, base)
@@ -225,15 +226,11 @@ func (l *Log) producersAt(t *task.Task, end kafka.Offset) (*producer.Table, erro
 	var known producer.Table
 	from := l.chain.Find(end)
 	position := l.replayed.resume(segments[from], end, rewrites, &known)
-	for intact := false; position == 0; from-- {
+	if position == 0 {
 		var err error
-		known, intact, err = l.readSnapshot(t, segments[from].Base, &l.producers)
+		from, known, err = l.loadSnapshot(t, segments[:from+1], l.canReplayFrom)
 		if err != nil {
 			return nil, err
-		} else if intact && l.canReplayFrom(segments[from].Base, &known) {
-			break
-		} else if known = (producer.Table{}); from == 0 {
-			break // as after a truncation, an unknown producer may start at any sequence
 		}
 	}
 	for _, s := range segments[from:] {
@@ -342,7 +339,7 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 	// A truncation rebuilds the producer state from this file, so it must be durable with the segment.
 	name := filename.Of(l.chain.Dir, prefix.End, filename.SnapshotSuffix)
 	var s *segment.Segment
-	err := l.writeSnapshot(t, name, &known)
+	sum, err := l.writeSnapshot(t, name, &known)
 	if err == nil {
 		s, err = l.chain.AddUnordered(prefix.End)
 	}
@@ -350,6 +347,7 @@ func (l *Log) ContinueAt(t *task.Task, prefix RemotePrefix) error {
 		return err
 	}
 	if err == nil {
+		s.Snapshot = sum
 		err = l.startWith(t, s, func() { l.installPrefix(&prefix, known) })
 	}
 	return l.startFailed(prefix.End, err)

@@ -255,17 +255,17 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 		// that a metadata snapshot has superseded.
 		return nil
 	}
-	var rebuilt producer.Table
-	from, err := l.loadSnapshot(t, end, &rebuilt)
+	segments := l.chain.Segments[:l.chain.Find(end)+1]
+	// The snapshot of the segment that contains end is always usable. The batches after an earlier one
+	// may have been compacted.
+	usable := func(offset kafka.Offset, known *producer.Table) bool {
+		return offset == segments[len(segments)-1].Base || l.canReplayFrom(offset, known)
+	}
+	first, rebuilt, err := l.loadSnapshot(t, segments, usable)
 	if err != nil {
 		return err
 	}
-	if first := l.chain.Segments[0].Base; from < first {
-		// The batches between the snapshot and the first segment were deleted. An empty state is safe,
-		// because an unknown producer may start at any sequence. An outdated one is not.
-		rebuilt.Clear()
-		from = first
-	}
+	from := segments[first].Base
 	for _, s := range l.chain.Segments {
 		if s.Next <= from || s.Base >= end {
 			continue
@@ -275,7 +275,7 @@ func (l *Log) rebuildProducers(t *task.Task, end kafka.Offset) error {
 				// the scan skipped a corrupt range of deleted batches, so the state is outdated
 				rebuilt.Clear()
 			}
-			if b.Batch.BaseOffset() >= from && b.Batch.NextOffset() <= end {
+			if b.Batch.NextOffset() <= end {
 				_, _ = rebuilt.Apply(b.Batch) // the .txnindex files already have the aborts
 			}
 			if b.Batch.NextOffset() == end {

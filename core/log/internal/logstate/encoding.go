@@ -262,5 +262,6 @@ func (r *reader) segment() segment.State {
 		MaxTimestampOffset: kafka.Offset(r.Number()),
 		OffsetEntries:      int(r.Number()), TimeEntries: int(r.Number()),
 		LastTimeEntry: kafka.Timestamp(r.Number()), SinceEntry: r.Number(),
+		Snapshot: producer.Adopted, // unless a record follows; see transactions.go
 	}
 }

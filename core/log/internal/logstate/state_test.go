@@ -6,6 +6,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/leaderepoch"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
 	_ "odradek/internal/testing/suite/fixedseed"
 
@@ -22,7 +23,9 @@ func randomState(t *rapid.T) State {
 		End: Location{4, 5, 6}, LogStartOffset: 7, SyncedSequence: 8,
 	}
 	for i := range rapid.IntRange(1, 3).Draw(t, "segments") {
-		s.Segments = append(s.Segments, segment.State{Base: 10, SinceEntry: int64(i)})
+		sums := []producer.SnapshotSum{producer.Unrecorded, producer.Adopted, 1<<32 | 5}
+		s.Segments = append(s.Segments, segment.State{Base: kafka.Offset(10 + i), SinceEntry: int64(i),
+			Snapshot: rapid.SampledFrom(sums).Draw(t, "snapshot")})
 	}
 	for i := range rapid.IntRange(0, 3).Draw(t, "epochs") {
 		s.Epochs = append(s.Epochs, leaderepoch.Entry{Epoch: 5, Start: kafka.Offset(i)})
@@ -67,6 +70,9 @@ func TestStateRoundTrip(t *testing.T) {
 func TestDecodeEarlierVersions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := randomState(t)
+		for i := range s.Segments {
+			s.Segments[i].Snapshot = producer.Adopted
+		}
 		encoded := s.Encode(nil)
 		encoded = encoded[:len(encoded)-(2+len(s.Segments))*8]
 		encoded[0] = byte(rapid.IntRange(1, 2).Draw(t, "version"))

@@ -4,6 +4,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/producer"
+	"odradek/core/log/internal/segment"
 )
 
 // Version 3 appends three lists to the fields of the earlier versions:
@@ -16,9 +17,20 @@ import (
 // reuses the four fields of an aborted transaction for the entry count, the segment's base offset,
 // checksumMark and the checksum. Odradek 0.2 and 0.3, which have no checksums, read it as a
 // transaction that ends before the first segment, and skip it.
+//
+// A segment's producer.SnapshotSum is a checksum record too, which Odradek 0.4 skips because no
+// .txnindex has its entry count. The records of both kinds are in the order of their segments.
 
 // checksumMark replaces the last offset in a checksum record.
 const checksumMark = -1
+
+// snapshotMark replaces the entry count in the checksum record of a producer snapshot.
+const snapshotMark = -1
+
+// hasSnapshotRecord reports whether a segment needs that record. No producer precedes offset 0.
+func hasSnapshotRecord(s *segment.State) bool {
+	return s.Base > 0 && s.Snapshot != producer.Adopted
+}
 
 func (w *writer) transactions(s *State) {
 	w.bytes = s.Producers.AppendTransactions(w.bytes)
@@ -26,6 +38,9 @@ func (w *writer) transactions(s *State) {
 	for i := range s.Segments {
 		known := s.Segments[i].Aborted
 		if w.number(int64(known.Entries)); known.Entries > 0 && known.Verified {
+			sums++
+		}
+		if hasSnapshotRecord(&s.Segments[i]) {
 			sums++
 		}
 	}
@@ -37,6 +52,12 @@ func (w *writer) transactions(s *State) {
 			w.number(int64(s.Segments[i].Base))
 			w.number(checksumMark)
 			w.number(int64(known.Sum))
+		}
+		if hasSnapshotRecord(&s.Segments[i]) {
+			w.number(snapshotMark)
+			w.number(int64(s.Segments[i].Base))
+			w.number(checksumMark)
+			w.number(int64(s.Segments[i].Snapshot))
 		}
 	}
 	for _, a := range s.Aborted {
@@ -68,10 +89,15 @@ func (r *reader) transactions(s *State) {
 		for len(segments) > 0 && segments[0].Base < kafka.Offset(second) {
 			segments = segments[1:]
 		}
-		// Use the checksum only if the segment and its entry count still match. Odradek 0.2 or 0.3 may
-		// have changed the .txnindex while keeping this record.
-		if len(segments) > 0 && segments[0].Base == kafka.Offset(second) &&
-			segments[0].Aborted.Entries == int(first) {
+		if len(segments) == 0 || segments[0].Base != kafka.Offset(second) {
+			continue
+		}
+		if first == snapshotMark {
+			segments[0].Snapshot = producer.SnapshotSum(fourth)
+		}
+		// Use the checksum only if the entry count still matches. Odradek 0.2 or 0.3 may have changed the
+		// .txnindex while keeping this record.
+		if segments[0].Aborted.Entries == int(first) {
 			segments[0].Aborted.Sum, segments[0].Aborted.Verified = index.Checksum(fourth), true
 		}
 	}

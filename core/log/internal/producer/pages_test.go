@@ -112,7 +112,10 @@ func TestLargeTableIsCompactAndNeverCopied(t *testing.T) {
 	disk := disktest.New()
 	var read producer.Table
 	for _, step := range []func(*task.Task) error{
-		func(tt *task.Task) error { return table.WriteSnapshot(tt, disk, "0.snapshot") },
+		func(tt *task.Task) error {
+			_, err := table.WriteSnapshot(tt, disk, "0.snapshot")
+			return err
+		},
 		func(tt *task.Task) error {
 			_, err := producer.ReadSnapshot(tt, disk, "0.snapshot", &read)
 			return err

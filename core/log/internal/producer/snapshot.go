@@ -40,12 +40,15 @@ const (
 var ErrSnapshot = errors.New("corrupt producer snapshot")
 
 // WriteSnapshot atomically writes a .snapshot file. The table must not change meanwhile.
-func (tb *Table) WriteSnapshot(t *task.Task, disk env.Disk, name string) error {
-	return chunked.Replace(t, disk, name, name+".tmp", func(w *chunked.Writer) error {
+func (tb *Table) WriteSnapshot(t *task.Task, disk env.Disk, name string) (SnapshotSum, error) {
+	var sum SnapshotSum
+	err := chunked.Replace(t, disk, name, name+".tmp", func(w *chunked.Writer) error {
 		header := tb.encodeSnapshot(w.Append)
 		w.SetHeader(header)
+		sum = sumOf(binary.BigEndian.Uint32(header[2:]))
 		return nil
 	})
+	return sum, err
 }
 
 // EncodeSnapshot returns the contents of a .snapshot file. It may yield, and the table must not
@@ -167,24 +170,28 @@ func (tb *Table) DecodeSnapshot(t *task.Task, bytes []byte) error {
 	return d.finish()
 }
 
-// ReadSnapshot is DecodeSnapshot for a file, whose size it returns. If into is nil, it only
-// verifies the file.
-func ReadSnapshot(t *task.Task, disk env.Disk, name string, into *Table) (size int64, _ error) {
+// SnapshotFile describes a file that was read.
+type SnapshotFile struct {
+	Size int64
+	Sum  SnapshotSum
+}
+
+// ReadSnapshot is DecodeSnapshot for a file. If into is nil, it only verifies the file.
+func ReadSnapshot(t *task.Task, disk env.Disk, name string, into *Table) (SnapshotFile, error) {
 	file, err := disk.Open(name)
 	if err != nil {
-		return 0, err
+		return SnapshotFile{}, err
 	}
 	defer func() { _ = file.Close() }() // it was only read
 	d := snapshotDecoder{into: into}
 	if err := chunked.Read(t, file, d.add); err != nil {
-		return 0, err
+		return SnapshotFile{}, err
 	}
-	return d.size, d.finish()
+	return SnapshotFile{d.size, sumOf(d.sum)}, d.finish()
 }
 
 // Contradicts reports whether snapshot cannot be the state at an offset of the log whose current
-// state is tb. A snapshot file names neither its log nor its offset, so after a lost or misdirected
-// write it can hold another snapshot with a valid CRC.
+// state is tb. It exposes some wrong snapshots whose SnapshotSum was not recorded at their write.
 // Contradicts may yield, and uses the state of tb at the time of the call.
 func (tb *Table) Contradicts(t *task.Task, snapshot *Table, offset kafka.Offset) bool {
 	current := tb.Clone()
@@ -219,7 +226,7 @@ func (tb *Table) Contradicts(t *task.Task, snapshot *Table, offset kafka.Offset)
 }
 
 // LoadSnapshot returns the producer state in the snapshot at an offset. The state is empty if the
-// file is missing or corrupt.
+// file is missing or corrupt, or has batches from that offset on.
 func LoadSnapshot(
 	t *task.Task, disk env.Disk, dir string, offset kafka.Offset,
 ) (known Table, err error) {
@@ -229,6 +236,9 @@ func LoadSnapshot(
 	}
 	if err != nil {
 		return Table{}, err
+	}
+	if new(Table).Contradicts(t, &known, offset) {
+		return Table{}, nil
 	}
 	return known, nil
 }

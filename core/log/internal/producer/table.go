@@ -236,6 +236,31 @@ func (tb *Table) MergeOlderBatches(t *task.Task, known *Table) {
 	}
 }
 
+// Below returns what the table still shows of the state at an earlier offset: the producers with a
+// cached batch below it, and their transactions that have been open since. It may yield, and uses
+// the state of tb at the time of the call.
+func (tb *Table) Below(t *task.Task, offset kafka.Offset) Table {
+	var earlier Table
+	current := tb.Clone()
+	for now := range current.all {
+		t.Pace(1)
+		then := newEntry(now.id)
+		for i := range now.count {
+			if b := now.batch(i); b.LastOffset < offset {
+				then.add(now.epoch, *b)
+			}
+		}
+		if now.transactionStart < offset {
+			then.transactionStart = now.transactionStart
+		}
+		if then.count > 0 {
+			earlier.restore(&then)
+		}
+	}
+	earlier.transactions.sort()
+	return earlier
+}
+
 // Clear removes all producers.
 func (tb *Table) Clear() { *tb = Table{} }
 

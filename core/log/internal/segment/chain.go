@@ -158,6 +158,11 @@ func (c *Chain) Replace(run, output []*Segment) {
 	first, ok := c.IndexOf(run)
 	assert.That(ok && first+len(run) < len(c.Segments),
 		"C-ActiveUntouched: replaced segments are in the chain and exclude the active segment")
+	for _, s := range output {
+		if old := c.Segments[c.Find(s.Base)]; old.Base == s.Base {
+			s.Snapshot = old.Snapshot // the file stays
+		}
+	}
 	c.Segments = slices.Replace(c.Segments, first, first+len(run), output...)
 	for i := max(first, 1); i < len(c.Segments); i++ {
 		assert.That(c.Segments[i-1].Next <= c.Segments[i].Base, "segments are ordered and do not overlap")

@@ -15,6 +15,7 @@ import (
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/tasklock"
 	"odradek/core/task"
 )
@@ -56,6 +57,8 @@ type Segment struct {
 	Next kafka.Offset
 	// Spans identifies the batches. Invariant: it ends at Size.
 	Spans digest.Spans
+	// Snapshot identifies the producer snapshot at Base.
+	Snapshot producer.SnapshotSum
 	// Serial is unique in the pool. A cache can use it as a key without keeping the segment alive.
 	Serial int64
 	// reads decides which reads are verified.

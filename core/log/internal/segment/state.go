@@ -4,6 +4,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/index"
+	"odradek/core/log/internal/producer"
 )
 
 // State has the fields of a segment that a log saves in the journal, so that it need not read the
@@ -26,6 +27,8 @@ type State struct {
 	Aborted index.TransactionsState
 	// Spans may end before Size, if an earlier release has written the State.
 	Spans digest.Spans
+	// Snapshot is not encoded for the segment in a logstate.DurablePoint.
+	Snapshot producer.SnapshotSum
 }
 
 // State returns the segment's current sizes and timestamps.
@@ -36,7 +39,7 @@ func (s *Segment) State() State {
 		MaxTimestampOffset: s.MaxTimestampOffset,
 		OffsetEntries:      s.Offsets.Count(), TimeEntries: s.Times.Count(),
 		LastTimeEntry: s.Times.Last, SinceEntry: s.sinceEntry,
-		Aborted: s.Aborted.State(), Spans: s.Spans,
+		Aborted: s.Aborted.State(), Spans: s.Spans, Snapshot: s.Snapshot,
 	}
 }
 
@@ -51,6 +54,7 @@ func (s *Segment) Restore(known State) {
 	s.Times.Last, s.sinceEntry = known.LastTimeEntry, known.SinceEntry
 	s.Aborted.Restore(known.Aborted)
 	s.RestoreSpans(known)
+	s.Snapshot = known.Snapshot
 }
 
 // DefaultCreated sets the creation time to now if it is unknown.
