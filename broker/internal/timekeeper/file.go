@@ -43,6 +43,7 @@ func (k *Keeper) Restore(t *task.Task) {
 		return
 	}
 	if err != nil {
+		k.World.Trace.Event("recorded time ignored", "", 0, 0)
 		k.World.Log.Warn("ignored the recorded time", "file", fileName, "error", err,
 			"remedy", "check the disk; the node rewrites the file")
 		return

@@ -38,13 +38,22 @@ type Checker struct {
 	// trimmed holds each node's last process that wrote a metadata snapshot after the faults, and
 	// installed the last one that received a snapshot from the quorum leader.
 	trimmed, installed map[*harness.Node]int
+	// lostTime lists the nodes that could not read their recorded time at a startup.
+	lostTime []*harness.Node
 }
 
 // New returns the Checker of a run that has not started yet.
 func New(r *harness.Run) *Checker {
 	c := &Checker{run: r, trimmed: map[*harness.Node]int{}, installed: map[*harness.Node]int{}}
 	r.OnEvent(c.watchSnapshots)
+	r.OnEvent(c.watchRecordedTime)
 	return c
+}
+
+func (c *Checker) watchRecordedTime(n *harness.Node, kind, _ string) {
+	if kind == "recorded time ignored" {
+		c.lostTime = append(c.lostTime, n)
+	}
 }
 
 // Idle runs the world for d, which must cover two retention checks. It fails the run if a process
@@ -56,7 +65,7 @@ func (c *Checker) Idle(d time.Duration) {
 		return
 	}
 	left := c.remaining(before)
-	if slices.ContainsFunc(left, leftover.mayAwaitProbation) {
+	if slices.ContainsFunc(left, c.mayAwaitProbation) {
 		c.run.World.RunFor(shape.ClockProbation)
 		d += shape.ClockProbation
 		left = c.remaining(left)
@@ -74,9 +83,13 @@ func (c *Checker) remaining(before []leftover) []leftover {
 }
 
 // mayAwaitProbation reports whether a clock jump may have suspended the deletion of a leftover. A
-// node may notice the jump only at a later startup.
-func (l leftover) mayAwaitProbation() bool {
-	return l.rule == ruleRecords && len(l.node.Jumps()) > 0
+// node may notice the jump only at a later startup, and cannot rule one out without its recorded
+// time.
+func (c *Checker) mayAwaitProbation(l leftover) bool {
+	if l.rule != ruleRecords {
+		return false
+	}
+	return len(l.node.Jumps()) > 0 || slices.Contains(c.lostTime, l.node)
 }
 
 // Finish ends all clients, and fails the run unless the nodes then remove every leftover. It must
