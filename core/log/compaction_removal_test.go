@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/log"
 	"odradek/core/task"
@@ -64,6 +65,34 @@ func testRemovalDuringPass(t *testing.T, remove func(*log.Log, *task.Task) error
 		}
 		if !errors.Is(passErr, log.ErrInterrupted) || another.Failed() != nil {
 			t.Fatalf("the pass: %v; the log: %v", passErr, another.Failed())
+		}
+	})
+}
+
+// A removal can rename the log's directory while a pass waits to sync it. That is no disk failure.
+func TestRemoveWhileAPassSyncsTheDirectory(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, compacted(), func(tt *task.Task, n *node, l *log.Log) {
+		fillCompacted(t, tt, l, 60)
+		if err := l.Checkpoint(tt); err != nil {
+			t.Fatal(err)
+		}
+		disk.Before = func(op disktest.Op) error {
+			if op.Kind != "syncdir" {
+				return nil
+			}
+			disk.Before = nil
+			if err := l.Remove(tt); err != nil {
+				t.Error(err)
+			}
+			return env.ErrNotExist
+		}
+		_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+		if !errors.Is(err, log.ErrInterrupted) {
+			t.Errorf("the pass: %v", err)
+		}
+		if err := n.home.Journal.Failed(); err != nil {
+			t.Errorf("the log directory has failed: %v", err)
 		}
 	})
 }

@@ -5,14 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/batch"
 	"odradek/core/env"
-	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
 	"odradek/sim/client"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // A transaction may have to wait for the previous one to complete, but must not wait much longer
@@ -52,35 +48,11 @@ func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 func (c *cluster) transact(on *task.Task, w *env.World, of *client.Client,
 	id string) time.Duration {
 	const transactions = 20
-	var begun *kmsg.InitProducerIDResponse
-	for ; begun == nil || begun.ErrorCode != 0; on.Sleep(10 * time.Millisecond) {
-		if conn := of.TransactionCoordinator(on, id, 4); conn != nil {
-			q := kmsg.NewPtrInitProducerIDRequest()
-			q.Version, q.TransactionalID, q.TransactionTimeoutMillis = 5, &id, 60_000
-			_, response := conn.Call(on, q)
-			begun, _ = response.(*kmsg.InitProducerIDResponse)
-		}
-	}
-	start, epoch := on.Now(), begun.ProducerEpoch
+	p := initTransactions(on, of, id)
+	start := on.Now()
 	for range transactions {
-		b := batch.NewBuilder().Transactional().
-			Producer(kafka.ProducerID(begun.ProducerID), kafka.ProducerEpoch(epoch), 0)
-		b.Append(w.Clock.Wall(), nil, []byte("value"))
-		write := kmsg.NewPtrProduceRequest()
-		write.Version, write.TransactionID, write.Acks, write.TimeoutMillis = 13, &id, -1, 5000
-		write.Topics = []kmsg.ProduceRequestTopic{{TopicID: c.topic.Topic,
-			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}
-		_, written := of.Leader(on, c.topic).Call(on, write)
-		end := kmsg.NewPtrEndTxnRequest()
-		end.Version, end.TransactionalID, end.Commit = 5, id, true
-		end.ProducerID, end.ProducerEpoch = begun.ProducerID, epoch
-		_, response := of.TransactionCoordinator(on, id, 4).Call(on, end)
-		ended := response.(*kmsg.EndTxnResponse)
-		code := written.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
-		if code != 0 || ended.ErrorCode != 0 {
-			c.t.Errorf("%s: Produce has the error %d, EndTxn %d", id, code, ended.ErrorCode)
-		}
-		epoch = ended.ProducerEpoch
+		c.produceInTransaction(on, of, p, w.Clock.Wall())
+		c.commitTransaction(on, of, p)
 	}
 	return on.Now().Since(start) / transactions
 }
