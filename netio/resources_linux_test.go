@@ -118,13 +118,23 @@ func TestRequestsAndWakesAllocateNothing(t *testing.T) {
 	p := newPair(t, 16, new(echo))
 	p.run(20000, 4) // fills the pools
 	const count = 20000
-	if allocated := testing.AllocsPerRun(1, func() { p.run(count, 4) }); allocated > count/1000 {
+	if allocated := fewestAllocations(func() { p.run(count, 4) }); allocated > count/1000 {
 		t.Errorf("%v allocations for %d requests", allocated, count)
 	}
 	w := newPingPong(t)
 	const messages = 2000
 	w.run(messages)
-	if allocated := testing.AllocsPerRun(1, func() { w.run(messages) }); allocated > 20 {
+	if allocated := fewestAllocations(func() { w.run(messages) }); allocated > 20 {
 		t.Errorf("%v allocations for %d messages there and back", allocated, messages)
 	}
+}
+
+// fewestAllocations returns the lowest count of three runs. The count covers the whole process, so
+// one run may include unrelated allocations. Those of the measured path are in all runs.
+func fewestAllocations(run func()) float64 {
+	fewest := testing.AllocsPerRun(1, run)
+	for range 2 {
+		fewest = min(fewest, testing.AllocsPerRun(1, run))
+	}
+	return fewest
 }
