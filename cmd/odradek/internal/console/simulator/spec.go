@@ -28,11 +28,11 @@ type suggestion struct {
 }
 
 var suggestions = []suggestion{
-	{spec{13, "failover", 3}, "failover-0", "An election and a truncation",
+	{spec{3, "failover", 3}, "failover-0", "An election and a truncation",
 		"A leader accepts records before it learns of its successor, and has to remove them."},
 	{spec{8, "replication", 3}, "unclean-0", "An unclean election",
 		"A replica outside the ISR becomes the leader, and the records that it lacks are lost."},
-	{spec{3, "failover", 3}, "failover-0", "Repeated failovers",
+	{spec{11, "failover", 3}, "failover-0", "Repeated failovers",
 		"Leadership changes several times. Leader epochs show where the logs diverge."},
 }
 
