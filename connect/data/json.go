@@ -1,6 +1,7 @@
 package data
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -25,8 +26,8 @@ func AppendJSON(dst []byte, v Value) ([]byte, error) {
 	return JSONFormat{NumericDecimals: true}.Append(dst, v)
 }
 
-// Append appends v without its schema. If v does not match its schema, it
-// returns dst unchanged and an error.
+// Append appends v without its schema. If v does not match its schema or has
+// a string that is not UTF-8, it returns dst unchanged and an error.
 func (f JSONFormat) Append(dst []byte, v Value) ([]byte, error) {
 	out, err := f.value(dst, v.Schema, v.Data)
 	if err != nil {
@@ -41,7 +42,8 @@ func (f JSONFormat) value(dst []byte, s *Schema, v any) (_ []byte, err error) {
 	case nil:
 		return f.null(dst, s)
 	case string:
-		dst, found = jsontext.AppendString(dst, v), TypeString
+		found = TypeString
+		dst, err = appendString(dst, s, v)
 	case int8:
 		dst, found = strconv.AppendInt(dst, int64(v), 10), TypeInt8
 	case int16:
@@ -81,6 +83,17 @@ func (f JSONFormat) value(dst []byte, s *Schema, v any) (_ []byte, err error) {
 		return nil, fmt.Errorf("the schema requires %s, but the value is %T", s.Type, v)
 	}
 	return dst, err
+}
+
+// appendString appends a string, or the JSON value that it stands for.
+func appendString(dst []byte, s *Schema, v string) ([]byte, error) {
+	if s != nil && s.Parameter(jsontext.DocumentParameter) != "" {
+		buffer := bytes.NewBuffer(dst)
+		if json.Compact(buffer, []byte(v)) == nil {
+			return buffer.Bytes(), nil
+		}
+	}
+	return jsontext.AppendValidString(dst, v)
 }
 
 func (f JSONFormat) null(dst []byte, s *Schema) ([]byte, error) {
@@ -161,7 +174,11 @@ func (f JSONFormat) fields(dst []byte, s *Schema, v *Struct) (_ []byte, err erro
 			dst = append(dst, ',')
 		}
 		dst = append(jsontext.AppendString(dst, field.Name), ':')
-		if dst, err = f.value(dst, field.Schema, v.Values[i]); err != nil {
+		value := v.Values[i]
+		if value == nil && field.Schema != nil && !field.Schema.Optional {
+			value = field.Schema.Default // the field cannot be null, so it is unset
+		}
+		if dst, err = f.value(dst, field.Schema, value); err != nil {
 			return nil, fmt.Errorf("field %q: %w", field.Name, err)
 		}
 	}

@@ -52,7 +52,7 @@ func (o *options) encode(record *connect.SinkRecord) (it item, err error) {
 }
 
 func rawText(value data.Value) ([]byte, bool) {
-	switch v := value.Data.(type) {
+	switch v := convert.UnquoteDocument(value).Data.(type) {
 	case string:
 		return []byte(v), true
 	case []byte:

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 )
 
 // field returns the member of value at a path such as "after.id". Members of null are null.
@@ -37,7 +38,7 @@ func fieldPath(value data.Value, names []string) (string, error) {
 			return "", fmt.Errorf("partition.field.name: %w", err)
 		}
 		path = append(appendSegment(append(path, '/'), name), '=')
-		switch v := member.Data.(type) {
+		switch v := convert.UnquoteDocument(member).Data.(type) {
 		case nil:
 			path = append(path, "null"...)
 		case string:
@@ -80,7 +81,7 @@ func fieldTime(value data.Value, name string) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, fmt.Errorf("timestamp.field: %w", err)
 	}
-	t, ok := asTime(member)
+	t, ok := asTime(convert.ParseDocument(member))
 	if year := t.UTC().Year(); !ok || year < 1 || year > 9999 {
 		return t, fmt.Errorf("timestamp.field: %s %w", name, errNoTime)
 	}

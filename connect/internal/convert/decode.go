@@ -21,15 +21,21 @@ const (
 	fieldBytes = 16
 )
 
+// policy is what a decoder does where a payload and its schema differ.
+type policy struct {
+	replaceNull, replaceMissing bool // with the default
+	ignoreUnknown               bool
+}
+
 // decoder reads payloads in one pass.
 type decoder struct {
 	jsontext.Scanner
-	replaceNull bool
-	budget      int
-	indexes     map[*data.Schema]map[string]int // field positions of wide structs
-	entries     []data.Entry                    // a stack of the members of open objects
-	recent      [recentScalars]recentScalar
-	scalars     int // the scalars read from this payload
+	policy
+	budget  int
+	indexes map[*data.Schema]map[string]int // field positions of wide structs
+	entries []data.Entry                    // a stack of the members of open objects
+	recent  [recentScalars]recentScalar
+	scalars int // the scalars read from this payload
 }
 
 func (d *decoder) decode(text string, s *data.Schema) (data.Value, error) {
@@ -52,7 +58,7 @@ func (d *decoder) value(s *data.Schema) any {
 	switch d.Peek() {
 	case 'n':
 		d.Literal("null")
-		return d.null(s)
+		return d.null(s, d.replaceNull)
 	case '{':
 		switch {
 		case s == nil:
@@ -82,11 +88,14 @@ func (d *decoder) mismatch(s *data.Schema, found string) any {
 	return nil
 }
 
-func (d *decoder) null(s *data.Schema) any {
+func (d *decoder) null(s *data.Schema, replace bool) any {
 	switch {
 	case s == nil:
-	case s.Default != nil && d.replaceNull:
+	case s.Default != nil && replace:
 		return s.Default
+	case s.Default != nil && !s.Optional:
+		d.Fail(errors.New("a required value is null or missing; to use its default, set the " +
+			"converter's " + replaceNullSetting + "=true"))
 	case !s.Optional:
 		d.Fail(errors.New("a required value is null or missing"))
 	}
@@ -157,6 +166,9 @@ func Deduplicate(m data.Map) data.Map {
 	return unique
 }
 
+// explicitNull distinguishes a null field from a missing one while its struct is read.
+type explicitNull struct{}
+
 func (d *decoder) structure(s *data.Schema) any {
 	d.spend(fieldBytes * len(s.Fields))
 	values := make([]any, len(s.Fields))
@@ -165,23 +177,38 @@ func (d *decoder) structure(s *data.Schema) any {
 		name, i := d.Key(), next
 		if i == len(values) || s.Fields[i].Name != name {
 			if i = d.fieldIndex(s, name); i < 0 {
-				d.Skip()
+				d.skipUnknown(name)
 				continue
 			}
 		}
-		if values[i], next = d.value(s.Fields[i].Schema), i+1; d.Err != nil {
+		next = i + 1
+		values[i] = d.value(s.Fields[i].Schema)
+		if d.Err != nil {
 			d.Err = fmt.Errorf("field %.100q: %w", name, d.Err)
+		} else if values[i] == nil {
+			values[i] = explicitNull{}
 		}
 	}
 	for i := 0; i < len(values) && d.Err == nil; i++ {
-		if values[i] != nil {
-			continue
-		}
-		if values[i] = d.null(s.Fields[i].Schema); d.Err != nil {
-			d.Err = fmt.Errorf("field %.100q: %w", s.Fields[i].Name, d.Err)
+		switch values[i].(type) {
+		case explicitNull:
+			values[i] = nil
+		case nil:
+			values[i] = d.null(s.Fields[i].Schema, d.replaceMissing)
+			if d.Err != nil {
+				d.Err = fmt.Errorf("field %.100q: %w", s.Fields[i].Name, d.Err)
+			}
 		}
 	}
 	return &data.Struct{Schema: s, Values: values}
+}
+
+func (d *decoder) skipUnknown(name string) {
+	value := d.Skip()
+	if value != "null" && !d.ignoreUnknown {
+		d.Fail(fmt.Errorf("the schema has no field %.100q; declare it, or drop it with the "+
+			"converter's %s=true", name, unknownSetting))
+	}
 }
 
 func (d *decoder) fieldIndex(s *data.Schema, name string) int {

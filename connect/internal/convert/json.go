@@ -17,6 +17,11 @@ const maxCachedSchemaBytes = 8 << 20
 // The text around the schema of an envelope.
 const beforeSchema, afterSchema = `{"schema":`, `,"payload":`
 
+const (
+	replaceNullSetting = "replace.null.with.default"
+	unknownSetting     = "ignore.unknown.fields"
+)
+
 var jsonSettings = []connect.Setting{
 	{Name: "schemas.enable", Type: connect.Boolean, Default: "true",
 		Doc: "Wrap each value in an object with the members schema and payload."},
@@ -25,8 +30,10 @@ var jsonSettings = []connect.Setting{
 	{Name: "schema.content", Doc: "The schema of a sink's records, which then have no envelope."},
 	{Name: "decimal.format", Default: "BASE64", Values: []string{"BASE64", "NUMERIC"},
 		Doc: "How decimals are written. Both forms are read."},
-	{Name: "replace.null.with.default", Type: connect.Boolean, Default: "true",
+	{Name: replaceNullSetting, Type: connect.Boolean, Default: "false",
 		Doc: "Replace null with the default of its schema."},
+	{Name: unknownSetting, Type: connect.Boolean, Default: "false",
+		Doc: "Drop the members that a struct's schema lacks. It is the default with schema.content."},
 }
 
 var errEnvelope = errors.New(`expected an object with only "schema" and "payload"; ` +
@@ -53,14 +60,19 @@ func newJSON(config connect.Config) (Converter, error) {
 	c := &jsonConverter{
 		format: data.JSONFormat{
 			NumericDecimals: config.String("decimal.format") == "NUMERIC",
-			ReplaceNull:     config.Bool("replace.null.with.default"),
+			ReplaceNull:     config.Bool(replaceNullSetting),
 		},
 		envelopes: config.Bool("schemas.enable"),
 		prefixes:  map[*data.Schema][]byte{},
 		schemas:   map[string]*data.Schema{},
 		maxCached: config.Int("schemas.cache.size"),
 	}
-	c.decoder.replaceNull = c.format.ReplaceNull
+	selectsFields := config.String("schema.content") != "" && !config.Has(unknownSetting)
+	c.decoder.policy = policy{
+		replaceNull:    c.format.ReplaceNull,
+		replaceMissing: c.format.ReplaceNull || !config.Has(replaceNullSetting),
+		ignoreUnknown:  config.Bool(unknownSetting) || selectsFields,
+	}
 	if text := config.String("schema.content"); text != "" {
 		var err error
 		if c.fixed, err = c.schema(text); err == nil && !c.envelopes {
@@ -79,7 +91,7 @@ func (c *jsonConverter) reserve(size int) {
 	if c.cachedBytes > maxCachedSchemaBytes || len(c.prefixes)+len(c.schemas) >= c.maxCached {
 		clear(c.prefixes)
 		clear(c.schemas)
-		c.cachedBytes, c.decoder = size, decoder{replaceNull: c.format.ReplaceNull}
+		c.cachedBytes, c.decoder = size, decoder{policy: c.decoder.policy}
 	}
 }
 

@@ -40,7 +40,7 @@ func reencode(c Converter, text string) (string, error) {
 // FuzzSchemaless compares the converter's result with that of encoding/json, after another record
 // has filled the converter's caches.
 func FuzzSchemaless(f *testing.F) {
-	f.Add(`[12,"a"]`, `[123,"a\"b\\ 12345678 \ud83d\ude00\ud83d é"]`)
+	f.Add(`[12,"a"]`, `[123,"a\"b\\ 12345678 \ud83d\ude00 é"]`)
 	f.Add(`[1x`, `[1x]`)
 	f.Add(`[1:`, `{1:2}`)
 	f.Add(`{"a":tru`, ` {"a":true, "b":[-0.5e+3,null,{}], "a":false}`)
@@ -50,6 +50,9 @@ func FuzzSchemaless(f *testing.F) {
 		out, err := reencode(c, text)
 		if text == "" || len(text) > 1000 || strings.HasPrefix(text, "\uFEFF") {
 			return
+		}
+		if err != nil && strings.Contains(err.Error(), "surrogate") {
+			return // encoding/json replaces it with U+FFFD
 		}
 		if valid := json.Valid([]byte(text)) && utf8.ValidString(text); valid != (err == nil) {
 			t.Fatalf("valid is %t, but got %v", valid, err)

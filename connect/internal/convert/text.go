@@ -14,23 +14,6 @@ import (
 // DayMillis is the length of a day in milliseconds.
 const DayMillis = 24 * 60 * 60 * 1000
 
-// Instant returns the time of a Date, a Time or a Timestamp, and false for other values.
-func Instant(v data.Value) (time.Time, bool) {
-	if v.Schema == nil {
-		return time.Time{}, false
-	}
-	switch n := v.Data.(type) {
-	case int64:
-		return time.UnixMilli(n).UTC(), v.Schema.Name == data.TimestampName
-	case int32:
-		if v.Schema.Name == data.DateName {
-			return time.UnixMilli(int64(n) * DayMillis).UTC(), true
-		}
-		return time.UnixMilli(int64(n)).UTC(), v.Schema.Name == data.TimeName
-	}
-	return time.Time{}, false
-}
-
 // AppendText appends v as the string converter writes it, such as Struct{id=1}.
 func AppendText(dst []byte, v data.Value) []byte {
 	return notation{structOpen: "Struct{", assign: "=", separator: ", "}.append(dst, v)
@@ -38,6 +21,7 @@ func AppendText(dst []byte, v data.Value) []byte {
 
 // Header returns v as the simple header converter writes it, such as {"id":1}.
 func Header(v data.Value) []byte {
+	v = UnquoteDocument(v)
 	switch v.Data.(type) {
 	case nil:
 		return nil
@@ -56,6 +40,7 @@ type notation struct {
 var quoteEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 
 func (n notation) append(dst []byte, v data.Value) []byte {
+	v = UnquoteDocument(v)
 	var keys, values *data.Schema
 	if v.Schema != nil {
 		keys, values = v.Schema.Key, v.Schema.Value
@@ -92,10 +77,10 @@ func (n notation) appendStruct(dst []byte, s *data.Struct) []byte {
 	separator := ""
 	for i, field := range s.Schema.Fields {
 		value := s.Values[i]
-		if value == nil {
-			if !n.header {
-				continue
-			}
+		if value == nil && !n.header {
+			continue
+		}
+		if value == nil && !field.Schema.Optional {
 			value = field.Schema.Default
 		}
 		dst = n.append(append(dst, separator...), data.Value{Data: field.Name})
@@ -103,12 +88,6 @@ func (n notation) appendStruct(dst []byte, s *data.Struct) []byte {
 		separator = ","
 	}
 	return append(dst, '}')
-}
-
-var instantLayouts = map[string]string{
-	data.DateName:      "2006-01-02",
-	data.TimeName:      "15:04:05.000Z",
-	data.TimestampName: "2006-01-02T15:04:05.000Z",
 }
 
 func appendScalar(dst []byte, v data.Value) []byte {
@@ -127,8 +106,28 @@ func appendScalar(dst []byte, v data.Value) []byte {
 	case float64:
 		return append(dst, bytes.Trim(jsontext.AppendFloat(nil, d, 64), `"`)...)
 	}
-	if t, ok := Instant(v); ok {
-		return t.AppendFormat(dst, instantLayouts[v.Schema.Name])
+	if v.Schema != nil {
+		n, isInt32 := v.Data.(int32)
+		millis, isInt64 := v.Data.(int64)
+		switch name := v.Schema.Name; {
+		case isInt32 && name == data.DateName:
+			return time.UnixMilli(int64(n)*DayMillis).UTC().AppendFormat(dst, time.DateOnly)
+		case isInt32 && name == data.TimeName:
+			return appendClock(dst, int64(n))
+		case isInt64 && name == data.TimestampName:
+			return time.UnixMilli(millis).UTC().AppendFormat(dst, "2006-01-02T15:04:05.000Z")
+		}
 	}
 	return fmt.Append(dst, v.Data)
+}
+
+// appendClock does not wrap around: 24:00 is a valid time, and differs from 00:00.
+func appendClock(dst []byte, millis int64) []byte {
+	if millis < 0 {
+		dst = append(dst, '-')
+		millis = -millis
+	}
+	seconds := millis / 1000
+	return fmt.Appendf(dst, "%02d:%02d:%02d.%03dZ",
+		seconds/3600, seconds/60%60, seconds%60, millis%1000)
 }

@@ -2,6 +2,8 @@ package datepattern
 
 import (
 	"errors"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 )
@@ -10,6 +12,9 @@ const (
 	// maxPartBytes is the length of the longest name or number: "September", or 9 digits of
 	// nanoseconds.
 	maxPartBytes = 9
+	// milliDigits is the width from which S is a fraction of a second. A shorter one counts
+	// milliseconds, as in Java.
+	milliDigits = 3
 	// centuryPivot is the first two-digit year that belongs to the 1900s.
 	centuryPivot = 69
 )
@@ -19,8 +24,8 @@ var errMismatch = errors.New("the text is not a valid time in the configured for
 // components holds the parsed value of each pattern letter.
 type components ['z' + 1]int
 
-// Parse reads a time from the start of text, in UTC unless it has an offset. As in Java, any
-// remaining text is ignored. Unlike in Java, February 30 is an error.
+// Parse reads a time from the start of text, in UTC unless it has an offset. Remaining text is
+// ignored, unless it would change the hour or the minute. Unlike in Java, February 30 is an error.
 func (p Pattern) Parse(text string) (time.Time, error) {
 	c := components{'y': 1970, 'M': 1, 'd': 1, 'D': 1}
 	for i, part := range p.parts {
@@ -40,6 +45,9 @@ func (p Pattern) Parse(text string) (time.Time, error) {
 		}
 		text = text[read:]
 	}
+	if text != "" && p.misreads(text) {
+		return time.Time{}, errRemainder
+	}
 	hour := max(c['H'], c['h']%12+c['a'])
 	t := time.Date(c['y'], time.Month(c['M']), c['d'], hour, c['m'], c['s'], 0, time.UTC)
 	if int(t.Month()) != c['M'] || t.Day() != c['d'] || t.Hour() != hour || t.Minute() != c['m'] ||
@@ -49,14 +57,45 @@ func (p Pattern) Parse(text string) (time.Time, error) {
 	if t.YearDay() == 1 {
 		t = t.AddDate(0, 0, c['D']-1)
 	}
-	return t.Add(time.Duration(c['S']-1000*c['Z']) * time.Millisecond), nil
+	if t.Year() != c['y'] {
+		return time.Time{}, errMismatch
+	}
+	return t.Add(time.Duration(c['S']) - time.Duration(c['Z'])*time.Second), nil
+}
+
+var (
+	errRemainder = errors.New("the time ends with text, such as a zone, that the format lacks; " +
+		"extend the format, for example with XXX")
+
+	offsetMinutes = regexp.MustCompile(`^:?0?[1-9]`)
+	finerUTC      = regexp.MustCompile(`^[:.,\d]* ?(Z|UTC|GMT)?([+-][0:]+)?( ?\[?UTC\]?)?\s*$`)
+)
+
+// misreads reports whether ignoring the rest of a text could give another time of day.
+func (p Pattern) misreads(rest string) bool {
+	has := func(letters string) bool {
+		return slices.ContainsFunc(p.parts, func(p part) bool {
+			return p.width > 0 && strings.IndexByte(letters, p.letter) >= 0
+		})
+	}
+	if has("zZX") {
+		return offsetMinutes.MatchString(rest) || rest[0] == '+' || rest[0] == '-'
+	}
+	return has("Hh") && !finerUTC.MatchString(rest)
 }
 
 func (c *components) number(p part, text string) (read int) {
 	n := 0
 	for ; read < min(len(text), maxPartBytes) && text[read]-'0' <= 9; read++ {
-		if p.letter != 'S' || read < 3 { // further digits are below a millisecond
-			n = 10*n + int(text[read]-'0')
+		n = 10*n + int(text[read]-'0')
+	}
+	if p.letter == 'S' { // it is stored in nanoseconds
+		places := read
+		if p.width < milliDigits {
+			places = max(read, milliDigits)
+		}
+		for range maxPartBytes - places {
+			n *= 10
 		}
 	}
 	if p.letter == 'y' && p.width <= 2 && read == 2 {

@@ -84,8 +84,14 @@ func (p Pattern) Format(t time.Time) string {
 		switch {
 		case part.width == 0:
 			text = append(text, part.letter)
+		case part.letter == 'S' && part.width > milliDigits:
+			digits := fmt.Sprintf("%09d%0*d", t.Nanosecond(), part.width, 0)
+			text = append(text, digits[:part.width]...)
 		case part.numeric():
-			digits := strconv.Itoa(part.number(t))
+			digits, negative := strings.CutPrefix(strconv.Itoa(part.number(t)), "-")
+			if negative {
+				text = append(text, '-')
+			}
 			text = append(text, strings.Repeat("0", max(0, part.width-len(digits)))+digits...)
 		default:
 			text = t.AppendFormat(text, part.layout)

@@ -23,7 +23,8 @@ type Note struct {
 	Path []string
 	// Unchanged marks an unchanged TOAST value that the record omits. Such a note has only a Path.
 	Unchanged bool
-	// Type is the pg_type.typname of the column, or of its elements if it is an array.
+	// Type is the pg_type.typname of the column, or of its elements if it is an array. For a
+	// schemaless time from TimestampConverter, it is the name of Kafka's logical type.
 	Type string
 	// Text is the whole value in PostgreSQL's text format.
 	Text string
@@ -40,6 +41,15 @@ func NewNote(path []string, typeName, text string, sent data.Value) Note {
 	}
 	return n
 }
+
+var timeSchemas = map[string]*data.Schema{
+	data.DateName:      {Type: data.TypeInt32, Name: data.DateName},
+	data.TimeName:      {Type: data.TypeInt32, Name: data.TimeName},
+	data.TimestampName: {Type: data.TypeInt64, Name: data.TimestampName},
+}
+
+// Schema returns the schema of a schemaless time, or nil for a note from the source.
+func (n Note) Schema() *data.Schema { return timeSchemas[n.Type] }
 
 // scratch holds the buffers for checksum, which runs for every note of every record.
 var scratch = sync.Pool{New: func() any { return new([]byte) }}

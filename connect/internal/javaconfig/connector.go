@@ -57,4 +57,5 @@ var ConverterLeftovers = Ignored("It belongs to another converter.", `
 	auto.register.schemas use.latest.version latest.compatibility.strict normalize.schemas
 	enhanced.avro.schema.support connect.meta.data scrub.invalid.names key.subject.name.strategy
 	value.subject.name.strategy ignore.default.for.nullables optional.for.nullables
-	wrapper.for.nullables enhanced.protobuf.schema.support use.optional.for.nonrequired`)
+	wrapper.for.nullables enhanced.protobuf.schema.support use.optional.for.nonrequired
+	ignore.unknown.fields`)

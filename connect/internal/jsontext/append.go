@@ -2,12 +2,17 @@ package jsontext
 
 import (
 	"bytes"
+	"errors"
 	"math"
 	"strconv"
 	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
+
+// DocumentParameter marks the schema of a string that is JSON text, and stands for a value which no
+// schema can describe.
+const DocumentParameter = "__odradek.document"
 
 // plainPrefix returns the length of the ASCII prefix of s that needs no escapes.
 func plainPrefix(s string) int {
@@ -42,14 +47,26 @@ const escaped, escapeLetters = "\"\\\b\f\n\r\t/", `"\bfnrt/`
 
 // AppendString appends s in quotes. Invalid UTF-8 becomes U+FFFD.
 func AppendString(dst []byte, s string) []byte {
+	dst, _ = AppendValidString(dst, s)
+	return dst
+}
+
+var errUTF8 = errors.New("the string is not UTF-8, which JSON requires; " +
+	"correct the source's encoding, or use ByteArrayConverter")
+
+// AppendValidString is like AppendString, but also returns an error for invalid UTF-8.
+func AppendValidString(dst []byte, s string) (_ []byte, err error) {
 	dst = append(dst, '"')
 	for {
 		n := plainPrefix(s)
 		dst = append(dst, s[:n]...)
 		if n == len(s) {
-			return append(dst, '"')
+			return append(dst, '"'), err
 		}
 		r, size := utf8.DecodeRuneInString(s[n:])
+		if r == utf8.RuneError && size == 1 {
+			err = errUTF8
+		}
 		dst, s = appendRune(dst, r), s[n+size:]
 	}
 }

@@ -150,6 +150,9 @@ func (s *Scanner) escape() rune {
 		s.Pos += 6
 		return pair
 	}
+	if utf16.IsSurrogate(r) {
+		s.expected("both halves of a surrogate pair")
+	}
 	return r
 }
 

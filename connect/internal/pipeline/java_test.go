@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/transform"
 )
 
 func TestJavaTranscript(t *testing.T) {
@@ -78,6 +79,14 @@ func transcriptConfig(use, input string) map[string]string {
 	} else if !strings.HasSuffix(class, "Converter") {
 		prefix = "transforms.t."
 		maps.Copy(values, pairs("transforms=t; transforms.t.type="+class))
+	}
+	// These select Java's defaults.
+	values["value.converter.ignore.unknown.fields"] = "true"
+	for _, c := range transform.Classes {
+		_, declared := declaration(c.Settings, "replace.null.with.default")
+		if declared && simpleName(c.Name) == simpleName(class) {
+			values[prefix+"replace.null.with.default"] = "true"
+		}
 	}
 	for name, value := range pairs(settings) {
 		values[prefix+name] = value

@@ -3,7 +3,7 @@ package transform
 import (
 	"fmt"
 	"math"
-	"reflect"
+	"math/big"
 	"slices"
 	"strconv"
 	"strings"
@@ -11,6 +11,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
 )
 
 var castSettings = []connect.Setting{replaceNull,
@@ -49,35 +50,51 @@ func castChange(field string, target data.Type) change {
 		if result, ok := cast(v, target); ok {
 			return result, nil
 		}
-		return nil, fmt.Errorf("cannot cast this %s to %s", data.TypeOf(v.Data), target)
+		return nil, fmt.Errorf("cannot cast this %s to %s; choose a type that holds the value",
+			data.TypeOf(v.Data), target)
 	}}
-	c.schema = func(s *data.Schema) (_ *data.Schema, err error) {
+	c.schema = func(s *data.Schema) (*data.Schema, error) {
 		result := &data.Schema{Type: target, Optional: s.Optional}
-		result.Default, err = c.convert(data.Value{Schema: s, Data: s.Default})
-		return result, err
+		// A default that the type cannot hold is omitted.
+		result.Default, _ = c.convert(data.Value{Schema: s, Data: s.Default})
+		return result, nil
 	}
 	return c
 }
 
+var booleanWords = map[string]bool{
+	"true": true, "t": true, "yes": true, "y": true, "on": true, "1": true,
+	"false": false, "f": false, "no": false, "n": false, "off": false, "0": false, "": false,
+}
+
+// cast drops a fraction for an integer type, and rounds for a float type. It fails for a value
+// outside the range of the type.
 func cast(v data.Value, target data.Type) (any, bool) {
+	v = convert.UnquoteDocument(v)
+	if v.Data == nil {
+		return nil, true
+	}
 	if target == data.TypeString {
 		return string(convert.AppendText(nil, v)), data.TypeOf(v.Data) <= data.TypeBytes
 	}
-	switch d := v.Data.(type) {
+	switch d := convert.ParseDocument(v).Data.(type) {
 	case string:
 		if target == data.TypeBoolean {
-			return strings.EqualFold(d, "true"), true
+			result, known := booleanWords[strings.ToLower(strings.TrimSpace(d))]
+			return result, known
 		}
 		return convert.ParseNumber(strings.TrimSpace(d), target)
 	case bool:
 		if d {
-			return castNumber(int64(1), target), true
+			return castInteger(1, target)
 		}
-		return castNumber(int64(0), target), true
+		return castInteger(0, target)
 	case int8, int16, int32, int64:
-		return castNumber(reflect.ValueOf(d).Int(), target), true
-	case float32, float64:
-		return castFloat(reflect.ValueOf(d).Float(), target), true
+		return castInteger(mapping.Widen(d), target)
+	case float32:
+		return castFloat(float64(d), target)
+	case float64:
+		return castFloat(d, target)
 	case data.Number:
 		return castDecimal(string(d), target)
 	case []byte:
@@ -88,49 +105,49 @@ func cast(v data.Value, target data.Type) (any, bool) {
 	return nil, false
 }
 
-func isFloat(t data.Type) bool { return t == data.TypeFloat32 || t == data.TypeFloat64 }
-
 func castDecimal(text string, target data.Type) (any, bool) {
-	if isFloat(target) || strings.ContainsAny(text, "eE") {
+	if target > data.TypeInt64 {
 		f, err := strconv.ParseFloat(text, 64)
-		return castFloat(f, target), err == nil
+		result, ok := castFloat(f, target)
+		return result, ok && err == nil
+	}
+	if strings.ContainsAny(text, "eE") {
+		f, _ := strconv.ParseFloat(text, 64) // infinite if it is too large
+		if size := math.Abs(f); size < 1 || size > 1<<63 {
+			return castFloat(f, target)
+		}
+		exact, ok := new(big.Rat).SetString(text)
+		if !ok {
+			return nil, false
+		}
+		text = new(big.Int).Quo(exact.Num(), exact.Denom()).String()
 	}
 	whole, _, _ := strings.Cut(text, ".")
-	n, err := strconv.ParseInt(whole, 10, 64)
-	return castNumber(n, target), err == nil
+	return convert.ParseNumber(whole, target)
 }
 
-// castFloat saturates like Java: at 64 bits for int64, and at 32 bits for smaller integers.
-func castFloat(f float64, target data.Type) any {
-	limit := int64(math.MaxInt32)
-	if target == data.TypeInt64 {
-		limit = math.MaxInt64
-	}
+func castFloat(f float64, target data.Type) (any, bool) {
 	switch {
-	case isFloat(target):
-		return castNumber(f, target)
-	case math.IsNaN(f):
-		return castNumber(int64(0), target)
-	case f >= float64(limit):
-		return castNumber(limit, target)
+	case target == data.TypeFloat64:
+		return f, true
+	case target == data.TypeFloat32:
+		return float32(f), math.IsInf(f, 0) == math.IsInf(float64(float32(f)), 0)
+	case target == data.TypeBoolean:
+		return f != 0, !math.IsNaN(f)
+	case f >= -(1<<63) && f < 1<<63:
+		return mapping.Narrow(int64(f), target)
 	}
-	return castNumber(int64(max(f, float64(-limit-1))), target)
+	return nil, false
 }
 
-func castNumber[N int64 | float64](n N, target data.Type) any {
+func castInteger(n int64, target data.Type) (any, bool) {
 	switch target {
-	case data.TypeInt8:
-		return int8(n)
-	case data.TypeInt16:
-		return int16(n)
-	case data.TypeInt32:
-		return int32(n)
-	case data.TypeInt64:
-		return int64(n)
 	case data.TypeFloat32:
-		return float32(n)
+		return float32(n), true
 	case data.TypeFloat64:
-		return float64(n)
+		return float64(n), true
+	case data.TypeBoolean:
+		return n != 0, true
 	}
-	return n != 0
+	return mapping.Narrow(n, target)
 }

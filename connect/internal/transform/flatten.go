@@ -13,12 +13,12 @@ const maxFlatName = 1024
 
 var errFlatName = fmt.Errorf("a flattened field name is longer than %d bytes", maxFlatName)
 
-var flattenSettings = []connect.Setting{
+var flattenSettings = []connect.Setting{replaceNull,
 	{Name: "delimiter", Default: ".", Doc: "Joins the names of nested fields."},
 }
 
 func newFlatten(c connect.Config) (valueFunc, noteRule, error) {
-	f := flattener{c.String("delimiter")}
+	f := flattener{c.String("delimiter"), c.Bool(replaceNull.Name)}
 	flatSchema := cached(func(s *data.Schema) (*data.Schema, error) {
 		fields, err := f.fields(nil, "", s)
 		if err != nil {
@@ -32,18 +32,22 @@ func newFlatten(c connect.Config) (valueFunc, noteRule, error) {
 		}
 		if m, ok := v.Data.(data.Map); ok {
 			flat, err := f.entries(make(data.Map, 0, len(m)), "", m)
-			return data.Value{Data: convert.Deduplicate(flat)}, err
+			if err != nil {
+				return v, err
+			}
+			return uniqueMembers(flat)
 		}
 		schema, err := flatSchema(v.Schema)
 		if err != nil {
 			return v, err
 		}
-		return structValue(schema, flatValues(make([]any, 0, len(schema.Fields)), v)), nil
+		return structValue(schema, f.values(make([]any, 0, len(schema.Fields)), v)), nil
 	}), f.note, nil
 }
 
 type flattener struct {
 	delimiter string
+	defaults  bool
 }
 
 func (f flattener) entries(flat data.Map, prefix string, m data.Map) (_ data.Map, err error) {
@@ -83,7 +87,7 @@ func (f flattener) fields(flat []data.Field, prefix string, s *data.Schema) ([]d
 	return flat, nil
 }
 
-func flatValues(flat []any, v data.Value) []any {
+func (f flattener) values(flat []any, v data.Value) []any {
 	if v.Schema.Type != data.TypeStruct {
 		return append(flat, v.Data)
 	}
@@ -91,11 +95,12 @@ func flatValues(flat []any, v data.Value) []any {
 	for i, field := range v.Schema.Fields {
 		child := data.Value{Schema: field.Schema}
 		if s != nil {
-			if child.Data = s.Values[i]; child.Data == nil {
+			child.Data = s.Values[i]
+			if child.Data == nil && takesDefault(field.Schema, f.defaults) {
 				child.Data = field.Schema.Default
 			}
 		}
-		flat = flatValues(flat, child)
+		flat = f.values(flat, child)
 	}
 	return flat
 }

@@ -33,7 +33,7 @@ func TestNotesFollowTheirFields(t *testing.T) {
 		{unwrap + "ReplaceField$Value renames=i:n,n:i,u:v", "key/k n i v"},
 		{unwrap + "ReplaceField$Value include=n", "key/k n"},
 		{unwrap + "InsertField$Value static.field=i static.value=x", "key/k n u"},
-		{unwrap + "ReplaceField$Value renames=null:n", "key/k i u"},
+		{unwrap + "ReplaceField$Value renames=null:n exclude=n", "key/k i u"},
 		{unwrap + "ReplaceField$Value renames=absent:n,null:u", "key/k i n"},
 		{unwrap + "InsertField$Value offset.field=i", "key/k n u"},
 		{unwrap + "HeaderFrom$Value fields=n,u headers=a,b operation=move", "key/k i"},

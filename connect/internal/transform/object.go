@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 )
 
 // requireObject accepts a struct with a schema, or a map with string keys and no schema.
@@ -40,10 +41,25 @@ func member(v data.Value, name string, defaults bool) (data.Value, error) {
 		return field, fmt.Errorf("the schema has no field %q", name)
 	}
 	field.Schema = v.Schema.Fields[i].Schema
-	if field.Data == nil && v.Data != nil && defaults {
+	if field.Data == nil && v.Data != nil && takesDefault(field.Schema, defaults) {
 		field.Data = field.Schema.Default
 	}
 	return field, nil
+}
+
+// takesDefault reports whether nil in a field means its default. A required field cannot be null,
+// so it is unset.
+func takesDefault(field *data.Schema, replaceNull bool) bool {
+	return field != nil && (replaceNull || !field.Optional)
+}
+
+// uniqueMembers returns m as a value, unless a member would replace another.
+func uniqueMembers(m data.Map) (data.Value, error) {
+	if len(convert.Deduplicate(m)) < len(m) {
+		return data.Value{}, errors.New("the result would have two fields with the same name; " +
+			"rename or exclude one with ReplaceField")
+	}
+	return data.Value{Data: m}, nil
 }
 
 // put sets a key of a map that the caller owns.
@@ -71,8 +87,8 @@ func withFields(s *data.Schema, fields []data.Field) (*data.Schema, error) {
 // fieldValues copies the values of a struct, with capacity for extra ones.
 func fieldValues(s *data.Struct, defaults bool, extra int) []any {
 	values := append(make([]any, 0, len(s.Values)+extra), s.Values...)
-	for i := 0; defaults && i < len(values); i++ {
-		if values[i] == nil {
+	for i := range values {
+		if values[i] == nil && takesDefault(s.Schema.Fields[i].Schema, defaults) {
 			values[i] = s.Schema.Fields[i].Schema.Default
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
+	"odradek/connect/internal/timeunit"
 )
 
 // outbox turns each row that is inserted into an outbox table into the record that it describes.
@@ -75,11 +76,6 @@ func (o *outbox) apply(r *connect.Record, _ int64) (bool, error) {
 	return true, cmp.Or(row.err, warning)
 }
 
-var timestampUnits = map[string]time.Duration{data.TimestampName: time.Millisecond,
-	"io.debezium.time.Timestamp":      time.Millisecond,
-	"io.debezium.time.MicroTimestamp": time.Microsecond,
-	"io.debezium.time.NanoTimestamp":  time.Nanosecond}
-
 func (o *outbox) time(event data.Value, row *outboxRow) time.Time {
 	const setting = "table.field.event.timestamp"
 	var v data.Value
@@ -98,8 +94,9 @@ func (o *outbox) time(event data.Value, row *outboxRow) time.Time {
 			return t
 		}
 	case int64:
-		if v.Schema != nil && timestampUnits[v.Schema.Name] != 0 {
-			return time.UnixMilli(d / int64(time.Millisecond/timestampUnits[v.Schema.Name]))
+		if unit := timeunit.Of(v.Schema); unit.Origin == timeunit.Epoch {
+			t, _ := timeunit.Time(d, unit.Length) // every timestamp is in range
+			return t
 		}
 	}
 	row.fail(setting, o.timestamp, "is not a timestamp")

@@ -7,7 +7,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
 )
 
@@ -59,8 +58,7 @@ func (s selection) keeps(name string) bool {
 	return !slices.Contains(s.exclude, name) && (s.include == nil || slices.Contains(s.include, name))
 }
 
-// overwrites reports whether another member of m takes the place of the named one. Of several with
-// the same new name, the last one stays.
+// overwrites reports whether another member of m takes the place of the named one, which m omits.
 func (s selection) overwrites(m data.Map, name string) bool {
 	target := cmp.Or(s.renames[name], name)
 	for _, entry := range slices.Backward(m) {
@@ -78,7 +76,7 @@ func (s selection) compile() func(data.Value) (data.Value, error) {
 			return v, err
 		}
 		if m, ok := v.Data.(data.Map); ok {
-			return data.Value{Data: s.entries(m)}, nil
+			return uniqueMembers(s.entries(m))
 		}
 		p, err := project(v.Schema)
 		values := fieldValues(v.Data.(*data.Struct), s.defaults, 0)
@@ -111,5 +109,5 @@ func (s selection) entries(m data.Map) data.Map {
 			kept = append(kept, entry)
 		}
 	}
-	return convert.Deduplicate(kept)
+	return kept
 }

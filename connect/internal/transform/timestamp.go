@@ -1,6 +1,7 @@
 package transform
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -8,7 +9,10 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/datepattern"
+	"odradek/connect/internal/exact"
+	"odradek/connect/internal/timeunit"
 )
 
 var timestampSettings = []connect.Setting{replaceNull,
@@ -36,20 +40,43 @@ type timestampConverter struct {
 	unit      time.Duration
 	format    datepattern.Pattern
 	hasFormat bool
+
+	path []string // of the converted value, in the form of a note
+	// noted is the schema that an earlier TimestampConverter has noted for the current value.
+	noted *data.Schema
 }
 
-func newTimestampConverter(c connect.Config) (valueFunc, noteRule, error) {
-	format, err := datepattern.Compile(c.String("format"))
+// timestampClass returns the class for the operand exact.Key or exact.Value.
+func timestampClass(suffix, operand string) Class {
+	name := kafkaPackage + "TimestampConverter" + suffix
+	return Class{name, timestampSettings, func(c connect.Config) (Func, error) {
+		t := &timestampConverter{path: []string{operand}}
+		apply, err := operandClass(name, operand, timestampSettings, t.configure).New(c)
+		return func(r *connect.Record, offset int64) (bool, error) {
+			t.readNote(r)
+			keep, err := apply(r, offset)
+			if err == nil {
+				t.writeNote(r)
+			}
+			return keep, err
+		}, err
+	}}
+}
+
+func (t *timestampConverter) configure(c connect.Config) (_ valueFunc, _ noteRule, err error) {
+	t.format, err = datepattern.Compile(c.String("format"))
 	if err != nil {
 		return nil, nil, invalid("format", err.Error())
 	}
-	t := timestampConverter{target: c.String("target.type"), format: format,
-		unit: unixUnits[c.String("unix.precision")], hasFormat: c.String("format") != ""}
+	t.target = c.String("target.type")
+	t.unit = unixUnits[c.String("unix.precision")]
+	t.hasFormat = c.String("format") != ""
 	if t.target == "string" && !t.hasFormat {
 		return nil, nil, invalid("format", "is required for target.type=string")
 	}
 	conversion := change{c.String("field"), t.schema, t.value}
 	if conversion.field != "" {
+		t.path = append(t.path, conversion.field)
 		apply := changeFields([]change{conversion}, c.Bool(replaceNull.Name))
 		return unlessNull(apply), changedNotes(conversion), nil
 	}
@@ -59,61 +86,86 @@ func newTimestampConverter(c connect.Config) (valueFunc, noteRule, error) {
 	}, dropNote, nil
 }
 
-func (t timestampConverter) schema(s *data.Schema) (*data.Schema, error) {
+// schemaless returns the value at the converter's path, if there is one and it has no schema.
+func (t *timestampConverter) schemaless(r *connect.Record) (data.Value, bool) {
+	v := r.Value
+	if t.path[0] == exact.Key {
+		v = r.Key
+	}
+	if v.Schema == nil && len(t.path) > 1 {
+		v, _ = v.Field(t.path[1])
+	}
+	return v, v.Schema == nil && v.Data != nil
+}
+
+func (t *timestampConverter) readNote(r *connect.Record) {
+	t.noted = nil
+	if v, ok := t.schemaless(r); ok {
+		notes, _ := exact.Read(r.Headers) // followNotes removes an invalid header
+		note, _ := notes.Find(v, t.path...)
+		t.noted = note.Schema()
+	}
+}
+
+// writeNote records the type of a schemaless result. A sink would otherwise guess its unit.
+func (t *timestampConverter) writeNote(r *connect.Record) {
+	v, ok := t.schemaless(r)
+	v.Schema = exact.Note{Type: timeSchemas[t.target].Name}.Schema()
+	if !ok || v.Schema == nil {
+		return
+	}
+	notes, _ := exact.Read(r.Headers) // followNotes has left it valid
+	note := exact.NewNote(t.path, v.Schema.Name, string(convert.AppendText(nil, v)), v)
+	r.Headers = append(notes, note).Write(r.Headers)
+}
+
+func (t *timestampConverter) schema(s *data.Schema) (*data.Schema, error) {
 	result := timeSchemas[t.target]
 	result.Optional = s.Optional
 	return &result, nil
 }
 
-func (t timestampConverter) value(v data.Value) (any, error) {
-	millis, err := t.millis(v)
+var errTimeRange = errors.New("the time is out of range; check unix.precision")
+
+// value rounds down to the unit of the target.
+func (t *timestampConverter) value(v data.Value) (any, error) {
+	at, err := t.parse(convert.ParseDocument(v))
 	if err != nil {
 		return nil, err
 	}
-	ofDay := (millis%convert.DayMillis + convert.DayMillis) % convert.DayMillis
+	unit := time.Millisecond
 	switch t.target {
 	case "string":
-		return t.format.Format(time.UnixMilli(millis).UTC()), nil
-	case "unix":
-		return changeUnit(millis, time.Millisecond, t.unit)
-	case "Date":
-		days := (millis - ofDay) / convert.DayMillis
-		if days != int64(int32(days)) {
-			return nil, errTimeRange
-		}
-		return int32(days), nil
+		return t.format.Format(at), nil
 	case "Time":
-		return int32(ofDay), nil
+		return int32(at.Sub(at.Truncate(timeunit.Day)).Milliseconds()), nil
+	case "unix":
+		unit = t.unit
+	case "Date":
+		unit = timeunit.Day
 	}
-	return millis, nil
+	count, inRange := timeunit.Count(at, unit)
+	result, fits := mapping.Narrow(count, timeSchemas[t.target].Type)
+	if !inRange || !fits {
+		return nil, errTimeRange
+	}
+	return result, nil
 }
 
-func (t timestampConverter) millis(v data.Value) (int64, error) {
-	if instant, ok := convert.Instant(v); ok {
-		return instant.UnixMilli(), nil
-	}
-	switch d := v.Data.(type) {
-	case int64:
-		return changeUnit(d, t.unit, time.Millisecond)
-	case string:
-		if !t.hasFormat {
-			return 0, errors.New("the time is a string; set format")
+// parse applies unix.precision only to an integer whose type has no unit.
+func (t *timestampConverter) parse(v data.Value) (time.Time, error) {
+	own := timeunit.Of(cmp.Or(v.Schema, t.noted)).Length
+	switch found := data.TypeOf(v.Data); {
+	case found == data.TypeInt64, found == data.TypeInt32 && own != 0:
+		at, inRange := timeunit.Time(mapping.Widen(v.Data), cmp.Or(own, t.unit))
+		if !inRange {
+			return at, errTimeRange
 		}
-		instant, err := t.format.Parse(d)
-		return instant.UnixMilli(), err
+		return at, nil
+	case found != data.TypeString:
+		return time.Time{}, fmt.Errorf("expected a time, an int64 or a string, found %s", found)
+	case !t.hasFormat:
+		return time.Time{}, errors.New("the time is a string; set format")
 	}
-	return 0, fmt.Errorf("expected a time, an int64 or a string, found %s", data.TypeOf(v.Data))
-}
-
-var errTimeRange = errors.New("the time is out of range; check unix.precision")
-
-func changeUnit(n int64, from, to time.Duration) (int64, error) {
-	if from <= to {
-		return n / int64(to/from), nil
-	}
-	factor := int64(from / to)
-	if n*factor/factor != n {
-		return 0, errTimeRange
-	}
-	return n * factor, nil
+	return t.format.Parse(v.Data.(string))
 }

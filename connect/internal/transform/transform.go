@@ -42,12 +42,13 @@ var Classes = slices.Concat(
 	keyAndValue(kafkaPackage+"InsertField", insertSettings, newInsertField),
 	keyAndValue(kafkaPackage+"ReplaceField", replaceSettings, newReplaceField),
 	keyAndValue(kafkaPackage+"SetSchemaMetadata", metadataSettings, newSetSchemaMetadata),
-	keyAndValue(kafkaPackage+"TimestampConverter", timestampSettings, newTimestampConverter),
 	keyAndValue(confluentPackage+"Drop", dropSettings, newDrop),
 	keyAndValue(confluentPackage+"ExtractTopic", extractTopicSettings, newExtractTopic),
 	[]Class{
 		operandClass(kafkaPackage+"MaskField$Key", exact.Key, maskSettings, newMaskKey),
 		operandClass(kafkaPackage+"MaskField$Value", exact.Value, maskSettings, newMaskValue),
+		timestampClass("$Key", exact.Key),
+		timestampClass("$Value", exact.Value),
 		{kafkaPackage + "DropHeaders", dropHeadersSettings, newDropHeaders},
 		{kafkaPackage + "Filter", filterSettings, newFilter},
 		{kafkaPackage + "InsertHeader", insertHeaderSettings, newInsertHeader},
@@ -67,7 +68,7 @@ var Classes = slices.Concat(
 )
 
 var replaceNull = connect.Setting{Name: "replace.null.with.default", Type: connect.Boolean,
-	Default: "true", Doc: "Read a null field as the default of its schema."}
+	Default: "false", Doc: "Read a null field as the default of its schema."}
 
 // valueFunc transforms v, which is the key or the value of r.
 type valueFunc func(v data.Value, r *connect.Record, offset int64) (data.Value, error)

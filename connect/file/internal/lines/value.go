@@ -5,6 +5,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 )
 
 var (
@@ -25,7 +26,7 @@ func (l Line) Fill(record *connect.Record) {
 
 // Append appends the value of record and a newline, or passes the record to task.Reject.
 func Append(dst []byte, task *connect.Task, record *connect.SinkRecord) ([]byte, error) {
-	line, err := appendValue(dst, record.Value)
+	line, err := appendValue(dst, convert.UnquoteDocument(record.Value))
 	if err != nil {
 		return dst, task.Reject(*record, err)
 	}

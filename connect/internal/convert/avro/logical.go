@@ -11,6 +11,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
+	"odradek/connect/internal/timeunit"
 	"odradek/internal/schema/avro"
 )
 
@@ -47,6 +48,9 @@ func logicalSchema(t *avro.Type) *data.Schema {
 		return &data.Schema{Type: data.TypeStruct, Name: t.Name, Fields: []data.Field{
 			{Name: "months", Schema: count}, {Name: "days", Schema: count},
 			{Name: "milliseconds", Schema: count}}}
+	case t.Logical == "timestamp-micros", t.Logical == "timestamp-nanos":
+		return &data.Schema{Type: data.TypeInt64, Name: schemaNames[t.Logical],
+			Parameters: []data.Parameter{{Name: timeunit.InstantParameter, Value: "true"}}}
 	case schemaNames[t.Logical] != "":
 		return &data.Schema{Type: physicalTypes[t.Kind], Name: schemaNames[t.Logical]}
 	}

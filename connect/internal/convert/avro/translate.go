@@ -36,6 +36,7 @@ func (x *translator) translate(t *avro.Type) *data.Schema {
 		return x.union(t)
 	}
 	s := annotated(t)
+	x.addAliases(s, mapping.TypeAliases, t.Aliases)
 	switch {
 	case t.Kind == avro.Record:
 		// The optional copies that a recursive field makes share this array.
@@ -56,6 +57,12 @@ func (x *translator) translate(t *avro.Type) *data.Schema {
 		s.Value = x.translate(t.Items)
 	}
 	return s
+}
+
+func (x *translator) addAliases(s *data.Schema, parameter string, aliases []string) {
+	if x.isTarget && len(aliases) > 0 {
+		mapping.SetParameter(s, parameter, strings.Join(aliases, " "))
+	}
 }
 
 // annotated returns the schema of t without its members.
@@ -115,6 +122,7 @@ func (x *translator) field(f *avro.Field) *data.Schema {
 		s.Parameters = nil
 		addParameters(s, f.Props)
 	}
+	x.addAliases(s, mapping.FieldAliases, f.Aliases)
 	if f.Default == nil {
 		return s
 	}
@@ -123,8 +131,7 @@ func (x *translator) field(f *avro.Field) *data.Schema {
 		if err != nil { // registries accept invalid defaults
 			return
 		}
-		// Transforms replace a null with the default of its schema, but Avro's default stands only for a
-		// missing field.
+		// Avro's default stands only for a missing field, even with replace.null.with.default.
 		v, _ := newReader(payload).value(f.Type, s)
 		if !s.Optional || x.isTarget || t.Props.Get("connect.default") != nil {
 			s.Default = v

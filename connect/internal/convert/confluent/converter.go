@@ -42,6 +42,7 @@ func newConverter(
 		c.strategy = config.String("key.subject.name.strategy")
 	}
 	c.projector.ReplaceNull = !role.Sink && !config.Bool("ignore.default.for.nullables")
+	c.projector.Resolve = role.Sink && t == schema.Avro
 	if renamer, ok := format.(interface{ Rename(string) string }); ok {
 		c.projector.Rename = renamer.Rename
 	}
@@ -170,6 +171,13 @@ func (c *converter) decode(
 	}
 	if v.Schema == b.acyclic || v.Schema == nil && mapping.IsDocument(b.acyclic) {
 		return v, nil
+	}
+	if v.Schema != b.Schema() && b.Schema() != b.acyclic {
+		// The recursive parts must have the new version before they become JSON text.
+		if v.Data, err = c.project(v, b, b.Schema()); err != nil {
+			return v, err
+		}
+		v.Schema = b.Schema()
 	}
 	value, err := c.project(v, b, b.acyclic)
 	return data.Value{Schema: b.acyclic, Data: value}, err

@@ -77,7 +77,7 @@ var foreign = []struct {
 		"",
 		`{"b.F":"x"}`, "error: enhanced.avro.schema.support=true"},
 	{schema.Avro, record(`"int"`, `["null","R"]`), "", `{"a":1,"b":{"a":2,"b":null}}`,
-		`{a int32, b Json?} {"a":1,"b":"{\"a\":2,\"b\":null}"}`},
+		`{a int32, b Json?} {"a":1,"b":{"a":2,"b":null}}`},
 	{schema.Avro, `{"type":"int","connect.type":"int8"}`, "", `128`, "error: exceeds"},
 
 	{schema.Protobuf, message(`uint32 a = 1; fixed64 b = 2; sint64 c = 3; optional bool d = 4;`), "",
@@ -90,7 +90,7 @@ var foreign = []struct {
 	{schema.Protobuf, message(protoOneof), "", `{"n":1,"s":""}`,
 		`{o_0 {s string?, m Json?}?, n int32?} {"o_0":{"s":"","m":null},"n":1}`},
 	{schema.Protobuf, message(protoOneof), "flatten.unions=true", `{"m":{"n":2}}`,
-		`{n int32?, s string?, m Json?} {"n":0,"s":null,"m":"{\"n\":2,\"s\":null,\"m\":null}"}`},
+		`{n int32?, s string?, m Json?} {"n":0,"s":null,"m":{"n":2,"s":null,"m":null}}`},
 	{schema.Protobuf, message(protoTimes), "", fineTimes, "error: submillisecond.handling.mode"},
 	{schema.Protobuf, message(protoTimes), "submillisecond.handling.mode=keep", fineTimes,
 		`{a ZonedTimestamp?, b NanoTime?} {"a":"1969-12-31T23:59:59.000000001Z","b":3600001000001}`},
@@ -104,7 +104,7 @@ var foreign = []struct {
 		google.protobuf.UInt32Value c = 3;`), "wrapper.for.nullables=true",
 		`{"a":{"k":[1,null]},"b":{"value":"Dw==","scale":1,"precision":2},"c":0}`,
 		`{a Json?, b {scale int32, value bytes}?, c int64?} ` +
-			`{"a":"{\"k\":[1,null]}","b":{"scale":1,"value":"Dw=="},"c":0}`},
+			`{"a":{"k":[1,null]},"b":{"scale":1,"value":"Dw=="},"c":0}`},
 	{schema.Protobuf, `message M { required int32 a = 1; optional int32 b = 2 [default = 5]; }`, "",
 		`{"a":1}`, `{a int32?, b int32?} {"a":1,"b":null}`},
 
@@ -112,12 +112,12 @@ var foreign = []struct {
 	{schema.JSON, `{"properties":{"z":{"enum":["x",null]},"b":{"type":["number","null"]},
 		"c":{"type":"integer","default":3},"d":{"oneOf":[{"type":"string"},{"type":"boolean"}]}},
 		"required":["z"]}`, "", `{"z":"x","b":0.10000000000000001,"d":true}`,
-		`{z string?, b float64?, c int64?, d Json?} {"z":"x","b":0.1,"c":3,"d":"true"}`},
+		`{z string?, b float64?, c int64?, d Json?} {"z":"x","b":0.1,"c":3,"d":true}`},
 	{schema.JSON, `{"definitions":{"p":` + jsonObject + `},"allOf":[{"$ref":"#/definitions/p"},
 		{"properties":{"b":{"type":"array","items":{"$ref":"#"}}},"required":["a"]}]}`, "",
 		`{"a":1,"b":[{"a":2,"b":[]}]}`,
-		`{a int64, b [{a int64, b Json?}]?} {"a":1,"b":[{"a":2,"b":"[]"}]}`},
-	{schema.JSON, `{"type":"array","items":{"$ref":"#"}}`, "", `[[[]]]`, `[[Json?]] [["[]"]]`},
+		`{a int64, b [{a int64, b Json?}]?} {"a":1,"b":[{"a":2,"b":[]}]}`},
+	{schema.JSON, `{"type":"array","items":{"$ref":"#"}}`, "", `[[[]]]`, `[[Json?]] [[[]]]`},
 	{schema.JSON, `{"type":"object","additionalProperties":{"type":"string"}}`, "", `{"k":"v"}`,
 		`<string string> {"k":"v"}`},
 	{schema.JSON, jsonObject, "", `{"a":9223372036854775808}`, "error: cannot hold"},
@@ -125,7 +125,7 @@ var foreign = []struct {
 	{schema.JSON, jsonObject, "", `{"a":1,"b":2}`, "error: preserve.additional.properties=true"},
 	{schema.JSON, jsonObject, "preserve.additional.properties=true", `{"a":1,"b":"x"}`,
 		`{a int64?, __connect_additional_properties__ <string Json?>?} ` +
-			`{"a":1,"__connect_additional_properties__":{"b":"\"x\""}}`},
+			`{"a":1,"__connect_additional_properties__":{"b":"x"}}`},
 }
 
 func TestForeignSchemas(t *testing.T) {

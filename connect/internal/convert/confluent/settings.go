@@ -63,7 +63,7 @@ var schemaSettings = []connect.Setting{
 		Values: strategies, Doc: "How the subject of keys is named."},
 	{Name: "value.subject.name.strategy", Type: connect.Class, Default: topicStrategy,
 		Values: strategies, Doc: "How the subject of values is named."},
-	{Name: "ignore.default.for.nullables", Type: connect.Boolean, Default: "false",
+	{Name: "ignore.default.for.nullables", Type: connect.Boolean, Default: "true",
 		Doc: "Write null even if its optional schema has a default."},
 	{Name: tolerateSchema, Type: connect.Boolean, Default: "false",
 		Doc: "Let errors.tolerance skip the records of an unknown, rejected or mismatched schema."},

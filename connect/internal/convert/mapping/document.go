@@ -5,12 +5,13 @@ import (
 	"slices"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/jsontext"
 	"odradek/internal/schema"
 )
 
 const (
 	jsonName          = DebeziumData + "Json"
-	documentParameter = "__odradek.document"
+	documentParameter = jsontext.DocumentParameter
 	// expandedMax bounds the types in a schema, counting each use of a named type. Sinks and
 	// transforms visit them all.
 	expandedMax = 100_000

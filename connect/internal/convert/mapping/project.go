@@ -29,6 +29,9 @@ type Projector struct {
 	ReplaceNull bool
 	// Base64 is set if schemaless strings encode decimals as they do bytes.
 	Base64 bool
+	// Resolve is set if the values have another version of the target's Avro schema, so that Avro's
+	// rules of resolution apply in full.
+	Resolve bool
 	// Budget, if set, bounds the fields of the structs that are created.
 	Budget *Budget
 	// Rename, if set, gives the other name that a field can have in the target.
@@ -83,6 +86,10 @@ func (p *Projector) value(from, to *data.Schema, v any) (_ any, err error) {
 	} else if ok && from == nil {
 		from = s.Schema
 	}
+	if from != nil && IsDocument(from) && to.Name != jsonName {
+		parsed := convert.ParseDocument(data.Value{Schema: from, Data: v})
+		from, v = parsed.Schema, parsed.Data
+	}
 	if v == nil && from != nil && (p.ReplaceNull || !from.Optional) {
 		v = from.Default
 	}
@@ -100,7 +107,10 @@ func (p *Projector) value(from, to *data.Schema, v any) (_ any, err error) {
 			return nil, err
 		}
 		return p.value(nil, to, v)
-	case to.Name == UnionName && (from == nil || from.Name != UnionName):
+	case found == data.TypeStruct && from != nil && from.Name == UnionName &&
+		(p.Resolve || to.Name == UnionName):
+		return p.branch(from, to, v.(*data.Struct))
+	case to.Name == UnionName:
 		return p.union(from, to, v)
 	case to.Type == data.TypeStruct:
 		return p.structure(from, to, v)
@@ -129,38 +139,10 @@ func describe(s *data.Schema) string {
 	return fmt.Sprintf("%s (%.200s)", s.Type, s.Name)
 }
 
-// union selects the first branch that holds v, and prefers those of its name and type.
-func (p *Projector) union(from, to *data.Schema, v any) (any, error) {
-	rank := func(s *data.Schema) int {
-		switch {
-		case s.Type != data.TypeOf(v):
-			return 2
-		case from == nil || s.Name != from.Name:
-			return 1
-		}
-		return 0
-	}
-	for wanted := range 3 {
-		for i, f := range to.Fields {
-			if rank(f.Schema) != wanted {
-				continue
-			}
-			before := p.values
-			if p.steps > stepsMin+stepsPerValue*before {
-				return nil, errors.New("the unions of the schema are too ambiguous")
-			}
-			if member, err := p.value(from, f.Schema, v); err == nil {
-				values := make([]any, len(to.Fields))
-				values[i] = member
-				return &data.Struct{Schema: to, Values: values}, nil
-			}
-			p.values = before
-		}
-	}
-	return nil, errors.New("the value fits no branch of the union")
-}
-
 func (p *Projector) array(from, to *data.Schema, v any) (_ any, err error) {
+	if entries, isMap := v.(data.Map); isMap && isEntry(to.Value) {
+		return p.entryList(from, to.Value, entries)
+	}
 	elements, ok := v.([]any)
 	if !ok {
 		return nil, wrongType(from, to, v)
@@ -174,6 +156,24 @@ func (p *Projector) array(from, to *data.Schema, v any) (_ any, err error) {
 		}
 	}
 	return result, nil
+}
+
+func isEntry(s *data.Schema) bool {
+	return len(s.Fields) == 2 && s.Fields[0].Name == "key" && s.Fields[1].Name == "value"
+}
+
+// entryList projects a map onto a list of structs.
+func (p *Projector) entryList(from, entry *data.Schema, v data.Map) (any, error) {
+	to := &data.Schema{Type: data.TypeMap, Key: entry.Fields[0].Schema, Value: entry.Fields[1].Schema}
+	projected, err := p.entries(from, to, v)
+	if err != nil {
+		return nil, err
+	}
+	list := make([]any, len(v))
+	for i, e := range projected.(data.Map) {
+		list[i] = &data.Struct{Schema: entry, Values: []any{e.Key, e.Value}}
+	}
+	return list, nil
 }
 
 func (p *Projector) entries(from, to *data.Schema, v any) (_ any, err error) {

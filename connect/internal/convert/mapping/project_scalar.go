@@ -8,9 +8,11 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/timeunit"
 )
 
 func (p *Projector) scalar(from, to *data.Schema, v any) (any, error) {
@@ -34,11 +36,16 @@ func (p *Projector) scalar(from, to *data.Schema, v any) (any, error) {
 		if f, ok := convert.ParseNumber(text, to.Type); ok {
 			return f, nil
 		}
-	case to.Name == ZonedTimestampName && to.Type == data.TypeString && sinceEpoch(name) &&
-		from.Type <= data.TypeInt64:
-		return formatInstant(Widen(v), units[name]), nil
-	case isText && (from == nil || name == ZonedTimestampName) && sinceEpoch(to.Name) &&
-		to.Type <= data.TypeInt64:
+	case p.Resolve && name == "" && isText && to.Type == data.TypeBytes:
+		return []byte(text), nil
+	case p.Resolve && name == "" && data.TypeOf(v) == data.TypeBytes && to.Type == data.TypeString:
+		if !utf8.Valid(v.([]byte)) {
+			return nil, errors.New("the schema requires a string, but the bytes are not UTF-8")
+		}
+		return string(v.([]byte)), nil
+	case to.Name == ZonedTimestampName && to.Type == data.TypeString && sinceEpoch(from):
+		return formatInstant(Widen(v), from)
+	case isText && (from == nil || name == ZonedTimestampName) && sinceEpoch(to):
 		return parseInstant(text, to)
 	case to.Type <= data.TypeInt64:
 		return integer(from, to, v)
@@ -130,11 +137,12 @@ func integer(from, to *data.Schema, v any) (any, error) {
 			n, _ = strconv.ParseInt(string(data.AppendDecimal(nil, unscaled, 0)), 10, 64)
 		}
 	}
-	if from != nil && ok && units[from.Name].length > 0 && units[to.Name].length > 0 {
-		if units[from.Name].ofDay != units[to.Name].ofDay {
+	own, wanted := timeunit.Of(from), timeunit.Of(to)
+	if ok && own.Length > 0 && wanted.Length > 0 {
+		if own.Origin != wanted.Origin {
 			return nil, wrongType(from, to, v)
 		}
-		n, ok = rescale(n, units[from.Name].length, units[to.Name].length)
+		n, ok = timeunit.Rescale(n, own.Length, wanted.Length)
 	}
 	if result, fits := Narrow(n, to.Type); ok && fits {
 		return result, nil
@@ -189,6 +197,9 @@ func float(from, to *data.Schema, v any) (any, error) {
 	bits, digits := 32<<(to.Type-data.TypeFloat32), convert.SignificantDigits(text)
 	f, err := strconv.ParseFloat(text, bits)
 	printed := strconv.FormatFloat(f, 'e', len(digits)-1, bits)
+	if from != nil && from.Type <= data.TypeInt64 { // its trailing zeros are significant
+		printed = strconv.FormatFloat(f, 'f', 0, bits)
+	}
 	if err != nil || convert.SignificantDigits(printed) != digits {
 		return nil, inexact(to)
 	} else if bits == 32 {

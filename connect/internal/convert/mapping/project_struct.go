@@ -10,6 +10,8 @@ import (
 // ErrUnknownField is wrapped by the error for a field that the target of a projection lacks.
 var ErrUnknownField = errors.New("the schema has no such field")
 
+var errSameField = errors.New("another field has the same scrubbed name or alias")
+
 func (p *Projector) structure(from, to *data.Schema, v any) (_ any, err error) {
 	if p.Budget != nil {
 		if err := p.Budget.Spend(len(to.Fields)); err != nil {
@@ -63,14 +65,8 @@ func (p *Projector) fields(from *data.Schema, v, result *data.Struct) (_ []int, 
 	to := result.Schema
 	plan, known := p.plans[[2]*data.Schema{from, to}]
 	if !known {
-		for _, f := range from.Fields {
-			i := p.index(to, f.Name)
-			if i < 0 {
-				return nil, InField(f.Name, mismatch{ErrUnknownField})
-			} else if slices.Contains(plan, i) {
-				return nil, InField(f.Name, misfit(from, "another field has the same scrubbed name"))
-			}
-			plan = append(plan, i)
+		if plan, err = p.plan(from, to); err != nil {
+			return nil, err
 		}
 		p.plans[[2]*data.Schema{from, to}] = plan
 	}
@@ -81,6 +77,49 @@ func (p *Projector) fields(from *data.Schema, v, result *data.Struct) (_ []int, 
 		}
 	}
 	return plan, nil
+}
+
+// plan returns the index in to of each field of from.
+func (p *Projector) plan(from, to *data.Schema) ([]int, error) {
+	plan := make([]int, len(from.Fields))
+	taken := make([]bool, len(to.Fields))
+	renamed := p.renamedFields(from, to)
+	for j, f := range from.Fields {
+		i, isRenamed := renamed[f.Name]
+		if !isRenamed {
+			i = p.index(to, f.Name)
+		}
+		if i < 0 {
+			return nil, InField(f.Name, mismatch{ErrUnknownField})
+		}
+		if taken[i] {
+			return nil, InField(f.Name, mismatch{errSameField})
+		}
+		plan[j] = i
+		taken[i] = true
+	}
+	return plan, nil
+}
+
+// renamedFields returns the positions in to of the aliases that take precedence over names: a new
+// field may have reused the name. An alias that the writer has too is from an earlier renaming.
+func (p *Projector) renamedFields(from, to *data.Schema) map[string]int {
+	if !p.Resolve {
+		return nil
+	}
+	renamed := map[string]int{}
+	for i, f := range to.Fields {
+		var earlier []string
+		if j := p.index(from, f.Name); j >= 0 && from.Fields[j].Name == f.Name {
+			earlier = aliases(from.Fields[j].Schema, FieldAliases)
+		}
+		for _, alias := range aliases(f.Schema, FieldAliases) {
+			if !slices.Contains(earlier, alias) {
+				renamed[alias] = i
+			}
+		}
+	}
+	return renamed
 }
 
 // members projects the members of a map, and returns their indexes in result.
@@ -102,7 +141,7 @@ func (p *Projector) members(values *data.Schema, v data.Map, result *data.Struct
 			text, _ := other.Key.(string)
 			return text != name && p.index(to, text) == i
 		}):
-			return nil, InField(name, errors.New("another field has the same scrubbed name"))
+			return nil, InField(name, errSameField)
 		}
 		if result.Values[i], err = p.value(values, to.Fields[i].Schema, e.Value); err != nil {
 			return nil, InField(name, err)
@@ -121,11 +160,16 @@ func (p *Projector) members(values *data.Schema, v data.Map, result *data.Struct
 	return append(given, i), err
 }
 
-// index returns the position of a field in s, or -1.
+// index returns the position in s of the field with a name or else with that alias, or -1.
 func (p *Projector) index(s *data.Schema, name string) int {
 	positions := p.names[s]
 	if positions == nil {
 		positions = make(map[string]int, len(s.Fields))
+		for i, f := range s.Fields {
+			for _, alias := range aliases(f.Schema, FieldAliases) {
+				positions[alias] = i
+			}
+		}
 		for i, f := range s.Fields {
 			positions[f.Name] = i
 		}

@@ -2,58 +2,35 @@ package mapping
 
 import (
 	"errors"
-	"math"
+	"regexp"
 	"time"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/timeunit"
 )
 
-// unit is the meaning of an integer that counts time.
-type unit struct {
-	ofDay  bool // since midnight instead of the epoch
-	length time.Duration
-}
+func sinceEpoch(s *data.Schema) bool { return timeunit.Of(s).Origin == timeunit.Epoch }
 
-var units = map[string]unit{
-	data.DateName:                   {false, 24 * time.Hour},
-	data.TimestampName:              {false, time.Millisecond},
-	data.TimeName:                   {true, time.Millisecond},
-	DebeziumTime + "Date":           {false, 24 * time.Hour},
-	DebeziumTime + "Timestamp":      {false, time.Millisecond},
-	DebeziumTime + "MicroTimestamp": {false, time.Microsecond},
-	DebeziumTime + "NanoTimestamp":  {false, time.Nanosecond},
-	DebeziumTime + "Time":           {true, time.Millisecond},
-	DebeziumTime + "MicroTime":      {true, time.Microsecond},
-	DebeziumTime + "NanoTime":       {true, time.Nanosecond},
-}
-
-func sinceEpoch(name string) bool { return units[name].length > 0 && !units[name].ofDay }
-
-// rescale converts a count to another unit, and reports whether the result is exact.
-func rescale(n int64, from, to time.Duration) (int64, bool) {
-	if from > to {
-		factor := int64(from / to)
-		return n * factor, n <= math.MaxInt64/factor && n >= math.MinInt64/factor
+func formatInstant(n int64, from *data.Schema) (any, error) {
+	t, ok := timeunit.Time(n, timeunit.Of(from).Length)
+	if !ok {
+		return nil, errors.New("the time is out of range")
 	}
-	factor := int64(to / from)
-	return n / factor, n%factor == 0
+	return t.Format(time.RFC3339Nano), nil
 }
 
-func formatInstant(n int64, u unit) string {
-	seconds, _ := rescale(n, u.length, time.Second) // rounded towards zero
-	whole, _ := rescale(seconds, time.Second, u.length)
-	return time.Unix(seconds, (n-whole)*int64(u.length)).UTC().Format(time.RFC3339Nano)
-}
+// subNanosecond matches the digits that time.Parse discards.
+var subNanosecond = regexp.MustCompile(`\.\d{9}0*[1-9]`)
 
 func parseInstant(text string, to *data.Schema) (any, error) {
 	t, err := time.Parse(time.RFC3339Nano, text)
 	if err != nil {
 		return nil, errors.New("the string is not a timestamp such as 2026-03-01T17:30:00Z")
 	}
-	whole, wholeFits := rescale(t.Unix(), time.Second, units[to.Name].length)
-	fraction, fractionFits := rescale(int64(t.Nanosecond()), time.Nanosecond, units[to.Name].length)
-	n, fits := Narrow(whole+fraction, to.Type)
-	if !fits || !wholeFits || !fractionFits || whole+fraction < whole {
+	unit := timeunit.Of(to).Length
+	count, inRange := timeunit.Count(t, unit)
+	n, fits := Narrow(count, to.Type)
+	if !inRange || !fits || !t.Truncate(unit).Equal(t) || subNanosecond.MatchString(text) {
 		return nil, inexact(to)
 	}
 	return n, nil

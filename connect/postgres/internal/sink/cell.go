@@ -70,12 +70,26 @@ func (c *cell) usesExact() bool {
 	return t.IsNumber() == source.IsNumber() && (!strings.HasPrefix(t.Name, "int") || t.Array)
 }
 
+// forColumn returns the cell with the value that its column receives.
+func (c *cell) forColumn() cell {
+	result := *c
+	if c.null() {
+		return result
+	}
+	result.Value = sqlvalue.ForColumn(c.Value, c.column.Type)
+	if c.exact != nil && c.exact.Schema() != nil && c.usesExact() {
+		result.Schema = c.exact.Schema()
+		result.exact = nil
+	}
+	return result
+}
+
 // encode sets w.parameters to the texts of a statement's cells.
 func (w *writer) encode(ctx context.Context, s statement) (err error) {
 	w.text, w.parameters = w.text[:0], w.parameters[:0]
 	for _, cells := range [][]cell{s.key, s.values} {
 		for i := range cells {
-			v, start := &cells[i], len(w.text)
+			v, start := cells[i].forColumn(), len(w.text)
 			if v.null() {
 				w.parameters = append(w.parameters, nil)
 				continue
@@ -87,7 +101,7 @@ func (w *writer) encode(ctx context.Context, s statement) (err error) {
 				return badRecord("column %q of %s: %w", v.column.name, s.table.name, err)
 			}
 			w.text, w.parameters = text, append(w.parameters, text[start:])
-			if err := w.checkFit(ctx, s.table, v, text[start:]); err != nil {
+			if err := w.checkFit(ctx, s.table, &v, text[start:]); err != nil {
 				return err
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 )
 
 // Lines writes one record on each line.
@@ -42,7 +43,7 @@ func (l *Lines) Append(dst []byte, v data.Value) (_ []byte, err error) {
 		dst, err = l.JSON.Append(dst, v)
 		return append(dst, '\n'), err
 	}
-	switch raw := v.Data.(type) {
+	switch raw := convert.UnquoteDocument(v).Data.(type) {
 	case []byte:
 		return append(append(dst, raw...), l.RawSeparator...), nil
 	case string:

@@ -4,10 +4,13 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/parquet-go/parquet-go"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/jsontext"
+	"odradek/connect/internal/timeunit"
 )
 
 const (
@@ -77,7 +80,7 @@ func (t *table) add(s *data.Schema, optional bool, depth int) (*node, parquet.No
 		if n.decimal = newDecimal(s); n.decimal != nil {
 			result = n.decimal.column()
 		} else {
-			result = cmp.Or(leaves[leafType{s.Type, s.Name}], leaves[leafType{s.Type, ""}])
+			result = leaf(s)
 		}
 		t.kinds = append(t.kinds, result.Type().Kind())
 	}
@@ -94,6 +97,19 @@ type orderedGroup struct {
 }
 
 func (g orderedGroup) Fields() []parquet.Field { return g.fields }
+
+func leaf(s *data.Schema) parquet.Node {
+	switch unit := timeunit.Of(s).Length; {
+	case s.Type == data.TypeString && s.Parameter(jsontext.DocumentParameter) != "":
+		return parquet.JSON()
+	case s.Type != data.TypeInt64 || !timeunit.IsInstant(s):
+	case unit == time.Microsecond:
+		return parquet.Timestamp(parquet.Microsecond)
+	case unit == time.Nanosecond:
+		return parquet.Timestamp(parquet.Nanosecond)
+	}
+	return cmp.Or(leaves[leafType{s.Type, s.Name}], leaves[leafType{s.Type, ""}])
+}
 
 type leafType struct {
 	physical data.Type

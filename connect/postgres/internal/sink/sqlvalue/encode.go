@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 )
 
 // decimalBytesMax bounds the size of an unscaled decimal, and so the cost of converting it. It is
@@ -27,6 +28,20 @@ type Encoder struct {
 	Base64Decimals bool
 	// Zone is the time zone in which a timestamp column stores an instant. Nil means UTC.
 	Zone *time.Location
+}
+
+// ForColumn returns v, or the value that its JSON text stands for unless the column stores JSON.
+func ForColumn(v data.Value, t Type) data.Value {
+	switch {
+	case v.Schema == nil || len(v.Schema.Parameters) == 0:
+		return v
+	case t.Array:
+	case t.Name == "json" || t.Name == "jsonb":
+		return v
+	case t.Name == "text" || t.Name == "varchar":
+		return convert.UnquoteDocument(v)
+	}
+	return convert.ParseDocument(v)
 }
 
 // Append appends the non-null value v in the text input format of type t.
@@ -190,6 +205,11 @@ func appendObject(dst []byte, v data.Value, t Type) (_ []byte, err error) {
 			return nil, errors.New("an object for numeric needs an integer scale and a base64 value")
 		}
 		return appendDecimal(dst, unscaled, int(scale))
+	case "interval":
+		return appendDuration(dst, v)
+	case "date", "time", "timetz", "timestamp", "timestamptz":
+		// The server would ignore the punctuation of JSON, and guess what the numbers mean.
+		return nil, errors.New("an object is not a time; use a jsonb column, or the Flatten transform")
 	case "point":
 		return fmt.Appendf(dst, "(%v,%v)", field("x"), field("y")), nil
 	case "hstore":
@@ -228,13 +248,14 @@ func (e Encoder) appendArray(dst []byte, v []any, s *data.Schema, t Type) (_ []b
 		if i > 0 {
 			dst = append(dst, ',')
 		}
-		switch d := element.(type) {
+		value := ForColumn(data.Value{Schema: s, Data: element}, Type{Name: t.Name})
+		switch d := value.Data.(type) {
 		case nil:
 			dst = append(dst, "NULL"...)
 		case []any:
-			dst, err = e.appendArray(dst, d, s, t)
+			dst, err = e.appendArray(dst, d, value.Schema, t)
 		default:
-			text, err = e.Append(text[:0], data.Value{Schema: s, Data: d}, t)
+			text, err = e.Append(text[:0], value, t)
 			dst = appendQuoted(dst, text)
 		}
 		if err != nil {

@@ -2,15 +2,18 @@ package sqlvalue
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 	"time"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/timeunit"
 )
 
-// Debezium's values for infinity. A timestamp at or beyond these is infinite, whatever its unit.
+// Debezium's values for infinity.
 const (
 	timestampInfinity, timestampMinusInfinity = 9223372036825200000, -9223372036832400000
 	dateInfinity, dateMinusInfinity           = 2146033979, -2147472691
@@ -21,15 +24,50 @@ const (
 // timestampLayout is what follows the year.
 const timestampLayout = "-01-02 15:04:05.999999999"
 
-// instant returns the point in time of Kafka's Timestamp or of a string with a time zone.
+// instant returns the point in time of an integer that is an instant, or of a string with a time zone.
 func instant(v data.Value) (time.Time, bool) {
 	if text, ok := v.Data.(string); ok && logicalTypeOf(v.Schema).name != "timestamp" {
 		at, err := time.Parse(time.RFC3339Nano, text)
 		return at, err == nil
 	}
 	n, ok := v.Data.(int64)
-	return time.UnixMilli(n), ok && v.Schema != nil && v.Schema.Name == data.TimestampName &&
-		n < timestampInfinity && n > timestampMinusInfinity
+	if !ok || !timeunit.IsInstant(v.Schema) || isInfinite(n) {
+		return time.Time{}, false
+	}
+	return timeunit.Time(n, timeunit.Of(v.Schema).Length)
+}
+
+// isInfinite reports whether a timestamp of any unit stands for infinity.
+func isInfinite(n int64) bool {
+	switch n {
+	case timestampInfinity, timestampMinusInfinity, math.MaxInt64, math.MinInt64:
+		return true
+	}
+	return false
+}
+
+// appendDuration appends Avro's duration or Protobuf's Duration.
+func appendDuration(dst []byte, v data.Value) ([]byte, error) {
+	if parts, ok := integerFields(v, "months", "days", "milliseconds"); ok {
+		return fmt.Appendf(dst, "%+d months %+d days %+d ms", parts[0], parts[1], parts[2]), nil
+	}
+	parts, ok := integerFields(v, "seconds", "nanos")
+	if !ok {
+		return nil, errors.New("an object for interval must be Avro's or Protobuf's duration")
+	}
+	dst = fmt.Appendf(dst, "%+d minutes ", parts[0]/60)
+	return fmt.Appendf(dst, "%+.9f seconds", float64(parts[0]%60)+float64(parts[1])/1e9), nil
+}
+
+// integerFields returns the values of a struct that has only the named integers.
+func integerFields(v data.Value, names ...string) (parts []int64, ok bool) {
+	for _, name := range names {
+		field, _ := v.Field(name)
+		if n, ok := integer(field.Data); ok {
+			parts = append(parts, n)
+		}
+	}
+	return parts, len(parts) == len(names) && v.Schema != nil && len(v.Schema.Fields) == len(names)
 }
 
 // appendInteger appends a number, or a time if the column has a temporal type.
@@ -53,7 +91,7 @@ func appendInteger(dst []byte, n int64, s *data.Schema, t Type) []byte {
 		days := max(min(n, 1<<31), -1<<31) // avoids overflow; the server still rejects it
 		return appendTime(dst, time.Unix(days*86400, 0), "-01-02")
 	case "timestamp", "timestamptz":
-		if n >= timestampInfinity || n <= timestampMinusInfinity {
+		if isInfinite(n) {
 			return appendInfinity(dst, n > 0)
 		}
 		return appendTime(dst, time.Unix(seconds, nanos), timestampLayout)
