@@ -1,14 +1,17 @@
 package streams
 
-import "odradek/streams/internal/flow"
+import (
+	"reflect"
+
+	"odradek/streams/internal/flow"
+)
 
 // Grouped is a stream that is ready to be aggregated by key.
 type Grouped[K, V any] struct{ stream *Stream[K, V] }
 
 // GroupByKey groups records by their current key. If a step may have changed the key, each
-// aggregation repartitions the stream through a topic named after its store. Topics that
-// have been merged must be co-partitioned, or a key has a result in each of several tasks. A
-// warning reports topics that may not be.
+// aggregation repartitions the stream through a topic named after its store. For topics that have
+// been merged, see [Stream.Merge].
 func (s *Stream[K, V]) GroupByKey() *Grouped[K, V] { return &Grouped[K, V]{s} }
 
 // GroupBy groups records by a new key, through the internal topic
@@ -26,6 +29,23 @@ func (g *Grouped[K, V]) input(step, store string) *Stream[K, V] {
 		requireCodec(g.stream.topology, step, "key", g.stream.codecs.Key)
 	}
 	in := *g.stream.partitioned(step, store, true)
-	in.port = flow.Aggregating(in.port, in.codecs.Key)
+	codecs := in.codecs
+	if in.guessed && mayHaveFields(reflect.TypeFor[V]()) {
+		codecs.Value = nil
+	}
+	if codecs.Value == nil && step == "Count" {
+		codecs.Value = flow.Presence[V]{}
+	}
+	in.port = flow.Aggregating(in.port, store, codecs)
 	return &in
+}
+
+func mayHaveFields(t reflect.Type) bool {
+	switch t.Kind() {
+	case reflect.Slice, reflect.Array:
+		return t.Elem().Kind() != reflect.Uint8
+	case reflect.Struct, reflect.Pointer, reflect.Interface, reflect.Map:
+		return true
+	}
+	return false
 }

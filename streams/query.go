@@ -27,13 +27,12 @@ var (
 type queryTarget struct {
 	app  *App
 	spec *graph.Store
-	sub  *graph.Subtopology // nil for a global store
 }
 
 func (a *App) queryTarget(name string) (queryTarget, error) {
-	spec, sub := a.graph.Store(name)
+	spec, _ := a.graph.Store(name)
 	if spec != nil && spec.Schema != nil {
-		return queryTarget{a, spec, sub}, nil
+		return queryTarget{a, spec}, nil
 	}
 	var names []string
 	for _, s := range a.graph.Stores {
@@ -111,8 +110,9 @@ func (q queryTarget) owned(v *engine.View) (partitions []int32) {
 	if q.spec.Global {
 		return []int32{0}
 	}
+	sub := v.Subtopology(q.spec.Name)
 	for _, t := range v.Tasks {
-		if t.Active && t.ID.Subtopology == q.sub.ID {
+		if t.Active && t.ID.Subtopology == sub {
 			partitions = append(partitions, t.ID.Partition)
 		}
 	}
@@ -138,7 +138,8 @@ func ownerOf[K any](q queryTarget, codec flow.Codec[K], key K) (owner Owner, err
 		case slices.Contains(q.owned(v), partition):
 			return Owner{Address: q.app.config.Address, Local: true}, nil
 		case v.Settled:
-			owner.Address = v.Owner(engine.TaskID{Subtopology: q.sub.ID, Partition: partition})
+			id := engine.TaskID{Subtopology: v.Subtopology(q.spec.Name), Partition: partition}
+			owner.Address = v.Owner(id)
 		default:
 			err = ErrUnavailable
 		}

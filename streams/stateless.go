@@ -2,6 +2,7 @@ package streams
 
 import (
 	"context"
+	"reflect"
 	"slices"
 
 	"odradek/streams/internal/flow"
@@ -55,7 +56,19 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 }
 
 // Merge interleaves streams, preserving the order within each. The result takes each codec from the
-// first input that has one. The inputs need equal partition counts only if a stateful step follows.
+// first input that has one.
+//
+// Merged topics may have equal keys in different partitions, so an aggregation or a table reads
+// them through the internal topic <application>-<store>-merged-repartition, unless
+// [Stream.AssumeCopartitioned] says that they do not. The topics are read directly in these cases:
+//
+//   - The step is a processor or a join, or its result is joined with an input topic.
+//   - The store was first deployed without that topic.
+//   - The step uses the values, but their codec is unknown or may omit fields. Call
+//     [Stream.WithCodecs] after a step that changes values, or if the inputs have different codecs.
+//
+// They then need equal partition counts, and the application stops when their keys prove that they
+// have different partitioners.
 func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 	inputs := append([]*Stream[K, V]{s}, others...)
 	var parents []*graph.Node
@@ -70,6 +83,10 @@ func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 		out = out.WithCodecs(in.codecs.Key, in.codecs.Value)
 		out.rekeyed = out.rekeyed || in.rekeyed
 	}
+	out.guessed = slices.ContainsFunc(inputs, func(in *Stream[K, V]) bool {
+		codec := in.codecs.Value
+		return in.guessed || !reflect.ValueOf(codec).Comparable() || codec != out.codecs.Value
+	})
 	return out
 }
 

@@ -2,6 +2,7 @@ package streams
 
 import (
 	"reflect"
+	"slices"
 
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
@@ -16,6 +17,9 @@ type Stream[K, V any] struct {
 	port     *flow.Port[flow.Record[K, V]]
 	codecs   flow.Codecs[K, V]
 	rekeyed  bool // the key may have changed since the records were partitioned
+	// guessed is set if the value codec was given for other values of the same type, so that it may
+	// omit fields of these.
+	guessed bool
 }
 
 // WithCodecs sets the codecs that later steps use for stores and repartition topics. It is needed
@@ -29,6 +33,7 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 	}
 	if value != nil {
 		out.codecs.Value = value
+		out.guessed = false
 	}
 	return &out
 }
@@ -56,9 +61,10 @@ func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] 
 
 // AssumeCopartitioned declares that each key of the stream is in the partition of its partners, as
 // with one custom partitioner for all inputs, or with a table that is sent to every partition.
-// Later joins and processors then neither stop nor warn because of its keys; if the declaration is
-// false, they miss partners silently. It holds until the stream is repartitioned, and the partition
-// counts must still be equal. For a table, call it between [From] and [Stream.ToTable].
+// Later steps then neither stop, warn nor repartition a [Stream.Merge] because of its keys; if the
+// declaration is false, they miss partners silently. It holds until the stream is repartitioned,
+// and the partition counts must still be equal. For a table, call it between [From] and
+// [Stream.ToTable].
 func (s *Stream[K, V]) AssumeCopartitioned() *Stream[K, V] {
 	pass := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
 		return emit
@@ -96,5 +102,10 @@ func derive[K, V, L, W any](
 	codecs := flow.Codecs[L, W]{
 		Key: inheritCodec[L](s.codecs.Key), Value: inheritCodec[W](s.codecs.Value),
 	}
-	return &Stream[L, W]{s.topology, port, codecs, s.rekeyed || rekeys}
+	guessed := s.guessed || !keepsValues(port.Node.Kind)
+	return &Stream[L, W]{s.topology, port, codecs, s.rekeyed || rekeys, guessed}
+}
+
+func keepsValues(kind string) bool {
+	return slices.Contains([]string{"Filter", "Peek", "Branch", "Merge", graph.AssumedKind}, kind)
 }

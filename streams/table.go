@@ -34,7 +34,9 @@ func (s *Stream[K, V]) ToTable(name string, options ...StoreOption) *Table[K, V]
 
 // ToStream returns the table's updates, with a null value for each deletion.
 func (t *Table[K, V]) ToStream() *Stream[K, V] {
-	return &Stream[K, V]{topology: t.topology, port: table.ToStream(t.rows), codecs: t.rows.Codecs}
+	return &Stream[K, V]{
+		topology: t.topology, port: table.ToStream(t.rows), codecs: t.rows.Codecs, guessed: true,
+	}
 }
 
 // Filter returns a view of the rows for which keep returns true. A row that stops matching yields

@@ -200,6 +200,7 @@ func (u *upgrade) sendRound() {
 		send("left", ofRound(r), r)
 		send("right", ofRound(r-2), r)
 		expect(r >= 2, "pair/"+ofRound(r-2), fmt.Sprint(r-2, "+", r))
+		expect(r >= 2, "merged/"+ofRound(r-2), 2)
 
 		send("orders", "order-"+ofRound(r), fmt.Sprintf(`{"Customer":%q}`, ofRound(r)))
 		for round := max(r-3, 0); round <= r; round++ {

@@ -172,7 +172,15 @@ func (s *Simulation) configure(run *Run) (err error) {
 	c := &run.config
 	c.Versions = []simulation.Version{{Build: builder("Topology", s.Topology)}}
 	if s.Upgrade != nil {
-		c.Versions = append(c.Versions, simulation.Version{Build: builder("Upgrade", s.Upgrade)})
+		build := builder("Upgrade", s.Upgrade)
+		continuing := func() (*graph.Graph, error) {
+			g, err := build()
+			if err != nil {
+				return nil, err
+			}
+			return g.Continuing(new(c.Versions[0].Graph.Describe())), nil
+		}
+		c.Versions = append(c.Versions, simulation.Version{Build: continuing})
 	}
 	for i := range c.Versions {
 		v := &c.Versions[i]

@@ -18,6 +18,7 @@ func (d *Driver) Upgrade(g *graph.Graph) error {
 	if err := d.Commit(); err != nil {
 		return err
 	}
+	g = g.Continuing(&d.manifest.Topology)
 	next, _, err := d.plan(g)
 	if err != nil {
 		return err

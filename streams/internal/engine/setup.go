@@ -76,6 +76,7 @@ func (e *Engine) setUp() error {
 	}
 	d.mode, d.manifest, d.stale = topics.Follow, d.log.Latest, false
 	d.logID = d.log.ID
+	e.config.Graph = set.Graph
 	e.upstream = make([]upstreamCheck, len(e.config.Graph.Subtopologies))
 	e.maintenanceAt = now.Add(e.config.MaintenanceInterval)
 	return e.setLayout(set)

@@ -150,3 +150,13 @@ func (s *Totals) count(t *assigned) {
 	s.Retries += now.Retries - before.Retries
 	t.counted = now
 }
+
+// Subtopology returns the ID of a store's subtopology, or -1 before the topics are ready. The store
+// must not be global.
+func (v *View) Subtopology(store string) int {
+	if v.layout == nil {
+		return -1
+	}
+	_, sub := v.layout.graph.Store(store)
+	return sub.ID
+}

@@ -51,9 +51,9 @@ func Sharing[K, V any](
 	in *Port[Record[K, V]], codec Codec[K], stores []*graph.Store,
 ) *Port[Record[K, V]] {
 	for _, s := range stores {
-		keyed, b := KeyedRecords(in, codec), in.Node.Builder
+		keyed := KeyedRecords(in, codec)
 		in = intercept(in, func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
-			if len(b.Feeders(s)) < 2 {
+			if len(op.Node(keyed.Port.Node).Builder.Feeders(s)) < 2 {
 				return consume
 			}
 			return openChecked(keyed, op, s, processorRole, consume)
@@ -82,9 +82,13 @@ const durableSourcesMax = 16
 func openChecked[K, T any](
 	k Keyed[K, T], op *task.Operator, group any, role string, consume func(T),
 ) func(T) {
-	origins := k.Port.Node.Origins()
+	node := op.Node(k.Port.Node)
+	origins := node.Origins()
 	sole := len(origins) == 1
 	keys := inputKeys[K]{codec: k.Codec, stores: k.Stores, requests: k.Key == nil}
+	if role == processorRole && mergesTopics(node) {
+		keys.merged = node
+	}
 	p, inputs := keys.place(op, origins, group, role)
 	if p == nil {
 		return consume
@@ -109,7 +113,8 @@ func openChecked[K, T any](
 type inputKeys[K any] struct {
 	codec    Codec[K]
 	stores   []*graph.Store
-	requests bool // the items are the requests of a foreign-key join
+	requests bool        // the items are the requests of a foreign-key join
+	merged   *graph.Node // see placedInput
 }
 
 // place adds the origins to the placement of a group. It returns nil if there is nothing to check.
@@ -148,6 +153,7 @@ func (k *inputKeys[K]) newInput(
 	in := &placedInput[K]{
 		Origin: origin, role: role, codec: k.codec, codecName: name, keysMin: keysToEstablish(count),
 		json: strings.Contains(name, "JSON "), certain: k.requests || repartitionedWith(origin, name),
+		merged: k.merged,
 	}
 	var ruledOut int64
 	if in.certain {

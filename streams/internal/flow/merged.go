@@ -1,22 +1,61 @@
 package flow
 
 import (
+	"slices"
+
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )
 
-// Aggregating returns the port to which an aggregation or a table connects. If the records have
-// been merged from several topics, it checks that equal keys arrive in one task, since each task
-// would otherwise hold a part of the key's result. As for processors, the check only warns, because
-// the topics may have no keys in common.
-func Aggregating[K, V any](in *Port[Record[K, V]], codec Codec[K]) *Port[Record[K, V]] {
+const mergeRemedy = "call Repartition after the Merge (and WithCodecs before it, if a step has " +
+	"changed the values), and reset the application (odradek streams reset), because stored rows " +
+	"do not move. If the topics have no keys in common, call AssumeCopartitioned after the Merge " +
+	"instead"
+
+// Aggregating returns the port to which the aggregation or table with the named store connects.
+//
+// Records that were merged from several topics pass through a merge topic, or else each task could
+// hold a part of a key's result. If there is no value codec, or the graph bypasses that topic, the
+// task checks the keys instead, and stops if the topics have different partitioners.
+func Aggregating[K, V any](
+	in *Port[Record[K, V]], store string, codecs Codecs[K, V],
+) *Port[Record[K, V]] {
+	if codecs.Key != nil && codecs.Value != nil && mayScatterKeys(in.Node, codecs.Key) {
+		in = throughMergeTopic(in, store, codecs)
+	}
 	group := new(int)
 	return intercept(in, func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
-		if !mergesTopics(in.Node) {
+		if !mergesTopics(op.Node(in.Node)) {
 			return consume
 		}
-		return openChecked(KeyedRecords(in, codec), op, group, processorRole, consume)
+		return openChecked(KeyedRecords(in, codecs.Key), op, group, processorRole, consume)
 	})
+}
+
+func throughMergeTopic[K, V any](
+	in *Port[Record[K, V]], store string, codecs Codecs[K, V],
+) *Port[Record[K, V]] {
+	toTopic := NewPort[Record[K, V]](in.Node)
+	out := Repartition(toTopic, store+graph.MergedSuffix, codecs, true)
+	in.Node.Builder.SetMerged(out.Node.Reads, store)
+	in.Connect(in.Node, func(op *task.Operator) func(Record[K, V]) {
+		if bypassed := op.Node(out.Node) == op.Node(in.Node); bypassed {
+			return out.Open(op)
+		}
+		return toTopic.Open(op)
+	})
+	return out
+}
+
+// mayScatterKeys reports whether a merge can give n equal keys in different tasks.
+func mayScatterKeys(n *graph.Node, keyCodec any) bool {
+	if !mergesTopics(n) {
+		return false
+	}
+	origins := slices.DeleteFunc(n.Origins(), isAssumed)
+	name := CodecName(keyCodec, true)
+	uncertain := func(o graph.Origin) bool { return !repartitionedWith(o, name) }
+	return len(origins) > 1 && slices.ContainsFunc(origins, uncertain)
 }
 
 // mergesTopics reports whether n or one of its ancestors merges the records of several topics.
@@ -32,3 +71,15 @@ func mergesTopics(n *graph.Node) bool {
 	}
 	return false
 }
+
+// Presence is the codec of values that are only counted. It keeps whether they are null.
+type Presence[V any] struct{}
+
+// Append implements Codec.
+func (Presence[V]) Append(dst []byte, _ V) ([]byte, error) { return dst, nil }
+
+// Decode implements Codec.
+func (Presence[V]) Decode([]byte) (zero V, err error) { return zero, nil }
+
+// CodecName implements Named.
+func (Presence[V]) CodecName(bool) string { return "none" }

@@ -29,6 +29,9 @@ func (p *placement[K]) warn(in, other *placedInput[K], finding string) {
 }
 
 func (in *placedInput[K]) remedy(other *placedInput[K]) string {
+	if in.mergedWith(other) {
+		return mergeRemedy
+	}
 	if in.Processed || other.Processed {
 		return "remove KeepsKey from any processor that changes keys, " + placementRemedy
 	}

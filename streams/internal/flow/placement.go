@@ -18,7 +18,7 @@ const encodedOffsets, encodingInterval = 1000, 61
 // placement checks that the inputs of a step have equal keys in equal partitions.
 //
 // A task sees only its own partition, so it infers the partitioner of each input from the keys that
-// it finds there. It stops only if the two sides of a join follow known partitioners or codecs that
+// it finds there. A join stops only if its two sides follow known partitioners or codecs that
 // disagree. A key that follows none proves nothing: it may be a stale copy, or be sent to every
 // partition, or both sides may have one custom partitioner. The task then warns.
 type placement[K any] struct {
@@ -42,6 +42,8 @@ type placedInput[K any] struct {
 	finding   string   // describes the key that ruled out murmur2, if this task has read it
 	stores    []keyStore[K]
 	buffer    []byte
+	// merged is the stream in which this origin is merged with others, unless it is a side of a join.
+	merged *graph.Node
 }
 
 type keyStore[K any] struct {
@@ -176,10 +178,19 @@ func (in *placedInput[K]) joins(other *placedInput[K]) bool {
 	return in.role != other.role || in.role == processorRole && in.Topic != other.Topic
 }
 
-// proves reports whether a disagreement of two inputs is a fault. It never is for processors, which
-// may share a store without sharing any key.
+// proves reports whether a disagreement of two inputs is a fault. It never is for separate
+// processors, which may share a store without sharing any key. In a merged stream, every key that
+// contradicts the partitioner of another topic gets a second row.
 func (in *placedInput[K]) proves(other *placedInput[K]) bool {
+	if in.mergedWith(other) {
+		haveKeys := in.evidence.keys() > 0 && other.evidence.keys() > 0
+		return haveKeys && (in.established() || other.established())
+	}
 	return in.role != other.role && in.established() && other.established()
+}
+
+func (in *placedInput[K]) mergedWith(other *placedInput[K]) bool {
+	return in.merged != nil && in.merged == other.merged && in != other
 }
 
 // established reports whether a known partitioner has placed too many keys for a coincidence.

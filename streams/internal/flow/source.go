@@ -25,6 +25,9 @@ func Source[K, V any](
 		s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
 		s.ids, s.mixed = idHeadersOf(codecs.Key, codecs.Value), MixesIDs(codecs.Key)
 		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
+		if _, counted := codecs.Value.(Presence[V]); counted {
+			s.nullValue = Null[V]{} // the zero value stands for any value
+		}
 		return s
 	})
 	return out

@@ -56,9 +56,10 @@ type Topic struct {
 	// Format describes the records of a repartition topic.
 	Format manifest.Format
 
-	label   string            // the name of a repartition topic in the user's code
-	matches func(string) bool // set if Name is a pattern
-	site    string
+	label       string            // the name of a repartition topic in the user's code
+	matches     func(string) bool // set if Name is a pattern
+	site        string
+	mergedStore string // set for a merge topic
 }
 
 // IsPattern reports whether t stands for all topics that match the regular expression in Name.

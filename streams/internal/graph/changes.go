@@ -31,19 +31,31 @@ func (b *Builder) Rename(store bool, earlier, name string) {
 	}
 	for _, t := range b.topics {
 		if t.Repartition {
-			t.Name = b.internalTopic(false, t.label)
+			t.Name = b.repartitionTopic(t)
 		}
 	}
 }
 
 // internalTopic returns the topic of the named store or repartition topic.
 func (b *Builder) internalTopic(store bool, name string) string {
+	return rename{store: store, earlier: b.originalName(store, name)}.topic(b.application)
+}
+
+// repartitionTopic returns the name of t. A merge topic follows a rename of its store.
+func (b *Builder) repartitionTopic(t *Topic) string {
+	if t.isMerged() {
+		return b.internalTopic(false, b.originalName(true, t.mergedStore)+MergedSuffix)
+	}
+	return b.internalTopic(false, t.label)
+}
+
+func (b *Builder) originalName(store bool, name string) string {
 	for _, r := range b.renames {
 		if r.store == store && r.name == name {
-			return r.topic(b.application)
+			return r.earlier
 		}
 	}
-	return rename{store: store, earlier: name}.topic(b.application)
+	return name
 }
 
 func (r rename) topic(application string) string {

@@ -20,6 +20,8 @@ type Graph struct {
 	Declarations  []manifest.Declaration
 	nodes         []*Node
 	starts        []start
+	declared      *Builder // has all merge topics
+	byID          []*Node  // see Node
 }
 
 // Subtopology is a set of nodes connected by edges or stores. One task runs it for each partition.
@@ -38,10 +40,15 @@ func (b *Builder) Build() (*Graph, error) {
 	if err := errors.Join(slices.Concat(b.errs, b.validate())...); err != nil {
 		return nil, fmt.Errorf("invalid topology %q: %w", b.application, err)
 	}
+	return b.assemble().Continuing(&manifest.Topology{}), nil
+}
+
+// assemble groups the nodes of a valid topology into subtopologies.
+func (b *Builder) assemble() *Graph {
 	g := &Graph{
 		Application: b.application, IdleMillis: b.IdleMillis, AheadMillis: b.AheadMillis,
 		Topics: b.topics, Stores: b.stores, nodes: b.nodes,
-		Declarations: b.declarations, starts: b.starts,
+		Declarations: b.declarations, starts: b.starts, declared: b, byID: b.nodes,
 	}
 	var connected [][]*Node
 	for _, n := range b.nodes {
@@ -61,7 +68,7 @@ func (b *Builder) Build() (*Graph, error) {
 		})
 		g.Subtopologies = append(g.Subtopologies, sub)
 	}
-	return g, nil
+	return g
 }
 
 func (b *Builder) validate() (errs []error) {

@@ -64,7 +64,7 @@ func (n *Node) receivesThrough(kind string, t *Topic) bool {
 // follows reports whether other is n or one of its ancestors.
 func (n *Node) follows(other *Node) bool {
 	reached := map[*Node]bool{other: true}
-	for _, m := range n.Builder.nodes[other.ID+1:] {
+	for _, m := range n.Builder.nodes[slices.Index(n.Builder.nodes, other)+1:] {
 		reached[m] = slices.ContainsFunc(m.Parents, func(p *Node) bool { return reached[p] })
 	}
 	return reached[n]

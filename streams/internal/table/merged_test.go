@@ -1,9 +1,12 @@
 package table_test
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 )
 
@@ -22,6 +25,24 @@ func merging(kind string, read func(topic string, s *textRecords) *textRecords) 
 		windows := streams.WindowedBy(merged.GroupByKey(), streams.TumblingWindows(time.Hour))
 		key := func(w streams.Windowed[string], _ string) string { return w.Key }
 		out = streams.SelectKey(windows.Reduce("m", add).ToStream(), key).Filter(both)
+	case "count without codec":
+		pointers := streams.MapValues(merged, func(v string) *string { return &v })
+		tally := func(n int64) string { return strings.Repeat("|", int(n)) }
+		out = streams.MapValues(pointers.GroupByKey().Count("m").ToStream(), tally).Filter(both)
+	case "joined with input":
+		rows := merged.GroupByKey().Reduce("m", add)
+		left := func(value string, _ *string) string { return value }
+		out = streams.LeftJoinTables(rows, textStream(t, "x").ToTable("x"), left).ToStream().Filter(both)
+	case "unencoded field":
+		type event struct{ Topic, copied string }
+		events := streams.MapValues(merged, func(v string) event { return event{Topic: v} }).
+			WithCodecs(nil, streams.JSON[event]())
+		events = streams.MapValues(events, func(e event) event { return event{copied: e.Topic} })
+		fold := func(_ string, e event, all string) string { return all + e.copied }
+		out = streams.Aggregate(events.GroupByKey(), "m", nil, fold, streams.String).
+			ToStream().Filter(both)
+	case "processor":
+		out = streams.Process(merged, "p", appending(t)).Filter(both)
 	case "table":
 		out = merged.ToTable("m").ToStream()
 	}
@@ -29,15 +50,57 @@ func merging(kind string, read func(topic string, s *textRecords) *textRecords) 
 	return t
 }
 
-func TestMergedTopicsNeedOnePartitioner(t *testing.T) {
-	for _, kind := range []string{"aggregate", "windows", "table"} {
+// appending emits all values that a key has had.
+func appending(t *streams.Topology) streams.Processor[string, string, string, string] {
+	type scope = streams.Context[string, string, string]
+	values := streams.NewStore(t, "m", streams.String, streams.String)
+	return streams.Processor[string, string, string, string]{
+		Stores: []streams.AnyStore{values},
+		OnRecord: func(c *scope, r streams.Record[string, string]) error {
+			earlier, _ := values.Get(c, r.Key)
+			values.Put(c, r.Key, earlier+r.Value)
+			c.Emit(r.Key, earlier+r.Value)
+			return nil
+		},
+	}
+}
+
+func TestMergedTopicsMayHaveAnyPartitioners(t *testing.T) {
+	for _, kind := range []string{"aggregate", "windows", "count without codec"} {
 		t.Run(kind, func(t *testing.T) {
-			n := newNetwork(t, merging(kind, asProduced), placedPartitions)
-			n.expectWarning(n.produceBoth(java("%d"), librdkafka()), "CRC-32")
-			n = newNetwork(t, merging(kind, repartitioned), placedPartitions)
-			n.expectJoined(n.produceBoth(java("%d"), librdkafka()), false)
-			n = newNetwork(t, merging(kind, asProduced), placedPartitions)
-			n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), false)
+			for _, other := range []producer{java("%d"), librdkafka(), modulo()} {
+				n := newNetwork(t, merging(kind, asProduced), placedPartitions)
+				n.expectJoined(n.produceBoth(java("%d"), other), false)
+			}
 		})
+	}
+}
+
+func TestMergedTopicsThatAreReadDirectlyNeedOnePartitioner(t *testing.T) {
+	for _, kind := range []string{"joined with input", "unencoded field", "processor"} {
+		t.Run(kind, func(t *testing.T) {
+			for _, other := range []producer{librdkafka(), modulo()} {
+				n := newNetwork(t, merging(kind, asProduced), placedPartitions)
+				expectStop(t, n.produceBoth(java("%d"), other), "Repartition after the Merge")
+			}
+			n := newNetwork(t, merging(kind, asProduced), placedPartitions)
+			n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), kind == "joined with input")
+		})
+	}
+}
+
+func TestMergeTopicExistsOnlyIfNeeded(t *testing.T) {
+	renamed := merging("table", asProduced)
+	renamed.RenameStore("old", "m")
+	for topology, want := range map[*streams.Topology]string{
+		merging("table", asProduced):    "app-m-merged-repartition",
+		merging("table", repartitioned): "",
+		merging("table", assumed):       "",
+		renamed:                         "app-old-merged-repartition",
+	} {
+		suite.NoError(t, topology.Err())
+		if got := regexp.MustCompile(`app-\w+-merged-\w+`).FindString(topology.String()); got != want {
+			t.Errorf("the merge topic is %q, want %q:\n%v", got, want, topology)
+		}
 	}
 }

@@ -34,9 +34,15 @@ func (h *hooks) add(other hooks) {
 
 // For returns the operator of another node of the same task.
 func (o *Operator) For(node *graph.Node) *Operator {
+	node = o.Node(node)
 	i := slices.IndexFunc(o.task.operators, func(op *Operator) bool { return op.node == node })
 	assert.That(i >= 0, "connected nodes are in the same subtopology")
 	return o.task.operators[i]
+}
+
+// Node returns the node that stands for a declared one in the task's graph.
+func (o *Operator) Node(declared *graph.Node) *graph.Node {
+	return o.task.config.Graph.Node(declared)
 }
 
 // Shared returns the task's value for key, which the first call creates.

@@ -27,12 +27,16 @@ type observation struct {
 // observe reads the manifest, then the topics and then the offsets. In that order, nothing that the
 // manifest records is missing from the others.
 func (s Setup) observe(suspicious bool) (o *observation, err error) {
-	o = &observation{Setup: s, suspicious: suspicious, instance: manifest.Instance{
-		Application: s.Graph.Application, Topology: s.Graph.Describe(),
-		Declarations: s.Graph.Declarations}}
-	if o.last, err = s.readManifest(); err != nil {
+	last, err := s.readManifest()
+	if err != nil {
 		return nil, s.explainUnreadable(err)
 	}
+	if s.Graph, err = s.variant(last); err != nil {
+		return nil, err
+	}
+	o = &observation{Setup: s, last: last, suspicious: suspicious, instance: manifest.Instance{
+		Application: s.Graph.Application, Topology: s.Graph.Describe(),
+		Declarations: s.Graph.Declarations}}
 	if o.set, err = s.describe(); err != nil {
 		return nil, err
 	}

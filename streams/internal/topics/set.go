@@ -12,6 +12,7 @@ import (
 
 // Set describes all topics of a topology. It is read-only.
 type Set struct {
+	Graph      *graph.Graph // the variant of Setup.Graph to run
 	Partitions graph.Partitions
 	IDs        map[string][16]byte
 	Version    Version
@@ -104,7 +105,7 @@ func (s Setup) describe() (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
-	set := &Set{Partitions: graph.Partitions{}, IDs: map[string][16]byte{}}
+	set := &Set{Graph: s.Graph, Partitions: graph.Partitions{}, IDs: map[string][16]byte{}}
 	for _, t := range found {
 		set.Partitions[t.Name], set.IDs[t.Name] = t.Partitions, t.ID
 	}

@@ -79,7 +79,7 @@ func (s Setup) Run() (*Set, error) {
 		if set, err := r.round(); err != nil {
 			return nil, err
 		} else if set != nil {
-			return set, s.loadConfigs(set)
+			return set, r.loadConfigs(set)
 		}
 	}
 	return nil, errors.New("changes of the application's topics have not reached all brokers yet")
@@ -100,6 +100,7 @@ func (r *run) round() (*Set, error) {
 	if err != nil {
 		return nil, err
 	}
+	r.Graph = o.Graph
 	plan := manifest.Reconcile(o.last, o.instance, o.Cluster)
 	plan.Err = cmp.Or(o.foreign, plan.Err)
 	switch {

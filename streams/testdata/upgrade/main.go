@@ -36,9 +36,12 @@ func main() {
 	addAggregations(events)
 	addProcessors(t, events)
 	windows := streams.JoinWindows{Before: time.Minute, After: time.Minute, Grace: time.Hour}
-	write("pair", streams.Join(streams.From(t, "left", text, text),
-		streams.From(t, "right", text, text), "pairs", windows,
+	left := streams.From(t, "left", text, text)
+	right := streams.From(t, "right", text, text)
+	write("pair", streams.Join(left, right, "pairs", windows,
 		func(l, r string) string { return l + "+" + r }))
+	write("merged", left.Merge(right).GroupByKey().Count("sides").ToStream().
+		Filter(func(_ string, n int64) bool { return n > 1 }))
 	if *coupons {
 		addForeignKeyJoin(t, func(o orderWithCoupon) string { return o.Customer })
 	} else {
