@@ -42,6 +42,21 @@ func (g *Gateway) DescribeTopics(names []string) (topics []gateway.Topic, err er
 	return topics, nil
 }
 
+// ConfirmTopics implements gateway.Admin.
+func (g *Gateway) ConfirmTopics(names []string) (topics []gateway.Topic, err error) {
+	err = retry(g.task, g.task.Now().Plus(callTimeout), func() error {
+		m, err := g.router.metadata(g.task)
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			topics = append(topics, describe(m, name))
+		}
+		return nil
+	})
+	return topics, err
+}
+
 // DescribeAncestry implements gateway.Admin.
 func (g *Gateway) DescribeAncestry(names []string) (report ancestry.Report, err error) {
 	q := &kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{}}

@@ -18,6 +18,8 @@ type Admin interface {
 	// DescribeTopics describes the named topics, and never creates them. A topic has 0 partitions if
 	// it does not exist or the responding broker does not know it yet.
 	DescribeTopics(names []string) ([]Topic, error)
+	// ConfirmTopics is DescribeTopics for a check before a commit, so it also works after a stop.
+	ConfirmTopics(names []string) ([]Topic, error)
 	// DescribeAncestry reports the restores of the cluster and of the named topics. Like that of
 	// DescribeTopics, the result may be stale, so compare its topic IDs with those in use.
 	DescribeAncestry(names []string) (ancestry.Report, error)

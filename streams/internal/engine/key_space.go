@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"slices"
 
 	"odradek/internal/client/gateway"
@@ -8,7 +9,7 @@ import (
 
 // checkKeySpace runs before each commit. It fails if partitions were added to an input whose
 // producers decide where a store's keys are. Such producers move keys at once, so the periodic
-// check would let wrong results commit. A failed request does not hold up the commit.
+// check would let wrong results commit. Without a response, nothing is committed.
 func (e *Engine) checkKeySpace(tasks []*assigned) error {
 	var names []string
 	for _, t := range tasks {
@@ -18,13 +19,13 @@ func (e *Engine) checkKeySpace(tasks []*assigned) error {
 		}
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return e.layout.Partitions[name] == 0 })
-	start := e.gateway.Now()
-	if slices.Sort(names); len(names) == 0 || start.Before(e.adminAt) {
+	if len(names) == 0 {
 		return nil
 	}
-	topics, err := e.gateway.DescribeTopics(slices.Compact(names))
+	slices.Sort(names)
+	topics, err := e.gateway.ConfirmTopics(slices.Compact(names))
 	if err != nil {
-		e.postponeAdmin(start)
+		return fmt.Errorf("check the partition counts before a commit: %w", err)
 	}
 	grown := func(t gateway.Topic) bool { return t.Partitions > e.layout.Partitions[t.Name] }
 	if slices.ContainsFunc(topics, grown) {

@@ -27,6 +27,7 @@ type steppedEngine struct {
 	skew          time.Duration // added to the clock; counts toward the transaction timeout
 	timeout       time.Duration // longest transaction timeout of any producer
 	loseResponses bool          // commits succeed, but their outcome is unknown
+	noMetadata    bool          // ConfirmTopics fails
 }
 
 func (s *steppedEngine) start(f *fixture, t *streams.Topology) {
@@ -67,6 +68,13 @@ func (s *steppedEngine) ListOffsets(
 		b = gateway.LogStartOffset
 	}
 	return s.Gateway.ListOffsets(b, p)
+}
+
+func (s *steppedEngine) ConfirmTopics(names []string) ([]gateway.Topic, error) {
+	if s.noMetadata {
+		return nil, errors.New("timed out")
+	}
+	return s.Gateway.ConfirmTopics(names)
 }
 
 func (s *steppedEngine) NewProducer(config gateway.ProducerConfig) (gateway.Producer, error) {

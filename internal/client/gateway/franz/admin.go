@@ -56,6 +56,13 @@ func (g *Gateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
 	return inOrder(names, found, err)
 }
 
+// ConfirmTopics implements gateway.Admin.
+func (g *Gateway) ConfirmTopics(names []string) ([]gateway.Topic, error) {
+	unstopped := *g
+	unstopped.ctx = context.WithoutCancel(g.ctx)
+	return unstopped.DescribeTopics(names)
+}
+
 // DescribeAncestry implements gateway.Admin.
 func (g *Gateway) DescribeAncestry(names []string) (report ancestry.Report, err error) {
 	request := metadataRequest(names)
