@@ -26,10 +26,6 @@ const (
 	factsEntry      = "(facts)"
 )
 
-// StampedEndsMax keeps the offset metadata within a broker's default limit of 4,096 bytes. Further
-// stores are restored up to their changelogs' high watermarks.
-const StampedEndsMax = 188
-
 // Stamp is the part of a committed offset's metadata that identifies the topics and the topology
 // that the offset belongs to. Offsets that a tool has set have an empty stamp.
 type Stamp []byte
@@ -59,6 +55,9 @@ func (s Stamp) WithEnd(changelog string, id ID, end int64) Stamp {
 // End returns the end offset of a changelog, or 0 if the stamp has none. It returns false if the
 // offset belongs to a topic with another ID.
 func (s Stamp) End(changelog string, id ID) (end int64, sameID bool) {
+	if s.isPacked() {
+		return s.packedEnd(changelog, id)
+	}
 	value, found, sameID := s.entry(changelog, id)
 	return int64(value), sameID || !found
 }

@@ -12,9 +12,12 @@ import (
 // interval they cover more than 15 minutes.
 const checkpointsMax = 10_000
 
+// legacyEndsMax is the number of stores above which a stamp of version 0.4 omits end offsets.
+const legacyEndsMax = 188
+
 // align makes the stores and the positions of a task belong to the same commit.
 func (c *comparison) align(t *commit) error {
-	if !t.stamped || len(t.stores) > manifest.StampedEndsMax {
+	if !t.stamped || len(t.stores) > legacyEndsMax {
 		for _, l := range t.stores {
 			if l.end > 0 || c.topics[l.Topic].end(l.Partition) > 0 {
 				c.differ(l.Topic, "no commit shows which input the state in %s belongs to, so updates may "+

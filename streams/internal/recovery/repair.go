@@ -84,7 +84,7 @@ func (c *comparison) offsetsOf(t *commit, ends []gateway.Offset) (offsets []gate
 }
 
 func (c *comparison) stampOf(t *commit, ends []gateway.Offset) (stamp manifest.Stamp) {
-	for _, l := range t.stores[:min(len(t.stores), manifest.StampedEndsMax)] {
+	for _, l := range t.stores {
 		log := c.topics[l.Topic]
 		end := log.end(l.Partition)
 		if i, found := slices.BinarySearchFunc(ends, l.TopicPartition, gateway.Offset.Compare); found {
@@ -95,7 +95,7 @@ func (c *comparison) stampOf(t *commit, ends []gateway.Offset) (stamp manifest.S
 		}
 	}
 	// The restored manifest may lack the latest deployments, and 0 precedes all.
-	return stamp.WithDeployment(c.Log.ID, 0, t.hash)
+	return stamp.Packed().WithDeployment(c.Log.ID, 0, t.hash)
 }
 
 // factsOf returns facts by which all that the outputs now hold is accounted for.

@@ -15,12 +15,12 @@ const ErrChangelogLost gateway.PermanentError = "run odradek streams reset to re
 // StampEnds returns a stamp with the end offsets of the stores' changelogs, which a task commits
 // with its input offsets. The argument ends is the result of Producer.Flush.
 func StampEnds(stores []*Store, ends []gateway.Offset) (stamp manifest.Stamp) {
-	for _, s := range stores[:min(len(stores), manifest.StampedEndsMax)] {
+	for _, s := range stores {
 		if l := s.logs[0]; l.end(ends) > 0 {
 			stamp = stamp.WithEnd(l.Topic, l.topicID, l.end(ends))
 		}
 	}
-	return stamp
+	return stamp.Packed()
 }
 
 // LoadEnds makes the end offsets in the stamps of a task's committed offsets the minimum targets of

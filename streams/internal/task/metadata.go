@@ -5,6 +5,8 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"hash/fnv"
+	"math"
+	"slices"
 	"strings"
 
 	"odradek/streams/internal/graph"
@@ -19,9 +21,17 @@ import (
 // the horizons of stores and lead.earliest, are present only if they are positive.
 const metadataPrefix = "odradek1:"
 
-// valuesMax keeps the metadata within a broker's default limit of 4,096 bytes. It includes the
-// value that the engine's stamp has for each store, but not the stamp's two other entries.
-const valuesMax = 188
+// If there are more than plainValuesMax values and stores, stream time is followed by the packed
+// form. That starts with packedID and the number of groups, and is padded to a multiple of
+// valueBytes, so that earlier versions take it for unknown values. Each group is:
+//
+//	| value: 64 | count: 16 | folded name hash: 32 | folded name hash: 32 | ...
+const (
+	plainValuesMax = 140
+	valueBytes     = 16
+	packedID       = 0
+	groupHeadBytes = 10
+)
 
 // aheadName names the value of lead.earliest.
 const aheadName = "earliest time ahead"
@@ -42,16 +52,18 @@ func variableID(name string) uint64 {
 	return h.Sum64()
 }
 
-// encodeMetadata omits the values that do not fit, since a commit must not fail because of them.
+func folded(id uint64) uint32 { return uint32(id ^ id>>32) }
+
+type namedValue struct {
+	id    uint64
+	value int64
+}
+
+// encodeMetadata omits nothing. If a broker finds the result too large, the application stops.
 func (t *Task) encodeMetadata() string {
-	data := binary.BigEndian.AppendUint64(nil, uint64(t.streamTime))
 	stores := t.config.Graph.Subtopologies[t.config.Subtopology].Stores
-	room := valuesMax - len(stores)
-	add := func(id uint64, value int64) {
-		if room--; room >= 0 {
-			data = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(data, id), uint64(value))
-		}
-	}
+	var values []namedValue
+	add := func(id uint64, value int64) { values = append(values, namedValue{id, value}) }
 	for _, s := range stores {
 		if horizon := t.config.Store(s).Horizon(); horizon > 0 {
 			add(variableID(horizonName(s)), horizon)
@@ -65,14 +77,74 @@ func (t *Task) encodeMetadata() string {
 			add(v.id, *v.value)
 		}
 	}
+	data := binary.BigEndian.AppendUint64(nil, uint64(t.streamTime))
+	if len(values)+len(stores) > plainValuesMax {
+		data = append(data, pack(values)...)
+	} else {
+		for _, v := range values {
+			data = binary.BigEndian.AppendUint64(data, v.id)
+			data = binary.BigEndian.AppendUint64(data, uint64(v.value))
+		}
+	}
 	return metadataPrefix + base64.RawStdEncoding.EncodeToString(data)
+}
+
+func pack(values []namedValue) []byte {
+	slices.SortStableFunc(values, func(a, b namedValue) int { return cmp.Compare(a.value, b.value) })
+	data := make([]byte, valueBytes)
+	var groups uint64
+	for ; len(values) > 0; groups++ {
+		count := 1
+		for count < min(len(values), math.MaxUint16) && values[count].value == values[0].value {
+			count++
+		}
+		data = binary.BigEndian.AppendUint64(data, uint64(values[0].value))
+		data = binary.BigEndian.AppendUint16(data, uint16(count))
+		for _, v := range values[:count] {
+			data = binary.BigEndian.AppendUint32(data, folded(v.id))
+		}
+		values = values[count:]
+	}
+	binary.BigEndian.PutUint64(data, packedID)
+	binary.BigEndian.PutUint64(data[8:], groups)
+	for len(data)%valueBytes != 0 {
+		data = append(data, 0)
+	}
+	return data
+}
+
+// unpack returns the values by their folded IDs.
+func unpack(data []byte) storedValues {
+	values := storedValues{}
+	groups := binary.BigEndian.Uint64(data[8:])
+	for data = data[valueBytes:]; groups > 0 && len(data) >= groupHeadBytes; groups-- {
+		value := int64(binary.BigEndian.Uint64(data))
+		count := binary.BigEndian.Uint16(data[8:])
+		for data = data[groupHeadBytes:]; count > 0 && len(data) >= 4; count-- {
+			values[uint64(binary.BigEndian.Uint32(data))] = value
+			data = data[4:]
+		}
+	}
+	return values
+}
+
+// storedValues has values by their IDs or folded IDs.
+type storedValues map[uint64]int64
+
+func (s storedValues) get(id uint64, absent int64) int64 {
+	for _, key := range []uint64{id, uint64(folded(id))} {
+		if value, found := s[key]; found {
+			return value
+		}
+	}
+	return absent
 }
 
 // restoreMetadata restores stream time and the durable variables from the committed metadata with
 // the highest stream time. The inputs' metadata differs only if an input is new, a tool has reset
 // its offset, or a non-transactional commit was partial.
 func (t *Task) restoreMetadata() {
-	var values map[uint64]int64
+	var values storedValues
 	for _, offset := range t.config.Offsets {
 		if in := t.Input(offset.Topic); in == nil || in.Partition != offset.Partition {
 			continue
@@ -81,31 +153,35 @@ func (t *Task) restoreMetadata() {
 			t.streamTime, values = streamTime, v
 		}
 	}
-	t.timing.lead.earliest = values[variableID(aheadName)]
+	t.timing.lead.earliest = values.get(variableID(aheadName), 0)
 	t.variables = append(t.variables, variable{value: &t.timing.lead.earliest})
 	for _, s := range t.config.Graph.Subtopologies[t.config.Subtopology].Stores {
-		horizon := cmp.Or(values[variableID(horizonName(s))], store.NoHorizon)
+		horizon := values.get(variableID(horizonName(s)), store.NoHorizon)
 		t.config.Store(s).Resume(t.streamTime, horizon, func() { t.counters.Expired++ })
 	}
 	for _, v := range t.variables {
-		if value, ok := values[v.id]; ok && v.durable {
-			*v.value = value
+		if v.durable {
+			*v.value = values.get(v.id, *v.value)
 		}
 	}
 }
 
 // decodeMetadata returns nil values for metadata that another program wrote.
-func decodeMetadata(metadata string) (streamTime int64, values map[uint64]int64) {
+func decodeMetadata(metadata string) (streamTime int64, values storedValues) {
 	text, ours := strings.CutPrefix(metadata, metadataPrefix)
 	data, err := base64.RawStdEncoding.DecodeString(text)
-	if !ours || err != nil || len(data)%16 != 8 {
+	if !ours || err != nil || len(data)%valueBytes != 8 {
 		return NoTime, nil
 	}
-	streamTime, values = int64(binary.BigEndian.Uint64(data)), map[uint64]int64{}
+	streamTime, values = int64(binary.BigEndian.Uint64(data)), storedValues{}
 	if streamTime < NoTime || streamTime > TimeMax {
 		return NoTime, nil
 	}
-	for data = data[8:]; len(data) > 0; data = data[16:] {
+	data = data[8:]
+	if len(data) > 0 && binary.BigEndian.Uint64(data) == packedID {
+		return streamTime, unpack(data)
+	}
+	for ; len(data) > 0; data = data[valueBytes:] {
 		values[binary.BigEndian.Uint64(data)] = int64(binary.BigEndian.Uint64(data[8:]))
 	}
 	return streamTime, values

@@ -69,7 +69,7 @@ func (o *Operator) Sink() *Sink { return o.task.newSink(o.node.Writes.Name) }
 // Durable returns a variable that is committed with the offsets and restored by a rollback. The
 // name must stay the same across restarts, for example a store's name plus a suffix. Calls with the
 // same name return the same variable. The variable receives its committed value after all operators
-// have been created. That value is lost if the offsets are reset or their metadata is full.
+// have been created. That value is lost if the offsets are reset.
 func (o *Operator) Durable(name string, initial int64) *int64 {
 	id := variableID(name)
 	for _, v := range o.task.variables {

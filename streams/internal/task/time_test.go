@@ -118,22 +118,35 @@ func TestDiscardedStoreLeavesNoHorizon(t *testing.T) {
 	}
 }
 
-func TestMetadataFitsTheBrokersLimit(t *testing.T) {
-	for _, stores := range []int{0, 100, valuesMax} {
+func TestMetadataOfManyStoresIsCompleteAndFits(t *testing.T) {
+	for _, stores := range []int{0, 67, 68, 94, 95, 175} {
 		task, _, _ := start(t, Config{})
-		s := store.NewMemory(store.Options{TTLMillis: 1})
-		s.SetTime(100)
-		task.config.Store = func(*graph.Store) *store.Store { return s }
-		stamp := manifest.Stamp{}.WithInput(manifest.ID{}, 0).WithDeployment(manifest.ID{}, 1, "")
-		for range stores {
-			sub := task.config.Graph.Subtopologies[0]
-			sub.Stores, stamp = append(sub.Stores, &graph.Store{}), stamp.WithEnd("", manifest.ID{}, 1)
+		sub := task.config.Graph.Subtopologies[0]
+		task.config.Store = func(spec *graph.Store) *store.Store {
+			s := store.NewMemory(store.Options{TTLMillis: spec.TTLMillis})
+			s.SetTime(100)
+			return s
 		}
-		for i := range 200 {
-			task.operators[0].Durable(strconv.Itoa(i), 0)
+		want := map[string]int64{}
+		var stamp manifest.Stamp
+		for i := range stores {
+			spec := &graph.Store{Changelog: strconv.Itoa(i), TTLMillis: int64(1 + i%3)}
+			sub.Stores = append(sub.Stores, spec)
+			stamp = stamp.WithEnd(spec.Changelog, manifest.ID{}, 100_000_000)
+			want[horizonName(spec)] = 101 - spec.TTLMillis
 		}
-		if n := len(task.encodeMetadata() + stamp.String()); n > 4096 || n+32 <= 4096 {
+		for i := range 4 {
+			want[strconv.Itoa(i)] = *task.operators[0].Durable(strconv.Itoa(i), int64(-i))
+		}
+		stamp = stamp.Packed().WithInput(manifest.ID{}, 0).WithDeployment(manifest.ID{}, 1, "")
+		if n := len(task.encodeMetadata() + stamp.String()); n > 4096 {
 			t.Errorf("with %d stores, the metadata has %d bytes", stores, n)
+		}
+		_, values := decodeMetadata(task.encodeMetadata())
+		for name, value := range want {
+			if got := values.get(variableID(name), Never); got != value {
+				t.Fatalf("with %d stores, %q is %d, want %d", stores, name, got, value)
+			}
 		}
 	}
 }
