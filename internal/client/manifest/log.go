@@ -73,7 +73,7 @@ func (l *Log) Refresh(id ID) error {
 		return err
 	} else if latest != nil && latest.FormatVersion > formatVersion {
 		return fmt.Errorf("%w: topic %q has format %d, and this version reads up to %d; upgrade it",
-			ErrFormat, l.partition().Topic, latest.FormatVersion, formatVersion)
+			ErrFormat, l.partition().Topic, latest.FormatVersion, partsVersion)
 	} else if latest != nil {
 		l.Latest = latest
 	}
@@ -84,14 +84,19 @@ func (l *Log) Refresh(id ID) error {
 // read returns the last revision in the range [from, end), or nil.
 func (l *Log) read(from, end int64) (latest *Manifest, err error) {
 	ranges := []gateway.Range{{TopicPartition: l.partition(), Start: from, End: end}}
+	var value []byte
 	err = Scan(l.Gateway, ranges, func(r gateway.Record) bool {
 		if m := decode(r.Value); m == nil {
 			l.addOmissions(r.Value)
 		} else if m.Revision == r.Offset {
 			latest = m
+			value = append(value[:0], r.Value...)
 		}
 		return true
 	})
+	if err == nil && latest != nil && latest.FormatVersion == partsVersion {
+		return l.readParts(value)
+	}
 	return latest, err
 }
 
@@ -112,14 +117,24 @@ func (l *Log) scanAll(visit func(gateway.Record)) error {
 // Append tries to make m the successor of Latest, and reports whether it has succeeded. If it has
 // not, it refreshes the log. After an error, the manifest may have been appended.
 func (l *Log) Append(m *Manifest) (won bool, err error) {
-	now, next := l.Gateway.Now(), *m
-	next.Revision, next.Time = l.end, now.UnixMilli()
-	offset, err := l.write(next.encode(), now)
+	next := *m
+	next.Revision = l.end
+	next.Time = l.Gateway.Now().UnixMilli()
+	encoded := next.encode()
+	if len(encoded) > recordBytesMax {
+		return l.appendInParts(&next, encoded)
+	}
+	return l.swap(&next, encoded)
+}
+
+// swap writes the record of a revision, and reports whether it has the revision's offset.
+func (l *Log) swap(next *Manifest, value []byte) (won bool, err error) {
+	offset, err := l.write(value, l.Gateway.Now())
 	if err != nil {
 		return false, err
 	}
 	if offset == next.Revision {
-		l.Latest, l.end = &next, next.Revision+1
+		l.Latest, l.end = next, next.Revision+1
 		return true, nil
 	}
 	return false, l.Refresh(l.ID)
@@ -133,7 +148,7 @@ func (l *Log) write(value []byte, now time.Time) (offset int64, err error) {
 	}
 	defer producer.Close()
 	producer.Send(l.partition(), gateway.Record{Timestamp: now.UnixMilli(), Value: value,
-		Key: fmt.Appendf(nil, "%d %s %d", l.end, l.Writer, now.UnixNano())})
+		Key: fmt.Appendf(nil, "%d %s %d %x", l.end, l.Writer, now.UnixNano(), checksum(value))})
 	result := producer.Commit(gateway.Generation{}, nil)
 	if result.Err != nil {
 		return 0, fmt.Errorf("write to topic %q: %w", l.partition().Topic, result.Err)

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/client/gateway"
 )
 
-// formatVersion is the format of the manifests that this code writes, and the highest it reads.
+// formatVersion is the format of the manifests that this code writes. See also partsVersion.
 const formatVersion = 1
 
 // Manifest is one revision of an application's description. It is stored as JSON.
