@@ -138,3 +138,19 @@ func TestStreamsResetWithoutPermissionKeepsTheState(t *testing.T) {
 	f.expect("streams reset shop --yes", "GROUP_AUTHORIZATION_FAILED", "exit status 1")
 	f.expect("topics list", "shop-total-changelog")
 }
+
+func TestStreamsResetKeepsTopicsThatOnlyHaveInternalNames(t *testing.T) {
+	t.Parallel()
+	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0")}
+	f.broker.mustRunAll(t, "topics create orders", "topics create shop-stock-changelog",
+		"topics create shop-notes-changelog", "produce orders")
+	f.expect("streams reset shop --yes", "exit status 1")
+	if err := f.process("1", nil); err != nil {
+		t.Fatal(err)
+	}
+	f.expect("streams reset shop", "keep topic shop-notes-changelog")
+	f.broker.mustRunAll(t, "topics delete shop-streams-manifest --force --yes")
+	f.expect("streams reset shop --yes", "delete topic shop-total-changelog",
+		"delete topic shop-all-repartition", "delete topic shop-items-changelog")
+	f.expect("topics list", "shop-notes-changelog", "shop-stock-changelog", "shop-audit-changelog")
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/franz"
@@ -34,7 +35,8 @@ type App struct {
 	topics  []gateway.Topic  // all topics of the cluster, sorted
 	offsets []gateway.Offset // all committed offsets of the group, sorted
 	// unrecorded lists the topics that are named like internal ones, but that Manifest lacks. foreign
-	// holds those among them that are also named like another group's.
+	// holds those among them that the library has not created, or that are also named like another
+	// group's.
 	unrecorded []string
 	foreign    map[string]bool
 }
@@ -93,7 +95,9 @@ func (a *App) load(ctx context.Context) (err error) {
 			gateway.Offset{TopicPartition: p, Offset: o.At, Metadata: o.Metadata})
 	}
 	if a.Manifest, a.Recorded = a.log.Latest, a.log.Latest != nil; !a.Recorded {
-		a.inferManifest()
+		if err := a.inferManifest(ctx); err != nil {
+			return err
+		}
 		if slices.ContainsFunc(a.offsets, isSkipped) && !slices.ContainsFunc(a.offsets, isOurs) {
 			return nil // a reset has completed, so the topics that it kept are not internal
 		}
@@ -104,9 +108,21 @@ func (a *App) load(ctx context.Context) (err error) {
 	return a.checkKnown()
 }
 
-func (a *App) inferManifest() {
+func (a *App) inferManifest(ctx context.Context) error {
 	a.Manifest = manifest.Adopt(a.ID, a.topics, a.offsets)
 	t := &a.Manifest.Topology
+	var states []manifest.State
+	for _, s := range t.States {
+		// A stamp has the ID of a changelog, but an input can be named like a repartition topic.
+		created, err := a.createdByLibrary(ctx, s.Topic)
+		if err != nil {
+			return err
+		}
+		if s.IsStore() || created {
+			states = append(states, s)
+		}
+	}
+	t.States = states
 	for _, o := range a.offsets {
 		if !a.isState(o.Topic) {
 			t.Inputs = slices.Compact(append(t.Inputs, o.Topic))
@@ -115,6 +131,28 @@ func (a *App) inferManifest() {
 			t.Outputs = slices.Compact(append(t.Outputs, o.Topic))
 		}
 	}
+	return nil
+}
+
+// createdByLibrary reports whether a topic itself sets all configs of an internal topic.
+func (a *App) createdByLibrary(ctx context.Context, topic string) (bool, error) {
+	described, err := a.admin.DescribeTopicConfigs(ctx, topic)
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return false, nil
+	}
+	if err != nil {
+		return false, fmt.Errorf("describe the configs of topic %s: %w", topic, err)
+	}
+	missing := manifest.InternalConfigs()
+	for _, resource := range described {
+		for _, c := range resource.Configs {
+			if c.Source == kmsg.ConfigSourceDynamicTopicConfig {
+				set := gateway.TopicConfig{Name: c.Key, Value: c.MaybeValue()}
+				missing = slices.DeleteFunc(missing, func(m gateway.TopicConfig) bool { return m == set })
+			}
+		}
+	}
+	return len(missing) == 0, nil
 }
 
 func isOurs(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
@@ -141,7 +179,11 @@ func (a *App) findUnrecorded(ctx context.Context) error {
 		}
 	}
 	for _, topic := range a.unrecorded {
-		a.foreign[topic] = slices.ContainsFunc(others,
+		created, err := a.createdByLibrary(ctx, topic)
+		if err != nil {
+			return err
+		}
+		a.foreign[topic] = !created || slices.ContainsFunc(others,
 			func(id string) bool { return id != a.ID && manifest.IsInternal(id, topic) })
 	}
 	return nil

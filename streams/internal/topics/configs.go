@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,8 +19,6 @@ const (
 	tombstoneRetention = 24 * time.Hour
 	// retentionDefault is Kafka's default retention.ms.
 	retentionDefault = 7 * 24 * time.Hour
-	// segmentBytes is small, because brokers compact and delete only closed segments.
-	segmentBytes = 64 << 20
 )
 
 // ErrConfig is wrapped by errors about an internal topic whose configs can corrupt results.
@@ -191,13 +188,7 @@ func (s Setup) configs(name string) []gateway.TopicConfig {
 	number := func(name string, value int64) gateway.TopicConfig {
 		return gateway.TopicConfig{Name: name, Value: strconv.FormatInt(value, 10)}
 	}
-	// Timestamps are event times, which the broker must neither replace nor reject.
-	internal := []gateway.TopicConfig{
-		{Name: "message.timestamp.type", Value: "CreateTime"},
-		number("message.timestamp.before.max.ms", math.MaxInt64),
-		number("message.timestamp.after.max.ms", math.MaxInt64),
-		number("segment.bytes", segmentBytes),
-	}
+	internal := manifest.InternalConfigs()
 	compact := gateway.TopicConfig{Name: "cleanup.policy", Value: "compact"}
 	asTable, asStream := s.readers(name)
 	switch use := s.purposeOf(name); {
