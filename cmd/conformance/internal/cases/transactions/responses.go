@@ -19,13 +19,16 @@ import (
 
 // queryTransactions returns a broker's transactional state as lines of text: offsets, each batch
 // with its aborted transactions, committed records, producer state and group offsets.
-func queryTransactions(ctx context.Context, broker string) ([]string, error) {
+//
+// ends has the end offsets of __consumer_offsets as Kafka wrote it, and receives those that it
+// lacks. Later records must be rewritten offsets, and do not count for the result.
+func queryTransactions(ctx context.Context, broker string, ends map[int32]int64) ([]string, error) {
 	client, err := kgo.NewClient(kgo.SeedBrokers(broker), kgo.DisableClientMetrics())
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	c := &collector{client: client, broker: broker}
+	c := &collector{client: client, broker: broker, ends: ends}
 	for _, topic := range transactionTopics() {
 		for partition := range transactionPartitions(topic) {
 			if err := c.partition(ctx, topic, partition); err != nil {
@@ -59,6 +62,8 @@ type collector struct {
 	client *kgo.Client
 	broker string
 	lines  []string
+	ends   map[int32]int64
+	end    int64 // of the current partition, without rewritten offsets
 }
 
 func (c *collector) addf(format string, args ...any) {
@@ -83,10 +88,16 @@ func (c *collector) partition(ctx context.Context, topic string, partition int32
 	from, _ := start.Lookup(topic, partition)
 	to, _ := end.Lookup(topic, partition)
 	committed, _ := stable.Lookup(topic, partition)
+	c.end = to.Offset
+	if topic == kafka.ConsumerOffsetsTopic {
+		if err := c.checkRewrites(ctx, partition); err != nil {
+			return err
+		}
+	}
 	c.addf("%s-%d: from %d to %d, committed to %d", topic, partition,
-		from.Offset, to.Offset, committed.Offset)
+		from.Offset, c.end, min(committed.Offset, c.end))
 	for _, isolation := range []int8{0, 1} {
-		for offset := from.Offset; offset < to.Offset; {
+		for offset := from.Offset; offset < c.end; {
 			next, err := c.batch(ctx, topic, partition, offset, isolation)
 			if err != nil {
 				return fmt.Errorf("batch at %d: %w", offset, err)
@@ -156,7 +167,7 @@ func (c *collector) batch(ctx context.Context, topic string, partition int32, of
 		list = append(list, fmt.Sprintf("{%d from %d}", t.ProducerID, t.FirstOffset))
 	}
 	c.addf("%s-%d isolation %d at %d: %s, aborted %v, watermarks %d %d", topic, partition, isolation,
-		offset, text, list, found.HighWatermark, found.LastStableOffset)
+		offset, text, list, min(found.HighWatermark, c.end), min(found.LastStableOffset, c.end))
 	return next, nil
 }
 

@@ -23,6 +23,7 @@ type kafkaDirectory struct {
 	kafka *server.Broker
 	// want is the result of queryTransactions on Kafka.
 	want []string
+	ends map[int32]int64 // see queryTransactions
 }
 
 // takeoverCases check that Kafka, Odradek and then Kafka again report the same transactional state
@@ -59,7 +60,7 @@ func takeoverCases() []suite.Case {
 // writeTransactions starts Kafka on a new directory, writes transactions and records Kafka's
 // responses.
 func writeTransactions(ctx context.Context, s *suite.Suite) (*kafkaDirectory, error) {
-	w := &kafkaDirectory{dir: filepath.Join(s.Dir, "transactions")}
+	w := &kafkaDirectory{dir: filepath.Join(s.Dir, "transactions"), ends: map[int32]int64{}}
 	err := os.Mkdir(w.dir, 0o755)
 	if err != nil {
 		return nil, err
@@ -75,7 +76,7 @@ func writeTransactions(ctx context.Context, s *suite.Suite) (*kafkaDirectory, er
 	if err := writer.write(ctx); err != nil {
 		return nil, fmt.Errorf("write transactions to Kafka: %w", err)
 	}
-	if w.want, err = queryTransactions(ctx, w.kafka.Address); err != nil {
+	if w.want, err = queryTransactions(ctx, w.kafka.Address, w.ends); err != nil {
 		return nil, fmt.Errorf("query Kafka: %w", err)
 	}
 	aborts := func(response string) bool { return strings.Contains(response, "aborted [{") }
@@ -94,13 +95,13 @@ func serveTwice(ctx context.Context, s *suite.Suite, w *kafkaDirectory,
 		return err
 	}
 	defer odradek.Kill()
-	if err := checkResponses(ctx, odradek.Address, w.want); err != nil {
+	if err := checkResponses(ctx, odradek.Address, w); err != nil {
 		return err
 	}
 	if err := errors.Join(end(odradek), odradek.Start(ctx)); err != nil {
 		return err
 	}
-	if err := checkResponses(ctx, odradek.Address, w.want); err != nil {
+	if err := checkResponses(ctx, odradek.Address, w); err != nil {
 		return fmt.Errorf("after restart: %w", err)
 	}
 	return odradek.Stop()
@@ -116,15 +117,16 @@ func returnToKafka(ctx context.Context, _ *suite.Suite, w *kafkaDirectory) error
 	if err := w.kafka.Start(ctx); err != nil {
 		return err
 	}
-	if err := checkResponses(ctx, w.kafka.Address, w.want); err != nil {
+	if err := checkResponses(ctx, w.kafka.Address, w); err != nil {
 		return err
 	}
 	return w.kafka.StopJVM()
 }
 
-// checkResponses compares the result of queryTransactions with want.
-func checkResponses(ctx context.Context, address string, want []string) error {
-	got, err := queryTransactions(ctx, address)
+// checkResponses compares the result of queryTransactions with Kafka's.
+func checkResponses(ctx context.Context, address string, w *kafkaDirectory) error {
+	want := w.want
+	got, err := queryTransactions(ctx, address, w.ends)
 	if err != nil {
 		return err
 	}
@@ -181,7 +183,7 @@ func abortOpenTransactions(ctx context.Context, s *suite.Suite, w *kafkaDirector
 	if aborted == 0 {
 		return errors.New("no transaction was open")
 	}
-	lines, err := queryTransactions(ctx, odradek.Address)
+	lines, err := queryTransactions(ctx, odradek.Address, map[int32]int64{})
 	if err != nil {
 		return err
 	}
