@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// recordBytesMax keeps a record within a broker's default size limit.
-	recordBytesMax = 1_000_000
+	// recordBytesMax keeps a record within the default size limits of brokers and clients.
+	recordBytesMax = 999_000
 	// manifestBytesMax bounds what the parts of one revision may expand to.
 	manifestBytesMax = 1 << 30
 	// partsVersion is the format of an index. Version 0.4 stops at it instead of skipping it.
