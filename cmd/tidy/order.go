@@ -185,7 +185,7 @@ const moduleOrder = `
 		< sim, core/env/envtest, internal/testing/script, internal/testing/suite,
 		internal/testing/enumerate, internal/testing/swarm, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4
-		< core/batch, connect/s3, connect/file;
+		< core/batch, connect/s3, connect/file, internal/client/manifest;
 	github.com/golang/snappy < core/batch;
 	github.com/yuin/goldmark < internal/lab/playground;
 	gonum.org/v1/gonum/mathext < internal/lab/sweep/estimate;
