@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 
-	"odradek/internal/client/gateway"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
@@ -27,12 +27,15 @@ var (
 type queryTarget struct {
 	app  *App
 	spec *graph.Store
+	// firstKeys returns copies of up to sampledKeysMax keys of a partition.
+	firstKeys func(store.Committed) ([][]byte, error)
+	sample    *atomic.Pointer[keySample]
 }
 
 func (a *App) queryTarget(name string) (queryTarget, error) {
 	spec, _ := a.graph.Store(name)
 	if spec != nil && spec.Schema != nil {
-		return queryTarget{a, spec}, nil
+		return queryTarget{app: a, spec: spec, sample: new(atomic.Pointer[keySample])}, nil
 	}
 	var names []string
 	for _, s := range a.graph.Stores {
@@ -51,20 +54,6 @@ func (q queryTarget) wrap(err error) error {
 		err = fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}
 	return fmt.Errorf("query store %q: %w", q.spec.Name, err)
-}
-
-// locate encodes a key and returns its partition.
-func locate[K any](q queryTarget, codec flow.Codec[K], key K) ([]byte, int32, error) {
-	encoded, err := encodeQueryKey(codec, key)
-	if err != nil || q.spec.Global {
-		return encoded, 0, err
-	}
-	for v := range q.app.views {
-		if count := v.Partitions()[q.spec.Changelog]; count > 0 {
-			return encoded, gateway.Partition(flow.PartitionKey(codec, encoded), count), nil
-		}
-	}
-	return nil, 0, ErrUnavailable
 }
 
 func encodeQueryKey[K any](codec flow.Codec[K], key K) ([]byte, error) {
@@ -129,10 +118,11 @@ type Owner struct {
 }
 
 func ownerOf[K any](q queryTarget, codec flow.Codec[K], key K) (owner Owner, err error) {
-	_, partition, err := locate(q, codec, key)
+	at, err := locate(q, codec, key)
 	if err != nil {
 		return Owner{}, q.wrap(err)
 	}
+	partition := at.partitions[0]
 	for v := range q.app.views {
 		switch {
 		case slices.Contains(q.owned(v), partition):

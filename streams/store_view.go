@@ -20,9 +20,9 @@ const (
 // StoreView reads the committed contents of a key-value store, from any goroutine. An instance that
 // is disconnected from the cluster serves its last committed state, which may be stale.
 //
-// Get and Owner expect a key in the partition that Kafka's default partitioner selects for it. That
-// holds unless a producer uses another partitioner, or a processor stores keys other than those of
-// its input. All and Range find such entries too.
+// Get and Owner infer the partitioner of Java, librdkafka or Sarama from a sample of the local
+// keys. If many of those follow none of them, Get searches all local partitions, and fails if
+// another instance may have the key. All and Range find every local entry, wherever it is.
 type StoreView[K, V any] struct {
 	target queryTarget
 	codecs flow.Codecs[K, V]
@@ -41,24 +41,39 @@ func QueryStore[K, V any](app *App, name string) (*StoreView[K, V], error) {
 		return nil, target.wrap(fmt.Errorf("it is not a key-value store from %v to %v; use the "+
 			"types of its codecs", reflect.TypeFor[K](), reflect.TypeFor[V]()))
 	}
+	target.firstKeys = firstStoreKeys
 	return &StoreView[K, V]{target, codecs}, nil
+}
+
+func firstStoreKeys(c store.Committed) (keys [][]byte, err error) {
+	err = c.Range(nil, nil, func(key, _ []byte, _ int64) bool {
+		keys = append(keys, bytes.Clone(key))
+		return len(keys) < sampledKeysMax
+	})
+	return keys, err
 }
 
 // Get returns the value of a key. Its error may wrap [ErrNotLocal] or [ErrUnavailable].
 func (s *StoreView[K, V]) Get(key K) (value V, found bool, err error) {
-	encoded, partition, err := locate(s.target, s.codecs.Key, key)
+	at, err := locate(s.target, s.codecs.Key, key)
 	if err != nil {
 		return value, false, s.target.wrap(err)
 	}
 	var data []byte
-	err = s.target.read(partition, func(c store.Committed) (err error) {
-		data, _, found, err = c.Get(encoded)
-		return err
-	})
-	if found {
-		value, err = s.codecs.Value.Decode(data)
+	for _, partition := range at.partitions {
+		err = s.target.read(partition, func(c store.Committed) (err error) {
+			data, _, found, err = c.Get(at.key)
+			return err
+		})
+		if err != nil {
+			return value, false, s.target.wrap(err)
+		}
+		if found {
+			value, err = s.codecs.Value.Decode(data)
+			return value, err == nil, s.target.wrap(err)
+		}
 	}
-	return value, found && err == nil, s.target.wrap(err)
+	return value, false, s.target.wrap(at.ifMissing)
 }
 
 // Owner returns the instance on which Get finds a key. Its error may wrap [ErrUnavailable].

@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"time"
 
+	"odradek/streams/internal/store"
 	"odradek/streams/internal/window"
 )
 
@@ -33,15 +34,34 @@ func QueryWindows[K, V any](app *App, name string) (*WindowView[K, V], error) {
 		return nil, target.wrap(fmt.Errorf("it is not a window store from %v to %v; use the types "+
 			"of its codecs, or QueryStore", reflect.TypeFor[K](), reflect.TypeFor[V]()))
 	}
+	target.firstKeys = func(c store.Committed) (keys [][]byte, err error) {
+		query := window.Query{
+			Spec: schema.Spec, Interval: window.Window{End: math.MaxInt64},
+			PageEntriesMax: sampledKeysMax, PageBytesMax: pageBytesMax,
+		}
+		err = query.Next(c)
+		for _, r := range query.Page {
+			keys = append(keys, r.Key)
+		}
+		return keys, err
+	}
 	return &WindowView[K, V]{target, schema}, nil
 }
 
 // Fetch visits a key's windows that overlap [from, to], oldest first, until visit returns false. A
 // zero time is no limit. The error may wrap [ErrNotLocal] or [ErrUnavailable].
 func (v *WindowView[K, V]) Fetch(key K, from, to time.Time, visit func(Windowed[K], V) bool) error {
-	encoded, partition, err := locate(v.target, v.schema.Codecs.Key, key)
-	if err == nil {
-		err = v.scan([]int32{partition}, encoded, from, to, visit)
+	at, err := locate(v.target, v.schema.Codecs.Key, key)
+	if err != nil {
+		return v.target.wrap(err)
+	}
+	found := false
+	err = v.scan(at.partitions, at.key, from, to, func(w Windowed[K], value V) bool {
+		found = true
+		return visit(w, value)
+	})
+	if err == nil && !found {
+		err = at.ifMissing
 	}
 	return v.target.wrap(err)
 }

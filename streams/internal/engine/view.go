@@ -160,3 +160,12 @@ func (v *View) Subtopology(store string) int {
 	_, sub := v.layout.graph.Store(store)
 	return sub.ID
 }
+
+// KeyPartitions returns the number of partitions over which a store's keys are spread, or 0 before
+// the topics are ready. Its changelog can have more.
+func (v *View) KeyPartitions(s *graph.Store) int32 {
+	if v.layout == nil {
+		return 0
+	}
+	return v.layout.graph.KeyPartitions(v.layout.Partitions, s)
+}

@@ -1,0 +1,71 @@
+package engine_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/testing/suite"
+	"odradek/streams"
+)
+
+func TestQueriesFindKeysOfAnyPartitioner(t *testing.T) {
+	scenarios(t, map[string]func(*fixture){
+		"Java":               func(f *fixture) { queryOneInstance(f, gateway.Partition) },
+		"librdkafka":         func(f *fixture) { queryOneInstance(f, byCRC) },
+		"custom":             func(f *fixture) { queryOneInstance(f, byLastByte) },
+		"librdkafka, remote": func(f *fixture) { queryTwoInstances(f, byCRC, false) },
+		"custom, remote":     func(f *fixture) { queryTwoInstances(f, byLastByte, true) },
+	})
+}
+
+func byLastByte(key []byte, count int32) int32 { return int32(key[len(key)-1]) % count }
+
+// The input "wide" gives the changelogs more partitions than their keys use.
+func queryOneInstance(f *fixture, partitioner func([]byte, int32) int32) {
+	f.cluster.CreateTopic("wide", 3)
+	t := streams.NewTopology("app")
+	lines := from(t, "lines")
+	lines.Merge(from(t, "wide"))
+	lines.GroupByKey().Count("counts")
+	streams.WindowedBy(lines.GroupByKey(), streams.SessionWindows(time.Hour)).Count("sessions")
+	keys := f.produceKeys("lines", partitioner)
+	in := f.start(t, streams.Config{})
+	f.await("the input", func() bool { return in.Metrics().Processed == int64(len(keys)) })
+	counts := in.counts()
+	sessions := suite.Must(streams.QueryWindows[string, int64](in.App, "sessions"))
+	for _, key := range append(keys, "missing") {
+		_, found, err := counts.Get(key)
+		suite.NoError(f, err)
+		fetched := false
+		err = sessions.Fetch(key, time.Time{}, time.Time{}, func(streams.Windowed[string], int64) bool {
+			fetched = true
+			return true
+		})
+		suite.NoError(f, err)
+		if want := key != "missing"; found != want || fetched != want {
+			f.Fatalf("key %s: Get finds it: %v, Fetch: %v", key, found, fetched)
+		}
+	}
+}
+
+func queryTwoInstances(f *fixture, partitioner func([]byte, int32) int32, mayFail bool) {
+	a := f.start(counting("counts"), streams.Config{})
+	b := f.start(counting("counts"), streams.Config{})
+	a.awaitTasks(1, 0)
+	b.awaitTasks(1, 0)
+	keys := f.produceKeys("lines", partitioner)
+	f.await("the input", func() bool {
+		return a.Metrics().Processed+b.Metrics().Processed == int64(len(keys))
+	})
+	for _, key := range keys {
+		_, found, err := a.counts().Get(key)
+		if errors.Is(err, streams.ErrNotLocal) {
+			_, found, err = b.counts().Get(key)
+		}
+		if !found && (err == nil || !mayFail) {
+			f.Fatalf("key %s is not found; error %v", key, err)
+		}
+	}
+}
