@@ -40,7 +40,7 @@ func (t *types) unwrap(m proto.Message) error {
 		if err := t.unwrap(content); err != nil {
 			return nil, err
 		}
-		return deterministic.Marshal(content)
+		return t.marshal(nil, content)
 	})
 }
 

@@ -2,13 +2,20 @@ package protobuf
 
 import (
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/bufbuild/protocompile"
 	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/reflect/protoregistry"
 )
 
-const metaPath = "confluent/meta.proto"
+// The file and the field number of Confluent's options.
+const (
+	metaPath   = "confluent/meta.proto"
+	metaNumber = 1088
+)
 
 // Builtin reports whether a schema can import path without a reference.
 func Builtin(path string) bool {
@@ -23,6 +30,26 @@ func standardFile(path string) protoreflect.FileDescriptor {
 	})
 	found, _ := protocompile.WithStandardImports(none).FindFileByPath(path)
 	return found.Desc
+}
+
+// builtinWith returns the path of the built-in file that declares a type, or "".
+func builtinWith(name string) string {
+	full := protoreflect.FullName(name)
+	d, err := protoregistry.GlobalFiles.FindDescriptorByName(full)
+	if err == nil && standardFile(d.ParentFile().Path()) != nil {
+		return d.ParentFile().Path()
+	}
+	if full.Parent() != "google.type" && full.Parent() != "confluent.type" {
+		return ""
+	}
+	directory := strings.ReplaceAll(string(full.Parent()), ".", "/") + "/"
+	declaration := " " + string(full.Name()) + " {"
+	for _, path := range slices.Sorted(maps.Keys(builtins)) {
+		if strings.HasPrefix(path, directory) && strings.Contains(builtins[path], declaration) {
+			return path
+		}
+	}
+	return ""
 }
 
 func builtinSource(path string) (string, bool) {

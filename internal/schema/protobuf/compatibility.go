@@ -59,7 +59,7 @@ func (c *checker) enqueue(path string, r, w protoreflect.MessageDescriptor) {
 func (c *checker) matchMessages(readers, writers protoreflect.MessageDescriptors) {
 	for _, w := range each(writers) {
 		switch r := readers.ByName(w.Name()); {
-		case w.IsMapEntry():
+		case w.IsMapEntry(), strings.HasSuffix(string(w.Name()), enumScopeSuffix):
 		case r == nil:
 			c.report(string(w.FullName()), "the reader lacks this message of the writer; keep it")
 		default:
@@ -174,8 +174,8 @@ func describe(f protoreflect.FieldDescriptor) string {
 	return name
 }
 
-// oneof returns the declared oneof that contains a field. The field and the result can be nil.
-func oneof(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
+// Oneof returns the declared oneof that contains a field. The field and the result can be nil.
+func Oneof(f protoreflect.FieldDescriptor) protoreflect.OneofDescriptor {
 	if f == nil || f.ContainingOneof() == nil || f.ContainingOneof().IsSynthetic() {
 		return nil
 	}
@@ -190,7 +190,7 @@ func (c *checker) checkExclusive(p pair, r protoreflect.OneofDescriptor) {
 		case w == nil:
 		case first == nil:
 			first = w
-		case oneof(w) == nil || oneof(w) != oneof(first):
+		case Oneof(w) == nil || Oneof(w) != Oneof(first):
 			c.report(p.path+"."+string(r.Name()), "the writer can set both %s and %s, but the reader's "+
 				"oneof keeps only one; leave existing fields outside it", first.Name(), w.Name())
 			return
@@ -206,7 +206,7 @@ func (c *checker) checkMembers(p pair, w protoreflect.OneofDescriptor) {
 	}
 	r := p.reader.Oneofs().ByName(w.Name())
 	for _, member := range each(w.Fields()) {
-		r = cmp.Or(r, oneof(p.reader.Fields().ByNumber(member.Number())))
+		r = cmp.Or(r, Oneof(p.reader.Fields().ByNumber(member.Number())))
 	}
 	for _, member := range each(w.Fields()) {
 		if r != nil && p.reader.Fields().ByNumber(member.Number()) == nil {

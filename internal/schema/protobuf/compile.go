@@ -26,6 +26,9 @@ type file struct {
 	protoreflect.FileDescriptor
 	serialized []byte          // the FileDescriptorProto
 	explicit   map[string]bool // the map entry types that the source spells out as messages
+	bytes      int             // an estimate of its memory
+	lenient    bool            // protoc would reject it
+	fault      error           // see Schema.CheckNew
 }
 
 // compiler compiles a schema and what it imports. It calls the stages of protocompile itself, in
@@ -57,6 +60,22 @@ func compile(text string, imports []schema.Import) (*Schema, error) {
 
 // compile compiles a file in either form, and adds it to c.types.
 func (c *compiler) compile(path, text string) (*file, error) {
+	f, err := c.compileStrictly(path, text)
+	if err != nil {
+		repaired, lenientErr := c.compileLeniently(path, text)
+		if lenientErr != nil {
+			return nil, err
+		}
+		f = repaired
+	}
+	c.types.bytes += f.bytes
+	if c.types.bytes > schema.ParsedBytesMax {
+		return nil, errTooLarge
+	}
+	return f, c.types.add(f.FileDescriptor)
+}
+
+func (c *compiler) compileStrictly(path, text string) (*file, error) {
 	f := &file{}
 	p, err := deserialize(text)
 	switch {
@@ -71,6 +90,17 @@ func (c *compiler) compile(path, text string) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
+	if p, err = f.serialize(path, p); err != nil {
+		return nil, err
+	}
+	f.FileDescriptor, err = protodesc.NewFile(p, c.types.files)
+	return f, err
+}
+
+// serialize stores a linked descriptor, and returns the copy to build f.FileDescriptor from.
+func (f *file) serialize(
+	path string, p *descriptorpb.FileDescriptorProto,
+) (_ *descriptorpb.FileDescriptorProto, err error) {
 	p.Name, p.SourceCodeInfo = &path, nil
 	if f.serialized, err = (proto.MarshalOptions{Deterministic: true}).Marshal(p); err != nil {
 		return nil, err
@@ -80,10 +110,8 @@ func (c *compiler) compile(path, text string) (*file, error) {
 		return nil, err
 	}
 	eachMessage(p, preferFieldNames)
-	if f.FileDescriptor, err = protodesc.NewFile(p, c.types.files); err != nil {
-		return nil, err
-	}
-	return f, c.types.add(f.FileDescriptor)
+	f.bytes = estimate(p.ProtoReflect(), len(p.GetPackage())) + copiesMax*len(f.serialized)
+	return p, nil
 }
 
 // preferFieldNames removes a JSON name that is another field's name. Decode writes the names of
@@ -125,6 +153,7 @@ var noTypes *protoregistry.Types
 
 var (
 	unknownMeta  = regexp.MustCompile(`unknown extension \.?confluent\.\w+_meta`)
+	metaOption   = regexp.MustCompile(`\bconfluent\.\w+_meta\b`)
 	laterEdition = regexp.MustCompile(`(?m)^\s*edition\s*=\s*["']20(2[4-9]|[3-9])`)
 	errEdition   = errors.New("editions after 2023 are not supported; use edition 2023 or proto3")
 )
@@ -234,7 +263,16 @@ func (c *compiler) prepare(p *descriptorpb.FileDescriptorProto) (linker.Files, e
 	return imports, c.checkSize(p, visible)
 }
 
+// has reports whether a file can be imported.
+func (c *compiler) has(path string) bool {
+	_, isReference := c.texts[path]
+	return isReference || Builtin(path)
+}
+
 func (c *compiler) load(path string) (*dependency, error) {
+	if !c.has(path) {
+		return nil, errors.New("the file is not built in; register it and add a reference with this name")
+	}
 	if d, ok := c.loaded[path]; ok && d == nil {
 		return nil, errors.New("the file imports itself")
 	} else if ok {
@@ -269,10 +307,7 @@ func (c *compiler) find(path string) (protoreflect.FileDescriptor, error) {
 	}
 	text, ok := c.texts[path]
 	if !ok {
-		text, ok = builtinSource(path)
-	}
-	if !ok {
-		return nil, errors.New("the file is not built in; register it and add a reference with this name")
+		text, _ = builtinSource(path)
 	}
 	f, err := c.compile(path, text)
 	if err != nil {

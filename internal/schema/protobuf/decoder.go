@@ -25,6 +25,8 @@ type decoder struct {
 	*types
 	free   int // of schema.DecodedBytesMax
 	sawAny bool
+	// inOptions allows unknown fields other than Confluent's options.
+	inOptions bool
 	// mayLack is set once a required field can be missing. The check for that is slow.
 	mayLack bool
 }
@@ -92,7 +94,10 @@ func (d *decoder) scan(t protoreflect.MessageDescriptor, b []byte, depth int) er
 			return malformed(t)
 		}
 		f := d.field(t, number)
-		if f == nil {
+		if f == nil && d.inOptions && number != metaNumber {
+			b = b[n+size:]
+			continue
+		} else if f == nil {
 			return fmt.Errorf("the data has field %d, which the schema does not define in %s",
 				number, t.FullName())
 		}
@@ -114,7 +119,7 @@ func malformed(d protoreflect.Descriptor) error {
 func (d *decoder) scanField(
 	f protoreflect.FieldDescriptor, wire protowire.Type, b []byte, depth int,
 ) error {
-	want := wireType(f.Kind())
+	want := WireType(f.Kind())
 	packed := wire == protowire.BytesType && f.IsList() && numeric(f.Kind())
 	if wire != want && !packed {
 		return fmt.Errorf("the data of %s has wire type %d, which is not that of %s",
@@ -152,7 +157,8 @@ func (d *decoder) scanField(
 	return nil
 }
 
-func wireType(k protoreflect.Kind) protowire.Type {
+// WireType returns the encoding of one value of a kind.
+func WireType(k protoreflect.Kind) protowire.Type {
 	switch k {
 	case protoreflect.Fixed32Kind, protoreflect.Sfixed32Kind, protoreflect.FloatKind:
 		return protowire.Fixed32Type
@@ -168,5 +174,5 @@ func wireType(k protoreflect.Kind) protowire.Type {
 
 // numeric reports whether repeated values of a kind can be packed.
 func numeric(k protoreflect.Kind) bool {
-	return wireType(k) != protowire.BytesType && k != protoreflect.GroupKind
+	return WireType(k) != protowire.BytesType && k != protoreflect.GroupKind
 }

@@ -7,6 +7,9 @@
 // Both forms thus get the same ID. The text is the output of protoprint, so TestText pins it across
 // upgrades of that library.
 //
+// Source that protoc would reject is compiled leniently if its encoding is still clear. Its
+// descriptor then lacks some of it, so its text is printed from its statements, by package outline.
+//
 // A record names its message by position, so no form of a schema changes the order of messages. As
 // in a descriptor, the entry type of a map field has a position too.
 //

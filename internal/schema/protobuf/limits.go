@@ -24,10 +24,12 @@ const (
 	nameBytesMax = 1024 // of a full name
 )
 
+var errTooLarge = errors.New("the schema and its imports are too large to compile; " +
+	"remove unused definitions and imports, and break very long lines")
+
 func (c *compiler) spend(work int) error {
 	if c.work += work; c.work > workMax {
-		return errors.New("the schema and its imports are too large to compile; " +
-			"remove unused definitions and imports, and break very long lines")
+		return errTooLarge
 	}
 	return nil
 }

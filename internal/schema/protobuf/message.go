@@ -40,14 +40,27 @@ func Indexes(d protoreflect.MessageDescriptor) []int {
 	return indexes
 }
 
+// Other returns another message of the same schema or of its imports.
+func (m *Message) Other(d protoreflect.MessageDescriptor) *Message { return &Message{d, m.types} }
+
 // Params returns (confluent.field_meta).params of a field in the message's schema, or nil.
 func (m *Message) Params(f protoreflect.FieldDescriptor) map[string]string {
-	x, err := m.types.FindExtensionByName("confluent.field_meta")
+	return m.params(f, "confluent.field_meta", &descriptorpb.FieldOptions{})
+}
+
+// FileParams returns (confluent.file_meta).params of the message's file, or nil.
+func (m *Message) FileParams() map[string]string {
+	return m.params(m.descriptor.ParentFile(), "confluent.file_meta", &descriptorpb.FileOptions{})
+}
+
+func (m *Message) params(
+	d protoreflect.Descriptor, extension protoreflect.FullName, options proto.Message,
+) map[string]string {
+	x, err := m.types.FindExtensionByName(extension)
 	if err != nil || x.TypeDescriptor().Message() == nil || x.TypeDescriptor().IsList() {
 		return nil
 	}
-	options := &descriptorpb.FieldOptions{}
-	data := f.Options().ProtoReflect().GetUnknown()
+	data := d.Options().ProtoReflect().GetUnknown()
 	field := x.TypeDescriptor().Message().Fields().ByName("params")
 	if (proto.UnmarshalOptions{Resolver: m.types}).Unmarshal(data, options) != nil ||
 		!proto.HasExtension(options, x) || field == nil || !field.IsMap() {
@@ -65,6 +78,22 @@ func (m *Message) Params(f protoreflect.FieldDescriptor) map[string]string {
 // does not have, and leaves the content of an Any as bytes.
 func (m *Message) Unmarshal(payload []byte) (*dynamicpb.Message, error) {
 	return newDecoder(m.types).unmarshal(m.descriptor, payload, 1)
+}
+
+// CheckSize returns an error if a payload is malformed or exceeds the limits of package schema.
+func (m *Message) CheckSize(payload []byte) error {
+	return newDecoder(m.types).scan(m.descriptor, payload, 1)
+}
+
+// Canonical returns a payload in which each field and each key of a map occurs once, with the value
+// that Protobuf's rules for merging give it.
+func (m *Message) Canonical(payload []byte) (_ []byte, err error) {
+	defer guard(&err)
+	value, err := m.Unmarshal(payload)
+	if err != nil {
+		return nil, err
+	}
+	return m.types.marshal(nil, value)
 }
 
 // Decode appends a payload to dst in Protobuf's JSON mapping, with the schema's field names. A
@@ -91,7 +120,7 @@ func (m *Message) Decode(dst, payload []byte) (_ []byte, err error) {
 }
 
 // Encode appends the payload for a document in Protobuf's JSON mapping. Equal values give equal
-// bytes.
+// bytes, with fields in the order of their numbers.
 func (m *Message) Encode(dst, document []byte) (_ []byte, err error) {
 	defer guard(&err)
 	if len(document) > schema.DecodedBytesMax {
@@ -108,9 +137,9 @@ func (m *Message) Encode(dst, document []byte) (_ []byte, err error) {
 			return nil, err
 		}
 	}
-	out, err := deterministic.MarshalAppend(dst, value)
+	out, err := m.types.marshal(dst, value)
 	if err != nil {
-		return nil, plain(err)
+		return nil, err
 	}
 	// Nothing is written that Decode would reject for its size or for a missing field.
 	if _, err := newDecoder(m.types).decode(m.descriptor, out[len(dst):], 1); err != nil {

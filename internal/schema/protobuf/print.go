@@ -16,7 +16,7 @@ import (
 	"odradek/internal/schema"
 )
 
-// Print returns the source of a file, in the form of Schema.Text.
+// Print returns the source of a file, in the form of Schema.FormerText.
 func Print(f protoreflect.FileDescriptor) (_ string, err error) {
 	defer guard(&err)
 	files := &protoregistry.Files{}
@@ -39,28 +39,26 @@ func registerImports(files *protoregistry.Files, f protoreflect.FileDescriptor) 
 	return nil
 }
 
-func (s *Schema) print(normalized bool) (string, error) {
+func (s *Schema) print(steps ...func(*descriptorpb.FileDescriptorProto)) (string, error) {
 	p, err := unmarshalFile(s.root.serialized)
 	if err != nil {
 		return "", plain(err)
 	}
-	if normalized {
-		normalize(p)
-	} else {
-		keepEntries(p, s.root.explicit)
+	for _, step := range steps {
+		step(p)
 	}
 	return printFile(p, s.types.files)
 }
 
 // keepEntries leaves an explicit map entry type as a message if another message follows it. The
 // Java client counts the messages in the text, so it would otherwise misread its own indexes.
-func keepEntries(p *descriptorpb.FileDescriptorProto, explicit map[string]bool) {
+func (s *Schema) keepEntries(p *descriptorpb.FileDescriptorProto) {
 	eachMessage(p, func(name string, m *descriptorpb.DescriptorProto) {
 		followed := false
 		for _, nested := range slices.Backward(m.NestedType) {
 			if o := nested.Options; !o.GetMapEntry() {
 				followed = true
-			} else if followed && explicit[join(name, nested.GetName())] {
+			} else if followed && s.root.explicit[join(name, nested.GetName())] {
 				o.MapEntry, o.UninterpretedOption = nil, append(o.UninterpretedOption, mapEntryOption())
 			}
 		}

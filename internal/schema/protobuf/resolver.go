@@ -13,6 +13,7 @@ type types struct {
 	files      *protoregistry.Files
 	extensions map[protoreflect.FullName][]protoreflect.FieldDescriptor // by extended message
 	hasAny     bool
+	bytes      int // an estimate of the memory of the files
 }
 
 func newTypes() *types {
@@ -28,6 +29,7 @@ func (t *types) add(f protoreflect.FileDescriptor) error {
 			t.extensions[name] = append(t.extensions[name], x)
 		}
 	}
+	t.bytes += fileBytes
 	index(f.Extensions())
 	for d := range declared(f.Messages()) {
 		index(d.Extensions())
@@ -36,14 +38,36 @@ func (t *types) add(f protoreflect.FileDescriptor) error {
 	return t.files.RegisterFile(f)
 }
 
+// find returns the declaration with a full name, or nil.
+func (t *types) find(name string) protoreflect.Descriptor {
+	d, _ := t.files.FindDescriptorByName(protoreflect.FullName(name))
+	return d
+}
+
+// findType is like find, for messages and enums.
+func (t *types) findType(name string) protoreflect.Descriptor {
+	switch d := t.find(name).(type) {
+	case protoreflect.MessageDescriptor, protoreflect.EnumDescriptor:
+		return d
+	}
+	return nil
+}
+
 // field returns a field or an extension of a message, or nil.
 func (t *types) field(
 	d protoreflect.MessageDescriptor, number protoreflect.FieldNumber,
 ) protoreflect.FieldDescriptor {
+	return findField(d, number, t)
+}
+
+func findField(
+	d protoreflect.MessageDescriptor, number protoreflect.FieldNumber,
+	extensions protoregistry.ExtensionTypeResolver,
+) protoreflect.FieldDescriptor {
 	if f := d.Fields().ByNumber(number); f != nil || !d.ExtensionRanges().Has(number) {
 		return f
 	}
-	if x, err := t.FindExtensionByNumber(d.FullName(), number); err == nil {
+	if x, err := extensions.FindExtensionByNumber(d.FullName(), number); err == nil {
 		return x.TypeDescriptor()
 	}
 	return nil

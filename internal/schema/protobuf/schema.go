@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/protobuf/internal/outline"
 )
 
 // rootPath is the file name of a schema. Confluent's clients use the same.
@@ -20,6 +21,10 @@ type Schema struct {
 	root  *file
 	text  string
 	types *types
+	// former is the text with members in their declared order, or "" if the text is an outline.
+	former string
+	// normalized is set if the text is an outline.
+	normalized string
 }
 
 // Parse parses and validates a schema.
@@ -28,40 +33,109 @@ func Parse(source schema.Source) (_ *Schema, err error) {
 	if strings.TrimSpace(source.Text) == "" {
 		return nil, errors.New("the schema is empty")
 	}
-	s, err := compile(source.Text, source.Imports)
+	s, err := compileAndPrint(source.Text, source.Imports)
+	if err != nil || s.text != "" {
+		return s, err
+	}
+	return s.printOutline(source)
+}
+
+// compileAndPrint leaves the text empty if the descriptor cannot reproduce the source.
+func compileAndPrint(text string, imports []schema.Import) (*Schema, error) {
+	s, err := compile(text, imports)
 	if err != nil {
 		return nil, err
 	}
 	if err := s.checkOptions(); err != nil {
 		return nil, err
 	}
-	if s.text, err = s.print(false); err != nil {
-		return nil, err
-	}
-	if s.text == source.Text {
+	serialized, _ := deserialize(text) // compile has checked it
+	if serialized == nil && s.root.lenient {
 		return s, nil
 	}
-	// A registry stores the text, so that must compile, and it alone determines the behaviour.
-	stored, err := compile(s.text, source.Imports)
+	printed, err := s.printDescriptor(text, imports)
+	if serialized == nil && err != nil {
+		return s, nil
+	}
+	return printed, err
+}
+
+// printDescriptor returns the schema that the printed descriptor defines. A registry stores that
+// text, so it must compile, and it alone determines the behaviour.
+func (s *Schema) printDescriptor(source string, imports []schema.Import) (*Schema, error) {
+	text, err := s.print(s.keepEntries)
 	if err != nil {
-		return nil, fmt.Errorf("in the schema's canonical text: %w", err)
+		return nil, err
+	}
+	stored := s
+	if text != source {
+		if stored, err = compile(text, imports); err != nil {
+			return nil, fmt.Errorf("in the schema's canonical text: %w", err)
+		}
+	}
+	if stored.root.lenient {
+		return nil, errors.New("protoc would reject the descriptor; register the schema as source")
 	}
 	if !sameOrder(s.root.Messages(), stored.root.Messages()) {
 		return nil, errors.New("the schema's canonical text would change its message indexes; " +
 			"replace the groups in extend blocks with messages")
 	}
-	stored.text = s.text
-	return stored, nil
+	stored.former = text
+	stored.text = text
+	if strings.Contains(text, " oneof ") || strings.Contains(text, "import public ") {
+		stored.text, err = stored.print(stored.keepEntries, groupByKind)
+	}
+	return stored, err
 }
 
-// checkOptions rejects option values that the printer would drop, or that are nested too deeply.
+// printOutline gives a schema the texts that its statements have.
+func (s *Schema) printOutline(source schema.Source) (*Schema, error) {
+	file, err := outline.Parse(source.Text)
+	if err != nil {
+		return nil, fmt.Errorf("format the schema: %w", err)
+	}
+	file.Sort()
+	text, err := outline.Print(file)
+	if err != nil {
+		return nil, err
+	}
+	if text != source.Text {
+		s, err = compileAndPrint(text, source.Imports)
+		if err != nil || s.text != "" { // only its spelling was unusual
+			return s, err
+		}
+	}
+	s.text = text
+	s.normalized = text
+	file.Normalize(string(s.root.Package()), s.types.qualify)
+	normalized, err := outline.Print(file)
+	if err != nil || normalized == text {
+		return s, nil
+	}
+	switch other, err := compileAndPrint(normalized, source.Imports); {
+	case err != nil:
+	case other.text != "":
+		s.normalized = other.Normalized()
+	default:
+		s.normalized = normalized
+	}
+	return s, nil
+}
+
+// checkOptions rejects option values that are malformed or nested too deeply. As in Confluent's
+// registry, the text of a descriptor omits the options that its imports do not define.
 func (s *Schema) checkOptions() error {
 	d := (*descriptorpb.FileDescriptorProto)(nil).ProtoReflect().Descriptor()
-	if _, err := newDecoder(s.types).decode(d, s.root.serialized, 1); err != nil {
+	decoder := newDecoder(s.types)
+	decoder.inOptions = true
+	if _, err := decoder.decode(d, s.root.serialized, 1); err != nil {
 		return fmt.Errorf("invalid option in the file descriptor: %w", err)
 	}
 	return nil
 }
+
+// CheckNew implements schema.Strict.
+func (s *Schema) CheckNew() error { return s.root.fault }
 
 func sameOrder(a, b protoreflect.MessageDescriptors) bool {
 	if a.Len() != b.Len() {
@@ -87,11 +161,27 @@ func (s *Schema) Text() string { return s.text }
 
 // Normalized is like Text, but also sorts imports, fields, enum values and reservations.
 func (s *Schema) Normalized() string {
-	text, err := s.print(true)
+	if s.normalized != "" {
+		return s.normalized
+	}
+	text, err := s.print(normalize, sortValues, groupByKind)
 	if err != nil {
 		return s.text
 	}
 	return text
+}
+
+// FormerText returns what release 0.4 stored for the schema, which had fewer things sorted.
+func (s *Schema) FormerText(normalized bool) string {
+	if s.former == "" {
+		return s.text // it was rejected
+	}
+	if normalized {
+		if text, err := s.print(normalize); err == nil {
+			return text
+		}
+	}
+	return s.former
 }
 
 // Serialized returns the FileDescriptorProto in base64.

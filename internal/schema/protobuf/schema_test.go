@@ -74,6 +74,12 @@ func positions(s *Schema) map[string][]int {
 func checkForms(t failer, s *Schema, imports ...string) {
 	t.Helper()
 	equal(t, "text of the text", parse(t, s.Text(), imports...).Text(), s.Text())
+	if s.former == "" { // the descriptor has only a part of the source
+		normalized := parse(t, s.Normalized(), imports...)
+		equal(t, "normalized twice", normalized.Normalized(), s.Normalized())
+		equal(t, "normalized indexes", positions(normalized), positions(s))
+		return
+	}
 	serialized := parse(t, s.Serialized(), imports...)
 	if len(s.root.explicit) == 0 {
 		equal(t, "text of the descriptor", serialized.Text(), s.Text())
@@ -103,7 +109,7 @@ message Order {
 // Registries store these texts, so a change makes lookups of registered schemas fail.
 func TestText(t *testing.T) {
 	s := parse(t, order)
-	equal(t, "text", s.Text(), `syntax = "proto3";
+	equal(t, "text", s.FormerText(false), `syntax = "proto3";
 package shop;
 import "google/type/money.proto";
 import public "confluent/meta.proto";
@@ -128,7 +134,7 @@ enum State {
   SENT = 1;
 }
 `)
-	equal(t, "normalized", s.Normalized(), `syntax = "proto3";
+	equal(t, "normalized", s.FormerText(true), `syntax = "proto3";
 package shop;
 import public "confluent/meta.proto";
 import "google/type/money.proto";
@@ -311,7 +317,7 @@ func repeat(n int, text string) string {
 
 func TestInvalid(t *testing.T) {
 	unknown := &descriptorpb.FileOptions{}
-	unknown.ProtoReflect().SetUnknown([]byte{0xc0, 0x3e, 1})
+	unknown.ProtoReflect().SetUnknown([]byte{0x80, 0x44, 1})
 	var deep []*descriptorpb.DescriptorProto
 	for range 1000 {
 		deep = []*descriptorpb.DescriptorProto{{Name: new("M"), NestedType: deep}}
@@ -323,20 +329,24 @@ func TestInvalid(t *testing.T) {
 		{`{"type": "string"}`, "line 1, column 1: syntax error"},
 		{proto3 + "\nmessage M { N n = 1; }", "line 2, column 13: field M.n: unknown type N"},
 		{proto3 + "message M { int32 a = 1; int32 b = 1; }", "same tag"},
-		{proto3 + `import "schema.go";`, `import "schema.go": the file is not built in`},
+		{proto3 + `import "schema.go"; message M { N n = 1; }`,
+			`import "schema.go": the file is not built in`},
 		{proto3 + `import "loop";`, `import "loop": import "loop": the file imports itself`},
 		{proto3 + `import "bad";`, `import "bad": line 1, column 1: invalid character`},
-		{proto3 + `option (other) = 1;`, "unknown extension other"},
+		{edition + `option (other) = 1;`, "unknown extension other"},
+		{`message M { int32 a = 1; }`, "no label"},
+		{proto3 + `message M { required int32 a = 1; }`, "required"},
+		{proto3 + `message M { int32 a = 1; int32 a = 2; }`, "already defined"},
+		{proto3 + `message M { int32 a = 0; }`, "greater than zero"},
+		{proto3 + `message M { int32 a = 1 }`, "syntax error"},
 		{`edition = "2024"; export message M {}`, "editions after 2023"},
-		{serialize(&descriptorpb.FileDescriptorProto{Options: unknown}), "field 1000"},
+		{serialize(&descriptorpb.FileDescriptorProto{Options: unknown}), "field 1088"},
 		{serialize(&descriptorpb.FileDescriptorProto{MessageType: deep}), "recursion depth"},
 		{serialize(&descriptorpb.FileDescriptorProto{Package: new("a; message M {}")}), "invalid"},
 		{repeat(50_000, "message M{"), "nested more than 200 deep"},
 		{`/* " */ option a = '"' ` + repeat(50_000, "<a:"), "nested more than 200 deep"},
 		{"option a" + repeat(300, ".a") + " = 1;", "nested more than 200 deep"},
 		{"message " + long + " { message " + long + " {} }", "longer than 1024 bytes"},
-		{"message " + long + " { message N {}" + repeat(1100, "optional N f# = #;\n") + "}",
-			"exceeds 1000000 bytes"},
 		{repeat(15_000, "message M#{}\n"), "too large to compile"},
 		{repeat(200_000, ";"), "too large to compile"},
 	} {
@@ -361,6 +371,9 @@ func FuzzParse(f *testing.F) {
 		data, _ := base64.StdEncoding.DecodeString(parse(f, text).Serialized())
 		f.Add(text, false)
 		f.Add(string(data), true)
+	}
+	for _, c := range lenientSchemas {
+		f.Add(c.text, false)
 	}
 	f.Fuzz(func(t *testing.T, text string, serialized bool) {
 		if serialized {
