@@ -15,6 +15,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/jsontext"
+	"odradek/internal/client/gateway/franz"
 )
 
 const (
@@ -72,7 +73,7 @@ func openReporter(ctx context.Context, task *connect.Task) (_ *reporter, err err
 		return r, nil
 	}
 	// Without idempotence, a timeout also ends a request that is in flight.
-	r.client, err = kgo.NewClient(append(slices.Clip(task.ClientOptions),
+	r.client, err = franz.NewClient(append(slices.Clip(task.ClientOptions),
 		kgo.ProducerLinger(0), kgo.DisableIdempotentWrite())...)
 	if err != nil {
 		return nil, err

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/client/gateway/franz"
 	"odradek/internal/protocol/ancestry"
 )
 
@@ -50,7 +51,7 @@ type Cluster struct {
 // Dial connects to a cluster and lists its topics.
 func Dial(ctx context.Context, options ...[]kgo.Opt) (_ *Cluster, err error) {
 	c := &Cluster{}
-	c.Client, err = kgo.NewClient(append(slices.Concat(options...), kgo.DisableClientMetrics(),
+	c.Client, err = franz.NewClient(append(slices.Concat(options...), kgo.DisableClientMetrics(),
 		kgo.MetadataMinAge(metadataAgeMin), kgo.ConnIdleTimeout(idleTimeout), kgo.WithHooks(c))...)
 	if err != nil {
 		return nil, err

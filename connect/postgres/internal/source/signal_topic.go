@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/client/gateway/franz"
 )
 
 const (
@@ -27,7 +29,7 @@ type signalTopic struct {
 
 // openSignalTopic starts reading at an offset of each partition.
 func openSignalTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*signalTopic, error) {
-	client, err := kgo.NewClient(append(slices.Clip(options), kgo.ConsumeTopics(name),
+	client, err := franz.NewClient(append(slices.Clip(options), kgo.ConsumeTopics(name),
 		kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepRetryableFetchErrors(), kgo.DefaultProduceTopic(name),
 		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(discoveryInterval))...)

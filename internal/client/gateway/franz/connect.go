@@ -90,7 +90,7 @@ func requestMechanisms(ctx context.Context, seed *kgo.Broker) (*kmsg.SASLHandsha
 // anySeed sends ApiVersions to each seed broker through dial, until matches accepts the outcome.
 func (g *Gateway) anySeed(ctx context.Context, dial dialFunc, matches func(error) bool) bool {
 	seeds, _ := g.admin.OptValue(kgo.SeedBrokers).([]string)
-	client, err := kgo.NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(dial),
+	client, err := NewClient(kgo.SeedBrokers(seeds...), kgo.Dialer(dial),
 		kgo.DisableClientMetrics(), kgo.WithContext(ctx))
 	if err != nil {
 		return false
