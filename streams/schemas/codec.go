@@ -56,6 +56,7 @@ const idBytes, guidBytes = 5, 17
 type decoderKey struct {
 	id      [guidBytes]byte // as in the prefix
 	message string
+	origin  serde.Fingerprint
 }
 
 type decoder[T any] struct {
@@ -199,7 +200,8 @@ func (c *Codec[T]) Decode(data []byte) (value T, err error) {
 	if err != nil {
 		return value, err
 	}
-	p, err := c.serde.Open(context.Background(), c.subject, data, nil)
+	origin, data := serde.CutOrigin(data)
+	p, err := c.serde.OpenFrom(context.Background(), origin, c.subject, data, nil)
 	switch {
 	case schema.Outage(err):
 		return value, task.Outage{Err: err}
@@ -210,7 +212,7 @@ func (c *Codec[T]) Decode(data []byte) (value T, err error) {
 	case err != nil:
 		return value, c.schemaError(err)
 	}
-	decode, err := c.decoderOf(f, data, p)
+	decode, err := c.decoderOf(f, data, p, origin)
 	if err != nil {
 		return value, err
 	}
@@ -222,9 +224,9 @@ func (c *Codec[T]) Decode(data []byte) (value T, err error) {
 
 // decoderOf returns the function that decodes p, which is the payload of data.
 func (c *Codec[T]) decoderOf(
-	f format[T], data []byte, p serde.Payload,
+	f format[T], data []byte, p serde.Payload, origin serde.Origin,
 ) (func([]byte) (T, error), error) {
-	key := decoderKey{message: p.Message.Name()}
+	key := decoderKey{message: p.Message.Name(), origin: origin.Fingerprint}
 	if copy(key.id[:], data); data[0] == 0 {
 		clear(key.id[idBytes:])
 	}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 
+	"odradek/internal/schema"
+	"odradek/internal/schema/serde"
 	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/schemas"
@@ -74,5 +76,24 @@ func TestKeyIDInHeader(t *testing.T) {
 	got := streamstest.Output(d, "out", stringKeys(r, 1, false), streams.Int64).ReadValues()
 	if !slices.Equal(got, []int64{1, 2}) {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestMirroredIDsAreVerified(t *testing.T) {
+	r := schemas.InMemory()
+	texts := schemas.Avro[string](r, "texts", `"string"`)
+	data := suite.Must(texts.Append(nil, "a"))
+	for _, key := range []bool{false, true} {
+		for text, want := range map[string]string{`"string"`: "", `"bytes"`: "import --context .east"} {
+			origin := serde.Origin{Context: ".east",
+				Fingerprint: serde.FingerprintOf(schema.Source{Type: schema.Avro, Text: text})}
+			topology := streams.NewTopology("app")
+			streams.From(topology, "in", schemas.Key(texts, 1), texts).
+				To("out", streams.String, streams.String)
+			d := streamstest.NewDriver(t, topology, skipping)
+			record := rawRecord{Key: data, Value: data, Headers: []streams.Header{
+				{Key: serde.OriginHeader(key), Value: origin.Append(nil, data, nil)}}}
+			expect(t, streamstest.Input(d, "in", streams.Bytes, streams.Bytes).TryPipe(record), want)
+		}
 	}
 }

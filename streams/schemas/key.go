@@ -98,10 +98,11 @@ func (k *keyCodec[T]) Decode(data []byte) (key T, err error) {
 	if payload, pinned := bytes.CutPrefix(data, k.prefix); pinned {
 		return k.decode(payload)
 	}
-	if k.mixed {
+	_, rest := serde.CutOrigin(data)
+	if k.mixed || bytes.HasPrefix(rest, k.prefix) { // a mirrored key's ID can mean another schema
 		return k.codec.Decode(data)
 	}
-	if err := k.CheckID(data); err != nil {
+	if err := k.CheckID(rest); err != nil {
 		return key, task.Unskippable(err)
 	}
 	return key, serde.ErrNoSchema

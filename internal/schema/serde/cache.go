@@ -24,6 +24,7 @@ var ErrUnparsable = errors.New("the registry's schema cannot be parsed")
 type key struct {
 	subject string
 	identifier
+	origin  Origin
 	version int
 	writer  *Writer
 }

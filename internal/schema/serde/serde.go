@@ -34,6 +34,8 @@ type Options struct {
 type Entry struct {
 	schema.Version
 	Schema schema.Schema
+	// Scope is the subject or context of the lookup.
+	Scope string
 
 	source schema.Source
 }
@@ -67,6 +69,14 @@ func Subject(topic string, key bool) string {
 // A prefix with the unknown ID 0 gives ErrNoSchema: small big-endian integers begin like that, and
 // registries number their schemas from 1.
 func (s *Serde) Open(ctx context.Context, subject string, data, header []byte) (Payload, error) {
+	return s.OpenFrom(ctx, Origin{}, subject, data, header)
+}
+
+// OpenFrom is like Open for data that a mirror may have copied. It fails with schema.ErrNotFound
+// rather than use another schema than that of the origin.
+func (s *Serde) OpenFrom(
+	ctx context.Context, origin Origin, subject string, data, header []byte,
+) (Payload, error) {
 	frame := data
 	if header != nil {
 		frame = header
@@ -75,7 +85,7 @@ func (s *Serde) Open(ctx context.Context, subject string, data, header []byte) (
 	if err != nil {
 		return Payload{}, err
 	}
-	entry, err := s.identified(ctx, subject, name)
+	entry, err := s.original(ctx, subject, name, origin)
 	if header == nil && name == (identifier{}) && errors.Is(err, schema.ErrNotFound) {
 		return Payload{}, ErrNoSchema
 	} else if err != nil {
@@ -183,6 +193,6 @@ func (s *Serde) get(
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrUnparsable, err)
 		}
-		return &Entry{Version: v, Schema: parsed, source: source}, nil
+		return &Entry{Version: v, Schema: parsed, Scope: k.subject, source: source}, nil
 	})
 }

@@ -135,9 +135,16 @@ func Parse(text string) (*Snapshot, error) {
 func (s *Snapshot) MoveTo(context string) error {
 	for _, scope := range s.Scopes {
 		if contextOf(scope.Name) != "" {
-			return fmt.Errorf("the export already has %s", Describe(contextOf(scope.Name)))
+			return fmt.Errorf("the export already has %s; export only one context with --context",
+				Describe(contextOf(scope.Name)))
 		}
 	}
+	s.rename(context)
+	return nil
+}
+
+// rename puts every subject and scope in a context.
+func (s *Snapshot) rename(context string) {
 	move := func(subject *string) {
 		_, name := schema.SplitSubject(*subject)
 		*subject = schema.JoinSubject(context, name)
@@ -153,7 +160,6 @@ func (s *Snapshot) MoveTo(context string) error {
 			}
 		}
 	}
-	return nil
 }
 
 // index finds the versions of a snapshot.

@@ -10,14 +10,23 @@ import (
 type Prefixed interface{ SchemaHeader(key bool) string }
 
 // idHeaders are the names of those headers. A name is empty unless the codec is Prefixed.
-type idHeaders struct{ key, value string }
+type idHeaders struct {
+	key, value string
+	// A mirror adds these headers to data whose ID is that of another registry.
+	keyOrigin, valueOrigin string
+}
+
+// originSuffix is that of serde.OriginHeader.
+const originSuffix = ".origin"
 
 func idHeadersOf(keyCodec, valueCodec any) (names idHeaders) {
 	if prefixed, ok := As[Prefixed](keyCodec); ok {
 		names.key = prefixed.SchemaHeader(true)
+		names.keyOrigin = names.key + originSuffix
 	}
 	if prefixed, ok := As[Prefixed](valueCodec); ok {
 		names.value = prefixed.SchemaHeader(false)
+		names.valueOrigin = names.value + originSuffix
 	}
 	return names
 }
@@ -26,6 +35,7 @@ func idHeadersOf(keyCodec, valueCodec any) (names idHeaders) {
 func (c Codecs[K, V]) InlineIDs(r gateway.Record) gateway.Record {
 	names := idHeadersOf(c.Key, c.Value)
 	r.Key, r.Value = inline(names.key, r.Headers, r.Key), inline(names.value, r.Headers, r.Value)
+	r.Value = inline(names.valueOrigin, r.Headers, r.Value)
 	return r
 }
 
@@ -43,7 +53,11 @@ func inline(name string, headers []gateway.Header, data []byte) []byte {
 // it must not outlive the bytes that it describes.
 func (names idHeaders) strip(headers []gateway.Header) []gateway.Header {
 	named := func(h gateway.Header) bool {
-		return h.Key != "" && (h.Key == names.key || h.Key == names.value)
+		switch h.Key {
+		case names.key, names.value, names.keyOrigin, names.valueOrigin:
+			return h.Key != ""
+		}
+		return false
 	}
 	if names == (idHeaders{}) || !slices.ContainsFunc(headers, named) {
 		return headers

@@ -31,7 +31,7 @@ const (
 var contextName = regexp.MustCompile(`^\.?[\w-][\w.-]*$`)
 
 func (s *session) exportCommand() *cobra.Command {
-	return s.run(&cobra.Command{
+	command := &cobra.Command{
 		Use:   "export [flags]",
 		Short: "Print all schemas and settings, for an import",
 		Long: `Print the contents of a registry as one JSON document: the versions of all contexts
@@ -41,13 +41,21 @@ The REST API cannot list the settings of a subject that has no versions, such as
 export omits them. It also omits the subjects that you may not read.`,
 		Example: "odradek schemas export > schemas.json",
 		Args:    cmdline.Args(0, 0, "nothing"),
-	}, func(ctx context.Context, _ []string) error {
+	}
+	only := command.Flags().String("context", "",
+		"export only the context `NAME`, as a registry of its own;\nthe default context is .")
+	return s.run(command, func(ctx context.Context, _ []string) error {
 		if err := s.checkWholeRegistry(); err != nil {
 			return err
 		}
 		snapshot, err := transfer.Export(ctx, s.registry.Client)
 		if err != nil {
 			return s.registry.Explain("export schemas", err)
+		}
+		if *only != "" {
+			if err := snapshot.Select("." + strings.TrimPrefix(*only, ".")); err != nil {
+				return clierr.Wrap("--context", err)
+			}
 		}
 		var text strings.Builder
 		if err := snapshot.Write(&text); err != nil {

@@ -153,7 +153,8 @@ func (c *converter) decode(
 	if raw == nil {
 		return v, nil
 	}
-	payload, err := c.lookups(topic).Open(ctx, "", raw, serde.Header(headers, c.role.Key))
+	origin := serde.OriginOf(headers, c.role.Key, raw)
+	payload, err := c.lookups(topic).OpenFrom(ctx, origin, "", raw, serde.Header(headers, c.role.Key))
 	if err != nil {
 		return v, c.explain(err)
 	}

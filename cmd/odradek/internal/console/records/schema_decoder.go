@@ -151,15 +151,17 @@ func (d *schemaDecoder) open(f frame) decoded {
 // resolve is like Serde.Open, and bounds the lookups that fail.
 func (d *schemaDecoder) resolve(f frame) (serde.Payload, error) {
 	misses := d.misses[f.part]
-	if err := misses[string(f.identifier())]; err != nil {
+	name := string(f.identifier()) + f.origin.Context
+	if err := misses[name]; err != nil {
 		return serde.Payload{}, err
 	}
 	full := len(misses) == missesMax
-	payload, err := d.registry.Serde().Open(d.lookupContext(full), f.subject, f.data, f.header)
+	ctx := d.lookupContext(full)
+	payload, err := d.registry.Serde().OpenFrom(ctx, f.origin, f.subject, f.data, f.header)
 	if (full || d.unavailable != nil) && errors.Is(err, schema.ErrUnavailable) {
 		err = cmp.Or(d.unavailable, errMisses)
 	} else if !full && (schema.Outage(err) || errors.Is(err, schema.ErrNotFound)) {
-		misses[string(f.identifier())] = err
+		misses[name] = err
 	}
 	return payload, err
 }

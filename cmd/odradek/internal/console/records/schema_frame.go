@@ -37,6 +37,7 @@ const (
 type frame struct {
 	part, subject string
 	data, header  []byte
+	origin        serde.Origin
 }
 
 // frameOf returns the "key" or "value" of a record.
@@ -47,6 +48,7 @@ func frameOf(record *kgo.Record, part string) frame {
 	if key {
 		f.data = record.Key
 	}
+	f.origin = serde.OriginOf(record.Headers, key, f.data)
 	return f
 }
 
@@ -92,5 +94,5 @@ func (f frame) link(p serde.Payload) *schemaLink {
 		id = fmt.Sprintf("%x-%x-%x-%x-%x", b[1:5], b[5:7], b[7:9], b[9:11], b[11:])
 	}
 	return &schemaLink{Format: registry.FormatName(p.Format()), ID: id, Message: p.Message.Name(),
-		URL: withQuery(web.Path("schema-ids", id), "subject", f.subject)}
+		URL: withQuery(web.Path("schema-ids", id), "subject", p.Scope)}
 }

@@ -99,14 +99,16 @@ func (d *Decoder) part(
 		return nil, nil, nil
 	}
 	subject, header := serde.Subject(record.Topic, isKey), serde.Header(record.Headers, isKey)
+	origin := serde.OriginOf(record.Headers, isKey, data)
 	var payload serde.Payload
 	err := d.retry(ctx, func() (err error) {
-		payload, err = d.serde.Open(ctx, subject, data, header)
+		payload, err = d.serde.OpenFrom(ctx, origin, subject, data, header)
 		return err
 	})
 	switch {
 	case header == nil && errors.Is(err, serde.ErrNoSchema):
 		return data, nil, nil
+	case origin != serde.Origin{}: // the schema was verified
 	case header == nil && data[0] == 0 && !schema.Outage(err): // an ID, not a GUID
 		d.checkContext(ctx, subject)
 	}

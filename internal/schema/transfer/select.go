@@ -1,0 +1,28 @@
+package transfer
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"odradek/internal/schema"
+	"odradek/internal/schema/client"
+)
+
+// Select reduces the snapshot to one context, which becomes its default context.
+func (s *Snapshot) Select(context string) error {
+	scope := schema.JoinSubject(context, "")
+	s.Scopes = slices.DeleteFunc(s.Scopes,
+		func(other Scope) bool { return contextOf(other.Name) != scope })
+	if len(s.Scopes) == 0 {
+		return fmt.Errorf("the registry has no context %s", context)
+	}
+	s.Versions = slices.DeleteFunc(s.Versions,
+		func(v client.Revision) bool { return contextOf(v.Subject) != scope })
+	if _, err := s.index(); err != nil {
+		return fmt.Errorf("context %s depends on another: %w", context, err)
+	}
+	s.Scopes[0].Mode = cmp.Or(s.Scopes[0].Mode, client.ModeReadWrite)
+	s.rename(schema.DefaultContext)
+	return nil
+}
