@@ -64,10 +64,7 @@ func (d *Decoder) Decode(
 	if fetched.Err != nil {
 		return b, fetched.Err
 	}
-	// kgo stops at a malformed record without an error.
-	header, _, err := batch.Next(data)
-	hasCount := err == nil && header.Magic() == batch.MagicV2
-	if hasCount && len(fetched.Records) < int(header.RecordCount()) {
+	if isShort(data, len(fetched.Records)) {
 		return b, batch.ErrCorrupt
 	}
 	b.Next = next
@@ -75,6 +72,13 @@ func (d *Decoder) Decode(
 		b.Records = fetched.Records
 	}
 	return b, nil
+}
+
+// isShort reports whether a batch declares more records than were decoded. kgo stops at a malformed
+// record without an error.
+func isShort(data []byte, decoded int) bool {
+	header, _, err := batch.Next(data)
+	return err == nil && header.Magic() == batch.MagicV2 && decoded < int(header.RecordCount())
 }
 
 // Release drops the references to the last batch's data.

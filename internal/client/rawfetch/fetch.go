@@ -2,11 +2,14 @@ package rawfetch
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/batch"
 )
 
 // Options apply to a whole fetch. The zero value is a read_uncommitted fetch that does not wait.
@@ -77,7 +80,8 @@ func Single(response *kmsg.FetchResponse) (*kmsg.FetchResponseTopicPartition, er
 
 // Records returns the records at or after p.Offset, and the offset at which to continue. It uses
 // the client's decompressor, which enforces its MaxDecompressBatchBytes. fetched.Err is the
-// partition's error or a decoding error.
+// partition's error or a decoding error. The records end before a short batch, which is an error
+// only if it is the first.
 func (o Options) Records(
 	client *kgo.Client, p Partition, result *kmsg.FetchResponseTopicPartition,
 ) (fetched kgo.FetchPartition, next int64) {
@@ -87,5 +91,38 @@ func (o Options) Records(
 		options.IsolationLevel = kgo.ReadCommitted()
 	}
 	decompressor := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
-	return kgo.ProcessFetchPartition(options, result, decompressor, nil)
+	var short batch.Batch
+	intact := *result
+	rest := result.RecordBatches
+	count := func(m kgo.FetchBatchMetrics) {
+		if short != nil {
+			return
+		}
+		size := batchSize(rest)
+		if b := batch.Batch(rest[:size]); isShort(b, m.NumRecords) && int64(b.LastOffset()) >= p.Offset {
+			short = b
+			intact.RecordBatches = result.RecordBatches[:len(result.RecordBatches)-len(rest)]
+		}
+		rest = rest[size:]
+	}
+	fetched, next = kgo.ProcessFetchPartition(options, result, decompressor, count)
+	if short == nil {
+		return fetched, next
+	}
+	if fetched.Err != nil && next <= max(p.Offset, int64(short.BaseOffset())) {
+		return fetched, next // kgo has stopped at that batch, and knows the cause
+	}
+	fetched, next = kgo.ProcessFetchPartition(options, &intact, decompressor, nil)
+	if next == p.Offset {
+		fetched.Err = ShortBatchError{int64(short.BaseOffset()), int64(short.LastOffset())}
+	}
+	return fetched, next
+}
+
+// ShortBatchError is a batch with a valid CRC, but fewer readable records than its header declares.
+type ShortBatchError struct{ First, Last int64 }
+
+func (e ShortBatchError) Error() string {
+	return fmt.Sprintf("the batch with offsets %d to %d has fewer records than its header declares",
+		e.First, e.Last)
 }
