@@ -88,7 +88,7 @@ func TestMirroredIDsAreVerified(t *testing.T) {
 			origin := serde.Origin{Context: ".east",
 				Fingerprint: serde.FingerprintOf(schema.Source{Type: schema.Avro, Text: text})}
 			topology := streams.NewTopology("app")
-			streams.From(topology, "in", schemas.Key(texts, 1), texts).
+			streams.From(topology, "in", suite.Must(schemas.Key(background, texts, 1)), texts).
 				To("out", streams.String, streams.String)
 			d := streamstest.NewDriver(t, topology, skipping)
 			record := rawRecord{Key: data, Value: data, Headers: []streams.Header{
