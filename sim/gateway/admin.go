@@ -266,6 +266,23 @@ func (g *Gateway) listOffsets(
 	return offsets, nil
 }
 
+// EpochEnd implements gateway.Admin.
+func (g *Gateway) EpochEnd(p gateway.TopicPartition, leaderEpoch int32) (end int64, err error) {
+	q := &kmsg.OffsetForLeaderEpochRequest{Version: 4, ReplicaID: -1}
+	err = g.withLeader(p, func(l leader) error {
+		q.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: p.Topic,
+			Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{
+				{Partition: p.Partition, CurrentLeaderEpoch: l.epoch, LeaderEpoch: leaderEpoch}}}}
+		r, err := call[*kmsg.OffsetForLeaderEpochResponse](g.task, &g.router, l.address, q)
+		if err != nil {
+			return err
+		}
+		end = r.Topics[0].Partitions[0].EndOffset
+		return gateway.CodeError(r.Topics[0].Partitions[0].ErrorCode)
+	})
+	return end, err
+}
+
 // DeleteRecords implements gateway.Admin.
 func (g *Gateway) DeleteRecords(before []gateway.Offset) error {
 	for _, o := range before {

@@ -103,9 +103,15 @@ func (r *reader) deleted(t *task.Task, c *cursor) bool {
 
 // fail invalidates a partition's leader, and queues the error for Poll if it is permanent.
 func (r *reader) fail(c *cursor, err error) {
+	r.interrupt(c)
 	if err = r.router.check(c.TopicPartition, err); !gateway.Retriable(err) {
 		c.fetched = &gateway.Batch{TopicPartition: c.TopicPartition, Next: c.position, Err: err}
 	}
+}
+
+// interrupt records that the cursor's next fetch may find another log than the earlier ones.
+func (r *reader) interrupt(c *cursor) {
+	c.interrupted = r.config.Contiguous && c.lastStableOffset >= 0
 }
 
 func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
@@ -132,6 +138,9 @@ func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
 				gateway.TopicPartition{Topic: topic.Topic, Partition: part.Partition}, (*cursor).Compare)
 			if c := cursors[at]; part.ErrorCode != 0 {
 				r.fail(c, gateway.CodeError(part.ErrorCode))
+			} else if c.interrupted {
+				c.fetched = &gateway.Batch{
+					TopicPartition: c.TopicPartition, Next: c.position, Err: gateway.ErrInterrupted}
 			} else if err := c.decode(part, requestedAt); err != nil {
 				r.options.Violation(fmt.Sprintf("decode the records of %v: %v", c.TopicPartition, err))
 			}
@@ -158,6 +167,10 @@ func (r *reader) request(cursors []*cursor) *kmsg.FetchRequest {
 		p.Partition, p.FetchOffset = c.Partition, c.position
 		p.PartitionMaxBytes = r.config.PartitionBytesMax
 		p.CurrentLeaderEpoch = r.router.leaders[c.TopicPartition].epoch
+		if c.leaderEpoch != p.CurrentLeaderEpoch {
+			c.leaderEpoch = p.CurrentLeaderEpoch
+			r.interrupt(c)
+		}
 		topic := &q.Topics[len(q.Topics)-1]
 		topic.Partitions = append(topic.Partitions, p)
 	}
@@ -190,6 +203,7 @@ func (c *cursor) decode(part *kmsg.FetchResponseTopicPartition, requestedAt time
 			c.fetched.Transactions = gateway.AppendProduced(c.fetched.Transactions, b)
 		}
 		c.fetched.Next = int64(b.NextOffset())
+		c.fetched.LeaderEpoch = int32(b.LeaderEpoch())
 		if b.IsControl() {
 			if _, kind, ok := batch.ReadEnd(b); ok && kind == batch.Abort {
 				delete(aborted, int64(b.ProducerID()))

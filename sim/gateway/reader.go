@@ -33,6 +33,8 @@ type cursor struct {
 	position         int64
 	lastStableOffset int64 // -1 until known
 	paused, fetching bool
+	leaderEpoch      int32          // of the latest fetch
+	interrupted      bool           // see gateway.ErrInterrupted
 	fetched          *gateway.Batch // prefetched records that Poll has not returned yet
 }
 

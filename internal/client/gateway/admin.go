@@ -39,6 +39,9 @@ type Admin interface {
 	// OffsetsAt returns each partition's first offset whose timestamp is at least timestampMillis,
 	// or its last stable offset if there is no such offset before it.
 	OffsetsAt(timestampMillis int64, partitions []TopicPartition) ([]int64, error)
+	// EpochEnd returns the offset after the records of a leader epoch and of all earlier ones, or a
+	// negative number if the leader does not know the epoch (KIP-320).
+	EpochEnd(p TopicPartition, leaderEpoch int32) (int64, error)
 	// DeleteRecords deletes the records before each offset.
 	DeleteRecords(before []Offset) error
 	// FetchOffsets returns a group's committed offsets, or NoOffset. While an open transaction has

@@ -21,6 +21,8 @@ const (
 	// ErrUnknownTopic is reported only when stale metadata is no longer a likely cause.
 	ErrUnknownTopic   PermanentError = "topic was deleted or does not exist"
 	ErrInstanceFenced PermanentError = "another process has this instance ID"
+	// ErrInterrupted is reported only with ReaderConfig.Contiguous.
+	ErrInterrupted PermanentError = "the leader or its connection has changed"
 	// ErrInvalid is a rejected setting, name or record.
 	ErrInvalid PermanentError = "rejected as invalid"
 )

@@ -44,6 +44,9 @@ type ReaderConfig struct {
 	TopicID func(name string) [16]byte
 	// Transactions requests Batch.Transactions.
 	Transactions bool
+	// Contiguous makes a partition fail with ErrInterrupted instead of continuing with another leader
+	// or connection, whose log may differ from the one that has been read since Assign.
+	Contiguous bool
 }
 
 // Batch is the progress of one partition.
@@ -59,6 +62,9 @@ type Batch struct {
 	// GapEnd is 0 if the log still had every offset that this batch has passed. Otherwise compaction
 	// has removed some of them, all below GapEnd.
 	GapEnd int64
+	// LeaderEpoch is at least the epoch in which the offset before Next was written, or negative if
+	// that is unknown.
+	LeaderEpoch int32
 	// LastStableOffset is the partition's last stable offset at a time not before RequestedAt.
 	LastStableOffset int64
 	RequestedAt      time.Time

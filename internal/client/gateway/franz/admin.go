@@ -302,6 +302,30 @@ func (g *Gateway) listOffsets(
 	return inOrder(partitions, found, err)
 }
 
+// EpochEnd implements gateway.Admin.
+func (g *Gateway) EpochEnd(p gateway.TopicPartition, leaderEpoch int32) (int64, error) {
+	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
+	request.ReplicaID = -1
+	request.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: p.Topic,
+		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{
+			{Partition: p.Partition, CurrentLeaderEpoch: -1, LeaderEpoch: leaderEpoch}}}}
+	end := int64(gateway.NoOffset)
+	err := g.call("find the end of a leader epoch", func(ctx context.Context) error {
+		response, err := request.RequestWith(ctx, g.admin)
+		if err != nil {
+			return partitionError{p, err}
+		}
+		for _, t := range response.Topics {
+			for _, result := range t.Partitions {
+				end = result.EndOffset
+				err = partitionCode(p.Topic, p.Partition, result.ErrorCode)
+			}
+		}
+		return err
+	})
+	return end, err
+}
+
 // DeleteRecords implements gateway.Admin. It does not retry and waits only briefly for followers:
 // deleting is never urgent, and the caller has records to process.
 func (g *Gateway) DeleteRecords(before []gateway.Offset) error {

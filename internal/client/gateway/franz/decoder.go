@@ -35,7 +35,7 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 	start, bytes := len(d.records), 0
 	for c.buffered() && len(d.records)-start < pollRecordsMax && bytes < pollBytesMax {
 		if c.partial == nil {
-			c.noteGap()
+			c.noteHeader()
 		}
 		if d.decodePlain(c, start+pollRecordsMax) {
 			continue
@@ -94,13 +94,16 @@ func (d *decoder) decodePlain(c *cursor, limit int) bool {
 	return true
 }
 
-// noteGap records whether offsets are missing before or within the first buffered record batch.
-func (c *cursor) noteGap() {
+// noteHeader records the leader epoch of the first buffered record batch, and whether offsets are
+// missing before or within it.
+func (c *cursor) noteHeader() {
 	b, _, err := batch.Next(c.fetched)
 	if err != nil || b.Magic() != batch.MagicV2 {
 		c.gapEnd = c.lastStableOffset // the older formats have no record count
+		c.batchEpoch = -1
 	} else {
 		c.gapEnd = max(c.gapEnd, gateway.GapEnd(b, c.position))
+		c.batchEpoch = int32(b.LeaderEpoch())
 	}
 }
 

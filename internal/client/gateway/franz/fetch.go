@@ -24,6 +24,8 @@ const (
 	// leaderAgeMax is how often leaders are looked up even without an error. It bounds how long a
 	// reader keeps fetching from a former leader that is cut off from the cluster.
 	leaderAgeMax = 10 * time.Second
+	// connectionIdleMax is less than the idle time after which kgo silently replaces a connection.
+	connectionIdleMax = 15 * time.Second
 )
 
 // lookUpLeaders requests metadata if a leader is unknown or the last response is old.
@@ -153,11 +155,32 @@ func (r *reader) fetchFrom(leader int32) {
 		func(a, b *cursor) int { return cmp.Compare(a.servedAt, b.servedAt) })
 	r.fetching[leader] = true
 	requestedAt := time.Now()
+	if r.config.Contiguous {
+		r.noteInterruptions(leader, cursors, requestedAt)
+	}
 	r.send(r.client.Broker(int(leader)), r.fetchRequest(cursors, wait), func(response kmsg.Response) {
 		delete(r.fetching, leader)
 		fetched, _ := response.(*kmsg.FetchResponse)
+		if fetched == nil {
+			delete(r.links, leader)
+		}
 		r.applyFetch(cursors, cmp.Or(fetched, &kmsg.FetchResponse{}), requestedAt)
 	})
+}
+
+// noteInterruptions marks those cursors of a new fetch that may find another log than before.
+func (r *reader) noteInterruptions(leader int32, cursors []*cursor, now time.Time) {
+	if l := r.links[leader]; l == nil || now.Sub(l.usedAt) > connectionIdleMax {
+		r.links[leader] = &link{}
+	}
+	l := r.links[leader]
+	l.usedAt = now
+	for _, c := range cursors {
+		if c.lastStableOffset < 0 {
+			c.firstLink, c.firstEpoch = l, c.leaderEpoch
+		}
+		c.interrupted = c.firstLink != l || c.firstEpoch != c.leaderEpoch
+	}
 }
 
 func (r *reader) fetchRequest(cursors []*cursor, wait time.Duration) *kmsg.FetchRequest {
@@ -198,6 +221,8 @@ func (r *reader) applyFetch(
 			if c.fail(err); c.err == nil && !routine(result.ErrorCode) {
 				r.requestFailed(partitionError{c.TopicPartition, err})
 			}
+		case c.interrupted:
+			c.fail(gateway.ErrInterrupted)
 		default:
 			c.lastStableOffset = max(c.lastStableOffset, result.LastStableOffset, 0)
 			if rawfetch.HasBatch(result.RecordBatches) {

@@ -37,9 +37,10 @@ type reader struct {
 	completions chan func()
 
 	cursors  map[gateway.TopicPartition]*cursor
-	ordered  []*cursor      // in the order of assignment
-	fetching map[int32]bool // IDs of the brokers with a fetch in flight
-	fetches  int64          // counts the fetch responses
+	ordered  []*cursor       // in the order of assignment
+	fetching map[int32]bool  // IDs of the brokers with a fetch in flight
+	fetches  int64           // counts the fetch responses
+	links    map[int32]*link // by broker ID
 
 	lookingUp   bool
 	confirming  int // the number of confirmDeleted's requests in flight
@@ -50,6 +51,9 @@ type reader struct {
 	decoder decoder
 	batches []gateway.Batch
 }
+
+// link stands for the connection on which a broker receives fetches, until one of them fails.
+type link struct{ usedAt time.Time }
 
 // cursor is the state of one assignment of a partition. Assign replaces it, so a response to an
 // earlier request changes nothing that is still in use.
@@ -65,6 +69,11 @@ type cursor struct {
 	leader, leaderEpoch int32
 	missingSince        time.Time
 
+	// The link and the leader epoch of the first successful fetch, and whether the latest one differs.
+	firstLink   *link
+	firstEpoch  int32
+	interrupted bool
+
 	fetching bool
 	// the value of reader.fetches when this cursor last received data
 	servedAt int64
@@ -74,6 +83,7 @@ type cursor struct {
 	// requestedAt is when fetched was requested, and gapEnd is Batch.GapEnd of the current Poll.
 	requestedAt time.Time
 	gapEnd      int64
+	batchEpoch  int32 // of the last record batch that was decoded
 }
 
 // NewReader implements gateway.Gateway.
@@ -87,6 +97,7 @@ func (g *Gateway) NewReader(config gateway.ReaderConfig) (gateway.Reader, error)
 	r := &reader{gateway: g, config: config, client: client,
 		completions: make(chan func(), completionsMax),
 		cursors:     map[gateway.TopicPartition]*cursor{}, fetching: map[int32]bool{},
+		links:   map[int32]*link{},
 		decoder: decoder{decompressor: kgo.DefaultDecompressor()}}
 	r.ctx, r.cancel = context.WithCancel(g.ctx)
 	return r, nil
@@ -176,6 +187,7 @@ func (r *reader) advance() {
 		}
 		batch.Next, batch.GapEnd, c.gapEnd = c.position, c.gapEnd, 0
 		batch.LastStableOffset, batch.RequestedAt = c.lastStableOffset, c.requestedAt
+		batch.LeaderEpoch = c.batchEpoch
 		r.batches = append(r.batches, batch)
 	}
 	for _, batch := range r.batches {

@@ -27,6 +27,7 @@ func Cases() []Case {
 		newCase("recreated-topic", recreatedTopic),
 		newCase("contiguous-offsets", contiguousOffsets),
 		newCase("compacted-offsets", compactedOffsets),
+		newCase("leader-epochs", leaderEpochs),
 		newCase("round-trip", roundTrip),
 		newCase("read-committed", readCommitted),
 		newCase("pause-and-seek", pauseAndSeek),

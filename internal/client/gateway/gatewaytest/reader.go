@@ -108,3 +108,21 @@ func (s *script) awaitNoLag(r gateway.Reader, p gateway.TopicPartition) {
 		return known && lag == 0
 	})
 }
+
+func leaderEpochs(s *script) {
+	p := s.topic(1)[0]
+	s.write(s.producer(""), p, "a", "b")
+	r := s.reader(p)
+	var last gateway.Batch
+	s.until("both records", func() bool {
+		for _, b := range must(r.Poll(0)) {
+			last = b
+		}
+		return last.Next == 2
+	})
+	end := func(epoch int32) int64 {
+		return must(retry(s, func() (int64, error) { return s.Gateway.EpochEnd(p, epoch) }))
+	}
+	equal("end of the records' epoch", end(last.LeaderEpoch), 2)
+	equal("end of a future epoch", end(last.LeaderEpoch+1000), gateway.NoOffset)
+}
