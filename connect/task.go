@@ -36,7 +36,7 @@ type Task struct {
 
 	// Offsets are the committed offsets of all tasks of a source connector.
 	Offsets []SourceOffset
-	// Reroutes is set for a source with a routing transform, which changes the topics of records.
+	// Reroutes is set for a connector with a routing transform, which changes the topics of records.
 	Reroutes bool
 	// IsOutbox, if set, reports whether a transform turns a source's rows for a topic into messages.
 	// Sending such a row again repeats its message.

@@ -1,6 +1,7 @@
 package bridge_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -33,6 +34,7 @@ type fixture struct {
 	ctx               context.Context
 	cluster           *nodetest.Cluster
 	admin             *kadm.Client
+	sessionTimeout    time.Duration
 	records, rejected atomic.Int64
 	failures, losses  atomic.Int64
 	parts, topicIDs   sync.Map // by name
@@ -112,7 +114,7 @@ func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop f
 	}
 	config := task.Config{Spec: suite.Must(pipeline.Parse(plugin, values, nil)), Owner: f,
 		OffsetTopic: "offsets", TransactionalID: "c-0", InstanceID: "c-0",
-		SessionTimeout: 2 * time.Second,
+		SessionTimeout: cmp.Or(f.sessionTimeout, 2*time.Second),
 		Task: connect.Task{Connector: "c", Count: 1,
 			Logger:        slog.New(slog.NewTextHandler(f, nil)),
 			ClientOptions: []kgo.Opt{kgo.SeedBrokers(f.cluster.Addrs()...)}}}

@@ -41,6 +41,10 @@ type sinkSession struct {
 	gaps      map[gateway.TopicPartition]gap
 	marks     map[gateway.TopicPartition]lossMark
 
+	continuities     map[gateway.TopicPartition]*continuity
+	reviewAt         time.Time // see reviewStalls
+	warnedOfMetadata bool
+
 	unflushed                bool // a position has moved since the last flush
 	rejected, rejectedBySink int64
 	flushedAt, flushAt       time.Time
@@ -91,6 +95,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 	s.stale = map[int]int64{}
 	s.gaps = map[gateway.TopicPartition]gap{}
 	s.marks = map[gateway.TopicPartition]lossMark{}
+	s.continuities = map[gateway.TopicPartition]*continuity{}
 	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},
@@ -111,8 +116,8 @@ func (r *sinkRunner) newSession() *sinkSession {
 }
 
 func (s *sinkSession) open() (err error) {
-	s.reader, err = s.gateway.NewReader(
-		gateway.ReaderConfig{TopicID: func(name string) [16]byte { return s.group.topic(name).ID }})
+	s.reader, err = s.gateway.NewReader(gateway.ReaderConfig{Contiguous: true,
+		TopicID: func(name string) [16]byte { return s.group.topic(name).ID }})
 	if err != nil || len(s.partitions) == 0 && len(s.group.assigned) > 0 {
 		return err // no sink is needed while all topics are suspended
 	}
@@ -166,6 +171,9 @@ func (s *sinkSession) loop() error {
 			return s.flush(true) // an offline partition must not delay the healthy topics
 		}
 		batches, err := s.reader.Poll(min(max(s.untilFlush(), 0), waitMax))
+		if err == nil {
+			batches, err = s.screen(batches)
+		}
 		if errors.Is(err, gateway.ErrStopped) {
 			if err := s.flush(true); err != nil {
 				s.Task.Logger.Warn("the last records will be consumed again", "error", err)

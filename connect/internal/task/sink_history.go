@@ -4,11 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"odradek/connect"
 	"odradek/connect/internal/restored"
 	"odradek/internal/client/gateway"
 )
+
+// timestampSkewMax is how far the timestamps of adjacent records are expected to be out of order.
+const timestampSkewMax = time.Second
 
 // checkHistory halts a topic whose log no longer has the target's last record. A target is ahead of
 // the group after a crash, but also after a restore of the brokers' disks, which keeps the topic
@@ -33,6 +37,10 @@ func (s *sinkSession) checkHistory(chosen []connect.SinkOffset) error {
 			i := slices.IndexFunc(pending, func(o connect.SinkOffset) bool {
 				return gateway.TopicPartition(o.TopicPartition) == b.TopicPartition
 			})
+			if errors.Is(b.Err, gateway.ErrInterrupted) {
+				s.reader.Assign(b.TopicPartition, pending[i].LastOffset)
+				continue
+			}
 			if err := s.checkLast(pending[i], b); err != nil {
 				return err
 			}
@@ -72,9 +80,29 @@ func (s *sinkSession) checkLast(o connect.SinkOffset, b gateway.Batch) error {
 			return nil
 		}
 	case b.GapEnd > o.LastOffset:
-		return nil // compaction may have removed it
+		if replaced, err := s.hasNewerBeforeLast(o); !replaced {
+			return err
+		}
 	}
 	return s.haltPartition(b.TopicPartition, "the target's record of offset %d is not in the log, as "+
 		"after a restore of the cluster; the target may lack the topic's records from offset %d",
 		o.LastOffset, max(s.positions[s.index[b.TopicPartition]].Offset, 0))
+}
+
+// hasNewerBeforeLast reports whether the sink would skip a record that is newer than the target's
+// last one. That is the only evidence once compaction has removed the latter's offset.
+func (s *sinkSession) hasNewerBeforeLast(o connect.SinkOffset) (bool, error) {
+	p := gateway.TopicPartition(o.TopicPartition)
+	newer, err := s.gateway.OffsetsAt(
+		o.LastTime.Add(timestampSkewMax).UnixMilli(), []gateway.TopicPartition{p})
+	if err != nil {
+		return false, err
+	}
+	if s.position(p) <= newer[0] && newer[0] < o.LastOffset {
+		return true, nil
+	}
+	s.Task.Logger.Warn("the target is ahead of the group, and compaction has removed its last "+
+		"record; if the brokers' disks were restored, alter the offsets",
+		"partition", p, "offset", o.Offset)
+	return false, nil
 }

@@ -87,6 +87,9 @@ func (s *sinkSession) finished() bool {
 
 // trialAwaits reports whether a trial has yet to fetch records of p, or to learn that it can.
 func (s *sinkSession) trialAwaits(p gateway.TopicPartition) bool {
+	if s.continuities[p].phase != consuming {
+		return true
+	}
 	lag, known := s.reader.Lag(p)
 	return !known || lag > 0 && s.positions[s.index[p]].Offset < s.limit(p)
 }

@@ -20,7 +20,9 @@ func (s *sinkSession) changed(durable []connect.SinkOffset) (changed []connect.S
 		i := s.index[gateway.TopicPartition(o.TopicPartition)]
 		// A topic that is deleted or unauthorized would fail the commit of the others.
 		usable := !s.unreadable[o.Topic] && s.group.topic(o.Topic).ID == s.stamps[i].topicID
-		if usable && o.Offset >= 0 && s.committed[i] != s.groupOffset(i, o) {
+		c := s.continuities[s.partitions[i]]
+		adopted := c.committed.Next < o.Offset && c.committed != c.witness
+		if usable && o.Offset >= 0 && (adopted || s.committed[i] != s.groupOffset(i, o)) {
 			changed = append(changed, o)
 		}
 	}
@@ -60,7 +62,7 @@ func (s *sinkSession) commitToGroup(offsets []gateway.Offset) error {
 	if len(offsets) == 0 {
 		return nil
 	}
-	result := s.producer.Commit(s.group.generation, s.withMarks(offsets))
+	result := s.producer.Commit(s.group.generation, s.withMarks(s.withWitnesses(offsets)))
 	s.group.current = s.group.current && result.Outcome != gateway.Fenced
 	return result.Err
 }

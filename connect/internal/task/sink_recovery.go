@@ -107,6 +107,7 @@ func (s *sinkSession) settleLosses() (err error) {
 		o := &s.committed[i]
 		var mark lossMark
 		mark, o.Metadata = cutMark(o.Metadata)
+		s.takeWitness(o)
 		if mark.losses == s.group.losses {
 			s.marks[o.TopicPartition] = mark
 		} else if s.group.losses != 0 {

@@ -147,7 +147,7 @@ func (s *sinkSession) fetchPositions() (err error) {
 		if deleted(stamped.topicID) {
 			o.Offset, metadata, stamped = connect.NoOffset, "", stamp{delivered: connect.NoOffset}
 		} else if stamped.truncated {
-			return s.truncatedError(o)
+			return s.truncatedError(o.TopicPartition, o.Offset)
 		}
 		position.Offset, position.Metadata = o.Offset, metadata
 		if end := s.marks[o.TopicPartition].end; o.Offset < end {
@@ -194,7 +194,7 @@ func (s *sinkSession) seek(chosen []connect.SinkOffset) (err error) {
 			unchecked, starts = unchecked[1:], starts[1:]
 		}
 		s.positions[i] = o
-		s.reader.Assign(p, o.Offset)
+		s.read(p)
 	}
 	return nil
 }
@@ -244,26 +244,26 @@ func (s *sinkSession) warnOfReplay(p gateway.TopicPartition, logStart int64) {
 // before they were read, and otherwise returns the error that stops the topic.
 func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 	p, i := b.TopicPartition, s.index[b.TopicPartition]
+	if errors.Is(b.Err, errDiverged) {
+		s.stamps[i].truncated = true
+		return s.truncatedError(p, s.position(p))
+	}
 	if !errors.Is(b.Err, gateway.ErrOffsetOutOfRange) {
 		s.deleted[p.Topic] = s.deleted[p.Topic] || errors.Is(b.Err, gateway.ErrUnknownTopic)
 		s.unreadable[p.Topic] = true
 		return &connect.TopicError{Topic: p.Topic, Err: b.Err}
 	}
-	var bounds [gateway.HighWatermark + 1]int64
-	for boundary := range bounds {
-		listed, err := s.gateway.ListOffsets(gateway.Boundary(boundary), s.partitions[i:i+1])
-		if err != nil {
-			return err
-		}
-		bounds[boundary] = listed[0]
+	bounds, err := s.listBounds(p)
+	if err != nil {
+		return err
 	}
 	from, to := s.positions[i].Offset, bounds[gateway.LogStartOffset]
 	switch policy := s.Spec.Common.String(resetSetting); {
 	case from > bounds[gateway.HighWatermark]:
 		s.stamps[i].truncated = true
-		return s.truncatedError(gateway.Offset{TopicPartition: p, Offset: from})
-	case from >= to: // the error came from a deposed leader
-		s.reader.Assign(p, from)
+		return s.truncatedError(p, from)
+	case from >= to: // the error came from a deposed leader, or the log has grown again
+		s.read(p)
 		return nil
 	case from < s.stamps[i].delivered:
 		return s.gapError(p, from, to)
@@ -276,7 +276,8 @@ func (s *sinkSession) recoverPartition(b gateway.Batch) error {
 	s.Task.ReportLoss(topicPart+p.Topic, fmt.Errorf("%v: offset %d was deleted before it was "+
 		"consumed, and %s continues at %d; raise the topic's retention", p, from, resetSetting, to))
 	s.positions[i].Offset = to
-	s.reader.Assign(p, to)
+	s.continuities[p].witness = witness{}
+	s.read(p)
 	return nil
 }
 
@@ -285,9 +286,18 @@ func (s *sinkSession) gapError(p gateway.TopicPartition, offset, logStart int64)
 		"records before offset %d have been deleted", offset, logStart)
 }
 
-func (s *sinkSession) truncatedError(o gateway.Offset) error {
-	return s.haltPartition(o.TopicPartition, "offset %d was past the end of the log, as after a "+
-		"restore of the cluster; the target may have records that the topic has lost", o.Offset)
+// listBounds returns the offset of each gateway.Boundary of p.
+func (s *sinkSession) listBounds(p gateway.TopicPartition) (
+	bounds [gateway.HighWatermark + 1]int64, _ error,
+) {
+	for boundary := range bounds {
+		listed, err := s.gateway.ListOffsets(gateway.Boundary(boundary), []gateway.TopicPartition{p})
+		if err != nil {
+			return bounds, err
+		}
+		bounds[boundary] = listed[0]
+	}
+	return bounds, nil
 }
 
 // haltPartition returns the error that halts a topic until p has another offset.

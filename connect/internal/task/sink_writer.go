@@ -36,6 +36,7 @@ type writer struct {
 func (w *writer) open(ctx context.Context) (err error) {
 	task := w.task
 	task.Commit, task.Tolerant = w.commit, w.Spec.Errors.Tolerate
+	task.Reroutes = w.Spec.Reroutes()
 	task.Reject = func(r connect.SinkRecord, cause error) error {
 		return w.reject([]deadLetter{{Origin: r.Origin, cause: cause, written: true}})
 	}

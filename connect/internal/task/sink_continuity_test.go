@@ -1,0 +1,175 @@
+package task
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"testing"
+	"time"
+
+	"odradek/connect"
+	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/ancestry"
+	"odradek/internal/testing/suite"
+)
+
+// scriptedLog is a partition with one character per offset: a record whose timestamp is that
+// character, a marker (|), or an offset that is compacted (.), expired (_) or unreadable (?).
+type scriptedLog struct {
+	gateway.Gateway
+	gateway.Reader
+	text     string
+	epochEnd int64
+	losses   []ancestry.Loss
+	offset   int64
+	now      time.Time
+}
+
+func (l *scriptedLog) Close()                                   {}
+func (l *scriptedLog) Now() time.Time                           { return l.now }
+func (l *scriptedLog) Assign(_ gateway.TopicPartition, o int64) { l.offset = o }
+
+func (l *scriptedLog) first(test func(byte) bool) int64 {
+	if i := slices.IndexFunc([]byte(l.text), test); i >= 0 {
+		return int64(i)
+	}
+	return int64(len(l.text))
+}
+
+func (l *scriptedLog) Lag(gateway.TopicPartition) (int64, bool) {
+	return 0, l.offset == int64(len(l.text))
+}
+
+func (l *scriptedLog) EpochEnd(gateway.TopicPartition, int32) (int64, error) {
+	return l.epochEnd, nil
+}
+
+func (l *scriptedLog) OffsetsAt(millis int64, _ []gateway.TopicPartition) ([]int64, error) {
+	return []int64{l.first(func(c byte) bool { return int64(c) >= millis })}, nil
+}
+
+func (l *scriptedLog) ListOffsets(b gateway.Boundary, _ []gateway.TopicPartition) ([]int64, error) {
+	return []int64{l.first(func(c byte) bool { return b == gateway.LogStartOffset && c != '_' })}, nil
+}
+
+func (l *scriptedLog) DescribeAncestry([]string) (ancestry.Report, error) {
+	return ancestry.Report{Topics: []ancestry.Topic{{Losses: l.losses}}}, nil
+}
+
+func (l *scriptedLog) next() []gateway.Batch {
+	l.now = l.now.Add(reviewInterval / 2)
+	text := l.text + "?________"
+	var b gateway.Batch
+	for text[l.offset] == '.' {
+		l.offset++
+		b.GapEnd = l.offset
+	}
+	switch c := text[l.offset]; c {
+	case '?':
+		return nil
+	case '_':
+		b.Err = gateway.ErrOffsetOutOfRange
+	case '|':
+	default:
+		b.Records = []gateway.Record{{Offset: l.offset, Timestamp: int64(c), Value: []byte{c}}}
+	}
+	l.offset++
+	b.Next = l.offset
+	return []gateway.Batch{b}
+}
+
+func (l *scriptedLog) session(c *continuity, position int64) *sinkSession {
+	r := &runner{gateway: l}
+	r.Task.Logger = slog.New(slog.DiscardHandler)
+	return &sinkSession{sinkRunner: &sinkRunner{runner: r, group: &membership{}}, reader: l,
+		partitions: []gateway.TopicPartition{{}}, positions: []connect.SinkOffset{{Offset: position}},
+		continuities: map[gateway.TopicPartition]*continuity{{}: c}}
+}
+
+// consume returns the records that a sink receives from a position on.
+func (l *scriptedLog) consume(c *continuity, position int64) (received string) {
+	s := l.session(c, position)
+	s.read(s.partitions[0])
+	for range 10 * stallsMax {
+		for _, b := range suite.Must(s.screen(l.next())) {
+			if errors.Is(b.Err, errDiverged) {
+				return received + "HALT"
+			}
+			for _, record := range b.Records {
+				received += string(record.Value)
+			}
+			s.positions[0].Offset = b.Next
+		}
+	}
+	return received
+}
+
+func TestContinuity(t *testing.T) {
+	recovery := []ancestry.Loss{{Start: 3, End: 7, Tail: true}}
+	for name, c := range map[string]struct {
+		text               string
+		epochEnd, position int64
+		losses             []ancestry.Loss
+		want               string
+	}{
+		"unchanged":               {"a|cd|ef", 7, 5, nil, "ef"},
+		"target behind":           {"a|cd|ef", 7, 2, nil, "cdef"},
+		"target ahead":            {"a|cd|efg", 8, 7, nil, "g"},
+		"marker written again":    {"a|cd|ef", 4, 5, nil, "ef"},
+		"compacted":               {"a|c..ef", 7, 5, nil, "ef"},
+		"expired":                 {"_____ef", 7, 5, nil, "ef"},
+		"unreadable":              {"?????ef", 7, 5, nil, "ef"},
+		"recovered":               {"a|c....e", 3, 5, recovery, "e"},
+		"another record":          {"a|cb|ef", 7, 5, nil, "HALT"},
+		"marker for a record":     {"a|c||ef", 7, 5, nil, "HALT"},
+		"record for a marker":     {"a|cdbef", 7, 5, nil, "HALT"},
+		"record after the start":  {"____bef", 7, 5, nil, "HALT"},
+		"ends at the record":      {"a|c", 3, 5, nil, "HALT"},
+		"ends within an intent":   {"a|", 2, 2, nil, "HALT"},
+		"election and compaction": {"a|b..ef", 2, 5, nil, "HALT"},
+		"restore and compaction":  {"a|x..yz", 7, 5, nil, "HALT"},
+		"election and unreadable": {"?????ef", 2, 5, nil, "HALT"},
+	} {
+		var state continuity
+		(&scriptedLog{text: "a|cd|"}).consume(&state, 0)
+		log := &scriptedLog{text: c.text, epochEnd: c.epochEnd, losses: c.losses}
+		if got := log.consume(&state, c.position); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestWitnessBelongsToItsTopicAndOffset(t *testing.T) {
+	id, want := [16]byte{1}, witness{Last: 4, Next: 5, Checksum: 6}
+	for _, metadata := range []string{"", "[3] ", fmt.Sprintf("%x", id)} {
+		plain := stamp{topicID: id}.encode(metadata)
+		o := gateway.Offset{Offset: 5, Metadata: plain}
+		o.Metadata, _ = want.insert(id, o)
+		marked := lossMark{losses: 1}.insert(o.Metadata)
+		before, _ := decodeStamp(plain)
+		if after, _ := decodeStamp(marked); after != before {
+			t.Errorf("the stamp %v becomes %v", before, after)
+		}
+		_, o.Metadata = cutMark(marked)
+		expect := func(id [16]byte, want witness) {
+			if got, rest := cutWitness(id, o); got != want || rest != plain {
+				t.Errorf("%q decodes to %v and %q", plain, got, rest)
+			}
+		}
+		expect(id, want)
+		expect([16]byte{2}, witness{})
+		o.Offset++
+		expect(id, witness{})
+	}
+}
+
+func TestCompactedLastRecordOfATarget(t *testing.T) {
+	target := connect.SinkOffset{LastOffset: 3, LastTime: time.UnixMilli('e').Add(-timestampSkewMax)}
+	for text, want := range map[string]bool{"abc.e": false, "abx.z": true, "xbc.e": false} {
+		s := (&scriptedLog{text: text}).session(nil, 1)
+		if got := suite.Must(s.hasNewerBeforeLast(target)); got != want {
+			t.Errorf("%s: got %t", text, got)
+		}
+	}
+}
