@@ -8,9 +8,9 @@
 // continues after the range. A task never has to reproduce an object, so clocks and changes of
 // configuration cause neither duplicates nor gaps.
 //
-// The sink never replaces an object. If a partition starts at an offset that the sink has not
-// committed, a survey lists its objects. A range that is already archived becomes a replay, which
-// compares the records with the objects, and either skips them or halts the topic.
+// The sink never replaces an object. If a partition starts at an offset that this process has not
+// just committed, a survey lists its objects. A range that is already archived becomes a replay,
+// which compares the records with the objects, and either skips them or halts the topic.
 //
 // Read sink.go first, then publish.go, intent.go, survey.go, replay.go and restore.go. See
 // docs/guides/connectors/s3.md.

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	// maxIntentBytes stays below the brokers' default offset.metadata.max.bytes.
-	maxIntentBytes = 3800
+	// maxIntentBytes leaves space for the worker; see connect.SinkOffset.Metadata.
+	maxIntentBytes = 3700
 	// manifestDirectory is below topics.dir. Query engines skip names that start with an underscore.
 	manifestDirectory = "_uploads/"
 )
@@ -26,14 +26,11 @@ type intent struct {
 	Manifest string   `json:"manifest,omitempty"`
 	// Rewound is set if the archive may have later ranges, so that the next sink needs a survey.
 	Rewound bool `json:"rewound,omitempty"`
-	// Period is the batch's sink.clockPeriod.
-	Period int64 `json:"period,omitempty"`
 }
 
 // encodeIntent returns the offset metadata of a batch, and writes its manifest if it needs one.
 func (s *sink) encodeIntent(ctx context.Context, b *batch) (string, error) {
-	in := intent{upload: b.objects[0].upload, Rewound: s.surveys[b.partition] != nil,
-		Period: s.clockPeriod(b.firstTime)}
+	in := intent{upload: b.objects[0].upload, Rewound: s.surveys[b.partition] != nil}
 	if len(b.objects) > 1 {
 		in.upload = upload{Bucket: in.Bucket, label: label{offsetRange: b.offsetRange}}
 		for _, o := range b.objects {
@@ -65,9 +62,10 @@ func (s *sink) retireManifest(
 
 // Resume resolves the uploads that the previous owners of the partitions had begun.
 func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
+	expireRecent(s.now())
 	for i, o := range offsets {
 		s.resumed[o.TopicPartition] = o
-		if restored.MayLackCommits(o) || o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
+		if !s.isLatest(o) || o.Metadata != s.offsetMetadata(o.TopicPartition, o.Offset) {
 			s.surveys[o.TopicPartition] = &survey{position: o.Offset}
 		}
 		var in intent
@@ -103,8 +101,7 @@ func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) er
 	}); err != nil {
 		return err
 	}
-	latest := !in.Rewound && !restored.MayLackCommits(*o) && in.Period == s.clockPeriod(s.now())
-	if o.Offset == in.Start && latest {
+	if !in.Rewound && s.isLatest(*o) {
 		delete(s.surveys, o.TopicPartition)
 	}
 	present, missing := slices.Index(uploaded, true), slices.Index(uploaded, false)

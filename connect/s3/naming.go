@@ -240,11 +240,14 @@ func (n *naming) topicPrefix(stem string) string {
 func (n *naming) parseKey(key, topic string) (p connect.TopicPartition, o listedObject, ok bool) {
 	name := key[strings.LastIndexByte(key, '/')+1:]
 	numbers, ok := strings.CutPrefix(name, url.QueryEscape(topic)+n.delimiter)
+	if !ok {
+		return p, o, false
+	}
 	number, rest, _ := strings.Cut(numbers, n.delimiter)
 	suffix := strings.TrimLeft(rest, "0123456789")
 	partition, badPartition := strconv.ParseInt(number, 10, 32)
 	offset, badOffset := strconv.ParseInt(strings.TrimSuffix(rest, suffix), 10, 64)
-	if !ok || badPartition != nil || badOffset != nil {
+	if badPartition != nil || badOffset != nil {
 		return p, o, false
 	}
 	p = connect.TopicPartition{Topic: topic, Partition: int32(partition)}

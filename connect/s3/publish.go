@@ -95,6 +95,7 @@ func (s *sink) commitIntents(ctx context.Context, batches []*batch) error {
 	if len(offsets) == 0 {
 		return nil
 	}
+	s.remember(offsets)
 	return s.task.Commit(offsets)
 }
 

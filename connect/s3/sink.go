@@ -195,6 +195,7 @@ func (s *sink) Checkpoint(ctx context.Context, consumed []connect.SinkOffset, cl
 			return nil, s.saveOtherTopics(ctx, err)
 		}
 	}
+	s.remember(durable)
 	return durable, nil
 }
 

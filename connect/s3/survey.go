@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"net/http"
 	"path"
 	"slices"
@@ -23,8 +24,8 @@ const maxCandidates = 16
 // keysPerPage is the size of a response to a listing.
 const keysPerPage = 1000
 
-// survey lists the existing objects of a partition whose position may be within its archive,
-// because no sink of this version has committed it. It ends once the partition has passed them all.
+// survey lists the existing objects of a partition whose position may be within its archive;
+// see recent.go. It ends once the partition has passed them all.
 type survey struct {
 	position int64 // when the sink was opened
 	listed   bool
@@ -41,30 +42,13 @@ type listedObject struct {
 	prefix, suffix unique.Handle[string]
 }
 
-// offsetMetadata marks an offset that is past the archive, so that the next sink needs no survey.
+// offsetMetadata marks an offset that is past the archive, so that it may need no survey.
 // It repeats the offset, because some tools keep the metadata when they change that.
 func (s *sink) offsetMetadata(p connect.TopicPartition, offset int64) string {
 	if s.surveys[p] != nil {
 		return ""
 	}
-	next := s.now()
-	if b := s.batches[p]; b != nil {
-		next = b.firstTime
-	}
-	if period := s.clockPeriod(next); period != 0 {
-		return fmt.Sprint("s3-sink ", offset, " ", period)
-	}
 	return fmt.Sprint("s3-sink ", offset)
-}
-
-// clockPeriod returns the period of a time if the wall clock chooses the directories, or else 0.
-// An offset from a backup of the brokers' disks may precede objects. Equal keys reveal them only
-// within the period of its commit, so a later sink needs a survey.
-func (s *sink) clockPeriod(at time.Time) int64 {
-	if s.naming.extractor != "Wallclock" {
-		return 0
-	}
-	return s.naming.periodStart(at, s.naming.period)
 }
 
 // findArchived returns the archived range that contains a record, or nil.
@@ -80,11 +64,13 @@ func (s *sink) findArchived(
 		return nil, nil // the caller rejects the record
 	}
 	if !v.listed {
-		if err := s.surveyTopic(ctx, r.Topic, s.naming.topicPrefix(stem)); err != nil {
+		if err := s.runSurveys(ctx, r.Topic, stem); err != nil {
 			return nil, err
 		}
 	}
-	for _, o := range slices.Backward(v.pass(r.Offset)) {
+	candidates := v.pass(r.Offset)
+	undecided := len(candidates) == maxCandidates
+	for _, o := range slices.Backward(candidates) {
 		l, err := s.labelOf(ctx, o, r.TopicPartition)
 		if err != nil {
 			return nil, err
@@ -100,11 +86,16 @@ func (s *sink) findArchived(
 			found.archiveEnd = v.archiveEnd
 			return found, nil
 		} else if own {
+			undecided = false
 			break
 		} else if found.End > r.Offset {
 			s.store.warnOnce("writing records that another connector or version 0.3 has archived in "+
 				"another directory or format", "key", s.naming.stemOf(o)+o.suffix.Value())
 		}
+	}
+	if undecided {
+		s.store.warnOnce("the nearest objects are not this connector's, so a rewind into the middle of "+
+			"its own object would write records again", "record", r.String())
 	}
 	if len(v.objects) == 0 {
 		delete(s.surveys, r.TopicPartition)
@@ -138,15 +129,39 @@ func (s *sink) labelOf(ctx context.Context, o listedObject, p connect.TopicParti
 	return l, nil
 }
 
-// surveyTopic fills in the surveys of a topic's partitions from one listing of prefix.
-func (s *sink) surveyTopic(ctx context.Context, topic, prefix string) error {
+// runSurveys fills in the surveys of at least the topic whose next object would have stem.
+func (s *sink) runSurveys(ctx context.Context, topic, stem string) error {
+	if s.task.Reroutes { // the topic's objects may be in any directory
+		var topics []string
+		for p := range s.surveys {
+			topics = append(topics, p.Topic)
+		}
+		slices.Sort(topics)
+		err := s.surveyTopics(ctx, slices.Compact(topics), s.naming.prefix)
+		if responseOf(err).StatusCode != http.StatusForbidden {
+			return err
+		}
+		s.store.warnOnce("if a transform spreads a topic over several directories, a rewind or restore "+
+			"can write records again; allow s3:ListBucket for all of topics.dir", "error", err)
+	}
+	return s.surveyTopics(ctx, []string{topic}, s.naming.topicPrefix(stem))
+}
+
+// surveyTopics fills in the surveys of the topics' partitions from one listing of prefix.
+func (s *sink) surveyTopics(ctx context.Context, topics []string, prefix string) error {
+	pending := maps.Clone(s.surveys)
+	maps.DeleteFunc(pending, func(p connect.TopicPartition, v *survey) bool {
+		return v.listed || !slices.Contains(topics, p.Topic)
+	})
 	options, count := minio.ListObjectsOptions{Prefix: prefix, Recursive: true}, 0
 	for info := range s.store.client.ListObjectsIter(ctx, s.store.bucket, options) {
 		if info.Err != nil {
 			return upload{Bucket: s.store.bucket, Key: prefix}.wrap("list", info.Err)
 		}
-		if p, o, ok := s.naming.parseKey(info.Key, topic); ok && s.surveys[p] != nil {
-			s.surveys[p].add(o, info.LastModified)
+		for _, topic := range topics {
+			if p, o, ok := s.naming.parseKey(info.Key, topic); ok && pending[p] != nil {
+				pending[p].add(o, info.LastModified)
+			}
 		}
 		if count++; count%keysPerPage == 0 {
 			if err := s.task.KeepAlive(); err != nil {
@@ -154,25 +169,41 @@ func (s *sink) surveyTopic(ctx context.Context, topic, prefix string) error {
 			}
 		}
 	}
-	for p, v := range s.surveys {
-		if p.Topic != topic {
-			continue
-		}
-		if v.listed = true; len(v.objects) == 0 {
-			continue
-		}
-		switch newest, err := s.labelOf(ctx, v.newest, p); {
-		case err != nil:
+	for p, v := range pending {
+		if err := s.finishListing(ctx, p, v); err != nil {
 			return err
-		case newest == nil: // an earlier topic or another program wrote this archive
-			v.objects = nil
-		case newest.writer == s.store.writer:
-			v.archiveEnd, _ = s.sharedEnd(p, newest.offsetRange)
-			s.reportLost(p, newest.offsetRange)
 		}
-		v.trim()
 	}
 	return ctx.Err() // a cancelled listing ends without an error
+}
+
+// finishListing finds the end of a partition's archive.
+func (s *sink) finishListing(ctx context.Context, p connect.TopicPartition, v *survey) error {
+	v.listed = true
+	if len(v.objects) == 0 {
+		return nil
+	}
+	v.trim()
+	newest, err := s.labelOf(ctx, v.newest, p)
+	if err != nil {
+		return err
+	}
+	if newest != nil && newest.writer == s.store.writer {
+		v.archiveEnd, _ = s.sharedEnd(p, newest.offsetRange)
+		s.reportLost(p, newest.offsetRange)
+	}
+	// A few objects of an earlier topic or another program should not keep the survey open.
+	for i := 0; i < maxCandidates && len(v.objects) > 0; i++ {
+		last := len(v.objects) - 1
+		if v.objects[last].offset <= v.position {
+			break
+		}
+		if l, err := s.labelOf(ctx, v.objects[last], p); err != nil || l != nil {
+			return err
+		}
+		v.objects = v.objects[:last]
+	}
+	return nil
 }
 
 func (v *survey) add(o listedObject, modified time.Time) {

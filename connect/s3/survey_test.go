@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -100,4 +101,53 @@ func FuzzParseKey(f *testing.F) {
 			t.Errorf("%q has the stem %q", key, n.stemOf(o))
 		}
 	})
+}
+
+func TestOffsetsFromADiskBackup(t *testing.T) {
+	for _, intent := range []bool{false, true} {
+		for _, later := range []string{"", "partitioner.class=DailyPartitioner"} {
+			f := newFixture(t)
+			s := f.open("flush.size=2")
+			suite.NoError(t, s.consume(0, 2))
+			if !intent {
+				suite.NoError(t, s.checkpoint(true))
+			}
+			backup := f.committed
+			f.archive("flush.size=3 "+later, 8)
+			f.committed = backup
+			s = f.open("")
+			if later == "" {
+				s.positions[0].Offset++ // retention has deleted the first record
+			}
+			suite.NoError(t, s.consume(0, 9), s.checkpoint(true))
+			f.expectEachOnce(9)
+		}
+	}
+}
+
+func TestRewindOfATopicThatIsRoutedByTime(t *testing.T) {
+	for _, later := range []int64{0, 7} { // by the records' times, and by a clock
+		f := newFixture(t)
+		for _, run := range []struct{ from, to, shift int64 }{{0, 6, 0}, {1, 8, later}} {
+			f.committed = [2]connect.SinkOffset{{Offset: run.from}, {Offset: 100 + run.from}}
+			route := func(r *connect.SinkRecord) { r.Topic = fmt.Sprint("t-", r.Origin.Offset/2+run.shift) }
+			s := f.open("")
+			s.task.Reroutes = true
+			suite.NoError(t, s.consume(0, run.to, route), s.consume(1, 102, route), s.checkpoint(true))
+		}
+		if objects := f.objects(); len(objects) != 5 {
+			t.Errorf("got %v", objects)
+		}
+	}
+}
+
+func TestRewindAfterAnotherTopicHasWritten(t *testing.T) {
+	f := newFixture(t)
+	f.archive("", 3)
+	other := *f
+	other.topicID = 1
+	other.archive("", 4)
+	f.committed[0].Offset = 1
+	f.archive("", 3)
+	f.expect("t+0+0.json:[0 1 2] t+0+3.json:[3]")
 }
