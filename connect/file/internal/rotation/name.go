@@ -54,6 +54,9 @@ func (n Name) Scheme() string { return digits.ReplaceAllString(n.Stem, "#") }
 // Shape is like Scheme, but also covers serial numbers and dates that are written with letters.
 func (n Name) Shape() string { return serial.ReplaceAllString(n.Stem, "#") }
 
+// IsBackup reports whether the name is more usual for a copy than for a generation.
+func (n Name) IsBackup() bool { return strings.Contains(n.Stem+".", ".bak.") }
+
 // Stamp returns the date and time in the name, if they sort as text.
 func (n Name) Stamp() string { return stamp.FindString(n.Stem) }
 

@@ -116,6 +116,10 @@ func (p *plan) apply() {
 		if c.order = order; c.missing == 0 || i == len(cursors)-1 {
 			c.target, c.history = p.target, p.history
 		}
+		c.copies = ""
+		if i == len(cursors)-1 {
+			c.copies = p.copies
+		}
 	}
 	l.cursors, l.checked, l.due, l.postponed = cursors, p.start, time.Time{}, time.Time{}
 	for _, loss := range p.losses {

@@ -59,7 +59,13 @@ func (p *plan) isOriginal(f *file) bool {
 	if c == nil || c.isBlank() {
 		return c != nil && c.isLive() && c.reader != nil
 	}
-	return p.holds(f, c) && (f.compressed == c.isArchive() || f.path == c.path)
+	return p.holds(f, c) && (f.compressed == c.isArchive() || f.path == c.path) && !p.isRefreshed(f)
+}
+
+// isRefreshed reports whether f is a retired copy that a longer one has overwritten.
+func (p *plan) isRefreshed(f *file) bool {
+	c := f.previous
+	return !c.isLive() && c.line == unknownLine && c.sent == c.end && f.modified != c.modified
 }
 
 // isRelevant reports whether f could get a cursor.
@@ -77,6 +83,8 @@ func (p *plan) isCopy(f, source *file, precedes bool) bool {
 		// An archive in progress may be unreadable, and is expensive to compare in full.
 		return !p.probe(f) || p.startsWith(source, f) && (f.compressed || p.has(source, f.end))
 	case twin && (f.Temporary && !source.Temporary || !p.isFree(source) && !source.Temporary):
+	case source != p.live && source.IsBackup() && !f.IsBackup():
+		return false // findBackups prefers the generation
 	case !precedes && !twin, !twin && f.Scheme() == source.Scheme() && source != p.live:
 		return false
 	case source.Temporary:
@@ -97,7 +105,7 @@ func (p *plan) isCopy(f, source *file, precedes bool) bool {
 // beginsAlike reports whether f, with which the live file starts, was written independently of it.
 func (p *plan) beginsAlike(f *file) bool {
 	switch c := p.log.live(); {
-	case f.Temporary:
+	case f.Temporary, p.isListed(f):
 		return false
 	case !f.certain:
 		return p.age(f) >= copyTime
@@ -107,10 +115,11 @@ func (p *plan) beginsAlike(f *file) bool {
 		if p.age(f) < settleTime && p.matched[f.path] {
 			p.postpone(copyTime)
 		}
-		return p.age(f) >= settleTime
+		return p.age(f) >= settleTime && !p.isBackupOfLive(f)
 	default:
 		replaced := c == nil || !c.unverified && c.inode != p.live.id.inode
-		return replaced && len(f.sample) < sampleBytes && (f.compressed || f.modified <= p.live.modified)
+		older := f.compressed || f.modified <= p.live.modified
+		return replaced && len(f.sample) < sampleBytes && older && !p.isBackupOfLive(f)
 	}
 }
 
@@ -126,15 +135,19 @@ func (p *plan) isPrefix(f, source *file) bool {
 	return p.startsWith(source, f) && p.has(source, p.trueEnd(f)) && f.err == nil
 }
 
-// retire gives a lasting copy a cursor at its end, so that it is not read when its source is gone.
+// retire gives a lasting copy a cursor at its end, so that scans need not compare it any more.
 func (p *plan) retire(f *file) {
-	c := f.copyOf.cursor
-	if !p.matched[f.path] || p.age(f) < backupTime || c == nil || f.Stem == f.copyOf.Stem ||
-		f.copyOf.Temporary {
+	if !p.matched[f.path] || p.age(f) < backupTime || !p.isListed(f) {
 		return
 	}
-	if end := p.trueEnd(f); f.err == nil && end.Position > 0 && end.Position <= c.sent.Position {
-		p.warn(f.path, "not reading a copy of lines that have been sent", "original", c.path)
+	// Until its lines have been sent, the copy can replace its original.
+	end := p.trueEnd(f)
+	needed := func(c *cursor) bool {
+		return c.hasUnread() && c.sent.Position < end.Position && c.sharedOpening(f.sample) > 0
+	}
+	twin := f.copyOf != nil && (f.Stem == f.copyOf.Stem || f.copyOf.Temporary)
+	if f.err == nil && !twin && !slices.ContainsFunc(p.log.cursors, needed) {
+		p.warn(f.path, "not reading a copy of lines that have been sent")
 		p.claim(f, &cursor{})
 		f.seek = &end
 	}

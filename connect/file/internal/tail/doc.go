@@ -7,6 +7,7 @@
 //
 //	members.go  collect the files that may belong to the log
 //	copies.go   set aside those that only repeat another one
+//	backups.go  do the same for copies that no truncation has followed
 //	match.go    find the file of each cursor, by the strongest evidence first
 //	plan.go     select the new files
 //	apply.go    check that nothing has moved meanwhile, and apply the plan

@@ -22,17 +22,19 @@ type file struct {
 	previous *cursor // had the same inode
 
 	// These are set by probe. The end of an archive is that of its sample.
-	probed     bool
-	err        error
-	sample     []byte
-	end        content.Mark
-	compressed bool
-	encoding   lines.Encoding
+	probed        bool
+	err           error
+	sample        []byte
+	end           content.Mark
+	compressed    bool
+	encoding      lines.Encoding
+	born, renamed int64 // see inodeTimes
 
-	copyOf *file
-	cursor *cursor
-	known  bool          // cursor belongs to the log already
-	seek   *content.Mark // a new position for cursor
+	copyOf    *file
+	resembles *file // starts with all of this file, which may still be a generation
+	cursor    *cursor
+	known     bool          // cursor belongs to the log already
+	seek      *content.Mark // a new position for cursor
 }
 
 // isUnchanged reports whether the last scan saw f as it is, possibly under another name.
@@ -40,6 +42,9 @@ func (f *file) isUnchanged() bool {
 	c := f.previous
 	return c != nil && c.seen == entry{c.path, f.id, f.size, f.modified}
 }
+
+// hasInodeOf excludes the reuse of an archive's inode for a plain file, and the reverse.
+func (f *file) hasInodeOf(c *cursor) bool { return f.previous == c && f.Archive == c.isArchive() }
 
 func (s *scan) age(f *file) time.Duration { return s.start.Sub(time.Unix(0, f.modified)).Abs() }
 
@@ -81,6 +86,7 @@ func (s *scan) measure(f *file, r *content.Reader) (err error) {
 		return err
 	}
 	f.compressed, f.encoding = r.Compressed(), lines.Detect(f.sample, s.Encoding)
+	f.born, f.renamed = inodeTimes(r.File)
 	c := f.previous
 	switch {
 	case f.compressed:

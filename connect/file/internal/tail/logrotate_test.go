@@ -20,6 +20,7 @@ func TestLogrotate(t *testing.T) {
 	for _, directives := range []string{
 		"create", "nocreate\ncompress", "create\ncompress\ndelaycompress", "copytruncate",
 		"copytruncate\ncompress", "create\nextension .log\ncompress", "renamecopy",
+		"copy", "copy\ncompress",
 		"create\ncompress\nolddir old\ncreateolddir",
 	} {
 		for _, pattern := range []string{"d/a.log", "d/*"} {

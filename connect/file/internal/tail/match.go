@@ -14,6 +14,7 @@ func decide(plans ...*plan) {
 	for _, step := range []func(*plan){
 		matchBy((*plan).isUntouched),
 		(*plan).findCopies,
+		(*plan).findBackups,
 		matchBy((*plan).isSameGeneration),
 		matchBy((*plan).isContinuation),
 		matchBy((*plan).isReplacement),
@@ -23,6 +24,7 @@ func decide(plans ...*plan) {
 		(*plan).matchOlderVersion,
 		matchBy((*plan).isEdited),
 		(*plan).adopt,
+		(*plan).listCopies,
 	} {
 		for _, p := range plans {
 			if p.err == nil {
@@ -120,7 +122,10 @@ func (p *plan) isReplacement(f *file, c *cursor) bool {
 // isFullCopy finds the content under any name that is related to the log.
 func (p *plan) isFullCopy(f *file, c *cursor) bool {
 	if f == p.live {
-		return (f.previous == c || f.modified <= c.modified) && !p.isAfterLive(f) && p.holds(f, c)
+		return (f.hasInodeOf(c) || f.modified <= c.modified) && !p.isAfterLive(f) && p.holds(f, c)
+	}
+	if p.isListed(f) && p.trueEnd(f) == c.end {
+		return p.holds(f, c)
 	}
 	return isRecent(f, c) && (f.previous == c || !p.isAfterLive(f)) && p.holds(f, c) &&
 		(c.archiveSize == 0 || p.trueEnd(f) == c.end)
@@ -190,11 +195,11 @@ func (p *plan) resumeInPrefix(f *file, c *cursor) bool {
 
 // isEdited finds a file that has changed only after the position, or that cannot be checked now.
 func (p *plan) isEdited(f *file, c *cursor) bool {
-	if f.path != c.path && f.previous != c {
+	if f.path != c.path && !f.hasInodeOf(c) {
 		return false
 	}
 	if !p.probe(f) {
-		return f.previous == c && f.Archive == c.isArchive()
+		return f.hasInodeOf(c)
 	}
 	if c.sent.Position == 0 || !c.padded && p.countNew() > 0 || !c.hasHead(f.sample) ||
 		!p.has(f, c.sent) {

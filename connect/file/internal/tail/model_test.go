@@ -21,7 +21,8 @@ type model struct {
 	t          *rapid.T
 	live       string
 	generation int
-	packs      bool   // the scheme compresses
+	packs      bool // the scheme compresses
+	backsUp    bool
 	writer     string // how lines get into the file
 	position   int
 	want       []string
@@ -166,6 +167,12 @@ func (m *model) writeLine(line string) {
 	m.worker()
 }
 
+// backUp copies the live file over its previous backup.
+func (m *model) backUp() {
+	m.write(m.live+".bak", m.contents(m.live), os.O_TRUNC)
+	m.worker()
+}
+
 // expire deletes the generations once they have been read.
 func (m *model) expire() {
 	m.settle()
@@ -191,6 +198,9 @@ func (m *model) fill(header string) {
 			line = "+" + line
 		}
 		m.writeLine(line)
+		if m.backsUp && i > 0 && m.chance("backup") {
+			m.backUp()
+		}
 	}
 }
 
@@ -204,6 +214,7 @@ func checkScheme(t *rapid.T, scheme string) {
 	m.link(m.live, "hop")
 	m.link("../hop", "links/a")
 	m.packs = m.chance("packs")
+	m.backsUp = m.chance("backs up")
 	m.writer = m.choose("writer", "appends", "preallocates", "keeps its position")
 	multiline := m.chance("multiline")
 	if multiline {

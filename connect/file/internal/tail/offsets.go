@@ -44,6 +44,7 @@ type state struct {
 	target      string // where origin leads, if it has symbolic links
 	order       int64  // ascends with the generations of a log
 	history     int64  // generations without a cursor up to this modification time are not new
+	copies      string // the copyID of each of the log's copies; set in its last cursor
 	inode       uint64 // without the device number, which can change at a reboot
 	base        uint64 // the inode of the pattern's base directory
 	modified    int64
@@ -77,6 +78,7 @@ func (c *cursor) encodeOffset() connect.SourceOffset {
 	}
 	setIf(c.opening != "", "opening", c.opening)
 	setIf(c.origin != c.path, "origin", c.origin)
+	setIf(c.copies != "", "copies", c.copies)
 	setIf(c.target != "", "target", c.target)
 	setIf(c.sent.Position == 0 && c.hasData, "unread", true)
 	setIf(c.padded, "preallocated", true)
@@ -113,6 +115,7 @@ func decodeOffset(o connect.SourceOffset) (*cursor, error) {
 		c.sent.Position = position
 	}
 	c.origin, c.target = cmp.Or(text("origin"), filepath.Clean(c.path)), text("target")
+	c.copies = text("copies")
 	return c, nil
 }
 

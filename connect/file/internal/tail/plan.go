@@ -19,6 +19,7 @@ type plan struct {
 	origin            string
 	target, oldTarget string
 	history           int64
+	copies            string
 	newFrom           int64 // generations since the last scan have at least this modification time
 
 	members   []member
@@ -37,6 +38,7 @@ func (s *scan) newPlan(l *log) *plan {
 	for _, c := range l.cursors {
 		p.oldTarget, p.history = c.target, max(p.history, c.history)
 		p.newFrom = max(p.newFrom, c.modified)
+		p.copies += c.copies
 	}
 	if c := l.live(); c != nil {
 		p.newFrom = c.modified
@@ -83,7 +85,7 @@ func (p *plan) isNew(f *file) bool {
 // countNew counts the new generations that have no cursor.
 func (p *plan) countNew() (n int) {
 	for _, f := range p.files {
-		if f.certain && p.isFree(f) && p.isNew(f) {
+		if f.certain && p.isFree(f) && p.isNew(f) && !p.isListed(f) {
 			n++
 		}
 	}
@@ -93,6 +95,7 @@ func (p *plan) countNew() (n int) {
 // adopt gives new cursors to the live file and to the generations that are to be read.
 func (p *plan) adopt() {
 	rotated := p.inferScheme()
+	p.findBackups()
 	p.noteGap()
 	history, first := p.history, true // first: no older generation has a cursor
 	for _, f := range p.files {
@@ -105,6 +108,9 @@ func (p *plan) adopt() {
 			p.held[f.path] = true
 			p.retire(f)
 		case !p.isFree(f):
+		case p.isListed(f):
+			p.held[f.path] = true
+			p.retire(f)
 		case p.isWanted(f, isNew):
 			if !p.probe(f) && f != p.live && f.previous == nil && p.age(f) < settleTime {
 				p.postpone(settleTime) // it may get its permissions or its end in a moment
@@ -114,6 +120,10 @@ func (p *plan) adopt() {
 			p.held[f.path] = true
 		case isNew && !p.matched[f.path] && !f.Temporary && !p.isArchivedLog(f):
 			p.noteSkipped(f)
+		}
+		if f.resembles != nil && f.resembles.copyOf == nil && f.cursor != nil && f.seek == nil {
+			p.warn(f.path, "reading a generation with which another file starts; if it is a copy, its "+
+				"lines are sent again", "other", f.resembles.path)
 		}
 		first = first && f.cursor == nil
 		if f.certain && p.owners[f.id] == "" && !f.Temporary && f.modified <= p.start.UnixNano() &&

@@ -79,6 +79,8 @@ func TestPatterns(t *testing.T) {
 			"gzip a.1; expect 2"},
 		{"identical generations", "a", "add a 1|; expect 1; mv a a.1; gzip a.1; add a 1|; expect 1;" +
 			"rm a.1.gz; mv a a.1; gzip a.1; add a 1|; expect 1"},
+		{"inode of an archive", "a", "add a 1|; expect 1; mv a a.1; gzip a.1; expect; stop;" +
+			"mv a.1.gz a; set a 1|; expect 1"},
 		{"java.util.logging", "a.0", "add a.0 1|; expect 1; stop; mv a.0 a.2; add a.1 2|; add a.0 3|;" +
 			"expect 2 3"},
 		{"new pod", "c/*", "add p/0 1|; ln ../p/0 c/p; expect 1; stop; add q/0.1 2|; add q/0 3|;" +
