@@ -16,6 +16,8 @@ const (
 	// ddlLock serializes DDL and new routes between tasks, because IF NOT EXISTS is not safe under
 	// concurrency. The number is "odradek" in ASCII.
 	ddlLock = "SELECT pg_advisory_xact_lock(x'6f64726164656b'::bigint); "
+	// sharedDDLLock excludes the holders of ddlLock; see truncation.go.
+	sharedDDLLock = "SELECT pg_advisory_xact_lock_shared(x'6f64726164656b'::bigint)"
 	// inspectSession also limits how long a locked table delays the others.
 	inspectSession = `SELECT current_schema(), current_setting('transaction_read_only')::bool,
 		CASE current_setting('lock_timeout') WHEN '0' THEN set_config('lock_timeout', '5s', false) END`

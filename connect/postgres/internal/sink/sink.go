@@ -113,7 +113,7 @@ func (s *sink) commit(ctx context.Context, records []connect.SinkRecord, next po
 			return fmt.Errorf("lost the database connection: %v", err)
 		}
 		switch changed, needsAudit := errors.AsType[auditError](err); {
-		case attempt == attemptsMax || hasState(err, cancelled):
+		case attempt == attemptsMax || hasState(err, cancelled), errors.Is(err, errNeedsOwnTransaction):
 			return err
 		case hasState(err, lockTimeout):
 			// Keep waiting if the holder is likely to be another task, with ddlLock or waiting rows.

@@ -37,6 +37,8 @@ type writer struct {
 	// locked means that the transaction holds ddlLock, and careful that it uses savepoints.
 	locked, careful bool
 	waiting         map[string]*backlog
+	alone           bool // the transaction has one record
+	frontiers       map[topicTable]frontiers
 
 	batch      pgconn.Batch
 	queued     []queued
@@ -65,9 +67,13 @@ func newWriter(s *session) *writer {
 
 // commit writes records and offsets in one transaction.
 func (w *writer) commit(ctx context.Context, records []connect.SinkRecord, next positions) error {
+	w.alone = len(records) == 1
+	w.frontiers = map[topicTable]frontiers{}
 	err := w.begin(ctx, next, records...)
 	if err == nil && w.locked {
 		err = w.exec(ctx, ddlLock)
+	} else if err == nil && w.truncates {
+		err = w.exec(ctx, sharedDDLLock)
 	}
 	if err == nil && w.careful {
 		err = w.exec(ctx, checkImmediately)
@@ -89,6 +95,9 @@ func (w *writer) commit(ctx context.Context, records []connect.SinkRecord, next 
 	}
 	if err == nil {
 		err = w.complete(ctx)
+	}
+	if err == nil {
+		err = w.storeFrontiers(ctx)
 	}
 	if err != nil {
 		return err
@@ -153,6 +162,11 @@ func (w *writer) writeOnce(ctx context.Context, r *connect.SinkRecord) error {
 	if err != nil {
 		return err
 	}
+	if w.truncates && c.op != "" && c.action != deleteRow {
+		if obsolete, err := w.order(ctx, route, w.eventMoment(r)); err != nil || obsolete {
+			return err
+		}
+	}
 	t := route.table
 	switch {
 	case !t.exists() && !w.create:
@@ -167,6 +181,9 @@ func (w *writer) writeOnce(ctx context.Context, r *connect.SinkRecord) error {
 	}
 	if err := w.followKeyChange(ctx, t, r); err != nil {
 		return err
+	}
+	if c.action == insertRow && slices.ContainsFunc(c.values, w.unavailable) {
+		w.warn("inserted a row without its unchanged TOAST values", t, r)
 	}
 	if c.op == "u" {
 		c.addOmitted(t)
@@ -288,10 +305,11 @@ func (w *writer) checkResult(q queued, rows int64) error {
 	return nil
 }
 
+// warn counts a loss of TOAST values. Stopping would hold back the snapshot that repairs the row.
 func (w *writer) warn(message string, t *table, r *connect.SinkRecord) {
 	if time.Since(w.warned) >= warningInterval {
 		w.warned = time.Now()
-		w.task.Logger.Warn(message+"; set REPLICA IDENTITY FULL on the source table",
-			"table", t.name, "record", r.Origin.String())
+		w.task.ReportLoss("table "+t.name, fmt.Errorf("%v: %s; set REPLICA IDENTITY FULL on the "+
+			"source table, and take a snapshot", r.Origin, message))
 	}
 }

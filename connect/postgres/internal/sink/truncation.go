@@ -1,0 +1,150 @@
+package sink
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"odradek/connect"
+)
+
+// A truncate event is in one partition, but concerns the rows of all. With truncate.enabled, each
+// partition therefore stores its frontier in each table. An event from before another partition's
+// truncate is skipped, and a partition whose later rows a truncate removes is replayed. Writers
+// share ddlLock, and a truncate holds it alone.
+
+// A frontier is a row of routesTable without a target, whose origin is the name of the table.
+const (
+	// loadFrontiers also finds the table's routes that await a replay.
+	loadFrontiers = "SELECT topic, partition, history, target <> '' FROM " + routesTable +
+		` WHERE (connector, topic) = ($1, $2)
+		AND ((target, origin) = ('', $3) OR (target = $3 AND relation = 0))`
+	saveFrontiers = "INSERT INTO " + routesTable + ` SELECT $1, '', r->>0, (r->>1)::integer, r->>2,
+		r->>3, $2, 0, 0, 0, r->>4 FROM jsonb_array_elements($3) r
+		ON CONFLICT (connector, target, topic, partition, origin)
+		DO UPDATE SET history = excluded.history`
+)
+
+// errNeedsOwnTransaction makes isolate split the batch.
+var errNeedsOwnTransaction = errors.New("a truncate event needs its own transaction")
+
+// frontier has the moments of a partition's last event with a row, and of its last truncate.
+type frontier struct {
+	Written, Truncated moment
+	changed            bool
+}
+
+type topicTable struct{ topic, table string }
+
+// frontiers are those of one topicTable, by partition.
+type frontiers map[int32]*frontier
+
+// eventMoment prefers the source's clock, because brokers may set the timestamps of records.
+func (w *writer) eventMoment(r *connect.SinkRecord) moment {
+	m := w.change.moment()
+	field, _ := r.Value.Field("ts_ms")
+	if millis, ok := field.Data.(int64); ok {
+		m[0] = millis
+	}
+	return m
+}
+
+// precedes reports whether the clock and the LSN agree that m is before a truncate.
+func (m moment) precedes(truncated moment) bool {
+	return truncated != moment{} && m.compare(truncated) < 0 && m[1] <= truncated[1]
+}
+
+// order advances the frontier to the current change, unless a truncate has made it obsolete.
+func (w *writer) order(ctx context.Context, r *route, at moment) (obsolete bool, err error) {
+	truncates := w.change.action == truncateTable
+	switch {
+	case truncates && !w.alone:
+		return false, errNeedsOwnTransaction
+	case truncates && !w.locked:
+		return false, errNeedsDDLLock
+	}
+	all, err := w.frontiersOf(ctx, r)
+	if err != nil {
+		return false, err
+	}
+	for partition, f := range all {
+		repeated := truncates && at == f.Truncated
+		if partition != r.Partition && (repeated || at.precedes(f.Truncated)) {
+			return true, nil
+		}
+	}
+	own := all[r.Partition]
+	if own == nil {
+		own = &frontier{}
+		all[r.Partition] = own
+	}
+	own.changed = true
+	if truncates {
+		own.Truncated = at
+		return false, w.replayLaterRows(ctx, r, all)
+	}
+	own.Written = at
+	return false, nil
+}
+
+// frontiersOf loads the frontiers of a route's topic and table, once per transaction.
+func (w *writer) frontiersOf(ctx context.Context, r *route) (frontiers, error) {
+	key := topicTable{r.Topic, r.table.name}
+	if all, loaded := w.frontiers[key]; loaded {
+		return all, nil
+	}
+	rows, err := w.query(ctx, loadFrontiers, w.task.Connector, key.topic, key.table)
+	all := frontiers{}
+	for _, row := range rows {
+		switch p := row.partition(); {
+		case !row.flag(3):
+			all[p.Partition] = &frontier{}
+			err = errors.Join(err, json.Unmarshal([]byte(row[2]), all[p.Partition]))
+		case w.detectsLoss && w.stored[p] != nil:
+			return nil, auditError{key.table}
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", routesTable, err)
+	}
+	w.frontiers[key] = all
+	return all, nil
+}
+
+// replayLaterRows marks the partitions that have overtaken the truncate of r, for audit to rewind.
+func (w *writer) replayLaterRows(ctx context.Context, r *route, all frontiers) error {
+	truncated := all[r.Partition].Truncated
+	for partition, f := range all {
+		if partition == r.Partition || f.Written == (moment{}) || f.Written.precedes(truncated) {
+			continue
+		}
+		if w.mode != upsertRow || !w.detectsLoss {
+			return w.halt(r.TopicPartition, fmt.Errorf("a truncate event would also delete later rows "+
+				"from partition %d; truncate %s yourself, so that it lacks all events after the truncate",
+				partition, r.table.name))
+		}
+		if err := w.run(ctx, markLost+"(connector, target, topic, partition) = ($1, $2, $3, $4)",
+			w.task.Connector, r.table.name, r.Topic, partition); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// storeFrontiers writes those that the transaction has advanced.
+func (w *writer) storeFrontiers(ctx context.Context) error {
+	var rows [][]any
+	for key, all := range w.frontiers {
+		for partition, f := range all {
+			if f.changed {
+				p := w.stored[connect.TopicPartition{Topic: key.topic, Partition: partition}]
+				rows = append(rows, []any{key.topic, partition, key.table, topicID(p.SinkOffset), toJSON(f)})
+			}
+		}
+	}
+	if rows == nil {
+		return nil
+	}
+	return w.run(ctx, saveFrontiers, w.task.Connector, w.task.Deployment, toJSON(rows))
+}

@@ -1,0 +1,59 @@
+package sink
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"odradek/internal/testing/suite"
+)
+
+// eventAt returns an event whose LSN is also its key.
+func eventAt(op string, lsn int) message {
+	return flat(lsn, fmt.Sprintf(`{"op":%q,"after":{},"ts_ms":7,"source":{"lsn":%d}}`, op, lsn))
+}
+
+func TestEventsBeforeAnotherPartitionsTruncateAreSkipped(t *testing.T) {
+	for _, setup := range []string{"", simpleTable} {
+		d := newDatabase(t, setup)
+		s := d.open(replicate + "truncate.enabled=true auto.create=true")
+		other := s.sibling(1)
+		s.write(eventAt("t", 4), eventAt("c", 5))
+		other.write(eventAt("c", 1), eventAt("t", 2), eventAt("c", 3), eventAt("c", 6))
+		suite.NoError(t, s.checkpoint(), other.checkpoint())
+		d.expect("SELECT id FROM t ORDER BY id", "[5] [6]")
+	}
+}
+
+func TestPartitionThatOvertakesATruncateIsReplayed(t *testing.T) {
+	d := newDatabase(t, simpleTable)
+	s := d.open(replicate + "truncate.enabled=true")
+	ahead, behind := s.sibling(1), s.sibling(2)
+	events := []message{eventAt("c", 2), eventAt("c", 4), eventAt("c", 6)}
+	behind.write(eventAt("c", 1))
+	ahead.write(events[:2]...)
+	s.write(eventAt("t", 3), eventAt("c", 5))
+	if err := ahead.try(events[2]); !errors.Is(err, errRewound) {
+		t.Fatal(err)
+	}
+	ahead.expectRestartAt(0).write(events...)
+	suite.NoError(t, s.checkpoint(), behind.checkpoint())
+	d.expect("SELECT id FROM t ORDER BY id", "[4] [5] [6]")
+}
+
+func TestOvertakenTruncateHaltsWithoutUpserts(t *testing.T) {
+	d := newDatabase(t, simpleTable)
+	s := d.open("pk.mode=record_key truncate.enabled=true")
+	s.sibling(1).write(eventAt("c", 2))
+	s.expectStop(s.try(eventAt("t", 1)), true, "later rows")
+	d.expect("SELECT id FROM t", "[2]")
+}
+
+func TestInsertWithoutAToastValueCountsALoss(t *testing.T) {
+	s, losses := newDatabase(t, simpleTable).open("pk.mode=record_key"), 0
+	s.sink.task.OnLoss = func(string, error) { losses++ }
+	s.write(event("u", 1, `{"v":"__debezium_unavailable_value"}`))
+	if losses != 1 {
+		t.Errorf("%d losses", losses)
+	}
+}
