@@ -180,3 +180,13 @@ func TestOnlyTheOffsetThatLatestChoseIsInitial(t *testing.T) {
 		}
 	}
 }
+
+func TestDeletedTopicOfAPatternWarns(t *testing.T) {
+	f := newFixture(t, nodetest.Topic("in", 1))
+	plugin, _ := newChannelSink()
+	f.produce("in", 0, "1")
+	f.start(plugin, "topics.regex=i.")
+	f.awaitOffset(1)
+	suite.Must(f.admin.DeleteTopic(f.ctx, "in"))
+	f.await("a warning", func() bool { return f.warned("a consumed topic was deleted") })
+}

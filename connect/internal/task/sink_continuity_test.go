@@ -57,6 +57,10 @@ func (l *scriptedLog) DescribeAncestry([]string) (ancestry.Report, error) {
 	return ancestry.Report{Topics: []ancestry.Topic{{Losses: l.losses}}}, nil
 }
 
+func (l *scriptedLog) DescribeConfigs([]string) ([][]gateway.TopicConfig, error) {
+	return [][]gateway.TopicConfig{{{Name: "delete.retention.ms", Value: "60000"}}}, nil
+}
+
 func (l *scriptedLog) next() []gateway.Batch {
 	l.now = l.now.Add(reviewInterval / 2)
 	text := l.text + "?________"
@@ -170,6 +174,22 @@ func TestCompactedLastRecordOfATarget(t *testing.T) {
 		s := (&scriptedLog{text: text}).session(nil, 1)
 		if got := suite.Must(s.hasNewerBeforeLast(target)); got != want {
 			t.Errorf("%s: got %t", text, got)
+		}
+	}
+}
+
+func TestGapInTheReplayOfAnOldBackupCountsALoss(t *testing.T) {
+	for age, want := range map[time.Duration]int{time.Second: 0, time.Hour: 1} {
+		s, losses := (&scriptedLog{}).session(nil, 1), 0
+		s.Task.OnLoss = func(string, error) { losses++ }
+		s.positions[0].LastTime = s.gateway.Now().Add(-age)
+		s.stamps = []stamp{{delivered: 9}}
+		for start := range int64(2) {
+			s.gaps = map[gateway.TopicPartition]gap{{}: {start + 1, start + 2}}
+			suite.NoError(t, s.reportGaps())
+		}
+		if losses != want {
+			t.Errorf("%v: %d losses", age, losses)
 		}
 	}
 }

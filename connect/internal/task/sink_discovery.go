@@ -44,7 +44,11 @@ func (m *membership) discover() error {
 func (m *membership) lookUpTopics() (topics []gateway.Topic, err error) {
 	if m.Spec.TopicsRegex != "" {
 		topics, err = m.gateway.ListTopics()
-		return slices.DeleteFunc(topics, func(t gateway.Topic) bool { return !m.matches(t.Name) }), err
+		topics = slices.DeleteFunc(topics, func(t gateway.Topic) bool { return !m.matches(t.Name) })
+		if err == nil && (m.initial == nil || !slices.Equal(topics, m.topics)) {
+			m.warnOfDeleted(topics)
+		}
+		return topics, err
 	}
 	all, failure := m.gateway.DescribeTopics(m.Spec.Topics)
 	for i, name := range m.Spec.Topics {
@@ -68,6 +72,19 @@ func (m *membership) lookUpTopics() (topics []gateway.Topic, err error) {
 		m.health.set(topicPart+name, cmp.Or(m.suspended.cause(topicPart+name), err))
 	}
 	return topics, nil
+}
+
+// warnOfDeleted logs the active topics that topics.regex no longer finds. Nothing shows whether
+// they had unread records, and deleting such a topic is routine.
+func (m *membership) warnOfDeleted(existing []gateway.Topic) {
+	for _, name := range m.Owner.Topics() {
+		expected := m.topic(name).Name != "" || (m.initial == nil && m.matches(name))
+		named := func(t gateway.Topic) bool { return t.Name == name }
+		if expected && !slices.ContainsFunc(existing, named) {
+			m.Task.Logger.Warn("a consumed topic was deleted or is no longer authorized; the target "+
+				"lacks any records that had not been consumed", "topic", name)
+		}
+	}
 }
 
 // topic returns an element of m.topics, or a topic without a name.
