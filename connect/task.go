@@ -38,6 +38,8 @@ type Task struct {
 	Offsets []SourceOffset
 	// Reroutes is set for a connector with a routing transform, which changes the topics of records.
 	Reroutes bool
+	// Verbatim is set for a source that has no transforms, and whose converters pass bytes on.
+	Verbatim bool
 	// IsOutbox, if set, reports whether a transform turns a source's rows for a topic into messages.
 	// Sending such a row again repeats its message.
 	IsOutbox func(topic string) bool

@@ -62,6 +62,14 @@ func (s *Spec) valuesOf(names []string) (values []string) {
 	return slices.Compact(values)
 }
 
+// Verbatim reports whether keys and values that are bytes pass through the pipeline unchanged.
+func (s *Spec) Verbatim() bool {
+	converts := func(setting string) bool {
+		return !strings.Contains(s.Common.String(setting), "ByteArray")
+	}
+	return len(s.New().steps) == 0 && !slices.ContainsFunc(converterSettings, converts)
+}
+
 // Reroutes reports whether the connector has a routing transform.
 func (s *Spec) Reroutes() bool { return slices.ContainsFunc(s.New().steps, reroutes) }
 

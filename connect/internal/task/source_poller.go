@@ -90,6 +90,7 @@ func newPoller(r *sourceRunner, stored *offsets.Snapshot, start []connect.Source
 func (p *poller) open(ctx context.Context) (err error) {
 	task := p.task
 	task.Offsets, task.Reroutes, task.IsOutbox = p.start, p.Spec.Reroutes(), p.Spec.IsOutbox
+	task.Verbatim = p.Spec.Verbatim()
 	if p.pipeline, err = p.openPipeline(); err != nil {
 		return err
 	}
