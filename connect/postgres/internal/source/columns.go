@@ -6,16 +6,19 @@ import (
 	"fmt"
 	"slices"
 
+	"odradek/connect/data"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/event"
+	"odradek/connect/postgres/internal/source/hiding"
 )
 
 // columnRules has the settings that choose how columns appear in events.
 type columnRules struct {
-	masks                            []maskRule
-	propagateColumns, propagateTypes patterns
-	includeUnknown, excludeUnknown   bool // both false if the user has not decided
+	masks                              []maskRule
+	propagateColumns, propagateTypes   patterns
+	optionalEntries, byName, clearKeys patterns
+	includeUnknown, excludeUnknown     bool // both false if the user has not decided
 
 	checkedColumns string // identifies the definitions that reportUnmatchedColumns saw last
 }
@@ -27,63 +30,109 @@ func (p *parser) columnRules() columnRules {
 		masks:            p.maskRules(),
 		propagateColumns: list("column.propagate.source.type"),
 		propagateTypes:   list("datatype.propagate.source.type"),
+		optionalEntries:  list(hiding.OptionalSetting),
+		byName:           list(hiding.ByNameSetting),
+		clearKeys:        list(clearKeysSetting),
 		includeUnknown:   p.Bool(unknown),
 		excludeUnknown:   p.Has(unknown) && !p.Bool(unknown),
 	}
 }
 
 // newTable chooses how each column appears in events. key has the indexes of the key columns.
-func (s *source) newTable(
-	ctx context.Context, name, root catalog.Name, columns []catalog.Column, key []int,
-) (*event.Table, error) {
-	initials, err := catalog.ReadInitials(ctx, s.conn, name)
+func (s *source) newTable(ctx context.Context, d definition, key []int) (*event.Table, error) {
+	initials, err := catalog.ReadInitials(ctx, s.conn, d.OID)
 	if err != nil {
 		return nil, err
 	}
-	qualify := func(last string) []string {
-		return []string{name.String() + "." + last, root.String() + "." + last}
-	}
-	described := make([]event.Column, len(columns))
-	for i, c := range columns {
-		names := qualify(c.Name)
-		inKey, inValue := slices.Contains(key, i), s.columns.allows(names...)
-		if !inKey && !inValue {
-			continue
-		}
-		t, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
+	described := make([]event.Column, len(d.columns))
+	for i := range d.columns {
+		described[i], err = s.describeColumn(ctx, d, i, slices.Contains(key, i), initials)
 		if err != nil {
 			return nil, err
 		}
-		codec, known := s.events.Modes.Codec(t)
-		if !known && !inKey && !s.includeUnknown {
-			s.reportOmitted(names[0], t)
-			continue
-		}
-		d := &described[i]
-		if *d = newColumn(c, t, codec); !inValue {
-			continue
-		}
-		d.InValue = true
-		if d.Mask, err = s.mask(names, t, codec, inKey); err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(names, s.propagateColumns.match) ||
-			slices.ContainsFunc(qualify(column.DeclaredType(c, t)), s.propagateTypes.match) {
-			d.Parameters = column.SourceParameters(c, t)
-		}
-		for _, initial := range initials {
-			if initial.Name == c.Name && initial.Type == c.Type && known && d.Mask == nil {
-				d.Parameters = append(d.Parameters, s.events.Modes.Initial(t, initial.Text)...)
-			}
-		}
 	}
-	return s.batch.NewTable(name, described, key)
+	return s.batch.NewTable(d.Name, described, key)
 }
 
-// reportUnmatchedColumns names the entries that select or hide no column. After a typo or a rename,
-// events would otherwise reveal or lack a column unnoticed.
+func (s *source) describeColumn(
+	ctx context.Context, d definition, index int, inKey bool, initials []catalog.Initial,
+) (none event.Column, _ error) {
+	c := d.columns[index]
+	names := d.Qualify(c.Name)
+	hiddenAs, err := s.hidden.Resolve(d.Relation, c.Name, d.numbers[index])
+	if err != nil && (inKey || s.columns.allows(names...)) {
+		return none, err
+	}
+	if len(hiddenAs) > 0 && !slices.Contains(names, hiddenAs[0]) {
+		s.warnOnce("a column is hidden by a former or inherited name; add its own name to the setting, "+
+			"or to "+hiding.ByNameSetting+" to send it in clear", "column", names[0], "as", hiddenAs[0])
+	}
+	excluded := slices.ContainsFunc(hiddenAs, s.columns.exclude.match)
+	inValue := !excluded && s.columns.allows(names...)
+	mayBeKey := slices.ContainsFunc(slices.Concat(names, hiddenAs), s.clearKeys.match)
+	if !inKey && !inValue {
+		return event.Column{Confidential: excluded && !mayBeKey}, nil
+	}
+	t, err := s.types.Read(ctx, s.conn, c.Type, c.Modifier)
+	if err != nil {
+		return none, err
+	}
+	codec, known := s.events.Modes.Codec(t)
+	if !known && !inKey && !s.includeUnknown {
+		s.reportOmitted(names[0], t)
+		return none, nil
+	}
+	// The default is that of the column that has the name now, which can be another, hidden one.
+	if !slices.Contains(d.numbers[index], c.Number) && len(s.hidden.HiddenAs(d.OID, c.Number)) > 0 {
+		c.Default = ""
+		initials = nil
+	}
+	described := newColumn(c, t, codec)
+	if inValue {
+		described.InValue = true
+		described.Mask, err = s.mask(hiddenAs, t, codec)
+		if err != nil {
+			return none, err
+		}
+		if slices.ContainsFunc(names, s.propagateColumns.match) ||
+			slices.ContainsFunc(d.Qualify(column.DeclaredType(c, t)), s.propagateTypes.match) {
+			described.Parameters = column.SourceParameters(c, t)
+		}
+		if known {
+			initial := s.initialValue(c, t, described.Mask, initials)
+			described.Parameters = append(described.Parameters, initial...)
+		}
+	}
+	omittedAndHidden := !inValue && len(hiddenAs) > 0
+	described.Confidential = !mayBeKey && (omittedAndHidden || described.Mask != nil)
+	if inKey && described.Confidential {
+		err = protectKey(&described, names[0])
+	} else if !inValue && !mayBeKey {
+		s.warnOnce("record keys have a column that column.include.list omits", "column", names[0])
+	}
+	return described, err
+}
+
+// initialValue returns the parameter with the value that existing rows got for an added column.
+func (s *source) initialValue(
+	c catalog.Column, t catalog.Type, mask *column.Mask, initials []catalog.Initial,
+) []data.Parameter {
+	for _, initial := range initials {
+		switch {
+		case initial.Number != c.Number || initial.Name != c.Name || initial.Type != c.Type:
+		case mask == nil:
+			return s.events.Modes.Initial(t, initial.Text)
+		case column.IsCharacter(t):
+			return s.events.Modes.Initial(t, mask.Apply(initial.Text).(string))
+		}
+	}
+	return nil
+}
+
+// reportUnmatchedColumns names the entries that select no column. After a typo or a rename, events
+// would otherwise lack a column unnoticed.
 func (s *source) reportUnmatchedColumns() {
-	if s.columns.include == nil && s.columns.exclude == nil && s.masks == nil {
+	if s.columns.include == nil {
 		return
 	}
 	var definitions []byte
@@ -102,18 +151,11 @@ func (s *source) reportUnmatchedColumns() {
 			}
 		}
 	}
-	check := func(setting string, list patterns) {
-		for _, pattern := range list {
-			if !slices.ContainsFunc(names, pattern.MatchString) {
-				s.warnOnce("an entry matches no column; it must match a whole schema.table.column",
-					"setting", setting, "entry", entryOf(pattern))
-			}
+	for _, pattern := range s.columns.include {
+		if !slices.ContainsFunc(names, pattern.MatchString) {
+			s.warnOnce("an entry matches no column; it must match a whole schema.table.column",
+				"setting", "column.include.list", "entry", entryOf(pattern))
 		}
-	}
-	check("column.include.list", s.columns.include)
-	check("column.exclude.list", s.columns.exclude)
-	for _, rule := range s.masks {
-		check(rule.setting, rule.columns)
 	}
 }
 

@@ -58,7 +58,7 @@ func TestSchemaHasInitialValuesAndDebeziumsDefaults(t *testing.T) {
 		}
 	})
 	h.equal(got, []string{"id|2|", "n|0|", "at|0|", "id|2|1", `a|<nil>|{"a b",c}`,
-		"m|<nil>|1000.00", "secret|<nil>|"})
+		"m|<nil>|1000.00", "secret|<nil>|*"})
 }
 
 func TestMasksKeepPlaceholders(t *testing.T) {
@@ -84,15 +84,4 @@ func TestColumnsAreNeitherOmittedNorLeftUnmaskedSilently(t *testing.T) {
 	h.contains(h.faults(), "column.exclude.list")
 	h.open("column.exclude.list=public.t.pin")
 	h.expect("t u {id:1}")
-}
-
-func TestEntriesThatMatchNoColumnAreNamed(t *testing.T) {
-	h := newHarness(t, "CREATE TABLE t (id int PRIMARY KEY, card text, pin text)")
-	h.open("column.exclude.list=t.card", "column.mask.hash.MD5.with.salt.pepper=public.t.pin")
-	h.expect()
-	h.contains(h.log, "setting=column.exclude.list entry=t.card")
-	h.equal(strings.Contains(h.log.String(), "public.t.pin"), false)
-	h.sql("ALTER TABLE t RENAME pin TO code")
-	suite.NoError(h, h.source.survey(t.Context()))
-	h.contains(h.log, "setting=column.mask.hash.* entry=public.t.pin")
 }

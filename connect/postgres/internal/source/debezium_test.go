@@ -31,6 +31,7 @@ func TestEventsEqualDebeziums(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newHarness(t, string(recording(t, "setup.sql")))
 			maps.Copy(h.settings, settings)
+			h.set("hiding.clear.keys.list=.*") // as in Debezium
 			h.open()
 			var got []object
 			converter, schemas := h.jsonConverter("true"), object{}

@@ -85,6 +85,10 @@ func (s *source) restoreSurvivor(r *relation, m *replication.Message) error {
 	}
 	if t := r.table; unknown && t.OID == r.oid {
 		const reason = "rows may have shared a deferrable key"
+		if hidesAny(r.events, r.key) {
+			s.enqueue(t, incremental.Job{Reason: reason})
+			return nil
+		}
 		if !slices.ContainsFunc(t.Jobs, func(j *incremental.Job) bool { return j.Reason == reason }) {
 			t.Jobs = append(t.Jobs, &incremental.Job{
 				Reason: reason, Requested: true, Progress: incremental.Progress{Scanned: true}})

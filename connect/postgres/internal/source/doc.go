@@ -11,6 +11,7 @@
 //     later stream starts there, and sends only that table until it has caught up (hold.go).
 //   - DDL is not in the stream, so a survey compares the catalog with each table's state,
 //     and queues a snapshot job where rows may be missing (survey.go, reconcile.go, jobs.go).
+//   - Masks and exclusions follow renames, and a doubt stops the table or the task (hidden.go).
 //   - A blocking snapshot is sent when the stream reaches its LSN. After an interrupted one, the
 //     deletes since that attempt are streamed first, to remove rows that no longer exist.
 //

@@ -164,6 +164,11 @@ func (s *source) readChunk(ctx context.Context, t *table) error {
 		} else if t.scan.Order == nil && !job.Truncate {
 			return errTableChanged
 		}
+		if !job.Truncate && hidesAny(t.scan.events, t.scan.Order) {
+			job.Blocking = true
+			job.Progress = incremental.Progress{}
+			return nil
+		}
 		return t.run.Read(ctx, s.conn, t.scan.Plan)
 	})
 	if s.reading, s.touched[t.Name] = t, true; err == nil || s.conn.IsClosed() {

@@ -3,6 +3,7 @@ package source
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/column"
+	"odradek/connect/postgres/internal/source/event"
 )
 
 // maskSettings are in order of precedence: the first that matches a column hides the most.
@@ -65,28 +67,55 @@ func (p *parser) maskRules() (rules []maskRule) {
 	return rules
 }
 
-// mask returns the mask of a column with the given qualified names, or nil.
-func (s *source) mask(
-	names []string, t catalog.Type, codec column.Codec, inKey bool,
-) (*column.Mask, error) {
+// mask returns the mask of a column that entries match by the given qualified names, or nil.
+func (s *source) mask(names []string, t catalog.Type, codec column.Codec) (*column.Mask, error) {
+	const remedy = "omit the column with column.exclude.list or column.include.list"
 	for _, rule := range s.masks {
-		if !slices.ContainsFunc(names, rule.columns.match) {
-			continue
-		}
-		if inKey {
-			s.warnOnce("a masked or truncated column is complete in record keys; "+
-				"message.key.columns can choose another key", "column", names[0])
-		}
 		switch {
-		case rule.truncates:
+		case !slices.ContainsFunc(names, rule.columns.match):
+		case rule.truncates && column.CanTruncate(codec):
 			return column.Truncate(t, codec, rule.length), nil
+		case rule.truncates:
+			if slices.ContainsFunc(names, rule.singlesOut) {
+				return nil, fmt.Errorf("truncate column %s: %s is neither text nor bytes; "+
+					"change the entry, or %s", names[0], t.Name, remedy)
+			}
 		case !column.IsCharacter(t):
-			return nil, fmt.Errorf("mask column %s: %s is not a character type; "+
-				"omit the column with column.exclude.list or column.include.list", names[0], t.Name)
+			return nil, fmt.Errorf("mask column %s: %s is not a character type; %s",
+				names[0], t.Name, remedy)
 		case rule.algorithm != "":
 			return column.Hash(t, column.Hashes[rule.algorithm](), rule.salt, rule.serialized), nil
+		default:
+			return column.Asterisks(rule.length), nil
 		}
-		return column.Asterisks(rule.length), nil
 	}
 	return nil, nil
+}
+
+// singlesOut reports whether an entry matches a column, but not every column of its table.
+func (r maskRule) singlesOut(name string) bool {
+	other := name[:strings.LastIndex(name, ".")] + ".any_other"
+	return slices.ContainsFunc(r.columns, func(pattern *regexp.Regexp) bool {
+		return pattern.MatchString(name) && !pattern.MatchString(other)
+	})
+}
+
+// protectKey rejects a confidential column in the record key, where a mask would merge the keys of
+// different rows. A truncated column fails only at a value that is too long.
+func protectKey(c *event.Column, name string) error {
+	revealed := fmt.Errorf("record keys would have the hidden column %s in clear; choose another key "+
+		"with message.key.columns, or accept that with %s", name, clearKeysSetting)
+	if !c.Mask.Truncates() {
+		return revealed
+	}
+	decode, truncate := c.Decode, c.Mask.Apply
+	c.Decode = func(text string) (any, error) {
+		value, err := decode(text)
+		if err == nil && !reflect.DeepEqual(value, truncate(value)) {
+			return nil, revealed
+		}
+		return value, err
+	}
+	c.Confidential = false
+	return nil
 }

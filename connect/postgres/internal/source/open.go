@@ -207,8 +207,8 @@ func (s *source) prepareTables(ctx context.Context, slot catalog.Slot) error {
 	return s.checkAnyReadable(ctx)
 }
 
-func (s *source) preparePublication(ctx context.Context, slot catalog.Slot) (err error) {
-	switch s.latest, err = catalog.ReadSurvey(ctx, s.conn, s.publication); {
+func (s *source) preparePublication(ctx context.Context, slot catalog.Slot) error {
+	switch err := s.readSurvey(ctx); {
 	case err != nil:
 		return err
 	case s.latest.OID != 0 && s.viaRoot && !s.latest.ViaRoot:
@@ -219,7 +219,7 @@ func (s *source) preparePublication(ctx context.Context, slot catalog.Slot) (err
 	}
 	var result publication.Result
 	if s.setIdentities(ctx, &result); result.Changed {
-		if s.latest, err = catalog.ReadSurvey(ctx, s.conn, s.publication); err != nil {
+		if err := s.readSurvey(ctx); err != nil {
 			return err
 		}
 	}

@@ -14,7 +14,7 @@ func Plugin() connect.Plugin {
 		Name:    "postgres-source",
 		Aliases: []string{"io.debezium.connector.postgresql.PostgresConnector"},
 		Settings: slices.Concat(connectionSettings, captureSettings, streamSettings, eventSettings,
-			namingSettings, maskSettings, ignoredSettings, unsupportedSettings,
+			namingSettings, maskSettings, hidingSettings, ignoredSettings, unsupportedSettings,
 			filterSettings("schema", "schema names"),
 			filterSettings("table", "schema.table"),
 			filterSettings("column", "schema.table.column"),

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"odradek/connect"
+	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/replication"
 	"odradek/connect/postgres/internal/source/tracking"
 )
@@ -79,7 +80,7 @@ func checkOffsets(values connect.Config, offsets []connect.SourceOffset) error {
 	for _, o := range offsets {
 		if table, err := tracking.Decode(o); err != nil {
 			return err
-		} else if table != nil {
+		} else if table != nil || hiding.Owns(o) {
 			continue
 		}
 		if o.Offset != nil && !maps.Equal(o.Partition, partition(topicPrefix(values))) {
@@ -89,5 +90,6 @@ func checkOffsets(values connect.Config, offsets []connect.SourceOffset) error {
 			return err
 		}
 	}
-	return nil
+	_, err := hiding.Load(hiding.Rules{}, "", offsets)
+	return err
 }

@@ -13,8 +13,8 @@ import (
 
 // reconcile reads the catalog, updates the registry, and queues the snapshots that the differences
 // require. altered reports that this task has just changed the publication.
-func (s *source) reconcile(ctx context.Context, altered bool) (err error) {
-	if s.latest, err = catalog.ReadSurvey(ctx, s.conn, s.publication); err != nil {
+func (s *source) reconcile(ctx context.Context, altered bool) error {
+	if err := s.readSurvey(ctx); err != nil {
 		return err
 	}
 	reverted, err := s.checkPublication(s.latest.Publication)

@@ -2,12 +2,14 @@ package source
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
 
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
+	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/connect/postgres/internal/source/tracking"
 )
@@ -24,6 +26,7 @@ type registry struct {
 	// logical stands for the logical messages. It has no name, and is stored only while it is held.
 	logical *table
 
+	hidden     *hiding.Registry
 	latest     catalog.Survey
 	nextSurvey time.Time
 	// adopting is set from an offset without table states until the first commit.
@@ -65,7 +68,7 @@ func (t *table) keyless() bool {
 }
 
 // loadTables restores the tables' states. Without a position they are void, and it deletes them.
-func (s *source) loadTables() error {
+func (s *source) loadTables() (err error) {
 	s.registry = registry{tracked: map[catalog.Name]*table{}, touched: map[catalog.Name]bool{},
 		stored: map[catalog.Name]string{}}
 	s.track(&tracking.Table{}) // s.logical, unless it is stored
@@ -81,6 +84,11 @@ func (s *source) loadTables() error {
 		}
 	}
 	s.adopting = s.position.lsn != 0 && s.origin.selection == "" && len(s.tracked) == 0
+	database := fmt.Sprintf("%s/%d", s.origin.system, s.origin.database)
+	s.hidden, err = hiding.Load(s.hidingRules(), database, s.task.Offsets)
+	if err != nil {
+		return invalidOffset(err)
+	}
 	return nil
 }
 
@@ -139,6 +147,9 @@ func (r *registry) tableOffsets() (offsets []connect.SourceOffset) {
 		}
 	}
 	clear(r.touched)
+	if r.hidden != nil { // nil if initial_only had finished
+		offsets = append(offsets, r.hidden.Offsets()...)
+	}
 	return offsets
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
+	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/replication"
 	"odradek/connect/postgres/internal/source/tracking"
 )
@@ -22,6 +23,7 @@ type relation struct {
 	resolved bool
 	table    *table // nil if it is not captured
 	signals  bool
+	surveyed bool // the last survey's columns are not older than these; set if any are hidden
 
 	events  *event.Table // nil until describeRelation has succeeded
 	key     []int        // the columns that identify a row
@@ -45,7 +47,12 @@ func (s *source) invalidate(name catalog.Name) {
 }
 
 // resolveRelation finds the registry's entry for a relation.
-func (s *source) resolveRelation(ctx context.Context, r *relation) error {
+func (s *source) resolveRelation(ctx context.Context, r *relation) (err error) {
+	if s.hidesColumns() {
+		if r.surveyed, err = s.awaitVisible(ctx); err != nil {
+			return err
+		}
+	}
 	now, err := catalog.ReadOutline(ctx, s.conn, r.oid)
 	if err != nil {
 		return err
@@ -64,6 +71,15 @@ func (s *source) resolveRelation(ctx context.Context, r *relation) error {
 			s.warnOnce("skipping a dropped table; if such tables are partitions of a captured table, "+
 				"match their own names in table.include.list", "table", r.name.String())
 		}
+		return nil
+	}
+	if s.hidingNeedsSurvey(r.oid, now) {
+		if err := s.survey(ctx); err != nil {
+			return err
+		}
+	}
+	if s.hidden.ExcludedAs(hiding.Relation{OID: r.oid, Name: r.name, Root: root}, commit) != "" {
+		r.resolved = true
 		return nil
 	}
 	t := s.tracked[r.name]
@@ -108,8 +124,30 @@ func (s *source) describeRelation(ctx context.Context, r *relation) error {
 	if r.key = defaultKey(columns); primary == nil && len(current) == 0 && r.identity == 'f' {
 		s.warnOnce("a table was dropped before its primary key could be read", "table", r.name.String())
 	}
-	r.events, err = s.describe(ctx, r.name, r.table.Root, columns)
+	r.events, err = s.describeChange(ctx, r, columns)
 	return err
+}
+
+// describeChange is describe for the columns of a relation, whose numbers are not in the stream.
+func (s *source) describeChange(
+	ctx context.Context, r *relation, columns []catalog.Column,
+) (*event.Table, error) {
+	var names []string
+	for _, c := range columns {
+		names = append(names, c.Name)
+	}
+	commit := uint64(s.transaction.commit)
+	d := definition{
+		Relation: hiding.Relation{OID: r.oid, Name: r.name, Root: r.table.Root},
+		columns:  columns,
+		numbers:  s.hidden.Align(r.oid, names, commit, r.surveyed),
+	}
+	if r.table.OID != r.oid {
+		if err := s.hidden.CheckUnsurveyed(d.Relation, names, commit); err != nil {
+			return nil, err
+		}
+	}
+	return s.describe(ctx, d)
 }
 
 // hasKey reports whether a key can be the relation's primary key.
@@ -138,6 +176,7 @@ func (r *relation) merge(current []catalog.Column) []catalog.Column {
 			now = current[i] // renamed since the change
 		}
 		c.NotNull, c.Default, c.PrimaryOrder = now.NotNull, now.Default, now.PrimaryOrder
+		c.Number = now.Number
 		if r.primary != nil {
 			c.PrimaryOrder = slices.Index(r.primary.Names, c.Name) + 1
 			c.NotNull = c.NotNull || c.PrimaryOrder > 0

@@ -13,6 +13,7 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
+	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/incremental"
 )
 
@@ -74,7 +75,12 @@ func (s *source) planScan(
 	if err := c.chooseColumns(selection.Columns); err != nil {
 		return nil, err
 	}
-	if c.events, err = s.describe(ctx, t.Name, t.Root, c.Columns); err != nil {
+	d := definition{columns: c.Columns}
+	d.Relation = hiding.Relation{OID: t.OID, Name: t.Name, Root: t.Root}
+	for _, column := range c.Columns {
+		d.numbers = append(d.numbers, []int{column.Number})
+	}
+	if c.events, err = s.describe(ctx, d); err != nil {
 		return nil, err
 	}
 	return c, s.buildQuery(ctx, conn, c, selection.RowFilter)

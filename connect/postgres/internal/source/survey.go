@@ -57,7 +57,8 @@ func (s *source) selection() string {
 
 // selects reports whether a table belongs in the publication.
 func (s *source) selects(t *catalog.Table) bool {
-	return s.captures(t.Name, t.Root) || s.isSignalTable(t.Name)
+	captured := s.captures(t.Name, t.Root) && s.excludedAs(t) == ""
+	return captured || s.isSignalTable(t.Name)
 }
 
 // tracksOf returns the entries for a table and its partitions.
@@ -148,7 +149,7 @@ func (s *source) findConflict(t *catalog.Table, topics map[string]catalog.Name) 
 		return fmt.Errorf("a key column of %s is generated, and this server cannot publish it; "+
 			"use another index as the replica identity, or exclude the table", t)
 	}
-	return nil
+	return s.hidden.CheckPartitions(t, s.latest.LSN)
 }
 
 // reportUnmatched names the settings that refer to no captured table.

@@ -7,24 +7,30 @@ import (
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
+	"odradek/connect/postgres/internal/source/hiding"
 )
 
 func named(name string) func(catalog.Column) bool {
 	return func(c catalog.Column) bool { return c.Name == name }
 }
 
+// definition is a table as a change or a snapshot has it.
+type definition struct {
+	hiding.Relation
+	columns []catalog.Column
+	numbers [][]int // those that each column can have in the catalog
+}
+
 // describe applies the settings to a table's columns.
-func (s *source) describe(
-	ctx context.Context, name, root catalog.Name, columns []catalog.Column,
-) (*event.Table, error) {
-	key, err := s.customKey(name, root, columns)
+func (s *source) describe(ctx context.Context, d definition) (*event.Table, error) {
+	key, err := s.customKey(d.Name, d.Root, d.columns)
 	if err != nil {
 		return nil, err
 	}
 	if key == nil {
-		key = defaultKey(columns)
+		key = defaultKey(d.columns)
 	}
-	return s.newTable(ctx, name, root, columns, key)
+	return s.newTable(ctx, d, key)
 }
 
 // customKey returns the indexes of the columns that message.key.columns selects, if any.

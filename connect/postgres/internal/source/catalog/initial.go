@@ -10,15 +10,14 @@ import (
 // the table is rewritten.
 type Initial struct {
 	Name, Text string
+	Number     int
 	Type       uint32
 }
 
 // ReadInitials returns the initial values that the server has for a table's columns.
-func ReadInitials(ctx context.Context, conn *pgconn.PgConn, table Name) ([]Initial, error) {
+func ReadInitials(ctx context.Context, conn *pgconn.PgConn, table uint32) ([]Initial, error) {
 	return Query[Initial](ctx, conn, `
-		SELECT attname AS name, array_to_string(attmissingval, '') AS text, atttypid::int8 AS type
-		FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
-			JOIN pg_namespace n ON n.oid = relnamespace
-		WHERE nspname = $1 AND relname = $2 AND atthasmissing AND NOT attisdropped`,
-		table.Schema, table.Table)
+		SELECT attname AS name, array_to_string(attmissingval, '') AS text, attnum AS number,
+			atttypid::int8 AS type
+		FROM pg_attribute WHERE attrelid = $1 AND atthasmissing AND NOT attisdropped`, table)
 }

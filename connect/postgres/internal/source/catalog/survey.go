@@ -14,6 +14,8 @@ import (
 // table's row in pg_type, and ATTACH PARTITION the rows of all its other columns.
 const tablesQuery = `
 	SELECT nspname AS schema, c.relname AS table, c.oid::int8, inhparent::int8 AS parentOID,
+		n.oid::int8 AS schemaOID, c.relnatts AS lastColumn,
+		ARRAY(SELECT inhparent::int8 FROM pg_inherits WHERE inhrelid = c.oid ORDER BY 1) AS inherits,
 		c.relkind = 'p' AS partitioned, c.relpersistence = 'u' AS unlogged,
 		c.relkind = 'r' AND c.relreplident = 'f' OR i.indexrelid IS NOT NULL AS hasIdentity,
 		c.relreplident AS identity,
@@ -43,6 +45,7 @@ const tablesQuery = `
 		LATERAL (SELECT sum(a.xmin::text::int8) AS definition,
 				json_object_agg(attname, attnum) AS columns,
 				array_agg(atttypid) FILTER (WHERE atttypid >= 16384) AS userTypes,
+				array_agg(attnum) FILTER (WHERE attgenerated <> '') AS generatedColumns,
 				bool_or(attgenerated = 's') AS hasStored,
 				max(attgenerated::text) FILTER (WHERE c.relreplident = 'f'
 					OR attnum = ANY ((indkey::int2[])[:indnkeyatts - 1])) AS identityGenerated,
@@ -82,6 +85,16 @@ func ReadSurvey(ctx context.Context, conn *pgconn.PgConn, publication string) (S
 			return Survey{after, link(rows), lsn}, err
 		}
 	}
+}
+
+// ReadUncapturable returns the names that a survey omits: views, foreign tables, system tables and,
+// with an empty Table, schemas.
+func ReadUncapturable(ctx context.Context, conn *pgconn.PgConn) ([]Name, error) {
+	return Query[Name](ctx, conn, `
+		SELECT nspname AS schema, relname AS table FROM pg_class c
+			JOIN pg_namespace n ON n.oid = relnamespace
+		WHERE relkind IN ('v', 'm', 'f') OR relkind = 'r' AND c.oid < 16384
+		UNION ALL SELECT nspname, '' FROM pg_namespace`)
 }
 
 type tableRow struct {

@@ -22,9 +22,10 @@ func (n Name) SQL() string { return connection.Quote(n.Schema, n.Table) }
 // Table is a user's table or partition.
 type Table struct {
 	Name
-	OID                   uint32
-	Parent                *Table // nil unless it is a partition
-	Root                  Name   // the root of its partition tree, or its own name
+	OID, SchemaOID        uint32
+	Inherits              []uint32 // the OIDs of its parents, as a partition or by INHERITS
+	Parent                *Table   // nil unless it is a partition
+	Root                  Name     // the root of its partition tree, or its own name
 	Partitioned, Unlogged bool
 	// Leaves are the tables that store its rows: its partitions, or only itself.
 	Leaves []*Table
@@ -39,7 +40,9 @@ type Table struct {
 	IdentityGenerated string
 	HasStored         bool // any column is Stored
 	Key               Key
-	Columns           map[string]int    // the number of each column
+	Columns           map[string]int // the number of each column
+	LastColumn        int            // the highest number, even of a dropped column
+	GeneratedColumns  []int
 	Labels            map[uint32]string // the values of the columns' enum types, by OID
 
 	// Restricted reports that the publication has a row filter or a column list for the table.
@@ -130,6 +133,7 @@ func ReadSelection(
 // Column is a column of a table.
 type Column struct {
 	Name      string
+	Number    int // in the catalog; the stream has none
 	Type      uint32
 	Modifier  int32
 	NotNull   bool
@@ -145,7 +149,7 @@ type Column struct {
 // to pg_get_expr, which would wait for a lock.
 func ReadColumns(ctx context.Context, conn *pgconn.PgConn, table uint32) ([]Column, error) {
 	return Query[Column](ctx, conn, `
-		SELECT attname AS name, atttypid::int8 AS type, atttypmod AS modifier,
+		SELECT attname AS name, attnum AS number, atttypid::int8 AS type, atttypmod AS modifier,
 			attnotnull AS "notNull", attgenerated <> '' AS generated,
 			CASE attgenerated WHEN '' THEN pg_get_expr(adbin, 0) END AS default, primaryOrder, indexOrder,
 			CASE relreplident WHEN 'f' THEN true WHEN 'd' THEN primaryOrder > 0
@@ -161,9 +165,10 @@ func ReadColumns(ctx context.Context, conn *pgconn.PgConn, table uint32) ([]Colu
 
 // Outline has the facts about a table that a Relation message lacks.
 type Outline struct {
-	Exists bool
-	Root   Name   // the zero value unless it is a partition
-	KeyXID uint32 // as in Key
+	Exists     bool
+	Root       Name   // the zero value unless it is a partition
+	KeyXID     uint32 // as in Key
+	Definition int64  // as in Storage
 }
 
 // ReadOutline returns the current outline of a table.
@@ -172,6 +177,8 @@ func ReadOutline(ctx context.Context, conn *pgconn.PgConn, table uint32) (Outlin
 		SELECT true AS exists, (SELECT json_build_object('schema', nspname, 'table', relname)
 				FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 				WHERE c.oid = pg_partition_root($1::oid)::oid AND c.oid <> $1) AS root,
+			(SELECT sum(xmin::text::int8) FROM pg_attribute
+				WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped) AS definition,
 			(SELECT xmin::text::int8 FROM pg_constraint WHERE conrelid = $1 AND contype = 'p') AS keyXID
 		FROM pg_class WHERE oid = $1`, table))
 }

@@ -36,6 +36,9 @@ type Mask struct {
 
 var masked = data.Parameter{Name: "masked", Value: "true"}
 
+// Truncates reports whether the mask leaves short values as they are.
+func (m *Mask) Truncates() bool { return m != nil && m.Parameter != masked }
+
 // IsCharacter reports whether Asterisks and Hash apply to a type.
 func IsCharacter(t catalog.Type) bool {
 	return t.Kind == catalog.Enum ||
@@ -84,11 +87,16 @@ func serializeLikeJava(text string) string {
 	return magic + short + length[6:] + string(body)
 }
 
+// CanTruncate reports whether a codec's values are text or bytes.
+func CanTruncate(c Codec) bool {
+	kind := data.TypeOf(c.Unavailable)
+	return kind == data.TypeString || kind == data.TypeBytes
+}
+
 // Truncate keeps the first n bytes, or the whole characters in n UTF-16 code units. It returns nil
 // unless the type has text or bytes that can be longer.
 func Truncate(t catalog.Type, c Codec, n int) *Mask {
-	kind := data.TypeOf(c.Unavailable)
-	if length, _ := size(t); length <= n || kind != data.TypeString && kind != data.TypeBytes {
+	if length, _ := size(t); length <= n || !CanTruncate(c) {
 		return nil
 	}
 	return &Mask{data.Parameter{Name: "truncateLength", Value: strconv.Itoa(n)}, func(v any) any {

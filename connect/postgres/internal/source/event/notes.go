@@ -48,6 +48,7 @@ func (b *Builder) withNotes(headers []connect.Header, t *Table, has rows) []conn
 			notes = append(notes, n)
 		}
 		switch {
+		case c.Mask != nil:
 		case c.InValue && l.old && has.before:
 			add(exact.Value, "before", c.field)
 		case c.InValue && !l.old && has.after:

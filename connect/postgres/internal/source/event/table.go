@@ -29,6 +29,8 @@ type Column struct {
 	// Mask and Parameters apply to the value only, as in Debezium.
 	Mask       *column.Mask
 	Parameters []data.Parameter
+	// Confidential reports that the column's values must appear nowhere in clear.
+	Confidential bool
 
 	field  string
 	warned bool

@@ -50,6 +50,12 @@ func (w *Watermark) Reached(
 	return at >= w.LSN, err
 }
 
+// Visible reports whether queries see a transaction that the stream has sent.
+func Visible(ctx context.Context, conn *pgconn.PgConn, xid uint32) (bool, error) {
+	v, err := readVisibility(ctx, conn)
+	return err == nil && v.ended(xid), err
+}
+
 // visibility is the result of pg_current_snapshot.
 type visibility struct {
 	Text       string
