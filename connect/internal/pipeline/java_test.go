@@ -88,6 +88,9 @@ func transcriptConfig(use, input string) map[string]string {
 			values[prefix+"replace.null.with.default"] = "true"
 		}
 	}
+	if strings.HasPrefix(class, "MaskField") {
+		values[prefix+"optional.fields"] = pairs(settings)["fields"]
+	}
 	for name, value := range pairs(settings) {
 		values[prefix+name] = value
 	}

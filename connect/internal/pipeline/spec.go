@@ -39,6 +39,7 @@ type Spec struct {
 	// Ignored has the sorted keys of the connector's settings that have no effect.
 	Ignored []string
 
+	hidesFields bool
 	values      map[string]string // with defaults
 	topicGroups []topicGroup
 }
@@ -63,6 +64,7 @@ func Parse(plugin connect.Plugin, values, workerDefaults map[string]string) (*Sp
 	spec := &Spec{Name: c.String("name"), Plugin: plugin, Config: p.config, Common: c,
 		Tasks: c.Int("tasks.max"), Ignored: p.ignored(values), values: p.values,
 		topicGroups: p.topicGroups}
+	spec.hidesFields = slices.ContainsFunc(p.pipeline.steps, hidesFields)
 	spec.Errors.Tolerate = c.String("errors.tolerance") == "all"
 	spec.Errors.Log = c.Bool("errors.log.enable")
 	p.checkRange("tasks.max", 1, maxTasks)
@@ -119,6 +121,14 @@ func Problems(err error) (problems []*connect.SettingError) {
 		problem = &connect.SettingError{Name: "connector.class", Message: err.Error()}
 	}
 	return append(problems, problem)
+}
+
+// HidesFields reports whether a transform masks or removes fields.
+func (s *Spec) HidesFields() bool { return s.hidesFields }
+
+func hidesFields(s step) bool {
+	class, _, _ := strings.Cut(simpleName(s.class), "$")
+	return class == "MaskField" || class == "ReplaceField" || class == "Drop"
 }
 
 // Group returns the consumer group of a sink with this spec.

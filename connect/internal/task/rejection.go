@@ -20,7 +20,8 @@ type rejection struct {
 
 func (c *Config) sourceRejection(position string, r *connect.Record, cause error) rejection {
 	rejected := rejection{position: position, cause: cause}
-	if c.Spec.Common.Bool("errors.log.include.messages") {
+	// The record has not been transformed, so it has what the transforms would hide.
+	if c.Spec.Common.Bool("errors.log.include.messages") && !c.Spec.HidesFields() {
 		// A key or value that cannot be encoded is omitted.
 		key, _ := data.AppendJSON(nil, r.Key)
 		value, _ := data.AppendJSON(nil, r.Value)

@@ -21,6 +21,9 @@ var errNeedsDDLLock = errors.New("the transaction needs the DDL lock")
 func (w *writer) bind(ctx context.Context, r *route) error {
 	c, t := &w.change, r.table
 	if !t.exists() {
+		if err := c.checkExclusions(t); err != nil {
+			return err
+		}
 		if err := w.createTable(ctx, r); err != nil {
 			return err
 		}
@@ -37,6 +40,9 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 		}
 	}
 	if len(missing) > 0 && w.evolve && !slices.ContainsFunc(c.key, unbound) {
+		if err := c.checkExclusions(t); err != nil {
+			return err
+		}
 		for _, v := range missing {
 			if err := w.addColumn(ctx, t, v); err != nil {
 				return err
