@@ -42,7 +42,7 @@ var captureSettings = slices.Concat([]connect.Setting{
 	choice("publication.autocreate.mode", "Whether the connector creates and extends the publication.",
 		"filtered", "all_tables", "no_tables", "disabled"),
 	{Name: "publication.guard", Type: connect.Boolean, Default: "true",
-		Doc: "Whether to install an event trigger that unpublishes a table while it has no key."},
+		Doc: "Whether event triggers publish new tables at once, and unpublish those without a key."},
 	{Name: "publish.via.partition.root", Type: connect.Boolean, Default: "false",
 		Doc: "Whether a new publication sends partitions under the name of their root table."},
 	{Name: "replica.identity.autoset.values", Type: connect.List,

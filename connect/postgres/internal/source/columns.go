@@ -161,11 +161,10 @@ func (s *source) reportUnmatchedColumns() {
 
 // reportOmitted counts an omitted column as a loss, unless the user has chosen to omit it.
 func (s *source) reportOmitted(name string, t catalog.Type) {
-	if part := "column " + name; s.excludeUnknown {
+	if s.excludeUnknown {
 		s.warnOnce("omitting a column of an unknown type", "column", name, "type", t.Name)
-	} else if !s.warnings[part] {
-		s.warnings[part] = true
-		s.task.ReportLoss(part, fmt.Errorf("events omit columns of the unknown type %s; set "+
+	} else {
+		s.reportLossOnce("column "+name, fmt.Errorf("events omit columns of the unknown type %s; set "+
 			"include.unknown.datatypes=true and take a new snapshot, or false to accept this", t.Name))
 	}
 }

@@ -37,6 +37,7 @@ func TestNotesHaveWhatTheFormatLoses(t *testing.T) {
 		INSERT INTO t SELECT '01', '1 month', '1 day', array_agg(random()) FROM generate_series(1, 999)`)
 	h.open("column.exclude.list=public.t.hidden")
 	h.expectNotes("r value.after.k=01 key.k=01 value.after.i=P1M")
+	h.contains(h.log, "different rows can get the same record key")
 	h.sql(`UPDATE t SET k = '001', i = '1 hour'; INSERT INTO t VALUES ('1')`)
 	h.expectNotes("d __debezium.newkey.k=001 value.before.k=01 key.k=01",
 		"<nil> __debezium.newkey.k=001 key.k=01",

@@ -19,6 +19,13 @@ func (p patterns) match(name string) bool {
 	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool { return r.MatchString(name) })
 }
 
+// spells reports whether an entry is the name itself, rather than a pattern for several.
+func (p patterns) spells(name string) bool {
+	return slices.ContainsFunc(p, func(r *regexp.Regexp) bool {
+		return strings.EqualFold(strings.ReplaceAll(entryOf(r), `\`, ""), name)
+	})
+}
+
 type filter struct{ include, exclude patterns }
 
 // allows reports whether an object with the given alternative names passes the filter: at least one

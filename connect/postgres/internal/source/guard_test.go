@@ -2,6 +2,8 @@ package source
 
 import (
 	"bytes"
+	"fmt"
+	"strings"
 	"testing"
 
 	"odradek/internal/testing/suite"
@@ -118,4 +120,57 @@ func TestGuardSurvivesADump(t *testing.T) {
 	suite.NoError(h, err)
 	h.equal(h.sql("SELECT count(*) FROM pg_publication_rel"), "1")
 	h.sql(dropKey + "DELETE FROM items")
+}
+
+func TestGuardPublishesANewTableBeforeItsFirstRow(t *testing.T) {
+	h := started(t, createItems, `table.include.list=public\.(items|T\d)`)
+	for i, definition := range []string{
+		"(id int PRIMARY KEY)",
+		"(id int); ALTER TABLE # ADD PRIMARY KEY (id)",
+		"(id int PRIMARY KEY) PARTITION BY LIST (id); CREATE TABLE t3 PARTITION OF # DEFAULT",
+	} {
+		h.close()
+		h.sql(strings.ReplaceAll("CREATE TABLE # "+definition+
+			"; INSERT INTO # VALUES (1), (2); DELETE FROM # WHERE id = 1", "#", fmt.Sprint("t", i)))
+		h.open()
+		name := []string{"t0", "t1", "t3"}[i]
+		h.expectQuiet(name+" c {id:1}", name+" c {id:2}", name+" d {id:1}")
+	}
+	h.sql("CREATE TABLE t4 (id int PRIMARY KEY); INSERT INTO t4 VALUES (1); DROP TABLE t4")
+	h.expectNext("t4 c {id:1}")
+	h.sql("CREATE TABLE t5 (id int); DELETE FROM t5; CREATE TABLE other (id int PRIMARY KEY)")
+	h.dropSlot()
+	h.sql("CREATE TABLE t6 (id int PRIMARY KEY)")
+	h.equal(h.sql("SELECT count(*) FROM pg_publication_rel"), "4")
+}
+
+func TestGuardOfTheReleasedVersionIsCompleted(t *testing.T) {
+	h := started(t, createItems)
+	h.sql("DROP FUNCTION odradek_guard.after_creation, odradek_guard.publish_new CASCADE")
+	h.open()
+	h.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); DELETE FROM t")
+	h.expectQuiet("t c {id:1}", "t d {id:1}")
+}
+
+func TestRoleWithoutTheGuard(t *testing.T) {
+	h := newHarness(t, `CREATE ROLE @ LOGIN REPLICATION PASSWORD 'secret';
+		ALTER DATABASE @ OWNER TO @; SET ROLE @;`+createItems)
+	h.open("database.user="+h.name, "database.password=secret")
+	h.expect()
+	h.contains(h.log, `level=WARN msg="the guard is not installed`)
+	h.source.task.IsOutbox = func(string) bool { return true }
+	h.sql(`CREATE TABLE idle (id int PRIMARY KEY); CREATE TABLE outbox (id int PRIMARY KEY);
+		INSERT INTO outbox VALUES (1); DELETE FROM outbox`)
+	h.survey()
+	h.expect()
+	h.contains(h.log, `msg="data was lost" part="table public.outbox"`)
+	h.equal(strings.Count(h.log.String(), "data was lost"), 1)
+
+	h.log.Reset()
+	h.open("replica.identity.autoset.values=.*:FULL") // the warning's remedy
+	h.expectQuiet()
+	h.close()
+	h.sql(dropKey + "INSERT INTO items VALUES (1); UPDATE items SET v = 'a'")
+	h.open()
+	h.expect("items c {id:1,v:null}", "items u {id:1,v:a}")
 }

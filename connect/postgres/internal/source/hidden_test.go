@@ -157,6 +157,7 @@ func TestExclusionFollowsItsTable(t *testing.T) {
 		h.equal(h.drainHidden(), "")
 		h.contains(h.faults(), "excludes "+c[2])
 		h.sql("UPDATE " + c[2] + " SET note = 'n', card = 'c'")
+		h.expect()
 		h.open("hiding.by.name.list=" + c[2])
 		h.contains(h.drainHidden(), "{id:2,note:n,card:c}")
 	}

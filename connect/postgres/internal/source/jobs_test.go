@@ -110,7 +110,7 @@ func TestIncrementalSnapshotConverges(t *testing.T) {
 }
 
 func TestChunkWaitsForAWriterThatPredatesThePublication(t *testing.T) {
-	h := started(t, createParts)
+	h := started(t, createParts, "publication.guard=false")
 	h.sql(createItems)
 	writer := h.session()
 	suite.NoError(h, writer.Exec(h.ctx, "BEGIN; INSERT INTO items VALUES (1, 'a')").Close())

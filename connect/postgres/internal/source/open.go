@@ -128,8 +128,9 @@ func (s *source) start(ctx context.Context, offset map[string]any) error {
 		return err
 	}
 	if s.guard {
-		s.publisher.Guard(ctx, s.latest.Publication)
+		s.publisher.Guard(ctx, s.latest)
 	}
+	s.announceLists(ctx)
 	sender, err := s.connect(ctx, true)
 	if err != nil {
 		return err

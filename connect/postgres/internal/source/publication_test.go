@@ -81,7 +81,7 @@ func TestGeneratedColumnsStayUpdatable(t *testing.T) {
 }
 
 func TestLockedTableDelaysOnlyItself(t *testing.T) {
-	h := started(t, createItems)
+	h := started(t, createItems, "publication.guard=false")
 	h.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
 	migration := h.session()
 	suite.NoError(h, migration.Exec(h.ctx, "BEGIN; LOCK t").Close())
@@ -113,7 +113,7 @@ func TestPublicationModes(t *testing.T) {
 	h.open()
 	h.expect(threeReads...)
 	h.sql("CREATE TABLE later (id int PRIMARY KEY); INSERT INTO later VALUES (1)")
-	h.expectNext("later r {id:1}")
+	h.expectNext("later c {id:1}")
 }
 
 func TestSnapshotFollowsTheAdministratorsPublication(t *testing.T) {

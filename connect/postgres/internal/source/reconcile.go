@@ -47,6 +47,7 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 				s.resolve(t, finding, streamed[c])
 			}
 		}
+		t.Late = t.Late && !streamed[c]
 		if t.OID != oid || len(t.FormerKeys) != formerKeys {
 			s.invalidate(t.Name)
 		}
@@ -58,7 +59,8 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 }
 
 // streamedFromCreation returns the new tables all of whose rows are in the stream: those created in
-// a partitioned table or a schema that was already published and captured as a whole.
+// a partitioned table or a schema that was already published and captured as a whole, and those that
+// the guard has published.
 func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Table]bool {
 	type family struct {
 		name       catalog.Name
@@ -78,9 +80,14 @@ func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Tab
 			}
 		}
 	}
+	empty := publication.AddedEmpty(s.latest.Publication)
+	altered := func(leaf *catalog.Table) bool { return !leaf.Original }
 	for _, c := range present {
 		streamed[c] = c.Original && !c.Partitioned &&
 			slices.ContainsFunc(c.Membership, func(oid uint32) bool { return known[familyOf(c, oid)] })
+		if slices.ContainsFunc(c.Membership, func(oid uint32) bool { return empty[oid] }) {
+			streamed[c] = c.Original && !slices.ContainsFunc(c.Leaves, altered)
+		}
 	}
 	return streamed
 }
@@ -103,6 +110,7 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 	case fresh:
 		// The rows of a table that has just been created are changes, which no_data must not lose.
 		wanted = wanted || allowed && t.current.Original
+		t.Late = t.current.Original || s.isOutbox(t)
 		job.Truncate = f.Kind == tracking.Replaced && wanted && !s.events.Skipped.Truncate
 		if f.Kind == tracking.Replaced && !job.Truncate {
 			s.reportLostDeletes(t, job.Reason+"; rows that only the old one had get no event")
@@ -132,7 +140,7 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 func (s *source) sparesOutbox(t *table, kind tracking.Kind) bool {
 	gap := kind == tracking.Lapsed || kind == tracking.Replaced && !t.current.Original
 	repeats := !t.Unsent && (gap || kind == tracking.Rewritten || kind == tracking.Rekeyed)
-	if !repeats || s.task.IsOutbox == nil || !s.task.IsOutbox(s.events.Topic(t.Name)) {
+	if !repeats || !s.isOutbox(t) {
 		return false
 	}
 	if gap {
@@ -140,6 +148,10 @@ func (s *source) sparesOutbox(t *table, kind tracking.Kind) bool {
 			"that the table retains, including those already sent, run %s", kind, s.snapshotCommand(t)))
 	}
 	return true
+}
+
+func (s *source) isOutbox(t *table) bool {
+	return s.task.IsOutbox != nil && s.task.IsOutbox(s.events.Topic(t.Name))
 }
 
 func (s *source) reportLostDeletes(t *table, cause string) {

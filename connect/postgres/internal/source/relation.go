@@ -3,6 +3,7 @@ package source
 import (
 	"cmp"
 	"context"
+	"errors"
 	"reflect"
 	"slices"
 
@@ -68,8 +69,8 @@ func (s *source) resolveRelation(ctx context.Context, r *relation) (err error) {
 	r.table, r.events, r.signals = nil, nil, s.isSignalTable(r.name)
 	if !s.captures(r.name, root) {
 		if r.resolved = true; !now.Exists && s.capturesByRoot() {
-			s.warnOnce("skipping a dropped table; if such tables are partitions of a captured table, "+
-				"match their own names in table.include.list", "table", r.name.String())
+			s.reportLossOnce("table "+r.name.String(), errors.New("skipped the changes of a dropped table "+
+				"that may have been a captured partition; match such names in table.include.list"))
 		}
 		return nil
 	}

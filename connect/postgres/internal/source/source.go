@@ -185,3 +185,10 @@ func (s *source) warnOnce(message string, args ...any) {
 		s.logger.Warn(message, args...)
 	}
 }
+
+func (s *source) reportLossOnce(part string, cause error) {
+	if !s.warnings[part] {
+		s.warnings[part] = true
+		s.task.ReportLoss(part, cause)
+	}
+}

@@ -46,6 +46,9 @@ func (s *source) survey(ctx context.Context) error {
 	s.origin.selection, s.nextSurvey = s.selection(), time.Now().Add(interval)
 	s.reportUnmatched()
 	s.reportUnmatchedColumns()
+	if err := s.reportLateTables(ctx); err != nil {
+		return err
+	}
 	return s.reportFaults(result.Faults)
 }
 

@@ -40,6 +40,12 @@ func (s *source) customKey(name, root catalog.Name, columns []catalog.Column) (k
 			continue
 		}
 		for _, pattern := range rule.columns {
+			exists := slices.ContainsFunc(columns,
+				func(c catalog.Column) bool { return pattern.MatchString(c.Name) })
+			if !exists && (rule.table.spells(name.String()) || rule.table.spells(root.String())) {
+				return nil, fmt.Errorf("message.key.columns: %s matches no column of %s, so records "+
+					"would get another key; correct it, or write OLD|NEW after a rename", entryOf(pattern), name)
+			}
 			for i, c := range columns {
 				if pattern.MatchString(c.Name) && !slices.Contains(key, i) {
 					key = append(key, i)

@@ -63,3 +63,20 @@ func TestGeneratedKeyIsPublishedOrRejected(t *testing.T) {
 	h.sql("INSERT INTO t VALUES (1); DELETE FROM t")
 	h.expect("t c {a:1,id:1}", "t d {id:1}", "t tombstone {id:1}")
 }
+
+func TestRenamedColumnOfACustomKeyStopsTheTable(t *testing.T) {
+	h := started(t, threeItems+"ALTER TABLE items REPLICA IDENTITY FULL",
+		"message.key.columns=public.items:id,v")
+	h.sql("ALTER TABLE items RENAME v TO w; DELETE FROM items WHERE id = 1")
+	h.expect()
+	h.contains(h.faults(), "v matches no column of public.items")
+	h.open("message.key.columns=public.items:id,v|w")
+	h.expect("items d {id:1,w:a}")
+}
+
+func TestPartitionThatNoSurveySawIsALoss(t *testing.T) {
+	h := started(t, createParts, "table.include.list=public.parts")
+	h.sql("CREATE TABLE two PARTITION OF parts DEFAULT; INSERT INTO two VALUES (2); DROP TABLE two")
+	h.expect()
+	h.contains(h.log, `msg="data was lost" part="table public.two"`)
+}

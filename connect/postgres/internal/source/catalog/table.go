@@ -194,6 +194,15 @@ func Altered(ctx context.Context, conn *pgconn.PgConn, table uint32) (bool, erro
 	return len(rows) > 0, err
 }
 
+// Written reports whether a table or a partition of it has ever had a row, even an uncommitted one.
+// The statistics lag behind, and VACUUM can empty the file, so it checks both.
+func Written(ctx context.Context, conn *pgconn.PgConn, table uint32) (bool, error) {
+	rows, err := Query[struct{}](ctx, conn, `
+		SELECT FROM unnest($1::oid || ARRAY(SELECT relid::oid FROM pg_partition_tree($1::oid))) id
+		WHERE pg_relation_size(id) > 0 OR pg_stat_get_tuples_inserted(id) > 0`, table)
+	return len(rows) > 0, err
+}
+
 // ReadBounds returns the SQL condition for the rows of a partition.
 func ReadBounds(ctx context.Context, conn *pgconn.PgConn, partition uint32) (string, error) {
 	row, err := first(Query[struct{ Bounds string }](ctx, conn, `

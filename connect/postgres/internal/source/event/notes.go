@@ -24,6 +24,12 @@ type rows struct{ before, after, oldKey bool }
 func (b *Builder) lose(t *Table, l loss) {
 	b.losses = append(b.losses, l)
 	c := &t.Columns[l.column]
+	merges := c.Type != "numeric" || l.sent == nil // trailing zeros do not distinguish rows
+	if merges && !c.warnedAsKey && slices.Contains(t.key, l.column) {
+		c.warnedAsKey = true
+		b.Logger.Warn("different rows can get the same record key; do not compact the topic, or "+
+			"choose another key with message.key.columns", "table", t.Name.String(), "column", c.Name)
+	}
 	n, _ := l.sent.(int64)
 	if c.warned || l.sent != nil && n != math.MaxInt64 && n != math.MinInt64 {
 		return

@@ -32,8 +32,8 @@ type Column struct {
 	// Confidential reports that the column's values must appear nowhere in clear.
 	Confidential bool
 
-	field  string
-	warned bool
+	field               string
+	warned, warnedAsKey bool
 }
 
 func (c *Column) valueSchema() data.Schema {

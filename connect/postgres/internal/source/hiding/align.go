@@ -22,7 +22,20 @@ func (r *Registry) Align(oid uint32, names []string, commit uint64, surveyed boo
 		// The publication has had a column list between two surveys.
 		numbers = place(t.slots(commit, false, len(names)), len(names))
 	}
-	return t.narrow(numbers, names)
+	narrowed := t.narrow(numbers, names)
+	// A hidden column that the names leave no place for may have taken the name of a dropped one.
+	for i := range t.Columns {
+		placed := slices.ContainsFunc(narrowed, func(n []int) bool { return slices.Contains(n, i+1) })
+		if placed || len(r.HiddenAs(oid, i+1)) == 0 {
+			continue
+		}
+		for position := range names {
+			if slices.Contains(numbers[position], i+1) {
+				narrowed[position] = append(narrowed[position], i+1)
+			}
+		}
+	}
+	return narrowed
 }
 
 // slots returns the columns that a change can have. Unless the history is complete, any column may

@@ -44,24 +44,32 @@ func (m *Manager) ClaimedByAnother(ctx context.Context, slot, owner string) (boo
 }
 
 // Claim records the owner of a slot, if the role may comment on the publication.
-func (m *Manager) Claim(ctx context.Context, slot, owner string) (err error) {
+func (m *Manager) Claim(ctx context.Context, slot, owner string) error {
+	return m.setLine(ctx, claimPrefix(slot), owner)
+}
+
+// setLine replaces the comment's line with a prefix, if the role may. An empty value deletes it.
+func (m *Manager) setLine(ctx context.Context, prefix, value string) (err error) {
 	defer func() { err = errors.Join(err, m.Conn.Exec(ctx, "COMMIT").Close()) }()
 	if err := m.Conn.Exec(ctx, "BEGIN; "+serialize).Close(); err != nil {
 		return err
 	}
 	p, err := catalog.ReadPublication(ctx, m.Conn, m.Name)
-	if err != nil || !p.Owned || lineAfter(p.Comment, claimPrefix(slot)) == owner {
+	if err != nil || !p.Owned || lineAfter(p.Comment, prefix) == value {
 		return err
 	}
 	lines := slices.DeleteFunc(strings.Split(p.Comment, "\n"),
-		func(line string) bool { return strings.HasPrefix(line, claimPrefix(slot)) })
-	text := strings.Join(append(lines, claimPrefix(slot)+owner), "\n")
+		func(line string) bool { return strings.HasPrefix(line, prefix) })
+	if value != "" {
+		lines = append(lines, prefix+value)
+	}
+	text := strings.Join(lines, "\n")
 	return m.Conn.Exec(ctx, m.comment(strings.TrimSpace(text))).Close()
 }
 
 func (m *Manager) comment(text string) string {
 	return "COMMENT ON PUBLICATION " + connection.Quote(m.Name) +
-		" IS '" + strings.ReplaceAll(text, "'", "''") + "'"
+		" IS E'" + strings.NewReplacer("'", "''", `\`, `\\`).Replace(text) + "'"
 }
 
 func lineAfter(comment, prefix string) string {

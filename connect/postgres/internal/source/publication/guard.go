@@ -15,34 +15,63 @@ var guardSQL string
 // guardMove is the guard's note about a table that has returned without a gap.
 var guardMove = regexp.MustCompile(`(?m)^Odradek: table \d+ moved from entry (\d+) to (\d+)$`)
 
-// Guard installs the event trigger of guard.sql, if a connector created the publication and the
-// database does not have the trigger. The connector works without it, so a failure is only logged.
-func (m *Manager) Guard(ctx context.Context, p catalog.Publication) {
-	if !managed(p) || m.Mode == "disabled" {
-		return
-	}
-	if m.guarded(ctx) {
+// Guards reports whether the guard is meant for a publication.
+func (m *Manager) Guards(p catalog.Publication) bool { return managed(p) && m.Mode != "disabled" }
+
+// Guard installs the event triggers of guard.sql and new_tables.sql that the database does not have.
+// The connector works without them, so a failure is only logged.
+func (m *Manager) Guard(ctx context.Context, s catalog.Survey) {
+	if !m.Guards(s.Publication) {
 		return
 	}
 	const duplicateSchema = "42P06"
-	switch err := m.Conn.Exec(ctx, serialize+";\n"+guardSQL).Close(); {
-	case err == nil:
-		m.Logger.Info("installed an event trigger that keeps the publication from blocking UPDATE and " +
-			"DELETE; to remove it, set publication.guard=false and run DROP SCHEMA odradek_guard CASCADE")
-	case m.guarded(ctx): // another connector was first
+	switch err := m.install(ctx, "odradek_guard", guardSQL); {
 	case catalog.Code(err) == duplicateSchema:
 		m.Logger.Warn("the schema odradek_guard exists without an enabled event trigger; drop the " +
 			"schema and restart the connector, or set publication.guard=false")
+	case err != nil:
+		m.reportUnguarded(s, err)
 	default:
-		m.Logger.Info("the event trigger of publication.guard is not installed; set REPLICA IDENTITY "+
-			"FULL before dropping a primary key, or UPDATE and DELETE can fail", "cause", err)
+		if err := m.install(ctx, "odradek_guard_new_tables", newTablesSQL); err != nil {
+			m.Logger.Warn("the guard will not publish new tables before their first row; "+
+				"have a superuser run new_tables.sql", "cause", err)
+		}
 	}
 }
 
-func (m *Manager) guarded(ctx context.Context) bool {
-	rows, err := catalog.Query[struct{}](ctx, m.Conn,
-		"SELECT FROM pg_event_trigger WHERE evtname = 'odradek_guard' AND evtenabled <> 'D'")
-	return err == nil && len(rows) > 0
+func (m *Manager) install(ctx context.Context, trigger, sql string) error {
+	installed := func() bool {
+		rows, err := catalog.Query[struct{}](ctx, m.Conn,
+			"SELECT FROM pg_event_trigger WHERE evtname = $1 AND evtenabled <> 'D'", trigger)
+		return err == nil && len(rows) > 0
+	}
+	if installed() {
+		return nil
+	}
+	err := m.Conn.Exec(ctx, serialize+";\n"+sql).Close()
+	if err == nil {
+		m.Logger.Info("installed an event trigger that keeps the publication in step with the tables; "+
+			"to remove it, set publication.guard=false and run DROP SCHEMA odradek_guard CASCADE",
+			"trigger", trigger)
+	} else if installed() { // another connector was first
+		return nil
+	}
+	return err
+}
+
+// reportUnguarded names the published tables whose replica identity depends on an index.
+func (m *Manager) reportUnguarded(s catalog.Survey, cause error) {
+	var exposed []*catalog.Table
+	for _, t := range s.Tables {
+		if t.Covered() && !t.Partitioned && t.Identity != "f" && m.Selects(t) {
+			exposed = append(exposed, t)
+		}
+	}
+	if exposed != nil {
+		m.Logger.Warn("the guard is not installed, so dropping a table's key makes its UPDATE and "+
+			"DELETE fail; have a superuser run guard.sql, set replica.identity.autoset.values=.*:FULL, "+
+			"or accept this with publication.guard=false", "tables", catalog.Names(exposed), "cause", cause)
+	}
 }
 
 // Moves maps each row of pg_publication_rel that the guard added without a gap to the row that it

@@ -24,6 +24,8 @@ type Table struct {
 	Membership []uint32 `json:"membership,omitempty"`
 	// Lapsed reports that the stream may have omitted changes since the table was published.
 	Lapsed bool `json:"lapsed,omitempty"`
+	// Late reports that the table is new, and that its first changes may precede its publication.
+	Late bool `json:"late,omitempty"`
 	// Added reports that this connector added the table to the publication.
 	Added     bool                       `json:"added,omitempty"`
 	Leaves    map[uint32]catalog.Storage `json:"leaves,omitempty"`
