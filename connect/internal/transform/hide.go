@@ -22,8 +22,8 @@ type hider struct {
 	allowList bool
 }
 
-// hidingClass is operandClass for a transform that hides fields. It rejects a record that lacks one,
-// which after a typo or a rename has the data under another name.
+// hidingClass is operandClass for a transform that hides fields. It rejects a record that lacks
+// one, which after a typo or a rename has the data under another name.
 func hidingClass(name, operand string, settings []connect.Setting, build valueBuilder,
 	describe func(connect.Config) hider,
 ) Class {

@@ -56,7 +56,7 @@ func newSite(t *testing.T) *site {
 	suite.NoError(s.t, err)
 	t.Cleanup(func() { s.log.Close() })
 	s.sql("CREATE DATABASE copy")
-	s.sql("CREATE TABLE numbers (n int PRIMARY KEY)")
+	s.sql("CREATE TABLE numbers (n int PRIMARY KEY, card text DEFAULT 'SECRET')")
 	return s
 }
 
@@ -86,7 +86,7 @@ func (s *site) connectors() map[string]map[string]string {
 		"capture": {"connector.class": "postgres-source", "topic.prefix": "db",
 			"database.hostname": "127.0.0.1", "database.port": fmt.Sprint(s.postgres.Port),
 			"database.user": s.postgres.User, "database.password": s.postgres.Password,
-			"database.dbname": "postgres"},
+			"database.dbname": "postgres", "column.exclude.list": "public.numbers.card"},
 		"replica": {"connector.class": "postgres-sink", "topics": "db.public.numbers",
 			"connection.url": s.postgres.URL("copy"), "collection.name.format": "${source.table}",
 			"schema.evolution": "basic"},
@@ -130,7 +130,8 @@ func (s *site) verify() {
 	s.t.Helper()
 	ctx := s.t.Context()
 	suite.NoError(s.t, wait.For(ctx, pollInterval, timeout, func() error {
-		rows, tableErr := s.postgres.Query(ctx, "copy", "SELECT n FROM numbers ORDER BY n")
+		rows, tableErr := s.postgres.Query(ctx, "copy",
+			"SELECT n FROM numbers WHERE numbers::text !~ 'SECRET' ORDER BY n")
 		var table []byte
 		for _, row := range rows {
 			table = fmt.Appendln(table, row[0])

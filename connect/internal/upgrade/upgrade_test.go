@@ -41,7 +41,10 @@ func upgradeRuns(t *testing.T, end func(*site, *process.Process)) {
 		suite.NoError(s.t, os.WriteFile(path, text, 0o600))
 		args = append(args, path)
 	}
-	for _, binary := range []string{released, current, current} {
+	for round, binary := range []string{released, current, current} {
+		if round == 2 {
+			s.sql("ALTER TABLE numbers RENAME card TO pan")
+		}
 		s.write()
 		p := s.start(binary, args...)
 		s.verify()

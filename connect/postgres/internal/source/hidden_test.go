@@ -171,7 +171,8 @@ func TestChangesBeforeAnExcludedNameAreSent(t *testing.T) {
 }
 
 func TestPartitionsAndChildrenInheritMasks(t *testing.T) {
-	h := newHarness(t, createCards+createUsers+`CREATE TABLE child (PRIMARY KEY (id)) INHERITS (s.users);
+	h := newHarness(t, createCards+createUsers+`
+		CREATE TABLE child (PRIMARY KEY (id)) INHERITS (s.users);
 		INSERT INTO child TABLE s.users`)
 	h.open(maskCard + ",public.mid.card")
 	h.contains(h.drainHidden(), "child r {id:1,note:n,card:*};leaf r {id:1,card:*}")

@@ -59,8 +59,8 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 }
 
 // streamedFromCreation returns the new tables all of whose rows are in the stream: those created in
-// a partitioned table or a schema that was already published and captured as a whole, and those that
-// the guard has published.
+// a partitioned table or a schema that was already published and captured as a whole, and those
+// that the guard has published.
 func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Table]bool {
 	type family struct {
 		name       catalog.Name

@@ -18,7 +18,7 @@ var guardMove = regexp.MustCompile(`(?m)^Odradek: table \d+ moved from entry (\d
 // Guards reports whether the guard is meant for a publication.
 func (m *Manager) Guards(p catalog.Publication) bool { return managed(p) && m.Mode != "disabled" }
 
-// Guard installs the event triggers of guard.sql and new_tables.sql that the database does not have.
+// Guard installs the event triggers of guard.sql and new_tables.sql that the database lacks.
 // The connector works without them, so a failure is only logged.
 func (m *Manager) Guard(ctx context.Context, s catalog.Survey) {
 	if !m.Guards(s.Publication) {
