@@ -1,6 +1,7 @@
 package exact
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +15,12 @@ import (
 const Header = "__odradek.exact"
 
 func isHeader(h connect.Header) bool { return h.Key == Header }
+
+// MayHaveUnchanged returns false if no note is Unchanged. It is much cheaper than Read.
+func MayHaveUnchanged(headers []connect.Header) bool {
+	i := slices.IndexFunc(headers, isHeader)
+	return i >= 0 && bytes.Contains(headers[i].Value, []byte(`"unchanged"`))
+}
 
 // Read returns a record's notes. Most records have none, and then it does not allocate.
 func Read(headers []connect.Header) (notes Notes, _ error) {

@@ -29,6 +29,7 @@ type parser struct {
 	common, config connect.Config
 	pipeline       Pipeline
 	topicGroups    []topicGroup
+	isSink         bool
 }
 
 // ignored returns the sorted keys of explicit that have no effect.
@@ -51,10 +52,10 @@ func parse(plugin connect.Plugin, values map[string]string) *parser {
 		role = sinkSettings
 	}
 	p.common, _ = p.configure("", slices.Concat(commonSettings, role))
-	isSink := plugin.OpenSink != nil
+	p.isSink = plugin.OpenSink != nil
 	p.pipeline.key = p.converter("key.converter", "KEY_CONVERTER",
-		convert.Role{Key: true, Sink: isSink})
-	p.pipeline.value = p.converter("value.converter", "VALUE_CONVERTER", convert.Role{Sink: isSink})
+		convert.Role{Key: true, Sink: p.isSink})
+	p.pipeline.value = p.converter("value.converter", "VALUE_CONVERTER", convert.Role{Sink: p.isSink})
 	headerClasses := []string{convert.HeaderClass, convert.StringClass, convert.BytesClass}
 	_, err := lookup(headerClasses, p.common.String("header.converter"), "Converter", strings.Fields)
 	if err != nil {
@@ -136,8 +137,10 @@ func (p *parser) converter(setting, stage string, role convert.Role) converter {
 	config, valid := p.configure(setting+".", class.Settings)
 	if valid && class.New != nil {
 		c.local, err = class.New(config)
+		c.omitsSchemas = class.Name == convert.JSONClass && !config.Bool("schemas.enable")
 	} else if valid {
 		c.remote, err = class.NewRemote(config, role)
+		c.omitsSchemas = config.Bool("use.latest.version") || config.Int("use.schema.id") >= 0
 	}
 	p.reportAll(setting+".", err)
 	return c
@@ -179,6 +182,9 @@ func (p *parser) instantiate(prefix string, classes []transform.Class) instance 
 	class, err := lookup(classes, p.values[prefix+"type"], "",
 		func(c transform.Class) []string { return []string{c.Name} })
 	in := instance{class: class.Name}
+	if p.pipeline.value.omitsSchemas && !p.isSink {
+		class.Settings = transform.KeepingUntyped(class.Settings)
+	}
 	if err != nil {
 		p.report(prefix+"type", err.Error())
 		deletePrefix(p.unclaimed, prefix)

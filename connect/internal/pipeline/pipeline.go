@@ -24,6 +24,7 @@ type Pipeline struct {
 	Logger *slog.Logger
 
 	key, value converter
+	fillers    transform.FillerRemover
 	steps      []step
 }
 
@@ -98,6 +99,9 @@ func (p *Pipeline) Decode(ctx context.Context, r *connect.SinkRecord) (keep bool
 	if r.Value, err = p.value.decode(ctx, o, o.Value); err != nil {
 		return false, &Error{p.value.stage, p.value.class, err}
 	}
+	if p.value.remote != nil {
+		p.fillers.Apply(&r.Record)
+	}
 	return p.transform(&r.Record, o.Offset)
 }
 
@@ -151,6 +155,8 @@ type converter struct {
 	remote       convert.Remote
 	stage, class string
 	buffer       []byte
+	// omitsSchemas is set if the schemas of values are neither written nor registered.
+	omitsSchemas bool
 }
 
 func (c *converter) decode(ctx context.Context, o *connect.Origin, raw []byte) (data.Value, error) {

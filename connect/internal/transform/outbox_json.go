@@ -17,6 +17,9 @@ type expander struct {
 	keepNull, keepEmpty bool
 	previous            *data.Schema // reused if equal, because later stages cache by pointer
 
+	choseNull, choseEmpty bool  // the settings are explicit
+	warning               error // about the current payload
+
 	// budget is the number of struct fields that the current payload may still have. Objects with
 	// different members in one array would otherwise need quadratic space.
 	budget int
@@ -24,8 +27,9 @@ type expander struct {
 
 func newExpander(c connect.Config) (*expander, error) {
 	e := &expander{names: avroname.Mode(c.String(avroname.FieldSetting.Name)),
-		keepNull:  c.String("table.json.payload.null.behavior") != "ignore",
-		keepEmpty: c.String("table.json.payload.empty.array.behavior") != "ignore"}
+		keepNull:  c.String(nullSetting) != "ignore",
+		keepEmpty: c.String(emptySetting) != "ignore",
+		choseNull: c.Has(nullSetting), choseEmpty: c.Has(emptySetting)}
 	class := convert.Classes[slices.IndexFunc(convert.Classes,
 		func(c convert.Class) bool { return c.Name == convert.JSONClass })]
 	plain, err := connect.NewConfig(class.Settings, map[string]string{"schemas.enable": "false"})
@@ -44,6 +48,7 @@ func (e *expander) expand(name string, payload data.Value) (data.Value, error) {
 		return payload, Warning("a payload that is not a JSON object is sent as a string")
 	}
 	var root shape
+	e.warning = nil
 	if !e.observe(&root, v.Data) {
 		return v, nil
 	}
@@ -56,7 +61,7 @@ func (e *expander) expand(name string, payload data.Value) (data.Value, error) {
 	if !schema.Equal(e.previous) {
 		e.previous = schema
 	}
-	return data.Value{Schema: e.previous, Data: value}, nil
+	return data.Value{Schema: e.previous, Data: value}, e.warning
 }
 
 // shape is the common type of the values at one place in a payload. Its type is 0 while all of them
@@ -108,6 +113,10 @@ func (e *expander) observeMembers(s *shape, m data.Map) bool {
 	for _, entry := range m {
 		array, isArray := entry.Value.([]any)
 		if entry.Value == nil && !e.keepNull || isArray && len(array) == 0 && !e.keepEmpty {
+			if (isArray && !e.choseEmpty) || (!isArray && !e.choseNull) {
+				e.warning = Warning("omitting nulls and empty arrays, whose types are unknown; set " +
+					nullSetting + " and " + emptySetting)
+			}
 			continue
 		}
 		key := entry.Key.(string)

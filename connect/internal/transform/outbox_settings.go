@@ -10,7 +10,11 @@ import (
 	"odradek/connect/internal/avroname"
 )
 
-const placementSetting = "table.fields.additional.placement"
+const (
+	placementSetting = "table.fields.additional.placement"
+	nullSetting      = "table.json.payload.null.behavior"
+	emptySetting     = "table.json.payload.empty.array.behavior"
+)
 
 var outboxSettings = []connect.Setting{avroname.FieldSetting,
 	{Name: "table.field.event.id", Default: "id", Doc: "The column for the header id."},
@@ -30,9 +34,9 @@ var outboxSettings = []connect.Setting{avroname.FieldSetting,
 		Doc: "false is the older form of table.field.additional.missing=ignore."},
 	{Name: "table.expand.json.payload", Aliases: []string{"debezium.expand.json.payload"},
 		Type: connect.Boolean, Default: "false", Doc: "Parse a payload that is JSON text."},
-	{Name: "table.json.payload.null.behavior", Default: "ignore",
+	{Name: nullSetting, Default: "ignore",
 		Values: []string{"ignore", "optional_bytes"}, Doc: "Whether null members are omitted or kept."},
-	{Name: "table.json.payload.empty.array.behavior", Default: "ignore",
+	{Name: emptySetting, Default: "ignore",
 		Values: []string{"ignore", "optional_string"}, Doc: "Whether empty arrays are omitted or kept."},
 	{Name: "table.op.invalid.behavior", Aliases: []string{"debezium.op.invalid.behavior"},
 		Default: "warn", Values: []string{"warn", "error", "fatal"},
@@ -45,6 +49,21 @@ var outboxSettings = []connect.Setting{avroname.FieldSetting,
 	{Name: "table.field.event.type", Ignored: true,
 		Doc: "Debezium ignores it too; use " + placementSetting + "."},
 	{Name: "tracing.", Prefix: true, Ignored: true, Doc: "The worker creates no tracing spans."},
+}
+
+// KeepingUntyped returns the settings of a class with defaults that keep a payload's nulls and empty
+// arrays. Their types are invented, which is harmless if the converter does not publish schemas.
+func KeepingUntyped(settings []connect.Setting) []connect.Setting {
+	settings = slices.Clone(settings)
+	for i, s := range settings {
+		switch s.Name {
+		case nullSetting:
+			settings[i].Default = "optional_bytes"
+		case emptySetting:
+			settings[i].Default = "optional_string"
+		}
+	}
+	return settings
 }
 
 func newOutbox(c connect.Config) (_ Func, err error) {

@@ -109,12 +109,16 @@ func (d *definer) hasStringKeys(s *data.Schema) bool {
 
 // entry returns the record that holds one entry of a map.
 func (d *definer) entry(s *data.Schema) string {
+	fields := &data.Schema{
+		Fields: []data.Field{{Name: "key", Schema: s.Key}, {Name: "value", Schema: s.Value}}}
 	name := d.fullName(cmp.Or(s.Name, entryName))
-	o := d.record(name, &data.Schema{
-		Fields: []data.Field{{Name: "key", Schema: s.Key}, {Name: "value", Schema: s.Value}}})
+	for i := 2; s.Name == "" && d.records[name] != nil && !d.records[name].Equal(fields); i++ {
+		name = fmt.Sprint(entryName, i)
+	}
+	o := d.record(name, fields)
 	if o == nil {
 		return jsontext.Quote(name)
-	} else if s.Name != "" {
+	} else if name != entryName {
 		o.Add("connect.internal.type", `"MapEntry"`)
 	}
 	return o.String()

@@ -44,6 +44,9 @@ func (d *decimal) encode(unscaled []byte) ([]byte, error) {
 	if d.text {
 		return data.AppendDecimal(nil, unscaled, d.scale), nil
 	}
+	for len(unscaled) > maxDecimalBytes && int8(unscaled[0]) == int8(unscaled[1])>>7 {
+		unscaled = unscaled[1:] // Avro pads a fixed with its sign
+	}
 	var buffer [maxPrecision + 2]byte
 	if len(unscaled) == 0 || len(unscaled) > maxDecimalBytes ||
 		len(bytes.TrimLeft(data.AppendDecimal(buffer[:0], unscaled, 0), "-")) > d.precision {

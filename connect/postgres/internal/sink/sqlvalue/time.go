@@ -59,7 +59,7 @@ func appendDuration(dst []byte, v data.Value) ([]byte, error) {
 	return fmt.Appendf(dst, "%+.9f seconds", float64(parts[0]%60)+float64(parts[1])/1e9), nil
 }
 
-// integerFields returns the values of a struct that has only the named integers.
+// integerFields returns the values of an object that has only the named integers.
 func integerFields(v data.Value, names ...string) (parts []int64, ok bool) {
 	for _, name := range names {
 		field, _ := v.Field(name)
@@ -67,7 +67,12 @@ func integerFields(v data.Value, names ...string) (parts []int64, ok bool) {
 			parts = append(parts, n)
 		}
 	}
-	return parts, len(parts) == len(names) && v.Schema != nil && len(v.Schema.Fields) == len(names)
+	entries, _ := v.Data.(data.Map)
+	members := len(entries)
+	if s, isStruct := v.Data.(*data.Struct); isStruct {
+		members = len(s.Values)
+	}
+	return parts, len(parts) == len(names) && members == len(names)
 }
 
 // appendInteger appends a number, or a time if the column has a temporal type.
