@@ -8,7 +8,9 @@ import (
 // Count counts each key's records in the named store, whose value codec is [Int64]. It treats null
 // and timestamps as [Aggregate] does.
 func (g *Grouped[K, V]) Count(name string, options ...StoreOption) *Table[K, int64] {
-	return foldStream(g.input("Count", name), "Count", name, table.Counter[K, V](1), Int64, options)
+	t := foldStream(g.input("Count", name), "Count", name, table.Counter[K, V](1), Int64, options)
+	t.rows = table.Converging(t.rows)
+	return t
 }
 
 // Reduce combines each key's values in the named store, starting with the first value. It treats

@@ -56,6 +56,10 @@ type Config struct {
 	// a record can affect output and state twice. The default is exactly once, for consumers with
 	// the isolation level read_committed.
 	AtLeastOnce bool
+	// ArrivalOrder processes repartitioned records as they arrive, without waiting for earlier ones
+	// from other upstream tasks. That lowers latency, but joins can miss rows and records can be late,
+	// above all in a backlog. It applies to the whole application while any instance has it.
+	ArrivalOrder bool
 	// Threads is the number of goroutines that run tasks; the default is 1. With more, callbacks run
 	// concurrently. Each thread is a member of the group, with its own copy of the global tables.
 	Threads int

@@ -60,5 +60,6 @@ func foldTable[K, V, A any](
 	g *GroupedTable[K, V], step, name string, add, subtract table.Fold[K, V, A], codec flow.Codec[A],
 ) *Table[K, A] {
 	to := addStorage(g.topology, name, g.codecs.Key, codec, nil)
-	return &Table[K, A]{g.topology, table.AggregateDeltas(g.deltas, step, to, add, subtract)}
+	rows := table.AggregateDeltas(g.deltas, step, to, add, subtract)
+	return &Table[K, A]{g.topology, table.Converging(rows)}
 }

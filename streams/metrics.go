@@ -27,7 +27,8 @@ const (
 	StateDisconnected State = "disconnected"
 	// StateStalled means that a thread has made no progress for 15 seconds: a callback is blocked or
 	// keeps returning a [Transient] error, or commits keep failing. It is also the state once a
-	// rebalance has outlasted Config.ProcessingTimeout. It ends when its cause does.
+	// rebalance has outlasted Config.ProcessingTimeout, or a task has waited for 15 seconds plus
+	// Config.SessionTimeout for an upstream task that makes no progress. It ends when its cause does.
 	StateStalled State = "stalled"
 )
 
@@ -77,6 +78,9 @@ type TaskMetrics struct {
 	Lag int64
 	// StreamTime is zero unless the task is running and has seen a record.
 	StreamTime time.Time
+	// WaitingFor names the upstream task or the topic that may still have an earlier record than this
+	// task's next one. It is empty unless the task is waiting. Short waits are normal.
+	WaitingFor string
 }
 
 // Metrics returns the current metrics.
@@ -124,7 +128,8 @@ func (m *Metrics) add(v *engine.View) {
 
 func taskMetrics(s engine.TaskStatus, cutOff bool) TaskMetrics {
 	t := TaskMetrics{
-		Subtopology: s.ID.Subtopology, Partition: s.ID.Partition, State: StateStandby, Lag: s.Lag}
+		Subtopology: s.ID.Subtopology, Partition: s.ID.Partition, State: StateStandby, Lag: s.Lag,
+		WaitingFor: s.WaitingFor}
 	switch {
 	case cutOff:
 		t.State = StateDisconnected

@@ -55,6 +55,14 @@ func (e *exposition) write(m Metrics) {
 	for _, t := range m.Tasks {
 		e.sample(t.labels(), t.Lag)
 	}
+	e.family("task_waiting", "gauge", "1 if the task waits for earlier records from upstream.")
+	for _, t := range m.Tasks {
+		waiting := 0
+		if t.WaitingFor != "" {
+			waiting = 1
+		}
+		e.sample(t.labels(), waiting)
+	}
 	e.family("task_stream_time_seconds", "gauge", "Stream time, since the Unix epoch.")
 	for _, t := range m.Tasks {
 		if !t.StreamTime.IsZero() {

@@ -64,6 +64,36 @@ func TestUpgrade(t *testing.T) {
 		}
 		u.finish(members...)
 	})
+	t.Run("reordered", func(t *testing.T) { newUpgrade(t).downgradeReordered(released, current) })
+}
+
+// downgradeReordered gives the release tasks that have processed records beyond their committed
+// offsets. It must wait if it is alone, and otherwise receive them in offset order.
+func (u *upgrade) downgradeReordered(released, current string) {
+	var records []*kgo.Record
+	for i := range 2000 {
+		key := fmt.Sprint(i)
+		records = append(records, &kgo.Record{Topic: "backlog", Key: []byte(key), Value: []byte(key),
+			Timestamp: u.epoch.Add(time.Duration(i) * time.Second)})
+		u.want["slow/"+key] = []string{key}
+	}
+	suite.NoError(u.t, u.client.ProduceSync(u.t.Context(), records...).FirstErr())
+	runCurrent := func() *process.Process {
+		p := u.launch(current, u.t.TempDir(), false)
+		target := len(u.got) + 100
+		suite.Await(u.t, upgradeTimeout, "output", func() bool {
+			u.poll()
+			return len(u.got) >= target
+		})
+		return p
+	}
+	u.stop(runCurrent(), false)
+	alone := u.launch(released, u.t.TempDir(), false)
+	suite.Await(u.t, upgradeTimeout, "the release to wait", func() bool {
+		return strings.Contains(alone.Log(), "manifest or topics have changed")
+	})
+	u.stop(alone, false)
+	u.finish(runCurrent(), u.launch(released, u.t.TempDir(), false))
 }
 
 // buildUpgradeProgram builds testdata/upgrade with the library in a source tree.
@@ -102,7 +132,7 @@ type upgrade struct {
 func newUpgrade(t *testing.T) *upgrade {
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.Topic("out", 1), nodetest.Topic("events", 2),
-		nodetest.Topic("left", 2), nodetest.Topic("right", 2),
+		nodetest.Topic("left", 2), nodetest.Topic("right", 2), nodetest.Topic("backlog", 2),
 		nodetest.Topic("orders", 2), nodetest.Topic("customers", 3),
 		nodetest.Setting("group.min.session.timeout.ms", "1000"))
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...), kgo.ConsumeTopics("out"),
@@ -118,9 +148,7 @@ func newUpgrade(t *testing.T) *upgrade {
 	}
 }
 
-// start starts an instance. It runs rounds until the instance works, and then enough of them to use
-// all earlier state.
-func (u *upgrade) start(program, dir string, coupons bool) *process.Process {
+func (u *upgrade) launch(program, dir string, coupons bool) *process.Process {
 	command := exec.Command(program, "-dir", dir, fmt.Sprint("-coupons=", coupons))
 	command.Env = append(os.Environ(), "ODRADEK_BOOTSTRAP="+u.bootstrap)
 	log := filepath.Join(u.t.TempDir(), "log")
@@ -132,12 +160,20 @@ func (u *upgrade) start(program, dir string, coupons bool) *process.Process {
 			u.t.Logf("log of %v:\n%s", command.Args, p.Log())
 		}
 	})
+	return p
+}
+
+// start starts an instance. It runs rounds until the instance works, and then enough of them to use
+// all earlier state.
+func (u *upgrade) start(program, dir string, coupons bool) *process.Process {
+	p := u.launch(program, dir, coupons)
 	deadline := time.Now().Add(upgradeTimeout)
+	working := false
 	for remaining := 4; remaining > 0; {
 		u.await(false)
 		u.sendRound()
-		output, err := os.ReadFile(log)
-		if suite.NoError(u.t, err); strings.Contains(string(output), "the instance has committed") {
+		working = working || strings.Contains(p.Log(), "the instance has committed")
+		if working {
 			remaining--
 		} else if time.Now().After(deadline) {
 			u.t.Fatal("the instance receives no task")
@@ -191,6 +227,7 @@ func (u *upgrade) sendRound() {
 		send("events", key, r)
 		u.counts[group]++
 		expect(true, group, u.counts[group])
+		expect(true, fmt.Sprint("last/", i%10), r)
 		expect(r > 0 && r%3 == 0, "window/"+key, "3 in 30s")
 		expect(r > 0 && r%4 == 0, "session/"+key, "3 in 20s")
 		expect(r%3 == 0, "unseen/"+key, r)

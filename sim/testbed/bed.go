@@ -74,6 +74,7 @@ type Bed struct {
 	disaster  disaster
 	input     []Input
 	fed       func() bool // reports whether the released input is acknowledged
+	backlog   bool        // the input is produced at once
 	fedEnd    int         // the end of the acknowledged input
 	commits   []*Commit   // all commit attempts, indexed by the number in their receipt record
 	// lastCommit is when a process last saw a commit succeed.
@@ -106,7 +107,12 @@ type Input struct {
 
 // Run starts the instances, and produces the input in order and exactly once while it injects
 // faults. It returns when the faults have ended and the input is acknowledged.
-func (b *Bed) Run(input []Input) {
+func (b *Bed) Run(input []Input) { b.run(input, false) }
+
+// RunBacklog is like Run, but produces all input before the instances start.
+func (b *Bed) RunBacklog(input []Input) { b.run(input, true) }
+
+func (b *Bed) run(input []Input, backlog bool) {
 	b.CreateTopics([]gateway.TopicSpec{{Name: receipts().Topic, Partitions: 1}})
 	b.Follow(receipts())
 	if b.Failed() {
@@ -114,7 +120,12 @@ func (b *Bed) Run(input []Input) {
 	}
 	b.startAuditor()
 	b.input = input
+	b.backlog = backlog
 	b.startFeed(len(input) - b.Operation.Held)
+	if backlog {
+		b.require("produce the backlog", b.fed)
+		b.Wait(time.Second) // for the transaction markers
+	}
 	for i := range b.config.Instances + 1 {
 		b.addInstance(i < b.config.Instances)
 	}
@@ -144,6 +155,9 @@ func (b *Bed) feed(g gateway.Gateway, end int) error {
 	}
 	for next := max(int(position[0].Offset), b.fedEnd); next < end && err == nil; {
 		due := min(end, 1+len(input)*b.faults.progress/b.faults.end())
+		if b.backlog {
+			due = end
+		}
 		if err = g.Sleep(tick); err != nil || due <= next {
 			continue
 		}

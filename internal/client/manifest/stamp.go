@@ -12,11 +12,12 @@ import (
 //
 //	| CRC-32 of a name: 32 | CRC-32 of a topic ID: 32 | value: 64 |
 //
-// Readers ignore entries with names that they do not know. There are four kinds:
+// Readers ignore entries with names that they do not know. These are the kinds:
 //
 //	a changelog's name   its ID       its end offset
 //	inputEntry           the input's  the offset, which a restore may lower; 0 in version 0.4
 //	deploymentEntry      the Log's    deployment: 32 | CRC-32 of the subtopology's hash: 32
+//	watermarkEntry       zero         the lowest order time that the input has yet to process
 //	factsEntry           zero         the length of the facts, which follow as the rest of the stamp
 const (
 	stampSeparator  = ";changelogs:"
@@ -24,6 +25,9 @@ const (
 	inputEntry      = "(input)" // not a valid topic name
 	deploymentEntry = "(deployment)"
 	factsEntry      = "(facts)"
+	watermarkEntry  = "(watermark)"
+	// reorderedFlag is the highest bit of the value of deploymentEntry; see Stamp.Reordered.
+	reorderedFlag = 1 << 63
 )
 
 // Stamp is the part of a committed offset's metadata that identifies the topics and the topology
@@ -91,7 +95,37 @@ func (s Stamp) Deployment(log ID, hash string) (deployment int64, otherHash bool
 	if !sameID {
 		return -1, false
 	}
-	return int64(value >> 32), uint32(value) != checksum([]byte(hash))
+	return int64((value &^ reorderedFlag) >> 32), uint32(value) != checksum([]byte(hash))
+}
+
+// Reordered marks an offset after which some records have been processed already. Version 0.4 would
+// process them again. It takes the mark for a later deployment instead, and waits.
+func (s Stamp) Reordered() Stamp {
+	s = slices.Clone(s)
+	for rest := s; len(rest) >= entryBytes; rest = rest[entryBytes:] {
+		if binary.BigEndian.Uint32(rest) == checksum([]byte(deploymentEntry)) {
+			binary.BigEndian.PutUint64(rest[8:], binary.BigEndian.Uint64(rest[8:])|reorderedFlag)
+			break
+		}
+	}
+	return s
+}
+
+// WithWatermark adds the input's watermark, unless it is negative.
+func (s Stamp) WithWatermark(time int64) Stamp {
+	if time < 0 {
+		return s
+	}
+	return s.with(watermarkEntry, ID{}, uint64(time))
+}
+
+// Watermark returns the input's watermark, or -1.
+func (s Stamp) Watermark() int64 {
+	value, _, found := s.entry(watermarkEntry, ID{})
+	if !found {
+		return -1
+	}
+	return int64(value)
 }
 
 // IsOf reports whether a subtopology with this hash wrote the stamp, under any log.

@@ -216,10 +216,12 @@ func (g *group) reportVersions(all []*peer) {
 	}
 	allCurrent := !slices.ContainsFunc(all, superseded)
 	legacy := slices.ContainsFunc(all, func(p *peer) bool { return p.Version == nil })
+	ordered := !slices.ContainsFunc(all, func(p *peer) bool { return !p.Ordered })
 	for _, p := range all {
 		if a := &p.assignment; p.Version != nil {
 			a.Digest, a.AnyCurrent, a.AllCurrent = p.Version.Digest(), g.reference.Current, allCurrent
 			a.Legacy = legacy
+			a.Ordered = ordered
 		}
 	}
 }

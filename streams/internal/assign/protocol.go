@@ -45,6 +45,8 @@ type Subscription struct {
 	// Incumbent is set if the member has received an assignment before, and therefore runs the group's
 	// topology.
 	Incumbent bool `json:"incumbent,omitempty"`
+	// Ordered means that the member can keep time order across repartition topics, and wants to.
+	Ordered bool `json:"ordered,omitempty"`
 	// Nonce differs in every join, which makes the coordinator start a rebalance.
 	Nonce string `json:"nonce"`
 }
@@ -73,6 +75,8 @@ type Assignment struct {
 	AllCurrent bool `json:"allCurrent,omitempty"`
 	// Legacy means that the group has a legacy member.
 	Legacy bool `json:"legacy,omitempty"`
+	// Ordered means that all subscriptions are Ordered. A leader of version 0.4 does not set it.
+	Ordered bool `json:"ordered,omitempty"`
 	// Moving means that some tasks are active nowhere until their owners have released them. Every
 	// member rejoins to complete the move.
 	Moving bool `json:"moving,omitempty"`

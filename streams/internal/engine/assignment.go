@@ -27,7 +27,8 @@ func (e *Engine) subscription() assign.Subscription {
 	s := assign.Subscription{
 		Member: assign.Member{Process: e.config.Process}, Version: e.layout.version,
 		Layout: e.layout.hashes, Address: e.config.Address, Incumbent: e.totals.Rebalances > 0,
-		Nonce: fmt.Sprintf("%d-%d", e.gateway.Now().UnixNano(), e.group.joins),
+		Nonce:   fmt.Sprintf("%d-%d", e.gateway.Now().UnixNano(), e.group.joins),
+		Ordered: !e.config.ArrivalOrder,
 	}
 	if e.group.valid {
 		s.Continues = e.group.generation.MemberID
@@ -54,6 +55,10 @@ func (e *Engine) applyAssignment(j *join) (err error) {
 	g, a, l := &e.group, j.assignment, e.layout
 	share := assign.Share{Active: l.reindex(j.layout, a.Active),
 		Standby: l.reindex(j.layout, a.Standby), Warmup: l.reindex(j.layout, a.Warmup)}
+	e.setOrdered(a.Ordered)
+	if !a.Ordered && e.keepReordered(&share) {
+		j.stale = true
+	}
 	leaves := func(t *assigned) bool { return roleIn(share, t.index) != active }
 	if slices.ContainsFunc(e.running, leaves) {
 		err = e.commit() // no member receives these tasks until this one has rejoined without them

@@ -71,8 +71,13 @@ func (t *assigned) dirty() bool { return t.runner.Dirty() }
 // commitDue reports whether to commit now. The commit interval starts at the previous commit, so
 // sparse input is committed immediately.
 func (e *Engine) commitDue(now time.Time) bool {
-	return e.txn.full() || !now.Before(e.txn.dueAt) &&
-		(e.txn.open() || slices.ContainsFunc(e.running, (*assigned).dirty))
+	if e.txn.full() {
+		return true
+	}
+	if now.Before(e.txn.dueAt) && !e.loopAwaitsCommit() {
+		return false
+	}
+	return e.txn.open() || slices.ContainsFunc(e.running, (*assigned).dirty)
 }
 
 // commitOrPostpone is the periodic commit. Without a transaction, the coordinator accepts no

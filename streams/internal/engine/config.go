@@ -33,11 +33,14 @@ type Config struct {
 
 	Policy            task.Policy
 	AtLeastOnce       bool
+	ArrivalOrder      bool
 	Standbys          int
 	ReplicationFactor int16
 	// TakeoverLagMax overrides assign.LagMax. Simulations lower it, so that even their short
 	// changelogs need warm-up replicas.
 	TakeoverLagMax int64
+	// ReorderBytes is the size of the records that wait for earlier ones, shared among the tasks.
+	ReorderBytes int
 
 	CommitInterval     time.Duration
 	SessionTimeout     time.Duration
@@ -65,6 +68,7 @@ func (c Config) withDefaults() Config {
 	c.TransactionTimeout = cmp.Or(c.TransactionTimeout, max(10*time.Second, 4*c.CommitInterval))
 	c.MaintenanceInterval = cmp.Or(c.MaintenanceInterval, 30*time.Second)
 	c.TakeoverLagMax = cmp.Or(c.TakeoverLagMax, assign.LagMax)
+	c.ReorderBytes = cmp.Or(c.ReorderBytes, 64<<20)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
 	if c.Backend == nil {
 		c.Backend = state.Memory{}

@@ -20,5 +20,5 @@
 // setup.go, offsets.go and key_space.go keep the topology, the offsets and the topics consistent
 // with the manifest. The files limits.go and rejection.go handle output that a broker rejects.
 // The file facts.go records what package recovery compares after a restore, and losses.go looks for
-// reasons to compare it.
+// reasons to compare it. The files order.go and watermarks.go connect package watermark.
 package engine

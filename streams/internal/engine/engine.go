@@ -163,6 +163,7 @@ func (e *Engine) turn() error {
 		return e.commitBefore(err)
 	}
 	now := e.gateway.Now()
+	e.reviewOrder(now)
 	if e.commitDue(now) {
 		return e.commitOrPostpone()
 	}
@@ -184,6 +185,9 @@ func (e *Engine) betweenTransactions() error {
 		return err
 	}
 	if err := e.resolveRoutes(); err != nil {
+		return err
+	}
+	if err := e.sampleWatermarks(); err != nil {
 		return err
 	}
 	e.promoteWarmups()

@@ -152,6 +152,9 @@ func (e *Engine) withPositions(c recovery.Checkpoint, t *assigned) recovery.Chec
 		c.Positions = append(c.Positions, o.Offset)
 		c.Metadata = o.Metadata
 	}
+	for _, in := range t.runner.Inputs() {
+		c.Metadata += in.Progress().Encode(in.Topic)
+	}
 	c.Identity = recovery.IdentityOf(ids, t.sub.Stores)
 	return c
 }

@@ -47,6 +47,7 @@ type membership struct {
 	assignedAt time.Time
 	owners     []assign.Owner
 	legacy     bool // the group has a legacy member
+	ordered    bool // all members keep time order across repartition topics
 	moving     bool // tasks are between two owners
 	unassigned []string
 

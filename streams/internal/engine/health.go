@@ -64,6 +64,12 @@ func (e *Engine) predictStall(now time.Time, assigned bool) Stall {
 	for _, r := range h.retrying {
 		consider(r.since, "task "+r.task.String()+" keeps retrying after a transient error")
 	}
+	for _, t := range e.running {
+		if t.waiting() { // a crashed upstream task resumes only after the session timeout
+			consider(t.order.waitingSince.Add(e.config.SessionTimeout),
+				"task "+t.id.String()+" is waiting for "+e.waitingFor(t))
+		}
+	}
 	return stall
 }
 

@@ -29,8 +29,9 @@ const (
 // upstreamCheck compares the end offsets of a subtopology's upstream topics with the group's
 // committed offsets.
 type upstreamCheck struct {
-	idle   idleCheck
-	timers timerCheck
+	idle       idleCheck
+	timers     timerCheck
+	watermarks watermarkCheck
 }
 
 // idleCheck is the last comparison for advanceIdle.
@@ -123,12 +124,7 @@ func (e *Engine) checkUpstream(sub *graph.Subtopology) (backlog, error) {
 // sampleUpstream returns the committed positions and the end offsets of the partitions that feed
 // sub through other topics.
 func (e *Engine) sampleUpstream(sub *graph.Subtopology) (positions, ends []int64, err error) {
-	var partitions []gateway.TopicPartition
-	for _, topic := range e.config.Graph.Upstream(sub) {
-		for _, name := range e.layout.Partitions.Names(topic) {
-			partitions = append(partitions, e.layout.All(name)...)
-		}
-	}
+	partitions := e.partitionsOf(e.config.Graph.Upstream(sub))
 	if len(partitions) == 0 {
 		return nil, nil, nil
 	}

@@ -28,11 +28,12 @@ type layout struct {
 	ids     []TaskID // this member's group messages identify a task by its index here
 	version *assign.Version
 	hashes  assign.Layout
+	loops   []string // see graph.Loops
 }
 
 // newLayout lists the tasks of g, and describes them for the group leader.
 func newLayout(g *graph.Graph, set *topics.Set) *layout {
-	l := &layout{Set: set, graph: g, hashes: legacyHashes(g, set.Partitions),
+	l := &layout{Set: set, graph: g, loops: g.Loops(), hashes: legacyHashes(g, set.Partitions),
 		version: &assign.Version{Revision: set.Version.Revision, Current: set.Version.Current}}
 	for _, sub := range g.Subtopologies {
 		identity := set.Version.Subtopologies[sub.ID]
@@ -108,7 +109,8 @@ func (e *Engine) setLayout(set *topics.Set) (err error) {
 	var kept, removed, affected []*assigned
 	for _, t := range e.tasks {
 		index := slices.Index(next.ids, t.id)
-		if index < 0 || outputsDiffer(t.sub) || !slices.Equal(old.inputs(t.index), next.inputs(index)) {
+		differs := outputsDiffer(t.sub) || writersDiffer(t.sub, old, next)
+		if index < 0 || differs || !slices.Equal(old.inputs(t.index), next.inputs(index)) {
 			affected = append(affected, t)
 		}
 	}

@@ -44,6 +44,7 @@ type assigned struct {
 	used      time.Duration    // processing time, minus that of the task that has run least
 
 	facts  recovery.Facts // if active and prepared
+	order  taskOrder      // if active and prepared
 	routed bool           // it chooses output topics per record
 
 	retry    backoff
@@ -161,7 +162,7 @@ func (e *Engine) start(t *assigned) (err error) {
 	t.runner, err = task.New(task.Config{
 		Graph: e.config.Graph, Subtopology: t.id.Subtopology, Partition: t.id.Partition,
 		Partitions: e.layout.Partitions, Offsets: t.offsets, Policy: e.config.Policy,
-		TopicIDs: e.layout.IDs, Send: e.send,
+		TopicIDs: e.layout.IDs, Send: e.send, Resumptions: t.order.committed,
 		Store: func(spec *graph.Store) *store.Store {
 			if spec.Global {
 				return e.globals[slices.Index(e.config.Graph.Globals, spec)].store.Store
@@ -174,6 +175,7 @@ func (e *Engine) start(t *assigned) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
 	}
+	t.runner.SetOrdered(e.group.ordered)
 	e.stampOffsets(t)
 	for _, offset := range t.offsets {
 		e.inputs[offset.TopicPartition] = t

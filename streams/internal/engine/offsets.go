@@ -38,6 +38,7 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 			return err
 		}
 	}
+	t.loadOrder(stamps)
 	ours := func(o gateway.Offset) bool { return manifest.IsOurs(o.Metadata) }
 	exists := func(o gateway.Offset) bool { return o.Offset != gateway.NoOffset }
 	t.rewound = !slices.ContainsFunc(t.offsets, ours) && slices.ContainsFunc(t.offsets, exists)
@@ -64,6 +65,7 @@ func (e *Engine) fetchOffsets(t *assigned) (err error) {
 		} else if committed.Offset < starts[i] {
 			e.logger.Warn("input was deleted before it was processed; raise the topic's retention",
 				"partition", inputs[i].String(), "from", committed.Offset, "to", starts[i])
+			t.unstamped = true // downstream tasks wait for the new position
 		}
 		t.offsets[i].Offset = max(committed.Offset, starts[i])
 	}
@@ -151,8 +153,9 @@ func (e *Engine) offsetsOf(t *assigned, ends []gateway.Offset) []gateway.Offset 
 	e.advanceFacts(t, ends)
 	for i, o := range offsets {
 		own := stamp.WithInput(e.layout.IDs[o.Topic], o.Offset)
+		own = t.stampOrder(t.runner.Inputs()[i], &offsets[i], own)
 		if i == 0 {
-			offsets[i].Metadata = t.facts.Stamp(o.Metadata, own)
+			offsets[i].Metadata = t.facts.Stamp(offsets[i].Metadata, own)
 		} else {
 			offsets[i].Metadata += own.String()
 		}

@@ -34,15 +34,7 @@ func (e *Engine) poll() error {
 			changelogWait = min(changelogWait, restoreWaitMax)
 		}
 	}
-	for _, t := range e.running {
-		for _, in := range t.runner.Inputs() {
-			if in.BufferedBytes() >= inputBytesMax {
-				e.input.Pause(in.TopicPartition)
-			} else {
-				e.input.Resume(in.TopicPartition)
-			}
-		}
-	}
+	e.steerInputs()
 	batches, err := e.input.Poll(wait)
 	if err != nil {
 		return err
@@ -59,6 +51,24 @@ func (e *Engine) poll() error {
 		}
 	}
 	return e.pollChangelogs(changelogWait)
+}
+
+// steerInputs pauses the partitions whose queues are full, and moves those that must be read again.
+func (e *Engine) steerInputs() {
+	reorderBytes := e.reorderBytes()
+	for _, t := range e.running {
+		for _, in := range t.runner.Inputs() {
+			fetch := in.NextFetch(reorderBytes)
+			if fetch.Seek {
+				e.input.Assign(in.TopicPartition, fetch.Offset)
+			}
+			if in.BufferedBytes() >= inputBytesMax && !fetch.Needed {
+				e.input.Pause(in.TopicPartition)
+			} else {
+				e.input.Resume(in.TopicPartition)
+			}
+		}
+	}
 }
 
 // waitTime returns how long poll may block before other work, such as a timer or a commit, is due.
@@ -88,8 +98,11 @@ func (e *Engine) waitTime() time.Duration {
 		default:
 			millis := min(max(t.runner.Deadline(), now.UnixMilli())-now.UnixMilli(), turnMax.Milliseconds())
 			wait = min(wait, time.Duration(millis)*time.Millisecond)
-			if t.runner.Dirty() {
+			if t.runner.Dirty() || (t.waiting() && e.txn.open()) {
 				wait = min(wait, e.txn.dueAt.Sub(now))
+			}
+			if t.waiting() && !e.txn.open() {
+				wait = min(wait, e.sampleAt(t).Sub(now))
 			}
 		}
 	}

@@ -48,6 +48,7 @@ type TaskStatus struct {
 	// Lag counts input offsets if the task is running, and otherwise changelog offsets.
 	Lag        int64
 	StreamTime int64
+	WaitingFor string
 }
 
 // ReadableStore is an up-to-date partition of a store.
@@ -129,6 +130,7 @@ func (e *Engine) status(t *assigned) TaskStatus {
 		return s
 	}
 	s.Running, s.StreamTime = true, t.runner.StreamTime()
+	s.WaitingFor = e.waitingFor(t)
 	for _, in := range t.runner.Inputs() {
 		lag, _ := e.input.Lag(in.TopicPartition)
 		s.Lag += lag + int64(in.Buffered())

@@ -9,9 +9,7 @@ import (
 const placementRemedy = "read each input topic with From(...).Repartition(name, 0), followed by " +
 	"ToTable for a table, and give all inputs the same key codec (WithCodecs before Repartition); " +
 	"then reset the application (odradek streams reset) or choose a new application ID, because " +
-	"stored rows do not move. A stream can overtake the backlog of a repartitioned table, so for a " +
-	"stream-table join, let another application copy the table to a new topic with To, and read " +
-	"that directly once the copy has caught up. If every key does meet its partners, call " +
+	"stored rows do not move. If every key does meet its partners, call " +
 	"AssumeCopartitioned on the stream of either topic instead, before ToTable and after any " +
 	"Repartition"
 

@@ -42,6 +42,10 @@ type Node struct {
 	// Interleaves is set if the node only merges its parents' records, so that the parents need not be
 	// co-partitioned.
 	Interleaves bool
+	// Converges is set if the node's final state is the same however its inputs' partitions interleave.
+	Converges bool
+	// LooksUp is set for a stream-table join, to the node that emits the table's changes.
+	LooksUp *Node
 	// Reads is set for a source, and Writes for a sink.
 	Reads, Writes *Topic
 	// Open is set for a source node, and holds a task.OpenSource.

@@ -20,6 +20,7 @@ type Graph struct {
 	Declarations  []manifest.Declaration
 	nodes         []*Node
 	starts        []start
+	order         order
 	declared      *Builder // has all merge topics
 	byID          []*Node  // see Node
 }
@@ -68,6 +69,7 @@ func (b *Builder) assemble() *Graph {
 		})
 		g.Subtopologies = append(g.Subtopologies, sub)
 	}
+	g.planOrder()
 	return g
 }
 

@@ -90,6 +90,9 @@ func (g *Graph) bypassing(topics []*Topic) *Graph {
 			for _, parent := range n.Parents {
 				c.Parents = append(c.Parents, copies[parent.ID])
 			}
+			if n.LooksUp != nil {
+				c.LooksUp = copies[n.LooksUp.ID]
+			}
 			copies[n.ID] = &c
 			b.nodes = append(b.nodes, &c)
 		}

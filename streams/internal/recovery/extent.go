@@ -29,6 +29,15 @@ func (all Extents) Tracks(topic string, id [16]byte) bool {
 	return found && all[i].ID == checksum(id)
 }
 
+// EndsOf returns the Ends of the topic with this name and ID, or nil.
+func (all Extents) EndsOf(topic string, id [16]byte) []int64 {
+	if !all.Tracks(topic, id) {
+		return nil
+	}
+	i, _ := all.find(topic)
+	return all[i].Ends
+}
+
 // IsRestored reports whether a restore has replaced the topic of an extent with t.
 func (all Extents) IsRestored(topic string, t ancestry.Topic) bool {
 	i, found := all.find(topic)

@@ -6,6 +6,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
+	"odradek/streams/internal/watermark"
 )
 
 // compareInputs compares the positions of a task with the topics that it reads.
@@ -234,6 +235,8 @@ func (c *comparison) compareRepartition(p gateway.TopicPartition, w writes, surp
 	if in == nil || in.origin == unbound || w.uncertain {
 		return false
 	}
+	_, progress := watermark.CutProgress(in.metadata, p.Topic)
+	position = max(position, progress.End())
 	if (t.moved || c.hasLostCommits()) && position > end+1 {
 		c.differ(p.Topic, "%s was processed up to offset %d, but its writers continue from %d, so "+
 			"records may be processed twice", p, position, end)

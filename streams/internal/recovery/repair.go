@@ -7,6 +7,7 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
+	"odradek/streams/internal/watermark"
 )
 
 // stopOrRepair acts on the comparison. Those of two instances can differ, because compaction
@@ -73,9 +74,16 @@ func (c *comparison) offsetsOf(t *commit, ends []gateway.Offset) (offsets []gate
 			position = max(position, in.void.End)
 		}
 		own := stamp.WithInput(log.ID, position)
-		metadata := in.metadata + own.String()
+		kept, progress := watermark.CutProgress(in.metadata, in.Topic)
+		// New records will take the offsets that were lost.
+		progress = progress.Within(position, log.shared(in.id, in.Partition))
+		if progress != nil {
+			kept += progress.Encode(in.Topic)
+			own = own.Reordered()
+		}
+		metadata := kept + own.String()
 		if len(offsets) == 0 {
-			metadata = t.facts.Stamp(in.metadata, own)
+			metadata = t.facts.Stamp(kept, own)
 		}
 		offsets = append(offsets,
 			gateway.Offset{TopicPartition: in.TopicPartition, Offset: position, Metadata: metadata})

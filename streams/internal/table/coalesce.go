@@ -20,7 +20,7 @@ const compactKeysMin = 1024
 
 // Coalesce merges the changes of each key until the next commit. Lookups return the last emitted
 // rows, not the pending ones, because a join that saw a deletion early would never emit its
-// tombstone.
+// tombstone. A stream-table join needs each row at its time, so nothing is held back from one.
 func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
 	out := in
 	bufferOf := func(op *task.Operator) *coalescer[K, V] {
@@ -34,6 +34,9 @@ func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
 		})
 	}
 	open := func(op *task.Operator, emit func(Change[K, V])) func(Change[K, V]) {
+		if op.IsLookedUp() {
+			return emit
+		}
 		c := bufferOf(op)
 		c.emit = emit
 		return c.add

@@ -63,7 +63,9 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) Build() Table[K, Out] {
 	out := stored(flow.Source(b, respond.Writes, raw, nil), j.Joiner.Kind, j.Result,
 		func(w *writer[K, Out]) func(message) { return j.openResolve(w, w.op.For(subscribe)) })
 	out.Port.Node.Use(j.Left.Stores...)
-	return out
+	subscribe.Converges = true
+	respond.Converges = true
+	return Converging(out)
 }
 
 // responder is the operator in the right table's task.

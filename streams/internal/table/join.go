@@ -93,6 +93,7 @@ func Join[K, L, R, Out any](
 			return joinChanges(j, right.OpenLookup(op), needs, emit),
 				joinChanges(mirrored(j), left.OpenLookup(op), needs, emit)
 		}, out.Stores...)
+	out.Port.Node.Converges = true
 	return out
 }
 
@@ -118,7 +119,9 @@ func JoinByKey[K, L, R, Out any](
 	in *flow.Port[flow.Record[K, L]], codec flow.Codec[K], right Table[K, R], j *Joiner[L, R, Out],
 ) *flow.Port[flow.Record[K, Out]] {
 	records := flow.KeyedRecords(in, codec)
-	return JoinStream(flow.LookingUp(records, keyed(right)), right, records.Key, j)
+	out := JoinStream(flow.LookingUp(records, keyed(right)), right, records.Key, j)
+	out.Node.LooksUp = right.Port.Node
+	return out
 }
 
 // JoinStream joins each record with the current row of the key that selectKey returns.

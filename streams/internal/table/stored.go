@@ -29,9 +29,16 @@ func FromStream[K, V any](in *flow.Port[flow.Record[K, V]], to Storage[K, V]) Ta
 
 // Materialize stores the rows of a table.
 func Materialize[K, V any](in Table[K, V], to Storage[K, V]) Table[K, V] {
-	return stored(in.Port, "Materialize", to, func(w *writer[K, V]) func(Change[K, V]) {
+	out := stored(in.Port, "Materialize", to, func(w *writer[K, V]) func(Change[K, V]) {
 		return func(c Change[K, V]) { w.replace(c.Key, c.New, c.Headers) }
 	})
+	return Converging(out)
+}
+
+// Converging declares that the final rows of t do not depend on the order among partitions.
+func Converging[K, V any](t Table[K, V]) Table[K, V] {
+	t.Port.Node.Converges = true
+	return t
 }
 
 // ReadOnly returns a table without a port, for lookups in a store that no operator writes.

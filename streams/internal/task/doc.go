@@ -1,7 +1,7 @@
 // Package task runs one subtopology for one partition.
 //
-// A task has two halves. Scheduling (input.go, idle.go, backlog.go) chooses the next [Step] from
-// buffered records, lag and the wall clock; none of its state is durable. Execution (step.go) is a
+// A task has two halves. Scheduling (input.go, order.go, idle.go, backlog.go) chooses the next
+// [Step] from buffered records, lag, watermarks and the wall clock. Execution (step.go) is a
 // deterministic function of the step, the stores and the offset metadata. Applying the committed
 // steps to a new task therefore reproduces the committed output, whatever crashes occurred.
 //

@@ -11,6 +11,12 @@ type timing struct {
 func (t *Task) execute(in *Input) {
 	lead := &t.timing.lead
 	lead.standIn, lead.found = max(t.streamTime, 0), false
+	if t.order.enabled {
+		t.step.Labelled = true
+		if in == nil {
+			t.step.OrderTime = t.order.last
+		}
+	}
 	switch t.step.Kind {
 	case RecordStep:
 		if !in.decoded {
@@ -18,6 +24,9 @@ func (t *Task) execute(in *Input) {
 		}
 		in.decoded = false
 		t.checkTime(in.headTime)
+		if t.order.enabled && in.merger == nil {
+			t.step.OrderTime = in.orderTime()
+		}
 		t.observe(in.headTime)
 		in.source.Emit()
 		t.runHooks(t.hooks.record)

@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"odradek/internal/client/gateway"
+	"odradek/streams/internal/watermark"
 )
 
 // recordOverheadBytes is the size of a gateway.Record, and headerOverheadBytes of a header.
@@ -25,6 +26,7 @@ type Input struct {
 	gateway.TopicPartition
 	task   *Task
 	source Source
+	inputOrder
 
 	records  []gateway.Record // records[:head] have been processed
 	head     int
@@ -39,38 +41,89 @@ type Input struct {
 // Add queues records, copying the slice but not their bytes. The argument next is the offset to
 // fetch after them, which may skip transaction markers.
 func (in *Input) Add(records []gateway.Record, next int64) {
+	before := in.Position()
+	if in.merger != nil {
+		in.merger.Add(records, next)
+	} else {
+		in.push(records)
+	}
+	in.next = next
+	in.task.dirty = in.task.dirty || in.Position() != before
+}
+
+func (in *Input) push(records []gateway.Record) {
+	if in.drained() {
+		in.clock = watermark.None // a wrong time must not affect the next backlog
+	}
 	if in.head >= in.Buffered() {
 		n := copy(in.records, in.records[in.head:])
 		clear(in.records[in.head:])
 		in.records, in.head = in.records[:n], 0
 	}
-	before := in.Position()
-	in.records, in.next = append(in.records, records...), next
-	for i := range records {
-		in.bytes += recordBytes(&records[i])
+	in.records = append(in.records, records...)
+	added := in.records[len(in.records)-len(records):]
+	for i := range added {
+		if len(added[i].Headers) > 0 && in.topic.Repartition {
+			in.tag.Cut(&added[i]) // another version of the topology may need the order
+		}
+		in.bytes += recordBytes(&added[i])
 	}
-	in.task.dirty = in.task.dirty || in.Position() != before
 }
 
 // SetLag records how many offsets of the partition have not been added yet. The lag is initially
 // unknown.
-func (in *Input) SetLag(lag int64, known bool) { in.caughtUp = known && lag <= 0 }
+func (in *Input) SetLag(lag int64, known bool) {
+	in.caughtUp = known && lag <= 0
+	in.end = max(in.end, in.next+lag)
+}
+
+// drained reports whether the input is empty and has no known lag.
+func (in *Input) drained() bool {
+	return in.caughtUp && in.Buffered() == 0 && in.Position() >= in.next
+}
 
 // Buffered returns the number of queued records.
-func (in *Input) Buffered() int { return len(in.records) - in.head }
+func (in *Input) Buffered() int {
+	if in.merger != nil {
+		count, _ := in.merger.Buffered()
+		return count
+	}
+	return len(in.records) - in.head
+}
 
 // BufferedBytes estimates the memory of the queued records.
-func (in *Input) BufferedBytes() int { return in.bytes }
+func (in *Input) BufferedBytes() int {
+	if in.merger != nil {
+		_, bytes := in.merger.Buffered()
+		return bytes
+	}
+	return in.bytes
+}
 
-// Position returns the offset of the next record to process.
+// Position returns the offset of the first record that has not been processed.
 func (in *Input) Position() int64 {
+	if in.merger != nil {
+		return in.merger.Position()
+	}
 	if in.Buffered() > 0 {
 		return in.records[in.head].Offset
 	}
 	return in.next
 }
 
+func (in *Input) peek(r *gateway.Record) {
+	if in.merger != nil {
+		in.merger.Peek(r)
+	} else {
+		*r = in.records[in.head]
+	}
+}
+
 func (in *Input) pop() {
+	if in.merger != nil {
+		in.merger.Pop()
+		return
+	}
 	in.bytes -= recordBytes(&in.records[in.head])
 	in.records[in.head] = gateway.Record{}
 	in.head++
@@ -103,6 +156,9 @@ func recordBytes(r *gateway.Record) int {
 // Ready reports whether Process would take a record. An empty input with lag, or with unknown
 // lag, blocks the others, because its next record may be the earliest.
 func (t *Task) Ready() (ready bool) {
+	if t.order.merges {
+		return t.readyToMerge()
+	}
 	for _, in := range t.inputs {
 		if in.Buffered() > 0 {
 			ready = true
@@ -116,7 +172,7 @@ func (t *Task) Ready() (ready bool) {
 // drained reports whether all inputs are empty and have no known lag.
 func (t *Task) drained() bool {
 	for _, in := range t.inputs {
-		if in.Buffered() > 0 || !in.caughtUp {
+		if !in.drained() {
 			return false
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"odradek/core/assert"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
+	"odradek/streams/internal/watermark"
 )
 
 // Operator is one node's access to its task. Stores, sinks, variables and hooks are requested
@@ -64,7 +65,14 @@ func (o *Operator) Store(spec *graph.Store) *store.Store {
 }
 
 // Sink returns the writer of the node's topic.
-func (o *Operator) Sink() *Sink { return o.task.newSink(o.node.Writes.Name) }
+func (o *Operator) Sink() *Sink {
+	c := &o.task.config
+	s := o.task.newSink(o.node.Writes.Name)
+	if c.Graph.OrderedWriters(o.node.Writes, c.Partitions) > 0 {
+		s.labeller = &watermark.Labeller{Tag: watermark.TagOf(s.topic), Writer: c.Partition}
+	}
+	return s
+}
 
 // Durable returns a variable that is committed with the offsets and restored by a rollback. The
 // name must stay the same across restarts, for example a store's name plus a suffix. Calls with the

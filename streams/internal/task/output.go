@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"odradek/internal/client/gateway"
+	"odradek/streams/internal/watermark"
 )
 
 // These limits bound the output buffers that a task keeps for reuse between steps.
@@ -29,6 +30,7 @@ type Sink struct {
 	task       *Task
 	topic      string
 	partitions int32
+	labeller   *watermark.Labeller // set for an ordered topic
 }
 
 func (t *Task) newSink(topic string) *Sink {
@@ -36,7 +38,7 @@ func (t *Task) newSink(topic string) *Sink {
 	if partitions <= 0 {
 		t.fail(fmt.Errorf("output topic %q does not exist; create it", topic))
 	}
-	return &Sink{t, topic, partitions}
+	return &Sink{task: t, topic: topic, partitions: partitions}
 }
 
 // Send copies a record's key and value, and writes it to the partition of partitionKey. A nil
@@ -62,6 +64,9 @@ func (s *Sink) send(partition int32, r *gateway.Record) {
 	s.task.checkTime(r.Timestamp)
 	if partition >= s.partitions {
 		s.task.fail(fmt.Errorf("topic %q has no partition %d", s.topic, partition))
+	}
+	if s.labeller != nil && s.task.step.Labelled {
+		s.label(r)
 	}
 	if s.task.mayReject(s.topic) {
 		s.task.checkOutput(s.topic, *r)

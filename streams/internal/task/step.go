@@ -23,6 +23,9 @@ type Step struct {
 	// Decided means that Abandoned lists all work that exceeded Policy.RetryFor, so a replay retries
 	// any other work regardless of that limit.
 	Decided bool
+	// Labelled means that the output to ordered topics carries OrderTime; see package watermark.
+	Labelled  bool
+	OrderTime int64
 }
 
 // StepKind is the cause of a step.
@@ -43,16 +46,21 @@ const (
 // After a *Failure the step has been rolled back, and earlier steps can still be committed. Any
 // other error comes from a store, and the transaction must be aborted.
 func (t *Task) Process(now int64) (*Step, error) {
-	if t.retry.endWait(now); !t.Runnable() {
+	t.retry.endWait(now)
+	if t.retry.waiting {
+		return nil, nil
+	}
+	t.step.Now = now // for Input.peekTime
+	in, undecodable := t.nextInput()
+	if in == nil {
 		return nil, nil
 	}
 	t.ResetIdle()
-	t.step.Now = now // for Input.peekTime
-	in, undecodable := t.nextInput()
 	// Setting the fields in place saves a copy of the whole step for each record.
 	t.step = Step{}
 	t.step.Kind, t.step.Now, t.step.Topic = RecordStep, now, in.Topic
-	t.step.Record = in.records[in.head]
+	t.step.OrderTime = in.clock
+	in.peek(&t.step.Record)
 	step, err := t.runWith(in, func() {
 		if undecodable != nil {
 			t.fail(undecodable)
@@ -62,28 +70,44 @@ func (t *Task) Process(now int64) (*Step, error) {
 	in.decoded = false // an abandoned record has not been executed
 	if step != nil {
 		in.pop()
+		in.clock = step.OrderTime
+		t.order.last = step.OrderTime
 	}
 	return step, err
 }
 
 // nextInput returns the input whose head record is processed next, and the error if that record
 // failed to decode. The step must fail with this error: a second attempt to decode might succeed,
-// and the record would then overtake earlier ones of the other inputs.
+// and the record would then overtake earlier ones of the other inputs. The input is nil if no
+// record is ready.
 func (t *Task) nextInput() (*Input, error) {
-	if len(t.inputs) == 1 {
+	switch {
+	case t.order.merges:
+		return t.nextMerged()
+	case !t.Ready():
+		return nil, nil
+	case len(t.inputs) == 1:
 		return t.inputs[0], nil
-	} else if !t.synchronous() {
-		t.caught = nil
-		for _, in := range t.inputs {
-			if in.Buffered() == 0 {
-				continue
-			}
-			if in.peekTime(); t.caught != nil {
+	case !t.synchronous():
+		if in, err := t.decodeHeads(); err != nil {
+			return in, err
+		}
+	}
+	return t.earliestInput(), nil
+}
+
+// decodeHeads returns the first input whose head record fails to decode, and the error.
+func (t *Task) decodeHeads() (*Input, error) {
+	for _, in := range t.inputs {
+		if in.undecoded() {
+			t.caught = nil
+			in.peekTime()
+			if t.caught != nil {
 				return in, t.caught
 			}
 		}
 	}
-	return t.earliestInput(), nil
+	return nil, nil
 }
 
 // Tick fires a bounded number of due wall-clock timers. It returns the same results as Process.

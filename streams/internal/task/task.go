@@ -35,6 +35,8 @@ type Config struct {
 	Store func(*graph.Store) *store.Store
 	// Offsets has the start position and committed metadata of each input. The default is 0.
 	Offsets []gateway.Offset
+	// Resumptions completes Offsets, by topic. A synchronous task ignores it.
+	Resumptions map[string]Resumption
 	// Send receives the output at the end of each step. It must copy what it retains.
 	Send   func(gateway.TopicPartition, gateway.Record)
 	Policy Policy
@@ -58,6 +60,7 @@ type Task struct {
 	hooks     hooks
 	idle      idleClock
 	timing    timing
+	order     order
 	retry     retry
 	context   context.Context    // config.Context, except after extendContext
 	cancel    context.CancelFunc // set by extendContext
@@ -121,6 +124,7 @@ func New(config Config) (*Task, error) {
 		return nil, fmt.Errorf("start task %d_%d: %w", sub.ID, config.Partition, err)
 	}
 	t.restoreMetadata()
+	t.openOrder()
 	return t, nil
 }
 
@@ -133,7 +137,9 @@ func (t *Task) open() {
 			p := gateway.TopicPartition{Topic: topic, Partition: t.config.Partition}
 			if p.Partition < t.config.Partitions[topic] {
 				source := op.node.Open.(OpenSource)(op)
-				t.inputs = append(t.inputs, &Input{TopicPartition: p, source: source, task: t})
+				in := &Input{TopicPartition: p, source: source, task: t}
+				in.topic = op.node.Reads
+				t.inputs = append(t.inputs, in)
 			}
 		}
 	}

@@ -35,6 +35,7 @@ func main() {
 	events := streams.From(t, "events", text, text)
 	addAggregations(events)
 	addProcessors(t, events)
+	addSlowReader(t)
 	windows := streams.JoinWindows{Before: time.Minute, After: time.Minute, Grace: time.Hour}
 	left := streams.From(t, "left", text, text)
 	right := streams.From(t, "right", text, text)
@@ -79,7 +80,9 @@ func write[K, V any](kind string, s *streams.Stream[K, V]) {
 // addAggregations aggregates events, whose values are round numbers.
 func addAggregations(events *stream) {
 	group := func(key, _ string) string { return key[len(key)-1:] }
-	write("count", streams.GroupBy(events, "groups", group, text, text).Count("counts").ToStream())
+	groups := streams.GroupBy(events, "groups", group, text, text)
+	write("count", groups.Count("counts").ToStream())
+	write("last", groups.Reduce("last", last).ToStream())
 
 	tumbling := streams.TumblingWindows(30 * time.Second).EmitOnClose()
 	write("window", streams.WindowedBy(events.GroupByKey(), tumbling).Count("windows").ToStream())
@@ -90,6 +93,15 @@ func addAggregations(events *stream) {
 	})
 	sessions := streams.SessionWindows(15 * time.Second).EmitOnClose()
 	write("session", streams.WindowedBy(bursts.GroupByKey(), sessions).Count("sessions").ToStream())
+}
+
+func last(_, value string) string { return value }
+
+// addSlowReader repartitions a topic faster than it processes the result.
+func addSlowReader(t *streams.Topology) {
+	slow := streams.From(t, "backlog", text, text).Repartition("slow", 3).
+		Peek(func(_, _ string) { time.Sleep(5 * time.Millisecond) })
+	write("slow", slow.GroupByKey().Reduce("slow", last).ToStream())
 }
 
 func addProcessors(t *streams.Topology, events *stream) {

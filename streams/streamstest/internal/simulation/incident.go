@@ -33,6 +33,9 @@ type Incident struct {
 	// upgrade, or rewinds the input if there is none. Without a topic, the application must refuse the
 	// upgrade, and the operator withdraws it.
 	Stops bool
+	// Backlog produces all input before the application starts, and slows the tasks down unequally, so
+	// that they work through it during the faults.
+	Backlog bool
 
 	position         int // the number of input records that precede the change of the topic
 	formerPartitions int32

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/internal/client/gateway"
+	"odradek/sim/chance"
 	"odradek/sim/testbed"
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/graph"
@@ -66,7 +67,7 @@ func (r *run) main(host *testbed.Process) error {
 		Backend:   state.Memory{Files: host.Files, SnapshotBytes: r.snapshotBytes},
 		Inventory: p.loadInventory(), SaveInventory: p.saveInventory,
 		Policy: r.Policy, Standbys: r.standbys, CommitInterval: r.commitInterval,
-		TakeoverLagMax: r.takeoverLagMax,
+		TakeoverLagMax: r.takeoverLagMax, ReorderBytes: r.reorderBytes,
 		SessionTimeout: testbed.SessionTimeout, ProcessingTimeout: 2 * testbed.SessionTimeout,
 		TransactionTimeout: testbed.TransactionTimeout, MaintenanceInterval: 2 * time.Second,
 	})
@@ -118,6 +119,10 @@ func (p *process) Opened(id engine.TaskID, offsets []gateway.Offset) {
 // Step implements engine.Observer.
 func (p *process) Step(id engine.TaskID, step *task.Step) {
 	p.pending = append(p.pending, event{task: id, step: *step, globals: slices.Clone(p.globals)})
+	if p.run.incident.Backlog {
+		random := chance.New(p.run.Seed, "slowness of "+id.String())
+		_ = p.Gateway.Sleep(time.Millisecond << random.Below(7)) // the engine notices a stop itself
+	}
 }
 
 // Committing implements engine.Observer.

@@ -14,6 +14,7 @@ import (
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
 	"odradek/streams/internal/task"
+	"odradek/streams/internal/watermark"
 )
 
 // replay executes the committed steps sequentially, each on a new topology of its version.
@@ -44,7 +45,7 @@ type replayVersion struct {
 
 // replayInput holds the records that the application must process from one partition.
 type replayInput struct {
-	records   []gateway.Record
+	records   []gateway.Record // the processed ones come first
 	processed int
 }
 
@@ -173,7 +174,7 @@ func (r *replay) input(l logID) *replayInput {
 		for len(records) > 0 && records[0].Offset < r.firstOffsets[l] && r.maySkip(l.Topic, records[0]) {
 			records = records[1:]
 		}
-		r.inputs[l] = &replayInput{records: records}
+		r.inputs[l] = &replayInput{records: slices.Clone(records)}
 	}
 	return r.inputs[l]
 }
@@ -194,17 +195,24 @@ func (r *run) maySkip(topic string, record gateway.Record) bool {
 	return false
 }
 
-// consume checks that a record step takes the next committed record of its partition.
+// consume checks that a record step takes the next committed record of its partition, or of
+// its writer there.
 func (r *replay) consume(t *replayTask, step task.Step) *Failure {
 	if step.Kind != task.RecordStep {
 		return nil
 	}
 	p := gateway.TopicPartition{Topic: step.Topic, Partition: t.id.Partition}
 	got, in := step.Record, r.input(r.logOf(t.topics, p))
-	isGot := func(r gateway.Record) bool { return r.Offset == got.Offset && testbed.Equal(r, got) }
+	isGot := func(r gateway.Record) bool {
+		watermark.TagOf(p.Topic).Cut(&r)
+		return r.Offset == got.Offset && testbed.Equal(r, got)
+	}
 	problem, unread := "was processed twice", in.records[in.processed:]
 	switch i := slices.IndexFunc(unread, isGot); {
-	case i == 0:
+	case i >= 0 && mayOvertake(p.Topic, unread[i], unread[:i]):
+		taken := unread[i]
+		copy(unread[1:], unread[:i])
+		unread[0] = taken
 		in.processed++
 		return nil
 	case i > 0:
@@ -216,17 +224,34 @@ func (r *replay) consume(t *replayTask, step task.Step) *Failure {
 		t.describe(step))
 }
 
-// checkOffsets checks that each committed offset is after all processed records, and not after any
-// unprocessed record.
+// mayOvertake reports whether the earlier records are known to have other writers than r.
+func mayOvertake(topic string, r gateway.Record, earlier []gateway.Record) bool {
+	writer, _ := watermark.TagOf(topic).Cut(&r)
+	return !slices.ContainsFunc(earlier, func(e gateway.Record) bool {
+		other, _ := watermark.TagOf(topic).Cut(&e)
+		return writer < 0 || other < 0 || other == writer
+	})
+}
+
+// checkOffsets checks that each commit covers all processed records, and no unprocessed record.
 func (r *replay) checkOffsets(txn *transaction, committed []gateway.Offset) *Failure {
 	for _, o := range committed {
 		in := r.input(r.logOf(txn.topics, o.TopicPartition))
-		if n := in.processed; n < len(in.records) && in.records[n].Offset < o.Offset {
-			return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v was committed, but offset "+
-				"%d was not processed", o.Offset, o.TopicPartition, in.records[n].Offset)
-		} else if n > 0 && in.records[n-1].Offset >= o.Offset {
-			return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v was committed, but offset "+
-				"%d was already processed", o.Offset, o.TopicPartition, in.records[n-1].Offset)
+		own, _ := manifest.CutStamp(o.Metadata)
+		_, progress := watermark.CutProgress(own, o.Topic)
+		tag := watermark.TagOf(o.Topic)
+		for i, record := range in.records {
+			end := o.Offset
+			if writer, _ := tag.Cut(&record); writer >= 0 && writer < len(progress) {
+				end = progress[writer]
+			}
+			if i >= in.processed && record.Offset < end {
+				return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v was committed, but offset "+
+					"%d was not processed", end, o.TopicPartition, record.Offset)
+			} else if i < in.processed && record.Offset >= end {
+				return failf(ruleExactlyOnce, causeLibrary, "offset %d of %v was committed, but offset "+
+					"%d was already processed", end, o.TopicPartition, record.Offset)
+			}
 		}
 	}
 	return nil

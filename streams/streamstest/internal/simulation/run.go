@@ -66,6 +66,7 @@ type run struct {
 	commitInterval time.Duration
 	snapshotBytes  int64
 	takeoverLagMax int64
+	reorderBytes   int
 	processes      []*process
 	// firstOffsets has the lowest offset at which any process has started each input.
 	firstOffsets map[logID]int64
@@ -80,6 +81,7 @@ func Run(c Config) Result {
 	r := &run{Config: c, standbys: int(random.Below(2)), snapshotBytes: 1 << random.Below(10),
 		commitInterval: 50 * time.Millisecond << random.Below(3), takeoverLagMax: 4 << random.Below(6),
 		firstOffsets: map[logID]int64{}}
+	r.reorderBytes = (1 + len(c.Input)) << (4 * random.Below(3)) // the lowest makes lanes overflow
 	stretch := 1
 	if len(c.Versions) > 1 || c.incident != (Incident{}) {
 		stretch = 2 // an operation interrupts the application several times
@@ -88,7 +90,11 @@ func Run(c Config) Result {
 		Main: r.main, Stretch: stretch, FollowAll: true, Log: c.Log})
 	r.planOperation()
 	r.createTopics()
-	r.bed.Run(c.Input)
+	if c.incident.Backlog {
+		r.bed.RunBacklog(c.Input)
+	} else {
+		r.bed.Run(c.Input)
+	}
 	result := Result{Failure: r.finish(), Records: testbed.Records{},
 		Shape: fmt.Sprintf("brokers: %d, instances: %d, standbys: %d, commit interval: %v",
 			c.Brokers, c.Instances, r.standbys, r.commitInterval)}

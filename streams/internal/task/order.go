@@ -1,0 +1,282 @@
+package task
+
+import (
+	"odradek/internal/client/gateway"
+	"odradek/streams/internal/graph"
+	"odradek/streams/internal/watermark"
+)
+
+// order is the task's state for time order across repartition topics; see package watermark.
+type order struct {
+	enabled bool
+	merges  bool  // an input has a merger, so choose selects the records
+	waits   bool  // records wait for watermarks
+	last    int64 // the order time of the latest record
+}
+
+// inputOrder is an input's part of that state.
+type inputOrder struct {
+	topic    *graph.Topic
+	tag      watermark.Tag
+	rank     int
+	waitsFor []*Input
+	writers  int               // see graph.OrderedWriters
+	merger   *watermark.Merger // if set, it replaces Input.records
+
+	clock    int64           // the order time of the latest record; a merger has its own
+	marks    watermark.Marks // the sampled ends, if there are no writers
+	end      int64           // the highest end offset that a fetch has shown
+	arrivals watermark.Arrivals
+}
+
+// Resumption is what an input's last commit has besides its offset.
+type Resumption struct {
+	Watermark int64
+	Progress  watermark.Progress
+}
+
+// Wait describes the watermark for which a task's next record waits.
+type Wait struct {
+	Topic     string
+	Writer    int // the partition of the upstream task, or -1 if the wait is for a fetch
+	Watermark int64
+}
+
+// choice is the input with the earliest head.
+type choice struct {
+	in     *Input
+	time   int64
+	sample watermark.Sample // the head existed at this sample
+}
+
+func (t *Task) openOrder() {
+	if t.synchronous() {
+		return
+	}
+	g := t.config.Graph
+	t.order.last = watermark.None
+	for _, in := range t.inputs {
+		resumed := t.config.Resumptions[in.Topic]
+		in.clock = resumed.Watermark
+		in.tag = watermark.TagOf(in.Topic)
+		in.rank = g.Rank(in.topic)
+		in.writers = g.OrderedWriters(in.topic, t.config.Partitions)
+		if in.writers > 0 || resumed.Progress != nil {
+			in.merger = watermark.NewMerger(in.Topic, in.writers, in.next, resumed.Progress)
+			t.order.merges = true
+		}
+	}
+	if !t.order.merges {
+		return
+	}
+	for _, in := range t.inputs {
+		for _, other := range t.inputs {
+			if g.WaitsFor(in.topic, other.topic) {
+				in.waitsFor = append(in.waitsFor, other)
+			}
+		}
+	}
+}
+
+// SetOrdered turns time order across repartition topics on or off. It is initially off.
+func (t *Task) SetOrdered(enabled bool) {
+	t.order.enabled = enabled
+	t.order.waits = false
+	for _, in := range t.inputs {
+		if in.writers > 0 {
+			in.merger.SetOrdered(enabled)
+			t.order.waits = enabled
+		}
+	}
+}
+
+// Merges reports whether the task may queue records to reorder them.
+func (t *Task) Merges() bool { return t.order.merges }
+
+// IsLookedUp reports whether the operator's output reaches the table of a stream-table join.
+func (o *Operator) IsLookedUp() bool { return o.task.config.Graph.IsLookedUp(o.node) }
+
+// undecoded reports whether the order time of the input's head is still unknown.
+func (in *Input) undecoded() bool { return in.merger == nil && !in.decoded && in.Buffered() > 0 }
+
+// earliest returns the order time and the offset of the head, if they are known.
+func (in *Input) earliest() (time, offset int64, found bool) {
+	if in.merger == nil {
+		return in.orderTime(), in.Position(), in.decoded
+	}
+	time, offset, found = in.merger.Head()
+	if !in.merger.Ordered() && in.task.ahead(time, in.task.step.Now) {
+		time = watermark.None
+	}
+	return time, offset, found
+}
+
+// orderTime returns the order time of the record that was decoded last. A time that is too far
+// ahead does not count, since it would delay the records that follow.
+func (in *Input) orderTime() int64 {
+	if in.headTime > TimeMax || in.task.ahead(in.headTime, in.task.step.Now) {
+		return in.clock
+	}
+	return max(in.clock, in.headTime)
+}
+
+func (t *Task) choose() (c choice) {
+	for _, in := range t.inputs {
+		time, offset, found := in.earliest()
+		if !found {
+			continue
+		}
+		if c.in == nil || time < c.time || (time == c.time && in.rank < c.in.rank) {
+			c = choice{in, time, in.arrivals.Of(offset)}
+		}
+	}
+	return c
+}
+
+// blocker returns an input in which a record may yet arrive that precedes the choice, or nil.
+func (c choice) blocker() *Input {
+	for _, in := range c.in.waitsFor {
+		time, _ := in.unqueued(c.sample)
+		if time < c.time || (time == c.time && in.rank < c.in.rank) {
+			return in
+		}
+	}
+	return nil
+}
+
+// unqueued returns the lowest order time with which a record that is not queued yet may become the
+// head, and its writer as in Wait.
+func (in *Input) unqueued(s watermark.Sample) (time int64, writer int) {
+	if in.merger != nil && in.merger.Ordered() {
+		return in.merger.Watermark(s)
+	}
+	switch _, _, found := in.earliest(); {
+	case found:
+		return watermark.Complete, -1
+	case !in.drained():
+		return watermark.None, -1
+	case in.task.order.waits: // the lag may be older than the record that waits
+		return in.marks.From(in.next).At(s), -1
+	}
+	return watermark.Complete, -1
+}
+
+// readyToMerge is Ready for a task that merges. Only Process may decode.
+func (t *Task) readyToMerge() bool {
+	for _, in := range t.inputs {
+		if in.undecoded() {
+			return true
+		}
+	}
+	c := t.choose()
+	return c.in != nil && c.blocker() == nil
+}
+
+// nextMerged is nextInput for a task that merges.
+func (t *Task) nextMerged() (*Input, error) {
+	if in, err := t.decodeHeads(); err != nil {
+		return in, err
+	}
+	c := t.choose()
+	if c.in == nil || c.blocker() != nil {
+		return nil, nil
+	}
+	if c.in.merger != nil {
+		c.in.clock = c.time
+	}
+	return c.in, nil
+}
+
+// Waiting reports whether the next record waits for a watermark. The caller then calls BeginSample,
+// samples the offsets, and calls AddMarks.
+func (t *Task) Waiting() (w Wait, waiting bool) {
+	if !t.order.waits || t.readyToMerge() {
+		return w, false
+	}
+	c := t.choose()
+	if c.in == nil {
+		return w, false
+	}
+	blocker := c.blocker()
+	w.Topic = blocker.Topic
+	w.Watermark, w.Writer = blocker.unqueued(c.sample)
+	return w, true
+}
+
+// BeginSample notes which input exists before a sample.
+func (t *Task) BeginSample(s watermark.Sample) {
+	for _, in := range t.inputs {
+		_, head, _ := in.earliest()
+		in.arrivals.Note(s, in.Position(), head, max(in.end, in.next))
+	}
+}
+
+// AddMarks takes the result of a sample.
+func (t *Task) AddMarks(tracker *watermark.Tracker) {
+	for _, in := range t.inputs {
+		marks := tracker.Marks(in.TopicPartition)
+		if in.writers > 0 {
+			in.merger.AddMarks(marks)
+		} else {
+			in.marks.Add(marks[0])
+		}
+	}
+}
+
+// Fetch is what an input needs from its reader.
+type Fetch struct {
+	Needed bool // it needs more records, however many are queued
+	Seek   bool // the next call of Add must start at Offset
+	Offset int64
+}
+
+// NextFetch is called before each poll. The records that wait for earlier ones take at most about
+// twice bytesMax.
+func (in *Input) NextFetch(bytesMax int) (f Fetch) {
+	if in.merger == nil {
+		return f
+	}
+	in.merger.SetBytesMax(bytesMax)
+	// The input confirms its own head even while another is earlier, since its watermark needs that.
+	_, head, _ := in.merger.Head()
+	f.Offset, f.Needed = in.merger.Seek(max(in.arrivals.Of(head), in.task.choose().sample))
+	f.Seek = f.Offset != in.next
+	in.next = f.Offset
+	return f
+}
+
+// Watermark returns the lowest order time that the input has yet to process, or watermark.None if
+// that is unknown or of no use.
+func (in *Input) Watermark() int64 {
+	if !in.task.config.Graph.NeedsWatermark(in.topic) || in.drained() {
+		return watermark.None
+	}
+	time, offset, found := in.earliest()
+	switch {
+	case found:
+		unqueued, _ := in.unqueued(in.arrivals.Of(offset))
+		return min(time, unqueued)
+	case in.merger == nil:
+		return in.clock
+	}
+	return watermark.None
+}
+
+// Progress returns what the input has processed after its Position.
+func (in *Input) Progress() watermark.Progress {
+	if in.merger == nil {
+		return nil
+	}
+	return in.merger.Progress()
+}
+
+// label labels a record for an ordered topic. Output without a record as its cause may have been
+// held back, and is then as old as its timestamp.
+func (s *Sink) label(r *gateway.Record) {
+	step := &s.task.step
+	time := step.OrderTime
+	if step.Kind != RecordStep {
+		time = min(time, r.Timestamp)
+	}
+	s.labeller.Label(r, time)
+}
