@@ -225,6 +225,21 @@ func (g *Gateway) ListOffsets(boundary gateway.Boundary, partitions []gateway.To
 	return g.listOffsets(latestTimestamp, readUncommitted, partitions)
 }
 
+// ConfirmEnd implements gateway.Admin.
+func (g *Gateway) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err error) {
+	send := func(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.Response, error) {
+		if to == nil {
+			return call[kmsg.Response](g.task, &g.router, g.router.anyBroker(), q)
+		}
+		return call[kmsg.Response](g.task, &g.router, address(to.Host, to.Port), q)
+	}
+	err = g.retry(func() error {
+		end, err = gateway.ConfirmEnd(p, send)
+		return err
+	})
+	return end, err
+}
+
 // OffsetsAt implements gateway.Admin. It looks up the ends first, so that it skips no record that
 // is appended between the two requests.
 func (g *Gateway) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPartition) (

@@ -90,6 +90,20 @@ func (b *Bed) Withdraw(p *Process, cutOff bool) (restore func()) {
 	}
 }
 
+// IsolateBroker cuts the broker with an index off from the other brokers for d. Clients still reach
+// it, so it responds as the leader of partitions that have another one.
+func (b *Bed) IsolateBroker(index int, d time.Duration) {
+	isolated := b.brokers[index].Node
+	others := slices.Delete(slices.Clone(b.brokers), index, index+1)
+	for _, n := range others {
+		b.World.Cut(isolated, n.Node)
+	}
+	b.Wait(d)
+	for _, n := range others {
+		b.World.Mend(isolated, n.Node)
+	}
+}
+
 // hold stops instances, and keeps their supervisors from restarting them.
 func (b *Bed) hold(instances ...*instance) {
 	for _, in := range instances {

@@ -248,6 +248,21 @@ func (g *Gateway) ListOffsets(
 	return g.listOffsets(latestTimestamp, readUncommitted, partitions)
 }
 
+// ConfirmEnd implements gateway.Admin.
+func (g *Gateway) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err error) {
+	err = g.call("confirm the end offset", func(ctx context.Context) error {
+		send := func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Response, error) {
+			if to == nil {
+				return g.admin.Request(ctx, request)
+			}
+			return g.admin.Broker(int(to.NodeID)).Request(ctx, request)
+		}
+		end, err = gateway.ConfirmEnd(p, send)
+		return err
+	})
+	return end, err
+}
+
 // OffsetsAt implements gateway.Admin. It looks up the ends first, so that it skips no record that
 // is appended between the two requests.
 func (g *Gateway) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPartition) (

@@ -45,6 +45,9 @@ func readCommitted(s *script) {
 	s.send(producer, p, "aborted")
 	s.awaitOffset(gateway.HighWatermark, p, 3)
 	equal("last stable offset", s.offset(gateway.LastStableOffset, p), 2)
+	equal("confirmed end", must(s.ConfirmEnd(p)).Offset, 2)
+	equal("confirmed end of an unknown topic",
+		must(s.ConfirmEnd(gateway.TopicPartition{Topic: s.name + "-unknown"})).Offset, gateway.NoOffset)
 	equal("records before the open transaction", values(s.read(r, p, 2)), "a")
 	s.awaitNoLag(r, p)
 
