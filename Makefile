@@ -402,7 +402,8 @@ upgrade: binary released-binary
 	@$(WITH_RELEASE) RELEASED_TREE="$$tree" $(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" \
-		$(GO) test -count 1 -parallel 3 ./connect/internal/upgrade
+		$(GO) test -count 1 -parallel 3 ./connect/internal/upgrade \
+		./cmd/odradek/internal/serve/registry/upgrade
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from "$(RELEASED_BIN)"
 

@@ -72,7 +72,8 @@ var targetInputs = map[string]inputs{
 		files: []string{"examples/billing/python", binaryDir + "/main.go"}},
 }
 
-var upgradeInputs = inputs{servers: true, tests: []string{"connect/internal/upgrade"},
+var upgradeInputs = inputs{servers: true,
+	tests:    []string{"connect/internal/upgrade", commandsDir + "serve/registry/upgrade"},
 	programs: []string{"streams"},
 	files:    []string{"streams/upgrade_test.go", "streams/testdata/upgrade"}}
 
