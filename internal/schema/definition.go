@@ -7,7 +7,7 @@ type Definition struct {
 	Type       Type            `json:"schemaType,omitempty"` // empty means Avro
 	Text       string          `json:"schema"`
 	References []Reference     `json:"references,omitempty"`
-	Metadata   json.RawMessage `json:"metadata,omitempty"` // stored, but not interpreted
+	Metadata   json.RawMessage `json:"metadata,omitempty"` // see package contract
 	RuleSet    json.RawMessage `json:"ruleSet,omitempty"`  // likewise
 }
 

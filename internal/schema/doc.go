@@ -4,6 +4,7 @@
 // The packages below it, in import order:
 //
 //   - avro, protobuf and jsonschema implement [Schema], and formats selects one of them.
+//   - contract interprets metadata and rules.
 //   - client calls a registry's REST API.
 //   - serde encodes and decodes records in Confluent's wire formats.
 //

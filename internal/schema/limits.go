@@ -9,8 +9,6 @@ const (
 	ImportBytesMax = 8 << 20
 	// ImportsMax bounds their number.
 	ImportsMax = 1000
-	// ReferenceDepthMax bounds a chain of references.
-	ReferenceDepthMax = 32
 	// NestingMax bounds the nesting of a schema's text, and of a record.
 	NestingMax = 200
 	// DecodedBytesMax bounds the JSON form of a record, which can be far larger than its payload.

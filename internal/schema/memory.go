@@ -10,3 +10,11 @@ type Sized interface {
 
 // ParsedBytesMax bounds the memory of one parsed schema, and the live memory of parsing it.
 const ParsedBytesMax = 128 << 20
+
+// MemoryBytes returns the cost of keeping a schema in a cache.
+func MemoryBytes(s Schema) int {
+	if sized, ok := s.(Sized); ok {
+		return sized.MemoryBytes()
+	}
+	return 50 * len(s.Text())
+}

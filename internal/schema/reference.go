@@ -19,6 +19,9 @@ type Source struct {
 	// Imports are the texts of the direct and indirect references. Each follows those that it
 	// imports, and each name occurs once.
 	Imports []Import
+	// Stored means that a registry has accepted the text. A parser then tolerates the faults that do
+	// not affect the encoding, because records with the schema exist.
+	Stored bool
 }
 
 // Import is the text of a reference.
@@ -34,7 +37,7 @@ func Resolve(
 ) (Source, error) {
 	r := resolver{source: Source{Type: d.Format(), Text: d.Text}, lookup: lookup,
 		seen: map[Reference]bool{}, names: map[string]bool{}}
-	err := r.visit(subject, d.References, 1)
+	err := r.visit(subject, d.References)
 	return r.source, err
 }
 
@@ -46,7 +49,7 @@ type resolver struct {
 	bytes  int
 }
 
-func (r *resolver) visit(parent string, references []Reference, depth int) error {
+func (r *resolver) visit(parent string, references []Reference) error {
 	for _, ref := range references {
 		ref.Subject = Qualify(parent, ref.Subject)
 		switch done, seen := r.seen[ref]; {
@@ -54,8 +57,6 @@ func (r *resolver) visit(parent string, references []Reference, depth int) error
 			continue
 		case seen:
 			return invalid(ref, "it refers to itself")
-		case depth > ReferenceDepthMax:
-			return invalid(ref, "references are nested more than %d deep", ReferenceDepthMax)
 		case len(r.seen) == ImportsMax:
 			return invalid(ref, "the schema has more than %d references in all", ImportsMax)
 		}
@@ -70,7 +71,7 @@ func (r *resolver) visit(parent string, references []Reference, depth int) error
 		if r.bytes += len(d.Text); r.bytes > ImportBytesMax {
 			return invalid(ref, "the referenced schemas exceed %d bytes", ImportBytesMax)
 		}
-		if err := r.visit(ref.Subject, d.References, depth+1); err != nil {
+		if err := r.visit(ref.Subject, d.References); err != nil {
 			return err
 		}
 		r.seen[ref] = true

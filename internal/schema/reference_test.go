@@ -63,7 +63,7 @@ func TestResolveRejects(t *testing.T) {
 		{refs("ping"), ErrReference, "refers to itself"},
 		{refs("proto"), ErrReference, "its type is PROTOBUF, not AVRO"},
 		{refs("large"), ErrReference, "exceed"},
-		{refs("chain0"), ErrReference, "nested more than"},
+		{refs("chain0"), ErrReference, "references in all"},
 		{many, ErrReference, "references in all"},
 		{refs("absent"), ErrNotFound, `subject "absent", version 1`},
 	} {

@@ -22,12 +22,22 @@ const tooComplex = "the reader and the writer are too complex to compare; " +
 // does. They ignore logical types, and the namespace of a name. A type that is used more than once
 // is reported at its first path.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
+	return s.canRead(writer, false)
+}
+
+// CanReadLogical is like CanRead, but also reports a logical type or a scale that differs.
+func (s *Schema) CanReadLogical(writer schema.Schema) []schema.Incompatibility {
+	return s.canRead(writer, true)
+}
+
+func (s *Schema) canRead(writer schema.Schema, logical bool) []schema.Incompatibility {
 	root := s.rootStep()
 	w, ok := writer.(*Schema)
 	if !ok {
 		return []schema.Incompatibility{{Path: root, Reason: "the writer's schema is not Avro"}}
 	}
-	c := checker{verdicts: map[pair]verdict{}, unions: map[*Type]map[string][]*Type{}}
+	c := checker{verdicts: map[pair]verdict{}, unions: map[*Type]map[string][]*Type{},
+		logical: logical}
 	for again := true; again && c.steps <= comparisonsMax; again = c.refuted {
 		c.refuted = false
 		c.steps += len(c.verdicts)
@@ -62,6 +72,7 @@ type checker struct {
 	unions   map[*Type]map[string][]*Type // see candidates
 	steps    int
 	depth    int
+	logical  bool
 
 	explaining bool
 	path       []string
@@ -141,6 +152,9 @@ func (c *checker) compare(r, w *Type) bool {
 		return ok
 	case r.Kind == Union:
 		return c.compareUnion(r, w)
+	case c.logical && changesMeaning(r, w):
+		return c.fail("", "the reader's %s has another unit or scale than the writer's %s; add a new "+
+			"field instead", r, w)
 	case r.Kind != w.Kind:
 		return slices.Contains(promotions[w.Kind], r.Kind) ||
 			c.fail("", "the reader's %s cannot read the writer's %s", r, w)
@@ -170,6 +184,13 @@ func (c *checker) compare(r, w *Type) bool {
 		}
 	}
 	return ok
+}
+
+func changesMeaning(r, w *Type) bool {
+	if r.Logical == "" || w.Logical == "" {
+		return false
+	}
+	return r.Logical != w.Logical || r.Scale != w.Scale
 }
 
 // typeAliases returns the aliases that Java matches. It ignores those without a namespace if the

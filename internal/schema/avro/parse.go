@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 	"unicode/utf16"
 
 	"odradek/internal/schema"
@@ -34,10 +35,16 @@ type parser struct {
 	forward   []*Type          // the types that were used before that
 	unions    []*Type
 	importing bool
-	names     int // bytes
+	stored    bool // see schema.Source
+	names     int  // bytes
+	bytes     int  // the memory of the texts and the types
 }
 
 func (p *parser) parse(text string) (*Type, error) {
+	p.bytes += 2 * len(text) // the values refer to a copy, and those with escapes have their own
+	if p.stored {
+		text = firstValue(text)
+	}
 	v, err := parseJSON(text, schema.NestingMax, false)
 	if err != nil {
 		return nil, err
@@ -61,6 +68,20 @@ func (p *parser) parse(text string) (*Type, error) {
 }
 
 func (p *parser) parseType(v *Value, namespace string) (*Type, error) {
+	t, err := p.buildType(v, namespace)
+	if err != nil {
+		return nil, err
+	}
+	if t.Name == "" { // define counts the others
+		p.bytes += t.memoryBytes()
+	}
+	if p.bytes+p.names > schema.ParsedBytesMax {
+		return nil, errMemory
+	}
+	return t, nil
+}
+
+func (p *parser) buildType(v *Value, namespace string) (*Type, error) {
 	switch v.Shape {
 	case JSONString:
 		return p.find(v.Text, namespace)
@@ -167,7 +188,7 @@ func (p *parser) parseNamed(t *Type, o Object, namespace string) (*Type, error) 
 	}
 	t.Name, t.Doc, t.imported = qualify(name, namespace), doc(o), p.importing
 	namespace, short := splitName(t.Name)
-	if err := cmp.Or(p.count(t.Name), checkName(short)); err != nil {
+	if err := cmp.Or(p.count(t.Name), p.checkName(short)); err != nil {
 		return nil, err
 	}
 	if Kind(t.Name).primitive() {
@@ -182,7 +203,7 @@ func (p *parser) parseNamed(t *Type, o Object, namespace string) (*Type, error) 
 	case Record:
 		err = p.parseFields(t, o.Get("fields"), namespace)
 	case Enum:
-		err = parseSymbols(t, o)
+		err = p.parseSymbols(t, o)
 	default:
 		if t.Size, ok = integer(o.Get("size")); !ok || t.Size < 0 {
 			err = fmt.Errorf(`fixed %q needs a non-negative integer in "size"`, t.Name)
@@ -197,6 +218,7 @@ func (p *parser) parseNamed(t *Type, o Object, namespace string) (*Type, error) 
 
 // define returns the shared Type for a definition. A repeated definition must equal the first.
 func (p *parser) define(t *Type) (*Type, error) {
+	p.bytes += t.memoryBytes()
 	switch first := p.types[t.Name]; {
 	case first == nil:
 		p.types[t.Name] = t
@@ -238,7 +260,7 @@ func (p *parser) parseFields(t *Type, fields *Value, namespace string) error {
 		if !ok {
 			return fmt.Errorf(`field %d of record %q needs a string in "name"`, i+1, t.Name)
 		}
-		if err := checkName(name); err != nil {
+		if err := p.checkName(name); err != nil {
 			return fmt.Errorf("field %d of record %q: %w", i+1, t.Name, err)
 		}
 		if !t.add(name) {
@@ -297,7 +319,7 @@ func quotedFloat(text string) (Value, error) {
 	return floatValue(f, 64), nil
 }
 
-func parseSymbols(t *Type, o Object) error {
+func (p *parser) parseSymbols(t *Type, o Object) error {
 	symbols := o.Get("symbols")
 	if symbols == nil || symbols.Shape != JSONArray {
 		return fmt.Errorf(`enum %q needs an array in "symbols"`, t.Name)
@@ -307,7 +329,7 @@ func parseSymbols(t *Type, o Object) error {
 		if v.Shape != JSONString {
 			return fmt.Errorf("a symbol of enum %q is %s, not a string", t.Name, v.Shape)
 		}
-		if err := checkName(v.Text); err != nil {
+		if err := p.checkName(v.Text); err != nil {
 			return fmt.Errorf("a symbol of enum %q: %w", t.Name, err)
 		}
 		if !t.add(v.Text) {
@@ -315,16 +337,22 @@ func parseSymbols(t *Type, o Object) error {
 		}
 		t.Symbols = append(t.Symbols, v.Text)
 	}
-	var ok bool
-	if t.Default, ok = o.Text("default"); ok && !slices.Contains(t.Symbols, t.Default) {
-		return fmt.Errorf("the default %.40q is not a symbol of enum %q", t.Default, t.Name)
+	symbol, ok := o.Text("default")
+	switch _, known := t.index[symbol]; {
+	case known:
+		t.Default = symbol
+	case ok && !p.stored: // before Avro 1.9, it was an ordinary property
+		return fmt.Errorf("the default %.40q is not a symbol of enum %q", symbol, t.Name)
 	}
 	return nil
 }
 
-func checkName(name string) error {
+func (p *parser) checkName(name string) error {
 	if len(name) > nameBytesMax {
 		return errLongName(name)
+	}
+	if p.stored && name != "" && !strings.ContainsFunc(name, unicode.IsControl) {
+		return nil
 	}
 	if !javaName.MatchString(name) || strings.ContainsFunc(name, isSupplementary) {
 		return fmt.Errorf("invalid name %.100q: use letters, digits and _, and no digit first", name)

@@ -23,12 +23,18 @@ type printer struct {
 	known   map[string]bool // the types to print by name; false while the definition is printed
 	err     error
 	encoder encoder // validates defaults, within one budget for all of them
+	// standalone treats imported types like the schema's own.
+	standalone bool
+}
+
+func newPrinter(style style) *printer {
+	return &printer{style: style, known: map[string]bool{}, encoder: encoder{work: workMin}}
 }
 
 // format prints a schema. The named types in known appear only by name. The text is complete even
 // if there is an error, which means that it would not parse as the same schema.
 func format(root *Type, style style, known []string) (string, error) {
-	p := printer{style: style, known: map[string]bool{}, encoder: encoder{work: workMin}}
+	p := newPrinter(style)
 	for _, name := range known {
 		p.known[name] = true
 	}
@@ -159,7 +165,7 @@ func (p *printer) printField(record *Type, f *Field, taken map[string]bool) {
 		p.key("default")
 		v := *f.Default
 		if p.style == normalized {
-			if !record.imported { // the definition must stay equal to that in the reference
+			if p.standalone || !record.imported { // otherwise it must stay equal to the reference's
 				v = typedDefault(f.Type, v)
 			}
 			v = sorted(v)

@@ -11,13 +11,14 @@ type Schema struct {
 	root     *Type
 	imported []string // the full names of the imports' root types
 	text     string
+	bytes    int
 }
 
 // Parse parses and validates a schema. As Confluent's registry does for a stored schema, it accepts
 // any namespace and alias, and defaults that do not match their type. CheckNew rejects the latter.
 func Parse(source schema.Source) (*Schema, error) {
 	s := &Schema{}
-	p := parser{types: map[string]*Type{}, importing: true}
+	p := parser{types: map[string]*Type{}, importing: true, stored: true}
 	for _, imported := range source.Imports {
 		root, err := p.parse(imported.Text)
 		if err != nil {
@@ -26,6 +27,7 @@ func Parse(source schema.Source) (*Schema, error) {
 		s.imported = append(s.imported, root.Name)
 	}
 	p.importing = false
+	p.stored = source.Stored
 	var err error
 	if s.root, err = p.parse(source.Text); err != nil {
 		return nil, fmt.Errorf("invalid Avro schema: %w", err)
@@ -42,6 +44,7 @@ func Parse(source schema.Source) (*Schema, error) {
 	if _, depth := scan(s.text); depth > schema.NestingMax {
 		return nil, fmt.Errorf("invalid Avro schema: %w", errNesting)
 	}
+	s.bytes = min(p.bytes+p.names+len(s.text), schema.ParsedBytesMax)
 	return s, nil
 }
 
@@ -61,6 +64,15 @@ func (s *Schema) Normalized() string {
 func (s *Schema) Resolved() string {
 	text, _ := format(s.root, verbatim, nil)
 	return text
+}
+
+// Identity is equal for the schemas that Confluent's registry treats as one within a subject: they
+// differ only in the order of properties and aliases, or in which types are imported.
+func (s *Schema) Identity() string {
+	p := newPrinter(normalized)
+	p.standalone = true
+	p.printType(s.root, "")
+	return string(p.out)
 }
 
 // Root returns the parsed tree, which can have cycles. The caller must not modify it.

@@ -262,3 +262,23 @@ func FuzzSchema(f *testing.F) {
 		}
 	})
 }
+
+func TestFaultsOfStoredSchemas(t *testing.T) {
+	for text, want := range map[string]string{
+		recordOf("my-record", `1st-field "int"`):                      `{"1st-field":0}`,
+		`{"type":"enum","name":"E","symbols":["n/a"]}`:                `"n/a"`,
+		`{"type":"enum","name":"E","symbols":["A"],"default":"gone"}`: `"A"`,
+		`/* } */ {"type":"int"}};`:                                    `0`,
+	} {
+		if _, err := Parse(schema.Source{Text: text}); err == nil {
+			t.Errorf("%s is accepted as a new schema", text)
+		}
+		s, err := Parse(schema.Source{Text: text, Stored: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := s.Decode(nil, []byte{0}); string(got) != want {
+			t.Errorf("%s: got %s, %v", text, got, err)
+		}
+	}
+}

@@ -134,6 +134,16 @@ func commentLength(text string) int {
 	return 0
 }
 
+// firstValue drops what follows the first JSON value, which older versions of Java's Avro ignore.
+func firstValue(text string) string {
+	plain, _ := scan(text)
+	decoder := json.NewDecoder(bytes.NewReader(plain))
+	if decoder.Decode(new(json.RawMessage)) != nil {
+		return text
+	}
+	return text[:decoder.InputOffset()]
+}
+
 // parseJSON parses a text. Unless it is strict, it follows Java's schema parser: it allows
 // comments, and a repeated member keeps its first position and its last value.
 func parseJSON(text string, nestingMax int, strict bool) (Value, error) {

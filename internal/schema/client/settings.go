@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"strconv"
 
 	"odradek/internal/schema"
 )
@@ -131,4 +132,31 @@ func (c *Client) unset(ctx context.Context, resource, scope string) error {
 		return nil
 	}
 	return err
+}
+
+// Configured returns scopes that may have settings, even without a version. Other registries than
+// Odradek's return their subjects.
+func (c *Client) Configured(ctx context.Context) (scopes []string, err error) {
+	err = c.Do(ctx, http.MethodGet, Path("subjects"), flag("configured", true), nil, &scopes)
+	return scopes, err
+}
+
+// HighestID returns the highest ID that the context of a version has assigned, or 0 if the registry
+// does not report it.
+func (c *Client) HighestID(ctx context.Context, v schema.Version) (int, error) {
+	var response struct{ MaxID int }
+	query := url.Values{"subject": {v.Subject}, "fetchMaxId": {"true"}}
+	err := c.Do(ctx, http.MethodGet, Path("schemas", "ids", strconv.Itoa(v.ID)), query, nil, &response)
+	if errors.Is(err, schema.ErrNotFound) { // some registries hide a soft-deleted version
+		return 0, nil
+	}
+	return response.MaxID, err
+}
+
+// Reserve sets a context's mode to IMPORT, and keeps its new IDs above id. Other registries than
+// Odradek's ignore the ID.
+func (c *Client) Reserve(ctx context.Context, scope string, id int) error {
+	query := url.Values{"force": {"true"}, "highestId": {strconv.Itoa(id)}}
+	return c.Do(ctx, http.MethodPut, scoped("mode", scope), query,
+		map[string]string{"mode": ModeImport}, new(Settings))
 }

@@ -9,12 +9,18 @@ import (
 	"odradek/internal/schema/protobuf"
 )
 
+// parsing bounds the concurrent parses of a process. Each can take schema.ParsedBytesMax, which the
+// size of its text does not predict.
+var parsing = make(chan struct{}, 2)
+
 // Parse parses and validates a schema.
 func Parse(source schema.Source) (schema.Schema, error) {
 	if len(source.Text) > schema.TextBytesMax {
 		return nil, fmt.Errorf("the schema has %d bytes; the limit is %d",
 			len(source.Text), schema.TextBytesMax)
 	}
+	parsing <- struct{}{}
+	defer func() { <-parsing }()
 	switch source.Type {
 	case schema.Avro:
 		return general(avro.Parse(source))

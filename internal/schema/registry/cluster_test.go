@@ -460,3 +460,30 @@ func TestExistingTopicIsDeclaredAsState(t *testing.T) {
 		return nil
 	})
 }
+
+// TestRestoreWithoutASurvivor returns to one backup three times, while no instance is running.
+func TestRestoreWithoutASurvivor(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	var ids []int
+	registerAfterRestart := func(files string, idMin int32) {
+		origin := func() state.Origin { return state.Origin{Directory: "d", Copy: files} }
+		r := suite.Must(Open(
+			Config{Connect: s.connect, timeout: s.timeout, Origin: origin, IDMin: idMin}))
+		defer r.Close()
+		ids = append(ids, s.register(r, "a", len(ids)), s.register(r, "a", len(ids)+1))
+	}
+	registerAfterRestart("original", 0)
+	restore := s.backUp()
+	registerAfterRestart("original", 0)
+	restore()
+	registerAfterRestart("original", 500) // a snapshot of the disk
+	for _, files := range []string{"first copy", "second copy"} {
+		restore()
+		registerAfterRestart(files, 0)
+	}
+	distinct := slices.Compact(slices.Sorted(slices.Values(ids)))
+	if fmt.Sprint(ids[:6]) != "[1 2 3 4 500 501]" || len(distinct) != 10 || ids[9] != ids[8]+1 {
+		t.Errorf("the IDs are %v", ids)
+	}
+}

@@ -1,9 +1,11 @@
 package registry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	"odradek/internal/base/wait"
@@ -21,13 +23,14 @@ const readsMax = 10_000
 
 // read is a request to the follower to catch up.
 type read struct {
+	current  bool // selects Follower.Current instead of CatchUp
 	wanted   instance.Offsets
 	done     chan struct{}
 	snapshot *instance.Snapshot
 	err      error
 }
 
-// runFollower serves all waiting reads with one call, which begins after they have arrived.
+// runFollower serves all waiting reads with calls that begin after they have arrived.
 func (k *cluster) runFollower(g gateway.Gateway) {
 	follower := instance.NewFollower(g, k.config)
 	defer follower.Close()
@@ -43,11 +46,7 @@ func (k *cluster) runFollower(g gateway.Gateway) {
 			err = follower.Follow()
 		case r := <-k.reads:
 			reads = drain(k.reads, r, readsMax)
-			var wanted instance.Offsets
-			for _, r := range reads {
-				wanted = wanted.Max(r.wanted)
-			}
-			_, err = follower.CatchUp(wanted)
+			err = serve(follower, reads)
 		}
 		k.snapshot.Store(follower.Snapshot())
 		if log.note(err); err == nil {
@@ -58,13 +57,28 @@ func (k *cluster) runFollower(g gateway.Gateway) {
 			k.failure.Store(&err)
 		}
 		for _, r := range reads {
-			r.snapshot, r.err = follower.Snapshot(), err
+			r.snapshot = follower.Snapshot()
 			close(r.done)
 		}
 		if err != nil {
 			wait.Sleep(k.ctx, wait.Backoff(failures, followInterval, time.Second))
 		}
 	}
+}
+
+// serve sets the errors of the reads, and returns one of them. The requests for the current state
+// share a call. The writer sends the others, one at a time.
+func serve(follower *instance.Follower, reads []*read) (err error) {
+	current := sync.OnceValues(follower.Current)
+	for _, r := range reads {
+		if r.current {
+			_, r.err = current()
+		} else {
+			_, r.err = follower.CatchUp(r.wanted)
+		}
+		err = cmp.Or(err, r.err)
+	}
+	return err
 }
 
 // drain returns first and the values that are waiting, up to a limit.
@@ -81,10 +95,8 @@ func drain[T any](values <-chan T, first T, limit int) []T {
 	return all
 }
 
-func (k *cluster) catchUp(
-	ctx context.Context, wanted instance.Offsets,
-) (*instance.Snapshot, error) {
-	r := &read{wanted: wanted, done: make(chan struct{})}
+func (k *cluster) await(ctx context.Context, r *read) (*instance.Snapshot, error) {
+	r.done = make(chan struct{})
 	if !submit(ctx, k, k.reads, r, r.done) {
 		return nil, gateway.ErrStopped
 	}
@@ -111,7 +123,7 @@ func submit[T any](
 
 // CatchUp implements instance.View.
 func (k *cluster) CatchUp(wanted instance.Offsets) (*instance.Snapshot, error) {
-	return k.catchUp(k.ctx, wanted)
+	return k.await(k.ctx, &read{wanted: wanted})
 }
 
 func (k *cluster) reading() string { return fmt.Sprintf("read topic %q", k.config.Topic) }
@@ -133,7 +145,7 @@ func (k *cluster) cached(ctx context.Context) (*state.State, error) {
 }
 
 func (k *cluster) current(ctx context.Context) (*state.State, error) {
-	s, err := k.catchUp(ctx, instance.Offsets{})
+	s, err := k.await(ctx, &read{current: true})
 	if errors.Is(err, gateway.ErrStopped) {
 		return nil, k.interrupted(k.reading())
 	} else if err != nil {

@@ -25,9 +25,11 @@ type Config struct {
 	// Topic defaults to _schemas. The instance also uses a topic with the suffix _ids, and
 	// transactional IDs with the prefix "odradek-registry-" + Topic.
 	Topic string
-	// ReplicationFactor and Group are those of instance.Config.
+	// ReplicationFactor, Group, Origin and IDMin are those of instance.Config.
 	ReplicationFactor int16
 	Group             string
+	Origin            func() state.Origin
+	IDMin             int32
 	// Compatibility applies where no level has been set. All instances need the same.
 	Compatibility state.Level
 	Logger        *slog.Logger
@@ -56,7 +58,7 @@ func Open(c Config) (*Registry, error) {
 	}
 	k := &cluster{reads: make(chan *read), writes: make(chan *queued),
 		config: instance.Config{Topic: cmp.Or(c.Topic, DefaultTopic),
-			ReplicationFactor: c.ReplicationFactor, Group: c.Group,
+			ReplicationFactor: c.ReplicationFactor, Group: c.Group, Origin: c.Origin, IDMin: c.IDMin,
 			Timeout: cmp.Or(c.timeout, instance.DefaultTimeout),
 			State:   state.Options{Level: level, Parser: newParser()},
 			Logger:  cmp.Or(c.Logger, slog.New(slog.DiscardHandler))}}

@@ -1,6 +1,7 @@
 package registry
 
 import (
+	"strings"
 	"testing"
 
 	"odradek/internal/schema"
@@ -10,8 +11,8 @@ import (
 func TestCacheKeepsWhatIsUsed(t *testing.T) {
 	c, computed := cache[int]{costMax: 10}, 0
 	for n := range 200 {
-		c.get(sourceHash{1}, 1, func() int { computed++; return 0 })
-		if got := c.get(sourceHash{2, byte(n)}, 1, func() int { return n }); got != n {
+		c.get(sourceHash{1}, func() (int, int) { computed++; return 0, 1 })
+		if got := c.get(sourceHash{2, byte(n)}, func() (int, int) { return n, 1 }); got != n {
 			t.Fatalf("value %d is %d", n, got)
 		}
 	}
@@ -35,6 +36,18 @@ func TestReusedVersion(t *testing.T) {
 		for _, subject := range []string{"outer", "inner"} {
 			suite.Must(r.DeleteSubject(ctx, subject, false))
 			suite.Must(r.DeleteSubject(ctx, subject, true))
+		}
+	}
+}
+
+func TestParserCountsMemoryAndImports(t *testing.T) {
+	p := newParser()
+	imports := []schema.Import{{Text: `{"type":"int","p":[0` + strings.Repeat(",0", 20_000) + `]}`}}
+	for n := range 24 {
+		source := schema.Source{Type: schema.Avro, Text: numbered(n).Text, Imports: imports}
+		bytes := schema.MemoryBytes(suite.Must(p.Parse(source)))
+		if kept := len(p.parsed.young) + len(p.parsed.old); kept*bytes > 2*parsedBytesMax {
+			t.Fatalf("the cache has %d schemas of %d bytes", kept, bytes)
 		}
 	}
 }

@@ -162,6 +162,13 @@ func (r *Registry) SetMode(ctx context.Context, scope string, mode state.Mode, f
 	})
 }
 
+// Reserve performs state.State.Reserve.
+func (r *Registry) Reserve(ctx context.Context, scope string, id int) error {
+	return r.store.write(ctx, func(s *state.State) ([]state.Record, error) {
+		return s.Reserve(scope, id)
+	})
+}
+
 // DeleteMode performs state.State.DeleteMode.
 func (r *Registry) DeleteMode(ctx context.Context, scope string) (state.Mode, error) {
 	return write(ctx, r, func(s *state.State) (state.Mode, []state.Record, error) {

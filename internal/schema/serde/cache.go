@@ -12,9 +12,9 @@ import (
 
 const (
 	refreshInterval = time.Minute
-	// cacheBytesMax bounds the cached schema texts. Their parsed forms are about ten times larger.
-	cacheBytesMax = 16 << 20
-	slotBytes     = 256 // the cost of a slot without a text
+	// cacheBytesMax bounds the memory of a cache. A larger entry is the only one that it keeps.
+	cacheBytesMax = 128 << 20
+	slotBytes     = 1 << 10 // the cost of a slot without a schema
 )
 
 // ErrUnparsable means that a registry has a schema which package formats rejects.
@@ -22,6 +22,7 @@ var ErrUnparsable = errors.New("the registry's schema cannot be parsed")
 
 // key is a lookup: by writer, by version, or else by identifier.
 type key struct {
+	owner   *Options // not the Serde, whose client can have the credentials of an ended session
 	subject string
 	identifier
 	origin  Origin
@@ -32,19 +33,20 @@ type key struct {
 type slot struct {
 	entry   *Entry
 	err     error
+	bytes   int
 	expires time.Time
 	loading chan struct{} // closed when the running lookup ends; nil if there is none
 }
 
-// cache runs one lookup at a time for each key. When it is full, it is emptied.
-type cache struct {
-	Options
+// Cache holds the lookups of one or more Serdes, none of which sees those of another. It runs one
+// lookup at a time for each key. When it is full, it is emptied. The zero value is ready for use.
+type Cache struct {
 	mutex sync.Mutex
 	slots map[key]slot
 	bytes int
 }
 
-func (c *cache) get(
+func (c *Cache) get(
 	ctx context.Context, k key, load func(old *Entry) (*Entry, error),
 ) (*Entry, error) {
 	for {
@@ -70,32 +72,28 @@ func (s *Serde) Expire() {
 	s.cache.mutex.Lock()
 	defer s.cache.mutex.Unlock()
 	for k, cached := range s.cache.slots {
-		cached.expires = time.Time{}
-		s.cache.slots[k] = cached
+		if k.owner == s.options {
+			cached.expires = time.Time{}
+			s.cache.slots[k] = cached
+		}
 	}
 }
 
 // claim returns the slot of k, and whether the caller must load it.
-func (c *cache) claim(k key) (slot, bool) {
+func (c *Cache) claim(k key) (slot, bool) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	s, ok := c.slots[k]
-	if ok && (s.loading != nil || c.Now().Before(s.expires)) {
+	if ok && (s.loading != nil || k.owner.Now().Before(s.expires)) {
 		return s, false
 	}
-	if c.slots == nil || !ok && c.bytes > cacheBytesMax {
-		c.slots, c.bytes = map[key]slot{}, 0
-	}
-	if !ok {
-		c.bytes += slotBytes + len(k.subject)
-	}
 	s.loading = make(chan struct{})
-	c.slots[k] = s
+	c.put(k, s)
 	return s, true
 }
 
 // settle stores the result of a lookup that replaces old.
-func (c *cache) settle(k key, old slot, entry *Entry, err error, cancelled bool) slot {
+func (c *Cache) settle(k key, old slot, entry *Entry, err error, cancelled bool) slot {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	defer close(old.loading)
@@ -106,14 +104,34 @@ func (c *cache) settle(k key, old slot, entry *Entry, err error, cancelled bool)
 	case cancelled && err != nil:
 		ttl = 0
 	case err != nil && !errors.Is(err, ErrUnparsable):
-		ttl = c.MissTTL
+		ttl = k.owner.MissTTL
 	}
-	if entry != nil && entry != old.entry {
-		c.bytes += len(entry.source.Text)
-		for _, imported := range entry.source.Imports {
-			c.bytes += len(imported.Text)
-		}
+	s := slot{entry: entry, err: err, bytes: slotBytes + len(k.subject),
+		expires: k.owner.Now().Add(ttl)}
+	if err != nil {
+		s.bytes += len(err.Error())
+	} else {
+		s.bytes += entry.MemoryBytes()
 	}
-	c.slots[k] = slot{entry: entry, err: err, expires: c.Now().Add(ttl)}
-	return c.slots[k]
+	c.put(k, s)
+	return s
+}
+
+func (c *Cache) put(k key, s slot) {
+	growth := s.bytes - c.slots[k].bytes
+	c.bytes += growth
+	if c.slots == nil || (growth > 0 && c.bytes > cacheBytesMax) {
+		c.slots = map[key]slot{}
+		c.bytes = s.bytes
+	}
+	c.slots[k] = s
+}
+
+// MemoryBytes estimates the memory that an entry keeps alive.
+func (e *Entry) MemoryBytes() int {
+	bytes := schema.MemoryBytes(e.Schema) + len(e.Text) + len(e.Metadata) + len(e.RuleSet)
+	for _, imported := range e.source.Imports {
+		bytes += len(imported.Text)
+	}
+	return bytes
 }

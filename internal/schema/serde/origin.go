@@ -135,7 +135,7 @@ func (s *Serde) original(
 	if origin == (Origin{}) {
 		return s.identified(ctx, subject, name)
 	}
-	k := key{subject: subject, identifier: name, origin: origin}
+	k := key{owner: s.options, subject: subject, identifier: name, origin: origin}
 	return s.cache.get(ctx, k, func(*Entry) (*Entry, error) {
 		failure := fmt.Errorf("%s of a mirrored record is another registry's, and was %w; copy that "+
 			"registry with `odradek schemas export --context .` and `odradek schemas import --context %s`",

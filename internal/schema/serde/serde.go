@@ -17,7 +17,8 @@ import (
 // Test its errors with schema.Outage first: all others are about the record or its schema.
 type Serde struct {
 	registry schema.Registry
-	cache    cache
+	options  *Options
+	cache    *Cache
 }
 
 // Options are optional settings of a Serde.
@@ -27,6 +28,8 @@ type Options struct {
 	// MissTTL is how long an unknown schema or an outage is remembered. It suits viewers, which would
 	// otherwise send a request for each record that happens to begin with a zero byte.
 	MissTTL time.Duration
+	// Cache, if set, is shared with other Serdes, so that one bound covers the memory of all.
+	Cache *Cache
 }
 
 // Entry is a registered, parsed schema. It is immutable. A lookup returns the same pointer while
@@ -52,7 +55,7 @@ func New(registry schema.Registry, options Options) *Serde {
 	if options.Now == nil {
 		options.Now = time.Now
 	}
-	return &Serde{registry: registry, cache: cache{Options: options}}
+	return &Serde{registry: registry, options: &options, cache: cmp.Or(options.Cache, &Cache{})}
 }
 
 // Subject returns the subject of a topic's keys or values under the default naming strategy.
@@ -143,26 +146,6 @@ func (s *Serde) ByVersion(ctx context.Context, subject string, version int) (*En
 	})
 }
 
-// Writer is a schema that a program writes with. The cache identifies it by its pointer.
-type Writer struct {
-	Subject string
-	schema.Definition
-	// Register adds the schema to the subject if necessary. Otherwise it must be there already.
-	Register  bool
-	Normalize bool
-}
-
-// ByWriter returns the registered form of a writer's schema. Do not modify w afterwards.
-func (s *Serde) ByWriter(ctx context.Context, w *Writer) (*Entry, error) {
-	return s.get(ctx, key{subject: w.Subject, writer: w}, func() (schema.Version, error) {
-		if !w.Register {
-			return s.registry.Lookup(ctx, w.Subject, w.Definition, w.Normalize)
-		}
-		id, err := s.registry.Register(ctx, w.Subject, w.Definition, w.Normalize)
-		return schema.Version{Subject: w.Subject, ID: id, Definition: w.Definition}, err
-	})
-}
-
 // Source collects the imports of a definition in a subject, without the cache.
 func Source(
 	ctx context.Context, registry schema.Registry, subject string, d schema.Definition,
@@ -176,6 +159,7 @@ func Source(
 func (s *Serde) get(
 	ctx context.Context, k key, fetch func() (schema.Version, error),
 ) (*Entry, error) {
+	k.owner = s.options
 	return s.cache.get(ctx, k, func(old *Entry) (*Entry, error) {
 		v, err := fetch()
 		if err != nil {
@@ -185,13 +169,14 @@ func (s *Serde) get(
 		if err != nil {
 			return nil, err
 		}
+		source.Stored = true
 		if old != nil && old.ID == v.ID && old.Version.Version == v.Version &&
 			reflect.DeepEqual(old.source, source) {
 			return old, nil
 		}
 		parsed, err := formats.Parse(source)
 		if err != nil {
-			return nil, fmt.Errorf("%w: %w", ErrUnparsable, err)
+			return nil, fmt.Errorf("%w: %v", ErrUnparsable, err) // err can refer to a syntax tree
 		}
 		return &Entry{Version: v, Schema: parsed, Scope: k.subject, source: source}, nil
 	})

@@ -160,3 +160,21 @@ func FuzzOpen(f *testing.F) {
 		}
 	})
 }
+
+// large is a schema whose text says nothing about its memory.
+type large struct{ schema.Schema }
+
+func (large) MemoryBytes() int { return cacheBytesMax / 4 }
+
+func TestSharedCacheIsBoundedByMemory(t *testing.T) {
+	var shared Cache
+	for id := range 20 {
+		s := New(nil, Options{Cache: &shared})
+		entry, _ := s.cache.get(t.Context(), key{owner: s.options}, func(*Entry) (*Entry, error) {
+			return &Entry{Version: schema.Version{ID: id}, Schema: large{}}, nil
+		})
+		if entry.ID != id || len(shared.slots) != id%3+1 {
+			t.Fatalf("Serde %d gets entry %d, and the cache has %d", id, entry.ID, len(shared.slots))
+		}
+	}
+}

@@ -38,6 +38,14 @@ func (p *Plan) change(ctx context.Context, m *modes, progress func(added int)) e
 			return err
 		}
 	}
+	for _, scope := range p.snapshot.Scopes {
+		if scope.HighestID == 0 || !m.seen[scope.Name] {
+			continue
+		}
+		if err := c.Reserve(ctx, scope.Name, scope.HighestID); err != nil {
+			return fmt.Errorf("reserve the IDs of %s: %w", Describe(scope.Name), err)
+		}
+	}
 	if err := p.changeVersions(ctx, c, progress); err != nil {
 		return err
 	}

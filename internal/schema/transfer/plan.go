@@ -13,6 +13,7 @@ import (
 
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/formats"
 )
 
@@ -80,7 +81,10 @@ func (p *Plan) compareVersions(ctx context.Context, c *client.Client) error {
 	if err != nil {
 		return err
 	}
-	var conflicts []string
+	conflicts, err := p.snapshot.checkMissing(ctx, c)
+	if err != nil {
+		return err
+	}
 	for _, v := range x.inOrder() {
 		switch old, ok := present[placeOf(v)]; {
 		case !ok:
@@ -106,6 +110,21 @@ func (p *Plan) compareVersions(ctx context.Context, c *client.Client) error {
 		err = fmt.Errorf("%w:\n  %s", ErrConflict, strings.Join(conflicts, "\n  "))
 	}
 	return err
+}
+
+// checkMissing describes the conflicts if the registry has versions that the source had lost. They
+// would change the meaning of the schemas that refer to them.
+func (s *Snapshot) checkMissing(ctx context.Context, c *client.Client) ([]string, error) {
+	var conflicts []string
+	for _, at := range s.Missing {
+		_, err := c.ByVersion(ctx, at.Subject, at.Version)
+		if err == nil {
+			conflicts = append(conflicts, fmt.Sprintf("%s exists, but the export refers to a lost one", at))
+		} else if !errors.Is(err, schema.ErrNotFound) {
+			return nil, err
+		}
+	}
+	return conflicts, nil
 }
 
 // presentIn returns the versions that the snapshot's subjects have in a registry.
@@ -134,6 +153,11 @@ func (x index) checkID(ctx context.Context, c *client.Client, v client.Revision)
 		return "", nil
 	case err != nil || x.same(v, old.Definition):
 		return "", err
+	}
+	for _, other := range x { // the versions with one ID can differ in their metadata
+		if idOf(*other) == idOf(v) && x.same(*other, old.Definition) {
+			return "", nil
+		}
 	}
 	return fmt.Sprintf("ID %d, which %s needs, has another schema", v.ID, placeOf(v)), nil
 }
@@ -170,12 +194,18 @@ func (x index) inOrder() (ordered []client.Revision) {
 
 // same reports whether d is the definition of v. Registries print a schema in their own ways.
 func (x index) same(v client.Revision, d schema.Definition) bool {
-	names := func(a, b schema.Reference) bool { return a.Name == b.Name }
-	if v.Format() != d.Format() || !slices.EqualFunc(v.References, d.References, names) ||
-		!slices.Equal(references(v.Subject, v.Definition), references(v.Subject, d)) ||
-		!sameJSON(v.Metadata, d.Metadata) || !sameJSON(v.RuleSet, d.RuleSet) {
+	return contract.Of(v.Definition) == contract.Of(d) && x.sameSchema(v, d)
+}
+
+// sameSchema is like same, but ignores metadata and rules.
+func (x index) sameSchema(v client.Revision, d schema.Definition) bool {
+	if v.Format() != d.Format() || !sameReferences(v.Subject, v.References, d.References) {
 		return false
-	} else if v.Text == d.Text {
+	}
+	if v.Text == d.Text {
+		return true
+	}
+	if text := sortedJSON(v.Text); text != "" && text == sortedJSON(d.Text) {
 		return true
 	}
 	source, err := schema.Resolve(v.Subject, d, func(s string, n int) (schema.Definition, error) {
@@ -184,10 +214,40 @@ func (x index) same(v client.Revision, d schema.Definition) bool {
 		}
 		return schema.Definition{}, schema.ErrNotFound
 	})
+	source.Stored = true
 	theirs, theirErr := formats.Parse(source)
 	source.Text = v.Text
 	ours, ourErr := formats.Parse(source)
-	return cmp.Or(err, theirErr, ourErr) == nil && ours.Text() == theirs.Text()
+	return cmp.Or(err, theirErr, ourErr) == nil && ours.Normalized() == theirs.Normalized()
+}
+
+// sameReferences ignores the order. A stored reference to the latest version equals the number that
+// an export has given it.
+func sameReferences(subject string, exported, stored []schema.Reference) bool {
+	sorted := func(references []schema.Reference) []schema.Reference {
+		return slices.SortedStableFunc(slices.Values(references),
+			func(a, b schema.Reference) int { return cmp.Compare(a.Name, b.Name) })
+	}
+	return slices.EqualFunc(sorted(exported), sorted(stored), func(a, b schema.Reference) bool {
+		a.Subject = schema.Qualify(subject, a.Subject)
+		b.Subject = schema.Qualify(subject, b.Subject)
+		if b.Version == schema.Latest {
+			b.Version = a.Version
+		}
+		return a == b
+	})
+}
+
+// sortedJSON returns a text with sorted members and the same digits, or "" if it is not JSON.
+func sortedJSON(text string) string {
+	var value any
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	if decoder.Decode(&value) != nil || decoder.More() {
+		return ""
+	}
+	sorted, _ := json.Marshal(value) // decoded JSON can be encoded
+	return string(sorted)
 }
 
 // sameJSON ignores the layout. Absent JSON equals null.

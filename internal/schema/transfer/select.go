@@ -19,6 +19,8 @@ func (s *Snapshot) Select(context string) error {
 	}
 	s.Versions = slices.DeleteFunc(s.Versions,
 		func(v client.Revision) bool { return contextOf(v.Subject) != scope })
+	s.Missing = slices.DeleteFunc(s.Missing,
+		func(at client.Place) bool { return contextOf(at.Subject) != scope })
 	if _, err := s.index(); err != nil {
 		return fmt.Errorf("context %s depends on another: %w", context, err)
 	}

@@ -22,6 +22,8 @@ type Snapshot struct {
 	// Scopes has the registry, then its other contexts, then the subjects.
 	Scopes   []Scope           `json:"scopes"`
 	Versions []client.Revision `json:"versions"`
+	// Missing has the targets of references that the registry no longer had.
+	Missing []client.Place `json:"missing,omitempty"`
 }
 
 // Scope has the settings that a subject, a context or the whole registry does not inherit.
@@ -29,6 +31,8 @@ type Scope struct {
 	Name   string          `json:"scope"`
 	Config client.Settings `json:"config,omitempty"`
 	Mode   string          `json:"mode,omitempty"`
+	// HighestID is set for a context that has assigned a higher ID than its versions have.
+	HighestID int `json:"highestId,omitempty"`
 }
 
 // Describe names a scope in a message.
@@ -54,12 +58,9 @@ func Export(ctx context.Context, c *client.Client) (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	scopes, err := c.Contexts(ctx)
+	scopes, err := listScopes(ctx, c, subjects)
 	if err != nil {
 		return nil, err
-	}
-	for i, name := range scopes {
-		scopes[i] = schema.JoinSubject(name, "")
 	}
 	histories, err := client.Each(subjects, func(subject string) ([]client.Revision, error) {
 		return history(ctx, c, subject)
@@ -68,15 +69,88 @@ func Export(ctx context.Context, c *client.Client) (*Snapshot, error) {
 		return nil, err
 	}
 	s := &Snapshot{Format: formatName, Versions: slices.Concat(histories...)}
-	s.Scopes, err = client.Each(append(scopes, subjects...), func(name string) (Scope, error) {
+	s.Scopes, err = client.Each(scopes, func(name string) (Scope, error) {
 		return readScope(ctx, c, name)
 	})
 	if err != nil {
 		return nil, err
-	} else if _, err := s.index(); err != nil {
+	}
+	if err := s.readHighestIDs(ctx, c); err != nil {
+		return nil, err
+	}
+	if err := s.settleReferences(ctx, c); err != nil {
+		return nil, err
+	}
+	if _, err := s.index(); err != nil {
 		return nil, fmt.Errorf("%w; if the registry is changing, repeat the export", err)
 	}
 	return s, nil
+}
+
+func listScopes(ctx context.Context, c *client.Client, subjects []string) ([]string, error) {
+	scopes, err := c.Contexts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for i, name := range scopes {
+		scopes[i] = schema.JoinSubject(name, "")
+	}
+	configured, err := c.Configured(ctx)
+	listed := map[string]bool{}
+	return slices.DeleteFunc(slices.Concat(scopes, subjects, configured), func(name string) bool {
+		repeated := listed[name]
+		listed[name] = true
+		return repeated
+	}), err
+}
+
+func (s *Snapshot) readHighestIDs(ctx context.Context, c *client.Client) error {
+	highest := map[string]schema.Version{}
+	for _, v := range s.Versions {
+		if in := contextOf(v.Subject); v.ID > highest[in].ID {
+			highest[in] = v.Version
+		}
+	}
+	for i, scope := range s.Scopes {
+		v, ok := highest[scope.Name]
+		if !ok {
+			continue
+		}
+		id, err := c.HighestID(ctx, v)
+		if err != nil {
+			return fmt.Errorf("read the highest ID of %s: %w", Describe(scope.Name), err)
+		}
+		if id > v.ID {
+			s.Scopes[i].HighestID = id
+		}
+	}
+	return nil
+}
+
+// settleReferences handles what other registries can have stored: it gives a number to references
+// to the latest version, and lists the targets that were deleted permanently.
+func (s *Snapshot) settleReferences(ctx context.Context, c *client.Client) error {
+	known := map[client.Place]bool{}
+	for _, v := range s.Versions {
+		known[placeOf(v)] = true
+	}
+	for _, v := range s.Versions {
+		for i, target := range references(v.Subject, v.Definition) {
+			if known[target] {
+				continue
+			}
+			switch found, err := c.ByVersion(ctx, target.Subject, target.Version); {
+			case errors.Is(err, schema.ErrNotFound):
+				s.Missing = append(s.Missing, target)
+				known[target] = true
+			case err != nil:
+				return fmt.Errorf("read %s, to which %s refers: %w", target, placeOf(v), err)
+			case target.Version == schema.Latest:
+				v.References[i].Version = found.Version
+			}
+		}
+	}
+	return nil
 }
 
 // history returns all versions of a subject, of which there may be none.
@@ -152,6 +226,9 @@ func (s *Snapshot) rename(context string) {
 	for i := range s.Scopes {
 		move(&s.Scopes[i].Name)
 	}
+	for i := range s.Missing {
+		move(&s.Missing[i].Subject)
+	}
 	for i, v := range s.Versions {
 		move(&s.Versions[i].Subject)
 		for j, r := range v.References {
@@ -190,11 +267,11 @@ func (s *Snapshot) index() (index, error) {
 	}
 	for _, v := range s.Versions {
 		for _, target := range references(v.Subject, v.Definition) {
-			if x[target] == nil {
+			if x[target] == nil && !slices.Contains(s.Missing, target) {
 				return nil, fmt.Errorf("%s refers to %s, which is missing", placeOf(v), target)
 			}
 		}
-		if other, ok := ids[idOf(v)]; ok && !x.same(v, other.Definition) {
+		if other, ok := ids[idOf(v)]; ok && !x.sameSchema(v, other.Definition) {
 			return nil, fmt.Errorf("ID %d has different schemas in %s and %s",
 				v.ID, placeOf(other), placeOf(v))
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"
 )
@@ -212,5 +213,44 @@ func TestParseRejects(t *testing.T) {
 			!strings.Contains(err.Error(), c[2]) {
 			t.Errorf("%q: got %v", c, err)
 		}
+	}
+}
+
+// inherited has what other registries leave: texts that we cannot parse, references to deleted and
+// lost versions, one ID with different metadata, an erased highest ID and an alias.
+const inherited = `{"format": "odradek-schemas-1",
+"scopes": [
+	{"scope": "", "config": {"compatibilityLevel": "FULL"}, "mode": "READWRITE", "highestId": 40},
+	{"scope": "a"}, {"scope": "b"},
+	{"scope": "alias", "config": {"alias": "a", "compatibilityLevel": "FULL"}}],
+"versions": [
+	{"subject": "a", "version": 1, "id": 1, "schemaType": "PROTOBUF", "schema": "message {"},
+	{"subject": "a", "version": 2, "id": 2, "schemaType": "XML", "schema": "<a/>", "deleted": true},
+	{"subject": "a", "version": 3, "id": 3, "schema": "{'type': 'int'}", "ruleSet": {"x": [{}]}},
+	{"subject": "b", "version": 1, "id": 3, "schema": "{'type': 'int'}"},
+	{"subject": "b", "version": 2, "id": 4, "schema": "[\"Z\"]", "references": [
+		{"name": "Z", "subject": "z", "version": 1}, {"name": "Z", "subject": "a", "version": 2}]}],
+"missing": [{"subject": "z", "version": 1}]}`
+
+func TestInheritedSchemasSurviveACopy(t *testing.T) {
+	s, err := Parse(inherited)
+	want := written(t, s, err)
+	r := newTarget(t)
+	if err := r.load(t, inherited); err != nil {
+		t.Fatal(err)
+	}
+	if diff := cmp.Diff(want, r.export(t)); diff != "" {
+		t.Error(diff)
+	}
+	plain := schema.Definition{Text: `"int"`}
+	if id, err := r.Register(t.Context(), "new", plain, false); id != 41 {
+		t.Errorf("the next ID is %d, %v", id, err)
+	}
+	r = newTarget(t)
+	if _, err := r.Register(t.Context(), "z", plain, false); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.load(t, inherited); !strings.Contains(fmt.Sprint(err), "z version 1 exists") {
+		t.Errorf("a lost reference gets another target: %v", err)
 	}
 }

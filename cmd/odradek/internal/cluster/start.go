@@ -262,7 +262,8 @@ func (c *localCluster) announce(ctx context.Context, lock *sync.Mutex) {
 		c.web.UseRegistry(url, c.registry.Transport())
 	}
 	logger := slog.New(logging.New(c.console.Err, logging.Options{Now: c.console.Now}))
-	err := cmp.Or(c.registry.StartPlaintext(addresses, logger), c.web.StartPlaintext(ctx, addresses))
+	err := cmp.Or(c.registry.StartPlaintext(addresses, filepath.Join(c.dir, "node-1"), logger),
+		c.web.StartPlaintext(ctx, addresses))
 	lock.Lock()
 	defer lock.Unlock()
 	fmt.Fprintf(c.console.Out, `

@@ -37,8 +37,8 @@ func (s *session) exportCommand() *cobra.Command {
 		Long: `Print the contents of a registry as one JSON document: the versions of all contexts
 with their IDs, references and soft deletions, and the configs and modes.
 
-The REST API cannot list the settings of a subject that has no versions, such as an alias, so the
-export omits them. It also omits the subjects that you may not read.`,
+It omits the subjects that you may not read. Only Odradek's registry can list the settings of a
+subject that has no versions, such as an alias.`,
 		Example: "odradek schemas export > schemas.json",
 		Args:    cmdline.Args(0, 0, "nothing"),
 	}
@@ -62,6 +62,9 @@ export omits them. It also omits the subjects that you may not read.`,
 			return err
 		} else if err := s.printText(text.String()); err != nil {
 			return err
+		}
+		for _, at := range snapshot.Missing {
+			fmt.Fprintf(s.Err, "warning: the registry lacks %s, to which a schema refers\n", at)
 		}
 		fmt.Fprintln(s.Err, "exported", countVersions(snapshot.Versions))
 		return nil

@@ -88,7 +88,7 @@ func TestSubjectsAndVersions(t *testing.T) {
 	newClient(t).run(`
 		GET /subjects => 200 []
 		POST /subjects/a/versions @int => 200 {"id":1}
-		POST /subjects/a/versions?normalize=False @long => 200 {"id":2}
+		POST /subjects/a/versions?normalize=False @long => 200 ~{"id":2,
 		POST /subjects/b/versions @int => 200 {"id":1}
 		POST /subjects/a/versions @string => 409 ~"error_code":409
 		POST /subjects/a @int => 200 {"subject":"a","version":1,"id":1,"schema":"\"int\""}
@@ -261,4 +261,14 @@ func FuzzEveryFailureIsJSON(f *testing.F) {
 			t.Errorf("got %d %s", w.Code, w.Body)
 		}
 	})
+}
+
+func TestRegistrationReturnsInheritedRules(t *testing.T) {
+	newClient(t).run(`
+		POST /subjects/a/versions {"ruleSet":{}} => 422 ~42201
+		POST /subjects/a/versions {"schema":"\"bytes\"","propagateSchemaTags":true} => 200 {"id":1}
+		POST /subjects/a/versions {"ruleSet":{"domainRules":[{}]}} => 200 ~"schema":"\"bytes\""
+		POST /subjects/a/versions @string => 200 ~: \"string\"}","ruleSet":{"domainRules":[{}]}}
+		POST /subjects/a/versions {"schema":"\"bytes\"","schemaTagsToAdd":[{}]} => 422 ~not supported
+		PUT /mode?highestId=9 {"mode":"READWRITE"} => 422 ~IMPORT`)
 }

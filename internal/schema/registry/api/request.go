@@ -26,7 +26,7 @@ const (
 
 // flags are the Boolean query parameters.
 var flags = []string{"deleted", "deletedOnly", "latestOnly", "permanent", "normalize", "verbose",
-	"defaultToGlobal", "force", "fetchMaxId"}
+	"defaultToGlobal", "force", "fetchMaxId", "configured"}
 
 // request is a request in progress.
 type request struct {

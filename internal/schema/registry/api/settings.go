@@ -82,9 +82,16 @@ func setMode(q *request) (any, error) {
 			return nil, err
 		}
 	}
-	err := q.registry.SetMode(q.ctx, q.subject, body.Mode, q.flag("force"))
+	highestID, err := q.number("highestId", 0)
+	if err != nil {
+		return nil, err
+	}
+	err = q.registry.SetMode(q.ctx, q.subject, body.Mode, q.flag("force"))
 	if err == nil {
 		q.log("schema mode changed", "subject", q.subject, "mode", body.Mode)
+	}
+	if err == nil && highestID > 0 {
+		err = q.registry.Reserve(q.ctx, q.subject, highestID)
 	}
 	return body, err
 }

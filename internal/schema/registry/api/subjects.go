@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/json"
 	"net/http"
+	"regexp"
 	"slices"
 
 	"odradek/internal/schema"
@@ -14,7 +15,11 @@ func listSubjects(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	subjects, err := q.readableSubjects(s.Subjects(q.filter(allContexts)))
+	subjects := s.Subjects(q.filter(allContexts))
+	if q.flag("configured") {
+		subjects = s.Configured()
+	}
+	subjects, err = q.readableSubjects(subjects)
 	return page(q, subjects), err
 }
 
@@ -99,21 +104,49 @@ type submission struct {
 	schema.Definition
 	ID      int `json:"id"`
 	Version int `json:"version"`
+
+	TagsToAdd     []json.RawMessage `json:"schemaTagsToAdd"`
+	TagsToRemove  []json.RawMessage `json:"schemaTagsToRemove"`
+	PropagateTags bool              `json:"propagateSchemaTags"`
 }
+
+// checkTags rejects a request to edit the schema's tags. They select the fields that rules hide, so
+// it must not be ignored.
+func (body submission) checkTags(s *state.State, subject string) error {
+	edits := len(body.TagsToAdd)+len(body.TagsToRemove) > 0
+	if body.PropagateTags && !edits {
+		latest, _ := s.Version(subject, schema.Latest, false) // none in a new subject
+		edits = inlineTags.MatchString(latest.Text)
+	}
+	if !edits {
+		return nil
+	}
+	return state.Errorf(state.CodeInvalidSchema, "schemaTagsToAdd, schemaTagsToRemove and "+
+		"propagateSchemaTags are not supported; put the tags in the schema or in its metadata")
+}
+
+// inlineTags matches the tags of Avro and JSON Schema, and the Protobuf options that have tags.
+var inlineTags = regexp.MustCompile(`"confluent:tags"|confluent\.\w+_meta\)[^;]*\btags\b`)
 
 // submitted returns the body, and the snapshot in which its references were authorized.
 func (q *request) submitted() (body submission, s *state.State, err error) {
 	if err := q.decode(&body); err != nil {
 		return body, nil, err
 	}
-	if body.Text == "" {
+	if body.Text == "" && body.Metadata == nil && body.RuleSet == nil {
 		return body, nil, state.Errorf(state.CodeInvalidSchema, `the request has no schema; `+
 			`send it as a string, as in {"schema": "{\"type\": \"string\"}"}`)
 	}
 	if s, err = q.registry.Cached(q.ctx); err != nil { // selectSubject has caught up
 		return body, nil, err
 	}
-	return body, s, q.requireReferences(s, q.subject, body.Definition)
+	err = q.requireReferences(s, q.subject, body.Definition)
+	if hasCode(err, state.CodeInvalidSchema) && body.ID > 0 {
+		if mode, _ := s.Mode(q.subject, true); mode == state.Import {
+			err = nil // the source can have lost a reference
+		}
+	}
+	return body, s, err
 }
 
 func lookUp(q *request) (any, error) {
@@ -130,6 +163,9 @@ func register(q *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := body.checkTags(before, q.subject); err != nil {
+		return nil, err
+	}
 	v, err := q.registry.Add(q.ctx, state.Registration{Subject: q.subject,
 		Definition: body.Definition, Normalize: q.flag("normalize"), ID: body.ID, Version: body.Version})
 	if hasCode(err, state.CodeIncompatible) {
@@ -144,12 +180,21 @@ func register(q *request) (any, error) {
 	if _, err := before.Version(q.subject, v.Version.Version, false); err != nil {
 		q.log("schema registered", "subject", q.subject, "version", v.Version.Version, "id", v.ID)
 	}
-	// The response has no text. Python's client would cache it in place of its own serialized form.
 	response := struct {
 		ID      int    `json:"id"`
 		Version int    `json:"version,omitempty"`
 		GUID    string `json:"guid,omitempty"`
+		*schema.Definition
 	}{ID: v.ID}
+	// Java's serializers execute the rules of a response that has a text. Python's client caches that
+	// text, and can parse a Protobuf schema only in the form that it has sent.
+	if v.Metadata != nil || v.RuleSet != nil {
+		response.Definition = &v.Definition
+		if body.Text != "" {
+			response.Text = body.Text
+			response.References = body.References
+		}
+	}
 	if q.acceptsNewFields() {
 		response.Version, response.GUID = v.Version.Version, v.GUID
 	}

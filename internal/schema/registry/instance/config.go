@@ -26,6 +26,10 @@ type Config struct {
 	ReplicationFactor int16
 	// Group is the group of another registry that uses the topic. Writes fail while it has members.
 	Group string
+	// Origin, if set, is called only after the brokers have responded.
+	Origin func() state.Origin
+	// IDMin is the lowest ID that the registry may assign from now on.
+	IDMin int32
 	// Timeout is the transaction timeout. All other intervals are derived from it.
 	Timeout time.Duration
 	State   state.Options
@@ -36,6 +40,9 @@ func (c Config) withDefaults() Config {
 	c.Topic, c.Group = cmp.Or(c.Topic, DefaultTopic), cmp.Or(c.Group, DefaultGroup)
 	c.Timeout = cmp.Or(c.Timeout, DefaultTimeout)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler)).With("topic", c.Topic)
+	if c.Origin == nil {
+		c.Origin = func() state.Origin { return state.Origin{} }
+	}
 	return c
 }
 

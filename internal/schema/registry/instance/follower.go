@@ -67,8 +67,32 @@ func (f *Follower) Follow() error {
 	return f.poll(0)
 }
 
-// CatchUp returns a snapshot with every transaction that was readable when it was called. It also
-// waits for the wanted offsets, but only briefly, so the caller must check them.
+// Current returns a snapshot with every write that any instance has acknowledged before the call.
+func (f *Follower) Current() (*Snapshot, error) {
+	for deadline := f.gateway.Now().Add(f.config.Timeout); ; {
+		end, err := f.gateway.ConfirmEnd(f.config.partitions()[schemasTopic])
+		if err != nil {
+			return nil, err
+		}
+		probed := f.live() && f.gateway.Now().Sub(f.contact) < f.config.probeInterval()
+		if probed && f.tails[schemasTopic].whole() && f.snapshot.end() == end {
+			return f.snapshot, nil
+		}
+		s, err := f.CatchUp(Offsets{schemasTopic: end.Offset})
+		switch {
+		case err != nil:
+			return nil, err
+		case s.TopicID() == end.TopicID && s.end().Offset >= end.Offset:
+			return s, nil
+		case f.gateway.Now().After(deadline):
+			return nil, fmt.Errorf("read topic %q: timed out at offset %d of %d; its leader is changing",
+				f.config.Topic, s.end().Offset, end.Offset)
+		}
+	}
+}
+
+// CatchUp reads up to the offsets that the leaders list, which a deposed leader can understate. It
+// also waits for the wanted offsets, but only briefly, so the caller must check them.
 func (f *Follower) CatchUp(wanted Offsets) (*Snapshot, error) {
 	for deadline := f.gateway.Now().Add(f.config.Timeout); ; {
 		ends, err := f.probe()

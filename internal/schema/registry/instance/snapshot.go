@@ -3,6 +3,7 @@ package instance
 import (
 	"slices"
 
+	"odradek/internal/client/gateway"
 	"odradek/internal/schema/registry/state"
 )
 
@@ -23,6 +24,10 @@ type Snapshot struct {
 
 // TopicID returns the ID of the main topic.
 func (s *Snapshot) TopicID() [16]byte { return s.topicIDs[schemasTopic] }
+
+func (s *Snapshot) end() gateway.End {
+	return gateway.End{TopicID: s.TopicID(), Offset: s.next[schemasTopic]}
+}
 
 // floors returns the highest ID that any source knows for each context.
 func (s *Snapshot) floors() []state.Floor {

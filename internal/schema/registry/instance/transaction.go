@@ -145,6 +145,13 @@ func (t *transaction) decide(start *Snapshot) (records [topicCount][]state.Recor
 		t.config.Logger.Info("skipping the IDs that a restore may have lost")
 		add(skips)
 	}
+	adoption, copied := draft.Adopt(t.config.Origin())
+	if copied {
+		t.config.Logger.Warn("the node's files are a copy, so the registry skips the IDs that the " +
+			"original may have assigned; if the copy lacks schemas, " + lossRemedy)
+	}
+	add(adoption)
+	add(draft.SkipBelow(t.config.IDMin))
 	add(draft.Repairs())
 	for _, r := range t.requests {
 		if !r.wanted() {

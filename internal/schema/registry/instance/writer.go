@@ -109,7 +109,7 @@ func (w *Writer) Maintain(s *Snapshot) error {
 	w.Close()
 	previous := w.idleAt
 	w.idleAt = s
-	if s != nil && s.remembersMore() {
+	if s != nil && (s.remembersMore() || w.knowsMore(s.State)) {
 		return w.saveFloors(s)
 	} else if s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
 		return nil
@@ -124,6 +124,13 @@ func (w *Writer) Maintain(s *Snapshot) error {
 		w.checked = true
 	}
 	return w.seal(s)
+}
+
+// knowsMore reports whether the config has evidence of a restore, or the means to detect one, that
+// the state lacks. An unused topic stays empty, so that another registry's can be copied into it.
+func (w *Writer) knowsMore(s *state.State) bool {
+	newOrigin := s.Len() > 0 && !s.Knows(w.config.Origin())
+	return newOrigin || len(s.SkipBelow(w.config.IDMin)) > 0
 }
 
 // saveFloors commits a transaction without a change. Every transaction records the floors, and

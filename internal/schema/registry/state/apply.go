@@ -60,7 +60,7 @@ func (s *State) applySchema(k key, value []byte) error {
 	switch holder := first(s.withID(e.context, e.id)); {
 	case holder == nil:
 	case holder.sum == e.sum && holder.guid == e.guid && holder.hasGUID == e.hasGUID &&
-		identical(holder.Definition, e.Definition):
+		sameSource(holder.Definition, e.Definition) && sameAnnotations(holder.Definition, e.Definition):
 		e.content = holder.content
 	case !s.equivalent(holder, e):
 		s.foreign.conflicts.set(k.String(), conflict{k, e.id})
@@ -132,6 +132,7 @@ func (s *State) clear(scope string) {
 
 func (s *State) applyNoop(subject string, value []byte) error {
 	context, isFloor := strings.CutPrefix(subject, floorPrefix)
+	directory, isOrigin := strings.CutPrefix(subject, originPrefix)
 	switch {
 	case len(value) == 0:
 	case subject == copiedSubject:
@@ -141,6 +142,12 @@ func (s *State) applyNoop(subject string, value []byte) error {
 		if err := json.Unmarshal(value, &s.restored); err != nil {
 			return fmt.Errorf("invalid value: %w", err)
 		}
+	case isOrigin:
+		var recorded string
+		if err := json.Unmarshal(value, &recorded); err != nil {
+			return fmt.Errorf("invalid value: %w", err)
+		}
+		s.origins.set(directory, recorded)
 	case isFloor:
 		var v floorValue
 		if err := json.Unmarshal(value, &v); err != nil {

@@ -41,7 +41,7 @@ func (l Level) split() (direction Level, transitive bool) {
 // the subject's level, or none. Version 0 selects the versions that a registration would check.
 func (s *State) Check(subject string, version int, d schema.Definition) ([]string, error) {
 	subject = canonical(subject)
-	against := s.predecessors(subject)
+	var against []*entry
 	// As in Confluent's registry, anything is compatible with the latest version of a new subject.
 	if e, err := s.find(subject, version, false); err == nil {
 		against = []*entry{e}
@@ -52,7 +52,8 @@ func (s *State) Check(subject string, version int, d schema.Definition) ([]strin
 	if err != nil {
 		return nil, err
 	}
-	switch known, _ := s.match(c, false); {
+	defer c.close()
+	switch known, _ := s.registered(c, 0); {
 	case known == nil:
 		err = s.parseNew(c)
 	case version == 0:
@@ -63,32 +64,36 @@ func (s *State) Check(subject string, version int, d schema.Definition) ([]strin
 	if err != nil {
 		return nil, err
 	}
+	if version == 0 {
+		against = s.predecessors(c)
+	}
 	return s.incompatibilities(c, against), nil
 }
 
 // predecessors returns the versions against which a new version is checked.
-func (s *State) predecessors(subject string) (against []*entry) {
-	_, transitive := s.level(subject).split()
-	for e := range s.newestFirst(subject, false) {
-		if against = append(against, e); !transitive {
+func (s *State) predecessors(c *candidate) (against []*entry) {
+	_, transitive := s.level(c.subject).split()
+	for e := range s.newestFirst(c.subject, false) {
+		against = append(against, e)
+		if !transitive && s.sameGroup(c, e) {
 			break
 		}
 	}
 	return against
 }
 
-func (s *State) incompatibilities(c *candidate, against []*entry) (messages []string) {
+func (s *State) incompatibilities(c *candidate, against []*entry) []string {
+	messages := s.reservationFaults(c)
 	direction, _ := s.level(c.subject).split()
-	if direction == None {
-		return nil
-	}
 	for _, e := range against {
-		messages = append(messages, s.compare(c, e, direction)...)
-		if len(messages) >= schema.IncompatibilitiesMax {
-			return messages[:schema.IncompatibilitiesMax]
+		if direction == None || len(messages) >= schema.IncompatibilitiesMax {
+			break
+		}
+		if s.sameGroup(c, e) {
+			messages = append(messages, s.compare(c, e, direction)...)
 		}
 	}
-	return messages
+	return messages[:min(len(messages), schema.IncompatibilitiesMax)]
 }
 
 func (s *State) compare(c *candidate, e *entry, direction Level) (messages []string) {
@@ -102,16 +107,26 @@ func (s *State) compare(c *candidate, e *entry, direction Level) (messages []str
 		return []string{fmt.Sprintf("version %d cannot be checked (%v); %s", e.version, err, remedy)}
 	}
 	if direction != Forward {
-		for _, i := range c.parsed.CanRead(old) {
+		for _, i := range s.canRead(c.subject, c.parsed, old) {
 			messages = append(messages, fmt.Sprintf(
 				"the new schema (the reader) cannot read version %d (the writer): %s", e.version, i))
 		}
 	}
 	if direction != Backward {
-		for _, i := range old.CanRead(c.parsed) {
+		for _, i := range s.canRead(c.subject, old, c.parsed) {
 			messages = append(messages, fmt.Sprintf(
 				"version %d (the reader) cannot read the new schema (the writer): %s", e.version, i))
 		}
 	}
 	return messages
+}
+
+func (s *State) canRead(subject string, reader, writer schema.Schema) []schema.Incompatibility {
+	logical, ok := reader.(interface {
+		CanReadLogical(schema.Schema) []schema.Incompatibility
+	})
+	if ok && strings.EqualFold(s.nearest(subject, fieldPolicy).text(fieldPolicy), "LOGICAL") {
+		return logical.CanReadLogical(writer)
+	}
+	return reader.CanRead(writer)
 }

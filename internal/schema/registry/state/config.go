@@ -3,20 +3,28 @@ package state
 import (
 	"bytes"
 	"encoding/json"
+	"slices"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 )
 
-// Config has the fields of a config as the REST API returns them. The registry acts on
-// compatibilityLevel, normalize, validateNewSchemas and alias, and only stores Confluent's other
-// fields.
+// Config has the fields of a config as the REST API returns them.
 type Config map[string]json.RawMessage
 
 const (
-	fieldLevel       = "compatibilityLevel"
-	fieldNormalize   = "normalize"
-	fieldAlias       = "alias"
-	fieldValidateNew = "validateNewSchemas"
+	fieldLevel          = "compatibilityLevel"
+	fieldNormalize      = "normalize"
+	fieldAlias          = "alias"
+	fieldValidateNew    = "validateNewSchemas"
+	fieldValidateFields = "validateFields"
+	fieldGroup          = "compatibilityGroup"
+	fieldPolicy         = "compatibilityPolicy"
+
+	fieldDefaultMetadata  = "defaultMetadata"
+	fieldOverrideMetadata = "overrideMetadata"
+	fieldDefaultRules     = "defaultRuleSet"
+	fieldOverrideRules    = "overrideRuleSet"
 )
 
 // configField is a field's name and the first bytes that its JSON value can have.
@@ -25,10 +33,10 @@ type configField struct{ name, starts string }
 func configFields() []configField {
 	const text, boolean, object = `"`, "tf", "{"
 	return []configField{{fieldLevel, text}, {fieldNormalize, boolean}, {fieldAlias, text},
-		{"aliasForDeks", text}, {"compatibilityGroup", text}, {"compatibilityPolicy", text},
-		{"validateFields", boolean}, {fieldValidateNew, boolean}, {"validateRules", boolean},
-		{"defaultMetadata", object}, {"overrideMetadata", object},
-		{"defaultRuleSet", object}, {"overrideRuleSet", object}}
+		{"aliasForDeks", text}, {fieldGroup, text}, {fieldPolicy, text},
+		{fieldValidateFields, boolean}, {fieldValidateNew, boolean}, {"validateRules", boolean},
+		{fieldDefaultMetadata, object}, {fieldOverrideMetadata, object},
+		{fieldDefaultRules, object}, {fieldOverrideRules, object}}
 }
 
 // merge returns a new config with the first value, other than null, of each known field.
@@ -95,14 +103,36 @@ func (s *State) level(subject string) Level {
 	return s.options.Level
 }
 
-// enabled returns the value of a boolean field for a subject.
-func (s *State) enabled(subject, field string, byDefault bool) bool {
+// nearest returns the config that decides a field for a subject, or nil.
+func (s *State) nearest(subject, field string) Config {
 	for _, scope := range scopes(subject) {
 		if c, _ := s.configs.get(scope); c[field] != nil {
-			return string(c[field]) == "true"
+			return c
 		}
 	}
+	return nil
+}
+
+// enabled returns the value of a boolean field for a subject.
+func (s *State) enabled(subject, field string, byDefault bool) bool {
+	if c := s.nearest(subject, field); c != nil {
+		return string(c[field]) == "true"
+	}
 	return byDefault
+}
+
+// Configured returns the sorted subjects and contexts that have a config or a mode.
+func (s *State) Configured() (scopes []string) {
+	add := func(scope string) bool {
+		if scope != "" {
+			scopes = append(scopes, scope)
+		}
+		return true
+	}
+	s.configs.scan(func(scope string, _ Config) bool { return add(scope) })
+	s.modes.scan(func(scope string, _ Mode) bool { return add(scope) })
+	slices.Sort(scopes)
+	return slices.Compact(scopes)
 }
 
 // Alias returns the subject for which a subject is an alias, or else the subject itself. No other
@@ -125,6 +155,11 @@ func (s *State) SetConfig(scope string, change Config) ([]Record, error) {
 		return nil, err
 	} else if err := s.checkWritable(scope); err != nil {
 		return nil, err
+	}
+	for _, field := range []string{fieldDefaultRules, fieldOverrideRules} {
+		if err := contract.Validate(change[field]); err != nil && s.effectiveMode(scope) != Import {
+			return nil, Errorf(CodeInvalidRuleSet, "invalid %s: %v", field, err)
+		}
 	}
 	old, _ := s.configs.get(scope)
 	value := merge(change, old)

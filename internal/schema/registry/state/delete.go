@@ -72,6 +72,9 @@ func (s *State) checkDeletable(entries []*entry, permanent bool) error {
 	if err := s.checkWritable(entries[0].subject); err != nil {
 		return err
 	}
+	if !permanent && s.effectiveMode(entries[0].subject) == Import {
+		return nil // the source has allowed it, and references to the versions still resolve
+	}
 	for _, e := range entries {
 		for from := range s.referringTo(e) {
 			if from.deleted && !permanent || from.subject == e.subject && slices.Contains(entries, from) {

@@ -27,6 +27,7 @@ const (
 	CodeIDMismatch            = 42207
 	CodeInvalidSubject        = 42208
 	CodeTooLarge              = 42209
+	CodeInvalidRuleSet        = 42210
 	CodeStorage               = 50001
 	CodeTimeout               = 50002
 )

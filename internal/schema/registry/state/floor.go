@@ -1,5 +1,7 @@
 package state
 
+import "math"
+
 // Floor is the highest ID that a context has ever had. New IDs are above it.
 type Floor struct {
 	Context string
@@ -36,6 +38,15 @@ func (s *State) Unrecorded(floors []Floor) (records []Record) {
 		}
 	}
 	return records
+}
+
+// Reserve returns the records that keep new IDs of a scope's context above id. It is for an import
+// from a registry whose highest IDs were deleted permanently.
+func (s *State) Reserve(scope string, id int) ([]Record, error) {
+	if id > math.MaxInt32 || s.effectiveMode(canonical(scope)) != Import {
+		return nil, Errorf(CodeNotPermitted, "highestId requires the mode IMPORT and a 32-bit ID")
+	}
+	return s.Unrecorded([]Floor{{contextOf(scope), id}}), nil
 }
 
 func (s *State) reserve(context string, id int) {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 )
 
 // guid is the MD5 sum of a definition. Equal sums do not prove that definitions are identical.
@@ -43,8 +44,12 @@ func newContent(subject string, d schema.Definition) *content {
 		data = append(append(data, ref.Name...), schema.Qualify(subject, ref.Subject)...)
 		data = binary.BigEndian.AppendUint32(data, uint32(ref.Version))
 	}
-	sum := md5.Sum(append(append(data, d.Metadata...), d.RuleSet...))
-	return &content{Definition: d, sum: sum, guid: sum}
+	sum := md5.Sum(contract.AppendGUIDInput(data, d))
+	c := &content{Definition: d, terms: contract.Of(d), sum: sum, jsonSum: sum, guid: sum}
+	if c.terms != (contract.Terms{}) {
+		c.jsonSum = md5.Sum(slices.Concat(data, d.Metadata, d.RuleSet))
+	}
+	return c
 }
 
 // canonicalJSON sorts the members of objects. It returns nil for null and for invalid JSON.
@@ -61,10 +66,9 @@ func canonicalJSON(raw json.RawMessage) json.RawMessage {
 	return encode(value)
 }
 
-// identical compares two stored definitions of one context.
-func identical(a, b schema.Definition) bool {
-	return a.Type == b.Type && a.Text == b.Text && slices.Equal(a.References, b.References) &&
-		sameAnnotations(a, b)
+// sameSource compares two stored definitions of one context, without their metadata and rules.
+func sameSource(a, b schema.Definition) bool {
+	return a.Type == b.Type && a.Text == b.Text && slices.Equal(a.References, b.References)
 }
 
 func sameAnnotations(a, b schema.Definition) bool {

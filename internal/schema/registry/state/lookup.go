@@ -3,11 +3,13 @@ package state
 import (
 	"crypto/sha256"
 	"encoding/json"
+	"iter"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 )
 
 // candidate is the definition in a request.
@@ -16,6 +18,14 @@ type candidate struct {
 	schema.Definition
 	normalize bool
 	parsed    schema.Schema // nil until parse succeeds
+	release   func()        // the result of Parser.Admit, or nil
+}
+
+// close must be called when the request has been decided.
+func (c *candidate) close() {
+	if c.release != nil {
+		c.release()
+	}
 }
 
 // newCandidate checks what needs no parser, and replaces "latest" in references by a number.
@@ -39,7 +49,9 @@ func (s *State) newCandidate(
 	d.References = slices.Clone(d.References)
 	bound := map[string]schema.Reference{}
 	for i, ref := range d.References {
-		if other, twice := bound[ref.Name]; ref.Name == "" || twice && other != ref {
+		other, twice := bound[ref.Name]
+		ambiguous := ref.Name == "" || (twice && other != ref)
+		if ambiguous && s.effectiveMode(subject) != Import {
 			return nil, Errorf(CodeInvalidSchema, "Invalid schema: %s needs a name of its own", ref)
 		} else if strings.HasPrefix(nameOf(ref.Subject), ":.") {
 			return nil, Errorf(CodeInvalidSchema, "Invalid schema: %s names two contexts", ref)
@@ -60,8 +72,11 @@ func isObject(raw json.RawMessage) bool {
 }
 
 func (s *State) parse(c *candidate) (err error) {
+	if c.release == nil {
+		c.release = s.options.Parser.Admit()
+	}
 	if c.parsed == nil {
-		c.parsed, err = s.Parse(c.subject, c.Definition)
+		c.parsed, err = s.parseDefinition(c.subject, c.Definition, false)
 	}
 	return err
 }
@@ -72,6 +87,15 @@ func (c *candidate) printed() string {
 		return c.parsed.Normalized()
 	}
 	return c.parsed.Text()
+}
+
+// spellings returns the texts under which a parsed candidate can be stored. That of Odradek 0.4
+// comes first, because it told some schemas apart that are now printed alike.
+func (c *candidate) spellings() []string {
+	if s, ok := c.parsed.(interface{ FormerText(normalized bool) string }); ok {
+		return []string{s.FormerText(c.normalize), c.printed()}
+	}
+	return []string{c.printed()}
 }
 
 // Lookup returns the subject's version that has a definition. It can be soft-deleted if deleted is
@@ -87,9 +111,15 @@ func (s *State) Lookup(
 	if err != nil {
 		return Version{}, err
 	}
-	e, err := s.match(c, false)
+	defer c.close()
+	sent := contract.Of(c.Definition)
+	filters := []filter{selectedBy(sent), selectedBy(s.inherit(c))}
+	if sent == (contract.Terms{}) {
+		filters = append(filters, anyVersion)
+	}
+	e, err := s.match(c, s.newestFirst(subject, false), filters...)
 	if e == nil && deleted {
-		e, err = s.match(c, true)
+		e, err = s.match(c, s.newestFirst(subject, true), filters...)
 	}
 	if err != nil {
 		return Version{}, err
@@ -99,38 +129,91 @@ func (s *State) Lookup(
 	return e.public(), nil
 }
 
-// match returns the subject's newest version with the candidate's definition, or nil. It parses
-// only if no text is equal, so it also finds a stored schema that our parser rejects. A candidate
-// without metadata and rules, as serializers send it, matches a version that has them.
-func (s *State) match(c *candidate, deleted bool) (*entry, error) {
-	var comparable []*entry
-	for e := range s.newestFirst(c.subject, deleted) {
-		if sameImports(c.subject, c.Definition, e.Definition) &&
-			(c.Metadata == nil && c.RuleSet == nil || sameAnnotations(c.Definition, e.Definition)) {
-			if e.Text == c.Text {
-				return e, nil
+// filter selects versions by their metadata and rules.
+type filter func(*entry) bool
+
+func anyVersion(*entry) bool { return true }
+
+func selectedBy(terms contract.Terms) filter {
+	return func(e *entry) bool { return terms.Selects(e.terms, e.version) }
+}
+
+// registered returns the live version that makes a registration unnecessary, or nil. The version is
+// that of the Registration. Except in an import, it leaves the candidate with what it inherits.
+func (s *State) registered(c *candidate, version int) (*entry, error) {
+	sent := contract.Of(c.Definition)
+	mode := s.effectiveMode(c.subject)
+	inherited := sent
+	if mode != Import {
+		inherited = s.inherit(c)
+	}
+	var filters []filter
+	if mode != ReadWrite || !s.hasLayers(c.subject) {
+		filters = append(filters, selectedBy(sent))
+	}
+	filters = append(filters, selectedBy(inherited))
+	// A serializer sends only the text. It must not add a version that merely lacks the rules.
+	var none contract.Terms
+	if sent == none && (inherited == none || mode != ReadWrite) {
+		filters = append(filters, anyVersion)
+	}
+	versions := s.newestFirst(c.subject, false)
+	if e, err := s.find(c.subject, version, false); err == nil {
+		versions = slices.Values([]*entry{e})
+	}
+	return s.match(c, versions, filters...)
+}
+
+// match returns one of the versions that has the candidate's schema, or nil. It prefers earlier
+// filters. The error is that of parsing the candidate.
+func (s *State) match(c *candidate, versions iter.Seq[*entry], filters ...filter) (*entry, error) {
+	for _, selects := range filters {
+		var comparable, importing []*entry
+		for e := range versions {
+			switch {
+			case !selects(e):
+			case sameImports(c.subject, c.Definition, e.Definition):
+				if e.Text == c.Text { // even if our parser rejects it
+					return e, nil
+				}
+				comparable = append(comparable, e)
+			case c.Type == e.Type && c.References == nil:
+				importing = append(importing, e) // generated classes inline what a schema imports
 			}
-			comparable = append(comparable, e)
+		}
+		comparable = append(comparable, importing...)
+		if len(comparable) == 0 || s.parse(c) != nil {
+			continue
+		}
+		if found := s.closest(c, comparable); found != nil {
+			return found, nil
 		}
 	}
-	if err := s.parse(c); err != nil || len(comparable) == 0 {
-		return nil, err
-	}
-	text := c.printed()
-	if i := slices.IndexFunc(comparable, func(e *entry) bool { return e.Text == text }); i >= 0 {
-		return comparable[i], nil
+	return nil, s.parse(c)
+}
+
+// closest returns the version that is another spelling of a parsed candidate, or nil.
+func (s *State) closest(c *candidate, versions []*entry) (loose *entry) {
+	for _, text := range c.spellings() {
+		if i := slices.IndexFunc(versions, func(e *entry) bool { return e.Text == text }); i >= 0 {
+			return versions[i]
+		}
 	}
 	wanted := PrintsOf(c.parsed)
-	var loose *entry
-	for _, e := range comparable {
+	for _, e := range versions {
 		stored, ok := s.prints(e)
-		switch {
-		case !ok || stored.Normalized != wanted.Normalized:
-		case c.normalize || stored.Text == wanted.Text:
-			return e, nil
-		case loose == nil && (!e.hasGUID || stored.Text != sha256.Sum256([]byte(e.Text))):
-			loose = e // another registry printed it, and may have reordered its properties
+		if !ok {
+			continue
+		}
+		reordered := stored.Normalized == wanted.Normalized
+		if reordered && (c.normalize || stored.Text == wanted.Text) {
+			return e
+		}
+		// If another registry printed it, that may have reordered its properties.
+		reprinted := reordered && (!e.hasGUID || stored.Text != sha256.Sum256([]byte(e.Text)))
+		if loose == nil && (reprinted || stored.Identity == wanted.Identity) {
+			loose = e
 		}
 	}
-	return loose, nil
+	return loose
 }

@@ -15,14 +15,22 @@ type Parser interface {
 	Parse(schema.Source) (schema.Schema, error)
 	// Prints returns PrintsOf the parsed schema, or false if it is invalid.
 	Prints(schema.Source) (Prints, bool)
+	// Admit waits until one more request may hold parsed schemas, which it does until release.
+	Admit() (release func())
 }
 
-// Prints has the hashes of a schema's printed forms.
-type Prints struct{ Text, Normalized [sha256.Size]byte }
+// Prints has the hashes of a schema's printed forms. Within a subject, schemas with an equal
+// Identity are one version.
+type Prints struct{ Text, Normalized, Identity [sha256.Size]byte }
 
-// PrintsOf prints a schema in both forms.
+// PrintsOf prints a schema in all forms.
 func PrintsOf(s schema.Schema) Prints {
-	return Prints{sha256.Sum256([]byte(s.Text())), sha256.Sum256([]byte(s.Normalized()))}
+	text := sha256.Sum256([]byte(s.Text()))
+	p := Prints{Text: text, Normalized: sha256.Sum256([]byte(s.Normalized())), Identity: text}
+	if s, ok := s.(interface{ Identity() string }); ok {
+		p.Identity = sha256.Sum256([]byte(s.Identity()))
+	}
+	return p
 }
 
 // Uncached is a Parser without a cache.
@@ -40,9 +48,19 @@ func (Uncached) Prints(source schema.Source) (Prints, bool) {
 	return PrintsOf(parsed), true
 }
 
-// Parse parses a definition whose references are relative to the subject's context.
+// Admit implements Parser.
+func (Uncached) Admit() (release func()) { return func() {} }
+
+// Parse parses a stored definition whose references are relative to the subject's context.
 func (s *State) Parse(subject string, d schema.Definition) (schema.Schema, error) {
+	return s.parseDefinition(subject, d, true)
+}
+
+func (s *State) parseDefinition(
+	subject string, d schema.Definition, stored bool,
+) (schema.Schema, error) {
 	source, err := s.resolve(subject, d)
+	source.Stored = stored
 	if err == nil {
 		var parsed schema.Schema
 		if parsed, err = s.options.Parser.Parse(source); err == nil {
@@ -67,5 +85,6 @@ func (s *State) prints(e *entry) (Prints, bool) {
 	if err != nil {
 		return Prints{}, false
 	}
+	source.Stored = true
 	return s.options.Parser.Prints(source)
 }

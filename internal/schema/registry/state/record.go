@@ -28,6 +28,7 @@ const (
 // Other registries ignore NOOP records, so those with the following subjects carry our own data.
 const (
 	floorPrefix     = "odradek:highest-id:" // followed by a context
+	originPrefix    = "odradek:origin:"     // followed by Origin.Directory
 	copiedSubject   = "odradek:copied"
 	restoredSubject = "odradek:restored"
 )

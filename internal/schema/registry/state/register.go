@@ -1,11 +1,12 @@
 package state
 
 import (
-	"encoding/json"
 	"math"
+	"slices"
 	"strings"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 )
 
 // Registration is a request to add a version to a subject.
@@ -13,19 +14,27 @@ type Registration struct {
 	Subject string
 	schema.Definition
 	Normalize bool
-	// ID requires the mode Import. Version must be the next version in other modes. Values below 1
-	// leave the choice to the registry.
+	// ID requires the mode Import, and is otherwise below 1. In other modes, Version is 0, the next
+	// version, or schema.Latest, which adds a version unless the latest one has the definition.
 	ID, Version int
 }
 
 // Register returns the version that has the definition, and the records that add it if it is new.
+// Metadata or rules without a text apply to the schema of the latest version.
 func (s *State) Register(r Registration) (Version, []Record, error) {
 	r.Subject = canonical(r.Subject)
+	annotated := contract.Of(r.Definition) != contract.Terms{}
+	if latest := first(s.newestFirst(r.Subject, false)); latest != nil && r.Text == "" && annotated {
+		r.Type = latest.Type
+		r.Text = latest.Text
+		r.References = latest.References
+	}
 	c, err := s.newCandidate(r.Subject, r.Definition, r.Normalize)
 	if err != nil {
 		return Version{}, nil, err
 	}
-	known, invalid := s.match(c, false)
+	defer c.close()
+	known, invalid := s.registered(c, r.Version)
 	if known != nil && (r.ID < 1 || r.ID == known.id) &&
 		(r.Version < 1 || r.Version == known.version) {
 		return known.public(), nil, nil
@@ -45,7 +54,7 @@ func (s *State) Register(r Registration) (Version, []Record, error) {
 		err = Errorf(CodeNotPermitted, "Subject %s is not in import mode; omit the ID, or set the "+
 			"mode to IMPORT", r.Subject)
 	default:
-		e, err = s.added(c, r.Version)
+		e, err = s.added(c, r)
 	}
 	if err != nil {
 		return Version{}, nil, err
@@ -56,7 +65,10 @@ func (s *State) Register(r Registration) (Version, []Record, error) {
 }
 
 // added returns the entry for a new version with an ID of the registry's choice.
-func (s *State) added(c *candidate, version int) (*entry, error) {
+func (s *State) added(c *candidate, r Registration) (*entry, error) {
+	if err := contract.Validate(r.RuleSet); err != nil {
+		return nil, Errorf(CodeInvalidRuleSet, "invalid ruleSet: %v", err)
+	}
 	if err := s.parseNew(c); err != nil {
 		return nil, err
 	}
@@ -67,23 +79,31 @@ func (s *State) added(c *candidate, version int) (*entry, error) {
 		}
 	}
 	e := s.newEntry(c, c.printed())
-	if version > 0 && version != e.version {
-		return nil, Errorf(CodeInvalidSchema, "the next version of subject %q is %d, not %d; omit "+
-			"the version, or set the mode to IMPORT", c.subject, e.version, version)
+	if r.Version != 0 || e.terms.Numbered() {
+		c.Metadata = contract.WithVersion(c.Metadata, e.version)
+		e = s.newEntry(c, e.Text)
 	}
-	if messages := s.incompatibilities(c, s.predecessors(c.subject)); len(messages) > 0 {
+	if r.Version > 0 && r.Version != e.version {
+		return nil, Errorf(CodeInvalidSchema, "the next version of subject %q is %d, not %d; omit "+
+			"the version, or set the mode to IMPORT", c.subject, e.version, r.Version)
+	}
+	if messages := s.incompatibilities(c, s.predecessors(c)); len(messages) > 0 {
 		return nil, Errorf(CodeIncompatible, "Schema being registered is incompatible with an earlier "+
 			"schema for subject %q under %s: %s", c.subject, s.level(c.subject),
 			strings.Join(messages, "; "))
 	}
 	e.id = s.HighestID(e.context) + 1
-	forms := []*content{e.content}
+	texts := c.spellings()
 	if !c.normalize {
-		forms = append(forms, newContent(c.subject, c.Definition)) // as another registry may store it
+		texts = append(texts, c.Text) // as another registry may store it
 	}
-	for _, form := range forms {
+	for _, text := range slices.Compact(texts) {
+		d := c.Definition
+		d.Text = text
+		form := newContent(c.subject, d)
 		for other := range s.withGUID(form.sum) {
-			if other.context == e.context && identical(other.Definition, form.Definition) {
+			same := other.terms == form.terms && sameSource(other.Definition, form.Definition)
+			if same && other.context == e.context {
 				e.id, e.content = other.id, other.content
 				return e, checkRange(e)
 			}
@@ -109,20 +129,16 @@ func (s *State) parseNew(c *candidate) error {
 }
 
 // imported returns the entry with the client's ID, without a compatibility check. It keeps the text
-// as it is, and thus the GUID, even if the text is JSON that only other parsers accept.
+// as it is, and thus the GUID, even if only other parsers accept it or its references are gone.
 func (s *State) imported(c *candidate, r Registration) (*entry, error) {
 	if r.ID < 1 {
 		return nil, Errorf(CodeNotPermitted, "Subject %s is in import mode; send the schema's ID, or "+
 			"set the mode to READWRITE", c.subject)
 	}
 	text := c.Text
-	if err := s.parse(c); err != nil {
-		_, unresolved := s.resolve(c.subject, c.Definition)
-		if unresolved != nil || c.Type != "" && c.Type != schema.JSON || !json.Valid([]byte(text)) {
-			return nil, err
-		}
-	} else if r.Normalize || c.Type == schema.Protobuf && !strings.ContainsAny(text, ";{") {
-		text = c.printed() // the latter is a descriptor in base64
+	isDescriptor := c.Type == schema.Protobuf && !strings.ContainsAny(text, ";{") // in base64
+	if (r.Normalize || isDescriptor) && s.parse(c) == nil {
+		text = c.printed()
 	}
 	e := s.newEntry(c, text)
 	if e.id = r.ID; r.Version > 0 {

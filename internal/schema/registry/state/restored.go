@@ -26,7 +26,7 @@ type restoredValue struct {
 
 // SkipLostIDs returns the records that reserve the IDs which restores may have lost, or none if the
 // state has them. If only a prefix is kept, the IDs are skipped again.
-func (s *State) SkipLostIDs(r Restores) (records []Record) {
+func (s *State) SkipLostIDs(r Restores) []Record {
 	if r == (Restores{}) || r == s.restored.Restores {
 		return nil
 	}
@@ -34,10 +34,18 @@ func (s *State) SkipLostIDs(r Restores) (records []Record) {
 	restores := max(0, r.Generation-s.restored.Generation) + max(0, r.Topic-s.restored.Topic)
 	losses := max(0, r.Losses-s.restored.Losses)
 	blocks := max(1, restores+losses)
-	skip := func(id int) int {
-		nearest := (int64(id) + idBlock/2) / idBlock
-		return int(min((nearest+blocks)*idBlock, math.MaxInt32))
-	}
+	return s.raiseFloors(r, func(id int) int64 { return blockAfter(id, blocks) })
+}
+
+// blockAfter returns the start of a block, counted from the one that starts nearest to an ID.
+func blockAfter(id int, blocks int64) int64 {
+	nearest := (int64(id) + idBlock/2) / idBlock
+	return (nearest + blocks) * idBlock
+}
+
+// raiseFloors returns the records that raise the floors of all contexts, even of unknown ones.
+func (s *State) raiseFloors(r Restores, raise func(id int) int64) (records []Record) {
+	skip := func(id int) int { return int(min(raise(id), math.MaxInt32)) }
 	for _, f := range s.Floors() {
 		records = append(records, Floor{f.Context, skip(f.ID)}.Record())
 	}

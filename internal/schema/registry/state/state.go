@@ -5,11 +5,13 @@ import (
 	"cmp"
 	"iter"
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 )
 
 // Options are the parts of a state that the topic does not determine.
@@ -34,6 +36,7 @@ type State struct {
 
 	foreign  foreign
 	restored restoredValue
+	origins  table[string] // Origin.Copy, by Origin.Directory
 }
 
 // Version is a version of a subject. Its references and metadata must not be modified.
@@ -53,7 +56,9 @@ type entry struct {
 // content is a definition that the versions with one ID usually share.
 type content struct {
 	schema.Definition
-	sum     guid // of the definition
+	terms   contract.Terms
+	sum     guid // of the definition, as Confluent computes it
+	jsonSum guid // with the metadata and the rules as JSON, which is the GUID in Odradek 0.4
 	guid    guid // the stored GUID, or else sum
 	hasGUID bool // the record has a GUID, unlike those of Karapace, Redpanda and Confluent 7
 }
@@ -96,6 +101,7 @@ func (s *State) Fork() *State {
 	f.guids, f.referrers = *f.guids.Copy(), *f.referrers.Copy()
 	f.configs, f.modes = f.configs.fork(), f.modes.fork()
 	f.highest, f.floors = f.highest.fork(), f.floors.fork()
+	f.origins = f.origins.fork()
 	f.foreign = f.foreign.fork()
 	return &f
 }
@@ -123,9 +129,8 @@ func (s *State) insert(e *entry) {
 	s.remove(s.get(e.subject, e.version))
 	s.versions.Set(e)
 	s.ids.Set(e)
-	s.guids.Set(&guidItem{e.sum, e})
-	if e.guid != e.sum {
-		s.guids.Set(&guidItem{e.guid, e})
+	for _, g := range slices.Compact([]guid{e.sum, e.guid, e.jsonSum}) {
+		s.guids.Set(&guidItem{g, e})
 	}
 	for _, ref := range e.References {
 		s.referrers.Set(&referrer{schema.Qualify(e.subject, ref.Subject), ref.Version, e})
@@ -140,6 +145,7 @@ func (s *State) remove(e *entry) {
 	s.ids.Delete(e)
 	s.guids.Delete(&guidItem{e.sum, e})
 	s.guids.Delete(&guidItem{e.guid, e})
+	s.guids.Delete(&guidItem{e.jsonSum, e})
 	for _, ref := range e.References {
 		s.referrers.Delete(&referrer{schema.Qualify(e.subject, ref.Subject), ref.Version, e})
 	}

@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/serve/ownnode"
 	"odradek/core/metadata/config"
 	"odradek/internal/schema/registry"
+	"odradek/internal/schema/registry/state"
 	"odradek/internal/security/saslcheck"
 )
 
@@ -106,6 +107,7 @@ func (e *Embedded) StartForNode(node config.Node, layers config.Layers, logger *
 	}
 	seeds, dial := e.node.Connect(own)
 	store := e.options.storeAt(seeds, dial, identity, logger)
+	store.Origin = sync.OnceValue(func() state.Origin { return originOf(node.LogDir) })
 	if node.Cluster != nil && node.Cluster.Roles.Controller {
 		expectBrokers(&store, layers.StaticVoterCount())
 	}
@@ -128,12 +130,14 @@ func (e *Embedded) CheckPlaintext() error {
 	return e.options.explain(e.server.Check(false))
 }
 
-// StartPlaintext serves the registry for brokers without TLS or SASL. seeds lists all of them.
-func (e *Embedded) StartPlaintext(seeds []string, logger *slog.Logger) error {
+// StartPlaintext serves the registry for brokers without TLS or SASL. seeds lists all of them, and
+// dir is the metadata directory of one.
+func (e *Embedded) StartPlaintext(seeds []string, dir string, logger *slog.Logger) error {
 	if e.server == nil {
 		return nil
 	}
 	store := e.options.storeAt(seeds, nil, nil, logger)
+	store.Origin = sync.OnceValue(func() state.Origin { return originOf(dir) })
 	expectBrokers(&store, len(seeds))
 	return e.options.explain(e.server.Start(store, nil))
 }

@@ -45,6 +45,8 @@ func newOptions(flags *pflag.FlagSet, addressFlag, p string) *options {
 		"create the topic with `N` replicas\n(default 3, or the number of brokers)")
 	flags.StringVar(&o.store.Group, p+"previous-group", instance.DefaultGroup,
 		"reject changes while `GROUP`, that of a Confluent\nor Karapace registry, has members")
+	flags.Int32Var(&o.store.IDMin, p+"min-id", 0,
+		"assign no ID below `N`; set it after restoring\nthe brokers from snapshots of their disks")
 	return o
 }
 
@@ -63,6 +65,9 @@ func (o *options) listen() (_ *server, err error) {
 	}
 	if o.store.ReplicationFactor < 0 {
 		return nil, clierr.Usagef("--%sreplication-factor must be positive", o.Prefix)
+	}
+	if o.store.IDMin < 0 {
+		return nil, clierr.Usagef("--%smin-id must be positive", o.Prefix)
 	}
 	if err := o.Load(); err != nil {
 		return nil, err

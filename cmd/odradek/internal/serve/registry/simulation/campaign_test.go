@@ -43,8 +43,8 @@ func TestCampaign(t *testing.T) {
 				"go test ./cmd/odradek/internal/serve/registry/simulation -run Campaign",
 				seed, f.Rule, f, f.Detail)
 		} else if testing.Verbose() {
-			t.Logf("seed %d: hash %s, %v, %d commits, %d stale reads", seed, report.Hash,
-				report.Simulated, report.Reached["commit.committed"], report.Reached["read.stale"])
+			t.Logf("seed %d: hash %s, %v, %d commits", seed, report.Hash,
+				report.Simulated, report.Reached["commit.committed"])
 		}
 		for name, count := range report.Reached {
 			events[name] += count
@@ -63,7 +63,7 @@ func checkCoverage(t *testing.T, events map[string]int) {
 		compacted.schema compacted.tombstone reload instance.disconnected
 		commit.fenced commit.unknown.committed commit.unknown.aborted
 		topic.deleted topic.deleted-while-down topic.ids-deleted cluster.restored schema.lost
-		register delete-version delete-subject set-level error.409`)
+		broker.isolated cluster.copied register delete-version delete-subject set-level error.409`)
 	for _, name := range wanted {
 		if events[name] == 0 {
 			t.Errorf("no run reached %s", name)

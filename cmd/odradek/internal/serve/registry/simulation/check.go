@@ -87,20 +87,14 @@ func (r *run) checkOutcome(q *request) {
 
 // checkRead requires a committed state that is not older than the writes that preceded the read.
 func (r *run) checkRead(history []string, read read) {
-	since := func(writes []*decision) []string {
-		position := 0
-		for _, d := range writes {
-			position = max(position, d.position)
-		}
-		return history[position:]
+	position := 0
+	for _, d := range read.after {
+		position = max(position, d.position)
 	}
 	switch {
 	case !slices.Contains(history, read.content):
 		r.fail(ruleRead, "%s has read a state that was never committed:\n%s", read.by, read.content)
-	case slices.Contains(since(read.after), read.content):
-	case r.brokers > 1 && slices.Contains(since(read.afterOwn), read.content):
-		r.reached["read.stale"]++ // a deposed leader lists stale offsets
-	default:
+	case !slices.Contains(history[position:], read.content):
 		r.fail(ruleFresh, "%s lacks an acknowledged write:\n%s", read.by, read.content)
 	}
 }

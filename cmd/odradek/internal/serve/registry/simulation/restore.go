@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/ancestry"
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry/instance"
 	"odradek/internal/schema/registry/state"
@@ -25,6 +26,24 @@ type restoreRun struct {
 	registered []state.Version
 	// latest is the state on which the last acknowledged request was decided.
 	latest *state.State
+	// copying makes each restore look like a return to a copy of the brokers' files, with instances
+	// that are a part of the brokers.
+	copying  bool
+	restores int
+}
+
+// unawareGateway is that of a cluster which does not know that it has been restored.
+type unawareGateway struct{ gateway.Gateway }
+
+// DescribeAncestry implements gateway.Admin.
+func (g unawareGateway) DescribeAncestry(names []string) (ancestry.Report, error) {
+	report, err := g.Gateway.DescribeAncestry(names)
+	report.Generation = 0
+	for i := range report.Topics {
+		report.Topics[i].Ancestors = nil
+		report.Topics[i].Losses = nil
+	}
+	return report, err
 }
 
 // RunRestores runs one seed with three restores. No ID may be assigned twice, and every schema that
@@ -32,6 +51,7 @@ type restoreRun struct {
 func RunRestores(seed uint64, log bool) testbed.Report {
 	r := &restoreRun{run: &run{random: chance.New(seed, "registry"), reached: map[string]int{}}}
 	r.brokers = 1 + 2*r.below(2)
+	r.copying = seed%2 == 0
 	r.bed = testbed.New(testbed.Config{Seed: seed, Brokers: r.brokers, Instances: 2, Main: r.serve,
 		Tiered: true, Log: log})
 	r.bed.Operation.Run = r.operate
@@ -73,11 +93,14 @@ func (r *restoreRun) operate() {
 // loseAndRestore restarts the instances before the restore, after it, or not at all.
 func (r *restoreRun) loseAndRestore() {
 	r.lost = true
-	if !r.random.OneIn(3) {
+	if r.copying || !r.random.OneIn(3) {
 		r.bed.StopAll()
 	}
 	r.bed.LoseCluster()
-	if r.random.OneIn(2) {
+	r.restores++
+	if r.copying {
+		r.bed.Reach("cluster.copied")
+	} else if r.random.OneIn(2) {
 		r.bed.StartAll(0)
 	}
 	r.bed.Wait(r.random.Between(0, 2*time.Second))
@@ -94,9 +117,17 @@ func (r *restoreRun) awaitRegistrations() {
 func (r *restoreRun) serve(p *testbed.Process) error {
 	config := instance.Config{Timeout: testbed.TransactionTimeout, Logger: p.Logger,
 		ReplicationFactor: int16(r.brokers)}
-	follower := instance.NewFollower(p.Gateway, config)
+	var g gateway.Gateway = p.Gateway
+	// A lost disk is replaced by one with another directory ID.
+	origin := state.Origin{Directory: fmt.Sprint("disk", r.restores), Copy: fmt.Sprint(r.restores)}
+	if r.copying {
+		g = unawareGateway{g}
+		origin.Directory = "disk"
+	}
+	config.Origin = func() state.Origin { return origin }
+	follower := instance.NewFollower(g, config)
 	defer follower.Close()
-	writer := instance.NewWriter(p.Gateway, follower, config)
+	writer := instance.NewWriter(g, follower, config)
 	defer writer.Close()
 	for p.Gateway.Sleep(r.random.Between(0, 300*time.Millisecond)) == nil {
 		if !r.lost {

@@ -48,6 +48,7 @@ type run struct {
 	acknowledged []*decision
 	reads        []read
 	servers      []*server
+	reader       *server // if set, it only reads
 }
 
 type topicID = [16]byte
@@ -108,6 +109,9 @@ func (r *run) operate(seed uint64) {
 	if r.bed.Failed() {
 		return
 	}
+	if r.brokers > 1 && seed%3 == 0 {
+		r.deposeLeaders()
+	}
 	switch seed % 4 {
 	case 0:
 		if retention := r.bed.TombstoneRetention; retention > 0 {
@@ -130,6 +134,17 @@ func (r *run) operate(seed uint64) {
 		r.bed.DeleteTopic(topic + instance.IDsSuffix)
 		r.bed.Reach("topic.ids-deleted")
 	}
+}
+
+// deposeLeaders isolates each broker in turn. One instance does not write meanwhile, so no error
+// makes it look for the new leader.
+func (r *run) deposeLeaders() {
+	for index := range r.brokers {
+		r.reader = r.servers[len(r.servers)-1]
+		r.bed.IsolateBroker(index, 4*time.Second)
+		r.bed.Reach("broker.isolated")
+	}
+	r.reader = nil
 }
 
 // finish lets each instance write once more, and compares their states with the model's.

@@ -20,8 +20,7 @@ type server struct {
 	process  *testbed.Process
 	follower *instance.Follower
 	writer   *instance.Writer
-	written  []*decision // those of run.acknowledged that are its own
-	finished bool        // it has written after the faults, and now only reads
+	finished bool // it has written after the faults, and now only reads
 }
 
 // decision is the note of a transaction.
@@ -40,8 +39,8 @@ type change struct {
 
 // read is a snapshot that an instance could have served.
 type read struct {
-	content, by     string
-	after, afterOwn []*decision // the acknowledged writes when it began to catch up
+	content, by string
+	after       []*decision // the acknowledged writes when it began to catch up
 }
 
 func (r *run) serve(p *testbed.Process) error {
@@ -70,6 +69,8 @@ func (r *run) serve(p *testbed.Process) error {
 
 func (s *server) step() error {
 	switch n := s.below(8); {
+	case s == s.reader:
+		return s.catchUp()
 	case s.calm && !s.finished:
 		s.finished = s.write([]*request{s.register(fmt.Sprint("last", len(s.requests)))})
 	case s.finished || n < 2:
@@ -92,9 +93,9 @@ func (s *server) step() error {
 
 func (s *server) catchUp() error {
 	after := s.acknowledged
-	snapshot, err := s.follower.CatchUp(instance.Offsets{})
+	snapshot, err := s.follower.Current()
 	if err == nil {
-		s.reads = append(s.reads, read{describe(snapshot.State), s.process.Name, after, s.written})
+		s.reads = append(s.reads, read{describe(snapshot.State), s.process.Name, after})
 	}
 	return err
 }
@@ -127,7 +128,7 @@ func (s *server) write(requests []*request) bool {
 	if errors.Is(requests[0].Err, schema.ErrUnavailable) {
 		return false
 	}
-	s.acknowledged, s.written = append(s.acknowledged, d), append(s.written, d)
+	s.acknowledged = append(s.acknowledged, d)
 	return true
 }
 

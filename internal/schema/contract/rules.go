@@ -1,0 +1,66 @@
+package contract
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"odradek/internal/schema"
+)
+
+// ErrRule means that a schema has a rule which changes values, for example to mask or encrypt them.
+var ErrRule = errors.New("this client does not execute rules")
+
+// CheckWrite fails with ErrRule if a writer must transform the values of a schema.
+func CheckWrite(v schema.Version) error {
+	exempt := func(rule object) bool { return rule["mode"] == "READ" }
+	return check(v, "before they are written", exempt, domainRules, encodingRules)
+}
+
+// CheckRead fails with ErrRule if a reader must transform the values of a schema. It need not
+// decrypt fields, which then stay hidden.
+func CheckRead(v schema.Version) error {
+	exempt := func(rule object) bool { return rule["mode"] == "WRITE" || rule["type"] == "ENCRYPT" }
+	return check(v, "when they are read", exempt, domainRules, encodingRules)
+}
+
+// CheckUpgrade fails with ErrRule if values of earlier versions must be transformed to a schema.
+func CheckUpgrade(v schema.Version) error {
+	exempt := func(rule object) bool { return rule["mode"] == "DOWNGRADE" }
+	return check(v, "of earlier versions", exempt, migrationRules)
+}
+
+// check skips only the rules that certainly do not apply.
+func check(v schema.Version, when string, exempt func(rule object) bool, phases ...string) error {
+	ruleSet := parse(v.RuleSet)
+	switch ruleSet["enableAt"] {
+	case "NONE", "GATEWAY", "SERVER":
+		return nil
+	}
+	for _, rule := range rulesIn(ruleSet, phases...) {
+		if rule["disabled"] == true || rule["kind"] == "CONDITION" || exempt(rule) {
+			continue
+		}
+		return fmt.Errorf("the rule %.100q of schema %d transforms values %s, and %w",
+			text(rule["name"]), v.ID, when, ErrRule)
+	}
+	return nil
+}
+
+// Validate rejects a rule set in which clients would not find the rules that it was meant to have.
+// It would replace the inherited ones.
+func Validate(raw json.RawMessage) error {
+	ruleSet := parse(raw)
+	for _, name := range slices.Sorted(maps.Keys(ruleSet)) {
+		rules := len(rulesIn(ruleSet, name))
+		switch known := slices.Contains(phases, name); {
+		case !known && rules > 0:
+			return fmt.Errorf("the rule set has the unknown list %.40q; use one of %q", name, phases)
+		case known && (rules == 0 || rules < len(listIn(ruleSet, name))):
+			return fmt.Errorf("%s must be an array of objects", name)
+		}
+	}
+	return nil
+}

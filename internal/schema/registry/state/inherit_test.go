@@ -1,0 +1,174 @@
+package state
+
+import (
+	"crypto/md5"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/tidwall/gjson"
+
+	"odradek/internal/schema"
+	"odradek/internal/testing/suite"
+)
+
+// rules returns a rule set, from rules in the form NAME=EXPRESSION.
+func rules(list ...string) string {
+	for i, rule := range list {
+		name, expression, _ := strings.Cut(rule, "=")
+		list[i] = fmt.Sprintf(`{"name":%q,"type":"CEL","expr":%q}`, name, expression)
+	}
+	return `{"domainRules":[` + strings.Join(list, ",") + `]}`
+}
+
+func annotated(text, metadata, ruleSet string) schema.Definition {
+	return schema.Definition{Text: text, Metadata: []byte(metadata), RuleSet: []byte(ruleSet)}
+}
+
+// terms shows a version's number, its properties and the expressions of its rules.
+func terms(v Version) string {
+	return fmt.Sprintf("%d%s%s", v.Version.Version, gjson.GetBytes(v.Metadata, "properties").Raw,
+		gjson.GetBytes(v.RuleSet, "domainRules.#.expr").Raw)
+}
+
+func TestNewVersionInherits(t *testing.T) {
+	l := newTopic(t)
+	suite.NoError(t, l.set("", fieldLevel, `"NONE"`))
+	for _, step := range []struct{ text, metadata, rules, want string }{
+		{`"null"`, "", "", `1`},
+		{`"int"`, `{"properties":{"a":"1"}}`, rules("mask=x"), `2{"a":"1"}["x"]`},
+		{`"long"`, "null", "", `3{"a":"1"}["x"]`},
+		{`"long"`, "", "", `3{"a":"1"}["x"]`},
+		{`"int"`, "", rules("mask=x"), `2{"a":"1"}["x"]`},
+		{`"null"`, "", "", `1`},
+		{"", "", rules("other=y"), `4{"a":"1"}["y"]`},
+		{`"int"`, "", "", `5{"a":"1"}["y"]`},
+		{`"int"`, `{"properties":{"b":"2"}}`, "", `6{"b":"2"}["y"]`},
+		{`"int"`, `{"properties":{"b":2},"tags":{},"sensitive":null}`, `{"migrationRules":[],
+			"domainRules":[{"expr":"y","name":"other","type":"CEL","kind":"TRANSFORM","disabled":false}]}`,
+			`6{"b":"2"}["y"]`},
+		{`"null"`, "{}", "{}", `7`},
+		{`"float"`, "", "", `8`},
+	} {
+		d := annotated(step.text, step.metadata, step.rules)
+		v := l.add("s", d)
+		l.equal(terms(v), step.want)
+		d.Text = v.Text
+		l.equal(terms(value(l.Lookup("s", d, false, false))), step.want)
+	}
+	suite.NoError(t, l.deleteVersion("s", 8, false))
+	suite.NoError(t, l.deleteVersion("s", 7, false))
+	l.equal(terms(l.add("s", avro(`"bytes"`))), `9{"b":"2"}["y"]`)
+	for _, mistyped := range []string{`{"domainrules":[{"name":"a"}]}`, `{"domainRules":{"a":1}}`} {
+		l.fails(CodeInvalidRuleSet)(
+			l.register(Registration{Subject: "s", Definition: annotated(`"int"`, "", mistyped)}))
+		l.fails(CodeInvalidRuleSet)(l.set("s", fieldOverrideRules, mistyped))
+	}
+	suite.NoError(t, l.write(l.SetMode("s", Import, true)))
+	imported := Registration{Subject: "s", Definition: avro(`"string"`), ID: 50, Version: 20}
+	l.equal(terms(value(l.register(imported))), "20")
+	suite.NoError(t, l.write(l.SetMode("s", ReadWrite, true)))
+	l.equal(terms(l.add("s", avro(`"bytes"`))), `9{"b":"2"}["y"]`)
+	l.survivesCompaction()
+}
+
+func TestDefaultsAndOverrides(t *testing.T) {
+	l := newTopic(t)
+	l.add("s", avro(`"int"`))
+	suite.NoError(t, l.set("", fieldDefaultRules, rules("a=default", "b=kept")))
+	suite.NoError(t, l.set("", fieldOverrideRules, rules("c=override")))
+	suite.NoError(t, l.set("s", fieldDefaultMetadata, `{"properties":{"a":"d","b":"d"}}`))
+	suite.NoError(t, l.set("s", fieldOverrideMetadata, `{"properties":{"c":"o"}}`))
+	for range 2 {
+		l.equal(terms(l.add("s", avro(`"int"`))),
+			`2{"a":"d","b":"d","c":"o"}["default","kept","override"]`)
+	}
+	own := annotated(`"long"`, `{"properties":{"a":"1","c":"1"}}`, rules("c=own", "a=own"))
+	for _, d := range []schema.Definition{own, own, avro(`"long"`)} {
+		l.equal(terms(l.add("s", d)), `3{"a":"1","b":"d","c":"o"}["kept","own","override"]`)
+	}
+	suite.NoError(t, l.set("t", fieldDefaultRules, "{}"))
+	l.equal(terms(l.add("t", annotated(`"int"`, "", "{}"))), `1["override"]`)
+}
+
+func TestVersionProperty(t *testing.T) {
+	l := newTopic(t)
+	suite.NoError(t, l.set("", fieldLevel, `"NONE"`))
+	for _, step := range []struct {
+		text          string
+		version, want int
+	}{
+		{`"int"`, 1, 1}, {`"long"`, 0, 2}, {`"int"`, 0, 1}, {`"long"`, schema.Latest, 2},
+		{`"int"`, schema.Latest, 3}, {`"int"`, 4, 4}, {`"int"`, 3, 3},
+	} {
+		v, err := l.register(
+			Registration{Subject: "s", Definition: avro(step.text), Version: step.version})
+		suite.NoError(t, err)
+		l.equal(terms(v), fmt.Sprintf(`%d{"confluent:version":"%[1]d"}`, step.want))
+	}
+	numbered := annotated(`"int"`, `{"properties":{"confluent:version":"1"}}`, "")
+	l.equal(value(l.Lookup("s", numbered, false, false)).ID, "1")
+	l.add("t", avro(`"int"`))
+	l.equal(terms(l.add("t", numbered)), "1")
+}
+
+func TestChecksThatTheConfigSelects(t *testing.T) {
+	l := newTopic(t)
+	faults := func(subject string, d schema.Definition) int {
+		return len(suite.Must(l.Check(subject, 0, d)))
+	}
+	suite.NoError(t, l.set("groups", fieldGroup, `"major"`))
+	const one, two = `{"properties":{"major":"1"}}`, `{"properties":{"major":"2"}}`
+	l.add("groups", annotated(`"int"`, one, ""))
+	l.add("groups", annotated(`"string"`, two, ""))
+	l.equal(faults("groups", annotated(`"long"`, one, "")), "0")
+	l.equal(faults("groups", annotated(`"bytes"`, one, "")), "1")
+	l.equal(faults("groups", avro(`"long"`)), "1")
+
+	suite.NoError(t, l.set("fields", fieldValidateFields, "true"))
+	suite.NoError(t, l.set("fields", fieldLevel, `"NONE"`))
+	l.add("fields", annotated(`"int"`, `{"properties":{"confluent:reserved":"pin, old"}}`, ""))
+	l.equal(faults("fields", annotated(`"int"`, "{}", "")), "2")
+	for _, d := range []schema.Definition{record("R", "a", "old"),
+		{Type: schema.JSON, Text: `{"properties":{"a":{},"old":{}}}`},
+		{Type: schema.Protobuf, Text: `syntax="proto3"; message A {} message B { bool old = 1; }`},
+	} {
+		l.equal(faults("fields", d), "1")
+	}
+
+	const decimal = `["null",{"type":"bytes","logicalType":"decimal","precision":%d,"scale":%d}]`
+	l.add("logical", avro(fmt.Sprintf(decimal, 9, 2)))
+	l.equal(faults("logical", avro(fmt.Sprintf(decimal, 9, 4))), "0")
+	suite.NoError(t, l.set("logical", fieldPolicy, `"LOGICAL"`))
+	l.equal(faults("logical", avro(fmt.Sprintf(decimal, 9, 4))), "1")
+	l.equal(faults("logical", avro(fmt.Sprintf(decimal, 12, 2))), "0")
+}
+
+func TestGUIDWithMetadataAndRules(t *testing.T) {
+	l := newTopic(t)
+	v := l.add("s", annotated(`"int"`, `{"properties":{"k":"v"},"tags":{"f":["B","A"]}}`,
+		rules("mask=x")))
+	l.equal(v.GUID, guid(md5.Sum([]byte("\"int\"\x01fABkv\x01maskTRANSFORMWRITEREADCELx"))).String())
+	former := guid(md5.Sum(fmt.Appendf(nil, "%s%s%s", v.Text, v.Metadata, v.RuleSet)))
+	l.equal(value(l.ByGUID(former.String())).ID, "1")
+	// The first has another spelling, and the second only the same GUID.
+	for id, metadata := range []string{`{"properties":{"k":"v"},"tags":{"f":["A","B"]}}`,
+		`{"properties":{"k":"v"},"tags":{"f":["AB"]}}`} {
+		l.equal(l.add("t", annotated(`"int"`, metadata, rules("mask=x"))).ID, fmt.Sprint(id+1))
+	}
+}
+
+func TestInlinedReferences(t *testing.T) {
+	l := newTopic(t)
+	const inner = `{"type":"fixed","name":"F","size":1,"aliases":["A","B"]}`
+	l.add("inner", avro(inner))
+	l.add("s", avro(`["null","F"]`, schema.Reference{Name: "F", Subject: "inner", Version: 1}))
+	inlined := func(old, new string) schema.Definition {
+		return avro(`["null",` + strings.Replace(inner, old, new, 1) + `]`)
+	}
+	l.equal(value(l.Lookup("s", inlined("", ""), true, false)).ID, "2")
+	l.equal(l.add("s", inlined(`"A","B"`, `"B","A"`)).ID, "2")
+	l.fails(CodeSchemaNotFound)(l.Lookup("s", inlined("1", "2"), false, false))
+	l.fails(CodeSchemaNotFound)(l.Lookup("s", inlined("1", `1,"doc":"x"`), false, false))
+	l.fails(CodeInvalidSchema)(l.Lookup("s", avro(`["null","F"]`), false, false))
+}

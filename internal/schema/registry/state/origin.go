@@ -1,0 +1,41 @@
+package state
+
+import "hash/crc32"
+
+// Origin identifies the files of the broker that an instance is a part of. A cluster that returns
+// to a backup of all its disks has no other trace of that. The zero value means that it is unknown.
+type Origin struct {
+	Directory string // is the same in a copy of the files
+	Copy      string // differs between copies
+}
+
+// Knows reports whether the state has recorded an origin.
+func (s *State) Knows(o Origin) bool {
+	recorded, _ := s.origins.get(o.Directory)
+	return recorded == o.Copy
+}
+
+// Adopt returns the records that note an origin. If the state has another copy of its directory,
+// they also skip the IDs which that copy may have assigned since.
+func (s *State) Adopt(o Origin) (records []Record, skipped bool) {
+	if s.Knows(o) {
+		return nil, false
+	}
+	if _, skipped = s.origins.get(o.Directory); skipped {
+		// Several restores of one backup reach the same block, so each starts elsewhere in it.
+		start := crc32.ChecksumIEEE([]byte(o.Copy)) % (idBlock / 4)
+		records = s.raiseFloors(s.restored.Restores,
+			func(id int) int64 { return blockAfter(id, 1) + int64(start) })
+	}
+	note := key{Type: keyNoop, Subject: originPrefix + o.Directory}.record(o.Copy)
+	return append(records, note), skipped
+}
+
+// SkipBelow returns the records that keep every context from assigning an ID below idMin.
+func (s *State) SkipBelow(idMin int32) []Record {
+	floor := int(idMin) - 1
+	if floor <= s.restored.Floor {
+		return nil
+	}
+	return s.raiseFloors(s.restored.Restores, func(id int) int64 { return int64(max(id, floor)) })
+}
