@@ -2,6 +2,7 @@ package schemas
 
 import (
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"reflect"
@@ -9,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"
 	"odradek/streams/internal/flow"
@@ -30,8 +32,9 @@ type Codec[T any] struct {
 	format     lazy[format[T]]
 	definition lazy[*serde.Writer]
 
-	written  atomic.Pointer[written]
-	decoders sync.Map // from decoderKey to *decoder[T]
+	written      atomic.Pointer[written]
+	decoders     sync.Map // from decoderKey to *decoder[T]
+	decoderBytes atomic.Int64
 }
 
 // format converts between T and payloads.
@@ -59,7 +62,11 @@ type decoderKey struct {
 	origin  serde.Fingerprint
 }
 
+// decoderBytesMax bounds the memory of the schemas that a codec's decoders keep alive.
+const decoderBytesMax = 128 << 20
+
 type decoder[T any] struct {
+	sum    [sha256.Size]byte // of the schema; it is all that remains of an evicted decoder
 	entry  *serde.Entry
 	decode func([]byte) (T, error)
 	err    error
@@ -92,6 +99,7 @@ func newCodec[T any](r *Registry, subject string, kind schema.Type, list []Optio
 	} else if name == "" {
 		c.err = errors.New(`the subject is empty; pass one such as "orders-value"`)
 	} else {
+		c.ignoreRules = c.ignoreRules || r.ruleless
 		c.client = r.open()
 		c.serde = serde.New(c.client, serde.Options{Now: r.now})
 	}
@@ -121,7 +129,23 @@ func (c *Codec[T]) withText(text string, bind func(schema.Schema) (format[T], er
 
 func (c *Codec[T]) writer(d schema.Definition) *serde.Writer {
 	return &serde.Writer{Subject: c.subject, Definition: d,
-		Register: !c.lookupOnly, Normalize: c.normalize}
+		Register: !c.lookupOnly, Normalize: c.normalize, IgnoreRules: c.ignoreRules}
+}
+
+// explainRule adds the remedy to an error about a rule.
+func explainRule(err error) error {
+	if errors.Is(err, contract.ErrRule) {
+		return fmt.Errorf("%w; pass schemas.IgnoreRules to the codec to leave them as they are", err)
+	}
+	return err
+}
+
+// checkRead fails if the codec would skip a rule when it reads values of a schema.
+func (c *Codec[T]) checkRead(entry *serde.Entry) error {
+	if c.ignoreRules {
+		return nil
+	}
+	return explainRule(contract.CheckRead(entry.Version))
 }
 
 // ownError marks an error that concerns the codec's own schema, and so no record.
@@ -158,7 +182,7 @@ func (c *Codec[T]) register(ctx context.Context) (format[T], *written, error) {
 		err = fmt.Errorf("%w; register exactly this schema, or remove schemas.LookupOnly", err)
 	}
 	if err != nil {
-		return nil, nil, c.ownError(err)
+		return nil, nil, c.ownError(explainRule(err))
 	}
 	w := c.written.Load()
 	if w == nil || w.entry != entry {
@@ -232,12 +256,17 @@ func (c *Codec[T]) decoderOf(
 	}
 	cached, _ := c.decoders.Load(key)
 	d, _ := cached.(*decoder[T])
-	if d != nil && d.entry != p.Entry && d.entry.Schema.Normalized() != p.Schema.Normalized() {
-		return nil, task.Unskippable(fmt.Errorf("the registry now has another schema under the ID %d, "+
-			"so older data would be misread; restore the registry with its IDs", p.ID))
-	}
 	if d == nil || d.entry != p.Entry {
-		d = &decoder[T]{entry: p.Entry}
+		sum := sha256.Sum256([]byte(p.Schema.Normalized()))
+		if d != nil && d.sum != sum {
+			return nil, task.Unskippable(fmt.Errorf("the registry now has another schema under the ID "+
+				"%d, so older data would be misread; restore the registry with its IDs", p.ID))
+		}
+		if err := c.checkRead(p.Entry); err != nil {
+			return nil, task.Unskippable(err)
+		}
+		c.reserve(int64(p.MemoryBytes()))
+		d = &decoder[T]{sum: sum, entry: p.Entry}
 		if d.err = c.checkFormat(p.Entry); d.err == nil {
 			d.decode, d.err = f.decoder(p.Message)
 		}
@@ -248,6 +277,17 @@ func (c *Codec[T]) decoderOf(
 			fmt.Errorf("schema %d does not fit %v: %w", p.ID, reflect.TypeFor[T](), d.err))
 	}
 	return d.decode, nil
+}
+
+// reserve evicts all decoders if one more would exceed their bound.
+func (c *Codec[T]) reserve(bytes int64) {
+	if c.decoderBytes.Add(bytes) <= decoderBytesMax {
+		return
+	}
+	c.decoderBytes.Store(bytes)
+	for key, d := range c.decoders.Range {
+		c.decoders.Store(key, &decoder[T]{sum: d.(*decoder[T]).sum})
+	}
 }
 
 // schemaError marks an error about the schema that data names. It is not held against the record,

@@ -5,9 +5,12 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	"odradek/internal/client/manifest"
+	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/serde"
 	"odradek/streams"
 	"odradek/streams/internal/flow"
@@ -44,6 +47,8 @@ type keyCodec[T any] struct {
 	prefix []byte
 	decode func([]byte) (T, error)
 	name   string
+	// unwritable is set if a rule forbids writing keys. The application may only read them.
+	unwritable error
 }
 
 func pin[T any](ctx context.Context, c *Codec[T], id int, mixed bool) (streams.Codec[T], error) {
@@ -67,6 +72,9 @@ func (k *keyCodec[T]) bind(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := k.checkRules(ctx, entry); err != nil {
+		return err
+	}
 	advice := fmt.Sprintf("; pass the ID of the codec's schema in subject %q", c.subject)
 	if err := c.checkFormat(entry); err != nil {
 		return fmt.Errorf("%w%s", err, advice)
@@ -88,8 +96,25 @@ func (k *keyCodec[T]) bind(ctx context.Context) (err error) {
 	return nil
 }
 
+func (k *keyCodec[T]) checkRules(ctx context.Context, entry *serde.Entry) error {
+	c := k.codec
+	if c.ignoreRules {
+		return nil
+	}
+	_, err := c.serde.ByWriter(ctx, &serde.Writer{Subject: c.subject, ID: k.id})
+	if errors.Is(err, contract.ErrRule) || errors.Is(err, schema.ErrDenied) {
+		k.unwritable = task.Unskippable(explainRule(err))
+	} else if err != nil {
+		return err
+	}
+	return c.checkRead(entry)
+}
+
 // Append implements streams.Codec.
 func (k *keyCodec[T]) Append(dst []byte, key T) ([]byte, error) {
+	if k.unwritable != nil {
+		return dst, k.unwritable
+	}
 	return k.format.append(append(dst, k.prefix...), key)
 }
 

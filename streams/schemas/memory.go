@@ -16,9 +16,10 @@ import (
 func InMemory() *Registry {
 	memory := registry.NewMemory()
 	return &Registry{
-		open:  func() schema.Registry { return memory },
-		now:   func() time.Time { return time.Time{} },
-		pause: func(context.Context, int, error) {},
+		open:     func() schema.Registry { return memory },
+		now:      func() time.Time { return time.Time{} },
+		pause:    func(context.Context, int, error) {},
+		ruleless: true,
 	}
 }
 

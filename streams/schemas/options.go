@@ -7,6 +7,7 @@ type Option func(*options)
 
 type options struct {
 	lookupOnly, normalize, tolerant bool
+	ignoreRules                     bool
 	references                      []schema.Reference
 }
 
@@ -22,6 +23,11 @@ func Normalize() Option { return func(o *options) { o.normalize = true } }
 // bad record instead of stopping the application. With a wrong or empty registry, a
 // streams.ErrorPolicy that skips bad records then skips all input.
 func TolerateSchemaErrors() Option { return func(o *options) { o.tolerant = true } }
+
+// IgnoreRules makes a codec read and write values as they are, even if the schema or the subject
+// has a rule that would transform them, such as one that masks a field. Codecs execute no rules, so
+// such a rule otherwise stops the application.
+func IgnoreRules() Option { return func(o *options) { o.ignoreRules = true } }
 
 // Reference binds a name in the codec's schema to a version of a subject. The name is an Avro full
 // name, a JSON Schema $ref, or a Protobuf import path, which is then not registered.

@@ -38,6 +38,8 @@ type Registry struct {
 	open  func() schema.Registry // returns the registry as one codec sees it
 	now   func() time.Time
 	pause func(ctx context.Context, attempt int, cause error)
+	// ruleless is set if no schema can have rules, so that codecs need no requests for them.
+	ruleless bool
 }
 
 // Connect returns the registry at the given URLs. It sends no request.

@@ -1,6 +1,8 @@
 package schemas
 
 import (
+	"fmt"
+	"math/big"
 	"strings"
 	"testing"
 	"time"
@@ -22,9 +24,28 @@ func TestChangedMeaningOfAnID(t *testing.T) {
 			t.Fatal(err)
 		}
 		current.Registry, now = replacement.open(), now.Add(time.Hour)
+		codec.reserve(decoderBytesMax) // the meaning is remembered after an eviction
 		got, err := codec.Decode([]byte{0, 0, 0, 0, 1, 2, 4})
 		if (err != nil) != (i == 2) || err != nil && !strings.Contains(err.Error(), "another schema") {
 			t.Errorf("registry %d: got %v, %v", i, got, err)
 		}
+	}
+}
+
+// The registry accepts another scale, as Confluent's does.
+func TestChangedScaleIsNotMisread(t *testing.T) {
+	const text = `{"type":"record","name":"R","fields":[{"name":"a","type":["null",
+		{"type":"bytes","logicalType":"decimal","precision":9,"scale":%d}]}]}`
+	type row struct {
+		A *big.Rat `avro:"a"`
+	}
+	r := InMemory()
+	data, err := Avro[row](r, "s", fmt.Sprintf(text, 2)).Append(nil, row{big.NewRat(3, 2)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := Avro[row](r, "s", fmt.Sprintf(text, 4)).Decode(data)
+	if err == nil && got.A.String() != "3/2" {
+		t.Errorf("3/2 is read as %v", got.A)
 	}
 }

@@ -88,7 +88,8 @@ func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, e
 	subject := cmp.Or(in.Schema.Subject, serde.Subject(r.Name("topic"), part == "key"))
 	op := "encode the " + part + " with subject " + strconv.Quote(subject)
 	// The session's cache could have an earlier latest version, or the ID of a replaced registry.
-	entry, err := serde.New(connection, serde.Options{}).ByVersion(r.Context(), subject, version)
+	writer := &serde.Writer{Subject: subject, Version: version}
+	entry, err := serde.New(connection, serde.Options{}).ByWriter(r.Context(), writer)
 	if err != nil {
 		return nil, registry.Wrap(op, err)
 	}

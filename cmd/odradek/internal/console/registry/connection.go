@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/serde"
 )
 
@@ -22,6 +23,9 @@ const (
 	// show the stored bytes if the registry hangs.
 	lookupTimeDivisor = 4
 )
+
+// cache holds the schemas of all sessions, so that their number does not multiply its bound.
+var cache serde.Cache
 
 // Config locates the registry.
 type Config struct {
@@ -76,7 +80,7 @@ func (c *Connection) Serde() *serde.Serde { return c.serde.Load() }
 
 // ClearCache discards the cached schemas. Call it after a change.
 func (c *Connection) ClearCache() {
-	c.serde.Store(serde.New(c.lookups, serde.Options{MissTTL: missTTL}))
+	c.serde.Store(serde.New(c.lookups, serde.Options{MissTTL: missTTL, Cache: &cache}))
 }
 
 // Personal reports whether the registry takes the user's own credentials, and so applies the user's
@@ -108,6 +112,8 @@ func Wrap(op string, err error) error {
 	case errors.Is(err, schema.ErrUnavailable):
 		e.Status = http.StatusServiceUnavailable
 		e.Hint = "Check that the schema registry is running and that the console can reach it."
+	case errors.Is(err, contract.ErrRule):
+		e.Hint = "Use a serializer that executes the rule, or odradek produce --ignore-rules."
 	case errors.Is(err, schema.ErrNotFound):
 		e.Status = http.StatusNotFound
 	}

@@ -82,6 +82,7 @@ type produce struct {
 	notes       notes
 
 	keys, values encoder
+	ignoreRules  bool
 	registry     *connection.RegistryFlags
 }
 

@@ -19,6 +19,7 @@ import (
 	"odradek/cmd/odradek/internal/schemas/schemafile"
 	"odradek/internal/admin/recordjson"
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"
 )
@@ -53,6 +54,8 @@ func (o *produce) registerSchemas(command *cobra.Command) {
 		flags.StringVar(&e.message, e.part+"-message", "",
 			"the Protobuf message `NAME` (default: the first)")
 	}
+	flags.BoolVar(&o.ignoreRules, "ignore-rules", false,
+		"write values as they are, even if the subject's\nrules would mask or encrypt them")
 	o.registry = connection.AddRegistryFlags(command.PersistentFlags(), "")
 }
 
@@ -156,11 +159,13 @@ func (o *produce) resolveSchemas(ctx context.Context) error {
 func (o *produce) resolve(
 	ctx context.Context, registry *connection.Registry, s *serde.Serde, e *encoder,
 ) (err error) {
+	writer := serde.Writer{Subject: e.subject, Version: e.version, ID: e.id,
+		IgnoreRules: o.ignoreRules}
 	switch {
 	case e.id != 0:
-		e.entry, err = s.ByID(ctx, e.subject, e.id)
+		e.entry, err = s.ByWriter(ctx, &writer)
 	case e.file != nil:
-		writer := serde.Writer{Subject: e.subject, Definition: *e.file}
+		writer.Definition = *e.file
 		if e.entry, err = s.ByWriter(ctx, new(writer)); errors.Is(err, schema.ErrNotFound) {
 			writer.Register = true
 			if e.entry, err = s.ByWriter(ctx, &writer); err == nil {
@@ -174,7 +179,7 @@ func (o *produce) resolve(
 		} else if e.version != schema.Latest && !slices.Contains(live, e.version) {
 			return fmt.Errorf("%w: it has no live version %d", schema.ErrNotFound, e.version)
 		}
-		e.entry, err = s.ByVersion(ctx, e.subject, e.version)
+		e.entry, err = s.ByWriter(ctx, &writer)
 	}
 	if err == nil {
 		e.selected, err = e.entry.Schema.Message(e.message)
@@ -184,6 +189,10 @@ func (o *produce) resolve(
 
 func (e *encoder) explain(registry *connection.Registry, err error) error {
 	op := fmt.Sprintf("--%s-schema %s in subject %s", e.part, e.spec, e.subject)
+	if errors.Is(err, contract.ErrRule) {
+		return &clierr.Error{Message: op + ": " + err.Error(), Hint: "use a serializer that " +
+			"executes the rule, or pass --ignore-rules to write the values as they are"}
+	}
 	if !errors.Is(err, schema.ErrNotFound) || e.version == 0 {
 		return registry.Explain(op, err)
 	}
