@@ -52,7 +52,7 @@ func TestEqualSchemasAreRegisteredOnce(t *testing.T) {
 		_, err := source.Append(t.Context(), []byte{}, "t", changeEvent(t))
 		suite.NoError(f, err)
 	}
-	if requests != 1 {
+	if requests != 3 { // the registration, and the checks of the rules before and after it
 		t.Errorf("%d requests", requests)
 	}
 }
