@@ -205,7 +205,7 @@ const moduleOrder = `
 	github.com/twmb/avro < streams/schemas, tests;
 	google.golang.org/protobuf < internal/schema, connect/internal/convert, streams/schemas, tests;
 	github.com/bufbuild/protocompile, github.com/jhump/protoreflect/v2 < internal/schema/protobuf;
-	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2
+	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2/v2
 		< internal/schema/jsonschema;
 	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;
 	github.com/rogpeppe/go-internal/diff < internal/schema/diff;

@@ -139,6 +139,7 @@ func TestMistakes(t *testing.T) {
 		"the registry is nil":   schemas.Avro[Order](nil, "s", orderSchema),
 		"the subject is empty":  schemas.Avro[Order](r, "", orderSchema),
 		"invalid Avro schema":   schemas.Avro[Order](r, "s", "order.avsc"),
+		"must be a number":      schemas.JSON[Order](r, "s", `{"maximum":"1"}`),
 		"invalid JSON":          schemas.JSON[Order](r, "s", ""),
 		"has the field $.item,": schemas.Avro[Order](r, "s", record()),
 		"has the field $.z, but schemas_test.Order does not": schemas.Avro[Order](r, "s",

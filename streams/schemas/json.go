@@ -14,7 +14,8 @@ import (
 // default.
 func JSON[T any](r *Registry, subject, text string, options ...Option) *Codec[T] {
 	bind := func(parsed schema.Schema) (format[T], error) {
-		return jsonFormat[T]{parsed.(*jsonschema.Schema)}, nil
+		own := parsed.(*jsonschema.Schema)
+		return jsonFormat[T]{own}, own.CheckNew()
 	}
 	return newCodec[T](r, subject, schema.JSON, options).withText(text, bind)
 }

@@ -1,15 +1,21 @@
 package jsonschema
 
 import (
-	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 
 	"odradek/internal/schema"
 )
 
-// checkStepsMax bounds one check, in a meter's steps.
-const checkStepsMax = 5_000_000
+const (
+	// checkStepsMax bounds one check, in a meter's steps.
+	checkStepsMax = 10_000_000
+	// levelsMax bounds the nesting of the proofs that checker.implies begins.
+	levelsMax = 4
+	// smallUnionMax is the size up to which the writer's union is first checked as a whole.
+	smallUnionMax = 16
+)
 
 // CanRead returns nil only if it proves that s accepts every document that writer accepts. There
 // are two exceptions, for evolutions that Confluent's registry allows:
@@ -30,30 +36,59 @@ func (s *Schema) canRead(w *Schema, strict bool) (found problems) {
 		return nil
 	}
 	if s.graph.dynamic || w.graph.dynamic {
-		return problems{{Path: "#", Reason: "compatibility cannot be proved for a changed schema " +
-			"that uses $dynamicRef or $recursiveRef; use $ref, or the level NONE"}}
+		return unproved("a changed schema uses $dynamicRef or $recursiveRef; use $ref")
 	}
-	c := &checker{reader: s.graph, writer: w.graph, strict: strict, meter: meter{steps: checkStepsMax},
-		kinds: map[node]kinds{}, empties: map[string]bool{}, results: map[goal]problems{}}
-	if catch(func() {
-		c.classify()
+	if s.graph.circular || w.graph.circular {
+		return unproved("a subschema refers to itself without a property or an item in between; " +
+			"use a new subject")
+	}
+	err := catchTimed(func() {
+		c := &checker{facts: newFacts(&s.graph, &w.graph), strict: strict, results: map[goal]problems{}}
 		found = c.check(c.and(everything, w.graph.root), s.graph.root)
-	}) != nil {
-		return problems{{Path: "#", Reason: "compatibility cannot be proved, because the schemas " +
-			"are too complex; change less at once, or use the level NONE"}}
+	})
+	if errors.Is(err, errUndecided) {
+		return unproved(err.Error())
+	}
+	if err != nil {
+		return unproved("the schemas are too complex; change less at once")
 	}
 	return found
 }
 
+func unproved(cause string) problems {
+	reason := "compatibility cannot be proved, because " + cause + ", or use the level NONE"
+	return problems{{Path: "#", Reason: reason}}
+}
+
+// facts is what all checkers of two schemas share. Nothing in it depends on an assumption.
+type facts struct {
+	meter
+	classes     map[node]int
+	kinds       map[node]kinds
+	empties     map[string]bool
+	branches    map[*union]map[int][]int
+	differences map[[2]*union][]int
+}
+
+func newFacts(reader, writer *graph) *facts {
+	f := &facts{
+		meter:       meter{steps: checkStepsMax},
+		kinds:       map[node]kinds{},
+		empties:     map[string]bool{},
+		branches:    map[*union]map[int][]int{},
+		differences: map[[2]*union][]int{},
+	}
+	f.classes = classify(&f.meter, reader, writer)
+	return f
+}
+
 // checker proves that a term, which describes the writer's values, implies a node of the reader.
 type checker struct {
-	reader, writer *graph
-	strict         bool // disables the exceptions of CanRead
-	meter
+	*facts
+	strict bool // disables the exceptions of CanRead
+	level  int
+	inner  *checker // of the next level
 
-	classes map[node]int
-	kinds   map[node]kinds
-	empties map[string]bool
 	results map[goal]problems
 	// trail lists the goals that are being proved, and those proved on that assumption.
 	trail []goal
@@ -66,73 +101,85 @@ type goal struct {
 
 type problems []schema.Incompatibility
 
+func (p *problems) full() bool { return len(*p) == schema.IncompatibilitiesMax }
+
 func (p *problems) add(more problems) {
 	for _, problem := range more {
-		if len(*p) < schema.IncompatibilitiesMax && !slices.Contains(*p, problem) {
+		if !p.full() && !slices.Contains(*p, problem) {
 			*p = append(*p, problem)
 		}
 	}
 }
 
 // addf adds a problem at a keyword of the reader's node, or at the node if that is empty.
-func (p *problems) addf(r node, keyword, format string, args ...any) {
-	if len(*p) == schema.IncompatibilitiesMax {
+func (c *checker) addf(p *problems, r node, keyword, format string, args ...any) {
+	if p.full() {
+		return
+	}
+	if c.level > 0 { // only the verdict is used
+		p.add(problems{{}})
 		return
 	}
 	path := locate(r)
 	if keyword != "" {
 		path += fmt.Sprintf("/%.200s", keyword)
 	}
-	p.add(problems{{Path: path, Reason: fmt.Sprintf(format, args...)}})
+	reason := fmt.Sprintf(format, args...)
+	c.charge(8 + len(path)/4)
+	c.hold(entryBytes + len(path) + len(reason))
+	p.add(problems{{Path: path, Reason: reason}})
 }
 
-// show returns a value as JSON, for a message.
-func show(v any) string {
-	text, _ := json.Marshal(v)
-	return fmt.Sprintf("%.200s", text)
+// accepts reports whether n accepts a value in canonical JSON.
+func (c *checker) accepts(n node, value string) bool {
+	x := parseInstance(&c.meter, value)
+	defer c.release(len(x) * tokenBytes)
+	c.charge(len(x) + len(value)/64)
+	v := validator{meter: &c.meter}
+	return v.matches(n, x, nil)
 }
 
-func (c *checker) graphOf(n node) *graph {
-	if _, ok := c.reader.edges[n]; ok {
-		return c.reader
+func (c *checker) acceptsName(n node, name string) bool {
+	return c.accepts(n, string(appendQuoted(nil, name)))
+}
+
+// implies reports whether n provably accepts every value of t. The result can be used to rule
+// values out, so the proof has neither the exceptions of CanRead nor the assumptions of c.
+func (c *checker) implies(t term, n node) bool {
+	c.charge(1)
+	if c.level == levelsMax {
+		return false
 	}
-	return c.writer
-}
-
-func (c *checker) edges(n node) []edge { return c.graphOf(n).edges[n] }
-
-// run calls f, which validates with n or matches its patterns, at the checker's expense.
-func (c *checker) run(n node, f func() bool) (result bool) {
-	steps := min(c.steps, explainSteps)
-	remaining, err := c.graphOf(n).metered(steps, func() { result = f() })
-	if err != nil {
-		panic(abort{err})
+	if c.inner == nil {
+		c.inner = &checker{facts: c.facts, strict: true, results: map[goal]problems{}}
+		c.inner.level = c.level + 1
 	}
-	c.charge(1 + steps - remaining)
-	return result
-}
-
-func (c *checker) accepts(n node, v any) bool {
-	c.charge(entryCost(n))
-	return c.run(n, func() bool { return n.Validate(v) == nil })
+	return c.inner.check(t, n) == nil
 }
 
 // check returns why r, which can be nil, may reject a value of t. A goal that recurs below itself
 // is about a smaller document, so it can be assumed.
 func (c *checker) check(t term, r node) problems {
-	if r == nil || t.kinds == 0 || c.has(t, r) {
+	if r == nil || t.kinds == 0 {
+		return nil
+	}
+	r = follow(&c.meter, r)
+	if r == anything || c.has(t, r) {
 		return nil
 	}
 	g := goal{c.keyOf(t), r}
 	found, known := c.results[g]
 	if !known {
-		defer c.descend()()
+		c.descend()
+		defer c.ascend()
+		c.hold(3*entryBytes + len(g.term) + 8*len(t.nodes))
 		mark := len(c.trail)
 		c.results[g], c.trail = nil, append(c.trail, g)
 		if found = c.decide(t, r); found != nil {
 			for _, assumed := range c.trail[mark:] {
 				delete(c.results, assumed)
 			}
+			c.hold(entryBytes * len(found))
 			c.results[g], c.trail = found, c.trail[:mark]
 		}
 	}
@@ -144,34 +191,42 @@ func (c *checker) decide(t term, r node) (found problems) {
 	if values, finite := c.values(t); finite {
 		for _, v := range values {
 			if !c.accepts(r, v) {
-				found.addf(r, "", "the writer allows the value %s, but the reader does not", show(v))
+				c.addf(&found, r, "", "the writer allows the value %.200s, but the reader does not", v)
 			}
 		}
 		return found
 	}
 	c.charge(8 * (1 + len(t.nodes)))
+	branches := c.undecided(t)
+	if len(branches) > smallUnionMax && (r.AnyOf != nil || r.OneOf != nil) {
+		return c.checkEach(t, branches, r)
+	}
 	c.checkType(&found, t, r)
-	if t.kinds&typeOf(r)&numbers != 0 {
-		checkNumber(&found, t, r)
+	if t.kinds&r.Type&numbers != 0 {
+		c.checkNumber(&found, t, r)
 	}
-	if t.kinds&typeOf(r)&texts != 0 {
-		checkString(&found, t, r)
+	if t.kinds&r.Type&texts != 0 {
+		c.checkString(&found, t, r)
 	}
-	if t.kinds&typeOf(r)&arrays != 0 {
+	if t.kinds&r.Type&arrays != 0 {
 		c.checkArray(&found, t.only(arrays), r)
 	}
-	if t.kinds&typeOf(r)&objects != 0 {
+	if t.kinds&r.Type&objects != 0 {
 		c.checkObject(&found, t.only(objects), r)
 	}
 	c.checkLogic(&found, t, r)
 	if found == nil || c.empty(t) {
 		return nil
 	}
-	branches := c.undecided(t)
 	if branches == nil {
 		return found
 	}
-	for _, branch := range branches { // each alternative of the writer may be readable
+	return c.checkEach(t, branches, r)
+}
+
+// checkEach checks the alternatives of the writer one by one.
+func (c *checker) checkEach(t term, branches []node, r node) problems {
+	for _, branch := range branches {
 		if found := c.check(c.and(t, branch), r); found != nil {
 			return found
 		}
@@ -181,20 +236,19 @@ func (c *checker) decide(t term, r node) (found problems) {
 
 func (c *checker) checkType(found *problems, t term, r node) {
 	var rejected kinds
-	for k := range (t.kinds &^ typeOf(r)).each {
-		if !c.empty(t.only(k)) {
+	for k := range (t.kinds &^ r.Type).each {
+		if !c.empty(t.only(k)) && !c.negated(t.only(k)) {
 			rejected |= k
 		}
 	}
-	values, listed := valuesOf(r)
 	switch {
-	case r.Bool != nil && !*r.Bool:
-		found.addf(r, "", "the writer allows a value here, but the reader allows none")
+	case r.Type == 0:
+		c.addf(found, r, "", "the writer allows a value here, but the reader allows none")
 	case rejected != 0:
-		found.addf(r, "type", "the writer allows the type %s, but the reader only %s",
-			rejected, typeOf(r))
-	case listed:
-		found.addf(r, "", "the reader allows only %s, but the writer has no such enum or const",
-			show(values[:min(len(values), 20)]))
+		c.addf(found, r, "type", "the writer allows the type %s, but the reader only %s",
+			rejected, r.Type)
+	case r.Enum != nil:
+		c.addf(found, r, "", "the reader allows only %s, but the writer has no such enum or const",
+			r.Enum)
 	}
 }

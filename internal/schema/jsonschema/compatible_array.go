@@ -10,13 +10,13 @@ import (
 func (c *checker) item(t term, index int) term {
 	var nodes []node
 	for _, n := range t.nodes {
-		switch prefix, rest := itemsOf(n); {
+		switch prefix, rest := n.PrefixItems, n.Items; {
 		case index < len(prefix):
 			nodes = append(nodes, prefix[index])
 		case rest != nil:
 			nodes = append(nodes, rest)
-		case n.UnevaluatedItems != nil && n.Contains == nil &&
-			!slices.ContainsFunc(c.edges(n), func(e edge) bool { return e.inPlace }):
+		case n.UnevaluatedItems != nil && n.Contains == nil && n.remote == "" &&
+			!slices.ContainsFunc(n.edges, func(e edge) bool { return e.inPlace }):
 			nodes = append(nodes, n.UnevaluatedItems)
 		}
 	}
@@ -27,8 +27,7 @@ func (c *checker) item(t term, index int) term {
 // longestPrefix returns the index from which all items have the same schemas.
 func longestPrefix(nodes ...node) (length int) {
 	for _, n := range nodes {
-		prefix, _ := itemsOf(n)
-		length = max(length, len(prefix))
+		length = max(length, len(n.PrefixItems))
 	}
 	return length
 }
@@ -45,29 +44,29 @@ func (c *checker) itemCount(t term) counts {
 
 func (c *checker) checkArray(found *problems, t term, r node) {
 	count := c.itemCount(t)
-	checkCounts(found, count, r, itemKeywords)
+	c.checkCounts(found, count, r, itemKeywords)
 	if r.UniqueItems && count.high > 1 &&
 		!slices.ContainsFunc(t.nodes, func(w node) bool { return w.UniqueItems }) {
-		found.addf(r, "uniqueItems", "the reader requires unique items, but the writer does not")
+		c.addf(found, r, "uniqueItems", "the reader requires unique items, but the writer does not")
 	}
-	prefix, rest := itemsOf(r)
+	prefix, rest := r.PrefixItems, r.Items
 	for i := range min(count.high, max(longestPrefix(t.nodes...), len(prefix))+1) {
 		target := cmp.Or(rest, r.UnevaluatedItems)
 		if i < len(prefix) {
 			target = prefix[i]
 		}
 		if inner := c.check(c.item(t, i), target); inner != nil && target == nothing {
-			found.addf(r, "additionalItems", "the writer allows more than %d items, but the reader's "+
+			c.addf(found, r, "additionalItems", "the writer allows more than %d items, but the reader's "+
 				"additionalItems is false", len(prefix))
 		} else if inner != nil && i >= len(prefix) && rest == nil {
-			found.addf(r, "unevaluatedItems", "it cannot be proved that the writer's items are "+
+			c.addf(found, r, "unevaluatedItems", "it cannot be proved that the writer's items are "+
 				"evaluated, or match the reader's unevaluatedItems")
 		} else {
 			found.add(inner)
 		}
 	}
 	if r.Contains != nil && !c.contains(t, r) {
-		found.addf(r, "contains", "it cannot be proved that the writer's arrays have the items that "+
+		c.addf(found, r, "contains", "it cannot be proved that the writer's arrays have the items that "+
 			"the reader's contains requires")
 	}
 }

@@ -7,13 +7,22 @@ import (
 
 func (c *checker) checkObject(found *problems, t term, r node) {
 	writer, reader := c.objectOf(t), c.ruleOf(r, t, true)
-	for _, name := range sortedSet(append(reader.names(), writer.declared...)) {
+	names := append(reader.names(), writer.declared...)
+	bytes := 16*cap(names) + writer.bytes() + reader.bytes()
+	c.hold(bytes)
+	defer c.release(bytes)
+	for _, name := range sortedSet(names) {
+		if found.full() {
+			return
+		}
 		c.checkProperty(found, writer, reader, name)
 	}
 	c.checkUndeclared(found, writer, reader)
 	for _, name := range r.Required {
-		if p := r.Properties[name]; !writer.requires(name) && (c.strict || p == nil || p.Default == nil) {
-			found.addf(r, "required", "the reader requires the property %.100q, but the writer does "+
+		property := r.Properties[name]
+		filled := !c.strict && property != nil && property.hasDefault
+		if !writer.requires(name) && !filled {
+			c.addf(found, r, "required", "the reader requires the property %.100q, but the writer does "+
 				"not; make it optional, or give it a default", name)
 		}
 	}
@@ -28,14 +37,14 @@ func (c *checker) checkProperty(found *problems, writer object, reader rule, nam
 		switch inner := c.check(value, target); {
 		case inner == nil:
 		case rest && c.kindsOf(target) == 0:
-			found.addf(reader.node, path, "the writer allows the property %.100q, but the reader does "+
+			c.addf(found, reader.node, path, "the writer allows the property %.100q, but the reader does "+
 				"not declare it and its %s is false; keep the property", name, reader.keyword)
 		case rest:
-			found.addf(reader.node, path, "the reader does not declare the writer's property %.100q, "+
+			c.addf(found, reader.node, path, "the reader does not declare the writer's property %.100q, "+
 				"and its %s is stricter", name, reader.keyword)
 			found.add(inner)
 		case !writer.declares(name) && value.kinds == allKinds:
-			found.addf(reader.node, path, "the reader declares the property %.100q, but the writer "+
+			c.addf(found, reader.node, path, "the reader declares the property %.100q, but the writer "+
 				"does not, and allows any value for it because its additionalProperties is not false; "+
 				"only an object with additionalProperties false can gain a property", name)
 		default:
@@ -49,7 +58,7 @@ func (c *checker) checkUndeclared(found *problems, writer object, reader rule) {
 	for _, p := range reader.patterns {
 		for _, value := range c.undeclared(writer, p.pattern, nil) {
 			if inner := c.check(value, p.to); inner != nil {
-				found.addf(reader.node, "patternProperties", "it cannot be proved that the writer's "+
+				c.addf(found, reader.node, "patternProperties", "it cannot be proved that the writer's "+
 					"patternProperties and additionalProperties imply the reader's schema for %.200q", p.text)
 				found.add(inner)
 			}
@@ -57,7 +66,7 @@ func (c *checker) checkUndeclared(found *problems, writer object, reader rule) {
 	}
 	for _, value := range c.undeclared(writer, nil, reader.patterns) {
 		if inner := c.check(value, reader.rest); inner != nil && c.kindsOf(reader.rest) == 0 {
-			found.addf(reader.node, reader.keyword, "the writer allows undeclared properties, but the "+
+			c.addf(found, reader.node, reader.keyword, "the writer allows undeclared properties, but the "+
 				"reader's %s is false", reader.keyword)
 		} else {
 			found.add(inner)
@@ -81,43 +90,38 @@ func (c *checker) checkNames(found *problems, t term, writer object, r node) {
 			func(name string) bool { return c.property(writer, name).kinds == 0 })
 		count = count.within(nil, new(len(possible)))
 		rejected = rejected && slices.ContainsFunc(possible,
-			func(name string) bool { return !c.accepts(r.PropertyNames, name) })
+			func(name string) bool { return !c.acceptsName(r.PropertyNames, name) })
 	}
-	checkCounts(found, count, r, propertyKeywords)
+	c.checkCounts(found, count, r, propertyKeywords)
 	if rejected {
-		found.addf(r, "propertyNames", "it cannot be proved that the names of the writer's "+
+		c.addf(found, r, "propertyNames", "it cannot be proved that the names of the writer's "+
 			"properties match the reader's propertyNames")
 	}
 }
 
 func (c *checker) checkDependencies(found *problems, t term, writer object, r node) {
-	dependents := dependentNames(r)
+	dependents := r.DependentRequired
 	for _, name := range slices.Sorted(maps.Keys(dependents)) {
 		present := append([]string{name}, writer.required...)
 		for _, w := range t.nodes {
-			list, _ := w.Dependencies[name].([]string)
-			present = append(append(present, list...), w.DependentRequired[name]...)
+			present = append(present, w.DependentRequired[name]...)
 		}
 		c.charge(len(t.nodes) + len(present)*(1+len(dependents[name])/64))
 		for _, needed := range dependents[name] {
 			if !slices.Contains(present, needed) && !c.empty(c.property(writer, name)) {
-				found.addf(r, "", "the reader requires the property %.100q if %.100q is present, but "+
+				c.addf(found, r, "", "the reader requires the property %.100q if %.100q is present, but "+
 					"the writer does not", needed, name)
 			}
 		}
 	}
-	for _, e := range c.edges(r) {
+	for _, e := range r.edges {
 		if e.keyword != "dependentSchemas" || c.empty(c.property(writer, e.key)) {
 			continue
 		}
 		with := t
 		for _, w := range t.nodes {
-			with = c.and(with, w.DependentSchemas[e.key], asNode(w.Dependencies[e.key]))
+			with = c.and(with, w.DependentSchemas[e.key])
 		}
-		if inner := c.check(with, e.to); inner != nil && e.to == nothing {
-			found.addf(r, "", "the writer allows the property %.100q, but the reader does not", e.key)
-		} else {
-			found.add(inner)
-		}
+		found.add(c.check(with, e.to))
 	}
 }

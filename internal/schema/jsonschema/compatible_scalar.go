@@ -58,7 +58,7 @@ func decimal(number *big.Rat) string {
 
 type numberRange struct{ low, high bound }
 
-func rangeOf(t term) (r numberRange) {
+func (c *checker) rangeOf(t term) (r numberRange) {
 	tighten := func(b *bound, direction int, inclusive, exclusive *big.Rat) {
 		for _, other := range []bound{{inclusive, false}, {exclusive, true}} {
 			if other.implies(*b, direction) {
@@ -67,6 +67,7 @@ func rangeOf(t term) (r numberRange) {
 		}
 	}
 	for _, n := range t.nodes {
+		c.charge(wordsOf(limitsOf(n)...))
 		tighten(&r.low, lower, n.Minimum, n.ExclusiveMinimum)
 		tighten(&r.high, upper, n.Maximum, n.ExclusiveMaximum)
 	}
@@ -80,11 +81,12 @@ func (r numberRange) empty() bool {
 	return r.high.value != nil && r.low.implies(bound{r.high.value, !r.high.exclusive}, lower)
 }
 
-func checkNumber(found *problems, t term, r node) {
-	have := rangeOf(t)
+func (c *checker) checkNumber(found *problems, t term, r node) {
+	c.charge(wordsOf(limitsOf(r)...))
+	have := c.rangeOf(t)
 	limit := func(keyword string, have bound, value *big.Rat, direction int) {
 		if !have.implies(bound{value, strings.HasPrefix(keyword, "exclusive")}, direction) {
-			found.addf(r, keyword, "the reader's %s is %s, but the writer has %s",
+			c.addf(found, r, keyword, "the reader's %s is %s, but the writer has %s",
 				keyword, decimal(value), have)
 		}
 	}
@@ -100,7 +102,7 @@ func checkNumber(found *problems, t term, r node) {
 	}
 	if (t.kinds&fractions != 0 || !multiple(big.NewRat(1, 1))) &&
 		!slices.ContainsFunc(t.nodes, func(w node) bool { return multiple(w.MultipleOf) }) {
-		found.addf(r, "multipleOf", "the reader requires a multiple of %s, but the writer does not",
+		c.addf(found, r, "multipleOf", "the reader requires a multiple of %s, but the writer does not",
 			decimal(r.MultipleOf))
 	}
 }
@@ -143,10 +145,10 @@ func sizeRange(t term, keywords countKeywords) counts {
 	return c
 }
 
-func checkCounts(found *problems, have counts, r node, keywords countKeywords) {
+func (c *checker) checkCounts(found *problems, have counts, r node, keywords countKeywords) {
 	want := have.within(keywords.of(r))
 	if keyword := "min" + keywords.suffix; want.low != have.low {
-		found.addf(r, keyword, "the reader's %s is %d, but the writer allows %d",
+		c.addf(found, r, keyword, "the reader's %s is %d, but the writer allows %d",
 			keyword, want.low, have.low)
 	}
 	if keyword := "max" + keywords.suffix; want.high != have.high {
@@ -154,16 +156,16 @@ func checkCounts(found *problems, have counts, r node, keywords countKeywords) {
 		if have.high == math.MaxInt {
 			allowed = "has no limit"
 		}
-		found.addf(r, keyword, "the reader's %s is %d, but the writer %s", keyword, want.high, allowed)
+		c.addf(found, r, keyword, "the reader's %s is %d, but the writer %s", keyword, want.high, allowed)
 	}
 }
 
-func checkString(found *problems, t term, r node) {
-	checkCounts(found, sizeRange(t, lengthKeywords), r, lengthKeywords)
+func (c *checker) checkString(found *problems, t term, r node) {
+	c.checkCounts(found, sizeRange(t, lengthKeywords), r, lengthKeywords)
 	if r.Pattern != nil && !slices.ContainsFunc(t.nodes, func(w node) bool {
-		return w.Pattern != nil && w.Pattern.String() == r.Pattern.String()
+		return w.Pattern != nil && w.Pattern.text == r.Pattern.text
 	}) {
-		found.addf(r, "pattern", "it cannot be proved that the writer's strings match the reader's "+
-			"pattern %.200q, which the writer does not have", r.Pattern)
+		c.addf(found, r, "pattern", "it cannot be proved that the writer's strings match the reader's "+
+			"pattern %.200q, which the writer does not have", r.Pattern.text)
 	}
 }

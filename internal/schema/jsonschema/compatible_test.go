@@ -12,6 +12,14 @@ import (
 var expand = strings.NewReplacer("'", `"`, "CLOSED", `"additionalProperties":false`,
 	"INT", `{"type":"integer"}`, "STR", `{"type":"string"}`, "D2020,", draft2020).Replace
 
+// events returns a discriminated union as Pydantic writes it, with more properties for each class.
+func events(paid, sent string) string {
+	const class = `'%[1]s':{'type':'object',CLOSED,'required':['id'],` +
+		`'properties':{'kind':{'const':'%[1]s','default':'%[1]s'},'id':INT%s}}`
+	return `{'oneOf':[{'$ref':'#/$defs/paid'},{'$ref':'#/$defs/sent'}],'$defs':{` +
+		fmt.Sprintf(class, "paid", paid) + "," + fmt.Sprintf(class, "sent", sent) + `}}`
+}
+
 // TestEvolutions checks each change in both directions. An empty result means compatible.
 func TestEvolutions(t *testing.T) {
 	const (
@@ -56,6 +64,21 @@ func TestEvolutions(t *testing.T) {
 		{`{'contains':INT}`, `{'contains':{'type':'number'}}`, "", "#/contains"},
 		{`{'dependencies':{'a':['b','c']}}`, `{D2020,'dependentRequired':{'a':['b']}}`, "", `"c" if "a"`},
 		{`{'not':STR,'minimum':2}`, `{'not':STR}`, "", "#/minimum"},
+		{`{'not':{'type':'number'}}`, `{'not':INT}`, "", "#/not"},
+		{`{'not':{'type':'string','maxLength':5}}`, `{'not':{'type':'string','maxLength':3}}`,
+			"", "#/not"},
+		{`{'not':{'required':['a']}}`, `{'not':{'required':['a','b']}}`, "", "#/not"},
+		{`{'not':{'not':INT}}`, `{'not':{'not':{'type':'number'}}}`, "", "#/not"},
+		{`{'not':{'type':'object'}}`,
+			`{'not':{'type':'object','required':['a'],'properties':{'a':{'default':1}}}}`, "", "#/not"},
+		{`{}`, `{'if':{'required':['a'],'properties':{'a':{'default':1}}},'else':false}`, "#/if", ""},
+		{events("", ""), events(`,'note':STR`, ""), "", `the property "note"`},
+		{events(`,'next':{'$ref':'#'}`, ""), events(`,'next':{'$ref':'#'}`, `,'note':STR`),
+			"", `the property "note"`},
+		{`{'items':{'$ref':'http://example.com/a'},'maxItems':1}`,
+			`{'items':{'$ref':'http://example.com/a'}}`, "", "#/maxItems"},
+		{`{'$ref':'http://example.com/a'}`, `{'$ref':'http://example.com/b'}`, "#/$ref", "#/$ref"},
+		{`{'anyOf':[INT,{'$ref':'#'}]}`, `INT`, "refers to itself", "refers to itself"},
 		{`{'if':` + a + `,'then':{'maxProperties':1}}`, `{'if':` + a + `,'then':{'maxProperties':2}}`,
 			"", "#/then/maxProperties"},
 		{`{'oneOf':[` + tagA + `]}`, `{'oneOf':[` + tagB + `,` + tagA + `]}`, "", "no alternative"},
@@ -95,7 +118,7 @@ func TestChangedReference(t *testing.T) {
 
 func TestCheckIsBounded(t *testing.T) {
 	suite.LongOnly(t)
-	reader := mustParse(t, chain(60, `{"allOf":[NEXT,NEXT]}`, `{"type":"integer"}`))
-	writer := mustParse(t, chain(60, `{"anyOf":[NEXT,NEXT]}`, `{"minimum":1}`))
+	reader := mustParse(t, chain(300, `{"allOf":[NEXT,NEXT]}`, `{"type":"integer"}`))
+	writer := mustParse(t, chain(300, `{"anyOf":[NEXT,NEXT]}`, `{"minimum":1}`))
 	expectProblem(t, reader, writer, "too complex")
 }

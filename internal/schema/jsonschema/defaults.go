@@ -3,16 +3,18 @@ package jsonschema
 // WithDefaults returns a document with the defaults of the required properties that it lacks, as
 // CanRead assumes. It follows $ref, allOf, properties and items, and does not validate.
 func (s *Schema) WithDefaults(document []byte) ([]byte, error) {
-	value, err := parseValue(document, true)
+	var value *Value
+	f := filler{borrowed: map[*Value]bool{}}
+	f.steps = stepsMin + stepsPerByte*len(document)
+	err := catch(func() {
+		parseDocument(&meter{}, document) // for its checks
+		value = parseValue(&f.meter, string(document))
+		f.fill(value, s.document)
+	})
 	if err != nil {
 		return nil, err
 	}
-	f := filler{borrowed: map[*Value]bool{}}
-	f.steps = stepsMin + stepsPerByte*len(document)
-	if err := catch(func() { f.fill(value, s.document) }); err != nil {
-		return nil, err
-	}
-	return value.append(nil, false), nil
+	return value.append(nil, compact), nil
 }
 
 type filler struct {
@@ -24,7 +26,8 @@ func (f *filler) fill(v, subschema *Value) {
 	if subschema == nil || v.Members == nil && v.Items == nil || f.borrowed[v] {
 		return
 	}
-	defer f.descend()()
+	f.descend()
+	defer f.ascend()
 	properties := subschema.Get("properties")
 	f.charge(1 + len(subschema.Members)/8)
 	f.fill(v, subschema.Ref)
@@ -39,14 +42,15 @@ func (f *filler) fill(v, subschema *Value) {
 		return
 	}
 	required := itemsIn(subschema.Get("required"))
-	f.charge(1 + (len(v.Members)+len(required))*(len(v.Members)+len(properties.Members))/64)
+	f.charge(1 + len(v.Members) + len(required))
 	for _, m := range v.Members {
 		f.fill(m.Value, properties.Get(m.Key))
 	}
 	for _, name := range required {
 		if d := properties.Get(name.Text()).Get("default"); d != nil && v.Get(name.Text()) == nil {
-			f.charge(len(d.append(nil, false)) / 4)
-			v.Members, f.borrowed[d] = append(v.Members, Member{name.Text(), d, name.literal}), true
+			f.hold(2 * (len(name.literal) + len(d.append(nil, compact)))) // for the result
+			v.add(&f.meter, Member{name.Text(), d, name.literal})
+			f.borrowed[d] = true
 		}
 	}
 }

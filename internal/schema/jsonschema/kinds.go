@@ -1,10 +1,6 @@
 package jsonschema
 
-import (
-	"encoding/json"
-	"math/big"
-	"strings"
-)
+import "strings"
 
 // kinds is a set of JSON types, in which integers are apart from other numbers.
 type kinds uint8
@@ -21,6 +17,10 @@ const (
 	numbers  = integers | fractions
 	allKinds = objects<<1 - 1
 )
+
+// typeKinds has the values of the keyword type.
+var typeKinds = map[string]kinds{"null": nulls, "boolean": booleans, "integer": integers,
+	"number": numbers, "string": texts, "array": arrays, "object": objects}
 
 var kindNames = []struct {
 	name string
@@ -49,60 +49,51 @@ func (k kinds) each(yield func(kinds) bool) {
 	}
 }
 
-// typeOf returns what the keyword type of n allows.
-func typeOf(n node) (k kinds) {
-	if n.Types == nil {
-		return allKinds
-	}
-	for _, name := range n.Types.ToStrings() {
-		for _, named := range kindNames {
-			if named.name == name {
-				k |= named.kinds
-			}
-		}
+// widened returns the type of a value of one kind, for a message.
+func (k kinds) widened() kinds {
+	if k&numbers != 0 {
+		return numbers
 	}
 	return k
 }
 
-func kindOf(v any) kinds {
-	switch v := v.(type) {
-	case bool:
+// kindOf returns the kind of a JSON value, or of the one that a bracket begins.
+func kindOf(literal string) kinds {
+	switch literal[0] {
+	case 'n':
+		return nulls
+	case 't', 'f':
 		return booleans
-	case json.Number:
-		if number, _ := new(big.Rat).SetString(string(v)); number.IsInt() {
-			return integers
-		}
-		return fractions
-	case string:
+	case '"':
 		return texts
-	case []any:
+	case '[':
 		return arrays
-	case map[string]any:
+	case '{':
 		return objects
 	}
-	return nulls
+	if strings.ContainsAny(literal, ".Ee") && parseNumber(literal).canonical().exponent < 0 {
+		return fractions
+	}
+	return integers
 }
 
 // kindsOf returns a superset of the kinds that n accepts.
 func (c *checker) kindsOf(n node) kinds {
 	k, known := c.kinds[n]
-	if known || n.Bool != nil && !*n.Bool {
+	if known {
 		return k
 	}
-	if k = typeOf(n); n.MultipleOf != nil && n.MultipleOf.IsInt() {
+	k = n.Type
+	if n.MultipleOf != nil && n.MultipleOf.IsInt() {
 		k &^= fractions
 	}
-	if values, ok := valuesOf(n); ok {
-		var union kinds
-		for _, v := range values {
-			union |= kindOf(v)
-		}
-		k &= union
+	if n.Enum != nil {
+		k &= n.Enum.kinds
 	}
 	for _, inner := range conjuncts(n) {
 		k &= c.kindsOf(inner)
 	}
-	for _, branches := range [][]node{n.AnyOf, n.OneOf} {
+	for _, branches := range [][]node{n.AnyOf.all(), n.OneOf.all()} {
 		var union kinds
 		for _, branch := range branches {
 			union |= c.kindsOf(branch)

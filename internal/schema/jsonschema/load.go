@@ -2,10 +2,10 @@ package jsonschema
 
 import (
 	"cmp"
-	"errors"
+	"encoding/json"
 	"fmt"
 	"net/url"
-	"strconv"
+	"regexp"
 	"strings"
 
 	"odradek/internal/schema"
@@ -17,183 +17,257 @@ const (
 	baseURL = "registry:///_/_/_/_/_/_/_/_/"
 	rootURL = baseURL + "_root"
 
-	// The library's compiler takes quadratic time in the number of subschemas, and keeps the URL of
-	// each. These limits include the imports.
-	subschemasMax = 20_000
-	pathBytesMax  = 8 << 20
+	resourceBytes = 96 + 3*entryBytes
 )
 
-var errNoImport = errors.New("no such import")
+// document is the root schema or an import.
+type document struct {
+	name string // empty for the root
+	url  string
+	root *Value
+}
 
-// loader gives the library the root and its imports, and nothing else.
+// resource is a document, or a subschema with an $id. References in it are relative to its URL.
+type resource struct {
+	dialect
+	url      string
+	root     *Value
+	document *document
+	// dynamic has the subschemas with a $dynamicAnchor, once the compiler has entered the resource.
+	dynamic map[string]node
+}
+
+// loader finds the targets of references in the root and its imports, and nowhere else. Of several
+// subschemas with one name, the first counts.
 type loader struct {
-	byName map[string]string // the URL of each import
-	byURL  map[string]*Value
-	names  []string // in the order of the imports
+	meter
+	// flaw is the first fault that Parse tolerates, but CheckNew does not.
+	flaw error
 
-	anchors    []string // the locations of $dynamicAnchor
-	links      links
-	subschemas int
-	pathBytes  int
+	documents  []*document // the root is first
+	byName     map[string]*Value
+	byURL      map[string]*Value
+	resources  map[*Value]*resource
+	ids        map[scoped]*Value      // by document
+	anchors    map[scoped]*Value      // by resource
+	extensible map[*resource][]*Value // the subschemas with a $dynamicAnchor
+	// deferred are the values of unknown keywords, which are indexed last.
+	deferred []*Value
 }
 
-func newLoader(root *Value, imports []schema.Import) (*loader, error) {
-	l := &loader{byName: map[string]string{}, byURL: map[string]*Value{rootURL: root}}
-	l.links = links{resources: map[string]*Value{}, anchors: map[string]bool{}}
-	base := resolve(rootURL, idOf(root))
-	documents := []string{rootURL}
-	for i, imported := range imports {
-		document, err := parseValue([]byte(imported.Text), false)
-		if err != nil {
-			return nil, fmt.Errorf("reference %.200q: %w", imported.Name, err)
-		}
-		name, _, _ := strings.Cut(imported.Name, "#")
-		if name == "" || l.byName[name] != "" {
-			continue
-		}
-		at := cmp.Or(resolve(base, name), resolve(rootURL, name), baseURL+url.QueryEscape(name))
-		if l.byURL[at] != nil || at == base {
-			at += "?" + strconv.Itoa(i)
-		}
-		l.byName[name], l.byURL[at] = at, document
-		l.names, documents = append(l.names, name), append(documents, at)
-	}
-	for _, at := range documents {
-		l.alias(resolve(at, idOf(l.byURL[at])), l.byURL[at])
-	}
-	return l, nil
+// scoped is a name within the document or resource with a given root.
+type scoped struct {
+	root *Value
+	name string
 }
 
-func (l *loader) alias(at string, document *Value) {
-	if at != "" && l.byURL[at] == nil {
-		l.byURL[at] = document
+func newLoader(source schema.Source) *loader {
+	l := &loader{
+		meter:      meter{steps: parseStepsMax},
+		byName:     map[string]*Value{},
+		byURL:      map[string]*Value{},
+		resources:  map[*Value]*resource{},
+		ids:        map[scoped]*Value{},
+		anchors:    map[scoped]*Value{},
+		extensible: map[*resource][]*Value{},
 	}
+	root := l.parse(source.Text)
+	l.documents = []*document{{url: rootURL, root: root}}
+	base := l.join(rootURL, idOf(root))
+	l.addURL(base, root)
+	for _, imported := range source.Imports {
+		if err := catch(func() { l.addImport(base, imported) }); err != nil {
+			abortf("reference %.200q: %w", imported.Name, err)
+		}
+	}
+	for _, d := range l.documents {
+		l.addURL(l.join(d.url, idOf(d.root)), d.root)
+	}
+	for _, d := range l.documents {
+		l.index(d.root, &resource{dialect: dialect{draft: 7}, url: d.url, document: d})
+	}
+	for i := 0; i < len(l.deferred); i++ {
+		l.index(l.deferred[i], l.resourceOf(l.deferred[i]))
+	}
+	return l
+}
+
+func (l *loader) addImport(base string, imported schema.Import) {
+	l.hold(resourceBytes + textBytes(imported.Name))
+	root := l.parse(imported.Text)
+	name, _, _ := strings.Cut(imported.Name, "#")
+	if name == "" || l.byName[name] != nil {
+		return
+	}
+	d := &document{name: name, url: l.join(base, name), root: root}
+	l.documents = append(l.documents, d)
+	l.byName[name] = root
+	l.addURL(d.url, root)
+}
+
+func (l *loader) addURL(at string, v *Value) {
+	l.hold(textBytes(at))
+	addFirst(l.byURL, at, v)
+}
+
+func addFirst[K comparable](values map[K]*Value, key K, v *Value) {
+	if values[key] == nil {
+		values[key] = v
+	}
+}
+
+var stringOrNonFinite = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|NaN|[+-]?Infinity`)
+
+// parse reads JSON as Confluent's registry does. That turns NaN and the infinities, which Python
+// writes, into strings, and ignores what follows the first value.
+func (l *loader) parse(text string) *Value {
+	err := checkJSON([]byte(text))
+	if err == nil {
+		return parseValue(&l.meter, text)
+	}
+	l.hold(textBytes(text))
+	text = stringOrNonFinite.ReplaceAllStringFunc(text, func(literal string) string {
+		if literal[0] == '"' {
+			return literal
+		}
+		return `"` + strings.TrimPrefix(literal, "+") + `"`
+	})
+	var first json.RawMessage
+	if json.NewDecoder(strings.NewReader(text)).Decode(&first) != nil || checkJSON(first) != nil {
+		panic(abort{err})
+	}
+	l.flaw = cmp.Or(l.flaw, checkJSON([]byte(text)))
+	return parseValue(&l.meter, string(first))
 }
 
 func idOf(v *Value) string { return cmp.Or(v.Get("$id").Text(), v.Get("id").Text()) }
 
-// resolve returns the URL of a reference without its fragment, or "" if it has none.
-func resolve(base, reference string) string {
+// index records the resources and anchors of a subschema, or of a list of them.
+func (l *loader) index(v *Value, r *resource) {
+	r = l.identify(v, r)
+	for _, item := range v.Items {
+		l.index(item, r)
+	}
+	for _, m := range v.Members {
+		switch m.Key {
+		case "const", "enum", "default", "examples":
+		case "properties", "patternProperties", "definitions", "$defs", "dependencies",
+			"dependentSchemas":
+			for _, named := range m.Value.Members {
+				l.index(named.Value, r)
+			}
+		default:
+			if _, known := keywords[m.Key]; known {
+				l.index(m.Value, r)
+			} else if len(m.Value.Members)+len(m.Value.Items) > 0 {
+				l.deferred = append(l.deferred, m.Value)
+			}
+		}
+	}
+}
+
+// identify records the names of v, and returns its resource.
+func (l *loader) identify(v *Value, r *resource) *resource {
+	d := l.dialectOf(v, r)
+	name, fragment, _ := strings.Cut(d.idOf(v), "#")
+	hidden := d.draft < 2019 && v.Get("$ref") != nil
+	at := r.url
+	if name != "" && !hidden {
+		at = l.join(r.url, name)
+	}
+	if at != r.url || v.parent == nil {
+		l.hold(resourceBytes)
+		r = &resource{dialect: d, url: at, root: v, document: r.document}
+		l.resources[v] = r
+		addFirst(l.ids, scoped{r.document.root, at}, v)
+		l.addURL(at, v)
+	}
+	dynamic := v.Get("$dynamicAnchor").Text()
+	for _, anchor := range []string{unescape(fragment), v.Get("$anchor").Text(), dynamic} {
+		if anchor != "" {
+			l.hold(2 * entryBytes)
+			addFirst(l.anchors, scoped{r.root, anchor}, v)
+		}
+	}
+	if dynamic != "" && r.draft >= 2020 {
+		l.extensible[r] = append(l.extensible[r], v)
+	}
+	return r
+}
+
+// resourceOf returns the innermost resource that contains v.
+func (l *loader) resourceOf(v *Value) *resource {
+	for l.resources[v] == nil {
+		l.charge(1)
+		v = v.parent
+	}
+	return l.resources[v]
+}
+
+// join returns the URL of a reference, without its fragment.
+func (l *loader) join(base, reference string) string {
+	l.charge(8 + (len(base)+len(reference))/8)
 	reference, _, _ = strings.Cut(reference, "#")
-	b, baseErr := url.Parse(base)
+	if reference == "" {
+		return base
+	}
 	r, err := url.Parse(reference)
-	if baseErr != nil || err != nil || !r.IsAbs() && (!b.IsAbs() || b.Opaque != "") {
-		return ""
+	if err != nil {
+		return baseURL + url.QueryEscape(reference)
+	}
+	b, err := url.Parse(base)
+	if err != nil || b.Opaque != "" {
+		b, _ = url.Parse(rootURL) // it is valid
 	}
 	return b.ResolveReference(r).String()
 }
 
-// Load implements the library's URLLoader.
-func (l *loader) Load(at string) (any, error) {
-	document := l.byURL[at]
-	if document == nil {
-		return nil, errNoImport
+// findResource returns the root of the resource with a name, or nil. The exact name of an import
+// selects it, whatever the base. Otherwise the names are relative to the base, like the reference.
+func (l *loader) findResource(from *resource, name string) *Value {
+	if name == "" {
+		return from.root
 	}
-	return l.convert(document, at+"#", resolve(at, idOf(document)), false)
+	at := l.join(from.url, name)
+	if v := cmp.Or(l.byName[name], l.ids[scoped{from.document.root, at}], l.byURL[at]); v != nil {
+		return v
+	}
+	for _, d := range l.documents[1:] {
+		if l.join(from.url, d.name) == at {
+			l.addURL(at, d.root)
+			return d.root
+		}
+	}
+	return nil
 }
 
-// convert is like Value.plain for a subschema, or for an object of subschemas if named is set. It
-// counts them, and binds references to imports.
-func (l *loader) convert(v *Value, location, base string, named bool) (any, error) {
-	if _, boolean := v.Scalar.(bool); boolean || v.Members != nil && !named {
-		l.subschemas++
+// findFragment returns the target of a pointer or an anchor in a resource, or nil.
+func (l *loader) findFragment(root *Value, fragment string) *Value {
+	name := unescape(fragment)
+	anchored := l.anchors[scoped{root, name}]
+	if name != "" && name[0] != '/' {
+		return anchored
 	}
-	if l.pathBytes += len(location); v.Members != nil {
-		l.pathBytes += len(base)
+	if target := cmp.Or(root.at(name), anchored); target != nil {
+		return target
 	}
-	if l.subschemas > subschemasMax || l.pathBytes > pathBytesMax {
-		return nil, fmt.Errorf("the schema and its references have more than %d subschemas, or "+
-			"their paths exceed %d bytes", subschemasMax, pathBytesMax)
+	// Confluent's registry reads + as a space, ignores a final slash, and finds definitions in $defs.
+	name = strings.TrimRight(unescape(strings.ReplaceAll(fragment, "+", " ")), "/")
+	if rest, inDefs := strings.CutPrefix(name, "/$defs/"); inDefs && root.at(name) == nil {
+		return root.at("/definitions/" + rest)
 	}
-	if v.Members != nil {
-		if id := idOf(v); id != "" && !strings.HasSuffix(location, "#") {
-			base = resolve(base, id)
-		}
-		return l.convertObject(v, location, base, named)
-	} else if v.Items == nil {
-		return v.Scalar, nil
-	}
-	array := make([]any, len(v.Items))
-	for i, item := range v.Items {
-		var err error
-		if array[i], err = l.convert(item, location+"/"+strconv.Itoa(i), base, false); err != nil {
-			return nil, err
-		}
-	}
-	return array, nil
+	return root.at(name)
 }
 
-func (l *loader) convertObject(v *Value, location, base string, named bool) (_ any, err error) {
-	object, inRoot := make(map[string]any, len(v.Members)), strings.HasPrefix(location, rootURL+"#")
-	if inRoot && l.links.resources[base] == nil {
-		l.links.resources[base] = v
+// unescape decodes the fragment of a URL, unless that is malformed.
+func unescape(fragment string) string {
+	if plain, err := url.PathUnescape(fragment); err == nil {
+		return plain
 	}
-	for _, m := range v.Members {
-		keyword, text := m.Key, m.Value.Text()
-		if named {
-			keyword = ""
-		}
-		inner := location + "/" + url.PathEscape(escapeToken(m.Key))
-		switch keyword {
-		case "const", "enum":
-			object[m.Key] = m.Value.plain()
-		case "properties", "patternProperties", "definitions", "$defs", "dependencies",
-			"dependentSchemas":
-			object[m.Key], err = l.convert(m.Value, inner, base, true)
-		default:
-			object[m.Key], err = l.convert(m.Value, inner, base, false)
-		}
-		if err == nil && text != "" && (keyword == "$ref" || keyword == "$schema") {
-			object[m.Key], err = l.bind(base, text)
-		} else if text != "" && keyword == "$dynamicAnchor" {
-			l.anchors = append(l.anchors, location)
-		}
-		if err != nil {
-			return nil, err
-		}
-		if text, ok := object[m.Key].(string); ok && inRoot {
-			l.links.note(base, keyword, text)
-		}
-	}
-	return object, nil
+	return fragment
 }
 
-// bind returns the URL for a reference. The exact name of an import selects it, whatever the base.
-// Otherwise the names are relative to the base, like the reference.
-func (l *loader) bind(base, reference string) (string, error) {
-	name, _, _ := strings.Cut(reference, "#")
-	if at := l.byName[name]; at != "" {
-		return at + reference[len(name):], nil
-	} else if name == "" {
-		return reference, nil
-	}
-	target := resolve(base, name)
-	if target == "" { // the library would take it for a reference to the base itself
-		return "", unresolved(name)
-	}
-	for _, name := range l.names {
-		if l.byURL[target] != nil || l.pathBytes > pathBytesMax {
-			break
-		}
-		if l.pathBytes += len(name); resolve(base, name) == target {
-			l.alias(target, l.byURL[l.byName[name]])
-		}
-	}
-	return reference, nil
-}
-
-// value returns the subschema at a location of the library, or nil if it is in a metaschema.
-func (l *loader) value(location string) *Value {
-	at, fragment, _ := strings.Cut(location, "#")
-	pointer, _ := url.PathUnescape(fragment)
-	return l.byURL[at].at(pointer)
-}
-
-func unresolved(name string) error {
+func unresolved(at string) error {
 	return fmt.Errorf("cannot resolve %.200q: files and URLs are never read; register that schema "+
-		"and add a reference with this name, or for $schema use draft 4, 6, 7, 2019-09 or 2020-12",
-		shorten(name))
+		"and add a reference with this name", strings.TrimPrefix(at, baseURL))
 }
-
-// shorten removes the artificial base from the URLs in a text.
-var shorten = strings.NewReplacer(rootURL, "", baseURL, "").Replace

@@ -19,20 +19,14 @@ type rule struct {
 	keyword string // of rest
 	// evaluators are the node and, for unevaluatedProperties, subschemas that apply in place.
 	evaluators []node
-	patterns   []rulePattern // of all evaluators
-}
-
-// rulePattern is a key of the patternProperties of an evaluator.
-type rulePattern struct {
-	*pattern
-	owner node
-	to    node // nil unless the rule's node is the owner
+	// patterns are those of all evaluators. Only the node's own have their subschemas.
+	patterns []patternProperty
 }
 
 // ruleOf returns the rule of n for the values of t. For a writer it is no stricter than the truth,
 // and for a reader no laxer.
 func (c *checker) ruleOf(n node, t term, reader bool) rule {
-	r := rule{node: n, rest: asNode(n.AdditionalProperties), keyword: "additionalProperties",
+	r := rule{node: n, rest: n.AdditionalProperties, keyword: "additionalProperties",
 		evaluators: []node{n}}
 	if r.rest == nil && n.UnevaluatedProperties != nil {
 		r.rest, r.keyword = n.UnevaluatedProperties, "unevaluatedProperties"
@@ -43,12 +37,14 @@ func (c *checker) ruleOf(n node, t term, reader bool) rule {
 		if e != n && (e.AdditionalProperties != nil || e.UnevaluatedProperties != nil) {
 			r.rest = nil
 		}
-		for _, p := range patternsOf(e) {
-			if e == n {
-				r.patterns = append(r.patterns, rulePattern{p, e, n.PatternProperties[p]})
-			} else {
-				r.patterns = append(r.patterns, rulePattern{p, e, nil})
+		if e.remote != "" && !reader && n.AdditionalProperties == nil { // it may evaluate anything
+			r.rest = nil
+		}
+		for _, p := range e.PatternProperties {
+			if e != n {
+				p.to = nil
 			}
+			r.patterns = append(r.patterns, p)
 		}
 	}
 	return r
@@ -58,8 +54,8 @@ func (c *checker) ruleOf(n node, t term, reader bool) rule {
 func (c *checker) evaluators(n node, t term, certainly bool) []node {
 	nodes, seen := []node{n}, map[node]bool{}
 	for i := 0; i < len(nodes); i++ {
-		decided := c.count(t, nodes[i].OneOf) > 0
-		for _, e := range c.edges(nodes[i]) {
+		decided := len(c.held(t, nodes[i].OneOf)) > 0
+		for _, e := range nodes[i].edges {
 			c.charge(1)
 			include := e.inPlace && !certainly
 			switch e.keyword {
@@ -89,7 +85,7 @@ func (c *checker) applied(r rule, name string) (nodes []node, rest bool) {
 	rest = !slices.ContainsFunc(r.evaluators, func(e node) bool { return e.Properties[name] != nil })
 	nodes = []node{r.Properties[name]}
 	for _, p := range r.patterns {
-		if c.run(p.owner, func() bool { return p.MatchString(name) }) {
+		if p.matches(&c.meter, name) {
 			nodes, rest = append(nodes, p.to), false
 		}
 	}
@@ -97,11 +93,6 @@ func (c *checker) applied(r rule, name string) (nodes []node, rest bool) {
 		return []node{r.rest}, true
 	}
 	return nodes, false
-}
-
-func sortedSet(names []string) []string {
-	slices.Sort(names)
-	return slices.Compact(names)
 }
 
 func (c *checker) objectOf(t term) (o object) {
@@ -114,21 +105,25 @@ func (c *checker) objectOf(t term) (o object) {
 	return o
 }
 
-func (o object) declares(name string) bool {
-	_, found := slices.BinarySearch(o.declared, name)
-	return found
+func (o object) declares(name string) bool { return inSet(o.declared, name) }
+func (o object) requires(name string) bool { return inSet(o.required, name) }
+
+// bytes estimates the memory of o, which a recursion holds at each level.
+func (o object) bytes() int {
+	bytes := 16 * (cap(o.declared) + cap(o.required))
+	for _, r := range o.rules {
+		bytes += r.bytes()
+	}
+	return bytes
 }
 
-func (o object) requires(name string) bool {
-	_, found := slices.BinarySearch(o.required, name)
-	return found
-}
+func (r rule) bytes() int { return 2*entryBytes + 8*cap(r.evaluators) + 16*cap(r.patterns) }
 
 // property returns the term of a property's value.
 func (c *checker) property(o object, name string) term {
 	var nodes []node
 	for _, r := range o.rules {
-		if r.PropertyNames != nil && !c.accepts(r.PropertyNames, name) {
+		if r.PropertyNames != nil && !c.acceptsName(r.PropertyNames, name) {
 			return term{}
 		}
 		applied, _ := c.applied(r, name)
@@ -139,7 +134,7 @@ func (c *checker) property(o object, name string) term {
 
 // undeclared returns terms that cover the values of undeclared properties whose names match p,
 // unless that is nil, and none of the exempt patterns.
-func (c *checker) undeclared(o object, p *pattern, exempt []rulePattern) []term {
+func (c *checker) undeclared(o object, p *pattern, exempt []patternProperty) []term {
 	terms := []term{everything}
 	for _, r := range o.rules {
 		c.charge(len(r.patterns) * (1 + len(exempt)) / 8)
@@ -150,7 +145,7 @@ func (c *checker) undeclared(o object, p *pattern, exempt []rulePattern) []term 
 				break
 			}
 			if (p == nil || p.overlaps(q.pattern)) &&
-				!slices.ContainsFunc(exempt, func(e rulePattern) bool { return e.text == q.text }) {
+				!slices.ContainsFunc(exempt, func(e patternProperty) bool { return e.text == q.text }) {
 				cases = append(cases, q.to)
 			}
 		}
@@ -171,6 +166,8 @@ func (c *checker) undeclared(o object, p *pattern, exempt []rulePattern) []term 
 // noObject reports whether t provably has no object.
 func (c *checker) noObject(t term) bool {
 	o := c.objectOf(t)
+	c.hold(o.bytes())
+	defer c.release(o.bytes())
 	return sizeRange(t, propertyKeywords).within(new(len(o.required)), nil).empty() ||
 		slices.ContainsFunc(o.required, func(name string) bool { return c.empty(c.property(o, name)) })
 }

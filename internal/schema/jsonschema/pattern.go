@@ -1,154 +1,214 @@
 package jsonschema
 
 import (
+	"errors"
 	"fmt"
 	"regexp"
 	"regexp/syntax"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/dlclark/regexp2"
-	library "github.com/santhosh-tekuri/jsonschema/v6"
+	"github.com/dlclark/regexp2/v2"
 )
 
 const (
-	instructionsMax      = 1_000_000 // of all patterns of a schema
-	backtrackingBytesMax = 10_000
+	// programBytesMax bounds the syntax tree or the program of one pattern.
+	programBytesMax = 24 << 20
+	// keptBytesMax bounds the programs that a schema keeps. Others are compiled for each use.
+	keptBytesMax = 64 << 20
 
-	// spaces is \s of ECMA-262, without the brackets.
-	spaces = `\t-\r\p{Z}\x{FEFF}`
+	// backtrackingMax bounds the time of one validation in patterns that RE2 cannot run.
+	backtrackingMax = time.Second
+	// backtrackingSlotsMax bounds the stack of one such match, in words.
+	backtrackingSlotsMax = 1 << 20
+	backtrackingBytesMax = 10_000 // of such a pattern
 )
 
-// patterns compiles the regular expressions of one schema.
+var errBacktracking = errors.New("validation exceeds its time limit in the pattern")
+
+// patterns has the regular expressions of one schema.
 type patterns struct {
-	meter        *meter
-	known        map[string]*pattern
-	instructions int
+	known map[string]*pattern
+	list  []*pattern
 }
 
-// pattern is an ECMA-262 regular expression. It runs on RE2, in linear time, unless it needs
-// lookaround, backreferences or large counts.
+// pattern is a regular expression. It runs in linear time, unless it needs lookaround,
+// backreferences or large counts. It is compiled on first use, which in a registry is rare.
 type pattern struct {
-	text         string
-	meter        *meter
-	linear       *regexp.Regexp
-	size         int
-	prefix       string // what every matching string begins with
-	backtracking *regexp2.Regexp
+	text   string
+	prefix string // what every matching string begins with
+	err    error  // why it cannot be evaluated
+
+	size         int // the instructions that can run for each character
+	programBytes int
+	compileSteps int // zero if the program is kept
+	timed        bool
+	program      func() (matcher, error)
 }
 
-func (ps *patterns) compile(text string) (_ library.Regexp, err error) {
+type matcher func(string) (bool, error)
+
+func (ps *patterns) add(m *meter, text string) *pattern {
 	if p := ps.known[text]; p != nil {
-		return p, nil
+		return p
 	}
-	p := &pattern{text: text, meter: ps.meter, size: len(text)}
-	translated := translate(text)
-	tree, unsupported := syntax.Parse(translated, syntax.Perl)
-	if unsupported == nil {
-		p.size, p.prefix = programSize(tree), anchoredPrefix(tree)
+	p := &pattern{text: text}
+	if err := p.plan(m); err != nil {
+		p.err = fmt.Errorf("cannot evaluate the pattern %.200q: %.200s; rewrite it", text, err.Error())
+		m.hold(textBytes(p.err.Error()))
 	}
-	switch ps.instructions += p.size; {
-	case ps.instructions > instructionsMax:
-		err = fmt.Errorf("the schema's patterns exceed %d instructions", instructionsMax)
-	case unsupported == nil:
-		p.linear, err = regexp.Compile(translated)
-	case len(text) > backtrackingBytesMax:
-		err = fmt.Errorf("a pattern that RE2 cannot run is limited to %d bytes", backtrackingBytesMax)
-	default:
-		p.backtracking, err = regexp2.Compile(text, regexp2.ECMAScript|regexp2.Unicode)
-		if err == nil {
-			p.backtracking.MatchTimeout = backtrackingMax
+	m.hold(320 + textBytes(p.prefix))
+	if ps.known == nil {
+		ps.known = map[string]*pattern{}
+	}
+	ps.known[text] = p
+	ps.list = append(ps.list, p)
+	return p
+}
+
+// reserve holds the memory of as many programs as fit.
+func (ps *patterns) reserve(m *meter) {
+	limit := min(m.bytes+keptBytesMax, heapBytesMax)
+	for _, p := range ps.list {
+		if p.err == nil && m.bytes+p.programBytes <= limit {
+			m.hold(p.programBytes)
+			p.program = sync.OnceValues(p.program)
+			p.compileSteps = 0
 		}
 	}
+}
+
+// plan checks the syntax and selects an engine.
+func (p *pattern) plan(m *meter) error {
+	t := translate(m, p.text)
+	if t.err != nil {
+		return t.err
+	}
+	expression := t.out.String()
+	if t.treeBytes() > programBytesMax {
+		return errPatternSize
+	}
+	m.hold(2 * len(expression))
+	p.compileSteps = t.parseSteps()
+	m.charge(p.compileSteps)
+	backtrackingBytes := t.backtrackingBytes()
+	tree, err := syntax.Parse(expression, syntax.Perl)
+	// The tree hides alternatives that RE2 has merged into a class.
+	p.timed = err != nil || !isFlat(tree) || strings.Contains(expression, "|")
+	if err == nil {
+		p.prefix = anchoredPrefix(tree)
+		p.size = programSize(tree)
+		p.programBytes = 1<<10 + t.treeBytes() + 100*p.size
+		// RE2 copies x for each count of x{1,1000}. If backtracking is linear too, size decides.
+		preferred := p.timed || p.programBytes <= backtrackingBytes
+		if preferred && p.programBytes <= programBytesMax {
+			p.timed = false
+			p.compileSteps += p.size
+			p.program = func() (matcher, error) { return compileLinear(expression) }
+			return nil
+		}
+	}
+	if p.timed && len(p.text) > backtrackingBytesMax {
+		return fmt.Errorf("a pattern that RE2 cannot run is limited to %d bytes", backtrackingBytesMax)
+	}
+	p.size = len(p.text)
+	p.programBytes = backtrackingBytes
+	p.compileSteps += 200 + 4*len(expression)
+	p.program = func() (matcher, error) { return p.compileBacktracking(expression) }
+	m.charge(p.compileSteps)
+	_, err = p.program()
+	return err
+}
+
+func compileLinear(expression string) (matcher, error) {
+	// The empty group prevents a one-pass program, which copies a class for each instruction.
+	program, err := regexp.Compile("()" + expression)
+	return func(s string) (bool, error) { return program.MatchString(s), nil }, err
+}
+
+func (p *pattern) compileBacktracking(expression string) (matcher, error) {
+	stack := regexp2.OptionMaxBacktrackingStackSize(backtrackingSlotsMax)
+	order := regexp2.OptionMaintainCaptureOrder()
+	program, err := regexp2.Compile(expression, regexp2.RE2, order, stack)
 	if err != nil {
 		return nil, err
 	}
-	ps.known[text] = p
-	return p, nil
+	if p.timed {
+		program.MatchTimeout = backtrackingMax
+	}
+	return program.MatchString, nil
 }
-
-func (p *pattern) String() string { return p.text }
 
 // overlaps reports whether a string may match both patterns.
 func (p *pattern) overlaps(q *pattern) bool {
 	return strings.HasPrefix(p.prefix, q.prefix) || strings.HasPrefix(q.prefix, p.prefix)
 }
 
-// MatchString must run in graph.metered.
-func (p *pattern) MatchString(s string) bool {
-	p.meter.charge(1 + len(s)*p.size/256)
-	if p.linear != nil {
-		return p.linear.MatchString(s)
+func (p *pattern) matches(m *meter, s string) bool {
+	if p.err != nil {
+		abortf("%w: %w", errUndecided, p.err)
 	}
-	start := time.Now()
-	matched, err := p.backtracking.MatchString(s)
-	if p.meter.backtracking += time.Since(start); err != nil ||
-		p.meter.backtracking > backtrackingMax {
-		panic(abort{fmt.Errorf("%w %.200q", errBacktracking, p.text)})
+	m.charge(1 + len(p.prefix)/256)
+	if !strings.HasPrefix(s, p.prefix) {
+		return false
+	}
+	m.charge(p.compileSteps + len(s)*p.size/256)
+	match, err := p.program()
+	if err != nil {
+		abortf("%w: pattern %.200q: %.200s", errUndecided, p.text, err.Error())
+	}
+	var start time.Time
+	if p.timed {
+		start = time.Now()
+	}
+	matched, err := match(s)
+	if p.timed {
+		m.backtracking += time.Since(start)
+	}
+	if errors.Is(err, regexp2.ErrBacktrackingStackLimit) {
+		abortf("validation exceeds its memory limit in the pattern %.200q", p.text)
+	}
+	if err != nil || m.backtracking > backtrackingMax {
+		abortf("%w %.200q", errBacktracking, p.text)
 	}
 	return matched
-}
-
-// translate rewrites what ECMA-262 and RE2 read differently. RE2 rejects what has no equivalent.
-func translate(text string) string {
-	var out strings.Builder
-	for inClass := false; text != ""; {
-		n, replacement := 1, ""
-		switch c := text[0]; {
-		case c == '\\' && len(text) > 1:
-			n, replacement = translateEscape(text, inClass)
-		case c == '[' && inClass:
-			replacement = `\[`
-		case strings.HasPrefix(text, "[]"):
-			n, replacement = 2, `[^\x00-\x{10FFFF}]`
-		case strings.HasPrefix(text, "[^]"):
-			n, replacement = 3, `(?s:.)`
-		case c == '[' || c == ']':
-			inClass = c == '['
-		case c == '.' && !inClass:
-			replacement = `[^\n\r\x{2028}\x{2029}]`
-		}
-		if replacement == "" {
-			replacement = text[:n]
-		}
-		out.WriteString(replacement)
-		text = text[n:]
-	}
-	return out.String()
-}
-
-// translateEscape returns the length of the escape that text begins with, and any replacement.
-func translateEscape(text string, inClass bool) (int, string) {
-	switch c := text[1]; {
-	case c == 's' && inClass:
-		return 2, spaces
-	case c == 's':
-		return 2, "[" + spaces + "]"
-	case c == 'S' && !inClass:
-		return 2, "[^" + spaces + "]"
-	case strings.HasPrefix(text, `\u{`):
-		return 2, `\x`
-	case c == 'u' && len(text) >= 6:
-		var high, low rune
-		if n, _ := fmt.Sscanf(text[:min(len(text), 12)], `\u%4x\u%4x`, &high, &low); n == 2 &&
-			len(text) >= 12 && high>>10 == 0xD800>>10 && low>>10 == 0xDC00>>10 {
-			return 12, fmt.Sprintf(`\x{%X}`, 0x10000+high&0x3FF<<10+low&0x3FF)
-		}
-		return 6, `\x{` + text[2:6] + "}"
-	}
-	return 2, ""
 }
 
 // programSize estimates the instructions of a pattern, in which RE2 expands counted repetitions.
 func programSize(tree *syntax.Regexp) int {
 	size := 1
-	if tree.Op == syntax.OpLiteral {
+	switch tree.Op {
+	case syntax.OpLiteral:
 		size = len(tree.Rune)
+	case syntax.OpAlternate:
+		size = len(tree.Sub)
+	case syntax.OpCapture, syntax.OpStar:
+		size = 2
 	}
 	for _, sub := range tree.Sub {
 		size += programSize(sub)
 	}
 	return size * max(1, tree.Min, tree.Max)
+}
+
+// isFlat reports whether a pattern is an anchored sequence of characters, of which at most one is
+// repeated. Backtracking then has a single choice to make.
+func isFlat(tree *syntax.Regexp) bool {
+	if tree.Op != syntax.OpConcat || tree.Sub[0].Op != syntax.OpBeginText {
+		return false
+	}
+	repetitions := 0
+	for _, part := range tree.Sub {
+		if part.Op == syntax.OpRepeat {
+			repetitions++
+			part = part.Sub[0]
+		}
+		if len(part.Sub) > 0 {
+			return false
+		}
+	}
+	return repetitions <= 1
 }
 
 func anchoredPrefix(tree *syntax.Regexp) string {

@@ -3,6 +3,7 @@ package jsonschema
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 
 	"odradek/internal/schema"
@@ -10,24 +11,42 @@ import (
 
 // Schema is a parsed JSON Schema. It is also its only schema.Message.
 type Schema struct {
-	document *Value
-	text     string
-	imports  []schema.Import
-	graph    *graph
+	document    *Value
+	text        string
+	imports     []schema.Import
+	graph       graph
+	flaw        error
+	memoryBytes int
 }
 
-// Parse parses a schema and validates it against its metaschema.
+// Parse parses a schema. It tolerates the faults that CheckNew reports.
 func Parse(source schema.Source) (*Schema, error) {
-	document, err := parseValue([]byte(source.Text), false)
+	const fixedBytes = 2048 // for the Schema and its flaw
+	s := &Schema{imports: source.Imports}
+	err := catch(func() {
+		l := newLoader(source)
+		s.document = l.documents[0].root
+		s.text = string(s.document.append(nil, stored))
+		l.hold(fixedBytes + textBytes(s.text))
+		s.graph = compile(l)
+		s.flaw = l.flaw
+		s.memoryBytes = l.bytes
+	})
+	if errors.Is(err, errTooCostly) {
+		return nil, errors.New("the schema's patterns and references are too complex; simplify them")
+	}
 	if err != nil {
 		return nil, err
 	}
-	g, err := compile(document, source.Imports)
-	if err != nil {
-		return nil, err
-	}
-	return &Schema{document, string(document.append(nil, false)), source.Imports, g}, nil
+	return s, nil
 }
+
+// CheckNew implements schema.Strict. It fails if a part of the schema cannot be enforced as it is
+// written: a malformed keyword, an unsupported pattern, or a circular or remote reference.
+func (s *Schema) CheckNew() error { return s.flaw }
+
+// MemoryBytes implements schema.Sized.
+func (s *Schema) MemoryBytes() int { return s.memoryBytes }
 
 // Document returns the schema's JSON, with its references resolved. They can form cycles.
 func (s *Schema) Document() *Value { return s.document }
@@ -35,11 +54,11 @@ func (s *Schema) Document() *Value { return s.document }
 // Type implements schema.Schema.
 func (s *Schema) Type() schema.Type { return schema.JSON }
 
-// Text returns the schema as compact JSON.
+// Text returns the schema as compact JSON, as Confluent's registry prints it.
 func (s *Schema) Text() string { return s.text }
 
 // Normalized is like Text, with sorted keys.
-func (s *Schema) Normalized() string { return string(s.document.append(nil, true)) }
+func (s *Schema) Normalized() string { return string(s.document.append(nil, normalized)) }
 
 // Message implements schema.Schema.
 func (s *Schema) Message(name string) (schema.Message, error) {
@@ -59,23 +78,29 @@ func (s *Schema) Name() string { return s.document.Get("title").Text() }
 // Indexes implements schema.Message.
 func (s *Schema) Indexes() []int { return nil }
 
-// Decode is Encode: a payload is a JSON document.
-func (s *Schema) Decode(dst, payload []byte) ([]byte, error) { return s.Encode(dst, payload) }
+// Decode is like Encode, because a payload is a JSON document. It also returns one whose validity
+// depends on a remote reference, an unsupported pattern, or a keyword that its draft has dropped.
+func (s *Schema) Decode(dst, payload []byte) ([]byte, error) {
+	err := s.graph.validate(payload, false)
+	if err != nil && s.graph.obsolete {
+		err = s.graph.validate(payload, true)
+	}
+	if err != nil && !errors.Is(err, errUndecided) {
+		return dst, err
+	}
+	return appendCompact(dst, payload)
+}
 
 // Encode validates a document, and appends it without white space.
 func (s *Schema) Encode(dst, document []byte) ([]byte, error) {
-	if len(document) > schema.DecodedBytesMax {
-		return dst, fmt.Errorf("the JSON document has %d bytes; the limit is %d",
-			len(document), schema.DecodedBytesMax)
-	}
-	value, err := parseValue(document, true)
-	if err != nil {
+	if err := s.graph.validate(document, false); err != nil {
 		return dst, err
 	}
-	if err := s.graph.validate(value.plain(), len(document)); err != nil {
-		return dst, err
-	}
+	return appendCompact(dst, document)
+}
+
+func appendCompact(dst, document []byte) ([]byte, error) {
 	buffer := bytes.NewBuffer(dst)
-	err = json.Compact(buffer, document)
+	err := json.Compact(buffer, document)
 	return buffer.Bytes(), err
 }

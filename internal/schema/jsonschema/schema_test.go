@@ -41,8 +41,8 @@ const draft2020 = `"$schema":"https://json-schema.org/draft/2020-12/schema",`
 func TestText(t *testing.T) {
 	s := mustParse(t, `{ "title": "\u00e9<\/\n\u001f", "maximum": 1.50e2, "x": 1,
 		"default": {"b": "\ud800", "a": [ ]}, "x": 2 }`)
-	text := `{"title":"é</\n\u001F","maximum":1.50e2,"x":2,"default":{"b":"\ud800","a":[]}}`
-	sorted := `{"default":{"a":[],"b":"\ud800"},"maximum":1.50e2,"title":"é</\n\u001F","x":2}`
+	text := `{"title":"é</\n\u001F","maximum":150,"x":2,"default":{"b":"\ud800","a":[]}}`
+	sorted := `{"default":{"a":[],"b":"\ud800"},"maximum":150,"title":"é</\n\u001F","x":2}`
 	if s.Text() != text || s.Normalized() != sorted || mustParse(t, text).Text() != text {
 		t.Errorf("got %s and %s", s.Text(), s.Normalized())
 	}
@@ -63,33 +63,68 @@ func TestInvalidSchemas(t *testing.T) {
 	if err := os.WriteFile(file, []byte(`{}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	var large []string
-	for i := range 600 {
-		large = append(large, fmt.Sprintf(`{"pattern":"%d.{1000}"}`, i))
-	}
 	for _, c := range [][2]string{
 		{`{`, "invalid JSON"},
-		{`{} {}`, "at byte 4"},
 		{`7`, "invalid JSON Schema"},
 		{`{"properties":{"a":{"type":"int"}}}`, "$.properties.a.type"},
 		{`{"$ref":"file://` + filepath.ToSlash(file) + `"}`, "never read"},
-		{`{"$schema":"file://` + filepath.ToSlash(file) + `"}`, "never read"},
 		{`{"$ref":"a.json"}`, `cannot resolve "a.json"`},
 		{`{"$id":"urn:a","items":{"$ref":"a.json"}}`, `cannot resolve "a.json"`},
 		{`{"$ref":"#/definitions/a"}`, `"#/definitions/a" not found`},
-		{`{"$ref":"#"}`, "refers to itself"},
-		{`{"anyOf":[{"type":"null"},{"not":{"$ref":"#"}}]}`, "refers to itself"},
-		{chain(300, "NEXT", "{}"), "nested more than 200"},
-		{strings.Repeat(`{"not":`, 201) + "{}" + strings.Repeat("}", 201), "nested more than 200"},
-		{`{"maximum":1e999999999}`, "$.maximum: the length or the exponent"},
-		{`{"pattern":"("}`, "$.pattern"},
-		{`{"anyOf":[` + strings.Join(large, ",") + `]}`, "instructions"},
-		{`{"anyOf":[` + strings.Repeat("{},", subschemasMax) + `{}]}`, "subschemas"},
-		{`{"properties":{"` + strings.Repeat("k", 100_000) + `":{"anyOf":[` +
-			strings.Repeat("{},", 100) + `{}]}}}`, "paths exceed"},
+		{chain(1001, "NEXT", "{}"), "nested more than 1000"},
+		{strings.Repeat(`{"not":`, 1001) + "{}" + strings.Repeat("}", 1001), "nested more than 1000"},
+		{`{"maximum":1e9999999999}`, "$.maximum: the length or the exponent"},
 	} {
 		_, err := parse(c[0])
 		expect(t, c[0], err, c[1])
+	}
+}
+
+// A flawed schema can be inherited, but not registered by default. Its records can be decoded.
+func TestFlawedSchemas(t *testing.T) {
+	const inheritance = `{'oneOf':[{'$ref':'#/cat'}],'cat':{'allOf':[{'$ref':'#'},INT]}}`
+	for _, c := range []struct{ text, flaw, document, encoding string }{
+		{`{} {}`, "at byte 4", `1`, ""},
+		{`{'items':{'type':'string','required':true}}`, "$.items.required must be an array", `["a"]`, ""},
+		{`{'maxLength':'1'}`, "$.maxLength must be a number", `"ab"`, ""},
+		{`{'multipleOf':0}`, "$.multipleOf must be positive", `1`, ""},
+		{`{D2020,'type':'int'}`, "$.type must be", `1`, ""},
+		{`{D2020,'dependencies':{'a':['b']}}`, "", `{"a":1}`, "missing property 'b'"},
+		{`{'$ref':'#'}`, "refers to itself", `1`, ""},
+		{inheritance, "refers to itself", `1`, ""},
+		{`{'pattern':'('}`, "$.pattern", `"a"`, "cannot be validated"},
+		{`{'not':{'pattern':'\\N{DIGIT ONE}'}}`, "$.not.pattern", `"a"`, "cannot be validated"},
+		{`{'items':{'$ref':'https://example.com/a'}}`, "never read", `[1]`, "cannot be validated"},
+		{`{'items':{'$ref':'https://example.com/a'}}`, "never read", `[]`, ""},
+	} {
+		s := mustParse(t, expand(c.text))
+		expect(t, c.text, s.CheckNew(), c.flaw)
+		_, err := s.Encode(nil, []byte(c.document))
+		expect(t, c.text, err, c.encoding)
+		if got, err := s.Decode(nil, []byte(c.document)); string(got) != c.document {
+			t.Errorf("%s: decoded %s, %v", c.text, got, err)
+		}
+	}
+}
+
+func TestNumbersHaveOneSpelling(t *testing.T) {
+	s := mustParse(t, `{"x":[1e-05,0.0000001,1e+16,1.0E16,-0,-0.0,12.50,123e-2,NaN,-Infinity]}`)
+	const want = `{"x":[0.00001,1E-7,1E+16,1.0E+16,0,0.0,12.50,1.23,"NaN","-Infinity"]}`
+	if s.Text() != want || s.Normalized() != want {
+		t.Errorf("got %s and %s", s.Text(), s.Normalized())
+	}
+}
+
+func TestDynamicReferences(t *testing.T) {
+	for _, c := range [][3]string{
+		{"2020-12", `'$dynamicAnchor':'n'`, `'$dynamicRef':'#n'`},
+		{"2019-09", `'$recursiveAnchor':true`, `'$recursiveRef':'#'`},
+	} {
+		head := `{'$schema':'https://json-schema.org/draft/` + c[0] + `/schema',` + c[1]
+		s := mustParse(t, expand(head+`,'$ref':'tree','maxItems':1}`),
+			"tree", expand(head+`,'items':{`+c[2]+`}}`))
+		_, err := s.Encode(nil, []byte(`[[[1,2]]]`))
+		expect(t, c[0], err, "$[0][0]: maxItems")
 	}
 }
 
@@ -118,6 +153,10 @@ func TestDocuments(t *testing.T) {
 		{`{"pattern":"^(?!x)(.)\\1$"}`, `"xx"`, "does not match the pattern"},
 		{`{"pattern":"^(?!x)a$"}`, `"a\n"`, "does not match the pattern"},
 		{`{"pattern":"^[\\u00e0-\\u00ff]\\s\\ud83d\\ude00[^]$"}`, `"é\u00a0😀\n"`, ""},
+		{`{"pattern":"^[^[]+[[\\]][a&&b]$"}`, `"x]&"`, ""},
+		{`{"pattern":"^(a)?b\\1$"}`, `"b"`, ""},
+		{`{"uniqueItems":true}`, `[{"a":1e2,"b":0},{"b":-0.0,"\u0061":100}]`, "0 and 1 are equal"},
+		{`{"pattern":"^(?:[^x]|[^\\dx]){1,1000}$"}`, `"` + strings.Repeat("a", 99) + `x"`, "not match"},
 		{`{"pattern":"^.$"}`, `"\r"`, "does not match the pattern"},
 		{`{"pattern":"^a{1,2000}$"}`, `"aaa"`, ""},
 		{chain(60, `{"allOf":[NEXT,NEXT]}`, "{}"), `1`, "exceeds its limit"},
@@ -159,6 +198,7 @@ func TestReferences(t *testing.T) {
 	const integer, id = `{"type":"integer"}`, `"$id":"https://example.com/s/root.json",`
 	for _, c := range [][]string{
 		{`{"items":{"$ref":"a.json"}}`, "a.json", integer},
+		{`{"items":{"$ref":"#/$defs/a"},"definitions":{"a":` + integer + `}}`},
 		{`{"items":{"$ref":"./a.json#"}}`, "a.json", integer},
 		{`{"items":{"$ref":"../a.json"}}`, "a.json", "false", "../a.json", integer},
 		{`{"items":{"$ref":"a#/definitions/b"}}`, "a", `{"definitions":{"b":` + integer + `}}`},

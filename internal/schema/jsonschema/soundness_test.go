@@ -5,8 +5,10 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
+	library "github.com/santhosh-tekuri/jsonschema/v6"
 	"pgregory.net/rapid"
 
 	"odradek/internal/testing/suite"
@@ -123,6 +125,14 @@ func (g generator) setKeyword(s tree, depth, group int) {
 	}
 }
 
+// alternative returns a branch of a union with the tag "a".
+func (g generator) alternative() tree {
+	properties := g.keyed([]any{"b", "ab", "c"}, func() any { return g.schema(1, g.IntN(4)) })
+	properties["a"] = tree{"const": g.pick(0, 1, "a", "b")}
+	return tree{"type": "object", "properties": properties, "additionalProperties": g.IntN(4) == 0,
+		"required": g.pick([]any{}, []any{}, []any{"a"}, []any{"b"})}
+}
+
 // mutate returns a copy of a schema with one change, which can make it invalid.
 func (g generator) mutate(v any, group int) any {
 	if list, ok := v.([]any); ok && len(list) > 0 {
@@ -157,21 +167,22 @@ func marshal(v any) []byte {
 
 // TestCompatibleSchemasAcceptTheWritersDocuments runs without the two exceptions that CanRead
 // lists: required properties with defaults, and object alternatives of oneOf.
+//
+//soak:random
 func TestCompatibleSchemasAcceptTheWritersDocuments(t *testing.T) {
-	suite.QuickChecks(t, 6)
+	suite.QuickChecks(t, 5)
 	proofs := 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := generator{rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))}
 		var documents []any
 		for range 150 {
-			document, _ := parseValue(marshal(g.document(3)), true)
-			documents = append(documents, document.plain())
+			documents = append(documents, g.document(3))
 		}
 		for range 10 {
 			proofs += g.checkFamily(t, documents)
 		}
 	})
-	if proofs < 60 {
+	if proofs < 40 {
 		t.Errorf("only %d pairs were compatible", proofs)
 	}
 }
@@ -181,17 +192,23 @@ func (g generator) checkFamily(t *rapid.T, documents []any) (proofs int) {
 	group := g.pick(0, 1, 2, 2, 3, 3, 3).(int)
 	draft := g.pick("draft-07", "draft/2019-09", "draft/2020-12").(string)
 	root, shared := g.schema(3, group), g.schema(2, group)
+	switch g.IntN(5) {
+	case 0:
+		root = tree{"not": root}
+	case 1:
+		root = tree{"oneOf": []any{g.alternative(), g.alternative(), g.alternative()}}
+	}
 	var family []*Schema
 	var valid [][]bool
 	for range 6 {
 		s, err := parse(string(marshal(tree{"$schema": "https://json-schema.org/" + draft + "/schema",
 			"allOf": []any{root}, "definitions": tree{"d": shared}})))
 		if err == nil {
-			row := make([]bool, len(documents))
-			for i, d := range documents {
-				_, _ = s.graph.metered(stepsMin, func() { row[i] = s.graph.negated.Validate(d) != nil })
-			}
-			family, valid = append(family, s), append(valid, row)
+			err = s.CheckNew()
+		}
+		if err == nil {
+			family = append(family, s)
+			valid = append(valid, verdicts(t, s, documents))
 		}
 		if next := g.mutate(root, group); g.IntN(5) == 0 {
 			shared = g.mutate(shared, group)
@@ -213,4 +230,37 @@ func (g generator) checkFamily(t *rapid.T, documents []any) (proofs int) {
 		}
 	}
 	return proofs
+}
+
+// verdicts returns which documents are valid. An independent validator must agree, if it accepts
+// the schema.
+func verdicts(t *rapid.T, s *Schema, documents []any) (valid []bool) {
+	compiler := library.NewCompiler()
+	compiler.UseLoader(nil)
+	source, _ := library.UnmarshalJSON(strings.NewReader(s.text))
+	if strings.Contains(s.text, "draft-07") {
+		removeSiblings(source)
+	}
+	_ = compiler.AddResource("urn:test", source) // the URL is valid and new
+	other, _ := compiler.Compile("urn:test")
+	for _, d := range documents {
+		err := s.graph.validate(marshal(d), false)
+		if other != nil && (other.Validate(d) == nil) != (err == nil) {
+			t.Fatalf("schema %s\ndocument %s\ngot %v, want %v", s.text, marshal(d), err, other.Validate(d))
+		}
+		valid = append(valid, err == nil)
+	}
+	return valid
+}
+
+// removeSiblings removes each const beside a $ref, which the library fails to ignore in draft 7.
+func removeSiblings(v any) {
+	list, _ := v.([]any)
+	object, _ := v.(tree)
+	if _, refers := object["$ref"].(string); refers {
+		delete(object, "const")
+	}
+	for _, inner := range slices.AppendSeq(list, maps.Values(object)) {
+		removeSiblings(inner)
+	}
 }

@@ -46,17 +46,6 @@ func (c *checker) has(t term, n node) bool {
 	return found
 }
 
-// count returns how many of the branches t has.
-func (c *checker) count(t term, branches []node) (count int) {
-	c.charge((len(branches) + 3) / 4)
-	for _, branch := range branches {
-		if c.has(t, branch) {
-			count++
-		}
-	}
-	return count
-}
-
 func (c *checker) keyOf(t term) string {
 	c.charge(1 + len(t.nodes))
 	key := []byte{byte(t.kinds)}
@@ -69,27 +58,28 @@ func (c *checker) keyOf(t term) string {
 // undecided returns the branches of an anyOf or oneOf of which t has none yet.
 func (c *checker) undecided(t term) []node {
 	for _, n := range t.nodes {
-		for _, branches := range [][]node{n.AnyOf, n.OneOf} {
-			if len(branches) > 0 && c.count(t, branches) == 0 {
-				return branches
+		for _, u := range []*union{n.AnyOf, n.OneOf} {
+			if u != nil && len(c.held(t, u)) == 0 {
+				return u.branches
 			}
 		}
 	}
 	return nil
 }
 
-// values returns all values of t, if they can be listed.
-func (c *checker) values(t term) ([]any, bool) {
-	candidates, finite := []any{nil, false, true}, t.kinds&^(nulls|booleans) == 0
+// values returns all values of t as canonical JSON, if they can be listed.
+func (c *checker) values(t term) ([]string, bool) {
+	candidates, finite := []string{"null", "false", "true"}, t.kinds&^(nulls|booleans) == 0
 	for _, n := range t.nodes {
-		if values, ok := valuesOf(n); ok && (!finite || len(values) < len(candidates)) {
-			candidates, finite = values, true
+		if n.Enum != nil && (!finite || len(n.Enum.values) < len(candidates)) {
+			candidates, finite = n.Enum.values, true
 		}
 	}
 	if !finite {
 		return nil, false
 	}
-	return slices.DeleteFunc(slices.Clone(candidates), func(v any) bool {
+	c.charge(len(candidates) / 4)
+	return slices.DeleteFunc(slices.Clone(candidates), func(v string) bool {
 		return kindOf(v)&t.kinds == 0 ||
 			slices.ContainsFunc(t.nodes, func(n node) bool { return !c.accepts(n, v) })
 	}), true
@@ -100,7 +90,9 @@ func (c *checker) empty(t term) bool {
 	key := c.keyOf(t)
 	result, known := c.empties[key]
 	if !known {
-		defer c.descend()()
+		c.descend()
+		defer c.ascend()
+		c.hold(entryBytes + len(key) + 8*len(t.nodes))
 		c.empties[key] = false // for a cycle
 		result = c.contradicts(t)
 		c.empties[key] = result
@@ -110,7 +102,7 @@ func (c *checker) empty(t term) bool {
 
 func (c *checker) contradicts(t term) bool {
 	if t.kinds == 0 || slices.ContainsFunc(t.nodes, func(n node) bool {
-		return c.has(t, n.Not) || c.count(t, n.OneOf) > 1
+		return c.has(t, n.Not) || len(c.held(t, n.OneOf)) > 1
 	}) {
 		return true
 	}
@@ -118,7 +110,7 @@ func (c *checker) contradicts(t term) bool {
 		return len(values) == 0
 	}
 	if t.kinds&(nulls|booleans) == 0 &&
-		(t.kinds&numbers == 0 || rangeOf(t).empty()) &&
+		(t.kinds&numbers == 0 || c.rangeOf(t).empty()) &&
 		(t.kinds&texts == 0 || sizeRange(t, lengthKeywords).empty()) &&
 		(t.kinds&arrays == 0 || c.itemCount(t).empty()) &&
 		(t.kinds&objects == 0 || c.noObject(t)) {

@@ -2,18 +2,23 @@ package jsonschema
 
 import (
 	"encoding/json"
-	"errors"
-	"fmt"
+	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
-
-	"odradek/internal/schema"
 )
 
-// numberMax bounds the length and the exponent of a number, because arithmetic on it is exact.
-const numberMax = 1000
+const (
+	// nestingMax bounds the nesting of a schema. It is the limit of Confluent's JSON parser.
+	nestingMax = 1000
+	// searchedMax is the size up to which an object is searched linearly.
+	searchedMax = 16
+
+	valueBytes  = 112 + 16 + 16 // a Value, its boxed scalar and its place in a list
+	memberBytes = 64
+)
 
 // Value is a JSON value that keeps the order of keys and the spelling of numbers. Do not modify it.
 type Value struct {
@@ -22,10 +27,13 @@ type Value struct {
 	// Members is not nil for an object, and Items is not nil for an array.
 	Members []Member
 	Items   []*Value
-	// Ref is the target of a subschema's $ref, unless that is in a metaschema.
+	// Ref is the target of a subschema's $ref, if that is in the schema or its imports.
 	Ref *Value
 
-	literal string // of a scalar
+	literal   string // of a scalar
+	parent    *Value
+	position  int            // in the parent
+	positions map[string]int // of the members, if there are more than searchedMax
 }
 
 // Member is a key of an object and its value.
@@ -38,11 +46,18 @@ type Member struct {
 
 // Get returns the value of a key, or nil. The receiver can be nil.
 func (v *Value) Get(key string) *Value {
-	if v != nil {
-		for _, m := range v.Members {
-			if m.Key == key {
-				return m.Value
-			}
+	if v == nil {
+		return nil
+	}
+	if v.positions != nil {
+		if i, found := v.positions[key]; found {
+			return v.Members[i].Value
+		}
+		return nil
+	}
+	for _, m := range v.Members {
+		if m.Key == key {
+			return m.Value
 		}
 	}
 	return nil
@@ -57,14 +72,41 @@ func (v *Value) Text() string {
 	return text
 }
 
-// MarshalJSON returns the value as compact JSON.
-func (v *Value) MarshalJSON() ([]byte, error) { return v.append(nil, false), nil }
+func (v *Value) isTrue() bool { return v != nil && v.Scalar == true }
 
-func (v *Value) append(dst []byte, sorted bool) []byte {
+// add appends a member with a new key.
+func (v *Value) add(m *meter, member Member) {
+	m.hold(memberBytes)
+	v.Members = append(v.Members, member)
+	if len(v.Members) <= searchedMax {
+		return
+	}
+	if v.positions == nil {
+		v.positions = map[string]int{}
+	}
+	for i := len(v.positions); i < len(v.Members); i++ {
+		m.hold(entryBytes)
+		v.positions[v.Members[i].Key] = i
+	}
+}
+
+// MarshalJSON returns the value as compact JSON.
+func (v *Value) MarshalJSON() ([]byte, error) { return v.append(nil, compact), nil }
+
+// form is a way to print a Value.
+type form int
+
+const (
+	compact    form = iota
+	stored          // with numbers as Confluent's registry prints them
+	normalized      // also with sorted keys
+)
+
+func (v *Value) append(dst []byte, f form) []byte {
 	switch {
 	case v.Members != nil:
 		members := v.Members
-		if sorted {
+		if f == normalized {
 			members = slices.SortedStableFunc(slices.Values(members),
 				func(a, b Member) int { return strings.Compare(a.Key, b.Key) })
 		}
@@ -73,7 +115,8 @@ func (v *Value) append(dst []byte, sorted bool) []byte {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
-			dst = m.Value.append(append(appendString(dst, m.Key, m.literal), ':'), sorted)
+			dst = appendString(dst, m.Key, m.literal)
+			dst = m.Value.append(append(dst, ':'), f)
 		}
 		return append(dst, '}')
 	case v.Items != nil:
@@ -82,50 +125,28 @@ func (v *Value) append(dst []byte, sorted bool) []byte {
 			if i > 0 {
 				dst = append(dst, ',')
 			}
-			dst = item.append(dst, sorted)
+			dst = item.append(dst, f)
 		}
 		return append(dst, ']')
 	case v.literal[0] == '"':
 		return appendString(dst, v.Text(), v.literal)
 	}
+	if _, isNumber := v.Scalar.(json.Number); isNumber && f != compact {
+		return append(dst, parseNumber(v.literal).String()...)
+	}
 	return append(dst, v.literal...)
 }
 
-// appendString escapes only what it must, so that all spellings of a string give the same text.
+// surrogates matches each escape. Its group is an unpaired surrogate.
+var surrogates = regexp.MustCompile(`(?i)\\ud[89ab]..\\ud[c-f]|(\\ud[89a-f])|\\.`)
+
+// appendString keeps the literal if it has an unpaired surrogate, which s has lost.
 func appendString(dst []byte, s, literal string) []byte {
-	if strings.ContainsRune(s, utf8.RuneError) { // possibly an unpaired surrogate, which s has lost
+	if strings.ContainsRune(s, utf8.RuneError) &&
+		strings.Contains(surrogates.ReplaceAllString(literal, "$1"), `\`) {
 		return append(dst, literal...)
 	}
-	dst = append(dst, '"')
-	for _, c := range []byte(s) {
-		if i := strings.IndexByte("\"\\\b\f\n\r\t", c); i >= 0 {
-			dst = append(dst, '\\', `"\bfnrt`[i])
-		} else if c < ' ' {
-			dst = fmt.Appendf(dst, `\u%04X`, c)
-		} else {
-			dst = append(dst, c)
-		}
-	}
-	return append(dst, '"')
-}
-
-// plain returns the value in the form of encoding/json.
-func (v *Value) plain() any {
-	switch {
-	case v.Members != nil:
-		object := make(map[string]any, len(v.Members))
-		for _, m := range v.Members {
-			object[m.Key] = m.Value.plain()
-		}
-		return object
-	case v.Items != nil:
-		array := make([]any, len(v.Items))
-		for i, item := range v.Items {
-			array[i] = item.plain()
-		}
-		return array
-	}
-	return v.Scalar
+	return appendQuoted(dst, s)
 }
 
 var (
@@ -145,143 +166,83 @@ func (v *Value) at(pointer string) *Value {
 	return v
 }
 
-// pathOf returns the path of a value in a document, for an error message.
-func pathOf(tokens []string) string {
-	path := "$"
-	for _, token := range tokens {
-		if _, err := strconv.ParseUint(token, 10, 31); err == nil {
-			path += "[" + token + "]"
-		} else if quoted := fmt.Sprintf("%.100q", token); token != "" &&
-			quoted == `"`+token+`"` && !strings.ContainsAny(token, ".[] ") {
-			path += "." + token
+// path returns the keys and indexes that lead from the document to v.
+func (v *Value) path() (tokens []string) {
+	for ; v.parent != nil; v = v.parent {
+		if v.parent.Items != nil {
+			tokens = append(tokens, strconv.Itoa(v.position))
 		} else {
-			path += "[" + quoted + "]"
+			tokens = append(tokens, v.parent.Members[v.position].Key)
 		}
 	}
-	return path
+	slices.Reverse(tokens)
+	return tokens
 }
 
-// parseValue parses JSON. A repeated key is an error if strict is set; otherwise its last value
-// counts.
-func parseValue(text []byte, strict bool) (*Value, error) {
-	if !utf8.Valid(text) {
-		return nil, errors.New("invalid JSON: the text is not UTF-8")
+// parseValue parses well-formed JSON. The last value of a repeated key counts.
+func parseValue(m *meter, text string) *Value {
+	m.hold(textBytes(text))
+	p := valueParser{scanner{text}, m}
+	v := &Value{}
+	p.fill(v, p.next(), 0)
+	return v
+}
+
+type valueParser struct {
+	scanner
+	*meter
+}
+
+// fill reads the value that begins with the literal.
+func (p *valueParser) fill(v *Value, literal string, depth int) {
+	if depth > nestingMax {
+		abortf("the JSON is nested more than %d deep", nestingMax)
 	}
-	if !json.Valid(text) {
-		err := json.Unmarshal(text, new(json.RawMessage))
-		if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
-			err = fmt.Errorf("%w at byte %d", err, syntax.Offset)
+	p.hold(valueBytes)
+	v.literal = literal
+	switch literal[0] {
+	case '{':
+		p.fillObject(v, depth)
+	case '[':
+		v.Items = []*Value{}
+		for first := p.next(); first != "]"; first = p.next() {
+			item := &Value{parent: v, position: len(v.Items)}
+			v.Items = append(v.Items, item)
+			p.fill(item, first, depth+1)
 		}
-		return nil, fmt.Errorf("invalid JSON: %w", err)
-	}
-	p := parser{rest: string(text), strict: strict}
-	return p.value()
-}
-
-// parser reads JSON that is known to be well-formed.
-type parser struct {
-	rest   string
-	strict bool
-	path   []string
-}
-
-// peek skips to the next value, key or closing bracket.
-func (p *parser) peek() byte {
-	for p.rest[0] <= ' ' || p.rest[0] == ',' || p.rest[0] == ':' {
-		p.rest = p.rest[1:]
-	}
-	return p.rest[0]
-}
-
-func (p *parser) take(n int) (literal string) {
-	literal, p.rest = p.rest[:n], p.rest[n:]
-	return literal
-}
-
-func (p *parser) value() (*Value, error) {
-	switch p.peek() {
-	case '{', '[':
-		if len(p.path) == schema.NestingMax {
-			return nil, fmt.Errorf("the JSON is nested more than %d deep", schema.NestingMax)
-		}
-		if p.take(1) == "{" {
-			return p.object()
-		}
-		return p.array()
 	case '"':
-		text, literal := p.string()
-		return &Value{Scalar: text, literal: literal}, nil
+		v.Scalar = p.string(literal)
+	case 't', 'f':
+		v.Scalar = literal == "true"
 	case 'n':
-		return &Value{literal: p.take(len("null"))}, nil
-	case 't':
-		return &Value{Scalar: true, literal: p.take(len("true"))}, nil
-	case 'f':
-		return &Value{Scalar: false, literal: p.take(len("false"))}, nil
-	}
-	literal := p.take(len(p.rest) - len(strings.TrimLeft(p.rest, "+-.0123456789Ee")))
-	exponent := 0
-	if i := strings.IndexAny(literal, "Ee"); i >= 0 {
-		exponent, _ = strconv.Atoi(literal[i+1:]) // saturates
-	}
-	if len(literal) > numberMax || exponent > numberMax || exponent < -numberMax {
-		return nil, fmt.Errorf("%s: the length or the exponent of the number exceeds %d",
-			pathOf(p.path), numberMax)
-	}
-	return &Value{Scalar: json.Number(literal), literal: literal}, nil
-}
-
-func (p *parser) string() (text, literal string) {
-	end, escaped := 1, false
-	for ; p.rest[end] != '"'; end++ {
-		if p.rest[end] == '\\' {
-			end, escaped = end+1, true
+	default:
+		v.Scalar = json.Number(literal)
+		n := parseNumber(literal)
+		if len(n.digits) > numberMax || max(n.exponent, -n.exponent) > math.MaxInt32 {
+			abortf("%s: the length or the exponent of the number is out of range", pathOf(v.path()))
 		}
 	}
-	if literal = p.take(end + 1); !escaped {
-		return literal[1:end], literal
-	}
-	var unescaped string
-	_ = json.Unmarshal([]byte(literal), &unescaped) // it is well-formed
-	return unescaped, literal
 }
 
-func (p *parser) child(token string) (*Value, error) {
-	p.path = append(p.path, token)
-	v, err := p.value()
-	p.path = p.path[:len(p.path)-1]
-	return v, err
-}
-
-func (p *parser) array() (*Value, error) {
-	v := &Value{Items: []*Value{}}
-	for p.peek() != ']' {
-		item, err := p.child(strconv.Itoa(len(v.Items)))
-		if err != nil {
-			return nil, err
-		}
-		v.Items = append(v.Items, item)
-	}
-	p.take(1)
-	return v, nil
-}
-
-func (p *parser) object() (*Value, error) {
-	v, positions := &Value{Members: []Member{}}, map[string]int{}
-	for p.peek() != '}' {
-		key, literal := p.string()
-		value, err := p.child(key)
-		if err != nil {
-			return nil, err
-		}
-		if i, repeated := positions[key]; !repeated {
-			positions[key] = len(v.Members)
-			v.Members = append(v.Members, Member{key, value, literal})
-		} else if p.strict {
-			return nil, fmt.Errorf("%s: the key %.100q occurs twice", pathOf(p.path), key)
+func (p *valueParser) fillObject(v *Value, depth int) {
+	v.Members = []Member{}
+	for literal := p.next(); literal != "}"; literal = p.next() {
+		key := p.string(literal)
+		value := &Value{parent: v, position: len(v.Members)}
+		if earlier := v.Get(key); earlier != nil {
+			value.position = earlier.position
+			v.Members[value.position].Value = value
 		} else {
-			v.Members[i].Value = value
+			v.add(p.meter, Member{key, value, literal})
 		}
+		p.fill(value, p.next(), depth+1)
 	}
-	p.take(1)
-	return v, nil
+}
+
+func (p *valueParser) string(literal string) string {
+	text := unquote(literal)
+	if len(text)+len(`""`) != len(literal) { // it is a copy
+		p.hold(textBytes(text))
+	}
+	return text
 }

@@ -121,8 +121,12 @@ func (s *session) check(
 	if errors.Is(err, schema.ErrNotFound) && version == client.AsRegistered {
 		// Some registries do not parse the schema in this case, and others fail.
 		source, err := serde.Source(ctx, s.registry, subject, d)
+		var parsed schema.Schema
 		if err == nil {
-			_, err = formats.Parse(source)
+			parsed, err = formats.Parse(source)
+		}
+		if strict, ok := parsed.(schema.Strict); ok && source.Type == schema.JSON {
+			err = strict.CheckNew() // its parser tolerates malformed keywords
 		}
 		if err == nil {
 			fmt.Fprintf(s.Err, "warning: subject %s does not exist, so any valid schema passes\n", subject)
