@@ -57,12 +57,8 @@ type codec struct {
 // Compile implements mapping.Format.
 func (f format) Compile(m schema.Message) (mapping.Codec, error) {
 	c := &codec{format: f, message: m, projector: mapping.Projector{Base64: true}}
-	t := translator{codec: c, nodes: map[*jsonschema.Value]*node{}}
-	if c.root = t.translate(m.(*jsonschema.Schema).Document()); t.work > workMax {
-		return nil, errors.New("the schema is too complex")
-	}
-	for _, setDefault := range t.defaults {
-		setDefault()
+	if err := translate(c, m.(*jsonschema.Schema).Document()); err != nil {
+		return nil, err
 	}
 	return c, nil
 }
@@ -84,7 +80,8 @@ func (c *codec) Append(dst []byte, v any) (_ []byte, err error) {
 // Decode implements mapping.Codec. The result is schemaless if the schema describes no structure.
 func (c *codec) Decode(payload []byte) (v data.Value, err error) {
 	if c.validate {
-		if c.buffer, err = c.message.Decode(c.buffer[:0], payload); err != nil {
+		// Unlike Decode, this fails if a keyword cannot be checked.
+		if c.buffer, err = c.message.Encode(c.buffer[:0], payload); err != nil {
 			return v, err
 		}
 	}

@@ -21,6 +21,13 @@ type node struct {
 	nullable bool // null is allowed, as opposed to a missing property only
 }
 
+var errNullWithDefault = errors.New("the schema does not allow null, and without the property a " +
+	"reader would get its default; register a version that allows null")
+
+func (n *node) hasDefault() bool {
+	return n.schema.Default != nil || n.schema.Parameter(mapping.UnfitDefaultParameter) != ""
+}
+
 func (n *node) append(dst []byte, v any) (_ []byte, err error) {
 	switch v := v.(type) {
 	case *data.Struct:
@@ -71,6 +78,8 @@ func (n *node) appendFields(dst []byte, values []any) (_ []byte, err error) {
 			dst, err = child.appendMembers(dst, extras)
 		} else if values[i] != nil || child.nullable {
 			dst, err = child.appendMember(dst, name, values[i])
+		} else if child.hasDefault() {
+			err = mapping.InField(name, errNullWithDefault)
 		}
 	}
 	return closeWith(dst, '}'), err

@@ -1,7 +1,9 @@
 package jsonschema
 
 import (
+	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -21,25 +23,60 @@ var scalarTypes = map[string]data.Type{"boolean": data.TypeBoolean, "string": da
 type translator struct {
 	*codec
 	nodes    map[*jsonschema.Value]*node
-	defaults []func() // to run when all nodes are complete
+	unions   map[*jsonschema.Value]union
+	allowed  map[*jsonschema.Value]valueKinds
+	defaults []pendingDefault // to set when all nodes are complete
 	work     int
 }
 
-// shape is the subschemas that all apply to one value.
-type shape struct {
-	parts []*jsonschema.Value
-	// nullable is set by a union with null, and mixed by one whose branches give different structures.
-	nullable, mixed bool
+type pendingDefault struct {
+	field *data.Schema
+	text  []byte
 }
 
-// get returns the first value of a keyword, or nil.
-func (h *shape) get(keyword string) *jsonschema.Value {
-	for _, part := range h.parts {
-		if v := part.Get(keyword); v != nil {
-			return v
+// translate sets the root of a codec.
+func translate(c *codec, document *jsonschema.Value) error {
+	t := translator{
+		codec:   c,
+		nodes:   map[*jsonschema.Value]*node{},
+		unions:  map[*jsonschema.Value]union{},
+		allowed: map[*jsonschema.Value]valueKinds{},
+	}
+	c.root = t.translate(document)
+	budget := mapping.Budget(workMax - t.work)
+	c.projector.Budget = &budget
+	// A default with an object takes the defaults of that object's fields, so those come first.
+	for _, objects := range []bool{false, true} {
+		for _, d := range t.defaults {
+			hasObject := d.field.Type >= data.TypeArray && bytes.ContainsRune(d.text, '{')
+			if hasObject == objects && budget >= 0 {
+				t.setDefault(d)
+			}
 		}
 	}
+	if budget < 0 {
+		return errors.New("the schema is too complex")
+	}
 	return nil
+}
+
+// spend reports whether the work is still within its limit.
+func (t *translator) spend(work int) bool {
+	t.work += work
+	return t.work <= workMax
+}
+
+// setDefault ignores a default of the wrong type, which JSON Schema allows.
+func (t *translator) setDefault(d pendingDefault) {
+	parsed, malformed := t.projector.ParseJSON(d.text)
+	v, err := t.projector.Project(data.Value{Data: parsed}, d.field)
+	unfit := errors.Is(err, mapping.ErrInexact) || errors.Is(err, mapping.ErrUnknownField)
+	switch {
+	case unfit || malformed != nil:
+		mapping.SetParameter(d.field, mapping.UnfitDefaultParameter, "true")
+	case err == nil:
+		d.field.Default = v
+	}
 }
 
 func items(v *jsonschema.Value) []*jsonschema.Value {
@@ -63,71 +100,17 @@ func number(v *jsonschema.Value) (n int) {
 	return n
 }
 
-func isNull(v *jsonschema.Value) bool {
-	return v.Scalar == nil && v.Members == nil && v.Items == nil
-}
-
-// collect adds v to h, and all that v refers to without descending into the value.
-func (t *translator) collect(h *shape, v *jsonschema.Value) *shape {
-	if t.work += 1 + len(h.parts); v == nil || t.work > workMax || slices.Contains(h.parts, v) {
-		return h
-	}
-	h.parts = append(h.parts, v)
-	t.collect(h, v.Ref)
-	for _, part := range items(v.Get("allOf")) {
-		t.collect(h, part)
-	}
-	union := slices.Concat(items(v.Get("oneOf")), items(v.Get("anyOf")))
-	branches := slices.DeleteFunc(slices.Clone(union),
-		func(b *jsonschema.Value) bool { return b.Get("type").Text() == "null" })
-	if h.nullable = h.nullable || len(branches) < len(union); len(branches) == 1 {
-		return t.collect(h, branches[0])
-	}
-	for _, b := range append(branches, v.Get("then"), v.Get("else")) {
-		own := t.collect(&shape{}, b)
-		h.mixed = h.mixed || own.mixed || cmp.Or(own.get("type"), own.get("properties")) != nil
-	}
-	return h
-}
-
-// kind returns the only type besides null that h allows, or "". It notes whether null is allowed.
-func (h *shape) kind() string {
-	var kinds []string
-	declared := h.get("type")
-	for _, name := range append([]*jsonschema.Value{declared}, items(declared)...) {
-		if name.Text() == "null" {
-			h.nullable = true
-		} else if name.Text() != "" {
-			kinds = append(kinds, name.Text())
-		}
-	}
-	values := items(h.get("enum"))
-	if constant := h.get("const"); constant != nil {
-		values = []*jsonschema.Value{constant}
-	}
-	notString := func(v *jsonschema.Value) bool {
-		_, ok := v.Scalar.(string)
-		return !ok && !isNull(v)
-	}
-	switch {
-	case h.mixed || len(kinds) > 1:
-	case len(kinds) == 1:
-		return kinds[0]
-	case h.get("properties") != nil:
-		return "object"
-	case len(values) > 0 && !slices.ContainsFunc(values, notString):
-		h.nullable = h.nullable || slices.ContainsFunc(values, isNull)
-		return "string"
-	}
-	return ""
-}
-
 func (t *translator) translate(v *jsonschema.Value) *node {
 	if n := t.nodes[v]; n != nil {
 		return n
 	}
 	h := t.collect(&shape{}, v)
-	kind, exact, element := h.kind(), h.get("connect.type").Text(), h.get("items")
+	parameters := len(members(h.get("connect.parameters")))
+	if !t.spend(len(items(h.get("type"))) + parameters*(1+parameters/64)) {
+		return newDocument()
+	}
+	kind := h.kind(t.allowedBy(v))
+	exact, element := h.get("connect.type").Text(), h.get("items")
 	s := annotated(h)
 	n := &node{schema: s, nullable: h.nullable}
 	t.nodes[v] = n
@@ -148,7 +131,7 @@ func (t *translator) translate(v *jsonschema.Value) *node {
 		s.Value = t.child(n, element)
 	default:
 		*n = *newDocument()
-		n.nullable = h.nullable || kind == ""
+		n.nullable = t.allowedBy(v)&nulls != 0
 	}
 	if _, valid := s.Scale(); s.Name == data.DecimalName && !valid {
 		s.Name = ""
@@ -199,8 +182,9 @@ func (t *translator) structure(n *node, h *shape) {
 	var properties []jsonschema.Member
 	seen, required := map[string]bool{mapping.ExtrasField: true}, map[string]bool{}
 	for _, part := range h.parts {
+		t.spend(2*len(members(part.Get("properties"))) + len(items(part.Get("required")))/8)
 		for _, m := range members(part.Get("properties")) {
-			if t.work++; !seen[m.Key] {
+			if !seen[m.Key] {
 				seen[m.Key], properties = true, append(properties, m)
 			}
 		}
@@ -241,13 +225,9 @@ func (t *translator) field(v *jsonschema.Value, mayLack bool) *node {
 	s := new(*n.schema)
 	n.schema, s.Optional = s, s.Optional || mayLack
 	if literal := t.collect(&shape{}, v).get("default"); literal != nil {
-		t.defaults = append(t.defaults, func() {
-			text, _ := literal.MarshalJSON() // cannot fail
-			parsed, _ := t.projector.ParseJSON(text)
-			if v, err := t.projector.Project(data.Value{Data: parsed}, s); err == nil {
-				s.Default = v // JSON Schema allows an invalid one
-			}
-		})
+		text, _ := literal.MarshalJSON() // cannot fail
+		t.spend(len(text) / 8)
+		t.defaults = append(t.defaults, pendingDefault{s, text})
 	}
 	return n
 }

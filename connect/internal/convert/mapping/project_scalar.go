@@ -150,8 +150,11 @@ func integer(from, to *data.Schema, v any) (any, error) {
 	return nil, inexact(to)
 }
 
+// ErrInexact is wrapped by the error for a value that its target would round or truncate.
+var ErrInexact = errors.New("cannot hold")
+
 func inexact(to *data.Schema) error {
-	return fmt.Errorf("%s cannot hold the number exactly", describe(to))
+	return fmt.Errorf("%s %w the number exactly", describe(to), ErrInexact)
 }
 
 // Narrow returns n as an integer of type t, and whether it fits.

@@ -2,10 +2,14 @@ package mapping
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"odradek/connect/data"
 )
+
+// UnfitDefaultParameter marks a field whose type cannot hold its default, so it must be present.
+const UnfitDefaultParameter = "__odradek.unfit.default"
 
 // ErrUnknownField is wrapped by the error for a field that the target of a projection lacks.
 var ErrUnknownField = errors.New("the schema has no such field")
@@ -49,6 +53,10 @@ func (p *Projector) structure(from, to *data.Schema, v any) (_ any, err error) {
 	for i, f := range to.Fields {
 		if present[i] {
 			continue
+		}
+		if f.Schema.Parameter(UnfitDefaultParameter) != "" {
+			return nil, InField(f.Name, fmt.Errorf("it is missing, and %s %w its default; write the "+
+				"field, or change the default", describe(f.Schema), ErrInexact))
 		}
 		if result.Values[i] = f.Schema.Default; f.Schema.Default == nil && !f.Schema.Optional {
 			return nil, InField(f.Name, misfit(from, "a required field without a default is missing"))
