@@ -11,8 +11,7 @@ import (
 var documentDecoders = sync.Pool{New: func() any { return new(decoder) }}
 
 // ParseDocument returns the schemaless value that JSON text stands for, if its schema has
-// jsontext.DocumentParameter. It returns any other value unchanged, as it does text that MaskField
-// has made invalid.
+// jsontext.DocumentParameter. It returns any other value unchanged, as it does invalid text.
 func ParseDocument(v data.Value) data.Value {
 	text, isText := v.Data.(string)
 	if !isText || v.Schema == nil || v.Schema.Parameter(jsontext.DocumentParameter) == "" {

@@ -128,3 +128,18 @@ func TestOutboxKeepsNullsAndEmptyArrays(t *testing.T) {
 		}
 	}
 }
+
+func TestDroppedEventsAreReported(t *testing.T) {
+	p := suite.Must(Parse(testSink, pairs("topics=t; value.converter.schemas.enable=false; "+
+		"transforms=t; transforms.t.type=UnwrapFromEnvelope"), nil)).New()
+	var log suite.Log
+	p.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	for op, want := range map[string]string{"d": "dropping deletes", "t": "dropping truncate"} {
+		event := fmt.Appendf(nil, `{"op":%q,"source":{},"after":null}`, op)
+		r := connect.SinkRecord{Origin: connect.Origin{Value: event}}
+		kept := suite.Must(p.Decode(t.Context(), &r))
+		if kept || !strings.Contains(log.String(), want) {
+			t.Errorf("%s: kept is %t, and the log is %s", op, kept, log.String())
+		}
+	}
+}

@@ -36,8 +36,8 @@ func changeWhole(c change) func(data.Value) (data.Value, error) {
 	}
 }
 
-// changeFields applies changes to the fields of an object. If a schemaless object lacks such a
-// field, the field is added as null.
+// changeFields applies changes to the fields of an object. A missing field stays missing: as null,
+// it would overwrite a stored value.
 func changeFields(changes []change, defaults bool) func(data.Value) (data.Value, error) {
 	schema := cached(func(s *data.Schema) (*data.Schema, error) { return changeSchema(changes, s) })
 	return func(v data.Value) (data.Value, error) {
@@ -71,7 +71,10 @@ func changeSchema(changes []change, s *data.Schema) (_ *data.Schema, err error) 
 
 func changeMap(changes []change, m data.Map) (data.Value, error) {
 	for _, c := range changes {
-		old, _ := m.Get(c.field)
+		old, found := m.Get(c.field)
+		if !found {
+			continue
+		}
 		value, err := c.convert(data.Value{Data: old})
 		if err != nil {
 			return data.Value{}, err

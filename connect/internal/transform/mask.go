@@ -7,7 +7,9 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/exact"
+	"odradek/connect/internal/jsontext"
 )
 
 var maskSettings = []connect.Setting{replaceNull,
@@ -48,6 +50,8 @@ func mask(v data.Value, replacement string) (any, error) {
 		return number, nil
 	}
 	switch {
+	case v.Schema != nil && mapping.IsDocument(v.Schema):
+		return jsontext.Quote(replacement), nil
 	case t == data.TypeString:
 		return replacement, nil
 	case replacement != "":

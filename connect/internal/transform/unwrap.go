@@ -46,6 +46,7 @@ var unwrapSettings = []connect.Setting{replaceNull,
 type unwrapper struct {
 	dropDeletes, keepTombstones, rewrite, defaults bool
 
+	onDrop          error // a warning, if no setting has chosen to drop deletes
 	routeBy         string
 	dropper         fieldDropper
 	fields, headers []eventField
@@ -79,6 +80,9 @@ func newUnwrapper(c connect.Config, olderDeletes bool) (_ Func, err error) {
 		mode, u.keepTombstones = c.String("delete.handling.mode"), !c.Bool("drop.tombstones")
 		if !c.Has("delete.handling.mode") && !c.Bool("drop.deletes") {
 			mode = "none"
+		}
+		if !c.Has("delete.handling.mode") && !c.Has("drop.deletes") && !u.keepTombstones {
+			u.onDrop = Warning("dropping deletes; set delete.tombstone.handling.mode to keep them")
 		}
 	}
 	u.dropDeletes, u.rewrite = mode == "drop", strings.HasPrefix(mode, "rewrite")
@@ -125,8 +129,11 @@ func (u *unwrapper) apply(r *connect.Record, _ int64) (_ bool, err error) {
 	row, _ := event.Field(side)
 	deleted := row.Data == nil
 	if deleted {
-		if op, _ := event.Field("op"); u.dropDeletes || op.Data == "t" {
-			return false, nil
+		if op, _ := event.Field("op"); op.Data == "t" {
+			return false, Warning("dropping truncate events, which have no row")
+		}
+		if u.dropDeletes {
+			return false, u.onDrop
 		}
 		side = "before"
 		row, _ = event.Field(side)
