@@ -79,7 +79,7 @@ func (d dialect) idOf(v *Value) string {
 // metaschemas. Without a known one, it is that of the outer resource, as in Confluent's registry.
 func (l *loader) dialectOf(v *Value, outer *resource) dialect {
 	var required *Value
-	for depth := range schema.ReferenceDepthMax {
+	for depth := range schema.ImportsMax {
 		name, _, _ := strings.Cut(v.Get("$schema").Text(), "#")
 		if name == "" {
 			break
