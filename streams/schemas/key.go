@@ -8,9 +8,12 @@ import (
 	"errors"
 	"fmt"
 
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	"odradek/internal/client/manifest"
 	"odradek/internal/schema"
 	"odradek/internal/schema/contract"
+	"odradek/internal/schema/protobuf"
 	"odradek/internal/schema/serde"
 	"odradek/streams"
 	"odradek/streams/internal/flow"
@@ -49,6 +52,8 @@ type keyCodec[T any] struct {
 	name   string
 	// unwritable is set if a rule forbids writing keys. The application may only read them.
 	unwritable error
+	// unsorted is the key's Protobuf message if Go's library does not write its fields by number.
+	unsorted protoreflect.MessageDescriptor
 }
 
 func pin[T any](ctx context.Context, c *Codec[T], id int, mixed bool) (streams.Codec[T], error) {
@@ -90,6 +95,12 @@ func (k *keyCodec[T]) bind(ctx context.Context) (err error) {
 	// A replaced registry can have another schema under the same ID.
 	sum := sha256.Sum256(append(bytes.Clone(k.prefix), layout...))
 	k.name = fmt.Sprintf("%s with %s%d/%x", c.CodecName(true), manifest.SchemaIDMark, k.id, sum[:4])
+	if t, ok := k.format.(protoreflect.MessageType); ok && protobuf.NeedsSort(t.Descriptor()) {
+		k.unsorted = t.Descriptor()
+	}
+	if k.sorts() {
+		k.name += manifest.SortedMark
+	}
 	if t := c.JSONType(); t != nil {
 		k.name += " as JSON " + flow.JSONShape(t)
 	}
@@ -115,8 +126,18 @@ func (k *keyCodec[T]) Append(dst []byte, key T) ([]byte, error) {
 	if k.unwritable != nil {
 		return dst, k.unwritable
 	}
-	return k.format.append(append(dst, k.prefix...), key)
+	dst = append(dst, k.prefix...)
+	encoded, err := k.format.append(dst, key)
+	if err == nil && k.sorts() {
+		protobuf.SortFields(k.unsorted, encoded[len(dst):])
+	}
+	return encoded, err
 }
+
+func (k *keyCodec[T]) sorts() bool { return k.unsorted != nil && !k.codec.oneofsLast }
+
+// HasSpellings implements flow.Spelled.
+func (k *keyCodec[T]) HasSpellings() bool { return k.unsorted != nil }
 
 // Decode implements streams.Codec.
 func (k *keyCodec[T]) Decode(data []byte) (key T, err error) {

@@ -113,6 +113,11 @@ func (f Format) differences(next Format) (texts []string, worst severity) {
 		after != "" {
 		worst = unreadable // no lookup would find a stored key
 	}
+	if f.Key != next.Key && withoutSortedMark(f.Key) == withoutSortedMark(next.Key) {
+		texts = append(texts, "which reorders the fields of Protobuf keys (to continue with the stored "+
+			"keys, pass schemas.OneofFieldsLast to the codec unless they are marked "+SortedMark+")")
+		worst = unreadable
+	}
 	// Fields may be added or removed. Both at once may be a rename, which loses the stored values.
 	removed, added := fieldsNotIn(f.Fields, next.Fields), fieldsNotIn(next.Fields, f.Fields)
 	if len(removed) > 0 && len(added) > 0 {
@@ -125,6 +130,11 @@ func (f Format) differences(next Format) (texts []string, worst severity) {
 
 // SchemaIDMark precedes, in the name of a key codec, a word that identifies the keys' schema.
 const SchemaIDMark = "schema ID "
+
+// SortedMark ends that word if the codec sorts fields that release 0.4 wrote in another order.
+const SortedMark = "+sorted"
+
+func withoutSortedMark(codec string) string { return strings.ReplaceAll(codec, SortedMark, "") }
 
 func schemaID(codec string) string {
 	_, id, _ := strings.Cut(codec, SchemaIDMark)

@@ -16,6 +16,15 @@ func (c Codecs[K, V]) NormalizeKey(encoded []byte) []byte {
 	return encoded
 }
 
+// Spelled is a key codec that can write other bytes for the same keys in another deployment.
+type Spelled interface{ HasSpellings() bool }
+
+// HasSpellings implements Spelled for the key codec.
+func (c Codecs[K, V]) HasSpellings() bool {
+	spelled, ok := As[Spelled](c.Key)
+	return ok && spelled.HasSpellings()
+}
+
 // keyCodec gives access to the key codec of a store's Schema, whose value type is unknown.
 func (c Codecs[K, V]) keyCodec() Codec[K] { return c.Key }
 

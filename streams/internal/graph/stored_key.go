@@ -29,6 +29,12 @@ func (s *Store) StoredKey(key []byte) []byte {
 	return key
 }
 
+// HasSpellings reports whether StoredKey can have had other results in an earlier deployment.
+func (s *Store) HasSpellings() bool {
+	schema, ok := s.Schema.(interface{ HasSpellings() bool })
+	return ok && schema.HasSpellings()
+}
+
 // CheckKey returns an error if lookups would miss the row of a key in a global store's topic,
 // although the key is valid.
 func (s *Store) CheckKey(key []byte) error {

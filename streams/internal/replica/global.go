@@ -63,7 +63,8 @@ func (g *globalBackend) Apply(changes []state.Change, checkpoint state.Checkpoin
 	return g.Store.Apply(batch, checkpoint)
 }
 
-// checkSpelling sets respelled. It reads all keys only if the first release wrote them.
+// checkSpelling sets respelled. It reads all keys only if the first release wrote them, or if their
+// codec has several spellings.
 func (g *globalBackend) checkSpelling(spec *graph.Store) error {
 	// An earlier deployment may have had another schema ID. Such keys begin with 0.
 	err := g.Range([]byte{0}, []byte{1}, false, func(key, _ []byte) bool {
@@ -75,7 +76,9 @@ func (g *globalBackend) checkSpelling(spec *graph.Store) error {
 	}
 	if mark, err := g.checkpointOf(normalizedMark); err != nil || mark != (state.Checkpoint{}) {
 		g.respelled = mark != g.Checkpoint() // after a downgrade, a tombstone may have missed its row
-		return err
+		if err != nil || g.respelled || !spec.HasSpellings() {
+			return err
+		}
 	}
 	return g.Range(nil, nil, false, func(key, _ []byte) bool {
 		g.respelled = !bytes.Equal(spec.StoredKey(key), key)

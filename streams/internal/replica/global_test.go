@@ -18,6 +18,12 @@ func (s lowerCase) NormalizeKey(key []byte) []byte {
 	return bytes.ToLower(key)
 }
 
+// upperCase is another spelling of the same codec.
+type upperCase struct{}
+
+func (upperCase) NormalizeKey(key []byte) []byte { return bytes.ToUpper(key) }
+func (upperCase) HasSpellings() bool             { return true }
+
 func TestGlobalStoreWithOtherSpellingsIsRestoredAgain(t *testing.T) {
 	for key, wantDiscards := range map[string]int{"key": 0, "KEY": 1} {
 		m, calls := newModel(t), 0
@@ -57,6 +63,11 @@ func TestGlobalStoreWithOtherSpellingsIsRestoredAgain(t *testing.T) {
 		suite.NoError(m.t, m.files.Apply(nil, later))
 		if run(lowerCase{&calls}); m.discards != wantDiscards+1 {
 			t.Errorf("%s: the store is kept after the first release has written to it", key)
+		}
+		run(upperCase{})
+		run(upperCase{})
+		if value, _, _ := m.store.Get([]byte("KEY")); len(value) == 0 || m.discards != wantDiscards+2 {
+			t.Errorf("%s: %d discards after the codec's spelling has changed", key, m.discards)
 		}
 	}
 }

@@ -1,0 +1,68 @@
+package schemas_test
+
+import (
+	"fmt"
+	"testing"
+
+	"google.golang.org/protobuf/encoding/prototext"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+	"google.golang.org/protobuf/types/dynamicpb"
+
+	"odradek/internal/schema"
+	"odradek/internal/schema/protobuf"
+	"odradek/internal/testing/suite"
+	"odradek/streams"
+	"odradek/streams/internal/flow"
+	"odradek/streams/schemas"
+	"odradek/streams/streamstest"
+)
+
+var (
+	tenantSchema = suite.Must(protobuf.Parse(schema.Source{
+		Text: `syntax = "proto3"; message Key { oneof who { int64 user = 1; } string tenant = 3; }`}))
+	tenantDescriptor = suite.Must(tenantSchema.Message("")).(*protobuf.Message).Descriptor()
+)
+
+// tenantKey stands in for a generated type, and is also its own protoreflect.MessageType.
+type tenantKey struct{ *dynamicpb.Message }
+
+func (k *tenantKey) ProtoReflect() protoreflect.Message       { return k }
+func (k *tenantKey) Interface() proto.Message                 { return k }
+func (k *tenantKey) Type() protoreflect.MessageType           { return k }
+func (k *tenantKey) Zero() protoreflect.Message               { return k.New() }
+func (*tenantKey) Descriptor() protoreflect.MessageDescriptor { return tenantDescriptor }
+
+func (*tenantKey) New() protoreflect.Message {
+	return &tenantKey{dynamicpb.NewMessage(tenantDescriptor)}
+}
+
+func TestKeyWithAOneof(t *testing.T) {
+	r := schemas.InMemory()
+	pin := func(options ...schemas.Option) streams.Codec[*tenantKey] {
+		codec := schemas.Protobuf[*tenantKey](r, "key", options...)
+		return suite.Must(schemas.Key(background, codec, suite.Must(codec.Register(background))))
+	}
+	count := func(keys streams.Codec[*tenantKey]) *streams.Topology {
+		t := streams.NewTopology("app")
+		streams.From(t, "in", keys, streams.String).GroupByKey().Count("counts").
+			ToStream().To("out", keys, streams.Int64)
+		return t
+	}
+	key := &tenantKey{dynamicpb.NewMessage(tenantDescriptor)}
+	suite.NoError(t, prototext.Unmarshal([]byte(`user: 7 tenant: "a"`), key))
+	sorted, released := pin(), pin(schemas.OneofFieldsLast())
+	got := fmt.Sprintf("%x %x %s", suite.Must(sorted.Append(nil, key))[6:],
+		suite.Must(released.Append(nil, key))[6:], flow.CodecName(released, true))
+	// Python's bytes, and the bytes and the name of release 0.4.
+	if got != "08071a0161 1a01610807 registered PROTOBUF with schema ID 1/3759c680" {
+		t.Error(got)
+	}
+
+	d := streamstest.NewDriver(t, count(released), skipping)
+	streamstest.Input(d, "in", released, streams.String).Pipe(key, "")
+	next := count(sorted)
+	next.Keep("counts", "it must not help")
+	expect(t, d.TryUpgrade(next), "schemas.OneofFieldsLast")
+	expect(t, d.TryUpgrade(count(pin(schemas.OneofFieldsLast()))), "")
+}
