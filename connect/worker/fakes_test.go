@@ -22,6 +22,7 @@ type fakes struct {
 	limit          atomic.Int64
 	opened, closed atomic.Int64 // counts of sources opened and closed
 	collected      journal
+	valueSchema    atomic.Pointer[data.Schema]
 	altered        journal // the calls of AlterSinkOffsets
 }
 
@@ -61,7 +62,8 @@ func (c *counter) Poll(ctx context.Context) (b connect.Batch, err error) {
 		if c.next[shard] < c.limit.Load() {
 			value := fmt.Sprintf("%s/%d/%d", c.task.Connector, shard, c.next[shard])
 			c.next[shard]++
-			b.Records = append(b.Records, connect.Record{Topic: "numbers", Value: data.Value{Data: value}})
+			b.Records = append(b.Records, connect.Record{Topic: "numbers",
+				Value: data.Value{Schema: c.valueSchema.Load(), Data: value}})
 			b.Offsets = append(b.Offsets, connect.SourceOffset{
 				Partition: map[string]any{"shard": int64(shard)},
 				Offset:    map[string]any{"next": c.next[shard]}})

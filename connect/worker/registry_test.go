@@ -9,7 +9,10 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"odradek/connect"
+	"odradek/connect/data"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"
@@ -111,6 +114,24 @@ func TestSourceWaitsForAccessAndASchema(t *testing.T) {
 	f.awaitStatus("source", "FAILED", "register the schema", 0)
 	f.register(`"string"`)
 	f.awaitStatus("source", "RUNNING", "", 3*shards)
+}
+
+func TestProtobufSourceWaitsForLostSchemas(t *testing.T) {
+	f := newRegistryFixture(t)
+	f.valueSchema.Store(&data.Schema{Type: data.TypeString})
+	settings := "counter" + strings.Replace(f.settings, "Avro", "Protobuf", 1)
+	f.put(f.process, "first", settings)
+	f.awaitStatus("first", "RUNNING", "", 3*shards)
+	var tombstones []*kgo.Record
+	for range 40 {
+		tombstones = append(tombstones, &kgo.Record{Topic: "numbers"})
+	}
+	f.produce(tombstones...)
+	f.serve(registrytest.Handler())
+	f.put(f.process, "second", settings)
+	f.awaitStatus("second", "FAILED", "the registry has lost the schema", 0)
+	f.serve(f.real)
+	f.awaitStatus("second", "RUNNING", "", 3*shards)
 }
 
 func TestStopInterruptsARequestToTheRegistry(t *testing.T) {

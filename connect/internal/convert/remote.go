@@ -20,8 +20,17 @@ type Remote interface {
 	Append(ctx context.Context, dst []byte, topic string, v data.Value) ([]byte, error)
 	// Decode is like that of a Converter.
 	Decode(ctx context.Context, raw []byte, topic string, h []connect.Header) (data.Value, error)
+	// UseTail lets a source's converter compare a new schema with the records of its topic.
+	UseTail(Tail)
 	Close()
 }
+
+// Tail returns some of the newest non-null keys or values in each partition of a topic, and
+// truncates long ones. It fails with ErrUnreadable or as an outage.
+type Tail func(topic string, keys bool) ([][]byte, error)
+
+// ErrUnreadable is the error of a Tail without permission.
+var ErrUnreadable = errors.New("the topic has records that the worker may not read")
 
 // ErrSchema marks a failure that would affect every record of a schema. Skipping those would lose a
 // whole table or topic, so errors.tolerance does not apply.

@@ -64,6 +64,15 @@ func (p *Pipeline) Open(access connect.Access) error {
 	return nil
 }
 
+// UseTail gives a source's converters access to the records of its topics.
+func (p *Pipeline) UseTail(tail convert.Tail) {
+	for _, c := range []*converter{&p.key, &p.value} {
+		if c.remote != nil {
+			c.remote.UseTail(tail)
+		}
+	}
+}
+
 // Close releases the connections to schema registries.
 func (p *Pipeline) Close() {
 	for _, c := range []*converter{&p.key, &p.value} {

@@ -78,7 +78,7 @@ func (r *sourceRunner) run() error {
 		return s.isolate(err)
 	}
 	s.thread = r.NewThread()
-	s.poller = newPoller(r, stored, s.start)
+	s.poller = newPoller(r, s.thread, stored, s.start)
 	defer r.stopThread(s.thread,
 		func(ctx context.Context) error { return s.poller.close(ctx, s.unreported) })
 	err = r.call(s.thread, "opening the source", s.poller.open,

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"odradek/connect"
+	"odradek/connect/internal/convert"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
@@ -71,6 +72,7 @@ type poller struct {
 	start       []connect.SourceOffset
 	recordLimit int
 	pipeline    *pipeline.Pipeline
+	tail        convert.Tail
 	source      connect.Source
 	observer    connect.CommitObserver
 	batch       connect.Batch
@@ -79,9 +81,11 @@ type poller struct {
 	topicIndex  map[string]int // each topic's index in the current sourceBatch.topics
 }
 
-func newPoller(r *sourceRunner, stored *offsets.Snapshot, start []connect.SourceOffset) *poller {
+func newPoller(
+	r *sourceRunner, thread Thread, stored *offsets.Snapshot, start []connect.SourceOffset,
+) *poller {
 	p := &poller{Config: &r.Config, task: r.health.newTask(), stored: stored, start: start,
-		blocked: maps.Clone(r.blocked), untried: maps.Clone(r.trials),
+		blocked: maps.Clone(r.blocked), untried: maps.Clone(r.trials), tail: r.tailOn(thread),
 		recordLimit: r.Spec.Common.Int(recordLimitSetting), topicIndex: map[string]int{}}
 	p.task.Suspended = r.suspendedParts()
 	return p
@@ -94,6 +98,7 @@ func (p *poller) open(ctx context.Context) (err error) {
 	if p.pipeline, err = p.openPipeline(); err != nil {
 		return err
 	}
+	p.pipeline.UseTail(p.tail)
 	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
 	if err == nil {
 		p.source = source

@@ -78,7 +78,8 @@ func (s *sourceSession) openLedger(stored *offsets.Snapshot) (err error) {
 
 // verify reads a source of its own, without writing, until it has returned all that trial expects.
 func (s *sourceSession) verify(stored *offsets.Snapshot, trial *ledger.Replay) error {
-	thread, p := s.NewThread(), newPoller(s.sourceRunner, stored, s.start)
+	thread := s.NewThread()
+	p := newPoller(s.sourceRunner, thread, stored, s.start)
 	p.task.OnLoss = nil // the source that writes reports it again
 	defer s.stopThread(thread, func(ctx context.Context) error { return p.close(ctx, nil) })
 	running := func() error { return s.gateway.Sleep(0) }

@@ -52,19 +52,19 @@ type writer struct {
 	serde.Writer
 	topic string
 	name  string // of the message
-	// unnumbered is the records' schema, until keepNumbers has adapted the definition.
-	unnumbered *data.Schema
-	last       *binding
-	err        error
+	numbering
+	last *binding
+	err  error
 }
 
 // binding is a message of a registered schema.
 type binding struct {
 	mapping.Codec
-	entry   *serde.Entry
-	message schema.Message
-	acyclic *data.Schema // the schema of a sink's records
-	err     error
+	entry    *serde.Entry
+	message  schema.Message
+	acyclic  *data.Schema // the schema of a sink's records
+	resolved resolution
+	err      error
 }
 
 func newCache() cache {
@@ -130,7 +130,7 @@ func (c *converter) define(key textKey, s *data.Schema) *writer {
 		w.Type = c.kind
 	}
 	if _, numbered := c.format.(mapping.Numbered); numbered {
-		w.unnumbered = s
+		w.records = s
 	}
 	switch {
 	case c.strategy == topicStrategy:

@@ -29,6 +29,7 @@ type converter struct {
 
 	transport *http.Transport
 	registry  *client.Client
+	tail      convert.Tail // nil in a sink
 	cache
 }
 
@@ -56,7 +57,18 @@ func (c *converter) Append(
 	if v.Data == nil {
 		return nil, nil
 	}
-	target, err := c.target(ctx, c.writer(topic, v.Schema))
+	w := c.writer(topic, v.Schema)
+	encoded, err := c.append(ctx, dst, w, v)
+	if w.records != nil && errors.Is(err, mapping.ErrNullList) {
+		return c.append(ctx, dst, w.withNullFlags(v.Schema), v)
+	}
+	return encoded, err
+}
+
+func (c *converter) append(
+	ctx context.Context, dst []byte, w *writer, v data.Value,
+) ([]byte, error) {
+	target, err := c.target(ctx, w)
 	if err != nil {
 		return nil, c.unusable(err)
 	}
@@ -83,6 +95,10 @@ func (c *converter) target(ctx context.Context, w *writer) (*binding, error) {
 				return nil, err
 			}
 		}
+		if err := c.checkKeys(w, entry, message); err != nil {
+			return nil, err
+		}
+		w.tail = nil
 		w.last = c.bind(entry, message)
 	}
 	return w.last, w.last.err
@@ -162,13 +178,18 @@ func (c *converter) decode(
 	if b.err != nil {
 		return v, c.unusable(b.err)
 	}
-	if v, err = b.Decode(payload.Data); err != nil {
-		return v, fmt.Errorf("schema %d: %w", b.entry.ID, err)
-	}
+	codec := b.Codec
 	if c.latest {
+		written := b
 		if b, err = c.target(ctx, c.named(topic, payload.Message.Name())); err != nil {
 			return v, c.unusable(err)
 		}
+		if codec, err = c.resolve(written, b); err != nil {
+			return v, c.unusable(err)
+		}
+	}
+	if v, err = codec.Decode(payload.Data); err != nil {
+		return v, fmt.Errorf("schema %d: %w", payload.ID, err)
 	}
 	if v.Schema == b.acyclic || v.Schema == nil && mapping.IsDocument(b.acyclic) {
 		return v, nil

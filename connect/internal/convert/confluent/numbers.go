@@ -1,11 +1,14 @@
 package confluent
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
 
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
@@ -13,32 +16,108 @@ import (
 	"odradek/internal/schema/serde"
 )
 
-// keepNumbers gives a new writer's fields the numbers that they have in the subject. A definition
-// that is already registered stays as it is.
-func (c *converter) keepNumbers(ctx context.Context, w *writer) error {
-	if w.unnumbered == nil {
-		return nil
+// This file has what only a mapping.Numbered format needs.
+
+// numbering is the part of a writer for such a format.
+type numbering struct {
+	records   *data.Schema // nil if the schema is selected, or of another format
+	settled   bool         // keepNumbers has adapted the definition
+	nullFlags bool
+	// flagged has the writers for records with a null list. Schemas with the same text can differ in
+	// which lists are optional.
+	flagged []*writer
+	tail    [][]byte // the result of convert.Tail, until the writer has a target
+}
+
+// UseTail implements convert.Remote.
+func (c *converter) UseTail(tail convert.Tail) { c.tail = tail }
+
+// recent returns the newest keys or values of a writer's topic.
+func (c *converter) recent(w *writer) (_ [][]byte, err error) {
+	if w.tail == nil && c.tail != nil {
+		w.tail, err = c.tail(w.topic, c.role.Key)
 	}
-	_, err := c.registry.Lookup(ctx, w.Subject, w.Definition, w.Normalize)
-	if errors.Is(err, schema.ErrNotFound) {
-		var earlier []schema.Message
-		if earlier, err = c.earlierMessages(ctx, w); err == nil {
-			w.Text, err = c.format.(mapping.Numbered).Redefine(w.unnumbered, earlier)
+	return w.tail, err
+}
+
+// withNullFlags returns the writer for the records that have a null list. The others keep their
+// schema, so that the bytes of a record do not depend on those before it.
+func (w *writer) withNullFlags(s *data.Schema) *writer {
+	for _, flagged := range w.flagged {
+		if flagged.records.Equal(s) {
+			return flagged
 		}
 	}
-	if err == nil {
-		w.unnumbered = nil
+	flagged := &writer{Writer: w.Writer, topic: w.topic, name: w.name,
+		numbering: numbering{records: s, nullFlags: true}}
+	w.flagged = append(w.flagged, flagged)
+	return flagged
+}
+
+// keepNumbers gives a new writer's fields the numbers that they have in the subject. A definition
+// that is already registered stays as it is.
+func (c *converter) keepNumbers(ctx context.Context, w *writer) (err error) {
+	if w.records == nil || w.settled {
+		return nil
 	}
+	w.settled, err = c.findRegistered(ctx, w, nil)
+	if w.settled || err != nil {
+		return err
+	}
+	versions, err := c.registry.History(ctx, w.Subject, true)
+	if err != nil && client.Code(err) != client.CodeNoSubject {
+		return err
+	}
+	earlier, err := c.earlierMessages(ctx, w, versions)
+	if err == nil && len(earlier) > 0 {
+		w.settled, err = c.findRegistered(ctx, w, earlier)
+	}
+	if w.settled || err != nil {
+		return err
+	}
+	if !w.Register {
+		return fmt.Errorf("%w: the subject lacks the records' schema", schema.ErrNotFound)
+	}
+	written, err := c.writtenMessages(ctx, w, versions)
+	if err != nil {
+		return err
+	}
+	w.Text, err = c.format.(mapping.Numbered).Redefine(
+		w.records, mapping.Variant{NullFlags: w.nullFlags}, append(earlier, written...))
+	w.settled = err == nil
 	return err
+}
+
+// findRegistered gives a writer a definition that its subject has, if there is one. A bare one
+// suffices for a key, which must keep its ID, and for a writer that cannot register another.
+func (c *converter) findRegistered(
+	ctx context.Context, w *writer, earlier []schema.Message,
+) (found bool, err error) {
+	bare := []bool{false}
+	if c.role.Key {
+		bare = []bool{true, false}
+	} else if !w.Register {
+		bare = []bool{false, true}
+	}
+	for _, isBare := range bare {
+		variant := mapping.Variant{Bare: isBare, NullFlags: w.nullFlags}
+		w.Text, err = c.format.(mapping.Numbered).Redefine(w.records, variant, earlier)
+		if err != nil {
+			return false, err
+		}
+		_, err = c.registry.Lookup(ctx, w.Subject, w.Definition, w.Normalize)
+		if !errors.Is(err, schema.ErrNotFound) {
+			return err == nil, err
+		}
+	}
+	return false, nil
 }
 
 // earlierMessages returns the versions of a writer's message: the live ones, newest first, and then
 // the soft-deleted ones.
-func (c *converter) earlierMessages(ctx context.Context, w *writer) ([]schema.Message, error) {
-	versions, err := c.registry.History(ctx, w.Subject, true)
-	if err != nil && client.Code(err) != client.CodeNoSubject {
-		return nil, err
-	}
+func (c *converter) earlierMessages(
+	ctx context.Context, w *writer, versions []client.Revision,
+) ([]schema.Message, error) {
 	var live, deleted []schema.Message
 	for _, v := range slices.Backward(versions) {
 		if v.Format() != c.kind {
@@ -61,4 +140,92 @@ func (c *converter) earlierMessages(ctx context.Context, w *writer) ([]schema.Me
 		}
 	}
 	return append(live, deleted...), nil
+}
+
+const renumberRemedy = "or, if no consumer has code for the earlier field numbers, set the " +
+	"converter's " + mapping.RenumberSetting + "=true"
+
+// writtenMessages returns the versions of a writer's message that its topic's newest records have.
+// It fails if the registry has lost one, because the subject then does not show which numbers are
+// taken.
+func (c *converter) writtenMessages(
+	ctx context.Context, w *writer, versions []client.Revision,
+) (written []schema.Message, _ error) {
+	if c.config.Bool(mapping.RenumberSetting) {
+		return nil, nil
+	}
+	records, err := c.recent(w)
+	switch {
+	case errors.Is(err, convert.ErrUnreadable) && len(versions) > 0:
+		return nil, nil
+	case errors.Is(err, convert.ErrUnreadable):
+		return nil, fmt.Errorf("the registry may have lost the subject, and %w; import the "+
+			"registry's backup, grant Read on the topic %s", err, renumberRemedy)
+	case err != nil:
+		return nil, err
+	}
+	uncached := serde.New(c.registry, serde.Options{}) // the converter's cache outlasts a loss
+	for _, raw := range records {
+		payload, err := uncached.Open(ctx, w.Subject, raw, nil)
+		inSubject := func(v client.Revision) bool { return v.ID == payload.ID }
+		switch {
+		case schema.Outage(err):
+			return nil, err
+		case errors.Is(err, schema.ErrNotFound):
+			return nil, lostSchema(w, err.Error())
+		case err != nil, slices.ContainsFunc(versions, inSubject):
+		case payload.Format() == c.kind && payload.Message.Name() == w.name:
+			written = append(written, payload.Message)
+		case c.strategy == topicStrategy && len(versions) == 0:
+			return nil, lostSchema(w, fmt.Sprintf("schema %d is of another subject", payload.ID))
+		}
+	}
+	return written, nil
+}
+
+func lostSchema(w *writer, evidence string) error {
+	return fmt.Errorf("the registry has lost the schema of records in topic %s (%s), so fields "+
+		"could get the numbers of others; import the registry's backup %s",
+		w.topic, evidence, renumberRemedy)
+}
+
+// checkKeys fails if a source's keys would have other bytes than the equal ones in its topic.
+func (c *converter) checkKeys(w *writer, entry *serde.Entry, message schema.Message) error {
+	format, numbered := c.format.(mapping.Numbered)
+	if !numbered || !c.role.Key || entry.Format() != c.kind {
+		return nil
+	}
+	prefix := serde.AppendPrefix(nil, entry.ID, message)
+	return format.CheckKeys(message, func() (payloads [][]byte, _ error) {
+		keys, err := c.recent(w)
+		for _, key := range keys {
+			if payload, ok := bytes.CutPrefix(key, prefix); ok {
+				payloads = append(payloads, payload)
+			}
+		}
+		return payloads, err
+	})
+}
+
+// resolution is a codec for the payloads of one version, with the names of another.
+type resolution struct {
+	mapping.Codec
+	reader *binding
+	err    error
+}
+
+// resolve returns the codec whose values can be projected onto the reader by their names.
+func (c *converter) resolve(b, reader *binding) (mapping.Codec, error) {
+	format, numbered := c.format.(mapping.Numbered)
+	if !numbered || b == reader {
+		return b.Codec, nil
+	}
+	if b.resolved.reader != reader {
+		codec, err := format.Resolve(b.message, reader.message)
+		if err != nil {
+			err = fmt.Errorf("convert schema %d to schema %d: %w", b.entry.ID, reader.entry.ID, err)
+		}
+		b.resolved = resolution{codec, reader, err}
+	}
+	return b.resolved.Codec, b.resolved.err
 }

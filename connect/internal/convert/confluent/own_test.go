@@ -74,7 +74,7 @@ func TestChangeEventsHaveConfluentsSchemas(t *testing.T) {
 		}`,
 	} {
 		f := newFixture(t)
-		_, err := f.encode(kind, "", changeEvent(t))
+		_, err := f.encode(kind, fmt.Sprint("connect.meta.data=", kind == schema.Avro), changeEvent(t))
 		suite.NoError(f, err)
 		f.expectSchema(kind, want)
 	}
@@ -154,7 +154,7 @@ func TestOptions(t *testing.T) {
 		{schema.Protobuf, "wrapper.for.nullables=true", text, `{"a":""}`, `{"a":""}`},
 		{schema.Protobuf, "optional.for.nullables=false", text, `{"a":null}`, "error: zero.for.nulls"},
 		{schema.Protobuf, "optional.for.nullables=false zero.for.nulls=true", text, `{}`, `{"a":""}`},
-		{schema.Protobuf, "", list, `{"a":null}`, "error: zero.for.nulls"},
+		{schema.Protobuf, "", list, `{"a":null}`, `{"a":[],"a_is_null":true}`},
 		{schema.Protobuf, "zero.for.nulls=true", list, `{"a":null}`, `{"a":[]}`},
 		{schema.Protobuf, "zero.for.nulls=true", list, `{"a":[null]}`, "error: cannot contain null"},
 		{schema.JSON, "", cost, `{"a":"AJY="}`, `{"a":"AJY="}`},

@@ -1,6 +1,7 @@
 package mapping
 
 import (
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -27,8 +28,27 @@ type Format interface {
 type Numbered interface {
 	// Redefine is like Define, but keeps the numbers that the fields have in earlier versions of the
 	// message, and gives none of their numbers to another field. The first version takes precedence.
-	Redefine(s *data.Schema, earlier []schema.Message) (text string, err error)
+	Redefine(s *data.Schema, v Variant, earlier []schema.Message) (text string, err error)
+	// Resolve is like Compile for the writer, but names fields and enum values as the reader names
+	// their numbers. The codec only decodes.
+	Resolve(writer, reader schema.Message) (Codec, error)
+	// CheckKeys fails if the keys of a message would get other bytes than a topic's recent payloads.
+	CheckKeys(m schema.Message, recent func() ([][]byte, error)) error
 }
+
+// Variant selects one of the definitions of a schema in a Numbered format.
+type Variant struct {
+	// Bare omits names, parameters and defaults, as Confluent's converter and release 0.4 do.
+	Bare bool
+	// NullFlags adds a field for each optional list, which distinguishes null from empty.
+	NullFlags bool
+}
+
+// ErrNullList is wrapped by a codec's error for a value that needs Variant.NullFlags.
+var ErrNullList = errors.New("the schema cannot distinguish this null from an empty list")
+
+// RenumberSetting lets a source with a Numbered format continue without its topic's schemas.
+const RenumberSetting = "renumber.lost.fields"
 
 // Codec converts the payloads of one message. It is not safe for concurrent use.
 type Codec interface {

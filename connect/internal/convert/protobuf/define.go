@@ -12,7 +12,10 @@ import (
 	"odradek/connect/internal/convert/mapping"
 )
 
-const wrappersFile = "google/protobuf/wrappers.proto"
+const (
+	wrappersFile = "google/protobuf/wrappers.proto"
+	metaFile     = "confluent/meta.proto"
+)
 
 // wrapperScalars has the messages of wrappersFile and their types, in the file's order.
 var wrapperScalars = [][2]string{{"DoubleValue", "double"}, {"FloatValue", "float"},
@@ -40,9 +43,13 @@ func wrapperFor(scalar string) string {
 }
 
 // Define implements mapping.Format. Fields are numbered by their position.
-func (f format) Define(s *data.Schema) (text, name string, err error) { return f.define(s, nil) }
+func (f format) Define(s *data.Schema) (text, name string, err error) {
+	return f.define(s, mapping.Variant{}, nil)
+}
 
-func (f format) define(s *data.Schema, h history) (text, name string, err error) {
+func (f format) define(
+	s *data.Schema, v mapping.Variant, h history,
+) (text, name string, err error) {
 	text = "syntax = \"proto3\";\n"
 	if scalar := scalarNames[s.Type]; scalar != "" {
 		text += "package google.protobuf;\n"
@@ -54,7 +61,7 @@ func (f format) define(s *data.Schema, h history) (text, name string, err error)
 		return "", "", errors.New("a Protobuf message cannot be an array or a map; wrap it with the " +
 			"HoistField transform")
 	}
-	d := definer{format: f}
+	d := definer{format: f, Variant: v}
 	parts := strings.Split(d.schemaName(s), ".")
 	for i := range parts {
 		parts[i] = d.identifier(parts[i])
@@ -64,6 +71,10 @@ func (f format) define(s *data.Schema, h history) (text, name string, err error)
 		text += "package " + strings.Join(parts[:last], ".") + ";\n"
 	}
 	message := d.message(parts[last], s.Fields, h)
+	if d.needsMark {
+		d.use(metaFile)
+		message += fmt.Sprintf("option (confluent.file_meta) = %v;\n", annotation{completeKey: "true"})
+	}
 	for _, file := range d.imports {
 		text += "import " + strconv.Quote(file) + ";\n"
 	}
@@ -72,9 +83,11 @@ func (f format) define(s *data.Schema, h history) (text, name string, err error)
 
 type definer struct {
 	format
-	imports []string
-	unnamed int
-	err     error
+	mapping.Variant
+	needsMark bool // see completeKey
+	imports   []string
+	unnamed   int
+	err       error
 }
 
 // scope is a message that is being defined.
@@ -110,6 +123,7 @@ func (d *definer) identifier(name string) string {
 func (d *definer) message(name string, fields []data.Field, h history) string {
 	in, number := &scope{nested: map[string]*data.Schema{}, history: h}, h.numbering()
 	var text strings.Builder
+	var nullable []string // the lists that get a flag
 	for _, f := range fields {
 		label, s, name := "", f.Schema, d.identifier(f.Name)
 		switch {
@@ -126,7 +140,18 @@ func (d *definer) message(name string, fields []data.Field, h history) string {
 			break
 		}
 		fmt.Fprintf(&text, "%s%s %s = %d%s;\n",
-			label, d.typeName(in, s, name), name, number(name), d.options(s))
+			label, d.typeName(in, s, name), name, number(name), d.options(d.annotation(f.Schema, name, h)))
+		if d.NullFlags && label == "repeated " && f.Schema.Optional {
+			nullable = append(nullable, name)
+		}
+	}
+	for _, list := range nullable {
+		flag := list + "_is_null"
+		for slices.ContainsFunc(fields, func(f data.Field) bool { return d.Rename(f.Name) == flag }) {
+			flag += "_flag"
+		}
+		fmt.Fprintf(&text, "bool %s = %d%s;\n",
+			flag, number(flag), d.options(annotation{nullFlagKey: list}))
 	}
 	return "message " + name + " {\n" + text.String() + in.text.String() + "}\n"
 }
@@ -157,22 +182,42 @@ func (d *definer) typeName(in *scope, s *data.Schema, field string) string {
 	return name
 }
 
-// options returns the annotation with what the type of a field omits.
-func (d *definer) options(s *data.Schema) string {
-	var params []string
-	add := func(key string, value any) {
-		params = append(params, fmt.Sprintf(`{key: %q, value: "%v"}`, key, value))
+// annotation returns what the type of a field omits.
+func (d *definer) annotation(s *data.Schema, field string, h history) annotation {
+	a := annotation{}
+	item := s
+	if s.Type == data.TypeArray {
+		item = s.Value
 	}
-	if scale, ok := s.Scale(); ok {
-		if precision, err := strconv.Atoi(s.Parameter(mapping.PrecisionParameter)); err == nil {
-			add("precision", precision)
+	if d.metadata && !d.Bare {
+		if s.Type == data.TypeArray || s.Type == data.TypeMap {
+			d.describe(a, listPrefix, s)
 		}
-		add("scale", scale)
-	} else if s.Type <= data.TypeInt16 {
-		add("connect.type", s.Type)
-	} else {
+		if s.Type != data.TypeMap {
+			d.describe(a, itemPrefix, item)
+		}
+		if a.name() != "" && h.isPlain(field, item) {
+			a[plainKey] = "true"
+		}
+		mayBecomeTime := !d.key && (item.Type == data.TypeInt32 || item.Type == data.TypeInt64)
+		d.needsMark = d.needsMark || len(a) > 0 || mayBecomeTime
+	}
+	a.addType(item)
+	return a
+}
+
+// describe gives a key only its name, because every change of its schema moves it.
+func (d *definer) describe(a annotation, prefix string, s *data.Schema) {
+	a.addName(prefix, s)
+	if !d.key {
+		a.addDetails(prefix, s)
+	}
+}
+
+func (d *definer) options(a annotation) string {
+	if len(a) == 0 {
 		return ""
 	}
-	d.use("confluent/meta.proto")
-	return " [(confluent.field_meta) = {params: [" + strings.Join(params, ", ") + "]}]"
+	d.use(metaFile)
+	return fmt.Sprintf(" [(confluent.field_meta) = %v]", a)
 }

@@ -1,9 +1,10 @@
 package protobuf
 
 import (
+	"bytes"
+	"fmt"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"odradek/connect"
@@ -19,6 +20,9 @@ const (
 	wrapperSetting  = "wrapper.for.nullables"
 	zeroSetting     = "zero.for.nulls"
 	fractionSetting = "submillisecond.handling.mode"
+	metadataSetting = "connect.meta.data"
+	entriesSetting  = "map.for.entry.lists"
+	orderSetting    = "oneof.fields.last"
 )
 
 // Settings are the options of the mapping.
@@ -39,9 +43,16 @@ var Settings = []connect.Setting{
 		Doc: "Read the members of a oneof as fields of their message."},
 	{Name: "generate.index.for.unions", Type: connect.Boolean, Default: "true",
 		Doc: "Append its index to the name of a oneof."},
+	{Name: metadataSetting, Type: connect.Boolean, Default: "true",
+		Doc: "Write the names, parameters and defaults of schemas as options of their fields."},
+	{Name: entriesSetting, Type: connect.Boolean, Default: "false",
+		Doc: "Read every list of messages named *Entry, with a key and a value, as a map."},
+	{Name: orderSetting, Type: connect.Boolean, Default: "false",
+		Doc: "Write the members of a oneof after the other fields, as Go's Protobuf library does."},
+	{Name: mapping.RenumberSetting, Type: connect.Boolean, Default: "false",
+		Doc: "Number a source's fields even if the registry has lost the schemas of its topic."},
 	{Name: "enhanced.protobuf.schema.support", Type: connect.Boolean, Ignored: true,
 		Doc: "Schemas always have the full names of their messages."},
-	{Name: "connect.meta.data", Type: connect.Boolean, Ignored: true, Doc: "It applies only to Avro."},
 	{Name: "wrapper.for.raw.primitives", Type: connect.Boolean, Default: "true",
 		Unsupported: "a key or value that is a wrapper is always read as its content"},
 	{Name: "optional.for.proto2", Type: connect.Boolean, Default: "true",
@@ -56,7 +67,10 @@ type format struct {
 	optionals, wrappers, zeros, scrub bool
 	enumNumbers, flatten, indexUnions bool
 	fractions                         string
-	sink                              bool
+	metadata, entryMaps               bool
+	// orderChosen is set if oneofsLast is not merely the default.
+	oneofsLast, orderChosen bool
+	sink, key               bool
 	// isTarget is set if records are projected onto the schemas.
 	isTarget bool
 }
@@ -66,7 +80,9 @@ func New(c connect.Config, role convert.Role) (mapping.Format, error) {
 	f := format{wrappers: c.Bool(wrapperSetting), zeros: c.Bool(zeroSetting),
 		scrub: c.Bool("scrub.invalid.names"), enumNumbers: c.Bool("int.for.enums"),
 		flatten: c.Bool("flatten.unions") || !role.Sink, indexUnions: c.Bool("generate.index.for.unions"),
-		sink: role.Sink, isTarget: !role.Sink || c.Bool("use.latest.version")}
+		metadata: c.Bool(metadataSetting), entryMaps: c.Bool(entriesSetting),
+		oneofsLast: c.Bool(orderSetting) && !role.Sink, orderChosen: c.Has(orderSetting),
+		sink: role.Sink, key: role.Key, isTarget: !role.Sink || c.Bool("use.latest.version")}
 	if f.optionals = c.Bool(optionalSetting) && !f.wrappers; role.Sink {
 		f.fractions = c.String(fractionSetting)
 	}
@@ -91,48 +107,117 @@ func (f format) Rename(name string) string {
 // codec implements mapping.Codec.
 type codec struct {
 	format
-	message  *protobuf.Message
-	root     element
-	messages map[protoreflect.FullName]element
-	// hasRequired is set if a message has a required field. The check for those is slow.
-	hasRequired bool
-	budget      mapping.Budget // of the payload being decoded
+	message *protobuf.Message
+	reader  *protobuf.Message // the version that supplies the names
+	root    element
+
+	// The state of the compilation.
+	plans    map[[2]protoreflect.MessageDescriptor]*plan
+	planned  int      // the fields of all plans
+	defaults []func() // to run when all types are complete
+	err      error
+
+	// The state of the payload being decoded.
+	budget mapping.Budget
+	depth  int
 }
 
 // Compile implements mapping.Format.
-func (f format) Compile(m schema.Message) (mapping.Codec, error) {
-	c := &codec{format: f, message: m.(*protobuf.Message),
-		messages: map[protoreflect.FullName]element{}}
+func (f format) Compile(m schema.Message) (mapping.Codec, error) { return f.Resolve(m, m) }
+
+// Resolve implements mapping.Numbered.
+func (f format) Resolve(writer, reader schema.Message) (mapping.Codec, error) {
+	c := &codec{format: f, message: writer.(*protobuf.Message), reader: reader.(*protobuf.Message),
+		plans: map[[2]protoreflect.MessageDescriptor]*plan{}}
 	d := c.message.Descriptor()
-	if c.hasRequired = d.RequiredNumbers().Len() > 0; isWrapper(d) {
+	if isWrapper(d) {
 		c.root = c.wrapper(d, nil)
-	} else {
-		c.root = c.structure(d)
+		return c, nil
+	}
+	if err := checkSameMessage(d, c.reader.Descriptor()); err != nil {
+		return nil, err
+	}
+	c.root = c.plan(d, c.reader.Descriptor()).element()
+	if c.err != nil {
+		return nil, c.err
+	}
+	for _, setDefault := range c.defaults {
+		setDefault()
 	}
 	return c, nil
+}
+
+// checkSameMessage accepts a reader of another name only if names and numbers agree. The numbers
+// alone could be those of another type of record.
+func checkSameMessage(writer, reader protoreflect.MessageDescriptor) error {
+	if writer.Name() == reader.Name() {
+		return nil
+	}
+	for i := range writer.Fields().Len() {
+		w := writer.Fields().Get(i)
+		r := reader.Fields().ByNumber(w.Number())
+		if r == nil || r.Name() != w.Name() {
+			return fmt.Errorf("the latest version has no message %s, and %s has other fields; "+
+				"register a version that has it, or remove use.latest.version",
+				writer.FullName(), reader.FullName())
+		}
+	}
+	return nil
 }
 
 // Schema implements mapping.Codec.
 func (c *codec) Schema() *data.Schema { return c.root.schema }
 
 // Append implements mapping.Codec.
-func (c *codec) Append(dst []byte, v any) ([]byte, error) {
-	value, err := c.root.write(v)
-	if err != nil {
-		return nil, err
-	}
-	// A key's bytes determine its partition.
-	options := proto.MarshalOptions{Deterministic: true, AllowPartial: !c.hasRequired}
-	return options.MarshalAppend(dst, value.Message().Interface())
-}
+func (c *codec) Append(dst []byte, v any) ([]byte, error) { return c.root.write(dst, v) }
+
+// uncheckedBytesMax is the size of a payload up to which its budget alone bounds the memory.
+const uncheckedBytesMax = 64 << 10
 
 // Decode implements mapping.Codec.
 func (c *codec) Decode(payload []byte) (data.Value, error) {
-	m, err := c.message.Unmarshal(payload)
+	if len(payload) > uncheckedBytesMax {
+		if err := c.message.CheckSize(payload); err != nil {
+			return data.Value{}, err
+		}
+	}
+	if v, err := c.decode(payload); err == nil {
+		return v, nil
+	}
+	canonical, err := c.message.Canonical(payload)
 	if err != nil {
 		return data.Value{}, err
 	}
+	return c.decode(canonical)
+}
+
+func (c *codec) decode(payload []byte) (data.Value, error) {
 	c.budget = mapping.NewBudget(payload)
-	v, err := c.root.read(protoreflect.ValueOfMessage(m), c.root.schema)
+	v, err := c.root.read(raw{content: payload}, c.root.schema)
 	return data.Value{Schema: c.root.schema, Data: v}, err
+}
+
+// CheckKeys implements mapping.Numbered.
+func (f format) CheckKeys(m schema.Message, recent func() ([][]byte, error)) error {
+	message := m.(*protobuf.Message)
+	if f.orderChosen || !protobuf.NeedsSort(message.Descriptor()) {
+		return nil
+	}
+	const remedy = "set key.converter." + orderSetting + " to true for the bytes and partitions of " +
+		"release 0.4 and Go clients, or to false for those of Java and Python clients"
+	payloads, err := recent()
+	if err != nil {
+		return fmt.Errorf("check the order of the fields in existing keys: %w; %s", err, remedy)
+	}
+	for _, payload := range payloads {
+		if message.CheckSize(payload) != nil {
+			continue
+		}
+		sorted := bytes.Clone(payload)
+		protobuf.SortFields(message.Descriptor(), sorted)
+		if !bytes.Equal(sorted, payload) {
+			return fmt.Errorf("the topic has keys with a oneof after the other fields; %s", remedy)
+		}
+	}
+	return nil
 }

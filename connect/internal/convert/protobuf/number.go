@@ -5,38 +5,59 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema"
 	"odradek/internal/schema/protobuf"
 )
 
 // Redefine implements mapping.Numbered.
-func (f format) Redefine(s *data.Schema, earlier []schema.Message) (string, error) {
+func (f format) Redefine(
+	s *data.Schema, v mapping.Variant, earlier []schema.Message,
+) (string, error) {
 	var h history
 	for _, m := range earlier {
-		h = append(h, m.(*protobuf.Message).Descriptor())
+		h = append(h, m.(*protobuf.Message))
 	}
-	text, _, err := f.define(s, h)
+	text, _, err := f.define(s, v, h)
 	return text, err
 }
 
 // history is the earlier versions of a message, in order of precedence.
-type history []protoreflect.MessageDescriptor
+type history []*protobuf.Message
 
 // nested returns the history of a nested message.
 func (h history) nested(name string) (inner history) {
 	for _, m := range h {
-		if d := m.Messages().ByName(protoreflect.Name(name)); d != nil {
-			inner = append(inner, d)
+		if d := m.Descriptor().Messages().ByName(protoreflect.Name(name)); d != nil {
+			inner = append(inner, m.Other(d))
 		}
 	}
 	return inner
+}
+
+// isPlain reports whether sinks have known a field without the name of its type, which has not
+// changed since it was first recorded. Their columns and files have the plain type.
+func (h history) isPlain(field string, s *data.Schema) bool {
+	for _, m := range h {
+		f := m.Descriptor().Fields().ByName(protoreflect.Name(field))
+		if f == nil {
+			continue
+		}
+		if m.FileParams()[completeKey] == "" {
+			return f.Message() != nil || f.Kind().String() == scalarNames[s.Type]
+		}
+		params := annotation(m.Params(f))
+		return params.isPlain() && params.name() == s.Name
+	}
+	return false
 }
 
 // numbering returns a function that gives a field its earlier number, or else the next unused one.
 func (h history) numbering() func(name string) protowire.Number {
 	known, taken := map[string]protowire.Number{}, map[protowire.Number]bool{}
 	var highest protowire.Number
-	for _, m := range h {
+	for _, version := range h {
+		m := version.Descriptor()
 		for i := range m.Fields().Len() {
 			f := m.Fields().Get(i)
 			if name := string(f.Name()); known[name] == 0 && !taken[f.Number()] {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protojson"
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/dynamicpb"
 
@@ -34,12 +35,21 @@ var layouts = map[protoreflect.FullName]string{
 	"google.protobuf.Value": "enum double string bool message message",
 }
 
+// kafkaTimes has the types in milliseconds that the messages for times stand for.
+var kafkaTimes = map[protoreflect.FullName]*data.Schema{
+	timeMessage:      {Type: data.TypeInt32, Name: data.TimeName},
+	timestampMessage: {Type: data.TypeInt64, Name: data.TimestampName},
+}
+
 func layout(d protoreflect.MessageDescriptor) string {
 	kinds := make([]string, d.Fields().Len())
 	for i := range kinds {
 		f := d.Fields().Get(i)
 		if kinds[i] = f.Kind().String(); f.Cardinality() == protoreflect.Repeated {
 			kinds[i] = "repeated"
+		}
+		if int(f.Number()) != i+1 || f.HasDefault() {
+			return ""
 		}
 	}
 	return strings.Join(kinds, " ")
@@ -50,74 +60,63 @@ func isWrapper(d protoreflect.MessageDescriptor) bool {
 	return ok && slices.Contains(wrapperScalars, [2]string{name, layout(d)})
 }
 
-// wellKnown converts a message that is the value of a field.
-func (c *codec) wellKnown(d protoreflect.MessageDescriptor, params map[string]string) element {
+// wellKnown returns the conversion of a message that stands for a single value.
+func (c *codec) wellKnown(d protoreflect.MessageDescriptor, params annotation) (element, bool) {
 	switch name := d.FullName(); {
 	case isWrapper(d) && (c.wrappers || !c.sink):
-		return c.wrapper(d, params)
+		return c.wrapper(d, params), true
 	case layouts[name] == "" || layouts[name] != layout(d):
-		return c.structure(d)
+		return element{}, false
 	case name == decimalMessage:
-		return decimal(d, params)
+		return decimal(tupleOf(d), params), true
 	case name == dateMessage:
-		return date(d)
+		return date(tupleOf(d)), true
 	case name == timeMessage:
-		return c.timeOfDay(d)
+		return c.timeOfDay(tupleOf(d)), true
 	case name == timestampMessage:
-		return c.timestamp(d)
+		return c.timestamp(tupleOf(d)), true
 	}
-	return document(d)
+	return c.document(d), true
 }
 
-// part returns a field of a message by its position.
-func part(v value, i int) value { return v.Message().Get(v.Message().Descriptor().Fields().Get(i)) }
-
-// assemble returns the message whose fields have the given values.
-func assemble(d protoreflect.MessageDescriptor, parts ...any) value {
-	m := dynamicpb.NewMessage(d)
-	for i, p := range parts {
-		m.Set(d.Fields().Get(i), protoreflect.ValueOf(p))
-	}
-	return protoreflect.ValueOfMessage(m)
-}
-
-func (c *codec) wrapper(d protoreflect.MessageDescriptor, params map[string]string) element {
-	content := c.element(d.Fields().Get(0), params)
+func (c *codec) wrapper(d protoreflect.MessageDescriptor, params annotation) element {
+	fields := tupleOf(d)
+	content := c.element(d.Fields().Get(0), d.Fields().Get(0), params)
 	return element{content.schema,
-		func(v value, s *data.Schema) (any, error) { return content.read(part(v, 0), s) },
-		func(v any) (value, error) {
-			converted, err := content.write(v)
-			if err != nil {
-				return value{}, err
-			}
-			return assemble(d, converted.Interface()), nil
-		}}
+		fields.reader(func(p parts, s *data.Schema) (any, error) { return content.read(p[0], s) }),
+		func(dst []byte, v any) ([]byte, error) { return fields[0].append(dst, content.write, v) }}
 }
 
 // decimal has a fixed scale only if the field's annotation gives one.
-func decimal(d protoreflect.MessageDescriptor, params map[string]string) element {
-	write := func(unscaled []byte, scale int32) (value, error) {
-		digits := bytes.TrimPrefix(data.AppendDecimal(nil, unscaled, 0), []byte("-"))
-		return assemble(d, unscaled, uint32(len(digits)), scale), nil
+func decimal(fields tuple, params annotation) element {
+	var digits []byte
+	write := func(dst, unscaled []byte, scale int64) ([]byte, error) {
+		digits = data.AppendDecimal(digits[:0], unscaled, 0)
+		precision := len(bytes.TrimPrefix(digits, []byte("-")))
+		dst = fields[0].appendRaw(dst, raw{content: unscaled})
+		return fields[1:].appendIntegers(dst, int64(precision), scale), nil
 	}
-	scale, err := strconv.ParseInt(params["scale"], 10, 32)
+	scale, err := strconv.ParseInt(params[scaleKey], 10, 32)
 	if err != nil {
 		return element{mapping.VariableDecimal(),
-			func(v value, s *data.Schema) (any, error) {
-				return &data.Struct{Schema: s, Values: []any{int32(part(v, 2).Int()), part(v, 0).Bytes()}}, nil
-			},
-			func(v any) (value, error) {
-				parts := v.(*data.Struct).Values
-				return write(parts[1].([]byte), parts[0].(int32))
+			fields.reader(func(p parts, s *data.Schema) (any, error) {
+				return &data.Struct{Schema: s, Values: []any{int32(p.int32(2)), p[0].bytes()}}, nil
+			}),
+			func(dst []byte, v any) ([]byte, error) {
+				members := v.(*data.Struct).Values
+				return write(dst, members[1].([]byte), int64(members[0].(int32)))
 			}}
 	}
-	precision, _ := strconv.Atoi(params["precision"]) // 0 if there is none
+	precision, _ := strconv.Atoi(params[precisionKey]) // 0 if there is none
 	return element{mapping.Decimal(int(scale), precision),
-		func(v value, _ *data.Schema) (any, error) {
-			text := data.AppendDecimal(nil, part(v, 0).Bytes(), int(part(v, 2).Int()))
+		fields.reader(func(p parts, _ *data.Schema) (any, error) {
+			if p.int32(2) == scale && len(p[0].content) > 0 {
+				return p[0].bytes(), nil
+			}
+			text := data.AppendDecimal(nil, p[0].content, int(p.int32(2)))
 			return data.ParseDecimal(string(text), int(scale))
-		},
-		func(v any) (value, error) { return write(v.([]byte), int32(scale)) }}
+		}),
+		func(dst []byte, v any) ([]byte, error) { return write(dst, v.([]byte), scale) }}
 }
 
 var (
@@ -127,24 +126,28 @@ var (
 		fractionSetting + " to keep or truncate")
 )
 
-func inRange(t time.Time) bool { return t.Year() >= 1 && t.Year() <= 9999 }
+// inRange reports whether a Unix time is in the years 1 to 9999.
+func inRange(seconds int64) bool { return seconds >= -62_135_596_800 && seconds < 253_402_300_800 }
 
-func date(d protoreflect.MessageDescriptor) element {
+const daySeconds = convert.DayMillis / 1000
+
+func date(fields tuple) element {
 	return element{&data.Schema{Type: data.TypeInt32, Name: data.DateName},
-		func(v value, _ *data.Schema) (any, error) {
-			month, day := time.Month(part(v, 1).Int()), int(part(v, 2).Int())
-			t := time.Date(int(part(v, 0).Int()), month, day, 0, 0, 0, 0, time.UTC)
-			if !inRange(t) || t.Month() != month || t.Day() != day {
+		fields.reader(func(p parts, _ *data.Schema) (any, error) {
+			t := time.Date(int(p.int32(0)), time.Month(p.int32(1)), int(p.int32(2)), 0, 0, 0, 0, time.UTC)
+			_, month, day := t.Date()
+			if !inRange(t.Unix()) || int64(month) != p.int32(1) || int64(day) != p.int32(2) {
 				return nil, errYear
 			}
-			return int32(t.UnixMilli() / convert.DayMillis), nil
-		},
-		func(v any) (value, error) {
-			t := time.UnixMilli(int64(v.(int32)) * convert.DayMillis).UTC()
-			if !inRange(t) {
-				return value{}, errYear
+			return int32(t.Unix() / daySeconds), nil
+		}),
+		func(dst []byte, v any) ([]byte, error) {
+			seconds := int64(v.(int32)) * daySeconds
+			if !inRange(seconds) {
+				return nil, errYear
 			}
-			return assemble(d, int32(t.Year()), int32(t.Month()), int32(t.Day())), nil
+			year, month, day := time.Unix(seconds, 0).UTC().Date()
+			return fields.appendIntegers(dst, int64(year), int64(month), int64(day)), nil
 		}}
 }
 
@@ -159,84 +162,80 @@ func (c *codec) checkNanos(nanos int64) error {
 	return nil
 }
 
-func (c *codec) timeOfDay(d protoreflect.MessageDescriptor) element {
+func (c *codec) timeOfDay(fields tuple) element {
 	s := &data.Schema{Type: data.TypeInt64, Name: mapping.DebeziumTime + "NanoTime"}
 	if c.sink && c.fractions != "keep" {
-		s = &data.Schema{Type: data.TypeInt32, Name: data.TimeName}
+		s = kafkaTimes[timeMessage]
 	}
-	const daySeconds = convert.DayMillis / 1000
 	return element{s,
-		func(v value, s *data.Schema) (any, error) {
-			seconds := part(v, 0).Int()*3600 + part(v, 1).Int()*60 + part(v, 2).Int()
-			nanos := part(v, 3).Int()
+		fields.reader(func(p parts, s *data.Schema) (any, error) {
+			seconds := p.int32(0)*3600 + p.int32(1)*60 + p.int32(2)
+			nanos := p.int32(3)
 			if seconds < 0 || seconds > daySeconds {
 				return nil, errTime
 			} else if s.Type == data.TypeInt32 {
 				return int32(seconds*1e3 + nanos/1e6), c.checkNanos(nanos)
 			}
 			return seconds*1e9 + nanos, c.checkNanos(nanos)
-		},
-		func(v any) (value, error) {
+		}),
+		func(dst []byte, v any) ([]byte, error) {
 			seconds, nanos := v.(int64)/1e9, v.(int64)%1e9
 			if v.(int64) < 0 || seconds > daySeconds {
-				return value{}, errTime
+				return nil, errTime
 			}
-			return assemble(
-				d, int32(seconds/3600), int32(seconds/60%60), int32(seconds%60), int32(nanos)), nil
+			return fields.appendIntegers(dst, seconds/3600, seconds/60%60, seconds%60, nanos), nil
 		}}
 }
 
 // timestamp is a string if it must be exact, because no integer covers its range in nanoseconds.
-func (c *codec) timestamp(d protoreflect.MessageDescriptor) element {
+func (c *codec) timestamp(fields tuple) element {
 	s := &data.Schema{Type: data.TypeString, Name: mapping.ZonedTimestampName}
 	if c.sink && c.fractions != "keep" {
-		s = &data.Schema{Type: data.TypeInt64, Name: data.TimestampName}
+		s = kafkaTimes[timestampMessage]
 	}
 	return element{s,
-		func(v value, s *data.Schema) (any, error) {
-			nanos := part(v, 1).Int()
-			t := time.Unix(part(v, 0).Int(), nanos).UTC()
-			if !inRange(t) {
+		fields.reader(func(p parts, s *data.Schema) (any, error) {
+			seconds, nanos := int64(p[0].number), p.int32(1)
+			if !inRange(seconds) {
 				return nil, errYear
 			} else if s.Type == data.TypeInt64 {
-				return t.UnixMilli(), c.checkNanos(nanos)
+				return seconds*1e3 + nanos/1e6, c.checkNanos(nanos)
 			}
-			return t.Format(time.RFC3339Nano), c.checkNanos(nanos)
-		},
-		func(v any) (value, error) {
+			return time.Unix(seconds, nanos).UTC().Format(time.RFC3339Nano), c.checkNanos(nanos)
+		}),
+		func(dst []byte, v any) ([]byte, error) {
 			t, err := time.Parse(time.RFC3339Nano, v.(string))
-			if err != nil || !inRange(t.UTC()) {
-				return value{}, errors.New("the value is not a timestamp in the years 1 to 9999")
+			if err != nil || !inRange(t.Unix()) {
+				return nil, errors.New("the value is not a timestamp in the years 1 to 9999")
 			}
-			return assemble(d, t.Unix(), int32(t.Nanosecond())), nil
+			return fields.appendIntegers(dst, t.Unix(), int64(t.Nanosecond())), nil
 		}}
 }
 
 // document converts a Struct, a Value or a ListValue to the JSON that it stands for.
-func document(d protoreflect.MessageDescriptor) element {
+func (c *codec) document(d protoreflect.MessageDescriptor) element {
 	var projector mapping.Projector
 	double := &data.Schema{Type: data.TypeFloat64}
+	message := c.message.Other(d)
 	return element{mapping.Document(),
-		func(v value, _ *data.Schema) (any, error) {
-			text, err := protojson.Marshal(v.Message().Interface())
-			if err != nil {
-				return nil, err
-			}
-			var compact bytes.Buffer // protojson adds spaces at random
-			err = json.Compact(&compact, text)
-			return compact.String(), err
+		func(r raw, _ *data.Schema) (any, error) {
+			text, err := message.Decode(nil, r.content)
+			return string(text), err
 		},
-		func(v any) (value, error) {
+		func(dst []byte, v any) ([]byte, error) {
 			tokens := json.NewDecoder(strings.NewReader(v.(string)))
 			tokens.UseNumber()
 			for token, err := tokens.Token(); err == nil; token, err = tokens.Token() {
 				if n, ok := token.(json.Number); ok {
 					if _, err := projector.Project(data.Value{Data: data.Number(n)}, double); err != nil {
-						return value{}, err
+						return nil, err
 					}
 				}
 			}
 			m := dynamicpb.NewMessage(d)
-			return protoreflect.ValueOfMessage(m), protojson.Unmarshal([]byte(v.(string)), m)
+			if err := protojson.Unmarshal([]byte(v.(string)), m); err != nil {
+				return nil, err
+			}
+			return proto.MarshalOptions{Deterministic: true}.MarshalAppend(dst, m)
 		}}
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 	"odradek/connect/internal/timeunit"
 )
 
@@ -86,6 +87,12 @@ func appendInteger(dst []byte, n int64, s *data.Schema, t Type) []byte {
 		perSecond = 1e3
 	}
 	logical := logicalTypeOf(s)
+	switch t.Name {
+	case "date", "time", "timetz", "timestamp", "timestamptz", "interval":
+		if s != nil && s.Name == "" {
+			logical = logicalTypes[s.Parameter(exact.TypeName)]
+		}
+	}
 	perSecond = cmp.Or(logical.perSecond, perSecond)
 	seconds, nanos := n/perSecond, n%perSecond*(1e9/perSecond)
 	switch cmp.Or(logical.name, t.Name) {
