@@ -31,6 +31,7 @@ var lenientSchemas = []struct{ text, payload, document, fault string }{
 	{inM(`int32 a = 1 [default = 5]; repeated string b = 2 [packed = true]; oneof o {}
 		extensions 9;`), "120178", `{"a":0,"b":["x"]}`, ""},
 	{`message M { optional bytes a = 1 [default = abc]; }`, "", `{}`, ""},
+	{inM(`oneof a { int32 a = 1; }`), "0801", `{"a":1}`, ""},
 	{inM(`int32 a = 19000;`), "c0a30901", `{"a":1}`, ""},
 	{inM(`google.protobuf.Duration a = 1; google.type.Month b = 2;`),
 		"0a0208011005", `{"a":"1s","b":"MAY"}`, ""},
@@ -41,6 +42,7 @@ var lenientSchemas = []struct{ text, payload, document, fault string }{
 	{inM(`repeated P a = 1; message P { option map_entry = true; int32 key = 1; int32 value = 2; }`),
 		"0a0408011002", `{"a":[{"key":1,"value":2}]}`, ""},
 	{inM(`int32 a = 1 [(own) = 1];`) + `extend google.protobuf.FieldOptions { int32 own = 5000; }
+		extend google.protobuf.FileOptions { int32 own = 5000; }
 		extend Gone { int32 x = 1; } service S { rpc Call(Gone) returns (M) {} }`, "", `{"a":0}`, ""},
 	{inM(`reserved 1; int32 a = 1;`), "0801", `{"a":1}`, "M.a has a reserved"},
 	{proto3 + `package my-app; message M { my-app.M m = 1; }`, "0a00", `{"m":{}}`, "hyphen"},

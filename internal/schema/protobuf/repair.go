@@ -29,6 +29,7 @@ func (r *repairer) repair() error {
 		err = cmp.Or(err, r.checkFields(name, m))
 		unmarkFalseEntries(m)
 		m.EnumType = r.repairEnums(name, m.EnumType, &m.NestedType, m.Field)
+		renameOneofs(m)
 	})
 	if err != nil {
 		return err
@@ -80,6 +81,20 @@ func (r *repairer) checkFields(name string, m *descriptorpb.DescriptorProto) err
 
 func (r *repairer) noteReserved(name string) {
 	r.fault = cmp.Or(r.fault, fmt.Errorf("%s has a reserved name or number; choose another", name))
+}
+
+// renameOneofs gives a oneof another name if a field or a type has the same, which Java allows.
+func renameOneofs(m *descriptorpb.DescriptorProto) {
+	taken := map[string]bool{}
+	addNames(taken, m.Field)
+	addNames(taken, m.NestedType)
+	addNames(taken, m.EnumType)
+	for i, o := range m.OneofDecl {
+		if taken[o.GetName()] {
+			o.Name = new(fmt.Sprintf("%s_oneof%d", o.GetName(), i))
+		}
+		taken[o.GetName()] = true
+	}
 }
 
 // unmarkFalseEntries makes each map entry type an ordinary message unless protoc could have

@@ -56,8 +56,9 @@ func (n nameResolver) resolveExtensions(
 	scope string, list []*descriptorpb.FieldDescriptorProto,
 ) (kept []*descriptorpb.FieldDescriptorProto) {
 	for _, x := range list {
-		if n.resolve(scope, x.Extendee) && n.resolve(scope, x.TypeName) {
-			n.extensions[join(scope, x.GetName())] = true
+		name := join(scope, x.GetName())
+		if !n.extensions[name] && n.resolve(scope, x.Extendee) && n.resolve(scope, x.TypeName) {
+			n.extensions[name] = true
 			kept = append(kept, x)
 		}
 	}
