@@ -82,7 +82,7 @@ SIMTEST := ./examples/billing ./sim/simtest/...
 GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/script"' --include=*_test.go .)))
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
-.PHONY: avro-java kerberos soak-components soak-runs museum-seeds
+.PHONY: avro-java jsonschema-java kerberos soak-components soak-runs museum-seeds
 .PHONY: tiered-kill tiered-bench
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: site browser-site playground-bench
@@ -430,6 +430,14 @@ avro-java:
 		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
 	$(GO) test -count 1 -v -run '^TestJava$$' ./internal/schema/avro -jars "$(CURDIR)/bin/_avro" \
 		$(AVRO_FLAGS)
+
+# Compares the JSON Schema parser with the libraries of Confluent's registry. Needs Java and Maven.
+jsonschema-java:
+	mvn -q -B -f internal/schema/jsonschema/testdata/java/pom.xml \
+		-DoutputDirectory="$(CURDIR)/bin/_jsonschema" \
+		org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
+	$(GO) test -count 1 -v -run '^TestJava$$' ./internal/schema/jsonschema \
+		-jars "$(CURDIR)/bin/_jsonschema"
 
 # Transfers BYTES of text between all clients with every codec.
 real-input:
