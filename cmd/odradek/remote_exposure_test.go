@@ -35,6 +35,18 @@ func TestStateTopicsAreGuarded(t *testing.T) {
 		"odradek topics alter registry --unset state.kind --dry-run", `end any backup of topic registry`,
 		"odradek topics alter shop-sums-changelog -p 9 --yes", `is internal: it stores a store`)
 	b.mustRun(t, "a\n", "produce", "web-site-changelog")
+
+	b.mustRunAll(t, "topics create _schemas _schemas_ids shop-sums-repartition",
+		"topics create unmarked -p 1 -c cleanup.policy=compact")
+	b.mustRun(t, `{"keytype":"NOOP","magic":0}=`, "produce", "unmarked", "--key-separator", "=")
+	for _, topic := range []string{"_schemas", "_schemas_ids", "registry", "unmarked"} {
+		for _, command := range []string{"topics delete", "topics alter -p 9",
+			"topics alter -c cleanup.policy=delete"} {
+			b.expectLines(t, "odradek "+command+" --yes "+topic, `of a registry.*--force`)
+		}
+	}
+	b.expectLines(t, "odradek topics alter shop-sums-repartition -c cleanup.policy=compact", `--force`)
+	b.mustRunAll(t, "topics delete _schemas --force", "topics delete shop-sums-changelog")
 }
 
 func TestHealthShowsTheFailingStoreOfADedicatedController(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
@@ -20,10 +21,11 @@ func InternalTopic(name string) string {
 	if len(statetopic.Manifests(name)) > 0 {
 		return ""
 	}
-	return explainInternal(name, statetopic.Of(name, ""))
+	return ExplainInternal(name, statetopic.Of(name, ""))
 }
 
-func explainInternal(name string, kind statetopic.Kind) string {
+// ExplainInternal is InternalTopic for a topic of a known kind.
+func ExplainInternal(name string, kind statetopic.Kind) string {
 	if kind == "" {
 		return ""
 	}
@@ -34,41 +36,74 @@ func explainInternal(name string, kind statetopic.Kind) string {
 	return "topic " + name + " is internal: it stores " + contents
 }
 
-// InternalTopics is like InternalTopic for each name, but also uses statetopic.Setting and the
-// manifests of stream applications, as far as the caller may describe them.
-func InternalTopics(ctx context.Context, client kmsg.Requestor, names ...string) map[string]string {
-	operations := describeWithManifests(ctx, client, names)
-	exists := func(name string) bool {
-		_, found := operations[name]
-		return found
-	}
+// InternalTopics is like InternalTopic for each name, but uses StateKinds.
+func InternalTopics(ctx context.Context, client *kgo.Client, names ...string) map[string]string {
 	reasons := map[string]string{}
-	var describable []string // a denied request would appear in the audit log
-	for _, name := range names {
-		reasons[name] = InternalTopic(name)
-		if slices.ContainsFunc(statetopic.Manifests(name), exists) {
-			reasons[name] = explainInternal(name, statetopic.Of(name, ""))
-		}
-		if operations[name]&(1<<kmsg.ACLOperationDescribeConfigs) != 0 {
-			describable = append(describable, name)
-		}
-	}
-	configs, _ := describeConfigKeys(ctx, client, kmsg.ConfigResourceTypeTopic,
-		[]string{statetopic.Setting}, describable...) // after an error, the names decide
-	for _, topic := range configs {
-		for _, c := range topic.Configs {
-			if c.Key == statetopic.Setting && c.MaybeValue() != "" {
-				reasons[topic.Name] = explainInternal(topic.Name, statetopic.Of(topic.Name, *c.Value))
-			}
-		}
+	for name, kind := range StateKinds(ctx, client, names...) {
+		reasons[name] = ExplainInternal(name, kind)
 	}
 	return reasons
 }
 
-// describeWithManifests returns the authorized operations of those that exist among the topics and
-// their possible manifests.
+// StateKinds finds the state topics by their names, statetopic.Setting, the manifests of stream
+// applications and the records of registries, as far as the caller may see those.
+func StateKinds(
+	ctx context.Context, client *kgo.Client, names ...string,
+) map[string]statetopic.Kind {
+	topics := describeWithManifests(ctx, client, names)
+	exists := func(name string) bool { return topics[name].Topic != nil }
+	kinds := map[string]statetopic.Kind{}
+	var describable []string // a denied request would appear in the audit log
+	for _, name := range names {
+		manifests := statetopic.Manifests(name)
+		if manifests == nil || slices.ContainsFunc(manifests, exists) {
+			kinds[name] = statetopic.Of(name, "")
+		}
+		if topics[name].AuthorizedOperations&(1<<kmsg.ACLOperationDescribeConfigs) != 0 {
+			describable = append(describable, name)
+		}
+	}
+	configs, _ := describeConfigKeys(ctx, client, kmsg.ConfigResourceTypeTopic,
+		[]string{statetopic.Setting, "cleanup.policy"}, describable...) // after an error, names decide
+	for _, topic := range configs {
+		values := map[string]string{}
+		for _, c := range topic.Configs {
+			values[c.Key] = c.MaybeValue()
+		}
+		switch name := topic.Name; {
+		case values[statetopic.Setting] != "":
+			kinds[name] = statetopic.Of(name, values[statetopic.Setting])
+		case kinds[name] != "" || values["cleanup.policy"] != "compact":
+		case hasRegistryRecords(ctx, client, topics[name]):
+			kinds[name] = statetopic.Schemas
+		}
+	}
+	return kinds
+}
+
+// hasRegistryRecords reports whether a topic is known to begin like that of a schema registry.
+func hasRegistryRecords(ctx context.Context, client *kgo.Client,
+	topic kmsg.MetadataResponseTopic) bool {
+	if len(topic.Partitions) != 1 || topic.AuthorizedOperations&(1<<kmsg.ACLOperationRead) == 0 {
+		return false
+	}
+	peek := Peek{Leader: topic.Partitions[0].Leader, Topic: *topic.Topic, TopicID: topic.TopicID,
+		BytesMax: 4 << 10}
+	for {
+		peeked, err := peek.Fetch(ctx, client)
+		if len(peeked.Records) > 0 {
+			return statetopic.IsRegistryKey(peeked.Records[0].Key)
+		}
+		if err != nil || peeked.Next <= peek.Offset {
+			return false
+		}
+		peek.Offset = peeked.Next
+	}
+}
+
+// describeWithManifests returns those that exist among the topics and their possible manifests.
 func describeWithManifests(ctx context.Context, client kmsg.Requestor,
-	names []string) map[string]int32 {
+	names []string) map[string]kmsg.MetadataResponseTopic {
 	q := &kmsg.MetadataRequest{IncludeTopicAuthorizedOperations: true}
 	for _, name := range slices.DeleteFunc(slices.Clone(names), IsBrokerTopic) {
 		for _, topic := range append(statetopic.Manifests(name), name) {
@@ -82,11 +117,11 @@ func describeWithManifests(ctx context.Context, client kmsg.Requestor,
 	if err != nil {
 		return nil
 	}
-	operations := map[string]int32{}
+	topics := map[string]kmsg.MetadataResponseTopic{}
 	for _, t := range response.Topics {
 		if kafka.ErrorCode(t.ErrorCode) == kafka.None && t.Topic != nil {
-			operations[*t.Topic] = t.AuthorizedOperations
+			topics[*t.Topic] = t
 		}
 	}
-	return operations
+	return topics
 }

@@ -46,20 +46,21 @@ func ofTopicConfigs(ctx context.Context, client *kgo.Client, update admin.Config
 	now time.Time) (i Impact) {
 	current, tightened := topicConfigs(ctx, client, update.Names), map[string]values{}
 	brokers := sync.OnceValue(func() []brokerValues { return brokerConfigs(ctx, client, "") })
-	internal := sync.OnceValue(func() map[string]string {
-		return internalTopics(ctx, client, update.Names)
+	kinds := sync.OnceValue(func() map[string]statetopic.Kind {
+		return stateKinds(ctx, client, update.Names)
 	})
+	internal := func(topic string) string { return admin.ExplainInternal(topic, kinds()[topic]) }
 	for _, topic := range update.Names {
 		t, next := current[topic], values{}
 		maps.Copy(next, t.effective)
 		if slices.ContainsFunc(update.Changes,
 			func(c kadm.AlterConfig) bool { return !routine(topic, c) }) {
-			i.object(internal()[topic])
+			i.object(internal(topic))
 		}
 		for _, change := range update.Changes {
-			if removesStateKind(topic, change) && internal()[topic] != "" {
+			if removesStateKind(topic, change) && internal(topic) != "" {
 				i.effect("end any backup of topic %s as a state topic, so that a restore creates it "+
-					"empty unless it is tiered (%s)", topic, internal()[topic])
+					"empty unless it is tiered (%s)", topic, internal(topic))
 			}
 			name, old := change.Name, t.effective.text(change.Name)
 			var candidates []string

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/core/kafka"
 	"odradek/internal/admin"
+	"odradek/internal/protocol/statetopic"
 )
 
 const (
@@ -91,7 +91,8 @@ func routine(topic string, change kadm.AlterConfig) bool {
 		return true
 	case cleanupPolicy: // only restoring the policy that the topic needs
 		needed := "compact"
-		if topic == kafka.ShareGroupStateTopic || topic == "__remote_log_metadata" {
+		switch statetopic.Of(topic, "") {
+		case statetopic.Queues, statetopic.RemoteIndex, statetopic.Repartition:
 			needed = "delete"
 		}
 		return change.Op == kadm.SetConfig && *change.Value == needed

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/admin"
+	"odradek/internal/protocol/statetopic"
 )
 
 // measureTimeout limits each measurement of a preview.
@@ -46,17 +47,18 @@ func (i *Impact) object(objection string) {
 
 // Internal objects to those of the topics that are internal.
 func Internal(ctx context.Context, client *kgo.Client, topics ...string) (i Impact) {
-	reasons := internalTopics(ctx, client, topics)
+	kinds := stateKinds(ctx, client, topics)
 	for _, topic := range topics {
-		i.object(reasons[topic])
+		i.object(admin.ExplainInternal(topic, kinds[topic]))
 	}
 	return i
 }
 
-func internalTopics(ctx context.Context, client *kgo.Client, names []string) map[string]string {
+func stateKinds(ctx context.Context, client *kgo.Client,
+	names []string) map[string]statetopic.Kind {
 	ctx, cancel := limit(ctx)
 	defer cancel()
-	return admin.InternalTopics(ctx, client, names...)
+	return admin.StateKinds(ctx, client, names...)
 }
 
 type unattendedKey struct{}

@@ -13,6 +13,7 @@ import (
 
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/statetopic"
 )
 
 // OfCreation checks the names and configs of new topics. It objects to one of the brokers' topics
@@ -82,12 +83,15 @@ func lookUp(ctx context.Context, client *kgo.Client, names []string) (kadm.Topic
 // OfTopicDeletion describes deleting topics.
 func OfTopicDeletion(ctx context.Context, client *kgo.Client, topics kadm.TopicDetails) Impact {
 	i, logs, lost := Impact{}, measure(ctx, client, topics), losses{}
-	internal := internalTopics(ctx, client, topics.Names())
+	kinds := stateKinds(ctx, client, topics.Names())
 	for _, name := range topics.Names() {
 		i.effect("delete topic %s (%s)", name, contents(topics[name], logs))
-		if admin.IsBrokerTopic(name) {
-			i.object(internal[name])
-		} else if reason := internal[name]; reason != "" {
+		kind := kinds[name]
+		reason := admin.ExplainInternal(name, kind)
+		// The records of other topics depend on a registry's topics.
+		if kind.IsBrokers() || kind == statetopic.Schemas || kind == statetopic.SchemaIDs {
+			i.object(reason)
+		} else if reason != "" {
 			// No objection: this is how a worker group or an application is removed.
 			i.effect("break the programs that still use it (%s)", reason)
 		}

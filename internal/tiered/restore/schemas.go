@@ -19,9 +19,9 @@ func (e reusedIDsError) Error() string {
 	return fmt.Sprintf("the registry in topic %s was used before the restore, so its schemas can "+
 		"have the IDs of lost ones. Stop ALL its clients, because they have cached those IDs. If "+
 		"they have written records, copy those with `odradek consume --decode` and delete them. Then "+
-		"run `odradek topics delete %[1]s`, run this command again, and restart the clients. If you "+
-		"have imported the lost schemas with their IDs, pass --skip for the registry's topics instead",
-		e.topic)
+		"run `odradek topics delete %[1]s --force`, run this command again, and restart the clients. "+
+		"If you have imported the lost schemas with their IDs, pass --skip for the registry's topics "+
+		"instead", e.topic)
 }
 
 // checkSchemaIDs fails if a registry has reused IDs, and records are yet to be restored.
