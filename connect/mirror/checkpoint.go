@@ -68,6 +68,13 @@ func openCheckpointer(ctx context.Context, task *connect.Task) (connect.Source, 
 			return nil, errors.Join(err, l.Close())
 		}
 	}
+	if l.names.identity {
+		denied, _ := l.source.Unauthorized(ctx, []string{mapTopic}) // only the warning depends on it
+		if len(denied) > 0 {
+			task.Logger.Warn("translated offsets can skip records that were produced in the target; "+
+				"if a mirror copies those to the source, grant Read on the source's topic", "topic", mapTopic)
+		}
+	}
 	return c, nil
 }
 

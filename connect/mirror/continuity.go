@@ -62,8 +62,7 @@ func (w sourceWitness) check(ctx context.Context, log *cluster.Log) error {
 	}
 	if r == nil && err == nil {
 		if r, err = log.FindNewer(ctx, w.MillisMax, w.Next-w.Span, w.Next); r != nil {
-			return divergence(fmt.Sprintf("the source log was truncated or restored, and now has a "+
-				"record at offset %d that was not read", r.Offset))
+			return unreadRecord(r.Offset)
 		}
 	}
 	return readError("source", err)

@@ -137,35 +137,44 @@ func TestRestoreIsDistinguishedFromCompaction(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
 	east := startSite(t, "east",
-		nodetest.Topic("t", 2, "cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0"))
-	west := startSite(t, "west", nodetest.Topic("east.t", 2))
-	const restored, intact = 0, 1
+		nodetest.Topic("t", 3, "cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0"))
+	west := startSite(t, "west", nodetest.Topic("east.t", 3))
+	const restored, intact, backdated = 0, 1, 2
+	eventTime := time.Now()
 	put := func(partition int32, keys ...string) {
 		client := east.newClient()
 		defer client.Close()
 		for _, key := range keys {
-			east.must(client.ProduceSync(east.ctx, &kgo.Record{Topic: "t", Partition: partition,
-				Key: []byte(key), Value: []byte(key)}).FirstErr())
+			r := &kgo.Record{Topic: "t", Partition: partition, Key: []byte(key), Value: []byte(key)}
+			if key == "old" { // its timestamp does not reveal the restore
+				r.Timestamp = eventTime
+			}
+			east.must(client.ProduceSync(east.ctx, r).FirstErr())
 		}
 	}
 	put(intact, "a", "hot")
 	restore := east.backUp()
 	put(restored, "a", "b")
+	put(backdated, "a", "b")
 	settings := west.topicsFrom(east, "sync.topic.configs.enabled=false")
 	running := west.run(settings)
 	west.expect("east.t", restored, "a b")
+	west.expect("east.t", backdated, "a b")
 	west.expect("east.t", intact, "a hot")
 	running.stop()
 
 	restore()
 	put(restored, "unread")
-	for _, partition := range []int32{restored, intact} {
+	put(backdated, "old")
+	for _, partition := range []int32{restored, intact, backdated} {
 		east.await("the compaction of offset 1", func() bool {
 			put(partition, "hot")
 			return east.awaitRecords("t", partition, 2)[1].Offset > 1
 		})
 	}
-	west.awaitLog(west.run(settings), "t-0.*record at offset 0 that was not read")
+	running = west.run(settings)
+	west.awaitLog(running, "t-0.*record at offset 0 that was not read")
+	west.awaitLog(running, "t-2.*record at offset 0 that was not read")
 	west.awaitRecords("east.t", intact, 3)
 	west.expect("east.t", restored, "a b")
 }

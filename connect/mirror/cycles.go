@@ -3,7 +3,7 @@ package mirror
 import (
 	"context"
 	"errors"
-	"regexp"
+	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -20,11 +20,9 @@ import (
 // mapDelay allows a mirror to write its offset map after its first records.
 const mapDelay = 2 * time.Second
 
-// taskID matches the transactional ID that a worker gives to a task: GROUP:CONNECTOR:INDEX.
-var taskID = regexp.MustCompile(`^.+:.+:\d+$`)
-
 // classify finds the echoes and derived records of a run.
 func (s *source) classify(ctx context.Context, r *run) (err error) {
+	_, r.partition.filter.Compacted = s.tombstoneMillis[r.partition.Topic]
 	r.verdicts, err = r.partition.filter.Classify(r.records, route.Evidence{
 		Lookup: func(offset int64) (*kgo.Record, error) {
 			if r.target == nil {
@@ -35,21 +33,34 @@ func (s *source) classify(ctx context.Context, r *run) (err error) {
 		},
 		Feeds: sync.OnceValues(
 			func() (bool, error) { return s.inbound.feeds(ctx, s.source, r.partition.mapID) }),
-		IsApplication: func(producer int64) (bool, error) {
+		TransactionalID: func(producer int64) (string, error) {
 			id, err := s.source.TransactionalID(ctx, producer)
-			return id != "" && !taskID.MatchString(id), readError("source", err)
+			return id, readError("source", err)
 		},
+		MayHaveWorkers: func(group string) (bool, error) { return s.source.MayHaveWorkers(ctx, group) },
 	})
+	if _, unknown := errors.AsType[route.UnidentifiedError](err); unknown {
+		s.source.ForgetProducers()
+		return fmt.Errorf("%w; grant Describe on the source's transactional IDs, or set %s to %s for a "+
+			"mirror or to %s for an application", err, unidentifiedSetting, route.Skip, route.Forward)
+	}
 	return err
 }
 
 // copyHeaders returns the headers of a record's copy.
-func (s *source) copyHeaders(p *partition, r *kgo.Record, verdict route.Verdict) []connect.Header {
+func (s *source) copyHeaders(polled *run, r *kgo.Record, verdict route.Verdict) []connect.Header {
+	p := polled.partition
 	start := len(s.headers)
 	for _, h := range r.Headers {
 		if verdict != route.Derived || h.Key != route.OriginHeader && h.Key != route.HopHeader {
 			s.headers = append(s.headers, connect.Header(h))
 		}
+	}
+	for len(polled.origins) > 0 && polled.origins[0].offset <= r.Offset {
+		if polled.origins[0].offset == r.Offset {
+			s.headers = append(s.headers, polled.origins[0].Header)
+		}
+		polled.origins = polled.origins[1:]
 	}
 	if s.names.identity {
 		if s.headers = append(s.headers, s.origin); !p.filter.Rerouted {

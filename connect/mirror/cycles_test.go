@@ -1,8 +1,10 @@
 package mirror_test
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/testing/suite"
@@ -97,4 +99,42 @@ func TestCopiesWithOnlyAnOrigin(t *testing.T) {
 	east.expect("t", 0, "order order w")
 	east.produce("t", 0, "e")
 	west.expect("t", 0, "order order w e")
+}
+
+func TestDerivedRecordsOfUnlistedProducers(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("t", 1))
+	west := startSite(t, "west", nodetest.Setting("authorizer.class.name",
+		"org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+		nodetest.Setting("allow.everyone.if.no.acl.found", "true"))
+	east.produce("t", 0, "order")
+	forward := west.run(west.topicsFrom(east, identity))
+	derived := west.expect("t", 0, "order")[0]
+	derived.Value = []byte("invoice")
+	west.republish("application", "t", derived)
+	west.deleteRecords("t", derived.Offset+1)
+	east.produce("t", 0, "echo")
+	west.expect("t", 0, "invoice echo")
+	forward.stop()
+	west.produce("t", 0, "w")
+	acls := kadm.NewACLs().TransactionalIDs("*").Deny("User:*").DenyHosts("*").
+		Operations(kadm.OpDescribe).ResourcePatternType(kadm.ACLPatternLiteral)
+	west.must(west.admin.CreateACLs(west.ctx, acls))
+	back := east.run(east.topicsFrom(west, identity))
+	east.expect("t", 0, "order echo invoice w")
+	back.stop()
+
+	// Only the transactional ID can identify the author of a record without a hop.
+	derived.Headers, derived.Value = derived.Headers[:1], []byte("bare")
+	west.must(west.admin.DeleteACLs(west.ctx, acls))
+	west.republish("application", "t", derived)
+	west.must(west.admin.CreateACLs(west.ctx, acls))
+	back = east.run(east.topicsFrom(west, identity))
+	east.awaitFailure(back, "is a mirror or an application")
+	west.must(west.admin.DeleteACLs(west.ctx, acls))
+	east.expect("t", 0, "order echo invoice w bare")
+	west.republish(likeATask, "t", derived)
+	last := west.expect("t", 0, "invoice echo w bare bare")[4]
+	east.awaitFailure(back, fmt.Sprintf("producer %d is a mirror or", last.ProducerID))
 }

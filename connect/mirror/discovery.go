@@ -16,6 +16,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/mirror/internal/cluster"
 	"odradek/internal/base/wait"
+	"odradek/internal/client/rawfetch"
 )
 
 // retryDelayMax bounds the backoff for partitions that cannot be started yet.
@@ -75,6 +76,7 @@ func (s *source) refresh(ctx context.Context) error {
 		return err
 	}
 	s.javaOffsets = sync.OnceValues(func() (nextOffsets, error) { return s.readJavaOffsets(ctx) })
+	s.origins.expire()
 	s.addPartitions()
 	problems := map[string]error{}
 	if err := s.reportAbsent(ctx, problems); err != nil {
@@ -117,10 +119,14 @@ func (s *source) refresh(ctx context.Context) error {
 // report adds the partitions' errors to problems, and reports them all.
 func (s *source) report(partitions []*partition, problems map[string]error) {
 	for _, p := range partitions {
+		err := cmp.Or(p.err, p.blocked)
 		if p.stopped != "" {
-			problems[partitionPart(p.TopicPartition)] = s.discontinuity(p, string(p.stopped), fromChosen)
-		} else if p.err != nil {
-			problems[partitionPart(p.TopicPartition)] = p.err
+			err = s.discontinuity(p, string(p.stopped), fromChosen)
+		} else if short, ok := errors.AsType[rawfetch.ShortBatchError](err); ok {
+			err = s.discontinuity(p, short.Error(), fromChosen)
+		}
+		if err != nil {
+			problems[partitionPart(p.TopicPartition)] = err
 		}
 	}
 	if s.discovery.failed.replace(s.task, problems); len(problems) > 0 {

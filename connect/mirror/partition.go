@@ -22,8 +22,8 @@ type position struct {
 	witness            sourceWitness
 	filter             route.Filter
 	stopped            divergence
-	// caughtUpMillis is the time of the latest record that ended the log when it was read. It is zero
-	// during the first copy.
+	// caughtUpMillis is the time of the latest record that ended the log when it was read, or else
+	// the time of the first copy. It is zero before that.
 	caughtUpMillis int64
 }
 
@@ -36,14 +36,18 @@ type partition struct {
 	// err is the reason why the partition is not consumed, and retryAt the earliest next attempt.
 	err     error
 	retryAt time.Time
+	// blocked is why the latest run was not copied. Unlike err, it outlasts a restart of the consumer.
+	blocked error
 
 	// The other fields are set once the partition is consumed.
 	consuming bool
 	// fetched is set once the first fetch has been checked against next.
-	fetched     bool
-	targetTopic string
-	mapID       mapID
-	offsets     *offsetMap
+	fetched      bool
+	targetTopic  string
+	mapID        mapID
+	offsets      *offsetMap
+	lossReported bool          // since the partition has last caught up
+	registries   *registryPair // see checkRegistry
 	// The latest check of the witnesses.
 	checkedConnections int64
 	checkedAt          time.Time

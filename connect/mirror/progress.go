@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -72,6 +73,13 @@ func (g *progress) enqueue(batch connect.Batch, spans []span) {
 	if len(batch.Offsets) > 0 {
 		g.uncommitted = append(g.uncommitted, spans)
 	}
+}
+
+// hasUncommitted reports whether copies of a partition may still be on their way to the target.
+func (g *progress) hasUncommitted(p *partition) bool {
+	return slices.ContainsFunc(g.uncommitted, func(spans []span) bool {
+		return slices.ContainsFunc(spans, func(s span) bool { return s.partition == p && s.count > 0 })
+	})
 }
 
 // committed adds the oldest uncommitted batch to the offset maps. targets holds the target offsets

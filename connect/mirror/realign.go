@@ -76,7 +76,7 @@ func (t *starter) readTail(ctx context.Context, from int64) (tail, error) {
 	for end := t.targetEnd; end > from && len(copies.counts) == 0; end -= tailOffsets {
 		// Steps overlap, so that the last copy comes with the equal ones before it.
 		err := t.targetLog.ScanRange(ctx, max(from, end-2*tailOffsets), end, func(r *kgo.Record) bool {
-			if r.Attrs.IsTransactional() && (!t.names.identity || stream.MayHaveWritten(r)) {
+			if t.mayHaveWritten(stream, r) {
 				copies.last, copies.lastOffset = fingerprintOf(r), r.Offset
 				copies.counts[copies.last]++
 				copies.millisMin = min(copies.millisMin, copies.last.millis)

@@ -8,9 +8,14 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/mirror/internal/route"
+	"odradek/internal/protocol/statetopic"
 )
 
-const defaultPolicy = javaPackage + "DefaultReplicationPolicy"
+const (
+	defaultPolicy       = javaPackage + "DefaultReplicationPolicy"
+	unidentifiedSetting = "unidentified.copies"
+)
 
 // policies are the values of replication.policy.class. All but the first keep topic names.
 var policies = []string{defaultPolicy, javaPackage + "IdentityReplicationPolicy",
@@ -54,6 +59,13 @@ var sourceSettings = slices.Concat([]connect.Setting{
 		Doc: "Cluster whose defaults apply to settings that a topic does not override."},
 	{Name: "preserve.timestamps", Type: connect.Boolean, Default: "true",
 		Doc: "Whether target topics must accept and keep the source's timestamps."},
+	{Name: unidentifiedSetting, Default: string(route.Fail),
+		Values: []string{string(route.Fail), string(route.Skip), string(route.Forward)},
+		Doc:    "What to do with a record that may be a copy from the target, or derived from one."},
+	{Name: "source.schemas.topic", Default: statetopic.SchemasTopic,
+		Doc: "Topic of the source's schema registry. If it is empty, schema IDs are not compared."},
+	{Name: "target.schemas.topic", Default: statetopic.SchemasTopic,
+		Doc: "Topic of the target's schema registry."},
 	{Name: javaOffsetsSetting, Type: connect.List, Doc: "Target topics with the offsets of a Java " +
 		"MirrorMaker to continue from; by default connect-offsets and mm2-offsets.ALIAS.internal."},
 	{Name: javaGroupSetting,

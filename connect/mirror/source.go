@@ -15,6 +15,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/mirror/internal/cluster"
 	"odradek/connect/mirror/internal/route"
+	"odradek/internal/client/rawfetch"
 	"odradek/internal/client/truncation"
 )
 
@@ -39,6 +40,8 @@ type source struct {
 	*link
 	// consumer is a second client of the source, so that lookups do not wait behind its fetches.
 	consumer    *cluster.Cluster
+	watch       rawfetch.Watch
+	origins     *origins
 	partitions  map[connect.TopicPartition]*partition
 	discovery   discovery
 	settings    topicSettings
@@ -63,7 +66,10 @@ type run struct {
 	partition *partition
 	records   []*kgo.Record
 	end       int64 // the last stable offset at the time of the fetch
-	loss      error // see checkTombstones
+	loss      error // see checkGaps
+	// interrupted is the reason why the polled records after these cannot be copied.
+	interrupted error
+	origins     []originHeader
 	// With identity naming, verdicts has an entry for each record, and target caches lookups.
 	verdicts []route.Verdict
 	target   *cluster.Log
@@ -81,6 +87,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	}
 	s := &source{link: l, partitions: map[connect.TopicPartition]*partition{},
 		settings: newTopicSettings(l), inbound: inboundMaps{settled: map[[16]byte]time.Time{}},
+		origins: newOrigins(l), watch: rawfetch.Watch{Pool: new(recordPool)},
 		origin: connect.Header{Key: route.OriginHeader, Value: []byte(l.source.ID)},
 		discovery: discovery{schedule: newSchedule(task.Config, "refresh.topics"),
 			retryAt: time.Now(), failed: failedParts{}}}
@@ -91,11 +98,11 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 		// cannot fail: the setting is an Int
 		bytes, _ := strconv.Atoi(clientSetting(task.Config, consumerPrefixes, "fetch.max.bytes"))
 		fetchBytes := int32(min(bytes, fetchBytesMax))
-		s.consumer, err = dialConfigured(ctx, task, sourcePrefixes,
-			kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.WithPools(new(recordPool)),
+		options := append(s.watch.Options(), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 			kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 			kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes),
 			kgo.MaxConcurrentFetches(fetchesMax), kgo.FetchMaxWait(fetchWait))
+		s.consumer, err = dialConfigured(ctx, task, sourcePrefixes, options...)
 	}
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
@@ -176,22 +183,37 @@ func (s *source) fetch(ctx context.Context) error {
 		return err
 	}
 	s.previous = run{}
-	for i, err := range cluster.Each(runs, func(r *run) error {
-		if err := s.recheck(ctx, r.partition, connections); err != nil {
-			return err
+	inspect := func(r *run) error { return s.inspect(ctx, r, connections) }
+	for i, err := range cluster.Each(runs, inspect) {
+		r := runs[i]
+		s.previous = *r
+		if err == nil {
+			s.copyRecords(r)
+			err = r.interrupted
 		}
-		if err := s.checkTombstones(ctx, r); err != nil || !s.names.identity {
-			return err
-		}
-		return s.classify(ctx, r)
-	}) {
-		if s.previous = *runs[i]; err != nil {
-			s.pause(runs[i].partition, err)
-		} else {
-			s.copyRecords(runs[i])
+		r.partition.blocked = err
+		if err != nil {
+			s.pause(r.partition, err)
 		}
 	}
 	return ctx.Err()
+}
+
+// inspect verifies that a run may be copied, and completes it.
+func (s *source) inspect(ctx context.Context, r *run, connections int64) error {
+	if err := s.recheck(ctx, r.partition, connections); err != nil {
+		return err
+	}
+	if err := s.checkGaps(ctx, r); err != nil {
+		return err
+	}
+	if err := s.origins.addHeaders(ctx, r); err != nil || !s.names.identity {
+		return err
+	}
+	if err := s.checkRegistry(ctx, r); err != nil {
+		return err
+	}
+	return s.classify(ctx, r) // last, because it advances the filter
 }
 
 // pollRuns returns at most one run for each partition.
@@ -270,7 +292,7 @@ func (s *source) copyRecords(polled *run) {
 		s.spans[len(s.spans)-1].millis = at.UnixMilli()
 		s.batch.Records = append(s.batch.Records, connect.Record{
 			Topic: p.targetTopic, Partition: p.Partition, HasPartition: true, Time: at,
-			Key: bytesValue(r.Key), Value: bytesValue(r.Value), Headers: s.copyHeaders(p, r, verdict),
+			Key: bytesValue(r.Key), Value: bytesValue(r.Value), Headers: s.copyHeaders(polled, r, verdict),
 		})
 	}
 	p.witness = p.witness.after(p.next, polled.records)

@@ -13,6 +13,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/mirror/internal/cluster"
 	"odradek/connect/mirror/internal/route"
+	"odradek/internal/client/rawfetch"
 )
 
 // targetCheckInterval is the age at which a check of a target log is repeated before more is
@@ -123,13 +124,13 @@ func (t *starter) checkSource(ctx context.Context) error {
 		return t.discontinuity(t.p, fmt.Sprintf("offsets %d to %d were deleted before they were copied",
 			t.next, t.sourceStart-1), fromEarliest)
 	} else if t.witness.Next > 0 {
-		return t.witness.check(ctx, t.sourceLog)
+		return t.checkHistory(ctx, t.p, t.witness)
 	}
 	// Adopt the log as it is. The lookup also verifies the permission to read.
 	r, err := t.sourceLog.Lookup(ctx, max(t.next-1, 0))
 	if r != nil && t.next > 0 {
 		t.witness = witnessOf(r)
-	} else if errors.Is(err, cluster.ErrPastEnd) {
+	} else if errors.Is(err, cluster.ErrPastEnd) || errors.As(err, new(rawfetch.ShortBatchError)) {
 		return nil
 	}
 	return readError("source", err)
@@ -155,6 +156,9 @@ func (t *starter) prepareFilter() {
 	f := &t.filter
 	f.From, f.To = route.TagOf(t.link.source.ID, t.sourceLog), route.TagOf(t.target.ID, t.targetLog)
 	f.TargetCluster, f.Rerouted = t.target.ID, t.task.Reroutes
+	f.Signature = route.Sign(t.task.Connector)
+	f.Verbatim = t.task.Verbatim
+	f.Unidentified = route.Policy(t.task.Config.String(unidentifiedSetting))
 	if last, _ := t.p.offsets.last(); f.ID == 0 || last.End > t.next {
 		f.ID = rand.Uint32() | 1
 	}
@@ -173,9 +177,9 @@ func (s *source) recheck(ctx context.Context, p *partition, connections int64) e
 	if !reconnected && time.Since(p.checkedAt) < targetCheckInterval {
 		return nil
 	}
-	source, target := s.logs(p.TopicPartition)
+	_, target := s.logs(p.TopicPartition)
 	if reconnected {
-		if err := p.witness.check(ctx, source); err != nil {
+		if err := s.checkHistory(ctx, p, p.witness); err != nil {
 			return err
 		}
 	}

@@ -1,11 +1,13 @@
 package mirror_test
 
 import (
+	"fmt"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/testing/suite"
+	"odradek/node/nodetest"
 )
 
 func TestExpiredTombstonesAreReported(t *testing.T) {
@@ -54,4 +56,25 @@ func TestExpiredTombstonesAreReported(t *testing.T) {
 			t.Errorf("topic %s: reported a loss: %v", topic, got)
 		}
 	}
+}
+
+func TestTombstonesCanExpireDuringTheFirstCopy(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("t", 1, "cleanup.policy=compact", "segment.ms=1",
+		"min.cleanable.dirty.ratio=0", "delete.retention.ms=0"))
+	west := startSite(t, "west", nodetest.Topic("east.t", 1))
+	const keys = 10_000 // many polls
+	var records []*kgo.Record
+	for i := range keys {
+		records = append(records, &kgo.Record{Topic: "t", Key: fmt.Append(nil, i), Value: []byte("v")})
+	}
+	east.must(east.client.ProduceSync(east.ctx, records...).FirstErr())
+	east.await("a gap", func() bool {
+		east.must(east.client.ProduceSync(east.ctx,
+			&kgo.Record{Topic: "t", Key: []byte("hot"), Value: []byte("v")}).FirstErr())
+		return east.awaitRecords("t", 0, keys+1)[keys].Offset > keys
+	})
+	running := west.run(west.topicsFrom(east, "sync.topic.configs.enabled=false"))
+	west.awaitLog(running, "tombstones from offset 10000 on may have expired")
 }

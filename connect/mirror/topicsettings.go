@@ -107,6 +107,8 @@ func (t *topicSettings) sync(ctx context.Context, replaced func() map[string]err
 		previous, known := t.synced[name]
 		if err == nil && (known && !maps.Equal(previous, wanted) || !known && !bidirectional) {
 			err = t.alterTarget(ctx, t.names.target(name), wanted, described)
+		} else if err == nil && !known {
+			t.reportDifferences(ctx, name, t.copied(described.Overrides))
 		}
 		if err != nil {
 			failures = errors.Join(failures, fmt.Errorf("topic %s: %w", name, err))
@@ -119,6 +121,18 @@ func (t *topicSettings) sync(ctx context.Context, replaced func() map[string]err
 			"config.properties.exclude", "error", failures)
 	}
 	return nil
+}
+
+// reportDifferences logs a topic whose mirror has other overrides.
+func (t *topicSettings) reportDifferences(
+	ctx context.Context, topic string, overrides map[string]string,
+) {
+	name := t.names.target(topic)
+	target := t.target.Describe(ctx, []string{name})[name]
+	if current := t.copied(target.Overrides); target.Err == nil && !maps.Equal(current, overrides) {
+		t.task.Logger.Warn("the settings of a topic differ, and are not copied because either side may "+
+			"be newer; alter the outdated topic", "topic", topic, "source", overrides, "target", current)
+	}
 }
 
 func (t *topicSettings) alterTarget(

@@ -92,16 +92,43 @@ func (l *Log) Lookup(ctx context.Context, offset int64) (*kgo.Record, error) {
 		return nil, ErrPastEnd
 	}
 	if offset < l.from || offset >= l.to {
-		if err := l.moveWindow(ctx, offset); err != nil {
+		if err := l.moveWindow(ctx, offset, lookupBytes); err != nil {
 			return nil, err
 		}
 	}
-	i, found := sort.Find(len(l.window),
-		func(i int) int { return cmp.Compare(offset, l.window[i].Offset) })
+	i, found := l.find(offset)
 	if !found {
 		return nil, nil
 	}
 	return l.window[i], nil
+}
+
+// FirstRemoved reads the offsets [from, to), and returns the first for which Lookup returns nil, or
+// else to.
+func (l *Log) FirstRemoved(ctx context.Context, from, to int64) (int64, error) {
+	first := to
+	bytes := int32(lookupBytes)
+	for offset := from; offset < to; {
+		if offset < l.from || offset >= l.to {
+			if err := l.moveWindow(ctx, offset, bytes); err != nil {
+				return first, err
+			}
+			bytes = scanBytes
+		}
+		i, found := l.find(offset)
+		if !found {
+			first = min(first, offset)
+		}
+		offset = l.to
+		if i < len(l.window) {
+			offset = l.window[i].Offset + 1
+		}
+	}
+	return first, nil
+}
+
+func (l *Log) find(offset int64) (int, bool) {
+	return sort.Find(len(l.window), func(i int) int { return cmp.Compare(offset, l.window[i].Offset) })
 }
 
 // AssumeRemoved makes Lookup return nil for all of the present log, without fetching. It returns
@@ -114,8 +141,8 @@ func (l *Log) AssumeRemoved(ctx context.Context, offset int64) error {
 	return err
 }
 
-func (l *Log) moveWindow(ctx context.Context, offset int64) error {
-	fetched, next, err := l.fetch(ctx, offset, lookupBytes, false)
+func (l *Log) moveWindow(ctx context.Context, offset int64, bytes int32) error {
+	fetched, next, err := l.fetch(ctx, offset, bytes, false)
 	if err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
 		return err
 	}

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,10 +16,11 @@ import (
 // producersMax bounds producerCache.
 const producersMax = 4096
 
-// producerCache holds the results of TransactionalID.
+// producerCache holds the results of TransactionalID and MayHaveWorkers.
 type producerCache struct {
 	sync.Mutex
-	ids map[int64]string
+	ids    map[int64]string
+	groups map[string]bool
 }
 
 // TransactionalID returns the transactional ID of a producer. It returns "" if the producer ID is
@@ -35,9 +37,59 @@ func (c *Cluster) TransactionalID(ctx context.Context, producer int64) (string, 
 	}
 	if c.producers.ids == nil || len(c.producers.ids) == producersMax {
 		c.producers.ids = map[int64]string{}
+		c.producers.groups = nil
 	}
 	c.producers.ids[producer] = id
 	return id, nil
+}
+
+// ForgetProducers empties the cache, so that a new permission takes effect.
+func (c *Cluster) ForgetProducers() {
+	c.producers.Lock()
+	defer c.producers.Unlock()
+	c.producers.ids = nil
+	c.producers.groups = nil
+}
+
+// MayHaveWorkers returns false if the cluster is known to have neither a worker group of a name nor
+// its default config topic.
+func (c *Cluster) MayHaveWorkers(ctx context.Context, group string) (bool, error) {
+	c.producers.Lock()
+	defer c.producers.Unlock()
+	if exists, cached := c.producers.groups[group]; cached {
+		return exists, nil
+	}
+	exists, err := c.findWorkers(ctx, group)
+	if err != nil {
+		return false, err
+	}
+	if c.producers.groups == nil {
+		c.producers.groups = map[string]bool{}
+	}
+	c.producers.groups[group] = exists
+	return exists, nil
+}
+
+func (c *Cluster) findWorkers(ctx context.Context, group string) (bool, error) {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{{Topic: new(group + "-configs")}}
+	response, err := request.RequestWith(ctx, c.Client)
+	if err != nil {
+		return false, err
+	}
+	for _, topic := range response.Topics {
+		if topic.ErrorCode == 0 || topic.ErrorCode == kerr.TopicAuthorizationFailed.Code {
+			return true, nil
+		}
+	}
+	described, err := c.Admin.DescribeGroups(ctx, group)
+	switch err = cmp.Or(err, described[group].Err); {
+	case errors.Is(err, kerr.GroupAuthorizationFailed):
+		return true, nil
+	case errors.Is(err, kerr.GroupIDNotFound):
+		return false, nil
+	}
+	return described[group].State != "Dead" && described[group].ProtocolType != "consumer", err
 }
 
 // findProducer queries each broker. It fails only if a retry could find the producer.

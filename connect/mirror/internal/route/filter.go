@@ -24,6 +24,12 @@ const (
 type Filter struct {
 	Stream
 	TargetCluster string
+	// Signature is that of the connector, and Verbatim is set if its copies equal their originals.
+	Signature Signature
+	Verbatim  bool
+	// Compacted is set if the source may remove a copy before it is read.
+	Compacted    bool
+	Unidentified Policy
 	// Rerouted is set if a transform chooses the target topic. Every copy that has been in the target
 	// cluster is then an echo.
 	Rerouted bool
@@ -42,8 +48,9 @@ type Evidence struct {
 	Lookup func(offset int64) (*kgo.Record, error)
 	// Feeds reports whether a mirror may have copied the target partition to the source partition.
 	Feeds func() (bool, error)
-	// IsApplication reports whether a transactional producer in the source is known to be no mirror.
-	IsApplication func(producer int64) (bool, error)
+	// TransactionalID and MayHaveWorkers are those of the source's cluster.Cluster.
+	TransactionalID func(producer int64) (string, error)
+	MayHaveWorkers  func(group string) (bool, error)
 }
 
 // suspect is a copy that has been in the target partition.
@@ -53,23 +60,28 @@ type suspect struct {
 }
 
 // Classify returns a verdict for each record. After an error, the Filter is unchanged.
-func (f *Filter) Classify(records []*kgo.Record, evidence Evidence) (_ []Verdict, err error) {
+func (f *Filter) Classify(records []*kgo.Record, evidence Evidence) ([]Verdict, error) {
 	verdicts, seen := make([]Verdict, len(records)), slices.Clone(f.Seen)
 	var suspects []suspect
-	producer, application := int64(-1), false // of the latest transactional record
+	var doubtful []int
+	authors := authors{evidence: evidence, producer: -1}
 	for i, r := range records {
-		p, transactional := f.pathOf(r.Headers), r.Attrs.IsTransactional()
+		p := f.pathOf(r.Headers)
 		if p.origins == 0 {
 			continue
 		}
-		if transactional && r.ProducerID != producer {
-			producer = r.ProducerID
-			if application, err = evidence.IsApplication(producer); err != nil {
-				return nil, err
-			}
+		by, err := authors.of(r, &p)
+		if err != nil {
+			return nil, err
+		}
+		if by == unidentified && p.hasLast {
+			by = f.infer(r, p.last, seen)
+		}
+		if by == unidentified {
+			doubtful = append(doubtful, i)
 		}
 		switch {
-		case !f.isCopy(r, &p, transactional && !application, &seen):
+		case !f.isCopy(r, &p, by != application, &seen):
 			verdicts[i] = Derived
 		case r.Offset < f.RefillEnd:
 		case p.departed:
@@ -88,8 +100,23 @@ func (f *Filter) Classify(records []*kgo.Record, evidence Evidence) (_ []Verdict
 	if err := evidence.findEchoes(suspects, &lost); err != nil {
 		return nil, err
 	}
+	for _, i := range doubtful {
+		if verdicts[i] != Echo || f.Unidentified == Skip {
+			continue
+		}
+		if f.Unidentified != Forward {
+			return nil, UnidentifiedError{records[i].Offset, records[i].ProducerID}
+		}
+		verdicts[i] = Derived
+	}
 	f.Seen, f.Lost = seen, lost
 	return verdicts, nil
+}
+
+// MayBeEcho reports whether a record's headers say that it has been in the target.
+func (f *Filter) MayBeEcho(r *kgo.Record) bool {
+	p := f.pathOf(r.Headers)
+	return p.departed || p.bareOrigin > 0
 }
 
 // isCopy reports whether r was written by a mirror, and not by an application. mirrorLike is set

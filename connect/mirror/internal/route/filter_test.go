@@ -14,12 +14,15 @@ func copyOf(r *kgo.Record, s Stream) *kgo.Record {
 	return &kgo.Record{Value: r.Value,
 		Attrs: kgo.NewRecordAttrs(kgo.RecordAttrsOpts{Transactional: true}),
 		Headers: []kgo.RecordHeader{{Key: OriginHeader, Value: []byte("east")},
-			{Key: HopHeader, Value: s.AppendHop(nil, r)}}}
+			{Key: HopHeader, Value: (&Filter{Stream: s}).AppendHop(nil, r)}}}
 }
+
+var producers = []string{"workers:to:west:0", "application", "", "an:application:0"}
 
 func evidenceOf(log ...*kgo.Record) Evidence {
 	return Evidence{Feeds: func() (bool, error) { return true, nil },
-		IsApplication: func(producer int64) (bool, error) { return producer != 0, nil },
+		TransactionalID: func(producer int64) (string, error) { return producers[producer], nil },
+		MayHaveWorkers:  func(group string) (bool, error) { return group == "workers", nil },
 		Lookup: func(offset int64) (*kgo.Record, error) {
 			if offset >= int64(len(log)) {
 				return nil, cluster.ErrPastEnd
@@ -53,13 +56,61 @@ func TestClassify(t *testing.T) {
 	} {
 		f := Filter{Stream: Stream{From: 2, To: 1}, TargetCluster: "east"}
 		records := []*kgo.Record{copyOf(a, first), c.second}
-		offline := Evidence{IsApplication: c.target.IsApplication,
-			Lookup: func(int64) (*kgo.Record, error) { return nil, errors.New("offline") }}
+		offline := c.target
+		offline.Lookup = func(int64) (*kgo.Record, error) { return nil, errors.New("offline") }
 		if _, err := f.Classify(records, offline); err == nil {
 			t.Errorf("%s: classified without the target", name)
 		}
 		if got, err := f.Classify(records, c.target); !slices.Equal(got, []Verdict{Echo, c.want}) {
 			t.Errorf("%s: got %v %v, want an echo and %v", name, got, err, c.want)
+		}
+	}
+}
+
+func TestAuthorsOfRecordsWhoseParentWasNotRead(t *testing.T) {
+	const task, unlisted, lookalike = 0, 2, 3
+	const unknown = Verdict(99)
+	original := &kgo.Record{Value: []byte("a")}
+	stream := Stream{From: 1, To: 2, ID: 1}
+	released := &Filter{Stream: stream}
+	transforming := &Filter{Stream: stream, Signature: Sign("to:west")}
+	verbatim := &Filter{Stream: stream, Signature: Sign("to:west"), Verbatim: true}
+	for i, c := range []struct {
+		writer   *Filter // nil for only an origin
+		producer int64
+		value    string
+		want     Verdict
+	}{
+		{verbatim, unlisted, "a", Echo}, {verbatim, unlisted, "b", Derived},
+		{verbatim, lookalike, "a", Derived},
+		{transforming, task, "b", Echo}, {transforming, unlisted, "b", unknown},
+		{transforming, lookalike, "b", Derived},
+		{released, task, "b", Echo}, {released, unlisted, "a", Echo},
+		{released, unlisted, "b", unknown}, {released, lookalike, "b", unknown},
+		{nil, task, "a", Echo}, {nil, unlisted, "a", unknown}, {nil, lookalike, "a", unknown},
+	} {
+		r := copyOf(original, stream)
+		r.ProducerID, r.Value = c.producer, []byte(c.value)
+		switch c.writer {
+		case nil:
+			r.Headers = r.Headers[:1]
+		case released:
+			r.Headers[1].Value = r.Headers[1].Value[:24] // without the trailer
+		default:
+			r.Headers[1].Value = c.writer.AppendHop(nil, original)
+		}
+		for policy, want := range map[Policy]Verdict{Fail: unknown, Skip: Echo, Forward: Derived} {
+			if c.want != unknown {
+				want = c.want
+			}
+			f := Filter{Stream: Stream{From: 2, To: 1}, TargetCluster: "east", Unidentified: policy}
+			got, err := f.Classify([]*kgo.Record{r}, evidenceOf(original))
+			if errors.As(err, new(UnidentifiedError)) && len(f.Seen) == 0 {
+				got = []Verdict{unknown}
+			}
+			if !slices.Equal(got, []Verdict{want}) {
+				t.Errorf("case %d with %s: got %v %v, want %v", i, policy, got, err, want)
+			}
 		}
 	}
 }
@@ -76,7 +127,7 @@ func TestFailbackOutlastsCompaction(t *testing.T) {
 }
 
 func FuzzHeadersAndSeen(f *testing.F) {
-	f.Add(Stream{1, 2, 3}.AppendHop(nil, &kgo.Record{}), "3:7 ff:1")
+	f.Add((&Filter{Stream: Stream{1, 2, 3}}).AppendHop(nil, &kgo.Record{}), "3:7 ff:1")
 	f.Fuzz(func(t *testing.T, header []byte, seen string) {
 		r := copyOf(&kgo.Record{}, Stream{})
 		filter := Filter{Stream: Stream{2, 1, 1}, Seen: ParseSeen(seen)}

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,7 +21,8 @@ const (
 
 const (
 	hopFixedBytes = 17
-	hopBytesMax   = hopFixedBytes + binary.MaxVarintLen64
+	trailerBytes  = 3
+	hopBytesMax   = hopFixedBytes + binary.MaxVarintLen64 + trailerBytes
 )
 
 // Tag identifies a partition. A recreated topic has new tags, and a restored one keeps them.
@@ -45,23 +47,40 @@ type Stream struct {
 
 // hop is the value of a HopHeader, in unpadded URL-safe base64:
 //
-//	From (32 bits) | To (32) | ID (32) | checksum (32) | headers (8) | offset (uvarint)
+//	From (32 bits) | To (32) | ID (32) | checksum (32) | headers (8) | offset (uvarint) |
+//	signature (16) | verbatim (8)
+//
+// Version 0.4 neither writes nor reads the last two fields.
 type hop struct {
 	Stream
 	// The original's checksum, count of headers and offset.
 	checksum uint32
 	headers  uint8
 	offset   int64
+
+	signature Signature
+	verbatim  bool // the copy has the original's checksum, unless the broker replaces its timestamp
 }
 
 // AppendHop appends the value of the HopHeader for a copy of r.
-func (s Stream) AppendHop(dst []byte, r *kgo.Record) []byte {
+func (f *Filter) AppendHop(dst []byte, r *kgo.Record) []byte {
 	raw := make([]byte, 0, hopBytesMax)
-	for _, field := range [...]uint32{uint32(s.From), uint32(s.To), s.ID, cluster.Checksum(r)} {
+	for _, field := range [...]uint32{uint32(f.From), uint32(f.To), f.ID, cluster.Checksum(r)} {
 		raw = binary.BigEndian.AppendUint32(raw, field)
 	}
 	raw = binary.AppendUvarint(append(raw, uint8(len(r.Headers))), uint64(r.Offset))
-	return base64.RawURLEncoding.AppendEncode(dst, raw)
+	raw = binary.BigEndian.AppendUint16(raw, uint16(f.Signature))
+	var verbatim byte
+	if f.Verbatim && r.Attrs.TimestampType() >= 0 { // the oldest format has no timestamp to keep
+		verbatim = 1
+	}
+	return base64.RawURLEncoding.AppendEncode(dst, append(raw, verbatim))
+}
+
+// HasOrigin reports whether a record's headers say that it was copied from a cluster.
+func HasOrigin(r *kgo.Record, clusterID string) bool {
+	return slices.ContainsFunc(r.Headers,
+		func(h kgo.RecordHeader) bool { return h.Key == OriginHeader && string(h.Value) == clusterID })
 }
 
 // MayHaveWritten reports whether the headers of r are those of a copy between the stream's logs.
@@ -80,8 +99,16 @@ func parseHop(text []byte) (hop, bool) {
 	}
 	field := func(i int) uint32 { return binary.BigEndian.Uint32(raw[4*i:]) }
 	offset, size := binary.Uvarint(raw[hopFixedBytes:])
-	h := hop{Stream{Tag(field(0)), Tag(field(1)), field(2)}, field(3), raw[16], int64(offset)}
-	return h, size > 0 && h.offset >= 0
+	if size <= 0 {
+		return hop{}, false
+	}
+	h := hop{Stream: Stream{Tag(field(0)), Tag(field(1)), field(2)},
+		checksum: field(3), headers: raw[16], offset: int64(offset)}
+	if trailer := raw[hopFixedBytes+size:]; len(trailer) >= trailerBytes {
+		h.signature = Signature(binary.BigEndian.Uint16(trailer))
+		h.verbatim = trailer[2] == 1
+	}
+	return h, h.offset >= 0
 }
 
 // describes reports whether r is the original. The count of headers distinguishes it from an equal

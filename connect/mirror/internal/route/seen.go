@@ -37,6 +37,10 @@ func (s Seen) String() string {
 	return strings.Join(entries, " ")
 }
 
+func (s Seen) has(stream uint32) bool {
+	return slices.ContainsFunc(s, func(known mark) bool { return known.stream == stream })
+}
+
 // advance records m and returns true, unless its stream has already reached that offset.
 func (s *Seen) advance(m mark) bool {
 	i := slices.IndexFunc(*s, func(known mark) bool { return known.stream == m.stream })

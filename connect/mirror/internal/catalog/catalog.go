@@ -1,0 +1,128 @@
+package catalog
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"odradek/internal/schema"
+	"odradek/internal/schema/serde"
+)
+
+// Catalog holds the versions of a registry. The zero value is empty.
+type Catalog struct {
+	versions []*version
+	// byPlace also has permanently deleted versions, and a nil entry for a tombstone alone.
+	byPlace map[place][]*version
+	byID    map[int][]*version
+}
+
+type place struct {
+	Subject string
+	Version int
+}
+
+type version struct {
+	place
+	id         int
+	context    string
+	definition schema.Definition
+	text       serde.Fingerprint // without the imports
+	copied     bool
+	removed    bool
+}
+
+// Apply adds the next record of the topic, unless it is malformed or about no version. copied
+// exempts the version from Conflict.
+func (c *Catalog) Apply(key, value []byte, copied bool) {
+	var k struct {
+		Keytype string
+		place
+	}
+	if json.Unmarshal(key, &k) != nil || k.Keytype != "SCHEMA" {
+		return
+	}
+	if c.byID == nil {
+		c.byID = map[int][]*version{}
+		c.byPlace = map[place][]*version{}
+	}
+	history := c.byPlace[k.place]
+	if len(value) == 0 {
+		for _, v := range history {
+			v.removed = true
+		}
+		c.byPlace[k.place] = history
+		return
+	}
+	var stored schema.Version
+	if json.Unmarshal(value, &stored) != nil {
+		return
+	}
+	v := &version{place: k.place, id: stored.ID, definition: stored.Definition, copied: copied,
+		text: serde.FingerprintOf(schema.Source{Type: stored.Format(), Text: stored.Text})}
+	v.context, _ = schema.SplitSubject(k.Subject)
+	c.versions = append(c.versions, v)
+	c.byPlace[k.place] = append(history, v)
+	c.byID[v.id] = append(c.byID[v.id], v)
+}
+
+// Find returns the schema that an ID has for an unqualified subject. That is the default context's,
+// unless the subject has the ID only in another context.
+func (c *Catalog) Find(subject string, id int) (_ serde.Fingerprint, found bool) {
+	var best *version
+	bestRank := 0
+	for _, v := range c.byID[id] {
+		rank := 0
+		if v.context == schema.DefaultContext {
+			rank++
+		}
+		if _, name := schema.SplitSubject(v.Subject); name == subject {
+			rank += 2
+		}
+		if rank > bestRank && !v.removed {
+			best, bestRank = v, rank
+		}
+	}
+	if best == nil {
+		return serde.Fingerprint{}, false
+	}
+	source, err := schema.Resolve(best.Subject, best.definition, c.definition)
+	return serde.FingerprintOf(source), err == nil
+}
+
+func (c *Catalog) definition(subject string, number int) (schema.Definition, error) {
+	for _, v := range c.byPlace[place{subject, number}] {
+		if !v.removed {
+			return v.definition, nil
+		}
+	}
+	return schema.Definition{}, schema.ErrNotFound
+}
+
+// Conflict returns an error if the records of source would replace or delete a version of c, or
+// give its ID to another schema.
+func (c *Catalog) Conflict(source *Catalog) error {
+	for _, own := range c.versions {
+		if own.copied || own.removed {
+			continue
+		}
+		history, taken := source.byPlace[own.place]
+		if slices.ContainsFunc(history, own.equals) {
+			continue
+		}
+		if taken {
+			return fmt.Errorf("version %d of subject %s differs", own.Version, own.Subject)
+		}
+		for _, other := range source.byID[own.id] {
+			if other.context == own.context && !own.equals(other) {
+				return fmt.Errorf("ID %d of subject %s has another schema", own.id, own.Subject)
+			}
+		}
+	}
+	return nil
+}
+
+func (v *version) equals(other *version) bool {
+	return v.id == other.id && v.text == other.text &&
+		slices.Equal(v.definition.References, other.definition.References)
+}

@@ -1,0 +1,137 @@
+package mirror
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/connect/mirror/internal/cluster"
+	"odradek/connect/mirror/internal/route"
+)
+
+// This file detects the restore of a source log from which compaction has removed the witness.
+//
+// A restored log differs from some offset on. If any record that survives below the position was
+// never read, then neither was the last one, so it is enough to find the copy of that. The target's
+// compaction cannot have replaced it with a later copy, whose original would have replaced it in
+// the source.
+
+// survivorStep is the first step in which a log is searched backwards. Later steps double.
+const survivorStep = 256
+
+// checkHistory verifies that the source log is the one that was read up to a witness.
+func (s *source) checkHistory(ctx context.Context, p *partition, w sourceWitness) error {
+	source, target := s.logs(p.TopicPartition)
+	if err := w.check(ctx, source); err != nil || w.Span == 0 {
+		return err
+	}
+	if r, err := source.Lookup(ctx, w.Next-1); r != nil || err != nil {
+		return readError("source", err)
+	}
+	mapped, _ := p.offsets.last()
+	end := w.Next
+	if s.progress.hasUncommitted(p) {
+		end = min(end, mapped.End)
+	}
+	filter := route.Filter{TargetCluster: s.target.ID, Stream: route.Stream{
+		From: route.TagOf(s.source.ID, source), To: route.TagOf(s.target.ID, target)}}
+	survivors, err := lastSurvivors(ctx, source, w.Next-w.Span, end, &filter)
+	if err != nil {
+		return readError("source", err)
+	}
+	for _, r := range survivors {
+		var missing bool
+		if s.task.Verbatim {
+			missing, err = s.lacksCopy(ctx, target, p.offsets, filter.Stream, r)
+		}
+		switch {
+		case !s.task.Verbatim || errors.Is(err, kerr.TopicAuthorizationFailed):
+			s.task.Logger.Warn("cannot verify that the compacted source log was not restored; that needs "+
+				"Read on the target topic, and no transforms", "partition", p.TopicPartition)
+			return nil
+		case err != nil:
+			return readError("target", err)
+		case missing:
+			return unreadRecord(r.Offset)
+		}
+	}
+	return nil
+}
+
+// lastSurvivors returns the last value and the last tombstone after it in the offsets [from, to),
+// as far as they exist. It passes over possible echoes, which have no copy.
+func lastSurvivors(ctx context.Context, log *cluster.Log, from, to int64, filter *route.Filter) (
+	survivors []*kgo.Record, _ error,
+) {
+	start, err := log.Start(ctx)
+	from = max(from, start)
+	for step := int64(survivorStep); err == nil && to > from; step *= 2 {
+		var value, tombstone *kgo.Record
+		err = log.ScanRange(ctx, max(from, to-step), to, func(r *kgo.Record) bool {
+			switch {
+			case filter.MayBeEcho(r):
+			case r.Value == nil:
+				tombstone = r
+			default:
+				value = r
+				tombstone = nil
+			}
+			return true
+		})
+		if tombstone != nil && survivors == nil {
+			survivors = append(survivors, tombstone)
+		}
+		if value != nil {
+			return append(survivors, value), err
+		}
+		to -= step
+	}
+	return survivors, err
+}
+
+// lacksCopy reports whether the target has no copy of a record, and cannot have removed one.
+func (s *source) lacksCopy(
+	ctx context.Context, target *cluster.Log, offsets *offsetMap, stream route.Stream,
+	original *kgo.Record,
+) (bool, error) {
+	from := offsets.downstream(original.Offset)
+	start, end, err := target.Bounds(ctx)
+	if err != nil || from < start {
+		return false, err
+	}
+	explained := false
+	err = target.ScanRange(ctx, from, end, func(r *kgo.Record) bool {
+		if bytes.Equal(r.Key, original.Key) {
+			// Another producer's record may have replaced the copy.
+			explained = !s.mayHaveWritten(stream, r) || isCopyOf(r, original)
+		}
+		return !explained
+	})
+	if err != nil || explained {
+		return false, err
+	}
+	if original.Value != nil {
+		return true, nil
+	}
+	expired, err := target.FirstRemoved(ctx, from, end)
+	return expired == end, err
+}
+
+// mayHaveWritten reports whether a record in the target can be a copy of a stream.
+func (l *link) mayHaveWritten(stream route.Stream, r *kgo.Record) bool {
+	return r.Attrs.IsTransactional() && (!l.names.identity || stream.MayHaveWritten(r))
+}
+
+func isCopyOf(r, original *kgo.Record) bool {
+	restamped := r.Attrs.TimestampType() > 0 || original.Attrs.TimestampType() < 0
+	return bytes.Equal(r.Value, original.Value) && (restamped || r.Timestamp.Equal(original.Timestamp))
+}
+
+func unreadRecord(offset int64) divergence {
+	return divergence(fmt.Sprintf("the source log was truncated or restored, and now has a record "+
+		"at offset %d that was not read", offset))
+}
