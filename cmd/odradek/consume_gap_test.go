@@ -1,8 +1,14 @@
 package main
 
 import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"os"
+	"path/filepath"
 	"testing"
 
+	"odradek/internal/client/rawfetch"
 	"odradek/internal/testing/suite"
 )
 
@@ -22,5 +28,50 @@ func TestConsumeDoesNotWaitForAnOpenTransaction(t *testing.T) {
 	}
 	if b.mustRun(t, "", "transactions", "list", "--state", "ongoing") == "" {
 		t.Error("consume returned only after the open transaction had timed out")
+	}
+}
+
+// Apache Kafka stores compressed batches with malformed records, which kgo skips without an error.
+func TestMalformedRecordsAreNotSkipped(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	b := startTestBroker(t)
+	b.mustRunAll(t, "topics create orders -p 1")
+	for _, value := range []string{"first", "malformed", "third", "malformed"} {
+		b.mustRun(t, value+"\n", "produce", "orders", "--compression", "none")
+	}
+	b.stop(t)
+	path := filepath.Join(b.dir, "orders-0", "00000000000000000000.log")
+	segment := suite.Must(os.ReadFile(path))
+	for batch, rest := rawfetch.Split(segment); len(batch) > 0; batch, rest = rawfetch.Split(rest) {
+		if at := bytes.Index(batch, []byte("malformed")); at >= 0 {
+			batch[at-1] += 8 // the length of the value
+			binary.BigEndian.PutUint32(batch[17:],
+				crc32.Checksum(batch[21:], crc32.MakeTable(crc32.Castagnoli)))
+		}
+	}
+	// Without its saved state, the broker adopts the log like one of Kafka's.
+	suite.NoError(t, os.WriteFile(path, segment, 0o600))
+	suite.NoError(t, os.RemoveAll(filepath.Join(b.dir, "odradek.log-states")))
+	b = startTestBrokerAt(t, b.dir, b.address)
+	b.expectLines(t,
+		"odradek consume orders", `offsets 1 to 1 has fewer records.*--offset 2`,
+		"odradek consume orders --group g --until-end", `offsets 1 to 1 has fewer records`,
+		"odradek consume orders --offset 2", `offsets 3 to 3 has fewer records`)
+
+	dir := t.TempDir()
+	file := appendText(t, dir, "m.properties",
+		"name=m\nconnector.class=MirrorSourceConnector\nsource.cluster.bootstrap.servers="+b.address)
+	mirror := startConnect(t, b, "run", file)
+	mirror.awaitLog(t, `(offsets 1 to 1 has fewer records)`)
+	mirror.cancel()
+	<-mirror.status
+	b.mustRun(t, "", "connect", "offsets", "alter", "--run", "--yes", file, appendText(t, dir, "o",
+		`{"offsets":[{"partition":{"cluster":"source","topic":"orders","partition":0},`+
+			`"offset":{"offset":1}}]}`))
+	defer stopConnect(t, startConnect(t, b, "run", file))
+	got := b.mustRun(t, "", "consume", "source.orders", "--committed", "--follow", "--max", "2")
+	if got != "first\nthird\n" {
+		t.Errorf("copied %q", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/cmd/odradek/internal/records/decode"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -56,6 +57,7 @@ that are not valid UTF-8 appear as keyBase64 or valueBase64. "odradek produce --
 
 type consume struct {
 	*connection.Connector
+	watch      *rawfetch.Watch
 	topic      string
 	offset     string
 	partitions []int32
@@ -76,7 +78,7 @@ type consume struct {
 
 // Command returns `odradek consume`.
 func Command(c *console.Console) *cobra.Command {
-	o := &consume{}
+	o := &consume{watch: new(rawfetch.Watch)}
 	command := &cobra.Command{
 		Use:   "consume TOPIC [flags]",
 		Short: "Read records from a topic",
@@ -199,5 +201,5 @@ func (o *consume) options() []kgo.Opt {
 	if o.committed {
 		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
-	return options
+	return append(options, o.watch.Options()...)
 }

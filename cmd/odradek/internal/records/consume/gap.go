@@ -1,14 +1,17 @@
 package consume
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/internal/base/wait"
 	"odradek/internal/client/rawfetch"
 )
 
@@ -24,6 +27,9 @@ func (r *reader) skipGaps(ctx context.Context) error {
 		empty, err := r.exhausted(ctx, p)
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			continue // the regular fetch gets the same error and reports it
+		}
+		if short, ok := errors.AsType[rawfetch.ShortBatchError](err); ok {
+			return r.shortBatch(p, short)
 		}
 		if err != nil {
 			if ctx.Err() != nil {
@@ -54,13 +60,73 @@ func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error)
 			return false, err
 		}
 		fetched, next := r.fetchOptions().Records(r.client, wanted, result)
-		// The regular fetch reports a batch that cannot be decoded.
+		if errors.As(fetched.Err, new(rawfetch.ShortBatchError)) {
+			return false, fetched.Err
+		}
+		// The regular fetch reports any other batch that cannot be decoded.
 		if fetched.Err != nil || len(fetched.Records) > 0 || next == wanted.Offset {
 			return false, nil
 		}
 		wanted.Offset = next
 	}
 	return true, nil
+}
+
+// checkGap fails if the client has skipped a part of a batch between the position and an offset.
+func (r *reader) checkGap(ctx context.Context, p *partitionRange, end int64) error {
+	if p.next < 0 || r.watch == nil || !r.watch.Suspects(r.topic, p.partition) {
+		return nil
+	}
+	if !r.follow {
+		end = min(end, p.end)
+	}
+	deadline := time.Now().Add(r.Timeout)
+	p.verified = max(p.verified, p.next)
+	for p.verified < end {
+		err := r.verifyBatches(ctx, p)
+		short, isShort := errors.AsType[rawfetch.ShortBatchError](err)
+		switch {
+		case err == nil:
+		case isShort:
+			return r.shortBatch(p, short)
+		case errors.Is(err, kerr.OffsetOutOfRange):
+			return nil // the gap has expired
+		case ctx.Err() != nil:
+			return clierr.ErrInterrupted
+		case time.Now().After(deadline):
+			return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.partition), err)
+		default:
+			r.client.ForceMetadataRefresh()
+			wait.Sleep(ctx, idleWait)
+		}
+	}
+	return nil
+}
+
+// verifyBatches advances p.verified with one fetch.
+func (r *reader) verifyBatches(ctx context.Context, p *partitionRange) error {
+	leader, _, err := r.client.PartitionLeader(r.topic, p.partition)
+	if err != nil {
+		return err
+	}
+	wanted := rawfetch.Partition{Topic: r.topic, TopicID: p.topicID, Index: p.partition,
+		Offset: p.verified, BytesMax: consumerPartitionBytesMax}
+	result, err := r.fetchFrom(ctx, leader, wanted)
+	if err != nil {
+		return err
+	}
+	fetched, next := r.fetchOptions().Records(r.client, wanted, result)
+	if next == p.verified {
+		return cmp.Or[error](fetched.Err, kerr.OffsetNotAvailable)
+	}
+	p.verified = next
+	return nil
+}
+
+func (r *reader) shortBatch(p *partitionRange, cause rawfetch.ShortBatchError) error {
+	return &clierr.Error{Cause: cause,
+		Message: fmt.Sprintf("read %s partition %d: %v", r.topic, p.partition, cause),
+		Hint:    fmt.Sprintf("to skip it, pass --partition %d --offset %d", p.partition, cause.Last+1)}
 }
 
 // fetchFrom fetches raw batches from a partition's leader.

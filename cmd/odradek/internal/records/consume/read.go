@@ -28,6 +28,8 @@ type partitionRange struct {
 	next      int64
 	end       int64
 	done      bool
+	// verified is the offset up to which checkGap has read the batches.
+	verified int64
 	// unresolved is the start position of a partition that was unavailable, in which case next is -1.
 	// The client resolves it when it reaches the leader.
 	unresolved kgo.Offset
@@ -192,6 +194,11 @@ func (r *reader) emit(ctx context.Context, partition int32, records []*kgo.Recor
 	for _, record := range records {
 		if p == nil || p.done || r.limitReached() || r.unprinted != nil {
 			return
+		}
+		if record.Offset > p.next {
+			if r.unprinted = r.checkGap(ctx, p, record.Offset); r.unprinted != nil {
+				return
+			}
 		}
 		if !r.follow && record.Offset >= p.end {
 			r.finish(p)
