@@ -42,7 +42,7 @@ type Node struct {
 	// Interleaves is set if the node only merges its parents' records, so that the parents need not be
 	// co-partitioned.
 	Interleaves bool
-	// Converges is set if the node's final state is the same however its inputs' partitions interleave.
+	// Converges is set if the node's final state does not depend on the order among partitions.
 	Converges bool
 	// LooksUp is set for a stream-table join, to the node that emits the table's changes.
 	LooksUp *Node
