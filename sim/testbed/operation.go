@@ -5,7 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/env"
+	"odradek/core/task"
 	"odradek/internal/client/gateway"
+	simgateway "odradek/sim/gateway"
 )
 
 // Operation is what an operator does to the program or its topics in the middle of the faults.
@@ -90,15 +93,23 @@ func (b *Bed) Withdraw(p *Process, cutOff bool) (restore func()) {
 	}
 }
 
-// IsolateBroker cuts the broker with an index off from the other brokers for d. Clients still reach
-// it, so it responds as the leader of partitions that have another one.
-func (b *Bed) IsolateBroker(index int, d time.Duration) {
+// IsolateBroker cuts the broker with an index off from the other brokers, and runs a client that
+// gets its metadata from that broker. It then names itself as the leader of partitions that have
+// another one. The isolation ends when the client returns.
+func (b *Bed) IsolateBroker(index int, client func(gateway.Gateway)) {
 	isolated := b.brokers[index].Node
 	others := slices.Delete(slices.Clone(b.brokers), index, index+1)
 	for _, n := range others {
 		b.World.Cut(isolated, n.Node)
 	}
-	b.Wait(d)
+	finished := false
+	b.tester.Spawn(0, "client of an isolated broker", func(t *task.Task, w *env.World) {
+		options := b.Options(w, "tester")
+		options.Bootstrap = options.Bootstrap[index : index+1]
+		client(simgateway.New(t, options))
+		finished = true
+	})
+	b.require("run the client of an isolated broker", func() bool { return finished })
 	for _, n := range others {
 		b.World.Mend(isolated, n.Node)
 	}

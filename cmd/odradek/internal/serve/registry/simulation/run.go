@@ -48,7 +48,6 @@ type run struct {
 	acknowledged []*decision
 	reads        []read
 	servers      []*server
-	reader       *server // if set, it only reads
 }
 
 type topicID = [16]byte
@@ -68,6 +67,9 @@ func Run(seed uint64, log bool) testbed.Report {
 	}
 	r.bed.Operation.Run = func() { r.operate(seed) }
 	r.bed.Run(nil)
+	if r.brokers > 1 && seed%3 == 0 {
+		r.deposeLeaders()
+	}
 	r.calm = true
 	r.finish()
 	report := r.bed.Close()
@@ -109,9 +111,6 @@ func (r *run) operate(seed uint64) {
 	if r.bed.Failed() {
 		return
 	}
-	if r.brokers > 1 && seed%3 == 0 {
-		r.deposeLeaders()
-	}
 	switch seed % 4 {
 	case 0:
 		if retention := r.bed.TombstoneRetention; retention > 0 {
@@ -136,15 +135,20 @@ func (r *run) operate(seed uint64) {
 	}
 }
 
-// deposeLeaders isolates each broker in turn. One instance does not write meanwhile, so no error
-// makes it look for the new leader.
+// deposeLeaders isolates each broker in turn, and reads through it while the instances write.
 func (r *run) deposeLeaders() {
 	for index := range r.brokers {
-		r.reader = r.servers[len(r.servers)-1]
-		r.bed.IsolateBroker(index, 4*time.Second)
+		r.bed.Wait(2 * time.Second) // the ISRs grow again
+		r.bed.IsolateBroker(index, func(g gateway.Gateway) {
+			follower := instance.NewFollower(g, instance.Config{Timeout: testbed.TransactionTimeout})
+			defer follower.Close()
+			for range 8 {
+				_ = r.readCurrent(follower, "a client of an isolated broker") // it may fail
+				_ = g.Sleep(500 * time.Millisecond)                           // nothing stops this gateway
+			}
+		})
 		r.bed.Reach("broker.isolated")
 	}
-	r.reader = nil
 }
 
 // finish lets each instance write once more, and compares their states with the model's.

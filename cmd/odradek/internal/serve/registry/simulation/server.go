@@ -69,14 +69,12 @@ func (r *run) serve(p *testbed.Process) error {
 
 func (s *server) step() error {
 	switch n := s.below(8); {
-	case s == s.reader:
-		return s.catchUp()
 	case s.calm && !s.finished:
 		s.finished = s.write([]*request{s.register(fmt.Sprint("last", len(s.requests)))})
 	case s.finished || n < 2:
 		return s.follower.Follow()
 	case n == 2:
-		return s.catchUp()
+		return s.readCurrent(s.follower, s.process.Name)
 	case n == 3:
 		// The writer gets the same snapshot again while the follower's thread waits for a broker.
 		snapshot := s.follower.Snapshot()
@@ -91,11 +89,11 @@ func (s *server) step() error {
 	return nil
 }
 
-func (s *server) catchUp() error {
-	after := s.acknowledged
-	snapshot, err := s.follower.Current()
+func (r *run) readCurrent(follower *instance.Follower, by string) error {
+	after := r.acknowledged
+	snapshot, err := follower.Current()
 	if err == nil {
-		s.reads = append(s.reads, read{describe(snapshot.State), s.process.Name, after})
+		r.reads = append(r.reads, read{describe(snapshot.State), by, after})
 	}
 	return err
 }
