@@ -9,6 +9,8 @@ const (
 	ImportBytesMax = 8 << 20
 	// ImportsMax bounds their number.
 	ImportsMax = 1000
+	// ParsedBytesMax bounds the memory of one parsed schema with its imports.
+	ParsedBytesMax = 128 << 20
 	// NestingMax bounds the nesting of a schema's text, and of a record.
 	NestingMax = 200
 	// DecodedBytesMax bounds the JSON form of a record, which can be far larger than its payload.

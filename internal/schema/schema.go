@@ -28,6 +28,9 @@ type Schema interface {
 	Message(name string) (Message, error)
 	// MessageAt selects a Protobuf message by its indexes. Other formats ignore them.
 	MessageAt(indexes []int) (Message, error)
+	// MemoryBytes returns an upper estimate of the heap that the schema can ever keep alive,
+	// including its imports and whatever it builds on first use. It is at most ParsedBytesMax.
+	MemoryBytes() int
 }
 
 // Strict is an optional interface of a Schema whose parser tolerates faults, because registries

@@ -19,7 +19,7 @@ const (
 var errMemory = fmt.Errorf("the schema and its references need more than %d MiB of memory",
 	schema.ParsedBytesMax>>20)
 
-// MemoryBytes implements schema.Sized.
+// MemoryBytes implements schema.Schema.
 func (s *Schema) MemoryBytes() int { return s.bytes }
 
 // memoryBytes estimates the memory of a type without the types that it refers to.

@@ -45,7 +45,7 @@ func Parse(source schema.Source) (*Schema, error) {
 // written: a malformed keyword, an unsupported pattern, or a circular or remote reference.
 func (s *Schema) CheckNew() error { return s.flaw }
 
-// MemoryBytes implements schema.Sized.
+// MemoryBytes implements schema.Schema.
 func (s *Schema) MemoryBytes() int { return s.memoryBytes }
 
 // Document returns the schema's JSON, with its references resolved. They can form cycles.

@@ -16,7 +16,7 @@ const (
 	copiesMax = 4
 )
 
-// MemoryBytes implements schema.Sized.
+// MemoryBytes implements schema.Schema.
 func (s *Schema) MemoryBytes() int {
 	texts := len(s.text) + len(s.former) + len(s.normalized)
 	return min(s.types.bytes+2*texts, schema.ParsedBytesMax)

@@ -17,7 +17,7 @@ const (
 	entryBytes     = 512 // the cost of an entry without its schema or error
 	printsMax      = 50_000
 	// admittedMax bounds the requests that hold parsed schemas, which the cache may have dropped.
-	// Each holds its own and one other.
+	// Each holds its own and one other, and compares them.
 	admittedMax = 2
 )
 
@@ -59,7 +59,7 @@ func (p *parser) Parse(source schema.Source) (schema.Schema, error) {
 			message := err.Error() // the error itself can refer to a syntax tree
 			return parseResult{err: errors.New(message)}, entryBytes + len(message)
 		}
-		return parseResult{schema: parsed}, entryBytes + schema.MemoryBytes(parsed)
+		return parseResult{schema: parsed}, entryBytes + parsed.MemoryBytes()
 	})
 	return result.schema, result.err
 }

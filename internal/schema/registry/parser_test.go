@@ -45,7 +45,7 @@ func TestParserCountsMemoryAndImports(t *testing.T) {
 	imports := []schema.Import{{Text: `{"type":"int","p":[0` + strings.Repeat(",0", 20_000) + `]}`}}
 	for n := range 24 {
 		source := schema.Source{Type: schema.Avro, Text: numbered(n).Text, Imports: imports}
-		bytes := schema.MemoryBytes(suite.Must(p.Parse(source)))
+		bytes := suite.Must(p.Parse(source)).MemoryBytes()
 		if kept := len(p.parsed.young) + len(p.parsed.old); kept*bytes > 2*parsedBytesMax {
 			t.Fatalf("the cache has %d schemas of %d bytes", kept, bytes)
 		}

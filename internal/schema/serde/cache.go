@@ -129,7 +129,7 @@ func (c *Cache) put(k key, s slot) {
 
 // MemoryBytes estimates the memory that an entry keeps alive.
 func (e *Entry) MemoryBytes() int {
-	bytes := schema.MemoryBytes(e.Schema) + len(e.Text) + len(e.Metadata) + len(e.RuleSet)
+	bytes := e.Schema.MemoryBytes() + len(e.Text) + len(e.Metadata) + len(e.RuleSet)
 	for _, imported := range e.source.Imports {
 		bytes += len(imported.Text)
 	}
