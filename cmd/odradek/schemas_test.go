@@ -12,8 +12,11 @@ import (
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/internal/schema"
+	schemaclient "odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/testing/script"
+	"odradek/internal/testing/suite"
 )
 
 // TestSchemaScripts is like TestAgainstBroker, with a registry. API stands for the flag that
@@ -126,6 +129,23 @@ func TestWrongMessageNameRegistersNothing(t *testing.T) {
 	if subjects, _, status := runCommand(false, "", splitWords("schemas list"+api)...); status != 0 ||
 		subjects != "" {
 		t.Errorf("schemas list printed %q, with status %d", subjects, status)
+	}
+}
+
+func TestProduceDoesNotSkipARule(t *testing.T) {
+	t.Parallel()
+	b, url := startTestBroker(t), registrytest.Start(t)
+	registry := suite.Must(schemaclient.New(schemaclient.Config{URLs: url}))
+	suite.Must(registry.Register(t.Context(), "a-value", schema.Definition{Text: `"int"`,
+		RuleSet: []byte(`{"domainRules":[{"name":"mask"}]}`)}, false))
+	b.runLine(t, "odradek topics create a")
+	for _, choice := range []string{"latest", "id:1", "testdata/schemas/money.proto"} {
+		clitest.ExpectText(t, b.runLine(t, "odradek produce a --registry-url "+url+
+			" --value-schema "+choice), `the rule "mask"`, "--ignore-rules", "exit status 1")
+	}
+	output := b.runLine(t, "odradek produce a --value-schema 1 --ignore-rules --registry-url "+url)
+	if strings.Contains(output, "exit status") {
+		t.Error(output)
 	}
 }
 

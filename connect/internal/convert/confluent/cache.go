@@ -1,6 +1,7 @@
 package confluent
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -8,14 +9,17 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"
 )
 
 const (
-	// cacheBytesMax bounds the schema texts that a converter's cache refers to.
-	cacheBytesMax = 16 << 20
-	entryBytes    = 256 // the cost of an entry without a text
+	// cacheBytesMax bounds the memory of the schemas that a converter's cache refers to.
+	cacheBytesMax = 256 << 20
+	// textFactor estimates what a converter derives from a schema, as a multiple of its text.
+	textFactor = 16
+	entryBytes = 256 // the cost of an entry without a text
 )
 
 // cache holds what a converter has derived from schemas. When it is full, it is emptied.
@@ -65,6 +69,8 @@ type binding struct {
 	acyclic  *data.Schema // the schema of a sink's records
 	resolved resolution
 	err      error
+	// upgradeErr is set if records of other versions cannot be converted to this one.
+	upgradeErr error
 }
 
 func newCache() cache {
@@ -76,7 +82,7 @@ func (c *cache) reserve(text string) {
 	if c.bytes > cacheBytesMax {
 		*c = newCache()
 	}
-	c.bytes += entryBytes + len(text)
+	c.bytes += textFactor * (entryBytes + len(text))
 }
 
 func (c *converter) lookups(topic string) *lookups {
@@ -126,6 +132,12 @@ func (c *converter) define(key textKey, s *data.Schema) *writer {
 	w := &writer{topic: key.topic, name: key.name, Writer: serde.Writer{
 		Definition: schema.Definition{Text: key.text},
 		Register:   c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
+	w.IgnoreRules = c.role.Sink || c.config.Bool(ignoreRules) // bind checks a sink's
+	if c.id >= 0 && !c.role.Sink {
+		w.ID = c.id
+	} else if c.latest {
+		w.Version = schema.Latest
+	}
 	if c.kind != schema.Avro { // old registries know no other type, and reject the field
 		w.Type = c.kind
 	}
@@ -168,7 +180,12 @@ func (c *converter) bind(entry *serde.Entry, message schema.Message) *binding {
 	if b.err != nil {
 		b.err = fmt.Errorf("schema %d: %w", entry.ID, b.err)
 	}
+	if c.role.Sink && !c.config.Bool(ignoreRules) {
+		b.err = cmp.Or(contract.CheckRead(entry.Version), b.err)
+		b.upgradeErr = contract.CheckUpgrade(entry.Version)
+	}
 	c.reserve(entry.Text)
+	c.bytes += entry.MemoryBytes()
 	c.bindings[key] = b
 	return b
 }

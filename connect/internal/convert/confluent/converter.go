@@ -13,6 +13,7 @@ import (
 	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
+	"odradek/internal/schema/contract"
 	"odradek/internal/schema/serde"
 )
 
@@ -106,10 +107,8 @@ func (c *converter) target(ctx context.Context, w *writer) (*binding, error) {
 
 func (c *converter) lookUp(ctx context.Context, w *writer) (entry *serde.Entry, err error) {
 	switch lookups := c.lookups(w.topic); {
-	case c.id >= 0 && !c.role.Sink:
-		entry, err = lookups.ByID(ctx, w.Subject, c.id)
-	case c.latest:
-		entry, err = lookups.ByVersion(ctx, w.Subject, schema.Latest)
+	case c.id >= 0 || c.latest:
+		entry, err = lookups.ByWriter(ctx, &w.Writer)
 	default:
 		if err = c.keepNumbers(ctx, w); err == nil {
 			entry, err = lookups.ByWriter(ctx, &w.Writer)
@@ -184,6 +183,9 @@ func (c *converter) decode(
 		if b, err = c.target(ctx, c.named(topic, payload.Message.Name())); err != nil {
 			return v, c.unusable(err)
 		}
+		if b.upgradeErr != nil && b.entry.ID != payload.ID {
+			return v, c.unusable(b.upgradeErr)
+		}
 		if codec, err = c.resolve(written, b); err != nil {
 			return v, c.unusable(err)
 		}
@@ -223,6 +225,10 @@ func (c *converter) explain(err error) error {
 
 // unusable marks an error that is about a schema, unless it is an outage.
 func (c *converter) unusable(err error) error {
+	if errors.Is(err, contract.ErrRule) { // a skipped record could be logged in clear
+		return fmt.Errorf("%w: %w; to leave the values as they are, set the converter's %s=true",
+			convert.ErrSchema, err, ignoreRules)
+	}
 	if schema.Outage(err) || c.config.Bool(tolerateSchema) {
 		return err
 	}

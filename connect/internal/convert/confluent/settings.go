@@ -41,6 +41,7 @@ const (
 	useLatest      = "use.latest.version"
 	useID          = "use.schema.id"
 	tolerateSchema = "tolerate.schema.errors"
+	ignoreRules    = "rule.executors._default_.disabled"
 
 	strategyPackage     = "io.confluent.kafka.serializers.subject."
 	topicStrategy       = strategyPackage + "TopicNameStrategy"
@@ -67,6 +68,8 @@ var schemaSettings = []connect.Setting{
 		Doc: "Write null even if its optional schema has a default."},
 	{Name: tolerateSchema, Type: connect.Boolean, Default: "false",
 		Doc: "Let errors.tolerance skip the records of an unknown, rejected or mismatched schema."},
+	{Name: ignoreRules, Type: connect.Boolean, Default: "false",
+		Doc: "Leave values as they are if a schema's rules would transform them, instead of stopping."},
 }
 
 const (

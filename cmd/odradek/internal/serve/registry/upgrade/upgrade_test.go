@@ -43,7 +43,7 @@ var requests = []struct {
 		Metadata: []byte(`{"properties":{"owner":"ann"},"tags":{}}`)}},
 	{"rules", schema.Definition{Text: `"int"`}},
 	{":.eu:form", schema.Definition{Type: schema.JSON,
-		Text: `{"type": "object", "properties": {"b": {"maximum": 1.50}, "a": {"title": "<é>"}}}`}},
+		Text: `{"type": "object", "properties": {"b": {"maximum": 1e-05}, "a": {"title": "<é>"}}}`}},
 	{"oneof", protobuf(`message M { oneof o { int32 a = 1; } int32 b = 2; }`)},
 	{"oneof", protobuf(`message M { int32 b = 2; oneof o { int32 a = 1; } }`)},
 	{"nested", protobuf(`import "google/protobuf/timestamp.proto"; enum E { Z = 0; B = 2; A = 1; }
