@@ -102,7 +102,7 @@ func (x instance) get(key string) instance {
 	return nil
 }
 
-// appendCanonical appends JSON that is the same exactly for the values that JSON Schema calls equal.
+// appendCanonical appends JSON that is the same for two values if and only if they are equal.
 func (x instance) appendCanonical(dst []byte) []byte {
 	switch x.kind() {
 	case texts:

@@ -119,7 +119,8 @@ func TestMemoryEstimate(t *testing.T) {
 		`{'$ref':'https://example.com/@'}`, `{'$ref':'https://json-schema.org/draft/2020-12/schema'}`,
 		`{'pattern':'@'}`, `{'pattern':'^.{1,@9}$'}`, `{'pattern':'^\\p{L}{1,99}-\\d+@$'}`,
 		`{'pattern':'(a|bc|d*){0,99}@'}`, `{'pattern':'(?=@)[a-z]+\\d'}`, `{'pattern':'(@'}`,
-		`{'pattern':'(?i)(?!@)[\\p{L}\\p{N}]'}`, `{'pattern':'Āȁ̂Ѓԅ؆܇ईਉଊఋഌญ༎ဏᄐሑጒᐓᔔᘕ(?=@)'}`,
+		`{'pattern':'(?i)(?!@)[\\p{L}\\p{N}]'}`,
+		`{'pattern':'āλжאあア一中北国大山川日本水火田空語(?=@)'}`,
 		`{'pattern':'(?=@)(?:abcdefgh){60}a{60}b{60}'}`,
 	} {
 		text := expand(`{D2020,'prefixItems':[` + repeat(100, item) + `]}`)

@@ -3,16 +3,13 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import com.github.erosb.jsonsKema.IJsonValue;
 import com.github.erosb.jsonsKema.JsonParser;
 import com.github.erosb.jsonsKema.PrepopulatedSchemaClient;
-import com.github.erosb.jsonsKema.SchemaClient;
 import com.github.erosb.jsonsKema.SchemaLoaderConfig;
 import com.github.erosb.jsonsKema.Validator;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.json.JSONObject;
@@ -70,22 +67,9 @@ public class Oracle {
     };
   }
 
-  /** Parses each of json-sKema's built-in metaschemas once, instead of for each example. */
-  static final SchemaClient METASCHEMAS = new SchemaClient() {
-    final SchemaClient builtIn = new PrepopulatedSchemaClient(Oracle::download, Map.of());
-    final Map<URI, IJsonValue> parsed = new HashMap<>();
-
-    public InputStream get(URI url) {
-      return builtIn.get(url);
-    }
-
-    public IJsonValue getParsed(URI url) {
-      return parsed.computeIfAbsent(url, builtIn::getParsed);
-    }
-  };
-
   static Predicate<String> skema(String text) {
-    var config = new SchemaLoaderConfig(METASCHEMAS, URI.create("mem://input"));
+    var metaschemas = new PrepopulatedSchemaClient(Oracle::download, Map.of());
+    var config = new SchemaLoaderConfig(metaschemas, URI.create("mem://input"));
     var loader = new com.github.erosb.jsonsKema.SchemaLoader(new JsonParser(text).parse(), config);
     var schema = loader.load();
     return document ->
