@@ -23,6 +23,11 @@ func (s *sinkSession) checkHistory(chosen []connect.SinkOffset) error {
 		p := gateway.TopicPartition(o.TopicPartition)
 		group := s.positions[s.index[p]]
 		verified := max(group.Offset, restored.End(group))
+		// The offset after the last record is usually a marker.
+		if unseen := max(verified, o.LastOffset+2); !o.LastTime.IsZero() && unseen < o.Offset {
+			s.Task.Logger.Warn("the target has passed filtered records that the group has not; if the "+
+				"brokers' disks were restored, alter the offsets", "partition", p, "from", unseen)
+		}
 		if !o.LastTime.IsZero() && verified <= o.LastOffset && o.LastOffset < o.Offset {
 			pending = append(pending, o)
 			s.reader.Assign(p, o.LastOffset)
