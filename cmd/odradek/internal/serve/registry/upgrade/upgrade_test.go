@@ -53,7 +53,9 @@ var requests = []struct {
 // start runs a command whose last flag takes the registry's address.
 func start(t *testing.T, binary string, args ...string) (c *client.Client, stop func()) {
 	address := loopback.MustFreeAddress(t)
-	p := suite.Must(process.Start(exec.Command(binary, append(args, address)...), process.Options{}))
+	command := exec.Command(binary, append(args, address)...)
+	command.Env = []string{"HOME=" + t.TempDir()} // a node would take ODRADEK_BIN for a setting
+	p := suite.Must(process.Start(command, process.Options{}))
 	t.Cleanup(p.Kill)
 	c = suite.Must(client.New(client.Config{URLs: address, Timeout: time.Minute}))
 	suite.NoError(t, p.Await(t.Context(), 100*time.Millisecond, time.Minute,
