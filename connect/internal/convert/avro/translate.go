@@ -179,7 +179,9 @@ func (x *translator) union(t *avro.Type) *data.Schema {
 		}
 		if b.Kind != avro.Null {
 			names = append(names, name)
-			s.Fields = append(s.Fields, data.Field{Name: name, Schema: mapping.Optional(x.translate(b))})
+			branch := mapping.Optional(x.translate(b))
+			x.addAliases(branch, mapping.FieldAliases, x.branchAliases(b))
+			s.Fields = append(s.Fields, data.Field{Name: name, Schema: branch})
 		}
 	}
 	if slices.Sort(names); len(slices.Compact(names)) < len(s.Fields) {
@@ -187,4 +189,20 @@ func (x *translator) union(t *avro.Type) *data.Schema {
 			"enhanced.avro.schema.support=true", t)
 	}
 	return s
+}
+
+// promoted lists the other types that a type can read.
+var promoted = map[avro.Kind][]string{avro.Long: {"int"}, avro.Float: {"int", "long"},
+	avro.Double: {"int", "long", "float"}, avro.String: {"bytes"}, avro.Bytes: {"string"}}
+
+// branchAliases returns the other fields of a writer's union that resolve to a branch.
+func (x *translator) branchAliases(b *avro.Type) []string {
+	aliases := slices.Clone(promoted[b.Kind])
+	for _, alias := range b.Aliases {
+		if !x.fullNames {
+			alias = alias[strings.LastIndexByte(alias, '.')+1:]
+		}
+		aliases = append(aliases, alias)
+	}
+	return aliases
 }

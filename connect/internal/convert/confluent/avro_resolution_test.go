@@ -28,6 +28,7 @@ func TestAvroResolution(t *testing.T) {
 		{record(`"bytes"`), `{"a":"ÿ"}`, record(`"string"`), "not UTF-8"},
 		{record(`["int","float"]`), `{"a":{"int":1}}`, record(`"double"`), `{"a":1.0}`},
 		{record(`"int"`), `{"a":123456790}`, record(`"float"`), "cannot hold"},
+		{record(`["int","string"]`), `{"a":"x"}`, record(`[` + avroEnum + `,"bytes"]`), `"bytes":"eA=="`},
 		{record(both), deleted, record(event(`"Created"`)), "the value is n.Deleted"},
 		{record(event(`"Moved"`)), `{"a":{"x":1}}`, record(both), "no branch"},
 		{record(event(`"old.Deleted"`)), `{"a":{"x":1}}`, record(both), `"Deleted":{"x":1}`},

@@ -173,7 +173,7 @@ func (p *Projector) index(s *data.Schema, name string) int {
 	positions := p.names[s]
 	if positions == nil {
 		positions = make(map[string]int, len(s.Fields))
-		for i, f := range s.Fields {
+		for i, f := range slices.Backward(s.Fields) {
 			for _, alias := range aliases(f.Schema, FieldAliases) {
 				positions[alias] = i
 			}
