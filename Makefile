@@ -325,6 +325,7 @@ connectors: binary
 		$(GO) test ./connect/postgres/... -count 1
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./connect/internal/disaster -count 1
+	ODRADEK_TEST_SERVERS=1 LONG_TESTS=1 $(GO) test ./connect/internal/fidelity -count 1
 	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/file/internal/tail -run Logrotate -count 1
 	bin/odradek jepsen connect --time 1s --scale 2

@@ -53,7 +53,7 @@ var targetInputs = map[string]inputs{
 	"portable-tests": {tests: []string{"netio", "diskio", "node"}, files: []string{"tools.mod"}},
 	"connectors": {servers: true,
 		tests: []string{"connect/postgres", "connect/s3", "connect/file", "internal/tiered/objectstore",
-			"internal/testing/testserver", "connect/internal/disaster"},
+			"internal/testing/testserver", "connect/internal/disaster", "connect/internal/fidelity"},
 		files: []string{"jepsen/live", binaryDir + "/connect_snapshot_test.go"}},
 	"kerberos": {tests: []string{"internal/security/kerberos", "internal/testing/testserver", "node",
 		"connect/mirror", binaryDir}},

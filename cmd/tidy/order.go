@@ -197,7 +197,8 @@ const moduleOrder = `
 	github.com/minio/minio-go/v7
 		< connect/s3, internal/client/s3client, internal/tiered/objectstore,
 		internal/testing/testserver;
-	github.com/parquet-go/parquet-go < connect/s3, internal/testing/testserver;
+	github.com/parquet-go/parquet-go < connect/s3, connect/internal/fidelity,
+		internal/testing/testserver;
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
 	golang.org/x/crypto/x509roots/fallback < cmd;
 	github.com/bmatcuk/doublestar/v4, github.com/ulikunitz/xz < connect/file;

@@ -1,5 +1,5 @@
-// Package fidelity tests that a value passes through the converters, transforms and sinks unchanged,
-// or fails with an error. It has only tests.
+// Package fidelity tests that a value passes through the converters, transforms and sinks
+// unchanged, or fails with an error. It has only tests.
 //
 // A producer generates a schema, its payloads and their meaning, without the converters' code. Each
 // sink's output is parsed by its own types, and compared with that meaning. Ordinary values must

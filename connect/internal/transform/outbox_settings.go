@@ -51,7 +51,7 @@ var outboxSettings = []connect.Setting{avroname.FieldSetting,
 	{Name: "tracing.", Prefix: true, Ignored: true, Doc: "The worker creates no tracing spans."},
 }
 
-// KeepingUntyped returns the settings of a class with defaults that keep a payload's nulls and empty
+// KeepingUntyped returns a class's settings with defaults that keep a payload's nulls and empty
 // arrays. Their types are invented, which is harmless if the converter does not publish schemas.
 func KeepingUntyped(settings []connect.Setting) []connect.Setting {
 	settings = slices.Clone(settings)

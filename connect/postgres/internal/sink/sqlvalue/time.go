@@ -25,7 +25,7 @@ const (
 // timestampLayout is what follows the year.
 const timestampLayout = "-01-02 15:04:05.999999999"
 
-// instant returns the point in time of an integer that is an instant, or of a string with a time zone.
+// instant returns the point in time of an integer instant or of a string with a time zone.
 func instant(v data.Value) (time.Time, bool) {
 	if text, ok := v.Data.(string); ok && logicalTypeOf(v.Schema).name != "timestamp" {
 		at, err := time.Parse(time.RFC3339Nano, text)
