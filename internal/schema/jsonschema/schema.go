@@ -26,7 +26,7 @@ func Parse(source schema.Source) (*Schema, error) {
 	err := catch(func() {
 		l := newLoader(source)
 		s.document = l.documents[0].root
-		s.text = string(s.document.append(nil, stored))
+		s.text = string(s.document.append(nil, javaNumbers))
 		l.hold(fixedBytes + textBytes(s.text))
 		s.graph = compile(l)
 		s.flaw = l.flaw
@@ -58,7 +58,17 @@ func (s *Schema) Type() schema.Type { return schema.JSON }
 func (s *Schema) Text() string { return s.text }
 
 // Normalized is like Text, with sorted keys.
-func (s *Schema) Normalized() string { return string(s.document.append(nil, normalized)) }
+func (s *Schema) Normalized() string {
+	return string(s.document.append(nil, javaNumbers|sortedMembers))
+}
+
+// FormerText returns the text that Odradek 0.4 stored, which kept the spelling of numbers.
+func (s *Schema) FormerText(normalized bool) string {
+	if normalized {
+		return string(s.document.append(nil, sortedMembers))
+	}
+	return string(s.document.append(nil, compact))
+}
 
 // Message implements schema.Schema.
 func (s *Schema) Message(name string) (schema.Message, error) {

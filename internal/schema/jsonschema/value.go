@@ -93,20 +93,20 @@ func (v *Value) add(m *meter, member Member) {
 // MarshalJSON returns the value as compact JSON.
 func (v *Value) MarshalJSON() ([]byte, error) { return v.append(nil, compact), nil }
 
-// form is a way to print a Value.
+// form is a set of options for printing a Value.
 type form int
 
 const (
-	compact    form = iota
-	stored          // with numbers as Confluent's registry prints them
-	normalized      // also with sorted keys
+	compact       form = 0
+	javaNumbers   form = 1 // as Confluent's registry prints them
+	sortedMembers form = 2
 )
 
 func (v *Value) append(dst []byte, f form) []byte {
 	switch {
 	case v.Members != nil:
 		members := v.Members
-		if f == normalized {
+		if f&sortedMembers != 0 {
 			members = slices.SortedStableFunc(slices.Values(members),
 				func(a, b Member) int { return strings.Compare(a.Key, b.Key) })
 		}
@@ -131,7 +131,7 @@ func (v *Value) append(dst []byte, f form) []byte {
 	case v.literal[0] == '"':
 		return appendString(dst, v.Text(), v.literal)
 	}
-	if _, isNumber := v.Scalar.(json.Number); isNumber && f != compact {
+	if _, isNumber := v.Scalar.(json.Number); isNumber && f&javaNumbers != 0 {
 		return append(dst, parseNumber(v.literal).String()...)
 	}
 	return append(dst, v.literal...)

@@ -88,6 +88,14 @@ func TestKarapace(t *testing.T) {
 	l.survivesCompaction()
 }
 
+// Odradek 0.4 kept the spelling of a JSON Schema's numbers.
+func TestFormerNumbersKeepTheirID(t *testing.T) {
+	l := newTopic(t).lines(line(confluentKey, "a", 1, 1, `{"minimum":1e-05}`, `"schemaType":"JSON"`))
+	l.add("a", schema.Definition{Type: schema.JSON, Text: `{"minimum": 0.00001}`})
+	l.add("b", schema.Definition{Type: schema.JSON, Text: `{"minimum": 1e-05}`})
+	l.equal(l.summary(), "a/1=1 b/1=1")
+}
+
 func TestRedpanda(t *testing.T) {
 	at := func(seq int, subject string, id int, more ...string) string {
 		return line(redpandaKey(seq), subject, 1, id,
