@@ -218,7 +218,7 @@ const moduleOrder = `
 		< netio/certs, internal/security/oauth;
 	golang.org/x/sys
 		< netio, diskio, internal/base/sendqueue, internal/client/rawconn, internal/testing/procfs,
-		internal/testing/child, cmd;
+		internal/testing/child, connect/file/internal/tail, cmd;
 	github.com/tidwall/gjson
 		< cmd/odradek/internal/console/records/filter, internal/schema/registry/state,
 		internal/lab/history, internal/lab/pipeline;

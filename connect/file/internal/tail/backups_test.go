@@ -48,15 +48,15 @@ func TestBackupsAreNotRead(t *testing.T) {
 
 func TestBackupsAndEqualGenerations(t *testing.T) {
 	for name, script := range map[string]string{
-		"copy of a generation":        "mv a a.1; add a 3|; expect 3; cp a.1 a.2; cp a.1 a.bak; expect",
-		"copy after a rotation":       "mv a a.1; add a 3|; cp a.1 a.bak; cp a.1 a.old; expect 3",
-		"copy just before a rotation": "cp a a.1; wait; expect; mv a.1 a.2; mv a a.1; add a 3|; expect 3",
-		"copy of a new file":          "mv a a.1; add a 3|; cp a a.bak; add a 4|; expect 3 4",
-		"copies and a truncation":     "cp a a.2; add a 3|; cp a a.1; expect 3; set a 4|; expect 4; rm a.1",
-		"copy outlives the log":       "add a 3|; cp a a.1; scan; stop; rm a; expect 3",
-		"equal generations":           "mv a a.2; add a.1 1|2|; add a 3|; expect 1 2 3; logged again",
-		"equal truncations":           "cp a a.2; cp a a.1; set a 3|; expect 1 2 3",
-		"only a long header":          "cp a a.2; add a.1 1|2|3|; set a 1|2|4|; expect 1 2 3 1 2 4",
+		"copy of a generation":    "mv a a.1; add a 3|; expect 3; cp a.1 a.2; cp a.1 a.bak; expect",
+		"copy after a rotation":   "mv a a.1; add a 3|; cp a.1 a.bak; cp a.1 a.old; expect 3",
+		"copy before a rotation":  "cp a a.1; wait; expect; mv a.1 a.2; mv a a.1; add a 3|; expect 3",
+		"copy of a new file":      "mv a a.1; add a 3|; cp a a.bak; add a 4|; expect 3 4",
+		"copies and a truncation": "cp a a.2; add a 3|; cp a a.1; expect 3; set a 4|; expect 4; rm a.1",
+		"copy outlives the log":   "add a 3|; cp a a.1; scan; stop; rm a; expect 3",
+		"equal generations":       "mv a a.2; add a.1 1|2|; add a 3|; expect 1 2 3; logged again",
+		"equal truncations":       "cp a a.2; cp a a.1; set a 3|; expect 1 2 3",
+		"only a long header":      "cp a a.2; add a.1 1|2|3|; set a 1|2|4|; expect 1 2 3 1 2 4",
 	} {
 		for _, pattern := range []string{"a", "a*"} {
 			for _, restart := range []bool{false, true} {
