@@ -88,6 +88,11 @@ func (o *origins) addHeaders(ctx context.Context, r *run) (err error) {
 			if use.origin.Context == "" || serde.OriginOf(record.Headers, key, data).Context != "" {
 				continue
 			}
+			if values == nil {
+				size := len(use.origin.Append(nil, data, header))
+				values = make([]byte, 0, size*len(r.records))
+				r.origins = make([]originHeader, 0, len(r.records))
+			}
 			start := len(values)
 			values = use.origin.Append(values, data, header)
 			added := connect.Header{Key: serde.OriginHeader(key), Value: slices.Clip(values[start:])}

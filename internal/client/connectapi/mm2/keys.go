@@ -22,6 +22,7 @@ var connectorKey = anyOf(`enabled tasks.max transforms predicates admin.timeout.
 	(checkpoints|heartbeats|offset-syncs).topic.replication.factor
 	(refresh.(topics|groups)|emit.(checkpoints|heartbeats)).(enabled|interval.seconds)
 	sync.(topic.configs|topic.acls|group.offsets).(enabled|interval.seconds)
+	unidentified.copies (source|target).schemas.topic
 	preserve.timestamps mirrormaker.(group.id|offsets.topics)`)
 
 // owners lists the settings that only some kinds of connector use. The others do not receive them,
@@ -29,6 +30,7 @@ var connectorKey = anyOf(`enabled tasks.max transforms predicates admin.timeout.
 var owners = map[string]*regexp.Regexp{
 	"Source": anyOf(`replication.factor offset-syncs.* offset.lag.max config.propert* refresh.topics.*
 		sync.topic.* use.defaults.from preserve.timestamps mirrormaker.*
+		unidentified.copies (source|target).schemas.topic
 		(source.)?consumer.(isolation.level|auto.offset.reset|fetch.max.bytes)`),
 	"Checkpoint": anyOf(`groups* checkpoints.*
 		(refresh.groups|emit.checkpoints|sync.group.offsets).*`),
