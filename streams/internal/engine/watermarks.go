@@ -60,23 +60,22 @@ func (e *Engine) updateWatermarks(sub *graph.Subtopology) error {
 		c.tracker = watermark.Tracker{}
 	}
 	c.sample++
-	tasks := slices.DeleteFunc(slices.Clone(e.running), func(t *assigned) bool { return t.sub != sub })
-	for _, t := range tasks {
-		t.runner.BeginSample(c.sample)
-	}
 	snapshot, err := e.takeSnapshot(sub)
 	if err != nil {
 		return err
 	}
 	snapshot.Sample = c.sample
 	c.tracker.Update(snapshot)
-	for _, t := range tasks {
-		t.runner.AddMarks(&c.tracker)
+	for _, t := range e.running {
+		if t.sub == sub {
+			t.runner.AddMarks(c.sample, &c.tracker)
+		}
 	}
 	return nil
 }
 
-// takeSnapshot reads the ends of the inputs that sub depends on, and the upstream tasks' commits.
+// takeSnapshot reads the upstream tasks' commits, and the ends of the inputs that sub depends on.
+// The ends come last, so that the output of those commits counts as existing at this sample.
 func (e *Engine) takeSnapshot(sub *graph.Subtopology) (*watermark.Snapshot, error) {
 	s := &watermark.Snapshot{
 		Commits: map[gateway.TopicPartition]watermark.Commit{},
@@ -84,14 +83,6 @@ func (e *Engine) takeSnapshot(sub *graph.Subtopology) (*watermark.Snapshot, erro
 		Writers: map[string][]watermark.Writer{},
 	}
 	ordered, roots := e.dependencies(sub)
-	partitions := e.partitionsOf(roots)
-	ends, err := e.gateway.ListOffsets(gateway.LastStableOffset, partitions)
-	if err != nil {
-		return nil, err
-	}
-	for i, p := range partitions {
-		s.Ends[p] = ends[i]
-	}
 	stamps, err := e.readCommits(ordered, s)
 	if err != nil {
 		return nil, err
@@ -101,6 +92,14 @@ func (e *Engine) takeSnapshot(sub *graph.Subtopology) (*watermark.Snapshot, erro
 		if err != nil {
 			return nil, err
 		}
+	}
+	partitions := e.partitionsOf(roots)
+	ends, err := e.gateway.ListOffsets(gateway.LastStableOffset, partitions)
+	if err != nil {
+		return nil, err
+	}
+	for i, p := range partitions {
+		s.Ends[p] = ends[i]
 	}
 	return s, nil
 }

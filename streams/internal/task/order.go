@@ -25,7 +25,7 @@ type inputOrder struct {
 
 	clock    int64           // the order time of the latest record; a merger has its own
 	marks    watermark.Marks // the sampled ends, if there are no writers
-	end      int64           // the highest end offset that a fetch has shown
+	end      int64           // the offsets before it are known to exist
 	arrivals watermark.Arrivals
 }
 
@@ -187,8 +187,8 @@ func (t *Task) nextMerged() (*Input, error) {
 	return c.in, nil
 }
 
-// Waiting reports whether the next record waits for a watermark. The caller then calls BeginSample,
-// samples the offsets, and calls AddMarks.
+// Waiting reports whether the next record waits for a watermark. The caller then samples the
+// offsets, and calls AddMarks.
 func (t *Task) Waiting() (w Wait, waiting bool) {
 	if !t.order.waits || t.readyToMerge() {
 		return w, false
@@ -203,23 +203,20 @@ func (t *Task) Waiting() (w Wait, waiting bool) {
 	return w, true
 }
 
-// BeginSample notes which input exists before a sample.
-func (t *Task) BeginSample(s watermark.Sample) {
-	for _, in := range t.inputs {
-		_, head, _ := in.earliest()
-		in.arrivals.Note(s, in.Position(), head, max(in.end, in.next))
-	}
-}
-
-// AddMarks takes the result of a sample.
-func (t *Task) AddMarks(tracker *watermark.Tracker) {
+// AddMarks takes the result of a sample. Nothing may have been fetched since the sample began.
+func (t *Task) AddMarks(s watermark.Sample, tracker *watermark.Tracker) {
 	for _, in := range t.inputs {
 		marks := tracker.Marks(in.TopicPartition)
 		if in.writers > 0 {
 			in.merger.AddMarks(marks)
+			for _, mark := range marks {
+				in.end = max(in.end, mark.End)
+			}
 		} else {
 			in.marks.Add(marks[0])
 		}
+		_, head, _ := in.earliest()
+		in.arrivals.Note(s, in.Position(), head, max(in.end, in.next))
 	}
 }
 
