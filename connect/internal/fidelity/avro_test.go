@@ -191,7 +191,9 @@ func (g avroGenerator) member(depth int) avroType {
 		return g.single(depth)
 	}
 	var branches []avroType
-	family := strings.NewReplacer("int", "long", "float", "double", "string", "bytes").Replace
+	// A union has one type of each family, so that only one branch can read a promoted value.
+	family := strings.NewReplacer("int", "long", "float", "long", "double", "long",
+		"string", "bytes").Replace
 	for range oneOf(g.generator, 1, 1, 4) {
 		next := g.single(depth)
 		clashes := func(t avroType) bool { return family(t.branch) == family(next.branch) }

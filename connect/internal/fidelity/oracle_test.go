@@ -181,9 +181,9 @@ func (o oracle) sameScalar(want, got any) bool {
 	case *big.Rat:
 		return number(got) != nil && number(got).Cmp(want) == 0
 	case float32:
-		return sameFloat(float64(want), 32, got)
+		return o.sameFloat(float64(want), 32, got)
 	case float64:
-		return sameFloat(want, 64, got)
+		return o.sameFloat(want, 64, got)
 	case []byte:
 		raw, isBytes := got.([]byte)
 		return (isBytes && bytes.Equal(raw, want)) || got == base64.StdEncoding.EncodeToString(want)
@@ -196,13 +196,16 @@ func (o oracle) sameScalar(want, got any) bool {
 	return want == got
 }
 
-func sameFloat(want float64, bits int, got any) bool {
+func (o oracle) sameFloat(want float64, bits int, got any) bool {
 	if math.IsNaN(want) || math.IsInf(want, 0) {
 		text, _ := got.(string)
 		f, _ := strconv.ParseFloat(text, 64)
 		return fmt.Sprint(f) == fmt.Sprint(want)
 	}
 	r := number(got)
+	if text, ok := got.(string); ok && o.schemaless { // an earlier "NaN" has created a text column
+		r = rational(text)
+	}
 	if r == nil {
 		return false
 	}
