@@ -134,10 +134,26 @@ func (k *keyCodec[T]) Append(dst []byte, key T) ([]byte, error) {
 	return encoded, err
 }
 
-func (k *keyCodec[T]) sorts() bool { return k.unsorted != nil && !k.codec.oneofsLast }
+func (k *keyCodec[T]) sorts() bool { return k.unsorted != nil && k.codec.sortFields }
 
 // HasSpellings implements flow.Spelled.
 func (k *keyCodec[T]) HasSpellings() bool { return k.unsorted != nil }
+
+// Respells implements flow.Spelled.
+func (k *keyCodec[T]) Respells(read, own []byte) bool {
+	if len(read) != len(own) || bytes.Equal(read, own) {
+		return false
+	}
+	if !bytes.HasPrefix(read, k.prefix) {
+		return false
+	}
+	sorted := func(key []byte) []byte {
+		payload := bytes.Clone(key[len(k.prefix):])
+		protobuf.SortFields(k.unsorted, payload)
+		return payload
+	}
+	return bytes.Equal(sorted(read), sorted(own))
+}
 
 // Decode implements streams.Codec.
 func (k *keyCodec[T]) Decode(data []byte) (key T, err error) {

@@ -51,7 +51,7 @@ func TestKeyWithAOneof(t *testing.T) {
 	}
 	key := &tenantKey{dynamicpb.NewMessage(tenantDescriptor)}
 	suite.NoError(t, prototext.Unmarshal([]byte(`user: 7 tenant: "a"`), key))
-	sorted, released := pin(), pin(schemas.OneofFieldsLast())
+	sorted, released := pin(schemas.SortKeyFields()), pin()
 	got := fmt.Sprintf("%x %x %s", suite.Must(sorted.Append(nil, key))[6:],
 		suite.Must(released.Append(nil, key))[6:], flow.CodecName(released, true))
 	// Python's bytes, and the bytes and the name of release 0.4.
@@ -63,6 +63,21 @@ func TestKeyWithAOneof(t *testing.T) {
 	streamstest.Input(d, "in", released, streams.String).Pipe(key, "")
 	next := count(sorted)
 	next.Keep("counts", "it must not help")
-	expect(t, d.TryUpgrade(next), "schemas.OneofFieldsLast")
-	expect(t, d.TryUpgrade(count(pin(schemas.OneofFieldsLast()))), "")
+	expect(t, d.TryUpgrade(next), "schemas.SortKeyFields")
+	expect(t, d.TryUpgrade(count(pin())), "")
+
+	// The table's producer writes Python's bytes, and the library places the keys of the stream.
+	for keys, want := range map[streams.Codec[*tenantKey]]string{sorted: "", released: "SortKey"} {
+		join := streams.NewTopology("app")
+		streams.JoinTable(streams.From(join, "events", keys, streams.String).Repartition("r", 4),
+			streams.From(join, "in", keys, streams.String).ToTable("rows"), "j",
+			func(_, row string) string { return row }).To("out", keys, streams.String)
+		in := streamstest.Input(streamstest.NewDriver(t, join, skipping), "in", sorted, streams.String)
+		var err error
+		for user := 0; user < 8 && err == nil; user++ {
+			suite.NoError(t, prototext.Unmarshal(fmt.Appendf(nil, `user: %d tenant: "a"`, user), key))
+			err = in.TryPipe(streams.Record[*tenantKey, string]{Key: key})
+		}
+		expect(t, err, want)
+	}
 }

@@ -8,7 +8,7 @@ type Option func(*options)
 type options struct {
 	lookupOnly, normalize, tolerant bool
 	ignoreRules                     bool
-	oneofsLast                      bool
+	sortFields                      bool
 	references                      []schema.Reference
 }
 
@@ -30,10 +30,10 @@ func TolerateSchemaErrors() Option { return func(o *options) { o.tolerant = true
 // such a rule otherwise stops the application.
 func IgnoreRules() Option { return func(o *options) { o.ignoreRules = true } }
 
-// OneofFieldsLast gives Protobuf keys the bytes that Go's Protobuf library and release 0.4 write,
-// with the members of a oneof after the other fields. Without it, [Key] and [MixedKeys] write
-// fields in the order of their numbers, as Java, Python and C++ do.
-func OneofFieldsLast() Option { return func(o *options) { o.oneofsLast = true } }
+// SortKeyFields makes [Key] and [MixedKeys] write the fields of a Protobuf key in the order of
+// their numbers, as Java, Python and C++ do. Without it, keys have the bytes that Go's Protobuf
+// library writes, with the members of a oneof after the other fields.
+func SortKeyFields() Option { return func(o *options) { o.sortFields = true } }
 
 // Reference binds a name in the codec's schema to a version of a subject. The name is an Avro full
 // name, a JSON Schema $ref, or a Protobuf import path, which is then not registered.

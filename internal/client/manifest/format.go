@@ -115,7 +115,7 @@ func (f Format) differences(next Format) (texts []string, worst severity) {
 	}
 	if f.Key != next.Key && withoutSortedMark(f.Key) == withoutSortedMark(next.Key) {
 		texts = append(texts, "which reorders the fields of Protobuf keys (to continue with the stored "+
-			"keys, pass schemas.OneofFieldsLast to the codec unless they are marked "+SortedMark+")")
+			"keys, pass schemas.SortKeyFields to the codec only if they are marked "+SortedMark+")")
 		worst = unreadable
 	}
 	// Fields may be added or removed. Both at once may be a rename, which loses the stored values.

@@ -2,6 +2,7 @@ package flow
 
 import (
 	"bytes"
+	"fmt"
 
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/store"
@@ -76,6 +77,27 @@ func (p *placement[K]) observe(in *placedInput[K], key K) {
 	p.sample()
 	p.learn(in, key, false)
 	p.review(in)
+	p.checkSpelling(in, key)
+}
+
+// checkSpelling stops a join if a producer's spelling has put a key into this partition, while the
+// library puts its partners into another.
+func (p *placement[K]) checkSpelling(in *placedInput[K], key K) {
+	if in.certain || in.candidates()&murmur2 != 0 {
+		return
+	}
+	for _, other := range p.inputs {
+		spelled := spellingsOf(other.codec)
+		if spelled == nil || !other.certain || in.role == other.role {
+			continue
+		}
+		read := p.op.Step().Record.Key
+		theirs := other.encode(key)
+		if spelled.Respells(read, theirs) && murmur2.partition(theirs, p.count) != p.partition {
+			p.op.Stop(in.stop(other, fmt.Sprintf("topic %s has the key %.64q, which the codec writes "+
+				"as %.64q (see schemas.SortKeyFields)", in.topics(), read, theirs)))
+		}
+	}
 }
 
 // observeRequest notes a request of a foreign-key join, whose key needs no check.

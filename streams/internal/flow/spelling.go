@@ -17,12 +17,39 @@ func (c Codecs[K, V]) NormalizeKey(encoded []byte) []byte {
 }
 
 // Spelled is a key codec that can write other bytes for the same keys in another deployment.
-type Spelled interface{ HasSpellings() bool }
+type Spelled interface {
+	HasSpellings() bool
+	// Respells reports whether a key that was read is another spelling of one that the codec wrote.
+	// It requires HasSpellings.
+	Respells(read, own []byte) bool
+}
 
-// HasSpellings implements Spelled for the key codec.
-func (c Codecs[K, V]) HasSpellings() bool {
-	spelled, ok := As[Spelled](c.Key)
-	return ok && spelled.HasSpellings()
+const spellingRemedy = "pass schemas.SortKeyFields to the key codec if the producers use Java, " +
+	"Python or C++, and omit it if they use Go; that moves keys, so existing stores need a reset " +
+	"and existing outputs a new topic"
+
+// spellingsOf returns nil unless a codec has several spellings.
+func spellingsOf(codec any) Spelled {
+	if spelled, ok := As[Spelled](codec); ok && spelled.HasSpellings() {
+		return spelled
+	}
+	return nil
+}
+
+// HasSpellings reports whether the key codec has several.
+func (c Codecs[K, V]) HasSpellings() bool { return spellingsOf(c.Key) != nil }
+
+// respelling warns once if an output gets the key of the input record in another spelling. That is
+// right if the application is the only program that writes or looks up those keys.
+type respelling struct{ codec Spelled }
+
+func (r *respelling) check(op *task.Operator, out *task.Sink, key []byte) {
+	if r.codec == nil || !r.codec.Respells(op.Step().Record.Key, key) {
+		return
+	}
+	r.codec = nil
+	op.Warn("keys are written with their fields in another order than in the input, so they have "+
+		"other bytes and partitions", "topic", out.Topic(), "remedy", spellingRemedy)
 }
 
 // keyCodec gives access to the key codec of a store's Schema, whose value type is unknown.
