@@ -19,8 +19,21 @@ func (t *types) marshal(dst []byte, m proto.Message) ([]byte, error) {
 	if err != nil {
 		return nil, plain(err)
 	}
-	sortPayload(m.ProtoReflect().Descriptor(), out[len(dst):], t)
+	if !t.goOrder {
+		sortPayload(m.ProtoReflect().Descriptor(), out[len(dst):], t)
+	}
 	return out, nil
+}
+
+// InGoOrder returns a message that writes fields as Go's library does, or nil if m does so too.
+func (m *Message) InGoOrder() *Message {
+	isClosed := !m.types.hasAny && len(m.types.extensions) == 0
+	if isClosed && !NeedsSort(m.descriptor) {
+		return nil
+	}
+	types := *m.types
+	types.goOrder = true
+	return &Message{m.descriptor, &types}
 }
 
 // SortFields sorts the fields of a payload by number, in place and at every depth. It leaves a

@@ -13,7 +13,8 @@ type types struct {
 	files      *protoregistry.Files
 	extensions map[protoreflect.FullName][]protoreflect.FieldDescriptor // by extended message
 	hasAny     bool
-	bytes      int // an estimate of the memory of the files
+	goOrder    bool // see Message.InGoOrder
+	bytes      int  // an estimate of the memory of the files
 }
 
 func newTypes() *types {

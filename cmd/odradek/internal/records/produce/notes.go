@@ -11,7 +11,7 @@ import (
 // notes collects the choices made about the input that the user may not expect. The fields are
 // atomic because input is still being read after an interrupt.
 type notes struct {
-	binary, utf16, onlyCR                        atomic.Bool
+	binary, utf16, onlyCR, reordered             atomic.Bool
 	marks, crlf, blank, empty, tombstones, moved atomic.Int64
 }
 
@@ -29,6 +29,8 @@ func (n *notes) print(out io.Writer, quiet bool) {
 	count(&n.marks, "line", "removed the byte-order mark of %s; --raw keeps it")
 	count(&n.crlf, "line", "removed the CR at the end of %s; --raw keeps it")
 	count(&n.blank, "blank line", "omitted %s; --tombstone sends an empty line as null")
+	note(n.reordered.Load(), "the Protobuf keys have the bytes of Java and Python clients; for those "+
+		"of Go clients and release 0.4, pass --"+orderFlag)
 	if quiet {
 		return
 	}

@@ -32,6 +32,7 @@ const sameSchema = "same"
 type encoder struct {
 	part                   string // "key" or "value"
 	spec, subject, message string // the flags
+	order                  fieldOrder
 
 	// check sets at most one of these from spec.
 	id, version int
@@ -56,11 +57,14 @@ func (o *produce) registerSchemas(command *cobra.Command) {
 	}
 	flags.BoolVar(&o.ignoreRules, "ignore-rules", false,
 		"write values as they are, even if the subject's\nrules would mask or encrypt them")
+	flags.BoolVar(&o.keys.order.oneofsLast, orderFlag, false,
+		"order the fields of Protobuf keys as Go clients\ndo, instead of by number")
 	o.registry = connection.AddRegistryFlags(command.PersistentFlags(), "")
 }
 
 // checkSchemas validates the flags and reads the schema files.
 func (o *produce) checkSchemas(command *cobra.Command) error {
+	o.keys.order.unchosen = !command.Flags().Changed(orderFlag)
 	for _, e := range []*encoder{&o.keys, &o.values} {
 		flag := "--" + e.part + "-schema"
 		switch {
@@ -233,12 +237,13 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 		name != "" && e.message == "" && entry.Format() == schema.Protobuf {
 		message, err = entry.Schema.Message(name)
 	}
-	var encoded []byte
-	if err == nil && header != nil {
-		encoded, err = message.Encode([]byte{}, *data)
-	} else if err == nil {
-		encoded, err = entry.Encode(nil, message, *data)
+	encoded := []byte{}
+	if err == nil && header == nil {
+		encoded = serde.AppendPrefix(encoded, entry.ID, message)
 		e.dropHeader(record)
+	}
+	if err == nil {
+		encoded, err = e.order.encode(encoded, message, *data)
 	}
 	if err != nil {
 		return fmt.Errorf("encode the %s with schema %d: %w", e.part, entry.ID, err)
