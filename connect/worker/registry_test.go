@@ -134,6 +134,33 @@ func TestProtobufSourceWaitsForLostSchemas(t *testing.T) {
 	f.awaitStatus("second", "RUNNING", "", 3*shards)
 }
 
+func TestProtobufSourceSearchesForTheOrderOfItsKeys(t *testing.T) {
+	f := newRegistryFixture(t)
+	suite.Must(f.client.Register(t.Context(), "numbers-key", schema.Definition{Type: schema.Protobuf,
+		Text: `syntax = "proto3"; message K { oneof o { string a = 1; } string b = 2; }`}, false))
+	settings := strings.NewReplacer("Avro", "Protobuf", "value.", "key.").Replace(f.settings + useLatest)
+	settings = "counter" + settings + " value.converter=JsonConverter transforms=a,b,k " +
+		"transforms.a.type=HoistField$Value transforms.a.field=a transforms.b.type=InsertField$Value " +
+		"transforms.b.static.field=b transforms.b.static.value=x " +
+		"transforms.k.type=ValueToKey transforms.k.fields=a,b"
+	start := func(name, more string, tombstones int) {
+		var records []*kgo.Record
+		for range tombstones {
+			records = append(records, &kgo.Record{Topic: "numbers"})
+		}
+		f.produce(records...)
+		f.put(f.process, name, settings+more)
+	}
+	start("new", "", 0)
+	f.awaitStatus("new", "RUNNING", "", 3*shards)
+	start("go", " key.converter.oneof.fields.last=true", 0)
+	f.awaitStatus("go", "RUNNING", "", 3*shards)
+	start("mixed", "", 300)
+	f.awaitStatus("mixed", "FAILED", "the topic has both", 0)
+	start("buried", "", 5000)
+	f.awaitStatus("buried", "FAILED", "newest records do not show it", 0)
+}
+
 func TestStopInterruptsARequestToTheRegistry(t *testing.T) {
 	f := newRegistryFixture(t)
 	var waiting atomic.Int64

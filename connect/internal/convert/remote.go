@@ -27,7 +27,13 @@ type Remote interface {
 
 // Tail returns some of the newest non-null keys or values in each partition of a topic, and
 // truncates long ones. It fails with ErrUnreadable or as an outage.
-type Tail func(topic string, keys bool) ([][]byte, error)
+//
+// If wanted is not nil, Tail searches a bounded number of records for those that it accepts. If it
+// finds none, but the topic has had other records too, it fails with ErrUnsearched.
+type Tail func(topic string, keys bool, wanted func([]byte) bool) ([][]byte, error)
+
+// ErrUnsearched is the error of a Tail whose search is inconclusive.
+var ErrUnsearched = errors.New("the topic's newest records do not show it")
 
 // ErrUnreadable is the error of a Tail without permission.
 var ErrUnreadable = errors.New("the topic has records that the worker may not read")

@@ -15,16 +15,21 @@ const (
 	// and aborted records, it grows by the factor tailGrowth.
 	tailOffsetsMin = 16
 	tailGrowth     = 16
+	// A search ends after a range of searchOffsetsMax.
+	searchOffsetsMax = 4096
 	// tailBytesMax is how much is kept of each key or value.
 	tailBytesMax = 1024
 )
 
 // tailOn returns the convert.Tail for a pipeline that runs on a thread.
 func (r *runner) tailOn(thread Thread) convert.Tail {
-	return func(topic string, keys bool) ([][]byte, error) {
-		t := tail{runner: r, keys: keys}
+	return func(topic string, keys bool, wanted func([]byte) bool) ([][]byte, error) {
+		t := tail{runner: r, keys: keys, wanted: wanted}
 		err := thread.OnLoop(func() error { return t.readTopic(topic) })
+		inconclusive := wanted != nil && t.partial && len(t.found) == 0
 		switch {
+		case err == nil && inconclusive:
+			return nil, convert.ErrUnsearched
 		case err == nil:
 			return t.found, nil
 		case errors.Is(err, gateway.ErrAuthorization) && t.hasRecords:
@@ -41,7 +46,9 @@ func (r *runner) tailOn(thread Thread) convert.Tail {
 type tail struct {
 	*runner
 	keys       bool
+	wanted     func([]byte) bool
 	hasRecords bool
+	partial    bool // older records were deleted, or the search has given up
 	found      [][]byte
 }
 
@@ -75,6 +82,7 @@ func (t *tail) readTopic(name string) error {
 	defer reader.Close()
 	open := map[int32]*tailRange{}
 	for i, p := range partitions {
+		t.partial = t.partial || starts[i] > 0
 		if from := max(starts[i], ends[i]-tailOffsetsMin); from < ends[i] {
 			open[p.Partition] = &tailRange{logStartOffset: starts[i], from: from, to: ends[i]}
 			reader.Assign(p, from)
@@ -100,9 +108,11 @@ func (t *tail) readRanges(reader gateway.Reader, open map[int32]*tailRange) erro
 			progress = t.gateway.Now()
 			r := open[batch.Partition]
 			t.collect(r, batch.Records)
+			exhausted := t.wanted != nil && r.to-r.from >= searchOffsetsMax
 			switch {
 			case batch.Next < r.to:
-			case len(r.newest) > 0 || r.from == r.logStartOffset:
+			case len(r.newest) > 0, r.from == r.logStartOffset, exhausted:
+				t.partial = t.partial || r.from > r.logStartOffset
 				t.found = append(t.found, r.newest...)
 				reader.Unassign(batch.TopicPartition)
 				delete(open, batch.Partition)
@@ -123,7 +133,7 @@ func (t *tail) collect(r *tailRange, records []gateway.Record) {
 		if t.keys {
 			raw = record.Key
 		}
-		if raw != nil {
+		if raw != nil && (t.wanted == nil || t.wanted(raw)) {
 			r.newest = append(r.newest, bytes.Clone(raw[:min(len(raw), tailBytesMax)]))
 		}
 	}

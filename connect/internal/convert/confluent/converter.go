@@ -60,10 +60,14 @@ func (c *converter) Append(
 	}
 	w := c.writer(topic, v.Schema)
 	encoded, err := c.append(ctx, dst, w, v)
-	if w.records != nil && errors.Is(err, mapping.ErrNullList) {
-		return c.append(ctx, dst, w.withNullFlags(v.Schema), v)
+	if w.records == nil || !errors.Is(err, mapping.ErrNullList) {
+		return encoded, err
 	}
-	return encoded, err
+	encoded, flaggedErr := c.append(ctx, dst, w.withNullFlags(v.Schema), v)
+	if errors.Is(flaggedErr, schema.ErrNotFound) { // only this record does not fit the subject
+		return nil, err
+	}
+	return encoded, flaggedErr
 }
 
 func (c *converter) append(
@@ -96,11 +100,7 @@ func (c *converter) target(ctx context.Context, w *writer) (*binding, error) {
 				return nil, err
 			}
 		}
-		if err := c.checkKeys(w, entry, message); err != nil {
-			return nil, err
-		}
-		w.tail = nil
-		w.last = c.bind(entry, message)
+		w.last = c.forKeys(c.bind(entry, message), w.topic)
 	}
 	return w.last, w.last.err
 }

@@ -26,19 +26,10 @@ type numbering struct {
 	// flagged has the writers for records with a null list. Schemas with the same text can differ in
 	// which lists are optional.
 	flagged []*writer
-	tail    [][]byte // the result of convert.Tail, until the writer has a target
 }
 
 // UseTail implements convert.Remote.
 func (c *converter) UseTail(tail convert.Tail) { c.tail = tail }
-
-// recent returns the newest keys or values of a writer's topic.
-func (c *converter) recent(w *writer) (_ [][]byte, err error) {
-	if w.tail == nil && c.tail != nil {
-		w.tail, err = c.tail(w.topic, c.role.Key)
-	}
-	return w.tail, err
-}
 
 // withNullFlags returns the writer for the records that have a null list. The others keep their
 // schema, so that the bytes of a record do not depend on those before it.
@@ -77,6 +68,10 @@ func (c *converter) keepNumbers(ctx context.Context, w *writer) (err error) {
 	}
 	if !w.Register {
 		return fmt.Errorf("%w: the subject lacks the records' schema", schema.ErrNotFound)
+	}
+	w.settled, err = c.continueBare(ctx, w, versions, earlier)
+	if w.settled || err != nil {
+		return err
 	}
 	written, err := c.writtenMessages(ctx, w, versions)
 	if err != nil {
@@ -151,10 +146,10 @@ const renumberRemedy = "or, if no consumer has code for the earlier field number
 func (c *converter) writtenMessages(
 	ctx context.Context, w *writer, versions []client.Revision,
 ) (written []schema.Message, _ error) {
-	if c.config.Bool(mapping.RenumberSetting) {
+	if c.tail == nil || c.config.Bool(mapping.RenumberSetting) {
 		return nil, nil
 	}
-	records, err := c.recent(w)
+	records, err := c.tail(w.topic, c.role.Key, nil)
 	switch {
 	case errors.Is(err, convert.ErrUnreadable) && len(versions) > 0:
 		return nil, nil
@@ -189,22 +184,23 @@ func lostSchema(w *writer, evidence string) error {
 		w.topic, evidence, renumberRemedy)
 }
 
-// checkKeys fails if a source's keys would have other bytes than the equal ones in its topic.
-func (c *converter) checkKeys(w *writer, entry *serde.Entry, message schema.Message) error {
+// forKeys returns a binding that gives a source's keys the bytes of the equal ones in its topic.
+func (c *converter) forKeys(b *binding, topic string) *binding {
 	format, numbered := c.format.(mapping.Numbered)
-	if !numbered || !c.role.Key || entry.Format() != c.kind {
-		return nil
+	isSourceKey := c.role.Key && c.tail != nil
+	if !numbered || !isSourceKey || b.err != nil {
+		return b
 	}
-	prefix := serde.AppendPrefix(nil, entry.ID, message)
-	return format.CheckKeys(message, func() (payloads [][]byte, _ error) {
-		keys, err := c.recent(w)
-		for _, key := range keys {
-			if payload, ok := bytes.CutPrefix(key, prefix); ok {
-				payloads = append(payloads, payload)
-			}
-		}
-		return payloads, err
+	prefix := serde.AppendPrefix(nil, b.entry.ID, b.message)
+	own := *b
+	own.Codec = format.ForKeys(b.Codec, topic, func(wanted func([]byte) bool) error {
+		_, err := c.tail(topic, true, func(key []byte) bool {
+			payload, ok := bytes.CutPrefix(key, prefix)
+			return ok && wanted(payload)
+		})
+		return err
 	})
+	return &own
 }
 
 // resolution is a codec for the payloads of one version, with the names of another.

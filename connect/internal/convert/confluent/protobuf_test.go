@@ -2,6 +2,7 @@ package confluent
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -73,7 +74,9 @@ func TestProtobufEntryLists(t *testing.T) {
 	)
 	f := newFixture(t)
 	for _, c := range []struct{ name, settings, document, want string }{
-		{"HistoryEntry", "", twice, twice},
+		{"History", "", twice, twice},
+		{"HistoryEntry", "", twice, "error: map.for.entry.lists=false"},
+		{"HistoryEntry", "map.for.entry.lists=false", twice, twice},
 		{"HistoryEntry", maps, two, `{"a":{"z":1,"k":2}}`},
 		{"HistoryEntry", maps, twice, "error: same key"},
 		{"ConnectDefault2Entry", "", two, `{"a":{"z":1,"k":2}}`},
@@ -85,9 +88,19 @@ func TestProtobufEntryLists(t *testing.T) {
 	}
 	named := oneField(t, `"type":"map","name":"N","keys":{"type":"string"},"values":{"type":"int32"}`,
 		`{"z":1,"k":2}`)
-	f.expectMatch(f.sinkJSON("", suite.Must(f.encode(schema.Protobuf, bare, named))), two)
-	f.expectMatch(f.sinkJSON("", suite.Must(f.encode(schema.Protobuf, "", named))),
-		`{"a":{"z":1,"k":2}}`)
+	for _, settings := range []string{bare, ""} {
+		f.expectMatch(f.sinkJSON("", suite.Must(f.encode(schema.Protobuf, settings, named))),
+			`{"a":{"z":1,"k":2}}`)
+	}
+	list := oneField(t, `"type":"array","items":{"type":"struct","name":"NEntry","fields":[
+		{"field":"key","type":"string"},{"field":"value","type":"int32"}]}`, twice[5:len(twice)-1])
+	f.expectMatch(f.sinkJSON("", suite.Must(f.encode(schema.Protobuf, "", list))), twice)
+	outer := f.register(schema.Protobuf,
+		message(`repeated NEntry a = 1;`)+`message NEntry { string key = 1; int32 value = 2; }`)
+	f.expectMatch(f.sinkJSON("", f.produce(outer, twice)), twice)
+	f.expectMatch(f.sinkJSON(maps, f.produce(outer, two)), `{"a":{"z":1,"k":2}}`)
+	numbers := f.register(schema.Protobuf, message(`map<int32, int32> a = 1;`))
+	f.expectMatch(f.sinkJSON("", f.produce(numbers, `{"a":{"2":1,"10":1}}`)), `{"a":[[10,1],[2,1]]}`)
 }
 
 func TestProtobufNullLists(t *testing.T) {
@@ -156,6 +169,44 @@ func TestProtobufSubjectWithoutAnnotationsContinues(t *testing.T) {
 	f.expectMatch(f.sinkJSON(selectLatest, old), "error: no unit of time")
 }
 
+func TestProtobufSourceContinuesWithoutANewVersion(t *testing.T) {
+	levels := strings.Fields(`NONE BACKWARD FORWARD FULL
+		BACKWARD_TRANSITIVE FORWARD_TRANSITIVE FULL_TRANSITIVE`)
+	for _, level := range levels {
+		f := newFixture(t)
+		v := oneField(t, millisField, "1")
+		if level == "NONE" { // only the later version is in the way
+			v = oneField(t, `"type":"int64"`, "1")
+		}
+		old := suite.Must(f.encode(schema.Protobuf, bare, v))
+		suite.Must(f.encode(schema.Protobuf, bare, oneField(t, `"type":"string"`, `""`)))
+		suite.NoError(t, f.client.SetLevel(t.Context(), "", level))
+		f.expectMatch(string(suite.Must(f.encode(schema.Protobuf, "", v))), string(old))
+	}
+
+	f := newFixture(t)
+	mode := func(m string) { suite.NoError(t, f.client.SetMode(t.Context(), "t-value", m, false)) }
+	millis := oneField(t, millisField, "1")
+	old := suite.Must(f.encode(schema.Protobuf, bare, millis))
+	mode("READONLY")
+	f.expectMatch(string(suite.Must(f.encode(schema.Protobuf, "", millis))), string(old))
+	mode("READWRITE")
+	suite.Must(f.encode(schema.Protobuf, "", millis))
+	mode("READONLY")
+	_, err := f.encode(schema.Protobuf, "", oneField(t, microsField, "1"))
+	f.expectMatch(fmt.Sprint("error: ", err), "error: read-only")
+}
+
+func TestProtobufNullListWithoutItsVersionIsABadRecord(t *testing.T) {
+	f := newFixture(t)
+	const list = `"type":"array","optional":true,"items":{"type":"int32"}`
+	suite.Must(f.encode(schema.Protobuf, bare, oneField(t, list, "[]")))
+	_, err := f.encode(schema.Protobuf, "auto.register.schemas=false", oneField(t, list, "null"))
+	if err == nil || errors.Is(err, convert.ErrSchema) {
+		t.Error(err)
+	}
+}
+
 func TestProtobufKeysKeepTheirSchema(t *testing.T) {
 	f := newFixture(t)
 	key := func(topic, settings, field string) string {
@@ -163,6 +214,8 @@ func TestProtobufKeysKeepTheirSchema(t *testing.T) {
 		return string(suite.Must(source.Append(t.Context(), []byte{}, topic, oneField(t, field, "1"))))
 	}
 	old := key("old", bare, millisField)
+	f.expectMatch(key("old", "", millisField), old)
+	suite.Must(f.client.DeleteSubject(t.Context(), "old-key", false))
 	f.expectMatch(key("old", "", millisField), old)
 	typed := key("new", "", millisField)
 	f.expectMatch(key("new", "", millisField+`,"default":2,"parameters":{"a":"b"}`), typed)
@@ -174,15 +227,33 @@ func TestProtobufKeyWithAOneof(t *testing.T) {
 	f.register(schema.Protobuf, message(`oneof who { int64 user = 1; } string tenant = 3;`))
 	const prefix = "\x00\x00\x00\x00\x01\x00"
 	const python, goLibrary = prefix + "\x08\x07\x1a\x01a", prefix + "\x1a\x01a\x08\x07"
-	for _, c := range []struct{ settings, existing, want string }{
-		{"", python, python},
-		{"", goLibrary, "error: oneof.fields.last"},
-		{"oneof.fields.last=true", goLibrary, goLibrary},
-		{"oneof.fields.last=false", goLibrary, python},
+	const either = prefix + "\x08\x07"
+	for _, c := range []struct {
+		settings, existing string
+		err                error
+		want               string
+	}{
+		{"", either, nil, python},
+		{"", python, nil, python},
+		{"", goLibrary + " " + either, nil, goLibrary},
+		{"", goLibrary + " " + python, nil, "error: has both"},
+		{"", either, convert.ErrUnsearched, "error: oneof.fields.last"},
+		{"", "", convert.ErrUnreadable, "error: oneof.fields.last"},
+		{"oneof.fields.last=true", "", convert.ErrUnreadable, goLibrary},
+		{"oneof.fields.last=false", goLibrary, nil, python},
 	} {
 		source := f.open(schema.Protobuf, convert.Role{Key: true},
 			"auto.register.schemas=false use.schema.id=1 "+c.settings)
-		source.UseTail(func(string, bool) ([][]byte, error) { return [][]byte{[]byte(c.existing)}, nil })
+		source.UseTail(func(_ string, _ bool, wanted func([]byte) bool) ([][]byte, error) {
+			for key := range strings.FieldsSeq(c.existing) {
+				if wanted([]byte(key)) == (key == either) {
+					t.Errorf("the key %q is misjudged", key)
+				}
+			}
+			return nil, c.err
+		})
+		neutral := envelope(t, "null", `{"user":7}`)
+		f.expectMatch(string(suite.Must(source.Append(t.Context(), []byte{}, "t", neutral))), either)
 		raw, err := source.Append(t.Context(), []byte{}, "t",
 			envelope(t, "null", `{"user":7,"tenant":"a"}`))
 		if err != nil {
@@ -199,8 +270,9 @@ func TestProtobufSourceDoesNotRenumberAfterALoss(t *testing.T) {
 	var tailErr error
 	restart := func(settings string) string {
 		source := f.open(schema.Protobuf, convert.Role{}, settings)
-		source.UseTail(
-			func(string, bool) ([][]byte, error) { return [][]byte{[]byte("{}"), newest}, tailErr })
+		source.UseTail(func(string, bool, func([]byte) bool) ([][]byte, error) {
+			return [][]byte{[]byte("{}"), newest}, tailErr
+		})
 		raw, err := source.Append(t.Context(), []byte{}, "t", rowOf(t, "acd"))
 		if err != nil {
 			return fmt.Sprint("error: ", err)

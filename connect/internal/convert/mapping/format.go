@@ -29,12 +29,17 @@ type Numbered interface {
 	// Redefine is like Define, but keeps the numbers that the fields have in earlier versions of the
 	// message, and gives none of their numbers to another field. The first version takes precedence.
 	Redefine(s *data.Schema, v Variant, earlier []schema.Message) (text string, err error)
+	// IsAnnotated reports whether a message has what Variant.Bare omits.
+	IsAnnotated(m schema.Message) bool
 	// Resolve is like Compile for the writer, but names fields and enum values as the reader names
 	// their numbers. The codec only decodes.
 	Resolve(writer, reader schema.Message) (Codec, error)
-	// CheckKeys fails if the keys of a message would get other bytes than a topic's recent payloads.
-	CheckKeys(m schema.Message, recent func() ([][]byte, error)) error
+	// ForKeys returns a codec like one from Compile, which spells keys as their topic has them.
+	ForKeys(c Codec, topic string, search Search) Codec
 }
+
+// Search passes the payloads of a topic's newest keys to wanted. See convert.Tail.
+type Search func(wanted func(payload []byte) bool) error
 
 // Variant selects one of the definitions of a schema in a Numbered format.
 type Variant struct {

@@ -1,7 +1,6 @@
 package protobuf
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 
@@ -67,9 +66,11 @@ type format struct {
 	optionals, wrappers, zeros, scrub bool
 	enumNumbers, flatten, indexUnions bool
 	fractions                         string
-	metadata, entryMaps               bool
+	metadata                          bool
+	entryMaps, entriesChosen          bool
 	// orderChosen is set if oneofsLast is not merely the default.
 	oneofsLast, orderChosen bool
+	adopted                 map[string]bool // oneofsLast for the keys of each topic, unless it is chosen
 	sink, key               bool
 	// isTarget is set if records are projected onto the schemas.
 	isTarget bool
@@ -80,7 +81,8 @@ func New(c connect.Config, role convert.Role) (mapping.Format, error) {
 	f := format{wrappers: c.Bool(wrapperSetting), zeros: c.Bool(zeroSetting),
 		scrub: c.Bool("scrub.invalid.names"), enumNumbers: c.Bool("int.for.enums"),
 		flatten: c.Bool("flatten.unions") || !role.Sink, indexUnions: c.Bool("generate.index.for.unions"),
-		metadata: c.Bool(metadataSetting), entryMaps: c.Bool(entriesSetting),
+		metadata: c.Bool(metadataSetting), adopted: map[string]bool{},
+		entryMaps: c.Bool(entriesSetting), entriesChosen: c.Has(entriesSetting),
 		oneofsLast: c.Bool(orderSetting) && !role.Sink, orderChosen: c.Has(orderSetting),
 		sink: role.Sink, key: role.Key, isTarget: !role.Sink || c.Bool("use.latest.version")}
 	if f.optionals = c.Bool(optionalSetting) && !f.wrappers; role.Sink {
@@ -195,29 +197,4 @@ func (c *codec) decode(payload []byte) (data.Value, error) {
 	c.budget = mapping.NewBudget(payload)
 	v, err := c.root.read(raw{content: payload}, c.root.schema)
 	return data.Value{Schema: c.root.schema, Data: v}, err
-}
-
-// CheckKeys implements mapping.Numbered.
-func (f format) CheckKeys(m schema.Message, recent func() ([][]byte, error)) error {
-	message := m.(*protobuf.Message)
-	if f.orderChosen || !protobuf.NeedsSort(message.Descriptor()) {
-		return nil
-	}
-	const remedy = "set key.converter." + orderSetting + " to true for the bytes and partitions of " +
-		"release 0.4 and Go clients, or to false for those of Java and Python clients"
-	payloads, err := recent()
-	if err != nil {
-		return fmt.Errorf("check the order of the fields in existing keys: %w; %s", err, remedy)
-	}
-	for _, payload := range payloads {
-		if message.CheckSize(payload) != nil {
-			continue
-		}
-		sorted := bytes.Clone(payload)
-		protobuf.SortFields(message.Descriptor(), sorted)
-		if !bytes.Equal(sorted, payload) {
-			return fmt.Errorf("the topic has keys with a oneof after the other fields; %s", remedy)
-		}
-	}
-	return nil
 }

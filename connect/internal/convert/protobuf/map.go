@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -15,7 +16,8 @@ import (
 // The entries of a map field are sorted by key. Those of a list that stands for a map keep their
 // order.
 
-var errRepeatedKey = errors.New("two entries of the map have the same key")
+var errRepeatedKey = errors.New("two entries of the map have the same key; if it is a list, " +
+	"set the converter's " + entriesSetting + "=false")
 
 // toMap converts the structs of a field's entries.
 func (f *field) toMap(items []any) (data.Map, error) {
@@ -27,14 +29,14 @@ func (f *field) toMap(items []any) (data.Map, error) {
 		}
 		entries[i] = data.Entry{Key: pair[0], Value: pair[1]}
 	}
-	return entries, f.orderEntries(entries)
+	return entries, f.orderEntries(entries, compareKeyTexts)
 }
 
 func (f *field) writeMap(dst []byte, entries data.Map) (_ []byte, err error) {
 	if len(entries) > 1 {
 		entries = slices.Clone(entries) // it can be a schema's default
 	}
-	if err := f.orderEntries(entries); err != nil {
+	if err := f.orderEntries(entries, compareKeys); err != nil {
 		return nil, err
 	}
 	for _, e := range entries {
@@ -51,7 +53,7 @@ func (f *field) writeMap(dst []byte, entries data.Map) (_ []byte, err error) {
 }
 
 // orderEntries checks that the keys differ, and sorts the entries of a map field.
-func (f *field) orderEntries(entries data.Map) error {
+func (f *field) orderEntries(entries data.Map, compare func(a, b data.Entry) int) error {
 	if len(entries) < 2 {
 		return nil
 	}
@@ -71,11 +73,25 @@ func (f *field) orderEntries(entries data.Map) error {
 		seen[key] = true
 	}
 	if f.descriptor.IsMap() {
-		slices.SortFunc(entries, compareKeys)
+		slices.SortFunc(entries, compare)
 	}
 	return nil
 }
 
+// compareKeyTexts is the order that sinks have always written, in which 10 precedes 2.
+func compareKeyTexts(a, b data.Entry) int { return cmp.Compare(keyText(a.Key), keyText(b.Key)) }
+
+func keyText(key any) string {
+	switch key := key.(type) {
+	case string:
+		return key
+	case []byte:
+		return string(data.AppendDecimal(nil, key, 0))
+	}
+	return fmt.Sprint(key)
+}
+
+// compareKeys is the order of deterministic payloads.
 func compareKeys(a, b data.Entry) int {
 	switch key := a.Key.(type) {
 	case string:

@@ -22,6 +22,11 @@ func (f format) Redefine(
 	return text, err
 }
 
+// IsAnnotated implements mapping.Numbered.
+func (format) IsAnnotated(m schema.Message) bool { return isAnnotated(m.(*protobuf.Message)) }
+
+func isAnnotated(m *protobuf.Message) bool { return m.FileParams()[completeKey] != "" }
+
 // history is the earlier versions of a message, in order of precedence.
 type history []*protobuf.Message
 
@@ -43,7 +48,7 @@ func (h history) isPlain(field string, s *data.Schema) bool {
 		if f == nil {
 			continue
 		}
-		if m.FileParams()[completeKey] == "" {
+		if !isAnnotated(m) {
 			return f.Message() != nil || f.Kind().String() == scalarNames[s.Type]
 		}
 		params := annotation(m.Params(f))

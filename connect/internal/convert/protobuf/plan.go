@@ -205,7 +205,25 @@ func (c *codec) isMap(f *field) bool {
 		return false
 	}
 	name := string(f.reader.Message().Name())
-	return f.reader.IsMap() || generatedEntry.MatchString(name) ||
-		c.readerParams(f)[typeKey] == data.TypeMap.String() ||
-		(c.entryMaps && strings.HasSuffix(name, "Entry"))
+	switch {
+	case f.reader.IsMap(), generatedEntry.MatchString(name),
+		c.readerParams(f)[typeKey] == data.TypeMap.String():
+		return true
+	case !c.sink, !strings.HasSuffix(name, "Entry"): // a source can write a map to a list
+		return false
+	case c.entriesChosen:
+		return c.entryMaps
+	}
+	return c.mayBeNamedMap(f.reader)
+}
+
+// mayBeNamedMap reports whether a list has the form in which a converter without annotations
+// declares a map that has a name.
+func (c *codec) mayBeNamedMap(f protoreflect.FieldDescriptor) bool {
+	file := f.ParentFile()
+	if file.Syntax() != protoreflect.Proto3 || file.Messages().Len() != 1 {
+		return false
+	}
+	entry := f.Message()
+	return entry.Parent() == f.ContainingMessage() && !isAnnotated(c.reader.Other(entry))
 }

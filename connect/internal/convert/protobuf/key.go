@@ -1,0 +1,88 @@
+package protobuf
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+
+	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
+	"odradek/internal/schema"
+	"odradek/internal/schema/protobuf"
+)
+
+// keyCodec writes the fields of keys in the order that their topic has. It searches the topic at
+// the first key whose bytes depend on the order.
+type keyCodec struct {
+	*codec
+	goOrder mapping.Codec
+	topic   string
+	search  mapping.Search
+}
+
+// ForKeys implements mapping.Numbered.
+func (f format) ForKeys(compiled mapping.Codec, topic string, search mapping.Search) mapping.Codec {
+	c := compiled.(*codec)
+	if f.orderChosen || !protobuf.NeedsSort(c.message.Descriptor()) {
+		return c
+	}
+	f.oneofsLast = true
+	goOrder, _ := f.Compile(c.message) // it has compiled before
+	return &keyCodec{codec: c, goOrder: goOrder, topic: topic, search: search}
+}
+
+// Append implements mapping.Codec.
+func (k *keyCodec) Append(dst []byte, v any) ([]byte, error) {
+	oneofsLast, known := k.adopted[k.topic]
+	if oneofsLast {
+		return k.goOrder.Append(dst, v)
+	}
+	encoded, err := k.codec.Append(dst, v)
+	if known || err != nil {
+		return encoded, err
+	}
+	other, err := k.goOrder.Append(nil, v)
+	if err != nil || bytes.Equal(other, encoded[len(dst):]) {
+		return encoded, err
+	}
+	switch err := k.adopt(); {
+	case schema.Outage(err):
+		return nil, err
+	case err != nil:
+		return nil, fmt.Errorf("%w: the order of the fields in the keys of topic %s is unknown: %w; "+
+			"set key.converter.%s to true for the bytes and partitions of release 0.4 and Go clients, "+
+			"or to false for those of Java and Python clients",
+			convert.ErrSchema, k.topic, err, orderSetting)
+	}
+	return k.Append(dst, v)
+}
+
+// adopt records the topic's order. That is by number if no key of the topic has depended on it.
+func (k *keyCodec) adopt() error {
+	message := k.message.InGoOrder()
+	var hasGoOrder, hasSorted bool
+	err := k.search(func(payload []byte) bool {
+		goOrder, err := message.Canonical(payload)
+		if err != nil {
+			return false
+		}
+		sorted := bytes.Clone(goOrder)
+		protobuf.SortFields(message.Descriptor(), sorted)
+		isGoOrder := bytes.Equal(payload, goOrder)
+		isSorted := bytes.Equal(payload, sorted)
+		if isGoOrder == isSorted {
+			return false
+		}
+		hasGoOrder = hasGoOrder || isGoOrder
+		hasSorted = hasSorted || isSorted
+		return true
+	})
+	if err != nil {
+		return err
+	}
+	if hasGoOrder && hasSorted {
+		return errors.New("the topic has both")
+	}
+	k.adopted[k.topic] = hasGoOrder
+	return nil
+}
