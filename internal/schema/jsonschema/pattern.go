@@ -21,7 +21,7 @@ const (
 	// backtrackingMax bounds the time of one validation in patterns that RE2 cannot run.
 	backtrackingMax = time.Second
 	// backtrackingSlotsMax bounds the stack of one such match, in words.
-	backtrackingSlotsMax = 1 << 20
+	backtrackingSlotsMax = 4 << 20
 	backtrackingBytesMax = 10_000 // of such a pattern
 )
 
@@ -167,7 +167,7 @@ func (p *pattern) matches(m *meter, s string) bool {
 		m.backtracking += time.Since(start)
 	}
 	if errors.Is(err, regexp2.ErrBacktrackingStackLimit) {
-		abortf("validation exceeds its memory limit in the pattern %.200q", p.text)
+		abortf("%w: the pattern %.200q exceeds its memory limit; simplify it", errUndecided, p.text)
 	}
 	if err != nil || m.backtracking > backtrackingMax {
 		abortf("%w %.200q", errBacktracking, p.text)

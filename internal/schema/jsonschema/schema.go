@@ -89,7 +89,8 @@ func (s *Schema) Name() string { return s.document.Get("title").Text() }
 func (s *Schema) Indexes() []int { return nil }
 
 // Decode is like Encode, because a payload is a JSON document. It also returns one whose validity
-// depends on a remote reference, an unsupported pattern, or a keyword that its draft has dropped.
+// depends on a remote reference, a pattern that is unsupported or needs too much memory, or a
+// keyword that its draft has dropped.
 func (s *Schema) Decode(dst, payload []byte) ([]byte, error) {
 	err := s.graph.validate(payload, false)
 	if err != nil && s.graph.obsolete {

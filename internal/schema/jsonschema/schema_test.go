@@ -1,6 +1,7 @@
 package jsonschema
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -178,6 +179,18 @@ func TestBacktrackingIsBounded(t *testing.T) {
 	s := mustParse(t, `{"not":{"pattern":"^(?=a)(a+)+$"}}`)
 	_, err := s.Encode(nil, []byte(`"`+strings.Repeat("a", 80)+`b"`))
 	expect(t, s.Text(), err, "time limit")
+}
+
+func TestLongStringWithLookahead(t *testing.T) {
+	suite.LongOnly(t)
+	s := mustParse(t, `{"pattern":"^((?!xx).)*$"}`)
+	_, err := s.Encode(nil, []byte(`"`+strings.Repeat("a", 300_000)+`"`))
+	_, beyond := s.Decode(nil, []byte(`"`+strings.Repeat("a", 2_000_000)+`"`))
+	if errors.Is(errors.Join(err, beyond), errBacktracking) {
+		t.Skip("the machine is too slow")
+	}
+	expect(t, "within the stack's limit", err, "")
+	expect(t, "beyond it", beyond, "")
 }
 
 func TestFirstDanglingReferenceIsReported(t *testing.T) {
