@@ -8,6 +8,10 @@ import (
 	"odradek/connect/internal/jsontext"
 )
 
+// AlternativesParameter marks the schema of a string that matches one of several alternatives. Such
+// a string is never JSON text, so a destination that stores JSON must quote it.
+const AlternativesParameter = "__odradek.alternatives"
+
 var documentDecoders = sync.Pool{New: func() any { return new(decoder) }}
 
 // ParseDocument returns the schemaless value that JSON text stands for, if its schema has

@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema"
 	"odradek/internal/testing/suite"
@@ -80,6 +81,8 @@ func TestJSONSchemaDefaults(t *testing.T) {
 	const huge = `"a":{"type":"integer","default":18446744073709551617}`
 	for _, c := range [][3]string{
 		{huge, `{}`, "error: cannot hold its default"},
+		{`"a":{"allOf":[{"properties":{"b":{"type":"string"}}},{"properties":{"b":{"default":"x"}}}]}`,
+			`{"a":{}}`, `{a {b string?}?} {"a":{"b":"x"}}`},
 		{huge, `{"a":1}`, `{a int64?} {"a":1}`},
 		{`"a":{"properties":{` + huge + `},"default":{}}`, `{}`, "error: cannot hold its default"},
 		{`"a":{"properties":{"b":{}},"default":{"c":1}}`, `{}`, "error: cannot hold its default"},
@@ -91,6 +94,23 @@ func TestJSONSchemaDefaults(t *testing.T) {
 		raw := f.produce(f.register(schema.JSON, `{"properties":{`+c[0]+`}}`), c[1])
 		if got := show(f.decode(schema.JSON, "", raw)); !matches(got, c[2]) {
 			t.Errorf("%s:\ngot  %s\nwant %s", c[0], got, c[2])
+		}
+	}
+}
+
+func TestAlternativesOfStringsAreMarked(t *testing.T) {
+	for text, want := range map[string]string{
+		`{"anyOf":[{"type":"string"},{"type":"string","format":"uuid"}]}`:           "true",
+		`{"oneOf":[{"const":"1"},{"const":"2"},{"type":"null"}]}`:                   "true",
+		`{"type":"string","oneOf":[{"type":"string","const":"1"},{"minLength":2}]}`: "true",
+		`{"anyOf":[{"type":"string"},{"type":"null"}]}`:                             "",
+		`{"enum":["1"]}`: "",
+	} {
+		f := newFixture(t)
+		v, err := f.decode(schema.JSON, "", f.produce(f.register(schema.JSON, text), `"1"`))
+		suite.NoError(t, err)
+		if v.Data != "1" || v.Schema.Parameter(convert.AlternativesParameter) != want {
+			t.Errorf("%s: got %q with %v", text, v.Data, v.Schema.Parameters)
 		}
 	}
 }

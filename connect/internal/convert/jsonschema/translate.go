@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"odradek/connect/data"
+	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/internal/schema/jsonschema"
 )
@@ -118,6 +119,9 @@ func (t *translator) translate(v *jsonschema.Value) *node {
 	switch {
 	case scalarTypes[kind] != 0:
 		s.Type, n.numeric = scalarType(kind, exact), kind == "number"
+		if h.mixed || cmp.Or(h.get("type"), h.get("enum"), h.get("const")) == nil {
+			mapping.SetParameter(s, convert.AlternativesParameter, "true")
+		}
 	case kind == "object" && len(members(h.get("properties"))) > 0:
 		t.structure(n, h)
 	case kind == "object" && members(values) != nil && h.get("patternProperties") == nil:
@@ -181,11 +185,15 @@ func annotated(h *shape) *data.Schema {
 func (t *translator) structure(n *node, h *shape) {
 	var properties []jsonschema.Member
 	seen, required := map[string]bool{mapping.ExtrasField: true}, map[string]bool{}
+	defaults := map[string]*jsonschema.Value{} // a later part can add one to a property
 	for _, part := range h.parts {
 		t.spend(2*len(members(part.Get("properties"))) + len(items(part.Get("required")))/8)
 		for _, m := range members(part.Get("properties")) {
 			if !seen[m.Key] {
 				seen[m.Key], properties = true, append(properties, m)
+			}
+			if defaults[m.Key] == nil {
+				defaults[m.Key] = t.collect(&shape{}, m.Value).get("default")
 			}
 		}
 		for _, name := range items(part.Get("required")) {
@@ -206,7 +214,7 @@ func (t *translator) structure(n *node, h *shape) {
 	for i, m := range properties {
 		// A converter lists no required properties, and marks its optional ones as nullable.
 		mayLack := !required[m.Key] && (t.allOptional || m.Value.Get("connect.index") == nil)
-		n.children[i] = t.field(m.Value, mayLack)
+		n.children[i] = t.field(m.Value, defaults[m.Key], mayLack)
 		s.Fields[i] = data.Field{Name: m.Key, Schema: n.children[i].schema}
 	}
 	if last := count - 1; count > len(properties) {
@@ -217,15 +225,15 @@ func (t *translator) structure(n *node, h *shape) {
 	}
 }
 
-func (t *translator) field(v *jsonschema.Value, mayLack bool) *node {
+func (t *translator) field(v, defaultValue *jsonschema.Value, mayLack bool) *node {
 	n := new(*t.translate(v))
 	if n.incomplete() {
 		n = newDocument()
 	}
 	s := new(*n.schema)
 	n.schema, s.Optional = s, s.Optional || mayLack
-	if literal := t.collect(&shape{}, v).get("default"); literal != nil {
-		text, _ := literal.MarshalJSON() // cannot fail
+	if defaultValue != nil {
+		text, _ := defaultValue.MarshalJSON() // cannot fail
 		t.spend(len(text) / 8)
 		t.defaults = append(t.defaults, pendingDefault{s, text})
 	}

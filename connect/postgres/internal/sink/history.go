@@ -157,6 +157,8 @@ func (w *writer) followType(ctx context.Context, t *table, v cell) error {
 	switch {
 	case from == to || sqlvalue.Widens(to, from) || w.rounds:
 		return nil
+	case v.column.Quotes(v.Schema): // as text, the existing rows would keep their quotes
+		return nil
 	case sqlvalue.Widens(from, to) && w.canWiden(t, v.column):
 		return w.widen(ctx, t, ddl)
 	case v.column.IsNumber() && v.newType().IsNumber():

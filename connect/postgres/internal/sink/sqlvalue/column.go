@@ -1,6 +1,9 @@
 package sqlvalue
 
-import "odradek/connect/data"
+import (
+	"odradek/connect/data"
+	"odradek/connect/internal/convert"
+)
 
 const (
 	debeziumTime, debeziumData = "io.debezium.time.", "io.debezium.data."
@@ -93,6 +96,17 @@ func (t Type) SQL() string {
 		return t.Name + "[]"
 	}
 	return t.Name
+}
+
+func (t Type) isJSON() bool { return t.Name == "json" || t.Name == "jsonb" }
+
+// Quotes reports whether the column stores the strings of a schema as JSON strings. Odradek 0.4
+// created json columns for them.
+func (t Type) Quotes(s *data.Schema) bool {
+	if t.Array {
+		s = s.Value
+	}
+	return t.isJSON() && s != nil && s.Parameter(convert.AlternativesParameter) != ""
 }
 
 // countsMilliseconds reports whether Debezium sends a column of this type in milliseconds.

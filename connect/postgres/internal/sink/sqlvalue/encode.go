@@ -15,6 +15,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/jsontext"
 )
 
 // decimalBytesMax bounds the size of an unscaled decimal, and so the cost of converting it. It is
@@ -30,13 +31,16 @@ type Encoder struct {
 	Zone *time.Location
 }
 
-// ForColumn returns v, or the value that its JSON text stands for unless the column stores JSON.
+// ForColumn converts between a value and its JSON text, if the column stores the other form.
 func ForColumn(v data.Value, t Type) data.Value {
 	switch {
 	case v.Schema == nil || len(v.Schema.Parameters) == 0:
 		return v
 	case t.Array:
-	case t.Name == "json" || t.Name == "jsonb":
+	case t.isJSON():
+		if text, ok := v.Data.(string); ok && t.Quotes(v.Schema) {
+			return data.Value{Data: jsontext.Quote(text)}
+		}
 		return v
 	case t.Name == "text" || t.Name == "varchar":
 		return convert.UnquoteDocument(v)
