@@ -138,7 +138,8 @@ func TestProtobufSourceSearchesForTheOrderOfItsKeys(t *testing.T) {
 	f := newRegistryFixture(t)
 	suite.Must(f.client.Register(t.Context(), "numbers-key", schema.Definition{Type: schema.Protobuf,
 		Text: `syntax = "proto3"; message K { oneof o { string a = 1; } string b = 2; }`}, false))
-	settings := strings.NewReplacer("Avro", "Protobuf", "value.", "key.").Replace(f.settings + useLatest)
+	settings := strings.NewReplacer("Avro", "Protobuf", "value.", "key.").
+		Replace(f.settings + useLatest)
 	settings = "counter" + settings + " value.converter=JsonConverter transforms=a,b,k " +
 		"transforms.a.type=HoistField$Value transforms.a.field=a transforms.b.type=InsertField$Value " +
 		"transforms.b.static.field=b transforms.b.static.value=x " +

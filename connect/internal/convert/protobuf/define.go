@@ -4,12 +4,17 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	"odradek/connect/data"
 	"odradek/connect/internal/convert/mapping"
+	"odradek/internal/schema/protobuf"
 )
 
 const (
@@ -79,6 +84,31 @@ func (f format) define(
 		text += "import " + strconv.Quote(file) + ";\n"
 	}
 	return text + message, strings.Join(parts, "."), d.err
+}
+
+// mayBeDefined reports whether a file has only the constructs of a bare definition.
+func mayBeDefined(file protoreflect.FileDescriptor) bool {
+	if file.Syntax() != protoreflect.Proto3 || proto.Size(file.Options()) > 0 {
+		return false
+	}
+	return file.Messages().Len() == 1 && hasOnlyDefinedFields(file.Messages().Get(0))
+}
+
+func hasOnlyDefinedFields(m protoreflect.MessageDescriptor) bool {
+	scalars := slices.Collect(maps.Values(scalarNames))
+	for i := range m.Fields().Len() {
+		f := m.Fields().Get(i)
+		isKnown := f.Message() != nil || slices.Contains(scalars, f.Kind().String())
+		if !isKnown || f.IsMap() || protobuf.Oneof(f) != nil {
+			return false
+		}
+	}
+	for i := range m.Messages().Len() {
+		if !hasOnlyDefinedFields(m.Messages().Get(i)) {
+			return false
+		}
+	}
+	return true
 }
 
 type definer struct {

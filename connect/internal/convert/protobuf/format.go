@@ -70,8 +70,9 @@ type format struct {
 	entryMaps, entriesChosen          bool
 	// orderChosen is set if oneofsLast is not merely the default.
 	oneofsLast, orderChosen bool
-	adopted                 map[string]bool // oneofsLast for the keys of each topic, unless it is chosen
-	sink, key               bool
+	// adopted has oneofsLast for the keys of each topic, unless it is chosen.
+	adopted   map[string]bool
+	sink, key bool
 	// isTarget is set if records are projected onto the schemas.
 	isTarget bool
 }
@@ -114,10 +115,11 @@ type codec struct {
 	root    element
 
 	// The state of the compilation.
-	plans    map[[2]protoreflect.MessageDescriptor]*plan
-	planned  int      // the fields of all plans
-	defaults []func() // to run when all types are complete
-	err      error
+	plans     map[[2]protoreflect.MessageDescriptor]*plan
+	bareFiles map[protoreflect.FileDescriptor]bool // see mayBeNamedMap
+	planned   int                                  // the fields of all plans
+	defaults  []func()                             // to run when all types are complete
+	err       error
 
 	// The state of the payload being decoded.
 	budget mapping.Budget
@@ -130,7 +132,8 @@ func (f format) Compile(m schema.Message) (mapping.Codec, error) { return f.Reso
 // Resolve implements mapping.Numbered.
 func (f format) Resolve(writer, reader schema.Message) (mapping.Codec, error) {
 	c := &codec{format: f, message: writer.(*protobuf.Message), reader: reader.(*protobuf.Message),
-		plans: map[[2]protoreflect.MessageDescriptor]*plan{}}
+		plans:     map[[2]protoreflect.MessageDescriptor]*plan{},
+		bareFiles: map[protoreflect.FileDescriptor]bool{}}
 	d := c.message.Descriptor()
 	if isWrapper(d) {
 		c.root = c.wrapper(d, nil)

@@ -220,10 +220,14 @@ func (c *codec) isMap(f *field) bool {
 // mayBeNamedMap reports whether a list has the form in which a converter without annotations
 // declares a map that has a name.
 func (c *codec) mayBeNamedMap(f protoreflect.FieldDescriptor) bool {
-	file := f.ParentFile()
-	if file.Syntax() != protoreflect.Proto3 || file.Messages().Len() != 1 {
+	if f.Message().Parent() != f.ContainingMessage() {
 		return false
 	}
-	entry := f.Message()
-	return entry.Parent() == f.ContainingMessage() && !isAnnotated(c.reader.Other(entry))
+	file := f.ParentFile()
+	isBare, known := c.bareFiles[file]
+	if !known {
+		isBare = mayBeDefined(file)
+		c.bareFiles[file] = isBare
+	}
+	return isBare
 }
