@@ -3,16 +3,19 @@ package tail
 import (
 	"bytes"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
-	"time"
-
-	"odradek/connect/file/internal/rotation"
 )
 
 // A backup is a copy whose original was not truncated, as after cp or logrotate's "copy". Once the
 // original is rotated, the backup looks like an earlier generation with the same start. The offsets
 // therefore list the copies that a scan has seen, and mayBeBackup judges those that none has.
+// In doubt a file is read, because a program can write the same lines twice.
+
+// timeOfDay matches times such as 12:00:00.123, and Unix times. It excludes MAC addresses.
+var timeOfDay = regexp.MustCompile(
+	`(\d{4}:|[^\d:]|^)[0-2]\d:[0-5]\d:[0-5]\d([.,]\d+|[^\d:])|\b1[6-9]\d{8}(\.?\d{3,9})?\b`)
 
 // copyID identifies a probed file across renames and compression.
 func (p *plan) copyID(f *file) string { return fmt.Sprintf("%x:%x,", f.modified, p.trueEnd(f).Sum) }
@@ -99,13 +102,15 @@ func (p *plan) isBackup(f, source *file) bool {
 	}
 	followed := source.cursor != nil || p.isOriginal(source)
 	named := source.certain || p.isProbable(source)
-	if !followed && !(named && p.isRelevant(source)) {
+	wanted := p.matched[source.path] || p.isNew(source) ||
+		(!p.matched[f.path] && p.isRelevant(source))
+	if !followed && !(named && wanted) {
 		return false
 	}
 	if !p.isPrefix(f, source) {
 		return false
 	}
-	if p.isListed(f) || (source.known && p.isUnrotated()) {
+	if p.isListed(f) {
 		return true
 	}
 	if !p.mayBeBackup(f, source) {
@@ -116,55 +121,39 @@ func (p *plan) isBackup(f, source *file) bool {
 	return true
 }
 
-// isUnrotated reports whether the live file is known to be that of the last scan.
-func (p *plan) isUnrotated() bool {
-	c := p.log.live()
-	if c == nil || p.live == nil {
-		return false
-	}
-	return p.live.cursor == c || (p.live.previous == c && p.live.isUnchanged())
-}
-
 // mayBeBackup judges f, with which a rotated file starts. It could also be a generation that has
-// only a header, or the same lines by chance.
+// only a header, or the same lines.
 func (p *plan) mayBeBackup(f, source *file) bool {
-	if f.Shape() != source.Shape() && (f.IsBackup() || p.isNamedLikeLive(f)) {
-		return true
-	}
-	if !f.hasSeveralLines() || (p.live != nil && p.isPrefix(f, p.live)) {
-		return false // each generation may start like this
-	}
 	shorter := p.trueEnd(f).Position < p.trueEnd(source).Position
-	if f.Shape() != source.Shape() {
-		return shorter || (!source.IsBackup() && !p.isListed(source))
-	}
-	// With rotation by rename, a generation is created before the next one, and a backup after it.
-	renamed := p.live != nil && p.probe(p.live) && p.live.born >= source.born
-	if renamed && !source.compressed && f.predates(source) {
+	old := strings.HasSuffix(f.Stem, ".old") && !source.IsBackup()
+	switch {
+	case f.Shape() != source.Shape() && (f.IsBackup() || old || p.isNamedLikeLive(f)):
+		return true
+	case p.overlaps(f, source):
+		return true
+	case !f.hasEvents(), p.live != nil && p.isPrefix(f, p.live):
 		return false
 	}
-	return (shorter && f.modified <= source.modified) || p.overlaps(f, source)
+	return shorter || (!source.IsBackup() && !p.isListed(source))
 }
 
-// overlaps reports whether f was created while source was still the live file. A later generation
-// can also precede the last rename of source, but then it has a lower number.
+// overlaps reports whether f was created and completed while source was still the live file.
 func (p *plan) overlaps(f, source *file) bool {
-	wasLive := p.isOriginal(source) && source.previous.isLive()
-	between := source.born < f.created() && f.created() < source.renamed
-	return wasLive && between && f.Stamp() == "" && rotation.Compare(f.Stem, source.Stem) > 0
+	if !p.isOriginal(source) || !source.previous.isLive() || source.born == 0 {
+		return false
+	}
+	return source.born <= f.born && f.modified < source.modified
 }
 
 func (p *plan) isNamedLikeLive(f *file) bool { return p.live != nil && f.Stem == p.live.Stem }
 
 // isBackupOfLive judges f, with which a live file starts that no scan has seen.
 func (p *plan) isBackupOfLive(f *file) bool {
-	earliest := p.live.born
-	if f.compressed {
-		earliest += int64(time.Second) // a generation is compressed just after its successor is created
-	}
-	backup := f.hasSeveralLines() && p.live.born != 0 && f.created() > earliest
-	if f.IsBackup() {
-		backup = !f.predates(p.live)
+	backup := f.hasEvents()
+	if f.IsBackup() && !backup {
+		// The name is that of a generation only if the log has no others.
+		other := func(o *file) bool { return o != p.live && o.certain && !o.IsBackup() }
+		backup = slices.ContainsFunc(p.files, other) || (p.live.born != 0 && f.modified > p.live.born)
 	}
 	if backup {
 		p.warnOfBackup(f, p.live)
@@ -178,15 +167,17 @@ func (p *plan) warnOfBackup(f, source *file) {
 	p.warn(f.path, "not reading a file that looks like a copy", "original", source.path)
 }
 
-func (f *file) hasSeveralLines() bool { return bytes.Count(f.sample, []byte{'\n'}) > 1 }
-
-// created estimates when f's content got a file of its own. A backup is often overwritten in place.
-func (f *file) created() int64 {
-	if f.compressed || f.IsBackup() {
-		return f.modified
+// hasEvents reports whether two lines of f have different times. A file that starts with the same
+// lines then describes the same events, whereas one time may be a build's, in a header.
+func (f *file) hasEvents() bool {
+	var first []byte
+	for line := range bytes.Lines(f.sample) {
+		switch found := timeOfDay.Find(line); {
+		case first == nil:
+			first = found
+		case found != nil && !bytes.Equal(found, first):
+			return true
+		}
 	}
-	return f.born
+	return false
 }
-
-// predates reports whether f is known to be too old to be a copy of a plain file.
-func (f *file) predates(source *file) bool { return f.created() != 0 && f.created() < source.born }

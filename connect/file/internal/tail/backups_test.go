@@ -8,6 +8,10 @@ import (
 	"odradek/internal/testing/suite"
 )
 
+// timed turns the lines 1 and 2 of a script into events.
+var timed = strings.NewReplacer(
+	"1|2|", "10:00:01|10:00:02|", "expect 1 2", "expect 10:00:01 10:00:02").Replace
+
 func TestBackupsAreNotRead(t *testing.T) {
 	backups := map[string]string{
 		"bak":        "cp a.log a.log.bak",
@@ -39,7 +43,7 @@ func TestBackupsAreNotRead(t *testing.T) {
 				script := strings.NewReplacer("BACKUP", backup, "ROTATE", rotate).Replace(tasks[task])
 				for _, pattern := range []string{"a*", "a.log"}[:suite.Size(1, 2)] {
 					runScript(t, b+","+r+","+task, pattern,
-						"add a.log 1|2|3|; expect 1 2 3;"+script+expire, false)
+						timed("add a.log 1|2|3|; expect 1 2 3;"+script+expire), false)
 				}
 			}
 		}
@@ -48,7 +52,7 @@ func TestBackupsAreNotRead(t *testing.T) {
 
 func TestBackupsAndEqualGenerations(t *testing.T) {
 	for name, script := range map[string]string{
-		"copy of a generation":    "mv a a.1; add a 3|; expect 3; cp a.1 a.2; cp a.1 a.bak; expect",
+		"copy of a generation":    "mv a a.1; add a 3|; expect 3; cp a.1 a.bak; expect",
 		"copy after a rotation":   "mv a a.1; add a 3|; cp a.1 a.bak; cp a.1 a.old; expect 3",
 		"copy before a rotation":  "cp a a.1; wait; expect; mv a.1 a.2; mv a a.1; add a 3|; expect 3",
 		"copy of a new file":      "mv a a.1; add a 3|; cp a a.bak; add a 4|; expect 3 4",
@@ -56,6 +60,9 @@ func TestBackupsAndEqualGenerations(t *testing.T) {
 		"copy outlives the log":   "add a 3|; cp a a.1; scan; stop; rm a; expect 3",
 		"equal generations":       "mv a a.2; add a.1 1|2|; add a 3|; expect 1 2 3; logged again",
 		"equal truncations":       "cp a a.2; cp a a.1; set a 3|; expect 1 2 3",
+		"longer truncation":       "cp a a.2; add a.1 1|2|3|; set a 4|; expect 1 2 3 4",
+		"longer archive":          "mv a a.2; add a.1 1|2|3|; gzip a.2; gzip a.1; add a 4|; expect 1 2 3 4",
+		"late generation":         "mv a a.1; add a 3|; expect 3; stop; pattern a*; add a.2 1|; expect 1",
 		"only a long header":      "cp a a.2; add a.1 1|2|3|; set a 1|2|4|; expect 1 2 3 1 2 4",
 	} {
 		for _, pattern := range []string{"a", "a*"} {
@@ -66,17 +73,20 @@ func TestBackupsAndEqualGenerations(t *testing.T) {
 	}
 }
 
-func TestCreationTimesDistinguishBackups(t *testing.T) {
+func TestTimesDistinguishBackups(t *testing.T) {
 	dir := suite.Must(os.Open(t.TempDir()))
 	defer dir.Close()
-	if born, _ := inodeTimes(dir); born == 0 {
+	if birthTime(dir) == 0 {
 		t.Skip("the file system has no creation times")
 	}
 	for name, script := range map[string]string{
-		"backup":     "add a 1|2|; TICK; cp a a.1; add a 3|; wait; expect 1 2 3",
+		"backup":     timed("add a 1|2|; cp a a.1; add a 3|; wait; expect 1 2 3"),
+		"truncated":  "add a 1|2|; TICK; cp a a.1; set a 1|2|3|; wait; expect 1 2 1 2 3",
+		"daily":      "add a.20260101 1|2|; TICK; add a.20260102 1|2|3|; wait; expect 1 2 1 2 3",
+		"overlap":    "add a 1|; expect 1; stop; cp a a.2; add a 2|; mv a a.1; add a 3|; expect 2 3",
 		"generation": "add a.1 1|2|; TICK; add a 1|2|3|; wait; expect 1 2 1 2 3",
 		"bak":        "add a.bak 1|; sh touch a.bak; TICK; add a 1|2|; wait; expect 1 1 2",
-		"idle":       "add a 1|2|; expect 1 2; stop; TICK; cp a a.2; TICK; mv a a.1; add a 3|; expect 3",
+		"idle":       timed("add a 1|2|; expect 1 2; stop; cp a a.2; mv a a.1; add a 3|; expect 3"),
 		"ascending":  "add a 1|2|; expect 1 2; stop; mv a a.1; TICK; add a.2 1|2|; expect 1 2",
 		"rotated":    "add a.2 1|2|; TICK; add a.1 1|2|3|; add a 4|; wait; expect 1 2 1 2 3 4",
 	} {

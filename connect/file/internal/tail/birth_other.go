@@ -4,5 +4,5 @@ package tail
 
 import "os"
 
-// inodeTimes returns zeros, which mean that the times are unknown.
-func inodeTimes(*os.File) (born, renamed int64) { return 0, 0 }
+// birthTime returns 0, which means that the time is unknown.
+func birthTime(*os.File) int64 { return 0 }

@@ -22,13 +22,13 @@ type file struct {
 	previous *cursor // had the same inode
 
 	// These are set by probe. The end of an archive is that of its sample.
-	probed        bool
-	err           error
-	sample        []byte
-	end           content.Mark
-	compressed    bool
-	encoding      lines.Encoding
-	born, renamed int64 // see inodeTimes
+	probed     bool
+	err        error
+	sample     []byte
+	end        content.Mark
+	compressed bool
+	encoding   lines.Encoding
+	born       int64 // see birthTime
 
 	copyOf    *file
 	resembles *file // starts with all of this file, which may still be a generation
@@ -86,7 +86,7 @@ func (s *scan) measure(f *file, r *content.Reader) (err error) {
 		return err
 	}
 	f.compressed, f.encoding = r.Compressed(), lines.Detect(f.sample, s.Encoding)
-	f.born, f.renamed = inodeTimes(r.File)
+	f.born = birthTime(r.File)
 	c := f.previous
 	switch {
 	case f.compressed:
