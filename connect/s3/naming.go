@@ -251,7 +251,8 @@ func (n *naming) parseKey(key, topic string) (p connect.TopicPartition, o listed
 		return p, o, false
 	}
 	p = connect.TopicPartition{Topic: topic, Partition: int32(partition)}
-	o = listedObject{offset, unique.Make(strings.TrimSuffix(key, rest)), unique.Make(suffix)}
+	o = listedObject{offset: offset,
+		prefix: unique.Make(strings.TrimSuffix(key, rest)), suffix: unique.Make(suffix)}
 	return p, o, n.stemOf(o)+suffix == key
 }
 

@@ -32,13 +32,13 @@ type survey struct {
 	objects  []listedObject // in offset order; those that have been passed are removed
 
 	newest     listedObject
-	newestTime time.Time
 	archiveEnd int64 // the end of the newest object's range, if this connector wrote it
 }
 
 // listedObject is a key, split at its offset. It is compact, since there may be millions.
 type listedObject struct {
 	offset         int64
+	modified       int64 // in Unix milliseconds
 	prefix, suffix unique.Handle[string]
 }
 
@@ -69,7 +69,7 @@ func (s *sink) findArchived(
 		}
 	}
 	candidates := v.pass(r.Offset)
-	undecided := len(candidates) == maxCandidates
+	undecided := len(candidates) > maxCandidates
 	for _, o := range slices.Backward(candidates) {
 		l, err := s.labelOf(ctx, o, r.TopicPartition)
 		if err != nil {
@@ -206,9 +206,15 @@ func (s *sink) finishListing(ctx context.Context, p connect.TopicPartition, v *s
 	return nil
 }
 
+// compareAge orders objects from the oldest to the newest.
+func compareAge(a, b listedObject) int {
+	return cmp.Or(cmp.Compare(a.modified, b.modified), cmp.Compare(a.offset, b.offset))
+}
+
 func (v *survey) add(o listedObject, modified time.Time) {
-	if cmp.Or(modified.Compare(v.newestTime), cmp.Compare(o.offset, v.newest.offset)) >= 0 {
-		v.newest, v.newestTime = o, modified
+	o.modified = modified.UnixMilli()
+	if len(v.objects) == 0 || compareAge(o, v.newest) >= 0 {
+		v.newest = o
 	}
 	if len(v.objects) == cap(v.objects) {
 		v.trim()
@@ -224,12 +230,18 @@ func (v *survey) trim() {
 	v.objects = slices.Concat(candidates, v.objects)
 }
 
-// pass removes the objects that start at or before offset, and returns the nearest of them.
+// pass removes the objects that start at or before offset, and returns the nearest of them. The
+// newest of the others comes first, because any number of older objects can start within its range.
 func (v *survey) pass(offset int64) (candidates []listedObject) {
 	n := 0
 	for n < len(v.objects) && v.objects[n].offset <= offset {
 		n++
 	}
-	candidates, v.objects = v.objects[max(n-maxCandidates, 0):n], v.objects[n:]
+	far := max(n-maxCandidates, 0)
+	if far > 0 {
+		candidates = append(candidates, slices.MaxFunc(v.objects[:far], compareAge))
+	}
+	candidates = append(candidates, v.objects[far:n]...)
+	v.objects = v.objects[n:]
 	return candidates
 }

@@ -85,8 +85,8 @@ func TestSurveyKeepsOnlyTheNearestEarlierObjects(t *testing.T) {
 		v.add(listedObject{offset: i * 7 % 1000}, time.Time{})
 	}
 	capacity := cap(v.objects)
-	if v.trim(); capacity > 100 || len(v.objects) != maxCandidates+9 || v.newest.offset != 999 ||
-		v.objects[maxCandidates-1].offset != 990 {
+	if v.trim(); capacity > 100 || len(v.objects) != maxCandidates+10 || v.newest.offset != 999 ||
+		v.objects[maxCandidates].offset != 990 {
 		t.Errorf("got %v with a capacity of %d", v.objects, capacity)
 	}
 }
@@ -150,4 +150,21 @@ func TestRewindAfterAnotherTopicHasWritten(t *testing.T) {
 	f.committed[0].Offset = 1
 	f.archive("", 3)
 	f.expect("t+0+0.json:[0 1 2] t+0+3.json:[3]")
+}
+
+func TestRewindBehindManyObjectsOfAnEarlierTopic(t *testing.T) {
+	const end = maxCandidates + 4
+	f := newFixture(t)
+	earlier := *f
+	earlier.topicID = 1
+	earlier.archive("flush.size=1", end)
+	if seaweed != nil {
+		time.Sleep(time.Second) // the resolution of its times
+	}
+	f.archive("partitioner.class=DailyPartitioner", end)
+	f.committed[0].Offset = end - 1
+	f.archive("partitioner.class=DailyPartitioner", end)
+	if objects := f.objects(); len(objects) != end+1 {
+		t.Errorf("got %v", objects)
+	}
 }
