@@ -36,7 +36,7 @@ const (
 			WHEN relation <> 0 AND ` + restored + ` THEN 'restored'
 			WHEN relation = current_relation THEN 'rewritten'
 			WHEN current_relation IS NULL AND (EXISTS (SELECT FROM pg_class WHERE oid = relation) OR
-				EXISTS (SELECT FROM ` + routesTable + ` o WHERE o.target <> r.target AND
+				EXISTS (SELECT FROM ` + routesTable + ` o WHERE o.target NOT IN ('', r.target) AND
 					(o.connector, o.topic, o.partition) = ($1, r.topic, r.partition))) THEN 'dormant'
 			ELSE 'lost' END
 		FROM (` + visibleRoutes + ") r LEFT JOIN LATERAL " + currentTable + " t ON true WHERE " +
@@ -140,9 +140,10 @@ func (s *offsetStore) rewind(ctx context.Context, p *progress, target string) er
 	if err := s.begin(ctx, positions{p.TopicPartition: offset}); err != nil {
 		return err
 	}
+	// The frontiers of other tables remain; see frontier.covers.
 	if err := s.run(ctx, "DELETE FROM "+routesTable+
-		" WHERE (connector, topic, partition) = ($1, $2, $3)",
-		s.task.Connector, p.Topic, p.Partition); err != nil {
+		" WHERE (connector, topic, partition) = ($1, $2, $3) AND (target <> '' OR origin = $4)",
+		s.task.Connector, p.Topic, p.Partition, target); err != nil {
 		return err
 	}
 	p.Offset, s.rewound = offset, true

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 
 	"odradek/connect"
 )
@@ -29,10 +30,19 @@ const (
 // errNeedsOwnTransaction makes isolate split the batch.
 var errNeedsOwnTransaction = errors.New("a truncate event needs its own transaction")
 
-// frontier has the moments of a partition's last event with a row, and of its last truncate.
+// frontier has the times of a partition's last event with a row, and of its last truncate.
 type frontier struct {
-	Written, Truncated moment
-	changed            bool
+	Written, Truncated eventTime
+	// The truncate is the record before the offset End in the topic with TopicID.
+	TopicID [16]byte
+	End     int64
+	changed bool
+}
+
+// covers reports whether a record is being replayed for the sake of another table. Repeating its
+// truncate could make two partitions replay each other forever.
+func (f *frontier) covers(topicID [16]byte, offset int64) bool {
+	return offset < f.End && f.TopicID == topicID && topicID != [16]byte{}
 }
 
 type topicTable struct{ topic, table string }
@@ -40,23 +50,36 @@ type topicTable struct{ topic, table string }
 // frontiers are those of one topicTable, by partition.
 type frontiers map[int32]*frontier
 
-// eventMoment prefers the source's clock, because brokers may set the timestamps of records.
-func (w *writer) eventMoment(r *connect.SinkRecord) moment {
+// eventTime has the source connector's time, the LSN and the source database's time. The last two
+// are 0 if they are unknown.
+type eventTime [3]int64
+
+// eventTime prefers the source's clock, because brokers may set the timestamps of records.
+func (w *writer) eventTime(r *connect.SinkRecord) eventTime {
 	m := w.change.moment()
 	field, _ := r.Value.Field("ts_ms")
 	if millis, ok := field.Data.(int64); ok {
 		m[0] = millis
 	}
-	return m
+	field, _ = w.change.source.Field("ts_ms")
+	committed, _ := field.Data.(int64)
+	return eventTime{m[0], m[1], committed}
 }
 
-// precedes reports whether the clock and the LSN agree that m is before a truncate.
-func (m moment) precedes(truncated moment) bool {
-	return truncated != moment{} && m.compare(truncated) < 0 && m[1] <= truncated[1]
+// precedes reports whether the connector and the database agree that t is before a truncate. The
+// LSNs of a database that is loaded from a dump start again.
+func (t eventTime) precedes(truncated eventTime) bool {
+	if truncated == (eventTime{}) || slices.Compare(t[:], truncated[:]) >= 0 {
+		return false
+	}
+	return t[1] <= truncated[1] || (t[2] > 0 && t[2] < truncated[2])
 }
 
 // order advances the frontier to the current change, unless a truncate has made it obsolete.
-func (w *writer) order(ctx context.Context, r *route, at moment) (obsolete bool, err error) {
+func (w *writer) order(ctx context.Context, r *route, record *connect.SinkRecord) (
+	obsolete bool, err error,
+) {
+	at := w.eventTime(record)
 	truncates := w.change.action == truncateTable
 	switch {
 	case truncates && !w.alone:
@@ -79,8 +102,14 @@ func (w *writer) order(ctx context.Context, r *route, at moment) (obsolete bool,
 		own = &frontier{}
 		all[r.Partition] = own
 	}
+	id := w.stored[r.TopicPartition].TopicID
+	if w.mode == upsertRow && own.covers(id, record.Origin.Offset) {
+		return true, nil
+	}
 	own.changed = true
 	if truncates {
+		own.TopicID = id
+		own.End = record.Origin.Offset + 1
 		own.Truncated = at
 		return false, w.replayLaterRows(ctx, r, all)
 	}
@@ -116,7 +145,7 @@ func (w *writer) frontiersOf(ctx context.Context, r *route) (frontiers, error) {
 func (w *writer) replayLaterRows(ctx context.Context, r *route, all frontiers) error {
 	truncated := all[r.Partition].Truncated
 	for partition, f := range all {
-		if partition == r.Partition || f.Written == (moment{}) || f.Written.precedes(truncated) {
+		if partition == r.Partition || f.Written == (eventTime{}) || f.Written.precedes(truncated) {
 			continue
 		}
 		if w.mode != upsertRow || !w.detectsLoss {

@@ -57,3 +57,40 @@ func TestInsertWithoutAToastValueCountsALoss(t *testing.T) {
 		t.Errorf("%d losses", losses)
 	}
 }
+
+func TestDroppedTableWithAFrontierIsReplayed(t *testing.T) {
+	d := newDatabase(t, simpleTable)
+	s := d.open(replicate + "truncate.enabled=true")
+	s.write(eventAt("c", 1))
+	d.rows("DROP TABLE t")
+	if err := s.checkpoint(); !errors.Is(err, errRewound) {
+		t.Fatal(err)
+	}
+}
+
+func TestTruncateAfterTheSourceWasReloaded(t *testing.T) {
+	const format = `{"op":%q,"after":{},"ts_ms":%d,"source":{"ts_ms":%[2]d,"lsn":%d}}`
+	d := newDatabase(t, simpleTable)
+	s := d.open(replicate + "truncate.enabled=true")
+	idle := s.sibling(1)
+	idle.write(flat(1, fmt.Sprintf(format, "c", 1, 900)))
+	s.write(flat(0, fmt.Sprintf(format, "t", 3, 5)))
+	idle.write(flat(2, fmt.Sprintf(format, "c", 2, 901)), flat(4, fmt.Sprintf(format, "c", 4, 6)))
+	d.expect("SELECT id FROM t", "[4]")
+}
+
+func TestReplayDoesNotRepeatTheTruncateOfAnotherTable(t *testing.T) {
+	d := newDatabase(t, simpleTable+"; CREATE TABLE u (LIKE t INCLUDING ALL)")
+	inU := func(m message) message {
+		m.topic = "u"
+		return m
+	}
+	s := d.open(replicate + "truncate.enabled=true")
+	ahead := s.sibling(1)
+	events := []message{inU(eventAt("c", 1)), inU(eventAt("t", 2)), eventAt("c", 5)}
+	ahead.write(events...)
+	s.write(inU(eventAt("c", 3)), eventAt("t", 4))
+	ahead.expectRestartAt(0).write(events...)
+	suite.NoError(t, s.checkpoint())
+	d.expect("SELECT t.id, u.id FROM t, u", "[5 3]")
+}

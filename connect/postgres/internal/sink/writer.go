@@ -163,7 +163,7 @@ func (w *writer) writeOnce(ctx context.Context, r *connect.SinkRecord) error {
 		return err
 	}
 	if w.truncates && c.op != "" && c.action != deleteRow {
-		if obsolete, err := w.order(ctx, route, w.eventMoment(r)); err != nil || obsolete {
+		if obsolete, err := w.order(ctx, route, r); err != nil || obsolete {
 			return err
 		}
 	}
