@@ -115,7 +115,7 @@ func (f *fixture) start(plugin connect.Plugin, settings ...string) (wait, stop f
 	config := task.Config{Spec: suite.Must(pipeline.Parse(plugin, values, nil)), Owner: f,
 		OffsetTopic: "offsets", TransactionalID: "c-0", InstanceID: "c-0",
 		SessionTimeout: cmp.Or(f.sessionTimeout, 2*time.Second),
-		Task: connect.Task{Connector: "c", Count: 1,
+		Task: connect.Task{Connector: "c", Count: 1, Access: connect.UnrestrictedAccess(),
 			Logger:        slog.New(slog.NewTextHandler(f, nil)),
 			ClientOptions: []kgo.Opt{kgo.SeedBrokers(f.cluster.Addrs()...)}}}
 	f.parts.Clear()

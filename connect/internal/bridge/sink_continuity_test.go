@@ -3,6 +3,7 @@ package bridge_test
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
+	"odradek/connect/file"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
@@ -67,6 +69,29 @@ func TestLogThatIsReplacedWhileTheSinkIsDownHalts(t *testing.T) {
 			f.expect(flushed, strings.Fields(regrown+" 7")...)
 		})
 	}
+}
+
+func TestFileThatIsAheadOfARestoredGroupHaltsDespiteEqualTimestamps(t *testing.T) {
+	f, now := newFixture(t, nodetest.Topic("in", 1)), time.Now()
+	path := filepath.Join(t.TempDir(), "out")
+	appendUntil := func(values string, offset int64) {
+		f.produceAt(now, values)
+		_, stop := f.start(file.Sink(), "topics=in", "file="+path)
+		f.awaitOffset(offset)
+		f.equal(stop(), "<nil>")
+	}
+	appendUntil("1", 1)
+	restore := f.backUp()
+	appendUntil("2", 2)
+	restore()
+	f.produceAt(now, "3 4")
+	for _, cause := range []string{"the group had offset 1", "past the end"} {
+		wait, _ := f.start(file.Sink(), "topics=in", "file="+path)
+		f.halts(wait(), cause)
+	}
+	f.commit(at(1))
+	appendUntil("", 3)
+	f.equal(strings.Fields(string(suite.Must(os.ReadFile(path)))), "[1 2 3 4]")
 }
 
 func TestRunningSinkComparesTheLogAfterAnInterruption(t *testing.T) {

@@ -37,6 +37,10 @@ func TestSinkRestoreCampaign(t *testing.T) {
 		"restore.offsets-behind restore.target-ahead restore.twice operator.alter"))
 }
 
+func TestDiskRestoreCampaign(t *testing.T) {
+	runSeeds(t, RunSinkTruncation, restoreCoverageSeedsMin, []string{"operator.alter"})
+}
+
 // runSeeds runs a campaign that should reach the wanted events, if it has seedsMin seeds.
 func runSeeds(t *testing.T, run func(seed uint64, log bool) testbed.Report, seedsMin uint64,
 	wanted []string) {

@@ -28,26 +28,38 @@ type sinkRestores struct {
 	settled []position
 	// remedies counts the times that the operator has set the offsets.
 	remedies int
+	// truncated means that the logs have lost their ends; see RunSinkTruncation.
+	truncated bool
 }
 
 // RunSinkRestores runs one seed of sinkRestores.
 func RunSinkRestores(seed uint64, log bool) testbed.Report {
+	r := newSinkRestores(seed)
+	r.latest = r.random.OneIn(3)
+	r.untiered = r.random.OneIn(3)
+	r.withoutOffsets = seed%4 == 0
+	r.withoutStatus = seed%8 == 4
+	return r.runWith(testbed.Config{Seed: seed, Tiered: true, Log: log}, r.operate)
+}
+
+func newSinkRestores(seed uint64) *sinkRestores {
 	r := &sinkRestores{awareness: awareness(seed % uint64(awarenesses)),
 		rows: map[connect.TopicPartition]offsetRow{}}
 	r.run = &run{random: chance.New(seed, "sink restores"), reached: map[string]int{},
 		target: newTarget(table), calm: true, restoreSink: r.plugin,
 		layout: herder.Layout{
 			Group: "workers", ConfigTopic: "configs", OffsetTopic: "offsets", StatusTopic: "status"}}
-	r.latest = r.random.OneIn(3)
-	r.untiered = r.random.OneIn(3)
-	r.withoutOffsets = seed%4 == 0
-	r.withoutStatus = seed%8 == 4
-	brokers := 1 + 2*r.below(2)
-	r.layout.ReplicationFactor = int16(brokers)
-	r.bed = testbed.New(testbed.Config{
-		Seed: seed, Brokers: brokers, Instances: 2, Main: r.worker, Tiered: true, Log: log})
+	return r
+}
+
+func (r *sinkRestores) runWith(config testbed.Config, operate func()) testbed.Report {
+	config.Brokers = 1 + 2*r.below(2)
+	config.Instances = 2
+	config.Main = r.worker
+	r.layout.ReplicationFactor = int16(config.Brokers)
+	r.bed = testbed.New(config)
 	r.createTopics()
-	r.bed.Operation.Run = r.operate
+	r.bed.Operation.Run = operate
 	r.bed.Run(nil)
 	report := r.bed.Close()
 	maps.Copy(report.Reached, r.reached)
@@ -224,7 +236,8 @@ func (r *sinkRestores) catchUp() {
 // remedy sets each partition to the first offset that the target lacks. The first attempt changes
 // only the group, as for a plugin without AlterSinkOffsets.
 func (r *sinkRestores) remedy(o *operator) {
-	if r.awareness == translating || (r.awareness == stateless && !r.withoutOffsets) {
+	known := r.awareness == translating || (r.awareness == stateless && !r.withoutOffsets)
+	if known && !r.truncated {
 		r.fail(ruleHalt, "the sink has halted although its offsets are known")
 	}
 	r.remedies++
@@ -239,7 +252,7 @@ func (r *sinkRestores) remedy(o *operator) {
 			next := r.firstMissing(p)
 			offsets = append(offsets, gateway.Offset{TopicPartition: p, Offset: next})
 			if r.remedies > 1 {
-				r.rows[connect.TopicPartition(p)] = offsetRow{topics[0].ID, next}
+				r.rows[connect.TopicPartition(p)] = offsetRow{topicID: topics[0].ID, next: next}
 			}
 		}
 		producer, err := o.gateway.NewProducer(gateway.ProducerConfig{Timeout: testbed.SessionTimeout})

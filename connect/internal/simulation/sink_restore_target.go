@@ -6,6 +6,7 @@ import (
 	"maps"
 
 	"odradek/connect"
+	"odradek/connect/internal/evidence"
 )
 
 // awareness is how much a sink knows of restores.
@@ -22,6 +23,7 @@ const (
 type offsetRow struct {
 	topicID [16]byte
 	next    int64
+	witness string
 }
 
 func (r *sinkRestores) plugin(o *owner) connect.Plugin {
@@ -38,10 +40,15 @@ func (r *sinkRestores) plugin(o *owner) connect.Plugin {
 // rowSink writes its records together with a compare-and-set of their offsetRow.
 type rowSink struct {
 	*appendingSink
-	scenario *sinkRestores
-	expected map[connect.TopicPartition]offsetRow
-	topicIDs map[string][16]byte
+	scenario  *sinkRestores
+	expected  map[connect.TopicPartition]offsetRow
+	topicIDs  map[string][16]byte
+	witnesses evidence.Worker
 }
+
+func (s *rowSink) UseWorker(w evidence.Worker) { s.witnesses = w }
+
+func (s *rowSink) StoredWitness(p connect.TopicPartition) string { return s.expected[p].witness }
 
 func (s *rowSink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
 	s.expected = maps.Clone(s.scenario.rows)
@@ -69,7 +76,8 @@ func (s *rowSink) Flush(context.Context) error {
 			}
 		}
 		for _, p := range s.buffer {
-			row := offsetRow{s.topicIDs[p.Topic], p.offset + 1}
+			next := p.offset + 1
+			row := offsetRow{s.topicIDs[p.Topic], next, s.witnesses.Witness(p.TopicPartition, next)}
 			rows[p.TopicPartition] = row
 			s.expected[p.TopicPartition] = row
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/evidence"
 	"odradek/internal/client/gateway"
 )
 
@@ -42,7 +43,8 @@ type sinkSession struct {
 	marks     map[gateway.TopicPartition]lossMark
 
 	continuities     map[gateway.TopicPartition]*continuity
-	reviewAt         time.Time // see reviewStalls
+	groupMetadata    map[gateway.TopicPartition]string // as the brokers store it
+	reviewAt         time.Time                         // see reviewStalls
 	warnedOfMetadata bool
 
 	unflushed                bool // a position has moved since the last flush
@@ -96,6 +98,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 	s.gaps = map[gateway.TopicPartition]gap{}
 	s.marks = map[gateway.TopicPartition]lossMark{}
 	s.continuities = map[gateway.TopicPartition]*continuity{}
+	s.groupMetadata = map[gateway.TopicPartition]string{}
 	s.delivered = slices.Repeat([]int64{connect.NoOffset}, len(s.partitions))
 	s.writer = &writer{Config: &r.Config, task: r.health.newTask(),
 		delivered: map[gateway.TopicPartition]int64{},
@@ -129,6 +132,9 @@ func (s *sinkSession) open() (err error) {
 	}
 	if err := s.call("opening the sink", s.writer.open); err != nil {
 		return err
+	}
+	if keeper, ok := s.writer.sink.(evidence.Keeper); ok {
+		keeper.UseWorker(s)
 	}
 	// A delayed non-transactional commit can overwrite a later commit. For most sinks that only
 	// repeats records, but it would erase the intent that a Checkpointer has recorded. A Checkpointer

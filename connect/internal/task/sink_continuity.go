@@ -42,6 +42,8 @@ const (
 type continuity struct {
 	witness
 	committed witness
+	// groupOffset is set while a witness from the target, which is ahead of it, is being compared.
+	groupOffset *int64
 
 	phase    phase
 	offset   int64 // of the reader
@@ -140,6 +142,7 @@ func (s *sinkSession) endReread(b *gateway.Batch, from int64) (keep bool) {
 	p := b.TopicPartition
 	c, position := s.continuities[p], s.position(p)
 	c.probed = false
+	c.groupOffset = nil
 	s.unflushed = s.unflushed || c.witness != c.committed
 	switch {
 	case position < from:
@@ -174,7 +177,8 @@ func (s *sinkSession) checkLastRead(b gateway.Batch) error {
 		return nil
 	}
 	// Compaction has removed the record, so only timestamps can reveal a reused epoch.
-	newer, err := s.gateway.OffsetsAt(c.MillisMax+1, []gateway.TopicPartition{p})
+	// A negative one would select another kind of lookup.
+	newer, err := s.gateway.OffsetsAt(max(c.MillisMax+1, 0), []gateway.TopicPartition{p})
 	if err == nil && newer[0] < c.Last {
 		s.assign(p, searching, max(newer[0], c.From))
 	}
@@ -241,6 +245,9 @@ func (s *sinkSession) readEnd(p gateway.TopicPartition) int64 {
 // It returns a batch with errUnreadable for each one that stalls although the end is readable.
 func (s *sinkSession) reviewStalls(polled []gateway.Batch) (stalled []gateway.Batch) {
 	now := s.gateway.Now()
+	if slices.ContainsFunc(polled, s.isReread) { // the others may just not have fit into the response
+		s.reviewAt = now.Add(reviewInterval)
+	}
 	if now.Before(s.reviewAt) {
 		return nil
 	}
@@ -264,6 +271,11 @@ func (s *sinkSession) reviewStalls(polled []gateway.Batch) (stalled []gateway.Ba
 		}
 	}
 	return stalled
+}
+
+func (s *sinkSession) isReread(b gateway.Batch) bool {
+	c := s.continuities[b.TopicPartition]
+	return b.Err == nil && c.phase != consuming && c.phase != probing
 }
 
 // skipReread continues if only the last record is unreadable, as during an outage of the bucket to
@@ -308,7 +320,9 @@ func (s *sinkSession) confirmDivergence(b *gateway.Batch) (keep bool, err error)
 func (s *sinkSession) truncatedError(p gateway.TopicPartition, offset int64) error {
 	offset = max(offset, s.continuities[p].Next)
 	place := ""
-	if end, err := s.epochEnd(p); err == nil && end >= 0 && end < offset {
+	if group := s.continuities[p].groupOffset; group != nil {
+		place = fmt.Sprintf(" (the group had offset %d)", *group)
+	} else if end, err := s.epochEnd(p); err == nil && end >= 0 && end < offset {
 		place = fmt.Sprintf(", from offset %d on (after a restore, possibly earlier)", end)
 	}
 	return s.haltPartition(p, "offset %d was past the end of the log, as after an unclean election "+

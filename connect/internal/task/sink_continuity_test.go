@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/evidence"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
 	"odradek/internal/testing/suite"
@@ -168,12 +169,45 @@ func TestWitnessBelongsToItsTopicAndOffset(t *testing.T) {
 	}
 }
 
-func TestCompactedLastRecordOfATarget(t *testing.T) {
-	target := connect.SinkOffset{LastOffset: 3, LastTime: time.UnixMilli('e').Add(-timestampSkewMax)}
-	for text, want := range map[string]bool{"abc.e": false, "abx.z": true, "xbc.e": false} {
-		s := (&scriptedLog{text: text}).session(nil, 1)
-		if got := suite.Must(s.hasNewerBeforeLast(target)); got != want {
-			t.Errorf("%s: got %t", text, got)
+// keeper is a sink whose target has a witness.
+type keeper struct {
+	connect.Sink
+	evidence.Keeper
+	witness string
+}
+
+func (k keeper) StoredWitness(connect.TopicPartition) string { return k.witness }
+
+func TestTargetAheadOfTheGroupIsComparedByItsWitness(t *testing.T) {
+	written := &scriptedLog{text: "axbc"} // with timestamps that are out of order
+	var read continuity
+	written.consume(&read, 0)
+	target := keeper{witness: written.session(&read, 4).Witness(connect.TopicPartition{}, 4)}
+	for text, want := range map[string]string{
+		"axbce": "e", "axb.e": "e", "axbde": "HALT", "ay..z": "HALT", "ax": "HALT",
+	} {
+		var group continuity
+		(&scriptedLog{text: "a"}).consume(&group, 0)
+		log := &scriptedLog{text: text, epochEnd: 5}
+		s := log.session(&group, 1)
+		s.writer = &writer{sink: target}
+		s.takeTargetWitnesses([]connect.SinkOffset{{Offset: 4}})
+		if got := log.consume(&group, 4); got != want {
+			t.Errorf("%s: got %q, want %q", text, got, want)
+		}
+	}
+}
+
+func TestRereadThatWaitsForOthersHasNotStalled(t *testing.T) {
+	log, waiting := &scriptedLog{text: "?"}, &continuity{phase: seeking}
+	s := log.session(waiting, 1)
+	other := gateway.TopicPartition{Partition: 1}
+	s.continuities[other] = &continuity{phase: seeking}
+	for range 2 * stallsMax {
+		log.now = log.now.Add(reviewInterval)
+		s.reviewStalls([]gateway.Batch{{TopicPartition: other}})
+		if waiting.phase != seeking {
+			t.Fatal("the reread was abandoned")
 		}
 	}
 }
@@ -191,5 +225,28 @@ func TestGapInTheReplayOfAnOldBackupCountsALoss(t *testing.T) {
 		if losses != want {
 			t.Errorf("%v: %d losses", age, losses)
 		}
+	}
+}
+
+// commitLog is a producer that records the number of offsets in each commit.
+type commitLog struct {
+	gateway.Producer
+	counts []int
+}
+
+func (l *commitLog) Commit(_ gateway.Generation, offsets []gateway.Offset) gateway.CommitResult {
+	l.counts = append(l.counts, len(offsets))
+	return gateway.CommitResult{Outcome: gateway.Committed}
+}
+
+func TestWitnessesOfManyPartitionsAreCommittedInParts(t *testing.T) {
+	const partitions = 4000
+	var commits commitLog
+	s := (&scriptedLog{}).session(&continuity{witness: witness{Next: 1}}, 1)
+	s.producer = &commits
+	s.groupMetadata = map[gateway.TopicPartition]string{}
+	suite.NoError(t, s.commitInParts(make([]gateway.Offset, partitions)))
+	if got := commits.counts; len(got) != 2 || got[0]+got[1] != partitions {
+		t.Errorf("got commits of %v offsets", got)
 	}
 }

@@ -4,15 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"odradek/connect"
 	"odradek/connect/internal/restored"
 	"odradek/internal/client/gateway"
 )
-
-// timestampSkewMax is how far the timestamps of adjacent records are expected to be out of order.
-const timestampSkewMax = time.Second
 
 // checkHistory halts a topic whose log no longer has the target's last record. A target is ahead of
 // the group after a crash, but also after a restore of the brokers' disks, which keeps the topic
@@ -25,8 +21,7 @@ func (s *sinkSession) checkHistory(chosen []connect.SinkOffset) error {
 		verified := max(group.Offset, restored.End(group))
 		// The offset after the last record is usually a marker.
 		if unseen := max(verified, o.LastOffset+2); !o.LastTime.IsZero() && unseen < o.Offset {
-			s.Task.Logger.Warn("the target has passed filtered records that the group has not; if the "+
-				"brokers' disks were restored, alter the offsets", "partition", p, "from", unseen)
+			s.warnIfUnwitnessed(o)
 		}
 		if !o.LastTime.IsZero() && verified <= o.LastOffset && o.LastOffset < o.Offset {
 			pending = append(pending, o)
@@ -85,29 +80,20 @@ func (s *sinkSession) checkLast(o connect.SinkOffset, b gateway.Batch) error {
 			return nil
 		}
 	case b.GapEnd > o.LastOffset:
-		if replaced, err := s.hasNewerBeforeLast(o); !replaced {
-			return err
-		}
+		s.warnIfUnwitnessed(o)
+		return nil
 	}
 	return s.haltPartition(b.TopicPartition, "the target's record of offset %d is not in the log, as "+
 		"after a restore of the cluster; the target may lack the topic's records from offset %d",
 		o.LastOffset, max(s.positions[s.index[b.TopicPartition]].Offset, 0))
 }
 
-// hasNewerBeforeLast reports whether the sink would skip a record that is newer than the target's
-// last one. That is the only evidence once compaction has removed the latter's offset.
-func (s *sinkSession) hasNewerBeforeLast(o connect.SinkOffset) (bool, error) {
+// warnIfUnwitnessed logs that a plugin or an older version has left nothing to compare.
+func (s *sinkSession) warnIfUnwitnessed(o connect.SinkOffset) {
 	p := gateway.TopicPartition(o.TopicPartition)
-	newer, err := s.gateway.OffsetsAt(
-		o.LastTime.Add(timestampSkewMax).UnixMilli(), []gateway.TopicPartition{p})
-	if err != nil {
-		return false, err
+	if s.continuities[p].Next < o.Offset {
+		s.Task.Logger.Warn("the target is ahead of the group, and its last offsets were filtered or "+
+			"compacted; if the brokers' disks were restored, alter the offsets",
+			"partition", p, "from", s.position(p))
 	}
-	if s.position(p) <= newer[0] && newer[0] < o.LastOffset {
-		return true, nil
-	}
-	s.Task.Logger.Warn("the target is ahead of the group, and compaction has removed its last "+
-		"record; if the brokers' disks were restored, alter the offsets",
-		"partition", p, "offset", o.Offset)
-	return false, nil
 }

@@ -43,7 +43,7 @@ func (s *sinkSession) commit(offsets []connect.SinkOffset) error {
 			next = append(next, s.groupOffset(i, o))
 		}
 	}
-	if err := s.commitToGroup(next); err != nil {
+	if err := s.commitInParts(next); err != nil {
 		return err
 	}
 	for _, o := range next {
@@ -62,9 +62,29 @@ func (s *sinkSession) commitToGroup(offsets []gateway.Offset) error {
 	if len(offsets) == 0 {
 		return nil
 	}
-	result := s.producer.Commit(s.group.generation, s.withMarks(s.withWitnesses(offsets)))
+	offsets = s.withMarks(s.withWitnesses(offsets))
+	s.noteGroupMetadata(offsets)
+	result := s.producer.Commit(s.group.generation, offsets)
 	s.group.current = s.group.current && result.Outcome != gateway.Fenced
 	return result.Err
+}
+
+// commitInParts splits a large commit, which Apache Kafka writes as one batch of at most 1 MiB.
+func (s *sinkSession) commitInParts(offsets []gateway.Offset) error {
+	const partBytesMax = 1_000_000
+	const overheadBytes = 400 // a witness, and the other fields of the brokers' record
+	var start, size int
+	for i, o := range offsets {
+		if size >= partBytesMax {
+			if err := s.commitToGroup(offsets[start:i]); err != nil {
+				return err
+			}
+			start = i
+			size = 0
+		}
+		size += overheadBytes + len(s.group.generation.Group) + len(o.Topic) + len(o.Metadata)
+	}
+	return s.commitToGroup(offsets[start:])
 }
 
 func (s *sinkSession) groupOffset(i int, o connect.SinkOffset) gateway.Offset {

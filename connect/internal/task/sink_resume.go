@@ -36,6 +36,7 @@ func (s *sinkSession) resume() error {
 		checked, err = s.checkRestored(chosen)
 	}
 	if err == nil {
+		s.takeTargetWitnesses(chosen)
 		err = s.checkHistory(chosen)
 	}
 	if err == nil {
@@ -130,6 +131,7 @@ func (s *sinkSession) fetchPositions() (err error) {
 	if s.committed, err = s.gateway.FetchOffsets(s.group.generation.Group, s.partitions); err != nil {
 		return err
 	}
+	s.noteGroupMetadata(s.committed)
 	if err := s.settleLosses(); err != nil {
 		return err
 	}

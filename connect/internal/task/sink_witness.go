@@ -86,6 +86,23 @@ func bindingOf(topicID [16]byte, offset int64) uint32 {
 	return crc32.ChecksumIEEE(binary.BigEndian.AppendUint64(topicID[:], uint64(offset)))
 }
 
+func (w witness) encode(topicID [16]byte, offset int64) []byte {
+	stored := storedWitness{witnessMagic, bindingOf(topicID, offset), w}
+	raw, _ := binary.Append(nil, binary.BigEndian, stored) // its size is fixed
+	return raw
+}
+
+// decodeWitness is the inverse of encode. The witness of another topic or offset becomes zero.
+func decodeWitness(raw []byte, topicID [16]byte, offset int64) (w witness, found bool) {
+	var stored storedWitness
+	_, err := binary.Decode(raw, binary.BigEndian, &stored)
+	found = err == nil && stored.Magic == witnessMagic
+	if found && stored.Binding == bindingOf(topicID, offset) {
+		w = stored.Witness
+	}
+	return w, found
+}
+
 // emptyStamp decodes like the absence of a stamp. It keeps a witness from being taken for one.
 func emptyStamp() string { return stamp{delivered: connect.NoOffset}.encode("") }
 
@@ -99,23 +116,17 @@ func (w witness) insert(topicID [16]byte, o gateway.Offset) (_ string, ok bool) 
 	if digits == "" {
 		digits = emptyStamp()
 	}
-	stored := storedWitness{witnessMagic, bindingOf(topicID, o.Offset), w}
-	raw, _ := binary.Append(nil, binary.BigEndian, stored) // its size is fixed
-	metadata += encodeDigits(raw) + digits
+	metadata += encodeDigits(w.encode(topicID, o.Offset)) + digits
 	return metadata, len(metadata)+4*markBytes <= metadataBytesMax
 }
 
 // cutWitness is the inverse of insert.
 func cutWitness(topicID [16]byte, o gateway.Offset) (w witness, stamped string) {
-	var stored storedWitness
 	_, witnessed := decodeStamp(o.Metadata)
-	metadata, raw := cutDigits(witnessed, binary.Size(stored))
-	_, err := binary.Decode(raw, binary.BigEndian, &stored)
-	if err != nil || stored.Magic != witnessMagic {
+	metadata, raw := cutDigits(witnessed, binary.Size(storedWitness{}))
+	w, found := decodeWitness(raw, topicID, o.Offset)
+	if !found {
 		return w, o.Metadata
-	}
-	if stored.Binding == bindingOf(topicID, o.Offset) {
-		w = stored.Witness
 	}
 	if digits := o.Metadata[len(witnessed):]; digits != emptyStamp() {
 		metadata += digits

@@ -2,11 +2,15 @@ package upgrade
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/base/wait"
 	"odradek/internal/testing/suite"
 )
 
@@ -31,5 +35,37 @@ func TestSinksAlternateBetweenVersions(t *testing.T) {
 		s.write()
 		s.verify()
 		s.stop(p)
+	}
+}
+
+func TestUncommittedAppendIsNotRepeatedByTheOtherVersion(t *testing.T) {
+	s, ctx := newSite(t), t.Context()
+	config, out := filepath.Join(s.dir, "dump.properties"), filepath.Join(s.dir, "out")
+	text := "name=dump\nconnector.class=file-sink\ntopics=lines\nfile=" + out
+	suite.NoError(t, os.WriteFile(config, []byte(text), 0o600))
+	producer := s.client(s.local)
+	appendWith := func(binary string) {
+		line := fmt.Sprint(len(s.written) + 1)
+		s.written = append(s.written, line)
+		record := &kgo.Record{Topic: "lines", Value: []byte(line)}
+		suite.NoError(t, producer.ProduceSync(ctx, record).FirstErr())
+		p := s.start(binary, "run", config)
+		suite.NoError(t, wait.For(ctx, pollInterval, timeout, func() error {
+			offsets, err := s.admin.FetchOffsets(ctx, "connect-dump")
+			if offsets["lines"][0].At <= record.Offset {
+				return fmt.Errorf("line %s is not committed: %v", line, err)
+			}
+			return nil
+		}))
+		s.stop(p)
+		suite.NoError(t, s.compare("file", suite.Must(os.ReadFile(out))))
+	}
+	appendWith(current)
+	for _, binaries := range [][2]string{{current, released}, {released, current}} {
+		before := suite.Must(s.admin.FetchOffsets(ctx, "connect-dump")).Offsets()
+		appendWith(binaries[0])
+		suite.NoError(t, wait.For(ctx, pollInterval, timeout, // as after a crash before the commit
+			func() error { return s.admin.CommitAllOffsets(ctx, "connect-dump", before) }))
+		appendWith(binaries[1])
 	}
 }

@@ -49,7 +49,7 @@ func (s *sink) mayLackReceipt(o connect.SinkOffset, j progress) bool {
 
 // translateProgress rewrites j, and reports whether it had an earlier ID of the topic.
 func (s *sink) translateProgress(o connect.SinkOffset, j *progress) bool {
-	r, ancestor, ok := translateReceipt(o, j.Token)
+	r, ancestor, ok := translateReceipt(o, j.receipt())
 	if ok {
 		j.Token = r.encode()
 		j.Offset, _ = s.task.TranslateOffset(o, ancestor, j.Offset)
@@ -77,12 +77,12 @@ func tokenPrefix(topicID [16]byte) string { return fmt.Sprintf("%x/", topicID) }
 // has a later one or an operator has chosen its offset.
 func recoverReceipt(o *connect.SinkOffset, j progress) bool {
 	altered := o.Offset >= 0 && o.Metadata == "" && !o.Initial && !restored.MayLackCommits(*o)
-	r := decodeReceipt(j.Token)
+	r := decodeReceipt(j.receipt())
 	later := decodeReceipt(o.Metadata).file.Sequence > r.file.Sequence
-	if altered || later || o.Metadata == j.Token {
+	if altered || later || o.Metadata == j.receipt() {
 		return false
 	}
 	o.Offset = max(r.first, r.written)
-	o.Metadata = j.Token
+	o.Metadata = j.receipt()
 	return true
 }

@@ -103,7 +103,7 @@ func (s *sink) readJournal() (err error) {
 func (e entry) byPartition() map[connect.TopicPartition]progress {
 	offsets := map[connect.TopicPartition]progress{}
 	for _, p := range e.Offsets {
-		p.Token = decodeReceipt(p.Token).token
+		p.Token = decodeReceipt(p.receipt()).token
 		offsets[p.partition()] = p
 	}
 	return offsets
@@ -193,6 +193,7 @@ func (s *sink) chooseOffsets(offsets []connect.SinkOffset) error {
 			p.receipt = receipt{token: topicID + rand.Text() + "/" + s.last.ID}
 		case j.Token == p.token && j.Offset >= p.written:
 			o.Offset, p.written, p.registered = max(o.Offset, j.Offset), j.Offset, true
+			p.witness = j.Witness
 			if p.timestamp = j.Timestamp; j.Timestamp != 0 {
 				o.LastOffset, o.LastTime = j.Offset-1, time.UnixMilli(j.Timestamp)
 			}

@@ -10,6 +10,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/file/internal/lines"
+	"odradek/connect/internal/evidence"
 )
 
 // bufferBytes is the size at which buffered lines are appended without waiting for Flush.
@@ -17,6 +18,7 @@ const bufferBytes = 4 << 20
 
 type sink struct {
 	task       *connect.Task
+	worker     evidence.Worker // may be nil
 	path       string
 	journal    journal
 	last       entry // the last completed append
@@ -29,6 +31,7 @@ type partition struct {
 	next       int64  // the offset after the last buffered record
 	timestamp  int64  // of that record; see progress
 	metadata   string // the last receipt that was committed
+	witness    string // the one that Resume has found
 	registered bool   // the group's offset metadata has the token and the first offset
 }
 
@@ -139,9 +142,11 @@ func (s *sink) offsets() []progress {
 	})
 	for name, p := range s.partitions {
 		if p.registered {
-			offsets = append(offsets, progress{name.Topic, name.Partition, p.next, p.metadata, p.timestamp})
+			offsets = append(offsets, progress{Topic: name.Topic, Partition: name.Partition,
+				Offset: p.next, Token: p.metadata, Timestamp: p.timestamp})
 		}
 	}
+	s.addEvidence(offsets)
 	return offsets
 }
 

@@ -56,6 +56,7 @@ func (f *fixture) tryRestart() error {
 	}, f.path)
 	suite.NoError(f, err)
 	f.sink = opened.(*sink)
+	f.sink.UseWorker(f)
 	offsets := []connect.SinkOffset{f.group}
 	err = f.sink.Resume(f.Context(), offsets)
 	f.resumed, f.next = offsets[0], max(offsets[0].Offset, 0)
@@ -288,11 +289,12 @@ func TestTaskMovesToVersion03AndBack(t *testing.T) {
 	f.commit()
 	f.writeUntil(2, "0\n1\n")
 	e, err := f.sink.journal.read(doneSlot)
-	if suite.NoError(f, err); e.Offsets[0].Token != f.group.Metadata {
-		t.Fatalf("version 0.3 would ignore %+v, since the group has %q", e, f.group.Metadata)
+	stored := f.GroupMetadata(f.group.TopicPartition)
+	if suite.NoError(f, err); e.Offsets[0].Token != stored {
+		t.Fatalf("version 0.3 would ignore %+v, since the group has %q", e, stored)
 	}
 	f.shell("echo 2 >>out")
-	offsets := []progress{{Offset: 3, Token: f.group.Metadata}}
+	offsets := []progress{{Offset: 3, Token: stored}}
 	suite.NoError(f, f.sink.journal.finish(entry{Offsets: offsets}))
 	f.restart()
 	f.writeUntil(4, "0\n1\n2\n3\n")
@@ -314,5 +316,28 @@ func TestResumeNamesTheLastRecord(t *testing.T) {
 		if f.restart(); f.resumed.LastOffset != 1 || f.resumed.LastTime.UnixMilli() != 101 {
 			t.Fatalf("got offset %d at %v", f.resumed.LastOffset, f.resumed.LastTime)
 		}
+	}
+}
+
+func (f *fixture) Witness(_ connect.TopicPartition, next int64) string { return fmt.Sprint(next) }
+
+func (f *fixture) GroupMetadata(connect.TopicPartition) string { return f.group.Metadata + "\n\t" }
+
+func TestJournalHasTheEvidenceOfAnUncommittedAppend(t *testing.T) {
+	f, p := newFixture(t), connect.TopicPartition{}
+	f.writeUntil(1, "0\n")
+	f.commit()
+	f.writeUntil(2, "0\n1\n")
+	f.restart()
+	if got := suite.Must(f.sink.journal.read(doneSlot)).Offsets[0].Token; got != f.GroupMetadata(p) {
+		t.Errorf("version 0.3 would repeat the append of %q", got)
+	}
+	if got := f.sink.StoredWitness(p); got != "2" {
+		t.Errorf("got the witness %q", got)
+	}
+	f.group = connect.SinkOffset{Offset: 2}
+	f.restart()
+	if got := f.sink.StoredWitness(p); got != "" {
+		t.Errorf("an altered offset has the witness %q", got)
 	}
 }

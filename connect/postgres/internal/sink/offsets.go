@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect"
+	"odradek/connect/internal/evidence"
 )
 
 const (
@@ -33,11 +34,14 @@ type progress struct {
 	replaying bool
 	// adopted means that earlier records were consumed, but no route shows where they went.
 	adopted bool
+	// witness is the one that Resume has found.
+	witness string
 }
 
 // offsetStore tracks the rows of the offsets table for one assignment.
 type offsetStore struct {
 	*session
+	worker evidence.Worker // may be nil
 	stored map[connect.TopicPartition]*progress
 	// rewound means that a stored offset was moved back, and the worker's positions are invalid.
 	rewound bool
@@ -180,8 +184,8 @@ func alterOffsets(ctx context.Context, task *connect.Task, offsets []connect.Sin
 		batch.ExecParams(setOffset, row, nil, nil, nil)
 		batch.ExecParams("DELETE FROM "+routesTable+" WHERE (connector, topic) = ($1, $2) "+
 			"AND (partition = $3 OR topic_id <> $4)", row[:4], nil, nil, nil)
-		batch.ExecParams("DELETE FROM "+lastRecordsTable+
-			" WHERE (connector, topic, partition) = ($1, $2, $3)", row[:3], nil, nil, nil)
+		batch.ExecParams("DELETE FROM "+lastRecordsTable+" WHERE (connector, topic) = ($1, $2) "+
+			"AND (partition = $3 OR partition = -1 - $3)", row[:3], nil, nil, nil)
 	}
 	return s.conn.ExecBatch(ctx, &batch).Close()
 }

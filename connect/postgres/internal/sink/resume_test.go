@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/connect"
+	"odradek/connect/internal/evidence"
 	"odradek/internal/testing/suite"
 )
 
@@ -106,6 +107,25 @@ func TestResumeNamesTheLastRecordUntilOffsetsAreAltered(t *testing.T) {
 			t.Fatalf("got offset %d at %v", got[0].LastOffset, got[0].LastTime)
 		}
 		suite.NoError(d, alterOffsets(t.Context(), s.sink.task, got))
+	}
+}
+
+type offsetWitness struct{ evidence.Worker }
+
+func (offsetWitness) Witness(_ connect.TopicPartition, next int64) string { return toJSON(next) }
+
+func TestWitnessCoversFilteredRecordsUntilOffsetsAreAltered(t *testing.T) {
+	s := newDatabase(t, simpleTable).open(replicate)
+	s.sink.UseWorker(offsetWitness{})
+	s.write(flat(1, "{}"))
+	s.next = 5
+	suite.NoError(t, s.checkpoint())
+	for _, want := range []string{"5", ""} {
+		s = suite.Must(s.restart())
+		if got := s.sink.StoredWitness(partition); got != want {
+			t.Fatalf("got %q, want %q", got, want)
+		}
+		suite.NoError(t, alterOffsets(t.Context(), s.sink.task, []connect.SinkOffset{s.group}))
 	}
 }
 

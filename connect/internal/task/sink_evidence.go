@@ -1,0 +1,48 @@
+package task
+
+import (
+	"encoding/base64"
+
+	"odradek/connect"
+	"odradek/connect/internal/evidence"
+	"odradek/internal/client/gateway"
+)
+
+// The sink's thread may read the session, because the loop waits for each call, or ends.
+
+// Witness implements evidence.Worker.
+func (s *sinkSession) Witness(partition connect.TopicPartition, next int64) string {
+	p := gateway.TopicPartition(partition)
+	raw := s.continuities[p].encode(s.positions[s.index[p]].TopicID, next)
+	return base64.RawStdEncoding.EncodeToString(raw)
+}
+
+// GroupMetadata implements evidence.Worker.
+func (s *sinkSession) GroupMetadata(p connect.TopicPartition) string {
+	return s.groupMetadata[gateway.TopicPartition(p)]
+}
+
+func (s *sinkSession) noteGroupMetadata(stored []gateway.Offset) {
+	for _, o := range stored {
+		s.groupMetadata[o.TopicPartition] = o.Metadata
+	}
+}
+
+// takeTargetWitnesses prefers the witnesses of a target that is ahead of the group.
+func (s *sinkSession) takeTargetWitnesses(chosen []connect.SinkOffset) {
+	keeper, ok := s.writer.sink.(evidence.Keeper)
+	if !ok {
+		return
+	}
+	for _, o := range chosen {
+		p := gateway.TopicPartition(o.TopicPartition)
+		c := s.continuities[p]
+		// Text that cannot be decoded gives the zero witness.
+		raw, _ := base64.RawStdEncoding.DecodeString(keeper.StoredWitness(o.TopicPartition))
+		w, _ := decodeWitness(raw, o.TopicID, o.Offset)
+		if o.Offset > s.position(p) && w.Next > c.Next {
+			c.witness = w
+			c.groupOffset = new(max(s.position(p), 0))
+		}
+	}
+}
