@@ -23,7 +23,7 @@ func (d Definition) Format() Type {
 type Version struct {
 	Subject string `json:"subject,omitempty"`
 	Version int    `json:"version,omitempty"`
-	ID      int    `json:"id,omitempty"`
+	ID      int    `json:"id"` // early releases of Confluent's registry began at 0
 	GUID    string `json:"guid,omitempty"`
 	Definition
 }

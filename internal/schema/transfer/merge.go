@@ -28,11 +28,16 @@ func (s *Snapshot) Merge(ctx context.Context, c *client.Client) error {
 			referenced[target] = true
 		}
 	}
+	shared := map[client.Place]bool{}
 	for at, v := range present {
-		diverged[at.Subject] = diverged[at.Subject] || ids[at] != v.ID
+		if id, exported := ids[at]; exported && id == v.ID {
+			shared[at] = true
+		} else {
+			diverged[at.Subject] = true
+		}
 	}
 	for i, v := range s.Versions {
-		if at := placeOf(v); diverged[v.Subject] && present[at].ID != v.ID && !referenced[at] {
+		if at := placeOf(v); diverged[v.Subject] && !shared[at] && !referenced[at] {
 			s.Versions[i].Version.Version += (highest[v.Subject]/mergeStep + 1) * mergeStep
 			s.Versions[i].Deleted = true
 		}

@@ -107,7 +107,7 @@ func listScopes(ctx context.Context, c *client.Client, subjects []string) ([]str
 func (s *Snapshot) readHighestIDs(ctx context.Context, c *client.Client) error {
 	highest := map[string]schema.Version{}
 	for _, v := range s.Versions {
-		if in := contextOf(v.Subject); v.ID > highest[in].ID {
+		if in := contextOf(v.Subject); v.ID >= highest[in].ID {
 			highest[in] = v.Version
 		}
 	}
@@ -200,6 +200,13 @@ func Parse(text string) (*Snapshot, error) {
 	} else if s.Format != formatName {
 		return nil, fmt.Errorf(`it is not an export: "format" must be %q`, formatName)
 	}
+	var stated struct{ Versions []struct{ ID *int } }
+	_ = json.Unmarshal([]byte(text), &stated) // it is a part of s
+	for i, v := range stated.Versions {
+		if v.ID == nil {
+			s.Versions[i].ID = -1 // 0 is valid
+		}
+	}
 	_, err := s.index()
 	return &s, err
 }
@@ -258,7 +265,7 @@ func idOf(v client.Revision) schemaID { return schemaID{contextOf(v.Subject), v.
 func (s *Snapshot) index() (index, error) {
 	x, ids := index{}, map[schemaID]client.Revision{}
 	for i, v := range s.Versions {
-		if v.Subject == "" || v.Version.Version <= 0 || v.ID <= 0 || strings.TrimSpace(v.Text) == "" {
+		if v.Subject == "" || v.Version.Version <= 0 || v.ID < 0 || strings.TrimSpace(v.Text) == "" {
 			return nil, fmt.Errorf("entry %d of the versions lacks a subject, version, ID or schema", i+1)
 		} else if x[placeOf(v)] != nil {
 			return nil, fmt.Errorf("%s occurs twice", placeOf(v))

@@ -217,14 +217,14 @@ func TestParseRejects(t *testing.T) {
 }
 
 // inherited has what other registries leave: texts that we cannot parse, references to deleted and
-// lost versions, one ID with different metadata, an erased highest ID and an alias.
+// lost versions, one ID with different metadata, the ID 0, an erased highest ID and an alias.
 const inherited = `{"format": "odradek-schemas-1",
 "scopes": [
 	{"scope": "", "config": {"compatibilityLevel": "FULL"}, "mode": "READWRITE", "highestId": 40},
 	{"scope": "a"}, {"scope": "b"},
 	{"scope": "alias", "config": {"alias": "a", "compatibilityLevel": "FULL"}}],
 "versions": [
-	{"subject": "a", "version": 1, "id": 1, "schemaType": "PROTOBUF", "schema": "message {"},
+	{"subject": "a", "version": 1, "id": 0, "schemaType": "PROTOBUF", "schema": "message {"},
 	{"subject": "a", "version": 2, "id": 2, "schemaType": "XML", "schema": "<a/>", "deleted": true},
 	{"subject": "a", "version": 3, "id": 3, "schema": "{'type': 'int'}", "ruleSet": {"x": [{}]}},
 	{"subject": "b", "version": 1, "id": 3, "schema": "{'type': 'int'}"},

@@ -48,9 +48,7 @@ func getByID(q *request) (any, error) {
 		return nil, err
 	}
 	body := q.present(v)
-	if body.Deleted = false; !q.acceptsNewFields() {
-		body.Version = schema.Version{Definition: body.Definition}
-	}
+	body.Deleted = false
 	if q.flag("fetchMaxId") {
 		s, err := q.registry.Current(q.ctx)
 		if err != nil {
@@ -59,7 +57,13 @@ func getByID(q *request) (any, error) {
 		context, _ := schema.SplitSubject(v.Subject)
 		body.MaxID = s.HighestID(context)
 	}
-	return body, nil
+	if q.acceptsNewFields() {
+		return body, nil
+	}
+	return struct {
+		schema.Definition
+		MaxID int `json:"maxId,omitempty"`
+	}{body.Definition, body.MaxID}, nil
 }
 
 func getTextByID(q *request) (any, error) { return q.textResponse(q.byID()) }

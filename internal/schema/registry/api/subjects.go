@@ -130,6 +130,7 @@ var inlineTags = regexp.MustCompile(`"confluent:tags"|confluent\.\w+_meta\)[^;]*
 
 // submitted returns the body, and the snapshot in which its references were authorized.
 func (q *request) submitted() (body submission, s *state.State, err error) {
+	body.ID = -1 // absent
 	if err := q.decode(&body); err != nil {
 		return body, nil, err
 	}
@@ -141,7 +142,7 @@ func (q *request) submitted() (body submission, s *state.State, err error) {
 		return body, nil, err
 	}
 	err = q.requireReferences(s, q.subject, body.Definition)
-	if hasCode(err, state.CodeInvalidSchema) && body.ID > 0 {
+	if hasCode(err, state.CodeInvalidSchema) && body.ID >= 0 {
 		if mode, _ := s.Mode(q.subject, true); mode == state.Import {
 			err = nil // the source can have lost a reference
 		}

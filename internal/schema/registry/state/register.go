@@ -14,8 +14,9 @@ type Registration struct {
 	Subject string
 	schema.Definition
 	Normalize bool
-	// ID requires the mode Import, and is otherwise below 1. In other modes, Version is 0, the next
-	// version, or schema.Latest, which adds a version unless the latest one has the definition.
+	// ID requires the mode Import, and is otherwise below 1. Some clients send 0 for none, so that ID
+	// also needs a Version. In other modes, Version is 0, the next version, or schema.Latest, which
+	// adds a version unless the latest one has the definition.
 	ID, Version int
 }
 
@@ -131,7 +132,7 @@ func (s *State) parseNew(c *candidate) error {
 // imported returns the entry with the client's ID, without a compatibility check. It keeps the text
 // as it is, and thus the GUID, even if only other parsers accept it or its references are gone.
 func (s *State) imported(c *candidate, r Registration) (*entry, error) {
-	if r.ID < 1 {
+	if r.ID < 0 || (r.ID == 0 && r.Version < 1) {
 		return nil, Errorf(CodeNotPermitted, "Subject %s is in import mode; send the schema's ID, or "+
 			"set the mode to READWRITE", c.subject)
 	}
