@@ -3,15 +3,19 @@ package transfer
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 )
 
-// Select reduces the snapshot to one context, which becomes its default context.
+// Select reduces the snapshot to one context, which becomes its default context. Its config
+// includes what it has inherited from the registry, such as default rules.
 func (s *Snapshot) Select(context string) error {
 	scope := schema.JoinSubject(context, "")
+	config := client.Settings{}
+	maps.Copy(config, s.Scopes[0].Config)
 	s.Scopes = slices.DeleteFunc(s.Scopes,
 		func(other Scope) bool { return contextOf(other.Name) != scope })
 	if len(s.Scopes) == 0 {
@@ -24,6 +28,8 @@ func (s *Snapshot) Select(context string) error {
 	if _, err := s.index(); err != nil {
 		return fmt.Errorf("context %s depends on another: %w", context, err)
 	}
+	maps.Copy(config, s.Scopes[0].Config)
+	s.Scopes[0].Config = config
 	s.Scopes[0].Mode = cmp.Or(s.Scopes[0].Mode, client.ModeReadWrite)
 	s.rename(schema.DefaultContext)
 	return nil

@@ -254,3 +254,14 @@ func TestInheritedSchemasSurviveACopy(t *testing.T) {
 		t.Errorf("a lost reference gets another target: %v", err)
 	}
 }
+
+func TestSelectedContextKeepsItsInheritedConfig(t *testing.T) {
+	s := Snapshot{Scopes: []Scope{
+		{Config: client.Settings{"overrideRuleSet": []byte("1"), "normalize": []byte("2")}},
+		{Name: ":.eu:", Config: client.Settings{"normalize": []byte("3")}}}}
+	err := s.Select(".eu")
+	got := fmt.Sprintf("%s", s.Scopes[0].Config)
+	if err != nil || got != "map[normalize:3 overrideRuleSet:1]" {
+		t.Errorf("got %s, %v", got, err)
+	}
+}
