@@ -62,6 +62,9 @@ func (t Terms) withVersion(version string) Terms {
 	return t
 }
 
+// SameRules reports whether two terms have equal rule sets.
+func (t Terms) SameRules(other Terms) bool { return t.rules == other.rules }
+
 // Numbered reports whether the metadata has the version property.
 func (t Terms) Numbered() bool { return t.version != "" }
 

@@ -172,3 +172,32 @@ func TestInlinedReferences(t *testing.T) {
 	l.fails(CodeSchemaNotFound)(l.Lookup("s", inlined("1", `1,"doc":"x"`), false, false))
 	l.fails(CodeInvalidSchema)(l.Lookup("s", avro(`["null","F"]`), false, false))
 }
+
+func TestKeyKeepsItsID(t *testing.T) {
+	l := newTopic(t)
+	l.add("a-key", avro(`"int"`))
+	l.add("b-key", annotated(`"int"`, `{"properties":{"a":"1"}}`, ""))
+	l.add("b-key", annotated(`"long"`, `{"properties":{"a":"2"}}`, ""))
+	suite.NoError(t, l.set("", fieldDefaultMetadata, `{"properties":{"b":"1"}}`))
+	l.equal(l.add("a-key", avro(`"int"`)).ID, "1")
+	l.equal(l.add("b-key", avro(`"int"`)).ID, "2")
+	l.equal(terms(l.add("a-key", avro(`"long"`))), `2{"b":"1"}`)
+}
+
+func TestVersionOfRelease04KeepsItsID(t *testing.T) {
+	for subject, afterNewRule := range map[string]string{"s-key": "2", "s": "4"} {
+		l := newTopic(t)
+		suite.NoError(t, l.set("", fieldLevel, `"NONE"`))
+		l.add(subject, avro(`"int"`))
+		e := &entry{subject: subject, version: 2, id: 2,
+			content: newContent(subject, annotated(`"int"`, `{"properties":{"a":"1"}}`, ""))}
+		e.guid = e.jsonSum
+		e.hasGUID = true
+		l.append(l.put(e.key(), e.value())...)
+		l.add(subject, annotated(`"long"`, `{"properties":{"a":"2"}}`, ""))
+		l.equal(l.add(subject, avro(`"int"`)).ID, "2")
+		l.equal(value(l.Lookup(subject, avro(`"int"`), false, false)).ID, "2")
+		suite.NoError(t, l.set("", fieldOverrideRules, rules("mask=x")))
+		l.equal(l.add(subject, avro(`"int"`)).ID, afterNewRule)
+	}
+}
