@@ -5,7 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
+	"strings"
 
 	"odradek/internal/schema"
 )
@@ -43,10 +45,33 @@ func check(v schema.Version, when string, exempt func(rule object) bool, phases 
 		if rule["disabled"] == true || rule["kind"] == "CONDITION" || exempt(rule) {
 			continue
 		}
+		if selectsNoField(rule, v.Definition) {
+			continue
+		}
 		return fmt.Errorf("the rule %.100q of schema %d transforms values %s, and %w",
 			text(rule["name"]), v.ID, when, ErrRule)
 	}
 	return nil
+}
+
+var (
+	plainTag = regexp.MustCompile(`^[\w.-]+$`)
+	// disguise matches the other ways to spell a plain tag: escapes, and Protobuf's adjacent strings.
+	disguise = regexp.MustCompile(`\\[uUxX0-7]|[\w.-]["']\s*["']`)
+)
+
+// selectsNoField reports whether a rule is for fields with tags that a definition does not mention.
+// A registry's default rules reach many such schemas.
+func selectsNoField(rule object, d schema.Definition) bool {
+	tags := listIn(rule, "tags")
+	forFields := rule["type"] == "CEL_FIELD" || rule["type"] == "ENCRYPT"
+	if !forFields || len(tags) == 0 || len(d.References) > 0 {
+		return false
+	}
+	source := d.Text + string(d.Metadata)
+	return !disguise.MatchString(source) && !slices.ContainsFunc(tags, func(tag any) bool {
+		return !plainTag.MatchString(text(tag)) || strings.Contains(source, text(tag))
+	})
 }
 
 // Validate rejects a rule set in which clients would not find the rules that it was meant to have.
