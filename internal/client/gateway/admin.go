@@ -37,7 +37,7 @@ type Admin interface {
 	// ListOffsets returns each partition's offset at the given boundary, such as the high watermark.
 	ListOffsets(boundary Boundary, partitions []TopicPartition) ([]int64, error)
 	// ConfirmEnd returns a last stable offset that covers all that any client could read before the
-	// call. ListOffsets can return that of a deposed leader. All live replicas must respond.
+	// call. ListOffsets can return that of a deposed leader. Enough replicas must respond.
 	ConfirmEnd(p TopicPartition) (End, error)
 	// OffsetsAt returns each partition's first offset whose timestamp is at least timestampMillis,
 	// or its last stable offset if there is no such offset before it.

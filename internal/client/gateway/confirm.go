@@ -3,6 +3,7 @@ package gateway
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,6 +23,7 @@ type Send func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Resp
 // A deposed leader does not know its successor, but the successor knows its own epoch before it
 // acknowledges a write. It comes from the ISR, so the old leader lists it as a live replica. The
 // highest epoch that those replicas report is therefore that of every acknowledged write, or later.
+// Each replica that has a write knows its epoch, so fewer than min.insync.replicas can be silent.
 func ConfirmEnd(p TopicPartition, send Send) (End, error) {
 	newest, err := describeLeader(p, nil, send)
 	if err != nil || newest == nil {
@@ -31,17 +33,24 @@ func ConfirmEnd(p TopicPartition, send Send) (End, error) {
 	if len(newest.brokers) == 1 && len(newest.Replicas) == 1 {
 		replicas = nil // it has just responded
 	}
+	var responded []int32
+	var silence error
 	for i := 0; i < len(replicas); i++ {
 		view, err := describeLeader(p, &replicas[i], send)
 		switch {
 		case err != nil:
-			return End{}, fmt.Errorf("%s: replica %d: %w", p, replicas[i].NodeID, err)
+			silence = fmt.Errorf("%s: replica %d: %w", p, replicas[i].NodeID, err)
+			continue
 		case view == nil || view.topicID != newest.topicID:
 			return End{}, fmt.Errorf("%s: the replicas disagree on the topic ID", p)
 		case view.LeaderEpoch >= newest.LeaderEpoch:
 			newest = view
 			replicas = view.liveReplicas(replicas)
 		}
+		responded = append(responded, replicas[i].NodeID)
+	}
+	if silence != nil && !newest.overlapsEveryWrite(p, responded, send) {
+		return End{}, silence
 	}
 	offset, err := newest.lastStableOffset(p, send)
 	if err != nil {
@@ -99,6 +108,33 @@ func (v *leaderView) liveReplicas(known brokerList) brokerList {
 		}
 	}
 	return known
+}
+
+// overlapsEveryWrite reports whether the brokers include the leader, and the other replicas are too
+// few to acknowledge a write.
+func (v *leaderView) overlapsEveryWrite(p TopicPartition, brokers []int32, send Send) bool {
+	const name = "min.insync.replicas"
+	if !slices.Contains(brokers, v.Leader) {
+		return false
+	}
+	resources := []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic,
+		ResourceName: p.Topic, ConfigNames: []string{name}}}
+	response, err := send(v.brokers.find(v.Leader),
+		&kmsg.DescribeConfigsRequest{Version: 4, Resources: resources})
+	if err != nil {
+		return false
+	}
+	others := slices.DeleteFunc(slices.Clone(v.Replicas),
+		func(id int32) bool { return slices.Contains(brokers, id) })
+	for _, resource := range response.(*kmsg.DescribeConfigsResponse).Resources {
+		for _, config := range resource.Configs {
+			if config.Name == name && config.Value != nil {
+				required, err := strconv.Atoi(*config.Value)
+				return err == nil && len(others) < required
+			}
+		}
+	}
+	return false
 }
 
 func (v *leaderView) lastStableOffset(p TopicPartition, send Send) (int64, error) {

@@ -12,13 +12,17 @@ func TestConfirmEnd(t *testing.T) {
 	const unreachable = 0
 	for _, c := range []struct {
 		name   string
+		isrMin string
 		epochs []int32 // the latest that each broker knows
 		want   int64   // 0 for an error
 	}{
-		{"no failover", []int32{1, 1, 1}, 10},
-		{"only the successor knows", []int32{1, 1, 3}, 30},
-		{"a follower lags", []int32{2, 2, 1}, 20},
-		{"a possible successor is unreachable", []int32{1, 1, unreachable}, 0},
+		{"no failover", "1", []int32{1, 1, 1}, 10},
+		{"only the successor knows", "1", []int32{1, 1, 3}, 30},
+		{"a follower lags", "1", []int32{2, 2, 1}, 20},
+		{"a possible successor is unreachable", "1", []int32{1, 1, unreachable}, 0},
+		{"it cannot write alone", "2", []int32{1, 1, unreachable}, 10},
+		{"its follower knows", "2", []int32{1, 3, unreachable}, 0},
+		{"two can write", "2", []int32{1, unreachable, unreachable}, 0},
 	} {
 		send := func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Response, error) {
 			brokers := brokerList{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}}
@@ -28,6 +32,12 @@ func TestConfirmEnd(t *testing.T) {
 			epoch := c.epochs[to.NodeID-1]
 			if epoch == unreachable {
 				return nil, errors.New("timed out")
+			}
+			if request.Key() == kmsg.DescribeConfigs.Int16() {
+				configs := []kmsg.DescribeConfigsResponseResourceConfig{
+					{Name: "min.insync.replicas", Value: &c.isrMin}}
+				return &kmsg.DescribeConfigsResponse{
+					Resources: []kmsg.DescribeConfigsResponseResource{{Configs: configs}}}, nil
 			}
 			if request.Key() == kmsg.ListOffsets.Int16() {
 				ends := []kmsg.ListOffsetsResponseTopicPartition{{Offset: 10 * int64(to.NodeID)}}
