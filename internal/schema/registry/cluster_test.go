@@ -14,6 +14,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/gateway/franz"
@@ -486,4 +487,51 @@ func TestRestoreWithoutASurvivor(t *testing.T) {
 	if fmt.Sprint(ids[:6]) != "[1 2 3 4 500 501]" || len(distinct) != 10 || ids[9] != ids[8]+1 {
 		t.Errorf("the IDs are %v", ids)
 	}
+}
+
+func TestNodeAndItsCopyStopSkippingIDs(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	var instances []*Registry
+	for _, files := range []string{"original", "copy"} {
+		origin := func() state.Origin { return state.Origin{Directory: "d", Copy: files} }
+		r := suite.Must(Open(Config{Connect: s.connect, timeout: s.timeout, Origin: origin}))
+		defer r.Close()
+		instances = append(instances, r)
+	}
+	var ids []int
+	for n := range 6 {
+		ids = append(ids, s.register(instances[n%2], "a", n))
+	}
+	if ids[5] != ids[4]+1 {
+		t.Errorf("the IDs are %v", ids)
+	}
+}
+
+func TestReadsWithAnUnreachableFollower(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, nodetest.Nodes(3))
+	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(s.Addrs()...)))
+	defer client.Close()
+	admin := kadm.NewClient(client)
+	configs := map[string]*string{"min.insync.replicas": new("2")}
+	suite.Must(admin.CreateTopic(t.Context(), 1, 3, configs, "t"))
+	suite.Eventually(t, time.Minute, func() error {
+		metadata := suite.Must(admin.Metadata(t.Context(), "t"))
+		follower := metadata.Topics["t"].Partitions[0].Leader%3 + 1
+		end, err := gateway.ConfirmEnd(gateway.TopicPartition{Topic: "t"},
+			func(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.Response, error) {
+				switch {
+				case to == nil:
+					return client.Request(t.Context(), q)
+				case to.NodeID == follower:
+					return nil, errors.New("unreachable")
+				}
+				return client.Broker(int(to.NodeID)).Request(t.Context(), q)
+			})
+		if end.Offset != 0 {
+			return errors.New("the topic is unknown")
+		}
+		return err
+	})
 }

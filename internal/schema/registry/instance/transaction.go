@@ -55,6 +55,7 @@ func (t *transaction) attempt() error {
 	if result.Outcome != gateway.Committed {
 		return result.Err
 	}
+	t.adoptedIn = start.load
 	_, err = t.readTo(start, ends) // once this instance can read the commit, every instance can
 	t.committed = t.gateway.Now()
 	return err
@@ -145,7 +146,7 @@ func (t *transaction) decide(start *Snapshot) (records [topicCount][]state.Recor
 		t.config.Logger.Info("skipping the IDs that a restore may have lost")
 		add(skips)
 	}
-	adoption, copied := draft.Adopt(t.config.Origin())
+	adoption, copied := draft.Adopt(t.origin(start))
 	if copied {
 		t.config.Logger.Warn("the node's files are a copy, so the registry skips the IDs that the " +
 			"original may have assigned; if the copy lacks schemas, " + lossRemedy)

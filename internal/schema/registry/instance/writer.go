@@ -43,9 +43,10 @@ type Writer struct {
 	setup     time.Duration
 	committed time.Time
 
-	idleAt   *Snapshot // at the previous call of Maintain
-	checked  bool
-	reported []state.Floor // the last loss that was logged
+	idleAt    *Snapshot // at the previous call of Maintain
+	checked   bool
+	reported  []state.Floor // the last loss that was logged
+	adoptedIn int           // the load of the last commit, which has noted Config.Origin
 }
 
 // NewWriter returns a writer without sending a request.
@@ -109,7 +110,7 @@ func (w *Writer) Maintain(s *Snapshot) error {
 	w.Close()
 	previous := w.idleAt
 	w.idleAt = s
-	if s != nil && (s.remembersMore() || w.knowsMore(s.State)) {
+	if s != nil && (s.remembersMore() || w.knowsMore(s)) {
 		return w.saveFloors(s)
 	} else if s == nil || previous == nil || previous.load != s.load || previous.next != s.next {
 		return nil
@@ -128,9 +129,18 @@ func (w *Writer) Maintain(s *Snapshot) error {
 
 // knowsMore reports whether the config has evidence of a restore, or the means to detect one, that
 // the state lacks. An unused topic stays empty, so that another registry's can be copied into it.
-func (w *Writer) knowsMore(s *state.State) bool {
-	newOrigin := s.Len() > 0 && !s.Knows(w.config.Origin())
-	return newOrigin || len(s.SkipBelow(w.config.IDMin)) > 0
+func (w *Writer) knowsMore(s *Snapshot) bool {
+	newOrigin := s.State.Len() > 0 && !s.State.Knows(w.origin(s))
+	return newOrigin || len(s.State.SkipBelow(w.config.IDMin)) > 0
+}
+
+// origin returns Config.Origin until the topic has had it. If a node and its copy both run, they
+// would otherwise replace each other's origin until they have skipped all IDs.
+func (w *Writer) origin(s *Snapshot) state.Origin {
+	if w.adoptedIn == s.load {
+		return state.Origin{}
+	}
+	return w.config.Origin()
 }
 
 // saveFloors commits a transaction without a change. Every transaction records the floors, and

@@ -7,6 +7,7 @@ import "hash/crc32"
 type Origin struct {
 	Directory string // is the same in a copy of the files
 	Copy      string // differs between copies
+	Copied    bool   // the files themselves show that they are a copy
 }
 
 // Knows reports whether the state has recorded an origin.
@@ -16,12 +17,15 @@ func (s *State) Knows(o Origin) bool {
 }
 
 // Adopt returns the records that note an origin. If the state has another copy of its directory,
-// they also skip the IDs which that copy may have assigned since.
+// they also skip the IDs which that copy may have assigned since. Release 0.4 noted no origin,
+// so its schemas depend on Origin.Copied.
 func (s *State) Adopt(o Origin) (records []Record, skipped bool) {
 	if s.Knows(o) {
 		return nil, false
 	}
-	if _, skipped = s.origins.get(o.Directory); skipped {
+	_, noted := s.origins.get(o.Directory)
+	skipped = noted || (o.Copied && s.Len() > 0)
+	if skipped {
 		// Several restores of one backup reach the same block, so each starts elsewhere in it.
 		start := crc32.ChecksumIEEE([]byte(o.Copy)) % (idBlock / 4)
 		records = s.raiseFloors(s.restored.Restores,

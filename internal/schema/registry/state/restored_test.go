@@ -51,3 +51,15 @@ func TestNoIDIsReusedAfterRestores(t *testing.T) {
 		}
 	})
 }
+
+func TestCopyWithoutANotedOrigin(t *testing.T) {
+	l := newTopic(t)
+	skips := func(copied bool) bool {
+		_, skipped := l.Adopt(Origin{Directory: "d", Copy: "c", Copied: copied})
+		return skipped
+	}
+	l.equal(skips(true), "false")
+	l.add("s", avro(`"int"`))
+	l.equal(skips(false), "false")
+	l.equal(skips(true), "true")
+}

@@ -1,17 +1,17 @@
 package registry
 
 import (
-	"fmt"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
 
-// birthTime returns when a file was created, or "" if the file system does not record that.
-func birthTime(path string) string {
+// birthTime returns when a file was created, or zero if the file system does not record that.
+func birthTime(path string) time.Time {
 	var stat unix.Statx_t
 	err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &stat)
 	if err != nil || stat.Mask&unix.STATX_BTIME == 0 {
-		return ""
+		return time.Time{}
 	}
-	return fmt.Sprintf("%d.%09d", stat.Btime.Sec, stat.Btime.Nsec)
+	return time.Unix(stat.Btime.Sec, int64(stat.Btime.Nsec))
 }

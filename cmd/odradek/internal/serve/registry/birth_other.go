@@ -2,5 +2,7 @@
 
 package registry
 
-// birthTime returns "", because other systems let a copy keep the birth time.
-func birthTime(string) string { return "" }
+import "time"
+
+// birthTime returns zero, because other systems let a copy keep the birth time.
+func birthTime(string) time.Time { return time.Time{} }

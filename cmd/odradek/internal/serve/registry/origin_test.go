@@ -2,7 +2,9 @@ package registry
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
@@ -10,7 +12,7 @@ import (
 
 func TestOriginChangesOnlyInACopy(t *testing.T) {
 	backup := t.TempDir()
-	if birthTime(backup) == "" {
+	if birthTime(backup).IsZero() {
 		t.Skip("the file system has no birth times")
 	}
 	cluster := nodetest.Start(t)
@@ -24,5 +26,10 @@ func TestOriginChangesOnlyInACopy(t *testing.T) {
 	copied := originOf(backup)
 	if copied.Directory != original.Directory || copied.Copy == original.Copy {
 		t.Errorf("a copy of %v is %v", original, copied)
+	}
+	kept := time.Now().Add(-time.Hour)
+	suite.NoError(t, os.Chtimes(filepath.Join(backup, "meta.properties"), kept, kept))
+	if dated := originOf(backup); original.Copied || !dated.Copied {
+		t.Errorf("a copy of %v with its modification times is %v", original, dated)
 	}
 }
