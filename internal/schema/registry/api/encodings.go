@@ -31,7 +31,7 @@ func (c *encodings) encode(body *versionBody) []byte {
 	if e := slot.Load(); e != nil && e.body.equal(body) {
 		return e.json
 	}
-	data, _ := json.Marshal(body) // the state has only valid JSON
+	data, _ := json.Marshal(body.fields()) // the state has only valid JSON
 	if data = append(data, '\n'); len(data) <= encodingBytesMax {
 		slot.Store(&encoding{body, data})
 	}

@@ -29,7 +29,7 @@ func TestEncodingsDistinguishEveryField(t *testing.T) {
 		func() { body.Text = strings.Repeat(" ", encodingBytesMax) },
 	} {
 		change()
-		want, _ := json.Marshal(body)
+		want, _ := json.Marshal(body.fields())
 		first, second := cache.encode(new(body)), cache.encode(new(body))
 		if string(first) != string(want)+"\n" || string(second) != string(first) {
 			t.Errorf("got %.200s and %.200s, want %.200s", first, second, want)

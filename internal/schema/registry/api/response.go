@@ -112,6 +112,17 @@ type versionBody struct {
 	MaxID   int  `json:"maxId,omitempty"`
 }
 
+// fields returns what to marshal. Older clients reject an ID in a body that has no subject.
+func (a *versionBody) fields() any {
+	if a.Subject != "" || a.ID != 0 {
+		return a
+	}
+	return struct {
+		*versionBody
+		ID int `json:"id,omitempty"`
+	}{versionBody: a}
+}
+
 // present returns a version with the fields that the client accepts.
 func (q *request) present(v state.Version) *versionBody {
 	if !q.acceptsNewFields() {

@@ -48,7 +48,9 @@ func getByID(q *request) (any, error) {
 		return nil, err
 	}
 	body := q.present(v)
-	body.Deleted = false
+	if body.Deleted = false; !q.acceptsNewFields() {
+		body.Version = schema.Version{Definition: body.Definition}
+	}
 	if q.flag("fetchMaxId") {
 		s, err := q.registry.Current(q.ctx)
 		if err != nil {
@@ -57,13 +59,7 @@ func getByID(q *request) (any, error) {
 		context, _ := schema.SplitSubject(v.Subject)
 		body.MaxID = s.HighestID(context)
 	}
-	if q.acceptsNewFields() {
-		return body, nil
-	}
-	return struct {
-		schema.Definition
-		MaxID int `json:"maxId,omitempty"`
-	}{body.Definition, body.MaxID}, nil
+	return body, nil
 }
 
 func getTextByID(q *request) (any, error) { return q.textResponse(q.byID()) }
