@@ -1,7 +1,6 @@
 package sink
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -42,8 +41,8 @@ type change struct {
 	// recordKey has the fields of the record's key, whatever primary.key.mode selects.
 	recordKey []cell
 	notes     exact.Notes
-	// unexcluded is a field of field.exclude.list that the record lacks, if any.
-	unexcluded string
+	// excluded and unexcluded are the fields of field.exclude.list that the record has and lacks.
+	excluded, unexcluded []string
 	// captured means that the record describes a change in a database, even if it was unwrapped.
 	captured bool
 	// regular means that the record's fields are the columns of a source table. With whole, no
@@ -151,33 +150,13 @@ func (c *change) parseValues(topic string, row data.Value, o *options) (err erro
 			c.values = append(c.values, cell{name: name, omitted: true})
 		}
 	}
-	for _, entry := range o.exclude {
-		prefix, field, qualified := strings.Cut(entry, ":")
-		if !qualified {
-			field = entry
-		}
-		applies := o.include == nil && (!qualified || prefix == topic)
-		if applies && !c.has(field) {
-			c.unexcluded = field
-		}
-	}
+	c.findExclusions(topic, o)
 	c.values = slices.DeleteFunc(c.values, func(v cell) bool {
 		return slices.ContainsFunc(c.key, func(k cell) bool { return k.name == v.name }) ||
 			listed(o.exclude, topic, v.name) || o.include != nil && !listed(o.include, topic, v.name)
 	})
 	o.reinterpret(c.values)
 	return nil
-}
-
-// checkExclusions must precede the creation of columns. After a typo or a rename, one of them would
-// be for the excluded data.
-func (c *change) checkExclusions(t *table) error {
-	if c.unexcluded == "" {
-		return nil
-	}
-	return fmt.Errorf("the record lacks the field %.80q of field.exclude.list, and may have its data "+
-		"under another name; correct the entry, write it as TOPIC:FIELD, or create the new columns of "+
-		"%s yourself", c.unexcluded, t.name)
 }
 
 // reinterpret applies replace.null.with.default and timestamp.fields.list.

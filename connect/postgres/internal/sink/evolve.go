@@ -21,7 +21,7 @@ var errNeedsDDLLock = errors.New("the transaction needs the DDL lock")
 func (w *writer) bind(ctx context.Context, r *route) error {
 	c, t := &w.change, r.table
 	if !t.exists() {
-		if err := c.checkExclusions(t); err != nil {
+		if err := w.checkExclusions(ctx, r); err != nil {
 			return err
 		}
 		if err := w.createTable(ctx, r); err != nil {
@@ -40,7 +40,7 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 		}
 	}
 	if len(missing) > 0 && w.evolve && !slices.ContainsFunc(c.key, unbound) {
-		if err := c.checkExclusions(t); err != nil {
+		if err := w.checkExclusions(ctx, r); err != nil {
 			return err
 		}
 		for _, v := range missing {
@@ -54,7 +54,8 @@ func (w *writer) bind(ctx context.Context, r *route) error {
 		return c.mismatch(fmt.Errorf("the table %s has no column %.80q; add it or, unless it is part "+
 			"of the key, set schema.evolution=basic or field.exclude.list", t.name, missing[0].name))
 	}
-	if newShape && w.updateHistory(r) || !r.saved {
+	noted := r.history.noteExclusions(c)
+	if newShape && w.updateHistory(r) || noted || !r.saved {
 		if err := w.save(ctx, r); err != nil {
 			return err
 		}

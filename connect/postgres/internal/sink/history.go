@@ -21,6 +21,8 @@ type history struct {
 	Endings endings              `json:",omitempty"`
 	// Relation is the OID of the table whose column numbers these have. A restore changes both.
 	Relation string `json:",omitempty"`
+	// Excluded has the fields of field.exclude.list that any record has had.
+	Excluded []string `json:",omitempty"`
 	// Replica means that truncating the table is a loss. Other tables are often staging tables.
 	Replica bool `json:",omitempty"`
 }
