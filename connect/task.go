@@ -40,6 +40,8 @@ type Task struct {
 	Reroutes bool
 	// Verbatim is set for a source that has no transforms, and whose converters pass bytes on.
 	Verbatim bool
+	// HidesFields is set for a source with a transform that masks or removes fields.
+	HidesFields bool
 	// IsOutbox, if set, reports whether a transform turns a source's rows for a topic into messages.
 	// Sending such a row again repeats its message.
 	IsOutbox func(topic string) bool

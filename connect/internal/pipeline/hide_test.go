@@ -1,6 +1,8 @@
 package pipeline
 
 import (
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
@@ -55,6 +57,55 @@ func TestHiddenKeyFieldIsNotInKeyHeaders(t *testing.T) {
 		_, err = spec.New().Decode(t.Context(), &r)
 		if err != nil || len(r.Headers) != 1 || string(r.Headers[0].Value) != want {
 			t.Errorf("%s: got %s, %v", use, r.Headers, err)
+		}
+	}
+}
+
+// topicValues is a Catalog and Samples.
+type topicValues map[string][]string
+
+func (v topicValues) Topics() []string { return slices.Sorted(maps.Keys(v)) }
+
+func (v topicValues) NeverHad(topic, _ string) bool { return v[topic] == nil }
+
+func (v topicValues) Read(topic string, _ *connect.Origin) (found []connect.Origin, _ error) {
+	for _, value := range v[topic] {
+		found = append(found, connect.Origin{Value: []byte(value)})
+	}
+	return found, nil
+}
+
+func TestRecordMayLackAFieldIfTypoAndRenameAreRuledOut(t *testing.T) {
+	topics := topicValues{"users": {`{`, `{"id":1,"card":"x","more":{}}`}, "staff": {`{"card":"x"}`}}
+	for _, c := range []struct {
+		field, topic, value  string
+		bySamples, byCatalog bool
+	}{
+		{"card", "orders", `{"total":1}`, true, true},
+		{"card", "orders", `{"Card":"x"}`, false, false},
+		{"card", "users", `{"id":2,"pan":null}`, true, false},
+		{"card", "users", `{"id":2,"pan":"x"}`, false, false},
+		{"card", "users", `{"more":[{"card":"x"}]}`, false, false},
+		{"crad", "users", `{"card":"x"}`, false, false},
+		{"crad", "users", `{"ts_ms":1}`, true, true},
+		{"crad", "users", `{"status":"END","data_collections":[]}`, true, true},
+		{"crad", "users", `{"__deleted":"true","card":null}`, true, true},
+		{"crad", "users", `{"__deleted":"true","card":"x"}`, false, false},
+		{"crad", "users", `{"schema":{"type":"struct","name":"io.debezium.connector.common.Heartbeat",` +
+			`"fields":[{"type":"int64","field":"ts_ms"}]},"payload":{"ts_ms":1}}`, true, true},
+	} {
+		config := transcriptConfig("ReplaceField$Value; exclude="+c.field, c.value)
+		spec, err := Parse(testSink, config, nil)
+		suite.NoError(t, err)
+		sampling, consulting := spec.New(), spec.New()
+		sampling.Samples = topics
+		consulting.Catalog = topics
+		for p, want := range map[*Pipeline]bool{sampling: c.bySamples, consulting: c.byCatalog} {
+			r := connect.SinkRecord{Origin: connect.Origin{Value: []byte(c.value)}}
+			r.Origin.Topic = c.topic
+			if keep, err := p.Decode(t.Context(), &r); keep != want {
+				t.Errorf("%v, samples %t: got %t, %v", c, p == sampling, keep, err)
+			}
 		}
 	}
 }

@@ -124,7 +124,7 @@ func replay(t *testing.T, use, input string) string {
 	}
 	if v, err := in.value.local.Decode(origin.Value); err == nil {
 		before := string(convert.AppendText(nil, v))
-		_, _ = in.transform(&connect.Record{Key: v, Value: v}, 0)
+		_, _ = in.transform(t.Context(), &connect.Record{Key: v, Value: v}, &origin)
 		if after := string(convert.AppendText(nil, v)); after != before {
 			t.Errorf("%s changed its input from %s to %s", use, before, after)
 		}

@@ -171,6 +171,10 @@ func (p *parser) transforms() {
 		predicate, listed := predicates[name]
 		s := step{alias: alias, predicate: predicate, negate: config.Bool("negate")}
 		s.instance = p.instantiate(prefix, transform.Classes)
+		if s.apply != nil {
+			s.required = transform.RequirementOf(s.class, s.config)
+		}
+		s.followsRenames = slices.ContainsFunc(p.pipeline.steps, s.hidesRenamed)
 		if !listed && (name != "" || s.negate) {
 			p.report(prefix+"predicate", "must be an alias that is listed in predicates")
 		}

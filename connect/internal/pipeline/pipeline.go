@@ -22,10 +22,14 @@ const bufferBytesMax = 1 << 20
 type Pipeline struct {
 	// Logger, if set, receives each distinct warning of a transform once.
 	Logger *slog.Logger
+	// Catalog and Samples, if set, can show that a record rightly lacks a field to hide.
+	Catalog Catalog
+	Samples Samples
 
 	key, value converter
 	fillers    transform.FillerRemover
 	steps      []step
+	origin     connect.Origin // of a source's current record
 }
 
 // Error is the failure of one stage for one record.
@@ -87,7 +91,9 @@ func (p *Pipeline) Close() {
 func (p *Pipeline) Encode(
 	ctx context.Context, r *connect.Record,
 ) (key, value []byte, keep bool, err error) {
-	if keep, err = p.transform(r, connect.NoOffset); !keep {
+	p.origin.Topic = r.Topic
+	p.origin.Offset = connect.NoOffset
+	if keep, err = p.transform(ctx, r, &p.origin); !keep {
 		return nil, nil, false, err
 	}
 	if key, err = p.key.encode(ctx, r.Topic, r.Key); err == nil {
@@ -99,30 +105,41 @@ func (p *Pipeline) Encode(
 // Decode fills r.Record from r.Origin, and reports whether the transforms keep it. Any error is an
 // *Error.
 func (p *Pipeline) Decode(ctx context.Context, r *connect.SinkRecord) (keep bool, err error) {
+	if err := p.convert(ctx, r); err != nil {
+		return false, err
+	}
+	return p.transform(ctx, &r.Record, &r.Origin)
+}
+
+func (p *Pipeline) convert(ctx context.Context, r *connect.SinkRecord) (err error) {
 	o := &r.Origin
 	r.Record = connect.Record{Topic: o.Topic, Partition: o.Partition, HasPartition: true,
 		Headers: o.Headers, Time: o.Time}
 	if r.Key, err = p.key.decode(ctx, o, o.Key); err != nil {
-		return false, &Error{p.key.stage, p.key.class, err}
+		return &Error{p.key.stage, p.key.class, err}
 	}
 	if r.Value, err = p.value.decode(ctx, o, o.Value); err != nil {
-		return false, &Error{p.value.stage, p.value.class, err}
+		return &Error{p.value.stage, p.value.class, err}
 	}
 	if p.value.remote != nil {
 		p.fillers.Apply(&r.Record)
 	}
-	return p.transform(&r.Record, o.Offset)
+	return nil
 }
 
-func (p *Pipeline) transform(r *connect.Record, offset int64) (bool, error) {
+func (p *Pipeline) transform(
+	ctx context.Context, r *connect.Record, o *connect.Origin,
+) (bool, error) {
 	for i := range p.steps {
 		s := &p.steps[i]
-		keep, err := s.run(r, offset)
+		keep := false
+		err := p.checkRequired(ctx, i, r, o)
+		if err == nil {
+			keep, err = s.run(r, o.Offset)
+		}
 		if warning, ok := err.(transform.Warning); ok {
-			if err = nil; p.Logger != nil && !slices.Contains(s.warned, warning) {
-				s.warned = append(s.warned, warning)
-				p.Logger.Warn(string(warning), "transform", s.alias, "topic", r.Topic)
-			}
+			p.warn(s, warning, r.Topic)
+			err = nil
 		}
 		if err != nil {
 			return false, &Error{"TRANSFORMATION", s.class, fmt.Errorf("%s: %w", s.alias, err)}
@@ -131,6 +148,13 @@ func (p *Pipeline) transform(r *connect.Record, offset int64) (bool, error) {
 		}
 	}
 	return true, nil
+}
+
+func (p *Pipeline) warn(s *step, warning transform.Warning, topic string) {
+	if p.Logger != nil && !slices.Contains(s.warned, warning) {
+		s.warned = append(s.warned, warning)
+		p.Logger.Warn(string(warning), "transform", s.alias, "topic", topic)
+	}
 }
 
 // instance is a configured transform or predicate.
@@ -147,6 +171,10 @@ type step struct {
 	predicate instance
 	negate    bool
 	warned    []transform.Warning
+	required  transform.Requirement
+	evidence  map[string]*evidence // by topic
+	// followsRenames is set if a field's name here may not be that in the Catalog.
+	followsRenames bool
 }
 
 func (s *step) run(r *connect.Record, offset int64) (keep bool, err error) {

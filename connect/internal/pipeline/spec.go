@@ -128,7 +128,10 @@ func (s *Spec) HidesFields() bool { return s.hidesFields }
 
 func hidesFields(s step) bool {
 	class, _, _ := strings.Cut(simpleName(s.class), "$")
-	return class == "MaskField" || class == "ReplaceField" || class == "Drop"
+	if class == "ReplaceField" {
+		return s.apply != nil && (s.config.List("exclude") != nil || s.config.List("include") != nil)
+	}
+	return class == "MaskField" || class == "Drop"
 }
 
 // Group returns the consumer group of a sink with this spec.

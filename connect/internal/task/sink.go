@@ -108,6 +108,7 @@ func (r *sinkRunner) newSession() *sinkSession {
 		commit: func(o []connect.SinkOffset) error {
 			return s.thread.OnLoop(func() error { return s.commitForSink(o) })
 		}}
+	s.writer.samples = sampler{s, slices.Clone(r.group.topics)}
 	own := topicsOf(s.partitions)
 	for _, topic := range topicsOf(r.group.assigned) {
 		if !slices.Contains(own, topic) {

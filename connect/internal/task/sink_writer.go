@@ -19,6 +19,7 @@ type writer struct {
 	reject func([]deadLetter) error
 	commit func([]connect.SinkOffset) error
 
+	samples      pipeline.Samples
 	pipeline     *pipeline.Pipeline
 	sink         connect.Sink
 	checkpointer connect.Checkpointer
@@ -43,6 +44,7 @@ func (w *writer) open(ctx context.Context) (err error) {
 	if w.pipeline, err = w.openPipeline(); err != nil {
 		return err
 	}
+	w.pipeline.Samples = w.samples
 	sink, err := w.Spec.Plugin.OpenSink(ctx, &task)
 	if err == nil {
 		w.sink = sink
@@ -78,17 +80,7 @@ func (w *writer) decode(ctx context.Context, p gateway.TopicPartition, in *gatew
 	w.bytes += len(in.Key) + len(in.Value)
 	w.records = append(w.records, connect.SinkRecord{})
 	r := &w.records[len(w.records)-1]
-	r.Origin = connect.Origin{TopicPartition: connect.TopicPartition(p), Offset: in.Offset,
-		Key: in.Key, Value: in.Value, Time: time.UnixMilli(in.Timestamp).UTC()}
-	if r.Origin.Time.IsZero() { // the year 1, which transforms would take for no timestamp
-		r.Origin.Time = r.Origin.Time.Add(time.Nanosecond)
-	}
-	if len(in.Headers) > 0 {
-		r.Origin.Headers = make([]connect.Header, len(in.Headers))
-		for i, h := range in.Headers {
-			r.Origin.Headers[i] = connect.Header(h)
-		}
-	}
+	r.Origin = originOf(p, in)
 	switch keep, err := w.pipeline.Decode(ctx, r); {
 	case err != nil && w.Spec.Errors.Tolerate && pipeline.Tolerable(err):
 		w.letters = append(w.letters, deadLetter{Origin: r.Origin, cause: err})
@@ -98,6 +90,21 @@ func (w *writer) decode(ctx context.Context, p gateway.TopicPartition, in *gatew
 		return
 	}
 	*r, w.records = connect.SinkRecord{}, w.records[:len(w.records)-1]
+}
+
+func originOf(p gateway.TopicPartition, in *gateway.Record) connect.Origin {
+	o := connect.Origin{TopicPartition: connect.TopicPartition(p), Offset: in.Offset,
+		Key: in.Key, Value: in.Value, Time: time.UnixMilli(in.Timestamp).UTC()}
+	if o.Time.IsZero() { // the year 1, which transforms would take for no timestamp
+		o.Time = o.Time.Add(time.Nanosecond)
+	}
+	if len(in.Headers) > 0 {
+		o.Headers = make([]connect.Header, len(in.Headers))
+		for i, h := range in.Headers {
+			o.Headers[i] = connect.Header(h)
+		}
+	}
+	return o
 }
 
 // deliver writes the dead letters first, because Write may store offsets that are past them.

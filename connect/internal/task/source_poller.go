@@ -95,6 +95,7 @@ func (p *poller) open(ctx context.Context) (err error) {
 	task := p.task
 	task.Offsets, task.Reroutes, task.IsOutbox = p.start, p.Spec.Reroutes(), p.Spec.IsOutbox
 	task.Verbatim = p.Spec.Verbatim()
+	task.HidesFields = p.Spec.HidesFields()
 	if p.pipeline, err = p.openPipeline(); err != nil {
 		return err
 	}
@@ -102,6 +103,7 @@ func (p *poller) open(ctx context.Context) (err error) {
 	source, err := p.Spec.Plugin.OpenSource(ctx, &task)
 	if err == nil {
 		p.source = source
+		p.pipeline.Catalog, _ = source.(pipeline.Catalog)
 		p.observer, _ = source.(connect.CommitObserver)
 	}
 	return err

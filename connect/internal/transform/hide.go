@@ -2,12 +2,10 @@ package transform
 
 import (
 	"encoding/json"
-	"fmt"
 	"slices"
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
 )
 
@@ -22,8 +20,7 @@ type hider struct {
 	allowList bool
 }
 
-// hidingClass is operandClass for a transform that hides fields. It rejects a record that lacks
-// one, which after a typo or a rename has the data under another name.
+// hidingClass is operandClass for a transform that hides fields. See also Requirement.
 func hidingClass(name, operand string, settings []connect.Setting, build valueBuilder,
 	describe func(connect.Config) hider,
 ) Class {
@@ -31,18 +28,12 @@ func hidingClass(name, operand string, settings []connect.Setting, build valueBu
 	return Class{name, class.Settings, func(c connect.Config) (Func, error) {
 		apply, err := class.New(c)
 		h := describe(c)
-		if h.named == nil && !h.allowList {
+		if operand != exact.Key || h.named == nil && !h.allowList {
 			return apply, err
 		}
-		required := slices.DeleteFunc(slices.Clone(h.named), func(field string) bool {
-			return h.allowList || slices.Contains(c.List(optionalFields.Name), field)
-		})
 		return func(r *connect.Record, offset int64) (bool, error) {
-			if err := requireFields(r, operand, required); err != nil {
-				return false, err
-			}
 			keep, err := apply(r, offset)
-			if err == nil && operand == exact.Key {
+			if err == nil {
 				h.hideInKeyHeaders(r)
 			}
 			return keep, err
@@ -54,31 +45,6 @@ func maskHider(c connect.Config) hider { return hider{named: c.List("fields")} }
 
 func replaceHider(c connect.Config) hider {
 	return hider{named: c.List("exclude"), allowList: c.List("include") != nil}
-}
-
-// requireFields returns an error that errors.tolerance does not skip: that would drop every record,
-// or copy it in clear to a dead-letter topic.
-func requireFields(r *connect.Record, operand string, fields []string) error {
-	v := r.Value
-	if operand == exact.Key {
-		v = r.Key
-	}
-	for _, name := range fields {
-		if _, found := v.Field(name); found || v.Data == nil {
-			continue
-		}
-		if err := requireObject(v); err != nil {
-			return err
-		}
-		notes, _ := exact.Read(r.Headers) // an unreadable header explains no absence
-		if slices.Contains(notes.Unchanged(v, operand), name) {
-			continue
-		}
-		return fmt.Errorf("%w: the %s has no top-level field %q to hide, and may have its data under "+
-			"another name; correct the name, select the records with a predicate, or list the field in %s",
-			convert.ErrSchema, operand, name, optionalFields.Name)
-	}
-	return nil
 }
 
 // hideInKeyHeaders hides in the other key of a key change what the record's key no longer shows.
