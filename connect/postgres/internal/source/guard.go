@@ -3,31 +3,48 @@ package source
 import (
 	"context"
 	"fmt"
+	"regexp"
+	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/publication"
 )
+
+// plainName matches an entry that spells the names of its tables.
+var plainName = regexp.MustCompile(`^(?:[\pL\w.|()^$-]|\\\.|\[\.\])+$`)
 
 // announceLists has the guard publish the new tables that this connector captures.
 func (s *source) announceLists(ctx context.Context) {
 	if s.snapshotMode == "initial_only" {
 		return
 	}
-	var lists publication.Lists
-	if s.guard && s.publisher.Guards(s.latest.Publication) && s.publicationMode != "no_tables" {
-		lists = publication.Lists{}
-		for name, list := range map[string]patterns{
-			"schema.include": s.schemas.include, "schema.exclude": s.schemas.exclude,
-			"table.include": s.tables.include, "table.exclude": s.tables.exclude,
-		} {
-			for _, pattern := range list {
-				lists[name] = append(lists[name], entryOf(pattern))
-			}
-		}
-	}
-	if err := s.publisher.Announce(ctx, s.slot, lists); err != nil {
+	if err := s.publisher.Announce(ctx, s.slot, s.guardLists()); err != nil {
 		s.logger.Warn("the guard will not publish new tables before their first row", "cause", err)
 	}
+}
+
+// guardLists returns the lists for the guard. A migration can copy hidden data to a table that it
+// renames or drops before it commits, so a connector that hides any allows only names it spells.
+func (s *source) guardLists() publication.Lists {
+	wanted := s.guard && s.publisher.Guards(s.latest.Publication) && s.publicationMode != "no_tables"
+	hides := s.hidesColumns() || s.excludesTables() || s.task.HidesFields
+	if !publication.Managed(s.latest.Publication) || !wanted && !hides {
+		return nil
+	}
+	lists := publication.Lists{}
+	for name, list := range map[string]patterns{
+		"schema.include": s.schemas.include, "schema.exclude": s.schemas.exclude,
+		"table.include": s.tables.include, "table.exclude": s.tables.exclude,
+	} {
+		for _, pattern := range list {
+			lists[name] = append(lists[name], entryOf(pattern))
+		}
+	}
+	if hides {
+		lists["table.allow"] = slices.DeleteFunc(slices.Clone(lists["table.include"]),
+			func(entry string) bool { return !wanted || !plainName.MatchString(entry) })
+	}
+	return lists
 }
 
 // reportLateTables reports the new tables that had been written to when they were published. Their
@@ -49,7 +66,8 @@ func (s *source) reportLateTables(ctx context.Context) error {
 		}
 		t.Late = false
 		const gap = "a new table was written to before it was published, so rows that were deleted " +
-			"by then get no event; the guard of publication.guard prevents that"
+			"by then get no event; to prevent that, install the guard and name the table in " +
+			"table.include.list"
 		switch {
 		case !written:
 		case s.isOutbox(t):

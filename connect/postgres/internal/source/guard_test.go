@@ -146,7 +146,8 @@ func TestGuardPublishesANewTableBeforeItsFirstRow(t *testing.T) {
 
 func TestGuardOfTheReleasedVersionIsCompleted(t *testing.T) {
 	h := started(t, createItems)
-	h.sql("DROP FUNCTION odradek_guard.after_creation, odradek_guard.publish_new CASCADE")
+	h.sql(`SET LOCAL search_path = odradek_guard;
+		DROP FUNCTION around_ddl, publish_new, written, words, withdraw, reinstate CASCADE`)
 	h.open()
 	h.sql("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1); DELETE FROM t")
 	h.expectQuiet("t c {id:1}", "t d {id:1}")
@@ -173,4 +174,50 @@ func TestRoleWithoutTheGuard(t *testing.T) {
 	h.sql(dropKey + "INSERT INTO items VALUES (1); UPDATE items SET v = 'a'")
 	h.open()
 	h.expect("items c {id:1,v:null}", "items u {id:1,v:a}")
+}
+
+func TestMigrationMayPublishItsOwnTable(t *testing.T) {
+	const add = "ALTER PUBLICATION dbz_publication ADD TABLE "
+	h := started(t, createItems+"CREATE SCHEMA s")
+	for i, migration := range []string{
+		add + "#",
+		`DO $$ BEGIN EXECUTE '` + add + `' || (SELECT max(oid)::regclass FROM pg_class
+			WHERE relkind = 'r'); END $$`,
+		"ALTER TABLE # DROP CONSTRAINT #_pkey; ALTER TABLE # ADD PRIMARY KEY (id);" + add + "#",
+		"CREATE TABLE s.# (id int PRIMARY KEY);" + add + "s.#", // another table with the name
+	} {
+		for _, surveyed := range []bool{false, true} {
+			name := fmt.Sprint("t", i, "_", surveyed)
+			h.sql("CREATE TABLE " + name + " (id int PRIMARY KEY)")
+			if surveyed {
+				h.survey()
+			}
+			h.sql(strings.ReplaceAll(migration+"; INSERT INTO # VALUES (1); DELETE FROM #", "#", name))
+			h.survey()
+			h.expectQuiet(name+" c {id:1}", name+" d {id:1}")
+		}
+	}
+	h.sql(`CREATE TABLE "A b" (id int PRIMARY KEY); ALTER TABLE "A b" SET UNLOGGED`)
+}
+
+func TestGuardPublishesNoTemporaryCopyOfHiddenData(t *testing.T) {
+	const fill = "CREATE TABLE s.copy (LIKE s.users INCLUDING ALL); INSERT INTO s.copy TABLE s.users;"
+	for _, setting := range []string{"table.exclude.list=s.users", maskCard} {
+		h := started(t, createUsers+createItems, setting)
+		h.sql(fill + "DROP TABLE s.copy")
+		h.sql(fill + "DROP TABLE s.users; ALTER TABLE s.copy RENAME TO users")
+		h.drainHidden()
+	}
+	h := started(t, createUsers, maskCard, `table.include.list=s\..*,public\.outbox`)
+	h.sql(fill + `DROP TABLE s.copy; CREATE TABLE outbox (id int PRIMARY KEY);
+		INSERT INTO outbox VALUES (1); DELETE FROM outbox`)
+	h.expect("outbox c {id:1}", "outbox d {id:1}")
+}
+
+func TestTableThatItsMigrationPublishesIsNotLate(t *testing.T) {
+	h := started(t, createItems+"CREATE PUBLICATION dbz_publication FOR TABLE items")
+	h.sql("CREATE TABLE t (id int PRIMARY KEY); ALTER PUBLICATION dbz_publication ADD TABLE t")
+	h.sql("INSERT INTO t VALUES (1); DELETE FROM t")
+	h.expect("t c {id:1}", "t d {id:1}")
+	h.equal(strings.Contains(h.log.String(), "before it was published"), false)
 }

@@ -159,3 +159,33 @@ func (s *source) hidingNeedsSurvey(oid uint32, now catalog.Outline) bool {
 func hidesAny(events *event.Table, indexes []int) bool {
 	return slices.ContainsFunc(indexes, func(i int) bool { return events.Columns[i].Confidential })
 }
+
+// NeverHad implements pipeline.Catalog.
+func (s *source) NeverHad(topic, field string) bool {
+	if s.absences == nil {
+		s.absences = map[[2]string]bool{}
+	}
+	key := [2]string{topic, field}
+	if _, known := s.absences[key]; !known {
+		s.findAbsences(field)
+	}
+	return s.absences[key]
+}
+
+// findAbsences decides NeverHad for every table. Renamed tables and partitions share their columns.
+func (s *source) findAbsences(field string) {
+	oids := map[uint32]bool{}
+	roots := map[catalog.Name]bool{}
+	for _, t := range s.tracked {
+		if t.HadColumn(field) {
+			oids[t.OID] = true
+			roots[t.Root] = true
+		}
+	}
+	for _, t := range s.tracked {
+		key := [2]string{s.events.Topic(t.Name), field}
+		if absent, shared := s.absences[key]; absent || !shared {
+			s.absences[key] = len(oids) > 0 && t.OID != 0 && !oids[t.OID] && !roots[t.Root]
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"odradek/connect"
+	"odradek/connect/internal/pipeline"
 	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/internal/testing/suite"
@@ -222,4 +223,27 @@ func TestTypeThatCannotBeTruncatedStopsTheTable(t *testing.T) {
 	h.sql("ALTER TABLE s.users ALTER card TYPE text[] USING ARRAY[card];" + touchUsers)
 	h.equal(h.drainHidden(), "")
 	h.contains(h.faults(), "neither text nor bytes")
+}
+
+func TestCatalogTellsAnotherTableFromATypoOrRename(t *testing.T) {
+	h := started(t, createUsers+createItems+createCards)
+	neverHad := func(table, field string) bool {
+		return pipeline.Catalog(h.source).NeverHad("db."+table, field)
+	}
+	h.equal(neverHad("public.items", "crad"), false)
+	for _, step := range [][2]string{
+		{"ALTER TABLE s.users RENAME card TO pan", "s.users"},
+		{"DROP TABLE s.users; CREATE TABLE s.users (id int PRIMARY KEY, pan text)", "s.users"},
+		{"ALTER TABLE s.users RENAME TO people", "s.people"},
+		{"ALTER TABLE cards RENAME card TO pan; CREATE TABLE b PARTITION OF mid DEFAULT", "public.b"},
+		{`CREATE TABLE t (card int PRIMARY KEY); INSERT INTO t VALUES (1);
+			ALTER TABLE t RENAME card TO pan`, "public.t"},
+	} {
+		h.sql(step[0])
+		h.survey()
+		h.drain(func(connect.Record) {})
+		h.open()
+		h.equal(neverHad(step[1], "card"), false)
+		h.equal(neverHad("public.items", "card"), true)
+	}
 }

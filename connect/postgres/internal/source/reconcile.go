@@ -21,6 +21,7 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 	if err != nil {
 		return err
 	}
+	s.absences = nil
 	for _, t := range s.tracked {
 		t.current = nil
 	}
@@ -32,6 +33,7 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 	streamed := s.streamedFromCreation(present)
 	predecessor := publication.Predecessor(s.latest.Publication)
 	moves := publication.Moves(s.latest.Publication)
+	empty := publication.AddedEmpty(s.latest.Publication)
 	for _, c := range present {
 		t := s.tracked[c.Name]
 		if t == nil {
@@ -39,7 +41,9 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 		}
 		t.current, t.Lapsed = c, t.Lapsed || reverted && !altered && c.Published
 		oid, formerKeys := t.OID, len(t.FormerKeys)
-		moved := func(entry uint32) bool { return slices.Contains(t.Membership, moves[entry]) }
+		moved := func(entry uint32) bool {
+			return empty[entry] || slices.Contains(t.Membership, moves[entry])
+		}
 		seamless := altered && c.Parent != nil || // this task may have listed it in place of its root
 			slices.Contains(t.Membership, predecessor) || slices.ContainsFunc(c.Membership, moved)
 		for _, finding := range t.Update(c, s.latest, seamless) {
@@ -47,7 +51,7 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 				s.resolve(t, finding, streamed[c])
 			}
 		}
-		t.Late = t.Late && !streamed[c]
+		t.Late = t.Late && !streamed[c] && !(c.PublishedAtCreation && c.Original)
 		if t.OID != oid || len(t.FormerKeys) != formerKeys {
 			s.invalidate(t.Name)
 		}

@@ -27,6 +27,7 @@ type registry struct {
 	logical *table
 
 	hidden     *hiding.Registry
+	absences   map[[2]string]bool // the results of NeverHad
 	latest     catalog.Survey
 	nextSurvey time.Time
 	// adopting is set from an offset without table states until the first commit.

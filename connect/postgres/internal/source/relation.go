@@ -137,6 +137,9 @@ func (s *source) describeChange(
 	for _, c := range columns {
 		names = append(names, c.Name)
 	}
+	r.table.RememberColumns(names)
+	s.touched[r.table.Name] = true
+	s.absences = nil
 	commit := uint64(s.transaction.commit)
 	d := definition{
 		Relation: hiding.Relation{OID: r.oid, Name: r.name, Root: r.table.Root},

@@ -30,6 +30,7 @@ const tablesQuery = `
 		(SELECT json_object_agg(e.oid, enumlabel) FROM pg_enum e WHERE enumtypid = ANY (ARRAY(
 			SELECT unnest(ARRAY[oid, typelem, typbasetype]) FROM pg_type WHERE oid = ANY (a.userTypes)
 		)) AND a.userTypes IS NOT NULL) AS labels,
+		puballtables OR r.xmin = created.xmin AS publishedAtCreation,
 		r.oid IS NOT NULL AS listed, pubviaroot AS viaRoot,
 		coalesce(to_jsonb(r) ->> 'prqual', to_jsonb(r) ->> 'prattrs') IS NOT NULL AS restricted,
 		array_remove(ARRAY[r.oid, CASE WHEN puballtables THEN p.oid END, %s], NULL)::int8[] AS membership

@@ -57,6 +57,8 @@ type Table struct {
 	Membership []uint32
 	Listed     bool // the publication names the table
 	Published  bool // changes are sent under this table's name
+	// PublishedAtCreation reports that the transaction that created the table also published it.
+	PublishedAtCreation bool
 }
 
 // Kinds of generated columns, as in pg_attribute.attgenerated.

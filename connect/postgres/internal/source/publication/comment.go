@@ -22,7 +22,8 @@ const (
 // claimPrefix precedes the owner of a slot. A slot itself cannot have a comment.
 func claimPrefix(slot string) string { return "Odradek: slot " + slot + " belongs to " }
 
-func managed(p catalog.Publication) bool { return strings.HasPrefix(p.Comment, managedComment) }
+// Managed reports whether a connector created a publication.
+func Managed(p catalog.Publication) bool { return strings.HasPrefix(p.Comment, managedComment) }
 
 // Predecessor returns the OID of the publication that p replaced without a gap, or 0.
 func Predecessor(p catalog.Publication) uint32 {

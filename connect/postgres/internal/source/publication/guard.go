@@ -16,7 +16,7 @@ var guardSQL string
 var guardMove = regexp.MustCompile(`(?m)^Odradek: table \d+ moved from entry (\d+) to (\d+)$`)
 
 // Guards reports whether the guard is meant for a publication.
-func (m *Manager) Guards(p catalog.Publication) bool { return managed(p) && m.Mode != "disabled" }
+func (m *Manager) Guards(p catalog.Publication) bool { return Managed(p) && m.Mode != "disabled" }
 
 // Guard installs the event triggers of guard.sql and new_tables.sql that the database lacks.
 // The connector works without them, so a failure is only logged.

@@ -113,7 +113,7 @@ func OperationNames(letters string) string {
 // Extends reports whether the manager adds the selected tables to the publication.
 func (m *Manager) Extends(p catalog.Publication) bool {
 	return m.Mode == "filtered" && m.Explicit ||
-		managed(p) && (m.Mode == "filtered" || m.Mode == "all_tables")
+		Managed(p) && (m.Mode == "filtered" || m.Mode == "all_tables")
 }
 
 // Extend adds the selected tables that are safe to publish.
@@ -142,13 +142,13 @@ func (m *Manager) Repair(
 		return
 	}
 	if s.AllTables {
-		if managed(s.Publication) && m.Extends(s.Publication) && s.Owned {
+		if Managed(s.Publication) && m.Extends(s.Publication) && s.Owned {
 			m.listTables(ctx, s, r)
 		}
 		return
 	}
 	for _, t := range s.Tables {
-		if !t.Listed || !managed(s.Publication) && !added(t) {
+		if !t.Listed || !Managed(s.Publication) && !added(t) {
 			continue
 		}
 		var statements []string

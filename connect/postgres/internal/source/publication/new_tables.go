@@ -17,12 +17,14 @@ var newTablesSQL string
 
 var (
 	// guardAddition is the guard's note about a table that it published before its first row.
-	guardAddition = regexp.MustCompile(`(?m)^Odradek: table \d+ was empty at entry (\d+)$`)
+	guardAddition = regexp.MustCompile(
+		`(?m)^Odradek: table \d+ was empty at (?:explicit )?entry (\d+)$`)
 	// unportable matches the escapes and groups of RE2 that PostgreSQL lacks, or reads differently.
 	unportable = regexp.MustCompile(`\\[^\WdDsSwW]|\(\?[^:]`)
 )
 
-// Lists has the entries of a connector's lists by their names, such as "table.include".
+// Lists has the entries of a connector's lists by their names, such as "table.include". If it has
+// "table.allow", no other table that the connector captures is published early, even for another.
 type Lists map[string][]string
 
 // Announce tells the guard which new tables to publish for a slot. With nil, it publishes none.
@@ -37,7 +39,7 @@ func (m *Manager) Announce(ctx context.Context, slot string, lists Lists) error 
 		_, err := catalog.Query[struct{}](ctx, m.Conn, "SELECT WHERE '' ~* $1", expressions[name])
 		if err != nil || unportable.MatchString(expressions[name]) {
 			unreadable := errors.New(name + ".list has syntax that PostgreSQL does not share with RE2")
-			return errors.Join(unreadable, m.setLine(ctx, prefix, ""))
+			return errors.Join(unreadable, m.setLine(ctx, prefix, `{"table.allow":"^$"}`))
 		}
 	}
 	text, _ := json.Marshal(expressions) // cannot fail for strings

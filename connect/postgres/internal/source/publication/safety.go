@@ -41,7 +41,7 @@ func choose(
 
 // hazard is like Hazard, but assumes that the manager publishes generated columns where it may.
 func hazard(s catalog.Survey, t *catalog.Table) error {
-	s.Generated = s.Generated || managed(s.Publication)
+	s.Generated = s.Generated || Managed(s.Publication)
 	return Hazard(s.Publication, t)
 }
 

@@ -42,10 +42,13 @@ func (t *Table) Update(now *catalog.Table, s catalog.Survey, seamless bool) []Fi
 	default:
 		findings = append(t.compareKey(now, s.LSN), t.compareRows(now, s)...)
 	}
+	var replaced []string
 	if t.Labels = now.Labels; t.OID != now.OID || t.Columns == nil {
+		replaced = slices.Sorted(maps.Keys(t.Columns))
 		t.Columns = map[string]int{}
 	}
 	maps.Copy(t.Columns, now.Columns)
+	t.RememberColumns(replaced)
 	t.OID, t.Root, t.Gone, t.Key, t.Membership = now.OID, now.Root, 0, now.Key, nil
 	t.Generated = now.HasStored && s.Generated
 	if now.Published {

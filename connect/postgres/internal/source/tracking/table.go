@@ -4,7 +4,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
@@ -34,6 +36,8 @@ type Table struct {
 	// Columns has the last number of each column name, even of dropped columns, which a copy keeps.
 	Columns map[string]int    `json:"columns,omitempty"`
 	Labels  map[uint32]string `json:"labels,omitempty"`
+	// OtherColumns has the column names of its predecessors, and those that only the stream had.
+	OtherColumns []string `json:"otherColumns,omitempty"`
 
 	Key catalog.Key `json:"key"`
 	// FormerKeys, oldest first, are kept until the stream has passed them.
@@ -46,6 +50,21 @@ type Table struct {
 	// Unsent reports that the table has had no record yet, and that a job will send all its rows.
 	Unsent bool               `json:"unsent,omitempty"`
 	Jobs   []*incremental.Job `json:"jobs,omitempty"`
+}
+
+// RememberColumns records names for HadColumn.
+func (t *Table) RememberColumns(names []string) {
+	for _, name := range names {
+		if t.Columns[name] == 0 && !slices.Contains(t.OtherColumns, name) {
+			t.OtherColumns = append(t.OtherColumns, name)
+		}
+	}
+}
+
+// HadColumn reports whether a table with this name has ever had a column, ignoring case.
+func (t *Table) HadColumn(name string) bool {
+	names := slices.AppendSeq(slices.Clone(t.OtherColumns), maps.Keys(t.Columns))
+	return slices.ContainsFunc(names, func(own string) bool { return strings.EqualFold(own, name) })
 }
 
 // Hold is a commit LSN, and the number of that transaction's changes that have been processed.
