@@ -153,14 +153,14 @@ func TestRewindAfterAnotherTopicHasWritten(t *testing.T) {
 }
 
 func TestRewindBehindManyObjectsOfAnEarlierTopic(t *testing.T) {
+	if seaweed != nil {
+		t.Skip("needs modification times in milliseconds")
+	}
 	const end = maxCandidates + 4
 	f := newFixture(t)
 	earlier := *f
 	earlier.topicID = 1
 	earlier.archive("flush.size=1", end)
-	if seaweed != nil {
-		time.Sleep(time.Second) // the resolution of its times
-	}
 	f.archive("partitioner.class=DailyPartitioner", end)
 	f.committed[0].Offset = end - 1
 	f.archive("partitioner.class=DailyPartitioner", end)

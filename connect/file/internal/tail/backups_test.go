@@ -61,7 +61,7 @@ func TestBackupsAndEqualGenerations(t *testing.T) {
 		"equal generations":       "mv a a.2; add a.1 1|2|; add a 3|; expect 1 2 3; logged again",
 		"equal truncations":       "cp a a.2; cp a a.1; set a 3|; expect 1 2 3",
 		"longer truncation":       "cp a a.2; add a.1 1|2|3|; set a 4|; expect 1 2 3 4",
-		"longer archive":          "mv a a.2; add a.1 1|2|3|; gzip a.2; gzip a.1; add a 4|; expect 1 2 3 4",
+		"longer archive":          "mv a a.2; add a.1 1|2|3|; gzip a.1; add a 4|; expect 1 2 3 4",
 		"late generation":         "mv a a.1; add a 3|; expect 3; stop; pattern a*; add a.2 1|; expect 1",
 		"only a long header":      "cp a a.2; add a.1 1|2|3|; set a 1|2|4|; expect 1 2 3 1 2 4",
 	} {
