@@ -1,10 +1,6 @@
 package streams
 
-import (
-	"reflect"
-
-	"odradek/streams/internal/flow"
-)
+import "odradek/streams/internal/flow"
 
 // Grouped is a stream that is ready to be aggregated by key.
 type Grouped[K, V any] struct{ stream *Stream[K, V] }
@@ -30,21 +26,24 @@ func (g *Grouped[K, V]) input(step, store string) *Stream[K, V] {
 	}
 	in := *g.stream.partitioned(step, store, true)
 	codecs := in.codecs
-	if in.guessed && mayHaveFields(reflect.TypeFor[V]()) {
+	lossless := isLossless(codecs.Value)
+	switch {
+	case lossless:
+	case step == "Count":
+		codecs.Value = flow.Presence[V]{}
+		lossless = true
+	case in.guessed:
 		codecs.Value = nil
 	}
-	if codecs.Value == nil && step == "Count" {
-		codecs.Value = flow.Presence[V]{}
-	}
-	in.port = flow.Aggregating(in.port, store, codecs)
+	in.port = flow.Aggregating(in.port, store, codecs, lossless)
 	return &in
 }
 
-func mayHaveFields(t reflect.Type) bool {
-	switch t.Kind() {
-	case reflect.Slice, reflect.Array:
-		return t.Elem().Kind() != reflect.Uint8
-	case reflect.Struct, reflect.Pointer, reflect.Interface, reflect.Map:
+// isLossless reports whether a codec is known to decode each value as it was. Others may have been
+// written only to read an input, or may register a schema in its subject when they encode.
+func isLossless(codec any) bool {
+	switch codec.(type) {
+	case bytesCodec, stringCodec, int64Codec, int32Codec, decimalCodec:
 		return true
 	}
 	return false

@@ -58,17 +58,17 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 // Merge interleaves streams, preserving the order within each. The result takes each codec from the
 // first input that has one.
 //
-// Merged topics may have equal keys in different partitions, so an aggregation or a table reads
-// them through the internal topic <application>-<store>-merged-repartition, unless
-// [Stream.AssumeCopartitioned] says that they do not. The topics are read directly in these cases:
+// Merged topics may have equal keys in different partitions, so they are repartitioned for an
+// aggregation or a table, unless [Stream.AssumeCopartitioned] says that they do not.
+// [Topology.String] shows the internal topics. The inputs are read directly in these cases:
 //
-//   - The step is a processor or a join, or its result is joined with an input topic.
-//   - The store was first deployed without that topic.
-//   - The step uses the values, but their codec is unknown or may omit fields. Call
-//     [Stream.WithCodecs] after a step that changes values, or if the inputs have different codecs.
+//   - The step is a processor or a join.
+//   - The store was first deployed without repartitioning.
+//   - A processor or such a store reads an input too, and either the result is joined with an input
+//     topic, or the values lack a common codec. [Stream.WithCodecs] after the Merge sets one.
 //
-// They then need equal partition counts, and the application stops when their keys prove that they
-// have different partitioners.
+// They then need equal partition counts. The application warns if their keys suggest different
+// partitioners, and stops when they prove it.
 func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 	inputs := append([]*Stream[K, V]{s}, others...)
 	var parents []*graph.Node

@@ -10,13 +10,30 @@ import (
 )
 
 func TestMergedInputs(t *testing.T) {
-	scenarios(t, map[string]func(*fixture){
-		"new store":              func(f *fixture) { newMergedStore(f, false) },
-		"new store, no manifest": func(f *fixture) { newMergedStore(f, true) },
-		"old store":              func(f *fixture) { oldMergedStore(f, false) },
-		"old store, no manifest": func(f *fixture) { oldMergedStore(f, true) },
-		"old store, other keys":  misplacedMergedStore,
-	})
+	all := map[string]func(*fixture){}
+	for name, m := range map[string]merger{"merge topic": countingMerged, "relays": summingMerged} {
+		all[name+", new store"] = func(f *fixture) { m.newStore(f, false) }
+		all[name+", new store, no manifest"] = func(f *fixture) { m.newStore(f, true) }
+		all[name+", old store"] = func(f *fixture) { m.oldStore(f, false) }
+		all[name+", old store, no manifest"] = func(f *fixture) { m.oldStore(f, true) }
+		all[name+", old store, other keys"] = m.misplacedStore
+	}
+	scenarios(t, all)
+}
+
+type merger func() *streams.Topology
+
+// summingMerged is countingMerged with values that have no codec.
+func summingMerged() *streams.Topology {
+	type event struct{ weight int64 }
+	weigh := func(string) event { return event{1} }
+	add := func(_ string, e event, sum int64) int64 { return sum + e.weight }
+	t := streams.NewTopology("app")
+	events := streams.MapValues(from(t, "lines"), weigh).
+		Merge(streams.MapValues(from(t, "more"), weigh))
+	streams.Aggregate(events.GroupByKey(), "counts", nil, add, streams.Int64).
+		ToStream().To("counts-out", streams.String, streams.Decimal)
+	return t
 }
 
 // countingMerged is counting("counts") with the second input "more".
@@ -30,19 +47,19 @@ func countingMerged() *streams.Topology {
 // ofEachKey repeats values for the keys of produceKeys.
 func ofEachKey(values ...string) []string { return slices.Repeat(values, 200) }
 
-func newMergedStore(f *fixture, losesManifest bool) {
+func (merging merger) newStore(f *fixture, losesManifest bool) {
 	f.cluster.CreateTopic("more", 3)
 	f.produceKeys("lines", gateway.Partition)
-	f.runUntil(countingMerged(), "counts-out", ofEachKey("1")...)
+	f.runUntil(merging(), "counts-out", ofEachKey("1")...)
 	if losesManifest {
 		f.succeed(f.admin.DeleteTopic(f.Context(), manifest.LogTopic("app")))
 	}
 	f.produceKeys("more", byCRC)
-	f.runUntil(countingMerged(), "counts-out", ofEachKey("1", "2")...)
+	f.runUntil(merging(), "counts-out", ofEachKey("1", "2")...)
 }
 
 // The stored rows are where CRC-32 has put them, so a merge topic would miss half of them.
-func oldMergedStore(f *fixture, losesManifest bool) {
+func (merging merger) oldStore(f *fixture, losesManifest bool) {
 	f.cluster.CreateTopic("more", 2)
 	f.produceKeys("lines", byCRC)
 	f.runUntil(counting("counts"), "counts-out", ofEachKey("1")...)
@@ -50,7 +67,7 @@ func oldMergedStore(f *fixture, losesManifest bool) {
 		f.succeed(f.admin.DeleteTopic(f.Context(), manifest.LogTopic("app")))
 	}
 	keys := f.produceKeys("more", byCRC)
-	in := f.start(countingMerged(), streams.Config{})
+	in := f.start(merging(), streams.Config{})
 	f.expectValues("counts-out", ofEachKey("1", "2")...)
 	f.await("the query", func() bool {
 		rows := 0
@@ -62,13 +79,13 @@ func oldMergedStore(f *fixture, losesManifest bool) {
 	})
 }
 
-func misplacedMergedStore(f *fixture) {
+func (merging merger) misplacedStore(f *fixture) {
 	f.cluster.CreateTopic("more", 2)
 	f.produceKeys("lines", gateway.Partition)
 	f.runUntil(counting("counts"), "counts-out", ofEachKey("1")...)
 	f.produceKeys("more", byCRC)
 	f.produceKeys("lines", gateway.Partition)
 	for range 2 {
-		f.start(countingMerged(), streams.Config{}).expectError("Repartition after the Merge")
+		f.start(merging(), streams.Config{}).expectError("Repartition after the Merge")
 	}
 }

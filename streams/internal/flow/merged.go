@@ -14,14 +14,19 @@ const mergeRemedy = "call Repartition after the Merge (and WithCodecs before it,
 
 // Aggregating returns the port to which the aggregation or table with the named store connects.
 //
-// Records that were merged from several topics pass through a merge topic, or else each task could
-// hold a part of a key's result. If there is no value codec, or the graph bypasses that topic, the
-// task checks the keys instead, and stops if the topics have different partitioners.
+// Records that were merged from several topics pass through a merge topic or through relay topics,
+// or else each task could hold a part of a key's result. If the graph can use neither, the task
+// checks the keys instead, and stops if the topics have different partitioners. The value codec may
+// be nil; lossless is as in graph.Builder.SetMerged.
 func Aggregating[K, V any](
-	in *Port[Record[K, V]], store string, codecs Codecs[K, V],
+	in *Port[Record[K, V]], store string, codecs Codecs[K, V], lossless bool,
 ) *Port[Record[K, V]] {
-	if codecs.Key != nil && codecs.Value != nil && mayScatterKeys(in.Node, codecs.Key) {
-		in = throughMergeTopic(in, store, codecs)
+	if codecs.Key != nil && mayScatterKeys(in.Node, codecs.Key) {
+		in.Node.Builder.SetMerging(store, codecs.Key)
+		if codecs.Value != nil {
+			in = throughMergeTopic(in, store, codecs)
+			in.Node.Builder.SetMerged(in.Node.Reads, store, lossless)
+		}
 	}
 	group := new(int)
 	return intercept(in, func(op *task.Operator, consume func(Record[K, V])) func(Record[K, V]) {
@@ -37,7 +42,6 @@ func throughMergeTopic[K, V any](
 ) *Port[Record[K, V]] {
 	toTopic := NewPort[Record[K, V]](in.Node)
 	out := Repartition(toTopic, store+graph.MergedSuffix, codecs, true)
-	in.Node.Builder.SetMerged(out.Node.Reads, store)
 	in.Connect(in.Node, func(op *task.Operator) func(Record[K, V]) {
 		if bypassed := op.Node(out.Node) == op.Node(in.Node); bypassed {
 			return out.Open(op)

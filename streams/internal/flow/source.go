@@ -19,14 +19,23 @@ func Source[K, V any](
 ) *Port[Record[K, V]] {
 	out := NewPort[Record[K, V]](b.AddNode("From"))
 	out.Node.Reads = topic
-	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
-		s := &source[K, V]{op: op, eventTime: eventTime, emit: out.Open(op)}
+	newSource := func(op *task.Operator) *source[K, V] {
+		s := &source[K, V]{op: op, eventTime: eventTime}
 		s.keys, s.values = codecs.Coders(op)
 		s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
 		s.ids, s.mixed = idHeadersOf(codecs.Key, codecs.Value), MixesIDs(codecs.Key)
 		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
 		if _, counted := codecs.Value.(Presence[V]); counted {
 			s.nullValue = Null[V]{} // the zero value stands for any value
+		}
+		return s
+	}
+	out.Node.Relay = relay(codecs.Key, newSource)
+	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
+		s := newSource(op)
+		s.emit = out.Open(op)
+		if op.Node(out.Node).Reads.Relays != nil {
+			s.eventTime = nil // the timestamp is the event time
 		}
 		return s
 	})

@@ -27,6 +27,7 @@ type Builder struct {
 	renames      []rename
 	declarations []manifest.Declaration
 	starts       []start
+	merging      []mergingStore
 }
 
 // Node is one step of a topology.
@@ -50,6 +51,10 @@ type Node struct {
 	Reads, Writes *Topic
 	// Open is set for a source node, and holds a task.OpenSource.
 	Open any
+	// Relay is set for a declared source node.
+	Relay Relay
+	// ForRelay is set for the nodes that are added to write relay topics.
+	ForRelay bool
 }
 
 // Topic is a topic that a source reads or a sink writes.
@@ -59,11 +64,14 @@ type Topic struct {
 	Partitions  int32 // for a repartition topic; if 0, Resolve derives the count
 	// Format describes the records of a repartition topic.
 	Format manifest.Format
+	// Relays is set for a relay topic, to its input.
+	Relays *Topic
 
 	label       string            // the name of a repartition topic in the user's code
 	matches     func(string) bool // set if Name is a pattern
 	site        string
 	mergedStore string // set for a merge topic
+	lossless    bool   // see SetMerged
 }
 
 // IsPattern reports whether t stands for all topics that match the regular expression in Name.

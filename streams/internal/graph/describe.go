@@ -83,10 +83,10 @@ func (g *Graph) describeStore(s *Store) manifest.State {
 		d.Format.Writer = writerClass(writers[0].Kind)
 	}
 	parent := writers[0].Parents[0].skipAssumed()
-	if parent.Reads != nil && parent.Reads.Repartition {
+	if parent.Reads != nil && parent.Reads.Repartition && parent.Reads.Relays == nil {
 		d.Needs = regrouped(g.writers(parent.Reads))
 	} else if writers[0].Kind == "ToTable" && parent.Reads != nil && g.children(parent) == 1 {
-		d.Needs = d.Direct // as in FromTable, no other step reads the topic
+		d.Needs = g.origins(writers) // as in FromTable, no other step reads the topic
 	}
 	if d.Origins = g.origins(writers); s.Format.Kind == manifest.JoinWindows {
 		d.Left = g.origins(writers[0].Parents[:1])

@@ -13,33 +13,38 @@ import (
 // deployed without the topic continues without it.
 const MergedSuffix = "-merged"
 
-// SetMerged makes a repartition topic the merge topic of the named store.
-func (b *Builder) SetMerged(t *Topic, store string) {
+// SetMerged makes a repartition topic the merge topic of the named store. Unless its value codec is
+// known to be lossless, relay topics are preferred to it.
+func (b *Builder) SetMerged(t *Topic, store string, lossless bool) {
 	t.mergedStore = store
+	t.lossless = lossless
 	t.Name = b.repartitionTopic(t)
-}
-
-// Merged names a merge topic and the changelog of its store.
-type Merged struct{ Topic, Changelog string }
-
-// Merges returns all merge topics, including those that g bypasses.
-func (g *Graph) Merges() (all []Merged) {
-	for _, t := range filter(g.declared.topics, (*Topic).isMerged) {
-		all = append(all, Merged{t.Name, g.declared.internalTopic(true, t.mergedStore)})
-	}
-	return all
 }
 
 func (t *Topic) isMerged() bool { return t.mergedStore != "" }
 
-// Continuing returns the variant of g in which each store of a deployed topology has a merge topic
-// only if it has had one. All variants share their topics and stores.
+func (t *Topic) isUsers() bool { return !t.Repartition }
+
+// Continuing returns the variant of g whose merge and relay topics move no key of a deployed store.
+// All variants share their stores and their declared topics.
 func (g *Graph) Continuing(deployed *manifest.Topology) *Graph {
-	var bypassed, undecided []*Topic
-	for _, m := range g.Merges() {
-		t := g.declared.findTopic(m.Topic)
-		_, hasTopic := deployed.State(m.Topic)
-		_, hasStore := deployed.State(m.Changelog)
+	if !g.HasVariants() {
+		return g
+	}
+	variant := g.bypassing(g.planBypasses(deployed))
+	variant = variant.relaying(variant.planRelays(deployed))
+	if slices.EqualFunc(variant.Topics, g.Topics, func(a, b *Topic) bool { return a.Name == b.Name }) {
+		return g
+	}
+	return variant
+}
+
+// planBypasses returns the merge topics to bypass.
+func (g *Graph) planBypasses(deployed *manifest.Topology) (bypassed []*Topic) {
+	var undecided []*Topic
+	for _, t := range filter(g.declared.topics, (*Topic).isMerged) {
+		_, hasTopic := deployed.State(t.Name)
+		_, hasStore := deployed.State(g.declared.internalTopic(true, t.mergedStore))
 		switch {
 		case hasTopic:
 		case hasStore:
@@ -48,22 +53,33 @@ func (g *Graph) Continuing(deployed *manifest.Topology) *Graph {
 			undecided = append(undecided, t)
 		}
 	}
+	prefersRelays := func(t *Topic) bool {
+		if t.lossless {
+			return false
+		}
+		without := g.bypassing(append(slices.Clone(bypassed), t))
+		plan := without.planRelays(deployed)
+		stays := func(input *Topic) bool { return plan[input] == nil }
+		return !slices.ContainsFunc(without.inputsOfStore(t.mergedStore), stays)
+	}
 	for {
-		variant := g.bypassing(bypassed)
-		i := slices.IndexFunc(undecided, variant.meetsInput)
+		i := slices.IndexFunc(undecided, g.bypassing(bypassed).meetsInput)
 		if i < 0 {
-			return variant
+			i = slices.IndexFunc(undecided, prefersRelays)
+		}
+		if i < 0 {
+			return bypassed
 		}
 		bypassed = append(bypassed, undecided[i])
+		undecided = slices.Delete(undecided, i, i+1)
 	}
 }
 
-// meetsInput reports whether t is co-partitioned with a user's topic. Its keys must then stay where
-// their producers have put them, since all of those may have another partitioner than murmur2.
+// meetsInput reports whether t is co-partitioned with a user's topic. Its keys must then stay with
+// those of that topic, whose producers may have another partitioner than murmur2.
 func (g *Graph) meetsInput(t *Topic) bool {
-	isInput := func(t *Topic) bool { return !t.Repartition }
 	return slices.ContainsFunc(g.copartitioned(), func(group []*Topic) bool {
-		return slices.Contains(group, t) && slices.ContainsFunc(group, isInput)
+		return slices.Contains(group, t) && slices.ContainsFunc(group, (*Topic).isUsers)
 	})
 }
 
@@ -72,9 +88,6 @@ func (g *Graph) meetsInput(t *Topic) bool {
 func (g *Graph) bypassing(topics []*Topic) *Graph {
 	b := *g.declared
 	b.topics = filter(b.topics, func(t *Topic) bool { return !slices.Contains(topics, t) })
-	if slices.Equal(b.topics, g.Topics) {
-		return g
-	}
 	b.nodes = nil
 	b.AheadMillis = g.AheadMillis
 	copies := make([]*Node, len(g.declared.nodes))
@@ -97,9 +110,14 @@ func (g *Graph) bypassing(topics []*Topic) *Graph {
 			b.nodes = append(b.nodes, &c)
 		}
 	}
+	return g.variant(&b, copies)
+}
+
+// variant assembles a changed copy of the declared topology.
+func (g *Graph) variant(b *Builder, byID []*Node) *Graph {
 	variant := b.assemble()
 	variant.declared = g.declared
-	variant.byID = copies
+	variant.byID = byID
 	return variant
 }
 

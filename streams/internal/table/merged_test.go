@@ -1,6 +1,7 @@
 package table_test
 
 import (
+	"errors"
 	"regexp"
 	"strings"
 	"testing"
@@ -41,6 +42,17 @@ func merging(kind string, read func(topic string, s *textRecords) *textRecords) 
 		fold := func(_ string, e event, all string) string { return all + e.copied }
 		out = streams.Aggregate(events.GroupByKey(), "m", nil, fold, streams.String).
 			ToStream().Filter(both)
+	case "common struct":
+		type event struct{ describe func() string }
+		wrap := func(v string) event { return event{func() string { return v }} }
+		fold := func(_ string, e event, all string) string { return all + e.describe() }
+		events := streams.MapValues(merged, wrap).GroupByKey()
+		out = streams.Aggregate(events, "m", nil, fold, streams.String).ToStream().Filter(both)
+	case "codec that only reads":
+		texts := merged.WithCodecs(nil, onlyReading{streams.String}).GroupByKey()
+		texts.Count("n")
+		fold := func(_, value, all string) string { return all + value }
+		out = streams.Aggregate(texts, "m", nil, fold, streams.String).ToStream().Filter(both)
 	case "processor":
 		out = streams.Process(merged, "p", appending(t)).Filter(both)
 	case "table":
@@ -49,6 +61,10 @@ func merging(kind string, read func(topic string, s *textRecords) *textRecords) 
 	out.To("out", streams.String, streams.String)
 	return t
 }
+
+type onlyReading struct{ streams.Codec[string] }
+
+func (onlyReading) Append([]byte, string) ([]byte, error) { return nil, errors.ErrUnsupported }
 
 // appending emits all values that a key has had.
 func appending(t *streams.Topology) streams.Processor[string, string, string, string] {
@@ -66,7 +82,10 @@ func appending(t *streams.Topology) streams.Processor[string, string, string, st
 }
 
 func TestMergedTopicsMayHaveAnyPartitioners(t *testing.T) {
-	for _, kind := range []string{"aggregate", "windows", "count without codec"} {
+	for _, kind := range []string{
+		"aggregate", "windows", "count without codec", "joined with input", "unencoded field",
+		"common struct", "codec that only reads",
+	} {
 		t.Run(kind, func(t *testing.T) {
 			for _, other := range []producer{java("%d"), librdkafka(), modulo()} {
 				n := newNetwork(t, merging(kind, asProduced), placedPartitions)
@@ -77,16 +96,12 @@ func TestMergedTopicsMayHaveAnyPartitioners(t *testing.T) {
 }
 
 func TestMergedTopicsThatAreReadDirectlyNeedOnePartitioner(t *testing.T) {
-	for _, kind := range []string{"joined with input", "unencoded field", "processor"} {
-		t.Run(kind, func(t *testing.T) {
-			for _, other := range []producer{librdkafka(), modulo()} {
-				n := newNetwork(t, merging(kind, asProduced), placedPartitions)
-				expectStop(t, n.produceBoth(java("%d"), other), "Repartition after the Merge")
-			}
-			n := newNetwork(t, merging(kind, asProduced), placedPartitions)
-			n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), kind == "joined with input")
-		})
+	for _, other := range []producer{librdkafka(), modulo()} {
+		n := newNetwork(t, merging("processor", asProduced), placedPartitions)
+		expectStop(t, n.produceBoth(java("%d"), other), "Repartition after the Merge")
 	}
+	n := newNetwork(t, merging("processor", asProduced), placedPartitions)
+	n.expectJoined(n.produceBoth(librdkafka(), librdkafka()), false)
 }
 
 func TestMergeTopicExistsOnlyIfNeeded(t *testing.T) {

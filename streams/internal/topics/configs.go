@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -211,8 +212,11 @@ func (s Setup) configs(name string) []gateway.TopicConfig {
 func (s Setup) readers(name string) (asTable, asStream bool) {
 	for _, sub := range s.Graph.Subtopologies {
 		for _, n := range sub.Nodes {
+			if n.ForRelay {
+				continue
+			}
 			source := func(p *graph.Node) bool {
-				return p.Reads != nil && p.Reads.Name == name && n.ReadsDirectly(p)
+				return p.Reads != nil && cmp.Or(p.Reads.Relays, p.Reads).Name == name && n.ReadsDirectly(p)
 			}
 			if slices.ContainsFunc(sub.Nodes, source) {
 				asTable, asStream = asTable || n.Kind == "ToTable", asStream || n.Kind != "ToTable"

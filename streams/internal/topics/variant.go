@@ -11,28 +11,30 @@ import (
 // variant returns the variant of the graph that continues the application's stores. The argument
 // last is nil if there is no manifest.
 func (s Setup) variant(last *manifest.Manifest) (*graph.Graph, error) {
-	if s.Mode == Follow {
+	if s.Mode == Follow || !s.Graph.HasVariants() {
 		return s.Graph, nil
 	}
 	if last != nil {
 		return s.Graph.Continuing(&last.Topology), nil
 	}
+	// The changelogs come first: once one has records, its instance has created all other topics.
 	var deployed manifest.Topology
-	for _, m := range s.Graph.Merges() {
-		written, err := s.wasWritten(m.Changelog)
+	for _, store := range s.Graph.Stores {
+		written, err := s.wasWritten(store.Changelog)
 		if err != nil {
 			return nil, err
 		}
-		if !written {
-			continue // another instance may be creating the topics
+		if written && !store.Global {
+			deployed.States = append(deployed.States, manifest.State{Topic: store.Changelog})
 		}
-		found, err := s.Gateway.DescribeTopics([]string{m.Topic})
-		if err != nil {
-			return nil, err
-		}
-		deployed.States = append(deployed.States, manifest.State{Topic: m.Changelog})
-		if found[0].Partitions > 0 {
-			deployed.States = append(deployed.States, manifest.State{Topic: m.Topic})
+	}
+	existing, err := s.formerTopics(nil)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range existing {
+		if manifest.IsRepartition(t.Name) {
+			deployed.States = append(deployed.States, manifest.State{Topic: t.Name})
 		}
 	}
 	return s.Graph.Continuing(&deployed), nil

@@ -132,6 +132,10 @@ func orderCases() []orderCase {
 		{"merged-windows", ab, func(t *streams.Topology) stream {
 			return windowSums(from(t, "a").Merge(from(t, "b")))
 		}, windowModel(ownKey)},
+		{"relayed-windows", ab, func(t *streams.Topology) stream {
+			type custom struct{ streams.Codec[int64] }
+			return windowSums(from(t, "a").Merge(from(t, "b")).WithCodecs(nil, custom{streams.Decimal}))
+		}, windowModel(ownKey)},
 		{"same-table-twice", ab, func(t *streams.Topology) stream {
 			rows := fromTable(t, "b")
 			first := streams.LeftJoinTable(from(t, "a"), rows, "first",
