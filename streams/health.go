@@ -19,6 +19,8 @@ import (
 
 const (
 	probeInterval = 2 * time.Second
+	// probeIntervalPerPartition bounds the cost of probes for a thread with thousands of partitions.
+	probeIntervalPerPartition = time.Millisecond
 	// outageMax is how long a coordinator or a leader may be unreachable before the instance counts as
 	// disconnected. It allows for a failover, which takes a broker's session timeout of 9 seconds.
 	outageMax = 10 * time.Second
@@ -170,7 +172,8 @@ func (a *App) probe(ctx context.Context, index int, probe *franz.Probe) {
 		if ctx.Err() == nil {
 			a.monitor.probed(index, start, failed, err)
 		}
-		wait.Sleep(ctx, probeInterval-time.Since(start))
+		interval := max(probeInterval, time.Duration(len(partitions))*probeIntervalPerPartition)
+		wait.Sleep(ctx, interval-time.Since(start))
 	}
 }
 

@@ -220,13 +220,19 @@ func (a *App) checkKnown() error {
 
 // topic describes a topic, which has 0 partitions if it does not exist.
 func (a *App) topic(name string) gateway.Topic {
-	if i := slices.IndexFunc(a.topics, func(t gateway.Topic) bool { return t.Name == name }); i >= 0 {
+	byName := func(t gateway.Topic, name string) int { return strings.Compare(t.Name, name) }
+	if i, found := slices.BinarySearchFunc(a.topics, name, byName); found {
 		return a.topics[i]
 	}
 	return gateway.Topic{Name: name}
 }
 
 func (a *App) offsetsOf(topic string) []gateway.Offset {
-	return slices.DeleteFunc(slices.Clone(a.offsets),
-		func(o gateway.Offset) bool { return o.Topic != topic })
+	first := gateway.TopicPartition{Topic: topic}
+	start, _ := slices.BinarySearchFunc(a.offsets, first, gateway.Offset.Compare)
+	end := start
+	for end < len(a.offsets) && a.offsets[end].Topic == topic {
+		end++
+	}
+	return a.offsets[start:end]
 }

@@ -16,6 +16,8 @@ const (
 	inputBytesMax = 128 << 10
 	// timeSlice is how long a task runs before the next one does.
 	timeSlice = 2 * time.Millisecond
+	// timeSlicePerInput lengthens the slice, because each turn visits all input partitions.
+	timeSlicePerInput = 2 * time.Microsecond
 	// restoreWaitMax limits a blocking poll of one reader while another reader expects data.
 	restoreWaitMax = 5 * time.Millisecond
 	// Reading the clock costs as much as processing a simple record, so runTask reads it only after
@@ -133,6 +135,7 @@ func (e *Engine) enqueue(batch gateway.Batch) error {
 func (e *Engine) process() error {
 	now := e.gateway.Now()
 	deadline := now.Add(min(turnMax, e.config.CommitInterval))
+	slice := min(max(timeSlice, time.Duration(len(e.inputs))*timeSlicePerInput), turnMax)
 	least := time.Duration(math.MaxInt64)
 	for _, t := range e.running {
 		if t.hasWork(now) {
@@ -145,10 +148,10 @@ func (e *Engine) process() error {
 	for range e.running {
 		e.nextTurn = (e.nextTurn + 1) % len(e.running)
 		t, start := e.running[e.nextTurn], now
-		if t.used >= timeSlice || !t.hasWork(now) {
+		if t.used >= slice || !t.hasWork(now) {
 			continue
 		}
-		if err := e.runTask(t, now, now.Add(timeSlice)); err != nil {
+		if err := e.runTask(t, now, now.Add(slice)); err != nil {
 			return err
 		}
 		now = e.gateway.Now()

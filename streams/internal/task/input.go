@@ -41,6 +41,7 @@ type Input struct {
 // Add queues records, copying the slice but not their bytes. The argument next is the offset to
 // fetch after them, which may skip transaction markers.
 func (in *Input) Add(records []gateway.Record, next int64) {
+	in.task.busyKnown = false
 	before := in.Position()
 	if in.merger != nil {
 		in.merger.Add(records, next)
@@ -73,6 +74,7 @@ func (in *Input) push(records []gateway.Record) {
 // SetLag records how many offsets of the partition have not been added yet. The lag is initially
 // unknown.
 func (in *Input) SetLag(lag int64, known bool) {
+	in.task.busyKnown = false
 	in.caughtUp = known && lag <= 0
 	in.end = max(in.end, in.next+lag)
 }
@@ -153,13 +155,32 @@ func recordBytes(r *gateway.Record) int {
 	return n
 }
 
+// busyInputs returns at least the inputs that have records or lag, so that the idle topics of a
+// pattern cost nothing per record.
+func (t *Task) busyInputs() []*Input {
+	if !t.busyKnown {
+		t.findBusyInputs()
+	}
+	return t.busy
+}
+
+func (t *Task) findBusyInputs() {
+	t.busyKnown = true
+	t.busy = t.busy[:0]
+	for _, in := range t.inputs {
+		if !in.drained() {
+			t.busy = append(t.busy, in)
+		}
+	}
+}
+
 // Ready reports whether Process would take a record. An empty input with lag, or with unknown
 // lag, blocks the others, because its next record may be the earliest.
 func (t *Task) Ready() (ready bool) {
 	if t.order.merges {
 		return t.readyToMerge()
 	}
-	for _, in := range t.inputs {
+	for _, in := range t.busyInputs() {
 		if in.Buffered() > 0 {
 			ready = true
 		} else if !in.caughtUp {
@@ -181,7 +202,7 @@ func (t *Task) drained() bool {
 
 // earliestInput returns the input whose head record has the lowest event time.
 func (t *Task) earliestInput() (earliest *Input) {
-	for _, in := range t.inputs {
+	for _, in := range t.busyInputs() {
 		if in.Buffered() > 0 && (earliest == nil || in.peekTime() < earliest.peekTime()) {
 			earliest = in
 		}

@@ -98,7 +98,7 @@ func (t *Task) nextInput() (*Input, error) {
 
 // decodeHeads returns the first input whose head record fails to decode, and the error.
 func (t *Task) decodeHeads() (*Input, error) {
-	for _, in := range t.inputs {
+	for _, in := range t.busyInputs() {
 		if in.undecoded() {
 			t.caught = nil
 			in.peekTime()

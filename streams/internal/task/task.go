@@ -4,7 +4,6 @@ import (
 	"context" //tidy:allow banned-import it is only passed to callbacks
 	"fmt"
 	"math"
-	"slices"
 
 	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
@@ -54,6 +53,9 @@ type Config struct {
 type Task struct {
 	config    Config
 	inputs    []*Input
+	byTopic   map[string]*Input
+	busy      []*Input // see busyInputs
+	busyKnown bool
 	operators []*Operator // in topological order
 	stores    []*store.Store
 	shared    map[any]any
@@ -129,6 +131,7 @@ func New(config Config) (*Task, error) {
 }
 
 func (t *Task) open() {
+	t.byTopic = map[string]*Input{}
 	for _, op := range t.operators {
 		if op.node.Reads == nil {
 			continue
@@ -140,6 +143,7 @@ func (t *Task) open() {
 				in := &Input{TopicPartition: p, source: source, task: t}
 				in.topic = op.node.Reads
 				t.inputs = append(t.inputs, in)
+				t.byTopic[topic] = in
 			}
 		}
 	}
@@ -161,12 +165,7 @@ func (t *Task) open() {
 func (t *Task) Inputs() []*Input { return t.inputs }
 
 // Input returns the task's partition of a topic, or nil.
-func (t *Task) Input(topic string) *Input {
-	if i := slices.IndexFunc(t.inputs, func(in *Input) bool { return in.Topic == topic }); i >= 0 {
-		return t.inputs[i]
-	}
-	return nil
-}
+func (t *Task) Input(topic string) *Input { return t.byTopic[topic] }
 
 // StreamTime returns the highest event time so far, or NoTime.
 func (t *Task) StreamTime() int64 { return t.streamTime }

@@ -70,6 +70,19 @@ func add(in *Input, timestamps ...int64) {
 	in.SetLag(0, true)
 }
 
+func TestIdleInputIsSkippedUntilItHasRecordsOrLag(t *testing.T) {
+	task, a, b := start(t, Config{})
+	add(a, 2)
+	add(b)
+	if !slices.Equal(task.busyInputs(), []*Input{a}) {
+		t.Fatal("each record visits the idle input")
+	}
+	b.SetLag(1, true)
+	expectSteps(t, task)
+	add(b, 1)
+	expectSteps(t, task, 1, 2)
+}
+
 func expectSteps(t *testing.T, task *Task, want ...int64) {
 	t.Helper()
 	var got []int64

@@ -62,6 +62,7 @@ type cursor struct {
 	position         int64
 	lastStableOffset int64 // -1 until the first fetch
 	paused           bool
+	unassigned       bool  // the next Poll removes it from reader.ordered
 	err              error // a permanent error, which Poll returns in Batch.Err
 
 	topicID             [16]byte
@@ -117,7 +118,7 @@ func (r *reader) Assign(p gateway.TopicPartition, offset int64) {
 func (r *reader) Unassign(p gateway.TopicPartition) {
 	if c := r.cursors[p]; c != nil {
 		delete(r.cursors, p)
-		r.ordered = slices.DeleteFunc(r.ordered, func(other *cursor) bool { return other == c })
+		c.unassigned = true
 	}
 }
 
@@ -172,7 +173,7 @@ func (r *reader) advance() {
 	r.batches = r.batches[:0]
 	r.decoder.reset()
 	for _, c := range r.ordered {
-		if c.paused || !c.buffered() && c.err == nil {
+		if c.paused || c.unassigned || !c.buffered() && c.err == nil {
 			continue
 		}
 		batch := gateway.Batch{TopicPartition: c.TopicPartition}
@@ -195,6 +196,7 @@ func (r *reader) advance() {
 			r.Unassign(batch.TopicPartition)
 		}
 	}
+	r.ordered = slices.DeleteFunc(r.ordered, func(c *cursor) bool { return c.unassigned })
 	r.lookUpLeaders()
 	r.startFetches()
 }
