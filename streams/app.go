@@ -31,6 +31,7 @@ type App struct {
 	threads []thread
 	monitor *monitor
 	started atomic.Bool
+	samples sync.Map // from *graph.Store to *keySample
 }
 
 // thread is one member of the group.

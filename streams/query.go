@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync/atomic"
 
 	"odradek/streams/internal/engine"
 	"odradek/streams/internal/flow"
@@ -29,13 +28,12 @@ type queryTarget struct {
 	spec *graph.Store
 	// firstKeys returns copies of up to sampledKeysMax keys of a partition.
 	firstKeys func(store.Committed) ([][]byte, error)
-	sample    *atomic.Pointer[keySample]
 }
 
 func (a *App) queryTarget(name string) (queryTarget, error) {
 	spec, _ := a.graph.Store(name)
 	if spec != nil && spec.Schema != nil {
-		return queryTarget{app: a, spec: spec, sample: new(atomic.Pointer[keySample])}, nil
+		return queryTarget{app: a, spec: spec}, nil
 	}
 	var names []string
 	for _, s := range a.graph.Stores {

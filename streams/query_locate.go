@@ -12,7 +12,7 @@ import (
 const (
 	// sampledKeysMax is the number of keys that a sample takes from each local partition.
 	sampledKeysMax = 64
-	// sampleAgeMax is how long a conclusive sample is used.
+	// sampleAgeMax is how long a sample is used. An inconclusive one also ends with a commit.
 	sampleAgeMax = time.Second
 )
 
@@ -23,8 +23,10 @@ var errScattered = errors.New("this instance lacks the key, but another may have
 // keySample shows how the keys of a store are partitioned. It is read-only.
 type keySample struct {
 	flow.Locator
-	local []int32
-	taken time.Time
+	local   []int32
+	taken   time.Time
+	commits int64 // of all threads, when the sample was taken
+	partial bool  // a local partition was unreadable, or the assignment may change
 }
 
 // location is where to look for a key.
@@ -46,7 +48,7 @@ func locate[K any](q queryTarget, codec flow.Codec[K], key K) (location, error) 
 	}
 	partition, scattered := sample.Partition(flow.PartitionKey(codec, encoded))
 	at := location{key: encoded, partitions: []int32{partition}}
-	if !scattered {
+	if sample.Established() || (sample.partial && !scattered) {
 		return at, nil
 	}
 	for _, other := range sample.local {
@@ -54,20 +56,31 @@ func locate[K any](q queryTarget, codec flow.Codec[K], key K) (location, error) 
 			at.partitions = append(at.partitions, other)
 		}
 	}
-	if len(at.partitions) < int(sample.Count) {
+	if scattered && len(at.partitions) < int(sample.Count) {
 		at.ifMissing = errScattered
 	}
 	return at, nil
 }
 
-func (q queryTarget) currentSample(codec any) (*keySample, error) {
-	if s := q.sample.Load(); s != nil && time.Since(s.taken) < sampleAgeMax {
-		return s, nil
+func (q queryTarget) commits() (n int64) {
+	for v := range q.app.views {
+		n += v.Commits
 	}
-	s := &keySample{taken: time.Now()}
+	return n
+}
+
+func (q queryTarget) currentSample(codec any) (*keySample, error) {
+	cached, _ := q.app.samples.Load(q.spec)
+	if s, ok := cached.(*keySample); ok && time.Since(s.taken) < sampleAgeMax {
+		if s.Conclusive() || s.commits == q.commits() {
+			return s, nil
+		}
+	}
+	s := &keySample{taken: time.Now(), commits: q.commits()}
 	for v := range q.app.views {
 		s.Count = max(s.Count, v.KeyPartitions(q.spec))
 		s.local = append(s.local, q.owned(v)...)
+		s.partial = s.partial || !v.Settled
 	}
 	if s.Count == 0 {
 		return nil, ErrUnavailable
@@ -83,12 +96,13 @@ func (q queryTarget) currentSample(codec any) (*keySample, error) {
 		if err != nil && !errors.Is(err, ErrUnavailable) && !errors.Is(err, ErrNotLocal) {
 			return nil, err
 		}
+		s.partial = s.partial || err != nil
 		for _, key := range keys {
 			s.Add(flow.PartitionKey(codec, key), partition)
 		}
 	}
-	if s.Conclusive() {
-		q.sample.Store(s)
+	if s.Established() || !s.partial {
+		q.app.samples.Store(q.spec, s)
 	}
 	return s, nil
 }

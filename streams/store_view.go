@@ -21,8 +21,8 @@ const (
 // is disconnected from the cluster serves its last committed state, which may be stale.
 //
 // Get and Owner infer the partitioner of Java, librdkafka or Sarama from a sample of the local
-// keys. If many of those follow none of them, Get searches all local partitions, and fails if
-// another instance may have the key. All and Range find every local entry, wherever it is.
+// keys. If that establishes none, Get searches all local partitions. It fails if many keys are
+// misplaced and another instance may have this one. All and Range find every local entry.
 type StoreView[K, V any] struct {
 	target queryTarget
 	codecs flow.Codecs[K, V]

@@ -56,14 +56,16 @@ func (v *WindowView[K, V]) Fetch(key K, from, to time.Time, visit func(Windowed[
 		return v.target.wrap(err)
 	}
 	found := false
-	err = v.scan(at.partitions, at.key, from, to, func(w Windowed[K], value V) bool {
+	visitFound := func(w Windowed[K], value V) bool {
 		found = true
 		return visit(w, value)
-	})
-	if err == nil && !found {
-		err = at.ifMissing
 	}
-	return v.target.wrap(err)
+	for _, partition := range at.partitions {
+		if err := v.scan([]int32{partition}, at.key, from, to, visitFound); err != nil || found {
+			return v.target.wrap(err)
+		}
+	}
+	return v.target.wrap(at.ifMissing)
 }
 
 // FetchAll is like Fetch for all keys that this instance owns, in no particular order. The error

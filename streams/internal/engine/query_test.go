@@ -15,12 +15,21 @@ func TestQueriesFindKeysOfAnyPartitioner(t *testing.T) {
 		"Java":               func(f *fixture) { queryOneInstance(f, gateway.Partition) },
 		"librdkafka":         func(f *fixture) { queryOneInstance(f, byCRC) },
 		"custom":             func(f *fixture) { queryOneInstance(f, byLastByte) },
+		"few strays":         func(f *fixture) { queryOneInstance(f, mostlyJava) },
 		"librdkafka, remote": func(f *fixture) { queryTwoInstances(f, byCRC, false) },
 		"custom, remote":     func(f *fixture) { queryTwoInstances(f, byLastByte, true) },
 	})
 }
 
 func byLastByte(key []byte, count int32) int32 { return int32(key[len(key)-1]) % count }
+
+// mostlyJava stands for a topic to which a second producer writes a tenth of the keys.
+func mostlyJava(key []byte, count int32) int32 {
+	if key[len(key)-1] == '7' {
+		return byCRC(key, count)
+	}
+	return gateway.Partition(key, count)
+}
 
 // The input "wide" gives the changelogs more partitions than their keys use.
 func queryOneInstance(f *fixture, partitioner func([]byte, int32) int32) {

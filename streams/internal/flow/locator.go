@@ -23,11 +23,14 @@ func (l *Locator) Conclusive() bool {
 	return l.Count < 2 || l.evidence.keys() >= keysToEstablish(l.Count)
 }
 
+// Established reports whether a known partitioner has placed a conclusive sample.
+func (l *Locator) Established() bool { return l.evidence.candidates() != 0 && l.Conclusive() }
+
 // Partition returns the partition of a key. If scattered is set, any other may have it instead.
 // A few stray keys, such as a processor's total in each partition, do not cause that.
 func (l *Locator) Partition(key []byte) (partition int32, scattered bool) {
-	if candidates := l.evidence.candidates(); candidates != 0 && l.Conclusive() {
-		return candidates.partition(key, l.Count), false
+	if l.Established() {
+		return l.evidence.candidates().partition(key, l.Count), false
 	}
 	return murmur2.partition(key, l.Count), 4*l.strays > l.keys
 }
