@@ -50,22 +50,24 @@ func (a *App) Parts() (parts []Part, err error) {
 			return nil, err
 		}
 	}
+	if err := a.measureLags(parts); err != nil {
+		return nil, err
+	}
 	return parts, nil
 }
 
 // matches returns the topics that the application has read through its patterns.
 func (a *App) matches() (topics []string) {
-	t := &a.Manifest.Topology
-	for _, o := range a.offsets {
-		matches := func(pattern string) bool {
-			match, err := manifest.CompilePattern(a.ID, pattern)
-			return err == nil && match(o.Topic)
-		}
-		if !slices.Contains(topics, o.Topic) && slices.ContainsFunc(t.Patterns, matches) {
-			topics = append(topics, o.Topic)
+	for _, pattern := range a.Manifest.Topology.Patterns {
+		match, err := manifest.CompilePattern(a.ID, pattern)
+		for _, o := range a.offsets {
+			if err == nil && match(o.Topic) {
+				topics = append(topics, o.Topic)
+			}
 		}
 	}
-	return topics
+	slices.Sort(topics)
+	return slices.Compact(topics)
 }
 
 func (a *App) inspect(p *Part) (err error) {
@@ -86,21 +88,37 @@ func (a *App) inspect(p *Part) (err error) {
 	case bound && p.Role != "store" && b.Partitions != t.Partitions:
 		p.Problem = fmt.Sprintf("the topic had %d partitions", b.Partitions)
 	}
-	if p.Role == "input" || p.Role == "match" || p.Role == "repartition" {
-		err = a.measureLag(p, t)
-	}
-	return err
+	return nil
 }
 
-func (a *App) measureLag(p *Part, t gateway.Topic) error {
-	positions, err := a.gateway.ListOffsets(gateway.LogStartOffset, t.All())
+// measureLags lists the offsets of all topics at once, since a pattern can match thousands.
+func (a *App) measureLags(parts []Part) error {
+	var read []*Part
+	var partitions []gateway.TopicPartition
+	for i, p := range parts {
+		if p.Role == "input" || p.Role == "match" || p.Role == "repartition" {
+			read = append(read, &parts[i])
+			partitions = append(partitions, a.topic(p.Topic).All()...)
+		}
+	}
+	starts, err := a.gateway.ListOffsets(gateway.LogStartOffset, partitions)
 	if err != nil {
 		return err
 	}
-	ends, err := a.gateway.ListOffsets(gateway.LastStableOffset, t.All())
+	ends, err := a.gateway.ListOffsets(gateway.LastStableOffset, partitions)
 	if err != nil {
 		return err
 	}
+	for _, p := range read {
+		a.setLag(p, starts, ends)
+		starts = starts[p.Partitions:]
+		ends = ends[p.Partitions:]
+	}
+	return nil
+}
+
+func (a *App) setLag(p *Part, starts, ends []int64) {
+	t := a.topic(p.Topic)
 	p.Lag = 0
 	for i, partition := range t.All() {
 		position, known := a.Manifest.Start(partition, t.ID)
@@ -109,7 +127,6 @@ func (a *App) measureLag(p *Part, t gateway.Topic) error {
 		} else if !known && p.Problem == "" {
 			p.Problem = "committed offsets have expired or were deleted"
 		}
-		p.Lag += max(ends[i]-max(positions[i], position), 0)
+		p.Lag += max(ends[i]-max(starts[i], position), 0)
 	}
-	return nil
 }
