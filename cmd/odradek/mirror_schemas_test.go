@@ -83,6 +83,11 @@ func TestMirroredRecordsKeepTheirSchemas(t *testing.T) {
 	clitest.ExpectText(t, west.run("", "schemas export --context east"), `"orders-value"`, "price")
 	west.expectLines(t, "odradek consume orders --offset 1 --decode --registry-url "+east.url, "price")
 
+	west.mustRunAll(t, "topics create again -p 1")
+	exported := west.run("", "consume orders --decode --json")
+	west.run(exported, "produce again --json --value-schema same")
+	clitest.ExpectText(t, west.run("", "consume again --decode"), "count", "price")
+
 	out := filepath.Join(t.TempDir(), "out")
 	sink := west.connect("name=out", "connector.class=file-sink", "topics=orders", "file="+out,
 		"key.converter=StringConverter", "value.converter=AvroConverter",

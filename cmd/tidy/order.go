@@ -61,6 +61,7 @@ const importOrder = `
 	internal/storage/dirstate, internal/tiered < internal/tiered/repair < sim;
 
 	# Schemas. The registry is a Kafka client too.
+	internal/protocol/originheader < internal/schema, streams;
 	internal/client/gateway, internal/schema < internal/schema/registry;
 	internal/schema/registry, internal/security/httpguard, internal/security/saslcheck
 		< internal/schema/registry/auth

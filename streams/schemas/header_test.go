@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"odradek/internal/schema"
 	"odradek/internal/schema/serde"
@@ -80,20 +81,34 @@ func TestKeyIDInHeader(t *testing.T) {
 }
 
 func TestMirroredIDsAreVerified(t *testing.T) {
-	r := schemas.InMemory()
-	texts := schemas.Avro[string](r, "texts", `"string"`)
+	texts := schemas.Avro[string](schemas.InMemory(), "texts", `"string"`)
 	data := suite.Must(texts.Append(nil, "a"))
-	for _, key := range []bool{false, true} {
-		for text, want := range map[string]string{`"string"`: "", `"bytes"`: "import --context .east"} {
+	keys := suite.Must(schemas.Key(background, texts, 1))
+	pipe := func(topic string, record rawRecord) error {
+		app := streams.NewTopology("app")
+		streams.From(app, "in", keys, texts).To("out", keys, texts)
+		windows := streams.TimeWindowed(keys, time.Hour)
+		streams.From(app, "windows", windows, texts).To("windows-out", windows, texts)
+		streams.FromGlobalTable(app, "rows", "rows", keys, texts)
+		d := streamstest.NewDriver(t, app, skipping)
+		return streamstest.Input(d, topic, streams.Bytes, streams.Bytes).TryPipe(record)
+	}
+	for _, c := range []struct {
+		topic string
+		isKey bool
+		key   []byte
+	}{
+		{"in", false, data}, {"in", true, data}, {"rows", true, data},
+		{"windows", true, slices.Concat(data, make([]byte, 8))},
+	} {
+		mirrored := func(text string, described []byte) rawRecord {
 			origin := serde.Origin{Context: ".east",
 				Fingerprint: serde.FingerprintOf(schema.Source{Type: schema.Avro, Text: text})}
-			topology := streams.NewTopology("app")
-			streams.From(topology, "in", suite.Must(schemas.Key(background, texts, 1)), texts).
-				To("out", streams.String, streams.String)
-			d := streamstest.NewDriver(t, topology, skipping)
-			record := rawRecord{Key: data, Value: data, Headers: []streams.Header{
-				{Key: serde.OriginHeader(key), Value: origin.Append(nil, data, nil)}}}
-			expect(t, streamstest.Input(d, "in", streams.Bytes, streams.Bytes).TryPipe(record), want)
+			return rawRecord{Key: c.key, Value: data, Headers: []streams.Header{
+				{Key: serde.OriginHeader(c.isKey), Value: origin.Append(nil, described, nil)}}}
 		}
+		expect(t, pipe(c.topic, mirrored(`"string"`, c.key)), "")
+		expect(t, pipe(c.topic, mirrored(`"bytes"`, c.key)), ".east")
+		expect(t, pipe(c.topic, mirrored(`"bytes"`, []byte("other data"))), "")
 	}
 }

@@ -50,6 +50,8 @@ type keyCodec[T any] struct {
 	prefix []byte
 	decode func([]byte) (T, error)
 	name   string
+	// fingerprint is that of the schema with the ID.
+	fingerprint serde.Fingerprint
 	// unwritable is set if a rule forbids writing keys. The application may only read them.
 	unwritable error
 	// unsorted is the key's Protobuf message if Go's library does not write its fields by number.
@@ -91,6 +93,7 @@ func (k *keyCodec[T]) bind(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("%w%s", err, advice)
 	}
+	k.fingerprint = entry.Fingerprint()
 	k.prefix = serde.AppendPrefix(nil, k.id, message)
 	// A replaced registry can have another schema under the same ID.
 	sum := sha256.Sum256(append(bytes.Clone(k.prefix), layout...))
@@ -173,7 +176,12 @@ func (k *keyCodec[T]) Decode(data []byte) (key T, err error) {
 // CheckID implements flow.Pinned.
 func (k *keyCodec[T]) CheckID(data []byte) error {
 	var found string
+	origin, data := serde.CutOrigin(data)
 	switch {
+	case origin.Context != "" && origin.Fingerprint != k.fingerprint:
+		return fmt.Errorf("a mirrored key has another schema than ID %d of the codec's registry; give "+
+			"the key codec the source's registry, or its import at the URL /contexts/%s",
+			k.id, origin.Context)
 	case bytes.HasPrefix(data, k.prefix):
 		return nil
 	case bytes.HasPrefix(data, k.prefix[:idBytes]):

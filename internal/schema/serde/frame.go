@@ -31,8 +31,12 @@ type recordHeader = struct {
 
 // Header returns the value of the last header with that name, or nil.
 func Header[H ~recordHeader](headers []H, key bool) []byte {
+	return lastHeader(headers, HeaderName(key))
+}
+
+func lastHeader[H ~recordHeader](headers []H, name string) []byte {
 	for _, h := range slices.Backward(headers) {
-		if h := recordHeader(h); h.Key == HeaderName(key) {
+		if h := recordHeader(h); h.Key == name {
 			return h.Value
 		}
 	}

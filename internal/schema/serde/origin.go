@@ -9,10 +9,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"slices"
 	"strings"
 
+	"odradek/internal/protocol/originheader"
 	"odradek/internal/schema"
 )
 
@@ -21,7 +21,7 @@ import (
 //
 //	"~" | checksum (8 hex digits) | fingerprint (16 hex digits) | context | ";"
 //
-// The checksum covers the ID and the payload, because applications pass headers on to other data.
+// The checksum covers the ID and the payload; see package originheader.
 type Origin struct {
 	Fingerprint Fingerprint
 	// Context is where the producer's schemas are expected after an import, such as ".east".
@@ -29,10 +29,9 @@ type Origin struct {
 }
 
 const (
-	originSuffix = ".origin"
-	originStart  = '~'
-	originEnd    = ';'
-	originDigits = 24
+	keyOrigin   = KeyHeader + originheader.Suffix
+	valueOrigin = ValueHeader + originheader.Suffix
+	originEnd   = ';'
 )
 
 // Fingerprint identifies a schema with its imports. Unlike a GUID, it is the same in each context.
@@ -63,9 +62,9 @@ func withoutLayout(text string) string {
 // OriginHeader returns the name of the header with the Origin of a key or value.
 func OriginHeader(key bool) string {
 	if key {
-		return KeyHeader + originSuffix
+		return keyOrigin
 	}
-	return ValueHeader + originSuffix
+	return valueOrigin
 }
 
 // ID returns the schema ID of a key or value, or 0. The header is the result of Header.
@@ -73,19 +72,20 @@ func ID(data, header []byte) int {
 	if data != nil && header != nil {
 		data = header
 	}
-	if len(data) == 0 || data[0] != magicID {
+	if len(data) < 5 || data[0] != magicID {
 		return 0
 	}
-	name, _, _ := cutIdentifier(data) // zero after an error
-	return name.id
+	return int(int32(binary.BigEndian.Uint32(data[1:])))
 }
+
+// Fingerprint returns the fingerprint of the entry's schema.
+func (e *Entry) Fingerprint() Fingerprint { return FingerprintOf(e.source) }
 
 // Append appends the value of the OriginHeader. The header is the result of Header.
 func (o Origin) Append(dst, data, header []byte) []byte {
-	var sum [4]byte
-	binary.BigEndian.PutUint32(sum[:], checksum(data, header))
-	dst = append(dst, originStart)
-	dst = hex.AppendEncode(dst, sum[:])
+	start := len(dst)
+	dst = append(dst, originheader.Unsealed...)
+	originheader.Seal(dst[start:], data, header)
 	dst = hex.AppendEncode(dst, o.Fingerprint[:])
 	dst = append(dst, o.Context...)
 	return append(dst, originEnd)
@@ -93,38 +93,52 @@ func (o Origin) Append(dst, data, header []byte) []byte {
 
 // OriginOf returns the Origin of a record's key or value.
 func OriginOf[H ~recordHeader](headers []H, key bool, data []byte) Origin {
-	for _, h := range slices.Backward(headers) {
-		if h := recordHeader(h); h.Key == OriginHeader(key) {
-			return parseOrigin(h.Value, data, Header(headers, key))
-		}
+	value := lastHeader(headers, OriginHeader(key))
+	if value == nil || !originheader.Describes(value, data, Header(headers, key)) {
+		return Origin{}
 	}
-	return Origin{}
+	origin, _ := CutOrigin(value)
+	return origin
 }
 
-// CutOrigin splits data in front of which a caller may have put the value of its OriginHeader.
-func CutOrigin(data []byte) (_ Origin, rest []byte) {
-	if len(data) == 0 || data[0] != originStart {
+// DecodedOrigin is OriginOf for a key or value that has been replaced by its JSON.
+func DecodedOrigin[H ~recordHeader](headers []H, key bool) Origin {
+	origin, _ := CutOrigin(lastHeader(headers, OriginHeader(key)))
+	return origin
+}
+
+// IsStaleOrigin reports whether one of a record's headers is the OriginHeader of other data.
+func IsStaleOrigin[H ~recordHeader](header H, headers []H, key, value []byte) bool {
+	switch h := recordHeader(header); h.Key {
+	case keyOrigin:
+		return !originheader.Describes(h.Value, key, Header(headers, true))
+	case valueOrigin:
+		return !originheader.Describes(h.Value, value, Header(headers, false))
+	}
+	return false
+}
+
+// CutOrigin splits data in front of which a caller may have put the value of its OriginHeader. That
+// caller verifies the checksum.
+func CutOrigin(data []byte) (origin Origin, rest []byte) {
+	const start = len(originheader.Unsealed)
+	const end = start + 2*len(origin.Fingerprint)
+	if len(data) < end || data[0] != originheader.Unsealed[0] {
 		return Origin{}, data
 	}
-	size := bytes.IndexByte(data, originEnd) + 1
-	return parseOrigin(data[:size], data[size:], nil), data[size:]
+	name, rest, found := bytes.Cut(data[end:], []byte{originEnd})
+	if _, err := hex.Decode(origin.Fingerprint[:], data[start:end]); err != nil || !found {
+		return Origin{}, data
+	}
+	origin.Context = string(name)
+	return origin, rest
 }
 
-func parseOrigin(text, data, header []byte) Origin {
-	if len(text) < originDigits+2 {
-		return Origin{}
-	}
-	var raw [originDigits / 2]byte
-	text = text[1 : len(text)-1]
-	_, err := hex.Decode(raw[:], text[:originDigits])
-	if err != nil || binary.BigEndian.Uint32(raw[:]) != checksum(data, header) {
-		return Origin{}
-	}
-	return Origin{Fingerprint(raw[4:]), string(text[originDigits:])}
-}
-
-func checksum(data, header []byte) uint32 {
-	return crc32.Update(crc32.ChecksumIEEE(header), crc32.IEEETable, data)
+// ByOrigin is like ByID for an ID that a mirror may have copied.
+func (s *Serde) ByOrigin(
+	ctx context.Context, origin Origin, subject string, id int,
+) (*Entry, error) {
+	return s.original(ctx, subject, identifier{id: id}, origin)
 }
 
 // original returns the schema that an ID has at its origin, from the subject's context or else from
@@ -142,7 +156,7 @@ func (s *Serde) original(
 			name, schema.ErrNotFound, origin.Context)
 		for _, scope := range []string{subject, schema.JoinSubject(origin.Context, "")} {
 			entry, err := s.identified(ctx, scope, name)
-			if err == nil && FingerprintOf(entry.source) == origin.Fingerprint {
+			if err == nil && entry.Fingerprint() == origin.Fingerprint {
 				return entry, nil
 			}
 			if err != nil && !errors.Is(err, schema.ErrNotFound) && !schema.Outage(failure) {

@@ -13,7 +13,7 @@ func TestOriginFormat(t *testing.T) {
 	origin := Origin{FingerprintOf(source), ".east"}
 	data := []byte{0, 0, 0, 0, 1, 0}
 	value := origin.Append(nil, data, nil)
-	if want := "~a8d990e263a5052baee23204.east;"; string(value) != want {
+	if want := "~4488e4fd63a5052baee23204.east;"; string(value) != want {
 		t.Errorf("got %s, want %s", value, want)
 	}
 	headers := []recordHeader{{"__value_schema_id.origin", value}}

@@ -88,7 +88,7 @@ func (d *Driver) start() error {
 	d.retired, d.tasks, d.stores, d.hops = d.Counters(), nil, map[storeID]*store.Store{}, 0
 	for _, spec := range d.config.Graph.Stores {
 		for _, e := range d.logs[spec.Changelog] {
-			if err := spec.CheckKey(spec.InlineIDs(e.Record).Key); err != nil {
+			if err := spec.CheckKey(spec.InlineIDs(e.Record)); err != nil {
 				return err
 			}
 			d.restore(spec, e)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/protocol/originheader"
 )
 
 // Prefixed is a codec whose data begins with a schema ID, which producers can move to a header.
@@ -16,17 +17,14 @@ type idHeaders struct {
 	keyOrigin, valueOrigin string
 }
 
-// originSuffix is that of serde.OriginHeader.
-const originSuffix = ".origin"
-
 func idHeadersOf(keyCodec, valueCodec any) (names idHeaders) {
 	if prefixed, ok := As[Prefixed](keyCodec); ok {
 		names.key = prefixed.SchemaHeader(true)
-		names.keyOrigin = names.key + originSuffix
+		names.keyOrigin = names.key + originheader.Suffix
 	}
 	if prefixed, ok := As[Prefixed](valueCodec); ok {
 		names.value = prefixed.SchemaHeader(false)
-		names.valueOrigin = names.value + originSuffix
+		names.valueOrigin = names.value + originheader.Suffix
 	}
 	return names
 }
@@ -35,8 +33,26 @@ func idHeadersOf(keyCodec, valueCodec any) (names idHeaders) {
 func (c Codecs[K, V]) InlineIDs(r gateway.Record) gateway.Record {
 	names := idHeadersOf(c.Key, c.Value)
 	r.Key, r.Value = inline(names.key, r.Headers, r.Key), inline(names.value, r.Headers, r.Value)
-	r.Value = inline(names.valueOrigin, r.Headers, r.Value)
+	r.Value = inlineOrigin(names.valueOrigin, r.Headers, r.Value)
 	return r
+}
+
+// CheckRecord is CheckKey for a result of InlineIDs, whose key can have another registry's ID.
+func (c Codecs[K, V]) CheckRecord(r gateway.Record) error {
+	if len(r.Headers) > 0 {
+		r.Key = inlineOrigin(idHeadersOf(c.Key, nil).keyOrigin, r.Headers, r.Key)
+	}
+	return c.CheckKey(r.Key)
+}
+
+// inlineOrigin is inline for an origin header, unless that describes other data. A codec cannot
+// check this, because a Wrapper passes it only a part of the data.
+func inlineOrigin(name string, headers []gateway.Header, data []byte) []byte {
+	inlined := inline(name, headers, data)
+	if !originheader.Describes(inlined[:len(inlined)-len(data)], data, nil) {
+		return data
+	}
+	return inlined
 }
 
 // inline prepends the last header with the name to data, unless that is null.

@@ -62,8 +62,8 @@ func (s *source[K, V]) Decode(raw *gateway.Record) int64 {
 	if len(key) != len(raw.Key) && !s.mixed {
 		s.op.Stop(errKeyHeader)
 	}
-	key = inline(s.ids.keyOrigin, raw.Headers, key)
-	value = inline(s.ids.valueOrigin, raw.Headers, value)
+	key = inlineOrigin(s.ids.keyOrigin, raw.Headers, key)
+	value = inlineOrigin(s.ids.valueOrigin, raw.Headers, value)
 	r.Key, r.Value = s.keys.Decode(key), s.values.Decode(value)
 	r.NullKey = raw.Key == nil || s.nullKey.Is(r.Key)
 	r.NullValue = raw.Value == nil || s.nullValue.Is(r.Value)

@@ -35,12 +35,12 @@ func (s *Store) HasSpellings() bool {
 	return ok && schema.HasSpellings()
 }
 
-// CheckKey returns an error if lookups would miss the row of a key in a global store's topic,
-// although the key is valid.
-func (s *Store) CheckKey(key []byte) error {
+// CheckKey returns an error if lookups would miss the row of a record in a global store's topic,
+// although its key is valid.
+func (s *Store) CheckKey(r gateway.Record) error {
 	if s.Global {
-		if schema, ok := s.Schema.(interface{ CheckKey([]byte) error }); ok {
-			if err := schema.CheckKey(key); err != nil {
+		if schema, ok := s.Schema.(interface{ CheckRecord(gateway.Record) error }); ok {
+			if err := schema.CheckRecord(r); err != nil {
 				return fmt.Errorf("load global table %q from topic %s: %w", s.Name, s.Changelog, err)
 			}
 		}

@@ -68,7 +68,7 @@ func (g *globalBackend) Apply(changes []state.Change, checkpoint state.Checkpoin
 func (g *globalBackend) checkSpelling(spec *graph.Store) error {
 	// An earlier deployment may have had another schema ID. Such keys begin with 0.
 	err := g.Range([]byte{0}, []byte{1}, false, func(key, _ []byte) bool {
-		g.respelled = spec.CheckKey(key) != nil
+		g.respelled = spec.CheckKey(gateway.Record{Key: key}) != nil
 		return len(key) < idBytes
 	})
 	if err != nil || g.respelled {

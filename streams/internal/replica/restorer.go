@@ -205,7 +205,7 @@ func (r *Restorer) apply(l *changelog, batch gateway.Batch) error {
 	for _, record := range batch.Records {
 		if record.Key != nil {
 			record = s.Spec.InlineIDs(record)
-			if err := s.Spec.CheckKey(record.Key); err != nil {
+			if err := s.Spec.CheckKey(record); err != nil {
 				return fmt.Errorf("%w: %w", errKey, err)
 			}
 			key := s.Spec.StoredKey(record.Key)

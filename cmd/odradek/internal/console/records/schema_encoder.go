@@ -67,6 +67,9 @@ func (b *browser) encodeSchemas(r *web.Request, d draft) (draft, error) {
 				return d, err
 			}
 			*part.in = input{Text: hex.EncodeToString(data), Encoding: "hex"}
+			origin := serde.OriginHeader(part.name == "key")
+			d.Headers = slices.DeleteFunc(slices.Clone(d.Headers),
+				func(h input) bool { return h.Name == origin })
 		}
 	}
 	return d, nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -83,6 +84,13 @@ func (d *Decoder) Record(
 	ctx context.Context, record *kgo.Record,
 ) (_ *kgo.Record, schemas recordjson.Schemas, err error) {
 	decoded := *record
+	// Without the original bytes, an import could not tell that such a header is stale.
+	stale := func(h kgo.RecordHeader) bool {
+		return serde.IsStaleOrigin(h, record.Headers, record.Key, record.Value)
+	}
+	if slices.ContainsFunc(record.Headers, stale) {
+		decoded.Headers = slices.DeleteFunc(slices.Clone(record.Headers), stale)
+	}
 	if d.keys {
 		decoded.Key, schemas.Key, err = d.part(ctx, record, true, record.Key)
 	}

@@ -41,7 +41,7 @@ type encoder struct {
 	// resolve sets these. With sameSchema, it sets only lookup.
 	entry    *serde.Entry
 	selected schema.Message
-	lookup   func(id int, header []byte) (serde.Payload, error)
+	lookup   func(from serde.Origin, id int, header []byte) (serde.Payload, error)
 }
 
 func (o *produce) registerSchemas(command *cobra.Command) {
@@ -139,12 +139,12 @@ func (o *produce) resolveSchemas(ctx context.Context) error {
 	s := serde.New(registry, serde.Options{})
 	for _, e := range []*encoder{&o.keys, &o.values} {
 		if e.spec == sameSchema {
-			e.lookup = func(id int, header []byte) (found serde.Payload, err error) {
+			e.lookup = func(from serde.Origin, id int, header []byte) (found serde.Payload, err error) {
 				err = registry.Retry(ctx, o.Timeout, nil, func() (err error) {
 					if header == nil {
-						found.Entry, err = s.ByID(ctx, e.subject, id)
+						found.Entry, err = s.ByOrigin(ctx, from, e.subject, id)
 					} else {
-						found, err = s.Open(ctx, e.subject, nil, header)
+						found, err = s.OpenFrom(ctx, from, e.subject, nil, header)
 					}
 					return err
 				})
@@ -211,6 +211,7 @@ func (e *encoder) explain(registry *connection.Registry, err error) error {
 func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Schema) (err error) {
 	entry, message, header := e.entry, e.selected, []byte(nil)
 	isNamed := named != nil && *named != recordjson.Schema{}
+	var origin serde.Origin
 	switch document := bytes.TrimSpace(*data); {
 	case named == nil && entry == nil || *data == nil:
 		return nil
@@ -218,7 +219,8 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 		return e.missing(isNamed)
 	case entry == nil:
 		header = serde.Header(record.Headers, e.isKey())
-		found, err := e.lookup(named.ID, header)
+		origin = serde.DecodedOrigin(record.Headers, e.isKey())
+		found, err := e.lookup(origin, named.ID, header)
 		if err == nil && header != nil {
 			err = e.checkHeader(named, found)
 		}
@@ -240,7 +242,7 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 	encoded := []byte{}
 	if err == nil && header == nil {
 		encoded = serde.AppendPrefix(encoded, entry.ID, message)
-		e.dropHeader(record)
+		dropHeader(record, e.header()) // consumers would prefer it to the new prefix
 	}
 	if err == nil {
 		encoded, err = e.order.encode(encoded, message, *data)
@@ -249,6 +251,12 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 		return fmt.Errorf("encode the %s with schema %d: %w", e.part, entry.ID, err)
 	}
 	*data = encoded
+	name := serde.OriginHeader(e.isKey())
+	dropHeader(record, name)
+	if origin != (serde.Origin{}) {
+		value := origin.Append(nil, encoded, header)
+		record.Headers = append(record.Headers, kgo.RecordHeader{Key: name, Value: value})
+	}
 	return nil
 }
 
@@ -256,7 +264,7 @@ func (e *encoder) encode(record *kgo.Record, data *[]byte, named *recordjson.Sch
 func (e *encoder) checkHeader(named *recordjson.Schema, header serde.Payload) error {
 	same := true
 	if named.ID != 0 && named.ID != header.ID { // a schema can have several IDs
-		other, err := e.lookup(named.ID, nil)
+		other, err := e.lookup(serde.Origin{}, named.ID, nil)
 		if err != nil {
 			return err
 		}
@@ -273,11 +281,11 @@ func (e *encoder) checkHeader(named *recordjson.Schema, header serde.Payload) er
 		Hint: "remove the header to write the record with another schema or message"}
 }
 
-// dropHeader removes an imported header, which consumers would prefer to the new prefix.
-func (e *encoder) dropHeader(record *kgo.Record) {
-	matches := func(h kgo.RecordHeader) bool { return h.Key == e.header() }
-	if slices.ContainsFunc(record.Headers, matches) { // otherwise they can be shared
-		record.Headers = slices.DeleteFunc(record.Headers, matches)
+// dropHeader removes the headers with a name. Other records can share the slice.
+func dropHeader(record *kgo.Record, name string) {
+	matches := func(h kgo.RecordHeader) bool { return h.Key == name }
+	if slices.ContainsFunc(record.Headers, matches) {
+		record.Headers = slices.DeleteFunc(slices.Clone(record.Headers), matches)
 	}
 }
 
