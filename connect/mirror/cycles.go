@@ -15,6 +15,7 @@ import (
 	"odradek/connect/mirror/internal/cluster"
 	"odradek/connect/mirror/internal/route"
 	"odradek/internal/base/wait"
+	"odradek/internal/schema/serde"
 )
 
 // mapDelay allows a mirror to write its offset map after its first records.
@@ -52,22 +53,20 @@ func (s *source) copyHeaders(polled *run, r *kgo.Record, verdict route.Verdict) 
 	p := polled.partition
 	start := len(s.headers)
 	for _, h := range r.Headers {
+		if serde.IsStaleOrigin(h, r.Headers, r.Key, r.Value) {
+			continue
+		}
 		if verdict != route.Derived || h.Key != route.OriginHeader && h.Key != route.HopHeader {
 			s.headers = append(s.headers, connect.Header(h))
 		}
 	}
-	for len(polled.origins) > 0 && polled.origins[0].offset <= r.Offset {
-		if polled.origins[0].offset == r.Offset {
-			s.headers = append(s.headers, polled.origins[0].Header)
-		}
-		polled.origins = polled.origins[1:]
-	}
+	s.appendOrigins(polled, r)
 	if s.names.identity {
 		if s.headers = append(s.headers, s.origin); !p.filter.Rerouted {
-			at := len(s.hops)
-			s.hops = p.filter.AppendHop(s.hops, r)
+			at := len(s.headerBytes)
+			s.headerBytes = p.filter.AppendHop(s.headerBytes, r)
 			s.headers = append(s.headers,
-				connect.Header{Key: route.HopHeader, Value: slices.Clip(s.hops[at:])})
+				connect.Header{Key: route.HopHeader, Value: slices.Clip(s.headerBytes[at:])})
 		}
 	}
 	return slices.Clip(s.headers[start:])

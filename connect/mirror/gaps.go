@@ -33,9 +33,12 @@ func (s *source) checkGaps(ctx context.Context, r *run) error {
 	if !overdue && !suspect {
 		return nil
 	}
-	log, next := s.source.Log(p.Topic, p.Partition), p.next
+	if r.gaps == nil {
+		r.gaps = s.source.Log(p.Topic, p.Partition)
+	}
+	next := p.next
 	for i, record := range r.records {
-		removed, err := log.FirstRemoved(ctx, next, record.Offset)
+		removed, err := r.gaps.FirstRemoved(ctx, next, record.Offset)
 		if err != nil && i == 0 {
 			return readError("source", err)
 		}

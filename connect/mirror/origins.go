@@ -9,10 +9,20 @@ import (
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
+	"odradek/internal/protocol/originheader"
+	"odradek/internal/schema"
+	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"
 )
+
+// integerBytes is the size of a big-endian int64. From 1<<24 on, it appears to have a schema ID.
+const integerBytes = 8
+
+// integersMax bounds origins.integers.
+const integersMax = 1 << 16
 
 // origins finds the schema IDs that do not mean in the target's registry what they mean in the
 // source's. A copy with such an ID gets a serde.Origin, so that readers find its schema or fail.
@@ -23,11 +33,18 @@ type origins struct {
 
 	mutex      sync.Mutex
 	registries registryPair
-	warned     map[string]bool // by topic
+	warned     sync.Map // by topic
 	// standby is set if this connector copies the source's registry into the target's.
 	standby bool
+	// current is set if the registries were read after the latest poll, with the result readErr.
+	current bool
+	readErr error
+
 	// The other fields last until the next refresh.
-	known map[schemaUse]serde.Origin
+	denied bool
+	known  map[schemaUse]*foreignSchema
+	// integers has unknown IDs at the start of possible integers. They cause no further read.
+	integers map[schemaUse]bool
 	// readFor holds the offset below which each partition's records precede the latest read.
 	readFor map[*partition]int64
 }
@@ -38,107 +55,189 @@ type schemaUse struct {
 	id    int
 }
 
-// originHeader belongs to the copy of the record at an offset.
-type originHeader struct {
-	connect.Header
-	offset int64
+// foreignSchema is a schema of the source that the target does not have under the same ID.
+type foreignSchema struct {
+	header []byte // still to be sealed
+	format schema.Type
+	parse  func() (schema.Schema, error)
+	warn   func()
+}
+
+// originChange gives the foreign schemas of the keys and the values of a run, from an offset on.
+type originChange struct {
+	offset  int64
+	schemas [2]*foreignSchema
 }
 
 func newOrigins(l *link) *origins {
 	return &origins{link: l, context: "." + cmp.Or(l.names.sourceAlias, "source"),
 		sourceTopic: l.task.Config.String("source.schemas.topic"),
 		targetTopic: l.task.Config.String("target.schemas.topic"),
-		warned:      map[string]bool{},
-		known:       map[schemaUse]serde.Origin{},
+		known:       map[schemaUse]*foreignSchema{},
+		integers:    map[schemaUse]bool{},
 		readFor:     map[*partition]int64{}}
 }
 
 // expire makes the next lookup read both registries again.
 func (o *origins) expire() {
+	o.denied = false
 	clear(o.known)
+	clear(o.integers)
 	clear(o.readFor)
 }
 
-// addHeaders sets r.origins. It may be called concurrently for different partitions.
-func (o *origins) addHeaders(ctx context.Context, r *run) (err error) {
+// mark sets r.origins. It may be called concurrently for different partitions.
+func (o *origins) mark(ctx context.Context, r *run) (err error) {
 	if !o.source.Topics.Has(o.sourceTopic) || !o.target.Topics.Has(o.targetTopic) {
 		return nil
 	}
-	var values []byte
-	var latest [2]struct { // for keys and for values
-		id     int
-		origin serde.Origin
+	var previous [2]*foreignSchema
+	var latest [2]struct {
+		id      int
+		integer bool
+		schema  *foreignSchema
 	}
 	for _, record := range r.records {
+		var schemas [2]*foreignSchema
 		for part, data := range [...][]byte{record.Key, record.Value} {
 			key := part == 0
-			header := serde.Header(record.Headers, key)
+			var header []byte
+			if len(record.Headers) > 0 {
+				if serde.OriginOf(record.Headers, key, data).Context != "" {
+					continue // the origin from an earlier mirror stays valid
+				}
+				header = serde.Header(record.Headers, key)
+			}
 			id := serde.ID(data, header)
 			if id <= 0 || record.Attrs.IsControl() {
 				continue
 			}
+			integer := header == nil && len(data) == integerBytes
 			use := &latest[part]
-			if id != use.id {
-				use.id = id
-				if use.origin, err = o.find(ctx, r, schemaUse{record.Topic, key, id}); err != nil {
+			if id != use.id || integer != use.integer {
+				use.id, use.integer = id, integer
+				use.schema, err = o.find(ctx, r, schemaUse{record.Topic, key, id}, integer)
+				if err != nil {
 					return err
 				}
 			}
-			// The origin from an earlier mirror stays valid.
-			if use.origin.Context == "" || serde.OriginOf(record.Headers, key, data).Context != "" {
+			if use.schema == nil || integer && !use.schema.fits(data) {
 				continue
 			}
-			if values == nil {
-				size := len(use.origin.Append(nil, data, header))
-				values = make([]byte, 0, size*len(r.records))
-				r.origins = make([]originHeader, 0, len(r.records))
+			schemas[part] = use.schema
+			if use.schema != previous[part] {
+				use.schema.warn()
 			}
-			start := len(values)
-			values = use.origin.Append(values, data, header)
-			added := connect.Header{Key: serde.OriginHeader(key), Value: slices.Clip(values[start:])}
-			r.origins = append(r.origins, originHeader{added, record.Offset})
+		}
+		if schemas != previous {
+			previous = schemas
+			r.origins = append(r.origins, originChange{record.Offset, schemas})
 		}
 	}
 	return nil
 }
 
-// find returns the zero Origin if the registries agree on an ID, or the source's does not have it.
-func (o *origins) find(ctx context.Context, r *run, use schemaUse) (serde.Origin, error) {
+// fits reports whether a key or value may have been written with the schema.
+func (f *foreignSchema) fits(data []byte) bool {
+	parsed, err := f.parse()
+	return err != nil || serde.Fits(parsed, f.format, data)
+}
+
+// appendOrigins adds the origin headers of a copy. The records of a run must come in order.
+func (s *source) appendOrigins(polled *run, r *kgo.Record) {
+	for len(polled.origins) > 1 && polled.origins[1].offset <= r.Offset {
+		polled.origins = polled.origins[1:]
+	}
+	if len(polled.origins) == 0 || polled.origins[0].offset > r.Offset {
+		return
+	}
+	for part, foreign := range &polled.origins[0].schemas {
+		if foreign == nil {
+			continue
+		}
+		key := part == 0
+		data := r.Value
+		if key {
+			data = r.Key
+		}
+		start := len(s.headerBytes)
+		s.headerBytes = append(s.headerBytes, foreign.header...)
+		value := slices.Clip(s.headerBytes[start:])
+		originheader.Seal(value, data, serde.Header(r.Headers, key))
+		s.headers = append(s.headers, connect.Header{Key: serde.OriginHeader(key), Value: value})
+	}
+}
+
+// find returns nil if the registries agree on an ID, or the source's does not have it.
+func (o *origins) find(
+	ctx context.Context, r *run, use schemaUse, integer bool,
+) (*foreignSchema, error) {
 	o.mutex.Lock()
 	defer o.mutex.Unlock()
-	origin, known := o.known[use]
-	if known {
-		return origin, nil
+	if foreign, known := o.known[use]; known {
+		return foreign, nil
 	}
-	err := o.catchUp(ctx, r)
-	original, found := o.registries.source.Find(serde.Subject(use.topic, use.key), use.id)
-	if !found {
-		return origin, err
+	var err error
+	if !integer || !o.integers[use] {
+		err = o.catchUp(ctx, r)
 	}
+	if o.registries.source.Has(use.id) {
+		original, found := o.registries.source.Find(serde.Subject(use.topic, use.key), use.id)
+		if found {
+			o.known[use] = o.compare(use, original)
+			return o.known[use], nil
+		}
+	}
+	if integer && err == nil && len(o.integers) < integersMax {
+		o.integers[use] = true
+	}
+	return nil, err
+}
+
+func (o *origins) compare(use schemaUse, original schema.Source) *foreignSchema {
+	if o.standby {
+		return nil
+	}
+	origin := serde.Origin{Fingerprint: serde.FingerprintOf(original), Context: o.context}
 	local, taken := o.registries.target.Find("", use.id)
-	if local != original && !o.standby {
-		origin = serde.Origin{Fingerprint: original, Context: o.context}
+	if taken && serde.FingerprintOf(local) == origin.Fingerprint {
+		return nil
+	}
+	warn := func() {
 		if taken {
 			o.warn(use.topic, fmt.Sprintf("schema ID %d means another schema in the target's registry, "+
 				"so other clients than Odradek's need the source's registry; or %s, and end their "+
 				"registry URL with /contexts/%s", use.id, o.remedy(), o.context))
 		}
 	}
-	o.known[use] = origin
-	return origin, nil
+	return &foreignSchema{header: origin.Append(nil, nil, nil), format: original.Type,
+		parse: sync.OnceValues(func() (schema.Schema, error) { return formats.Parse(original) }),
+		warn:  sync.OnceFunc(warn)}
 }
 
 // catchUp reads the registries, unless it has done so since the run's records were written.
 func (o *origins) catchUp(ctx context.Context, r *run) error {
 	last := r.records[len(r.records)-1].Offset
-	if last < o.readFor[r.partition] {
+	if o.denied || last < o.readFor[r.partition] {
 		return nil
 	}
+	if !o.current {
+		o.current = true
+		o.readErr = o.read(ctx)
+	}
+	if o.readErr == nil {
+		o.readFor[r.partition] = max(r.end, last+1)
+	}
+	return o.readErr
+}
+
+func (o *origins) read(ctx context.Context) error {
 	source, target := &o.registries.source, &o.registries.target
 	err := source.catchUp(ctx, o.source.Log(o.sourceTopic, 0), o.target.ID)
-	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+	o.denied = errors.Is(err, kerr.TopicAuthorizationFailed)
+	if o.denied {
 		o.warn(o.sourceTopic, "cannot compare the schema IDs of the two clusters; grant Read on the "+
-			"source's topic, or set source.schemas.topic to an empty value")
+			"source's topic and restart the connector, or set source.schemas.topic to an empty value")
 	} else if err != nil {
 		return err
 	}
@@ -146,13 +245,11 @@ func (o *origins) catchUp(ctx context.Context, r *run) error {
 	err = target.catchUp(ctx, o.target.Log(o.targetTopic, 0), o.source.ID)
 	copied := o.names.selects(o.sourceTopic) && o.names.target(o.sourceTopic) == o.targetTopic
 	o.standby = copied && err == nil && target.Conflict(&source.Catalog) == nil
-	o.readFor[r.partition] = max(r.end, last+1)
 	return nil
 }
 
 func (o *origins) warn(topic, message string) {
-	if !o.warned[topic] {
-		o.warned[topic] = true
+	if _, warned := o.warned.LoadOrStore(topic, true); !warned {
 		o.task.Logger.Warn(message, "topic", topic)
 	}
 }

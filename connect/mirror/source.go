@@ -55,10 +55,10 @@ type source struct {
 	tombstoneMillis map[string]int64
 
 	// The current batch. Its memory is reused by the next Poll.
-	batch   connect.Batch
-	headers []connect.Header
-	hops    []byte
-	spans   []span
+	batch       connect.Batch
+	headers     []connect.Header
+	headerBytes []byte
+	spans       []span
 }
 
 // run holds the polled records of one partition.
@@ -69,7 +69,8 @@ type run struct {
 	loss      error // see checkGaps
 	// interrupted is the reason why the polled records after these cannot be copied.
 	interrupted error
-	origins     []originHeader
+	origins     []originChange
+	gaps        *cluster.Log // caches the lookups of checkGaps
 	// With identity naming, verdicts has an entry for each record, and target caches lookups.
 	verdicts []route.Verdict
 	target   *cluster.Log
@@ -151,7 +152,7 @@ func (s *source) Poll(ctx context.Context) (connect.Batch, error) {
 	clear(s.batch.Records)
 	clear(s.headers)
 	s.batch = connect.Batch{Records: s.batch.Records[:0], Position: s.describeRecord, Part: s.part}
-	s.headers, s.hops, s.spans = s.headers[:0], s.hops[:0], nil
+	s.headers, s.headerBytes, s.spans = s.headers[:0], s.headerBytes[:0], nil
 	for p := range s.progress.overwritten {
 		if p.stopped == "" {
 			s.pause(p, targetLoss(p.offsets.Target.Next))
@@ -183,6 +184,7 @@ func (s *source) fetch(ctx context.Context) error {
 		return err
 	}
 	s.previous = run{}
+	s.origins.current = false
 	inspect := func(r *run) error { return s.inspect(ctx, r, connections) }
 	for i, err := range cluster.Each(runs, inspect) {
 		r := runs[i]
@@ -207,7 +209,7 @@ func (s *source) inspect(ctx context.Context, r *run, connections int64) error {
 	if err := s.checkGaps(ctx, r); err != nil {
 		return err
 	}
-	if err := s.origins.addHeaders(ctx, r); err != nil || !s.names.identity {
+	if err := s.origins.mark(ctx, r); err != nil || !s.names.identity {
 		return err
 	}
 	if err := s.checkRegistry(ctx, r); err != nil {
@@ -236,6 +238,7 @@ func (s *source) pollRuns(ctx context.Context) (runs []*run, err error) {
 			polled[p] = &run{partition: p, records: f.Records, end: f.LastStableOffset}
 			if runs = append(runs, polled[p]); s.previous.partition == p {
 				polled[p].target = s.previous.target
+				polled[p].gaps = s.previous.gaps
 			}
 		}
 	})

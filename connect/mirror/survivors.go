@@ -23,15 +23,37 @@ import (
 // survivorStep is the first step in which a log is searched backwards. Later steps double.
 const survivorStep = 256
 
+// survivorBytesMax bounds that search, which delays all partitions. A standby's log is all echoes.
+const survivorBytesMax = 64 << 20
+
+// echoHeaderBytes is the approximate size of the route headers.
+const echoHeaderBytes = 85
+
+// unverifiable is the reason why a restore can be neither shown nor ruled out.
+type unverifiable string
+
+func (u unverifiable) Error() string { return string(u) }
+
 // checkHistory verifies that the source log is the one that was read up to a witness.
 func (s *source) checkHistory(ctx context.Context, p *partition, w sourceWitness) error {
-	source, target := s.logs(p.TopicPartition)
+	source, _ := s.logs(p.TopicPartition)
 	if err := w.check(ctx, source); err != nil || w.Span == 0 {
 		return err
 	}
 	if r, err := source.Lookup(ctx, w.Next-1); r != nil || err != nil {
 		return readError("source", err)
 	}
+	err := s.checkSurvivors(ctx, p, w)
+	if reason, ok := errors.AsType[unverifiable](err); ok {
+		s.task.Logger.Warn("cannot verify that the compacted source log was not restored: "+
+			string(reason), "partition", p.TopicPartition)
+		return nil
+	}
+	return err
+}
+
+func (s *source) checkSurvivors(ctx context.Context, p *partition, w sourceWitness) error {
+	source, target := s.logs(p.TopicPartition)
 	mapped, _ := p.offsets.last()
 	end := w.Next
 	if s.progress.hasUncommitted(p) {
@@ -44,15 +66,13 @@ func (s *source) checkHistory(ctx context.Context, p *partition, w sourceWitness
 		return readError("source", err)
 	}
 	for _, r := range survivors {
-		var missing bool
-		if s.task.Verbatim {
-			missing, err = s.lacksCopy(ctx, target, p.offsets, filter.Stream, r)
+		if !s.task.Verbatim {
+			return unverifiable("the connector changes its copies")
 		}
+		missing, err := s.lacksCopy(ctx, target, p.offsets, filter.Stream, r)
 		switch {
-		case !s.task.Verbatim || errors.Is(err, kerr.TopicAuthorizationFailed):
-			s.task.Logger.Warn("cannot verify that the compacted source log was not restored; that needs "+
-				"Read on the target topic, and no transforms", "partition", p.TopicPartition)
-			return nil
+		case errors.Is(err, kerr.TopicAuthorizationFailed):
+			return unverifiable("that needs Read on the target topic")
 		case err != nil:
 			return readError("target", err)
 		case missing:
@@ -69,7 +89,11 @@ func lastSurvivors(ctx context.Context, log *cluster.Log, from, to int64, filter
 ) {
 	start, err := log.Start(ctx)
 	from = max(from, start)
+	searched := 0
 	for step := int64(survivorStep); err == nil && to > from; step *= 2 {
+		if searched > survivorBytesMax {
+			return nil, unverifiable("its last records are all copies from the target")
+		}
 		var value, tombstone *kgo.Record
 		err = log.ScanRange(ctx, max(from, to-step), to, func(r *kgo.Record) bool {
 			switch {
@@ -80,6 +104,7 @@ func lastSurvivors(ctx context.Context, log *cluster.Log, from, to int64, filter
 				value = r
 				tombstone = nil
 			}
+			searched += echoHeaderBytes + len(r.Key) + len(r.Value)
 			return true
 		})
 		if tombstone != nil && survivors == nil {
@@ -103,21 +128,27 @@ func (s *source) lacksCopy(
 	if err != nil || from < start {
 		return false, err
 	}
-	explained := false
+	var explained, shared bool
 	err = target.ScanRange(ctx, from, end, func(r *kgo.Record) bool {
+		foreign := !s.mayHaveWritten(stream, r)
+		shared = shared || foreign
 		if bytes.Equal(r.Key, original.Key) {
 			// Another producer's record may have replaced the copy.
-			explained = !s.mayHaveWritten(stream, r) || isCopyOf(r, original)
+			explained = foreign || isCopyOf(r, original)
 		}
 		return !explained
 	})
 	if err != nil || explained {
 		return false, err
 	}
-	if original.Value != nil {
+	if original.Value != nil && !shared {
 		return true, nil
 	}
 	expired, err := target.FirstRemoved(ctx, from, end)
+	if err == nil && expired < end && original.Value != nil {
+		return false, unverifiable(fmt.Sprintf("the target has no copy of offset %d, but another "+
+			"producer may have deleted its key", original.Offset))
+	}
 	return expired == end, err
 }
 

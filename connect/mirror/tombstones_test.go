@@ -2,6 +2,7 @@ package mirror_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -77,4 +78,35 @@ func TestTombstonesCanExpireDuringTheFirstCopy(t *testing.T) {
 	})
 	running := west.run(west.topicsFrom(east, "sync.topic.configs.enabled=false"))
 	west.awaitLog(running, "tombstones from offset 10000 on may have expired")
+}
+
+func TestKeyDeletedInTheTargetIsNoRestore(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	topic := nodetest.Topic("t", 1, "cleanup.policy=compact", "segment.ms=1",
+		"min.cleanable.dirty.ratio=0", "delete.retention.ms=1")
+	east, west := startSite(t, "east", topic), startSite(t, "west", topic)
+	put := func(s *site, key string, value []byte) {
+		r := &kgo.Record{Topic: "t", Key: []byte(key), Value: value}
+		s.must(s.client.ProduceSync(s.ctx, r).FirstErr())
+	}
+	put(east, "a", []byte("a"))
+	put(east, "hot", []byte("hot"))
+	running := west.run(west.topicsFrom(east, identity))
+	west.expect("t", 0, "a hot")
+	running.stop()
+
+	put(west, "a", nil)
+	has := func(key string) bool {
+		return slices.ContainsFunc(west.read("t", 0),
+			func(r *kgo.Record) bool { return string(r.Key) == key })
+	}
+	west.await("the compaction of both logs", func() bool {
+		put(east, "hot", []byte("hot"))
+		put(west, "hot", []byte("hot"))
+		return east.awaitRecords("t", 0, 2)[1].Offset > 1 && !has("a")
+	})
+	put(east, "last", []byte("last"))
+	west.awaitLog(west.run(west.topicsFrom(east, identity)), "may have deleted its key")
+	west.await("the next copy", func() bool { return has("last") })
 }

@@ -78,6 +78,23 @@ func ID(data, header []byte) int {
 	return int(int32(binary.BigEndian.Uint32(data[1:])))
 }
 
+// Fits reports whether a key or value with a prefix can be decoded with a schema.
+func Fits(s schema.Schema, format schema.Type, data []byte) bool {
+	var indexes []int
+	_, rest, err := cutIdentifier(data)
+	if err == nil && format == schema.Protobuf {
+		indexes, rest, err = cutIndexes(rest)
+	}
+	if err != nil {
+		return false
+	}
+	message, err := s.MessageAt(indexes)
+	if err == nil {
+		_, err = message.Decode(nil, rest)
+	}
+	return err == nil
+}
+
 // Fingerprint returns the fingerprint of the entry's schema.
 func (e *Entry) Fingerprint() Fingerprint { return FingerprintOf(e.source) }
 

@@ -66,9 +66,12 @@ func (c *Catalog) Apply(key, value []byte, copied bool) {
 	c.byID[v.id] = append(c.byID[v.id], v)
 }
 
+// Has reports whether any version has or had an ID.
+func (c *Catalog) Has(id int) bool { return c.byID[id] != nil }
+
 // Find returns the schema that an ID has for an unqualified subject. That is the default context's,
 // unless the subject has the ID only in another context.
-func (c *Catalog) Find(subject string, id int) (_ serde.Fingerprint, found bool) {
+func (c *Catalog) Find(subject string, id int) (_ schema.Source, found bool) {
 	var best *version
 	bestRank := 0
 	for _, v := range c.byID[id] {
@@ -84,10 +87,11 @@ func (c *Catalog) Find(subject string, id int) (_ serde.Fingerprint, found bool)
 		}
 	}
 	if best == nil {
-		return serde.Fingerprint{}, false
+		return schema.Source{}, false
 	}
 	source, err := schema.Resolve(best.Subject, best.definition, c.definition)
-	return serde.FingerprintOf(source), err == nil
+	source.Stored = true
+	return source, err == nil
 }
 
 func (c *Catalog) definition(subject string, number int) (schema.Definition, error) {

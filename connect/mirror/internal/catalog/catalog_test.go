@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 )
@@ -52,7 +53,7 @@ func TestFind(t *testing.T) {
 		":.x:r 1 1 int, :.x:a 1 2 list r, a 1 2 long": false,
 		"r 1 1 int, a 1 2 list r, a 1":                false,
 	} {
-		if got, _ := parse(records).Find("a", 2); (got == original) != want {
+		if got, _ := parse(records).Find("a", 2); reflect.DeepEqual(got, original) != want {
 			t.Errorf("%s: want the same schema: %v", records, want)
 		}
 	}

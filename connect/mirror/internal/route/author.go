@@ -1,6 +1,7 @@
 package route
 
 import (
+	"bytes"
 	"fmt"
 	"hash/crc32"
 	"regexp"
@@ -112,4 +113,18 @@ func (f *Filter) infer(r *kgo.Record, last hop, seen Seen) author {
 		return mirror // every later copy of the stream was read, so Seen reveals a derived record
 	}
 	return unidentified
+}
+
+// isRestamped reports whether an echo equals its original except for a LogAppendTime, which changes
+// its checksum.
+func (f *Filter) isRestamped(r *kgo.Record, evidence Evidence) (bool, error) {
+	p := f.pathOf(r.Headers)
+	if r.Attrs.TimestampType() <= 0 || !p.departed || r.Headers[len(r.Headers)-1].Key != HopHeader {
+		return false, nil
+	}
+	original, err := evidence.Lookup(p.departure.offset)
+	if original == nil {
+		return false, err
+	}
+	return bytes.Equal(r.Key, original.Key) && bytes.Equal(r.Value, original.Value), nil
 }

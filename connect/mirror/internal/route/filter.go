@@ -104,6 +104,11 @@ func (f *Filter) Classify(records []*kgo.Record, evidence Evidence) ([]Verdict, 
 		if verdicts[i] != Echo || f.Unidentified == Skip {
 			continue
 		}
+		if restamped, err := f.isRestamped(records[i], evidence); err != nil {
+			return nil, err
+		} else if restamped {
+			continue
+		}
 		if f.Unidentified != Forward {
 			return nil, UnidentifiedError{records[i].Offset, records[i].ProducerID}
 		}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -111,6 +112,21 @@ func TestAuthorsOfRecordsWhoseParentWasNotRead(t *testing.T) {
 			if !slices.Equal(got, []Verdict{want}) {
 				t.Errorf("case %d with %s: got %v %v, want %v", i, policy, got, err, want)
 			}
+		}
+	}
+}
+
+func TestUnlistedMirrorWithLogAppendTime(t *testing.T) {
+	original := &kgo.Record{Value: []byte("a")}
+	for value, want := range map[string][]Verdict{"a": {Echo}, "b": nil} {
+		r := copyOf(original, Stream{From: 1, To: 2, ID: 1})
+		r.ProducerID = 2
+		r.Value = []byte(value)
+		r.Timestamp = time.UnixMilli(7)
+		r.Attrs = kgo.NewRecordAttrs(kgo.RecordAttrsOpts{Transactional: true, TimestampType: 1})
+		f := Filter{Stream: Stream{From: 2, To: 1}}
+		if got, err := f.Classify([]*kgo.Record{r}, evidenceOf(original)); !slices.Equal(got, want) {
+			t.Errorf("value %s: got %v %v", value, got, err)
 		}
 	}
 }

@@ -1,0 +1,72 @@
+package mirror_test
+
+import (
+	"encoding/binary"
+	"fmt"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/schema/serde"
+	"odradek/internal/testing/suite"
+	"odradek/node/nodetest"
+)
+
+func (s *site) register(id int, text string) {
+	s.must(s.client.ProduceSync(s.ctx, &kgo.Record{Topic: "_schemas",
+		Key:   fmt.Appendf(nil, `{"keytype":"SCHEMA","subject":"s","version":%d,"magic":1}`, id),
+		Value: fmt.Appendf(nil, `{"id":%d,"schema":%q}`, id, text)}).FirstErr())
+}
+
+func TestOriginHeaders(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("_schemas", 1), nodetest.Topic("t", 1))
+	west := startSite(t, "west", nodetest.Topic("_schemas", 1))
+	east.register(1, `"string"`)
+	west.register(1, `"bytes"`)
+	east.register(2, `"int"`)
+	west.register(2, `"int"`)
+	foreign := []byte{0, 0, 0, 0, 1, 4, 'a', 'b'}
+	shared := []byte{0, 0, 0, 0, 2, 0}
+	north := []kgo.RecordHeader{{Key: serde.OriginHeader(false),
+		Value: serde.Origin{Context: ".north"}.Append(nil, foreign, nil)}}
+	cases := []struct {
+		record kgo.Record
+		want   string // the count of headers, and the contexts of the key and the value
+	}{
+		{kgo.Record{Value: shared}, "0 /"},
+		{kgo.Record{Value: foreign}, "1 /.east"},
+		{kgo.Record{Value: foreign}, "1 /.east"},
+		{kgo.Record{Key: foreign, Value: foreign}, "2 .east/.east"},
+		{kgo.Record{Key: foreign}, "1 .east/"},
+		{kgo.Record{Value: foreign, Headers: north}, "1 /.north"},
+		{kgo.Record{Value: shared, Headers: north}, "0 /"},
+		{kgo.Record{Value: []byte{0, 0, 0, 0, 1, 0}, Headers: north}, "1 /.east"},
+		{kgo.Record{Value: foreign[5:],
+			Headers: []kgo.RecordHeader{{Key: serde.ValueHeader, Value: foreign[:5]}}}, "2 /.east"},
+		{kgo.Record{Value: binary.BigEndian.AppendUint64(nil, 20_000_000)}, "0 /"},
+		{kgo.Record{Value: binary.BigEndian.AppendUint64(nil, 1<<40)}, "0 /"},
+		{kgo.Record{Value: []byte{0}}, "0 /"},
+	}
+	for _, c := range cases {
+		c.record.Topic = "t"
+		east.must(east.client.ProduceSync(east.ctx, &c.record).FirstErr())
+	}
+	west.run(west.topicsFrom(east, "topics=t", "refresh.topics.interval.seconds=600"))
+	describe := func(r *kgo.Record) string {
+		return fmt.Sprintf("%d %s/%s", len(r.Headers), serde.OriginOf(r.Headers, true, r.Key).Context,
+			serde.OriginOf(r.Headers, false, r.Value).Context)
+	}
+	for i, r := range west.awaitRecords("east.t", 0, len(cases)) {
+		if got := describe(r); got != cases[i].want || string(r.Value) != string(cases[i].record.Value) {
+			t.Errorf("record %d: got %q with %s, want %s", i, r.Value, got, cases[i].want)
+		}
+	}
+
+	east.register(3, `"long"`)
+	east.produce("t", 0, "\x00\x00\x00\x00\x03\x02")
+	if got := describe(west.awaitRecords("east.t", 0, len(cases)+1)[len(cases)]); got != "1 /.east" {
+		t.Errorf("with a new schema: got %s", got)
+	}
+}
