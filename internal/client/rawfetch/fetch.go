@@ -122,6 +122,7 @@ func (o Options) Records(
 // ShortBatchError is a batch with a valid CRC, but fewer readable records than its header declares.
 type ShortBatchError struct{ First, Last int64 }
 
+// Error names the offsets of the batch.
 func (e ShortBatchError) Error() string {
 	return fmt.Sprintf("the batch with offsets %d to %d has fewer records than its header declares",
 		e.First, e.Last)

@@ -34,6 +34,7 @@ const (
 // UnidentifiedError is the result of the policy Fail.
 type UnidentifiedError struct{ Offset, Producer int64 }
 
+// Error names the record and its producer.
 func (e UnidentifiedError) Error() string {
 	return fmt.Sprintf("the record at offset %d has the headers of a copy from the target, but it is "+
 		"unknown whether producer %d is a mirror or an application", e.Offset, e.Producer)
