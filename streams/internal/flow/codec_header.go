@@ -67,7 +67,10 @@ func inline(name string, headers []gateway.Header, data []byte) []byte {
 
 // strip returns the headers without the named ones. Consumers prefer such a header to a prefix, so
 // it must not outlive the bytes that it describes.
-func (names idHeaders) strip(headers []gateway.Header) []gateway.Header {
+func (names *idHeaders) strip(headers []gateway.Header) []gateway.Header {
+	if len(headers) == 0 || (names.key == "" && names.value == "") {
+		return headers
+	}
 	named := func(h gateway.Header) bool {
 		switch h.Key {
 		case names.key, names.value, names.keyOrigin, names.valueOrigin:
@@ -75,7 +78,7 @@ func (names idHeaders) strip(headers []gateway.Header) []gateway.Header {
 		}
 		return false
 	}
-	if names == (idHeaders{}) || !slices.ContainsFunc(headers, named) {
+	if !slices.ContainsFunc(headers, named) {
 		return headers
 	}
 	return slices.DeleteFunc(slices.Clone(headers), named)
