@@ -119,10 +119,11 @@ func (s Stamp) WithWatermark(time int64) Stamp {
 	return s.with(watermarkEntry, ID{}, uint64(time))
 }
 
-// Watermark returns the input's watermark, or -1.
-func (s Stamp) Watermark() int64 {
+// Watermark returns the input's watermark at the committed offset, or -1. A tool may have moved the
+// offset and kept its metadata.
+func (s Stamp) Watermark(offset int64) int64 {
 	value, _, found := s.entry(watermarkEntry, ID{})
-	if !found {
+	if !found || offset != s.Position() {
 		return -1
 	}
 	return int64(value)

@@ -35,3 +35,10 @@ func FuzzStamp(f *testing.F) {
 		}
 	})
 }
+
+func TestWatermarkBelongsToItsOffset(t *testing.T) {
+	s := Stamp{}.WithInput(ID{1}, 7).WithWatermark(500)
+	if kept, rewound := s.Watermark(7), s.Watermark(0); kept != 500 || rewound != -1 {
+		t.Errorf("the watermark is %d, and %d after a rewind; want 500 and -1", kept, rewound)
+	}
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/client/manifest"
 	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/internal/engine"
@@ -21,6 +22,8 @@ func TestTimeOrder(t *testing.T) {
 		"at least once": func(f *fixture) { joinBacklog(f, streams.Config{AtLeastOnce: true}) },
 		"stuck writer":  stuckWriter,
 		"arrival order": arrivalOrder,
+		"skewed clocks": skewedClocks,
+		"upgraded loop": upgradedLoop,
 	})
 }
 
@@ -100,4 +103,69 @@ func arrivalOrder(f *fixture) {
 	if string(f.read("out", 1)[0].Value) != "false" {
 		f.Error("the line has found a row that was never loaded")
 	}
+}
+
+// Under steady input, some row is always waiting for a watermark. Records with later times, in
+// another input or another lane, must not wait until the rows' clock has reached them.
+func skewedClocks(f *fixture) {
+	f.succeed(f.admin.CreateTopic(f.Context(), 3, 1, nil, "rows"))
+	seen := map[string]int{}
+	note := func(_, value string) { seen[value]++ }
+	t := streams.NewTopology("app")
+	rows := from(t, "rows").Repartition("moved", 0).Peek(note).ToTable("rows")
+	streams.LeftJoinTable(from(t, "lines").Peek(note), rows, "join",
+		func(line string, _ *string) string { return line })
+	var s steppedEngine
+	s.start(f, t)
+	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0))
+	put := func(partition int32, value string, at time.Time) {
+		suite.NoError(f, client.ProduceSync(f.Context(), &kgo.Record{Topic: "rows", Key: []byte("key"),
+			Partition: partition, Value: []byte(value), Timestamp: at}).FirstErr())
+	}
+	feedUntil := func(value string, count int) {
+		s.until(value, func(*engine.View) bool {
+			put(0, "old rows", time.Now().Add(-time.Hour))
+			put(1, "old rows", time.Now().Add(-time.Hour))
+			return seen[value] >= count
+		})
+	}
+	feedUntil("old rows", 20)
+	f.produce("lines", "key", "the line")
+	feedUntil("the line", 1)
+	put(2, "the new row", time.Now())
+	feedUntil("the new row", 1)
+}
+
+// crossedJoins has two subtopologies, each of which waits for the output of the other.
+func crossedJoins() *streams.Topology {
+	t := streams.NewTopology("app")
+	lines, rows := from(t, "lines"), from(t, "rows")
+	first := func(value string, _ *string) string { return value }
+	streams.LeftJoinTable(lines, rows.Repartition("rows", 0).ToTable("rows"), "a", first)
+	streams.LeftJoinTable(rows, lines.Repartition("lines", 0).ToTable("lines"), "b", first)
+	return t
+}
+
+func upgradedLoop(f *fixture) {
+	f.succeed(f.admin.CreateTopic(f.Context(), 2, 1, nil, "rows"))
+	expect := func(config streams.Config, warning string) {
+		in := f.start(crossedJoins(), config)
+		in.awaitLog(warning)
+		in.stop()
+	}
+	const ordered = "tasks wait for their own output"
+	expect(streams.Config{}, ordered)
+	expect(streams.Config{}, ordered)
+
+	var s steppedEngine // only for its gateway
+	s.start(f, crossedJoins())
+	topics, err := s.DescribeTopics([]string{manifest.LogTopic("app")})
+	suite.NoError(f, err)
+	log := manifest.Log{Gateway: s.Gateway, Application: "app"}
+	suite.NoError(f, log.Refresh(topics[0].ID))
+	released := log.Latest.Clone()
+	released.Ordered = false
+	f.succeed(log.Append(released))
+	expect(streams.Config{}, "still processed in arrival order")
+	expect(streams.Config{TimeOrder: true}, ordered)
 }

@@ -143,7 +143,7 @@ func (e *Engine) readCommits(
 	stamps := map[TaskID][]manifest.Stamp{}
 	for _, o := range offsets {
 		_, stamp := manifest.CutStamp(o.Metadata)
-		commit := watermark.Commit{Position: max(o.Offset, 0), Watermark: stamp.Watermark()}
+		commit := watermark.Commit{Position: max(o.Offset, 0), Watermark: stamp.Watermark(o.Offset)}
 		if _, recreated := stamp.Input(e.layout.IDs[o.Topic]); recreated {
 			commit = watermark.Commit{Watermark: watermark.None}
 		}

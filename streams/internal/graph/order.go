@@ -11,7 +11,7 @@ type order struct {
 	// feeders has, for each repartition topic whose order matters, the topics that feed it directly.
 	feeders map[*Topic][]*Topic
 	feeding map[*Topic]bool // the topics that occur among the feeders
-	// meetings has the inputs of each step whose result depends on their order.
+	// meetings has the inputs of each step, or ordered topic, that depends on their order.
 	meetings [][]*Topic
 	ranks    map[*Topic]int
 	lookedUp map[*Node]bool
@@ -27,6 +27,9 @@ func (g *Graph) planOrder() {
 	for pending := slices.Concat(o.meetings...); len(pending) > 0; pending = pending[1:] {
 		if t := pending[0]; t.Repartition && o.feeders[t] == nil {
 			o.feeders[t] = g.feeders(t)
+			if t.Format.Kind != manifest.Responses { // those converge in any order
+				o.meetings = append(o.meetings, o.feeders[t])
+			}
 			for _, feeder := range o.feeders[t] {
 				o.feeding[feeder] = true
 				pending = append(pending, feeder)
@@ -149,15 +152,25 @@ func (g *Graph) causes(cause, effect *Topic) bool {
 		func(feeder *Topic) bool { return feeder == cause || g.causes(cause, feeder) })
 }
 
-// Loops returns the topics that a subtopology both feeds and waits for.
+// Loops returns the topics whose writers wait for the topic itself, even through other tasks.
 func (g *Graph) Loops() (names []string) {
+	awaited := map[*Topic][]*Topic{}
 	for _, sub := range g.Subtopologies {
 		for _, t := range sub.Sources {
-			feeds := func(other *Topic) bool { return g.causes(other, t) }
-			waits := func(other *Topic) bool { return other != t && g.WaitsFor(other, t) }
-			if slices.ContainsFunc(sub.Sources, feeds) && slices.ContainsFunc(sub.Sources, waits) {
-				names = append(names, t.Name)
+			others := filter(sub.Sources, func(other *Topic) bool { return g.WaitsFor(t, other) })
+			awaited[t] = append(others, g.order.feeders[t]...)
+		}
+	}
+	for _, t := range g.Topics {
+		seen := map[*Topic]bool{}
+		for pending := slices.Clone(g.order.feeders[t]); len(pending) > 0; pending = pending[1:] {
+			if next := pending[0]; !seen[next] {
+				seen[next] = true
+				pending = append(pending, awaited[next]...)
 			}
+		}
+		if seen[t] {
+			names = append(names, t.Name)
 		}
 	}
 	return names

@@ -11,7 +11,7 @@ type timing struct {
 func (t *Task) execute(in *Input) {
 	lead := &t.timing.lead
 	lead.standIn, lead.found = max(t.streamTime, 0), false
-	if t.order.enabled {
+	if t.order.tracks {
 		t.step.Labelled = true
 		if in == nil {
 			t.step.OrderTime = t.order.last
@@ -24,7 +24,7 @@ func (t *Task) execute(in *Input) {
 		}
 		in.decoded = false
 		t.checkTime(in.headTime)
-		if t.order.enabled && in.merger == nil {
+		if t.order.tracks && in.merger == nil {
 			t.step.OrderTime = in.orderTime()
 		}
 		t.observe(in.headTime)

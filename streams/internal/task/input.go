@@ -115,7 +115,7 @@ func (in *Input) Position() int64 {
 
 func (in *Input) peek(r *gateway.Record) {
 	if in.merger != nil {
-		in.merger.Peek(r)
+		in.merger.Peek(in.chosen, r)
 	} else {
 		*r = in.records[in.head]
 	}

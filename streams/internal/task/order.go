@@ -1,6 +1,8 @@
 package task
 
 import (
+	"slices"
+
 	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/watermark"
@@ -8,10 +10,10 @@ import (
 
 // order is the task's state for time order across repartition topics; see package watermark.
 type order struct {
-	enabled bool
-	merges  bool  // an input has a merger, so choose selects the records
-	waits   bool  // records wait for watermarks
-	last    int64 // the order time of the latest record
+	tracks bool  // the steps have order times
+	merges bool  // an input has a merger, so choose selects the records
+	waits  bool  // records wait for watermarks
+	last   int64 // the order time of the latest record
 }
 
 // inputOrder is an input's part of that state.
@@ -22,6 +24,7 @@ type inputOrder struct {
 	waitsFor []*Input
 	writers  int               // see graph.OrderedWriters
 	merger   *watermark.Merger // if set, it replaces Input.records
+	chosen   int64             // the offset of the record that the next step takes from merger
 
 	clock    int64           // the order time of the latest record; a merger has its own
 	marks    watermark.Marks // the sampled ends, if there are no writers
@@ -42,11 +45,20 @@ type Wait struct {
 	Watermark int64
 }
 
-// choice is the input with the earliest head.
+// choice is a record at the head of an input or of a lane.
 type choice struct {
 	in     *Input
 	time   int64
-	sample watermark.Sample // the head existed at this sample
+	offset int64
+	sample watermark.Sample // the record existed at this sample
+}
+
+// limit returns the order time below which the records of an input precede c.
+func (c choice) limit(in *Input) int64 {
+	if in.rank < c.in.rank {
+		return c.time + 1
+	}
+	return c.time
 }
 
 func (t *Task) openOrder() {
@@ -69,7 +81,11 @@ func (t *Task) openOrder() {
 	if !t.order.merges {
 		return
 	}
-	for _, in := range t.inputs {
+	for i, in := range t.inputs {
+		if i > 0 && t.inputs[i-1].topic == in.topic { // a pattern can have thousands of inputs
+			in.waitsFor = t.inputs[i-1].waitsFor
+			continue
+		}
 		for _, other := range t.inputs {
 			if g.WaitsFor(in.topic, other.topic) {
 				in.waitsFor = append(in.waitsFor, other)
@@ -80,9 +96,12 @@ func (t *Task) openOrder() {
 
 // SetOrdered turns time order across repartition topics on or off. It is initially off.
 func (t *Task) SetOrdered(enabled bool) {
-	t.order.enabled = enabled
+	t.order.tracks = false
 	t.order.waits = false
 	for _, in := range t.inputs {
+		if t.config.Graph.NeedsWatermark(in.topic) || t.order.merges {
+			t.order.tracks = enabled
+		}
 		if in.writers > 0 {
 			in.merger.SetOrdered(enabled)
 			t.order.waits = enabled
@@ -120,24 +139,64 @@ func (in *Input) orderTime() int64 {
 	return max(in.clock, in.headTime)
 }
 
+// choose returns the earliest record.
 func (t *Task) choose() (c choice) {
 	for _, in := range t.inputs {
 		time, offset, found := in.earliest()
-		if !found {
-			continue
-		}
-		if c.in == nil || time < c.time || (time == c.time && in.rank < c.in.rank) {
-			c = choice{in, time, in.arrivals.Of(offset)}
+		if found && (c.in == nil || time < c.limit(in)) {
+			c = choice{in, time, offset, in.arrivals.Of(offset)}
 		}
 	}
 	return c
 }
 
+// chooseReady returns the earliest record that need not wait. Its input is nil if there is none.
+func (t *Task) chooseReady() (best choice) {
+	if c := t.choose(); c.in == nil || c.blocker() == nil {
+		return c
+	}
+	if !t.order.waits {
+		return best
+	}
+	for _, in := range t.inputs {
+		consider := func(time, offset int64) {
+			if best.in != nil && time >= best.limit(in) {
+				return
+			}
+			c := choice{in, time, offset, in.arrivals.Of(offset)}
+			if c.mayOvertake() && c.blocker() == nil {
+				best = c
+			}
+		}
+		if in.hasLanes() {
+			for time, offset := range in.merger.Heads {
+				consider(time, offset)
+			}
+		} else if time, offset, found := in.earliest(); found {
+			consider(time, offset)
+		}
+	}
+	return best
+}
+
+// hasLanes reports whether the input is being merged by time.
+func (in *Input) hasLanes() bool { return in.merger != nil && in.merger.Ordered() }
+
+// mayOvertake reports whether the queued records that precede c all stem from newer input.
+func (c choice) mayOvertake() bool {
+	return !slices.ContainsFunc(c.in.waitsFor, func(in *Input) bool {
+		if in.hasLanes() {
+			return in.merger.Holds(c.limit(in), c.sample)
+		}
+		time, offset, found := in.earliest()
+		return found && max(time, in.marks.From(offset).At(c.sample)) < c.limit(in)
+	})
+}
+
 // blocker returns an input in which a record may yet arrive that precedes the choice, or nil.
 func (c choice) blocker() *Input {
 	for _, in := range c.in.waitsFor {
-		time, _ := in.unqueued(c.sample)
-		if time < c.time || (time == c.time && in.rank < c.in.rank) {
+		if time, _ := in.unqueued(c.sample); time < c.limit(in) {
 			return in
 		}
 	}
@@ -147,7 +206,7 @@ func (c choice) blocker() *Input {
 // unqueued returns the lowest order time with which a record that is not queued yet may become the
 // head, and its writer as in Wait.
 func (in *Input) unqueued(s watermark.Sample) (time int64, writer int) {
-	if in.merger != nil && in.merger.Ordered() {
+	if in.hasLanes() {
 		return in.merger.Watermark(s)
 	}
 	switch _, _, found := in.earliest(); {
@@ -168,8 +227,7 @@ func (t *Task) readyToMerge() bool {
 			return true
 		}
 	}
-	c := t.choose()
-	return c.in != nil && c.blocker() == nil
+	return t.chooseReady().in != nil
 }
 
 // nextMerged is nextInput for a task that merges.
@@ -177,12 +235,10 @@ func (t *Task) nextMerged() (*Input, error) {
 	if in, err := t.decodeHeads(); err != nil {
 		return in, err
 	}
-	c := t.choose()
-	if c.in == nil || c.blocker() != nil {
-		return nil, nil
-	}
-	if c.in.merger != nil {
+	c := t.chooseReady()
+	if c.in != nil && c.in.merger != nil {
 		c.in.clock = c.time
+		c.in.chosen = c.offset
 	}
 	return c.in, nil
 }

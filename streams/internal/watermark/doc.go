@@ -20,6 +20,9 @@
 // promises. A writer that has reached the end delays nothing that existed before the sample, so
 // idle partitions need no timeout and no heartbeat.
 //
+// A record does not wait for input that was produced after it was first sampled, even if that has
+// lower times. Steady input from a clock that is behind would otherwise delay it by the whole skew.
+//
 // Writers never wait for readers, and the earliest record of the application waits for no other, so
 // there is no deadlock. A merger bounds its memory by dropping records and fetching them again.
 //

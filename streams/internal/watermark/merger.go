@@ -19,8 +19,10 @@ type Merger struct {
 	count, bytes int
 	bytesMax     int
 	head         *lane // the lane of the next record, or nil if more must be fetched to tell
-	headBytes    int
-	gaps         bool // the lane of a writer is empty
+	gaps         bool  // the lane of a writer is empty
+
+	peeked      *lane
+	peekedBytes int
 }
 
 type lane struct {
@@ -158,14 +160,44 @@ func (m *Merger) Watermark(s Sample) (time int64, writer int) {
 	return time, writer
 }
 
-// Peek sets r to the head, without its label.
-func (m *Merger) Peek(r *gateway.Record) { m.headBytes = m.head.peek(r) }
+// Heads yields the order time and the offset of each writer's first queued record.
+func (m *Merger) Heads(yield func(orderTime, offset int64) bool) {
+	for i := range m.lanes {
+		if l := &m.lanes[i]; l.count > 0 && !yield(l.time, l.offset) {
+			return
+		}
+	}
+}
 
-// Pop removes the head, after Peek.
+// Holds reports whether a queued record before an order time may stem from input that existed at a
+// sample. It requires Ordered.
+func (m *Merger) Holds(before int64, s Sample) bool {
+	if m.head == nil || m.head.time >= before {
+		return false
+	}
+	for i := range m.lanes {
+		if l := &m.lanes[i]; l.count > 0 && l.time < before && l.marks.From(l.offset).At(s) < before {
+			return true
+		}
+	}
+	return false
+}
+
+// Peek sets r to one of the Heads, without its label.
+func (m *Merger) Peek(offset int64, r *gateway.Record) {
+	l := m.head
+	for i := 0; l.count == 0 || l.offset != offset; i++ {
+		l = &m.lanes[i]
+	}
+	m.peeked = l
+	m.peekedBytes = l.peek(r)
+}
+
+// Pop removes the record that Peek has just returned.
 func (m *Merger) Pop() {
-	m.head.done = m.head.offset + 1
-	m.head.pop(m.headBytes)
-	m.bytes -= m.headBytes
+	m.peeked.done = m.peeked.offset + 1
+	m.peeked.pop(m.peekedBytes)
+	m.bytes -= m.peekedBytes
 	m.count--
 	m.choose()
 }

@@ -74,7 +74,7 @@ func TestMerger(t *testing.T) {
 				continue
 			}
 			r := want[offset]
-			m.Peek(&r.Record)
+			m.Peek(offset, &r.Record)
 			m.Pop()
 			got = append(got, r)
 			if rapid.IntRange(0, 9).Draw(t, "restart") == 9 {

@@ -146,7 +146,16 @@ func orderCases() []orderCase {
 			in := from(t, "a")
 			return lookUp(in, moved(in, "rows").ToTable("rows"))
 		}, ownTableModel},
+		{"rejoined-branches", []string{"a"}, rejoinedBranches, windowModel(movedKey)},
 	}
+}
+
+// rejoinedBranches sends half of the records through an additional topic.
+func rejoinedBranches(t *streams.Topology) stream {
+	in := from(t, "a")
+	even := in.Filter(func(_ string, v int64) bool { return v%2 == 0 })
+	odd := in.Filter(func(_ string, v int64) bool { return v%2 == 1 })
+	return windowSums(moved(even.Merge(odd.Repartition("detour", 0)), "moved"))
 }
 
 func ownKey(key string, _ int64) string { return key }

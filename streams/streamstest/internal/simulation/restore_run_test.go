@@ -41,6 +41,9 @@ func runRestore(t *testing.T, d disaster, seed uint64) *restoreRun {
 	random := rand.New(rand.NewPCG(seed, 0))
 	r := &restoreRun{T: t, disaster: d, random: random, partitions: 1 + random.Int32N(3),
 		sized: random.IntN(2) == 0, compacted: random.IntN(3) == 0}
+	if d.gate != nil {
+		r.partitions = max(r.partitions, 2)
+	}
 	explain := os.Getenv("ODRADEK_EXPLAIN") != ""
 	r.bed = testbed.New(testbed.Config{Seed: seed, Brokers: 1 + 2*random.IntN(2),
 		Instances: 1 + random.IntN(2), Main: r.main, FollowAll: true, Tiered: true, Log: explain})
@@ -139,6 +142,9 @@ func (r *restoreRun) operate() {
 	if r.legacy {
 		r.bed.StopAll()
 		r.removeFacts()
+	}
+	if r.gate != nil {
+		r.reorder()
 	}
 	r.bed.AwaitUploads()
 	r.diverge()

@@ -45,8 +45,12 @@ func ledger(d disaster, sized bool) *streams.Topology {
 		to.Topic = ""
 		to.TopicFor = func(streams.Record[string, string]) string { return lists }
 	}
+	var values streams.Codec[string] = streams.String
+	if d.gate != nil {
+		values = d.gate
+	}
 	grouped := streams.GroupBy(input, "accounts",
-		func(_, entry string) string { return accountOf(entry) }, streams.String, streams.String)
+		func(_, entry string) string { return accountOf(entry) }, streams.String, values)
 	grouped.Reduce("lists", func(a, b string) string { return a + " " + b }).
 		ToStream().ToWith(to, streams.String, streams.String)
 	if sized {
@@ -69,6 +73,7 @@ type disaster struct {
 	global      bool // the ledger joins a global table
 	routed      bool // it chooses an output per record
 	atLeastOnce bool
+	gate        *gate // if set, a task has processed records after its committed offset
 	// stop is part of the error with which the application must stop. If it is empty, the application
 	// must continue, unless mayStop is set.
 	stop    string
