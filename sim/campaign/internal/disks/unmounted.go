@@ -69,6 +69,11 @@ func (w *Workload) mount(n *harness.Node) (hidden sim.LogDir) {
 			"%s has %v", dir.Path, names)
 	}
 	note(n, "disk is mounted", dir.Path)
+	_, isFormatted := dir.Disk.Contents("meta.properties")
+	if len(names) > 0 && !isFormatted {
+		// The node may have used this path, but never this disk, which is therefore a replacement.
+		dir = initialized(n, dir)
+	}
 	hidden = sim.LogDir{Path: fmt.Sprint(dir.Path, "-under-", len(n.Disks())), Disk: n.MountPoint}
 	delete(w.unmounted, n)
 	n.MountPoint = nil
