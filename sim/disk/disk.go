@@ -77,6 +77,7 @@ type Disk struct {
 	stallUntil    kafka.Instant
 	writeDelay    time.Duration
 	hang          *hang
+	abandonedAt   kafka.Instant
 	countedCrash  *countedCrash
 	targets       []*target
 	pendingErrors []pendingError

@@ -3,6 +3,7 @@ package disk
 import (
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	"odradek/sim/internal/disturbance"
@@ -48,6 +49,9 @@ func (d *Disk) Hang(value, spared uint64) {
 // Hung reports whether a call has been abandoned since Hang.
 func (d *Disk) Hung() bool { return d.hang != nil && len(d.hang.calls) > 0 }
 
+// HungAfter reports whether a call has been abandoned after an instant.
+func (d *Disk) HungAfter(at kafka.Instant) bool { return d.abandonedAt > at }
+
 // Thaw undoes Hang.
 func (d *Disk) Thaw() {
 	d.recordWhile(fault.DiskStall, systemHangs, false)
@@ -85,7 +89,8 @@ func (m *Mount) Run(call, returned func()) bool {
 	}
 	c := &hungCall{mount: m, call: call, returned: returned}
 	h.calls = append(h.calls, c)
-	m.lane.Busy(d.after(abandonAfter))
+	d.abandonedAt = d.after(abandonAfter)
+	m.lane.Busy(d.abandonedAt)
 	if h.device {
 		d.setStall(d.after(stallTime))
 	}

@@ -88,7 +88,7 @@ func (s *shard) checkLog(l *watchedLog) {
 	s.report(logRule, dir, l.files.Check(l.Log, l.Replica,
 		logaudit.Premises{Replicated: s.Run.Shape.Nodes > 1, ExpiredUpTo: s.expiredUpTo()}))
 	if !isDamaged(on) { // a broker rebuilds a corrupt index only when it reads it
-		s.report(logRule, dir, l.files.CheckAborted(s.indexedEnd(l)))
+		s.report(logRule, dir, l.files.CheckAborted(s.indexedEnd(l, on)))
 	}
 	if max(l.checked.retention, l.checked.compaction) > s.latest && !s.HadClockError(0) {
 		s.report(sweepsRule, dir, l.files.CheckSweeps(l.Log, l.Replica, logaudit.Sweeps{
@@ -108,10 +108,12 @@ func (n *node) mayBeCorrupt(l *watchedLog) bool {
 func isDamaged(on *disk.Disk) bool { return on.Harm().Flips+on.Harm().Edits > 0 }
 
 // indexedEnd returns the offset below which the log's index files must be complete.
-func (n *node) indexedEnd(l *watchedLog) kafka.Offset {
+func (n *node) indexedEnd(l *watchedLog, on *disk.Disk) kafka.Offset {
 	// Recovery leaves the entries to the first checkpoint.
 	isRecovered := l.Log.SyncedEndOffset() <= l.recoveredEnd
-	if isRecovered || n.had(disturbance.DiskFull|disturbance.NoDescriptors, 0) {
+	// A checkpoint that cannot write the entries keeps them in memory and in the journal.
+	wasUnwritable := on.HungAfter(n.booted) || n.had(disturbance.DiskFull|disturbance.NoDescriptors, 0)
+	if isRecovered || wasUnwritable {
 		return 0
 	}
 	return l.Log.SyncedEndOffset()
