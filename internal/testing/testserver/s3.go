@@ -90,10 +90,14 @@ func (s *S3Server) probe(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	_, err = s.Client.PutObject(ctx, s.Bucket, "probe", strings.NewReader("x"), 1,
-		minio.PutObjectOptions{})
-	if err != nil {
-		return err
+	// For 15 s after its start, a master that has a volume delays writes, and concurrent ones fail.
+	// The first write creates that volume, so only the second shows that the server is ready.
+	for range 2 {
+		_, err = s.Client.PutObject(ctx, s.Bucket, "probe", strings.NewReader("x"), 1,
+			minio.PutObjectOptions{})
+		if err != nil {
+			return err
+		}
 	}
 	return s.Client.RemoveObject(ctx, s.Bucket, "probe", minio.RemoveObjectOptions{})
 }
