@@ -2,10 +2,14 @@ package sink
 
 import (
 	"context"
+	"fmt"
 	"strings"
+	"time"
 
+	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
+	"odradek/connect/internal/timeunit"
 	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
@@ -84,8 +88,38 @@ func (c *cell) forColumn() cell {
 	return result
 }
 
+// movesWithZone reports whether zone shifts an instant that release 0.4 stored in UTC.
+func (c *cell) movesWithZone(zone *time.Location) bool {
+	v := c.forColumn()
+	n, isInteger := v.Data.(int64)
+	if !isInteger || c.column.Type.Name != "timestamp" || !timeunit.IsInstant(v.Schema) {
+		return false
+	}
+	at, _ := timeunit.Time(n, timeunit.Of(v.Schema).Length) // every timestamp is in range
+	_, offset := at.In(zone).Zone()
+	return offset != 0 && (c.Schema == nil || c.Schema.Name != data.TimestampName)
+}
+
+// checkKeyZone halts a topic whose keys could miss their rows, or match others.
+func (w *writer) checkKeyZone(s statement) error {
+	if w.encoder.Zone == nil || w.zonedKeys {
+		return nil
+	}
+	for _, c := range s.key {
+		if c.movesWithZone(w.encoder.Zone) {
+			return connect.Halt(fmt.Errorf("key column %q of %s: release 0.4 stored these instants in "+
+				"UTC; convert any rows that it wrote to %s, and set use.time.zone.for.keys=true",
+				c.column.name, s.table.name, w.encoder.Zone))
+		}
+	}
+	return nil
+}
+
 // encode sets w.parameters to the texts of a statement's cells.
 func (w *writer) encode(ctx context.Context, s statement) (err error) {
+	if err := w.checkKeyZone(s); err != nil {
+		return err
+	}
 	w.text, w.parameters = w.text[:0], w.parameters[:0]
 	for _, cells := range [][]cell{s.key, s.values} {
 		for i := range cells {

@@ -33,6 +33,7 @@ type options struct {
 
 	include, exclude []string
 	stringColumn     string
+	zonedKeys        bool
 	replaceNull      bool
 	timestampFields  []string
 	timestampSchema  *data.Schema
@@ -122,6 +123,7 @@ func (o *options) parseNames(c connect.Config, p *problems) {
 func (o *options) parseValues(c connect.Config, p *problems) {
 	o.include, o.exclude = c.List("field.include.list"), c.List("field.exclude.list")
 	o.stringColumn = c.String("string.output.value.column.name")
+	o.zonedKeys = c.Bool("use.time.zone.for.keys")
 	o.replaceNull = c.Bool("replace.null.with.default")
 	o.timestampFields = c.List("timestamp.fields.list")
 	o.timestampSchema = &data.Schema{Type: data.TypeInt64, Name: "io.debezium.time.MicroTimestamp"}

@@ -64,6 +64,8 @@ func settings() []connect.Setting {
 		{Name: "field.exclude.list", Type: connect.List, Doc: "Value fields to omit: [TOPIC:]FIELD."},
 		{Name: "string.output.value.column.name", Doc: "Column for a value that is a string."},
 		flag("replace.null.with.default", "false", "Write a field's default instead of NULL."),
+		flag("use.time.zone.for.keys", "false",
+			"Confirm that the tables have no keys that release 0.4 stored in UTC despite use.time.zone."),
 		{Name: "use.time.zone", Aliases: []string{"db.timezone", "database.time_zone"}, Default: "UTC",
 			Doc: "Time zone in which timestamp columns store instants."},
 		{Name: "timestamp.fields.list", Type: connect.List,

@@ -12,6 +12,25 @@ func TestSchemalessTimesKeepTheirUnit(t *testing.T) {
 	}
 }
 
+func TestKeyDoesNotMoveToAnotherZoneSilently(t *testing.T) {
+	const upsert = `value.converter.schemas.enable=true insert.mode=upsert pk.mode=record_value
+		pk.fields=a db.timezone=`
+	m := message{value: `{"payload":{"a":0},"schema":{"type":"struct","fields":[{"field":"a",
+		"type":"int64","name":"io.debezium.time.MicroTimestamp",
+		"parameters":{"__odradek.instant":"true"}}]}}`}
+	for zone, want := range map[string]string{"Asia/Tokyo": "", "GMT": "[00:00:00]",
+		"Asia/Tokyo use.time.zone.for.keys=true": "[09:00:00]"} {
+		d := newDatabase(t, "CREATE TABLE t (a timestamp PRIMARY KEY)")
+		r := d.open(upsert + zone)
+		if want == "" {
+			r.expectStop(r.try(m), true, "use.time.zone.for.keys")
+			continue
+		}
+		r.write(m)
+		d.expect("SELECT a::time FROM t", want)
+	}
+}
+
 func TestObjectsInTemporalColumns(t *testing.T) {
 	d := newDatabase(t, "CREATE TABLE t (a interval, b interval, c date)")
 	r := d.open("")
