@@ -11,6 +11,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 	"odradek/internal/testing/suite"
 )
 
@@ -25,6 +26,8 @@ func TestFieldsKeysHeadersAndTombstones(t *testing.T) {
 			r.Value.Data = data.Map{{Key: "c", Value: []any{"é /", nil}[i%2]}}
 		} else {
 			r.Headers = []connect.Header{{Key: "a", Value: []byte{0xff}}, {Key: "b"}}
+			added := exact.NewNote([]string{exact.Key}, data.DateName, "1970-01-04", r.Key)
+			r.Headers = exact.Notes{added}.Write(r.Headers) // as by the sink's TimestampConverter
 		}
 	}))
 	for key, want := range map[string]string{

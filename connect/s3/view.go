@@ -8,6 +8,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
+	"odradek/connect/internal/exact"
 	"odradek/connect/s3/internal/objectformat"
 )
 
@@ -108,8 +109,9 @@ var (
 )
 
 func headersOf(r *connect.SinkRecord) data.Value {
-	headers := make([]any, len(r.Headers))
-	for i, h := range r.Headers {
+	kept := exact.WithoutAddedTypes(r.Headers, r.Origin.Headers)
+	headers := make([]any, len(kept))
+	for i, h := range kept {
 		var value any
 		if !utf8.Valid(h.Value) {
 			value = base64.StdEncoding.EncodeToString(h.Value)

@@ -3,6 +3,7 @@ package convert
 import (
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"odradek/connect/data"
@@ -143,6 +144,13 @@ func (d *decoder) object(values *data.Schema) data.Map {
 
 // Deduplicate keeps the last value of each key of m, in place. The keys are strings.
 func Deduplicate(m data.Map) data.Map {
+	unique, _ := MergeDuplicates(m)
+	return unique
+}
+
+// MergeDuplicates is like Deduplicate, and reports whether the values of each key were equal.
+func MergeDuplicates(m data.Map) (_ data.Map, lossless bool) {
+	lossless = true
 	var positions map[string]int
 	if len(m) > maxSearched {
 		positions = make(map[string]int, len(m))
@@ -160,10 +168,11 @@ func Deduplicate(m data.Map) data.Map {
 		if i < 0 {
 			unique = append(unique, entry)
 		} else {
+			lossless = lossless && reflect.DeepEqual(unique[i].Value, entry.Value)
 			unique[i] = entry
 		}
 	}
-	return unique
+	return unique, lossless
 }
 
 // explicitNull distinguishes a null field from a missing one while its struct is read.

@@ -32,9 +32,9 @@ func (p Pattern) Parse(text string) (time.Time, error) {
 		read := 0
 		switch {
 		case part.numeric() && i+1 < len(p.parts) && p.parts[i+1].numeric():
-			read = c.number(part, text[:min(len(text), part.width)])
+			read = c.number(part, p.CountsMillis, text[:min(len(text), part.width)])
 		case part.numeric():
-			read = c.number(part, text)
+			read = c.number(part, p.CountsMillis, text)
 		case part.width > 0:
 			read = c.name(part, text)
 		case text != "" && text[0] == part.letter:
@@ -68,7 +68,8 @@ var (
 		"extend the format, for example with XXX")
 
 	offsetMinutes = regexp.MustCompile(`^:?0?[1-9]`)
-	finerUTC      = regexp.MustCompile(`^[:.,\d]* ?(Z|UTC|GMT)?([+-][0:]+)?( ?\[?UTC\]?)?\s*$`)
+	finerUTC      = regexp.MustCompile(
+		`(?i)^[:.,\d]* ?(Z|UTC|GMT)?([+-][0:]+)?( ?[[(]?(Etc/)?(UTC|GMT)[])]?)?\s*$`)
 )
 
 // misreads reports whether ignoring the rest of a text could give another time of day.
@@ -84,14 +85,14 @@ func (p Pattern) misreads(rest string) bool {
 	return has("Hh") && !finerUTC.MatchString(rest)
 }
 
-func (c *components) number(p part, text string) (read int) {
+func (c *components) number(p part, countsMillis bool, text string) (read int) {
 	n := 0
 	for ; read < min(len(text), maxPartBytes) && text[read]-'0' <= 9; read++ {
 		n = 10*n + int(text[read]-'0')
 	}
 	if p.letter == 'S' { // it is stored in nanoseconds
 		places := read
-		if p.width < milliDigits {
+		if p.width < milliDigits || countsMillis {
 			places = max(read, milliDigits)
 		}
 		for range maxPartBytes - places {

@@ -23,6 +23,9 @@ var textLayouts = map[byte][4]string{
 
 // Pattern is a compiled date pattern.
 type Pattern struct {
+	// CountsMillis makes S of any width a number of milliseconds, as in Java.
+	CountsMillis bool
+
 	parts []part
 }
 
@@ -74,7 +77,7 @@ func compile(text, letters string) (Pattern, error) {
 	if quoted {
 		return Pattern{}, errors.New("the pattern lacks a closing single quote")
 	}
-	return Pattern{parts}, nil
+	return Pattern{parts: parts}, nil
 }
 
 // Format formats t in its location.
@@ -84,7 +87,7 @@ func (p Pattern) Format(t time.Time) string {
 		switch {
 		case part.width == 0:
 			text = append(text, part.letter)
-		case part.letter == 'S' && part.width > milliDigits:
+		case part.letter == 'S' && part.width > milliDigits && !p.CountsMillis:
 			digits := fmt.Sprintf("%09d%0*d", t.Nanosecond(), part.width, 0)
 			text = append(text, digits[:part.width]...)
 		case part.numeric():

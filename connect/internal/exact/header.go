@@ -22,6 +22,20 @@ func MayHaveUnchanged(headers []connect.Header) bool {
 	return i >= 0 && bytes.Contains(headers[i].Value, []byte(`"unchanged"`))
 }
 
+// WithoutAddedTypes removes TimestampConverter's notes from a sink's headers, unless the original
+// record has such notes too.
+func WithoutAddedTypes(headers, original []connect.Header) []connect.Header {
+	isType := func(n Note) bool { return n.Schema() != nil }
+	notes, _ := Read(headers) // an invalid header has no notes
+	if !slices.ContainsFunc(notes, isType) {
+		return headers
+	}
+	if stored, _ := Read(original); slices.ContainsFunc(stored, isType) {
+		return headers
+	}
+	return slices.DeleteFunc(notes, isType).Write(headers)
+}
+
 // Read returns a record's notes. Most records have none, and then it does not allocate.
 func Read(headers []connect.Header) (notes Notes, _ error) {
 	i := slices.IndexFunc(headers, isHeader)

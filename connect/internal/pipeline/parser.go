@@ -62,6 +62,12 @@ func parse(plugin connect.Plugin, values map[string]string) *parser {
 		p.report("header.converter", err.Error())
 	}
 	p.transforms()
+	if p.isSink && plugin.Name != "postgres-sink" {
+		omitUnreadNotes(p.pipeline.steps)
+	}
+	if p.keepsKeys() {
+		guardKeys(p.pipeline.steps)
+	}
 	if plugin.OpenSink == nil {
 		p.topicCreation()
 	}
@@ -134,6 +140,9 @@ func (p *parser) converter(setting, stage string, role convert.Role) converter {
 		deletePrefix(p.unclaimed, setting+".")
 		return c
 	}
+	if role.Key && p.keepsKeys() {
+		class.Settings = replacingNull(class.Settings)
+	}
 	config, valid := p.configure(setting+".", class.Settings)
 	if valid && class.New != nil {
 		c.local, err = class.New(config)
@@ -182,12 +191,34 @@ func (p *parser) transforms() {
 	}
 }
 
+// omitUnreadNotes leaves a TimestampConverter's note only if a later one could read it.
+func omitUnreadNotes(steps []step) {
+	var laterFields []string
+	for i, s := range slices.Backward(steps) {
+		class, isTimestamp := transform.UnnotedTimestamps[s.class]
+		if !isTimestamp || s.apply == nil {
+			if laterFields != nil { // this step could rename a field
+				return
+			}
+			continue
+		}
+		field := s.config.String("field")
+		if !slices.Contains(laterFields, field) {
+			steps[i].apply, _ = class.New(s.config) // instantiate has reported any error
+		}
+		laterFields = append(laterFields, field)
+	}
+}
+
 func (p *parser) instantiate(prefix string, classes []transform.Class) instance {
 	class, err := lookup(classes, p.values[prefix+"type"], "",
 		func(c transform.Class) []string { return []string{c.Name} })
 	in := instance{class: class.Name}
 	if p.pipeline.value.omitsSchemas && !p.isSink {
 		class.Settings = transform.KeepingUntyped(class.Settings)
+	}
+	if strings.HasSuffix(class.Name, "Key") && p.keepsKeys() { // also ValueToKey
+		class.Settings = replacingNull(class.Settings)
 	}
 	if err != nil {
 		p.report(prefix+"type", err.Error())

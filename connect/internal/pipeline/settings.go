@@ -3,6 +3,7 @@ package pipeline
 import (
 	"odradek/connect"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/transform"
 )
 
 // GroupSetting selects the consumer group of a sink.
@@ -50,6 +51,8 @@ var sourceSettings = []connect.Setting{
 		Doc: "With either value, records and offsets commit in one transaction."},
 	{Name: "transaction.boundary", Default: "poll", Values: []string{"poll", "interval"},
 		Doc: "With either value, a transaction contains whole batches."},
+	{Name: transform.ExactKeys, Type: connect.Boolean, Default: "false",
+		Doc: "Convert keys like values, even if Java and release 0.4 give them other bytes."},
 	{Name: topicCreation + "enable", Type: connect.Boolean, Default: "true",
 		Doc: "Apply the topic.creation settings. Otherwise new topics have the broker's defaults."},
 	{Name: topicCreation + "groups", Type: connect.List,

@@ -1,15 +1,19 @@
 package pipeline
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"log/slog"
+	"net/http"
 	"strings"
 	"testing"
 
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
+	"odradek/internal/schema"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/testing/suite"
 )
@@ -65,6 +69,9 @@ func TestValuesDoNotChangeSilently(t *testing.T) {
 		{"", `"\ud83d"`, "error: surrogate"},
 		{"t.type=Flatten$Value", `{"a.b":1,"a":{"b":2}}`, "error: same name"},
 		{"t.type=ReplaceField$Value; t.renames=a:b", `{"a":1,"b":2}`, "error: same name"},
+		{"t.type=Flatten$Value; t.delimiter=_", `{"a_id":1,"a":{"id":1}}`, `{"a_id":1}`},
+		{"t.type=ReplaceField$Value; t.renames=a:b", `{"a":[1],"b":[1]}`, `{"b":[1]}`},
+		{times + "unix; t.format=HH:mm", `{"a":"00:01:00Z[Etc/UTC]"}`, `{"a":60000}`},
 		{cast + "a:int16,b:float32", `{"a":300,"b":"7"}`, `{"a":300,"b":7.0}`},
 		{cast + "boolean", `"yes"`, "true"},
 		{cast + "float32", `1e39`, "error: cannot cast"},
@@ -125,6 +132,48 @@ func TestOutboxKeepsNullsAndEmptyArrays(t *testing.T) {
 		_, value, _, err := p.Encode(t.Context(), &r)
 		if got := cmp.Or(log.String(), string(value)); !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, %v", setting, got, err)
+		}
+	}
+}
+
+func TestOutboxOmitsWhatItsRegisteredSchemaCannotHold(t *testing.T) {
+	const event = `{"schema":null,"payload":{"op":"c","source":{},"after":
+		{"id":1,"aggregateid":1,"aggregatetype":"x","payload":%q}}}`
+	for class, definition := range map[string]schema.Definition{
+		"Avro": {Text: `{"type":"record","name":"R","fields":[{"name":"a","type":"int","default":5},
+			{"name":"b","type":{"type":"array","items":"int"},"default":[]}]}`},
+		"Protobuf": {Type: schema.Protobuf,
+			Text: `syntax = "proto3"; message R { int32 a = 1; repeated int32 b = 2; }`},
+		"JsonSchema": {Type: schema.JSON, Text: `{"type":"object","additionalProperties":false,
+			"properties":{"a":{"type":"integer"},"b":{"type":"array","items":{"type":"integer"}}}}`},
+	} {
+		url := registrytest.Start(t)
+		body := bytes.NewReader(suite.Must(json.Marshal(definition)))
+		response := suite.Must(http.Post(url+"/subjects/t-value/versions", "application/json", body))
+		suite.NoError(t, response.Body.Close())
+		settings := "value.converter=" + class + "; value.converter.schema.registry.url=" + url +
+			"; value.converter.use.latest.version=true; value.converter.auto.register.schemas=false; " +
+			"transforms=t; transforms.t.type=EventRouter; transforms.t.route.topic.replacement=t; " +
+			"transforms.t.table.expand.json.payload=true"
+		_, want, err := produce(t, settings, fmt.Sprintf(event, "{}"))
+		suite.NoError(t, err)
+		_, got, err := produce(t, settings, fmt.Sprintf(event, `{"a":null,"b":null,"c":null,"d":[]}`))
+		if got != want {
+			t.Errorf("%s: got %q, %v; want %q", class, got, err, want)
+		}
+	}
+}
+
+func TestOnlyThePostgresSinkPaysForATimeNote(t *testing.T) {
+	values := pairs("topics=t; value.converter.schemas.enable=false; transforms=t; " +
+		"transforms.t.type=TimestampConverter$Value; transforms.t.target.type=Date")
+	for name, want := range map[string]int{"file-sink": 0, "postgres-sink": 1} {
+		plugin := testSink
+		plugin.Name = name
+		r := connect.SinkRecord{Origin: connect.Origin{Value: []byte("1")}}
+		suite.Must(suite.Must(Parse(plugin, values, nil)).New().Decode(t.Context(), &r))
+		if len(r.Headers) != want {
+			t.Errorf("%s: got %v", name, r.Headers)
 		}
 	}
 }

@@ -53,9 +53,10 @@ func takesDefault(field *data.Schema, replaceNull bool) bool {
 	return field != nil && (replaceNull || !field.Optional)
 }
 
-// uniqueMembers returns m as a value, unless a member would replace another.
+// uniqueMembers returns m as a value, unless a member would replace another that differs.
 func uniqueMembers(m data.Map) (data.Value, error) {
-	if len(convert.Deduplicate(m)) < len(m) {
+	m, lossless := convert.MergeDuplicates(m)
+	if !lossless {
 		return data.Value{}, errors.New("the result would have two fields with the same name; " +
 			"rename or exclude one with ReplaceField")
 	}

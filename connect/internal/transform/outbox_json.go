@@ -8,6 +8,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/avroname"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
 )
 
 // expander parses the JSON payload of an outbox row and infers its schema.
@@ -52,7 +53,7 @@ func (e *expander) expand(name string, payload data.Value) (data.Value, error) {
 	if !e.observe(&root, v.Data) {
 		return v, nil
 	}
-	schema := root.build(name)
+	schema := e.build(&root, name)
 	e.budget = len(text)
 	value := e.convert(&root, v.Data)
 	if e.budget < 0 {
@@ -135,7 +136,7 @@ func (e *expander) observeMembers(s *shape, m data.Map) bool {
 }
 
 // build completes the schema of s.
-func (s *shape) build(name string) *data.Schema {
+func (e *expander) build(s *shape, name string) *data.Schema {
 	switch s.Optional = true; s.Type {
 	case 0:
 		s.Type = data.TypeBytes
@@ -143,11 +144,17 @@ func (s *shape) build(name string) *data.Schema {
 		if s.element == nil {
 			s.element = &shape{Schema: data.Schema{Type: data.TypeString}}
 		}
-		s.Value = s.element.build(name)
+		s.Value = e.build(s.element, name)
 	case data.TypeStruct:
 		s.Name = strings.ToValidUTF8(name[:min(len(name), maxFlatName)], "")
 		for _, field := range s.Fields {
-			s.members[field.Name].build(s.Name + "." + field.Name)
+			member := s.members[field.Name]
+			isNull := member.Type == 0
+			isEmpty := member.Type == data.TypeArray && member.element == nil
+			if (isNull && !e.choseNull) || (isEmpty && !e.choseEmpty) {
+				mapping.SetParameter(field.Schema, mapping.VacantParameter, "true")
+			}
+			e.build(member, s.Name+"."+field.Name)
 		}
 	}
 	return &s.Schema

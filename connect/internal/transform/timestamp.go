@@ -46,16 +46,26 @@ type timestampConverter struct {
 	noted *data.Schema
 }
 
+// timestampName is the name of TimestampConverter, without $Key or $Value.
+const timestampName = kafkaPackage + "TimestampConverter"
+
+// UnnotedTimestamps are TimestampConverter's classes for results whose type nothing will read. A
+// note costs more than the conversion.
+var UnnotedTimestamps = map[string]Class{
+	timestampName + "$Key":   timestampClass("$Key", exact.Key, false),
+	timestampName + "$Value": timestampClass("$Value", exact.Value, false),
+}
+
 // timestampClass returns the class for the operand exact.Key or exact.Value.
-func timestampClass(suffix, operand string) Class {
-	name := kafkaPackage + "TimestampConverter" + suffix
+func timestampClass(suffix, operand string, notesType bool) Class {
+	name := timestampName + suffix
 	return Class{name, timestampSettings, func(c connect.Config) (Func, error) {
 		t := &timestampConverter{path: []string{operand}}
 		apply, err := operandClass(name, operand, timestampSettings, t.configure).New(c)
 		return func(r *connect.Record, offset int64) (bool, error) {
 			t.readNote(r)
 			keep, err := apply(r, offset)
-			if err == nil {
+			if err == nil && notesType {
 				t.writeNote(r)
 			}
 			return keep, err
@@ -133,6 +143,10 @@ func (t *timestampConverter) value(v data.Value) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	return t.render(at)
+}
+
+func (t *timestampConverter) render(at time.Time) (any, error) {
 	unit := time.Millisecond
 	switch t.target {
 	case "string":

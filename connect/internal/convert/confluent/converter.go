@@ -44,6 +44,7 @@ func newConverter(
 		c.strategy = config.String("key.subject.name.strategy")
 	}
 	c.projector.ReplaceNull = !role.Sink && !config.Bool("ignore.default.for.nullables")
+	c.projector.OmitVacant = t == schema.Protobuf
 	c.projector.Resolve = role.Sink && t == schema.Avro
 	if renamer, ok := format.(interface{ Rename(string) string }); ok {
 		c.projector.Rename = renamer.Rename

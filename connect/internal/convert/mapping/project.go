@@ -32,6 +32,8 @@ type Projector struct {
 	// Resolve is set if the values have another version of the target's Avro schema, so that Avro's
 	// rules of resolution apply in full.
 	Resolve bool
+	// OmitVacant is set if the target's format spells null and an empty array as a missing field.
+	OmitVacant bool
 	// Budget, if set, bounds the fields of the structs that are created.
 	Budget *Budget
 	// Rename, if set, gives the other name that a field can have in the target.

@@ -11,6 +11,13 @@ import (
 // UnfitDefaultParameter marks a field whose type cannot hold its default, so it must be present.
 const UnfitDefaultParameter = "__odradek.unfit.default"
 
+// VacantParameter marks a field that has only null or an empty array. A projection treats it as
+// missing if the target has no such field, or one that cannot hold it.
+const VacantParameter = "__odradek.vacant"
+
+// omitted is the index of such a field in a plan.
+const omitted = -1
+
 // ErrUnknownField is wrapped by the error for a field that the target of a projection lacks.
 var ErrUnknownField = errors.New("the schema has no such field")
 
@@ -78,14 +85,28 @@ func (p *Projector) fields(from *data.Schema, v, result *data.Struct) (_ []int, 
 		}
 		p.plans[[2]*data.Schema{from, to}] = plan
 	}
+	var vacant []int
 	for j, i := range plan {
 		f := &from.Fields[j]
-		if result.Values[i], err = p.value(f.Schema, to.Fields[i].Schema, v.Values[j]); err != nil {
+		if i == omitted {
+			vacant = append(vacant, i)
+			continue
+		}
+		result.Values[i], err = p.value(f.Schema, to.Fields[i].Schema, v.Values[j])
+		if err != nil && isVacant(f.Schema) {
+			vacant = append(vacant, i)
+		} else if err != nil {
 			return nil, InField(f.Name, err)
 		}
 	}
-	return plan, nil
+	if vacant == nil {
+		return plan, nil
+	}
+	isMissing := func(i int) bool { return slices.Contains(vacant, i) }
+	return slices.DeleteFunc(slices.Clone(plan), isMissing), nil
 }
+
+func isVacant(s *data.Schema) bool { return s != nil && s.Parameter(VacantParameter) != "" }
 
 // plan returns the index in to of each field of from.
 func (p *Projector) plan(from, to *data.Schema) ([]int, error) {
@@ -96,6 +117,10 @@ func (p *Projector) plan(from, to *data.Schema) ([]int, error) {
 		i, isRenamed := renamed[f.Name]
 		if !isRenamed {
 			i = p.index(to, f.Name)
+		}
+		if (i < 0 || p.OmitVacant) && isVacant(f.Schema) {
+			plan[j] = omitted
+			continue
 		}
 		if i < 0 {
 			return nil, InField(f.Name, mismatch{ErrUnknownField})

@@ -1,0 +1,94 @@
+package pipeline
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"odradek/connect"
+	"odradek/internal/schema/registry/registrytest"
+	"odradek/internal/testing/suite"
+)
+
+// produce returns what a source writes for a record that has an envelope as its key and value.
+func produce(t *testing.T, settings, envelope string) (key, value string, _ error) {
+	reader := suite.Must(Parse(testSink, pairs("topics=t"), nil)).New().value.local
+	v := suite.Must(reader.Decode([]byte(envelope)))
+	p := suite.Must(Parse(connect.Plugin{}, pairs(settings), nil)).New()
+	suite.NoError(t, p.Open(connect.UnrestrictedAccess()))
+	defer p.Close()
+	rawKey, rawValue, _, err := p.Encode(t.Context(), &connect.Record{Topic: "t", Key: v, Value: v})
+	return string(rawKey), string(rawValue), err
+}
+
+func TestNullInAKeyKeepsItsBytes(t *testing.T) {
+	const field = `"type":"int32","optional":true,"default":5`
+	const text = "key.converter=StringConverter; transforms=t; transforms.t.type="
+	registry := func() string { return "; key.converter.schema.registry.url=" + registrytest.Start(t) }
+	for _, settings := range []string{
+		"key.converter=JsonConverter",
+		"key.converter=AvroConverter" + registry(),
+		"key.converter=JsonSchemaConverter" + registry(),
+		"key.converter=ProtobufConverter" + registry(),
+		text + "Flatten$Key",
+		text + "ExtractField$Key; transforms.t.field=a",
+		text + "ValueToKey; transforms.t.fields=a",
+	} {
+		want, _, err := produce(t, settings, withField(field, `{"a":5}`))
+		suite.NoError(t, err)
+		null := withField(field, `{"a":null}`)
+		key, value, err := produce(t, settings, null)
+		if key != want || !strings.Contains(value, `{"a":null}`) {
+			t.Errorf("%s: got %q, %s, %v; want the key %q", settings, key, value, err, want)
+		}
+		if key, _, err = produce(t, settings+"; exact.keys=true", null); key == want || err != nil {
+			t.Errorf("%s: the exact key is %q, %v", settings, key, err)
+		}
+	}
+}
+
+func TestCorrectedKeyStopsItsSource(t *testing.T) {
+	const (
+		times    = "TimestampConverter$Key field=a target.type="
+		inValue  = "TimestampConverter$Value field=a target.type=Timestamp"
+		inMicros = " unix.precision=microseconds"
+	)
+	micros := withField(`"type":"int64","name":"io.debezium.time.MicroTimestamp"`, `{"a":1234567}`)
+	null := withField(`"type":"int64","optional":true,"default":5`, `{"a":null}`)
+	plain := func(a string) string { return `{"schema":null,"payload":{"a":` + a + `}}` }
+	for _, c := range []struct {
+		transforms, input string
+		stops             bool
+	}{
+		{times + "Timestamp", micros, true},
+		{times + "Timestamp" + inMicros, micros, false},
+		{times + "string format=ss.SSS" + inMicros, micros, false},
+		{times + "string format=ss.SSSSSS" + inMicros, micros, true},
+		{times + "unix format=ss.SSS", plain(`"01.500"`), false},
+		{times + "unix format=ss.SSS", plain(`"01.5"`), true},
+		{times + "Date", null, false},
+		{inValue, micros, false},
+		{inValue + ",ValueToKey fields=a", null, true},
+		{inValue + ",ReplaceField$Value renames=a:b,ValueToKey fields=b", micros, true},
+		{"ValueToKey fields=a," + inValue, micros, false},
+		{"Cast$Key spec=a:boolean", plain(`"yes"`), true},
+		{"Cast$Key spec=a:boolean", plain("0.5"), true},
+		{"Cast$Key spec=a:boolean", plain("1"), false},
+		{"Cast$Key spec=b:string", plain("1"), true},
+	} {
+		var aliases, settings []string
+		for i, step := range strings.Split(c.transforms, ",") {
+			aliases = append(aliases, fmt.Sprint(i))
+			for setting := range strings.FieldsSeq("type=" + step) {
+				settings = append(settings, fmt.Sprintf("transforms.%d.%s", i, setting))
+			}
+		}
+		config := strings.Join(settings, "; ") + "; transforms=" + strings.Join(aliases, ",")
+		_, _, err := produce(t, config, c.input)
+		if (err != nil) != c.stops || (c.stops && Tolerable(err)) {
+			t.Errorf("%s: %s: got %v", c.transforms, c.input, err)
+		}
+		_, _, err = produce(t, config+"; exact.keys=true", c.input)
+		suite.NoError(t, err)
+	}
+}
