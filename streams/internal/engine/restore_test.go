@@ -121,7 +121,10 @@ func truncatedChangelog(f *fixture) {
 	s.start(f, wordCount())
 	s.Gateway = overstating{s.Gateway}
 	f.write(1)
-	s.until("both subtopologies", func(v *engine.View) bool { return v.FailedCommits == 2 })
+	s.until("the changelog's first commit", func(*engine.View) bool {
+		ends, err := f.admin.ListCommittedOffsets(f.Context(), changelog)
+		return err == nil && max(ends[changelog][0].Offset, ends[changelog][1].Offset) > 0
+	})
 	f.await("the error about the missing records", func() bool {
 		s.skew += 2 * time.Second
 		return errors.Is(s.engine.Step(), replica.ErrRecordsMissing)
