@@ -24,7 +24,7 @@ const (
 // keys. If that establishes none, Get searches all local partitions. It fails if many keys are
 // misplaced and another instance may have this one. All and Range find every local entry.
 type StoreView[K, V any] struct {
-	target queryTarget
+	target *queryTarget
 	codecs flow.Codecs[K, V]
 }
 
@@ -42,7 +42,7 @@ func QueryStore[K, V any](app *App, name string) (*StoreView[K, V], error) {
 			"types of its codecs", reflect.TypeFor[K](), reflect.TypeFor[V]()))
 	}
 	target.firstKeys = firstStoreKeys
-	return &StoreView[K, V]{target, codecs}, nil
+	return &StoreView[K, V]{&target, codecs}, nil
 }
 
 func firstStoreKeys(c store.Committed) (keys [][]byte, err error) {
@@ -55,7 +55,7 @@ func firstStoreKeys(c store.Committed) (keys [][]byte, err error) {
 
 // Get returns the value of a key. Its error may wrap [ErrNotLocal] or [ErrUnavailable].
 func (s *StoreView[K, V]) Get(key K) (value V, found bool, err error) {
-	at, err := locate(s.target, s.codecs.Key, key)
+	at, err := locate(*s.target, s.codecs.Key, key)
 	if err != nil {
 		return value, false, s.target.wrap(err)
 	}
@@ -78,7 +78,7 @@ func (s *StoreView[K, V]) Get(key K) (value V, found bool, err error) {
 
 // Owner returns the instance on which Get finds a key. Its error may wrap [ErrUnavailable].
 func (s *StoreView[K, V]) Owner(key K) (Owner, error) {
-	return ownerOf(s.target, s.codecs.Key, key)
+	return ownerOf(*s.target, s.codecs.Key, key)
 }
 
 // All visits the entries that this instance owns until visit returns false: partition by partition,

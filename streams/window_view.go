@@ -18,7 +18,7 @@ import (
 // Processing continues during a query, so a large result is not a snapshot: a session that grows
 // meanwhile may appear twice.
 type WindowView[K, V any] struct {
-	target queryTarget
+	target *queryTarget
 	schema window.Schema[K, V]
 }
 
@@ -45,13 +45,13 @@ func QueryWindows[K, V any](app *App, name string) (*WindowView[K, V], error) {
 		}
 		return keys, err
 	}
-	return &WindowView[K, V]{target, schema}, nil
+	return &WindowView[K, V]{&target, schema}, nil
 }
 
 // Fetch visits a key's windows that overlap [from, to], oldest first, until visit returns false. A
 // zero time is no limit. The error may wrap [ErrNotLocal] or [ErrUnavailable].
 func (v *WindowView[K, V]) Fetch(key K, from, to time.Time, visit func(Windowed[K], V) bool) error {
-	at, err := locate(v.target, v.schema.Codecs.Key, key)
+	at, err := locate(*v.target, v.schema.Codecs.Key, key)
 	if err != nil {
 		return v.target.wrap(err)
 	}
@@ -83,7 +83,7 @@ func (v *WindowView[K, V]) FetchAll(from, to time.Time, visit func(Windowed[K], 
 
 // Owner returns the instance on which Fetch finds a key. Its error may wrap [ErrUnavailable].
 func (v *WindowView[K, V]) Owner(key K) (Owner, error) {
-	return ownerOf(v.target, v.schema.Codecs.Key, key)
+	return ownerOf(*v.target, v.schema.Codecs.Key, key)
 }
 
 func (v *WindowView[K, V]) scan(
