@@ -44,17 +44,24 @@ func (g *Gateway) DescribeTopics(names []string) (topics []gateway.Topic, err er
 
 // ConfirmTopics implements gateway.Admin.
 func (g *Gateway) ConfirmTopics(names []string) (topics []gateway.Topic, err error) {
-	err = retry(g.task, g.task.Now().Plus(callTimeout), func() error {
-		m, err := g.router.metadata(g.task)
-		if err != nil {
-			return err
+	inTurn := func(n int, do func(int)) {
+		for i := range n {
+			do(i)
 		}
-		for _, name := range names {
-			topics = append(topics, describe(m, name))
-		}
-		return nil
+	}
+	err = g.retry(func() error {
+		topics, err = gateway.ConfirmTopics(names, g.send, inTurn)
+		return err
 	})
 	return topics, err
+}
+
+// send implements gateway.Send.
+func (g *Gateway) send(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.Response, error) {
+	if to == nil {
+		return call[kmsg.Response](g.task, &g.router, g.router.anyBroker(), q)
+	}
+	return call[kmsg.Response](g.task, &g.router, address(to.Host, to.Port), q)
 }
 
 // DescribeAncestry implements gateway.Admin.
@@ -227,14 +234,8 @@ func (g *Gateway) ListOffsets(boundary gateway.Boundary, partitions []gateway.To
 
 // ConfirmEnd implements gateway.Admin.
 func (g *Gateway) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err error) {
-	send := func(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.Response, error) {
-		if to == nil {
-			return call[kmsg.Response](g.task, &g.router, g.router.anyBroker(), q)
-		}
-		return call[kmsg.Response](g.task, &g.router, address(to.Host, to.Port), q)
-	}
 	err = g.retry(func() error {
-		end, err = gateway.ConfirmEnd(p, send)
+		end, err = gateway.ConfirmEnd(p, g.send)
 		return err
 	})
 	return end, err

@@ -9,8 +9,8 @@ import (
 // Gateway is one process's access to a cluster.
 //
 // Once the process has been asked to stop, Sleep, NewProducer, Member.Join, Reader.Poll and the
-// methods of Admin fail with ErrStopped. Existing producers, Admin.ConfirmTopics and Member.Leave
-// still work, so that the caller can commit and leave.
+// methods of Admin fail with ErrStopped. Existing producers and Member.Leave still work, so that
+// the caller can commit and leave.
 type Gateway interface {
 	Clock
 	Admin

@@ -25,7 +25,11 @@ func (e *Engine) checkKeySpace(tasks []*assigned) error {
 		return nil
 	}
 	slices.Sort(names)
-	topics, err := e.gateway.ConfirmTopics(slices.Compact(names))
+	var topics []gateway.Topic
+	err := e.gateway.IgnoreStop(func(g gateway.Gateway) (err error) {
+		topics, err = g.ConfirmTopics(slices.Compact(names))
+		return err
+	})
 	if err != nil {
 		return fmt.Errorf("check the partition counts before a commit: %w", err)
 	}

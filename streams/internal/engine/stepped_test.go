@@ -27,7 +27,7 @@ type steppedEngine struct {
 	skew          time.Duration // added to the clock; counts toward the transaction timeout
 	timeout       time.Duration // longest transaction timeout of any producer
 	loseResponses bool          // commits succeed, but their outcome is unknown
-	noMetadata    bool          // ConfirmTopics fails
+	noMetadata    bool          // the check before a commit fails
 }
 
 func (s *steppedEngine) start(f *fixture, t *streams.Topology) {
@@ -70,11 +70,11 @@ func (s *steppedEngine) ListOffsets(
 	return s.Gateway.ListOffsets(b, p)
 }
 
-func (s *steppedEngine) ConfirmTopics(names []string) ([]gateway.Topic, error) {
+func (s *steppedEngine) IgnoreStop(f func(gateway.Gateway) error) error {
 	if s.noMetadata {
-		return nil, errors.New("timed out")
+		return errors.New("timed out")
 	}
-	return s.Gateway.ConfirmTopics(names)
+	return s.Gateway.IgnoreStop(f)
 }
 
 func (s *steppedEngine) NewProducer(config gateway.ProducerConfig) (gateway.Producer, error) {

@@ -92,7 +92,7 @@ func (e *Engine) inputsHaveGrown(sub *graph.Subtopology) (bool, error) {
 	var err error
 	if slices.ContainsFunc(feeding, (*graph.Topic).IsPattern) {
 		start := e.gateway.Now()
-		found, err = e.gateway.ListTopics()
+		found, err = e.gateway.ConfirmTopics(nil)
 		pause := listingPauseFactor * e.gateway.Now().Sub(start)
 		e.upstream[sub.ID].watermarks.pause = min(pause, topicsIntervalMax)
 	} else {
@@ -101,7 +101,7 @@ func (e *Engine) inputsHaveGrown(sub *graph.Subtopology) (bool, error) {
 			names = append(names, t.Name)
 		}
 		slices.Sort(names)
-		found, err = e.gateway.DescribeTopics(slices.Compact(names))
+		found, err = e.gateway.ConfirmTopics(slices.Compact(names))
 	}
 	grown := slices.ContainsFunc(found, func(t gateway.Topic) bool {
 		return t.Partitions > e.layout.Partitions[t.Name] && g.Reader(t.Name) != nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -57,8 +58,30 @@ func (g *Gateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
 }
 
 // ConfirmTopics implements gateway.Admin.
-func (g *Gateway) ConfirmTopics(names []string) ([]gateway.Topic, error) {
-	return g.unstoppable().DescribeTopics(names)
+func (g *Gateway) ConfirmTopics(names []string) (topics []gateway.Topic, err error) {
+	err = g.call("confirm the partition counts", func(ctx context.Context) error {
+		topics, err = gateway.ConfirmTopics(names, g.sender(ctx), concurrently)
+		return err
+	})
+	return topics, err
+}
+
+func (g *Gateway) sender(ctx context.Context) gateway.Send {
+	return func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Response, error) {
+		if to == nil {
+			return g.admin.Request(ctx, request)
+		}
+		return g.admin.Broker(int(to.NodeID)).Request(ctx, request)
+	}
+}
+
+// concurrently implements gateway.Each.
+func concurrently(n int, do func(int)) {
+	var running sync.WaitGroup
+	for i := range n {
+		running.Go(func() { do(i) })
+	}
+	running.Wait()
 }
 
 // DescribeAncestry implements gateway.Admin.
@@ -249,13 +272,7 @@ func (g *Gateway) ListOffsets(
 // ConfirmEnd implements gateway.Admin.
 func (g *Gateway) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err error) {
 	err = g.call("confirm the end offset", func(ctx context.Context) error {
-		send := func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Response, error) {
-			if to == nil {
-				return g.admin.Request(ctx, request)
-			}
-			return g.admin.Broker(int(to.NodeID)).Request(ctx, request)
-		}
-		end, err = gateway.ConfirmEnd(p, send)
+		end, err = gateway.ConfirmEnd(p, g.sender(ctx))
 		return err
 	})
 	return end, err

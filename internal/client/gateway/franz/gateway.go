@@ -86,13 +86,9 @@ func (g *Gateway) Close() {
 
 // IgnoreStop implements gateway.Gateway.
 func (g *Gateway) IgnoreStop(f func(gateway.Gateway) error) error {
-	return f(g.unstoppable())
-}
-
-func (g *Gateway) unstoppable() *Gateway {
-	other := *g
-	other.ctx = context.WithoutCancel(g.ctx)
-	return &other
+	unstopped := *g
+	unstopped.ctx = context.WithoutCancel(g.ctx)
+	return f(&unstopped)
 }
 
 // Now implements gateway.Clock.
