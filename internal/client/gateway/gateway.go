@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"time"
+
+	"odradek/core/batch"
 )
 
 // Gateway is one process's access to a cluster.
@@ -57,10 +59,7 @@ type Record struct {
 }
 
 // Header is a record header.
-type Header struct {
-	Key   string
-	Value []byte
-}
+type Header = batch.Header
 
 // NoOffset is the offset of a partition for which a group has committed nothing.
 const NoOffset = -1

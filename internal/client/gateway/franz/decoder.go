@@ -79,9 +79,7 @@ func (d *decoder) decodePlain(c *cursor, limit int) bool {
 		d.records = append(d.records, gateway.Record{})
 		out := &d.records[len(d.records)-1]
 		out.Key, out.Value, out.Timestamp, out.Offset = r.Key, r.Value, int64(b.Timestamp(r)), offset
-		for _, h := range r.Headers {
-			out.Headers = append(out.Headers, gateway.Header(h))
-		}
+		out.Headers = r.Headers
 		if c.position = offset + 1; len(d.records) >= limit {
 			return true
 		}
