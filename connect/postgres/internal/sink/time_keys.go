@@ -90,9 +90,10 @@ func (w *writer) inheritUnit(ctx context.Context, r *route, k *cell) error {
 }
 
 // checkUnit fails if the topic's earlier keys were read in another unit than that of a type name.
+// A sink that only inserts does not depend on those rows, so it warns and continues.
 func (w *writer) checkUnit(ctx context.Context, r *route, k *cell, name string) error {
 	unit := timeunit.Of(&data.Schema{Type: k.Schema.Type, Name: name}).Length
-	if unit == 0 || unit == k.column.Unit() || (w.mode == insertRow && !w.deletes) {
+	if unit == 0 || unit == k.column.Unit() {
 		return nil
 	}
 	if !w.locked {
@@ -105,6 +106,12 @@ func (w *writer) checkUnit(ctx context.Context, r *route, k *cell, name string) 
 	t := r.table
 	if filled, err := w.exists(ctx, "SELECT FROM "+t.name); !filled {
 		return err
+	}
+	if w.mode == insertRow && !w.deletes {
+		w.task.Logger.Warn("earlier rows have wrong times, because their keys were read in the "+
+			"column's unit; correct or delete them", "table", t.name, "column", k.column.name,
+			"source_type", name)
+		return nil
 	}
 	remedy := "delete the table's rows and take a snapshot"
 	if ddl := rescaling(t, k.column, unit); ddl != "" {

@@ -2,6 +2,8 @@ package sink
 
 import (
 	"fmt"
+	"log/slog"
+	"strings"
 	"testing"
 
 	"odradek/connect"
@@ -46,6 +48,19 @@ func TestKeysInTheWrongUnitStopTheTopic(t *testing.T) {
 		d.followAdvice(err)
 		s.expectRestartAt(1).write(timeKeyed(c.typeName, c.n, 2), timeKeyed("", c.n, 3))
 		d.expect("SELECT extract(epoch FROM id), v FROM t", "["+c.seconds+" 3]")
+	}
+}
+
+func TestKeysInTheWrongUnitWarnASinkThatOnlyInserts(t *testing.T) {
+	d := newDatabase(t, timeKeyTable("timestamp"))
+	s := d.open(jsonKeys + " insert.mode=insert delete.enabled=false")
+	var log strings.Builder
+	s.sink.task.Logger = slog.New(slog.NewTextHandler(&log, nil))
+	s.write(timeKeyed("", someMillis, 1))
+	s.write(timeKeyed("Timestamp", someMillis, 2), timeKeyed("Timestamp", someMillis+1, 3))
+	d.expect("SELECT id FROM t WHERE v = 2", "[2023-11-14 22:13:20.123]")
+	if n := strings.Count(log.String(), "wrong times"); n != 1 {
+		t.Errorf("got %d warnings: %s", n, &log)
 	}
 }
 
