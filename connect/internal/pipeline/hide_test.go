@@ -161,3 +161,14 @@ func TestRecordMayLackAFieldIfTypoAndRenameAreRuledOut(t *testing.T) {
 		}
 	}
 }
+
+func TestKeyFieldIsFollowedIntoAFlattenedEnvelope(t *testing.T) {
+	for masked, want := range map[string]bool{"after_email": true, "after_name": false} {
+		config := pairs("topics=t; transforms=a,b,c; transforms.a.type=Flatten$Value; " +
+			"transforms.a.delimiter=_; transforms.b.type=ValueToKey; transforms.b.fields=after_n; " +
+			"transforms.c.type=MaskField$Value; transforms.c.fields=" + masked)
+		if got := suite.Must(Parse(testSink, config, nil)).HidesKeyField("email"); got != want {
+			t.Errorf("with a mask on %s, HidesKeyField is %t", masked, got)
+		}
+	}
+}
