@@ -167,6 +167,8 @@ func TestRegistryRefusesToStart(t *testing.T) {
 		alone + ":0 --user ann --password-file " + password: "pass --https-cert FILE",
 		alone + "localhost":                     "expected HOST:PORT, such as 127.0.0.1:8081",
 		alone + "0 --compatibility some":        "--compatibility",
+		alone + "0 --topic _schemas_ids":        "holds the IDs of the default registry",
+		alone + "0 --min-id 3000000000":         "is out of range",
 		alone + "0 --topic a,b":                 "--topic: invalid name",
 		alone + "0 --previous-group=":           "name a group that does not exist",
 		serve + "--registry-topic t":            "requires --registry HOST:PORT",

@@ -2,6 +2,7 @@ package cmdline
 
 import (
 	"errors"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,6 +25,9 @@ func FlagError(command *cobra.Command, err error) error {
 		f := invalid.GetFlag()
 		if _, ok := f.Value.(unitValue); ok {
 			return clierr.Usagef("--%s: %v", f.Name, invalid.Unwrap())
+		}
+		if errors.Is(err, strconv.ErrRange) {
+			return clierr.Usagef("--%s: %q is out of range", f.Name, invalid.GetValue())
 		}
 		return clierr.Usagef("--%s: %q is not %s", f.Name, invalid.GetValue(),
 			describeType(f.Value.Type()))

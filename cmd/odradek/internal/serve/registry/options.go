@@ -59,6 +59,10 @@ func (o *options) listen() (_ *server, err error) {
 		return nil, clierr.Usagef("--%stopic: invalid name %q: use up to 245 letters, digits, "+
 			"'.', '_' and '-'", o.Prefix, o.store.Topic)
 	}
+	if o.store.Topic == registry.DefaultTopic+instance.IDsSuffix {
+		return nil, clierr.Usagef("--%stopic: %s holds the IDs of the default registry; choose another",
+			o.Prefix, o.store.Topic)
+	}
 	if o.store.Group == "" {
 		return nil, clierr.Usagef("--%sprevious-group is empty; to skip the check, name a group that "+
 			"does not exist", o.Prefix)
