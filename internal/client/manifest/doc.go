@@ -16,8 +16,8 @@
 // catches what a member with a stale revision would miss.
 //
 // The log also records each [Incident]: a restore about which an operator must decide. And it
-// records each [Omission]: a topic that a stamp had no space for, and each [Sighting]: one of the
-// first keys of merged inputs in a task, or a key of a store that a partitioner has not placed.
+// records each [Omission]: a topic that a stamp had no space for, and each [Sighting]: a
+// sampled key of merged inputs in a task, or a key of a store that a partitioner has not placed.
 //
 // The streams engine and the command line share this package. Read manifest.go first, then
 // reconcile.go.

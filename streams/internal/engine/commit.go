@@ -138,7 +138,7 @@ func (e *Engine) tryCommit() error {
 		err = e.checkKeySpace(dirty)
 	}
 	if err == nil {
-		err = e.compareKeys()
+		err = e.shareSightings()
 	}
 	if err == nil {
 		err = e.commitOffsets(dirty)

@@ -185,7 +185,7 @@ func (e *Engine) betweenTransactions() error {
 	if err := e.maintain(); err != nil || !e.canRun() {
 		return err
 	}
-	if err := e.compareKeys(); err != nil {
+	if err := e.shareSightings(); err != nil {
 		return err
 	}
 	if err := e.resolveRoutes(); err != nil {

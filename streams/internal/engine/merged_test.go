@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -40,6 +41,7 @@ func TestMergedKeyInTwoTasks(t *testing.T) {
 	all["processor, empty key"] = emptyKey
 	all["stop before the first commit"] = stopWithNewKeys
 	all["processor, one custom partitioner"] = customPartitioner
+	all["processor, two custom partitioners"] = lateKeysOfCustomPartitioners
 	scenarios(t, all)
 }
 
@@ -220,6 +222,23 @@ func customPartitioner(f *fixture) {
 	f.placeKeys("more", 0, "all")
 	f.placeKeys("more", 1, "all")
 	f.runUntil(processingMerged(), "counts-out", append(want, "2", "2")...)
+}
+
+// The topics have none of their first keys in common.
+func lateKeysOfCustomPartitioners(f *fixture) {
+	f.cluster.CreateTopic("more", 2)
+	var records []*kgo.Record
+	for shift, topic := range []string{"lines", "more"} {
+		for i := range 1000 {
+			key := fmt.Append(nil, i+500*shift)
+			partition := (byLastByte(key, 2) + int32(shift)) % 2
+			records = append(records,
+				&kgo.Record{Topic: topic, Partition: partition, Key: key, Value: key})
+		}
+	}
+	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	suite.NoError(f, client.ProduceSync(f.Context(), records...).FirstErr())
+	f.start(processingMerged(), streams.Config{}).expectError("each task would have a part")
 }
 
 // The last commit must record the keys too, although most requests fail after a stop.

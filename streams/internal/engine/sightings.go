@@ -7,10 +7,10 @@ import (
 	"odradek/internal/client/manifest"
 )
 
-// compareKeys fails if a key of merged inputs has reached two tasks, also on different instances.
-// It runs before each commit, and between transactions for the stored rows of a task without input.
-// It also records the misplaced keys of stores, for queries.
-func (e *Engine) compareKeys() error {
+// shareSightings records the misplaced keys of stores for queries, and the keys of merged inputs.
+// It fails if one of the latter has reached two tasks, also on different instances. It runs before
+// each commit, and between transactions for the stored rows of a task without input.
+func (e *Engine) shareSightings() error {
 	var all []manifest.Sighting
 	for _, t := range e.running {
 		pending, err := t.runner.Sightings()

@@ -3,6 +3,7 @@ package flow
 import (
 	"fmt"
 	"hash/fnv"
+	"math/bits"
 	"slices"
 
 	"odradek/internal/client/gateway"
@@ -13,8 +14,8 @@ import (
 const errKeyInTwoTasks gateway.PermanentError = "the inputs are not co-partitioned"
 
 // witness finds a key of merged inputs that reaches two tasks, which is exact proof under any
-// partitioner. It covers the first keys of each input. Beyond those, a known partitioner is
-// established, and placement stops at any key that contradicts it.
+// partitioner. It covers the first keys of each input. Beyond those, placement stops at any key that
+// contradicts a known partitioner, and the keys of a custom one are sampled; see stratumOf.
 type witness[K any] struct {
 	*placement[K]
 	lists []*keyList[K] // of the inputs
@@ -25,11 +26,22 @@ type witness[K any] struct {
 	pending   []sighting[K]
 }
 
-// keyList has the first keys of an input, or of the stored rows, in one task.
+// keyList has a sample of the keys of an input, or of the stored rows, in one task.
 type keyList[K any] struct {
 	in   *placedInput[K]
 	id   uint64
 	keys map[uint64]bool // by the hash of their encoding
+	// counts has the number of keys by stratum. Each stratum has its own list in the manifest's log.
+	counts [64/stratumBits + 1]int
+}
+
+const stratumBits = 4
+
+// stratumOf divides keys into strata, each a sixteenth the size of the previous one. However many
+// keys the inputs have, and in whatever order, all tasks record the whole of the smallest strata.
+func stratumOf(hash uint64) uint64 {
+	const odd = 0x9e3779b97f4a7c15
+	return uint64(bits.LeadingZeros64((hash^hash>>32)*odd) / stratumBits)
 }
 
 type sighting[K any] struct {
@@ -86,7 +98,14 @@ func (p *placement[K]) watch(inputs []*placedInput[K], store *graph.Store) *witn
 // wants reports whether the list has space, and may lack the key of the current item. Unless it is
 // nil, raw is that key as its producer wrote it.
 func (l *keyList[K]) wants(raw []byte) bool {
-	return len(l.keys) < manifest.SightingsMax && (raw == nil || !l.keys[hashOf(raw)])
+	if len(l.keys) >= manifest.SightingsMax && l.in.candidates() != 0 {
+		return false
+	}
+	if raw == nil {
+		return true
+	}
+	hash := hashOf(raw)
+	return l.counts[stratumOf(hash)] < manifest.SightingsMax && !l.keys[hash]
 }
 
 // add ignores the empty key, which librdkafka places at random.
@@ -94,6 +113,7 @@ func (w *witness[K]) add(l *keyList[K], key K) {
 	if encoded := l.in.encode(key); len(encoded) > 0 && l.wants(encoded) {
 		hash := hashOf(encoded)
 		l.keys[hash] = true
+		l.counts[stratumOf(hash)]++
 		w.pending = append(w.pending, sighting[K]{l, string(encoded), hash, w.partition})
 	}
 }
@@ -109,7 +129,8 @@ func (w *witness[K]) Pending() (all []manifest.Sighting) {
 		w.loaded = true
 	}
 	for _, s := range w.pending {
-		all = append(all, manifest.Sighting{List: s.list.id, Key: s.hash, Partition: s.partition})
+		list := s.list.id + stratumOf(s.hash)
+		all = append(all, manifest.Sighting{List: list, Key: s.hash, Partition: s.partition})
 	}
 	return all
 }
@@ -123,7 +144,8 @@ func (w *witness[K]) fitsAnInput(key K) bool {
 }
 
 // Compare implements task.Witness.
-func (w *witness[K]) Compare(find sighted) error {
+func (w *witness[K]) Compare(recorded sighted) error {
+	find := func(list, key uint64) []int32 { return recorded(list+stratumOf(key), key) }
 	lists := append(slices.Clone(w.lists), w.rows)
 	for _, own := range w.pending {
 		for _, list := range lists {
