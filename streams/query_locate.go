@@ -115,7 +115,15 @@ func (l *lookup) searchStrays(by *flow.Locator, visit func(int32) (bool, error))
 	if err != nil {
 		return err
 	}
-	for _, partition := range by.Elsewhere(l.placed, sightings) {
+	partitions := by.Elsewhere(l.placed, sightings)
+	partition, possible := by.Unsighted(l.placed, sightings)
+	if possible && !slices.Contains(l.sample.local, partition) {
+		possible, missing = l.app.surveyor.mayHave(l.sample, l.placed, partition)
+	}
+	if possible {
+		partitions = append(partitions, partition)
+	}
+	for _, partition := range partitions {
 		if !slices.Contains(l.sample.local, partition) {
 			missing = errScattered
 		} else if found, err := visit(partition); found || err != nil {

@@ -53,12 +53,16 @@ func (s *surveyor) start(connect func() (*franz.Gateway, error)) (stop func()) {
 	}
 }
 
-func (s *surveyor) locate(sample *keySample, key []byte) (home location, err error) {
+// use passes the survey of a store to f. Unless that has the key or is sufficient, it is first
+// brought up to date.
+func (s *surveyor) use(
+	sample *keySample, key []byte, sufficient func(*survey) bool, f func(*survey),
+) error {
 	asked := time.Now()
 	s.lock.Lock()
 	defer s.lock.Unlock()
 	if s.connect == nil {
-		return home, ErrUnavailable
+		return ErrUnavailable
 	}
 	v := s.surveys[sample.Store.Changelog]
 	if v == nil || v.ChangelogID != sample.ChangelogID || v.Count != sample.Count {
@@ -66,15 +70,33 @@ func (s *surveyor) locate(sample *keySample, key []byte) (home location, err err
 			homes: map[string][]int32{}}
 		s.surveys[sample.Store.Changelog] = v
 	}
-	if v.homes[string(key)] == nil && !v.isFinal() {
+	if v.homes[string(key)] == nil && !sufficient(v) {
 		if v.readAt.Before(asked) { // otherwise a concurrent query has read for this one too
 			v.readAt = time.Now()
 			v.err = s.read(v)
 		}
 		if v.err != nil {
-			return home, fmt.Errorf("%w: find the key's partition: %w", ErrUnavailable, v.err)
+			return fmt.Errorf("%w: find the key's partition: %w", ErrUnavailable, v.err)
 		}
 	}
+	f(v)
+	return nil
+}
+
+func (s *surveyor) locate(sample *keySample, key []byte) (home location, err error) {
+	err = s.use(sample, key, (*survey).isFinal, func(v *survey) { home = v.locate(key) })
+	return home, err
+}
+
+// mayHave reports whether a partition has had a key, or the store is too large to tell.
+func (s *surveyor) mayHave(sample *keySample, key []byte, partition int32) (may bool, err error) {
+	err = s.use(sample, key, (*survey).isFull, func(v *survey) {
+		may = v.isFull() || slices.Contains(v.homes[string(key)], partition)
+	})
+	return may, err
+}
+
+func (v *survey) locate(key []byte) (home location) {
 	partition, scattered := v.Partition(key)
 	homes := v.homes[string(key)]
 	if homes != nil && !slices.Contains(homes, partition) {
@@ -82,10 +104,9 @@ func (s *surveyor) locate(sample *keySample, key []byte) (home location, err err
 	}
 	home = location{partition: partition, scattered: scattered && homes == nil && v.isFull()}
 	if v.isFinal() && !scattered {
-		home.inferredBy = new(flow.Locator)
-		*home.inferredBy = v.Locator
+		home.inferredBy = new(v.Locator)
 	}
-	return home, nil
+	return home
 }
 
 func (v *survey) isFull() bool { return len(v.homes) >= surveyedKeysMax }

@@ -86,9 +86,9 @@ func (s *Sightings) Sighted(list, key uint64) []int32 {
 	return s.partitions[Sighting{List: list, Key: key}]
 }
 
-// IsFull reports whether a list may lack keys of a partition.
-func (s *Sightings) IsFull(list uint64, partition int32) bool {
-	return s.counts[Sighting{List: list, Partition: partition}] >= SightingsMax
+// Count returns the number of keys that a partition has in a list. At SightingsMax it may lack some.
+func (s *Sightings) Count(list uint64, partition int32) int {
+	return s.counts[Sighting{List: list, Partition: partition}]
 }
 
 // readAll is Refresh, but passes no record.

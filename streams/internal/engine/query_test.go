@@ -2,6 +2,7 @@ package engine_test
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -27,8 +28,48 @@ func TestQueriesFindKeysOfAnyPartitioner(t *testing.T) {
 
 func TestQueriesDoNotMissARareStray(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){
-		"Java":       func(f *fixture) { queryRareStray(f, gateway.Partition, false) },
-		"librdkafka": func(f *fixture) { queryRareStray(f, byCRC, true) },
+		"Java":                           func(f *fixture) { queryRareStray(f, gateway.Partition, false) },
+		"librdkafka":                     func(f *fixture) { queryRareStray(f, byCRC, true) },
+		"one of Java among librdkafka's": queryLoneJavaKey,
+	})
+}
+
+// Partition 1 records no sighting, since murmur2 explains its only key.
+func queryLoneJavaKey(f *fixture) {
+	var own, java []string
+	for i := range 200 {
+		switch key := fmt.Append(nil, i); {
+		case byCRC(key, 2) != 0:
+		case gateway.Partition(key, 2) == 1 && len(java) < 2:
+			java = append(java, string(key))
+		default:
+			own = append(own, string(key))
+		}
+	}
+	f.placeKeys("lines", 0, own...)
+	f.placeKeys("lines", 1, java[0])
+	a := f.start(counting("counts"), streams.Config{})
+	f.await("the input", func() bool { return a.Metrics().Processed == int64(len(own)+1) })
+	f.await("the local key", func() bool {
+		_, found, _ := a.counts().Get(java[0])
+		return found
+	})
+	b := f.start(counting("counts"), streams.Config{})
+	a.awaitTasks(1, 0)
+	b.awaitTasks(1, 0)
+	for _, in := range []*instance{a, b} {
+		f.await("a result", func() bool {
+			_, found, err := in.counts().Get(java[0])
+			if !found && err == nil {
+				f.Fatal("an instance misses the key")
+			}
+			return !errors.Is(err, streams.ErrUnavailable)
+		})
+	}
+	f.await("a miss", func() bool {
+		_, _, errA := a.counts().Get(java[1])
+		_, _, errB := b.counts().Get(java[1])
+		return errA == nil || errB == nil
 	})
 }
 

@@ -104,16 +104,30 @@ func (l *Locator) strayList(by partitioners) uint64 {
 
 // Elsewhere returns the partitions that may have a key although Partition selects another.
 func (l *Locator) Elsewhere(key []byte, all *manifest.Sightings) (partitions []int32) {
-	by := murmur2
-	if set := l.evidence.candidates(); l.Established() {
-		by = set & -set
-	}
-	list := l.strayList(by)
+	list := l.strayList(l.partitioner())
 	partitions = append(partitions, all.Sighted(list, hashOf(key))...)
 	for partition := range l.Count {
-		if all.IsFull(list, partition) {
+		if all.Count(list, partition) >= manifest.SightingsMax {
 			partitions = append(partitions, partition)
 		}
 	}
 	return partitions
+}
+
+// Unsighted returns the partition in which murmur2 puts a key, if the locator follows another
+// partitioner. It reports whether that partition may have the key without a sighting.
+func (l *Locator) Unsighted(key []byte, all *manifest.Sightings) (partition int32, possible bool) {
+	partition = murmur2.partition(key, l.Count)
+	if l.partitioner().partition(key, l.Count) == partition {
+		return partition, false
+	}
+	return partition, all.Count(l.strayList(murmur2), partition) == 0
+}
+
+// partitioner returns the one that Partition uses.
+func (l *Locator) partitioner() partitioners {
+	if set := l.evidence.candidates(); l.Established() {
+		return set & -set
+	}
+	return murmur2
 }
