@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +26,7 @@ func TestTimeOrder(t *testing.T) {
 		"skewed clocks":  skewedClocks,
 		"uneven writers": unevenWriters,
 		"adopted loop":   adoptedLoop,
+		"skipped record": skippedRecord,
 	})
 }
 
@@ -42,10 +44,25 @@ func movedTableJoin(f *fixture, load func(string) (string, error)) *streams.Topo
 	return t
 }
 
-// Each line has the same timestamp as the version of the row that it must find.
 func joinBacklog(f *fixture, config streams.Config) {
-	topology := movedTableJoin(f, func(row string) (string, error) { return row, nil })
-	var records []*kgo.Record
+	joinRows(f, movedTableJoin(f, func(row string) (string, error) { return row, nil }), config, nil)
+}
+
+// The time of a record that fails must not delay the rows after it.
+func skippedRecord(f *fixture) {
+	topology := movedTableJoin(f, func(row string) (string, error) {
+		_, err := strconv.Atoi(row)
+		return row, err
+	})
+	bad := &kgo.Record{Topic: "rows", Key: []byte("0"), Value: []byte("bad"), Timestamp: time.Now()}
+	joinRows(f, topology, streams.Config{OnError: streams.ErrorPolicy{Skip: true}}, []*kgo.Record{bad})
+}
+
+// joinRows appends a backlog to some records. Each line has the same timestamp as the version of
+// the row that it must find.
+func joinRows(
+	f *fixture, topology *streams.Topology, config streams.Config, records []*kgo.Record,
+) {
 	start := time.Now().Add(-time.Hour)
 	for i := range 200 {
 		for _, topic := range []string{"rows", "lines"} {

@@ -70,6 +70,8 @@ func (t *Task) Process(now int64) (*Step, error) {
 	in.decoded = false // an abandoned record has not been executed
 	if step != nil {
 		in.pop()
+	}
+	if step != nil && !t.skipped {
 		in.clock = step.OrderTime
 		t.order.last = step.OrderTime
 	}
@@ -159,7 +161,8 @@ func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
 	t.saved, t.isolated = t.saved[:0], 0
 	whole := work{node: -1, what: t.step.Topic, position: t.step.Record.Offset}
 	failed := t.attempt(&whole, t.save(), execute)
-	if failed != nil && !endsStep(failed) && !t.config.Policy.stops(failed) {
+	t.skipped = failed != nil && !endsStep(failed) && !t.config.Policy.stops(failed)
+	if t.skipped {
 		t.tolerate(t.stepFailure(failed), t.step.Record)
 		failed = nil
 	}

@@ -67,6 +67,7 @@ type Task struct {
 	idle      idleClock
 	timing    timing
 	order     order
+	skipped   bool // the latest step has failed, and the policy has dropped it
 	retry     retry
 	context   context.Context    // config.Context, except after extendContext
 	cancel    context.CancelFunc // set by extendContext

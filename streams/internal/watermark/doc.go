@@ -2,8 +2,8 @@
 //
 // The goal is the order of a single task that reads all partitions: lowest time first, and each
 // partition in offset order. A record's order time is therefore the highest event time so far in
-// its input partition, which is forgotten whenever the task has caught up. A derived record has the
-// order time of its cause, whatever its own timestamp is.
+// its input partition, which ignores skipped records and is forgotten whenever the task has caught
+// up. A derived record has the order time of its cause, whatever its own timestamp is.
 //
 //	writer 0 --+                            +-- lane 0 --+
 //	writer 1 --+--> repartition partition --+-- lane 1 --+--> lowest order time first
