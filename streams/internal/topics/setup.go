@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"log/slog"
 	"slices"
 	"time"
@@ -21,6 +22,8 @@ const (
 	// and the offsets come from different brokers, so another instance's change can look like one.
 	conflictChecks  = 3
 	recheckInterval = 250 * time.Millisecond
+	// The pause after a lost append doubles this often, from visibilityInterval.
+	backoffDoublingsMax = 7
 )
 
 // Mode says whether an instance may record its topology in the manifest.
@@ -64,6 +67,7 @@ type Setup struct {
 type run struct {
 	Setup
 	rounds, conflicts int
+	lostAppends       int
 	exclusiveSince    time.Time // zero until a change needs an empty group
 	waiting           bool      // the wait for that has been logged
 	empty             bool      // the group was empty at the start of this round
@@ -133,6 +137,8 @@ func (r *run) carryOut(o *observation, plan manifest.Plan) (done bool, err error
 		won, err := r.Log.Append(plan.Next)
 		if won {
 			r.report(o.last, plan)
+		} else if err == nil {
+			err = r.backOff()
 		}
 		return false, err
 	}
@@ -152,6 +158,15 @@ func (r *run) carryOut(o *observation, plan manifest.Plan) (done bool, err error
 		return false, r.awaitVisible(err)
 	}
 	return true, nil
+}
+
+// backOff pauses after a lost append. The record of a loser defeats the other appends in flight,
+// so many members that retried at once would all keep losing.
+func (r *run) backOff() error {
+	r.lostAppends++
+	limit := visibilityInterval << min(r.lostAppends, backoffDoublingsMax)
+	random := crc32.ChecksumIEEE(fmt.Append(nil, r.Log.Writer, r.Gateway.Now().UnixNano()))
+	return r.Gateway.Sleep(time.Duration(random) % limit)
 }
 
 // awaitVisible gives the brokers time to learn of a change of topics, unless that has failed.
