@@ -18,7 +18,7 @@ const (
 )
 
 // StoreView reads the committed contents of a key-value store, from any goroutine. An instance that
-// is disconnected from the cluster serves its last committed state, which may be stale.
+// is disconnected, or was just suspended, serves its last committed state, which may be stale.
 //
 // Get and Owner infer the partitioner of Java, librdkafka or Sarama from a sample of the local
 // keys. If that establishes none and the store has partitions on other instances, they look for the

@@ -13,8 +13,16 @@ func (r *reconciler) compareState(last, next State) {
 		return
 	}
 	var choices []string
+	condition := "if its data is still valid"
+	if moved := last.movedInput(next); moved != "" {
+		condition += fmt.Sprintf(", and %q is partitioned as by Java's producer", moved)
+		if slices.Contains(next.Direct, moved) {
+			choices = append(choices, fmt.Sprintf("to leave its keys where they are, call Repartition "+
+				"on %q, also in place of a Merge", moved))
+		}
+	}
 	if worst == doubtful {
-		choices = append(choices, r.choice("if its data is still valid", Keep, next.Name))
+		choices = append(choices, r.choice(condition, Keep, next.Name))
 	}
 	r.invalidate(next, strings.Join(texts, ", "), choices...)
 }

@@ -57,23 +57,30 @@ func (s State) differences(next State) (texts []string, worst severity) {
 		return nil, harmless
 	}
 	texts, worst = s.Format.differences(next.Format)
-	moved := func(topic string) bool {
-		return slices.Contains(next.Origins, topic) &&
-			slices.Contains(s.Direct, topic) != slices.Contains(next.Direct, topic)
-	}
 	var text string
-	switch i := slices.IndexFunc(s.Origins, moved); {
+	switch moved := s.movedInput(next); {
 	case !overlap(s.Origins, next.Origins):
 		text = fmt.Sprintf("input %q -> %q", s.Origins, next.Origins)
 	case len(s.Left) > 0 && !overlap(s.Left, next.Left):
 		text = fmt.Sprintf("left input %q -> %q", s.Left, next.Left)
-	case i >= 0:
+	case moved != "":
 		text = fmt.Sprintf("a repartition step after input %q was added or removed, so keys may "+
-			"belong to other partitions", s.Origins[i])
+			"belong to other partitions", moved)
 	default:
 		return texts, worst
 	}
 	return append(texts, text), max(worst, doubtful)
+}
+
+// movedInput returns an input that is repartitioned for only one of s and next, or "".
+func (s State) movedInput(next State) string {
+	for _, topic := range s.Origins {
+		differs := slices.Contains(s.Direct, topic) != slices.Contains(next.Direct, topic)
+		if differs && slices.Contains(next.Origins, topic) {
+			return topic
+		}
+	}
+	return ""
 }
 
 // State returns the state that a topic holds.

@@ -59,7 +59,8 @@ func (g *Graph) Resolve(known Partitions) (Partitions, error) {
 		for _, t := range fixed {
 			if first := fixed[0].Name; counts[t.Name] != counts[first] {
 				return nil, fmt.Errorf("topics %q and %q must be co-partitioned, but have %d and %d "+
-					"partitions; give them equal partition counts, or call Repartition on one input",
+					"partitions; give them equal partition counts, or call Repartition on each input (one "+
+					"that is partitioned as by Java's producer can do without)",
 					first, t.Name, counts[first], counts[t.Name])
 			}
 		}
