@@ -39,8 +39,6 @@ type origins struct {
 	mutex      sync.Mutex
 	registries registryPair
 	warned     sync.Map // by topic
-	// standby is set if this connector copies the source's registry into the target's.
-	standby bool
 	// current is set if the registries were read after the latest poll, with the result readErr.
 	current bool
 	readErr error
@@ -191,7 +189,7 @@ func (s *source) appendOrigins(polled *run, r *kgo.Record, described bool) {
 	}
 }
 
-// find returns nil if the registries agree on an ID, or the source's does not have it.
+// find returns nil if the registries agree on an ID, or the source's has never assigned it.
 func (o *origins) find(
 	ctx context.Context, r *run, use schemaUse, integer bool,
 ) (*foreignSchema, error) {
@@ -205,10 +203,19 @@ func (o *origins) find(
 	if !unlikely || !o.unknown[use] {
 		err = o.catchUp(ctx, r)
 	}
-	if o.registries.source.Has(use.id) {
-		original, found := o.registries.source.Find(serde.Subject(use.topic, use.key), use.id)
-		if found {
-			o.known[use] = o.compare(use, original)
+	source := &o.registries.source
+	subject := serde.Subject(use.topic, use.key)
+	original, found := source.Find(subject, use.id)
+	if !found {
+		original, found = source.FindDeleted(subject, use.id)
+	}
+	if found {
+		o.known[use] = o.compare(use, original)
+		return o.known[use], nil
+	}
+	if err == nil && use.id <= source.HighestID() {
+		if local, taken := o.registries.target.Find("", use.id); taken {
+			o.known[use] = o.lost(use, local)
 			return o.known[use], nil
 		}
 	}
@@ -219,9 +226,6 @@ func (o *origins) find(
 }
 
 func (o *origins) compare(use schemaUse, original schema.Source) *foreignSchema {
-	if o.standby {
-		return nil
-	}
 	origin := serde.Origin{Fingerprint: serde.FingerprintOf(original), Context: o.context}
 	local, taken := o.registries.target.Find("", use.id)
 	if taken && serde.FingerprintOf(local) == origin.Fingerprint {
@@ -234,8 +238,22 @@ func (o *origins) compare(use schemaUse, original schema.Source) *foreignSchema 
 				"registry URL with /contexts/%s", use.id, o.remedy(), o.context))
 		}
 	}
-	return &foreignSchema{header: origin.Append(nil, nil, nil), format: original.Type,
-		parse: sync.OnceValues(func() (schema.Schema, error) { return formats.Parse(original) }),
+	return newForeignSchema(origin, original, warn)
+}
+
+// lost describes an ID that the source's registry no longer has. Its origin matches no schema, so
+// readers fail as they do in the source, instead of using the target's.
+func (o *origins) lost(use schemaUse, local schema.Source) *foreignSchema {
+	return newForeignSchema(serde.Origin{Context: o.context}, local, func() {
+		o.warn(use.topic, fmt.Sprintf("the source's registry lacks schema ID %d, so other clients than "+
+			"Odradek's would decode its copies with the target's schema", use.id))
+	})
+}
+
+// newForeignSchema takes the schema that tells its records from integers.
+func newForeignSchema(origin serde.Origin, s schema.Source, warn func()) *foreignSchema {
+	return &foreignSchema{header: origin.Append(nil, nil, nil), format: s.Type,
+		parse: sync.OnceValues(func() (schema.Schema, error) { return formats.Parse(s) }),
 		warn:  sync.OnceFunc(warn)}
 }
 
@@ -256,7 +274,6 @@ func (o *origins) catchUp(ctx context.Context, r *run) error {
 }
 
 func (o *origins) read(ctx context.Context) error {
-	source, target := &o.registries.source, &o.registries.target
 	err := o.readSource(ctx)
 	o.denied = errors.Is(err, kerr.TopicAuthorizationFailed)
 	if o.denied {
@@ -270,14 +287,11 @@ func (o *origins) read(ctx context.Context) error {
 	}
 	// After an error, more IDs count as different, which is safe. So they do in a target without a
 	// registry, which may get one later.
-	err = nil
 	if o.target.Topics.Has(o.targetTopic) {
-		err = target.catchUp(ctx, o.target.Log(o.targetTopic, 0), o.source.ID)
+		_ = o.registries.target.catchUp(ctx, o.target.Log(o.targetTopic, 0), o.source.ID)
 	} else {
-		*target = registryReader{}
+		o.registries.target = registryReader{}
 	}
-	copied := o.names.selects(o.sourceTopic) && o.names.target(o.sourceTopic) == o.targetTopic
-	o.standby = copied && err == nil && target.Conflict(&source.Catalog) == nil
 	return nil
 }
 

@@ -78,12 +78,38 @@ func TestOriginHeadersForATargetWithoutARegistry(t *testing.T) {
 	east := startSite(t, "east", nodetest.Topic("_schemas", 1), nodetest.Topic("t", 1))
 	east.register(1, `"string"`)
 	east.produce("t", 0, "\x00\x00\x00\x00\x01\x02a")
-	for topics, want := range map[string]string{"topics=t": ".east", "topics=t,_schemas": ""} {
+	// A standby's record can precede its schema, whose ID another mirror may take first.
+	for _, topics := range []string{"topics=t", "topics=t,_schemas"} {
 		west := startSite(t, "west")
 		west.run(west.topicsFrom(east, identity, topics))
 		r := west.awaitRecords("t", 0, 1)[0]
-		if got := serde.OriginOf(r.Headers, false, r.Value).Context; got != want {
+		if got := serde.OriginOf(r.Headers, false, r.Value).Context; got != ".east" {
 			t.Errorf("%s: got the origin %q", topics, got)
+		}
+	}
+}
+
+func TestOriginHeadersOfSchemasThatTheSourceLacks(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	east := startSite(t, "east", nodetest.Topic("_schemas", 1), nodetest.Topic("t", 1))
+	west := startSite(t, "west", nodetest.Topic("_schemas", 1))
+	for id := 1; id <= 4; id++ {
+		west.register(id, `"int"`)
+		east.produce("t", 0, string([]byte{0, 0, 0, 0, byte(id), 2}))
+	}
+	for id, text := range map[int]string{2: `"int"`, 3: `"long"`} {
+		east.register(id, text)
+		east.must(east.client.ProduceSync(east.ctx, &kgo.Record{Topic: "_schemas",
+			Key: fmt.Appendf(nil, `{"keytype":"SCHEMA","subject":"s","version":%d,"magic":1}`, id),
+		}).FirstErr())
+	}
+	west.run(west.topicsFrom(east, "topics=t"))
+	copies := west.awaitRecords("east.t", 0, 4)
+	// The ID is compacted away, deleted but equal, deleted and different, and never assigned.
+	for i, want := range []string{".east", "", ".east", ""} {
+		if got := serde.OriginOf(copies[i].Headers, false, copies[i].Value).Context; got != want {
+			t.Errorf("ID %d: got the origin %q, want %q", i+1, got, want)
 		}
 	}
 }

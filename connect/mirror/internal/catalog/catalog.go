@@ -13,8 +13,9 @@ import (
 type Catalog struct {
 	versions []*version
 	// byPlace also has permanently deleted versions, and a nil entry for a tombstone alone.
-	byPlace map[place][]*version
-	byID    map[int][]*version
+	byPlace   map[place][]*version
+	byID      map[int][]*version
+	highestID int
 }
 
 type place struct {
@@ -64,14 +65,24 @@ func (c *Catalog) Apply(key, value []byte, copied bool) {
 	c.versions = append(c.versions, v)
 	c.byPlace[k.place] = append(history, v)
 	c.byID[v.id] = append(c.byID[v.id], v)
+	c.highestID = max(c.highestID, v.id)
 }
 
-// Has reports whether any version has or had an ID.
-func (c *Catalog) Has(id int) bool { return c.byID[id] != nil }
+// HighestID returns the highest ID that any version has or had.
+func (c *Catalog) HighestID() int { return c.highestID }
 
 // Find returns the schema that an ID has for an unqualified subject. That is the default context's,
 // unless the subject has the ID only in another context.
 func (c *Catalog) Find(subject string, id int) (_ schema.Source, found bool) {
+	return c.find(subject, id, false)
+}
+
+// FindDeleted is Find for the permanently deleted versions that compaction has not removed yet.
+func (c *Catalog) FindDeleted(subject string, id int) (_ schema.Source, found bool) {
+	return c.find(subject, id, true)
+}
+
+func (c *Catalog) find(subject string, id int, removed bool) (_ schema.Source, found bool) {
 	var best *version
 	bestRank := 0
 	for _, v := range c.byID[id] {
@@ -82,7 +93,7 @@ func (c *Catalog) Find(subject string, id int) (_ schema.Source, found bool) {
 		if _, name := schema.SplitSubject(v.Subject); name == subject {
 			rank += 2
 		}
-		if rank > bestRank && !v.removed {
+		if rank > bestRank && v.removed == removed {
 			best, bestRank = v, rank
 		}
 	}
