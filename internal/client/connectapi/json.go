@@ -21,6 +21,9 @@ func (c *Config) UnmarshalJSON(text []byte) error {
 	if Decode(text, &values) != nil {
 		return errors.New("the configuration must be a JSON object")
 	}
+	if err := checkRepeatedMembers(text); err != nil {
+		return err
+	}
 	if *c == nil {
 		*c = Config{}
 	}

@@ -1,0 +1,31 @@
+package connectapi
+
+import (
+	"fmt"
+	"testing"
+)
+
+func TestARepeatedListMustNotRevealData(t *testing.T) {
+	for _, c := range []struct {
+		name, first, second string
+		fails               bool
+	}{
+		{"column.exclude.list", "t.ssn", "t.email", true},
+		{"column.exclude.list", "t.ssn", "", true},
+		{"column.exclude.list", "t.ssn", "t.email, t.ssn", false},
+		{"column.mask.with.3.chars", "t.ssn", "t.email", true},
+		{"field.exclude.list", "ssn", "email", true},
+		{"transforms.a.fields", "ssn", "email", true},
+		{"transforms.a.exclude", "ssn", "email", true},
+		{"topics", "a", "b", false},
+	} {
+		_, err := ParseProperties(fmt.Sprintf("%s=%s\n%[1]s=%[3]s\n", c.name, c.first, c.second))
+		if (err != nil) != c.fails {
+			t.Errorf("properties %v: %v", c, err)
+		}
+		err = Decode(fmt.Appendf(nil, `{%q:%q,"n":1,%[1]q:%[3]q}`, c.name, c.first, c.second), &Config{})
+		if (err != nil) != c.fails {
+			t.Errorf("JSON %v: %v", c, err)
+		}
+	}
+}
