@@ -2,6 +2,7 @@ package confluent
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -107,8 +108,12 @@ func (c *converter) Close() {
 	}
 }
 
-// restFactor is how much longer than a failed request the breaker rejects the next ones.
-const restFactor = 10
+const (
+	// restFactor is how much longer than a failed request the breaker rejects the next ones.
+	restFactor = 10
+	// During a long rest, requests with this timeout find out whether the instance has recovered.
+	probeTimeout = time.Second
+)
 
 // breaker bounds the share of time that a task waits for an instance that hangs. Each cached schema
 // is refreshed separately, and would otherwise cost a whole timeout.
@@ -119,24 +124,47 @@ type breaker struct {
 }
 
 type failure struct {
-	cause error
-	until time.Time
+	cause          error
+	until, probeAt time.Time
 }
 
 // RoundTrip implements http.RoundTripper.
 func (b *breaker) RoundTrip(request *http.Request) (*http.Response, error) {
 	began := b.now()
-	if f := b.failures[request.URL.Host]; began.Before(f.until) {
+	host := request.URL.Host
+	f := b.failures[host]
+	resting := began.Before(f.until)
+	if resting && began.Before(f.probeAt) {
 		if request.Body != nil {
 			return nil, errors.Join(f.cause, request.Body.Close())
 		}
 		return nil, f.cause
 	}
-	response, err := b.next.RoundTrip(request)
-	if err != nil {
-		ended := b.now()
-		b.failures[request.URL.Host] = failure{
-			cmp.Or(request.Context().Err(), err), ended.Add(restFactor * ended.Sub(began))}
+	send := b.next.RoundTrip
+	if resting {
+		send = b.probe
 	}
-	return response, err
+	response, err := send(request)
+	if err == nil {
+		delete(b.failures, host)
+		return response, nil
+	}
+	ended := b.now()
+	if !resting {
+		f.cause = cmp.Or(request.Context().Err(), err)
+		f.until = ended.Add(restFactor * ended.Sub(began))
+	}
+	f.probeAt = ended.Add(restFactor * probeTimeout)
+	b.failures[host] = f
+	if resting {
+		return nil, f.cause
+	}
+	return nil, err
+}
+
+// probe cancels a request unless its response begins within probeTimeout.
+func (b *breaker) probe(request *http.Request) (*http.Response, error) {
+	ctx, cancel := context.WithCancel(request.Context())
+	defer time.AfterFunc(probeTimeout, cancel).Stop()
+	return b.next.RoundTrip(request.WithContext(ctx))
 }

@@ -224,19 +224,47 @@ func TestSinkFindsANewLatestVersionBeforeRejectingARecord(t *testing.T) {
 	}
 }
 
-// hangingTransport fails each request after a second of its own clock.
+// hangingTransport fails each request after a time on its own clock, unless that is 0.
 type hangingTransport struct {
-	calls int
-	now   time.Time
+	timeout time.Duration
+	calls   int
+	now     time.Time
 }
 
 func (h *hangingTransport) RoundTrip(*http.Request) (*http.Response, error) {
-	h.calls, h.now = h.calls+1, h.now.Add(time.Second)
+	h.calls++
+	h.now = h.now.Add(h.timeout)
+	if h.timeout == 0 {
+		return &http.Response{}, nil
+	}
 	return nil, errors.New("timeout")
 }
 
+func TestBreakerNoticesARecoveryDuringALongRest(t *testing.T) {
+	next := &hangingTransport{timeout: 30 * time.Second}
+	b := &breaker{next, func() time.Time { return next.now }, map[string]failure{}}
+	for i, step := range []struct {
+		timeout, pause time.Duration
+		wantCalls      int
+		succeeds       bool
+	}{
+		{30 * time.Second, restFactor * probeTimeout, 1, false},
+		{probeTimeout, 0, 2, false},
+		{0, restFactor * probeTimeout, 2, false},
+		{0, 0, 3, true},
+		{0, 0, 4, true},
+	} {
+		next.timeout = step.timeout
+		_, err := b.RoundTrip(&http.Request{URL: &url.URL{}})
+		if (err == nil) != step.succeeds || next.calls != step.wantCalls {
+			t.Fatalf("request %d: %d calls, %v", i, next.calls, err)
+		}
+		next.now = next.now.Add(step.pause)
+	}
+}
+
 func TestBreakerRestsAfterATimeout(t *testing.T) {
-	next := &hangingTransport{}
+	next := &hangingTransport{timeout: time.Second}
 	b := &breaker{next, func() time.Time { return next.now }, map[string]failure{}}
 	for i, want := range []int{1, 1, 2} {
 		if _, err := b.RoundTrip(&http.Request{URL: &url.URL{}}); err == nil || next.calls != want {
