@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -183,6 +184,16 @@ func (c *Client) Register(
 	ctx context.Context, subject string, d schema.Definition, normalize bool,
 ) (int, error) {
 	return c.register(ctx, subject, flag("normalize", normalize), d)
+}
+
+// RegisterAfter is like Register, but fails with CodeOvertaken rather than add a version to a
+// subject that has a higher one than the given. Other registries than Odradek's ignore that.
+func (c *Client) RegisterAfter(
+	ctx context.Context, subject string, d schema.Definition, normalize bool, version int,
+) (int, error) {
+	query := url.Values{"afterVersion": {strconv.Itoa(version)}}
+	maps.Copy(query, flag("normalize", normalize))
+	return c.register(ctx, subject, query, d)
 }
 
 func (c *Client) register(

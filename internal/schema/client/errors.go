@@ -14,6 +14,7 @@ import (
 const (
 	CodeNoSubject     = 40401
 	CodeNoVersion     = 40402
+	CodeOvertaken     = 41201
 	CodeInvalidSchema = 42201
 )
 

@@ -19,8 +19,8 @@ type Writer struct {
 	// Register adds the Definition to the subject if necessary. Otherwise it must be there already.
 	Register  bool
 	Normalize bool
-	// Check, if set, can prevent each attempt to register the Definition.
-	Check func(context.Context, schema.Definition) error
+	// Submit, if set, replaces the registry's Register.
+	Submit func(context.Context, schema.Definition) (id int, err error)
 	// IgnoreRules skips the check of the rules.
 	IgnoreRules bool
 }
@@ -40,12 +40,10 @@ func (s *Serde) ByWriter(ctx context.Context, w *Writer) (*Entry, error) {
 
 func (s *Serde) fetch(ctx context.Context, w *Writer) (schema.Version, error) {
 	switch {
+	case w.Text != "" && w.Register && w.Submit != nil:
+		id, err := w.Submit(ctx, w.Definition)
+		return schema.Version{Subject: w.Subject, ID: id, Definition: w.Definition}, err
 	case w.Text != "" && w.Register:
-		if w.Check != nil {
-			if err := w.Check(ctx, w.Definition); err != nil {
-				return schema.Version{}, err
-			}
-		}
 		id, err := s.registry.Register(ctx, w.Subject, w.Definition, w.Normalize)
 		return schema.Version{Subject: w.Subject, ID: id, Definition: w.Definition}, err
 	case w.Text != "":

@@ -40,7 +40,7 @@ func (c *converter) continueBare(
 		return true, nil
 	}
 	_, err = serde.New(c.registry, serde.Options{}).ByWriter(ctx, &annotated)
-	if errors.Is(err, schema.ErrRejected) { // by the subject's mode or compatibility level
+	if errors.Is(err, schema.ErrRejected) && !isOvertaken(err) { // by the subject's mode or compatibility level
 		return true, nil
 	}
 	w.Text = annotated.Text

@@ -2,7 +2,6 @@ package confluent
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -137,9 +136,7 @@ func (c *converter) define(key textKey, s *data.Schema) *writer {
 		Definition: schema.Definition{Text: key.text},
 		Register:   c.config.Bool(autoRegister), Normalize: c.config.Bool("normalize.schemas")}}
 	w.IgnoreRules = c.role.Sink || c.config.Bool(ignoreRules) // bind checks a sink's
-	if c.role.Key {
-		w.Check = func(ctx context.Context, d schema.Definition) error { return c.checkKey(ctx, w, d) }
-	}
+	w.Submit = c.submitter(w)
 	if c.id >= 0 && !c.role.Sink {
 		w.ID = c.id
 	} else if c.latest {

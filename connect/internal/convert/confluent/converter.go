@@ -70,7 +70,7 @@ func (c *converter) Append(
 	if w.records == nil || !errors.Is(err, mapping.ErrNullList) {
 		return encoded, err
 	}
-	encoded, flaggedErr := c.append(ctx, dst, w.withNullFlags(v.Schema), v)
+	encoded, flaggedErr := c.append(ctx, dst, c.withNullFlags(w, v.Schema), v)
 	if errors.Is(flaggedErr, schema.ErrNotFound) { // only this record does not fit the subject
 		return nil, err
 	}
@@ -124,9 +124,7 @@ func (c *converter) lookUp(ctx context.Context, w *writer) (entry *serde.Entry, 
 	case c.id >= 0 || c.latest:
 		entry, err = lookups.ByWriter(ctx, &w.Writer)
 	default:
-		if err = c.keepNumbers(ctx, w); err == nil {
-			entry, err = lookups.ByWriter(ctx, &w.Writer)
-		}
+		entry, err = c.lookUpOwn(ctx, w, lookups)
 	}
 	switch {
 	case errors.Is(err, schema.ErrNotFound):

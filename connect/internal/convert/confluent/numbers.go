@@ -20,9 +20,11 @@ import (
 
 // numbering is the part of a writer for such a format.
 type numbering struct {
-	records   *data.Schema // nil if the schema is selected, or of another format
-	settled   bool         // keepNumbers has adapted the definition
-	nullFlags bool
+	records *data.Schema // nil if the schema is selected, or of another format
+	settled bool         // keepNumbers has adapted the definition
+	// numberedAfter is the subject's highest version when the numbers were chosen, if they were.
+	numberedAfter *int
+	nullFlags     bool
 	// flagged has the writers for records with a null list. Schemas with the same text can differ in
 	// which lists are optional.
 	flagged []*writer
@@ -33,7 +35,7 @@ func (c *converter) UseTail(tail convert.Tail) { c.tail = tail }
 
 // withNullFlags returns the writer for the records that have a null list. The others keep their
 // schema, so that the bytes of a record do not depend on those before it.
-func (w *writer) withNullFlags(s *data.Schema) *writer {
+func (c *converter) withNullFlags(w *writer, s *data.Schema) *writer {
 	for _, flagged := range w.flagged {
 		if flagged.records.Equal(s) {
 			return flagged
@@ -41,6 +43,7 @@ func (w *writer) withNullFlags(s *data.Schema) *writer {
 	}
 	flagged := &writer{Writer: w.Writer, topic: w.topic, name: w.name,
 		numbering: numbering{records: s, nullFlags: true}}
+	flagged.Submit = c.submitter(flagged)
 	w.flagged = append(w.flagged, flagged)
 	return flagged
 }
@@ -51,6 +54,7 @@ func (c *converter) keepNumbers(ctx context.Context, w *writer) (err error) {
 	if w.records == nil || w.settled {
 		return nil
 	}
+	w.numberedAfter = nil
 	w.settled, err = c.findRegistered(ctx, w, nil)
 	if w.settled || err != nil {
 		return err
@@ -58,6 +62,10 @@ func (c *converter) keepNumbers(ctx context.Context, w *writer) (err error) {
 	versions, err := c.registry.History(ctx, w.Subject, true)
 	if err != nil && client.Code(err) != client.CodeNoSubject {
 		return err
+	}
+	w.numberedAfter = new(0)
+	for _, v := range versions {
+		*w.numberedAfter = max(*w.numberedAfter, v.Version.Version)
 	}
 	earlier, err := c.earlierMessages(ctx, w, versions)
 	if err == nil && len(earlier) > 0 {

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"odradek/connect/data"
@@ -288,4 +290,18 @@ func TestProtobufSourceDoesNotRenumberAfterALoss(t *testing.T) {
 	f.expectMatch(restart("ignore.lost.schemas=true"), "a1 c2 d3")
 	f.intercept = nil
 	f.expectMatch(restart(""), "a1 c3 d4")
+}
+
+func TestProtobufSourcesThatRaceTakeDifferentNumbers(t *testing.T) {
+	f := newFixture(t)
+	suite.Must(f.encode(schema.Protobuf, "", rowOf(t, "a")))
+	var overtaken atomic.Bool
+	f.intercept = func(_ http.ResponseWriter, r *http.Request) bool {
+		registers := r.Method == http.MethodPost && strings.HasSuffix(r.URL.Path, "/versions")
+		if registers && !overtaken.Swap(true) {
+			f.expectMatch(f.numbersOf(f.encode(schema.Protobuf, "", rowOf(t, "ab"))), "a1 b2")
+		}
+		return true
+	}
+	f.expectMatch(f.numbersOf(f.encode(schema.Protobuf, "", rowOf(t, "ac"))), "a1 c3")
 }

@@ -177,8 +177,16 @@ func register(q *request) (any, error) {
 	if err := body.checkTags(before, q.subject); err != nil {
 		return nil, err
 	}
-	v, err := q.registry.Add(q.ctx, state.Registration{Subject: q.subject,
-		Definition: body.Definition, Normalize: q.flag("normalize"), ID: body.ID, Version: body.Version})
+	r := state.Registration{Subject: q.subject,
+		Definition: body.Definition, Normalize: q.flag("normalize"), ID: body.ID, Version: body.Version}
+	after, err := q.number("afterVersion", 0)
+	if err != nil {
+		return nil, err
+	}
+	if q.query.Has("afterVersion") {
+		r.After = &after
+	}
+	v, err := q.registry.Add(q.ctx, r)
 	if hasCode(err, state.CodeIncompatible) {
 		// Add may have compared the schema with a version that is newer than before.
 		if after, _ := q.registry.Cached(q.ctx); after == nil || q.hidesReasons(after) {

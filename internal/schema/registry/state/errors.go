@@ -32,6 +32,9 @@ const (
 	CodeTimeout               = 50002
 )
 
+// CodeOvertaken is Odradek's code for a failed Registration.After.
+const CodeOvertaken = 41201
+
 // Error is the failure of a request, with the JSON fields of the REST API.
 type Error struct {
 	Code    int    `json:"error_code"`

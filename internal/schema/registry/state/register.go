@@ -18,6 +18,8 @@ type Registration struct {
 	// also needs a Version. In other modes, Version is 0, the next version, or schema.Latest, which
 	// adds a version unless the latest one has the definition.
 	ID, Version int
+	// After, if set, prevents a new version if the subject has a higher one, even a soft-deleted one.
+	After *int
 }
 
 // Register returns the version that has the definition, and the records that add it if it is new.
@@ -67,6 +69,11 @@ func (s *State) Register(r Registration) (Version, []Record, error) {
 
 // added returns the entry for a new version with an ID of the registry's choice.
 func (s *State) added(c *candidate, r Registration) (*entry, error) {
+	last := first(s.newestFirst(c.subject, true))
+	if r.After != nil && last != nil && last.version > *r.After {
+		return nil, Errorf(CodeOvertaken, "subject %q has versions after %d; read them, and retry",
+			c.subject, *r.After)
+	}
 	if err := contract.Validate(r.RuleSet); err != nil {
 		return nil, Errorf(CodeInvalidRuleSet, "invalid ruleSet: %v", err)
 	}
