@@ -35,6 +35,8 @@ type origins struct {
 	*link
 	sourceTopic, targetTopic string
 	context                  string
+	// unassigned is for an ID that neither registry has now. The target's may assign it later.
+	unassigned *foreignSchema
 
 	mutex      sync.Mutex
 	registries registryPair
@@ -74,12 +76,14 @@ type originChange struct {
 }
 
 func newOrigins(l *link) *origins {
-	return &origins{link: l, context: "." + cmp.Or(l.names.sourceAlias, "source"),
+	o := &origins{link: l, context: "." + cmp.Or(l.names.sourceAlias, "source"),
 		sourceTopic: l.task.Config.String("source.schemas.topic"),
 		targetTopic: l.task.Config.String("target.schemas.topic"),
 		known:       map[schemaUse]*foreignSchema{},
 		unknown:     map[schemaUse]bool{},
 		readFor:     map[*partition]int64{}}
+	o.unassigned = newForeignSchema(serde.Origin{Context: o.context}, schema.Source{}, func() {})
+	return o
 }
 
 // expire makes the next lookup read both registries again.
@@ -213,10 +217,13 @@ func (o *origins) find(
 		o.known[use] = o.compare(use, original)
 		return o.known[use], nil
 	}
-	if err == nil && use.id <= source.HighestID() {
+	if err == nil && source.HasLost(use.id) {
 		if local, taken := o.registries.target.Find("", use.id); taken {
 			o.known[use] = o.lost(use, local)
 			return o.known[use], nil
+		}
+		if !integer {
+			return o.unassigned, nil
 		}
 	}
 	if unlikely && err == nil && len(o.unknown) < unknownMax {

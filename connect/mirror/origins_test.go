@@ -94,20 +94,22 @@ func TestOriginHeadersOfSchemasThatTheSourceLacks(t *testing.T) {
 	t.Parallel()
 	east := startSite(t, "east", nodetest.Topic("_schemas", 1), nodetest.Topic("t", 1))
 	west := startSite(t, "west", nodetest.Topic("_schemas", 1))
-	for id := 1; id <= 4; id++ {
-		west.register(id, `"int"`)
+	for id := 1; id <= 5; id++ {
+		if id != 3 {
+			west.register(id, `"int"`)
+		}
 		east.produce("t", 0, string([]byte{0, 0, 0, 0, byte(id), 2}))
 	}
-	for id, text := range map[int]string{2: `"int"`, 3: `"long"`} {
+	for id, text := range map[int]string{2: `"int"`, 4: `"long"`} {
 		east.register(id, text)
 		east.must(east.client.ProduceSync(east.ctx, &kgo.Record{Topic: "_schemas",
 			Key: fmt.Appendf(nil, `{"keytype":"SCHEMA","subject":"s","version":%d,"magic":1}`, id),
 		}).FirstErr())
 	}
 	west.run(west.topicsFrom(east, "topics=t"))
-	copies := west.awaitRecords("east.t", 0, 4)
-	// The ID is compacted away, deleted but equal, deleted and different, and never assigned.
-	for i, want := range []string{".east", "", ".east", ""} {
+	copies := west.awaitRecords("east.t", 0, 5)
+	// The source has lost the IDs 1 and 3 to compaction, and has never assigned 5.
+	for i, want := range []string{".east", "", ".east", ".east", ""} {
 		if got := serde.OriginOf(copies[i].Headers, false, copies[i].Value).Context; got != want {
 			t.Errorf("ID %d: got the origin %q, want %q", i+1, got, want)
 		}

@@ -68,8 +68,11 @@ func (c *Catalog) Apply(key, value []byte, copied bool) {
 	c.highestID = max(c.highestID, v.id)
 }
 
-// HighestID returns the highest ID that any version has or had.
-func (c *Catalog) HighestID() int { return c.highestID }
+// HasLost reports whether no context has an ID, although the registry has assigned or passed it.
+func (c *Catalog) HasLost(id int) bool {
+	return id <= c.highestID &&
+		!slices.ContainsFunc(c.byID[id], func(v *version) bool { return !v.removed })
+}
 
 // Find returns the schema that an ID has for an unqualified subject. That is the default context's,
 // unless the subject has the ID only in another context.
