@@ -75,10 +75,7 @@ func ParseProperties(text string) (map[string]string, error) {
 	properties, err := config.ParseProperties(text)
 	values := map[string]string{}
 	for _, p := range properties {
-		if err := checkRepeated(p.Key, values[p.Key], p.Value); err != nil {
-			return nil, err
-		}
 		values[p.Key] = cmp.Or(strings.Trim(p.Value, " \t"), p.Value)
 	}
-	return values, err
+	return values, cmp.Or(err, checkRepeated(properties))
 }

@@ -21,7 +21,7 @@ func (c *Config) UnmarshalJSON(text []byte) error {
 	if Decode(text, &values) != nil {
 		return errors.New("the configuration must be a JSON object")
 	}
-	if err := checkRepeatedMembers(text); err != nil {
+	if err := checkRepeated(members(text)); err != nil {
 		return err
 	}
 	if *c == nil {

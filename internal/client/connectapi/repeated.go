@@ -7,23 +7,33 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"odradek/core/metadata/config"
 )
 
 // hidingList matches the names of the lists whose entries keep data out of records.
-var hidingList = regexp.MustCompile(`(^|\.)(exclude(\.list)?|blacklist)$|` +
-	`^column\.(mask|truncate)\.|^transforms\.[^.]+\.fields$`)
+var hidingList = regexp.MustCompile(`^((column|table|schema|field)\.(exclude\.list|blacklist)|` +
+	`column\.(mask|truncate)\..*|transforms\.[^.]+\.(exclude|blacklist))$`)
 
-// checkRepeated fails if the later of two values of a setting would reveal what the earlier hides.
-// Otherwise the last value of a setting counts, as in Java.
-func checkRepeated(name, earlier, later string) error {
-	if !hidingList.MatchString(name) {
-		return nil
+// checkRepeated fails if the last value of a setting would reveal what an earlier one hides.
+// Otherwise the last value counts, as in Java.
+func checkRepeated(settings []config.Property) error {
+	last := map[string]string{}
+	for _, s := range settings {
+		last[s.Key] = s.Value
 	}
-	kept := entries(later)
-	for _, entry := range entries(earlier) {
-		if !slices.Contains(kept, entry) {
-			return fmt.Errorf("setting %q is repeated, and its last value lacks %.200q; write one list "+
-				"with all entries", name, entry)
+	for _, s := range settings {
+		transform, isFields := strings.CutSuffix(s.Key, ".fields")
+		masks := isFields && strings.Contains(last[transform+".type"], "MaskField")
+		if s.Value == last[s.Key] || (!masks && !hidingList.MatchString(s.Key)) {
+			continue
+		}
+		kept := entries(last[s.Key])
+		for _, entry := range entries(s.Value) {
+			if !slices.Contains(kept, entry) {
+				return fmt.Errorf("setting %q is repeated, and its last value lacks %.200q; write one "+
+					"list with all entries", s.Key, entry)
+			}
 		}
 	}
 	return nil
@@ -33,27 +43,18 @@ func entries(list string) []string {
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' || r == ' ' || r == '\t' })
 }
 
-// checkRepeatedMembers applies checkRepeated to a valid JSON object.
-func checkRepeatedMembers(object []byte) error {
+// members returns those of a valid JSON object, with repetitions. Only strings have a value.
+func members(object []byte) (all []config.Property) {
 	decoder := json.NewDecoder(bytes.NewReader(object))
-	seen := map[string]string{}
 	_, _ = decoder.Token() // the brace
 	for decoder.More() {
-		token, err := decoder.Token()
-		if err != nil {
-			return err
+		name, _ := decoder.Token()
+		var value any
+		if decoder.Decode(&value) != nil {
+			break
 		}
-		var value json.RawMessage
-		if err := decoder.Decode(&value); err != nil {
-			return err
-		}
-		name, _ := token.(string)
-		var list string
-		_ = json.Unmarshal(value, &list) // any other value has no entries
-		if err := checkRepeated(name, seen[name], list); err != nil {
-			return err
-		}
-		seen[name] = list
+		text, _ := value.(string)
+		all = append(all, config.Property{Key: fmt.Sprint(name), Value: text})
 	}
-	return nil
+	return all
 }
