@@ -57,7 +57,8 @@ func classify(err error) error {
 	case status == http.StatusNotFound && code/100 == status:
 		return responseError{schema.ErrNotFound, response}
 	case code != 0 && (status == http.StatusConflict || status == http.StatusUnprocessableEntity ||
-		status == http.StatusBadRequest || status == http.StatusRequestEntityTooLarge):
+		status == http.StatusBadRequest || status == http.StatusRequestEntityTooLarge ||
+		code == CodeOvertaken):
 		return responseError{schema.ErrRejected, response}
 	}
 	return responseError{schema.ErrUnavailable, response}

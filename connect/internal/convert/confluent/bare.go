@@ -40,8 +40,8 @@ func (c *converter) continueBare(
 		return true, nil
 	}
 	_, err = serde.New(c.registry, serde.Options{}).ByWriter(ctx, &annotated)
-	if errors.Is(err, schema.ErrRejected) && !isOvertaken(err) { // by the subject's mode or compatibility level
-		return true, nil
+	if errors.Is(err, schema.ErrRejected) && !isOvertaken(err) {
+		return true, nil // the subject's mode or compatibility level forbids it
 	}
 	w.Text = annotated.Text
 	return err == nil, err

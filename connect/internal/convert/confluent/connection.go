@@ -111,7 +111,7 @@ func (c *converter) Close() {
 const (
 	// restFactor is how much longer than a failed request the breaker rejects the next ones.
 	restFactor = 10
-	// During a long rest, requests with this timeout find out whether the instance has recovered.
+	// A long rest lets requests pass with this timeout, in case the instance has recovered.
 	probeTimeout = time.Second
 )
 
@@ -146,7 +146,6 @@ func (b *breaker) RoundTrip(request *http.Request) (*http.Response, error) {
 	}
 	response, err := send(request)
 	if err == nil {
-		delete(b.failures, host)
 		return response, nil
 	}
 	ended := b.now()

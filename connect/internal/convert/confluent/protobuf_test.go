@@ -13,6 +13,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
 	"odradek/internal/schema"
+	"odradek/internal/schema/client"
 	"odradek/internal/testing/suite"
 )
 
@@ -304,4 +305,16 @@ func TestProtobufSourcesThatRaceTakeDifferentNumbers(t *testing.T) {
 		return true
 	}
 	f.expectMatch(f.numbersOf(f.encode(schema.Protobuf, "", rowOf(t, "ac"))), "a1 c3")
+}
+
+func TestProtobufSourceRegistersADeletedVersionAgain(t *testing.T) {
+	f := newFixture(t)
+	source := f.open(schema.Protobuf, convert.Role{}, "")
+	suite.Must(source.Append(t.Context(), []byte{}, "t", rowOf(t, "a")))
+	suite.Must(f.encode(schema.Protobuf, "", rowOf(t, "ab")))
+	path := client.Path("subjects", "t-value")
+	suite.NoError(f, f.client.Do(t.Context(), http.MethodDelete, path, nil, nil, new([]int)))
+	source.(*converter).lookups("t").Expire()
+	suite.Must(source.Append(t.Context(), []byte{}, "t", rowOf(t, "a")))
+	suite.Must(f.client.ByVersion(t.Context(), "t-value", schema.Latest))
 }
