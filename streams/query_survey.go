@@ -53,11 +53,8 @@ func (s *surveyor) start(connect func() (*franz.Gateway, error)) (stop func()) {
 	}
 }
 
-// use passes the survey of a store to f. Unless that has the key or is sufficient, it is first
-// brought up to date.
-func (s *surveyor) use(
-	sample *keySample, key []byte, sufficient func(*survey) bool, f func(*survey),
-) error {
+// use passes the survey of a store to f. Unless it is sufficient, it is first brought up to date.
+func (s *surveyor) use(sample *keySample, sufficient func(*survey) bool, f func(*survey)) error {
 	asked := time.Now()
 	s.lock.Lock()
 	defer s.lock.Unlock()
@@ -70,7 +67,7 @@ func (s *surveyor) use(
 			homes: map[string][]int32{}}
 		s.surveys[sample.Store.Changelog] = v
 	}
-	if v.homes[string(key)] == nil && !sufficient(v) {
+	if !sufficient(v) {
 		if v.readAt.Before(asked) { // otherwise a concurrent query has read for this one too
 			v.readAt = time.Now()
 			v.err = s.read(v)
@@ -84,15 +81,17 @@ func (s *surveyor) use(
 }
 
 func (s *surveyor) locate(sample *keySample, key []byte) (home location, err error) {
-	err = s.use(sample, key, (*survey).isFinal, func(v *survey) { home = v.locate(key) })
+	sufficient := func(v *survey) bool { return v.homes[string(key)] != nil || v.isFinal() }
+	err = s.use(sample, sufficient, func(v *survey) { home = v.locate(key) })
 	return home, err
 }
 
 // mayHave reports whether a partition has had a key, or the store is too large to tell.
 func (s *surveyor) mayHave(sample *keySample, key []byte, partition int32) (may bool, err error) {
-	err = s.use(sample, key, (*survey).isFull, func(v *survey) {
-		may = v.isFull() || slices.Contains(v.homes[string(key)], partition)
-	})
+	possible := func(v *survey) bool {
+		return v.isFull() || slices.Contains(v.homes[string(key)], partition)
+	}
+	err = s.use(sample, possible, func(v *survey) { may = possible(v) })
 	return may, err
 }
 

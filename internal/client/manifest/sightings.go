@@ -86,7 +86,7 @@ func (s *Sightings) Sighted(list, key uint64) []int32 {
 	return s.partitions[Sighting{List: list, Key: key}]
 }
 
-// Count returns the number of keys that a partition has in a list. At SightingsMax it may lack some.
+// Count returns the number of a partition's keys in a list. At SightingsMax it may lack some.
 func (s *Sightings) Count(list uint64, partition int32) int {
 	return s.counts[Sighting{List: list, Partition: partition}]
 }

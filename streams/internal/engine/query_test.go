@@ -28,9 +28,9 @@ func TestQueriesFindKeysOfAnyPartitioner(t *testing.T) {
 
 func TestQueriesDoNotMissARareStray(t *testing.T) {
 	scenarios(t, map[string]func(*fixture){
-		"Java":                           func(f *fixture) { queryRareStray(f, gateway.Partition, false) },
-		"librdkafka":                     func(f *fixture) { queryRareStray(f, byCRC, true) },
-		"one of Java among librdkafka's": queryLoneJavaKey,
+		"Java":          func(f *fixture) { queryRareStray(f, gateway.Partition, false) },
+		"librdkafka":    func(f *fixture) { queryRareStray(f, byCRC, true) },
+		"lone Java key": queryLoneJavaKey,
 	})
 }
 

@@ -14,8 +14,8 @@ import (
 const errKeyInTwoTasks gateway.PermanentError = "the inputs are not co-partitioned"
 
 // witness finds a key of merged inputs that reaches two tasks, which is exact proof under any
-// partitioner. It covers the first keys of each input. Beyond those, placement stops at any key that
-// contradicts a known partitioner, and the keys of a custom one are sampled; see stratumOf.
+// partitioner. It covers the first keys of each input. Beyond those, placement stops at any key
+// that contradicts a known partitioner, and the keys of a custom one are sampled; see stratumOf.
 type witness[K any] struct {
 	*placement[K]
 	lists []*keyList[K] // of the inputs
