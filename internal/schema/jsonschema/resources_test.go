@@ -178,8 +178,12 @@ func TestMemoryIsBounded(t *testing.T) {
 	expect(t, "tables", tables.CheckNew(), "too large")
 	_, err = mustParse(t, `{}`).Encode(nil, []byte("["+strings.Repeat("0,", 5<<20)+"0]"))
 	expect(t, "values", err, tooLarge)
-	_, err = mustParse(t, `{"pattern":"^((a|b?){60000}){60000}$"}`).Encode(nil, []byte(`"ab"`))
-	expect(t, "backtracking", err, "memory limit")
+	nested := mustParse(t, `{"pattern":"^((a|b?){60000}){60000}$"}`)
+	allocated := allocatedBy(func() { _, err = nested.Encode(nil, []byte(`"ab"`)) })
+	expect(t, "backtracking", err, "limit") // on a slow machine, that of time comes first
+	if allocated > 128<<20 {
+		t.Errorf("backtracking has allocated %d bytes", allocated)
+	}
 	defaults := mustParse(t, expand(`{'items':{'required':['a'],'properties':{'a':{'default':'`+
 		strings.Repeat("a", 100_000)+`'}}}}`))
 	_, err = defaults.WithDefaults([]byte("[" + repeat(10_000, "{}") + "]"))
