@@ -75,6 +75,7 @@ type Disk struct {
 	operations    []*operation
 	writeBehinds  []*writeBehind
 	stallUntil    kafka.Instant
+	senders       []blockedSender
 	writeDelay    time.Duration
 	hang          *hang
 	abandonedAt   kafka.Instant
@@ -262,6 +263,7 @@ func (d *Disk) HealExcept(extensions ...string) {
 
 // endStall completes the stalled operations now.
 func (d *Disk) endStall() {
+	d.releaseSenders()
 	d.scheduler.Hasten(func(actor schedule.Actor) bool {
 		switch one := actor.(type) {
 		case *operation:

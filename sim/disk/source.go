@@ -1,10 +1,9 @@
 package disk
 
 import (
-	"time"
-
 	"odradek/core/kafka"
 	"odradek/sim/internal/disturbance"
+	"odradek/sim/schedule"
 )
 
 // PinRange marks a range as queued for sending. Truncate must not remove it.
@@ -25,18 +24,36 @@ func (f *file) PinnedBehind(position kafka.Position) bool {
 }
 
 // Pull reads bytes of a pinned range at the moment that the network transmits them, even if the
-// handle is closed. n is less than len(p) at the end of the file, and 0 if a page is unreadable.
-// waited is the time spent on the device.
-func (f *file) Pull(p []byte, position kafka.Position) (n int, waited time.Duration) {
+// handle is closed. It returns less than len(p) at the end of the file, and 0 if a page is
+// unreadable. The sender's lane is blocked while the device reads.
+func (f *file) Pull(p []byte, position kafka.Position, sender *schedule.Lane) int {
+	d := f.mount.disk
 	first, end := f.node.span(int64(position), int64(len(p)))
 	if f.node.has(first, end, bad) {
-		f.mount.disk.disturb(disturbance.DiskError, 0)
-		return 0, 0
+		d.disturb(disturbance.DiskError, 0)
+		return 0
 	}
 	if f.node.has(first, end, cold) {
-		d := f.mount.disk
-		waited = d.latency(d.config.Read, end-first)
+		until := d.after(d.latency(d.config.Read, end-first))
+		sender.Busy(until)
+		if d.stallUntil > d.scheduler.Now() {
+			d.senders = append(d.senders, blockedSender{sender, until})
+		}
 		f.node.warm(first, end)
 	}
-	return f.node.read(p, int64(position)), waited
+	return f.node.read(p, int64(position))
+}
+
+// blockedSender is a lane that has waited in Pull for a stalled device.
+type blockedSender struct {
+	lane  *schedule.Lane
+	until kafka.Instant
+}
+
+// releaseSenders ends those waits when a stall ends early.
+func (d *Disk) releaseSenders() {
+	for _, s := range d.senders {
+		s.lane.CancelBusy(s.until)
+	}
+	d.senders = nil
 }

@@ -2,11 +2,11 @@ package network
 
 import (
 	"slices"
-	"time"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/internal/storage/diskguard"
+	"odradek/sim/schedule"
 )
 
 // source is the interface that simulated files implement in addition to env.File.
@@ -14,8 +14,8 @@ type source interface {
 	// PinRange keeps a range readable until UnpinRange, as Pin does for the whole file.
 	PinRange(position kafka.Position, length int64)
 	UnpinRange(position kafka.Position, length int64)
-	// Pull reads data at transmission time, and returns how long the device took.
-	Pull(p []byte, position kafka.Position) (n int, waited time.Duration)
+	// Pull reads data at transmission time, and blocks the lane while the device works.
+	Pull(p []byte, position kafka.Position, lane *schedule.Lane) int
 }
 
 // chunk is queued data: bytes, or the remainder of a file range.
@@ -146,9 +146,5 @@ func (e *endpoint) pull(c *chunk, p []byte) int {
 		}
 		return n
 	}
-	n, waited := s.Pull(p, c.position)
-	if waited > 0 {
-		e.stack.lane.Busy(e.network().scheduler.Now().Plus(waited))
-	}
-	return n
+	return s.Pull(p, c.position, e.stack.lane)
 }

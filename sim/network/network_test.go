@@ -11,6 +11,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/fault"
 )
@@ -329,6 +330,24 @@ func TestRangesAreReadAtTransmission(t *testing.T) {
 	})
 	l.wait(time.Second)
 	l.want("frames", l.atServer.frames, "later")
+	l.end()
+}
+
+func TestHealingADiskReleasesASenderThatWaitsForIt(t *testing.T) {
+	l := connected(t, 1)
+	l.do(func(t *task.Task, w *env.World) {
+		f := suite.Must(w.Disk.Create("a"))
+		suite.MustSucceed(f.WriteAt([]byte("cold"), 0))
+		suite.MustSucceed(f.Sync(t))
+		l.client.Disk().EvictAll()
+		l.client.Disk().StallUntil(l.world.Now().Plus(time.Hour))
+		l.conn.Send([]env.Chunk{{Bytes: framed("cold")[:4]}, {File: f, Length: 4}})
+	})
+	l.wait(time.Second)
+	l.want("responses during the stall", l.atClient.frames)
+	l.client.Disk().Heal()
+	l.wait(time.Second)
+	l.want("responses", l.atClient.frames, "re:cold")
 	l.end()
 }
 

@@ -174,6 +174,17 @@ func (l *Lane) Resume() {
 // Busy blocks the lane until an instant, as when it waits for a device.
 func (l *Lane) Busy(until kafka.Instant) { l.busyUntil = max(l.busyUntil, until) }
 
+// CancelBusy ends the wait of a call of Busy now. Time that was added after it remains.
+func (l *Lane) CancelBusy(until kafka.Instant) {
+	if l.Gone() || l.busyUntil < until || until <= l.scheduler.now {
+		return
+	}
+	l.busyUntil = l.scheduler.now.Plus(l.busyUntil.Since(until))
+	if !l.Running() {
+		l.rearm(true)
+	}
+}
+
 // Compute adds CPU time to the current turn, which delays the next one.
 func (l *Lane) Compute(d time.Duration) { l.busyUntil = max(l.busyUntil, l.scheduler.now).Plus(d) }
 
