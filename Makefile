@@ -400,7 +400,8 @@ released-binary:
 # A rolling upgrade from the released version under load, with crashes in each mix of versions.
 # A stream application is upgraded and downgraded first, and each connector is upgraded.
 upgrade: binary released-binary
-	@$(WITH_RELEASE) RELEASED_TREE="$$tree" $(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
+	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" \
+		$(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" \
 		$(GO) test -count 1 -parallel 3 ./connect/internal/upgrade \

@@ -64,7 +64,10 @@ func TestUpgrade(t *testing.T) {
 		}
 		u.finish(members...)
 	})
-	t.Run("reordered", func(t *testing.T) { newUpgrade(t).downgradeReordered(released, current) })
+	// Release 0.3 has no manifest to make it wait, so a downgrade must pass through 0.4.
+	if os.Getenv("RELEASED") != "9c6af99" {
+		t.Run("reordered", func(t *testing.T) { newUpgrade(t).downgradeReordered(released, current) })
+	}
 }
 
 // downgradeReordered gives the release tasks that have processed records beyond their committed
