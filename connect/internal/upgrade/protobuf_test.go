@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"odradek/internal/base/wait"
@@ -52,6 +54,10 @@ func (s *site) awaitCopy(query, want string) {
 // times.
 func TestProtobufSubjectsContinue(t *testing.T) {
 	s := newSite(t)
+	help := suite.Must(exec.Command(released, "registry", "--help").CombinedOutput())
+	if !strings.Contains(string(help), "_schemas") {
+		t.Skip("the release has no converters for a registry")
+	}
 	server := httptest.NewServer(registrytest.Handler())
 	t.Cleanup(server.Close)
 	args := s.protobufRun(server.URL)

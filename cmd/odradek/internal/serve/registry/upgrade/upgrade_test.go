@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"os/exec"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -89,7 +90,8 @@ func TestUpgrade(t *testing.T) {
 	if released == "" || current == "" {
 		t.Skip("needs RELEASED_BIN and ODRADEK_BIN; run make upgrade")
 	}
-	if exec.Command(released, "registry", "--help").Run() != nil {
+	help := suite.Must(exec.Command(released, "registry", "--help").CombinedOutput())
+	if !strings.Contains(string(help), "_schemas") {
 		t.Skip("the release has no registry")
 	}
 	ctx := t.Context()
