@@ -81,16 +81,11 @@ func (l brokerList) find(id int32) *kmsg.MetadataResponseBroker {
 func describeLeader(
 	p TopicPartition, from *kmsg.MetadataResponseBroker, send Send,
 ) (*leaderView, error) {
-	response, err := send(from,
-		&kmsg.MetadataRequest{Version: 12, Topics: []kmsg.MetadataRequestTopic{{Topic: &p.Topic}}})
+	metadata, err := describeTopics([]string{p.Topic}, from, send)
 	if err != nil {
 		return nil, err
 	}
-	metadata := response.(*kmsg.MetadataResponse)
 	for _, t := range metadata.Topics {
-		if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-			return nil, CodeError(t.ErrorCode)
-		}
 		for _, partition := range t.Partitions {
 			if partition.Partition == p.Partition {
 				return &leaderView{partition, t.TopicID, metadata.Brokers}, nil

@@ -109,9 +109,9 @@ func (c *converter) Close() {
 }
 
 const (
-	// restFactor is how much longer than a failed request the breaker rejects the next ones.
+	// restFactor is how much longer than a failed request the breaker rests.
 	restFactor = 10
-	// A long rest lets requests pass with this timeout, in case the instance has recovered.
+	// A rest rejects requests. A long one lets some pass with this timeout, to notice a recovery.
 	probeTimeout = time.Second
 )
 
