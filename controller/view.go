@@ -36,6 +36,11 @@ type View struct {
 	// is the controller's monotonic time. Both are set only for decisions in a cluster.
 	Sessions *Sessions
 	Now      kafka.Instant
+	// Sizes, if set, returns the bytes of a broker's replicas, and whether all its log directories are
+	// nearly full. Both are zero for a broker that has not reported them.
+	Sizes interface {
+		Of(kafka.BrokerID) (bytes int64, nearlyFull bool)
+	}
 	// Pacer, if set, is called for each topic or partition that may change, so that the caller's
 	// task can yield. A decision must keep other decisions out meanwhile.
 	Pacer interface{ Pace(units int) bool }

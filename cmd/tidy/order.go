@@ -39,6 +39,11 @@ const importOrder = `
 	core/env, internal/storage/textsum < internal/tiered/remote;
 	core/kafka, internal/protocol/wiretag < internal/protocol/ancestry, internal/protocol/statetopic
 		< core/metadata/config, internal/tiered/remote, internal/client/gateway;
+	core/order < internal/placement;
+	internal/placement, internal/protocol/wiretag < internal/protocol/healing
+		< internal/protocol/healing/ledger, internal/admin, jepsen/live;
+	core/kafka < internal/protocol/healing/healingconfig < core/metadata/config, jepsen/live;
+	core/metadata/image < internal/protocol/healing/ledger < controller;
 
 	# Real I/O implements core/env. Neither netio nor diskio imports the other or the broker.
 	core/wire < netio;

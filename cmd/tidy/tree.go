@@ -48,6 +48,10 @@ func isDeterministic(dir string) bool {
 	if name, ok := strings.CutPrefix(dir, "streams/internal/"); ok {
 		return name != "statetest"
 	}
+	if strings.HasPrefix(dir, "internal/placement") ||
+		strings.HasPrefix(dir, "internal/protocol/healing") {
+		return true
+	}
 	return inBroker(dir) || dir == "internal/tiered/remote" || dir == "internal/tiered/restore" ||
 		dir == "internal/schema/registry/state" || dir == "internal/schema/registry/instance"
 }

@@ -36,6 +36,8 @@ const (
 	throttledReplicas
 	notEmpty
 	offsetReset
+	brokerIDs
+	topicPrefixes
 )
 
 func least(low int64) check { return check{kind: atLeast, limits: limits{low: low}} }
@@ -71,6 +73,10 @@ func (d *Definition) Valid() string { //sim:unreached only cmd/docs calls it
 		return "any of " + strings.Join(c.allowed, ", ")
 	case throttledReplicas:
 		return "* or partition:broker, separated by commas"
+	case brokerIDs:
+		return "node IDs, separated by commas"
+	case topicPrefixes:
+		return "topic names, or prefixes that end in *, separated by commas"
 	case notEmpty:
 		return "not empty"
 	case offsetReset:
@@ -155,6 +161,12 @@ func (c check) testList(name string, items []string) error {
 	if slices.Contains(items, "") {
 		return &InvalidValue{Whole: true,
 			Problem: fmt.Sprintf("Configuration '%s' values must not be empty.", name)}
+	}
+	switch c.kind {
+	case brokerIDs:
+		return testBrokerIDs(name, items)
+	case topicPrefixes:
+		return testTopicPrefixes(name, items)
 	}
 	valid := "any non-empty value"
 	if c.kind == itemsOneOfNotEmpty {

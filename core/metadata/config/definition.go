@@ -140,7 +140,7 @@ var brokerDefinitions = byName(nodeDefinitions[:], tlsDefinitions(), saslDefinit
 	shareCoordinatorDefinitions(), streamsDefinitions(), metricsDefinitions(),
 	scrubDefinitions(), leaderRebalanceDefinitions(), logDirDefinitions(), remoteDefinitions(),
 	topicDefaultDefinitions(), remoteS3Definitions(), rehearsalDefinitions(),
-	clientStateDefinitions(), clockDefinitions())
+	clientStateDefinitions(), clockDefinitions(), healingDefinitions())
 
 // brokerIndex and topicIndex map names to definitions. Lookups must be fast, because each
 // configuration change looks up every setting of the node or topic.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/internal/base/editdistance"
+	"odradek/internal/protocol/healing/healingconfig"
 )
 
 // Names of the replication throttle rates.
@@ -17,6 +18,10 @@ const (
 //
 //tidy:allow package-variable a read-only table
 var dynamicDefinitions = [...]Definition{
+	{Name: healingconfig.Pause, Type: Long, Default: "0", Importance: Medium, Update: ClusterWide,
+		check: within(limits{0, pauseMsMax}),
+		Doc: "The remaining time in milliseconds of a maintenance pause, in which the controller starts" +
+			" no moves. The controller counts it down and then deletes it."},
 	{Name: FollowerThrottledRate, Type: Long, Default: longMax, Importance: Medium,
 		Update: ClusterWide, check: least(0),
 		Doc: "The maximum rate in bytes per second at which a broker fetches the replicas listed in" +

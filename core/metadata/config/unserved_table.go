@@ -73,6 +73,7 @@ var unservedSettings = [...]unserved{
 	{name: AlterLogDirsRate, reason: onlyDynamic},
 	{name: "replica.", reason: noSuchName},
 	{name: "replication.quota.", reason: "is fixed: a replication throttle has a window of 1 second"},
+	{name: "cluster.healing.pause.ms", reason: onlyDynamic},
 	{name: LeaderThrottledRate, reason: onlyDynamic},
 	{name: FollowerThrottledRate, reason: onlyDynamic},
 	{name: RemoteStorageInUse, reason: "is set by the controller: use " + RemoteStorageURL},

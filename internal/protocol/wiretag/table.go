@@ -53,6 +53,11 @@ const (
 	// Acceptance is in the topic of an ElectLeaders request, and holds a remote.Acceptance as JSON.
 	Acceptance = 10_000
 
+	// Planned is empty, in an AlterPartitionReassignments request; see healing.MarkPlanned.
+	Planned = 10_000
+	// Unpin is empty in the same request, and a uvarint in its response; see healing.MarkUnpin.
+	Unpin = 10_001
+
 	// StoredKeys is in an upsertion of an AlterUserScramCredentials request. It holds the StoredKey
 	// and the ServerKey of a restored user.
 	StoredKeys = 10_000
@@ -66,6 +71,8 @@ const (
 	LocalView = 10_002
 	// WrongClocks is a list of int32 node IDs in the partition of a DescribeQuorum response.
 	WrongClocks = 10_003
+	// Healing is empty in a DescribeQuorum request. In the response it is a healing.Status as JSON.
+	Healing = 10_004
 
 	// LogReport is in a partition of an AlterPartition request, and holds a controller.LogReport.
 	LogReport = 10_000
@@ -86,6 +93,9 @@ const (
 	// FirstWrites is a uvarint in a BrokerHeartbeat request: the durable count of first writes in the
 	// broker's replica catalogue.
 	FirstWrites = 10_004
+
+	// Usage is in an AssignReplicasToDirs request without directories, and holds a healing.Usage.
+	Usage = 10_000
 
 	// LiveCounts is in DescribeShareGroupOffsets. A request that has it is served from the memory of
 	// the partition leader. Each listed partition returns it with three int64s: the records that are

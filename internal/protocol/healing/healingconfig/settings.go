@@ -1,0 +1,51 @@
+package healingconfig
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/core/kafka"
+)
+
+// The names of the settings.
+const (
+	Mode            = "cluster.healing.mode"
+	Delay           = "cluster.healing.delay.ms"
+	Interval        = "cluster.healing.interval.ms"
+	Pause           = "cluster.healing.pause.ms"
+	Rate            = "cluster.healing.bytes.per.second"
+	MovesMax        = "cluster.healing.max.moves"
+	FailedMax       = "cluster.healing.max.failed.percent"
+	DiskHigh        = "cluster.healing.disk.high.percent"
+	DiskLow         = "cluster.healing.disk.low.percent"
+	ExcludedBrokers = "cluster.healing.excluded.brokers"
+	ExcludedTopics  = "cluster.healing.excluded.topics"
+)
+
+// The values of Mode.
+const (
+	Off     = "off"
+	Plan    = "plan"
+	Repair  = "repair"
+	Balance = "balance"
+)
+
+// ParseBrokers parses a value of ExcludedBrokers. It skips invalid items.
+func ParseBrokers(list string) (ids []kafka.BrokerID) {
+	for item := range strings.SplitSeq(list, ",") {
+		if id, err := strconv.ParseInt(strings.TrimSpace(item), 10, 32); err == nil {
+			ids = append(ids, kafka.BrokerID(id))
+		}
+	}
+	return ids
+}
+
+// ExcludesTopic reports whether the items of ExcludedTopics match a topic. Each is a name, or
+// a prefix followed by an asterisk.
+func ExcludesTopic(items []string, topic string) bool {
+	return slices.ContainsFunc(items, func(item string) bool {
+		prefix, isPrefix := strings.CutSuffix(item, "*")
+		return item == topic || (isPrefix && strings.HasPrefix(topic, prefix))
+	})
+}

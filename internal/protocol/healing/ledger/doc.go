@@ -1,0 +1,18 @@
+// Package ledger is the healer's state in the metadata log. It changes atomically with the
+// reassignments that it describes, and survives a controller failover.
+//
+// The entries are configs of brokers with negative IDs. No such broker exists, so clients can
+// neither see nor change them, while Apache Kafka and earlier releases accept the records.
+//
+//	broker         key                       value
+//	-100           default.mode              the mode of a cluster that was created with a healer
+//	-101           TOPIC-ID:PARTITION        a Move as JSON
+//	-102           BROKER:DIRECTORY-ID       milliseconds of absence so far
+//	-200 to -455   pinned:TOPIC-ID           a bitmap of partitions in base64, lowest bit first
+//	               cancelled:TOPIC-ID        likewise
+//
+// The last byte of a topic's ID selects its broker, which keeps each config small. Readers ignore
+// an entry that they cannot parse.
+//
+// The package is deterministic. See docs/internals/healing.md.
+package ledger

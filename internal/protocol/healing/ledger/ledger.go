@@ -1,0 +1,51 @@
+package ledger
+
+import (
+	"strings"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/internal/protocol/healing/healingconfig"
+)
+
+// The brokers whose configs hold the ledger.
+const (
+	defaultsID   kafka.BrokerID = -100
+	movesID      kafka.BrokerID = -101
+	absencesID   kafka.BrokerID = -102
+	firstMarksID kafka.BrokerID = -200
+)
+
+const defaultModeKey = "default.mode"
+
+// Has reports whether a resource is part of the ledger, and so holds no settings.
+func Has(r image.Resource) bool {
+	return r.Type == record.BrokerResource && strings.HasPrefix(r.Name, "-")
+}
+
+// Bootstrap returns the records that make repair the default mode, if the cluster is new.
+func Bootstrap(img *image.Image) []record.Record {
+	if img.BrokerCount() > 0 || img.TopicCount() > 0 || DefaultMode(img) == healingconfig.Repair {
+		return nil
+	}
+	return []record.Record{put(defaultsID, defaultModeKey, new(healingconfig.Repair))}
+}
+
+// DefaultMode returns the mode that applies unless healingconfig.Mode is set.
+func DefaultMode(img *image.Image) string {
+	if mode, _ := entries(img, defaultsID).Get(defaultModeKey); mode == healingconfig.Repair {
+		return mode
+	}
+	return healingconfig.Plan
+}
+
+func entries(img *image.Image, id kafka.BrokerID) *image.Config {
+	return img.Config(image.BrokerResource(id))
+}
+
+// put returns the record that sets an entry, or deletes it if value is nil.
+func put(id kafka.BrokerID, key string, value *string) record.Record {
+	return &record.ConfigRecord{ResourceType: record.BrokerResource,
+		ResourceName: image.BrokerResource(id).Name, Name: key, Value: value}
+}
