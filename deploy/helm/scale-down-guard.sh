@@ -63,7 +63,7 @@ if [ "$last" -lt 3 ]; then fewer=" --allow-fewer-replicas"; fi
 id=$last
 while [ "$id" -ge "$WANTED" ]; do
   case $hosting in *,"$id",*)
-    # Draining two brokers in a row would move replicas back to the first.
+    # Up to release 0.4, draining two brokers in a row moves replicas back to the first.
     reject "broker $id still hosts partitions." "Remove one broker at a time:
   1. $IN_POD odradek cluster drain $last --execute$fewer
   2. Upgrade with replicas=$last.

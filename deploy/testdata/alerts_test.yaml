@@ -175,6 +175,80 @@ tests:
               summary: odradek has under-replicated partitions.
               description: Find the lagging broker with `odradek cluster health`. Restart no others.
 
+  - name: HealingBlocked
+    interval: 1m
+    input_series:
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="no_space"}
+        values: 0x9 1x5 stale
+      - series: odradek_healing_obstacles{job="odradek",instance="b",kind="no_space"}
+        values: _x16 1x60 # the next active controller
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="mixed_versions"}
+        values: 1x70
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="mass_failure"}
+        values: 1x70
+    alert_rule_test:
+      - {alertname: OdradekHealingBlocked, eval_time: 24m}
+      - alertname: OdradekHealingBlocked
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek, kind: no_space}
+            exp_annotations:
+              summary: odradek cannot heal itself because of no_space.
+              description: Run `odradek cluster healing` for the partitions and the remedy.
+
+  - name: MassFailure
+    interval: 1m
+    input_series:
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="mass_failure"}
+        values: 0x9 1x60
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="no_space"}
+        values: 1x70
+    alert_rule_test:
+      - {alertname: OdradekMassFailure, eval_time: 14m}
+      - alertname: OdradekMassFailure
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: odradek}
+            exp_annotations:
+              summary: odradek has so many brokers down that healing is paused.
+              description: Check the network. If they are lost, raise cluster.healing.max.failed.percent.
+
+  - name: HealingAwaitsUpgrade
+    interval: 1m
+    input_series:
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="mixed_versions"}
+        values: 0x9 1x1500
+      - series: odradek_healing_obstacles{job="odradek",instance="a",kind="no_space"}
+        values: 1x1500
+    alert_rule_test:
+      - {alertname: OdradekHealingAwaitsUpgrade, eval_time: 1449m}
+      - alertname: OdradekHealingAwaitsUpgrade
+        eval_time: 1450m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek}
+            exp_annotations:
+              summary: odradek has had mixed versions for a day, and does not heal itself.
+              description: Upgrade or remove the nodes that run Apache Kafka or an earlier release.
+
+  - name: HealingMovesCancelled
+    interval: 1m
+    input_series:
+      - series: odradek_healing_moves_total{job="odradek",reason="disk",outcome="cancelled"}
+        values: 0x9 1+1x70
+      - series: odradek_healing_moves_total{job="odradek-once",reason="disk",outcome="cancelled"}
+        values: 0x9 8x70
+      - series: odradek_healing_moves_total{job="odradek-once",reason="disk",outcome="completed"}
+        values: 0+1x80
+    alert_rule_test:
+      - {alertname: OdradekHealingMovesCancelled, eval_time: 69m}
+      - alertname: OdradekHealingMovesCancelled
+        eval_time: 70m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: odradek}
+            exp_annotations:
+              summary: odradek keeps cancelling its own reassignments.
+              description: Run `odradek cluster healing` for the causes.
+
   - name: UncleanElection
     interval: 1m
     input_series:

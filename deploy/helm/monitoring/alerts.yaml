@@ -88,6 +88,46 @@ groups:
           summary: "{{ $labels.job }} has under-replicated partitions."
           description: Find the lagging broker with `odradek cluster health`. Restart no others.
 
+      - alert: OdradekHealingBlocked
+        expr: |-
+          max by (job, kind) (
+            odradek_healing_obstacles{job=~"odradek.*",kind!~"mass_failure|mixed_versions"}
+          ) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} cannot heal itself because of {{ $labels.kind }}."
+          description: Run `odradek cluster healing` for the partitions and the remedy.
+
+      - alert: OdradekMassFailure
+        expr: |-
+          max by (job) (odradek_healing_obstacles{job=~"odradek.*",kind="mass_failure"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} has so many brokers down that healing is paused."
+          description: Check the network. If they are lost, raise cluster.healing.max.failed.percent.
+
+      - alert: OdradekHealingAwaitsUpgrade
+        expr: |-
+          max by (job) (odradek_healing_obstacles{job=~"odradek.*",kind="mixed_versions"}) > 0
+        for: 24h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has had mixed versions for a day, and does not heal itself."
+          description: Upgrade or remove the nodes that run Apache Kafka or an earlier release.
+
+      - alert: OdradekHealingMovesCancelled
+        expr: |-
+          sum by (job) (increase(
+            odradek_healing_moves_total{job=~"odradek.*",outcome="cancelled"}[30m]
+          )) > 0
+        for: 60m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} keeps cancelling its own reassignments."
+          description: Run `odradek cluster healing` for the causes.
+
       - alert: OdradekUncleanElection
         expr: |-
           sum by (job) (increase(
