@@ -16,6 +16,7 @@
 # BYTES=1GiB      input size for `make real-input`
 # FUZZTIME=10s    how long each fuzz target runs
 # GIB=10          data size for `make restart`
+# MIB=96          data size for `make healing`; from 512, moves have the default throttle
 # TIME=5m         how long `make tiered-kill` injects faults
 # CASES=static    the cases of `make migration` or `make disk-faults`, as a regular expression (default: all)
 # SPECS=topics    the test files of `make browser`, as a regular expression (default: all)
@@ -27,6 +28,7 @@ MINUTES  ?= 10
 FUZZTIME ?= 10s
 BYTES    ?= 1GiB
 GIB      ?= 10
+MIB      := 96
 TIME     := 5m
 SINCE    ?= main
 PACKAGES :=
@@ -83,7 +85,7 @@ GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/sc
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: avro-java jsonschema-java kerberos soak-components soak-runs museum-seeds
-.PHONY: tiered-kill tiered-bench
+.PHONY: tiered-kill tiered-bench healing
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: site browser-site playground-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows
@@ -420,6 +422,13 @@ platform: binary released-binary
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" .ci/unskipped $(GO) test \
 		./cmd/internal/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
 
+# Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
+# through an upgrade and a downgrade. MIB=2048 is the measurement. The logs stay in bin/_healing.
+healing: released-binary
+	@rm -rf bin/_healing; mkdir bin/_healing
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v -timeout 30m \
+		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
+
 # Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, the
 # libs/* of Kafka 3.9 to 4.4 in KAFKA_CLASSPATH, and for the kerberos case MIT's KDC.
 migration:
@@ -510,7 +519,7 @@ STATIC          := api lint lint-js lint-python lint-workflows museum-check size
 SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade \
 	smoke-applications
 LONG_FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race \
-	upgrade upgrade-previous platform applications browser-site
+	upgrade upgrade-previous platform healing applications browser-site
 LONG_BACKGROUND := race-build seeds explore same-hashes simtest museum
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))

@@ -81,3 +81,4 @@ jobs:
           path: |
             bin/_ci
             bin/_browser
+            bin/_healing/**/broker.log

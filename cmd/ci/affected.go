@@ -60,6 +60,7 @@ var targetInputs = map[string]inputs{
 	"upgrade":          upgradeInputs,
 	"upgrade-previous": upgradeInputs,
 	"platform":         {servers: true, tests: []string{"cmd/internal/platform"}},
+	"healing":          {servers: true, files: []string{"jepsen/live"}},
 	"seeds": {programs: []string{commandsDir + "sim"},
 		tests: []string{"sim/campaign", "streams/streamstest/internal/simulation",
 			"connect/internal/simulation", commandsDir + "serve/registry/simulation"}},

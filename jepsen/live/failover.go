@@ -198,9 +198,7 @@ func (r *failoverRun) victim(ctx context.Context, number int) (p *Process, err e
 
 // activeController waits until the quorum has a leader, and returns its ID.
 func activeController(ctx context.Context, admin *kgo.Client) (int32, error) {
-	request := kmsg.NewPtrDescribeQuorumRequest()
-	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata",
-		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	request := describeQuorumRequest()
 	var leader int32
 	err := until(ctx, "a controller is active", func(ctx context.Context) bool {
 		response, err := request.RequestWith(ctx, admin)
@@ -211,4 +209,13 @@ func activeController(ctx context.Context, admin *kgo.Client) (int32, error) {
 		return leader > 0
 	})
 	return leader, err
+}
+
+const metadataTopic = "__cluster_metadata"
+
+func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: metadataTopic,
+		Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	return request
 }
