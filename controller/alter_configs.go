@@ -426,6 +426,9 @@ func (a *alteration) checkBroker(result *image.Config) *fault {
 		if err := config.CheckTLSChange(change.Name, a.resource.Name == ""); err != nil {
 			return faultf(code, "%v", err)
 		}
+		if problem := a.checkHealing(change); problem != nil {
+			return problem
+		}
 		if problem := a.checkCordon(change); problem != nil {
 			return problem
 		}

@@ -97,7 +97,7 @@ func (v View) reassign(name string, topic *image.Topic,
 	for i, replica := range requested.Replicas {
 		replicas[i] = kafka.BrokerID(replica)
 	}
-	if problem := v.checkAssignment(replicas, 0); problem != nil {
+	if problem := v.checkTarget(request, p, replicas); problem != nil {
 		return nil, problem
 	}
 	if len(replicas) != len(p.Replicas) && request.Version >= 1 &&

@@ -220,7 +220,7 @@ func (d *description) describeBroker(allBrokers bool) {
 		if text, _, ok := d.layers.BrokerValue(definition.Name); ok {
 			value = &text
 		}
-		if allBrokers {
+		if d.view.adjustHealingDefault(sets) || allBrokers {
 			value = &sets[0].Value
 		}
 		d.add(definition, value, sets, definition.Update == config.ReadOnly)

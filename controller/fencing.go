@@ -95,6 +95,9 @@ func (v View) PreferLeaders() (records []record.Record) {
 			if old.Leader == kafka.NoBroker || old.Leader == old.Replicas[0] {
 				continue
 			}
+			if v.isHealingCompacted(topic, kafka.Partition(p)) {
+				continue
+			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
 			c.preferred = true
 			if change := c.record(); change != nil {
