@@ -1,0 +1,148 @@
+package healer
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/internal/placement"
+	"odradek/internal/protocol/healing"
+	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/protocol/healing/ledger"
+)
+
+// Amend appends to the records of a request's decision what they mean for healing, so that both are
+// committed together. img is the basis of the decision. Amend may run on a worker thread.
+func Amend(img *image.Image, request kmsg.Request, response kmsg.Response,
+	records []record.Record) []record.Record {
+	a := amendment{marks: marks{image: img}}
+	switch q := request.(type) {
+	case *kmsg.AlterPartitionAssignmentsRequest:
+		a.reassignments(q, response.(*kmsg.AlterPartitionAssignmentsResponse))
+	case *kmsg.CreateTopicsRequest:
+		manual := map[string]bool{}
+		for i := range q.Topics {
+			manual[q.Topics[i].Topic] = len(q.Topics[i].ReplicaAssignment) > 0
+		}
+		a.pinCreated(manual, records)
+	case *kmsg.CreatePartitionsRequest:
+		manual := map[string]bool{}
+		for i := range q.Topics {
+			manual[q.Topics[i].Topic] = len(q.Topics[i].Assignment) > 0
+		}
+		a.pinCreated(manual, records)
+	}
+	for _, entry := range records {
+		a.follow(entry)
+	}
+	return slices.Concat(records, a.added, a.marks.records())
+}
+
+// amendment collects the additions to one decision.
+type amendment struct {
+	marks
+	added []record.Record
+}
+
+// follow deletes the state that a record makes obsolete.
+func (a *amendment) follow(entry record.Record) {
+	switch r := entry.(type) {
+	case *record.RemoveTopicRecord:
+		a.clear(r.TopicID)
+	case *record.BrokerRegistrationChangeRecord:
+		place := ledger.Place{Broker: r.BrokerID}
+		if r.Fenced == record.Clear && absenceOf(ledger.Absences(a.image), place).Elapsed > 0 {
+			a.added = append(a.added, ledger.DeleteAbsence(place))
+		}
+	case *record.UnregisterBrokerRecord:
+		a.endExclusion(r.BrokerID) // a new node may reuse the ID
+	}
+}
+
+func (a *amendment) endExclusion(id kafka.BrokerID) {
+	list, _ := a.image.Config(image.ClusterResource()).Get(healingconfig.ExcludedBrokers)
+	excluded := healingconfig.ParseBrokers(list)
+	if !slices.Contains(excluded, id) {
+		return
+	}
+	var value *string
+	if rest := without(excluded, id); len(rest) > 0 {
+		value = new(joinIDs(rest, ","))
+	}
+	a.added = append(a.added, clusterSetting(healingconfig.ExcludedBrokers, value))
+}
+
+// pinCreated pins the new partitions of the topics that have a manual assignment.
+func (a *amendment) pinCreated(manual map[string]bool, records []record.Record) {
+	created := map[kafka.TopicID]string{}
+	for _, entry := range records {
+		switch r := entry.(type) {
+		case *record.TopicRecord:
+			created[r.TopicID] = r.Name
+		case *record.PartitionRecord:
+			name := created[r.TopicID]
+			if topic := a.image.TopicByID(r.TopicID); topic != nil {
+				name = topic.Name
+			}
+			if manual[name] {
+				a.of(r.TopicID).pinned.Add(r.PartitionID)
+			}
+		}
+	}
+}
+
+// reassignments relies on the response having the order of the request.
+func (a *amendment) reassignments(q *kmsg.AlterPartitionAssignmentsRequest,
+	r *kmsg.AlterPartitionAssignmentsResponse) {
+	if r.ErrorCode != 0 {
+		return
+	}
+	if healing.IsUnpin(q) {
+		healing.WriteUnpinned(r, a.unpin(q))
+	}
+	planned := healing.IsPlanned(q)
+	for i, requested := range q.Topics {
+		for j, p := range requested.Partitions {
+			if r.Topics[i].Partitions[j].ErrorCode != 0 {
+				continue
+			}
+			id := kafka.TopicPartition{Topic: a.image.Topic(requested.Topic).ID,
+				Partition: kafka.Partition(p.Partition)}
+			a.reassigned(id, p.Replicas, planned)
+		}
+	}
+}
+
+// reassigned gives a partition to the operator. target is nil for a cancellation.
+func (a *amendment) reassigned(id kafka.TopicPartition, target []int32, planned bool) {
+	m, owned := ledger.MoveOf(a.image, id)
+	if owned {
+		a.added = append(a.added, ledger.DeleteMove(id))
+	}
+	if planned {
+		return
+	}
+	marks := a.of(id.Topic)
+	marks.pinned.Add(id.Partition)
+	replaces := owned && m.Reason == placement.ForReplication && m.IsRunning(a.image)
+	if replaces && (target == nil || slices.Contains(target, int32(m.Source))) {
+		marks.cancelled.Add(id.Partition)
+	}
+}
+
+func (a *amendment) unpin(q *kmsg.AlterPartitionAssignmentsRequest) (count int) {
+	if len(q.Topics) == 0 {
+		for topic := range a.image.Topics() {
+			count += a.clear(topic.ID)
+		}
+	}
+	for _, requested := range q.Topics {
+		if topic := a.image.Topic(requested.Topic); topic != nil {
+			count += a.clear(topic.ID)
+		}
+	}
+	return count
+}

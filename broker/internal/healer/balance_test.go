@@ -1,0 +1,92 @@
+package healer
+
+import (
+	"testing"
+	"time"
+
+	"odradek/internal/protocol/healing"
+	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/protocol/healing/ledger"
+)
+
+func TestOnlyBalanceFillsANewNode(t *testing.T) {
+	for mode, want := range map[string]struct {
+		replicas int
+		state    healing.State
+	}{
+		healingconfig.Off:     {0, healing.Off},
+		healingconfig.Plan:    {0, healing.Proposing},
+		healingconfig.Repair:  {0, healing.Idle},
+		healingconfig.Balance: {9, healing.Idle},
+	} {
+		t.Run(mode, func(t *testing.T) {
+			c := newCluster(t, "aaaa", times(12, ids{1, 2, 3})...)
+			c.set(healingconfig.Mode, mode)
+			c.run(time.Minute)
+			c.wantCount(4, 0)
+			c.run(time.Minute)
+			c.wantCount(4, want.replicas)
+			c.wantStatus(want.state)
+		})
+	}
+}
+
+func TestReliefEndsAtTheLowWatermark(t *testing.T) {
+	c := newCluster(t, "aa", times(30, ids{1})...)
+	c.set(healingconfig.MovesMax, "2")
+	c.otherBytes[dirOf(1, 0)] = 55 * gib
+	c.run(5 * time.Minute)
+	c.wantCount(2, 0)
+	c.otherBytes[dirOf(1, 0)] = 56 * gib
+	c.run(5 * time.Minute)
+	c.wantCount(2, 11)
+	c.wantStatus(healing.Idle)
+}
+
+func TestMovesStopWhenTheTargetFillsAfterThePlan(t *testing.T) {
+	c := newCluster(t, "aa", times(30, ids{1})...)
+	c.otherBytes[dirOf(1, 0)] = 69 * gib
+	c.stuck = true
+	c.run(2 * time.Minute)
+	c.wantCount(2, 8)
+	c.otherBytes[dirOf(2, 0)] = 65 * gib
+	c.stuck = false
+	c.run(time.Minute)
+	c.wantCount(2, 10)
+	c.wantStatus(healing.Blocked, healing.DiskFull)
+}
+
+func TestReliefPrefersAnotherDirectoryOfTheBroker(t *testing.T) {
+	c := newCluster(t, "aa", times(30, ids{1})...)
+	larger := registration(1, "a")
+	larger.LogDirs = append(larger.LogDirs, dirOf(1, 1))
+	c.commit(larger)
+	c.otherBytes[dirOf(1, 0)] = 60 * gib
+	c.run(time.Minute)
+	if moves := ledger.Moves(c.Image); len(moves) != 1 || moves[0].Dir != dirOf(1, 1) {
+		t.Errorf("want one move at a time to the second directory, got %+v", moves)
+	}
+}
+
+func TestRelabellingWaitsForTheOtherBrokers(t *testing.T) {
+	c := newCluster(t, "aaa", ids{1, 2})
+	c.commit(registration(3, "b"))
+	c.run(delay - time.Minute)
+	c.commit(registration(2, "b"))
+	c.run(2 * delay)
+	c.wantReplicas("12")
+}
+
+func TestOnlyALastingImbalanceMovesBytes(t *testing.T) {
+	c := newCluster(t, "aa", ids{1}, ids{1}, ids{2}, ids{2})
+	c.set(healingconfig.Mode, healingconfig.Balance)
+	for _, size := range []int64{3 * gib, gib, 3 * gib} {
+		c.sizes[0], c.sizes[1] = size, size
+		c.run(delay - time.Minute)
+		c.wantReplicas("1 1 2 2")
+	}
+	c.run(2 * time.Minute)
+	if bytes, _ := c.healer.Sizes().Of(1); bytes != 4*gib {
+		t.Errorf("broker 1 has %d bytes\n%+v", bytes, c.status())
+	}
+}

@@ -1,0 +1,120 @@
+package healer
+
+import (
+	"cmp"
+	"slices"
+
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/metadata/record"
+	"odradek/core/order"
+	"odradek/internal/placement"
+	"odradek/internal/protocol/healing"
+	"odradek/internal/protocol/healing/ledger"
+)
+
+// negligibleBytesMax is the imbalance that balancing ignores, except on tiny disks.
+const negligibleBytesMax = 1 << 20
+
+// Job computes a plan. It shares no mutable state with the Healer.
+type Job struct {
+	*state
+	replicasMax map[kafka.BrokerID]int
+	avoid       map[kafka.TopicPartition][]kafka.BrokerID
+	// relieving has the directories whose relief the previous plan has not finished.
+	relieving map[ledger.Place]bool
+	// arriving has the sizes of running and recent moves.
+	arriving map[arrival]int64
+
+	plan *plan
+}
+
+type arrival struct {
+	partition kafka.TopicPartition
+	broker    kafka.BrokerID
+}
+
+func (h *Healer) newJob(img *image.Image, replicasMax func(kafka.BrokerID) int) *Job {
+	latest := *h.state
+	latest.Image = img // it includes the moves of the last step
+	j := &Job{state: &latest, relieving: h.unfinishedRelief(),
+		replicasMax: map[kafka.BrokerID]int{},
+		avoid:       map[kafka.TopicPartition][]kafka.BrokerID{},
+		arriving:    map[arrival]int64{},
+		plan:        &plan{basis: h.basis(), scope: h.scope()}}
+	for b := range img.Brokers() {
+		j.replicasMax[b.ID] = replicasMax(b.ID)
+	}
+	for _, b := range h.backoffs {
+		j.avoid[b.partition] = append(j.avoid[b.partition], b.broker)
+	}
+	for _, m := range slices.Concat(h.moves, h.arrived) {
+		j.arriving[arrival{m.Partition, m.Target}] = m.bytes
+	}
+	return j
+}
+
+// Run does the work, which takes seconds in a large cluster. It may run on a worker thread.
+func (j *Job) Run() {
+	s := j.survey()
+	if s.operatorIsMoving {
+		j.plan.scope = placement.Relieve
+		j.plan.deferred = true
+	}
+	result := placement.Plan(s.cluster, placement.Options{Scope: j.plan.scope,
+		HighPercent: j.highPercent, LowPercent: j.lowPercent,
+		LocalMoves:      controller.TracksDirectories(j.Image),
+		NegligibleBytes: j.negligibleBytes()})
+	j.plan.brokers = result.Brokers
+	for _, m := range result.Moves {
+		j.plan.add(s.intentOf(m))
+	}
+	order.SortStable(j.plan.replacements,
+		func(a, b *intent) int { return cmp.Compare(a.inSync, b.inSync) })
+	for _, o := range result.Obstacles {
+		s.addObstacle(o)
+	}
+}
+
+func (s *state) negligibleBytes() int64 {
+	bytes := int64(negligibleBytesMax)
+	for _, b := range s.brokers {
+		for _, d := range b.report.Dirs {
+			if d.TotalBytes > 0 {
+				bytes = min(bytes, d.TotalBytes/1000)
+			}
+		}
+	}
+	return bytes
+}
+
+func (s *survey) intentOf(m placement.Move) *intent {
+	entry, id := &s.cluster.Partitions[m.Partition], s.ids[m.Partition]
+	in := &intent{partition: id, from: entry.Replicas, to: m.To, reason: m.Reason, bytes: entry.Bytes,
+		dirs: make([]record.UUID, len(m.To)), inSync: len(s.Image.Partition(id).ISR)}
+	for i, at := range m.Dirs {
+		if at != placement.NoDir {
+			in.dirs[i] = s.reportOf(m.To[i]).Dirs[at].ID
+		}
+	}
+	return in
+}
+
+func (s *survey) addObstacle(o placement.Obstacle) {
+	if o.Goal == placement.ForDisk {
+		s.plan.fullDirs = append(s.plan.fullDirs, s.diskObstacle(o))
+		return
+	}
+	entry := &s.cluster.Partitions[o.Partition]
+	kind := healing.NoBroker
+	switch {
+	case o.Cause == placement.NoSpace:
+		kind = healing.NoSpace
+	case len(entry.Avoid) > 0:
+		kind = healing.StalledMove
+	case o.Cause == placement.IsPinned:
+		kind = healing.Pinned
+	}
+	s.plan.block(blockage{kind, o.Goal}, entry)
+}

@@ -1,0 +1,92 @@
+package healer
+
+import (
+	"testing"
+	"time"
+
+	"odradek/core/metadata/record"
+	"odradek/internal/protocol/healing"
+	"odradek/internal/protocol/healing/healingconfig"
+)
+
+func TestOperatorsPlacementHoldsUntilItIsUnpinned(t *testing.T) {
+	c := newCluster(t, "aab", ids{1, 3})
+	c.reassign(0, 1, 2)
+	c.failOver()
+	c.run(delay)
+	c.wantReplicas("12")
+	c.wantStatus(healing.Blocked, healing.Pinned)
+	c.unpin()
+	c.run(2 * time.Minute)
+	c.wantCount(3, 1)
+}
+
+func TestOperatorsMoveIsNotTouched(t *testing.T) {
+	c := newCluster(t, "abcd", ids{1, 2})
+	c.stop(3)
+	c.reassign(0, 1, 3)
+	c.run(2 * delay)
+	c.wantReplicas("123")
+	c.wantStatus(healing.Blocked, healing.OperatorMove)
+}
+
+func TestCancellationHoldsForOneLoss(t *testing.T) {
+	c := replacing(t)
+	c.reassign(0)
+	c.stuck = false
+	c.failOver()
+	c.run(2 * delay)
+	c.wantReplicas("123")
+	c.wantStatus(healing.Blocked, healing.Pinned)
+
+	c.restart(3)
+	c.run(time.Minute)
+	c.stop(3)
+	c.run(delay + time.Minute)
+	c.wantReplicas("124")
+}
+
+func TestExclusionCancelsAndPreventsMoves(t *testing.T) {
+	c := replacing(t)
+	c.set(healingconfig.ExcludedTopics, "clicks, ord*")
+	c.run(time.Minute)
+	c.wantReplicas("123")
+	c.wantStatus(healing.Blocked, healing.Excluded)
+}
+
+func TestExclusionEndsWithTheRegistration(t *testing.T) {
+	c := newCluster(t, "aa", times(4, ids{1})...)
+	c.set(healingconfig.Mode, healingconfig.Balance)
+	c.set(healingconfig.ExcludedBrokers, "2")
+	c.run(delay)
+	c.wantCount(2, 0)
+	c.decide(&record.UnregisterBrokerRecord{BrokerID: 2})
+	c.commit(registration(2, "a"))
+	c.run(2 * time.Minute)
+	c.wantCount(2, 2)
+}
+
+func TestPauseExpiresAcrossFailovers(t *testing.T) {
+	c := newCluster(t, "aab", ids{1, 2})
+	c.set(healingconfig.Pause, millis(10*time.Minute))
+	for range 3 {
+		c.run(190 * time.Second)
+		c.wantStatus(healing.Paused)
+		c.failOver()
+	}
+	c.wantCount(3, 0)
+	c.run(2 * time.Minute)
+	c.wantCount(3, 1)
+	if pause := SettingsOf(c.view()).pause; pause != 0 {
+		t.Errorf("the setting is still %v", pause)
+	}
+}
+
+func TestPauseCanBeRenewedWithTheSameValue(t *testing.T) {
+	c := newCluster(t, "a", ids{1})
+	for range 3 {
+		c.set(healingconfig.Pause, "30000")
+		c.run(20 * time.Second)
+		c.wantStatus(healing.Paused)
+	}
+}

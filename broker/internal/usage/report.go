@@ -1,0 +1,130 @@
+package usage
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/order"
+	"odradek/core/wire/schema"
+	"odradek/internal/protocol/wiretag"
+)
+
+// BytesMax limits each size, so that sums and percentages do not overflow. Some file systems report
+// unlimited space.
+const BytesMax = 1 << 52
+
+// Report describes one broker. It is immutable once it has been read.
+type Report struct {
+	// Dirs are the online log directories.
+	Dirs []Dir
+	// Replicas omits empty logs. Read sorts it by partition.
+	Replicas []Replica
+	// Manual lists the replicas whose directory an operator has chosen, until they are pinned.
+	Manual []kafka.TopicPartition
+}
+
+// Dir is a log directory. Its sizes are those of the file system, or 0 if they are unknown.
+type Dir struct {
+	ID                    record.UUID
+	Path                  string
+	TotalBytes, UsedBytes int64
+}
+
+// Exceeds reports whether the usage would be above a percentage with more bytes.
+func (d Dir) Exceeds(percent int, more int64) bool {
+	return d.TotalBytes > 0 && d.UsedBytes+more > d.TotalBytes*int64(percent)/100
+}
+
+// Replica is a local log.
+type Replica struct {
+	Partition kafka.TopicPartition
+	// Dir is an index of Report.Dirs.
+	Dir int32
+	// FutureBytes is the size of the copy during a move between directories.
+	Bytes, FutureBytes int64
+}
+
+// Replica returns a partition's entry, or zero.
+func (r *Report) Replica(id kafka.TopicPartition) Replica {
+	at, found := slices.BinarySearchFunc(r.Replicas, id,
+		func(entry Replica, id kafka.TopicPartition) int { return entry.Partition.Compare(id) })
+	if !found {
+		return Replica{}
+	}
+	return r.Replicas[at]
+}
+
+// IndexOf returns the index of a directory in Dirs, or -1.
+func (r *Report) IndexOf(id record.UUID) int {
+	return slices.IndexFunc(r.Dirs, func(d Dir) bool { return d.ID == id })
+}
+
+// Write adds the report to a request.
+func (r *Report) Write(q *kmsg.AssignReplicasToDirsRequest) {
+	c := schema.Writer(nil)
+	r.fields(&c)
+	q.UnknownTags.Set(wiretag.Usage, c.Bytes())
+}
+
+// Entries estimates the number of entries of a request's report, and reports whether it has one.
+func Entries(q *kmsg.AssignReplicasToDirsRequest) (count int, present bool) {
+	encoded, present := wiretag.Read(&q.UnknownTags, wiretag.Usage)
+	return len(encoded) / replicaBytes, present
+}
+
+// Read returns the report in a request, or nil if it is absent or invalid.
+func Read(q *kmsg.AssignReplicasToDirsRequest) *Report {
+	encoded, _ := wiretag.Read(&q.UnknownTags, wiretag.Usage)
+	c := schema.Reader(encoded)
+	r := &Report{}
+	r.fields(&c)
+	if c.Err() != nil || !r.isValid() {
+		return nil
+	}
+	order.Sort(r.Replicas, func(a, b Replica) int { return a.Partition.Compare(b.Partition) })
+	return r
+}
+
+func (r *Report) isValid() bool {
+	isSize := func(bytes int64) bool { return bytes >= 0 && bytes <= BytesMax }
+	for _, d := range r.Dirs {
+		if !isSize(d.TotalBytes) || !isSize(d.UsedBytes) {
+			return false
+		}
+	}
+	for _, entry := range r.Replicas {
+		hasDir := entry.Dir >= 0 && int(entry.Dir) < len(r.Dirs)
+		if !hasDir || !isSize(entry.Bytes) || !isSize(entry.FutureBytes) {
+			return false
+		}
+	}
+	return true
+}
+
+// The minimum encoded sizes.
+const dirBytes, partitionBytes, replicaBytes = 33, 20, 40
+
+// fields reads or writes the report. A later version may append fields.
+func (r *Report) fields(c *schema.Coder) {
+	schema.Array(c, &r.Dirs, dirBytes, func(c *schema.Coder, d *Dir) {
+		schema.UUID(c, &d.ID)
+		c.Text(&d.Path)
+		schema.Int64(c, &d.TotalBytes)
+		schema.Int64(c, &d.UsedBytes)
+	})
+	schema.Array(c, &r.Replicas, replicaBytes, func(c *schema.Coder, entry *Replica) {
+		partitionFields(c, &entry.Partition)
+		schema.Int32(c, &entry.Dir)
+		schema.Int64(c, &entry.Bytes)
+		schema.Int64(c, &entry.FutureBytes)
+	})
+	schema.Array(c, &r.Manual, partitionBytes, partitionFields)
+}
+
+func partitionFields(c *schema.Coder, id *kafka.TopicPartition) {
+	schema.UUID(c, &id.Topic)
+	schema.Int32(c, &id.Partition)
+}
