@@ -8,6 +8,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // enqueueImage queues an image to be applied in order.
@@ -66,7 +67,13 @@ func (s *Shard) skipsRecoveredLog(first, last *image.Image) bool {
 func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Changes) {
 	s.partitions.BeginChange(t)
 	defer s.partitions.EndChange()
-	if s.ctx.Image.Provenance().LastOffset < 0 || slices.ContainsFunc(changes.Configs, isBroker) {
+	isFirst := s.ctx.Image.Provenance().LastOffset < 0
+	movesChanged := isFirst || ledger.MovesChanged(changes.Configs)
+	ledgerChanged := slices.ContainsFunc(changes.Configs, ledger.Has)
+	if ledgerChanged { // it holds no settings, and must not make the shard reconfigure everything
+		changes.Configs = slices.DeleteFunc(slices.Clone(changes.Configs), ledger.Has)
+	}
+	if isFirst || slices.ContainsFunc(changes.Configs, isBroker) {
 		s.reconfigureNode(next)
 	}
 	if s.quotas.Apply(t, next) {
@@ -86,6 +93,7 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	}
 	before := s.ctx.Image
 	s.ctx.Image = next
+	s.replication.ThrottleMoves(movesChanged)
 	s.sessions.RevalidateCredentials(before)
 	s.clientState.Configure()
 	s.tiering.ImageApplied()
@@ -110,6 +118,9 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	s.replication.UpdateFetchers()
 	s.partitions.Reconfigure(t, changes.Configs)
 	s.logDirs.ImageApplied(before, changes.Topics)
+	if ledgerChanged {
+		s.logDirs.FollowLedger()
+	}
 	s.telemetry.NoteChanges(changes.Configs)
 	s.groups.TopicsDeleted(deleted)
 	s.persister.TopicsDeleted(deleted)

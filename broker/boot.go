@@ -132,6 +132,10 @@ func (s *Shard) serve() {
 	if s.ctx.Node.Cluster != nil {
 		s.ctx.World.Loop.SpawnIn(task.Priority, "in-sync replicas", s.replication.ISRLoop)
 	}
+	if s.ctx.Node.Cluster != nil && s.ctx.IsBroker() && s.ctx.Index() == 0 {
+		s.ctx.World.Loop.Spawn("report usage", s.logDirs.UsageLoop)
+		s.ctx.World.Loop.Spawn("delete replaced replicas", s.replication.DeleteReplaced)
+	}
 }
 
 // openJournals opens each shard's journals for this run of the process, and passes each shard its

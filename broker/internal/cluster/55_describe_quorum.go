@@ -7,6 +7,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/wiretag"
 	"odradek/internal/storage/dirstate"
 )
@@ -41,6 +42,9 @@ func (m *Manager) describeQuorum(t *task.Task, q *session.Request,
 		// quorum may contact any voter.
 		response.Nodes = m.quorumNodes(t)
 		m.reserveNodeID(&body.UnknownTags, &response.UnknownTags)
+		if healing.WantsStatus(body) {
+			m.describeHealing(t, response)
+		}
 		return response
 	}
 	for _, requested := range body.Topics {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/healer"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/snapshot"
 	"odradek/controller"
@@ -14,6 +15,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/protocol/healing/ledger"
 	"odradek/internal/protocol/walltime"
 )
 
@@ -44,6 +46,8 @@ type activeController struct {
 	resigned bool
 	// sessions tracks broker heartbeats. It is nil on a standalone node.
 	sessions *controller.Sessions
+	// healer is nil on a standalone node, and until the first records are written.
+	healer *healer.Healer
 	// firstWrites has what each broker has reported.
 	firstWrites map[kafka.BrokerID]firstWritesReport
 	// balancedAt is the last offset of the image that preferLeaders most recently scanned.
@@ -99,6 +103,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 			c.recordFirstWrites(t) // no later heartbeat could repeat the count to another controller
 		}
 	}
+	if response := c.receiveUsage(t, q); response != nil {
+		return response
+	}
 	unlock, locked := c.lockFor(t, q)
 	if !locked {
 		if c.resigned {
@@ -114,7 +121,7 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 		}
 		return response
 	}
-	decision := c.decisions[q.Key()]
+	decision := withLedger(c.decisions[q.Key()])
 	q, validateOnly := withoutValidateOnly(q)
 	records, response := c.decideRequest(t, decision, caller, q)
 	if c.hasStopped() {
@@ -127,6 +134,9 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 		err = c.proposeWithin(t, records, limited)
 	} else if limited {
 		err = c.validateGrowth(t, records)
+	}
+	if _, reassigns := q.(*kmsg.AlterPartitionAssignmentsRequest); reassigns {
+		c.noteReassignments(records)
 	}
 	basis := c.image.Provenance().LastOffset
 	unlock()
@@ -219,6 +229,9 @@ func (c *activeController) view() controller.View {
 	view.WallInDoubt = !c.manager.Clock.IsTrusted()
 	view.Sessions, view.Now = c.sessions, c.manager.World.Loop.Now()
 	view.Tokens = &c.tokens
+	if c.healer != nil {
+		view.Sizes = c.healer.Sizes()
+	}
 	return view
 }
 
@@ -266,6 +279,9 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	c.image = next
 	c.shareImage() // a standalone node may have loaded the records already
 	c.watchTokens()
+	if c.healer != nil {
+		c.healer.Observe(before, c.healerView(), records)
+	}
 	return nil
 }
 
@@ -286,7 +302,16 @@ func (c *activeController) activateStandalone(t *task.Task) error {
 	if err := c.proposeBarrier(t); err != nil {
 		return err
 	}
-	return c.propose(t, controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...))
+	return c.bootstrap(t)
+}
+
+// bootstrap writes the first records of a new cluster, or those that an existing one lacks.
+func (c *activeController) bootstrap(t *task.Task) error {
+	records := controller.Bootstrap(c.image, c.manager.Node.NodeID, c.manager.firstUsers...)
+	if err := c.propose(t, records); err != nil {
+		return err
+	}
+	return c.propose(t, ledger.Bootstrap(c.image))
 }
 
 // logUnclean logs an unclean restart or recovery that the controller has decided on, before the

@@ -24,6 +24,7 @@ const (
 	isrChannel
 	forwardingChannel
 	directoriesChannel
+	usageChannel
 	channelCount
 )
 

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"odradek/broker/internal/healer"
 	"odradek/broker/internal/snapshot"
 	"odradek/controller"
 	"odradek/core/kafka"
@@ -34,6 +35,8 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 	if c.unlock(); written {
 		m.World.Trace.Event("active controller", "", int64(epoch), 0)
 		m.World.Loop.SpawnUrgent("watch over brokers", c.watchBrokers)
+		c.healer = healer.New(c.healerView(), m.World.Log, m.World.Trace)
+		m.World.Loop.Spawn("heal the cluster", c.heal)
 		for b := range c.image.Brokers() {
 			if b.ID != m.Node.NodeID {
 				c.probeBroker(b.ID) // the broker may have exited during the failover
@@ -45,14 +48,11 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 // writeFirstRecords appends the records that must precede any decision, retrying while the disk is
 // full or hung. It returns false if leadership is lost first.
 func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bool {
-	m := c.manager
 	for _, step := range []func() error{
 		func() error { return c.abortOpenTransaction(t, leads) },
 		func() error { return c.propose(t, c.beginFork()) },
 		func() error { return c.initializeVoters(t) },
-		func() error {
-			return c.propose(t, controller.Bootstrap(c.image, m.Node.NodeID, m.firstUsers...))
-		},
+		func() error { return c.bootstrap(t) },
 		func() error { return c.propose(t, controller.BootstrapCluster(c.image)) },
 		func() error { return c.proposeBarrier(t) },
 		func() error { return c.propose(t, c.beginGeneration(nil)) },

@@ -11,6 +11,7 @@ import (
 	"odradek/core/metadata/record"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // This file logs committed metadata changes for operators: broker fencing, leader and ISR
@@ -40,6 +41,9 @@ func (w changeLogger) write(before, after *image.Image, changes image.Changes) {
 		w.topic(change.Old, change.New)
 	}
 	for _, r := range changes.Configs {
+		if ledger.Has(r) {
+			continue // the healer logs its own events
+		}
 		if r.Type != record.TopicResource || after.Topic(r.Name) != nil {
 			w.configs(r, before.Config(r), after.Config(r))
 		}

@@ -14,6 +14,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
+	"odradek/internal/protocol/healing"
 	"odradek/internal/tiered/remote"
 )
 
@@ -114,7 +115,8 @@ func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 		item.SecurityProtocol = int16(l.Protocol)
 		q.Listeners = append(q.Listeners, item)
 	}
-	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1})
+	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1},
+		record.Feature{Name: healing.Feature, Max: 1})
 	if m.Node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
 	}

@@ -99,6 +99,9 @@ func (m *Manager) AddMetrics(t *task.Task, into *stats.Snapshot) {
 	} else if m.Node.Cluster != nil {
 		into.Add(0, "odradek_quorum_has_leader") // the node has not found its cluster yet
 	}
+	if c := m.leadingController(); c != nil && c.healer != nil {
+		c.healer.AddMetrics(into)
+	}
 	img, isController := m.Image, m.controller != nil
 	m.World.Beside(t, func() { into.AddCluster(img, isController) })
 }

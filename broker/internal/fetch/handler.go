@@ -25,6 +25,7 @@ type Metadata interface {
 // Replication is the part of replication.Manager that this package uses.
 type Replication interface {
 	RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64)
+	Allowance(h *partitions.Hosted, follower kafka.BrokerID) int64
 	IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool
 	ScheduleISRCheck(hosted *partitions.Hosted)
 	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,

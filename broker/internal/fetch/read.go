@@ -190,7 +190,7 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 			return
 		}
 	}
-	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
+	bytesMax := p.readLimit(e, &limits)
 	if e.offset >= upTo {
 		e.outcome.caughtUp = p.isCaughtUp(e.offset, &limits)
 		return
@@ -230,6 +230,15 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	}
 }
 
+// readLimit returns the most bytes to read for an entry, apart from a first batch.
+func (p *partition) readLimit(e *fetchEntry, limits *fetchLimits) int {
+	bytes := min(int64(e.bytesMax), limits.bytesLeft)
+	if limits.follower != kafka.NoBroker {
+		bytes = min(bytes, p.handler.replication.Allowance(p.Hosted, limits.follower))
+	}
+	return int(bytes)
+}
+
 // findAborted lists the aborted transactions that have records or a marker in the fetched range. It
 // does not wait if t is nil.
 func (p *partition) findAborted(t *task.Task, e *fetchEntry) error {
@@ -258,7 +267,7 @@ func (p *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, at
 
 // readVerified reads and verifies the records of a validated entry.
 func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
-	bytesMax := int(min(int64(e.bytesMax), limits.bytesLeft))
+	bytesMax := p.readLimit(e, &limits)
 	upTo := limits.end(p)
 	// The earlier, non-blocking read stored these offsets. Update them to match the records read now.
 	e.outcome.highWatermark, e.outcome.lastStableOffset = p.HighWatermark(), p.LastStableOffset()

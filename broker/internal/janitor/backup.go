@@ -15,6 +15,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/tiered/remote"
 )
 
@@ -178,6 +179,8 @@ func collect(view controller.View, b remote.Backup) (_ remote.Backup, secrets re
 			switch {
 			case isDefault && (e.Name == config.RemoteStorageInUse || ancestry.IsHidden(e.Name) ||
 				e.Name == config.RemoteStorageEndedTopics): // a restored cluster records its own
+			case isDefault && (e.Name == healingconfig.Pause ||
+				e.Name == healingconfig.ExcludedBrokers): // a restored cluster has other brokers
 			case isDefault && isSensitive(e.Name):
 				secrets.Configs = append(secrets.Configs, c)
 			default:

@@ -107,6 +107,9 @@ func (m *Manager) alter(t *task.Task, all []alteration, codes []kafka.ErrorCode)
 		case a.code != kafka.None || !m.partitions.Owns(a.id):
 		case h != nil:
 			codes[i] = m.moveCode(h, m.store.Dirs[a.dir])
+			if codes[i] == kafka.None {
+				m.noteManual(a.id)
+			}
 			t.Yield() // moveCode may have created a directory
 		case m.partitions.AbsentCode(a.id) == kafka.ErrKafkaStorageError:
 			codes[i] = kafka.ErrKafkaStorageError

@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
+	"odradek/broker/internal/usage"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -21,6 +22,7 @@ import (
 // Cluster sends requests to the active controller.
 type Cluster interface {
 	AssignReplicasToDirs(t *task.Task, q *kmsg.AssignReplicasToDirsRequest) kafka.ErrorCode
+	ReportUsage(t *task.Task, report *usage.Report)
 }
 
 // Manager tracks the moves and directory assignments of the partitions that a shard owns.
@@ -36,9 +38,12 @@ type Manager struct {
 	Tiers func(*partitions.Hosted) *dirstate.Tiers
 
 	// moves has at most one entry for each partition. moving is set while moveLoop runs.
-	moves    opaque.Map[kafka.TopicPartition, *move]
-	moving   bool
-	throttle throttle
+	moves  opaque.Map[kafka.TopicPartition, *move]
+	moving bool
+	// throttle applies to all moves, and healingThrottle also to those of the healer.
+	throttle, healingThrottle throttle
+	// manual has the replicas that an operator has moved, until the healer has pinned them.
+	manual opaque.Map[kafka.TopicPartition, struct{}]
 	// preferred has the requested directories of replicas that do not exist yet.
 	preferred map[namedPartition]*storage.Dir
 	// unreported holds the replicas whose directory in the metadata may be outdated. reporting is set
@@ -59,6 +64,7 @@ func New(ctx *shard.Context, store *storage.Store, table *partitions.Table, c Cl
 	m := &Manager{Context: ctx, store: store, partitions: table, cluster: c, conditions: conditions,
 		moves:      order.NewMap[kafka.TopicPartition, *move](kafka.TopicPartition.Compare),
 		unreported: order.NewMap[kafka.TopicPartition, struct{}](kafka.TopicPartition.Compare),
+		manual:     order.NewMap[kafka.TopicPartition, struct{}](kafka.TopicPartition.Compare),
 		preferred:  map[namedPartition]*storage.Dir{}}
 	m.shards = shard.Register(ctx, m)
 	store.Prefer = func(topic string, p kafka.Partition) *storage.Dir {

@@ -35,6 +35,10 @@ type move struct {
 	hosted  *partitions.Hosted
 	target  *storage.Dir
 	running bool
+	// healing is set if the healer has requested the move. size is then that of the log when the move
+	// was last throttled, less the appended bytes that have not been deducted from a step yet.
+	healing bool
+	size    int64
 }
 
 // requestMove starts moving a replica to target and cancels any other move of that replica. If the

@@ -25,6 +25,13 @@ func (m *Manager) Resume() {
 			}
 		}
 	}
+	if len(m.store.Dirs) > 1 {
+		m.World.Loop.Spawn("resume the healer's moves", func(t *task.Task) {
+			m.partitions.BeginChange(t)
+			defer m.partitions.EndChange()
+			m.FollowLedger()
+		})
+	}
 }
 
 // resume requests a move, and reports whether this shard has the log that was being copied.

@@ -3,6 +3,7 @@ package logdirs
 import (
 	"time"
 
+	"odradek/broker/internal/healer"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
@@ -12,7 +13,7 @@ import (
 // rates can be multiplied by time.Second without overflowing an int64.
 const unthrottled = 1 << 33
 
-// throttle limits the rate of all moves of a node. Only shard 0's instance is used.
+// throttle limits the rate of moves. For the limit of the whole node, shard 0's instance is used.
 type throttle struct {
 	// debt is the number of bytes that the moves had copied in excess of the rate limit at time
 	// paidAt.
@@ -43,10 +44,23 @@ func (m *Manager) pace(t *task.Task, mv *move, bytes int64) error {
 				wait = first.throttle.charge(bytes, t.Now(), rate)
 			})
 		}
+		if mv.healing {
+			wait = max(wait, m.chargeHealing(mv, bytes))
+		}
 		if m.World.Trace.Sometimes("a move is throttled", wait > 0); wait == 0 {
 			break
 		}
 		t.Sleep(wait)
 	}
 	return m.abortReason(mv)
+}
+
+// chargeHealing is throttle.charge for the healer's rate, which exempts appended bytes. The healer
+// runs one move per broker, so the shards need not share a throttle.
+func (m *Manager) chargeHealing(mv *move, bytes int64) time.Duration {
+	size := mv.hosted.Log.SizeBytes()
+	exempt := min(max(size-mv.size, 0), bytes)
+	mv.size = min(mv.size+exempt, size)
+	rate := min(healer.SettingsOf(m.View(m.Image)).BytesPerSecond, unthrottled)
+	return m.healingThrottle.charge(bytes-exempt, m.World.Loop.Now(), rate)
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // Dialer is the part of dial.Dialer that this package uses.
@@ -62,7 +63,11 @@ type Manager struct {
 	mayLag []*partition
 	// followerThrottle and leaderThrottle are the follower and leader replication throttles.
 	followerThrottle, leaderThrottle throttle
-	repairs                          repairs
+	// healingMoves are those of the ledger, and moveThrottles has the ones that this broker leads.
+	healingMoves  []ledger.Move
+	moveThrottles map[kafka.TopicPartition]*moveThrottle
+
+	repairs repairs
 	// verifications limits the concurrent verifications of a leader's log. It is separate from
 	// repairs, because a verification may wait for a leader's repair.
 	verifications slots

@@ -37,13 +37,19 @@ func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string) {
 				return err
 			})
 		})
-		if done && !covered {
-			m.World.Log.Warn("keeping a reassigned replica with records that the leader lacks",
-				append(attrs, "remedy", storage.StrayRemedy)...)
-		} else if done {
-			if err := dir.RemoveStray(t, stray); errors.Is(err, env.ErrIO) {
-				dir.Fail(err)
-			}
+		if done {
+			m.discardIfCovered(t, dir, stray, covered, attrs)
 		}
 	})
+}
+
+// discardIfCovered deletes a stray if the leader has its records, and otherwise logs that it stays.
+func (m *Manager) discardIfCovered(t *task.Task, dir *storage.Dir, stray string, covered bool,
+	attrs []any) {
+	if !covered {
+		m.World.Log.Warn("keeping a reassigned replica with records that the leader lacks",
+			append(attrs, "remedy", storage.StrayRemedy)...)
+	} else if err := dir.RemoveStray(t, stray); errors.Is(err, env.ErrIO) {
+		dir.Fail(err)
+	}
 }

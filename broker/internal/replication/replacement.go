@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/broker/internal/salvage"
+	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
 )
@@ -13,11 +14,12 @@ import (
 // A replica discards committed records only after it has read the same offsets from the leader,
 // which verifies them as it responds. A leader with a corrupt log thereby detects the corruption,
 // and repairs it from the waiting replica. Records that the leader does not have are set aside
-// rather than discarded. These rules apply in three cases:
+// rather than discarded. These rules apply in four cases:
 //
 //	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
 //	repair_replicate.go   a replica cannot be repaired in place
 //	reassigned.go         a reassignment removes a replica and adds none
+//	replaced.go           a replica was reassigned while its node was down
 
 // extent is the part of a local log that must not be lost.
 type extent struct {
@@ -57,6 +59,8 @@ type replacement struct {
 	first kafka.Offset
 	// blockedAt is where the leader's log could not be read in the last attempt.
 	blockedAt kafka.Offset
+	// pace, if set, is called with the size of each response.
+	pace func(t *task.Task, bytes int)
 }
 
 // probe checks that the leader can read the offset at which the last attempt failed, so that a
@@ -100,12 +104,22 @@ func (r *replacement) verify(t *task.Task, leader repairSource, local extent, li
 			break // the leader may return only committed records
 		}
 		offset = batches[len(batches)-1].NextOffset()
+		if r.pace != nil {
+			r.pace(t, sizeOf(batches))
+		}
 	}
 	if local.unknown || local.committed <= start {
 		return !local.unknown, nil
 	}
 	epoch, end, err := leader.epochEnd(t, local.epoch)
 	return epoch == local.epoch && min(end, offset) >= local.committed, err
+}
+
+func sizeOf(batches []batch.Batch) (bytes int) {
+	for _, b := range batches {
+		bytes += len(b)
+	}
+	return bytes
 }
 
 var (

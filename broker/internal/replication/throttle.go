@@ -86,14 +86,20 @@ func (p *partition) recordReceived(bytes int64) {
 	}
 }
 
-// IsThrottled reports whether the leader throttle currently withholds records from a follower.
+// IsThrottled reports whether the leader currently withholds records from a follower.
 func (m *Manager) IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool {
+	if m.Allowance(h, follower) == 0 {
+		return true
+	}
 	return m.isLeaderThrottled(h, follower) && !m.leaderThrottle.allows(m.World.Loop.Now())
 }
 
 // RecordSent counts the bytes sent to a follower.
 func (m *Manager) RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64) {
 	h.SentTo(follower, bytes)
+	if th := m.moveThrottleOf(h, follower); th != nil {
+		th.consume(bytes)
+	}
 	if bytes > 0 && m.isLeaderThrottled(h, follower) {
 		m.leaderThrottle.consume(bytes)
 	}

@@ -49,3 +49,23 @@ func TestLeaderThrottleSelectsReplicas(t *testing.T) {
 		}
 	}
 }
+
+// A move takes as long as its backlog needs at the rate, however fast the partition grows.
+func TestMoveThrottleExemptsNewRecords(t *testing.T) {
+	const rate, backlog, step = 1000, 20_000, 100 * time.Millisecond
+	for _, growth := range []int64{0, 50, 5000} {
+		th := moveThrottle{size: -1, bucket: throttle{perSecond: rate}}
+		size, sent, now := int64(backlog), int64(0), kafka.Instant(0)
+		th.allowance(now, size)
+		for sent < size && now.Since(0) < time.Minute {
+			now = now.Plus(step)
+			size += growth
+			bytes := min(th.allowance(now, size), size-sent)
+			th.consume(bytes)
+			sent += bytes
+		}
+		if took := now.Since(0); took != backlog/rate*time.Second {
+			t.Errorf("with %d new bytes per step, the move took %v", growth, took)
+		}
+	}
+}

@@ -1,6 +1,8 @@
 package shard
 
 import (
+	"math"
+
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 )
@@ -25,3 +27,13 @@ func FootprintOf(img *image.Image, node kafka.BrokerID) Footprint {
 
 // Total returns the sum of the parts.
 func (f Footprint) Total() int64 { return f[0] + f[1] + f[2] }
+
+// ReplicasWithin returns how many replicas a node can host with a limit for its footprint. It
+// returns 0 only for a limit of 0, which stands for none.
+func ReplicasWithin(img *image.Image, limit int64) int {
+	if limit == 0 {
+		return 0
+	}
+	spare := limit - FootprintOf(img, kafka.NoBroker).Total()
+	return int(min(max(spare/replicaBytes, 1), math.MaxInt32))
+}

@@ -146,6 +146,7 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 				"remedy", StrayRemedy)
 		} else if dir != "" {
 			aside = append(aside, d.PathOf(dir))
+			d.store.unassigned = append(d.store.unassigned, Stray{d, dir, known.Partition})
 		}
 	}
 	found.ForgetLogs(stays)

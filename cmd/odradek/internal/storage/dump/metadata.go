@@ -7,8 +7,10 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // fieldsOf formats a metadata or control record as {Name:orders TopicID:...}. It hides the value of
@@ -23,7 +25,8 @@ func fieldsOf(entry any) string {
 		if !known {
 			definition, known = config.Dynamic(c.Name)
 		}
-		if !known || definition.Type == config.Password {
+		inLedger := ledger.Has(image.Resource{Type: c.ResourceType, Name: c.ResourceName})
+		if !inLedger && (!known || definition.Type == config.Password) {
 			hidden := *c
 			hidden.Value = new("[hidden]")
 			entry = hidden

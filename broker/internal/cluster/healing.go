@@ -1,0 +1,135 @@
+package cluster
+
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/broker/internal/healer"
+	"odradek/broker/internal/shard"
+	"odradek/broker/internal/usage"
+	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/record"
+	"odradek/core/task"
+	"odradek/internal/protocol/healing"
+)
+
+// recordsPerPlanned weighs a partition of a plan for shard.Context.Compute.
+const recordsPerPlanned = 20
+
+// heal drives the healer until the controller resigns.
+func (c *activeController) heal(t *task.Task) {
+	m := c.manager
+	for !m.Stopping && c.lock(t) {
+		records := c.healer.Step(c.view(), m.otherVoters())
+		err := c.propose(t, records)
+		offset := c.image.Provenance().LastOffset
+		c.unlock()
+		if err == nil && len(records) > 0 {
+			c.awaitCommitted(t, offset) // lock notices a loss of leadership
+		}
+		c.replan(t)
+		t.Sleep(c.healer.Wait())
+	}
+}
+
+// replan computes a new plan if one is due.
+func (c *activeController) replan(t *task.Task) {
+	m, img := c.manager, c.image
+	job := c.healer.NextJob(img, func(id kafka.BrokerID) int {
+		return shard.ReplicasWithin(img, m.memoryLimitOf(img, id))
+	})
+	if job != nil {
+		m.Compute(t, recordsPerPlanned*img.PartitionCount(), job.Run)
+		c.healer.Adopt(job, t.Now())
+	}
+}
+
+func (m *Manager) otherVoters() (voters []healer.Voter) {
+	for _, f := range m.quorum.Followers() {
+		if !f.Observer {
+			voters = append(voters, healer.Voter{ID: f.Voter.ID, Heard: f.Heard})
+		}
+	}
+	return voters
+}
+
+// healerView is like view, but does not need the lock.
+func (c *activeController) healerView() controller.View {
+	view := c.manager.View(c.image)
+	view.Sessions = c.sessions
+	view.Now = c.manager.World.Loop.Now()
+	return view
+}
+
+// withLedger makes a decision keep the healer's ledger up to date.
+func withLedger(decision controller.Decision) controller.Decision {
+	decide := decision.Decide
+	decision.Decide = func(v controller.View, caller *kafka.Caller, q kmsg.Request) (
+		[]record.Record, kmsg.Response) {
+		records, response := decide(v, caller, q)
+		if v.Sessions != nil { // a standalone node has no choice of brokers to record
+			records = healer.Amend(v.Image, q, response, records)
+		}
+		return records, response
+	}
+	return decision
+}
+
+// noteReassignments informs the healer of a client's decision.
+func (c *activeController) noteReassignments(records []record.Record) {
+	if c.healer != nil && len(records) > 0 {
+		c.healer.OperatorActed(c.manager.World.Loop.Now())
+	}
+}
+
+// ReportUsage sends this broker's report to the active controller, if that has a healer. It runs on
+// shard 0. The next report replaces a lost one.
+func (m *Manager) ReportUsage(t *task.Task, report *usage.Report) {
+	if healer.LacksFeature(m.metadataLoader.image, m.quorum.Leader()) {
+		return
+	}
+	q := kmsg.NewPtrAssignReplicasToDirsRequest()
+	q.BrokerID = int32(m.Node.NodeID)
+	q.BrokerEpoch = int64(m.registered)
+	m.Compute(t, len(report.Replicas), func() { report.Write(q) })
+	m.callController(t, usageChannel, q, t.Now().Plus(assignmentTimeout))
+}
+
+// receiveUsage handles a request that carries a usage report, and returns nil for any other. A
+// report changes no metadata, so it bypasses the controller's queue.
+func (c *activeController) receiveUsage(t *task.Task, request kmsg.Request) kmsg.Response {
+	q, ok := request.(*kmsg.AssignReplicasToDirsRequest)
+	if !ok || c.healer == nil || len(q.Directories) > 0 {
+		return nil
+	}
+	entries, present := usage.Entries(q)
+	if !present {
+		return nil
+	}
+	var report *usage.Report
+	c.manager.Compute(t, entries, func() { report = usage.Read(q) })
+	b := c.image.Broker(kafka.BrokerID(q.BrokerID))
+	switch {
+	case b == nil || b.Epoch != kafka.BrokerEpoch(q.BrokerEpoch):
+		return controller.Refuse(q, kafka.ErrStaleBrokerEpoch)
+	case report == nil:
+		return controller.Refuse(q, kafka.ErrInvalidRequest)
+	}
+	c.healer.Receive(t.Now(), b, report)
+	return q.ResponseKind()
+}
+
+// describeHealing adds the healer's status to a response of the quorum leader.
+func (m *Manager) describeHealing(t *task.Task, response *kmsg.DescribeQuorumResponse) {
+	var status *healing.Status
+	m.shards.On(t, 0, "describe healing", func(_ *task.Task, first *Manager) {
+		if c := first.leadingController(); c != nil && c.healer != nil {
+			status = c.healer.Status(c.healerView())
+		} else if first.quorum != nil && first.quorum.Leads() {
+			status = healer.StartingStatus(first.View(first.metadataLoader.image))
+		}
+	})
+	if status != nil {
+		status.Write(response)
+	}
+}

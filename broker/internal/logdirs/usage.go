@@ -1,0 +1,88 @@
+package logdirs
+
+import (
+	"time"
+
+	"odradek/broker/internal/healer"
+	"odradek/broker/internal/usage"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/internal/protocol/healing/healingconfig"
+)
+
+// UsageLoop reports the broker's sizes to the healer, at each interval and to each new controller.
+// It runs on shard 0.
+func (m *Manager) UsageLoop(t *task.Task) {
+	var reportedAt kafka.Instant
+	reportedIn := kafka.NoLeaderEpoch
+	for !m.Stopping {
+		settings := healer.SettingsOf(m.View(m.Image))
+		epoch := m.Image.Provenance().LeaderEpoch
+		isDue := epoch != reportedIn || t.Now().Since(reportedAt) >= settings.Interval
+		if isDue && settings.Mode != healingconfig.Off {
+			reportedAt, reportedIn = t.Now(), epoch
+			m.reportUsage(t)
+		}
+		t.Sleep(min(settings.Interval, time.Second))
+	}
+}
+
+func (m *Manager) reportUsage(t *task.Task) {
+	parts := make([]usage.Report, m.World.Shards.Count())
+	for shard := range parts {
+		if m.store.IsShardBlocked(shard) {
+			return // its replicas would appear empty
+		}
+	}
+	report := &usage.Report{Dirs: m.describeSpace()}
+	m.shards.OnAll(t, "report usage", func(t *task.Task, owner *Manager) {
+		part := &parts[owner.Index()]
+		part.Dirs = report.Dirs
+		owner.addReplicas(t, part)
+	})
+	for i := range parts {
+		report.Replicas = append(report.Replicas, parts[i].Replicas...)
+		report.Manual = append(report.Manual, parts[i].Manual...)
+	}
+	if !m.Stopping {
+		m.cluster.ReportUsage(t, report)
+	}
+}
+
+func (m *Manager) describeSpace() (dirs []usage.Dir) {
+	for _, d := range m.store.Dirs {
+		if d.Failed() != nil {
+			continue
+		}
+		dir := usage.Dir{ID: d.ID, Path: d.Path}
+		if !d.IsStalled() { // Space could hang
+			free, total := d.Disk.Space()
+			dir.TotalBytes = min(max(total, 0), usage.BytesMax)
+			dir.UsedBytes = min(max(total-free, 0), dir.TotalBytes)
+		}
+		dirs = append(dirs, dir)
+	}
+	return dirs
+}
+
+// addReplicas adds the shard's replicas to a report that has the directories.
+func (m *Manager) addReplicas(t *task.Task, report *usage.Report) {
+	for _, h := range m.partitions.All() {
+		t.Pace(1)
+		dir := report.IndexOf(h.Dir.ID)
+		if h.Retired || dir < 0 {
+			continue
+		}
+		entry := usage.Replica{Partition: h.Partition, Dir: int32(dir), Bytes: h.Log.SizeBytes()}
+		if mv, found := m.moves.Get(h.Partition); found && mv.hosted == h {
+			entry.FutureBytes, _ = mv.Progress()
+		}
+		if entry.Bytes > 0 {
+			report.Replicas = append(report.Replicas, entry)
+		}
+	}
+	m.dropPinned()
+	for id := range m.manual.Entries() {
+		report.Manual = append(report.Manual, id)
+	}
+}
