@@ -185,7 +185,7 @@ seeds: binary
 	for n in 1 2; do \
 		bin/odradek sim run --seeds 1-40 --workload disks --json >> bin/seeds-$$n.jsonl || exit 1; done
 	for n in 1 2; do for part in "1-15 requests" "1-10 races" "1-3 io-errors" "1-10 lost-writes" \
-		"1-20 tiered" "1-4 crash-images"; do set -- $$part; \
+		"1-20 tiered" "1-4 crash-images" "1-20 healing"; do set -- $$part; \
 		bin/odradek sim run --seeds $$1 --workload $$2 --json >> bin/seeds-$$n.jsonl || exit 1; done; done
 	$(compare-seeds)
 	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions -timeout 20m

@@ -72,8 +72,8 @@ type Node struct {
 	// client is set by AddClient. No fault crashes such a node.
 	client   bool
 	starting bool
-	// staysDown is set if the last process exited under KeepDown. It suppresses a restart that is
-	// still scheduled from an earlier exit.
+	// staysDown is set if the last process exited under KeepDown, and by HoldDown. It suppresses a
+	// start that is still scheduled.
 	staysDown bool
 	// failsStart is set by FailNextStart. The next startup may then get a disk error even after faults
 	// have ended; the fault plan decides.
@@ -175,7 +175,16 @@ func (n *Node) LastWord() error { return n.haltReason }
 // KeepDown disables automatic restarts.
 func (n *Node) KeepDown() { n.restarts = false }
 
-// ComeBack undoes KeepDown, and starts the node if it is down.
+// HoldDown is like KeepDown, but also cancels a start that is already scheduled, even the first.
+func (n *Node) HoldDown() {
+	n.restarts = false
+	n.staysDown = true
+	if n.incarnations == 0 {
+		n.disturbances().Set(disturbance.Node(n.index), disturbance.Down, nil, true)
+	}
+}
+
+// ComeBack undoes KeepDown and HoldDown, and starts the node if it is down.
 func (n *Node) ComeBack() {
 	n.restarts = true
 	n.Start()

@@ -37,6 +37,8 @@ func runs() (all []sim.Config) {
 		switch workload {
 		case campaign.Mixed, campaign.Replication, campaign.Failover:
 			c.Nodes = 3
+		case campaign.Healing:
+			c.Nodes = 5
 		}
 		all = append(all, c)
 	}

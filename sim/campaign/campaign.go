@@ -57,6 +57,7 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 	s.SetNodes(c.Nodes)
 	s.ApplyVariant()
 	s.DrawTraits()
+	s.DrawHealer()
 	s.DrawTiering()
 	groupfuzz.Draw(s)
 	txn.Draw(s)
@@ -112,6 +113,16 @@ func NodesOf(seed uint64) int {
 		return 3
 	}
 	return 5
+}
+
+// NodesFor is like NodesOf, but gives the workload Healing four to nine brokers.
+func NodesFor(workload string, seed uint64) int {
+	if workload != Healing {
+		return NodesOf(seed)
+	}
+	draw := chance.New(seed, "nodes")
+	counts := []int{4, 4, 4, 5, 5, 5, 6, 6, 6, 7, 8, 9}
+	return counts[draw.Below(uint64(len(counts)))]
 }
 
 // MustHappen returns the coverage sites that a campaign must hit, named as in sim.Report.Sites.

@@ -32,6 +32,7 @@
 //	modelcheck, quotas, security  clients that check each response as it arrives
 //	scenarios, corruption         scripted failures
 //	lostwrites                    a disk that loses and misdirects writes
+//	healing                       lost, new and full brokers, and the controller's own moves
 //	tiered                        the bucket of tiered storage, against the replicas
 //	timeliness, truncation        deadlines on idle brokers; log truncation under disk faults
 //	cleanup                       everything that should expire or be deleted eventually is

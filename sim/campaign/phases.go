@@ -29,6 +29,10 @@ func (r *Run) execute() *Result {
 		return r.conclude()
 	}
 	r.setup()
+	if r.healing != nil {
+		r.runHealing()
+		return r.conclude()
+	}
 	if !r.harness.Healed {
 		r.injectFaults()
 	}
@@ -46,6 +50,21 @@ func (r *Run) execute() *Result {
 	r.eachWorkload(harness.Workload.Stop)
 	r.runFinalChecks()
 	return r.conclude()
+}
+
+// runHealing runs the phases of the workload Healing. It has no directed scenarios, because they
+// expect replicas to stay where they are.
+func (r *Run) runHealing() {
+	h := r.harness
+	if !h.Healed {
+		r.healing.RunIncidents()
+		h.Heal()
+	}
+	r.healing.Recover()
+	r.drainClients()
+	inspection.CompareReplicas(h, r.checker)
+	r.scanner.Scan()
+	r.eachWorkload(harness.Workload.Stop)
 }
 
 // play runs a scenario that injects faults of the given kinds, unless one of them is disabled.

@@ -16,6 +16,7 @@ import (
 	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/groupfuzz"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/healing"
 	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/lostwrites"
 	"odradek/sim/campaign/internal/modelcheck"
@@ -49,7 +50,8 @@ type Run struct {
 	lostWrite *lostwrites.Workload
 	// checker is nil for a single node.
 	checker *invariants.Checker
-	// follower, tiered and stateLimit are nil in most runs.
+	// These are nil in most runs.
+	healing    *healing.Workload
 	stateLimit *scenarios.StateLimit
 	follower   *truncation.Follower
 	tiered     *tiered.Workload
@@ -120,6 +122,7 @@ func (r *Run) addClients() {
 	r.disks = disks.Add(h)
 	r.workloads = append(r.workloads, r.disks)
 	r.tiered = tiered.Add(h)
+	r.healing = healing.Add(h)
 }
 
 func (r *Run) verifyWorkloads(t *task.Task, op *chance.Stream, a *harness.Actor) {

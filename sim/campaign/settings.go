@@ -19,7 +19,7 @@ func CheckSettings(c sim.Config) error {
 
 // nodeCount returns the number of brokers in a run.
 func nodeCount(c sim.Config) int {
-	if c.Workload == LostWrites && c.Nodes != 1 {
+	if c.Workload == Healing || (c.Workload == LostWrites && c.Nodes != 1) {
 		return max(3, c.Nodes)
 	}
 	return max(1, c.Nodes)

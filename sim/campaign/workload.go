@@ -37,6 +37,9 @@ const (
 	// Tiered runs the clients of Mixed, Transactions, Queues, Disks or Replication on tiered topics,
 	// with an object store that fails.
 	Tiered = shape.Tiered
+	// Healing loses, adds and fills brokers and disks, and checks the controller's own moves. It uses
+	// at least three brokers.
+	Healing = shape.Healing
 	// CrashImages is a run of Mixed, Transactions, Disks, Replication or Tiered that spends most of
 	// its time on recovering crash images.
 	CrashImages = "crash-images"
@@ -45,5 +48,5 @@ const (
 // Workloads returns the names of all workloads.
 func Workloads() []string {
 	return []string{Mixed, Transactions, Model, Replication, Failover, Queues, Disks, IOErrors, Races,
-		Requests, LostWrites, Tiered, CrashImages}
+		Requests, LostWrites, Tiered, CrashImages, Healing}
 }

@@ -63,6 +63,8 @@ type Disk struct {
 	// simulate a full disk.
 	used     int64
 	squeezed int64
+	// foreign counts the pages of used that Occupy has taken.
+	foreign int64
 	// reserveRestoredAt is when the reserve last became available again.
 	reserveRestoredAt kafka.Instant
 	// descriptors is created on first use.
@@ -137,6 +139,20 @@ func (d *Disk) fitsOutsideReserve(pages int) bool {
 // free returns the free bytes, excluding the reserve.
 func (d *Disk) free() int64 {
 	return max(0, d.config.Total-d.squeezed-d.used*pageSize-d.config.Aside)
+}
+
+// Space returns the free bytes, excluding the reserve, and the capacity.
+func (d *Disk) Space() (free, total int64) { return d.free(), d.config.Total }
+
+// Resize sets the capacity in bytes.
+func (d *Disk) Resize(total int64) { d.config.Total = total }
+
+// Occupy resizes the files of other programs, so that the given number of bytes is in use now.
+// That includes the reserve. Unlike Squeeze it is not a fault, and outlasts Heal.
+func (d *Disk) Occupy(bytes int64) {
+	d.used -= d.foreign
+	d.foreign = max(0, (bytes-d.config.Aside)/pageSize-d.used)
+	d.used += d.foreign
 }
 
 // Full reports whether the disk is out of inodes or has little free space beyond the reserve.

@@ -302,7 +302,7 @@ func (m *Mount) Buffer(size int) []byte {
 }
 
 // Space returns the free and total bytes.
-func (m *Mount) Space() (free, total int64) { return m.disk.free(), m.disk.config.Total }
+func (m *Mount) Space() (free, total int64) { return m.disk.Space() }
 
 // Full reports whether the disk is out of inodes or has little free space beyond the reserve.
 func (m *Mount) Full() bool { return m.disk.Full() }

@@ -19,6 +19,8 @@ func DefaultTargets() (all []Target) {
 			sizes = []int{3, 5}
 		case campaign.Failover, campaign.LostWrites:
 			sizes = []int{3}
+		case campaign.Healing:
+			sizes = []int{5}
 		case campaign.Model:
 			sizes = []int{1}
 		}

@@ -45,7 +45,8 @@ func main() {
 // run executes the run exactly as `odradek sim run` does, or as `odradek sim explore` does.
 func run(r seedrun.Request) seedrun.Result {
 	config := r.Config()
-	config.Nodes, config.Rules = cmp.Or(r.Nodes, campaign.NodesOf(r.Seed)), r.Rules
+	config.Nodes = cmp.Or(r.Nodes, campaign.NodesFor(r.Workload, r.Seed))
+	config.Rules = r.Rules
 	if r.Observe {
 		o := explore.Run(config)
 		return seedrun.Result{Seed: r.Seed, Verdict: o.Verdict, Observed: &o}

@@ -47,7 +47,7 @@ func (s *selection) register(command *cobra.Command) {
 	flags.BoolVar(&s.unsafe, "unsafe", false,
 		"accept a --set under which a correct broker may fail the checks")
 	flags.IntVar(&s.nodes, "nodes", 0,
-		"simulate `N` brokers (default: 1, 3 or 5, depending on the seed)")
+		"simulate `N` brokers (default: 1, 3 or 5, depending on the seed; 4 to 9 for healing)")
 	flags.StringVar(&s.workload, "workload", campaign.Mixed,
 		"workload `NAME`: "+strings.Join(campaign.Workloads(), ", "))
 }
@@ -161,13 +161,13 @@ func (s *selection) nodesOf(seed uint64) int {
 	if s.nodes > 0 {
 		return s.nodes
 	}
-	return max(s.nodesMin(), campaign.NodesOf(seed))
+	return max(s.nodesMin(), campaign.NodesFor(s.workload, seed))
 }
 
 // nodesMin returns the smallest number of brokers that any seed gets.
 func (s *selection) nodesMin() int {
 	switch s.workload {
-	case campaign.Replication, campaign.Failover, campaign.LostWrites:
+	case campaign.Replication, campaign.Failover, campaign.LostWrites, campaign.Healing:
 		return cmp.Or(s.nodes, 3)
 	}
 	return cmp.Or(s.nodes, 1)

@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // controllerActor is the actor of every metadata change.
@@ -54,6 +55,10 @@ func (o *Observer) sampleMetadata(next *image.Image) {
 		kind, text := o.describeChange(old, p)
 		if text == "" {
 			continue
+		}
+		if m, ok := ledger.MoveOf(next, id); ok && m.IsRunning(next) && !m.IsRunning(before) {
+			o.tell(KindISR, controllerActor, "starts to move %s from %s to %s: %s",
+				partitionName(topic, id.Partition), o.name(m.Source), o.name(m.Target), m.Detail)
 		}
 		format := text + " (" + o.describeISR(p) + ")"
 		i := slices.IndexFunc(changes, func(c change) bool { return c.format == format })

@@ -167,7 +167,7 @@ func (a *admin) create(t *task.Task, op *chance.Stream, topic *history.Topic) {
 	request.TimeoutMillis = rpc.AdminTimeoutMillis
 	one := kmsg.NewCreateTopicsRequestTopic()
 	one.Topic, one.NumPartitions, one.ReplicationFactor = topic.Name, topic.Partitions,
-		int16(a.Run.Shape.Nodes)
+		a.Run.Shape.ReplicationFactor()
 	for _, s := range topic.Settings {
 		config := kmsg.NewCreateTopicsRequestTopicConfig()
 		config.Name, config.Value = s.Name, kmsg.StringPtr(s.Value)

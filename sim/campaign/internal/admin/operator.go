@@ -44,6 +44,8 @@ const (
 func (a *admin) operate(t *task.Task, op *chance.Stream) {
 	several := a.Run.Shape.Nodes > 1
 	switch kind := op.Below(4); {
+	case a.Run.Shape.Workload == shape.Healing: // its own operator must know all reassignments
+		a.electLeader(t, op)
 	// Leave the voter set unchanged in runs that move a controller to another port; see
 	// scenarios/controller_port.go.
 	case kind == 0 && a.Run.Shape.Traits.MovesController:

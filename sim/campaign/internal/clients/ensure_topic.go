@@ -18,7 +18,8 @@ func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, 
 	q.SetVersion(7)
 	q.TimeoutMillis = rpc.AdminTimeoutMillis
 	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = name, partitions, int16(a.Run.Shape.Nodes)
+	one.Topic, one.NumPartitions = name, partitions
+	one.ReplicationFactor = a.Run.Shape.ReplicationFactor()
 	for _, entry := range [][2]string{{"cleanup.policy", policy}, {"retention.ms", "-1"},
 		{"retention.bytes", "-1"}, {"max.message.bytes", "1048588"}, {"segment.ms", "300"},
 		{"min.cleanable.dirty.ratio", "0.0"}, {"delete.retention.ms", shape.Forever},

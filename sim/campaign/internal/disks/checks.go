@@ -50,7 +50,7 @@ func (r replica) copies() []sim.LogDir {
 	if found := n.Copies(r.name()); len(found) > 0 || topic == nil {
 		return found
 	}
-	holds := func(d sim.LogDir) bool { return hasID(d, topic.Partition(r.index).Directory(n.ID)) }
+	holds := func(d sim.LogDir) bool { return HasID(d, topic.Partition(r.index).Directory(n.ID)) }
 	for _, shard := range n.Shards() {
 		if path, ok := shard.LogDirOf(kafka.TopicPartition{Topic: topic.ID, Partition: r.index}); ok {
 			holds = func(d sim.LogDir) bool { return d.Path == path }
@@ -115,7 +115,7 @@ func misplaced(n *harness.Node) harness.Blocker {
 			return harness.Blockerf(ruleOneCopy, "%s has %s in [%s]", n.Name(), r.name(), pathsOf(copies))
 		case !serves(n, r):
 			return harness.Blockerf(ruleIsolation, "%s does not serve %s", n.Name(), r.name())
-		case !hasID(copies[0], r.Directory(n.ID)):
+		case !HasID(copies[0], r.Directory(n.ID)):
 			return harness.Blockerf(ruleAssignment, "%s has %s in %s, but replicas %v are assigned to %x",
 				n.Name(), r.name(), copies[0].Path, r.Replicas, r.Directories)
 		}
@@ -123,7 +123,8 @@ func misplaced(n *harness.Node) harness.Blocker {
 	return harness.Blocker{}
 }
 
-func hasID(dir sim.LogDir, id record.UUID) bool {
+// HasID reports whether a directory is formatted with an ID.
+func HasID(dir sim.LogDir, id record.UUID) bool {
 	text, _ := dir.Disk.Contents("meta.properties")
 	return bytes.Contains(text, []byte("directory.id="+base64.RawURLEncoding.EncodeToString(id[:])))
 }

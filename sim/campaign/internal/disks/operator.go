@@ -95,7 +95,7 @@ func (o operator) rearrange(n *harness.Node, op *chance.Stream) {
 			dirs = slices.Insert(dirs, int(op.Below(uint64(len(dirs)+1))), newDisk(n))
 		}
 		setLogDirs(n, dirs)
-		restart(n, shape.Kill)
+		Restart(n, shape.Kill)
 	})
 }
 
@@ -126,7 +126,7 @@ func (o operator) move(t *task.Task, n *harness.Node, op *chance.Stream) {
 		o.breakDisk(n, oneOf(op, append(n.Copies(one.name()), to)), op)
 	case 6:
 		if o.Run.World.Plan().On(fault.NodePowerLoss) {
-			o.after(op.Tail(moveTime), func() { restart(n, shape.PowerLoss) })
+			o.after(op.Tail(moveTime), func() { Restart(n, shape.PowerLoss) })
 		}
 	}
 }

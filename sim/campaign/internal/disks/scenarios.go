@@ -234,7 +234,7 @@ func (s *scenario) restartWith(change func()) {
 		return
 	}
 	n.KeepDown()
-	restart(n, oneOf(&s.draw, []shape.Shutdown{shape.CleanShutdown, shape.Kill, shape.PowerLoss}))
+	Restart(n, oneOf(&s.draw, []shape.Shutdown{shape.CleanShutdown, shape.Kill, shape.PowerLoss}))
 	n.AwaitDown()
 	change()
 	s.run.World.RunAt(s.run.World.Now(), n.ComeBack)

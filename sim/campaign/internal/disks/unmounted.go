@@ -115,7 +115,7 @@ func (w *Workload) Start() {
 						empty = initialized(n, empty)
 					}
 					r.WithFaults(func() { w.unmount(n, dir, empty) }, fault.DiskBitRot)
-					restart(n, shape.Kill)
+					Restart(n, shape.Kill)
 				}
 			}
 			later()
@@ -159,7 +159,7 @@ func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end k
 		recreated = recreated || on == n && kind == "fetched again" && subject == o.Topic.Name
 	})
 	s.unmount(n, s.target, initialized(n, n.AddDisk(s.target.Path)))
-	restart(n, shape.Kill)
+	Restart(n, shape.Kill)
 	w.RunWhile(w.Now().Plus(reactionTime), func() bool { return !recreated })
 	leader.KeepDown()
 	leader.Kill()
@@ -194,7 +194,7 @@ func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end k
 // killAndAwait restarts the node without losing its page cache.
 func (s *scenario) killAndAwait() {
 	n, before := s.node, s.node.Incarnations()
-	restart(n, shape.Kill)
+	Restart(n, shape.Kill)
 	s.run.Await("the broker serves again", harness.StepTimeout,
 		func() bool { return n.Incarnations() > before && len(n.Shards()) > 0 })
 }

@@ -57,20 +57,13 @@ func Add(r *harness.Run) *Workload {
 		return w
 	}
 	for _, n := range r.Cluster.Brokers {
-		dirs := []sim.LogDir{{Path: metadataPath, Disk: n.Disk()}}
-		for range 1 + w.draw.Below(2) {
-			dirs = append(dirs, newDisk(n))
-		}
-		if w.draw.OneIn(2) { // the first disk holds only the metadata log
-			dirs = dirs[1:]
-		}
-		setLogDirs(n, dirs)
+		AddLogDirs(n, &w.draw)
 		if w.draw.OneIn(4) {
 			set(n, config.LogDirFailureTimeoutMs, "500")
 		}
 	}
 	r.AddActor("disk-operator", newOperator)
-	r.OnResponse(refreshOnStorageError)
+	r.OnResponse(RefreshOnStorageError)
 	w.supervise()
 	if r.World.Plan().On(fault.DiskStall) {
 		w.hangLater()
@@ -78,8 +71,20 @@ func Add(r *harness.Run) *Workload {
 	return w
 }
 
-// refreshOnStorageError makes a client look for a new leader, as real clients do.
-func refreshOnStorageError(a *harness.Actor, _ *client.Call, r kmsg.Response, _ time.Duration) {
+// AddLogDirs gives a node one or two more disks, before its first start.
+func AddLogDirs(n *harness.Node, draw *chance.Stream) {
+	dirs := []sim.LogDir{{Path: metadataPath, Disk: n.Disk()}}
+	for range 1 + draw.Below(2) {
+		dirs = append(dirs, newDisk(n))
+	}
+	if draw.OneIn(2) { // the first disk holds only the metadata log
+		dirs = dirs[1:]
+	}
+	setLogDirs(n, dirs)
+}
+
+// RefreshOnStorageError makes a client look for a new leader, as real clients do.
+func RefreshOnStorageError(a *harness.Actor, _ *client.Call, r kmsg.Response, _ time.Duration) {
 	if a.Run.Cluster.Any((*harness.Node).HasFailedLogDir) &&
 		rpc.HasCode(r, func(code kafka.ErrorCode) bool { return code == kafka.ErrKafkaStorageError }) {
 		a.Client.Refresh()
@@ -100,22 +105,22 @@ func (w *Workload) supervise() {
 		case n.MountPoint != nil && (r.Healed || scheduled && at <= now && w.restarts.OneIn(2)):
 			delete(w.restartAt, n)
 			addDir(n, w.mount(n))
-			restart(n, shape.Kill)
+			Restart(n, shape.Kill)
 		case !n.Up() || !n.HasFailedLogDir():
 			delete(w.restartAt, n)
 		case r.Healed:
-			restart(n, shape.Kill)
+			Restart(n, shape.Kill)
 		case !scheduled:
 			w.restartAt[n] = now.Plus(w.restarts.Tail(offlineTime))
 		case at <= now:
 			delete(w.restartAt, n)
-			restart(n, []shape.Shutdown{shape.Kill, shape.CleanShutdown}[w.restarts.Below(2)])
+			Restart(n, []shape.Shutdown{shape.Kill, shape.CleanShutdown}[w.restarts.Below(2)])
 		}
 	}
 }
 
-// restart stops the node's process and does not wait for it to restart.
-func restart(n *harness.Node, how shape.Shutdown) {
+// Restart stops the node's process and does not wait for it to restart.
+func Restart(n *harness.Node, how shape.Shutdown) {
 	switch r := n.Run; {
 	case how != shape.CleanShutdown && r.Shape.Allows(how.Fault()):
 		r.WithFaults(func() { n.Restart(how) }, how.Fault())

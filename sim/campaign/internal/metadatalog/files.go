@@ -79,7 +79,7 @@ func applyBatch(n *harness.Node, delta *image.Delta, b batch.Batch) {
 			err = delta.Apply(entry)
 		}
 		if err != nil {
-			n.Run.World.Fail("campaign", fmt.Sprintf("the metadata after a clean stop: %v", err))
+			n.Fail("replay of the metadata log: %v", err)
 			return
 		}
 	}

@@ -38,6 +38,14 @@ func (s *Shape) SetNodes(nodes int) {
 	s.prepareExpiry()
 }
 
+// ReplicationFactor returns that of the clients' topics.
+func (s *Shape) ReplicationFactor() int16 {
+	if s.Workload == Healing {
+		return 3
+	}
+	return int16(s.Nodes)
+}
+
 // setting returns the value of an entry of Settings, or "".
 func (s *Shape) setting(name string) string { return valueOf(s.Settings, name) }
 

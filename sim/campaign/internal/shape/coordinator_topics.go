@@ -17,7 +17,7 @@ const defaultCoordinatorsOneIn = 16
 // their count.
 func (s *Shape) DrawCoordinatorTopics() {
 	draw := chance.New(s.Seed, "coordinator topics")
-	if s.Takeover != 0 || draw.OneIn(defaultCoordinatorsOneIn) {
+	if s.Takeover != 0 || (draw.OneIn(defaultCoordinatorsOneIn) && s.Workload != Healing) {
 		return
 	}
 	names := []string{config.OffsetsTopicNumPartitions, config.TransactionTopicPartitions}

@@ -39,7 +39,7 @@ func (s *Shape) String() string {
 	if s.HasFollower {
 		text += "; standalone follower log"
 	}
-	text += s.Tiering.describe()
+	text += s.Tiering.describe() + s.Healer.describe()
 	if s.HasFixed() {
 		text += "\nfixed settings:" + DescribeSettings(s.Fixed)[1:]
 		text += "\nskipped: the scenarios that need their own settings"

@@ -12,7 +12,7 @@ import (
 // Disable removes the parts of a finished shape that need one of the given kinds of faults.
 func (s *Shape) Disable(kinds fault.Set) {
 	s.Disabled = kinds
-	if kinds.Has(fault.DiskBitRot) || s.Workload == LostWrites {
+	if kinds.Has(fault.DiskBitRot) || s.Workload == LostWrites || s.Workload == Healing {
 		s.NoBitFlips = true
 		s.BitRot = false
 		s.BitRotAtRest = 0
@@ -90,6 +90,9 @@ const unpacedOneIn = 8
 
 // IsPaced reports whether faults are suspended while writes stall.
 func (s *Shape) IsPaced() bool {
+	if s.Workload == Healing {
+		return true
+	}
 	draw := chance.New(s.Seed, "paced")
 	return s.Nodes > 1 && s.Workload != Failover && !draw.OneIn(unpacedOneIn)
 }

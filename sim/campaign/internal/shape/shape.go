@@ -93,6 +93,8 @@ type Shape struct {
 	Streams *Streams
 	// Tiering is nil if the nodes have no object store.
 	Tiering *Tiering
+	// Healer is nil except in the workload Healing.
+	Healer *Healer
 }
 
 // Topic is an initial topic.

@@ -103,5 +103,8 @@ func (s *Shape) ConfigSources(id kafka.BrokerID) config.Sources {
 	if s.Traits.HasRacks {
 		all.Flags = append(all.Flags, config.Entry{Name: config.BrokerRack, Value: RackOf(int(id))})
 	}
+	if s.Healer != nil && s.Healer.Racks[id] != "" {
+		all.Flags = append(all.Flags, config.Entry{Name: config.BrokerRack, Value: s.Healer.Racks[id]})
+	}
 	return all
 }

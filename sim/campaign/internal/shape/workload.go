@@ -14,6 +14,7 @@ const (
 	Requests     = "requests"
 	LostWrites   = "lost-writes"
 	Tiered       = "tiered"
+	Healing      = "healing"
 )
 
 // IsMixed reports whether the run uses the Mixed workload.

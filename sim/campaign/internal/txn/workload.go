@@ -81,7 +81,7 @@ func drawTransactors(s *shape.Shape) {
 	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
 		s.Workload == shape.Replication || s.Workload == shape.Failover || s.Workload == shape.Queues ||
 		s.IsMixed() && !draw.OneIn(s.Odds(transactorsOneIn)) ||
-		s.Workload == shape.Disks && draw.OneIn(2) {
+		(s.Workload == shape.Disks || s.Workload == shape.Healing) && draw.OneIn(2) {
 		return
 	}
 	if s.TxnProducers = 1 + int(draw.Below(3)); !s.IsMixed() {

@@ -19,6 +19,7 @@ var workloadDescriptions = map[string]string{
 	campaign.IOErrors:     "I/O errors at every call site of one broker.",
 	campaign.Races:        "Late messages between shards, and slow disks and links.",
 	campaign.Requests:     "Generated requests of every API, many of them invalid.",
+	campaign.Healing:      "Lost nodes and full disks, which the controller repairs. For 5 nodes.",
 	campaign.CrashImages:  "Recovery from a crash at hundreds of disk operations.",
 }
 

@@ -1,0 +1,56 @@
+package healing
+
+import (
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/metadata/config"
+	"odradek/core/task"
+	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/history"
+	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/chance"
+	"odradek/sim/client"
+)
+
+// The ballast is a topic that is written once. Its partitions are large enough for a move to take
+// time and space, and all that a move copies of them counts towards the rate.
+const (
+	ballastTopic      = "ballast"
+	ballastBatchBytes = 24 << 10
+)
+
+// loadBallast creates and fills the topic.
+func (o *operator) loadBallast(t *task.Task) {
+	draw := chance.New(o.Run.Shape.Seed, "ballast")
+	topic := &history.Topic{Name: ballastTopic, Partitions: 3 + int32(draw.Below(6))}
+	for !o.Run.Ready || !clients.EnsureTopic(o.Actor, t, topic.Name, topic.Partitions,
+		config.CleanupDelete, &topic.ID) {
+		t.Sleep(client.RetryPause)
+	}
+	for partition := range topic.Partitions {
+		for left := 1 << draw.Below(5); left > 0 && !o.Run.Stopping; {
+			if o.writeBallast(t, topic, partition) {
+				left--
+			} else {
+				t.Sleep(o.ThinkTime)
+			}
+		}
+	}
+	o.checker.loadedAt = o.Run.World.Now()
+}
+
+func (o *operator) writeBallast(t *task.Task, topic *history.Topic, partition int32) bool {
+	o.Count++
+	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
+		client.Shape{Records: 1, ValueBytes: ballastBatchBytes, Timestamp: o.World.Clock.Wall()},
+		client.Anonymous())
+	request := rpc.NewProduce(check.AcksAll)
+	request.Add(topic, partition, slices.Clone(b))
+	request.SetVersion(rpc.ProduceWithID)
+	_, response := o.CallLeader(t, topic.Partition(partition), &request.ProduceRequest)
+	reply, ok := response.(*kmsg.ProduceResponse)
+	return ok && rpc.ProduceResult(reply, topic, partition).ErrorCode == 0
+}

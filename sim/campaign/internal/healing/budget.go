@@ -1,0 +1,95 @@
+package healing
+
+import (
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+)
+
+// burstTime is the time's worth of bytes that may arrive at once: the throttle's burst of a second,
+// and a delayed response.
+const burstTime = 1500 * time.Millisecond
+
+// traffic measures the healer's moves of the ballast.
+type traffic struct {
+	// at is the time of the last measurement.
+	at kafka.Instant
+	// sizes has the size of each new replica then.
+	sizes map[transfer]int64
+	// excess has the bytes by which each flow is ahead of the rate.
+	excess map[flow]int64
+}
+
+// transfer is a move under one leader.
+type transfer struct {
+	id     kafka.TopicPartition
+	epoch  kafka.LeaderEpoch
+	target kafka.BrokerID
+}
+
+// flow is what a broker sends, or what it receives.
+type flow struct {
+	broker kafka.BrokerID
+	verb   string
+}
+
+// checkConcurrency counts the moves after one has started. A move without a leader copies nothing.
+func (c change) checkConcurrency() {
+	count := 0
+	for _, m := range runningMoves(c.After) {
+		if c.After.Partition(m.Partition).Leader != kafka.NoBroker {
+			count++
+		}
+	}
+	if count > c.settings.MovesMax {
+		c.fail(budgetRule, "the move of %v is one of %d, with a limit of %d", c.was, count,
+			c.settings.MovesMax)
+	}
+}
+
+// measure charges the growth of the ballast's new replicas to both ends of their moves.
+func (c *checker) measure(img *image.Image) {
+	t := &c.traffic
+	now := c.run.World.Now()
+	for f, excess := range t.excess {
+		t.excess[f] = max(0, excess-c.bytesIn(now.Since(t.at)))
+	}
+	t.at = now
+	before := t.sizes
+	t.sizes = map[transfer]int64{}
+	for p := range partitions(img) {
+		if p.topic != ballastTopic || !p.isReassigning() || c.loadedAt > now {
+			continue
+		}
+		m, isOwned := runningMove(img, p.id)
+		if !isOwned || slices.Contains(p.ISR, m.Target) {
+			continue
+		}
+		size, isOpen := c.sizeOn(m.Target, p)
+		if !isOpen && c.run.Cluster.Node(m.Target).DiskOf(p.name()).Names(p.name()) != nil {
+			continue // what the target will recover from its disk is not traffic
+		}
+		key := transfer{p.id, p.LeaderEpoch, m.Target}
+		t.sizes[key] = size
+		if old, ok := before[key]; ok && size > old {
+			c.charge(flow{m.Target, "receives"}, size-old, len(before))
+			c.charge(flow{p.Leader, "sends"}, size-old, len(before))
+		}
+	}
+}
+
+// charge adds bytes to a flow. Each move in flight may overdraw by a batch.
+func (c *checker) charge(f flow, bytes int64, moves int) {
+	c.traffic.excess[f] += bytes
+	allowed := c.bytesIn(burstTime) + int64(moves)*ballastBatchBytes
+	if excess := c.traffic.excess[f]; excess > allowed {
+		c.fail(budgetRule, "broker %d %s %d bytes more than a rate of %d bytes/s allows", f.broker,
+			f.verb, excess, c.settings.BytesPerSecond)
+	}
+}
+
+func (c *checker) bytesIn(d time.Duration) int64 {
+	return c.settings.BytesPerSecond * int64(d) / int64(time.Second)
+}

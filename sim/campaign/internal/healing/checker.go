@@ -1,0 +1,198 @@
+package healing
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/internal/placement"
+	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/protocol/healing/ledger"
+	"odradek/sim/campaign/internal/causes"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/trace"
+)
+
+// rule is a named guarantee; see docs/reference/simulation-rules.md.
+type rule struct{ name, expected string }
+
+var (
+	redundancyRule = rule{"H-Redundancy",
+		"The healer neither lowers a replication factor nor removes the last complete replica."}
+	delayRule = rule{"H-Delay",
+		"A replacement waits for the delay, and balancing for a settled cluster."}
+	destinationRule = rule{"H-Destination",
+		"A move's target is available and has space, and only a replacement reduces rack diversity."}
+	budgetRule    = rule{"H-Budget", "The healer's moves stay within their number and rate."}
+	ownershipRule = rule{"H-Ownership",
+		"An operator's moves, pins, exclusions, pauses and throttles hold."}
+	healsRule = rule{"H-Heals",
+		"The healer repairs replication, racks and full disks, or reports a real obstacle."}
+	settlesRule = rule{"H-Settles", "With steady input, moves end and no assignment repeats."}
+)
+
+// The coverage sites. siteMove is followed by a reason, and siteObstacle by a kind.
+const (
+	siteMove      = "healing: a move for "
+	siteObstacle  = "healing: the obstacle "
+	siteLocal     = "healing: a move between directories"
+	siteCancelled = "healing: the healer cancels a move"
+	siteOverruled = "healing: an operator changes the healer's move"
+	siteRolled    = "healing: a rolling restart of a settled cluster"
+)
+
+// Sites returns the coverage sites that a campaign of this workload must reach.
+func Sites() []string {
+	return []string{siteMove + "replication", siteMove + "racks", siteMove + "disk",
+		siteMove + "spread", siteMove + "leaders", siteLocal, siteCancelled, siteOverruled, siteRolled}
+}
+
+// checker applies the safety rules to each decision of the controller.
+type checker struct {
+	run          *harness.Run
+	settings     *shape.Healer
+	log          *metadatalog.Follower
+	controlPlane *causes.ControlPlane
+	orders       orders
+	presence     presence
+	traffic      traffic
+	samples      []sample
+	// left has the assignments from which each partition has moved since the input last changed.
+	left map[kafka.TopicPartition][]string
+	// movedAt is when the healer last started a move, and loadedAt when the ballast was complete.
+	movedAt, loadedAt kafka.Instant
+	// steady is set while there are neither incidents nor clients, and rolling during the rolling
+	// restart of a settled cluster.
+	steady, rolling bool
+}
+
+func newChecker(r *harness.Run) *checker {
+	c := &checker{run: r, settings: r.Shape.Healer, orders: newOrders(), presence: newPresence(),
+		left: map[kafka.TopicPartition][]string{}, loadedAt: kafka.Never,
+		controlPlane: causes.WatchControlPlane(r), traffic: traffic{excess: map[flow]int64{}}}
+	c.log = metadatalog.Follow(r, c.observe)
+	return c
+}
+
+func (c *checker) fail(r rule, format string, args ...any) {
+	c.run.Violation(r.name, r.expected, "controller", format, args...)
+}
+
+func (c *checker) mode(img *image.Image) string {
+	return cmp.Or(clusterSetting(img, healingconfig.Mode), c.settings.Mode)
+}
+
+// rackCount counts the racks of some brokers. Without racks, each broker is its own.
+func (c *checker) rackCount(brokers []kafka.BrokerID) int {
+	racks := map[string]bool{}
+	for _, id := range brokers {
+		racks[cmp.Or(c.settings.Racks[id], fmt.Sprint(id))] = true
+	}
+	return len(racks)
+}
+
+// change is what one decision does to one partition.
+type change struct {
+	*checker
+	metadatalog.Decision
+	was, now partition
+}
+
+func (c *checker) observe(d metadatalog.Decision) {
+	c.presence.update(d)
+	c.checkSettings(d)
+	if !c.steady || d.At.Since(c.presence.changedAt) < c.settings.Delay {
+		clear(c.left)
+	}
+	claims := ledger.MovesChanged(d.Changes.Configs)
+	c.measure(d.Before)
+	c.measure(d.After)
+	for now := range partitions(d.After) {
+		was := partition{d.Before.Partition(now.id), now.id, now.topic}
+		if was.Partition != nil && (claims || was.Partition != now.Partition) {
+			change{c, d, was, now}.check()
+		}
+	}
+}
+
+// check works out who has made a change, and applies the rules if it was the healer.
+func (c change) check() {
+	old, wasOwned := runningMove(c.Before, c.now.id)
+	m, isOwned := runningMove(c.After, c.now.id)
+	switch {
+	case isOwned && (!wasOwned || m.Source != old.Source || m.Target != old.Target):
+		c.tell("healer", "moves", "from broker %d to %d for %s: %s", m.Source, m.Target, m.Reason,
+			m.Detail)
+		c.run.Sometimes(siteLocal, m.IsLocal())
+		c.checkStart(m)
+		c.checkDestination(m)
+		c.checkConcurrency()
+	case slices.Equal(c.was.goal(), c.now.goal()):
+		if !wasOwned {
+			return
+		}
+		if !isOwned {
+			c.tell("healer", "ends the move of", "on %v", c.now.Replicas)
+		}
+	case c.attributeToOperator():
+		c.tell("operator", "assigns", "to %v", c.now.goal())
+		c.run.Sometimes(siteOverruled, wasOwned)
+		return
+	case wasOwned && sameSet(c.now.Replicas, c.was.origin()):
+		c.tell("healer", "cancels the move of", "to broker %d", old.Target)
+		c.run.Sometimes(siteCancelled, true)
+	case sameSet(c.now.goal(), c.was.goal()):
+		c.tell("healer", "reorders", "to %v", c.now.goal())
+		c.checkStart(ledger.Move{Reason: placement.ForLeaders})
+	default:
+		c.checkRedundancy()
+		c.fail(ownershipRule, "%v becomes %v without a request or a ledger entry", c.was, c.now)
+	}
+	c.checkRedundancy()
+}
+
+// tell adds a change to the run's story.
+func (c change) tell(who, verb, format string, args ...any) {
+	c.run.World.Trace().Alarm(trace.Note{At: c.run.World.Now(), Who: who, Kind: verb,
+		Subject: c.was.String() + " " + fmt.Sprintf(format, args...)})
+}
+
+// checkStart applies the rules for both moves and changes of the replicas' order.
+func (c change) checkStart(m ledger.Move) {
+	c.run.Sometimes(siteMove+string(m.Reason), true)
+	c.movedAt = c.At
+	c.checkOwnership(m)
+	c.checkDelay(m)
+	c.checkRepetition(m)
+}
+
+func (c change) checkRedundancy() {
+	complete := slices.Concat(c.was.ISR, c.was.ELR)
+	removed := without(c.was.Replicas, c.now.Replicas...)
+	// A reassignment completes in the decision that adds its target to the ISR.
+	completes := slices.Equal(c.was.goal(), c.now.Replicas) && len(c.now.ISR) > 0
+	switch {
+	case len(c.now.goal()) < len(c.was.goal()):
+		c.fail(redundancyRule, "%v becomes %v, with fewer replicas", c.was, c.now)
+	case len(removed) > 0 && !completes && len(without(complete, removed...)) == 0:
+		c.fail(redundancyRule, "%v becomes %v, without a complete replica", c.was, c.now)
+	}
+}
+
+// checkRepetition checks that a partition does not return to an assignment that it has left.
+func (c change) checkRepetition(m ledger.Move) {
+	from := fmt.Sprint(c.was.origin())
+	to := fmt.Sprint(c.now.goal())
+	if from == to { // a move between directories
+		from = fmt.Sprint(c.was.Directory(m.Target))
+		to = fmt.Sprint(m.Dir)
+	}
+	if slices.Contains(c.left[c.now.id], to) {
+		c.fail(settlesRule, "%v returns to %s for %s", c.was, to, m.Reason)
+	}
+	c.left[c.now.id] = append(c.left[c.now.id], from)
+}

@@ -1,0 +1,70 @@
+package healing
+
+import (
+	"odradek/core/kafka"
+	"odradek/internal/placement"
+	"odradek/internal/protocol/healing/ledger"
+	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/internal/disturbance"
+)
+
+// presence records when the metadata last showed each broker and directory as available.
+type presence struct {
+	seen map[ledger.Place]kafka.Instant
+	// changedAt is when a broker last became active or inactive.
+	changedAt kafka.Instant
+}
+
+func newPresence() presence { return presence{seen: map[ledger.Place]kafka.Instant{}} }
+
+func (p *presence) update(d metadatalog.Decision) {
+	for b := range d.After.Brokers() {
+		wasActive := isActive(d.Before, b.ID)
+		if wasActive != b.Active() {
+			p.changedAt = d.At
+		}
+		if !wasActive {
+			continue
+		}
+		p.seen[ledger.Place{Broker: b.ID}] = d.At
+		for _, dir := range d.Before.Broker(b.ID).LogDirs {
+			p.seen[ledger.Place{Broker: b.ID, Dir: dir}] = d.At
+		}
+	}
+}
+
+// lastSeen returns when the place of a replica was last available.
+func (p *presence) lastSeen(of partition, id kafka.BrokerID) kafka.Instant {
+	return p.seen[ledger.Place{Broker: id, Dir: of.Directory(id)}]
+}
+
+// checkDelay checks that a move does not start too early.
+func (c change) checkDelay(m ledger.Move) {
+	absent := c.At.Since(c.presence.lastSeen(c.was, m.Source))
+	settled := c.At.Since(c.presence.changedAt)
+	switch {
+	case isMassFailure(c.Before):
+		c.fail(delayRule, "%v moves for %s during a mass failure", c.was, m.Reason)
+	case m.Reason == placement.ForReplication:
+		if absent < c.settings.Delay && !c.mayHaveStalled(m.Source) {
+			c.fail(delayRule, "the replica of %v on broker %d is replaced after an absence of %v",
+				c.was, m.Source, absent)
+		}
+	case m.Reason == placement.ForDisk:
+	case settled < c.settings.Delay:
+		c.fail(delayRule, "%v moves for %s only %v after a broker stopped or started", c.was, m.Reason,
+			settled)
+	case c.rolling:
+		c.fail(delayRule, "%v moves for %s because of a rolling restart", c.was, m.Reason)
+	}
+}
+
+// mayHaveStalled reports whether a replica's directory may have been stalled for the delay, which
+// the metadata does not show. A directory counts as stalled until it has been healthy for a while.
+func (c change) mayHaveStalled(id kafka.BrokerID) bool {
+	timeout := c.run.Shape.StallTimeout()
+	began := c.At.Plus(-c.settings.Delay)
+	stalls := c.run.World.Trace().Disturbances.During(began.Plus(-10*timeout), began,
+		disturbance.DiskSlow|disturbance.Paused, disturbance.Node(c.run.Cluster.Node(id).Index()))
+	return stalls.Duration() >= timeout/3
+}
