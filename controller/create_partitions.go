@@ -118,16 +118,14 @@ func (c *partitionCreation) grow(request *kmsg.CreatePartitionsRequestTopic) *fa
 // assign returns the replicas of each new partition.
 func (c *partitionCreation) assign(request *kmsg.CreatePartitionsRequestTopic,
 	first, additional, replicationFactor int) ([][]kafka.BrokerID, *fault) {
-	assignments := make([][]kafka.BrokerID, additional)
 	if request.Assignment == nil {
 		if problem := c.placer.check(replicationFactor); problem != nil {
 			return nil, problem
 		}
-		for i := range assignments {
-			assignments[i] = c.placer.place(replicationFactor)
-		}
-		return assignments, nil
+		existing := c.view.Image.Topic(request.Topic).Partitions()
+		return c.placer.place(existing, additional, replicationFactor), nil
 	}
+	assignments := make([][]kafka.BrokerID, additional)
 	for i := range assignments {
 		assignments[i] = brokerIDs(request.Assignment[i].Replicas)
 		problem := c.view.checkAssignment(assignments[i], replicationFactor)

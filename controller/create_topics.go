@@ -252,11 +252,7 @@ func (c *topicCreation) assignByPlacer(partitions, factor int) ([][]kafka.Broker
 		return nil, faultf(problem.code, "Unable to replicate the partition %d time(s): %s",
 			factor, *problem.message)
 	}
-	assignments := make([][]kafka.BrokerID, partitions)
-	for p := range assignments {
-		assignments[p] = c.placer.place(factor)
-	}
-	return assignments, nil
+	return c.placer.place(nil, partitions, factor), nil
 }
 
 // assignManually validates and returns the request's explicit replica assignment.

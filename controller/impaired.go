@@ -171,15 +171,3 @@ func (v View) firstLeader(isr []kafka.BrokerID) kafka.BrokerID {
 	healthy := func(id kafka.BrokerID) bool { return v.Sessions.brokerState(id) == 0 }
 	return isr[max(0, slices.IndexFunc(isr, healthy))]
 }
-
-// placeable returns a predicate that selects the brokers to prefer for new replicas: active brokers
-// with a healthy directory, or all active brokers if none is healthy.
-func (v View) placeable() func(*image.Broker) bool {
-	healthy := func(b *image.Broker) bool { return b.Active() && v.Sessions.brokerState(b.ID) == 0 }
-	for b := range v.Image.Brokers() {
-		if healthy(b) && !v.isCordoned(b) {
-			return healthy
-		}
-	}
-	return (*image.Broker).Active
-}

@@ -2,141 +2,105 @@ package controller
 
 import (
 	"slices"
-	"strings"
 
 	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/placement"
+	"odradek/internal/protocol/healing/healingconfig"
 )
 
-// placer assigns replicas to brokers. It spreads a partition's replicas over as many racks as
-// possible, and assigns leaders round-robin over racks and over each rack's brokers. It starts at a
-// random position, so that single-partition topics do not all land on the first broker. Source:
-// Kafka, StripedReplicaPlacer.
+// scannedPartitionsMax is the cluster size up to which a request counts the existing leaders. In a
+// larger cluster, the scan would cost too much, and random choices are even enough.
+const scannedPartitionsMax = 2000
+
+// placer assigns the new partitions of one request to brokers. internal/placement has the rules.
 type placer struct {
-	racks []*rack
-	// next is the rack that gets the next partition's leader.
-	next   int
-	active int
-	total  int
+	view       View
+	candidates []placement.Candidate
+	// rules is nil until the request places a partition.
+	rules *placement.Placer
 }
 
-// rack holds the brokers of one rack. Brokers without a rack share the one named "".
-type rack struct {
-	name   string
-	active []kafka.BrokerID
-	fenced []kafka.BrokerID
-	// nextActive and nextFenced are round-robin positions.
-	nextActive int
-	nextFenced int
-}
-
-// newPlacer returns a placer for the current brokers. It treats a broker without a healthy log
-// directory as fenced.
+// newPlacer returns a placer for the brokers that are not cordoned.
 func newPlacer(v View) *placer {
-	p, random, placeable := &placer{}, v.Random, v.placeable()
+	p := &placer{view: v}
+	list, _, _ := v.Layers().BrokerValue(healingconfig.ExcludedBrokers)
+	excluded := healingconfig.ParseBrokers(list)
 	for broker := range v.Image.Brokers() {
-		if v.isCordoned(broker) {
-			continue
+		if !v.isCordoned(broker) {
+			p.candidates = append(p.candidates, v.candidate(broker, slices.Contains(excluded, broker.ID)))
 		}
-		r := p.rackOf(broker)
-		p.total++
-		if placeable(broker) {
-			r.active = append(r.active, broker.ID)
-			p.active++
-		} else {
-			r.fenced = append(r.fenced, broker.ID)
-		}
-	}
-	if p.total == 0 {
-		return p
-	}
-	slices.SortFunc(p.racks, func(a, b *rack) int { return strings.Compare(a.name, b.name) })
-	p.next = randomBelow(random, len(p.racks))
-	for _, r := range p.racks {
-		r.nextActive = randomBelow(random, max(len(r.active), 1))
-		r.nextFenced = randomBelow(random, max(len(r.fenced), 1))
 	}
 	return p
 }
 
-func (p *placer) rackOf(broker *image.Broker) *rack {
-	name := ""
+func (v View) candidate(broker *image.Broker, excluded bool) placement.Candidate {
+	c := placement.Candidate{ID: broker.ID, Replicas: v.Image.ReplicaCount(broker.ID)}
 	if broker.Rack != nil {
-		name = *broker.Rack
+		c.Rack = *broker.Rack
 	}
-	for _, r := range p.racks {
-		if r.name == name {
-			return r
-		}
+	nearlyFull := false
+	if v.Sizes != nil {
+		c.Bytes, nearlyFull = v.Sizes.Of(broker.ID)
 	}
-	r := &rack{name: name}
-	p.racks = append(p.racks, r)
-	return r
+	impaired := v.Sessions.brokerState(broker.ID) != 0
+	switch {
+	case !broker.Active() && (excluded || impaired):
+		c.Standing = placement.Unavailable
+	case !broker.Active():
+		c.Standing = placement.Fenced
+	case impaired:
+		c.Standing = placement.Impaired
+	case excluded:
+		c.Standing = placement.Excluded
+	case nearlyFull:
+		c.Standing = placement.NearlyFull
+	}
+	return c
 }
 
 // check returns an error if partitions with this replication factor cannot be placed.
 func (p *placer) check(replicationFactor int) *fault {
+	canLead := func(c placement.Candidate) bool { return c.Standing.CanLead() }
 	switch {
-	case p.active == 0:
+	case !slices.ContainsFunc(p.candidates, canLead):
 		return faultf(kafka.ErrInvalidReplicationFactor, "All brokers are currently fenced, or have all"+
 			" their log directories cordoned.")
-	case replicationFactor > p.total:
+	case replicationFactor > len(p.candidates):
 		return faultf(kafka.ErrInvalidReplicationFactor, "The target replication factor of %d"+
 			" cannot be reached because only %d broker(s) are registered or some brokers have all"+
-			" their log directories cordoned.", replicationFactor, p.total)
+			" their log directories cordoned.", replicationFactor, len(p.candidates))
 	}
 	return nil
 }
 
-// place chooses the replicas of the next partition, leader first. check must have succeeded.
-func (p *placer) place(replicationFactor int) []kafka.BrokerID {
-	assert.That(p.active > 0, "at least one broker is active")
-	assert.That(replicationFactor <= p.total, "there are enough brokers for the replicas")
-	replicas := make([]kafka.BrokerID, 0, replicationFactor)
-	first := p.next
-	for len(p.racks[first].active) == 0 {
-		first = (first + 1) % len(p.racks)
+// place returns the replicas of the partitions that follow a topic's existing ones, each with the
+// leader first. check must have succeeded.
+func (p *placer) place(existing []*image.Partition,
+	partitions, replicationFactor int) [][]kafka.BrokerID {
+	if p.rules == nil {
+		p.rules = placement.NewPlacer(p.candidates, p.view.Random.Uint64())
+		p.countLeaders()
 	}
-	replicas = append(replicas, p.racks[first].nextLeader())
-	p.next = (p.next + 1) % len(p.racks)
-	for at := first; len(replicas) < replicationFactor; {
-		at = (at + 1) % len(p.racks)
-		if id, ok := p.racks[at].nextFollower(replicas); ok {
-			replicas = append(replicas, id)
-		}
+	assigned := make([][]kafka.BrokerID, len(existing))
+	for i, partition := range existing {
+		assigned[i] = partition.Replicas
 	}
-	return replicas
+	return p.rules.Place(assigned, partitions, replicationFactor)
 }
 
-// nextLeader returns the rack's next leader.
-func (r *rack) nextLeader() kafka.BrokerID {
-	id := r.active[r.nextActive]
-	r.nextActive = (r.nextActive + 1) % len(r.active)
-	return id
-}
-
-// nextFollower returns a broker of the rack that is not in replicas, preferring an active one.
-func (r *rack) nextFollower(replicas []kafka.BrokerID) (kafka.BrokerID, bool) {
-	for i := range r.active {
-		id := r.active[(r.nextActive+i)%len(r.active)]
-		if !slices.Contains(replicas, id) {
-			return id, true
+func (p *placer) countLeaders() {
+	if len(p.candidates) == 1 || p.view.Image.PartitionCount() > scannedPartitionsMax {
+		return
+	}
+	for topic := range p.view.Image.Topics() {
+		for _, partition := range topic.Partitions() {
+			p.rules.CountLeader(partition.Replicas)
 		}
 	}
-	for i := range r.fenced {
-		id := r.fenced[(r.nextFenced+i)%len(r.fenced)]
-		if !slices.Contains(replicas, id) {
-			r.nextFenced = (r.nextFenced + 1) % len(r.fenced)
-			return id, true
-		}
-	}
-	return 0, false
 }
-
-// randomBelow returns a random number in [0, n). The slight bias does not matter here.
-func randomBelow(random Random, n int) int { return int(random.Uint64() % uint64(n)) }
 
 // checkAssignment validates a manual replica assignment for one partition. replicationFactor is
 // that of the other partitions, or 0 if there are none. Source: Kafka, ReplicationControlManager.

@@ -192,14 +192,6 @@ func nearest(list []*partition, start int, suits func(*partition) bool) int {
 	return slices.IndexFunc(list, suits)
 }
 
-// scramble maps consecutive numbers to unrelated ones.
-func scramble(n uint64) uint64 {
-	const goldenRatio = 0x9e3779b97f4a7c15
-	n *= goldenRatio
-	n ^= n >> 32
-	return n * goldenRatio >> 32
-}
-
 // keepsSpread reports whether a step leaves the partition's topic at least as even.
 func (part *partition) keepsSpread(from, to *broker) bool {
 	return part.topic.countOn(from) > part.topic.countOn(to)

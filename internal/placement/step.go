@@ -119,17 +119,12 @@ func (p *planner) canBalance(part *partition, from, to *broker) bool {
 func (p *planner) destination(part *partition, from *broker, allowed func(*broker) bool) *broker {
 	counts := p.countsOf(part.topic)
 	var best *broker
-	var bestRank int64
+	var bestRank rank
 	for _, b := range p.open {
-		// The rank has a field for each of the goals racks, disk and spread.
-		rank := int64(part.rackMates(from, b))<<33 | int64(counts[b.index])
-		if b.room[low] < part.bytes {
-			rank |= 1 << 32
-		}
-		better := best == nil || rank < bestRank ||
-			(rank == bestRank && p.compareLoad(part.bytes, b, best) < 0)
+		r := rank(part.rackMates(from, b)).thenIf(b.room[low] < part.bytes).then(int(counts[b.index]))
+		better := best == nil || r < bestRank || (r == bestRank && p.compareLoad(part.bytes, b, best) < 0)
 		if better && b.accepts(part) && allowed(b) {
-			best, bestRank = b, rank
+			best, bestRank = b, r
 		}
 	}
 	return best
@@ -141,11 +136,4 @@ func (p *planner) compareLoad(bytes int64, a, b *broker) int {
 		return cmp.Compare(a.bytes, b.bytes)
 	}
 	return a.replicas - b.replicas
-}
-
-func oneIf(condition bool) int {
-	if condition {
-		return 1
-	}
-	return 0
 }
