@@ -92,9 +92,9 @@ var (
 	clusterChanges = []guardedChange{
 		{"voters add 2 CONTROLLER2", "2 voters", "cluster remove 2 --voter-only --dry-run"},
 		{"voters remove 2", "node 2", "cluster remove 2 --voter-only --dry-run"},
-		{"cluster balance --execute", "1 old replica", "cluster balance"},
-		{"cluster drain 2 --execute", "1 old replica", "cluster drain 2"},
-		{"reassignments start --topic a --replicas 2", "a-0 on broker 1", "cluster drain 2"},
+		{"cluster balance --execute", "1 old replica", "cluster balance --json"},
+		{"cluster drain 2 --execute", "1 old replica", "cluster drain 2 --json"},
+		{"reassignments start --topic a --replicas 2", "a-0 on broker 1", "cluster drain 2 --json"},
 	}
 	outageChanges = []guardedChange{
 		{"reassignments cancel --topic b", "b-0", "reassignments list"},
@@ -120,6 +120,14 @@ func TestGuardedChangesOnACluster(t *testing.T) {
 	first.mustRunAll(t, "topics create b", "reassignments start --topic b --replicas 2 --yes",
 		"reassignments start --topic a --replicas 1")
 	first.checkChanges(t, outageChanges)
+}
+
+var healingChanges = []guardedChange{
+	{"cluster healing delay 1s", "after 1 s instead of 15 min", "configs describe brokers"},
+	{"cluster healing exclude --topic a", "moving topic a", "configs describe brokers"},
+	{"cluster healing include --topic a", "move topic a again", "configs describe brokers"},
+	{"cluster healing unpin a", "placements of topic a", "cluster healing"},
+	{"cluster healing mode off", "from repair to off", "configs describe brokers"},
 }
 
 // startSecuredBroker starts a broker with ACLs, tokens and an additional SASL listener.

@@ -27,6 +27,7 @@ var harmless = map[string]string{
 		streams describe, connect list, connect status, connect config, connect offsets show,
 		connect plugins, transactions list, transactions describe, transactions hanging,
 		configs describe, quotas list, cluster describe, cluster health, cluster wait,
+		cluster healing, cluster healing status,
 		cluster api-versions, reassignments list, leaders describe, voters describe,
 		features describe, migrate check, log-dirs, dump-log, version, kubernetes label,
 		kubernetes address, profiles list, profiles show, sim why, sim play, sim sweep, remote list,
@@ -38,7 +39,8 @@ var harmless = map[string]string{
 	"only adds": `init, security try, tokens create, tokens renew, produce,
 		connect snapshot, remote download, schemas register`,
 	"pauses or paces work, and discards none": `connect pause, connect resume, connect stop,
-		connect restart, reassignments throttle, reassignments wait`,
+		connect restart, reassignments throttle, reassignments wait, cluster healing pause,
+		cluster healing resume`,
 	"runs a server or a consumer": `serve, console, registry, cluster start, connect run,
 		connect worker, consume, queues work, sim serve, learn`,
 	"deletes only a directory that was new or empty": `sim run, sim coverage, jepsen kill,
@@ -58,7 +60,7 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 		}
 	}
 	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges,
-		remoteChanges, repairChanges, restoreChanges, schemaChanges)
+		remoteChanges, repairChanges, restoreChanges, schemaChanges, healingChanges)
 	for _, command := range allCommands(newRoot(console.New())) {
 		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
 		switch guarded := safety.Guarded(command); {

@@ -16,7 +16,7 @@ func RegisteredBrokers(ctx context.Context, broker kmsg.Requestor) (all kadm.Bro
 	q.IncludeFencedBrokers = true
 	if response, err := q.RequestWith(ctx, broker); err == nil {
 		for _, b := range response.Brokers {
-			all = append(all, kadm.BrokerDetail{NodeID: b.NodeID, Host: b.Host, Port: b.Port})
+			all = append(all, kadm.BrokerDetail{NodeID: b.NodeID, Host: b.Host, Port: b.Port, Rack: b.Rack})
 		}
 	}
 	return all

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"fmt"
+	"slices"
 
 	"odradek/internal/storage/dirstate"
 )
@@ -59,7 +60,7 @@ func (h *Health) Warnings() (all []Problem) {
 			Summary: fmt.Sprintf("controller %d cannot update the metadata in remote storage; its log "+
 				"has the cause and the remedy", q.LeaderID)})
 	}
-	return all
+	return slices.Concat(all, h.rackWarnings(), h.healingWarnings())
 }
 
 func (b *BrokerHealth) matching(id int32, conditions []condition) (all []Problem) {

@@ -14,6 +14,7 @@ import (
 
 	"odradek/internal/base/units"
 	"odradek/internal/protocol/ancestry"
+	"odradek/internal/protocol/healing"
 	"odradek/internal/storage/dirstate"
 )
 
@@ -27,6 +28,8 @@ type Health struct {
 	Offline, UnderReplicated, SingleISR []string
 	// Quorum is set by Probe.
 	Quorum QuorumProbe
+	// Healing is set by ProbeHealing, if the cluster has a healer.
+	Healing *healing.Status
 	// Metadata is the source of the counts.
 	Metadata *kadm.Metadata
 
@@ -139,6 +142,8 @@ type Problem struct {
 	Kind  ProblemKind
 	// Node is the affected broker or voter, for the kinds that concern one node.
 	Node int32
+	// Remedy is set if the advice depends on more than Kind. Backquotes mark commands.
+	Remedy string
 }
 
 // ProblemKind classifies the results of Problems, so that a front end can suggest a remedy.
@@ -170,6 +175,8 @@ const (
 	ClockDisagrees
 	ClockUnconfirmed
 	ClockBehindProducers
+	RackExposed
+	HealingObstacle
 )
 
 func problemf(format string, args ...any) Problem {
@@ -188,6 +195,7 @@ func (h *Health) Problems() (all []Problem) {
 		switch b := h.Brokers[id]; {
 		case !b.Unfenced:
 			add(BrokerDown, id, "broker %d is down or fenced", id)
+			all[len(all)-1].Remedy = b.removalRemedy(id)
 		case b.Unreachable != nil:
 			add(BrokerUnreachable, id, "broker %d is unreachable", id)
 			all[len(all)-1].Cause = b.Unreachable

@@ -102,13 +102,16 @@ func (k partitionKey) String() string { return fmt.Sprintf("%s-%d", k.topic, k.p
 const namesMax = 5
 
 // Abbreviate lists the first few items and counts the rest.
-func Abbreviate[T any](items []T) string {
+func Abbreviate[T any](items []T) string { return AbbreviateSample(items, len(items)) }
+
+// AbbreviateSample is like Abbreviate for a list of count items, of which only the first are given.
+func AbbreviateSample[T any](items []T, count int) string {
 	var names []string
 	for _, item := range items[:min(len(items), namesMax)] {
 		names = append(names, fmt.Sprint(item))
 	}
-	if len(items) > namesMax {
-		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), len(items)-namesMax)
+	if count > len(names) {
+		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), count-len(names))
 	}
 	return strings.Join(names, ", ")
 }

@@ -22,10 +22,14 @@ func describeQuorumRequest() *kmsg.DescribeQuorumRequest {
 }
 
 // describeQuorum returns a response that has exactly one partition and no error.
-func describeQuorum(ctx context.Context, client kmsg.Requestor) (
-	*kmsg.DescribeQuorumResponse, error) {
+func describeQuorum(ctx context.Context, client kmsg.Requestor,
+	options ...func(*kmsg.DescribeQuorumRequest)) (*kmsg.DescribeQuorumResponse, error) {
 	const op = "describe the controller quorum"
-	response, err := describeQuorumRequest().RequestWith(ctx, client)
+	q := describeQuorumRequest()
+	for _, option := range options {
+		option(q)
+	}
+	response, err := q.RequestWith(ctx, client)
 	switch {
 	case err != nil:
 		return nil, wrap(op, err)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -13,11 +14,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
+	"odradek/internal/protocol/healing"
 )
 
 // partitionChangesMax is the number of partitions per request. A controller limits the number of
 // records that one request may write.
 const partitionChangesMax = 1000
+
+// reassignTimeoutMillis is the controller's time for one such request, as with kadm's requests.
+const reassignTimeoutMillis = 15_000
 
 // Reassignment is an ongoing reassignment. Its replicas include the added and the removed ones.
 type Reassignment struct {
@@ -63,9 +68,19 @@ func ListReassignments(ctx context.Context, client kmsg.Requestor) (all []Reassi
 func (plan ReassignmentPlan) Start(ctx context.Context, client *kgo.Client) (int, error) {
 	started, err := plan.submit(ctx, client, "reassign")
 	if err != nil {
-		return started, err
+		return len(started), err
 	}
-	return started, plan.assignLogDirs(ctx, kadm.NewClient(client))
+	return len(started), plan.assignLogDirs(ctx, kadm.NewClient(client))
+}
+
+// StartPlanned submits replicas that the planner has chosen, which pins no partition. Unless
+// mayResize is set, a controller that supports KIP-860 rejects another replication factor.
+func (plan ReassignmentPlan) StartPlanned(ctx context.Context, client *kgo.Client,
+	mayResize bool) (accepted []PartitionID, err error) {
+	return plan.submit(ctx, client, "reassign", func(q *kmsg.AlterPartitionAssignmentsRequest) {
+		healing.MarkPlanned(q)
+		q.AllowReplicationFactorChange = mayResize
+	})
 }
 
 // CancelReassignments restores the original replicas, and returns the number of reassignments that
@@ -76,31 +91,52 @@ func CancelReassignments(ctx context.Context, client *kgo.Client, all []Reassign
 		// A null replica list cancels the partition's reassignment.
 		plan = append(plan, Placement{Topic: r.Topic, Partition: r.Partition})
 	}
-	return plan.submit(ctx, client, "cancel the reassignment of")
+	cancelled, err := plan.submit(ctx, client, "cancel the reassignment of")
+	return len(cancelled), err
 }
 
-func (plan ReassignmentPlan) submit(ctx context.Context, client *kgo.Client, verb string) (
-	accepted int, err error) {
+func (plan ReassignmentPlan) submit(ctx context.Context, client *kgo.Client, verb string,
+	options ...func(*kmsg.AlterPartitionAssignmentsRequest)) (accepted []PartitionID, err error) {
 	var failed []error
 	for chunk := range slices.Chunk(plan, partitionChangesMax) {
-		var request kadm.AlterPartitionAssignmentsReq
-		for _, p := range chunk {
-			request.Assign(p.Topic, p.Partition, p.Replicas)
+		q := chunk.request()
+		for _, option := range options {
+			option(q)
 		}
-		results, err := kadm.NewClient(client).AlterPartitionAssignments(ctx, request)
+		response, err := q.RequestWith(ctx, client)
 		if err != nil {
 			return accepted, wrap(verb+" partitions", err)
 		}
-		for _, r := range results.Sorted() {
-			if r.Err == nil {
-				accepted++
-			} else if !errors.Is(r.Err, kerr.NoReassignmentInProgress) {
-				op := fmt.Sprintf("%s %s-%d", verb, r.Topic, r.Partition)
-				failed = append(failed, &Error{op, r.Err, r.ErrMessage})
+		if response.ErrorCode != 0 {
+			return accepted, ResponseError(verb+" partitions", response.ErrorCode, response.ErrorMessage)
+		}
+		for _, t := range response.Topics {
+			for _, p := range t.Partitions {
+				if p.ErrorCode == 0 {
+					accepted = append(accepted, PartitionID{t.Topic, p.Partition})
+				} else if p.ErrorCode != kerr.NoReassignmentInProgress.Code {
+					op := fmt.Sprintf("%s %s-%d", verb, t.Topic, p.Partition)
+					failed = append(failed, ResponseError(op, p.ErrorCode, p.ErrorMessage))
+				}
 			}
 		}
 	}
 	return accepted, errors.Join(failed...)
+}
+
+func (plan ReassignmentPlan) request() *kmsg.AlterPartitionAssignmentsRequest {
+	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	q.TimeoutMillis = reassignTimeoutMillis
+	byTopic := map[string][]kmsg.AlterPartitionAssignmentsRequestTopicPartition{}
+	for _, p := range plan {
+		byTopic[p.Topic] = append(byTopic[p.Topic], kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+			Partition: p.Partition, Replicas: p.Replicas})
+	}
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		q.Topics = append(q.Topics,
+			kmsg.AlterPartitionAssignmentsRequestTopic{Topic: topic, Partitions: byTopic[topic]})
+	}
+	return q
 }
 
 // logDirRequests groups the plan's log directories by broker.

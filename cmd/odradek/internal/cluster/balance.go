@@ -3,12 +3,11 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
@@ -16,22 +15,21 @@ import (
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/controller/balance"
 	"odradek/core/kafka"
-	"odradek/internal/admin"
+	"odradek/internal/admin/rebalance"
 	"odradek/internal/base/units"
 )
 
 // reassignOptions holds the flags of `cluster balance` and `cluster drain`.
 type reassignOptions struct {
 	*connection.Connector
-	// drained is the node to drain, or NoBroker when balancing.
-	drained     kafka.BrokerID
-	replicas    int
+	goal        rebalance.Goal
 	inFlightMax int
 	limit       units.ByteSize
 	guard       *safety.Guard
 	asJSON      *bool
+	// byBroker prints the brokers instead of the moves.
+	byBroker bool
 	// allowFewer permits a plan that lowers a partition's replication factor.
 	allowFewer bool
 	// limitGiven distinguishes --limit 0 from no flag.
@@ -40,16 +38,22 @@ type reassignOptions struct {
 
 // planOutputHelp describes the output of both commands.
 const planOutputHelp = `Piped output is tab-separated: topic, partition, current replicas, target
-replicas, bytes to copy. Replicas are comma-separated node IDs, with the preferred leader first.`
+replicas, bytes to copy. Replicas are comma-separated node IDs, with the preferred leader first.
+A terminal and --json also show each move's reason.
+
+Each broker's load before and after the plan goes to stderr. --by-broker prints it instead of the
+moves: broker, rack, and two columns each for replicas, preferred leaders, bytes and disk usage.`
 
 func balanceCommand(k *connection.Connector) *cobra.Command {
-	o := &reassignOptions{Connector: k, drained: kafka.NoBroker}
+	o := &reassignOptions{Connector: k, goal: rebalance.Goal{Drained: kafka.NoBroker}}
 	command := &cobra.Command{
 		Use:   "balance [flags]",
 		Short: "Distribute replicas and leaders evenly across the brokers",
-		Long: `Reassign partitions so that replicas and leaders are distributed evenly, for example after
-adding a node. The replicas of a partition stay in different racks where possible. --replicas N
-raises the replication factor to at least N; use it for topics created on a single node.
+		Long: `Reassign partitions, for example after adding a node. In order of priority, the plan
+replaces the replicas of brokers that are down, spreads each partition over the racks, relieves
+nearly full disks, and evens out each topic, the bytes and the leaders. It honours the exclusions of
+"odradek cluster healing". --replicas N raises the replication factor to at least N; use it for
+topics created on a single node.
 
 Without --execute or --yes this is a dry run. Partitions stay available during the reassignment.
 
@@ -62,7 +66,8 @@ Without --execute or --yes this is a dry run. Partitions stay available during t
 		Args: cmdline.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
-	command.Flags().IntVar(&o.replicas, "replicas", 0, "raise the replication factor to at least `N`")
+	command.Flags().IntVar(&o.goal.ReplicasMin, "replicas", 0,
+		"raise the replication factor to at least `N`")
 	o.register(command)
 	return command
 }
@@ -72,12 +77,14 @@ func drainCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "drain NODE [flags]",
 		Short: "Move all replicas off a node before decommissioning it",
-		Long: `Reassign all replicas on a node to the other nodes. No other replicas move. New topics can
-still be assigned to the node, so stop it afterwards and run "odradek cluster remove".
+		Long: `Reassign all replicas on a node to the other nodes. No other replicas move. Afterwards,
+stop the node and run "odradek cluster remove". A cluster with self-healing first excludes the node
+from receiving replicas, until you remove it or run "odradek cluster healing include". In other
+clusters, new topics can still be assigned to it.
 
-The node may be down: its partitions are replicated from their leaders. Partitions without a leader
-are skipped, and the command fails after moving the rest. The replication factor is lowered only
-with --allow-fewer-replicas.
+The node may be down: its partitions are replicated from their leaders. Partitions that have no
+leader or fit on no disk are skipped, and the command fails after moving the rest. The replication
+factor is lowered only with --allow-fewer-replicas.
 
 Without --execute or --yes this is a dry run.
 
@@ -88,7 +95,7 @@ Without --execute or --yes this is a dry run.
 		),
 		Args: cmdline.Args(1, 1, "the node ID"),
 		RunE: func(command *cobra.Command, args []string) (err error) {
-			if o.drained, err = cmdline.ParseNodeID(args[0]); err != nil {
+			if o.goal.Drained, err = cmdline.ParseNodeID(args[0]); err != nil {
 				return err
 			}
 			return o.run(command.Context())
@@ -110,110 +117,68 @@ func (o *reassignOptions) register(command *cobra.Command) {
 	command.PreRun = func(*cobra.Command, []string) { o.limitGiven = flags.Changed("limit") }
 	flags.BoolVar(&o.allowFewer, "allow-fewer-replicas", false,
 		"lower the replication factor where too few brokers are available")
+	flags.BoolVar(&o.byBroker, "by-broker", false,
+		"print each broker before and after the plan, instead of the moves")
 	o.asJSON = console.JSONFlag(command)
 }
 
 func (o *reassignOptions) run(ctx context.Context) error {
-	if o.inFlightMax < 1 || o.replicas < 0 {
+	if o.inFlightMax < 1 || o.goal.ReplicasMin < 0 {
 		return clierr.Usagef("--at-once must be at least 1, and --replicas must not be negative")
 	}
-	// Keep the metadata cache short-lived, so that each poll sees the reassignment's progress.
+	// Keep the metadata cache short-lived, so that each poll sees the current brokers.
 	client, err := o.NewClient(ctx, kgo.MetadataMinAge(console.ProgressInterval/2))
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	adm := kadm.NewClient(client)
-	adm.SetTimeoutMillis(int32(o.Timeout.Milliseconds()))
-	layout, err := o.readLayout(ctx, client, adm)
+	cluster := rebalance.Connect(client)
+	layout, err := cluster.ReadLayout(ctx, o.goal.Drained)
 	if err != nil {
 		return err
 	}
-	plan, err := o.plan(&layout)
+	plan, err := o.plan(layout)
 	if err != nil {
 		return err
 	}
-	o.explainCordons(&layout)
-	m := &reassignment{reassignOptions: o, client: client, admin: adm, waiting: plan.moves,
-		sizes: layout.sizes}
-	m.inheritThrottle(ctx, layout.metadata.Topics.Names(), plan.resumed > 0)
-	if len(plan.moves) == 0 {
-		if !o.guard.DryRun() && m.inherited {
-			if err := m.removeThrottle(ctx); err != nil {
-				return err
-			}
-		}
-		if len(plan.leaderless) == 0 {
-			fmt.Fprintln(o.Console.Err, "no partitions need to move")
-		}
-		return plan.incomplete()
-	}
-	if err := o.show(plan.moves, layout.sizes); err != nil {
+	r := &reassignment{reassignOptions: o, cluster: cluster, sizes: layout.Sizes}
+	resumes := slices.ContainsFunc(plan.Moves, func(m rebalance.Move) bool { return m.Inherited })
+	r.inheritThrottle(ctx, layout.Metadata.Topics.Names(), resumes)
+	if err := o.show(plan, layout.Sizes); err != nil {
 		return err
 	}
-	if err := o.checkReplication(&plan); err != nil {
+	if err := o.checkReplication(plan); err != nil {
 		return err
 	}
-	if approved, err := o.Approve(ctx, o.guard, plan.impact()); !approved {
-		return cmp.Or(err, plan.incomplete())
-	}
-	if o.guard.Asked() {
-		now, err := admin.ReadMetadata(ctx, client)
-		if err != nil {
-			return err
-		}
-		if plan.outdated(&layout.metadata, now) {
-			return safety.ErrOutdated
-		}
-	}
-	if err := m.run(ctx); err != nil {
+	exclusion, err := r.prepareExclusion(ctx, layout)
+	if err != nil {
 		return err
 	}
-	return plan.incomplete()
+	if approved, err := r.approve(ctx, plan, exclusion.Effects); !approved {
+		return cmp.Or(err, incomplete(plan))
+	}
+	if err := r.exclude(ctx, exclusion); err != nil {
+		return err
+	}
+	return r.run(ctx, plan, layout.Limits)
 }
 
-// fetchSizes returns the size of each replica. It tolerates a failed request to the broker being
-// drained, which may be down but not yet fenced.
-func fetchSizes(ctx context.Context, client *kgo.Client, drained kafka.BrokerID) (
-	sizes replicaSizes, cordoned []int32, err error) {
-	dirs, err := admin.DescribeLogDirs(ctx, client, nil)
-	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(failed.Errs) == 1 &&
-		drained != kafka.NoBroker && dirs.DescribedAllLogDirs[int32(drained)] == nil {
-		err = nil
+// approve reports whether to execute a plan, which follows some other effects.
+func (r *reassignment) approve(ctx context.Context, plan *rebalance.Plan, effects []string) (
+	bool, error) {
+	effects = append(effects, effectsOf(plan)...)
+	if len(effects) == 0 {
+		return !r.guard.DryRun(), nil
 	}
-	if err != nil {
-		return nil, nil, clierr.Wrap("fetch replica sizes", err)
+	approved, err := r.Approve(ctx, r.guard, safety.Impact{Effects: effects})
+	if !approved || !r.guard.Asked() {
+		return approved, err
 	}
-	sizes = replicaSizes{}
-	dirs.Each(func(d kadm.DescribedLogDir) {
-		d.Topics.Each(func(p kadm.DescribedLogDirPartition) {
-			name := fmt.Sprint(p.Topic, "-", p.Partition)
-			s := sizes[name]
-			if s.local == nil {
-				s.local = map[int32]int64{}
-			}
-			s.local[d.Broker], s.tiers = p.Size, cmp.Or(dirs.Tiers(p), s.tiers)
-			sizes[name] = s
-		})
-	})
-	return sizes, dirs.CordonedBrokers(), nil
-}
-
-func (o *reassignOptions) show(moves []balance.Move, sizes replicaSizes) error {
-	rows := &console.Table{Columns: []string{"topic", "partition", "from", "to", "copied"}}
-	total := int64(0)
-	for i := range moves {
-		m := &moves[i]
-		bytes := sizes.remaining(*m)
-		total += bytes
-		rows.Add(m.Topic, m.Number, joinIDs(m.Replicas), joinIDs(m.To), units.ByteSize(bytes))
+	now, err := r.cluster.ReadAssignments(ctx)
+	if err == nil && plan.IsOutdated(now) {
+		err = safety.ErrOutdated
 	}
-	if err := o.Console.Print(rows, *o.asJSON); err != nil {
-		return err
-	}
-	fmt.Fprintf(o.Console.Err, "%s, %s to copy\n", units.Plural(int64(len(moves)), "partition"),
-		units.ByteSize(total))
-	return nil
+	return err == nil, err
 }
 
 // joinIDs returns a comma-separated list of node IDs.

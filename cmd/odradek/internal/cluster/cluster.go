@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cluster/healing"
 	"odradek/internal/base/units"
 )
 
@@ -31,7 +32,7 @@ func Command(c *console.Console) *cobra.Command {
 	command.Annotations = map[string]string{connection.StrictTimeout: "true"} // as for health
 	k := connection.Register(c, command)
 	cmdline.Group(command, describeCommand(k), healthCommand(k), waitCommand(k),
-		versionsCommand(k), balanceCommand(k), drainCommand(k),
+		versionsCommand(k), balanceCommand(k), drainCommand(k), healing.Command(k),
 		removeCommand(k), recoverCommand(k), startCommand(c))
 	unknown := command.RunE
 	command.RunE = func(command *cobra.Command, args []string) error {

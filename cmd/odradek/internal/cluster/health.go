@@ -14,6 +14,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cluster/healing"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
@@ -33,8 +34,8 @@ For each broker, the table counts:
   BEHIND      replicas that are not in the ISR
   LEADERLESS  replicas of offline partitions
   ALONE       partitions whose ISR is only this broker; they go offline if it fails
-On a terminal, a summary of the partitions and controllers follows. A cluster that uses an object
-store also shows what the loss of all disks would cost.
+On a terminal, a summary of the partitions, controllers and self-healing follows. A cluster that
+uses an object store also shows what the loss of all disks would cost.
 
 Every broker is contacted and must respond within 3 seconds, or within --timeout if set. The exit
 status is 1 if:
@@ -42,10 +43,12 @@ status is 1 if:
   - a disk is full, stalled or has failed, or a broker is out of inodes or file descriptors;
   - a broker is recovering corrupt metadata, or rejects a node with another metadata history.
 Corrupt replicas, logs that were set aside and failures of tiered storage are warnings on stderr.
+So are the obstacles of self-healing, and the partitions that one rack's failure would take offline.
 The disk and quorum checks need Describe on the cluster.
 
 Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
-the cluster-wide values quorum and healthy.`,
+the cluster-wide values quorum and healthy. --json adds rack, offlineWithoutRack (the number of
+partitions whose whole ISR is in that rack), and the cluster-wide healing and healingObstacles.`,
 		Example: cmdline.Examples(
 			"odradek cluster health",
 			"odradek cluster health --json | jq 'select(.behind > 0)'",
@@ -77,7 +80,9 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 		timeout = k.Timeout
 	}
 	h.SampleLogs()
-	if h.Probe(command.Context(), client, timeout); command.Context().Err() != nil {
+	h.Probe(command.Context(), client, timeout)
+	h.ProbeHealing(command.Context(), client, timeout)
+	if command.Context().Err() != nil {
 		return clierr.ErrInterrupted
 	}
 	return printHealth(h, k.Console, asJSON)
@@ -88,6 +93,9 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 	rows, terminal := healthTable(h), c.OutTerminal && !asJSON
 	if terminal {
 		rows.Drop("quorum", "healthy")
+	}
+	if asJSON {
+		addPlacementColumns(rows, h)
 	}
 	if err := c.Print(rows, asJSON); err != nil {
 		return err
@@ -106,13 +114,57 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 	if h.Quorum == (admin.QuorumProbe{}) {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
 	}
+	if s := h.Healing; s != nil && terminal {
+		fmt.Fprint(c.Out, healing.Summary(s))
+	} else if s != nil && (len(s.Running)+len(s.Absences) > 0 || s.PauseMs > 0) {
+		fmt.Fprintln(c.Err, "odradek: note: self-healing is "+healing.Headline(s))
+	}
 	for _, w := range h.Warnings() {
-		fmt.Fprintln(c.Err, "odradek: warning: "+w.Summary)
+		fmt.Fprintln(c.Err, "odradek: warning: "+console.Escape(w.Summary))
+		if w.Remedy != "" {
+			fmt.Fprintln(c.Err, "hint: "+console.Escape(w.Remedy))
+		}
 	}
 	if problems := h.Problems(); len(problems) > 0 {
-		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + joinProblems(problems, "\n  ")}
+		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + joinProblems(problems, "\n  "),
+			Hint: joinRemedies(problems)}
 	}
 	return nil
+}
+
+// addPlacementColumns adds the rack exposure and the healer's state to a healthTable.
+func addPlacementColumns(rows *console.Table, h *admin.Health) {
+	rows.Columns = append(rows.Columns, "rack", "offline without rack", "healing", "healing obstacles")
+	var state any
+	obstacles := []string{}
+	if s := h.Healing; s != nil {
+		state = s.State
+		for _, o := range s.Obstacles {
+			obstacles = append(obstacles, string(o.Kind))
+		}
+	}
+	exposures := h.RackExposures()
+	for i, id := range h.BrokerIDs() {
+		var rack, exposed any
+		name := h.Brokers[id].Rack()
+		if name != "" {
+			rack = name
+		}
+		if e := exposures[name]; e != nil {
+			exposed = len(e.Partitions)
+		}
+		rows.Rows[i] = append(rows.Rows[i], rack, exposed, state, obstacles)
+	}
+}
+
+func joinRemedies(problems []admin.Problem) string {
+	var remedies []string
+	for _, p := range problems {
+		if p.Remedy != "" {
+			remedies = append(remedies, p.Remedy)
+		}
+	}
+	return strings.Join(remedies, "\nhint: ")
 }
 
 func joinProblems(problems []admin.Problem, separator string) string {
@@ -168,7 +220,7 @@ func partitionSummary(h *admin.Health) string {
 	return strings.Join(lines, "\n")
 }
 
-func abbreviate(names []string) string { return console.Escape(admin.Abbreviate(names)) }
+func abbreviate[T any](names []T) string { return console.Escape(admin.Abbreviate(names)) }
 
 // quorumSummary lists the voters and states whether the quorum tolerates another failure.
 func quorumSummary(q *admin.QuorumState) string {

@@ -12,9 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/clitest"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/admin"
+	"odradek/internal/protocol/healing"
 )
 
 func TestHealth(t *testing.T) {
@@ -86,4 +88,42 @@ func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
 		"broker 1 is unreachable", "disk of broker 2 is full")
 	clitest.ExpectText(t, out.String(), `"id":1,"up":false`,
 		`"diskFull":true,"quorum":false,"healthy":false`)
+}
+
+func TestRackExposureIsAWarning(t *testing.T) {
+	partitions := kadm.PartitionDetails{}
+	for i, replicas := range [][]int32{{1, 2}, {1, 3}, {2, 1}} {
+		partitions[int32(i)] = kadm.PartitionDetail{Topic: "a", Partition: int32(i),
+			Leader: replicas[0], Replicas: replicas, ISR: replicas}
+	}
+	third := "west"
+	h := admin.HealthOf(&kadm.Metadata{
+		Topics: kadm.TopicDetails{"a": {Topic: "a", Partitions: partitions}},
+		Brokers: kadm.BrokerDetails{
+			{NodeID: 1, Rack: new("east")}, {NodeID: 2, Rack: new("east")}, {NodeID: 3, Rack: &third}}})
+	var out strings.Builder
+	c := &console.Console{Out: &out, Err: &out}
+	if err := printHealth(h, c, true); err != nil || len(h.Recovering()) > 0 {
+		t.Fatal(err, h.Recovering())
+	}
+	clitest.ExpectText(t, out.String(), "rack east would take 2 partitions offline: a-0, a-2",
+		"`odradek cluster balance`", `"rack":"east","offlineWithoutRack":2`,
+		`"rack":"west","offlineWithoutRack":0`)
+	third = "east"
+	if warnings := h.Warnings(); len(warnings) > 0 {
+		t.Errorf("with a single rack: %v", warnings)
+	}
+}
+
+func TestHealthShowsObstaclesAndRemovableBrokers(t *testing.T) {
+	h := admin.HealthOf(&kadm.Metadata{})
+	h.Brokers[3] = &admin.BrokerHealth{}
+	h.Healing = &healing.Status{State: healing.Blocked, Obstacles: []healing.Obstacle{{
+		Kind: healing.NoBroker, Summary: "no broker is left", Remedy: "Add a node.",
+		Partitions: []string{"a-0"}, PartitionCount: 9}}}
+	var out strings.Builder
+	err := printHealth(h, &console.Console{Out: &out, Err: &out}, true)
+	clitest.ExpectText(t, clierr.Format(err), "`odradek cluster remove 3`")
+	clitest.ExpectText(t, out.String(), `"healing":"blocked","healingObstacles":["no_broker"]`,
+		"no broker is left (a-0 and 8 more)\nhint: Add a node.")
 }

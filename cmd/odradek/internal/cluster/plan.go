@@ -1,182 +1,94 @@
 package cluster
 
 import (
-	"context"
+	"errors"
 	"fmt"
-	"slices"
-
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"strings"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/controller/balance"
-	"odradek/core/kafka"
-	"odradek/internal/admin"
+	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/cluster/healing"
+	"odradek/internal/admin/rebalance"
 	"odradek/internal/base/units"
+	"odradek/internal/placement"
 )
 
-// clusterLayout is the state of the cluster from which a movePlan is computed.
-type clusterLayout struct {
-	metadata   kadm.Metadata
-	registered []int32
-	// reassigning has the controller's replica lists, by partition name. They override those in
-	// metadata, which a broker may report from before the reassignment.
-	reassigning map[string]admin.Reassignment
-	sizes       replicaSizes
-	// cordoned lists the brokers without a directory for new replicas. The controller rejects every
-	// reassignment that names one, even for a replica that is already there.
-	cordoned []int32
-}
-
-// movePlan is the set of reassignments that balance or drain proposes.
-type movePlan struct {
-	moves []balance.Move
-	// resumed counts the moves that are in flight already.
-	resumed int
-	// reduced names the moves that lower the replication factor. leaderless names the partitions that
-	// cannot move because they have no leader to replicate from.
-	reduced, leaderless []string
-}
-
-func (o *reassignOptions) readLayout(ctx context.Context, client *kgo.Client, adm *kadm.Client) (
-	l clusterLayout, err error) {
-	// Read these first: one that completed after the metadata was read would leave its old and new
-	// replicas in the plan.
-	ongoing, err := admin.ListReassignments(ctx, client)
-	if err != nil {
-		return l, err
-	}
-	l.reassigning = map[string]admin.Reassignment{}
-	for _, r := range ongoing {
-		l.reassigning[fmt.Sprint(r.Topic, "-", r.Partition)] = r
-	}
-	if l.metadata, err = adm.Metadata(ctx); err != nil {
-		return l, clierr.Wrap("fetch cluster metadata", err)
-	}
-	l.registered = admin.RegisteredBrokers(ctx, client).NodeIDs()
-	l.sizes, l.cordoned, err = fetchSizes(ctx, client, o.drained)
-	return l, err
-}
-
-// constraints returns the planner's goals and the brokers that may receive replicas.
-func (o *reassignOptions) constraints(l *clusterLayout) (balance.Wishes, error) {
-	constraints := balance.Wishes{Replicas: o.replicas, Needed: o.drained != kafka.NoBroker}
-	if constraints.Needed && !slices.Contains(l.registered, int32(o.drained)) &&
-		admin.HealthOf(&l.metadata).Brokers[int32(o.drained)] == nil {
-		return constraints, &clierr.Error{Message: fmt.Sprintf("node %d is not in the cluster",
-			o.drained),
+// plan computes the moves, and prints the notes on them.
+func (o *reassignOptions) plan(layout *rebalance.Layout) (*rebalance.Plan, error) {
+	plan, err := layout.Plan(o.goal)
+	if errors.Is(err, rebalance.ErrUnknownBroker) {
+		return nil, &clierr.Error{Message: fmt.Sprintf("node %d is not in the cluster", o.goal.Drained),
 			Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 	}
-	for _, b := range l.metadata.Brokers {
-		n := balance.Node{ID: kafka.BrokerID(b.NodeID)}
-		if b.Rack != nil {
-			n.Rack = *b.Rack
-		}
-		if n.ID != o.drained && !slices.Contains(l.cordoned, b.NodeID) {
-			constraints.Nodes = append(constraints.Nodes, n)
-		}
+	for _, note := range plan.Notes {
+		fmt.Fprintln(o.Console.Err, "note:", console.Escape(note))
 	}
-	if len(constraints.Nodes) == 0 {
-		failure := &clierr.Error{Message: "no other broker is available to host the replicas"}
-		if len(l.cordoned) > 0 {
-			failure.Hint = "`odradek log-dirs` shows the cordoned directories"
-		}
-		return constraints, failure
-	}
-	return constraints, nil
+	return plan, err
 }
 
-func (o *reassignOptions) plan(l *clusterLayout) (plan movePlan, err error) {
-	constraints, err := o.constraints(l)
-	if err != nil {
-		return plan, err
+// show prints the moves, the brokers and the obstacles. Only one table goes to stdout.
+func (o *reassignOptions) show(plan *rebalance.Plan, sizes rebalance.Sizes) (err error) {
+	c := o.Console
+	if o.byBroker {
+		err = c.Print(healing.BrokerTable(plan.Brokers, c.OutTerminal && !*o.asJSON), *o.asJSON)
+	} else if len(plan.Moves) > 0 {
+		err = o.showMoves(plan, sizes)
 	}
-	partitions, targets := l.partitions(), map[string][]kafka.BrokerID{}
-	if !constraints.Needed { // only a drain takes replicas off a cordoned broker
-		partitions = slices.DeleteFunc(partitions, l.isPinned)
+	if len(plan.Moves) > 0 {
+		fmt.Fprintf(c.Err, "%s, %s to copy\nreasons: %s\n", partitions(len(plan.Moves)),
+			units.ByteSize(sizes.Remaining(plan.Moves...)), countReasons(plan.Moves))
+	} else if incomplete(plan) == nil && len(plan.Obstacles) == 0 {
+		fmt.Fprintln(c.Err, "no partitions need to move")
 	}
-	for _, m := range balance.Plan(partitions, constraints) {
-		targets[fmt.Sprint(m.Topic, "-", m.Number)] = m.To
+	for _, obstacle := range plan.Obstacles {
+		fmt.Fprintf(c.Err, "warning: %s\nhint: %s\n", console.Escape(obstacle.Summary), obstacle.Remedy)
 	}
-	for _, p := range partitions {
-		name, now := fmt.Sprint(p.Topic, "-", p.Number), l.metadata.Topics[p.Topic].Partitions[p.Number]
-		to := targets[name]
-		r, inFlight := l.reassigning[name]
-		if inFlight {
-			now.Replicas = r.Replicas
-		}
-		if inFlight && to == nil {
-			to = p.Replicas // no new move is needed, but wait for the one in flight
-		}
-		switch {
-		case to == nil, constraints.Needed && !slices.Contains(now.Replicas, int32(o.drained)):
-		case now.Leader < 0:
-			plan.leaderless = append(plan.leaderless, name)
-		default:
-			move := balance.Move{Partition: p, To: to}
-			if inFlight {
-				plan.resumed++
-				move.Replicas = brokerIDs(r.Original())
-			}
-			plan.moves = append(plan.moves, move)
-			if len(to) < len(p.Replicas) {
-				plan.reduced = append(plan.reduced,
-					fmt.Sprintf("%s (%d to %d)", name, len(p.Replicas), len(to)))
-			}
-		}
-	}
-	return plan, nil
+	return err
 }
 
-func (l *clusterLayout) isPinned(p balance.Partition) bool {
-	return slices.ContainsFunc(p.Replicas,
-		func(id kafka.BrokerID) bool { return slices.Contains(l.cordoned, int32(id)) })
+func (o *reassignOptions) showMoves(plan *rebalance.Plan, sizes rebalance.Sizes) error {
+	rows := &console.Table{Columns: []string{"topic", "partition", "from", "to", "copied", "reason"}}
+	for _, m := range plan.Moves {
+		reason := string(m.Reason)
+		if m.ByHealer && !*o.asJSON {
+			reason += " (started by the controller)"
+		}
+		rows.Add(m.Topic, m.Partition, joinIDs(m.From), joinIDs(m.To),
+			units.ByteSize(sizes.Remaining(m)), reason)
+	}
+	if !o.Console.OutTerminal && !*o.asJSON {
+		rows.Drop("reason") // scripts rely on the number of columns
+	}
+	if err := o.Console.Print(rows, *o.asJSON); err != nil || *o.asJSON {
+		return err
+	}
+	fmt.Fprintf(o.Console.Err, "\n%s\n", healing.BrokerTable(plan.Brokers, true).Aligned())
+	return nil
 }
 
-// explainCordons reports how each cordoned broker limits the plan.
-func (o *reassignOptions) explainCordons(l *clusterLayout) {
-	effect := "its partitions are not balanced"
-	if o.drained != kafka.NoBroker {
-		effect = "a partition that moves also leaves it"
+// countReasons returns a form such as "racks 3, spread 9".
+func countReasons(moves []rebalance.Move) string {
+	counts := map[placement.Reason]int{}
+	for _, m := range moves {
+		counts[m.Reason]++
 	}
-	for _, id := range l.cordoned {
-		if id != int32(o.drained) {
-			fmt.Fprintf(o.Console.Err, "note: broker %d is cordoned: it gets no replicas, and %s\n", id,
-				effect)
+	var parts []string
+	for _, reason := range append(placement.Reasons(), rebalance.Resumed) {
+		if counts[reason] > 0 {
+			parts = append(parts, fmt.Sprintf("%s %d", reason, counts[reason]))
 		}
 	}
-}
-
-// partitions returns the assignments that will result from the reassignments in flight.
-func (l *clusterLayout) partitions() (all []balance.Partition) {
-	for _, topic := range l.metadata.Topics.Sorted() {
-		for _, p := range topic.Partitions.Sorted() {
-			if r, inFlight := l.reassigning[fmt.Sprint(p.Topic, "-", p.Partition)]; inFlight {
-				p.Replicas = r.Target()
-			}
-			all = append(all, balance.Partition{Topic: p.Topic, Number: p.Partition,
-				Replicas: brokerIDs(p.Replicas), Bytes: l.sizes.largest(p.Topic, p.Partition)})
-		}
-	}
-	return all
-}
-
-func brokerIDs(replicas []int32) (ids []kafka.BrokerID) {
-	for _, id := range replicas {
-		ids = append(ids, kafka.BrokerID(id))
-	}
-	return ids
+	return strings.Join(parts, ", ")
 }
 
 // checkReplication warns if the plan lowers a replication factor. With --execute, that is an error
 // unless --allow-fewer-replicas is set.
-func (o *reassignOptions) checkReplication(plan *movePlan) error {
-	if len(plan.reduced) == 0 {
+func (o *reassignOptions) checkReplication(plan *rebalance.Plan) error {
+	if len(plan.Reduced) == 0 {
 		return nil
 	}
 	message := fmt.Sprintf("too few brokers are available, so this lowers the replication factor "+
-		"of %s: %s", units.Plural(int64(len(plan.reduced)), "partition"), abbreviate(plan.reduced))
+		"of %s: %s", partitions(len(plan.Reduced)), abbreviate(plan.Reduced))
 	hint := "add or restart a broker first, or check min.insync.replicas and pass " +
 		"--allow-fewer-replicas"
 	if !o.guard.DryRun() && !o.allowFewer {
@@ -189,44 +101,39 @@ func (o *reassignOptions) checkReplication(plan *movePlan) error {
 	return nil
 }
 
-func (p *movePlan) impact() safety.Impact {
-	deleted := int64(0)
-	for _, m := range p.moves {
-		for _, id := range m.Replicas {
-			if !slices.Contains(m.To, id) {
-				deleted++
-			}
-		}
+func effectsOf(plan *rebalance.Plan) []string {
+	if len(plan.Moves) == 0 {
+		return nil
 	}
-	effect := "reassign " + units.Plural(int64(len(p.moves)), "partition")
+	deleted := 0
+	for _, m := range plan.Moves {
+		deleted += len(m.Removed())
+	}
+	effect := "reassign " + partitions(len(plan.Moves))
 	if deleted > 0 {
-		effect += ", and then delete " + units.Plural(deleted, "old replica")
+		effect += ", and then delete " + units.Plural(int64(deleted), "old replica")
 	}
-	return safety.Impact{Effects: []string{effect}}
-}
-
-// outdated reports whether, since the plan was computed, a target broker has stopped or a partition
-// has been recreated or reassigned elsewhere.
-func (p *movePlan) outdated(then, now *kadm.Metadata) bool {
-	stopped := func(id kafka.BrokerID) bool {
-		return slices.Contains(then.Brokers.NodeIDs(), int32(id)) &&
-			!slices.Contains(now.Brokers.NodeIDs(), int32(id))
-	}
-	return slices.ContainsFunc(p.moves, func(m balance.Move) bool {
-		before, after := then.Topics[m.Topic], now.Topics[m.Topic]
-		replicas := joinIDs(after.Partitions[m.Number].Replicas)
-		return before.ID != after.ID || slices.ContainsFunc(m.To, stopped) ||
-			replicas != joinIDs(before.Partitions[m.Number].Replicas) && replicas != joinIDs(m.To)
-	})
+	return []string{effect}
 }
 
 // incomplete returns an error if some partitions cannot move.
-func (p *movePlan) incomplete() error {
-	if len(p.leaderless) == 0 {
+func incomplete(plan *rebalance.Plan) error {
+	return errors.Join(
+		failureOf(plan.Leaderless, "cannot move %s without a leader",
+			"restart a broker that has the records; if they are permanently lost, "+
+				"run an unclean leader election or delete the topic"),
+		failureOf(plan.Unplaced, "no broker has the free space for a new replica of %s",
+			"add capacity or reduce retention, and run the command again"))
+}
+
+// failureOf returns an error that lists partitions, or nil if there are none. The format receives
+// their count.
+func failureOf[T any](failed []T, format, hint string) error {
+	if len(failed) == 0 {
 		return nil
 	}
-	return &clierr.Error{Message: fmt.Sprintf("cannot move %s without a leader: %s",
-		units.Plural(int64(len(p.leaderless)), "partition"), abbreviate(p.leaderless)),
-		Hint: "restart a broker that has the records; if they are permanently lost, " +
-			"run an unclean leader election or delete the topic"}
+	return &clierr.Error{Hint: hint,
+		Message: fmt.Sprintf(format, partitions(len(failed))) + ": " + abbreviate(failed)}
 }
+
+func partitions(count int) string { return units.Plural(int64(count), "partition") }

@@ -2,104 +2,141 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
-	"github.com/twmb/franz-go/pkg/kgo"
-
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/controller/balance"
-	"odradek/internal/admin"
+	"odradek/core/kafka"
+	"odradek/internal/admin/rebalance"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
 
-// reassignment executes a plan with a limited number of moves in flight.
+// sizesInterval is both the interval between requests for replica sizes and their timeout.
+const sizesInterval = 2 * time.Second
+
+const rerunHint = "run the command again for a new plan"
+
+// reassignment executes a plan under a throttle, and shows its progress.
 type reassignment struct {
 	*reassignOptions
-	client         *kgo.Client
-	admin          *kadm.Client
-	waiting, moves []balance.Move
-	done           int
+	cluster rebalance.Cluster
 	// topics are the topics to throttle.
 	topics []string
 	// inherited is set if an earlier invocation left a throttle, which this one must remove.
 	inherited bool
-	sizes     replicaSizes
+	sizes     rebalance.Sizes
 	sizedAt   time.Time
 }
 
-func (r *reassignment) run(ctx context.Context) error {
-	for _, one := range r.waiting {
-		if !slices.Contains(r.topics, one.Topic) {
-			r.topics = append(r.topics, one.Topic)
+func (r *reassignment) run(ctx context.Context, plan *rebalance.Plan,
+	limits rebalance.Limits) error {
+	if r.goal.Drained != kafka.NoBroker {
+		return r.drain(ctx, plan, limits)
+	}
+	outdated, err := r.execute(ctx, plan.Moves)
+	if err != nil {
+		return err
+	}
+	return errors.Join(incomplete(plan),
+		failureOf(outdated, "the cluster has changed, so %s did not move as planned", rerunHint))
+}
+
+// execute runs moves to their end, and returns those that need a new plan.
+func (r *reassignment) execute(ctx context.Context, moves []rebalance.Move) (
+	outdated []rebalance.Move, err error) {
+	if len(moves) == 0 {
+		if r.inherited {
+			err = r.removeThrottle(ctx)
+		}
+		return nil, err
+	}
+	for _, m := range moves {
+		if !m.ByHealer && !slices.Contains(r.topics, m.Topic) {
+			r.topics = append(r.topics, m.Topic)
 		}
 	}
 	if err := r.setThrottle(ctx); err != nil {
-		return err
+		return nil, err
 	}
-	progress := console.NewStatus(r.Console)
-	defer progress.Clear()
-	all := len(r.waiting)
+	e := rebalance.NewExecution(moves, r.inFlightMax)
+	if err := r.await(ctx, e, len(moves)); err != nil {
+		return nil, r.interrupted(ctx, e, err)
+	}
+	fmt.Fprintf(r.Console.Err, "%s moved\n", partitions(e.Done))
+	if len(e.Waiting) > 0 {
+		fmt.Fprintf(r.Console.Err, "%s not started\n", partitions(len(e.Waiting)))
+	}
+	if len(e.Stalled) > 0 {
+		return nil, r.interrupted(ctx, e, failureOf(e.Stalled,
+			"the reassignment of %s has waited "+units.Duration(rebalance.OutageMax)+" for a broker",
+			"restart or drain the broker that is down; `odradek cluster health` shows it"))
+	}
+	return e.Outdated, errors.Join(r.removeThrottle(ctx),
+		failureOf(e.Overruled, "the reassignment of %s was cancelled or replaced", rerunHint))
+}
+
+func (r *reassignment) await(ctx context.Context, e *rebalance.Execution, count int) error {
+	line := console.NewStatus(r.Console)
+	defer line.Clear()
 	r.sizedAt = r.Console.Now()
-	for r.done < all {
-		if err := r.submit(ctx); err != nil {
-			return r.interrupted(ctx, err)
-		}
-		topics, err := r.admin.Metadata(ctx)
+	for !e.IsFinished() {
+		now, err := r.poll(ctx)
 		if err != nil {
-			return r.interrupted(ctx, clierr.Wrap("check reassignment progress", err))
+			return clierr.Wrap("check reassignment progress", err)
 		}
-		r.moves = slices.DeleteFunc(r.moves, func(one balance.Move) bool {
-			p := topics.Topics[one.Topic].Partitions[one.Number]
-			complete := joinIDs(one.To) == joinIDs(p.Replicas) && len(p.ISR) == len(p.Replicas)
-			if topics.Topics.Has(one.Topic) && !complete {
-				return false
-			}
-			r.done++
-			return true
-		})
+		next := e.Advance(now, time.Now())
+		if err := e.Start(ctx, r.cluster, next); err != nil {
+			return err
+		}
 		r.refreshSizes(ctx)
-		r.report(progress, all)
+		text := fmt.Sprintf("%d of %d partitions have moved, %s to copy", e.Done, count,
+			units.ByteSize(r.sizes.Remaining(e.Running...)+r.sizes.Remaining(e.Waiting...)))
+		if len(e.Blocked) > 0 {
+			text += fmt.Sprintf("; a stopped broker blocks %d", len(e.Blocked))
+		}
+		line.Set(text)
 		wait.Sleep(ctx, console.ProgressInterval)
 	}
-	progress.Clear()
-	fmt.Fprintf(r.Console.Err, "%s moved\n", units.Plural(int64(all), "partition"))
-	return r.removeThrottle(ctx)
+	return nil
+}
+
+// poll reads the assignments. It retries, so that the command survives a controller failover.
+func (r *reassignment) poll(ctx context.Context) (now rebalance.Assignments, err error) {
+	err = wait.For(ctx, console.ProgressInterval, 3*r.Timeout, func() error {
+		ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+		defer cancel()
+		now, err = r.cluster.ReadAssignments(ctx)
+		return err
+	})
+	return now, err
+}
+
+// refreshSizes updates the replica sizes, at most once per sizesInterval. It ignores errors and
+// keeps the old sizes, because they only affect the progress line.
+func (r *reassignment) refreshSizes(ctx context.Context) {
+	if r.Console.Now().Sub(r.sizedAt) < sizesInterval {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, sizesInterval)
+	defer cancel()
+	if sizes, err := r.cluster.ReadSizes(ctx, r.goal.Drained); err == nil {
+		r.sizes = sizes
+	}
+	r.sizedAt = r.Console.Now()
 }
 
 // interrupted reports the moves that are still in flight and returns the command's error.
-func (r *reassignment) interrupted(ctx context.Context, err error) error {
-	if len(r.moves) > 0 {
+func (r *reassignment) interrupted(ctx context.Context, e *rebalance.Execution, err error) error {
+	if count := len(e.Running) + len(e.Stalled); count > 0 {
 		fmt.Fprintf(r.Console.Err, "the reassignment of %s continues and any throttle remains; rerun "+
-			"the command to finish\n", units.Plural(int64(len(r.moves)), "partition"))
+			"the command to finish\n", partitions(count))
 	}
 	if ctx.Err() != nil {
 		return clierr.ErrInterrupted
 	}
 	return err
-}
-
-// submit starts waiting moves, up to the --at-once limit.
-func (r *reassignment) submit(ctx context.Context) error {
-	next := r.waiting[:min(r.inFlightMax-len(r.moves), len(r.waiting))]
-	if len(next) == 0 {
-		return nil
-	}
-	var plan admin.ReassignmentPlan
-	for _, one := range next {
-		var to []int32
-		for _, id := range one.To {
-			to = append(to, int32(id))
-		}
-		plan = append(plan, admin.Placement{Topic: one.Topic, Partition: one.Number, Replicas: to})
-	}
-	if _, err := plan.Start(ctx, r.client); err != nil {
-		return err
-	}
-	r.moves, r.waiting = append(r.moves, next...), r.waiting[len(next):]
-	return nil
 }

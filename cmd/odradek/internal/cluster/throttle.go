@@ -16,7 +16,7 @@ import (
 // moves or has --limit, it takes over the throttle and removes it at the end. Otherwise the
 // throttle stays, because an operator may have set it.
 func (r *reassignment) inheritThrottle(ctx context.Context, topics []string, resumed bool) {
-	limit, throttled := activeThrottle(ctx, r.admin, topics)
+	limit, throttled := activeThrottle(ctx, kadm.NewClient(r.cluster.Client), topics)
 	if len(throttled) == 0 {
 		return
 	}
@@ -66,14 +66,14 @@ func (r *reassignment) setThrottle(ctx context.Context) error {
 	if r.limit <= 0 {
 		return r.removeThrottle(ctx)
 	}
-	return r.throttle().Set(ctx, r.client)
+	return r.throttle().Set(ctx, r.cluster.Client)
 }
 
 func (r *reassignment) removeThrottle(ctx context.Context) error {
 	if r.limit <= 0 && !r.inherited {
 		return nil
 	}
-	return r.throttle().Remove(ctx, r.client)
+	return r.throttle().Remove(ctx, r.cluster.Client)
 }
 
 func (r *reassignment) throttle() admin.Throttle {

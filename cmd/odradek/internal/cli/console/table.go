@@ -80,6 +80,13 @@ func (c *Console) Print(t *Table, asJSON bool) error {
 	return err
 }
 
+// Aligned returns the table as a terminal shows it.
+func (t *Table) Aligned() string {
+	var out strings.Builder
+	t.writeAligned(&out)
+	return out.String()
+}
+
 func (t *Table) writeAligned(out io.Writer) {
 	cells := make([][]string, 0, len(t.Rows)+1)
 	titles := make([]string, len(t.Columns))

@@ -15,7 +15,9 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/internal/admin"
+	"odradek/internal/admin/selfheal"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/healing"
 )
 
 // Command returns `odradek reassignments`.
@@ -41,9 +43,10 @@ const listOutputHelp = "\n\nPiped output is tab-separated: topic, partition, rep
 
 func listCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
-		Use:     "list [flags]",
-		Short:   "List the reassignments in progress",
-		Long:    "List the reassignments in progress." + listOutputHelp,
+		Use:   "list [flags]",
+		Short: "List the reassignments in progress",
+		Long: `List the reassignments in progress. On a terminal and with --json, the column "healing" has
+the reason of each move that the controller has started.` + listOutputHelp,
 		Example: cmdline.Examples("odradek reassignments list"),
 		Args:    cmdline.Args(0, 0, "nothing"),
 	}
@@ -54,7 +57,15 @@ func listCommand(k *connection.Connector) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return k.Console.Print(table(ongoing), *asJSON)
+			rows := table(ongoing)
+			if len(ongoing) > 0 && (*asJSON || k.Console.OutTerminal) {
+				status, err := admin.ReadHealing(ctx, c)
+				if err != nil {
+					return err
+				}
+				addReasons(rows, ongoing, status)
+			}
+			return k.Console.Print(rows, *asJSON)
 		})
 	}
 	return command
@@ -69,12 +80,28 @@ func table(ongoing []admin.Reassignment) *console.Table {
 	return rows
 }
 
+// addReasons adds the reasons of the healer's moves to a table, if the cluster has a healer.
+func addReasons(rows *console.Table, ongoing []admin.Reassignment, status *healing.Status) {
+	if status == nil {
+		return
+	}
+	rows.Columns = append(rows.Columns, "healing")
+	for i, r := range ongoing {
+		var reason any
+		if m := r.HealingMove(status); m != nil {
+			reason = selfheal.DescribeReason(*m)
+		}
+		rows.Rows[i] = append(rows.Rows[i], reason)
+	}
+}
+
 func cancelCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cancel (--topic TOPIC[:PARTITIONS] | --all) [flags]",
 		Short: "Cancel reassignments and restore the original replicas",
 		Long: `Cancel reassignments, after confirmation. The partitions keep their original replicas,
-possibly in a different order. If no reassignment remains, the replication throttle is removed.` +
+possibly in a different order. If no reassignment remains, the replication throttle is removed.
+The controller does not repeat a cancelled move of its own until "odradek cluster healing unpin".` +
 			listOutputHelp,
 		Example: cmdline.Examples(
 			"odradek reassignments cancel --topic orders",

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"slices"
+	"testing"
+
+	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/core/metadata/config"
+	"odradek/internal/testing/loopback"
+	"odradek/internal/testing/suite"
+)
+
+// startHealingNode starts a cluster node whose healer does not depend on the host's disk usage.
+func startHealingNode(t *testing.T, flags ...string) *testBroker {
+	return startTestBroker(t, slices.Concat(withControllers(t), flags, []string{
+		"--cluster.healing.interval.ms", "100", "--cluster.healing.disk.high.percent", "100",
+		"--cluster.healing.disk.low.percent", "100"})...)
+}
+
+func (b *testBroker) expectLine(t *testing.T, line string, texts ...string) {
+	t.Helper()
+	clitest.ExpectText(t, b.runLine(t, "odradek "+line), texts...)
+}
+
+func TestHealingCommandsFailWithoutAHealer(t *testing.T) {
+	t.Parallel()
+	b := startTestBroker(t)
+	for _, line := range []string{"--json", "mode off", "delay 1h", "pause 1h", "resume", "unpin",
+		"exclude --broker 1", "include --topic a"} {
+		b.expectLine(t, "cluster healing "+line, "has no self-healing", "exit status 1")
+	}
+}
+
+func TestHealingCommands(t *testing.T) {
+	t.Parallel()
+	b := startHealingNode(t, "--controller.quorum.voters", "1@127.0.0.1:1",
+		"--cluster.healing.excluded.topics", "logs-*", "--cluster.healing.excluded.brokers", "7,8")
+	b.mustRunAll(t, "topics create a", "reassignments start --topic a --replicas 1")
+	for line, want := range map[string]string{
+		"mode on":                      "off, plan, repair, balance",
+		"pause 30":                     "has no unit",
+		"pause 8d":                     "from 1 s to 7 d",
+		"delay 15ms":                   "not 15 ms",
+		"exclude":                      "either --broker or --topic",
+		"exclude --broker 9":           "node 9 is not a registered broker",
+		"exclude --topic b":            `find topic "b"`,
+		"exclude --topic .* --dry-run": "not regular expressions",
+		"include --broker 1":           "broker 1 is not excluded",
+		"include --topic logs-1":       `excluded by "logs-*"`,
+		"unpin b":                      `find topic "b"`,
+	} {
+		b.expectLine(t, "cluster healing "+line, want, "exit status")
+	}
+	b.eventually(t, "odradek cluster healing", "Pinned: +a-0")
+	b.mustRunAll(t, "cluster healing pause 2h")
+	b.expectLine(t, "cluster healing", "pause ends in")
+	b.mustRunAll(t, "cluster healing resume", "cluster healing include --broker 7")
+	for i := range healingChanges {
+		b.checkChanges(t, healingChanges[i:i+1])
+		// One observer is the status, which must be steady.
+		b.eventually(t, "odradek cluster healing", "Self-healing: (idle|off)")
+	}
+	b.expectLine(t, "cluster healing status --json", `"pause_ms":0`, `"running":[]`,
+		`"excluded_brokers":[8],"excluded_topics":["logs-*"]`)
+}
+
+func TestDrainExcludesItsBroker(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	b := startHealingNode(t, securedClusterFlags(t)...)
+	b.mustRunAll(t, "topics create a --partitions 2")
+	second := startHealingNode(t, append(securedClusterFlags(t), "--join", b.address)...)
+	defer second.stop(t)
+	b.mustRunAll(t, "cluster wait --healthy --nodes 2 --timeout 1m")
+	b.expectLine(t, "cluster balance", "\t1\t2\t0\n", "2 -> 1", "reasons: spread 1")
+	b.expectLine(t, "cluster balance --json", `"from":"1","to":"2","copied":0,"reason":"spread"}`)
+	b.expectLine(t, "cluster balance --by-broker --json", `"replicasBefore":2,"replicasAfter":1`)
+	b.expectLine(t, "cluster drain 2 --execute", "no partitions need to move", "excluded broker 2")
+	b.expectLine(t, "cluster balance", "no partitions need to move", "include --broker 2")
+	b.mustRunAll(t, "cluster healing include --broker 2", "cluster balance --replicas 2 --execute")
+	b.expectLine(t, "cluster drain 2 --execute", "nothing was moved", "a-0 (2 to 1)", "exit status 1")
+	b.expectLine(t, "cluster healing --json", `"excluded_brokers":[]`, `"pinned_count":0`)
+
+	drain := "cluster drain 2 " + b.addUser(t, "ann")
+	b.mustRunAll(t, "acls allow ann alter --cluster", "acls allow ann describe a")
+	b.eventually(t, "odradek "+drain+" --execute --allow-fewer-replicas",
+		"(?s)needs AlterConfigs.*2 partitions moved")
+}
+
+// securedClusterFlags enable ACLs, and add a SASL listener for users other than the super user.
+func securedClusterFlags(t *testing.T) []string {
+	flags := withControllers(t)
+	flags[1] += ",SASL_PLAINTEXT://" + loopback.MustFreeAddress(t)
+	return append(flags, "--"+config.AuthorizerClass, config.StandardAuthorizer,
+		"--"+config.SuperUsers, "User:ANONYMOUS", "--listener.security.protocol.map",
+		"PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT")
+}

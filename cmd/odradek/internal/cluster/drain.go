@@ -1,0 +1,81 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"odradek/core/kafka"
+	"odradek/internal/admin/rebalance"
+	"odradek/internal/admin/selfheal"
+)
+
+// replansMax bounds how often a drain plans again for the replicas that are still on its node.
+const replansMax = 10
+
+// prepareExclusion returns the change that keeps the healer from refilling a drained broker. It is
+// zero if none is needed or permitted.
+func (r *reassignment) prepareExclusion(ctx context.Context, layout *rebalance.Layout) (
+	selfheal.Change, error) {
+	id := r.goal.Drained
+	isRegistered := slices.Contains(layout.Registered.NodeIDs(), int32(id))
+	if layout.Healing == nil || !isRegistered || layout.IsExcluded(id) {
+		return selfheal.Change{}, nil
+	}
+	healer := selfheal.Healer{Client: r.cluster.Broker, Status: layout.Healing}
+	change, err := healer.ExcludeBrokers(ctx, []kafka.BrokerID{id})
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		fmt.Fprintf(r.Console.Err, "warning: the controller may move replicas back to broker %d, "+
+			"because excluding it needs AlterConfigs on the cluster\nhint: have an administrator run "+
+			"`odradek cluster healing exclude --broker %[1]d`\n", id)
+		return selfheal.Change{}, nil
+	}
+	return change, err
+}
+
+func (r *reassignment) exclude(ctx context.Context, exclusion selfheal.Change) error {
+	if exclusion.Apply == nil {
+		return nil
+	}
+	result, err := exclusion.Apply(ctx)
+	if err == nil {
+		fmt.Fprintf(r.Console.Err, "%s; to undo that, run `odradek cluster healing include "+
+			"--broker %d`\n", result, r.goal.Drained)
+	}
+	return err
+}
+
+// drain executes a plan, and succeeds only if the node then has no replicas. It plans again for
+// partitions that were created or reassigned in the meantime.
+func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
+	limits rebalance.Limits) error {
+	for range replansMax {
+		if _, err := r.execute(ctx, plan.Moves); err != nil {
+			return err
+		}
+		layout, err := r.cluster.ReadLayout(ctx, r.goal.Drained)
+		if err != nil {
+			return err
+		}
+		layout.Limits = limits // they must not rise with the usage that the drain causes
+		plan, err = layout.Plan(r.goal)
+		switch {
+		case errors.Is(err, rebalance.ErrUnknownBroker):
+			return nil // only its replicas made the node known
+		case err != nil:
+			return err
+		case len(plan.Moves) == 0:
+			return incomplete(plan)
+		}
+		if len(plan.Reduced) > 0 {
+			break // the user has not seen these
+		}
+		r.sizes = layout.Sizes
+		fmt.Fprintf(r.Console.Err, "the cluster has changed; planned again for %s: %s\n",
+			partitions(len(plan.Moves)), abbreviate(plan.Moves))
+	}
+	return failureOf(plan.Moves, "the cluster has changed, and the node still hosts %s", rerunHint)
+}

@@ -1,0 +1,85 @@
+package healing
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/core/kafka"
+	"odradek/internal/admin/selfheal"
+)
+
+func excludeCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "exclude (--broker ID | --topic TOPIC) [flags]",
+		Short: "Keep new replicas off a broker, or keep a topic in place",
+		Long: `An excluded broker keeps its replicas and receives no others. New topics use it only if the
+other brokers are too few. "odradek cluster drain" also excludes its broker.
+
+Neither the controller nor "odradek cluster balance" moves an excluded topic, even to replace a lost
+replica. A prefix that ends in * also covers future topics.`,
+		Example: cmdline.Examples(
+			"odradek cluster healing exclude --broker 3",
+			"odradek cluster healing exclude --topic 'logs-*'",
+		),
+	}
+	return selecting(k, command, (*selfheal.Healer).ExcludeBrokers, (*selfheal.Healer).ExcludeTopics)
+}
+
+func includeCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "include (--broker ID | --topic TOPIC) [flags]",
+		Short: "Undo the exclusion of a broker or topic",
+		Long: `Undo an exclusion, including that of a drained broker. "odradek cluster healing" lists the
+exclusions.`,
+		Example: cmdline.Examples(
+			"odradek cluster healing include --broker 3",
+			"odradek cluster healing include --topic 'logs-*'",
+		),
+	}
+	return selecting(k, command, (*selfheal.Healer).IncludeBrokers, (*selfheal.Healer).IncludeTopics)
+}
+
+// selecting completes a command that changes either brokers or topics.
+func selecting(k *connection.Connector, command *cobra.Command,
+	onBrokers operation[[]kafka.BrokerID], onTopics operation[[]string]) *cobra.Command {
+	flags := command.Flags()
+	brokers := flags.StringSlice("broker", nil, "the node `ID` of a broker; repeatable")
+	topics := flags.StringSlice("topic", nil, "a `TOPIC`, or a prefix followed by *; repeatable")
+	guard := safety.New(command, k.Console)
+	command.Args = cmdline.Args(0, 0, "nothing")
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		ids, err := cmdline.ParseNodeIDs(*brokers)
+		switch {
+		case err != nil:
+			return err
+		case (len(ids) == 0) == (len(*topics) == 0):
+			return clierr.Usagef("specify either --broker or --topic")
+		case len(ids) > 0:
+			return runGuarded(k, command, guard, with(onBrokers, ids))
+		}
+		slices.Sort(*topics)
+		return runGuarded(k, command, guard, with(onTopics, slices.Compact(*topics)))
+	}
+	return command
+}
+
+func unpinCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "unpin [TOPIC...] [flags]",
+		Short: "Let the controller move partitions that you have placed",
+		Long: `A partition is pinned when you choose its replicas or directories, or cancel one of the
+controller's moves. Unpin the partitions of the given topics, or of all topics.`,
+		Example: cmdline.Examples("odradek cluster healing unpin orders"),
+		Args:    cmdline.Args(0, -1, "topics"),
+	}
+	guard := safety.New(command, k.Console)
+	command.RunE = func(command *cobra.Command, topics []string) error {
+		return runGuarded(k, command, guard, with((*selfheal.Healer).Unpin, topics))
+	}
+	return command
+}

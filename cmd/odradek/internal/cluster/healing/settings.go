@@ -1,0 +1,99 @@
+package healing
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/cli/cmdline"
+	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/internal/admin/selfheal"
+)
+
+func modeCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "mode MODE [flags]",
+		Short: "Choose what the controller moves: off, plan, repair or balance",
+		Long: `Set cluster.healing.mode. Moves in flight finish in any mode.
+  off      do nothing
+  plan     show what balance would do, and move nothing
+  repair   replace lost replicas, relieve full disks and repair rack diversity
+  balance  also even out topics, bytes and leaders, which fills new nodes`,
+		Example:   cmdline.Examples("odradek cluster healing mode balance"),
+		Args:      cmdline.Args(1, 1, "the mode: off, plan, repair or balance"),
+		ValidArgs: selfheal.Modes(),
+	}
+	guard := safety.New(command, k.Console)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		mode, err := selfheal.ParseMode(args[0])
+		if err != nil {
+			return clierr.Usagef("%v", err)
+		}
+		return runGuarded(k, command, guard, with((*selfheal.Healer).SetMode, mode))
+	}
+	return command
+}
+
+func delayCommand(k *connection.Connector) *cobra.Command {
+	command := &cobra.Command{
+		Use:   "delay TIME [flags]",
+		Short: "Set how long a broker or disk may be gone before it is replaced",
+		Long: `Set cluster.healing.delay.ms, the time after which the replicas of an unavailable broker or
+log directory count as lost. It must exceed the time of a restart, and also applies to brokers that
+are down already.`,
+		Example: cmdline.Examples("odradek cluster healing delay 30min"),
+		Args:    cmdline.Args(1, 1, "the delay, such as 30min"),
+	}
+	guard := safety.New(command, k.Console)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		delay, err := selfheal.ParseDelay(args[0])
+		if err != nil {
+			return clierr.Usagef("%v", err)
+		}
+		return runGuarded(k, command, guard, with((*selfheal.Healer).SetDelay, delay))
+	}
+	return command
+}
+
+func pauseCommand(k *connection.Connector) *cobra.Command {
+	return &cobra.Command{
+		Use:   "pause TIME [flags]",
+		Short: "Start no moves for a time, for maintenance",
+		Long: `Keep the controller from starting moves, for at most 7 days. The pause replaces an earlier
+one, and ends by itself. Moves in flight finish, and the delay continues to run.`,
+		Example: cmdline.Examples("odradek cluster healing pause 2h"),
+		Args:    cmdline.Args(1, 1, "the length of the pause, such as 2h"),
+		RunE: func(command *cobra.Command, args []string) error {
+			length, err := selfheal.ParsePause(args[0])
+			if err != nil {
+				return clierr.Usagef("%v", err)
+			}
+			return runHarmless(k, command, with((*selfheal.Healer).Pause, length))
+		},
+	}
+}
+
+func resumeCommand(k *connection.Connector) *cobra.Command {
+	return &cobra.Command{
+		Use:     "resume [flags]",
+		Short:   "End a maintenance pause",
+		Long:    "End a maintenance pause. This does not override the pause during a mass failure.",
+		Example: cmdline.Examples("odradek cluster healing resume"),
+		Args:    cmdline.Args(0, 0, "nothing"),
+		RunE: func(command *cobra.Command, _ []string) error {
+			return runHarmless(k, command, (*selfheal.Healer).Resume)
+		},
+	}
+}
+
+// operation is a method of the healer that prepares a change from one argument.
+type operation[T any] func(*selfheal.Healer, context.Context, T) (selfheal.Change, error)
+
+// with binds the argument of an operation.
+func with[T any](prepare operation[T], argument T) preparation {
+	return func(h *selfheal.Healer, ctx context.Context) (selfheal.Change, error) {
+		return prepare(h, ctx, argument)
+	}
+}

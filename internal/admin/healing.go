@@ -1,0 +1,102 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/protocol/healing"
+)
+
+// ReadHealing returns the status of self-healing, or nil if the cluster has no healer.
+func ReadHealing(ctx context.Context, client kmsg.Requestor) (*healing.Status, error) {
+	response, err := describeQuorum(ctx, client, healing.RequestStatus)
+	switch {
+	case err == nil:
+		return healing.ReadStatus(response), nil
+	case lacksQuorumAPI(ctx, client):
+		return nil, nil
+	}
+	return nil, err
+}
+
+// lacksQuorumAPI reports whether a broker is known to lack DescribeQuorum, as with ZooKeeper.
+func lacksQuorumAPI(ctx context.Context, client kmsg.Requestor) bool {
+	q := &kmsg.ApiVersionsRequest{ClientSoftwareName: "odradek", ClientSoftwareVersion: "1"}
+	response, err := q.RequestWith(ctx, client)
+	if err != nil || response.ErrorCode != 0 {
+		return false
+	}
+	return !slices.ContainsFunc(response.ApiKeys, func(k kmsg.ApiVersionsResponseApiKey) bool {
+		return k.ApiKey == kmsg.DescribeQuorum.Int16()
+	})
+}
+
+// HealingMove returns the healer's description of the reassignment, or nil if it is an operator's.
+// The status may be nil.
+func (r Reassignment) HealingMove(s *healing.Status) *healing.Move {
+	if s == nil {
+		return nil
+	}
+	for i, m := range s.Running {
+		if m.Topic == r.Topic && m.Partition == r.Partition && SameBrokers(m.To, r.Target()) {
+			return &s.Running[i]
+		}
+	}
+	return nil
+}
+
+// SameBrokers reports whether two replica lists are equal except for their order.
+func SameBrokers[A, B ~int32](a []A, b []B) bool {
+	isMissing := func(id A) bool { return !slices.Contains(b, B(id)) }
+	return len(a) == len(b) && !slices.ContainsFunc(a, isMissing)
+}
+
+// ProbeHealing reads the healer's status through one broker that Probe or Survey found connected to
+// the quorum. They do not request it, because they query every broker and the status can be large.
+func (h *Health) ProbeHealing(ctx context.Context, client *kgo.Client, timeout time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	read := func(broker kmsg.Requestor) (err error) {
+		h.Healing, err = ReadHealing(ctx, broker)
+		return err
+	}
+	for _, b := range h.Brokers {
+		if b.Quorum.State != nil && withBroker(ctx, client, b.Endpoint, read) == nil {
+			return
+		}
+	}
+}
+
+// healingWarnings returns the healer's obstacles.
+func (h *Health) healingWarnings() (all []Problem) {
+	if h.Healing == nil {
+		return nil
+	}
+	for _, o := range h.Healing.Obstacles {
+		all = append(all, Problem{Kind: HealingObstacle, Node: -1, Remedy: o.Remedy,
+			Summary: "self-healing: " + DescribeObstacle(o)})
+	}
+	return all
+}
+
+// DescribeObstacle returns the summary of an obstacle, followed by its first partitions.
+func DescribeObstacle(o healing.Obstacle) string {
+	if len(o.Partitions) == 0 {
+		return o.Summary
+	}
+	return fmt.Sprintf("%s (%s)", o.Summary, AbbreviateSample(o.Partitions, o.PartitionCount))
+}
+
+// removalRemedy returns the advice for a broker that is down, if it has no replicas.
+func (b *BrokerHealth) removalRemedy(id int32) string {
+	if b.Replicas > 0 {
+		return ""
+	}
+	return fmt.Sprintf("broker %d has no replicas; if it is permanently lost, run "+
+		"`odradek cluster remove %[1]d`", id)
+}

@@ -1,0 +1,78 @@
+package rebalance
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+var start = time.Unix(1_000_000, 0)
+
+func moveOf(partition int32, from, to []int32) Move {
+	return Move{PartitionID: idOf("a", partition), From: from, basis: from, To: to}
+}
+
+func (e *Execution) step(now *Layout, elapsed time.Duration) string {
+	next := e.Advance(now.Assignments, start.Add(elapsed))
+	e.Running = append(e.Running, next...)
+	parts := []string{fmt.Sprint("done ", e.Done)}
+	names := []string{"running", "outdated", "overruled", "stalled"}
+	for i, moves := range [][]Move{e.Running, e.Outdated, e.Overruled, e.Stalled} {
+		if len(moves) > 0 {
+			parts = append(parts, fmt.Sprint(names[i], moves))
+		}
+	}
+	return strings.Join(parts, " ")
+}
+
+// Partition 0 has started to move from broker 1 to broker 3, and partition 1 waits. Their other
+// replica is on broker 9, which is down.
+func TestEveryFateOfAMoveEndsTheWait(t *testing.T) {
+	from, to := []int32{1, 9}, []int32{3, 9}
+	recreated := layoutOf(3)
+	recreated.Metadata.Topics["a"] = kadm.TopicDetail{ID: kadm.TopicID{7}}
+	const unchanged = "done 0 running[a-0]"
+	for name, c := range map[string]struct {
+		now           *Layout
+		atOnce, later string
+	}{
+		"copying":     {layoutOf(3, from, from).moving(0, to...), unchanged, unchanged},
+		"completed":   {layoutOf(3, to, from), "done 1 running[a-1]", ""},
+		"moved again": {layoutOf(3, to, from).moving(0, 3, 2), "done 1 running[a-1]", ""},
+		"cancelled":   {layoutOf(3, from, from), unchanged, "done 0 overruled[a-0]"},
+		"replaced":    {layoutOf(3, from, from).moving(0, 2, 9), "done 0 overruled[a-0]", ""},
+		"target down": {layoutOf(2, from, from).moving(0, to...), unchanged, "done 0 stalled[a-0]"},
+		"recreated":   {recreated, "done 2", ""},
+		"next taken":  {layoutOf(3, to, from).moving(1, 1, 2), "done 1 outdated[a-1]", ""},
+		"next down":   {layoutOf(2, to, from), "done 1 outdated[a-1]", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := NewExecution([]Move{moveOf(0, from, to), moveOf(1, from, to)}, 1)
+			expect(t, e.step(layoutOf(3, from, from), 0), unchanged)
+			expect(t, e.step(c.now, time.Second), c.atOnce)
+			if c.later != "" {
+				expect(t, e.step(c.now, time.Hour), c.later)
+			}
+			expect(t, e.IsFinished(), fmt.Sprint(len(e.Running) == 0))
+		})
+	}
+}
+
+func TestMoveThatTheHealerHasStartedIsNotSubmitted(t *testing.T) {
+	e := NewExecution([]Move{moveOf(0, []int32{1}, []int32{2})}, 1)
+	expect(t, e.Advance(layoutOf(3, []int32{1}).moving(0, 2).Assignments, start), "[]")
+	expect(t, e.step(layoutOf(3, []int32{1}).moving(0, 3), 0), "done 0 outdated[a-0]")
+}
+
+func TestOutdatedPlan(t *testing.T) {
+	plan := Plan{Moves: []Move{moveOf(0, []int32{1}, []int32{2})}}
+	for now, want := range map[*Layout]string{
+		layoutOf(3, []int32{1}): "false", layoutOf(3, []int32{2}): "false",
+		layoutOf(1, []int32{1}): "true", layoutOf(3, []int32{3}): "true",
+	} {
+		expect(t, plan.IsOutdated(now.Assignments), want)
+	}
+}

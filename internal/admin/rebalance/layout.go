@@ -1,0 +1,124 @@
+package rebalance
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/kafka"
+	"odradek/internal/admin"
+	"odradek/internal/protocol/healing"
+)
+
+// Cluster is the connection to a cluster.
+type Cluster struct {
+	Client *kgo.Client
+	// Broker sends all requests to one broker while that responds, so that metadata never regresses.
+	Broker kmsg.Requestor
+}
+
+// Connect returns the cluster of a client.
+func Connect(client *kgo.Client) Cluster { return Cluster{client, admin.AnyBroker(client)} }
+
+// Assignments has the replicas of all partitions.
+type Assignments struct {
+	Metadata *kadm.Metadata
+	// reassigning has the controller's replica lists. They override those in Metadata, which a broker
+	// may report from before the reassignment.
+	reassigning map[admin.PartitionID]admin.Reassignment
+}
+
+// Layout is the state of the cluster from which a Plan is computed.
+type Layout struct {
+	Assignments
+	// Healing is nil if the cluster has no healer.
+	Healing    *healing.Status
+	Registered kadm.BrokerDetails
+	Limits     Limits
+	Sizes      Sizes
+	dirs       *admin.LogDirs
+}
+
+// ReadLayout describes the cluster. drained is the broker to drain, or NoBroker.
+func (c Cluster) ReadLayout(ctx context.Context, drained kafka.BrokerID) (l *Layout, err error) {
+	l = &Layout{}
+	if l.Assignments, err = c.ReadAssignments(ctx); err != nil {
+		return nil, err
+	}
+	if l.Healing, err = admin.ReadHealing(ctx, c.Broker); err != nil {
+		return nil, err
+	}
+	l.Registered = admin.RegisteredBrokers(ctx, c.Broker)
+	if l.dirs, err = c.readDirs(ctx, drained); err != nil {
+		return nil, err
+	}
+	l.Sizes = sizesOf(l.dirs)
+	l.Limits = c.readWatermarks(ctx, l).above(l.meanUsage(drained))
+	return l, nil
+}
+
+// ReadAssignments returns the current assignments. Metadata lists both the old and the new replicas
+// of a moving partition, so the reassignments are listed before and after it. Otherwise one that
+// ends or starts in between would look like a higher replication factor.
+func (c Cluster) ReadAssignments(ctx context.Context) (a Assignments, err error) {
+	before, err := admin.ListReassignments(ctx, c.Client)
+	if err != nil {
+		return a, err
+	}
+	if a.Metadata, err = admin.ReadMetadata(ctx, c.Broker); err != nil {
+		return a, err
+	}
+	after, err := admin.ListReassignments(ctx, c.Client)
+	a.reassigning = map[admin.PartitionID]admin.Reassignment{}
+	for _, r := range slices.Concat(before, after) {
+		a.reassigning[idOf(r.Topic, r.Partition)] = r
+	}
+	return a, err
+}
+
+func (a Assignments) partition(id admin.PartitionID) kadm.PartitionDetail {
+	return a.Metadata.Topics[id.Topic].Partitions[id.Partition]
+}
+
+// target returns the replicas that a partition has after any reassignment in flight.
+func (a Assignments) target(id admin.PartitionID) []int32 {
+	if r, inFlight := a.reassigning[id]; inFlight {
+		return r.Target()
+	}
+	return a.partition(id).Replicas
+}
+
+// hosts reports whether a broker has a replica, including one that is being added or removed.
+func (a Assignments) hosts(broker kafka.BrokerID, id admin.PartitionID) bool {
+	if r, inFlight := a.reassigning[id]; inFlight {
+		return slices.Contains(r.Replicas, int32(broker))
+	}
+	return slices.Contains(a.partition(id).Replicas, int32(broker))
+}
+
+func (a Assignments) isDown(broker int32) bool {
+	return !slices.ContainsFunc(a.Metadata.Brokers,
+		func(b kadm.BrokerDetail) bool { return b.NodeID == broker })
+}
+
+// IsExcluded reports whether an operator has excluded a broker from receiving replicas.
+func (l *Layout) IsExcluded(broker kafka.BrokerID) bool {
+	return l.Healing != nil && slices.Contains(l.Healing.ExcludedBrokers, broker)
+}
+
+func idOf(topic string, partition int32) admin.PartitionID {
+	return admin.PartitionID{Topic: topic, Partition: partition}
+}
+
+func nameOf(id admin.PartitionID) string { return fmt.Sprint(id.Topic, "-", id.Partition) }
+
+func convert[To, From ~int32](ids []From) (converted []To) {
+	for _, id := range ids {
+		converted = append(converted, To(id))
+	}
+	return converted
+}
