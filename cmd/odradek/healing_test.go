@@ -93,5 +93,6 @@ func securedClusterFlags(t *testing.T) []string {
 	flags[1] += ",SASL_PLAINTEXT://" + loopback.MustFreeAddress(t)
 	return append(flags, "--"+config.AuthorizerClass, config.StandardAuthorizer,
 		"--"+config.SuperUsers, "User:ANONYMOUS", "--listener.security.protocol.map",
-		"PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT")
+		"PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
+		"--controller.listener.names", "CONTROLLER")
 }

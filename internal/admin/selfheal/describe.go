@@ -65,7 +65,7 @@ func describeInactivity(s *healing.Status) string {
 	case s.SettleMs > 0:
 		return "the cluster counts as settled in " + Time(s.SettleMs)
 	}
-	return "the cluster has not settled"
+	return "the plan is not up to date yet"
 }
 
 // DescribeAbsence names an unavailable broker or directory, and the time until it counts as lost.

@@ -56,7 +56,11 @@ func runStatus(k *connection.Connector, command *cobra.Command, asJSON bool) err
 		if asJSON {
 			return printJSON(k.Console.Out, healer.Status)
 		}
-		_, err = io.WriteString(k.Console.Out, report(healer.Status))
+		text := report(healer.Status)
+		if complete := k.Console.CompleteHints; complete != nil {
+			text = complete(text) // the commands in remedies must address the same cluster
+		}
+		_, err = io.WriteString(k.Console.Out, text)
 		return err
 	})
 }
