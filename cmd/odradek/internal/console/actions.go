@@ -58,6 +58,10 @@ var actions = map[string]audit.Action{
 	"POST /reassignments/throttle":        {Name: "set replication throttle", Change: "limit"},
 	"POST /reassignments/throttle/remove": {Name: "remove replication throttle"},
 
+	"POST /healing/mode":   {Name: "set healing mode", Change: "mode"},
+	"POST /healing/pause":  {Name: "pause healing", Change: "length"},
+	"POST /healing/resume": {Name: "resume healing"},
+
 	"POST /new/schema": {Name: "register schema", Object: "subject", Change: "type"},
 	"POST /schemas/{subject}/delete": {Name: "delete schema", Object: "{subject}",
 		Change: "version permanent"},

@@ -2,6 +2,7 @@ package console
 
 import (
 	"odradek/cmd/odradek/internal/console/groups"
+	"odradek/cmd/odradek/internal/console/healing"
 	"odradek/cmd/odradek/internal/console/overview"
 	"odradek/cmd/odradek/internal/console/reassignments"
 	"odradek/cmd/odradek/internal/console/records"
@@ -24,5 +25,6 @@ func routes(options web.Options, config *registry.Config) *web.Router {
 	schemas.Register(router, config)
 	transactions.Register(router)
 	reassignments.Register(router)
+	healing.Register(router)
 	return router
 }

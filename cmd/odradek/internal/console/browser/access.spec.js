@@ -55,7 +55,7 @@ test.describe("on a secured cluster", () => {
       await expect(main, path).not.toContainText(/payroll|confidential/);
     }
     const topic = ["", "/partitions", "/settings", "/consumers", "/produce"];
-    const others = ["/nodes/1", "/reassignments", "/users", "/acls", "/quotas"];
+    const others = ["/nodes/1", "/reassignments", "/healing", "/users", "/acls", "/quotas"];
     const named = ["/groups/billing", "/queues/jobs"];
     for (const path of [...topic.map((tab) => `/topics/payroll${tab}`), ...others, ...named]) {
       await page.goto(path);

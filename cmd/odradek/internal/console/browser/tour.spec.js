@@ -61,6 +61,7 @@ const demoTours = {
     reassignments: ["/reassignments"],
     "reassignment-new": ["/new/reassignment"],
     "reassignment-review": ["/new/reassignment?topic=orders&partition=0&replicas=1,2", "Review"],
+    healing: ["/healing"],
     users: ["/users"],
     user: ["/users/analyst"],
     "user-new": ["/new/user"],

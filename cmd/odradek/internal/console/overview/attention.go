@@ -1,9 +1,8 @@
 package overview
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
-	"strings"
 
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin"
@@ -56,18 +55,7 @@ type finding struct {
 	// Tone is "bad" or "warn".
 	Tone, Summary, Detail string
 	Link, LinkText        string
-	remedy                string
-}
-
-// phrase is text followed by a command, which can be empty.
-type phrase struct{ Text, Command string }
-
-// Remedy returns the advice for the finding, split into phrases at its backquoted commands.
-func (f finding) Remedy() (all []phrase) {
-	for pair := range slices.Chunk(strings.Split(f.remedy+"`", "`"), 2) {
-		all = append(all, phrase{pair[0], pair[1]})
-	}
-	return all
+	Remedy                string
 }
 
 // findingsOf returns the problems that `cluster health` reports, followed by early warnings.
@@ -77,8 +65,8 @@ func findingsOf(h *admin.Health) (all []finding) {
 		if b := h.Brokers[p.Node]; p.Kind == admin.VoterStale && b != nil && !b.Up() {
 			continue // already reported as a broker failure
 		}
-		f := finding{Tone: "bad", Summary: strings.ToUpper(p.Summary[:1]) + p.Summary[1:],
-			remedy: remedies[p.Kind]}
+		f := finding{Tone: "bad", Summary: web.Capitalize(p.Summary),
+			Remedy: cmp.Or(p.Remedy, remedies[p.Kind])}
 		if i >= len(problems) {
 			f.Tone = "warn"
 		}
@@ -87,6 +75,8 @@ func findingsOf(h *admin.Health) (all []finding) {
 		}
 		if p.Node >= 0 {
 			f.Link, f.LinkText = web.Path("nodes", p.Node), "Show node"
+		} else if p.Kind == admin.HealingObstacle {
+			f.Link, f.LinkText = "/healing", "Show self-healing"
 		} else if p.Kind == admin.PartitionsOffline {
 			f.Detail, f.Link, f.LinkText = admin.Abbreviate(h.Offline), unhealthyTopics, "Show topics"
 		}
@@ -96,13 +86,13 @@ func findingsOf(h *admin.Health) (all []finding) {
 		all = append(all, finding{Tone: "warn", Link: unhealthyTopics, LinkText: "Show topics",
 			Summary: units.Plural(int64(n), "under-replicated partition"),
 			Detail:  admin.Abbreviate(h.UnderReplicated),
-			remedy: "Replicas catch up after a restart or reassignment. If they do not, check the " +
+			Remedy: "Replicas catch up after a restart or reassignment. If they do not, check the " +
 				"nodes with out-of-sync replicas."})
 	}
 	for _, id := range h.BrokerIDs() {
 		for _, dir := range h.Brokers[id].Dirs {
 			if d := (disk{dir}); d.Tone() == "warn" {
-				all = append(all, finding{Tone: "warn", Detail: d.Path, remedy: freeSpace,
+				all = append(all, finding{Tone: "warn", Detail: d.Path, Remedy: freeSpace,
 					Summary: fmt.Sprintf("A disk of broker %d is %d%% full", id, d.Percent()),
 					Link:    web.Path("nodes", id), LinkText: "Show node"})
 			}

@@ -137,6 +137,7 @@ func (s *survey) run(session *web.Session, timeout time.Duration, previous *snap
 			break
 		}
 	}
+	h.ProbeHealing(client.Context(), client, probeTimeout)
 	next.checkReassignments(ctx, broker)
 	next.samples, next.taken = samplesOf(h), time.Now()
 	if previous != nil {

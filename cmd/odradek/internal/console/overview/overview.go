@@ -8,6 +8,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin"
+	"odradek/internal/admin/selfheal"
 )
 
 //go:embed *.html *.css
@@ -20,7 +21,10 @@ var plainAddress = regexp.MustCompile(`^[\w.:\[\]-]+$`)
 
 // Register adds the overview, the node pages and the backup page.
 func Register(router *web.Router) {
-	section := router.Section("overview", files, template.FuncMap{"spareVoters": admin.SpareVoters})
+	section := router.Section("overview", files, template.FuncMap{
+		"spareVoters":     admin.SpareVoters,
+		"describeHealing": selfheal.DescribeState,
+	})
 	section.Handle("GET /{$}", show)
 	section.Handle("GET /nodes/{id}", showNode)
 	section.Handle("GET /backup", showBackup)

@@ -12,6 +12,7 @@ import (
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/protocol/healing"
 )
 
 //go:embed *.html
@@ -38,6 +39,8 @@ type listPage struct {
 	Copied, Remaining  units.ByteSize
 	Throttle           admin.Throttle
 	ThrottleErr        error
+	// Healing identifies the moves of the controller. It is nil if unknown.
+	Healing *healing.Status
 }
 
 func list(r *web.Request) error {
@@ -66,6 +69,7 @@ func (p *listPage) measure(r *web.Request, ongoing []admin.Reassignment) []admin
 	var throttle sync.WaitGroup
 	defer throttle.Wait()
 	throttle.Go(func() { p.Throttle, p.ThrottleErr = admin.ReadThrottle(ctx, r.Client()) })
+	p.Healing, _ = admin.ReadHealing(ctx, r.Client()) // the list is complete without it
 	rows := admin.MeasureReassignments(ctx, r.Client(), ongoing)
 	for _, row := range rows {
 		p.Copied += row.Copied
@@ -108,7 +112,8 @@ func cancelReassignments(r *web.Request) error {
 	if err := r.Confirm(web.Confirmation{
 		Title: "Cancel " + units.Plural(int64(len(selected)), "reassignment") + "?",
 		Text: "The new replicas are deleted. The partitions keep their original replicas, possibly " +
-			"in a different order. If no reassignment remains, the replication throttle is removed.",
+			"in a different order. If no reassignment remains, the replication throttle is removed. " +
+			"Self-healing does not repeat a cancelled move until you unpin the partition.",
 		Items: []string{admin.Abbreviate(names)}, Button: "Restore original replicas", Cancel: listPath,
 	}); err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"odradek/internal/base/units"
 )
@@ -15,16 +16,18 @@ const Unknown = "–"
 
 // functions are available in all templates. Numbers can have any signed integer type.
 var functions = template.FuncMap{
-	"path":     Path,
-	"explain":  Explain,
-	"shorten":  Shorten,
-	"count":    known(units.Count),
-	"bytes":    known(func(n int64) string { return units.ByteSize(n).String() }),
-	"duration": known(func(n int64) string { return units.Duration(time.Duration(n)) }),
-	"time":     timeElement,
-	"plural":   func(n reflect.Value, noun string) string { return units.Plural(n.Int(), noun) },
-	"join":     join,
-	"list":     func(items ...any) []any { return items },
+	"path":       Path,
+	"explain":    Explain,
+	"shorten":    Shorten,
+	"count":      known(units.Count),
+	"bytes":      known(func(n int64) string { return units.ByteSize(n).String() }),
+	"duration":   known(func(n int64) string { return units.Duration(time.Duration(n)) }),
+	"time":       timeElement,
+	"plural":     func(n reflect.Value, noun string) string { return units.Plural(n.Int(), noun) },
+	"capitalize": Capitalize,
+	"phrases":    phrases,
+	"join":       join,
+	"list":       func(items ...any) []any { return items },
 }
 
 func known(format func(int64) string) func(any) string {
@@ -53,4 +56,27 @@ func join(slice any) string {
 		texts = append(texts, fmt.Sprint(item))
 	}
 	return strings.Join(texts, ", ")
+}
+
+// Capitalize turns the start of a message into that of a sentence.
+func Capitalize(text string) string {
+	_, size := utf8.DecodeRuneInString(text)
+	return strings.ToUpper(text[:size]) + text[size:]
+}
+
+// phrase is text followed by a command, which can be empty.
+type phrase struct{ Text, Command string }
+
+// phrases makes advice a sentence, and splits it at its backquoted commands.
+func phrases(advice string) (all []phrase) {
+	if advice != "" {
+		advice = Capitalize(strings.TrimSuffix(advice, ".")) + "."
+	}
+	for advice != "" {
+		var p phrase
+		p.Text, advice, _ = strings.Cut(advice, "`")
+		p.Command, advice, _ = strings.Cut(advice, "`")
+		all = append(all, p)
+	}
+	return all
 }

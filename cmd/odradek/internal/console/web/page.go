@@ -54,7 +54,7 @@ type link struct{ Path, Text string }
 var navigation = [][]link{
 	{{"/", "Overview"}, {"/topics", "Topics"}, {"/groups", "Groups"}, {"/queues", "Queues"}},
 	{{"/schemas", "Schemas"}, {"/connectors", "Connectors"}, {"/transactions", "Transactions"},
-		{"/reassignments", "Reassignments"}},
+		{"/reassignments", "Reassignments"}, {"/healing", "Self-healing"}},
 	{{"/users", "Users"}, {"/acls", "ACLs"}, {"/quotas", "Quotas"}},
 	{{"/simulator", "Simulator"}},
 }
