@@ -423,7 +423,7 @@ platform: binary released-binary
 		./cmd/internal/platform -timeout 20m -artifacts -outputdir "$(CURDIR)/bin/_platform"
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
-# through an upgrade and a downgrade. MIB=2048 is the measurement. The logs stay in bin/_healing.
+# through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
 healing: released-binary
 	@rm -rf bin/_healing; mkdir bin/_healing
 	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v -timeout 30m \
