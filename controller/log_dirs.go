@@ -156,7 +156,11 @@ func (c *partitionChange) directory(id kafka.BrokerID) record.UUID {
 func (c *partitionChange) addsOffline() bool {
 	return slices.ContainsFunc(c.isr, func(id kafka.BrokerID) bool {
 		b := c.view.Image.Broker(id)
-		return b != nil && !slices.Contains(c.old.ISR, id) && !b.HasOnlineDir(c.directory(id)) &&
-			!isSingleDir(b.Features)
+		return b != nil && !slices.Contains(c.old.ISR, id) && IsOffline(b, c.directory(id))
 	})
+}
+
+// IsOffline reports whether a broker's replicas in a directory are barred from joining an ISR.
+func IsOffline(b *image.Broker, dir record.UUID) bool {
+	return !b.HasOnlineDir(dir) && !isSingleDir(b.Features)
 }

@@ -65,6 +65,13 @@ func (m *Manager) mayJoin(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
 	return b != nil && b.Active() && b.Epoch == epoch
 }
 
+// isOffline reports whether a follower's directory has failed. In an idle partition it still looks
+// caught up, and the controller would reject the other followers that are proposed with it.
+func (m *Manager) isOffline(id kafka.TopicPartition, follower kafka.BrokerID) bool {
+	p, b := m.Image.Partition(id), m.Image.Broker(follower)
+	return p != nil && b != nil && controller.IsOffline(b, p.Directory(follower))
+}
+
 // joinBackoff delays a partition's ISR expansions after the controller has rejected one. Only the
 // controller knows that a follower's disk is full or stalled, and the follower keeps fetching.
 // Without a backoff, every fetch would cause another proposal, which the high watermark waits for.

@@ -158,7 +158,7 @@ func (p *partition) propose(m *Manager, now kafka.Instant, lag time.Duration) *r
 		}
 	}
 	return p.Propose(now, lag, func(id kafka.BrokerID, epoch kafka.BrokerEpoch) bool {
-		return now >= p.joins.until && m.mayJoin(id, epoch)
+		return now >= p.joins.until && m.mayJoin(id, epoch) && !m.isOffline(p.Partition, id)
 	})
 }
 
