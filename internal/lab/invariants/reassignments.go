@@ -34,6 +34,9 @@ func (c *Checker) checkReassignments(n *server.Node, before, now *image.Image) {
 				return slices.Contains(was.Replicas, id) && !slices.Contains(was.AddingReplicas, id)
 			}
 			for _, id := range p.Replicas {
+				if slices.Contains(p.RemovingReplicas, id) {
+					continue // a new reassignment keeps the last complete replica until it has a successor
+				}
 				if c.config.Unscripted && slices.Contains(candidates(was), id) {
 					continue // it had caught up; an election in the same change may have replaced the ISR
 				}

@@ -91,7 +91,14 @@ func (f *Files) update(l *log.Log) bool {
 	if len(f.segments) > 1 && f.segments[1].base <= f.start && f.size() != l.SizeBytes() {
 		f.segments = f.segments[1:]
 	}
-	return f.size() == l.SizeBytes() && f.end() <= l.LogEndOffset()
+	return f.size() == l.SizeBytes() && f.end() <= l.LogEndOffset() && !f.predatesMerge(l)
+}
+
+// predatesMerge reports whether the log has joined the first segment with the next. A compaction
+// that removes no record does so without changing the size.
+func (f *Files) predatesMerge(l *log.Log) bool {
+	return len(f.segments) > 1 && f.segments[0].size > 0 &&
+		l.ClosedEndAfter(f.segments[0].base) > f.segments[1].base
 }
 
 // readListed reads the new segments, and drops the deleted ones except the last. If that one was
