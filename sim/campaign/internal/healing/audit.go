@@ -47,6 +47,12 @@ func (a audit) unrepaired() string {
 }
 
 func (a audit) defectOf(p partition) string {
+	for _, id := range without(p.Replicas, slices.Concat(p.ISR, p.unavailable(a.img))...) {
+		isFull := slices.ContainsFunc(a.run.Cluster.Node(id).Disks(), isNearlyFull)
+		if p.Leader != kafka.NoBroker && !isFull {
+			return fmt.Sprintf("lacks the healthy broker %d in its ISR", id)
+		}
+	}
 	if lost := without(p.unavailable(a.img), p.AddingReplicas...); len(lost) > 0 {
 		if !a.excusesLoss(p, lost) {
 			return fmt.Sprintf("has lost its replicas on %v", lost)
@@ -141,7 +147,7 @@ func (a audit) keepsRacks(p partition, source, target kafka.BrokerID) bool {
 
 func (a audit) fits(p partition, id kafka.BrokerID, percent int64) bool {
 	size, _ := a.sizeOn(p.Leader, p)
-return a.hasSpace(id, size, percent)
+	return a.hasSpace(id, size, percent)
 }
 
 // hasSpace reports whether more bytes would clearly leave a broker's disk below a percentage.

@@ -63,6 +63,10 @@ type checker struct {
 	samples      []sample
 	// left has the assignments from which each partition has moved since the input last changed.
 	left map[kafka.TopicPartition][]string
+	// sizes has the size of each in-sync replica, and resized is set if any may have changed since
+	// the healer made a plan that it has executed with steady input.
+	sizes   map[replicaID]int64
+	resized bool
 	// movedAt is when the healer last started a move, and loadedAt when the ballast was complete.
 	movedAt, loadedAt kafka.Instant
 	// steady is set while there are neither incidents nor clients, and rolling during the rolling
@@ -107,6 +111,7 @@ func (c *checker) observe(d metadatalog.Decision) {
 	c.checkSettings(d)
 	if !c.steady || d.At.Since(c.presence.changedAt) < c.settings.Delay {
 		clear(c.left)
+		c.resized = len(ledger.Moves(d.After)) > 0 // their plan is older than the steady input
 	}
 	claims := ledger.MovesChanged(d.Changes.Configs)
 	c.measure(d.Before)
@@ -181,18 +186,4 @@ func (c change) checkRedundancy() {
 	case len(removed) > 0 && !completes && len(without(complete, removed...)) == 0:
 		c.fail(redundancyRule, "%v becomes %v, without a complete replica", c.was, c.now)
 	}
-}
-
-// checkRepetition checks that a partition does not return to an assignment that it has left.
-func (c change) checkRepetition(m ledger.Move) {
-	from := fmt.Sprint(c.was.origin())
-	to := fmt.Sprint(c.now.goal())
-	if from == to { // a move between directories
-		from = fmt.Sprint(c.was.Directory(m.Target))
-		to = fmt.Sprint(m.Dir)
-	}
-	if slices.Contains(c.left[c.now.id], to) {
-		c.fail(settlesRule, "%v returns to %s for %s", c.was, to, m.Reason)
-	}
-	c.left[c.now.id] = append(c.left[c.now.id], from)
 }

@@ -34,6 +34,7 @@ func (w *Workload) awaitHealed() {
 	for quiet := 0; quiet < quietPolls && r.World.Failure() == nil; {
 		r.World.RunFor(c.settings.Interval)
 		c.steady = r.World.Now().Since(began) > reportIntervals*c.settings.Interval
+		c.sampleSizes()
 		var status *protocol.Status
 		w.inspector.Do("the status is read", func(t *task.Task) {
 			w.liftRestrictions(t, liftsLimit)

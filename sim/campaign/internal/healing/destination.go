@@ -19,6 +19,9 @@ import (
 const (
 	// reportIntervals bounds the age of the report behind a move, in the healer's intervals.
 	reportIntervals = 4
+	// fullPercent is a usage from which a broker may report the smallest disk as full before the next
+	// sample.
+	fullPercent = 92
 	// usageNoise is how far a disk's usage can dip between two samples.
 	usageNoise = 48 << 10
 )
@@ -34,6 +37,10 @@ func (c *checker) sampleUsage() {
 	for _, n := range c.run.Cluster.Brokers {
 		for _, d := range n.Disks() {
 			s.used[d] = usedBytes(d)
+			if isNearlyFull(d) { // clients can fill what other programs have left
+				c.run.World.Trace().Disturbances.Add(disturbance.Node(n.Index()), disturbance.DiskFull,
+					tickInterval)
+			}
 		}
 	}
 	c.samples = append(c.samples, s)
@@ -55,6 +62,8 @@ func usedBytes(d *disk.Disk) int64 {
 	free, total := d.Space()
 	return total - free
 }
+
+func isNearlyFull(d *disk.Disk) bool { return usedBytes(d) > share(d, fullPercent) }
 
 // share returns a percentage of a disk's capacity.
 func share(d *disk.Disk, percent int64) int64 {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/task"
+	"odradek/sim"
 	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
@@ -93,7 +94,7 @@ func (in *incidents) giveWork(op *chance.Stream) {
 	case d != n.Disk() && op.OneIn(4):
 		in.run.WithFaults(d.Stall, fault.DiskStall)
 		in.after(lasts, d.Resume)
-	case d != n.Disk() && !in.run.Shape.Durability.BackgroundFlush:
+	case in.maySacrifice(n, d):
 		in.broken = append(in.broken, d)
 		in.breakDisk(d)
 	case len(settings.Racks) > 0 && op.OneIn(4):
@@ -105,6 +106,15 @@ func (in *incidents) giveWork(op *chance.Stream) {
 	default:
 		in.takeDown(n, lasts, op)
 	}
+}
+
+// maySacrifice reports whether a disk may fail permanently. A node exits without a log directory,
+// and with flush.policy=background the disk's dirty pages may be the last copy of a record.
+func (in *incidents) maySacrifice(n *harness.Node, d *disk.Disk) bool {
+	hasOther := slices.ContainsFunc(n.LogDirs, func(dir sim.LogDir) bool {
+		return dir.Disk != d && !slices.Contains(in.broken, dir.Disk)
+	})
+	return hasOther && d != n.Disk() && !in.run.Shape.Durability.BackgroundFlush
 }
 
 // interrupt causes an outage that the healer must wait out.

@@ -1,0 +1,50 @@
+package healing
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/core/kafka"
+	"odradek/internal/placement"
+	"odradek/internal/protocol/healing/ledger"
+)
+
+type replicaID struct {
+	partition kafka.TopicPartition
+	broker    kafka.BrokerID
+}
+
+// sampleSizes notes whether retention, compaction or a coordinator changes an idle cluster's sizes.
+func (c *checker) sampleSizes() {
+	before := c.sizes
+	c.sizes = map[replicaID]int64{}
+	for p := range partitions(c.log.Image) {
+		for _, id := range p.ISR {
+			key := replicaID{p.id, id}
+			c.sizes[key], _ = c.sizeOn(id, p)
+			if old, ok := before[key]; ok && old != c.sizes[key] {
+				c.resized = true
+			}
+		}
+	}
+}
+
+// checkRepetition checks that a partition does not return to an assignment that it has left. It may
+// do so once if sizes have changed, since the first move then came from an outdated plan.
+func (c change) checkRepetition(m ledger.Move) {
+	if m.Reason == placement.ForReplication {
+		return // the broker of a lost directory may receive the replica again
+	}
+	from := fmt.Sprint(c.was.origin())
+	to := fmt.Sprint(c.now.goal())
+	if from == to { // a move between directories
+		from = fmt.Sprint(c.was.Directory(m.Target))
+		to = fmt.Sprint(m.Dir)
+	}
+	left := c.left[c.now.id]
+	at := slices.Index(left, to)
+	if at >= 0 && (!c.resized || slices.Contains(left[:at], from)) {
+		c.fail(settlesRule, "%v returns to %s for %s", c.was, to, m.Reason)
+	}
+	c.left[c.now.id] = append(left, from)
+}
