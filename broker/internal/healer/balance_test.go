@@ -43,6 +43,17 @@ func TestReliefEndsAtTheLowWatermark(t *testing.T) {
 	c.wantStatus(healing.Idle)
 }
 
+func TestAStuckReassignmentDoesNotCountAsRelief(t *testing.T) {
+	c := newCluster(t, "aaa", times(30, ids{1})...)
+	c.stop(3)
+	for partition := range int32(15) {
+		c.reassign(partition, 3)
+	}
+	c.otherBytes[dirOf(1, 0)] = 56 * gib
+	c.run(2 * delay)
+	c.wantCount(2, 11)
+}
+
 func TestMovesStopWhenTheTargetFillsAfterThePlan(t *testing.T) {
 	c := newCluster(t, "aa", times(30, ids{1})...)
 	c.otherBytes[dirOf(1, 0)] = 69 * gib

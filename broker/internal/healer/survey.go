@@ -83,7 +83,7 @@ func (s *survey) describeDirs(b *broker) (dirs []placement.Dir) {
 	}
 	for _, r := range b.report.Replicas {
 		p := s.Image.Partition(r.Partition)
-		stays := p != nil && slices.Contains(targetOf(p), b.ID)
+		stays := p != nil && slices.Contains(s.holdersOf(p), b.ID)
 		if stays {
 			at := b.report.indexOf(s.finalDir(r.Partition, p, b.ID))
 			stays = at == placement.NoDir || at == int(r.Dir)
@@ -93,6 +93,15 @@ func (s *survey) describeDirs(b *broker) (dirs []placement.Dir) {
 		}
 	}
 	return dirs
+}
+
+// holdersOf returns the brokers that will keep a partition's bytes. A reassignment without a leader
+// or with a lost target may never complete, and so relieves no disk.
+func (s *survey) holdersOf(p *image.Partition) []kafka.BrokerID {
+	if isReassigning(p) && (!s.hasLeader(p) || len(s.lostOf(p, p.AddingReplicas)) > 0) {
+		return p.Replicas
+	}
+	return targetOf(p)
 }
 
 // finalDir returns the directory of a replica after any move in flight.
