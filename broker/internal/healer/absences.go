@@ -2,6 +2,7 @@ package healer
 
 import (
 	"slices"
+	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -107,7 +108,7 @@ func isDir(place ledger.Place) bool { return place.Dir != record.UUID{} }
 func (s *state) isUnavailable(place ledger.Place) bool {
 	b := s.byID[place.Broker]
 	if !isDir(place) {
-		return b == nil || !b.Active()
+		return b == nil || !b.isUp()
 	}
 	return b != nil && (!b.HasOnlineDir(place.Dir) || b.stateOf(place.Dir)&dirstate.Stalled != 0)
 }
@@ -127,6 +128,12 @@ func (s *state) isAbsent(p *image.Partition, id kafka.BrokerID) bool {
 func (s *state) isLost(p *image.Partition, id kafka.BrokerID) bool {
 	broker, dir := placesOf(p, id)
 	return s.lost[broker] || s.lost[dir]
+}
+
+// timeAbsent returns how long a replica has been absent.
+func (s *state) timeAbsent(p *image.Partition, id kafka.BrokerID) time.Duration {
+	broker, dir := placesOf(p, id)
+	return max(absenceOf(s.absences, broker).Elapsed, absenceOf(s.absences, dir).Elapsed)
 }
 
 // hasAbsent reports whether any of the given replicas is absent.

@@ -101,3 +101,20 @@ func TestOnlyALastingImbalanceMovesBytes(t *testing.T) {
 		t.Errorf("broker 1 has %d bytes\n%+v", bytes, c.status())
 	}
 }
+
+func TestQueuedLocalMovesDoNotHoldUpOtherBrokers(t *testing.T) {
+	c := newCluster(t, "aa", append(times(300, ids{1}), times(300, ids{2})...)...)
+	for i := range c.sizes {
+		c.sizes[i] = gib / 10
+	}
+	for _, id := range (ids{1, 2}) {
+		larger := registration(id, "a")
+		larger.LogDirs = append(larger.LogDirs, dirOf(id, 1))
+		c.commit(larger)
+		c.otherBytes[dirOf(id, 0)] = 60 * gib
+	}
+	c.run(5 * time.Second)
+	if moves := ledger.Moves(c.Image); len(moves) != 2 {
+		t.Errorf("want a move on each broker, got %+v", moves)
+	}
+}

@@ -67,8 +67,13 @@ func (j *Job) Run() {
 		LocalMoves:      controller.TracksDirectories(j.Image),
 		NegligibleBytes: j.negligibleBytes()})
 	j.plan.brokers = result.Brokers
-	for _, m := range result.Moves {
-		j.plan.add(s.intentOf(m))
+	// A disk could fill during a long repair of racks, so its relief runs first.
+	for _, relief := range []bool{true, false} {
+		for _, m := range result.Moves {
+			if (m.Reason == placement.ForDisk) == relief {
+				j.plan.add(s.intentOf(m))
+			}
+		}
 	}
 	order.SortStable(j.plan.replacements,
 		func(a, b *intent) int { return cmp.Compare(a.inSync, b.inSync) })

@@ -88,7 +88,8 @@ func (h *Healer) end(m *move, last *image.Image, now kafka.Instant) {
 
 // measure updates the progress of a move from the reports.
 func (h *Healer) measure(m *move, p *image.Partition) {
-	if !h.hasLeader(p) || h.isAbsent(p, m.Target) || !h.byID[m.Target].isFresh {
+	target := h.byID[m.Target]
+	if !h.hasLeader(p) || (target != nil && target.isOverdue) {
 		m.grewAt, m.gainedAt = h.Now, h.Now // progress is impossible or invisible
 		return
 	}

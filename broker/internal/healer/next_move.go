@@ -19,9 +19,12 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 	best := -1
 	for _, source := range without(in.from, in.to...) {
 		for _, target := range without(in.to, in.from...) {
-			score := h.countRacks(without(replaced(in.from, source, target), lost...))
+			score := 2 * h.countRacks(without(replaced(in.from, source, target), lost...))
+			if h.rackOf(source) == h.rackOf(target) {
+				score++
+			}
 			if slices.Contains(lost, source) {
-				score += len(in.from)
+				score += 2 * len(in.from)
 			}
 			if score > best {
 				best = score

@@ -96,7 +96,9 @@ func (b blockage) explain() (cause, remedy string) {
 func (s *state) diskObstacle(o placement.Obstacle) healing.Obstacle {
 	cause, remedy := "no move within the limits would relieve it", spaceRemedy
 	if o.Cause == placement.IsPinned {
-		cause, remedy = "an operator has placed its partitions", unpinRemedy
+		cause, remedy = "its partitions are pinned, or their last move has failed", unpinRemedy
+	} else if len(s.excludedTopics) > 0 {
+		remedy += "; excluded topics do not move"
 	}
 	summary := fmt.Sprintf("directory %s of broker %d is more than %d%% full, and %s",
 		s.reportOf(o.Broker).Dirs[o.Dir].Path, o.Broker, s.highPercent, cause)

@@ -195,3 +195,25 @@ func TestMixedClusterOnlyPlans(t *testing.T) {
 	c.run(time.Minute)
 	c.wantReplicas("124")
 }
+
+func TestTwoLostReplicasUseTheHighWatermarkOfTheirRacks(t *testing.T) {
+	c := newCluster(t, "abcabc", times(4, ids{1, 2, 3})...)
+	for _, id := range (ids{4, 5, 6}) {
+		c.otherBytes[dirOf(id, 0)] = 80 * gib
+	}
+	c.stop(1, 2)
+	c.run(delay + time.Minute)
+	c.wantReplicas("345 345 345 345")
+}
+
+func TestDeadTargetDoesNotHoldUpOtherReplacements(t *testing.T) {
+	c := newCluster(t, "abccab", times(2, ids{1, 2, 3})...)
+	c.set(healingconfig.MovesMax, "1")
+	c.stuck = true
+	c.stop(3)
+	c.run(delay + time.Minute)
+	c.stop(4)
+	c.stuck = false
+	c.run(delay / 3)
+	c.wantCount(3, 0)
+}

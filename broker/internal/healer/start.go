@@ -15,8 +15,7 @@ import (
 	"odradek/internal/protocol/healing/ledger"
 )
 
-// intentsPerStep limits the work of a step, in addition to the intents that wait for their own
-// move.
+// intentsPerStep limits the work of a step.
 const intentsPerStep = 50
 
 // starter is the state of startMoves.
@@ -26,6 +25,8 @@ type starter struct {
 	// started has the moves of this step, and slots is the number that may follow.
 	started []*move
 	slots   int
+	// copying has the brokers with a move between their directories.
+	copying map[kafka.BrokerID]bool
 	// isCurrent is set if the basis of the plan still holds. Only replacements start otherwise.
 	isCurrent bool
 }
@@ -47,8 +48,12 @@ func (h *Healer) startMoves() []record.Record {
 	if !h.mayMove() || !h.plan.hasWork() {
 		return nil
 	}
-	s := &starter{Healer: h, slots: h.movesMax, isCurrent: !h.isPlanOutdated()}
+	s := &starter{Healer: h, slots: h.movesMax, isCurrent: !h.isPlanOutdated(),
+		copying: map[kafka.BrokerID]bool{}}
 	for _, m := range h.moves {
+		if m.IsLocal() {
+			s.copying[m.Target] = true
+		}
 		// A move without a leader copies nothing, and must not keep others from starting.
 		if h.hasLeader(h.Image.Partition(m.Partition)) {
 			s.slots--
@@ -66,10 +71,14 @@ func (h *Healer) startMoves() []record.Record {
 // advanceAll advances the first intents of a queue, and returns the progress of the last one.
 func (s *starter) advanceAll(queue *[]*intent) (last progress) {
 	var kept []*intent
-	limit := min(len(*queue), intentsPerStep+len(s.moves))
-	next := 0
-	for ; next < limit && last != needsSlot; next++ {
+	next, attempts := 0, 0
+	for ; next < len(*queue) && attempts < intentsPerStep && last != needsSlot; next++ {
 		in := (*queue)[next]
+		if s.isQueued(in) {
+			kept = append(kept, in)
+			continue
+		}
+		attempts++
 		last = s.advance(in)
 		if last == finished {
 			s.plan.wasUsed = true
@@ -83,11 +92,21 @@ func (s *starter) advanceAll(queue *[]*intent) (last progress) {
 	return last
 }
 
+// isQueued reports whether an intent waits for a running move: its own, or one on the broker whose
+// directories it needs. A broker copies between them one replica at a time, so a second move would
+// appear stalled.
+func (s *starter) isQueued(in *intent) bool {
+	for i, id := range in.to {
+		isLocal := in.dirs[i].IsAssigned() && slices.Contains(in.from, id)
+		if isLocal && s.copying[id] && in.reason != placement.ForReplication {
+			return true
+		}
+	}
+	return s.moveOf(in.partition) != nil
+}
+
 // advance starts an intent's next move if the current state allows it.
 func (s *starter) advance(in *intent) progress {
-	if s.moveOf(in.partition) != nil {
-		return waiting
-	}
 	p := s.Image.Partition(in.partition)
 	if p == nil || isReassigning(p) || !slices.Equal(p.Replicas, in.from) || !s.hasLeader(p) {
 		return finished
@@ -107,9 +126,12 @@ func (s *starter) advance(in *intent) progress {
 	switch {
 	case !s.permits(in.partition, m.Reason), !s.accepts(m):
 		return finished
-	case s.mustWait(m):
-		return waiting
-	case !s.hasSizes(m), !s.fits(m):
+	case !s.byID[m.Target].isFresh && !s.byID[m.Target].isOverdue:
+		return waiting // for its first report
+	case !s.hasSizes(m):
+		return finished
+	case !s.fits(m):
+		s.reportNoSpace(m)
 		return finished
 	case s.slots <= 0:
 		return needsSlot
@@ -138,16 +160,6 @@ func (s *state) accepts(m *move) bool {
 	return m.IsLocal() || s.receives(m.Target)
 }
 
-// mustWait reports whether the target is about to send its first report, or is busy. A broker
-// copies between directories one replica at a time, so a second move would appear stalled.
-func (s *starter) mustWait(m *move) bool {
-	if b := s.byID[m.Target]; !b.isFresh && !b.isOverdue {
-		return true
-	}
-	isRival := func(other *move) bool { return other.IsLocal() && other.Target == m.Target }
-	return m.IsLocal() && slices.ContainsFunc(slices.Concat(s.moves, s.started), isRival)
-}
-
 // hasSizes reports whether the reports justify a move. A replacement needs none, but must use the
 // target's if it has arrived since the plan.
 func (s *starter) hasSizes(m *move) bool {
@@ -161,7 +173,9 @@ func (s *starter) hasSizes(m *move) bool {
 // fits reports whether the target has space for a move, after all others that are headed there.
 func (s *starter) fits(m *move) bool {
 	limit := s.lowPercent
-	losesRack := s.countRacks(replaced(m.From, m.Source, m.Target)) < s.countRacks(m.From)
+	otherLost := s.lostOf(s.Image.Partition(m.Partition), without(m.From, m.Source))
+	counted := without(m.From, otherLost...)
+	losesRack := s.countRacks(replaced(counted, m.Source, m.Target)) < s.countRacks(counted)
 	if m.Reason == placement.ForRacks || (m.Reason == placement.ForReplication && !losesRack) {
 		limit = s.highPercent
 	}
@@ -174,10 +188,20 @@ func (s *starter) fits(m *move) bool {
 	return !s.reportOf(m.Target).dir(m.Dir).Exceeds(limit, needed)
 }
 
+// reportNoSpace adds an obstacle for a repair whose target has filled since the plan.
+func (s *starter) reportNoSpace(m *move) {
+	if m.Reason == placement.ForReplication || m.Reason == placement.ForRacks {
+		s.plan.block(blockage{healing.NoSpace, m.Reason}, &placement.Partition{
+			Topic: s.Image.TopicByID(m.Partition.Topic).Name, Number: int32(m.Partition.Partition)})
+	}
+}
+
 // start adds the records of a move. The ledger's comes first, in case only a prefix is committed.
 func (s *starter) start(m *move, in *intent) progress {
 	records := []record.Record{m.Put()}
-	if !m.IsLocal() {
+	if m.IsLocal() {
+		s.copying[m.Target] = true
+	} else {
 		in.from = replaced(in.from, m.Source, m.Target)
 		if len(without(in.to, in.from...)) == 0 {
 			in.from = in.to

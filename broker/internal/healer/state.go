@@ -93,7 +93,7 @@ func (s *state) findMassFailure() (down []kafka.BrokerID) {
 	up := 0
 	for _, b := range s.brokers {
 		switch {
-		case b.Active() && b.impaired.Of(dirstate.AllDirs)&dirstate.Stalled == 0:
+		case b.isUp():
 			up++
 		case s.Image.ReplicaCount(b.ID) > 0:
 			down = append(down, b.ID)
@@ -130,6 +130,11 @@ func (s *state) receives(id kafka.BrokerID) bool {
 		return false
 	}
 	return len(b.LogDirs) == 0 || slices.ContainsFunc(b.LogDirs, b.receivesIn)
+}
+
+// isUp reports whether the broker is active, and has a directory that is not stalled.
+func (b *broker) isUp() bool {
+	return b.Active() && b.impaired.Of(dirstate.AllDirs)&dirstate.Stalled == 0
 }
 
 // receivesIn reports whether a directory is online, healthy and not cordoned.

@@ -84,7 +84,7 @@ func (h *Healer) whyFailed(m *move, p *image.Partition) string {
 		return fmt.Sprintf("the directory on broker %d is full", m.Target)
 	case !target.HasOnlineDir(dir):
 		return fmt.Sprintf("the directory on broker %d has failed", m.Target)
-	case h.Now.Since(m.grewAt) >= h.stallTime():
+	case target.isFresh && h.Now.Since(m.grewAt) >= h.stallTime():
 		return "it made no progress"
 	}
 	return ""
@@ -103,13 +103,14 @@ func (h *Healer) delaysReplacement(m *move) bool {
 }
 
 // displaceMove frees a slot for a replacement. It cancels the move that has copied least, of those
-// that replace nothing.
+// that replace nothing or whose target has been absent for a while.
 func (h *Healer) displaceMove() []record.Record {
 	var least *move
 	for _, m := range h.moves {
 		p := h.Image.Partition(m.Partition)
 		replaces := m.Reason == placement.ForReplication || h.isLost(p, m.Source)
-		if !replaces && h.mayCancel(m, p) && (least == nil || m.copied < least.copied) {
+		isIdle := h.timeAbsent(p, m.Target) >= h.delay/4
+		if (!replaces || isIdle) && h.mayCancel(m, p) && (least == nil || m.copied < least.copied) {
 			least = m
 		}
 	}
