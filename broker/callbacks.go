@@ -63,8 +63,8 @@ func (c callbacks) Removed(p *partitions.Hosted) {
 }
 
 // Reassigned implements partitions.Observer.
-func (c callbacks) Reassigned(p *partitions.Hosted, stray string) {
-	c.shard.replication.VerifyReassigned(p, stray)
+func (c callbacks) Reassigned(p *partitions.Hosted, stray string, validated bool) {
+	c.shard.replication.VerifyReassigned(p, stray, validated)
 }
 
 // UpdateFetchers implements partitions.Observer.

@@ -40,11 +40,32 @@ func TestAReturningNodeKeepsTheLastIntactCopy(t *testing.T) {
 
 func TestAReturningNodeKeepsRecordsThatTheLeaderLacks(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.commitKeys("common")
 	s.steps(s.second.Kill, s.third.Kill)
 	s.commitKeys("precious")
 	s.steps(s.first.Kill, s.second.Start, s.electUncleanly)
 	s.assignTo(s.second)
 	s.first.Start()
+	s.world.RunFor(30 * time.Second)
+	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
+		t.Error("the only copy of a committed record was deleted")
+	}
+	if bytes.Contains(strayBytes(s.first), []byte("common")) {
+		t.Error("the whole log was kept")
+	}
+}
+
+// The former leader follows the metadata, but cannot reach the new leader to compare their logs.
+func TestAReplacedReplicaKeepsWhatAnUncleanElectionHasLost(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.assignTo(s.first, s.second)
+	s.steps(s.second.Kill)
+	s.commitKeys("precious")
+	s.steps(s.first.Stop, s.second.Start, s.electUncleanly)
+	s.world.Cut(s.first.Node, s.second.Node)
+	s.steps(s.first.Start)
+	s.assignTo(s.second, s.third)
+	s.world.Mend(s.first.Node, s.second.Node)
 	s.world.RunFor(30 * time.Second)
 	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
 		t.Error("the only copy of a committed record was deleted")

@@ -57,21 +57,33 @@ func (tbl *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 		}
 		tbl.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
 		tbl.store.Discard(id)
-		if hadAdditions(change.Old, id.Partition) || hosted.isEmpty() {
+		validated := hadAdditions(change.Old, id.Partition)
+		if (validated && tbl.wasFollowing(change, id.Partition)) || hosted.isEmpty() {
 			tbl.Drop(t, hosted)
 		} else {
-			tbl.setAside(t, hosted, func(stray string) { tbl.observer.Reassigned(hosted, stray) })
+			tbl.setAside(t, hosted, func(stray string) {
+				tbl.observer.Reassigned(hosted, stray, validated)
+			})
 		}
 		tbl.routes.byID[topic.ID].Partitions[i].Hosted = nil
 	}
 }
 
-// hadAdditions reports whether a reassignment was adding replicas, in which case the removed
-// replica's log can safely be deleted. If the reassignment completed, the new replicas have
+// hadAdditions reports whether a reassignment was adding replicas, in which case the leader's
+// log need not be read again. If the reassignment completed, the new replicas have
 // validated every batch. If it was cancelled, the original replicas remain.
 func hadAdditions(old *image.Topic, partition kafka.Partition) bool {
 	return old != nil && old.Partition(partition) != nil &&
 		len(old.Partition(partition).AddingReplicas) > 0
+}
+
+// wasFollowing reports whether a removed replica was new or in the ISR until the reassignment
+// ended. Any other may have committed records that an unclean election has lost.
+func (tbl *Table) wasFollowing(change image.TopicChange, partition kafka.Partition) bool {
+	old, p := change.Old.Partition(partition), change.New.Partition(partition)
+	self := tbl.Node.NodeID
+	wasInSync := slices.Contains(old.ISR, self) && p.LeaderEpoch <= old.LeaderEpoch+1
+	return wasInSync || slices.Contains(old.AddingReplicas, self)
 }
 
 func (h *Hosted) isEmpty() bool {

@@ -26,9 +26,10 @@ type Observer interface {
 	AssignmentChanged(p *Hosted)
 	// Removed is called when a partition has left the table, after its last AssignmentChanged.
 	Removed(p *Hosted)
-	// Reassigned is called when a reassignment has removed this broker's replica without adding
-	// another. The log is kept, and stray is the name of its new directory.
-	Reassigned(p *Hosted, stray string)
+	// Reassigned is called when a reassignment has removed this broker's replica, whose log may still
+	// be needed. stray is the name of its new directory. validated is set if a new replica has read
+	// the leader's log.
+	Reassigned(p *Hosted, stray string, validated bool)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
 	UpdateFetchers()
 	// ReportReadError is called when reading a log has failed.

@@ -111,7 +111,7 @@ func (p *partition) copyAside(t *task.Task, from kafka.Offset) error {
 	if _, err := p.Log.Verify(t, end-1, 1); err != nil { // flushes buffered appends to the file
 		return err
 	}
-	name, err := dir.CopyAside(t, p.Log, p.Topic, p.Partition, from)
+	name, err := dir.CopyAside(t, p.Log.Dir(), p.Topic, p.Partition, from)
 	if errors.Is(err, env.ErrIO) {
 		dir.Fail(err)
 	}

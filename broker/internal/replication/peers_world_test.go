@@ -104,10 +104,10 @@ func (w *peerWorld) LostLeadership(*partitions.Hosted) {}
 
 func (w *peerWorld) MayLead(*partitions.Hosted, *image.Partition) bool { return true }
 
-func (w *peerWorld) AssignmentChanged(h *partitions.Hosted) { w.manager.AssignmentChanged(h) }
-func (w *peerWorld) Removed(h *partitions.Hosted)           { w.manager.ClearState(h) }
-func (w *peerWorld) Reassigned(*partitions.Hosted, string)  {}
-func (w *peerWorld) UpdateFetchers()                        {}
+func (w *peerWorld) AssignmentChanged(h *partitions.Hosted)      { w.manager.AssignmentChanged(h) }
+func (w *peerWorld) Removed(h *partitions.Hosted)                { w.manager.ClearState(h) }
+func (w *peerWorld) Reassigned(*partitions.Hosted, string, bool) {}
+func (w *peerWorld) UpdateFetchers()                             {}
 
 func (w *peerWorld) replica() *partition { return w.manager.get(w.id) }
 

@@ -12,10 +12,11 @@ import (
 )
 
 // VerifyReassigned deletes the stray log of a replica that a reassignment has removed, once the
-// leader's log is verified. The reassignment added no replica that would have read and checked the
-// leader's log, so the stray log may have the last intact copy of a batch. If the node restarts
-// before the verification ends, the stray log stays until an operator deletes it.
-func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string) {
+// leader's log is verified. Unless a new replica has validated that log, the stray may have the
+// last intact copy of a batch. In any case it may have records that an unclean election has lost.
+// If the node restarts before the verification ends, the stray log stays until an operator deletes
+// it.
+func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string, validated bool) {
 	h, id, dir := m.stateOf(hosted), hosted.Partition, hosted.Dir
 	local, offline := h.openExtent(h.HighWatermark()), !errors.Is(h.Log.Failed(), log.ErrClosed)
 	attrs := h.LogAttrs("directory", dir.PathOf(stray))
@@ -26,6 +27,9 @@ func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string) {
 			local = extentOf(t, salvage.Files{Disk: dir.Disk, Dir: stray})
 		}
 		var r replacement
+		if validated {
+			r.first = local.end // only the leader epochs remain to be compared
+		}
 		covered := true // stays true only if the topic was deleted or the leader has the records
 		done := m.awaitReplacement(t, attrs, "if the leader is corrupt, assign the partition to this "+
 			"broker again, which repairs it from this directory", ended, func(t *task.Task) error {

@@ -1,14 +1,19 @@
 package replication
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"odradek/broker/internal/healer"
 	"odradek/broker/internal/salvage"
 	"odradek/broker/internal/storage"
+	"odradek/core/env"
 	"odradek/core/task"
 )
+
+// tailOffsetsMax limits what keepTail copies.
+const tailOffsetsMax = 100_000
 
 // replacedLog is a stray with the progress of its verification.
 type replacedLog struct {
@@ -58,11 +63,30 @@ func (m *Manager) deleteIfReplaced(t *task.Task, s *replacedLog) bool {
 		return false
 	}
 	attrs := []any{"directory", s.Dir.PathOf(s.Name)}
+	covered = covered || m.keepTail(t, s)
 	if covered {
-		m.World.Log.Info("deleting a replaced replica, whose records the leader has", attrs...)
+		m.World.Log.Info("deleting the log of a replaced replica", attrs...)
 	}
 	m.discardIfCovered(t, s.Dir, s.Name, covered, attrs)
 	return true
+}
+
+// keepTail copies the records that the leader lacks to a stray of their own, and reports whether it
+// did. A leader that crashes often has a few, which should not keep its whole log on the disk.
+func (m *Manager) keepTail(t *task.Task, s *replacedLog) bool {
+	from := s.leader.common
+	if from <= 0 || s.local.end-from > tailOffsetsMax {
+		return false
+	}
+	topic := m.Image.TopicByID(s.Partition.Topic).Name
+	name, err := s.Dir.CopyAside(t, s.Name, topic, s.Partition, from)
+	if errors.Is(err, env.ErrIO) {
+		s.Dir.Fail(err)
+	} else if err == nil {
+		m.World.Log.Warn("keeping the last records of a replaced replica, which the leader lacks",
+			"directory", s.Dir.PathOf(name), "offset", from, "remedy", storage.StrayRemedy)
+	}
+	return err == nil
 }
 
 func (m *Manager) paceVerification(t *task.Task, bytes int) {

@@ -18,7 +18,7 @@ import (
 //
 //	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
 //	repair_replicate.go   a replica cannot be repaired in place
-//	reassigned.go         a reassignment removes a replica and adds none
+//	reassigned.go         a reassignment removes a replica and adds none, or one outside the ISR
 //	replaced.go           a replica was reassigned while its node was down
 
 // extent is the part of a local log that must not be lost.
@@ -59,6 +59,8 @@ type replacement struct {
 	first kafka.Offset
 	// blockedAt is where the leader's log could not be read in the last attempt.
 	blockedAt kafka.Offset
+	// common is the offset up to which verify has found the same records in both logs, or 0.
+	common kafka.Offset
 	// pace, if set, is called with the size of each response.
 	pace func(t *task.Task, bytes int)
 }
@@ -112,7 +114,11 @@ func (r *replacement) verify(t *task.Task, leader repairSource, local extent, li
 		return !local.unknown, nil
 	}
 	epoch, end, err := leader.epochEnd(t, local.epoch)
-	return epoch == local.epoch && min(end, offset) >= local.committed, err
+	r.common = 0
+	if epoch == local.epoch {
+		r.common = min(end, offset)
+	}
+	return r.common >= local.committed, err
 }
 
 func sizeOf(batches []batch.Batch) (bytes int) {

@@ -90,22 +90,22 @@ func (d *Dir) SetAside(t *task.Task, l *log.Log) (string, error) {
 	return name, err
 }
 
-// CopyAside copies a log's batches, starting at offset from, to a new stray. It returns the stray's
-// name.
-func (d *Dir) CopyAside(t *task.Task, l *log.Log, topic string, id kafka.TopicPartition,
+// CopyAside copies the batches of the log in dir, starting at offset from, to a new stray. It
+// returns the stray's name.
+func (d *Dir) CopyAside(t *task.Task, dir, topic string, id kafka.TopicPartition,
 	from kafka.Offset) (string, error) {
 	name, err := d.makeStray(topic, id.Partition, d.Disk.MakeDir)
 	if err != nil {
 		return "", err
 	}
-	err = salvage.Files{Disk: d.Disk, Dir: l.Dir()}.Copy(t, from, name)
+	err = salvage.Files{Disk: d.Disk, Dir: dir}.Copy(t, from, name)
 	if err == nil {
 		err = env.ReplaceFile(t, d.Disk, name+topicIDFile, name+topicIDFile+".tmp",
 			topicIDText(id.Topic))
 	}
-	for _, dir := range []string{name, ""} {
+	for _, changed := range []string{name, ""} {
 		if err == nil {
-			err = d.Disk.SyncDir(t, dir)
+			err = d.Disk.SyncDir(t, changed)
 		}
 	}
 	if err != nil {
