@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // A reassignment proceeds in steps, so that the ISR does not shrink meanwhile:
@@ -91,5 +92,10 @@ func (v View) cancelReassignment(topic kafka.TopicID, id kafka.Partition, p *ima
 	if len(p.AddingReplicas)+len(p.RemovingReplicas) == 0 {
 		return nil, &fault{code: kafka.ErrNoReassignmentInProgress}
 	}
-	return v.move(topic, id, p, originalReplicas(p)), nil
+	original := originalReplicas(p)
+	m, owned := ledger.MoveOf(v.Image, kafka.TopicPartition{Topic: topic, Partition: id})
+	if owned && !m.IsLocal() && m.IsRunning(v.Image) {
+		original = m.From // only the ledger has their order
+	}
+	return v.move(topic, id, p, original), nil
 }

@@ -127,10 +127,18 @@ func (a *amendment) reassigned(id kafka.TopicPartition, target []int32, planned 
 	}
 	marks := a.of(id.Topic)
 	marks.pinned.Add(id.Partition)
-	replaces := owned && m.Reason == placement.ForReplication && m.IsRunning(a.image)
-	if replaces && (target == nil || slices.Contains(target, int32(m.Source))) {
+	keepsSource := target == nil || slices.Contains(target, int32(m.Source))
+	if owned && m.IsRunning(a.image) && keepsSource && a.isReplacement(m) {
 		marks.cancelled.Add(id.Partition)
 	}
+}
+
+// isReplacement reports whether a running move has started as a replacement, or has become one.
+func (a *amendment) isReplacement(m ledger.Move) bool {
+	source := a.image.Broker(m.Source)
+	dir := a.image.Partition(m.Partition).Directory(m.Source)
+	isAvailable := source != nil && source.Active() && source.HasOnlineDir(dir)
+	return m.Reason == placement.ForReplication || !isAvailable
 }
 
 func (a *amendment) unpin(q *kmsg.AlterPartitionAssignmentsRequest) (count int) {

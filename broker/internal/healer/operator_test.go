@@ -1,6 +1,7 @@
 package healer
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -88,5 +89,19 @@ func TestPauseCanBeRenewedWithTheSameValue(t *testing.T) {
 		c.set(healingconfig.Pause, "30000")
 		c.run(20 * time.Second)
 		c.wantStatus(healing.Paused)
+	}
+}
+
+func TestCancellationRestoresTheOrderAndHoldsIfTheSourceIsDown(t *testing.T) {
+	c := newCluster(t, "aaa", ids{1, 2})
+	c.otherBytes[dirOf(1, 0)] = 85 * gib
+	c.stuck = true
+	c.run(time.Minute)
+	c.wantReplicas("123")
+	c.stop(1)
+	c.reassign(0)
+	c.run(delay + time.Minute)
+	if got := c.Image.Partition(orders(0)).Replicas; !slices.Equal(got, ids{1, 2}) {
+		t.Errorf("the replicas are %v", got)
 	}
 }
