@@ -36,6 +36,7 @@ func TestPlan(t *testing.T) {
 			[]string{"0 to [2 1 3]", "1 to [1 2 3]"}},
 		{"a node is removed", []Partition{on(0, 1, 3), on(1, 1, 2)},
 			Wishes{Nodes: nodes("", ""), Needed: true}, []string{"0 to [2 1]"}},
+		{"too few nodes", []Partition{on(0, 1, 2, 3)}, Wishes{Nodes: nodes("", "")}, nil},
 		{"racks stay apart", []Partition{on(0, 1), on(1, 1)},
 			Wishes{Nodes: nodes("a", "a", "b"), Replicas: 2}, []string{"0 to [2 3]", "1 to [1 3]"}},
 	} {

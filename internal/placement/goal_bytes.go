@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// searchedReplicasMax is the number of replicas after which the search for a partner only samples
+// the remaining ones. Otherwise, a large cluster that cannot be balanced would try every pair.
+const searchedReplicasMax = 10_000
+
 // comparedReplicasMax ends the search for a better partner, once one has been found and this many
 // replicas have been examined. A small cluster compares all partners, and a large one few.
 const comparedReplicasMax = 4000
@@ -13,9 +17,8 @@ const comparedReplicasMax = 4000
 // with the partner that offers the lowest price.
 func (p *planner) balanceBytes() {
 	stuck := make([]bool, len(p.brokers))
-	exits := rackExits{}
 	for b := p.furthest(stuck); b != nil; b = p.furthest(stuck) {
-		if m := p.bestMarket(b, exits); m != nil {
+		if m := p.bestMarket(b, stuck); m != nil {
 			m.trade()
 		} else {
 			stuck[b.index] = true
@@ -38,7 +41,7 @@ func (p *planner) furthest(stuck []bool) *broker {
 }
 
 // bestMarket returns the market with the best trade for a broker, or nil if it has none.
-func (p *planner) bestMarket(b *broker, exits rackExits) *market {
+func (p *planner) bestMarket(b *broker, stuck []bool) *market {
 	isHeavy := b.bytes > p.band.mean
 	partners := slices.Clone(p.open)
 	slices.SortStableFunc(partners, func(a, b *broker) int { return cmp.Compare(a.bytes, b.bytes) })
@@ -47,13 +50,18 @@ func (p *planner) bestMarket(b *broker, exits rackExits) *market {
 	}
 	var best *market
 	compared := 0
+	skip, stride := 0, 1
 	for _, partner := range partners {
 		heavy, light := b, partner
 		if !isHeavy {
 			heavy, light = partner, b
 		}
-		hasRoom := light.room[low] > p.band.tinyBytes
-		if !hasRoom || !p.areFarApart(heavy, light) || !p.hasExit(exits, heavy, light) {
+		canTrade := heavy.reaches(light) && light.room[low] > p.band.tinyBytes
+		if stuck[partner.index] || !canTrade || !p.areFarApart(heavy, light) {
+			continue
+		}
+		if skip > 0 {
+			skip--
 			continue
 		}
 		m := p.newMarket(heavy, light)
@@ -63,6 +71,10 @@ func (p *planner) bestMarket(b *broker, exits rackExits) *market {
 		compared += heavy.replicas + light.replicas
 		if best != nil && compared > comparedReplicasMax {
 			break
+		}
+		if compared > searchedReplicasMax {
+			skip = stride
+			stride *= 3
 		}
 	}
 	return best

@@ -59,8 +59,8 @@ func (p *planner) relieve(source replica, local bool) {
 // heldIn returns the partitions that have data in a directory.
 func (p *planner) heldIn(source replica) []*partition {
 	var held []*partition
-	for part := range p.heldBy(source.broker) {
-		if part.bytes > 0 && slices.Contains(part.now, source) {
+	for part := range p.heldBy(source.broker, 1) {
+		if slices.Contains(part.now, source) {
 			held = append(held, part)
 		}
 	}

@@ -15,13 +15,18 @@ func (p *planner) orderReplicas() {
 		return
 	}
 	l := newLeveler(p)
+	// The totals alone could leave a new broker to lead only idle topics.
+	for _, t := range p.topics {
+		if len(t.partitions) >= len(p.open) && t.hasMoves() {
+			l.level(t.partitions, leaderSeat)
+		}
+	}
 	l.level(slices.Collect(p.largestFirst()), leaderSeat)
 	p.repeat(func() {
-		led := p.byLeader()
-		for _, list := range led {
+		for _, list := range p.byLeader() {
 			l.level(list, heirSeat)
 		}
-		p.reverseCycles(led)
+		p.reverseCycles()
 	})
 }
 
@@ -63,20 +68,9 @@ type succession struct {
 // reverseCycles exchanges leaders with their heirs along cycles of brokers, which keeps the leader
 // counts. If each broker's partitions all fail over to the next one, it sends half to the previous
 // one instead. With two replicas, that is the only way to vary the heirs.
-func (p *planner) reverseCycles(led [][]*partition) {
-	s := succession{acyclic: make([]bool, len(led))}
-	for leader, list := range led {
-		s.counts = append(s.counts, make([]int, len(led)))
-		s.swappable = append(s.swappable, make([][]*partition, len(led)))
-		for _, part := range list {
-			heir := part.now[heirSeat].index
-			s.counts[leader][heir]++
-			if p.mayReorder(part, leaderSeat) && p.mayReorder(part, heirSeat) {
-				s.swappable[leader][heir] = append(s.swappable[leader][heir], part)
-			}
-		}
-	}
-	for start := range led {
+func (p *planner) reverseCycles() {
+	s := p.newSuccession()
+	for start := range p.brokers {
 		for !s.acyclic[start] {
 			cycle := s.findCycle([]int{start})
 			for i, leader := range cycle {
@@ -85,6 +79,26 @@ func (p *planner) reverseCycles(led [][]*partition) {
 			}
 		}
 	}
+}
+
+func (p *planner) newSuccession() *succession {
+	count := len(p.brokers)
+	s := &succession{acyclic: make([]bool, count)}
+	for range count {
+		s.counts = append(s.counts, make([]int, count))
+		s.swappable = append(s.swappable, make([][]*partition, count))
+	}
+	for part := range p.largestFirst() {
+		if len(part.now) <= heirSeat {
+			continue
+		}
+		leader, heir := part.now[leaderSeat].index, part.now[heirSeat].index
+		s.counts[leader][heir]++
+		if p.mayReorder(part, leaderSeat) && p.mayReorder(part, heirSeat) {
+			s.swappable[leader][heir] = append(s.swappable[leader][heir], part)
+		}
+	}
+	return s
 }
 
 // findCycle extends a path by lopsided pairs of brokers. It returns the first cycle, or nil.

@@ -115,25 +115,29 @@ func (part *partition) isInRack(rack int) bool {
 	return slices.ContainsFunc(part.now, func(r replica) bool { return r.rack == rack })
 }
 
-// rackExits remembers for one pass whether racks let any replica of a broker move to a given rack.
-// With as many racks as replicas none can, and balancing skips most pairs of brokers.
-type rackExits map[[2]int]bool
-
-func (p *planner) hasExit(exits rackExits, from, to *broker) bool {
-	key := [2]int{from.index, to.rack}
-	found, known := exits[key]
-	if known {
-		return found
+// findRackCrossings marks the brokers and topics that have a replica which may change its rack.
+// With as many racks as replicas none may, and balancing skips most pairs of brokers.
+func (p *planner) findRackCrossings() {
+	for _, b := range p.brokers {
+		b.crossesRacks = false
 	}
-	for part := range p.heldBy(from) {
-		if part.keepsRacks(from, to) {
-			found = true
-			break
+	for _, t := range p.topics {
+		t.crossesRacks = false
+	}
+	racks := p.roomiestOfRacks(low)
+	for part := range p.largestFirst() {
+		for _, r := range part.now {
+			canEnter := func(b *broker) bool { return b.rack != r.rack && part.keepsRacks(r.broker, b) }
+			if slices.ContainsFunc(racks, canEnter) {
+				r.crossesRacks = true
+				part.topic.crossesRacks = true
+			}
 		}
 	}
-	exits[key] = found
-	return found
 }
+
+// reaches is false if racks keep all of a broker's replicas from another.
+func (b *broker) reaches(to *broker) bool { return b.crossesRacks || b.rack == to.rack }
 
 // rackObstacle returns why a partition that could be in more racks is not.
 func (p *planner) rackObstacle(part *partition) Cause {

@@ -41,7 +41,7 @@ func (p *planner) spreadTopics() {
 		}
 		s.topic = t
 		s.meanBytes = t.bytes / int64(len(t.partitions))
-		if slices.ContainsFunc(t.partitions, func(part *partition) bool { return part.reason != "" }) {
+		if t.hasMoves() {
 			s.freeOnly = true
 			p.repeat(s.pass)
 		}
@@ -138,6 +138,9 @@ func (s *spreader) recipient(from *broker) *broker {
 		if s.counts[b.index] > countMax || barred[b.rack] || s.refused[b.index] {
 			continue
 		}
+		if b.rack != from.rack && !s.topic.crossesRacks {
+			continue
+		}
 		if b.room[low] >= smallest && (best == nil || s.hasLess(b, best)) {
 			best = b
 			countMax = s.counts[b.index]
@@ -149,7 +152,7 @@ func (s *spreader) recipient(from *broker) *broker {
 // give moves one replica if it can. A broker that lacks bytes receives replicas of nearly the
 // topic's mean size, and any other the smallest.
 func (s *spreader) give(from, to *broker) bool {
-	owed := s.owed[to.index] + percentOf(s.meanBytes, 100-aimPercent)
+	owed := s.owed[to.index] + percentOf(s.meanBytes, s.sharePercent)
 	wanted := min(owed, s.band.deficit(to), s.band.slack(from, to))
 	offers := s.offers[from.index]
 	at := nearest(offers, s.startOfSearch(offers, wanted), func(part *partition) bool {

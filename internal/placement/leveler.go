@@ -6,7 +6,7 @@ import (
 )
 
 // choicesMax limits the partitions that are compared for one handover.
-const choicesMax = 32
+const choicesMax = 16
 
 // leveler evens out how often each broker has a seat, which is a position in a partition's
 // replicas. A broker can hand a seat over to any later replica. Handovers along a path of brokers

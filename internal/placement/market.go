@@ -9,6 +9,11 @@ const (
 	markupPercent = 20
 	// costPerGainMax rejects a trade that copies much to gain little.
 	costPerGainMax = 10
+	// volumeDivisor defines the fraction of the mean that a market must be able to shift.
+	volumeDivisor = 200
+	// swapReplicasMax is the size of a broker above which swaps are considered only if no single move
+	// has a fair price.
+	swapReplicasMax = 400
 )
 
 // market has the trades that shift bytes from a heavy broker to a light one.
@@ -21,6 +26,8 @@ type market struct {
 	// move without harm to the spread.
 	returns map[*topic]*returns
 	best    trade
+	// gainMax is the highest gain that rate has found for the current offer, at any price.
+	gainMax int64
 }
 
 // returns has the partitions whose step cancels a move, those whose step is free, and all.
@@ -38,50 +45,76 @@ type trade struct {
 // newMarket returns nil if there is no trade.
 func (p *planner) newMarket(heavy, light *broker) *market {
 	m := &market{planner: p, heavy: heavy, light: light}
-	for part := range p.heldBy(heavy) {
-		if part.bytes > p.band.tinyBytes && p.canBalance(part, heavy, light) {
+	for part := range p.heldBy(heavy, p.band.tinyBytes+1) {
+		if p.canBalance(part, heavy, light) {
 			m.offers = append(m.offers, part)
 		}
 	}
 	if len(m.offers) == 0 {
 		return nil
 	}
-	m.findBest()
-	if m.best.gain == 0 || m.best.price > fairPrice || heavy.replicas < comparedReplicasMax/10 {
-		m.collectReturns()
-		m.findBest()
+	if heavy.replicas > swapReplicasMax && m.findBest() && m.best.price <= fairPrice {
+		return m
 	}
-	if m.best.gain == 0 {
+	m.collectReturns()
+	if !m.findBest() {
 		return nil
 	}
 	return m
 }
 
-func (m *market) findBest() {
+// findBest sets the best trade, and reports whether all trades together would make a difference.
+func (m *market) findBest() bool {
+	var volume int64
 	for _, part := range m.offers {
+		m.gainMax = 0
 		m.best = better(m.best, m.bestWith(part))
+		volume += m.gainMax
+	}
+	return volume > 0 && volume >= min(m.wanted(), m.band.mean/volumeDivisor)
+}
+
+// collectReturns finds the partitions that are small enough to be swapped for an offer.
+func (m *market) collectReturns() {
+	loose := &returns{}
+	m.returns = map[*topic]*returns{nil: loose}
+	var smallest, largest int64
+	for _, out := range slices.Backward(m.offers) {
+		if _, known := m.returns[out.topic]; !known && len(out.topic.ranks) > 1 {
+			m.returns[out.topic] = m.returnsOfTopic(out)
+		}
+		if out.keepsSpread(m.heavy, m.light) {
+			smallest = out.bytes
+			largest = max(largest, out.bytes)
+		}
+	}
+	for part := range m.heldBy(m.light, max(m.band.tinyBytes, smallest-m.gap())+1) {
+		if part.bytes >= largest {
+			break
+		}
+		if part.keepsSpread(m.light, m.heavy) && m.canBalance(part, m.light, m.heavy) {
+			loose.add(part, part.copies(m.light, m.heavy))
+		}
 	}
 }
 
-func (m *market) collectReturns() {
-	m.returns = map[*topic]*returns{nil: {}}
-	for _, part := range m.offers {
-		if len(part.topic.partitions) > 1 && m.returns[part.topic] == nil {
-			m.returns[part.topic] = &returns{}
+// returnsOfTopic returns what can be swapped for the largest offer of a topic, or nil.
+func (m *market) returnsOfTopic(out *partition) *returns {
+	var found *returns
+	for _, rank := range out.topic.ranks {
+		if rank >= out.rank {
+			break
 		}
-	}
-	for part := range m.heldBy(m.light) {
-		if !m.canBalance(part, m.light, m.heavy) {
+		part := &m.partitions[rank]
+		if !m.light.holdsRank(rank) || !m.canBalance(part, m.light, m.heavy) {
 			continue
 		}
-		copies := part.copies(m.light, m.heavy)
-		if ofTopic := m.returns[part.topic]; ofTopic != nil {
-			ofTopic.add(part, copies)
+		if found == nil {
+			found = &returns{}
 		}
-		if part.keepsSpread(m.light, m.heavy) {
-			m.returns[nil].add(part, copies)
-		}
+		found.add(part, part.copies(m.light, m.heavy))
 	}
+	return found
 }
 
 func (r *returns) add(part *partition, copies int) {
@@ -189,6 +222,7 @@ func (m *market) rate(out, back *partition) trade {
 	if optional && price > fairPrice+markupPercent {
 		return trade{}
 	}
+	m.gainMax = max(m.gainMax, gain)
 	return trade{out: out, back: back, gain: gain, price: price}
 }
 

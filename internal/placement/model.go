@@ -5,6 +5,7 @@ import (
 	"iter"
 	"math/bits"
 	"slices"
+	"sort"
 
 	"odradek/core/kafka"
 )
@@ -23,6 +24,9 @@ type planner struct {
 	// topics is in ascending order of their largest partitions.
 	topics []*topic
 	band   band
+	// sharePercent is the size of the replicas that spread gives to a broker that lacks bytes,
+	// relative to their topic's mean.
+	sharePercent int
 	// steps counts the changes to the model.
 	steps int
 	// scratch is the result of countsOf for a small topic.
@@ -46,6 +50,8 @@ type broker struct {
 	before   Load
 	// strayed is set once the broker's bytes have been outside the tolerance.
 	strayed bool
+	// crossesRacks is set by findRackCrossings.
+	crossesRacks bool
 }
 
 type partition struct {
@@ -68,9 +74,13 @@ type replica struct {
 
 type topic struct {
 	partitions []*partition
-	bytes      int64
+	// ranks has those of the partitions, so that a search of broker.held need not load them.
+	ranks []int
+	bytes int64
 	// counts has the number of replicas on each broker. It is nil for a small topic.
 	counts []int32
+	// crossesRacks is set by findRackCrossings.
+	crossesRacks bool
 }
 
 // countedPartitionsMin is the size from which a topic keeps its counts. Smaller topics are counted
@@ -174,12 +184,14 @@ func (p *planner) addTopics() {
 			p.topics = append(p.topics, t)
 		}
 		t.partitions = append(t.partitions, part)
+		t.ranks = append(t.ranks, part.rank)
 		t.bytes += part.bytes
 		part.topic = t
 	}
 	slices.Reverse(p.topics)
 	for _, t := range p.topics {
 		slices.Reverse(t.partitions)
+		slices.Reverse(t.ranks)
 		if len(t.partitions) >= countedPartitionsMin {
 			t.counts = make([]int32, len(p.brokers))
 			t.countInto(t.counts)
@@ -197,10 +209,17 @@ func (p *planner) largestFirst() iter.Seq[*partition] {
 	}
 }
 
-// heldBy yields the partitions of a broker, smallest first.
-func (p *planner) heldBy(b *broker) iter.Seq[*partition] {
+// heldBy yields the partitions of a broker that have at least the given size, smallest first.
+func (p *planner) heldBy(b *broker, bytesMin int64) iter.Seq[*partition] {
 	return func(yield func(*partition) bool) {
-		for i, word := range b.held {
+		first := sort.Search(len(p.partitions), func(i int) bool {
+			return p.partitions[i].bytes >= bytesMin
+		})
+		for i := first / 64; i < len(b.held); i++ {
+			word := b.held[i]
+			if i == first/64 {
+				word &^= 1<<(first%64) - 1
+			}
 			for ; word != 0; word &= word - 1 {
 				if !yield(&p.partitions[64*i+bits.TrailingZeros64(word)]) {
 					return
@@ -210,9 +229,9 @@ func (p *planner) heldBy(b *broker) iter.Seq[*partition] {
 	}
 }
 
-func (b *broker) holds(part *partition) bool {
-	return b.held[part.rank>>6]&(1<<(part.rank&63)) != 0
-}
+func (b *broker) holds(part *partition) bool { return b.holdsRank(part.rank) }
+
+func (b *broker) holdsRank(rank int) bool { return b.held[rank>>6]&(1<<(rank&63)) != 0 }
 
 // count adds a replica to the broker's load if sign is 1, and subtracts it if sign is -1.
 func (b *broker) count(part *partition, sign int) {
@@ -239,14 +258,18 @@ func (t *topic) countInto(counts []int32) {
 	}
 }
 
+func (t *topic) hasMoves() bool {
+	return slices.ContainsFunc(t.partitions, func(part *partition) bool { return part.reason != "" })
+}
+
 // countOn returns the number of the topic's replicas on a broker.
 func (t *topic) countOn(b *broker) int {
 	if t.counts != nil {
 		return int(t.counts[b.index])
 	}
 	count := 0
-	for _, part := range t.partitions {
-		if b.holds(part) {
+	for _, rank := range t.ranks {
+		if b.holdsRank(rank) {
 			count++
 		}
 	}
@@ -265,8 +288,5 @@ func position(replicas []replica, b *broker) int {
 
 // firstOfSize returns the index of the first partition that has at least the given size.
 func firstOfSize(list []*partition, bytes int64) int {
-	at, _ := slices.BinarySearchFunc(list, bytes, func(part *partition, bytes int64) int {
-		return cmp.Compare(part.bytes, bytes)
-	})
-	return at
+	return sort.Search(len(list), func(i int) bool { return list[i].bytes >= bytes })
 }

@@ -22,7 +22,8 @@ func Reasons() []Reason {
 
 // Result is a plan.
 type Result struct {
-	// Moves has at most one entry for each partition, ordered by the priority of their reasons.
+	// Moves has at most one entry for each partition, ordered by the priority of their reasons, and
+	// then largest first.
 	Moves     []Move
 	Obstacles []Obstacle
 	// Brokers is in the order of Cluster.Brokers.
