@@ -97,6 +97,6 @@ func (b *BrokerHealth) removalRemedy(id int32) string {
 	if b.Replicas > 0 {
 		return ""
 	}
-	return fmt.Sprintf("broker %d has no replicas; if it is permanently lost, run "+
+	return fmt.Sprintf("broker %d has no replicas; restart it or, if it is permanently lost, run "+
 		"`odradek cluster remove %[1]d`", id)
 }
