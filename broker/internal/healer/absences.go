@@ -153,3 +153,8 @@ func (s *state) lostOf(p *image.Partition, ids []kafka.BrokerID) (lost []kafka.B
 
 // hasLeader reports whether there is a leader to replicate from.
 func (s *state) hasLeader(p *image.Partition) bool { return !s.isAbsent(p, p.Leader) }
+
+// canBeLed reports whether any ISR member is available to lead.
+func (s *state) canBeLed(p *image.Partition) bool {
+	return slices.ContainsFunc(p.ISR, func(id kafka.BrokerID) bool { return !s.isAbsent(p, id) })
+}

@@ -42,6 +42,8 @@ type cluster struct {
 	silent     ids
 	// stuck keeps new replicas from catching up. Otherwise they do so within a step.
 	stuck bool
+	// sessions is nil until a disk is impaired.
+	sessions *controller.Sessions
 }
 
 var ordersID = kafka.TopicID{1, 2, 3}
@@ -89,6 +91,7 @@ func registration(id kafka.BrokerID, rack string) *record.RegisterBrokerRecord {
 func (c *cluster) view() controller.View {
 	v := c.View(c.Image)
 	v.Now = c.now
+	v.Sessions = c.sessions
 	return v
 }
 

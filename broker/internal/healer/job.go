@@ -12,6 +12,7 @@ import (
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/ledger"
+	"odradek/internal/storage/dirstate"
 )
 
 // negligibleBytesMax is the imbalance that balancing ignores, except on tiny disks.
@@ -120,6 +121,17 @@ func (s *survey) addObstacle(o placement.Obstacle) {
 		kind = healing.StalledMove
 	case o.Cause == placement.IsPinned:
 		kind = healing.Pinned
+	case s.hasFullCandidate(entry.Replicas):
+		kind = healing.NoSpace
 	}
 	s.plan.block(blockage{kind, o.Goal}, entry)
+}
+
+// hasFullCandidate reports whether a broker without a replica is closed because its disks are full.
+func (s *state) hasFullCandidate(replicas []kafka.BrokerID) bool {
+	return slices.ContainsFunc(s.brokers, func(b *broker) bool {
+		isFull := b.impaired.Of(dirstate.AllDirs)&dirstate.Full != 0
+		isBarred := slices.Contains(replicas, b.ID) || slices.Contains(s.excludedBrokers, b.ID)
+		return isFull && b.Active() && !isBarred
+	})
 }

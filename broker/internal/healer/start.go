@@ -54,8 +54,9 @@ func (h *Healer) startMoves() []record.Record {
 		if m.IsLocal() {
 			s.copying[m.Target] = true
 		}
-		// A move without a leader copies nothing, and must not keep others from starting.
-		if h.hasLeader(h.Image.Partition(m.Partition)) {
+		// A move without a leader copies nothing, and must not keep others from starting. A stalled
+		// leader is about to hand over if it can.
+		if h.canBeLed(h.Image.Partition(m.Partition)) {
 			s.slots--
 		}
 	}
