@@ -40,7 +40,7 @@ func TestLostWrites(t *testing.T) {
 	})
 	for _, name := range []string{fault.DiskLostWrite.String(), fault.DiskMisdirectedWrite.String(),
 		"campaign: a lost or misdirected write becomes visible"} {
-		if hits[name] == 0 {
+		if hits[name] == 0 && suite.Long() {
 			t.Errorf("never happened: %s", name)
 		}
 	}

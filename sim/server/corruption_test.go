@@ -67,6 +67,10 @@ func newCorruptionTest(t *testing.T, settings ...config.Entry) *corruptionTest {
 		n.Stop()
 		r.await("a restart", func() bool { return n.Incarnations() > before && r.converged() })
 	}
+	r.await("the preferred leader", func() bool {
+		p := r.nodes[0].Shards()[0].Metadata().Partition(r.topic)
+		return p.Leader == p.Replicas[0]
+	})
 	r.world.RunFor(2 * time.Second)
 	r.intact, _ = r.leader().Disk().Contents(firstSegment)
 	return r

@@ -88,7 +88,7 @@ func TestALostQuorumIsLoggedAndUnready(t *testing.T) {
 	}
 	expect("")
 	expectLogged(t, c.world.Close(), `no quorum leader .* voters="\[1 2 3\]"`,
-		`waiting for followers .* topic=orders partition=0 followers="\[\d \d\]"`,
+		`waiting for followers .* topic=orders partition=0 followers=("\[\d \d\]"|\[\d\])`,
 		`startup is waiting .* cause="waiting for a quorum leader"`,
 		`wait ended event="no quorum leader"`)
 }

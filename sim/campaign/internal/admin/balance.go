@@ -53,14 +53,15 @@ func (a *admin) balance(t *task.Task, op *chance.Stream) {
 }
 
 // checkAssignment checks that a planned assignment has the requested replica count and only
-// permitted brokers.
+// permitted brokers. A drained broker keeps a replica that has nowhere to go.
 func (a *admin) checkAssignment(m *balance.Move, goals *balance.Wishes) {
-	want := min(len(goals.Nodes), max(goals.Replicas, len(m.Replicas)))
+	want := max(len(m.Replicas), min(len(goals.Nodes), goals.Replicas))
 	to := slices.Clone(m.To)
 	slices.Sort(to)
 	to = slices.Compact(to)
 	for _, id := range to {
-		if !slices.ContainsFunc(goals.Nodes, func(n balance.Node) bool { return n.ID == id }) {
+		isOpen := slices.ContainsFunc(goals.Nodes, func(n balance.Node) bool { return n.ID == id })
+		if !isOpen && want <= len(goals.Nodes) {
 			a.Fail("the plan assigns %s-%d to broker %d, which is being drained", m.Topic, m.Number, id)
 		}
 	}

@@ -48,8 +48,7 @@ func (a audit) unrepaired() string {
 
 func (a audit) defectOf(p partition) string {
 	for _, id := range without(p.Replicas, slices.Concat(p.ISR, p.unavailable(a.img))...) {
-		isFull := slices.ContainsFunc(a.run.Cluster.Node(id).Disks(), isNearlyFull)
-		if p.Leader != kafka.NoBroker && !isFull {
+		if p.Leader != kafka.NoBroker && !a.hasFullDisk(id) {
 			return fmt.Sprintf("lacks the healthy broker %d in its ISR", id)
 		}
 	}
@@ -95,7 +94,8 @@ func (a audit) excusesLoss(p partition, lost []kafka.BrokerID) bool {
 func (a audit) excusesRacks(p partition) bool {
 	racks := a.rackCount(p.Replicas)
 	targets := slices.DeleteFunc(a.targets(p), func(id kafka.BrokerID) bool {
-		return a.rackCount(append(p.goal(), id)) == racks
+		isReported := a.hasFullDisk(id) && a.reports(protocol.DiskFull, "")
+		return isReported || a.rackCount(append(p.goal(), id)) == racks
 	})
 	if racks == len(p.Replicas) || len(targets) == 0 {
 		return true
@@ -139,6 +139,10 @@ func (a audit) targets(p partition) (ids []kafka.BrokerID) {
 		}
 	}
 	return ids
+}
+
+func (a audit) hasFullDisk(id kafka.BrokerID) bool {
+	return slices.ContainsFunc(a.run.Cluster.Node(id).Disks(), isNearlyFull)
 }
 
 func (a audit) keepsRacks(p partition, source, target kafka.BrokerID) bool {

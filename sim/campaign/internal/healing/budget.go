@@ -39,7 +39,9 @@ type flow struct {
 func (c change) checkConcurrency() {
 	count := 0
 	for _, m := range runningMoves(c.After) {
-		if c.After.Partition(m.Partition).Leader != kafka.NoBroker {
+		isr := c.After.Partition(m.Partition).ISR
+		mayLead := func(id kafka.BrokerID) bool { return !c.mayBeStalled(id, c.At) }
+		if slices.ContainsFunc(isr, mayLead) {
 			count++
 		}
 	}
@@ -72,18 +74,19 @@ func (c *checker) measure(img *image.Image) {
 			continue // what the target will recover from its disk is not traffic
 		}
 		key := transfer{p.id, p.LeaderEpoch, m.Target}
+		size = max(0, size-ballastBatchBytes) // each move may overdraw by a batch
 		t.sizes[key] = size
 		if old, ok := before[key]; ok && size > old {
-			c.charge(flow{m.Target, "receives"}, size-old, len(before))
-			c.charge(flow{p.Leader, "sends"}, size-old, len(before))
+			c.charge(flow{m.Target, "receives"}, size-old)
+			c.charge(flow{p.Leader, "sends"}, size-old)
 		}
 	}
 }
 
-// charge adds bytes to a flow. Each move in flight may overdraw by a batch.
-func (c *checker) charge(f flow, bytes int64, moves int) {
+// charge adds bytes to a flow. A new leader does not know what each move has overdrawn.
+func (c *checker) charge(f flow, bytes int64) {
 	c.traffic.excess[f] += bytes
-	allowed := c.bytesIn(burstTime) + int64(moves)*ballastBatchBytes
+	allowed := c.bytesIn(burstTime) + int64(len(c.traffic.sizes))*ballastBatchBytes
 	if excess := c.traffic.excess[f]; excess > allowed {
 		c.fail(budgetRule, "broker %d %s %d bytes more than a rate of %d bytes/s allows", f.broker,
 			f.verb, excess, c.settings.BytesPerSecond)

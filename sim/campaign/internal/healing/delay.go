@@ -46,7 +46,7 @@ func (c change) checkDelay(m ledger.Move) {
 	case isMassFailure(c.Before):
 		c.fail(delayRule, "%v moves for %s during a mass failure", c.was, m.Reason)
 	case m.Reason == placement.ForReplication:
-		if absent < c.settings.Delay && !c.mayHaveStalled(m.Source) {
+		if absent < c.settings.Delay && !c.mayBeStalled(m.Source, c.At.Plus(-c.settings.Delay)) {
 			c.fail(delayRule, "the replica of %v on broker %d is replaced after an absence of %v",
 				c.was, m.Source, absent)
 		}
@@ -59,12 +59,11 @@ func (c change) checkDelay(m ledger.Move) {
 	}
 }
 
-// mayHaveStalled reports whether a replica's directory may have been stalled for the delay, which
+// mayBeStalled reports whether a broker's directory may have been stalled at an instant, which
 // the metadata does not show. A directory counts as stalled until it has been healthy for a while.
-func (c change) mayHaveStalled(id kafka.BrokerID) bool {
+func (c *checker) mayBeStalled(id kafka.BrokerID, at kafka.Instant) bool {
 	timeout := c.run.Shape.StallTimeout()
-	began := c.At.Plus(-c.settings.Delay)
-	stalls := c.run.World.Trace().Disturbances.During(began.Plus(-10*timeout), began,
+	stalls := c.run.World.Trace().Disturbances.During(at.Plus(-10*timeout), at,
 		disturbance.DiskSlow|disturbance.Paused, disturbance.Node(c.run.Cluster.Node(id).Index()))
 	return stalls.Duration() >= timeout/3
 }

@@ -151,7 +151,8 @@ func (o *operator) throttle(t *task.Task, op *chance.Stream) {
 	rate := oneOf(op, []string{config.LeaderThrottledRate, config.FollowerThrottledRate})
 	replicas := strings.TrimSuffix(rate, "rate") + "replicas"
 	o.configure(t, o.Actor, setting{image.TopicResource(ballastTopic), replicas, "*"})
-	o.configure(t, o.Actor, setting{image.ClusterResource(), rate, fmt.Sprint(16 << 10 << op.Below(5))})
+	bytes := fmt.Sprint(16 << 10 << op.Below(5))
+	o.configure(t, o.Actor, setting{image.ClusterResource(), rate, bytes})
 }
 
 // setting is a dynamic setting. An empty value means that it is not set.
