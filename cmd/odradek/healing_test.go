@@ -60,8 +60,8 @@ func TestHealingCommands(t *testing.T) {
 		// One observer is the status, which must be steady.
 		b.eventually(t, "odradek cluster healing", "Self-healing: (idle|off)")
 	}
-	b.expectLine(t, "cluster healing status --json", `"pause_ms":0`, `"running":[]`,
-		`"excluded_brokers":[8],"excluded_topics":["logs-*"]`)
+	b.expectLine(t, "cluster healing status --json", `"pauseMs":0`, `"running":[]`,
+		`"excludedBrokers":[8],"excludedTopics":["logs-*"]`)
 }
 
 func TestDrainExcludesItsBroker(t *testing.T) {
@@ -79,7 +79,7 @@ func TestDrainExcludesItsBroker(t *testing.T) {
 	b.expectLine(t, "cluster balance", "no partitions need to move", "include --broker 2")
 	b.mustRunAll(t, "cluster healing include --broker 2", "cluster balance --replicas 2 --execute")
 	b.expectLine(t, "cluster drain 2 --execute", "nothing was moved", "a-0 (2 to 1)", "exit status 1")
-	b.expectLine(t, "cluster healing --json", `"excluded_brokers":[]`, `"pinned_count":0`)
+	b.expectLine(t, "cluster healing --json", `"excludedBrokers":[]`, `"pinnedCount":0`)
 
 	drain := "cluster drain 2 " + b.addUser(t, "ann")
 	b.mustRunAll(t, "acls allow ann alter --cluster", "acls allow ann describe a")

@@ -83,5 +83,5 @@ type Load struct {
 	Leaders  int   `json:"leaders"`
 	Bytes    int64 `json:"bytes"`
 	// DiskPercent is the usage of the fullest directory, or -1 if it is unknown.
-	DiskPercent int `json:"disk_percent"`
+	DiskPercent int `json:"diskPercent"`
 }

@@ -17,19 +17,19 @@ const Feature = "odradek.healing"
 type Status struct {
 	// Mode is the effective mode. It is plan instead of ConfiguredMode while a node lacks the feature.
 	Mode           string `json:"mode"`
-	ConfiguredMode string `json:"configured_mode"`
+	ConfiguredMode string `json:"configuredMode"`
 	State          State  `json:"state"`
-	DelayMs        int64  `json:"delay_ms"`
+	DelayMs        int64  `json:"delayMs"`
 	// PauseMs is the remaining time of a maintenance pause, or 0.
-	PauseMs        int64 `json:"pause_ms"`
-	BytesPerSecond int64 `json:"bytes_per_second"`
+	PauseMs        int64 `json:"pauseMs"`
+	BytesPerSecond int64 `json:"bytesPerSecond"`
 	// SettleMs is the remaining time until rack repairs and balancing may start, or 0.
-	SettleMs int64 `json:"settle_ms"`
+	SettleMs int64 `json:"settleMs"`
 
-	ExcludedBrokers []kafka.BrokerID `json:"excluded_brokers"`
-	ExcludedTopics  []string         `json:"excluded_topics"`
+	ExcludedBrokers []kafka.BrokerID `json:"excludedBrokers"`
+	ExcludedTopics  []string         `json:"excludedTopics"`
 	// PinnedCount counts the partitions that an operator has placed. Pinned names the first of them.
-	PinnedCount int      `json:"pinned_count"`
+	PinnedCount int      `json:"pinnedCount"`
 	Pinned      []string `json:"pinned"`
 
 	Absences []Absence `json:"absences"`
@@ -37,10 +37,10 @@ type Status struct {
 	// the last moves that ended under this controller, newest first.
 	Running      []Move `json:"running"`
 	Planned      []Move `json:"planned"`
-	PlannedCount int    `json:"planned_count"`
+	PlannedCount int    `json:"plannedCount"`
 	Recent       []Move `json:"recent"`
 	// RemainingBytes is what the running and all waiting moves have yet to copy.
-	RemainingBytes int64      `json:"remaining_bytes"`
+	RemainingBytes int64      `json:"remainingBytes"`
 	Obstacles      []Obstacle `json:"obstacles"`
 	// Brokers has the load before and after the latest plan.
 	Brokers []placement.BrokerChange `json:"brokers"`
@@ -80,7 +80,7 @@ type Absence struct {
 	// Dir is the directory's path or else its ID. It is empty for a whole broker.
 	Dir string `json:"dir"`
 	// RemainingMs is the time until the replicas count as lost. It is 0 once they do.
-	RemainingMs int64 `json:"remaining_ms"`
+	RemainingMs int64 `json:"remainingMs"`
 }
 
 // Move is a reassignment by the healer.
@@ -93,7 +93,7 @@ type Move struct {
 	// Detail explains the reason, such as "broker 3 is lost".
 	Detail      string `json:"detail"`
 	Bytes       int64  `json:"bytes"`
-	CopiedBytes int64  `json:"copied_bytes"`
+	CopiedBytes int64  `json:"copiedBytes"`
 	// Outcome is set in Status.Recent: "completed", or "cancelled: " and the cause.
 	Outcome string `json:"outcome,omitempty"`
 }
@@ -105,7 +105,7 @@ type Obstacle struct {
 	Remedy  string       `json:"remedy"`
 	// Partitions names the first of the PartitionCount affected partitions, as topic-number.
 	Partitions     []string `json:"partitions"`
-	PartitionCount int      `json:"partition_count"`
+	PartitionCount int      `json:"partitionCount"`
 }
 
 // ObstacleKind classifies obstacles for scripts and metrics.
