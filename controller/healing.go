@@ -65,3 +65,15 @@ func (v View) isHealingCompacted(topic *image.Topic, id kafka.Partition) bool {
 	_, owned := ledger.MoveOf(v.Image, kafka.TopicPartition{Topic: topic.ID, Partition: id})
 	return owned && v.TopicConfig(topic.Name).CleanupCompact
 }
+
+// lostBrokers returns those that have been absent for the delay, whose replicas the healer
+// replaces.
+func (v View) lostBrokers() (ids []kafka.BrokerID) {
+	for _, a := range ledger.Absences(v.Image) {
+		isBroker := a.Place == ledger.Place{Broker: a.Broker}
+		if isBroker && a.Elapsed.Milliseconds() >= v.setting(healingconfig.Delay) {
+			ids = append(ids, a.Broker)
+		}
+	}
+	return ids
+}

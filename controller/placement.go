@@ -28,6 +28,7 @@ func newPlacer(v View) *placer {
 	p := &placer{view: v}
 	list, _, _ := v.Layers().BrokerValue(healingconfig.ExcludedBrokers)
 	excluded := healingconfig.ParseBrokers(list)
+	excluded = append(excluded, v.lostBrokers()...)
 	for broker := range v.Image.Brokers() {
 		if !v.isCordoned(broker) {
 			p.candidates = append(p.candidates, v.candidate(broker, slices.Contains(excluded, broker.ID)))

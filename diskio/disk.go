@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 
@@ -31,6 +32,8 @@ type Disk struct {
 	hasCommitted bool
 	// files are the open handles, so that Close can close them.
 	files []*File
+	// reserved is the result of ReservedBytes. Space may run on another thread.
+	reserved atomic.Int64
 }
 
 // Disk returns a shard's handle for the directory. Call it on the shard's thread.
@@ -301,21 +304,31 @@ func (d *Disk) Buffer(size int) []byte {
 
 // Space returns the available and total bytes of the file system, or zeros if they are unknown.
 func (d *Disk) Space() (free, total int64) {
-	r := spaceOf(d.directory.root)
+	r, reserved := statSpace(d.directory.root)
+	d.reserved.Store(reserved)
 	return r.Free, r.Total
 }
 
+// ReservedBytes returns the part of the total that was neither used nor free at the last call of
+// Space, because the file system keeps it for privileged users. It makes no system call.
+func (d *Disk) ReservedBytes() int64 { return d.reserved.Load() }
+
 func spaceOf(fd int) Room {
+	r, _ := statSpace(fd)
+	return r
+}
+
+func statSpace(fd int) (_ Room, reserved int64) {
 	var stat unix.Statfs_t
 	if err := unix.Fstatfs(fd, &stat); err != nil {
-		return Room{}
+		return Room{}, 0
 	}
 	block := int64(stat.Bsize)
 	r := Room{Free: int64(stat.Bavail) * block, Total: int64(stat.Blocks) * block}
 	if int64(stat.Files) > 0 { // some network file systems report MaxUint64 for no limit
 		r.FreeInodes, r.TotalInodes = int64(stat.Ffree), int64(stat.Files)
 	}
-	return r
+	return r, max(int64(stat.Bfree)*block-r.Free, 0)
 }
 
 // Full reports whether only the reserved bytes or inodes are left.

@@ -20,6 +20,9 @@ func (g guardedDisk) Inspect(t *task.Task, dirs []string, file string) ([][]env.
 	return g.inner.Inspect(t, dirs, file)
 }
 
+// ReservedBytes calls Disk.ReservedBytes.
+func (g guardedDisk) ReservedBytes() int64 { return g.inner.ReservedBytes() }
+
 // Guard returns the disk as an env.HangingDisk, or d itself without Options.Guarded. Call it once.
 // Afterwards, only Close may be called on d directly.
 func (d *Disk) Guard() env.Disk {

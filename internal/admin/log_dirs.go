@@ -23,7 +23,18 @@ type replicaID struct {
 type LogDirs struct {
 	kadm.DescribedAllLogDirs
 	// tiers has the leaders of tiered partitions, if they are Odradek brokers.
-	tiers map[replicaID]*dirstate.Tiers
+	tiers    map[replicaID]*dirstate.Tiers
+	reserved map[dirID]int64
+}
+
+type dirID struct {
+	broker int32
+	path   string
+}
+
+// Capacity returns the total bytes of a directory, less those that its file system withholds.
+func (d *LogDirs) Capacity(dir kadm.DescribedLogDir) int64 {
+	return dir.TotalBytes - d.reserved[dirID{dir.Broker, dir.Dir}]
 }
 
 // Tiers returns the sizes of a tiered partition if the replica is its leader, and otherwise nil.
@@ -89,7 +100,7 @@ func (d *LogDirs) add(broker int32, response *kmsg.DescribeLogDirsResponse) erro
 		return err
 	}
 	if d.tiers == nil {
-		*d = LogDirs{kadm.DescribedAllLogDirs{}, map[replicaID]*dirstate.Tiers{}}
+		*d = LogDirs{kadm.DescribedAllLogDirs{}, map[replicaID]*dirstate.Tiers{}, map[dirID]int64{}}
 	}
 	dirs := kadm.DescribedLogDirs{}
 	for _, r := range response.Dirs {
@@ -108,6 +119,7 @@ func (d *LogDirs) add(broker int32, response *kmsg.DescribeLogDirsResponse) erro
 			}
 		}
 		dirs[r.Dir] = dir
+		d.reserved[dirID{broker, r.Dir}] = dirstate.ReadReserved(&r)
 	}
 	d.DescribedAllLogDirs[broker] = dirs
 	return nil

@@ -50,7 +50,7 @@ func minus(a, b ids) ids {
 func dirOf(c Cluster, p Partition, id kafka.BrokerID) int {
 	at := slices.Index(p.Replicas, id)
 	switch {
-	case at >= 0 && len(brokerOf(c, id).Dirs) == 1:
+	case at >= 0 && p.Dirs == nil && len(brokerOf(c, id).Dirs) == 1:
 		return 0
 	case at < 0 || p.Dirs == nil:
 		return NoDir

@@ -71,8 +71,8 @@ type Partition struct {
 	Number int32
 	// Replicas starts with the preferred leader. If that fails, the second replica leads.
 	Replicas []kafka.BrokerID
-	// Dirs has an index of Broker.Dirs, or NoDir, for each replica. It may be nil. The directory of a
-	// replica on a broker with one directory is always known.
+	// Dirs has an index of Broker.Dirs, or NoDir, for each replica. If it is nil, only the directories
+	// of brokers with just one are known.
 	Dirs []int
 	// Lost lists replicas that must be replaced although their broker is not Leaving.
 	Lost []kafka.BrokerID

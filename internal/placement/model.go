@@ -165,7 +165,7 @@ func (p *planner) addReplicas() {
 }
 
 func (part *partition) givenDir(position int, b *broker) int {
-	if len(b.dirs) == 1 {
+	if len(b.dirs) == 1 && part.Dirs == nil {
 		return 0
 	}
 	if position < len(part.Dirs) && part.Dirs[position] < len(b.dirs) {

@@ -23,7 +23,7 @@ const (
 	Excluded
 	// Impaired brokers are active, but have no healthy log directory.
 	Impaired
-	// Unavailable brokers are fenced, and also excluded or impaired.
+	// Unavailable brokers are fenced, and also lost, excluded or impaired.
 	Unavailable
 )
 

@@ -118,3 +118,21 @@ func TestQueuedLocalMovesDoNotHoldUpOtherBrokers(t *testing.T) {
 		t.Errorf("want a move on each broker, got %+v", moves)
 	}
 }
+
+func TestFailedDirectoryIsNotChargedToTheOther(t *testing.T) {
+	c := newCluster(t, "aaa", times(20, ids{1, 2})...)
+	survivor := registration(2, "a")
+	survivor.LogDirs[0] = dirOf(2, 1)
+	c.commit(survivor)
+	c.otherBytes[dirOf(2, 1)] = 90 * gib
+	c.run(time.Minute)
+	c.wantCount(3, 0)
+}
+
+func TestNewNodeWithoutSpaceIsReported(t *testing.T) {
+	c := newCluster(t, "aa", times(4, ids{1})...)
+	c.set(healingconfig.Mode, healingconfig.Balance)
+	c.otherBytes[dirOf(2, 0)] = 80 * gib
+	c.run(2 * time.Minute)
+	c.wantStatus(healing.Blocked, healing.NoSpace)
+}

@@ -33,7 +33,7 @@ type ids = []kafka.BrokerID
 // It has one topic, orders.
 type cluster struct {
 	*shardtest.Shard
-	t      *testing.T
+	t      testing.TB
 	healer *Healer
 	now    kafka.Instant
 	// sizes has the bytes of each partition, and otherBytes those of other files in a directory.
@@ -55,7 +55,7 @@ func orders(p int) kafka.TopicPartition {
 func dirOf(id kafka.BrokerID, index byte) record.UUID { return record.UUID{byte(id), index} }
 
 // newCluster has a broker for each letter of racks, and a partition of 1 GiB for each assignment.
-func newCluster(t *testing.T, racks string, assignments ...ids) *cluster {
+func newCluster(t testing.TB, racks string, assignments ...ids) *cluster {
 	c := &cluster{Shard: shardtest.New(t), t: t, now: 1, otherBytes: map[record.UUID]int64{}}
 	static, _, err := config.Load(config.Sources{Flags: []config.Entry{{Name: "node.id", Value: "1"},
 		{Name: "controller.listener.names", Value: "CONTROLLER"},
@@ -69,16 +69,17 @@ func newCluster(t *testing.T, racks string, assignments ...ids) *cluster {
 	for i, rack := range racks {
 		c.commit(registration(kafka.BrokerID(i+1), string(rack)))
 	}
-	c.commit(&record.TopicRecord{Name: "orders", TopicID: ordersID})
+	records := []record.Record{&record.TopicRecord{Name: "orders", TopicID: ordersID}}
 	for i, replicas := range assignments {
 		p := &record.PartitionRecord{TopicID: ordersID, PartitionID: kafka.Partition(i),
 			Replicas: replicas, ISR: replicas, Leader: replicas[0]}
 		for _, id := range replicas {
 			p.Directories = append(p.Directories, dirOf(id, 0))
 		}
-		c.commit(p)
+		records = append(records, p)
 		c.sizes = append(c.sizes, gib)
 	}
+	c.commit(records...)
 	return c
 }
 

@@ -81,6 +81,9 @@ func (j *Job) Run() {
 	for _, o := range result.Obstacles {
 		s.addObstacle(o)
 	}
+	if j.plan.scope == placement.Balance && len(result.Moves) == 0 {
+		j.plan.unfilled = j.findUnfilled(result.Brokers)
+	}
 }
 
 func (s *state) negligibleBytes() int64 {
@@ -134,4 +137,19 @@ func (s *state) hasFullCandidate(replicas []kafka.BrokerID) bool {
 		isBarred := slices.Contains(replicas, b.ID) || slices.Contains(s.excludedBrokers, b.ID)
 		return isFull && b.Active() && !isBarred
 	})
+}
+
+// findUnfilled returns the brokers that have no replica and no space for one, although others have
+// replicas to spare. A new node would otherwise stay empty without an explanation.
+func (s *state) findUnfilled(loads []placement.BrokerChange) (ids []kafka.BrokerID) {
+	hasSpare := func(b placement.BrokerChange) bool { return b.After.Replicas > 1 }
+	for _, load := range loads {
+		if load.After.Replicas > 0 || !s.receives(load.ID) || !slices.ContainsFunc(loads, hasSpare) {
+			continue
+		}
+		if b := s.byID[load.ID]; b.isFresh && !b.hasSpace(s.lowPercent) {
+			ids = append(ids, b.ID)
+		}
+	}
+	return ids
 }

@@ -160,6 +160,11 @@ func (h *Healer) nodeObstacles() (all []healing.Obstacle) {
 			healingconfig.FailedMax+"=100 for all brokers until their replicas are replaced")
 	add(healing.NoReport, h.silentBrokers(), "rack repairs and balancing wait for a report of sizes",
 		"check the broker's log and disks, and that all nodes have the same cluster.healing settings")
+	if h.plan != nil {
+		add(healing.NoSpace, h.plan.unfilled,
+			fmt.Sprintf("balancing cannot fill a broker whose disks are more than %d%% full", h.lowPercent),
+			"free space there, or raise "+healingconfig.DiskLow)
+	}
 	add(healing.LostVoter, h.lostVoters(), "the quorum has lost a voter",
 		"restart it, or run `odradek cluster remove NODE` and add another voter")
 	return all

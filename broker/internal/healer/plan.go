@@ -39,6 +39,8 @@ type plan struct {
 	blocked  []*blocked
 	fullDirs []healing.Obstacle
 	pinned   sample
+	// unfilled has the empty brokers that balancing cannot use.
+	unfilled []kafka.BrokerID
 	// cancelled has the partitions with that mark.
 	cancelled []kafka.TopicPartition
 	// unavailable has the unregistered brokers and unavailable directories that have replicas.

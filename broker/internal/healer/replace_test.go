@@ -4,6 +4,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -215,5 +219,19 @@ func TestDeadTargetDoesNotHoldUpOtherReplacements(t *testing.T) {
 	c.stop(4)
 	c.stuck = false
 	c.run(delay / 3)
+	c.wantCount(3, 0)
+}
+
+func TestNewTopicsAvoidALostRack(t *testing.T) {
+	c := newCluster(t, "aab", ids{1, 3})
+	c.stop(3)
+	c.run(delay + time.Minute)
+	v := c.view()
+	v.Random = c.World.Random
+	records, _ := controller.CreateTopics(v, &kafka.Caller{}, &kmsg.CreateTopicsRequest{
+		TimeoutMillis: 1000, Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: "clicks", NumPartitions: 3, ReplicationFactor: 2}}})
+	c.commit(records...)
+	c.wantCount(2, 4)
 	c.wantCount(3, 0)
 }

@@ -40,10 +40,13 @@ func (s Sizes) Of(id kafka.BrokerID) (bytes int64, nearlyFull bool) {
 	if b == nil || !b.isFresh {
 		return 0, false
 	}
-	hasSpace := func(d usage.Dir) bool {
-		return b.receivesIn(d.ID) && !d.Exceeds(s.state.highPercent, 0)
-	}
-	return b.report.bytes, !slices.ContainsFunc(b.report.Dirs, hasSpace)
+	return b.report.bytes, !b.hasSpace(s.state.highPercent)
+}
+
+// hasSpace reports whether a directory that receives replicas is within a percentage.
+func (b *broker) hasSpace(percent int) bool {
+	return slices.ContainsFunc(b.report.Dirs,
+		func(d usage.Dir) bool { return b.receivesIn(d.ID) && !d.Exceeds(percent, 0) })
 }
 
 // sizeOf returns the size of a partition's largest in-sync replica, or 0 if none is reported.

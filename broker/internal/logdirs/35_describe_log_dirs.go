@@ -109,6 +109,7 @@ func describeDir(t *task.Task, d *storage.Dir,
 	dir.IsCordoned = d.IsCordoned()
 	if d.State() != dirstate.Stalled { // Space could hang on a stalled disk
 		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
+		dirstate.WriteReserved(&dir, reservedBytes(d.Disk))
 	}
 	if d.Disk.Full() {
 		dir.UsableBytes = 0 // the remaining space is reserved

@@ -5,6 +5,7 @@ import (
 
 	"odradek/broker/internal/healer"
 	"odradek/broker/internal/usage"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -57,12 +58,21 @@ func (m *Manager) describeSpace() (dirs []usage.Dir) {
 		dir := usage.Dir{ID: d.ID, Path: d.Path}
 		if !d.IsStalled() { // Space could hang
 			free, total := d.Disk.Space()
+			total -= reservedBytes(d.Disk)
 			dir.TotalBytes = min(max(total, 0), usage.BytesMax)
 			dir.UsedBytes = min(max(total-free, 0), dir.TotalBytes)
 		}
 		dirs = append(dirs, dir)
 	}
 	return dirs
+}
+
+// reservedBytes returns what the file system withheld at the last call of Space.
+func reservedBytes(disk env.Disk) int64 {
+	if d, ok := disk.(interface{ ReservedBytes() int64 }); ok { //sim:unreached only real disks do
+		return d.ReservedBytes()
+	}
+	return 0
 }
 
 // addReplicas adds the shard's replicas to a report that has the directories.

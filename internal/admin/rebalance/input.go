@@ -32,7 +32,7 @@ func (p *planner) describeBrokers() {
 	for _, id := range slices.Sorted(maps.Keys(racks)) {
 		b := placement.Broker{ID: kafka.BrokerID(id), Rack: racks[id], Role: p.roleOf(id)}
 		for _, dir := range p.dirs.DescribedAllLogDirs[id].Sorted() {
-			b.Dirs = append(b.Dirs, dirOf(dir))
+			b.Dirs = append(b.Dirs, p.dirOf(dir))
 		}
 		if b.Role == placement.Open {
 			p.open = append(p.open, id)
@@ -60,11 +60,11 @@ func (p *planner) isRejected(id int32) bool {
 	return p.Healing == nil && slices.Contains(p.cordoned, id)
 }
 
-func dirOf(described kadm.DescribedLogDir) placement.Dir {
+func (l *Layout) dirOf(described kadm.DescribedLogDir) placement.Dir {
 	dir := placement.Dir{Closed: described.IsCordoned || described.Err != nil}
 	if described.TotalBytes > 0 && described.UsableBytes >= 0 {
-		dir.TotalBytes = described.TotalBytes
-		dir.UsedBytes = described.TotalBytes - described.UsableBytes
+		dir.TotalBytes = l.dirs.Capacity(described)
+		dir.UsedBytes = dir.TotalBytes - described.UsableBytes
 	}
 	return dir
 }

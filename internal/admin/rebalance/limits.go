@@ -59,7 +59,7 @@ func (l *Layout) meanUsage(drained kafka.BrokerID) float64 {
 	var used, total float64
 	l.dirs.Each(func(described kadm.DescribedLogDir) {
 		broker := kafka.BrokerID(described.Broker)
-		if dir := dirOf(described); !dir.Closed && broker != drained && !l.IsExcluded(broker) {
+		if dir := l.dirOf(described); !dir.Closed && broker != drained && !l.IsExcluded(broker) {
 			used += float64(dir.UsedBytes)
 			total += float64(dir.TotalBytes)
 		}

@@ -121,7 +121,7 @@ const (
 	NoLeader ObstacleKind = "no_leader"
 	// NoBroker means that no broker is left for another replica.
 	NoBroker ObstacleKind = "no_broker"
-	// NoSpace means that the brokers for a replacement or a rack repair lack capacity.
+	// NoSpace means that the brokers for a repair lack capacity, or a new broker does.
 	NoSpace ObstacleKind = "no_space"
 	// DiskFull means that a directory above the high watermark cannot be relieved.
 	DiskFull ObstacleKind = "disk_full"

@@ -45,6 +45,8 @@ const (
 	//
 	// Sizes and reassignment estimates thus need no credentials for the object store.
 	Tiers = 10_003
+	// Reserved is a varint in a directory of a DescribeLogDirs response; see dirstate.WriteReserved.
+	Reserved = 10_000
 
 	// OnlyTopic is a topic ID in a resource of an IncrementalAlterConfigs request. The change fails if
 	// the topic has another, so a delayed request cannot affect a successor.
@@ -94,7 +96,7 @@ const (
 	// broker's replica catalogue.
 	FirstWrites = 10_004
 
-	// Usage is in an AssignReplicasToDirs request without directories, and holds a healing.Usage.
+	// Usage is in an AssignReplicasToDirs request without directories, and holds a usage.Report.
 	Usage = 10_000
 
 	// LiveCounts is in DescribeShareGroupOffsets. A request that has it is served from the memory of
