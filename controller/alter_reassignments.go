@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/healing"
 )
 
 // reassignmentMessageBytesMax limits the total size of the error messages in one response. Beyond
@@ -100,10 +101,13 @@ func (v View) reassign(name string, topic *image.Topic,
 	if problem := v.checkTarget(request, p, replicas); problem != nil {
 		return nil, problem
 	}
-	if len(replicas) != len(p.Replicas) && request.Version >= 1 &&
-		!request.AllowReplicationFactorChange {
+	factor := len(targetReplicas(p))
+	if healing.IsPlanned(request) {
+		factor = len(p.Replicas) // a plan must not replace a reassignment that it has not seen
+	}
+	if len(replicas) != factor && request.Version >= 1 && !request.AllowReplicationFactorChange {
 		return nil, faultf(kafka.ErrInvalidReplicationFactor,
-			"The replication factor is changed from %d to %d", len(p.Replicas), len(replicas))
+			"The replication factor is changed from %d to %d", factor, len(replicas))
 	}
 	if v.Layers().Clustered() {
 		return v.move(topic.ID, id, p, replicas), nil

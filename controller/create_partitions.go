@@ -101,7 +101,7 @@ func (c *partitionCreation) grow(request *kmsg.CreatePartitionsRequestTopic) *fa
 			partitionsMax)
 	}
 	assignments, problem := c.assign(request, count, additional,
-		len(topic.Partition(0).Replicas))
+		len(targetReplicas(topic.Partition(0))))
 	if problem != nil {
 		return problem
 	}

@@ -31,7 +31,18 @@ func (v View) checkTarget(request *kmsg.AlterPartitionAssignmentsRequest, p *ima
 	if len(added) == 0 {
 		return nil
 	}
+	for _, id := range v.excludedBrokers() { // the plan may be older than the exclusion
+		if slices.Contains(added, id) {
+			return faultf(kafka.ErrInvalidReplicaAssignment, "Broker %d is in %s.", id,
+				healingconfig.ExcludedBrokers)
+		}
+	}
 	return v.checkAssignment(added, 0)
+}
+
+func (v View) excludedBrokers() []kafka.BrokerID {
+	list, _, _ := v.Layers().BrokerValue(healingconfig.ExcludedBrokers)
+	return healingconfig.ParseBrokers(list)
 }
 
 // checkHealing rejects a healing setting for one broker. It would apply only while that node is the

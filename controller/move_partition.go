@@ -47,6 +47,12 @@ func originalReplicas(p *image.Partition) []kafka.BrokerID {
 		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
 }
 
+// targetReplicas returns a partition's replicas after the current reassignment.
+func targetReplicas(p *image.Partition) []kafka.BrokerID {
+	return slices.DeleteFunc(slices.Clone(p.Replicas),
+		func(id kafka.BrokerID) bool { return slices.Contains(p.RemovingReplicas, id) })
+}
+
 // lastCompleteReplicas returns the replicas that a reassignment must keep, in addition to those in
 // stay, to avoid losing committed records. It returns nil if a replica in stay has all committed
 // records. Otherwise it returns the replicas that do: an earlier reassignment added them, and the

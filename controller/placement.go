@@ -8,7 +8,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/healingconfig"
 )
 
 // scannedPartitionsMax is the cluster size up to which a request counts the existing leaders. In a
@@ -26,9 +25,7 @@ type placer struct {
 // newPlacer returns a placer for the brokers that are not cordoned.
 func newPlacer(v View) *placer {
 	p := &placer{view: v}
-	list, _, _ := v.Layers().BrokerValue(healingconfig.ExcludedBrokers)
-	excluded := healingconfig.ParseBrokers(list)
-	excluded = append(excluded, v.lostBrokers()...)
+	excluded := append(v.excludedBrokers(), v.lostBrokers()...)
 	for broker := range v.Image.Brokers() {
 		if !v.isCordoned(broker) {
 			p.candidates = append(p.candidates, v.candidate(broker, slices.Contains(excluded, broker.ID)))
@@ -87,7 +84,7 @@ func (p *placer) place(existing []*image.Partition,
 	}
 	assigned := make([][]kafka.BrokerID, len(existing))
 	for i, partition := range existing {
-		assigned[i] = partition.Replicas
+		assigned[i] = targetReplicas(partition)
 	}
 	return p.rules.Place(assigned, partitions, replicationFactor)
 }

@@ -195,6 +195,9 @@ func (l *Log) Remove(t *task.Task) error {
 	l.forbidSwaps(t)
 	defer l.allowSwaps()
 	l.chain.Deleting = true
+	bytes := l.chain.SizeBytes()
+	l.home.removingBytes += bytes
+	defer func() { l.home.removingBytes -= bytes }()
 	deletion, err := l.journalDeletion(t)
 	if err != nil || deletion == 0 {
 		l.chain.Deleting = false
@@ -220,9 +223,16 @@ func (l *Log) Remove(t *task.Task) error {
 		return fmt.Errorf("remove log %s: %w", l.chain.Dir, err)
 	}
 	l.release()
-	l.home.Loop.Spawn("remove "+renamed, func(t *task.Task) { l.removeLater(t, renamed) })
+	l.home.removingBytes += bytes // the task takes them over
+	l.home.Loop.Spawn("remove "+renamed, func(t *task.Task) {
+		l.removeLater(t, renamed)
+		l.home.removingBytes -= bytes
+	})
 	return nil
 }
+
+// RemovingBytes returns the size of the logs that Remove has deleted, but whose files still exist.
+func (h *Home) RemovingBytes() int64 { return h.removingBytes }
 
 // journalDeletion takes the log offline and appends its Delete entry. It returns sequence 0 if the
 // log was already closed.

@@ -52,6 +52,8 @@ type Home struct {
 	// awaitsSpace is set while a task waits to retry the buffered writes on a full disk.
 	awaitsSpace bool
 	limits      limits
+	// removingBytes is the result of RemovingBytes.
+	removingBytes int64
 	// newDirectories counts the directories created since the turn began or Pace last yielded.
 	newDirectories int
 	// verifyBuffer is reused by verifications. It is nil while in use.

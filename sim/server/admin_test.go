@@ -276,3 +276,15 @@ func TestLogDirsOmitReplicasOfOtherBrokers(t *testing.T) {
 		t.Errorf("AlterReplicaLogDirs: %v", kafka.ErrorCode(code))
 	}
 }
+
+func TestAMovingSoleReplicaAcceptsWrites(t *testing.T) {
+	s := newAdminScript(t, config.Entry{Name: config.MinInsyncReplicas, Value: "2"})
+	active, leader, target := s.roles()
+	s.create(leader, "orders", int32(leader.ID))
+	s.kill(target, 3*time.Second)
+	s.reassign(active, "orders", int32(target.ID))
+	s.world.RunFor(time.Second)
+	if code := s.produceAcksAll(leader, "orders"); code != 0 {
+		t.Errorf("Produce: %v", kafka.ErrorCode(code))
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/core/metadata/record"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/healing/ledger"
@@ -135,4 +136,12 @@ func TestNewNodeWithoutSpaceIsReported(t *testing.T) {
 	c.otherBytes[dirOf(2, 0)] = 80 * gib
 	c.run(2 * time.Minute)
 	c.wantStatus(healing.Blocked, healing.NoSpace)
+}
+
+func TestDeletedLogsNeedNoRelief(t *testing.T) {
+	c := newCluster(t, "aa", times(60, ids{1})...)
+	c.removingBytes = map[record.UUID]int64{dirOf(1, 0): 30 * gib}
+	c.run(2 * time.Minute)
+	c.wantCount(2, 0)
+	c.wantStatus(healing.Idle)
 }

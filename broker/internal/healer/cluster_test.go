@@ -39,7 +39,9 @@ type cluster struct {
 	// sizes has the bytes of each partition, and otherBytes those of other files in a directory.
 	sizes      []int64
 	otherBytes map[record.UUID]int64
-	silent     ids
+	// removingBytes has the size of the deleted logs in a directory.
+	removingBytes map[record.UUID]int64
+	silent        ids
 	// stuck keeps new replicas from catching up. Otherwise they do so within a step.
 	stuck bool
 	// sessions is nil until a disk is impaired.
@@ -184,7 +186,8 @@ func (c *cluster) catchUp(id kafka.TopicPartition) {
 func (c *cluster) reportOf(b *image.Broker) *usage.Report {
 	r := &usage.Report{}
 	for _, dir := range b.LogDirs {
-		r.Dirs = append(r.Dirs, usage.Dir{ID: dir, TotalBytes: diskBytes, UsedBytes: c.otherBytes[dir]})
+		r.Dirs = append(r.Dirs, usage.Dir{ID: dir, TotalBytes: diskBytes,
+			UsedBytes: c.otherBytes[dir] + c.removingBytes[dir], RemovingBytes: c.removingBytes[dir]})
 	}
 	for i, size := range c.sizes {
 		if p := c.Image.Partition(orders(i)); p != nil && slices.Contains(p.ISR, b.ID) {

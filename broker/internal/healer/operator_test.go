@@ -5,6 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/controller"
+	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -103,5 +107,27 @@ func TestCancellationRestoresTheOrderAndHoldsIfTheSourceIsDown(t *testing.T) {
 	c.run(delay + time.Minute)
 	if got := c.Image.Partition(orders(0)).Replicas; !slices.Equal(got, ids{1, 2}) {
 		t.Errorf("the replicas are %v", got)
+	}
+}
+
+func TestAMoveDoesNotRaiseTheFactorOfAddedPartitions(t *testing.T) {
+	c := replacing(t)
+	v := c.view()
+	v.Random = c.World.Random
+	records, _ := controller.CreatePartitions(v, &kafka.Caller{}, &kmsg.CreatePartitionsRequest{
+		TimeoutMillis: 1000, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: "orders", Count: 2}}})
+	c.commit(records...)
+	c.wantReplicas("1234 245")
+}
+
+func TestPlannedMoveToAnExcludedBrokerIsRejected(t *testing.T) {
+	c := newCluster(t, "aaa", ids{1, 2})
+	c.set(healingconfig.ExcludedBrokers, "2,3")
+	c.run(time.Second)
+	if c.healer.reassign(orders(0), ids{1, 3}) != nil {
+		t.Error("an excluded broker gains a replica")
+	}
+	if c.healer.reassign(orders(0), ids{2, 1}) == nil {
+		t.Error("an excluded broker cannot keep its replica")
 	}
 }

@@ -104,7 +104,7 @@ func (h *Healer) isPlanDue() bool {
 	case h.mayMove() && h.plan.hasWork():
 		return age >= planIntervalsMax*h.Interval
 	}
-	// A source needs a moment to delete its replica, and would look full until then.
+	// Let the reports catch up with the last move.
 	last := len(h.arrived) - 1
 	return age >= period && (last < 0 || h.Now.Since(h.arrived[last].endedAt) >= 2*h.Interval)
 }

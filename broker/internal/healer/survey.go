@@ -78,8 +78,9 @@ func (s *state) roleOf(id kafka.BrokerID) placement.Role {
 func (s *survey) describeDirs(b *broker) (dirs []placement.Dir) {
 	for _, d := range b.report.Dirs {
 		dirs = append(dirs, placement.Dir{TotalBytes: d.TotalBytes, UsedBytes: d.UsedBytes,
-			Closed:    !b.receivesIn(d.ID),
-			Relieving: s.relieving[ledger.Place{Broker: b.ID, Dir: d.ID}]})
+			DepartingBytes: d.RemovingBytes,
+			Closed:         !b.receivesIn(d.ID),
+			Relieving:      s.relieving[ledger.Place{Broker: b.ID, Dir: d.ID}]})
 	}
 	for _, r := range b.report.Replicas {
 		p := s.Image.Partition(r.Partition)

@@ -1,6 +1,7 @@
 package logdirs
 
 import (
+	"slices"
 	"time"
 
 	"odradek/broker/internal/healer"
@@ -38,12 +39,15 @@ func (m *Manager) reportUsage(t *task.Task) {
 	report := &usage.Report{Dirs: m.describeSpace()}
 	m.shards.OnAll(t, "report usage", func(t *task.Task, owner *Manager) {
 		part := &parts[owner.Index()]
-		part.Dirs = report.Dirs
+		part.Dirs = slices.Clone(report.Dirs)
 		owner.addReplicas(t, part)
 	})
 	for i := range parts {
 		report.Replicas = append(report.Replicas, parts[i].Replicas...)
 		report.Manual = append(report.Manual, parts[i].Manual...)
+		for at, dir := range parts[i].Dirs {
+			report.Dirs[at].RemovingBytes += dir.RemovingBytes
+		}
 	}
 	if !m.Stopping {
 		m.cluster.ReportUsage(t, report)
@@ -89,6 +93,11 @@ func (m *Manager) addReplicas(t *task.Task, report *usage.Report) {
 		}
 		if entry.Bytes > 0 {
 			report.Replicas = append(report.Replicas, entry)
+		}
+	}
+	for _, d := range m.store.Dirs {
+		if at := report.IndexOf(d.ID); at >= 0 && d.Failed() == nil {
+			report.Dirs[at].RemovingBytes = d.Logs.RemovingBytes()
 		}
 	}
 	m.dropPinned()

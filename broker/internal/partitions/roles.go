@@ -61,6 +61,12 @@ func (tbl *Table) AssignRole(t *task.Task, hosted *Hosted) {
 	}
 }
 
+// replicationFactor counts a moving replica once. Otherwise a move would stop the writes to a
+// partition that has fewer replicas than min.insync.replicas.
+func replicationFactor(p *image.Partition) int {
+	return len(p.Replicas) - min(len(p.AddingReplicas), len(p.RemovingReplicas))
+}
+
 // setRole applies a partition's metadata. It returns false if it has halted the node.
 func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool {
 	if !hosted.mayAssign(t) {
@@ -70,7 +76,7 @@ func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool
 		tbl.World.Halt(err)
 		return false
 	}
-	hosted.ReplicaCount = len(p.Replicas)
+	hosted.ReplicaCount = replicationFactor(p)
 	led := hosted.Leads()
 	if tbl.observer.MayLead(hosted, p) {
 		hosted.Assign(tbl.World.Loop.Now(), tbl.assignmentOf(p))

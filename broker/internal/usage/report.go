@@ -31,6 +31,8 @@ type Dir struct {
 	ID                    record.UUID
 	Path                  string
 	TotalBytes, UsedBytes int64
+	// RemovingBytes is the part of UsedBytes in deleted logs that await file.delete.delay.ms.
+	RemovingBytes int64
 }
 
 // Exceeds reports whether the usage would be above a percentage with more bytes.
@@ -91,7 +93,7 @@ func Read(q *kmsg.AssignReplicasToDirsRequest) *Report {
 func (r *Report) isValid() bool {
 	isSize := func(bytes int64) bool { return bytes >= 0 && bytes <= BytesMax }
 	for _, d := range r.Dirs {
-		if !isSize(d.TotalBytes) || !isSize(d.UsedBytes) {
+		if !isSize(d.TotalBytes) || !isSize(d.UsedBytes) || !isSize(d.RemovingBytes) {
 			return false
 		}
 	}
@@ -105,7 +107,7 @@ func (r *Report) isValid() bool {
 }
 
 // The minimum encoded sizes.
-const dirBytes, partitionBytes, replicaBytes = 33, 20, 40
+const dirBytes, partitionBytes, replicaBytes = 41, 20, 40
 
 // fields reads or writes the report. A later version may append fields.
 func (r *Report) fields(c *schema.Coder) {
@@ -114,6 +116,7 @@ func (r *Report) fields(c *schema.Coder) {
 		c.Text(&d.Path)
 		schema.Int64(c, &d.TotalBytes)
 		schema.Int64(c, &d.UsedBytes)
+		schema.Int64(c, &d.RemovingBytes)
 	})
 	schema.Array(c, &r.Replicas, replicaBytes, func(c *schema.Coder, entry *Replica) {
 		partitionFields(c, &entry.Partition)
