@@ -33,16 +33,16 @@ func (v View) checkTarget(request *kmsg.AlterPartitionAssignmentsRequest, p *ima
 	}
 	for _, id := range v.excludedBrokers() { // the plan may be older than the exclusion
 		if slices.Contains(added, id) {
-			return faultf(kafka.ErrInvalidReplicaAssignment, "Broker %d is in %s.", id,
-				healingconfig.ExcludedBrokers)
+			return faultf(kafka.ErrInvalidReplicaAssignment, "Broker %d is excluded or drained.", id)
 		}
 	}
 	return v.checkAssignment(added, 0)
 }
 
 func (v View) excludedBrokers() []kafka.BrokerID {
-	list, _, _ := v.Layers().BrokerValue(healingconfig.ExcludedBrokers)
-	return healingconfig.ParseBrokers(list)
+	excluded, _, _ := v.Layers().BrokerValue(healingconfig.ExcludedBrokers)
+	drained, _, _ := v.Layers().BrokerValue(healingconfig.DrainedBrokers)
+	return healingconfig.ParseBrokers(excluded + "," + drained)
 }
 
 // checkHealing rejects a healing setting for one broker. It would apply only while that node is the

@@ -23,8 +23,8 @@ type replicaID struct {
 type LogDirs struct {
 	kadm.DescribedAllLogDirs
 	// tiers has the leaders of tiered partitions, if they are Odradek brokers.
-	tiers    map[replicaID]*dirstate.Tiers
-	reserved map[dirID]int64
+	tiers  map[replicaID]*dirstate.Tiers
+	spaces map[dirID]dirstate.Space
 }
 
 type dirID struct {
@@ -32,9 +32,9 @@ type dirID struct {
 	path   string
 }
 
-// Capacity returns the total bytes of a directory, less those that its file system withholds.
-func (d *LogDirs) Capacity(dir kadm.DescribedLogDir) int64 {
-	return dir.TotalBytes - d.reserved[dirID{dir.Broker, dir.Dir}]
+// Space returns what an Odradek broker adds to the sizes of a directory.
+func (d *LogDirs) Space(dir kadm.DescribedLogDir) dirstate.Space {
+	return d.spaces[dirID{dir.Broker, dir.Dir}]
 }
 
 // Tiers returns the sizes of a tiered partition if the replica is its leader, and otherwise nil.
@@ -100,7 +100,8 @@ func (d *LogDirs) add(broker int32, response *kmsg.DescribeLogDirsResponse) erro
 		return err
 	}
 	if d.tiers == nil {
-		*d = LogDirs{kadm.DescribedAllLogDirs{}, map[replicaID]*dirstate.Tiers{}, map[dirID]int64{}}
+		*d = LogDirs{kadm.DescribedAllLogDirs{}, map[replicaID]*dirstate.Tiers{},
+			map[dirID]dirstate.Space{}}
 	}
 	dirs := kadm.DescribedLogDirs{}
 	for _, r := range response.Dirs {
@@ -119,7 +120,7 @@ func (d *LogDirs) add(broker int32, response *kmsg.DescribeLogDirsResponse) erro
 			}
 		}
 		dirs[r.Dir] = dir
-		d.reserved[dirID{broker, r.Dir}] = dirstate.ReadReserved(&r)
+		d.spaces[dirID{broker, r.Dir}] = dirstate.ReadSpace(&r)
 	}
 	d.DescribedAllLogDirs[broker] = dirs
 	return nil

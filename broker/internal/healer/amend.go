@@ -57,13 +57,14 @@ func (a *amendment) follow(entry record.Record) {
 		if r.Fenced == record.Clear && absenceOf(ledger.Absences(a.image), place).Elapsed > 0 {
 			a.added = append(a.added, ledger.DeleteAbsence(place))
 		}
-	case *record.UnregisterBrokerRecord:
-		a.endExclusion(r.BrokerID) // a new node may reuse the ID
+	case *record.UnregisterBrokerRecord: // a new node may reuse the ID
+		a.endExclusion(healingconfig.ExcludedBrokers, r.BrokerID)
+		a.endExclusion(healingconfig.DrainedBrokers, r.BrokerID)
 	}
 }
 
-func (a *amendment) endExclusion(id kafka.BrokerID) {
-	list, _ := a.image.Config(image.ClusterResource()).Get(healingconfig.ExcludedBrokers)
+func (a *amendment) endExclusion(setting string, id kafka.BrokerID) {
+	list, _ := a.image.Config(image.ClusterResource()).Get(setting)
 	excluded := healingconfig.ParseBrokers(list)
 	if !slices.Contains(excluded, id) {
 		return
@@ -72,7 +73,7 @@ func (a *amendment) endExclusion(id kafka.BrokerID) {
 	if rest := without(excluded, id); len(rest) > 0 {
 		value = new(joinIDs(rest, ","))
 	}
-	a.added = append(a.added, clusterSetting(healingconfig.ExcludedBrokers, value))
+	a.added = append(a.added, clusterSetting(setting, value))
 }
 
 // pinCreated pins the new partitions of the topics that have a manual assignment.

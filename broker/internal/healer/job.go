@@ -134,7 +134,7 @@ func (s *survey) addObstacle(o placement.Obstacle) {
 func (s *state) hasFullCandidate(replicas []kafka.BrokerID) bool {
 	return slices.ContainsFunc(s.brokers, func(b *broker) bool {
 		isFull := b.impaired.Of(dirstate.AllDirs)&dirstate.Full != 0
-		isBarred := slices.Contains(replicas, b.ID) || slices.Contains(s.excludedBrokers, b.ID)
+		isBarred := slices.Contains(replicas, b.ID) || s.excludes(b.ID)
 		return isFull && b.Active() && !isBarred
 	})
 }

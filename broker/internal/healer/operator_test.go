@@ -62,9 +62,10 @@ func TestExclusionCancelsAndPreventsMoves(t *testing.T) {
 func TestExclusionEndsWithTheRegistration(t *testing.T) {
 	c := newCluster(t, "aa", times(4, ids{1})...)
 	c.set(healingconfig.Mode, healingconfig.Balance)
-	c.set(healingconfig.ExcludedBrokers, "2")
+	c.set(healingconfig.DrainedBrokers, "2")
 	c.run(delay)
 	c.wantCount(2, 0)
+	c.set(healingconfig.ExcludedBrokers, "2")
 	c.decide(&record.UnregisterBrokerRecord{BrokerID: 2})
 	c.commit(registration(2, "a"))
 	c.run(2 * time.Minute)

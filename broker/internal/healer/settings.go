@@ -1,6 +1,7 @@
 package healer
 
 import (
+	"slices"
 	"strings"
 	"time"
 
@@ -21,6 +22,7 @@ type Settings struct {
 	movesMax, failedPercent int
 	highPercent, lowPercent int
 	excludedBrokers         []kafka.BrokerID
+	drainedBrokers          []kafka.BrokerID
 	excludedTopics          []string
 }
 
@@ -36,6 +38,7 @@ func SettingsOf(v controller.View) Settings {
 		mode = ledger.DefaultMode(v.Image)
 	}
 	brokers, _, _ := layers.BrokerValue(healingconfig.ExcludedBrokers)
+	drained, _, _ := layers.BrokerValue(healingconfig.DrainedBrokers)
 	topics, _, _ := layers.BrokerValue(healingconfig.ExcludedTopics)
 	high := number(healingconfig.DiskHigh)
 	return Settings{
@@ -49,6 +52,7 @@ func SettingsOf(v controller.View) Settings {
 		highPercent:     int(high),
 		lowPercent:      int(min(high, number(healingconfig.DiskLow))),
 		excludedBrokers: healingconfig.ParseBrokers(brokers),
+		drainedBrokers:  healingconfig.ParseBrokers(drained),
 		excludedTopics:  strings.FieldsFunc(topics, func(r rune) bool { return r == ',' }),
 	}
 }
@@ -56,6 +60,11 @@ func SettingsOf(v controller.View) Settings {
 // Repairs reports whether the mode allows repairs.
 func (s Settings) Repairs() bool {
 	return s.Mode == healingconfig.Repair || s.Mode == healingconfig.Balance
+}
+
+// excludes reports whether an operator has excluded or drained a broker.
+func (s *Settings) excludes(id kafka.BrokerID) bool {
+	return slices.Contains(s.excludedBrokers, id) || slices.Contains(s.drainedBrokers, id)
 }
 
 // reportAgeMax is the age up to which a usage report is fresh.

@@ -123,7 +123,7 @@ func (s *state) hasAllReports() bool {
 // receives reports whether a broker may gain replicas, given the space.
 func (s *state) receives(id kafka.BrokerID) bool {
 	b := s.byID[id]
-	if b == nil || !b.Active() || slices.Contains(s.excludedBrokers, id) {
+	if b == nil || !b.Active() || s.excludes(id) {
 		return false
 	}
 	if b.impaired.Of(dirstate.AllDirs)|b.impaired.Of(dirstate.Node) != 0 {

@@ -20,7 +20,8 @@ func StartingStatus(v controller.View) *healing.Status {
 	return &healing.Status{Mode: settings.Mode, ConfiguredMode: settings.Mode,
 		State: healing.Starting, DelayMs: settings.delay.Milliseconds(),
 		PauseMs: settings.pause.Milliseconds(), BytesPerSecond: settings.BytesPerSecond,
-		ExcludedBrokers: settings.excludedBrokers, ExcludedTopics: settings.excludedTopics}
+		ExcludedBrokers: settings.excludedBrokers, ExcludedTopics: settings.excludedTopics,
+		DrainedBrokers: settings.drainedBrokers}
 }
 
 // Status describes the last step. The settings are those of v, so that a client sees its own

@@ -57,7 +57,7 @@ func (h *Healer) whyUnwanted(m *move, p *image.Partition) string {
 		return fmt.Sprintf("broker %d has returned", m.Source)
 	case !h.permits(m.Partition, m.Reason):
 		return "an operator has pinned the partition or excluded its topic"
-	case !m.IsLocal() && slices.Contains(h.excludedBrokers, m.Target):
+	case !m.IsLocal() && h.excludes(m.Target):
 		return fmt.Sprintf("broker %d is excluded", m.Target)
 	case target != nil && slices.Contains(target.CordonedLogDirs, m.Dir):
 		return fmt.Sprintf("the directory on broker %d is cordoned", m.Target)

@@ -179,7 +179,7 @@ func collect(view controller.View, b remote.Backup) (_ remote.Backup, secrets re
 			switch {
 			case isDefault && (e.Name == config.RemoteStorageInUse || ancestry.IsHidden(e.Name) ||
 				e.Name == config.RemoteStorageEndedTopics): // a restored cluster records its own
-			case isDefault && (e.Name == healingconfig.Pause ||
+			case isDefault && (e.Name == healingconfig.Pause || e.Name == healingconfig.DrainedBrokers ||
 				e.Name == healingconfig.ExcludedBrokers): // a restored cluster has other brokers
 			case isDefault && isSensitive(e.Name):
 				secrets.Configs = append(secrets.Configs, c)

@@ -41,8 +41,9 @@ func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 		}
 	})
 	response := kmsg.NewPtrDescribeLogDirsResponse()
-	for _, d := range m.store.Dirs {
-		response.Dirs = append(response.Dirs, describeDir(t, d, logs))
+	removing := m.removingBytes(t)
+	for i, d := range m.store.Dirs {
+		response.Dirs = append(response.Dirs, describeDir(t, d, removing[i], logs))
 	}
 	var impaired dirstate.Report
 	for _, d := range m.store.All {
@@ -99,7 +100,7 @@ func (m *Manager) describeReplica(h *partitions.Hosted) []describedLog {
 	return []describedLog{current, future}
 }
 
-func describeDir(t *task.Task, d *storage.Dir,
+func describeDir(t *task.Task, d *storage.Dir, removing int64,
 	logs [][]describedLog) kmsg.DescribeLogDirsResponseDir {
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	if dir.Dir = d.Path; d.Failed() != nil {
@@ -109,7 +110,7 @@ func describeDir(t *task.Task, d *storage.Dir,
 	dir.IsCordoned = d.IsCordoned()
 	if d.State() != dirstate.Stalled { // Space could hang on a stalled disk
 		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
-		dirstate.WriteReserved(&dir, reservedBytes(d.Disk))
+		dirstate.Space{Reserved: reservedBytes(d.Disk), Removing: removing}.Write(&dir)
 	}
 	if d.Disk.Full() {
 		dir.UsableBytes = 0 // the remaining space is reserved

@@ -1,7 +1,6 @@
 package logdirs
 
 import (
-	"slices"
 	"time"
 
 	"odradek/broker/internal/healer"
@@ -39,14 +38,17 @@ func (m *Manager) reportUsage(t *task.Task) {
 	report := &usage.Report{Dirs: m.describeSpace()}
 	m.shards.OnAll(t, "report usage", func(t *task.Task, owner *Manager) {
 		part := &parts[owner.Index()]
-		part.Dirs = slices.Clone(report.Dirs)
+		part.Dirs = report.Dirs
 		owner.addReplicas(t, part)
 	})
 	for i := range parts {
 		report.Replicas = append(report.Replicas, parts[i].Replicas...)
 		report.Manual = append(report.Manual, parts[i].Manual...)
-		for at, dir := range parts[i].Dirs {
-			report.Dirs[at].RemovingBytes += dir.RemovingBytes
+	}
+	// Last, so that a log which is deleted meanwhile counts twice rather than as another file.
+	for i, bytes := range m.removingBytes(t) {
+		if at := report.IndexOf(m.store.Dirs[i].ID); at >= 0 {
+			report.Dirs[at].RemovingBytes = bytes
 		}
 	}
 	if !m.Stopping {
@@ -71,6 +73,25 @@ func (m *Manager) describeSpace() (dirs []usage.Dir) {
 	return dirs
 }
 
+// removingBytes returns the size of the deleted logs in each of Store.Dirs. It skips blocked
+// shards.
+func (m *Manager) removingBytes(t *task.Task) []int64 {
+	sizes := make([]int64, len(m.store.Dirs))
+	for shard := range m.World.Shards.Count() {
+		if m.store.IsShardBlocked(shard) {
+			continue
+		}
+		m.shards.On(t, shard, "count deleted logs", func(_ *task.Task, other *Manager) {
+			for i, d := range other.store.Dirs {
+				if d.Logs != nil {
+					sizes[i] += d.Logs.RemovingBytes()
+				}
+			}
+		})
+	}
+	return sizes
+}
+
 // reservedBytes returns what the file system withheld at the last call of Space.
 func reservedBytes(disk env.Disk) int64 {
 	if d, ok := disk.(interface{ ReservedBytes() int64 }); ok { //sim:unreached only real disks do
@@ -93,11 +114,6 @@ func (m *Manager) addReplicas(t *task.Task, report *usage.Report) {
 		}
 		if entry.Bytes > 0 {
 			report.Replicas = append(report.Replicas, entry)
-		}
-	}
-	for _, d := range m.store.Dirs {
-		if at := report.IndexOf(d.ID); at >= 0 && d.Failed() == nil {
-			report.Dirs[at].RemovingBytes = d.Logs.RemovingBytes()
 		}
 	}
 	m.dropPinned()

@@ -52,8 +52,11 @@ func healingDefinitions() []Definition {
 		{Name: healingconfig.ExcludedBrokers, Type: List, Importance: Medium,
 			Update: ClusterWide, check: check{kind: brokerIDs},
 			Doc: "The brokers that receive no replicas from healing and balancing, nor those of new" +
-				" partitions while other brokers suffice. `odradek cluster drain` adds a broker, and" +
-				" unregistering it removes it."},
+				" partitions while other brokers suffice. Unregistering a broker removes it."},
+		{Name: healingconfig.DrainedBrokers, Type: List, Importance: Low,
+			Update: ClusterWide, check: check{kind: brokerIDs},
+			Doc: "The brokers that `odradek cluster drain` has drained. They count as excluded until" +
+				" `odradek cluster balance` fills them again, or they are unregistered."},
 		{Name: healingconfig.ExcludedTopics, Type: List, Importance: Medium,
 			Update: ClusterWide, check: check{kind: topicPrefixes},
 			Doc: "The topics that the controller never reassigns, even to replace a lost replica."},

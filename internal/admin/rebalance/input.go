@@ -63,7 +63,9 @@ func (p *planner) isRejected(id int32) bool {
 func (l *Layout) dirOf(described kadm.DescribedLogDir) placement.Dir {
 	dir := placement.Dir{Closed: described.IsCordoned || described.Err != nil}
 	if described.TotalBytes > 0 && described.UsableBytes >= 0 {
-		dir.TotalBytes = l.dirs.Capacity(described)
+		space := l.dirs.Space(described)
+		dir.DepartingBytes = space.Removing
+		dir.TotalBytes = described.TotalBytes - space.Reserved
 		dir.UsedBytes = dir.TotalBytes - described.UsableBytes
 	}
 	return dir

@@ -26,6 +26,9 @@ type Status struct {
 	// SettleMs is the remaining time until rack repairs and balancing may start, or 0.
 	SettleMs int64 `json:"settleMs"`
 
+	// ExcludedBrokers has those of healingconfig.ExcludedBrokers, and DrainedBrokers those of
+	// healingconfig.DrainedBrokers. The controller treats them alike.
+	DrainedBrokers  []kafka.BrokerID `json:"drainedBrokers"`
 	ExcludedBrokers []kafka.BrokerID `json:"excludedBrokers"`
 	ExcludedTopics  []string         `json:"excludedTopics"`
 	// PinnedCount counts the partitions that an operator has placed. Pinned names the first of them.

@@ -45,8 +45,8 @@ const (
 	//
 	// Sizes and reassignment estimates thus need no credentials for the object store.
 	Tiers = 10_003
-	// Reserved is a varint in a directory of a DescribeLogDirs response; see dirstate.WriteReserved.
-	Reserved = 10_000
+	// Space is in a directory of a DescribeLogDirs response, and holds a dirstate.Space as varints.
+	Space = 10_000
 
 	// OnlyTopic is a topic ID in a resource of an IncrementalAlterConfigs request. The change fails if
 	// the topic has another, so a delayed request cannot affect a successor.

@@ -20,6 +20,7 @@ const (
 	DiskHigh        = "cluster.healing.disk.high.percent"
 	DiskLow         = "cluster.healing.disk.low.percent"
 	ExcludedBrokers = "cluster.healing.excluded.brokers"
+	DrainedBrokers  = "cluster.healing.drained.brokers"
 	ExcludedTopics  = "cluster.healing.excluded.topics"
 )
 
@@ -31,7 +32,7 @@ const (
 	Balance = "balance"
 )
 
-// ParseBrokers parses a value of ExcludedBrokers. It skips invalid items.
+// ParseBrokers parses a value of ExcludedBrokers or DrainedBrokers. It skips invalid items.
 func ParseBrokers(list string) (ids []kafka.BrokerID) {
 	for item := range strings.SplitSeq(list, ",") {
 		if id, err := strconv.ParseInt(strings.TrimSpace(item), 10, 32); err == nil {
