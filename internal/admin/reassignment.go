@@ -159,8 +159,7 @@ func (plan ReassignmentPlan) logDirRequests() map[int32]kadm.AlterReplicaLogDirs
 func (plan ReassignmentPlan) assignLogDirs(ctx context.Context, adm *kadm.Client) error {
 	for id, request := range plan.logDirRequests() {
 		err := alterLogDirs(ctx, adm, id, request)
-		for (errors.Is(err, kerr.ReplicaNotAvailable) || errors.Is(err, kerr.NotLeaderForPartition)) &&
-			wait.Sleep(ctx, pollInterval) {
+		for lacksReplica(err) && wait.Sleep(ctx, pollInterval) {
 			err = alterLogDirs(ctx, adm, id, request)
 		}
 		if err != nil {
@@ -168,6 +167,21 @@ func (plan ReassignmentPlan) assignLogDirs(ctx context.Context, adm *kadm.Client
 		}
 	}
 	return nil
+}
+
+// PreferLogDir names the directory in which a broker is to create a replica that it does not have
+// yet. The broker remembers that until it restarts.
+func PreferLogDir(ctx context.Context, client *kgo.Client, id PartitionID, broker int32,
+	path string) error {
+	request := kadm.AlterReplicaLogDirsReq{path: {id.Topic: {id.Partition: {}}}}
+	if err := alterLogDirs(ctx, kadm.NewClient(client), broker, request); !lacksReplica(err) {
+		return err
+	}
+	return nil
+}
+
+func lacksReplica(err error) bool {
+	return errors.Is(err, kerr.ReplicaNotAvailable) || errors.Is(err, kerr.NotLeaderForPartition)
 }
 
 func alterLogDirs(ctx context.Context, adm *kadm.Client, broker int32,

@@ -29,6 +29,8 @@ type Execution struct {
 	Outdated, Overruled, Stalled []Move
 	// Blocked lists the running moves that wait for a replica that is down.
 	Blocked []Move
+	// Rejection is the latest error by which the cluster made a move outdated.
+	Rejection error
 
 	inFlightMax int
 	phases      map[admin.PartitionID]phaseStart
@@ -82,7 +84,7 @@ func (e *Execution) Advance(now Assignments, at time.Time) (next []Move) {
 	e.Running = nil
 	e.Blocked = nil
 	for _, m := range running {
-		e.observe(m, m.phase(now), at)
+		e.observe(m, now, at)
 	}
 	// The healer's moves take no slot. Otherwise they could keep the plan from starting, and the
 	// healer would continue to change the partitions in it.
@@ -110,7 +112,8 @@ func (e *Execution) Advance(now Assignments, at time.Time) (next []Move) {
 	return next
 }
 
-func (e *Execution) observe(m Move, current phase, at time.Time) {
+func (e *Execution) observe(m Move, now Assignments, at time.Time) {
+	current := m.phase(now)
 	if e.phases[m.PartitionID].phase != current {
 		e.phases[m.PartitionID] = phaseStart{current, at}
 	}
@@ -119,7 +122,7 @@ func (e *Execution) observe(m Move, current phase, at time.Time) {
 	switch {
 	case current == completed:
 		e.Done++
-	case hasEnded && m.ByHealer:
+	case hasEnded && (m.ByHealer || m.isDiverted(now)):
 		e.Outdated = append(e.Outdated, m)
 	case hasEnded:
 		e.Overruled = append(e.Overruled, m)
@@ -164,9 +167,15 @@ func (m Move) phase(now Assignments) phase {
 func (e *Execution) Start(ctx context.Context, c Cluster, moves []Move) error {
 	var keeping, resizing []Move
 	for _, m := range moves {
-		if len(m.To) == len(m.From) && slices.Equal(m.From, m.basis) {
+		switch err := c.requestDirs(ctx, m); {
+		case isRejection(err):
+			e.Rejection = err
+			e.Outdated = append(e.Outdated, m)
+		case err != nil:
+			return err
+		case len(m.To) == len(m.From) && slices.Equal(m.From, m.basis):
 			keeping = append(keeping, m)
-		} else {
+		default:
 			resizing = append(resizing, m)
 		}
 	}
@@ -189,8 +198,17 @@ func (e *Execution) submit(ctx context.Context, c Cluster, moves []Move, mayResi
 			e.Outdated = append(e.Outdated, m)
 		}
 	}
-	if errors.Is(err, kerr.InvalidReplicationFactor) || errors.Is(err, kerr.UnknownTopicOrPartition) {
+	if isRejection(err) {
+		e.Rejection = err
 		return nil
 	}
 	return err
+}
+
+// isRejection reports whether an error means that a partition, broker or directory has changed
+// since the plan was computed.
+func isRejection(err error) bool {
+	codes := []error{kerr.InvalidReplicationFactor, kerr.InvalidReplicaAssignment,
+		kerr.UnknownTopicOrPartition, kerr.LogDirNotFound, kerr.KafkaStorageError}
+	return slices.ContainsFunc(codes, func(code error) bool { return errors.Is(err, code) })
 }

@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/core/kafka"
+	"odradek/internal/protocol/healing"
 )
 
 var start = time.Unix(1_000_000, 0)
@@ -74,5 +77,36 @@ func TestOutdatedPlan(t *testing.T) {
 		layoutOf(1, []int32{1}): "true", layoutOf(3, []int32{3}): "true",
 	} {
 		expect(t, plan.IsOutdated(now.Assignments), want)
+	}
+}
+
+func TestLaterExclusionsApplyToWaitingMoves(t *testing.T) {
+	for _, c := range []struct {
+		drained, broker kafka.BrokerID
+		topic, outdated string
+	}{
+		{1, 2, "b", "2"}, {kafka.NoBroker, 2, "b", "1"}, {kafka.NoBroker, 1, "b", "0"},
+		{1, 1, "a*", "0"}, {kafka.NoBroker, 9, "a*", "1"},
+	} {
+		l := layoutOf(2, []int32{1}, []int32{1})
+		e := NewExecution(l.mustPlan(t, c.drained).Moves, 2)
+		l.Healing = &healing.Status{ExcludedBrokers: []kafka.BrokerID{c.broker},
+			ExcludedTopics: []string{c.topic}}
+		e.step(l, 0)
+		expect(t, len(e.Outdated), c.outdated)
+	}
+}
+
+func TestSecondDrainDoesNotHaltTheFirst(t *testing.T) {
+	for now, want := range map[*Layout]string{
+		layoutOf(3, []int32{1}).moving(0, 3): "done 0 outdated[a-0]",
+		layoutOf(3, []int32{3}):              "done 0 outdated[a-0]",
+		layoutOf(3, []int32{1}):              "done 0 overruled[a-0]",
+	} {
+		e := NewExecution([]Move{moveOf(0, []int32{1}, []int32{2})}, 1)
+		e.step(layoutOf(3, []int32{1}), 0)
+		now.Healing = &healing.Status{ExcludedBrokers: []kafka.BrokerID{2}}
+		e.step(now, 0)
+		expect(t, e.step(now, time.Hour), want)
 	}
 }

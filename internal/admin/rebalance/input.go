@@ -10,7 +10,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/placement"
-	"odradek/internal/protocol/healing/healingconfig"
 )
 
 // describeBrokers adds every broker that is registered or has a replica to the planner's input.
@@ -128,7 +127,7 @@ func (p *planner) selects(id admin.PartitionID) bool {
 	case p.isDrain():
 		return p.hosts(p.Drained, id)
 	case p.Healing != nil:
-		return !healingconfig.ExcludesTopic(p.Healing.ExcludedTopics, id.Topic)
+		return !p.excludesTopic(id.Topic)
 	}
 	return !slices.ContainsFunc(p.target(id), p.isRejected)
 }

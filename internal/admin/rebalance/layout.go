@@ -12,6 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/protocol/healing"
+	"odradek/internal/protocol/healing/healingconfig"
 )
 
 // Cluster is the connection to a cluster.
@@ -24,9 +25,11 @@ type Cluster struct {
 // Connect returns the cluster of a client.
 func Connect(client *kgo.Client) Cluster { return Cluster{client, admin.AnyBroker(client)} }
 
-// Assignments has the replicas of all partitions.
+// Assignments has the replicas of all partitions, and the exclusions that restrict them.
 type Assignments struct {
 	Metadata *kadm.Metadata
+	// Healing is nil if the cluster has no healer.
+	Healing *healing.Status
 	// reassigning has the controller's replica lists. They override those in Metadata, which a broker
 	// may report from before the reassignment.
 	reassigning map[admin.PartitionID]admin.Reassignment
@@ -35,8 +38,6 @@ type Assignments struct {
 // Layout is the state of the cluster from which a Plan is computed.
 type Layout struct {
 	Assignments
-	// Healing is nil if the cluster has no healer.
-	Healing    *healing.Status
 	Registered kadm.BrokerDetails
 	Limits     Limits
 	Sizes      Sizes
@@ -47,9 +48,6 @@ type Layout struct {
 func (c Cluster) ReadLayout(ctx context.Context, drained kafka.BrokerID) (l *Layout, err error) {
 	l = &Layout{}
 	if l.Assignments, err = c.ReadAssignments(ctx); err != nil {
-		return nil, err
-	}
-	if l.Healing, err = admin.ReadHealing(ctx, c.Broker); err != nil {
 		return nil, err
 	}
 	l.Registered = admin.RegisteredBrokers(ctx, c.Broker)
@@ -73,10 +71,14 @@ func (c Cluster) ReadAssignments(ctx context.Context) (a Assignments, err error)
 		return a, err
 	}
 	after, err := admin.ListReassignments(ctx, c.Client)
+	if err != nil {
+		return a, err
+	}
 	a.reassigning = map[admin.PartitionID]admin.Reassignment{}
 	for _, r := range slices.Concat(before, after) {
 		a.reassigning[idOf(r.Topic, r.Partition)] = r
 	}
+	a.Healing, err = admin.ReadHealing(ctx, c.Broker)
 	return a, err
 }
 
@@ -106,8 +108,16 @@ func (a Assignments) isDown(broker int32) bool {
 }
 
 // IsExcluded reports whether an operator has excluded a broker from receiving replicas.
-func (l *Layout) IsExcluded(broker kafka.BrokerID) bool {
-	return l.Healing != nil && slices.Contains(l.Healing.ExcludedBrokers, broker)
+func (a Assignments) IsExcluded(broker kafka.BrokerID) bool {
+	return a.Healing != nil && slices.Contains(a.Healing.ExcludedBrokers, broker)
+}
+
+func (a Assignments) excludesAny(brokers []int32) bool {
+	return slices.ContainsFunc(convert[kafka.BrokerID](brokers), a.IsExcluded)
+}
+
+func (a Assignments) excludesTopic(name string) bool {
+	return a.Healing != nil && healingconfig.ExcludesTopic(a.Healing.ExcludedTopics, name)
 }
 
 func idOf(topic string, partition int32) admin.PartitionID {

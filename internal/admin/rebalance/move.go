@@ -25,6 +25,10 @@ type Move struct {
 	// basis is the assignment that the plan started from; see Assignments.target.
 	basis   []int32
 	topicID kadm.TopicID
+	// drains is set for a move of a drain, which also applies to excluded topics.
+	drains bool
+	// dirs has the planned directory of each new replica whose broker has several.
+	dirs map[int32]string
 }
 
 // String returns TOPIC-PARTITION.
@@ -50,12 +54,20 @@ func (m Move) isOutdated(now Assignments) bool {
 		return true
 	case slices.Equal(target, m.To):
 		return false
+	case now.excludesAny(without(m.To, m.basis)), !m.drains && now.excludesTopic(m.Topic):
+		return true
 	}
 	required := without(m.To, m.basis)
 	if len(m.To) < len(m.basis) {
 		required = m.To
 	}
 	return !slices.Equal(target, m.basis) || slices.ContainsFunc(required, now.isDown)
+}
+
+// isDiverted reports whether the partition has another new target because this one is now excluded,
+// as when a second drain takes the move over.
+func (m Move) isDiverted(now Assignments) bool {
+	return now.excludesAny(m.added()) && !admin.SameBrokers(now.target(m.PartitionID), m.From)
 }
 
 func without(ids, removed []int32) []int32 {

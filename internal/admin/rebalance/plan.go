@@ -38,6 +38,8 @@ type Plan struct {
 	// Notes explain how operators' decisions limit the plan. Obstacles are goals that it misses.
 	Notes     []string
 	Obstacles []admin.Problem
+	// Risks are consequences that the user may not expect. Each summary completes "this will".
+	Risks []admin.Problem
 	// Reduced describes the moves that lower the replication factor, which need the user's consent.
 	Reduced []string
 	// Leaderless and Unplaced name the partitions that need a new replica, but have no leader to
@@ -80,6 +82,8 @@ func (l *Layout) Plan(goal Goal) (*Plan, error) {
 		}
 	}
 	p.explain(result)
+	p.warnOfStoppedBrokers()
+	p.warnOfFewerRacks()
 	return &p.plan, nil
 }
 
@@ -103,10 +107,11 @@ func (p *planner) add(id admin.PartitionID, proposal placement.Move) {
 		return
 	}
 	m := Move{PartitionID: id, From: basis, To: basis, Reason: Resumed, basis: basis,
-		topicID: p.Metadata.Topics[id.Topic].ID}
+		topicID: p.Metadata.Topics[id.Topic].ID, drains: p.isDrain()}
 	if proposal.To != nil {
 		m.To = convert[int32](proposal.To)
 		m.Reason = proposal.Reason
+		m.dirs = p.plannedDirs(id, proposal)
 	}
 	switch {
 	case !p.needsReplica(m.To):
@@ -162,8 +167,8 @@ func (p *planner) reduce(m *Move) {
 	}
 }
 
-// IsOutdated reports whether, since the plan was computed, a target broker has stopped or a
-// partition has been recreated or reassigned elsewhere.
+// IsOutdated reports whether, since the plan was computed, a target broker has stopped, a
+// partition has been recreated or reassigned elsewhere, or either has been excluded.
 func (p *Plan) IsOutdated(now Assignments) bool {
 	return slices.ContainsFunc(p.Moves, func(m Move) bool { return m.isOutdated(now) })
 }

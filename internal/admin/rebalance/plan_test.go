@@ -180,3 +180,31 @@ func TestLackOfSpaceIsReportedAndLowersNoReplicationFactor(t *testing.T) {
 	expect(t, []int{len(plan.Moves), len(plan.Unplaced), len(plan.Reduced)}, "[3 7 0]")
 	expectPart(t, plan.Obstacles, "disk capacity limits this plan")
 }
+
+func TestBalanceWarnsOfABrokerThatMayReturn(t *testing.T) {
+	l := layoutOf(2, []int32{1, 3})
+	l.Registered = kadm.BrokerDetails{{NodeID: 3}}
+	expectPart(t, l.mustPlan(t, kafka.NoBroker).Risks, "broker 3 as permanently lost and take 1 ")
+	l.Healing = &healing.Status{Absences: []healing.Absence{{Broker: 3, RemainingMs: 9000}}}
+	expectPart(t, l.mustPlan(t, kafka.NoBroker).Risks, "delay runs for another 9 s")
+	expect(t, l.mustPlan(t, 3).Risks, "[]")
+	l.Healing.Absences[0].RemainingMs = 0
+	expect(t, l.mustPlan(t, kafka.NoBroker).Risks, "[]")
+}
+
+func TestDrainWarnsOfFewerRacks(t *testing.T) {
+	l := layoutOf(4, []int32{1, 3})
+	for i, rack := range []string{"a", "a", "b", "b"} {
+		l.Metadata.Brokers[i].Rack = &rack
+	}
+	expect(t, l.mustPlan(t, 3).Risks, "[]")
+	expectPart(t, l.fill(50, 50, 50, 90).mustPlan(t, 3).Risks, "racks for 1 partition: a-0")
+}
+
+func TestMoveNamesTheDirectoryThatHasCapacity(t *testing.T) {
+	l := layoutOf(2, []int32{1})
+	expect(t, l.mustPlan(t, 1).Moves[0].dirs, "map[]")
+	l.dirs.DescribedAllLogDirs[2]["/e"] = kadm.DescribedLogDir{Broker: 2, Dir: "/e",
+		TotalBytes: 10 * gib, UsableBytes: 9 * gib}
+	expect(t, l.fill(50, 85).mustPlan(t, 1).Moves[0].dirs, "map[2:/e]")
+}

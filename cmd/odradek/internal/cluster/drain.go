@@ -49,7 +49,7 @@ func (r *reassignment) exclude(ctx context.Context, exclusion selfheal.Change) e
 }
 
 // drain executes a plan, and succeeds only if the node then has no replicas. It plans again for
-// partitions that were created or reassigned in the meantime.
+// partitions that were created or reassigned in the meantime, or whose target was excluded.
 func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
 	limits rebalance.Limits) error {
 	for range replansMax {
@@ -76,6 +76,7 @@ func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
 		r.sizes = layout.Sizes
 		fmt.Fprintf(r.Console.Err, "the cluster has changed; planned again for %s: %s\n",
 			partitions(len(plan.Moves)), abbreviate(plan.Moves))
+		r.showRisks(plan)
 	}
 	return failureOf(plan.Moves, "the cluster has changed, and the node still hosts %s", rerunHint)
 }

@@ -43,7 +43,15 @@ func (o *reassignOptions) show(plan *rebalance.Plan, sizes rebalance.Sizes) (err
 	for _, obstacle := range plan.Obstacles {
 		fmt.Fprintf(c.Err, "warning: %s\nhint: %s\n", console.Escape(obstacle.Summary), obstacle.Remedy)
 	}
+	o.showRisks(plan)
 	return err
+}
+
+func (o *reassignOptions) showRisks(plan *rebalance.Plan) {
+	for _, risk := range plan.Risks {
+		fmt.Fprintf(o.Console.Err, "warning: this plan will %s\nhint: %s\n",
+			console.Escape(risk.Summary), risk.Remedy)
+	}
 }
 
 func (o *reassignOptions) showMoves(plan *rebalance.Plan, sizes rebalance.Sizes) error {
@@ -113,7 +121,11 @@ func effectsOf(plan *rebalance.Plan) []string {
 	if deleted > 0 {
 		effect += ", and then delete " + units.Plural(int64(deleted), "old replica")
 	}
-	return []string{effect}
+	effects := []string{effect}
+	for _, risk := range plan.Risks {
+		effects = append(effects, risk.Summary)
+	}
+	return effects
 }
 
 // incomplete returns an error if some partitions cannot move.

@@ -67,6 +67,9 @@ func (r *reassignment) execute(ctx context.Context, moves []rebalance.Move) (
 		return nil, r.interrupted(ctx, e, err)
 	}
 	fmt.Fprintf(r.Console.Err, "%s moved\n", partitions(e.Done))
+	if e.Rejection != nil {
+		fmt.Fprintln(r.Console.Err, "note:", console.Escape(clierr.Message(e.Rejection)))
+	}
 	if len(e.Waiting) > 0 {
 		fmt.Fprintf(r.Console.Err, "%s not started\n", partitions(len(e.Waiting)))
 	}

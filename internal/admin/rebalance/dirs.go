@@ -1,0 +1,31 @@
+package rebalance
+
+import (
+	"context"
+
+	"odradek/internal/admin"
+	"odradek/internal/placement"
+)
+
+// plannedDirs returns the value of Move.dirs for a proposal.
+func (p *planner) plannedDirs(id admin.PartitionID, proposal placement.Move) map[int32]string {
+	paths := map[int32]string{}
+	for i, broker := range proposal.To {
+		dirs := p.dirs.DescribedAllLogDirs[int32(broker)]
+		if len(dirs) > 1 && proposal.Dirs[i] != placement.NoDir && !p.hosts(broker, id) {
+			paths[int32(broker)] = dirs.Sorted()[proposal.Dirs[i]].Dir
+		}
+	}
+	return paths
+}
+
+// requestDirs makes the targets of a move use the directories whose capacity the plan has checked.
+// It must precede the reassignment, because a request for an existing replica pins its partition.
+func (c Cluster) requestDirs(ctx context.Context, m Move) error {
+	for broker, path := range m.dirs {
+		if err := admin.PreferLogDir(ctx, c.Client, m.PartitionID, broker, path); err != nil {
+			return err
+		}
+	}
+	return nil
+}
