@@ -52,24 +52,34 @@ func (r Reassignment) HealingMove(s *healing.Status) *healing.Move {
 
 // SameBrokers reports whether two replica lists are equal except for their order.
 func SameBrokers[A, B ~int32](a []A, b []B) bool {
-	isMissing := func(id A) bool { return !slices.Contains(b, B(id)) }
-	return len(a) == len(b) && !slices.ContainsFunc(a, isMissing)
+	return len(a) == len(b) && containsAll(b, a)
+}
+
+func containsAll[A, B ~int32](ids []A, wanted []B) bool {
+	isMissing := func(id B) bool { return !slices.Contains(ids, A(id)) }
+	return !slices.ContainsFunc(wanted, isMissing)
 }
 
 // ProbeHealing reads the healer's status through one broker that Probe or Survey found connected to
 // the quorum. They do not request it, because they query every broker and the status can be large.
+// Afterwards, the healer's moves do not count as under-replication. An operator's still do.
 func (h *Health) ProbeHealing(ctx context.Context, client *kgo.Client, timeout time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	read := func(broker kmsg.Requestor) (err error) {
-		h.Healing, err = ReadHealing(ctx, broker)
-		return err
-	}
+	read := func(broker kmsg.Requestor) error { return h.readHealing(ctx, broker) }
 	for _, b := range h.Brokers {
 		if b.Quorum.State != nil && withBroker(ctx, client, b.Endpoint, read) == nil {
 			return
 		}
 	}
+}
+
+func (h *Health) readHealing(ctx context.Context, broker kmsg.Requestor) (err error) {
+	h.Healing, err = ReadHealing(ctx, broker)
+	if h.Healing != nil && len(h.UnderReplicated) > 0 {
+		h.Discount(h.healingAdditions(ctx, broker))
+	}
+	return err
 }
 
 // healingWarnings returns the healer's obstacles.

@@ -35,6 +35,8 @@ type Health struct {
 
 	// restoring is set during a restore of the whole cluster.
 	restoring bool
+	// additions is set by Discount.
+	additions Additions
 }
 
 // BrokerHealth is the state of one broker.
@@ -246,7 +248,9 @@ func (h *Health) add(name string, p *kadm.PartitionDetail) {
 		case p.Leader < 0:
 			b.Offline++
 		case !slices.Contains(p.ISR, id):
-			b.OutOfSync++
+			if !slices.Contains(h.additions.Of(*p), id) {
+				b.OutOfSync++
+			}
 		case len(p.ISR) == 1:
 			b.SingleISR++
 		}
@@ -255,7 +259,7 @@ func (h *Health) add(name string, p *kadm.PartitionDetail) {
 	case p.Leader < 0:
 		h.Offline = append(h.Offline, name)
 		return
-	case len(p.ISR) < len(p.Replicas):
+	case h.additions.IsUnderReplicated(*p):
 		h.UnderReplicated = append(h.UnderReplicated, name)
 	}
 	h.broker(p.Leader).Leaders++

@@ -76,6 +76,9 @@ func (w *HealthWait) check(ctx context.Context) (*Health, []Problem) {
 		return nil, []Problem{{Summary: "cannot fetch cluster metadata", Cause: err}}
 	}
 	h.Probe(ctx, client, w.RequestTimeout)
+	if len(h.UnderReplicated) > 0 {
+		h.ProbeHealing(ctx, client, w.RequestTimeout)
+	}
 	if problems := append(h.Problems(), h.Recovering(w.Nodes...)...); len(problems) > 0 {
 		return h, problems
 	}
@@ -124,6 +127,9 @@ func (h *Health) compareViews(ctx context.Context, client *kgo.Client,
 			var view *Health
 			err := withBroker(ctx, client, h.Brokers[id].Endpoint, func(b kmsg.Requestor) (err error) {
 				view, err = ReadHealth(ctx, b)
+				if err == nil && len(view.UnderReplicated) > 0 {
+					_ = view.readHealing(ctx, b) // after an error, the partitions stay under-replicated
+				}
 				return err
 			})
 			if err != nil {

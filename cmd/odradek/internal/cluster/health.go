@@ -31,7 +31,7 @@ func healthCommand(k *connection.Connector) *cobra.Command {
 For each broker, the table counts:
   LEADS       partitions that it leads
   HAS         replicas that it hosts
-  BEHIND      replicas that are not in the ISR
+  BEHIND      replicas that are not in the ISR, unless self-healing is adding them to a full ISR
   LEADERLESS  replicas of offline partitions
   ALONE       partitions whose ISR is only this broker; they go offline if it fails
 On a terminal, a summary of the partitions, controllers and self-healing follows. A cluster that

@@ -48,6 +48,10 @@ Piped output is tab-separated: topic, partition, leader, leader epoch, replicas,
 			if err != nil {
 				return err
 			}
+			var additions admin.Additions
+			if k.Console.OutTerminal && !*asJSON {
+				additions = admin.ReadAdditions(ctx, admin.AnyBroker(cl), details...)
+			}
 			for i, d := range details {
 				rows := describePartitions(ctx, k.Console, cl, d)
 				if !k.Console.OutTerminal && !*asJSON {
@@ -58,7 +62,7 @@ Piped output is tab-separated: topic, partition, leader, leader epoch, replicas,
 						fmt.Fprintln(k.Console.Out)
 					}
 					settings := overriddenSettings(ctx, adm, d.Topic)
-					fmt.Fprintf(k.Console.Out, "%s\n\n", topicHeader(d, settings))
+					fmt.Fprintf(k.Console.Out, "%s\n\n", topicHeader(d, additions, settings))
 				}
 				if err := k.Console.Print(rows, *asJSON); err != nil {
 					return err
@@ -71,10 +75,10 @@ Piped output is tab-separated: topic, partition, leader, leader epoch, replicas,
 }
 
 // topicHeader returns the text printed above the partition table on a terminal.
-func topicHeader(d kadm.TopicDetail, settings []string) string {
+func topicHeader(d kadm.TopicDetail, additions admin.Additions, settings []string) string {
 	head := fmt.Sprintf("%s: %s, %s each, id %s", d.Topic,
 		units.Plural(int64(len(d.Partitions)), "partition"),
-		units.Plural(int64(d.Partitions.NumReplicas()), "replica"), kafka.TopicID(d.ID))
+		units.Plural(int64(additions.ReplicationFactor(d)), "replica"), kafka.TopicID(d.ID))
 	if len(settings) > 0 {
 		head += "\n" + strings.Join(settings, "\n")
 	}

@@ -6,12 +6,14 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/selection"
 	"odradek/core/kafka"
+	"odradek/internal/admin"
 )
 
 func listCommand(k *connection.Connector) *cobra.Command {
@@ -33,11 +35,12 @@ Piped output is tab-separated: name, partitions, replicas, id.`,
 	command.Flags().BoolVarP(&all, "all", "a", false, "include internal topics, such as "+
 		"__consumer_offsets")
 	command.RunE = func(command *cobra.Command, args []string) error {
-		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
+		return k.WithClients(command, func(ctx context.Context, cl *kgo.Client, adm *kadm.Client) error {
 			_, details, err := selection.Topics(ctx, adm)
 			if err != nil {
 				return err
 			}
+			additions := admin.ReadAdditions(ctx, admin.AnyBroker(cl), details...)
 			part := strings.Join(args, "")
 			rows := &console.Table{
 				Columns: []string{"topic", "partitions", "replicas", "id"},
@@ -45,7 +48,8 @@ Piped output is tab-separated: name, partitions, replicas, id.`,
 			}
 			for _, d := range details {
 				if strings.Contains(d.Topic, part) && (all || !d.IsInternal) {
-					rows.Add(d.Topic, len(d.Partitions), d.Partitions.NumReplicas(), kafka.TopicID(d.ID).String())
+					rows.Add(d.Topic, len(d.Partitions), additions.ReplicationFactor(d),
+						kafka.TopicID(d.ID).String())
 				}
 			}
 			return k.Console.Print(rows, *asJSON)

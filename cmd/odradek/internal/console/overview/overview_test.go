@@ -100,9 +100,7 @@ func TestAddingReplicasNeedNoAttention(t *testing.T) {
 			Brokers: kadm.BrokerDetails{{NodeID: 1}, {NodeID: 2}, {NodeID: 3}},
 			Topics: kadm.TopicDetails{"a": {Partitions: kadm.PartitionDetails{
 				0: {Topic: "a", Leader: 1, Replicas: []int32{1, 2, 3}, ISR: isr}}}}})}
-		s.excludeAdding([]kmsg.ListPartitionReassignmentsResponseTopic{{Topic: "a",
-			Partitions: []kmsg.ListPartitionReassignmentsResponseTopicPartition{
-				{AddingReplicas: []int32{3}}}}})
+		s.excludeAdding(admin.Additions{{Topic: "a"}: {3}})
 		expectPage(t, s, "/", want)
 	}
 }

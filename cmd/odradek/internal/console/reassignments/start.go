@@ -45,7 +45,9 @@ func showForm(r *web.Request, failure error) error {
 	partition, err := r.Int("partition", 0, 0, math.MaxInt32)
 	if topic := r.Field("topic"); topic != "" && err == nil {
 		if metadata, err := admin.ReadMetadata(r.Context(), r.Client(), topic); err == nil {
-			p.Current = metadata.Topics[topic].Partitions[int32(partition)].Replicas
+			detail := metadata.Topics[topic]
+			additions := admin.ReadAdditions(r.Context(), r.Client(), detail)
+			p.Current = additions.Original(detail.Partitions[int32(partition)])
 		}
 	}
 	return r.Render(web.Page{Template: "new.html", Title: "New reassignment", Nav: listPath,

@@ -40,11 +40,12 @@ func list(r *web.Request) error {
 	if err != nil {
 		return err
 	}
+	additions := admin.ReadAdditions(r.Context(), broker, m.Topics.Sorted()...)
 	var rows []*summary
 	partitions, onlyUnhealthy := 0, r.Field("unhealthy") != ""
 	for _, t := range m.Topics {
 		partitions += len(t.Partitions)
-		if s := summarize(t); !onlyUnhealthy || !s.healthy() {
+		if s := summarize(t, additions); !onlyUnhealthy || !s.healthy() {
 			rows = append(rows, s)
 		}
 	}

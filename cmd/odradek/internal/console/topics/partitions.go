@@ -18,6 +18,8 @@ import (
 type partition struct {
 	kadm.PartitionDetail
 	admin.LogExtent
+	Adding          []int32
+	UnderReplicated bool
 }
 
 var partitionOrders = map[string]func(a, b partition) int{
@@ -43,11 +45,17 @@ type partitionsPage struct {
 }
 
 func showPartitions(r *topicRequest) error {
-	page := partitionsPage{summary: summarize(r.topic), TopicID: kafka.TopicID(r.topic.ID)}
+	broker, err := r.AnyBroker()
+	if err != nil {
+		return err
+	}
+	additions := admin.ReadAdditions(r.Context(), broker, r.topic)
+	page := partitionsPage{summary: summarize(r.topic, additions), TopicID: kafka.TopicID(r.topic.ID)}
 	page.Logs = measure(r.Request, r.Live(), page.summary)
 	var rows []partition
 	for _, p := range r.topic.Partitions.Sorted() {
-		rows = append(rows, partition{p, page.Logs.Of(r.name, p.Partition)})
+		rows = append(rows, partition{p, page.Logs.Of(r.name, p.Partition), additions.Of(p),
+			additions.IsUnderReplicated(p)})
 	}
 	web.Sort(r.Request, rows, partitionOrders)
 	page.Rows = web.Paginate(r.Request, rows)
@@ -123,7 +131,8 @@ func electPreferred(r *topicRequest) error {
 		r.Audit().Unchanged = true
 		return r.Done(r.path("partitions"), "All partitions already have their preferred leader.")
 	}
-	awaitTopic(r.Request, r.name, func(t kadm.TopicDetail) bool { return summarize(t).Electable == 0 })
+	awaitTopic(r.Request, r.name,
+		func(t kadm.TopicDetail) bool { return summarize(t, nil).Electable == 0 })
 	message := "Elected the preferred leader of " + units.Plural(elected, "partition") + "."
 	if err != nil {
 		r.Audit().Partial = true

@@ -24,7 +24,7 @@ const (
 // summary aggregates the partitions of a topic.
 type summary struct {
 	kadm.TopicDetail
-	// ReplicasMin and ReplicasMax differ during a reassignment.
+	// ReplicasMin and ReplicasMax omit the replicas that a reassignment is adding.
 	ReplicasMin, ReplicasMax int
 	// Electable counts the partitions whose preferred leader is an in-sync follower.
 	Offline, UnderReplicated, Electable int
@@ -56,15 +56,14 @@ func (t total) Prefix() string {
 	return ""
 }
 
-func summarize(t kadm.TopicDetail) *summary {
+func summarize(t kadm.TopicDetail, additions admin.Additions) *summary {
 	s := &summary{TopicDetail: t, Records: total{Sum: -1}, Bytes: total{Sum: -1},
-		Remote: total{Sum: -1}, ReplicasMin: len(t.Partitions[0].Replicas)}
+		Remote: total{Sum: -1}, ReplicasMin: additions.ReplicationFactor(t)}
 	for _, p := range t.Partitions {
-		s.ReplicasMin = min(s.ReplicasMin, len(p.Replicas))
-		s.ReplicasMax = max(s.ReplicasMax, len(p.Replicas))
+		s.ReplicasMax = max(s.ReplicasMax, len(additions.Original(p)))
 		if p.Leader < 0 {
 			s.Offline++
-		} else if len(p.ISR) < len(p.Replicas) {
+		} else if additions.IsUnderReplicated(p) {
 			s.UnderReplicated++
 		}
 		if slices.Index(p.Replicas, p.Leader) > 0 && slices.Contains(p.ISR, p.Replicas[0]) {

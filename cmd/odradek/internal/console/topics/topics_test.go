@@ -5,6 +5,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/internal/admin"
 )
 
 func TestParseSettings(t *testing.T) {
@@ -33,7 +35,8 @@ func TestSummary(t *testing.T) {
 		0: {Leader: 2, Replicas: []int32{1, 2}, ISR: []int32{2, 1}},
 		1: {Leader: 2, Replicas: []int32{3, 2, 1}, ISR: []int32{2, 1}},
 		2: {Leader: -1, Replicas: []int32{3}, ISR: []int32{3}},
-	}})
+		3: {Partition: 3, Leader: 1, Replicas: []int32{4, 2, 3, 1}, ISR: []int32{1, 2, 3}},
+	}}, admin.Additions{{Partition: 3}: {4}})
 	s.Records.add(-1)
 	s.Records.add(5)
 	want := &summary{TopicDetail: s.TopicDetail, ReplicasMin: 1, ReplicasMax: 3, Offline: 1,
