@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // withReplicatedLog runs a test on a replicated log with delete.retention.ms=0, so the second
@@ -122,4 +123,32 @@ func TestFetchedGapsCountAsExpiredUntilTruncated(t *testing.T) {
 			t.Errorf("truncated: %v, verified: %v, end: %d", err, l.IsVerified(7), l.ExpiredEndOffset())
 		}
 	})
+}
+
+// A truncation into a gap leaves a segment that ends after its last batch. A second truncation into
+// that gap finds no batch to remove, which is not corruption.
+func TestTruncateTwiceIntoAGap(t *testing.T) {
+	for _, kept := range []kafka.Offset{0, 1} {
+		withReplicatedLog(t, func(tt *task.Task, _ *node, l *log.Log) {
+			fetch := func(offset kafka.Offset) {
+				b := batch.NewBuilder().At(offset, 0)
+				b.Append(1000, []byte("key"), []byte("value"))
+				suite.NoError(t, l.AppendFetched(b.Build()))
+				suite.NoError(t, l.AwaitFlushed(tt, offset+1, kafka.Never))
+			}
+			for offset := range kept {
+				fetch(offset)
+			}
+			fetch(10)
+			suite.NoError(t, l.Truncate(tt, 5))
+			suite.NoError(t, l.Truncate(tt, kept))
+			if end := l.LogEndOffset(); end != kept {
+				t.Fatalf("the log ends at %d, want %d", end, kept)
+			}
+			fetch(kept)
+			if batches := suite.Must(contents(tt, l)); len(batches) != int(kept)+1 {
+				t.Errorf("the log has %d batches, want %d", len(batches), kept+1)
+			}
+		})
+	}
 }

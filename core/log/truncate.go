@@ -189,6 +189,9 @@ func (l *Log) findLocation(t *task.Task, offset kafka.Offset) (logstate.Location
 		return logstate.Location{}, err
 	}
 	for {
+		if position == s.Size { // an earlier truncation has left the segment's end in a gap
+			return logstate.Location{Base: s.Base, Position: position, Offset: offset}, nil
+		}
 		h, err := w.At(position)
 		if err != nil {
 			return logstate.Location{}, err
