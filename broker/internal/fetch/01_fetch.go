@@ -255,6 +255,7 @@ func (f *fetch) read() {
 		f.pendingLegs++
 		leg.limits = f.limits
 		leg.limits.bytesLeft = f.bytesMax
+		leg.limits.abandoned = f.ticket.Session.Closed
 		if i == self {
 			leg.begin(f.handler)
 		} else {

@@ -97,8 +97,8 @@ func (e *fetchEntry) missedChange(p *partitions.Hosted, limits *fetchLimits) str
 		return "has changed its role"
 	case follows && !slices.Contains(p.ISR(), limits.follower):
 		return "" // it may be throttled
-	case follows && e.offset < e.outcome.highWatermark:
-		return "" // it was throttled, and the follower has since joined the ISR with another fetch
+	case e.outcome.throttled && e.offset < e.outcome.highWatermark:
+		return "" // the follower has since joined the ISR with another fetch
 	case foundNothing && e.offset < end:
 		return fmt.Sprint("has records up to offset ", end)
 	case !follows && p.Leads() && e.outcome.highWatermark != p.HighWatermark():

@@ -68,11 +68,12 @@ func (f *fetch) endParking() (missed bool) {
 	return f.hasActivated()
 }
 
-// park keeps a leg on this shard if it has nothing to report, and reports whether it did.
+// park keeps a leg on this shard if it has nothing to report, and reports whether it did. A
+// throttled leg returns, because its next read must know whether the connection has closed.
 func (leg *fetchLeg) park() bool {
 	hasResult := func(i int) bool {
 		o := &leg.fetch.entries[i].outcome
-		return o.urgent() || o.bytesAvailable > 0 || o.pending
+		return o.urgent() || o.bytesAvailable > 0 || o.pending || o.throttled
 	}
 	if slices.ContainsFunc(leg.entries, hasResult) {
 		return false

@@ -64,6 +64,8 @@ type fetchOutcome struct {
 	cold bool
 	// pending is set if the records are being read from remote storage.
 	pending bool
+	// throttled is set if a throttle withholds the records from a follower.
+	throttled bool
 	// bytesAvailable counts towards min_bytes. It is the size of the records, or the partition's limit
 	// if that limit cut the read short.
 	bytesAvailable int64
@@ -119,6 +121,8 @@ type fetchLimits struct {
 	// repairs is set for a peer that reads to repair its replica. salvages is set if it also accepts
 	// records above the high watermark; see repair.go.
 	repairs, salvages bool
+	// abandoned is set if the connection has closed, so that no response is sent.
+	abandoned bool
 }
 
 // end returns the exclusive upper bound of the read. For a follower it is the log end offset.
@@ -187,6 +191,7 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	if limits.follower != kafka.NoBroker {
 		p.recordFollowerFetch(e, limits)
 		if p.handler.replication.IsThrottled(p.Hosted, limits.follower) {
+			e.outcome.throttled = true
 			return
 		}
 	}
@@ -222,11 +227,19 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		e.outcome.cold = !records.Resident(records.Position, records.Length, now) ||
 			p.mustVerify(e, &limits, upTo)
 		if !e.outcome.cold {
-			p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
+			p.recordSent(&limits, records.Length)
 		}
 	}
 	if limits.committed && e.outcome.records.Length > 0 && p.findAborted(nil, e) != nil {
 		e.outcome.cold = true // readCold retries, and can wait for the transaction index
+	}
+}
+
+// recordSent charges a follower's throttles, or refunds a negative size. A follower may close its
+// waiting fetch whenever it gains a partition, and would starve if it paid for those responses.
+func (p *partition) recordSent(limits *fetchLimits, bytes int64) {
+	if !limits.abandoned {
+		p.handler.replication.RecordSent(p.Hosted, limits.follower, bytes)
 	}
 }
 
@@ -310,7 +323,7 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 		p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
 		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 	default:
-		p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
+		p.recordSent(&limits, records.Length)
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 	}
 }
