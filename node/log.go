@@ -69,9 +69,14 @@ func (r *runner) logReady(listeners []config.Listener, report broker.Report) {
 		r.log.Always(env.LevelWarn, fmt.Sprintf("directory %s is ignored: its partition.metadata "+
 			"is unreadable or identifies the same partition as another directory", dir))
 	}
-	for _, dir := range report.Aside {
+	const asideLinesMax = 100 // a node that returns after healing can have thousands
+	for _, dir := range report.Aside[:min(len(report.Aside), asideLinesMax)] {
 		r.log.Always(env.LevelWarn, fmt.Sprintf("a partition that is not in the cluster metadata "+
 			"was moved to %s, with all its records", dir))
+	}
+	if more := len(report.Aside) - asideLinesMax; more > 0 {
+		r.log.Always(env.LevelWarn,
+			fmt.Sprintf("%d more partitions were moved to -stray directories", more))
 	}
 }
 

@@ -13,7 +13,7 @@ func TestAReturningNodeDeletesItsReplacedLog(t *testing.T) {
 	s.commitKeys("precious")
 	s.steps(s.third.Kill)
 	s.assignTo(s.first, s.second)
-	s.steps(s.second.Kill, s.third.Start)
+	s.steps(s.second.Kill, s.third.Start, s.third.Stop, s.third.Start)
 	if strayBytes(s.third) == nil {
 		t.Fatal("the log was deleted while the partition is under-replicated")
 	}

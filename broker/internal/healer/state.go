@@ -56,7 +56,7 @@ func (h *Healer) readState(v controller.View, voters []Voter) *state {
 		b.isOverdue = b.Active() && !b.isFresh && activeFor >= s.reportAgeMax()
 		s.brokers = append(s.brokers, b)
 		s.byID[id] = b
-		if LacksFeature(v.Image, id) {
+		if id != v.NodeID && LacksFeature(v.Image, id) { // its own registration may be outdated
 			s.unsupported = append(s.unsupported, id)
 		}
 	}

@@ -27,7 +27,7 @@ type replacedLog struct {
 // It verifies one leader's log at a time, at the healer's rate, and runs on shard 0.
 func (m *Manager) DeleteReplaced(t *task.Task) {
 	var waiting []*replacedLog
-	for _, s := range m.store.TakeUnassigned() {
+	for _, s := range m.store.TakeUnassigned(t) {
 		waiting = append(waiting, &replacedLog{Stray: s, leader: replacement{pace: m.paceVerification}})
 	}
 	for len(waiting) > 0 && !m.Stopping {

@@ -58,7 +58,7 @@ type Store struct {
 	firstWrites uint64
 	// startedEmpty names the sole replicas for which the last Reconcile has found no log or records.
 	startedEmpty []string
-	// unassigned is the result of TakeUnassigned.
+	// unassigned has the logs that Reconcile has set aside, until TakeUnassigned.
 	unassigned []Stray
 	// missed has the replicas that markMissing has added to a directory's missing logs.
 	missed      map[kafka.TopicPartition]bool

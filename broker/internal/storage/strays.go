@@ -26,21 +26,6 @@ const (
 	topicIDFile        = "/partition.metadata"
 )
 
-// Stray is a log that startup has set aside.
-type Stray struct {
-	Dir       *Dir
-	Name      string
-	Partition kafka.TopicPartition
-}
-
-// TakeUnassigned returns, once, the logs that Reconcile has set aside because the metadata does not
-// assign them to this node.
-func (s *Store) TakeUnassigned() []Stray {
-	strays := s.unassigned
-	s.unassigned = nil
-	return strays
-}
-
 // strayCount caches the number of strays in a directory, on shard 0.
 type strayCount struct {
 	strays int64
