@@ -21,7 +21,7 @@ func (v View) NextLeaderRebalance(now kafka.Instant) kafka.Instant {
 // ElectUnclean elects leaders for the leaderless partitions of topics that allow unclean election.
 // The controller calls it when settings change: operators enable unclean election during an outage.
 func (v View) ElectUnclean() []record.Record {
-	e := &election{view: v, kind: uncleanElection}
+	e := &election{view: v, kind: uncleanElection, automatic: true}
 	var records []record.Record
 	for topic := range v.Image.Topics() {
 		for p, partition := range topic.Partitions() {

@@ -95,6 +95,8 @@ type election struct {
 	view    View
 	kind    int8
 	records []record.Record
+	// automatic is set if the topics' settings have caused the elections.
+	automatic bool
 }
 
 // electAll elects leaders for all partitions that need one.
@@ -128,7 +130,7 @@ func (e *election) elect(topic *image.Topic, id kafka.Partition) *fault {
 	}
 	c := e.view.changeOf(topic.ID, id, p)
 	c.preferred, c.unclean = e.kind == preferredElection, e.kind == uncleanElection
-	c.endsRecovery = true
+	c.endsRecovery = !e.automatic
 	// Ignore a change that does not elect the requested leader, such as one that only clears the ELR.
 	if change := c.record(); change != nil && change.Leader >= 0 &&
 		(c.unclean || change.Leader == c.replicas[0]) {

@@ -48,7 +48,9 @@ type Healer struct {
 	// moves mirrors the ledger. arrived has the completed moves that reports may not reflect yet.
 	moves, arrived []*move
 	backoffs       []backoff
-	history        history
+	// failing lists the topics whose last move has failed, in the order of those failures.
+	failing []kafka.TopicID
+	history history
 }
 
 // Voter is a member of the quorum other than the leader.
@@ -131,6 +133,8 @@ func (h *Healer) timeToSettle() time.Duration {
 func (h *Healer) dropExpired() {
 	h.arrived = slices.DeleteFunc(h.arrived,
 		func(m *move) bool { return h.Now.Since(m.endedAt) > 2*h.reportAgeMax() })
+	h.failing = slices.DeleteFunc(h.failing,
+		func(id kafka.TopicID) bool { return h.Image.TopicByID(id) == nil })
 	h.backoffs = slices.DeleteFunc(h.backoffs, func(b backoff) bool { return h.Now >= b.until })
 }
 

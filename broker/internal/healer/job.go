@@ -27,6 +27,8 @@ type Job struct {
 	relieving map[ledger.Place]bool
 	// arriving has the sizes of running and recent moves.
 	arriving map[arrival]int64
+	// failures has the position of each topic in Healer.failing, from 1.
+	failures map[kafka.TopicID]int
 
 	plan *plan
 }
@@ -43,9 +45,13 @@ func (h *Healer) newJob(img *image.Image, replicasMax func(kafka.BrokerID) int) 
 		replicasMax: map[kafka.BrokerID]int{},
 		avoid:       map[kafka.TopicPartition][]kafka.BrokerID{},
 		arriving:    map[arrival]int64{},
+		failures:    map[kafka.TopicID]int{},
 		plan:        &plan{basis: h.basis(), scope: h.scope()}}
 	for b := range img.Brokers() {
 		j.replicasMax[b.ID] = replicasMax(b.ID)
+	}
+	for i, topic := range h.failing {
+		j.failures[topic] = i + 1
 	}
 	for _, b := range h.backoffs {
 		j.avoid[b.partition] = append(j.avoid[b.partition], b.broker)
@@ -68,22 +74,36 @@ func (j *Job) Run() {
 		LocalMoves:      controller.TracksDirectories(j.Image),
 		NegligibleBytes: j.negligibleBytes()})
 	j.plan.brokers = result.Brokers
-	// A disk could fill during a long repair of racks, so its relief runs first.
-	for _, relief := range []bool{true, false} {
-		for _, m := range result.Moves {
-			if (m.Reason == placement.ForDisk) == relief {
-				j.plan.add(s.intentOf(m))
-			}
-		}
+	j.plan.onlyBytes = len(result.Moves) > 0 && result.Moves[0].Reason == placement.ForBytes
+	for _, m := range result.Moves {
+		j.plan.add(s.intentOf(m))
 	}
-	order.SortStable(j.plan.replacements,
-		func(a, b *intent) int { return cmp.Compare(a.inSync, b.inSync) })
+	j.sortIntents()
 	for _, o := range result.Obstacles {
 		s.addObstacle(o)
 	}
 	if j.plan.scope == placement.Balance && len(result.Moves) == 0 {
 		j.plan.unfilled = j.findUnfilled(result.Brokers)
 	}
+}
+
+// sortIntents puts the smallest ISRs first, and likewise the relief of disks, which could fill
+// during a long repair of racks. Topics whose moves fail go last, or they would keep taking all
+// slots.
+func (j *Job) sortIntents() {
+	byFailure := func(a, b *intent) int {
+		return cmp.Compare(j.failures[a.partition.Topic], j.failures[b.partition.Topic])
+	}
+	rank := func(in *intent) int {
+		if in.reason == placement.ForDisk {
+			return 0
+		}
+		return 1
+	}
+	order.SortStable(j.plan.replacements,
+		func(a, b *intent) int { return cmp.Or(byFailure(a, b), a.inSync-b.inSync) })
+	order.SortStable(j.plan.others,
+		func(a, b *intent) int { return cmp.Or(byFailure(a, b), rank(a)-rank(b)) })
 }
 
 func (s *state) negligibleBytes() int64 {

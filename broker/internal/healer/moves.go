@@ -73,6 +73,7 @@ func (h *Healer) end(m *move, last *image.Image, now kafka.Instant) {
 		m.cause = ""
 		m.copied = m.bytes
 		m.endedAt = now
+		h.failing = without(h.failing, m.Partition.Topic)
 		h.arrived = append(h.arrived, m)
 	case m.cause == "":
 		m.cause = "an operator has taken over"

@@ -32,6 +32,8 @@ type plan struct {
 	// deferred is set if rack repairs and balancing wait for an operator's reassignments. held is set
 	// if the moves wait for an imbalance to last.
 	deferred, held bool
+	// onlyBytes is set if the most important reason is placement.ForBytes.
+	onlyBytes bool
 	// wasUsed is set once a move has left the plan, or any move has ended.
 	wasUsed bool
 
@@ -77,6 +79,12 @@ func (p *plan) add(in *intent) {
 	}
 }
 
+// postpone leaves a topic's replacements to the next plan. Other moves wait for that in any case.
+func (p *plan) postpone(topic kafka.TopicID) {
+	p.replacements = slices.DeleteFunc(p.replacements,
+		func(in *intent) bool { return in.partition.Topic == topic })
+}
+
 func (p *plan) size() int { return len(p.replacements) + len(p.others) }
 
 func (p *plan) hasWork() bool { return p.size() > 0 && !p.held }
@@ -115,9 +123,7 @@ func (h *Healer) Adopt(j *Job, now kafka.Instant) {
 	h.plan = j.plan
 	h.plan.at = now
 	// Retention and compaction make sizes rise and fall, and moves must not chase them.
-	onlyBytes := len(h.plan.replacements) == 0 && len(h.plan.others) > 0 &&
-		h.plan.others[0].reason == placement.ForBytes
-	if !onlyBytes || wasBusy {
+	if !h.plan.onlyBytes || wasBusy {
 		h.unevenSince = kafka.Never
 		return
 	}

@@ -8,6 +8,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -234,4 +235,51 @@ func TestNewTopicsAvoidALostRack(t *testing.T) {
 	c.commit(records...)
 	c.wantCount(2, 4)
 	c.wantCount(3, 0)
+}
+
+func TestPartialCopyIsElectedOnlyByAnOperator(t *testing.T) {
+	c := replacing(t)
+	c.set(config.UncleanLeaderElection, "true")
+	c.stop(1, 2, 4)
+	c.restart(4)
+	c.commit(c.view().ElectUnclean()...)
+	c.restart(2)
+	c.commit(c.view().ElectUnclean()...)
+	c.stop(2)
+	if p := c.Image.Partition(orders(0)); p.Leader != kafka.NoBroker {
+		t.Fatalf("broker %d leads", p.Leader)
+	}
+	records, _ := controller.ElectLeaders(c.view(), &kafka.Caller{},
+		&kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000})
+	c.commit(records...)
+	if p := c.Image.Partition(orders(0)); p.Leader != 4 {
+		t.Errorf("the operator has elected %d", p.Leader)
+	}
+}
+
+func TestFailingTopicDoesNotStarveOthers(t *testing.T) {
+	c := newCluster(t, "abcc", times(9, ids{1, 2, 3})...)
+	clicks := kafka.TopicID{9}
+	c.commit(&record.TopicRecord{Name: "clicks", TopicID: clicks},
+		&record.PartitionRecord{TopicID: clicks, Replicas: ids{1, 2, 3}, ISR: ids{1, 2, 3}, Leader: 1})
+	c.set(healingconfig.MovesMax, "1")
+	c.stuck = true
+	c.stop(3)
+	c.run(2*delay + time.Minute)
+	if running := c.status().Running; running[0].Topic != "clicks" {
+		t.Errorf("after a failed move of orders, the next is %+v", running)
+	}
+}
+
+func TestDirectoriesOnOneFileSystemShareItsSpace(t *testing.T) {
+	c := newCluster(t, "abcc", times(8, ids{1, 2, 3})...)
+	target := registration(4, "c")
+	target.LogDirs = append(target.LogDirs, dirOf(4, 1))
+	c.commit(target)
+	c.otherBytes[dirOf(4, 0)] = 82 * gib
+	c.otherBytes[dirOf(4, 1)] = 82 * gib
+	c.stuck = true
+	c.stop(3)
+	c.run(delay + time.Minute)
+	c.wantCount(4, 3)
 }

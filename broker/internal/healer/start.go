@@ -180,13 +180,15 @@ func (s *starter) fits(m *move) bool {
 	if m.Reason == placement.ForRacks || (m.Reason == placement.ForReplication && !losesRack) {
 		limit = s.highPercent
 	}
+	report := s.reportOf(m.Target)
+	dir := report.dir(m.Dir)
 	needed := m.bytes
 	for _, other := range slices.Concat(s.moves, s.arrived, s.started) {
-		if other.Target == m.Target && other.Dir == m.Dir {
+		if other.Target == m.Target && dir.MayShareSpace(report.dir(other.Dir)) {
 			needed += max(other.bytes-s.copiedOf(other), 0)
 		}
 	}
-	return !s.reportOf(m.Target).dir(m.Dir).Exceeds(limit, needed)
+	return !dir.Exceeds(limit, needed)
 }
 
 // reportNoSpace adds an obstacle for a repair whose target has filled since the plan.

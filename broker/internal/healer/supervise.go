@@ -35,6 +35,8 @@ func (h *Healer) superviseMoves() (records []record.Record) {
 			records = append(records, h.cancel(m, cause)...)
 		} else if cause := h.whyFailed(m, p); cause != "" {
 			records = append(records, h.cancel(m, cause)...)
+			h.plan.postpone(m.Partition.Topic)
+			h.failing = append(without(h.failing, m.Partition.Topic), m.Partition.Topic)
 			h.backoffs = append(h.backoffs,
 				backoff{arrival{m.Partition, m.Target}, h.Now.Plus(2 * h.stallTime())})
 		}

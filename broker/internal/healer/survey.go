@@ -216,8 +216,7 @@ func targetOf(p *image.Partition) []kafka.BrokerID {
 	return without(p.Replicas, p.RemovingReplicas...)
 }
 
-// without returns a copy of ids that lacks the removed brokers.
-func without(ids []kafka.BrokerID, removed ...kafka.BrokerID) []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(ids),
-		func(id kafka.BrokerID) bool { return slices.Contains(removed, id) })
+// without returns a copy of ids that lacks the removed ones.
+func without[ID comparable](ids []ID, removed ...ID) []ID {
+	return slices.DeleteFunc(slices.Clone(ids), func(id ID) bool { return slices.Contains(removed, id) })
 }

@@ -40,6 +40,12 @@ func (d Dir) Exceeds(percent int, more int64) bool {
 	return d.TotalBytes > 0 && d.UsedBytes+more > d.TotalBytes*int64(percent)/100
 }
 
+// MayShareSpace reports whether two directories of a report look like one file system.
+func (d Dir) MayShareSpace(other Dir) bool {
+	difference := max(d.UsedBytes-other.UsedBytes, other.UsedBytes-d.UsedBytes)
+	return d.TotalBytes == other.TotalBytes && difference <= d.TotalBytes/1000
+}
+
 // Replica is a local log.
 type Replica struct {
 	Partition kafka.TopicPartition
