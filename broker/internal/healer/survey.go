@@ -218,5 +218,6 @@ func targetOf(p *image.Partition) []kafka.BrokerID {
 
 // without returns a copy of ids that lacks the removed ones.
 func without[ID comparable](ids []ID, removed ...ID) []ID {
-	return slices.DeleteFunc(slices.Clone(ids), func(id ID) bool { return slices.Contains(removed, id) })
+	return slices.DeleteFunc(slices.Clone(ids),
+		func(id ID) bool { return slices.Contains(removed, id) })
 }
