@@ -188,6 +188,7 @@ func checkPlan(t failer, c Cluster, o Options, r Result) Cluster {
 	if o.Scope == Balance {
 		k.checkSpread()
 		k.checkLeaders()
+		k.checkTopicLeaders()
 	}
 	return k.after
 }
@@ -392,6 +393,53 @@ func (k *checker) checkLeaders() {
 				k.require(gap < 2 || !eligible(holder) || !eligible(id), "leaders and heirs are even", p)
 			}
 			leader = holder
+		}
+	}
+}
+
+// handovers returns the topics in which one broker could pass a leadership to another.
+func (k *checker) handovers() map[[2]kafka.BrokerID][]string {
+	topics := map[[2]kafka.BrokerID][]string{}
+	for _, p := range k.after.Partitions {
+		eligible := slices.DeleteFunc(minus(p.Replicas, p.Lost), func(id kafka.BrokerID) bool {
+			return brokerOf(k.after, id).Role != Open
+		})
+		if p.Freedom != Movable || k.LocalMoves || !slices.Contains(eligible, p.Replicas[0]) {
+			continue
+		}
+		for _, id := range eligible[1:] {
+			pair := [2]kafka.BrokerID{p.Replicas[0], id}
+			topics[pair] = append(topics[pair], p.Topic)
+		}
+	}
+	return topics
+}
+
+// checkTopicLeaders looks for a handover that evens out a topic, and either keeps the totals even or
+// can be returned in a topic that is smaller or does not suffer.
+func (k *checker) checkTopicLeaders() {
+	type key struct {
+		topic string
+		id    kafka.BrokerID
+	}
+	leaders, bytes := map[key]int{}, map[string]int64{}
+	for _, p := range k.after.Partitions {
+		leaders[key{p.Topic, p.Replicas[0]}]++
+		bytes[p.Topic] += p.Bytes
+	}
+	loads, handovers := loadsOf(k.after), k.handovers()
+	for pair, topics := range handovers {
+		from, to := pair[0], pair[1]
+		gap := func(topic string) int { return leaders[key{topic, from}] - leaders[key{topic, to}] }
+		for _, topic := range topics {
+			if gap(topic) < 2 {
+				continue
+			}
+			k.require(loads[from].Leaders <= loads[to].Leaders, "a topic's leaders are even", topic, pair)
+			for _, other := range handovers[[2]kafka.BrokerID{to, from}] {
+				suffers := bytes[other] >= bytes[topic] && gap(other) >= 0
+				k.require(suffers, "larger topics have even leaders first", topic, other, pair)
+			}
 		}
 	}
 }

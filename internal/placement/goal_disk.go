@@ -1,6 +1,7 @@
 package placement
 
 import (
+	"cmp"
 	"math"
 	"slices"
 )
@@ -12,34 +13,54 @@ const (
 	overshootPercent = 5
 )
 
+// relief has the replicas that are to leave a directory.
+type relief struct {
+	source     replica
+	partitions []*partition
+}
+
 // relieveDisks takes nearly full directories down to the low watermark.
 func (p *planner) relieveDisks() {
+	p.repeat(func() { p.relieve(true) })
+	p.repeat(func() { p.relieve(false) })
+}
+
+// relieve moves replicas out of directories, either within their brokers or to other brokers. The
+// fullest directory always goes next, so that they share destinations that cannot take everything.
+func (p *planner) relieve(local bool) {
+	var reliefs []*relief
 	for _, b := range p.brokers {
 		for i := range b.dirs {
-			if p.movesLocally(b) {
-				p.repeat(func() { p.relieve(replica{b, i}, true) })
+			if partitions := p.evictions(replica{b, i}, local); len(partitions) > 0 {
+				reliefs = append(reliefs, &relief{replica{b, i}, partitions})
 			}
 		}
 	}
-	for _, b := range p.brokers {
-		for i := range b.dirs {
-			p.repeat(func() { p.relieve(replica{b, i}, false) })
-		}
+	for len(reliefs) > 0 {
+		r := slices.MaxFunc(reliefs, func(a, b *relief) int { return cmp.Compare(a.usage(), b.usage()) })
+		p.evict(r.partitions[0], r.source.broker, local)
+		r.partitions = r.partitions[1:]
+		reliefs = slices.DeleteFunc(reliefs, func(r *relief) bool { return len(r.partitions) == 0 })
 	}
+}
+
+func (r *relief) usage() float64 {
+	dir := &r.source.dirs[r.source.dir]
+	return float64(dir.finalBytes) / float64(dir.TotalBytes)
 }
 
 func (p *planner) movesLocally(b *broker) bool { return p.LocalMoves && b.Role == Open }
 
-// relieve moves replicas out of a directory, either within its broker or to other brokers.
-func (p *planner) relieve(source replica, local bool) {
+// evictions returns the partitions that should leave a directory.
+func (p *planner) evictions(source replica, local bool) []*partition {
 	dir := &source.dirs[source.dir]
-	if !dir.needsRelief() {
-		return
+	if !dir.needsRelief() || (local && !p.movesLocally(source.broker)) {
+		return nil
 	}
 	held := p.heldIn(source)
 	excess := dir.excess(totalBytes(held))
 	if excess <= 0 {
-		return
+		return nil
 	}
 	racks := p.roomiestOfRacks(low)
 	candidates := slices.DeleteFunc(held, func(part *partition) bool {
@@ -47,13 +68,9 @@ func (p *planner) relieve(source replica, local bool) {
 		return stays || !p.canEvict(part, source.broker, local, racks)
 	})
 	if available := totalBytes(candidates); available < excess && !dir.isWorthFreeing(available) {
-		return
+		return nil
 	}
-	for _, part := range cover(candidates, excess) {
-		if !p.evict(part, source.broker, local) {
-			return // Earlier moves took the space. The next pass chooses again.
-		}
-	}
+	return cover(candidates, excess)
 }
 
 // heldIn returns the partitions that have data in a directory.
@@ -101,24 +118,20 @@ func (p *planner) canEvict(part *partition, from *broker, local bool, racks []*b
 	})
 }
 
-// evict moves a replica out of its directory, and reports whether it could.
-func (p *planner) evict(part *partition, from *broker, local bool) bool {
+// evict moves a replica out of its directory, unless earlier moves have taken its destinations.
+func (p *planner) evict(part *partition, from *broker, local bool) {
 	if local {
-		dir, room := from.roomiestDir(low)
-		if room < part.bytes {
-			return false
+		if dir, room := from.roomiestDir(low); room >= part.bytes {
+			p.put(part, from, replica{from, dir}, ForDisk)
 		}
-		p.put(part, from, replica{from, dir}, ForDisk)
-		return true
+		return
 	}
 	to := p.destination(part, from, func(b *broker) bool {
 		return b.fits(part, low) && part.keepsRacks(from, b)
 	})
-	if to == nil {
-		return false
+	if to != nil {
+		p.move(part, from, to, ForDisk)
 	}
-	p.move(part, from, to, ForDisk)
-	return true
 }
 
 // cover returns partitions that add up to little more than the given bytes, largest first, or all

@@ -1,6 +1,9 @@
 package placement
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // The positions in a partition's replicas that decide leadership.
 const (
@@ -9,37 +12,80 @@ const (
 	heirSeat = 1
 )
 
-// orderReplicas evens out the preferred leaders, and then the heirs of each one. It copies no data.
+// orderReplicas evens out all preferred leaders, then those of each topic, and then the heirs of
+// each leader. It copies no data.
 func (p *planner) orderReplicas() {
 	if p.Scope < Balance && p.steps == 0 {
 		return
 	}
+	topics := p.rankTopics()
 	l := newLeveler(p)
-	// The totals alone could leave a new broker to lead only idle topics.
-	for _, t := range p.topics {
-		if len(t.partitions) >= len(p.open) && t.hasMoves() {
+	for _, t := range topics {
+		t.countLeaders()
+		// This ignores the totals, and leaves little for the slower search that keeps them.
+		if len(t.partitions) > 1 && t.hasMoves() {
 			l.level(t.partitions, leaderSeat)
 		}
 	}
 	l.level(slices.Collect(p.largestFirst()), leaderSeat)
-	p.repeat(func() {
-		for _, list := range p.byLeader() {
-			l.level(list, heirSeat)
-		}
-		p.reverseCycles()
-	})
+	levelTopics := func() { l.levelTopics(topics) }
+	p.repeat(levelTopics)
+	// Each can enable a step for the other.
+	for again := true; again; {
+		again = l.levelHeirs() && p.repeat(levelTopics)
+	}
 }
 
-// byLeader returns the partitions that each broker leads, if they have an heir.
-func (p *planner) byLeader() [][]*partition {
-	led := make([][]*partition, len(p.brokers))
-	for part := range p.largestFirst() {
-		if len(part.now) > heirSeat {
-			leader := part.now[leaderSeat].index
-			led[leader] = append(led[leader], part)
+// rankTopics sets the topics' weights, and returns the heaviest first.
+func (p *planner) rankTopics() []*topic {
+	topics := slices.Clone(p.topics)
+	slices.SortFunc(topics, func(a, b *topic) int {
+		if a.bytes != b.bytes {
+			return cmp.Compare(b.bytes, a.bytes)
+		}
+		return b.ranks[0] - a.ranks[0]
+	})
+	for i, t := range topics {
+		t.weight = len(topics) - i
+	}
+	return topics
+}
+
+func (t *topic) countLeaders() {
+	if t.counts == nil {
+		return
+	}
+	t.leaders = make([]int32, len(t.counts))
+	for _, part := range t.partitions {
+		if len(part.now) > 0 {
+			t.leaders[part.now[leaderSeat].index]++
 		}
 	}
-	return led
+}
+
+// leaderGap returns how many more of the topic's partitions one broker leads than another. If it is
+// positive, a handover leaves the topic at least as even.
+func (t *topic) leaderGap(from, to int) int {
+	if t.leaders != nil {
+		return int(t.leaders[from] - t.leaders[to])
+	}
+	gap := 0
+	for _, part := range t.partitions {
+		if len(part.now) > 0 {
+			leader := part.now[leaderSeat].index
+			gap += oneIf(leader == from) - oneIf(leader == to)
+		}
+	}
+	return gap
+}
+
+// promote gives a seat to the replica at a later position.
+func (part *partition) promote(seat, at int) {
+	if leaders := part.topic.leaders; leaders != nil && seat == leaderSeat {
+		leaders[part.now[seat].index]--
+		leaders[part.now[at].index]++
+	}
+	part.swap(seat, at)
 }
 
 // mayReorder reports whether the replica at a position may change places with another such replica.
@@ -53,80 +99,5 @@ func (p *planner) mayReorder(part *partition, at int) bool {
 		return p.Scope == Balance
 	}
 	// A move between directories keeps the order.
-	return slices.ContainsFunc(part.now, func(r replica) bool { return !part.wasOn(r.broker) })
-}
-
-// succession is the graph of leaders and their heirs.
-type succession struct {
-	// counts and swappable are indexed by the leader, and then by the heir.
-	counts    [][]int
-	swappable [][][]*partition
-	// acyclic marks the brokers from which no cycle can be reached.
-	acyclic []bool
-}
-
-// reverseCycles exchanges leaders with their heirs along cycles of brokers, which keeps the leader
-// counts. If each broker's partitions all fail over to the next one, it sends half to the previous
-// one instead. With two replicas, that is the only way to vary the heirs.
-func (p *planner) reverseCycles() {
-	s := p.newSuccession()
-	for start := range p.brokers {
-		for !s.acyclic[start] {
-			cycle := s.findCycle([]int{start})
-			for i, leader := range cycle {
-				s.reverse(leader, cycle[(i+1)%len(cycle)])
-				p.steps++
-			}
-		}
-	}
-}
-
-func (p *planner) newSuccession() *succession {
-	count := len(p.brokers)
-	s := &succession{acyclic: make([]bool, count)}
-	for range count {
-		s.counts = append(s.counts, make([]int, count))
-		s.swappable = append(s.swappable, make([][]*partition, count))
-	}
-	for part := range p.largestFirst() {
-		if len(part.now) <= heirSeat {
-			continue
-		}
-		leader, heir := part.now[leaderSeat].index, part.now[heirSeat].index
-		s.counts[leader][heir]++
-		if p.mayReorder(part, leaderSeat) && p.mayReorder(part, heirSeat) {
-			s.swappable[leader][heir] = append(s.swappable[leader][heir], part)
-		}
-	}
-	return s
-}
-
-// findCycle extends a path by lopsided pairs of brokers. It returns the first cycle, or nil.
-func (s *succession) findCycle(path []int) []int {
-	leader := path[len(path)-1]
-	for heir, count := range s.counts[leader] {
-		if s.acyclic[heir] || len(s.swappable[leader][heir]) == 0 {
-			continue
-		}
-		if opposite := s.counts[heir][leader]; count <= opposite+opposite/4+2 {
-			continue
-		}
-		if at := slices.Index(path, heir); at >= 0 {
-			return path[at:]
-		}
-		if cycle := s.findCycle(append(path, heir)); cycle != nil {
-			return cycle
-		}
-	}
-	s.acyclic[leader] = true
-	return nil
-}
-
-// reverse makes an heir the leader. It skips every other partition, to draw on all topics alike.
-func (s *succession) reverse(leader, heir int) {
-	list := s.swappable[leader][heir]
-	list[0].swap(leaderSeat, heirSeat)
-	s.swappable[leader][heir] = list[min(2, len(list)):]
-	s.counts[leader][heir]--
-	s.counts[heir][leader]++
+	return part.arrivals > 0
 }

@@ -127,6 +127,9 @@ func (p *planner) findRackCrossings() {
 	racks := p.roomiestOfRacks(low)
 	for part := range p.largestFirst() {
 		for _, r := range part.now {
+			if r.crossesRacks && part.topic.crossesRacks {
+				continue
+			}
 			canEnter := func(b *broker) bool { return b.rack != r.rack && part.keepsRacks(r.broker, b) }
 			if slices.ContainsFunc(racks, canEnter) {
 				r.crossesRacks = true

@@ -16,6 +16,8 @@ type spreader struct {
 	freeOnly bool
 	// given counts the replicas that have moved.
 	given uint64
+	// least has, for each rack, the lowest count among the brokers that its replicas can reach.
+	least []int32
 	// The remaining fields have an entry for each broker.
 	counts []int32
 	// offers has the partitions that a broker may give up in this pass.
@@ -31,7 +33,7 @@ type spreader struct {
 func (p *planner) spreadTopics() {
 	count := len(p.brokers)
 	s := spreader{planner: p, counts: make([]int32, count), offers: make([][]*partition, count),
-		refused: make([]bool, count), owed: make([]int64, count)}
+		refused: make([]bool, count), owed: make([]int64, count), least: make([]int32, p.racks.count)}
 	for range count {
 		s.barredRacks = append(s.barredRacks, make([]bool, p.racks.count))
 	}
@@ -72,17 +74,14 @@ func (s *spreader) pass() {
 
 // collectOffers returns the brokers that have too many replicas, and sets their offers.
 func (s *spreader) collectOffers() []*broker {
-	least := int32(math.MaxInt32)
-	for _, b := range s.open {
-		least = min(least, s.counts[b.index])
-	}
+	s.findLeast()
 	var donors []*broker
 	for _, part := range s.topic.partitions {
 		if part.reason == "" && (s.freeOnly || (part.restricted && part.Freedom != Movable)) {
 			continue
 		}
 		for _, r := range part.now {
-			if r.Role != Open || s.counts[r.index] < least+2 {
+			if r.Role != Open || s.counts[r.index]-2 < s.least[r.rack] {
 				continue
 			}
 			if len(s.offers[r.index]) == 0 {
@@ -95,6 +94,21 @@ func (s *spreader) collectOffers() []*broker {
 	return donors
 }
 
+func (s *spreader) findLeast() {
+	for rack := range s.least {
+		s.least[rack] = math.MaxInt32
+	}
+	for _, b := range s.open {
+		s.least[b.rack] = min(s.least[b.rack], s.counts[b.index])
+	}
+	if s.topic.crossesRacks {
+		least := slices.Min(s.least)
+		for rack := range s.least {
+			s.least[rack] = least
+		}
+	}
+}
+
 func (s *spreader) hasLess(a, b *broker) bool {
 	if s.counts[a.index] != s.counts[b.index] {
 		return s.counts[a.index] < s.counts[b.index]
@@ -105,7 +119,7 @@ func (s *spreader) hasLess(a, b *broker) bool {
 // donate moves a replica to the broker with the fewest that can take one, if there is any.
 func (s *spreader) donate(from *broker) bool {
 	offers := s.offers[from.index]
-	if len(offers) == 0 {
+	if len(offers) == 0 || s.counts[from.index]-2 < s.least[from.rack] {
 		return false
 	}
 	clear(s.refused)

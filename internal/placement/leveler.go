@@ -23,12 +23,12 @@ type leveler struct {
 	// via has the link by which a search has reached a broker.
 	via   []*link
 	queue []int
-	// topicLeaders has the leader counts of the larger topics.
-	topicLeaders map[*topic][]int32
+	// favoured, unless it is nil, restricts handovers to other topics that are lighter or unharmed.
+	favoured *topic
 }
 
-// link has the partitions in which one broker can hand the seat to another. Entries in which from
-// has lost the seat are dropped when they are found.
+// link has the partitions in which one broker can hand the seat to another. Entries that no longer
+// allow it are dropped when they are found.
 type link struct {
 	from, to   int
 	partitions []*partition
@@ -37,7 +37,7 @@ type link struct {
 func newLeveler(p *planner) *leveler {
 	count := len(p.brokers)
 	l := &leveler{planner: p, counts: make([]int, count), links: make([][]*link, count),
-		via: make([]*link, count), topicLeaders: map[*topic][]int32{}}
+		via: make([]*link, count)}
 	for range count {
 		l.linkTo = append(l.linkTo, make([]*link, count))
 	}
@@ -46,20 +46,37 @@ func newLeveler(p *planner) *leveler {
 
 // level evens out a seat over some partitions.
 func (l *leveler) level(partitions []*partition, seat int) {
+	if l.load(partitions, seat) {
+		l.levelBetween(0, math.MaxInt)
+		l.unlink()
+	}
+}
+
+// load counts a seat. It reports whether the counts are uneven, and only then adds the links.
+func (l *leveler) load(partitions []*partition, seat int) bool {
 	l.seat = seat
 	clear(l.counts)
+	highest := 0
 	for _, part := range partitions {
 		if seat < len(part.now) {
-			l.counts[part.now[seat].index]++
+			holder := part.now[seat].index
+			l.counts[holder]++
+			highest = max(highest, l.counts[holder])
 		}
 	}
+	if highest < 2 {
+		return false
+	}
 	if _, uneven := l.threshold(0, math.MaxInt); !uneven {
-		return
+		return false
 	}
 	for _, part := range partitions {
 		l.addLinks(part)
 	}
-	l.levelBetween(0, math.MaxInt)
+	return true
+}
+
+func (l *leveler) unlink() {
 	for from, links := range l.links {
 		for _, k := range links {
 			l.linkTo[from][k.to] = nil
@@ -134,29 +151,39 @@ func (l *leveler) threshold(least, most int) (int, bool) {
 // push passes one seat along a shortest path to a broker below the threshold. If there is none, the
 // brokers that it has reached stay marked in via, and later searches skip them.
 func (l *leveler) push(source, threshold int) {
-	l.queue = append(l.queue[:0], source)
-	l.via[source] = &link{}
+	if sink := l.findSink(source, threshold, func(int) bool { return true }); sink >= 0 {
+		l.handOverAlong(source, sink)
+		l.unmark()
+	}
+}
+
+// findSink returns the nearest suitable broker below the threshold, or -1. via has the path to it.
+func (l *leveler) findSink(source, threshold int, suits func(int) bool) int {
+	l.startAt(source)
 	sink := -1
 	for next := 0; next < len(l.queue) && sink < 0; next++ {
-		sink = l.expand(l.queue[next], threshold)
+		sink = l.expand(l.queue[next], threshold, suits)
 	}
-	if sink < 0 {
-		return
-	}
-	for b := sink; b != source; b = l.via[b].from {
-		l.handOver(l.via[b])
-	}
+	return sink
+}
+
+func (l *leveler) startAt(source int) {
+	l.queue = l.queue[:0]
+	l.reach(&link{to: source})
+}
+
+func (l *leveler) unmark() {
 	for _, b := range l.queue {
 		l.via[b] = nil
 	}
 }
 
-// expand returns a broker's lowest neighbour below the threshold. If there is none, it queues all
-// neighbours and returns -1.
-func (l *leveler) expand(from, threshold int) int {
+// expand returns a broker's lowest suitable neighbour below the threshold. If there is none, it
+// queues all neighbours and returns -1.
+func (l *leveler) expand(from, threshold int, suits func(int) bool) int {
 	var best *link
 	for _, k := range l.links[from] {
-		if l.counts[k.to] < threshold && l.isUsable(k) {
+		if l.counts[k.to] < threshold && suits(k.to) && l.isUsable(k) {
 			best, threshold = k, l.counts[k.to]
 		}
 	}
@@ -178,60 +205,57 @@ func (l *leveler) reach(k *link) {
 }
 
 func (l *leveler) isUsable(k *link) bool {
-	for len(k.partitions) > 0 && k.partitions[0].now[l.seat].index != k.from {
+	for len(k.partitions) > 0 && !l.allows(k.partitions[0], k) {
 		k.partitions = k.partitions[1:]
 	}
 	return len(k.partitions) > 0
 }
 
+func (l *leveler) allows(part *partition, k *link) bool {
+	t := part.topic
+	if t == l.favoured || part.now[l.seat].index != k.from {
+		return false
+	}
+	return l.favoured == nil || t.weight < l.favoured.weight || t.leaderGap(k.from, k.to) > 0
+}
+
+// handOverAlong passes the seat along the path in via, and skips links without partitions. Going
+// backwards, no handover makes the next one harm its topic more.
+func (l *leveler) handOverAlong(source, sink int) {
+	for b := sink; b != source; b = l.via[b].from {
+		if k := l.via[b]; len(k.partitions) > 0 {
+			l.handOver(k)
+		}
+	}
+}
+
 // handOver passes the seat in one partition of a usable link.
 func (l *leveler) handOver(k *link) {
 	var best *partition
-	bestMerit := math.MinInt
-	for sample := range slices.Chunk(k.partitions, len(k.partitions)/choicesMax+1) {
-		part := sample[0]
-		if part.now[l.seat].index != k.from {
+	bestRank := rank(math.MaxUint64)
+	stride := len(k.partitions)/choicesMax + 1
+	for at := 0; at < len(k.partitions); at += stride {
+		part := k.partitions[at]
+		if !l.allows(part, k) {
 			continue
 		}
-		if merit := l.merit(part, k); merit > bestMerit {
-			best, bestMerit = part, merit
+		if r := l.rankHandover(part, k); r < bestRank {
+			best, bestRank = part, r
 		}
 	}
-	if leaders := l.leadersOf(best.topic); leaders != nil {
-		leaders[k.from]--
-		leaders[k.to]++
-	}
-	best.swap(l.seat, position(best.now, l.brokers[k.to]))
+	best.promote(l.seat, position(best.now, l.brokers[k.to]))
 	l.counts[k.from]--
 	l.counts[k.to]++
 	l.addLinks(best)
 }
 
-// merit prefers a handover that evens out its topic's leaders, and then one in a partition that
-// changes anyway.
-func (l *leveler) merit(part *partition, k *link) int {
-	gap := 1
-	if leaders := l.leadersOf(part.topic); leaders != nil {
-		gap = int(leaders[k.from] - leaders[k.to])
+// rankHandover prefers a handover that evens out its topic's leaders, or else harms a light topic,
+// and then one in a partition that changes anyway.
+func (l *leveler) rankHandover(part *partition, k *link) rank {
+	var r rank
+	if l.seat == leaderSeat {
+		gap := part.topic.leaderGap(k.from, k.to)
+		r = rank(oneIf(gap <= 0) * part.topic.weight).then(len(l.partitions) - gap)
 	}
-	return 2*gap + oneIf(!slices.Equal(part.now, part.before))
-}
-
-// leadersOf returns a topic's leaders on each broker, or nil if they do not matter.
-func (l *leveler) leadersOf(t *topic) []int32 {
-	const countersPerPartitionMax = 32 // limits the memory
-	if l.seat != leaderSeat || len(l.brokers) > countersPerPartitionMax*(len(t.partitions)-1) {
-		return nil
-	}
-	leaders := l.topicLeaders[t]
-	if leaders == nil {
-		leaders = make([]int32, len(l.brokers))
-		for _, part := range t.partitions {
-			if len(part.now) > 0 {
-				leaders[part.now[leaderSeat].index]++
-			}
-		}
-		l.topicLeaders[t] = leaders
-	}
-	return leaders
+	return r.thenIf(slices.Equal(part.now, part.before))
 }

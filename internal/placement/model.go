@@ -31,6 +31,8 @@ type planner struct {
 	steps int
 	// scratch is the result of countsOf for a small topic.
 	scratch []int32
+	// mates counts the other replicas in each rack while destination chooses a broker.
+	mates []int
 }
 
 type broker struct {
@@ -63,6 +65,8 @@ type partition struct {
 	before, now []replica
 	// restricted is set unless the partition is Movable, with nothing lost or to avoid.
 	restricted bool
+	// arrivals counts the replicas on brokers that had none.
+	arrivals int32
 	// reason is empty while all replicas are where they were.
 	reason Reason
 }
@@ -79,6 +83,10 @@ type topic struct {
 	bytes int64
 	// counts has the number of replicas on each broker. It is nil for a small topic.
 	counts []int32
+	// leaders is like counts, and weight is the topic's place in ascending order of bytes. Both are
+	// set by orderReplicas.
+	leaders []int32
+	weight  int
 	// crossesRacks is set by findRackCrossings.
 	crossesRacks bool
 }
@@ -102,6 +110,7 @@ func newPlanner(c Cluster, o Options) *planner {
 		p.brokers[i].updateRoom()
 	}
 	p.scratch = make([]int32, len(p.brokers))
+	p.mates = make([]int, p.racks.count)
 	p.band = p.newBand()
 	return p
 }

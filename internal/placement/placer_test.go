@@ -183,3 +183,18 @@ func TestEveryBrokerLeadsItsShareOfANewTopic(t *testing.T) {
 		}
 	}
 }
+
+func TestNewTopicsKeepTheirLeadersIfTheTotalsAreEven(t *testing.T) {
+	for _, racks := range []string{"...", "....", "aabbb", "abcabc"} {
+		c := Cluster{Brokers: inRacks(racks)}
+		for i := range 14 {
+			create(&c, fmt.Sprint(i), 1+i, 3, uint64(i))
+			gap, _ := leadership(c)
+			for _, m := range Plan(c, balancing()).Moves {
+				if p := c.Partitions[m.Partition]; gap <= 1 && m.To[0] != p.Replicas[0] {
+					t.Errorf("racks %s: %+v needs %+v", racks, p, m)
+				}
+			}
+		}
+	}
+}

@@ -93,13 +93,13 @@ func (p *planner) repair() {
 	}
 }
 
-// repeat calls pass until it changes nothing.
-func (p *planner) repeat(pass func()) {
-	for {
+// repeat calls pass until it changes nothing, and reports whether it ever did.
+func (p *planner) repeat(pass func()) bool {
+	for changed := false; ; changed = true {
 		before := p.steps
 		pass()
 		if p.steps == before {
-			return
+			return changed
 		}
 	}
 }

@@ -151,6 +151,9 @@ func TestRelief(t *testing.T) {
 			has: parts{on(2, 1)}, want: lines{"disk: no space"}},
 		{name: "other files exceed the low watermark", racks: "..", disks: disks{disk(78), disk(0)},
 			has: parts{on(8, 1), on(2, 1)}, want: lines{"0 to [2] for disk"}},
+		{name: "full disks share a new broker", racks: "...", disks: disks{disk(72), disk(72), disk(0)},
+			has:  parts{on(14, 1, 2), on(13, 1, 2)},
+			want: lines{"0 to [3 2] for disk", "1 to [1 3] for disk", "disk: no space"}},
 		{name: "racks come first", racks: "abb", disks: disks{disk(70), disk(0), disk(0)},
 			has: parts{on(20, 1, 2)}, want: lines{"disk: no broker"}},
 		{name: "pinned", racks: "..", disks: disks{disk(70), disk(0)},
@@ -218,4 +221,38 @@ func TestNewBrokerLeadsEveryTopic(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestTopicWithDataHasEvenLeadersAfterGrowth(t *testing.T) {
+	for seed := range uint64(30) {
+		c := Cluster{Brokers: inRacks("....")}
+		for i, partitions := range []int{12, 50, 7, 3, 1} {
+			create(&c, fmt.Sprint(i), partitions, 3-i%3, seed)
+		}
+		for i := range 12 {
+			c.Partitions[i].Bytes = 1 << 30
+		}
+		c.Brokers = inRacks("......")
+		c = checkPlan(t, c, balancing(), Plan(c, balancing()))
+		if gap, _ := leadership(Cluster{c.Brokers, c.Partitions[:12]}); gap > 0 {
+			t.Errorf("seed %d: the leaders differ by %d", seed, gap)
+		}
+	}
+}
+
+func TestTopicLeaders(t *testing.T) {
+	ledBy := func(topic string, bytes int64, replicas ...kafka.BrokerID) parts {
+		return inTopic(topic, on(bytes, replicas...), on(bytes, replicas...))
+	}
+	runStories(t, Balance, []story{
+		{name: "only the totals are even", racks: "..",
+			has:  slices.Concat(ledBy("a", 9, 1, 2), ledBy("b", 9, 2, 1)),
+			want: lines{"1 to [2 1] for leaders", "3 to [1 2] for leaders"}},
+		{name: "the totals come first", racks: "..",
+			has: append(ledBy("a", 9, 1, 2), pinned(on(0, 2, 1)), pinned(on(0, 2, 1)))},
+		{name: "the smaller topic gives way", racks: "..",
+			has: slices.Concat(ledBy("a", 9, 1, 2), inTopic("b", on(1, 1, 2), on(1, 2, 1)),
+				parts{pinned(on(0, 2, 1)), pinned(on(0, 2, 1))}),
+			want: lines{"1 to [2 1] for leaders", "3 to [1 2] for leaders"}},
+	})
 }

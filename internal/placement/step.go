@@ -51,6 +51,7 @@ func (part *partition) account(r replica, sign int) {
 	}
 	if !part.wasOn(r.broker) {
 		r.arrivals += sign
+		part.arrivals += int32(sign)
 	}
 	if r.dir != NoDir {
 		dir := &r.dirs[r.dir]
@@ -120,8 +121,12 @@ func (p *planner) destination(part *partition, from *broker, allowed func(*broke
 	counts := p.countsOf(part.topic)
 	var best *broker
 	var bestRank rank
+	clear(p.mates)
+	for _, r := range part.now {
+		p.mates[r.rack] += oneIf(r.broker != from && !part.isLost(r.broker))
+	}
 	for _, b := range p.open {
-		r := rank(part.rackMates(from, b)).thenIf(b.room[low] < part.bytes).then(int(counts[b.index]))
+		r := rank(p.mates[b.rack]).thenIf(b.room[low] < part.bytes).then(int(counts[b.index]))
 		better := best == nil || r < bestRank || (r == bestRank && p.compareLoad(part.bytes, b, best) < 0)
 		if better && b.accepts(part) && allowed(b) {
 			best, bestRank = b, r
