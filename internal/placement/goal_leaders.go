@@ -24,7 +24,9 @@ func (p *planner) orderReplicas() {
 		t.countLeaders()
 		// This ignores the totals, and leaves little for the slower search that keeps them.
 		if len(t.partitions) > 1 && t.hasMoves() {
-			l.level(t.partitions, leaderSeat)
+			largestFirst := slices.Clone(t.partitions)
+			slices.Reverse(largestFirst)
+			l.level(largestFirst, leaderSeat)
 		}
 	}
 	l.level(slices.Collect(p.largestFirst()), leaderSeat)
