@@ -415,8 +415,8 @@ func (k *checker) handovers() map[[2]kafka.BrokerID][]string {
 	return topics
 }
 
-// checkTopicLeaders looks for a handover that evens out a topic, and either keeps the totals even or
-// can be returned in a topic that is smaller or does not suffer.
+// checkTopicLeaders looks for a handover that evens out a topic, and either keeps the totals even
+// or can be returned in a topic that is smaller or does not suffer.
 func (k *checker) checkTopicLeaders() {
 	type key struct {
 		topic string

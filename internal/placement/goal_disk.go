@@ -44,9 +44,10 @@ func (p *planner) relieve(local bool) {
 	}
 }
 
-func (r *relief) usage() float64 {
+// usage is in parts per million.
+func (r *relief) usage() int64 {
 	dir := &r.source.dirs[r.source.dir]
-	return float64(dir.finalBytes) / float64(dir.TotalBytes)
+	return scale(max(dir.finalBytes, 0), 1_000_000, dir.TotalBytes)
 }
 
 func (p *planner) movesLocally(b *broker) bool { return p.LocalMoves && b.Role == Open }

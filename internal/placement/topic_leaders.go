@@ -19,8 +19,8 @@ type topicLeveler struct {
 	failed []int
 }
 
-// levelTopics makes one pass over the topics, which are in descending order of weight. The search is
-// complete only in a pass that changes nothing.
+// levelTopics makes one pass over the topics, which are in descending order of weight. The search
+// is complete only in a pass that changes nothing.
 func (l *leveler) levelTopics(topics []*topic) {
 	e := topicLeveler{leveler: l, payable: make([][]bool, len(l.brokers))}
 	for _, t := range topics {
