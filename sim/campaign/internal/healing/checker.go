@@ -63,9 +63,9 @@ type checker struct {
 	samples      []sample
 	// left has the assignments from which each partition has moved since the input last changed.
 	left map[kafka.TopicPartition][]string
-	// sizes has the size of each in-sync replica, and resized is set if any may have changed since
+	// sizes has each partition's largest size, and resized is set if any may have changed since
 	// the healer made a plan that it has executed with steady input.
-	sizes   map[replicaID]int64
+	sizes   map[kafka.TopicPartition]int64
 	resized bool
 	// movedAt is when the healer last started a move, and loadedAt when the ballast was complete.
 	movedAt, loadedAt kafka.Instant

@@ -2,6 +2,7 @@ package healing
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"odradek/core/kafka"
@@ -9,24 +10,18 @@ import (
 	"odradek/internal/protocol/healing/ledger"
 )
 
-type replicaID struct {
-	partition kafka.TopicPartition
-	broker    kafka.BrokerID
-}
-
-// sampleSizes notes whether retention, compaction or a coordinator changes an idle cluster's sizes.
+// sampleSizes notes whether an idle cluster's sizes change. Besides retention and compaction, a
+// move can do that: the new replica lacks the deleted records that older segments still contain.
 func (c *checker) sampleSizes() {
 	before := c.sizes
-	c.sizes = map[replicaID]int64{}
+	c.sizes = map[kafka.TopicPartition]int64{}
 	for p := range partitions(c.log.Image) {
 		for _, id := range p.ISR {
-			key := replicaID{p.id, id}
-			c.sizes[key], _ = c.sizeOn(id, p)
-			if old, ok := before[key]; ok && old != c.sizes[key] {
-				c.resized = true
-			}
+			size, _ := c.sizeOn(id, p)
+			c.sizes[p.id] = max(c.sizes[p.id], size)
 		}
 	}
+	c.resized = c.resized || !maps.Equal(before, c.sizes)
 }
 
 // checkRepetition checks that a partition does not return to an assignment that it has left. It may
