@@ -416,7 +416,7 @@ func (k *checker) handovers() map[[2]kafka.BrokerID][]string {
 }
 
 // checkTopicLeaders looks for a handover that evens out a topic, and either keeps the totals even
-// or can be returned in a topic that is smaller or does not suffer.
+// or can be returned in a topic that is less than half its size or does not suffer.
 func (k *checker) checkTopicLeaders() {
 	type key struct {
 		topic string
@@ -437,7 +437,7 @@ func (k *checker) checkTopicLeaders() {
 			}
 			k.require(loads[from].Leaders <= loads[to].Leaders, "a topic's leaders are even", topic, pair)
 			for _, other := range handovers[[2]kafka.BrokerID{to, from}] {
-				suffers := bytes[other] >= bytes[topic] && gap(other) >= 0
+				suffers := bytes[other] >= bytes[topic]/2 && gap(other) >= 0
 				k.require(suffers, "larger topics have even leaders first", topic, other, pair)
 			}
 		}

@@ -216,7 +216,8 @@ func (l *leveler) allows(part *partition, k *link) bool {
 	if t == l.favoured || part.now[l.seat].index != k.from {
 		return false
 	}
-	return l.favoured == nil || t.weight < l.favoured.weight || t.leaderGap(k.from, k.to) > 0
+	// Without the factor, leaders would move whenever one of two similar topics outgrew the other.
+	return l.favoured == nil || t.bytes < l.favoured.bytes/2 || t.leaderGap(k.from, k.to) > 0
 }
 
 // handOverAlong passes the seat along the path in via, and skips links without partitions. Going

@@ -104,7 +104,7 @@ func (e *topicLeveler) release() {
 	for _, part := range e.topic.partitions {
 		e.totals.addLinks(part)
 	}
-	e.totals.favoured = &topic{weight: e.topic.weight}
+	e.totals.favoured = &topic{bytes: e.topic.bytes}
 	for _, debtor := range e.failed {
 		e.totals.findRepayment(debtor, -1)
 		e.recordPayable(debtor)
