@@ -2,6 +2,7 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"odradek/cmd/odradek/internal/cli/clitest"
@@ -52,7 +53,7 @@ func TestHealingCommands(t *testing.T) {
 		b.expectLine(t, "cluster healing "+line, want, "exit status")
 	}
 	b.eventually(t, "odradek cluster healing", "Pinned: +a-0")
-	b.mustRunAll(t, "cluster healing pause 2h")
+	b.mustRunAll(t, "cluster healing pause 3h", "cluster healing pause 2h")
 	b.expectLine(t, "cluster healing", "pause ends in")
 	b.mustRunAll(t, "cluster healing resume", "cluster healing include --broker 7")
 	for i := range healingChanges {
@@ -76,15 +77,39 @@ func TestDrainExcludesItsBroker(t *testing.T) {
 	b.expectLine(t, "cluster balance --json", `"from":"1","to":"2","copied":0,"reason":"spread"}`)
 	b.expectLine(t, "cluster balance --by-broker --json", `"replicasBefore":2,"replicasAfter":1`)
 	b.expectLine(t, "cluster drain 2 --execute", "no partitions need to move", "excluded broker 2")
+	b.expectLine(t, "cluster balance", "spread 1", "end the drain of broker 2")
+	b.expectLine(t, "cluster healing", "Drained brokers:  2")
+	b.mustRunAll(t, "cluster healing exclude --broker 2")
 	b.expectLine(t, "cluster balance", "no partitions need to move", "include --broker 2")
-	b.mustRunAll(t, "cluster healing include --broker 2", "cluster balance --replicas 2 --execute")
+	b.mustRunAll(t, "cluster healing include --broker 2")
+	b.expectLine(t, "cluster healing --json", `"drainedBrokers":[],"excludedBrokers":[]`)
+	b.mustRunAll(t, "cluster drain 2 --execute", "cluster balance --replicas 2 --execute")
 	b.expectLine(t, "cluster drain 2 --execute", "nothing was moved", "a-0 (2 to 1)", "exit status 1")
-	b.expectLine(t, "cluster healing --json", `"excludedBrokers":[]`, `"pinnedCount":0`)
+	b.expectLine(t, "cluster healing --json", `"drainedBrokers":[]`, `"pinnedCount":0`)
 
 	drain := "cluster drain 2 " + b.addUser(t, "ann")
 	b.mustRunAll(t, "acls allow ann alter --cluster", "acls allow ann describe a")
 	b.eventually(t, "odradek "+drain+" --execute --allow-fewer-replicas",
 		"(?s)needs AlterConfigs.*2 partitions moved")
+}
+
+func TestHealingMoveDoesNotHoldUpARollingRestart(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	flags := []string{"--cluster.healing.mode", "balance", "--cluster.healing.delay.ms", "5000",
+		"--cluster.healing.bytes.per.second", "1024", "--replica.fetch.max.bytes", "1024"}
+	b := startHealingNode(t, flags...)
+	b.mustRunAll(t, "topics create a --partitions 2 -c compression.type=uncompressed")
+	for _, partition := range slices.Repeat([]string{"0", "1"}, 5) {
+		b.mustRun(t, strings.Repeat("x", 500_000)+"\n", "produce", "a", "--partition", partition)
+	}
+	second := startHealingNode(t, append(flags, "--join", b.address)...)
+	defer second.stop(t)
+	b.eventually(t, "odradek reassignments list --json", "spread")
+	b.mustRunAll(t, "cluster wait --healthy --nodes 2 --timeout 1m")
+	b.expectLine(t, "cluster health --json", `"has":1,"behind":0`)
+	b.expectLine(t, "topics list", "a\t2\t1\t")
+	b.expectLine(t, "reassignments list --json", "spread")
 }
 
 // securedClusterFlags enable ACLs, and add a SASL listener for users other than the super user.

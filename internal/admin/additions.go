@@ -50,11 +50,11 @@ func (a Additions) Of(p kadm.PartitionDetail) []int32 {
 }
 
 // Original returns the other replicas of a partition.
-func (a Additions) Original(p kadm.PartitionDetail) []int32 { return without(p.Replicas, a.Of(p)) }
+func (a Additions) Original(p kadm.PartitionDetail) []int32 { return Without(p.Replicas, a.Of(p)) }
 
 // IsUnderReplicated reports whether one of the original replicas is outside the ISR.
 func (a Additions) IsUnderReplicated(p kadm.PartitionDetail) bool {
-	return len(p.ISR) < len(p.Replicas) && len(without(a.Original(p), p.ISR)) > 0
+	return len(p.ISR) < len(p.Replicas) && len(Without(a.Original(p), p.ISR)) > 0
 }
 
 // ReplicationFactor returns the lowest number of original replicas among a topic's partitions.
@@ -83,7 +83,7 @@ func (h *Health) healingAdditions(ctx context.Context, broker kmsg.Requestor) Ad
 			continue
 		}
 		if isRunning := i < len(h.Healing.Running); isRunning || hasArrived(ctx, broker, m) {
-			all[PartitionID{m.Topic, m.Partition}] = without(p.Replicas, p.ISR)
+			all[PartitionID{m.Topic, m.Partition}] = Without(p.Replicas, p.ISR)
 		}
 	}
 	return all
@@ -91,7 +91,7 @@ func (h *Health) healingAdditions(ctx context.Context, broker kmsg.Requestor) Ad
 
 // awaitsOnlyTarget reports whether a partition's ISR lacks just the replicas that a move adds.
 func awaitsOnlyTarget(p kadm.PartitionDetail, m healing.Move) bool {
-	missing := without(p.Replicas, p.ISR)
+	missing := Without(p.Replicas, p.ISR)
 	return len(missing) > 0 && containsAll(m.To, missing) && containsAll(p.ISR, m.From)
 }
 

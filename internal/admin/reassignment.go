@@ -31,10 +31,10 @@ type Reassignment struct {
 }
 
 // Original returns the replicas from before the reassignment, possibly in a different order.
-func (r Reassignment) Original() []int32 { return without(r.Replicas, r.Adding) }
+func (r Reassignment) Original() []int32 { return Without(r.Replicas, r.Adding) }
 
 // Target returns the replicas that remain after the reassignment.
-func (r Reassignment) Target() []int32 { return without(r.Replicas, r.Removing) }
+func (r Reassignment) Target() []int32 { return Without(r.Replicas, r.Removing) }
 
 // PlanOf returns the current placements of ongoing reassignments.
 func PlanOf(ongoing []Reassignment) (plan ReassignmentPlan) {

@@ -165,7 +165,7 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 				risk(fmt.Sprintf("broker %d is down, which can stall the reassignment of", id))
 			}
 		}
-		for _, id := range without(now.Replicas, p.Replicas) {
+		for _, id := range Without(now.Replicas, p.Replicas) {
 			r.Deleted = append(r.Deleted, fmt.Sprintf("%s on broker %d", p, id))
 		}
 		r.TopicIDs = append(r.TopicIDs, h.Metadata.Topics[p.Topic].ID)
@@ -179,9 +179,10 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 	return r, nil
 }
 
-func without(ids, excluded []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(ids),
-		func(id int32) bool { return slices.Contains(excluded, id) })
+// Without returns a copy of items that lacks the removed ones.
+func Without[T comparable](items, removed []T) []T {
+	return slices.DeleteFunc(slices.Clone(items),
+		func(item T) bool { return slices.Contains(removed, item) })
 }
 
 // CheckLogDirs verifies that the plan names only online log directories of its brokers.

@@ -50,6 +50,6 @@ func (logs replicaLogs) progress(r Reassignment) CopyProgress {
 	for _, id := range r.Adding {
 		p.Copied, p.Total = p.Copied+min(sizes[id], largest), p.Total+largest
 	}
-	p.Unreported = without(r.Target(), slices.Collect(maps.Keys(sizes)))
+	p.Unreported = Without(r.Target(), slices.Collect(maps.Keys(sizes)))
 	return p
 }

@@ -149,9 +149,9 @@ func (m Move) phase(now Assignments) phase {
 	case !admin.SameBrokers(r.Target(), m.To):
 		return replaced
 	}
-	awaited := without(r.Adding, p.ISR)
+	awaited := admin.Without(r.Adding, p.ISR)
 	if len(awaited) == 0 {
-		awaited = without(m.To, p.ISR)
+		awaited = admin.Without(m.To, p.ISR)
 	}
 	isOffline := func(id int32) bool {
 		return now.isDown(id) || slices.Contains(p.OfflineReplicas, id)

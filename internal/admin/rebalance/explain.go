@@ -21,7 +21,7 @@ func (p *planner) obstaclef(remedy, format string, args ...any) {
 
 // noteRestrictions explains each cordon and exclusion that limits the plan.
 func (p *planner) noteRestrictions() {
-	for _, id := range without(p.cordoned, []int32{int32(p.Drained)}) {
+	for _, id := range admin.Without(p.cordoned, []int32{int32(p.Drained)}) {
 		effect := ""
 		if p.isRejected(id) && p.isDrain() {
 			effect = ", and a partition that moves also leaves it"
@@ -33,10 +33,10 @@ func (p *planner) noteRestrictions() {
 	if p.Healing == nil {
 		return
 	}
-	for _, id := range p.Healing.ExcludedBrokers {
-		if id != p.Drained {
+	for _, b := range p.input.Brokers {
+		if b.ID != p.Drained && p.IsExcluded(b.ID) {
 			p.notef("broker %d is excluded and gets no replicas; to undo that, run "+
-				"`odradek cluster healing include --broker %[1]d`", id)
+				"`odradek cluster healing include --broker %[1]d`", b.ID)
 		}
 	}
 	if p.isDrain() {
@@ -101,7 +101,7 @@ func (p *planner) spaceRemedy() string {
 // wouldCopyMore reports whether the limits prevent some balancing, which is not among the planner's
 // obstacles.
 func (p *planner) wouldCopyMore(result placement.Result) bool {
-	if p.isDrain() {
+	if p.isDrain() || p.everythingFits() {
 		return false
 	}
 	unlimited := p.input
@@ -114,6 +114,19 @@ func (p *planner) wouldCopyMore(result placement.Result) bool {
 		}
 	}
 	return p.bytesCopied(placement.Plan(unlimited, p.options(Limits{}))) > p.bytesCopied(result)
+}
+
+// everythingFits reports whether each directory could receive a replica of every partition.
+func (p *planner) everythingFits() bool {
+	var bytes int64
+	for _, sizes := range p.Sizes {
+		bytes += sizes.largest
+	}
+	isLimiting := func(dir placement.Dir) bool {
+		return dir.TotalBytes > 0 && dir.UsedBytes+bytes >= dir.TotalBytes/100*int64(p.Limits.Low)
+	}
+	return !slices.ContainsFunc(p.input.Brokers,
+		func(b placement.Broker) bool { return slices.ContainsFunc(b.Dirs, isLimiting) })
 }
 
 // bytesCopied counts an empty replica as one byte.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,10 +21,14 @@ type Cluster struct {
 	Client *kgo.Client
 	// Broker sends all requests to one broker while that responds, so that metadata never regresses.
 	Broker kmsg.Requestor
+	// timeout is how long a broker may take to describe its directories.
+	timeout time.Duration
 }
 
 // Connect returns the cluster of a client.
-func Connect(client *kgo.Client) Cluster { return Cluster{client, admin.AnyBroker(client)} }
+func Connect(client *kgo.Client, timeout time.Duration) Cluster {
+	return Cluster{client, admin.AnyBroker(client), timeout}
+}
 
 // Assignments has the replicas of all partitions, and the exclusions that restrict them.
 type Assignments struct {
@@ -107,9 +112,28 @@ func (a Assignments) isDown(broker int32) bool {
 		func(b kadm.BrokerDetail) bool { return b.NodeID == broker })
 }
 
-// IsExcluded reports whether an operator has excluded a broker from receiving replicas.
+// IsExcluded reports whether an operator has excluded or drained a broker.
 func (a Assignments) IsExcluded(broker kafka.BrokerID) bool {
-	return a.Healing != nil && slices.Contains(a.Healing.ExcludedBrokers, broker)
+	return a.Healing != nil && (slices.Contains(a.Healing.ExcludedBrokers, broker) ||
+		slices.Contains(a.Healing.DrainedBrokers, broker))
+}
+
+// Refillable returns the drained brokers that are running, and are not otherwise excluded.
+func (a Assignments) Refillable() []kafka.BrokerID {
+	if a.Healing == nil {
+		return nil
+	}
+	return slices.DeleteFunc(admin.Without(a.Healing.DrainedBrokers, a.Healing.ExcludedBrokers),
+		func(id kafka.BrokerID) bool { return a.isDown(int32(id)) })
+}
+
+// WithoutDrains returns the assignments as they will be once the drains of some brokers have ended.
+func (a Assignments) WithoutDrains(brokers []kafka.BrokerID) Assignments {
+	if a.Healing != nil {
+		a.Healing = new(*a.Healing)
+		a.Healing.DrainedBrokers = admin.Without(a.Healing.DrainedBrokers, brokers)
+	}
+	return a
 }
 
 func (a Assignments) excludesAny(brokers []int32) bool {

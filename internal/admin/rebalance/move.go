@@ -35,9 +35,9 @@ type Move struct {
 func (m Move) String() string { return nameOf(m.PartitionID) }
 
 // Removed returns the brokers that lose their replica.
-func (m Move) Removed() []int32 { return without(m.From, m.To) }
+func (m Move) Removed() []int32 { return admin.Without(m.From, m.To) }
 
-func (m Move) added() []int32 { return without(m.To, m.From) }
+func (m Move) added() []int32 { return admin.Without(m.To, m.From) }
 
 // isStarted reports whether the partition had its target when the plan was computed.
 func (m Move) isStarted() bool { return slices.Equal(m.To, m.basis) }
@@ -54,10 +54,10 @@ func (m Move) isOutdated(now Assignments) bool {
 		return true
 	case slices.Equal(target, m.To):
 		return false
-	case now.excludesAny(without(m.To, m.basis)), !m.drains && now.excludesTopic(m.Topic):
+	case now.excludesAny(admin.Without(m.To, m.basis)), !m.drains && now.excludesTopic(m.Topic):
 		return true
 	}
-	required := without(m.To, m.basis)
+	required := admin.Without(m.To, m.basis)
 	if len(m.To) < len(m.basis) {
 		required = m.To
 	}
@@ -68,9 +68,4 @@ func (m Move) isOutdated(now Assignments) bool {
 // as when a second drain takes the move over.
 func (m Move) isDiverted(now Assignments) bool {
 	return now.excludesAny(m.added()) && !admin.SameBrokers(now.target(m.PartitionID), m.From)
-}
-
-func without(ids, removed []int32) []int32 {
-	return slices.DeleteFunc(slices.Clone(ids),
-		func(id int32) bool { return slices.Contains(removed, id) })
 }

@@ -115,7 +115,7 @@ func (p *planner) add(id admin.PartitionID, proposal placement.Move) {
 	}
 	switch {
 	case !p.needsReplica(m.To):
-	case len(without(p.open, m.To)) > 0:
+	case len(admin.Without(p.open, m.To)) > 0:
 		p.plan.Unplaced = append(p.plan.Unplaced, nameOf(id))
 	default:
 		p.reduce(&m)
@@ -135,7 +135,7 @@ func (p *planner) add(id admin.PartitionID, proposal placement.Move) {
 }
 
 func (p *planner) needsReplica(replicas []int32) bool {
-	canGrow := len(replicas) < p.ReplicasMin && len(without(p.open, replicas)) > 0
+	canGrow := len(replicas) < p.ReplicasMin && len(admin.Without(p.open, replicas)) > 0
 	return canGrow || slices.ContainsFunc(replicas, p.isLeaving)
 }
 

@@ -63,8 +63,8 @@ func (l *Layout) moving(partition int32, to ...int32) *Layout {
 	from := l.partition(idOf("a", partition)).Replicas
 	l.reassigning[idOf("a", partition)] = admin.Reassignment{
 		Placement: admin.Placement{Topic: "a", Partition: partition,
-			Replicas: slices.Concat(to, without(from, to))},
-		Adding: without(to, from), Removing: without(from, to)}
+			Replicas: slices.Concat(to, admin.Without(from, to))},
+		Adding: admin.Without(to, from), Removing: admin.Without(from, to)}
 	return l
 }
 
@@ -207,4 +207,16 @@ func TestMoveNamesTheDirectoryThatHasCapacity(t *testing.T) {
 	l.dirs.DescribedAllLogDirs[2]["/e"] = kadm.DescribedLogDir{Broker: 2, Dir: "/e",
 		TotalBytes: 10 * gib, UsableBytes: 9 * gib}
 	expect(t, l.fill(50, 85).mustPlan(t, 1).Moves[0].dirs, "map[2:/e]")
+}
+
+func TestOnlyEndingADrainOpensItsBroker(t *testing.T) {
+	l := layoutOf(4, slices.Repeat([][]int32{{1}}, 3)...)
+	l.Healing = &healing.Status{DrainedBrokers: []kafka.BrokerID{2, 3, 5},
+		ExcludedBrokers: []kafka.BrokerID{3}}
+	expect(t, targets(l.mustPlan(t, 1)), "[0:[4] 1:[4] 2:[4]]")
+	expect(t, l.Refillable(), "[2]")
+	drained := l.Assignments
+	l.Assignments = l.WithoutDrains(l.Refillable())
+	plan := l.mustPlan(t, kafka.NoBroker)
+	expect(t, []bool{plan.IsOutdated(l.Assignments), plan.IsOutdated(drained)}, "[false true]")
 }

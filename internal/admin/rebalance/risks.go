@@ -22,7 +22,7 @@ func (p *planner) warnOfStoppedBrokers() {
 	}
 	removed := map[int32]int64{}
 	for _, m := range p.plan.Moves {
-		for _, broker := range without(m.basis, m.To) {
+		for _, broker := range admin.Without(m.basis, m.To) {
 			removed[broker]++
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
@@ -38,13 +39,21 @@ func (c Cluster) ReadSizes(ctx context.Context, drained kafka.BrokerID) (Sizes, 
 
 // readDirs tolerates a failed request to the drained broker, which may be down but not yet fenced.
 func (c Cluster) readDirs(ctx context.Context, drained kafka.BrokerID) (*admin.LogDirs, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
+	defer cancel()
 	dirs, err := admin.DescribeLogDirs(ctx, c.Client, nil)
-	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(failed.Errs) == 1 &&
-		drained != kafka.NoBroker && dirs.DescribedAllLogDirs[int32(drained)] == nil {
-		err = nil
+	op := "fetch replica sizes"
+	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok {
+		if len(failed.Errs) == 1 && !failed.AllFailed && drained != kafka.NoBroker &&
+			dirs.DescribedAllLogDirs[int32(drained)] == nil {
+			return dirs, nil
+		}
+		if broker := failed.Errs[0].Broker.NodeID; broker >= 0 {
+			op = fmt.Sprintf("%s from broker %d", op, broker)
+		}
 	}
 	if err != nil {
-		return nil, &admin.Error{Op: "fetch replica sizes", Err: err}
+		return nil, &admin.Error{Op: op, Err: err}
 	}
 	return dirs, nil
 }

@@ -86,7 +86,7 @@ func Time(millis int64) string {
 }
 
 // Brokers formats a list of node IDs, as in "1,2,3".
-func Brokers(ids []kafka.BrokerID) string { return strings.Join(idTexts(ids), ",") }
+func Brokers[ID ~int32](ids []ID) string { return strings.Join(idTexts(ids), ",") }
 
 // DescribeReason returns a move's reason and its detail, as in "replication: broker 3 is lost".
 func DescribeReason(m healing.Move) string {

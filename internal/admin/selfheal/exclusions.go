@@ -24,6 +24,8 @@ type exclusions struct {
 var (
 	excludedBrokers = exclusions{healingconfig.ExcludedBrokers, "broker",
 		func(s *healing.Status) []string { return idTexts(s.ExcludedBrokers) }}
+	drainedBrokers = exclusions{healingconfig.DrainedBrokers, "broker",
+		func(s *healing.Status) []string { return idTexts(s.DrainedBrokers) }}
 	excludedTopics = exclusions{healingconfig.ExcludedTopics, "topic",
 		func(s *healing.Status) []string { return s.ExcludedTopics }}
 )
@@ -39,9 +41,40 @@ func (h *Healer) ExcludeBrokers(ctx context.Context, ids []kafka.BrokerID) (Chan
 	return h.exclude(ctx, excludedBrokers, idTexts(ids), "exclude %s from receiving replicas")
 }
 
-// IncludeBrokers prepares the reverse of ExcludeBrokers.
+// MarkDrained is like ExcludeBrokers, but the next balancing by an operator ends this exclusion.
+func (h *Healer) MarkDrained(ctx context.Context, id kafka.BrokerID) (Change, error) {
+	return h.exclude(ctx, drainedBrokers, []string{fmt.Sprint(id)},
+		"exclude %s from receiving replicas")
+}
+
+// EndDrains prepares the reverse of MarkDrained.
+func (h *Healer) EndDrains(ctx context.Context, ids []kafka.BrokerID) (Change, error) {
+	return h.include(ctx, drainedBrokers, idTexts(ids), "end the drain of %s")
+}
+
+// IncludeBrokers prepares the reverse of both ExcludeBrokers and MarkDrained.
 func (h *Healer) IncludeBrokers(ctx context.Context, ids []kafka.BrokerID) (Change, error) {
-	return h.include(ctx, excludedBrokers, idTexts(ids), "let %s receive replicas again")
+	const effect = "let %s receive replicas again"
+	drained := admin.Without(ids, admin.Without(ids, h.Status.DrainedBrokers))
+	others := admin.Without(ids, admin.Without(drained, h.Status.ExcludedBrokers))
+	if len(others) == 0 {
+		return h.EndDrains(ctx, drained)
+	}
+	first, err := h.include(ctx, excludedBrokers, idTexts(others), effect)
+	if err != nil || len(drained) == 0 {
+		return first, err
+	}
+	second, err := h.EndDrains(ctx, drained)
+	apply := func(ctx context.Context) (string, error) {
+		if _, err := first.Apply(ctx); err != nil {
+			return "", err
+		}
+		if _, err := second.Apply(ctx); err != nil {
+			return "", admin.PartialIf(true, err)
+		}
+		return "included " + excludedBrokers.name(idTexts(ids)), nil
+	}
+	return Change{Effects: slices.Concat(first.Effects, second.Effects), Apply: apply}, err
 }
 
 // ExcludeTopics prepares a change after which the controller never moves some topics. Each item is
@@ -71,7 +104,7 @@ func (h *Healer) ExcludeTopics(ctx context.Context, items []string) (Change, err
 // IncludeTopics prepares the reverse of ExcludeTopics. It fails if a prefix would still exclude an
 // item.
 func (h *Healer) IncludeTopics(ctx context.Context, items []string) (Change, error) {
-	for _, remaining := range without(h.Status.ExcludedTopics, items) {
+	for _, remaining := range admin.Without(h.Status.ExcludedTopics, items) {
 		for _, item := range items {
 			if healingconfig.ExcludesTopic([]string{remaining}, item) {
 				return Change{}, fmt.Errorf("topic %s is excluded by %q, which can only be included "+
@@ -88,10 +121,10 @@ func (h *Healer) exclude(ctx context.Context, list exclusions, items []string, e
 	if err != nil {
 		return Change{}, err
 	}
-	added := strings.Join(append(without(static, items), items...), ",")
+	added := strings.Join(append(admin.Without(static, items), items...), ",")
 	u := update{
 		AlterConfig: kadm.AlterConfig{Op: kadm.AppendConfig, Name: list.setting, Value: &added},
-		isShown:     func(s *healing.Status) bool { return len(without(items, list.of(s))) == 0 },
+		isShown:     func(s *healing.Status) bool { return len(admin.Without(items, list.of(s))) == 0 },
 		result:      "excluded " + list.name(items),
 	}
 	return h.prepare(ctx, u, fmt.Sprintf(effect, list.name(items)))
@@ -99,7 +132,7 @@ func (h *Healer) exclude(ctx context.Context, list exclusions, items []string, e
 
 func (h *Healer) include(ctx context.Context, list exclusions, items []string, effect string) (
 	Change, error) {
-	if missing := without(items, list.of(h.Status)); len(missing) > 0 {
+	if missing := admin.Without(items, list.of(h.Status)); len(missing) > 0 {
 		return Change{}, fmt.Errorf("%s %s is not excluded", list.noun, missing[0])
 	}
 	static, err := h.staticItems(ctx, list)
@@ -109,11 +142,13 @@ func (h *Healer) include(ctx context.Context, list exclusions, items []string, e
 	u := update{
 		AlterConfig: kadm.AlterConfig{Op: kadm.SubtractConfig, Name: list.setting,
 			Value: new(strings.Join(items, ","))},
-		isShown: func(s *healing.Status) bool { return len(without(items, list.of(s))) == len(items) },
-		result:  "included " + list.name(items),
+		isShown: func(s *healing.Status) bool {
+			return len(admin.Without(items, list.of(s))) == len(items)
+		},
+		result: "included " + list.name(items),
 	}
 	if len(static) > 0 {
-		u.AlterConfig = set(list.setting, strings.Join(without(static, items), ","))
+		u.AlterConfig = set(list.setting, strings.Join(admin.Without(static, items), ","))
 	}
 	return h.prepare(ctx, u, fmt.Sprintf(effect, list.name(items)))
 }
@@ -144,12 +179,7 @@ func (e exclusions) name(items []string) string {
 	return e.noun + "s " + strings.Join(items, ", ")
 }
 
-func without(items, removed []string) []string {
-	return slices.DeleteFunc(slices.Clone(items),
-		func(item string) bool { return slices.Contains(removed, item) })
-}
-
-func idTexts(ids []kafka.BrokerID) (texts []string) {
+func idTexts[ID ~int32](ids []ID) (texts []string) {
 	for _, id := range ids {
 		texts = append(texts, fmt.Sprint(id))
 	}

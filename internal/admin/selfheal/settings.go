@@ -84,12 +84,19 @@ func (h *Healer) SetDelay(ctx context.Context, delay time.Duration) (Change, err
 		units.Duration(delay), Time(h.Status.DelayMs)))
 }
 
+// pauseTolerance allows for rounding, and for the resolution of the controller's clock.
+const pauseTolerance = 500 * time.Millisecond
+
 // Pause prepares a pause for a result of ParsePause. It replaces any current pause.
 func (h *Healer) Pause(ctx context.Context, length time.Duration) (Change, error) {
 	start := time.Now()
+	isShown := func(s *healing.Status) bool {
+		elapsed := length - time.Duration(s.PauseMs)*time.Millisecond
+		return elapsed >= 0 && elapsed <= time.Since(start)+pauseTolerance
+	}
 	u := update{
 		AlterConfig: set(healingconfig.Pause, length.Milliseconds()),
-		isShown:     func(s *healing.Status) bool { return s.PauseMs > 0 || time.Since(start) > length },
+		isShown:     isShown,
 		result:      "healing is paused for " + units.Duration(length),
 	}
 	if len(h.Status.Running) > 0 {

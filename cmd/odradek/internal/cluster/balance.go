@@ -3,9 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -55,6 +53,9 @@ nearly full disks, and evens out each topic, the bytes and the leaders. It honou
 "odradek cluster healing". --replicas N raises the replication factor to at least N; use it for
 topics created on a single node.
 
+A drained broker that is running is filled again, which ends its drain. To keep it empty, first run
+"odradek cluster healing exclude --broker ID".
+
 Without --execute or --yes this is a dry run. Partitions stay available during the reassignment.
 
 ` + planOutputHelp,
@@ -79,8 +80,8 @@ func drainCommand(k *connection.Connector) *cobra.Command {
 		Short: "Move all replicas off a node before decommissioning it",
 		Long: `Reassign all replicas on a node to the other nodes. No other replicas move. Afterwards,
 stop the node and run "odradek cluster remove". A cluster with self-healing first excludes the node
-from receiving replicas, until you remove it or run "odradek cluster healing include". In other
-clusters, new topics can still be assigned to it.
+from receiving replicas, until you remove it or run "odradek cluster balance" or
+"odradek cluster healing include". In other clusters, new topics can still be assigned to it.
 
 The node may be down: its partitions are replicated from their leaders. Partitions that have no
 leader or fit on no disk are skipped, and the command fails after moving the rest. The replication
@@ -132,32 +133,34 @@ func (o *reassignOptions) run(ctx context.Context) error {
 		return err
 	}
 	defer client.Close()
-	cluster := rebalance.Connect(client)
+	cluster := rebalance.Connect(client, o.Timeout)
 	layout, err := cluster.ReadLayout(ctx, o.goal.Drained)
 	if err != nil {
 		return err
 	}
+	r := &reassignment{reassignOptions: o, cluster: cluster, sizes: layout.Sizes}
+	exclusion, err := r.prepareExclusion(ctx, layout)
+	if err != nil {
+		return err
+	}
+	layout.Assignments = layout.WithoutDrains(r.refilled)
 	plan, err := o.plan(layout)
 	if err != nil {
 		return err
 	}
-	r := &reassignment{reassignOptions: o, cluster: cluster, sizes: layout.Sizes}
 	resumes := slices.ContainsFunc(plan.Moves, func(m rebalance.Move) bool { return m.Inherited })
 	r.inheritThrottle(ctx, layout.Metadata.Topics.Names(), resumes)
 	if err := o.show(plan, layout.Sizes); err != nil {
 		return err
 	}
+	r.warnOfRefills()
 	if err := o.checkReplication(plan); err != nil {
-		return err
-	}
-	exclusion, err := r.prepareExclusion(ctx, layout)
-	if err != nil {
 		return err
 	}
 	if approved, err := r.approve(ctx, plan, exclusion.Effects); !approved {
 		return cmp.Or(err, incomplete(plan))
 	}
-	if err := r.exclude(ctx, exclusion); err != nil {
+	if err := r.applyExclusion(ctx, exclusion); err != nil {
 		return err
 	}
 	return r.run(ctx, plan, layout.Limits)
@@ -175,17 +178,8 @@ func (r *reassignment) approve(ctx context.Context, plan *rebalance.Plan, effect
 		return approved, err
 	}
 	now, err := r.cluster.ReadAssignments(ctx)
-	if err == nil && plan.IsOutdated(now) {
+	if err == nil && plan.IsOutdated(now.WithoutDrains(r.refilled)) {
 		err = safety.ErrOutdated
 	}
 	return err == nil, err
-}
-
-// joinIDs returns a comma-separated list of node IDs.
-func joinIDs[ID ~int32](ids []ID) string {
-	var texts []string
-	for _, id := range ids {
-		texts = append(texts, fmt.Sprint(id))
-	}
-	return strings.Join(texts, ",")
 }

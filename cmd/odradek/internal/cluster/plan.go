@@ -9,6 +9,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cluster/healing"
 	"odradek/internal/admin/rebalance"
+	"odradek/internal/admin/selfheal"
 	"odradek/internal/base/units"
 	"odradek/internal/placement"
 )
@@ -61,7 +62,7 @@ func (o *reassignOptions) showMoves(plan *rebalance.Plan, sizes rebalance.Sizes)
 		if m.ByHealer && !*o.asJSON {
 			reason += " (started by the controller)"
 		}
-		rows.Add(m.Topic, m.Partition, joinIDs(m.From), joinIDs(m.To),
+		rows.Add(m.Topic, m.Partition, selfheal.Brokers(m.From), selfheal.Brokers(m.To),
 			units.ByteSize(sizes.Remaining(m)), reason)
 	}
 	if !o.Console.OutTerminal && !*o.asJSON {

@@ -30,6 +30,10 @@ type reassignment struct {
 	inherited bool
 	sizes     rebalance.Sizes
 	sizedAt   time.Time
+	// refilled has the brokers whose drain a balance ends.
+	refilled []kafka.BrokerID
+	// isExcluded is set if the drained broker is protected from new replicas.
+	isExcluded bool
 }
 
 func (r *reassignment) run(ctx context.Context, plan *rebalance.Plan,

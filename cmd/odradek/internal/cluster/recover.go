@@ -20,6 +20,7 @@ import (
 	"odradek/cmd/odradek/internal/storage/remote"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
+	"odradek/internal/admin/selfheal"
 	"odradek/internal/base/units"
 	"odradek/internal/tiered/repair"
 )
@@ -131,7 +132,7 @@ func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
 				l.lost++
 				l.unreplicated.Add(p.Topic, p.Partition)
 			}
-			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), joinIDs(left), extent)
+			l.table.Add(fmt.Sprintf("%s-%d", p.Topic, p.Partition), selfheal.Brokers(left), extent)
 		}
 	}
 	return l

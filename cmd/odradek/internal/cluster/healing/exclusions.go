@@ -18,7 +18,8 @@ func excludeCommand(k *connection.Connector) *cobra.Command {
 		Use:   "exclude (--broker ID | --topic TOPIC) [flags]",
 		Short: "Keep new replicas off a broker, or keep a topic in place",
 		Long: `An excluded broker keeps its replicas and receives no others. New topics use it only if the
-other brokers are too few. "odradek cluster drain" also excludes its broker.
+other brokers are too few. "odradek cluster drain" excludes its broker only until the next
+"odradek cluster balance".
 
 Neither the controller nor "odradek cluster balance" moves an excluded topic, even to replace a lost
 replica. A prefix that ends in * also covers future topics.`,

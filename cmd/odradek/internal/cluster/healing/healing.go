@@ -87,7 +87,8 @@ func (prepare preparation) change(ctx context.Context, c *console.Console, clien
 	}
 	prepared, err := prepare(healer, ctx)
 	change.Effects = prepared.Effects
-	change.Basis = fmt.Sprint(healer.Status.ExcludedBrokers, healer.Status.ExcludedTopics)
+	change.Basis = fmt.Sprint(healer.Status.ExcludedBrokers, healer.Status.DrainedBrokers,
+		healer.Status.ExcludedTopics)
 	change.Apply = func(ctx context.Context) error {
 		result, err := prepared.Apply(ctx)
 		if err == nil {

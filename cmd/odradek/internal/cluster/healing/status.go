@@ -67,7 +67,7 @@ func runStatus(k *connection.Connector, command *cobra.Command, asJSON bool) err
 
 // printJSON prints empty lists as [], over which scripts can iterate, unlike null.
 func printJSON(out io.Writer, s *healing.Status) error {
-	allocate(&s.ExcludedBrokers)
+	allocate(&s.ExcludedBrokers, &s.DrainedBrokers)
 	allocate(&s.ExcludedTopics, &s.Pinned)
 	allocate(&s.Absences)
 	allocate(&s.Running, &s.Planned, &s.Recent)
@@ -146,6 +146,7 @@ func writeSettings(out io.Writer, s *healing.Status) {
 	}
 	line("Delay", selfheal.Time(s.DelayMs))
 	line("Rate", units.ByteSize(s.BytesPerSecond).String()+"/s per broker")
+	line("Drained brokers", selfheal.Brokers(s.DrainedBrokers))
 	line("Excluded brokers", selfheal.Brokers(s.ExcludedBrokers))
 	line("Excluded topics", strings.Join(s.ExcludedTopics, ", "))
 	line("Pinned", admin.AbbreviateSample(s.Pinned, s.PinnedCount))

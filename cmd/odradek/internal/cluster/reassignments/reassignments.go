@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
@@ -61,7 +62,7 @@ the reason of each move that the controller has started.` + listOutputHelp,
 			if len(ongoing) > 0 && (*asJSON || k.Console.OutTerminal) {
 				status, err := admin.ReadHealing(ctx, c)
 				if err != nil {
-					return err
+					fmt.Fprintln(k.Console.Err, "warning: the reasons are unknown:", clierr.Message(err))
 				}
 				addReasons(rows, ongoing, status)
 			}

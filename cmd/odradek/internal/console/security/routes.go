@@ -20,7 +20,7 @@ var styles = []string{"security/security.css"}
 func Register(router *web.Router) {
 	section := router.Section("security", files, template.FuncMap{
 		"resourceTypes": func() []acl.ResourceType { return resourceTypes },
-		"label":         func(r acl.ResourceType) string { return capitalize(authz.Noun(r)) },
+		"label":         func(r acl.ResourceType) string { return web.Capitalize(authz.Noun(r)) },
 		"deleteURL":     func(e acl.Entry) string { return "/acls/delete?" + bindingQuery(e) },
 		"principalURL":  principalURL,
 	})
@@ -49,9 +49,7 @@ func handleForm(section *web.Section, path string, show func(*web.Request, error
 }
 
 // invalid turns a validation error into a sentence for the user.
-func invalid(err error) error { return web.Invalid("%s.", capitalize(err.Error())) }
-
-func capitalize(text string) string { return strings.ToUpper(text[:1]) + text[1:] }
+func invalid(err error) error { return web.Invalid("%s.", web.Capitalize(err.Error())) }
 
 // principalURL returns the page of a principal, or "" unless it is a single user.
 func principalURL(principal string) string {
