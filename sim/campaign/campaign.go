@@ -35,6 +35,8 @@ type Result struct {
 	Searched check.Searched
 	// CrashImages is the number of crash images that the run has recovered.
 	CrashImages int
+	// Moves is the number of replica moves that the controller has started in the workload Healing.
+	Moves int
 }
 
 // Activity measures how busy the clients of a run were during its fault phase.

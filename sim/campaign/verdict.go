@@ -19,6 +19,9 @@ func (r *Run) conclude() *Result {
 	h := r.harness
 	w, s := h.World, h.Shape
 	result := &Result{Shape: s.String(), Operations: h.Recorder.Operations, Activity: h.Activity()}
+	if r.healing != nil {
+		result.Moves = r.healing.Moves()
+	}
 	if w.Failure() == nil {
 		r.completed = true
 		search := check.Search{Seed: s.Seed, OperationsMax: searchOperationsMax,

@@ -28,6 +28,7 @@ func TestIneffectiveFlagsAreRejected(t *testing.T) {
 		"run --seed 1 --history=":                     "--history must not be empty",
 		"why --seed 1 --jobs -1":                      "--jobs must not be negative",
 		"run --seed 1 --unsafe":                       "--unsafe requires --set",
+		"run --seed 1 --workload healing --nodes 1":   "at least 3 brokers",
 		"run --seed 1 --set max.connections=1":        "add --unsafe",
 		"run --seeds 1-9 --set min.insync.replicas=2": "use --nodes 3",
 		"why --replay f --set log.roll.ms=1s":         "--replay cannot be used with --set",

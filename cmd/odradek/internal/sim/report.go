@@ -50,6 +50,9 @@ func (r *simRun) printReport(row *runResult) {
 	fmt.Fprintf(out, "\n%s\ntrace: %s, hash %s\n", row.result.Shape,
 		units.Plural(int64(report.Events), "event"), report.Hash)
 	fmt.Fprintf(out, "crash images: %d\n", row.result.CrashImages)
+	if row.result.Moves > 0 {
+		fmt.Fprintf(out, "moves started by the controller: %d\n", row.result.Moves)
+	}
 	if faults > 0 {
 		fmt.Fprintln(out, "\nFaults that fired:")
 	}

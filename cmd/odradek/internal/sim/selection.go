@@ -94,6 +94,9 @@ func (s *selection) checkOptions(command *cobra.Command) error {
 	if s.unsafe && len(s.settings) == 0 {
 		return clierr.Usagef("--unsafe requires --set")
 	}
+	if s.workload == campaign.Healing && s.nodesMin() < 3 {
+		return clierr.Usagef("--nodes: the workload healing needs at least 3 brokers")
+	}
 	for i, pair := range s.settings {
 		name, text, _ := strings.Cut(pair, "=")
 		if text == "" {

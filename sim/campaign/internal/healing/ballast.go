@@ -42,6 +42,19 @@ func (o *operator) loadBallast(t *task.Task) {
 	o.checker.loadedAt = o.Run.World.Now()
 }
 
+// growBallast adds an empty partition once, while the first one moves. The controller takes the
+// replication factor from that one.
+func (o *operator) growBallast(t *task.Task) {
+	topic := o.checker.log.Image.Topic(ballastTopic)
+	if o.hasGrown || topic == nil || len(topic.Partition(0).AddingReplicas) == 0 {
+		return
+	}
+	o.hasGrown = true
+	count := int32(topic.PartitionCount()) + 1
+	o.Call(t, &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: rpc.AdminTimeoutMillis,
+		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: ballastTopic, Count: count}}})
+}
+
 func (o *operator) writeBallast(t *task.Task, topic *history.Topic, partition int32) bool {
 	o.Count++
 	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},

@@ -22,7 +22,7 @@ type rule struct{ name, expected string }
 
 var (
 	redundancyRule = rule{"H-Redundancy",
-		"The healer neither lowers a replication factor nor removes the last complete replica."}
+		"A move neither changes a replication factor nor removes the last complete replica."}
 	delayRule = rule{"H-Delay",
 		"A replacement waits for the delay, and balancing for a settled cluster."}
 	destinationRule = rule{"H-Destination",
@@ -32,6 +32,7 @@ var (
 		"An operator's moves, pins, exclusions, pauses and throttles hold."}
 	healsRule = rule{"H-Heals",
 		"The healer repairs replication, racks and full disks, or reports a real obstacle."}
+	reliefRule  = rule{"H-Relief", "The relief of a disk ends once enough replicas have left it."}
 	settlesRule = rule{"H-Settles", "With steady input, moves end and no assignment repeats."}
 )
 
@@ -43,12 +44,15 @@ const (
 	siteCancelled = "healing: the healer cancels a move"
 	siteOverruled = "healing: an operator changes the healer's move"
 	siteRolled    = "healing: a rolling restart of a settled cluster"
+	siteRelieved  = "healing: the relief of a disk in a settled cluster"
+	siteGrown     = "healing: a topic grows during a move"
 )
 
 // Sites returns the coverage sites that a campaign of this workload must reach.
 func Sites() []string {
 	return []string{siteMove + "replication", siteMove + "racks", siteMove + "disk",
-		siteMove + "spread", siteMove + "leaders", siteLocal, siteCancelled, siteOverruled, siteRolled}
+		siteMove + "spread", siteMove + "bytes", siteMove + "leaders", siteLocal, siteCancelled,
+		siteOverruled, siteRolled, siteRelieved, siteGrown}
 }
 
 // checker applies the safety rules to each decision of the controller.
@@ -61,12 +65,16 @@ type checker struct {
 	presence     presence
 	traffic      traffic
 	samples      []sample
+	// relief is nil except during fillOneDisk.
+	relief *relief
 	// left has the assignments from which each partition has moved since the input last changed.
 	left map[kafka.TopicPartition][]string
 	// sizes has each partition's largest size, and resized is set if any may have changed since
 	// the healer made a plan that it has executed with steady input.
 	sizes   map[kafka.TopicPartition]int64
 	resized bool
+	// moves counts the moves that the healer has started.
+	moves int
 	// movedAt is when the healer last started a move, and loadedAt when the ballast was complete.
 	movedAt, loadedAt kafka.Instant
 	// steady is set while there are neither incidents nor clients, and rolling during the rolling
@@ -118,9 +126,24 @@ func (c *checker) observe(d metadatalog.Decision) {
 	c.measure(d.After)
 	for now := range partitions(d.After) {
 		was := partition{d.Before.Partition(now.id), now.id, now.topic}
-		if was.Partition != nil && (claims || was.Partition != now.Partition) {
+		if was.Partition == nil {
+			c.checkAdded(d.Before, now)
+		} else if claims || was.Partition != now.Partition {
 			change{c, d, was, now}.check()
 		}
+	}
+}
+
+// checkAdded checks that a topic's new partition has the replication factor of its first one.
+func (c *checker) checkAdded(before *image.Image, added partition) {
+	id := kafka.TopicPartition{Topic: added.id.Topic}
+	first := partition{before.Partition(id), id, added.topic}
+	if first.Partition == nil {
+		return
+	}
+	c.run.Sometimes(siteGrown, first.isReassigning())
+	if len(added.Replicas) != len(first.goal()) {
+		c.fail(redundancyRule, "the new partition %v lacks the replication factor of %v", added, first)
 	}
 }
 
@@ -133,9 +156,11 @@ func (c change) check() {
 		c.tell("healer", "moves", "from broker %d to %d for %s: %s", m.Source, m.Target, m.Reason,
 			m.Detail)
 		c.run.Sometimes(siteLocal, m.IsLocal())
+		c.moves++
 		c.checkStart(m)
 		c.checkDestination(m)
 		c.checkConcurrency()
+		c.checkRelief(m)
 	case slices.Equal(c.was.goal(), c.now.goal()):
 		if !wasOwned {
 			return
@@ -181,8 +206,8 @@ func (c change) checkRedundancy() {
 	// A reassignment completes in the decision that adds its target to the ISR.
 	completes := slices.Equal(c.was.goal(), c.now.Replicas) && len(c.now.ISR) > 0
 	switch {
-	case len(c.now.goal()) < len(c.was.goal()):
-		c.fail(redundancyRule, "%v becomes %v, with fewer replicas", c.was, c.now)
+	case len(c.now.goal()) != len(c.was.goal()):
+		c.fail(redundancyRule, "%v becomes %v, with another replication factor", c.was, c.now)
 	case len(removed) > 0 && !completes && len(without(complete, removed...)) == 0:
 		c.fail(redundancyRule, "%v becomes %v, without a complete replica", c.was, c.now)
 	}

@@ -109,6 +109,14 @@ func (c *checker) heldOn(id kafka.BrokerID, d *disk.Disk) (held []partition) {
 	return held
 }
 
+func (c *checker) heldBytes(id kafka.BrokerID, d *disk.Disk) (bytes int64) {
+	for _, p := range c.heldOn(id, d) {
+		size, _ := c.sizeOn(id, p)
+		bytes += size
+	}
+	return bytes
+}
+
 // sizeOn returns the size of a broker's replica. ok is false unless the broker has it open.
 func (c *checker) sizeOn(id kafka.BrokerID, p partition) (bytes int64, ok bool) {
 	if n := c.run.Cluster.Node(id); n != nil {

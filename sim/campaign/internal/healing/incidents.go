@@ -225,11 +225,7 @@ func (in *incidents) undo() {
 
 // overfill takes a disk above the high watermark, usually by less than its replicas could free.
 func (in *incidents) overfill(n *harness.Node, d *disk.Disk, op *chance.Stream) {
-	held := int64(0)
-	for _, p := range in.checker.heldOn(n.ID, d) {
-		size, _ := in.checker.sizeOn(n.ID, p)
-		held += size
-	}
+	held := in.checker.heldBytes(n.ID, d)
 	occupy(n, d, share(d, highPercent)+int64(op.Below(uint64(held/2+ballastBatchBytes))))
 }
 

@@ -26,6 +26,8 @@ type operator struct {
 	*Workload
 	// habits are the actions that this run uses.
 	habits []func(*task.Task, *chance.Stream)
+	// hasGrown is set once growBallast has sent its request.
+	hasGrown bool
 }
 
 func (w *Workload) newOperator(a *harness.Actor) harness.Role {
@@ -43,7 +45,11 @@ func (w *Workload) newOperator(a *harness.Actor) harness.Role {
 
 // Step implements harness.Role.
 func (o *operator) Step(t *task.Task, op *chance.Stream) {
-	if i := int(op.Below(16)); o.active && i < len(o.habits) {
+	if !o.active {
+		return
+	}
+	o.growBallast(t)
+	if i := int(op.Below(16)); i < len(o.habits) {
 		o.habits[i](t, op)
 	}
 }

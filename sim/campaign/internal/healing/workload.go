@@ -99,8 +99,14 @@ func (w *Workload) Recover() {
 	w.run.Stopping = true
 	w.incidents.undo()
 	w.awaitHealed()
-	if w.draw.OneIn(6) {
+	if w.run.World.Failure() != nil {
+		return // the inspector may never have started
+	}
+	switch w.draw.Below(6) {
+	case 0:
 		w.run.WithFaults(w.restartInTurn, fault.NodeTerminate)
+	case 1, 2:
+		w.fillOneDisk()
 	}
 }
 
@@ -122,6 +128,9 @@ func (w *Workload) restartInTurn() {
 	w.checker.rolling = false
 	r.Sometimes(siteRolled, true)
 }
+
+// Moves returns the number of moves that the healer has started.
+func (w *Workload) Moves() int { return w.checker.moves }
 
 func oneOf[T any](draw *chance.Stream, list []T) T { return list[draw.Below(uint64(len(list)))] }
 

@@ -101,8 +101,11 @@ func whyNotInRun(e config.Entry, workload string, nodes int) string {
 		return fmt.Sprintf("a run has only %d brokers", nodes)
 	case minISR > 2 && workload == shape.Failover:
 		return "the workload failover writes while one of three replicas is down"
-	case workload == shape.Healing && (minISR > 2 || strings.HasPrefix(e.Name, "cluster.healing.")):
-		return "the workload healing chooses the healer's settings, and writes to two replicas"
+	case workload == shape.Healing && minISR > 2:
+		return "the workload healing writes to two replicas"
+	case workload == shape.Healing && strings.HasPrefix(e.Name, "cluster.healing."):
+		return "the workload healing chooses the healer's settings; to vary them, play " +
+			"examples/scenarios/healing.scenario"
 	case workload == shape.LostWrites && (background || minISR == 1):
 		return "the workload lost-writes needs a durable copy of each record on a second disk"
 	case background && nodes == 1 && workload != "" && workload != shape.Mixed:
