@@ -157,7 +157,7 @@ func (c *partitionChange) awaitsReport(id kafka.BrokerID, timedOut bool) bool {
 	v := c.view
 	got, reported := c.reportOf(id)
 	switch {
-	case timedOut && v.unclean(v.Image.TopicByID(c.topic)):
+	case timedOut && v.unclean(v.Image.TopicByID(c.topic)) && !c.isPartialCopy(c.mostComplete()):
 		return false
 	case slices.Contains(v.lastCandidates(c.old), id):
 		return !reported || got.End < 0

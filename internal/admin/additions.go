@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -68,7 +69,10 @@ func (a Additions) ReplicationFactor(topic kadm.TopicDetail) int {
 
 // Discount counts the partitions again, and does not expect the given replicas to be in the ISR.
 func (h *Health) Discount(additions Additions) {
-	h.additions = additions
+	all := Additions{}
+	maps.Copy(all, h.additions)
+	maps.Copy(all, additions)
+	h.additions = all
 	h.countPartitions()
 }
 

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"odradek/core/metadata/config"
 )
 
@@ -69,5 +71,22 @@ func TestAReplacedReplicaKeepsWhatAnUncleanElectionHasLost(t *testing.T) {
 	s.world.RunFor(30 * time.Second)
 	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
 		t.Error("the only copy of a committed record was deleted")
+	}
+}
+
+func TestAKeptLogOutlivesTheLeadersRetention(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.steps(s.second.Kill, s.third.Kill, s.first.Stop, s.first.Start) // a new leader epoch
+	s.commitKeys("precious")
+	s.steps(s.first.Kill, s.second.Start, s.electUncleanly)
+	s.assignTo(s.second)
+	s.steps(s.first.Start, s.first.Stop)
+	s.commitKeys("later", "records")
+	s.request(&kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
+		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders",
+			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}})
+	s.steps(s.first.Start)
+	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
+		t.Error("a log that was kept for the operator was deleted")
 	}
 }

@@ -133,8 +133,6 @@ func (h *Healer) timeToSettle() time.Duration {
 func (h *Healer) dropExpired() {
 	h.arrived = slices.DeleteFunc(h.arrived,
 		func(m *move) bool { return h.Now.Since(m.endedAt) > 2*h.reportAgeMax() })
-	h.failing = slices.DeleteFunc(h.failing,
-		func(id kafka.TopicID) bool { return h.Image.TopicByID(id) == nil })
 	h.backoffs = slices.DeleteFunc(h.backoffs, func(b backoff) bool { return h.Now >= b.until })
 }
 

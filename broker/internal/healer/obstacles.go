@@ -96,7 +96,8 @@ func (b blockage) explain() (cause, remedy string) {
 func (s *state) diskObstacle(o placement.Obstacle) healing.Obstacle {
 	cause, remedy := "no move within the limits would relieve it", spaceRemedy
 	if o.Cause == placement.IsPinned {
-		cause, remedy = "its partitions are pinned, or their last move has failed", unpinRemedy
+		cause = "its partitions are pinned, or their last move has failed"
+		remedy = "a failed move is repeated; for pinned partitions, " + unpinRemedy
 	} else if len(s.excludedTopics) > 0 {
 		remedy += "; excluded topics do not move"
 	}

@@ -122,6 +122,9 @@ func (h *Healer) Adopt(j *Job, now kafka.Instant) {
 	wasBusy := h.mayMove() && h.plan.hasWork()
 	h.plan = j.plan
 	h.plan.at = now
+	if h.plan.size()+len(h.moves)+len(h.backoffs) == 0 {
+		h.failing = nil
+	}
 	// Retention and compaction make sizes rise and fall, and moves must not chase them.
 	if !h.plan.onlyBytes || wasBusy {
 		h.unevenSince = kafka.Never

@@ -66,6 +66,8 @@ func (m *Manager) deleteIfReplaced(t *task.Task, s *replacedLog) bool {
 	covered = covered || m.keepTail(t, s)
 	if covered {
 		m.World.Log.Info("deleting the log of a replaced replica", attrs...)
+	} else if s.Keep(t) != nil { // or it would count as covered once retention has passed it
+		return false
 	}
 	m.discardIfCovered(t, s.Dir, s.Name, covered, attrs)
 	return true

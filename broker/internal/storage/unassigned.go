@@ -52,6 +52,21 @@ func (s Stray) mark() {
 	}
 }
 
+// Keep leaves the stray to the operator: no later startup returns it.
+func (s Stray) Keep(t *task.Task) error {
+	err := s.Dir.Disk.Remove(s.Name + unassignedFile)
+	if err == nil || errors.Is(err, env.ErrNotExist) {
+		err = s.Dir.Disk.SyncDir(t, s.Name)
+	}
+	if errors.Is(err, env.ErrIO) {
+		s.Dir.Fail(err)
+	}
+	if errors.Is(err, env.ErrNotExist) {
+		return nil // an operator has deleted it
+	}
+	return err
+}
+
 // markedStrays returns the strays that have the file. After an error, the next startup finds them.
 func (d *Dir) markedStrays(t *task.Task) (all []Stray) {
 	if d.failed != nil || d.IsUnresponsive() {

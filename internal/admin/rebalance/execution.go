@@ -168,7 +168,7 @@ func (e *Execution) Start(ctx context.Context, c Cluster, moves []Move) error {
 	var keeping, resizing []Move
 	for _, m := range moves {
 		switch err := c.requestDirs(ctx, m); {
-		case isRejection(err):
+		case isRejection(err), isUnreachable(err) && ctx.Err() == nil:
 			e.Rejection = err
 			e.Outdated = append(e.Outdated, m)
 		case err != nil:
@@ -211,4 +211,10 @@ func isRejection(err error) bool {
 	codes := []error{kerr.InvalidReplicationFactor, kerr.InvalidReplicaAssignment,
 		kerr.UnknownTopicOrPartition, kerr.LogDirNotFound, kerr.KafkaStorageError}
 	return slices.ContainsFunc(codes, func(code error) bool { return errors.Is(err, code) })
+}
+
+// isUnreachable reports whether a request has failed without a response.
+func isUnreachable(err error) bool {
+	_, hasResponded := errors.AsType[*kerr.Error](err)
+	return err != nil && !hasResponded
 }

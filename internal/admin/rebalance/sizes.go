@@ -44,11 +44,13 @@ func (c Cluster) readDirs(ctx context.Context, drained kafka.BrokerID) (*admin.L
 	dirs, err := admin.DescribeLogDirs(ctx, c.Client, nil)
 	op := "fetch replica sizes"
 	if failed, ok := errors.AsType[*kadm.ShardErrors](err); ok {
-		if len(failed.Errs) == 1 && !failed.AllFailed && drained != kafka.NoBroker &&
+		broker := failed.Errs[0].Broker.NodeID // negative if it has left the metadata
+		mayBeDrained := drained != kafka.NoBroker && (broker < 0 || broker == int32(drained))
+		if len(failed.Errs) == 1 && !failed.AllFailed && mayBeDrained &&
 			dirs.DescribedAllLogDirs[int32(drained)] == nil {
 			return dirs, nil
 		}
-		if broker := failed.Errs[0].Broker.NodeID; broker >= 0 {
+		if broker >= 0 {
 			op = fmt.Sprintf("%s from broker %d", op, broker)
 		}
 	}
