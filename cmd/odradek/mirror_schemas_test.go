@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -104,10 +105,16 @@ func TestStandbyRegistry(t *testing.T) {
 	mirror := west.mirror(east, "orders,_schemas,_schemas_ids")
 	suite.Await(t, time.Minute, "the copy of the schema",
 		func() bool { return strings.Contains(getFromRegistry(t, west.url+"/schemas/ids/1"), "price") })
-	got := west.run("", "consume orders --decode --follow --max 1 --format %v%h")
-	if !strings.Contains(got, "price") || strings.Contains(got, "schema_id.origin") {
-		t.Errorf("decoded %s", got)
-	}
+	// A record that overtakes its schema has an origin header, but later ones must not.
+	offset := 0
+	suite.Await(t, time.Minute, "a copy without an origin header", func() bool {
+		got := west.run("", "consume orders --decode --follow --max 1 --format %v%h --offset "+
+			strconv.Itoa(offset))
+		clitest.ExpectText(t, got, "price")
+		east.order("price")
+		offset++
+		return !strings.Contains(got, "schema_id.origin")
+	})
 	west.order("count")
 	east.order("weight")
 	mirror.awaitLog(t, `(version 2 of subject orders-value differs)`)

@@ -55,7 +55,7 @@ func healingDefinitions() []Definition {
 				" partitions while other brokers suffice. Unregistering a broker removes it."},
 		{Name: healingconfig.DrainedBrokers, Type: List, Importance: Low,
 			Update: ClusterWide, check: check{kind: brokerIDs},
-			Doc: "The brokers that `odradek cluster drain` has drained. They count as excluded until" +
+			Doc: "The brokers that `cluster drain` has drained. They count as excluded until" +
 				" `odradek cluster balance` fills them again, or they are unregistered."},
 		{Name: healingconfig.ExcludedTopics, Type: List, Importance: Medium,
 			Update: ClusterWide, check: check{kind: topicPrefixes},

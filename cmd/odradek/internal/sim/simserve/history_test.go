@@ -29,7 +29,7 @@ func TestHistoryIsCompleteAfterAnInterrupt(t *testing.T) {
 	ctx := t.Context()
 	path := filepath.Join(t.TempDir(), "history")
 	v := start(t, "--json --port 0 --topic a:1 --topic b:1", "--history", path,
-		"--fault", "kill broker-3 after endtxn")
+		"--fault", "kill broker after endtxn")
 	connect := func(options ...kgo.Opt) *kgo.Client {
 		seeds := kgo.SeedBrokers(strings.Split(v.ready().Bootstrap, ",")...)
 		client := suite.Must(kgo.NewClient(append(options, seeds)...))
@@ -59,7 +59,7 @@ func TestHistoryIsCompleteAfterAnInterrupt(t *testing.T) {
 	committed := fmt.Sprintf(`[%d,"same"]]`, fetches.Records()[0].Offset)
 	v.interrupt()
 	v.expect(0)
-	expectPassingHistory(t, path, `"abort"`, `"commit"`, `"delete-topic"`, "kill broker-3", `"heal"`,
+	expectPassingHistory(t, path, `"abort"`, `"commit"`, `"delete-topic"`, "kill broker-", `"heal"`,
 		"["+committed, `[[0,"same"],`+committed, `[[0,"new"]]`)
 }
 
