@@ -39,7 +39,9 @@ type flow struct {
 func (c change) checkConcurrency() {
 	count := 0
 	for _, m := range runningMoves(c.After) {
-		isr := c.After.Partition(m.Partition).ISR
+		p := partition{Partition: c.After.Partition(m.Partition)}
+		// The last member may stay in the ISR while it is unavailable.
+		isr := without(p.ISR, p.unavailable(c.After)...)
 		mayLead := func(id kafka.BrokerID) bool { return !c.mayBeStalled(id, c.At) }
 		if slices.ContainsFunc(isr, mayLead) {
 			count++
