@@ -14,7 +14,8 @@ import (
 
 // A broker or directory is absent while it is unavailable, and lost once it has been absent for the
 // delay. The ledger has a checkpoint of each absence, so repeated elections cannot postpone a
-// repair forever. The decision that unfences a broker deletes its checkpoint; see Amend.
+// repair forever. The decision that unfences a broker or restores a directory deletes its
+// checkpoint; see Amend.
 
 // timeAbsences continues the absences of the previous step, and adds new ones.
 func (h *Healer) timeAbsences(before *state) {
@@ -58,16 +59,27 @@ func (h *Healer) candidates() (places []ledger.Place) {
 
 // continues reports whether a place has stayed absent since the previous step.
 func (h *Healer) continues(place ledger.Place, before *state) bool {
+	if at, returned := h.returnedAt[place]; returned && at >= before.Now {
+		return false
+	}
 	if isDir(place) {
 		// A new controller does not know yet which directories are stalled.
 		hasReplicas := h.plan == nil || slices.Contains(h.plan.unavailable, place)
 		return hasReplicas && (h.isStarting() || h.isUnavailable(place))
 	}
-	if at, unfenced := h.unfencedAt[place.Broker]; unfenced && at >= before.Now {
-		return false
-	}
 	exists := h.byID[place.Broker] != nil || h.Image.ReplicaCount(place.Broker) > 0
 	return exists && h.isUnavailable(place)
+}
+
+// restoredDirs returns the directories that a registration brings online.
+func restoredDirs(before *image.Image, r *record.RegisterBrokerRecord) (places []ledger.Place) {
+	old := before.Broker(r.BrokerID)
+	for _, dir := range r.LogDirs {
+		if old == nil || !old.HasOnlineDir(dir) {
+			places = append(places, ledger.Place{Broker: r.BrokerID, Dir: dir})
+		}
+	}
+	return places
 }
 
 // storeAbsences returns the records that bring the checkpoints up to date. There are none in a

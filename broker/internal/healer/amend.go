@@ -53,13 +53,22 @@ func (a *amendment) follow(entry record.Record) {
 	case *record.RemoveTopicRecord:
 		a.clear(r.TopicID)
 	case *record.BrokerRegistrationChangeRecord:
-		place := ledger.Place{Broker: r.BrokerID}
-		if r.Fenced == record.Clear && absenceOf(ledger.Absences(a.image), place).Elapsed > 0 {
-			a.added = append(a.added, ledger.DeleteAbsence(place))
+		if r.Fenced == record.Clear {
+			a.endAbsence(ledger.Place{Broker: r.BrokerID})
+		}
+	case *record.RegisterBrokerRecord:
+		for _, place := range restoredDirs(a.image, r) {
+			a.endAbsence(place)
 		}
 	case *record.UnregisterBrokerRecord: // a new node may reuse the ID
 		a.endExclusion(healingconfig.ExcludedBrokers, r.BrokerID)
 		a.endExclusion(healingconfig.DrainedBrokers, r.BrokerID)
+	}
+}
+
+func (a *amendment) endAbsence(place ledger.Place) {
+	if absenceOf(ledger.Absences(a.image), place).Elapsed > 0 {
+		a.added = append(a.added, ledger.DeleteAbsence(place))
 	}
 }
 

@@ -28,8 +28,8 @@ type Healer struct {
 	// state is the cluster as of the last step.
 	*state
 	reports map[kafka.BrokerID]*report
-	// unfencedAt has the brokers that became active in this term.
-	unfencedAt map[kafka.BrokerID]kafka.Instant
+	// returnedAt has when each broker last became active, or directory came online, in this term.
+	returnedAt map[ledger.Place]kafka.Instant
 	// manual are the reported replicas that await their pin.
 	manual []kafka.TopicPartition
 
@@ -65,7 +65,7 @@ func New(v controller.View, log env.Log, trace env.Trace) *Healer {
 	h := &Healer{log: log, trace: trace, began: v.Now, changedAt: v.Now,
 		relabelledAt: kafka.Never, unevenSince: kafka.Never,
 		reports:    map[kafka.BrokerID]*report{},
-		unfencedAt: map[kafka.BrokerID]kafka.Instant{}}
+		returnedAt: map[ledger.Place]kafka.Instant{}}
 	h.history.totals = map[total]int64{}
 	h.state = h.readState(v, nil)
 	h.pausedUntil = v.Now.Plus(h.pause)

@@ -8,6 +8,7 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
+	"odradek/core/metadata/record"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/storage/dirstate"
@@ -44,4 +45,34 @@ func TestFullBrokerIsReportedAsALackOfSpace(t *testing.T) {
 	c.impair(4, dirstate.Full)
 	c.run(delay + time.Minute)
 	c.wantStatus(healing.Blocked, healing.NoSpace)
+}
+
+func TestReassignmentToAFullDiskDoesNotDeferRackRepairs(t *testing.T) {
+	c := newCluster(t, "aabc", ids{1, 2}, ids{1, 3})
+	c.stuck = true
+	c.reassign(1, 1, 4)
+	c.run(2 * time.Minute)
+	c.wantReplicas("12 134")
+	c.impair(4, dirstate.Full)
+	c.run(time.Minute)
+	c.wantReplicas("123 134")
+}
+
+func TestBriefReturnOfADirectoryRestartsTheDelay(t *testing.T) {
+	for _, failsOver := range []bool{false, true} {
+		c := newCluster(t, "abb", ids{1, 2})
+		failure := &record.BrokerRegistrationChangeRecord{BrokerID: 2,
+			LogDirs: []record.UUID{dirOf(2, 1)}}
+		c.decide(failure)
+		c.run(delay - time.Minute)
+		c.decide(registration(2, "b"))
+		c.decide(failure)
+		if failsOver {
+			c.failOver()
+		}
+		c.run(delay - time.Minute)
+		c.wantReplicas("12")
+		c.run(2 * time.Minute)
+		c.wantReplicas("13")
+	}
 }

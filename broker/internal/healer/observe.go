@@ -17,6 +17,9 @@ func (h *Healer) Observe(before *image.Image, after controller.View, records []r
 		switch r := entry.(type) {
 		case *record.RegisterBrokerRecord:
 			h.observeBroker(before, after, r.BrokerID)
+			for _, place := range restoredDirs(before, r) {
+				h.returnedAt[place] = after.Now
+			}
 		case *record.BrokerRegistrationChangeRecord:
 			h.observeBroker(before, after, r.BrokerID)
 		case *record.UnregisterBrokerRecord:
@@ -43,7 +46,7 @@ func (h *Healer) observeBroker(before *image.Image, after controller.View, id ka
 		h.changedAt = after.Now
 	}
 	if isActive && !wasActive {
-		h.unfencedAt[id] = after.Now
+		h.returnedAt[ledger.Place{Broker: id}] = after.Now
 	}
 	if old != nil && b != nil && rackOf(old) != rackOf(b) {
 		h.relabelledAt = after.Now

@@ -52,7 +52,7 @@ func (h *Healer) readState(v controller.View, voters []Voter) *state {
 			b.report = r
 			b.isFresh = r.epoch == b.Epoch && v.Now.Since(r.at) <= s.reportAgeMax()
 		}
-		activeFor := v.Now.Since(max(h.began, h.unfencedAt[id]))
+		activeFor := v.Now.Since(max(h.began, h.returnedAt[ledger.Place{Broker: id}]))
 		b.isOverdue = b.Active() && !b.isFresh && activeFor >= s.reportAgeMax()
 		s.brokers = append(s.brokers, b)
 		s.byID[id] = b
@@ -140,6 +140,11 @@ func (b *broker) isUp() bool {
 // receivesIn reports whether a directory is online, healthy and not cordoned.
 func (b *broker) receivesIn(dir record.UUID) bool {
 	return b.HasOnlineDir(dir) && b.stateOf(dir) == 0 && !slices.Contains(b.CordonedLogDirs, dir)
+}
+
+// isFull reports whether a directory is full. An unassigned one is if all are.
+func (b *broker) isFull(dir record.UUID) bool {
+	return (b.stateOf(dir)|b.impaired.Of(dirstate.AllDirs))&dirstate.Full != 0
 }
 
 func (b *broker) stateOf(dir record.UUID) dirstate.State { return b.impaired.Of(string(dir[:])) }

@@ -9,7 +9,6 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/ledger"
-	"odradek/internal/storage/dirstate"
 )
 
 // backoff keeps a partition away from the target of a failed move for a while.
@@ -82,7 +81,7 @@ func (h *Healer) whyFailed(m *move, p *image.Partition) string {
 	}
 	target := h.byID[m.Target]
 	switch {
-	case (target.stateOf(dir)|target.impaired.Of(dirstate.AllDirs))&dirstate.Full != 0:
+	case target.isFull(dir):
 		return fmt.Sprintf("the directory on broker %d is full", m.Target)
 	case !target.HasOnlineDir(dir):
 		return fmt.Sprintf("the directory on broker %d has failed", m.Target)

@@ -97,12 +97,28 @@ func (s *survey) describeDirs(b *broker) (dirs []placement.Dir) {
 }
 
 // holdersOf returns the brokers that will keep a partition's bytes. A reassignment without a leader
-// or with a lost target may never complete, and so relieves no disk.
+// or with a lost or full target may never complete, and so relieves no disk.
 func (s *survey) holdersOf(p *image.Partition) []kafka.BrokerID {
-	if isReassigning(p) && (!s.hasLeader(p) || len(s.lostOf(p, p.AddingReplicas)) > 0) {
+	if !isReassigning(p) {
+		return p.Replicas
+	}
+	if !s.hasLeader(p) || len(s.lostOf(p, p.AddingReplicas)) > 0 || s.awaitsSpace(p) {
 		return p.Replicas
 	}
 	return targetOf(p)
+}
+
+// awaitsSpace reports whether a full disk keeps a replica out of the ISR that a reassignment needs.
+// One that lowers the replication factor also needs the remaining replicas.
+func (s *state) awaitsSpace(p *image.Partition) bool {
+	needed := p.AddingReplicas
+	if len(p.RemovingReplicas) > len(p.AddingReplicas) {
+		needed = targetOf(p)
+	}
+	return slices.ContainsFunc(without(needed, p.ISR...), func(id kafka.BrokerID) bool {
+		b := s.byID[id]
+		return b != nil && b.isFull(p.Directory(id))
+	})
 }
 
 // finalDir returns the directory of a replica after any move in flight.
@@ -170,7 +186,7 @@ func (s *survey) restrict(entry *placement.Partition, id kafka.TopicPartition, m
 	p := s.Image.Partition(id)
 	_, owned := s.owned[id]
 	isForeign := isReassigning(p) && !owned
-	if isForeign && s.hasLeader(p) && !s.hasAbsent(p, entry.Replicas) {
+	if isForeign && s.hasLeader(p) && !s.hasAbsent(p, entry.Replicas) && !s.awaitsSpace(p) {
 		s.operatorIsMoving = true
 	}
 	if marks.pinned.Has(id.Partition) {
