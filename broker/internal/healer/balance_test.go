@@ -103,6 +103,21 @@ func TestOnlyALastingImbalanceMovesBytes(t *testing.T) {
 	}
 }
 
+func TestBalancingWaitsForTheRetryOfARepair(t *testing.T) {
+	c := newCluster(t, "aaaa", append(times(6, ids{1}), ids{1, 2, 4})...)
+	c.stop(4)
+	c.stuck = true
+	c.run(2*delay + 2*time.Minute)
+	c.stuck = false
+	c.set(healingconfig.Mode, healingconfig.Balance)
+	c.run(delay)
+	c.wantCount(3, 0)
+	c.wantStatus(healing.Blocked, healing.StalledMove)
+	c.run(delay)
+	c.wantCount(4, 0)
+	c.wantCount(3, 3)
+}
+
 func TestQueuedLocalMovesDoNotHoldUpOtherBrokers(t *testing.T) {
 	c := newCluster(t, "aa", append(times(300, ids{1}), times(300, ids{2})...)...)
 	for i := range c.sizes {

@@ -69,10 +69,12 @@ func (j *Job) Run() {
 		j.plan.scope = placement.Relieve
 		j.plan.deferred = true
 	}
-	result := placement.Plan(s.cluster, placement.Options{Scope: j.plan.scope,
-		HighPercent: j.highPercent, LowPercent: j.lowPercent,
-		LocalMoves:      controller.TracksDirectories(j.Image),
-		NegligibleBytes: j.negligibleBytes()})
+	result := j.place(s.cluster)
+	if j.plan.scope == placement.Balance && slices.ContainsFunc(result.Obstacles, s.awaitsRetry) {
+		// Balancing would fill the broker that the repair needs, and be undone after it.
+		j.plan.scope = placement.Repair
+		result = j.place(s.cluster)
+	}
 	j.plan.brokers = result.Brokers
 	j.plan.onlyBytes = len(result.Moves) > 0 && result.Moves[0].Reason == placement.ForBytes
 	for _, m := range result.Moves {
@@ -85,6 +87,18 @@ func (j *Job) Run() {
 	if j.plan.scope == placement.Balance && len(result.Moves) == 0 {
 		j.plan.unfilled = j.findUnfilled(result.Brokers)
 	}
+}
+
+func (j *Job) place(c placement.Cluster) placement.Result {
+	return placement.Plan(c, placement.Options{Scope: j.plan.scope,
+		HighPercent: j.highPercent, LowPercent: j.lowPercent,
+		LocalMoves:      controller.TracksDirectories(j.Image),
+		NegligibleBytes: j.negligibleBytes()})
+}
+
+// awaitsRetry reports whether an obstacle may end with the backoff of a failed move.
+func (s *survey) awaitsRetry(o placement.Obstacle) bool {
+	return o.Goal != placement.ForDisk && len(s.cluster.Partitions[o.Partition].Avoid) > 0
 }
 
 // sortIntents puts the smallest ISRs first, and likewise the relief of disks, which could fill
