@@ -128,11 +128,23 @@ func (t *trial) verifyOnline() error {
 			if promise := t.node.byID[id]; promise != nil && promise.state >= removing {
 				continue // it is re-replicated
 			}
+			if t.node.startedAsLost(p.shards[0].Metadata(), id) {
+				continue
+			}
 			return t.reported(fmt.Errorf("%s is offline: %v", log.DirName(topic.Name, id.Partition),
 				errors.Join(p.report.Offline...)))
 		}
 	}
 	return nil
+}
+
+// startedAsLost reports whether a replica has never had a log, because an unreadable directory
+// could have held one, and cannot be elected. It stays offline until the partition has a leader.
+func (n *node) startedAsLost(img *image.Image, id kafka.TopicPartition) bool {
+	p := img.Partition(id)
+	isLost := n.byID[id] == nil && n.hadDiskErrors() && p.Directory(n.id) == record.LostDirectory()
+	isCandidate := slices.Contains(slices.Concat(p.ISR, p.ELR, p.LastKnownELR), n.id)
+	return isLost && !isCandidate && p.Leader == kafka.NoBroker
 }
 
 func (r *recovered) isOnline() bool { return r != nil && r.online }

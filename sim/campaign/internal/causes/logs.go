@@ -35,8 +35,7 @@ type unassignment struct {
 // gone although the journal knows the log. A replica that is assigned again starts empty anyway.
 func (w *watcher) checkReplacement(n *harness.Node, topic string) {
 	for _, u := range w.processes[n].unassigned {
-		if u.topic == topic &&
-			len(w.ledger.During(u.at, u.at.Plus(resumeTime), disturbance.Down, node(n))) > 0 {
+		if u.topic == topic && w.wasInterrupted(n, u) {
 			return
 		}
 	}
@@ -44,6 +43,17 @@ func (w *watcher) checkReplacement(n *harness.Node, topic string) {
 		w.fail(replicationRule, n, w.since(w.now().Plus(-resumeTime), disturbance.All, node(n)),
 			"replaces a log of %s, although its disks have lost nothing", topic)
 	}
+}
+
+// wasInterrupted reports whether a node may have gone down during a removal. Time in which a disk
+// was stalled does not count towards its completion.
+func (w *watcher) wasInterrupted(n *harness.Node, u unassignment) bool {
+	downs := w.ledger.During(u.at, w.now(), disturbance.Down, node(n))
+	if len(downs) == 0 {
+		return false
+	}
+	stalls := w.ledger.During(u.at, downs[0].From, disturbance.DiskSlow, node(n))
+	return downs[0].From.Since(u.at)-stalls.Duration() <= resumeTime
 }
 
 // shardLogs detects when a follower on one shard empties its log.

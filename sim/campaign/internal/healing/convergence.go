@@ -20,6 +20,8 @@ const (
 	healTimeout = 2 * time.Minute
 	// quietPolls is the number of consecutive intervals for which a cluster must be healed.
 	quietPolls = 3
+	// oldSizeIntervals is how long plans may use the size that a partition had before its move.
+	oldSizeIntervals = 8
 )
 
 // awaitHealed runs a cluster without faults or clients until the healer has finished.
@@ -56,6 +58,16 @@ func (w *Workload) awaitHealed() {
 		}
 	}
 	c.steady = false
+}
+
+// awaitCurrentSizes runs a healed cluster until the healer has acted on the last change of sizes.
+func (w *Workload) awaitCurrentSizes() {
+	world, c := w.run.World, w.checker
+	lag := oldSizeIntervals * c.settings.Interval
+	c.sampleSizes()
+	for world.Now().Since(c.resizedAt) < lag && world.Failure() == nil {
+		w.awaitHealed()
+	}
 }
 
 // liftRestrictions removes the settings that stop or slow all moves. A pause must end by itself.

@@ -54,9 +54,16 @@ func (c change) checkDelay(m ledger.Move) {
 	case settled < c.settings.Delay:
 		c.fail(delayRule, "%v moves for %s only %v after a broker stopped or started", c.was, m.Reason,
 			settled)
-	case c.rolling:
+	case c.rolling && (m.Reason == placement.ForRacks || !c.resizedWhileRolling()):
 		c.fail(delayRule, "%v moves for %s because of a rolling restart", c.was, m.Reason)
 	}
+}
+
+// resizedWhileRolling reports whether sizes have changed since the rolling restart began.
+// Retention and compaction continue during it, and can give balancing a cause.
+func (c *checker) resizedWhileRolling() bool {
+	c.sampleSizes()
+	return c.resizedAt > c.rolledAt
 }
 
 // mayBeStalled reports whether a broker's directory may have been stalled at an instant, which

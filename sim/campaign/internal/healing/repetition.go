@@ -21,7 +21,10 @@ func (c *checker) sampleSizes() {
 			c.sizes[p.id] = max(c.sizes[p.id], size)
 		}
 	}
-	c.resized = c.resized || !maps.Equal(before, c.sizes)
+	if !maps.Equal(before, c.sizes) {
+		c.resized = true
+		c.resizedAt = c.run.World.Now()
+	}
 }
 
 // checkRepetition checks that a partition does not return to an assignment that it has left. It may

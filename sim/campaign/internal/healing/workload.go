@@ -114,8 +114,10 @@ func (w *Workload) Recover() {
 func (w *Workload) restartInTurn() {
 	r := w.run
 	r.Await("the clients finish", harness.StepTimeout, r.AllDone)
+	w.awaitCurrentSizes()
 	w.inspector.Client.Close()
 	w.checker.rolling = true
+	w.checker.rolledAt = r.World.Now()
 	for _, n := range r.Cluster.Brokers {
 		if r.World.Failure() != nil {
 			return
