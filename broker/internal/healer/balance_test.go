@@ -160,3 +160,15 @@ func TestDeletedLogsNeedNoRelief(t *testing.T) {
 	c.wantCount(2, 0)
 	c.wantStatus(healing.Idle)
 }
+
+func TestBalancingWaitsForTheReplacementOfAFailedDirectory(t *testing.T) {
+	c := newCluster(t, "aaa", append(times(2, ids{1, 2}), times(6, ids{1})...)...)
+	c.set(healingconfig.Mode, healingconfig.Balance)
+	c.set(healingconfig.MovesMax, "1")
+	c.stuck = true
+	c.commit(&record.BrokerRegistrationChangeRecord{BrokerID: 2, LogDirs: []record.UUID{dirOf(2, 1)}})
+	c.run(delay + time.Minute)
+	if s := c.status(); s.PlannedCount != 1 {
+		t.Errorf("want only the second replacement to wait, got %+v", s.Planned)
+	}
+}

@@ -70,8 +70,7 @@ func (j *Job) Run() {
 		j.plan.deferred = true
 	}
 	result := j.place(s.cluster)
-	if j.plan.scope == placement.Balance && slices.ContainsFunc(result.Obstacles, s.awaitsRetry) {
-		// Balancing would fill the broker that the repair needs, and be undone after it.
+	if j.plan.scope == placement.Balance && s.wouldBeUndone(result) {
 		j.plan.scope = placement.Repair
 		result = j.place(s.cluster)
 	}
@@ -94,6 +93,16 @@ func (j *Job) place(c placement.Cluster) placement.Result {
 		HighPercent: j.highPercent, LowPercent: j.lowPercent,
 		LocalMoves:      controller.TracksDirectories(j.Image),
 		NegligibleBytes: j.negligibleBytes()})
+}
+
+// wouldBeUndone reports whether a repair keeps partitions off a broker only for a while. Balancing
+// would fill that broker with others, and be revised afterwards.
+func (s *survey) wouldBeUndone(result placement.Result) bool {
+	leavesFailedDir := func(m placement.Move) bool {
+		return slices.ContainsFunc(without(s.cluster.Partitions[m.Partition].Lost, m.To...), s.receives)
+	}
+	return slices.ContainsFunc(result.Obstacles, s.awaitsRetry) ||
+		slices.ContainsFunc(result.Moves, leavesFailedDir)
 }
 
 // awaitsRetry reports whether an obstacle may end with the backoff of a failed move.
