@@ -88,6 +88,7 @@ func DescribeLogDirs(ctx context.Context, client *kgo.Client, set kadm.TopicsSet
 
 func logDirsRequest(set kadm.TopicsSet) *kmsg.DescribeLogDirsRequest {
 	q := kmsg.NewPtrDescribeLogDirsRequest()
+	dirstate.RequestSpace(q)
 	for topic, partitions := range set {
 		q.Topics = append(q.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic,
 			Partitions: slices.Collect(maps.Keys(partitions))})

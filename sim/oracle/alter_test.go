@@ -47,8 +47,11 @@ var ambiguousFields = map[string]string{
 
 	"DescribeQuorum.Topics.Partitions.CurrentVoters.LastCaughtUpTimestamp": "a clock's time",
 	"DescribeQuorum.Topics.Partitions.CurrentVoters.LastFetchTimestamp":    "a clock's time",
-	"DescribeQuorum.Topics.Partitions.HighWatermark":                       "others change metadata",
 	"DescribeQuorum.Topics.Partitions.LeaderEpoch":                         firstObserved,
+
+	// A mutation flips the lowest bit. If the metadata log's end becomes odd, the free field is
+	// HighWatermark instead.
+	"DescribeQuorum.Topics.Partitions.CurrentVoters.LogEndOffset": "others change metadata",
 }
 
 const (

@@ -43,7 +43,11 @@ func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 	response := kmsg.NewPtrDescribeLogDirsResponse()
 	removing := m.removingBytes(t)
 	for i, d := range m.store.Dirs {
-		response.Dirs = append(response.Dirs, describeDir(t, d, removing[i], logs))
+		dir := describeDir(t, d, logs)
+		if dirstate.WantsSpace(body) && dir.ErrorCode == 0 {
+			dirstate.Space{Reserved: reservedBytes(d.Disk), Removing: removing[i]}.Write(&dir)
+		}
+		response.Dirs = append(response.Dirs, dir)
 	}
 	var impaired dirstate.Report
 	for _, d := range m.store.All {
@@ -100,7 +104,7 @@ func (m *Manager) describeReplica(h *partitions.Hosted) []describedLog {
 	return []describedLog{current, future}
 }
 
-func describeDir(t *task.Task, d *storage.Dir, removing int64,
+func describeDir(t *task.Task, d *storage.Dir,
 	logs [][]describedLog) kmsg.DescribeLogDirsResponseDir {
 	dir := kmsg.NewDescribeLogDirsResponseDir()
 	if dir.Dir = d.Path; d.Failed() != nil {
@@ -110,7 +114,6 @@ func describeDir(t *task.Task, d *storage.Dir, removing int64,
 	dir.IsCordoned = d.IsCordoned()
 	if d.State() != dirstate.Stalled { // Space could hang on a stalled disk
 		dir.UsableBytes, dir.TotalBytes = d.Disk.Space()
-		dirstate.Space{Reserved: reservedBytes(d.Disk), Removing: removing}.Write(&dir)
 	}
 	if d.Disk.Full() {
 		dir.UsableBytes = 0 // the remaining space is reserved

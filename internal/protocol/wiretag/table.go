@@ -45,7 +45,8 @@ const (
 	//
 	// Sizes and reassignment estimates thus need no credentials for the object store.
 	Tiers = 10_003
-	// Space is in a directory of a DescribeLogDirs response, and holds a dirstate.Space as varints.
+	// Space is empty in a DescribeLogDirs request. In a directory of the response it is a
+	// dirstate.Space as varints.
 	Space = 10_000
 
 	// OnlyTopic is a topic ID in a resource of an IncrementalAlterConfigs request. The change fails if

@@ -17,6 +17,15 @@ type Space struct {
 	Removing int64
 }
 
+// RequestSpace makes a request return the sizes. Other clients get Kafka's response.
+func RequestSpace(q *kmsg.DescribeLogDirsRequest) { q.UnknownTags.Set(wiretag.Space, nil) }
+
+// WantsSpace reports whether RequestSpace was called for a request.
+func WantsSpace(q *kmsg.DescribeLogDirsRequest) bool {
+	_, present := wiretag.Read(&q.UnknownTags, wiretag.Space)
+	return present
+}
+
 // Write adds the sizes to a directory, unless they are zero.
 func (s Space) Write(dir *kmsg.DescribeLogDirsResponseDir) {
 	if s != (Space{}) {
