@@ -124,8 +124,27 @@ func (l *Log) syncFiles(t *task.Task) error {
 	if err := l.chain.Sync(t); err != nil {
 		return err
 	}
+	if err := l.syncDeleted(t); err != nil {
+		return err
+	}
 	l.syncedSequence, l.durable = sequence, reached
 	l.trimRecentlyAborted(reached.Offset)
+	return nil
+}
+
+// syncDeleted syncs the deleted segments of a Background log while a deletion is uncommitted. A
+// power loss would undo that deletion, and recovery would end the log at the first batch that they
+// lack. It cannot wait for the commit instead, because the journal may be waiting for a checkpoint.
+func (l *Log) syncDeleted(t *task.Task) error {
+	for _, one := range slices.Clone(l.obsolete) {
+		isUnsynced := one.after == afterNextState && one.segment.Next > l.durable.Offset
+		if !isUnsynced || len(l.pendingStarts) == 0 {
+			continue
+		}
+		if err := l.chain.SyncSegment(t, one.segment); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -54,6 +54,13 @@ func drive(loop *task.Loop, turns int, body func(t *task.Task)) (ended bool) {
 
 // boot recovers a disk and starts a run with one shard.
 func boot(t *task.Task, disk *disktest.Disk, options journal.Options) (*node, error) {
+	return bootWith(t, disk, disk, options)
+}
+
+// bootWith is boot with a wrapper of the disk for the journal.
+func bootWith(
+	t *task.Task, disk *disktest.Disk, journalDisk env.Disk, options journal.Options,
+) (*node, error) {
 	n := &node{disk: disk, loop: t.Loop(), clock: &clock{wall: 1_700_000_000_000}}
 	var err error
 	if n.recovered, err = log.Recover(t, disk); err != nil {
@@ -63,7 +70,7 @@ func boot(t *task.Task, disk *disktest.Disk, options journal.Options) (*node, er
 	if options.Run, err = n.recovered.Begin(t, disk, 99, 1); err != nil {
 		return nil, err
 	}
-	j, err := journal.Open(t, disk, n.loop, 0, options)
+	j, err := journal.Open(t, journalDisk, n.loop, 0, options)
 	if err != nil {
 		return nil, err
 	}

@@ -179,7 +179,7 @@ func (c *Chain) Sync(t *task.Task) error {
 		if failed != nil {
 			return
 		}
-		if err := c.syncSegment(t, segments[i]); err != nil {
+		if err := c.SyncSegment(t, segments[i]); err != nil {
 			failed = err
 		}
 	})
@@ -197,7 +197,8 @@ func (c *Chain) Sync(t *task.Task) error {
 	return nil
 }
 
-func (c *Chain) syncSegment(t *task.Task, s *Segment) error {
+// SyncSegment syncs the files of a current or former segment, but not their directory.
+func (c *Chain) SyncSegment(t *task.Task, s *Segment) error {
 	if c.Deleting {
 		return ErrDeleting
 	}
