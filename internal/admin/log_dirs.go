@@ -32,7 +32,8 @@ type dirID struct {
 	path   string
 }
 
-// Space returns what an Odradek broker adds to the sizes of a directory.
+// Space returns what an Odradek broker adds to the sizes of a directory. It is zero unless all
+// partitions were described.
 func (d *LogDirs) Space(dir kadm.DescribedLogDir) dirstate.Space {
 	return d.spaces[dirID{dir.Broker, dir.Dir}]
 }
@@ -88,7 +89,9 @@ func DescribeLogDirs(ctx context.Context, client *kgo.Client, set kadm.TopicsSet
 
 func logDirsRequest(set kadm.TopicsSet) *kmsg.DescribeLogDirsRequest {
 	q := kmsg.NewPtrDescribeLogDirsRequest()
-	dirstate.RequestSpace(q)
+	if set == nil { // franz-go drops the tags of a request that it splits by partition
+		dirstate.RequestSpace(q)
+	}
 	for topic, partitions := range set {
 		q.Topics = append(q.Topics, kmsg.DescribeLogDirsRequestTopic{Topic: topic,
 			Partitions: slices.Collect(maps.Keys(partitions))})
