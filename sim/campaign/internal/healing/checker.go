@@ -77,8 +77,11 @@ type checker struct {
 	moves int
 	// movedAt is when the healer last started a move, and loadedAt when the ballast was complete.
 	movedAt, loadedAt kafka.Instant
-	// resizedAt is when a change of sizes was last seen, and rolledAt when the rolling restart began.
-	resizedAt, rolledAt kafka.Instant
+	// resizedAt is when a change of sizes was last seen.
+	resizedAt kafka.Instant
+	// sizesAtRoll has the sizes before the rolling restart.
+	sizesAtRoll      map[replicaID]int64
+	resizedSinceRoll bool
 	// steady is set while there are neither incidents nor clients, and rolling during the rolling
 	// restart of a settled cluster.
 	steady, rolling bool

@@ -62,8 +62,30 @@ func (c change) checkDelay(m ledger.Move) {
 // resizedWhileRolling reports whether sizes have changed since the rolling restart began.
 // Retention and compaction continue during it, and can give balancing a cause.
 func (c *checker) resizedWhileRolling() bool {
-	c.sampleSizes()
-	return c.resizedAt > c.rolledAt
+	for replica, size := range c.replicaSizes() {
+		if before, ok := c.sizesAtRoll[replica]; ok && before != size {
+			c.resizedSinceRoll = true
+		}
+	}
+	return c.resizedSinceRoll
+}
+
+type replicaID struct {
+	partition kafka.TopicPartition
+	broker    kafka.BrokerID
+}
+
+// replicaSizes returns the sizes of the ISR members that are running.
+func (c *checker) replicaSizes() map[replicaID]int64 {
+	sizes := map[replicaID]int64{}
+	for p := range partitions(c.log.Image) {
+		for _, id := range p.ISR {
+			if size, ok := c.sizeOn(id, p); ok {
+				sizes[replicaID{p.id, id}] = size
+			}
+		}
+	}
+	return sizes
 }
 
 // mayBeStalled reports whether a broker's directory may have been stalled at an instant, which

@@ -15,11 +15,8 @@ import (
 func (c *checker) sampleSizes() {
 	before := c.sizes
 	c.sizes = map[kafka.TopicPartition]int64{}
-	for p := range partitions(c.log.Image) {
-		for _, id := range p.ISR {
-			size, _ := c.sizeOn(id, p)
-			c.sizes[p.id] = max(c.sizes[p.id], size)
-		}
+	for replica, size := range c.replicaSizes() {
+		c.sizes[replica.partition] = max(c.sizes[replica.partition], size)
 	}
 	if !maps.Equal(before, c.sizes) {
 		c.resized = true

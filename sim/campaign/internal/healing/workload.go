@@ -117,7 +117,7 @@ func (w *Workload) restartInTurn() {
 	w.awaitCurrentSizes()
 	w.inspector.Client.Close()
 	w.checker.rolling = true
-	w.checker.rolledAt = r.World.Now()
+	w.checker.sizesAtRoll = w.checker.replicaSizes()
 	for _, n := range r.Cluster.Brokers {
 		if r.World.Failure() != nil {
 			return
