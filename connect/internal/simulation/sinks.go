@@ -142,9 +142,9 @@ func (s *tableSink) Resume(ctx context.Context, offsets []connect.SinkOffset) er
 	s.stored, s.logs = map[connect.TopicPartition]int64{}, map[connect.TopicPartition]log{}
 	for i, o := range offsets {
 		s.logs[o.TopicPartition] = log{o.TopicPartition, o.TopicID}
-		maps.DeleteFunc(s.target.offsets, func(l log, _ int64) bool { // one row per partition
-			return l.TopicPartition == o.TopicPartition && l.topicID != o.TopicID
-		})
+		if err := s.claimRow(o); err != nil {
+			return err
+		}
 		next, found := s.target.offsets[s.logs[o.TopicPartition]]
 		if offsets[i].Offset, s.stored[o.TopicPartition] = next, next; !found {
 			offsets[i].Offset = connect.NoOffset
@@ -153,6 +153,23 @@ func (s *tableSink) Resume(ctx context.Context, offsets []connect.SinkOffset) er
 		offsets[i].LastTime = s.target.times[s.logs[o.TopicPartition]][next-1]
 	}
 	return s.appendingSink.Resume(ctx, offsets)
+}
+
+// claimRow drops a partition's offset if it belongs to another topic of the same name. As in the
+// PostgreSQL sink, a commit first fences a zombie that still knows the deleted topic.
+func (s *tableSink) claimRow(o connect.SinkOffset) error {
+	others := slices.DeleteFunc(slices.Collect(maps.Keys(s.target.offsets)),
+		func(l log) bool { return l.TopicPartition != o.TopicPartition || l.topicID == o.TopicID })
+	if len(others) == 0 {
+		return nil
+	}
+	if err := s.task.Commit([]connect.SinkOffset{o}); err != nil {
+		return err
+	}
+	for _, l := range others {
+		delete(s.target.offsets, l)
+	}
+	return nil
 }
 
 func (s *tableSink) Write(ctx context.Context, records []connect.SinkRecord) error {

@@ -108,6 +108,11 @@ func (s *offsetStore) resumePartition(ctx context.Context, group connect.SinkOff
 	case err != nil:
 		return s.halt(group.TopicPartition, err)
 	case r.recreated:
+		// Topic IDs have no order, so this task may be a zombie that still knows the deleted topic.
+		// Its commit then fails, before it replaces the row of its successor.
+		if err := s.task.Commit([]connect.SinkOffset{group}); err != nil {
+			return err
+		}
 		s.task.Logger.Warn("the topic was recreated and is read from its start; earlier rows remain",
 			"partition", group.TopicPartition)
 	case p.Offset < group.Offset:

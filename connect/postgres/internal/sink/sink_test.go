@@ -1,6 +1,7 @@
 package sink
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -244,4 +245,19 @@ func TestUnchangedToastValues(t *testing.T) {
 			d.expect("SELECT count(*) FROM "+keyChangesTable, c.saved)
 		})
 	}
+}
+
+func TestZombieOfADeletedTopicLeavesTheOffset(t *testing.T) {
+	d := newDatabase(t, "CREATE TABLE t (v int)")
+	successor := d.openAt("", 2, connect.NoOffset)
+	successor.write(flat(0, `{"v":1}`))
+
+	zombie := d.connect("")
+	zombie.sink.task.Commit = func([]connect.SinkOffset) error { return errors.New("fenced") }
+	err := zombie.resume(connect.SinkOffset{TopicPartition: partition, TopicID: [16]byte{1}})
+	expectError(t, err, "fenced")
+
+	_, err = successor.restart()
+	suite.NoError(d, err)
+	d.expect("SELECT next_offset FROM "+offsetsTable, "[1]")
 }
