@@ -41,10 +41,7 @@ func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 		}
 	})
 	response := kmsg.NewPtrDescribeLogDirsResponse()
-	var removing []int64
-	if dirstate.WantsSpace(body) {
-		removing = m.removingBytes(t)
-	}
+	removing := m.removingBytes(t)
 	for i, d := range m.store.Dirs {
 		dir := describeDir(t, d, logs)
 		if dirstate.WantsSpace(body) && dir.ErrorCode == 0 {
