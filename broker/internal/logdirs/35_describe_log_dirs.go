@@ -41,7 +41,10 @@ func (m *Manager) describeLogDirs(t *task.Task, _ *session.Request,
 		}
 	})
 	response := kmsg.NewPtrDescribeLogDirsResponse()
-	removing := m.removingBytes(t)
+	var removing []int64
+	if dirstate.WantsSpace(body) {
+		removing = m.removingBytes(t)
+	}
 	for i, d := range m.store.Dirs {
 		dir := describeDir(t, d, logs)
 		if dirstate.WantsSpace(body) && dir.ErrorCode == 0 {

@@ -214,7 +214,7 @@ func (s *lostBrokers) assign(i int, to []kafka.BrokerID, mayShrink bool) kafka.E
 	switch {
 	case slices.ContainsFunc(to, isNot(append(slices.Clone(s.others), s.self))):
 		return kafka.ErrInvalidReplicaAssignment
-	case len(to) != len(p.replicas) && !mayShrink:
+	case len(to) != len(p.replicas)-len(p.removing) && !mayShrink:
 		return kafka.ErrInvalidReplicationFactor
 	case slices.Equal(to, p.replicas):
 		return kafka.None
