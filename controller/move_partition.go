@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/protocol/healing/ledger"
 )
 
@@ -43,14 +44,12 @@ func (v View) move(topic kafka.TopicID, id kafka.Partition, p *image.Partition,
 
 // originalReplicas returns a partition's replicas from before the current reassignment.
 func originalReplicas(p *image.Partition) []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(p.Replicas),
-		func(id kafka.BrokerID) bool { return slices.Contains(p.AddingReplicas, id) })
+	return lists.Without(p.Replicas, p.AddingReplicas...)
 }
 
 // targetReplicas returns a partition's replicas after the current reassignment.
 func targetReplicas(p *image.Partition) []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(p.Replicas),
-		func(id kafka.BrokerID) bool { return slices.Contains(p.RemovingReplicas, id) })
+	return lists.Without(p.Replicas, p.RemovingReplicas...)
 }
 
 // lastCompleteReplicas returns the replicas that a reassignment must keep, in addition to those in

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/lists"
 	"odradek/sim/trace"
 )
 
@@ -91,12 +92,12 @@ func (p *partitionState) explainAssignment(old, a *trace.Assignment) (s Step) {
 		s.add("A reassignment adds the new replicas first, and removes the old ones once the new ones "+
 			"are in the ISR.", "The replicas are now %s.", brokerNames(a.Replicas))
 	}
-	if left := without(old.ISR, a.ISR); len(left) > 0 {
+	if left := lists.Without(old.ISR, a.ISR...); len(left) > 0 {
 		s.add("A replica leaves the ISR when it lags, fails or shuts down. The high watermark stops "+
 			"waiting for it, unless it is in the ELR (eligible leader replicas).",
 			"The ISR loses %s.", brokerNames(left))
 	}
-	if joined := without(a.ISR, old.ISR); len(joined) > 0 {
+	if joined := lists.Without(a.ISR, old.ISR...); len(joined) > 0 {
 		s.add("A follower joins the ISR when it has caught up with the leader. The high watermark "+
 			"waits for it, and it can be elected.", "The ISR gains %s.", brokerNames(joined))
 	}
@@ -133,11 +134,6 @@ func (p *partitionState) whyElected(old, a *trace.Assignment) (why string) {
 	}
 	return why + "The new leader was in neither the ISR nor the ELR, so it is not guaranteed to " +
 		"have every committed record."
-}
-
-func without(all, removed []kafka.BrokerID) []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(all),
-		func(id kafka.BrokerID) bool { return slices.Contains(removed, id) })
 }
 
 func brokerNames(ids []kafka.BrokerID) string {

@@ -1,0 +1,2 @@
+// Package lists treats short slices, such as the replicas of a partition, as ordered sets.
+package lists
