@@ -88,13 +88,3 @@ func (v View) lostBrokers() (ids []kafka.BrokerID) {
 	}
 	return ids
 }
-
-// isPartialCopy reports whether the healer is still filling a replica. A topic that allows unclean
-// election accepts the loss of its latest records, not of all that the controller has yet to copy.
-func (c *partitionChange) isPartialCopy(id kafka.BrokerID) bool {
-	if !slices.Contains(c.old.AddingReplicas, id) || isCandidate(c.old, id) {
-		return false
-	}
-	_, owned := ledger.MoveOf(c.view.Image, kafka.TopicPartition{Topic: c.topic, Partition: c.id})
-	return owned
-}

@@ -31,7 +31,7 @@ type partitionChange struct {
 	// no ISR member can lead.
 	preferred, unclean bool
 	// endsRecovery marks an unclean election by an operator or by unclean recovery, rather than by the
-	// topic's setting. It may choose among several last candidates, or a partial copy.
+	// topic's setting. It may choose among several last candidates, or among partial copies alone.
 	endsRecovery bool
 	// needsHealthy keeps replicas in full or stalled directories from leading.
 	needsHealthy bool
@@ -64,9 +64,6 @@ func without(list []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
 func (c *partitionChange) mayLead(id kafka.BrokerID) bool {
 	b := c.view.Image.Broker(id)
 	if b == nil || !b.Active() || id == c.gone || c.avoidsImpaired(id) {
-		return false
-	}
-	if c.unclean && !c.endsRecovery && c.isPartialCopy(id) {
 		return false
 	}
 	return b.HasOnlineDir(c.directory(id))

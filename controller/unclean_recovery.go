@@ -169,8 +169,13 @@ func (c *partitionChange) awaitsReport(id kafka.BrokerID, timedOut bool) bool {
 
 // isAboutToReport reports whether a running replica has yet to send its report.
 func (c *partitionChange) isAboutToReport(id kafka.BrokerID) bool {
+	return c.isUnreported(id) && c.view.hasFeature(id, RecoveryFeature)
+}
+
+// isUnreported reports whether a replica can lead, and its log is unknown.
+func (c *partitionChange) isUnreported(id kafka.BrokerID) bool {
 	_, reported := c.reportOf(id)
-	return !reported && c.mayLead(id) && c.view.hasFeature(id, RecoveryFeature)
+	return !reported && c.mayLead(id)
 }
 
 // reportOf returns the valid report of a replica that can lead.
@@ -187,19 +192,28 @@ func (c *partitionChange) reportOf(id kafka.BrokerID) (replicaReport, bool) {
 }
 
 // bestUnclean returns the replica for an unclean election, or NoBroker. A replica that has not
-// reported may have records, so it ranks above a replica with an empty or missing log.
+// reported may have records, so it ranks above a replica with an empty or missing log. Unless it is
+// a partial copy, it also ranks above those.
 func (c *partitionChange) bestUnclean() kafka.BrokerID {
 	if c.view.hasSeveralCandidates(c.old) {
 		if !c.endsRecovery || slices.ContainsFunc(c.view.lastCandidates(c.old), c.isAboutToReport) {
 			return kafka.NoBroker
 		}
 	}
+	established := slices.DeleteFunc(slices.Clone(c.replicas), c.isPartialCopy)
+	if !c.endsRecovery && !slices.ContainsFunc(established, c.mayLead) {
+		// The topic accepts the loss of its latest records, not of all that are yet to be copied.
+		return kafka.NoBroker
+	}
 	best := c.mostComplete()
+	if at := slices.IndexFunc(established, c.isUnreported); at >= 0 && c.isUnproven(best) {
+		return established[at]
+	}
 	if r, ok := c.reportOf(best); ok && (r.Start < r.End || NeedsRecovery(c.old)) {
 		return best
 	}
-	for _, id := range c.replicas {
-		if _, reported := c.reportOf(id); !reported && c.mayLead(id) {
+	for _, id := range slices.Concat(established, c.replicas) {
+		if c.isUnreported(id) {
 			return id
 		}
 	}
@@ -207,6 +221,22 @@ func (c *partitionChange) bestUnclean() kafka.BrokerID {
 		return c.replicas[any]
 	}
 	return best
+}
+
+// isPartialCopy reports whether a reassignment is still filling a replica.
+func (c *partitionChange) isPartialCopy(id kafka.BrokerID) bool {
+	hasCaughtUp := isCandidate(c.old, id) || slices.Equal(c.old.LastKnownELR, []kafka.BrokerID{id})
+	return slices.Contains(c.old.AddingReplicas, id) && !hasCaughtUp
+}
+
+// isUnproven reports whether the best reported log is a partial copy that has not been compared
+// with the records of a last candidate.
+func (c *partitionChange) isUnproven(best kafka.BrokerID) bool {
+	wasCompared := func(id kafka.BrokerID) bool {
+		r, reported := c.reportOf(id)
+		return reported && r.Start < r.End && !c.isPartialCopy(id)
+	}
+	return c.isPartialCopy(best) && !slices.ContainsFunc(c.view.lastCandidates(c.old), wasCompared)
 }
 
 // mostComplete returns the replica with the best reported log, or NoBroker. The last candidate wins
