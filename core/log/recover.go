@@ -97,6 +97,8 @@ type recoveryNotes struct {
 	stateBytes int
 	// inherited is set if that State is from before the run.
 	inherited bool
+	// inheritedIncarnation is the incarnation from before the run.
+	inheritedIncarnation uint64
 	// stateSequence is the sequence of the last State. Only its producers are decoded.
 	stateSequence journal.Sequence
 	// newest is the sequence of the last journal entry that changed the log's files. The log needs
@@ -341,6 +343,12 @@ func (r *recovery) survey(e journal.Entry) error {
 		s, err := logstate.DecodeWithoutProducers(e.Data)
 		if err != nil {
 			return fmt.Errorf("%w: log %v: %w", journal.ErrCorrupt, e.Log, err)
+		}
+		if e.Sequence == 0 {
+			l.inheritedIncarnation = s.Incarnation
+		} else if s.Incarnation == l.inheritedIncarnation && s.Incarnation != l.state.Incarnation {
+			// Shard 0 dropped this log at startup, and the journal of its successor was read first.
+			return nil
 		}
 		if s.Incarnation != l.state.Incarnation {
 			l.start = 0
