@@ -63,6 +63,22 @@ func healingDefinitions() []Definition {
 	}
 }
 
+// applyBalancerRestrictions makes plan the mode, unless one is set, if the configuration forbids
+// moves to Confluent's balancer.
+func (s *Static) applyBalancerRestrictions(given []rawSetting) (warnings []string) {
+	last := map[string]string{}
+	for _, g := range given {
+		last[g.name] = g.value
+	}
+	name := healingconfig.ForeignRestriction(func(name string) string { return last[name] })
+	if _, isSet := s.Get(healingconfig.Mode); isSet || name == "" {
+		return nil
+	}
+	s.set(healingconfig.Mode, healingconfig.Plan)
+	return []string{fmt.Sprintf("because of %s, self-healing moves no replicas until you set %s",
+		name, healingconfig.Mode)}
+}
+
 // testBrokerIDs validates the items of a list of the kind brokerIDs.
 func testBrokerIDs(name string, items []string) error {
 	for _, item := range items {

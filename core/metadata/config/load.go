@@ -56,6 +56,7 @@ func Load(sources Sources) (static *Static, warnings []string, err error) {
 		}
 	}
 	problems = append(problems, static.applyAliases(given)...)
+	warnings = append(warnings, static.applyBalancerRestrictions(given)...)
 	if err := static.checkRemotePlugin(given); err != nil {
 		problems = append(problems, err)
 	}

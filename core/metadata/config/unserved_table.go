@@ -207,6 +207,8 @@ func foreignReason(name string) string {
 	switch {
 	case strings.HasPrefix(name, "password.encoder."):
 		return removed
+	case strings.HasPrefix(name, "confluent.balancer."):
+		return "configures Confluent's balancer; this broker has cluster.healing.* instead"
 	case strings.HasPrefix(name, "confluent."), strings.HasPrefix(name, "cruise.control."):
 		return "configures a plug-in that this broker does not have"
 	}

@@ -32,6 +32,22 @@ const (
 	Balance = "balance"
 )
 
+// ForeignRestriction returns the name of a setting that disables or restricts Confluent's balancer,
+// or "". Its author does not expect this healer's moves either. get returns "" for an unset name.
+func ForeignRestriction(get func(name string) string) string {
+	const prefix = "confluent.balancer."
+	if strings.EqualFold(strings.TrimSpace(get(prefix+"enable")), "false") {
+		return prefix + "enable"
+	}
+	for _, name := range []string{prefix + "heal.broker.failure.threshold.ms",
+		prefix + "exclude.topic.names", prefix + "exclude.topic.prefixes"} {
+		if strings.TrimSpace(get(name)) != "" {
+			return name
+		}
+	}
+	return ""
+}
+
 // ParseBrokers parses a value of ExcludedBrokers or DrainedBrokers. It skips invalid items.
 func ParseBrokers(list string) (ids []kafka.BrokerID) {
 	for item := range strings.SplitSeq(list, ",") {

@@ -34,7 +34,12 @@ func Bootstrap(img *image.Image) []record.Record {
 
 // DefaultMode returns the mode that applies unless healingconfig.Mode is set.
 func DefaultMode(img *image.Image) string {
-	if mode, _ := entries(img, defaultsID).Get(defaultModeKey); mode == healingconfig.Repair {
+	restriction := healingconfig.ForeignRestriction(func(name string) string {
+		value, _ := img.Config(image.ClusterResource()).Get(name)
+		return value
+	})
+	mode, _ := entries(img, defaultsID).Get(defaultModeKey)
+	if mode == healingconfig.Repair && restriction == "" {
 		return mode
 	}
 	return healingconfig.Plan
