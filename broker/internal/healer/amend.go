@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -79,7 +80,7 @@ func (a *amendment) endExclusion(setting string, id kafka.BrokerID) {
 		return
 	}
 	var value *string
-	if rest := without(excluded, id); len(rest) > 0 {
+	if rest := lists.Without(excluded, id); len(rest) > 0 {
 		value = new(joinIDs(rest, ","))
 	}
 	a.added = append(a.added, clusterSetting(setting, value))

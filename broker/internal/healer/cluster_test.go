@@ -44,6 +44,8 @@ type cluster struct {
 	silent        ids
 	// stuck keeps new replicas from catching up. Otherwise they do so within a step.
 	stuck bool
+	// copied has the size of each partition's stuck replica.
+	copied map[int]int64
 	// sessions is nil until a disk is impaired.
 	sessions *controller.Sessions
 }
@@ -132,6 +134,12 @@ func (c *cluster) reassign(partition int32, replicas ...int32) {
 	c.request(q)
 }
 
+func (c *cluster) electUnclean() {
+	records, _ := controller.ElectLeaders(c.view(), &kafka.Caller{},
+		&kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000})
+	c.commit(records...)
+}
+
 func (c *cluster) unpin() {
 	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	healing.MarkUnpin(q)
@@ -186,11 +194,21 @@ func (c *cluster) catchUp(id kafka.TopicPartition) {
 func (c *cluster) reportOf(b *image.Broker) *usage.Report {
 	r := &usage.Report{}
 	for _, dir := range b.LogDirs {
-		r.Dirs = append(r.Dirs, usage.Dir{ID: dir, TotalBytes: diskBytes,
-			UsedBytes: c.otherBytes[dir] + c.removingBytes[dir], RemovingBytes: c.removingBytes[dir]})
+		r.Dirs = append(r.Dirs, usage.Dir{ID: dir, Path: fmt.Sprint("/disk", dir[1]),
+			TotalBytes: diskBytes, UsedBytes: c.otherBytes[dir] + c.removingBytes[dir],
+			RemovingBytes: c.removingBytes[dir]})
 	}
 	for i, size := range c.sizes {
-		if p := c.Image.Partition(orders(i)); p != nil && slices.Contains(p.ISR, b.ID) {
+		p := c.Image.Partition(orders(i))
+		if p == nil {
+			continue
+		}
+		if slices.Contains(p.AddingReplicas, b.ID) {
+			size = c.copied[i]
+		} else if !slices.Contains(p.ISR, b.ID) {
+			continue
+		}
+		if size > 0 {
 			dir := r.IndexOf(p.Directory(b.ID))
 			r.Dirs[dir].UsedBytes += size
 			r.Replicas = append(r.Replicas,

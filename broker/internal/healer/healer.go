@@ -113,6 +113,9 @@ func (h *Healer) isPaused() bool { return h.Now < h.pausedUntil || len(h.massFai
 
 // isStarting reports whether a new controller still waits to hear from all brokers.
 func (h *Healer) isStarting() bool {
+	if h.Mode == healingconfig.Off {
+		return false // they do not report
+	}
 	return h.plan == nil && h.Now.Since(h.began) < h.reportAgeMax() && !h.hasAllReports()
 }
 

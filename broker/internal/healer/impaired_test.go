@@ -76,3 +76,19 @@ func TestBriefReturnOfADirectoryRestartsTheDelay(t *testing.T) {
 		c.wantReplicas("13")
 	}
 }
+
+func TestStallThatEndsInModeOffRestartsTheDelay(t *testing.T) {
+	c := newCluster(t, "abb", ids{1, 2})
+	c.impair(2, dirstate.Stalled)
+	c.run(time.Minute)
+	c.set(healingconfig.Mode, healingconfig.Off)
+	c.silent = ids{1, 2, 3}
+	c.run(time.Minute)
+	c.sessions = nil
+	c.run(delay)
+	c.impair(2, dirstate.Stalled)
+	c.set(healingconfig.Mode, healingconfig.Repair)
+	c.silent = nil
+	c.run(time.Minute)
+	c.wantReplicas("12")
+}

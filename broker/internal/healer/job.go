@@ -9,6 +9,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/order"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/ledger"
@@ -99,7 +100,8 @@ func (j *Job) place(c placement.Cluster) placement.Result {
 // would fill that broker with others, and be revised afterwards.
 func (s *survey) wouldBeUndone(result placement.Result) bool {
 	leavesFailedDir := func(m placement.Move) bool {
-		return slices.ContainsFunc(without(s.cluster.Partitions[m.Partition].Lost, m.To...), s.receives)
+		left := lists.Without(s.cluster.Partitions[m.Partition].Lost, m.To...)
+		return slices.ContainsFunc(left, s.receives)
 	}
 	return slices.ContainsFunc(result.Obstacles, s.awaitsRetry) ||
 		slices.ContainsFunc(result.Moves, leavesFailedDir)

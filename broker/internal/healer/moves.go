@@ -8,6 +8,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/lists"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/ledger"
 )
@@ -73,7 +74,7 @@ func (h *Healer) end(m *move, last *image.Image, now kafka.Instant) {
 		m.cause = ""
 		m.copied = m.bytes
 		m.endedAt = now
-		h.failing = without(h.failing, m.Partition.Topic)
+		h.failing = lists.Without(h.failing, m.Partition.Topic)
 		h.arrived = append(h.arrived, m)
 	case m.cause == "":
 		m.cause = "an operator has taken over"
@@ -90,7 +91,7 @@ func (h *Healer) end(m *move, last *image.Image, now kafka.Instant) {
 // measure updates the progress of a move from the reports.
 func (h *Healer) measure(m *move, p *image.Partition) {
 	target := h.byID[m.Target]
-	if !h.hasLeader(p) || (target != nil && target.isOverdue) {
+	if !h.canCopy(m, p) || (target != nil && target.isOverdue) {
 		m.grewAt, m.gainedAt = h.Now, h.Now // progress is impossible or invisible
 		return
 	}
@@ -107,6 +108,11 @@ func (h *Healer) measure(m *move, p *image.Partition) {
 		m.lagMin = lag
 		m.gainedAt = paidAt
 	}
+}
+
+// canCopy reports whether a move has a log to copy from. One between directories needs no leader.
+func (s *state) canCopy(m *move, p *image.Partition) bool {
+	return s.hasLeader(p) || (m.IsLocal() && !s.isAbsent(p, m.Source))
 }
 
 // copiedOf returns the reported size of a move's new replica.

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/ledger"
 )
@@ -17,9 +18,9 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 	m := ledger.Move{Partition: in.partition, From: in.from}
 	lost := h.lostOf(p, in.from)
 	best := -1
-	for _, source := range without(in.from, in.to...) {
-		for _, target := range without(in.to, in.from...) {
-			score := 2 * h.countRacks(without(replaced(in.from, source, target), lost...))
+	for _, source := range lists.Without(in.from, in.to...) {
+		for _, target := range lists.Without(in.to, in.from...) {
+			score := 2 * h.countRacks(lists.Without(replaced(in.from, source, target), lost...))
 			if h.rackOf(source) == h.rackOf(target) {
 				score++
 			}
@@ -45,7 +46,7 @@ func (h *Healer) nextMove(in *intent, p *image.Partition) ledger.Move {
 // reasonOf returns the reason for one move. planned is the most important one of its partition.
 func (h *Healer) reasonOf(m *ledger.Move, p *image.Partition,
 	planned placement.Reason) placement.Reason {
-	live := without(m.From, h.lostOf(p, m.From)...)
+	live := lists.Without(m.From, h.lostOf(p, m.From)...)
 	source := h.reportOf(m.Source).dir(p.Directory(m.Source))
 	switch {
 	case m.IsLocal():
@@ -72,7 +73,8 @@ func (s *state) detailOf(m *ledger.Move, p *image.Partition) string {
 		if s.lost[ledger.Place{Broker: m.Source}] {
 			return fmt.Sprintf("broker %d is lost", m.Source)
 		}
-		return fmt.Sprintf("directory %.200s of broker %d is lost", dir.Path, m.Source)
+		return fmt.Sprintf("directory %.200s of broker %d is lost; see `odradek log-dirs`", dir.Path,
+			m.Source)
 	case placement.ForRacks:
 		return fmt.Sprintf("rack %.200s has several replicas", s.rackOf(m.Source))
 	case placement.ForDisk:

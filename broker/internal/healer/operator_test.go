@@ -132,3 +132,14 @@ func TestPlannedMoveToAnExcludedBrokerIsRejected(t *testing.T) {
 		t.Error("an excluded broker cannot keep its replica")
 	}
 }
+
+func TestDisablingConfluentsBalancerStopsMovesUntilAModeIsSet(t *testing.T) {
+	c := newCluster(t, "abb", ids{1, 2})
+	c.set("confluent.balancer.enable", "false")
+	c.stop(2)
+	c.run(2 * delay)
+	c.wantReplicas("12")
+	c.set(healingconfig.Mode, healingconfig.Repair)
+	c.run(time.Minute)
+	c.wantReplicas("13")
+}

@@ -40,7 +40,6 @@ type plan struct {
 	brokers  []placement.BrokerChange
 	blocked  []*blocked
 	fullDirs []healing.Obstacle
-	pinned   sample
 	// unfilled has the empty brokers that balancing cannot use.
 	unfilled []kafka.BrokerID
 	// cancelled has the partitions with that mark.

@@ -249,9 +249,7 @@ func TestPartialCopyIsElectedOnlyByAnOperator(t *testing.T) {
 	if p := c.Image.Partition(orders(0)); p.Leader != kafka.NoBroker {
 		t.Fatalf("broker %d leads", p.Leader)
 	}
-	records, _ := controller.ElectLeaders(c.view(), &kafka.Caller{},
-		&kmsg.ElectLeadersRequest{ElectionType: 1, TimeoutMillis: 1000})
-	c.commit(records...)
+	c.electUnclean()
 	if p := c.Image.Partition(orders(0)); p.Leader != 4 {
 		t.Errorf("the operator has elected %d", p.Leader)
 	}

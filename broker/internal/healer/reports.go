@@ -16,7 +16,12 @@ type report struct {
 	at    kafka.Instant
 	// bytes is the size of all replicas.
 	bytes int64
+	// former has the IDs and paths of the directories that only earlier reports had, newest first.
+	former []usage.Dir
 }
+
+// formerDirsMax limits report.former.
+const formerDirsMax = 64
 
 // Receive stores the report of a registered broker.
 func (h *Healer) Receive(now kafka.Instant, from *image.Broker, r *usage.Report) {
@@ -24,8 +29,20 @@ func (h *Healer) Receive(now kafka.Instant, from *image.Broker, r *usage.Report)
 	for i := range r.Replicas {
 		received.bytes = min(received.bytes+r.Replicas[i].Bytes, usage.BytesMax)
 	}
+	if previous := h.reports[from.ID]; previous != nil {
+		received.keepPaths(previous)
+	}
 	h.reports[from.ID] = received
 	h.manual = append(h.manual, r.Manual...)
+}
+
+// keepPaths remembers the paths of failed directories, which a report omits.
+func (r *report) keepPaths(previous *report) {
+	for _, d := range slices.Concat(previous.Dirs, previous.former) {
+		if len(r.former) < formerDirsMax && r.IndexOf(d.ID) < 0 {
+			r.former = append(r.former, usage.Dir{ID: d.ID, Path: d.Path})
+		}
+	}
 }
 
 // Sizes implements controller.View.Sizes. A worker thread may use it.
@@ -76,10 +93,16 @@ func (r *report) indexOf(dir record.UUID) int {
 	return r.IndexOf(dir)
 }
 
-// dir returns a directory. If it is not reported, its path is its ID and its sizes are 0.
+// dir returns a directory. If it is not reported, its sizes are 0, and its path is the last known
+// one or else its ID.
 func (r *report) dir(id record.UUID) usage.Dir {
 	if at := r.indexOf(id); at >= 0 {
 		return r.Dirs[at]
+	}
+	for _, d := range r.former {
+		if d.ID == id {
+			return d
+		}
 	}
 	return usage.Dir{ID: id, Path: kafka.TopicID(id).String()}
 }

@@ -9,6 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -48,16 +49,11 @@ func (h *Healer) startMoves() []record.Record {
 	if !h.mayMove() || !h.plan.hasWork() {
 		return nil
 	}
-	s := &starter{Healer: h, slots: h.movesMax, isCurrent: !h.isPlanOutdated(),
+	s := &starter{Healer: h, slots: h.freeSlots(h.moves), isCurrent: !h.isPlanOutdated(),
 		copying: map[kafka.BrokerID]bool{}}
 	for _, m := range h.moves {
 		if m.IsLocal() {
 			s.copying[m.Target] = true
-		}
-		// A move without a leader copies nothing, and must not keep others from starting. A stalled
-		// leader is about to hand over if it can.
-		if h.canBeLed(h.Image.Partition(m.Partition)) {
-			s.slots--
 		}
 	}
 	if s.advanceAll(&h.plan.replacements) == needsSlot {
@@ -174,8 +170,8 @@ func (s *starter) hasSizes(m *move) bool {
 // fits reports whether the target has space for a move, after all others that are headed there.
 func (s *starter) fits(m *move) bool {
 	limit := s.lowPercent
-	otherLost := s.lostOf(s.Image.Partition(m.Partition), without(m.From, m.Source))
-	counted := without(m.From, otherLost...)
+	otherLost := s.lostOf(s.Image.Partition(m.Partition), lists.Without(m.From, m.Source))
+	counted := lists.Without(m.From, otherLost...)
 	losesRack := s.countRacks(replaced(counted, m.Source, m.Target)) < s.countRacks(counted)
 	if m.Reason == placement.ForRacks || (m.Reason == placement.ForReplication && !losesRack) {
 		limit = s.highPercent
@@ -206,7 +202,7 @@ func (s *starter) start(m *move, in *intent) progress {
 		s.copying[m.Target] = true
 	} else {
 		in.from = replaced(in.from, m.Source, m.Target)
-		if len(without(in.to, in.from...)) == 0 {
+		if len(lists.Without(in.to, in.from...)) == 0 {
 			in.from = in.to
 		}
 		change := s.reassign(m.Partition, in.from)

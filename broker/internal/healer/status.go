@@ -3,12 +3,17 @@ package healer
 import (
 	"slices"
 	"strconv"
+	"strings"
 
 	"odradek/broker/stats"
 	"odradek/controller"
+	"odradek/core/kafka"
+	"odradek/core/metadata/image"
+	"odradek/core/order"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 // plannedMax limits the waiting moves in a status.
@@ -16,7 +21,10 @@ const plannedMax = 200
 
 // StartingStatus returns the status of a quorum leader whose controller is not active yet.
 func StartingStatus(v controller.View) *healing.Status {
-	settings := SettingsOf(v)
+	return withPins(describeSettings(SettingsOf(v)), v.Image)
+}
+
+func describeSettings(settings Settings) *healing.Status {
 	return &healing.Status{Mode: settings.Mode, ConfiguredMode: settings.Mode,
 		State: healing.Starting, DelayMs: settings.delay.Milliseconds(),
 		PauseMs: settings.pause.Milliseconds(), BytesPerSecond: settings.BytesPerSecond,
@@ -30,11 +38,28 @@ func (h *Healer) Status(v controller.View) *healing.Status {
 	current := *h
 	current.state = h.readState(v, h.voters)
 	current.timeAbsences(h.state)
-	return current.status()
+	return withPins(current.status(), v.Image)
+}
+
+// withPins adds the pinned partitions to a status. They exist in every mode.
+func withPins(s *healing.Status, img *image.Image) *healing.Status {
+	topics := ledger.Pinned.Topics(img)
+	order.Sort(topics, func(a, b *image.Topic) int { return strings.Compare(a.Name, b.Name) })
+	var pinned sample
+	for _, topic := range topics {
+		set := ledger.Pinned.Of(img, topic.ID)
+		for p := range kafka.Partition(topic.PartitionCount()) {
+			if set.Has(p) {
+				pinned.add(topic.Name, p)
+			}
+		}
+	}
+	s.Pinned, s.PinnedCount = pinned.names, pinned.count
+	return s
 }
 
 func (h *Healer) status() *healing.Status {
-	s := StartingStatus(h.View)
+	s := describeSettings(h.Settings)
 	s.Mode = h.effectiveMode()
 	s.PauseMs = max(h.pausedUntil.Since(h.Now), 0).Milliseconds()
 	s.Obstacles = h.obstacles()
@@ -71,8 +96,6 @@ func (s *state) describeAbsences() (all []healing.Absence) {
 
 func (h *Healer) describePlan(s *healing.Status) {
 	s.Brokers = h.plan.brokers
-	s.Pinned = h.plan.pinned.names
-	s.PinnedCount = h.plan.pinned.count
 	s.PlannedCount = h.plan.size()
 	if h.plan.held {
 		s.SettleMs = max(s.SettleMs, (h.delay - h.Now.Since(h.unevenSince)).Milliseconds())

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/ledger"
 )
@@ -18,8 +19,9 @@ type backoff struct {
 }
 
 // superviseMoves returns the records that remove ended moves from the ledger, and cancel those that
-// have become pointless or hopeless.
+// have become pointless or hopeless, or exceed the limit.
 func (h *Healer) superviseMoves() (records []record.Record) {
+	var kept []*move
 	for _, m := range h.moves {
 		if !m.IsRunning(h.Image) {
 			records = append(records, ledger.DeleteMove(m.Partition))
@@ -28,25 +30,26 @@ func (h *Healer) superviseMoves() (records []record.Record) {
 		p := h.Image.Partition(m.Partition)
 		h.measure(m, p)
 		if !h.mayCancel(m, p) {
-			continue
-		}
-		if cause := h.whyUnwanted(m, p); cause != "" {
+			kept = append(kept, m)
+		} else if cause := h.whyUnwanted(m, p); cause != "" {
 			records = append(records, h.cancel(m, cause)...)
 		} else if cause := h.whyFailed(m, p); cause != "" {
 			records = append(records, h.cancel(m, cause)...)
 			h.plan.postpone(m.Partition.Topic)
-			h.failing = append(without(h.failing, m.Partition.Topic), m.Partition.Topic)
+			h.failing = append(lists.Without(h.failing, m.Partition.Topic), m.Partition.Topic)
 			h.backoffs = append(h.backoffs,
 				backoff{arrival{m.Partition, m.Target}, h.Now.Plus(2 * h.stallTime())})
+		} else {
+			kept = append(kept, m)
 		}
 	}
-	return records
+	return append(records, h.cancelSurplus(kept)...)
 }
 
 // mayCancel reports whether the new replica is dispensable. Without a leader, it may have the only
 // surviving records.
 func (h *Healer) mayCancel(m *move, p *image.Partition) bool {
-	return h.hasLeader(p) && (m.IsLocal() || !slices.Contains(p.ISR, m.Target))
+	return h.canCopy(m, p) && (m.IsLocal() || !slices.Contains(p.ISR, m.Target))
 }
 
 // whyUnwanted returns why a move should not complete, or "".
@@ -101,24 +104,6 @@ func (h *Healer) delaysReplacement(m *move) bool {
 	}
 	return slices.ContainsFunc(h.plan.replacements,
 		func(in *intent) bool { return in.partition == m.Partition })
-}
-
-// displaceMove frees a slot for a replacement. It cancels the move that has copied least, of those
-// that replace nothing or whose target has been absent for a while.
-func (h *Healer) displaceMove() []record.Record {
-	var least *move
-	for _, m := range h.moves {
-		p := h.Image.Partition(m.Partition)
-		replaces := m.Reason == placement.ForReplication || h.isLost(p, m.Source)
-		isIdle := h.timeAbsent(p, m.Target) >= h.delay/4
-		if (!replaces || isIdle) && h.mayCancel(m, p) && (least == nil || m.copied < least.copied) {
-			least = m
-		}
-	}
-	if least == nil {
-		return nil
-	}
-	return h.cancel(least, displaced)
 }
 
 func (h *Healer) cancel(m *move, cause string) (records []record.Record) {

@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -115,7 +116,7 @@ func (s *state) awaitsSpace(p *image.Partition) bool {
 	if len(p.RemovingReplicas) > len(p.AddingReplicas) {
 		needed = targetOf(p)
 	}
-	return slices.ContainsFunc(without(needed, p.ISR...), func(id kafka.BrokerID) bool {
+	return slices.ContainsFunc(lists.Without(needed, p.ISR...), func(id kafka.BrokerID) bool {
 		b := s.byID[id]
 		return b != nil && b.isFull(p.Directory(id))
 	})
@@ -191,12 +192,11 @@ func (s *survey) restrict(entry *placement.Partition, id kafka.TopicPartition, m
 	}
 	if marks.pinned.Has(id.Partition) {
 		entry.Freedom = placement.Pinned
-		s.plan.pinned.add(entry.Topic, id.Partition)
 	}
 	if marks.cancelled.Has(id.Partition) {
 		s.plan.cancelled = append(s.plan.cancelled, id)
 	}
-	if len(without(entry.Avoid, entry.Replicas...)) < len(entry.Avoid) {
+	if len(lists.Without(entry.Avoid, entry.Replicas...)) < len(entry.Avoid) {
 		entry.Freedom = placement.Pinned // a move between directories has failed
 	}
 	var kind healing.ObstacleKind
@@ -229,11 +229,5 @@ func targetOf(p *image.Partition) []kafka.BrokerID {
 	if len(p.RemovingReplicas) == 0 {
 		return p.Replicas
 	}
-	return without(p.Replicas, p.RemovingReplicas...)
-}
-
-// without returns a copy of ids that lacks the removed ones.
-func without[ID comparable](ids []ID, removed ...ID) []ID {
-	return slices.DeleteFunc(slices.Clone(ids),
-		func(id ID) bool { return slices.Contains(removed, id) })
+	return lists.Without(p.Replicas, p.RemovingReplicas...)
 }

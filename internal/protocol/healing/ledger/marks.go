@@ -3,7 +3,9 @@ package ledger
 import (
 	"bytes"
 	"encoding/base64"
+	"math"
 	"math/bits"
+	"strings"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -34,6 +36,20 @@ func (m Mark) Of(img *image.Image, topic kafka.TopicID) Partitions {
 		return nil
 	}
 	return set
+}
+
+// Topics returns the topics in which any partition has the mark.
+func (m Mark) Topics(img *image.Image) (topics []*image.Topic) {
+	for id := firstMarksID; id >= firstMarksID-math.MaxUint8; id-- {
+		for _, entry := range entries(img, id).Entries() {
+			mark, text, _ := strings.Cut(entry.Name, ":")
+			topicID, _ := kafka.ParseTopicID(text) // no topic has a malformed ID
+			if topic := img.TopicByID(topicID); topic != nil && Mark(mark) == m {
+				topics = append(topics, topic)
+			}
+		}
+	}
+	return topics
 }
 
 // Put returns the record that gives the mark to exactly the partitions in set, or nothing if they
