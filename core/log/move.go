@@ -29,8 +29,9 @@ import (
 // The name of an incomplete copy ends in -delete, so Apache Kafka and Odradek 0.2 also remove it at
 // startup.
 const (
-	moveInfix    = ".move"
-	futureSuffix = "-future"
+	moveInfix      = ".move"
+	transientInfix = moveInfix + "tmp"
+	futureSuffix   = "-future"
 )
 
 // Move is the move of one log. Call Copy until little is left, then Switch, and always End.
@@ -58,9 +59,21 @@ type moveState struct {
 
 // NewMove creates the directory for a copy of the log in another home of the same shard. A log may
 // have several Moves, but only one may be copying at a time, from its first Copy until its End.
-func (l *Log) NewMove(target *Home) (*Move, error) {
+func (l *Log) NewMove(target *Home) (*Move, error) { return l.newMove(target, moveInfix) }
+
+// NewTransientMove is NewMove for a move that a restart should not resume; see IsTransientMoveDir.
+func (l *Log) NewTransientMove(target *Home) (*Move, error) {
+	return l.newMove(target, transientInfix)
+}
+
+// IsTransientMoveDir reports whether NewTransientMove has chosen a name that ParseMoveDir accepts.
+func IsTransientMoveDir(name string) bool {
+	return strings.HasPrefix(name[max(strings.LastIndexByte(name, '.'), 0):], transientInfix)
+}
+
+func (l *Log) newMove(target *Home, infix string) (*Move, error) {
 	topic := l.topic
-	suffix := fmt.Sprintf("-%d%s%x%s", l.partition.Partition, moveInfix, target.Journal.Unique(),
+	suffix := fmt.Sprintf("-%d%s%x%s", l.partition.Partition, infix, target.Journal.Unique(),
 		filename.DeleteSuffix)
 	if space := env.NameBytesMax - len(suffix); len(topic) > space {
 		// Shorten the topic name to fit. The "~" makes the copy sort after the log's own directory.

@@ -106,7 +106,7 @@ func (m *Manager) alter(t *task.Task, all []alteration, codes []kafka.ErrorCode)
 			m.prefer(a)
 		case a.code != kafka.None || !m.partitions.Owns(a.id):
 		case h != nil:
-			codes[i] = m.moveCode(h, m.store.Dirs[a.dir])
+			codes[i] = m.moveCode(h, m.store.Dirs[a.dir], byOperator)
 			if codes[i] == kafka.None {
 				m.noteManual(a.id)
 			}
@@ -133,8 +133,9 @@ func (m *Manager) prefer(a alteration) {
 }
 
 // moveCode requests a move, and returns the error code for a client.
-func (m *Manager) moveCode(h *partitions.Hosted, target *storage.Dir) kafka.ErrorCode {
-	err := m.requestMove(h, target)
+func (m *Manager) moveCode(h *partitions.Hosted, target *storage.Dir,
+	by requester) kafka.ErrorCode {
+	err := m.requestMove(h, target, by)
 	if err == nil {
 		return kafka.None
 	}

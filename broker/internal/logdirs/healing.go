@@ -27,7 +27,7 @@ func (m *Manager) FollowLedger() {
 		}
 	}
 	for _, mv := range withdrawn {
-		m.moveCode(mv.hosted, mv.hosted.Dir) // moveCode logs any failure
+		m.moveCode(mv.hosted, mv.hosted.Dir, byHealer) // moveCode logs any failure
 	}
 }
 
@@ -38,14 +38,10 @@ func (m *Manager) startHealing(entry ledger.Move) *move {
 	if h == nil || target == nil || m.manual.Has(id) || m.isPinned(id) {
 		return nil
 	}
-	if !m.moves.Has(id) {
-		m.moveCode(h, target)
+	if mv, found := m.moves.Get(id); !found || mv.healing {
+		m.moveCode(h, target, byHealer)
 	}
 	mv, _ := m.moves.Get(id)
-	if mv != nil && mv.target == target && !mv.healing {
-		mv.healing = true
-		mv.size = h.Log.SizeBytes()
-	}
 	return mv
 }
 

@@ -29,6 +29,14 @@ const (
 
 var errCancelled = errors.New("the move was cancelled")
 
+// requester is the origin of a move.
+type requester int
+
+const (
+	byOperator requester = iota
+	byHealer
+)
+
 // move is a requested move of a replica. It is cancelled by removing it from Manager.moves.
 type move struct {
 	*log.Move
@@ -45,9 +53,11 @@ type move struct {
 // replica is already in target, it only cancels. The caller holds the BeginChange lock. It returns
 // ErrHung if the other move is still switching directories: a switch outlasts that lock only if it
 // is stuck on an unresponsive directory.
-func (m *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
+func (m *Manager) requestMove(h *partitions.Hosted, target *storage.Dir, by requester) error {
 	if old, found := m.moves.Get(h.Partition); found {
-		if old.hosted == h && old.target == target {
+		// An operator's request replaces the healer's move, which a restart would not resume.
+		takesOver := old.healing && by == byOperator && !old.hosted.IsSwitching()
+		if old.hosted == h && old.target == target && !takesOver {
 			return nil
 		}
 		if old.hosted.IsSwitching() {
@@ -63,11 +73,17 @@ func (m *Manager) requestMove(h *partitions.Hosted, target *storage.Dir) error {
 	if err := cmp.Or(h.Log.Failed(), target.Failed()); err != nil {
 		return err
 	}
-	files, err := h.Log.NewMove(target.Logs)
+	newMove := h.Log.NewMove
+	if by == byHealer {
+		newMove = h.Log.NewTransientMove
+	}
+	files, err := newMove(target.Logs)
 	if err != nil {
 		return err
 	}
-	if m.moves.Put(h.Partition, &move{Move: files, hosted: h, target: target}); !m.moving {
+	mv := &move{Move: files, hosted: h, target: target, healing: by == byHealer,
+		size: h.Log.SizeBytes()}
+	if m.moves.Put(h.Partition, mv); !m.moving {
 		m.moving = true
 		m.World.Loop.Spawn("move replicas", m.moveLoop)
 	}

@@ -9,14 +9,16 @@ import (
 )
 
 // Resume restarts the moves that the previous Odradek or Apache Kafka process did not complete.
-// Their incomplete copies are discarded. It is called when the shard starts serving.
+// Their incomplete copies are discarded. The healer's moves restart only if the ledger still has
+// them. It is called when the shard starts serving.
 func (m *Manager) Resume() {
 	for _, d := range m.store.Dirs {
 		if d.Failed() != nil {
 			continue
 		}
 		for _, name := range slices.Concat(d.Recovered.Futures, d.Recovered.Leftovers) {
-			if topic, partition, future, ok := log.ParseMoveDir(name); ok {
+			topic, partition, future, ok := log.ParseMoveDir(name)
+			if ok && !log.IsTransientMoveDir(name) {
 				m.World.Loop.Spawn("resume a move", func(t *task.Task) {
 					if m.resume(t, namedPartition{topic, partition}, d) && future {
 						m.removeFuture(t, d, name)
@@ -45,7 +47,7 @@ func (m *Manager) resume(t *task.Task, p namedPartition, target *storage.Dir) bo
 	}
 	m.World.Trace.Sometimes("a move is resumed after a restart", h.Dir != target)
 	if !m.moves.Has(id) {
-		m.moveCode(h, target) // moveCode logs any failure
+		m.moveCode(h, target, byOperator) // moveCode logs any failure
 	}
 	return true
 }
