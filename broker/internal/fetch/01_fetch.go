@@ -412,6 +412,7 @@ func (f *fetch) legDone() {
 		f.finish()
 		return
 	}
+	f.shortenThrottledWait()
 	if f.mayWatch() {
 		f.unpin()
 		f.pass.Release()

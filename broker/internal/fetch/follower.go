@@ -62,6 +62,19 @@ func (f *fetch) shortenFollowerWait() {
 	}
 }
 
+// shortenThrottledWait ends the wait of a follower's fetch as soon as a throttle allows more.
+// Otherwise, the bytes of a whole max_wait would reach the follower's disk in one burst.
+func (f *fetch) shortenThrottledWait() {
+	if !f.isFollower() {
+		return
+	}
+	for i := range f.entries {
+		if o := &f.entries[i].outcome; o.throttled {
+			f.deadline = min(f.deadline, o.retryAt)
+		}
+	}
+}
+
 // divergesInGap reports whether a follower's log must be treated as diverging, and sets the outcome
 // if so. The gap is the range between the leader's log start offset and its first batch, which
 // compaction has emptied. If the follower's last epoch is older than any that the leader knows,

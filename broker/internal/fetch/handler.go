@@ -26,6 +26,7 @@ type Metadata interface {
 type Replication interface {
 	RecordSent(h *partitions.Hosted, follower kafka.BrokerID, bytes int64)
 	Allowance(h *partitions.Hosted, follower kafka.BrokerID) int64
+	NextAllowance(h *partitions.Hosted, follower kafka.BrokerID) kafka.Instant
 	IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool
 	ScheduleISRCheck(hosted *partitions.Hosted)
 	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,

@@ -64,8 +64,10 @@ type fetchOutcome struct {
 	cold bool
 	// pending is set if the records are being read from remote storage.
 	pending bool
-	// throttled is set if a throttle withholds the records from a follower.
+	// throttled is set if a throttle withholds the records from a follower. The fetch then waits no
+	// longer than until retryAt.
 	throttled bool
+	retryAt   kafka.Instant
 	// bytesAvailable counts towards min_bytes. It is the size of the records, or the partition's limit
 	// if that limit cut the read short.
 	bytesAvailable int64
@@ -192,6 +194,7 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		p.recordFollowerFetch(e, limits)
 		if p.handler.replication.IsThrottled(p.Hosted, limits.follower) {
 			e.outcome.throttled = true
+			e.outcome.retryAt = p.handler.replication.NextAllowance(p.Hosted, limits.follower)
 			return
 		}
 	}

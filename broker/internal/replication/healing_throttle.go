@@ -2,6 +2,7 @@ package replication
 
 import (
 	"math"
+	"time"
 
 	"odradek/broker/internal/healer"
 	"odradek/broker/internal/partitions"
@@ -12,6 +13,10 @@ import (
 // The leader throttles the healer's moves, which the ledger lists, so no setting can be left
 // behind. Every leader derives the same shares from the metadata. The rate thus holds for each
 // sender and each receiver without coordination, and is not divided among idle shards.
+
+// moveStepsPerSecond divides a move's rate into steps, each of which the target flushes. Produce
+// requests wait behind a large step, and smaller steps cost more flushes.
+const moveStepsPerSecond = 100
 
 // moveThrottle limits one move.
 type moveThrottle struct {
@@ -86,7 +91,33 @@ func (th *moveThrottle) allowance(now kafka.Instant, size int64) int64 {
 	}
 	th.size = size
 	th.bucket.allows(now) // refills it
-	return max(th.bucket.tokens+th.credit, 0)
+	if th.shortfall() > 0 {
+		return 0
+	}
+	return th.bucket.tokens + th.credit
+}
+
+// shortfall returns how many bytes the allowance lacks for the next step.
+func (th *moveThrottle) shortfall() int64 {
+	step := max(th.bucket.perSecond/moveStepsPerSecond, 1)
+	return step - th.bucket.tokens - th.credit
+}
+
+// NextAllowance returns when a follower's exhausted Allowance is renewed. It returns Never if the
+// allowance is not exhausted.
+func (m *Manager) NextAllowance(h *partitions.Hosted, follower kafka.BrokerID) kafka.Instant {
+	th := m.moveThrottleOf(h, follower)
+	if th == nil || th.shortfall() <= 0 {
+		return kafka.Never
+	}
+	return th.nextStep()
+}
+
+// nextStep returns when the bucket covers the shortfall, or has gained a full burst.
+func (th *moveThrottle) nextStep() kafka.Instant {
+	bytes := min(th.shortfall(), th.bucket.perSecond)
+	refill := time.Duration(bytes) * time.Second / time.Duration(th.bucket.perSecond)
+	return th.bucket.at.Plus(refill + 1) // rounded up
 }
 
 func (th *moveThrottle) consume(bytes int64) {
