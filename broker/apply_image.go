@@ -93,6 +93,9 @@ func (s *Shard) applyImage(t *task.Task, next *image.Image, changes image.Change
 	}
 	before := s.ctx.Image
 	s.ctx.Image = next
+	if cluster.IsFork(before, next) {
+		s.replication.NoteFork()
+	}
 	s.replication.ThrottleMoves(movesChanged)
 	s.sessions.RevalidateCredentials(before)
 	s.clientState.Configure()

@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 )
 
@@ -88,5 +89,103 @@ func TestAKeptLogOutlivesTheLeadersRetention(t *testing.T) {
 	s.steps(s.first.Start)
 	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
 		t.Error("a log that was kept for the operator was deleted")
+	}
+}
+
+// failTailCopy returns a cluster whose first node has no space to copy its replaced log's tail.
+func failTailCopy(t *testing.T) *replicaSet {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.commitKeys("common")
+	s.steps(s.second.Kill, s.third.Kill)
+	s.commitKeys("precious")
+	s.steps(s.first.Kill, s.second.Start, s.electUncleanly)
+	s.assignTo(s.second)
+	s.steps(s.second.Stop, s.first.Start, s.first.Disk().KeepFull, s.second.Start)
+	s.world.RunFor(15 * time.Second)
+	if !bytes.Contains(strayBytes(s.first), []byte("common")) {
+		t.Fatal("the log was deleted although the disk is full")
+	}
+	s.commitKeys("later", "records")
+	s.request(&kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
+		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders",
+			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}})
+	return s
+}
+
+func TestAFailedCopyOfATailIsRetried(t *testing.T) {
+	s := failTailCopy(t)
+	s.first.Disk().Unsqueeze()
+	s.world.RunFor(30 * time.Second)
+	if bytes.Contains(strayBytes(s.first), []byte("common")) {
+		t.Error("the whole log was kept")
+	}
+	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
+		t.Error("the only copy of a committed record was deleted")
+	}
+}
+
+func TestAnUncopiedTailSurvivesARestart(t *testing.T) {
+	s := failTailCopy(t)
+	s.steps(s.first.Kill, s.first.Disk().Unsqueeze, s.first.Start)
+	s.world.RunFor(15 * time.Second)
+	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
+		t.Error("the only copy of a committed record was deleted")
+	}
+}
+
+func TestAReplacedLogIsDeletedWithItsTopic(t *testing.T) {
+	for _, down := range []bool{false, true} {
+		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+		s.steps(s.third.Kill)
+		s.assignTo(s.first, s.second)
+		s.steps(s.first.Kill, s.third.Start)
+		if strayBytes(s.third) == nil {
+			t.Fatal("the log was deleted while the partition is under-replicated")
+		}
+		if down {
+			s.steps(s.third.Stop, func() { s.deleteTopic("orders") }, s.third.Start)
+		} else {
+			s.deleteTopic("orders")
+		}
+		s.world.RunFor(10 * time.Second)
+		if strayBytes(s.third) != nil {
+			t.Errorf("down during the deletion: %t: the log was kept", down)
+		}
+	}
+}
+
+// The metadata has no trace of the stray's topic ID, as after the restore of an older backup.
+func TestAReplacedLogOfAnUnknownTopicIsKept(t *testing.T) {
+	const stray = "orders-0.1-stray"
+	r := newWrittenRig(t, rigOptions{cluster: true})
+	r.stop()
+	d := r.node.Disk()
+	d.Put(stray+"/odradek.unassigned", nil)
+	d.Put(stray+"/partition.metadata", []byte("version: 0\ntopic_id: "+kafka.TopicID{9}.String()))
+	r.start()
+	r.world.RunFor(10 * time.Second)
+	if d.Names(stray) == nil {
+		t.Error("the stray was deleted")
+	}
+	if !r.hasLogged("whose partition is not in the metadata") {
+		t.Error("no warning was logged")
+	}
+}
+
+func TestAReplacedLogOutlivesAForkThatLosesItsTopic(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.steps(func() { s.deleteTopic("orders") }, s.all[3].Stop, func() { s.do(s.create) })
+	s.commitKeys("precious")
+	s.steps(s.third.Kill)
+	s.assignTo(s.first)
+	s.steps(s.first.Kill, s.third.Start, s.third.Stop, s.fork)
+	s.third.Disk().RemoveAll(kafka.MetadataTopic + "-0")
+	s.third.Start()
+	s.world.RunFor(30 * time.Second)
+	if !s.third.Serves() || s.third.Shards()[0].Metadata().Topic("orders") != nil {
+		t.Fatalf("the node has not followed the fork: %v", s.third.LastWord())
+	}
+	if !bytes.Contains(strayBytes(s.third), []byte("precious")) {
+		t.Error("the log was deleted")
 	}
 }

@@ -67,6 +67,9 @@ type Manager struct {
 	healingMoves  []ledger.Move
 	moveThrottles map[kafka.TopicPartition]*moveThrottle
 
+	// forks counts the calls of NoteFork.
+	forks int
+
 	repairs repairs
 	// verifications limits the concurrent verifications of a leader's log. It is separate from
 	// repairs, because a verification may wait for a leader's repair.

@@ -11,6 +11,10 @@ import (
 	"odradek/core/task"
 )
 
+// NoteFork is called when the shard has switched to the metadata of a recovered quorum, which may
+// lack topics that were never deleted.
+func (m *Manager) NoteFork() { m.forks++ }
+
 // VerifyReassigned deletes the stray log of a replica that a reassignment has removed, once the
 // leader's log is verified. Unless a new replica has validated that log, the stray may have the
 // last intact copy of a batch. In any case it may have records that an unclean election has lost.
@@ -20,6 +24,7 @@ func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string, vali
 	h, id, dir := m.stateOf(hosted), hosted.Partition, hosted.Dir
 	local, offline := h.openExtent(h.HighWatermark()), !errors.Is(h.Log.Failed(), log.ErrClosed)
 	attrs := h.LogAttrs("directory", dir.PathOf(stray))
+	forks := m.forks
 	ended := func() bool { return m.Stopping || dir.Failed() != nil }
 	m.World.Log.Info("set a reassigned replica aside until the leader's log is verified", attrs...)
 	m.World.Loop.Spawn("verify the remaining replica", func(t *task.Task) {
@@ -33,7 +38,8 @@ func (m *Manager) VerifyReassigned(hosted *partitions.Hosted, stray string, vali
 		covered := true // stays true only if the topic was deleted or the leader has the records
 		done := m.awaitReplacement(t, attrs, "if the leader is corrupt, assign the partition to this "+
 			"broker again, which repairs it from this directory", ended, func(t *task.Task) error {
-			if covered = m.Image.Partition(id) == nil; covered {
+			if m.Image.Partition(id) == nil {
+				covered = m.forks == forks
 				return nil
 			}
 			return m.withLeader(id, func(leader repairSource) (err error) {

@@ -9,26 +9,40 @@ import (
 	"odradek/broker/internal/salvage"
 	"odradek/broker/internal/storage"
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
-// tailOffsetsMax limits what keepTail copies.
-const tailOffsetsMax = 100_000
+const (
+	// tailOffsetsMax limits what keepTail copies.
+	tailOffsetsMax = 100_000
+	// tailBackoffMax is the longest wait before a failed copy is retried.
+	tailBackoffMax = 5 * time.Minute
+)
 
 // replacedLog is a stray with the progress of its verification.
 type replacedLog struct {
 	storage.Stray
 	local  *extent
 	leader replacement
+	// forks is Manager.forks at startup.
+	forks int
+	// verified is set once covered is known, which is whether the leader has all the records.
+	verified, covered bool
+	// A failed copy of the tail is retried at retryAt, which is backoff after the failure.
+	retryAt kafka.Instant
+	backoff time.Duration
 }
 
 // DeleteReplaced deletes the logs that startup has set aside because their replicas were replaced
 // while the node was down. They would otherwise fill the disk of a node that returns after healing.
 // It verifies one leader's log at a time, at the healer's rate, and runs on shard 0.
 func (m *Manager) DeleteReplaced(t *task.Task) {
+	forks := m.forks
 	var waiting []*replacedLog
 	for _, s := range m.store.TakeUnassigned(t) {
-		waiting = append(waiting, &replacedLog{Stray: s, leader: replacement{pace: m.paceVerification}})
+		waiting = append(waiting, &replacedLog{Stray: s, forks: forks,
+			leader: replacement{pace: m.paceVerification}})
 	}
 	for len(waiting) > 0 && !m.Stopping {
 		if healer.SettingsOf(m.View(m.Image)).Repairs() {
@@ -42,44 +56,70 @@ func (m *Manager) DeleteReplaced(t *task.Task) {
 // deleteIfReplaced reports whether the stray needs no further attempt.
 func (m *Manager) deleteIfReplaced(t *task.Task, s *replacedLog) bool {
 	t.Pace(1)
-	ended := func() bool {
-		return m.Stopping || s.Dir.Failed() != nil || m.Image.Partition(s.Partition) == nil
-	}
-	if ended() {
+	if m.Stopping || s.Dir.Failed() != nil {
 		return true
 	}
-	if p := m.Image.Partition(s.Partition); len(p.ISR) < len(p.Replicas) || s.Dir.IsUnresponsive() {
+	if s.Dir.IsUnresponsive() {
 		return false
 	}
-	if s.local == nil {
-		s.local = new(extentOf(t, salvage.Files{Disk: s.Dir.Disk, Dir: s.Name}))
+	// TakeUnassigned omits what the metadata had lost by then, so only a fork can mimic a deletion.
+	disposable := m.Image.Partition(s.Partition) == nil
+	if disposable && m.forks != s.forks {
+		s.WarnUnknown()
+		return true
 	}
-	covered := false
-	err := m.withLeader(s.Partition, func(leader repairSource) (err error) {
-		covered, err = s.leader.verify(t, leader, *s.local, s.local.end, ended)
-		return err
-	})
-	if err != nil || ended() {
-		return false
+	if !disposable {
+		if t.Now() < s.retryAt || !m.verifyReplaced(t, s) {
+			return false
+		}
+		disposable = s.covered
+	}
+	if !disposable && s.hasShortTail() {
+		if err := m.keepTail(t, s); err != nil {
+			return !m.retryTail(t, s, err)
+		}
+		disposable = true
 	}
 	attrs := []any{"directory", s.Dir.PathOf(s.Name)}
-	covered = covered || m.keepTail(t, s)
-	if covered {
+	if disposable {
 		m.World.Log.Info("deleting the log of a replaced replica", attrs...)
 	} else if s.Keep(t) != nil { // or it would count as covered once retention has passed it
 		return false
 	}
-	m.discardIfCovered(t, s.Dir, s.Name, covered, attrs)
+	m.discardIfCovered(t, s.Dir, s.Name, disposable, attrs)
 	return true
 }
 
-// keepTail copies the records that the leader lacks to a stray of their own, and reports whether it
-// did. A leader that crashes often has a few, which should not keep its whole log on the disk.
-func (m *Manager) keepTail(t *task.Task, s *replacedLog) bool {
-	from := s.leader.common
-	if from <= 0 || s.local.end-from > tailOffsetsMax {
+// verifyReplaced reports whether the ISR is complete and the leader's log has been verified.
+func (m *Manager) verifyReplaced(t *task.Task, s *replacedLog) bool {
+	if p := m.Image.Partition(s.Partition); len(p.ISR) < len(p.Replicas) {
 		return false
 	}
+	if s.verified {
+		return true
+	}
+	if s.local == nil {
+		s.local = new(extentOf(t, salvage.Files{Disk: s.Dir.Disk, Dir: s.Name}))
+	}
+	ended := func() bool {
+		return m.Stopping || s.Dir.Failed() != nil || m.Image.Partition(s.Partition) == nil
+	}
+	err := m.withLeader(s.Partition, func(leader repairSource) (err error) {
+		s.covered, err = s.leader.verify(t, leader, *s.local, s.local.end, ended)
+		return err
+	})
+	s.verified = err == nil && !ended()
+	return s.verified
+}
+
+func (s *replacedLog) hasShortTail() bool {
+	return s.leader.common > 0 && s.local.end-s.leader.common <= tailOffsetsMax
+}
+
+// keepTail copies the records that the leader lacks to a stray of their own. A leader that crashes
+// often has a few, which should not keep its whole log on the disk.
+func (m *Manager) keepTail(t *task.Task, s *replacedLog) error {
+	from := s.leader.common
 	topic := m.Image.TopicByID(s.Partition.Topic).Name
 	name, err := s.Dir.CopyAside(t, s.Name, topic, s.Partition, from)
 	if errors.Is(err, env.ErrIO) {
@@ -88,7 +128,22 @@ func (m *Manager) keepTail(t *task.Task, s *replacedLog) bool {
 		m.World.Log.Warn("keeping the last records of a replaced replica, which the leader lacks",
 			"directory", s.Dir.PathOf(name), "offset", from, "remedy", storage.StrayRemedy)
 	}
-	return err == nil
+	return err
+}
+
+// retryTail schedules another keepTail after a failure, and reports whether it did. A restart ends
+// the retries: a new verification would count the tail as covered once retention has passed it.
+func (m *Manager) retryTail(t *task.Task, s *replacedLog, err error) bool {
+	_ = s.Keep(t) // the next failure repeats it
+	if errors.Is(err, env.ErrNotExist) {
+		return false // an operator has deleted the stray
+	}
+	s.backoff = min(max(2*s.backoff, repairPauseMax), tailBackoffMax)
+	s.retryAt = t.Now().Plus(s.backoff)
+	m.World.Log.Warn("cannot copy the last records of a replaced replica; keeping its whole log",
+		"directory", s.Dir.PathOf(s.Name), "error", err,
+		"remedy", "free disk space for the next attempt, or "+storage.StrayRemedy)
+	return true
 }
 
 func (m *Manager) paceVerification(t *task.Task, bytes int) {

@@ -16,6 +16,7 @@ import (
 // repeated with a newer image until a partition is opened.
 func (s *Store) Reconcile(t *task.Task, img *image.Image, removed []kafka.TopicID) (
 	aside []string, err error) {
+	s.removed = removed
 	err = s.Setup(func() error {
 		if err := s.correctTopicIDs(t, img); err != nil {
 			return err

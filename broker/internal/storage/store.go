@@ -60,6 +60,8 @@ type Store struct {
 	startedEmpty []string
 	// unassigned has the logs that Reconcile has set aside, until TakeUnassigned.
 	unassigned []Stray
+	// removed has the topics whose deletion startup has seen, until TakeUnassigned.
+	removed []kafka.TopicID
 	// missed has the replicas that markMissing has added to a directory's missing logs.
 	missed      map[kafka.TopicPartition]bool
 	metadataLog *log.Log

@@ -134,7 +134,7 @@ func (s *Store) StraysOf(t *task.Task, id kafka.TopicPartition) (all []salvage.F
 		for _, name := range names {
 			dot := max(strings.LastIndexByte(name, '.'), 0)
 			if strings.HasSuffix(name[:dot], fmt.Sprint("-", id.Partition)) &&
-				d.hasTopicID(t, name, id.Topic) {
+				d.topicIDOf(t, name) == id.Topic {
 				all = append(all, salvage.Files{Disk: d.Disk, Dir: name})
 			}
 		}
@@ -142,15 +142,21 @@ func (s *Store) StraysOf(t *task.Task, id kafka.TopicPartition) (all []salvage.F
 	return all
 }
 
-func (d *Dir) hasTopicID(t *task.Task, dir string, id kafka.TopicID) bool {
+// topicIDOf returns the topic ID of a stray, or zero if it is unreadable.
+func (d *Dir) topicIDOf(t *task.Task, dir string) (none kafka.TopicID) {
 	file, err := d.Disk.Open(dir + topicIDFile)
 	if err != nil {
-		return false
+		return none
 	}
 	defer file.Close()
-	text := make([]byte, 2*len(topicIDText(id)))
+	text := make([]byte, 2*len(topicIDText(none)))
 	n, _ := file.ReadAt(t, text, 0) // an unreadable file has no ID
-	return slices.Contains(strings.Fields(string(text[:n])), id.String())
+	for _, field := range strings.Fields(string(text[:n])) {
+		if id, err := kafka.ParseTopicID(field); err == nil {
+			return id
+		}
+	}
+	return none
 }
 
 // IsOnlyISRMember reports whether no other broker is known to have a partition's records.

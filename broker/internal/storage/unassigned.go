@@ -23,20 +23,27 @@ type Stray struct {
 }
 
 // TakeUnassigned returns the logs that this or an earlier startup has set aside because their
-// partitions were assigned to other brokers. Call it once, on shard 0.
+// partitions were assigned to other brokers. Each partition exists or is known to have been
+// deleted. Call it once, on shard 0.
 func (s *Store) TakeUnassigned(t *task.Task) (all []Stray) {
 	for _, d := range s.Dirs {
 		all = append(all, d.markedStrays(t)...)
 	}
 	for _, stray := range s.unassigned {
 		t.Yield()
-		if s.Image.Partition(stray.Partition) != nil && !slices.Contains(all, stray) {
+		if s.accountsFor(stray.Partition) && !slices.Contains(all, stray) {
 			stray.mark()
 			all = append(all, stray)
 		}
 	}
-	s.unassigned = nil
+	s.unassigned, s.removed = nil, nil
 	return all
+}
+
+// accountsFor reports whether the metadata has a partition or has shown its deletion. Absence alone
+// proves nothing: the metadata may have been lost, or restored from an older backup.
+func (s *Store) accountsFor(id kafka.TopicPartition) bool {
+	return s.Image.Partition(id) != nil || slices.Contains(s.removed, id.Topic)
 }
 
 func (s Stray) mark() {
@@ -80,11 +87,21 @@ func (d *Dir) markedStrays(t *task.Task) (all []Stray) {
 			continue
 		}
 		_ = file.Close() // it was only read
-		if id, ok := d.partitionOf(t, name); ok {
-			all = append(all, Stray{d, name, id})
+		id, ok := d.partitionOf(t, name)
+		stray := Stray{d, name, id}
+		if ok && d.store.accountsFor(id) {
+			all = append(all, stray)
+		} else {
+			stray.WarnUnknown()
 		}
 	}
 	return all
+}
+
+// WarnUnknown logs that the stray stays, because nothing shows that its topic was deleted.
+func (s Stray) WarnUnknown() {
+	s.Dir.store.World.Log.Warn("keeping a replaced replica whose partition is not in the metadata",
+		"directory", s.Dir.PathOf(s.Name), "remedy", StrayRemedy)
 }
 
 // partitionOf identifies a stray by its name and its topic ID.
@@ -92,10 +109,6 @@ func (d *Dir) partitionOf(t *task.Task, name string) (id kafka.TopicPartition, o
 	prefix := name[:max(strings.LastIndexByte(name, '.'), 0)]
 	dash := strings.LastIndexByte(prefix, '-')
 	number, err := strconv.ParseInt(prefix[dash+1:], 10, 32)
-	topic := d.store.Image.Topic(prefix[:max(dash, 0)])
-	if err != nil || topic == nil {
-		return id, false
-	}
-	id = kafka.TopicPartition{Topic: topic.ID, Partition: kafka.Partition(number)}
-	return id, d.hasTopicID(t, name, topic.ID)
+	id = kafka.TopicPartition{Topic: d.topicIDOf(t, name), Partition: kafka.Partition(number)}
+	return id, err == nil
 }
