@@ -145,8 +145,10 @@ func TestDirectoryOfAnotherNode(t *testing.T) {
 // the first attempt to join has had time to fail.
 func TestJoinTimeoutReportsTheCause(t *testing.T) {
 	standalone, closed := start(t, testConfig(t)).Addrs()[0], suite.Must(loopback.FreeAddress())
+	guarded := start(t, testConfig(t,
+		"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer")).Addrs()[0]
 	for target, want := range map[string]string{standalone: "is standalone",
-		closed: "connection refused"} {
+		closed: "connection refused", guarded: "super.users"} {
 		var log suite.Log
 		c := testConfig(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
 		c.Join, c.Logger = []string{target}, slog.New(slog.NewTextHandler(&log, nil))

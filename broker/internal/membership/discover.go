@@ -183,7 +183,11 @@ func (m *Member) discoverAt(t *task.Task, at env.Address, name string) (*discove
 	if err != nil {
 		return nil, err
 	}
-	for _, node := range response.(*kmsg.DescribeQuorumResponse).Nodes {
+	quorum := response.(*kmsg.DescribeQuorumResponse)
+	if kafka.ErrorCode(quorum.ErrorCode) == kafka.ErrClusterAuthorizationFailed {
+		return nil, errors.New("this node is not authorized; add its principal to super.users")
+	}
+	for _, node := range quorum.Nodes {
 		v := record.VoterNode{Voter: record.Voter{ID: kafka.BrokerID(node.NodeID)}}
 		for _, l := range node.Listeners {
 			v.Endpoints = append(v.Endpoints, record.Endpoint{Name: l.Name, Host: l.Host, Port: l.Port})
