@@ -125,11 +125,20 @@ func (v *leaderView) overlapsEveryWrite(p TopicPartition, brokers []int32, send 
 		for _, config := range resource.Configs {
 			if config.Name == name && config.Value != nil {
 				required, err := strconv.Atoi(*config.Value)
-				return err == nil && len(others) < required
+				return err == nil && len(others) < min(required, v.replicationFactorMin())
 			}
 		}
 	}
 	return false
+}
+
+// replicationFactorMin is a lower bound of the replication factor, which caps min.insync.replicas.
+// If the ISR is incomplete, a move may be adding up to half of the listed replicas.
+func (v *leaderView) replicationFactorMin() int {
+	if len(v.ISR) < len(v.Replicas) {
+		return (len(v.Replicas) + 1) / 2
+	}
+	return len(v.Replicas)
 }
 
 func (v *leaderView) lastStableOffset(p TopicPartition, send Send) (int64, error) {

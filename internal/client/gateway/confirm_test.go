@@ -55,3 +55,20 @@ func TestConfirmEnd(t *testing.T) {
 		}
 	}
 }
+
+// The target of a sole replica's move can write alone, whatever min.insync.replicas is.
+func TestTargetOfAMoveMayNotBeSilent(t *testing.T) {
+	send := func(*kmsg.MetadataResponseBroker, kmsg.Request) (kmsg.Response, error) {
+		configs := []kmsg.DescribeConfigsResponseResourceConfig{
+			{Name: "min.insync.replicas", Value: new("2")}}
+		return &kmsg.DescribeConfigsResponse{
+			Resources: []kmsg.DescribeConfigsResponseResource{{Configs: configs}}}, nil
+	}
+	for want, isr := range map[bool][]int32{false: {1}, true: {1, 2}} {
+		v := leaderView{MetadataResponseTopicPartition: kmsg.MetadataResponseTopicPartition{
+			Leader: 1, Replicas: []int32{2, 1}, ISR: isr}}
+		if got := v.overlapsEveryWrite(TopicPartition{Topic: "t"}, []int32{1}, send); got != want {
+			t.Errorf("with the ISR %v: got %t, want %t", isr, got, want)
+		}
+	}
+}
