@@ -87,7 +87,7 @@ func (c *Client) Plan(t *task.Task, options Options) (*Plan, error) {
 		p.reportQueues(topic)
 	}
 	p.reportPlaceholders()
-	p.reportReplicas()
+	p.reportReplicas(t)
 	p.reportPause()
 	if !p.Owned && p.HasWork() && !p.announced.Rehearsal {
 		p.Risks = slices.Insert(p.Risks, 0, p.Fencing())

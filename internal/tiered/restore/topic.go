@@ -133,7 +133,7 @@ func (p *Plan) inspect(t *task.Task, topic *Topic) error {
 		topic.created = true
 		err := p.checkConfigsApplied(topic)
 		if len(p.options.Topics) > 0 || !previous.Finished { // otherwise see reportReplicas
-			err = cmp.Or(err, p.checkReplicasApplied(topic.Name))
+			err = cmp.Or(err, p.checkReplicasApplied(t, topic.Name))
 		}
 		topic.Restored = previous.Finished && err == nil
 		return err
@@ -190,37 +190,6 @@ func (p *Plan) checkConfigsApplied(topic *Topic) error {
 	}
 	return errors.New("an earlier run has created it with other configs; change them with " +
 		"`odradek topics alter`, and run this command without -c")
-}
-
-// checkReplicasApplied returns an error if the cluster has a topic, but not with the replication
-// factor in the options.
-func (p *Plan) checkReplicasApplied(name string) error {
-	topic, wanted := p.find(name), int(p.options.ReplicationFactor)
-	for i := 0; topic != nil && wanted > 0 && i < len(topic.Partitions); i++ {
-		if n := len(topic.Partitions[i].Replicas); n != wanted {
-			return fmt.Errorf("it already exists with a replication factor of %d; change that with "+
-				"`odradek reassignments start`, or run this command without --replication-factor", n)
-		}
-	}
-	return nil
-}
-
-// reportReplicas warns of the topics that need no more work, and keep another replication factor.
-// That is no error, because the option may be meant for the topics that have failed.
-func (p *Plan) reportReplicas() {
-	report := func(name string) {
-		if err := p.checkReplicasApplied(name); err != nil {
-			p.warnf("topic %s is not changed: %v", name, err)
-		}
-	}
-	for _, topic := range p.Topics {
-		if topic.Restored {
-			report(topic.Name)
-		}
-	}
-	for _, topic := range p.source.Topics {
-		report(topic.Name)
-	}
 }
 
 var errPurging = errors.New("its grace period has ended, and its objects are being deleted")
