@@ -65,6 +65,62 @@ func TestHealingCommands(t *testing.T) {
 		`"excludedBrokers":[8],"excludedTopics":["logs-*"]`)
 }
 
+func TestRedundantHealingCommands(t *testing.T) {
+	t.Parallel()
+	b := startHealingNode(t, "--controller.quorum.voters", "1@127.0.0.1:1")
+	b.eventually(t, "odradek cluster healing", "in mode repair")
+	for _, c := range [][2]string{
+		{"resume", "there was no maintenance pause"},
+		{"mode REPAIR", "the healing mode is repair"},
+		{"delay 15min", "the healing delay is 15 min"},
+		{"unpin", "unpinned 0 partitions"},
+		{"exclude --topic x* --dry-run", "only future topics"},
+		{"exclude --broker 1,1", "excluded broker 1"},
+		{"exclude --broker 1", "excluded broker 1"},
+		{"--json", `"excludedBrokers":[1],"excludedTopics":[]`},
+		{"include --broker 1", "included broker 1"},
+	} {
+		b.expectLine(t, "cluster healing "+c[0], c[1])
+	}
+}
+
+func TestCancelledDrainFailsAndKeepsItsExclusion(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	flags := []string{"--replica.fetch.max.bytes", "1024"}
+	b := startHealingNode(t, flags...)
+	b.createSlowTopic(t)
+	second := startHealingNode(t, append(flags, "--join", b.address)...)
+	defer second.stop(t)
+	b.mustRunAll(t, "cluster wait --healthy --nodes 2 --timeout 1m")
+	output := make(chan string, 1)
+	drain := "odradek cluster drain 1 --execute --at-once 1 --limit 1KiB"
+	go func() { output <- b.runLine(t, drain) }()
+	b.eventually(t, "odradek reassignments list", "a\t0")
+	b.mustRunAll(t, "reassignments cancel --all --yes")
+	clitest.ExpectText(t, <-output, "1 partition not started", "cancelled or replaced: a-0",
+		"exit status 1")
+	b.expectLine(t, "cluster healing --json", `"drainedBrokers":[1]`)
+	b.expectLine(t, "cluster drain 1 --execute", "2 partitions moved")
+}
+
+func TestBalanceAndDrainWithAStoppedBroker(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	b := startHealingNode(t)
+	second := startHealingNode(t, "--join", b.address)
+	b.mustRunAll(t, "cluster wait --healthy --nodes 2 --timeout 1m", "topics create a --replicas 2",
+		"topics create sole --replicas 1 --partitions 2", "cluster wait --healthy --timeout 1m")
+	second.stop(t)
+	b.eventually(t, "odradek cluster balance", "treat stopped broker 2 as permanently lost")
+	b.expectLine(t, "cluster balance --execute", "nothing was moved", "exit status 1")
+	b.expectLine(t, "cluster drain 2 --execute --allow-fewer-replicas", "1 partition moved",
+		"cannot move 1 partition without a leader: sole-", "exit status 1")
+	b.mustRunAll(t, "topics delete sole")
+	b.expectLine(t, "cluster balance --execute", "no partitions need to move")
+	b.expectLine(t, "cluster healing --json", `"drainedBrokers":[2]`)
+}
+
 func TestDrainExcludesItsBroker(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
@@ -90,7 +146,7 @@ func TestDrainExcludesItsBroker(t *testing.T) {
 	drain := "cluster drain 2 " + b.addUser(t, "ann")
 	b.mustRunAll(t, "acls allow ann alter --cluster", "acls allow ann describe a")
 	b.eventually(t, "odradek "+drain+" --execute --allow-fewer-replicas",
-		"(?s)needs AlterConfigs.*2 partitions moved")
+		"(?s)needs AlterConfigs.*exclude --broker 2 --bootstrap [^ ]+`.*2 partitions moved")
 }
 
 func TestHealingMoveDoesNotHoldUpARollingRestart(t *testing.T) {
@@ -99,10 +155,7 @@ func TestHealingMoveDoesNotHoldUpARollingRestart(t *testing.T) {
 	flags := []string{"--cluster.healing.mode", "balance", "--cluster.healing.delay.ms", "5000",
 		"--cluster.healing.bytes.per.second", "1024", "--replica.fetch.max.bytes", "1024"}
 	b := startHealingNode(t, flags...)
-	b.mustRunAll(t, "topics create a --partitions 2 -c compression.type=uncompressed")
-	for _, partition := range slices.Repeat([]string{"0", "1"}, 5) {
-		b.mustRun(t, strings.Repeat("x", 500_000)+"\n", "produce", "a", "--partition", partition)
-	}
+	b.createSlowTopic(t)
 	second := startHealingNode(t, append(flags, "--join", b.address)...)
 	defer second.stop(t)
 	b.eventually(t, "odradek reassignments list --json", "spread")
@@ -110,6 +163,14 @@ func TestHealingMoveDoesNotHoldUpARollingRestart(t *testing.T) {
 	b.expectLine(t, "cluster health --json", `"has":1,"behind":0`)
 	b.expectLine(t, "topics list", "a\t2\t1\t")
 	b.expectLine(t, "reassignments list --json", "spread")
+}
+
+// createSlowTopic creates topic a, whose two partitions take many minutes to move at 1 KiB/s.
+func (b *testBroker) createSlowTopic(t *testing.T) {
+	b.mustRunAll(t, "topics create a --partitions 2 -c compression.type=uncompressed")
+	for _, partition := range slices.Repeat([]string{"0", "1"}, 5) {
+		b.mustRun(t, strings.Repeat("x", 500_000)+"\n", "produce", "a", "--partition", partition)
+	}
 }
 
 // securedClusterFlags enable ACLs, and add a SASL listener for users other than the super user.

@@ -128,6 +128,8 @@ var healingChanges = []guardedChange{
 	{"cluster healing include --topic a", "move topic a again", "configs describe brokers"},
 	{"cluster healing unpin a", "placements of topic a", "cluster healing"},
 	{"cluster healing mode off", "from repair to off", "configs describe brokers"},
+	{"cluster healing pause 1h", "", "configs describe brokers"},
+	{"cluster healing resume", "", "configs describe brokers"},
 }
 
 // startSecuredBroker starts a broker with ACLs, tokens and an additional SASL listener.

@@ -42,12 +42,22 @@ func (r Reassignment) HealingMove(s *healing.Status) *healing.Move {
 	if s == nil {
 		return nil
 	}
-	for i, m := range s.Running {
-		if m.Topic == r.Topic && m.Partition == r.Partition && SameBrokers(m.To, r.Target()) {
-			return &s.Running[i]
-		}
+	if i := slices.IndexFunc(s.Running, r.matches); i >= 0 {
+		return &s.Running[i]
 	}
 	return nil
+}
+
+// WasHealing reports whether the reassignment is a move of the healer that ended before the status
+// was read. The status may be nil.
+func (r Reassignment) WasHealing(s *healing.Status) bool {
+	return s != nil && slices.ContainsFunc(s.Recent, func(m healing.Move) bool {
+		return r.matches(m) && SameBrokers(m.From, r.Original())
+	})
+}
+
+func (r Reassignment) matches(m healing.Move) bool {
+	return m.Topic == r.Topic && m.Partition == r.Partition && SameBrokers(m.To, r.Target())
 }
 
 // SameBrokers reports whether two replica lists are equal except for their order.
@@ -79,6 +89,9 @@ func (h *Health) readHealing(ctx context.Context, broker kmsg.Requestor) (err er
 	if h.Healing != nil && len(h.UnderReplicated) > 0 {
 		h.Discount(h.healingAdditions(ctx, broker))
 	}
+	for id, b := range h.Brokers {
+		b.IsEmpty = !b.Unfenced && b.Replicas == 0 && SeesAllReplicas(ctx, broker, h.Healing, id)
+	}
 	return err
 }
 
@@ -104,7 +117,7 @@ func DescribeObstacle(o healing.Obstacle) string {
 
 // removalRemedy returns the advice for a broker that is down, if it has no replicas.
 func (b *BrokerHealth) removalRemedy(id int32) string {
-	if b.Replicas > 0 {
+	if !b.IsEmpty {
 		return ""
 	}
 	return fmt.Sprintf("broker %d has no replicas; restart it or, if it is permanently lost, run "+

@@ -44,7 +44,7 @@ func (h *Health) RackExposures() map[string]*RackExposure {
 			}
 			e := racks[rack]
 			e.Partitions = append(e.Partitions, partitionKey{p.Topic, p.Partition}.String())
-			if len(p.Replicas) == 1 {
+			if len(h.additions.Original(p)) == 1 {
 				e.unreplicated++
 			} else if !slices.ContainsFunc(p.Replicas, isElsewhere) {
 				e.misplaced++

@@ -64,6 +64,29 @@ func ListReassignments(ctx context.Context, client kmsg.Requestor) (all []Reassi
 	return all, ResponseError(op, response.ErrorCode, response.ErrorMessage)
 }
 
+// ReassignmentsDuring returns the reassignments from both before and after a read of metadata,
+// which lists the old and the new replicas of a moving partition. With a single listing, one that
+// starts or ends in between would look like a higher replication factor.
+func ReassignmentsDuring(ctx context.Context, client kmsg.Requestor, read func() error) (
+	map[PartitionID]Reassignment, error) {
+	before, err := ListReassignments(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	if err := read(); err != nil {
+		return nil, err
+	}
+	after, err := ListReassignments(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	all := map[PartitionID]Reassignment{}
+	for _, r := range slices.Concat(before, after) {
+		all[PartitionID{r.Topic, r.Partition}] = r
+	}
+	return all, nil
+}
+
 // Start submits the plan. It returns the number of accepted partitions, also after an error.
 func (plan ReassignmentPlan) Start(ctx context.Context, client *kgo.Client) (int, error) {
 	started, err := plan.submit(ctx, client, "reassign")

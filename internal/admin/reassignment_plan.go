@@ -130,18 +130,13 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 	if err := plan.validate(); err != nil {
 		return r, err
 	}
-	// Read these first, or one that completes meanwhile would inflate the rollback's replica list.
-	ongoing, err := ListReassignments(ctx, client)
+	var h *Health
+	ongoing, err := ReassignmentsDuring(ctx, client, func() (err error) {
+		h, err = ReadHealth(ctx, client)
+		return err
+	})
 	if err != nil {
 		return r, err
-	}
-	h, err := ReadHealth(ctx, client)
-	if err != nil {
-		return r, err
-	}
-	original := map[string][]int32{}
-	for _, one := range ongoing {
-		original[one.String()] = one.Original()
 	}
 	risks := map[string][]Placement{}
 	for _, p := range plan {
@@ -151,8 +146,8 @@ func (plan ReassignmentPlan) Review(ctx context.Context, client kmsg.Requestor) 
 				"the partition does not exist"}
 		}
 		risk := func(text string) { risks[text] = append(risks[text], p) }
-		if replicas, moving := original[p.String()]; moving {
-			now.Replicas = replicas
+		if one, moving := ongoing[PartitionID{p.Topic, p.Partition}]; moving {
+			now.Replicas = one.Original()
 			risk("the plan replaces the ongoing reassignment of")
 		}
 		if len(p.Replicas) < len(now.Replicas) {

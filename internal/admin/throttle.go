@@ -26,6 +26,8 @@ type Throttle struct {
 	Rate units.ByteSize
 	// Topics have throttled replicas.
 	Topics []string
+	// Values is set by ReadThrottle.
+	Values ThrottleValues
 }
 
 // IsSet reports whether any throttle config is set.
@@ -39,6 +41,7 @@ func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err e
 	if err != nil {
 		return t, err
 	}
+	t.Values = ThrottleValues{}
 	names := []string{""}
 	for _, b := range metadata.Brokers {
 		names = append(names, fmt.Sprint(b.NodeID))
@@ -56,6 +59,7 @@ func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err e
 				(r.Name == "" || c.Source == kmsg.ConfigSourceDynamicBrokerConfig) {
 				rate, _ := strconv.ParseInt(c.MaybeValue(), 10, 64) // 0 if the broker hides the value
 				t.Brokers, t.Rate = append(t.Brokers, r.Name), max(t.Rate, units.ByteSize(rate))
+				t.Values[ThrottleKey{kmsg.ConfigResourceTypeBroker, r.Name, c.Key}] = c.MaybeValue()
 			}
 		}
 	}
@@ -63,12 +67,14 @@ func ReadThrottle(ctx context.Context, client kmsg.Requestor) (t Throttle, err e
 	topics, err := describeConfigKeys(ctx, client, kmsg.ConfigResourceTypeTopic, throttleReplicas,
 		metadata.Topics.Names()...)
 	for _, r := range topics {
-		if slices.ContainsFunc(r.Configs, func(c kadm.Config) bool {
-			return slices.Contains(throttleReplicas, c.Key) && c.MaybeValue() != ""
-		}) {
-			t.Topics = append(t.Topics, r.Name)
+		for _, c := range r.Configs {
+			if slices.Contains(throttleReplicas, c.Key) && c.MaybeValue() != "" {
+				t.Topics = append(t.Topics, r.Name)
+				t.Values[ThrottleKey{kmsg.ConfigResourceTypeTopic, r.Name, c.Key}] = c.MaybeValue()
+			}
 		}
 	}
+	t.Topics = slices.Compact(t.Topics)
 	return t, wrap(op, err)
 }
 
@@ -81,7 +87,7 @@ func SetThrottle(ctx context.Context, client kmsg.Requestor, rate units.ByteSize
 		return err
 	}
 	brokers := slices.Compact(append([]string{""}, old.Brokers...))
-	return Throttle{brokers, rate, topics}.Set(ctx, client)
+	return Throttle{Brokers: brokers, Rate: rate, Topics: topics}.Set(ctx, client)
 }
 
 // Set writes the configs, throttling all replicas of the topics.

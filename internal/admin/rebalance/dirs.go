@@ -21,9 +21,19 @@ func (p *planner) plannedDirs(id admin.PartitionID, proposal placement.Move) map
 
 // requestDirs makes the targets of a move use the directories whose capacity the plan has checked.
 // It must precede the reassignment, because a request for an existing replica pins its partition.
-func (c Cluster) requestDirs(ctx context.Context, m Move) error {
+// An unreachable broker is not tried again, because each attempt can last until a timeout.
+func (e *Execution) requestDirs(ctx context.Context, c Cluster, m Move) error {
+	for broker := range m.dirs {
+		if err := e.unreachable[broker]; err != nil {
+			return err
+		}
+	}
 	for broker, path := range m.dirs {
-		if err := admin.PreferLogDir(ctx, c.Client, m.PartitionID, broker, path); err != nil {
+		err := admin.PreferLogDir(ctx, c.Client, m.PartitionID, broker, path)
+		if isUnreachable(err) {
+			e.unreachable[broker] = err
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -34,6 +34,8 @@ type Execution struct {
 
 	inFlightMax int
 	phases      map[admin.PartitionID]phaseStart
+	// unreachable has the error of each broker that has not responded to requestDirs.
+	unreachable map[int32]error
 }
 
 // phase is the observed state of a started move.
@@ -55,7 +57,8 @@ type phaseStart struct {
 
 // NewExecution returns an execution that starts the moves in the order of their reasons.
 func NewExecution(moves []Move, inFlightMax int) *Execution {
-	e := &Execution{inFlightMax: inFlightMax, phases: map[admin.PartitionID]phaseStart{}}
+	e := &Execution{inFlightMax: inFlightMax, phases: map[admin.PartitionID]phaseStart{},
+		unreachable: map[int32]error{}}
 	for _, m := range moves {
 		if m.isStarted() {
 			e.Running = append(e.Running, m)
@@ -74,6 +77,9 @@ func NewExecution(moves []Move, inFlightMax int) *Execution {
 func (e *Execution) IsFinished() bool {
 	return len(e.Running) == 0 && (len(e.Waiting) == 0 || e.isHalted())
 }
+
+// HasStarted reports whether any move has started, other than those that need a new plan.
+func (e *Execution) HasStarted() bool { return e.Done+len(e.Running) > 0 || e.isHalted() }
 
 func (e *Execution) isHalted() bool { return len(e.Overruled)+len(e.Stalled) > 0 }
 
@@ -167,7 +173,7 @@ func (m Move) phase(now Assignments) phase {
 func (e *Execution) Start(ctx context.Context, c Cluster, moves []Move) error {
 	var keeping, resizing []Move
 	for _, m := range moves {
-		switch err := c.requestDirs(ctx, m); {
+		switch err := e.requestDirs(ctx, c, m); {
 		case isRejection(err), isUnreachable(err) && ctx.Err() == nil:
 			e.Rejection = err
 			e.Outdated = append(e.Outdated, m)
@@ -199,8 +205,17 @@ func (e *Execution) submit(ctx context.Context, c Cluster, moves []Move, mayResi
 		}
 	}
 	if isRejection(err) {
-		e.Rejection = err
+		e.Rejection = explainRejection(err)
 		return nil
+	}
+	return err
+}
+
+// explainRejection replaces the controller's message about the replication factor, which counts the
+// replicas of a competing reassignment.
+func explainRejection(err error) error {
+	if errors.Is(err, kerr.InvalidReplicationFactor) {
+		return errors.New("another command or the controller has reassigned some partitions first")
 	}
 	return err
 }

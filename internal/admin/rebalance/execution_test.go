@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/core/kafka"
+	"odradek/internal/admin"
 	"odradek/internal/protocol/healing"
 )
 
@@ -108,5 +110,30 @@ func TestSecondDrainDoesNotHaltTheFirst(t *testing.T) {
 		now.Healing = &healing.Status{ExcludedBrokers: []kafka.BrokerID{2}}
 		e.step(now, 0)
 		expect(t, e.step(now, time.Hour), want)
+	}
+}
+
+func TestReductionDoesNotStartWithoutARemainingReplica(t *testing.T) {
+	from := []int32{1, 2, 3}
+	for running, want := range map[int32]string{1: "done 0 outdated[a-0]", 2: "done 0 running[a-0]"} {
+		e := NewExecution([]Move{moveOf(0, from, []int32{1, 2})}, 1)
+		expect(t, e.step(layoutOf(running, from), 0), want)
+	}
+}
+
+func TestEachOutageOfATargetIsTimedSeparately(t *testing.T) {
+	e := NewExecution([]Move{moveOf(0, []int32{1}, []int32{2})}, 1)
+	e.step(layoutOf(2, []int32{1}), 0)
+	for i, running := range []int32{1, 1, 2, 1, 1} {
+		now := layoutOf(running, []int32{1}).moving(0, 2)
+		expect(t, e.step(now, time.Duration(i)*OutageMax), "done 0 running[a-0]")
+	}
+	expect(t, e.Blocked, "[a-0]")
+}
+
+func TestLostRaceIsNotReportedAsAReplicationFactor(t *testing.T) {
+	err := admin.ResponseError("reassign a-0", kerr.InvalidReplicationFactor.Code, nil)
+	if text := explainRejection(err).Error(); !strings.Contains(text, "another command") {
+		t.Error(text)
 	}
 }

@@ -42,6 +42,8 @@ func (p *planner) describeBrokers() {
 	p.projectReassignments()
 }
 
+// roleOf lets a balance empty a stopped broker without the healing delay. Scripts rely on that to
+// replace a dead node's replicas, and on the failure if too few brokers are running.
 func (p *planner) roleOf(id int32) placement.Role {
 	mayReturn := p.isDrain() && slices.Contains(p.Registered.NodeIDs(), id)
 	switch {

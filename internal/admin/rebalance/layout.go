@@ -46,6 +46,7 @@ type Layout struct {
 	Registered kadm.BrokerDetails
 	Limits     Limits
 	Sizes      Sizes
+	Hidden     Hidden
 	dirs       *admin.LogDirs
 }
 
@@ -59,32 +60,35 @@ func (c Cluster) ReadLayout(ctx context.Context, drained kafka.BrokerID) (l *Lay
 	if l.dirs, err = c.readDirs(ctx, drained); err != nil {
 		return nil, err
 	}
+	if l.Hidden, err = c.readHidden(ctx, l, drained); err != nil {
+		return nil, err
+	}
 	l.Sizes = sizesOf(l.dirs)
 	l.Limits = c.readWatermarks(ctx, l).above(l.meanUsage(drained))
 	return l, nil
 }
 
-// ReadAssignments returns the current assignments. Metadata lists both the old and the new replicas
-// of a moving partition, so the reassignments are listed before and after it. Otherwise one that
-// ends or starts in between would look like a higher replication factor.
+// ReadAssignments returns the current assignments.
 func (c Cluster) ReadAssignments(ctx context.Context) (a Assignments, err error) {
-	before, err := admin.ListReassignments(ctx, c.Client)
+	a.reassigning, err = admin.ReassignmentsDuring(ctx, c.Client, func() (err error) {
+		a.Metadata, err = admin.ReadMetadata(ctx, c.Broker)
+		return err
+	})
 	if err != nil {
 		return a, err
-	}
-	if a.Metadata, err = admin.ReadMetadata(ctx, c.Broker); err != nil {
-		return a, err
-	}
-	after, err := admin.ListReassignments(ctx, c.Client)
-	if err != nil {
-		return a, err
-	}
-	a.reassigning = map[admin.PartitionID]admin.Reassignment{}
-	for _, r := range slices.Concat(before, after) {
-		a.reassigning[idOf(r.Topic, r.Partition)] = r
 	}
 	a.Healing, err = admin.ReadHealing(ctx, c.Broker)
 	return a, err
+}
+
+// OperatorTopics returns the topic of each reassignment in flight that is not the healer's.
+func (a Assignments) OperatorTopics() (topics []string) {
+	for _, r := range a.reassigning {
+		if r.HealingMove(a.Healing) == nil && !r.WasHealing(a.Healing) {
+			topics = append(topics, r.Topic)
+		}
+	}
+	return topics
 }
 
 func (a Assignments) partition(id admin.PartitionID) kadm.PartitionDetail {

@@ -45,6 +45,8 @@ type Plan struct {
 	// Leaderless and Unplaced name the partitions that need a new replica, but have no leader to
 	// replicate from, or fit on no broker.
 	Leaderless, Unplaced []string
+	// Hidden has the replicas that a drain leaves behind. For a balance, they are an obstacle.
+	Hidden Hidden
 }
 
 // planner computes one plan.
@@ -82,6 +84,7 @@ func (l *Layout) Plan(goal Goal) (*Plan, error) {
 		}
 	}
 	p.explain(result)
+	p.reportHidden()
 	p.warnOfStoppedBrokers()
 	p.warnOfFewerRacks()
 	return &p.plan, nil
@@ -123,7 +126,7 @@ func (p *planner) add(id admin.PartitionID, proposal placement.Move) {
 	if inFlight {
 		m.From = ongoing.Original()
 		own := ongoing.HealingMove(p.Healing)
-		m.Inherited = own == nil
+		m.Inherited = own == nil && !ongoing.WasHealing(p.Healing)
 		if own != nil && m.isStarted() {
 			m.ByHealer = true
 			m.Reason = own.Reason

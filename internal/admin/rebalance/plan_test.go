@@ -146,6 +146,16 @@ func TestHealerKeepsItsMoveUnlessTheTargetIsDrained(t *testing.T) {
 	}
 }
 
+// A command that inherits a move removes the operator's throttle at its end.
+func TestMoveThatTheHealerHasJustEndedIsNotInherited(t *testing.T) {
+	l := layoutOf(3, []int32{1}).moving(0, 2)
+	for from, want := range map[kafka.BrokerID]string{1: "false", 3: "true"} {
+		l.Healing = &healing.Status{Recent: []healing.Move{
+			{Topic: "a", From: []kafka.BrokerID{from}, To: []kafka.BrokerID{2}}}}
+		expect(t, l.mustPlan(t, 1).Moves[0].Inherited, want)
+	}
+}
+
 func TestOnlyAControllerWithAHealerAcceptsACordonedBroker(t *testing.T) {
 	l := layoutOf(4, []int32{1, 2}, []int32{1, 2}, []int32{2})
 	l.editDir(2, func(d *kadm.DescribedLogDir) { d.IsCordoned = true })
@@ -190,6 +200,15 @@ func TestBalanceWarnsOfABrokerThatMayReturn(t *testing.T) {
 	expect(t, l.mustPlan(t, 3).Risks, "[]")
 	l.Healing.Absences[0].RemainingMs = 0
 	expect(t, l.mustPlan(t, kafka.NoBroker).Risks, "[]")
+}
+
+func TestBalanceDoesNotWaitForTheHealingDelay(t *testing.T) {
+	l := layoutOf(2, []int32{1, 3}, []int32{1, 2, 3})
+	l.Registered = kadm.BrokerDetails{{NodeID: 3}}
+	l.Healing = &healing.Status{Absences: []healing.Absence{{Broker: 3, RemainingMs: 9000}}}
+	plan := l.mustPlan(t, kafka.NoBroker)
+	expect(t, targets(plan), "[0:[1 2] 1:[1 2]]")
+	expect(t, plan.Reduced, "[a-1 (3 to 2)]")
 }
 
 func TestDrainWarnsOfFewerRacks(t *testing.T) {

@@ -3,7 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
-	"slices"
+	"errors"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -15,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/safety"
 	"odradek/core/kafka"
 	"odradek/internal/admin/rebalance"
+	"odradek/internal/admin/selfheal"
 	"odradek/internal/base/units"
 )
 
@@ -148,8 +149,7 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	resumes := slices.ContainsFunc(plan.Moves, func(m rebalance.Move) bool { return m.Inherited })
-	r.inheritThrottle(ctx, layout.Metadata.Topics.Names(), resumes)
+	r.inheritThrottle(ctx, plan.Moves)
 	if err := o.show(plan, layout.Sizes); err != nil {
 		return err
 	}
@@ -160,10 +160,23 @@ func (o *reassignOptions) run(ctx context.Context) error {
 	if approved, err := r.approve(ctx, plan, exclusion.Effects); !approved {
 		return cmp.Or(err, incomplete(plan))
 	}
+	return r.apply(ctx, exclusion, plan, layout.Limits)
+}
+
+// apply executes an approved plan, and then undoes the settings that are no longer needed.
+func (r *reassignment) apply(ctx context.Context, exclusion selfheal.Change, plan *rebalance.Plan,
+	limits rebalance.Limits) error {
 	if err := r.applyExclusion(ctx, exclusion); err != nil {
 		return err
 	}
-	return r.run(ctx, plan, layout.Limits)
+	err := r.run(ctx, plan, limits)
+	if err != nil && exclusion.Apply != nil {
+		r.undoIdleDrain(ctx)
+	}
+	if failure := r.releaseThrottle(ctx); failure != nil {
+		return errors.Join(err, failure)
+	}
+	return err
 }
 
 // approve reports whether to execute a plan, which follows some other effects.

@@ -10,6 +10,7 @@ import (
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/kafka"
+	"odradek/internal/admin"
 	"odradek/internal/admin/rebalance"
 	"odradek/internal/admin/selfheal"
 )
@@ -34,7 +35,7 @@ func (r *reassignment) prepareExclusion(ctx context.Context, layout *rebalance.L
 	change, err := healer.MarkDrained(ctx, id)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		fmt.Fprintf(r.Console.Err, "warning: the controller may move replicas back to broker %d, "+
-			"because excluding it needs AlterConfigs on the cluster\nhint: have an administrator run "+
+			"because excluding it needs AlterConfigs on the cluster\nhint: ask an administrator to run "+
 			"`odradek cluster healing exclude --broker %[1]d`\n", id)
 		return selfheal.Change{}, nil
 	}
@@ -78,6 +79,28 @@ func (r *reassignment) applyExclusion(ctx context.Context, exclusion selfheal.Ch
 	return err
 }
 
+// undoIdleDrain ends the exclusion by a drain that has failed before it moved anything. If that
+// fails too, the advice that applyExclusion has printed still holds.
+func (r *reassignment) undoIdleDrain(ctx context.Context) {
+	if !r.isExcluded || r.hasStarted {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+	defer cancel()
+	status, _ := admin.ReadHealing(ctx, r.cluster.Broker)
+	if status == nil {
+		return
+	}
+	healer := selfheal.Healer{Client: r.cluster.Broker, Status: status}
+	change, err := healer.EndDrains(ctx, []kafka.BrokerID{r.goal.Drained})
+	if err != nil {
+		return
+	}
+	if result, err := change.Apply(ctx); err == nil {
+		fmt.Fprintf(r.Console.Err, "%s again, because nothing was moved\n", result)
+	}
+}
+
 // drain executes a plan, and succeeds only if the node then has no replicas. It plans again for
 // partitions that were created or reassigned in the meantime, or whose target was excluded.
 func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
@@ -98,7 +121,7 @@ func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
 		plan, err = layout.Plan(r.goal)
 		switch {
 		case errors.Is(err, rebalance.ErrUnknownBroker):
-			return nil // only its replicas made the node known
+			return hiddenFailure(layout.Hidden) // only its replicas made the node known
 		case err != nil:
 			return err
 		case len(plan.Moves) == 0:

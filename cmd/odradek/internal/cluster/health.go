@@ -75,6 +75,7 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 	if err != nil {
 		return err
 	}
+	seesAll := admin.SeesAllTopics(ctx, client.SeedBrokers()[0])
 	timeout := probeTimeout
 	if command.Flags().Changed("timeout") {
 		timeout = k.Timeout
@@ -84,6 +85,10 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 	h.ProbeHealing(command.Context(), client, timeout)
 	if command.Context().Err() != nil {
 		return clierr.ErrInterrupted
+	}
+	if !seesAll && h.Quorum.State != nil {
+		fmt.Fprintln(k.Console.Err, "odradek: note: topics that this user may not describe are "+
+			"neither counted nor checked")
 	}
 	return printHealth(h, k.Console, asJSON)
 }

@@ -117,7 +117,7 @@ func TestRackExposureIsAWarning(t *testing.T) {
 
 func TestHealthShowsObstaclesAndRemovableBrokers(t *testing.T) {
 	h := admin.HealthOf(&kadm.Metadata{})
-	h.Brokers[3] = &admin.BrokerHealth{}
+	h.Brokers[3] = &admin.BrokerHealth{IsEmpty: true}
 	h.Healing = &healing.Status{State: healing.Blocked, Obstacles: []healing.Obstacle{{
 		Kind: healing.NoBroker, Summary: "no broker is left", Remedy: "Add a node.",
 		Partitions: []string{"a-0"}, PartitionCount: 9}}}

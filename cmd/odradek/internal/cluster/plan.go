@@ -8,6 +8,7 @@ import (
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cluster/healing"
+	"odradek/internal/admin"
 	"odradek/internal/admin/rebalance"
 	"odradek/internal/admin/selfheal"
 	"odradek/internal/base/units"
@@ -18,6 +19,10 @@ import (
 func (o *reassignOptions) plan(layout *rebalance.Layout) (*rebalance.Plan, error) {
 	plan, err := layout.Plan(o.goal)
 	if errors.Is(err, rebalance.ErrUnknownBroker) {
+		if layout.Hidden.Possible { // a stopped broker may be known only from replica lists
+			return nil, &clierr.Error{Hint: admin.HiddenTopicsRemedy, Message: fmt.Sprintf("node %d is "+
+				"not in the cluster, or hosts only topics that this user may not describe", o.goal.Drained)}
+		}
 		return nil, &clierr.Error{Message: fmt.Sprintf("node %d is not in the cluster", o.goal.Drained),
 			Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 	}
@@ -131,12 +136,19 @@ func effectsOf(plan *rebalance.Plan) []string {
 
 // incomplete returns an error if some partitions cannot move.
 func incomplete(plan *rebalance.Plan) error {
-	return errors.Join(
+	return errors.Join(hiddenFailure(plan.Hidden),
 		failureOf(plan.Leaderless, "cannot move %s without a leader",
 			"restart a broker that has the records; if they are permanently lost, "+
 				"run an unclean leader election or delete the topic"),
 		failureOf(plan.Unplaced, "no broker has the free space for a new replica of %s",
 			"add capacity or reduce retention, and run the command again"))
+}
+
+func hiddenFailure(h rebalance.Hidden) error {
+	if h.Summary() == "" {
+		return nil
+	}
+	return &clierr.Error{Message: console.Escape(h.Summary()), Hint: admin.HiddenTopicsRemedy}
 }
 
 // failureOf returns an error that lists partitions, or nil if there are none. The format receives

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
@@ -24,20 +23,25 @@ const rerunHint = "run the command again for a new plan"
 type reassignment struct {
 	*reassignOptions
 	cluster rebalance.Cluster
-	// topics are the topics to throttle.
-	topics []string
-	// inherited is set if an earlier invocation left a throttle, which this one must remove.
-	inherited bool
-	sizes     rebalance.Sizes
-	sizedAt   time.Time
+	// throttle is nil until the command changes the throttle.
+	throttle *heldThrottle
+	sizes    rebalance.Sizes
+	sizedAt  time.Time
 	// refilled has the brokers whose drain a balance ends.
 	refilled []kafka.BrokerID
 	// isExcluded is set if the drained broker is protected from new replicas.
 	isExcluded bool
+	// hasStarted is set once a move has started.
+	hasStarted bool
 }
 
 func (r *reassignment) run(ctx context.Context, plan *rebalance.Plan,
 	limits rebalance.Limits) error {
+	if r.limitGiven && r.limit <= 0 {
+		if err := r.removeThrottle(ctx); err != nil {
+			return err
+		}
+	}
 	if r.goal.Drained != kafka.NoBroker {
 		return r.drain(ctx, plan, limits)
 	}
@@ -53,21 +57,15 @@ func (r *reassignment) run(ctx context.Context, plan *rebalance.Plan,
 func (r *reassignment) execute(ctx context.Context, moves []rebalance.Move) (
 	outdated []rebalance.Move, err error) {
 	if len(moves) == 0 {
-		if r.inherited {
-			err = r.removeThrottle(ctx)
-		}
-		return nil, err
+		return nil, nil
 	}
-	for _, m := range moves {
-		if !m.ByHealer && !slices.Contains(r.topics, m.Topic) {
-			r.topics = append(r.topics, m.Topic)
-		}
-	}
-	if err := r.setThrottle(ctx); err != nil {
+	if err := r.setThrottle(ctx, moves); err != nil {
 		return nil, err
 	}
 	e := rebalance.NewExecution(moves, r.inFlightMax)
-	if err := r.await(ctx, e, len(moves)); err != nil {
+	err = r.await(ctx, e, len(moves))
+	r.hasStarted = r.hasStarted || e.HasStarted()
+	if err != nil {
 		return nil, r.interrupted(ctx, e, err)
 	}
 	fmt.Fprintf(r.Console.Err, "%s moved\n", partitions(e.Done))
@@ -82,8 +80,8 @@ func (r *reassignment) execute(ctx context.Context, moves []rebalance.Move) (
 			"the reassignment of %s has waited "+units.Duration(rebalance.OutageMax)+" for a broker",
 			"restart or drain the broker that is down; `odradek cluster health` shows it"))
 	}
-	return e.Outdated, errors.Join(r.removeThrottle(ctx),
-		failureOf(e.Overruled, "the reassignment of %s was cancelled or replaced", rerunHint))
+	return e.Outdated,
+		failureOf(e.Overruled, "the reassignment of %s was cancelled or replaced", rerunHint)
 }
 
 func (r *reassignment) await(ctx context.Context, e *rebalance.Execution, count int) error {
@@ -111,15 +109,21 @@ func (r *reassignment) await(ctx context.Context, e *rebalance.Execution, count 
 	return nil
 }
 
-// poll reads the assignments. It retries, so that the command survives a controller failover.
 func (r *reassignment) poll(ctx context.Context) (now rebalance.Assignments, err error) {
-	err = wait.For(ctx, console.ProgressInterval, 3*r.Timeout, func() error {
-		ctx, cancel := context.WithTimeout(ctx, r.Timeout)
-		defer cancel()
+	err = r.retry(ctx, func(ctx context.Context) (err error) {
 		now, err = r.cluster.ReadAssignments(ctx)
 		return err
 	})
 	return now, err
+}
+
+// retry repeats a failed read, so that the command survives a controller failover.
+func (r *reassignment) retry(ctx context.Context, read func(context.Context) error) error {
+	return wait.For(ctx, console.ProgressInterval, 3*r.Timeout, func() error {
+		ctx, cancel := context.WithTimeout(ctx, r.Timeout)
+		defer cancel()
+		return read(ctx)
+	})
 }
 
 // refreshSizes updates the replica sizes, at most once per sizesInterval. It ignores errors and

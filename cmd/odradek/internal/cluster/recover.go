@@ -66,6 +66,10 @@ the store has any of the partitions, the start and end offsets there.`,
 				return c, err
 			}
 			l := lossOf(metadata, lostNodes)
+			if !admin.SeesAllTopics(ctx, admin.AnyBroker(client)) {
+				l.isIncomplete = true
+				l.unknown = nil // they may host hidden topics
+			}
 			if l.lost > 0 {
 				l.consult(store)
 			}
@@ -91,6 +95,8 @@ type loss struct {
 	awaited []int32
 	// unknown holds the given nodes that are not brokers of the cluster, and may be mistyped.
 	unknown []kafka.BrokerID
+	// isIncomplete is set if ACLs may hide topics.
+	isIncomplete bool
 	// unreplicated holds the partitions without a surviving replica. Those of stored are in the object
 	// store and not counted in lost, and those of offline need it now.
 	unreplicated    kadm.TopicsSet
@@ -208,6 +214,10 @@ func (l *loss) show(c *console.Console, asJSON bool) error {
 	partial := l.stale + len(l.stored)
 	fmt.Fprintf(c.Err, "%s: %d intact, %d missing their latest records, %d completely lost\n",
 		units.Plural(int64(l.intact+partial+l.lost), "partition"), l.intact, partial, l.lost)
+	if l.isIncomplete {
+		fmt.Fprintf(c.Err, "warning: topics that this user may not describe are not checked, and may "+
+			"lose records too\nhint: %s\n", admin.HiddenTopicsRemedy)
+	}
 	if l.storeErr != nil {
 		fmt.Fprintf(c.Err, "odradek: note: an object store may have records that count as lost: %v\n",
 			l.storeErr)

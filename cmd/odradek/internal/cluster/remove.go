@@ -41,7 +41,8 @@ controller that is still running registers again.`,
 		),
 		Args: cmdline.Args(1, 1, "the node ID"),
 	}
-	guard := safety.New(command, k.Console)
+	guard := safety.New(command, k.Console,
+		safety.Force("remove a node that may host topics that you may not describe"))
 	command.RunE = func(command *cobra.Command, args []string) error {
 		id, err := cmdline.ParseNodeID(args[0])
 		if err != nil {
@@ -98,11 +99,23 @@ func (r *removal) prepare(ctx context.Context, voterOnly bool) (c connection.Cha
 	}
 	if r.unregister {
 		c.Effects = append(c.Effects, fmt.Sprint("unregister broker ", r.id))
+		c.Objections = r.objections(ctx)
 	}
 	if r.controller {
 		c.Effects = append(c.Effects, fmt.Sprintf("unregister controller %d, if it is registered", r.id))
 	}
 	return c, nil
+}
+
+// objections covers the replicas that checkRemovable cannot see.
+func (r *removal) objections(ctx context.Context) []string {
+	broker := admin.AnyBroker(r.client)
+	status, _ := admin.ReadHealing(ctx, broker) // without it, the check is stricter
+	if admin.SeesAllReplicas(ctx, broker, status, int32(r.id)) {
+		return nil
+	}
+	return []string{fmt.Sprintf("node %d may still host replicas: checking that needs Describe on "+
+		"all topics", r.id)}
 }
 
 func (r *removal) errUnknown(role string) error {

@@ -12,7 +12,10 @@ import (
 	"odradek/cmd/odradek/internal/cli/cmdline"
 )
 
-var suggestion = regexp.MustCompile("`odradek [^`\n]+`")
+// delegation introduces a command for another user, which gets no flag but the address.
+const delegation = "an administrator to run "
+
+var suggestion = regexp.MustCompile("(" + delegation + ")?`odradek [^`\n]+`")
 
 // connectionFlag is a connection flag that the user gave, in its canonical spelling.
 type connectionFlag struct {
@@ -25,6 +28,8 @@ type connectionFlag struct {
 // safe for concurrent use.
 func KeepConnection(command *cobra.Command, args []string) func(message string) string {
 	given := connectionFlags(command, args)
+	address := slices.DeleteFunc(slices.Clone(given),
+		func(f connectionFlag) bool { return !strings.HasPrefix(f.Name, "bootstrap") })
 	var mutex sync.Mutex // cobra fills caches when it looks up a flag
 	return func(message string) string {
 		if len(given) == 0 || strings.HasPrefix(message, "{") { // shell quoting could break a JSON log
@@ -32,8 +37,13 @@ func KeepConnection(command *cobra.Command, args []string) func(message string) 
 		}
 		mutex.Lock()
 		defer mutex.Unlock()
-		return suggestion.ReplaceAllStringFunc(message, func(quoted string) string {
-			return "`" + addFlags(command.Root(), strings.Trim(quoted, "`"), given) + "`"
+		return suggestion.ReplaceAllStringFunc(message, func(match string) string {
+			lead, line, _ := strings.Cut(strings.TrimSuffix(match, "`"), "`")
+			flags := given
+			if lead == delegation {
+				flags = address
+			}
+			return lead + "`" + addFlags(command.Root(), line, flags) + "`"
 		})
 	}
 }

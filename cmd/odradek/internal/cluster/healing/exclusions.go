@@ -61,7 +61,8 @@ func selecting(k *connection.Connector, command *cobra.Command,
 		case (len(ids) == 0) == (len(*topics) == 0):
 			return clierr.Usagef("specify either --broker or --topic")
 		case len(ids) > 0:
-			return runGuarded(k, command, guard, with(onBrokers, ids))
+			slices.Sort(ids)
+			return runGuarded(k, command, guard, with(onBrokers, slices.Compact(ids)))
 		}
 		slices.Sort(*topics)
 		return runGuarded(k, command, guard, with(onTopics, slices.Compact(*topics)))

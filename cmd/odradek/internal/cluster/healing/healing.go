@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
@@ -65,17 +64,6 @@ func runGuarded(k *connection.Connector, command *cobra.Command, guard *safety.G
 	return k.WithChange(command, guard, func(ctx context.Context, client *kgo.Client) (
 		connection.Change, error) {
 		return prepare.change(ctx, k.Console, client)
-	})
-}
-
-// runHarmless makes a change that needs no confirmation.
-func runHarmless(k *connection.Connector, command *cobra.Command, prepare preparation) error {
-	return k.WithClients(command, func(ctx context.Context, client *kgo.Client, _ *kadm.Client) error {
-		change, err := prepare.change(ctx, k.Console, client)
-		if err != nil {
-			return err
-		}
-		return change.Apply(ctx)
 	})
 }
 

@@ -58,34 +58,38 @@ are down already.`,
 }
 
 func pauseCommand(k *connection.Connector) *cobra.Command {
-	return &cobra.Command{
+	command := &cobra.Command{
 		Use:   "pause TIME [flags]",
 		Short: "Start no moves for a time, for maintenance",
 		Long: `Keep the controller from starting moves, for at most 7 days. The pause replaces an earlier
 one, and ends by itself. Moves in flight finish, and the delay continues to run.`,
 		Example: cmdline.Examples("odradek cluster healing pause 2h"),
 		Args:    cmdline.Args(1, 1, "the length of the pause, such as 2h"),
-		RunE: func(command *cobra.Command, args []string) error {
-			length, err := selfheal.ParsePause(args[0])
-			if err != nil {
-				return clierr.Usagef("%v", err)
-			}
-			return runHarmless(k, command, with((*selfheal.Healer).Pause, length))
-		},
 	}
+	guard := safety.New(command, k.Console)
+	command.RunE = func(command *cobra.Command, args []string) error {
+		length, err := selfheal.ParsePause(args[0])
+		if err != nil {
+			return clierr.Usagef("%v", err)
+		}
+		return runGuarded(k, command, guard, with((*selfheal.Healer).Pause, length))
+	}
+	return command
 }
 
 func resumeCommand(k *connection.Connector) *cobra.Command {
-	return &cobra.Command{
+	command := &cobra.Command{
 		Use:     "resume [flags]",
 		Short:   "End a maintenance pause",
 		Long:    "End a maintenance pause. This does not override the pause during a mass failure.",
 		Example: cmdline.Examples("odradek cluster healing resume"),
 		Args:    cmdline.Args(0, 0, "nothing"),
-		RunE: func(command *cobra.Command, _ []string) error {
-			return runHarmless(k, command, (*selfheal.Healer).Resume)
-		},
 	}
+	guard := safety.New(command, k.Console)
+	command.RunE = func(command *cobra.Command, _ []string) error {
+		return runGuarded(k, command, guard, (*selfheal.Healer).Resume)
+	}
+	return command
 }
 
 // operation is a method of the healer that prepares a change from one argument.
