@@ -63,6 +63,7 @@ func (r *Run) runHealing() {
 	r.healing.Recover()
 	r.drainClients()
 	inspection.CompareReplicas(h, r.checker)
+	r.tiered.Converge()
 	r.scanner.Scan()
 	r.eachWorkload(harness.Workload.Stop)
 }

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/lists"
 	protocol "odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/sim/disk"
@@ -47,12 +48,12 @@ func (a audit) unrepaired() string {
 }
 
 func (a audit) defectOf(p partition) string {
-	for _, id := range without(p.Replicas, slices.Concat(p.ISR, p.unavailable(a.img))...) {
+	for _, id := range lists.Without(p.Replicas, slices.Concat(p.ISR, p.unavailable(a.img))...) {
 		if p.Leader != kafka.NoBroker && !a.hasFullDisk(id) {
 			return fmt.Sprintf("lacks the healthy broker %d in its ISR", id)
 		}
 	}
-	if lost := without(p.unavailable(a.img), p.AddingReplicas...); len(lost) > 0 {
+	if lost := lists.Without(p.unavailable(a.img), p.AddingReplicas...); len(lost) > 0 {
 		if !a.excusesLoss(p, lost) {
 			return fmt.Sprintf("has lost its replicas on %v", lost)
 		}
@@ -146,7 +147,7 @@ func (a audit) hasFullDisk(id kafka.BrokerID) bool {
 }
 
 func (a audit) keepsRacks(p partition, source, target kafka.BrokerID) bool {
-	return a.rackCount(append(without(p.Replicas, source), target)) >= a.rackCount(p.Replicas)
+	return a.rackCount(append(lists.Without(p.Replicas, source), target)) >= a.rackCount(p.Replicas)
 }
 
 func (a audit) fits(p partition, id kafka.BrokerID, percent int64) bool {

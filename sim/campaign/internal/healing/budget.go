@@ -2,10 +2,14 @@ package healing
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/lists"
+	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/sim/internal/disturbance"
 )
 
 // burstTime is the time's worth of bytes that may arrive at once: the throttle's burst of a second,
@@ -35,22 +39,64 @@ type flow struct {
 	verb   string
 }
 
-// checkConcurrency counts the moves after one has started. A move without a leader copies nothing.
+// surplusTime is how long the moves may exceed their limit: a step of the healer, and the commits
+// before and after it.
+const surplusTime = 300 * time.Millisecond
+
+// checkConcurrency counts the moves after one has started.
 func (c change) checkConcurrency() {
-	count := 0
-	for _, m := range runningMoves(c.After) {
-		p := partition{Partition: c.After.Partition(m.Partition)}
-		// The last member may stay in the ISR while it is unavailable.
-		isr := without(p.ISR, p.unavailable(c.After)...)
-		mayLead := func(id kafka.BrokerID) bool { return !c.mayBeStalled(id, c.At) }
-		if slices.ContainsFunc(isr, mayLead) {
+	if count, limit := c.countCopying(c.After, c.At), c.movesMax(c.After); count > limit {
+		c.fail(budgetRule, "the move of %v is one of %d, with a limit of %d", c.was, count, limit)
+	}
+}
+
+// checkSurplus checks that the healer restores the limit after a move has resumed, or the operator
+// has lowered the limit. A healer that has just started may first wait for reports.
+func (c *checker) checkSurplus(img *image.Image) {
+	now := c.run.World.Now()
+	isOff := c.mode(img) == healingconfig.Off
+	if isOff {
+		c.offAt = now
+	}
+	count, limit := c.countCopying(img, now), c.movesMax(img)
+	if count <= limit {
+		c.withinLimitAt = now
+		return
+	}
+	c.run.Sometimes(siteSurplus, true)
+	since := now.Plus(-surplusTime)
+	if c.withinLimitAt >= since || len(c.controlPlane.During(since, now)) > 0 {
+		return
+	}
+	start := since.Plus(-reportIntervals * c.settings.Interval)
+	isStarting := c.offAt >= start || c.controlPlane.During(start, now).Has(disturbance.Down)
+	if isOff || !isStarting {
+		c.fail(budgetRule, "%d moves have exceeded the limit of %d for %v", count, limit,
+			now.Since(c.withinLimitAt))
+	}
+}
+
+// countCopying counts the moves that have a log to copy from.
+func (c *checker) countCopying(img *image.Image, at kafka.Instant) (count int) {
+	isHealthy := func(id kafka.BrokerID) bool { return !c.mayBeStalled(id, at) }
+	for _, m := range runningMoves(img) {
+		p := partition{Partition: img.Partition(m.Partition)}
+		sources := slices.Clone(p.ISR) // the last member stays in it while it is unavailable
+		if m.IsLocal() {
+			sources = append(sources, m.Source)
+		}
+		if slices.ContainsFunc(lists.Without(sources, p.unavailable(img)...), isHealthy) {
 			count++
 		}
 	}
-	if count > c.settings.MovesMax {
-		c.fail(budgetRule, "the move of %v is one of %d, with a limit of %d", c.was, count,
-			c.settings.MovesMax)
+	return count
+}
+
+func (c *checker) movesMax(img *image.Image) int {
+	if limit, err := strconv.Atoi(clusterSetting(img, healingconfig.MovesMax)); err == nil {
+		return limit
 	}
+	return c.settings.MovesMax
 }
 
 // measure charges the growth of the ballast's new replicas to both ends of their moves.

@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/healing/ledger"
@@ -44,6 +45,8 @@ const (
 	siteCancelled = "healing: the healer cancels a move"
 	siteOverruled = "healing: an operator changes the healer's move"
 	siteRolled    = "healing: a rolling restart of a settled cluster"
+	siteUnresized = "healing: a rolling restart in mode balance changes no size"
+	siteSurplus   = "healing: the moves exceed their limit"
 	siteRelieved  = "healing: the relief of a disk in a settled cluster"
 	siteGrown     = "healing: a topic grows during a move"
 )
@@ -52,7 +55,7 @@ const (
 func Sites() []string {
 	return []string{siteMove + "replication", siteMove + "racks", siteMove + "disk",
 		siteMove + "spread", siteMove + "bytes", siteMove + "leaders", siteLocal, siteCancelled,
-		siteOverruled, siteRolled, siteRelieved, siteGrown}
+		siteOverruled, siteRolled, siteUnresized, siteSurplus, siteRelieved, siteGrown}
 }
 
 // checker applies the safety rules to each decision of the controller.
@@ -77,6 +80,8 @@ type checker struct {
 	moves int
 	// movedAt is when the healer last started a move, and loadedAt when the ballast was complete.
 	movedAt, loadedAt kafka.Instant
+	// withinLimitAt is when the moves were last within their limit, and offAt when the mode was off.
+	withinLimitAt, offAt kafka.Instant
 	// resizedAt is when a change of sizes was last seen.
 	resizedAt kafka.Instant
 	// sizesAtRoll has the sizes before the rolling restart.
@@ -129,6 +134,7 @@ func (c *checker) observe(d metadatalog.Decision) {
 	claims := ledger.MovesChanged(d.Changes.Configs)
 	c.measure(d.Before)
 	c.measure(d.After)
+	c.checkSurplus(d.After)
 	for now := range partitions(d.After) {
 		was := partition{d.Before.Partition(now.id), now.id, now.topic}
 		if was.Partition == nil {
@@ -207,13 +213,13 @@ func (c change) checkStart(m ledger.Move) {
 
 func (c change) checkRedundancy() {
 	complete := slices.Concat(c.was.ISR, c.was.ELR)
-	removed := without(c.was.Replicas, c.now.Replicas...)
+	removed := lists.Without(c.was.Replicas, c.now.Replicas...)
 	// A reassignment completes in the decision that adds its target to the ISR.
 	completes := slices.Equal(c.was.goal(), c.now.Replicas) && len(c.now.ISR) > 0
 	switch {
 	case len(c.now.goal()) != len(c.was.goal()):
 		c.fail(redundancyRule, "%v becomes %v, with another replication factor", c.was, c.now)
-	case len(removed) > 0 && !completes && len(without(complete, removed...)) == 0:
+	case len(removed) > 0 && !completes && len(lists.Without(complete, removed...)) == 0:
 		c.fail(redundancyRule, "%v becomes %v, without a complete replica", c.was, c.now)
 	}
 }

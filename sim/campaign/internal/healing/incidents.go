@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/disks"
@@ -162,7 +163,7 @@ func (in *incidents) takeDown(n *harness.Node, lasts time.Duration, op *chance.S
 	if isAbsent || !in.run.Shape.Allows(how.Fault()) {
 		return
 	}
-	losesQuorum := n.IsController() && slices.ContainsFunc(in.lost, (*harness.Node).IsController)
+	losesQuorum := n.IsController() && !in.canSpareVoter()
 	if lasts == forever && (losesQuorum || len(in.lost) >= in.run.Shape.Nodes/2) {
 		lasts = time.Second
 	}
@@ -176,6 +177,19 @@ func (in *incidents) takeDown(n *harness.Node, lasts time.Duration, op *chance.S
 	}
 	n.HoldDown()
 	disks.Restart(n, how)
+}
+
+// canSpareVoter reports whether no voter is lost, and all know that they have joined the quorum.
+func (in *incidents) canSpareVoter() bool {
+	voters := in.run.Shape.Roles.Voters
+	mayBeJoining := func(id kafka.BrokerID) bool {
+		q := in.run.Cluster.Node(id).Quorum()
+		return q == nil || len(q.Voters()) < len(voters)
+	}
+	if in.run.Shape.DynamicQuorum && slices.ContainsFunc(voters, mayBeJoining) {
+		return false
+	}
+	return !slices.ContainsFunc(in.lost, (*harness.Node).IsController)
 }
 
 func (in *incidents) bringBack(n *harness.Node) {

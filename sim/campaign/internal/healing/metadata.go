@@ -9,6 +9,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/base/lists"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/healing/ledger"
 )
@@ -54,9 +55,13 @@ func (p partition) name() string { return fmt.Sprintf("%s-%d", p.topic, p.id.Par
 func (p partition) isReassigning() bool { return len(p.AddingReplicas)+len(p.RemovingReplicas) > 0 }
 
 // origin returns the replicas before the reassignment in flight, and goal those after it.
-func (p partition) origin() []kafka.BrokerID { return without(p.Replicas, p.AddingReplicas...) }
+func (p partition) origin() []kafka.BrokerID {
+	return lists.Without(p.Replicas, p.AddingReplicas...)
+}
 
-func (p partition) goal() []kafka.BrokerID { return without(p.Replicas, p.RemovingReplicas...) }
+func (p partition) goal() []kafka.BrokerID {
+	return lists.Without(p.Replicas, p.RemovingReplicas...)
+}
 
 // unavailable returns the replicas on inactive brokers and in offline directories.
 func (p partition) unavailable(img *image.Image) []kafka.BrokerID {
@@ -65,12 +70,9 @@ func (p partition) unavailable(img *image.Image) []kafka.BrokerID {
 	})
 }
 
-func without(list []kafka.BrokerID, omitted ...kafka.BrokerID) []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(list),
-		func(id kafka.BrokerID) bool { return slices.Contains(omitted, id) })
+func sameSet(a, b []kafka.BrokerID) bool {
+	return len(a) == len(b) && len(lists.Without(a, b...)) == 0
 }
-
-func sameSet(a, b []kafka.BrokerID) bool { return len(a) == len(b) && len(without(a, b...)) == 0 }
 
 func isActive(img *image.Image, id kafka.BrokerID) bool {
 	return img.Broker(id) != nil && img.Broker(id).Active()

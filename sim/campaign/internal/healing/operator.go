@@ -40,6 +40,9 @@ func (w *Workload) newOperator(a *harness.Actor) harness.Role {
 			o.habits = append(o.habits, action)
 		}
 	}
+	if draw := chance.New(w.run.Shape.Seed, "move limit"); draw.OneIn(3) {
+		o.habits = append(o.habits, o.limitMoves, o.limitMoves)
+	}
 	return o
 }
 
@@ -150,6 +153,15 @@ func (o *operator) changeMode(t *task.Task, op *chance.Stream) {
 	mode := oneOf(op, []string{healingconfig.Off, healingconfig.Plan, healingconfig.Repair,
 		healingconfig.Balance, ""})
 	o.configure(t, o.Actor, setting{image.ClusterResource(), healingconfig.Mode, mode})
+}
+
+// limitMoves lowers the limit below the number of running moves, or else restores it.
+func (o *operator) limitMoves(t *task.Task, _ *chance.Stream) {
+	limit := ""
+	if running := len(runningMoves(o.checker.log.Image)); running > 1 {
+		limit = fmt.Sprint(running / 2)
+	}
+	o.configure(t, o.Actor, setting{image.ClusterResource(), healingconfig.MovesMax, limit})
 }
 
 // throttle sets one of Kafka's throttles on the ballast.

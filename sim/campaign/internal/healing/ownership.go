@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/base/lists"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/healing/ledger"
@@ -72,13 +73,15 @@ func (o *orders) mayPin(id kafka.TopicPartition) bool {
 // explicitly or by naming that replica.
 func (o *orders) mayKeep(id kafka.TopicPartition, lost []kafka.BrokerID) bool {
 	return slices.ContainsFunc(slices.Concat(o.open, o.confirmed), func(one *order) bool {
-		return one.id == id && (one.replicas == nil || len(without(lost, one.replicas...)) < len(lost))
+		namesLost := len(lists.Without(lost, one.replicas...)) < len(lost)
+		return one.id == id && (one.replicas == nil || namesLost)
 	})
 }
 
 // attributeToOperator reports whether an open order explains the change, and records its effect.
 func (c change) attributeToOperator() bool {
-	reverts := c.was.isReassigning() && sameSet(c.now.Replicas, c.was.origin())
+	// A cancellation retains an added replica for a while if no other is complete.
+	reverts := c.was.isReassigning() && sameSet(c.now.goal(), c.was.origin())
 	for _, one := range slices.Backward(c.orders.open) {
 		switch {
 		case one.id != c.now.id:

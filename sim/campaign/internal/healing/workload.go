@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
@@ -61,6 +62,7 @@ func (w *Workload) tick() {
 	r.World.RunAt(r.World.Now().Plus(tickInterval), w.tick)
 	w.checker.sampleUsage()
 	w.checker.measure(w.checker.log.Image)
+	w.checker.checkSurplus(w.checker.log.Image)
 	for _, n := range r.Cluster.Brokers {
 		if r.Healed && n.Up() && n.HasFailedLogDir() {
 			disks.Restart(n, shape.Kill)
@@ -129,6 +131,8 @@ func (w *Workload) restartInTurn() {
 	w.awaitHealed()
 	w.checker.rolling = false
 	r.Sometimes(siteRolled, true)
+	balances := w.checker.mode(w.checker.log.Image) == healingconfig.Balance
+	r.Sometimes(siteUnresized, balances && !w.checker.resizedWhileRolling())
 }
 
 // Moves returns the number of moves that the healer has started.

@@ -45,10 +45,10 @@ func (s *Shape) DrawHealer() {
 	s.Shards = []int{1, 1, 1, 1, 2, 3}[draw.Below(6)]
 	s.ThinkTime = time.Duration(30+draw.Below(60)) * time.Millisecond
 	s.Traits = Traits{}
-	s.DynamicQuorum = false
 	s.FakePeers = 0
 	s.Roles = Roles{Voters: []kafka.BrokerID{1, 2, 3}}
 	if draw.OneIn(4) {
+		s.DynamicQuorum = false
 		for i := range 1 + draw.Below(3) {
 			s.Roles.Voters[i] = kafka.BrokerID(FirstControllerID + i)
 		}

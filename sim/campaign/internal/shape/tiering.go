@@ -16,6 +16,8 @@ import (
 const (
 	// One eligible Mixed run in tieredOneIn has tiered topics.
 	tieredOneIn = 12
+	// So has one Healing run in tieredHealingOneIn.
+	tieredHealingOneIn = 4
 	// SwitchedTopic is the topic whose tiering the admin disables and enables.
 	SwitchedTopic = "switched"
 )
@@ -36,9 +38,7 @@ type Tiering struct {
 // be called after SetNodes. The model and Apache Kafka's directories know no tiered storage.
 func (s *Shape) DrawTiering() {
 	draw := chance.New(s.Seed, "tiered storage")
-	share := draw.Fork("share")
-	if s.Variant != Tiered && (s.Variant != "" || !s.IsMixed() || s.ModelClients > 0 ||
-		s.Takeover != 0 || s.LosesJournal || !share.OneIn(tieredOneIn)) {
+	if !s.drawsBucket(draw.Fork("share")) {
 		return
 	}
 	s.Tiering = drawTiering(chance.New(s.Seed, "tiering"))
@@ -57,6 +57,17 @@ func (s *Shape) DrawTiering() {
 		}
 	}
 	s.drawStateTopics(&draw)
+}
+
+func (s *Shape) drawsBucket(draw chance.Stream) bool {
+	switch {
+	case s.Variant != "":
+		return s.Variant == Tiered
+	case s.Workload == Healing:
+		return draw.OneIn(tieredHealingOneIn)
+	}
+	isEligible := s.IsMixed() && s.ModelClients == 0 && s.Takeover == 0 && !s.LosesJournal
+	return isEligible && draw.OneIn(tieredOneIn)
 }
 
 // drawStateTopics marks some topics as those of a stream application, so that they are backed up.
