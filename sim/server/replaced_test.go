@@ -75,6 +75,14 @@ func TestAReplacedReplicaKeepsWhatAnUncleanElectionHasLost(t *testing.T) {
 	}
 }
 
+// passRetention moves the log start offset past the end of every stray.
+func (s *replicaSet) passRetention() {
+	s.commitKeys("later", "records")
+	s.request(&kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
+		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders",
+			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}})
+}
+
 func TestAKeptLogOutlivesTheLeadersRetention(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(s.second.Kill, s.third.Kill, s.first.Stop, s.first.Start) // a new leader epoch
@@ -82,10 +90,7 @@ func TestAKeptLogOutlivesTheLeadersRetention(t *testing.T) {
 	s.steps(s.first.Kill, s.second.Start, s.electUncleanly)
 	s.assignTo(s.second)
 	s.steps(s.first.Start, s.first.Stop)
-	s.commitKeys("later", "records")
-	s.request(&kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
-		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders",
-			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}})
+	s.passRetention()
 	s.steps(s.first.Start)
 	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {
 		t.Error("a log that was kept for the operator was deleted")
@@ -95,8 +100,10 @@ func TestAKeptLogOutlivesTheLeadersRetention(t *testing.T) {
 // failTailCopy returns a cluster whose first node has no space to copy its replaced log's tail.
 func failTailCopy(t *testing.T) *replicaSet {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.commitKeys("oldest")
+	s.steps(s.third.Kill)
 	s.commitKeys("common")
-	s.steps(s.second.Kill, s.third.Kill)
+	s.steps(s.second.Kill)
 	s.commitKeys("precious")
 	s.steps(s.first.Kill, s.second.Start, s.electUncleanly)
 	s.assignTo(s.second)
@@ -105,15 +112,13 @@ func failTailCopy(t *testing.T) *replicaSet {
 	if !bytes.Contains(strayBytes(s.first), []byte("common")) {
 		t.Fatal("the log was deleted although the disk is full")
 	}
-	s.commitKeys("later", "records")
-	s.request(&kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
-		Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders",
-			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}})
 	return s
 }
 
 func TestAFailedCopyOfATailIsRetried(t *testing.T) {
 	s := failTailCopy(t)
+	s.passRetention()
+	s.steps(s.second.Stop, s.second.Start) // a new leader epoch repeats the verification
 	s.first.Disk().Unsqueeze()
 	s.world.RunFor(30 * time.Second)
 	if bytes.Contains(strayBytes(s.first), []byte("common")) {
@@ -124,8 +129,26 @@ func TestAFailedCopyOfATailIsRetried(t *testing.T) {
 	}
 }
 
+func TestARetriedTailIncludesWhatALaterElectionHasLost(t *testing.T) {
+	s := failTailCopy(t)
+	s.steps(s.second.Kill)
+	s.assignTo(s.third)
+	s.steps(s.third.Start, s.electUncleanly)
+	s.assignTo(s.third) // completes the reassignment
+	s.expect(s.third, 1)
+	s.first.Disk().Unsqueeze()
+	s.world.RunFor(time.Minute)
+	if !bytes.Contains(strayBytes(s.first), []byte("common")) {
+		t.Error("the records that the new leader lacks were deleted")
+	}
+	if bytes.Contains(strayBytes(s.first), []byte("oldest")) {
+		t.Error("the whole log was kept")
+	}
+}
+
 func TestAnUncopiedTailSurvivesARestart(t *testing.T) {
 	s := failTailCopy(t)
+	s.passRetention()
 	s.steps(s.first.Kill, s.first.Disk().Unsqueeze, s.first.Start)
 	s.world.RunFor(15 * time.Second)
 	if !bytes.Contains(strayBytes(s.first), []byte("precious")) {

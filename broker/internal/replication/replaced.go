@@ -27,11 +27,21 @@ type replacedLog struct {
 	leader replacement
 	// forks is Manager.forks at startup.
 	forks int
-	// verified is set once covered is known, which is whether the leader has all the records.
-	verified, covered bool
+	// verdict is nil until the leader's log is verified.
+	verdict *verdict
 	// A failed copy of the tail is retried at retryAt, which is backoff after the failure.
 	retryAt kafka.Instant
 	backoff time.Duration
+}
+
+// verdict is the result of a verification. Another leader may have fewer records, so it holds only
+// until the next election or fork.
+type verdict struct {
+	epoch kafka.LeaderEpoch
+	forks int
+	// covered is set if the leader has all the records. Otherwise, it lacks those from common on.
+	covered bool
+	common  kafka.Offset
 }
 
 // DeleteReplaced deletes the logs that startup has set aside because their replicas were replaced
@@ -72,7 +82,7 @@ func (m *Manager) deleteIfReplaced(t *task.Task, s *replacedLog) bool {
 		if t.Now() < s.retryAt || !m.verifyReplaced(t, s) {
 			return false
 		}
-		disposable = s.covered
+		disposable = s.verdict.covered
 	}
 	if !disposable && s.hasShortTail() {
 		if err := m.keepTail(t, s); err != nil {
@@ -92,10 +102,13 @@ func (m *Manager) deleteIfReplaced(t *task.Task, s *replacedLog) bool {
 
 // verifyReplaced reports whether the ISR is complete and the leader's log has been verified.
 func (m *Manager) verifyReplaced(t *task.Task, s *replacedLog) bool {
-	if p := m.Image.Partition(s.Partition); len(p.ISR) < len(p.Replicas) {
+	p := m.Image.Partition(s.Partition)
+	if len(p.ISR) < len(p.Replicas) {
 		return false
 	}
-	if s.verified {
+	old := s.verdict
+	next := &verdict{epoch: p.LeaderEpoch, forks: m.forks}
+	if old != nil && old.epoch == next.epoch && old.forks == next.forks {
 		return true
 	}
 	if s.local == nil {
@@ -105,21 +118,29 @@ func (m *Manager) verifyReplaced(t *task.Task, s *replacedLog) bool {
 		return m.Stopping || s.Dir.Failed() != nil || m.Image.Partition(s.Partition) == nil
 	}
 	err := m.withLeader(s.Partition, func(leader repairSource) (err error) {
-		s.covered, err = s.leader.verify(t, leader, *s.local, s.local.end, ended)
+		next.covered, err = s.leader.verify(t, leader, *s.local, s.local.end, ended)
 		return err
 	})
-	s.verified = err == nil && !ended()
-	return s.verified
+	if err != nil || ended() {
+		return false
+	}
+	next.common = s.leader.common
+	if old != nil { // lost records must not count as covered once retention has passed them
+		next.covered = next.covered && old.covered
+		next.common = min(next.common, old.common)
+	}
+	s.verdict = next
+	return true
 }
 
 func (s *replacedLog) hasShortTail() bool {
-	return s.leader.common > 0 && s.local.end-s.leader.common <= tailOffsetsMax
+	return s.verdict.common > 0 && s.local.end-s.verdict.common <= tailOffsetsMax
 }
 
 // keepTail copies the records that the leader lacks to a stray of their own. A leader that crashes
 // often has a few, which should not keep its whole log on the disk.
 func (m *Manager) keepTail(t *task.Task, s *replacedLog) error {
-	from := s.leader.common
+	from := s.verdict.common
 	topic := m.Image.TopicByID(s.Partition.Topic).Name
 	name, err := s.Dir.CopyAside(t, s.Name, topic, s.Partition, from)
 	if errors.Is(err, env.ErrIO) {
