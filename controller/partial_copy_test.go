@@ -55,6 +55,41 @@ func TestUncleanElectionDuringAReassignment(t *testing.T) {
 	}
 }
 
+func TestPartialCopyThatIsLongerThanAnOriginalOutranksAnUnknownLog(t *testing.T) {
+	c := newThreeBrokers(t)
+	c.view.Sessions = NewSessions(0, 0, c.view.Image)
+	c.addPartialCopy()
+	c.setISR(1)
+	c.do("ends", 1)
+	c.report(2, LogReport{End: 3})
+	c.report(4, LogReport{End: 5})
+	e := &election{view: c.view, kind: uncleanElection}
+	e.elect(c.view.Image.Topic("t"), 0)
+	c.apply(e.records...)
+	if c.partition().Leader != 4 {
+		t.Error(c.state())
+	}
+}
+
+func TestRecoveryTimesOutIfAPartialCopyIsLongerThanAnOriginal(t *testing.T) {
+	c := inRecovery(t, RecoveryFeature)
+	c.registerWith(4, RecoveryFeature)
+	c.addPartialCopy()
+	c.do("ends", 1)
+	c.allowUnclean()
+	c.report(2, LogReport{End: 3})
+	c.view.Now = c.view.Now.Plus(RecoveryTimeout / 2)
+	c.report(4, LogReport{End: 5})
+	if c.partition().Leader != kafka.NoBroker {
+		t.Fatalf("before the timeout: %s", c.state())
+	}
+	c.view.Now = c.view.Now.Plus(RecoveryTimeout)
+	c.report(4, LogReport{End: 5})
+	if c.partition().Leader != 4 {
+		t.Error(c.state())
+	}
+}
+
 func TestFencingElectsAnOriginalReplica(t *testing.T) {
 	c := newThreeBrokers(t)
 	c.allowUnclean()

@@ -157,7 +157,7 @@ func (c *partitionChange) awaitsReport(id kafka.BrokerID, timedOut bool) bool {
 	v := c.view
 	got, reported := c.reportOf(id)
 	switch {
-	case timedOut && v.unclean(v.Image.TopicByID(c.topic)) && !c.isPartialCopy(c.mostComplete()):
+	case timedOut && v.unclean(v.Image.TopicByID(c.topic)) && !c.isUnproven(c.mostComplete()):
 		return false
 	case slices.Contains(v.lastCandidates(c.old), id):
 		return !reported || got.End < 0
@@ -230,13 +230,13 @@ func (c *partitionChange) isPartialCopy(id kafka.BrokerID) bool {
 }
 
 // isUnproven reports whether the best reported log is a partial copy that has not been compared
-// with the records of a last candidate.
+// with the records of an established replica.
 func (c *partitionChange) isUnproven(best kafka.BrokerID) bool {
 	wasCompared := func(id kafka.BrokerID) bool {
 		r, reported := c.reportOf(id)
 		return reported && r.Start < r.End && !c.isPartialCopy(id)
 	}
-	return c.isPartialCopy(best) && !slices.ContainsFunc(c.view.lastCandidates(c.old), wasCompared)
+	return c.isPartialCopy(best) && !slices.ContainsFunc(c.replicas, wasCompared)
 }
 
 // mostComplete returns the replica with the best reported log, or NoBroker. The last candidate wins
