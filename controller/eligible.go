@@ -8,6 +8,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 )
 
 // A partition whose ISR is smaller than min.insync.replicas rejects writes with acks=all. A replica
@@ -123,7 +124,7 @@ func (c *partitionChange) disqualify(id kafka.BrokerID) bool {
 	if NeedsRecovery(c.old) {
 		return !slices.Contains(c.view.lastCandidates(c.old), id)
 	}
-	if rest := without(c.isr, id); len(rest) > 0 || len(c.isr) == 0 {
+	if rest := lists.Without(c.isr, id); len(rest) > 0 || len(c.isr) == 0 {
 		c.isr = rest
 		return true
 	}

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -37,7 +38,7 @@ func (c *threeBrokers) do(verb string, id kafka.BrokerID) {
 	switch verb {
 	case "lags", "joins":
 		members := []int32{}
-		for _, member := range without(p.ISR, id) {
+		for _, member := range lists.Without(p.ISR, id) {
 			members = append(members, int32(member))
 		}
 		if verb == "joins" {

@@ -7,6 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 )
 
 // A broker that is fenced or in controlled shutdown leads no partition. It also leaves every ISR,
@@ -22,7 +23,7 @@ func (v View) leaveAll(id kafka.BrokerID) (records []record.Record) {
 			}
 			c := v.changeOf(topic.ID, kafka.Partition(p), old)
 			c.gone, c.unclean = id, unclean
-			if rest := without(old.ISR, id); len(rest) > 0 {
+			if rest := lists.Without(old.ISR, id); len(rest) > 0 {
 				c.isr = rest
 			}
 			if change := c.record(); change != nil {

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 	"odradek/internal/protocol/wiretag"
 	"odradek/internal/storage/dirstate"
 )
@@ -129,7 +130,7 @@ func (c *partitionChange) dropImpaired(keep []kafka.BrokerID) {
 		for _, id := range c.isr {
 			if c.view.Sessions.stateOf(c.old, id)&reason != 0 && !slices.Contains(keep, id) &&
 				!needed() {
-				c.isr = without(c.isr, id)
+				c.isr = lists.Without(c.isr, id)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 )
 
 // partitionChange builds a PartitionChangeRecord from a target ISR and replica set. It follows
@@ -52,12 +53,6 @@ func (v View) changeOf(topic kafka.TopicID, id kafka.Partition,
 	return &partitionChange{view: v, topic: topic, id: id, old: old, isr: old.ISR,
 		replicas: old.Replicas, gone: kafka.NoBroker, adding: old.AddingReplicas,
 		removing: old.RemovingReplicas, disqualified: kafka.NoBroker}
-}
-
-// without returns a copy of list without id.
-func without(list []kafka.BrokerID, id kafka.BrokerID) []kafka.BrokerID {
-	return slices.DeleteFunc(slices.Clone(list),
-		func(other kafka.BrokerID) bool { return other == id })
 }
 
 // mayLead reports whether a broker is active and its replica is in an online log directory.
@@ -130,8 +125,7 @@ func (c *partitionChange) complete() {
 	if len(c.adding)+len(c.removing) == 0 {
 		return
 	}
-	stay := slices.DeleteFunc(slices.Clone(c.isr),
-		func(id kafka.BrokerID) bool { return slices.Contains(c.removing, id) })
+	stay := lists.Without(c.isr, c.removing...)
 	for _, id := range c.adding {
 		if !slices.Contains(stay, id) {
 			return

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/internal/base/lists"
 )
 
 // UnregisterBroker handles an UnregisterBroker request, version 0, which removes a permanently lost
@@ -40,7 +41,7 @@ func UnregisterBroker(v View, _ *kafka.Caller,
 	var records []record.Record
 	for topic := range v.Image.Topics() {
 		for p, partition := range topic.Partitions() {
-			if rest := without(partition.ISR, id); len(rest) > 0 && len(rest) < len(partition.ISR) {
+			if rest := lists.Without(partition.ISR, id); len(rest) > 0 && len(rest) < len(partition.ISR) {
 				change := record.NewPartitionChange(topic.ID, kafka.Partition(p))
 				change.ISR = rest
 				records = append(records, change)
