@@ -67,7 +67,9 @@ func (r *recovery) complete(l *RecoveredLog) error {
 	background := FlushPolicy(l.state.Policy) == Background
 	needsScan := background &&
 		(files.extendBeyond(l.state.Durable) || l.state.Durable.Offset != l.state.End.Offset)
-	if l.pending() || needsScan || l.state.Deferred || files.needRepair(l) {
+	// A State lists the segments that were rolled during its checkpoint, whose names may be unsynced.
+	hasUnsyncedNames := l.state.Deferred || l.state.End.Base > l.state.Durable.Base
+	if l.pending() || needsScan || hasUnsyncedNames || files.needRepair(l) {
 		if _, err := r.open(l); err != nil {
 			return err
 		}
@@ -119,8 +121,8 @@ func (r *recovery) syncRecovered(l *RecoveredLog) error {
 		}
 	}
 	// Sync the directory if segments were found by a scan, because their names may not be durable.
-	// Under the Durable flush policy there is no scan: each segment's name was synced before a State
-	// referred to it, or replay has just created the segment.
+	// Under the Durable flush policy there is no scan: each segment's name was synced before it held
+	// a State's durable point, or replay has just created the segment.
 	c.DirDirty = c.DirDirty || !l.known || FlushPolicy(l.state.Policy) == Background
 	if err := c.Sync(r.task); err != nil {
 		return err

@@ -136,3 +136,35 @@ func TestRecoveryRewritesUnsyncedBatches(t *testing.T) {
 		t.Errorf("rewrote %d of %d bytes: %v", rewritten, len(appended), err)
 	}
 }
+
+// A checkpoint's State lists a segment that was rolled during its sync, and so is not yet durable.
+// After a process kill that file exists, but recovery must not rely on it.
+func TestSegmentRolledDuringACheckpointSurvivesTwoCrashes(t *testing.T) {
+	disk := disktest.New()
+	var killed *disktest.Disk
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		mustAppend(t, l, records(2, 300, 1), 0)
+		syncs := 0
+		disk.Before = func(op disktest.Op) error {
+			if op.Kind != "syncdir" || op.Name != l.Dir() {
+				return nil
+			}
+			syncs++
+			if syncs == 1 {
+				tt.Loop().Spawn("roll", func(*task.Task) { suite.NoError(t, l.Roll()) })
+			} else if syncs == 2 {
+				killed = disk.Kill()
+			}
+			return nil
+		}
+		suite.NoError(t, l.Checkpoint(tt), l.Checkpoint(tt))
+	})
+	withNode(t, killed, func(*task.Task, *node) {
+		disk = killed.PowerLoss(func(int) int { return 0 })
+	})
+	withNode(t, disk, func(_ *task.Task, n *node) {
+		if l := n.recovered.Logs[0]; l.Err != nil || l.LogEndOffset() != 2 {
+			t.Errorf("the log ends at %d: %v", l.LogEndOffset(), l.Err)
+		}
+	})
+}
