@@ -1,6 +1,7 @@
 package healer
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -53,6 +54,17 @@ func TestAStuckReassignmentDoesNotCountAsRelief(t *testing.T) {
 	c.otherBytes[dirOf(1, 0)] = 56 * gib
 	c.run(2 * delay)
 	c.wantCount(2, 11)
+}
+
+func TestAReductionThatKeepsALostReplicaDoesNotCountAsRelief(t *testing.T) {
+	c := newCluster(t, "aaaa", slices.Concat(times(15, ids{1, 2, 3}), times(15, ids{1}))...)
+	c.stop(3)
+	for partition := range int32(15) {
+		c.reassign(partition, 2, 3)
+	}
+	c.otherBytes[dirOf(1, 0)] = 56 * gib
+	c.run(2 * delay)
+	c.wantCount(1, 19)
 }
 
 func TestMovesStopWhenTheTargetFillsAfterThePlan(t *testing.T) {

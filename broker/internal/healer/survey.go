@@ -103,20 +103,25 @@ func (s *survey) holdersOf(p *image.Partition) []kafka.BrokerID {
 	if !isReassigning(p) {
 		return p.Replicas
 	}
-	if !s.hasLeader(p) || len(s.lostOf(p, p.AddingReplicas)) > 0 || s.awaitsSpace(p) {
+	if !s.hasLeader(p) || len(s.lostOf(p, awaitedBy(p))) > 0 || s.awaitsSpace(p) {
 		return p.Replicas
 	}
 	return targetOf(p)
 }
 
-// awaitsSpace reports whether a full disk keeps a replica out of the ISR that a reassignment needs.
-// One that lowers the replication factor also needs the remaining replicas.
-func (s *state) awaitsSpace(p *image.Partition) bool {
+// awaitedBy returns the replicas that must join the ISR to complete a reassignment. One that lowers
+// the replication factor also needs the remaining replicas.
+func awaitedBy(p *image.Partition) []kafka.BrokerID {
 	needed := p.AddingReplicas
 	if len(p.RemovingReplicas) > len(p.AddingReplicas) {
 		needed = targetOf(p)
 	}
-	return slices.ContainsFunc(lists.Without(needed, p.ISR...), func(id kafka.BrokerID) bool {
+	return lists.Without(needed, p.ISR...)
+}
+
+// awaitsSpace reports whether a full disk keeps a replica out of the ISR that a reassignment needs.
+func (s *state) awaitsSpace(p *image.Partition) bool {
+	return slices.ContainsFunc(awaitedBy(p), func(id kafka.BrokerID) bool {
 		b := s.byID[id]
 		return b != nil && b.isFull(p.Directory(id))
 	})
