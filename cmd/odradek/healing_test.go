@@ -84,6 +84,21 @@ func TestRedundantHealingCommands(t *testing.T) {
 	}
 }
 
+func TestABrokersPropertiesRestrictAnotherController(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	for _, flags := range [][]string{{"--cluster.healing.mode", "off"},
+		{"--confluent.balancer.enable", "false"}} {
+		b := startHealingNode(t)
+		b.eventually(t, "odradek cluster healing --json", `"mode":"repair"`)
+		second := startHealingNode(t, append(flags, "--join", b.address)...)
+		b.eventually(t, "odradek cluster healing --json", `"mode":"plan"`)
+		b.mustRunAll(t, "cluster healing mode repair --yes")
+		b.eventually(t, "odradek cluster healing --json", `"mode":"repair"`)
+		second.stop(t)
+	}
+}
+
 func TestCancelledDrainFailsAndKeepsItsExclusion(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -15,6 +15,8 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/internal/protocol/healing"
+	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/protocol/healing/ledger"
 	"odradek/internal/tiered/remote"
 )
 
@@ -119,6 +121,10 @@ func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 		record.Feature{Name: healing.Feature, Max: 1})
 	if m.Node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
+	}
+	mode, _ := m.Static.Get(healingconfig.Mode)
+	if mode == healingconfig.Off || mode == healingconfig.Plan {
+		features = append(features, record.Feature{Name: ledger.NoMovesFeature, Max: 1})
 	}
 	if m.hasSlowHeartbeats() {
 		features = append(features, record.Feature{Name: controller.SlowHeartbeatFeature, Max: 1})

@@ -12,6 +12,7 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/protocol/healing/ledger"
 )
 
 func TestOperatorsPlacementHoldsUntilItIsUnpinned(t *testing.T) {
@@ -131,6 +132,20 @@ func TestPlannedMoveToAnExcludedBrokerIsRejected(t *testing.T) {
 	if c.healer.reassign(orders(0), ids{2, 1}) == nil {
 		t.Error("an excluded broker cannot keep its replica")
 	}
+}
+
+func TestABrokerWhoseFileForbidsMovesStopsThemUntilAModeIsSet(t *testing.T) {
+	c := newCluster(t, "abb", ids{1, 2})
+	cautious := registration(2, "b")
+	cautious.Features = append(cautious.Features, record.Feature{Name: ledger.NoMovesFeature, Max: 1})
+	c.commit(cautious)
+	c.run(time.Minute)
+	c.stop(2)
+	c.run(2 * delay)
+	c.wantReplicas("12")
+	c.set(healingconfig.Mode, healingconfig.Repair)
+	c.run(time.Minute)
+	c.wantReplicas("13")
 }
 
 func TestDisablingConfluentsBalancerStopsMovesUntilAModeIsSet(t *testing.T) {

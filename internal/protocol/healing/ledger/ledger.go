@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"slices"
 	"strings"
 
 	"odradek/core/kafka"
@@ -32,17 +33,33 @@ func Bootstrap(img *image.Image) []record.Record {
 	return []record.Record{put(defaultsID, defaultModeKey, new(healingconfig.Repair))}
 }
 
+// NoMovesFeature is registered by a broker whose static mode is off or plan. The active controller
+// may have another properties file, and would not know that.
+const NoMovesFeature = "odradek.healing.no.moves"
+
 // DefaultMode returns the mode that applies unless healingconfig.Mode is set.
 func DefaultMode(img *image.Image) string {
+	mode, _ := entries(img, defaultsID).Get(defaultModeKey)
+	if mode == healingconfig.Repair && !isRestricted(img) {
+		return mode
+	}
+	return healingconfig.Plan
+}
+
+// isRestricted reports whether a broker's properties, or a dynamic setting of Confluent's balancer,
+// forbid moves.
+func isRestricted(img *image.Image) bool {
+	forbids := func(f record.Feature) bool { return f.Name == NoMovesFeature }
+	for b := range img.Brokers() {
+		if slices.ContainsFunc(b.Features, forbids) {
+			return true
+		}
+	}
 	restriction := healingconfig.ForeignRestriction(func(name string) string {
 		value, _ := img.Config(image.ClusterResource()).Get(name)
 		return value
 	})
-	mode, _ := entries(img, defaultsID).Get(defaultModeKey)
-	if mode == healingconfig.Repair && restriction == "" {
-		return mode
-	}
-	return healingconfig.Plan
+	return restriction != ""
 }
 
 func entries(img *image.Image, id kafka.BrokerID) *image.Config {
