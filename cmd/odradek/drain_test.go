@@ -86,3 +86,32 @@ func TestLimitIsSharedAndRestoresAStandingThrottle(t *testing.T) {
 	b.eventually(t, "odradek configs describe brokers", rate+"\t5000000")
 	b.eventually(t, "odradek configs describe topic a", list+"\t0:9")
 }
+
+func TestHealingMoveKeepsNoThrottle(t *testing.T) {
+	suite.LongOnly(t)
+	t.Parallel()
+	flags := []string{"--cluster.healing.mode", "balance", "--cluster.healing.delay.ms", "5000",
+		"--cluster.healing.bytes.per.second", "1024", "--replica.fetch.max.bytes", "1024"}
+	b := startHealingNode(t, flags...)
+	b.createSlowTopic(t)
+	b.mustRunAll(t, "topics create b")
+	second := startHealingNode(t, append(flags, "--join", b.address)...)
+	defer second.stop(t)
+	b.eventually(t, "odradek reassignments list --json", `"a".*spread`)
+
+	const plan = `{"version":1,"partitions":[{"topic":"b","partition":0,"replicas":[1,2]}]}`
+	b.mustRun(t, plan, "reassignments", "start", "--file", "-", "--limit", "1GiB", "--yes")
+	b.eventually(t, "odradek reassignments throttle", "all\tb")
+	b.mustRun(t, plan, "reassignments", "wait", "--file", "-")
+	b.eventually(t, "odradek reassignments throttle --json", `^(\[\])?\s*$`)
+
+	output := make(chan string, 1)
+	drain := "odradek cluster drain 1 --execute --allow-fewer-replicas --limit 1KiB"
+	go func() { output <- b.runLine(t, drain) }()
+	b.eventually(t, "odradek reassignments throttle", "1024\tall")
+	b.mustRunAll(t, "reassignments throttle --limit 1GiB")
+	b.eventually(t, "odradek reassignments throttle --json", `^(\[\])?\s*$`)
+	b.expectLine(t, "reassignments list --json", "spread")
+	b.mustRunAll(t, "configs alter brokers cluster.healing.bytes.per.second=100000000")
+	clitest.ExpectText(t, <-output, "3 partitions moved")
+}

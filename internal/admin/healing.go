@@ -48,12 +48,18 @@ func (r Reassignment) HealingMove(s *healing.Status) *healing.Move {
 	return nil
 }
 
-// WasHealing reports whether the reassignment is a move of the healer that ended before the status
+// wasHealing reports whether the reassignment is a move of the healer that ended before the status
 // was read. The status may be nil.
-func (r Reassignment) WasHealing(s *healing.Status) bool {
+func (r Reassignment) wasHealing(s *healing.Status) bool {
 	return s != nil && slices.ContainsFunc(s.Recent, func(m healing.Move) bool {
 		return r.matches(m) && SameBrokers(m.From, r.Original())
 	})
+}
+
+// IsOperators reports whether someone other than the healer has started the reassignment. The
+// status may be nil.
+func (r Reassignment) IsOperators(s *healing.Status) bool {
+	return r.HealingMove(s) == nil && !r.wasHealing(s)
 }
 
 func (r Reassignment) matches(m healing.Move) bool {

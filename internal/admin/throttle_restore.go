@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/core/metadata/config"
 )
 
 // ThrottleKey identifies one throttle config of a broker, of all brokers or of a topic.
@@ -29,6 +31,21 @@ func (t Throttle) Covers(topic string) bool {
 // IsActive reports whether the throttle has a rate and covers a topic.
 func (t Throttle) IsActive() bool {
 	return len(t.Brokers) > 0 && slices.ContainsFunc(t.Topics, t.Covers)
+}
+
+// MayBeTemporary reports whether a command could have set the throttle. SetThrottle gives leaders
+// and followers on all brokers the same rate.
+func (t Throttle) MayBeTemporary() bool {
+	leader := ThrottleKey{kmsg.ConfigResourceTypeBroker, "", config.LeaderThrottledRate}
+	follower := ThrottleKey{kmsg.ConfigResourceTypeBroker, "", config.FollowerThrottledRate}
+	rate, hasLeader := t.Values[leader]
+	_, hasFollower := t.Values[follower]
+	for k, value := range t.Values {
+		if k.IsRate() && value != rate {
+			return false
+		}
+	}
+	return hasLeader && hasFollower && t.IsActive()
 }
 
 // Cleared returns the throttle without the values that SetThrottle could have written. Restoring

@@ -84,7 +84,7 @@ func (c Cluster) ReadAssignments(ctx context.Context) (a Assignments, err error)
 // OperatorTopics returns the topic of each reassignment in flight that is not the healer's.
 func (a Assignments) OperatorTopics() (topics []string) {
 	for _, r := range a.reassigning {
-		if r.HealingMove(a.Healing) == nil && !r.WasHealing(a.Healing) {
+		if r.IsOperators(a.Healing) {
 			topics = append(topics, r.Topic)
 		}
 	}

@@ -126,7 +126,7 @@ func (p *planner) add(id admin.PartitionID, proposal placement.Move) {
 	if inFlight {
 		m.From = ongoing.Original()
 		own := ongoing.HealingMove(p.Healing)
-		m.Inherited = own == nil && !ongoing.WasHealing(p.Healing)
+		m.Inherited = ongoing.IsOperators(p.Healing)
 		if own != nil && m.isStarted() {
 			m.ByHealer = true
 			m.Reason = own.Reason

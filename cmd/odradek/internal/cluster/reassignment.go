@@ -23,7 +23,7 @@ const rerunHint = "run the command again for a new plan"
 type reassignment struct {
 	*reassignOptions
 	cluster rebalance.Cluster
-	// throttle is nil until the command changes the throttle.
+	// throttle is nil except between setThrottle and releaseThrottle.
 	throttle *heldThrottle
 	sizes    rebalance.Sizes
 	sizedAt  time.Time
@@ -96,6 +96,13 @@ func (r *reassignment) await(ctx context.Context, e *rebalance.Execution, count 
 		next := e.Advance(now, time.Now())
 		if err := e.Start(ctx, r.cluster, next); err != nil {
 			return err
+		}
+		if r.throttle != nil && e.AwaitsOnlyHealer() {
+			// Another command would take a throttle that limits no move for a standing one.
+			line.Clear()
+			if err := r.releaseThrottle(ctx); err != nil {
+				return err
+			}
 		}
 		r.refreshSizes(ctx)
 		text := fmt.Sprintf("%d of %d partitions have moved, %s to copy", e.Done, count,

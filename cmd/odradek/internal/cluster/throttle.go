@@ -17,9 +17,9 @@ import (
 	"odradek/internal/base/wait"
 )
 
-// A cluster has one throttle, which records no owner. One that limits an operator's reassignment
-// counts as another command's, and the last command to finish removes it. Any other is a standing
-// throttle, which is restored.
+// A cluster has one throttle, which records no owner. One that has a single rate and limits an
+// operator's reassignment counts as another command's, and the last command to finish removes it.
+// Any other is a standing throttle, which is restored.
 
 // batchGapMax is how long a running command may have no reassignment in flight.
 const batchGapMax = time.Second
@@ -50,7 +50,7 @@ func (r *reassignment) inheritThrottle(ctx context.Context, moves []rebalance.Mo
 	outcome := "remove it with --execute --limit 0"
 	if r.limitGiven {
 		outcome = "--limit replaces it"
-	} else if slices.ContainsFunc(moves, resumes) {
+	} else if t.MayBeTemporary() && slices.ContainsFunc(moves, resumes) {
 		r.limit, outcome = t.Rate, "it is removed after the reassignment; change it with --limit"
 	}
 	fmt.Fprintf(r.Console.Err, "a replication throttle of %s/s is active: %s\n", t.Rate, outcome)
@@ -85,8 +85,9 @@ func (r *reassignment) setThrottle(ctx context.Context, moves []rebalance.Move) 
 		if err != nil {
 			return err
 		}
-		r.throttle = &heldThrottle{found: found, standing: found, isShared: inUse}
-		if inUse || !r.limitGiven {
+		isShared := inUse && found.MayBeTemporary()
+		r.throttle = &heldThrottle{found: found, standing: found, isShared: isShared}
+		if isShared || !r.limitGiven {
 			r.throttle.standing = found.Cleared()
 			fmt.Fprintf(r.Console.Err, "note: a reassignment already uses the throttle of %s; the last "+
 				"command to finish removes it\n", abbreviate(found.Topics))
@@ -129,6 +130,7 @@ func (r *reassignment) releaseThrottle(ctx context.Context) error {
 	if held == nil {
 		return nil
 	}
+	r.throttle = nil
 	unrestored := maps.Clone(held.standing.Values)
 	defer r.showUnrestored(unrestored)
 	if ctx.Err() != nil {

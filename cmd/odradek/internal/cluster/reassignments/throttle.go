@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -95,11 +96,14 @@ func keepThrottleFlag(command *cobra.Command) *bool {
 	return command.Flags().Bool("keep-throttle", false, "do not remove the replication throttle")
 }
 
-// removeIdleThrottle removes the throttle unless a reassignment is in progress.
+// removeIdleThrottle removes the throttle unless an operator's reassignment is in progress.
 func removeIdleThrottle(ctx context.Context, c *console.Console, client *kgo.Client) error {
-	if ongoing, err := admin.ListReassignments(ctx, client); err != nil || len(ongoing) > 0 {
+	ongoing, err := admin.ListReassignments(ctx, client)
+	if err != nil {
 		return err
 	}
+	status, _ := admin.ReadHealing(ctx, admin.AnyBroker(client)) // without it, all moves count
+	isOperators := func(r admin.Reassignment) bool { return r.IsOperators(status) }
 	throttle, err := admin.ReadThrottle(ctx, client)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		fmt.Fprintln(c.Err, "odradek: note: checking for a throttle needs DescribeConfigs on the cluster")
@@ -107,6 +111,11 @@ func removeIdleThrottle(ctx context.Context, c *console.Console, client *kgo.Cli
 	}
 	if err != nil || !throttle.IsSet() {
 		return err
+	}
+	if slices.ContainsFunc(ongoing, isOperators) {
+		fmt.Fprintln(c.Err, "odradek: note: the throttle remains for the reassignments in progress; "+
+			"`odradek reassignments wait` removes it after them")
+		return nil
 	}
 	return removeThrottle(ctx, c, client, throttle)
 }

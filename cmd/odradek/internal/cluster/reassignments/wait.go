@@ -26,7 +26,8 @@ func waitCommand(k *connection.Connector) *cobra.Command {
 
 With --file, wait only for the partitions of that plan, including their moves between log
 directories, and fail if the result differs from the plan. The throttle stays while other
-reassignments are in progress. Interrupting the command does not cancel anything.`,
+reassignments are in progress, except those of self-healing. Interrupting the command does not
+cancel anything.`,
 		Example: cmdline.Examples(
 			"odradek reassignments wait",
 			"odradek reassignments wait --file plan.json --timeout 2h",
