@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -87,11 +89,12 @@ func TestRedundantHealingCommands(t *testing.T) {
 func TestABrokersPropertiesRestrictAnotherController(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()
-	for _, flags := range [][]string{{"--cluster.healing.mode", "off"},
-		{"--confluent.balancer.enable", "false"}} {
+	for _, line := range []string{"cluster.healing.mode=off", "confluent.balancer.enable=false"} {
+		file := filepath.Join(t.TempDir(), "server.properties")
+		suite.NoError(t, os.WriteFile(file, []byte(line), 0o600))
 		b := startHealingNode(t)
 		b.eventually(t, "odradek cluster healing --json", `"mode":"repair"`)
-		second := startHealingNode(t, append(flags, "--join", b.address)...)
+		second := startHealingNode(t, "--config", file, "--join", b.address)
 		b.eventually(t, "odradek cluster healing --json", `"mode":"plan"`)
 		b.mustRunAll(t, "cluster healing mode repair --yes")
 		b.eventually(t, "odradek cluster healing --json", `"mode":"repair"`)
