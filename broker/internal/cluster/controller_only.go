@@ -13,7 +13,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
-	"odradek/internal/protocol/healing"
 )
 
 // A controller-only node replicates the metadata log but does not register as a broker. It sends no
@@ -101,8 +100,8 @@ func (m *Manager) controllerRegistration() *kmsg.ControllerRegistrationRequest {
 	l := m.Node.Cluster.Controllers
 	q.Listeners = []kmsg.ControllerRegistrationRequestListener{{Name: l.Name, Host: l.AdvertisedHost,
 		Port: l.AdvertisedPort, SecurityProtocol: int16(l.Protocol)}}
-	features := append(Features(), record.Feature{Name: controller.ControllerFeature, Max: 1},
-		record.Feature{Name: healing.Feature, Max: 1})
+	features := append(Features(), record.Feature{Name: controller.ControllerFeature, Max: 1})
+	features = m.withHealing(features)
 	for _, f := range m.withTiering(features) {
 		q.Features = append(q.Features, kmsg.ControllerRegistrationRequestFeature{Name: f.Name,
 			MinSupportedVersion: f.Min, MaxSupportedVersion: f.Max})

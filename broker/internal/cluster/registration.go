@@ -117,14 +117,10 @@ func (m *Manager) registration(listeners []config.Listener) *kmsg.BrokerRegistra
 		item.SecurityProtocol = int16(l.Protocol)
 		q.Listeners = append(q.Listeners, item)
 	}
-	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1},
-		record.Feature{Name: healing.Feature, Max: 1})
+	features := append(Features(), record.Feature{Name: controller.RecoveryFeature, Max: 1})
+	features = m.withHealing(features)
 	if m.Node.FlushDurable {
 		features = append(features, record.Feature{Name: controller.DurableFeature, Max: 1})
-	}
-	mode, _ := m.Static.Get(healingconfig.Mode)
-	if mode == healingconfig.Off || mode == healingconfig.Plan {
-		features = append(features, record.Feature{Name: ledger.NoMovesFeature, Max: 1})
 	}
 	if m.hasSlowHeartbeats() {
 		features = append(features, record.Feature{Name: controller.SlowHeartbeatFeature, Max: 1})
@@ -145,6 +141,16 @@ func (m *Manager) withTiering(features []record.Feature) []record.Feature {
 		return features
 	}
 	return append(features, record.Feature{Name: controller.TieringFeature, Max: remote.FeatureLevel})
+}
+
+// withHealing adds the features that describe this node to the healer.
+func (m *Manager) withHealing(features []record.Feature) []record.Feature {
+	features = append(features, record.Feature{Name: healing.Feature, Max: 1})
+	mode, _ := m.Static.Get(healingconfig.Mode)
+	if mode == healingconfig.Off || mode == healingconfig.Plan {
+		features = append(features, record.Feature{Name: ledger.NoMovesFeature, Max: 1})
+	}
+	return features
 }
 
 // Features returns the feature ranges that a cluster node supports.

@@ -148,6 +148,15 @@ func TestABrokerWhoseFileForbidsMovesStopsThemUntilAModeIsSet(t *testing.T) {
 	c.wantReplicas("13")
 }
 
+func TestAStandbyControllerWhoseFileForbidsMovesStopsThem(t *testing.T) {
+	c := newCluster(t, "abb", ids{1, 2})
+	c.commit(&record.RegisterControllerRecord{ControllerID: 9, Features: []record.Feature{
+		{Name: healing.Feature, Max: 1}, {Name: ledger.NoMovesFeature, Max: 1}}})
+	c.stop(2)
+	c.run(2 * delay)
+	c.wantReplicas("12")
+}
+
 func TestDisablingConfluentsBalancerStopsMovesUntilAModeIsSet(t *testing.T) {
 	c := newCluster(t, "abb", ids{1, 2})
 	c.set("confluent.balancer.enable", "false")

@@ -21,7 +21,8 @@ func healingDefinitions() []Definition {
 			Doc: "What the active controller reassigns by itself. With repair it replaces lost replicas," +
 				" relieves nearly full disks and repairs rack diversity. With balance it also evens out" +
 				" topics, bytes and leaders. With plan it only shows the moves. The default is plan in a" +
-				" cluster that Apache Kafka or Odradek 0.4 or earlier created."},
+				" cluster that Apache Kafka or Odradek 0.4 or earlier created, and while any node's" +
+				" properties forbid moves."},
 		{Name: healingconfig.Delay, Type: Long, Default: "900000", Importance: High,
 			Update: ClusterWide, check: within(limits{1000, 365 * 24 * hourMs}),
 			Doc: "How long in milliseconds a broker or log directory may be unavailable before its" +

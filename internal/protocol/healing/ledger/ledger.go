@@ -27,31 +27,40 @@ func Has(r image.Resource) bool {
 
 // Bootstrap returns the records that make repair the default mode, if the cluster is new.
 func Bootstrap(img *image.Image) []record.Record {
-	if img.BrokerCount() > 0 || img.TopicCount() > 0 || DefaultMode(img) == healingconfig.Repair {
+	if img.BrokerCount() > 0 || img.TopicCount() > 0 || repairsByDefault(img) {
 		return nil
 	}
 	return []record.Record{put(defaultsID, defaultModeKey, new(healingconfig.Repair))}
 }
 
-// NoMovesFeature is registered by a broker whose static mode is off or plan. The active controller
+// NoMovesFeature is registered by a node whose static mode is off or plan. The active controller
 // may have another properties file, and would not know that.
 const NoMovesFeature = "odradek.healing.no.moves"
 
 // DefaultMode returns the mode that applies unless healingconfig.Mode is set.
 func DefaultMode(img *image.Image) string {
-	mode, _ := entries(img, defaultsID).Get(defaultModeKey)
-	if mode == healingconfig.Repair && !isRestricted(img) {
-		return mode
+	if repairsByDefault(img) && !isRestricted(img) {
+		return healingconfig.Repair
 	}
 	return healingconfig.Plan
 }
 
-// isRestricted reports whether a broker's properties, or a dynamic setting of Confluent's balancer,
+func repairsByDefault(img *image.Image) bool {
+	mode, _ := entries(img, defaultsID).Get(defaultModeKey)
+	return mode == healingconfig.Repair
+}
+
+// isRestricted reports whether a node's properties, or a dynamic setting of Confluent's balancer,
 // forbid moves.
 func isRestricted(img *image.Image) bool {
 	forbids := func(f record.Feature) bool { return f.Name == NoMovesFeature }
 	for b := range img.Brokers() {
 		if slices.ContainsFunc(b.Features, forbids) {
+			return true
+		}
+	}
+	for c := range img.Controllers() {
+		if slices.ContainsFunc(c.Features, forbids) {
 			return true
 		}
 	}
