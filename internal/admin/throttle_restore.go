@@ -4,11 +4,13 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/base/wait"
 )
 
 // ThrottleKey identifies one throttle config of a broker, of all brokers or of a topic.
@@ -46,6 +48,24 @@ func (t Throttle) MayBeTemporary() bool {
 		}
 	}
 	return hasLeader && hasFollower && t.IsActive()
+}
+
+const (
+	// batchGapMax is how long a running balance or drain may have no reassignment in flight.
+	batchGapMax       = time.Second
+	batchPollInterval = 100 * time.Millisecond
+)
+
+// WatchForBatch reports whether a throttle is needed. It repeats isMoving for long enough to see
+// the next batch of a balance or drain.
+func WatchForBatch(ctx context.Context, isMoving func() (bool, error)) (bool, error) {
+	for end := time.Now().Add(batchGapMax); time.Now().Before(end); {
+		if moving, err := isMoving(); moving || err != nil {
+			return moving, err
+		}
+		wait.Sleep(ctx, batchPollInterval)
+	}
+	return false, nil
 }
 
 // Cleared returns the throttle without the values that SetThrottle could have written. Restoring

@@ -81,10 +81,11 @@ func (e *Execution) IsFinished() bool {
 // HasStarted reports whether any move has started, other than those that need a new plan.
 func (e *Execution) HasStarted() bool { return e.Done+len(e.Running) > 0 || e.isHalted() }
 
-// AwaitsOnlyHealer reports whether all remaining moves are the healer's.
+// AwaitsOnlyHealer reports whether no more moves will start, and the running ones are the healer's.
 func (e *Execution) AwaitsOnlyHealer() bool {
 	isOwn := func(m Move) bool { return !m.ByHealer }
-	return len(e.Waiting) == 0 && len(e.Running) > 0 && !slices.ContainsFunc(e.Running, isOwn)
+	mayStart := len(e.Waiting) > 0 && !e.isHalted()
+	return !mayStart && len(e.Running) > 0 && !slices.ContainsFunc(e.Running, isOwn)
 }
 
 func (e *Execution) isHalted() bool { return len(e.Overruled)+len(e.Stalled) > 0 }

@@ -23,7 +23,7 @@ const rerunHint = "run the command again for a new plan"
 type reassignment struct {
 	*reassignOptions
 	cluster rebalance.Cluster
-	// throttle is nil except between setThrottle and releaseThrottle.
+	// throttle is set from the first change of the throttle until all are undone.
 	throttle *heldThrottle
 	sizes    rebalance.Sizes
 	sizedAt  time.Time
@@ -88,6 +88,7 @@ func (r *reassignment) await(ctx context.Context, e *rebalance.Execution, count 
 	line := console.NewStatus(r.Console)
 	defer line.Clear()
 	r.sizedAt = r.Console.Now()
+	needsThrottle := true
 	for !e.IsFinished() {
 		now, err := r.poll(ctx)
 		if err != nil {
@@ -97,8 +98,9 @@ func (r *reassignment) await(ctx context.Context, e *rebalance.Execution, count 
 		if err := e.Start(ctx, r.cluster, next); err != nil {
 			return err
 		}
-		if r.throttle != nil && e.AwaitsOnlyHealer() {
+		if needsThrottle && e.AwaitsOnlyHealer() {
 			// Another command would take a throttle that limits no move for a standing one.
+			needsThrottle = false
 			line.Clear()
 			if err := r.releaseThrottle(ctx); err != nil {
 				return err

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -14,15 +13,11 @@ import (
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/internal/admin"
 	"odradek/internal/admin/rebalance"
-	"odradek/internal/base/wait"
 )
 
 // A cluster has one throttle, which records no owner. One that has a single rate and limits an
 // operator's reassignment counts as another command's, and the last command to finish removes it.
 // Any other is a standing throttle, which is restored.
-
-// batchGapMax is how long a running command may have no reassignment in flight.
-const batchGapMax = time.Second
 
 // heldThrottle is the state of a command that has changed the throttle.
 type heldThrottle struct {
@@ -87,7 +82,7 @@ func (r *reassignment) setThrottle(ctx context.Context, moves []rebalance.Move) 
 		}
 		isShared := inUse && found.MayBeTemporary()
 		r.throttle = &heldThrottle{found: found, standing: found, isShared: isShared}
-		if isShared || !r.limitGiven {
+		if isShared || (!r.limitGiven && found.MayBeTemporary()) {
 			r.throttle.standing = found.Cleared()
 			fmt.Fprintf(r.Console.Err, "note: a reassignment already uses the throttle of %s; the last "+
 				"command to finish removes it\n", abbreviate(found.Topics))
@@ -109,19 +104,12 @@ func (r *reassignment) observeThrottle(ctx context.Context) (
 	if err != nil || !t.IsActive() {
 		return t, false, err
 	}
-	for end := time.Now().Add(batchGapMax); time.Now().Before(end); {
+	isThrottled := func(topic string) bool { return slices.Contains(t.Topics, topic) }
+	inUse, err = admin.WatchForBatch(ctx, func() (bool, error) {
 		now, err := r.poll(ctx)
-		if err != nil {
-			return t, false, err
-		}
-		if slices.ContainsFunc(now.OperatorTopics(), func(topic string) bool {
-			return slices.Contains(t.Topics, topic)
-		}) {
-			return t, true, nil
-		}
-		wait.Sleep(ctx, console.ProgressInterval)
-	}
-	return t, false, nil
+		return slices.ContainsFunc(now.OperatorTopics(), isThrottled), err
+	})
+	return t, inUse, err
 }
 
 // releaseThrottle undoes setThrottle, as far as no reassignment depends on it.
@@ -130,7 +118,6 @@ func (r *reassignment) releaseThrottle(ctx context.Context) error {
 	if held == nil {
 		return nil
 	}
-	r.throttle = nil
 	unrestored := maps.Clone(held.standing.Values)
 	defer r.showUnrestored(unrestored)
 	if ctx.Err() != nil {
@@ -148,6 +135,9 @@ func (r *reassignment) releaseThrottle(ctx context.Context) error {
 	}
 	if err := changes.Write(ctx, r.cluster.Client); err != nil {
 		return err
+	}
+	if !inUse {
+		r.throttle = nil
 	}
 	maps.Copy(now.Values, changes)
 	maps.DeleteFunc(unrestored, func(k admin.ThrottleKey, value string) bool {

@@ -101,7 +101,8 @@ func cancelCommand(k *connection.Connector) *cobra.Command {
 		Use:   "cancel (--topic TOPIC[:PARTITIONS] | --all) [flags]",
 		Short: "Cancel reassignments and restore the original replicas",
 		Long: `Cancel reassignments, after confirmation. The partitions keep their original replicas,
-possibly in a different order. If no reassignment remains, the replication throttle is removed.
+possibly in a different order. If only the controller's own moves remain, or none, the replication
+throttle is removed.
 The controller does not repeat a cancelled move of its own until "odradek cluster healing unpin".` +
 			listOutputHelp,
 		Example: cmdline.Examples(

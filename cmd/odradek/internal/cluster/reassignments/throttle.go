@@ -98,12 +98,6 @@ func keepThrottleFlag(command *cobra.Command) *bool {
 
 // removeIdleThrottle removes the throttle unless an operator's reassignment is in progress.
 func removeIdleThrottle(ctx context.Context, c *console.Console, client *kgo.Client) error {
-	ongoing, err := admin.ListReassignments(ctx, client)
-	if err != nil {
-		return err
-	}
-	status, _ := admin.ReadHealing(ctx, admin.AnyBroker(client)) // without it, all moves count
-	isOperators := func(r admin.Reassignment) bool { return r.IsOperators(status) }
 	throttle, err := admin.ReadThrottle(ctx, client)
 	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
 		fmt.Fprintln(c.Err, "odradek: note: checking for a throttle needs DescribeConfigs on the cluster")
@@ -112,12 +106,28 @@ func removeIdleThrottle(ctx context.Context, c *console.Console, client *kgo.Cli
 	if err != nil || !throttle.IsSet() {
 		return err
 	}
-	if slices.ContainsFunc(ongoing, isOperators) {
+	inUse, err := admin.WatchForBatch(ctx, func() (bool, error) {
+		return isOperatorMoving(ctx, client)
+	})
+	if err != nil {
+		return err
+	}
+	if inUse {
 		fmt.Fprintln(c.Err, "odradek: note: the throttle remains for the reassignments in progress; "+
 			"`odradek reassignments wait` removes it after them")
 		return nil
 	}
 	return removeThrottle(ctx, c, client, throttle)
+}
+
+func isOperatorMoving(ctx context.Context, client *kgo.Client) (bool, error) {
+	ongoing, err := admin.ListReassignments(ctx, client)
+	if len(ongoing) == 0 {
+		return false, err
+	}
+	status, _ := admin.ReadHealing(ctx, admin.AnyBroker(client)) // without it, all moves count
+	isOperators := func(r admin.Reassignment) bool { return r.IsOperators(status) }
+	return slices.ContainsFunc(ongoing, isOperators), err
 }
 
 func removeThrottle(ctx context.Context, c *console.Console, client *kgo.Client,
