@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 
@@ -76,6 +77,8 @@ const DefaultDecompressedMax = 4 << 30
 // Codecs holds reusable scratch memory for compression and decompression. The zero value is ready
 // to use. It belongs to one shard. Results never depend on earlier calls.
 type Codecs struct {
+	// input is the source of gzipReader or lz4Reader.
+	input      bytes.Reader
 	gzipReader *gzip.Reader
 	lz4Reader  *lz4.Reader
 	lz4Writer  *lz4.Writer

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 
@@ -87,7 +86,8 @@ func (c *Codecs) gzipTo(out *appender, level int) *gzip.Writer {
 
 // decompressGzip reads one or more concatenated gzip members.
 func (c *Codecs) decompressGzip(dst, src []byte, maxBytes int) ([]byte, error) {
-	input := bytes.NewReader(src)
+	input := &c.input
+	input.Reset(src)
 	if c.gzipReader == nil {
 		c.gzipReader = new(gzip.Reader)
 	}
@@ -138,10 +138,22 @@ func lz4Level(level int) lz4.CompressionLevel {
 	return lz4.Level1 << (min(max(level, 1), 9) - 1)
 }
 
+// reserveLZ4 makes room in c.plain for a whole block of the frame in src. The library then decodes
+// straight into that buffer, instead of into its own, from which it would copy. Some clients
+// declare 4 MiB blocks, so this pays only for a Codecs that is used many times.
+func (c *Codecs) reserveLZ4(src []byte) {
+	const descriptorAt = 5 // after the magic and the flags
+	if len(src) > descriptorAt {
+		blockBytes := 1 << (8 + 2*(src[descriptorAt]>>4&7))
+		c.plain = grow(c.plain[:0], min(blockBytes, c.windowMax()))
+	}
+}
+
 // decompressLZ4 reads LZ4 frames, with or without checksums and content size. The library also
 // allocates a block buffer of up to 4 MiB, which does not count towards maxBytes.
 func (c *Codecs) decompressLZ4(dst, src []byte, maxBytes int) ([]byte, error) {
-	input := bytes.NewReader(src)
+	input := &c.input
+	input.Reset(src)
 	if c.lz4Reader == nil {
 		c.lz4Reader = lz4.NewReader(input)
 	} else {

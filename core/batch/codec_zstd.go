@@ -21,6 +21,9 @@ const zstdDefaultLevel = 3
 // zstdBlockMax is the maximum decompressed size of a block, in bytes (RFC 8878, 3.1.1.2.4).
 const zstdBlockMax = 128 << 10
 
+// zstdSlack is spare capacity after the output, which lets the library copy in whole words.
+const zstdSlack = 64
+
 // compressZstd writes one zstd frame without a checksum: the batch has its own.
 func (c *Codecs) compressZstd(dst []byte, level int, src []byte) []byte {
 	return c.zstdEncoder(level).EncodeAll(src, dst)
@@ -57,8 +60,8 @@ func streamZstd(src []byte) io.Reader {
 }
 
 // decompressZstd decompresses zstd frames, with or without a declared content size. It allocates
-// the output buffer in advance, for the smaller of zstdSizeBound and maxBytes, and the library
-// cannot exceed that capacity. If zstdSizeBound exceeds maxBytes, any decoding failure is reported
+// the output buffer in advance, for the smaller of zstdSizeBound and maxBytes, and longer
+// output is an error. If zstdSizeBound exceeds maxBytes, any decoding failure is reported
 // as ErrTooLarge.
 func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	if c.zstdReader == nil {
@@ -75,9 +78,9 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 		return dst, err
 	}
 	capacity := min(bound, maxBytes)
-	dst = grow(dst, capacity)
+	dst = grow(dst, capacity+zstdSlack)
 	start := len(dst)
-	out, err := c.zstdReader.DecodeAll(src, dst[start:start:start+capacity])
+	out, err := c.zstdReader.DecodeAll(src, dst[start:start:start+capacity+zstdSlack])
 	switch {
 	case err == nil && len(out) <= capacity:
 		if len(out) > 0 && &out[0] != &dst[:start+1][start] {

@@ -29,6 +29,9 @@ const rebuildAtOnceMax = 256 << 10
 // batch, s must already have scanned the records.
 func (v *Verdict) validateRecords(b Batch, s *scanner, target Codec, r *Rules) {
 	size := int64(len(b.RecordBytes()))
+	if b.Codec() == LZ4 {
+		r.Codecs.reserveLZ4(b.RecordBytes())
+	}
 	if b.Codec() != Uncompressed {
 		p := r.Codecs.open(b, false, r.DecompressedMax)
 		if r.AtOnce && !p.whole() {

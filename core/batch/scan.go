@@ -121,9 +121,9 @@ type shape struct {
 	keyed          bool
 }
 
-// fastShape parses the first record in b in the common case: no headers, no varint longer than 3
-// bytes, and enough bytes left for 8-byte loads. Otherwise it returns size 0, and the caller falls
-// back to slowShape.
+// fastShape parses the first record in b in the common case: no varint longer than 3 bytes, and
+// enough bytes left for 8-byte loads. Otherwise it returns size 0, and the caller falls back to
+// slowShape.
 func fastShape(b []byte) shape {
 	if len(b) < 24 {
 		return shape{}
@@ -147,10 +147,36 @@ func fastShape(b []byte) shape {
 	}
 	value, valueSize := shortVarint(binary.LittleEndian.Uint64(b[at:]))
 	at += valueSize + max(value, 0)
-	if valueSize == 0 || at+1 != end || b[at] != 0 {
+	if valueSize == 0 || at >= end {
+		return shape{}
+	}
+	hasNoHeaders := at+1 == end && b[at] == 0
+	if !hasNoHeaders && endOfHeaders(b, at) != end {
 		return shape{}
 	}
 	return shape{size: end, timestampDelta: int64(delta), offsetDelta: int32(offset), keyed: key >= 0}
+}
+
+// endOfHeaders returns the position after the header count at b[at] and its headers. It returns -1
+// if they are malformed, or outside the common case of fastShape.
+func endOfHeaders(b []byte, at int) int {
+	count := b[at]
+	if count&0x81 != 0 { // longer than a byte, or negative
+		return -1
+	}
+	at++
+	// A header is a key and a value, so the zigzag encoding of the count is the number of fields.
+	for field := range count {
+		if at+8 > len(b) {
+			return -1
+		}
+		length, n := shortVarint(binary.LittleEndian.Uint64(b[at:]))
+		if isKey := field%2 == 0; n == 0 || length < 0 && isKey {
+			return -1
+		}
+		at += n + max(length, 0)
+	}
+	return at
 }
 
 // shortVarint decodes a zigzag varint of at most 3 bytes from the low end of word. n is the

@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"bytes"
 	"fmt"
 	"testing"
 
@@ -11,8 +12,8 @@ import (
 func drawRecord(t *rapid.T) []byte {
 	r := Record{
 		Attributes:     int8(rapid.IntRange(0, 127).Draw(t, "attributes")),
-		OffsetDelta:    rapid.Int32().Draw(t, "offset"),
-		TimestampDelta: rapid.Int64().Draw(t, "timestamp"),
+		OffsetDelta:    rapid.Int32().Draw(t, "offset") >> rapid.IntRange(0, 31).Draw(t, "shift"),
+		TimestampDelta: rapid.Int64().Draw(t, "timestamp") >> rapid.IntRange(0, 63).Draw(t, "shift"),
 	}
 	for _, field := range []*[]byte{&r.Key, &r.Value} {
 		switch rapid.IntRange(0, 3).Draw(t, "kind") {
@@ -31,7 +32,7 @@ func drawRecord(t *rapid.T) []byte {
 
 // For any input, fastShape either returns size 0 or agrees with slowShape.
 func TestFastShapeAgreesWithSlowShape(t *testing.T) {
-	quick := 0
+	quick, withHeaders := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		b := drawRecord(t)
 		b = append(b, rapid.SliceOfN(rapid.Byte(), 0, 30).Draw(t, "behind")...)
@@ -47,9 +48,33 @@ func TestFastShapeAgreesWithSlowShape(t *testing.T) {
 		if got != want {
 			t.Fatalf("quick %+v, careful %+v of %x", got, want, b)
 		}
+		body, _, _ := recordFrame(b)
+		if r, _ := decodeRecord(body); len(r.Headers) > 0 {
+			withHeaders++
+		}
 	})
-	if quick == 0 {
-		t.Fatal("the quick way never took a record")
+	if quick == 0 || withHeaders == 0 {
+		t.Fatalf("fastShape parsed %d records, %d of them with headers", quick, withHeaders)
+	}
+}
+
+// fastShape accepts no record that any change to one byte has made malformed.
+func TestFastShapeRejectsCorruptHeaders(t *testing.T) {
+	original := appendRecord(nil, Record{Key: []byte("key"), Value: []byte("value"),
+		Headers: []Header{{Key: "a", Value: []byte("bc")}, {Key: ""}, {Key: "d", Value: []byte{}}}})
+	size := len(original)
+	original = append(original, make([]byte, 16)...)
+	if got := fastShape(original); got.size != size {
+		t.Fatalf("fastShape returns %+v for a record of %d bytes", got, size)
+	}
+	for at := range size {
+		for value := range 256 {
+			b := bytes.Clone(original)
+			b[at] = byte(value)
+			if got, want := fastShape(b), slowShape(b); got.size != 0 && got != want {
+				t.Fatalf("fastShape returns %+v for %x, and slowShape %+v", got, b, want)
+			}
+		}
 	}
 }
 

@@ -201,3 +201,20 @@ func (r *Rules) timestampOutOfRange(timestamp kafka.Timestamp) bool {
 	age := int64(r.Now - timestamp)
 	return age > r.BeforeMaxMs || -age > r.AfterMaxMs
 }
+
+// ValidationWork estimates from the header how many microseconds Validate needs for the batch,
+// which must have at least HeaderSize bytes. The estimate is too low for a batch with an unusually
+// high compression ratio; see Rules.AtOnce.
+func (b Batch) ValidationWork() int {
+	// These rates are from BenchmarkValidateEvents, in compressed bytes per microsecond.
+	rate := 1024
+	switch b.Codec() {
+	case Gzip:
+		rate = 32
+	case Zstd:
+		rate = 80
+	case Snappy, LZ4:
+		rate = 256
+	}
+	return len(b)/rate + 1
+}
