@@ -42,7 +42,7 @@ func (p *partition) produce(h *Handler, e *produceEntry, header *wire.RequestHea
 	var verdict batch.Verdict
 	p.validate(h, e, header.Version, &verdict)
 	if verdict.Deferred {
-		e.large = true
+		e.large, e.verdict = true, nil
 		return 0, false
 	}
 	if verdict.Error != kafka.None {
@@ -104,10 +104,21 @@ func (p *partition) validate(h *Handler, e *produceEntry, version int16, verdict
 	// A restore seals a topic with max.message.bytes=0, which must also stop a batch that has waited.
 	if e.verdict != nil && p.Rules.MaxMessageBytes > 0 {
 		*verdict = *e.verdict
+		p.restamp(verdict)
 		return
 	}
 	p.Rules.Now, p.Rules.ProduceVersion = p.ProduceTime(), version
 	verdict.Validate(e.records, &p.Rules)
+}
+
+// restamp updates the LogAppendTime of a batch that has waited, because other batches may have been
+// appended since its validation.
+func (p *partition) restamp(verdict *batch.Verdict) {
+	isStamped := verdict.Batch != nil && verdict.LogAppendTime != kafka.NoTimestamp
+	if isStamped && p.Rules.TimestampType == batch.LogAppendTime {
+		verdict.LogAppendTime = p.ProduceTime()
+		verdict.Batch.SetMaxTimestamp(batch.LogAppendTime, verdict.LogAppendTime)
+	}
 }
 
 // keep saves the verdict of an entry that must wait. Validation stamps a batch with LogAppendTime

@@ -56,6 +56,9 @@ type Handler struct {
 	// paced has each connection's legs that continue in a task, in order; see paced.go.
 	paced      map[*session.Session][]*produceLeg
 	inlineWork int
+	// validator checks the batches whose work exceeds workerWork; see costly_batches.go.
+	validator  validator
+	workerWork int
 	rejections rejections
 }
 
@@ -77,6 +80,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		delayedPartitions: map[kafka.TopicPartition]delayedPartition{}}
 	h.paced = map[*session.Session][]*produceLeg{}
 	h.inlineWork = ctx.World.Limit("work of a Produce without a task", 1, inlineWorkMax)
+	h.workerWork = ctx.World.Limit("work of a batch without a worker", 1, workerWorkMin)
 	h.shards = shard.Register(ctx, h)
 	h.produceSweep = ctx.World.Loop.NewTimer(h.sweepProduces)
 	return h

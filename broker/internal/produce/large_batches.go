@@ -75,7 +75,7 @@ func (h *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 	e := &p.entries[d.entry]
 	for {
 		if e.large && e.verdict == nil {
-			e.verdict = h.validateOnWorker(t, d.hosted, e.records, p.header.Version, codecs)
+			e.verdict = h.validateOnWorker(t, e.records, d.hosted.workerRules(p.header.Version, codecs))
 		}
 		if d.hosted.Retired {
 			p.response.Partitions[d.entry].Error, e.pending = h.partitions.AbsentCode(e.id), false
@@ -94,13 +94,17 @@ func (h *Handler) appendWaiting(t *task.Task, d *deferredEntry, codecs *batch.Co
 	}
 }
 
+// workerRules returns the rules for validating a batch of any size on a worker thread.
+func (p *partition) workerRules(version int16, codecs *batch.Codecs) batch.Rules {
+	rules := p.Rules
+	rules.Now, rules.ProduceVersion = p.ProduceTime(), version
+	rules.AtOnce, rules.Codecs = false, codecs
+	return rules
+}
+
 // validateOnWorker runs batch.Validate on a worker thread. It copies the batch, because the network
 // buffer may be freed at shutdown while the worker still runs.
-func (h *Handler) validateOnWorker(t *task.Task, hosted *partition, records []byte, version int16,
-	codecs *batch.Codecs) *batch.Verdict {
-	rules := hosted.Rules
-	rules.Now, rules.ProduceVersion = hosted.ProduceTime(), version
-	rules.AtOnce, rules.Codecs = false, codecs
+func (h *Handler) validateOnWorker(t *task.Task, records []byte, rules batch.Rules) *batch.Verdict {
 	records = bytes.Clone(records)
 	verdict := new(batch.Verdict)
 	h.World.Beside(t, func() { *verdict = batch.Validate(records, &rules) })

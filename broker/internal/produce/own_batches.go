@@ -42,7 +42,7 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 		case done:
 			return hosted.awaitReplication(t, next, deadline)
 		case e.large && e.verdict == nil:
-			e.verdict = h.validateOnWorker(t, hosted, b, api.Max, new(batch.Codecs))
+			e.verdict = h.validateOnWorker(t, b, hosted.workerRules(api.Max, new(batch.Codecs)))
 		}
 	}
 	return kafka.ErrRequestTimedOut

@@ -18,8 +18,11 @@ const (
 	// inlineWorkMax is the work after which a leg continues in a task.
 	inlineWorkMax = 2000
 	entryWork     = 4
-	bytesPerWork  = 1024
-	// codecWork is for a batch that is decompressed or compressed, whose size says little.
+	// firstEntryWorkMax is the most work of a compressed batch that may start a leg without a
+	// task. The costly requests of a pipeline thus take turns with other connections.
+	firstEntryWorkMax = 1000
+	// codecWork is added for a batch that is decompressed or compressed, because its size does not
+	// bound the work.
 	codecWork = 250
 )
 
@@ -29,11 +32,11 @@ const verifiersMax = 1024
 
 // workOf estimates the work of appending an entry. hosted may be nil.
 func workOf(e *produceEntry, hosted *partition) int {
-	work := entryWork + len(e.records)/bytesPerWork
 	b := batch.Batch(e.records)
 	if hosted == nil || len(b) < batch.HeaderSize {
-		return work
+		return entryWork
 	}
+	work := entryWork + b.ValidationWork()
 	if b.Codec() != batch.Uncompressed || hosted.Rules.Compression != batch.ProducerCompression {
 		work += codecWork
 	}
@@ -47,6 +50,8 @@ func (leg *produceLeg) appendInline(h *Handler) {
 		hosted := h.hostedOf(e)
 		if leg.next > 0 {
 			work += workOf(e, hosted)
+		} else if e.isCostly(hosted, min(firstEntryWorkMax, h.workerWork)) {
+			return
 		}
 		if hosted != nil && hosted.rollsTooFast() {
 			leg.pauseConnection()
@@ -105,6 +110,7 @@ func (leg *produceLeg) appendPaced(t *task.Task, h *Handler) {
 	for work := 0; leg.next < len(leg.entries); {
 		t.Pace(work)
 		e := &p.entries[leg.entries[leg.next]]
+		leg.validateIfCostly(t, h, e)
 		if hosted := h.hostedOf(e); hosted != nil && hosted.rollsTooFast() {
 			leg.pauseConnection()
 			hosted.awaitRolls(t, rollDeadline)
