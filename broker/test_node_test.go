@@ -175,7 +175,7 @@ func (f *pooledFrame) Recycle(*env.Frame) { f.node.freeFrames = append(f.node.fr
 type testConn struct {
 	node     *testNode
 	attached any
-	// output holds the latest responses. spliced counts the bytes that would be sent from files.
+	// output holds the latest responses. spliced counts the bytes of fetched records, which it omits.
 	output    []byte
 	spliced   int64
 	responses int
@@ -214,7 +214,7 @@ func (c *testConn) Send(chunks []env.Chunk) {
 		c.output = c.output[:0]
 	}
 	for i := range chunks {
-		if chunks[i].File != nil {
+		if chunks[i].Length > 0 {
 			c.spliced += chunks[i].Length
 			continue
 		}

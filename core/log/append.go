@@ -128,7 +128,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	}
 	s := l.chain.Active()
 	position := s.Size
-	if err := s.Append(b, l.config.IndexIntervalBytes, &l.home.writeBuffer); err != nil {
+	if err := s.Append(b, l.config.IndexIntervalBytes, l.bufferFor(b)); err != nil {
 		return l.writeFailed(cmp.Or(l.undoRollPastEnd(previous), err))
 	}
 	if !durable && s.Base > l.logEndOffset {
@@ -154,6 +154,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	} else {
 		l.flushAtTurnEnd()
 	}
+	l.home.scheduleWrites()
 	return nil
 }
 

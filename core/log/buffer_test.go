@@ -26,8 +26,8 @@ func segmentWrites(disk *disktest.Disk) *int {
 	return writes
 }
 
-// The small batches of a turn are written with one call per log, in whatever order they arrived. A
-// large batch is written immediately, after the buffered ones.
+// The small batches of a second are written with one call per log, in whatever order they arrived.
+// A large batch is written immediately, after the buffered ones.
 func TestSmallAppendsShareOneWrite(t *testing.T) {
 	disk := disktest.New()
 	withNode(t, disk, func(tt *task.Task, n *node) {
@@ -44,17 +44,18 @@ func TestSmallAppendsShareOneWrite(t *testing.T) {
 		}
 		for i := range 30 {
 			add(i*i%3, 100+i)
+			tt.Sleep(30 * time.Millisecond)
 		}
-		if *writes != 0 {
-			t.Errorf("%d writes before the turn's end", *writes)
+		if *writes != 0 || logs[1].FlushedEndOffset() != 20 {
+			t.Errorf("%d writes for %d durable batches", *writes, logs[1].FlushedEndOffset())
 		}
-		tt.Yield()
+		tt.Sleep(200 * time.Millisecond)
 		if *writes != 2 { // only logs 0 and 1 got batches, because i*i%3 is never 2
 			t.Errorf("%d writes for two logs", *writes)
 		}
 		*writes = 0
 		add(0, 100)
-		add(0, 10_000)
+		add(0, 20_000)
 		if *writes != 2 {
 			t.Errorf("%d writes for the buffer and a large batch", *writes)
 		}
@@ -65,7 +66,7 @@ func TestSmallAppendsShareOneWrite(t *testing.T) {
 	})
 }
 
-// A full buffer is flushed within the turn.
+// A log with many buffered batches is written within the turn.
 func TestTurnLargerThanBuffer(t *testing.T) {
 	for _, policy := range []log.FlushPolicy{log.Durable, log.Background} {
 		disk := disktest.New()

@@ -28,6 +28,9 @@ func (l *Log) CloseIdleFiles() {
 	}
 }
 
+// WriteBuffered writes the batches that are waiting in the write buffer.
+func (l *Log) WriteBuffered() error { return l.chain.Active().Flush() }
+
 // SyncFiles makes the segments durable, after which they can be closed.
 func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }
 
@@ -68,3 +71,6 @@ func (l *Log) CheckDigests(t *task.Task) error {
 
 // BlockCheckpoints makes all later checkpoints wait forever.
 func (l *Log) BlockCheckpoints(t *task.Task) { l.maintenance.Acquire(t) }
+
+// SetChunkBytes sets the size of the write buffer's chunks for the next call of LimitBuffer.
+func (h *Home) SetChunkBytes(bytes int) { h.limits.chunkBytes = bytes }

@@ -37,6 +37,7 @@ type Home struct {
 	// files wraps Disk, and tracks and limits the open files.
 	files       *segment.Pool
 	writeBuffer segment.WriteBuffer
+	writeBehind writeBehind
 	writeback   segment.Writeback
 	dirty       dirtyLogs
 	trace       env.Trace
@@ -71,12 +72,13 @@ type limits struct {
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, groupSegments int
 	bypassedBytes, directoriesPerStep                            int
 	unpackedProducers, recentAborts, cheapRollBytes              int
-	trackedBytes, followerCachedBytes                            int
+	trackedBytes, followerCachedBytes, chunkBytes                int
 }
 
 func limitsOf(w *env.World) limits {
 	return limits{
-		bufferedBytes:    w.Limit("gathered bytes", segment.BufferedBatchMax, segment.BufferBytesMax),
+		bufferedBytes:    w.Limit("gathered bytes", 256, segment.BufferBytesMax),
+		chunkBytes:       w.Limit("bytes of a buffer chunk", 256, segment.ChunkBytesMax),
 		segmentsPerStep:  w.Limit("segments per step", 1, segmentsPerStep),
 		producersPerStep: w.Limit("producers per step", 1, producersPerStep),
 		cleanStepBytes:   w.Limit("cleaned bytes per step", 1, cleanStepBytes),
@@ -108,8 +110,9 @@ func NewHome(world *env.World, j *journal.Journal) *Home {
 			world.Limit("bytes of a writeback step", 4096, segment.WritebackBytesMax), world.Loop.Now()),
 	}
 	h.files.SpanBytes = int64(world.Limit("bytes of a span", 256, digest.SpanBytes))
-	h.writeBuffer = segment.NewWriteBuffer(h.limits.bufferedBytes,
-		min(segment.BufferedBatchMax, h.limits.bypassedBytes))
+	h.LimitBuffer(segment.BufferBytesMax)
+	h.writeBehind = writeBehind{timer: h.Loop.NewTimer(h.onWriteTimer),
+		delay: kafka.Milliseconds(int64(world.Limit("ms in the write buffer", 1, bufferedMsMax)))}
 	h.observer, _ = world.Trace.(observer)
 	h.Loop.AtTurnEnd(h.endTurn)
 	h.Loop.AtTurnEnd(func() { h.newDirectories = 0 })

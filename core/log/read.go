@@ -98,23 +98,34 @@ func (q *query) emptyRange() Range {
 // readTail serves a read from the in-memory tail index, starting at its batch i. Followers and
 // consumers that are caught up almost always take this path.
 func (l *Log) readTail(i int, q *query) (Range, error) {
+	first, last, ok := l.findInTail(i, q)
+	if !ok {
+		return q.emptyRange(), nil
+	}
 	s := l.chain.Active()
-	first, end := l.tail.At(i), index.Boundary{Base: l.logEndOffset, Position: s.Size}
+	if err := l.openToRead(s); err != nil {
+		return Range{}, err
+	}
+	return rangeOf(s, first, last), nil
+}
+
+// findInTail returns the bounds of a read that starts at batch i of the tail index. ok is false if
+// i is negative or no batch is within the query's limits.
+func (l *Log) findInTail(i int, q *query) (first, last index.Boundary, ok bool) {
+	if i < 0 {
+		return first, last, false
+	}
+	first = l.tail.At(i)
+	end := index.Boundary{Base: l.logEndOffset, Position: l.chain.Active().Size}
 	k := l.tail.Floor(first.Position+q.maxBytes, q.upTo, end)
 	if k <= i && q.atLeastOne {
 		k = i + 1
 	}
 	if k <= i {
-		return q.emptyRange(), nil
+		return first, last, false
 	}
-	last := l.tail.Boundary(k, end)
-	if last.Base > q.upTo {
-		return q.emptyRange(), nil
-	}
-	if err := l.openToRead(s); err != nil {
-		return Range{}, err
-	}
-	return rangeOf(s, first, last), nil
+	last = l.tail.Boundary(k, end)
+	return first, last, last.Base <= q.upTo
 }
 
 func (l *Log) openToRead(s *segment.Segment) error {
@@ -127,9 +138,15 @@ func (l *Log) openToRead(s *segment.Segment) error {
 // rangeOf returns the batches between two boundaries.
 func rangeOf(s *segment.Segment, first, last index.Boundary) Range {
 	assert.That(last.Position <= s.Size-s.BufferedBytes, "reads do not include buffered appends")
+	r := rangeWithoutFile(s, first, last)
+	r.File = s.File
+	return r
+}
+
+func rangeWithoutFile(s *segment.Segment, first, last index.Boundary) Range {
 	return Range{
-		File: s.File, Position: kafka.Position(first.Position),
-		Length: last.Position - first.Position, BaseOffset: first.Base, NextOffset: last.Base,
+		Position: kafka.Position(first.Position),
+		Length:   last.Position - first.Position, BaseOffset: first.Base, NextOffset: last.Base,
 		SegmentEnd: s.Next, segment: s,
 	}
 }

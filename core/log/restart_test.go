@@ -101,7 +101,10 @@ func TestRestartTruncatesUncommittedData(t *testing.T) {
 		if err := l.AwaitFlushed(tt, l.LogEndOffset(), kafka.Never); err != nil {
 			t.Fatal(err)
 		}
-		mustAppend(t, l, records(1, 7000, 2), 0) // too large to be buffered
+		mustAppend(t, l, records(1, 7000, 2), 0)
+		if err := l.WriteBuffered(); err != nil {
+			t.Fatal(err)
+		}
 		killed = disk.Kill()
 	})
 	const name = "orders-0/00000000000000000000.log"

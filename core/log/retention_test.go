@@ -251,7 +251,8 @@ func TestRecordsWithoutTimestamps(t *testing.T) {
 				for range 12 {
 					mustAppend(t, l, records(1, 1000, kafka.NoTimestamp), 0)
 				}
-				if err := l.AwaitFlushed(tt, 12, kafka.Never); err != nil {
+				flush(t, tt, l)
+				if err := l.WriteBuffered(); err != nil {
 					t.Fatal(err)
 				}
 			})

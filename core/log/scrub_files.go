@@ -132,7 +132,7 @@ func (sc *Scrub) scrubFiles(t *task.Task, end kafka.Offset) {
 	l := sc.log
 	if sc.snapshots == nil {
 		sc.filesFrom = l.chain.Segments[l.chain.Find(sc.filesFrom)].Base
-		entries, err := l.home.Disk.List(l.chain.Dir)
+		entries, err := l.listWritten()
 		snapshots := snapshotsFrom(entries, sc.filesFrom)
 		sc.snapshots = &snapshots
 		if err == nil || errors.Is(err, env.ErrNotExist) {

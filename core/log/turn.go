@@ -1,9 +1,6 @@
 package log
 
 import (
-	"errors"
-
-	"odradek/core/env"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
@@ -17,19 +14,14 @@ func (l *Log) FlushWritten() {
 	}
 }
 
-// endTurn writes the turn's buffered appends, and then advances the flushed offset of the logs with
-// the Background policy. It loops because their OnFlushed callbacks may append again. If a write
+// endTurn writes the buffered appends of the logs with the Background policy, and then advances
+// their flushed offsets. It loops because their OnFlushed callbacks may append again. If a write
 // fails on a full disk although its space was reserved, endTurn stops and a later turn retries.
 func (h *Home) endTurn() {
-	for h.writeBuffer.Pending() || len(h.flushQueue) > 0 {
-		err := h.writeBuffer.Flush()
-		if errors.Is(err, env.ErrNoSpace) {
+	for len(h.flushQueue) > 0 {
+		if h.mustRetryWrite(h.writeQueued()) {
 			h.endTurnLater()
 			return
-		}
-		if err != nil {
-			h.Journal.Fail(err)
-			h.writeBuffer.Discard()
 		}
 		queue := h.flushQueue
 		h.flushQueue = h.spareQueue[:0]
@@ -42,6 +34,19 @@ func (h *Home) endTurn() {
 		}
 		h.spareQueue = queue[:0]
 	}
+}
+
+// writeQueued writes the buffered appends of the logs in flushQueue.
+func (h *Home) writeQueued() error {
+	for _, l := range h.flushQueue {
+		if l.Failed() != nil {
+			continue
+		}
+		if err := l.chain.Active().Flush(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // endTurnLater schedules another turn, and so another endTurn, for when the disk may have free

@@ -26,6 +26,13 @@ func (l *Log) scrubDetached(t *task.Task, entries []env.Entry) error {
 	return l.restoreDetached(t)
 }
 
+// listWritten lists the log's directory. It first writes the buffered appends, because a copy that
+// has replaced the active segment's file is recognized by their absence.
+func (l *Log) listWritten() ([]env.Entry, error) {
+	_ = l.chain.Active().Flush() // they stay buffered, and a later write reports the error
+	return l.home.Disk.List(l.chain.Dir)
+}
+
 // restoreBeforeClose restores the detached segments. If the log has not changed since it was
 // opened, it skips the directory listing that finds them, unless a file is already known to be
 // unlinked.
@@ -45,7 +52,7 @@ func (l *Log) restoreDetached(t *task.Task) error {
 		if l.chain.Deleting || l.Failed() != nil {
 			return nil
 		}
-		entries, err := l.home.Disk.List(l.chain.Dir)
+		entries, err := l.listWritten()
 		if err != nil && !errors.Is(err, env.ErrNotExist) {
 			return err
 		}

@@ -103,6 +103,7 @@ type fetchLeg struct {
 	handler *Handler
 	entries []int
 	limits  fetchLimits
+	copies  copyBuffer
 	// rereadFrom is the index of the first entry to reread with a lower size limit; see fetch.shrink.
 	// It is 0 if there is nothing to reread, because entry 0 is never reread.
 	rereadFrom int
@@ -255,6 +256,7 @@ func (f *fetch) read() {
 		f.pendingLegs++
 		leg.limits = f.limits
 		leg.limits.bytesLeft = f.bytesMax
+		leg.prepareCopies()
 		leg.limits.abandoned = f.ticket.Session.Closed
 		if i == self {
 			leg.begin(f.handler)
@@ -293,6 +295,8 @@ func (leg *fetchLeg) read(t *task.Task) {
 	cold, parks := false, leg.parks
 	leg.parks = false
 	left := leg.limits
+	left.copies = &leg.copies
+	leg.copies.bytes = leg.copies.bytes[:0]
 	for _, i := range leg.entries {
 		e := &leg.fetch.entries[i]
 		hosted := leg.partitionOf(e)
@@ -449,10 +453,14 @@ func (f *fetch) mustRespond() bool {
 		f.ticket.Session.IsWoken()
 }
 
-// unpin releases the pinned files.
+// unpin releases the pinned files, and the copies from write buffers.
 func (f *fetch) unpin() {
 	for i := range f.entries {
 		f.entries[i].outcome.unpin()
+		f.entries[i].outcome.buffered = nil
+	}
+	for i := range f.legs {
+		f.handler.copyPool.take(&f.legs[i].copies)
 	}
 }
 
@@ -473,7 +481,7 @@ func (o *fetchOutcome) unpin() {
 // drop removes the records from an outcome.
 func (o *fetchOutcome) drop() {
 	o.unpin()
-	o.records, o.copied, o.aborted = log.Range{}, nil, nil
+	o.records, o.copied, o.buffered, o.aborted = log.Range{}, nil, nil, nil
 }
 
 func (f *fetch) clearEntries() {

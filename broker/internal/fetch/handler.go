@@ -66,6 +66,9 @@ type Handler struct {
 	copiedPerLeg int64
 	copyOrder    env.Random
 	copiedBytes  int64
+	// bufferedPerLeg limits the records that a leg copies from write buffers; see buffered.go.
+	bufferedPerLeg int
+	copyPool       copyPool
 	// outbox holds the subscription events that this turn has queued for each shard. Besides
 	// heartbeats, it has at most two events per subscription.
 	outbox [][]event
@@ -135,6 +138,9 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.omissionsBeforeIdle = ctx.World.Limit("omissions before a fetched partition is idle", 1,
 		omissionsBeforeIdle)
 	h.copiedPerLeg = int64(max(copiedBytesMax/shards, copiedPerLegMin))
+	h.bufferedPerLeg = ctx.World.Limit("buffered bytes of a fetch leg", 1,
+		ctx.MemoryShare(bufferedDivisor, max(bufferedBytesMax/shards, copiedPerLegMin)))
+	h.copyPool.room = ctx.MemoryShare(bufferedDivisor, 2*bufferedBytesMax)
 	h.copyOrder = ctx.World.Random.Fork("order of copied partitions")
 	h.outbox = make([][]event, shards)
 	return h

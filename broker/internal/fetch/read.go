@@ -45,6 +45,8 @@ type fetchOutcome struct {
 	// copied holds the records if they were copied into memory, in which case records.File is nil; see
 	// copy.go.
 	copied []byte
+	// buffered holds the records instead if they come from the log's write buffer; see buffered.go.
+	buffered []byte
 	// aborted lists the transactions whose records a read_committed consumer must skip, in marker
 	// order.
 	aborted []wire.AbortedTransaction
@@ -112,6 +114,8 @@ func (o *fetchOutcome) setRecords(
 type fetchLimits struct {
 	// bytesLeft limits the records in the response. The first batch may exceed it (KIP-74).
 	bytesLeft int64
+	// copies is the leg's buffer. It is set only during the leg's first read of its entries.
+	copies    *copyBuffer
 	committed bool
 	// follower and brokerEpoch identify the fetching replica. follower is NoBroker for a consumer.
 	follower    kafka.BrokerID
@@ -215,9 +219,10 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		p.readRemote(e, limits, atLeastOne)
 		return
 	}
-	records, err := p.Log.Read(e.offset, upTo, bytesMax, atLeastOne)
+	records, err := p.readLocal(e, limits.copies, upTo, bytesMax, atLeastOne)
+	inFile := e.outcome.buffered == nil
 	switch {
-	case err == nil && !records.Lend(), errors.Is(err, env.ErrCold),
+	case err == nil && inFile && !records.Lend(), errors.Is(err, env.ErrCold),
 		errors.Is(err, env.ErrNoDescriptors),
 		storage.IsUnlocated(err) && p.handler.scrubber.VerifiesReads():
 		e.outcome.cold = true
@@ -227,7 +232,7 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 	default:
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 		now := p.handler.World.Loop.Now()
-		e.outcome.cold = !records.Resident(records.Position, records.Length, now) ||
+		e.outcome.cold = inFile && !records.Resident(records.Position, records.Length, now) ||
 			p.mustVerify(e, &limits, upTo)
 		if !e.outcome.cold {
 			p.recordSent(&limits, records.Length)

@@ -125,8 +125,7 @@ func (f *fetch) send(t *task.Task) {
 	at := 0
 	for _, splice := range f.splices {
 		o := &f.entries[splice.Partition].outcome
-		f.chunks = append(f.chunks, env.Chunk{Bytes: h.sessions.Scratch[at:splice.At]}, env.Chunk{
-			Bytes: o.copied, File: o.records.File, Position: o.records.Position, Length: o.records.Length})
+		f.chunks = append(f.chunks, env.Chunk{Bytes: h.sessions.Scratch[at:splice.At]}, o.chunk())
 		at = splice.At
 	}
 	if at < len(h.sessions.Scratch) {
@@ -136,6 +135,15 @@ func (f *fetch) send(t *task.Task) {
 	h.sessions.TrimScratch()
 	f.unpin()
 	h.recycleFetch(f)
+}
+
+// chunk returns the entry's records for Ticket.Respond.
+func (o *fetchOutcome) chunk() env.Chunk {
+	if o.buffered != nil {
+		return env.Chunk{Bytes: o.buffered, Length: o.records.Length}
+	}
+	return env.Chunk{Bytes: o.copied, File: o.records.File, Position: o.records.Position,
+		Length: o.records.Length}
 }
 
 // encode appends the response's frame, and sets the splices.

@@ -2,9 +2,10 @@ package shard
 
 // Divisors for MemoryShare. docs/operate/memory.md has the whole budget.
 const (
-	RequestMemoryDivisor = 16
-	JournalMemoryDivisor = 16
-	CleanerMemoryDivisor = 8
+	RequestMemoryDivisor     = 16
+	JournalMemoryDivisor     = 16
+	CleanerMemoryDivisor     = 8
+	WriteBufferMemoryDivisor = 32
 )
 
 // MemoryShare returns the size limit in bytes of a per-shard buffer. It returns usual, the default

@@ -4,7 +4,7 @@
 //	Segment      one .log file and its indexes
 //	Chain        the segments of a partition, in offset order
 //	Pool         the open files of a shard's logs on one disk, within a limit
-//	WriteBuffer  the small appends of one loop turn, written with one call per segment
+//	WriteBuffer  recent small appends, written with one call for many of a segment
 //	Writeback    the pacing of writeback, which keeps later syncs short
 //
 // A task that blocks while it uses a segment's files must call Segment.Acquire first, or the pool

@@ -86,6 +86,7 @@ type Segment struct {
 	Jitter  int64
 
 	unwritten
+	reservation
 	// synced is the number of durable bytes, or -1 while the file's length is not durable. written is
 	// the position up to which writeback was started. Invariant: synced <= Size and written <= Size.
 	synced  int64
