@@ -45,5 +45,6 @@ func (j *Journal) checkpoint(t *task.Task, w *Writer) error {
 		return err
 	}
 	j.stats.Syncs++
+	j.spreadBytes = max(j.spreadBytes-j.bytesPerCheckpoint(), 0)
 	return nil
 }

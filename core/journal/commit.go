@@ -163,6 +163,7 @@ func (j *Journal) publish(f *frame) {
 			touched.writer.owner.Flushed(touched.end)
 		}
 	}
+	j.accrueCheckpoints(f)
 	j.idle = append(j.idle, f)
 	j.changed.Broadcast()
 	if j.files.Waiting() {

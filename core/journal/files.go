@@ -246,6 +246,9 @@ func (j *Journal) janitorLoop(t *task.Task) {
 		case len(j.checkpointQueue) > 0:
 			err = j.runRequestedCheckpoint(t)
 			t.Pace(1)
+		case j.isCheckpointDue():
+			err = j.checkpoint(t, j.writers.first)
+			t.Pace(1)
 		case j.mustShrink():
 			err = j.shrink(t)
 		case j.noSpace:

@@ -101,6 +101,8 @@ type Journal struct {
 	writers         writers
 	checkpointQueue []*Writer
 	tombstones      tombstones
+	// spreadBytes is the size of the commits that no checkpoint has matched yet; see spread.go.
+	spreadBytes int64
 
 	unique uint64
 
@@ -130,6 +132,8 @@ type Options struct {
 	CommitBytes int
 	// StagedBytesMax limits the uncommitted bytes, including batches that bypass the journal.
 	StagedBytesMax int64
+	// SpreadLogs is the number of logs from which checkpoints are spread over several files.
+	SpreadLogs int
 }
 
 const (
@@ -155,6 +159,9 @@ func (o Options) withDefaults() Options {
 	}
 	if o.FilesMax == 0 {
 		o.FilesMax = defaultFilesMax
+	}
+	if o.SpreadLogs == 0 {
+		o.SpreadLogs = DefaultSpreadLogs
 	}
 	if o.CommitBytes == 0 {
 		o.CommitBytes = int(min(defaultCommitBytes, o.FileBytes/4))

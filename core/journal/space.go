@@ -82,9 +82,9 @@ func (j *Journal) filesFor(bytes int64) int {
 func (j *Journal) filesTotal() int { return 1 + len(j.used) + len(j.ready) }
 
 // usedMax returns the number of full files to keep before releasing the oldest: as many as the
-// States may fill, and at least one. Keeping one delays each release, so that background writeback
-// has already flushed most of the segment data that the release must sync.
-func (j *Journal) usedMax() int { return max(1, j.filesFor(j.writers.stateReserve)) }
+// States may fill, and at least spreadFiles. Keeping one delays each release, so that background
+// writeback has already flushed most of the segment data that the release must sync.
+func (j *Journal) usedMax() int { return max(j.spreadFiles(), j.filesFor(j.writers.stateReserve)) }
 
 // filesMax returns the current limit on the number of files.
 func (j *Journal) filesMax() int {

@@ -171,8 +171,9 @@ func (w *Writer) RequestCheckpoint() {
 
 // writers lists the writers that need journal files, oldest generation first.
 type writers struct {
-	first *Writer
-	last  *Writer
+	first  *Writer
+	last   *Writer
+	length int
 	// stateReserve is the sum of the writers' reserves. long counts the writers whose reserve exceeds
 	// regularMax, and whose next State may therefore need a large file.
 	stateReserve int64
@@ -201,6 +202,7 @@ func (l *writers) resize(w *Writer, reserve int64) {
 func (l *writers) add(w *Writer, generation uint64) {
 	assert.That(w.generation == 0 && generation > 0, "a writer is listed once")
 	w.generation = generation
+	l.length++
 	l.count(w.stateReserve, 1)
 	after := l.last
 	for after != nil && after.generation > generation {
@@ -226,6 +228,7 @@ func (l *writers) remove(w *Writer) {
 	if w.generation == 0 {
 		return
 	}
+	l.length--
 	l.count(w.stateReserve, -1)
 	assert.That(l.stateReserve >= 0, "the space reserved for States is never negative")
 	if w.previous != nil {

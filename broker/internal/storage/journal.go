@@ -69,6 +69,7 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 			return nil
 		}
 		options := s.journalOptions.Within(memory)
+		options.SpreadLogs = s.World.Limit("logs of a spread journal", 1, options.SpreadLogs)
 		options.Run = runs.dirs[d.Index].run
 		j, err := journal.Open(t, d.Disk, s.World.Loop, s.Index(), options)
 		if err != nil {
@@ -85,6 +86,7 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 		d.Logs.Recovered = d.Recovered
 		d.Logs.OnFirstRecords = d.recordFirstRecords
 		d.Logs.LimitFiles(s.filesPerDir())
+		d.Logs.LimitBuffer(s.MemoryShare(shard.WriteBufferMemoryDivisor*len(s.All), math.MaxInt))
 		return nil
 	})
 }

@@ -24,11 +24,25 @@ func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 	if name == "bytes of a remote chunk" && !draw.OneIn(4) { // segments have a few small batches
 		return lowest << draw.Below(4)
 	}
+	if selectsPath(name) && draw.OneIn(3) {
+		return lowest
+	}
 	if !draw.OneIn(s.Odds(lowerOneIn)) {
 		return usual
 	}
 	scale := draw.Below(uint64(bits.Len(uint(usual/lowest))) + 1)
 	return min(lowest+int(draw.Below(1<<scale)), usual)
+}
+
+// selectsPath reports whether a limit chooses between two code paths, of which a small workload
+// takes only one unless the limit is at its lowest.
+func selectsPath(name string) bool {
+	switch name {
+	case "buffered bytes of a fetch leg", "ms in the write buffer", "logs of a spread journal",
+		"work of a batch without a worker":
+		return true
+	}
+	return false
 }
 
 // MemoryBytes returns the brokers' memory limit: none in most runs, and otherwise 64 KiB to 8 MiB
