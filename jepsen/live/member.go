@@ -13,6 +13,8 @@ type Member struct {
 	// Clients is the address of the client listener and Peers that of the controller listener, each as
 	// HOST:PORT.
 	Clients, Peers string
+	// TLS, if set, is the address of a second client listener, which is named SSL.
+	TLS string
 	// toClients and toPeers, if set, are the addresses of relays, which the node advertises instead of
 	// Clients and Peers.
 	toClients, toPeers string
@@ -28,6 +30,11 @@ func (m Member) Arguments(cluster ...Member) []string {
 	arguments := []string{"--node.id", fmt.Sprint(m.ID)}
 	advertised := "PLAINTEXT://" + cmp.Or(m.toClients, m.Clients)
 	protocols := "PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT"
+	if m.TLS != "" {
+		listeners += ",SSL://" + m.TLS
+		advertised += ",SSL://" + m.TLS
+		protocols += ",SSL:SSL"
+	}
 	if m.replicas != "" {
 		listeners += ",REPLICATION://" + m.replicas
 		advertised += ",REPLICATION://" + m.toReplicas
@@ -43,6 +50,9 @@ func (m Member) Arguments(cluster ...Member) []string {
 		arguments = append(arguments, "--controller.listener.names", "CONTROLLER",
 			"--listener.security.protocol.map", protocols,
 			"--controller.quorum.voters", strings.Join(voters, ","))
+	} else if m.TLS != "" {
+		// Apache Kafka then has no default protocol for its controller listener.
+		arguments = append(arguments, "--listener.security.protocol.map", protocols)
 	}
 	if m.toPeers != "" {
 		arguments = append(arguments, "--advertised.listeners", advertised+",CONTROLLER://"+m.toPeers)

@@ -22,8 +22,8 @@ func Command(c *console.Console) *cobra.Command {
 		Long: `Measure the throughput and latency of any Kafka-compatible broker. To compare two brokers,
 alternate their runs on an otherwise idle machine, and rely on the ratio of the results.
 
-idle, partitions, bulk, distance, replay, latency, mixed, tiered and growth start their own nodes.
-The other commands connect to a running broker.`,
+idle, partitions, bulk, distance, replay, latency, mixed, traffic, tiered and growth start their own
+nodes. The other commands connect to a running broker.`,
 		Example: cmdline.Examples(
 			"odradek bench records",
 			"odradek bench commits --connections 64",

@@ -64,8 +64,13 @@ func (r *run) startProgram(ctx context.Context, program string, roundTrip time.D
 	arguments []string) (_ *cluster, err error) {
 	r.progress("starting %s of %s", units.Plural(int64(r.nodes), "node"), program)
 	c := &cluster{run: r}
-	dir := filepath.Join(r.dir, fmt.Sprint("cluster-", len(r.clusters)+1))
-	c.nodes, c.stop, err = live.StartDistantCluster(ctx, program, dir, r.nodes, arguments, roundTrip)
+	r.started++
+	dir := filepath.Join(r.dir, fmt.Sprint("cluster-", r.started))
+	if r.withTLS {
+		c.nodes, c.stop, err = live.StartTLSCluster(ctx, program, dir, r.nodes, arguments)
+	} else {
+		c.nodes, c.stop, err = live.StartDistantCluster(ctx, program, dir, r.nodes, arguments, roundTrip)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -112,6 +117,12 @@ func (c *cluster) close() error {
 		inParallel(len(c.nodes), func(i int) error { return os.RemoveAll(c.nodes[i].Dir) }))
 }
 
+// remove closes a cluster before the end of the run.
+func (r *run) remove(c *cluster) error {
+	r.clusters = slices.DeleteFunc(r.clusters, func(other *cluster) bool { return other == c })
+	return c.close()
+}
+
 // eachNode calls f for each node until it fails.
 func (c *cluster) eachNode(f func(*live.Process) error) error {
 	for _, node := range c.nodes {
@@ -148,6 +159,33 @@ func (c *cluster) await(ctx context.Context, operation string,
 		}
 		if !wait.Sleep(ctx, pollInterval) {
 			return fmt.Errorf("%s: exceeded --timeout of %v: %v", operation, c.run.timeout, err)
+		}
+	}
+}
+
+// supervise calls work, and cancels it if a node exits or if it takes --timeout longer than length.
+// Without that, a client would retry for as long as its context allows.
+func (c *cluster) supervise(ctx context.Context, operation string, length time.Duration,
+	work func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, length+c.run.timeout)
+	defer cancel()
+	done := make(chan error, 1)
+	go func() { done <- work(ctx) }()
+	ticker := time.NewTicker(sampleInterval)
+	defer ticker.Stop()
+	for {
+		select {
+		case err := <-done:
+			if err != nil {
+				return c.stepError(ctx, operation, err)
+			}
+			return nil
+		case <-ticker.C:
+			if exit := c.exitError(); exit != nil {
+				cancel()
+				<-done
+				return exit
+			}
 		}
 	}
 }

@@ -94,15 +94,20 @@ func (o *comparison[R]) start(ctx context.Context, r *run, f turnFunc[R],
 		if err := o.warmUpAndPause(ctx, c, turn); err != nil {
 			return nil, err
 		}
-		other := &measure.Contender[R]{Name: filepath.Base(o.against), Turn: whileResumed(c, turn)}
-		if other.Name == first.Name {
-			other.Name = o.against
-		}
+		other := &measure.Contender[R]{Name: o.againstName(r), Turn: whileResumed(c, turn)}
 		contenders, o.clusters[other] = append(contenders, other), c
 	}
 	var err error
 	o.clusters[first], err = r.start(ctx, 0, arguments...)
 	return contenders, err
+}
+
+// againstName returns the name of --against in the output.
+func (o *comparison[R]) againstName(r *run) string {
+	if name := filepath.Base(o.against); name != filepath.Base(r.binary) {
+		return name
+	}
+	return o.against
 }
 
 func (o *comparison[R]) warmUpAndPause(ctx context.Context, c *cluster,
@@ -125,10 +130,7 @@ func (o *comparison[R]) warmUpAndPause(ctx context.Context, c *cluster,
 func whileResumed[R any](c *cluster,
 	turn func(context.Context) (R, error)) func(context.Context) (R, error) {
 	return func(ctx context.Context) (result R, err error) {
-		if err := c.eachNode((*live.Process).Thaw); err != nil || !wait.Sleep(ctx, resumeTime) {
-			return result, cmp.Or(err, ctx.Err())
-		}
-		if err := c.awaitBrokers(ctx); err != nil {
+		if err := c.resume(ctx, resumeTime); err != nil {
 			return result, err
 		}
 		if result, err = turn(ctx); err != nil {
@@ -136,6 +138,14 @@ func whileResumed[R any](c *cluster,
 		}
 		return result, c.eachNode((*live.Process).Freeze)
 	}
+}
+
+// resume continues a paused cluster, and waits for a length of time and then for its brokers.
+func (c *cluster) resume(ctx context.Context, length time.Duration) error {
+	if err := c.eachNode((*live.Process).Thaw); err != nil || !wait.Sleep(ctx, length) {
+		return cmp.Or(err, ctx.Err())
+	}
+	return c.awaitBrokers(ctx)
 }
 
 // alternate gives each contender one turn per round.

@@ -26,7 +26,7 @@ import (
 // Commands returns the subcommands of `odradek bench` that start a cluster.
 func Commands(c *console.Console) []*cobra.Command {
 	return []*cobra.Command{idleCommand(c), partitionsCommand(c), bulkCommand(c), distanceCommand(c),
-		replayCommand(c), latencyCommand(c), mixedCommand(c), tieredCommand(c)}
+		replayCommand(c), latencyCommand(c), mixedCommand(c), trafficCommand(c), tieredCommand(c)}
 }
 
 // benchmark is the command-specific part of a cluster benchmark.
@@ -50,10 +50,14 @@ type run struct {
 	// arguments are the overrides as arguments for odradek serve.
 	arguments []string
 	// nodes is the size of each cluster.
-	nodes    int
+	nodes int
+	// withTLS gives the nodes of new clusters a TLS listener too.
+	withTLS  bool
 	dir      string
 	progress measure.Progress
+	// clusters are those that are running. started also counts those that have been removed.
 	clusters []*cluster
+	started  int
 }
 
 // newCommand adds the common flags to command, and makes it run b.

@@ -60,6 +60,9 @@ func TestBenchmarksReportAndProfile(t *testing.T) {
 		{"replay --rounds 1 --bytes 3MiB", "cpuSecondsPerGib", "disk-1-node1.cpu"},
 		{"latency --nodes 1 --rounds 1 --time 200ms --bulk-time 10ms", "p99Us",
 			"after-bulk-1-node1.cpu"},
+		{"traffic lz4-tls --nodes 3 --rounds 1 --time 10ms --settle 0s", "limit", "lz4-tls-1-node3.cpu"},
+		{"traffic gzip tls-consume tail-100 --rounds 1 --time 10ms --settle 0s --warm-up 0s --against " +
+			os.Args[0], "timesLimit", "tail-100-1-node1.cpu"},
 	} {
 		t.Run(strings.Fields(c.line)[0], func(t *testing.T) {
 			t.Parallel()
@@ -75,6 +78,14 @@ func TestBenchmarksReportAndProfile(t *testing.T) {
 				t.Errorf("no profile: %v", err)
 			}
 		})
+	}
+}
+
+func TestTrafficReportsDeferredWorkAndTheCipher(t *testing.T) {
+	suite.LongOnly(t)
+	row, err := runLine(t, "traffic tls-produce --rounds 1 --time 10ms --settle 0s")
+	if deferred, _ := row["deferred"].(float64); err != nil || deferred <= 0 || row["cipher"] == nil {
+		t.Errorf("got %v, %v", row, err)
 	}
 }
 
@@ -99,6 +110,10 @@ func TestErrorsNameTheirCause(t *testing.T) {
 		"mixed --samples 1":                          "--samples",
 		"mixed --backlog 1MiB":                       "--backlog",
 		"mixed --warm-up -1s":                        "--warm-up",
+		"traffic lz5":                                `unknown row "lz5"; use lz4, snappy`,
+		"traffic --time 0s":                          "--time",
+		"traffic --settle -1s":                       "--settle",
+		"traffic --nodes 2":                          "--nodes must be 1 or 3",
 		"tiered --bucket b":                          "require each other",
 		"tiered --bucket b --endpoint x":             "--endpoint must be",
 		"tiered --bytes 1KiB":                        "--bytes",

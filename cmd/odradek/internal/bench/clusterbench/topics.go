@@ -10,14 +10,13 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/jepsen/live"
 )
 
-// topicPartitionsMax is the maximum partition count of a topic that growIdle creates.
+// topicPartitionsMax is the most partitions that one request creates. Apache Kafka rejects 10,000.
 const topicPartitionsMax = 5000
 
 // topic is the name and the partition count of a topic.
@@ -44,6 +43,39 @@ func (c *cluster) growIdle(ctx context.Context, total int) error {
 // create creates a topic with default settings and a replica on every node.
 func (c *cluster) create(ctx context.Context, t topic) error {
 	return c.createWith(ctx, t, len(c.nodes), nil)
+}
+
+// createLarge is like create, but adds the partitions in steps of topicPartitionsMax.
+func (c *cluster) createLarge(ctx context.Context, t topic) error {
+	part := topic{t.name, min(t.partitions, topicPartitionsMax)}
+	err := c.create(ctx, part)
+	for err == nil && part.partitions < t.partitions {
+		part.partitions = min(t.partitions, part.partitions+topicPartitionsMax)
+		err = c.addPartitions(ctx, part)
+	}
+	return err
+}
+
+// addPartitions raises the partition count of a topic to that of t, and waits like createWith.
+func (c *cluster) addPartitions(ctx context.Context, t topic) error {
+	err := c.await(ctx, "add partitions to "+t.name, func(ctx context.Context) error {
+		responses, err := c.admin.UpdatePartitions(ctx, t.partitions, t.name)
+		err = cmp.Or(err, responses.Error())
+		switch {
+		case errors.Is(err, kerr.InvalidPartitions): // an earlier attempt succeeded
+			return nil
+		case errors.Is(err, kerr.PolicyViolation):
+			return permanentError{fmt.Errorf("%w %s", err, responses[t.name].ErrMessage)}
+		}
+		return err
+	})
+	if err == nil {
+		err = c.awaitFullISR(ctx, t)
+	}
+	if err == nil {
+		_, err = c.committed(ctx, t)
+	}
+	return err
 }
 
 // createWith creates a topic, and waits until its ISRs are full and its leaders serve requests.
@@ -105,8 +137,22 @@ func (c *cluster) checkISR(ctx context.Context, t topic) error {
 }
 
 // committed returns the sum of a topic's high watermarks.
-func (c *cluster) committed(ctx context.Context, t topic) (records int64, err error) {
-	err = c.await(ctx, "list the offsets of "+t.name, func(ctx context.Context) error {
+func (c *cluster) committed(ctx context.Context, t topic) (int64, error) {
+	offsets, err := c.highWatermarks(ctx, t)
+	return sum(offsets), err
+}
+
+func sum(values []int64) (total int64) {
+	for _, value := range values {
+		total += value
+	}
+	return total
+}
+
+// highWatermarks returns the high watermark of each partition.
+func (c *cluster) highWatermarks(ctx context.Context, t topic) ([]int64, error) {
+	offsets := make([]int64, t.partitions)
+	err := c.await(ctx, "list the offsets of "+t.name, func(ctx context.Context) error {
 		ends, err := c.admin.ListEndOffsets(ctx, t.name)
 		if err = cmp.Or(err, ends.Error()); err != nil {
 			return err
@@ -114,10 +160,12 @@ func (c *cluster) committed(ctx context.Context, t topic) (records int64, err er
 		if len(ends[t.name]) < t.partitions {
 			return kerr.UnknownTopicOrPartition
 		}
-		ends.Each(func(end kadm.ListedOffset) { records += end.Offset })
+		for i := range offsets {
+			offsets[i] = ends[t.name][int32(i)].Offset
+		}
 		return nil
 	})
-	return records, err
+	return offsets, err
 }
 
 // promptDeletion is a broker flag that shortens the delay before segment files are deleted. Pass it
