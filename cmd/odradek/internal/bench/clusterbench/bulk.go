@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"odradek/cmd/internal/measure"
+	"odradek/cmd/odradek/internal/bench/rawload"
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
 	"odradek/cmd/odradek/internal/cli/console"
@@ -18,11 +19,12 @@ import (
 type bulkBench struct {
 	comparison[throughput]
 	producers, connections int
+	prebuilt               prebuiltLoad
 	length                 time.Duration
 }
 
 func bulkCommand(c *console.Console) *cobra.Command {
-	b := &bulkBench{}
+	b := &bulkBench{prebuilt: defaultPrebuilt}
 	command := &cobra.Command{
 		Use:   "bulk [flags]",
 		Short: "Measure replicated produce throughput",
@@ -32,12 +34,13 @@ copies, through the page cache and with direct I/O. Results are medians, and eac
 row's throughput divided by that row's.
 
 --connections replaces franz-go by the load of odradek bench records: each connection sends prebuilt
-1 MiB batches to its own partition, with two requests in flight.
+batches to its own partition. With a small --batch, that measures requests per second.
 
 ` + againstHelp,
 		Example: cmdline.Examples("odradek bench bulk --dir /mnt/data",
 			"odradek bench bulk --against jepsen/live/apache-kafka.sh",
-			"odradek bench bulk --connections 6 --nodes 1"),
+			"odradek bench bulk --connections 6 --nodes 1",
+			"odradek bench bulk --connections 64 --in-flight 8 --batch 170 --record 100"),
 	}
 	b.addFlags(command)
 	b.addNodesFlag(command)
@@ -45,6 +48,10 @@ row's throughput divided by that row's.
 	flags.IntVar(&b.producers, "producers", 1, "run `N` producers")
 	flags.IntVar(&b.connections, "connections", 0,
 		"send prebuilt batches on `N` connections instead of running producers")
+	flags.IntVar(&b.prebuilt.inFlight, "in-flight", b.prebuilt.inFlight,
+		"with --connections, keep `N` requests in flight on each")
+	flags.Var(&b.prebuilt.batchBytes, "batch", "with --connections, the maximum batch `SIZE`")
+	flags.Var(&b.prebuilt.valueBytes, "record", "with --connections, the `SIZE` of a record's value")
 	flags.DurationVar(&b.length, "time", 5*time.Second, "measure for this `TIME` in each round")
 	return newCommand(c, command, b)
 }
@@ -56,6 +63,12 @@ func (b *bulkBench) check() error {
 			"be negative")
 	case b.connections > 0 && b.producers > 1:
 		return clierr.Usagef("--connections and --producers cannot be combined")
+	case b.connections == 0 && b.prebuilt != defaultPrebuilt:
+		return clierr.Usagef("--in-flight, --batch and --record require --connections")
+	case b.prebuilt.inFlight < 1 || b.prebuilt.valueBytes < 1:
+		return clierr.Usagef("--in-flight and --record must be positive")
+	case b.prebuilt.batchBytes < b.prebuilt.valueBytes, b.prebuilt.batchBytes > rawload.BatchBytesMax:
+		return clierr.Usagef("--batch must be between --record and %d", rawload.BatchBytesMax)
 	}
 	return b.comparison.check()
 }
@@ -80,7 +93,7 @@ func (b *bulkBench) saturate(ctx context.Context, c *cluster, turn int) (through
 	load := saturation{topic: topic{fmt.Sprint("bulk-", turn), activePartitions},
 		producers: b.producers, length: b.length}
 	if b.connections > 0 {
-		load.prebuilt, load.topic.partitions = true, b.connections
+		load.prebuilt, load.topic.partitions = &b.prebuilt, b.connections
 	}
 	return load.measure(ctx, c)
 }
@@ -96,7 +109,7 @@ func (b *bulkBench) disk(r *run, name string, mode writeMode) *measure.Contender
 // table compares each contender with the first.
 func (b *bulkBench) table(contenders []*measure.Contender[throughput]) (*console.Table, error) {
 	rows := &console.Table{Columns: []string{"measured", "mib per second", "slowest", "fastest",
-		"ratio", "cores", "peak memory", "full isr", "cpu seconds per gib"}}
+		"ratio", "cores", "peak memory", "full isr", "cpu seconds per gib", "requests per second"}}
 	var baseline float64
 	for i, c := range contenders {
 		var rates, cores []float64
@@ -109,14 +122,18 @@ func (b *bulkBench) table(contenders []*measure.Contender[throughput]) (*console
 		if i == 0 {
 			baseline = rate
 		}
-		clusterCells := make([]any, 4)
+		clusterCells := make([]any, 5)
 		if b.clusters[c] != nil {
 			_, peak, err := b.clusters[c].memory()
 			if err != nil {
 				return rows, err
 			}
+			var requests any
+			if b.connections > 0 {
+				requests = rounded(c.Median(func(t throughput) float64 { return t.requestsPerSecond }), 0)
+			}
 			clusterCells = []any{rounded(measure.Median(cores), 2), peak, fullISR,
-				rounded(c.Median(throughput.cpuSecondsPerGiB), 2)}
+				rounded(c.Median(throughput.cpuSecondsPerGiB), 2), requests}
 		}
 		rows.Add(append([]any{c.Name, rounded(rate, 1), rounded(slices.Min(rates), 1),
 			rounded(slices.Max(rates), 1), rounded(baseline/rate, 2)}, clusterCells...)...)

@@ -5,15 +5,25 @@ import (
 	"net"
 
 	"odradek/cmd/odradek/internal/bench/rawload"
+	"odradek/internal/base/units"
 	"odradek/internal/client/rawconn"
 )
 
-const (
-	// prebuiltBytes and prebuiltInFlight are the defaults of odradek bench records for the batch size
-	// and for the requests in flight per connection.
-	prebuiltBytes    = 1 << 20
-	prebuiltInFlight = 2
-)
+// prebuiltLoad describes raw connections that each send the same batch repeatedly.
+type prebuiltLoad struct {
+	// batchBytes is the maximum size of the batch, and valueBytes the size of each record's value.
+	batchBytes, valueBytes units.ByteSize
+	// inFlight counts the requests of one connection.
+	inFlight int
+}
+
+// defaultPrebuilt has the defaults of odradek bench records.
+var defaultPrebuilt = prebuiltLoad{batchBytes: 1 << 20, valueBytes: recordBytes, inFlight: 2}
+
+// build returns the batch and its record count.
+func (p *prebuiltLoad) build() (batch []byte, records int64) {
+	return rawload.BuildBatch(int(p.batchBytes), int(p.valueBytes))
+}
 
 // partitions returns the partitions of a topic once their leaders serve requests.
 func (c *cluster) partitions(ctx context.Context, t topic) ([]rawload.Partition, error) {

@@ -11,7 +11,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
 	"odradek/internal/base/wait"
 )
 
@@ -29,9 +28,8 @@ type saturation struct {
 	producers int
 	// leaderOnly selects acks=1 instead of acks=all.
 	leaderOnly bool
-	// prebuilt replaces the producers by one raw connection per partition, which sends the same 1 MiB
-	// batch repeatedly.
-	prebuilt bool
+	// prebuilt, if not nil, replaces the producers by one raw connection per partition.
+	prebuilt *prebuiltLoad
 	length   time.Duration
 
 	sent, committed atomic.Int64
@@ -42,12 +40,19 @@ type saturation struct {
 type throughput struct {
 	// mibPerSecond is the rate at which record values pass the high watermarks.
 	mibPerSecond float64
-	cores        float64
+	// requestsPerSecond is 0 unless the batches are prebuilt.
+	requestsPerSecond float64
+	cores             float64
 	// fullISR is set if every sample had all replicas in the ISRs.
 	fullISR bool
 }
 
-func (t throughput) String() string { return fmt.Sprintf("%.1f MiB/s", t.mibPerSecond) }
+func (t throughput) String() string {
+	if t.requestsPerSecond > 0 {
+		return fmt.Sprintf("%.1f MiB/s in %.0f requests/s", t.mibPerSecond, t.requestsPerSecond)
+	}
+	return fmt.Sprintf("%.1f MiB/s", t.mibPerSecond)
+}
 
 // cpuSecondsPerGiB returns the CPU time of all nodes per GiB of record values.
 func (t throughput) cpuSecondsPerGiB() float64 { return t.cores / (t.mibPerSecond / 1024) }
@@ -74,7 +79,7 @@ func (s *saturation) load(ctx context.Context, c *cluster) (result throughput, e
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	start := s.startProducers
-	if s.prebuilt {
+	if s.prebuilt != nil {
 		start = s.startPrebuilt
 	}
 	if err := start(ctx, c, &senders); err != nil {
@@ -88,7 +93,14 @@ func (s *saturation) load(ctx context.Context, c *cluster) (result throughput, e
 		result.fullISR, err = s.watch(ctx, c, s.length)
 		return err
 	})
-	result.mibPerSecond = mibPerSecond((s.committed.Load()-before)*recordBytes, time.Since(began))
+	records, elapsed := s.committed.Load()-before, time.Since(began)
+	valueBytes := int64(recordBytes)
+	if s.prebuilt != nil {
+		_, perRequest := s.prebuilt.build()
+		result.requestsPerSecond = float64(records/perRequest) / elapsed.Seconds()
+		valueBytes = int64(s.prebuilt.valueBytes)
+	}
+	result.mibPerSecond = mibPerSecond(records*valueBytes, elapsed)
 	return result, cmp.Or(err, s.failure.err())
 }
 
@@ -118,10 +130,10 @@ func (s *saturation) startPrebuilt(ctx context.Context, c *cluster, g *sync.Wait
 	if err != nil {
 		return err
 	}
-	batch, _ := rawload.BuildBatch(prebuiltBytes, recordBytes)
+	batch, _ := s.prebuilt.build()
 	for _, to := range partitions {
 		g.Go(func() {
-			s.failure.onResult(nil, sendBatches(ctx, to, batch, math.MaxInt64, prebuiltInFlight))
+			s.failure.onResult(nil, sendBatches(ctx, to, batch, math.MaxInt64, s.prebuilt.inFlight))
 		})
 	}
 	return nil
