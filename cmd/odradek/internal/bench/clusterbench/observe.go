@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/units"
+	"odradek/internal/base/wait"
 	"odradek/internal/testing/procfs"
 	"odradek/jepsen/live"
 )
@@ -22,6 +24,24 @@ func (c *cluster) cores(work func() error) (float64, error) {
 	began := time.Now()
 	used, err := c.cpuDuring(work)
 	return float64(used) / float64(time.Since(began)), err
+}
+
+// idleCores returns the CPU usage of a cluster without load. It takes the lowest of several
+// intervals, which excludes the rest of the startup.
+func (c *cluster) idleCores(ctx context.Context) (float64, error) {
+	const intervals, length = 3, 500 * time.Millisecond
+	lowest := math.Inf(1)
+	for range intervals {
+		cores, err := c.cores(func() error {
+			wait.Sleep(ctx, length)
+			return ctx.Err()
+		})
+		if err != nil {
+			return 0, err
+		}
+		lowest = min(lowest, cores)
+	}
+	return lowest, nil
 }
 
 // cpuDuring calls work, and returns the CPU time that all nodes used in the meantime.

@@ -43,6 +43,8 @@ type trafficBench struct {
 	events      *events
 	credentials *credentials
 	table       *console.Table
+	// idleCores is the CPU usage of the first broker without topics. It is 0 until it is measured.
+	idleCores float64
 }
 
 func trafficCommand(c *console.Console) *cobra.Command {
@@ -199,6 +201,11 @@ func (b *trafficBench) measureRow(ctx context.Context, row trafficRow, other *tr
 	if err != nil {
 		return err
 	}
+	if other != nil && b.idleCores == 0 {
+		if b.idleCores, err = c.idleCores(ctx); err != nil {
+			return err
+		}
+	}
 	first, err := b.newSide(ctx, filepath.Base(b.run.binary), c, row)
 	if err != nil {
 		return err
@@ -230,8 +237,8 @@ func (b *trafficBench) measureRow(ctx context.Context, row trafficRow, other *tr
 	return nil
 }
 
-// round gives each broker one turn. The first broker is not paused, and its turn is also charged
-// with the CPU time that it uses during the other's, such as for checkpoints of idle logs.
+// round gives each broker one turn. The first broker is not paused. Its turn is also charged with
+// the CPU time above idle that it uses during the other's, such as for checkpoints of idle logs.
 func (b *trafficBench) round(ctx context.Context, first, other *trafficSide) error {
 	if err := first.measure(ctx, b.length, b.settle); err != nil {
 		return err
@@ -242,7 +249,8 @@ func (b *trafficBench) round(ctx context.Context, first, other *trafficSide) err
 	if other == nil {
 		return nil
 	}
-	background, err := first.load.cluster.cpuDuring(func() error {
+	began := time.Now()
+	used, err := first.load.cluster.cpuDuring(func() error {
 		if err := b.resume(ctx, other); err != nil {
 			return err
 		}
@@ -254,6 +262,8 @@ func (b *trafficBench) round(ctx context.Context, first, other *trafficSide) err
 	if err != nil {
 		return err
 	}
+	idle := time.Duration(b.idleCores * float64(time.Since(began)))
+	background := max(used-idle, 0)
 	first.turns[round].cpu += background
 	b.run.progress("%s: %s: %v; meanwhile, %s added %.2f CPU s/GiB", label, other.name,
 		other.turns[round], first.name, perGiB(background.Seconds(), first.turns[round].moved.bytes))
