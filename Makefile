@@ -20,6 +20,9 @@
 # TIME=5m         how long `make tiered-kill` injects faults
 # CASES=static    the cases of `make migration` or `make disk-faults`, as a regular expression (default: all)
 # SPECS=topics    the test files of `make browser`, as a regular expression (default: all)
+# ROWS=lz4,bulk   the benchmarks of `make headline` (default: all)
+# RESUME=1        headline: skip the benchmarks that have a result from the last 24 hours
+# DIR=/mnt/data   headline: where the nodes store their data (default: the temporary directory)
 
 SEEDS    ?= 1-200
 SEED     ?= 42
@@ -36,6 +39,9 @@ FAILED   :=
 ONLY     :=
 LIST     :=
 JSON     :=
+ROWS     :=
+RESUME   :=
+DIR      :=
 
 # The commit of the last release, the baseline of `make api` and `make upgrade`, and that of the
 # release before it.
@@ -85,7 +91,7 @@ GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/sc
 
 .PHONY: all fmt lint api test race portable seeds explore cluster-seeds seed soak fuzz golden museum conformance connectors deploy embedding upgrade migration real-input restart full-disk power-loss disk-faults bench docs ci size dist
 .PHONY: avro-java jsonschema-java kerberos soak-components soak-runs museum-seeds
-.PHONY: tiered-kill tiered-bench healing
+.PHONY: tiered-kill tiered-bench healing headline headline-render
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: site browser-site playground-bench
 .PHONY: binary long properties race-build portable-tests darwin lint-workflows
@@ -462,6 +468,17 @@ restart: binary
 # For benchstat: make bench > new.txt
 bench:
 	@$(GO) test -run '^$$' -bench . -benchmem -count 5 ./...
+
+# Measures Odradek against the Apache Kafka in CLASSPATH, and rewrites the table and the chart at the
+# top of docs/reference/measurements.md. Takes about an hour, on an otherwise idle machine.
+headline:
+	@$(GO) run ./cmd/headline -check -rows '$(ROWS)'
+	@$(MAKE) --no-print-directory binary
+	$(GO) run ./cmd/headline -rows '$(ROWS)' -dir '$(DIR)' $(call flag,$(RESUME),-resume)
+
+# Rewrites that table and chart from docs/reference/headline.json.
+headline-render:
+	$(GO) run ./cmd/headline -render
 
 # Regenerates docs/reference and checks links, symbols and commands in the docs.
 docs:

@@ -1,0 +1,196 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"odradek/internal/base/units"
+)
+
+// figure defines one line of the table and the chart.
+type figure struct {
+	// label has its link text in brackets, and link is the target.
+	label, link string
+	// result names the benchmark's result, and where selects among its rows.
+	result string
+	where  row
+	// field is the JSON field with the value, which is divided by divisor if that is set.
+	field   string
+	divisor float64
+	// moreIsBetter is set for a rate, and not for a cost.
+	moreIsBetter bool
+	// diskIsLimit takes the limit from the rows of the disk, instead of from the field "limit".
+	diskIsLimit bool
+}
+
+const (
+	cpuField    = "cpuSecondsPerGib"
+	trafficLink = "../operate/benchmarks.md#realistic-traffic"
+)
+
+var figures = []figure{
+	{label: "[Single-record requests] per second", link: "#small-requests", result: "small",
+		field: "requestsPerSecond", moreIsBetter: true},
+	{label: "[Writes of 1 MiB batches], MiB/s", link: "#bulk-produce", result: "bulk",
+		field: "mibPerSecond", moreIsBetter: true, diskIsLimit: true},
+	latencyFigure("median", "p50Us"),
+	latencyFigure("p99", "p99Us"),
+	replayFigure("the page cache", "cached"),
+	replayFigure("disk", "disk"),
+	mixedFigure("without a replay, ms", false, "p99Ms"),
+	mixedFigure("with a replay, ms", true, "p99Ms"),
+	mixedFigure("with a replay, divided by that without", true, "p99Ratio"),
+	{label: "[lz4 over TLS] with a consumer, MiB/s", link: trafficLink, result: "lz4-tls-3",
+		field: "mibPerSecond", moreIsBetter: true},
+	{label: "[lz4 over TLS] with a consumer, CPU s/GiB", link: trafficLink, result: "lz4-tls-3",
+		field: cpuField},
+	trafficFigure("[lz4 over TLS] with a consumer", "lz4-tls"),
+	trafficFigure("[lz4] produce", "lz4"),
+	trafficFigure("[snappy] produce", "snappy"),
+	trafficFigure("[zstd] produce", "zstd"),
+	trafficFigure("[gzip] produce", "gzip"),
+	trafficFigure("[TLS] produce", "tls-produce"),
+	trafficFigure("[TLS] consume", "tls-consume"),
+	trafficFigure("[1,000 partitions], produce", "wide"),
+	trafficFigure("[100 partitions] with a consumer", "tail-100"),
+	trafficFigure("[1,000 partitions] with a consumer", "tail-1000"),
+	trafficFigure("[10,000 partitions] with a consumer", "tail-10000"),
+}
+
+func latencyFigure(quantile, field string) figure {
+	return figure{label: "[Acknowledgement latency] at 1,000 records/s, " + quantile + ", ms",
+		link: "#produce-latency", result: "latency", where: row{"phase": "quiet"},
+		field: field, divisor: 1000, diskIsLimit: true}
+}
+
+func replayFigure(from, source string) figure {
+	return figure{label: "One node: [replay] from " + from + ", CPU s/GiB", link: "#replay",
+		result: "replay", where: row{"source": source}, field: cpuField}
+}
+
+func mixedFigure(phase string, replay bool, field string) figure {
+	return figure{label: "[End-to-end p99] " + phase, link: "#mixed-load", result: "mixed",
+		where: row{"replay": replay}, field: field}
+}
+
+func trafficFigure(load, name string) figure {
+	return figure{label: "One node: " + load + ", CPU s/GiB", link: trafficLink, result: name,
+		field: cpuField}
+}
+
+// line is a figure with its values.
+type line struct {
+	figure
+	odradek, kafka float64
+	// limit is 0 if there is none.
+	limit                 float64
+	kafkaVersion, machine string
+	// degraded is set if a replica of either broker was out of its ISR.
+	degraded bool
+}
+
+// linesOf returns a line for each figure whose benchmark has a result.
+func linesOf(all results) (lines []line, _ error) {
+	for _, f := range figures {
+		r, ok := all[f.result]
+		if !ok {
+			continue
+		}
+		l, err := f.read(r)
+		if err != nil {
+			return nil, fmt.Errorf("result %s: %w", f.result, err)
+		}
+		lines = append(lines, l)
+	}
+	return lines, nil
+}
+
+// read extracts the figure from a result. Every benchmark prints Odradek's row first.
+func (f figure) read(r result) (line, error) {
+	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(one row) bool { return !one.has(f.where) })
+	i := slices.IndexFunc(rows, func(one row) bool { return one["measured"] == kafkaName })
+	if i < 1 {
+		return line{}, fmt.Errorf("the rows of Odradek and %s are incomplete", kafkaName)
+	}
+	ours, theirs := rows[0], rows[i]
+	l := line{figure: f, odradek: f.value(ours), kafka: f.value(theirs), machine: r.Machine,
+		kafkaVersion: strings.TrimSuffix(r.Kafka, ".0"),
+		degraded:     ours["fullIsr"] == false || theirs["fullIsr"] == false}
+	if l.odradek <= 0 || l.kafka <= 0 {
+		return l, fmt.Errorf("%s is missing or zero; run this benchmark again", f.field)
+	}
+	if f.field == cpuField {
+		l.limit, _ = ours["limit"].(float64)
+	}
+	for _, one := range rows {
+		if f.diskIsLimit && (one["measured"] == "disk" || one["measured"] == "disk direct") {
+			l.limit = max(l.limit, f.value(one))
+		}
+	}
+	return l, nil
+}
+
+func (f figure) value(r row) float64 {
+	value, _ := r[f.field].(float64)
+	return value / cmp.Or(f.divisor, 1)
+}
+
+// advantage is the factor by which Odradek is better. It is below 1 if Odradek loses.
+func (l line) advantage() float64 {
+	if l.moreIsBetter {
+		return l.odradek / l.kafka
+	}
+	return l.kafka / l.odradek
+}
+
+func (l line) lost() bool { return l.advantage() < 1 }
+
+// verdict describes the advantage, such as "2.1× worse".
+func (l line) verdict() string {
+	factor, word := l.advantage(), "better"
+	if l.lost() {
+		factor, word = 1/factor, "worse"
+	}
+	switch {
+	case factor == 1:
+		return "equal"
+	case factor < 1.1:
+		return fmt.Sprintf("%.2f× %s", factor, word)
+	case factor < 10:
+		return fmt.Sprintf("%.1f× %s", factor, word)
+	}
+	return fmt.Sprintf("%.0f× %s", factor, word)
+}
+
+// distinct returns the different values of a property, in the order of the lines.
+func distinct(lines []line, property func(line) string) (values []string) {
+	for _, l := range lines {
+		if value := property(l); !slices.Contains(values, value) {
+			values = append(values, value)
+		}
+	}
+	return values
+}
+
+// kafkaTitle names Kafka with its version. If the lines have several, mixed is set instead, and
+// each line must show its own.
+func kafkaTitle(lines []line) (title string, mixed bool) {
+	versions := distinct(lines, func(l line) string { return l.kafkaVersion })
+	if len(versions) != 1 {
+		return "Apache Kafka", true
+	}
+	return "Apache Kafka " + versions[0], false
+}
+
+// formatNumber rounds to three significant digits, and omits trailing zeros after the point.
+func formatNumber(x float64) string {
+	rounded, _ := strconv.ParseFloat(strconv.FormatFloat(x, 'e', 2, 64), 64) // it is a number
+	if rounded >= 1000 {
+		return units.Count(int64(math.Round(rounded)))
+	}
+	return strconv.FormatFloat(rounded, 'f', -1, 64)
+}
