@@ -9,9 +9,9 @@ import (
 
 // The layout of the chart, in pixels.
 const (
-	chartWidth  = 900
+	chartWidth  = 960
 	margin      = 16
-	labelsRight = 450
+	labelsRight = 490
 	// The bars leave room for a verdict on each side.
 	barsLeft, barsRight = labelsRight + 90, chartWidth - 95
 	headHeight          = 76
@@ -80,9 +80,11 @@ func (c *canvas) x(advantage float64) int {
 	return barsLeft + int(math.Round(share*(barsRight-barsLeft)))
 }
 
-// grid draws a line at each power of two.
+// grid draws lines at powers of two, and skips some if their labels would overlap.
 func (c *canvas) grid(bottom int) {
-	for exponent := c.low; exponent <= c.high; exponent++ {
+	const intervalsMax = 8
+	step := (c.high-c.low-1)/intervalsMax + 1
+	for exponent := c.low / step * step; exponent <= c.high; exponent += step {
 		x := c.x(math.Ldexp(1, exponent))
 		c.vertical("grid", x, bottom)
 		c.text("", "middle", x, bottom+18, fmt.Sprint(1<<max(exponent, -exponent), "×"))

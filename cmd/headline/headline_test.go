@@ -56,9 +56,9 @@ func TestLostRowsAreMarked(t *testing.T) {
 	for _, want := range []string{
 		"| 1,230 | 2,470 (Kafka 4.3) | **2.0× worse**; an ISR was not full | 1,500 |\n",
 		"| 2 | 8 (Kafka 4.4.1) | 4.0× better | 1.5 |\n",
-		// The axis runs from 1/2 to 4, so a factor of 2 is a third of its 265 pixels.
-		`<rect class="lost" x="540" y="80" width="88"`,
-		`<rect class="won" x="628" y="102" width="177"`,
+		// The axis runs from 1/2 to 4, so a factor of 2 is a third of its 285 pixels.
+		`<rect class="lost" x="580" y="80" width="95"`,
+		`<rect class="won" x="675" y="102" width="190"`,
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing in\n%s", want, got)

@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-var errNoKafka = errors.New("set CLASSPATH to the jars of Apache Kafka, such as '/opt/kafka/libs/*'")
+var errNoKafka = errors.New("set CLASSPATH to Apache Kafka's jars, such as '/opt/kafka/libs/*'")
 
 // describeSetup fails unless Kafka's jars, Java and the Odradek binary are present. dir is where
 // the nodes will store their data.

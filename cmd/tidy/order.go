@@ -191,7 +191,8 @@ const moduleOrder = `
 		< sim, core/env/envtest, internal/testing/script, internal/testing/suite,
 		internal/testing/enumerate, internal/testing/swarm, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4
-		< core/batch, connect/s3, connect/file, internal/client/manifest;
+		< core/batch, connect/s3, connect/file, internal/client/manifest,
+		cmd/odradek/internal/bench/barecost;
 	github.com/golang/snappy < core/batch;
 	github.com/yuin/goldmark < internal/lab/playground;
 	gonum.org/v1/gonum/mathext < internal/lab/sweep/estimate;

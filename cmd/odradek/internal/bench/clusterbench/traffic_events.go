@@ -2,14 +2,13 @@ package clusterbench
 
 import (
 	"fmt"
+	"hash/maphash"
 	"math/rand/v2"
 	"strconv"
-
-	"github.com/zeebo/xxh3"
 )
 
 const (
-	// eventCount is the number of distinct events, about 200 MiB. That is more than a producer
+	// eventCount is the number of distinct events, about 190 MiB. That is more than a producer
 	// buffers, so no batch has an event twice, which would compress too well.
 	eventCount = 1_200_000
 	// eventBytesMax bounds the size of an event's key and value.
@@ -59,7 +58,12 @@ func (e *events) at(i int64) (key, value []byte, hash uint64) {
 	return e.data[one.start:one.middle], e.data[one.middle:one.end], one.hash
 }
 
-func hashRecord(key, value []byte) uint64 { return xxh3.Hash(value) ^ 3*xxh3.Hash(key) }
+var hashSeed = maphash.MakeSeed()
+
+// hashRecord multiplies two hashes, so that a sum of them depends on which key has which value.
+func hashRecord(key, value []byte) uint64 {
+	return (maphash.Bytes(hashSeed, key) | 1) * maphash.Bytes(hashSeed, value)
+}
 
 // tally summarizes records, regardless of their order.
 type tally struct {

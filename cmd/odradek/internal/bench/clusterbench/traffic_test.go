@@ -19,7 +19,7 @@ func TestEventsAreRepeatableJSON(t *testing.T) {
 	if !bytes.Equal(e.data, newEvents(count).data) {
 		t.Error("two calls returned different events")
 	}
-	if mean := len(e.data) / count; mean < 165 || mean > eventBytesMax {
+	if mean := len(e.data) / count; mean < 160 || mean > 165 {
 		t.Errorf("an event has %d bytes on average", mean)
 	}
 	for i := range int64(count + 1) {
