@@ -60,7 +60,7 @@ are medians, and each ratio is this broker's CPU time divided by the row's.
   lz4, snappy, zstd, gzip          produce to 6 partitions
   tls-produce, tls-consume         produce to or read 6 partitions over TLS, uncompressed
   lz4-tls                          produce lz4 to 6 partitions and tail them, over TLS
-  wide                             produce lz4 to 1,000 partitions
+  wide                             produce lz4 to 1,000 partitions, in batches of about 1 KB
   tail-100, tail-1000, tail-10000  produce lz4 to that many partitions and tail them
 
 By default, all rows but tail-10000 run. With --nodes 3, the TLS rows also replicate over TLS.

@@ -115,7 +115,7 @@ func (l *trafficLoad) newProducer(partitioner kgo.Partitioner) (*kgo.Client, err
 		kgo.RecordPartitioner(partitioner),
 		kgo.ProducerBatchCompression(l.row.compression()),
 		kgo.ProducerLinger(trafficLinger),
-		kgo.ProducerBatchMaxBytes(trafficBatchBytes),
+		kgo.ProducerBatchMaxBytes(cmp.Or(l.row.batchBytes, trafficBatchBytes)),
 		kgo.MaxBufferedBytes(trafficBufferedBytes),
 		kgo.MaxBufferedRecords(trafficBufferedRecords),
 	)

@@ -27,6 +27,8 @@ type trafficRow struct {
 	codec      batch.Codec
 	partitions int
 	clients    clients
+	// batchBytes, if set, replaces the producer's limit on the size of an uncompressed batch.
+	batchBytes int32
 	// tls applies to the clients and to replication.
 	tls bool
 	// optional rows run only if they are named.
@@ -44,7 +46,9 @@ var trafficRows = []trafficRow{
 	{name: "tls-consume", partitions: 6, clients: consumerOnly, tls: true},
 	{name: "lz4-tls", codec: batch.LZ4, partitions: 6, clients: producerAndConsumer, tls: true},
 	{name: "tail-100", codec: batch.LZ4, partitions: 100, clients: producerAndConsumer},
-	{name: "wide", codec: batch.LZ4, partitions: 1000},
+	// odradek produce sends batches of about 1 KB to this topic. The benchmark's producer does not
+	// parse its input, and without the limit would fill batches of more than twice that size.
+	{name: "wide", codec: batch.LZ4, partitions: 1000, batchBytes: 2800},
 	{name: "tail-1000", codec: batch.LZ4, partitions: 1000, clients: producerAndConsumer},
 	{name: "tail-10000", codec: batch.LZ4, partitions: 10_000, clients: producerAndConsumer,
 		optional: true},
