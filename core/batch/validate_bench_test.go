@@ -69,7 +69,7 @@ func benchmarkEvents(b *testing.B, codec Codec, size int, headers ...Header) {
 		b.SetBytes(int64(len(plain)))
 		ring[i] = compressedAsClients(plain, codec)
 	}
-	r := rules(func(*Rules) {})
+	r := rules(func(r *Rules) { r.AtOnce = true })
 	b.ReportAllocs()
 	for n := 0; b.Loop(); n++ {
 		if v := Validate(ring[n%len(ring)], r); v.Error != kafka.None {

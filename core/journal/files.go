@@ -246,9 +246,6 @@ func (j *Journal) janitorLoop(t *task.Task) {
 		case len(j.checkpointQueue) > 0:
 			err = j.runRequestedCheckpoint(t)
 			t.Pace(1)
-		case j.isCheckpointDue():
-			err = j.checkpoint(t, j.writers.first)
-			t.Pace(1)
 		case j.mustShrink():
 			err = j.shrink(t)
 		case j.noSpace:
@@ -256,6 +253,9 @@ func (j *Journal) janitorLoop(t *task.Task) {
 			if j.janitor.Wait(t, t.Now().Plus(fileRetryInterval), "disk space for a journal file") != nil {
 				j.noSpace = false
 			}
+		case j.isCheckpointDue():
+			err = j.checkpoint(t, j.writers.first)
+			t.Pace(1)
 		default:
 			// A wait without a deadline cannot fail.
 			_ = j.janitor.Wait(t, kafka.Never, "a journal file to fill")

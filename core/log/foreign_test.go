@@ -277,7 +277,6 @@ func TestAnUnknownTopicIDIsCorrectedOnlyIfTheBatchesMatch(t *testing.T) {
 			}
 			mustAppend(t, l, records(3, 60, 1000), 0)
 			flush(t, tt, l)
-			suite.NoError(t, l.WriteBuffered())
 			r := &corruptible{T: t, task: tt, disk: disk}
 			r.edit("orders-0/partition.metadata", func(b []byte) {
 				copy(b, fmt.Sprint("version: 0\ntopic_id: ", kafka.TopicID{9, 9, 9, 9, 9, 9}))

@@ -167,7 +167,6 @@ func TestManySegmentsAreCompactedAndRecoveredWithinTheBound(t *testing.T) {
 			mustClean(t, tt, n, l)
 			scarce.checkPeak(t, "compaction", 2*limit)
 			fillCompacted(t, tt, l, 3)
-			suite.NoError(t, l.WriteBuffered())
 			disk = disk.Kill()
 		})
 		for _, journaled := range []bool{true, false} {

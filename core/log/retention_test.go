@@ -251,8 +251,7 @@ func TestRecordsWithoutTimestamps(t *testing.T) {
 				for range 12 {
 					mustAppend(t, l, records(1, 1000, kafka.NoTimestamp), 0)
 				}
-				flush(t, tt, l)
-				if err := l.WriteBuffered(); err != nil {
+				if err := l.AwaitFlushed(tt, 12, kafka.Never); err != nil {
 					t.Fatal(err)
 				}
 			})

@@ -14,6 +14,9 @@ const (
 	// most 1/bufferedDivisor of the node's memory.
 	bufferedBytesMax = 4 << 20
 	bufferedDivisor  = 256
+	// allBufferedBytesMax and allBufferedDivisor limit the copies of all fetches of a shard.
+	allBufferedBytesMax = 64 << 20
+	allBufferedDivisor  = 64
 	// bufferedEntryBytesMax limits the copy of one partition. Beyond it, sendfile costs less.
 	bufferedEntryBytesMax = 32 << 10
 	// bufferedMinBytesMax is the highest min_bytes of a fetch that copies. A fetch that waits for more
@@ -35,11 +38,16 @@ type copyPool struct {
 	free [][]byte
 	// room is what the pool may keep in addition to its free and lent buffers.
 	room int
+	// allowance is what the limits of further buffers may add up to.
+	allowance int
 }
 
-// lend gives a buffer free memory, unless it has some.
-func (p *copyPool) lend(b *copyBuffer) {
-	if n := len(p.free); n > 0 && b.bytes == nil {
+// lend empties a buffer, and gives it a limit of up to limit bytes and any free memory.
+func (p *copyPool) lend(b *copyBuffer, limit int) {
+	p.take(b)
+	b.limit = min(limit, p.allowance)
+	p.allowance -= b.limit
+	if n := len(p.free); n > 0 {
 		b.bytes = p.free[n-1]
 		b.lent = cap(b.bytes)
 		p.free[n-1] = nil
@@ -50,6 +58,7 @@ func (p *copyPool) lend(b *copyBuffer) {
 // take empties a buffer, and keeps its memory if there is room.
 func (p *copyPool) take(b *copyBuffer) {
 	p.room += b.lent
+	p.allowance += b.limit
 	if size := cap(b.bytes); size > 0 && size <= p.room {
 		p.room -= size
 		p.free = append(p.free, b.bytes[:0])
@@ -60,8 +69,8 @@ func (p *copyPool) take(b *copyBuffer) {
 // prepareCopies readies the buffer of a leg that is about to be read.
 func (leg *fetchLeg) prepareCopies() {
 	if f := leg.fetch; f.minBytes() <= bufferedMinBytesMax {
-		f.handler.copyPool.lend(&leg.copies)
-		leg.copies.limit = f.handler.bufferedPerLeg
+		limit := min(f.handler.bufferedPerLeg, len(leg.entries)*bufferedEntryBytesMax)
+		f.handler.copyPool.lend(&leg.copies, limit)
 	}
 }
 

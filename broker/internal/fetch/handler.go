@@ -141,6 +141,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h.bufferedPerLeg = ctx.World.Limit("buffered bytes of a fetch leg", 1,
 		ctx.MemoryShare(bufferedDivisor, max(bufferedBytesMax/shards, copiedPerLegMin)))
 	h.copyPool.room = ctx.MemoryShare(bufferedDivisor, 2*bufferedBytesMax)
+	h.copyPool.allowance = ctx.MemoryShare(allBufferedDivisor, allBufferedBytesMax)
 	h.copyOrder = ctx.World.Random.Fork("order of copied partitions")
 	h.outbox = make([][]event, shards)
 	return h

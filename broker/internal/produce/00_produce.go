@@ -321,6 +321,7 @@ func (leg *produceLeg) appendTo(hosted *partition, i int) (done bool) {
 	if !done {
 		return false
 	}
+	e.verdict = nil // it may hold a copy of the batch
 	all := p.request.Acks == -1
 	e.pending = outcome.Error == kafka.None && p.request.Acks != 0 && next > hosted.acknowledged(all)
 	if !e.pending {
