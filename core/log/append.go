@@ -151,10 +151,8 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	if durable {
 		l.journalBatch(s, kafka.Position(position), b)
 		l.home.writeback.Advance(s, len(b), l.home.Loop.Now())
-	} else {
-		l.flushAtTurnEnd()
 	}
-	l.home.scheduleWrites()
+	l.scheduleWrite()
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package log
 
 import (
+	"errors"
 	"iter"
 	"slices"
 
@@ -19,6 +20,9 @@ import (
 func (r *Recovered) Begin(
 	t *task.Task, disk env.Disk, salt uint64, shards int,
 ) (journal.Run, error) {
+	if err := errors.Join(r.saveTails(t, disk), r.removeUnusedTails(disk)); err != nil {
+		return journal.Run{}, err
+	}
 	previous := r.Journal
 	previous.Served = !r.FromKafka
 	r.inBase = make([]kafka.TopicPartition, 0, len(r.Logs)+len(r.missing))

@@ -31,6 +31,7 @@ func segmentWrites(disk *disktest.Disk) *int {
 func TestSmallAppendsShareOneWrite(t *testing.T) {
 	disk := disktest.New()
 	withNode(t, disk, func(tt *task.Task, n *node) {
+		n.home.DelayAllWrites()
 		logs, err := n.openAll(tt, 3, log.DefaultConfig())
 		if err != nil {
 			t.Fatal(err)

@@ -302,6 +302,7 @@ func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
 			last := pendingSnapshot{l.logEndOffset, l.producers.Clone()}
 			l.snapshots = append(l.snapshots, last)
 		}
+		_ = l.chain.Active().Flush() // so that Seal can free the reservation; syncFiles reports errors
 		l.chain.Active().Seal()
 		l.lacksSpace = false
 		if err := fileio.Retry(t, func() error { return l.syncFiles(t) }); err != nil {

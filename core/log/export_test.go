@@ -28,8 +28,8 @@ func (l *Log) CloseIdleFiles() {
 	}
 }
 
-// WriteBuffered writes the batches that are waiting in the write buffer.
-func (l *Log) WriteBuffered() error { return l.chain.Active().Flush() }
+// DelayAllWrites makes the home buffer batches as it does under a high load.
+func (h *Home) DelayAllWrites() { h.limits.promptWrites = 0 }
 
 // SyncFiles makes the segments durable, after which they can be closed.
 func (l *Log) SyncFiles(t *task.Task) error { return l.syncFiles(t) }

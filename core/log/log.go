@@ -72,7 +72,8 @@ type limits struct {
 	cleanStepBytes, cleanWriteBytes, cleanedBytes, groupSegments int
 	bypassedBytes, directoriesPerStep                            int
 	unpackedProducers, recentAborts, cheapRollBytes              int
-	trackedBytes, followerCachedBytes, chunkBytes                int
+	trackedBytes, followerCachedBytes                            int
+	chunkBytes, promptWrites                                     int
 }
 
 func limitsOf(w *env.World) limits {
@@ -87,6 +88,7 @@ func limitsOf(w *env.World) limits {
 		groupSegments:    w.Limit("segments cleaned together", 1, groupSegmentsMax),
 		bypassedBytes:    w.Limit("bytes that bypass the journal", batch.HeaderSize, bypassedBytesMin),
 
+		promptWrites:        w.Limit("prompt writes per second", 1, promptWritesMax),
 		directoriesPerStep:  w.Limit("directories per step", 1, directoriesPerStep),
 		trackedBytes:        w.Limit("bytes before a segment is tracked", 1, segment.TrackedBytesMin),
 		followerCachedBytes: w.Limit("cached bytes of a follower", 2, followerCachedBytes),

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
@@ -58,8 +57,8 @@ func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
 func (l *Log) Read(
 	offset, upTo kafka.Offset, maxBytes int, atLeastOne bool,
 ) (Range, error) {
-	if l.failed != nil {
-		return Range{}, l.failed
+	if err := l.Failed(); err != nil {
+		return Range{}, err
 	}
 	if offset < l.flushedStartOffset || offset > l.logEndOffset {
 		return Range{}, ErrOutOfRange
@@ -71,11 +70,6 @@ func (l *Log) Read(
 	}
 	if offset < l.offloadedEnd {
 		return Range{}, ErrOffloaded
-	}
-	if s := l.chain.Active(); s.BufferedBytes > 0 && upTo > s.FirstBuffered {
-		if err := s.Flush(); err != nil {
-			return Range{}, l.writeFailed(err)
-		}
 	}
 	if i := l.tail.Find(offset); i >= 0 {
 		return l.readTail(i, &q)
@@ -106,7 +100,7 @@ func (l *Log) readTail(i int, q *query) (Range, error) {
 	if err := l.openToRead(s); err != nil {
 		return Range{}, err
 	}
-	return rangeOf(s, first, last), nil
+	return l.rangeOf(s, first, last)
 }
 
 // findInTail returns the bounds of a read that starts at batch i of the tail index. ok is false if
@@ -135,12 +129,14 @@ func (l *Log) openToRead(s *segment.Segment) error {
 	return s.Open()
 }
 
-// rangeOf returns the batches between two boundaries.
-func rangeOf(s *segment.Segment, first, last index.Boundary) Range {
-	assert.That(last.Position <= s.Size-s.BufferedBytes, "reads do not include buffered appends")
+// rangeOf returns the batches between two boundaries. It writes them if they are still buffered.
+func (l *Log) rangeOf(s *segment.Segment, first, last index.Boundary) (Range, error) {
+	if err := s.FlushUpTo(last.Position); err != nil {
+		return Range{}, l.writeFailed(err)
+	}
 	r := rangeWithoutFile(s, first, last)
 	r.File = s.File
-	return r
+	return r, nil
 }
 
 func rangeWithoutFile(s *segment.Segment, first, last index.Boundary) Range {
@@ -191,7 +187,7 @@ func (l *Log) readSegment(s *segment.Segment, q *query) (Range, error) {
 		return q.emptyRange(), nil
 	}
 	l.reads.Add(s.Base, last)
-	return rangeOf(s, first, last), nil
+	return l.rangeOf(s, first, last)
 }
 
 // locate returns the batch that contains offset or, in a gap, the next batch.

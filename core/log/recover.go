@@ -41,8 +41,9 @@ type Recovered struct {
 	// later runs, because recreating them would hide the data loss.
 	Missing []kafka.TopicPartition
 	// missing has the States of the logs in Missing. They are carried over from run to run.
-	missing []*RecoveredLog
-	kafka   checkpoints
+	missing   []*RecoveredLog
+	kafka     checkpoints
+	tailFiles []string
 	// inBase has the logs whose States Begin has written, in order.
 	inBase []kafka.TopicPartition
 	// metadataEnd is the end offset of the metadata log in a discarded State, or 0.
@@ -143,6 +144,9 @@ type recoveryNotes struct {
 	offloadedEpochs []leaderepoch.Entry
 	// checkpointed has the offsets from Kafka's checkpoints, for a log without a State.
 	checkpointed Left
+	// tail has the last bytes of a missing log, up to tailEnd; see recover_tail.go.
+	tail    []byte
+	tailEnd logstate.Location
 }
 
 func newRecoveredLog(partition kafka.TopicPartition) *RecoveredLog {
@@ -411,6 +415,7 @@ func (r *recovery) apply(e journal.Entry) error {
 	}
 	if l.Dir == "" {
 		l.skipEntry(&e)
+		l.collectTail(&e)
 	}
 	if l.Dir == "" || l.deleted || l.Err != nil {
 		return nil

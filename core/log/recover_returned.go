@@ -12,7 +12,7 @@ import (
 
 // Recovery cannot replay the entries of a log whose directory is missing, and the next run discards
 // them. The log's State therefore keeps the offsets that they have reached. If the directory
-// returns, it is scanned, and is used only if it has all those records.
+// returns, it is scanned, and is used only if it has all those records. See also recover_tail.go.
 
 // skipEntry moves the offsets in the State of a missing log past a later entry.
 func (r *RecoveredLog) skipEntry(e *journal.Entry) {
@@ -40,6 +40,9 @@ func (r *RecoveredLog) hasSkippedEntries() bool {
 
 // scanReturned recovers a log for which hasSkippedEntries holds.
 func (r *recovery) scanReturned(l *RecoveredLog) error {
+	if err := r.restoreTail(l); err != nil {
+		return err
+	}
 	saved := *l.state
 	*l.state = logstate.State{}
 	*l.live = logstate.State{Incarnation: saved.Incarnation}

@@ -31,6 +31,7 @@ func (r *recovery) readDirectories() error {
 	inspected, changed := r.inspect(entries), false
 	for _, entry := range entries {
 		if !entry.Dir {
+			r.found.noteTailFile(entry.Name)
 			continue
 		}
 		if _, _, future, ok := ParseMoveDir(entry.Name); ok && future {

@@ -7,6 +7,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/fileio"
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
@@ -45,8 +46,9 @@ func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err
 	if err == nil && l.failed == nil {
 		l.goOffline(fmt.Errorf("%s was set aside: %w", l.chain.Dir, ErrClosed))
 		// Sync, because the journal will not be replayed into these files. A full disk must not prevent
-		// the rename.
-		if err = l.chain.Sync(t); errors.Is(err, env.ErrNoSpace) {
+		// the rename, unless the journal has the only copy of some batches.
+		err = fileio.Retry(t, func() error { return l.chain.Sync(t) })
+		if errors.Is(err, env.ErrNoSpace) && l.chain.Active().BufferedBytes == 0 {
 			err = nil
 		}
 	}

@@ -14,9 +14,10 @@ func (l *Log) FlushWritten() {
 	}
 }
 
-// endTurn writes the buffered appends of the logs with the Background policy, and then advances
-// their flushed offsets. It loops because their OnFlushed callbacks may append again. If a write
-// fails on a full disk although its space was reserved, endTurn stops and a later turn retries.
+// endTurn writes the buffered appends of the logs in flushQueue, and then advances the flushed
+// offsets of those with the Background policy. It loops because their OnFlushed callbacks may
+// append again. If a write fails on a full disk although its space was reserved, endTurn stops and
+// a later turn retries.
 func (h *Home) endTurn() {
 	for len(h.flushQueue) > 0 {
 		if h.mustRetryWrite(h.writeQueued()) {
@@ -28,7 +29,7 @@ func (h *Home) endTurn() {
 		for i, l := range queue {
 			queue[i] = nil
 			l.flushQueued = false
-			if l.Failed() == nil {
+			if l.config.FlushPolicy == Background && l.Failed() == nil {
 				l.advanceFlushed(l.logEndOffset)
 			}
 		}
@@ -62,7 +63,7 @@ func (h *Home) endTurnLater() {
 	})
 }
 
-// flushAtTurnEnd makes endTurn advance the log's flushed offset to its end offset.
+// flushAtTurnEnd adds the log to those that endTurn writes.
 func (l *Log) flushAtTurnEnd() {
 	if !l.flushQueued {
 		l.flushQueued = true

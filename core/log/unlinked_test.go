@@ -33,6 +33,7 @@ func TestDetachedSegmentIsRestored(t *testing.T) {
 				f.fill()
 				f.check() // opens every segment
 				f.detach(how)
+				f.node.home.DelayAllWrites()
 				f.append(3)
 				if by == "shutdown" {
 					f.must(f.node.close(f.task, f.log))

@@ -13,13 +13,16 @@ import (
 
 // The journal makes a small batch durable, and recovery rewrites it whether or not its segment has
 // it. Such a batch therefore waits in the write buffer (segment.WriteBuffer), where caught-up
-// readers find it too, until it can share a write with others of its log. Under Background, the
-// buffer only lasts until the end of the turn; see turn.go.
+// readers find it too, until it can share a write with others of its log. Under Background and at
+// a low load, it is written at the end of the turn instead; see turn.go.
 
 const (
 	// bufferedMsMax is how long a batch stays in the write buffer, and thus how far a segment file
 	// lags behind its log for other programs.
 	bufferedMsMax = 1000
+	// promptWritesMax is how many writes per second a Home makes at the end of the turn although they
+	// could wait. They cost little, and keep the files of a lightly loaded node up to date.
+	promptWritesMax = 100
 	// backgroundBatchMax is the largest batch that is buffered under Background. Few larger ones would
 	// share a write within a turn.
 	backgroundBatchMax = 4 << 10
@@ -33,6 +36,9 @@ type writeBehind struct {
 	timer *task.Timer
 	// active is set while the timer is pending or its task runs.
 	active bool
+	// promptWrites counts the writes at the end of a turn in the second that ends at promptUntil.
+	promptWrites int
+	promptUntil  kafka.Instant
 }
 
 // LimitBuffer lowers the memory for small batches that are not in their segments yet. Call it
@@ -50,8 +56,43 @@ func (l *Log) bufferFor(b batch.Batch) *segment.WriteBuffer {
 	return &l.home.writeBuffer
 }
 
-// scheduleWrites sets the timer, unless the write buffer needs no attention.
-func (h *Home) scheduleWrites() {
+// scheduleWrite decides when the batch that was just appended is written, if it is buffered.
+func (l *Log) scheduleWrite() {
+	if l.config.FlushPolicy == Background || l.writesPromptly() {
+		l.flushAtTurnEnd()
+	} else {
+		l.home.setWriteTimer()
+	}
+}
+
+// writesPromptly reports whether to add a Durable log to those that are written at the end of the
+// turn. The metadata log is always added, because its files may be salvaged without the journal.
+func (l *Log) writesPromptly() bool {
+	h, w := l.home, &l.home.writeBehind
+	if l.flushQueued || l.chain.Active().BufferedBytes == 0 {
+		return false
+	}
+	if now := h.Loop.Now(); now >= w.promptUntil {
+		w.promptWrites, w.promptUntil = 0, now.Plus(time.Second)
+	}
+	w.promptWrites++
+	return w.promptWrites <= h.limits.promptWrites || l.topic == kafka.MetadataTopic
+}
+
+// WriteBuffered writes the batches that are still in the write buffer. Call it before reading the
+// log's files by name.
+func (l *Log) WriteBuffered() error {
+	if err := l.Failed(); err != nil {
+		return err
+	}
+	if err := l.chain.Active().Flush(); err != nil {
+		return l.writeFailed(err)
+	}
+	return nil
+}
+
+// setWriteTimer sets the timer, unless the write buffer needs no attention.
+func (h *Home) setWriteTimer() {
 	w := &h.writeBehind
 	if w.active || h.writeBuffer.IsIdle() {
 		return
@@ -68,7 +109,7 @@ func (h *Home) onWriteTimer() {
 		return
 	}
 	h.writeBehind.active = false
-	h.scheduleWrites()
+	h.setWriteTimer()
 }
 
 func (h *Home) hasExpiredBatches() bool {
@@ -86,7 +127,7 @@ func (h *Home) writeExpired(t *task.Task) {
 		t.Pace(segmentWriteWork)
 	}
 	h.writeBehind.active = false
-	h.scheduleWrites()
+	h.setWriteTimer()
 }
 
 // mustRetryWrite handles the result of writing buffered batches. A full disk can fail such a write
@@ -108,7 +149,7 @@ func (h *Home) mustRetryWrite(err error) bool {
 func (l *Log) ReadBuffered(
 	offset, upTo kafka.Offset, maxBytes int, atLeastOne bool,
 ) (r Range, ok bool) {
-	if l.failed != nil || offset < l.LocalStartOffset() || offset >= l.logEndOffset {
+	if l.Failed() != nil || offset < l.LocalStartOffset() || offset >= l.logEndOffset {
 		return Range{}, false
 	}
 	s := l.chain.Active()

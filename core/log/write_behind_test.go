@@ -79,6 +79,9 @@ func TestWriteBufferProperty(t *testing.T) {
 		withNode(t, m.disk, func(tt *task.Task, n *node) {
 			n.home.SetChunkBytes(rapid.IntRange(400, 8000).Draw(rt, "chunk"))
 			n.home.LimitBuffer(limit)
+			if rapid.Bool().Draw(rt, "high load") {
+				n.home.DelayAllWrites()
+			}
 			logs, err := n.openAll(tt, len(m.batches), log.DefaultConfig())
 			suite.NoError(t, err)
 			m.task, m.logs = tt, logs
@@ -121,7 +124,8 @@ func TestWriteBufferProperty(t *testing.T) {
 func TestFailedWriteOfExpiredBatch(t *testing.T) {
 	for _, failure := range []error{env.ErrNoSpace, env.ErrIO} {
 		disk, b := disktest.New(), records(1, 100, 1)
-		withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+			n.home.DelayAllWrites()
 			mustAppend(t, l, b, 0)
 			other, err := disk.Open(firstSegment)
 			suite.NoError(t, err)
@@ -146,5 +150,105 @@ func TestFailedWriteOfExpiredBatch(t *testing.T) {
 		withLog(t, disk.Kill(), log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
 			checkContents(t, tt, l, []string{string(b)})
 		})
+	}
+}
+
+// The first appends of each second reach their files within the turn. Later ones share a write.
+func TestLowLoadIsWrittenPromptly(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		writes := segmentWrites(disk)
+		for i := range 300 {
+			mustAppend(t, l, records(1, 20, 1), 0)
+			if flush(t, tt, l); i < 100 {
+				tt.Sleep(time.Millisecond)
+			}
+			if i == 99 && *writes != 100 {
+				t.Errorf("%d writes for the first 100 appends", *writes)
+			}
+		}
+		if *writes > 110 { // checkpoints add a few
+			t.Errorf("%d writes for 300 appends", *writes)
+		}
+	})
+}
+
+// withBufferedBatches runs body on a log that has one batch in its file, and two that are durable
+// only in the journal.
+func withBufferedBatches(t *testing.T, disk *disktest.Disk,
+	body func(tt *task.Task, l *log.Log)) (batches []string) {
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		for i := range 3 {
+			b := records(1, 100, kafka.Timestamp(i))
+			mustAppend(t, l, b, 0)
+			batches = append(batches, string(b))
+			tt.Sleep(time.Millisecond)
+			n.home.DelayAllWrites()
+		}
+		if written, _ := disk.Bytes(firstSegment); string(written) != batches[0] {
+			t.Fatalf("the segment has %d bytes", len(written))
+		}
+		body(tt, l)
+	})
+	return batches
+}
+
+func TestReadOfOlderBatchesWritesNothing(t *testing.T) {
+	disk := disktest.New()
+	withBufferedBatches(t, disk, func(_ *task.Task, l *log.Log) {
+		writes := segmentWrites(disk)
+		if r, err := l.Read(0, 3, 1, true); err != nil || r.NextOffset != 1 || *writes != 0 {
+			t.Errorf("the read returns %+v, %v after %d writes", r, err, *writes)
+		}
+	})
+}
+
+// A stray has the buffered batches, even if the disk hangs when it is set aside.
+func TestSetAsideWaitsForBufferedBatches(t *testing.T) {
+	disk, stray := disktest.New(), ""
+	batches := withBufferedBatches(t, disk, func(tt *task.Task, l *log.Log) {
+		other, err := disk.Open(firstSegment)
+		suite.NoError(t, err)
+		suite.NoError(t, other.Truncate(other.Size())) // which cancels the reservation
+		hungUntil := tt.Now().Plus(3 * time.Second)
+		disk.Before = func(op disktest.Op) error {
+			if op.Kind == "write" && tt.Now() < hungUntil {
+				return env.ErrHung
+			}
+			return nil
+		}
+		stray, err = l.SetAside(tt)
+		suite.NoError(t, err)
+	})
+	kept, err := disk.Bytes(stray + "/00000000000000000000.log")
+	if err != nil || string(kept) != strings.Join(batches, "") {
+		t.Errorf("the stray has %d bytes: %v", len(kept), err)
+	}
+}
+
+// After kill -9, the directory is missing for two startups. It is complete when it returns.
+func TestBufferedBatchesSurviveAMissingDirectory(t *testing.T) {
+	disk := disktest.New()
+	batches := withBufferedBatches(t, disk, func(*task.Task, *log.Log) {})
+	disk = disk.Kill()
+	suite.NoError(t, disk.Rename("orders-0", "elsewhere"))
+	for range 2 {
+		withNode(t, disk, func(_ *task.Task, n *node) {
+			if n.recovered.WhyMissing(partition(0)) == nil {
+				t.Error("the log is not missing")
+			}
+		})
+		disk = disk.Kill()
+	}
+	suite.NoError(t, disk.Rename("elsewhere", "orders-0"))
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+		checkContents(t, tt, l, batches)
+	})
+	entries, err := disk.List("")
+	suite.NoError(t, err)
+	for _, entry := range entries {
+		if strings.HasPrefix(entry.Name, "odradek.tail.") {
+			t.Errorf("%s is left", entry.Name)
+		}
 	}
 }

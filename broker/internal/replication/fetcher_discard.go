@@ -108,10 +108,10 @@ func (p *partition) acceptsLoss() bool {
 
 func (p *partition) copyAside(t *task.Task, from kafka.Offset) error {
 	dir, end := p.Dir, p.Log.LogEndOffset()
-	if _, err := p.Log.Verify(t, end-1, 1); err != nil { // flushes buffered appends to the file
+	if _, err := p.Log.Verify(t, end-1, 1); err != nil {
 		return err
 	}
-	name, err := dir.CopyAside(t, p.Log.Dir(), p.Topic, p.Partition, from)
+	name, err := dir.CopyLogAside(t, p.Log, p.Topic, p.Partition, from)
 	if errors.Is(err, env.ErrIO) {
 		dir.Fail(err)
 	}

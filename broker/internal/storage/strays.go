@@ -100,6 +100,15 @@ func (d *Dir) CopyAside(t *task.Task, dir, topic string, id kafka.TopicPartition
 	return name, nil
 }
 
+// CopyLogAside is CopyAside for an open log, whose files may lack its newest batches.
+func (d *Dir) CopyLogAside(t *task.Task, l *log.Log, topic string, id kafka.TopicPartition,
+	from kafka.Offset) (string, error) {
+	if err := l.WriteBuffered(); err != nil {
+		return "", err
+	}
+	return d.CopyAside(t, l.Dir(), topic, id, from)
+}
+
 // RemoveStray deletes a stray.
 func (d *Dir) RemoveStray(t *task.Task, name string) error {
 	err := log.RemoveLeftover(t, d.Disk, name)

@@ -212,7 +212,7 @@ func (p *partition) setAside(t *task.Task) error {
 	if from == end || m.View(m.Image).TopicConfig(p.Topic).UncleanLeaderElection {
 		return nil
 	}
-	name, err := p.Dir.CopyAside(t, p.Log.Dir(), p.Topic, p.Partition, from)
+	name, err := p.Dir.CopyLogAside(t, p.Log, p.Topic, p.Partition, from)
 	if errors.Is(err, env.ErrIO) {
 		p.Dir.Fail(err)
 	} else if err == nil {

@@ -67,6 +67,9 @@ func (x *Index) append(entry []byte) {
 	}
 }
 
+// StoresAtNextEntry reports whether adding an entry will write the pending ones.
+func (x *Index) StoresAtNextEntry() bool { return len(x.pending)+x.entrySize >= pendingMax }
+
 // Create creates the empty file.
 func (x *Index) Create() (err error) {
 	if x.file, err = x.disk.Create(x.Name); err != nil {

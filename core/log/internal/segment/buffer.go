@@ -17,7 +17,7 @@ import (
 //	chunks     | a | b | c | a |   | b | a | c | b |   | a | c |          oldest first
 //	segment a    ^-----------^-----------^---------------^            each span links to the last
 //
-// A segment is written when it has segmentBufferedMax, when the oldest chunk is needed for new
+// A segment is written when it has SegmentBufferedMax, when the oldest chunk is needed for new
 // batches or has expired, and before anything uses its file. Memory is thus bounded, and is shared
 // evenly by the partitions that are active. Disk space is reserved before a batch is buffered, so a
 // full disk fails the append itself and not the later write.
@@ -30,8 +30,8 @@ const (
 	// BufferedBatchMax is the largest batch that is buffered. Above it, the extra copy costs more than
 	// the call that it saves.
 	BufferedBatchMax = 16 << 10
-	// segmentBufferedMax is the size from which combining more batches saves little.
-	segmentBufferedMax = 128 << 10
+	// SegmentBufferedMax is the size from which combining more batches saves little.
+	SegmentBufferedMax = 128 << 10
 	// chunkBytesPerSpan sizes a chunk's array of spans, which bounds the overhead of tiny batches.
 	chunkBytesPerSpan = 256
 )
@@ -94,7 +94,7 @@ func (s *Segment) tryBuffer(b batch.Batch, w *WriteBuffer) bool {
 	if len(b) > w.batchMax || !s.reserve(int64(len(b))) {
 		return false
 	}
-	if s.BufferedBytes >= segmentBufferedMax && s.Flush() != nil {
+	if s.BufferedBytes >= SegmentBufferedMax && s.Flush() != nil {
 		return false
 	}
 	c := w.chunkFor(len(b))
@@ -238,6 +238,14 @@ func (s *Segment) Flush() error {
 	}
 	s.clearBuffered()
 	return nil
+}
+
+// FlushUpTo is Flush, if any byte before a position is buffered.
+func (s *Segment) FlushUpTo(position int64) error {
+	if position <= s.Size-s.BufferedBytes {
+		return nil
+	}
+	return s.Flush()
 }
 
 // clearBuffered drops the buffered batches, once they are written or the file is closed.

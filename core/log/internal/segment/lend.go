@@ -15,6 +15,9 @@ import (
 // loansSuspendedFor is how long no file is lent after the process has run out of descriptors.
 const loansSuspendedFor = time.Second
 
+// loanCheckPause is the pause, for each open segment, between two searches for stale loans.
+const loanCheckPause = time.Microsecond
+
 // loans tracks the files that are lent to responses.
 type loans struct {
 	// lent counts the open segments that have Segment.lent set. The flag stays set after the response
@@ -22,8 +25,8 @@ type loans struct {
 	lent int
 	// orphans are lent files that were closed while pinned, and so still have a descriptor.
 	orphans []env.File
-	// loansCheckedAt is when mayLend last cleared stale flags.
-	loansCheckedAt, loansSuspendedUntil kafka.Instant
+	// checkLoansAt is when mayLend may clear stale flags again.
+	checkLoansAt, loansSuspendedUntil kafka.Instant
 }
 
 // Lend reports whether a response may pin the log file, and if so counts the file as lent.
@@ -45,8 +48,8 @@ func (s *Segment) Lend() bool {
 }
 
 func (p *Pool) mayLend(now kafka.Instant) bool {
-	if p.lent+len(p.orphans) >= p.limit/2 && p.loansCheckedAt != now {
-		p.loansCheckedAt = now
+	if p.lent+len(p.orphans) >= p.limit/2 && now >= p.checkLoansAt {
+		p.checkLoansAt = now.Plus(time.Duration(len(p.segments)) * loanCheckPause)
 		p.dropOrphans()
 		for _, s := range p.segments {
 			// Skip a file that was lent in this turn: its response may not have pinned it yet.

@@ -68,10 +68,10 @@ func (w *Walker) At(position int64) (batchfile.Header, error) {
 
 func (w *Walker) fill(position int64) error {
 	s := w.segment
-	if err := errors.Join(s.Open(), s.Flush()); err != nil {
+	if err := errors.Join(s.Open(), s.FlushUpTo(position+batch.HeaderSize)); err != nil {
 		return err
 	}
-	want := min(int64(len(w.scratch)), s.Size-position)
+	want := min(int64(len(w.scratch)), s.Size-s.BufferedBytes-position)
 	n, err := fileio.ReadAt(w.task, s.File, w.scratch[:want], kafka.Position(position))
 	if err != nil {
 		return fmt.Errorf("read %s at %d: %w", s.Name, position, err)

@@ -177,7 +177,10 @@ func (s *Segment) Append(b batch.Batch, indexIntervalBytes int64, buffer *WriteB
 	if err := s.Open(); err != nil {
 		return err
 	}
-	if buffer != nil && s.tryBuffer(b, buffer) {
+	// An index file must not point beyond the end of the log file.
+	storesEntries := s.sinceEntry > indexIntervalBytes &&
+		(s.Offsets.StoresAtNextEntry() || s.Times.StoresAtNextEntry())
+	if buffer != nil && !storesEntries && s.tryBuffer(b, buffer) {
 		s.Track(b, indexIntervalBytes)
 		return nil
 	}
@@ -332,11 +335,13 @@ func (s *Segment) SyncAll(t *task.Task) error {
 	if err := s.SyncBatches(t); err != nil {
 		return err
 	}
-	if err := s.Offsets.Sync(t); err != nil {
-		return err
-	}
-	if err := s.Times.Sync(t); err != nil {
-		return err
+	for _, x := range []*index.Index{&s.Offsets.Index, &s.Times.Index} {
+		if err := s.Flush(); err != nil { // the index may have entries for appends during a sync
+			return err
+		}
+		if err := x.Sync(t); err != nil {
+			return err
+		}
 	}
 	return s.Aborted.Sync(t)
 }

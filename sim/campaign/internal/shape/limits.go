@@ -38,8 +38,7 @@ func (s *Shape) LowerLimit(name string, lowest, usual int) int {
 // takes only one unless the limit is at its lowest.
 func selectsPath(name string) bool {
 	switch name {
-	case "buffered bytes of a fetch leg", "ms in the write buffer", "logs of a spread journal",
-		"work of a batch without a worker":
+	case "prompt writes per second", "logs of a spread journal", "work of a batch without a worker":
 		return true
 	}
 	return false
