@@ -96,6 +96,9 @@ func (c *canvas) bar(l line, top int, withVersion bool) {
 	if withVersion {
 		label += " (Kafka " + l.kafkaVersion + ")"
 	}
+	if l.caveat != "" {
+		label += "; " + l.caveat
+	}
 	baseline := top + lineHeight/2 + 4
 	top += (lineHeight - barHeight) / 2
 	one, end := c.x(1), c.x(l.advantage())

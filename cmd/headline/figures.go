@@ -55,7 +55,7 @@ var figures = []figure{
 	trafficFigure("[gzip] produce", "gzip"),
 	trafficFigure("[TLS] produce", "tls-produce"),
 	trafficFigure("[TLS] consume", "tls-consume"),
-	trafficFigure("[1,000 partitions], produce", "wide"),
+	trafficFigure("[1,000 partitions], 1 KB batches", "wide"),
 	trafficFigure("[100 partitions] with a consumer", "tail-100"),
 	trafficFigure("[1,000 partitions] with a consumer", "tail-1000"),
 	trafficFigure("[10,000 partitions] with a consumer", "tail-10000"),
@@ -87,10 +87,12 @@ type line struct {
 	figure
 	odradek, kafka float64
 	// limit is 0 if there is none.
-	limit                 float64
-	kafkaVersion, machine string
-	// degraded is set if a replica of either broker was out of its ISR.
-	degraded bool
+	limit        float64
+	kafkaVersion string
+	// source describes the machine and the build of Odradek.
+	source string
+	// caveat names anything that makes the comparison doubtful.
+	caveat string
 }
 
 // linesOf returns a line for each figure whose benchmark has a result.
@@ -117,9 +119,12 @@ func (f figure) read(r result) (line, error) {
 		return line{}, fmt.Errorf("the rows of Odradek and %s are incomplete", kafkaName)
 	}
 	ours, theirs := rows[0], rows[i]
-	l := line{figure: f, odradek: f.value(ours), kafka: f.value(theirs), machine: r.Machine,
+	l := line{figure: f, odradek: f.value(ours), kafka: f.value(theirs), source: r.Machine,
 		kafkaVersion: strings.TrimSuffix(r.Kafka, ".0"),
-		degraded:     ours["fullIsr"] == false || theirs["fullIsr"] == false}
+		caveat:       caveatOf(ours, theirs)}
+	if r.Odradek != "" {
+		l.source += ", Odradek " + r.Odradek
+	}
 	if l.odradek <= 0 || l.kafka <= 0 {
 		return l, fmt.Errorf("%s is missing or zero; run this benchmark again", f.field)
 	}
@@ -132,6 +137,20 @@ func (f figure) read(r result) (line, error) {
 		}
 	}
 	return l, nil
+}
+
+// compilerPercentMax is the share of Kafka's CPU time that a warm JVM may spend compiling.
+const compilerPercentMax = 10
+
+func caveatOf(ours, theirs row) string {
+	compiling, _ := theirs["compilerPercent"].(float64)
+	switch {
+	case ours["fullIsr"] == false || theirs["fullIsr"] == false:
+		return "an ISR was not full"
+	case compiling > compilerPercentMax:
+		return "Kafka was still compiling"
+	}
+	return ""
 }
 
 func (f figure) value(r row) float64 {

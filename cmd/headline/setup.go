@@ -32,6 +32,9 @@ func describeSetup(binary, dir string) (s setup, err error) {
 	if _, err := os.Stat(dir); err != nil {
 		return s, err
 	}
+	if kind := fileSystem(dir); kind == "tmpfs" || kind == "ramfs" {
+		return s, fmt.Errorf("%s is in memory (%s); set DIR to a directory on a disk", dir, kind)
+	}
 	s.Odradek = find(`version (\S+)`, version)
 	s.Machine = describeMachine(dir) + ", Java " + find(`version "(\d+)`, java)
 	return s, nil
@@ -60,11 +63,15 @@ func describeMachine(dir string) string {
 	cpus, _ := os.ReadFile("/proc/cpuinfo")
 	memory, _ := os.ReadFile("/proc/meminfo")
 	kernel, _ := os.ReadFile("/proc/sys/kernel/osrelease")
-	mount, _ := exec.Command("findmnt", "--noheadings", "--output", "FSTYPE", "--target", dir).Output()
 	kib, _ := strconv.ParseFloat(find(`MemTotal:\s*(\d+)`, memory), 64)
 	return fmt.Sprintf("%d cores of %s, %.0f GiB, %s, Linux %s, Go %s", runtime.NumCPU(),
-		find(`model name\s*: (.*)`, cpus), kib/(1<<20), find(`(\S+)`, mount),
+		find(`model name\s*: (.*)`, cpus), kib/(1<<20), fileSystem(dir),
 		find(`(\d+\.\d+)`, kernel), strings.TrimPrefix(runtime.Version(), "go"))
+}
+
+func fileSystem(dir string) string {
+	mount, _ := exec.Command("findmnt", "--noheadings", "--output", "FSTYPE", "--target", dir).Output()
+	return find(`(\S+)`, mount)
 }
 
 // find returns the first group of a pattern in text.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -22,19 +23,24 @@ func replaceTable(page, table string) (string, error) {
 	return before + beginMarker + "\n" + table + "\n" + endMarker + after, nil
 }
 
-// table returns the lines in Markdown, followed by their machines.
+// table returns the lines in Markdown, followed by their sources. If those differ, each line has
+// the number of its own.
 func table(lines []line) string {
 	var out strings.Builder
 	title, mixed := kafkaTitle(lines)
 	fmt.Fprintf(&out, "| [Measurement](#method) | Odradek | %s | Odradek is | Limit |\n", title)
 	out.WriteString("|---|---|---|---|---|\n")
+	sources := distinct(lines, func(l line) string { return l.source })
 	for _, l := range lines {
+		if len(sources) > 1 {
+			l.label += fmt.Sprintf(" (%d)", slices.Index(sources, l.source)+1)
+		}
 		fmt.Fprintf(&out, "| %s |\n", strings.Join(cells(l, mixed), " | "))
 	}
-	out.WriteString("\nThe limit is that of the disk, or of the codec and the cipher alone. " +
+	out.WriteString("\nThe limit is that of the disk, or of Go's codec and cipher alone. " +
 		"The [raw results](headline.json) are from:\n\n")
-	for _, machine := range distinct(lines, func(l line) string { return l.machine }) {
-		fmt.Fprintf(&out, "- %s\n", machine)
+	for i, source := range sources {
+		fmt.Fprintf(&out, "%d. %s\n", i+1, source)
 	}
 	return out.String()
 }
@@ -48,8 +54,8 @@ func cells(l line, withVersion bool) []string {
 	if l.lost() {
 		verdict = "**" + verdict + "**"
 	}
-	if l.degraded {
-		verdict += "; an ISR was not full"
+	if l.caveat != "" {
+		verdict += "; " + l.caveat
 	}
 	if l.limit > 0 {
 		limit = formatNumber(l.limit)

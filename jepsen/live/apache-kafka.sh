@@ -43,4 +43,6 @@ printf '%s\n' "$settings" >"$data.properties"
 if [ ! -e "$data/meta.properties" ]; then
 	java -XX:TieredStopAtLevel=1 kafka.tools.StorageTool format -t odradekFailoverCluster -c "$data.properties"
 fi
-exec java -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 kafka.Kafka "$data.properties"
+# A killed JVM leaves its codecs' native libraries in its temporary directory.
+exec java -Xmx1g -XX:+UseG1GC -XX:MaxGCPauseMillis=20 -Djava.io.tmpdir="$(dirname "$data")" \
+	kafka.Kafka "$data.properties"

@@ -229,12 +229,23 @@ func (b *trafficBench) measureRow(ctx context.Context, row trafficRow, other *tr
 		b.table.Add(first.cells(first)...)
 		return nil
 	}
-	if err := other.conclude(ctx, false); err != nil {
+	if err := b.concludeOther(ctx, other); err != nil {
 		return err
 	}
 	b.table.Add(first.cells(first)...)
 	b.table.Add(other.cells(first)...)
 	return nil
+}
+
+// concludeOther resumes the --against cluster for conclude, because it may have writes to finish.
+func (b *trafficBench) concludeOther(ctx context.Context, other *trafficSide) error {
+	if err := b.resume(ctx, other); err != nil {
+		return err
+	}
+	if err := other.conclude(ctx, false); err != nil {
+		return err
+	}
+	return pause(other.load.cluster)
 }
 
 // round gives each broker one turn. The first broker is not paused. Its turn is also charged with
@@ -265,6 +276,7 @@ func (b *trafficBench) round(ctx context.Context, first, other *trafficSide) err
 	idle := time.Duration(b.idleCores * float64(time.Since(began)))
 	background := max(used-idle, 0)
 	first.turns[round].cpu += background
+	first.turns[round].background = background
 	b.run.progress("%s: %s: %v; meanwhile, %s added %.2f CPU s/GiB", label, other.name,
 		other.turns[round], first.name, perGiB(background.Seconds(), first.turns[round].moved.bytes))
 	return nil

@@ -17,6 +17,9 @@ import (
 	"odradek/jepsen/live"
 )
 
+// segmentLagMax exceeds the time for which a running node keeps batches out of their segments.
+const segmentLagMax = 2 * time.Second
+
 // trafficSide is one broker's part of a row.
 type trafficSide struct {
 	name string
@@ -36,9 +39,10 @@ type trafficSide struct {
 type trafficTurn struct {
 	moved   tally
 	elapsed time.Duration
-	// cpu is the CPU time of all nodes. compiler is the part of it that a JVM spent compiling.
-	cpu, compiler time.Duration
-	fullISR       bool
+	// cpu is the CPU time of all nodes. compiler is the part of it that a JVM spent compiling, and
+	// background the part that was used during the other broker's turn.
+	cpu, compiler, background time.Duration
+	fullISR                   bool
 }
 
 func (t trafficTurn) String() string {
@@ -50,6 +54,10 @@ func (t trafficTurn) String() string {
 }
 
 func (t trafficTurn) cpuSecondsPerGiB() float64 { return perGiB(t.cpu.Seconds(), t.moved.bytes) }
+
+func (t trafficTurn) backgroundPerGiB() float64 {
+	return perGiB(t.background.Seconds(), t.moved.bytes)
+}
 
 func (t trafficTurn) mibPerSecond() float64 { return mibPerSecond(t.moved.bytes, t.elapsed) }
 
@@ -137,6 +145,9 @@ func (s *trafficSide) conclude(ctx context.Context, shutDown bool) (err error) {
 		s.deferred = perGiB(used.Seconds(), s.loadedBytes)
 	}
 	sample, err := s.load.sampleBatches(s.starts)
+	if !shutDown && err != nil && wait.Sleep(ctx, segmentLagMax) {
+		sample, err = s.load.sampleBatches(s.starts)
+	}
 	if err != nil {
 		return err
 	}
@@ -171,8 +182,8 @@ func exitedChildrenTime() time.Duration {
 }
 
 var trafficColumns = []string{"row", "measured", "cpu seconds per gib", "lowest", "highest",
-	"cpu ratio", "limit", "times limit", "deferred", "mib per second", "batch", "peak memory",
-	"full isr", "compiler percent", "cipher"}
+	"cpu ratio", "limit", "times limit", "background", "deferred", "mib per second", "batch",
+	"peak memory", "full isr", "compiler percent", "cipher"}
 
 // cells returns a row of the table, in which the first broker is compared with this one.
 func (s *trafficSide) cells(first *trafficSide) []any {
@@ -193,7 +204,8 @@ func (s *trafficSide) cells(first *trafficSide) []any {
 	}
 	return []any{s.load.row.name, s.name,
 		rounded(cost, 3), rounded(slices.Min(costs), 3), rounded(slices.Max(costs), 3),
-		rounded(ratio, 2), rounded(s.limit, 3), rounded(cost/s.limit, 1), rounded(s.deferred, 3),
+		rounded(ratio, 2), rounded(s.limit, 3), rounded(cost/s.limit, 1),
+		rounded(measure.MedianOf(s.turns, trafficTurn.backgroundPerGiB), 3), rounded(s.deferred, 3),
 		rounded(measure.MedianOf(s.turns, trafficTurn.mibPerSecond), 1),
 		s.batchBytes, s.peakMemory, fullISR, compiler, cipher}
 }
