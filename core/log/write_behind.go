@@ -166,5 +166,5 @@ func (l *Log) ReadBuffered(
 
 // AppendBuffered appends the batches of a range from ReadBuffered to dst.
 func (r *Range) AppendBuffered(dst []byte) []byte {
-	return r.segment.AppendBuffered(dst, int64(r.Position), int64(r.Position)+r.Length)
+	return r.segment.AppendBuffered(dst, r.Position, r.Length)
 }

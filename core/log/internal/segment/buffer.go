@@ -207,12 +207,13 @@ func (s *Segment) gather(from int64) [][]byte {
 	return pieces
 }
 
-// AppendBuffered appends to dst the segment's bytes in [from, to), which must be buffered.
-func (s *Segment) AppendBuffered(dst []byte, from, to int64) []byte {
-	assert.That(s.Size-s.BufferedBytes <= from && from < to && to <= s.Size,
+// AppendBuffered appends to dst a range of the segment, which must be buffered.
+func (s *Segment) AppendBuffered(dst []byte, position kafka.Position, length int64) []byte {
+	from := int64(position)
+	assert.That(s.Size-s.BufferedBytes <= from && from+length <= s.Size,
 		"only buffered batches are read from the buffer")
 	pieces := s.gather(from)
-	left := int(to - from)
+	left := int(length)
 	for _, piece := range pieces {
 		piece = piece[:min(len(piece), left)]
 		dst = append(dst, piece...)

@@ -59,7 +59,8 @@ func (c *checker) stores(n *harness.Node, value []byte) bool {
 func (c *checker) writeExpiring(t *task.Task, key []byte) (gone func() bool) {
 	value := []byte("this value must disappear")
 	c.write(t, c.record(key, value))
-	c.within(t, "T-Expires", harness.LatencyMax, "a new record is on all replicas",
+	const writeBufferDelay = time.Second
+	c.within(t, "T-Expires", harness.LatencyMax+writeBufferDelay, "a new record is in all segments",
 		c.onAllReplicas(func(n *harness.Node) bool { return c.stores(n, value) }))
 	return c.onAllReplicas(func(n *harness.Node) bool { return !c.stores(n, value) })
 }
