@@ -31,7 +31,8 @@ checked for missing records against the checkpoints of its log directory.
 
 Supported files are .log, .checkpoint (metadata snapshot), .index, .timeindex, .txnindex, .snapshot
 (producer state) and text checkpoints. The command needs no broker and is safe to run alongside one,
-although an active segment may appear to end in a torn write. The exit status is 1 if a check fails.
+although an active segment may appear to end in a torn write, or lack the last second under load.
+The exit status is 1 if a check fails.
 
 Records of __cluster_metadata, __consumer_offsets and __share_group_state are decoded. For
 __transaction_state, add --transaction-log-decoder.
