@@ -291,6 +291,9 @@ func (p *pass) scan(
 	p.scanning = s
 	defer func() { p.scanning = nil }()
 	s.Pool.Pace(p.task)
+	if err := p.check(); err != nil {
+		return err
+	}
 	if err := s.Open(); err != nil {
 		return err
 	}

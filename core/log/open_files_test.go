@@ -248,3 +248,39 @@ func TestAppendsDoNotUseReservedInodes(t *testing.T) {
 		}
 	})
 }
+
+// A pass yields while files are being closed, even before a segment that an earlier pass has
+// emptied. The log may be closed meanwhile.
+func TestCloseDuringCompactionOfEmptySegments(t *testing.T) {
+	for turns := range 40 {
+		withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+			n.limit(1)
+			l, err := n.openOne(tt, 0, compacted())
+			suite.NoError(t, err)
+			fill := func() {
+				for range 12 {
+					suite.NoError(t, l.AwaitReady(tt, 4000, kafka.Never))
+					mustAppend(t, l, keyed(1000, "a=1"), 0)
+				}
+				flush(t, tt, l)
+				suite.NoError(t, l.Checkpoint(tt))
+			}
+			fill()
+			mustClean(t, tt, n, l)
+			fill()
+			cleaner := n.loop.Spawn("cleaner", func(tt *task.Task) {
+				_, err := newCleaner(n).Clean(tt, l, l.Dirt(n.clock.wall, l.FlushedEndOffset()))
+				if err != nil && !errors.Is(err, log.ErrInterrupted) {
+					t.Errorf("after %d turns: %v", turns, err)
+				}
+			})
+			for range turns {
+				tt.Yield()
+			}
+			suite.NoError(t, l.Close(tt))
+			for cleaner.Alive() {
+				tt.Sleep(time.Millisecond)
+			}
+		})
+	}
+}
