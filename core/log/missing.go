@@ -61,6 +61,7 @@ func (r *Recovered) ForgetLogs(keep func(partition kafka.TopicPartition) bool) {
 
 // ForgetMissing drops the missing logs of partitions that no longer exist.
 func (r *Recovered) ForgetMissing(exists func(partition kafka.TopicPartition) bool) {
+	r.forgottenTails = slices.DeleteFunc(slices.Clone(r.tailFiles), exists)
 	r.Missing = slices.DeleteFunc(r.Missing,
 		func(p kafka.TopicPartition) bool { return !exists(p) })
 	r.missing = slices.DeleteFunc(r.missing,

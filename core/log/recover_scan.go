@@ -303,6 +303,9 @@ func (r *recovery) scanSegment(l *RecoveredLog, s *segment.Segment) (intact bool
 // its journal was removed. An invalid batch below Kafka's recovery point, or before the last
 // segment, is corruption rather than a torn write.
 func (r *recovery) scanUnknown(l *RecoveredLog) error {
+	if err := r.restoreTail(l); err != nil {
+		return err
+	}
 	l.checkpointed = r.found.kafka.left(l.Topic, l.Partition)
 	l.checkpointed.unclean = !r.found.Clean
 	if s := r.formerMetadata(l.Partition); s != nil {

@@ -2,8 +2,10 @@ package log
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"slices"
 	"strings"
 
@@ -23,10 +25,18 @@ import (
 //
 //	segment     | ... written before the kill   |
 //	tail file                       | a | b | c | d | e |
-//	                                                    ^ the end of the log in its State
+//
+// A tail file does not depend on the log's State, which an operator may delete. Its fields are
+// little-endian:
+//
+//	 0 crc       uint32  CRC-32C of the rest
+//	 4 base      int64   base offset of the segment
+//	12 position  int64   of the first byte in that segment
+//	20 bytes
 
 const (
-	tailPrefix = "odradek.tail."
+	tailPrefix     = "odradek.tail."
+	tailHeaderSize = 20
 	// tailBytesMax is the most that the write buffer holds of one segment.
 	tailBytesMax = segment.SegmentBufferedMax + segment.BufferedBatchMax
 )
@@ -60,7 +70,7 @@ func (r *Recovered) saveTails(t *task.Task, disk env.Disk) error {
 		if len(l.tail) == 0 || l.tailEnd != l.state.End {
 			continue
 		}
-		if err := fileio.Replace(t, disk, tailName(l.Partition), l.tail); err != nil {
+		if err := fileio.Replace(t, disk, tailName(l.Partition), l.encodeTail()); err != nil {
 			return err
 		}
 		l.tail, saved = nil, true
@@ -71,54 +81,72 @@ func (r *Recovered) saveTails(t *task.Task, disk env.Disk) error {
 	return disk.SyncDir(t, "")
 }
 
-// restoreTail appends what a returned log lacks of its tail file. It changes nothing unless the
-// segment ends within those bytes and agrees with them. The scan that follows checks the batches.
-func (r *recovery) restoreTail(l *RecoveredLog) error {
-	tail, err := fileio.ReadAll(r.task, r.disk, tailName(l.Partition), 2*tailBytesMax)
-	var file env.File
-	if err == nil {
-		file, err = r.disk.Open(filename.Of(l.Dir, l.state.End.Base, filename.LogSuffix))
-	}
-	if err != nil {
-		return diskErrorOnly(err)
-	}
-	defer func() { _ = file.Close() }() // it is unchanged or synced
-	start := l.state.End.Position - int64(len(tail))
-	if start < 0 || file.Size() < start || file.Size() >= l.state.End.Position {
-		return nil
-	}
-	written := make([]byte, file.Size()-start)
-	_, err = file.ReadAt(r.task, written, kafka.Position(start))
-	if err != nil || !bytes.HasPrefix(tail, written) {
-		return err
-	}
-	if err := file.WriteAt(tail[len(written):], kafka.Position(file.Size())); err != nil {
-		return err
-	}
-	l.listing = nil
-	return file.Sync(r.task)
+func tailChecksum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
+
+// encodeTail returns the contents of the log's tail file.
+func (r *RecoveredLog) encodeTail() []byte {
+	b := make([]byte, tailHeaderSize, tailHeaderSize+len(r.tail))
+	binary.LittleEndian.PutUint64(b[4:], uint64(r.tailEnd.Base))
+	binary.LittleEndian.PutUint64(b[12:], uint64(r.tailEnd.Position)-uint64(len(r.tail)))
+	b = append(b, r.tail...)
+	binary.LittleEndian.PutUint32(b, tailChecksum(b[4:]))
+	return b
 }
 
-func diskErrorOnly(err error) error {
+// restoreTail completes a log from its tail file, if it has one. Call it before the log is scanned.
+func (r *recovery) restoreTail(l *RecoveredLog) error {
+	if len(r.found.tailFiles) == 0 {
+		return nil
+	}
+	name := tailName(l.Partition)
+	b, err := fileio.ReadAll(r.task, r.disk, name, tailHeaderSize+2*tailBytesMax)
+	if errors.Is(err, env.ErrNotExist) {
+		return nil
+	}
 	if fileio.IsDiskError(err) {
 		return err
 	}
-	return nil
-}
-
-// removeUnusedTails removes the tail files of logs that have been recovered or deleted.
-func (r *Recovered) removeUnusedTails(disk env.Disk) error {
-	if len(r.tailFiles) == 0 {
+	if len(b) < tailHeaderSize || binary.LittleEndian.Uint32(b) != tailChecksum(b[4:]) {
+		return fmt.Errorf("%w: %s, which has the last records of %s, is corrupt; remove it to "+
+			"continue without them", ErrCorrupt, name, l.Dir)
+	}
+	base := kafka.Offset(binary.LittleEndian.Uint64(b[4:]))
+	file, err := r.disk.Open(filename.Of(l.Dir, base, filename.LogSuffix))
+	if errors.Is(err, env.ErrNotExist) {
 		return nil
 	}
-	needed := map[string]bool{}
-	for _, l := range slices.Concat(r.Logs, r.missing) {
-		needed[tailName(l.Partition)] = l.Err != nil
+	if err != nil {
+		return err
 	}
-	var err error
-	for _, name := range r.tailFiles {
-		if !needed[name] {
-			err = errors.Join(err, fileio.RemoveIfExists(disk, name))
+	l.listing = nil
+	start := kafka.Position(binary.LittleEndian.Uint64(b[12:]))
+	return errors.Join(completeSegment(r.task, file, start, b[tailHeaderSize:]), file.Close())
+}
+
+// completeSegment appends what a segment lacks of the bytes that belong at a position. It changes
+// nothing unless the file ends within those bytes and agrees with them.
+func completeSegment(t *task.Task, file env.File, start kafka.Position, tail []byte) error {
+	present := file.Size() - int64(start)
+	if present < 0 || present >= int64(len(tail)) {
+		return nil
+	}
+	written := make([]byte, present)
+	if _, err := file.ReadAt(t, written, start); err != nil || !bytes.HasPrefix(tail, written) {
+		return err
+	}
+	if err := file.WriteAt(tail[present:], kafka.Position(file.Size())); err != nil {
+		return err
+	}
+	return file.Sync(t)
+}
+
+// removeUnusedTails removes the tail files of the logs that have been recovered, and of the
+// partitions that ForgetMissing has dropped.
+func (r *Recovered) removeUnusedTails(disk env.Disk) (err error) {
+	for _, partition := range r.tailFiles {
+		l, found := r.Find(partition)
+		if found && l.Err == nil || !found && slices.Contains(r.forgottenTails, partition) {
+			err = errors.Join(err, fileio.RemoveIfExists(disk, tailName(partition)))
 		}
 	}
 	return err
@@ -126,7 +154,9 @@ func (r *Recovered) removeUnusedTails(disk env.Disk) error {
 
 // noteTailFile records a file of the log directory if it is a tail file.
 func (r *Recovered) noteTailFile(name string) {
-	if strings.HasPrefix(name, tailPrefix) {
-		r.tailFiles = append(r.tailFiles, name)
+	rest, isTail := strings.CutPrefix(name, tailPrefix)
+	topic, partition, ok := filename.ParseDir(rest)
+	if id, err := kafka.ParseTopicID(topic); isTail && ok && err == nil {
+		r.tailFiles = append(r.tailFiles, kafka.TopicPartition{Topic: id, Partition: partition})
 	}
 }

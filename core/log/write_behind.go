@@ -91,6 +91,15 @@ func (l *Log) WriteBuffered() error {
 	return nil
 }
 
+// Unwritten returns a copy of the batches that the active segment's file does not have yet.
+func (l *Log) Unwritten() []byte {
+	if l.failed != nil || l.chain.Active().BufferedBytes == 0 {
+		return nil
+	}
+	s := l.chain.Active()
+	return s.AppendBuffered(nil, kafka.Position(s.Size-s.BufferedBytes), s.BufferedBytes)
+}
+
 // setWriteTimer sets the timer, unless the write buffer needs no attention.
 func (h *Home) setWriteTimer() {
 	w := &h.writeBehind

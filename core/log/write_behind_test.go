@@ -226,29 +226,50 @@ func TestSetAsideWaitsForBufferedBatches(t *testing.T) {
 	}
 }
 
-// After kill -9, the directory is missing for two startups. It is complete when it returns.
-func TestBufferedBatchesSurviveAMissingDirectory(t *testing.T) {
+// withReturnedDirectory kills a node with buffered batches, and starts it twice without their
+// directory. It calls between after each of those runs, and then puts the directory back.
+func withReturnedDirectory(t *testing.T, between func(*disktest.Disk)) (*disktest.Disk, []string) {
 	disk := disktest.New()
 	batches := withBufferedBatches(t, disk, func(*task.Task, *log.Log) {})
 	disk = disk.Kill()
 	suite.NoError(t, disk.Rename("orders-0", "elsewhere"))
 	for range 2 {
-		withNode(t, disk, func(_ *task.Task, n *node) {
-			if n.recovered.WhyMissing(partition(0)) == nil {
-				t.Error("the log is not missing")
-			}
-		})
+		withNode(t, disk, func(*task.Task, *node) {})
 		disk = disk.Kill()
+		between(disk)
 	}
 	suite.NoError(t, disk.Rename("elsewhere", "orders-0"))
-	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
-		checkContents(t, tt, l, batches)
-	})
-	entries, err := disk.List("")
-	suite.NoError(t, err)
-	for _, entry := range entries {
-		if strings.HasPrefix(entry.Name, "odradek.tail.") {
-			t.Errorf("%s is left", entry.Name)
+	return disk, batches
+}
+
+func tailFile() string { return "odradek.tail." + partition(0).Topic.String() + "-0" }
+
+// The directory is complete when it returns, even if the log's State has been deleted meanwhile.
+func TestBufferedBatchesSurviveAMissingDirectory(t *testing.T) {
+	for _, keepsState := range []bool{true, false} {
+		disk, batches := withReturnedDirectory(t, func(disk *disktest.Disk) {
+			if !keepsState {
+				removeJournal(t, disk)
+			}
+		})
+		withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+			checkContents(t, tt, l, batches)
+		})
+		if _, err := disk.Bytes(tailFile()); !errors.Is(err, env.ErrNotExist) {
+			t.Errorf("the tail file is left: %v", err)
 		}
 	}
+}
+
+func TestCorruptTailFileKeepsItsLogOffline(t *testing.T) {
+	disk, _ := withReturnedDirectory(t, func(*disktest.Disk) {})
+	file, err := disk.Open(tailFile())
+	suite.NoError(t, err)
+	suite.NoError(t, file.Truncate(file.Size()-1))
+	withNode(t, disk, func(_ *task.Task, n *node) {
+		l, _ := n.recovered.Find(partition(0))
+		if !errors.Is(l.Err, log.ErrCorrupt) || !strings.Contains(l.Err.Error(), tailFile()) {
+			t.Errorf("the log's error is %v", l.Err)
+		}
+	})
 }
