@@ -92,11 +92,15 @@ func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 	if r.Log.Failed() != nil || len(disk.FlippedBits()) > 0 {
 		return nil
 	}
+	var parts [][]byte
 	for _, name := range disk.Names(r.Log.Dir()) {
-		if !strings.HasSuffix(name, ".log") {
-			continue
+		if strings.HasSuffix(name, ".log") {
+			contents, _ := disk.Contents(r.Log.Dir() + "/" + name)
+			parts = append(parts, contents)
 		}
-		for rest, _ := disk.Contents(r.Log.Dir() + "/" + name); len(rest) > 0; {
+	}
+	for _, rest := range append(parts, r.Log.Unwritten()) {
+		for len(rest) > 0 {
 			b, more, err := batch.Next(rest)
 			if err != nil || b.Check() != nil {
 				return nil

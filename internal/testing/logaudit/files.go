@@ -63,8 +63,11 @@ const (
 )
 
 // Read brings the headers up to date. It reports whether the files have the log's size, which they
-// lack while a compaction renames them or a full disk delays a write.
+// lack while a compaction renames them or batches are in the write buffer.
 func (f *Files) Read(disk Disk, l *log.Log) bool {
+	if len(l.Unwritten()) > 0 {
+		return false // a deleted segment of the same size could hide the difference
+	}
 	rewrites := [2]int64{int64(l.CompactedEndOffset()), int64(l.Resets())}
 	f.disk = disk
 	f.start = l.LocalStartOffset()

@@ -202,6 +202,7 @@ func expectBatches(r *harness.Run, id kafka.TopicPartition, before []storedBatch
 				stored = append(stored, content...)
 			}
 		}
+		stored = append(stored, l.Unwritten()...)
 		for _, want := range before {
 			if _, rest, found := bytes.Cut(stored, want.Batch); found {
 				stored = rest

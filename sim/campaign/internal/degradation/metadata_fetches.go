@@ -1,9 +1,11 @@
 package degradation
 
 import (
+	"strings"
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/metadatalog"
 )
 
 // A run may lower both the records per metadata batch and the bytes per metadata fetch. In the
@@ -47,7 +49,27 @@ func (one *call) metadataFetching() time.Duration {
 		return 0
 	}
 	perFetch := recordsPerMetadataFetch(c.run.Shape.LowerLimit)
-	return fetchingTime(one.metadata, c.metadataOffsets(), perFetch)
+	return fetchingTime(one.metadata, c.metadataOffsets(), perFetch) + c.snapshotTime(one.metadata)
+}
+
+// snapshotTime returns the time for the additional fetches of a snapshot, if the run has made its
+// parts small and a node's log no longer continues from its offset in before.
+func (c *checker) snapshotTime(before []kafka.Offset) time.Duration {
+	partBytes := c.run.Shape.LowerLimit("bytes of a part of a snapshot", 256, 1<<20)
+	size := 0
+	for i, from := range before {
+		n := c.run.Cluster.All[i]
+		if q := n.Quorum(); from < 0 || q == nil || q.Log.LogStartOffset() <= from+1 {
+			continue
+		}
+		for _, name := range n.Disk().Names(metadatalog.Dir) {
+			if strings.HasSuffix(name, ".checkpoint") {
+				contents, _ := n.Disk().Contents(metadatalog.Dir + "/" + name)
+				size = max(size, len(contents))
+			}
+		}
+	}
+	return time.Duration(size/partBytes) * timePerMetadataFetch
 }
 
 // fetchingTime returns the time for the full fetches of the node that has advanced the most. A node

@@ -118,6 +118,7 @@ func localBatches(n *harness.Node, r *replica.Replica, from, to kafka.Offset) (a
 			all = append(all, batchesOf(data)...)
 		}
 	}
+	all = append(all, batchesOf(r.Log.Unwritten())...)
 	return slices.DeleteFunc(all,
 		func(b batch.Batch) bool { return b.NextOffset() <= from || b.NextOffset() > to })
 }

@@ -41,8 +41,11 @@ func (c *checker) expiresWhenIdle(t *task.Task, what string, holder *harness.Nod
 	c.expires(t, what+" has expired", gone)
 }
 
-// stores reports whether any file of the topic on a broker's disk contains a value.
+// stores reports whether any file of the topic on a broker's disk contains a value, or is about to.
 func (c *checker) stores(n *harness.Node, value []byte) bool {
+	if r := n.Replica(c.Topic.Name, 0); r != nil && bytes.Contains(r.Log.Unwritten(), value) {
+		return true
+	}
 	for _, dir := range n.Disk().Names("") {
 		if strings.HasPrefix(dir, c.Topic.Name+"-") &&
 			slices.ContainsFunc(n.Disk().Names(dir), func(name string) bool {
@@ -59,8 +62,7 @@ func (c *checker) stores(n *harness.Node, value []byte) bool {
 func (c *checker) writeExpiring(t *task.Task, key []byte) (gone func() bool) {
 	value := []byte("this value must disappear")
 	c.write(t, c.record(key, value))
-	const writeBufferDelay = time.Second
-	c.within(t, "T-Expires", harness.LatencyMax+writeBufferDelay, "a new record is in all segments",
+	c.within(t, "T-Expires", harness.LatencyMax, "a new record is on all replicas",
 		c.onAllReplicas(func(n *harness.Node) bool { return c.stores(n, value) }))
 	return c.onAllReplicas(func(n *harness.Node) bool { return !c.stores(n, value) })
 }
