@@ -2,6 +2,7 @@ package server_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -248,25 +249,30 @@ func TestARestoredDataDiskMakesARestartUnclean(t *testing.T) {
 	r.expectOnline()
 }
 
-// The journal cannot be replayed into a missing directory. If that returns later, its files must
-// reach the journal's end.
+// The journal cannot be replayed into a missing directory. If that returns later, its files and
+// its tail file must together reach the journal's end.
 func TestADirectoryReturnsAfterItsJournalIsGone(t *testing.T) {
-	for _, complete := range []bool{true, false} {
+	for _, c := range []struct{ complete, hasTail bool }{{true, false}, {false, true}, {}} {
 		r := newWrittenRig(t, rigOptions{})
 		restore := backUpDir(r.node.Disk(), ordersDir)
 		r.produce()
 		r.node.Kill()
-		if complete {
+		if c.complete {
 			restore = backUpDir(r.node.Disk(), ordersDir)
 		}
 		r.node.Disk().RemoveAll(ordersDir)
 		r.start()
 		r.node.Kill()
 		restore()
+		for _, name := range r.node.Disk().Names("") {
+			if !c.hasTail && strings.HasPrefix(name, "odradek.tail.") {
+				r.node.Disk().RemoveAll(name)
+			}
+		}
 		for range 2 {
 			r.start()
-			if online := r.read(); online != complete {
-				t.Errorf("the files are complete: %v; the partition is online: %v", complete, online)
+			if online := r.read(); online != (c.complete || c.hasTail) {
+				t.Errorf("%+v: the partition is online: %v", c, online)
 			}
 			r.stop()
 		}
