@@ -35,9 +35,9 @@ const (
 	initialBodyBytesMax = 32 << 10
 	growthFactor        = 4
 	// preallocatedBytesMax limits the buffer that is allocated for a frame before its data arrives.
-	// Preallocation is also limited to the size of the connection's largest complete frame so far; see
-	// bodyCapacity.
-	preallocatedBytesMax = 4 << 20
+	// Preallocation is also limited to twice the connection's largest complete frame so far; see
+	// bodyCapacity. A request for many partitions has several MiB, which growing would copy.
+	preallocatedBytesMax = largeBytesMax
 )
 
 // receiving is the receive state of a connection.
@@ -280,10 +280,10 @@ func (c *conn) parseLength(in []byte) (size int, rest []byte, ok bool) {
 }
 
 // bodyCapacity returns the buffer size for a frame, given the number of bytes received so far. The
-// length prefix is not trusted: a peer gets a large buffer only by sending that much data, in this
-// frame or an earlier one.
+// length prefix is not trusted: a peer gets a large buffer only by sending data in proportion, in
+// this frame or an earlier one.
 func (c *conn) bodyCapacity(received int) int {
-	preallocated := min(c.largest, preallocatedBytesMax)
+	preallocated := min(2*c.largest, preallocatedBytesMax)
 	return min(c.size, max(initialBodyBytesMax, growthFactor*received, preallocated))
 }
 
