@@ -96,8 +96,8 @@ func (c *canvas) bar(l line, top int, withVersion bool) {
 	if withVersion {
 		label += " (Kafka " + l.kafkaVersion + ")"
 	}
-	if l.caveat != "" {
-		label += "; " + l.caveat
+	if l.degraded {
+		label += degradedNote
 	}
 	baseline := top + lineHeight/2 + 4
 	top += (lineHeight - barHeight) / 2

@@ -82,6 +82,8 @@ func trafficFigure(load, name string) figure {
 		field: cpuField}
 }
 
+const degradedNote = "; an ISR was not full"
+
 // line is a figure with its values.
 type line struct {
 	figure
@@ -91,8 +93,8 @@ type line struct {
 	kafkaVersion string
 	// source describes the machine and the build of Odradek.
 	source string
-	// caveat names anything that makes the comparison doubtful.
-	caveat string
+	// degraded is set if a replica of either broker was out of its ISR.
+	degraded bool
 }
 
 // linesOf returns a line for each figure whose benchmark has a result.
@@ -121,7 +123,7 @@ func (f figure) read(r result) (line, error) {
 	ours, theirs := rows[0], rows[i]
 	l := line{figure: f, odradek: f.value(ours), kafka: f.value(theirs), source: r.Machine,
 		kafkaVersion: strings.TrimSuffix(r.Kafka, ".0"),
-		caveat:       caveatOf(ours, theirs)}
+		degraded:     ours["fullIsr"] == false || theirs["fullIsr"] == false}
 	if r.Odradek != "" {
 		l.source += ", Odradek " + r.Odradek
 	}
@@ -130,6 +132,7 @@ func (f figure) read(r result) (line, error) {
 	}
 	if f.field == cpuField {
 		l.limit, _ = ours["limit"].(float64)
+		l.kafka *= withoutCompiler(theirs)
 	}
 	for _, one := range rows {
 		if f.diskIsLimit && (one["measured"] == "disk" || one["measured"] == "disk direct") {
@@ -139,18 +142,11 @@ func (f figure) read(r result) (line, error) {
 	return l, nil
 }
 
-// compilerPercentMax is the share of Kafka's CPU time that a warm JVM may spend compiling.
-const compilerPercentMax = 10
-
-func caveatOf(ours, theirs row) string {
-	compiling, _ := theirs["compilerPercent"].(float64)
-	switch {
-	case ours["fullIsr"] == false || theirs["fullIsr"] == false:
-		return "an ISR was not full"
-	case compiling > compilerPercentMax:
-		return "Kafka was still compiling"
-	}
-	return ""
+// withoutCompiler returns the share of a row's CPU time that was not spent compiling. A JVM on busy
+// cores keeps compiling for many minutes, which a long-running broker would not.
+func withoutCompiler(r row) float64 {
+	percent, _ := r["compilerPercent"].(float64)
+	return 1 - percent/100
 }
 
 func (f figure) value(r row) float64 {

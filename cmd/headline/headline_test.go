@@ -49,7 +49,7 @@ func TestLostRowsAreMarked(t *testing.T) {
 			{"measured": "disk direct", "mibPerSecond": 1400.0}}},
 		"gzip": {setup: setup{Kafka: "4.4.1"}, Rows: []row{
 			{"measured": "odradek", cpuField: 2.0, "limit": 1.5},
-			{"measured": kafkaName, cpuField: 8.0, "limit": 1.6}}},
+			{"measured": kafkaName, cpuField: 10.0, "compilerPercent": 20.0, "limit": 1.6}}},
 	})
 	suite.NoError(t, err)
 	got := table(lines) + chart(lines)

@@ -54,8 +54,8 @@ func cells(l line, withVersion bool) []string {
 	if l.lost() {
 		verdict = "**" + verdict + "**"
 	}
-	if l.caveat != "" {
-		verdict += "; " + l.caveat
+	if l.degraded {
+		verdict += degradedNote
 	}
 	if l.limit > 0 {
 		limit = formatNumber(l.limit)
