@@ -94,6 +94,8 @@ type Codecs struct {
 	// built is a Builder's compression buffer.
 	kept, built []byte
 	packed      packer
+	// strict is set while openProduced runs.
+	strict bool
 	// window, if not 0, replaces the constant windowBytes. Only tests set it.
 	window int
 }
@@ -130,7 +132,7 @@ func (c *Codecs) decompress(dst []byte, codec Codec, src []byte, maxBytes int) (
 	case Gzip:
 		return c.decompressGzip(dst, src, maxBytes)
 	case Snappy:
-		return decompressSnappy(dst, src, maxBytes)
+		return c.snappyDecoder().decompress(dst, src, maxBytes)
 	case LZ4:
 		return c.decompressLZ4(dst, src, maxBytes)
 	case Zstd:

@@ -97,16 +97,27 @@ func isXerial(src []byte) bool {
 	return len(src) >= xerialHeaderSize && string(src[:len(xerialMagic)]) == xerialMagic
 }
 
-// decompressSnappy decompresses xerial-framed data or a bare block, and appends it to dst.
-func decompressSnappy(dst, src []byte, maxBytes int) ([]byte, error) {
+// snappyDecoder decodes one bare block.
+type snappyDecoder func(dst, src []byte) ([]byte, error)
+
+// snappyDecoder returns the faster decoder, which also accepts S2, unless c is strict.
+func (c *Codecs) snappyDecoder() snappyDecoder {
+	if c.strict {
+		return reference.Decode
+	}
+	return snappy.Decode
+}
+
+// decompress decompresses xerial-framed data or a bare block, and appends it to dst.
+func (decode snappyDecoder) decompress(dst, src []byte, maxBytes int) ([]byte, error) {
 	if !isXerial(src) {
-		return decompressSnappyBlock(dst, src, maxBytes)
+		return decode.block(dst, src, maxBytes)
 	}
 	start := len(dst)
 	for src = src[xerialHeaderSize:]; len(src) > 0; {
 		block, rest, err := cutXerialBlock(src)
 		if err == nil {
-			dst, err = decompressSnappyBlock(dst, block, maxBytes-(len(dst)-start))
+			dst, err = decode.block(dst, block, maxBytes-(len(dst)-start))
 		}
 		if err != nil {
 			return dst, err
@@ -134,17 +145,18 @@ func cutXerialBlock(src []byte) (block, rest []byte, err error) {
 // refer back to any part of itself, so it is held in memory whole: at most snappyExpansionMax times
 // its compressed size.
 type snappyReader struct {
+	decode snappyDecoder
 	src    []byte
 	framed bool
 	// memory holds the current decompressed block, and rest is its unread part.
 	memory, rest []byte
 }
 
-func newSnappyReader(src []byte) *snappyReader {
+func newSnappyReader(decode snappyDecoder, src []byte) *snappyReader {
 	if isXerial(src) {
-		return &snappyReader{src: src[xerialHeaderSize:], framed: true}
+		return &snappyReader{decode: decode, src: src[xerialHeaderSize:], framed: true}
 	}
-	return &snappyReader{src: src}
+	return &snappyReader{decode: decode, src: src}
 }
 
 // Read implements io.Reader.
@@ -159,7 +171,7 @@ func (r *snappyReader) Read(p []byte) (int, error) {
 			block, rest, err = cutXerialBlock(r.src)
 		}
 		if err == nil {
-			r.memory, err = decompressSnappyBlock(r.memory[:0], block, math.MaxInt)
+			r.memory, err = r.decode.block(r.memory[:0], block, math.MaxInt)
 		}
 		if err != nil {
 			return 0, err
@@ -171,8 +183,8 @@ func (r *snappyReader) Read(p []byte) (int, error) {
 	return n, nil
 }
 
-// decompressSnappyBlock decompresses one bare block and appends it to dst.
-func decompressSnappyBlock(dst, src []byte, maxBytes int) ([]byte, error) {
+// block decompresses one bare block and appends it to dst.
+func (decode snappyDecoder) block(dst, src []byte, maxBytes int) ([]byte, error) {
 	size, err := snappy.DecodedLen(src)
 	if err != nil {
 		return dst, fmt.Errorf("%w: %w", ErrCorrupt, err)
@@ -185,7 +197,7 @@ func decompressSnappyBlock(dst, src []byte, maxBytes int) ([]byte, error) {
 			ErrCorrupt, len(src), size)
 	}
 	dst = grow(dst, size)
-	decoded, err := snappy.Decode(dst[len(dst):len(dst)+size:len(dst)+size], src)
+	decoded, err := decode(dst[len(dst):len(dst)+size:len(dst)+size], src)
 	if err != nil {
 		return dst, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}

@@ -33,7 +33,7 @@ func (v *Verdict) validateRecords(b Batch, s *scanner, target Codec, r *Rules) {
 		r.Codecs.reserveLZ4(b.RecordBytes())
 	}
 	if b.Codec() != Uncompressed {
-		p := r.Codecs.open(b, false, r.DecompressedMax)
+		p := r.Codecs.openProduced(b, r.DecompressedMax)
 		if r.AtOnce && !p.whole() {
 			v.Deferred = true
 			return

@@ -91,7 +91,7 @@ func (c *Codecs) resume(codec Codec, src []byte) io.Reader {
 	case LZ4:
 		return c.lz4Reader
 	case Snappy:
-		return newSnappyReader(src)
+		return newSnappyReader(c.snappyDecoder(), src)
 	case Zstd:
 		return streamZstd(src)
 	}

@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"odradek/core/kafka"
-
-	"github.com/pierrec/lz4/v4"
 )
 
 // eventBatch returns an uncompressed batch of keyed JSON records, about 170 bytes each.
@@ -31,17 +29,10 @@ func compressedAsClients(b Batch, codec Codec) Batch {
 	if codec == Uncompressed {
 		return b
 	}
-	out := bytes.NewBuffer(bytes.Clone(b[:HeaderSize]))
 	if codec == LZ4 {
-		w := lz4.NewWriter(out)
-		_, _ = w.Write(b.RecordBytes())
-		_ = w.Close()
-	} else {
-		out.Write(Compress(codec, DefaultLevel, b.RecordBytes()))
+		return packedAs(b, codec, lz4Frame(b.RecordBytes()))
 	}
-	h := b.header()
-	h.attributes |= Attributes(codec)
-	return assemble(h, out.Bytes())
+	return packedAs(b, codec, Compress(codec, DefaultLevel, b.RecordBytes()))
 }
 
 // BenchmarkValidateEvents reports uncompressed bytes, and the ratio of ValidationWork to the time

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"odradek/core/kafka"
 )
@@ -16,6 +17,10 @@ type validateCase struct {
 	name  string
 	rules *Rules
 	bytes []byte
+}
+
+func newCase(name string, b []byte, with ...func(*Rules)) validateCase {
+	return validateCase{name, rules(with...), b}
 }
 
 // change modifies a batch's bytes.
@@ -147,15 +152,12 @@ func validateCases() []validateCase {
 			q = append(q, each)
 		}
 	}
-	return q
+	return slices.Concat(q, extensionCases(), lz4OptionCases())
 }
 
 func structureCases() []validateCase {
 	plain := func(c ...change) Batch { return both(c...)(three(Uncompressed).Build()) }
 	good := plain()
-	newCase := func(name string, b []byte, with ...func(*Rules)) validateCase {
-		return validateCase{name, rules(with...), b}
-	}
 	legacy := func(magic byte) []byte {
 		return put(magicAt, magic)(append(Batch(nil), good...))
 	}

@@ -30,8 +30,12 @@ type outcome struct {
 
 // line formats the case as input for KafkaOracle.java.
 func (q validateCase) line() string {
+	timestampType := "CreateTime"
+	if q.rules.TimestampType == LogAppendTime {
+		timestampType = "LogAppendTime"
+	}
 	return fmt.Sprintf("%s|%d|%v|%v|%d|%d|%d|%d|%v|%x", q.name, q.rules.ProduceVersion,
-		q.rules.Compression, q.rules.TimestampType, q.rules.Now, q.rules.BeforeMaxMs,
+		q.rules.Compression, timestampType, q.rules.Now, q.rules.BeforeMaxMs,
 		q.rules.AfterMaxMs, q.rules.MaxMessageBytes, q.rules.CompactedTopic, q.bytes)
 }
 
@@ -198,7 +202,7 @@ var differences = []difference{
 		kafka.ErrUnknownServerError, kafka.ErrUnsupportedCompressionType,
 		"it is the client that is wrong"},
 	{[]string{"garbage for gzip", "garbage for snappy", "garbage for lz4", "garbage for zstd",
-		"length of six bytes"},
+		"length of six bytes", "as an extension"},
 		kafka.ErrUnknownServerError, kafka.ErrInvalidRecord,
 		"it is the client that is wrong"},
 	{[]string{": marked LogAppendTime"}, kafka.None, kafka.ErrInvalidTimestamp,
