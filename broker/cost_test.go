@@ -96,6 +96,7 @@ func (l *load) totals() (responses int, spliced int64) {
 func TestRequestsAllocateNothing(t *testing.T) {
 	suite.LongOnly(t) // the quick suite's small journal files rotate often, which allocates
 	const rounds = 20
+	const warmUpRounds = 60 // the write buffer grows until each partition has filled its share
 	for _, version := range []int16{9, 13} {
 		for _, policy := range []string{config.FlushBackground, config.FlushDurable} {
 			l := newLoad(t, version, policy)
@@ -109,7 +110,7 @@ func TestRequestsAllocateNothing(t *testing.T) {
 				{"fetch", func() { l.fetchRound(3) }, loadConnections, loadConnections},
 				{"long poll", l.wakeRound, loadConnections + loadPartitions, loadConnections},
 			} {
-				for range rounds {
+				for range warmUpRounds {
 					c.round()
 				}
 				responses, spliced := l.totals()
