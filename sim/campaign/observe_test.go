@@ -15,7 +15,7 @@ import (
 // Observing does not change a run. A branch reaches an observed moment again, each effect fires
 // there, and the branch's decisions replay it.
 func TestBranchesFromAnObservedRun(t *testing.T) {
-	c := defaultConfig(4) // a seed with several shards
+	c := defaultConfig(7) // a seed with several shards
 	c.Nodes, c.Workload = 3, campaign.Replication
 	c.Faults = c.Faults.Without(fault.NodeAfterTransition) // so that only second events count
 	result, observed := campaign.Observe(c)
