@@ -31,8 +31,8 @@ type Recovered struct {
 	// Futures are the directories of Apache Kafka's future replicas, which are incomplete copies of
 	// logs in other directories.
 	Futures []string
-	// Strays are directories with a partition's name whose topic ID is unknown or duplicated. Recovery
-	// does not change them.
+	// Strays are directories with a partition's name whose topic ID is unknown, duplicated or
+	// doubtful. Recovery does not change them.
 	Strays []string
 	// TornSegments has one file name for each shard whose last commit was discarded because a batch
 	// in that file is incomplete.

@@ -111,6 +111,12 @@ func (r *recovery) logsNamed(dir string) []*RecoveredLog {
 	return r.byName[dir]
 }
 
+// expectsDirectory reports whether a log in the journal needs the directory. If it has the ID of a
+// deleted log instead, that ID may be wrong.
+func (r *recovery) expectsDirectory(dir string) bool {
+	return slices.ContainsFunc(r.logsNamed(dir), func(l *RecoveredLog) bool { return !l.isDeferred() })
+}
+
 // startsLike reports whether the first segment of a log is in a directory, and starts with the
 // batch that the journal expects. If none of it was synced, it may also start with no valid batch.
 func (r *recovery) startsLike(dir string, l *RecoveredLog) (bool, error) {

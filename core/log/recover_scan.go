@@ -117,7 +117,7 @@ func (r *recovery) readDirectory(
 	case l == nil:
 		l = newRecoveredLog(at)
 		r.logs.Put(at, l)
-	case l.Dir != "":
+	case l.Dir != "", l.deleted && r.expectsDirectory(dir):
 		r.found.Strays = append(r.found.Strays, dir)
 		return false, nil
 	case l.deleted:

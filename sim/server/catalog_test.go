@@ -1,7 +1,10 @@
 package server_test
 
 import (
+	"bytes"
 	"fmt"
+	"path"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -277,4 +280,32 @@ func TestADirectoryReturnsAfterItsJournalIsGone(t *testing.T) {
 			r.stop()
 		}
 	}
+}
+
+// With a wrong topic ID and a wrong first batch, nothing identifies a directory. It may still have
+// the only copy of the other records.
+func TestADirectoryWithADeletedTopicsIDIsKept(t *testing.T) {
+	r := newWrittenRig(t, rigOptions{})
+	deleted := r.topicIDFile()
+	r.create()
+	r.produce()
+	r.produce()
+	r.node.Kill()
+	d := r.node.Disk()
+	restore := backUpDir(d, ordersDir)
+	d.Put(ordersDir+"/partition.metadata", deleted)
+	changeBatch(r.node, 0, makeForeign)
+	r.start()
+	r.expectOffline()
+	kept := slices.ContainsFunc(d.Names(""), func(dir string) bool {
+		segment, _ := d.Contents(dir + "/" + path.Base(firstSegment))
+		return bytes.Contains(segment, r.acknowledged[1])
+	})
+	if !kept {
+		t.Errorf("no directory has the intact record: %v", d.Names(""))
+	}
+	r.stop()
+	restore()
+	r.start()
+	r.expectOnline()
 }

@@ -31,7 +31,7 @@ func (s *Store) Reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 				best, assigned := current[id]
 				return assigned && best == nil
 			})
-			more, err := d.dropOthers(t, current, removed)
+			more, err := d.dropOthers(t, img, current, removed)
 			if err != nil {
 				return err
 			}
@@ -122,7 +122,7 @@ func (s *Store) resolve(f *finding) *Dir {
 
 // dropOthers discards the recovered logs that are unassigned or outdated. It returns the new names
 // of directories that were moved aside.
-func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
+func (d *Dir) dropOthers(t *task.Task, img *image.Image, current map[kafka.TopicPartition]*Dir,
 	removed []kafka.TopicID) (aside []string, err error) {
 	found := d.Recovered
 	isRemoved := map[kafka.TopicID]bool{}
@@ -138,7 +138,8 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 		// which would keep the replica offline.
 		_, assigned := current[known.Partition]
 		ignored := assigned && isEmpty(known)
-		dir, err := d.dropUnknown(t, known, ignored || isRemoved[known.Partition.Topic])
+		deleted := isRemoved[known.Partition.Topic] && !d.mayBeMisidentified(img, known)
+		dir, err := d.dropUnknown(t, known, ignored || deleted)
 		if err = d.Tolerate(err); err != nil {
 			return nil, err
 		}
@@ -152,6 +153,17 @@ func (d *Dir) dropOthers(t *task.Task, current map[kafka.TopicPartition]*Dir,
 	}
 	found.ForgetLogs(stays)
 	return aside, nil
+}
+
+// mayBeMisidentified reports whether a log has the directory name of a replica whose directory is
+// missing. It may be that replica, with a wrong ID in its partition.metadata.
+func (d *Dir) mayBeMisidentified(img *image.Image, known *log.RecoveredLog) bool {
+	topic := img.Topic(known.Topic)
+	if topic == nil {
+		return false
+	}
+	namesake := kafka.TopicPartition{Topic: topic.ID, Partition: known.Partition.Partition}
+	return d.Recovered.WhyMissing(namesake) != nil
 }
 
 // PathOf prefixes a name with the directory's path if the node has several directories.

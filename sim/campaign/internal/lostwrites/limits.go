@@ -94,6 +94,7 @@ func (w *Workload) onBoot(n *harness.Node, world *env.World) {
 		}
 	}
 	w.noteVisible()
+	w.backUpMisidentified()
 }
 
 // loseJournalEnd cuts the victim's power if it has just lost its last commit and the other nodes

@@ -40,6 +40,7 @@ func (w *Workload) operate() {
 	if w.run.Healed {
 		w.replaceDisk()
 		w.run.Maintain(w.restoreOfflineLogs)
+		w.run.Maintain(w.restoreMisidentified)
 		w.run.Maintain(w.provideBackups)
 	}
 	w.run.World.RunAt(w.run.World.Now().Plus(operateEvery), w.operate)

@@ -47,6 +47,8 @@ type Workload struct {
 	backedUp map[*log.Corruption]bool
 	// restored is set once restoreOfflineLogs has acted.
 	restored bool
+	// backups are those of the directories that a standalone node may not recognize.
+	backups []backup
 	// twin is the target of the next write from a twin log, or nil.
 	twin *twin
 	// twinCRCs has the CRCs of the batches of all twin logs.
