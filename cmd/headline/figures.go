@@ -29,7 +29,7 @@ type figure struct {
 
 const (
 	cpuField    = "cpuSecondsPerGib"
-	trafficLink = "../operate/benchmarks.md#realistic-traffic"
+	trafficLink = "#realistic-traffic"
 )
 
 var figures = []figure{
@@ -162,7 +162,10 @@ func (l line) advantage() float64 {
 	return l.kafka / l.odradek
 }
 
-func (l line) lost() bool { return l.advantage() < 1 }
+// tied reports whether the advantage, in either direction, would be shown as 1.00.
+func (l line) tied() bool { return max(l.advantage(), 1/l.advantage()) < 1.005 }
+
+func (l line) lost() bool { return l.advantage() < 1 && !l.tied() }
 
 // verdict describes the advantage, such as "2.1× worse".
 func (l line) verdict() string {
@@ -171,7 +174,7 @@ func (l line) verdict() string {
 		factor, word = 1/factor, "worse"
 	}
 	switch {
-	case factor == 1:
+	case l.tied():
 		return "equal"
 	case factor < 1.1:
 		return fmt.Sprintf("%.2f× %s", factor, word)

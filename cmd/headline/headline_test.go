@@ -50,12 +50,16 @@ func TestLostRowsAreMarked(t *testing.T) {
 		"gzip": {setup: setup{Kafka: "4.4.1"}, Rows: []row{
 			{"measured": "odradek", cpuField: 2.0, "limit": 1.5},
 			{"measured": kafkaName, cpuField: 10.0, "compilerPercent": 20.0, "limit": 1.6}}},
+		"wide": {setup: setup{Kafka: "4.4.1"}, Rows: []row{
+			{"measured": "odradek", cpuField: 5.01},
+			{"measured": kafkaName, cpuField: 5.0}}},
 	})
 	suite.NoError(t, err)
 	got := table(lines) + chart(lines)
 	for _, want := range []string{
 		"| 1,230 | 2,470 (Kafka 4.3) | **2.0× worse**; an ISR was not full | 1,500 |\n",
 		"| 2 | 8 (Kafka 4.4.1) | 4.0× better | 1.5 |\n",
+		"| 5.01 | 5 (Kafka 4.4.1) | equal | - |\n",
 		// The axis runs from 1/2 to 4, so a factor of 2 is a third of its 285 pixels.
 		`<rect class="lost" x="580" y="80" width="95"`,
 		`<rect class="won" x="675" y="102" width="190"`,
