@@ -176,7 +176,11 @@ func partitionOf(topic gateway.Topic, partition int) kafka.TopicPartition {
 // freeze makes the next restore end partition 0 of a topic where it ends now.
 func (s *site) freeze(topic string) {
 	s.awaitUploads()
-	dir := filepath.Join(s.store, remote.PartitionPrefix(partitionOf(s.topic(topic), 0)))
+	partition := partitionOf(s.topic(topic), 0)
+	s.eventually(func() error { // an empty partition may not have its first manifest yet
+		return s.readObject(remote.ManifestKey(partition), &remote.Manifest{})
+	})
+	dir := filepath.Join(s.store, remote.PartitionPrefix(partition))
 	s.eventually(func() error { // it fails if the leader replaces an object meanwhile
 		s.frozen[dir] = s.TempDir()
 		return os.CopyFS(s.frozen[dir], os.DirFS(dir))
