@@ -30,6 +30,9 @@ type TopicOwner struct {
 	Partitions int
 	// DiskImpaired is set while the leader may reject writes because of a full or stalled disk.
 	DiskImpaired bool
+	// Unanswered counts the requests of WriteBatch that got no response. The batches are not
+	// idempotent, so the retry of each may have stored a duplicate.
+	Unanswered int
 }
 
 // AddTopicOwner adds the client without creating its topic.
@@ -155,6 +158,8 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 				o.Fail("Produce to topic %s failed: %v", o.Topic.Name, code)
 				return true
 			}
+		} else {
+			o.Unanswered++
 		}
 		t.Sleep(client.RetryPause)
 	}

@@ -200,9 +200,11 @@ func (u *uncleanElection) elect(t *task.Task) {
 	}
 }
 
-// read reads the whole log and compares it with the expected batches.
+// read reads the whole log and compares it with the expected batches. A batch may repeat once
+// for each unanswered request.
 func (u *uncleanElection) read(t *task.Task) {
 	var found []string
+	repeats := u.Unanswered
 	for k := (&clients.Cursor{Topic: u.Topic, Offset: u.from}); len(found) < len(u.kept); {
 		request := kmsg.NewPtrFetchRequest()
 		request.SetVersion(clients.FetchVersionMax)
@@ -220,7 +222,12 @@ func (u *uncleanElection) read(t *task.Task) {
 			if err != nil {
 				break // the response ends with a partial batch
 			}
-			found, rest, k.Offset = append(found, sentPart(b)), more, b.NextOffset()
+			rest, k.Offset = more, b.NextOffset()
+			if repeats > 0 && len(found) > 0 && found[len(found)-1] == sentPart(b) {
+				repeats--
+				continue
+			}
+			found = append(found, sentPart(b))
 		}
 		if int64(k.Offset) >= part.HighWatermark {
 			break
