@@ -21,6 +21,8 @@ type backup struct {
 	dir   string
 	names []string
 	files [][]byte
+	// identity is the intended partition.metadata.
+	identity []byte
 }
 
 // backUpMisidentified saves each directory that has both kinds of damage.
@@ -34,7 +36,7 @@ func (w *Workload) backUpMisidentified() {
 		if path.Ext(b.Name) != ".log" || !hasWrongID(d, dir) {
 			continue
 		}
-		saved := backup{dir: dir, names: d.Names(dir)}
+		saved := backup{dir: dir, names: d.Names(dir), identity: d.Intended(dir + "/" + identityFile)}
 		for _, name := range saved.names {
 			saved.files = append(saved.files, d.Intended(dir+"/"+name))
 		}
@@ -71,11 +73,11 @@ func (w *Workload) isMissing(b backup) bool {
 	if len(shards) == 0 || len(d.Names(b.dir)) > 0 && !hasWrongID(d, b.dir) {
 		return false
 	}
-	identity := b.files[slices.Index(b.names, identityFile)]
 	for topic := range shards[0].Metadata().Topics() {
 		for i := range topic.Partitions() {
 			p := kafka.Partition(i)
-			if log.DirName(topic.Name, p) == b.dir && bytes.Contains(identity, []byte(topic.ID.String())) {
+			if log.DirName(topic.Name, p) == b.dir &&
+				bytes.Contains(b.identity, []byte(topic.ID.String())) {
 				return w.victim.Replica(topic.Name, p) == nil
 			}
 		}
