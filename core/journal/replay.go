@@ -52,7 +52,7 @@ type Past struct {
 	base base
 	// entryBuffer is reused by visitBase.
 	entryBuffer []byte
-	// note is non-nil if the previous run did not shut down cleanly.
+	// note is non-nil if a run has left its note file behind.
 	note *note
 	// fromStates is set if base was read from the states file of a clean shutdown. There are then no
 	// journals to replay.
@@ -86,15 +86,18 @@ func Find(t *task.Task, disk env.Disk) (*Past, error) {
 
 // Stopped reports whether the previous run shut down cleanly. If so, everything that it
 // acknowledged is durable in the logs' own files.
-func (p *Past) Stopped() bool { return p.base.run.Number > 0 && p.note == nil }
+func (p *Past) Stopped() bool { return p.fromStates || (p.base.run.Number > 0 && p.note == nil) }
 
 // Served reports whether an Odradek node has served requests on these logs. If not, no client has
 // changed them since the node took over the directory.
 func (p *Past) Served() bool {
+	if p.fromStates {
+		return true
+	}
 	if p.note != nil {
 		return !p.note.unserved
 	}
-	return p.fromStates || p.base.served
+	return p.base.served
 }
 
 // Close closes the journal files.

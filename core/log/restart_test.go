@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // A batch that is appended during Close must be synced to its segment too, because a clean shutdown
@@ -284,6 +285,31 @@ func testForeignWrite(t *testing.T, test foreignWriteTest, name string) {
 			t.Errorf("the log ends at %d, want 4: %v", end, l.Failed())
 		}
 	})
+}
+
+// A shutdown can end before any of its steps. Kafka's checkpoints may then be outdated, so recovery
+// must take the start offset from the journal or from the saved States.
+func TestInterruptedShutdownKeepsTheLogStartOffset(t *testing.T) {
+	disk := disktest.New()
+	var images []*disktest.Disk
+	withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
+		mustAppend(t, l, records(3, 300, 1000), 1)
+		mustAppend(t, l, records(3, 300, 1000), 1)
+		suite.NoError(t, l.DeleteRecordsAndWait(tt, 2))
+		disk.Before = func(disktest.Op) error {
+			images = append(images, disk.Kill())
+			return nil
+		}
+		suite.NoError(t, n.close(tt, l))
+	})
+	for step, image := range images {
+		withLog(t, image, log.DefaultConfig(), func(_ *task.Task, n *node, l *log.Log) {
+			if l.LogStartOffset() != 2 || l.LogEndOffset() != 6 || n.recovered.FromKafka {
+				t.Errorf("after step %d, the log has the offsets [%d, %d), and FromKafka is %v",
+					step, l.LogStartOffset(), l.LogEndOffset(), n.recovered.FromKafka)
+			}
+		})
+	}
 }
 
 // saveFiles copies the files of a directory into a map.

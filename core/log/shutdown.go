@@ -130,8 +130,8 @@ func (r *RecoveredLog) left() Left {
 // by Kafka, PutAway omits the clean shutdown marker, so that the next startup of Kafka or Odradek
 // scans all logs.
 //
-// The journals are removed last, which makes a crash in between safe: while they exist, recovery
-// uses them and Kafka rejects the directory.
+// The journals are removed last, which makes a crash in between safe: while they exist, Kafka
+// rejects the directory, and recovery needs neither the checkpoints nor the marker.
 func PutAway(t *task.Task, disk env.Disk, run journal.Run, brokerEpoch kafka.BrokerEpoch,
 	logs []Left) error {
 	mark, err := journal.WriteStates(t, disk, run, lastStates(logs))
