@@ -41,7 +41,8 @@ func (j *Injector) corrupt(in *injection, m *stage.Machine) error {
 	file, end, found := findBatch(m.Disk(), partition, offset)
 	switch {
 	case found == nil || topic == nil:
-		return fmt.Errorf("%s has no record at offset %d of %s", m.Name(), offset, partition)
+		return fmt.Errorf("%s has no record at offset %d of %s in its segment files; "+
+			"under load, a record takes up to 1s to reach them", m.Name(), offset, partition)
 	case found.Check() != nil:
 		return fmt.Errorf("that batch is already corrupt on %s", m.Name())
 	case !m.Disk().Corrupt(file, end-1, 1):

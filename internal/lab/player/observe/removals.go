@@ -111,7 +111,7 @@ func (r *replicaView) certainEntries() []entry {
 	}
 	// The segments also have what the kernel had written back.
 	stored := segmentReader{node: r.reader.node, dir: r.reader.dir}
-	stored.read(kafka.Offset(r.state.LogEndOffset))
+	stored.read(kafka.Offset(r.state.LogEndOffset), nil)
 	flushed, _ := search(r.entries, max(stored.next, kafka.Offset(r.state.FlushedOffset)))
 	return r.entries[:flushed]
 }

@@ -184,7 +184,7 @@ func (r *replicaView) markCorruption() {
 }
 
 func (r *replicaView) readAppended() {
-	for _, b := range r.reader.read(kafka.Offset(r.state.LogEndOffset)) {
+	for _, b := range r.reader.read(kafka.Offset(r.state.LogEndOffset), r.log.Unwritten()) {
 		e := entry{
 			producer:      b.ProducerID(),
 			epoch:         b.LeaderEpoch(),

@@ -9,7 +9,7 @@ import (
 	"odradek/sim/server"
 )
 
-// segmentReader follows the segment files of a log that is only appended to.
+// segmentReader follows the segment files and the write buffer of a log that is only appended to.
 type segmentReader struct {
 	node *server.Node
 	dir  string
@@ -21,8 +21,9 @@ type segmentReader struct {
 	corrupt bool
 }
 
-// read returns the valid batches from the last call's end to this one's.
-func (s *segmentReader) read(end kafka.Offset) (batches []batch.Batch) {
+// read returns the valid batches from the last call's end to this one's. unwritten is the log's
+// write buffer.
+func (s *segmentReader) read(end kafka.Offset, unwritten []byte) (batches []batch.Batch) {
 	device, names := s.files()
 	for _, name := range names {
 		if !strings.HasSuffix(name, ".log") || name < s.file || s.next >= end {
@@ -33,21 +34,24 @@ func (s *segmentReader) read(end kafka.Offset) (batches []batch.Batch) {
 			s.position = 0
 		}
 		contents, _ := device.ContentsFrom(s.dir+"/"+name, s.position)
-		batches = append(batches, s.split(contents, end)...)
+		stored, used := s.split(contents, end)
+		batches = append(batches, stored...)
+		s.position += int64(used)
 	}
-	return batches
+	// The position stays. When these batches reach the file, split skips them by their offsets.
+	buffered, _ := s.split(unwritten, end)
+	return append(batches, buffered...)
 }
 
-func (s *segmentReader) split(contents []byte, end kafka.Offset) (batches []batch.Batch) {
-	for len(contents) > 0 && s.next < end {
-		b, rest, err := batch.Next(contents)
+// split returns the valid batches in [s.next, end), and the number of bytes that it has consumed.
+func (s *segmentReader) split(contents []byte, end kafka.Offset) (batches []batch.Batch, used int) {
+	for used < len(contents) && s.next < end {
+		b, _, err := batch.Next(contents[used:])
 		if err != nil {
 			s.corrupt = true
-			s.position += int64(len(contents))
-			break
+			return batches, len(contents)
 		}
-		contents = rest
-		s.position += int64(len(b))
+		used += len(b)
 		switch {
 		case b.Check() != nil || b.NextOffset() > end:
 			s.corrupt = true
@@ -56,7 +60,7 @@ func (s *segmentReader) split(contents []byte, end kafka.Offset) (batches []batc
 			s.next = b.NextOffset()
 		}
 	}
-	return batches
+	return batches, used
 }
 
 // files returns the disk that has the log's directory, and the sorted names in it.
