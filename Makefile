@@ -45,8 +45,8 @@ DIR      :=
 
 # The commit of the last release, the baseline of `make api` and `make upgrade`, and that of the
 # release before it.
-RELEASED ?= 0ba547a1
-PREVIOUS ?= 9c6af99
+RELEASED ?= 0d07c659
+PREVIOUS ?= 0ba547a1
 
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
