@@ -58,7 +58,7 @@ type Handler struct {
 	// or to "" while the creation is in flight.
 	creations map[string]string
 	// shareOperations has the running operation of each share group that this shard coordinates.
-	shareOperations map[string]*shareOperation
+	shareOperations map[string]*shareLock
 	// leaders reads end offsets from other brokers.
 	leaders endOffsetChannel
 }
@@ -66,7 +66,7 @@ type Handler struct {
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, router: d.Router, cluster: d.Cluster, partitions: d.Partitions,
-		persister: d.Persister, shareOperations: map[string]*shareOperation{},
+		persister: d.Persister, shareOperations: map[string]*shareLock{},
 		leaders:   newEndOffsetChannel(ctx, d.Dialer),
 		deleting:  map[string]int{},
 		creations: map[string]string{},

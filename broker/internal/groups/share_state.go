@@ -30,6 +30,12 @@ type shareOperation struct {
 	*Handler
 	coordinator *coordinators.Coordinator
 	groupID     string
+	shareLock
+}
+
+// shareLock is the part of a running operation that other requests see. The Handler must not refer
+// to the rest, or its importers would compile the generic types of share.Group: see package opaque.
+type shareLock struct {
 	// exclusive makes joining members wait until the operation ends, so that the group stays empty.
 	exclusive bool
 	done      task.Signal
@@ -61,8 +67,9 @@ func (h *Handler) administerShareGroup(t *task.Task, id string,
 			if rejected := owner.awaitShareOperations(t, c, id, false); rejected != nil {
 				return rejected
 			}
-			o := &shareOperation{Handler: owner, coordinator: c, groupID: id, exclusive: true}
-			owner.shareOperations[id] = o
+			o := &shareOperation{Handler: owner, coordinator: c, groupID: id}
+			o.exclusive = true
+			owner.shareOperations[id] = &o.shareLock
 			defer o.end()
 			// A queued join can run after a job. Requests of one group keep their order, so this one waits
 			// for it.
@@ -99,7 +106,7 @@ func (h *Handler) startShareWork(c *coordinators.Coordinator, id string) (tooLar
 		return false
 	}
 	o := &shareOperation{Handler: h, coordinator: c, groupID: id}
-	h.shareOperations[id] = o
+	h.shareOperations[id] = &o.shareLock
 	h.World.Loop.Spawn("initialize share state", func(t *task.Task) {
 		defer o.end()
 		o.work(t)

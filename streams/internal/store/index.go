@@ -9,9 +9,21 @@ import (
 // index orders the dirty entries by key. Scans update it on demand, so a store
 // that is never scanned does not pay for it.
 type index struct {
-	tree  *btree.BTreeG[*entry] // holds the first tree.Len() entries of Store.dirty
+	tree  entryTree // holds the first tree.Len() entries of Store.dirty
 	hint  btree.PathHint
 	pivot *entry
+}
+
+// entryTree hides a btree.BTreeG, which every package of an application would otherwise compile
+// again: see package opaque.
+type entryTree interface {
+	Len() int
+	Clear()
+	SetHint(*entry, *btree.PathHint) (*entry, bool)
+	Delete(*entry) (*entry, bool)
+	Reverse(visit func(*entry) bool)
+	AscendHint(pivot *entry, visit func(*entry) bool, hint *btree.PathHint)
+	DescendHint(pivot *entry, visit func(*entry) bool, hint *btree.PathHint)
 }
 
 func newIndex() index {

@@ -56,10 +56,10 @@ func (o *Observer) sampleCoordinator(c *coordinatorView) {
 	c.end = c.Log.LogEndOffset()
 	switch machine := c.machine.(type) {
 	case *group.Coordinator:
-		o.sampleGroups(c, machine, written)
+		sampleGroups(o, c, machine, written)
 	case *txn.Coordinator:
 		if written {
-			o.sampleTransactions(c, machine)
+			sampleTransactions(o, c, machine)
 		}
 	}
 	for len(c.pending) > 0 && c.pending[0].end <= c.highWatermark {

@@ -55,8 +55,9 @@ func (o *Observer) Group(name string) (Group, bool) {
 	return g, true
 }
 
-// sampleGroups updates a coordinator's groups. written is set if its log has grown.
-func (o *Observer) sampleGroups(c *coordinatorView, machine *group.Coordinator, written bool) {
+// sampleGroups updates a coordinator's groups. written is set if its log has grown. Like the
+// other functions that take a coordinator's types, it is not a method: see package opaque.
+func sampleGroups(o *Observer, c *coordinatorView, machine *group.Coordinator, written bool) {
 	for name, size := range machine.MemberCounts("") {
 		view := o.groups[name]
 		if view == nil {
@@ -69,7 +70,7 @@ func (o *Observer) sampleGroups(c *coordinatorView, machine *group.Coordinator, 
 		view.coordinator = c
 		live := machine.Inspect(name)
 		if written || live.State() != view.State || size != len(view.Members) {
-			o.copyGroup(view, live)
+			copyGroup(o, view, live)
 			o.tellAssignment(view)
 		}
 		if written {
@@ -94,14 +95,14 @@ func offsetsOf(machine *group.Coordinator, name string) (offsets []Offset) {
 	return offsets
 }
 
-func (o *Observer) copyGroup(view *groupView, live group.Group) {
+func copyGroup(o *Observer, view *groupView, live group.Group) {
 	view.Protocol = string(live.Type())
 	view.State = live.State()
 	if g, ok := live.(classicGroup); ok {
 		view.Generation = int32(g.Generation())
 		view.Members = classicMembers(g)
 	} else {
-		view.Generation, view.Members = o.consumerMembers(live)
+		view.Generation, view.Members = consumerMembers(o, live)
 	}
 	slices.SortFunc(view.Members, func(a, b Member) int {
 		return cmp.Or(cmp.Compare(a.Client, b.Client), cmp.Compare(a.ID, b.ID))
@@ -127,7 +128,7 @@ func classicMembers(g classicGroup) (members []Member) {
 
 // consumerMembers reads a group of the consumer protocol. A member owns a partition until it has
 // confirmed the revocation.
-func (o *Observer) consumerMembers(g group.Group) (epoch int32, members []Member) {
+func consumerMembers(o *Observer, g group.Group) (epoch int32, members []Member) {
 	owned := map[string][]record.AssignedPartitions{}
 	for stored := range g.Stored() {
 		switch r := stored.(type) {

@@ -45,7 +45,7 @@ func (o *Observer) Transaction(id string) (Transaction, bool) {
 	return t, true
 }
 
-func (o *Observer) sampleTransactions(c *coordinatorView, machine *txn.Coordinator) {
+func sampleTransactions(o *Observer, c *coordinatorView, machine *txn.Coordinator) {
 	current := map[string]*transactionView{}
 	for id, value := range machine.Stored() {
 		current[id] = &transactionView{Value: *value, coordinator: c}

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/tidwall/btree"
-
 	"odradek/internal/schema"
 	"odradek/internal/schema/contract"
 )
@@ -25,10 +23,10 @@ type Options struct {
 type State struct {
 	options Options
 
-	versions  btree.BTreeG[*entry] // by subject and version
-	ids       btree.BTreeG[*entry] // by context and ID
-	guids     btree.BTreeG[*guidItem]
-	referrers btree.BTreeG[*referrer]
+	versions  tree[*entry] // by subject and version
+	ids       tree[*entry] // by context and ID
+	guids     tree[*guidItem]
+	referrers tree[*referrer]
 
 	configs table[Config]
 	modes   table[Mode]
@@ -101,9 +99,9 @@ func New(options Options) *State {
 
 // Fork returns a copy in constant time. From then on, only the copy may be changed.
 func (s *State) Fork() *State {
-	f := *s // Copy writes to its receiver, which other goroutines may be reading
-	f.versions, f.ids = *f.versions.Copy(), *f.ids.Copy()
-	f.guids, f.referrers = *f.guids.Copy(), *f.referrers.Copy()
+	f := *s
+	f.versions, f.ids = forkTree(f.versions), forkTree(f.ids)
+	f.guids, f.referrers = forkTree(f.guids), forkTree(f.referrers)
 	f.configs, f.modes = f.configs.fork(), f.modes.fork()
 	f.highest, f.floors = f.highest.fork(), f.floors.fork()
 	f.origins = f.origins.fork()
@@ -113,11 +111,6 @@ func (s *State) Fork() *State {
 
 // Len returns the number of versions, including soft-deleted ones.
 func (s *State) Len() int { return s.versions.Len() }
-
-func newTree[T any](compare func(a, b T) int) btree.BTreeG[T] {
-	return *btree.NewBTreeGOptions(func(a, b T) bool { return compare(a, b) < 0 },
-		btree.Options{NoLocks: true})
-}
 
 func compareVersions(a, b *entry) int {
 	return cmp.Or(strings.Compare(a.subject, b.subject), cmp.Compare(a.version, b.version))
