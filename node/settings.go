@@ -70,8 +70,7 @@ func (r *runner) layers() config.Layers { return config.StaticLayers(r.static) }
 // load sets r.static. It opens the log before joining a cluster, so that retries can be logged.
 func (r *runner) load(ctx context.Context) (warnings []string, err error) {
 	load := config.Load
-	joiner := &join.Joiner{Addresses: r.config.Join, Diagnose: r.options.Diagnose,
-		Waiting: func(stage string) { r.stage = stage }}
+	joiner := &join.Joiner{Addresses: r.config.Join, Waiting: func(stage string) { r.stage = stage }}
 	if len(r.config.Join) > 0 {
 		load = joiner.Load
 	}

@@ -3,13 +3,10 @@ package nodeopts
 import (
 	"context"
 
-	"github.com/twmb/franz-go/pkg/sasl"
-
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/telemetry/logging"
-	"odradek/netio/certs"
 )
 
 // Options extend node.Config. Every field is optional.
@@ -27,9 +24,6 @@ type Options struct {
 
 	// OpenLog replaces node.Config.Logger. It is called once the settings are loaded.
 	OpenLog func(config.Layers) *logging.Handler
-	// Diagnose looks for a security mismatch with a node that could not be joined, and returns nil if
-	// it finds none.
-	Diagnose func(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error
 	// Check may reject the final settings, before the node opens its data or listeners.
 	Check func(config.Node, config.Layers) error
 	// Configured is called with the final settings, before the node reads the open file limit.

@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -56,6 +57,9 @@ func (c *Conn) SetClientID(id string) {
 
 // SetResponseLimit replaces ResponseBytesMax for this connection.
 func (c *Conn) SetResponseLimit(bytes int64) { c.responseBytesMax = bytes }
+
+// SetDeadline sets the deadline of all reads and writes.
+func (c *Conn) SetDeadline(t time.Time) error { return c.conn.SetDeadline(t) }
 
 // RoundTrip sends a request and decodes its response. Byte slices in the response are valid until
 // the next response is read.

@@ -6,13 +6,16 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl"
 
+	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/client/rawconn"
 	"odradek/internal/nodeopts"
 	"odradek/internal/security/nodelogin"
 	"odradek/netio/certs"
@@ -83,35 +86,83 @@ func (j *Joiner) awaitCredentials(ctx context.Context) (err error) {
 	return fmt.Errorf("%w: %w", errNoCredentials, err)
 }
 
-// connect returns a client that has received a response from the cluster.
-func (j *Joiner) connect(ctx context.Context) (*kgo.Client, error) {
+// session is a connection to one node of the cluster.
+type session struct {
+	*rawconn.Conn
+	versions kmsg.ApiVersionsResponse
+	cluster  kmsg.DescribeClusterResponse
+}
+
+// connect returns a session with the first seed that describes the cluster.
+func (j *Joiner) connect(ctx context.Context) (*session, error) {
 	if err := j.awaitCredentials(ctx); err != nil {
 		return nil, err
 	}
-	options := []kgo.Opt{kgo.SeedBrokers(j.seeds...), kgo.ClientID("odradek"),
-		kgo.SoftwareNameAndVersion("odradek", "1"), kgo.Dialer(j.security.dial),
-		kgo.RetryTimeout(timeout), kgo.DisableClientMetrics(), kgo.WithContext(ctx)}
-	if j.security.auth != nil {
-		options = append(options, kgo.SASL(j.security.auth))
+	dialer := rawconn.Dialer{Transport: j.security.dial, TLS: j.security.tls != nil,
+		SASL: j.security.auth, Timeout: timeout}
+	var failure error
+	for _, seed := range j.seeds {
+		s, err := openSession(ctx, dialer, seed)
+		if err == nil {
+			return s, nil
+		}
+		if !errors.As(failure, new(*rawconn.SecurityError)) {
+			failure = diagnose(ctx, dialer, seed, err)
+		}
 	}
-	client, err := kgo.NewClient(options...)
-	if err != nil {
-		return nil, nodeopts.Configf("join the cluster: %w", err)
+	if errors.As(failure, new(*rawconn.SecurityError)) {
+		return nil, &nodeopts.Error{Err: failure, Hint: securityHint}
+	}
+	return nil, &nodeopts.Error{Kind: errUnreachable,
+		Err:  fmt.Errorf("join the cluster at %s: %v", strings.Join(j.seeds, ", "), failure),
+		Hint: "check that a node is running at this address, with matching security settings"}
+}
+
+// diagnose returns the mismatch of security settings that has caused err, or else err.
+func diagnose(ctx context.Context, dialer rawconn.Dialer, address string, err error) error {
+	timedOut := errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded)
+	if timedOut || errors.As(err, new(*rawconn.SecurityError)) {
+		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if err = client.Ping(ctx); err == nil {
-		return client, nil
+	if mismatch := dialer.Diagnose(ctx, address); mismatch != nil {
+		return mismatch
 	}
-	client.Close()
-	if j.Diagnose != nil {
-		for _, seed := range j.seeds {
-			if mismatch := j.Diagnose(ctx, seed, j.security.tls, j.security.auth); mismatch != nil {
-				return nil, &nodeopts.Error{Err: mismatch, Hint: securityHint}
-			}
+	return err
+}
+
+func openSession(ctx context.Context, dialer rawconn.Dialer, address string) (*session, error) {
+	conn, err := dialer.Dial(ctx, address)
+	if err != nil {
+		return nil, err
+	}
+	s := &session{Conn: conn}
+	describe := kmsg.NewPtrDescribeClusterRequest()
+	describe.IncludeFencedBrokers = true
+	err = s.call(&kmsg.ApiVersionsRequest{}, &s.versions)
+	if err == nil {
+		err = s.call(describe, &s.cluster)
+	}
+	if code := kafka.ErrorCode(s.cluster.ErrorCode); err == nil && code != kafka.None {
+		err = fmt.Errorf("describe the cluster: %v", code)
+	}
+	if err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// call sends a request in the highest version that both sides support.
+func (s *session) call(request kmsg.Request, response kmsg.Response) error {
+	for _, api := range s.versions.ApiKeys {
+		if api.ApiKey == request.Key() {
+			request.SetVersion(min(api.MaxVersion, request.MaxVersion()))
 		}
 	}
-	return nil, &nodeopts.Error{Kind: errUnreachable,
-		Err:  fmt.Errorf("join the cluster at %s: %v", strings.Join(j.seeds, ", "), err),
-		Hint: "check that a node is running at this address, with matching security settings"}
+	if err := s.SetDeadline(time.Now().Add(timeout)); err != nil {
+		return err
+	}
+	return s.RoundTrip(request, response)
 }

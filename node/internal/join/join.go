@@ -10,13 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/sasl"
-
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/internal/nodeopts"
 	"odradek/internal/storage/logdir"
-	"odradek/netio/certs"
 )
 
 // The default client port is the first port p in 9092, 9102, ... for which both p and p+1 are free.
@@ -31,8 +28,6 @@ const (
 type Joiner struct {
 	// Addresses lists nodes of the cluster, as host or host:port.
 	Addresses []string
-	// Diagnose, if not nil, explains a failed connection. See nodeopts.Options.Diagnose.
-	Diagnose func(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error
 	// Waiting is called with a status message while the node waits for its ID, and with "" once it has
 	// the ID.
 	Waiting func(stage string)

@@ -4,13 +4,11 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/env"
@@ -61,27 +59,21 @@ func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Nod
 // the node is assumed to be returning with a replaced disk, and gets the registered ID. Otherwise
 // it reserves an ID above all IDs in use, including those of stopped nodes.
 func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, error) {
-	client, err := j.connect(ctx)
+	s, err := j.connect(ctx)
 	if err != nil {
 		return 0, err
 	}
-	defer client.Close()
-	q := kmsg.NewPtrDescribeClusterRequest()
-	q.IncludeFencedBrokers = true
-	cluster, err := q.RequestWith(ctx, client)
-	if err != nil {
-		return 0, fmt.Errorf("describe the cluster: %w", err)
-	}
+	defer s.Close()
 	last := int32(0)
 	var brokers, voters []nodeAddress
-	for _, b := range cluster.Brokers {
+	for _, b := range s.cluster.Brokers {
 		last = max(last, b.NodeID)
 		brokers = append(brokers, nodeAddress{b.NodeID, b.Host, uint16(b.Port)})
 	}
 	if id, ok := registeredID(ctx, node, brokers, lookupHost); ok {
 		return id, nil
 	}
-	quorum, err := requestQuorum(ctx, client, nil) // to find controller-only nodes too
+	quorum, err := s.requestQuorum(nil) // to find controller-only nodes too
 	if err != nil || quorum == nil {
 		return last + 1, err
 	}
@@ -98,7 +90,7 @@ func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, e
 		last = max(last, v.ReplicaID)
 	}
 	id := last + 1
-	quorum, err = requestQuorum(ctx, client, binary.BigEndian.AppendUint32(nil, uint32(id)))
+	quorum, err = s.requestQuorum(binary.BigEndian.AppendUint32(nil, uint32(id)))
 	if quorum != nil {
 		quorum.UnknownTags.Each(func(tag uint32, value []byte) {
 			if tag == wiretag.NodeID && len(value) == 4 {
@@ -111,15 +103,15 @@ func (j *Joiner) requestNodeID(ctx context.Context, node *config.Node) (int32, e
 
 // requestQuorum sends DescribeQuorum. If reserve is not nil, it is sent in the tagged field
 // wiretag.NodeID to reserve a node ID. The response is nil if this node is not authorized.
-func requestQuorum(ctx context.Context, client *kgo.Client, reserve []byte) (
-	*kmsg.DescribeQuorumResponse, error) {
+func (s *session) requestQuorum(reserve []byte) (*kmsg.DescribeQuorumResponse, error) {
 	q := kmsg.NewPtrDescribeQuorumRequest()
 	q.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
 	if reserve != nil {
 		q.UnknownTags.Set(wiretag.NodeID, reserve)
 	}
-	r, err := q.RequestWith(ctx, client)
+	r := new(kmsg.DescribeQuorumResponse)
+	err := s.call(q, r)
 	if err == nil && kafka.ErrorCode(r.ErrorCode) == kafka.ErrClusterAuthorizationFailed {
 		return nil, nil
 	}

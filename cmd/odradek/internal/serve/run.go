@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"strings"
-	"time"
 
 	"github.com/VictoriaMetrics/metrics"
-	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
 	"odradek/cmd/odradek/internal/cli/console"
 	"odradek/cmd/odradek/internal/cli/gctune"
 	"odradek/core/env"
@@ -20,7 +17,6 @@ import (
 	"odradek/internal/base/memlimit"
 	"odradek/internal/nodeopts"
 	"odradek/netio"
-	"odradek/netio/certs"
 	"odradek/node"
 )
 
@@ -44,7 +40,7 @@ func run(ctx context.Context, c *console.Console, o *options, sources config.Sou
 	stopped := make(chan struct{})
 	defer close(stopped)
 	n, err := node.Start(nodeopts.With(ctx, nodeopts.Options{
-		Sources: &sources, LostVoters: lost, OpenLog: log.open, Diagnose: diagnose,
+		Sources: &sources, LostVoters: lost, OpenLog: log.open,
 		LocalSecret: o.registry.Secret(),
 		Check: func(node config.Node, layers config.Layers) error {
 			return o.beforeNode(node, layers, log)
@@ -90,12 +86,4 @@ func tuneProcess(stopped <-chan struct{}, log env.Log, shards int) {
 	if _, err := diskio.RaiseDescriptorLimit(); err != nil {
 		log.Warn("cannot raise the limit on open files", "error", err)
 	}
-}
-
-// diagnose checks a failed connection for mismatched security settings. It implements
-// nodeopts.Options.Diagnose.
-func diagnose(ctx context.Context, address string, tls *certs.Profile, auth sasl.Mechanism) error {
-	connector := &connection.Connector{Timeout: 10 * time.Second,
-		Security: &connection.Security{TLS: tls, SASL: auth}}
-	return connector.Diagnose(ctx, address)
 }

@@ -2,63 +2,79 @@ package connection
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
-	"io"
 	"net"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/cli/clierr"
 	"odradek/core/metadata/config"
 	"odradek/internal/client/rawconn"
+	"odradek/internal/security/kerberos/initiator"
 )
 
 // ErrSASLRequired is the cause of the error that Diagnose returns if the listener requires SASL and
 // no credentials were given.
 var ErrSASLRequired = errors.New("SASL authentication is required")
 
-// Diagnose retries a failed connection one step at a time to detect security settings that do not
-// match the listener's. A broker usually reports such a mismatch only by closing the connection.
-// Diagnose returns nil if it finds no mismatch.
+// mismatchHints has the remedies that are the same for all listeners and mechanisms.
+var mismatchHints = map[rawconn.Mismatch]string{
+	rawconn.TLSRequired: "pass --tls, --tls-ca FILE or --command-config FILE",
+	rawconn.TLSNotOffered: "the listener may not use TLS; omit the --tls flags or connect to " +
+		"another listener",
+	rawconn.UnknownAuthority: "pass the CA that issued the broker's certificate with --tls-ca FILE",
+	rawconn.WrongHostName: "use a host name from the broker's certificate, or reissue the " +
+		"certificate with this name",
+	rawconn.InvalidCertificate: "check this machine's clock; if it is correct, renew the broker's " +
+		"certificate",
+	rawconn.ClientCertificateRejected: "the broker may require a client certificate from a CA that " +
+		"it trusts; pass --tls-cert FILE and check the broker log",
+	rawconn.ClosedAfterTLS: "the broker may have rejected the client certificate; check the " +
+		"broker log",
+	rawconn.SASLNotOffered: "omit --user, or select another listener with --bootstrap",
+}
+
+// Diagnose explains a failed connection if the security flags do not match the listener. It
+// returns nil if it finds no mismatch.
 func (k *Connector) Diagnose(ctx context.Context, address string) error {
-	transport, err := k.DialTransport(ctx, "tcp", address)
-	if err != nil {
-		return k.tlsError(address, err)
-	}
-	conn := rawconn.New(ctx, transport)
-	defer conn.Close()
-	err = conn.RoundTrip(&kmsg.ApiVersionsRequest{}, &kmsg.ApiVersionsResponse{})
-	if k.Security.TLS != nil && isClosedByPeer(err) {
-		return &clierr.Error{Message: address + " closed the connection after the TLS handshake",
-			Cause: err,
-			Hint:  "the broker may have rejected the client certificate; check the broker log"}
-	}
-	if err != nil {
-		return k.tlsError(address, err)
-	}
-	if k.Security.SASL != nil {
-		if rejection, ok := errors.AsType[*clierr.Error](k.authenticate(ctx, conn, address)); ok {
-			return rejection
-		}
-		return nil
-	}
-	if handshake, err := conn.Handshake(""); err == nil &&
-		len(handshake.SupportedMechanisms) > 0 {
-		flags := "--user NAME"
-		if slices.Equal(handshake.SupportedMechanisms, []string{config.MechanismGSSAPI}) {
-			flags = "--mechanism GSSAPI after kinit,"
-		}
-		return &clierr.Error{Message: address + " requires SASL authentication", Cause: ErrSASLRequired,
-			Hint: "pass " + flags + " or --command-config FILE; enabled mechanisms: " +
-				strings.Join(handshake.SupportedMechanisms, ", ")}
+	if mismatch := k.dialer().Diagnose(ctx, address); mismatch != nil {
+		return k.explainMismatch(address, mismatch)
 	}
 	return nil
+}
+
+// explainMismatch adds the flags that correct a mismatch.
+func (k *Connector) explainMismatch(address string, e *rawconn.SecurityError) error {
+	if own, ok := errors.AsType[*initiator.Error](e); ok {
+		return &clierr.Error{Message: own.Error(), Cause: own}
+	}
+	explained := &clierr.Error{Message: e.Message, Hint: mismatchHints[e.Mismatch], Cause: e.Cause}
+	mechanisms := strings.Join(e.Mechanisms, ", ")
+	switch e.Mismatch {
+	case rawconn.SASLRequired:
+		flags := "--user NAME"
+		if slices.Equal(e.Mechanisms, []string{config.MechanismGSSAPI}) {
+			flags = "--mechanism GSSAPI after kinit,"
+		}
+		explained.Hint = "pass " + flags + " or --command-config FILE; enabled mechanisms: " + mechanisms
+		explained.Cause = ErrSASLRequired
+	case rawconn.MechanismNotOffered:
+		explained.Hint = "set --mechanism to one of " + mechanisms
+	case rawconn.CredentialsRejected:
+		explained.Message = address + " rejected the credentials: " + clierr.Message(e.Cause)
+		explained.Hint = credentialsHint(k.Security.SASL.Name())
+	}
+	return explained
+}
+
+func credentialsHint(mechanism string) string {
+	if mechanism == config.MechanismGSSAPI {
+		return "the broker's log has the cause; check that its keytab has the current key for this " +
+			"host name, that the clocks agree, and that its rules map your principal to a user"
+	}
+	return "check that the user name and the password or token are valid for " + mechanism +
+		" (--mechanism)"
 }
 
 // firstListening returns an address that accepts connections, or "".
@@ -70,37 +86,4 @@ func firstListening(ctx context.Context, seeds []string) string {
 		}
 	}
 	return ""
-}
-
-// tlsError adds a hint to a TLS error. It returns nil for other errors.
-func (k *Connector) tlsError(address string, err error) error {
-	f := &clierr.Error{Message: "TLS connection to " + address + ": " + err.Error(), Cause: err}
-	var op *net.OpError
-	switch {
-	case errors.Is(err, rawconn.ErrTLSAlert):
-		f.Message, f.Hint = address+" requires TLS", "pass --tls, --tls-ca FILE or --command-config FILE"
-	case k.Security.TLS == nil:
-		return nil
-	case errors.As(err, new(x509.UnknownAuthorityError)):
-		f.Hint = "pass the CA that issued the broker's certificate with --tls-ca FILE"
-	case errors.As(err, new(x509.HostnameError)):
-		f.Hint = "use a host name from the broker's certificate, or reissue the certificate with this " +
-			"name"
-	case errors.As(err, new(x509.CertificateInvalidError)):
-		f.Hint = "check this machine's clock; if it is correct, renew the broker's certificate"
-	case errors.As(err, &op) && op.Op == "remote error":
-		f.Hint = "the broker may require a client certificate from a CA that it trusts; pass " +
-			"--tls-cert FILE and check the broker log"
-	case isClosedByPeer(err) || errors.As(err, new(tls.RecordHeaderError)):
-		f.Message = address + " did not complete the TLS handshake"
-		f.Hint = "the listener may not use TLS; omit the --tls flags or connect to another listener"
-	default:
-		return nil
-	}
-	return f
-}
-
-func isClosedByPeer(err error) bool {
-	return errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) ||
-		errors.Is(err, syscall.EPIPE)
 }

@@ -4,15 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
-	"strings"
-	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/core/metadata/config"
 	"odradek/internal/client/rawconn"
-	"odradek/internal/security/kerberos/initiator"
 )
 
 // Dialer is the type of Connector.Dial.
@@ -21,20 +14,16 @@ type Dialer func(ctx context.Context, address string) (*rawconn.Conn, error)
 // Dial opens an authenticated connection that is closed when ctx is done. NewClient must have
 // succeeded first, because it loads the security settings.
 func (k *Connector) Dial(ctx context.Context, address string) (*rawconn.Conn, error) {
-	transport, err := k.DialTransport(ctx, "tcp", address)
-	if err != nil {
-		return nil, err
+	conn, err := k.dialer().Dial(ctx, address)
+	if mismatch, ok := errors.AsType[*rawconn.SecurityError](err); ok {
+		return nil, k.explainMismatch(address, mismatch)
 	}
-	conn := rawconn.New(ctx, transport)
-	if k.Security.SASL == nil {
-		return conn, nil
-	}
-	transport.SetDeadline(time.Now().Add(k.Timeout))
-	if err := k.authenticate(ctx, conn, address); err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return conn, transport.SetDeadline(time.Time{})
+	return conn, err
+}
+
+func (k *Connector) dialer() rawconn.Dialer {
+	return rawconn.Dialer{Transport: k.DialTransport, TLS: k.Security.TLS != nil,
+		SASL: k.Security.SASL, Timeout: k.Timeout}
 }
 
 // DialTransport opens a TCP connection and performs the TLS handshake if TLS is enabled.
@@ -61,38 +50,4 @@ func (k *Connector) dial(ctx context.Context, network, address string) (net.Conn
 		return nil, err
 	}
 	return encrypt(ctx, conn, k.Security.TLS.Client(host))
-}
-
-// authenticate performs the SASL exchange. It returns a *clierr.Error if the broker rejects it.
-func (k *Connector) authenticate(ctx context.Context, conn *rawconn.Conn, address string) error {
-	mechanism := k.Security.SASL
-	handshake, err := conn.Handshake(mechanism.Name())
-	if err != nil {
-		return err
-	}
-	switch err := kerr.ErrorForCode(handshake.ErrorCode); {
-	case errors.Is(err, kerr.UnsupportedSaslMechanism):
-		return &clierr.Error{Message: address + " does not support the SASL mechanism " +
-			mechanism.Name(), Cause: err,
-			Hint: "set --mechanism to one of " + strings.Join(handshake.SupportedMechanisms, ", ")}
-	case err != nil:
-		return &clierr.Error{Message: address + " is not a SASL listener", Cause: err,
-			Hint: "omit --user, or select another listener with --bootstrap"}
-	}
-	err = conn.Authenticate(ctx, mechanism, address)
-	if own, ok := errors.AsType[*initiator.Error](err); ok {
-		return &clierr.Error{Message: own.Error(), Cause: own}
-	}
-	rejected, ok := errors.AsType[*rawconn.RejectedError](err)
-	if !ok {
-		return err
-	}
-	hint := "check that the user name and the password or token are valid for " + mechanism.Name() +
-		" (--mechanism)"
-	if mechanism.Name() == config.MechanismGSSAPI {
-		hint = "the broker's log has the cause; check that its keytab has the current key for this " +
-			"host name, that the clocks agree, and that its rules map your principal to a user"
-	}
-	return &clierr.Error{Cause: rejected.Cause, Hint: hint,
-		Message: address + " rejected the credentials: " + clierr.Message(rejected.Cause)}
 }
