@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/access"
-	"odradek/broker/internal/deadletter"
+	"odradek/broker/internal/share"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/env"
@@ -34,9 +34,9 @@ func (n *testNode) writeDeadLetters(topic string) (letters []string, end kafka.O
 		if err = source.Log.DeleteRecords(1); err != nil {
 			return
 		}
-		end, err = n.shard.deadLetters.Write(t, source, deadletter.Request{Group: "g", Topic: topic,
-			CopyRecord: true, Ranges: []deadletter.Range{{First: 0, Last: 1, DeliveryCount: 1},
-				{First: 2, Last: 2, DeliveryCount: 5, Cause: deadletter.DeliveryLimit}}})
+		end, err = n.shard.deadLetters.Write(t, source, share.DeadLetterRequest{Group: "g", Topic: topic,
+			CopyRecord: true, Ranges: []share.DeadLetterRange{{First: 0, Last: 1, DeliveryCount: 1},
+				{First: 2, Last: 2, DeliveryCount: 5, Cause: share.CauseDeliveryLimit}}})
 		if err != nil {
 			return
 		}

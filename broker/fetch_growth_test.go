@@ -14,7 +14,6 @@ import (
 	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -99,16 +98,16 @@ func TestDeadFetchSessionsReturnTheirMemory(t *testing.T) {
 	n.skipTime(time.Minute) // background tasks allocate their buffers
 	survivor := newIdleReader(n, kafka.NoBroker)
 	memory := &n.shard.ctx.Budget
-	one, before := memory.Used(budget.FetchSessions), cost.Live()
+	one, before := memory.Used(budget.FetchSessions), suite.LiveBytes()
 	for range 100 {
 		r := newIdleReader(n, kafka.NoBroker)
 		r.output = nil
 		n.acceptor.Closed(r.testConn, nil)
 	}
 	used := memory.Used(budget.FetchSessions)
-	expectEstimate(t, used-one, cost.Live()-before)
+	expectEstimate(t, used-one, suite.LiveBytes()-before)
 	n.skipTime(11 * time.Second)
-	left := cost.Live() - before
+	left := suite.LiveBytes() - before
 	survivor.poll()
 	if used > 50*one || left > used/4 || memory.Used(budget.FetchSessions) != one ||
 		survivor.next.SessionID == 0 {
@@ -118,14 +117,14 @@ func TestDeadFetchSessionsReturnTheirMemory(t *testing.T) {
 
 func TestWideLongPollsStayWithinTheBudget(t *testing.T) {
 	n := newTestNode(t, 300, config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
-	memory, before := &n.shard.ctx.Budget, cost.Live()
+	memory, before := &n.shard.ctx.Budget, suite.LiveBytes()
 	memory.LimitBytes = 16 << 20
 	var conns []*testConn
 	for range 100 {
 		conns = append(conns, n.fetchAs("many", fullFetch(300, -1, 60_000)))
 	}
 	other := n.fetchAs("tidy", fullFetch(100, -1, 60_000))
-	expectEstimate(t, memory.Used(budget.Responses), cost.Live()-before)
+	expectEstimate(t, memory.Used(budget.Responses), suite.LiveBytes()-before)
 	n.skipTime(time.Second)
 	if used := memory.Used(budget.Responses); used > 4<<20 || responded(conns) > 0 {
 		t.Fatalf("%d bytes, %d early responses", used, responded(conns))
@@ -157,7 +156,7 @@ func TestWideFetchesReuseTheirBuffers(t *testing.T) {
 	}
 	fetch()
 	first := slices.Clone(c.output)
-	if bytes := cost.Allocated(fetch); bytes > 100*partitions || !slices.Equal(c.output, first) {
+	if bytes := suite.AllocatedBytes(fetch); bytes > 100*partitions || !slices.Equal(c.output, first) {
 		t.Errorf("allocated %d bytes, for a response of %d after %d", bytes, len(c.output), len(first))
 	}
 }
@@ -216,7 +215,9 @@ func TestHugeRequestsAllocateLittleInOneTurn(t *testing.T) {
 	const partitions = 50_000
 	n := newTestNode(t, 1)
 	var onWorkers int64
-	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) { onWorkers += cost.Allocated(work) }
+	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) {
+		onWorkers += suite.AllocatedBytes(work)
+	}
 	incremental := fullFetch(partitions, 1, 0)
 	incremental.SessionID = exchange[*kmsg.FetchResponse](n.connect(), fullFetch(1, 0, 0)).SessionID
 	share := &kmsg.ShareFetchRequest{Version: 1, Topics: []kmsg.ShareFetchRequestTopic{
@@ -227,7 +228,7 @@ func TestHugeRequestsAllocateLittleInOneTurn(t *testing.T) {
 		step := func() { c.receive(frame) }
 		for turns := 0; c.responses == 0; turns++ {
 			onWorkers = 0
-			total := cost.Allocated(step)
+			total := suite.AllocatedBytes(step)
 			// The session takes 16 MB in all. How much its map grows in one turn depends on the hash seed.
 			if total-onWorkers > 4<<20 || turns > partitions {
 				t.Fatalf("request %d allocated %d bytes in turn %d", i, total-onWorkers, turns)
@@ -317,7 +318,7 @@ func TestWideReadsYieldAndAreLinear(t *testing.T) {
 		measure := func(size int) int64 {
 			q, c := request(size), n.connect()
 			frame := frameOf(q, q.Key())
-			return cost.Allocated(func() {
+			return suite.AllocatedBytes(func() {
 				c.receive(frame)
 				for turns = 0; c.responses == 0 && turns < size; turns++ {
 					n.turn()
@@ -345,10 +346,10 @@ func TestShareSessionsAndPartitionsAreCounted(t *testing.T) {
 	}
 	n.runTask(func(run *task.Task) { n.shard.persister.Initialize(run, all) })
 	memory := &n.shard.ctx.Budget
-	stored, before, idle, peak := memory.Used(budget.ShareState), cost.Live(), n.loop.Tasks(), 0
+	stored, before, idle, peak := memory.Used(budget.ShareState), suite.LiveBytes(), n.loop.Tasks(), 0
 	n.loop.Observe = func(*task.Task) { peak = max(peak, n.loop.Tasks()-idle) }
 	c := n.fetchAs("many", q)
-	expectEstimate(t, memory.Used(budget.ShareState)-stored, cost.Live()-before)
+	expectEstimate(t, memory.Used(budget.ShareState)-stored, suite.LiveBytes()-before)
 	if c.responses != 1 || peak > partitions/2 {
 		t.Errorf("%d responses, with %d tasks", c.responses, peak)
 	}

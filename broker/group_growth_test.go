@@ -10,14 +10,16 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 // allocatedOnShard returns the bytes that work allocates outside of worker threads.
 func (n *testNode) allocatedOnShard(work func()) int64 {
 	var onWorkers int64
-	n.shard.ctx.World.Beside = func(_ *task.Task, job func()) { onWorkers += cost.Allocated(job) }
-	total := cost.Allocated(work)
+	n.shard.ctx.World.Beside = func(_ *task.Task, job func()) {
+		onWorkers += suite.AllocatedBytes(job)
+	}
+	total := suite.AllocatedBytes(work)
 	return total - onWorkers
 }
 
@@ -31,11 +33,11 @@ func TestLargeCommitIsDecodedOnAWorkerAndNotRetained(t *testing.T) {
 	}
 	frame := frameOf(q, wire.KeyOffsetCommit)
 	c.exchangeFrame(frame, q) // allocates the buffers of the test node
-	before := cost.Live()
+	before := suite.LiveBytes()
 	other := c.node.connect()
 	var response kmsg.Response
 	allocated := c.node.allocatedOnShard(func() { response = other.exchangeFrame(frame, q) })
-	if retained := cost.Live() - before; max(allocated, retained) > int64(len(frame)/4) {
+	if retained := suite.LiveBytes() - before; max(allocated, retained) > int64(len(frame)/4) {
 		t.Errorf("the shard allocates %d bytes and retains %d", allocated, retained)
 	}
 	runtime.KeepAlive(frame)

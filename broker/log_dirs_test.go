@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/broker/internal/catalog"
+	"odradek/broker/internal/storage"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -293,7 +293,7 @@ func TestUnconfirmedLogsStayOfflineAndInPlace(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			n := newDiskNode(t)
 			n.moveUnreported()
-			n.remove("m", catalog.FileName)
+			n.remove("m", storage.CatalogFileName)
 			n.boot("m", "c")
 			for run := range int64(3) {
 				n.boot("m", "b", "c")

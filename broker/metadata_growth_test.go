@@ -19,7 +19,6 @@ import (
 	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -142,9 +141,11 @@ func TestPagedMetadataFollowsVersionsAndACLs(t *testing.T) {
 func TestLargeMetadataWorkLeavesTheShard(t *testing.T) {
 	n := newTestNode(t, 1, withAuthorizer()...)
 	var onWorkers int64
-	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) { onWorkers += cost.Allocated(work) }
+	n.shard.ctx.World.Beside = func(_ *task.Task, work func()) {
+		onWorkers += suite.AllocatedBytes(work)
+	}
 	c, frame := n.connect(), frameOf(manyACLs("t", 3000), wire.KeyCreateACLs)
-	total := cost.Allocated(func() {
+	total := suite.AllocatedBytes(func() {
 		c.receive(frame)
 		n.runUntilIdle()
 	})
@@ -268,10 +269,10 @@ func TestMetadataFootprintMatchesHeap(t *testing.T) {
 // the node again.
 func (n *testNode) stopAndWeigh() int64 {
 	defer runtime.KeepAlive(n.shard.ctx.World.Disk)
-	heap := cost.Live()
+	heap := suite.LiveBytes()
 	n.loop.Close()
 	runtime.KeepAlive(n)
-	return heap - cost.Live()
+	return heap - suite.LiveBytes()
 }
 
 // A restarted node keeps a short record of each recovered log, and no second copy of the metadata.

@@ -15,7 +15,6 @@ import (
 	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -158,7 +157,7 @@ func TestDeletedPartitionsLeaveTheHeap(t *testing.T) {
 	q := &kmsg.DeleteTopicsRequest{Version: 3, TopicNames: []string{testTopic}, TimeoutMillis: 1000}
 	c.receive(frameOf(q, q.Key()))
 	n.runUntilIdle()
-	cost.Live()
+	suite.LiveBytes()
 	logs = slices.DeleteFunc(logs, func(l weak.Pointer[log.Log]) bool { return l.Value() == nil })
 	if used := n.shard.ctx.Budget.Used(budget.Producers); len(logs) > count/50 || used != 0 {
 		t.Errorf("%d logs and %d bytes of producer state remain", len(logs), used)

@@ -3,14 +3,10 @@ package broker
 import (
 	"odradek/broker/internal/access"
 	"odradek/broker/internal/admin"
-	"odradek/broker/internal/clientmetrics"
-	"odradek/broker/internal/clientstate"
 	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/coordination"
-	"odradek/broker/internal/deadletter"
 	"odradek/broker/internal/dial"
 	"odradek/broker/internal/fetch"
-	"odradek/broker/internal/groupmetrics"
 	"odradek/broker/internal/groups"
 	"odradek/broker/internal/janitor"
 	"odradek/broker/internal/logdirs"
@@ -20,7 +16,6 @@ import (
 	"odradek/broker/internal/produce"
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/replication"
-	"odradek/broker/internal/scrub"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/share"
@@ -39,9 +34,9 @@ type Shard struct {
 
 	// The components, in construction order. Each calls those listed before it directly, and those
 	// listed after it through callbacks.
-	clientState  *clientstate.Limiter
+	clientState  *quotas.StateLimiter
 	store        *storage.Store
-	scrubber     *scrub.Scrubber
+	scrubber     *partitions.Scrubber
 	access       *access.Control
 	quotas       *quotas.Manager
 	sessions     *session.Server
@@ -59,11 +54,11 @@ type Shard struct {
 	groups       *groups.Handler
 	transactions *transactions.Handler
 	produce      *produce.Handler
-	deadLetters  *deadletter.Writer
+	deadLetters  *share.DeadLetterWriter
 	fetch        *fetch.Handler
 	share        *share.Handler
-	groupMetrics *groupmetrics.Collector
-	telemetry    *clientmetrics.Handler // nil without telemetry.enable
+	groupMetrics *groups.Collector
+	telemetry    *admin.TelemetryHandler // nil without telemetry.enable
 
 	handlers     session.Routes
 	certificates Certificates
@@ -85,10 +80,10 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s := &Shard{ctx: ctx, certificates: c.Certificates, outOfDescriptors: c.OutOfDescriptors}
 	s.shards = shard.Register(ctx, s)
 	ctx.Refuse = s.abort
-	s.clientState = clientstate.New(ctx, c.MachineMemoryBytes)
+	s.clientState = quotas.NewStateLimiter(ctx, c.MachineMemoryBytes)
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
-	s.scrubber = scrub.New(ctx, s.store, s.scrubLogs)
+	s.scrubber = partitions.NewScrubber(ctx, s.store, s.scrubLogs)
 	s.access = access.New(ctx, up)
 	s.quotas = quotas.New(ctx)
 	s.sessions = session.New(ctx, s.access, s.quotas, up, c.SigningKeys)
@@ -122,7 +117,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 		Partitions: s.partitions, Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
 	s.produce = produce.New(ctx, produce.Dependencies{Store: s.store, Partitions: s.partitions,
 		Sessions: s.sessions, Quotas: s.quotas, Cluster: s.cluster, Transactions: s.transactions})
-	s.deadLetters = deadletter.New(ctx, deadletter.Dependencies{Produce: s.produce,
+	s.deadLetters = share.NewDeadLetterWriter(ctx, share.DeadLetterDependencies{Produce: s.produce,
 		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster, Tiering: s.tiering})
 	s.fetch = fetch.New(ctx, fetch.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Cluster: s.cluster, Replication: s.replication, Scrubber: s.scrubber,
@@ -130,10 +125,10 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.share = share.New(ctx, share.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
 		Quotas: s.quotas, Persister: s.persister, DeadLetters: s.deadLetters,
 		Replication: s.replication, Scrubber: s.scrubber, Tiering: s.tiering})
-	s.groupMetrics = groupmetrics.New(ctx, groupmetrics.Dependencies{Router: s.router,
+	s.groupMetrics = groups.NewCollector(ctx, groups.CollectorDependencies{Router: s.router,
 		Persister: s.persister, Topics: s.groups.Topics, ListOffsets: s.listOffsetsAt})
 	s.metricsMemory = ctx.Budget.Open(budget.Metrics)
-	s.telemetry = clientmetrics.New(ctx, c.Telemetry)
+	s.telemetry = admin.NewTelemetryHandler(ctx, c.Telemetry)
 	s.addRoutes(admin.New(ctx, s.partitions, s.cluster, c.Certificates, c.SetLogLevel))
 	ctx.World.Shards.Receive(s.receive)
 	return s

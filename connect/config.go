@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/editdistance"
+	"odradek/internal/base/readable"
 )
 
 // typoDistanceMax is the largest edit distance at which a setting is suggested for an unknown key.
@@ -75,7 +75,7 @@ func (c Config) find(name string) (best Setting, found bool) {
 func (c Config) hint(unknown string) string {
 	for _, s := range c.settings {
 		if !s.Ignored && len(unknown) <= len(s.Name)+typoDistanceMax &&
-			editdistance.Between(unknown, s.Name) <= typoDistanceMax {
+			readable.EditDistance(unknown, s.Name) <= typoDistanceMax {
 			return "did you mean " + s.Name + "?"
 		}
 	}

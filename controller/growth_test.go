@@ -12,7 +12,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -76,7 +75,7 @@ func TestManyTopics(t *testing.T) {
 		q.Resources = append(q.Resources,
 			kmsg.DescribeConfigsRequestResource{ResourceType: 2, ResourceName: name})
 	}
-	allocated := cost.Allocated(func() { controller.DescribeConfigs(n.view, client(), q) })
+	allocated := suite.AllocatedBytes(func() { controller.DescribeConfigs(n.view, client(), q) })
 	if allocated > 2<<20 {
 		t.Errorf("describing 1,000 topics allocates %d bytes", allocated)
 	}
@@ -115,11 +114,11 @@ func TestTokenLookupsDoNotScan(t *testing.T) {
 			renew(oldest, kafka.None)
 		}
 	}
-	few := cost.Allocated(cycles)
+	few := suite.AllocatedBytes(cycles)
 	for range 500 {
 		create()
 	}
-	if many := cost.Allocated(cycles); many > 4*few {
+	if many := suite.AllocatedBytes(cycles); many > 4*few {
 		t.Errorf("%d bytes allocated with one token, and %d with 500", few, many)
 	}
 }

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"odradek/core/env"
-	"odradek/internal/testing/procfs"
+	"odradek/internal/testing/process"
 	"odradek/internal/testing/suite"
 	"odradek/netio"
 )
@@ -69,7 +69,7 @@ func TestInvalidLengthClosesConnection(t *testing.T) {
 // residentBytes returns the resident set size of this process.
 func residentBytes(t testing.TB) int {
 	t.Helper()
-	memory, err := procfs.ReadMemory(os.Getpid())
+	memory, err := process.ReadMemory(os.Getpid())
 	if errors.Is(err, os.ErrNotExist) {
 		t.Skipf("no /proc: %v", err)
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/security/kerberos/initiator"
+	"odradek/internal/security/kerberos"
 	"odradek/internal/testing/suite"
 	"odradek/internal/testing/testserver"
 )
@@ -27,7 +27,7 @@ func TestKerberosClients(t *testing.T) {
 	t.Setenv("KRB5_CONFIG", kdc.Config)
 	keytab, alice := suite.Must(kdc.NewKeytab(service)), suite.Must(kdc.NewKeytab("alice/admin"))
 	login := func() sasl.Mechanism {
-		return suite.Must(initiator.New(config.KerberosLogin{Principal: "alice/admin", Keytab: alice,
+		return suite.Must(kerberos.NewClient(config.KerberosLogin{Principal: "alice/admin", Keytab: alice,
 			ServiceName: "kafka"})).Mechanism()
 	}
 	c := testConfig(t, "listeners=A://127.0.0.1:0,B://127.0.0.1:0", "delegation.token.secret.key=s",

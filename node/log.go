@@ -14,7 +14,6 @@ import (
 	"odradek/internal/base/units"
 	"odradek/internal/telemetry/logging"
 	"odradek/netio"
-	"odradek/node/internal/dirset"
 )
 
 func (r *runner) openLog() {
@@ -108,7 +107,7 @@ func stoppedMessage(ready, clean bool) string {
 func (r *runner) logDiskSpace(path string, space diskio.Room) {
 	switch {
 	case space.OutOfInodes:
-		r.events().Error(space.String(), "directory", path, "remedy", dirset.InodesRemedy)
+		r.events().Error(space.String(), "directory", path, "remedy", inodesRemedy)
 	case space.Full:
 		r.events().Error(space.String(), "directory", path)
 	default:
@@ -132,7 +131,7 @@ func (r *runner) outOfDescriptors() bool {
 func (r *runner) noteNoDescriptors(cause error) {
 	r.lackedDescriptors.Store(new(time.Now()))
 	r.events().Error("cannot open a file; closing idle files and retrying", "error", cause,
-		"remedy", dirset.DescriptorsRemedy)
+		"remedy", descriptorsRemedy)
 }
 
 func (r *runner) logRejectedConnection(cause error) {

@@ -19,15 +19,13 @@ import (
 	"odradek/internal/base/memlimit"
 	"odradek/internal/base/version"
 	"odradek/internal/nodeopts"
-	"odradek/internal/security/kerberos/acceptor"
+	"odradek/internal/security/kerberos"
 	"odradek/internal/security/nodelogin"
 	"odradek/internal/storage/logdir"
 	"odradek/internal/telemetry/logging"
 	"odradek/internal/tiered/objectstore"
 	"odradek/netio"
 	"odradek/netio/certs"
-	"odradek/node/internal/dirset"
-	"odradek/node/internal/health"
 	"odradek/node/internal/metrics"
 )
 
@@ -51,7 +49,7 @@ type runner struct {
 	memory       memlimit.Limit
 	metrics      *metrics.Server
 	certificates *certs.Store
-	directories  *dirset.Set
+	directories  *dirSet
 	objects      *objectstore.Store // nil without tiered storage
 	logins       *nodelogin.Logins
 	broker       broker.Config
@@ -103,7 +101,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	if err := r.openStore(); err != nil {
 		return err
 	}
-	r.directories, err = dirset.OpenAll(ctx, &r.node, func(path string) diskio.Options {
+	r.directories, err = openDirs(ctx, &r.node, func(path string) diskio.Options {
 		return diskio.Options{FilesMax: int64(r.limits.files), NoReserve: r.options.NoReserve,
 			Tell:          func(space diskio.Room) { r.logDiskSpace(path, space) },
 			NoDescriptors: r.noteNoDescriptors}
@@ -141,7 +139,8 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 	if r.broker.SigningKeys, err = watchKeySets(ctx, watchers, &r.node, r.log.Notice); err != nil {
 		return err
 	}
-	if r.broker.Kerberos, err = acceptor.Watch(ctx, watchers, &r.node, r.log.Notice); err != nil {
+	r.broker.Kerberos, err = kerberos.StartAcceptor(ctx, watchers, &r.node, r.log.Notice)
+	if err != nil {
 		return err
 	}
 	r.metrics.Attach(r.directories.Opened, r.certificates)
@@ -165,7 +164,7 @@ func (r *runner) release(err error) {
 
 // runWithSpace calls runShards, and retries while startup fails on a full disk.
 func (r *runner) runWithSpace(ctx context.Context) error {
-	wait := &dirset.SpaceWait{Directories: r.directories.Opened, Shards: r.node.Shards,
+	wait := &spaceWait{Directories: r.directories.Opened, Shards: r.node.Shards,
 		Log: r.events()}
 	for {
 		before := wait.Available()
@@ -186,7 +185,7 @@ func (r *runner) runWithSpace(ctx context.Context) error {
 
 // runShards boots the broker and returns when all of its threads have ended.
 func (r *runner) runShards(ctx context.Context) (err error) {
-	shards := health.NewShards(r.node.Shards)
+	shards := metrics.NewShardHealth(r.node.Shards)
 	shards.Network, err = netio.Start(netio.Config{
 		Shards:          r.node.Shards,
 		KeepGOMAXPROCS:  true,
@@ -199,7 +198,7 @@ func (r *runner) runShards(ctx context.Context) (err error) {
 		OpenDisk:        func(s *netio.Shard) (netio.Disk, error) { return r.directories.Disks(s) },
 		Boot: func(w *env.World) {
 			w.Log = r.events()
-			w.Disk.(*dirset.Disks).Install(w)
+			w.Disk.(*shardDisks).Install(w)
 			w.Credentials = r.logins.Bind(w.Network.(*netio.Shard).Post)
 			if r.objects != nil {
 				w.Objects = r.objects.Bind(w.Network.(*netio.Shard).Post)
@@ -240,11 +239,11 @@ func (r *runner) classify(reason error) error {
 }
 
 // monitor runs the watchdog until the shards have ended, and shuts them down when ctx is done.
-func (r *runner) monitor(ctx context.Context, shards *health.Shards) error {
+func (r *runner) monitor(ctx context.Context, shards *metrics.ShardHealth) error {
 	ended := make(chan error, 1)
 	go func() { ended <- shards.Network.Wait() }()
 	clean := false // whether all logs were closed; set by shard 0
-	for tick, stop := time.Tick(health.TickInterval), ctx.Done(); ; {
+	for tick, stop := time.Tick(metrics.TickInterval), ctx.Done(); ; {
 		select {
 		case <-tick:
 			shards.Tick(r.events())

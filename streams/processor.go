@@ -9,7 +9,6 @@ import (
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
-	"odradek/streams/internal/timer"
 )
 
 // Processor is a custom step that turns records of K and V into records of L and W.
@@ -70,7 +69,7 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 			emit: emit, nullKey: flow.NullOf[L](), nullValue: flow.NullOf[W](),
 		}
 		if timers != nil {
-			c.timers = timer.NewQueue(op, op.Store(timers), func(t timer.Timer) { p.fire(c, t) })
+			c.timers = task.NewTimerQueue(op, op.Store(timers), func(t task.Timer) { p.fire(c, t) })
 		}
 		return func(r flow.Record[K, V]) { p.process(c, r) }
 	}
@@ -88,12 +87,12 @@ func (p *Processor[K, V, L, W]) process(c *Context[K, L, W], r flow.Record[K, V]
 	}
 }
 
-func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t timer.Timer) {
+func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t task.Timer) {
 	c.time, c.headers = t.Time, nil
-	if t.Clock == timer.Wall {
+	if t.Clock == task.WallClock {
 		c.time = max(c.op.StreamTime(), 0)
 	}
-	public := Timer[K]{c.keys.Decode(t.Key), t.Name, timeOf(t.Time), t.Clock == timer.Wall}
+	public := Timer[K]{c.keys.Decode(t.Key), t.Name, timeOf(t.Time), t.Clock == task.WallClock}
 	if err := p.OnTimer(c, public); err != nil {
 		c.op.Fail(err)
 	}
@@ -111,7 +110,7 @@ func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t timer.Timer) {
 type Context[K, L, W any] struct {
 	scope
 	headers   []gateway.Header
-	timers    *timer.Queue
+	timers    *task.TimerQueue
 	keys      *flow.Coder[K]
 	emit      func(flow.Record[L, W])
 	nullKey   flow.Null[L]
@@ -145,12 +144,12 @@ func (c *Context[K, L, W]) Forward(r Record[L, W]) {
 // SetTimer adds a timer, replacing any with the same key and name. A timer that is already due
 // fires after the current record or, if OnTimer sets it, when its clock next advances.
 func (c *Context[K, L, W]) SetTimer(t Timer[K]) {
-	queue, clock := c.timerQueue(), timer.Stream
+	queue, clock := c.timerQueue(), task.StreamClock
 	if t.WallClock {
-		clock = timer.Wall
+		clock = task.WallClock
 	}
 	key := c.keys.Encode(t.Key)
-	queue.Set(timer.Timer{Key: key, Name: t.Name, Clock: clock, Time: t.Time.UnixMilli()})
+	queue.Set(task.Timer{Key: key, Name: t.Name, Clock: clock, Time: t.Time.UnixMilli()})
 }
 
 // CancelTimer deletes the timer with this key and name, if there is one.
@@ -158,7 +157,7 @@ func (c *Context[K, L, W]) CancelTimer(key K, name string) {
 	c.timerQueue().Cancel(c.keys.Encode(key), name)
 }
 
-func (c *Context[K, L, W]) timerQueue() *timer.Queue {
+func (c *Context[K, L, W]) timerQueue() *task.TimerQueue {
 	if c.timers == nil {
 		c.op.Stop(errors.New("the processor uses a timer; set Processor.OnTimer"))
 	}

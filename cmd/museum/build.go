@@ -7,7 +7,6 @@ import (
 	"path"
 	"slices"
 
-	"odradek/cmd/internal/gotool"
 	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
@@ -73,14 +72,14 @@ func (b *build) compile(dir string, needs func(*bug) programs, bugs ...*bug) (er
 		}
 	}
 	slices.Sort(tested)
-	tool := gotool.Tool{Scratch: dir}
+	tool := seedrun.GoTool{Scratch: dir}
 	b.testBinaries, err = tool.BuildTests(context.Background(), b.replaced, slices.Compact(tested))
 	return err
 }
 
 // buildSeeds builds the seeds program below dir, with the given files replaced.
 func buildSeeds(dir string, replaced map[string][]byte) (binary string, err error) {
-	return seedrun.Build(context.Background(), gotool.Tool{Scratch: dir}, replaced)
+	return seedrun.Build(context.Background(), seedrun.GoTool{Scratch: dir}, replaced)
 }
 
 // shareBugs numbers the bugs that can share a build by their position, from 1. It returns the

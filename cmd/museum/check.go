@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/internal/base/units"
 )
 
@@ -43,7 +43,7 @@ func (b *bug) checkPatch() error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	tool := gotool.Tool{Scratch: dir}
+	tool := seedrun.GoTool{Scratch: dir}
 	overlay, err := tool.WriteOverlay(b.files)
 	if err != nil {
 		return err

@@ -13,7 +13,6 @@ import (
 
 	"odradek/cmd/internal/explore"
 	"odradek/cmd/internal/seedrun"
-	"odradek/cmd/museum/internal/compare"
 	"odradek/internal/base/units"
 )
 
@@ -25,7 +24,7 @@ type comparison struct {
 	// sample holds the flags --made, --draw, --only, --jobs and --out.
 	*sample
 
-	bugs []*compare.Bug
+	bugs []*compareBug
 }
 
 // The values of --compare.
@@ -69,25 +68,25 @@ func (c *comparison) run() (err error) {
 // search runs both methods, each in one child process, and prints the table even if interrupted.
 func (c *comparison) search(ctx context.Context, findings string) error {
 	targets := explore.DefaultTargets()
-	var searches []*compare.Search
-	for _, m := range []compare.Method{compare.Seeds(c.draw, targets),
-		compare.Explore(c.draw, targets)} {
+	var searches []*compareSearch
+	for _, m := range []searchMethod{seedsMethod(c.draw, targets),
+		exploreMethod(c.draw, targets)} {
 		r := seedrun.NewRunner(ctx, c.binary)
 		defer r.Close()
-		execute := func(run compare.Run) (compare.Result, error) { return executeOn(r, run) }
-		searches = append(searches, &compare.Search{Method: m, Bugs: c.bugs, Budget: c.budget,
+		execute := func(run compareRun) (compareResult, error) { return executeOn(r, run) }
+		searches = append(searches, &compareSearch{Method: m, Bugs: c.bugs, Budget: c.budget,
 			Execute: execute, CountsEndless: c.set == mutantSet, Dir: findings, Log: os.Stdout})
 	}
-	err := eachInParallel(c.jobs, searches, (*compare.Search).Do)
+	err := eachInParallel(c.jobs, searches, (*compareSearch).Do)
 	if ctx.Err() != nil {
 		err = errors.New("interrupted; the methods have not had equal time")
 	}
 	fmt.Println()
-	return errors.Join(err, compare.PrintTable(os.Stdout, searches))
+	return errors.Join(err, printComparison(os.Stdout, searches))
 }
 
-// executeOn implements compare.Execute.
-func executeOn(r *seedrun.Runner, run compare.Run) (compare.Result, error) {
+// executeOn executes a run on r.
+func executeOn(r *seedrun.Runner, run compareRun) (compareResult, error) {
 	result, err := r.Run(seedrun.Request{Recipe: run.Recipe, Mutations: run.Bugs, Observe: run.Observe,
 		CPULimitMs: run.CPULimit.Milliseconds()})
 	outcome := explore.Outcome{Verdict: result.Verdict, Rule: result.Rule, Reason: result.Reason,
@@ -95,6 +94,6 @@ func executeOn(r *seedrun.Runner, run compare.Run) (compare.Result, error) {
 	if result.Observed != nil {
 		outcome = *result.Observed
 	}
-	return compare.Result{Outcome: outcome, CPU: result.CPU(), Reached: result.Mutations,
+	return compareResult{Outcome: outcome, CPU: result.CPU(), Reached: result.Mutations,
 		Checkpoints: result.Checkpoints}, err
 }

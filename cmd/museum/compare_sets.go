@@ -9,9 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/internal/gotool"
 	"odradek/cmd/internal/seedrun"
-	"odradek/cmd/museum/internal/compare"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -31,7 +29,7 @@ func (c *comparison) preparePlanted(context.Context) error {
 	}
 	c.binary, err = buildSeeds(c.dir, all.sources(packages, everyNumber))
 	for _, b := range bugs {
-		one := &compare.Bug{ID: b.name, Name: b.name, Number: b.number, Functions: b.functions}
+		one := &compareBug{ID: b.name, Name: b.name, Number: b.number, Functions: b.functions}
 		if b.problem != nil {
 			one.Problem = "it does not apply"
 		} else if b.number == 0 {
@@ -45,7 +43,7 @@ func (c *comparison) preparePlanted(context.Context) error {
 // withoutKnownSeed returns the bugs that have a directed test and that the campaign links, followed
 // by the bugs in unfoundDir.
 func withoutKnownSeed(bugs []*bug) ([]*bug, error) {
-	linked, err := seedrun.LinkedFiles(context.Background(), gotool.Tool{})
+	linked, err := seedrun.LinkedFiles(context.Background(), seedrun.GoTool{})
 	if err != nil {
 		return nil, err
 	}
@@ -141,7 +139,7 @@ func (c *comparison) keepSurvivors(batch []*candidate, wanted int) error {
 			continue
 		}
 		m := one.mutation
-		c.bugs = append(c.bugs, &compare.Bug{Number: one.number, Functions: m.Change().Functions(),
+		c.bugs = append(c.bugs, &compareBug{Number: one.number, Functions: m.Change().Functions(),
 			ID:   fmt.Sprint(one.number),
 			Name: fmt.Sprintf("%d %s:%d %s", one.number, m.File, m.At.Line, m.Kind)})
 		source, err := os.ReadFile(m.File)

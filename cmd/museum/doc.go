@@ -49,7 +49,7 @@
 //	go run ./cmd/museum --compare planted --time 5m   # bugs with a directed test or in unfound
 //	go run ./cmd/museum --compare mutants --time 5m   # 40 mutations that survive seeds 1 to 30
 //
-// compare_sets.go selects the bugs, and package compare searches for them.
+// compare_sets.go selects the bugs, and compare_search.go searches for them.
 //
 // With --generic, it measures which of the same planted bugs the tests of cmd/soak and whole runs
 // find in a given CPU time each; see generic.go.

@@ -8,7 +8,6 @@ import (
 	"sync/atomic"
 
 	"odradek/cmd/internal/seedrun"
-	"odradek/cmd/museum/internal/compare"
 )
 
 // seedsPerBatch is the number of seeds considered at a time. Within a batch, the seeds that reach a
@@ -71,7 +70,7 @@ func (s *sample) runTrials(ctx context.Context, trials []*trial) error {
 		runner := seedrun.NewRunner(ctx, s.binary)
 		defer runner.Close()
 		run := func(baseline seedrun.Result, numbers []int) (seedrun.Result, error) {
-			limit := compare.CPULimit(baseline.CPU())
+			limit := limitCPU(baseline.CPU())
 			return runner.Run(defaultRun().request(baseline.Seed, limit, numbers...))
 		}
 		for i := claimed.Add(1) - 1; i < int64(len(trials)); i = claimed.Add(1) - 1 {

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/internal/gotool"
 	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/internal/soak"
 	"odradek/internal/base/units"
@@ -102,7 +101,7 @@ func (g *genericSearch) findTests() (err error) {
 	if g.tests, err = soak.Find(context.Background(), "./..."); err != nil {
 		return err
 	}
-	packages, err := gotool.Tool{}.List(context.Background(), "ImportPath,Deps", "-test", "./...")
+	packages, err := seedrun.GoTool{}.List(context.Background(), "ImportPath,Deps", "-test", "./...")
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -41,7 +41,7 @@ func instrument(packages []*mutate.Package) (map[string][]byte, []block, error) 
 		var variables []string
 		for j, name := range p.Files() {
 			variable := fmt.Sprintf("MuseumCounters%d", j)
-			out, err := gotool.Tool{}.Run(context.Background(), "tool", "cover", "-mode=set",
+			out, err := seedrun.GoTool{}.Run(context.Background(), "tool", "cover", "-mode=set",
 				"-var="+variable, name)
 			if err != nil {
 				return nil, nil, fmt.Errorf("instrument %s: %w", name, err)

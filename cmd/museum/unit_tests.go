@@ -10,7 +10,7 @@ import (
 	"strings"
 	"sync"
 
-	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/museum/mutate"
 )
 
@@ -40,7 +40,8 @@ func (o *unitTests) evaluate(ctx context.Context, dir string, m *mutate.Mutation
 		return err
 	}
 	defer os.RemoveAll(own)
-	overlay, err := gotool.Tool{Scratch: own}.WriteOverlay(map[string][]byte{m.File: m.Apply(source)})
+	mutated := map[string][]byte{m.File: m.Apply(source)}
+	overlay, err := seedrun.GoTool{Scratch: own}.WriteOverlay(mutated)
 	if err != nil {
 		return err
 	}
@@ -99,7 +100,7 @@ func (o *unitTests) importersOf(ctx context.Context, path string) ([]string, err
 	if o.importers != nil {
 		return o.importers[path], nil
 	}
-	packages, err := gotool.Tool{}.List(ctx, "ImportPath,Imports,TestImports,XTestImports", "./...")
+	packages, err := seedrun.GoTool{}.List(ctx, "ImportPath,Imports,TestImports,XTestImports", "./...")
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/acl"
 	"odradek/core/metadata/config"
 	"odradek/internal/admin"

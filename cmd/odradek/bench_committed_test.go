@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 )
 
 // The benchmark reports a read rate for both kinds of consumer and deletes its topics. With --bytes
@@ -16,7 +16,7 @@ func TestBenchCommitted(t *testing.T) {
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "committed", "--rounds", "1",
 		"--time", "20ms", "--bytes", "3MiB", "--abort-every", "2", "--json")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if status != clierr.ExitOK || len(lines) != 2 {
+	if status != cli.ExitOK || len(lines) != 2 {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	for i, reader := range []string{"without transactions", "read_committed"} {
@@ -37,7 +37,7 @@ func TestBenchCommitted(t *testing.T) {
 
 func TestInvalidSizeFlag(t *testing.T) {
 	_, output, status := runCommandAt("", false, "", "bench", "committed", "--bytes", "2M")
-	if status == clierr.ExitOK || !strings.Contains(output, `"2M" is ambiguous`) {
+	if status == cli.ExitOK || !strings.Contains(output, `"2M" is ambiguous`) {
 		t.Errorf("status %d, %s", status, output)
 	}
 }

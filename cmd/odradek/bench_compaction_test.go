@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 )
 
@@ -24,7 +24,7 @@ func TestBenchCompaction(t *testing.T) {
 		P50Us   int
 	}
 	lines := strings.Split(out, "\n")
-	if status != clierr.ExitOK || len(lines) != 3 ||
+	if status != cli.ExitOK || len(lines) != 3 ||
 		json.Unmarshal([]byte(lines[0]), &before) != nil ||
 		json.Unmarshal([]byte(lines[1]), &after) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 )
 
@@ -18,7 +18,7 @@ func TestBenchQuota(t *testing.T) {
 	out, errs, status := runCommandAt(b.address, false, "", "bench", "quota", "--rounds", "1",
 		"--time", "500ms", "--rate", "200", "--limit", "2MB/s", "--connections", "1", "--json")
 	lines := strings.Split(strings.TrimSpace(out), "\n")
-	if status != clierr.ExitOK || len(lines) != 3 {
+	if status != cli.ExitOK || len(lines) != 3 {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}
 	for i, phase := range []string{"absent", "writes", "reads"} {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 )
 
 // The benchmark writes and reads the requested volume and deletes its topic.
@@ -31,7 +31,7 @@ func TestBenchRecords(t *testing.T) {
 	}
 	var write, read row
 	lines := strings.Split(out, "\n")
-	if status != clierr.ExitOK || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &write) != nil ||
+	if status != cli.ExitOK || len(lines) != 3 || json.Unmarshal([]byte(lines[0]), &write) != nil ||
 		json.Unmarshal([]byte(lines[1]), &read) != nil {
 		t.Fatalf("status %d, %s%s", status, out, errs)
 	}

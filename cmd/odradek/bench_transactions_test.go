@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 )
 
@@ -29,7 +29,7 @@ func testBenchTransactions(t *testing.T, client string) {
 			"--producers", "3", "--records", "7", "--time", duration, "--json")
 		if strings.Contains(errs, "no transaction was committed") {
 			continue
-		} else if status != clierr.ExitOK || json.Unmarshal([]byte(out), &row) != nil {
+		} else if status != cli.ExitOK || json.Unmarshal([]byte(out), &row) != nil {
 			t.Fatalf("status %d, %s%s", status, out, errs)
 		} else if row.Transactions >= 3 {
 			break

@@ -11,9 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/script"
 )
@@ -76,7 +74,7 @@ func startTestBrokerAt(t testing.TB, dir, address string, settings ...string) *t
 func startCommand(t testing.TB, args ...string) *testBroker {
 	ctx, cancel := context.WithCancel(context.Background())
 	b := &testBroker{cancel: cancel, log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{In: strings.NewReader(""), Out: b.log, Err: b.log,
+	c := &cli.Console{In: strings.NewReader(""), Out: b.log, Err: b.log,
 		Getenv: func(name string) string {
 			return map[string]string{"NOTIFY_SOCKET": os.Getenv("NOTIFY_SOCKET")}[name]
 		}, Now: time.Now}
@@ -109,7 +107,7 @@ func (b *testBroker) stop(t testing.TB) {
 	t.Helper()
 	b.cancel()
 	status := <-b.status
-	if output := b.log.String(); status != clierr.ExitOK ||
+	if output := b.log.String(); status != cli.ExitOK ||
 		!strings.Contains(output, "stopped cleanly") {
 		t.Errorf("serve exited with status %d: %s", status, output)
 	}
@@ -123,7 +121,7 @@ func (b *testBroker) runLine(t *testing.T, line string) string {
 			t.Fatalf("script input must come from printf 'TEXT', got %q", text)
 		}
 		var err error
-		if stdin, err = cmdline.Unescape(words[1]); err != nil {
+		if stdin, err = cli.Unescape(words[1]); err != nil {
 			t.Fatal(err)
 		}
 		line = command

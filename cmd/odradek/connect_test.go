@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/testing/script"
 	"odradek/internal/testing/suite"
 )
@@ -24,7 +24,7 @@ func startConnect(t *testing.T, b *testBroker, args ...string) *testBroker {
 func stopConnect(t *testing.T, p *testBroker) {
 	t.Helper()
 	p.cancel()
-	if status := <-p.status; status != clierr.ExitOK {
+	if status := <-p.status; status != cli.ExitOK {
 		t.Errorf("exit status %d: %s", status, p.log)
 	}
 }

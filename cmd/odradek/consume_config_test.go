@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 )
 
 func TestConsumerConfigAppliesOnlyInKafkasSpelling(t *testing.T) {

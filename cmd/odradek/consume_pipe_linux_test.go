@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 // However the pipeline ends, the group resumes at the first record that was not wholly read.
@@ -42,7 +42,7 @@ func TestConsumeCommitsWhatThePipeReaderTook(t *testing.T) {
 		status := make(chan int, 1)
 		go func() {
 			defer writer.Close()
-			status <- run(ctx, append(args, c.flag, "-b", b.address), &console.Console{Out: writer,
+			status <- run(ctx, append(args, c.flag, "-b", b.address), &cli.Console{Out: writer,
 				Err: t.Output(), Getenv: func(string) string { return "" }, Now: time.Now})
 		}()
 		if _, err := io.ReadFull(reader, make([]byte, c.bytes)); err != nil {

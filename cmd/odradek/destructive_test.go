@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/suite"
 )
@@ -18,7 +18,7 @@ import (
 func (b *testBroker) confirmAfter(t *testing.T, line string, meanwhile ...string) string {
 	var out strings.Builder
 	yes := typist(func() string { b.mustSucceed(t, meanwhile...); return "y" })
-	c := &console.Console{In: yes, Out: &out, Err: &out,
+	c := &cli.Console{In: yes, Out: &out, Err: &out,
 		InTerminal: true, ErrTerminal: true, Getenv: func(string) string { return "" },
 		Now: func() time.Time { return time.Now().Add(2 * time.Hour) }}
 	if !strings.Contains(line, "--url") {

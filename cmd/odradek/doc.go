@@ -1,20 +1,17 @@
 // Command odradek contains the broker, its simulator, and client tools that work with any
 // Kafka-compatible broker.
 //
-// This package holds main, the command tree (root.go) and the end-to-end tests. Each command family
-// is a package under internal that exports Command. The families share these packages:
+// This package holds main, the command tree (root.go) and the end-to-end tests. The commands are in
+// the packages under internal, by subject; root.go shows which package has which. `odradek serve`
+// is in cmd/internal/serve, because odradekd runs it too. The commands share these packages:
 //
-//	console     standard streams, tables and progress lines
-//	clierr      errors, hints and exit statuses
-//	cmdline     help layout, argument checks and suggestions
-//	connection  bootstrap, TLS and SASL flags; client creation
-//	safety      --dry-run, --yes and --force for destructive commands
-//	spellings   the names that Kafka's tools and rpk use
-//	selection   topics and partitions named on the command line
-//	position    earliest, latest, -N and @TIME
-//	settings    NAME=VALUE configs
-//	textfile    size-limited text files
-//	gctune      garbage collector settings
+//	cmd/internal/cli      standard streams, tables, errors, exit statuses, help and flag values
+//	cmd/internal/gctune   garbage collector settings
+//	clierr                messages and hints for the errors of Kafka clients
+//	connection            bootstrap, TLS and SASL flags; profiles; client creation
+//	safety                --dry-run, --yes and --force for destructive commands
+//	selection             topics, partitions, positions and configs named on the command line
+//	spellings             the names that Kafka's tools and rpk use
 //
 // Operations that other front ends need belong in odradek/internal/admin.
 //

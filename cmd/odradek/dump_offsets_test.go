@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/core/batch"
 	"odradek/core/coordinator/group/record"
 	"odradek/core/kafka"
@@ -28,13 +28,13 @@ func TestOffsetsDecoder(t *testing.T) {
 	const decoded = "GroupMetadata group=n-classic: "
 	for flag, want := range map[string]bool{"--records": false, "--offsets-decoder": true} {
 		stdout, stderr, status := runCommand(false, "", "dump-log", copied, flag)
-		if status != clierr.ExitOK || strings.Contains(stdout, decoded) != want {
+		if status != cli.ExitOK || strings.Contains(stdout, decoded) != want {
 			t.Errorf("%s: status %d\n%s%s", flag, status, stdout, stderr)
 		}
 	}
 	_, stderr, status := runCommand(false, "", "dump-log", "--verify", "--offsets-decoder",
 		"testdata/kafka/sample-0/00000000000000000000.log")
-	if status != clierr.ExitOK {
+	if status != cli.ExitOK {
 		t.Errorf("unknown key types were reported as corrupt: status %d, %s", status, stderr)
 	}
 }
@@ -59,7 +59,7 @@ func TestDecodersWithSeveralTopics(t *testing.T) {
 		stdout, stderr, status := runCommand(false, "", "dump-log", flag, path,
 			"testdata/kafka/bootstrap.checkpoint",
 			"testdata/kafka/__consumer_offsets-5/00000000000000000000.log")
-		if status != clierr.ExitOK || strings.Contains(stdout, decoded) != want ||
+		if status != cli.ExitOK || strings.Contains(stdout, decoded) != want ||
 			!strings.Contains(stdout, "GroupMetadata group=n-classic: ") {
 			t.Errorf("%s: status %d\n%s%s", flag, status, stdout, stderr)
 		}
@@ -84,7 +84,7 @@ func TestDumpFindsCorruptGroupRecords(t *testing.T) {
 	}
 	stdout, stderr, status := runCommand(false, "", "dump-log", dir, "--records")
 	const corrupt = "the record at offset 0: malformed __consumer_offsets record"
-	if status != clierr.ExitFailed || !strings.Contains(stderr, corrupt) ||
+	if status != cli.ExitFailed || !strings.Contains(stderr, corrupt) ||
 		!strings.Contains(stdout, "record\t1\t1000\tOffsetCommit group=g ") {
 		t.Errorf("status %d\n%s%s", status, stdout, stderr)
 	}

@@ -10,8 +10,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	_ "odradek/internal/testing/suite/fixedseed"
 )
 
@@ -73,7 +72,7 @@ func TestDumpFindsCorruption(t *testing.T) {
 	} {
 		dir := copySample(t, c.file, c.change)
 		_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-		if status != clierr.ExitFailed || !strings.Contains(stderr, c.want) {
+		if status != cli.ExitFailed || !strings.Contains(stderr, c.want) {
 			t.Errorf("%s: exit status %d, got\n%s\nwant %s", c.name, status, stderr, c.want)
 		}
 	}
@@ -86,7 +85,7 @@ func TestDumpFindsOutOfOrderOffsets(t *testing.T) {
 	})
 	_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
 	want := "at byte 286: base offset 2 is out of order: expected at least 6"
-	if status != clierr.ExitFailed || !strings.Contains(stderr, want) {
+	if status != cli.ExitFailed || !strings.Contains(stderr, want) {
 		t.Errorf("exit status %d, got\n%s\nwant %s", status, stderr, want)
 	}
 }
@@ -108,7 +107,7 @@ func TestDumpFindsMissingRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-		if (status == clierr.ExitOK) != (want == "") || !strings.Contains(stderr, want) {
+		if (status == cli.ExitOK) != (want == "") || !strings.Contains(stderr, want) {
 			t.Errorf("size %d: exit status %d, got\n%s\nwant %s", size, status, stderr, want)
 		}
 	}
@@ -128,7 +127,7 @@ func TestDumpPreallocatedSpace(t *testing.T) {
 		}
 	}
 	stdout, stderr, status := runCommand(false, "", "dump-log", "--verify", dir)
-	if status != clierr.ExitOK || !strings.Contains(stdout, "2.3 KiB of preallocated space at the "+
+	if status != cli.ExitOK || !strings.Contains(stdout, "2.3 KiB of preallocated space at the "+
 		"end") {
 		t.Errorf("exit status %d\n%s%s", status, stdout, stderr)
 	}
@@ -161,7 +160,7 @@ func TestDumpNeverPanics(t *testing.T) {
 			t.Fatal(err)
 		}
 		_, stderr, status := runCommand(false, "", "dump-log", "--records", path)
-		if status != clierr.ExitOK && stderr == "" {
+		if status != cli.ExitOK && stderr == "" {
 			t.Fatalf("exit status %d without an error message", status)
 		}
 	})
@@ -194,8 +193,8 @@ func TestDumpLogDirectoryHint(t *testing.T) {
 	}{{node, true, hint}, {node, false, ""}, {partition, true, ""}} {
 		var out, errors bytes.Buffer
 		status := run(t.Context(), []string{"dump-log", c.dir},
-			&console.Console{Out: &out, Err: &errors, ErrTerminal: c.terminal, Now: time.Now})
-		if status != clierr.ExitOK || out.Len() == 0 {
+			&cli.Console{Out: &out, Err: &errors, ErrTerminal: c.terminal, Now: time.Now})
+		if status != cli.ExitOK || out.Len() == 0 {
 			t.Errorf("%s: status %d, %d bytes of output", c.dir, status, out.Len())
 		}
 		if errors.String() != c.want {

@@ -9,8 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 )
 
@@ -29,7 +28,7 @@ func startGroupConsumer(
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	f := &groupConsumer{stderr: newWatchedBuffer(), cancel: cancel, status: make(chan int, 1)}
-	c := &console.Console{In: strings.NewReader(""), Out: out, Err: f.stderr,
+	c := &cli.Console{In: strings.NewReader(""), Out: out, Err: f.stderr,
 		Getenv: func(string) string { return "" }, Now: time.Now}
 	args = append([]string{"consume", "--follow", "--bootstrap", b.address}, args...)
 	go func() { // exits on cancel
@@ -62,7 +61,7 @@ func (w *watchedBuffer) awaitLines(t *testing.T, lines int, consumers ...*groupC
 func (c *groupConsumer) stop(t *testing.T) {
 	t.Helper()
 	c.cancel()
-	if status := <-c.status; status != clierr.ExitOK {
+	if status := <-c.status; status != cli.ExitOK {
 		t.Errorf("consume exited with status %d: %s", status, c.stderr.String())
 	}
 }
@@ -71,7 +70,7 @@ func (c *groupConsumer) stop(t *testing.T) {
 func (b *testBroker) mustRun(t *testing.T, stdin string, args ...string) string {
 	t.Helper()
 	out, output, status := runCommandAt(b.address, false, stdin, args...)
-	if status != clierr.ExitOK {
+	if status != cli.ExitOK {
 		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), status, output)
 	}
 	return out
@@ -112,11 +111,11 @@ func shareATopic(t *testing.T, protocol string) {
 	read.awaitLines(t, 800, one, two)
 	out, output, status := runCommandAt(b.address, false, "", "groups", "reset-offsets", "g",
 		"--all-topics", "--to", "earliest", "--execute")
-	if status != clierr.ExitFailed || !strings.Contains(output, "stop the members first") {
+	if status != cli.ExitFailed || !strings.Contains(output, "stop the members first") {
 		t.Errorf("an active group was reset: status %d: %s%s", status, out, output)
 	}
 	_, output, status = runCommandAt(b.address, false, "", "groups", "delete", "g")
-	if status != clierr.ExitFailed || !strings.Contains(output, "NON_EMPTY_GROUP") {
+	if status != cli.ExitFailed || !strings.Contains(output, "NON_EMPTY_GROUP") {
 		t.Errorf("an active group was deleted: status %d: %s", status, output)
 	}
 	one.stop(t)
@@ -205,7 +204,7 @@ func TestGroupWithDisabledProtocol(t *testing.T) {
 	b = startTestBrokerAt(t, b.dir, b.address, "--group.coordinator.rebalance.protocols", "classic")
 	defer b.stop(t)
 	_, output, status := runCommandAt(b.address, false, "", "groups", "describe", "g")
-	if status == clierr.ExitOK || !strings.Contains(output, "g uses the consumer protocol") ||
+	if status == cli.ExitOK || !strings.Contains(output, "g uses the consumer protocol") ||
 		!strings.Contains(output, "add consumer to group.coordinator.rebalance.protocols") {
 		t.Errorf("status %d: %s", status, output)
 	}

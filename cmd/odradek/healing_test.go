@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/suite"

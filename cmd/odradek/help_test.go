@@ -8,9 +8,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 // allCommands returns root and its descendants. Unlike eachCommand, it includes hidden ones.
@@ -32,7 +30,7 @@ func eachCommand(root *cobra.Command, visit func(command *cobra.Command)) {
 }
 
 func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
-	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
+	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
 		if command.Short == "" || strings.HasSuffix(command.Short, ".") {
 			t.Errorf("%s: Short must be a phrase without a final period, got %q",
 				command.CommandPath(), command.Short)
@@ -66,7 +64,7 @@ func checkExample(t *testing.T, commandPath string, words []string) string {
 			break
 		}
 	}
-	command, rest, err := newRoot(console.New()).Find(words)
+	command, rest, err := newRoot(cli.NewConsole()).Find(words)
 	if err != nil {
 		t.Errorf("%s: example %q: %v", commandPath, words, err)
 		return ""
@@ -85,7 +83,7 @@ func checkExample(t *testing.T, commandPath string, words []string) string {
 }
 
 func TestEveryFlagIsExplained(t *testing.T) {
-	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
+	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
 		for _, line := range strings.Split(command.Flags().FlagUsages(), "\n") {
 			if strings.HasPrefix(strings.TrimSpace(line), "-") && len(strings.Fields(line)) < 4 {
 				t.Errorf("%s: flag without explanation: %q", command.CommandPath(), line)
@@ -99,9 +97,9 @@ func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
 	exempt := regexp.MustCompile(`^odradek (serve --|cluster start --(console|registry)-|` +
 		`jepsen streams --child$|queues alter --partitions$)`)
 	definition := regexp.MustCompile(`(?m)^  (?:-., |    )--([\w.-]+)`)
-	eachCommand(newRoot(console.New()), func(command *cobra.Command) {
+	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
 		var help strings.Builder
-		cmdline.PrintHelp(&help, command)
+		cli.PrintHelp(&help, command)
 		listed := map[string]bool{}
 		for _, match := range definition.FindAllStringSubmatch(help.String(), -1) {
 			listed[match[1]] = true
@@ -121,7 +119,7 @@ func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
 
 func TestErrorsEscapeControlCharacters(t *testing.T) {
 	_, output, status := runCommand(true, "", "serve", "--config", "no\x1b[2J such\rfile")
-	if status == clierr.ExitOK || !strings.Contains(output, `no\x1b[2J such\rfile`) {
+	if status == cli.ExitOK || !strings.Contains(output, `no\x1b[2J such\rfile`) {
 		t.Errorf("status %d, %q", status, output)
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/testserver"
 	"odradek/node/nodetest"
@@ -45,7 +45,7 @@ func TestCommandsLogInWithKerberos(t *testing.T) {
 		line = strings.NewReplacer("DIR", dir, "BROKER", broker.Addr(1)).Replace(line)
 		var out bytes.Buffer
 		log := newWatchedBuffer()
-		c := &console.Console{In: strings.NewReader(""), Out: &out, Err: log, Now: time.Now,
+		c := &cli.Console{In: strings.NewReader(""), Out: &out, Err: log, Now: time.Now,
 			Getenv: func(name string) string { return environment[name] }}
 		status := run(t.Context(), splitWords(line), c)
 		if got := showRun(out.String(), log.String(), status); !strings.Contains(got, want) {

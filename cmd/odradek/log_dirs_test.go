@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/suite"
 )

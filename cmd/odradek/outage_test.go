@@ -6,8 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 func TestConsumeReportsBrokerOutage(t *testing.T) {
@@ -18,7 +17,7 @@ func TestConsumeReportsBrokerOutage(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	output := newWatchedBuffer()
-	c := &console.Console{In: strings.NewReader(""), Out: output, Err: output, Now: time.Now,
+	c := &cli.Console{In: strings.NewReader(""), Out: output, Err: output, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	status := make(chan int, 1)
 	go func() { // exits on cancel
@@ -37,7 +36,7 @@ func TestConsumeReportsBrokerOutage(t *testing.T) {
 	b.stop(t)
 	awaitText("cannot connect to the broker at " + b.address)
 	cancel()
-	if s := <-status; s != clierr.ExitOK {
+	if s := <-status; s != cli.ExitOK {
 		t.Errorf("consume exited with status %d: %s", s, output.String())
 	}
 }
@@ -50,12 +49,12 @@ func TestConsumeExitsWhenUserIsRemoved(t *testing.T) {
 	for _, words := range [][]string{{"produce", "orders"},
 		{"users", "add", "ann", "--password-stdin"}} {
 		if _, output, status := runCommandAt(b.address, false, "pw\n",
-			words...); status != clierr.ExitOK {
+			words...); status != cli.ExitOK {
 			t.Fatal(output)
 		}
 	}
 	output := newWatchedBuffer()
-	c := &console.Console{In: strings.NewReader(""), Out: output, Err: output, Now: time.Now,
+	c := &cli.Console{In: strings.NewReader(""), Out: output, Err: output, Now: time.Now,
 		Getenv: func(name string) string { return map[string]string{"ODRADEK_PASSWORD": "pw"}[name] }}
 	secured := b.awaitLog(t, `listens on SASL_PLAINTEXT://(\S+)`)
 	status := make(chan int, 1)
@@ -71,7 +70,7 @@ func TestConsumeExitsWhenUserIsRemoved(t *testing.T) {
 		}
 	}
 	b.mustRunLater(t, "users", "remove", "ann")
-	if s := <-status; s == clierr.ExitOK ||
+	if s := <-status; s == cli.ExitOK ||
 		!strings.Contains(output.String(), "authenticate to "+secured) {
 		t.Errorf("consume exited with status %d: %s", s, output.String())
 	}
@@ -85,7 +84,7 @@ func TestServeReportsAddressInUse(t *testing.T) {
 	want := "odradek: listener PLAINTEXT: listen on " + b.address + ": address in use\n" +
 		"hint: another process, possibly a broker, is using the address; " +
 		"choose a different one with --listeners\n"
-	if status != clierr.ExitFailed || !strings.HasSuffix(output, want) {
+	if status != cli.ExitFailed || !strings.HasSuffix(output, want) {
 		t.Errorf("status %d, got %q, want %q", status, output, want)
 	}
 }
@@ -94,11 +93,11 @@ func TestInterruptedCampaignReportsProgress(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	output := newWatchedBuffer()
-	c := &console.Console{Out: output, Err: output, Now: time.Now,
+	c := &cli.Console{Out: output, Err: output, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	status := run(ctx, []string{"sim", "run", "--seeds", "1-1000000"}, c)
 	text := output.String()
-	if status != clierr.ExitInterrupted || !strings.Contains(text, "interrupted after ") ||
+	if status != cli.ExitInterrupted || !strings.Contains(text, "interrupted after ") ||
 		!strings.Contains(text, " of 1000000 seeds\n") {
 		t.Errorf("status %d: %s", status, text)
 	}

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/diskio/providers"
 )
 
@@ -21,7 +21,7 @@ func TestProfiles(t *testing.T) {
 	expect := func(line string, wantStatus int, parts ...string) {
 		t.Helper()
 		out := newWatchedBuffer()
-		status := run(t.Context(), splitWords(line), &console.Console{Out: out, Err: out,
+		status := run(t.Context(), splitWords(line), &cli.Console{Out: out, Err: out,
 			In: strings.NewReader("n\n"), InTerminal: true, ErrTerminal: true, Now: time.Now,
 			Getenv: func(name string) string { return map[string]string{"HOME": home}[name] }})
 		if status != wantStatus || strings.Contains(out.String(), secret) {

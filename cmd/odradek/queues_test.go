@@ -10,8 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 )
 
@@ -38,7 +37,7 @@ func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	w := &testBroker{log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{Out: w.log, Err: w.log, Now: time.Now,
+	c := &cli.Console{Out: w.log, Err: w.log, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	go func() { // exits on interrupt
 		w.status <- run(ctx, []string{"queues", "work", "mail", "-b", b.address, "--json",
@@ -53,7 +52,7 @@ func TestSlowJobBlocksOnlyItsSlot(t *testing.T) {
 	if err := os.WriteFile(gate, nil, 0); err != nil {
 		t.Fatal(err)
 	}
-	if status := <-w.status; status != clierr.ExitOK {
+	if status := <-w.status; status != cli.ExitOK {
 		t.Errorf("status %d: %s", status, w.log)
 	}
 	expect("odradek queues describe mail --json", `"workers":0,"backlog":0,"inFlight":0,`)
@@ -76,7 +75,7 @@ func TestWorkExplainsStalledDeadLetters(t *testing.T) {
 		}
 	}
 	w := &testBroker{log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{Out: w.log, Err: w.log, Now: time.Now,
+	c := &cli.Console{Out: w.log, Err: w.log, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	go func() { // exits when the queue is empty
 		w.status <- run(t.Context(), []string{"queues", "work", "mail", "-b", b.address,
@@ -84,7 +83,7 @@ func TestWorkExplainsStalledDeadLetters(t *testing.T) {
 	}()
 	b.runLine(t, w.awaitLog(t, "topic dlq.jobs does not exist\nhint: repair it with `(.*)`"))
 	status := <-w.status
-	if status != clierr.ExitOK || strings.Count(w.log.String(), "waiting for dead letters") != 1 {
+	if status != cli.ExitOK || strings.Count(w.log.String(), "waiting for dead letters") != 1 {
 		t.Errorf("status %d: %s", status, w.log)
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/suite"

@@ -17,7 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/admin/queue"
 	"odradek/internal/testing/suite"

@@ -18,8 +18,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sr"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	serversasl "odradek/core/sasl"
 	"odradek/internal/testing/loopback"
@@ -79,7 +79,7 @@ func TestRegistryStartsBeforeItsClusterAndSharesItsTopic(t *testing.T) {
 	clitest.ExpectText(t, registerAt(t, b.awaitLog(t, registryAnnounced)), `"int", error <nil>`)
 	clitest.ExpectText(t, getFromRegistry(t, url+"/subjects/a-value/versions/1/schema"), `200 "int"`)
 	clitest.ExpectText(t, getFromRegistry(t, url+"/readyz"), "200")
-	if alone.cancel(); <-alone.status != clierr.ExitOK {
+	if alone.cancel(); <-alone.status != cli.ExitOK {
 		t.Error(alone.log.String())
 	}
 }
@@ -178,7 +178,7 @@ func TestRegistryRefusesToStart(t *testing.T) {
 			config.StandardAuthorizer: "add a SASL listener",
 	} {
 		b := startCommand(t, strings.Fields(strings.ReplaceAll(line, "DIR", t.TempDir()))...)
-		if <-b.status == clierr.ExitOK {
+		if <-b.status == cli.ExitOK {
 			t.Errorf("%s succeeded", line)
 		}
 		clitest.ExpectText(t, b.log.String(), want)

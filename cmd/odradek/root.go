@@ -3,43 +3,25 @@ package main
 import (
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/serve"
 	"odradek/cmd/odradek/internal/bench"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/profiles"
-	"odradek/cmd/odradek/internal/cli/spellings"
 	"odradek/cmd/odradek/internal/cluster"
-	"odradek/cmd/odradek/internal/cluster/features"
-	"odradek/cmd/odradek/internal/cluster/leaders"
-	"odradek/cmd/odradek/internal/cluster/reassignments"
-	"odradek/cmd/odradek/internal/cluster/voters"
 	"odradek/cmd/odradek/internal/connect"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/cmd/odradek/internal/groups"
-	"odradek/cmd/odradek/internal/groups/queues"
-	"odradek/cmd/odradek/internal/groups/streams"
 	"odradek/cmd/odradek/internal/jepsen"
 	"odradek/cmd/odradek/internal/learn"
-	"odradek/cmd/odradek/internal/records/consume"
-	"odradek/cmd/odradek/internal/records/produce"
-	"odradek/cmd/odradek/internal/records/transactions"
+	"odradek/cmd/odradek/internal/migrate"
+	"odradek/cmd/odradek/internal/records"
 	"odradek/cmd/odradek/internal/schemas"
 	"odradek/cmd/odradek/internal/security"
-	"odradek/cmd/odradek/internal/security/acls"
-	"odradek/cmd/odradek/internal/security/quotas"
-	"odradek/cmd/odradek/internal/security/tokens"
-	"odradek/cmd/odradek/internal/security/users"
-	"odradek/cmd/odradek/internal/serve"
-	"odradek/cmd/odradek/internal/serve/kubernetes"
-	"odradek/cmd/odradek/internal/serve/migrate"
-	"odradek/cmd/odradek/internal/serve/registry"
-	"odradek/cmd/odradek/internal/serve/webconsole"
+	"odradek/cmd/odradek/internal/servers"
 	"odradek/cmd/odradek/internal/sim"
-	"odradek/cmd/odradek/internal/storage/dump"
-	"odradek/cmd/odradek/internal/storage/logdirs"
-	"odradek/cmd/odradek/internal/storage/remote"
+	"odradek/cmd/odradek/internal/simlab"
+	"odradek/cmd/odradek/internal/spellings"
+	"odradek/cmd/odradek/internal/storage"
 	"odradek/cmd/odradek/internal/topics"
-	"odradek/cmd/odradek/internal/topics/configs"
-	"odradek/cmd/odradek/internal/topics/offsets"
 	"odradek/internal/base/version"
 )
 
@@ -55,13 +37,13 @@ const (
 func init() { cobra.EnableCommandSorting = false }
 
 // newRoot builds the command tree.
-func newRoot(c *console.Console) *cobra.Command {
+func newRoot(c *cli.Console) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "odradek",
 		Short: "A durable, Kafka-compatible log broker",
-		Long: `Odradek is a durable, Kafka-compatible log broker in one binary, with tools that work
+		Long: `Odradek is a durable, Kafka-compatible log broker, with tools that work
 against any Kafka-compatible broker.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek serve                                 # start a broker with data in ./odradek-data",
 			"odradek topics create orders --partitions 3   # create a topic",
 			"odradek produce orders --file orders.log      # each line of the file becomes a record",
@@ -78,55 +60,56 @@ against any Kafka-compatible broker.`,
 		&cobra.Group{ID: groupInside, Title: "Operations and testing"},
 	)
 	addCommands(root, c)
-	cmdline.AcceptUnits(root)
+	cli.AcceptUnits(root)
 	root.SetOut(c.Out)
 	root.SetErr(c.Err)
 	root.SetIn(c.In)
 	spellings.Apply(root)
 	root.SetFlagErrorFunc(spellings.FlagError)
-	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cmdline.PrintHelp(c.Out, command) })
+	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cli.PrintHelp(c.Out, command) })
 	root.SetHelpCommand(&cobra.Command{Hidden: true})
 	root.CompletionOptions.HiddenDefaultCmd = true
 	return root
 }
 
 // addCommands registers the commands.
-func addCommands(root *cobra.Command, c *console.Console) {
-	cmdline.Group(root,
-		inGroup(groupBroker, serve.Command(c)),
+func addCommands(root *cobra.Command, c *cli.Console) {
+	cli.Group(root,
+		inGroup(groupBroker, serve.Command(c, servers.BesideNode(c))),
 		inGroup(groupBroker, serve.InitCommand(c)),
-		inGroup(groupBroker, kubernetes.Command(c)),
-		inGroup(groupBroker, webconsole.Command(c)),
-		inGroup(groupBroker, registry.Command(c)),
-		inGroup(groupBroker, profiles.Command(c)),
+		inGroup(groupBroker, cluster.KubernetesCommand(c)),
+		inGroup(groupBroker, servers.ConsoleCommand(c)),
+		inGroup(groupBroker, servers.RegistryCommand(c)),
+		inGroup(groupBroker, connection.ProfilesCommand(c)),
 		inGroup(groupBroker, security.Command(c)),
-		inGroup(groupBroker, users.Command(c)),
-		inGroup(groupBroker, tokens.Command(c)),
-		inGroup(groupBroker, acls.Command(c)),
+		inGroup(groupBroker, security.UsersCommand(c)),
+		inGroup(groupBroker, security.TokensCommand(c)),
+		inGroup(groupBroker, security.ACLsCommand(c)),
 		inGroup(groupRecords, topics.Command(c)),
-		inGroup(groupRecords, produce.Command(c)),
-		inGroup(groupRecords, consume.Command(c)),
+		inGroup(groupRecords, records.ProduceCommand(c)),
+		inGroup(groupRecords, records.ConsumeCommand(c)),
 		inGroup(groupRecords, schemas.Command(c)),
-		inGroup(groupRecords, offsets.Command(c)),
+		inGroup(groupRecords, topics.OffsetsCommand(c)),
 		inGroup(groupRecords, groups.Command(c)),
-		inGroup(groupRecords, queues.Command(c)),
-		inGroup(groupRecords, streams.Command(c)),
+		inGroup(groupRecords, groups.QueuesCommand(c)),
+		inGroup(groupRecords, groups.StreamsCommand(c)),
 		inGroup(groupRecords, connect.Command(c)),
-		inGroup(groupRecords, transactions.Command(c)),
-		inGroup(groupRecords, configs.Command(c)),
-		inGroup(groupRecords, quotas.Command(c)),
-		inGroup(groupRecords, offsets.DeleteRecordsCommand(c)),
+		inGroup(groupRecords, records.TransactionsCommand(c)),
+		inGroup(groupRecords, topics.ConfigsCommand(c)),
+		inGroup(groupRecords, security.QuotasCommand(c)),
+		inGroup(groupRecords, topics.DeleteRecordsCommand(c)),
 		inGroup(groupInside, cluster.Command(c)),
-		inGroup(groupInside, reassignments.Command(c)),
-		inGroup(groupInside, leaders.Command(c)),
-		inGroup(groupInside, voters.Command(c)),
-		inGroup(groupInside, features.Command(c)),
+		inGroup(groupInside, cluster.ReassignmentsCommand(c)),
+		inGroup(groupInside, cluster.LeadersCommand(c)),
+		inGroup(groupInside, cluster.VotersCommand(c)),
+		inGroup(groupInside, cluster.FeaturesCommand(c)),
 		inGroup(groupInside, migrate.Command(c)),
-		inGroup(groupInside, logdirs.Command(c)),
-		inGroup(groupInside, remote.Command(c)),
-		inGroup(groupInside, dump.Command(c)),
+		inGroup(groupInside, storage.LogDirsCommand(c)),
+		inGroup(groupInside, storage.RemoteCommand(c)),
+		inGroup(groupInside, storage.DumpCommand(c)),
 		inGroup(groupInside, learn.Command(c)),
-		inGroup(groupInside, sim.Command(c)),
+		inGroup(groupInside,
+			sim.Command(c, simlab.PlayCommand(c), simlab.SweepCommand(c), simlab.ServeCommand(c))),
 		inGroup(groupInside, jepsen.Command(c)),
 		inGroup(groupInside, bench.Command(c)),
 		inGroup(groupInside, versionCommand(c)),

@@ -9,10 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/testing/suite"
 )
 
@@ -61,7 +60,7 @@ func TestEveryCommandIsGuardedOrHarmless(t *testing.T) {
 	}
 	changes := slices.Concat(nodeChanges, connectChanges, clusterChanges, outageChanges,
 		remoteChanges, repairChanges, restoreChanges, schemaChanges, healingChanges)
-	for _, command := range allCommands(newRoot(console.New())) {
+	for _, command := range allCommands(newRoot(cli.NewConsole())) {
 		name := strings.TrimPrefix(command.CommandPath(), "odradek ")
 		switch guarded := safety.Guarded(command); {
 		case !command.Runnable():
@@ -95,9 +94,9 @@ func (b *testBroker) runAtPrompt(t *testing.T, line string, answer typist) strin
 
 func (b *testBroker) runWithInput(t *testing.T, line string, in io.Reader, terminal bool) string {
 	out, err := newWatchedBuffer(), newWatchedBuffer()
-	status := run(t.Context(), splitWords(line), &console.Console{In: in, Out: out, Err: err,
+	status := run(t.Context(), splitWords(line), &cli.Console{In: in, Out: out, Err: err,
 		InTerminal: terminal, ErrTerminal: terminal, Now: time.Now, Getenv: func(name string) string {
-			return map[string]string{connection.BootstrapVariable: b.address,
+			return map[string]string{cli.BootstrapVariable: b.address,
 				"XDG_CONFIG_HOME": filepath.Dir(strings.Split(b.dir, ",")[0])}[name]
 		}})
 	return showRun(out.String(), err.String(), status)

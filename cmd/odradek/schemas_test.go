@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/schema"
 	schemaclient "odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"

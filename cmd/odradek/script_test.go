@@ -8,8 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/script"
 )
 
@@ -74,9 +73,9 @@ func runProgramAt(
 ) (stdout, stderr string, status int) {
 	var out bytes.Buffer
 	err := newWatchedBuffer() // a warning about the quorum comes from another goroutine
-	c := &console.Console{In: strings.NewReader(stdin), Out: &out, Err: err, OutTerminal: terminal,
+	c := &cli.Console{In: strings.NewReader(stdin), Out: &out, Err: err, OutTerminal: terminal,
 		Getenv: func(name string) string {
-			return map[string]string{connection.BootstrapVariable: bootstrap}[name]
+			return map[string]string{cli.BootstrapVariable: bootstrap}[name]
 		},
 		Now: func() time.Time { return time.Date(2026, 1, 31, 18, 0, 0, 0, time.UTC) },
 	}

@@ -6,19 +6,18 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 )
 
 func TestJoinErrorsFollowTheLogFormat(t *testing.T) {
 	out, address := newWatchedBuffer(), clitest.SilentListener(t).Addr().String()
-	c := &console.Console{Out: out, Err: out, Getenv: func(string) string { return "" }, Now: time.Now}
+	c := &cli.Console{Out: out, Err: out, Getenv: func(string) string { return "" }, Now: time.Now}
 	status := run(t.Context(), append([]string{"serve", "--join", address, "--logger.format", "json",
 		"--controller.quorum.voters", "1@" + address}, withControllers(t)...), c)
 	clitest.ExpectText(t, out.String(), "cannot join a cluster when")
 	for line := range strings.Lines(out.String()) {
-		if !json.Valid([]byte(line)) || status != clierr.ExitUsage {
+		if !json.Valid([]byte(line)) || status != cli.ExitUsage {
 			t.Errorf("status %d: %s", status, line)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
 )
 
@@ -139,7 +139,7 @@ func TestMetricsListenerInUse(t *testing.T) {
 	for _, address := range []string{taken.Addr().String(), "nowhere"} {
 		_, output, status := runCommand(false, "", "serve", "--log.dirs", t.TempDir()+"/data",
 			"--shards", "1", "--metrics.listener", address)
-		if status != clierr.ExitUsage || !strings.Contains(output, "metrics.listener: ") {
+		if status != cli.ExitUsage || !strings.Contains(output, "metrics.listener: ") {
 			t.Errorf("%s: status %d, %s", address, status, output)
 		}
 	}

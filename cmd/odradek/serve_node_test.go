@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 )
 
 // If a partition directory has no partition.metadata, the broker does not serve its records, and
@@ -31,7 +31,7 @@ func TestServeNamesStrayDirectories(t *testing.T) {
 func TestDynamicSettingsSurviveARestart(t *testing.T) {
 	b := startTestBroker(t)
 	if _, output, status := runCommandAt(b.address, false, "", "configs", "alter", "broker", "1",
-		"max.connections=1"); status != clierr.ExitOK {
+		"max.connections=1"); status != cli.ExitOK {
 		t.Fatal(output)
 	}
 	b.stop(t)

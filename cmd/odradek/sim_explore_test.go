@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/testing/suite"
 )
 
@@ -22,7 +22,7 @@ func TestExploreContinuesItsCorpus(t *testing.T) {
 	}
 	lines := strings.Split(strings.TrimSpace(output), "\n")
 	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &summary); err != nil ||
-		status != clierr.ExitOK || summary.Type != "summary" || summary.Runs != 1 ||
+		status != cli.ExitOK || summary.Type != "summary" || summary.Runs != 1 ||
 		summary.Transitions == 0 {
 		t.Fatalf("status %d, %v: %s", status, err, output)
 	}
@@ -40,7 +40,7 @@ func TestReplayOfAFinding(t *testing.T) {
 		t.Fatal(err)
 	}
 	output, notes, status := runCommand(false, "", "sim", "run", "--replay", path, "--json")
-	if status != clierr.ExitOK || !strings.Contains(output, `"seed":42`) {
+	if status != cli.ExitOK || !strings.Contains(output, `"seed":42`) {
 		t.Errorf("status %d: %s%s", status, output, notes)
 	}
 	clitest.ExpectText(t, notes, "This run differs")

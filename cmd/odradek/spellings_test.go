@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/spellings"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/spellings"
 )
 
 func TestAcceptedSpellings(t *testing.T) {
@@ -35,7 +35,7 @@ func TestAcceptedSpellings(t *testing.T) {
 		"queue work q -- rpk topic --brokers a":   "queues work q rpk topic --brokers a",
 		"quota ls --user --brokers --brokers a:1": "quotas list --bootstrap=a:1 --user=--brokers",
 	} {
-		root := newRoot(console.New())
+		root := newRoot(cli.NewConsole())
 		_, line, err := spellings.Resolve(root, strings.Fields(given))
 		if err != nil {
 			t.Fatalf("%s: %v", given, err)
@@ -58,7 +58,7 @@ func FuzzResolve(f *testing.F) {
 	for _, seed := range []string{"", "topic produce -k", "- --- -b a group --list", "-é  ls"} {
 		f.Add(seed)
 	}
-	root := newRoot(console.New())
+	root := newRoot(cli.NewConsole())
 	f.Fuzz(func(t *testing.T, text string) {
 		const tail = "x -- topic ls --brokers"
 		_, line, err := spellings.Resolve(root, strings.Split(text+" "+tail, " "))
@@ -99,7 +99,7 @@ func TestSuggestionsKeepTheConnection(t *testing.T) {
 		{"connect run f --profile p --user v", "connect plugins", "connect plugins"},
 	} {
 		args := splitWords(test.given)
-		command, _, _ := spellings.Resolve(newRoot(console.New()), args) // errors have hints too
+		command, _, _ := spellings.Resolve(newRoot(cli.NewConsole()), args) // errors have hints too
 		got := spellings.KeepConnection(command, args)("run `odradek " + test.suggested + "`.")
 		if got != "run `odradek "+test.want+"`." {
 			t.Errorf("%s: got %q, want %q", test.given, got, test.want)

@@ -8,9 +8,8 @@ import (
 	"testing"
 	"unicode/utf16"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 )
 
@@ -76,10 +75,10 @@ func TestTextFilesOfCommands(t *testing.T) {
 	clitest.ExpectText(t, output, "line 2: orders partition 0")
 	save("nothing\n")
 	_, output, status := runCommand(false, "", "sim", "run", "--seed", "1", "--decisions", path)
-	if status == clierr.ExitOK || !strings.Contains(output, `"nothing"`) {
+	if status == cli.ExitOK || !strings.Contains(output, `"nothing"`) {
 		t.Errorf("decisions: %s", output)
 	}
-	if _, _, err := textfile.Read(nil, path, 4); err == nil ||
+	if _, _, err := cli.ReadText(nil, path, 4); err == nil ||
 		!strings.Contains(err.Error(), "size limit of 4 B") {
 		t.Errorf("a file that is too long: %v", err)
 	}

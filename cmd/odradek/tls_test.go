@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
+	"odradek/cmd/odradek/internal/clitest"
 )
 
 func TestCommandsWithTLS(t *testing.T) {

@@ -10,8 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 // leaveOpen writes a record to partition 0 of a topic in a transaction, and does not end it.
@@ -35,10 +34,10 @@ func (b *testBroker) leaveOpen(t *testing.T, topic, id string) {
 func (b *testBroker) mustRunLater(t *testing.T, args ...string) string {
 	t.Helper()
 	var out, output bytes.Buffer
-	c := &console.Console{In: strings.NewReader(""), Out: &out, Err: &output,
+	c := &cli.Console{In: strings.NewReader(""), Out: &out, Err: &output,
 		Getenv: func(string) string { return "" },
 		Now:    func() time.Time { return time.Now().Add(time.Hour) }}
-	if status := run(t.Context(), append(args, "--bootstrap", b.address), c); status != clierr.ExitOK {
+	if status := run(t.Context(), append(args, "--bootstrap", b.address), c); status != cli.ExitOK {
 		t.Fatalf("%s: status %d: %s", strings.Join(args, " "), status, output.String())
 	}
 	return out.String()
@@ -48,7 +47,7 @@ func (b *testBroker) mustRunLater(t *testing.T, args ...string) string {
 func (b *testBroker) mustFail(t *testing.T, want string, args ...string) {
 	t.Helper()
 	out, output, status := runCommandAt(b.address, false, "", args...)
-	if status != clierr.ExitFailed || !strings.Contains(output, want) {
+	if status != cli.ExitFailed || !strings.Contains(output, want) {
 		t.Errorf("%s: status %d: %s%s, want %q", strings.Join(args, " "), status, out, output, want)
 	}
 }
@@ -126,7 +125,7 @@ func TestInterruptedProduceAborts(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	output := newWatchedBuffer()
-	c := &console.Console{In: in, Out: io.Discard, Err: output,
+	c := &cli.Console{In: in, Out: io.Discard, Err: output,
 		Getenv: func(string) string { return "" },
 		Now:    time.Now}
 	status := make(chan int, 1)
@@ -145,7 +144,7 @@ func TestInterruptedProduceAborts(t *testing.T) {
 		}
 	}
 	cancel()
-	if got := <-status; got != clierr.ExitInterrupted ||
+	if got := <-status; got != cli.ExitInterrupted ||
 		!strings.Contains(output.String(), "the transaction is aborted") {
 		t.Errorf("status %d: %s", got, output.String())
 	}

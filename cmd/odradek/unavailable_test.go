@@ -10,8 +10,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/testing/suite"
 )
 
@@ -102,7 +102,7 @@ func TestCommandsWithUnavailablePartitions(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	follower := &testBroker{log: newWatchedBuffer(), status: make(chan int, 1)}
-	c := &console.Console{Out: follower.log, Err: follower.log, Now: time.Now,
+	c := &cli.Console{Out: follower.log, Err: follower.log, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	go func() { // exits on cancel
 		follower.status <- run(ctx, []string{"consume", "t", "--follow", "-b", b.address}, c)

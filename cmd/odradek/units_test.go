@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 func TestEveryFlagAcceptsUnits(t *testing.T) {
 	sizeName := regexp.MustCompile(`(bytes|size)$`)
-	for _, command := range allCommands(newRoot(console.New())) {
+	for _, command := range allCommands(newRoot(cli.NewConsole())) {
 		command.LocalFlags().VisitAll(func(f *pflag.Flag) {
 			var valid string
 			switch kind := f.Value.Type(); {

@@ -18,7 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/script"
 )
@@ -50,7 +50,7 @@ func TestInitialUsersAuthenticateUntilRemoved(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "data")
 	for _, user := range []string{"ann", "ben"} {
 		if _, output, status := runCommandAt("", false, "pw\r\n", "users", "add", user,
-			"--password-stdin", "--data", dir); status != clierr.ExitOK {
+			"--password-stdin", "--data", dir); status != cli.ExitOK {
 			t.Fatal(output)
 		}
 	}

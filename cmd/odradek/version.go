@@ -6,25 +6,24 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/base/version"
 )
 
-func versionCommand(c *console.Console) *cobra.Command {
+func versionCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:     "version [flags]",
 		Short:   "Print the version of this binary",
-		Example: cmdline.Examples("odradek version", "odradek version --json"),
-		Args:    cmdline.Args(0, 0, "nothing"),
+		Example: cli.Examples("odradek version", "odradek version --json"),
+		Args:    cli.Args(0, 0, "nothing"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.RunE = func(*cobra.Command, []string) error {
 		if !*asJSON {
 			_, err := fmt.Fprintln(c.Out, "odradek version", version.Current())
 			return err
 		}
-		rows := &console.Table{Columns: []string{"version", "go version", "os", "arch"}}
+		rows := &cli.Table{Columns: []string{"version", "go version", "os", "arch"}}
 		rows.Add(version.Current(), runtime.Version(), runtime.GOOS, runtime.GOARCH)
 		return c.Print(rows, true)
 	}

@@ -15,7 +15,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 	"odradek/cmd/internal/soak"
 	"odradek/internal/base/units"
 )
@@ -74,7 +74,7 @@ func run(ctx context.Context, o options, patterns []string) error {
 	}
 	defer os.RemoveAll(scratch)
 	fmt.Fprintf(os.Stderr, "soak: building %s\n", units.Plural(int64(len(tests)), "test"))
-	binaries, err := gotool.Tool{Scratch: scratch}.BuildTests(ctx, nil, soak.Dirs(tests))
+	binaries, err := seedrun.GoTool{Scratch: scratch}.BuildTests(ctx, nil, soak.Dirs(tests))
 	if err != nil {
 		return err
 	}

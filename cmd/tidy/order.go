@@ -61,15 +61,14 @@ const importOrder = `
 	core/metadata/config < internal/client/connectapi;
 	internal/client/rawconn, internal/client/clientconfig < internal/security/saslcheck;
 	core/quota, core/sasl < internal/admin;
-	internal/admin, internal/client/manifest < internal/admin/streamsapp;
-	core/metadata/config, internal/tiered/remote < internal/tiered < internal/tiered/restore;
-	internal/storage/dirstate, internal/tiered < internal/tiered/repair < sim;
+	core/metadata/config, internal/storage/dirstate, internal/tiered/remote
+		< internal/tiered
+		< internal/tiered/restore;
 
 	# Schemas. The registry is a Kafka client too.
 	internal/protocol/originheader < internal/schema, streams;
 	internal/client/gateway, internal/schema < internal/schema/registry;
 	internal/schema/registry, internal/security/httpguard, internal/security/saslcheck
-		< internal/schema/registry/auth
 		< internal/schema/registry/api
 		< internal/schema/registry/registrytest;
 
@@ -89,10 +88,10 @@ const importOrder = `
 	internal/telemetry/logging, netio/certs < internal/nodeopts;
 	internal/storage/dirstate < internal/storage/logdir;
 	core/metadata/record, diskio, internal/base/wait, internal/nodeopts < internal/storage/logdir;
-	internal/base/wait, netio/certs < internal/security/oauth;
-	internal/client/clientconfig, internal/security/oauth < internal/security/nodelogin;
+	internal/client/clientconfig, netio/certs < internal/security/nodelogin;
 	core/telemetry < internal/telemetry/clientmetrics;
-	broker, netio, diskio/providers, internal/admin, internal/base/memlimit, internal/base/version,
+	broker, netio, diskio/providers, internal/base/memlimit, internal/base/version,
+		internal/client/rawconn,
 		internal/security/nodelogin, internal/storage/logdir, internal/telemetry/clientmetrics,
 		internal/tiered/objectstore < node;
 
@@ -109,16 +108,15 @@ const importOrder = `
 	# Test support.
 	internal/base/wait < internal/testing/suite
 		< internal/testing/enumerate, internal/testing/swarm;
-	core/env, internal/testing/enumerate < internal/testing/steps;
-	internal/testing/branchcount, internal/testing/cost, internal/testing/requestfuzz < sim;
+	core/env < internal/testing/enumerate;
+	internal/testing/branchcount, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	internal/base < internal/testing/script;
 	core/assert, internal/testing/script < core/assert/golden;
-	internal/testing/loopback, internal/testing/process, internal/testing/procfs, internal/base/wait
+	internal/testing/loopback, internal/testing/process, internal/base/wait
 		< internal/testing/testserver;
 	connect, streams, jepsen/check, internal/testing/testserver < jepsen/live;
-	internal/testing/process < internal/testing/child, internal/testing/kafkadist < jepsen/live;
 	internal/testing/testserver, netio/certs < deploy;
 
 	# Programs. The web console is a Kafka client.
@@ -126,7 +124,7 @@ const importOrder = `
 		internal/schema, internal/security/httpguard, internal/security/saslcheck,
 		internal/telemetry/logging, internal/testing/loopback < cmd/odradek/internal/console;
 	node, jepsen/live, streams/schemas, streams/streamstest, cmd/odradek/internal/console,
-		internal/admin/streamsapp, internal/schema/registry/api < cmd;
+		internal/schema/registry/api < cmd;
 `
 
 // testOrder lists the additional imports that tests may use.
@@ -138,26 +136,26 @@ const testOrder = `
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;
 	internal/tiered/simobjects < broker, internal/tiered, internal/tiered/remote, node, cmd;
 	internal/testing/requestfuzz < core/wire, broker;
-	internal/testing/steps < core/log, sim;
 	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;
 	sim/campaign < sim;
-	internal/lab/invariants < sim/internal/orders;
+	internal/lab/invariants < sim/internal/steptest;
 	internal/testing/logaudit < broker;
 	internal/lab < jepsen/live;
 	core/env/envtest < sim, netio, diskio, cmd;
 	internal/tiered/objectstore/objecttest < sim, internal/tiered/objectstore;
 	internal/testing/testserver < internal/tiered/objectstore, internal/security/kerberos;
-	diskio, netio/certs, internal/testing/procfs < netio;
+	diskio, netio/certs, internal/testing/process < netio;
 	internal/testing/loopback, internal/testing/testserver < node;
 	core/assert/golden, netio/certs, node < internal/client/gateway, streams/streamstest < streams;
 	internal/testing/process, jepsen/live < streams;
 	node, streams/streamstest < streams/schemas;
 	node < internal/schema/registry < connect, internal/schema, streams/schemas, cmd;
+	internal/admin < node;
 	node < internal/client/truncation, internal/tiered/restore;
 	core/assert/golden, internal/testing/process, node < connect, examples;
-	internal/tiered/remote, internal/tiered/repair, internal/tiered/restore,
-		internal/tiered/objectstore < connect/internal/disaster;
+	connect, internal/tiered, internal/tiered/remote, internal/tiered/restore,
+		internal/tiered/objectstore < connect/internal/integration;
 `
 
 // moduleOrder lists the packages that may import each third-party module, as "modules < packages".
@@ -167,35 +165,35 @@ const moduleOrder = `
 	github.com/twmb/franz-go/pkg/kmsg
 		< ^core/wire, jepsen, internal/client/gateway, streams/internal/assign, connect,
 		internal/client/rawconn, internal/storage/dirstate, internal/tiered/remote, internal/protocol,
-		internal/security/saslcheck, internal/schema/registry/auth, internal/client/rawfetch, tests;
+		internal/security/saslcheck, internal/schema/registry/api, internal/client/rawfetch, tests;
 	github.com/twmb/franz-go/pkg/kgo, github.com/twmb/franz-go/pkg/kadm,
 		github.com/twmb/franz-go/pkg/kversion
-		< jepsen/live, internal/admin, internal/client/gateway, streams, connect, node, cmd,
+		< jepsen/live, internal/admin, internal/client/gateway, streams, connect, node/nodetest, cmd,
 		internal/client/rawfetch, internal/client/truncation, examples/connector, examples/billing,
 		tests;
 	github.com/twmb/franz-go/pkg/kerr
 		< jepsen/live, internal/admin, internal/tiered/restore, internal/client/gateway, sim/gateway,
-		connect, node, cmd, internal/security/saslcheck, internal/schema/registry/auth,
-		internal/client/rawconn, internal/client/rawfetch, internal/security/kerberos/initiator,
+		connect, node, cmd, internal/security/saslcheck, internal/schema/registry/api,
+		internal/client/rawconn, internal/client/rawfetch, internal/security/kerberos,
 		internal/lab, tests;
 	github.com/jcmturner/gokrb5/v8, github.com/jcmturner/gofork
 		< internal/security/kerberos, cmd/conformance, tests;
 	github.com/twmb/franz-go/pkg/sasl
-		< internal/security/kerberos, core/sasl, internal/client/clientconfig, internal/nodeopts,
-		internal/client/gateway/franz, internal/security/saslcheck, internal/schema/registry/auth,
-		internal/client/rawconn, internal/security/oauth, internal/security/nodelogin, connect, node,
+		< internal/security/kerberos, core/sasl, internal/client/clientconfig,
+		internal/client/gateway/franz, internal/security/saslcheck, internal/schema/registry/api,
+		internal/client/rawconn, internal/security/nodelogin, connect, node,
 		cmd, tests;
-	github.com/go-jose/go-jose/v4 < core/sasl, internal/security/oauth, tests;
+	github.com/go-jose/go-jose/v4 < core/sasl, internal/security/nodelogin, tests;
 	github.com/anishathalye/porcupine < jepsen/check, internal/lab/history/checker;
 	pgregory.net/rapid, github.com/google/go-cmp/cmp
 		< sim, core/env/envtest, internal/testing/script, internal/testing/suite,
 		internal/testing/enumerate, internal/testing/swarm, tests;
 	github.com/klauspost/compress, github.com/pierrec/lz4/v4
 		< core/batch, connect/s3, connect/file, internal/client/manifest,
-		cmd/odradek/internal/bench/barecost;
+		cmd/odradek/internal/bench;
 	github.com/golang/snappy < core/batch;
 	github.com/yuin/goldmark < internal/lab/playground;
-	gonum.org/v1/gonum/mathext < internal/lab/sweep/estimate;
+	gonum.org/v1/gonum/mathext < internal/lab/sweep;
 	github.com/gofrs/flock < streams;
 	github.com/tidwall/btree < streams, internal/schema/registry/state;
 	github.com/cockroachdb/pebble/v2 < streams/pebblestore;
@@ -204,7 +202,7 @@ const moduleOrder = `
 	github.com/minio/minio-go/v7
 		< connect/s3, internal/client/s3client, internal/tiered/objectstore,
 		internal/testing/testserver;
-	github.com/parquet-go/parquet-go < connect/s3, connect/internal/fidelity,
+	github.com/parquet-go/parquet-go < connect/s3, connect/internal/integration,
 		internal/testing/testserver;
 	github.com/johannesboyne/gofakes3, go.yaml.in/yaml/v3 < tests;
 	golang.org/x/crypto/x509roots/fallback < cmd;
@@ -216,19 +214,19 @@ const moduleOrder = `
 	github.com/santhosh-tekuri/jsonschema/v6, github.com/dlclark/regexp2/v2
 		< internal/schema/jsonschema;
 	github.com/twmb/franz-go/pkg/sr < internal/schema/client, cmd/conformance, tests;
-	github.com/rogpeppe/go-internal/diff < internal/schema/diff;
+	github.com/rogpeppe/go-internal/diff < internal/schema/formats;
 	github.com/dchest/siphash < core/compact;
 	github.com/zeebo/xxh3
-		< core/coordinator, internal/tiered/objectstore, streams/internal/foreignkey;
+		< core/coordinator, internal/tiered/objectstore, streams/internal/table;
 	software.sslmate.com/src/go-pkcs12, github.com/pavlo-v-chernykh/keystore-go/v4,
 		github.com/youmark/pkcs8
-		< netio/certs, internal/security/oauth;
+		< netio/certs, internal/security/nodelogin;
 	golang.org/x/sys
-		< netio, diskio, internal/base/sendqueue, internal/client/rawconn, internal/testing/procfs,
-		internal/testing/child, connect/file/internal/tail, cmd;
+		< netio, diskio, internal/base/sendqueue, internal/client/rawconn, internal/testing/process,
+		connect/file/internal/tail, cmd;
 	github.com/tidwall/gjson
-		< cmd/odradek/internal/console/records/filter, internal/schema/registry/state,
-		internal/lab/history, internal/lab/pipeline;
+		< cmd/odradek/internal/console/records, internal/schema/registry/state,
+		internal/lab;
 	golang.org/x/term, github.com/spf13/cobra, github.com/spf13/pflag < cmd;
 	github.com/VictoriaMetrics/metrics < node/internal/metrics, cmd;
 	github.com/VictoriaMetrics/easyproto < internal/telemetry/clientmetrics;
@@ -327,8 +325,8 @@ func checkImportOrder(t *tree) {
 		for _, f := range p.files {
 			t.eachImport(f, func(spec *ast.ImportSpec, path string) {
 				to, inside := strings.CutPrefix(path, t.module+"/")
-				forAnyTest := repo.nameOf(to) == suiteDir || to == "internal/testing/cost" ||
-					to == "internal/testing/enumerate" || to == "internal/testing/swarm"
+				forAnyTest := repo.nameOf(to) == suiteDir || to == "internal/testing/enumerate" ||
+					to == "internal/testing/swarm"
 				if !inside || to == p.dir || repo.allows(p.dir, to) ||
 					f.test && (tests.allows(p.dir, to) || forAnyTest) {
 					return

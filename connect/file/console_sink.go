@@ -5,7 +5,7 @@ import (
 	"io"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 )
 
 type consoleSink struct {
@@ -22,7 +22,7 @@ func newConsoleSink(task *connect.Task, stream io.Writer) connect.Sink {
 func (s consoleSink) Write(_ context.Context, records []connect.SinkRecord) (err error) {
 	var text []byte
 	for i := range records {
-		if text, err = lines.Append(text, s.task, &records[i]); err != nil {
+		if text, err = logfile.AppendLine(text, s.task, &records[i]); err != nil {
 			return err
 		}
 	}

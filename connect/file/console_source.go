@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 )
 
 // The console source and sink copy lines from standard input and to standard output, as Kafka's
@@ -25,7 +25,7 @@ var consolePartition = map[string]any{"filename": "/dev/stdin"}
 type consoleOptions struct {
 	Topic                   string
 	BatchSize, MaxLineBytes int
-	Encoding                lines.Encoding
+	Encoding                logfile.Encoding
 }
 
 // consoleInput keeps the uncommitted part of a stream for the successive sources of one connector.
@@ -37,7 +37,7 @@ type consoleInput struct {
 	id        string // distinguishes the offsets from those of an earlier process
 	text      []byte
 	start     int64 // the position of text in the stream
-	encoding  lines.Encoding
+	encoding  logfile.Encoding
 	err       error      // ended the stream
 	reading   chan chunk // non-nil while a goroutine reads; it ends when that read returns
 }
@@ -85,7 +85,7 @@ func (in *consoleInput) discardBefore(offset map[string]any) {
 func (s *consoleSource) Poll(ctx context.Context) (batch connect.Batch, err error) {
 	for first := s.position; len(batch.Records) < s.BatchSize && s.position-first < consoleReadBytes; {
 		if s.position == 0 {
-			s.encoding = lines.Detect(s.text, s.Encoding)
+			s.encoding = logfile.DetectEncoding(s.text, s.Encoding)
 		}
 		line, size := s.encoding.Next(s.text[s.position-s.start:], s.MaxLineBytes, s.err == io.EOF)
 		if size > 0 {

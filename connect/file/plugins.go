@@ -9,8 +9,7 @@ import (
 	"strings"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/appender"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 	"odradek/connect/file/internal/tail"
 )
 
@@ -67,13 +66,13 @@ func openSink(_ context.Context, task *connect.Task) (connect.Sink, error) {
 	}[path]; stream != nil {
 		return newConsoleSink(task, stream), nil
 	}
-	return appender.Open(task, path)
+	return openFileSink(task, path)
 }
 
 func openSource(_ context.Context, task *connect.Task) (connect.Source, error) {
 	config := task.Config
 	topic := strings.TrimSpace(config.String("topic"))
-	encoding := lines.Encoding(slices.Index(lines.Names, config.String("file.encoding")))
+	encoding := logfile.Encoding(slices.Index(logfile.EncodingNames, config.String("file.encoding")))
 	if readsStandardInput(config) {
 		if _, err := task.Access.Stat(standardInputPath); errors.Is(err, connect.ErrNotAllowed) {
 			return nil, errors.New("standard input can be read only by `odradek connect run` without " +

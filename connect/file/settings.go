@@ -11,7 +11,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 )
 
 const (
@@ -28,7 +28,7 @@ func sourceSettings() []connect.Setting {
 			Doc: "A path, or a pattern with *, **, ?, [a-z] or {a,b}. By default, standard input."},
 		{Name: "topic", Required: true, Doc: "The topic to write to."},
 		{Name: "batch.size", Type: connect.Int, Default: "2000", Doc: "Maximum records per batch."},
-		{Name: "file.encoding", Default: "UTF-8", Values: slices.Clone(lines.Names),
+		{Name: "file.encoding", Default: "UTF-8", Values: slices.Clone(logfile.EncodingNames),
 			Doc: "The encoding of files without a byte-order mark."},
 		{Name: "file.path.in", Type: connect.List, Values: []string{"key", "header"},
 			Doc: "Puts the file's path in the record's key, its header file.path, or both."},
@@ -107,8 +107,8 @@ func validateSource(config connect.Config) error {
 		"must not be negative")
 	check(config.Int64("multiline.timeout.ms") > 0, "multiline.timeout.ms", "must be positive")
 	checkRange("batch.size", 1, maxBatchSize)
-	checkRange("max.line.bytes", lines.MinLimit, maxLineBytes)
-	checkRange("multiline.max.bytes", lines.MinLimit, maxLineBytes)
+	checkRange("max.line.bytes", logfile.MinLineLimit, maxLineBytes)
+	checkRange("multiline.max.bytes", logfile.MinLineLimit, maxLineBytes)
 	checkRange("multiline.max.lines", 1, maxLineBytes)
 	check(!readsStandardInput(config) || grouping.Pattern == nil && !config.Has("file.path.in") &&
 		!config.Has("partial.line.timeout.ms"), "file",
@@ -116,7 +116,7 @@ func validateSource(config connect.Config) error {
 	return errors.Join(problems...)
 }
 
-func groupingOf(config connect.Config) (g lines.Grouping, err error) {
+func groupingOf(config connect.Config) (g logfile.Grouping, err error) {
 	start, continuation := config.String(startSetting), config.String(continuationSetting)
 	name := startSetting
 	if g.Continuation = continuation != ""; g.Continuation {

@@ -3,7 +3,7 @@ package httpsink
 import (
 	"fmt"
 
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 )
 
 // A restore of the cluster can lose the last commits, so that accepted records are sent again. A
@@ -17,8 +17,8 @@ func (o *options) keysDependOnRanges() bool { return o.batchRecords > 1 && o.key
 // inherit prepares a partition whose offset predates a restore.
 func (s *sink) inherit(p *partition) error {
 	o := p.resumed
-	if o.Offset < 0 && s.keyHeader == "" && restored.End(o) > 0 {
-		return restored.Halt(s.task.Connector, o, "the group has no offset in it")
+	if o.Offset < 0 && s.keyHeader == "" && extension.RestoredEnd(o) > 0 {
+		return extension.HaltRestored(s.task.Connector, o, "the group has no offset in it")
 	}
 	end, _ := o.SharedEnd(o.Ancestry.GroupTopicID)
 	if o.Offset >= end {
@@ -31,7 +31,7 @@ func (s *sink) inherit(p *partition) error {
 
 // checkNewRange returns an error if a lost commit may have had another range at offset.
 func (s *sink) checkNewRange(p *partition, offset int64) error {
-	inherited := restored.IsStale(p.resumed) && offset < restored.End(p.resumed)
+	inherited := extension.IsStale(p.resumed) && offset < extension.RestoredEnd(p.resumed)
 	if s.keysDependOnRanges() && (inherited || offset < p.resumed.InDoubtEnd) {
 		return s.haltInDoubt(p, offset)
 	}
@@ -53,6 +53,7 @@ func (s *sink) endInheritedRanges(p *partition) error {
 }
 
 func (s *sink) haltInDoubt(p *partition, offset int64) error {
-	return restored.Halt(s.task.Connector, p.resumed, fmt.Sprintf("the endpoint may have received "+
-		"the records from offset %d on in batches whose idempotency keys cannot be repeated", offset))
+	return extension.HaltRestored(s.task.Connector, p.resumed, fmt.Sprintf(
+		"the endpoint may have received the records from offset %d on in batches "+
+			"whose idempotency keys cannot be repeated", offset))
 }

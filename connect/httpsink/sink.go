@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 	"odradek/internal/base/wait"
 )
 
@@ -62,7 +62,7 @@ func (s *sink) Resume(_ context.Context, offsets []connect.SinkOffset) error {
 		if err = cmp.Or(err, s.reporter.checkInput(o.Topic)); err != nil {
 			return err
 		}
-		if restored.IsStale(o) {
+		if extension.IsStale(o) {
 			if err := s.inherit(p); err != nil {
 				return err
 			}

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
 	"odradek/internal/base/wait"
 )
 
@@ -83,10 +82,10 @@ func (c *checkpointer) Poll(ctx context.Context) (connect.Batch, error) {
 	if len(c.remaining) == 0 {
 		return connect.Batch{}, c.startRound(ctx)
 	}
-	groups := c.remaining[:min(len(c.remaining), cluster.Parallelism)]
+	groups := c.remaining[:min(len(c.remaining), parallelism)]
 	c.remaining = c.remaining[len(groups):]
 	var batch connect.Batch
-	for i, err := range cluster.Each(groups,
+	for i, err := range eachInParallel(groups,
 		func(g *group) error { return c.checkpointGroup(ctx, g) }) {
 		g := groups[i]
 		batch.Records = append(batch.Records, g.records...)
@@ -136,7 +135,7 @@ func (c *checkpointer) startRound(ctx context.Context) error {
 		}
 	}
 	slices.SortFunc(failed, func(a, b *group) int { return a.attempted.Compare(b.attempted) })
-	c.remaining = append(c.remaining, failed[:min(len(failed), cluster.Parallelism)]...)
+	c.remaining = append(c.remaining, failed[:min(len(failed), parallelism)]...)
 	if err := c.refresh(ctx); err != nil {
 		return err
 	}
@@ -145,7 +144,7 @@ func (c *checkpointer) startRound(ctx context.Context) error {
 }
 
 func (c *checkpointer) listGroups(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, cluster.RequestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	groups := map[string]*group{}
 	listed, err := c.source.Admin.ListGroups(ctx)
@@ -168,7 +167,7 @@ func (c *checkpointer) listGroups(ctx context.Context) error {
 // checkpointGroup translates a group's offsets, and adds a record to it for each changed
 // checkpoint. The records are valid even if it returns an error.
 func (c *checkpointer) checkpointGroup(ctx context.Context, g *group) error {
-	ctx, cancel := context.WithTimeout(ctx, cluster.RequestTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	offsets, err := c.source.Admin.FetchOffsets(ctx, g.name)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {

@@ -16,8 +16,8 @@ import (
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/internal/client/clientconfig"
-	"odradek/internal/client/connectapi/redact"
-	"odradek/internal/security/kerberos/initiator"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/security/kerberos"
 	"odradek/netio/certs"
 )
 
@@ -44,7 +44,7 @@ func clientSettings(prefixes []string) []connect.Setting {
 				Prefix: strings.HasSuffix(name, "."), Doc: "Overrides the same in " + prefixes[0]})
 		}
 		for _, s := range connectionSettings(prefix) {
-			if s.Type == connect.Password && !redact.SuggestsSecret(s.Name) {
+			if s.Type == connect.Password && !connectapi.SuggestsSecret(s.Name) {
 				settings = append(settings, s)
 			}
 		}
@@ -142,7 +142,7 @@ func clientOptions(task *connect.Task, prefixes []string) ([]kgo.Opt, error) {
 // saslOptions returns the SASL mechanism and the dialer for one client. Kerberos credentials are
 // files, so the worker's own keytab and ticket cache serve only if the task may read them.
 func saslOptions(
-	task *connect.Task, p clientconfig.Properties, otherwise string, dial initiator.Dialer,
+	task *connect.Task, p clientconfig.Properties, otherwise string, dial kerberos.Dialer,
 ) ([]kgo.Opt, error) {
 	env := clientconfig.Environment{Getenv: os.Getenv,
 		Open: func(path string) (*os.File, error) { return task.Access.OpenFile(path, os.O_RDONLY, 0) }}
@@ -167,7 +167,7 @@ func saslOptions(
 	return []kgo.Opt{kgo.SASL(mechanism), kgo.Dialer(dial)}, err
 }
 
-func tlsDialer(profile *certs.Profile) initiator.Dialer {
+func tlsDialer(profile *certs.Profile) kerberos.Dialer {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		host, _, err := net.SplitHostPort(address)
 		if err != nil {

@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // offsetsCommand explains how to run a subcommand of `odradek connect offsets`.
@@ -38,7 +37,7 @@ type sourceWitness struct {
 }
 
 func witnessOf(r *kgo.Record) sourceWitness {
-	return sourceWitness{Next: r.Offset + 1, Checksum: cluster.Checksum(r)}
+	return sourceWitness{Next: r.Offset + 1, Checksum: recordChecksum(r)}
 }
 
 // after returns the witness that follows w once records have been read, starting at offset from.
@@ -51,12 +50,12 @@ func (w sourceWitness) after(from int64, records []*kgo.Record) sourceWitness {
 	return next
 }
 
-func (w sourceWitness) check(ctx context.Context, log *cluster.Log) error {
+func (w sourceWitness) check(ctx context.Context, log *partitionLog) error {
 	if w.Next == 0 {
 		return nil
 	}
 	r, err := log.Lookup(ctx, w.Next-1)
-	if errors.Is(err, cluster.ErrPastEnd) || r != nil && cluster.Checksum(r) != w.Checksum {
+	if errors.Is(err, errPastEnd) || r != nil && recordChecksum(r) != w.Checksum {
 		return divergence(fmt.Sprintf("the source log was truncated or restored, and no longer has "+
 			"the record that was read at offset %d", w.Next-1))
 	}
@@ -71,12 +70,12 @@ func (w sourceWitness) check(ctx context.Context, log *cluster.Log) error {
 // targetWitness is the same for a target log. It uses the timestamp, which transforms keep.
 type targetWitness struct{ Next, Millis int64 }
 
-func (w targetWitness) check(ctx context.Context, log *cluster.Log) error {
+func (w targetWitness) check(ctx context.Context, log *partitionLog) error {
 	if w.Next == 0 {
 		return nil
 	}
 	r, err := lookupTarget(ctx, log, w.Next-1)
-	if errors.Is(err, cluster.ErrPastEnd) || r != nil && (!r.Attrs.IsTransactional() ||
+	if errors.Is(err, errPastEnd) || r != nil && (!r.Attrs.IsTransactional() ||
 		r.Attrs.TimestampType() == 0 && r.Timestamp.UnixMilli() != w.Millis) {
 		return targetLoss(w.Next)
 	}
@@ -91,7 +90,7 @@ func (w targetWitness) contradicts(offset int64) bool {
 }
 
 // lookupTarget is Lookup. Without the permission to read, it checks only the length of the log.
-func lookupTarget(ctx context.Context, log *cluster.Log, offset int64) (*kgo.Record, error) {
+func lookupTarget(ctx context.Context, log *partitionLog, offset int64) (*kgo.Record, error) {
 	r, err := log.Lookup(ctx, offset)
 	if errors.Is(err, kerr.TopicAuthorizationFailed) {
 		return nil, log.AssumeRemoved(ctx, offset)

@@ -12,8 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
 	"odradek/internal/base/wait"
 	"odradek/internal/schema/serde"
 )
@@ -24,7 +22,7 @@ const mapDelay = 2 * time.Second
 // classify finds the echoes and derived records of a run.
 func (s *source) classify(ctx context.Context, r *run) (err error) {
 	_, r.partition.filter.Compacted = s.tombstoneMillis[r.partition.Topic]
-	r.verdicts, err = r.partition.filter.Classify(r.records, route.Evidence{
+	r.verdicts, err = r.partition.filter.Classify(r.records, routeEvidence{
 		Lookup: func(offset int64) (*kgo.Record, error) {
 			if r.target == nil {
 				_, r.target = s.logs(r.partition.TopicPartition)
@@ -40,16 +38,16 @@ func (s *source) classify(ctx context.Context, r *run) (err error) {
 		},
 		MayHaveWorkers: func(group string) (bool, error) { return s.source.MayHaveWorkers(ctx, group) },
 	})
-	if _, unknown := errors.AsType[route.UnidentifiedError](err); unknown {
+	if _, unknown := errors.AsType[unidentifiedError](err); unknown {
 		s.source.ForgetProducers()
 		return fmt.Errorf("%w; grant Describe on the source's transactional IDs, or set %s to %s for a "+
-			"mirror or to %s for an application", err, unidentifiedSetting, route.Skip, route.Forward)
+			"mirror or to %s for an application", err, unidentifiedSetting, policySkip, policyForward)
 	}
 	return err
 }
 
 // copyHeaders returns the headers of a record's copy.
-func (s *source) copyHeaders(polled *run, r *kgo.Record, verdict route.Verdict) []connect.Header {
+func (s *source) copyHeaders(polled *run, r *kgo.Record, verdict routeVerdict) []connect.Header {
 	p := polled.partition
 	start := len(s.headers)
 	described := hasSchemaHeaders(r)
@@ -57,7 +55,7 @@ func (s *source) copyHeaders(polled *run, r *kgo.Record, verdict route.Verdict) 
 		if described && serde.IsStaleOrigin(h, r.Headers, r.Key, r.Value) {
 			continue
 		}
-		if verdict != route.Derived || h.Key != route.OriginHeader && h.Key != route.HopHeader {
+		if verdict != verdictDerived || h.Key != originHeader && h.Key != hopHeader {
 			s.headers = append(s.headers, connect.Header(h))
 		}
 	}
@@ -67,7 +65,7 @@ func (s *source) copyHeaders(polled *run, r *kgo.Record, verdict route.Verdict) 
 			at := len(s.headerBytes)
 			s.headerBytes = p.filter.AppendHop(s.headerBytes, r)
 			s.headers = append(s.headers,
-				connect.Header{Key: route.HopHeader, Value: slices.Clip(s.headerBytes[at:])})
+				connect.Header{Key: hopHeader, Value: slices.Clip(s.headerBytes[at:])})
 		}
 	}
 	return slices.Clip(s.headers[start:])
@@ -83,7 +81,7 @@ type inboundMaps struct {
 }
 
 // feeds reports whether a mirror may have copied in the direction opposite to id.
-func (m *inboundMaps) feeds(ctx context.Context, source *cluster.Cluster, id mapID) (bool, error) {
+func (m *inboundMaps) feeds(ctx context.Context, source *cluster, id mapID) (bool, error) {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	if m.settled[id.Source].IsZero() {

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
 	"odradek/internal/base/wait"
 	"odradek/internal/client/rawfetch"
 )
@@ -103,7 +102,7 @@ func (s *source) refresh(ctx context.Context) error {
 		active = append(active, p)
 	}
 	s.start(ctx, waiting)
-	for i, err := range cluster.Each(reconnected,
+	for i, err := range eachInParallel(reconnected,
 		func(p *partition) error { return s.recheck(ctx, p, connections) }) {
 		if err != nil {
 			s.pause(reconnected[i], err)

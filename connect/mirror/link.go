@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // pollTimeout is how long an idle Poll waits. Schedules are checked between polls, so it is also
@@ -20,7 +19,7 @@ const pollTimeout = 100 * time.Millisecond
 type link struct {
 	task           *connect.Task
 	names          naming
-	source, target *cluster.Cluster
+	source, target *cluster
 	// established has the topics that have offsets, or whose mirror the task has created. It is nil
 	// in a connector that copies no records.
 	established map[string]bool
@@ -42,10 +41,10 @@ func openLink(ctx context.Context, task *connect.Task) (_ *link, err error) {
 
 func dialConfigured(
 	ctx context.Context, task *connect.Task, prefixes []string, extra ...kgo.Opt,
-) (c *cluster.Cluster, _ error) {
+) (c *cluster, _ error) {
 	options, err := clientOptions(task, prefixes)
 	if err == nil {
-		c, err = cluster.Dial(ctx, options, extra)
+		c, err = dialCluster(ctx, options, extra)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("connect with the %s* settings: %w", prefixes[0], err)
@@ -54,8 +53,8 @@ func dialConfigured(
 }
 
 // dialTarget connects to the worker's cluster, and checks that the config names no other target.
-func dialTarget(ctx context.Context, task *connect.Task) (*cluster.Cluster, error) {
-	target, err := cluster.Dial(ctx, task.ClientOptions, mapWriterOptions())
+func dialTarget(ctx context.Context, task *connect.Task) (*cluster, error) {
+	target, err := dialCluster(ctx, task.ClientOptions, mapWriterOptions())
 	if err != nil {
 		return nil, fmt.Errorf("connect to the worker's cluster: %w", err)
 	} else if clientSetting(task.Config, targetPrefixes, bootstrapServers) == "" {
@@ -104,7 +103,7 @@ func (l *link) mayBeBidirectional() bool {
 }
 
 // logs returns a source partition and its mirror.
-func (l *link) logs(p connect.TopicPartition) (source, target *cluster.Log) {
+func (l *link) logs(p connect.TopicPartition) (source, target *partitionLog) {
 	return l.source.Log(p.Topic, p.Partition), l.target.Log(l.names.target(p.Topic), p.Partition)
 }
 
@@ -121,7 +120,7 @@ func withAdminTimeout(ctx context.Context, task *connect.Task) (context.Context,
 
 // ensureOwnTopic creates a connector's own topic. kind selects its replication factor setting.
 func ensureOwnTopic(
-	ctx context.Context, task *connect.Task, target *cluster.Cluster, topic, kind string,
+	ctx context.Context, task *connect.Task, target *cluster, topic, kind string,
 ) error {
 	setting := kind + ".topic.replication.factor"
 	if err := target.EnsureCompactedTopic(ctx, topic, task.Config.Int(setting)); err != nil {

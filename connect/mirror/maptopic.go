@@ -9,8 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/connect/mirror/internal/cluster"
 )
 
 const (
@@ -47,7 +45,7 @@ type witnesses struct {
 }
 
 // checkTarget verifies that a log with the given end offset still has the mapped copies.
-func (m *offsetMap) checkTarget(ctx context.Context, log *cluster.Log, end int64) error {
+func (m *offsetMap) checkTarget(ctx context.Context, log *partitionLog, end int64) error {
 	if last, _ := m.last(); last.TargetEnd > end {
 		return targetLoss(last.TargetEnd)
 	}
@@ -85,7 +83,7 @@ type mapReader struct {
 }
 
 // catchUp reads mapTopic to its end. It starts again if the topic was recreated or restored.
-func (m *mapReader) catchUp(ctx context.Context, c *cluster.Cluster) error {
+func (m *mapReader) catchUp(ctx context.Context, c *cluster) error {
 	if !c.Topics.Has(mapTopic) {
 		return nil
 	}

@@ -142,7 +142,7 @@ func (n *naming) isHeartbeats(topic string) bool {
 }
 
 // isCycle reports whether a topic's prefixes show that it came from the target cluster. With
-// identity naming, package route detects cycles for each record.
+// identity naming, a routeFilter detects cycles for each record.
 func (n *naming) isCycle(topic string) bool {
 	if n.identity {
 		return n.prefixHeartbeats && topic == n.targetAlias+n.separator+heartbeatTopic

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/route"
 )
 
 // position is the stored state of a source partition.
@@ -21,7 +20,7 @@ type position struct {
 	sourceID, targetID string
 	witness            sourceWitness
 	recent             recentDigest
-	filter             route.Filter
+	filter             routeFilter
 	stopped            divergence
 	// caughtUpMillis is the time of the latest record that ended the log when it was read, or else
 	// the time of the first copy. It is zero before that.
@@ -124,7 +123,7 @@ func (p *position) parseDetails(offset map[string]any) {
 	stream, _ := offset["stream"].(int64)
 	seen, _ := offset["seen"].(string)
 	stopped, _ := offset["stopped"].(string)
-	p.filter.ID, p.filter.Seen, p.stopped = uint32(stream), route.ParseSeen(seen), divergence(stopped)
+	p.filter.ID, p.filter.Seen, p.stopped = uint32(stream), parseSeenHops(seen), divergence(stopped)
 }
 
 func checkOffsets(c connect.Config, offsets []connect.SourceOffset) error {

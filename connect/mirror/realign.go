@@ -10,8 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
 )
 
 const (
@@ -28,7 +26,7 @@ type fingerprint struct {
 }
 
 func fingerprintOf(r *kgo.Record) fingerprint {
-	return fingerprint{r.Timestamp.UnixMilli(), cluster.Checksum(r)}
+	return fingerprint{r.Timestamp.UnixMilli(), recordChecksum(r)}
 }
 
 // tail holds the last copies in a target partition.
@@ -71,8 +69,8 @@ func (t *starter) realign(ctx context.Context, m *inheritedMap, sourceRestored b
 // readTail returns the last copies from a target offset on.
 func (t *starter) readTail(ctx context.Context, from int64) (tail, error) {
 	copies := tail{counts: map[fingerprint]int{}, millisMin: math.MaxInt64}
-	stream := route.Stream{From: route.TagOf(t.link.source.ID, t.sourceLog),
-		To: route.TagOf(t.target.ID, t.targetLog)}
+	stream := routeStream{From: logTagOf(t.link.source.ID, t.sourceLog),
+		To: logTagOf(t.target.ID, t.targetLog)}
 	for end := t.targetEnd; end > from && len(copies.counts) == 0; end -= tailOffsets {
 		// Steps overlap, so that the last copy comes with the equal ones before it.
 		err := t.targetLog.ScanRange(ctx, max(from, end-2*tailOffsets), end, func(r *kgo.Record) bool {

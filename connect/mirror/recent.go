@@ -7,8 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // A recentDigest covers at least recentRecords or recentBytes.
@@ -42,7 +40,7 @@ func (p *digestPart) count(r *kgo.Record) {
 // termOf returns a record's share of a sum. It is part of the stored format.
 func termOf(r *kgo.Record) uint32 {
 	const odd = 0x9e3779b97f4a7c15
-	mixed := (uint64(cluster.Checksum(r))<<32 ^ uint64(r.Offset)) * odd
+	mixed := (uint64(recordChecksum(r))<<32 ^ uint64(r.Offset)) * odd
 	return uint32((mixed ^ mixed>>32) * odd >> 32)
 }
 
@@ -80,7 +78,7 @@ func (d *recentDigest) add(from int64, records []*kgo.Record) {
 }
 
 // check reads the records again, unless retention or compaction has removed any of their offsets.
-func (d *recentDigest) check(ctx context.Context, log *cluster.Log) error {
+func (d *recentDigest) check(ctx context.Context, log *partitionLog) error {
 	var sum uint32
 	from := d.older.from
 	err := log.ScanRange(ctx, from, d.next, func(r *kgo.Record) bool {

@@ -10,22 +10,19 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/connect/mirror/internal/catalog"
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
 	"odradek/internal/protocol/statetopic"
 )
 
 // registryReader holds the versions in a schema registry's topic. The zero value has read nothing.
 type registryReader struct {
-	catalog.Catalog
+	schemaCatalog
 	topicID kadm.TopicID
 	last    sourceWitness
 }
 
 // catchUp reads the committed records, and starts again if the topic was recreated or restored.
 // Records that a mirror has copied from the cluster with the ID origin are not the registry's own.
-func (g *registryReader) catchUp(ctx context.Context, log *cluster.Log, origin string) error {
+func (g *registryReader) catchUp(ctx context.Context, log *partitionLog, origin string) error {
 	err := g.last.check(ctx, log)
 	_, diverged := errors.AsType[divergence](err)
 	if diverged || log.ID != g.topicID {
@@ -35,7 +32,7 @@ func (g *registryReader) catchUp(ctx context.Context, log *cluster.Log, origin s
 	if err == nil {
 		err = log.Scan(ctx, g.last.Next, func(r *kgo.Record) {
 			g.last = witnessOf(r)
-			g.Apply(r.Key, r.Value, route.HasOrigin(r, origin))
+			g.Apply(r.Key, r.Value, hasOrigin(r, origin))
 		})
 	}
 	if err != nil && !errors.Is(err, kerr.UnstableOffsetCommit) {
@@ -66,7 +63,7 @@ func (s *source) checkRegistry(ctx context.Context, r *run) error {
 	if err := pair.target.catchUp(ctx, target, s.source.ID); err != nil {
 		return readError("target", err)
 	}
-	if err := pair.target.Conflict(&pair.source.Catalog); err != nil {
+	if err := pair.target.Conflict(&pair.source.schemaCatalog); err != nil {
 		return fmt.Errorf("copying would overwrite the target's own schemas: %w in the source; add %s "+
 			"to topics.exclude, and %s", err, p.Topic, s.origins.remedy())
 	}

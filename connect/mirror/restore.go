@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // This file continues a partition whose source or target was restored from a bucket. The ancestry
@@ -17,7 +16,7 @@ import (
 // (realign.go), whatever the restored offset is.
 
 // ancestorOf returns the earlier ID of a restored log that has the given text.
-func ancestorOf(log *cluster.Log, text string) (_ kadm.TopicID, restored bool) {
+func ancestorOf(log *partitionLog, text string) (_ kadm.TopicID, restored bool) {
 	for _, id := range log.IDs()[1:] {
 		if idText(id) == text {
 			return id, true
@@ -27,7 +26,7 @@ func ancestorOf(log *cluster.Log, text string) (_ kadm.TopicID, restored bool) {
 }
 
 // isUnrelated reports whether a stored topic ID is neither a log's own nor that of an ancestor.
-func isUnrelated(stored string, log *cluster.Log) bool {
+func isUnrelated(stored string, log *partitionLog) bool {
 	_, restored := ancestorOf(log, stored)
 	return changed(stored, idText(log.ID)) && !restored
 }
@@ -77,7 +76,7 @@ type inheritedMap struct {
 	sourceKept, targetKept int64
 }
 
-func (m *mapReader) inherited(source, target *cluster.Log) inheritedMap {
+func (m *mapReader) inherited(source, target *partitionLog) inheritedMap {
 	for _, to := range target.IDs() {
 		for _, from := range source.IDs() {
 			if found := m.maps[mapID{from, to, source.Partition}]; found != nil {

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/route"
 	"odradek/internal/protocol/statetopic"
 )
 
@@ -59,8 +58,8 @@ var sourceSettings = slices.Concat([]connect.Setting{
 		Doc: "Cluster whose defaults apply to settings that a topic does not override."},
 	{Name: "preserve.timestamps", Type: connect.Boolean, Default: "true",
 		Doc: "Whether target topics must accept and keep the source's timestamps."},
-	{Name: unidentifiedSetting, Default: string(route.Fail),
-		Values: []string{string(route.Fail), string(route.Skip), string(route.Forward)},
+	{Name: unidentifiedSetting, Default: string(policyFail),
+		Values: []string{string(policyFail), string(policySkip), string(policyForward)},
 		Doc:    "What to do with a record that may be a copy from the target, or derived from one."},
 	{Name: "source.schemas.topic", Default: statetopic.SchemasTopic,
 		Doc: "Topic of the source's schema registry. If it is empty, schema IDs are not compared."},

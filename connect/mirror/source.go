@@ -13,9 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/internal/verbatim"
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
+	"odradek/connect/internal/extension"
 	"odradek/internal/client/rawfetch"
 	"odradek/internal/client/truncation"
 )
@@ -40,7 +38,7 @@ var bytesSchema = &data.Schema{Type: data.TypeBytes, Optional: true}
 type source struct {
 	*link
 	// consumer is a second client of the source, so that lookups do not wait behind its fetches.
-	consumer    *cluster.Cluster
+	consumer    *cluster
 	watch       rawfetch.Watch
 	origins     *origins
 	partitions  map[connect.TopicPartition]*partition
@@ -55,11 +53,11 @@ type source struct {
 	// tombstoneMillis has the delete.retention.ms of each compacted topic.
 	tombstoneMillis map[string]int64
 
-	usesBytes bool // see verbatim.Source
+	usesBytes bool // see extension.VerbatimSource
 
 	// The current batch. Its memory is reused by the next Poll.
 	batch       connect.Batch
-	bytes       []verbatim.Record
+	bytes       []extension.VerbatimRecord
 	headers     []connect.Header
 	headerBytes []byte
 	spans       []span
@@ -74,10 +72,10 @@ type run struct {
 	// interrupted is the reason why the polled records after these cannot be copied.
 	interrupted error
 	origins     []originChange
-	gaps        *cluster.Log // caches the lookups of checkGaps
+	gaps        *partitionLog // caches the lookups of checkGaps
 	// With identity naming, verdicts has an entry for each record, and target caches lookups.
-	verdicts []route.Verdict
-	target   *cluster.Log
+	verdicts []routeVerdict
+	target   *partitionLog
 }
 
 func openSource(ctx context.Context, task *connect.Task) (connect.Source, error) {
@@ -93,7 +91,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	s := &source{link: l, partitions: map[connect.TopicPartition]*partition{},
 		settings: newTopicSettings(l), inbound: inboundMaps{settled: map[[16]byte]time.Time{}},
 		origins: newOrigins(l), watch: rawfetch.Watch{Pool: new(recordPool)},
-		origin: connect.Header{Key: route.OriginHeader, Value: []byte(l.source.ID)},
+		origin: connect.Header{Key: originHeader, Value: []byte(l.source.ID)},
 		discovery: discovery{schedule: newSchedule(task.Config, "refresh.topics"),
 			retryAt: time.Now(), failed: failedParts{}}}
 	if err = s.loadOffsets(); err == nil {
@@ -192,7 +190,7 @@ func (s *source) fetch(ctx context.Context) error {
 	s.previous = run{}
 	s.origins.current = false
 	inspect := func(r *run) error { return s.inspect(ctx, r, connections) }
-	for i, err := range cluster.Each(runs, inspect) {
+	for i, err := range eachInParallel(runs, inspect) {
 		r := runs[i]
 		s.previous = *r
 		if err == nil {
@@ -281,13 +279,13 @@ func (s *source) checkFetch(p *partition, fetched kgo.FetchPartition) error {
 }
 
 func (s *source) copyRecords(polled *run) {
-	p, verdict := polled.partition, route.Copy
+	p, verdict := polled.partition, verdictCopy
 	s.batch.Records = slices.Grow(s.batch.Records, len(polled.records))
 	for i, r := range polled.records {
 		if polled.verdicts != nil {
 			verdict = polled.verdicts[i]
 		}
-		if r.Attrs.IsControl() || verdict == route.Echo {
+		if r.Attrs.IsControl() || verdict == verdictEcho {
 			continue
 		}
 		if n := len(s.spans); n == 0 || !s.spans[n-1].extend(p, r.Offset) {
@@ -309,7 +307,7 @@ func (s *source) copyRecords(polled *run) {
 		copied.Time = at
 		copied.Headers = s.copyHeaders(polled, r, verdict)
 		if s.usesBytes {
-			s.bytes = append(s.bytes, verbatim.Record{Key: r.Key, Value: r.Value})
+			s.bytes = append(s.bytes, extension.VerbatimRecord{Key: r.Key, Value: r.Value})
 		} else {
 			copied.Key = bytesValue(r.Key)
 			copied.Value = bytesValue(r.Value)
@@ -340,13 +338,13 @@ func bytesValue(b []byte) data.Value {
 	return data.Value{Schema: bytesSchema, Data: b}
 }
 
-var _ verbatim.Source = (*source)(nil)
+var _ extension.VerbatimSource = (*source)(nil)
 
-// UseBytes implements verbatim.Source.
+// UseBytes implements extension.VerbatimSource.
 func (s *source) UseBytes() { s.usesBytes = true }
 
-// Bytes implements verbatim.Source.
-func (s *source) Bytes() []verbatim.Record { return s.bytes }
+// Bytes implements extension.VerbatimSource.
+func (s *source) Bytes() []extension.VerbatimRecord { return s.bytes }
 
 // locate returns the source of a record in the current batch, or nil.
 func (s *source) locate(record int) (_ *partition, offset int64) {

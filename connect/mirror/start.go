@@ -11,8 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
 	"odradek/internal/client/rawfetch"
 )
 
@@ -25,7 +23,7 @@ type starter struct {
 	*source
 	p *partition
 	position
-	sourceLog, targetLog   *cluster.Log
+	sourceLog, targetLog   *partitionLog
 	sourceStart, sourceEnd int64
 	targetStart, targetEnd int64
 }
@@ -43,7 +41,7 @@ func (s *source) start(ctx context.Context, partitions []*partition) {
 		starters[i] = t
 	}
 	offsets, connections := map[string]map[int32]kgo.Offset{}, s.connections()
-	for i, err := range cluster.Each(starters, func(t *starter) error { return t.run(ctx) }) {
+	for i, err := range eachInParallel(starters, func(t *starter) error { return t.run(ctx) }) {
 		p := partitions[i]
 		if err != nil {
 			s.pause(p, err)
@@ -130,7 +128,7 @@ func (t *starter) checkSource(ctx context.Context) error {
 	r, err := t.sourceLog.Lookup(ctx, max(t.next-1, 0))
 	if r != nil && t.next > 0 {
 		t.witness = witnessOf(r)
-	} else if errors.Is(err, cluster.ErrPastEnd) || errors.As(err, new(rawfetch.ShortBatchError)) {
+	} else if errors.Is(err, errPastEnd) || errors.As(err, new(rawfetch.ShortBatchError)) {
 		return nil
 	}
 	return readError("source", err)
@@ -154,11 +152,11 @@ func (t *starter) prepareFilter() {
 		return
 	}
 	f := &t.filter
-	f.From, f.To = route.TagOf(t.link.source.ID, t.sourceLog), route.TagOf(t.target.ID, t.targetLog)
+	f.From, f.To = logTagOf(t.link.source.ID, t.sourceLog), logTagOf(t.target.ID, t.targetLog)
 	f.TargetCluster, f.Rerouted = t.target.ID, t.task.Reroutes
-	f.Signature = route.Sign(t.task.Connector)
+	f.Signature = signatureOf(t.task.Connector)
 	f.Verbatim = t.task.Verbatim
-	f.Unidentified = route.Policy(t.task.Config.String(unidentifiedSetting))
+	f.Unidentified = routePolicy(t.task.Config.String(unidentifiedSetting))
 	if last, _ := t.p.offsets.last(); f.ID == 0 || last.End > t.next {
 		f.ID = rand.Uint32() | 1
 	}

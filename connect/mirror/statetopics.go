@@ -10,8 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
 	"odradek/internal/protocol/statetopic"
 )
 
@@ -84,7 +82,7 @@ func (l *link) ownStateKinds(ctx context.Context, topics []string) (
 
 // isCopy reports whether a target topic starts with a mirror's record, or is empty and has the
 // setting that createTarget adds.
-func (l *link) isCopy(ctx context.Context, topic string, s cluster.Settings) bool {
+func (l *link) isCopy(ctx context.Context, topic string, s describedSettings) bool {
 	log := l.target.Log(topic, 0)
 	start, end, err := log.Bounds(ctx)
 	if err != nil {
@@ -93,7 +91,7 @@ func (l *link) isCopy(ctx context.Context, topic string, s cluster.Settings) boo
 	copied := s.Overrides[timestampType] != ""
 	err = log.ScanRange(ctx, start, end, func(r *kgo.Record) bool {
 		copied = slices.ContainsFunc(r.Headers,
-			func(h kgo.RecordHeader) bool { return h.Key == route.OriginHeader })
+			func(h kgo.RecordHeader) bool { return h.Key == originHeader })
 		return false
 	})
 	return copied && err == nil

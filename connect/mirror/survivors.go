@@ -8,9 +8,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
-
-	"odradek/connect/mirror/internal/cluster"
-	"odradek/connect/mirror/internal/route"
 )
 
 // This file detects the restore of a source log from which compaction has removed the witness.
@@ -64,8 +61,8 @@ func (s *source) checkSurvivors(ctx context.Context, p *partition, w sourceWitne
 	if s.progress.hasUncommitted(p) {
 		end = min(end, mapped.End)
 	}
-	filter := route.Filter{TargetCluster: s.target.ID, Stream: route.Stream{
-		From: route.TagOf(s.source.ID, source), To: route.TagOf(s.target.ID, target)}}
+	filter := routeFilter{TargetCluster: s.target.ID, routeStream: routeStream{
+		From: logTagOf(s.source.ID, source), To: logTagOf(s.target.ID, target)}}
 	survivors, err := lastSurvivors(ctx, source, w.Next-w.Span, end, &filter)
 	if err != nil {
 		return readError("source", err)
@@ -74,7 +71,7 @@ func (s *source) checkSurvivors(ctx context.Context, p *partition, w sourceWitne
 		if !s.task.Verbatim {
 			return unverifiable("the connector changes its copies")
 		}
-		missing, err := s.lacksCopy(ctx, target, p.offsets, filter.Stream, r)
+		missing, err := s.lacksCopy(ctx, target, p.offsets, filter.routeStream, r)
 		switch {
 		case errors.Is(err, kerr.TopicAuthorizationFailed):
 			return unverifiable("that needs Read on the target topic")
@@ -89,7 +86,7 @@ func (s *source) checkSurvivors(ctx context.Context, p *partition, w sourceWitne
 
 // lastSurvivors returns the last value and the last tombstone after it in the offsets [from, to),
 // as far as they exist. It passes over possible echoes, which have no copy.
-func lastSurvivors(ctx context.Context, log *cluster.Log, from, to int64, filter *route.Filter) (
+func lastSurvivors(ctx context.Context, log *partitionLog, from, to int64, filter *routeFilter) (
 	survivors []*kgo.Record, _ error,
 ) {
 	start, err := log.Start(ctx)
@@ -125,7 +122,7 @@ func lastSurvivors(ctx context.Context, log *cluster.Log, from, to int64, filter
 
 // lacksCopy reports whether the target has no copy of a record, and cannot have removed one.
 func (s *source) lacksCopy(
-	ctx context.Context, target *cluster.Log, offsets *offsetMap, stream route.Stream,
+	ctx context.Context, target *partitionLog, offsets *offsetMap, stream routeStream,
 	original *kgo.Record,
 ) (bool, error) {
 	from := offsets.downstream(original.Offset)
@@ -158,7 +155,7 @@ func (s *source) lacksCopy(
 }
 
 // mayHaveWritten reports whether a record in the target can be a copy of a stream.
-func (l *link) mayHaveWritten(stream route.Stream, r *kgo.Record) bool {
+func (l *link) mayHaveWritten(stream routeStream, r *kgo.Record) bool {
 	return r.Attrs.IsTransactional() && (!l.names.identity || stream.MayHaveWritten(r))
 }
 

@@ -10,8 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
-
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // These topic settings are never copied, but chosen so that the target keeps every timestamp.
@@ -58,7 +56,7 @@ func (t *topicSettings) admitTimestamps(ctx context.Context, topics []string) ma
 	return problems
 }
 
-func timestampChanges(source, target cluster.Settings) (changes []kadm.AlterConfig) {
+func timestampChanges(source, target describedSettings) (changes []kadm.AlterConfig) {
 	if target.All[timestampType] == "LogAppendTime" && target.Overrides[timestampType] == "" {
 		changes = append(changes, kadm.AlterConfig{Name: timestampType, Value: new("CreateTime")})
 	}

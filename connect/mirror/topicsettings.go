@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/connect/mirror/internal/cluster"
 	"odradek/internal/protocol/statetopic"
 )
 
@@ -136,7 +135,7 @@ func (t *topicSettings) reportDifferences(
 }
 
 func (t *topicSettings) alterTarget(
-	ctx context.Context, topic string, wanted map[string]string, source cluster.Settings,
+	ctx context.Context, topic string, wanted map[string]string, source describedSettings,
 ) error {
 	current := t.target.Describe(ctx, []string{topic})[topic]
 	if current.Err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"odradek/connect"
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // checkpoint is a group's position in a target partition.
@@ -71,7 +70,7 @@ func (t *translator) refresh(ctx context.Context) error {
 			}
 		}
 	}
-	for i, err := range cluster.Each(all, func(m *mirrored) error { return t.check(ctx, m) }) {
+	for i, err := range eachInParallel(all, func(m *mirrored) error { return t.check(ctx, m) }) {
 		all[i].err = err
 	}
 	return nil

@@ -5,8 +5,6 @@ import (
 	"maps"
 	"regexp"
 	"slices"
-
-	"odradek/connect/mirror/internal/cluster"
 )
 
 // workerTopicName matches the usual names of a Connect worker group's three topics.
@@ -28,7 +26,7 @@ func (l *link) otherWorkersTopics(ctx context.Context) map[string]bool {
 
 // findWorkerTopics returns the sets of three compacted topics whose names differ only in the words
 // config, offset and status. A topic that cannot be described counts as compacted.
-func findWorkerTopics(ctx context.Context, c *cluster.Cluster) map[string]bool {
+func findWorkerTopics(ctx context.Context, c *cluster) map[string]bool {
 	type affixes struct{ prefix, suffix string }
 	sets := map[affixes]map[string]string{} // the topic for each word
 	for _, topic := range c.Topics.Names() {

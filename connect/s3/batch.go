@@ -5,7 +5,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/s3/internal/objectformat"
 )
 
 // batch holds the buffered records of one partition, which are archived all or not at all.
@@ -32,7 +31,7 @@ type batch struct {
 
 // object holds one view of the records of a batch that belong in one directory.
 type object struct {
-	objectformat.Buffer
+	objectBuffer
 	upload
 	batch       *batch
 	view        *view

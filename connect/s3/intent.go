@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 )
 
 const (
@@ -86,7 +86,7 @@ func (s *sink) Resume(ctx context.Context, offsets []connect.SinkOffset) error {
 
 // noteMark records that the archive ended at o when that was committed.
 func (s *sink) noteMark(o connect.SinkOffset) {
-	if v := s.surveys[o.TopicPartition]; v != nil && !restored.MayLackCommits(o) {
+	if v := s.surveys[o.TopicPartition]; v != nil && !extension.MayLackCommits(o) {
 		v.mark = o.Offset
 	}
 }
@@ -95,7 +95,7 @@ func (s *sink) noteMark(o connect.SinkOffset) {
 func (s *sink) resolve(ctx context.Context, in intent, o *connect.SinkOffset) error {
 	if in.Manifest != "" {
 		err := s.store.readManifest(ctx, &in)
-		if isMissing(err) && restored.MayLackCommits(*o) {
+		if isMissing(err) && extension.MayLackCommits(*o) {
 			return nil // a lost commit has retired it, and the survey finds its objects
 		}
 		if err != nil {

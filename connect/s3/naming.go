@@ -13,7 +13,7 @@ import (
 	"unique"
 
 	"odradek/connect"
-	"odradek/connect/internal/datepattern"
+	"odradek/connect/internal/temporal"
 )
 
 // These limits keep an object key within S3's 1,024 bytes, even with the longest file name.
@@ -67,7 +67,7 @@ type naming struct {
 	prefix, delimiter           string
 	zone                        *time.Location
 	period                      time.Duration // 0 for directories that are not by time
-	path                        datepattern.Pattern
+	path                        temporal.Pattern
 	fields                      []string
 	tombstones                  string
 	extractor, timeField        string
@@ -148,7 +148,7 @@ func (n *naming) setPartitioner(c connect.Config) (err error) {
 			return invalid("partition.duration.ms", "must be positive for TimeBasedPartitioner")
 		}
 	}
-	if n.path, err = datepattern.CompileJoda(strings.Trim(format, "/")); err != nil {
+	if n.path, err = temporal.CompileJoda(strings.Trim(format, "/")); err != nil {
 		return invalid("path.format", err.Error())
 	}
 	if textField.MatchString(quotedText.ReplaceAllString(format, " ")) &&

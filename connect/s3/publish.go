@@ -61,7 +61,7 @@ func (s *sink) prepare(ctx context.Context, batches []*batch) {
 	for _, b := range batches {
 		for i := 0; i < len(b.objects) && b.err == nil; i++ {
 			o := b.objects[i]
-			if o.body, b.err = o.view.Encode(&o.Buffer); b.err != nil {
+			if o.body, b.err = o.view.Encode(&o.objectBuffer); b.err != nil {
 				b.err = &connect.TopicError{Topic: b.partition.Topic, Err: o.wrap("encode", b.err)}
 			}
 			o.Release()

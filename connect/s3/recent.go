@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 )
 
 // An offset from a backup of the brokers' disks looks like the latest one, but precedes objects. A
@@ -67,5 +67,5 @@ func (s *sink) isLatest(o connect.SinkOffset) bool {
 	defer recent.Unlock()
 	last, found := recent.offsets[s.archiveID(o.TopicPartition)]
 	unchanged := found && last.offset == o.Offset && last.metadata == o.Metadata
-	return unchanged && !restored.MayLackCommits(o)
+	return unchanged && !extension.MayLackCommits(o)
 }

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"odradek/connect"
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 )
 
 // An object with an earlier ID of a restored topic counts as archived up to the restored end. Its
@@ -19,7 +19,7 @@ func (s *sink) topicID(p connect.TopicPartition) string { return labelID(s.resum
 
 // ancestor returns the ancestor of p that has the ID of a label.
 func (s *sink) ancestor(p connect.TopicPartition, id string) (connect.Ancestor, bool) {
-	for _, a := range restored.Ancestors(s.resumed[p]) {
+	for _, a := range extension.Ancestors(s.resumed[p]) {
 		if labelID(a.TopicID) == id {
 			return a, true
 		}
@@ -47,14 +47,14 @@ func (s *sink) reportLost(p connect.TopicPartition, r offsetRange) {
 func (s *sink) newReplay(p connect.TopicPartition, l label, stem string) *replay {
 	r := &replay{label: l, stem: stem}
 	r.End, _ = s.sharedEnd(p, l.offsetRange)
-	r.byPresence = r.End < l.End || (restored.IsStale(s.resumed[p]) && l.TopicID != s.topicID(p))
+	r.byPresence = r.End < l.End || (extension.IsStale(s.resumed[p]) && l.TopicID != s.topicID(p))
 	return r
 }
 
 // findByKey returns the archived range whose object has the first key of a new batch, or nil.
 func (s *sink) findByKey(ctx context.Context, b *batch) (*replay, error) {
 	var ids []string
-	for _, a := range restored.Ancestors(s.resumed[b.partition]) {
+	for _, a := range extension.Ancestors(s.resumed[b.partition]) {
 		if b.Start < a.End {
 			ids = append(ids, labelID(a.TopicID))
 		}

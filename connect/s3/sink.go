@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 )
 
 var errTombstone = errors.New("the value is null; to skip it, set behavior.on.null.values=ignore")
 
 type sink struct {
 	task   *connect.Task
-	worker evidence.Worker
+	worker extension.WorkerEvidence
 	store  *store
 	views  []view
 	naming naming

@@ -16,8 +16,6 @@ import (
 	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
-
-	"odradek/connect/s3/internal/objectformat"
 )
 
 const (
@@ -245,7 +243,7 @@ func (s *store) read(ctx context.Context, u upload) ([]byte, error) {
 		return nil, err
 	}
 	defer body.Close()
-	return io.ReadAll(io.LimitReader(body, objectformat.MaxBytes))
+	return io.ReadAll(io.LimitReader(body, objectBytesMax))
 }
 
 func (s *store) removeManifest(ctx context.Context, bucket, key string) {

@@ -7,19 +7,19 @@ import (
 	"net/http"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 )
 
 // A sink that may not list topics.dir lists each directory before it writes there. One that may not
 // list at all continues only at a marked offset: any later object then starts with the next record,
 // so its key is known.
 
-var _ evidence.Keeper = (*sink)(nil)
+var _ extension.EvidenceKeeper = (*sink)(nil)
 
-// UseWorker implements evidence.Keeper.
-func (s *sink) UseWorker(w evidence.Worker) { s.worker = w }
+// UseWorker implements extension.EvidenceKeeper.
+func (s *sink) UseWorker(w extension.WorkerEvidence) { s.worker = w }
 
-// StoredWitness implements evidence.Keeper. The objects themselves are compared instead.
+// StoredWitness implements extension.EvidenceKeeper. The objects themselves are compared instead.
 func (s *sink) StoredWitness(connect.TopicPartition) string { return "" }
 
 // routedTopic is a topic, and the name that the transforms give to some of its records.

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 	"odradek/internal/testing/suite"
 )
 
 // gapWorker has found the offsets before end to be deleted.
 type gapWorker struct {
-	evidence.Worker
+	extension.WorkerEvidence
 	end int64
 }
 

@@ -9,7 +9,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/connect/s3/internal/objectformat"
 )
 
 var formatClasses = classNames("io.confluent.connect.s3.format.",
@@ -17,7 +16,7 @@ var formatClasses = classNames("io.confluent.connect.s3.format.",
 
 // view is a part of each record that has objects of its own: the value, the key or the headers.
 type view struct {
-	objectformat.Format
+	objectFormat
 	name, extension string
 	extract         func(*connect.SinkRecord) data.Value
 
@@ -32,14 +31,14 @@ func newViews(c connect.Config) ([]view, error) {
 		return nil, invalid("format.bytearray.extension", "must be a short suffix, such as .txt")
 	}
 	values := newFormat(c, c.String("format.class"))
-	views := []view{{Format: values, name: "value", extension: values.Extension(),
+	views := []view{{objectFormat: values, name: "value", extension: values.Extension(),
 		extract: func(r *connect.SinkRecord) data.Value { return r.Value }}}
 	for _, part := range []string{"keys", "headers"} {
 		if !c.Bool("store.kafka." + part) {
 			continue
 		}
 		class := simpleName(c.String(part + ".format.class"))
-		v := view{Format: newFormat(c, class), name: part, extract: headersOf}
+		v := view{objectFormat: newFormat(c, class), name: part, extract: headersOf}
 		if class != "JsonFormat" && class != "ParquetFormat" &&
 			(class != "ByteArrayFormat" || part == "headers") {
 			return nil, invalid(part+".format.class", "must be JsonFormat or ParquetFormat, or for "+
@@ -67,11 +66,11 @@ func (v *view) load(r *connect.SinkRecord) (err error) {
 	return err
 }
 
-func newFormat(c connect.Config, class string) objectformat.Format {
+func newFormat(c connect.Config, class string) objectFormat {
 	if strings.HasSuffix(class, "ParquetFormat") {
-		return &objectformat.Parquet{Codec: c.String("parquet.codec")}
+		return &parquetFormat{Codec: c.String("parquet.codec")}
 	}
-	lines := &objectformat.Lines{
+	lines := &linesFormat{
 		Raw:          strings.HasSuffix(class, "ByteArrayFormat"),
 		RawExtension: c.String("format.bytearray.extension"),
 		RawSeparator: "\n",

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect"
-	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
 	"odradek/internal/client/connectapi"
@@ -80,7 +79,7 @@ func (c *Config) setDefaults() {
 		c.ConfigTopic = cmp.Or(c.ConfigTopic, file.ConfigTopic)
 		c.OffsetTopic = cmp.Or(c.OffsetTopic, file.OffsetTopic)
 		c.StatusTopic = cmp.Or(c.StatusTopic, file.StatusTopic)
-		c.peerRuns = slices.Compact([]string{c.Group + handover.RunSuffix, foregroundGroup})
+		c.peerRuns = slices.Compact([]string{c.Group + runSuffix, foregroundGroup})
 	}
 	c.ReplicationFactor = cmp.Or(c.ReplicationFactor, c.properties.ReplicationFactor)
 	host, _ := os.Hostname() // if this fails, check requires an explicit ID
@@ -96,17 +95,17 @@ func (c *Config) setDefaults() {
 // setRunDefaults is setDefaults for a run of one connector.
 func (c *Config) setRunDefaults(connector string) {
 	if c.Group == "" {
-		c.Group = cmp.Or(c.properties.Group, groupDefault) + handover.RunSuffix
+		c.Group = cmp.Or(c.properties.Group, groupDefault) + runSuffix
 		c.peerRuns = []string{foregroundGroup} // adding a properties file must not lose the offsets
 	}
-	group, paired := strings.CutSuffix(c.Group, handover.RunSuffix)
+	group, paired := strings.CutSuffix(c.Group, runSuffix)
 	if paired || c.properties.OffsetTopic != "" {
 		workers := Config{Group: cmp.Or(c.properties.Group, group), properties: c.properties}
 		workers.setDefaults()
 		c.peerWorkers = []herder.Layout{workers.layout()}
 	}
 	c.foreground, c.ID = true, rand.Text()
-	c.OffsetTopic = cmp.Or(c.OffsetTopic, handover.RunLayout(c.Group, connector).OffsetTopic)
+	c.OffsetTopic = cmp.Or(c.OffsetTopic, runLayout(c.Group, connector).OffsetTopic)
 	c.setDefaults()
 }
 
@@ -115,8 +114,8 @@ func (c *Config) peers(connector string) []herder.Layout {
 	all := slices.Clone(c.peerWorkers)
 	for _, group := range c.peerRuns {
 		if group != c.Group {
-			all = append(all, handover.RunLayout(group, connector),
-				handover.SeparateLayout(group, connector))
+			all = append(all, runLayout(group, connector),
+				separateLayout(group, connector))
 		}
 	}
 	return all

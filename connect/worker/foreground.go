@@ -11,13 +11,12 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
 )
 
 const (
-	foregroundGroup  = groupDefault + handover.RunSuffix
+	foregroundGroup  = groupDefault + runSuffix
 	progressInterval = 250 * time.Millisecond
 )
 
@@ -122,7 +121,7 @@ func newRun(config Config, connector string) (*Worker, error) {
 
 // runSpec returns what a run stores. Of its settings, those are the ones that locate the offsets.
 func (w *Worker) runSpec(p parsed) herder.Spec {
-	spec := p.spec(map[string]string{handover.RunKey: w.config.ID, "connector.class": p.Plugin.Name})
+	spec := p.spec(map[string]string{runKey: w.config.ID, "connector.class": p.Plugin.Name})
 	if !spec.Source {
 		spec.Config[pipeline.GroupSetting] = p.Group(p.Name)
 		spec.Config["topics"] = strings.Join(p.Topics, ",")
@@ -143,7 +142,7 @@ func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*clu
 	}
 	var topic string
 	err = c.await(&w.config, func() (err error) {
-		topic, err = handover.Register(c.gateway, c.store, w.config.layout(), p.Name, spec)
+		topic, err = registerRun(c.gateway, c.store, w.config.layout(), p.Name, spec)
 		return err
 	})
 	if err == nil && topic != w.config.OffsetTopic {
@@ -158,7 +157,7 @@ func (w *Worker) takeOver(ctx context.Context, p parsed, spec herder.Spec) (*clu
 	}
 	if err == nil {
 		claim := w.newClaim(c.gateway, p, spec.Source)
-		claim.Peers = append(claim.Peers, handover.Successors(spec)...)
+		claim.Peers = append(claim.Peers, successors(spec)...)
 		claim.Altering = spec.Tasks == 0
 		err = retry(c.gateway, claim.Logger, claimDelayMax, func() error { return w.take(claim) })
 	}

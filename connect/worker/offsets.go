@@ -9,7 +9,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
@@ -110,11 +109,11 @@ func (w *Worker) sourceOffsetWrites(
 	}
 	// A reset is not checked: it is the remedy for offsets that the plugin rejects.
 	if changes == nil {
-		writes, err := handover.Writes(c.gateway, stored, handover.Deletions(stored), offsets.Place{})
+		writes, err := offsetWrites(c.gateway, stored, offsetDeletions(stored), offsets.Place{})
 		return append(writes, herder.Write(accepted)), err
 	}
 	all := forPlugin(changes)
-	writes, err := handover.Writes(c.gateway, stored, all, offsets.Place{})
+	writes, err := offsetWrites(c.gateway, stored, all, offsets.Place{})
 	if err = cmp.Or(err, p.checkOffsets(all)); err != nil {
 		return nil, control.Errorf(control.ErrInvalid, "invalid offsets: %v", err)
 	}

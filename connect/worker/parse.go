@@ -15,7 +15,7 @@ import (
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
 	"odradek/connect/internal/pipeline"
-	"odradek/internal/client/connectapi/redact"
+	"odradek/internal/client/connectapi"
 )
 
 const (
@@ -33,14 +33,14 @@ func validName(name string) bool {
 // parsed is a resolved and validated config.
 type parsed struct {
 	*pipeline.Spec
-	scrubber *redact.Scrubber
+	scrubber *connectapi.Scrubber
 }
 
 // parse resolves and validates settings. It fails with a *control.Error that contains no secrets.
 func (w *Worker) parse(settings map[string]string) (p parsed, err error) {
 	plugin, err := pipeline.Find(w.config.Plugins, settings["connector.class"])
 	if err != nil {
-		return p, invalidConfig(problems(err, &redact.Scrubber{}))
+		return p, invalidConfig(problems(err, &connectapi.Scrubber{}))
 	}
 	var resolved map[string]string
 	resolved, p.scrubber, err = w.resolver.resolve(settings,
@@ -110,7 +110,7 @@ func recovered(f func() error) (err error) {
 	return f()
 }
 
-func problems(err error, scrubber *redact.Scrubber) (all []control.Problem) {
+func problems(err error, scrubber *connectapi.Scrubber) (all []control.Problem) {
 	for _, e := range pipeline.Problems(err) {
 		all = append(all, control.Problem{Setting: e.Name, Message: scrubber.Text(e.Message)})
 	}

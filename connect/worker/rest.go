@@ -12,7 +12,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/connect/internal/rest"
 	"odradek/internal/client/gateway/franz"
 )
 
@@ -48,7 +47,7 @@ func Serve(ctx context.Context, listener net.Listener, config Config, api API) e
 		return err
 	}
 	defer client.Close()
-	server := &rest.API{Operations: w.operations, Plugins: config.Plugins, Logger: w.config.Logger,
+	server := &restServer{Operations: w.operations, Plugins: config.Plugins, Logger: w.config.Logger,
 		Users: maps.Clone(api.Users), SetLogLevel: api.SetLogLevel,
 		ClusterID: func(ctx context.Context) (string, error) {
 			metadata, err := kadm.NewClient(client).BrokerMetadata(ctx)

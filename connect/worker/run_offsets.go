@@ -10,7 +10,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/control"
-	"odradek/connect/internal/handover"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/pipeline"
 )
@@ -96,7 +95,7 @@ func (r RunOffsets) find(ctx context.Context) (t runTarget, err error) {
 	if t.cluster, err = newCluster(ctx, config); err != nil || !t.byName {
 		return t, err
 	}
-	found, err := handover.Lookup(t.cluster.gateway, config.layout(), name)
+	found, err := lookUpConnector(t.cluster.gateway, config.layout(), name)
 	if err == nil && found.Config == nil {
 		err = fmt.Errorf("group %s has no run of connector %q; pass the run's --group or "+
 			"--worker-config, or the connector's file in place of its name", config.Group, name)
@@ -107,7 +106,7 @@ func (r RunOffsets) find(ctx context.Context) (t runTarget, err error) {
 	}
 	t.Spec = &pipeline.Spec{Name: name}
 	t.stored = herder.Spec{Source: found.Source, Config: maps.Clone(found.Config)}
-	t.stored.Config[handover.RunKey] = config.ID
+	t.stored.Config[runKey] = config.ID
 	return t, nil
 }
 

@@ -13,7 +13,7 @@ import (
 	"odradek/connect"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
-	"odradek/internal/client/connectapi/redact"
+	"odradek/internal/client/connectapi"
 )
 
 // This file resolves config providers within allow lists, and collects the resolved values
@@ -77,7 +77,7 @@ func (r *secretResolver) declare(properties map[string]string) (err error) {
 // passwords. The error joins a *connect.SettingError for each reference that failed.
 func (r *secretResolver) resolve(
 	settings map[string]string, isPassword func(name string) bool,
-) (map[string]string, *redact.Scrubber, error) {
+) (map[string]string, *connectapi.Scrubber, error) {
 	resolved, size := map[string]string{}, 0
 	var hidden []string
 	var problems []error
@@ -100,9 +100,9 @@ func (r *secretResolver) resolve(
 		if resolved[name] = value; isPassword(name) {
 			hidden = append(hidden, value)
 		}
-		hidden = append(hidden, redact.EmbeddedPasswords(value)...)
+		hidden = append(hidden, connectapi.EmbeddedPasswords(value)...)
 	}
-	return resolved, redact.NewScrubber(hidden), errors.Join(problems...)
+	return resolved, connectapi.NewScrubber(hidden), errors.Join(problems...)
 }
 
 // builtinProviders maps provider classes to the built-in providers.

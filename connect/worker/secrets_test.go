@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/internal/client/connectapi/redact"
+	"odradek/internal/client/connectapi"
 )
 
 func TestResolveStaysWithinTheAllowLists(t *testing.T) {
@@ -61,7 +61,7 @@ func TestScrubber(t *testing.T) {
 		{"headers", "Authorization: Bearer abcd", "bad abcd", "bad *"},
 	} {
 		_, s, _ := r.resolve(map[string]string{c.name: c.value}, isPassword)
-		if got := strings.ReplaceAll(s.Text(c.text), redact.Hidden, "*"); got != c.want {
+		if got := strings.ReplaceAll(s.Text(c.text), connectapi.Hidden, "*"); got != c.want {
 			t.Errorf("%+v: got %q", c, got)
 		}
 	}
@@ -69,10 +69,11 @@ func TestScrubber(t *testing.T) {
 
 func TestLoggerScrubsEveryValue(t *testing.T) {
 	var out strings.Builder
-	logger := redact.NewScrubber([]string{"s3cret"}).Logger(slog.New(slog.NewJSONHandler(&out, nil)))
+	scrubber := connectapi.NewScrubber([]string{"s3cret"})
+	logger := scrubber.Logger(slog.New(slog.NewJSONHandler(&out, nil)))
 	logger.With("a", "s3cret").WithGroup("g").Info("s3cret", "error", errors.New("s3cret"),
 		slog.Group("inner", "bytes", []byte("s3cret"), "struct", &struct{ X string }{"s3cret"}))
-	if strings.Count(out.String(), redact.Hidden) != 5 {
+	if strings.Count(out.String(), connectapi.Hidden) != 5 {
 		t.Error(out.String())
 	}
 }

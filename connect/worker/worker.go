@@ -7,7 +7,6 @@ import (
 	"sync/atomic"
 
 	"odradek/connect"
-	"odradek/connect/internal/bridge"
 	"odradek/connect/internal/control"
 	"odradek/connect/internal/herder"
 	"odradek/connect/internal/javaconfig"
@@ -163,7 +162,7 @@ func (w *Worker) runTask(ctx context.Context, t *herder.Task, settings map[strin
 	w.inheritTopics(t)
 	p.Spec = w.warnOfOtherGroups(*p.Spec)
 	return p.call(func() error {
-		return bridge.Run(ctx, task.Config{
+		return runTask(ctx, task.Config{
 			Spec: p.Spec, Task: w.newTask(p, t.Index, t.Count), Owner: t,
 			OffsetTopic: w.config.OffsetTopic, TransactionalID: t.TransactionalID,
 			InstanceID: t.TransactionalID, SessionTimeout: w.config.SessionTimeout,

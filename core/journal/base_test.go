@@ -8,7 +8,6 @@ import (
 	"odradek/core/journal"
 	"odradek/core/journal/disktest"
 	"odradek/core/task"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -22,7 +21,7 @@ func TestBaseIsReadOneStateAtATime(t *testing.T) {
 		_, err := journal.Begin(tt, disk, journal.Summary{}, 7, 1, slices.Values(states))
 		suite.NoError(t, err)
 		intact := 0
-		allocated := cost.Allocated(func() {
+		allocated := suite.AllocatedBytes(func() {
 			_, err = journal.Replay(tt, disk, func(e journal.Entry) error {
 				if slices.Equal(e.Data, state) {
 					intact++

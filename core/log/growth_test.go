@@ -10,7 +10,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -66,7 +65,7 @@ func TestRecoveryBuildsProducerStateOnce(t *testing.T) {
 		copied := disk.Kill()
 		drive(task.NewLoop(0), 0, func(tt *task.Task) {
 			var err error
-			allocated := cost.Allocated(func() { _, err = log.Recover(tt, copied) })
+			allocated := suite.AllocatedBytes(func() { _, err = log.Recover(tt, copied) })
 			if err != nil || allocated > 4*running {
 				t.Errorf("recovering %d bytes allocates %d: %v", running, allocated, err)
 			}
@@ -163,9 +162,9 @@ func TestOpenedLogsKeepLittleOfTheirRecovery(t *testing.T) {
 		for _, l := range found.Logs {
 			l.Release()
 		}
-		kept := cost.Live()
+		kept := suite.LiveBytes()
 		clear(found.Logs)
-		kept -= cost.Live()
+		kept -= suite.LiveBytes()
 		if len(found.Logs) != count || kept > 200*count {
 			t.Errorf("%d logs keep %d bytes", len(found.Logs), kept)
 		}

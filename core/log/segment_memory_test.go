@@ -7,7 +7,6 @@ import (
 	"odradek/core/log"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -15,12 +14,12 @@ func TestSegmentMemoryMatchesTheHeap(t *testing.T) {
 	withFullSizeLog(t, log.Durable, func(tt *task.Task, n *node, l *log.Log) {
 		rollEveryBatch(t, tt, n, l, 2)
 		pool := segment.NewPool(nil, 0)
-		before := cost.Live()
+		before := suite.LiveBytes()
 		segments := make([]*segment.Segment, 5000)
 		for i := range segments {
 			segments[i] = segment.New(pool, l.Dir(), 0)
 		}
-		heap := (cost.Live() - before) / int64(len(segments))
+		heap := (suite.LiveBytes() - before) / int64(len(segments))
 		runtime.KeepAlive(segments)
 		if estimate := l.SegmentMemoryBytes(); estimate < heap*9/10 || estimate > heap*3/2 {
 			t.Errorf("a segment counts as %d bytes, and takes %d", estimate, heap)

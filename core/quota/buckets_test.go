@@ -8,14 +8,14 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 func TestTheBoundResetsNoQuota(t *testing.T) {
 	rules := NewRules(slices.Values([]*record.ClientQuotaRecord{produceRule("/*", 1000),
 		produceRule("/named", 1000)}))
 	for charge, want := range map[int64]int{1: bucketsMin, 100_000: BucketsMax} {
-		before := cost.Live()
+		before := suite.LiveBytes()
 		table := NewBuckets(Window{11, 1}, Window{11, 1})
 		table.MayGrow = func(int64) bool { return false }
 		named := table.Get(rules.Find(Produce, "u", "named"), 0)
@@ -23,7 +23,7 @@ func TestTheBoundResetsNoQuota(t *testing.T) {
 		for i := range want + want/4 {
 			table.Get(rules.Find(Produce, "u", fmt.Sprint(i)), 0).Charge(charge, 0)
 		}
-		live := cost.Live() - before
+		live := suite.LiveBytes() - before
 		if len(table.all) != want || named.Evicted || table.Bytes() < live*3/4 {
 			t.Errorf("%d buckets of %d bytes, counted %d; %+v", len(table.all), live, table.Bytes(), named)
 		}

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"odradek/core/metadata/record"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 func (r *Rules) replace(old, next *record.ClientQuotaRecord) bool {
@@ -18,7 +18,7 @@ func TestUpdateCostsOnlyItsChanges(t *testing.T) {
 	of := func(user, rate int) *record.ClientQuotaRecord {
 		return produceRule(fmt.Sprint(user, "/"), rate)
 	}
-	bytes := cost.Allocated(func() {
+	bytes := suite.AllocatedBytes(func() {
 		for i := range users {
 			rules.replace(nil, of(i, 1))
 			rules.replace(of(i, 1), of(i, 2))

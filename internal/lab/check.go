@@ -9,9 +9,6 @@ import (
 	"time"
 
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/nemesis"
-	"odradek/internal/lab/pipeline"
-	"odradek/internal/lab/supervisor"
 )
 
 const (
@@ -28,17 +25,17 @@ var ErrNotConnected = errors.New("has not connected to the address that it was g
 
 // Check creates a plan's topics, starts an application, feeds it during the faults, stops all
 // applications and checks the output. Pass its error to Close.
-func (r *Run) Check(ctx context.Context, plan *pipeline.Plan, app supervisor.App) error {
+func (r *Run) Check(ctx context.Context, plan *PipelinePlan, app App) error {
 	err := r.check(ctx, plan, app)
-	if _, violated := errors.AsType[*pipeline.Violation](err); violated || err == nil {
+	if _, violated := errors.AsType[*Violation](err); violated || err == nil {
 		return err
 	}
 	return MarkInconclusive(r.withExits(err))
 }
 
-func (r *Run) check(ctx context.Context, plan *pipeline.Plan, app supervisor.App) error {
+func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App) error {
 	isApp := func(p *bridge.Process) bool { return p != r.Client }
-	test, err := pipeline.New(ctx, r.Cluster, plan, isApp)
+	test, err := startPipelineTest(ctx, r.Cluster, plan, isApp)
 	if err != nil {
 		return err
 	}
@@ -73,12 +70,12 @@ func (r *Run) check(ctx context.Context, plan *pipeline.Plan, app supervisor.App
 
 // awaitConsumers waits until the application is consuming, so that neither its startup time nor
 // auto.offset.reset=latest keeps it from the input and the faults.
-func (r *Run) awaitConsumers(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test,
-	instances []*supervisor.Instance) error {
-	crashLoops := func(i *supervisor.Instance) bool { return i.Exits >= failedStartsMax }
+func (r *Run) awaitConsumers(ctx context.Context, plan *PipelinePlan, test *pipelineTest,
+	instances []*Instance) error {
+	crashLoops := func(i *Instance) bool { return i.Exits >= failedStartsMax }
 	consuming := func() bool {
 		some, _ := test.Polled()
-		return some && every(instances, (*supervisor.Instance).Connected)
+		return some && every(instances, (*Instance).Connected)
 	}
 	r.Cluster.Do(func() { r.notify("waiting for the application to fetch from " + plan.Input) })
 	err := r.Cluster.Wait(ctx, plan.Timeout, func() bool {
@@ -93,7 +90,7 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *pipeline.Plan, test *pip
 			return nil
 		case slices.ContainsFunc(instances, crashLoops):
 			return errors.New("the application cannot start")
-		case !every(instances, (*supervisor.Instance).Connected):
+		case !every(instances, (*Instance).Connected):
 			return checkConnected(instances)
 		}
 		return fmt.Errorf("the application has not fetched from %s within %v", plan.Input, plan.Timeout)
@@ -106,11 +103,11 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *pipeline.Plan, test *pip
 
 // awaitRecovery waits until each instance has restarted and connected. Otherwise the others could
 // finish the input before its recovery code has run.
-func (r *Run) awaitRecovery(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test,
-	instances []*supervisor.Instance) error {
+func (r *Run) awaitRecovery(ctx context.Context, plan *PipelinePlan, test *pipelineTest,
+	instances []*Instance) error {
 	waiting := slices.Clone(instances)
 	err := r.Cluster.Await(ctx, plan.Timeout, func() bool {
-		waiting = slices.DeleteFunc(waiting, func(i *supervisor.Instance) bool {
+		waiting = slices.DeleteFunc(waiting, func(i *Instance) bool {
 			return i.Running() && i.Process.Requests > 0
 		})
 		return len(waiting) == 0
@@ -125,7 +122,7 @@ func (r *Run) awaitRecovery(ctx context.Context, plan *pipeline.Plan, test *pipe
 	return r.awaitAssignment(ctx, test)
 }
 
-func (r *Run) awaitAssignment(ctx context.Context, test *pipeline.Test) error {
+func (r *Run) awaitAssignment(ctx context.Context, test *pipelineTest) error {
 	return r.Cluster.Wait(ctx, assignmentWait, func() bool {
 		_, all := test.Polled()
 		return all
@@ -133,7 +130,7 @@ func (r *Run) awaitAssignment(ctx context.Context, test *pipeline.Test) error {
 }
 
 // feed is the fault phase.
-func (r *Run) feed(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test) error {
+func (r *Run) feed(ctx context.Context, plan *PipelinePlan, test *pipelineTest) error {
 	err := r.Do(func() error {
 		r.notify(fmt.Sprintf("feeding %d records to %s over %v", len(plan.Records), plan.Input,
 			plan.Duration))
@@ -155,13 +152,13 @@ func (r *Run) feed(ctx context.Context, plan *pipeline.Plan, test *pipeline.Test
 }
 
 // checkExposure rejects a run in which the faults have not put the application to the test.
-func (r *Run) checkExposure(test *pipeline.Test) error {
+func (r *Run) checkExposure(test *pipelineTest) error {
 	switch {
 	case r.Nemesis.Fired == 0:
 		return r.checkFired()
 	case !test.Fetched():
 		return untested("the application received no record during the faults")
-	case r.Nemesis.Untried()&nemesis.AppFaults != 0:
+	case r.Nemesis.Untried()&AppFaults != 0:
 		return untested("no instance was crashed or paused")
 	}
 	return nil
@@ -180,7 +177,7 @@ func untested(problem string) error {
 		`to "none"`, problem)
 }
 
-func checkConnected(instances []*supervisor.Instance) error {
+func checkConnected(instances []*Instance) error {
 	for _, i := range instances {
 		if !i.Connected() {
 			return fmt.Errorf("%s %w", i.Name, ErrNotConnected)
@@ -195,7 +192,7 @@ func (r *Run) withExits(err error) error {
 		if len(r.Apps.Instances) == 0 {
 			return
 		}
-		i := slices.MaxFunc(r.Apps.Instances, func(a, b *supervisor.Instance) int {
+		i := slices.MaxFunc(r.Apps.Instances, func(a, b *Instance) int {
 			return a.Exits - b.Exits
 		})
 		if i.Exits > 0 && !errors.Is(err, i.LastErr) {

@@ -1,11 +1,12 @@
 // Package lab runs ordinary Kafka applications against simulated brokers. It is the engine of its
-// two front ends: sim/simtest on virtual time, and `odradek sim serve` on real ports.
+// two front ends: sim/simtest on virtual time, and `odradek sim serve` on real ports. Package
+// bridge has the cluster and its connections to real clients, and package invariants the checks of
+// the brokers, which the campaign uses too.
 //
-//	bridge       the cluster, and its connections to real clients
-//	invariants   the checks of the brokers, which the campaign uses too
-//	supervisor   the application's instances
-//	nemesis      the faults
-//	pipeline     the input, and the checks of the output
+//	supervisor*.go   the application's instances
+//	nemesis*.go      the faults
+//	pipeline*.go     the input, and the checks of the output
+//	capture*.go      the history of the clients' requests
 //
 // A run must never pass without evidence. If the application does not start, stalls, or escapes the
 // faults, the verdict is Inconclusive.

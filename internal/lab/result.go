@@ -8,8 +8,6 @@ import (
 
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
-	"odradek/internal/lab/nemesis"
-	"odradek/internal/lab/pipeline"
 	"odradek/sim"
 )
 
@@ -43,14 +41,14 @@ func MarkInconclusive(err error) error {
 // Result describes a run that has ended.
 type Result struct {
 	Verdict Verdict
-	// Err is nil for a pass. It may have several lines, and may wrap a *pipeline.Violation.
+	// Err is nil for a pass. It may have several lines, and may wrap a *Violation.
 	Err error
 	// Counts is nil unless Run.Check has compared the topics.
-	Counts *pipeline.Counts
+	Counts *Counts
 	// Faults counts the faults that took effect. Exits counts the processes that ended by themselves.
 	Faults, Exits int
-	// Script repeats the drawn or scripted faults when it is passed in nemesis.Config. It is not nil.
-	Script []nemesis.Fault
+	// Script repeats the drawn or scripted faults when it is passed in NemesisConfig. It is not nil.
+	Script []Fault
 	// Report has the seed, the simulated time and the trace hash.
 	Report *sim.Report
 
@@ -64,7 +62,7 @@ func (r *Run) Close(err error) *Result {
 	result := &Result{Report: r.Cluster.Close(), Counts: r.counts}
 	r.Cluster.Do(func() {
 		result.Faults = r.Nemesis.Fired
-		result.Script = append([]nemesis.Fault{}, r.Nemesis.History...)
+		result.Script = append([]Fault{}, r.Nemesis.History...)
 		result.timelineEnd = r.Cluster.TimelineEnd()
 		for _, i := range r.Apps.Instances {
 			result.Exits += i.Exits

@@ -5,9 +5,6 @@ import (
 	"slices"
 
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/nemesis"
-	"odradek/internal/lab/pipeline"
-	"odradek/internal/lab/supervisor"
 )
 
 // ClientName names the machine of the clients that the supervisor does not run.
@@ -16,7 +13,7 @@ const ClientName = "client"
 // Config describes a run.
 type Config struct {
 	Cluster bridge.Config
-	Faults  nemesis.Config
+	Faults  NemesisConfig
 	// OnEvent, if set, is called with the cluster's lock held.
 	OnEvent func(bridge.Event)
 }
@@ -25,12 +22,12 @@ type Config struct {
 // those of its fields require it; see package bridge.
 type Run struct {
 	Cluster *bridge.Cluster
-	Apps    *supervisor.Supervisor
-	Nemesis *nemesis.Nemesis
+	Apps    *Supervisor
+	Nemesis *Nemesis
 	// Client is the process of the machine ClientName.
 	Client *bridge.Process
 
-	counts *pipeline.Counts
+	counts *Counts
 }
 
 // Start boots a cluster without faults or applications. The caller must call Close.
@@ -43,8 +40,8 @@ func Start(config Config) (*Run, error) {
 	c.Do(func() {
 		c.Observe(bridge.Observer{Event: config.OnEvent})
 		r.Client = c.StartProcess(ClientName)
-		r.Apps = supervisor.New(c)
-		r.Nemesis = nemesis.New(c, r.Apps, config.Cluster.Seed, config.Faults)
+		r.Apps = newSupervisor(c)
+		r.Nemesis = newNemesis(c, r.Apps, config.Cluster.Seed, config.Faults)
 	})
 	return r, nil
 }
@@ -60,7 +57,7 @@ func (r *Run) Do(fn func() error) (err error) {
 }
 
 // StartApp launches the instances of an application.
-func (r *Run) StartApp(app supervisor.App) (instances []*supervisor.Instance, err error) {
+func (r *Run) StartApp(app App) (instances []*Instance, err error) {
 	err = r.Do(func() (err error) {
 		instances, err = r.Apps.Start(app)
 		return err
@@ -69,7 +66,7 @@ func (r *Run) StartApp(app supervisor.App) (instances []*supervisor.Instance, er
 }
 
 // Inject applies a fault, or makes it wait for its time or its request.
-func (r *Run) Inject(f nemesis.Fault) error {
+func (r *Run) Inject(f Fault) error {
 	return r.Do(func() error { return r.Nemesis.Inject(f) })
 }
 
@@ -91,7 +88,7 @@ func (r *Run) StopApps(ctx context.Context) error {
 			i.Finished = true
 			i.Terminate()
 		}
-		return every(r.Apps.Instances, (*supervisor.Instance).Down)
+		return every(r.Apps.Instances, (*Instance).Down)
 	})
 }
 
@@ -113,6 +110,6 @@ func (r *Run) notify(text string) {
 	r.Cluster.Emit(bridge.Event{Kind: bridge.Notice, Who: bridge.Tester, Text: text})
 }
 
-func every(instances []*supervisor.Instance, holds func(*supervisor.Instance) bool) bool {
-	return !slices.ContainsFunc(instances, func(i *supervisor.Instance) bool { return !holds(i) })
+func every(instances []*Instance, holds func(*Instance) bool) bool {
+	return !slices.ContainsFunc(instances, func(i *Instance) bool { return !holds(i) })
 }

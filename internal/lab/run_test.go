@@ -11,11 +11,10 @@ import (
 	"odradek/core/env"
 	"odradek/core/task"
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/nemesis"
 	"odradek/internal/testing/suite"
 )
 
-func start(t *testing.T, faults nemesis.Config) *Run {
+func start(t *testing.T, faults NemesisConfig) *Run {
 	r := suite.Must(Start(Config{Cluster: bridge.Config{Seed: 1, Nodes: 3, Record: true},
 		Faults: faults}))
 	suite.NoError(t, r.Cluster.CreateTopic(t.Context(), "t", 1))
@@ -24,7 +23,7 @@ func start(t *testing.T, faults nemesis.Config) *Run {
 
 func TestBrokerFaultsMoveTheLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		r := start(t, nemesis.Config{})
+		r := start(t, NemesisConfig{})
 		c := r.Cluster
 		leader := func() string {
 			if n := c.Leader("t", 0); n != nil {
@@ -36,7 +35,7 @@ func TestBrokerFaultsMoveTheLeader(t *testing.T) {
 		for _, kind := range kinds {
 			var old string
 			c.Do(func() { old = leader() })
-			suite.NoError(t, r.Inject(suite.Must(nemesis.Parse(kind+" leader:t-0"))))
+			suite.NoError(t, r.Inject(suite.Must(ParseFault(kind+" leader:t-0"))))
 			moved := func() bool { return leader() != "" && leader() != old }
 			recovered := func() bool {
 				return c.Healthy() && len(c.Metadata().Topic("t").Partition(0).ISR) == 3
@@ -55,15 +54,15 @@ func TestBrokerFaultsMoveTheLeader(t *testing.T) {
 
 // Without real clients, a run is deterministic.
 func TestScriptRepeatsTheDrawnFaults(t *testing.T) {
-	run := func(faults nemesis.Config) (result *Result) {
+	run := func(faults NemesisConfig) (result *Result) {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, faults)
 			result = r.Close(errors.Join(r.StartFaults(), r.Cluster.Wait(t.Context(), 30*time.Second, nil)))
 		})
 		return result
 	}
-	drawn := run(nemesis.Config{Classes: nemesis.AllFaults})
-	scripted := run(nemesis.Config{Script: drawn.Script})
+	drawn := run(NemesisConfig{Classes: AllFaults})
+	scripted := run(NemesisConfig{Script: drawn.Script})
 	if drawn.Faults < 2 || scripted.Verdict != Pass || scripted.Report.Hash != drawn.Report.Hash {
 		t.Errorf("drawn: %s %v\nscripted: %s %v", drawn.Summary(), drawn.Script, scripted.Summary(),
 			scripted.Script)
@@ -76,7 +75,7 @@ func TestBrokerBugIsReportedAsOurs(t *testing.T) {
 		"halts: no cause":   func(_ *task.Task, w *env.World) { w.Halt(errors.New("no cause")) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			r := start(t, nemesis.Config{})
+			r := start(t, NemesisConfig{})
 			r.Cluster.Do(func() { r.Cluster.Brokers[1].Spawn(0, "bug", bug) })
 			if r.Cluster.Wait(t.Context(), time.Second, nil) == nil {
 				t.Error("the cluster continues")

@@ -9,7 +9,6 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/base/readable"
-	"odradek/internal/lab/pipeline"
 	"odradek/sim"
 	"odradek/sim/page"
 	"odradek/sim/story"
@@ -46,7 +45,7 @@ func (r *Result) WriteTimeline(w io.Writer) error {
 const storyKind = "story:"
 
 func (r *Result) story() *story.Story {
-	v, ok := errors.AsType[*pipeline.Violation](r.Err)
+	v, ok := errors.AsType[*Violation](r.Err)
 	if !ok {
 		return &story.Story{Rule: string(r.Verdict), Expected: "The test completes without an error.",
 			Came: readable.Text(r.Err.Error())}

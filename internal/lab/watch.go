@@ -6,26 +6,24 @@ import (
 	"fmt"
 	"slices"
 	"time"
-
-	"odradek/internal/lab/supervisor"
 )
 
 // Watch runs an application that checks itself, such as a test suite, until each instance has
 // exited. The faults start when it has connected, and end after d unless that is 0. An instance
 // that exits with an error fails the run. Pass the result to Close.
-func (r *Run) Watch(ctx context.Context, app supervisor.App, d time.Duration) error {
+func (r *Run) Watch(ctx context.Context, app App, d time.Duration) error {
 	app.Finite = true
 	instances, err := r.StartApp(app)
 	if err != nil {
 		return err
 	}
-	failed := func(i *supervisor.Instance) bool { return i.Down() && i.LastErr != nil }
-	finished := func(i *supervisor.Instance) bool { return i.Down() && i.Finished }
+	failed := func(i *Instance) bool { return i.Down() && i.LastErr != nil }
+	finished := func(i *Instance) bool { return i.Down() && i.Finished }
 	ended := func() bool {
 		return every(instances, finished) || slices.ContainsFunc(instances, failed)
 	}
 	err = r.Cluster.Await(ctx, 0, func() bool {
-		return ended() || slices.ContainsFunc(instances, (*supervisor.Instance).Connected)
+		return ended() || slices.ContainsFunc(instances, (*Instance).Connected)
 	})
 	if err == nil {
 		err = r.StartFaults()

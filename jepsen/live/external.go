@@ -16,8 +16,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/child"
-	"odradek/internal/testing/kafkadist"
+	"odradek/internal/testing/process"
+	"odradek/internal/testing/testserver"
 )
 
 // This file runs the brokers of Kill.External. A foreign broker is one that is not Odradek.
@@ -46,7 +46,7 @@ func foreignOptions() []kgo.Opt {
 
 // configureExternal adapts the processes to Binary, before their first start.
 func (r *killRun) configureExternal() error {
-	distribution, err := kafkadist.Find(r.Binary)
+	distribution, err := testserver.FindKafka(r.Binary)
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (p *Process) format(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	tool, err := child.StartLogged(command, p.options())
+	tool, err := process.StartLoggedChild(command, p.options())
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (p *Process) launchExternal(command *exec.Cmd) (err error) {
 	if p.distribution != nil {
 		command = p.distribution.Server(p.Dir)
 	}
-	if p.session, err = child.StartLogged(command, p.options()); err != nil {
+	if p.session, err = process.StartLoggedChild(command, p.options()); err != nil {
 		return err
 	}
 	p.child = p.session.Leader()

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"syscall"
 
-	"odradek/internal/testing/procfs"
+	"odradek/internal/testing/process"
 )
 
 // ownerOf returns the process among pids that holds the other end of a loopback connection, or 0.
@@ -19,7 +19,7 @@ func ownerOf(c net.Conn, pids []int) int {
 	}
 	socket := fmt.Sprintf("socket:[%d]", inode)
 	for _, pid := range pids {
-		if slices.Contains(procfs.OpenFiles(pid), socket) {
+		if slices.Contains(process.OpenFiles(pid), socket) {
 			return pid
 		}
 	}

@@ -14,10 +14,9 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/internal/testing/child"
-	"odradek/internal/testing/kafkadist"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
+	"odradek/internal/testing/testserver"
 )
 
 const (
@@ -56,9 +55,9 @@ type Process struct {
 
 	// external is Kill.External. Such a broker runs in a session, which child leads.
 	external bool
-	session  *child.Child
+	session  *process.Child
 	// distribution, if not nil, runs instead of Binary.
-	distribution *kafkadist.Distribution
+	distribution *testserver.KafkaDistribution
 	// child is nil while the broker is not running.
 	child *process.Process
 	// killed is set by Kill and cleared by the next Launch.

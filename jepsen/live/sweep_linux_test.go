@@ -18,7 +18,6 @@ import (
 
 	"odradek/internal/lab/player/clients/ledger"
 	"odradek/internal/lab/sweep"
-	"odradek/internal/lab/sweep/report"
 	"odradek/internal/testing/suite"
 )
 
@@ -70,7 +69,7 @@ func TestSweepAgainstProcesses(t *testing.T) {
 		suite.NoError(t, err)
 	}
 	simulated := simulateSweep(t)
-	both := report.Report{Result: &sweep.Result{Design: simulated.Design}}
+	both := sweep.Report{Result: &sweep.Result{Design: simulated.Design}}
 	both.Factors = append(both.Factors, sweep.Factor{Name: "on"})
 	for _, m := range sweep.Measures() {
 		if m.Main {

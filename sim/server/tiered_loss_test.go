@@ -17,15 +17,15 @@ import (
 	"odradek/core/task"
 	"odradek/internal/protocol/ancestry"
 	"odradek/internal/testing/suite"
+	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/repair"
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
 
-// operatorLink implements repair.Cluster.
+// operatorLink implements tiered.RepairCluster.
 type operatorLink struct {
 	set   *tieredSet
 	world *env.World
@@ -54,11 +54,12 @@ func (l operatorLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
 }
 
 // operate runs an operator's command on the first partition of a topic.
-func (s *tieredSet) operate(topic string, command func(*task.Task, *repair.Partition) error) error {
+func (s *tieredSet) operate(topic string,
+	command func(*task.Task, *tiered.RepairPartition) error) error {
 	result := errors.New("the command does not end")
 	done := false
 	s.driver.Spawn(0, "operator", func(t *task.Task, w *env.World) {
-		c := &repair.Client{Cluster: operatorLink{s, w}, Now: s.driver.Wall,
+		c := &tiered.RepairClient{Cluster: operatorLink{s, w}, Now: s.driver.Wall,
 			Bucket: &remote.Bucket{Store: s.bucket, Random: w.Random}}
 		all, err := c.Describe(t, topic)
 		if err == nil {
@@ -71,8 +72,8 @@ func (s *tieredSet) operate(topic string, command func(*task.Task, *repair.Parti
 	return result
 }
 
-func recoverFromBucket(t *task.Task, p *repair.Partition) error {
-	if len(repair.Offline(t, []repair.Partition{*p})) == 0 {
+func recoverFromBucket(t *task.Task, p *tiered.RepairPartition) error {
+	if len(tiered.OfflinePartitions(t, []tiered.RepairPartition{*p})) == 0 {
 		return errors.New("the partition is served")
 	}
 	r, err := p.PlanRecovery(t)
@@ -246,7 +247,7 @@ func TestAReplicaThatReturnsAtThePromptPreventsTheRecovery(t *testing.T) {
 	s.assignTo(s.first)
 	s.steps(s.first.Stop)
 	s.world.RunAt(s.world.Now().Plus(5*time.Second), s.first.Start)
-	err := s.operate("orders", func(t *task.Task, p *repair.Partition) error {
+	err := s.operate("orders", func(t *task.Task, p *tiered.RepairPartition) error {
 		r, err := p.PlanRecovery(t)
 		if err != nil {
 			return err

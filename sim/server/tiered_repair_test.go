@@ -12,10 +12,9 @@ import (
 	"odradek/internal/testing/suite"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/repair"
 )
 
-func verifyPartition(t *task.Task, p *repair.Partition) (tiered.Verdict, error) {
+func verifyPartition(t *task.Task, p *tiered.RepairPartition) (tiered.Verdict, error) {
 	stored := tiered.Partition{ID: p.ID}
 	stored.Manifest, stored.Err = p.Client.Bucket.ManifestOrNew(t, p.ID)
 	reader := tiered.Reader{Bucket: p.Client.Bucket}
@@ -23,7 +22,7 @@ func verifyPartition(t *task.Task, p *repair.Partition) (tiered.Verdict, error) 
 	return verdicts[0], err
 }
 
-func repairObjects(t *task.Task, p *repair.Partition) error {
+func repairObjects(t *task.Task, p *tiered.RepairPartition) error {
 	v, err := verifyPartition(t, p)
 	if err != nil {
 		return err
@@ -45,7 +44,7 @@ func repairObjects(t *task.Task, p *repair.Partition) error {
 func (s *tieredSet) expectGaps(want string) {
 	s.t.Helper()
 	var v tiered.Verdict
-	suite.NoError(s.t, s.operate("orders", func(t *task.Task, p *repair.Partition) (err error) {
+	suite.NoError(s.t, s.operate("orders", func(t *task.Task, p *tiered.RepairPartition) (err error) {
 		v, err = verifyPartition(t, p)
 		return err
 	}))

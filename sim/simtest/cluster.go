@@ -12,8 +12,6 @@ import (
 
 	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/nemesis"
-	"odradek/internal/lab/supervisor"
 )
 
 // Cluster is the simulated cluster of one seed. It stops when the test function returns, and the
@@ -39,7 +37,7 @@ type Cluster struct {
 	mu  sync.Mutex
 	err error
 	// apps has the instances of each call of Start.
-	apps [][]*supervisor.Instance
+	apps [][]*lab.Instance
 }
 
 func newCluster(ctx context.Context, seed uint64, run *lab.Run) *Cluster {
@@ -111,7 +109,7 @@ func (c *Cluster) Start(name string, instances int, app App) error {
 // "for", the fault lasts until [Cluster.Heal]. docs/guides/application-testing.md lists the faults.
 func (c *Cluster) Inject(text string) error {
 	return c.control(func(run *lab.Run) error {
-		f, err := nemesis.Parse(text)
+		f, err := lab.ParseFault(text)
 		if err != nil {
 			return err
 		}

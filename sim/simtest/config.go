@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"odradek/internal/base/numrange"
-	"odradek/internal/lab/nemesis"
+	"odradek/internal/base/units"
+	"odradek/internal/lab"
 )
 
 const seedVariable = "ODRADEK_SEED"
@@ -57,7 +57,7 @@ func (c Config) seeds() (first, last uint64, err error) {
 	if text == "" {
 		return c.FirstSeed, c.FirstSeed + uint64(c.Seeds-1), nil
 	}
-	first, last, ok := numrange.Parse(text)
+	first, last, ok := units.ParseRange(text)
 	if !ok {
 		return 0, 0, fmt.Errorf("invalid %s %.80q; set a seed or a range, such as 7 or 1-200",
 			seedVariable, text)
@@ -65,17 +65,17 @@ func (c Config) seeds() (first, last uint64, err error) {
 	return first, last, nil
 }
 
-func (c Config) faults() (faults nemesis.Config, err error) {
-	faults.Classes, err = nemesis.ParseClasses(cmp.Or(c.Faults, "all"))
+func (c Config) faults() (faults lab.NemesisConfig, err error) {
+	faults.Classes, err = lab.ParseFaultClasses(cmp.Or(c.Faults, "all"))
 	if err != nil {
 		return faults, fmt.Errorf("invalid Config.Faults: %w", err)
 	}
 	if c.Script == nil {
 		return faults, nil
 	}
-	faults = nemesis.Config{Script: make([]nemesis.Fault, len(c.Script))}
+	faults = lab.NemesisConfig{Script: make([]lab.Fault, len(c.Script))}
 	for i, text := range c.Script {
-		if faults.Script[i], err = nemesis.Parse(text); err != nil {
+		if faults.Script[i], err = lab.ParseFault(text); err != nil {
 			return faults, fmt.Errorf("entry %d of Config.Script: %w", i+1, err)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"runtime/debug"
 
 	"odradek/internal/lab"
-	"odradek/internal/lab/pipeline"
 )
 
 var (
@@ -32,7 +31,7 @@ func isAbrupt(err error) bool { return errors.Is(err, errPanic) || errors.Is(err
 
 // ruleOf returns the value of Failure.Rule.
 func ruleOf(err error) string {
-	if v, ok := errors.AsType[*pipeline.Violation](err); ok {
+	if v, ok := errors.AsType[*lab.Violation](err); ok {
 		return v.Rule
 	}
 	if errors.Is(err, errPanic) {

@@ -10,8 +10,6 @@ import (
 
 	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/supervisor"
-	"odradek/sim/simtest/internal/bubble"
 )
 
 // execute is one run, inside its bubble. It calls progress whenever the cluster advances.
@@ -28,7 +26,7 @@ func execute(config lab.Config, limit time.Duration, test func(*Cluster) error,
 	progress()
 	var goroutine atomic.Value
 	go guard("the test", func() error {
-		goroutine.Store(bubble.GoroutineID())
+		goroutine.Store(goroutineID())
 		return test(c)
 	}, c.end)
 	err = run.Cluster.Await(ctx, limit, func() bool {
@@ -39,7 +37,7 @@ func execute(config lab.Config, limit time.Duration, test func(*Cluster) error,
 	if errors.Is(err, bridge.ErrTimeout) {
 		err = fmt.Errorf("the test has not returned within %v of virtual time; raise "+
 			"Config.TimeLimit if it needs more. It is waiting in:\n%s", limit,
-			bubble.Stack(goroutine.Load().(string)))
+			goroutineStack(goroutine.Load().(string)))
 		c.end(lab.MarkInconclusive(err))
 	}
 
@@ -90,7 +88,7 @@ func (c *Cluster) conclude(run *lab.Run) error {
 	}
 	run.Cluster.Do(func() {
 		for _, instances := range apps {
-			if !slices.ContainsFunc(instances, (*supervisor.Instance).Connected) {
+			if !slices.ContainsFunc(instances, (*lab.Instance).Connected) {
 				err = errors.Join(err, notConnected(instances[0]))
 			}
 		}
@@ -102,7 +100,7 @@ func (c *Cluster) conclude(run *lab.Run) error {
 	return err
 }
 
-func notConnected(i *supervisor.Instance) error {
+func notConnected(i *lab.Instance) error {
 	err := fmt.Errorf("%s %w", i.Name, lab.ErrNotConnected)
 	if i.Exits > 0 {
 		err = fmt.Errorf("%w; %s", err, i.ExitSummary())

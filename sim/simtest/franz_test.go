@@ -16,7 +16,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/testing/suite"
-	"odradek/sim/simtest/internal/bubble"
 )
 
 // checkFranz checks a consumer group that copies records. Even seeds use the protocol of KIP-848,
@@ -64,7 +63,7 @@ func TestFranzLosesRecords(t *testing.T) {
 	if f == nil || f.Rule != string(AtLeastOnce) {
 		t.Fatalf("got %+v", f)
 	}
-	if !bubble.Seeded() {
+	if !isSeeded() {
 		return
 	}
 	if len(f.Script) > 2 {
@@ -79,8 +78,8 @@ func TestFranzLosesRecords(t *testing.T) {
 func TestRerunKeepsTags(t *testing.T) { expectText(t, rerunCommand(t, 1), " -tags ", "synctests") }
 
 func seededOnly(t *testing.T) {
-	if !bubble.Seeded() {
-		t.Skip("needs " + bubble.SeededCommand)
+	if !isSeeded() {
+		t.Skip("needs " + seededCommand)
 	}
 }
 

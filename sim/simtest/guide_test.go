@@ -16,7 +16,7 @@ import (
 var (
 	externalModule = flag.Bool("external-module", false,
 		"build and test the module in the guide, which may download dependencies")
-	seededRuntime = flag.Bool("seeded-runtime", false,
+	withSeededRuntime = flag.Bool("seeded-runtime", false,
 		"like -external-module, but with the seeded runtime, which recompiles every package")
 )
 
@@ -30,7 +30,7 @@ func TestDocumentedModule(t *testing.T) {
 
 // The guide's application loses records if it commits before it writes its output.
 func TestDocumentedModuleShrinks(t *testing.T) {
-	if !*seededRuntime {
+	if !*withSeededRuntime {
 		t.Skip("needs -seeded-runtime")
 	}
 	const produce = "if err := client.ProduceSync(ctx, invoices...)"

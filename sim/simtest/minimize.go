@@ -2,13 +2,12 @@ package simtest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"odradek/internal/base/units"
 	"odradek/internal/lab"
-	"odradek/internal/lab/nemesis"
-	"odradek/sim/simtest/internal/shrink"
 )
 
 // shrinkRunsMax limits the runs that search for a shorter script.
@@ -20,7 +19,7 @@ const notExact = "The replay of this seed differed, so it is not exact and was n
 
 // minimize replays a failure on the seeded runtime. It returns a run that violates the same rule
 // with as few of the faults as it can find, or else the original.
-func (s *search) minimize(original *outcome, faults nemesis.Config) *outcome {
+func (s *search) minimize(original *outcome, faults lab.NemesisConfig) *outcome {
 	start := time.Now()
 	if !s.repeats(original, faults) {
 		original.replay = notExact
@@ -34,14 +33,14 @@ func (s *search) minimize(original *outcome, faults nemesis.Config) *outcome {
 
 	var best *outcome
 	runs := 0
-	fails := func(script []nemesis.Fault) (failed, stop bool) {
+	fails := func(script []lab.Fault) (failed, stop bool) {
 		deadline, limited := s.t.Deadline()
 		late := limited && time.Until(deadline) < 10*runTime
 		if runs == shrinkRunsMax || late {
 			return false, true
 		}
 		runs++
-		o, err := s.runSeed(original.Report.Seed, nemesis.Config{Script: script})
+		o, err := s.runSeed(original.Report.Seed, lab.NemesisConfig{Script: script})
 		if err != nil || s.failedT() {
 			return false, true
 		}
@@ -52,7 +51,7 @@ func (s *search) minimize(original *outcome, faults nemesis.Config) *outcome {
 		best = o
 		return true, false
 	}
-	minimal := shrink.List(original.Script, fails)
+	minimal := shrinkList(original.Script, fails)
 	if best == nil {
 		fails(original.Script)
 	}
@@ -60,7 +59,7 @@ func (s *search) minimize(original *outcome, faults nemesis.Config) *outcome {
 		original.replay += " No script of its faults was found that repeats the failure."
 		return original
 	}
-	if !s.repeats(best, nemesis.Config{Script: best.Script}) {
+	if !s.repeats(best, lab.NemesisConfig{Script: best.Script}) {
 		original.replay = notExact
 		return original
 	}
@@ -68,8 +67,33 @@ func (s *search) minimize(original *outcome, faults nemesis.Config) *outcome {
 	return best
 }
 
+// shrinkList removes ever smaller ranges from a failing list, and keeps each removal after which
+// try reports a failure. The last list that has failed is therefore the shortest. No list is nil.
+//
+// It returns true once no single item can be removed, and false as soon as try reports stop.
+func shrinkList[T any](items []T, try func([]T) (failed, stop bool)) (minimal bool) {
+	for size := len(items); len(items) > 0; size = (min(size, len(items)) + 1) / 2 {
+		before := len(items)
+		// Later items go first, because their removal does not change what the earlier ones do.
+		for end := len(items); end > 0; end -= size {
+			candidate := slices.Delete(slices.Clone(items), max(0, end-size), end)
+			failed, stop := try(candidate)
+			if stop {
+				return false
+			}
+			if failed {
+				items = candidate
+			}
+		}
+		if size == 1 && len(items) == before {
+			break
+		}
+	}
+	return true
+}
+
 // repeats reports whether another run with the same seed and faults is identical.
-func (s *search) repeats(o *outcome, faults nemesis.Config) bool {
+func (s *search) repeats(o *outcome, faults lab.NemesisConfig) bool {
 	again, err := s.runSeed(o.Report.Seed, faults)
 	return err == nil && sameRule(again, o) && again.Report.Hash == o.Report.Hash
 }
@@ -78,7 +102,7 @@ func sameRule(o, failure *outcome) bool {
 	return o.Verdict == lab.Fail && ruleOf(o.Err) == ruleOf(failure.Err)
 }
 
-func describeShrinking(before int, script []nemesis.Fault, minimal bool) string {
+func describeShrinking(before int, script []lab.Fault, minimal bool) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Shrunk from %s to %d", units.Plural(int64(before), "fault"), len(script))
 	if !minimal {
@@ -94,7 +118,7 @@ func describeShrinking(before int, script []nemesis.Fault, minimal bool) string 
 }
 
 // scriptText never returns nil, which would select random faults.
-func scriptText(script []nemesis.Fault) []string {
+func scriptText(script []lab.Fault) []string {
 	texts := make([]string, len(script))
 	for i, f := range script {
 		texts[i] = f.String()

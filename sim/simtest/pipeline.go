@@ -11,7 +11,6 @@ import (
 	"odradek/core/batch"
 	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/pipeline"
 )
 
 // checkedApp is the name of a Pipeline's application.
@@ -81,25 +80,25 @@ func (c *Cluster) Check(p Pipeline) error {
 	return c.remember(run.Check(c.ctx, plan, app))
 }
 
-func (p Pipeline) plan() (*pipeline.Plan, error) {
+func (p Pipeline) plan() (*lab.PipelinePlan, error) {
 	if p.App == nil {
 		return nil, errors.New("its App is nil")
 	}
-	config := pipeline.Config{
+	config := lab.PipelineConfig{
 		Input: p.Input, Output: p.Output, Partitions: p.Partitions, Count: p.Count,
-		Match: p.Match, Expect: pipeline.Guarantee(p.Expect), Ordered: p.Ordered,
+		Match: p.Match, Expect: lab.Guarantee(p.Expect), Ordered: p.Ordered,
 		Duration: cmp.Or(p.Duration, 30*time.Second), Timeout: p.Timeout,
-		Settle: cmp.Or(p.Settle, p.Timeout, pipeline.DefaultTimeout),
+		Settle: cmp.Or(p.Settle, p.Timeout, lab.DefaultTimeout),
 	}
 	if p.Records != nil {
-		config.Records = make([]pipeline.Record, len(p.Records))
+		config.Records = make([]lab.Record, len(p.Records))
 	}
 	for i, r := range p.Records {
-		record := pipeline.Record{Key: r.Key, Value: r.Value}
+		record := lab.Record{Key: r.Key, Value: r.Value}
 		for _, key := range slices.Sorted(maps.Keys(r.Headers)) {
 			record.Headers = append(record.Headers, batch.Header{Key: key, Value: []byte(r.Headers[key])})
 		}
 		config.Records[i] = record
 	}
-	return pipeline.NewPlan(config)
+	return lab.NewPipelinePlan(config)
 }

@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"odradek/internal/lab"
-	"odradek/sim/simtest/internal/bubble"
 )
 
 // report writes the timeline of a run that did not pass, and returns the message for it.
@@ -22,9 +21,9 @@ func (s *search) report(o *outcome) string {
 		lines = append(lines, o.replay)
 	}
 	lines = append(lines, "timeline: "+s.timeline(o), "rerun: "+rerunCommand(s.t, o.Report.Seed))
-	if o.Verdict != lab.Inconclusive && !bubble.Seeded() {
+	if o.Verdict != lab.Inconclusive && !isSeeded() {
 		lines = append(lines, "A rerun can differ. For exact replay and shrinking, replace `go test` "+
-			"with `"+bubble.SeededCommand+"`.")
+			"with `"+seededCommand+"`.")
 	}
 	return strings.Join(lines, "\n")
 }
@@ -51,8 +50,8 @@ func (s *search) timeline(o *outcome) string {
 // rerunCommand returns the shell command that runs one seed of a test.
 func rerunCommand(t *testing.T, seed uint64) string {
 	command := "go test"
-	if bubble.Seeded() {
-		command = bubble.SeededCommand
+	if isSeeded() {
+		command = seededCommand
 	}
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, setting := range info.Settings {

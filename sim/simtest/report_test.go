@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"odradek/internal/testing/suite"
-	"odradek/sim/simtest/internal/bubble"
 )
 
 // failingOutput runs body as the current test of another process, where it must fail. It returns
@@ -103,7 +102,7 @@ func TestWatchdog(t *testing.T) {
 			if cause != "waiting for a mutex" {
 				suite.LongOnly(t)
 			}
-			if bubble.Seeded() && cause == "waiting for a mutex" {
+			if isSeeded() && cause == "waiting for a mutex" {
 				t.Skip("a mutex does not stop time on the seeded runtime")
 			}
 			output, _ := failingOutput(t, func() {

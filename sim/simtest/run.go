@@ -8,8 +8,6 @@ import (
 
 	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
-	"odradek/internal/lab/nemesis"
-	"odradek/sim/simtest/internal/bubble"
 )
 
 // Run calls test once for each seed, with a new cluster. At the first seed that does not pass, it
@@ -101,7 +99,7 @@ func (s *search) run(c Config) (*outcome, error) {
 	}
 	s.config = c
 	s.failedBefore = s.t.Failed()
-	defer bubble.EmptyPools()
+	defer emptyPools()
 
 	expectsFaults := c.Faults != ""
 	fired := 0
@@ -111,7 +109,7 @@ func (s *search) run(c Config) (*outcome, error) {
 			return nil, fmt.Errorf("seed %d: %w\nrerun: %s", seed, err, rerunCommand(s.t, seed))
 		}
 		s.log(o, seed == first)
-		if o.Verdict == lab.Fail && bubble.Seeded() && !s.failedT() {
+		if o.Verdict == lab.Fail && isSeeded() && !s.failedT() {
 			return s.minimize(o, faults), nil
 		}
 		if o.Verdict != lab.Pass {
@@ -131,11 +129,11 @@ func (s *search) run(c Config) (*outcome, error) {
 }
 
 // runSeed runs the test once. It returns an error if the run could not start or end.
-func (s *search) runSeed(seed uint64, faults nemesis.Config) (*outcome, error) {
+func (s *search) runSeed(seed uint64, faults lab.NemesisConfig) (*outcome, error) {
 	config := lab.Config{Faults: faults, Cluster: bridge.Config{Seed: seed, Nodes: s.config.Nodes,
 		Settings: s.config.Settings, Record: s.record}}
 	var o *outcome
-	err := bubble.Run(s.t, seed, s.config.Watchdog, func(progress func()) (err error) {
+	err := runBubble(s.t, seed, s.config.Watchdog, func(progress func()) (err error) {
 		o, err = execute(config, s.config.TimeLimit, s.test, progress)
 		return err
 	})

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/internal/base/numrange"
+	"odradek/internal/base/units"
 	"odradek/streams"
 	"odradek/streams/internal/driver"
 	"odradek/streams/internal/graph"
@@ -243,7 +243,7 @@ func parseSeeds(text string, count int) (first, last uint64, err error) {
 	if text == "" {
 		return 1, uint64(count), nil
 	}
-	first, last, ok := numrange.Parse(text)
+	first, last, ok := units.ParseRange(text)
 	if !ok {
 		return 0, 0, fmt.Errorf("invalid %s %q; set a seed or a range, such as 7 or 1-1000",
 			seedVariable, text)

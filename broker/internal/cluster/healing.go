@@ -5,7 +5,6 @@ import (
 
 	"odradek/broker/internal/healer"
 	"odradek/broker/internal/shard"
-	"odradek/broker/internal/usage"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
@@ -84,7 +83,7 @@ func (c *activeController) noteReassignments(records []record.Record) {
 
 // ReportUsage sends this broker's report to the active controller, if that has a healer. It runs on
 // shard 0. The next report replaces a lost one.
-func (m *Manager) ReportUsage(t *task.Task, report *usage.Report) {
+func (m *Manager) ReportUsage(t *task.Task, report *healer.UsageReport) {
 	if healer.LacksFeature(m.metadataLoader.image, m.quorum.Leader()) {
 		return
 	}
@@ -102,12 +101,12 @@ func (c *activeController) receiveUsage(t *task.Task, request kmsg.Request) kmsg
 	if !ok || c.healer == nil || len(q.Directories) > 0 {
 		return nil
 	}
-	entries, present := usage.Entries(q)
+	entries, present := healer.UsageEntries(q)
 	if !present {
 		return nil
 	}
-	var report *usage.Report
-	c.manager.Compute(t, entries, func() { report = usage.Read(q) })
+	var report *healer.UsageReport
+	c.manager.Compute(t, entries, func() { report = healer.ReadUsage(q) })
 	b := c.image.Broker(kafka.BrokerID(q.BrokerID))
 	switch {
 	case b == nil || b.Epoch != kafka.BrokerEpoch(q.BrokerEpoch):

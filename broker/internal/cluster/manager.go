@@ -29,7 +29,7 @@ type Timekeeper interface {
 	ReadHeartbeat(*kmsg.BrokerHeartbeatRequest)
 }
 
-// Scrubber is the part of scrub.Scrubber that this package uses.
+// Scrubber is the part of partitions.Scrubber that this package uses.
 type Scrubber interface {
 	CountScrubbed(bytes int)
 	ScrubLog(t *task.Task, id kafka.TopicPartition, l *log.Log, report func(from, end kafka.Offset,

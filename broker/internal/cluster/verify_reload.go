@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"odradek/broker/internal/imagecheck"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/snapshot"
 	"odradek/controller"
@@ -24,14 +23,14 @@ func (c *activeController) verifyReload() {
 	if c.image == loaded || c.image.Provenance().LeaderEpoch != loaded.Provenance().LeaderEpoch {
 		return // nothing was decided, or another leader has replaced the records
 	}
-	err := imagecheck.Compare(c.image, loaded)
+	err := snapshot.CompareImages(c.image, loaded)
 	c.reloadBudget += reloadCredit
 	// The simulator reaches the lowest level by forging a downgrade that no controller allows. The
 	// image then has fields that a snapshot at that level cannot hold.
 	downgraded := snapshot.MetadataLevel(loaded) == controller.MetadataVersionMin
 	if err == nil && c.reloadBudget > 0 && !downgraded {
 		c.reloadBudget -= reloadUnits + shard.Entries(loaded)
-		_, err = imagecheck.Reload(loaded)
+		_, err = snapshot.CheckReload(loaded)
 	}
 	if err != nil {
 		assert.Unreachable("a reload preserves the metadata: " + err.Error())

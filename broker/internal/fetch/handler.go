@@ -36,7 +36,7 @@ type Replication interface {
 	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
 }
 
-// Scrubber is the part of scrub.Scrubber that this package uses.
+// Scrubber is the part of partitions.Scrubber that this package uses.
 type Scrubber interface {
 	VerifiesReads() bool
 }

@@ -16,8 +16,8 @@ type (
 	shareOffsetsPartition = kmsg.DescribeShareGroupOffsetsResponseGroupTopicPartition
 )
 
-// shareGroupsAtOnceMax is the number of groups of one request that are served concurrently, so
-// that their share coordinator requests are batched and their timeouts overlap.
+// shareGroupsAtOnceMax is the number of groups that one request or one collection of metrics reads
+// concurrently, so that their share coordinator requests are batched and their timeouts overlap.
 const shareGroupsAtOnceMax = 32
 
 // DescribeShareGroupOffsets (key 90) returns the start offsets of share groups, ignoring duplicate

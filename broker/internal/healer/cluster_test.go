@@ -10,7 +10,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/internal/shard/shardtest"
-	"odradek/broker/internal/usage"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -191,10 +190,10 @@ func (c *cluster) catchUp(id kafka.TopicPartition) {
 	c.commit(records...)
 }
 
-func (c *cluster) reportOf(b *image.Broker) *usage.Report {
-	r := &usage.Report{}
+func (c *cluster) reportOf(b *image.Broker) *UsageReport {
+	r := &UsageReport{}
 	for _, dir := range b.LogDirs {
-		r.Dirs = append(r.Dirs, usage.Dir{ID: dir, Path: fmt.Sprint("/disk", dir[1]),
+		r.Dirs = append(r.Dirs, DirUsage{ID: dir, Path: fmt.Sprint("/disk", dir[1]),
 			TotalBytes: diskBytes, UsedBytes: c.otherBytes[dir] + c.removingBytes[dir],
 			RemovingBytes: c.removingBytes[dir]})
 	}
@@ -212,7 +211,7 @@ func (c *cluster) reportOf(b *image.Broker) *usage.Report {
 			dir := r.IndexOf(p.Directory(b.ID))
 			r.Dirs[dir].UsedBytes += size
 			r.Replicas = append(r.Replicas,
-				usage.Replica{Partition: orders(i), Dir: int32(dir), Bytes: size})
+				ReplicaUsage{Partition: orders(i), Dir: int32(dir), Bytes: size})
 		}
 	}
 	return r

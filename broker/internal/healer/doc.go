@@ -13,5 +13,6 @@
 //   - A plan is advice. Each move is checked against the current state when it starts.
 //   - The healer changes no reassignment in flight that the ledger does not list.
 //
-// Read healer.go first. See docs/internals/healing.md.
+// Read healer.go first. usage_report.go has the report that the brokers send. See
+// docs/internals/healing.md.
 package healer

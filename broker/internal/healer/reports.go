@@ -3,7 +3,6 @@ package healer
 import (
 	"slices"
 
-	"odradek/broker/internal/usage"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
@@ -11,23 +10,23 @@ import (
 
 // report is a broker's latest usage report.
 type report struct {
-	usage.Report
+	UsageReport
 	epoch kafka.BrokerEpoch
 	at    kafka.Instant
 	// bytes is the size of all replicas.
 	bytes int64
 	// former has the IDs and paths of the directories that only earlier reports had, newest first.
-	former []usage.Dir
+	former []DirUsage
 }
 
 // formerDirsMax limits report.former.
 const formerDirsMax = 64
 
 // Receive stores the report of a registered broker.
-func (h *Healer) Receive(now kafka.Instant, from *image.Broker, r *usage.Report) {
-	received := &report{Report: *r, epoch: from.Epoch, at: now}
+func (h *Healer) Receive(now kafka.Instant, from *image.Broker, r *UsageReport) {
+	received := &report{UsageReport: *r, epoch: from.Epoch, at: now}
 	for i := range r.Replicas {
-		received.bytes = min(received.bytes+r.Replicas[i].Bytes, usage.BytesMax)
+		received.bytes = min(received.bytes+r.Replicas[i].Bytes, UsageBytesMax)
 	}
 	if previous := h.reports[from.ID]; previous != nil {
 		received.keepPaths(previous)
@@ -40,7 +39,7 @@ func (h *Healer) Receive(now kafka.Instant, from *image.Broker, r *usage.Report)
 func (r *report) keepPaths(previous *report) {
 	for _, d := range slices.Concat(previous.Dirs, previous.former) {
 		if len(r.former) < formerDirsMax && r.IndexOf(d.ID) < 0 {
-			r.former = append(r.former, usage.Dir{ID: d.ID, Path: d.Path})
+			r.former = append(r.former, DirUsage{ID: d.ID, Path: d.Path})
 		}
 	}
 }
@@ -63,7 +62,7 @@ func (s Sizes) Of(id kafka.BrokerID) (bytes int64, nearlyFull bool) {
 // hasSpace reports whether a directory that receives replicas is within a percentage.
 func (b *broker) hasSpace(percent int) bool {
 	return slices.ContainsFunc(b.report.Dirs,
-		func(d usage.Dir) bool { return b.receivesIn(d.ID) && !d.Exceeds(percent, 0) })
+		func(d DirUsage) bool { return b.receivesIn(d.ID) && !d.Exceeds(percent, 0) })
 }
 
 // sizeOf returns the size of a partition's largest in-sync replica, or 0 if none is reported.
@@ -95,7 +94,7 @@ func (r *report) indexOf(dir record.UUID) int {
 
 // dir returns a directory. If it is not reported, its sizes are 0, and its path is the last known
 // one or else its ID.
-func (r *report) dir(id record.UUID) usage.Dir {
+func (r *report) dir(id record.UUID) DirUsage {
 	if at := r.indexOf(id); at >= 0 {
 		return r.Dirs[at]
 	}
@@ -104,7 +103,7 @@ func (r *report) dir(id record.UUID) usage.Dir {
 			return d
 		}
 	}
-	return usage.Dir{ID: id, Path: kafka.TopicID(id).String()}
+	return DirUsage{ID: id, Path: kafka.TopicID(id).String()}
 }
 
 // bytesIn returns how much of a partition is in a directory, which is or will be that of the

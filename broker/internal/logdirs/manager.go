@@ -5,11 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/broker/internal/healer"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/internal/storage"
-	"odradek/broker/internal/usage"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -22,7 +22,7 @@ import (
 // Cluster sends requests to the active controller.
 type Cluster interface {
 	AssignReplicasToDirs(t *task.Task, q *kmsg.AssignReplicasToDirsRequest) kafka.ErrorCode
-	ReportUsage(t *task.Task, report *usage.Report)
+	ReportUsage(t *task.Task, report *healer.UsageReport)
 }
 
 // Manager tracks the moves and directory assignments of the partitions that a shard owns.

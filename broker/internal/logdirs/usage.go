@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"odradek/broker/internal/healer"
-	"odradek/broker/internal/usage"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -29,13 +28,13 @@ func (m *Manager) UsageLoop(t *task.Task) {
 }
 
 func (m *Manager) reportUsage(t *task.Task) {
-	parts := make([]usage.Report, m.World.Shards.Count())
+	parts := make([]healer.UsageReport, m.World.Shards.Count())
 	for shard := range parts {
 		if m.store.IsShardBlocked(shard) {
 			return // its replicas would appear empty
 		}
 	}
-	report := &usage.Report{Dirs: m.describeSpace()}
+	report := &healer.UsageReport{Dirs: m.describeSpace()}
 	m.shards.OnAll(t, "report usage", func(t *task.Task, owner *Manager) {
 		part := &parts[owner.Index()]
 		part.Dirs = report.Dirs
@@ -56,16 +55,16 @@ func (m *Manager) reportUsage(t *task.Task) {
 	}
 }
 
-func (m *Manager) describeSpace() (dirs []usage.Dir) {
+func (m *Manager) describeSpace() (dirs []healer.DirUsage) {
 	for _, d := range m.store.Dirs {
 		if d.Failed() != nil {
 			continue
 		}
-		dir := usage.Dir{ID: d.ID, Path: d.Path}
+		dir := healer.DirUsage{ID: d.ID, Path: d.Path}
 		if !d.IsStalled() { // Space could hang
 			free, total := d.Disk.Space()
 			total -= reservedBytes(d.Disk)
-			dir.TotalBytes = min(max(total, 0), usage.BytesMax)
+			dir.TotalBytes = min(max(total, 0), healer.UsageBytesMax)
 			dir.UsedBytes = min(max(total-free, 0), dir.TotalBytes)
 		}
 		dirs = append(dirs, dir)
@@ -101,14 +100,14 @@ func reservedBytes(disk env.Disk) int64 {
 }
 
 // addReplicas adds the shard's replicas to a report that has the directories.
-func (m *Manager) addReplicas(t *task.Task, report *usage.Report) {
+func (m *Manager) addReplicas(t *task.Task, report *healer.UsageReport) {
 	for _, h := range m.partitions.All() {
 		t.Pace(1)
 		dir := report.IndexOf(h.Dir.ID)
 		if h.Retired || dir < 0 {
 			continue
 		}
-		entry := usage.Replica{Partition: h.Partition, Dir: int32(dir), Bytes: h.Log.SizeBytes()}
+		entry := healer.ReplicaUsage{Partition: h.Partition, Dir: int32(dir), Bytes: h.Log.SizeBytes()}
 		if mv, found := m.moves.Get(h.Partition); found && mv.hosted == h {
 			entry.FutureBytes, _ = mv.Progress()
 		}

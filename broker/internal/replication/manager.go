@@ -29,7 +29,7 @@ type Controller interface {
 	ControllerIsKafka(t *task.Task) bool
 }
 
-// Scrubber is the part of scrub.Scrubber that this package uses.
+// Scrubber is the part of partitions.Scrubber that this package uses.
 type Scrubber interface {
 	VerifiesReads() bool
 }

@@ -12,7 +12,7 @@ import (
 
 // model is one partition on three brokers, as an enumerate.System. The logs, replicas, ISR loops
 // and controller decisions are the production code. The network, the fetch loop and the application
-// of metadata are models; sim/internal/orders runs the real ones, with smaller bounds.
+// of metadata are models; sim/internal/steptest runs the real ones, with smaller bounds.
 type model struct {
 	c       *enumerate.Case
 	order   enumerate.Order

@@ -90,7 +90,7 @@ type Session struct {
 
 	// SoftwareName and SoftwareVersion come from the client's ApiVersions request.
 	SoftwareName, SoftwareVersion string
-	// Telemetry holds the state of package clientmetrics.
+	// Telemetry holds the state of admin.TelemetryHandler.
 	Telemetry shard.Attachment
 	// Share holds the share sessions, and OnClose, if set, ends them when the connection closes.
 	Share   shard.Attachment

@@ -8,7 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/wire"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 func TestLargeResponseIsAllocatedOnce(t *testing.T) {
@@ -19,7 +19,7 @@ func TestLargeResponseIsAllocatedOnce(t *testing.T) {
 	for version := range response.MaxVersion() + 1 {
 		var frame []byte
 		header := &wire.RequestHeader{Version: version, CorrelationID: 7}
-		allocated := cost.Allocated(func() { frame = EncodeLarge(response, header) })
+		allocated := suite.AllocatedBytes(func() { frame = EncodeLarge(response, header) })
 		if !bytes.Equal(frame, wire.AppendKmsgResponse(nil, response, version, 7)) {
 			t.Errorf("version %d: the encodings differ", version)
 		}

@@ -3,7 +3,6 @@ package share
 import (
 	"time"
 
-	"odradek/broker/internal/deadletter"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
 )
@@ -59,13 +58,13 @@ func (p *partition) writeDeadLetters(t *task.Task,
 	if c.DeadLetterTopic == "" {
 		return due, nil
 	}
-	q := deadletter.Request{Group: p.key.Group, Topic: c.DeadLetterTopic,
+	q := DeadLetterRequest{Group: p.key.Group, Topic: c.DeadLetterTopic,
 		CopyRecord: c.DeadLetterCopyRecord}
 	for _, d := range due {
-		r := deadletter.Range{First: d.First, Last: d.End - 1, DeliveryCount: d.Deliveries,
-			Cause: deadletter.DeliveryLimit}
+		r := DeadLetterRange{First: d.First, Last: d.End - 1, DeliveryCount: d.Deliveries,
+			Cause: CauseDeliveryLimit}
 		if d.Rejected {
-			r.Cause = deadletter.Rejected
+			r.Cause = CauseRejected
 		}
 		q.Ranges = append(q.Ranges, r)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"iter"
 
-	"odradek/broker/internal/deadletter"
 	"odradek/broker/internal/gate"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/persister"
@@ -34,7 +33,7 @@ type Replication interface {
 	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
 }
 
-// Scrubber is the part of scrub.Scrubber that this package uses.
+// Scrubber is the part of partitions.Scrubber that this package uses.
 type Scrubber interface {
 	VerifiesReads() bool
 }
@@ -45,7 +44,7 @@ type Dependencies struct {
 	Sessions    *session.Server
 	Quotas      *quotas.Manager
 	Persister   Persister
-	DeadLetters *deadletter.Writer
+	DeadLetters *DeadLetterWriter
 	Replication Replication
 	Scrubber    Scrubber
 	Tiering     *tiering.Manager

@@ -1,3 +1,7 @@
-// Package snapshot reads and writes metadata snapshots in Kafka's format (KIP-630), and applies
-// metadata batches to an image. It has no state; package cluster decides when to take a snapshot.
+// Package snapshot reads and writes metadata snapshots in Kafka's format (KIP-630), applies
+// metadata batches to an image, and checks that an image survives a reload (check*.go). It has no
+// state; package cluster decides when to take a snapshot.
+//
+// Read file.go first. The tests in controller*_test.go are a simulator of the controller, which
+// calls CheckReload after every decision.
 package snapshot

@@ -3,7 +3,6 @@ package storage
 import (
 	"slices"
 
-	"odradek/broker/internal/catalog"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 )
@@ -14,10 +13,10 @@ import (
 
 // adopt returns the entry of a replica, given the old one, which is zero, outdated or inferred. An
 // entry stays inferred while its replica is offline, because a returning directory can correct it.
-func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) catalog.Entry {
+func (s *Store) adopt(img *image.Image, r assignedReplica, old catalogEntry) catalogEntry {
 	best, known := s.bestCopy(r, r.dir)
 	if known != nil && !known.Adopted() && best.ID != old.Target && best.hasNewID() {
-		return catalog.Entry{Dir: best.ID}
+		return catalogEntry{Dir: best.ID}
 	}
 	metadataAgrees := r.dir == old.Dir || !r.dir.IsAssigned()
 	hasMoved := known != nil && !isEmpty(known) && s.hasLeftDir(r, old)
@@ -25,22 +24,22 @@ func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) ca
 	mayHaveNewer := known != nil && s.isUnrecovered(old.Dir) &&
 		!slices.Contains(s.inventory.entries, inventoryEntry{old.Dir, dirRetired})
 	isPlausible := (metadataAgrees && !hasMoved) || mayHaveNewer
-	if old.History == catalog.HadRecords && !old.Inferred && isPlausible {
+	if old.History == hadRecords && !old.Inferred && isPlausible {
 		return old
 	}
 	entry := old
 	entry.Inferred = true
-	if entry.History == catalog.Unknown {
-		entry.History = catalog.NoRecords
+	if entry.History == unknownHistory {
+		entry.History = noRecords
 	}
 	switch {
 	case known != nil && known.Adopted() && best.Recovered.FromKafka:
-		return catalog.Entry{Dir: best.ID}
+		return catalogEntry{Dir: best.ID}
 	case known != nil && s.isUnrecovered(r.dir):
 		entry.Dir = r.dir
-		entry.History = max(entry.History, catalog.Unknown)
+		entry.History = max(entry.History, unknownHistory)
 	case known != nil && !isEmpty(known):
-		return catalog.Entry{Dir: best.ID}
+		return catalogEntry{Dir: best.ID}
 	case known != nil && best.ID == old.Dir:
 		// an empty log is where the catalogue expects it
 	default:
@@ -52,7 +51,7 @@ func (s *Store) adopt(img *image.Image, r assignedReplica, old catalog.Entry) ca
 
 // hasLeftDir reports whether a replica that was online is gone from its recorded directory without
 // a trace, as after a move. The metadata may not show that move, because it can be outdated too.
-func (s *Store) hasLeftDir(r assignedReplica, old catalog.Entry) bool {
+func (s *Store) hasLeftDir(r assignedReplica, old catalogEntry) bool {
 	if old.Offline || !s.isRecovered(old.Dir) {
 		return false
 	}
@@ -61,9 +60,9 @@ func (s *Store) hasLeftDir(r assignedReplica, old catalog.Entry) bool {
 }
 
 // inferWithoutRecords completes the entry of a replica that has no log, or an empty one.
-func (s *Store) inferWithoutRecords(img *image.Image, r assignedReplica, entry catalog.Entry,
-	hasLog bool) catalog.Entry {
-	if s.isRecovered(r.dir) || entry.History == catalog.NoRecords {
+func (s *Store) inferWithoutRecords(img *image.Image, r assignedReplica, entry catalogEntry,
+	hasLog bool) catalogEntry {
+	if s.isRecovered(r.dir) || entry.History == noRecords {
 		entry.Dir = r.dir
 	}
 	_, anyAbsent := s.absentDir()
@@ -72,17 +71,17 @@ func (s *Store) inferWithoutRecords(img *image.Image, r assignedReplica, entry c
 		return entry
 	}
 	if s.catalog.Node().Restored && len(r.Replicas) == 1 {
-		entry.History = max(entry.History, catalog.AfterBackup)
+		entry.History = max(entry.History, afterBackup)
 	}
 	for d := range s.recovered() {
 		if !hasLog && (d.hasTraceOf(r) || d.hasRecoveryPointOf(img, r)) {
 			entry.Dir = d.ID
-			entry.History = catalog.HadRecords
+			entry.History = hadRecords
 		}
 	}
 	if dir, found := s.possibleDir(r); found {
 		entry.Dir = dir
-		entry.History = max(entry.History, catalog.Unknown)
+		entry.History = max(entry.History, unknownHistory)
 	}
 	return entry
 }

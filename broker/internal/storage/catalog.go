@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"odradek/broker/internal/catalog"
 	"odradek/broker/internal/shard"
 	"odradek/controller"
 	"odradek/core/journal"
@@ -26,19 +25,19 @@ func (s *Store) loadCatalog(t *task.Task) error {
 		return nil
 	}
 	w := s.World
-	file, status, err := catalog.Load(t, s.Metadata.Disk, w.Random.Fork("replica catalogue"),
-		w.Limit("spare slots of the replica catalogue", 1, catalog.SlackSlots))
+	file, status, err := loadCatalogFile(t, s.Metadata.Disk, w.Random.Fork("replica catalogue"),
+		w.Limit("spare slots of the replica catalogue", 1, catalogSlackSlots))
 	if err != nil {
 		return s.Metadata.Describe(err)
 	}
 	s.catalog = file
-	s.Metadata.Guard(catalog.FileName, file.Scrub)
-	path := s.Metadata.PathOf(catalog.FileName)
+	s.Metadata.Guard(CatalogFileName, file.Scrub)
+	path := s.Metadata.PathOf(CatalogFileName)
 	switch status {
-	case catalog.Corrected:
+	case catalogCorrected:
 		s.files.repaired++
 		w.Log.Warn("corrected a flipped bit", "file", path, "remedy", "check the disk")
-	case catalog.Corrupt:
+	case catalogCorrupt:
 		s.files.repaired++
 		w.Log.Warn("repairing a corrupt or missing file", "file", path, "remedy", "check the disk")
 	}
@@ -51,14 +50,14 @@ func (s *Store) stampRuns(t *task.Task, next []journal.Run) error {
 	if s.catalog == nil {
 		return nil
 	}
-	last := catalog.RunOf(s.Metadata.Recovered.Journal.Run)
+	last := runIDOf(s.Metadata.Recovered.Journal.Run)
 	knowsLastRun := last.Number > 0 && s.catalog.Stamp(s.Metadata.ID).Has(last) &&
 		!s.catalog.Node().Outdated
 	for d := range s.recovered() {
 		d.stamp(next[d.Index], knowsLastRun)
 		for _, known := range d.Recovered.Logs {
 			entry := s.catalog.Entry(known.Partition)
-			mayHaveRecords := entry.History != catalog.NoRecords || entry.Offline
+			mayHaveRecords := entry.History != noRecords || entry.Offline
 			if mayHaveRecords && d.isPlacedByHand(known, entry) {
 				entry.Target = d.ID
 				s.catalog.Set(known.Partition, entry)
@@ -74,8 +73,8 @@ func (d *Dir) stamp(next journal.Run, knowsLastRun bool) {
 	s := d.store
 	node := s.catalog.Node()
 	old := s.catalog.Stamp(d.ID)
-	found := catalog.RunOf(d.Recovered.Journal.Run)
-	stamp := catalog.Stamp{Dir: d.ID, Found: found, Next: catalog.RunOf(next)}
+	found := runIDOf(d.Recovered.Journal.Run)
+	stamp := catalogStamp{Dir: d.ID, Found: found, Next: runIDOf(next)}
 	hasJournals := !d.Recovered.Clean && len(d.Recovered.Journal.Shards) > 0
 	switch {
 	case old.Closed && found == old.Served && hasJournals:
@@ -83,7 +82,7 @@ func (d *Dir) stamp(next journal.Run, knowsLastRun bool) {
 		d.noteRollback()
 	case old.Has(found):
 		stamp.Served = old.Served
-	case old == catalog.Stamp{} && found.Number == 0 && len(d.Recovered.Logs) == 0:
+	case old == catalogStamp{} && found.Number == 0 && len(d.Recovered.Logs) == 0:
 		// a new directory
 	case d != s.Metadata && found.Number > 0 && found.Number < old.Served.Number:
 		node.RolledBack = true
@@ -121,7 +120,7 @@ func (d *Dir) noteRollback() {
 		if r.Dir == d.ID {
 			r.Listed = false
 		}
-		s.catalog.Set(r.ID, r.Entry)
+		s.catalog.Set(r.ID, r.catalogEntry)
 	}
 }
 
@@ -209,16 +208,16 @@ func (s *Store) stoppedBefore(b *image.Broker) bool {
 func (s *Store) completeCatalog(t *task.Task) error {
 	for d := range s.recovered() {
 		if d.failed == nil {
-			s.catalog.SetStamp(catalog.Stamp{Dir: d.ID, Served: catalog.RunOf(d.run)})
+			s.catalog.SetStamp(catalogStamp{Dir: d.ID, Served: runIDOf(d.run)})
 		}
 	}
 	old := s.catalog.Node()
 	if old.Outdated && s.HasPartitions() {
 		s.World.Log.Info("rebuilt the replica catalogue, which was missing or outdated")
 	}
-	var node catalog.Node
+	var node catalogNode
 	if s.Node.Cluster != nil {
-		node = catalog.Node{Epoch: old.Epoch, Incarnations: old.Incarnations}
+		node = catalogNode{Epoch: old.Epoch, Incarnations: old.Incarnations}
 	}
 	s.catalog.SetNode(node)
 	return s.commitAtStartup(t)
@@ -255,7 +254,7 @@ func (s *Store) stampClosed(t *task.Task, dirs []*Dir) error {
 	}
 	for _, d := range dirs {
 		stamp := s.catalog.Stamp(d.ID)
-		if d != s.Metadata && stamp.Served == catalog.RunOf(d.run) {
+		if d != s.Metadata && stamp.Served == runIDOf(d.run) {
 			stamp.Closed = true
 			s.catalog.SetStamp(stamp)
 		}

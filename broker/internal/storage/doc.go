@@ -4,9 +4,9 @@
 //
 // A log that the metadata does not list is moved aside. It is deleted only if the metadata records
 // the deletion of its topic. A replica that may have had records never gets an empty log until
-// Discard is called for it. The replica catalogue records which those are (record.go), and
-// catalog.Decide chooses what startup does with each replica (locate.go, reconcile.go).
+// Discard is called for it. The replica catalogue records which those are (catalog*.go, record.go),
+// and decideStartup chooses what startup does with each replica (locate.go, reconcile.go).
 //
-// Read dir.go, store.go, reconcile.go and strays.go. See docs/internals/storage.md,
-// docs/internals/catalogue.md and docs/operate/disks.md.
+// Read dir.go, store.go, reconcile.go and strays.go, and catalog_entry.go for the catalogue. See
+// docs/internals/storage.md, docs/internals/catalogue.md and docs/operate/disks.md.
 package storage

@@ -4,7 +4,6 @@ import (
 	"iter"
 	"slices"
 
-	"odradek/broker/internal/catalog"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
@@ -41,7 +40,7 @@ func (s *Store) replicas(img *image.Image) iter.Seq[assignedReplica] {
 // finding is what startup has found of a replica.
 type finding struct {
 	assignedReplica
-	entry catalog.Entry
+	entry catalogEntry
 	// home is the directory in which the replica should be.
 	home record.UUID
 	// known is the most complete copy, and best its directory. Both are nil if there is none.
@@ -49,15 +48,15 @@ type finding struct {
 	known *log.RecoveredLog
 	// trace is a directory for which hasTraceOf holds, or nil.
 	trace    *Dir
-	evidence catalog.Evidence
+	evidence startupEvidence
 }
 
-// examine collects the evidence for catalog.Decide.
-func (s *Store) examine(r assignedReplica, entry catalog.Entry, uploaded bool) finding {
+// examine collects the evidence for decideStartup.
+func (s *Store) examine(r assignedReplica, entry catalogEntry, uploaded bool) finding {
 	f := finding{assignedReplica: r, entry: entry}
 	f.best, f.known = s.bestCopy(r, entry.Dir)
 	e := &f.evidence
-	e.Records = entry.History != catalog.NoRecords
+	e.Records = entry.History != noRecords
 	e.Candidate = s.isCandidate(r.Partition)
 	e.Uploaded = uploaded
 	for d := range s.recovered() {
@@ -71,26 +70,26 @@ func (s *Store) examine(r assignedReplica, entry catalog.Entry, uploaded bool) f
 		e.LossAccepted = entry.Listed && s.isRecovered(f.home) && s.DirByID(f.home).hasUnlisted(r)
 		return f
 	}
-	e.Copy = catalog.WrittenCopy
+	e.Copy = writtenCopy
 	if isEmpty(f.known) {
-		e.Copy = catalog.EmptyCopy
+		e.Copy = emptyCopy
 	}
 	switch {
 	case f.best.ID == entry.Target, f.best.isPlacedByHand(f.known, entry):
-		e.Place = catalog.Moved
+		e.Place = placeMoved
 	case s.isRecovered(entry.Dir) && s.DirByID(entry.Dir).copyOf(r) != nil:
-		e.Place = catalog.Recorded
+		e.Place = placeRecorded
 	case !e.Records && f.best.ID == r.dir:
-		e.Place = catalog.Recorded // a creation may reach the metadata before the catalogue
+		e.Place = placeRecorded // a creation may reach the metadata before the catalogue
 	default:
-		e.Place = catalog.Elsewhere
+		e.Place = placeElsewhere
 		e.LossAccepted = e.MayHaveRecords() && f.best.sizeOf(f.confirmationName()) >= 0
 	}
 	return f
 }
 
 // homeOf returns the directory in which a replica should be, and its condition.
-func (s *Store) homeOf(f *finding) (record.UUID, catalog.Home) {
+func (s *Store) homeOf(f *finding) (record.UUID, homeState) {
 	hasRecords := f.evidence.Records
 	home := f.entry.Dir
 	switch {
@@ -102,21 +101,21 @@ func (s *Store) homeOf(f *finding) (record.UUID, catalog.Home) {
 	isOnline := s.isRecovered(home) || (!hasRecords && !home.IsAssigned())
 	switch {
 	case !isOnline && s.unreadDir() != nil:
-		return home, catalog.HomeFailed
+		return home, homeFailed
 	case !isOnline:
-		return home, catalog.HomeAbsent
+		return home, homeAbsent
 	case hasRecords, f.known != nil, f.trace != nil:
-		return home, catalog.HomeOnline
+		return home, homeOnline
 	}
 	// The replica looks new, but an old catalogue would lack its creation in, or move to, any other
 	// directory.
 	if s.isUnrecovered(f.dir) {
-		return f.dir, catalog.HomeAbsent
+		return f.dir, homeAbsent
 	}
 	if absent, found := s.absentDir(); found || s.unreadDir() != nil {
-		return absent, catalog.HomeAbsent
+		return absent, homeAbsent
 	}
-	return home, catalog.HomeOnline
+	return home, homeOnline
 }
 
 // bestCopy returns the most complete log of a replica, or nil. There can be several after an
@@ -161,7 +160,7 @@ func (d *Dir) copyOf(r assignedReplica) *log.RecoveredLog {
 
 func isEmpty(known *log.RecoveredLog) bool { return known.Err == nil && known.LogEndOffset() == 0 }
 
-// hasTraceOf is the directory's part of catalog.Evidence.Trace.
+// hasTraceOf is the directory's part of startupEvidence.Trace.
 func (d *Dir) hasTraceOf(r assignedReplica) bool {
 	found := d.Recovered
 	if found.WhyMissing(r.id) != nil && !d.store.missed[r.id] {
@@ -173,7 +172,7 @@ func (d *Dir) hasTraceOf(r assignedReplica) bool {
 
 // isPlacedByHand reports whether an operator has put a log here: it has no State, and nothing else
 // explains that.
-func (d *Dir) isPlacedByHand(known *log.RecoveredLog, entry catalog.Entry) bool {
+func (d *Dir) isPlacedByHand(known *log.RecoveredLog, entry catalogEntry) bool {
 	found := d.Recovered
 	switch {
 	case !known.Adopted():

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"odradek/broker/internal/catalog"
 	"odradek/core/kafka"
 	"odradek/core/log"
 )
@@ -15,18 +14,18 @@ const (
 )
 
 // keepOffline records why a replica is offline, for RecoveryError. It returns the new value of
-// catalog.Entry.Listed.
-func (s *Store) keepOffline(f *finding, action catalog.Action) (listed bool) {
+// catalogEntry.Listed.
+func (s *Store) keepOffline(f *finding, action startupAction) (listed bool) {
 	var err error
 	switch {
-	case action == catalog.Missing:
+	case action == actionMissing:
 		return s.markMissing(f)
-	case action == catalog.Unconfirmed:
+	case action == actionUnconfirmed:
 		s.World.Trace.Sometimes("a log is unconfirmed while its directory is absent", true)
 		err = f.unconfirmedError()
-	case action == catalog.AwaitRepair:
+	case action == actionAwaitRepair:
 		err = s.unreadDir().failed
-	case f.entry.History == catalog.AfterBackup:
+	case f.entry.History == afterBackup:
 		err = log.Missing(afterBackupReason, f.topic.ID, f.dirName())
 	case !f.evidence.Records && f.home.IsAssigned():
 		err = log.Missing("it has no known records, but only the log directory with directory.id=%s can "+
@@ -39,7 +38,7 @@ func (s *Store) keepOffline(f *finding, action catalog.Action) (listed bool) {
 		err = log.Missing("its log directory is gone; restore it and add it to log.dirs")
 	}
 	s.lost[f.id] = err
-	if f.evidence.Copy == catalog.WrittenCopy {
+	if f.evidence.Copy == writtenCopy {
 		f.known.Err = err
 	}
 	return false
@@ -68,7 +67,7 @@ func (s *Store) markMissing(f *finding) (listed bool) {
 		miss("cannot read partition.metadata in %s; if the directory is a symbolic link, restore its "+
 			"target; otherwise write the lines \"version: 0\" and \"topic_id: %s\" to that file to "+
 			"recover the records", name, f.topic.ID)
-	case f.entry.History == catalog.AfterBackup:
+	case f.entry.History == afterBackup:
 		miss(afterBackupReason, f.topic.ID, name)
 	case end > 0:
 		miss("the directory %s is missing but had records up to offset %d; restore it"+
@@ -88,7 +87,7 @@ func (f *finding) unconfirmedError() error {
 			accept
 	}
 	format := "the log directory with directory.id=%s may have a newer copy; mount that disk"
-	if f.evidence.Home == catalog.HomeOnline {
+	if f.evidence.Home == homeOnline {
 		format = "a newer copy is missing from the log directory with directory.id=%s; restore it"
 	}
 	return log.Missing(format+", or accept the loss of its records: %s", kafka.TopicID(f.home), accept)

@@ -3,7 +3,6 @@ package storage
 import (
 	"fmt"
 
-	"odradek/broker/internal/catalog"
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -70,7 +69,7 @@ func (s *Store) resolveAll(img *image.Image) map[kafka.TopicPartition]*Dir {
 	}
 	for _, r := range s.catalog.Replicas() {
 		if _, assigned := current[r.ID]; !assigned {
-			s.catalog.Set(r.ID, catalog.Entry{})
+			s.catalog.Set(r.ID, catalogEntry{})
 		}
 	}
 	return current
@@ -92,16 +91,16 @@ func (s *Store) keepUnassigned(img *image.Image, current map[kafka.TopicPartitio
 
 // resolve carries out the decision on a replica. It returns the directory whose log stays, or nil.
 func (s *Store) resolve(f *finding) *Dir {
-	action := catalog.Decide(f.evidence)
-	written := f.evidence.Copy == catalog.WrittenCopy
-	var entry catalog.Entry
+	action := decideStartup(f.evidence)
+	written := f.evidence.Copy == writtenCopy
+	var entry catalogEntry
 	switch action {
-	case catalog.Open:
+	case actionOpen:
 		entry.Dir = f.best.ID
 		if written {
-			entry.History = catalog.HadRecords
+			entry.History = hadRecords
 		}
-	case catalog.Create:
+	case actionCreate:
 		if f.evidence.Records {
 			s.World.Log.Warn("a missing partition starts empty, because its recovery point was removed",
 				"topic", f.topic.Name, "partition", f.id.Partition, "remedy", "reset its consumers' offsets")
@@ -114,7 +113,7 @@ func (s *Store) resolve(f *finding) *Dir {
 		entry.Listed = s.keepOffline(f, action)
 	}
 	s.catalog.Set(f.id, entry)
-	if action == catalog.Open || written {
+	if action == actionOpen || written {
 		return f.best
 	}
 	return nil

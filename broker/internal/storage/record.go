@@ -3,7 +3,6 @@ package storage
 import (
 	"time"
 
-	"odradek/broker/internal/catalog"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/record"
@@ -17,7 +16,7 @@ import (
 type edit struct {
 	id kafka.TopicPartition
 	// apply runs on shard 0.
-	apply func(*catalog.Entry)
+	apply func(*catalogEntry)
 	// committed, if set, runs on the replica's shard.
 	committed func()
 	// counts is set if the edit counts as a first write, even if the replica's history stays.
@@ -26,8 +25,8 @@ type edit struct {
 
 // recordCreation records a new, empty log. It causes no write of its own.
 func (d *Dir) recordCreation(id kafka.TopicPartition) {
-	entry := catalog.Entry{Dir: d.ID}
-	d.store.record(edit{id: id, apply: func(e *catalog.Entry) { *e = entry }})
+	entry := catalogEntry{Dir: d.ID}
+	d.store.record(edit{id: id, apply: func(e *catalogEntry) { *e = entry }})
 }
 
 // recordFirstRecords implements log.Home.OnFirstRecords. The catalogue is committed while the
@@ -37,9 +36,9 @@ func (d *Dir) recordFirstRecords(l *log.Log, id kafka.TopicPartition) {
 		return
 	}
 	dir := d.ID
-	d.store.record(edit{id: id, committed: l.HoldFlush(), apply: func(e *catalog.Entry) {
+	d.store.record(edit{id: id, committed: l.HoldFlush(), apply: func(e *catalogEntry) {
 		e.Dir = dir
-		e.History = catalog.HadRecords
+		e.History = hadRecords
 	}})
 }
 
@@ -49,7 +48,7 @@ func (d *Dir) RecordMove(t *task.Task, id kafka.TopicPartition) {
 	var done task.Future[struct{}]
 	target := d.ID
 	d.store.record(edit{id: id,
-		apply:     func(e *catalog.Entry) { e.Target = target },
+		apply:     func(e *catalogEntry) { e.Target = target },
 		committed: func() { done.Resolve(struct{}{}, nil) }})
 	_, _ = done.Await(t, kafka.Never, "the replica catalogue") // cannot fail without a deadline
 }
@@ -58,7 +57,7 @@ func (d *Dir) RecordMove(t *task.Task, id kafka.TopicPartition) {
 // directory may still have a copy, so the log flushes nothing until the catalogue rules that out.
 func (d *Dir) RecordSwitch(l *log.Log, id kafka.TopicPartition) {
 	dir := d.ID
-	d.store.record(edit{id: id, counts: true, committed: l.HoldFlush(), apply: func(e *catalog.Entry) {
+	d.store.record(edit{id: id, counts: true, committed: l.HoldFlush(), apply: func(e *catalogEntry) {
 		e.Dir = dir
 		e.Target = record.UUID{}
 	}})
@@ -67,7 +66,7 @@ func (d *Dir) RecordSwitch(l *log.Log, id kafka.TopicPartition) {
 // recordRemoval records that the node no longer answers for a replica's records.
 func (s *Store) recordRemoval(id kafka.TopicPartition) {
 	if s.IsBroker() && s.Owns(id) {
-		s.record(edit{id: id, apply: func(e *catalog.Entry) { *e = catalog.Entry{} }})
+		s.record(edit{id: id, apply: func(e *catalogEntry) { *e = catalogEntry{} }})
 	}
 }
 
@@ -78,7 +77,7 @@ const shutdownRecordTimeout = 500 * time.Millisecond
 func (s *Store) RecordShutdown(t *task.Task) {
 	var done task.Future[struct{}]
 	s.record(edit{counts: true,
-		apply:     func(*catalog.Entry) {},
+		apply:     func(*catalogEntry) {},
 		committed: func() { done.Resolve(struct{}{}, nil) }})
 	// After a timeout, the heartbeats report the previous count until the new one is durable.
 	_, _ = done.Await(t, t.Now().Plus(shutdownRecordTimeout), "the replica catalogue")

@@ -6,7 +6,6 @@ import (
 	"iter"
 	"slices"
 
-	"odradek/broker/internal/catalog"
 	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -52,7 +51,7 @@ type Store struct {
 	edits []edit
 
 	// The remaining fields are used only on shard 0. catalog is nil unless the node is a broker.
-	catalog       *catalog.File
+	catalog       *catalogFile
 	catalogClosed bool
 	// firstWrites is the result of FirstWrites.
 	firstWrites uint64

@@ -11,7 +11,6 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/testing/process"
-	"odradek/internal/testing/procfs"
 )
 
 const (
@@ -55,7 +54,7 @@ func (p *Process) Round(
 	defer cancel()
 	pid, start := p.child.PID(), time.Now()
 	before, err := readUsage(pid)
-	err = errors.Join(err, procfs.ResetPeak(pid), p.child.Signal(syscall.SIGCONT))
+	err = errors.Join(err, process.ResetPeak(pid), p.child.Signal(syscall.SIGCONT))
 	if err == nil {
 		err = p.await(ctx, done)
 	}

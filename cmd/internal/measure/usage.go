@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"odradek/internal/testing/procfs"
+	"odradek/internal/testing/process"
 )
 
 // Usage is the resource usage of a process in one round.
@@ -28,9 +28,9 @@ func (u Usage) String() string {
 
 // readUsage returns a process's CPU times since it started, and its peak RSS.
 func readUsage(pid int) (Usage, error) {
-	total, totalErr := procfs.CPUTime(pid)
-	jit, jitErr := procfs.ThreadCPUTime(pid, "CompilerThre")
-	memory, memoryErr := procfs.ReadMemory(pid)
+	total, totalErr := process.CPUTime(pid)
+	jit, jitErr := process.ThreadCPUTime(pid, "CompilerThre")
+	memory, memoryErr := process.ReadMemory(pid)
 	return Usage{CPUSeconds: total.Seconds(), JITSeconds: jit.Seconds(), PeakRSSBytes: memory.Peak},
 		cmp.Or(totalErr, jitErr, memoryErr)
 }

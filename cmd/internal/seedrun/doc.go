@@ -4,4 +4,7 @@
 // Build compiles cmd/museum/seeds with the modified files. A Runner sends requests to one process
 // of that program, and RunAll distributes them over several. Counters and mutation switches are
 // global variables, so a process executes one run at a time.
+//
+// GoTool runs the go command. It passes modified files in an overlay, so the checkout never
+// changes.
 package seedrun

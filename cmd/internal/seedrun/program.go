@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/internal/gotool"
 )
 
 // Program is the package of the program that runs the simulations.
@@ -16,7 +15,7 @@ const Program = "odradek/cmd/museum/seeds"
 
 // Build builds Program in the tool's scratch directory, with the given files replaced, and returns
 // the binary's path.
-func Build(ctx context.Context, tool gotool.Tool, replaced map[string][]byte) (string, error) {
+func Build(ctx context.Context, tool GoTool, replaced map[string][]byte) (string, error) {
 	overlay, err := tool.WriteOverlay(replaced)
 	if err != nil {
 		return "", err
@@ -28,7 +27,7 @@ func Build(ctx context.Context, tool gotool.Tool, replaced map[string][]byte) (s
 }
 
 // LinkedFiles returns the sorted names of the repository's Go files that Program links.
-func LinkedFiles(ctx context.Context, tool gotool.Tool) ([]string, error) {
+func LinkedFiles(ctx context.Context, tool GoTool) ([]string, error) {
 	packages, err := tool.List(ctx, "ImportPath,GoFiles", "-deps", Program)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 )
 
 const (
@@ -34,7 +34,7 @@ func (t Test) String() string { return t.Dir + " " + t.Name }
 // Find returns the tests in the packages that match the patterns. The working directory must be the
 // repository root.
 func Find(ctx context.Context, patterns ...string) ([]Test, error) {
-	packages, err := gotool.Tool{}.List(ctx, "Dir,Module,TestGoFiles,XTestGoFiles", patterns...)
+	packages, err := seedrun.GoTool{}.List(ctx, "Dir,Module,TestGoFiles,XTestGoFiles", patterns...)
 	if err != nil {
 		return nil, err
 	}

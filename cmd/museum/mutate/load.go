@@ -14,7 +14,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"odradek/cmd/internal/gotool"
+	"odradek/cmd/internal/seedrun"
 )
 
 // Package is a package of the module, parsed and type-checked, without its tests.
@@ -57,7 +57,7 @@ func (p *Package) Source(name string) []byte {
 // Load loads the packages that match patterns in dir, except those that are excluded from mutation.
 func Load(dir string, patterns ...string) ([]*Package, error) {
 	arguments := append([]string{"-deps", "-export"}, patterns...)
-	found, err := gotool.Tool{Root: dir}.List(context.Background(),
+	found, err := seedrun.GoTool{Root: dir}.List(context.Background(),
 		"ImportPath,Dir,Export,GoFiles,Module,DepOnly", arguments...)
 	if err != nil {
 		return nil, err

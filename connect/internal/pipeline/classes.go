@@ -10,7 +10,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/confluent"
 	"odradek/connect/internal/transform"
-	"odradek/internal/base/editdistance"
+	"odradek/internal/base/readable"
 )
 
 // maxTypos is the largest edit distance at which a class is suggested for an unknown name.
@@ -71,7 +71,7 @@ func lookup[T any](classes []T, wanted, suffix string, names func(T) []string) (
 			case simple == typed+"$value":
 				closest, distance = simpleName(name), 0
 			case typed != "" && len(typed) <= len(simple)+maxTypos:
-				if d := editdistance.Between(typed, simple); d < distance && d < len(simple)/2 {
+				if d := readable.EditDistance(typed, simple); d < distance && d < len(simple)/2 {
 					closest, distance = simpleName(name), d
 				}
 			}

@@ -6,7 +6,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/convert/confluent"
-	"odradek/internal/client/connectapi/redact"
+	"odradek/internal/client/connectapi"
 )
 
 // Secret reports whether the value of a setting must be hidden. That is the case if its type is
@@ -23,7 +23,7 @@ func Secret(plugin connect.Plugin, name string) bool {
 	if s.Name == name && implemented(s) || s.Type == connect.Password {
 		return s.Type == connect.Password
 	}
-	return redact.SuggestsSecret(name) || !implemented(s) && redact.MaySuggestSecret(name)
+	return connectapi.SuggestsSecret(name) || !implemented(s) && connectapi.MaySuggestSecret(name)
 }
 
 func implemented(s connect.Setting) bool {

@@ -6,7 +6,7 @@ import (
 	"maps"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 )
 
 // awareness is how much a sink knows of restores.
@@ -43,10 +43,10 @@ type rowSink struct {
 	scenario  *sinkRestores
 	expected  map[connect.TopicPartition]offsetRow
 	topicIDs  map[string][16]byte
-	witnesses evidence.Worker
+	witnesses extension.WorkerEvidence
 }
 
-func (s *rowSink) UseWorker(w evidence.Worker) { s.witnesses = w }
+func (s *rowSink) UseWorker(w extension.WorkerEvidence) { s.witnesses = w }
 
 func (s *rowSink) StoredWitness(p connect.TopicPartition) string { return s.expected[p].witness }
 

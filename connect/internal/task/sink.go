@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 	"odradek/internal/client/gateway"
 )
 
@@ -134,7 +134,7 @@ func (s *sinkSession) open() (err error) {
 	if err := s.call("opening the sink", s.writer.open); err != nil {
 		return err
 	}
-	if keeper, ok := s.writer.sink.(evidence.Keeper); ok {
+	if keeper, ok := s.writer.sink.(extension.EvidenceKeeper); ok {
 		keeper.UseWorker(s)
 	}
 	// A delayed non-transactional commit can overwrite a later commit. For most sinks that only

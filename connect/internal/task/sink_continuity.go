@@ -50,7 +50,7 @@ type continuity struct {
 	again      digest  // of the records that have been read again
 	narrow     *anchor // the digest's own anchor, while widen has replaced it
 
-	gapEnd int64 // see evidence.Worker
+	gapEnd int64 // see extension.WorkerEvidence
 
 	phase    phase
 	offset   int64 // of the reader

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
 	"odradek/internal/testing/suite"
@@ -178,7 +178,7 @@ func TestWitnessBelongsToItsTopicAndOffset(t *testing.T) {
 // keeper is a sink whose target has a witness.
 type keeper struct {
 	connect.Sink
-	evidence.Keeper
+	extension.EvidenceKeeper
 	witness string
 }
 

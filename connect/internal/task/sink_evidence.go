@@ -4,25 +4,25 @@ import (
 	"encoding/base64"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 	"odradek/internal/client/gateway"
 )
 
 // The sink's thread may read the session, because the loop waits for each call, or ends.
 
-// Witness implements evidence.Worker.
+// Witness implements extension.WorkerEvidence.
 func (s *sinkSession) Witness(partition connect.TopicPartition, next int64) string {
 	p := gateway.TopicPartition(partition)
 	raw := s.continuities[p].encode(s.positions[s.index[p]].TopicID, next)
 	return base64.RawStdEncoding.EncodeToString(raw)
 }
 
-// GroupMetadata implements evidence.Worker.
+// GroupMetadata implements extension.WorkerEvidence.
 func (s *sinkSession) GroupMetadata(p connect.TopicPartition) string {
 	return s.groupMetadata[gateway.TopicPartition(p)]
 }
 
-// GapEnd implements evidence.Worker.
+// GapEnd implements extension.WorkerEvidence.
 func (s *sinkSession) GapEnd(p connect.TopicPartition) int64 {
 	return s.continuities[gateway.TopicPartition(p)].gapEnd
 }
@@ -35,7 +35,7 @@ func (s *sinkSession) noteGroupMetadata(stored []gateway.Offset) {
 
 // takeTargetWitnesses prefers the witnesses of a target that is ahead of the group.
 func (s *sinkSession) takeTargetWitnesses(chosen []connect.SinkOffset) {
-	keeper, ok := s.writer.sink.(evidence.Keeper)
+	keeper, ok := s.writer.sink.(extension.EvidenceKeeper)
 	if !ok {
 		return
 	}

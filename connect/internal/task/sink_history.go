@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 	"odradek/internal/client/gateway"
 )
 
@@ -18,7 +18,7 @@ func (s *sinkSession) checkHistory(chosen []connect.SinkOffset) error {
 	for _, o := range chosen {
 		p := gateway.TopicPartition(o.TopicPartition)
 		group := s.positions[s.index[p]]
-		verified := max(group.Offset, restored.End(group))
+		verified := max(group.Offset, extension.RestoredEnd(group))
 		// The offset after the last record is usually a marker.
 		if unseen := max(verified, o.LastOffset+2); !o.LastTime.IsZero() && unseen < o.Offset {
 			s.warnIfUnwitnessed(o)

@@ -9,12 +9,13 @@ import (
 	"strings"
 
 	"odradek/connect"
-	"odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/ancestry"
 )
 
-// The rules for restored topics are in docs/guides/connect-errors.md; see also package restored.
+// The rules for restored topics are in docs/guides/connect-errors.md; see also
+// extension/restored.go.
 
 // describeAncestry updates m.ancestries. It waits briefly and returns false if the task must not
 // join its group yet: a restore has still to commit the offsets, or the brokers disagree on an ID.
@@ -65,7 +66,7 @@ func (m *membership) newPosition(p gateway.TopicPartition) connect.SinkOffset {
 }
 
 func (m *membership) hasRestoredRecords(p gateway.TopicPartition) bool {
-	return restored.End(m.newPosition(p)) > 0
+	return extension.RestoredEnd(m.newPosition(p)) > 0
 }
 
 func (m *membership) isAncestor(topic string, id [16]byte) bool {
@@ -100,7 +101,7 @@ func committedID(o connect.SinkOffset, committed string) [16]byte {
 	if strings.Contains(metadata, hex.EncodeToString(o.TopicID[:])) {
 		return o.TopicID
 	}
-	for _, a := range slices.Backward(restored.Ancestors(o)) {
+	for _, a := range slices.Backward(extension.Ancestors(o)) {
 		if strings.Contains(metadata, hex.EncodeToString(a.TopicID[:])) {
 			return a.TopicID
 		}
@@ -129,10 +130,10 @@ func (s *sinkSession) inheritPosition(i int) error {
 	if !s.ignoresAncestry() {
 		return nil
 	}
-	if restored.End(*o) > 0 {
+	if extension.RestoredEnd(*o) > 0 {
 		// Resume is not called, because it might overwrite the target's offset.
-		return restored.Halt(s.Task.Connector, *o, "the sink would take it for a new topic, because "+
-			"its plugin does not set HandlesRestores")
+		return extension.HaltRestored(s.Task.Connector, *o,
+			"the sink would take it for a new topic, because its plugin does not set HandlesRestores")
 	}
 	o.Offset = connect.NoOffset // without restored records, it is a new topic
 	o.Metadata = ""
@@ -160,13 +161,14 @@ func (s *sinkSession) checkRestored(chosen []connect.SinkOffset) (checked []int,
 		metadata := s.committed[i].Metadata
 		stamped, _ := decodeStamp(metadata)
 		agreed := committedID(group, metadata) == group.TopicID && stamped.delivered != altered
-		if !s.ignoresAncestry() || restored.End(group) == 0 || agreed {
+		if !s.ignoresAncestry() || extension.RestoredEnd(group) == 0 || agreed {
 			continue
 		}
 		if max(o.Offset, 0) != max(group.Offset, 0) {
-			return nil, restored.Halt(s.Task.Connector, group, fmt.Sprintf("the sink chooses offset "+
-				"%d instead of the group's %d; if it stores offsets, store the right one in its target "+
-				"with the topic ID %x", max(o.Offset, 0), max(group.Offset, 0), group.TopicID))
+			return nil, extension.HaltRestored(s.Task.Connector, group, fmt.Sprintf(
+				"the sink chooses offset %d instead of the group's %d; if it stores offsets, "+
+					"store the right one in its target with the topic ID %x",
+				max(o.Offset, 0), max(group.Offset, 0), group.TopicID))
 		}
 		checked = append(checked, i)
 	}
@@ -189,14 +191,14 @@ func (s *sinkSession) checkRestoredStart(i int, logStart int64) error {
 	// With latest, even a sink that detects repeated records does not know where it began.
 	latest := s.Spec.Common.String(resetSetting) == "latest"
 	if latest && logStart < o.InDoubtEnd {
-		return restored.Halt(s.Task.Connector, o, "the group has no offset in it")
+		return extension.HaltRestored(s.Task.Connector, o, "the group has no offset in it")
 	}
-	if logStart >= restored.End(o) {
+	if logStart >= extension.RestoredEnd(o) {
 		return nil
 	}
 	canRepeat := s.Spec.Plugin.HandlesRestores && !latest
-	if restored.IsStale(o) && !canRepeat {
-		return restored.Halt(s.Task.Connector, o, "the group has no offset in it")
+	if extension.IsStale(o) && !canRepeat {
+		return extension.HaltRestored(s.Task.Connector, o, "the group has no offset in it")
 	}
 	s.Task.Logger.Warn("a restored partition has no committed offset, and is read from its first "+
 		"record", "partition", o.TopicPartition, "offset", logStart)

@@ -26,7 +26,7 @@ const (
 // Brokers store offsets by topic name, so a late commit can apply to a recreated topic. An offset
 // that another tool or an older worker has committed has no stamp.
 type stamp struct {
-	// topicID is an earlier ID of a restored topic while the offset is stale; see restored.IsStale.
+	// topicID is an earlier ID of a restored topic while the offset is stale; see extension.IsStale.
 	topicID [16]byte
 	// delivered is the offset after the last record that the target has had, or NoOffset. Only
 	// transaction markers and skipped records lie between it and a higher committed offset. The

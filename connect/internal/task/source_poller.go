@@ -10,10 +10,10 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/extension"
 	"odradek/connect/internal/ledger"
 	"odradek/connect/internal/offsets"
 	"odradek/connect/internal/pipeline"
-	"odradek/connect/internal/verbatim"
 	"odradek/internal/client/gateway"
 	"odradek/internal/schema"
 )
@@ -79,7 +79,7 @@ type poller struct {
 	memory      *convert.Memory
 	source      connect.Source
 	observer    connect.CommitObserver
-	verbatim    verbatim.Source // nil if the records need the pipeline
+	verbatim    extension.VerbatimSource // nil if the records need the pipeline
 	batch       connect.Batch
 	holding     bool           // batch waits for the schema registry
 	record      connect.Record // the record being transformed
@@ -113,7 +113,7 @@ func (p *poller) open(ctx context.Context) (err error) {
 		p.pipeline.Catalog, _ = source.(pipeline.Catalog)
 		p.observer, _ = source.(connect.CommitObserver)
 	}
-	if v, ok := p.source.(verbatim.Source); ok && task.Verbatim {
+	if v, ok := p.source.(extension.VerbatimSource); ok && task.Verbatim {
 		p.verbatim = v
 		v.UseBytes()
 	}
@@ -198,7 +198,7 @@ func (p *poller) poll(ctx context.Context, commits []connect.Commit, b *sourceBa
 // must be suspended.
 func (p *poller) encodeAll(ctx context.Context, b *sourceBatch, batch connect.Batch) error {
 	var failures partFailures
-	var raw []verbatim.Record
+	var raw []extension.VerbatimRecord
 	if p.verbatim != nil {
 		raw = p.verbatim.Bytes()
 	}
@@ -253,8 +253,11 @@ func (p *poller) encode(ctx context.Context, b *sourceBatch, index int) error {
 	return nil
 }
 
-// addVerbatim adds a record of a verbatim.Source to b. On failure, it completes r for the report.
-func (p *poller) addVerbatim(b *sourceBatch, r *connect.Record, raw verbatim.Record, i int) error {
+// addVerbatim adds a record of an extension.VerbatimSource to b. On failure, it completes r for the
+// report.
+func (p *poller) addVerbatim(
+	b *sourceBatch, r *connect.Record, raw extension.VerbatimRecord, i int,
+) error {
 	err := p.add(b, r, raw.Key, raw.Value, i)
 	if err == nil {
 		return nil

@@ -9,7 +9,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 )
 
 // ExactKeys is the setting that allows keys to differ from those of Java and release 0.4.
@@ -170,7 +170,7 @@ func (t *timestampConverter) differsInMillis(v data.Value) bool {
 	millis := at.UnixMilli()
 	isKafkas := v.Schema != nil && v.Schema.Name == data.TimestampName
 	if n, isInt64 := v.Data.(int64); isInt64 && !isKafkas {
-		millis, _ = timeunit.Rescale(n, t.unit, time.Millisecond)
+		millis, _ = temporal.Rescale(n, t.unit, time.Millisecond)
 	}
 	if t.target == "unix" && t.unit == time.Second {
 		millis -= millis % 1000

@@ -8,13 +8,13 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/internal/avroname"
 	"odradek/connect/internal/convert"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/exact"
 )
 
 func logicalRouterClass(name, keyField string) Class {
-	return Class{debeziumPackage + name, []connect.Setting{avroname.SchemaSetting,
+	return Class{debeziumPackage + name, []connect.Setting{mapping.SchemaNameSetting,
 		{Name: "topic.regex", Required: true, Doc: "Matches the whole names of the topics to merge."},
 		{Name: "topic.replacement", Required: true, Doc: "The new topic, with $1 for a group."},
 		{Name: "key.enforce.uniqueness", Type: connect.Boolean, Default: "true",
@@ -31,7 +31,7 @@ func logicalRouterClass(name, keyField string) Class {
 type logicalRouter struct {
 	topic, origin renamer
 	keyField      string // empty if keys need not be unique
-	names         avroname.Mode
+	names         mapping.NameMode
 	key, envelope func(routedSchema) (*data.Schema, error)
 }
 
@@ -41,7 +41,7 @@ type routedSchema struct {
 }
 
 func newLogicalRouter(c connect.Config) (_ Func, err error) {
-	l := &logicalRouter{names: avroname.Mode(c.String(avroname.SchemaSetting.Name))}
+	l := &logicalRouter{names: mapping.NameMode(c.String(mapping.SchemaNameSetting.Name))}
 	l.key, l.envelope = cached(l.keySchema), cached(l.envelopeSchema)
 	if c.Bool("key.enforce.uniqueness") {
 		if l.keyField = c.String("key.field.name"); l.keyField == "" {

@@ -11,7 +11,7 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 )
 
 // outbox turns each row that is inserted into an outbox table into the record that it describes.
@@ -94,8 +94,8 @@ func (o *outbox) time(event data.Value, row *outboxRow) time.Time {
 			return t
 		}
 	case int64:
-		if unit := timeunit.Of(v.Schema); unit.Origin == timeunit.Epoch {
-			t, _ := timeunit.Time(d, unit.Length) // every timestamp is in range
+		if unit := temporal.UnitOf(v.Schema); unit.Origin == temporal.Epoch {
+			t, _ := temporal.Time(d, unit.Length) // every timestamp is in range
 			return t
 		}
 	}

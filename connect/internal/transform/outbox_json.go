@@ -6,7 +6,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/data"
-	"odradek/connect/internal/avroname"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 )
@@ -14,7 +13,7 @@ import (
 // expander parses the JSON payload of an outbox row and infers its schema.
 type expander struct {
 	json                convert.Converter
-	names               avroname.Mode
+	names               mapping.NameMode
 	keepNull, keepEmpty bool
 	previous            *data.Schema // reused if equal, because later stages cache by pointer
 
@@ -27,7 +26,7 @@ type expander struct {
 }
 
 func newExpander(c connect.Config) (*expander, error) {
-	e := &expander{names: avroname.Mode(c.String(avroname.FieldSetting.Name)),
+	e := &expander{names: mapping.NameMode(c.String(mapping.FieldNameSetting.Name)),
 		keepNull:  c.String(nullSetting) != "ignore",
 		keepEmpty: c.String(emptySetting) != "ignore",
 		choseNull: c.Has(nullSetting), choseEmpty: c.Has(emptySetting)}

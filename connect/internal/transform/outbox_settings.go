@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/connect"
-	"odradek/connect/internal/avroname"
+	"odradek/connect/internal/convert/mapping"
 )
 
 const (
@@ -16,7 +16,7 @@ const (
 	emptySetting     = "table.json.payload.empty.array.behavior"
 )
 
-var outboxSettings = []connect.Setting{avroname.FieldSetting,
+var outboxSettings = []connect.Setting{mapping.FieldNameSetting,
 	{Name: "table.field.event.id", Default: "id", Doc: "The column for the header id."},
 	{Name: "table.field.event.key", Default: "aggregateid", Doc: "The column for the key."},
 	{Name: "table.field.event.payload.id", Aliases: []string{"table.field.payload.id"},

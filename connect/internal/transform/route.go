@@ -10,7 +10,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/connect/internal/datepattern"
+	"odradek/connect/internal/temporal"
 	"odradek/core/pattern"
 )
 
@@ -88,7 +88,7 @@ var timestampRouterSettings = []connect.Setting{
 }
 
 func newTimestampRouter(c connect.Config) (Func, error) {
-	format, err := datepattern.Compile(c.String("timestamp.format"))
+	format, err := temporal.CompilePattern(c.String("timestamp.format"))
 	if err != nil {
 		return nil, invalid("timestamp.format", err.Error())
 	}

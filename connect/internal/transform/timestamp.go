@@ -10,9 +10,8 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/connect/internal/datepattern"
 	"odradek/connect/internal/exact"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 )
 
 var timestampSettings = []connect.Setting{replaceNull,
@@ -38,7 +37,7 @@ var unixUnits = map[string]time.Duration{"seconds": time.Second, "milliseconds":
 type timestampConverter struct {
 	target    string
 	unit      time.Duration
-	format    datepattern.Pattern
+	format    temporal.Pattern
 	hasFormat bool
 
 	path []string // of the converted value, in the form of a note
@@ -74,7 +73,7 @@ func timestampClass(suffix, operand string, notesType bool) Class {
 }
 
 func (t *timestampConverter) configure(c connect.Config) (_ valueFunc, _ noteRule, err error) {
-	t.format, err = datepattern.Compile(c.String("format"))
+	t.format, err = temporal.CompilePattern(c.String("format"))
 	if err != nil {
 		return nil, nil, invalid("format", err.Error())
 	}
@@ -152,13 +151,13 @@ func (t *timestampConverter) render(at time.Time) (any, error) {
 	case "string":
 		return t.format.Format(at), nil
 	case "Time":
-		return int32(at.Sub(at.Truncate(timeunit.Day)).Milliseconds()), nil
+		return int32(at.Sub(at.Truncate(temporal.Day)).Milliseconds()), nil
 	case "unix":
 		unit = t.unit
 	case "Date":
-		unit = timeunit.Day
+		unit = temporal.Day
 	}
-	count, inRange := timeunit.Count(at, unit)
+	count, inRange := temporal.Count(at, unit)
 	result, fits := mapping.Narrow(count, timeSchemas[t.target].Type)
 	if !inRange || !fits {
 		return nil, errTimeRange
@@ -168,10 +167,10 @@ func (t *timestampConverter) render(at time.Time) (any, error) {
 
 // parse applies unix.precision only to an integer whose type has no unit.
 func (t *timestampConverter) parse(v data.Value) (time.Time, error) {
-	own := timeunit.Of(cmp.Or(v.Schema, t.noted)).Length
+	own := temporal.UnitOf(cmp.Or(v.Schema, t.noted)).Length
 	switch found := data.TypeOf(v.Data); {
 	case found == data.TypeInt64, found == data.TypeInt32 && own != 0:
-		at, inRange := timeunit.Time(mapping.Widen(v.Data), cmp.Or(own, t.unit))
+		at, inRange := temporal.Time(mapping.Widen(v.Data), cmp.Or(own, t.unit))
 		if !inRange {
 			return at, errTimeRange
 		}

@@ -15,7 +15,6 @@ import (
 	"odradek/core/coordinator/group/timer"
 	"odradek/core/kafka"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
 	"odradek/internal/testing/suite"
 )
 
@@ -68,7 +67,7 @@ func TestAssignorsShareSubscriptions(t *testing.T) {
 		return work
 	})
 	spec := newSpec(1000)
-	if bytes := cost.Allocated(func() { assign.Uniform(spec) }); bytes > 1<<20 {
+	if bytes := suite.AllocatedBytes(func() { assign.Uniform(spec) }); bytes > 1<<20 {
 		t.Errorf("uniform allocates %d bytes", bytes)
 	}
 }
@@ -76,13 +75,13 @@ func TestAssignorsShareSubscriptions(t *testing.T) {
 func TestStoppedTimersAreReleased(t *testing.T) {
 	queue, first := timer.NewQueue(), &timer.Timer{}
 	queue.Start(first, 1)
-	before := cost.Live()
+	before := suite.LiveBytes()
 	for range 10_000 {
 		session := &timer.Timer{}
 		queue.Start(session, 2)
 		queue.Stop(session)
 	}
-	if bytes := cost.Live() - before; bytes > 64<<10 {
+	if bytes := suite.LiveBytes() - before; bytes > 64<<10 {
 		t.Errorf("stopped timers hold %d bytes", bytes)
 	}
 	if queue.Take(2) != first || queue.Take(2) != nil {
@@ -124,10 +123,10 @@ func TestMemoryEstimates(t *testing.T) {
 	suite.LongOnly(t)
 	check := func(name string, topics int, add func(f *fleet, id string, i int)) {
 		f := newFleet(topics)
-		before := cost.Live()
+		before := suite.LiveBytes()
 		compare := func(when string) {
 			const noise = 32 << 10
-			live, estimate := cost.Live()-before, f.account.Bytes()
+			live, estimate := suite.LiveBytes()-before, f.account.Bytes()
 			countsCopies := name == "classic members" && when == "running"
 			if live > estimate*5/4+noise || (estimate > 2*live+noise && !countsCopies) {
 				t.Errorf("%s, %s: %d bytes are estimated as %d", name, when, live, estimate)
@@ -330,11 +329,11 @@ func TestCommitsAndMarkersReportTheirWork(t *testing.T) {
 
 func TestClassicMembersShareMetadata(t *testing.T) {
 	f := newFleet(2000)
-	before := cost.Live()
+	before := suite.LiveBytes()
 	for i := range 100 {
 		f.call(f.join(group.Classic, "g", i))
 	}
-	if bytes := cost.Live() - before; bytes > 512<<10 {
+	if bytes := suite.LiveBytes() - before; bytes > 512<<10 {
 		t.Errorf("the members hold %d bytes", bytes)
 	}
 	f.Verify()

@@ -6,7 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 func TestRandomGroupsLeaveMemoryForOtherTopics(t *testing.T) {
@@ -15,7 +15,7 @@ func TestRandomGroupsLeaveMemoryForOtherTopics(t *testing.T) {
 	w.reloads = false
 	w.UseBudget(&account)
 	w.run(initializeOp(1, 0))
-	before := cost.Live()
+	before := suite.LiveBytes()
 	ops := make([]Operation, 15_000)
 	for i := range ops {
 		ops[i] = initializeOp(1, 0)
@@ -23,7 +23,7 @@ func TestRandomGroupsLeaveMemoryForOtherTopics(t *testing.T) {
 	}
 	last := w.run(ops...)[len(ops)-1].Code
 	w.log = nil
-	live, counted := cost.Live()-before, account.Bytes()
+	live, counted := suite.LiveBytes()-before, account.Bytes()
 	if last != kafka.ErrPolicyViolation || counted < live*3/4 || counted > 2*live {
 		t.Errorf("%v with %d bytes, counted %d", last, live, counted)
 	}

@@ -10,7 +10,7 @@ import (
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 // call handles a request without recording it or verifying the whole state.
@@ -47,12 +47,12 @@ func TestLeakedIDsStopAtTheBudget(t *testing.T) {
 	b := budget.Budget{LimitBytes: 4 << 20}
 	account := b.Open(budget.Transactions)
 	w.machine.UseBudget(&account)
-	before := cost.Live()
+	before := suite.LiveBytes()
 	code := kafka.None
 	for i := 0; code == kafka.None && i < 100_000; i++ {
 		code = w.initID(fmt.Sprint("job-", i))
 	}
-	heap := cost.Live() - before
+	heap := suite.LiveBytes() - before
 	estimate := account.Bytes()
 	if code != kafka.ErrThrottlingQuotaExceeded || estimate < heap*9/10 || estimate > heap*3/2 {
 		t.Errorf("%v at an estimate of %d bytes and a heap of %d", code, estimate, heap)

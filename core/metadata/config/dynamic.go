@@ -3,7 +3,7 @@ package config
 import (
 	"slices"
 
-	"odradek/internal/base/editdistance"
+	"odradek/internal/base/readable"
 	"odradek/internal/protocol/healing/healingconfig"
 )
 
@@ -79,5 +79,5 @@ func isTypo(name string) bool {
 	near, ok := Nearest(name, slices.DeleteFunc(servedNames(), func(served string) bool {
 		return max(len(served)-len(name), len(name)-len(served)) > typoEditsMax
 	}))
-	return ok && editdistance.Between(name, near) <= typoEditsMax
+	return ok && readable.EditDistance(name, near) <= typoEditsMax
 }

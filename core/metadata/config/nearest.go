@@ -3,7 +3,7 @@ package config
 import (
 	"strings"
 
-	"odradek/internal/base/editdistance"
+	"odradek/internal/base/readable"
 )
 
 // nameBytesMax limits the names that are compared. A longer name is not a typo.
@@ -22,7 +22,7 @@ func Nearest(name string, names []string) (nearest string, ok bool) {
 		if max(len(candidate)-len(name), len(name)-len(candidate)) >= best {
 			continue // the edit distance is at least the difference in length
 		}
-		if d := editdistance.Between(name, candidate); d < best {
+		if d := readable.EditDistance(name, candidate); d < best {
 			nearest, best, ok = candidate, d, true
 		}
 	}

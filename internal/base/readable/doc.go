@@ -1,7 +1,7 @@
 // Package readable prepares text for people to read: it escapes control characters, shortens very
-// long names and rounds durations.
+// long names, rounds durations, and compares words for spelling suggestions.
 //
-// Apply it only when printing. Text that is hashed, compared or parsed must stay exact.
+// Change text only when printing. Text that is hashed, compared or parsed must stay exact.
 //
 // Start with text.go.
 package readable

@@ -3,6 +3,7 @@ package units
 import (
 	"math/big"
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -17,6 +18,17 @@ func Ungroup(text string) string {
 		return strings.ReplaceAll(text, ",", "")
 	}
 	return text
+}
+
+// ParseRange reads an inclusive range FROM-TO, such as the seeds "1-200", or a single number.
+func ParseRange(text string) (first, last uint64, ok bool) {
+	from, to, isRange := strings.Cut(text, "-")
+	if !isRange {
+		to = from
+	}
+	first, firstErr := strconv.ParseUint(from, 10, 64)
+	last, lastErr := strconv.ParseUint(to, 10, 64)
+	return first, last, firstErr == nil && lastErr == nil && first <= last
 }
 
 // normalize trims text and reduces each run of spaces, including no-break spaces, to one.

@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"odradek/core/metadata/config"
-	"odradek/internal/security/kerberos/initiator"
+	"odradek/internal/security/kerberos"
 )
 
 // The Kerberos properties. The first two are librdkafka's.
@@ -90,12 +90,12 @@ func (k Kerberos) Login(env Environment) (login config.KerberosLogin, err error)
 }
 
 // Client returns the Kerberos client for the Login. It does not use the network.
-func (k Kerberos) Client(env Environment) (*initiator.Client, error) {
+func (k Kerberos) Client(env Environment) (*kerberos.Client, error) {
 	login, err := k.Login(env)
 	if err != nil {
 		return nil, err
 	}
-	return initiator.NewWith(login, env.Open)
+	return kerberos.NewClientWith(login, env.Open)
 }
 
 func (env Environment) jaasFile() config.JAASFile {

@@ -3,7 +3,7 @@
 //
 // A history is a sequence of [Event] values, stored as JSON Lines. The format is versioned, and
 // users write it too; docs/reference/history-format.md defines it. Package checker checks a
-// history, and package edn converts those of Jepsen and Maelstrom.
+// history, and `odradek jepsen check` converts those of Jepsen and Maelstrom.
 //
 // Read event.go first.
 package history

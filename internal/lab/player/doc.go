@@ -4,8 +4,8 @@
 // text, its overrides and its seed, so playing a session's file repeats the session exactly, and
 // inspecting or recording a run never changes it. Separate runs may be concurrent.
 //
-// The parts of a run are in the subpackages: stage has the machines, traffic the messages, faults
-// the faults, clients the producers and consumers, and observe the cluster's state.
+// The parts of a run are in the subpackages: stage has the machines, the messages and the faults,
+// clients the producers and consumers, and observe the cluster's state.
 //
 // Read session.go, then run.go.
 package player

@@ -9,10 +9,8 @@ import (
 	"time"
 
 	"odradek/internal/lab/player/clients"
-	"odradek/internal/lab/player/faults"
 	"odradek/internal/lab/player/observe"
 	"odradek/internal/lab/player/stage"
-	"odradek/internal/lab/player/traffic"
 	"odradek/internal/lab/scenario"
 	"odradek/sim"
 )
@@ -21,8 +19,8 @@ import (
 type run struct {
 	file    *scenario.File
 	stage   *stage.Stage
-	traffic *traffic.Traffic
-	faults  *faults.Injector
+	traffic *stage.Traffic
+	faults  *stage.Injector
 	clients *clients.Clients
 
 	expectations []Expectation
@@ -39,8 +37,8 @@ func startRun(ctx context.Context, file *scenario.File, options Options) *run {
 	r.stage = stage.New(ctx, stage.Config{
 		Seed: seed, Record: options.Record, Tell: options.Tell, Mark: r.mark,
 	})
-	r.traffic = traffic.New(r.stage, seed)
-	r.faults = faults.New(r.stage, r.traffic)
+	r.traffic = stage.NewTraffic(r.stage, seed)
+	r.faults = stage.NewInjector(r.stage, r.traffic)
 	r.stop(0, r.guard(r.boot))
 	r.execute(file.Defaults)
 	r.execute(file.Statements)
@@ -170,7 +168,7 @@ func (r *run) heal(s *scenario.Statement) error {
 
 func (r *run) stepMessage(s *scenario.Statement) error {
 	err := r.traffic.Step(s)
-	if errors.Is(err, traffic.ErrNoMessage) {
+	if errors.Is(err, stage.ErrNoMessage) {
 		return r.timeOut(s, Expectation{Expected: "a matching message", Actual: "none"})
 	}
 	return err

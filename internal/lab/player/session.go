@@ -7,10 +7,8 @@ import (
 	"time"
 
 	"odradek/internal/lab/player/clients"
-	"odradek/internal/lab/player/faults"
 	"odradek/internal/lab/player/observe"
 	"odradek/internal/lab/player/stage"
-	"odradek/internal/lab/player/traffic"
 	"odradek/internal/lab/scenario"
 )
 
@@ -27,7 +25,7 @@ type Options struct {
 // Line is a line of the story, and Message a message that may still arrive.
 type (
 	Line    = stage.Line
-	Message = traffic.View
+	Message = stage.MessageView
 )
 
 // Play runs a file. It returns an error if the Outcome is Invalid or Interrupted; the result then
@@ -121,8 +119,8 @@ type State struct {
 	Now     time.Duration        `json:"now_ns"`
 	Clients []clients.Client     `json:"clients"`
 	Lost    []clients.LostRecord `json:"lost"`
-	Cuts    []faults.Cut         `json:"cuts"`
-	Faults  []faults.Active      `json:"faults"`
+	Cuts    []stage.Cut          `json:"cuts"`
+	Faults  []stage.ActiveFault  `json:"faults"`
 	// Rules are the hold, drop and watch statements that are in force.
 	Rules []string `json:"rules"`
 	// Aliases has the node of each name that a let statement has defined.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"odradek/internal/base/lexer"
-	"odradek/internal/lab/nemesis/faultspec"
+	"odradek/internal/lab/faultspec"
 )
 
 func faultStatements() []*Form {

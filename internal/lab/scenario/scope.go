@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"odradek/internal/lab/nemesis/faultspec"
+	"odradek/internal/lab/faultspec"
 )
 
 // The bounds of a scenario.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"odradek/core/assert"
-	"odradek/internal/lab/nemesis/faultspec"
+	"odradek/internal/lab/faultspec"
 )
 
 // Statement is a validated line, or the subject of a condition. Its accessors take the name of an

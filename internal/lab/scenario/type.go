@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/internal/base/editdistance"
+	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
 )
 
@@ -148,7 +148,7 @@ func closest(name string, known []string) string {
 	best := min(len(name)/3, 3)
 	var matches []string
 	for _, candidate := range known {
-		distance := editdistance.Between(strings.ToLower(name), strings.ToLower(candidate))
+		distance := readable.EditDistance(strings.ToLower(name), strings.ToLower(candidate))
 		if distance < best {
 			best = distance
 			matches = nil

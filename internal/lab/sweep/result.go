@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-
-	"odradek/internal/lab/sweep/estimate"
 )
 
 // Result is a finished or interrupted sweep. Its LastSeed is the last that every cell has run.
@@ -70,7 +68,7 @@ func (c Cell) With(outcome Outcome) (runs []Run) {
 // Estimate summarizes one measure over a cell's runs.
 type Estimate struct {
 	// Summary covers the Measured runs, and is meaningless if there are none.
-	estimate.Summary
+	Summary
 	Measured int
 	// Missing is the reason for the first run without a value.
 	Missing string
@@ -101,7 +99,7 @@ func (c Cell) Estimate(m Measure) (e Estimate) {
 	}
 	e.Measured = len(sample)
 	if e.Measured > 0 {
-		e.Summary = estimate.Summarize(sample)
+		e.Summary = summarize(sample)
 		e.MaxSeed = seeds[slices.Index(sample, e.Max)]
 	}
 	return e

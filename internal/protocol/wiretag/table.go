@@ -97,7 +97,7 @@ const (
 	// broker's replica catalogue.
 	FirstWrites = 10_004
 
-	// Usage is in an AssignReplicasToDirs request without directories, and holds a usage.Report.
+	// Usage is in an AssignReplicasToDirs request without directories, and holds a healer.UsageReport.
 	Usage = 10_000
 
 	// LiveCounts is in DescribeShareGroupOffsets. A request that has it is served from the memory of

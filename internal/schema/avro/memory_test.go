@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"odradek/internal/schema"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 // wide has schemas that repeat one element.
@@ -32,9 +32,9 @@ func TestMemoryBytes(t *testing.T) {
 	for shape := range wide {
 		text := wideSchema(shape, 2000)
 		runtime.GC() // a pool is emptied only by the second collection
-		before := cost.Live()
+		before := suite.LiveBytes()
 		s := mustParse(t, text)
-		heap := int(cost.Live() - before)
+		heap := int(suite.LiveBytes() - before)
 		if estimate := s.MemoryBytes(); estimate < heap || estimate > 4*heap {
 			t.Errorf("%s: the estimate is %d bytes, and the heap %d", shape, estimate, heap)
 		}

@@ -1,2 +1,2 @@
-// Package formats parses a schema of any format.
+// Package formats parses, lays out and compares schemas of any format. Read formats.go first.
 package formats

@@ -8,7 +8,7 @@
 // upgrades of that library.
 //
 // Source that protoc would reject is compiled leniently if its encoding is still clear. Its
-// descriptor then lacks some of it, so its text is printed from its statements, by package outline.
+// descriptor then lacks some of it, so its text is printed from its statements (outline.go).
 //
 // A record names its message by position, so no form of a schema changes the order of messages. As
 // in a descriptor, the entry type of a map field has a position too.

@@ -15,8 +15,6 @@ import (
 	"google.golang.org/protobuf/reflect/protopath"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
-
-	"odradek/internal/schema/protobuf/internal/outline"
 )
 
 // Other registries check little more than a schema's syntax. If protoc would reject a file, the
@@ -115,17 +113,17 @@ func (r *repairer) sanitizeText(text string) (string, error) {
 	if err := r.checkText(text); err != nil {
 		return "", err
 	}
-	file, err := outline.Parse(text)
+	file, err := parseOutline(text)
 	if err != nil {
 		return "", err
 	}
-	if _, err := outline.Print(file); err != nil { // bounds the work on options
+	if _, err := printOutline(file); err != nil { // bounds the work on options
 		return "", err
 	}
 	if err := r.sanitize(file); err != nil {
 		return "", err
 	}
-	if text, err = outline.Print(file); err != nil {
+	if text, err = printOutline(file); err != nil {
 		return "", err
 	}
 	if metaOption.MatchString(text) {
@@ -140,21 +138,21 @@ var (
 		"int32 int64 uint32 uint64 sint32 sint64 fixed32 fixed64 sfixed32 sfixed64 bool string")
 )
 
-func (r *repairer) sanitize(parent *outline.Statement) error {
+func (r *repairer) sanitize(parent *statement) error {
 	parent.Options = slices.DeleteFunc(parent.Options, r.isUnparsable)
 	parent.Settings = slices.DeleteFunc(parent.Settings, r.isUnparsable)
-	var body []*outline.Statement
+	var body []*statement
 	for _, s := range parent.Body {
 		r.replaceHyphens(s.Words)
 		if err := r.sanitize(s); err != nil {
 			return err
 		}
 		kind := s.Kind()
-		isField := kind == outline.Member && parent.Kind() == outline.Message
+		isField := kind == memberStatement && parent.Kind() == messageStatement
 		switch {
-		case kind == outline.Syntax:
+		case kind == syntaxStatement:
 			r.proto3 = s.Last() == `"proto3"`
-		case len(s.Body) == 0 && (kind == outline.Oneof || kind == outline.Extend):
+		case len(s.Body) == 0 && (kind == oneofStatement || kind == extendStatement):
 			continue
 		case s.IsMap() && !slices.Contains(mapKeys, s.Words[2]):
 			body = append(body, expandMap(s))
@@ -167,7 +165,7 @@ func (r *repairer) sanitize(parent *outline.Statement) error {
 	return nil
 }
 
-func (r *repairer) isUnparsable(o outline.Option) bool {
+func (r *repairer) isUnparsable(o statementOption) bool {
 	text := "option " + o.String() + ";"
 	err := r.checkText(text)
 	if err == nil {
@@ -196,11 +194,11 @@ func (r *repairer) replaceHyphens(words []string) {
 }
 
 // expandMap makes a map field a list, and returns the declaration of its entries.
-func expandMap(s *outline.Statement) *outline.Statement {
+func expandMap(s *statement) *statement {
 	key, value, name := s.Words[2], s.Words[4], s.Words[6]
 	s.Words = []string{"repeated", entryName(name), name, "=", s.Last()}
-	return &outline.Statement{Words: []string{"message", entryName(name)}, HasBody: true,
-		Body: []*outline.Statement{
+	return &statement{Words: []string{"message", entryName(name)}, HasBody: true,
+		Body: []*statement{
 			{Words: []string{key, "key", "=", "1"}}, {Words: []string{value, "value", "=", "2"}}}}
 }
 

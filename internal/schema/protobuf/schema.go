@@ -10,7 +10,6 @@ import (
 	"google.golang.org/protobuf/types/descriptorpb"
 
 	"odradek/internal/schema"
-	"odradek/internal/schema/protobuf/internal/outline"
 )
 
 // rootPath is the file name of a schema. Confluent's clients use the same.
@@ -90,12 +89,12 @@ func (s *Schema) printDescriptor(source string, imports []schema.Import) (*Schem
 
 // printOutline gives a schema the texts that its statements have.
 func (s *Schema) printOutline(source schema.Source) (*Schema, error) {
-	file, err := outline.Parse(source.Text)
+	file, err := parseOutline(source.Text)
 	if err != nil {
 		return nil, fmt.Errorf("format the schema: %w", err)
 	}
 	file.Sort()
-	text, err := outline.Print(file)
+	text, err := printOutline(file)
 	if err != nil {
 		return nil, err
 	}
@@ -108,7 +107,7 @@ func (s *Schema) printOutline(source schema.Source) (*Schema, error) {
 	s.text = text
 	s.normalized = text
 	file.Normalize(string(s.root.Package()), s.types.qualify)
-	normalized, err := outline.Print(file)
+	normalized, err := printOutline(file)
 	if err != nil || normalized == text {
 		return s, nil
 	}

@@ -7,7 +7,7 @@
 //   - instance reads and writes the topic through a gateway, without goroutines.
 //
 // This package makes them safe for concurrent use, and
-// cmd/odradek/internal/serve/registry/simulation runs them on a simulated cluster.
+// cmd/odradek/internal/servers/simulation runs them on a simulated cluster.
 //
 // Read registry.go first. See docs/guides/schemas.md.
 package registry

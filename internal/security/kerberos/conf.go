@@ -17,7 +17,7 @@ var aesTypes = []int32{etypeID.AES256_CTS_HMAC_SHA1_96, etypeID.AES128_CTS_HMAC_
 
 // AcceptorConfig interprets only the settings that apply to incoming tickets. The permitted
 // encryption types are all supported, and include RC4 and triple DES only if the profile allows it.
-func (p *Profile) AcceptorConfig() (*krb5config.Config, error) {
+func (p *krb5Profile) AcceptorConfig() (*krb5config.Config, error) {
 	c := krb5config.New()
 	d := &c.LibDefaults
 	d.DefaultRealm = p.Default("default_realm")
@@ -40,7 +40,7 @@ func (p *Profile) AcceptorConfig() (*krb5config.Config, error) {
 }
 
 // Config is AcceptorConfig with the settings for requests to a KDC.
-func (p *Profile) Config() (*krb5config.Config, error) {
+func (p *krb5Profile) Config() (*krb5config.Config, error) {
 	c, err := p.AcceptorConfig()
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (p *Profile) Config() (*krb5config.Config, error) {
 }
 
 // addRealms copies the KDCs of [realms], and [domain_realm].
-func (p *Profile) addRealms(c *krb5config.Config) {
+func (p *krb5Profile) addRealms(c *krb5config.Config) {
 	index := map[string]int{}
 	for _, r := range p.relations {
 		switch {
@@ -91,7 +91,7 @@ func (p *Profile) addRealms(c *krb5config.Config) {
 	}
 }
 
-func (p *Profile) enabled(name string, otherwise bool) bool {
+func (p *krb5Profile) enabled(name string, otherwise bool) bool {
 	switch strings.ToLower(p.Default(name)) {
 	case "y", "yes", "true", "t", "1", "on":
 		return true
@@ -102,7 +102,7 @@ func (p *Profile) enabled(name string, otherwise bool) bool {
 }
 
 // duration reads seconds, H:M[:S], or a form such as "1d 12h".
-func (p *Profile) duration(name string, otherwise time.Duration) (time.Duration, error) {
+func (p *krb5Profile) duration(name string, otherwise time.Duration) (time.Duration, error) {
 	text := strings.Join(strings.Fields(p.Default(name)), "")
 	if text == "" {
 		return otherwise, nil
@@ -130,7 +130,7 @@ func (p *Profile) duration(name string, otherwise time.Duration) (time.Duration,
 
 // enctypes reads a list of encryption types and families, in which a leading minus removes one.
 // It returns those that are allowed, and all of them if the setting is absent.
-func (p *Profile) enctypes(name string, allowed []int32) (ids []int32, err error) {
+func (p *krb5Profile) enctypes(name string, allowed []int32) (ids []int32, err error) {
 	text := p.Default(name)
 	if text == "" {
 		return allowed, nil

@@ -125,7 +125,7 @@ func TestPermittedEnctypesAndProfileErrors(t *testing.T) {
 func FuzzProfile(f *testing.F) {
 	f.Add(commonProfile)
 	f.Fuzz(func(t *testing.T, text string) {
-		var p Profile
+		var p krb5Profile
 		if p.parse("file", text, func(string) error { return nil }) != nil {
 			return
 		}
@@ -136,7 +136,7 @@ func FuzzProfile(f *testing.F) {
 }
 
 func loadConfig(path string) (*krb5config.Config, error) {
-	profile, err := ReadProfile(path)
+	profile, err := readProfile(path)
 	if err != nil {
 		return nil, err
 	}

@@ -6,13 +6,13 @@ import (
 	"github.com/jcmturner/gokrb5/v8/iana/etypeID"
 )
 
-// Strong reports whether an encryption type is one of the four AES types.
-func Strong(enctype int32) bool {
+// isStrong reports whether an encryption type is one of the four AES types.
+func isStrong(enctype int32) bool {
 	return enctype >= etypeID.AES128_CTS_HMAC_SHA1_96 && enctype <= etypeID.AES256_CTS_HMAC_SHA384_192
 }
 
-// EnctypeName returns the name of an encryption type in krb5.conf.
-func EnctypeName(enctype int32) string {
+// enctypeName returns the name of an encryption type in krb5.conf.
+func enctypeName(enctype int32) string {
 	if name, ok := enctypeNames[enctype]; ok {
 		return name
 	}

@@ -14,11 +14,11 @@ import (
 // keytabBytesMax limits a keytab file. An entry takes about 100 bytes.
 const keytabBytesMax = 16 << 20
 
-// ReadKeytab reads a keytab that has at least one key. The path may start with FILE: or WRFILE:.
-func ReadKeytab(path string) (*keytab.Keytab, error) { return ReadKeytabWith(path, os.Open) }
+// readKeytab reads a keytab that has at least one key. The path may start with FILE: or WRFILE:.
+func readKeytab(path string) (*keytab.Keytab, error) { return readKeytabWith(path, os.Open) }
 
-// ReadKeytabWith is ReadKeytab with another way to open the file.
-func ReadKeytabWith(path string, open func(string) (*os.File, error)) (*keytab.Keytab, error) {
+// readKeytabWith is readKeytab with another way to open the file.
+func readKeytabWith(path string, open func(string) (*os.File, error)) (*keytab.Keytab, error) {
 	if kind, rest, ok := strings.Cut(path, ":"); ok &&
 		(strings.EqualFold(kind, "FILE") || strings.EqualFold(kind, "WRFILE")) {
 		path = rest
@@ -46,7 +46,7 @@ func ReadKeytabWith(path string, open func(string) (*os.File, error)) (*keytab.K
 //
 // A negative length marks a deleted entry, and 0 the end.
 func parseKeytab(data []byte) (keys *keytab.Keytab, err error) {
-	defer Recover(&err)
+	defer recoverMalformed(&err)
 	if len(data) > keytabBytesMax || len(data) >= 2 && (data[0] != 5 || data[1] != 2) {
 		return nil, errors.New("the file is not a keytab")
 	}

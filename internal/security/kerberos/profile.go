@@ -20,10 +20,10 @@ const (
 	maxProfileDepth = 16
 )
 
-// Profile holds the relations of krb5.conf and the files that it includes, in the order read.
+// krb5Profile holds the relations of krb5.conf and the files that it includes, in the order read.
 // gokrb5's own parser rejects or misreads common files: it has no include directives, and lets a
 // repeated section or key replace the first.
-type Profile struct {
+type krb5Profile struct {
 	// Name is the path of the file, for messages.
 	Name      string
 	relations []relation
@@ -36,10 +36,10 @@ type relation struct {
 	value string
 }
 
-// ReadProfile reads the krb5.conf at path. An empty path means the files that KRB5_CONFIG lists,
+// readProfile reads the krb5.conf at path. An empty path means the files that KRB5_CONFIG lists,
 // or else /etc/krb5.conf, which need not exist.
-func ReadProfile(path string) (*Profile, error) {
-	p := &Profile{Name: cmp.Or(path, os.Getenv("KRB5_CONFIG"), systemProfile)}
+func readProfile(path string) (*krb5Profile, error) {
+	p := &krb5Profile{Name: cmp.Or(path, os.Getenv("KRB5_CONFIG"), systemProfile)}
 	paths := []string{path}
 	if path == "" {
 		paths = filepath.SplitList(p.Name)
@@ -59,7 +59,7 @@ func ReadProfile(path string) (*Profile, error) {
 }
 
 // Values returns the values of a relation, such as ("realms", "EXAMPLE.COM", "kdc").
-func (p *Profile) Values(path ...string) (values []string) {
+func (p *krb5Profile) Values(path ...string) (values []string) {
 	for _, r := range p.relations {
 		if slices.Equal(r.path, path) {
 			values = append(values, r.value)
@@ -69,12 +69,12 @@ func (p *Profile) Values(path ...string) (values []string) {
 }
 
 // Default returns a setting of [libdefaults], or "". As in MIT Kerberos, the first value counts.
-func (p *Profile) Default(name string) string {
+func (p *krb5Profile) Default(name string) string {
 	return cmp.Or(p.Values("libdefaults", name)...)
 }
 
 // include reads a file, or the files of a directory.
-func (p *Profile) include(path string) error {
+func (p *krb5Profile) include(path string) error {
 	if p.files++; p.files > maxProfileFiles {
 		return fmt.Errorf("%s: more than %d files are included: check for a file that includes itself",
 			path, maxProfileFiles)
@@ -97,7 +97,7 @@ func (p *Profile) include(path string) error {
 }
 
 // includeDirectory skips the names that MIT Kerberos skips, such as backups and .rpmsave files.
-func (p *Profile) includeDirectory(dir string) error {
+func (p *krb5Profile) includeDirectory(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
@@ -116,7 +116,7 @@ func (p *Profile) includeDirectory(dir string) error {
 	return nil
 }
 
-func (p *Profile) parse(file, text string, include func(path string) error) error {
+func (p *krb5Profile) parse(file, text string, include func(path string) error) error {
 	var open []string // the section and its open subsections
 	lines := strings.Split(strings.TrimPrefix(text, "\uFEFF"), "\n")
 	for i := 0; i < len(lines); i++ {

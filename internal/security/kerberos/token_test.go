@@ -14,7 +14,8 @@ import (
 var wrapKey = types.EncryptionKey{KeyType: 17, KeyValue: []byte("0123456789abcdef")}
 
 func TestWrapTokens(t *testing.T) {
-	broker, client := Context{Key: wrapKey, Acceptor: true, Sequence: 7}, Context{Key: wrapKey}
+	broker := securityContext{Key: wrapKey, Acceptor: true, Sequence: 7}
+	client := securityContext{Key: wrapKey}
 	token, err := broker.Wrap([]byte("data"))
 	if err != nil {
 		t.Fatal(err)
@@ -38,14 +39,15 @@ func TestWrapTokens(t *testing.T) {
 }
 
 func FuzzTokens(f *testing.F) {
-	wrapped, _ := Context{Key: wrapKey, Acceptor: true}.Wrap([]byte("data"))
+	wrapped, _ := securityContext{Key: wrapKey, Acceptor: true}.Wrap([]byte("data"))
 	f.Add(wrapped)
-	f.Add(Frame(TokenAPReq, make([]byte, 300)))
+	f.Add(frameToken(tokenAPReq, make([]byte, 300)))
 	f.Fuzz(func(t *testing.T, token []byte) {
-		if id, message, err := Unframe(token); err == nil && !bytes.Equal(Frame(id, message), token) {
+		id, message, err := unframeToken(token)
+		if err == nil && !bytes.Equal(frameToken(id, message), token) {
 			t.Error("the framing is not canonical")
 		}
-		if payload, err := (Context{Key: wrapKey}).Unwrap(token); err == nil &&
+		if payload, err := (securityContext{Key: wrapKey}).Unwrap(token); err == nil &&
 			string(payload) != "data" {
 			t.Errorf("the forged payload %q is accepted", payload)
 		}

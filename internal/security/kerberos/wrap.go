@@ -18,9 +18,9 @@ const (
 	acceptorSubkey
 )
 
-// Context is one side of an established security context. It creates and verifies wrap tokens with
-// integrity protection only, which is what SASL's negotiation uses (RFC 4752).
-type Context struct {
+// securityContext is one side of an established security context. It creates and verifies wrap
+// tokens with integrity protection only, which is what SASL's negotiation uses (RFC 4752).
+type securityContext struct {
 	// Key is the acceptor's subkey, or else the initiator's subkey, or else the session key.
 	Key types.EncryptionKey
 	// AcceptorSubkey is set if Key came from the AP-REP.
@@ -32,8 +32,8 @@ type Context struct {
 }
 
 // Wrap returns the wrap token for a payload.
-func (c Context) Wrap(payload []byte) (token []byte, err error) {
-	defer Recover(&err)
+func (c securityContext) Wrap(payload []byte) (token []byte, err error) {
+	defer recoverMalformed(&err)
 	enctype, err := crypto.GetEtype(c.Key.KeyType)
 	if err != nil {
 		return nil, err
@@ -53,8 +53,8 @@ func (c Context) Wrap(payload []byte) (token []byte, err error) {
 }
 
 // Unwrap verifies the other side's wrap token, and returns its payload.
-func (c Context) Unwrap(token []byte) (payload []byte, err error) {
-	defer Recover(&err)
+func (c securityContext) Unwrap(token []byte) (payload []byte, err error) {
+	defer recoverMalformed(&err)
 	var t gssapi.WrapToken
 	if err := t.Unmarshal(token, !c.Acceptor); err != nil {
 		return nil, fmt.Errorf("malformed wrap token: %w", err)

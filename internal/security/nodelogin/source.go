@@ -7,8 +7,7 @@ import (
 
 	"odradek/core/metadata/config"
 	"odradek/internal/client/clientconfig"
-	"odradek/internal/security/kerberos/initiator"
-	"odradek/internal/security/oauth"
+	"odradek/internal/security/kerberos"
 )
 
 // source caches the credentials from one outside service.
@@ -24,9 +23,9 @@ type source interface {
 // newSource returns the source for an external login. It does not use the network.
 func newSource(login *config.Login) (source, error) {
 	if login.Kerberos != nil {
-		return initiator.New(*login.Kerberos)
+		return kerberos.NewClient(*login.Kerberos)
 	}
-	return oauth.New(*login.OAuth)
+	return newTokenSource(*login.OAuth)
 }
 
 // Mechanism returns a mechanism with which a Kafka client authenticates as the node. It obtains

@@ -15,7 +15,8 @@
 // deviation. [Run] explores cases with fewer deviations first, so it reports a simplest failure.
 // [Case.Any] makes a choice that is no deviation, and [Case.Visited] merges equal states.
 // [Random] samples deeper cases of the same body. [Case.Play] is the loop for a body that delivers
-// messages and injects faults.
+// messages and injects faults. An [Injector] makes a choice of every call to a disk or an object
+// store (steps.go).
 //
 // A failure prints the choices and the value of ENUMERATE_CASE that replays only that case. Call
 // Run or Random at most once per test or subtest, so that -run selects one search.

@@ -19,7 +19,6 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/testing/process"
-	"odradek/internal/testing/procfs"
 )
 
 // restartTimeout limits the wait for a killed server's backends to release their shared memory.
@@ -200,7 +199,7 @@ func (s *PostgresServer) Kill() {
 		// SIGSTOP keeps the server from reaping its backends, so their process IDs cannot be reused
 		// before they are killed. If procfs cannot list the backends, they exit by themselves soon after
 		// the server.
-		for _, pid := range procfs.Children(s.process.PID()) {
+		for _, pid := range process.Children(s.process.PID()) {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // it may have exited
 		}
 		s.process.Kill()

@@ -11,7 +11,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/diskio"
 	"odradek/internal/base/version"
-	"odradek/node/internal/health"
 )
 
 // collect returns the metrics that are available in the current state of the node.
@@ -39,7 +38,7 @@ func (s *Server) collect(ctx context.Context) (*page, error) {
 		set.seal()
 		return set, nil
 	}
-	snapshots, err := health.Call(ctx, shards, (*broker.Shard).Snapshots)
+	snapshots, err := callShard(ctx, shards, (*broker.Shard).Snapshots)
 	if err != nil {
 		return nil, err
 	}
@@ -60,10 +59,10 @@ func (s *Server) collect(ctx context.Context) (*page, error) {
 }
 
 // collectGroups adds the groups that the node coordinates, and reports whether all could be read.
-func (p *page) collectGroups(ctx context.Context, shards *health.Shards) bool {
+func (p *page) collectGroups(ctx context.Context, shards *ShardHealth) bool {
 	ctx, cancel := context.WithTimeout(ctx, offsetsTimeout)
 	defer cancel()
-	groups, err := health.Call(ctx, shards, (*broker.Shard).GroupMetrics)
+	groups, err := callShard(ctx, shards, (*broker.Shard).GroupMetrics)
 	if err != nil {
 		return false
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/VictoriaMetrics/metrics"
 
 	"odradek/broker/stats"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 func textOf(t *testing.T, p *page) string {
@@ -84,7 +84,7 @@ func TestWritingAllocatesOnlyABuffer(t *testing.T) {
 		p.put(1, "a", "topic", fmt.Sprint(i))
 		p.groups = append(p.groups, stats.Group{ID: "g", Offsets: make([]stats.GroupOffset, 8)})
 	}
-	if bytes := cost.Allocated(func() { _ = p.write(io.Discard) }); bytes > 16*flushBytes {
+	if bytes := suite.AllocatedBytes(func() { _ = p.write(io.Discard) }); bytes > 16*flushBytes {
 		t.Errorf("allocated %d bytes", bytes)
 	}
 }

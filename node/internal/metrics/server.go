@@ -23,7 +23,6 @@ import (
 	"odradek/internal/telemetry/clientmetrics"
 	"odradek/internal/telemetry/logging"
 	"odradek/netio/certs"
-	"odradek/node/internal/health"
 )
 
 const (
@@ -51,7 +50,7 @@ type Server struct {
 	connections connections
 
 	// These are set as startup proceeds.
-	shards       atomic.Pointer[health.Shards]
+	shards       atomic.Pointer[ShardHealth]
 	directories  atomic.Pointer[[]*diskio.Directory]
 	certificates atomic.Pointer[certs.Store]
 	serving      atomic.Bool
@@ -116,7 +115,7 @@ func (s *Server) Attach(directories []*diskio.Directory, certificates *certs.Sto
 }
 
 // Observe sets the running shards, or nil when they have stopped.
-func (s *Server) Observe(shards *health.Shards) { s.shards.Store(shards) }
+func (s *Server) Observe(shards *ShardHealth) { s.shards.Store(shards) }
 
 // SetServing enables the group metrics.
 func (s *Server) SetServing() { s.serving.Store(true) }

@@ -11,7 +11,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/internal/testing/steps"
+	"odradek/internal/testing/enumerate"
 )
 
 const (
@@ -29,7 +29,7 @@ type action struct {
 	// Actions with the same subject never overlap.
 	subject string
 	// focus, if set, selects the steps that an enumeration varies.
-	focus func(*node, steps.Step) bool
+	focus func(*node, enumerate.Step) bool
 }
 
 func actions(nodes int) []action {
@@ -49,7 +49,7 @@ func actions(nodes int) []action {
 		all = append(all, action{
 			name: fmt.Sprint("restart node ", i+1), subject: "outage", overtakes: true,
 			run:   func(a *actor) { a.without(a.nodes[i], func() { a.task.Sleep(holdTime) }) },
-			focus: func(n *node, _ steps.Step) bool { return n.WasStopped(n.Incarnations()) },
+			focus: func(n *node, _ enumerate.Step) bool { return n.WasStopped(n.Incarnations()) },
 		})
 	}
 	if nodes == 1 {
@@ -60,15 +60,17 @@ func actions(nodes int) []action {
 		action{name: "fall behind", run: (*actor).fallBehind, subject: "outage", overtakes: true},
 		action{name: "catch up", run: (*actor).catchUp, subject: "outage", focus: hostsAgain},
 		action{name: "install a snapshot", run: (*actor).installSnapshot, subject: "outage",
-			focus: func(n *node, s steps.Step) bool { return n.Incarnations() > 1 && n.Quorum() != nil }},
+			focus: func(n *node, s enumerate.Step) bool {
+				return n.Incarnations() > 1 && n.Quorum() != nil
+			}},
 	)
 }
 
-func inMetadataDir(_ *node, s steps.Step) bool {
-	return s.Is(steps.Wait) || strings.HasPrefix(s.Name, metadataDir)
+func inMetadataDir(_ *node, s enumerate.Step) bool {
+	return s.Is(enumerate.Wait) || strings.HasPrefix(s.Name, metadataDir)
 }
 
-func hostsAgain(n *node, _ steps.Step) bool {
+func hostsAgain(n *node, _ enumerate.Step) bool {
 	return n.Incarnations() > 1 && n.Replica(topicName, 0) != nil
 }
 

@@ -9,7 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/testing/steps"
+	"odradek/internal/testing/enumerate"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/server"
@@ -42,7 +42,7 @@ replica.lag.time.max.ms=2000
 type node struct {
 	*server.Node
 	// processes has one entry for each shard of the current process.
-	processes []*steps.Process
+	processes []*enumerate.Process
 	// keptDown counts the actions that need the node to stay down.
 	keptDown int
 	// faulted is set if an error or a crash was injected into the current process.
@@ -72,12 +72,12 @@ func (w *world) addNode(id kafka.BrokerID, voters []kafka.BrokerID) *node {
 }
 
 // boot makes steps of a shard's calls.
-func (n *node) boot(injector *steps.Injector, shard *env.World) {
+func (n *node) boot(injector *enumerate.Injector, shard *env.World) {
 	if shard.Shards.Self() == 0 {
 		n.processes = nil
 		n.faulted = false
 	}
-	p := &steps.Process{Injector: injector, Name: n.Name(), Loop: shard.Loop}
+	p := &enumerate.Process{Injector: injector, Name: n.Name(), Loop: shard.Loop}
 	n.processes = append(n.processes, p)
 	shard.Disk = p.Disk(shard.Disk)
 	if shard.LogDirs != nil {
@@ -106,7 +106,7 @@ func (n *node) boot(injector *steps.Injector, shard *env.World) {
 func (n *node) serves() bool { return n.Shards() != nil }
 
 func (n *node) hadIOError() bool {
-	return slices.ContainsFunc(n.processes, func(p *steps.Process) bool { return p.HadIOError })
+	return slices.ContainsFunc(n.processes, func(p *enumerate.Process) bool { return p.HadIOError })
 }
 
 // operate does the operator's work, and requires a cause for each failure.

@@ -10,7 +10,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/steps"
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
 )
@@ -28,7 +27,7 @@ const (
 type world struct {
 	model
 	c        *enumerate.Case
-	injector steps.Injector
+	injector enumerate.Injector
 	sim      *sim.World
 	nodes    []*node
 	client   *sim.Node
@@ -56,36 +55,36 @@ func newWorld(c *enumerate.Case, nodes int) *world {
 		w.nodes = append(w.nodes, n)
 	}
 	w.client = w.sim.AddClient("client", func(*env.World) {})
-	w.injector = steps.Injector{Case: c, Duration: holdTime, Deviations: w.deviations()}
+	w.injector = enumerate.Injector{Case: c, Duration: holdTime, Deviations: w.deviations()}
 	w.sim.RunFor(pollInterval)
 	w.do("fill", (*actor).fill)
 	w.await(w.checkConverged)
 	return w
 }
 
-func (w *world) nodeOf(s steps.Step) *node {
+func (w *world) nodeOf(s enumerate.Step) *node {
 	return w.nodes[slices.IndexFunc(w.nodes, func(n *node) bool { return n.Name() == s.Process.Name })]
 }
 
-func (w *world) deviations() []steps.Deviation {
-	all := steps.Errors()
+func (w *world) deviations() []enumerate.Deviation {
+	all := enumerate.Errors()
 	for i, d := range all {
-		all[i].Inject = func(s steps.Step) steps.Outcome {
+		all[i].Inject = func(s enumerate.Step) enumerate.Outcome {
 			w.nodeOf(s).faulted = true
 			return d.Inject(s)
 		}
 	}
 	all = append(all,
-		steps.Crash("kill", func(s steps.Step) { w.crash(w.nodeOf(s), false) }),
-		steps.Crash("power loss", func(s steps.Step) { w.crash(w.nodeOf(s), true) }))
+		enumerate.Crash("kill", func(s enumerate.Step) { w.crash(w.nodeOf(s), false) }),
+		enumerate.Crash("power loss", func(s enumerate.Step) { w.crash(w.nodeOf(s), true) }))
 	for _, a := range actions(len(w.nodes)) {
 		if a.overtakes {
 			allowed := func() bool { return w.allows(a) }
-			all = append(all, steps.Overtake(a.name, allowed, func() func() bool { return w.start(a) }))
+			all = append(all, enumerate.Overtake(a.name, allowed, func() func() bool { return w.start(a) }))
 		}
 	}
 	for i, d := range all {
-		all[i].Applies = func(s steps.Step) bool {
+		all[i].Applies = func(s enumerate.Step) bool {
 			n, focus := w.nodeOf(s), w.current.focus
 			return n.Up() && !n.Doomed() && (focus == nil || focus(n, s)) && d.Applies(s)
 		}

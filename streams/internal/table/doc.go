@@ -5,4 +5,5 @@
 // inputs. By the time a change is emitted, lookups return its new row.
 //
 // Operators build on package flow, and report failures through their task. Read table.go first.
+// The files foreign_key*.go have the foreign-key join; foreign_key.go describes its protocol.
 package table

@@ -4,13 +4,30 @@ import (
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
 	"odradek/streams/internal/flow"
-	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )
 
-// ForeignKeyJoin joins each left row with the right row that it references. Package foreignkey
-// describes the protocol. Both inputs have value codecs.
+// ForeignKeyJoin joins each left row with the right row that it references (KIP-213). Both inputs
+// have value codecs.
+//
+// The two rows usually belong to different tasks, which communicate through two repartition topics:
+//
+//	left task  --- foreignRequest, keyed by the foreign key ---> right task (subscriptionIndex)
+//	left task <--- foreignResponse, keyed by the primary key --- right task
+//
+// Responses from different right tasks arrive in any order. Each response therefore carries the
+// valueHash of the left value that caused it, and applies if the row still has that hash. A view's
+// codec may omit the foreign key, so the row must also match the response's digest of that key.
+//
+// Another hash does not prove that the row has changed: its type, its codec or the function of a
+// view may have. The left task then requests a confirmation from the row's current foreign key. The
+// confirmation's hash identifies only that key, and its response applies while the row references
+// the key. The results converge, because all responses for one foreign key come from one task, in
+// order, and because every change of a left row gets a response of its own.
+//
+// Right tasks return hashes without interpreting them, so those of the first release serve
+// confirmations too. Subscriptions keep the hash of the value, as its left tasks accept no other.
 type ForeignKeyJoin[K, L, F, R, Out any] struct {
 	Left       Table[K, L]
 	Right      Table[F, R]
@@ -75,7 +92,7 @@ type responder[F, R any] struct {
 	lookup        Lookup[F, R]
 	keys          *flow.Coder[F]
 	values        *flow.Coder[R]
-	subscriptions foreignkey.Subscriptions
+	subscriptions subscriptionIndex
 	buffer        []byte
 }
 
@@ -89,25 +106,25 @@ func newResponder[F, R any](
 }
 
 func (r *responder[F, R]) onRequest(m message) {
-	request, err := foreignkey.ParseRequest(m.Value)
+	request, err := parseForeignRequest(m.Value)
 	if err != nil {
 		r.op.Fail(err)
 	}
 	r.subscriptions.Apply(m.Key, request, m.Time)
-	if request.Action&foreignkey.Respond == 0 {
+	if request.Action&actionRespond == 0 {
 		return
 	}
 	var row Row[R]
 	if !m.NullKey {
 		row = r.lookup(r.keys.Decode(m.Key))
 	}
-	found := row.Present && request.Action&foreignkey.Subscribe != 0
-	response := foreignkey.Response{
-		Subscriber: request.Subscriber, Quiet: request.Action&foreignkey.Quiet != 0,
+	found := row.Present && request.Action&actionSubscribe != 0
+	response := foreignResponse{
+		foreignSubscriber: request.foreignSubscriber, Quiet: request.Action&actionQuiet != 0,
 		Found: found, Value: r.values.EncodeNullable(row.Value, !found),
 	}
 	foreignKey := m.Key
-	if request.Action&foreignkey.Subscribe == 0 {
+	if request.Action&actionSubscribe == 0 {
 		foreignKey = nil
 	}
 	r.send(request.Partition, response.Marked(foreignKey, true),
@@ -117,8 +134,8 @@ func (r *responder[F, R]) onRequest(m message) {
 func (r *responder[F, R]) onChange(c Change[F, R]) {
 	value := r.values.EncodeNullable(c.New.Value, !c.New.Present)
 	foreignKey := r.keys.Encode(c.Key)
-	err := r.subscriptions.Each(foreignKey, func(key []byte, s foreignkey.Subscriber) {
-		response := foreignkey.Response{Subscriber: s, Found: c.New.Present, Value: value}
+	err := r.subscriptions.Each(foreignKey, func(key []byte, s foreignSubscriber) {
+		response := foreignResponse{foreignSubscriber: s, Found: c.New.Present, Value: value}
 		r.send(s.Partition, response.Marked(foreignKey, false),
 			gateway.Record{Key: key, Headers: c.Headers, Timestamp: c.New.Time})
 	})
@@ -127,7 +144,7 @@ func (r *responder[F, R]) onChange(c Change[F, R]) {
 	}
 }
 
-func (r *responder[F, R]) send(to int32, response foreignkey.Response, record gateway.Record) {
+func (r *responder[F, R]) send(to int32, response foreignResponse, record gateway.Record) {
 	r.buffer = response.Append(r.buffer[:0])
 	record.Value = r.buffer
 	r.sink.SendTo(to, record)

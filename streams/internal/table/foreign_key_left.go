@@ -5,7 +5,6 @@ import (
 
 	"odradek/internal/client/gateway"
 	"odradek/streams/internal/flow"
-	"odradek/streams/internal/foreignkey"
 	"odradek/streams/internal/task"
 )
 
@@ -53,7 +52,7 @@ func (r *requester[K, L]) onChange(c Change[K, L]) {
 	row, hash := r.read(c.Key)
 	cause := message{Key: r.keys.Encode(c.Key), Headers: c.Headers, Time: c.New.Time}
 	previous, current := r.previousKey(c.Key, c.Old), r.currentKey(c.Key, c.New)
-	toPrevious, toCurrent := foreignkey.Plan(previous, current, r.leftJoin)
+	toPrevious, toCurrent := planRequests(previous, current, r.leftJoin)
 	r.send(previous, toPrevious, hash, cause)
 	r.send(current, toCurrent, hash, cause)
 	if row.Present && row.Time > cause.Time { // the response will seem to be superseded
@@ -63,30 +62,30 @@ func (r *requester[K, L]) onChange(c Change[K, L]) {
 
 // read looks up a left row and hashes it. Requests also take their hash from this lookup, not from
 // the change, because a value may encode differently after a round trip through a store.
-func (r *requester[K, L]) read(key K) (row Row[L], hash foreignkey.Hash) {
+func (r *requester[K, L]) read(key K) (row Row[L], hash valueHash) {
 	if row = r.lookup(key); row.Present {
-		hash = foreignkey.HashOf(r.values.Encode(row.Value))
+		hash = valueHashOf(r.values.Encode(row.Value))
 	}
 	return row, hash
 }
 
 // confirm requests the right row again, and then renews the subscription with the row's hash.
-func (r *requester[K, L]) confirm(foreignKey []byte, hash foreignkey.Hash, cause message) {
-	_, action := foreignkey.Plan(nil, foreignKey, r.leftJoin)
-	r.send(foreignKey, action, foreignkey.ConfirmationOf(foreignKey), cause)
-	r.send(foreignKey, action&foreignkey.Subscribe, hash, cause)
+func (r *requester[K, L]) confirm(foreignKey []byte, hash valueHash, cause message) {
+	_, action := planRequests(nil, foreignKey, r.leftJoin)
+	r.send(foreignKey, action, confirmationOf(foreignKey), cause)
+	r.send(foreignKey, action&actionSubscribe, hash, cause)
 }
 
 // send sends a request with the primary key, headers and time of cause, unless action is zero.
 func (r *requester[K, L]) send(
-	foreignKey []byte, action foreignkey.Action, hash foreignkey.Hash, cause message,
+	foreignKey []byte, action foreignAction, hash valueHash, cause message,
 ) {
 	if action == 0 {
 		return
 	}
-	r.buffer = foreignkey.Request{
-		Subscriber: foreignkey.Subscriber{Partition: r.partition, Hash: hash},
-		Action:     action, PrimaryKey: cause.Key,
+	r.buffer = foreignRequest{
+		foreignSubscriber: foreignSubscriber{Partition: r.partition, Hash: hash},
+		Action:            action, PrimaryKey: cause.Key,
 	}.Append(r.buffer[:0])
 	r.sink.Send(flow.PartitionKey(r.rightCodec, foreignKey), gateway.Record{
 		Key: foreignKey, Value: r.buffer, Headers: cause.Headers, Timestamp: cause.Time,
@@ -95,7 +94,7 @@ func (r *requester[K, L]) send(
 
 // accept returns the left row and reports whether a response applies to it. If that is uncertain,
 // it requests a confirmation.
-func (r *requester[K, L]) accept(key K, response foreignkey.Response, m message) (Row[L], bool) {
+func (r *requester[K, L]) accept(key K, response foreignResponse, m message) (Row[L], bool) {
 	row, hash := r.read(key)
 	foreignKey := r.currentKey(key, row)
 	switch {
@@ -103,7 +102,7 @@ func (r *requester[K, L]) accept(key K, response foreignkey.Response, m message)
 		return row, true
 	case !row.Present: // a deletion has its own response, and an expiry emits nothing
 	case response.Hash.IsConfirmation():
-		return row, response.Hash == foreignkey.ConfirmationOf(foreignKey)
+		return row, response.Hash == confirmationOf(foreignKey)
 	case response.IsImmediate() && row.Time > m.Time: // superseded by the request of a later change
 	default:
 		r.confirm(foreignKey, hash, m)
@@ -119,7 +118,7 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) openResolve(
 	requester := j.newRequester(subscribe)
 	rightValues := flow.NewCoder(w.op, "value", j.Right.Codecs.Value)
 	return func(m message) {
-		response, err := foreignkey.ParseResponse(m.Value)
+		response, err := parseForeignResponse(m.Value)
 		if err != nil {
 			w.op.Fail(err)
 		}

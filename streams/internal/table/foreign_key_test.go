@@ -11,8 +11,7 @@ import (
 	"odradek/internal/client/gateway"
 	"odradek/internal/testing/suite"
 	"odradek/streams"
-	"odradek/streams/internal/foreignkey"
-	"odradek/streams/internal/store"
+	"odradek/streams/internal/table"
 	"odradek/streams/streamstest"
 )
 
@@ -71,7 +70,7 @@ func foreignKeyTopology(version int, view string, leftJoin bool) *streams.Topolo
 func unmarkResponses(n *network) {
 	for p, records := range n.queues {
 		for i := 0; p.Topic == "app-j-responses-repartition" && i < len(records); i++ {
-			response, err := foreignkey.ParseResponse(records[i].Value)
+			response, err := table.ParseForeignResponse(records[i].Value)
 			suite.NoError(n.t, err)
 			response.Partition = p.Partition
 			records[i].Value = response.Append(nil)
@@ -152,8 +151,8 @@ func TestForeignKeyJoinConfirmsARowOnceAfterItsEncodingChanges(t *testing.T) {
 		t.Fatalf("%d requests, want a subscription, a confirmation and a renewal", len(sent))
 	}
 	// The first release accepts only responses with this hash.
-	renewal, err := foreignkey.ParseRequest([]byte(*sent[2]))
-	if want := foreignkey.HashOf([]byte("a1#2")); err != nil || renewal.Hash != want {
+	renewal, err := table.ParseForeignRequest([]byte(*sent[2]))
+	if want := table.ValueHashOf([]byte("a1#2")); err != nil || renewal.Hash != want {
 		t.Errorf("the subscription has the hash %x, %v; want %x", renewal.Hash, err, want)
 	}
 }
@@ -171,20 +170,5 @@ func TestForeignKeyJoinDoesNotConfirmSupersededResponses(t *testing.T) {
 	}
 	if produced != 21 {
 		t.Errorf("%d records were produced, want 10 requests, 10 responses and 1 result", produced)
-	}
-}
-
-// The first release may take over the left task at any time, and discards confirmations.
-func TestForeignKeyJoinKeepsASubscriptionDuringItsConfirmation(t *testing.T) {
-	subscriptions, want := foreignkey.Subscriptions{Store: store.NewMemory(store.Options{})},
-		foreignkey.HashOf([]byte("row"))
-	for _, hash := range []foreignkey.Hash{want, foreignkey.ConfirmationOf([]byte("a"))} {
-		subscriptions.Apply([]byte("a"), foreignkey.Request{
-			Subscriber: foreignkey.Subscriber{Hash: hash}, Action: foreignkey.Subscribe}, 0)
-	}
-	var got foreignkey.Hash
-	err := subscriptions.Each([]byte("a"), func(_ []byte, s foreignkey.Subscriber) { got = s.Hash })
-	if err != nil || got != want {
-		t.Errorf("the subscription has the hash %x, %v; want %x", got, err, want)
 	}
 }

@@ -11,5 +11,6 @@
 // an output topic is being prepared, the step is rolled back and repeated later (retry.go).
 //
 // The package reads no clock, and blocks only in the callbacks of its [Config] and of the user.
-// Times are Unix milliseconds. Read task.go first, and operator.go to write an operator.
+// Times are Unix milliseconds. Read task.go first, and operator.go to write an operator. timers.go
+// has the timers of processors.
 package task

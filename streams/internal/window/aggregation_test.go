@@ -169,7 +169,7 @@ func checkAggregation(t *rapid.T, spec Spec) {
 	for id := '0'; id < 'z'; id++ {
 		key, time := drawRecord(t, m.observed)
 		if spec.Kind == Sliding && time+m.Grace < m.observed && time+m.Size+m.Grace >= m.observed {
-			continue // the model omits partly late records; package oracle tests them
+			continue // the model omits partly late records; streamstest's oracle tests them
 		}
 		c.key, c.id = key, string(id)
 		d.Savepoint()

@@ -16,7 +16,6 @@ import (
 	"odradek/cmd/conformance/internal/command"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
-	"odradek/internal/testing/procfs"
 )
 
 // Broker is a broker that runs in a child process.
@@ -128,7 +127,7 @@ func (b *Broker) ResidentBytes() (int64, error) {
 	if b == nil || b.process == nil || runtime.GOOS != "linux" {
 		return 0, nil
 	}
-	memory, err := procfs.ReadMemory(b.process.PID())
+	memory, err := process.ReadMemory(b.process.PID())
 	return memory.Resident, cmp.Or(b.process.Err(), err)
 }
 

@@ -7,15 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/bench/clusterbench"
-	"odradek/cmd/odradek/internal/bench/growth"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/gctune"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/gctune"
 )
 
 // Command returns `odradek bench`.
-func Command(c *console.Console) *cobra.Command {
+func Command(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "bench",
 		Short: "Measure a broker's throughput and latency",
@@ -24,7 +21,7 @@ alternate their runs on an otherwise idle machine, and rely on the ratio of the 
 
 idle, partitions, bulk, distance, replay, latency, mixed, traffic, tiered and growth start their own
 nodes. The other commands connect to a running broker.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench records",
 			"odradek bench commits --connections 64",
 			"odradek bench transactions --producers 64",
@@ -36,15 +33,15 @@ nodes. The other commands connect to a running broker.`,
 			"odradek bench growth groups topics",
 		),
 	}
-	return cmdline.Group(command, append(clusterbench.Commands(c),
+	return cli.Group(command, append(clusterCommands(c),
 		recordsCommand(c), commitsCommand(c),
 		transactionsCommand(c), committedCommand(c), compactionCommand(c),
-		quotaCommand(c), queueCommand(c), growth.Command(c))...)
+		quotaCommand(c), queueCommand(c), growthCommand(c))...)
 }
 
 // runBench returns a RunE function that validates the flags, measures and prints the result.
-func runBench(c *console.Console, check func() error,
-	measure func(context.Context) (*console.Table, error),
+func runBench(c *cli.Console, check func() error,
+	measure func(context.Context) (*cli.Table, error),
 	asJSON *bool) func(*cobra.Command, []string) error {
 	return func(command *cobra.Command, _ []string) error {
 		if err := check(); err != nil {
@@ -60,8 +57,8 @@ func runBench(c *console.Console, check func() error,
 }
 
 // awaitWorkers waits for the results of n workers, updating the progress line meanwhile.
-func awaitWorkers(results <-chan error, n int, bar *console.Progress, status func() string) error {
-	ticker := time.NewTicker(console.ProgressInterval)
+func awaitWorkers(results <-chan error, n int, bar *cli.Progress, status func() string) error {
+	ticker := time.NewTicker(cli.ProgressInterval)
 	defer ticker.Stop()
 	var errs []error
 	for len(errs) < n {

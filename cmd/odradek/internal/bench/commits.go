@@ -13,10 +13,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
@@ -29,7 +28,7 @@ const commitVersion = 9
 
 // commitBench implements `odradek bench commits`.
 type commitBench struct {
-	console     *console.Console
+	console     *cli.Console
 	connection  *connection.Connector
 	connections int
 	partitions  int32
@@ -39,7 +38,7 @@ type commitBench struct {
 // coordinatorPoll is the backoff between FindCoordinator requests.
 const coordinatorPoll = 100 * time.Millisecond
 
-func commitsCommand(c *console.Console) *cobra.Command {
+func commitsCommand(c *cli.Console) *cobra.Command {
 	b := &commitBench{console: c}
 	command := &cobra.Command{
 		Use:   "commits [flags]",
@@ -49,7 +48,7 @@ commits synchronously, so --connections is the number of commits in flight.
 
 The topic ` + commitsTopic + ` is created and not deleted. The groups expire after
 offsets.retention.minutes. TLS and SASL are not supported.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench commits --connections 1         # latency of a single commit",
 			"odradek bench commits --connections 256 --json",
 		),
@@ -58,11 +57,11 @@ offsets.retention.minutes. TLS and SASL are not supported.`,
 	flags.IntVar(&b.connections, "connections", 64, "use `N` connections, each with its own group")
 	flags.Int32Var(&b.partitions, "partitions", 1, "commit offsets for `N` partitions per request")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for `TIME`, after a 1s warm-up")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		if b.connections < 1 || b.partitions < 1 || b.time <= 0 {
-			return clierr.Usagef("--connections, --partitions and --time must be positive")
+			return cli.Usagef("--connections, --partitions and --time must be positive")
 		}
 		rows, err := b.run(command.Context())
 		if err != nil {
@@ -81,7 +80,7 @@ func (b *commitBench) prepare(ctx context.Context) ([]string, error) {
 	}
 	defer client.Close()
 	if security := b.connection.Security; security.TLS != nil || security.SASL != nil {
-		return nil, clierr.Usagef("bench commits does not support TLS or SASL: use a PLAINTEXT listener")
+		return nil, cli.Usagef("bench commits does not support TLS or SASL: use a PLAINTEXT listener")
 	}
 	adm := kadm.NewClient(client)
 	_, err = adm.CreateTopic(ctx, b.partitions, -1, nil, commitsTopic)
@@ -114,7 +113,7 @@ func (b *commitBench) coordinator(
 			return "", err
 		}
 		if !wait.Sleep(ctx, coordinatorPoll) {
-			return "", clierr.ErrInterrupted
+			return "", cli.ErrInterrupted
 		}
 	}
 }
@@ -122,7 +121,7 @@ func (b *commitBench) coordinator(
 func (b *commitBench) group(i int) string { return fmt.Sprintf("%s-%d", commitsTopic, i) }
 
 // run warms up for one second and then measures for --time.
-func (b *commitBench) run(ctx context.Context) (*console.Table, error) {
+func (b *commitBench) run(ctx context.Context) (*cli.Table, error) {
 	addresses, err := b.prepare(ctx)
 	if err != nil {
 		return nil, err
@@ -147,7 +146,7 @@ func (b *commitBench) run(ctx context.Context) (*console.Table, error) {
 		return nil, errors.New("no commit was acknowledged within --time")
 	}
 	slices.Sort(latencies)
-	rows := &console.Table{Columns: []string{"connections", "partitions", "commits",
+	rows := &cli.Table{Columns: []string{"connections", "partitions", "commits",
 		"commits per second",
 		"p50 us", "p99 us", "longest us"}}
 	rows.Add(b.connections, b.partitions, len(latencies),
@@ -158,7 +157,7 @@ func (b *commitBench) run(ctx context.Context) (*console.Table, error) {
 
 // await shows progress until the load stops, and returns its error.
 func (b *commitBench) await(load *commitLoad, ended <-chan error) error {
-	bar := console.NewProgress(b.console)
+	bar := cli.NewProgress(b.console)
 	defer bar.Clear()
 	return awaitWorkers(ended, 1, bar, func() string {
 		return fmt.Sprintf("%v of %v, %s", max(0, time.Since(load.begin)).Round(time.Second), b.time,

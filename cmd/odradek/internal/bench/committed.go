@@ -10,11 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/measure"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/internal/base/units"
 	"odradek/internal/client/rawconn"
@@ -29,15 +28,15 @@ const (
 
 // committedBench implements `odradek bench committed`.
 type committedBench struct {
-	console                     *console.Console
+	console                     *cli.Console
 	connection                  *connection.Connector
 	bytes                       units.ByteSize
 	records, abortEvery, rounds int
 	time                        time.Duration
 }
 
-// readLog is a partition that is read repeatedly with the same Fetch requests.
-type readLog struct {
+// rereadLog is a partition that is read repeatedly with the same Fetch requests.
+type rereadLog struct {
 	topic         string
 	transactional bool
 	conn          *rawconn.Conn
@@ -52,7 +51,7 @@ type plannedFetch struct {
 	responseBytes int64
 }
 
-func committedCommand(c *console.Console) *cobra.Command {
+func committedCommand(c *cli.Console) *cobra.Command {
 	b := &committedBench{console: c, bytes: 64 << 20}
 	command := &cobra.Command{
 		Use:   "committed [flags]",
@@ -62,11 +61,11 @@ in one of them with a transaction per batch. The topics are then read alternatel
 one with read_committed. The client discards the responses to keep its own cost low.
 
 The result is the median of the rounds. The topics are deleted afterwards.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench committed",
 			"odradek bench committed --records 10 --bytes 16MiB --abort-every 2",
 		),
-		Args: cmdline.Args(0, 0, ""),
+		Args: cli.Args(0, 0, ""),
 	}
 	flags := command.Flags()
 	flags.Var(&b.bytes, "bytes", "write this `SIZE` to each topic")
@@ -74,11 +73,11 @@ The result is the median of the rounds. The topics are deleted afterwards.`,
 	flags.IntVar(&b.abortEvery, "abort-every", 10, "abort one transaction in `N`; 0 aborts none")
 	flags.IntVar(&b.rounds, "rounds", 15, "measure `N` rounds")
 	flags.DurationVar(&b.time, "time", 200*time.Millisecond, "read each topic for `TIME` per round")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, func() error {
 		if b.bytes < 1 || b.records < 1 || b.rounds < 1 || b.time <= 0 || b.abortEvery < 0 {
-			return clierr.Usagef("--bytes, --records, --rounds and --time must be positive, and " +
+			return cli.Usagef("--bytes, --records, --rounds and --time must be positive, and " +
 				"--abort-every must not be negative")
 		}
 		return nil
@@ -86,11 +85,11 @@ The result is the median of the rounds. The topics are deleted afterwards.`,
 	return command
 }
 
-func (b *committedBench) run(ctx context.Context) (*console.Table, error) {
-	logs := []*readLog{{topic: recordsTopic}, {topic: committedTopic, transactional: true}}
+func (b *committedBench) run(ctx context.Context) (*cli.Table, error) {
+	logs := []*rereadLog{{topic: recordsTopic}, {topic: committedTopic, transactional: true}}
 	return withTopics(ctx, b.connection, []string{recordsTopic, committedTopic},
-		func(client *kgo.Client) (*console.Table, error) {
-			bar := console.NewProgress(b.console)
+		func(client *kgo.Client) (*cli.Table, error) {
+			bar := cli.NewProgress(b.console)
 			defer bar.Clear()
 			for _, l := range logs {
 				leaders, err := createTopic(ctx, kadm.NewClient(client), l.topic, 1, b.connection.Timeout)
@@ -115,7 +114,7 @@ func (b *committedBench) run(ctx context.Context) (*console.Table, error) {
 
 // write fills a topic and returns its end offset, counting transaction markers.
 func (b *committedBench) write(
-	ctx context.Context, l *readLog, bar *console.Progress,
+	ctx context.Context, l *rereadLog, bar *cli.Progress,
 ) (int64, error) {
 	options := []kgo.Opt{kgo.DefaultProduceTopic(l.topic), kgo.ManualFlushing(),
 		kgo.MaxBufferedRecords(b.records), kgo.ProducerBatchCompression(kgo.NoCompression())}
@@ -154,7 +153,7 @@ func (b *committedBench) write(
 // plan reads the log once and records the Fetch requests for later rounds. The last transaction
 // marker can be written after EndTxn returns, so plan repeats a request until the last stable
 // offset has reached end.
-func (l *readLog) plan(end int64) error {
+func (l *rereadLog) plan(end int64) error {
 	for offset := int64(0); offset < end; {
 		request := fetchRequest(l.topic, 0, offset)
 		if l.transactional {
@@ -191,7 +190,7 @@ func offsetAfter(records []byte, from int64) int64 {
 	}
 }
 
-func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*console.Table, error) {
+func (b *committedBench) measure(logs []*rereadLog, bar *cli.Progress) (*cli.Table, error) {
 	for round := range b.rounds {
 		bar.Show(func() string { return fmt.Sprintf("round %d of %d", round+1, b.rounds) })
 		for _, l := range logs {
@@ -200,7 +199,7 @@ func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*conso
 			}
 		}
 	}
-	rows := &console.Table{Columns: []string{"reader", "bytes per second", "percent"}}
+	rows := &cli.Table{Columns: []string{"reader", "bytes per second", "percent"}}
 	baseline := measure.UpperMedian(logs[0].rates)
 	for i, name := range []string{"without transactions", "read_committed"} {
 		rate := measure.UpperMedian(logs[i].rates)
@@ -210,7 +209,7 @@ func (b *committedBench) measure(logs []*readLog, bar *console.Progress) (*conso
 }
 
 // read measures one round.
-func (l *readLog) read(duration time.Duration) error {
+func (l *rereadLog) read(duration time.Duration) error {
 	bytes, begin := int64(0), time.Now()
 	for i := 0; i == 0 || time.Since(begin) < duration; i++ {
 		next := l.fetches[i%len(l.fetches)]

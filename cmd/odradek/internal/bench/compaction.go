@@ -12,10 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/units"
 )
 
@@ -34,7 +33,7 @@ const (
 
 // compactionBench implements `odradek bench compaction`.
 type compactionBench struct {
-	console    *console.Console
+	console    *cli.Console
 	connection *connection.Connector
 	bytes      units.ByteSize
 	keys       int64
@@ -46,13 +45,13 @@ type compactionBench struct {
 
 	client *kgo.Client
 	admin  *kadm.Client
-	bar    *console.Progress
+	bar    *cli.Progress
 	logs   []*keyedLog
 	// latencyLeaders are the leader addresses of the partitions of latencyTopic.
 	latencyLeaders []string
 }
 
-func compactionCommand(c *console.Console) *cobra.Command {
+func compactionCommand(c *cli.Console) *cobra.Command {
 	b := &compactionBench{console: c, bytes: 256 << 20}
 	command := &cobra.Command{
 		Use:   "compaction [flags]",
@@ -69,7 +68,7 @@ For a local broker on Linux, --pid adds its CPU time and peak memory, excluding 
 
 Start the broker with log.cleaner.backoff.ms at 1000 or less, because an idle cleaner sleeps that
 long. Both topics are deleted afterwards.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench compaction",
 			"odradek bench compaction --bytes 10GiB --keys 10000000 --pid 4711 --json",
 		),
@@ -82,7 +81,7 @@ long. Both topics are deleted afterwards.`,
 	flags.IntVar(&b.rate, "rate", 1000, "measure latency with `RATE` records per second")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for `TIME` before compaction starts")
 	flags.IntVar(&b.pid, "pid", 0, "report the resource usage of the broker with this `PID`")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, b.check, b.run, asJSON)
 	return command
@@ -91,23 +90,23 @@ long. Both topics are deleted afterwards.`,
 func (b *compactionBench) check() error {
 	switch {
 	case b.partitions < 1 || b.keys < int64(b.partitions) || b.rate < 1 || b.time <= 0:
-		return clierr.Usagef("--partitions, --rate and --time must be positive, and --keys must be at " +
+		return cli.Usagef("--partitions, --rate and --time must be positive, and --keys must be at " +
 			"least --partitions")
 	case b.valueBytes < numberSize || b.valueBytes > keyedBatchBytes:
-		return clierr.Usagef("--value-size must be between %d and %d", numberSize, keyedBatchBytes)
+		return cli.Usagef("--value-size must be between %d and %d", numberSize, keyedBatchBytes)
 	case b.keys*int64(b.valueBytes+keySize) > int64(b.bytes):
-		return clierr.Usagef("%s do not fit into %s", units.Plural(b.keys, "key"), b.bytes)
+		return cli.Usagef("%s do not fit into %s", units.Plural(b.keys, "key"), b.bytes)
 	}
 	_, err := usageOf(b.pid)
 	return err
 }
 
 // run creates the topics, measures, and always deletes the topics.
-func (b *compactionBench) run(ctx context.Context) (*console.Table, error) {
-	b.bar = console.NewProgress(b.console)
+func (b *compactionBench) run(ctx context.Context) (*cli.Table, error) {
+	b.bar = cli.NewProgress(b.console)
 	defer b.bar.Clear()
 	return withTopics(ctx, b.connection, []string{compactionTopic, latencyTopic},
-		func(client *kgo.Client) (*console.Table, error) {
+		func(client *kgo.Client) (*cli.Table, error) {
 			b.client, b.admin = client, kadm.NewClient(client)
 			if err := b.createTopics(ctx); err != nil {
 				return nil, err
@@ -121,14 +120,14 @@ func (b *compactionBench) run(ctx context.Context) (*console.Table, error) {
 }
 
 // measure fills the logs, triggers compaction and verifies the result.
-func (b *compactionBench) measure(ctx context.Context) (*console.Table, error) {
+func (b *compactionBench) measure(ctx context.Context) (*cli.Table, error) {
 	if err := b.fill(ctx); err != nil {
 		return nil, clierr.Wrap("fill "+compactionTopic, err)
 	}
 	if err := b.roll(ctx); err != nil {
 		return nil, clierr.Wrap("roll "+compactionTopic, err)
 	}
-	rows := &console.Table{Columns: []string{"phase", "seconds", "records", "log size", "p50 us",
+	rows := &cli.Table{Columns: []string{"phase", "seconds", "records", "log size", "p50 us",
 		"p99 us",
 		"longest us", "peak memory", "processor seconds"}}
 	records := int64(0)

@@ -12,8 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/client/rawconn"
@@ -120,9 +119,9 @@ func (l *keyedLog) batch() *batch.Builder {
 func (l *keyedLog) put(b *batch.Builder) (int64, error) {
 	built := b.Build()
 	l.records += int64(b.Count())
-	return int64(len(built)), l.conn.Send(rawload.ProduceRequest(l.topic, l.partition, built),
+	return int64(len(built)), l.conn.Send(produceRequest(l.topic, l.partition, built),
 		func(frame []byte) error {
-			_, err := rawload.DecodeProduce(frame)
+			_, err := decodeProduce(frame)
 			return err
 		})
 }
@@ -132,9 +131,9 @@ func (l *keyedLog) putCanary() (offset int64, err error) {
 	b := l.batch()
 	b.Append(kafka.Timestamp(time.Now().UnixMilli()), []byte(canaryKey), []byte{})
 	l.records++
-	request := rawload.ProduceRequest(l.topic, l.partition, b.Build())
+	request := produceRequest(l.topic, l.partition, b.Build())
 	err = l.conn.Call(request, func(frame []byte) (err error) {
-		offset, err = rawload.DecodeProduce(frame)
+		offset, err = decodeProduce(frame)
 		return err
 	})
 	l.end = offset + 1

@@ -5,14 +5,13 @@ import (
 	"fmt"
 	"time"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
 
-// phase holds the measurements before or during compaction.
-type phase struct {
+// compactionPhase holds the measurements before or during compaction.
+type compactionPhase struct {
 	elapsed time.Duration
 	// latencies holds the produce latencies in ascending order.
 	latencies []time.Duration
@@ -24,15 +23,15 @@ type phase struct {
 // phase produces at a steady rate and samples the broker until finished returns true.
 func (b *compactionBench) phase(
 	ctx context.Context, finished func(elapsed time.Duration) (bool, error),
-) (p phase, err error) {
+) (p compactionPhase, err error) {
 	if p.broker, err = startMeter(b.pid); err != nil {
 		return p, err
 	}
 	begin := time.Now()
-	load := rawload.StartSteady(ctx, b.connection.Dial,
-		rawload.Partitions(latencyTopic, b.latencyLeaders), b.rate)
+	load := startSteady(ctx, b.connection.Dial,
+		rawPartitions(latencyTopic, b.latencyLeaders), b.rate)
 	for done := false; !done && err == nil; {
-		if err = clierr.ErrInterrupted; wait.Sleep(ctx, compactionPoll) {
+		if err = cli.ErrInterrupted; wait.Sleep(ctx, compactionPoll) {
 			done, err = finished(time.Since(begin))
 		}
 		if err == nil {
@@ -55,7 +54,7 @@ func (b *compactionBench) phase(
 }
 
 // row returns the phase as a table row.
-func (p *phase) row(name string, records int64) []any {
+func (p *compactionPhase) row(name string, records int64) []any {
 	at := func(quantile float64) any {
 		if len(p.latencies) == 0 {
 			return nil

@@ -6,8 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/base/units"
 )
 
@@ -32,7 +31,7 @@ func (b *compactionBench) createTopics(ctx context.Context) error {
 			dial:   b.connection.Dial,
 			newest: make([]uint32, keys)})
 	}
-	b.latencyLeaders, err = createTopic(ctx, b.admin, latencyTopic, rawload.SteadyConnections,
+	b.latencyLeaders, err = createTopic(ctx, b.admin, latencyTopic, steadyConnections,
 		b.connection.Timeout)
 	return err
 }

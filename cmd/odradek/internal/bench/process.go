@@ -4,8 +4,8 @@ import (
 	"runtime"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/internal/testing/procfs"
+	"odradek/cmd/internal/cli"
+	"odradek/internal/testing/process"
 )
 
 // usage is the resource usage of a local process.
@@ -23,13 +23,13 @@ func usageOf(pid int) (u usage, err error) {
 		return u, nil
 	}
 	if runtime.GOOS != "linux" {
-		return u, clierr.Usagef("--pid requires Linux")
+		return u, cli.Usagef("--pid requires Linux")
 	}
-	memory, err := procfs.ReadMemory(pid)
+	memory, err := process.ReadMemory(pid)
 	if err != nil {
-		return u, clierr.File(err)
+		return u, cli.FileError(err)
 	}
-	cpu, err := procfs.CPUTime(pid)
+	cpu, err := process.CPUTime(pid)
 	return usage{memory.Anonymous, cpu}, err
 }
 

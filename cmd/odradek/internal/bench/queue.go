@@ -12,10 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin/queue"
 	"odradek/internal/base/units"
 )
@@ -39,7 +38,7 @@ type queueBench struct {
 	time                         time.Duration
 }
 
-func queueCommand(c *console.Console) *cobra.Command {
+func queueCommand(c *cli.Console) *cobra.Command {
 	b := &queueBench{}
 	command := &cobra.Command{
 		Use:   "queue [flags]",
@@ -54,11 +53,11 @@ fetches 100-byte records, accepts them and waits for the confirmation. For each 
 
 With --pid, the result includes the records per second of broker CPU time, and the broker's peak
 anonymous memory. The topic ` + queueTopic + ` and the groups are deleted afterwards.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench queue --pid 4711",
 			"odradek bench queue --workers 8 --batch 1 --backlog 100000 --json",
 		),
-		Args: cmdline.Args(0, 0, ""),
+		Args: cli.Args(0, 0, ""),
 	}
 	flags := command.Flags()
 	flags.Int32SliceVar(&b.workers, "workers", []int32{1, 64}, "run these `COUNTS` of workers")
@@ -69,7 +68,7 @@ anonymous memory. The topic ` + queueTopic + ` and the groups are deleted afterw
 	flags.IntVar(&b.partitions, "partitions", 8, "create the topic with `N` partitions")
 	flags.IntVar(&b.pid, "pid", 0, "report the CPU and memory use of the local broker process `PID`")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure each phase for at most `TIME`")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, b.check, b.run, asJSON)
 	return command
@@ -78,7 +77,7 @@ anonymous memory. The topic ` + queueTopic + ` and the groups are deleted afterw
 func (b *queueBench) check() error {
 	if slices.Min(slices.Concat(b.workers, b.backlogs)) < 1 || b.time <= 0 ||
 		min(b.batch, b.rate, b.partitions) < 1 || b.batch > queueBatchMax {
-		return clierr.Usagef("--workers, --backlog, --rate, --partitions and --time must be positive, "+
+		return cli.Usagef("--workers, --backlog, --rate, --partitions and --time must be positive, "+
 			"and --batch between 1 and %d", queueBatchMax)
 	}
 	slices.Sort(b.backlogs)
@@ -86,12 +85,12 @@ func (b *queueBench) check() error {
 	return err
 }
 
-func (b *queueBench) run(ctx context.Context) (*console.Table, error) {
-	rows := &console.Table{Columns: []string{"workers", "phase", "backlog", "records per second",
+func (b *queueBench) run(ctx context.Context) (*cli.Table, error) {
+	rows := &cli.Table{Columns: []string{"workers", "phase", "backlog", "records per second",
 		"records per cpu second", "memory", "p50 us", "p99 us", "delivery p99 us"}}
 	for _, workers := range b.workers {
 		_, err := withTopics(ctx, b.connection, []string{queueTopic},
-			func(*kgo.Client) (*console.Table, error) { return nil, b.measure(ctx, int(workers), rows) })
+			func(*kgo.Client) (*cli.Table, error) { return nil, b.measure(ctx, int(workers), rows) })
 		if err != nil {
 			return nil, err
 		}
@@ -100,7 +99,7 @@ func (b *queueBench) run(ctx context.Context) (*console.Table, error) {
 }
 
 // measure runs all phases on a new queue.
-func (b *queueBench) measure(ctx context.Context, workers int, rows *console.Table) (err error) {
+func (b *queueBench) measure(ctx context.Context, workers int, rows *cli.Table) (err error) {
 	k, name := b.connection, fmt.Sprintf("%s-%d", queueTopic, time.Now().UnixMilli())
 	client, err := k.NewClient(ctx, append(queue.ClientOptions(), kgo.ProducerLinger(0),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytes(64<<20),

@@ -14,8 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/wait"
@@ -149,10 +148,10 @@ func (l *queueLoad) fill(ctx context.Context, leaders []string, backlog int64) e
 			return err
 		}
 		pipeline := rawconn.NewPipeline(conn, fillInFlight)
-		request := rawload.ProduceRequest(queueTopic, int32(partition), records)
+		request := produceRequest(queueTopic, int32(partition), records)
 		for range batches {
 			if err := pipeline.Send(request, func(frame []byte) error {
-				_, err := rawload.DecodeProduce(frame)
+				_, err := decodeProduce(frame)
 				return err
 			}); err != nil {
 				return err

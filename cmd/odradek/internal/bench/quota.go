@@ -12,13 +12,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/measure"
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/security/quotas"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/security"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
 )
@@ -51,7 +49,7 @@ type quotaPhase struct {
 	p50s, p99s []int64
 }
 
-func quotaCommand(c *console.Console) *cobra.Command {
+func quotaCommand(c *cli.Console) *cobra.Command {
 	b := &quotaBench{
 		greedy: recordsBench{console: c, batch: 16 << 10, record: 1024, inFlight: 5}}
 	command := &cobra.Command{
@@ -65,11 +63,11 @@ burst allowance before the measurement starts.
 The result shows the greedy client's throughput, and the other client's latency as the median of the
 rounds. The topics and the quota for client ID ` + greedyClientID + ` are deleted afterwards.
 Quotas apply per broker.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench quota",
 			"odradek bench quota --limit 50MB/s --batch 1MiB --json",
 		),
-		Args: cmdline.Args(0, 0, ""),
+		Args: cli.Args(0, 0, ""),
 	}
 	flags := command.Flags()
 	flags.StringVar(&b.limitText, "limit", "10MB/s", "quota `RATE` for both produce and fetch")
@@ -78,31 +76,31 @@ Quotas apply per broker.`,
 	flags.IntVar(&b.rate, "rate", 1000, "measure latency with `RATE` records per second")
 	flags.IntVar(&b.rounds, "rounds", 5, "measure `N` rounds")
 	flags.DurationVar(&b.greedy.time, "time", 4*time.Second, "measure each phase for this `TIME`")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.greedy.connection = connection.Register(c, command)
 	command.RunE = runBench(c, b.check, b.run, asJSON)
 	return command
 }
 
 func (b *quotaBench) check() (err error) {
-	b.limit, err = quotas.ParseByteRate("limit", b.limitText)
+	b.limit, err = security.ParseByteRate("limit", b.limitText)
 	switch g := &b.greedy; {
 	case err != nil:
 		return err
 	case b.rate < 1 || b.rounds < 1 || g.connections < 1 || g.time <= 0:
-		return clierr.Usagef("--rate, --rounds, --connections and --time must be positive")
-	case g.batch > rawload.BatchBytesMax:
-		return clierr.Usagef("--batch must be at most %d", rawload.BatchBytesMax)
+		return cli.Usagef("--rate, --rounds, --connections and --time must be positive")
+	case g.batch > batchBytesMax:
+		return cli.Usagef("--batch must be at most %d", batchBytesMax)
 	}
 	return nil
 }
 
-func (b *quotaBench) run(ctx context.Context) (*console.Table, error) {
+func (b *quotaBench) run(ctx context.Context) (*cli.Table, error) {
 	k := b.greedy.connection
 	return withTopics(ctx, k, []string{recordsTopic, latencyTopic},
-		func(client *kgo.Client) (rows *console.Table, err error) {
+		func(client *kgo.Client) (rows *cli.Table, err error) {
 			adm := kadm.NewClient(client)
-			b.latencyLeaders, err = createTopic(ctx, adm, latencyTopic, rawload.SteadyConnections, k.Timeout)
+			b.latencyLeaders, err = createTopic(ctx, adm, latencyTopic, steadyConnections, k.Timeout)
 			if err != nil {
 				return nil, err
 			}
@@ -125,14 +123,14 @@ func (b *quotaBench) alterQuota(ctx context.Context, adm *kadm.Client, remove bo
 	if remove {
 		done = "quota removed"
 	}
-	return quotas.Alter(ctx, b.greedy.console, adm,
+	return security.AlterQuotas(ctx, b.greedy.console, adm,
 		kadm.ClientQuotaEntity{{Type: "client-id", Name: &name}},
 		[]kadm.AlterClientQuotaOp{
 			{Key: "producer_byte_rate", Value: b.limit, Remove: remove},
 			{Key: "consumer_byte_rate", Value: b.limit, Remove: remove}}, done)
 }
 
-func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
+func (b *quotaBench) measure(ctx context.Context) (*cli.Table, error) {
 	phases := []*quotaPhase{
 		{name: "absent", load: func(context.Context, *recordsWorker, *counters) error { return nil }},
 		{name: "writes", load: func(ctx context.Context, p *recordsWorker, done *counters) error {
@@ -142,7 +140,7 @@ func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
 			return p.read(ctx, math.MaxInt64, done)
 		}},
 	}
-	bar := console.NewProgress(b.greedy.console)
+	bar := cli.NewProgress(b.greedy.console)
 	defer bar.Clear()
 	for round := range b.rounds {
 		for _, p := range phases {
@@ -154,7 +152,7 @@ func (b *quotaBench) measure(ctx context.Context) (*console.Table, error) {
 			}
 		}
 	}
-	rows := &console.Table{Columns: []string{"greedy client", "bytes per second", "others p50 us",
+	rows := &cli.Table{Columns: []string{"greedy client", "bytes per second", "others p50 us",
 		"others p99 us"}}
 	for _, p := range phases {
 		rows.Add(p.name, int64(float64(p.bytes)/p.elapsed.Seconds()),
@@ -180,8 +178,8 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 	// Let the greedy client use up its quota's burst allowance before measuring.
 	wait.Sleep(ctx, b.greedy.time/2)
 	before, begin := done.bytes.Load(), time.Now()
-	other := rawload.StartSteady(ctx, b.greedy.connection.Dial,
-		rawload.Partitions(latencyTopic, b.latencyLeaders), b.rate)
+	other := startSteady(ctx, b.greedy.connection.Dial,
+		rawPartitions(latencyTopic, b.latencyLeaders), b.rate)
 	wait.Sleep(ctx, b.greedy.time)
 	p.bytes += done.bytes.Load() - before
 	p.elapsed += time.Since(begin)
@@ -190,7 +188,7 @@ func (b *quotaBench) measurePhase(ctx context.Context, p *quotaPhase) error {
 		return err
 	}
 	if len(latencies) == 0 {
-		return clierr.Usagef("--time is too short for one record")
+		return cli.Usagef("--time is too short for one record")
 	}
 	p.p50s = append(p.p50s, units.QuantileMicros(latencies, .5))
 	p.p99s = append(p.p99s, units.QuantileMicros(latencies, .99))

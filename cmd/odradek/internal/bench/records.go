@@ -10,11 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/units"
 	"odradek/internal/client/rawconn"
 )
@@ -24,7 +22,7 @@ const recordsTopic = "odradek-bench-records"
 
 // recordsBench implements `odradek bench records`.
 type recordsBench struct {
-	console     *console.Console
+	console     *cli.Console
 	connection  *connection.Connector
 	connections int
 	inFlight    int
@@ -34,11 +32,11 @@ type recordsBench struct {
 	time        time.Duration
 	pid         int
 
-	bar     *console.Progress
+	bar     *cli.Progress
 	workers []*recordsWorker
 }
 
-func recordsCommand(c *console.Console) *cobra.Command {
+func recordsCommand(c *cli.Console) *cobra.Command {
 	b := &recordsBench{console: c, bytes: 1 << 30, batch: 1 << 20}
 	command := &cobra.Command{
 		Use:   "records [flags]",
@@ -49,7 +47,7 @@ discards the fetched data to keep its own cost low. Pin the client and the broke
 with taskset.
 
 For a local broker on Linux, --pid adds its CPU time. The topic is deleted afterwards.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench records",
 			"odradek bench records --connections 64 --in-flight 8 --batch 170 --record 100 --bytes 64MiB",
 			"odradek bench records --bytes 4GiB --pid 4711 --json",
@@ -63,7 +61,7 @@ For a local broker on Linux, --pid adds its CPU time. The topic is deleted after
 	flags.IntVar(&b.record, "record", 1024, "write records with values of this `SIZE`")
 	flags.DurationVar(&b.time, "time", 5*time.Second, "read for this `TIME`")
 	flags.IntVar(&b.pid, "pid", 0, "report the resource usage of the broker with this `PID`")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, b.check, b.run, asJSON)
 	return command
@@ -72,22 +70,22 @@ For a local broker on Linux, --pid adds its CPU time. The topic is deleted after
 func (b *recordsBench) check() error {
 	switch {
 	case b.connections < 1 || b.inFlight < 1 || b.record < 0 || b.time <= 0:
-		return clierr.Usagef("--connections, --in-flight and --time must be positive, and --record " +
+		return cli.Usagef("--connections, --in-flight and --time must be positive, and --record " +
 			"must not be negative")
-	case b.batch > rawload.BatchBytesMax || b.record > int(b.batch):
-		return clierr.Usagef("--batch must be between --record and %d", rawload.BatchBytesMax)
+	case b.batch > batchBytesMax || b.record > int(b.batch):
+		return cli.Usagef("--batch must be between --record and %d", batchBytesMax)
 	case b.bytes < b.batch*units.ByteSize(b.connections):
-		return clierr.Usagef("--bytes must allow at least one batch of %v per connection", b.batch)
+		return cli.Usagef("--bytes must allow at least one batch of %v per connection", b.batch)
 	}
 	_, err := usageOf(b.pid)
 	return err
 }
 
-func (b *recordsBench) run(ctx context.Context) (*console.Table, error) {
-	b.bar = console.NewProgress(b.console)
+func (b *recordsBench) run(ctx context.Context) (*cli.Table, error) {
+	b.bar = cli.NewProgress(b.console)
 	defer b.bar.Clear()
 	return withTopics(ctx, b.connection, []string{recordsTopic},
-		func(client *kgo.Client) (*console.Table, error) {
+		func(client *kgo.Client) (*cli.Table, error) {
 			if err := b.createWorkers(ctx, kadm.NewClient(client), rawconn.ClientID); err != nil {
 				return nil, err
 			}
@@ -98,7 +96,7 @@ func (b *recordsBench) run(ctx context.Context) (*console.Table, error) {
 // createWorkers creates the topic, with one partition and one worker per connection.
 func (b *recordsBench) createWorkers(ctx context.Context, adm *kadm.Client, clientID string) error {
 	leaders, err := createTopic(ctx, adm, recordsTopic, b.connections, b.connection.Timeout)
-	records, count := rawload.BuildBatch(int(b.batch), b.record)
+	records, count := buildBatch(int(b.batch), b.record)
 	for i, leader := range leaders {
 		b.workers = append(b.workers,
 			&recordsWorker{partition: int32(i), leader: leader, records: records,
@@ -109,8 +107,8 @@ func (b *recordsBench) createWorkers(ctx context.Context, adm *kadm.Client, clie
 }
 
 // measure runs the write phase and then the read phase.
-func (b *recordsBench) measure(ctx context.Context) (*console.Table, error) {
-	rows := &console.Table{Columns: []string{"phase", "seconds", "bytes", "requests",
+func (b *recordsBench) measure(ctx context.Context) (*cli.Table, error) {
+	rows := &cli.Table{Columns: []string{"phase", "seconds", "bytes", "requests",
 		"bytes per second",
 		"requests per second", "processor seconds"}}
 	share := int64(b.bytes) / int64(len(b.workers))
@@ -135,7 +133,7 @@ func (b *recordsBench) measure(ctx context.Context) (*console.Table, error) {
 type counters struct{ bytes, requests atomic.Int64 }
 
 // phase runs do on all workers concurrently and adds the result to rows.
-func (b *recordsBench) phase(ctx context.Context, rows *console.Table, name string,
+func (b *recordsBench) phase(ctx context.Context, rows *cli.Table, name string,
 	do func(ctx context.Context, p *recordsWorker, done *counters) error) error {
 	broker, err := startMeter(b.pid)
 	if err != nil {

@@ -8,8 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/client/rawconn"
 )
 
@@ -34,9 +33,9 @@ func (w *recordsWorker) write(
 		return err
 	}
 	conn.SetClientID(w.clientID)
-	to := rawload.Partition{Topic: recordsTopic, Index: w.partition}
-	return rawload.Repeat(rawconn.NewPipeline(conn, inFlight), to, w.records,
-		rawload.BatchCount(w.records, bytes), func() {
+	to := rawPartition{Topic: recordsTopic, Index: w.partition}
+	return repeatBatch(rawconn.NewPipeline(conn, inFlight), to, w.records,
+		batchCount(w.records, bytes), func() {
 			w.written++
 			done.bytes.Add(int64(len(w.records)))
 			done.requests.Add(1)

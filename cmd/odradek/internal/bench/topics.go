@@ -10,10 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/wait"
 )
 
@@ -22,7 +21,7 @@ const leaderPoll = 100 * time.Millisecond
 
 // withTopics deletes the topics before and after running measure, even if measure fails.
 func withTopics(ctx context.Context, k *connection.Connector, topics []string,
-	measure func(*kgo.Client) (*console.Table, error)) (*console.Table, error) {
+	measure func(*kgo.Client) (*cli.Table, error)) (*cli.Table, error) {
 	client, err := k.NewClient(ctx)
 	if err != nil {
 		return nil, err
@@ -34,7 +33,7 @@ func withTopics(ctx context.Context, k *connection.Connector, topics []string,
 	}
 	rows, err := measure(client)
 	if ctx.Err() != nil {
-		err = clierr.ErrInterrupted
+		err = cli.ErrInterrupted
 	}
 	bounded, cancel := context.WithTimeout(context.WithoutCancel(ctx), k.Timeout)
 	defer cancel()
@@ -54,7 +53,7 @@ func createTopic(ctx context.Context, adm *kadm.Client, topic string, partitions
 func awaitLeaders(ctx context.Context, adm *kadm.Client, topic string, timeout time.Duration) (
 	leaders []string, err error) {
 	err = wait.Retry(ctx, leaderPoll, timeout, func(error) bool { return true }, func() error {
-		leaders, err = rawload.Leaders(ctx, adm, topic)
+		leaders, err = rawLeaders(ctx, adm, topic)
 		return err
 	})
 	return leaders, clierr.Wrap("find the leaders of "+topic, err)

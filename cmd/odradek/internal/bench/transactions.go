@@ -12,10 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/units"
 )
 
@@ -24,7 +23,7 @@ const transactionsTopic = "odradek-bench-transactions"
 
 // transactionBench implements `odradek bench transactions`.
 type transactionBench struct {
-	console                   *console.Console
+	console                   *cli.Console
 	connection                *connection.Connector
 	producers, records, bytes int
 	partitions                int32
@@ -40,7 +39,7 @@ type transactionBench struct {
 	transactions, commits []time.Duration
 }
 
-func transactionsCommand(c *console.Console) *cobra.Command {
+func transactionsCommand(c *cli.Console) *cobra.Command {
 	b := &transactionBench{console: c}
 	command := &cobra.Command{
 		Use:   "transactions [flags]",
@@ -55,11 +54,11 @@ broker, and the latency is mostly queueing time.
 The default producers use franz-go and need about as much CPU as Odradek does. With --light they
 need less than half of that, so the result reflects the broker. --light requires
 transaction.version 2, which Apache Kafka supports since 4.0.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek bench transactions --producers 1",
 			"odradek bench transactions --producers 64 --records 100 --json",
 		),
-		Args: cmdline.Args(0, 0, ""),
+		Args: cli.Args(0, 0, ""),
 	}
 	flags := command.Flags()
 	flags.IntVar(&b.producers, "producers", 8, "run `N` producers, each with its own transactional ID")
@@ -71,12 +70,12 @@ transaction.version 2, which Apache Kafka supports since 4.0.`,
 	flags.Int32Var(&b.partitions, "partitions", 8, "create the topic with `N` partitions if it does "+
 		"not exist")
 	flags.DurationVar(&b.time, "time", 10*time.Second, "measure for `TIME`, after a 1s warm-up")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	b.connection = connection.Register(c, command)
 	command.RunE = runBench(c, func() error {
 		if b.producers < 1 || b.records < 1 || b.bytes < 1 || b.partitions < 1 || b.time <= 0 ||
 			b.rate < 0 {
-			return clierr.Usagef("--producers, --records, --bytes, --partitions and --time must be " +
+			return cli.Usagef("--producers, --records, --bytes, --partitions and --time must be " +
 				"positive, and --rate must not be negative")
 		}
 		return nil
@@ -85,7 +84,7 @@ transaction.version 2, which Apache Kafka supports since 4.0.`,
 }
 
 // run warms up for one second and then measures for --time.
-func (b *transactionBench) run(ctx context.Context) (*console.Table, error) {
+func (b *transactionBench) run(ctx context.Context) (*cli.Table, error) {
 	producers, err := b.createProducers(ctx)
 	for _, p := range producers {
 		defer p.close()
@@ -182,14 +181,14 @@ func (b *transactionBench) record(duration, commit time.Duration) {
 	b.transactions, b.commits = append(b.transactions, duration), append(b.commits, commit)
 }
 
-func (b *transactionBench) table() (*console.Table, error) {
+func (b *transactionBench) table() (*cli.Table, error) {
 	n := len(b.transactions)
 	if n == 0 {
 		return nil, errors.New("no transaction was committed within --time")
 	}
 	slices.Sort(b.transactions)
 	slices.Sort(b.commits)
-	rows := &console.Table{Columns: []string{"producers", "records", "transactions",
+	rows := &cli.Table{Columns: []string{"producers", "records", "transactions",
 		"transactions per second",
 		"p50 us", "p99 us", "commit p50 us", "commit p99 us"}}
 	rows.Add(b.producers, b.records, n, int64(float64(n)/b.time.Seconds()),

@@ -12,8 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/bench/rawload"
-	"odradek/cmd/odradek/internal/cli/connection"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/base/wait"
@@ -137,7 +136,7 @@ func (p *rawProducer) write(_ context.Context, records int, value []byte) error 
 	for range records {
 		b.Append(now, nil, value)
 	}
-	request := rawload.ProduceRequest(transactionsTopic, p.partition, b.Build())
+	request := produceRequest(transactionsTopic, p.partition, b.Build())
 	request.Version, request.TransactionID = transactionalProduceVersion, &p.id
 	return p.retry(func() error {
 		if err := p.leader.Send(request); err != nil {
@@ -145,7 +144,7 @@ func (p *rawProducer) write(_ context.Context, records int, value []byte) error 
 		}
 		frame, err := p.leader.Receive()
 		if err == nil {
-			_, err = rawload.DecodeProduce(frame) // responses v9 to v12 have the same layout
+			_, err = decodeProduce(frame) // responses v9 to v12 have the same layout
 		}
 		return err
 	})

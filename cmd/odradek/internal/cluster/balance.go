@@ -8,11 +8,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
 	"odradek/internal/admin/rebalance"
 	"odradek/internal/admin/selfheal"
@@ -60,12 +58,12 @@ A drained broker that is running is filled again, which ends its drain. To keep 
 Without --execute or --yes this is a dry run. Partitions stay available during the reassignment.
 
 ` + planOutputHelp,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster balance                          # a dry run",
 			"odradek cluster balance --replicas 3 --execute   # after the third node has joined",
 			"odradek cluster balance --execute --limit 50MiB",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	command.Flags().IntVar(&o.goal.ReplicasMin, "replicas", 0,
@@ -91,13 +89,13 @@ factor is lowered only with --allow-fewer-replicas.
 Without --execute or --yes this is a dry run.
 
 ` + planOutputHelp,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster drain 3             # a dry run",
 			"odradek cluster drain 3 --execute",
 		),
-		Args: cmdline.Args(1, 1, "the node ID"),
+		Args: cli.Args(1, 1, "the node ID"),
 		RunE: func(command *cobra.Command, args []string) (err error) {
-			if o.goal.Drained, err = cmdline.ParseNodeID(args[0]); err != nil {
+			if o.goal.Drained, err = cli.ParseNodeID(args[0]); err != nil {
 				return err
 			}
 			return o.run(command.Context())
@@ -121,15 +119,15 @@ func (o *reassignOptions) register(command *cobra.Command) {
 		"lower the replication factor where too few brokers are available")
 	flags.BoolVar(&o.byBroker, "by-broker", false,
 		"print each broker before and after the plan, instead of the moves")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 }
 
 func (o *reassignOptions) run(ctx context.Context) error {
 	if o.inFlightMax < 1 || o.goal.ReplicasMin < 0 {
-		return clierr.Usagef("--at-once must be at least 1, and --replicas must not be negative")
+		return cli.Usagef("--at-once must be at least 1, and --replicas must not be negative")
 	}
 	// Keep the metadata cache short-lived, so that each poll sees the current brokers.
-	client, err := o.NewClient(ctx, kgo.MetadataMinAge(console.ProgressInterval/2))
+	client, err := o.NewClient(ctx, kgo.MetadataMinAge(cli.ProgressInterval/2))
 	if err != nil {
 		return err
 	}

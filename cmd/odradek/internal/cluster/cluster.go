@@ -8,22 +8,20 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cluster/healing"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/units"
 )
 
 // Command returns `odradek cluster`.
-func Command(c *console.Console) *cobra.Command {
+func Command(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "cluster",
 		Short: "Check cluster health, reassign partitions, or start a local cluster",
 		Long: "Check cluster health, reassign partitions, remove nodes, or start a local " +
 			"cluster.\nWithout a subcommand, this runs `odradek cluster health`.",
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster",
 			"odradek cluster describe",
 			"odradek cluster api-versions",
@@ -31,8 +29,8 @@ func Command(c *console.Console) *cobra.Command {
 	}
 	command.Annotations = map[string]string{connection.StrictTimeout: "true"} // as for health
 	k := connection.Register(c, command)
-	cmdline.Group(command, describeCommand(k), healthCommand(k), waitCommand(k),
-		versionsCommand(k), balanceCommand(k), drainCommand(k), healing.Command(k),
+	cli.Group(command, describeCommand(k), healthCommand(k), waitCommand(k),
+		versionsCommand(k), balanceCommand(k), drainCommand(k), healingCommand(k),
 		removeCommand(k), recoverCommand(k), startCommand(c))
 	unknown := command.RunE
 	command.RunE = func(command *cobra.Command, args []string) error {
@@ -51,20 +49,20 @@ func describeCommand(k *connection.Connector) *cobra.Command {
 		Long: `Show the cluster ID, controller and brokers.
 
 Piped output is tab-separated: ID, host, port, rack, controller (true or false).`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster describe",
 			"odradek cluster describe --bootstrap broker1:9092,broker2:9092 --json",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			metadata, err := adm.BrokerMetadata(ctx)
 			if err != nil {
 				return clierr.Wrap("fetch cluster metadata", err)
 			}
-			rows := &console.Table{Columns: []string{"id", "host", "port", "rack", "controller"}}
+			rows := &cli.Table{Columns: []string{"id", "host", "port", "rack", "controller"}}
 			for _, b := range metadata.Brokers {
 				var rack any
 				if b.Rack != nil {
@@ -89,20 +87,20 @@ func versionsCommand(k *connection.Connector) *cobra.Command {
 		Long: `Show the API versions that each broker supports.
 
 Piped output is tab-separated: broker, key, API, minimum version, maximum version.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster api-versions",
 			"odradek cluster api-versions --json | grep Fetch",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		return k.WithAdmin(command, func(ctx context.Context, adm *kadm.Client) error {
 			brokers, err := adm.ApiVersions(ctx)
 			if err != nil {
 				return clierr.Wrap("fetch API versions", err)
 			}
-			rows := &console.Table{Columns: []string{"broker", "key", "api", "min", "max"}}
+			rows := &cli.Table{Columns: []string{"broker", "key", "api", "min", "max"}}
 			for _, b := range brokers.Sorted() {
 				if b.Err != nil {
 					return clierr.Wrap(fmt.Sprintf("fetch the API versions of broker %d", b.NodeID), b.Err)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/internal/cli"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/admin/rebalance"
@@ -114,7 +114,7 @@ func (r *reassignment) drain(ctx context.Context, plan *rebalance.Plan,
 			return err
 		}
 		if r.isRevoked(layout) {
-			return &clierr.Error{Hint: rerunHint, Message: fmt.Sprintf("another command has ended the "+
+			return &cli.Error{Hint: rerunHint, Message: fmt.Sprintf("another command has ended the "+
 				"drain of broker %d, which can receive replicas again", r.goal.Drained)}
 		}
 		layout.Limits = limits // they must not rise with the usage that the drain causes

@@ -10,11 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cluster/healing"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
@@ -49,13 +47,13 @@ The disk and quorum checks need Describe on the cluster.
 Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
 the cluster-wide values quorum and healthy. --json adds rack, offlineWithoutRack (the number of
 partitions whose whole ISR is in that rack), and the cluster-wide healing and healingObstacles.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster health",
 			"odradek cluster health --json | jq 'select(.behind > 0)'",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.Annotations = map[string]string{connection.StrictTimeout: "true"}
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		return runHealth(k, command, *asJSON)
@@ -84,7 +82,7 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 	h.Probe(command.Context(), client, timeout)
 	h.ProbeHealing(command.Context(), client, timeout)
 	if command.Context().Err() != nil {
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	if !seesAll && h.Quorum.State != nil {
 		fmt.Fprintln(k.Console.Err, "odradek: note: topics that this user may not describe are "+
@@ -94,7 +92,7 @@ func runHealth(k *connection.Connector, command *cobra.Command, asJSON bool) err
 }
 
 // printHealth prints the report and returns an error if the cluster is unhealthy.
-func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
+func printHealth(h *admin.Health, c *cli.Console, asJSON bool) error {
 	rows, terminal := healthTable(h), c.OutTerminal && !asJSON
 	if terminal {
 		rows.Drop("quorum", "healthy")
@@ -112,7 +110,7 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 		fmt.Fprintln(c.Out, quorumSummary(q))
 	}
 	if all := h.Exposures(); all.UsesStore() && terminal {
-		fmt.Fprintln(c.Out, console.Escape(all.Summary()))
+		fmt.Fprintln(c.Out, cli.Escape(all.Summary()))
 	} else if all.UsesStore() {
 		fmt.Fprintln(c.Err, "odradek: note: "+all.Summary())
 	}
@@ -120,25 +118,25 @@ func printHealth(h *admin.Health, c *console.Console, asJSON bool) error {
 		fmt.Fprintln(c.Err, "odradek: note: checking the quorum and disks needs Describe on the cluster")
 	}
 	if s := h.Healing; s != nil && terminal {
-		fmt.Fprint(c.Out, healing.Summary(s))
+		fmt.Fprint(c.Out, healingSummary(s))
 	} else if s != nil && (len(s.Running)+len(s.Absences) > 0 || s.PauseMs > 0) {
-		fmt.Fprintln(c.Err, "odradek: note: self-healing is "+healing.Headline(s))
+		fmt.Fprintln(c.Err, "odradek: note: self-healing is "+healingHeadline(s))
 	}
 	for _, w := range h.Warnings() {
-		fmt.Fprintln(c.Err, "odradek: warning: "+console.Escape(w.Summary))
+		fmt.Fprintln(c.Err, "odradek: warning: "+cli.Escape(w.Summary))
 		if w.Remedy != "" {
-			fmt.Fprintln(c.Err, "hint: "+console.Escape(w.Remedy))
+			fmt.Fprintln(c.Err, "hint: "+cli.Escape(w.Remedy))
 		}
 	}
 	if problems := h.Problems(); len(problems) > 0 {
-		return &clierr.Error{Message: "the cluster is unhealthy:\n  " + joinProblems(problems, "\n  "),
+		return &cli.Error{Message: "the cluster is unhealthy:\n  " + joinProblems(problems, "\n  "),
 			Hint: joinRemedies(problems)}
 	}
 	return nil
 }
 
 // addPlacementColumns adds the rack exposure and the healer's state to a healthTable.
-func addPlacementColumns(rows *console.Table, h *admin.Health) {
+func addPlacementColumns(rows *cli.Table, h *admin.Health) {
 	rows.Columns = append(rows.Columns, "rack", "offline without rack", "healing", "healing obstacles")
 	var state any
 	obstacles := []string{}
@@ -183,8 +181,8 @@ func joinProblems(problems []admin.Problem, separator string) string {
 	return strings.Join(texts, separator)
 }
 
-func healthTable(h *admin.Health) *console.Table {
-	rows := &console.Table{Columns: []string{
+func healthTable(h *admin.Health) *cli.Table {
+	rows := &cli.Table{Columns: []string{
 		"id", "up", "host", "port", "leads", "has", "behind", "leaderless", "alone",
 		"disk full", "quorum", "healthy"}}
 	var quorum any
@@ -199,7 +197,7 @@ func healthTable(h *admin.Health) *console.Table {
 			host, port = b.Endpoint.Host, b.Endpoint.Port
 		}
 		rows.Add(id, b.Up(), host, port, b.Leaders, b.Replicas, b.OutOfSync,
-			b.Offline, b.SingleISR, console.Optional(b.DiskFull), quorum, healthy)
+			b.Offline, b.SingleISR, cli.Optional(b.DiskFull), quorum, healthy)
 	}
 	return rows
 }
@@ -225,7 +223,7 @@ func partitionSummary(h *admin.Health) string {
 	return strings.Join(lines, "\n")
 }
 
-func abbreviate[T any](names []T) string { return console.Escape(admin.Abbreviate(names)) }
+func abbreviate[T any](names []T) string { return cli.Escape(admin.Abbreviate(names)) }
 
 // quorumSummary lists the voters and states whether the quorum tolerates another failure.
 func quorumSummary(q *admin.QuorumState) string {

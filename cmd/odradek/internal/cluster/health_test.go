@@ -12,9 +12,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/admin"
 	"odradek/internal/protocol/healing"
 )
@@ -37,7 +37,7 @@ func TestHealth(t *testing.T) {
 	var out strings.Builder
 	rows := healthTable(h)
 	rows.Drop("disk full", "quorum", "healthy")
-	if err := (&console.Console{Out: &out, OutTerminal: true}).Print(rows, false); err != nil {
+	if err := (&cli.Console{Out: &out, OutTerminal: true}).Print(rows, false); err != nil {
 		t.Fatal(err)
 	}
 	out.WriteString(partitionSummary(h))
@@ -83,7 +83,7 @@ func TestHealthDoesNotTrustStaleMetadata(t *testing.T) {
 	h.Probe(t.Context(), client, 20*time.Millisecond)
 	h.Brokers[2] = &admin.BrokerHealth{Unfenced: true, DiskFull: new(true)}
 	var out strings.Builder
-	clitest.ExpectText(t, fmt.Sprint(printHealth(h, &console.Console{Out: &out}, true)),
+	clitest.ExpectText(t, fmt.Sprint(printHealth(h, &cli.Console{Out: &out}, true)),
 		"quorum has no leader",
 		"broker 1 is unreachable", "disk of broker 2 is full")
 	clitest.ExpectText(t, out.String(), `"id":1,"up":false`,
@@ -102,7 +102,7 @@ func TestRackExposureIsAWarning(t *testing.T) {
 		Brokers: kadm.BrokerDetails{
 			{NodeID: 1, Rack: new("east")}, {NodeID: 2, Rack: new("east")}, {NodeID: 3, Rack: &third}}})
 	var out strings.Builder
-	c := &console.Console{Out: &out, Err: &out}
+	c := &cli.Console{Out: &out, Err: &out}
 	if err := printHealth(h, c, true); err != nil || len(h.Recovering()) > 0 {
 		t.Fatal(err, h.Recovering())
 	}
@@ -122,7 +122,7 @@ func TestHealthShowsObstaclesAndRemovableBrokers(t *testing.T) {
 		Kind: healing.NoBroker, Summary: "no broker is left", Remedy: "Add a node.",
 		Partitions: []string{"a-0"}, PartitionCount: 9}}}
 	var out strings.Builder
-	err := printHealth(h, &console.Console{Out: &out, Err: &out}, true)
+	err := printHealth(h, &cli.Console{Out: &out, Err: &out}, true)
 	clitest.ExpectText(t, clierr.Format(err), "`odradek cluster remove 3`")
 	clitest.ExpectText(t, out.String(), `"healing":"blocked","healingObstacles":["no_broker"]`,
 		"no broker is left (a-0 and 8 more)\nhint: Add a node.")

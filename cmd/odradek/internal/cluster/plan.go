@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cluster/healing"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/admin"
 	"odradek/internal/admin/rebalance"
 	"odradek/internal/admin/selfheal"
@@ -20,14 +18,14 @@ func (o *reassignOptions) plan(layout *rebalance.Layout) (*rebalance.Plan, error
 	plan, err := layout.Plan(o.goal)
 	if errors.Is(err, rebalance.ErrUnknownBroker) {
 		if layout.Hidden.Possible { // a stopped broker may be known only from replica lists
-			return nil, &clierr.Error{Hint: admin.HiddenTopicsRemedy, Message: fmt.Sprintf("node %d is "+
+			return nil, &cli.Error{Hint: admin.HiddenTopicsRemedy, Message: fmt.Sprintf("node %d is "+
 				"not in the cluster, or hosts only topics that this user may not describe", o.goal.Drained)}
 		}
-		return nil, &clierr.Error{Message: fmt.Sprintf("node %d is not in the cluster", o.goal.Drained),
+		return nil, &cli.Error{Message: fmt.Sprintf("node %d is not in the cluster", o.goal.Drained),
 			Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 	}
 	for _, note := range plan.Notes {
-		fmt.Fprintln(o.Console.Err, "note:", console.Escape(note))
+		fmt.Fprintln(o.Console.Err, "note:", cli.Escape(note))
 	}
 	return plan, err
 }
@@ -36,7 +34,7 @@ func (o *reassignOptions) plan(layout *rebalance.Layout) (*rebalance.Plan, error
 func (o *reassignOptions) show(plan *rebalance.Plan, sizes rebalance.Sizes) (err error) {
 	c := o.Console
 	if o.byBroker {
-		err = c.Print(healing.BrokerTable(plan.Brokers, c.OutTerminal && !*o.asJSON), *o.asJSON)
+		err = c.Print(healingBrokerTable(plan.Brokers, c.OutTerminal && !*o.asJSON), *o.asJSON)
 	} else if len(plan.Moves) > 0 {
 		err = o.showMoves(plan, sizes)
 	}
@@ -47,7 +45,7 @@ func (o *reassignOptions) show(plan *rebalance.Plan, sizes rebalance.Sizes) (err
 		fmt.Fprintln(c.Err, "no partitions need to move")
 	}
 	for _, obstacle := range plan.Obstacles {
-		fmt.Fprintf(c.Err, "warning: %s\nhint: %s\n", console.Escape(obstacle.Summary), obstacle.Remedy)
+		fmt.Fprintf(c.Err, "warning: %s\nhint: %s\n", cli.Escape(obstacle.Summary), obstacle.Remedy)
 	}
 	o.showRisks(plan)
 	return err
@@ -56,12 +54,12 @@ func (o *reassignOptions) show(plan *rebalance.Plan, sizes rebalance.Sizes) (err
 func (o *reassignOptions) showRisks(plan *rebalance.Plan) {
 	for _, risk := range plan.Risks {
 		fmt.Fprintf(o.Console.Err, "warning: this plan will %s\nhint: %s\n",
-			console.Escape(risk.Summary), risk.Remedy)
+			cli.Escape(risk.Summary), risk.Remedy)
 	}
 }
 
 func (o *reassignOptions) showMoves(plan *rebalance.Plan, sizes rebalance.Sizes) error {
-	rows := &console.Table{Columns: []string{"topic", "partition", "from", "to", "copied", "reason"}}
+	rows := &cli.Table{Columns: []string{"topic", "partition", "from", "to", "copied", "reason"}}
 	for _, m := range plan.Moves {
 		reason := string(m.Reason)
 		if m.ByHealer && !*o.asJSON {
@@ -76,7 +74,7 @@ func (o *reassignOptions) showMoves(plan *rebalance.Plan, sizes rebalance.Sizes)
 	if err := o.Console.Print(rows, *o.asJSON); err != nil || *o.asJSON {
 		return err
 	}
-	fmt.Fprintf(o.Console.Err, "\n%s\n", healing.BrokerTable(plan.Brokers, true).Aligned())
+	fmt.Fprintf(o.Console.Err, "\n%s\n", healingBrokerTable(plan.Brokers, true).Aligned())
 	return nil
 }
 
@@ -106,7 +104,7 @@ func (o *reassignOptions) checkReplication(plan *rebalance.Plan) error {
 	hint := "add or restart a broker first, or check min.insync.replicas and pass " +
 		"--allow-fewer-replicas"
 	if !o.guard.DryRun() && !o.allowFewer {
-		return &clierr.Error{Message: "nothing was moved: " + message, Hint: hint}
+		return &cli.Error{Message: "nothing was moved: " + message, Hint: hint}
 	}
 	fmt.Fprintf(o.Console.Err, "warning: %s\n", message)
 	if !o.allowFewer {
@@ -148,7 +146,7 @@ func hiddenFailure(h rebalance.Hidden) error {
 	if h.Summary() == "" {
 		return nil
 	}
-	return &clierr.Error{Message: console.Escape(h.Summary()), Hint: admin.HiddenTopicsRemedy}
+	return &cli.Error{Message: cli.Escape(h.Summary()), Hint: admin.HiddenTopicsRemedy}
 }
 
 // failureOf returns an error that lists partitions, or nil if there are none. The format receives
@@ -157,7 +155,7 @@ func failureOf[T any](failed []T, format, hint string) error {
 	if len(failed) == 0 {
 		return nil
 	}
-	return &clierr.Error{Hint: hint,
+	return &cli.Error{Hint: hint,
 		Message: fmt.Sprintf(format, partitions(len(failed))) + ": " + abbreviate(failed)}
 }
 

@@ -12,17 +12,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/broker/quorum"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/storage/remote"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/storage"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/admin/selfheal"
 	"odradek/internal/base/units"
-	"odradek/internal/tiered/repair"
+	"odradek/internal/tiered"
 )
 
 func recoverCommand(k *connection.Connector) *cobra.Command {
@@ -44,18 +43,18 @@ without its disk may be named too. The store is accessed as by 'odradek remote'.
 
 Piped output is tab-separated: partition, surviving replicas, lost records (latest or all) and, if
 the store has any of the partitions, the start and end offsets there.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster recover 2 3                # a dry run",
 			"odradek serve --lost-voters 2,3            # once, if the quorum majority is lost",
 			"odradek cluster recover 2 3 --execute",
 		),
-		Args: cmdline.Args(1, NodesMax, "the IDs of the lost nodes"),
+		Args: cli.Args(1, NodesMax, "the IDs of the lost nodes"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	guard := safety.New(command, k.Console, safety.Execute)
-	store := remote.NewRecoverer(k, command)
+	store := storage.NewRecoverer(k, command)
 	command.RunE = func(command *cobra.Command, args []string) error {
-		lostNodes, err := cmdline.ParseNodeIDs(args)
+		lostNodes, err := cli.ParseNodeIDs(args)
 		if err != nil {
 			return err
 		}
@@ -81,7 +80,7 @@ the store has any of the partitions, the start and end offsets there.`,
 
 // loss is the data loss that results from losing some nodes.
 type loss struct {
-	table *console.Table
+	table *cli.Table
 	// intact, stale and lost count the partitions with a surviving ISR member, with only out-of-sync
 	// survivors, and with no surviving replica.
 	intact, stale, lost int
@@ -100,12 +99,12 @@ type loss struct {
 	// unreplicated holds the partitions without a surviving replica. Those of stored are in the object
 	// store and not counted in lost, and those of offline need it now.
 	unreplicated    kadm.TopicsSet
-	stored, offline []*repair.Recovery
+	stored, offline []*tiered.Recovery
 	storeErr        error
 }
 
 func lossOf(metadata *kadm.Metadata, lostNodes []kafka.BrokerID) *loss {
-	l := &loss{table: &console.Table{Columns: []string{"partition", "left", "lost"}},
+	l := &loss{table: &cli.Table{Columns: []string{"partition", "left", "lost"}},
 		elect: kadm.TopicsSet{}, unreplicated: kadm.TopicsSet{}}
 	brokers := admin.HealthOf(metadata).Brokers
 	for _, id := range lostNodes {
@@ -153,13 +152,13 @@ func (l *loss) await(survivors, running []int32) {
 }
 
 // consult adds what the object store has of the partitions without a surviving replica.
-func (l *loss) consult(store *remote.Recoverer) {
+func (l *loss) consult(store *storage.Recoverer) {
 	l.stored, l.offline, l.storeErr = store.Plan(l.unreplicated)
 	if len(l.stored) == 0 {
 		return
 	}
 	l.lost -= len(l.stored)
-	byName := map[any]*repair.Recovery{}
+	byName := map[any]*tiered.Recovery{}
 	for _, p := range l.stored {
 		byName[p.String()] = p
 	}
@@ -174,7 +173,7 @@ func (l *loss) consult(store *remote.Recoverer) {
 }
 
 // change returns the elections and recoveries that the loss needs.
-func (l *loss) change(k *connection.Connector, client *kgo.Client, store *remote.Recoverer,
+func (l *loss) change(k *connection.Connector, client *kgo.Client, store *storage.Recoverer,
 	asJSON bool) (c connection.Change) {
 	c.Show = func() error { return l.show(k.Console, asJSON) }
 	if l.stale > 0 {
@@ -182,8 +181,8 @@ func (l *loss) change(k *connection.Connector, client *kgo.Client, store *remote
 			units.Plural(int64(l.stale), "partition") + ", and permanently lose the records that they lack"}
 	}
 	for _, p := range l.offline {
-		c.Effects = append(c.Effects, remote.DescribeRecovery(p))
-		c.Risks = []string{remote.RecoveryRisk}
+		c.Effects = append(c.Effects, storage.DescribeRecovery(p))
+		c.Risks = []string{storage.RecoveryRisk}
 	}
 	for _, id := range l.awaited {
 		c.Risks = append(c.Risks, fmt.Sprintf("broker %d is down but not named as lost, and may have "+
@@ -207,7 +206,7 @@ func (l *loss) change(k *connection.Connector, client *kgo.Client, store *remote
 	return c
 }
 
-func (l *loss) show(c *console.Console, asJSON bool) error {
+func (l *loss) show(c *cli.Console, asJSON bool) error {
 	if err := c.Print(l.table, asJSON); err != nil {
 		return err
 	}
@@ -234,7 +233,7 @@ func (l *loss) show(c *console.Console, asJSON bool) error {
 }
 
 // electUnclean runs an unclean leader election for the stale partitions.
-func electUnclean(ctx context.Context, c *console.Console, adm *kadm.Client, l *loss) error {
+func electUnclean(ctx context.Context, c *cli.Console, adm *kadm.Client, l *loss) error {
 	results, err := adm.ElectLeaders(ctx, kadm.ElectLiveReplica, l.elect)
 	if err != nil {
 		return clierr.Wrap("elect leaders", err)

@@ -10,11 +10,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
@@ -35,16 +33,16 @@ still running, then stop the node and run it again without the flag.
 
 From metadata.version 4.4-IV2, the command also deletes the node's registration as a controller. A
 controller that is still running registers again.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster remove 3",
 			"odradek cluster remove 2 --voter-only   # before stopping one of two voters",
 		),
-		Args: cmdline.Args(1, 1, "the node ID"),
+		Args: cli.Args(1, 1, "the node ID"),
 	}
 	guard := safety.New(command, k.Console,
 		safety.Force("remove a node that may host topics that you may not describe"))
 	command.RunE = func(command *cobra.Command, args []string) error {
-		id, err := cmdline.ParseNodeID(args[0])
+		id, err := cli.ParseNodeID(args[0])
 		if err != nil {
 			return err
 		}
@@ -61,7 +59,7 @@ controller that is still running registers again.`,
 
 // removal removes a node from the voter set, from the registered brokers, or from both.
 type removal struct {
-	console *console.Console
+	console *cli.Console
 	client  *kgo.Client
 	id      kafka.BrokerID
 	// voter is nil unless the node is a voter of a dynamic quorum.
@@ -92,7 +90,7 @@ func (r *removal) prepare(ctx context.Context, voterOnly bool) (c connection.Cha
 			r.id, units.Plural(int64(len(r.voter.After)), "voter"),
 			units.Plural(int64(admin.FailuresTolerated(r.voter.After)), "failure"))}
 	case voterOnly:
-		return c, &clierr.Error{Message: fmt.Sprintf("node %d is not a voter of a dynamic quorum", r.id),
+		return c, &cli.Error{Message: fmt.Sprintf("node %d is not a voter of a dynamic quorum", r.id),
 			Hint: "`odradek cluster health` lists the controllers"}
 	case !r.unregister && !r.controller:
 		return c, r.errUnknown("broker")
@@ -119,7 +117,7 @@ func (r *removal) objections(ctx context.Context) []string {
 }
 
 func (r *removal) errUnknown(role string) error {
-	return &clierr.Error{Message: fmt.Sprintf("node %d is not a registered %s", r.id, role),
+	return &cli.Error{Message: fmt.Sprintf("node %d is not a registered %s", r.id, role),
 		Hint: "`odradek cluster health` lists the nodes, including those that are down"}
 }
 
@@ -179,13 +177,13 @@ func checkRemovable(ctx context.Context, client *kgo.Client, id kafka.BrokerID) 
 	}
 	for _, b := range metadata.Brokers {
 		if b.NodeID == int32(id) {
-			return &clierr.Error{Message: fmt.Sprintf("node %d is running or not yet fenced", id),
+			return &cli.Error{Message: fmt.Sprintf("node %d is running or not yet fenced", id),
 				Hint: fmt.Sprintf("run `odradek cluster drain %d --execute`, then stop the node. If stopping "+
 					"it lost the quorum, restart it and use --voter-only first", id)}
 		}
 	}
 	if b := admin.HealthOf(metadata).Brokers[int32(id)]; b != nil {
-		return &clierr.Error{Message: fmt.Sprintf("node %d still hosts %s",
+		return &cli.Error{Message: fmt.Sprintf("node %d still hosts %s",
 			id, units.Plural(int64(b.Replicas), "partition")),
 			Hint: fmt.Sprintf("run `odradek cluster drain %d --execute`, which also works while the node "+
 				"is down", id)}

@@ -21,11 +21,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/serve/registry"
-	"odradek/cmd/odradek/internal/serve/webconsole"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/servers"
 	"odradek/core/metadata/config"
 	"odradek/internal/telemetry/logging"
 	"odradek/jepsen/live"
@@ -39,16 +37,16 @@ const NodesMax = 15
 
 // localCluster holds the flags of `odradek cluster start`.
 type localCluster struct {
-	console  *console.Console
+	console  *cli.Console
 	nodes    int
 	port     int
 	dir      string
 	store    string // the URL for tiered storage
-	web      *webconsole.Embedded
-	registry *registry.Embedded
+	web      *servers.EmbeddedConsole
+	registry *servers.EmbeddedRegistry
 }
 
-func startCommand(c *console.Console) *cobra.Command {
+func startCommand(c *cli.Console) *cobra.Command {
 	s := &localCluster{console: c}
 	command := &cobra.Command{
 		Use:   "start [flags]",
@@ -59,19 +57,19 @@ Each node's controller listens on the node's port plus 1000. Tiered topics are s
 subdirectory "remote", which all nodes share.
 
 Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster start",
 			"odradek cluster start --console 127.0.0.1:8080 --registry 127.0.0.1:8081",
 			"odradek cluster start --nodes 5 --dir /tmp/cluster --port 19092",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			if s.nodes < 2 || s.nodes > NodesMax {
-				return clierr.Usagef("--nodes must be between 2 and %d; use `odradek serve` for a single node",
+				return cli.Usagef("--nodes must be between 2 and %d; use `odradek serve` for a single node",
 					NodesMax)
 			}
 			if s.port < 1 || s.port+controllerPortOffset+s.nodes > 65535 {
-				return clierr.Usagef("--port must be between 1 and %d", 65535-controllerPortOffset-s.nodes)
+				return cli.Usagef("--port must be between 1 and %d", 65535-controllerPortOffset-s.nodes)
 			}
 			if err := s.chooseStore(); err != nil {
 				return err
@@ -96,7 +94,7 @@ Ctrl-C stops all nodes. Their data is kept and reused at the next start.`,
 	flags.StringVar(&s.dir, "dir", "odradek-cluster", "keep the data of all nodes in `DIRECTORY`")
 	flags.StringVar(&s.store, config.RemoteStorageURL, "",
 		"store tiered topics at `URL`, such as s3://bucket/prefix")
-	s.web, s.registry = webconsole.Embed(c, flags), registry.Embed(flags)
+	s.web, s.registry = servers.EmbedConsole(c, flags), servers.EmbedRegistry(flags)
 	return command
 }
 
@@ -124,7 +122,7 @@ func (c *localCluster) checkServers() error {
 		for _, port := range []int{c.port + node, c.port + controllerPortOffset + node} {
 			for flag, url := range urls {
 				if strings.HasSuffix(url, fmt.Sprint(":", port)) {
-					return clierr.Usagef("node %d needs port %d; choose another for --%s", node+1, port, flag)
+					return cli.Usagef("node %d needs port %d; choose another for --%s", node+1, port, flag)
 				}
 			}
 		}
@@ -154,7 +152,7 @@ func (c *localCluster) arguments(node int) []string {
 
 // shellCommand returns the command line of a node, quoted for a shell.
 func (c *localCluster) shellCommand(node int) string {
-	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", c.cores(), cmdline.Quote(c.arguments(node)...))
+	return fmt.Sprintf("GOMAXPROCS=%d odradek %s", c.cores(), cli.Quote(c.arguments(node)...))
 }
 
 // cores returns the number of cores per node. If every node ran a shard on every core, the shards

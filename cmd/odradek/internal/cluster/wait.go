@@ -8,10 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
@@ -34,11 +32,11 @@ func waitCommand(k *connection.Connector) *cobra.Command {
 		Use:   "wait --healthy [flags]",
 		Short: "Wait until all nodes are up and all replicas are in sync",
 		Long:  waitHelp,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek cluster wait --healthy -b broker1:9092,broker2:9092",
 			"odradek cluster wait --healthy --nodes 4 --timeout 30m",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 	}
 	flags := command.Flags()
 	healthy := flags.Bool("healthy", false, "wait for a healthy cluster (required)")
@@ -47,14 +45,14 @@ func waitCommand(k *connection.Connector) *cobra.Command {
 		"maximum `TIME` to wait for a broker to respond")
 	nodes := flags.Int32Slice("nodes", nil, "also wait for the nodes with these comma-separated `IDS`")
 	flags.Lookup("nodes").DefValue = "0" // hide the empty default in the help
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.Annotations = map[string]string{connection.StrictTimeout: "true"}
 	command.RunE = func(command *cobra.Command, _ []string) error {
 		switch {
 		case !*healthy:
-			return clierr.Usagef("specify the condition to wait for: --healthy")
+			return cli.Usagef("specify the condition to wait for: --healthy")
 		case *timeout < 0 || *request <= 0:
-			return clierr.Usagef("--timeout must not be negative, and --request-timeout must be positive")
+			return cli.Usagef("--timeout must not be negative, and --request-timeout must be positive")
 		}
 		k.Timeout = *request
 		if _, err := k.Load(command.Context()); err != nil {
@@ -66,11 +64,11 @@ func waitCommand(k *connection.Connector) *cobra.Command {
 	return command
 }
 
-func waitHealthy(ctx context.Context, c *console.Console, wait *admin.HealthWait,
+func waitHealthy(ctx context.Context, c *cli.Console, wait *admin.HealthWait,
 	timeout time.Duration, asJSON bool) error {
-	ctx, cancel := cmdline.WithTimeout(ctx, timeout)
+	ctx, cancel := cli.WithTimeout(ctx, timeout)
 	defer cancel()
-	status := console.NewStatus(c)
+	status := cli.NewStatus(c)
 	last := []admin.Problem{{Summary: "the first check did not finish"}}
 	wait.Report = func(problems []admin.Problem) {
 		last = problems
@@ -86,19 +84,19 @@ func waitHealthy(ctx context.Context, c *console.Console, wait *admin.HealthWait
 			units.Plural(int64(len(h.Quorum.State.CurrentVoters)), "voter"),
 			units.Plural(int64(h.Partitions), "partition"))
 	case errors.Is(err, context.Canceled):
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		for i := range last {
 			remaining = append(remaining, joinProblems(last[i:i+1], ""))
 		}
-		err = &clierr.Error{Message: fmt.Sprintf("the cluster is not healthy after %s:\n  %s", timeout,
+		err = &cli.Error{Message: fmt.Sprintf("the cluster is not healthy after %s:\n  %s", timeout,
 			joinProblems(last, "\n  ")),
 			Hint: "do not stop another node; check the logs of these nodes, or raise --timeout"}
 	default:
 		return err
 	}
 	if asJSON {
-		rows := &console.Table{Columns: []string{"healthy", "problems"}}
+		rows := &cli.Table{Columns: []string{"healthy", "problems"}}
 		rows.Add(err == nil, remaining)
 		if err := c.Print(rows, true); err != nil {
 			return err

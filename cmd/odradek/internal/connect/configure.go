@@ -9,23 +9,22 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 	"odradek/internal/client/connectapi"
 )
 
-func configCommand(c *console.Console) *cobra.Command {
+func configCommand(c *cli.Console) *cobra.Command {
 	return withRemote(c, &cobra.Command{
 		Use:   "config CONNECTOR [flags]",
 		Short: "Show the settings of a connector",
 		Long: `Show the settings of a connector. Secrets appear as [hidden].
 
 The output of --json can be edited and passed to "update", which keeps the hidden secrets.`,
-		Example: cmdline.Examples("odradek connect config orders --json > orders.json"),
-		Args:    cmdline.Args(1, 1, "the connector"),
+		Example: cli.Examples("odradek connect config orders --json > orders.json"),
+		Args:    cli.Args(1, 1, "the connector"),
 	}, func(ctx context.Context, r *remote, args []string) error {
 		settings, err := r.Config(ctx, args[0])
 		if err != nil {
@@ -34,7 +33,7 @@ The output of --json can be edited and passed to "update", which keeps the hidde
 		if *r.asJSON {
 			return r.printJSON(settings)
 		}
-		rows := &console.Table{Columns: []string{"setting", "value"}}
+		rows := &cli.Table{Columns: []string{"setting", "value"}}
 		for _, name := range slices.Sorted(maps.Keys(settings)) {
 			rows.Add(name, settings[name])
 		}
@@ -42,16 +41,16 @@ The output of --json can be edited and passed to "update", which keeps the hidde
 	})
 }
 
-func createCommand(c *console.Console) *cobra.Command {
+func createCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "create FILE... [flags]",
 		Short: "Create connectors on a worker group",
 		Long: `Create one connector per JSON or properties file; - is standard input.
 
 Paths and ${...} references in the settings are resolved by the workers.`,
-		Example: cmdline.Examples("odradek connect create orders.json",
+		Example: cli.Examples("odradek connect create orders.json",
 			"odradek connect create orders.json --update"),
-		Args: cmdline.Args(1, -1, "a connector's JSON or properties file"),
+		Args: cli.Args(1, -1, "a connector's JSON or properties file"),
 	}
 	update := command.Flags().Bool("update", false, "replace the settings if the connector exists")
 	stopped := command.Flags().Bool("stopped", false, "create it stopped, to set its offsets first")
@@ -62,15 +61,15 @@ Paths and ${...} references in the settings are resolved by the workers.`,
 	})
 }
 
-func updateCommand(c *console.Console) *cobra.Command {
+func updateCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "update FILE... [flags]",
 		Short: "Replace the settings of connectors",
 		Long: `Replace all settings of existing connectors. Their tasks restart from their offsets.
 
 On a terminal, the command asks before it removes settings that a file omits.`,
-		Example: cmdline.Examples("odradek connect update orders.json"),
-		Args:    cmdline.Args(1, -1, "a connector's JSON or properties file"),
+		Example: cli.Examples("odradek connect update orders.json"),
+		Args:    cli.Args(1, -1, "a connector's JSON or properties file"),
 	}
 	guard := safety.New(command, c)
 	return withRemote(c, command, func(ctx context.Context, r *remote, paths []string) error {
@@ -78,15 +77,15 @@ On a terminal, the command asks before it removes settings that a file omits.`,
 	})
 }
 
-func deleteCommand(c *console.Console) *cobra.Command {
+func deleteCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "delete CONNECTOR [flags]",
 		Short: "Delete a connector, but not its offsets",
 		Long: `Delete a connector. Its topics and offsets remain, so a new connector with the same name
 continues where it stopped. A PostgreSQL source's replication slot also remains, and retains WAL
 until you drop it.`,
-		Example: cmdline.Examples("odradek connect delete orders"),
-		Args:    cmdline.Args(1, 1, "the connector"),
+		Example: cli.Examples("odradek connect delete orders"),
+		Args:    cli.Args(1, 1, "the connector"),
 	}
 	ifExists := command.Flags().Bool("if-exists", false, "succeed if the connector does not exist")
 	guard := safety.New(command, c)

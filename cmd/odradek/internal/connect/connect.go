@@ -3,12 +3,11 @@ package connect
 import (
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 // Command returns `odradek connect`.
-func Command(c *console.Console) *cobra.Command {
+func Command(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "connect",
 		Short: "Copy data between topics and PostgreSQL, files, S3, HTTP or other clusters",
@@ -17,14 +16,14 @@ func Command(c *console.Console) *cobra.Command {
 "run" runs connectors in the foreground. "worker" starts a server that shares connectors with other
 workers. The remaining commands manage the connectors of workers, Odradek's or Apache Kafka's,
 through the REST API.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek connect run orders.json",
 			"odradek connect worker --allow-dir /var/log/shop",
 			"odradek connect create orders.json",
 			"odradek connect status orders",
 		),
 	}
-	return cmdline.Group(command, runCommand(c), workerCommand(c), listCommand(c), statusCommand(c),
+	return cli.Group(command, runCommand(c), workerCommand(c), listCommand(c), statusCommand(c),
 		configCommand(c), createCommand(c), updateCommand(c), pauseCommand(c), resumeCommand(c),
 		stopCommand(c), restartCommand(c), offsetsCommand(c), snapshotCommand(c), deleteCommand(c),
 		pluginsCommand(c))

@@ -9,10 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/client/connectapi"
-	"odradek/internal/client/connectapi/redact"
 )
 
 const updateHint = "pass --update to replace its settings"
@@ -79,7 +78,7 @@ func (p deployment) current(ctx context.Context, name string) (connectapi.Config
 	case p.create && hasStatus(err, http.StatusNotFound):
 		return nil, nil
 	case err == nil && !p.update:
-		return nil, &clierr.Error{Message: "Connector " + name + " already exists", Hint: updateHint}
+		return nil, &cli.Error{Message: "Connector " + name + " already exists", Hint: updateHint}
 	}
 	return config, err
 }
@@ -100,7 +99,8 @@ func (p deployment) validate(ctx context.Context, d definition) error {
 	}
 	var problems []string
 	for _, setting := range validation.Configs {
-		if v := setting.Value; len(v.Errors) > 0 && !strings.Contains(d.Config[v.Name], redact.Hidden) {
+		v := setting.Value
+		if len(v.Errors) > 0 && !strings.Contains(d.Config[v.Name], connectapi.Hidden) {
 			problems = append(problems, v.Name+": "+strings.Join(v.Errors, "; "))
 		}
 	}

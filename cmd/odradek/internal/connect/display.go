@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/connect/worker"
 	"odradek/internal/base/units"
 )
@@ -20,11 +20,11 @@ const reportInterval = 5 * time.Second
 // display shows the progress of connectors along with their log. It redraws one line on a terminal,
 // and otherwise prints a line for each change. It is safe for concurrent use.
 type display struct {
-	console *console.Console
+	console *cli.Console
 	asJSON  bool
 
 	mu       sync.Mutex
-	line     *console.Progress
+	line     *cli.Progress
 	latest   map[string]worker.Progress
 	reported map[string]report
 }
@@ -34,8 +34,8 @@ type report struct {
 	at time.Time
 }
 
-func newDisplay(c *console.Console, asJSON bool) *display {
-	return &display{console: c, asJSON: asJSON, line: console.NewProgress(c),
+func newDisplay(c *cli.Console, asJSON bool) *display {
+	return &display{console: c, asJSON: asJSON, line: cli.NewProgress(c),
 		latest: map[string]worker.Progress{}, reported: map[string]report{}}
 }
 
@@ -100,7 +100,7 @@ func (d *display) report(p worker.Progress, text string) {
 		fmt.Fprintln(d.console.Err, text)
 		return
 	}
-	row := &console.Table{Columns: []string{"connector", "tasks", "running", "records", "rejected",
+	row := &cli.Table{Columns: []string{"connector", "tasks", "running", "records", "rejected",
 		"failures", "error", "losses", "halted", "failed parts"}}
 	row.Add(p.Connector, p.Tasks, p.Running, p.Records, p.Rejected, p.Failures, optional(p.Error),
 		p.Losses, p.Halted, failedParts(p))

@@ -7,8 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/client/connectapi"
 )
 
@@ -22,7 +21,7 @@ type definition struct {
 func readDefinitions(in io.Reader, paths []string) (all []definition, _ error) {
 	names := connectorNames{}
 	for _, path := range paths {
-		text, file, err := textfile.Read(in, path, textfile.ConfigBytesMax)
+		text, file, err := cli.ReadText(in, path, cli.ConfigBytesMax)
 		if err != nil {
 			return nil, err
 		}
@@ -61,7 +60,7 @@ func perLine(file string, err error) string {
 }
 
 // printIgnored names the settings of a file that have no effect.
-func printIgnored(c *console.Console, file string, names []string) {
+func printIgnored(c *cli.Console, file string, names []string) {
 	if len(names) > 0 {
 		fmt.Fprintf(c.Err, "%s: %s\n", file, connectapi.IgnoredNotice(names))
 	}

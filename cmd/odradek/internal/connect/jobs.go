@@ -9,13 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/internal/client/connectapi"
-	"odradek/internal/client/connectapi/mm2"
 )
 
 // job is a connector for `connect run`.
@@ -23,7 +22,7 @@ type job struct {
 	definition
 	worker worker.Config
 	// flow and providers are set for a connector from a MirrorMaker file.
-	flow      *mm2.Flow
+	flow      *connectapi.MM2Flow
 	providers map[string]string
 }
 
@@ -58,13 +57,13 @@ func (f *runtimeFlags) runConfig() (worker.Config, error) {
 }
 
 func (f *runtimeFlags) readFile(path string) ([]job, error) {
-	text, file, err := textfile.Read(f.Console.In, path, textfile.ConfigBytesMax)
+	text, file, err := cli.ReadText(f.Console.In, path, cli.ConfigBytesMax)
 	if err != nil {
 		return nil, err
 	}
 	switch values, err := connectapi.ParseProperties(text); {
 	case err != nil || looksLikeJSON(text):
-	case mm2.Recognize(values):
+	case connectapi.RecognizeMM2(values):
 		return f.mirrorJobs(file, values)
 	case values["connector.class"] == "" && configuresWorker(values):
 		return nil, f.useWorkerFile(file, values)
@@ -74,7 +73,7 @@ func (f *runtimeFlags) readFile(path string) ([]job, error) {
 }
 
 func (f *runtimeFlags) mirrorJobs(file string, values map[string]string) (jobs []job, _ error) {
-	plan, err := mm2.Translate(values)
+	plan, err := connectapi.TranslateMM2(values)
 	if err != nil {
 		return nil, clierr.Wrap(file, err)
 	}
@@ -95,7 +94,7 @@ func selectTargets(jobs []job, targets []string) ([]job, error) {
 	for _, target := range targets {
 		selected := func(j job) bool { return j.flow != nil && j.flow.Target == target }
 		if !slices.ContainsFunc(jobs, selected) {
-			return nil, clierr.Usagef("--clusters: no MirrorMaker file has a flow to %q", target)
+			return nil, cli.Usagef("--clusters: no MirrorMaker file has a flow to %q", target)
 		}
 	}
 	return slices.DeleteFunc(jobs, func(j job) bool {

@@ -5,46 +5,44 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
-func pauseCommand(c *console.Console) *cobra.Command {
+func pauseCommand(c *cli.Console) *cobra.Command {
 	return stateCommand(c, "pause", "Pause the tasks of a connector", (*remote).Pause)
 }
 
-func resumeCommand(c *console.Console) *cobra.Command {
+func resumeCommand(c *cli.Console) *cobra.Command {
 	return stateCommand(c, "resume", "Resume a paused or stopped connector", (*remote).Resume)
 }
 
-func stopCommand(c *console.Console) *cobra.Command {
+func stopCommand(c *cli.Console) *cobra.Command {
 	return stateCommand(c, "stop", "Stop a connector, so that its offsets can be changed",
 		(*remote).Stop)
 }
 
 func stateCommand(
-	c *console.Console, verb, short string, request func(*remote, context.Context, string) error,
+	c *cli.Console, verb, short string, request func(*remote, context.Context, string) error,
 ) *cobra.Command {
 	return withRemote(c, &cobra.Command{
 		Use:     verb + " CONNECTOR [flags]",
 		Short:   short,
 		Long:    short + ".\n\nThe command returns once the request is stored; the tasks follow shortly.",
-		Example: cmdline.Examples("odradek connect " + verb + " orders"),
-		Args:    cmdline.Args(1, 1, "the connector"),
+		Example: cli.Examples("odradek connect " + verb + " orders"),
+		Args:    cli.Args(1, 1, "the connector"),
 	}, func(ctx context.Context, r *remote, args []string) error {
 		return r.confirm(args[0], verb+" requested", request(r, ctx, args[0]))
 	})
 }
 
-func restartCommand(c *console.Console) *cobra.Command {
+func restartCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "restart CONNECTOR [flags]",
 		Short: "Restart the tasks of a connector",
 		Long:  "Restart the tasks of a connector from their committed offsets.",
-		Example: cmdline.Examples("odradek connect restart orders --failed",
+		Example: cli.Examples("odradek connect restart orders --failed",
 			"odradek connect restart orders --task 0"),
-		Args: cmdline.Args(1, 1, "the connector"),
+		Args: cli.Args(1, 1, "the connector"),
 	}
 	failed := command.Flags().Bool("failed", false, "restart only the failed tasks")
 	task := command.Flags().Uint16("task", 0, "restart only task `N`")
@@ -53,7 +51,7 @@ func restartCommand(c *console.Console) *cobra.Command {
 		case !command.Flags().Changed("task"):
 			err = r.Restart(ctx, args[0], *failed)
 		case *failed:
-			err = clierr.Usagef("pass either --task or --failed")
+			err = cli.Usagef("pass either --task or --failed")
 		default:
 			err = r.RestartTask(ctx, args[0], int(*task))
 		}

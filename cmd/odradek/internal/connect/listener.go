@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/netio/certs"

@@ -5,13 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/client/connectapi"
 )
 
-func offsetsCommand(c *console.Console) *cobra.Command {
+func offsetsCommand(c *cli.Console) *cobra.Command {
 	const (
 		showExample  = "odradek connect offsets show orders --json > offsets.json"
 		alterExample = "odradek connect offsets alter orders offsets.json"
@@ -21,16 +20,16 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 		Use:     "show CONNECTOR [flags]",
 		Short:   "Show the committed offsets of a connector",
 		Long:    `Show the committed offsets of a connector. --json prints the input of "alter".`,
-		Example: cmdline.Examples(showExample),
-		Args:    cmdline.Args(1, 1, "the connector"),
+		Example: cli.Examples(showExample),
+		Args:    cli.Args(1, 1, "the connector"),
 	}, showOffsets)
 	alter := withOffsets(c, &cobra.Command{
 		Use:   "alter CONNECTOR FILE [flags]",
 		Short: "Change offsets of a stopped connector",
 		Long: `Change offsets of a stopped connector. FILE, or - for standard input, has the format of
 "show --json". A null offset is deleted, and omitted partitions keep theirs.`,
-		Example: cmdline.Examples(alterExample),
-		Args:    cmdline.Args(2, 2, "the connector and a JSON file of offsets"),
+		Example: cli.Examples(alterExample),
+		Args:    cli.Args(2, 2, "the connector and a JSON file of offsets"),
 	}, func(ctx context.Context, r offsetsTarget, args []string) error {
 		return alterOffsets(ctx, r, alterGuard, args[1])
 	})
@@ -38,17 +37,17 @@ func offsetsCommand(c *console.Console) *cobra.Command {
 		Use:   "reset CONNECTOR [flags]",
 		Short: "Delete all offsets of a stopped connector",
 		Long:  "Delete all offsets of a stopped connector. Once resumed, it copies everything again.",
-		Example: cmdline.Examples("odradek connect offsets reset orders",
+		Example: cli.Examples("odradek connect offsets reset orders",
 			"odradek connect offsets reset orders.json --run"),
-		Args: cmdline.Args(1, 1, "the connector"),
+		Args: cli.Args(1, 1, "the connector"),
 	}, func(ctx context.Context, r offsetsTarget, _ []string) error {
 		return resetOffsets(ctx, r, resetGuard)
 	})
 	alterGuard, resetGuard = safety.New(alter, c), safety.New(reset, c)
-	return cmdline.Group(&cobra.Command{
+	return cli.Group(&cobra.Command{
 		Use:   "offsets",
 		Short: "Show, alter or reset the offsets of a connector",
-		Example: cmdline.Examples("odradek connect stop orders", showExample, alterExample,
+		Example: cli.Examples("odradek connect stop orders", showExample, alterExample,
 			"odradek connect resume orders"),
 	}, show, alter, reset)
 }
@@ -61,7 +60,7 @@ func showOffsets(ctx context.Context, r offsetsTarget, _ []string) error {
 	if *r.asJSON {
 		return r.printJSON(offsets)
 	}
-	rows := &console.Table{Columns: []string{"partition", "offset"}, Empty: "no committed offsets"}
+	rows := &cli.Table{Columns: []string{"partition", "offset"}, Empty: "no committed offsets"}
 	for _, o := range offsets.Offsets {
 		rows.Add(connectapi.FormatFields(o.Partition), connectapi.FormatFields(o.Offset))
 	}

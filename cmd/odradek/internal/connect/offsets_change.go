@@ -8,9 +8,8 @@ import (
 	"net/http"
 	"slices"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
@@ -18,7 +17,7 @@ import (
 )
 
 func alterOffsets(ctx context.Context, r offsetsTarget, guard *safety.Guard, path string) error {
-	text, file, err := textfile.Read(r.console.In, path, textfile.ConfigBytesMax)
+	text, file, err := cli.ReadText(r.console.In, path, cli.ConfigBytesMax)
 	if err != nil {
 		return err
 	}
@@ -82,7 +81,7 @@ func (r offsetsTarget) preview(ctx context.Context, guard *safety.Guard) (
 		}
 		// The status lags behind a request to stop, so the worker decides about a real change.
 		if guard.DryRun() && status.Connector.State != connectapi.Stopped {
-			return nil, &clierr.Error{Message: "connector " + r.name + " has not stopped",
+			return nil, &cli.Error{Message: "connector " + r.name + " has not stopped",
 				Hint: "stop it with `odradek connect stop`"}
 		}
 	}
@@ -118,7 +117,7 @@ func (r offsetsTarget) approveChange(ctx context.Context, guard *safety.Guard,
 	}
 	current, err := r.preview(ctx, guard)
 	if err == nil && !maps.Equal(current, shown) {
-		err = &clierr.Error{
+		err = &cli.Error{
 			Message: fmt.Sprintf("connector %s has new offsets: %v", r.name, impact.ErrOutdated),
 			Hint:    "if it is running, first stop it with `odradek connect stop`"}
 	}

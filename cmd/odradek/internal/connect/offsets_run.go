@@ -11,8 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/internal/client/connectapi"
@@ -39,7 +38,7 @@ type offsetsTarget struct {
 }
 
 // withOffsets is like withRemote, and adds --run with the flags that locate a run.
-func withOffsets(c *console.Console, command *cobra.Command,
+func withOffsets(c *cli.Console, command *cobra.Command,
 	body func(context.Context, offsetsTarget, []string) error) *cobra.Command {
 	r := newRemote(c, command, func(ctx context.Context, r *remote, args []string) error {
 		return body(ctx, offsetsTarget{r, r, args[0]}, args)
@@ -70,9 +69,9 @@ func withOffsets(c *console.Console, command *cobra.Command,
 		case err == nil || ctx.Err() == nil:
 			return err
 		case command.Context().Err() != nil:
-			return clierr.ErrInterrupted
+			return cli.ErrInterrupted
 		}
-		return &clierr.Error{Message: "the request timed out", Hint: "check the brokers, and repeat it"}
+		return &cli.Error{Message: "the request timed out", Hint: "check the brokers, and repeat it"}
 	}
 	return command
 }
@@ -80,7 +79,7 @@ func withOffsets(c *console.Console, command *cobra.Command,
 // borrowRunFlags adds the flags of `connect run` that command lacks. After parsing, apply passes on
 // the values of those that both have, such as --user, and rejects flags that would have no effect.
 func borrowRunFlags(
-	c *console.Console, command *cobra.Command,
+	c *cli.Console, command *cobra.Command,
 ) (f *runtimeFlags, apply func(forRun bool) error) {
 	lender, own := &cobra.Command{}, command.Flags()
 	f = addRunFlags(c, lender)
@@ -94,9 +93,9 @@ func borrowRunFlags(
 		own.Visit(func(flag *pflag.Flag) {
 			switch lent := lender.Flags().Lookup(flag.Name); {
 			case forRun && flag.Name == "url":
-				err = clierr.Usagef("--run needs no worker; pass --bootstrap instead of --url")
+				err = cli.Usagef("--run needs no worker; pass --bootstrap instead of --url")
 			case lent == flag && !forRun:
-				err = clierr.Usagef("--%s requires --run", flag.Name)
+				err = cli.Usagef("--%s requires --run", flag.Name)
 			case lent != flag && lent != nil:
 				err = cmp.Or(err, lent.Value.Set(flag.Value.String()))
 			}
@@ -127,7 +126,7 @@ func (f *runtimeFlags) findJob(ctx context.Context, connector string) (job, erro
 	}
 	jobs = slices.DeleteFunc(jobs, func(j job) bool { return !isFile && j.Name != connector })
 	if len(jobs) != 1 {
-		return job{}, &clierr.Error{Message: connector + " does not select one connector",
+		return job{}, &cli.Error{Message: connector + " does not select one connector",
 			Hint: "pass a name that `odradek connect run FILE --check` prints, and --worker-config FILE"}
 	}
 	err = f.connectJobs(ctx, jobs)

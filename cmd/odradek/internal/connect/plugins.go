@@ -7,22 +7,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/connect/worker"
 	"odradek/internal/client/connectapi"
 )
 
-func pluginsCommand(c *console.Console) *cobra.Command {
+func pluginsCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "plugins [CLASS] [flags]",
 		Short: "List connector classes, or the settings of one",
 		Long: `List the connector classes in this binary, or the settings of one.
 
 With --url or --profile, list those of a worker, with its converters, transforms and predicates.`,
-		Example: cmdline.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
-		Args:    cmdline.Args(0, 1, "a class"),
+		Example: cli.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
+		Args:    cli.Args(0, 1, "a class"),
 	}
 	everything := command.Flags().Bool("all", false,
 		"also list the settings that this binary ignores\nor rejects, with the reasons")
@@ -30,7 +28,7 @@ With --url or --profile, list those of a worker, with its converters, transforms
 	command.PreRunE = func(*cobra.Command, []string) error {
 		flags := command.Flags()
 		if hasURL = flags.Changed("url") || flags.Changed("profile") ||
-			c.Getenv(connection.ConnectURLVariable) != ""; hasURL {
+			c.Getenv(cli.ConnectURLVariable) != ""; hasURL {
 			return nil
 		}
 		return flags.Set("profile", "none") // the current profile need not have a worker
@@ -45,7 +43,7 @@ With --url or --profile, list those of a worker, with its converters, transforms
 			if err != nil {
 				return err
 			}
-			rows := &console.Table{Columns: []string{"class", "type"}}
+			rows := &cli.Table{Columns: []string{"class", "type"}}
 			for _, p := range all {
 				rows.Add(p.Class, p.Type)
 			}
@@ -55,9 +53,9 @@ With --url or --profile, list those of a worker, with its converters, transforms
 		if err != nil {
 			return hintOn(err, http.StatusNotFound, "`odradek connect plugins` lists the classes")
 		}
-		rows := &console.Table{Columns: []string{"setting", "type", "required", "default", "description"}}
+		rows := &cli.Table{Columns: []string{"setting", "type", "required", "default", "description"}}
 		for _, s := range all {
-			rows.Add(s.Name, strings.ToLower(s.Type), s.Required, console.Optional(s.Default),
+			rows.Add(s.Name, strings.ToLower(s.Type), s.Required, cli.Optional(s.Default),
 				s.Documentation)
 		}
 		return r.print(rows)

@@ -9,14 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect/worker"
 	"odradek/core/metadata/config"
 	"odradek/diskio/providers"
 	"odradek/internal/client/clientconfig"
 	"odradek/internal/client/connectapi"
-	"odradek/internal/client/connectapi/mm2"
 )
 
 // configuresWorker reports whether properties without a connector.class are those of a worker.
@@ -32,7 +31,7 @@ func (f *runtimeFlags) readWorkerFile(path string) error {
 	if path == "" {
 		return nil
 	}
-	text, file, err := textfile.Read(f.Console.In, path, textfile.ConfigBytesMax)
+	text, file, err := cli.ReadText(f.Console.In, path, cli.ConfigBytesMax)
 	if err != nil {
 		return err
 	}
@@ -40,8 +39,8 @@ func (f *runtimeFlags) readWorkerFile(path string) error {
 	if err != nil {
 		return clierr.Wrap(file, err)
 	}
-	if values["connector.class"] != "" || looksLikeJSON(text) || mm2.Recognize(values) {
-		return &clierr.Error{Message: file + " is not a worker properties file",
+	if values["connector.class"] != "" || looksLikeJSON(text) || connectapi.RecognizeMM2(values) {
+		return &cli.Error{Message: file + " is not a worker properties file",
 			Hint: "pass a connector's file or mm2.properties to `odradek connect run`"}
 	}
 	return f.useWorkerFile(file, values)
@@ -52,14 +51,14 @@ func looksLikeJSON(text string) bool { return strings.HasPrefix(strings.TrimSpac
 // useWorkerFile validates a worker's properties, and makes them the defaults of the flags.
 func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err error) {
 	if f.Properties != nil {
-		return clierr.Usagef("%s is a second worker properties file; pass only one", file)
+		return cli.Usagef("%s is a second worker properties file; pass only one", file)
 	}
 	if f.Properties, err = resolve(values, values); err != nil {
 		return clierr.Wrap(file, err)
 	}
 	ignored, err := worker.ValidateProperties(f.Properties)
 	if err = errors.Join(err, f.checkMechanism()); err != nil {
-		return &clierr.Error{Message: perLine(file, err),
+		return &cli.Error{Message: perLine(file, err),
 			Hint: "docs/guides/connect-workers.md lists the settings of a worker"}
 	}
 	for _, key := range listenerKeys {
@@ -87,7 +86,7 @@ func (f *runtimeFlags) checkMechanism() error {
 
 // checkKerberos validates the Krb5LoginModule, if there is one. It does not read the keytab.
 func checkKerberos(values map[string]string, getenv func(string) string) error {
-	p, err := clientconfig.Parse(values, textfile.ReadSecret)
+	p, err := clientconfig.Parse(values, cli.ReadSecret)
 	if err != nil || p.Kerberos.Module == nil {
 		return err
 	}

@@ -12,18 +12,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/client/connectapi"
 )
 
 // remote holds the flags and the client of a command that calls a worker's REST API.
 type remote struct {
 	connectapi.Client
-	console    *console.Console
+	console    *cli.Console
 	flags      connection.WorkerFlags
 	timeout    time.Duration
 	asJSON     *bool
@@ -38,30 +36,30 @@ type remote struct {
 type action func(ctx context.Context, r *remote, args []string) error
 
 // withRemote adds the flags for connecting to a worker to command, and makes it run body.
-func withRemote(c *console.Console, command *cobra.Command, body action) *cobra.Command {
+func withRemote(c *cli.Console, command *cobra.Command, body action) *cobra.Command {
 	newRemote(c, command, body)
 	return command
 }
 
 // newRemote implements withRemote.
-func newRemote(c *console.Console, command *cobra.Command, body action) *remote {
-	r := &remote{console: c, asJSON: console.JSONFlag(command)}
+func newRemote(c *cli.Console, command *cobra.Command, body action) *remote {
+	r := &remote{console: c, asJSON: cli.JSONFlag(command)}
 	flags := command.Flags()
 	flags.StringVar(&r.flags.URL, "url", "", "`URL` of any worker\n(default $"+
-		connection.ConnectURLVariable+", or http://"+listenDefault+")")
+		cli.ConnectURLVariable+", or http://"+listenDefault+")")
 	flags.StringVar(&r.flags.User, "user", "",
-		"API user `NAME` (default $"+connection.ConnectUserVariable+")")
+		"API user `NAME` (default $"+cli.ConnectUserVariable+")")
 	flags.StringVar(&r.flags.PasswordFile, "password-file", "",
 		"`FILE` that contains the API password\n"+
-			"(default $"+connection.ConnectPasswordVariable+", or a prompt)")
+			"(default $"+cli.ConnectPasswordVariable+", or a prompt)")
 	flags.StringVar(&r.flags.CA, "tls-ca", "",
 		"CA certificate `FILE` to use instead of the system CAs")
 	flags.DurationVar(&r.timeout, "timeout", 40*time.Second, "maximum `TIME` to wait for the worker")
 	r.flags.Profile.Add(flags)
-	cmdline.Worker.Mark(flags, "url", "profile", "user", "password-file", "tls-ca")
+	cli.WorkerServer.Mark(flags, "url", "profile", "user", "password-file", "tls-ca")
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if slices.Contains(args, "") {
-			return clierr.Usagef("an argument is empty")
+			return cli.Usagef("an argument is empty")
 		}
 		transport := &http.Transport{Proxy: http.ProxyFromEnvironment}
 		defer transport.CloseIdleConnections()
@@ -77,7 +75,7 @@ func newRemote(c *console.Console, command *cobra.Command, body action) *remote 
 		defer cancel()
 		err = body(ctx, r, args)
 		if err != nil && command.Context().Err() != nil {
-			return clierr.ErrInterrupted
+			return cli.ErrInterrupted
 		}
 		return r.explain(err)
 	}
@@ -115,11 +113,11 @@ func (r *remote) explain(err error) error {
 		} else if strings.Contains(failure.Err.Error(), "certificate") {
 			hint = "pass the worker's CA certificate with --tls-ca, and use a name that it certifies"
 		}
-		return &clierr.Error{Hint: hint,
+		return &cli.Error{Hint: hint,
 			Message: fmt.Sprintf("cannot reach a worker at %s: %v", r.URL, failure.Err)}
 	}
 	err = hintOn(err, http.StatusUnauthorized,
-		"pass --user, and --password-file or $"+connection.ConnectPasswordVariable)
+		"pass --user, and --password-file or $"+cli.ConnectPasswordVariable)
 	return hintOn(err, http.StatusNotFound, "`odradek connect list` shows the connectors")
 }
 
@@ -132,12 +130,12 @@ func hasStatus(err error, status int) bool {
 // later calls cannot replace the hint.
 func hintOn(err error, status int, hint string) error {
 	if hasStatus(err, status) {
-		return &clierr.Error{Message: err.Error(), Hint: hint}
+		return &cli.Error{Message: err.Error(), Hint: hint}
 	}
 	return err
 }
 
-func (r *remote) print(rows *console.Table) error {
+func (r *remote) print(rows *cli.Table) error {
 	if r.console.OutTerminal && !*r.asJSON && len(rows.Rows) > 0 {
 		rows.DropEmptyColumns()
 	}
@@ -145,7 +143,7 @@ func (r *remote) print(rows *console.Table) error {
 }
 
 func (r *remote) printJSON(value any) error {
-	text, err := console.EncodeJSON(value)
+	text, err := cli.EncodeJSON(value)
 	if err == nil {
 		_, err = fmt.Fprintln(r.console.Out, text)
 	}

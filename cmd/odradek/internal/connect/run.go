@@ -12,15 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/internal/client/connectapi"
 )
 
-func runCommand(c *console.Console) *cobra.Command {
+func runCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "run FILE... [flags]",
 		Short: "Run connectors in the foreground",
@@ -32,13 +31,13 @@ clusters that it names.
 Offsets are stored in the cluster under the connector's name, so the next run continues where this
 one stopped. A failed task is logged and restarts with backoff. Connectors may use every file, host
 and environment variable; with any --allow flag, they may use only what those flags name.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek connect run orders.json copy.properties",
 			"odradek connect run orders.json --check",
 			"odradek connect run connect-standalone.properties orders.json",
 			"odradek connect run mm2.properties --clusters backup",
 		),
-		Args: cmdline.Args(1, -1, "a connector's JSON or properties file"),
+		Args: cli.Args(1, -1, "a connector's JSON or properties file"),
 	}
 	f := addRunFlags(c, command)
 	check := command.Flags().Bool("check", false, "only validate the files; connect to nothing")
@@ -65,7 +64,7 @@ and environment variable; with any --allow flag, they may use only what those fl
 	return command
 }
 
-func addRunFlags(c *console.Console, command *cobra.Command) *runtimeFlags {
+func addRunFlags(c *cli.Console, command *cobra.Command) *runtimeFlags {
 	return addRuntimeFlags(c, command, "odradek-connect-run",
 		"`NAME` prefix of the topics that store\noffsets")
 }
@@ -78,7 +77,7 @@ func (f *runtimeFlags) validJobs(paths, targets []string) ([]job, error) {
 	if err != nil {
 		return nil, err
 	} else if len(jobs) == 0 {
-		return nil, &clierr.Error{Message: "this file configures a worker, not a connector",
+		return nil, &cli.Error{Message: "this file configures a worker, not a connector",
 			Hint: "add the files of connectors, or pass it to `odradek connect worker`"}
 	}
 	jobs, err = selectTargets(jobs, targets)
@@ -89,7 +88,7 @@ func (f *runtimeFlags) printChecked(jobs []job, asJSON bool) error {
 	for _, file := range slices.Sorted(maps.Keys(f.ignored)) {
 		printIgnored(f.Console, file, f.ignored[file])
 	}
-	rows := &console.Table{Columns: []string{"connector", "class", "valid"}}
+	rows := &cli.Table{Columns: []string{"connector", "class", "valid"}}
 	for _, j := range jobs {
 		rows.Add(j.Name, j.Config["connector.class"], true)
 		printIgnored(f.Console, j.file, worker.Ignored(j.worker, j.Config))
@@ -111,7 +110,7 @@ func validate(jobs []job) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	return &clierr.Error{Message: strings.Join(lines, "\n"),
+	return &cli.Error{Message: strings.Join(lines, "\n"),
 		Hint: "`odradek connect plugins CLASS` lists the settings of a connector"}
 }
 

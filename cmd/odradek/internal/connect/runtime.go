@@ -11,9 +11,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/connect"
 	"odradek/connect/worker"
 	"odradek/core/env"
@@ -38,7 +37,7 @@ type runtimeFlags struct {
 }
 
 func addRuntimeFlags(
-	c *console.Console, command *cobra.Command, group, usage string,
+	c *cli.Console, command *cobra.Command, group, usage string,
 ) *runtimeFlags {
 	f := &runtimeFlags{Connector: connection.Register(c, command), ignored: map[string][]string{}}
 	flags := command.Flags()
@@ -61,7 +60,7 @@ func addRuntimeFlags(
 func (f *runtimeFlags) workerConfig() (worker.Config, error) {
 	access, err := connect.NewAccess(f.dirs, f.hosts)
 	if err != nil {
-		return worker.Config{}, clierr.Usagef("%v", err)
+		return worker.Config{}, cli.Usagef("%v", err)
 	}
 	config := worker.Config{Plugins: builtinPlugins(), Properties: f.Properties, Access: access,
 		SecretDirs: f.dirs, SecretVariables: f.variables}

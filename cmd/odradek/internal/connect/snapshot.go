@@ -14,10 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/wait"
 	"odradek/internal/client/connectapi"
 )
@@ -25,7 +24,7 @@ import (
 // requestInterval separates the repetitions of a request, and the requests of --wait.
 const requestInterval = time.Second
 
-func snapshotCommand(c *console.Console) *cobra.Command {
+func snapshotCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "snapshot CONNECTOR [TABLE...] [flags]",
 		Short: "Send the rows of PostgreSQL tables again, while changes keep streaming",
@@ -34,14 +33,14 @@ regular expression. Without a table, list the unfinished snapshots.
 
 The request travels through the Kafka cluster, so it reaches the connectors of both "worker" and
 "run". The command returns when the connector has stored the request.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek connect snapshot orders public.customers --wait",
 			"odradek connect snapshot orders",
 			"odradek connect snapshot orders --stop",
 		),
-		Args: cmdline.Args(1, -1, "the connector"),
+		Args: cli.Args(1, -1, "the connector"),
 	}
-	cluster, asJSON := connection.Register(c, command), console.JSONFlag(command)
+	cluster, asJSON := connection.Register(c, command), cli.JSONFlag(command)
 	flags := command.Flags()
 	awaits := flags.Bool("wait", false, "return when the snapshots have finished")
 	actions := map[string]*bool{}
@@ -73,7 +72,7 @@ The request travels through the Kafka cluster, so it reaches the connectors of b
 			states, err = channel.exchange(ctx, connectapi.SnapshotRequest{Tables: request.Tables})
 		}
 		if ctx.Err() != nil {
-			return clierr.ErrInterrupted
+			return cli.ErrInterrupted
 		} else if err != nil {
 			return err
 		}
@@ -87,8 +86,8 @@ func anyIn(tables []connectapi.SnapshotState, states ...string) bool {
 		func(t connectapi.SnapshotState) bool { return slices.Contains(states, t.State) })
 }
 
-func printSnapshots(c *console.Console, states []connectapi.SnapshotState, asJSON bool) error {
-	rows := &console.Table{Columns: []string{"table", "state", "rows"},
+func printSnapshots(c *cli.Console, states []connectapi.SnapshotState, asJSON bool) error {
+	rows := &cli.Table{Columns: []string{"table", "state", "rows"},
 		Empty: "no unfinished snapshots"}
 	for _, s := range states {
 		rows.Add(s.Table, s.State, s.Rows)
@@ -96,7 +95,7 @@ func printSnapshots(c *console.Console, states []connectapi.SnapshotState, asJSO
 	if err := c.Print(rows, asJSON); err != nil || !anyIn(states, connectapi.Failed) {
 		return err
 	}
-	return &clierr.Error{Message: "a snapshot cannot continue",
+	return &cli.Error{Message: "a snapshot cannot continue",
 		Hint: "the connector's log and status have the cause"}
 }
 
@@ -133,7 +132,7 @@ func (s *snapshotChannel) exchange(
 			return response.Tables, nil
 		}
 	}
-	return nil, &clierr.Error{
+	return nil, &cli.Error{
 		Message: fmt.Sprintf("connector %s did not respond within %s", s.connector, s.timeout),
 		Hint: "it must be a running PostgreSQL source that may read and write the topic " +
 			connectapi.SnapshotTopic + "; a busy one may still execute the request"}

@@ -10,13 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/client/connectapi"
 )
 
-func listCommand(c *console.Console) *cobra.Command {
+func listCommand(c *cli.Console) *cobra.Command {
 	return withRemote(c, &cobra.Command{
 		Use:   "list [SUBSTRING] [flags]",
 		Short: "List the connectors of a worker group",
@@ -24,8 +22,8 @@ func listCommand(c *console.Console) *cobra.Command {
 
 Piped output is tab-separated: connector, type, state, tasks, running, failed, class, halted,
 losses, failed parts.`,
-		Example: cmdline.Examples("odradek connect list", "odradek connect list orders --json"),
-		Args:    cmdline.Args(0, 1, "part of a name"),
+		Example: cli.Examples("odradek connect list", "odradek connect list orders --json"),
+		Args:    cli.Args(0, 1, "part of a name"),
 	}, list)
 }
 
@@ -34,7 +32,7 @@ func list(ctx context.Context, r *remote, args []string) error {
 	if err != nil {
 		return hintOn(err, http.StatusNotFound, "check that --url is the base URL of a worker")
 	}
-	rows := &console.Table{Empty: "no connectors; create one with `odradek connect create FILE`",
+	rows := &cli.Table{Empty: "no connectors; create one with `odradek connect create FILE`",
 		Columns: []string{"connector", "type", "state", "tasks", "running", "failed", "class",
 			"halted", "losses", "failed parts"}}
 	for _, name := range slices.Sorted(maps.Keys(connectors)) {
@@ -56,7 +54,7 @@ func list(ctx context.Context, r *remote, args []string) error {
 	return r.print(rows)
 }
 
-func statusCommand(c *console.Console) *cobra.Command {
+func statusCommand(c *cli.Console) *cobra.Command {
 	return withRemote(c, &cobra.Command{
 		Use:   "status [CONNECTOR...] [flags]",
 		Short: "Show the tasks of connectors, with their last errors",
@@ -64,8 +62,8 @@ func statusCommand(c *console.Console) *cobra.Command {
 
 The counts start when a worker receives the task. Piped output is tab-separated: connector, task,
 state, worker, records, rejected, failures, last error, halted, losses, failed parts.`,
-		Example: cmdline.Examples("odradek connect status orders"),
-		Args:    cmdline.Args(0, -1, "connectors"),
+		Example: cli.Examples("odradek connect status orders"),
+		Args:    cli.Args(0, -1, "connectors"),
 	}, status)
 }
 
@@ -77,21 +75,21 @@ func status(ctx context.Context, r *remote, names []string) (failed error) {
 		}
 		names = slices.Sorted(maps.Keys(connectors))
 	}
-	rows := &console.Table{Empty: "no connectors", Columns: []string{
+	rows := &cli.Table{Empty: "no connectors", Columns: []string{
 		"connector", "task", "state", "worker", "records", "rejected", "failures", "last error",
 		"halted", "losses", "failed parts"}}
 	add := func(name string, id any, t connectapi.TaskState) {
 		if !*r.asJSON {
 			t.Trace = t.Message()
 		}
-		rows.Add(name, id, t.State.State, optional(t.Worker), console.Optional(t.Records),
-			console.Optional(t.Rejected), console.Optional(t.Failures), optional(t.Trace),
-			t.NeedsOperator(), console.Optional(t.Losses), partNames(t))
+		rows.Add(name, id, t.State.State, optional(t.Worker), cli.Optional(t.Records),
+			cli.Optional(t.Rejected), cli.Optional(t.Failures), optional(t.Trace),
+			t.NeedsOperator(), cli.Optional(t.Losses), partNames(t))
 		if t.NeedsOperator() {
-			failed = &clierr.Error{Message: "connector " + name + " has a halted task or part",
+			failed = &cli.Error{Message: "connector " + name + " has a halted task or part",
 				Hint: "follow the advice in its error, then run `odradek connect restart " + name + "`"}
 		} else if t.State.State == connectapi.Failed {
-			failed = &clierr.Error{Message: "connector " + name + " is failing",
+			failed = &cli.Error{Message: "connector " + name + " is failing",
 				Hint: "fix the cause; `odradek connect restart " + name + " --failed` retries at once"}
 		}
 	}

@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/connect/file"
 )
 
 // progressConsole returns a console on which progress does not mix with the records of jobs.
-func progressConsole(c *console.Console, jobs []job) *console.Console {
+func progressConsole(c *cli.Console, jobs []job) *cli.Console {
 	if !slices.ContainsFunc(jobs, job.printsRecords) {
 		return c
 	}

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/connect/worker"
 )
 
@@ -14,7 +14,7 @@ func TestProgressStaysOutOfPrintedRecords(t *testing.T) {
 		var stdout, stderr strings.Builder
 		var j job
 		j.Config = map[string]string{"connector.class": "FileStreamSink", "file": path}
-		c := progressConsole(&console.Console{Out: &stdout, Err: &stderr, Now: time.Now}, []job{j})
+		c := progressConsole(&cli.Console{Out: &stdout, Err: &stderr, Now: time.Now}, []job{j})
 		newDisplay(c, true).update(worker.Progress{Connector: "c", Running: 1})
 		if stderr.Len() > 0 != toStderr || stdout.Len() > 0 == toStderr {
 			t.Errorf("file=%s: stdout %q, stderr %q", path, &stdout, &stderr)

@@ -10,11 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/connect/worker"
 	"odradek/core/env"
 	"odradek/internal/client/connectapi"
@@ -31,7 +29,7 @@ type workerFlags struct {
 	asJSON                  bool
 }
 
-func workerCommand(c *console.Console) *cobra.Command {
+func workerCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "worker [FILE] [flags]",
 		Short: "Run a worker with Kafka Connect's REST API",
@@ -42,12 +40,12 @@ all state in topics. Connectors can use only the directories, HTTP hosts and env
 that the --allow flags name. Listening on an address other than loopback requires --api-users.
 
 FILE is a worker properties file, such as connect-distributed.properties. Flags take precedence.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek connect worker --allow-dir /var/log/shop --allow-env 'SHOP_*'",
 			"odradek connect worker --listen :8083 --api-users users.properties --api-cert worker.pem",
 			"odradek connect worker connect-distributed.properties",
 		),
-		Args: cmdline.Args(0, 1, "a worker properties file"),
+		Args: cli.Args(0, 1, "a worker properties file"),
 	}
 	f := workerFlags{runtimeFlags: addRuntimeFlags(c, command, "odradek-connect",
 		"`NAME` of the worker group, and prefix of its\ntopics")}
@@ -95,7 +93,7 @@ func (f *workerFlags) serve(ctx context.Context) error {
 	}
 	listener, err := net.Listen("tcp", f.listen)
 	if err != nil {
-		return &clierr.Error{Message: err.Error(), Hint: "pass a free address with --listen HOST:PORT"}
+		return &cli.Error{Message: err.Error(), Hint: "pass a free address with --listen HOST:PORT"}
 	}
 	log, closeLog := f.openLog(f.Console.Err, f.asJSON)
 	defer closeLog()
@@ -106,7 +104,7 @@ func (f *workerFlags) serve(ctx context.Context) error {
 
 func (f *workerFlags) loadAPI() (api worker.API, _ error) {
 	if f.users != "" {
-		text, _, err := textfile.Read(nil, f.users, textfile.ConfigBytesMax)
+		text, _, err := cli.ReadText(nil, f.users, cli.ConfigBytesMax)
 		if err != nil {
 			return api, err
 		}
@@ -118,10 +116,10 @@ func (f *workerFlags) loadAPI() (api worker.API, _ error) {
 		}
 	}
 	if f.certificate == "" && f.key != "" {
-		return api, clierr.Usagef("--api-key requires --api-cert")
+		return api, cli.Usagef("--api-key requires --api-cert")
 	}
 	if f.certificate != "" {
-		pair, err := textfile.ReadKeyPair(f.certificate, f.key)
+		pair, err := cli.ReadKeyPair(f.certificate, f.key)
 		if err != nil {
 			return api, fmt.Errorf("load --api-cert and --api-key: %w", err)
 		}

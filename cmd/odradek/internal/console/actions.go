@@ -1,9 +1,6 @@
 package console
 
-import (
-	"odradek/cmd/odradek/internal/console/audit"
-	"odradek/cmd/odradek/internal/console/connectors"
-)
+import "odradek/cmd/odradek/internal/console/web"
 
 const (
 	quotaEntity = "user client-id ip default"
@@ -13,7 +10,7 @@ const (
 
 // actions describes every route that changes something, for the audit log. Never list a field that
 // can hold a password, a connector's settings or part of a record.
-var actions = map[string]audit.Action{
+var actions = map[string]web.AuditAction{
 	"POST /sign-in":  {Name: "sign in", Object: "user", Private: true},
 	"POST /sign-out": {Name: "sign out"},
 
@@ -70,7 +67,7 @@ var actions = map[string]audit.Action{
 	"POST /schema-settings": {Name: "change registry setting", Object: "context",
 		Change: "level mode"},
 
-	"POST /new/connector": {Name: "create connector", ObjectOf: connectors.SubmittedName,
+	"POST /new/connector": {Name: "create connector", ObjectOf: submittedName,
 		Private: true},
 	"POST /connectors/{name}/edit":   {Name: "edit connector", Object: "{name}", Private: true},
 	"POST /connectors/{name}/pause":  {Name: "pause connector", Object: "{name}"},

@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/console/schemas"
 	"odradek/internal/admin"
 	"odradek/internal/admin/queue"
 	"odradek/internal/testing/suite"
@@ -49,7 +48,7 @@ func TestEveryChangeIsAudited(t *testing.T) {
 	own := readOnly.server.gate.Patterns()
 	patterns := slices.DeleteFunc(slices.Concat(readOnly.patterns(), own),
 		func(p string) bool {
-			return p == "/" || strings.HasPrefix(p, "GET ") || p == schemas.CheckPattern
+			return p == "/" || strings.HasPrefix(p, "GET ") || p == schemaCheckPattern
 		})
 	if len(patterns) != len(actions) {
 		t.Errorf("there are %d routes and %d actions", len(patterns), len(actions))

@@ -4,9 +4,7 @@ import (
 	"crypto/tls"
 	"net/netip"
 
-	"odradek/cmd/odradek/internal/console/proxy"
-	"odradek/cmd/odradek/internal/console/registry"
-	"odradek/cmd/odradek/internal/console/simulator"
+	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/client/connectapi"
 )
 
@@ -20,7 +18,7 @@ type Config struct {
 	// of Address.
 	AllowedHosts []string
 	// PublicURL is the address at which a reverse proxy serves the console.
-	PublicURL proxy.PublicURL
+	PublicURL web.PublicURL
 	// TrustedProxies may report the client's address in X-Forwarded-For.
 	TrustedProxies []netip.Prefix
 	// FlagPrefix is prepended to the names of flags in messages.
@@ -34,9 +32,9 @@ type Config struct {
 	// Connect is a Kafka Connect worker, or nil.
 	Connect *connectapi.Client
 	// Registry is a schema registry, or nil.
-	Registry *registry.Config
+	Registry *web.RegistryConfig
 	// Simulator configures the simulator section. Its Enabled field is ignored; see EnableSimulator.
-	Simulator simulator.Options
+	Simulator SimulatorOptions
 	// EnableSimulator overrides the default, which enables the simulator only for an unsecured
 	// cluster.
 	EnableSimulator *bool

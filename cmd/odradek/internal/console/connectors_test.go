@@ -15,7 +15,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
-	"odradek/cmd/odradek/internal/console/connectors"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/client/connectapi"
 	"odradek/node/nodetest"
@@ -51,7 +50,7 @@ func clearTextWorker(t *testing.T) (*connectapi.Client, chan string) {
 
 func (v *visitor) withWorker(worker *connectapi.Client) *visitor {
 	v.router = web.NewRouter(web.Options{Timeout: time.Minute})
-	connectors.Register(v.router, connectors.Options{Worker: worker})
+	registerConnectors(v.router, worker)
 	return v
 }
 

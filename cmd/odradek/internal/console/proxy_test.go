@@ -17,8 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/access"
-	"odradek/cmd/odradek/internal/console/proxy"
-	"odradek/cmd/odradek/internal/console/simulator"
+	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/env"
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry/registrytest"
@@ -148,9 +147,9 @@ func startPopulated(t *testing.T, config Config) *wholeConsole {
 
 func TestEveryPageStaysUnderTheSubPath(t *testing.T) {
 	const base, text = "/ops/kafka", `<a href="/topics">`
-	c := startPopulated(t, Config{PublicURL: proxy.PublicURL{Base: base},
-		Simulator: simulator.Options{Executable: "simulator/testdata/child.sh",
-			Workloads: []simulator.Workload{{Name: "pass"}}}})
+	c := startPopulated(t, Config{PublicURL: web.PublicURL{Base: base},
+		Simulator: SimulatorOptions{Executable: "simulator/testdata/child.sh",
+			Workloads: []SimulatorWorkload{{Name: "pass"}}}})
 	record := c.send("POST", base+"/topics/orders/produce", "value="+text).expect(303).
 		Header().Get("Location")
 	c.send("GET", record, "").expect(200, text)
@@ -165,7 +164,7 @@ func TestEveryPageStaysUnderTheSubPath(t *testing.T) {
 func TestOriginBehindAProxy(t *testing.T) {
 	t.Parallel()
 	const public = "http://ops.example:8081"
-	c := startConsole(t, Config{PublicURL: proxy.PublicURL{Origin: public}, FlagPrefix: "console-"},
+	c := startConsole(t, Config{PublicURL: web.PublicURL{Origin: public}, FlagPrefix: "console-"},
 		nodetest.Start(t).Addrs()...)
 	for _, one := range []struct {
 		host, origin, site string
@@ -190,7 +189,7 @@ func TestOriginBehindAProxy(t *testing.T) {
 
 func TestSignInBehindAProxy(t *testing.T) {
 	t.Parallel()
-	c := startConsole(t, Config{PublicURL: proxy.PublicURL{Base: "/k"},
+	c := startConsole(t, Config{PublicURL: web.PublicURL{Base: "/k"},
 		TrustedProxies: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}},
 		startWithPassword(t, "s3cret"))
 	c.header.Set("Accept", "text/html")

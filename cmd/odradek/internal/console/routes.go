@@ -1,30 +1,40 @@
 package console
 
 import (
-	"odradek/cmd/odradek/internal/console/groups"
-	"odradek/cmd/odradek/internal/console/healing"
-	"odradek/cmd/odradek/internal/console/overview"
-	"odradek/cmd/odradek/internal/console/reassignments"
+	"embed"
+	"html/template"
+	"io/fs"
+
 	"odradek/cmd/odradek/internal/console/records"
-	"odradek/cmd/odradek/internal/console/registry"
-	"odradek/cmd/odradek/internal/console/schemas"
-	"odradek/cmd/odradek/internal/console/security"
-	"odradek/cmd/odradek/internal/console/topics"
-	"odradek/cmd/odradek/internal/console/transactions"
 	"odradek/cmd/odradek/internal/console/web"
 )
 
+// sectionFiles has a directory of templates and assets for each section.
+//
+//go:embed connectors groups healing overview reassignments schemas security simulator topics
+//go:embed transactions
+var sectionFiles embed.FS
+
+// newSection adds the section whose files are in the directory name.
+func newSection(router *web.Router, name string, funcs template.FuncMap) *web.Section {
+	files, err := fs.Sub(sectionFiles, name)
+	if err != nil {
+		panic(err) // a bug: the name is a constant
+	}
+	return router.Section(name, files, funcs)
+}
+
 // routes returns a router with all sections.
-func routes(options web.Options, config *registry.Config) *web.Router {
+func routes(options web.Options, config *web.RegistryConfig) *web.Router {
 	router := web.NewRouter(options)
-	overview.Register(router)
-	topics.Register(router)
-	groups.Register(router)
-	security.Register(router)
+	registerOverview(router)
+	registerTopics(router)
+	registerGroups(router)
+	registerSecurity(router)
 	records.Register(router, config)
-	schemas.Register(router, config)
-	transactions.Register(router)
-	reassignments.Register(router)
-	healing.Register(router)
+	registerSchemas(router, config)
+	registerTransactions(router)
+	registerReassignments(router)
+	registerHealing(router)
 	return router
 }

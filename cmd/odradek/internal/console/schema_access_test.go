@@ -10,7 +10,6 @@ import (
 
 	"odradek/internal/schema/registry"
 	"odradek/internal/schema/registry/api"
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/security/saslcheck"
 	"odradek/node/nodetest"
@@ -43,8 +42,9 @@ func TestRegistryIdentity(t *testing.T) {
 }
 
 func testOwnRegistry(t *testing.T, broker string) {
-	authenticator := auth.New(auth.Options{Topic: "_schemas", Logger: slog.New(slog.DiscardHandler),
-		Now: time.Now, Brokers: &saslcheck.Verifier{Seeds: []string{broker}, Timeout: time.Minute}})
+	authenticator := api.NewAuthenticator(api.AuthOptions{Topic: "_schemas",
+		Logger: slog.New(slog.DiscardHandler),
+		Now:    time.Now, Brokers: &saslcheck.Verifier{Seeds: []string{broker}, Timeout: time.Minute}})
 	t.Cleanup(authenticator.Close)
 	s := startRegistry(t,
 		api.New(api.Options{Registry: registry.NewMemory(), Authenticator: authenticator}))

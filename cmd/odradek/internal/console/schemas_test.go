@@ -10,7 +10,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
@@ -22,7 +21,7 @@ import (
 type testRegistry struct {
 	*client.Client
 	t        *testing.T
-	config   *registry.Config
+	config   *web.RegistryConfig
 	requests atomic.Int64
 	// status, if set, is the response to every request.
 	status atomic.Int64
@@ -38,7 +37,7 @@ func startRegistry(t *testing.T, handler http.Handler) *testRegistry {
 		}
 	}))
 	t.Cleanup(server.Close)
-	s.config = &registry.Config{Config: client.Config{URLs: server.URL}, Trusted: true}
+	s.config = &web.RegistryConfig{Config: client.Config{URLs: server.URL}, Trusted: true}
 	var err error
 	if s.Client, err = client.New(s.config.Config); err != nil {
 		t.Fatal(err)

@@ -14,11 +14,6 @@ import (
 	"time"
 
 	"odradek/cmd/odradek/internal/console/access"
-	"odradek/cmd/odradek/internal/console/audit"
-	"odradek/cmd/odradek/internal/console/connectors"
-	"odradek/cmd/odradek/internal/console/proxy"
-	"odradek/cmd/odradek/internal/console/registry"
-	"odradek/cmd/odradek/internal/console/simulator"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/base/wait"
 	"odradek/internal/security/httpguard"
@@ -79,7 +74,7 @@ func (s *Server) URL() string {
 }
 
 // SetRegistry replaces Config.Registry. Call it before Start.
-func (s *Server) SetRegistry(config *registry.Config) { s.config.Registry = config }
+func (s *Server) SetRegistry(config *web.RegistryConfig) { s.config.Registry = config }
 
 // Exposure describes who can reach the bound address.
 func (s *Server) Exposure() access.Exposure {
@@ -123,12 +118,12 @@ func (s *Server) Start(ctx context.Context, cluster *access.Cluster, logger *slo
 func (s *Server) handler(cluster *access.Cluster, logger *slog.Logger) http.Handler {
 	c := &s.config
 	pages, patterns := s.pages(cluster, logger)
-	site := proxy.Site{PublicURL: c.PublicURL, Trusted: c.TrustedProxies, FlagPrefix: c.FlagPrefix,
+	site := web.Site{PublicURL: c.PublicURL, Trusted: c.TrustedProxies, FlagPrefix: c.FlagPrefix,
 		Instance: fmt.Sprint(s.listener.Addr(), cluster.Seeds), Sections: []string{"assets"}}
 	for _, pattern := range slices.Concat(patterns, s.gate.Patterns()) {
 		site.Sections = append(site.Sections, strings.Split(pattern, "/")[1])
 	}
-	log := audit.Log{Actions: actions, Name: web.DecodeName, Logger: logger}
+	log := web.AuditLog{Actions: actions, Name: web.DecodeName, Logger: logger}
 	hosts := append([]string{s.host, c.PublicURL.Host()}, c.AllowedHosts...)
 	return site.Handler(log.Handler(access.Protect(s.gate.Handler(pages), hosts)))
 }
@@ -157,10 +152,10 @@ func (s *Server) pages(cluster *access.Cluster, logger *slog.Logger) (http.Handl
 // router returns a router with all sections, including those that depend on the configuration.
 func (s *Server) router(options web.Options, enableSimulator bool) *web.Router {
 	router := routes(options, s.config.Registry)
-	connectors.Register(router, connectors.Options{Worker: s.config.Connect})
+	registerConnectors(router, s.config.Connect)
 	simulations := s.config.Simulator
 	simulations.Enabled = enableSimulator
-	simulator.Register(router, simulations)
+	registerSimulator(router, simulations)
 	return router
 }
 

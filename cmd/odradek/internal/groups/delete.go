@@ -13,11 +13,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
@@ -30,11 +30,11 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 		Short: "Delete groups and their committed offsets",
 		Long: "Delete groups and their committed offsets. A group must be empty, so stop its members " +
 			"first.\nIf one of the groups has members or does not exist, none is deleted.",
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek groups delete payments",
 			"odradek groups delete payments invoices --if-exists",
 		),
-		Args: cmdline.Args(1, -1, "the groups to delete"),
+		Args: cli.Args(1, -1, "the groups to delete"),
 	}
 	command.Flags().BoolVar(&ifExists, "if-exists", false,
 		"ignore groups that do not exist")
@@ -129,18 +129,18 @@ func deleteOffsetsCommand(k *connection.Connector) *cobra.Command {
 		Short: "Delete a group's committed offsets for selected topics",
 		Long: `Delete a group's committed offsets for selected topics, so that they no longer count as
 lag. This fails for a topic that a member of the group subscribes to.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek groups delete-offsets payments --topic orders",
 			"odradek groups delete-offsets payments --topic orders:0,2-4 --topic refunds",
 		),
-		Args: cmdline.Args(1, 1, "the group"),
+		Args: cli.Args(1, 1, "the group"),
 	}
 	command.Flags().StringArrayVarP(&topics, "topic", "t", nil,
 		"select a `TOPIC` or some partitions, as in orders:0,2-4;\nmay be repeated")
 	guard := safety.New(command, k.Console)
 	command.RunE = func(command *cobra.Command, args []string) error {
 		if len(topics) == 0 {
-			return clierr.Usagef("specify --topic TOPIC or --topic TOPIC:0,2")
+			return cli.Usagef("specify --topic TOPIC or --topic TOPIC:0,2")
 		}
 		selections, err := selection.ParseTopicFlags(topics)
 		if err != nil {
@@ -182,7 +182,7 @@ func deletableOffsets(g *admin.Group, selections []admin.TopicPartitions) (kadm.
 			}
 		}
 		if !found {
-			return nil, &clierr.Error{
+			return nil, &cli.Error{
 				Message: fmt.Sprintf("group %s has no committed offsets for %s", g.Name, s),
 				Hint:    "`odradek groups describe " + g.Name + "` shows its offsets"}
 		}

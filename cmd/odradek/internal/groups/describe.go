@@ -11,10 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
@@ -54,7 +53,7 @@ Piped output is tab-separated:
              assignment epoch, lag
   --topology group, subtopology, node, type, topics, stores, successors
 Without a section flag, --json prints one object per group that contains all sections.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek groups describe payments",
 			"odradek groups describe payments invoices --members",
 			"odradek groups describe --all --state",
@@ -69,20 +68,20 @@ Without a section flag, --json prints one object per group that contains all sec
 	flags.BoolVar(&o.members, "members", false, "show only members and assignments")
 	flags.BoolVar(&o.state, "state", false, "show only one summary line per group")
 	flags.BoolVar(&o.topology, "topology", false, "show only the topology of a streams group")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 func (o *describeOptions) run(command *cobra.Command, names []string) error {
 	if o.all == (len(names) > 0) {
-		return clierr.Usagef("specify either the groups to describe or --all\nusage: %s",
+		return cli.Usagef("specify either the groups to describe or --all\nusage: %s",
 			command.UseLine())
 	}
 	if o.offsets && o.members || o.offsets && o.state || o.members && o.state {
-		return clierr.Usagef("--offsets, --members and --state are mutually exclusive")
+		return cli.Usagef("--offsets, --members and --state are mutually exclusive")
 	}
 	if o.topology && (o.offsets || o.members || o.state) {
-		return clierr.Usagef("--topology cannot be combined with --offsets, --members or --state")
+		return cli.Usagef("--topology cannot be combined with --offsets, --members or --state")
 	}
 	return o.WithClients(command, func(
 		ctx context.Context, client *kgo.Client, _ *kadm.Client,
@@ -125,7 +124,7 @@ func (o *describeOptions) run(command *cobra.Command, names []string) error {
 
 // warnUnknownEnds reports the partitions whose lag is unknown because their end offset is
 // unavailable.
-func warnUnknownEnds(c *console.Console, g *admin.Group) {
+func warnUnknownEnds(c *cli.Console, g *admin.Group) {
 	unknown := kadm.TopicsSet{}
 	for _, p := range g.Partitions {
 		if p.End < 0 && p.Lag < 0 {
@@ -134,7 +133,7 @@ func warnUnknownEnds(c *console.Console, g *admin.Group) {
 	}
 	if len(unknown) > 0 {
 		fmt.Fprintf(c.Err, "warning: the lag of group %s is unknown in %s: no end offset is available\n",
-			console.Escape(g.Name), admin.AssignmentOf(unknown))
+			cli.Escape(g.Name), admin.AssignmentOf(unknown))
 	}
 }
 
@@ -149,7 +148,7 @@ func (o *describeOptions) print(groups []*admin.Group) error {
 	case *o.asJSON:
 		return o.Console.Print(groupObjects(groups), true)
 	case len(groups) == 0:
-		return o.Console.Print(&console.Table{Empty: empty}, false)
+		return o.Console.Print(&cli.Table{Empty: empty}, false)
 	}
 	for i, g := range groups {
 		if i > 0 {
@@ -158,7 +157,7 @@ func (o *describeOptions) print(groups []*admin.Group) error {
 		fmt.Fprintf(o.Console.Out, "%s\n", groupHeading(g))
 		members, partitions := memberRows(g), partitionRows(g)
 		partitions.Drop("client", "host") // already in the member table
-		for _, rows := range []*console.Table{members, partitions} {
+		for _, rows := range []*cli.Table{members, partitions} {
 			rows.Drop("group")
 			hideReconciled(rows)
 			rows.DropEmptyColumns()
@@ -195,9 +194,9 @@ func (o *describeOptions) printRows(groups []*admin.Group) error {
 // groupHeading returns the summary that precedes a group's tables on a terminal.
 func groupHeading(g *admin.Group) string {
 	kind := strings.ToLower(g.Type)
-	head := fmt.Sprintf("%s: %s group, %s", console.Escape(g.Name), kind, g.State)
+	head := fmt.Sprintf("%s: %s group, %s", cli.Escape(g.Name), kind, g.State)
 	if g.Protocol != "consumer" && g.Protocol != kind && g.Protocol != "" {
-		head += ", protocol " + console.Escape(g.Protocol)
+		head += ", protocol " + cli.Escape(g.Protocol)
 	}
 	head += ", " + units.Plural(int64(len(g.Members)), "member")
 	if lag := g.Lag(); lag >= 0 {
@@ -206,7 +205,7 @@ func groupHeading(g *admin.Group) string {
 	head += fmt.Sprintf("\n  coordinator %d at %s:%d", g.Coordinator.NodeID, g.Coordinator.Host,
 		g.Coordinator.Port)
 	if g.Assignor != "" {
-		head += ", assignor " + console.Escape(g.Assignor)
+		head += ", assignor " + cli.Escape(g.Assignor)
 	}
 	if g.Epoch >= 0 {
 		head += fmt.Sprintf(", group epoch %d, assignment epoch %d", g.Epoch, g.AssignmentEpoch)
@@ -214,15 +213,15 @@ func groupHeading(g *admin.Group) string {
 	return head
 }
 
-func groupStateRows(groups []*admin.Group, empty string) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator",
+func groupStateRows(groups []*admin.Group, empty string) *cli.Table {
+	rows := &cli.Table{Columns: []string{"group", "type", "state", "assignor", "coordinator",
 		"host",
 		"port", "members", "epoch", "assignment epoch", "lag"}, Empty: empty}
 	for _, g := range groups {
 		rows.Add(g.Name, g.Type, g.State, orNil(g.Assignor), g.Coordinator.NodeID, g.Coordinator.Host,
-			g.Coordinator.Port, len(g.Members), console.NonNegative(int64(g.Epoch)),
-			console.NonNegative(int64(g.AssignmentEpoch)),
-			console.NonNegative(g.Lag()))
+			g.Coordinator.Port, len(g.Members), cli.NonNegative(int64(g.Epoch)),
+			cli.NonNegative(int64(g.AssignmentEpoch)),
+			cli.NonNegative(g.Lag()))
 	}
 	return rows
 }
@@ -234,8 +233,8 @@ func orNil(text string) any {
 	return text
 }
 
-func memberRows(g *admin.Group) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "member", "instance", "client", "host",
+func memberRows(g *admin.Group) *cli.Table {
+	rows := &cli.Table{Columns: []string{"group", "member", "instance", "client", "host",
 		"protocol",
 		"epoch", "partitions", "assigned", "target", "subscribed"}}
 	for _, m := range g.Members {
@@ -243,36 +242,36 @@ func memberRows(g *admin.Group) *console.Table {
 		if m.Target != nil {
 			target = m.Target
 		}
-		rows.Add(g.Name, m.ID, console.Optional(m.InstanceID), m.ClientID, m.Host, m.Type,
-			console.Optional(m.Epoch), m.Assigned.Count(), m.Assigned, target, m.Subscribed)
+		rows.Add(g.Name, m.ID, cli.Optional(m.InstanceID), m.ClientID, m.Host, m.Type,
+			cli.Optional(m.Epoch), m.Assigned.Count(), m.Assigned, target, m.Subscribed)
 	}
 	return rows
 }
 
 // hideReconciled blanks each target that equals the current assignment, so that pending changes
 // stand out.
-func hideReconciled(t *console.Table) {
+func hideReconciled(t *cli.Table) {
 	assigned, target := slices.Index(t.Columns, "assigned"), slices.Index(t.Columns, "target")
 	if target < 0 {
 		return
 	}
 	for _, row := range t.Rows {
-		if console.FormatTerminal(row[assigned]) == console.FormatTerminal(row[target]) {
+		if cli.FormatTerminal(row[assigned]) == cli.FormatTerminal(row[target]) {
 			row[target] = nil
 		}
 	}
 }
 
-func partitionRows(g *admin.Group) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "topic", "partition", "committed", "end", "lag",
+func partitionRows(g *admin.Group) *cli.Table {
+	rows := &cli.Table{Columns: []string{"group", "topic", "partition", "committed", "end", "lag",
 		"member", "client", "host"}}
 	for _, p := range g.Partitions {
 		var member, client, host any
 		if p.Member != nil {
 			member, client, host = p.Member.ID, p.Member.ClientID, p.Member.Host
 		}
-		rows.Add(g.Name, p.Topic, p.Partition, console.NonNegative(p.Committed),
-			console.NonNegative(p.End), console.NonNegative(p.Lag), member, client, host)
+		rows.Add(g.Name, p.Topic, p.Partition, cli.NonNegative(p.Committed),
+			cli.NonNegative(p.End), cli.NonNegative(p.Lag), member, client, host)
 	}
 	return rows
 }
@@ -304,8 +303,8 @@ type jsonGroupOffset struct {
 }
 
 // groupObjects returns one row per group with all sections, for --json.
-func groupObjects(groups []*admin.Group) *console.Table {
-	rows := &console.Table{Columns: []string{"group", "type", "state", "protocol", "assignor",
+func groupObjects(groups []*admin.Group) *cli.Table {
+	rows := &cli.Table{Columns: []string{"group", "type", "state", "protocol", "assignor",
 		"coordinator",
 		"host", "port", "epoch", "assignment epoch", "lag", "members", "offsets"}}
 	for _, g := range groups {
@@ -316,17 +315,17 @@ func groupObjects(groups []*admin.Group) *console.Table {
 		}
 		for _, p := range g.Partitions {
 			offset := jsonGroupOffset{Topic: p.Topic, Partition: p.Partition, Metadata: p.Metadata,
-				Committed:   console.NonNegative(p.Committed),
-				LeaderEpoch: console.NonNegative(int64(p.LeaderEpoch)),
-				End:         console.NonNegative(p.End), Lag: console.NonNegative(p.Lag)}
+				Committed:   cli.NonNegative(p.Committed),
+				LeaderEpoch: cli.NonNegative(int64(p.LeaderEpoch)),
+				End:         cli.NonNegative(p.End), Lag: cli.NonNegative(p.Lag)}
 			if p.Member != nil {
 				offset.Member = p.Member.ID
 			}
 			offsets = append(offsets, offset)
 		}
 		rows.Add(g.Name, g.Type, g.State, g.Protocol, orNil(g.Assignor), g.Coordinator.NodeID,
-			g.Coordinator.Host, g.Coordinator.Port, console.NonNegative(int64(g.Epoch)),
-			console.NonNegative(int64(g.AssignmentEpoch)), console.NonNegative(g.Lag()), members, offsets)
+			g.Coordinator.Host, g.Coordinator.Port, cli.NonNegative(int64(g.Epoch)),
+			cli.NonNegative(int64(g.AssignmentEpoch)), cli.NonNegative(g.Lag()), members, offsets)
 	}
 	return rows
 }

@@ -9,22 +9,21 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 )
 
 // Command returns `odradek groups`.
-func Command(c *console.Console) *cobra.Command {
+func Command(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "groups",
 		Short: "Show consumer groups and their lag, reset offsets, delete groups",
 		Long: "Show consumer groups and their lag, reset committed offsets, and delete groups.\n\nA " +
 			"group is created when its first member joins, as with `odradek consume TOPIC --group GROUP`.",
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek groups list",
 			"odradek groups describe payments                     # lag, members, assignments",
 			"odradek groups reset-offsets payments --topic orders --to earliest",
@@ -32,7 +31,7 @@ func Command(c *console.Console) *cobra.Command {
 		),
 	}
 	k := connection.Register(c, command)
-	return cmdline.Group(command,
+	return cli.Group(command,
 		listCommand(k),
 		describeCommand(k),
 		resetOffsetsCommand(k),
@@ -47,7 +46,7 @@ var errUnknownGroup = errors.New("group does not exist")
 // unknownGroup explains a GROUP_ID_NOT_FOUND error, and suggests a similar group name if there is
 // one.
 func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
-	f := &clierr.Error{
+	f := &cli.Error{
 		Message: fmt.Sprintf("group %q does not exist", name),
 		Hint:    "`odradek groups list` shows the groups",
 		Cause:   errUnknownGroup,
@@ -72,7 +71,7 @@ func unknownGroup(ctx context.Context, client *kgo.Client, name string) error {
 		}
 		known = append(known, g.Name)
 	}
-	if best := cmdline.Suggest(name, known); best != "" {
+	if best := cli.Suggest(name, known); best != "" {
 		f.Hint = fmt.Sprintf("did you mean %s? Otherwise %s", best, f.Hint)
 	}
 	return f
@@ -105,11 +104,11 @@ func (s *selectionFlags) register(command *cobra.Command, all string) {
 func (s *selectionFlags) parse() ([]admin.TopicPartitions, error) {
 	switch {
 	case s.all && len(s.topics) > 0:
-		return nil, clierr.Usagef("--topic and --all-topics are mutually exclusive")
+		return nil, cli.Usagef("--topic and --all-topics are mutually exclusive")
 	case s.all:
 		return nil, nil
 	case len(s.topics) == 0:
-		return nil, clierr.Usagef("specify --topic TOPIC, --topic TOPIC:0,2 or --all-topics")
+		return nil, cli.Usagef("specify --topic TOPIC, --topic TOPIC:0,2 or --all-topics")
 	}
 	return selection.ParseTopicFlags(s.topics)
 }
@@ -128,7 +127,7 @@ func describeExisting(ctx context.Context, client *kgo.Client, name string) (*ad
 		return nil, groupError(ctx, client, "describe group "+name, name, err, "")
 	}
 	if described[name].Type == "Share" {
-		return nil, &clierr.Error{Message: name + " is a share group, which has no committed offsets",
+		return nil, &cli.Error{Message: name + " is a share group, which has no committed offsets",
 			Hint: "see `odradek queues --help`"}
 	}
 	return described[name], nil

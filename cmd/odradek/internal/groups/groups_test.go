@@ -12,10 +12,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 	_ "odradek/internal/testing/suite/fixedseed"
@@ -65,7 +64,7 @@ func TestResetRule(t *testing.T) {
 		{flags: "--to-offset -1", wantErr: "--to-offset must not be negative"},
 		{flags: "--by-duration soon", wantErr: `--by-duration: "soon" is not a duration`},
 	} {
-		command := resetOffsetsCommand(&connection.Connector{Console: console.New()})
+		command := resetOffsetsCommand(&connection.Connector{Console: cli.NewConsole()})
 		var got admin.ResetRule
 		o := &resetOptions{}
 		command.ResetFlags()
@@ -74,7 +73,7 @@ func TestResetRule(t *testing.T) {
 		if err == nil {
 			got, err = o.flags.rule(command.Flags().Changed, now)
 		}
-		var usage *clierr.UsageError
+		var usage *cli.UsageError
 		switch {
 		case c.wantErr == "" && (err != nil || got != c.want):
 			t.Errorf("%s: got %v, %v, want %v", c.flags, got, err, c.want)
@@ -142,7 +141,7 @@ func TestPlanRoundTrip(t *testing.T) {
 			seen[topic] = true
 		}
 		var stderr bytes.Buffer
-		c := &console.Console{Err: &stderr}
+		c := &cli.Console{Err: &stderr}
 		path := filepath.Join(dir, "plan.csv")
 		if err := exportPlan(c, path, plan); err != nil {
 			t.Fatal(err)

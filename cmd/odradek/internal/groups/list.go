@@ -9,10 +9,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/admin"
 )
 
@@ -33,16 +32,16 @@ func listCommand(k *connection.Connector) *cobra.Command {
 Share (a queue) or Streams. --lag adds each group's member count and total lag.
 
 Piped output is tab-separated: group, type, protocol, state, coordinator; --lag adds members, lag.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek groups list",
 			"odradek groups list pay --lag                # names that contain pay",
 			"odradek groups list --state empty,stable",
 			"odradek groups list --type consumer --json",
 			"odradek groups list | cut -f1                # names only",
 		),
-		Args: cmdline.Args(0, 1, "part of a name"),
+		Args: cli.Args(0, 1, "part of a name"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	flags := command.Flags()
 	flags.StringSliceVar(&given.States, "state", nil,
 		"only groups in these `STATES`: empty, stable, preparing-rebalance,\n"+
@@ -69,7 +68,7 @@ Piped output is tab-separated: group, type, protocol, state, coordinator; --lag 
 			if lag {
 				return printLags(ctx, k, client, listed, *asJSON)
 			}
-			rows := &console.Table{
+			rows := &cli.Table{
 				Columns: []string{"group", "type", "protocol", "state", "coordinator"},
 				Empty:   "no groups; create one with `odradek consume TOPIC --group NAME`",
 			}
@@ -84,11 +83,11 @@ Piped output is tab-separated: group, type, protocol, state, coordinator; --lag 
 
 // parseFilter validates a filter and converts it to Kafka's spelling.
 func parseFilter(f admin.GroupFilter) (admin.GroupFilter, error) {
-	states, err := cmdline.ParseEnums("--state", f.States, groupStates)
+	states, err := cli.ParseEnums("--state", f.States, groupStates)
 	if err != nil {
 		return f, err
 	}
-	types, err := cmdline.ParseEnums("--type", f.Types, groupTypes)
+	types, err := cli.ParseEnums("--type", f.Types, groupTypes)
 	return admin.GroupFilter{States: states, Types: types}, err
 }
 
@@ -97,7 +96,7 @@ func printLags(
 	ctx context.Context, k *connection.Connector, client *kgo.Client, listed []admin.ListedGroup,
 	asJSON bool,
 ) error {
-	rows := &console.Table{
+	rows := &cli.Table{
 		Columns: []string{"group", "type", "protocol", "state", "coordinator", "members", "lag"},
 		Empty:   "no groups; create one with `odradek consume TOPIC --group NAME`",
 	}
@@ -112,7 +111,7 @@ func printLags(
 	for _, g := range listed {
 		var members, lag any
 		if d := described[g.Name]; d != nil && d.Err == nil {
-			members, lag = len(d.Members), console.NonNegative(d.Lag())
+			members, lag = len(d.Members), cli.NonNegative(d.Lag())
 			warnUnknownEnds(k.Console, d)
 		}
 		rows.Add(g.Name, g.Type, g.Protocol, g.State, g.Coordinator, members, lag)

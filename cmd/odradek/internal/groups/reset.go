@@ -11,11 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
@@ -52,7 +51,7 @@ can read. Combine it with --to current to back up the committed offsets. --from-
 spreadsheet exports with semicolons or tabs and a header line.
 
 Piped output is tab-separated: topic, partition, committed, new offset, end, resulting lag.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek groups reset-offsets payments --topic orders --to earliest             # a dry run",
 			"odradek groups reset-offsets payments --topic orders --to earliest --execute",
 			"odradek groups reset-offsets payments --topic orders:0,2-4 --shift-by -100",
@@ -60,7 +59,7 @@ Piped output is tab-separated: topic, partition, committed, new offset, end, res
 			"odradek groups reset-offsets payments --all-topics --to current --export backup.csv",
 			"odradek groups reset-offsets payments --from-file backup.csv --execute",
 		),
-		Args: cmdline.Args(1, 1, "the group"),
+		Args: cli.Args(1, 1, "the group"),
 		RunE: func(command *cobra.Command, args []string) error {
 			o.group = args[0]
 			return o.run(command)
@@ -92,7 +91,7 @@ func (o *resetOptions) register(command *cobra.Command) {
 	for _, name := range ruleFlags {
 		flags.Lookup(name).Hidden = strings.HasPrefix(name, "to-")
 	}
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 }
 
 func (o *resetOptions) run(command *cobra.Command) error {
@@ -108,7 +107,7 @@ func (o *resetOptions) run(command *cobra.Command) error {
 	var plan []plannedOffset
 	if rule.Kind == admin.ResetToListed {
 		if o.selection.all || len(o.selection.topics) > 0 {
-			return clierr.Usagef("--from-file cannot be combined with --topic or --all-topics")
+			return cli.Usagef("--from-file cannot be combined with --topic or --all-topics")
 		}
 		if plan, err = readPlan(o.Console, o.flags.fromFile, o.group); err != nil {
 			return err
@@ -142,7 +141,7 @@ func (o *resetOptions) describeInactive(
 ) (*admin.Group, error) {
 	g, err := describeExisting(ctx, client, o.group)
 	if errors.Is(err, errUnknownGroup) {
-		var missing *clierr.Error
+		var missing *cli.Error
 		errors.As(err, &missing)
 		fmt.Fprintf(o.Console.Err, "%s; the reset will create it\nhint: %s\n",
 			missing.Message, missing.Hint)
@@ -159,7 +158,7 @@ func (o *resetOptions) describeInactive(
 
 // notEmptyError returns the error for a group whose members would overwrite the reset.
 func (o *resetOptions) notEmptyError(state string, members int) error {
-	return &clierr.Error{
+	return &cli.Error{
 		Message: fmt.Sprintf("group %s is %s with %s, whose next commit would overwrite the reset",
 			o.group, state, units.Plural(int64(members), "member")),
 		Hint: fmt.Sprintf("stop the members first; `odradek groups describe %s --members` shows them. "+
@@ -171,14 +170,14 @@ func (o *resetOptions) notEmptyError(state string, members int) error {
 // show prints the plan and exports it if --export is set.
 func (o *resetOptions) show(resets []admin.OffsetReset) error {
 	var plan []plannedOffset
-	rows := &console.Table{Columns: []string{"topic", "partition", "committed", "new", "end", "lag"},
+	rows := &cli.Table{Columns: []string{"topic", "partition", "committed", "new", "end", "lag"},
 		Empty: "the group has no committed offsets"}
 	for _, r := range resets {
 		if r.Note != "" {
 			fmt.Fprintf(o.Console.Err, "%s partition %d: %s\n", r.Topic, r.Partition, r.Note)
 		}
 		plan = append(plan, plannedOffset{r.Topic, r.Partition, r.Offset})
-		rows.Add(r.Topic, r.Partition, console.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
+		rows.Add(r.Topic, r.Partition, cli.NonNegative(r.Committed), r.Offset, r.End, r.End-r.Offset)
 	}
 	if o.export != "-" {
 		if err := o.Console.Print(rows, *o.asJSON); err != nil {

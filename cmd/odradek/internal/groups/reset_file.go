@@ -12,9 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
 	"odradek/controller"
 	"odradek/internal/base/units"
 )
@@ -30,14 +28,14 @@ type plannedOffset struct {
 }
 
 // readPlan reads an offsets file, or stdin if path is "-".
-func readPlan(c *console.Console, path, group string) ([]plannedOffset, error) {
-	text, name, err := textfile.Read(c.In, path, planBytesMax)
+func readPlan(c *cli.Console, path, group string) ([]plannedOffset, error) {
+	text, name, err := cli.ReadText(c.In, path, planBytesMax)
 	if err != nil {
 		return nil, err
 	}
 	plan, err := parsePlan(text, group)
 	if err != nil {
-		return nil, &clierr.Error{Message: name + ": " + err.Error(), Cause: err,
+		return nil, &cli.Error{Message: name + ": " + err.Error(), Cause: err,
 			Hint: "each line must be TOPIC,PARTITION,OFFSET or GROUP,TOPIC,PARTITION,OFFSET; --export " +
 				"writes this format"}
 	}
@@ -138,13 +136,13 @@ func writePlan(out io.Writer, plan []plannedOffset) error {
 }
 
 // exportPlan atomically writes an offsets file, or writes to stdout if path is "-".
-func exportPlan(c *console.Console, path string, plan []plannedOffset) error {
+func exportPlan(c *cli.Console, path string, plan []plannedOffset) error {
 	if path == "-" {
 		return writePlan(c.Out, plan)
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), ".offsets-*")
 	if err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	err = writePlan(file, plan)
 	err = errors.Join(err, file.Chmod(0o644), file.Sync(), file.Close())
@@ -153,7 +151,7 @@ func exportPlan(c *console.Console, path string, plan []plannedOffset) error {
 	}
 	if err != nil {
 		_ = os.Remove(file.Name()) // best effort: the write error matters more
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	fmt.Fprintf(c.Err, "%s written to %s\n", units.Plural(int64(len(plan)), "offset"), path)
 	return nil

@@ -7,8 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 )
 
@@ -36,7 +36,7 @@ func (o *resetOptions) resets(
 	resets, err = admin.PlanReset(ctx, adm, request)
 	for _, r := range resets {
 		if r.Err != nil {
-			err = errors.Join(err, &clierr.Error{Cause: r.Err,
+			err = errors.Join(err, &cli.Error{Cause: r.Err,
 				Message: fmt.Sprintf("%s partition %d: %v", r.Topic, r.Partition, r.Err),
 				Hint: fmt.Sprintf("omit the partition, or first set an offset with `odradek groups "+
 					"reset-offsets %s --topic %s:%d --to latest`", o.group, r.Topic, r.Partition)})

@@ -3,8 +3,8 @@ package groups
 import (
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 )
@@ -33,11 +33,11 @@ func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.Re
 		}
 	}
 	if len(used) == 0 {
-		return admin.ResetRule{}, clierr.Usagef("specify the new offsets with --to POSITION, " +
+		return admin.ResetRule{}, cli.Usagef("specify the new offsets with --to POSITION, " +
 			"--shift-by N, --by-duration TIME or --from-file FILE")
 	}
 	if len(used) > 1 {
-		return admin.ResetRule{}, clierr.Usagef("--%s and --%s are mutually exclusive", used[0], used[1])
+		return admin.ResetRule{}, cli.Usagef("--%s and --%s are mutually exclusive", used[0], used[1])
 	}
 	switch used[0] {
 	case "to":
@@ -47,7 +47,7 @@ func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.Re
 	case "by-duration":
 		ago, err := units.ParseDuration(f.byDuration)
 		if err != nil {
-			return admin.ResetRule{}, clierr.Usagef("--by-duration: %v", err)
+			return admin.ResetRule{}, cli.Usagef("--by-duration: %v", err)
 		}
 		return admin.ResetRule{Kind: admin.ResetToTime, Value: now.Add(-ago).UnixMilli()}, nil
 	case "from-file":
@@ -60,13 +60,13 @@ func (f *resetFlags) rule(given func(flag string) bool, now time.Time) (admin.Re
 		return admin.ResetRule{Kind: admin.ResetToCurrent}, nil
 	case "to-offset":
 		if f.toOffset < 0 {
-			return admin.ResetRule{}, clierr.Usagef("--to-offset must not be negative")
+			return admin.ResetRule{}, cli.Usagef("--to-offset must not be negative")
 		}
 		return admin.ResetRule{Kind: admin.ResetToOffset, Value: f.toOffset}, nil
 	}
 	when, err := units.ParseTime(f.toDatetime, now)
 	if err != nil {
-		return admin.ResetRule{}, clierr.Usagef("--to-datetime: %v", err)
+		return admin.ResetRule{}, cli.Usagef("--to-datetime: %v", err)
 	}
 	return admin.ResetRule{Kind: admin.ResetToTime, Value: when}, nil
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/admin"
 )
 
@@ -16,7 +16,7 @@ import (
 func (o *describeOptions) printTopologies(
 	ctx context.Context, client *kgo.Client, groups []*admin.Group,
 ) (failed error) {
-	rows := &console.Table{Empty: "no topology nodes",
+	rows := &cli.Table{Empty: "no topology nodes",
 		Columns: []string{"group", "subtopology", "node", "type", "topics", "stores", "successors"}}
 	for _, g := range groups {
 		d, err := admin.DescribeTopology(ctx, client, g)
@@ -37,7 +37,7 @@ func (o *describeOptions) printTopologies(
 	return errors.Join(o.Console.Print(rows, *o.asJSON), failed)
 }
 
-func addNodes(rows *console.Table, group, subtopology string,
+func addNodes(rows *cli.Table, group, subtopology string,
 	nodes ...kmsg.TopologyDescriptionNode) {
 	types := map[int8]string{1: "source", 2: "processor", 3: "sink"}
 	for _, n := range nodes {

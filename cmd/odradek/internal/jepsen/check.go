@@ -13,14 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/cmd/odradek/internal/cli/outfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/gctune"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/lab/history"
 	"odradek/internal/lab/history/checker"
-	"odradek/internal/lab/history/edn"
 )
 
 const (
@@ -38,7 +35,7 @@ type checkOptions struct {
 	asJSON  *bool
 }
 
-func checkCommand(c *console.Console) *cobra.Command {
+func checkCommand(c *cli.Console) *cobra.Command {
 	var o checkOptions
 	command := &cobra.Command{
 		Use:   "check FILE",
@@ -49,10 +46,10 @@ Jepsen's or Maelstrom's Kafka workload; - is standard input. See docs/lab/histor
 
 The exit status is 0 for a pass, 1 for an anomaly, 2 for a file that is malformed or cannot be
 read or written, and 3 if the history is undecided, for example because it is truncated.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek jepsen check history.jsonl --html history.html",
 			"odradek jepsen check store/latest/history.edn --allow-unread"),
-		Args: cmdline.Args(1, 1, "a history file"),
+		Args: cli.Args(1, 1, "a history file"),
 		RunE: func(command *cobra.Command, args []string) error {
 			return o.run(command.Context(), c, args[0])
 		},
@@ -66,42 +63,42 @@ read or written, and 3 if the history is undecided, for example because it is tr
 		"pass even if the reads stop before the last records, as they often do with Maelstrom")
 	flags.BoolVar(&o.Strict, "strict", false, "permit no anomaly, even if the history's rules do")
 	flags.DurationVar(&o.timeout, "timeout", 10*time.Minute, "stop as undecided after this time")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 func (o *checkOptions) validate(path string) error {
 	switch {
 	case o.view != (checker.View{}) && o.html == "":
-		return clierr.Usagef("--anomaly and --around require --html")
+		return cli.Usagef("--anomaly and --around require --html")
 	case o.view.Anomaly != 0 && o.view.Line != 0:
-		return clierr.Usagef("give either --anomaly or --around")
+		return cli.Usagef("give either --anomaly or --around")
 	case o.view.Anomaly < 0 || o.view.Line < 0 || o.timeout <= 0:
-		return clierr.Usagef("--anomaly, --around and --timeout must be positive")
+		return cli.Usagef("--anomaly, --around and --timeout must be positive")
 	case o.Strict && o.WeakAcks:
-		return clierr.Usagef("give either --strict or --weak-acks")
+		return cli.Usagef("give either --strict or --weak-acks")
 	}
 	if path == "-" {
 		path = "/dev/stdin"
 	}
-	inputs := []outfile.File{{Flag: "the history", Path: path}}
-	return outfile.Check(inputs, outfile.File{Flag: "--html", Path: o.html})
+	inputs := []cli.OutputFile{{Flag: "the history", Path: path}}
+	return cli.CheckOutputs(inputs, cli.OutputFile{Flag: "--html", Path: o.html})
 }
 
-func (o *checkOptions) run(ctx context.Context, c *console.Console, path string) error {
+func (o *checkOptions) run(ctx context.Context, c *cli.Console, path string) error {
 	if err := o.validate(path); err != nil {
 		return err
 	}
 	gctune.SetGCPercent(checkGCPercent)
-	status := console.NewStatus(c)
-	o.Progress = func(step string) { status.Set(console.Escape(step)) }
+	status := cli.NewStatus(c)
+	o.Progress = func(step string) { status.Set(cli.Escape(step)) }
 	report, err := o.checkFile(ctx, c.In, path)
 	status.Clear()
 	if ctx.Err() != nil {
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	if err != nil {
-		return &clierr.StatusError{Status: clierr.ExitUsage, Err: err}
+		return &cli.StatusError{Status: cli.ExitUsage, Err: err}
 	}
 	verdict := finishCheck(c, report, *o.asJSON)
 	if o.html == "" {
@@ -113,7 +110,7 @@ func (o *checkOptions) run(ctx context.Context, c *console.Console, path string)
 		err = os.WriteFile(o.html, page.Bytes(), 0o666)
 	}
 	if err != nil {
-		return &clierr.StatusError{Status: clierr.ExitUsage, Err: clierr.Wrap("--html", err)}
+		return &cli.StatusError{Status: cli.ExitUsage, Err: clierr.Wrap("--html", err)}
 	}
 	return verdict
 }
@@ -125,7 +122,7 @@ func (o *checkOptions) checkFile(
 	if path != "-" {
 		file, err := os.Open(path)
 		if err != nil {
-			return nil, clierr.File(err)
+			return nil, cli.FileError(err)
 		}
 		defer file.Close()
 		in, name = file, path
@@ -137,8 +134,8 @@ func (o *checkOptions) checkFile(
 	buffered := bufio.NewReader(input)
 	prefix, _ := buffered.Peek(buffered.Size()) // the pipe repeats any error
 	read := history.Read
-	if edn.Detect(prefix) {
-		read = edn.Read
+	if detectEDN(prefix) {
+		read = readEDN
 	}
 	source := func(visit func(history.Event) error) error { return read(buffered, visit) }
 	report, err := checker.CheckSource(ctx, source, o.Options)
@@ -160,24 +157,24 @@ func interruptible(ctx context.Context, in io.Reader) io.ReadCloser {
 }
 
 // finishCheck prints a report, and returns the error that gives its result's exit status.
-func finishCheck(c *console.Console, report *checker.Report, asJSON bool) error {
+func finishCheck(c *cli.Console, report *checker.Report, asJSON bool) error {
 	err := printReport(c, report, asJSON)
 	switch {
 	case err != nil && !errors.Is(err, syscall.EPIPE):
-		return &clierr.StatusError{Status: clierr.ExitUsage, Err: err}
+		return &cli.StatusError{Status: cli.ExitUsage, Err: err}
 	case report.Result == checker.Fail:
-		return clierr.ErrLogged
+		return cli.ErrLogged
 	case report.Result == checker.Undecided:
-		return &clierr.StatusError{Status: exitUndecided, Err: errors.New("the history is undecided")}
+		return &cli.StatusError{Status: exitUndecided, Err: errors.New("the history is undecided")}
 	}
 	return nil
 }
 
-func printReport(c *console.Console, report *checker.Report, asJSON bool) error {
+func printReport(c *cli.Console, report *checker.Report, asJSON bool) error {
 	if !asJSON {
 		return report.WriteText(c.Out)
 	}
-	text, err := console.EncodeJSON(report)
+	text, err := cli.EncodeJSON(report)
 	if err == nil {
 		_, err = fmt.Fprintln(c.Out, text)
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/testing/suite"
 )
 
@@ -37,7 +37,7 @@ func TestCheckExitStatuses(t *testing.T) {
 		{"results.edn", 2, "line 1: expected an operation"},
 	} {
 		var output strings.Builder
-		c := console.New()
+		c := cli.NewConsole()
 		c.In = silent
 		c.Out, c.Err = &output, &output
 		command := checkCommand(c)

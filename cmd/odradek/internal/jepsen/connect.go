@@ -9,9 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/jepsen/live/connectkill"
 )
 
@@ -21,11 +19,11 @@ const scaleMax = 20
 // connectOptions are the flags of jepsen connect.
 type connectOptions struct {
 	connectkill.Test
-	console *console.Console
+	console *cli.Console
 	asJSON  *bool
 }
 
-func connectCommand(c *console.Console) *cobra.Command {
+func connectCommand(c *cli.Console) *cobra.Command {
 	o := &connectOptions{console: c}
 	command := &cobra.Command{
 		Use:   "connect [flags]",
@@ -45,9 +43,9 @@ databases and a broker during the snapshot, and then inject these faults in turn
 The run passes if the target tables equal the source tables, and no streamed change was published
 or applied twice. It reports each fault's delay: the time until the target has caught up. A failed
 run keeps the brokers' data and the logs.`,
-		Example: cmdline.Examples("odradek jepsen connect",
+		Example: cli.Examples("odradek jepsen connect",
 			"odradek jepsen connect --time 30s --faults kill,kill-source"),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	flags := command.Flags()
@@ -58,14 +56,14 @@ run keeps the brokers' data and the logs.`,
 	flags.IntVar(&o.Rate, "rate", 100, "run `RATE` database transactions per second")
 	flags.IntVar(&o.Scale, "scale", 1, "start with `N` times 100,000 rows")
 	flags.IntVar(&o.Workers, "workers", 3, "run `N` workers")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 func (o *connectOptions) prepare() (err error) {
 	if min(o.Duration, o.Interval) <= 0 || min(o.Rate, o.Scale) < 1 || o.Scale > scaleMax ||
 		o.Workers < 2 || o.Workers > instancesMax {
-		return clierr.Usagef("--time, --interval and --rate must be positive, --workers between 2 "+
+		return cli.Usagef("--time, --interval and --rate must be positive, --workers between 2 "+
 			"and %d, and --scale between 1 and %d", instancesMax, scaleMax)
 	}
 	if o.Faults, err = selectFaults(o.Faults, connectkill.Faults()); err != nil {
@@ -82,7 +80,7 @@ func (o *connectOptions) run(ctx context.Context) error {
 	if err := o.prepare(); err != nil {
 		return err
 	}
-	bar := console.NewProgress(o.console)
+	bar := cli.NewProgress(o.console)
 	o.Progress = faultProgress(o.console, bar, o.Duration)
 	r, err := o.Run(ctx)
 	bar.Clear()

@@ -9,9 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
@@ -20,7 +18,7 @@ import (
 // failoverOptions are the flags of jepsen failover.
 type failoverOptions struct {
 	live.Failover
-	console  *console.Console
+	console  *cli.Console
 	faults   []string
 	clients  []string
 	settings []string
@@ -28,7 +26,7 @@ type failoverOptions struct {
 	asJSON   *bool
 }
 
-func failoverCommand(c *console.Console) *cobra.Command {
+func failoverCommand(c *cli.Console) *cobra.Command {
 	o := &failoverOptions{console: c}
 	command := &cobra.Command{
 		Use:   "failover [flags]",
@@ -52,12 +50,12 @@ Each round starts new clients. The restart fault is not supported.
 
 --binary measures another Kafka-compatible broker. PROGRAM receives the arguments of odradek serve,
 which are Kafka settings, and must exec the broker.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek jepsen failover",
 			"odradek jepsen failover --harm kill,cut --rounds 100 --nodes 5",
 			"odradek jepsen failover --harm kill --clients franz-go,franz-go-tuned",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	flags := command.Flags()
@@ -71,25 +69,25 @@ which are Kafka settings, and must exec the broker.`,
 	flags.StringVar(&o.Binary, "binary", "", "run this `PROGRAM` as each node (default: this one)")
 	flags.StringArrayVar(&o.settings, "set", nil,
 		"apply the broker setting `NAME=VALUE`; may be repeated")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 // prepare validates the flags and returns the faults to inject.
 func (o *failoverOptions) prepare() (faults []live.Harm, err error) {
 	if o.Rounds < 1 || o.Nodes < 3 || o.Nodes > cluster.NodesMax {
-		return nil, clierr.Usagef("--rounds must be at least 1, and --nodes between 3 and %d",
+		return nil, cli.Usagef("--rounds must be at least 1, and --nodes between 3 and %d",
 			cluster.NodesMax)
 	}
 	for _, name := range o.faults {
 		if faults = append(faults, live.Harm(name)); !slices.Contains(live.Harms(), live.Harm(name)) {
-			return nil, clierr.Usagef("--harm: unknown fault %q; choose from %v", name, live.Harms())
+			return nil, cli.Usagef("--harm: unknown fault %q; choose from %v", name, live.Harms())
 		}
 	}
 	if faults == nil {
 		faults = live.Harms()
 	}
-	if o.Settings, err = cmdline.ServeArguments(o.settings); err == nil && o.Binary == "" {
+	if o.Settings, err = cli.ServeArguments(o.settings); err == nil && o.Binary == "" {
 		o.Binary, err = os.Executable()
 	}
 	return faults, err
@@ -103,7 +101,7 @@ func (o *failoverOptions) run(ctx context.Context) error {
 	if len(o.clients) > 0 {
 		return o.compareClients(ctx, faults)
 	}
-	rows := &console.Table{Columns: []string{"harm", "rounds", "records p50 ms", "records p99 ms",
+	rows := &cli.Table{Columns: []string{"harm", "rounds", "records p50 ms", "records p99 ms",
 		"records longest ms", "changes p50 ms", "changes p99 ms", "changes longest ms"}}
 	for _, o.Harm = range faults {
 		var rounds []live.Paused
@@ -135,19 +133,19 @@ const clientWarmUp = 11 * time.Second
 // compareClients prints, for each fault, the time to a new leader and the pause of each client.
 func (o *failoverOptions) compareClients(ctx context.Context, faults []live.Harm) error {
 	if o.warmUp < 0 {
-		return clierr.Usagef("--warm-up must not be negative")
+		return cli.Usagef("--warm-up must not be negative")
 	}
 	var clients []live.Client
 	for _, name := range o.clients {
 		if !slices.Contains(live.Clients(), live.Client(name)) {
-			return clierr.Usagef("--clients: unknown client %q; choose from %v", name, live.Clients())
+			return cli.Usagef("--clients: unknown client %q; choose from %v", name, live.Clients())
 		}
 		clients = append(clients, live.Client(name))
 	}
 	if slices.Contains(o.faults, string(live.Restarted)) {
-		return clierr.Usagef("--clients does not support --harm restart")
+		return cli.Usagef("--clients does not support --harm restart")
 	}
-	rows := &console.Table{Columns: []string{"harm", "rounds", "measured", "shortest ms", "p50 ms",
+	rows := &cli.Table{Columns: []string{"harm", "rounds", "measured", "shortest ms", "p50 ms",
 		"longest ms"}}
 	for _, o.Harm = range faults {
 		if o.Harm == live.Restarted {
@@ -192,7 +190,7 @@ func (o *failoverOptions) measure(ctx context.Context, run func() error) (err er
 	if o.Dir, err = os.MkdirTemp("", "odradek-jepsen-"); err != nil {
 		return err
 	}
-	bar := console.NewProgress(o.console)
+	bar := cli.NewProgress(o.console)
 	o.Progress = func(round int, paused live.Paused) {
 		showRound(o.console, bar, round, fmt.Sprintf("%s: %d of %d rounds, last pause %v",
 			o.Harm, round, o.Rounds, units.RoundDuration(paused.Records)))
@@ -201,7 +199,7 @@ func (o *failoverOptions) measure(ctx context.Context, run func() error) (err er
 	bar.Clear()
 	if ctx.Err() != nil {
 		_ = os.RemoveAll(o.Dir) // best effort: the interrupt matters more
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w\nthe brokers' data and logs are in %s", o.Harm, err, o.Dir)

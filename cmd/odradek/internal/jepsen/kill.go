@@ -10,11 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/cmd/odradek/internal/cli/outfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/gctune"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/internal/base/units"
 	"odradek/jepsen/check"
@@ -24,14 +21,14 @@ import (
 // killOptions are the flags of jepsen kill.
 type killOptions struct {
 	live.Kill
-	console *console.Console
+	console *cli.Console
 	keep    bool
 	history string
 	bulkMiB int64
 	asJSON  *bool
 }
 
-func killCommand(c *console.Console) *cobra.Command {
+func killCommand(c *cli.Console) *cobra.Command {
 	o := &killOptions{console: c}
 	command := &cobra.Command{
 		Use:   "kill [flags]",
@@ -60,7 +57,7 @@ consume-transform-produce group. read_committed consumers must see all of a tran
 it, and the group must process each record exactly once.
 
 A failed run keeps its directory, which holds each broker's data and broker.log.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek jepsen kill --rounds 200",
 			"odradek jepsen kill --rounds 20 --producers 8 --set shards=4 --set log.segment.bytes=1048576",
 			"odradek jepsen kill --rounds 200 --groups 3",
@@ -70,12 +67,12 @@ A failed run keeps its directory, which holds each broker's data and broker.log.
 			"odradek jepsen kill --rounds 20 --nodes 3 --upgrade-from ./odradek-old",
 			"odradek jepsen kill --rounds 20 --bulk-partitions 1000 --bulk-mib 10240 --load 2s",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	overrides := o.addFlags(command)
 	command.PreRunE = func(*cobra.Command, []string) (err error) {
-		if o.Settings, err = cmdline.ServeArguments(*overrides); err != nil {
+		if o.Settings, err = cli.ServeArguments(*overrides); err != nil {
 			return err
 		}
 		if err := o.validate(); err != nil {
@@ -131,27 +128,27 @@ func (o *killOptions) addFlags(command *cobra.Command) (overrides *[]string) {
 	flags.StringArrayVar(overrides, "set", nil,
 		"apply the broker setting `NAME=VALUE`; may be repeated")
 	flags.BoolVar(&o.keep, "keep", false, "keep the directory of a run that passed")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return overrides
 }
 
 // validate checks the ranges of the flags.
 func (o *killOptions) validate() error {
 	if o.Rounds < 1 || o.Producers < 1 || o.Partitions < 1 {
-		return clierr.Usagef("--rounds, --producers and --partitions must be at least 1")
+		return cli.Usagef("--rounds, --producers and --partitions must be at least 1")
 	}
 	if o.Nodes < 1 || o.Nodes > cluster.NodesMax {
-		return clierr.Usagef("--nodes must be between 1 and %d", cluster.NodesMax)
+		return cli.Usagef("--nodes must be between 1 and %d", cluster.NodesMax)
 	}
 	if o.Cuts && o.Nodes < 3 {
-		return clierr.Usagef("--cuts requires --nodes 3 or more, so that a majority stays connected")
+		return cli.Usagef("--cuts requires --nodes 3 or more, so that a majority stays connected")
 	}
 	if o.Load <= 0 || o.Bulk.Partitions < 0 || o.bulkMiB < 0 {
-		return clierr.Usagef("--load must be positive, and --bulk-partitions and --bulk-mib must not " +
+		return cli.Usagef("--load must be positive, and --bulk-partitions and --bulk-mib must not " +
 			"be negative")
 	}
 	if o.Groups.Count < 0 || o.Transactions.Producers < 0 || o.Groups.Members < 1 {
-		return clierr.Usagef("--groups and --transactions must not be negative, and --members must be " +
+		return cli.Usagef("--groups and --transactions must not be negative, and --members must be " +
 			"at least 1")
 	}
 	return nil
@@ -163,7 +160,7 @@ func (o *killOptions) run(ctx context.Context) error {
 	}
 	result, err := o.test(ctx)
 	if ctx.Err() != nil {
-		err = clierr.ErrInterrupted
+		err = cli.ErrInterrupted
 	}
 	if err == nil && *o.asJSON {
 		err = o.reportRows(result)
@@ -187,7 +184,7 @@ func (o *killOptions) test(ctx context.Context) (result *live.Killed, _ error) {
 	if o.history == "" {
 		return o.runRounds(ctx)
 	}
-	err := outfile.Write(o.history, func(out io.Writer) (err error) {
+	err := cli.WriteOutput(o.history, func(out io.Writer) (err error) {
 		o.History = out
 		result, err = o.runRounds(ctx)
 		return err
@@ -200,7 +197,7 @@ func (o *killOptions) test(ctx context.Context) (result *live.Killed, _ error) {
 
 // runRounds shows every round of another broker, because one can take a minute.
 func (o *killOptions) runRounds(ctx context.Context) (*live.Killed, error) {
-	bar := console.NewProgress(o.console)
+	bar := cli.NewProgress(o.console)
 	defer bar.Clear()
 	if o.External {
 		fmt.Fprintf(o.console.Err, "starting %s of %s in %s\n", units.Plural(int64(o.Nodes), "node"),
@@ -215,7 +212,7 @@ func (o *killOptions) runRounds(ctx context.Context) (*live.Killed, error) {
 			showRound(o.console, bar, r.Number, line)
 		}
 	}
-	status := console.NewStatus(o.console)
+	status := cli.NewStatus(o.console)
 	status.Progress = bar
 	saveMemory := sync.OnceFunc(func() { gctune.SetGCPercent(checkGCPercent) })
 	o.Checking = func(step string) {
@@ -234,7 +231,7 @@ func (o *killOptions) prepareDir() error {
 	}
 	entries, err := os.ReadDir(o.Dir)
 	if err == nil && len(entries) > 0 {
-		return clierr.Usagef("--dir: %s is not empty", o.Dir)
+		return cli.Usagef("--dir: %s is not empty", o.Dir)
 	}
 	return os.MkdirAll(o.Dir, 0o755)
 }

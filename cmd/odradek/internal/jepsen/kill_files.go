@@ -6,9 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/outfile"
-	"odradek/internal/testing/kafkadist"
+	"odradek/cmd/internal/cli"
+	"odradek/internal/testing/testserver"
 )
 
 // managedSettings place a Kafka node in the test's cluster and directory.
@@ -22,18 +21,18 @@ func (o *killOptions) checkBinary() (err error) {
 		o.Binary, err = os.Executable()
 		return err
 	}
-	distribution, err := kafkadist.Find(o.Binary)
+	distribution, err := testserver.FindKafka(o.Binary)
 	switch {
 	case err != nil:
-		return clierr.Usagef("--binary: %v; name a program, or an unpacked Kafka distribution", err)
+		return cli.Usagef("--binary: %v; name a program, or an unpacked Kafka distribution", err)
 	case distribution == nil:
 		return nil
 	case o.UpgradeFrom != "":
-		return clierr.Usagef("--upgrade-from requires that --binary is an Odradek build")
+		return cli.Usagef("--upgrade-from requires that --binary is an Odradek build")
 	}
 	for pair := range slices.Chunk(o.Settings, 2) {
 		if name := strings.TrimPrefix(pair[0], "--"); slices.Contains(managedSettings, name) {
-			return clierr.Usagef("--set: the test chooses %s for each Apache Kafka node", name)
+			return cli.Usagef("--set: the test chooses %s for each Apache Kafka node", name)
 		}
 	}
 	return nil
@@ -42,18 +41,18 @@ func (o *killOptions) checkBinary() (err error) {
 // checkHistory validates --history.
 func (o *killOptions) checkHistory(given bool) error {
 	if given && o.history == "" {
-		return clierr.Usagef("--history requires a file")
+		return cli.Usagef("--history requires a file")
 	}
 	if o.history != "" && o.Dir != "" {
 		dir, dirErr := os.Stat(o.Dir)
 		parent, parentErr := os.Stat(filepath.Dir(o.history))
 		if dirErr == nil && parentErr == nil && os.SameFile(dir, parent) {
-			return clierr.Usagef("--history must be outside --dir, which a run that passes deletes")
+			return cli.Usagef("--history must be outside --dir, which a run that passes deletes")
 		}
 	}
-	programs := []outfile.File{
+	programs := []cli.OutputFile{
 		{Flag: "--binary", Path: o.Binary},
 		{Flag: "--upgrade-from", Path: o.UpgradeFrom},
 	}
-	return outfile.Check(programs, outfile.File{Flag: "--history", Path: o.history})
+	return cli.CheckOutputs(programs, cli.OutputFile{Flag: "--history", Path: o.history})
 }

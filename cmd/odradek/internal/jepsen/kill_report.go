@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
 )
@@ -91,7 +91,7 @@ func (o *killOptions) report(k *live.Killed) {
 
 // reportRows prints the report as JSON, with one row for each of restartParts.
 func (o *killOptions) reportRows(k *live.Killed) error {
-	rows := &console.Table{Columns: []string{"part", "median us", "p99 us", "longest us", "rounds",
+	rows := &cli.Table{Columns: []string{"part", "median us", "p99 us", "longest us", "rounds",
 		"acknowledged", "unknown", "read", "transactions committed", "transactions aborted",
 		"transactions unknown", "verdict", "linearizable", "searched"}}
 	for _, part := range restartParts {

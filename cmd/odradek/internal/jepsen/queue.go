@@ -9,9 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/internal/base/units"
 	"odradek/jepsen/live"
@@ -20,12 +18,12 @@ import (
 // queueOptions are the flags of jepsen queue.
 type queueOptions struct {
 	live.Queue
-	console  *console.Console
+	console  *cli.Console
 	settings []string
 	asJSON   *bool
 }
 
-func queueCommand(c *console.Console) *cobra.Command {
+func queueCommand(c *cli.Console) *cobra.Command {
 	o := &queueOptions{console: c}
 	command := &cobra.Command{
 		Use:   "queue [flags]",
@@ -36,8 +34,8 @@ worker and one, several or all brokers with kill -9, and restarts them.
 
 The run passes if the backlog then reaches 0, every job was accepted or has a dead letter, and no
 job was delivered again after a confirmed accept. A failed run keeps its data and logs.`,
-		Example: cmdline.Examples("odradek jepsen queue", "odradek jepsen queue --time 30s --rate 200"),
-		Args:    cmdline.Args(0, 0, "nothing"),
+		Example: cli.Examples("odradek jepsen queue", "odradek jepsen queue --time 30s --rate 200"),
+		Args:    cli.Args(0, 0, "nothing"),
 		RunE:    func(command *cobra.Command, _ []string) error { return o.run(command.Context()) },
 	}
 	flags := command.Flags()
@@ -48,17 +46,17 @@ job was delivered again after a confirmed accept. A failed run keeps its data an
 	flags.IntVar(&o.Nodes, "nodes", 3, "run a cluster of `N` brokers")
 	flags.StringArrayVar(&o.settings, "set", nil,
 		"apply the broker setting `NAME=VALUE`; may be repeated")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 func (o *queueOptions) run(ctx context.Context) (err error) {
 	if min(o.Duration, o.Interval) <= 0 || min(o.Rate, o.Workers, o.Nodes) < 1 ||
 		o.Nodes > cluster.NodesMax {
-		return clierr.Usagef("--time, --interval, --rate and --workers must be positive, and --nodes "+
+		return cli.Usagef("--time, --interval, --rate and --workers must be positive, and --nodes "+
 			"between 1 and %d", cluster.NodesMax)
 	}
-	if o.Settings, err = cmdline.ServeArguments(o.settings); err != nil {
+	if o.Settings, err = cli.ServeArguments(o.settings); err != nil {
 		return err
 	}
 	if o.Binary, err = os.Executable(); err != nil {
@@ -67,7 +65,7 @@ func (o *queueOptions) run(ctx context.Context) (err error) {
 	if o.Dir, err = os.MkdirTemp("", "odradek-jepsen-"); err != nil {
 		return err
 	}
-	bar, began := console.NewProgress(o.console), time.Now()
+	bar, began := cli.NewProgress(o.console), time.Now()
 	o.Progress = func(round int) {
 		showRound(o.console, bar, round,
 			fmt.Sprintf("round %d, %s of %v", round, units.Elapsed(time.Since(began)), o.Duration))
@@ -76,12 +74,12 @@ func (o *queueOptions) run(ctx context.Context) (err error) {
 	bar.Clear()
 	if ctx.Err() != nil {
 		_ = os.RemoveAll(o.Dir) // best effort: the interrupt matters more
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	if err != nil {
 		return fmt.Errorf("%v\nthe data and logs are in %s", err, o.Dir)
 	}
-	rows := &console.Table{Columns: []string{"broker kills", "worker kills", "jobs", "deliveries",
+	rows := &cli.Table{Columns: []string{"broker kills", "worker kills", "jobs", "deliveries",
 		"accepted", "accepted unconfirmed", "dead", "always failing", "duplicate dead letters"}}
 	rows.Add(r.BrokerKills, r.WorkerKills, r.Jobs, r.Deliveries, r.Accepted, r.Unconfirmed, r.Dead,
 		r.Poisoned, r.DuplicateLetters)

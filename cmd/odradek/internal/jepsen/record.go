@@ -10,12 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/outfile"
-	"odradek/cmd/odradek/internal/jepsen/record"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
 	"odradek/internal/lab/history"
 )
@@ -43,28 +40,28 @@ history is undecided, as when the cluster does not return. Lost records are a vi
 
 // recordOptions are the flags of jepsen record.
 type recordOptions struct {
-	record.Config
-	console        *console.Console
+	recorderConfig
+	console        *cli.Console
 	connector      *connection.Connector
-	settings       cmdline.Settings
+	settings       selection.Settings
 	time           time.Duration
 	history, notes string
 	keep           bool
 	asJSON         *bool
 }
 
-func recordCommand(c *console.Console) *cobra.Command {
+func recordCommand(c *cli.Console) *cobra.Command {
 	o := &recordOptions{console: c}
 	command := &cobra.Command{
 		Use:   "record [flags]",
 		Short: "Record and check a history of any cluster while you inject faults",
 		Long:  recordHelp,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek jepsen record -b localhost:9092 --history run.jsonl   # until Ctrl-C",
 			"odradek jepsen record --profile staging --time 10m --notes faults.txt",
 			"odradek jepsen record --acks 1 --rate 1000 -c unclean.leader.election.enable=true",
 		),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			if err := o.validate(command.Flags()); err != nil {
 				return err
@@ -94,7 +91,7 @@ func recordCommand(c *console.Console) *cobra.Command {
 	flags.DurationVar(&o.FinalWait, "final-wait", 2*time.Minute,
 		"retry the final reads for this `TIME`")
 	flags.BoolVar(&o.keep, "keep", false, "keep the topic even if the history passes")
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
@@ -109,19 +106,19 @@ func (o *recordOptions) validate(flags *pflag.FlagSet) (err error) {
 	}
 	switch {
 	case o.Acks != history.AcksAll && o.Acks != history.AcksLeader:
-		return clierr.Usagef("--acks must be all or 1, because the check needs acknowledgements")
+		return cli.Usagef("--acks must be all or 1, because the check needs acknowledgements")
 	case o.Rate < 1 || o.Rate > recordRateMax:
-		return clierr.Usagef("--rate must be between 1 and %d", recordRateMax)
+		return cli.Usagef("--rate must be between 1 and %d", recordRateMax)
 	case o.Producers < 1 || o.Producers > recordProducersMax:
-		return clierr.Usagef("--producers must be between 1 and %d", recordProducersMax)
+		return cli.Usagef("--producers must be between 1 and %d", recordProducersMax)
 	case o.Partitions < 1 || o.Partitions > recordPartitionsMax:
-		return clierr.Usagef("--partitions must be between 1 and %d", recordPartitionsMax)
+		return cli.Usagef("--partitions must be between 1 and %d", recordPartitionsMax)
 	case flags.Changed("replicas") && o.Replicas < 1:
-		return clierr.Usagef("--replicas must be at least 1")
+		return cli.Usagef("--replicas must be at least 1")
 	case (flags.Changed("time") && o.time <= 0) || o.FinalWait <= 0 || o.Timeout <= 0:
-		return clierr.Usagef("--time, --final-wait and --timeout must be positive")
+		return cli.Usagef("--time, --final-wait and --timeout must be positive")
 	case strings.HasPrefix(o.Topic, "_"):
-		return clierr.Usagef("--topic must not start with _, like %s and other internal topics",
+		return cli.Usagef("--topic must not start with _, like %s and other internal topics",
 			kafka.ConsumerOffsetsTopic)
 	}
 	o.Configs, err = o.settings.Values()
@@ -130,13 +127,13 @@ func (o *recordOptions) validate(flags *pflag.FlagSet) (err error) {
 
 func (o *recordOptions) checkFiles(flags *pflag.FlagSet) error {
 	if info, err := os.Stat(o.history); err == nil && !info.Mode().IsRegular() {
-		return clierr.Usagef("--history must be a regular file, because the check reads it")
+		return cli.Usagef("--history must be a regular file, because the check reads it")
 	}
-	var inputs []outfile.File
+	var inputs []cli.OutputFile
 	for _, name := range []string{"notes", "command-config", "password-file", "keytab", "tls-ca",
 		"tls-cert", "tls-key"} {
 		path := flags.Lookup(name).Value.String()
-		inputs = append(inputs, outfile.File{Flag: "--" + name, Path: path})
+		inputs = append(inputs, cli.OutputFile{Flag: "--" + name, Path: path})
 	}
-	return outfile.Check(inputs, outfile.File{Flag: "--history", Path: o.history})
+	return cli.CheckOutputs(inputs, cli.OutputFile{Flag: "--history", Path: o.history})
 }

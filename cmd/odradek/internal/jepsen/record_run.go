@@ -9,10 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/outfile"
-	"odradek/cmd/odradek/internal/jepsen/record"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/internal/base/units"
 )
 
@@ -34,18 +32,18 @@ func (o *recordOptions) run(interruptible context.Context) error {
 	if err != nil {
 		return err
 	}
-	run, err := record.New(ctx, o.Config)
+	run, err := newRecorder(ctx, o.recorderConfig)
 	if err != nil {
 		return err
 	}
 	defer run.Close()
 	begun := false
-	err = outfile.Write(o.history, func(out io.Writer) error {
+	err = cli.WriteOutput(o.history, func(out io.Writer) error {
 		if err := run.Begin(ctx, out); err != nil {
 			return err
 		}
 		if begun = detach(); !begun {
-			return clierr.ErrInterrupted
+			return cli.ErrInterrupted
 		}
 		s := &recordSession{recordOptions: o, run: run, notes: readNotes(ctx, notes)}
 		s.load(interruptible)
@@ -71,22 +69,22 @@ func (o *recordOptions) openNotes(ctx context.Context) (io.Reader, error) {
 		}
 		signal.Ignore(syscall.SIGTTIN) // reading would otherwise stop a background job
 		// Keep reading after Ctrl-D, or the shell would later run the notes as commands.
-		return record.Follow(ctx, o.console.In), nil
+		return followNotes(ctx, o.console.In), nil
 	}
 	// Without O_NONBLOCK, opening a named pipe would wait for a writer.
 	file, err := os.OpenFile(o.notes, os.O_RDONLY|os.O_CREATE|syscall.O_NONBLOCK, 0o666)
 	if err != nil {
-		return nil, clierr.Usagef("--notes: %v", clierr.File(err))
+		return nil, cli.Usagef("--notes: %v", cli.FileError(err))
 	}
 	context.AfterFunc(ctx, func() { file.Close() })
 	_, _ = file.Seek(0, io.SeekEnd) // fails for a pipe, which has no old lines
-	return record.Follow(ctx, file), nil
+	return followNotes(ctx, file), nil
 }
 
 func readNotes(ctx context.Context, in io.Reader) <-chan string {
 	notes := make(chan string)
 	go func() { // exits with the input, or at the first line after ctx is done
-		for text := range record.Notes(in) {
+		for text := range faultNotes(in) {
 			select {
 			case notes <- text:
 			case <-ctx.Done():
@@ -100,7 +98,7 @@ func readNotes(ctx context.Context, in io.Reader) <-chan string {
 // recordSession connects a running recording to the console.
 type recordSession struct {
 	*recordOptions
-	run   *record.Run
+	run   *recorder
 	notes <-chan string
 	began time.Time
 	// stop ends the load.
@@ -148,12 +146,12 @@ func (s *recordSession) attend(showsProgress bool, work func()) {
 		defer close(done)
 		work()
 	}()
-	bar := console.NewProgress(s.console)
+	bar := cli.NewProgress(s.console)
 	defer bar.Clear()
 	if s.typesNotes() {
 		bar.Disable() // it would overwrite the typed text
 	}
-	redraws, lines := time.Tick(console.ProgressInterval), time.Tick(statusInterval)
+	redraws, lines := time.Tick(cli.ProgressInterval), time.Tick(statusInterval)
 	for {
 		select {
 		case <-done:

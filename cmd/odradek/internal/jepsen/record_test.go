@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
@@ -30,7 +30,7 @@ type background struct {
 func startCommand(t *testing.T, line, stdin string) *background {
 	ctx, cancel := context.WithCancel(t.Context())
 	b := &background{t: t, history: filepath.Join(t.TempDir(), "history"), interrupt: cancel}
-	c := &console.Console{In: strings.NewReader(stdin), Out: &b.output, Err: &b.output, Now: time.Now,
+	c := &cli.Console{In: strings.NewReader(stdin), Out: &b.output, Err: &b.output, Now: time.Now,
 		Getenv: func(string) string { return "" }}
 	command := Command(c)
 	command.SetOut(io.Discard)

@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/base/units"
 )
 
@@ -18,7 +17,7 @@ import (
 func selectFaults(names, known []string) ([]string, error) {
 	for _, name := range names {
 		if !slices.Contains(known, name) {
-			return nil, clierr.Usagef("--faults: unknown fault %q; use %s", name, strings.Join(known, ", "))
+			return nil, cli.Usagef("--faults: unknown fault %q; use %s", name, strings.Join(known, ", "))
 		}
 	}
 	if len(names) == 0 {
@@ -27,7 +26,7 @@ func selectFaults(names, known []string) ([]string, error) {
 	return names, nil
 }
 
-func faultProgress(c *console.Console, bar *console.Progress,
+func faultProgress(c *cli.Console, bar *cli.Progress,
 	total time.Duration) func(round int, fault string) {
 	began := time.Now()
 	return func(round int, fault string) {
@@ -41,7 +40,7 @@ func faultProgress(c *console.Console, bar *console.Progress,
 func runError(ctx context.Context, err error, dir string) error {
 	if ctx.Err() != nil {
 		_ = os.RemoveAll(dir) // best effort: the interrupt matters more
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	if err != nil {
 		return fmt.Errorf("%v\nthe data and logs are in %s", err, dir)
@@ -49,8 +48,8 @@ func runError(ctx context.Context, err error, dir string) error {
 	return nil
 }
 
-func delayTable(byFault map[string][]time.Duration) *console.Table {
-	rows := &console.Table{Columns: []string{"fault", "rounds", "median delay ms", "max delay ms"}}
+func delayTable(byFault map[string][]time.Duration) *cli.Table {
+	rows := &cli.Table{Columns: []string{"fault", "rounds", "median delay ms", "max delay ms"}}
 	for _, fault := range slices.Sorted(maps.Keys(byFault)) {
 		delays := slices.Sorted(slices.Values(byFault[fault]))
 		rows.Add(fault, len(delays),

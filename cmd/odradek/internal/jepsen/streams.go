@@ -10,9 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/cluster"
 	"odradek/jepsen/live/streamkill"
 	"odradek/streams"
@@ -24,13 +22,13 @@ const instancesMax = 12
 // streamsOptions are the flags of jepsen streams.
 type streamsOptions struct {
 	streamkill.Test
-	console  *console.Console
+	console  *cli.Console
 	settings []string
 	child    string
 	asJSON   *bool
 }
 
-func streamsCommand(c *console.Console) *cobra.Command {
+func streamsCommand(c *cli.Console) *cobra.Command {
 	o := &streamsOptions{console: c}
 	command := &cobra.Command{
 		Use:   "streams [flags]",
@@ -51,9 +49,9 @@ standby replicas on a real cluster, and inject these faults in turn:
 The run passes if the committed output equals an independent computation, update for update. It
 reports each fault's delay: a round's longest time from an input to its result. A failed run keeps
 its data and logs.`,
-		Example: cmdline.Examples("odradek jepsen streams",
+		Example: cli.Examples("odradek jepsen streams",
 			"odradek jepsen streams --time 30s --faults kill,kill-broker"),
-		Args: cmdline.Args(0, 0, "nothing"),
+		Args: cli.Args(0, 0, "nothing"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			if o.child != "" {
 				return streamkill.RunInstance(command.Context(), o.child, streams.Config{})
@@ -74,20 +72,20 @@ its data and logs.`,
 		"apply the broker setting `NAME=VALUE`; may be repeated")
 	flags.StringVar(&o.child, "child", "", "run one instance with the configuration `JSON`")
 	flags.Lookup("child").Hidden = true
-	o.asJSON = console.JSONFlag(command)
+	o.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 func (o *streamsOptions) prepare() (err error) {
 	if min(o.Duration, o.Interval) <= 0 || min(o.Rate, o.Nodes) < 1 || o.Nodes > cluster.NodesMax ||
 		o.Instances < 2 || o.Instances > instancesMax {
-		return clierr.Usagef("--time, --interval and --rate must be positive, --instances between 2 "+
+		return cli.Usagef("--time, --interval and --rate must be positive, --instances between 2 "+
 			"and %d, and --nodes between 1 and %d", instancesMax, cluster.NodesMax)
 	}
 	if o.Faults, err = selectFaults(o.Faults, streamkill.Faults()); err != nil {
 		return err
 	}
-	if o.Settings, err = cmdline.ServeArguments(o.settings); err != nil {
+	if o.Settings, err = cli.ServeArguments(o.settings); err != nil {
 		return err
 	}
 	self, err := os.Executable()
@@ -104,7 +102,7 @@ func (o *streamsOptions) run(ctx context.Context) error {
 	if err := o.prepare(); err != nil {
 		return err
 	}
-	bar := console.NewProgress(o.console)
+	bar := cli.NewProgress(o.console)
 	o.Progress = faultProgress(o.console, bar, o.Duration)
 	r, err := o.Run(ctx)
 	bar.Clear()

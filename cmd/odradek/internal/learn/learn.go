@@ -3,13 +3,11 @@ package learn
 import (
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/learn/study"
+	"odradek/cmd/internal/cli"
 )
 
 // Command returns `odradek learn`.
-func Command(c *console.Console) *cobra.Command {
+func Command(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "learn [flags]",
 		Short: "Serve the playground, or take the course in a terminal",
@@ -18,12 +16,12 @@ real brokers: produce, kill a node, cut a link, step one message, rewind and cho
 It listens on loopback only, and runs until Ctrl-C or SIGTERM.
 
 The page includes a course on replicated logs. The subcommands present it in a terminal.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek learn          # serve the playground and the course",
 			"odradek learn show 1   # begin the course in a terminal",
 		),
 	}
-	cmdline.Group(command, study.Commands(c)...)
+	cli.Group(command, studyCommands(c)...)
 	addServer(c, command)
 	return command
 }

@@ -9,10 +9,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/serve/httpflags"
-	"odradek/cmd/odradek/internal/sim/simserve/api"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/servers"
+	"odradek/cmd/odradek/internal/simlab"
 	"odradek/internal/lab/playground"
 	"odradek/internal/lab/playground/site"
 )
@@ -25,7 +24,7 @@ const (
 )
 
 // addServer makes a command group serve the playground when it has no arguments.
-func addServer(c *console.Console, group *cobra.Command) {
+func addServer(c *cli.Console, group *cobra.Command) {
 	address := group.Flags().String("listen", defaultAddress,
 		"listen on this loopback `HOST:PORT`; port 0 selects a free port")
 	suggestSubcommand := group.RunE
@@ -37,15 +36,15 @@ func addServer(c *console.Console, group *cobra.Command) {
 	}
 }
 
-func serve(ctx context.Context, c *console.Console, address string) error {
-	loopback, err := api.ParseAddress(address)
+func serve(ctx context.Context, c *cli.Console, address string) error {
+	loopback, err := simlab.ParseAddress(address)
 	if err != nil {
-		return clierr.Usagef("--listen: %.80q is not a loopback address with a port, such as %s; "+
+		return cli.Usagef("--listen: %.80q is not a loopback address with a port, such as %s; "+
 			"to publish the playground, host the files of `make site`", address, defaultAddress)
 	}
 	listener, err := net.Listen("tcp", loopback.String())
 	if err != nil {
-		flag := httpflags.Listener{AddressFlag: "listen", Address: address}
+		flag := servers.HTTPListener{AddressFlag: "listen", Address: address}
 		return flag.Explain(err, "")
 	}
 	service := playground.NewService(sessionsMax)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 )
 
 func TestServe(t *testing.T) {
@@ -21,7 +21,7 @@ func TestServe(t *testing.T) {
 		taken:       "address already in use",
 	} {
 		var out strings.Builder
-		err := serve(interrupted, &console.Console{Out: &out}, address)
+		err := serve(interrupted, &cli.Console{Out: &out}, address)
 		clitest.ExpectText(t, fmt.Sprintln(err, out.String()), want)
 	}
 }

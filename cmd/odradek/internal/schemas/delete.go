@@ -9,9 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/base/units"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
@@ -32,11 +31,11 @@ func (s *session) deleteCommand() *cobra.Command {
 		Long: `Delete a subject or one of its versions. This is a soft deletion: records that were written
 with the schemas can still be decoded. After --permanent they cannot, unless another subject has the
 same schema. A version that another schema refers to cannot be deleted.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas delete orders-value 2",
 			"odradek schemas delete orders-value --permanent",
 		),
-		Args: cmdline.Args(1, 2, "a subject"),
+		Args: cli.Args(1, 2, "a subject"),
 	}
 	d, guard := &deletion{session: s}, safety.New(command, s.Console)
 	command.Flags().BoolVar(&d.permanent, "permanent", false, "also remove the schemas' IDs")
@@ -83,9 +82,9 @@ func (d *deletion) find(ctx context.Context) ([]client.Revision, error) {
 		})
 	}
 	if len(versions) == 0 && !d.ifExists {
-		return nil, &clierr.Error{Message: fmt.Sprintf("delete %s: it has no version %s", d.subject,
+		return nil, &cli.Error{Message: fmt.Sprintf("delete %s: it has no version %s", d.subject,
 			client.VersionSegment(d.version)),
-			Hint: "`odradek schemas versions " + cmdline.Quote(d.subject) + " --deleted` shows the versions"}
+			Hint: "`odradek schemas versions " + cli.Quote(d.subject) + " --deleted` shows the versions"}
 	}
 	for _, v := range versions {
 		if err := d.checkUnused(ctx, v, versions); err != nil {
@@ -109,7 +108,7 @@ func (d *deletion) checkUnused(
 		if places, _ := d.registry.Places(ctx, d.subject, id); len(places) > 0 {
 			user = places[0].String()
 		}
-		return &clierr.Error{Hint: "delete that first", Message: fmt.Sprintf(
+		return &cli.Error{Hint: "delete that first", Message: fmt.Sprintf(
 			"delete %s: %s refers to its version %d; nothing was changed",
 			d.subject, user, v.Version.Version)}
 	}

@@ -7,11 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/schema"
-	"odradek/internal/schema/diff"
 	"odradek/internal/schema/formats"
 	"odradek/internal/schema/serde"
 )
@@ -25,14 +22,14 @@ OLD is a version; NEW is a version, a file, or - for stdin. By default they are 
 versions. A single version or file is compared with the latest version.
 
 Without --reference, a file has the references of the version that it is compared with.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas diff orders-value",
 			"odradek schemas diff orders-value 1 3",
 			"odradek schemas diff orders-value order.avsc",
 		),
-		Args: cmdline.Args(1, 3, "a subject"),
+		Args: cli.Args(1, 3, "a subject"),
 	}
-	asJSON, file := console.JSONFlag(command), addFileFlags(command)
+	asJSON, file := cli.JSONFlag(command), addFileFlags(command)
 	return s.run(command, func(ctx context.Context, args []string) error {
 		subject := args[0]
 		names, err := s.diffOperands(ctx, subject, args[1:])
@@ -49,7 +46,7 @@ Without --reference, a file has the references of the version that it is compare
 		case !isVersion(names[1]):
 			after.Definition, err = s.candidate(ctx, file, subject, names[1], &before.Definition)
 		case file.format != "" || file.references != nil:
-			return clierr.Usagef("--type and --reference require a file")
+			return cli.Usagef("--type and --reference require a file")
 		default:
 			after, err = s.version(ctx, subject, names[1])
 			names[1] = label(after)
@@ -57,7 +54,7 @@ Without --reference, a file has the references of the version that it is compare
 		if err != nil {
 			return err
 		}
-		lines := diff.Lines(before.Definition, after.Definition)
+		lines := formats.DiffLines(before.Definition, after.Definition)
 		return s.printDiff(label(before), names[1], lines, *asJSON)
 	})
 }
@@ -82,7 +79,7 @@ func (s *session) diffOperands(
 	if err != nil {
 		return nil, s.explain("read", subject, err)
 	} else if len(numbers) < 2 {
-		return nil, &clierr.Error{Message: "subject " + subject + " has only one version",
+		return nil, &cli.Error{Message: "subject " + subject + " has only one version",
 			Hint: "to compare it with a file, add the file's name"}
 	}
 	return []string{fmt.Sprint(numbers[len(numbers)-2]), fmt.Sprint(numbers[len(numbers)-1])}, nil
@@ -130,5 +127,5 @@ func (s *session) printDiff(before, after string, lines []string, asJSON bool) e
 		return nil
 	}
 	return s.printText(fmt.Sprintf("--- %s\n+++ %s\n%s\n",
-		console.Escape(before), console.Escape(after), strings.Join(lines, "\n")))
+		cli.Escape(before), cli.Escape(after), strings.Join(lines, "\n")))
 }

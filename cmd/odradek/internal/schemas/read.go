@@ -9,12 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
-	"odradek/internal/schema/diff"
+	"odradek/internal/schema/formats"
 )
 
 func (s *session) listCommand() *cobra.Command {
@@ -24,13 +22,13 @@ func (s *session) listCommand() *cobra.Command {
 		Long: `List the subjects of all contexts, with their latest versions.
 
 Piped output is tab-separated: subject, version, id, type, deleted.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas list",
 			"odradek schemas list order      # subjects containing order",
 		),
-		Args: cmdline.Args(0, 1, "a name filter"),
+		Args: cli.Args(0, 1, "a name filter"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	deleted := command.Flags().Bool("deleted", false, "include soft-deleted subjects")
 	return s.run(command, func(ctx context.Context, args []string) error {
 		subjects, err := s.registry.Subjects(ctx, *deleted)
@@ -40,7 +38,7 @@ Piped output is tab-separated: subject, version, id, type, deleted.`,
 		subjects = slices.DeleteFunc(subjects, func(subject string) bool {
 			return !strings.Contains(subject, strings.Join(args, ""))
 		})
-		t := &console.Table{Columns: []string{"subject", "version", "id", "type", "deleted"},
+		t := &cli.Table{Columns: []string{"subject", "version", "id", "type", "deleted"},
 			Empty: "no subjects; add one with `odradek schemas register SUBJECT FILE`"}
 		t.Rows, err = client.Each(subjects, func(subject string) ([]any, error) {
 			v, err := s.registry.ByVersion(ctx, subject, schema.Latest)
@@ -66,16 +64,16 @@ func (s *session) versionsCommand() *cobra.Command {
 
 Piped output is tab-separated: version, id, type, deleted, references.`,
 		Example: "odradek schemas versions orders-value --deleted",
-		Args:    cmdline.Args(1, 1, "a subject"),
+		Args:    cli.Args(1, 1, "a subject"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	deleted := command.Flags().Bool("deleted", false, "include soft-deleted versions")
 	return s.run(command, func(ctx context.Context, args []string) error {
 		history, err := s.registry.History(ctx, args[0], *deleted)
 		if err != nil {
 			return s.explain("read", args[0], err)
 		}
-		t := &console.Table{Columns: []string{"version", "id", "type", "deleted", "references"}}
+		t := &cli.Table{Columns: []string{"version", "id", "type", "deleted", "references"}}
 		for _, v := range history {
 			t.Add(v.Version.Version, v.ID, v.Format(), v.Deleted, formatReferences(v.References))
 		}
@@ -94,21 +92,21 @@ func (s *session) getCommand() *cobra.Command {
 		Short: "Print a schema",
 		Long: `Print a version of a subject, by default the latest, or the schema with an ID. JSON is
 indented; --json has the text as the registry stores it, and its references.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas get orders-value",
 			"odradek schemas get orders-value 2 > order.avsc",
 			"odradek schemas get --id 42",
 			"odradek schemas get :.staging: --id 42      # in a context",
 		),
-		Args: cmdline.Args(0, 2, "a subject"),
+		Args: cli.Args(0, 2, "a subject"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	id := command.Flags().Int32("id", 0, "print the schema with the ID `N`")
 	return s.run(command, func(ctx context.Context, args []string) (err error) {
 		var v schema.Version
 		switch byID := command.Flags().Changed("id"); {
 		case byID && len(args) == 2 || !byID && len(args) == 0:
-			return clierr.Usagef("specify a subject and optionally a version, or else --id N")
+			return cli.Usagef("specify a subject and optionally a version, or else --id N")
 		case byID:
 			v, err = s.registry.ByID(ctx, strings.Join(args, ""), int(*id))
 			err = s.registry.Explain(fmt.Sprint("read schema ", *id), err)
@@ -122,7 +120,7 @@ indented; --json has the text as the registry stores it, and its references.`,
 		} else if s.OutTerminal {
 			fmt.Fprintln(s.Err, heading(v))
 		}
-		return s.printText(diff.Pretty(v.Definition))
+		return s.printText(formats.Pretty(v.Definition))
 	})
 }
 
@@ -144,5 +142,5 @@ func heading(v schema.Version) string {
 	if len(v.References) > 0 {
 		text += ", with references " + strings.Join(formatReferences(v.References), ", ")
 	}
-	return console.Escape(text)
+	return cli.Escape(text)
 }

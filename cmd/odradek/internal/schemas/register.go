@@ -9,9 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/formats"
@@ -31,14 +29,14 @@ Register each schema that the file imports first, and name it with --reference. 
 a version is to the version that is the latest now.
 
 Piped output is tab-separated: subject, version, id, type.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas register orders-value order.avsc",
 			"odradek schemas register money money.proto",
 			"odradek schemas register invoices-value invoice.proto --reference money.proto=money@1",
 		),
-		Args: cmdline.Args(1, 2, "a subject and a schema file"),
+		Args: cli.Args(1, 2, "a subject and a schema file"),
 	}
-	asJSON, file := console.JSONFlag(command), addFileFlags(command)
+	asJSON, file := cli.JSONFlag(command), addFileFlags(command)
 	normalize := command.Flags().Bool("normalize", false, normalizeUsage)
 	return s.run(command, func(ctx context.Context, args []string) error {
 		subject := args[0]
@@ -54,7 +52,7 @@ Piped output is tab-separated: subject, version, id, type.`,
 		if v, err := s.registry.Lookup(ctx, subject, d, *normalize); err == nil && v.ID == id {
 			version = v.Version
 		}
-		return s.Print(&console.Table{Columns: []string{"subject", "version", "id", "type"},
+		return s.Print(&cli.Table{Columns: []string{"subject", "version", "id", "type"},
 			Rows: [][]any{{subject, version, id, d.Format()}}}, *asJSON)
 	})
 }
@@ -62,11 +60,11 @@ Piped output is tab-separated: subject, version, id, type.`,
 // explainSchema is like explain, for a request that contains a schema.
 func (s *session) explainSchema(verb, subject string, d schema.Definition, err error) error {
 	explained := s.explain(verb, subject, err)
-	if e, ok := errors.AsType[*clierr.Error](explained); ok {
+	if e, ok := errors.AsType[*cli.Error](explained); ok {
 		switch {
 		case client.Status(err) == http.StatusConflict:
 			e.Hint = "change the schema, or the compatibility level with `odradek schemas config " +
-				cmdline.Quote(subject) + " --set LEVEL`"
+				cli.Quote(subject) + " --set LEVEL`"
 		case client.Code(err) == client.CodeInvalidSchema:
 			e.Hint = fmt.Sprintf("it was read as %s, which --type changes; each schema that it imports "+
 				"needs a --reference", d.Format())
@@ -84,13 +82,13 @@ If not, the command prints each reason and exits with status 1. It changes nothi
 
 Any valid schema is compatible with a subject that does not exist yet. The command then prints a
 warning; with --version, it fails.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas check orders-value order.avsc",
 			"odradek schemas check orders-value order.avsc --version 1",
 		),
-		Args: cmdline.Args(1, 2, "a subject and a schema file"),
+		Args: cli.Args(1, 2, "a subject and a schema file"),
 	}
-	asJSON, file := console.JSONFlag(command), addFileFlags(command)
+	asJSON, file := cli.JSONFlag(command), addFileFlags(command)
 	normalize := command.Flags().Bool("normalize", false, normalizeUsage)
 	against := command.Flags().String("version", "",
 		"check against only this `VERSION`, or latest\n(default: as registration does)")
@@ -155,7 +153,7 @@ func (s *session) printVerdict(subject string, reasons []string, asJSON bool) (e
 		err = s.printText(strings.Join(reasons, "\n") + "\n")
 	}
 	if len(reasons) > 0 { // also if the reader of the output has exited
-		return &clierr.Error{Message: "the schema is incompatible with subject " + subject}
+		return &cli.Error{Message: "the schema is incompatible with subject " + subject}
 	}
 	return err
 }

@@ -10,18 +10,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/base/readable"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
 )
 
 // Command returns `odradek schemas`.
-func Command(c *console.Console) *cobra.Command {
+func Command(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "schemas",
 		Short: "Register, compare and manage Avro, Protobuf and JSON schemas",
@@ -32,7 +30,7 @@ keys T-key. Write a subject of another context as :.CONTEXT:SUBJECT.
 
 The registry is ` + connection.RegistryDefault + ` by default, unless the profile or the environment
 selects another cluster than the default one.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas register orders-value order.avsc",
 			`echo '{"id": 7}' | odradek produce orders --value-schema latest`,
 			"odradek consume orders --decode",
@@ -42,14 +40,14 @@ selects another cluster than the default one.`,
 	}
 	s := &session{Console: c}
 	s.connector, s.flags = connection.RegisterRegistry(c, command)
-	return cmdline.Group(command, s.listCommand(), s.getCommand(), s.versionsCommand(),
+	return cli.Group(command, s.listCommand(), s.getCommand(), s.versionsCommand(),
 		s.registerCommand(), s.checkCommand(), s.diffCommand(), s.deleteCommand(), s.configCommand(),
 		s.modeCommand(), s.exportCommand(), s.importCommand())
 }
 
 // session is the state that the commands share.
 type session struct {
-	*console.Console
+	*cli.Console
 	connector *connection.Connector
 	flags     *connection.RegistryFlags
 	registry  *connection.Registry // set before an action runs
@@ -62,7 +60,7 @@ func (s *session) run(command *cobra.Command, body action) *cobra.Command {
 	command.RunE = func(command *cobra.Command, args []string) (err error) {
 		ctx := command.Context()
 		if slices.Contains(args, "") { // an unset shell variable must not select the whole registry
-			return clierr.Usagef("an argument is empty")
+			return cli.Usagef("an argument is empty")
 		} else if s.registry, err = s.flags.Connect(ctx, s.connector); err != nil {
 			return err
 		}
@@ -74,12 +72,12 @@ func (s *session) run(command *cobra.Command, body action) *cobra.Command {
 // explain adds the operation and a remedy to an error about a subject. err may be nil.
 func (s *session) explain(verb, subject string, err error) error {
 	explained := s.registry.Explain(verb+" "+subject, err)
-	if e, ok := errors.AsType[*clierr.Error](explained); ok {
+	if e, ok := errors.AsType[*cli.Error](explained); ok {
 		switch client.Code(err) {
 		case client.CodeNoSubject:
 			e.Hint = "`odradek schemas list --deleted` shows the subjects, such as TOPIC-value"
 		case client.CodeNoVersion:
-			e.Hint = "`odradek schemas versions " + cmdline.Quote(subject) + " --deleted` shows the versions"
+			e.Hint = "`odradek schemas versions " + cli.Quote(subject) + " --deleted` shows the versions"
 		}
 	}
 	return explained
@@ -92,7 +90,7 @@ func (s *session) approve(ctx context.Context, g *safety.Guard, i safety.Impact)
 
 // printJSON prints a value as one line.
 func (s *session) printJSON(value any) error {
-	line, err := console.EncodeJSON(value)
+	line, err := cli.EncodeJSON(value)
 	if err == nil {
 		_, err = fmt.Fprintln(s.Out, line)
 	}
@@ -115,5 +113,5 @@ func parseVersion(text string) (int, error) {
 	} else if n, err := strconv.ParseInt(text, 10, 32); err == nil && n > 0 {
 		return int(n), nil
 	}
-	return 0, clierr.Usagef("invalid version %q: expected a positive number or latest", text)
+	return 0, cli.Usagef("invalid version %q: expected a positive number or latest", text)
 }

@@ -8,13 +8,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/schema"
 	"odradek/internal/schema/client"
-	"odradek/internal/schema/transfer"
 )
 
 // setting is the compatibility level or the mode, which a subject inherits unless it has its own.
@@ -44,7 +41,7 @@ without an argument, of the registry. It applies to versions that are registered
 BACKWARD_TRANSITIVE, FORWARD_TRANSITIVE and FULL_TRANSITIVE check against all versions.
 
 Piped output is tab-separated: subject, compatibility, inherited.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas config orders-value",
 			"odradek schemas config orders-value --set FULL_TRANSITIVE",
 			"odradek schemas config orders-value --unset",
@@ -70,7 +67,7 @@ the registry.
 "odradek schemas import" switches the modes itself.
 
 Piped output is tab-separated: subject, mode, inherited.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas mode",
 			"odradek schemas mode orders-value --set READONLY",
 		),
@@ -85,19 +82,19 @@ Piped output is tab-separated: subject, mode, inherited.`,
 }
 
 func (t *setting) command(command *cobra.Command, placeholder string) *cobra.Command {
-	command.Args = cmdline.Args(0, 2, "a subject")
-	flags, asJSON, guard := command.Flags(), console.JSONFlag(command), safety.New(command, t.Console)
+	command.Args = cli.Args(0, 2, "a subject")
+	flags, asJSON, guard := command.Flags(), cli.JSONFlag(command), safety.New(command, t.Console)
 	value := flags.String("set", "", "change it to this `"+placeholder+"`")
 	unset := flags.Bool("unset", false, "remove the subject's own "+t.removed+", to inherit it")
 	return t.run(command, func(ctx context.Context, args []string) error {
 		scope, set := strings.Join(args, ""), flags.Changed("set")
-		if _, err := cmdline.ParseEnums("", args, t.values); len(args) == 2 ||
+		if _, err := cli.ParseEnums("", args, t.values); len(args) == 2 ||
 			len(args) == 1 && err == nil && !set && !*unset {
-			return clierr.Usagef("to change the %s, pass --set %s", t.noun, placeholder)
+			return cli.Usagef("to change the %s, pass --set %s", t.noun, placeholder)
 		} else if *unset && (set || scope == "") {
-			return clierr.Usagef("--unset requires a subject or context, and excludes --set")
+			return cli.Usagef("--unset requires a subject or context, and excludes --set")
 		} else if set {
-			parsed, err := cmdline.ParseEnums("--set", []string{*value}, t.values)
+			parsed, err := cli.ParseEnums("--set", []string{*value}, t.values)
 			if err != nil {
 				return err
 			}
@@ -110,11 +107,11 @@ func (t *setting) command(command *cobra.Command, placeholder string) *cobra.Com
 		}
 		current, own, err := t.read(t.registry.Client, ctx, scope)
 		if err != nil {
-			return t.explain("read the "+t.noun+" of", transfer.Describe(scope), err)
+			return t.explain("read the "+t.noun+" of", client.DescribeScope(scope), err)
 		} else if t.isMissing(ctx, scope) && !set && !*unset {
 			fmt.Fprintf(t.Err, "warning: subject %s does not exist\n", scope)
 		}
-		return t.Print(&console.Table{Columns: []string{"subject", t.column, "inherited"},
+		return t.Print(&cli.Table{Columns: []string{"subject", t.column, "inherited"},
 			Rows: [][]any{{scope, current, !own}}}, *asJSON)
 	})
 }
@@ -132,7 +129,7 @@ func (t *setting) isMissing(ctx context.Context, scope string) bool {
 func (t *setting) change(
 	ctx context.Context, guard *safety.Guard, scope, value string,
 ) (applied bool, err error) {
-	c, target := t.registry.Client, transfer.Describe(scope)
+	c, target := t.registry.Client, client.DescribeScope(scope)
 	old, own, err := t.read(c, ctx, scope)
 	if err != nil {
 		return false, t.explain("read the "+t.noun+" of", target, err)

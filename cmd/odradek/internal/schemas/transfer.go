@@ -12,15 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/textfile"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/safety"
 	"odradek/internal/base/units"
 	"odradek/internal/schema/client"
 	"odradek/internal/schema/contract"
-	"odradek/internal/schema/transfer"
 )
 
 const (
@@ -42,7 +39,7 @@ with their IDs, references and soft deletions, and the configs and modes.
 It omits the subjects that you may not read. Only Odradek's registry can list the settings of a
 subject that has no versions, such as an alias.`,
 		Example: "odradek schemas export > schemas.json",
-		Args:    cmdline.Args(0, 0, "nothing"),
+		Args:    cli.Args(0, 0, "nothing"),
 	}
 	only := command.Flags().String("context", "",
 		"export only the context `NAME`, as a registry of its own;\nthe default context is .")
@@ -50,7 +47,7 @@ subject that has no versions, such as an alias.`,
 		if err := s.checkWholeRegistry(); err != nil {
 			return err
 		}
-		snapshot, err := transfer.Export(ctx, s.registry.Client)
+		snapshot, err := client.Export(ctx, s.registry.Client)
 		if err != nil {
 			return s.registry.Explain("export schemas", err)
 		}
@@ -81,7 +78,7 @@ func checkDecrypted(versions []client.Revision) error {
 	if len(incomplete) == 0 {
 		return nil
 	}
-	return &clierr.Error{Hint: contract.WithheldRemedy,
+	return &cli.Error{Hint: contract.WithheldRemedy,
 		Message: fmt.Sprintf("the export lacks the encrypted properties of %s, such as %q",
 			countVersions(incomplete), incomplete[0].Subject)}
 }
@@ -89,7 +86,7 @@ func checkDecrypted(versions []client.Revision) error {
 // checkWholeRegistry rejects the URL of a context, whose settings would pass for the registry's.
 func (s *session) checkWholeRegistry() error {
 	if s.registry.Context() != "" {
-		return clierr.Usagef("remove /contexts/ from the registry's URL: an export has all contexts, " +
+		return cli.Usagef("remove /contexts/ from the registry's URL: an export has all contexts, " +
 			"and an import takes --context")
 	}
 	return nil
@@ -115,11 +112,11 @@ version numbers. The file - is stdin.
 The registry is in IMPORT mode meanwhile, so other clients cannot register new schemas. Afterwards
 it has the configs and modes of the export. After an error or Ctrl-C it has its previous modes. An
 import that was interrupted in any way can be repeated.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek schemas import schemas.json",
 			"odradek schemas export --registry-url http://old:8081 | odradek schemas import -",
 		),
-		Args: cmdline.Args(1, 1, "the file of an export, or - for standard input"),
+		Args: cli.Args(1, 1, "the file of an export, or - for standard input"),
 	}
 	guard := safety.New(command, s.Console)
 	into := command.Flags().String("context", "",
@@ -128,17 +125,17 @@ import that was interrupted in any way can be repeated.`,
 		"if a subject has other versions, add the export's\nsoft-deleted, with higher numbers")
 	return s.run(command, func(ctx context.Context, args []string) error {
 		if command.Flags().Changed("context") && !contextName.MatchString(*into) {
-			return clierr.Usagef("--context: expected a name such as .staging, not %q", *into)
+			return cli.Usagef("--context: expected a name such as .staging, not %q", *into)
 		} else if err := s.checkWholeRegistry(); err != nil {
 			return err
 		}
-		text, name, err := textfile.Read(s.In, args[0], exportBytesMax)
+		text, name, err := cli.ReadText(s.In, args[0], exportBytesMax)
 		if err != nil {
 			return err
 		}
-		snapshot, err := transfer.Parse(text)
+		snapshot, err := client.ParseSnapshot(text)
 		if err != nil {
-			return &clierr.Error{Message: name + ": " + err.Error(),
+			return &cli.Error{Message: name + ": " + err.Error(),
 				Hint: "create the file with `odradek schemas export`"}
 		}
 		if *into != "" {
@@ -161,11 +158,11 @@ import that was interrupted in any way can be repeated.`,
 
 // planImport returns the approved plan, or nil.
 func (s *session) planImport(
-	ctx context.Context, guard *safety.Guard, snapshot *transfer.Snapshot,
-) (*transfer.Plan, error) {
+	ctx context.Context, guard *safety.Guard, snapshot *client.Snapshot,
+) (*client.ImportPlan, error) {
 	plan, err := snapshot.Compare(ctx, s.registry.Client)
-	if errors.Is(err, transfer.ErrConflict) {
-		return nil, &clierr.Error{Message: "nothing was imported, because " + err.Error(),
+	if errors.Is(err, client.ErrConflict) {
+		return nil, &cli.Error{Message: "nothing was imported, because " + err.Error(),
 			Hint: "--merge moves the versions whose numbers are taken, unless others refer to them; " +
 				"or import into an empty registry, or into a new context with --context NAME"}
 	} else if err != nil {
@@ -187,7 +184,7 @@ func (s *session) planImport(
 	return plan, nil
 }
 
-func importImpact(plan *transfer.Plan) (impact safety.Impact) {
+func importImpact(plan *client.ImportPlan) (impact safety.Impact) {
 	if len(plan.Add) > 0 {
 		impact.Effects = append(impact.Effects, "add "+countVersions(plan.Add))
 	}
@@ -196,10 +193,10 @@ func importImpact(plan *transfer.Plan) (impact safety.Impact) {
 	}
 	var changes []string
 	for _, c := range plan.Settings {
-		scope := transfer.Describe(c.To.Name)
+		scope := client.DescribeScope(c.To.Name)
 		if c.ConfigDiffers() {
-			from, _ := console.EncodeJSON(c.From.Config) // decoded JSON can be encoded
-			to, _ := console.EncodeJSON(c.To.Config)
+			from, _ := cli.EncodeJSON(c.From.Config) // decoded JSON can be encoded
+			to, _ := cli.EncodeJSON(c.To.Config)
 			changes = append(changes, strings.ReplaceAll(
 				fmt.Sprintf("change the config of %s from %s to %s", scope, from, to), " null", " inherited"))
 		}
@@ -215,15 +212,15 @@ func importImpact(plan *transfer.Plan) (impact safety.Impact) {
 	return impact
 }
 
-func (s *session) applyImport(ctx context.Context, plan *transfer.Plan) error {
-	status := console.NewStatus(s.Console)
+func (s *session) applyImport(ctx context.Context, plan *client.ImportPlan) error {
+	status := cli.NewStatus(s.Console)
 	err := plan.Apply(ctx, s.registry.Client, func(added int) {
 		status.Set(fmt.Sprintf("added %d of %d versions", added, len(plan.Add)))
 	})
 	if status.Clear(); err == nil {
 		fmt.Fprintln(s.Err, "imported", countVersions(plan.Add))
 		return nil
-	} else if errors.Is(err, transfer.ErrModes) {
+	} else if errors.Is(err, client.ErrModes) {
 		fmt.Fprintln(s.Err, "warning: the mode may still be IMPORT; see `odradek schemas mode`")
 	}
 	fmt.Fprintln(s.Err, "the import is incomplete; repeat the command to continue")

@@ -14,10 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/security/users"
+	"odradek/cmd/internal/cli"
 	"odradek/core/metadata/config"
 	"odradek/netio/certs"
 )
@@ -29,11 +26,11 @@ const (
 )
 
 // Command returns `odradek security`.
-func Command(c *console.Console) *cobra.Command {
-	return cmdline.Group(&cobra.Command{
+func Command(c *cli.Console) *cobra.Command {
+	return cli.Group(&cobra.Command{
 		Use:     "security",
 		Short:   "Set up a broker with TLS, authentication and ACLs",
-		Example: cmdline.Examples("odradek security try demo"),
+		Example: cli.Examples("odradek security try demo"),
 	}, tryCommand(c))
 }
 
@@ -44,7 +41,7 @@ type trial struct {
 	port  int
 }
 
-func tryCommand(c *console.Console) *cobra.Command {
+func tryCommand(c *cli.Console) *cobra.Command {
 	var t trial
 	command := &cobra.Command{
 		Use:   "try DIR [flags]",
@@ -54,12 +51,12 @@ for one year, the super user admin with a random password, and broker and client
 command prints how to start the broker and connect from Java, librdkafka, Python and Go.
 
 Clients authenticate with SASL/SCRAM on --port, or with mutual TLS on the next port.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek security try demo",
 			"odradek serve --config demo/server.properties",
 			"odradek security try demo --host broker.example.com   # for clients on other machines",
 		),
-		Args: cmdline.Args(1, 1, "a new directory"),
+		Args: cli.Args(1, 1, "a new directory"),
 		RunE: func(_ *cobra.Command, args []string) (err error) {
 			if t.dir, err = filepath.Abs(args[0]); err != nil {
 				return err
@@ -82,18 +79,18 @@ Clients authenticate with SASL/SCRAM on --port, or with mutual TLS on the next p
 
 func (t *trial) check() error {
 	if t.port < 1 || t.port >= math.MaxUint16 {
-		return clierr.Usagef("--port must be between 1 and %d", math.MaxUint16-1)
+		return cli.Usagef("--port must be between 1 and %d", math.MaxUint16-1)
 	}
 	for _, host := range t.hosts {
 		if net.ParseIP(host) == nil && !regexp.MustCompile(`^[\w.-]+$`).MatchString(host) {
-			return clierr.Usagef("--host %q is neither a host name nor an IP address", host)
+			return cli.Usagef("--host %q is neither a host name nor an IP address", host)
 		}
 	}
 	if strings.ContainsAny(t.dir, ",\\\"'\n") {
-		return clierr.Usagef("path %q must not contain a comma, quote, backslash or newline", t.dir)
+		return cli.Usagef("path %q must not contain a comma, quote, backslash or newline", t.dir)
 	}
 	if entries, _ := os.ReadDir(t.dir); len(entries) > 0 { // t.write reports an unusable directory
-		return &clierr.Error{Message: t.dir + " is not empty",
+		return &cli.Error{Message: t.dir + " is not empty",
 			Hint: "specify a new directory; existing keys are never overwritten"}
 	}
 	return nil
@@ -107,7 +104,7 @@ func (t *trial) write(now time.Time) error {
 	server, serverErr := authority.Issue("broker", append(t.hosts, "localhost", "127.0.0.1")...)
 	client, clientErr := authority.Issue(trialUser)
 	if err := cmp.Or(serverErr, clientErr, os.MkdirAll(t.dir, 0o700)); err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	password := rand.Text()
 	for name, text := range map[string]string{
@@ -122,10 +119,10 @@ func (t *trial) write(now time.Time) error {
 		"librdkafka.properties":  t.fill(trialLibrdkafka, "{password}", password),
 	} {
 		if err := os.WriteFile(filepath.Join(t.dir, name), []byte(text), 0o600); err != nil {
-			return clierr.File(err)
+			return cli.FileError(err)
 		}
 	}
-	return users.AddFirstUser(filepath.Join(t.dir, "data"), trialUser, password)
+	return addFirstUser(filepath.Join(t.dir, "data"), trialUser, password)
 }
 
 // fill expands the {placeholders} in text. more holds additional placeholder-value pairs.

@@ -8,8 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
 	"odradek/jepsen/check"
@@ -45,7 +44,7 @@ func verdictOf(row *runResult) error {
 	if !row.bad() {
 		return nil
 	}
-	return &clierr.Error{Message: fmt.Sprintf("seed %d: %s", row.result.Report.Seed,
+	return &cli.Error{Message: fmt.Sprintf("seed %d: %s", row.result.Report.Seed,
 		row.result.Verdict)}
 }
 
@@ -101,11 +100,11 @@ func (r *simRun) runCampaign(ctx context.Context) error {
 	}
 	switch {
 	case ctx.Err() != nil:
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	case starting.Err() != nil && r.out.err == nil:
 		return context.Cause(starting)
 	case len(s.failed)+len(s.undecided) > 0:
-		return &clierr.Error{Message: fmt.Sprintf("%d of %d seeds failed, %d are undecided",
+		return &cli.Error{Message: fmt.Sprintf("%d of %d seeds failed, %d are undecided",
 			len(s.failed), s.runs, len(s.undecided))}
 	}
 	return r.out.err
@@ -129,7 +128,7 @@ type summary struct {
 func (r *simRun) collectResults(rows <-chan *runResult, stop func()) *summary {
 	s := &summary{began: r.console.Now()}
 	total := r.last - r.first + 1
-	bar := console.NewProgress(r.console)
+	bar := cli.NewProgress(r.console)
 	for row := range rows {
 		s.add(row)
 		bar.Show(func() string {
@@ -189,7 +188,7 @@ func (r *simRun) list(row *runResult) {
 }
 
 // print writes the summary to stderr, so that stdout remains valid with --json.
-func (s *summary) print(c *console.Console) {
+func (s *summary) print(c *cli.Console) {
 	wall := c.Now().Sub(s.began)
 	fmt.Fprintf(c.Err, "%d seeds: %d failed, %d undecided.\n", s.runs, len(s.failed),
 		len(s.undecided))

@@ -13,12 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/internal/gotool"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/sim/reach"
+	"odradek/cmd/internal/seedrun"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/sim/campaign"
 	"odradek/sim/coverage"
 )
@@ -26,7 +24,7 @@ import (
 // logicPackages are the packages that the simulator should cover completely.
 var logicPackages = []string{"core/...", "broker/...", "replica/...", "controller/..."}
 
-func coverageCommand(c *console.Console) *cobra.Command {
+func coverageCommand(c *cli.Console) *cobra.Command {
 	r := &coverageRun{console: c}
 	command := &cobra.Command{
 		Use:   "coverage [PACKAGE...]",
@@ -46,7 +44,7 @@ and an obsolete annotation has file, line, reason and stale.
 runs every workload on 1 and 3 brokers, and lists the branches that no workload reaches in 2% of its
 runs, with their reasons from sim/coverage/rare-paths.txt. With --json, every branch has the fields
 file, line, function, kind, code, status, runs_reached, runs, workload, nodes and reason.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek sim coverage                               # the broker's logic, 200 seeds",
 			"odradek sim coverage core/log --seeds 1-1000       # one package, more seeds",
 			"odradek sim coverage --shares --save shares.jsonl  # rare error and retry branches",
@@ -61,7 +59,7 @@ file, line, function, kind, code, status, runs_reached, runs, workload, nodes an
 			}
 			err := r.run(command.Context())
 			if err != nil && command.Context().Err() != nil {
-				return clierr.ErrInterrupted // rather than the error of a killed child process
+				return cli.ErrInterrupted // rather than the error of a killed child process
 			}
 			return err
 		},
@@ -77,7 +75,7 @@ file, line, function, kind, code, status, runs_reached, runs, workload, nodes an
 	flags.StringVar(&r.save, "save", "", "append the measurements of --shares to this `FILE`")
 	flags.StringSliceVar(&r.load, "load", nil,
 		"report --shares from these `FILES` of --save instead of running")
-	r.asJSON = console.JSONFlag(command)
+	r.asJSON = cli.JSONFlag(command)
 	return command
 }
 
@@ -92,23 +90,23 @@ func (r *coverageRun) check(seedsSet bool) (err error) {
 	}
 	for _, recipe := range recipes {
 		if err := recipe.Validate(); err != nil {
-			return clierr.Usagef("--%v", err)
+			return cli.Usagef("--%v", err)
 		}
 	}
 	switch {
 	case !r.shares && (r.save != "" || len(r.load) > 0):
-		return clierr.Usagef("--save and --load require --shares")
+		return cli.Usagef("--save and --load require --shares")
 	case len(r.load) > 0 && (r.save != "" || seedsSet || len(r.workloads)+len(r.nodes) > 0):
-		return clierr.Usagef("--load runs nothing, so it excludes --save, --seeds, --workload and " +
+		return cli.Usagef("--load runs nothing, so it excludes --save, --seeds, --workload and " +
 			"--nodes")
 	}
-	r.first, r.last, err = cmdline.ParseRange("seeds", r.seeds)
+	r.first, r.last, err = cli.ParseRange("seeds", r.seeds)
 	return err
 }
 
 // coverageRun holds the flags and state of `sim coverage`.
 type coverageRun struct {
-	console   *console.Console
+	console   *cli.Console
 	seeds     string
 	jobs      int
 	packages  []string
@@ -140,7 +138,7 @@ func (r *coverageRun) run(ctx context.Context) error {
 		return string(text), err
 	})
 	if err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	if *r.asJSON {
 		return printCoverageJSON(r.console, report)
@@ -154,7 +152,7 @@ func inScratchDir[T any](ctx context.Context,
 	measure func(ctx context.Context, dir string) (T, error)) (result T, err error) {
 	dir, err := os.MkdirTemp("", "odradek-coverage-")
 	if err != nil {
-		return result, clierr.File(err)
+		return result, cli.FileError(err)
 	}
 	result, err = measure(ctx, dir)
 	return result, errors.Join(err, os.RemoveAll(dir))
@@ -163,14 +161,14 @@ func inScratchDir[T any](ctx context.Context,
 // findCheckout locates the Odradek module that contains the working directory.
 func (r *coverageRun) findCheckout(ctx context.Context) error {
 	if _, err := exec.LookPath("go"); err != nil {
-		return &clierr.Error{Message: "go command not found; coverage requires an instrumented build",
+		return &cli.Error{Message: "go command not found; coverage requires an instrumented build",
 			Hint: "install Go from https://go.dev/dl and add it to PATH", Cause: err}
 	}
-	out, err := gotool.Tool{}.Run(ctx, "list", "-m", "-f", "{{.Path}}\n{{.Dir}}")
+	out, err := seedrun.GoTool{}.Run(ctx, "list", "-m", "-f", "{{.Path}}\n{{.Dir}}")
 	module, root, _ := strings.Cut(strings.TrimSpace(string(out)), "\n")
 	_, missing := os.Stat(filepath.Join(root, "cmd", "odradek"))
 	if err != nil || module != modulePath || missing != nil {
-		return &clierr.Error{Message: "the working directory is not in an Odradek source checkout",
+		return &cli.Error{Message: "the working directory is not in an Odradek source checkout",
 			Hint: "run the command in a clone of the repository"}
 	}
 	r.module, r.root = module, root
@@ -187,7 +185,7 @@ const (
 func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block, error) {
 	binary, data := filepath.Join(dir, "odradek"), filepath.Join(dir, "data")
 	if err := os.Mkdir(data, 0o755); err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
 	patterns := make([]string, len(r.packages))
 	for i, name := range r.packages {
@@ -196,10 +194,10 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 	fmt.Fprintln(r.console.Err, "Building with coverage")
 	// Coverage data is written at exit only if the main package is instrumented.
 	covered := strings.Join(append(patterns, r.module+"/"+mainPackage), ",")
-	tool := gotool.Tool{Root: r.root, Scratch: dir}
+	tool := seedrun.GoTool{Root: r.root, Scratch: dir}
 	_, err := tool.Run(ctx, "build", "-cover", "-coverpkg="+covered, "-o", binary, "./"+mainPackage)
 	if err != nil {
-		return nil, &clierr.Error{Message: err.Error(), Cause: err}
+		return nil, &cli.Error{Message: err.Error(), Cause: err}
 	}
 	for _, c := range r.campaigns([]string{campaign.Mixed}, []int{0}) {
 		if err := r.runCampaign(ctx, binary, data, c); err != nil {
@@ -212,7 +210,7 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 	}
 	file, err := os.Open(profile)
 	if err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
 	defer file.Close()
 	blocks, err := coverage.ReadProfile(file, r.module)
@@ -228,13 +226,13 @@ func (r *coverageRun) measure(ctx context.Context, dir string) ([]coverage.Block
 }
 
 func noPackages(patterns ...string) error {
-	return clierr.Usagef("no simulated package matches %s; use a pattern such as core/log or "+
+	return cli.Usagef("no simulated package matches %s; use a pattern such as core/log or "+
 		"broker/...", strings.Join(patterns, " or "))
 }
 
 // campaigns combines the selected workloads and broker counts. The arguments are their defaults.
 // It omits repetitions, and unsuitable combinations unless the flags name both parts.
-func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.Campaign) {
+func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reachCampaign) {
 	if len(r.workloads) > 0 {
 		workloads = r.workloads
 	}
@@ -246,7 +244,7 @@ func (r *coverageRun) campaigns(workloads []string, nodes []int) (list []reach.C
 			if !suits(workload, count) && (len(r.workloads) == 0 || len(r.nodes) == 0) {
 				continue
 			}
-			c := reach.Campaign{Workload: workload, Nodes: count}
+			c := reachCampaign{Workload: workload, Nodes: count}
 			if workload == campaign.LostWrites && count > 0 {
 				c.Nodes = max(3, count) // one node would not reach the repair from a peer
 			}
@@ -267,14 +265,14 @@ func suits(workload string, nodes int) bool {
 
 // runCampaign runs a campaign on a build with coverage, which writes its counters to data.
 func (r *coverageRun) runCampaign(ctx context.Context, binary, data string,
-	c reach.Campaign) error {
+	c reachCampaign) error {
 	command := exec.CommandContext(ctx, binary, "sim", "run", "--seeds", r.seeds, "--jobs",
 		strconv.Itoa(r.jobs), "--workload", c.Workload, "--nodes", strconv.Itoa(c.Nodes))
 	command.Env = append(os.Environ(), "GOCOVERDIR="+data)
 	command.Stdout, command.Stderr = r.console.Err, r.console.Err
 	err := command.Run()
 	if ctx.Err() != nil {
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) { // failed runs still produce coverage

@@ -3,13 +3,13 @@ package sim
 import (
 	"fmt"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/sim/coverage"
 )
 
 // printCoverage prints the package table, then the gaps in file:line format.
-func printCoverage(c *console.Console, r *coverage.Report) error {
-	packages := &console.Table{Columns: []string{"package", "statements", "reached", "with a reason",
+func printCoverage(c *cli.Console, r *coverage.Report) error {
+	packages := &cli.Table{Columns: []string{"package", "statements", "reached", "with a reason",
 		"not reached"}}
 	for _, p := range append(r.Packages, r.Total()) {
 		packages.Add(p.Name, p.Statements, percent(p.Reached, p.Statements), p.Explained,
@@ -57,7 +57,7 @@ type coverageLine struct {
 	Stale      bool   `json:"stale,omitempty"`
 }
 
-func printCoverageJSON(c *console.Console, r *coverage.Report) error {
+func printCoverageJSON(c *cli.Console, r *coverage.Report) error {
 	var lines []coverageLine
 	for i := range r.Packages {
 		p := &r.Packages[i]

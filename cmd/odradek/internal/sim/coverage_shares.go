@@ -12,30 +12,29 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/sim/reach"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/sim/campaign"
 )
 
 // reportShares implements `sim coverage --shares`.
 func (r *coverageRun) reportShares(ctx context.Context) error {
-	source, err := reach.Load(ctx, r.root, r.packages)
-	if pattern, ok := errors.AsType[reach.NoPackageError](err); ok {
+	source, err := loadSource(ctx, r.root, r.packages)
+	if pattern, ok := errors.AsType[noPackageError](err); ok {
 		return noPackages(string(pattern))
 	}
 	if err != nil {
 		return clierr.Wrap("read the checkout", err)
 	}
 	if len(source.Branches) == 0 {
-		return clierr.Usagef("%s has no probe and no error or retry branch",
+		return cli.Usagef("%s has no probe and no error or retry branch",
 			strings.Join(r.packages, " and "))
 	}
-	var tallies []reach.Tally
+	var tallies []tally
 	if len(r.load) > 0 {
 		tallies, err = loadTallies(r.load)
 	} else {
-		tallies, err = inScratchDir(ctx, func(ctx context.Context, dir string) ([]reach.Tally, error) {
+		tallies, err = inScratchDir(ctx, func(ctx context.Context, dir string) ([]tally, error) {
 			return r.measureShares(ctx, source, dir)
 		})
 	}
@@ -51,7 +50,7 @@ func (r *coverageRun) reportShares(ctx context.Context) error {
 }
 
 // warnAboutShares reports what limits the meaning of the figures.
-func warnAboutShares(w io.Writer, report *reach.Report, tallies []reach.Tally) {
+func warnAboutShares(w io.Writer, report *reachReport, tallies []tally) {
 	for _, t := range report.Skipped {
 		fmt.Fprintf(w, "warning: skipped %s where another measurement has some of the same runs\n", t)
 	}
@@ -60,21 +59,21 @@ func warnAboutShares(w io.Writer, report *reach.Report, tallies []reach.Tally) {
 			fmt.Fprintf(w, "warning: %d of %d runs failed: odradek sim run %s\n", t.Failed, t.Runs, t)
 		}
 	}
-	unmeasured := func(s reach.Share) bool { return s.Status == reach.NotMeasured }
+	unmeasured := func(s branchShare) bool { return s.Status == statusNotMeasured }
 	if slices.ContainsFunc(report.Shares, unmeasured) {
 		fmt.Fprintln(w, "warning: some branches were not measured: the saved runs are for other "+
 			"packages, or the code has changed")
 	}
 }
 
-func loadTallies(names []string) (tallies []reach.Tally, err error) {
+func loadTallies(names []string) (tallies []tally, err error) {
 	for _, name := range names {
-		more, err := readTallies(name)
+		more, err := readTallyFile(name)
 		if err != nil {
 			return nil, err
 		}
 		if len(more) == 0 {
-			return nil, &clierr.Error{Message: name + " has no measurements",
+			return nil, &cli.Error{Message: name + " has no measurements",
 				Hint: "--save writes one when all seeds of a workload and node count have run"}
 		}
 		tallies = append(tallies, more...)
@@ -82,14 +81,14 @@ func loadTallies(names []string) (tallies []reach.Tally, err error) {
 	return tallies, nil
 }
 
-func readTallies(name string) ([]reach.Tally, error) {
+func readTallyFile(name string) ([]tally, error) {
 	text, err := os.ReadFile(name)
 	if err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
-	tallies, err := reach.ReadTallies(bytes.NewReader(text))
+	tallies, err := decodeTallies(bytes.NewReader(text))
 	if err != nil {
-		return nil, &clierr.Error{Message: name + ": " + err.Error(), Cause: err,
+		return nil, &cli.Error{Message: name + ": " + err.Error(), Cause: err,
 			Hint: "if --save wrote this file, delete that line; the other lines remain usable"}
 	}
 	return tallies, nil
@@ -98,20 +97,20 @@ func readTallies(name string) ([]reach.Tally, error) {
 // openSaved opens the file of --save. It refuses a file that --load could not read afterwards.
 func openSaved(name string) (*os.File, error) {
 	if info, err := os.Stat(name); err == nil && info.Mode().IsRegular() {
-		if _, err := readTallies(name); err != nil {
+		if _, err := readTallyFile(name); err != nil {
 			return nil, err
 		}
 	}
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o644)
 	if err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
 	return file, nil
 }
 
 // measureShares runs the campaigns on an instrumented build. It saves each as soon as it ends.
-func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
-	dir string) (tallies []reach.Tally, err error) {
+func (r *coverageRun) measureShares(ctx context.Context, source *reachSource,
+	dir string) (tallies []tally, err error) {
 	var saved *os.File
 	if r.save != "" {
 		if saved, err = openSaved(r.save); err != nil {
@@ -120,7 +119,7 @@ func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
 		defer func() { err = errors.Join(err, saved.Close()) }()
 	}
 	fmt.Fprintf(r.console.Err, "Building with counters in %d branches\n", len(source.Branches))
-	m := &reach.Measurement{Source: source, First: r.first, Last: r.last, Jobs: r.jobs}
+	m := &reachMeasurement{Source: source, First: r.first, Last: r.last, Jobs: r.jobs}
 	if m.Jobs <= 0 {
 		m.Jobs = runtime.GOMAXPROCS(0)
 	}
@@ -128,8 +127,8 @@ func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
 		return nil, clierr.Wrap("build the simulator", err)
 	}
 	campaigns := r.campaigns(campaign.Workloads(), []int{1, 3})
-	bar, runs := console.NewProgress(r.console), 0
-	m.Done = func(c reach.Campaign, run reach.Run) {
+	bar, runs := cli.NewProgress(r.console), 0
+	m.Done = func(c reachCampaign, run reachRun) {
 		if runs++; run.Failure != "" {
 			bar.Clear()
 			fmt.Fprintf(r.console.Err, "fail: odradek sim run --seed %d %s\n  %s\n", run.Seed, c,
@@ -142,7 +141,7 @@ func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
 	for _, c := range campaigns {
 		tally, err := m.Measure(ctx, c)
 		if bar.Clear(); err == nil && saved != nil {
-			err = reach.WriteTally(saved, tally)
+			err = writeTally(saved, tally)
 		}
 		if err != nil {
 			return nil, clierr.Wrap("measure the shares", err)
@@ -155,19 +154,19 @@ func (r *coverageRun) measureShares(ctx context.Context, source *reach.Source,
 }
 
 // printShares prints the branches that miss the target, and then a summary by kind.
-func printShares(c *console.Console, r *reach.Report) error {
-	const all = reach.Kind("all")
-	counts := map[reach.Kind]map[reach.Status]int{}
-	for _, kind := range append(reach.Kinds(), all) {
-		counts[kind] = map[reach.Status]int{}
+func printShares(c *cli.Console, r *reachReport) error {
+	const all = branchKind("all")
+	counts := map[branchKind]map[reachStatus]int{}
+	for _, kind := range append(branchKinds(), all) {
+		counts[kind] = map[reachStatus]int{}
 	}
 	for _, s := range r.Shares {
 		counts[s.Kind][s.Status]++
-		if counts[all][s.Status]++; s.Status == reach.Reached {
+		if counts[all][s.Status]++; s.Status == statusReached {
 			continue
 		}
 		share := "never reached"
-		if s.Status == reach.NotMeasured {
+		if s.Status == statusNotMeasured {
 			share = string(s.Status)
 		} else if s.Hits > 0 {
 			share = fmt.Sprintf("%d of %d runs of %s", s.Hits, s.Runs, s.Best)
@@ -178,53 +177,53 @@ func printShares(c *console.Console, r *reach.Report) error {
 		fmt.Fprintf(c.Out, "%s:%d: %s: %s (%s)\n", s.File, s.Line, s.Function, s.Code, share)
 	}
 	for _, rule := range r.Stale {
-		fmt.Fprintf(c.Out, "%s:%d: stale rule (it explains no rare branch): %s\n", reach.ReasonsFile,
+		fmt.Fprintf(c.Out, "%s:%d: stale rule (it explains no rare branch): %s\n", reasonsFile,
 			rule.Line, rule.Text)
 	}
 	fmt.Fprintln(c.Out)
-	table := &console.Table{Columns: []string{"kind", "branches",
-		fmt.Sprintf("reached in %d%% of runs", reach.TargetPercent), "unreachable", "not yet",
+	table := &cli.Table{Columns: []string{"kind", "branches",
+		fmt.Sprintf("reached in %d%% of runs", targetPercent), "unreachable", "not yet",
 		"unexplained", "not measured"}}
-	for _, kind := range append(reach.Kinds(), all) {
+	for _, kind := range append(branchKinds(), all) {
 		n, total := counts[kind], 0
 		for _, count := range n {
 			total += count
 		}
-		table.Add(string(kind), total, n[reach.Reached], n[reach.Unreachable], n[reach.NotYet],
-			n[reach.Unexplained], n[reach.NotMeasured])
+		table.Add(string(kind), total, n[statusReached], n[statusUnreachable], n[statusNotYet],
+			n[statusUnexplained], n[statusNotMeasured])
 	}
 	return c.Print(table, false)
 }
 
 // shareLine is a branch in the output of `sim coverage --shares --json`.
 type shareLine struct {
-	File        string       `json:"file"`
-	Line        int          `json:"line"`
-	Function    string       `json:"function"`
-	Kind        reach.Kind   `json:"kind"`
-	Code        string       `json:"code"`
-	Status      reach.Status `json:"status"`
-	RunsReached int          `json:"runs_reached"`
-	Runs        int          `json:"runs,omitempty"`
-	Workload    string       `json:"workload,omitempty"`
-	Nodes       int          `json:"nodes,omitempty"`
-	Reason      string       `json:"reason,omitempty"`
+	File        string      `json:"file"`
+	Line        int         `json:"line"`
+	Function    string      `json:"function"`
+	Kind        branchKind  `json:"kind"`
+	Code        string      `json:"code"`
+	Status      reachStatus `json:"status"`
+	RunsReached int         `json:"runs_reached"`
+	Runs        int         `json:"runs,omitempty"`
+	Workload    string      `json:"workload,omitempty"`
+	Nodes       int         `json:"nodes,omitempty"`
+	Reason      string      `json:"reason,omitempty"`
 }
 
-func printSharesJSON(c *console.Console, r *reach.Report) error {
+func printSharesJSON(c *cli.Console, r *reachReport) error {
 	var lines []any
 	for _, s := range r.Shares {
 		lines = append(lines, shareLine{s.File, s.Line, s.Function, s.Kind, s.Code, s.Status, s.Hits,
 			s.Runs, s.Best.Workload, s.Best.Nodes, s.Reason})
 	}
 	for _, rule := range r.Stale {
-		lines = append(lines, coverageLine{File: reach.ReasonsFile, Line: rule.Line,
+		lines = append(lines, coverageLine{File: reasonsFile, Line: rule.Line,
 			Reason: rule.Reason, Stale: true})
 	}
 	return printJSONLines(c, lines)
 }
 
-func printJSONLines[T any](c *console.Console, lines []T) error {
+func printJSONLines[T any](c *cli.Console, lines []T) error {
 	encoder := json.NewEncoder(c.Out)
 	encoder.SetEscapeHTML(false)
 	for _, line := range lines {

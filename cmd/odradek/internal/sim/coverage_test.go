@@ -11,15 +11,14 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/sim/campaign"
 )
 
 // runShares runs `sim coverage --shares` and returns its standard error.
 func runShares(t *testing.T, out io.Writer, arguments ...string) (string, error) {
 	var stderr strings.Builder
-	command := coverageCommand(&console.Console{Out: out, Err: &stderr, Now: time.Now})
+	command := coverageCommand(&cli.Console{Out: out, Err: &stderr, Now: time.Now})
 	command.SilenceErrors, command.SilenceUsage = true, true
 	command.SetArgs(append(arguments, "--shares"))
 	err := command.ExecuteContext(t.Context())
@@ -98,10 +97,10 @@ func TestSharesWarnings(t *testing.T) {
 func TestCoverageReportsAnEarlyInterrupt(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	command := coverageCommand(&console.Console{Out: io.Discard, Err: io.Discard, Now: time.Now})
+	command := coverageCommand(&cli.Console{Out: io.Discard, Err: io.Discard, Now: time.Now})
 	command.SilenceErrors, command.SilenceUsage = true, true
 	command.SetArgs([]string{"--shares"})
-	if err := command.ExecuteContext(ctx); !errors.Is(err, clierr.ErrInterrupted) {
+	if err := command.ExecuteContext(ctx); !errors.Is(err, cli.ErrInterrupted) {
 		t.Errorf("got %v", err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/sim/campaign"
 	"odradek/sim/disk"
 )
@@ -31,7 +31,7 @@ func jsonPlaces(reached []disk.Reached) map[string]jsonPlace {
 const crashPointsShownMax = 12
 
 // printCrashPoints prints the crash point coverage of a campaign.
-func printCrashPoints(c *console.Console, h campaign.PlacesHit) {
+func printCrashPoints(c *cli.Console, h campaign.PlacesHit) {
 	fmt.Fprintf(c.Err, "Crashes hit %d of %d crash points (write, sync, rename, remove) and %d of "+
 		"their %d phases (before, during, after).\n",
 		h.Hit, h.Places, h.MomentsHit, h.Moments)
@@ -41,7 +41,7 @@ func printCrashPoints(c *console.Console, h campaign.PlacesHit) {
 	}
 }
 
-func printTruncated(c *console.Console, label string, names []string) {
+func printTruncated(c *cli.Console, label string, names []string) {
 	more := ""
 	if left := len(names) - crashPointsShownMax; left > 0 {
 		names, more = names[:crashPointsShownMax], fmt.Sprintf(", and %d more", left)

@@ -1,3 +1,13 @@
 // Package sim implements `odradek sim`: run, replay and inspect deterministic simulations.
-// Package simserve adds the cluster for real clients.
+//
+//	sim.go, campaign.go   `sim run`, for one seed or many
+//	explore*.go           `sim explore`
+//	why*.go               `sim why`, which explains a failing run
+//	coverage*.go          `sim coverage`
+//	reach_*.go            the measurement behind `sim coverage --shares`
+//
+// Package simlab has play, sweep and serve. This package must never import it, so that the command
+// in alone compiles quickly.
+//
+// Read sim.go first.
 package sim

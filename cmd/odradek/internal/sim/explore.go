@@ -11,16 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/gctune"
+	"odradek/cmd/internal/gctune"
 	"odradek/internal/base/units"
 	"odradek/sim/campaign"
 )
 
-func exploreCommand(c *console.Console) *cobra.Command {
+func exploreCommand(c *cli.Console) *cobra.Command {
 	r := &exploration{console: c}
 	command := &cobra.Command{
 		Use:   "explore",
@@ -36,12 +34,12 @@ same --seed and corpus give the same search, whatever --jobs is.
 
 --json prints one line per object. Its type is finding (with file, rule and reason), progress or
 summary (both with runs, failures, elapsed_ms, simulated_ms, transitions, pairs and states).`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek sim explore --time 10m                 # all workloads, on all cores",
 			"odradek sim explore --workload transactions --nodes 3",
 			"odradek sim explore --runs 200 --dir /tmp/new  # a repeatable search",
 		),
-		Args: cmdline.Args(0, 0, "no arguments"),
+		Args: cli.Args(0, 0, "no arguments"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			if err := r.check(command); err != nil {
 				return err
@@ -60,13 +58,13 @@ summary (both with runs, failures, elapsed_ms, simulated_ms, transitions, pairs 
 		"explore only these `NAMES`: "+strings.Join(campaign.Workloads(), ", "))
 	flags.IntVar(&r.nodes, "nodes", 0, "simulate `N` brokers (default: 1, 3 and 5)")
 	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
-	r.asJSON = console.JSONFlag(command)
+	r.asJSON = cli.JSONFlag(command)
 	return command
 }
 
 // exploration holds the flags and state of `sim explore`.
 type exploration struct {
-	console   *console.Console
+	console   *cli.Console
 	time      time.Duration
 	runs      int
 	dirName   string
@@ -94,20 +92,20 @@ const (
 func (r *exploration) check(command *cobra.Command) error {
 	switch changed := command.Flags().Changed; {
 	case changed("time") && r.time <= 0:
-		return clierr.Usagef("--time must be positive, such as 10m")
+		return cli.Usagef("--time must be positive, such as 10m")
 	case changed("runs") && r.runs <= 0:
-		return clierr.Usagef("--runs must be at least 1")
+		return cli.Usagef("--runs must be at least 1")
 	case r.jobs < 0 || r.jobs > jobsMax:
-		return clierr.Usagef("--jobs must be between 1 and %d", jobsMax)
+		return cli.Usagef("--jobs must be between 1 and %d", jobsMax)
 	case r.dirName == "":
-		return clierr.Usagef("--dir must not be empty")
+		return cli.Usagef("--dir must not be empty")
 	case r.time == 0 && r.runs == 0:
 		r.time = defaultExploreTime
 	}
 	r.jobs = cmp.Or(r.jobs, runtime.GOMAXPROCS(0))
 	for _, name := range append([]string{campaign.Mixed}, r.workloads...) {
 		if err := (explore.Recipe{Workload: name, Nodes: cmp.Or(r.nodes, 1)}).Validate(); err != nil {
-			return clierr.Usagef("--%v", err)
+			return cli.Usagef("--%v", err)
 		}
 	}
 	for _, t := range explore.DefaultTargets() {
@@ -144,9 +142,9 @@ func (r *exploration) run(ctx context.Context) (err error) {
 	case err != nil:
 		return err
 	case ctx.Err() != nil:
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	case r.report.failures > 0:
-		return &clierr.Error{Message: units.Plural(int64(r.report.failures), "run") + " did not pass"}
+		return &cli.Error{Message: units.Plural(int64(r.report.failures), "run") + " did not pass"}
 	}
 	return printErr
 }

@@ -13,8 +13,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/odradek/internal/cli/clierr"
+	"odradek/cmd/odradek/internal/clierr"
 )
 
 // exploreDir is the directory of `sim explore`, locked against other searches.
@@ -32,11 +33,11 @@ const (
 // openExploreDir creates the directory if necessary, and loads its corpus.
 func openExploreDir(name string) (*exploreDir, error) {
 	if err := os.MkdirAll(name, 0o777); err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
 	lock, err := os.Open(name)
 	if err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
 	d := &exploreDir{lock: lock}
 	if err := d.load(); err != nil {
@@ -48,7 +49,7 @@ func openExploreDir(name string) (*exploreDir, error) {
 func (d *exploreDir) load() error {
 	if err := unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); errors.Is(err,
 		unix.EWOULDBLOCK) {
-		return &clierr.Error{Message: d.path() + " is in use by another search", Cause: err,
+		return &cli.Error{Message: d.path() + " is in use by another search", Cause: err,
 			Hint: "give each search its own --dir and --seed"}
 	} else if err != nil {
 		return clierr.Wrap("lock "+d.path(), err)
@@ -58,7 +59,7 @@ func (d *exploreDir) load() error {
 		return clierr.Wrap("identify this program", err)
 	}
 	if d.corpus, err = explore.LoadCorpus(d.path(corpusFile), build); err != nil {
-		return &clierr.Error{Message: err.Error(), Cause: err,
+		return &cli.Error{Message: err.Error(), Cause: err,
 			Hint: "remove the file to start with an empty corpus, or use another --dir"}
 	}
 	return d.saveCorpus() // fail now if the directory is not writable
@@ -93,11 +94,11 @@ func (d *exploreDir) saveCorpus() error {
 	locked, lockedErr := d.lock.Stat()
 	if current, err := os.Stat(d.path()); cmp.Or(lockedErr, err) != nil ||
 		!os.SameFile(locked, current) {
-		return &clierr.Error{Cause: err,
+		return &cli.Error{Cause: err,
 			Message: "cannot save the corpus: " + d.path() + " was moved or removed during the search"}
 	}
 	if err := d.corpus.Save(d.path(corpusFile)); err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	return nil
 }
@@ -114,7 +115,7 @@ func (d *exploreDir) saveFinding(recipe explore.Recipe, o explore.Outcome) (stri
 		err = explore.Finding{Recipe: recipe, Failure: o.Summary(), Hash: o.Hash}.Save(path)
 	}
 	if err != nil {
-		return "", clierr.File(err)
+		return "", cli.FileError(err)
 	}
 	return path, nil
 }

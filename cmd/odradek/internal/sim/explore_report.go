@@ -6,10 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/sim/textplot"
 	"odradek/internal/base/units"
 )
 
@@ -26,7 +24,7 @@ const (
 // exploreReport prints the progress, findings and summary of a search.
 type exploreReport struct {
 	*exploration
-	status *console.Status
+	status *cli.Status
 	// began is when this search began. before is the corpus's last sample at that time.
 	began, printedAt time.Time
 	before           explore.Sample
@@ -39,7 +37,7 @@ type exploreReport struct {
 
 func newExploreReport(r *exploration) *exploreReport {
 	now, corpus := r.console.Now(), r.dir.corpus
-	p := &exploreReport{exploration: r, status: console.NewStatus(r.console), began: now,
+	p := &exploreReport{exploration: r, status: cli.NewStatus(r.console), began: now,
 		printedAt: now, bySignature: map[string]int{}}
 	if n := len(corpus.History); n > 0 {
 		p.before = corpus.History[n-1]
@@ -82,14 +80,14 @@ func (p *exploreReport) finding(path string, o explore.Outcome) {
 	}
 	p.status.Clear()
 	fmt.Fprintf(p.console.Out, "%s: odradek sim run %s\n  %s\n", o.Verdict,
-		cmdline.Quote("--replay", path), console.Escape(o.Summary()))
+		cli.Quote("--replay", path), cli.Escape(o.Summary()))
 }
 
 // unsaved prints a finding that could not be written, so that it is not lost.
 func (p *exploreReport) unsaved(recipe explore.Recipe, o explore.Outcome) {
 	p.status.Clear()
 	fmt.Fprintf(p.console.Err, "%s: %s\nCannot write the finding. Save this line in a file for "+
-		"sim run --replay:\n%s\n", o.Verdict, console.Escape(o.Summary()),
+		"sim run --replay:\n%s\n", o.Verdict, cli.Escape(o.Summary()),
 		explore.Finding{Recipe: recipe, Hash: o.Hash})
 }
 
@@ -152,7 +150,7 @@ func (p *exploreReport) printTotals(kind string) error {
 }
 
 func (p *exploreReport) printJSON(line any) error {
-	text, _ := console.EncodeJSON(line) // strings and numbers can always be encoded
+	text, _ := cli.EncodeJSON(line) // strings and numbers can always be encoded
 	_, err := fmt.Fprintln(p.console.Out, text)
 	return err
 }
@@ -160,15 +158,15 @@ func (p *exploreReport) printJSON(line any) error {
 // plotCoverage draws a history, which must not be empty.
 func plotCoverage(history []explore.Sample) string {
 	last := history[len(history)-1]
-	area := textplot.Area(last.Total(), "0", units.Count(int64(last.Total())), func(column int) int {
-		at := last.Elapsed * time.Duration(column+1) / textplot.Columns
+	area := plotArea(last.Total(), "0", units.Count(int64(last.Total())), func(column int) int {
+		at := last.Elapsed * time.Duration(column+1) / plotColumns
 		after := sort.Search(len(history), func(i int) bool { return history[i].Elapsed > at })
 		if after == 0 {
 			return 0
 		}
 		return history[after-1].Total()
 	})
-	return fmt.Sprintf("%s%*s └%s\n%*s  0s%*s\n", area, textplot.Margin, "",
-		strings.Repeat("─", textplot.Columns), textplot.Margin, "", textplot.Columns-2,
+	return fmt.Sprintf("%s%*s └%s\n%*s  0s%*s\n", area, plotMargin, "",
+		strings.Repeat("─", plotColumns), plotMargin, "", plotColumns-2,
 		units.Elapsed(last.Elapsed))
 }

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/odradek/internal/cli/console"
 )
 
 func openTestDir(t *testing.T, name string) *exploreDir {
@@ -39,7 +39,7 @@ func TestADirectoryHasOneSearch(t *testing.T) {
 
 func TestAFindingThatCannotBeWrittenIsPrinted(t *testing.T) {
 	var notes strings.Builder
-	r := &exploration{console: console.New(), dir: openTestDir(t, t.TempDir()), asJSON: new(bool)}
+	r := &exploration{console: cli.NewConsole(), dir: openTestDir(t, t.TempDir()), asJSON: new(bool)}
 	r.console.Err = &notes
 	r.report = newExploreReport(r)
 	if err := os.WriteFile(r.dir.path(findingsDir), nil, 0o666); err != nil {
@@ -58,7 +58,7 @@ func TestAFindingThatCannotBeWrittenIsPrinted(t *testing.T) {
 
 func TestOutputThatCannotBeWrittenIsAnError(t *testing.T) {
 	for _, asJSON := range []bool{false, true} {
-		r := &exploration{console: console.New(), dirName: t.TempDir(), asJSON: &asJSON, jobs: 1,
+		r := &exploration{console: cli.NewConsole(), dirName: t.TempDir(), asJSON: &asJSON, jobs: 1,
 			runs: 1, targets: []explore.Target{{Workload: "model", Nodes: 1}}}
 		reader, writer := io.Pipe()
 		reader.Close()

@@ -7,9 +7,7 @@ import (
 	"os"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/base/readable"
 	"odradek/sim"
 	"odradek/sim/campaign"
@@ -28,7 +26,7 @@ const (
 func (r *simRun) printShrunk(ctx context.Context, row *runResult) sim.Config {
 	failed := row.result.Report
 	c := r.config
-	bar, tries, until := console.NewProgress(r.console), 0, r.console.Now().Add(shrinkTimeout)
+	bar, tries, until := cli.NewProgress(r.console), 0, r.console.Now().Add(shrinkTimeout)
 	shrunk := sim.Shrink(campaign.Runner, c, failed, shrinkTriesMax, func() bool {
 		bar.Show(func() string { return fmt.Sprintf("%d smaller runs tried", tries) })
 		tries++
@@ -80,11 +78,11 @@ func (r *simRun) command() string {
 	if r.decisions == "" {
 		return r.replay(r.seed)
 	}
-	return r.replay(r.seed) + " " + cmdline.Quote("--decisions", r.decisions)
+	return r.replay(r.seed) + " " + cli.Quote("--decisions", r.decisions)
 }
 
 // writePage writes the HTML timeline to the file of --html, if that is set.
-func writePage(c *console.Console, name string, run *page.Run) error {
+func writePage(c *cli.Console, name string, run *page.Run) error {
 	if name == "" {
 		return nil
 	}
@@ -99,15 +97,15 @@ func createPage(name string) (*os.File, error) {
 	// Open write-only, so that writing to a pipe fails once its reader has exited.
 	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o666)
 	if err != nil {
-		return nil, clierr.File(err)
+		return nil, cli.FileError(err)
 	}
 	return file, nil
 }
 
 // finishPage writes the timeline and closes its file.
-func finishPage(c *console.Console, file *os.File, run *page.Run) error {
+func finishPage(c *cli.Console, file *os.File, run *page.Run) error {
 	if err := errors.Join(page.Write(file, run), file.Close()); err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	fmt.Fprintf(c.Err, "wrote a timeline of %d events to %s\n", len(run.Events), file.Name())
 	return nil

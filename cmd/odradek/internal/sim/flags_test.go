@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 // outputOf runs `odradek sim` with space-separated arguments.
 func outputOf(t *testing.T, arguments string) (string, error) {
 	var out strings.Builder
-	c := console.New()
+	c := cli.NewConsole()
 	c.Out, c.Err = &out, io.Discard
 	command := Command(c)
 	command.SetArgs(strings.Fields(arguments))

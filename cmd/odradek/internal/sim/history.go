@@ -8,8 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/outfile"
+	"odradek/cmd/internal/cli"
 	"odradek/sim"
 	"odradek/sim/campaign"
 )
@@ -20,27 +19,27 @@ func (r *simRun) checkHistory(command *cobra.Command) error {
 		return nil
 	}
 	if r.history == "" {
-		return clierr.Usagef("--history requires a file")
+		return cli.Usagef("--history requires a file")
 	}
 	if r.config.Workload == campaign.Requests {
-		return clierr.Usagef("--history: the workload %s records no history", campaign.Requests)
+		return cli.Usagef("--history: the workload %s records no history", campaign.Requests)
 	}
-	others := []outfile.File{
+	others := []cli.OutputFile{
 		{Flag: "--replay", Path: r.file},
 		{Flag: "--decisions", Path: r.decisions},
 		{Flag: "--html", Path: r.html},
 		{Flag: "--cpuprofile", Path: r.cpuProfile},
 		{Flag: "--memprofile", Path: r.allocProfile},
 	}
-	path := outfile.ForSeed(r.history, cmp.Or(r.first, r.config.Seed))
-	return outfile.Check(others, outfile.File{Flag: "--history", Path: path})
+	path := cli.OutputForSeed(r.history, cmp.Or(r.first, r.config.Seed))
+	return cli.CheckOutputs(others, cli.OutputFile{Flag: "--history", Path: path})
 }
 
 // simulateWithHistory executes one run, and writes its history. The result is nil if the file
 // cannot be created.
 func (r *simRun) simulateWithHistory(c sim.Config) (row *runResult, _ error) {
 	began := r.console.Now()
-	err := outfile.Write(outfile.ForSeed(r.history, c.Seed), func(out io.Writer) error {
+	err := cli.WriteOutput(cli.OutputForSeed(r.history, c.Seed), func(out io.Writer) error {
 		result, err := campaign.WriteHistory(out, c)
 		row = &runResult{result: result, wall: r.console.Now().Sub(began)}
 		return err
@@ -53,7 +52,7 @@ func (r *simRun) simulateWithHistory(c sim.Config) (row *runResult, _ error) {
 
 // simulateSeed executes one run of a campaign, and writes its history if each seed has a file.
 func (r *simRun) simulateSeed(seed uint64) (*runResult, error) {
-	if outfile.PerSeed(r.history) {
+	if cli.OutputPerSeed(r.history) {
 		return r.simulateWithHistory(r.configOf(seed))
 	}
 	return r.simulate(r.configOf(seed)), nil
@@ -68,7 +67,7 @@ func (r *simRun) writeHistory(c sim.Config) error {
 		return err
 	}
 	fmt.Fprintf(r.console.Err, "wrote the history of seed %d to %s\n", c.Seed,
-		outfile.ForSeed(r.history, c.Seed))
+		cli.OutputForSeed(r.history, c.Seed))
 	return nil
 }
 
@@ -76,7 +75,7 @@ func (r *simRun) writeHistory(c sim.Config) error {
 // passed, of the highest.
 func (r *simRun) writeDecisiveHistory(s *summary) error {
 	switch {
-	case outfile.PerSeed(r.history) || s.runs == 0:
+	case cli.OutputPerSeed(r.history) || s.runs == 0:
 		return nil
 	case len(s.failed) > 0:
 		return r.writeHistory(r.configOf(slices.Min(s.failed)))

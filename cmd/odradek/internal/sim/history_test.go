@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/clitest"
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clitest"
 	"odradek/internal/testing/suite"
 )
 
@@ -15,7 +15,7 @@ func TestHistoriesOfARange(t *testing.T) {
 	suite.LongOnly(t)
 	t.Chdir(t.TempDir())
 	run := func(flags string) error {
-		c := console.New()
+		c := cli.NewConsole()
 		c.Out, c.Err = io.Discard, io.Discard
 		command := runCommand(c)
 		command.SetOut(io.Discard)

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/fault"
@@ -31,7 +31,7 @@ func TestReplayCommandKeepsDecisions(t *testing.T) {
 
 func TestAnInterruptEndsShrinking(t *testing.T) {
 	var output strings.Builder
-	r := simRun{console: console.New(), out: checkedWriter{to: &output}}
+	r := simRun{console: cli.NewConsole(), out: checkedWriter{to: &output}}
 	r.console.Err = &output
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()

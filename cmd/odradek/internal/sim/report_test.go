@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"odradek/cmd/odradek/internal/cli/console"
+	"odradek/cmd/internal/cli"
 )
 
 func TestReport(t *testing.T) {
@@ -25,7 +25,7 @@ func TestReport(t *testing.T) {
 		{"--replay", finding, "", "seed 42 with 1 branch: pass"},
 	} {
 		var out strings.Builder
-		command := runCommand(&console.Console{Out: &out, Err: &out, Now: time.Now})
+		command := runCommand(&cli.Console{Out: &out, Err: &out, Now: time.Now})
 		command.SetArgs([]string{c.flag, c.value, "--trace", c.trace})
 		if err := command.Execute(); err != nil || !strings.HasPrefix(out.String(), c.want) {
 			t.Errorf("%+v: got %v and\n%s", c, err, &out)
@@ -37,7 +37,7 @@ func TestUnwritableOutputIsAnError(t *testing.T) {
 	reader, closed := io.Pipe()
 	reader.Close()
 	for _, args := range []string{"--seed 42", "--seeds 1-1000000000 --nodes 1 --json --jobs 1"} {
-		command := runCommand(&console.Console{Out: closed, Err: io.Discard, Now: time.Now})
+		command := runCommand(&cli.Console{Out: closed, Err: io.Discard, Now: time.Now})
 		command.SetArgs(strings.Fields(args))
 		command.SilenceUsage, command.SilenceErrors = true, true
 		if err := command.Execute(); !errors.Is(err, io.ErrClosedPipe) {

@@ -8,10 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/explore"
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/textfile"
 	"odradek/internal/base/units"
 	"odradek/sim"
 	"odradek/sim/campaign"
@@ -62,7 +60,7 @@ const findingBytesMax = 1 << 20
 
 // load validates the flags, reads the finding if there is one, and returns the run's config.
 func (s *selection) load(command *cobra.Command) (sim.Config, error) {
-	if err := cmdline.RejectEmpty(command, "history"); err != nil {
+	if err := cli.RejectEmpty(command, "history"); err != nil {
 		return sim.Config{}, err
 	}
 	if !command.Flags().Changed("replay") {
@@ -74,16 +72,16 @@ func (s *selection) load(command *cobra.Command) (sim.Config, error) {
 	options := []string{"seed", "nodes", "workload", "without", "intensity", "set", "unsafe"}
 	for _, name := range options {
 		if command.Flags().Changed(name) {
-			return sim.Config{}, clierr.Usagef("--replay cannot be used with --%s: the file determines "+
+			return sim.Config{}, cli.Usagef("--replay cannot be used with --%s: the file determines "+
 				"the run", name)
 		}
 	}
-	text, name, err := textfile.Read(nil, s.file, findingBytesMax)
+	text, name, err := cli.ReadText(nil, s.file, findingBytesMax)
 	if err != nil {
 		return sim.Config{}, err
 	}
 	if s.finding, err = explore.ParseFinding([]byte(text)); err != nil {
-		return sim.Config{}, &clierr.Error{Message: name + ": " + err.Error(), Cause: err}
+		return sim.Config{}, &cli.Error{Message: name + ": " + err.Error(), Cause: err}
 	}
 	s.seed = s.finding.Seed
 	return s.finding.Config(), nil
@@ -92,10 +90,10 @@ func (s *selection) load(command *cobra.Command) (sim.Config, error) {
 // checkOptions validates the options of a seed, and converts the units in its settings.
 func (s *selection) checkOptions(command *cobra.Command) error {
 	if s.unsafe && len(s.settings) == 0 {
-		return clierr.Usagef("--unsafe requires --set")
+		return cli.Usagef("--unsafe requires --set")
 	}
 	if s.workload == campaign.Healing && s.nodesMin() < 3 {
-		return clierr.Usagef("--nodes: the workload healing needs at least 3 brokers")
+		return cli.Usagef("--nodes: the workload healing needs at least 3 brokers")
 	}
 	for i, pair := range s.settings {
 		name, text, _ := strings.Cut(pair, "=")
@@ -104,7 +102,7 @@ func (s *selection) checkOptions(command *cobra.Command) error {
 		}
 		value, err := units.ConfigValue(name, text)
 		if err != nil {
-			return clierr.Usagef("--set: %v", err)
+			return cli.Usagef("--set: %v", err)
 		}
 		s.settings[i] = name + "=" + value
 	}
@@ -113,7 +111,7 @@ func (s *selection) checkOptions(command *cobra.Command) error {
 		recipe.Nodes = s.nodesMin()
 	}
 	if err := recipe.Validate(); err != nil {
-		return clierr.Usagef("--%v", err)
+		return cli.Usagef("--%v", err)
 	}
 	return nil
 }
@@ -182,7 +180,7 @@ func (s *selection) replay(seed uint64) string { return "odradek sim run " + s.f
 // flags returns the flags that select a seed's run, or the finding.
 func (s *selection) flags(seed uint64) string {
 	if s.file != "" {
-		return cmdline.Quote("--replay", s.file)
+		return cli.Quote("--replay", s.file)
 	}
 	flags := fmt.Sprintf("--seed %d", seed)
 	if s.nodes > 0 {
@@ -198,7 +196,7 @@ func (s *selection) flags(seed uint64) string {
 		flags += fmt.Sprintf(" --intensity %d", s.intensity)
 	}
 	for _, setting := range s.settings {
-		flags += " " + cmdline.Quote("--set", setting)
+		flags += " " + cli.Quote("--set", setting)
 	}
 	if s.unsafe {
 		flags += " --unsafe"

@@ -12,20 +12,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/cmd/odradek/internal/cli/textfile"
-	"odradek/cmd/odradek/internal/sim/simplay"
-	"odradek/cmd/odradek/internal/sim/simserve"
-	"odradek/cmd/odradek/internal/sim/simsweep"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/gctune"
+	"odradek/cmd/odradek/internal/clierr"
 	"odradek/sim"
 	faults "odradek/sim/fault"
 )
 
-// Command returns `odradek sim`.
-func Command(c *console.Console) *cobra.Command {
+// Command returns `odradek sim`, with more as its last subcommands.
+func Command(c *cli.Console, more ...*cobra.Command) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "sim",
 		Short: "Run the broker in a deterministic simulation with fault injection",
@@ -33,7 +28,7 @@ func Command(c *console.Console) *cobra.Command {
 workload and the injected crashes, power losses, disk faults and network faults. The client history
 is then checked against Kafka's guarantees. The same seed always produces the same events, except
 with the real clients of sim serve.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek sim run --seed 42        # one run and its verdict",
 			"odradek sim run --seeds 1-1000   # a campaign",
 			"odradek sim play FILE            # a scenario of your own",
@@ -42,11 +37,11 @@ with the real clients of sim serve.`,
 			"odradek sim serve                # a cluster with faults for your own application",
 		),
 	}
-	return cmdline.Group(command, runCommand(c), exploreCommand(c), whyCommand(c),
-		coverageCommand(c), simplay.Command(c), simsweep.Command(c), simserve.Command(c))
+	own := []*cobra.Command{runCommand(c), exploreCommand(c), whyCommand(c), coverageCommand(c)}
+	return cli.Group(command, append(own, more...)...)
 }
 
-func runCommand(c *console.Console) *cobra.Command {
+func runCommand(c *cli.Console) *cobra.Command {
 	r := &simRun{console: c}
 	command := &cobra.Command{
 		Use:   "run (--seed N | --seeds FROM-TO | --replay FILE) [flags]",
@@ -66,7 +61,7 @@ need their own settings.
 wall_ms, operations, crash_images, faults (counts by kind), directed_faults (those of them that
 scenarios injected) and places (for each crash point on disk, how often it was reached and the
 number of crashes before, during and after it).`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek sim run --seed 42                     # one run and its verdict",
 			"odradek sim run --seeds 1-1000                # a campaign on all cores",
 			"odradek sim run --seeds 1-99 --workload transactions",
@@ -77,7 +72,7 @@ number of crashes before, during and after it).`,
 			"odradek sim run --seed 42 --trace 5000-5100   # print a range of trace events",
 			"odradek sim run --seeds 1-500 --json | jq -r .hash | sha256sum",
 		),
-		Args: cmdline.Args(0, 0, "no arguments"),
+		Args: cli.Args(0, 0, "no arguments"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			if err := r.check(command); err != nil {
 				return err
@@ -111,7 +106,7 @@ number of crashes before, during and after it).`,
 		"write a pprof CPU profile to this file")
 	flags.StringVar(&r.allocProfile, "memprofile", "",
 		"write a pprof allocation profile to this file")
-	r.asJSON = console.JSONFlag(command)
+	r.asJSON = cli.JSONFlag(command)
 	return command
 }
 
@@ -128,7 +123,7 @@ func (r *simRun) profiled(run func() error) error {
 	}
 	file, err := os.Create(r.cpuProfile)
 	if err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	if err := pprof.StartCPUProfile(file); err != nil {
 		return errors.Join(err, file.Close())
@@ -142,7 +137,7 @@ func (r *simRun) profiled(run func() error) error {
 func writeAllocProfile(name string) error {
 	file, err := os.Create(name)
 	if err != nil {
-		return clierr.File(err)
+		return cli.FileError(err)
 	}
 	return errors.Join(pprof.Lookup("allocs").WriteTo(file, 0), file.Close())
 }
@@ -150,7 +145,7 @@ func writeAllocProfile(name string) error {
 // simRun holds the flags and state of `sim run`.
 type simRun struct {
 	selection
-	console   *console.Console
+	console   *cli.Console
 	seeds     string
 	explain   bool
 	trace     string
@@ -174,14 +169,14 @@ type simRun struct {
 func (r *simRun) check(command *cobra.Command) (err error) {
 	one := r.selectsOne(command)
 	if one == (r.seeds != "") {
-		return clierr.Usagef("specify either --seed N or --replay FILE for one run, or " +
+		return cli.Usagef("specify either --seed N or --replay FILE for one run, or " +
 			"--seeds FROM-TO for a campaign")
 	}
 	if r.config, err = r.load(command); err != nil {
 		return err
 	}
 	if r.trace != "" {
-		r.config.WatchFrom, r.config.WatchTo, err = cmdline.ParseRange("trace", r.trace)
+		r.config.WatchFrom, r.config.WatchTo, err = cli.ParseRange("trace", r.trace)
 		if err != nil {
 			return err
 		}
@@ -190,13 +185,13 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 	if !one {
 		if r.trace != "" || r.explain || r.shrink || r.html != "" ||
 			r.decisions != "" {
-			return clierr.Usagef("--trace, --explain, --shrink, --html and --decisions require --seed")
+			return cli.Usagef("--trace, --explain, --shrink, --html and --decisions require --seed")
 		}
-		r.first, r.last, err = cmdline.ParseRange("seeds", r.seeds)
+		r.first, r.last, err = cli.ParseRange("seeds", r.seeds)
 		return err
 	}
 	if r.decisions != "" {
-		text, _, err := textfile.Read(nil, r.decisions, decisionsBytesMax)
+		text, _, err := cli.ReadText(nil, r.decisions, decisionsBytesMax)
 		if err != nil {
 			return err
 		}
@@ -205,7 +200,7 @@ func (r *simRun) check(command *cobra.Command) (err error) {
 		}
 		for _, d := range r.config.Replay {
 			if d.Kind != faults.Operation && !r.config.Faults.Has(d.Kind) {
-				return clierr.Usagef("%s contains the fault %s, which is disabled", r.decisions, d.Kind)
+				return cli.Usagef("%s contains the fault %s, which is disabled", r.decisions, d.Kind)
 			}
 		}
 	}

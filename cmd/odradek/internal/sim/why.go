@@ -12,11 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/gctune"
-	"odradek/cmd/odradek/internal/sim/simwhy"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/gctune"
 	"odradek/internal/base/units"
 	"odradek/jepsen/check"
 	"odradek/sim"
@@ -38,7 +35,7 @@ const whyExample = "odradek sim why --seed 27 --nodes 1 --workload replication -
 // simWhy holds the flags of `sim why`.
 type simWhy struct {
 	selection
-	console *console.Console
+	console *cli.Console
 	runs    int
 	time    time.Duration
 	jobs    int
@@ -46,7 +43,7 @@ type simWhy struct {
 	asJSON  *bool
 }
 
-func whyCommand(c *console.Console) *cobra.Command {
+func whyCommand(c *cli.Console) *cobra.Command {
 	w := &simWhy{console: c}
 	command := &cobra.Command{
 		Use:   "why (--seed N | --replay FILE) [flags]",
@@ -66,12 +63,12 @@ is known. The result depends only on the number of runs, which --runs repeats wi
 and likelihood with its 95% confidence interval low to high), rises (from, to, cause),
 other_failures, and needs (minimal, faults, faults_before, clients, clients_before, repeats). Each
 fault has confirmed, with and without. The last two, and repeats, are points, or null if not run.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			whyExample,
 			"odradek sim why --replay finding.json --html why.html   # draw the result on the timeline",
 			"odradek sim why --replay finding.json --time 10m",
 		),
-		Args: cmdline.Args(0, 0, "no arguments"),
+		Args: cli.Args(0, 0, "no arguments"),
 		RunE: func(command *cobra.Command, _ []string) error {
 			config, err := w.check(command)
 			if err != nil {
@@ -89,7 +86,7 @@ fault has confirmed, with and without. The last two, and repeats, are points, or
 	flags.DurationVar(&w.time, "time", 0, "stop after this long, such as 10m")
 	flags.IntVar(&w.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	flags.StringVar(&w.html, "html", "", "write an HTML timeline with the result to this file")
-	w.asJSON = console.JSONFlag(command)
+	w.asJSON = cli.JSONFlag(command)
 	return command
 }
 
@@ -98,13 +95,13 @@ func (w *simWhy) check(command *cobra.Command) (sim.Config, error) {
 	flags := command.Flags()
 	switch {
 	case !w.selectsOne(command):
-		return sim.Config{}, clierr.Usagef("specify the failing run with --seed N or --replay FILE")
+		return sim.Config{}, cli.Usagef("specify the failing run with --seed N or --replay FILE")
 	case flags.Changed("runs") && w.runs <= 0:
-		return sim.Config{}, clierr.Usagef("--runs must be at least 1")
+		return sim.Config{}, cli.Usagef("--runs must be at least 1")
 	case flags.Changed("time") && w.time <= 0:
-		return sim.Config{}, clierr.Usagef("--time must be positive")
+		return sim.Config{}, cli.Usagef("--time must be positive")
 	case w.jobs < 0:
-		return sim.Config{}, clierr.Usagef("--jobs must not be negative")
+		return sim.Config{}, cli.Usagef("--jobs must not be negative")
 	case w.runs == 0 && w.time == 0:
 		w.runs, w.time = whyRunsDefault, whyTimeDefault
 	}
@@ -120,10 +117,10 @@ func (w *simWhy) explain(ctx context.Context, c sim.Config) (err error) {
 	w.noteDeviations(w.console.Err, failed)
 	switch {
 	case result.Verdict != check.Fail:
-		return &clierr.Error{Message: fmt.Sprintf("the run does not fail (verdict: %s), so there is "+
+		return &cli.Error{Message: fmt.Sprintf("the run does not fail (verdict: %s), so there is "+
 			"nothing to explain; use the flags and the build with which it failed", result.Verdict)}
 	case failed.Recording == nil:
-		return &clierr.Error{Message: "the run fails before it starts: " + failed.Failure.Error()}
+		return &cli.Error{Message: "the run fails before it starts: " + failed.Failure.Error()}
 	}
 	run := &page.Run{Report: failed, Shape: result.Shape, Events: story.Events(failed.Recording)}
 	run.Story = story.Of(failed, run.Events)
@@ -144,15 +141,15 @@ func (w *simWhy) explain(ctx context.Context, c sim.Config) (err error) {
 	}
 	err = errors.Join(err, w.print(c.Seed, analysis))
 	if err == nil && ctx.Err() != nil {
-		return clierr.ErrInterrupted
+		return cli.ErrInterrupted
 	}
 	return err
 }
 
-func (w *simWhy) print(seed uint64, analysis *simwhy.Analysis) (err error) {
+func (w *simWhy) print(seed uint64, analysis *analysis) (err error) {
 	text := analysis.String()
 	if *w.asJSON {
-		text, err = console.EncodeJSON(newJSONAnalysis(seed, analysis))
+		text, err = cli.EncodeJSON(newJSONAnalysis(seed, analysis))
 		text += "\n"
 	}
 	if err == nil {
@@ -162,10 +159,10 @@ func (w *simWhy) print(seed uint64, analysis *simwhy.Analysis) (err error) {
 }
 
 // analyze runs the analysis within the budget, and reports its progress on stderr.
-func (w *simWhy) analyze(ctx context.Context, c sim.Config, failed *sim.Report) *simwhy.Analysis {
-	ctx, cancel := cmdline.WithTimeout(ctx, w.time)
+func (w *simWhy) analyze(ctx context.Context, c sim.Config, failed *sim.Report) *analysis {
+	ctx, cancel := cli.WithTimeout(ctx, w.time)
 	defer cancel()
-	status, began := console.NewStatus(w.console), w.console.Now()
+	status, began := cli.NewStatus(w.console), w.console.Now()
 	elapsed := func() string { return units.Elapsed(w.console.Now().Sub(began)) }
 	ofRuns, ofTime := "", ""
 	if w.runs > 0 {
@@ -174,7 +171,7 @@ func (w *simWhy) analyze(ctx context.Context, c sim.Config, failed *sim.Report) 
 	if w.time > 0 {
 		ofTime = " of at most " + units.Elapsed(w.time)
 	}
-	analysis := simwhy.Analyze(ctx, failed, simwhy.Options{
+	analysis := analyze(ctx, failed, whyOptions{
 		Run: campaign.Runner, Config: c, Runs: cmp.Or(w.runs, math.MaxInt), Jobs: w.jobs,
 		Progress: func(runs int) {
 			status.Set(fmt.Sprintf("%d%s runs, %s%s", runs, ofRuns, elapsed(), ofTime))

@@ -1,9 +1,6 @@
 package sim
 
-import (
-	"odradek/cmd/odradek/internal/sim/simwhy"
-	"odradek/core/kafka"
-)
+import "odradek/core/kafka"
 
 // jsonAnalysis is the --json form of `sim why`.
 type jsonAnalysis struct {
@@ -55,7 +52,7 @@ type jsonFault struct {
 	Without   *jsonPoint    `json:"without"`
 }
 
-func newJSONAnalysis(seed uint64, a *simwhy.Analysis) *jsonAnalysis {
+func newJSONAnalysis(seed uint64, a *analysis) *jsonAnalysis {
 	j := &jsonAnalysis{Seed: seed, Rule: a.Failure.Rule, Reason: a.Failure.Error(),
 		FailedAt: a.Failure.At, Runs: a.Runs, Rises: []jsonRise{}, Others: map[string]int{}}
 	for _, p := range a.Points {
@@ -81,14 +78,14 @@ func newJSONAnalysis(seed uint64, a *simwhy.Analysis) *jsonAnalysis {
 }
 
 // measured returns nil for a point without runs.
-func measured(p simwhy.Point) *jsonPoint {
+func measured(p whyPoint) *jsonPoint {
 	if p.Runs == 0 {
 		return nil
 	}
 	return new(newJSONPoint(p))
 }
 
-func newJSONPoint(p simwhy.Point) jsonPoint {
+func newJSONPoint(p whyPoint) jsonPoint {
 	share := func(thousandths int) float64 { return float64(thousandths) / 1000 }
 	low, high := p.Interval()
 	return jsonPoint{p.At, p.Runs, p.Same, p.Other, share(p.Likelihood()), share(low), share(high)}

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/sim/simwhy"
+	"odradek/cmd/internal/cli"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/fault"
@@ -23,7 +22,7 @@ func TestWhyRejects(t *testing.T) {
 		"--seed 1 --replay a.json": "--replay cannot be used with --seed",
 		"--seed 42 --jobs 1":       "the run does not fail (verdict: pass)",
 	} {
-		command := whyCommand(console.New())
+		command := whyCommand(cli.NewConsole())
 		command.SetArgs(append([]string{}, strings.Fields(arguments)...))
 		command.SetOut(io.Discard)
 		command.SetErr(io.Discard)
@@ -34,12 +33,12 @@ func TestWhyRejects(t *testing.T) {
 }
 
 func TestWhyJSON(t *testing.T) {
-	start, end := simwhy.Point{Runs: 8, Other: 1}, simwhy.Point{At: 8}
-	got, err := json.Marshal(newJSONAnalysis(7, &simwhy.Analysis{
+	start, end := whyPoint{Runs: 8, Other: 1}, whyPoint{At: 8}
+	got, err := json.Marshal(newJSONAnalysis(7, &analysis{
 		Failure: &sim.Failure{At: 7, Who: "checker", Reason: "a write is lost", Rule: "no-loss"},
-		Runs:    9, Points: []simwhy.Point{start, end},
-		Others: []simwhy.Count{{Name: "no-panic", Count: 1}},
-		Needs: &simwhy.Needs{FaultsBefore: 2, Faults: []simwhy.Fault{
+		Runs:    9, Points: []whyPoint{start, end},
+		Others: []whyCount{{Name: "no-panic", Count: 1}},
+		Needs: &whyNeeds{FaultsBefore: 2, Faults: []whyFault{
 			{Kind: fault.NodeKill, Chosen: 3, At: 4, Node: "broker-1", Text: "node.kill"}}},
 	}))
 	want := `{"seed":7,"rule":"no-loss","reason":"checker: a write is lost","failed_at_ns":7,` +

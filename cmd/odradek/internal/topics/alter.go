@@ -11,11 +11,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
@@ -24,7 +24,7 @@ import (
 type topicsAlter struct {
 	*connection.Connector
 	partitions int
-	settings   cmdline.Settings
+	settings   selection.Settings
 	guard      *safety.Guard
 }
 
@@ -37,12 +37,12 @@ func alterCommand(k *connection.Connector) *cobra.Command {
 
 On a terminal, the command asks before it adds partitions, which cannot be removed, and before a
 change that can lose records, such as a lower retention limit.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek topics alter orders --partitions 6",
 			"odradek topics alter orders --config retention.ms=3600000 --config segment.bytes=104857600",
 			"odradek topics alter orders --unset retention.ms    # back to the broker's default",
 		),
-		Args: cmdline.Args(1, -1, "the topics to alter"),
+		Args: cli.Args(1, -1, "the topics to alter"),
 		RunE: o.run,
 	}
 	flags := command.Flags()
@@ -63,10 +63,10 @@ func (o *topicsAlter) run(command *cobra.Command, names []string) error {
 	}
 	grow := command.Flags().Changed("partitions")
 	if !grow && len(changes) == 0 {
-		return clierr.Usagef("specify a change: --partitions N, --config NAME=VALUE or --unset NAME")
+		return cli.Usagef("specify a change: --partitions N, --config NAME=VALUE or --unset NAME")
 	}
 	if grow && o.partitions < 1 {
-		return clierr.Usagef("--partitions must be at least 1")
+		return cli.Usagef("--partitions must be at least 1")
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	update := admin.ConfigUpdate{Kind: kmsg.ConfigResourceTypeTopic, Names: names, Changes: changes}

@@ -10,10 +10,11 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/safety"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin/impact"
 	"odradek/internal/base/units"
 )
@@ -22,7 +23,7 @@ type topicsCreate struct {
 	*connection.Connector
 	partitions  int32
 	replicas    int16
-	settings    cmdline.Settings
+	settings    selection.Settings
 	ifNotExists bool
 	guard       *safety.Guard
 }
@@ -32,12 +33,12 @@ func createCommand(k *connection.Connector) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "create TOPIC... [flags]",
 		Short: "Create topics",
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek topics create orders",
 			"odradek topics create orders invoices --partitions 6 --replicas 3",
 			"odradek topics create users --config cleanup.policy=compact --config segment.ms=3600000",
 		),
-		Args: cmdline.Args(1, -1, "the topics to create"),
+		Args: cli.Args(1, -1, "the topics to create"),
 		RunE: o.run,
 	}
 	flags := command.Flags()
@@ -55,10 +56,10 @@ func createCommand(k *connection.Connector) *cobra.Command {
 
 func (o *topicsCreate) run(command *cobra.Command, names []string) error {
 	if o.partitions == 0 || o.partitions < -1 {
-		return clierr.Usagef("--partitions must be at least 1, or -1 for the broker default")
+		return cli.Usagef("--partitions must be at least 1, or -1 for the broker default")
 	}
 	if o.replicas == 0 || o.replicas < -1 {
-		return clierr.Usagef("--replicas must be at least 1, or -1 for the broker default")
+		return cli.Usagef("--replicas must be at least 1, or -1 for the broker default")
 	}
 	configs, err := o.settings.Values()
 	if err != nil {

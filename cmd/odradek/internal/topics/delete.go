@@ -10,10 +10,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/safety"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/safety"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin/impact"
 )
 
@@ -24,11 +24,11 @@ func deleteCommand(k *connection.Connector) *cobra.Command {
 		Short: "Delete topics and their records",
 		Long: `Delete topics and their records. The command shows what they hold and which groups read
 them, and asks on a terminal. If one of the topics does not exist, none is deleted.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek topics delete orders",
 			"odradek topics delete orders invoices --if-exists",
 		),
-		Args: cmdline.Args(1, -1, "the topics to delete"),
+		Args: cli.Args(1, -1, "the topics to delete"),
 	}
 	command.Flags().BoolVar(&ifExists, "if-exists", false,
 		"skip topics that do not exist")

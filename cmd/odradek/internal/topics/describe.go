@@ -11,11 +11,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/cli/clierr"
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/clierr"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
@@ -32,16 +31,16 @@ offset on that disk, the size in remote storage, and the total, which counts eac
 
 Piped output is tab-separated: topic, partition, leader, leader epoch, replicas, in-sync replicas
 (ISR), earliest offset, latest offset, bytes.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek topics describe orders",
 			"odradek topics describe orders --json",
 		),
 	}
 	all := command.Flags().BoolP("all", "a", false, "describe all topics, including internal topics")
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.RunE = func(command *cobra.Command, names []string) error {
 		if *all == (len(names) > 0) {
-			return clierr.Usagef("specify either topic names or --all: %s", command.UseLine())
+			return cli.Usagef("specify either topic names or --all: %s", command.UseLine())
 		}
 		return k.WithClients(command, func(ctx context.Context, cl *kgo.Client, adm *kadm.Client) error {
 			_, details, err := selection.Topics(ctx, adm, names...)
@@ -95,7 +94,7 @@ func overriddenSettings(ctx context.Context, adm *kadm.Client, topic string) []s
 	for _, resource := range described {
 		for _, config := range resource.Configs {
 			if config.Source == kmsg.ConfigSourceDynamicTopicConfig {
-				out = append(out, "  "+console.Escape(config.Key+"="+config.MaybeValue()))
+				out = append(out, "  "+cli.Escape(config.Key+"="+config.MaybeValue()))
 			}
 		}
 	}
@@ -107,8 +106,8 @@ var tieredColumns = []string{"remote size", "total size", "local start"}
 // describePartitions builds the partition table. Unavailable offsets and sizes are omitted, so that
 // the command still works when a partition has no leader.
 func describePartitions(
-	ctx context.Context, c *console.Console, client *kgo.Client, d kadm.TopicDetail,
-) *console.Table {
+	ctx context.Context, c *cli.Console, client *kgo.Client, d kadm.TopicDetail,
+) *cli.Table {
 	adm := kadm.NewClient(client)
 	earliest, _ := adm.ListStartOffsets(ctx, d.Topic)
 	latest, err := adm.ListEndOffsets(ctx, d.Topic)
@@ -119,7 +118,7 @@ func describePartitions(
 	if dirs.HasTiers() {
 		localStarts, _ = adm.ListLocalLogStartOffsets(ctx, d.Topic)
 	}
-	rows := &console.Table{Columns: []string{
+	rows := &cli.Table{Columns: []string{
 		"topic", "partition", "leader", "epoch", "replicas", "in sync", "earliest", "latest", "size",
 	}}
 	rows.Columns = append(rows.Columns, tieredColumns...)
@@ -131,9 +130,9 @@ func describePartitions(
 		}
 		local, remote, total := leaderSizes(dirs, p)
 		rows.Add(d.Topic, p.Partition, p.Leader, p.LeaderEpoch, p.Replicas, p.ISR,
-			console.NonNegative(admin.ListedOffset(earliest, d.Topic, p.Partition)),
-			console.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)), local,
-			remote, total, console.NonNegative(admin.ListedOffset(localStarts, d.Topic, p.Partition)))
+			cli.NonNegative(admin.ListedOffset(earliest, d.Topic, p.Partition)),
+			cli.NonNegative(admin.ListedOffset(latest, d.Topic, p.Partition)), local,
+			remote, total, cli.NonNegative(admin.ListedOffset(localStarts, d.Topic, p.Partition)))
 	}
 	if !dirs.HasTiers() {
 		rows.Drop(tieredColumns...)

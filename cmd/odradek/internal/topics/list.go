@@ -8,10 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/cli/cmdline"
-	"odradek/cmd/odradek/internal/cli/connection"
-	"odradek/cmd/odradek/internal/cli/console"
-	"odradek/cmd/odradek/internal/cli/selection"
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/connection"
+	"odradek/cmd/odradek/internal/selection"
 	"odradek/core/kafka"
 	"odradek/internal/admin"
 )
@@ -24,14 +23,14 @@ func listCommand(k *connection.Connector) *cobra.Command {
 		Long: `List topics, with their partitions and replicas.
 
 Piped output is tab-separated: name, partitions, replicas, id.`,
-		Example: cmdline.Examples(
+		Example: cli.Examples(
 			"odradek topics list",
 			"odradek topics list order      # names containing order",
 			"odradek topics list | cut -f1  # names only",
 		),
-		Args: cmdline.Args(0, 1, "a name filter"),
+		Args: cli.Args(0, 1, "a name filter"),
 	}
-	asJSON := console.JSONFlag(command)
+	asJSON := cli.JSONFlag(command)
 	command.Flags().BoolVarP(&all, "all", "a", false, "include internal topics, such as "+
 		"__consumer_offsets")
 	command.RunE = func(command *cobra.Command, args []string) error {
@@ -42,7 +41,7 @@ Piped output is tab-separated: name, partitions, replicas, id.`,
 			}
 			additions := admin.ReadAdditions(ctx, admin.AnyBroker(cl), details...)
 			part := strings.Join(args, "")
-			rows := &console.Table{
+			rows := &cli.Table{
 				Columns: []string{"topic", "partitions", "replicas", "id"},
 				Empty:   "no topics; create one with `odradek topics create NAME`",
 			}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/connect/file/internal/content"
+	"odradek/connect/file/internal/logfile"
 )
 
 // commit applies the plans whose files have not moved meanwhile.
@@ -172,7 +172,7 @@ func (p *plan) hasOriginalOpen(f *file, c *cursor) bool {
 }
 
 // resumeIn adjusts the position to f, and returns the known end of the data.
-func (c *cursor) resumeIn(f *file) content.Mark {
+func (c *cursor) resumeIn(f *file) logfile.Mark {
 	if f.seek == nil && !f.compressed && f.end.Position < c.sent.Position {
 		f.seek = &f.end // the position was in preallocated space
 	}

@@ -7,9 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/lines"
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // log is a path that matches the pattern, with its generations.
@@ -42,15 +40,15 @@ type cursor struct {
 	left    time.Time // when the file left the log's path, or went missing
 	failure error
 
-	reader   *content.Reader // nil unless the file is open
+	reader   *logfile.Reader // nil unless the file is open
 	unlinked bool            // reader has a file that is no longer at path
-	encoding lines.Encoding
+	encoding logfile.Encoding
 
 	compressed bool
 	verified   bool // the archive has been decompressed, so end is its true end
 	incomplete bool // the archive ends prematurely
 
-	compared content.Mark // the end that the file had when findRepeats compared it
+	compared logfile.Mark // the end that the file had when findRepeats compared it
 	approved bool         // an operator has set the position
 
 	gapEnd   int64 // unfilled space before this position has been waited for since gapSince
@@ -74,17 +72,17 @@ func (c *cursor) hasUnread() bool {
 }
 
 // learn records the start and the end of the file's data.
-func (c *cursor) learn(sample []byte, end content.Mark, now time.Time) {
+func (c *cursor) learn(sample []byte, end logfile.Mark, now time.Time) {
 	if c.end != end {
 		c.end, c.changed = end, now
 	}
 	c.opening, c.hasData = opening(sample), end.Position > 0
 	if c.sent.Position == 0 || c.head.Position == 0 || c.head.Position > end.Position {
-		head := sample[:min(len(sample), content.MarkBytes)]
+		head := sample[:min(len(sample), logfile.MarkBytes)]
 		if i := bytes.IndexByte(head, '\n'); i >= 0 {
 			head = head[:i+1]
 		}
-		c.head = content.MarkAfter(0, head)
+		c.head = logfile.MarkAfter(0, head)
 	}
 }
 
@@ -93,7 +91,7 @@ func (c *cursor) learn(sample []byte, end content.Mark, now time.Time) {
 func opening(sample []byte) string {
 	var sums []byte
 	for n := 2; n <= len(sample); n *= 2 {
-		sums = fmt.Appendf(sums, "%04x", uint16(content.Checksum(sample[:n])))
+		sums = fmt.Appendf(sums, "%04x", uint16(logfile.Checksum(sample[:n])))
 	}
 	return string(sums)
 }
@@ -110,10 +108,10 @@ func (c *cursor) sharedOpening(sample []byte) int64 {
 }
 
 func (c *cursor) hasHead(sample []byte) bool {
-	return content.MarkAfter(0, sample[:min(int64(len(sample)), c.head.Position)]) == c.head
+	return logfile.MarkAfter(0, sample[:min(int64(len(sample)), c.head.Position)]) == c.head
 }
 
-func (c *cursor) isArchive() bool { return rotation.Parse(c.path).Archive }
+func (c *cursor) isArchive() bool { return logfile.ParseName(c.path).Archive }
 
 // advance records that the lines up to a position are in the batch.
 func (c *cursor) advance(to progress) {

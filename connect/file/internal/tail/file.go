@@ -5,9 +5,7 @@ import (
 	"io"
 	"time"
 
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/lines"
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // sampleBytes is how much of a file's start is compared without reading it again.
@@ -16,7 +14,7 @@ const sampleBytes = 4 << 10
 // file is what a plan knows about a file that may belong to its log.
 type file struct {
 	entry
-	rotation.Name
+	logfile.Name
 	member   bool    // found by its name
 	certain  bool    // the name cannot be that of another log
 	previous *cursor // had the same inode
@@ -25,16 +23,16 @@ type file struct {
 	probed     bool
 	err        error
 	sample     []byte
-	end        content.Mark
+	end        logfile.Mark
 	compressed bool
-	encoding   lines.Encoding
+	encoding   logfile.Encoding
 	born       int64 // see birthTime
 
 	copyOf    *file
 	resembles *file // starts with all of this file, which may still be a generation
 	cursor    *cursor
 	known     bool          // cursor belongs to the log already
-	seek      *content.Mark // a new position for cursor
+	seek      *logfile.Mark // a new position for cursor
 }
 
 // isUnchanged reports whether the last scan saw f as it is, possibly under another name.
@@ -49,7 +47,7 @@ func (f *file) hasInodeOf(c *cursor) bool { return f.previous == c && f.Archive 
 func (s *scan) age(f *file) time.Duration { return s.start.Sub(time.Unix(0, f.modified)).Abs() }
 
 // inspect applies a test to the content of e.
-func (s *scan) inspect(e entry, test func(*content.Reader) (bool, error)) (bool, error) {
+func (s *scan) inspect(e entry, test func(*logfile.Reader) (bool, error)) (bool, error) {
 	r, err := s.open(e)
 	if err != nil {
 		return false, err
@@ -60,7 +58,7 @@ func (s *scan) inspect(e entry, test func(*content.Reader) (bool, error)) (bool,
 }
 
 // test is like inspect. It records an error in f or, if it is not the file's fault, in the plan.
-func (p *plan) test(f *file, test func(*content.Reader) (bool, error)) bool {
+func (p *plan) test(f *file, test func(*logfile.Reader) (bool, error)) bool {
 	if f.err != nil || p.err != nil {
 		return false
 	}
@@ -76,26 +74,26 @@ func (p *plan) test(f *file, test func(*content.Reader) (bool, error)) bool {
 // probe reads the start and the end of f, and reports whether it is readable.
 func (p *plan) probe(f *file) bool {
 	if !f.probed {
-		f.probed = p.test(f, func(r *content.Reader) (bool, error) { return true, p.measure(f, r) })
+		f.probed = p.test(f, func(r *logfile.Reader) (bool, error) { return true, p.measure(f, r) })
 	}
 	return f.probed && f.err == nil
 }
 
-func (s *scan) measure(f *file, r *content.Reader) (err error) {
+func (s *scan) measure(f *file, r *logfile.Reader) (err error) {
 	if f.sample, err = r.Read(s.ctx, make([]byte, sampleBytes), 0); err != nil {
 		return err
 	}
-	f.compressed, f.encoding = r.Compressed(), lines.Detect(f.sample, s.Encoding)
+	f.compressed, f.encoding = r.Compressed(), logfile.DetectEncoding(f.sample, s.Encoding)
 	f.born = birthTime(r.File)
 	c := f.previous
 	switch {
 	case f.compressed:
-		f.end = content.MarkAfter(0, f.sample)
+		f.end = logfile.MarkAfter(0, f.sample)
 		if f.end.Position == 0 && r.Incomplete() && s.age(f) >= settleTime {
 			return errIncomplete
 		}
 		return nil
-	case f.size < content.MagicBytes && (f.Archive || string(f.sample) == "\x1f"):
+	case f.size < logfile.MagicBytes && (f.Archive || string(f.sample) == "\x1f"):
 	case f.isUnchanged() && c.failure == nil && !c.unlinked:
 		f.end = c.end
 	default:
@@ -112,7 +110,7 @@ func (s *scan) measure(f *file, r *content.Reader) (err error) {
 	return err
 }
 
-func (s *scan) findEnd(f *file, r *content.Reader) (err error) {
+func (s *scan) findEnd(f *file, r *logfile.Reader) (err error) {
 	// Avoid searching all of the preallocated space each time that it gets a line.
 	if c := f.previous; c != nil && c.padded && c.seen.size == f.size {
 		f.end, err = r.EndAfter(s.ctx, c.end, f.encoding.Width())
@@ -125,13 +123,13 @@ func (s *scan) findEnd(f *file, r *content.Reader) (err error) {
 }
 
 // trueEnd returns the end of a probed file, for which an archive must be decompressed.
-func (p *plan) trueEnd(f *file) content.Mark {
+func (p *plan) trueEnd(f *file) logfile.Mark {
 	if !f.compressed {
 		return f.end
 	}
 	end, cached := p.archiveEnds[f.entry]
-	if !cached && p.test(f, func(r *content.Reader) (_ bool, err error) {
-		end, err = r.EndAfter(p.ctx, content.Mark{}, f.encoding.Width())
+	if !cached && p.test(f, func(r *logfile.Reader) (_ bool, err error) {
+		end, err = r.EndAfter(p.ctx, logfile.Mark{}, f.encoding.Width())
 		return true, err
 	}) {
 		if len(p.archiveEnds) >= maxFiles {
@@ -142,8 +140,8 @@ func (p *plan) trueEnd(f *file) content.Mark {
 	return end
 }
 
-func (p *plan) has(f *file, marks ...content.Mark) bool {
-	return p.test(f, func(r *content.Reader) (bool, error) { return r.Has(p.ctx, marks...) })
+func (p *plan) has(f *file, marks ...logfile.Mark) bool {
+	return p.test(f, func(r *logfile.Reader) (bool, error) { return r.Has(p.ctx, marks...) })
 }
 
 // holds reports whether f has all that c has seen.

@@ -14,8 +14,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // maxFiles bounds the files that a pattern may match.
@@ -77,7 +76,7 @@ func isExhausted(err error) bool {
 }
 
 // open opens the file that a scan saw, or fails with errReplaced.
-func (s *Source) open(e entry) (r *content.Reader, err error) {
+func (s *Source) open(e entry) (r *logfile.Reader, err error) {
 	file, err := s.task.Access.OpenFile(e.path, os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = errReplaced
@@ -90,7 +89,7 @@ func (s *Source) open(e entry) (r *content.Reader, err error) {
 		err = errReplaced
 	}
 	if err == nil {
-		r, err = content.NewReader(file)
+		r, err = logfile.NewReader(file)
 	}
 	if err != nil {
 		return nil, errors.Join(err, file.Close())
@@ -189,7 +188,7 @@ func (s *scan) list(dir string) (*directory, error) {
 		d = &directory{names, map[string][]member{}}
 		for _, name := range names {
 			path := filepath.Join(dir, name)
-			for _, o := range rotation.Parse(name).Originals() {
+			for _, o := range logfile.ParseName(name).Originals() {
 				d.byOriginal[o.Name] = append(d.byOriginal[o.Name], member{path, o.Certain})
 			}
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/connect/file/internal/content"
+	"odradek/connect/file/internal/logfile"
 )
 
 // decide completes plans. Logs can share candidates, so each step runs for all plans before the
@@ -87,7 +87,7 @@ func (p *plan) isUntouched(f *file, c *cursor) bool {
 // verify gives an operator's position its checksum.
 func (p *plan) verify(f *file, c *cursor) {
 	p.probe(f)
-	p.test(f, func(r *content.Reader) (bool, error) {
+	p.test(f, func(r *logfile.Reader) (bool, error) {
 		mark, err := r.MarkAt(p.ctx, c.sent.Position)
 		if f.seek = &mark; err == io.EOF {
 			p.warn(f.path, "the stored position is after the end of the file; reading from its start")

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // member is a path whose name relates it to a log.
@@ -70,7 +70,7 @@ func (p *plan) add(path string) *file {
 		}
 	}
 	if p.byID[e.id] == nil {
-		f := &file{entry: e, Name: rotation.Parse(path)}
+		f := &file{entry: e, Name: logfile.ParseName(path)}
 		for _, c := range p.log.cursors {
 			if c.missing == 0 && c.inode == e.id.inode {
 				f.previous = c
@@ -96,7 +96,7 @@ func (p *plan) listMembers() (members []member) {
 	for _, c := range p.log.cursors {
 		if c.missing == 0 && !c.isLive() {
 			members = append(members, member{path: c.path})
-			members = append(members, p.generations(filepath.Dir(c.path), rotation.Parse(c.path).Stem)...)
+			members = append(members, p.generations(filepath.Dir(c.path), logfile.ParseName(c.path).Stem)...)
 		}
 	}
 	return members
@@ -133,12 +133,12 @@ func (p *plan) skippedTargets() (paths []string) {
 	if p.target == p.oldTarget || dir != filepath.Dir(p.oldTarget) {
 		return nil
 	}
-	from, to := rotation.Parse(p.oldTarget), rotation.Parse(p.target)
+	from, to := logfile.ParseName(p.oldTarget), logfile.ParseName(p.target)
 	d, err := p.list(dir)
 	p.abort(err)
 	for _, name := range slices.Sorted(maps.Keys(d.byOriginal)) {
-		if scheme := rotation.Parse(name).Scheme(); scheme == from.Scheme() && scheme == to.Scheme() &&
-			rotation.Compare(from.Stem, name) < 0 && rotation.Compare(name, to.Stem) < 0 {
+		if scheme := logfile.ParseName(name).Scheme(); scheme == from.Scheme() && scheme == to.Scheme() &&
+			logfile.CompareNames(from.Stem, name) < 0 && logfile.CompareNames(name, to.Stem) < 0 {
 			paths = append(paths, filepath.Join(dir, name))
 		}
 	}
@@ -173,15 +173,15 @@ func (p *plan) addSiblings(f *file) {
 	dir, shape := filepath.Dir(f.path), f.Shape()
 	d, err := p.list(dir)
 	p.abort(err)
-	live := rotation.Parse(cmp.Or(p.target, p.origin))
+	live := logfile.ParseName(cmp.Or(p.target, p.origin))
 	// If the log's own name has a number, those of the siblings may stand for other logs.
 	unnumbered := live.Scheme() == live.Stem
 	// java.util.logging rotates app.0.log to app.1.log.
 	shifted := f.Scheme() == live.Scheme()
 	for _, name := range d.names {
-		if rotation.Parse(name).Shape() == shape {
+		if logfile.ParseName(name).Shape() == shape {
 			if sibling := p.add(filepath.Join(dir, name)); sibling != nil && sibling != p.live {
-				sibling.certain = unnumbered || shifted && rotation.Compare(name, f.Stem) < 0
+				sibling.certain = unnumbered || shifted && logfile.CompareNames(name, f.Stem) < 0
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func (p *plan) addSiblings(f *file) {
 
 // trustScheme makes the members certain that are named like path, which is a generation.
 func (p *plan) trustScheme(path string) {
-	scheme := rotation.Parse(path).Scheme()
+	scheme := logfile.ParseName(path).Scheme()
 	for _, f := range p.files {
 		if f.member && !f.certain && f.Scheme() == scheme {
 			f.certain = true
@@ -200,8 +200,8 @@ func (p *plan) trustScheme(path string) {
 
 func (p *plan) sortFiles() {
 	p.files = slices.DeleteFunc(p.files, func(f *file) bool { return f == p.live })
-	rotation.Sort(p.files, func(f *file) rotation.Generation {
-		return rotation.Generation{Name: f.Name, Modified: f.modified}
+	logfile.SortGenerations(p.files, func(f *file) logfile.Generation {
+		return logfile.Generation{Name: f.Name, Modified: f.modified}
 	})
 	if p.live != nil {
 		p.files = append(p.files, p.live)

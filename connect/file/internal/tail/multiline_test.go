@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 )
 
 // groupByPlus makes each line that starts with + continue a record.
 func groupByPlus(o *Options) {
 	o.GroupTimeout = 20 * time.Second
-	o.Grouping = lines.Grouping{
+	o.Grouping = logfile.Grouping{
 		Pattern: regexp.MustCompile(`^\+`), Continuation: true, MaxLines: 3, MaxBytes: 1 << 20}
 }
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/content"
+	"odradek/connect/file/internal/logfile"
 )
 
 const (
@@ -29,15 +29,15 @@ type key struct {
 
 // progress is how far a file has been read.
 type progress struct {
-	sent content.Mark
+	sent logfile.Mark
 	line int64 // the lines before sent, or unknownLine
 }
 
 // state is a source offset.
 type state struct {
 	progress
-	head    content.Mark // the end of the first line
-	end     content.Mark // the end of the data at the last scan
+	head    logfile.Mark // the end of the first line
+	end     logfile.Mark // the end of the data at the last scan
 	opening string
 
 	origin      string // the path of the log

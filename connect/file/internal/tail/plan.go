@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 var errPostponed = errors.New("waiting for a rotation to finish")
@@ -178,7 +178,7 @@ func (p *plan) isWanted(f *file, isNew bool) bool {
 	}
 	repaired := slices.ContainsFunc(p.log.cursors, func(c *cursor) bool {
 		return c.missing == 0 && c.sent.Position == 0 && c.hasData && !p.claimed[c] && !c.isLive() &&
-			(c.modified == f.modified || rotation.Parse(c.path).Stem == f.Stem)
+			(c.modified == f.modified || logfile.ParseName(c.path).Stem == f.Stem)
 	})
 	return f.certain && (isNew || repaired || p.matched[f.path] && !f.Temporary)
 }

@@ -9,8 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 )
 
 const (
@@ -23,7 +22,7 @@ const (
 	rotatedTimeout = 30 * time.Second
 )
 
-var errIncomplete = fmt.Errorf("%w: %w", content.ErrCorrupt, io.ErrUnexpectedEOF)
+var errIncomplete = fmt.Errorf("%w: %w", logfile.ErrCorrupt, io.ErrUnexpectedEOF)
 
 // readBatch reads the lines that the last scan found.
 func (s *Source) readBatch(ctx context.Context) connect.Batch {
@@ -59,7 +58,7 @@ type pass struct {
 	template connect.Record
 
 	at         progress // in the current file
-	group      lines.Group
+	group      logfile.LineGroup
 	groupStart location
 	ahead      []advance // the earlier files that have lines in group
 }
@@ -92,7 +91,7 @@ func (p *pass) run() {
 			if c.missing == 0 {
 				c.failure = err
 			}
-			if !errors.Is(err, content.ErrCorrupt) {
+			if !errors.Is(err, logfile.ErrCorrupt) {
 				c.seen.modified = 0 // retry
 			}
 			p.discard()
@@ -159,7 +158,7 @@ func (p *pass) readFile(c *cursor, superseded bool) error {
 	}
 	if c.reader.Compressed() && !c.verified {
 		// A corrupt archive yields wrong lines long before its checksum fails.
-		end, err := c.reader.EndAfter(p.ctx, content.Mark{}, c.encoding.Width())
+		end, err := c.reader.EndAfter(p.ctx, logfile.Mark{}, c.encoding.Width())
 		if err != nil {
 			return err
 		}
@@ -174,7 +173,7 @@ func (p *pass) readFile(c *cursor, superseded bool) error {
 		if err := p.readChunk(c, length, final); err != nil {
 			return err
 		}
-		if longest := p.MaxLineBytes + lines.Lookahead; p.at.sent.Position > before {
+		if longest := p.MaxLineBytes + logfile.LineLookahead; p.at.sent.Position > before {
 			length = readBytes
 		} else if length < longest && before+int64(length) < c.end.Position {
 			length = longest
@@ -186,7 +185,7 @@ func (p *pass) readFile(c *cursor, superseded bool) error {
 }
 
 // acceptArchive records the true end of c's archive.
-func (p *pass) acceptArchive(c *cursor, end content.Mark) error {
+func (p *pass) acceptArchive(c *cursor, end logfile.Mark) error {
 	info, err := c.reader.File.Stat()
 	if err != nil {
 		return err
@@ -219,13 +218,13 @@ func (p *pass) isFinal(c *cursor, superseded bool) bool {
 }
 
 func (p *pass) readChunk(c *cursor, length int, final bool) error {
-	overlap := int(min(p.at.sent.Position, content.MarkBytes))
+	overlap := int(min(p.at.sent.Position, logfile.MarkBytes))
 	start := p.at.sent.Position - int64(overlap)
 	length = int(min(int64(overlap+length), c.end.Position-start))
 	p.buffer = slices.Grow(p.buffer[:0], length)[:length]
 	text, err := c.reader.Read(p.ctx, p.buffer, start)
 	// The marks on both sides reveal a truncation since the scan.
-	intact := len(text) == length && content.MarkAfter(start, text[:overlap]) == p.at.sent
+	intact := len(text) == length && logfile.MarkAfter(start, text[:overlap]) == p.at.sent
 	if intact && !c.reader.Compressed() {
 		intact, err = c.reader.Has(p.ctx, c.end)
 	}

@@ -7,8 +7,7 @@ import (
 	"unicode/utf8"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 )
 
 // location is where a record starts.
@@ -25,10 +24,10 @@ func (l location) String() string {
 }
 
 func (s *Source) newPass(ctx context.Context, l *log) *pass {
-	p := &pass{Source: s, ctx: ctx, log: l, group: lines.Group{Grouping: s.Grouping}}
+	p := &pass{Source: s, ctx: ctx, log: l, group: logfile.LineGroup{Grouping: s.Grouping}}
 	p.template.Topic = s.Topic
 	if s.PathKey {
-		p.template.Key = lines.StringValue(l.origin)
+		p.template.Key = logfile.StringValue(l.origin)
 	}
 	if s.PathInHeader {
 		p.template.Headers = []connect.Header{{Key: "file.path", Value: []byte(l.origin)}}
@@ -68,16 +67,16 @@ func (p *pass) split(c *cursor, start int64, text []byte, final bool) {
 			sent, sentLine = used, p.at.line
 		}
 	}
-	p.at.sent = content.MarkAfter(start, text[:used])
+	p.at.sent = logfile.MarkAfter(start, text[:used])
 	if p.group.Empty() {
 		c.advance(p.at)
 	} else if sent >= 0 {
-		c.advance(progress{content.MarkAfter(start, text[:sent]), sentLine})
+		c.advance(progress{logfile.MarkAfter(start, text[:sent]), sentLine})
 	}
 }
 
 // emitBefore emits the collected lines, and returns true, unless next belongs to their record.
-func (p *pass) emitBefore(next lines.Line) bool {
+func (p *pass) emitBefore(next logfile.Line) bool {
 	record, ended := p.group.EndBefore(next)
 	if ended {
 		p.emit(record, p.groupStart)
@@ -95,7 +94,7 @@ func (p *pass) isAbandoned(c *cursor, position int64) bool {
 }
 
 // emit adds a record to the batch, and advances the cursors of the earlier files that it spans.
-func (p *pass) emit(line lines.Line, from location) {
+func (p *pass) emit(line logfile.Line, from location) {
 	if line.Continued {
 		p.warn(from.cursor.path, "splitting a long record; to keep it whole, raise max.line.bytes or, "+
 			"if it has several lines, multiline.max.lines and multiline.max.bytes",

@@ -7,8 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // A copy whose name is not that of a generation becomes a log of its own. Before its first line is
@@ -41,13 +40,13 @@ func (c *cursor) needsComparison() bool {
 
 // findRepeats compares the files that have not been read yet with the other logs.
 func (s *scan) findRepeats() {
-	var byHead map[content.Mark][]*cursor
+	var byHead map[logfile.Mark][]*cursor
 	for c := range s.cursors {
 		if !c.needsComparison() {
 			continue
 		}
 		if byHead == nil {
-			byHead = map[content.Mark][]*cursor{}
+			byHead = map[logfile.Mark][]*cursor{}
 			for o := range s.cursors {
 				byHead[o.head] = append(byHead[o.head], o)
 			}
@@ -81,7 +80,7 @@ func (c *cursor) possibleOriginals(group []*cursor) (found []*cursor) {
 			covers := strings.HasPrefix(o.opening, c.opening)
 			switch {
 			case !covers && !strings.HasPrefix(c.opening, o.opening):
-			case o.origin == c.origin || c.likenessTo(o) != rotation.Unrelated:
+			case o.origin == c.origin || c.likenessTo(o) != logfile.Unrelated:
 				found = append(found, o)
 			case covers && longer < maxOriginals:
 				longer++
@@ -95,19 +94,19 @@ func (c *cursor) possibleOriginals(group []*cursor) (found []*cursor) {
 	return found
 }
 
-func (c *cursor) likenessTo(o *cursor) rotation.Likeness {
-	likeness := rotation.LikenessOf(c.path, o.path)
+func (c *cursor) likenessTo(o *cursor) logfile.Likeness {
+	likeness := logfile.LikenessOf(c.path, o.path)
 	if o.origin == o.path {
 		return likeness
 	}
-	return max(likeness, rotation.LikenessOf(c.path, o.origin))
+	return max(likeness, logfile.LikenessOf(c.path, o.origin))
 }
 
 // compare sets c.repeats, given cursors that begin alike.
 func (s *scan) compare(c *cursor, others []*cursor) error {
-	f := &file{entry: c.seen, Name: rotation.Parse(c.path)}
+	f := &file{entry: c.seen, Name: logfile.ParseName(c.path)}
 	if len(others) > 0 {
-		measure := func(r *content.Reader) (bool, error) { return true, s.measure(f, r) }
+		measure := func(r *logfile.Reader) (bool, error) { return true, s.measure(f, r) }
 		if _, err := s.inspect(f.entry, measure); err != nil {
 			return err
 		}
@@ -138,7 +137,7 @@ func (s *scan) compare(c *cursor, others []*cursor) error {
 // continueEdited skips the lines of o in c's file, if an editor has renamed o's to a backup and
 // rewritten the log, as vi and "sed -i.orig" do.
 func (s *scan) continueEdited(c *cursor, f *file, o *cursor, events bool) error {
-	renamed := c.isLive() && rotation.LikenessOf(o.path, o.origin) == rotation.Backup
+	renamed := c.isLive() && logfile.LikenessOf(o.path, o.origin) == logfile.Backup
 	if !renamed || o.compressed || o.end.Position <= c.sent.Position {
 		return nil
 	}
@@ -147,7 +146,7 @@ func (s *scan) continueEdited(c *cursor, f *file, o *cursor, events bool) error 
 		return nil
 	}
 	contains, err := s.inspect(f.entry,
-		func(r *content.Reader) (bool, error) { return r.Has(s.ctx, o.end) })
+		func(r *logfile.Reader) (bool, error) { return r.Has(s.ctx, o.end) })
 	switch {
 	case err != nil:
 		return err
@@ -164,8 +163,8 @@ func (c *cursor) isPresent() bool { return c.missing == 0 && c.failure == nil }
 // judge compares f, the file of c, with that of o, which begins alike. events is f.hasEvents.
 func (s *scan) judge(c *cursor, f *file, o *cursor, events bool) (repetition, error) {
 	likeness := c.likenessTo(o)
-	if likeness == rotation.Unrelated {
-		isOriginal := rotation.LikenessOf(o.path, c.path) != rotation.Unrelated
+	if likeness == logfile.Unrelated {
+		isOriginal := logfile.LikenessOf(o.path, c.path) != logfile.Unrelated
 		if isOriginal || !events || !o.isPresent() {
 			return repetition{}, nil
 		}
@@ -178,7 +177,7 @@ func (s *scan) judge(c *cursor, f *file, o *cursor, events bool) (repetition, er
 		return repetition{}, errReplaced // its log has had no plan yet
 	}
 	var born int64
-	contained, err := s.inspect(o.seen, func(r *content.Reader) (bool, error) {
+	contained, err := s.inspect(o.seen, func(r *logfile.Reader) (bool, error) {
 		born = birthTime(r.File)
 		contained, err := r.Has(s.ctx, c.end)
 		if contained || err != nil || r.Compressed() {
@@ -194,18 +193,18 @@ func (s *scan) judge(c *cursor, f *file, o *cursor, events bool) (repetition, er
 	switch {
 	case err != nil:
 		return repetition{}, err
-	case contained && likeness == rotation.Backup:
+	case contained && likeness == logfile.Backup:
 		return repetition{original: o.path}, nil
-	case contained && (likeness == rotation.Derived || later):
+	case contained && (likeness == logfile.Derived || later):
 		return doubt, nil
-	case likeness == rotation.Backup && events: // one of the two was edited
+	case likeness == logfile.Backup && events: // one of the two was edited
 		return doubt, nil
 	}
 	return repetition{}, nil
 }
 
 // judgeSurvivor judges a file that is named after one that can no longer be compared.
-func (s *scan) judgeSurvivor(c, o *cursor, likeness rotation.Likeness, doubt repetition) (
+func (s *scan) judgeSurvivor(c, o *cursor, likeness logfile.Likeness, doubt repetition) (
 	repetition, error,
 ) {
 	if o.sent.Position == 0 && o.repeats.original == "" {
@@ -218,11 +217,11 @@ func (s *scan) judgeSurvivor(c, o *cursor, likeness rotation.Likeness, doubt rep
 		return doubt, nil
 	}
 	continues, err := s.inspect(c.seen,
-		func(r *content.Reader) (bool, error) { return r.Has(s.ctx, o.sent) })
+		func(r *logfile.Reader) (bool, error) { return r.Has(s.ctx, o.sent) })
 	if !continues {
 		return repetition{}, err
 	}
-	if likeness != rotation.Backup || o.unlinked || o.missing == 0 {
+	if likeness != logfile.Backup || o.unlinked || o.missing == 0 {
 		return doubt, nil
 	}
 	// The original was truncated or deleted, so the copy provides its unread lines.

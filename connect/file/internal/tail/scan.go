@@ -8,8 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // scan holds the state of one pass that matches cursors to files.
@@ -179,7 +178,7 @@ func (s *scan) hasChanged(l *log, c *cursor) bool {
 	}
 	if c.missing == 0 && e == c.seen && c.padded && c.failure == nil {
 		// A write through a memory mapping need not change the modification time.
-		if filled, _ := s.inspect(e, func(r *content.Reader) (bool, error) {
+		if filled, _ := s.inspect(e, func(r *logfile.Reader) (bool, error) {
 			return r.HasDataAt(s.ctx, c.end.Position)
 		}); filled {
 			c.seen.modified = 0
@@ -197,7 +196,7 @@ func (s *scan) followDescriptor(l *log, c *cursor) {
 	if err != nil || info.Size() == c.end.Position || !s.isOpenAndIntact(c) {
 		return
 	}
-	f := &file{entry: newEntry(c.path, info), Name: rotation.Parse(c.origin)}
+	f := &file{entry: newEntry(c.path, info), Name: logfile.ParseName(c.origin)}
 	if c.isBlank() && !c.isLive() || s.measure(f, c.reader) != nil {
 		return // an empty generation may have become a copy
 	}

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // series identifies logs whose names differ only in a date or number. Some writers start such a new
@@ -20,13 +20,13 @@ func (s *scan) archivedLogs() (paths []string) {
 	known, dirs := map[series]bool{}, map[string]bool{}
 	for _, l := range s.logs {
 		dir := filepath.Dir(l.origin)
-		known[series{dir, rotation.Parse(l.origin).Scheme()}], dirs[dir] = true, true
+		known[series{dir, logfile.ParseName(l.origin).Scheme()}], dirs[dir] = true, true
 	}
 	for dir := range dirs {
 		d, err := s.list(dir)
 		s.noteFailure(dir, err)
 		for _, base := range d.names {
-			name := rotation.Parse(base)
+			name := logfile.ParseName(base)
 			if !name.Archive || name.Temporary || !known[series{dir, name.Scheme()}] {
 				continue
 			}
@@ -47,7 +47,7 @@ func (s *scan) archivedLogs() (paths []string) {
 func (p *plan) isArchivedLog(f *file) bool {
 	path := filepath.Join(filepath.Dir(f.path), filepath.Base(f.Stem))
 	inSeries := filepath.Dir(path) == filepath.Dir(p.origin) &&
-		f.Scheme() == rotation.Parse(p.origin).Scheme()
+		f.Scheme() == logfile.ParseName(p.origin).Scheme()
 	return f.Archive && !f.member && inSeries && f.modified > p.since && p.matchesPattern(path)
 }
 
@@ -58,5 +58,5 @@ func (s *scan) isPastItsDate(l *log, c *cursor) bool {
 	if !l.checked.IsZero() {
 		observed = l.checked.UnixNano()
 	}
-	return time.Duration(observed-c.modified) > 24*time.Hour && rotation.Parse(c.path).Stamp() != ""
+	return time.Duration(observed-c.modified) > 24*time.Hour && logfile.ParseName(c.path).Stamp() != ""
 }

@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/lines"
+	"odradek/connect/file/internal/logfile"
 	"odradek/internal/base/wait"
 )
 
@@ -34,9 +33,9 @@ type Options struct {
 	RotatedPaths          []string // patterns of further directories and files with generations
 	BatchSize             int
 	MaxLineBytes          int
-	Encoding              lines.Encoding
+	Encoding              logfile.Encoding
 	PartialTimeout        time.Duration // 0 waits indefinitely
-	Grouping              lines.Grouping
+	Grouping              logfile.Grouping
 	GroupTimeout          time.Duration
 	PathKey, PathInHeader bool
 }
@@ -56,7 +55,7 @@ type Source struct {
 	scanned                bool // a scan has run since the last batch
 	nextScan, nextFullScan time.Time
 	directories            map[string]*directory
-	archiveEnds            map[entry]content.Mark
+	archiveEnds            map[entry]logfile.Mark
 	openFiles, openLimit   int
 
 	warned     map[[2]string]bool
@@ -78,7 +77,7 @@ func open(task *connect.Task, options Options, now func() time.Time) (*Source, e
 	options.Pattern = filepath.Clean(options.Pattern)
 	s := &Source{
 		Options: options, task: task, now: now, foreign: map[*cursor]bool{}, stored: map[key]state{},
-		archiveEnds: map[entry]content.Mark{}, warned: map[[2]string]bool{}, failed: map[string]string{},
+		archiveEnds: map[entry]logfile.Mark{}, warned: map[[2]string]bool{}, failed: map[string]string{},
 	}
 	_, err := task.Access.Stat(s.baseDirectory())
 	if !IsGlob(s.Pattern) {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/file/internal/content"
+	"odradek/connect/file/internal/logfile"
 	"odradek/internal/testing/suite"
 )
 
@@ -222,7 +222,7 @@ func TestOffsetsWithoutTheSeenField(t *testing.T) {
 		f.offsets["map[filename:a]"] = connect.SourceOffset{Partition: map[string]any{"filename": "a"},
 			Offset: map[string]any{"position": e.size, "identity": fmt.Sprintf("%d:1:%d:%d:0:2:%x:%x",
 				e.size, e.id.inode, e.modified,
-				content.Checksum([]byte("1\n")), content.Checksum([]byte(text)))}}
+				logfile.Checksum([]byte("1\n")), logfile.Checksum([]byte(text)))}}
 		f.run(script+"; lost 0; expect", true)
 	}
 }
@@ -259,7 +259,7 @@ func TestOffsetsOfDeletedFilesAreBounded(t *testing.T) {
 	f := newFixture(t, "*")
 	defer f.stop()
 	for i := range int64(maxMissing + 5) {
-		o := (&cursor{key: key{"b", i + 1}, state: state{origin: "b", head: content.Mark{Position: 1}}}).
+		o := (&cursor{key: key{"b", i + 1}, state: state{origin: "b", head: logfile.Mark{Position: 1}}}).
 			encodeOffset()
 		f.offsets[fmt.Sprint(o.Partition)] = o
 	}

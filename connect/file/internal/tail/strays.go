@@ -6,8 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"odradek/connect/file/internal/content"
-	"odradek/connect/file/internal/rotation"
+	"odradek/connect/file/internal/logfile"
 )
 
 // strays indexes the cursors whose own log has no file for them. Such a file can return, or appear
@@ -36,10 +35,10 @@ func (s *scan) straysFor(f *file) []*cursor {
 			return cmp.Or(cmp.Compare(b.end.Position, a.end.Position), cmp.Compare(a.path, b.path))
 		})
 		for _, c := range slices.DeleteFunc(all, (*cursor).isBlank) {
-			root := rotation.Parse(c.path).Root()
+			root := logfile.ParseName(c.path).Root()
 			index.byInode[c.inode] = append(index.byInode[c.inode], c)
 			index.byRoot[root] = append(index.byRoot[root], c)
-			if target := rotation.Parse(c.target).Root(); c.target != "" && target != root {
+			if target := logfile.ParseName(c.target).Root(); c.target != "" && target != root {
 				index.byRoot[target] = append(index.byRoot[target], c)
 			}
 		}
@@ -78,13 +77,13 @@ func (p *plan) mayReturnAs(f *file, c *cursor) bool {
 	case own:
 		wasUnreadable := slices.ContainsFunc(p.log.cursors, func(o *cursor) bool {
 			return o.missing == 0 && o.isBlank() && o.hasData &&
-				(o == f.previous || rotation.Parse(o.path).Stem == f.Stem)
+				(o == f.previous || logfile.ParseName(o.path).Stem == f.Stem)
 		})
 		return c.detached || wasUnreadable ||
 			f != p.live && c.path == c.origin && (f.id.inode == c.inode || p.hasJustLeft(c))
 	}
 	sameName := filepath.Base(f.path) == filepath.Base(c.path)
-	return p.hasJustLeft(c) && (c.end.Position >= content.MarkBytes ||
+	return p.hasJustLeft(c) && (c.end.Position >= logfile.MarkBytes ||
 		sameName && f.id.inode == c.inode || !sameName && (f.Archive || c.isArchive()))
 }
 

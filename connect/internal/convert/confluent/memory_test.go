@@ -12,8 +12,8 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/exact"
 	"odradek/internal/schema"
+	"odradek/internal/schema/client"
 	"odradek/internal/schema/registry/registrytest"
-	"odradek/internal/schema/transfer"
 	"odradek/internal/testing/suite"
 )
 
@@ -116,7 +116,7 @@ func TestMergedBackupGivesKeysNoOtherID(t *testing.T) {
 		ctx := t.Context()
 		key := rowOf(t, "a")
 		first := suite.Must(r.write("", key))
-		backup := suite.Must(transfer.Export(ctx, r.client))
+		backup := suite.Must(client.Export(ctx, r.client))
 		r.loseRegistry()
 		suite.Must(r.client.Register(ctx, "skip", schema.Definition{Text: `"int"`}, false)) // ID 1
 		suite.Must(r.client.DeleteSubject(ctx, "skip", false))

@@ -7,19 +7,16 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/internal/convert"
-	"odradek/connect/internal/convert/avro"
-	"odradek/connect/internal/convert/jsonschema"
 	"odradek/connect/internal/convert/mapping"
-	"odradek/connect/internal/convert/protobuf"
 	"odradek/connect/internal/javaconfig"
 	"odradek/internal/schema"
 )
 
 // Classes are the converters that use a registry.
 var Classes = []convert.Class{
-	class("avro.AvroConverter", schema.Avro, avro.Settings, avro.New),
-	class("protobuf.ProtobufConverter", schema.Protobuf, protobuf.Settings, protobuf.New),
-	class("json.JsonSchemaConverter", schema.JSON, jsonschema.Settings, jsonschema.New),
+	class("avro.AvroConverter", schema.Avro, avroSettings, newAvroFormat),
+	class("protobuf.ProtobufConverter", schema.Protobuf, protoSettings, newProtoFormat),
+	class("json.JsonSchemaConverter", schema.JSON, jsonSettings, newJSONFormat),
 }
 
 func class(

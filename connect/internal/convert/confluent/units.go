@@ -12,7 +12,7 @@ import (
 	"odradek/connect/internal/convert"
 	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/internal/exact"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 	"odradek/internal/schema"
 )
 
@@ -85,7 +85,7 @@ func (c *converter) rememberUnits(topic, message string, counts []mapping.Count)
 	for _, n := range counts {
 		field := message + n.Path
 		was := &data.Schema{Type: n.Unit.Type, Name: earlier[field]}
-		changed := was.Name != "" && timeunit.Of(was) != timeunit.Of(n.Unit)
+		changed := was.Name != "" && temporal.UnitOf(was) != temporal.UnitOf(n.Unit)
 		if changed && !c.config.Bool(allowUnitChanges) {
 			isNew, err := c.isNew(topic)
 			if err != nil {
@@ -113,7 +113,7 @@ func (c *converter) rememberUnits(topic, message string, counts []mapping.Count)
 // formatUnits omits dates, because a sink assumes days for them anyway.
 func formatUnits(id int, counts []mapping.Count) (header []byte) {
 	for _, n := range counts {
-		if !n.Plain || timeunit.Of(n.Unit).Length == timeunit.Day {
+		if !n.Plain || temporal.UnitOf(n.Unit).Length == temporal.Day {
 			continue
 		}
 		if header == nil {

@@ -12,7 +12,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/convert"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 )
 
 func (p *Projector) scalar(from, to *data.Schema, v any) (any, error) {
@@ -137,12 +137,12 @@ func integer(from, to *data.Schema, v any) (any, error) {
 			n, _ = strconv.ParseInt(string(data.AppendDecimal(nil, unscaled, 0)), 10, 64)
 		}
 	}
-	own, wanted := timeunit.Of(from), timeunit.Of(to)
+	own, wanted := temporal.UnitOf(from), temporal.UnitOf(to)
 	if ok && own.Length > 0 && wanted.Length > 0 {
 		if own.Origin != wanted.Origin {
 			return nil, wrongType(from, to, v)
 		}
-		n, ok = timeunit.Rescale(n, own.Length, wanted.Length)
+		n, ok = temporal.Rescale(n, own.Length, wanted.Length)
 	}
 	if result, fits := Narrow(n, to.Type); ok && fits {
 		return result, nil

@@ -6,13 +6,13 @@ import (
 	"time"
 
 	"odradek/connect/data"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 )
 
-func sinceEpoch(s *data.Schema) bool { return timeunit.Of(s).Origin == timeunit.Epoch }
+func sinceEpoch(s *data.Schema) bool { return temporal.UnitOf(s).Origin == temporal.Epoch }
 
 func formatInstant(n int64, from *data.Schema) (any, error) {
-	t, ok := timeunit.Time(n, timeunit.Of(from).Length)
+	t, ok := temporal.Time(n, temporal.UnitOf(from).Length)
 	if !ok {
 		return nil, errors.New("the time is out of range")
 	}
@@ -27,8 +27,8 @@ func parseInstant(text string, to *data.Schema) (any, error) {
 	if err != nil {
 		return nil, errors.New("the string is not a timestamp such as 2026-03-01T17:30:00Z")
 	}
-	unit := timeunit.Of(to).Length
-	count, inRange := timeunit.Count(t, unit)
+	unit := temporal.UnitOf(to).Length
+	count, inRange := temporal.Count(t, unit)
 	n, fits := Narrow(count, to.Type)
 	if !inRange || !fits || !t.Truncate(unit).Equal(t) || subNanosecond.MatchString(text) {
 		return nil, inexact(to)

@@ -3,7 +3,7 @@ package mapping
 import (
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 )
 
 // unitDepthMax ends the search in schemas that contain themselves.
@@ -30,8 +30,8 @@ func (p *Projector) counts(
 ) []Count {
 	switch {
 	case from == nil || to == nil || depth > unitDepthMax:
-	case timeunit.Of(from).Length > 0:
-		if timeunit.Of(to).Length > 0 {
+	case temporal.UnitOf(from).Length > 0:
+		if temporal.UnitOf(to).Length > 0 {
 			hidden := to.Parameter(exact.TypeName) != ""
 			found = append(found, Count{Path: path, Unit: to, Hidden: hidden})
 		} else if to.Type <= data.TypeFloat64 {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"odradek/connect"
-	restore "odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 )
 
 const readLastOfAnyTopic = "SELECT topic_id, last_offset FROM " + lastRecordsTable +
@@ -15,7 +15,7 @@ const readLastOfAnyTopic = "SELECT topic_id, last_offset FROM " + lastRecordsTab
 
 // ancestorIDs returns the stored forms of the IDs that a topic had before Kafka was restored.
 func ancestorIDs(o connect.SinkOffset) (ids []string) {
-	for _, a := range restore.Ancestors(o) {
+	for _, a := range extension.Ancestors(o) {
 		ids = append(ids, topicID(connect.SinkOffset{TopicID: a.TopicID}))
 	}
 	return ids
@@ -46,7 +46,7 @@ func (s *offsetStore) inherit(ctx context.Context, r *resumption, storedID strin
 	}
 	r.ahead = next > ancestor.End
 	if r.ahead && s.keyedByOffset() {
-		return restore.Halt(s.task.Connector, o, fmt.Sprintf("with the offset in the key, new "+
+		return extension.HaltRestored(s.task.Connector, o, fmt.Sprintf("with the offset in the key, new "+
 			"records would get the keys of lost ones, which only the database has; first move the rows "+
 			"from each partition's restored end on (here, offsets %d to %d) to another table",
 			ancestor.End, next-1))
@@ -68,7 +68,7 @@ func (r resumption) inheritStart(p *progress) {
 	start := p.start
 	if r.ahead {
 		start = startDeleted
-	} else if restore.IsStale(r.group) {
+	} else if extension.IsStale(r.group) {
 		end, _ := r.group.SharedEnd(r.group.Ancestry.GroupTopicID)
 		start = min(start, end)
 	}

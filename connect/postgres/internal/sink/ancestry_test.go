@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"odradek/connect"
-	restore "odradek/connect/internal/restored"
+	"odradek/connect/internal/extension"
 	"odradek/internal/testing/suite"
 )
 
 // restoredAt returns a group's offset after a restore of its topic up to end.
 func restoredAt(group connect.SinkOffset, end int64) connect.SinkOffset {
-	ancestors := append(restore.Ancestors(group), connect.Ancestor{TopicID: group.TopicID, End: end})
+	ancestors := append(extension.Ancestors(group), connect.Ancestor{TopicID: group.TopicID, End: end})
 	group.Ancestry = &connect.Ancestry{Ancestors: ancestors, GroupTopicID: ancestors[0].TopicID}
 	group.TopicID[0]++
 	group.Offset = min(group.Offset, end)

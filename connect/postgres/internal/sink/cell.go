@@ -9,8 +9,7 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/connect/internal/timeunit"
-	"odradek/connect/postgres/internal/sink/sqlvalue"
+	"odradek/connect/internal/temporal"
 )
 
 // cell is one field of a record and, once the table is known, its column.
@@ -46,11 +45,11 @@ func (c *cell) initialText() (text string, known bool) {
 }
 
 // newType returns the type of a new column for the cell.
-func (c *cell) newType() sqlvalue.Type {
+func (c *cell) newType() sqlType {
 	if c.Schema == nil && c.Data == nil {
-		return sqlvalue.Type{Name: "numeric", Modifier: -1} // NaN or infinity
+		return sqlType{Name: "numeric", Modifier: -1} // NaN or infinity
 	}
-	return sqlvalue.TypeFor(c.Value)
+	return sqlTypeFor(c.Value)
 }
 
 // usesExact reports whether the column takes the source's text. A column of another kind, such as
@@ -59,7 +58,7 @@ func (c *cell) usesExact() bool {
 	if c.exact == nil || c.Data == nil {
 		return c.exact != nil
 	}
-	t, source := c.column.Type, sqlvalue.Type{Name: c.exact.Type}
+	t, source := c.column.sqlType, sqlType{Name: c.exact.Type}
 	if _, array := c.Data.([]any); array != t.Array {
 		return false
 	}
@@ -80,7 +79,7 @@ func (c *cell) forColumn() cell {
 	if c.null() {
 		return result
 	}
-	result.Value = sqlvalue.ForColumn(c.Value, c.column.Type)
+	result.Value = valueForColumn(c.Value, c.column.sqlType)
 	if c.exact != nil && c.exact.Schema() != nil && c.usesExact() {
 		result.Schema = c.exact.Schema()
 		result.exact = nil
@@ -92,10 +91,10 @@ func (c *cell) forColumn() cell {
 func (c *cell) movesWithZone(zone *time.Location) bool {
 	v := c.forColumn()
 	n, isInteger := v.Data.(int64)
-	if !isInteger || c.column.Type.Name != "timestamp" || !timeunit.IsInstant(v.Schema) {
+	if !isInteger || c.column.sqlType.Name != "timestamp" || !temporal.IsInstant(v.Schema) {
 		return false
 	}
-	at, _ := timeunit.Time(n, timeunit.Of(v.Schema).Length) // every timestamp is in range
+	at, _ := temporal.Time(n, temporal.UnitOf(v.Schema).Length) // every timestamp is in range
 	_, offset := at.In(zone).Zone()
 	return offset != 0 && (c.Schema == nil || c.Schema.Name != data.TimestampName)
 }
@@ -131,7 +130,7 @@ func (w *writer) encode(ctx context.Context, s statement) (err error) {
 			var text []byte
 			if v.usesExact() {
 				text = append(w.text, v.exact.Text...)
-			} else if text, err = w.encoder.Append(w.text, v.Value, v.column.Type); err != nil {
+			} else if text, err = w.encoder.Append(w.text, v.Value, v.column.sqlType); err != nil {
 				return badRecord("column %q of %s: %w", v.column.name, s.table.name, err)
 			}
 			w.text, w.parameters = text, append(w.parameters, text[start:])
@@ -146,19 +145,19 @@ func (w *writer) encode(ctx context.Context, s statement) (err error) {
 // checkFit returns a misfitError if the column must be widened or would change the value silently.
 func (w *writer) checkFit(ctx context.Context, t *table, v *cell, text []byte) error {
 	c := v.column
-	m := sqlvalue.Check(text, v.Value, c.Type)
+	m := checkFit(text, v.Value, c.sqlType)
 	if m == nil && c.RestrictsFields() {
 		value := "$1::" + c.SQL()
 		if cut, err := w.exists(ctx, "SELECT WHERE "+value+"::text <> ("+value+"::"+c.declared+")::text",
 			string(text)); !cut {
 			return err
 		}
-		m = &sqlvalue.Misfit{Loss: "the smaller units", Wider: "interval"}
+		m = &misfit{Loss: "the smaller units", Wider: "interval"}
 	}
 	if m == nil || m.Rejected && !w.canWiden(t, c) || !m.Rejected && w.rounds {
 		return nil
 	}
-	if !w.change.captured && sqlvalue.FitsAsFloat(text, v.Value, c.Type) {
+	if !w.change.captured && fitsAsFloat(text, v.Value, c.sqlType) {
 		return nil
 	}
 	return misfitError{m, t, c}

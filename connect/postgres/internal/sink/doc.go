@@ -8,5 +8,5 @@
 // evolve.go, lag.go and reuse.go follow migrations, and writer.go turns it into a statement.
 // resume.go and audit.go detect a restored database and a lost table, and ancestry.go follows a
 // restored topic. waiting.go, retry.go and joint.go handle the rows that arrive before a constraint
-// allows them.
+// allows them. The files value_*.go convert values to text, and choose the types of new columns.
 package sink

@@ -9,7 +9,6 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/connection"
-	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
 // errNeedsDDLLock restarts a transaction so that it takes ddlLock before any table lock. In the
@@ -196,7 +195,7 @@ func (w *writer) initialValue(v cell) (text []byte, certain bool, err error) {
 	case s.Default == nil:
 		return nil, s.Optional || !captured, nil
 	case captured: // the column may have got its default after it was added
-	case (s.Name != "" || !s.Optional) && sqlvalue.HasZeroDefault(s):
+	case (s.Name != "" || !s.Optional) && hasZeroDefault(s):
 		return nil, false, nil // it may be a serial in a change event that transforms have disguised
 	default:
 		text, err = w.encoder.Append([]byte{}, data.Value{Schema: s, Data: s.Default}, v.newType())
@@ -216,7 +215,7 @@ func (w *writer) newColumnName(v cell) (string, error) {
 
 // misfitError is a value that its column would change or reject.
 type misfitError struct {
-	*sqlvalue.Misfit
+	*misfit
 	table  *table
 	column *column
 }
@@ -232,7 +231,7 @@ func (e misfitError) Error() string {
 }
 
 func (e misfitError) widening() string {
-	wider := sqlvalue.Type{Name: e.Wider, Array: e.column.Array}.SQL()
+	wider := sqlType{Name: e.Wider, Array: e.column.Array}.SQL()
 	ddl := retyping(e.table, e.column, wider)
 	if strings.HasPrefix(e.column.Name, "float") { // a direct cast would add or drop digits
 		ddl += " USING " + connection.Quote(e.column.name) + "::text::" + wider

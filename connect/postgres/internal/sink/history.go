@@ -9,7 +9,6 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/connection"
-	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
 // history is the source table's definition as of a route's last record. Change events carry no
@@ -163,11 +162,11 @@ func (w *writer) followType(ctx context.Context, t *table, v cell) error {
 	from, to := v.column.SQL(), v.newType().SQL()
 	ddl := retyping(t, v.column, to)
 	switch {
-	case from == to || sqlvalue.Widens(to, from) || w.rounds:
+	case from == to || widens(to, from) || w.rounds:
 		return nil
 	case v.column.Quotes(v.Schema): // as text, the existing rows would keep their quotes
 		return nil
-	case sqlvalue.Widens(from, to) && w.canWiden(t, v.column):
+	case widens(from, to) && w.canWiden(t, v.column):
 		return w.widen(ctx, t, ddl)
 	case v.column.IsNumber() && v.newType().IsNumber():
 		return nil // each value is checked

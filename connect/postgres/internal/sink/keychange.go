@@ -14,7 +14,6 @@ import (
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
 	"odradek/connect/postgres/internal/connection"
-	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
 // A change of primary key arrives as a delete event and a create event, and the create event lacks
@@ -31,7 +30,7 @@ const (
 )
 
 // textColumn stands for the id column of keyChangesTable.
-var textColumn = &column{name: "id", oid: 25, Type: sqlvalue.Type{Name: "text"}}
+var textColumn = &column{name: "id", oid: 25, sqlType: sqlType{Name: "text"}}
 
 // keyChangeSQL returns a statement whose parameters are the old key and the ID of the key change.
 func (s statement) keyChangeSQL(where string) string {

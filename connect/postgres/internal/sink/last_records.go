@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 )
 
 // The table of last records supplies connect.SinkOffset.LastOffset and LastTime. It is separate
@@ -24,12 +24,12 @@ const (
 		" WHERE (connector, topic, partition) = ($1, $2, -1 - $3)"
 )
 
-var _ evidence.Keeper = (*sink)(nil)
+var _ extension.EvidenceKeeper = (*sink)(nil)
 
-// UseWorker implements evidence.Keeper.
-func (s *sink) UseWorker(w evidence.Worker) { s.writer.worker = w }
+// UseWorker implements extension.EvidenceKeeper.
+func (s *sink) UseWorker(w extension.WorkerEvidence) { s.writer.worker = w }
 
-// StoredWitness implements evidence.Keeper.
+// StoredWitness implements extension.EvidenceKeeper.
 func (s *sink) StoredWitness(p connect.TopicPartition) string { return s.writer.stored[p].witness }
 
 // storeLast adds a statement to batch that stores the last of each partition's records.

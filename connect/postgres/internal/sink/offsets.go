@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 )
 
 const (
@@ -41,7 +41,7 @@ type progress struct {
 // offsetStore tracks the rows of the offsets table for one assignment.
 type offsetStore struct {
 	*session
-	worker evidence.Worker // may be nil
+	worker extension.WorkerEvidence // may be nil
 	stored map[connect.TopicPartition]*progress
 	// rewound means that a stored offset was moved back, and the worker's positions are invalid.
 	rewound bool

@@ -11,7 +11,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/connection"
-	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
 const batchSizeMax = 100_000
@@ -38,8 +37,8 @@ type options struct {
 	replaceNull      bool
 	timestampFields  []string
 	timestampSchema  *data.Schema
-	placeholder      sqlvalue.Placeholder
-	encoder          sqlvalue.Encoder
+	placeholder      placeholder
+	encoder          valueEncoder
 
 	rounds, merges, waits, detectsLoss bool
 	// These extend waits and detectsLoss to the cases that are excluded by default.
@@ -133,7 +132,7 @@ func (o *options) parseValues(c connect.Config, p *problems) {
 		o.timestampSchema.Name = "io.debezium.time.NanoTimestamp"
 	}
 	var err error
-	o.placeholder, err = sqlvalue.NewPlaceholder(c.String("unavailable.value.placeholder"))
+	o.placeholder, err = newPlaceholder(c.String("unavailable.value.placeholder"))
 	p.require(err == nil, "unavailable.value.placeholder", err)
 	o.encoder.Base64Decimals = c.String("schemaless.decimal.format") == "base64"
 	if zone := strings.TrimSpace(c.String("use.time.zone")); !strings.EqualFold(zone, "UTC") {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"odradek/connect"
-	"odradek/connect/internal/evidence"
+	"odradek/connect/internal/extension"
 	"odradek/internal/testing/suite"
 )
 
@@ -110,7 +110,7 @@ func TestResumeNamesTheLastRecordUntilOffsetsAreAltered(t *testing.T) {
 	}
 }
 
-type offsetWitness struct{ evidence.Worker }
+type offsetWitness struct{ extension.WorkerEvidence }
 
 func (offsetWitness) Witness(_ connect.TopicPartition, next int64) string { return toJSON(next) }
 

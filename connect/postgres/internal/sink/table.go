@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"odradek/connect/postgres/internal/sink/sqlvalue"
 )
 
 // describeVersion returns a table's identity, and a text that changes with its columns, indexes
@@ -57,7 +55,7 @@ const describeReferences = `SELECT conrelid, conrelid::regclass,
 type column struct {
 	name   string
 	number int
-	sqlvalue.Type
+	sqlType
 	// oid and cast are the type of a parameter. declared and collation are the column's SQL.
 	oid                       uint32
 	cast, declared, collation string
@@ -191,8 +189,8 @@ func (s *session) describe(ctx context.Context, t *table) (err error) {
 	}
 	for _, r := range query(describeColumns) {
 		c := &column{name: r[0], number: int(r.integer(1)),
-			Type: sqlvalue.Type{Name: r[2], Modifier: int(r.integer(3)), Array: r.flag(4)},
-			oid:  uint32(r.integer(5)), cast: r[6], declared: r[7], generated: r.flag(8),
+			sqlType: sqlType{Name: r[2], Modifier: int(r.integer(3)), Array: r.flag(4)},
+			oid:     uint32(r.integer(5)), cast: r[6], declared: r[7], generated: r.flag(8),
 			alwaysIdentity: r.flag(9), toastable: r.flag(10), domain: r.flag(11),
 			hasDefault: r.flag(12), collation: r[13]}
 		t.columns, t.byName[c.name] = append(t.columns, c), c

@@ -8,7 +8,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/connect/internal/timeunit"
+	"odradek/connect/internal/temporal"
 	"odradek/connect/postgres/internal/connection"
 )
 
@@ -92,7 +92,7 @@ func (w *writer) inheritUnit(ctx context.Context, r *route, k *cell) error {
 // checkUnit fails if the topic's earlier keys were read in another unit than that of a type name.
 // A sink that only inserts does not depend on those rows, so it warns and continues.
 func (w *writer) checkUnit(ctx context.Context, r *route, k *cell, name string) error {
-	unit := timeunit.Of(&data.Schema{Type: k.Schema.Type, Name: name}).Length
+	unit := temporal.UnitOf(&data.Schema{Type: k.Schema.Type, Name: name}).Length
 	if unit == 0 || unit == k.column.Unit() {
 		return nil
 	}
@@ -126,10 +126,10 @@ func (w *writer) checkUnit(ctx context.Context, r *route, k *cell, name string) 
 // "" if there is none.
 func rescaling(t *table, c *column, unit time.Duration) string {
 	digits := map[time.Duration]int{time.Millisecond: 3, time.Microsecond: 6}[unit]
-	if digits == 0 || (c.Type.Name != "timestamp" && c.Type.Name != "timestamptz") {
+	if digits == 0 || (c.sqlType.Name != "timestamp" && c.sqlType.Name != "timestamptz") {
 		return ""
 	}
 	return fmt.Sprintf("ALTER TABLE %s ALTER %s TYPE %s(%d) USING 'epoch'::%[3]s + "+
 		"extract(epoch FROM %[2]s) * %[5]d * interval '1 microsecond'",
-		t.name, connection.Quote(c.name), c.Type.Name, digits, int64(1e6*unit/c.Unit()))
+		t.name, connection.Quote(c.name), c.sqlType.Name, digits, int64(1e6*unit/c.Unit()))
 }

@@ -8,9 +8,7 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/hiding"
 )
 
 // columnRules has the settings that choose how columns appear in events.
@@ -30,8 +28,8 @@ func (p *parser) columnRules() columnRules {
 		masks:            p.maskRules(),
 		propagateColumns: list("column.propagate.source.type"),
 		propagateTypes:   list("datatype.propagate.source.type"),
-		optionalEntries:  list(hiding.OptionalSetting),
-		byName:           list(hiding.ByNameSetting),
+		optionalEntries:  list(hidingOptionalSetting),
+		byName:           list(hidingByNameSetting),
 		clearKeys:        list(clearKeysSetting),
 		includeUnknown:   p.Bool(unknown),
 		excludeUnknown:   p.Has(unknown) && !p.Bool(unknown),
@@ -59,13 +57,13 @@ func (s *source) describeColumn(
 ) (none event.Column, _ error) {
 	c := d.columns[index]
 	names := d.Qualify(c.Name)
-	hiddenAs, err := s.hidden.Resolve(d.Relation, c.Name, d.numbers[index])
+	hiddenAs, err := s.hidden.Resolve(d.namedTable, c.Name, d.numbers[index])
 	if err != nil && (inKey || s.columns.allows(names...)) {
 		return none, err
 	}
 	if len(hiddenAs) > 0 && !slices.Contains(names, hiddenAs[0]) {
 		s.warnOnce("a column is hidden by a former or inherited name; add its own name to the setting, "+
-			"or to "+hiding.ByNameSetting+" to send it in clear", "column", names[0], "as", hiddenAs[0])
+			"or to "+hidingByNameSetting+" to send it in clear", "column", names[0], "as", hiddenAs[0])
 	}
 	excluded := slices.ContainsFunc(hiddenAs, s.columns.exclude.match)
 	inValue := !excluded && s.columns.allows(names...)
@@ -95,8 +93,8 @@ func (s *source) describeColumn(
 			return none, err
 		}
 		if slices.ContainsFunc(names, s.propagateColumns.match) ||
-			slices.ContainsFunc(d.Qualify(column.DeclaredType(c, t)), s.propagateTypes.match) {
-			described.Parameters = column.SourceParameters(c, t)
+			slices.ContainsFunc(d.Qualify(event.DeclaredType(c, t)), s.propagateTypes.match) {
+			described.Parameters = event.SourceParameters(c, t)
 		}
 		if known {
 			initial := s.initialValue(c, t, described.Mask, initials)
@@ -115,14 +113,14 @@ func (s *source) describeColumn(
 
 // initialValue returns the parameter with the value that existing rows got for an added column.
 func (s *source) initialValue(
-	c catalog.Column, t catalog.Type, mask *column.Mask, initials []catalog.Initial,
+	c catalog.Column, t catalog.Type, mask *event.Mask, initials []catalog.Initial,
 ) []data.Parameter {
 	for _, initial := range initials {
 		switch {
 		case initial.Number != c.Number || initial.Name != c.Name || initial.Type != c.Type:
 		case mask == nil:
 			return s.events.Modes.Initial(t, initial.Text)
-		case column.IsCharacter(t):
+		case event.IsCharacter(t):
 			return s.events.Modes.Initial(t, mask.Apply(initial.Text).(string))
 		}
 	}
@@ -169,9 +167,9 @@ func (s *source) reportOmitted(name string, t catalog.Type) {
 	}
 }
 
-func newColumn(c catalog.Column, t catalog.Type, codec column.Codec) event.Column {
+func newColumn(c catalog.Column, t catalog.Type, codec event.ColumnCodec) event.Column {
 	described := event.Column{
-		Codec: codec, Name: c.Name, Type: cmp.Or(t.Element, &t).Name, Identity: c.Identity}
+		ColumnCodec: codec, Name: c.Name, Type: cmp.Or(t.Element, &t).Name, Identity: c.Identity}
 	// A nullable column gets no default, because converters would replace its NULLs with it.
 	described.Schema.Optional = !c.NotNull
 	// Other defaults are Debezium's, even the zero that stands for now(): a transform can put any

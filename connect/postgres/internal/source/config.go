@@ -10,9 +10,8 @@ import (
 	"unicode/utf8"
 
 	"odradek/connect"
-	"odradek/connect/internal/avroname"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/postgres/internal/connection"
-	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/event"
 )
 
@@ -88,7 +87,7 @@ func (p *parser) events() event.Options {
 		SkipUnchanged:  p.Bool("skip.messages.without.change"),
 		Skipped: event.Skipped{
 			Create: skips("c"), Update: skips("u"), Delete: skips("d"), Truncate: skips("t")},
-		Modes: column.Modes{
+		Modes: event.ColumnModes{
 			Decimal:     p.String("decimal.handling.mode"),
 			Time:        p.String("time.precision.mode"),
 			Interval:    p.String("interval.handling.mode"),
@@ -129,10 +128,10 @@ func (p *parser) naming() event.Naming {
 	n := event.Naming{
 		Delimiter:  p.requireTopic("topic.delimiter", p.String("topic.delimiter")),
 		OmitSchema: p.String("topic.naming.strategy") == schemalessTopics,
-		Schemas:    avroname.Mode(p.String(avroname.SchemaSetting.Name)),
-		Fields:     avroname.Mode(p.String(avroname.FieldSetting.Name)),
+		Schemas:    mapping.NameMode(p.String(mapping.SchemaNameSetting.Name)),
+		Fields:     mapping.NameMode(p.String(mapping.FieldNameSetting.Name)),
 	}
-	if p.Bool("sanitize.field.names") && !p.Has(avroname.FieldSetting.Name) {
+	if p.Bool("sanitize.field.names") && !p.Has(mapping.FieldNameSetting.Name) {
 		n.Fields = "avro"
 	}
 	return n

@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
@@ -41,7 +40,7 @@ func (t *transaction) followOverlaps(
 		t.overlaps[r.oid] = o
 	}
 	m.FillUnchanged()
-	before, after := incremental.KeyOf(m.Old, r.key), incremental.KeyOf(m.New, r.key)
+	before, after := keyOf(m.Old, r.key), keyOf(m.New, r.key)
 	vacates := before != "" && before != after
 	t.overlapBytes += m.Size + cellBytes*(len(m.New)+2)
 	if o.keys == nil || t.overlapBytes > overlapBytesMax || !slices.Equal(o.columns, r.columns) {
@@ -86,16 +85,16 @@ func (s *source) restoreSurvivor(r *relation, m *replication.Message) error {
 	if t := r.table; unknown && t.OID == r.oid {
 		const reason = "rows may have shared a deferrable key"
 		if s.hidesAny(r.events, r.key) {
-			s.enqueue(t, incremental.Job{Reason: reason})
+			s.enqueue(t, snapshotJob{Reason: reason})
 			return nil
 		}
-		if !slices.ContainsFunc(t.Jobs, func(j *incremental.Job) bool { return j.Reason == reason }) {
-			t.Jobs = append(t.Jobs, &incremental.Job{
-				Reason: reason, Requested: true, Progress: incremental.Progress{Scanned: true}})
+		if !slices.ContainsFunc(t.Jobs, func(j *snapshotJob) bool { return j.Reason == reason }) {
+			t.Jobs = append(t.Jobs, &snapshotJob{
+				Reason: reason, Requested: true, jobProgress: jobProgress{Scanned: true}})
 		}
 		for _, job := range t.Jobs {
 			if job.Reason == reason {
-				job.Revisit(incremental.Values(m.Old, r.key))
+				job.Revisit(columnTexts(m.Old, r.key))
 			}
 		}
 		s.schedule(t)

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/publication"
 )
 
 // plainName matches an entry that spells the names of its tables.
@@ -25,13 +24,13 @@ func (s *source) announceLists(ctx context.Context) {
 
 // guardLists returns the lists for the guard. A migration can copy hidden data to a table that it
 // renames or drops before it commits, so a connector that hides any allows only names it spells.
-func (s *source) guardLists() publication.Lists {
+func (s *source) guardLists() catalog.PublicationLists {
 	wanted := s.guard && s.publisher.Guards(s.latest.Publication) && s.publicationMode != "no_tables"
 	hides := s.hidesColumns() || s.excludesTables() || s.task.HidesFields
-	if !publication.Managed(s.latest.Publication) || !wanted && !hides {
+	if !s.latest.Publication.IsManaged() || !wanted && !hides {
 		return nil
 	}
-	lists := publication.Lists{}
+	lists := catalog.PublicationLists{}
 	for name, list := range map[string]patterns{
 		"schema.include": s.schemas.include, "schema.exclude": s.schemas.exclude,
 		"table.include": s.tables.include, "table.exclude": s.tables.exclude,

@@ -8,25 +8,24 @@ import (
 
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // heldField is the offset's field with the earliest LSN of a held table.
 const heldField = "held_lsn"
 
 // place returns the position after the current change.
-func (t *transaction) place() tracking.Hold {
-	return tracking.Hold{LSN: uint64(t.commit), Changes: t.changes}
+func (t *transaction) place() hold {
+	return hold{LSN: uint64(t.commit), Changes: t.changes}
 }
 
 // previous returns the position before the current change.
-func (t *transaction) previous() tracking.Hold {
-	return tracking.Hold{LSN: uint64(t.commit), Changes: t.changes - 1}
+func (t *transaction) previous() hold {
+	return hold{LSN: uint64(t.commit), Changes: t.changes - 1}
 }
 
 // admits reports whether a table's change between two positions is to be sent. unsent reports that
 // it is after the position of the other tables.
-func (s *source) admits(t *table, unsent bool, before, after tracking.Hold) bool {
+func (s *source) admits(t *table, unsent bool, before, after hold) bool {
 	if t.stopped {
 		if t.Held == nil && unsent {
 			s.hold(t, before)
@@ -43,7 +42,7 @@ func (s *source) admits(t *table, unsent bool, before, after tracking.Hold) bool
 }
 
 // hold stops a table at a position.
-func (s *source) hold(t *table, place tracking.Hold) {
+func (s *source) hold(t *table, place hold) {
 	if t.Held == nil {
 		s.held = append(s.held, t)
 	}

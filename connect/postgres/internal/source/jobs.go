@@ -10,7 +10,6 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
@@ -25,7 +24,7 @@ const (
 
 const progressInterval = 10 * time.Second
 
-func (s *source) enqueue(t *table, job incremental.Job) {
+func (s *source) enqueue(t *table, job snapshotJob) {
 	t.Enqueue(job)
 	t.retryAt = time.Time{}
 	s.schedule(t)
@@ -42,8 +41,8 @@ func (s *source) cancelJobs(t *table) {
 	s.report(t.snapshotPart(), nil)
 }
 
-func (s *source) finishJob(t *table, job *incremental.Job) {
-	t.Jobs = slices.DeleteFunc(t.Jobs, func(other *incremental.Job) bool { return other == job })
+func (s *source) finishJob(t *table, job *snapshotJob) {
+	t.Jobs = slices.DeleteFunc(t.Jobs, func(other *snapshotJob) bool { return other == job })
 	t.run, t.scan, t.blocking, t.lastRows = nil, nil, nil, job.Rows
 	t.Unsent, s.touched[t.Name] = false, true
 	s.report(t.snapshotPart(), nil)
@@ -81,12 +80,12 @@ func (t *table) needsBlocking() bool {
 }
 
 // chunk returns the chunk that waits for the stream, if any.
-func (s *source) chunk() *incremental.Chunk {
+func (s *source) chunk() *chunk {
 	t := s.reading
 	if t == nil || t.run == nil {
 		return nil
 	}
-	if !t.runnable() || t.Jobs[0] != t.run.Job {
+	if !t.runnable() || t.Jobs[0] != t.run.snapshotJob {
 		t.run.Chunk = nil
 	}
 	return t.run.Chunk
@@ -147,8 +146,8 @@ func (s *source) beginLateSnapshot(ctx context.Context) error {
 
 func (s *source) readChunk(ctx context.Context, t *table) error {
 	job := t.Jobs[0]
-	if t.run == nil || t.run.Job != job {
-		t.run = &incremental.Run{Job: job, ChunkRows: s.chunkRows, Watermark: &s.watermark}
+	if t.run == nil || t.run.snapshotJob != job {
+		t.run = &incrementalRun{snapshotJob: job, ChunkRows: s.chunkRows, Watermark: &s.watermark}
 		t.loggedAt = time.Now()
 		s.logger.Info("incremental snapshot running",
 			"table", t.Name.String(), "reason", job.Reason, "rows", job.Rows)
@@ -166,10 +165,10 @@ func (s *source) readChunk(ctx context.Context, t *table) error {
 		}
 		if !job.Truncate && s.hidesAny(t.scan.events, t.scan.Order) {
 			job.Blocking = true
-			job.Progress = incremental.Progress{}
+			job.jobProgress = jobProgress{}
 			return nil
 		}
-		return t.run.Read(ctx, s.conn, t.scan.Plan)
+		return t.run.Read(ctx, s.conn, t.scan.scanPlan)
 	})
 	if s.reading, s.touched[t.Name] = t, true; err == nil || s.conn.IsClosed() {
 		return err
@@ -202,7 +201,7 @@ func (s *source) sendChunk(t *table) (err error) {
 	s.report(t.snapshotPart(), nil)
 	if run.Sent(rows); run.Done() {
 		s.logger.Info("incremental snapshot finished", "table", t.Name.String(), "rows", run.Rows)
-		s.finishJob(t, run.Job)
+		s.finishJob(t, run.snapshotJob)
 		return nil
 	}
 	s.logProgress(t, "incremental snapshot running")
@@ -232,7 +231,7 @@ func (s *source) observe(r *relation, m *replication.Message, silent bool) {
 		return
 	}
 	m.FillUnchanged()
-	change := incremental.Change{Message: m, XID: s.transaction.xid, Columns: r.columns,
+	change := tableChange{Message: m, XID: s.transaction.xid, Columns: r.columns,
 		Skipped: len(m.New) > 0 && (silent || s.events.Skipped.Create)}
 	if t.run != nil {
 		t.run.Observe(change)

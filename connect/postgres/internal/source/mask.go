@@ -11,7 +11,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/event"
 )
 
@@ -52,7 +51,7 @@ func (p *parser) maskRules() (rules []maskRule) {
 			} else if m := hashName.FindStringSubmatch(name); m != nil {
 				rule.algorithm = strings.ToUpper(strings.ReplaceAll(m[2], "-", ""))
 				rule.serialized, rule.salt = m[1] == "", m[3]
-				p.require(column.Hashes[rule.algorithm] != nil, name,
+				p.require(event.MaskHashes[rule.algorithm] != nil, name,
 					"the algorithm must be MD5, SHA-1, SHA-224, SHA-256, SHA-384, SHA-512, SHA3-256 or SHA3-512")
 			} else {
 				p.require(false, name, "malformed name: "+setting.Doc)
@@ -68,25 +67,27 @@ func (p *parser) maskRules() (rules []maskRule) {
 }
 
 // mask returns the mask of a column that entries match by the given qualified names, or nil.
-func (s *source) mask(names []string, t catalog.Type, codec column.Codec) (*column.Mask, error) {
+func (s *source) mask(
+	names []string, t catalog.Type, codec event.ColumnCodec,
+) (*event.Mask, error) {
 	const remedy = "omit the column with column.exclude.list or column.include.list"
 	for _, rule := range s.masks {
 		switch {
 		case !slices.ContainsFunc(names, rule.columns.match):
-		case rule.truncates && column.CanTruncate(codec):
-			return column.Truncate(t, codec, rule.length), nil
+		case rule.truncates && event.CanTruncate(codec):
+			return event.TruncateMask(t, codec, rule.length), nil
 		case rule.truncates:
 			if slices.ContainsFunc(names, rule.singlesOut) {
 				return nil, fmt.Errorf("truncate column %s: %s is neither text nor bytes; "+
 					"change the entry, or %s", names[0], t.Name, remedy)
 			}
-		case !column.IsCharacter(t):
+		case !event.IsCharacter(t):
 			return nil, fmt.Errorf("mask column %s: %s is not a character type; %s",
 				names[0], t.Name, remedy)
 		case rule.algorithm != "":
-			return column.Hash(t, column.Hashes[rule.algorithm](), rule.salt, rule.serialized), nil
+			return event.HashMask(t, event.MaskHashes[rule.algorithm](), rule.salt, rule.serialized), nil
 		default:
-			return column.Asterisks(rule.length), nil
+			return event.AsteriskMask(rule.length), nil
 		}
 	}
 	return nil, nil

@@ -15,8 +15,6 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/incremental"
-	"odradek/connect/postgres/internal/source/publication"
 )
 
 const minServerVersion = 14_00_00
@@ -46,7 +44,7 @@ func open(ctx context.Context, task *connect.Task) (connect.Source, error) {
 	if s.conn, err = s.connect(ctx, false); err != nil {
 		return nil, err
 	}
-	s.publisher = publication.Manager{Conn: s.conn, Logger: s.logger, Name: c.publication,
+	s.publisher = catalog.PublicationManager{Conn: s.conn, Logger: s.logger, Name: c.publication,
 		Mode: c.publicationMode, Explicit: c.explicitMode, ViaRoot: c.viaRoot, Selects: s.selects}
 	if err = s.terminatePredecessors(ctx); err == nil && s.finishedAt(stored) {
 		err = s.dropSlot(ctx)
@@ -199,7 +197,7 @@ func (s *source) prepareTables(ctx context.Context, slot catalog.Slot) error {
 	for _, t := range s.sortedTables() {
 		if t.current != nil && t.current.Published && s.snapshotIncludes(t) &&
 			(everyTable || s.position.snapshot && len(t.Jobs) > 0) {
-			s.enqueue(t, incremental.Job{Reason: "snapshot.mode", Blocking: true})
+			s.enqueue(t, snapshotJob{Reason: "snapshot.mode", Blocking: true})
 		}
 	}
 	if slot.Exists {
@@ -218,7 +216,7 @@ func (s *source) preparePublication(ctx context.Context, slot catalog.Slot) erro
 	case s.latest.OID != 0 || slot.Exists:
 		return nil
 	}
-	var result publication.Result
+	var result catalog.PublicationResult
 	if s.setIdentities(ctx, &result); result.Changed {
 		if err := s.readSurvey(ctx); err != nil {
 			return err

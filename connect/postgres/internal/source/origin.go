@@ -12,7 +12,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/publication"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
@@ -189,7 +188,7 @@ func (s *source) checkPublication(p catalog.Publication) (reverted bool, _ error
 	switch replaced := differs(o.publication, int64(p.OID)); {
 	case p.OID == 0:
 		return false, s.publicationGap(errors.New("it does not exist"))
-	case replaced && o.publication != int64(publication.Predecessor(p)):
+	case replaced && o.publication != int64(p.Predecessor()):
 		return false, s.publicationGap(errors.New("it has been replaced since the offset"))
 	}
 	skips := s.events.Skipped
@@ -201,11 +200,11 @@ func (s *source) checkPublication(p catalog.Publication) (reverted bool, _ error
 		if strings.Contains(o.operations, op) {
 			return false, connect.Halt(fmt.Errorf("publication %q no longer publishes %s; run ALTER "+
 				"PUBLICATION %s SET (publish = '%s') or add %s to skipped.operations, and restart the "+
-				"connector", s.publication, publication.OperationNames(op),
-				connection.Quote(s.publication), publication.OperationNames(o.operations), op))
+				"connector", s.publication, catalog.OperationNames(op),
+				connection.Quote(s.publication), catalog.OperationNames(o.operations), op))
 		}
 		s.warnOnce("the publication omits an operation that skipped.operations does not list",
-			"publication", s.publication, "operation", publication.OperationNames(op))
+			"publication", s.publication, "operation", catalog.OperationNames(op))
 	}
 	options := fmt.Sprint(p.OID, p.Owner, p.ViaRoot, p.Generated)
 	reverted = o.options == options && o.operations == p.Operations && o.optionsXID != int64(p.XID)

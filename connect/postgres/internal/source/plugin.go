@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"odradek/connect"
-	"odradek/connect/internal/avroname"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/postgres/internal/connection"
 )
 
@@ -85,7 +85,7 @@ var eventSettings = []connect.Setting{
 // schemalessTopics is the topic.naming.strategy that leaves the schema out.
 const schemalessTopics = "io.debezium.schema.DefaultTopicNamingStrategy"
 
-var namingSettings = []connect.Setting{avroname.SchemaSetting, avroname.FieldSetting,
+var namingSettings = []connect.Setting{mapping.SchemaNameSetting, mapping.FieldNameSetting,
 	{Name: "topic.prefix", Doc: "Required. Topics are named prefix.schema.table."},
 	{Name: "database.server.name", Doc: "The older name of topic.prefix, which overrides it."},
 	{Name: "topic.delimiter", Default: ".", Doc: "Separates the parts of a topic name."},

@@ -8,9 +8,7 @@ import (
 	"strings"
 
 	"odradek/connect"
-	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // position is a point in the replication stream: after every transaction whose commit record starts
@@ -78,9 +76,9 @@ func partition(prefix string) map[string]any { return map[string]any{"server": p
 // checkOffsets validates the offsets that an operator sets.
 func checkOffsets(values connect.Config, offsets []connect.SourceOffset) error {
 	for _, o := range offsets {
-		if table, err := tracking.Decode(o); err != nil {
+		if table, err := decodeTableState(o); err != nil {
 			return err
-		} else if table != nil || hiding.Owns(o) {
+		} else if table != nil || isHidingOffset(o) {
 			continue
 		}
 		if o.Offset != nil && !maps.Equal(o.Partition, partition(topicPrefix(values))) {
@@ -90,6 +88,6 @@ func checkOffsets(values connect.Config, offsets []connect.SourceOffset) error {
 			return err
 		}
 	}
-	_, err := hiding.Load(hiding.Rules{}, "", offsets)
+	_, err := loadHiding(hidingRules{}, "", offsets)
 	return err
 }

@@ -6,9 +6,6 @@ import (
 	"slices"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/incremental"
-	"odradek/connect/postgres/internal/source/publication"
-	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // reconcile reads the catalog, updates the registry, and queues the snapshots that the differences
@@ -31,13 +28,13 @@ func (s *source) reconcile(ctx context.Context, altered bool) error {
 		return c.Unlogged || !sendable || !s.selects(c)
 	})
 	streamed := s.streamedFromCreation(present)
-	predecessor := publication.Predecessor(s.latest.Publication)
-	moves := publication.Moves(s.latest.Publication)
-	empty := publication.AddedEmpty(s.latest.Publication)
+	predecessor := s.latest.Publication.Predecessor()
+	moves := s.latest.Publication.Moves()
+	empty := s.latest.Publication.AddedEmpty()
 	for _, c := range present {
 		t := s.tracked[c.Name]
 		if t == nil {
-			t = s.track(&tracking.Table{Name: c.Name})
+			t = s.track(&tableState{Name: c.Name})
 		}
 		t.current, t.Lapsed = c, t.Lapsed || reverted && !altered && c.Published
 		oid, formerKeys := t.OID, len(t.FormerKeys)
@@ -84,7 +81,7 @@ func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Tab
 			}
 		}
 	}
-	empty := publication.AddedEmpty(s.latest.Publication)
+	empty := s.latest.Publication.AddedEmpty()
 	altered := func(leaf *catalog.Table) bool { return !leaf.Original }
 	for _, c := range present {
 		streamed[c] = c.Original && !c.Partitioned &&
@@ -97,15 +94,15 @@ func (s *source) streamedFromCreation(present []*catalog.Table) map[*catalog.Tab
 }
 
 // resolve queues a snapshot for a finding, and reports what no snapshot will repair.
-func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
+func (s *source) resolve(t *table, f finding, streamed bool) {
 	if s.sparesOutbox(t, f.Kind) {
 		return
 	}
-	job := incremental.Job{Reason: string(f.Kind), Partition: f.Partition}
+	job := snapshotJob{Reason: string(f.Kind), Partition: f.Partition}
 	allowed := s.automatic && s.snapshotIncludes(t)
 	wanted := allowed && s.snapshotMode != "no_data"
-	switch fresh := f.Kind == tracking.New || f.Kind == tracking.Replaced; {
-	case f.Kind == tracking.New && s.origin.selection != s.selection(): // it may be of any age
+	switch fresh := f.Kind == tableNew || f.Kind == tableReplaced; {
+	case f.Kind == tableNew && s.origin.selection != s.selection(): // it may be of any age
 		if s.snapshotMode == "no_data" || !s.snapshotIncludes(t) || s.adopting && t.current.Published {
 			return
 		}
@@ -115,8 +112,8 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 		// The rows of a table that has just been created are changes, which no_data must not lose.
 		wanted = wanted || allowed && t.current.Original
 		t.Late = t.current.Original || s.isOutbox(t)
-		job.Truncate = f.Kind == tracking.Replaced && wanted && !s.events.Skipped.Truncate
-		if f.Kind == tracking.Replaced && !job.Truncate {
+		job.Truncate = f.Kind == tableReplaced && wanted && !s.events.Skipped.Truncate
+		if f.Kind == tableReplaced && !job.Truncate {
 			s.reportLostDeletes(t, job.Reason+"; rows that only the old one had get no event")
 		}
 		if t.Unsent = false; streamed && !job.Truncate {
@@ -125,14 +122,14 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 		t.Unsent = wanted
 	case t.Unsent && t.blocking == nil:
 		job.Partition, wanted = 0, true // restart the job that will send all rows
-	case f.Kind == tracking.Lapsed:
+	case f.Kind == tableLapsed:
 		s.reportLostDeletes(t, job.Reason+"; rows deleted then get no event")
-	case f.Kind == tracking.Rekeyed:
+	case f.Kind == tableRekeyed:
 		s.logger.Warn("the primary key has changed, and earlier records keep the old key",
 			"table", t.Name.String(), "key", fmt.Sprint(t.Key.Names))
 	}
 	// Without a key, consumers could not tell a repeated row from a new one.
-	if wanted && (t.Unsent || f.Kind == tracking.Attached || !t.keyless()) {
+	if wanted && (t.Unsent || f.Kind == tableAttached || !t.keyless()) {
 		s.enqueue(t, job)
 		return
 	}
@@ -141,9 +138,9 @@ func (s *source) resolve(t *table, f tracking.Finding, streamed bool) {
 }
 
 // sparesOutbox reports whether a finding gets no snapshot because that would repeat messages.
-func (s *source) sparesOutbox(t *table, kind tracking.Kind) bool {
-	gap := kind == tracking.Lapsed || kind == tracking.Replaced && !t.current.Original
-	repeats := !t.Unsent && (gap || kind == tracking.Rewritten || kind == tracking.Rekeyed)
+func (s *source) sparesOutbox(t *table, kind findingKind) bool {
+	gap := kind == tableLapsed || kind == tableReplaced && !t.current.Original
+	repeats := !t.Unsent && (gap || kind == tableRewritten || kind == tableRekeyed)
 	if !repeats || !s.isOutbox(t) {
 		return false
 	}
@@ -177,7 +174,7 @@ func (s *source) expire(t *table) {
 	s.touched[t.Name] = true
 	passed := func(lsn uint64) bool { return t.Held == nil && uint64(s.position.lsn) >= lsn }
 	t.FormerKeys = slices.DeleteFunc(t.FormerKeys,
-		func(f tracking.FormerKey) bool { return passed(f.Until) })
+		func(f formerKey) bool { return passed(f.Until) })
 	switch {
 	case t.current != nil:
 	case !s.captures(t.Name, t.Root):

@@ -9,9 +9,6 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/hiding"
-	"odradek/connect/postgres/internal/source/incremental"
-	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // registry holds the captured tables.
@@ -22,11 +19,11 @@ type registry struct {
 	held      []*table                // those with Held set
 	queue     []*table                // those that may have jobs
 	reading   *table                  // the one whose run may have a chunk
-	watermark incremental.Watermark
+	watermark watermark
 	// logical stands for the logical messages. It has no name, and is stored only while it is held.
 	logical *table
 
-	hidden     *hiding.Registry
+	hidden     *hidingRegistry
 	absences   map[[2]string]bool // the results of NeverHad
 	latest     catalog.Survey
 	nextSurvey time.Time
@@ -36,14 +33,14 @@ type registry struct {
 
 // table is a captured name.
 type table struct {
-	*tracking.Table
+	*tableState
 	current *catalog.Table // nil if no table has the name
 	// conflict is a reason in the catalog why none of its records can be built.
 	conflict error
 	// stopped is set while its changes are held back.
 	stopped bool
 
-	run      *incremental.Run
+	run      *incrementalRun
 	scan     *scan // for run
 	blocking *scan // in the blocking snapshot
 	retryAt  time.Time
@@ -72,9 +69,9 @@ func (t *table) keyless() bool {
 func (s *source) loadTables() (err error) {
 	s.registry = registry{tracked: map[catalog.Name]*table{}, touched: map[catalog.Name]bool{},
 		stored: map[catalog.Name]string{}}
-	s.track(&tracking.Table{}) // s.logical, unless it is stored
+	s.track(&tableState{}) // s.logical, unless it is stored
 	for _, o := range s.task.Offsets {
-		state, err := tracking.Decode(o)
+		state, err := decodeTableState(o)
 		if err != nil {
 			return invalidOffset(err)
 		} else if state == nil {
@@ -86,15 +83,15 @@ func (s *source) loadTables() (err error) {
 	}
 	s.adopting = s.position.lsn != 0 && s.origin.selection == "" && len(s.tracked) == 0
 	database := fmt.Sprintf("%s/%d", s.origin.system, s.origin.database)
-	s.hidden, err = hiding.Load(s.hidingRules(), database, s.task.Offsets)
+	s.hidden, err = loadHiding(s.hidingRules(), database, s.task.Offsets)
 	if err != nil {
 		return invalidOffset(err)
 	}
 	return nil
 }
 
-func (s *source) track(state *tracking.Table) *table {
-	t := &table{Table: state}
+func (s *source) track(state *tableState) *table {
+	t := &table{tableState: state}
 	t.stopped = slices.Contains(s.task.Suspended, t.part())
 	if t.Name == (catalog.Name{}) {
 		s.logical = t
@@ -141,7 +138,7 @@ func (r *registry) tableOffsets() (offsets []connect.SourceOffset) {
 		}
 		if state != r.stored[name] {
 			offsets = append(offsets,
-				connect.SourceOffset{Partition: tracking.Partition(name), Offset: offset})
+				connect.SourceOffset{Partition: tablePartition(name), Offset: offset})
 		}
 		if r.stored[name] = state; state == "" {
 			delete(r.stored, name)

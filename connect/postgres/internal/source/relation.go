@@ -9,9 +9,7 @@ import (
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/hiding"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // relation is a table as the last Relation message defined it.
@@ -79,7 +77,7 @@ func (s *source) resolveRelation(ctx context.Context, r *relation) (err error) {
 			return err
 		}
 	}
-	if s.hidden.ExcludedAs(hiding.Relation{OID: r.oid, Name: r.name, Root: root}, commit) != "" {
+	if s.hidden.ExcludedAs(namedTable{OID: r.oid, Name: r.name, Root: root}, commit) != "" {
 		r.resolved = true
 		return nil
 	}
@@ -91,7 +89,7 @@ func (s *source) resolveRelation(ctx context.Context, r *relation) (err error) {
 		}
 	}
 	if r.resolved, r.table = true, s.tracked[r.name]; r.table == nil {
-		r.table = s.track(&tracking.Table{Name: r.name, Root: root})
+		r.table = s.track(&tableState{Name: r.name, Root: root})
 	}
 	return nil
 }
@@ -142,15 +140,15 @@ func (s *source) describeChange(
 	s.absences = nil
 	commit := uint64(s.transaction.commit)
 	d := definition{
-		Relation: hiding.Relation{OID: r.oid, Name: r.name, Root: r.table.Root},
-		columns:  columns,
-		numbers:  s.hidden.Align(r.oid, names, commit, r.surveyed),
+		namedTable: namedTable{OID: r.oid, Name: r.name, Root: r.table.Root},
+		columns:    columns,
+		numbers:    s.hidden.Align(r.oid, names, commit, r.surveyed),
 	}
 	surveyed := r.table.OID == r.oid
 	exists := slices.ContainsFunc(s.latest.Tables,
 		func(t *catalog.Table) bool { return t.OID == r.oid })
 	if !surveyed || (!exists && d.Root == d.Name) {
-		if err := s.hidden.CheckDropped(d.Relation, names, commit, surveyed); err != nil {
+		if err := s.hidden.CheckDropped(d.namedTable, names, commit, surveyed); err != nil {
 			return nil, err
 		}
 	}

@@ -13,8 +13,6 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/hiding"
-	"odradek/connect/postgres/internal/source/incremental"
 )
 
 // limitLockWaits keeps a migration of one table from delaying the others.
@@ -24,9 +22,9 @@ var errTableChanged = errors.New("the table was replaced or altered after its sn
 
 // scan is the query of one job. It reads the rows and columns that the publication sends.
 type scan struct {
-	incremental.Plan
+	scanPlan
 	table    *table
-	job      *incremental.Job
+	job      *snapshotJob
 	events   *event.Table
 	all      []catalog.Column // including the unpublished ones
 	override string           // the user's query, if any
@@ -35,7 +33,7 @@ type scan struct {
 }
 
 // newScan returns a scan without a plan.
-func (s *source) newScan(t *table, job *incremental.Job) *scan {
+func (s *source) newScan(t *table, job *snapshotJob) *scan {
 	c := &scan{table: t, job: job}
 	if !job.Requested || job.Blocking {
 		c.override = cmp.Or(s.overrides[t.Name.String()], s.overrides[t.Root.String()])
@@ -46,7 +44,7 @@ func (s *source) newScan(t *table, job *incremental.Job) *scan {
 
 // planScan locks a table in conn's transaction, and returns the scan for a job.
 func (s *source) planScan(
-	ctx context.Context, conn *pgconn.PgConn, t *table, job *incremental.Job,
+	ctx context.Context, conn *pgconn.PgConn, t *table, job *snapshotJob,
 ) (*scan, error) {
 	same, err := catalog.Query[struct{}](ctx, conn, "SELECT WHERE $1::regclass = $2::oid "+
 		"AND NOT EXISTS (SELECT FROM "+t.current.Target()+" LIMIT 0)", t.Name.SQL(), t.OID)
@@ -76,7 +74,7 @@ func (s *source) planScan(
 		return nil, err
 	}
 	d := definition{columns: c.Columns}
-	d.Relation = hiding.Relation{OID: t.OID, Name: t.Name, Root: t.Root}
+	d.namedTable = namedTable{OID: t.OID, Name: t.Name, Root: t.Root}
 	for _, column := range c.Columns {
 		d.numbers = append(d.numbers, []int{column.Number})
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/incremental"
 	"odradek/connect/postgres/internal/source/replication"
 	"odradek/internal/client/connectapi"
 )
@@ -166,7 +165,7 @@ func (s *source) execute(parsed signal, tables []*table) (err error) {
 		case parsed.Type == signalExecute && len(t.Jobs) >= jobsMax:
 			err = fmt.Errorf("table %s already has %d unfinished snapshots", t.Name, jobsMax)
 		case parsed.Type == signalExecute:
-			s.enqueue(t, incremental.Job{Reason: "requested", Requested: true, Blocking: parsed.blocking(),
+			s.enqueue(t, snapshotJob{Reason: "requested", Requested: true, Blocking: parsed.blocking(),
 				Condition: parsed.conditionFor(t.Name, t.Root), Surrogate: parsed.Surrogate})
 			s.report(t.snapshotPart(), nil)
 			s.signals.requested = append(s.signals.requested, t)

@@ -13,7 +13,6 @@ import (
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/publication"
 	"odradek/connect/postgres/internal/source/replication"
 	"odradek/internal/base/wait"
 )
@@ -39,7 +38,7 @@ type source struct {
 	conn          *pgconn.PgConn      // for the catalog and for chunks
 	stream        *replication.Stream // nil once initial_only has finished
 	snapshot      *snapshot           // nil unless one is pending or in progress
-	publisher     publication.Manager
+	publisher     catalog.PublicationManager
 	signals       signals
 	stopHeartbeat func()
 

@@ -12,7 +12,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/replication"
-	"odradek/connect/postgres/internal/source/tracking"
 )
 
 // linger is how long a batch stays open after its first record.
@@ -149,7 +148,7 @@ func (s *source) countChange(m *replication.Message) bool {
 
 // addMessage handles a logical message, which may be outside any transaction.
 func (s *source) addMessage(m *replication.Message) {
-	before := tracking.Hold{LSN: uint64(s.position.lsn), Changes: s.position.changes}
+	before := hold{LSN: uint64(s.position.lsn), Changes: s.position.changes}
 	unsent := s.countChange(m)
 	if !s.messages.allows(m.Label) {
 		return
@@ -157,7 +156,7 @@ func (s *source) addMessage(m *replication.Message) {
 	after := s.transaction.place()
 	if s.transaction.commit == 0 {
 		s.batch.Begin(0, m.Time)
-		after = tracking.Hold{LSN: uint64(m.LSN)}
+		after = hold{LSN: uint64(m.LSN)}
 	}
 	if start := len(s.batch.Records); s.admits(s.logical, unsent, before, after) {
 		s.batch.Message(m)

@@ -10,7 +10,6 @@ import (
 
 	"odradek/connect/postgres/internal/connection"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/publication"
 )
 
 const (
@@ -26,8 +25,8 @@ func (s *source) survey(ctx context.Context) error {
 		return err
 	}
 	interval := min(max(surveyRatio*time.Since(began), surveyIntervalMin), surveyIntervalMax)
-	result := publication.Result{Faults: map[catalog.Name]error{}}
-	for _, step := range []func(context.Context, *publication.Result){
+	result := catalog.PublicationResult{Faults: map[catalog.Name]error{}}
+	for _, step := range []func(context.Context, *catalog.PublicationResult){
 		s.setIdentities, s.repairPublication, s.extendPublication,
 	} {
 		result.Changed = false
@@ -74,7 +73,7 @@ func (s *source) tracksOf(c *catalog.Table) (tables []*table) {
 	return tables
 }
 
-func (s *source) setIdentities(ctx context.Context, result *publication.Result) {
+func (s *source) setIdentities(ctx context.Context, result *catalog.PublicationResult) {
 	for _, t := range s.latest.Tables {
 		i := slices.IndexFunc(s.identities, func(rule identityRule) bool {
 			return rule.tables.match(t.String()) || rule.tables.match(t.Root.String())
@@ -88,7 +87,7 @@ func (s *source) setIdentities(ctx context.Context, result *publication.Result) 
 	}
 }
 
-func (s *source) repairPublication(ctx context.Context, result *publication.Result) {
+func (s *source) repairPublication(ctx context.Context, result *catalog.PublicationResult) {
 	s.publisher.Repair(ctx, s.latest, func(c *catalog.Table) bool {
 		return slices.ContainsFunc(s.tracksOf(c), func(t *table) bool { return t.Added })
 	}, result)
@@ -96,7 +95,7 @@ func (s *source) repairPublication(ctx context.Context, result *publication.Resu
 
 // extendPublication waits until adopted tables are stored. After a crash, an added table would
 // otherwise be adopted too, without its rows.
-func (s *source) extendPublication(ctx context.Context, result *publication.Result) {
+func (s *source) extendPublication(ctx context.Context, result *catalog.PublicationResult) {
 	if s.publisher.Extends(s.latest.Publication) && (!s.adopting || s.position.snapshot) {
 		s.publisher.Extend(ctx, s.latest, result)
 	}
@@ -114,7 +113,7 @@ func (s *source) reportFaults(faults map[catalog.Name]error) error {
 		case c == nil:
 		case c.Published:
 			t.conflict = s.findConflict(c, topics)
-			hazard := publication.Hazard(s.latest.Publication, c)
+			hazard := s.latest.Publication.Hazard(c)
 			if hazard != nil && !c.Partitioned && strings.ContainsAny(s.latest.Operations, "ud") {
 				s.warnOnce("a published table accepts only inserts", "cause", hazard.Error())
 			}
@@ -123,7 +122,7 @@ func (s *source) reportFaults(faults map[catalog.Name]error) error {
 				fault = fmt.Errorf("publish table %s: another session has locked it", c)
 			}
 		case t.Lapsed:
-			fault = cmp.Or(publication.Hazard(s.latest.Publication, c), fmt.Errorf(
+			fault = cmp.Or(s.latest.Publication.Hazard(c), fmt.Errorf(
 				"table %s has left the publication; run ALTER PUBLICATION %s ADD TABLE %s, "+
 					"or exclude the table", c, connection.Quote(s.publication), c.Target()))
 		default:

@@ -7,7 +7,6 @@ import (
 
 	"odradek/connect/postgres/internal/source/catalog"
 	"odradek/connect/postgres/internal/source/event"
-	"odradek/connect/postgres/internal/source/hiding"
 )
 
 func named(name string) func(catalog.Column) bool {
@@ -16,7 +15,7 @@ func named(name string) func(catalog.Column) bool {
 
 // definition is a table as a change or a snapshot has it.
 type definition struct {
-	hiding.Relation
+	namedTable
 	columns []catalog.Column
 	numbers [][]int // those that each column can have in the catalog
 }

@@ -6,7 +6,7 @@ import (
 	"odradek/core/coordinator/group/consumer"
 	"odradek/core/kafka"
 	"odradek/internal/base/budget"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 type emptyTopics struct{ consumer.Topics }
@@ -17,14 +17,14 @@ func (emptyTopics) PartitionCount(kafka.TopicID) int32 { return 0 }
 func TestTopicHashesStayWithinTheBudget(t *testing.T) {
 	memory := budget.Budget{LimitBytes: 4 << 20}
 	hashes := consumer.TopicHashes{Account: memory.Open(budget.Responses)}
-	before := cost.Live()
+	before := suite.LiveBytes()
 	for i := range 40_000 {
 		id := kafka.TopicID{byte(i), byte(i >> 8)}
 		if hashes.Of(emptyTopics{}, id, "t") != new(consumer.TopicHashes).Of(emptyTopics{}, id, "t") {
 			t.Fatalf("topic %d has a wrong hash", i)
 		}
 	}
-	live, used := cost.Live()-before, memory.Used(budget.Responses)
+	live, used := suite.LiveBytes()-before, memory.Used(budget.Responses)
 	if used > memory.LimitBytes/4 || live > used*5/4 || used > 2*live {
 		t.Errorf("%d bytes are counted as %d", live, used)
 	}

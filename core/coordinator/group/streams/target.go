@@ -4,7 +4,6 @@ import (
 	"strconv"
 
 	"odradek/core/coordinator/group/record"
-	"odradek/core/coordinator/group/streams/internal/sticky"
 	"odradek/core/kafka"
 )
 
@@ -74,13 +73,13 @@ func (s *step) assign(epoch kafka.MemberEpoch, sender *member) {
 	if sender != nil && !s.g.members.Has(sender.id) {
 		members = append(members, sender)
 	}
-	spec := sticky.Spec{Standbys: s.Settings.StandbyReplicas, Former: s.g.owners.former, Pace: s.Pace}
+	spec := stickySpec{Standbys: s.Settings.StandbyReplicas, Former: s.g.owners.former, Pace: s.Pace}
 	spec.Tasks, spec.Stateful = s.topology.Tasks(s.layout)
 	for _, m := range members {
-		spec.Members = append(spec.Members, sticky.Member{Process: m.metadata.ProcessID,
+		spec.Members = append(spec.Members, stickyMember{Process: m.metadata.ProcessID,
 			Previous: m.target, Offsets: s.g.progress[m.id].offsets})
 	}
-	for i, target := range sticky.Assign(&spec) {
+	for i, target := range assignSticky(&spec) {
 		m := members[i]
 		if !m.hasTarget || !m.target.Equal(target) {
 			s.write(s.g.targetRecord(m.id, target))

@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log/internal/producer"
 	"odradek/core/task"
-	"odradek/internal/testing/cost"
+	"odradek/internal/testing/suite"
 )
 
 const today = kafka.Timestamp(1_700_000_000_000)
@@ -97,16 +97,16 @@ func TestTableAndItsClonesMatchAModel(t *testing.T) {
 func TestLargeTableIsCompactAndNeverCopied(t *testing.T) {
 	const count = 30_000
 	var table producer.Table
-	before := cost.Live()
+	before := suite.LiveBytes()
 	for i := range count {
 		table.Apply(batchOf(producer.Summary{ID: kafka.ProducerID(i * 7919 % count),
 			LastOffset: kafka.Offset(i), LastTimestamp: today}))
 	}
-	heap := cost.Live() - before
+	heap := suite.LiveBytes() - before
 	if estimate := table.MemoryBytes(); estimate < heap || estimate > 50*count {
 		t.Errorf("the estimate is %d bytes, and the heap has %d", estimate, heap)
 	}
-	if copied := cost.Allocated(func() { table.Packed(nil) }); copied > heap/8 {
+	if copied := suite.AllocatedBytes(func() { table.Packed(nil) }); copied > heap/8 {
 		t.Errorf("encoding a table of %d bytes allocates %d", heap, copied)
 	}
 	disk := disktest.New()

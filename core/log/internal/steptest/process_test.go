@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
-	"odradek/internal/testing/steps"
+	"odradek/internal/testing/enumerate"
 	"odradek/internal/testing/suite"
 )
 
@@ -35,7 +35,7 @@ type process struct {
 	state
 	world  *world
 	loop   *task.Loop
-	mounts [2]*steps.Process
+	mounts [2]*enumerate.Process
 	// homes has nil for a disk that has never been used.
 	homes  [2]*log.Home
 	log    *log.Log
@@ -50,7 +50,7 @@ type process struct {
 func (w *world) newProcess(s state) *process {
 	p := &process{state: s, world: w, loop: task.NewLoop(0)}
 	for i, name := range []string{"disk 0", "disk 1"} {
-		p.mounts[i] = &steps.Process{Injector: &w.injector, Name: name, Loop: p.loop}
+		p.mounts[i] = &enumerate.Process{Injector: &w.injector, Name: name, Loop: p.loop}
 	}
 	w.c.Cleanup(func() {
 		p.end(s)
@@ -237,7 +237,7 @@ func (p *process) runFor(d time.Duration, done func() bool) {
 		}
 		before := p.world.injector.Steps
 		p.loop.Turn(next)
-		if p.world.faults && p.world.injector.Last.Is(steps.Through) {
+		if p.world.faults && p.world.injector.Last.Is(enumerate.Through) {
 			p.mounts[0].Wait(nil, "the write that is in flight")
 		} else if p.world.injector.Steps == before && p.running == 1 {
 			p.mounts[0].Wait(nil, "the next turn")

@@ -12,7 +12,6 @@ import (
 	"odradek/core/log"
 	"odradek/core/task"
 	"odradek/internal/testing/enumerate"
-	"odradek/internal/testing/steps"
 )
 
 const (
@@ -27,7 +26,7 @@ const (
 type world struct {
 	setup
 	c        *enumerate.Case
-	injector steps.Injector
+	injector enumerate.Injector
 	process  *process
 	// unfinished has the actions that must be started or retried.
 	unfinished []action
@@ -37,15 +36,15 @@ type world struct {
 
 func newWorld(c *enumerate.Case, s setup) *world {
 	w := &world{setup: s, c: c}
-	w.injector = steps.Injector{Case: c, Duration: 50 * time.Millisecond}
+	w.injector = enumerate.Injector{Case: c, Duration: 50 * time.Millisecond}
 	if s.faults {
-		w.injector.Deviations = append(steps.Errors(), w.crashes()...)
+		w.injector.Deviations = append(enumerate.Errors(), w.crashes()...)
 	}
 	for _, a := range actions() {
 		if s.rivals && a.roles != crashing {
 			allowed := func() bool { return w.process.allows(a) }
 			start := func() func() bool { return w.start(a) }
-			w.injector.Deviations = append(w.injector.Deviations, steps.Overtake(a.name, allowed, start))
+			w.injector.Deviations = append(w.injector.Deviations, enumerate.Overtake(a.name, allowed, start))
 		}
 	}
 	disks := [2]*disktest.Disk{disktest.New(), disktest.New()}
@@ -56,17 +55,17 @@ func newWorld(c *enumerate.Case, s setup) *world {
 	return w
 }
 
-func (w *world) crashes() []steps.Deviation {
-	return []steps.Deviation{
-		steps.Crash("kill", func(steps.Step) { w.process.end(w.process.afterKill()) }),
-		steps.Crash("power loss", func(steps.Step) {
+func (w *world) crashes() []enumerate.Deviation {
+	return []enumerate.Deviation{
+		enumerate.Crash("kill", func(enumerate.Step) { w.process.end(w.process.afterKill()) }),
+		enumerate.Crash("power loss", func(enumerate.Step) {
 			w.process.end(w.process.afterPowerLoss(loseUnsynced))
 		}),
-		steps.Crash("kill, and a power loss after the replay", func(steps.Step) {
+		enumerate.Crash("kill, and a power loss after the replay", func(enumerate.Step) {
 			w.process.end(w.process.afterKill())
 			w.relapses = true
 		}),
-		steps.Crash("power loss with torn writes", func(steps.Step) {
+		enumerate.Crash("power loss with torn writes", func(enumerate.Step) {
 			fates := rand.New(rand.NewPCG(uint64(w.injector.Steps), 0))
 			w.process.end(w.process.afterPowerLoss(fates.IntN))
 		}),

@@ -11,7 +11,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/lab/history"
-	"odradek/internal/lab/player/clients/process"
 	"odradek/internal/lab/player/stage"
 	"odradek/internal/lab/scenario"
 )
@@ -79,7 +78,7 @@ func (c *Clients) adminBroker() int32 {
 func controllerAttempt[R kmsg.Response](c *Clients, request kmsg.Request,
 	check func(R) error) attempt {
 	return func(t *task.Task, deadline kafka.Instant) error {
-		response, err := process.Call[R](t, c.admin.process, c.adminBroker(), request, deadline)
+		response, err := callBroker[R](t, c.admin.process, c.adminBroker(), request, deadline)
 		if err != nil {
 			return err
 		}
@@ -92,16 +91,16 @@ func (c *Clients) elect(s *scenario.Statement) error {
 	request := &kmsg.ElectLeadersRequest{
 		Version:       2,
 		Topics:        []kmsg.ElectLeadersRequestTopic{{Topic: p.Topic, Partitions: []int32{p.Index}}},
-		TimeoutMillis: process.Millis(adminRequestTimeout),
+		TimeoutMillis: millis(adminRequestTimeout),
 	}
 	if s.Get("kind") == "unclean" {
 		request.ElectionType = 1
 	}
 	check := func(r *kmsg.ElectLeadersResponse) error {
 		if r.ErrorCode != 0 {
-			return process.ErrorOf(r.ErrorCode)
+			return errorOf(r.ErrorCode)
 		}
-		err := process.ErrorOf(r.Topics[0].Partitions[0].ErrorCode)
+		err := errorOf(r.Topics[0].Partitions[0].ErrorCode)
 		if errors.Is(err, kafka.ErrElectionNotNeeded) {
 			c.admin.process.Tell("learns that %s needs no %s election", p, s.Get("kind"))
 			return nil
@@ -115,7 +114,7 @@ func (c *Clients) elect(s *scenario.Statement) error {
 func (c *Clients) reassign(s *scenario.Statement) error {
 	p := partitionNamed(s.Get("partition"))
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = process.Millis(adminRequestTimeout)
+	request.TimeoutMillis = millis(adminRequestTimeout)
 	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{
 		Topic: p.Topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
@@ -124,10 +123,10 @@ func (c *Clients) reassign(s *scenario.Statement) error {
 	}}
 	check := func(r *kmsg.AlterPartitionAssignmentsResponse) error {
 		if r.ErrorCode != 0 {
-			return process.Explained(r.ErrorCode, r.ErrorMessage)
+			return explained(r.ErrorCode, r.ErrorMessage)
 		}
 		result := r.Topics[0].Partitions[0]
-		return process.Explained(result.ErrorCode, result.ErrorMessage)
+		return explained(result.ErrorCode, result.ErrorMessage)
 	}
 	return c.administer(s, "reassign "+p.String(), controllerAttempt(c, request, check))
 }
@@ -137,7 +136,7 @@ func (c *Clients) deleteRecords(s *scenario.Statement) error {
 	before := int64(s.Int("before"))
 	request := &kmsg.DeleteRecordsRequest{
 		Version:       2,
-		TimeoutMillis: process.Millis(adminRequestTimeout),
+		TimeoutMillis: millis(adminRequestTimeout),
 		Topics: []kmsg.DeleteRecordsRequestTopic{{
 			Topic:      p.Topic,
 			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Partition: p.Index, Offset: before}},
@@ -151,12 +150,12 @@ func (c *Clients) deleteRecords(s *scenario.Statement) error {
 		invocation := eventOn(p, history.DeleteRecords)
 		invocation.Offset = &before
 		operation := c.admin.process.Invoke(invocation)
-		response, err := process.Call[*kmsg.DeleteRecordsResponse](t, c.admin.process,
+		response, err := callBroker[*kmsg.DeleteRecordsResponse](t, c.admin.process,
 			int32(leader.Leader()), request, deadline)
 		if err == nil {
-			err = process.ErrorOf(response.Topics[0].Partitions[0].ErrorCode)
+			err = errorOf(response.Topics[0].Partitions[0].ErrorCode)
 		}
-		operation.Complete(history.Event{}, err, process.Retriable(err))
+		operation.Complete(history.Event{}, err, retriable(err))
 		return err
 	}
 	return c.administer(s, "delete records of "+p.String(), try)

@@ -8,25 +8,22 @@ import (
 	"odradek/core/task"
 	"odradek/internal/base/units"
 	"odradek/internal/lab/history"
-	"odradek/internal/lab/player/clients/consumer"
-	"odradek/internal/lab/player/clients/process"
-	"odradek/internal/lab/player/clients/producer"
 	"odradek/internal/lab/scenario"
 	"odradek/sim"
 )
 
-// client is a declared client, or the admin client. It outlives its processes.
-type client struct {
+// namedClient is a declared client, or the admin client. It outlives its processes.
+type namedClient struct {
 	name        string
 	declaration *scenario.Statement
 	node        *sim.Node
 	// process is the latest of the client's processes. It runs the producer or the consumer.
-	process   *process.Process
+	process   *process
 	processes int
-	producer  *producer.Producer
-	consumer  *consumer.Consumer
+	producer  *producer
+	consumer  *consumer
 	// busy is set during a call, such as a commit. patience is the longest timeout of any call,
-	// besides process.BlockMax.
+	// besides blockMax.
 	busy      bool
 	patience  time.Duration
 	closed    bool
@@ -38,15 +35,15 @@ type client struct {
 	// loads counts the producer's loads in progress.
 	loads int
 
-	application consumer.Application
+	application application
 	// consumeLine is the line of the latest consume statement.
 	consumeLine int
 	// joined is set once the consumer's process has been seen in a stable group.
 	joined bool
 }
 
-func connectionOptions(s *scenario.Statement) process.Options {
-	return process.Options{
+func connectionOptions(s *scenario.Statement) processOptions {
+	return processOptions{
 		Name:           s.Get("name"),
 		RequestTimeout: s.Duration("request-timeout"),
 		Backoff:        s.Duration("backoff"),
@@ -55,14 +52,14 @@ func connectionOptions(s *scenario.Statement) process.Options {
 	}
 }
 
-func (cl *client) checkUp() error {
+func (cl *namedClient) checkUp() error {
 	if !cl.node.Up() {
 		return fmt.Errorf("%s is %s; restart it first", cl.name, cl.status())
 	}
 	return nil
 }
 
-func (cl *client) noteEnd() {
+func (cl *namedClient) noteEnd() {
 	cl.busy = false
 	cl.joined = false
 	if cl.producer != nil {
@@ -70,16 +67,16 @@ func (cl *client) noteEnd() {
 	}
 }
 
-func (cl *client) report(err error) { cl.lastError = err }
+func (cl *namedClient) report(err error) { cl.lastError = err }
 
 // wake has the client's tasks look at state that was changed from outside its process.
-func (cl *client) wake() {
+func (cl *namedClient) wake() {
 	cl.node.Spawn(0, "wake", func(*task.Task, *env.World) { cl.process.Changed.Broadcast() })
 }
 
 // prepare marks the client as busy, and returns the body of the task that makes a call. action
 // completes the sentence "NAME fails to".
-func (cl *client) prepare(action string, call func(*task.Task) error) func(*task.Task) {
+func (cl *namedClient) prepare(action string, call func(*task.Task) error) func(*task.Task) {
 	cl.busy = true
 	cl.lastError = nil
 	return func(t *task.Task) {
@@ -93,24 +90,24 @@ func (cl *client) prepare(action string, call func(*task.Task) error) func(*task
 }
 
 // start begins a call in the client's process.
-func (cl *client) start(action string, call func(*task.Task) error) {
+func (cl *namedClient) start(action string, call func(*task.Task) error) {
 	body := cl.prepare(action, call)
 	cl.node.Spawn(0, "call", func(t *task.Task, _ *env.World) { body(t) })
 }
 
 // call makes a call, and waits until it or the process has ended.
-func (c *Clients) call(cl *client, action string, call func(*task.Task) error) error {
+func (c *Clients) call(cl *namedClient, action string, call func(*task.Task) error) error {
 	cl.start(action, call)
 	return c.awaitIdle(cl)
 }
 
-func (c *Clients) awaitIdle(cl *client) error {
+func (c *Clients) awaitIdle(cl *namedClient) error {
 	return c.awaitClient(cl, func() bool { return !cl.busy })
 }
 
 // awaitClient waits for something that the client's own timeouts guarantee, provided that it runs.
-func (c *Clients) awaitClient(cl *client, done func() bool) error {
-	limit := cl.patience + 2*process.BlockMax
+func (c *Clients) awaitClient(cl *namedClient, done func() bool) error {
+	limit := cl.patience + 2*blockMax
 	ok, err := c.stage.Await(limit, done)
 	if err == nil && !ok {
 		return fmt.Errorf("%s is still paused after %s; heal it first", cl.name, units.Duration(limit))
@@ -118,7 +115,7 @@ func (c *Clients) awaitClient(cl *client, done func() bool) error {
 	return err
 }
 
-func (c *Clients) commit(cl *client, s *scenario.Statement) error {
+func (c *Clients) commit(cl *namedClient, s *scenario.Statement) error {
 	if cl.producer != nil {
 		return c.endTransaction(cl, s)
 	}
@@ -130,7 +127,7 @@ func (c *Clients) commit(cl *client, s *scenario.Statement) error {
 }
 
 // flush keeps the client's last error, which belongs to the work that it waits for.
-func (c *Clients) flush(cl *client, _ *scenario.Statement) error {
+func (c *Clients) flush(cl *namedClient, _ *scenario.Statement) error {
 	if cl.producer == nil {
 		return nil
 	}
@@ -144,7 +141,7 @@ func (c *Clients) flush(cl *client, _ *scenario.Statement) error {
 	return c.awaitTransit(cl)
 }
 
-func (c *Clients) close(cl *client, _ *scenario.Statement) error {
+func (c *Clients) close(cl *namedClient, _ *scenario.Statement) error {
 	cl.closed = true
 	err := c.call(cl, "close cleanly", func(t *task.Task) error {
 		if cl.consumer != nil {
@@ -167,16 +164,16 @@ func (c *Clients) close(cl *client, _ *scenario.Statement) error {
 	return nil
 }
 
-func (c *Clients) readEndOffset(cl *client, s *scenario.Statement) error {
+func (c *Clients) readEndOffset(cl *namedClient, s *scenario.Statement) error {
 	partition := partitionNamed(s.Get("partition"))
 	cl.endOffset = nil
 	return c.call(cl, "read the end offset of "+partition.String(), func(t *task.Task) error {
 		p := cl.process
-		deadline := t.Now().Plus(process.BlockMax)
-		ask := func(from process.Leader) error {
+		deadline := t.Now().Plus(blockMax)
+		ask := func(from knownLeader) error {
 			operation := p.Invoke(eventOn(partition, history.Offsets))
-			read := process.Read{Partition: partition, From: from, Deadline: deadline}
-			end, err := p.ListOffset(t, read, process.Latest)
+			read := readOptions{Partition: partition, From: from, Deadline: deadline}
+			end, err := p.ListOffset(t, read, latest)
 			if err != nil {
 				operation.Complete(history.Event{}, err, false)
 				return err
@@ -187,7 +184,7 @@ func (c *Clients) readEndOffset(cl *client, s *scenario.Statement) error {
 			return nil
 		}
 		if s.Has("from") {
-			return ask(process.Leader{Broker: scenario.NodeID(s.Get("from")), Epoch: -1})
+			return ask(knownLeader{Broker: scenario.NodeID(s.Get("from")), Epoch: -1})
 		}
 		return p.WithLeader(t, partition, deadline, ask)
 	})

@@ -7,7 +7,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/player/clients/process"
 	"odradek/internal/lab/player/observe"
 	"odradek/internal/lab/player/stage"
 	"odradek/internal/lab/scenario"
@@ -25,12 +24,12 @@ type AddMachine func(name, rack string, boot sim.Boot) *sim.Node
 type Clients struct {
 	stage      *stage.Stage
 	addMachine AddMachine
-	shared     *process.Shared
+	shared     *sharedState
 	ledger     *ledger.Ledger
 	brokers    []*stage.Machine
 	// all has the declared clients, in order.
-	all   []*client
-	admin *client
+	all   []*namedClient
+	admin *namedClient
 	// generated is the last value that count= or a load has generated.
 	generated int
 	// final is set by Finish.
@@ -41,7 +40,7 @@ type Clients struct {
 func New(s *stage.Stage, addMachine AddMachine) *Clients {
 	c := &Clients{stage: s, addMachine: addMachine}
 	c.ledger = ledger.New(ledger.Cluster{Now: s.Now, Log: c.leaderLog, Follows: c.leaderFollows})
-	c.shared = &process.Shared{
+	c.shared = &sharedState{
 		Ledger:  c.ledger,
 		Topics:  map[string]int32{},
 		Story:   func(who, text string) { s.Tell(stage.KindClient, who, text) },
@@ -53,8 +52,8 @@ func New(s *stage.Stage, addMachine AddMachine) *Clients {
 			c.shared.Brokers = append(c.shared.Brokers, m.Server.Address())
 		}
 	}
-	c.admin = &client{}
-	c.launch(c.admin, "", func() {}, process.Options{
+	c.admin = &namedClient{}
+	c.launch(c.admin, "", func() {}, processOptions{
 		Name:           stage.Admin,
 		RequestTimeout: 2 * adminRequestTimeout,
 		Bootstrap:      1,
@@ -64,7 +63,7 @@ func New(s *stage.Stage, addMachine AddMachine) *Clients {
 }
 
 // The statements whose first argument is a running client.
-var clientSteps = map[string]func(*Clients, *client, *scenario.Statement) error{
+var clientSteps = map[string]func(*Clients, *namedClient, *scenario.Statement) error{
 	"produce":      (*Clients).produce,
 	"send":         (*Clients).produce,
 	"load":         (*Clients).load,
@@ -141,10 +140,10 @@ func (c *Clients) Measures() Measures {
 }
 
 // launch gives a client a machine, and starts it. boot runs in each new process.
-func (c *Clients) launch(cl *client, rack string, boot func(), options process.Options) {
+func (c *Clients) launch(cl *namedClient, rack string, boot func(), options processOptions) {
 	cl.name = options.Name
 	cl.node = c.addMachine(cl.name, rack, func(w *env.World) {
-		cl.process = process.New(c.shared, options, w)
+		cl.process = newProcess(c.shared, options, w)
 		cl.processes++
 		cl.closed = false
 		cl.lastError = nil
@@ -155,12 +154,12 @@ func (c *Clients) launch(cl *client, rack string, boot func(), options process.O
 }
 
 // subject returns the client that is a statement's first argument.
-func (c *Clients) subject(s *scenario.Statement) *client {
+func (c *Clients) subject(s *scenario.Statement) *namedClient {
 	return c.find(s.Get(s.Form.Args[0].Name))
 }
 
 // find takes a name that the parser has validated.
-func (c *Clients) find(name string) *client {
+func (c *Clients) find(name string) *namedClient {
 	for _, cl := range c.all {
 		if cl.name == name {
 			return cl

@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/player/clients/process"
 	"odradek/internal/lab/scenario"
 )
 
@@ -112,7 +111,7 @@ func (c *Clients) duration(name string, f ledger.Filter) (time.Duration, error) 
 	return *d, nil
 }
 
-func (cl *client) evaluate(s *scenario.Statement) (scenario.Value, error) {
+func (cl *namedClient) evaluate(s *scenario.Statement) (scenario.Value, error) {
 	switch s.Name {
 	case "read":
 		return valuesOf(cl.application.Reader.Read(cl.name)), nil
@@ -136,7 +135,7 @@ func (cl *client) evaluate(s *scenario.Statement) (scenario.Value, error) {
 	return nil, errNoCondition(s.Name)
 }
 
-func (cl *client) assignment() []string {
+func (cl *namedClient) assignment() []string {
 	names := []string{}
 	if cl.consumer != nil && cl.node.Up() {
 		for _, p := range cl.consumer.Assignment() {
@@ -159,7 +158,7 @@ func errorName(err error) string {
 	if err == nil {
 		return ""
 	}
-	if code := process.CodeOf(err); code != kafka.None {
+	if code := codeOf(err); code != kafka.None {
 		return code.String()
 	}
 	return err.Error()

@@ -12,9 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/lab/history"
-	"odradek/internal/lab/player/clients/consumer"
 	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/player/clients/process"
 	"odradek/internal/lab/scenario"
 )
 
@@ -23,14 +21,14 @@ const pollTimeout = 5 * time.Second
 
 func (c *Clients) addConsumer(s *scenario.Statement) error {
 	config := c.consumerConfig(s)
-	cl := &client{declaration: s, patience: config.SessionTimeout}
+	cl := &namedClient{declaration: s, patience: config.SessionTimeout}
 	cl.application.Reader = c.ledger.AddConsumer(s.Get("name"), config.Group)
 	for _, name := range s.List("topics") {
 		cl.application.Reader.Subscribe(c.partitionsOf(name)...)
 	}
 	cl.application.Report = cl.report
 	c.all = append(c.all, cl)
-	boot := func() { cl.consumer = consumer.New(cl.process, config, &cl.application) }
+	boot := func() { cl.consumer = newConsumer(cl.process, config, &cl.application) }
 	c.launch(cl, config.Rack, boot, connectionOptions(s))
 	if err := c.awaitGroup(cl); err != nil {
 		return err
@@ -47,8 +45,8 @@ func (c *Clients) addConsumer(s *scenario.Statement) error {
 	return c.settle(pollTimeout, cl.consumer.Located)
 }
 
-func (c *Clients) consumerConfig(s *scenario.Statement) consumer.Config {
-	config := consumer.Config{
+func (c *Clients) consumerConfig(s *scenario.Statement) consumerConfig {
+	config := consumerConfig{
 		Isolation:          history.Isolation(s.Get("isolation")),
 		Reset:              s.Get("reset"),
 		Rack:               s.Get("rack"),
@@ -80,12 +78,12 @@ func (c *Clients) consumerConfig(s *scenario.Statement) consumer.Config {
 }
 
 // awaitGroup waits until a member that is joining has its share of the partitions.
-func (c *Clients) awaitGroup(cl *client) error {
+func (c *Clients) awaitGroup(cl *namedClient) error {
 	if !cl.consumer.IsMember() || (cl.joined && cl.consumer.Joined()) {
 		return nil
 	}
 	cl.node.Spawn(0, "resume", func(*task.Task, *env.World) { cl.consumer.Resume() })
-	joined, err := c.stage.Await(process.BlockMax, func() bool {
+	joined, err := c.stage.Await(blockMax, func() bool {
 		return !cl.node.Up() || cl.consumer.Fatal() != nil || c.groupIsStable(cl)
 	})
 	cl.joined = joined && cl.node.Up()
@@ -97,7 +95,7 @@ func (c *Clients) awaitGroup(cl *client) error {
 
 // groupIsStable reports whether the coordinator has assigned all partitions of a member's topics,
 // and the running members know their shares.
-func (c *Clients) groupIsStable(cl *client) bool {
+func (c *Clients) groupIsStable(cl *namedClient) bool {
 	group, _ := c.stage.Observer.Group(cl.declaration.Get("group"))
 	if !cl.consumer.Joined() || group.State != "Stable" {
 		return false
@@ -119,7 +117,7 @@ func (c *Clients) groupIsStable(cl *client) bool {
 	})
 }
 
-func (c *Clients) poll(cl *client, s *scenario.Statement) error {
+func (c *Clients) poll(cl *namedClient, s *scenario.Statement) error {
 	if cl.application.Continuous {
 		return fmt.Errorf("%s is polling continuously since line %d", cl.name, cl.consumeLine)
 	}
@@ -139,7 +137,7 @@ func (c *Clients) poll(cl *client, s *scenario.Statement) error {
 	})
 }
 
-func (c *Clients) processHeld(cl *client, _ *scenario.Statement) error {
+func (c *Clients) processHeld(cl *namedClient, _ *scenario.Statement) error {
 	return c.call(cl, "process", func(*task.Task) error {
 		if !cl.consumer.ProcessHeld() {
 			cl.process.Tell("has nothing to process")
@@ -148,7 +146,7 @@ func (c *Clients) processHeld(cl *client, _ *scenario.Statement) error {
 	})
 }
 
-func (c *Clients) consume(cl *client, s *scenario.Statement) error {
+func (c *Clients) consume(cl *namedClient, s *scenario.Statement) error {
 	cl.lastError = nil
 	cl.consumeLine = s.Line
 	cl.consumer.ProcessHeld()
@@ -167,7 +165,7 @@ func (c *Clients) consume(cl *client, s *scenario.Statement) error {
 	return nil
 }
 
-func (c *Clients) seek(cl *client, s *scenario.Statement) error {
+func (c *Clients) seek(cl *namedClient, s *scenario.Statement) error {
 	if err := c.awaitGroup(cl); err != nil {
 		return err
 	}

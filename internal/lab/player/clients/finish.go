@@ -10,7 +10,6 @@ import (
 	"odradek/core/task"
 	"odradek/internal/lab/history"
 	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/player/clients/process"
 	"odradek/internal/lab/player/stage"
 )
 
@@ -73,7 +72,7 @@ func (c *Clients) Snapshot() []history.Event {
 }
 
 // scanInstantly is like scan, but inspects the leader instead of sending requests.
-func (c *Clients) scanInstantly(read process.Read) (history.Event, error) {
+func (c *Clients) scanInstantly(read readOptions) (history.Event, error) {
 	entries, err := c.leaderLog(read.Partition)
 	if err != nil {
 		return history.Event{}, err
@@ -95,7 +94,7 @@ func (c *Clients) scanInstantly(read process.Read) (history.Event, error) {
 		entries = slices.DeleteFunc(entries, func(e ledger.Entry) bool { return e.Aborted })
 	}
 	isHidden := func(e ledger.Entry) bool { return e.Compacted || e.Deleted || e.Offset >= limit }
-	result.Records = process.HistoryRecords(slices.DeleteFunc(entries, isHidden))
+	result.Records = historyRecords(slices.DeleteFunc(entries, isHidden))
 	return result, nil
 }
 
@@ -123,21 +122,21 @@ func (c *Clients) isUnsettled(p ledger.Partition) bool {
 	return leader == nil || leader.HighWatermark() < leader.Log.LogEndOffset()
 }
 
-func (c *Clients) finalReads() (reads []process.Read) {
-	transactional := slices.ContainsFunc(c.all, func(cl *client) bool {
+func (c *Clients) finalReads() (reads []readOptions) {
+	transactional := slices.ContainsFunc(c.all, func(cl *namedClient) bool {
 		return cl.declaration.Has("transactional-id")
 	})
 	for _, p := range c.ledger.Written() {
-		reads = append(reads, process.Read{Partition: p})
+		reads = append(reads, readOptions{Partition: p})
 		if transactional {
-			reads = append(reads, process.Read{Partition: p, Isolation: history.ReadCommitted})
+			reads = append(reads, readOptions{Partition: p, Isolation: history.ReadCommitted})
 		}
 	}
 	return reads
 }
 
 // recordScan makes a final read.
-func (c *Clients) recordScan(t *task.Task, read process.Read) {
+func (c *Clients) recordScan(t *task.Task, read readOptions) {
 	operation := c.admin.process.Invoke(scanEvent(read))
 	result, err := c.scan(t, read)
 	operation.Complete(result, err, false)
@@ -147,21 +146,21 @@ func (c *Clients) recordScan(t *task.Task, read process.Read) {
 }
 
 // failedRead keeps a history from passing: a record may have been lost after a consumer read it.
-func failedRead(read process.Read, err error) history.Event {
+func failedRead(read readOptions, err error) history.Event {
 	text := fmt.Sprintf("the final read of %s failed: %v", read.Partition, err)
 	return history.Event{Type: history.Incomplete, Text: text}
 }
 
 // scan reads a whole partition with Fetch requests, so that the history does not depend on how the
 // ledger reads the logs.
-func (c *Clients) scan(t *task.Task, read process.Read) (result history.Event, err error) {
-	read.Deadline = t.Now().Plus(process.BlockMax)
+func (c *Clients) scan(t *task.Task, read readOptions) (result history.Event, err error) {
+	read.Deadline = t.Now().Plus(blockMax)
 	err = c.admin.process.Retry(t, t.Now().Plus(recoveryWait), func() error {
 		leader := c.leaderOf(read.Partition)
 		if leader == nil {
 			return errUnsettled
 		}
-		read.From = process.Leader{Broker: int32(leader.Leader()), Epoch: int32(leader.Epoch())}
+		read.From = knownLeader{Broker: int32(leader.Leader()), Epoch: int32(leader.Epoch())}
 		result, err = c.fetchAll(t, read)
 		switch {
 		case errors.Is(err, kafka.ErrOffsetOutOfRange): // retention overtook the read
@@ -190,8 +189,8 @@ func (c *Clients) acknowledgedFrom(p ledger.Partition, offset int64) bool {
 	})
 }
 
-func (c *Clients) fetchAll(t *task.Task, read process.Read) (result history.Event, err error) {
-	start, err := c.admin.process.ListOffset(t, read, process.Earliest)
+func (c *Clients) fetchAll(t *task.Task, read readOptions) (result history.Event, err error) {
+	start, err := c.admin.process.ListOffset(t, read, earliest)
 	if err != nil {
 		return result, err
 	}
@@ -201,7 +200,7 @@ func (c *Clients) fetchAll(t *task.Task, read process.Read) (result history.Even
 		if err != nil {
 			return result, err
 		}
-		result.Records = append(result.Records, process.HistoryRecords(fetched.Entries)...)
+		result.Records = append(result.Records, historyRecords(fetched.Entries)...)
 		if fetched.Next.Offset >= fetched.Limit || fetched.Next == at {
 			result.End = &fetched.HighWatermark
 			if read.Isolation == history.ReadCommitted {
@@ -213,7 +212,7 @@ func (c *Clients) fetchAll(t *task.Task, read process.Read) (result history.Even
 	}
 }
 
-func scanEvent(read process.Read) history.Event {
+func scanEvent(read readOptions) history.Event {
 	e := eventOn(read.Partition, history.Scan)
 	e.Isolation = read.Isolation
 	return e

@@ -9,18 +9,16 @@ import (
 	"odradek/internal/base/units"
 	"odradek/internal/client/gateway"
 	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/player/clients/process"
-	"odradek/internal/lab/player/clients/producer"
 	"odradek/internal/lab/scenario"
 )
 
 func (c *Clients) addProducer(s *scenario.Statement) error {
-	config := producerConfig(s)
+	config := parseProducerConfig(s)
 	options := connectionOptions(s)
 	if !s.Has("request-timeout") {
 		options.RequestTimeout = min(options.RequestTimeout, config.DeliveryTimeout)
 	}
-	cl := &client{declaration: s, patience: config.DeliveryTimeout, turns: map[string]int{}}
+	cl := &namedClient{declaration: s, patience: config.DeliveryTimeout, turns: map[string]int{}}
 	c.all = append(c.all, cl)
 	boot := func() {
 		source := ledger.Source{
@@ -29,21 +27,21 @@ func (c *Clients) addProducer(s *scenario.Statement) error {
 			Linger:          config.Linger,
 			OutageThreshold: s.Duration("outage-threshold"),
 		}
-		cl.producer = producer.New(cl.process, config, source, cl.report)
+		cl.producer = newProducer(cl.process, config, source, cl.report)
 		cl.process.Spawn("start", cl.prepare("obtain a producer ID", cl.producer.Start))
 	}
 	c.launch(cl, s.Get("rack"), boot, options)
 	if err := c.awaitIdle(cl); err != nil {
 		return err
 	}
-	if cl.lastError != nil && !process.Retriable(cl.lastError) {
+	if cl.lastError != nil && !retriable(cl.lastError) {
 		return fmt.Errorf("the cluster rejects the settings of %s: %w", cl.name, cl.lastError)
 	}
 	return nil
 }
 
-func producerConfig(s *scenario.Statement) producer.Config {
-	config := producer.Config{
+func parseProducerConfig(s *scenario.Statement) producerConfig {
+	config := producerConfig{
 		Acks:               -1,
 		Idempotent:         s.Idempotent(),
 		Retries:            s.Int("retries"),
@@ -61,7 +59,7 @@ func producerConfig(s *scenario.Statement) producer.Config {
 }
 
 // produce runs a produce or a send statement.
-func (c *Clients) produce(cl *client, s *scenario.Statement) error {
+func (c *Clients) produce(cl *namedClient, s *scenario.Statement) error {
 	if err := cl.checkInTransaction(); err != nil {
 		return err
 	}
@@ -73,7 +71,7 @@ func (c *Clients) produce(cl *client, s *scenario.Statement) error {
 	cl.producer.Submit(records)
 	cl.wake()
 	if s.Name == "send" {
-		cl.process.Tell("sends %s to %s", process.Describe(records), s.Get("topic"))
+		cl.process.Tell("sends %s to %s", describeRecords(records), s.Get("topic"))
 		return nil
 	}
 	var counts ledger.Counts
@@ -93,8 +91,8 @@ func (c *Clients) produce(cl *client, s *scenario.Statement) error {
 }
 
 // newRecord creates record i of a statement.
-func (c *Clients) newRecord(cl *client, s *scenario.Statement, i int) *ledger.Record {
-	r := &ledger.Record{Bulk: s.Name == "load" || s.RecordCount() > process.ListedMax}
+func (c *Clients) newRecord(cl *namedClient, s *scenario.Statement, i int) *ledger.Record {
+	r := &ledger.Record{Bulk: s.Name == "load" || s.RecordCount() > listedMax}
 	if s.Has("record") {
 		r.Key, r.Value = s.Record(i)
 	} else {
@@ -124,7 +122,7 @@ func (c *Clients) newRecord(cl *client, s *scenario.Statement, i int) *ledger.Re
 
 // load submits each record when it is due, from outside the producer's process, so that nothing
 // that delays the producer delays the load. Records that fall due while it is down are not sent.
-func (c *Clients) load(cl *client, s *scenario.Statement) error {
+func (c *Clients) load(cl *namedClient, s *scenario.Statement) error {
 	if err := cl.checkInTransaction(); err != nil {
 		return err
 	}
@@ -153,7 +151,7 @@ func (c *Clients) load(cl *client, s *scenario.Statement) error {
 	return nil
 }
 
-func (cl *client) endLoad(records []*ledger.Record, due int) {
+func (cl *namedClient) endLoad(records []*ledger.Record, due int) {
 	cl.loads--
 	var counts ledger.Counts
 	for _, r := range records {
@@ -166,15 +164,15 @@ func (cl *client) endLoad(records []*ledger.Record, due int) {
 	cl.process.Tell("ends its load of %s", text)
 }
 
-func (c *Clients) awaitLoads(clients ...*client) error {
+func (c *Clients) awaitLoads(clients ...*namedClient) error {
 	return c.settle(scenario.TimeMax, func() bool {
-		return !slices.ContainsFunc(clients, func(cl *client) bool { return cl.loads > 0 })
+		return !slices.ContainsFunc(clients, func(cl *namedClient) bool { return cl.loads > 0 })
 	})
 }
 
 // awaitTransit gives the records of a producer with acks=0 the time to arrive, so that the next
 // line can tell whether they are lost.
-func (c *Clients) awaitTransit(cl *client) error {
+func (c *Clients) awaitTransit(cl *namedClient) error {
 	if cl.producer == nil || cl.declaration.Get("acks") != "0" {
 		return nil
 	}
@@ -199,7 +197,7 @@ func (c *Clients) settleSlowly(limit time.Duration, done func() bool) error {
 	return nil
 }
 
-func (c *Clients) initProducer(cl *client, _ *scenario.Statement) error {
+func (c *Clients) initProducer(cl *namedClient, _ *scenario.Statement) error {
 	return c.call(cl, "obtain a producer ID", cl.producer.Init)
 }
 

@@ -70,7 +70,7 @@ func (c *Clients) State() State {
 	return state
 }
 
-func (c *Clients) describe(cl *client) Client {
+func (c *Clients) describe(cl *namedClient) Client {
 	s := cl.declaration
 	view := Client{
 		Name:       cl.name,
@@ -101,7 +101,7 @@ func (c *Clients) describe(cl *client) Client {
 	return view
 }
 
-func (cl *client) status() string {
+func (cl *namedClient) status() string {
 	switch {
 	case cl.node.Up():
 		return "up"

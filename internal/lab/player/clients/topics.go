@@ -14,7 +14,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/internal/lab/history"
 	"odradek/internal/lab/player/clients/ledger"
-	"odradek/internal/lab/player/clients/process"
 	"odradek/internal/lab/scenario"
 )
 
@@ -40,14 +39,14 @@ func (c *Clients) createTopic(s *scenario.Statement) error {
 	request := &kmsg.CreateTopicsRequest{
 		Version:       7,
 		Topics:        []kmsg.CreateTopicsRequestTopic{topic},
-		TimeoutMillis: process.Millis(adminRequestTimeout),
+		TimeoutMillis: millis(adminRequestTimeout),
 	}
 	check := func(r *kmsg.CreateTopicsResponse) error {
 		result := r.Topics[0]
 		if kafka.ErrorCode(result.ErrorCode) == kafka.ErrTopicAlreadyExists {
 			return nil // an earlier attempt has succeeded
 		}
-		return process.Explained(result.ErrorCode, result.ErrorMessage)
+		return explained(result.ErrorCode, result.ErrorMessage)
 	}
 	c.declareRules(name, s.Settings)
 	if err := c.administer(s, "create topic "+name, controllerAttempt(c, request, check)); err != nil {
@@ -135,7 +134,7 @@ func (c *Clients) configure(s *scenario.Statement, changes ...configChange) erro
 		}},
 	}
 	check := func(r *kmsg.IncrementalAlterConfigsResponse) error {
-		return process.Explained(r.Resources[0].ErrorCode, r.Resources[0].ErrorMessage)
+		return explained(r.Resources[0].ErrorCode, r.Resources[0].ErrorMessage)
 	}
 	return c.administer(s, "alter topic "+s.Get("topic"), controllerAttempt(c, request, check))
 }
@@ -169,7 +168,7 @@ func (c *Clients) compact(s *scenario.Statement) error {
 		c.admin.process.Tell("finds no new records in %s, so the cleaner has nothing to do", topic)
 		return nil
 	}
-	restore := configChange{Name: lag, Value: process.Nullable(c.topicSetting(topic, lag))}
+	restore := configChange{Name: lag, Value: nullable(c.topicSetting(topic, lag))}
 	if restore.Value == nil {
 		restore.Op = kmsg.IncrementalAlterConfigOpDelete
 	}

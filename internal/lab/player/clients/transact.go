@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/task"
 	"odradek/internal/lab/history"
-	"odradek/internal/lab/player/clients/consumer"
 	"odradek/internal/lab/scenario"
 )
 
@@ -17,7 +16,7 @@ const markersWait = time.Second
 
 // checkInTransaction rejects a step that a transactional producer can take only after begin. If a
 // failure has caused the mistake, the step goes ahead and reports that failure as its outcome.
-func (cl *client) checkInTransaction() error {
+func (cl *namedClient) checkInTransaction() error {
 	p := cl.producer
 	if cl.declaration.Has("transactional-id") && p.Transaction() == nil && !p.Troubled() {
 		return fmt.Errorf("%s has no open transaction; write begin %[1]s first", cl.name)
@@ -25,7 +24,7 @@ func (cl *client) checkInTransaction() error {
 	return nil
 }
 
-func (c *Clients) begin(cl *client, _ *scenario.Statement) error {
+func (c *Clients) begin(cl *namedClient, _ *scenario.Statement) error {
 	if cl.producer.Transaction() != nil && !cl.producer.Troubled() {
 		return fmt.Errorf("%s has an open transaction; commit or abort it first", cl.name)
 	}
@@ -39,7 +38,7 @@ func (c *Clients) begin(cl *client, _ *scenario.Statement) error {
 }
 
 // endTransaction runs a producer's commit or abort statement.
-func (c *Clients) endTransaction(cl *client, s *scenario.Statement) error {
+func (c *Clients) endTransaction(cl *namedClient, s *scenario.Statement) error {
 	if err := cl.checkInTransaction(); err != nil {
 		return err
 	}
@@ -53,7 +52,7 @@ func (c *Clients) endTransaction(cl *client, s *scenario.Statement) error {
 	return c.settle(markersWait, func() bool { return !c.awaitsMarkers(cl) })
 }
 
-func (cl *client) endTransaction(t *task.Task, how history.Func) error {
+func (cl *namedClient) endTransaction(t *task.Task, how history.Func) error {
 	err := cl.producer.End(t, how)
 	switch {
 	case err == nil:
@@ -66,7 +65,7 @@ func (cl *client) endTransaction(t *task.Task, how history.Func) error {
 }
 
 // awaitsMarkers reports whether a client's transaction is decided, but not yet complete.
-func (c *Clients) awaitsMarkers(cl *client) bool {
+func (c *Clients) awaitsMarkers(cl *namedClient) bool {
 	if !cl.declaration.Has("transactional-id") {
 		return false
 	}
@@ -76,7 +75,7 @@ func (c *Clients) awaitsMarkers(cl *client) bool {
 
 func (c *Clients) anyAwaitsMarkers() bool { return slices.ContainsFunc(c.all, c.awaitsMarkers) }
 
-func (c *Clients) sendOffsets(cl *client, s *scenario.Statement) error {
+func (c *Clients) sendOffsets(cl *namedClient, s *scenario.Statement) error {
 	source := c.find(s.Get("consumer"))
 	if err := source.checkUp(); err != nil {
 		return err
@@ -92,7 +91,7 @@ func (c *Clients) sendOffsets(cl *client, s *scenario.Statement) error {
 		err = cl.producer.SendOffsets(t, commit)
 		if err == nil {
 			cl.process.Tell("adds %s for group %s to its transaction",
-				consumer.DescribeCommit(commit), commit.Group)
+				describeCommit(commit), commit.Group)
 		}
 		return err
 	})

@@ -11,15 +11,15 @@ import (
 // DiskSlowed records that the disk is slow enough for the node to take it offline.
 func (m *Machine) DiskSlowed() { m.diskFault = true }
 
-// DiskCorrupted records that a node's replica of a partition is corrupt.
-func (s *Stage) DiskCorrupted(m *Machine, id kafka.TopicPartition) {
+// diskCorrupted records that a node's replica of a partition is corrupt.
+func (s *Stage) diskCorrupted(m *Machine, id kafka.TopicPartition) {
 	m.diskFault = true
 	s.checker.Exempt(id)
 	s.Observer.Rescan(m.Server)
 }
 
-// DiskWiped records that a node has lost its disk.
-func (s *Stage) DiskWiped(m *Machine) {
+// diskWiped records that a node has lost its disk.
+func (s *Stage) diskWiped(m *Machine) {
 	m.diskFault = true
 	m.wiped = true
 	if s.checker != nil && s.isQuorumWiped() {

@@ -102,11 +102,11 @@ func (s *Stage) Record(e history.Event) {
 	s.History = append(s.History, e)
 }
 
-// BeginFault puts a fault on the timeline and into the history. end records that it is over.
-func (s *Stage) BeginFault(statement *scenario.Statement, targets ...*Machine) (end func()) {
+// beginFault puts a fault on the timeline and into the history. end records that it is over.
+func (s *Stage) beginFault(statement *scenario.Statement, targets ...*Machine) (end func()) {
 	s.faultIDs++
 	event := history.Event{
-		Type: history.Fault, ID: s.faultIDs, Process: Names(targets), Text: statement.Text,
+		Type: history.Fault, ID: s.faultIDs, Process: machineNames(targets), Text: statement.Text,
 	}
 	s.Record(event)
 	detail := strings.TrimSpace(strings.TrimPrefix(statement.Text, statement.Name))
@@ -128,8 +128,8 @@ func (s *Stage) Miss(statement *scenario.Statement, reason string) {
 		fmt.Sprintf("line %d: %s: no effect, because %s", statement.Line, statement.Text, reason))
 }
 
-// Names lists machines for a sentence.
-func Names(machines []*Machine) string {
+// machineNames lists machines for a sentence.
+func machineNames(machines []*Machine) string {
 	names := make([]string, len(machines))
 	for i, m := range machines {
 		names[i] = m.Name()

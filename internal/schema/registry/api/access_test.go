@@ -19,7 +19,6 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 
 	"odradek/internal/schema/registry"
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/security/saslcheck"
 	"odradek/node/nodetest"
 )
@@ -52,7 +51,8 @@ func startSecured(t testing.TB, now func() time.Time) *secured {
 	if now == nil {
 		now = func() time.Time { return time.Unix(s.seconds.Load(), 0) }
 	}
-	a := auth.New(auth.Options{Topic: "_schemas", Logger: slog.New(slog.DiscardHandler), Now: now,
+	a := NewAuthenticator(AuthOptions{Topic: "_schemas", Now: now,
+		Logger:  slog.New(slog.DiscardHandler),
 		Brokers: &saslcheck.Verifier{Seeds: node.Addrs(), Timeout: time.Minute, Dial: s.dial}})
 	t.Cleanup(a.Close)
 	s.client = client{t, New(Options{Registry: registry.NewMemory(), Authenticator: a}), http.Header{}}
@@ -70,7 +70,7 @@ func (s *secured) as(credentials string) client {
 	return s.with("Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(credentials)))
 }
 
-func (s *secured) expireCache() { s.seconds.Add(int64(auth.Lifetime / time.Second)) }
+func (s *secured) expireCache() { s.seconds.Add(int64(credentialLifetime / time.Second)) }
 
 // acl creates an ACL on a topic, or on a prefix if the name ends in a hyphen.
 func (s *secured) acl(allow bool, user string, operation kadm.ACLOperation, topic string) {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"odradek/internal/schema"
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/schema/registry/state"
 )
 
@@ -15,7 +14,7 @@ func (q *request) selectSubject() error {
 	action, named := q.route.action, q.variable("{subject}")
 	if named == "" {
 		q.subject = q.qualify(q.variable("{scope}"))
-		if _, name := schema.SplitSubject(q.subject); name == "" && action == auth.Read {
+		if _, name := schema.SplitSubject(q.subject); name == "" && action == actionRead {
 			return nil // every user may read the defaults, and lists are filtered
 		}
 		return q.require(action, q.subject)
@@ -33,7 +32,7 @@ func (q *request) selectSubject() error {
 		return err
 	}
 	target := s.Alias(q.subject)
-	if target != q.subject && action == auth.Delete { // the client may mean to delete the alias
+	if target != q.subject && action == actionDelete { // the client may mean to delete the alias
 		return state.Errorf(state.CodeNotPermitted, "subject %.300q is an alias, so nothing was "+
 			"deleted; name its target, or delete its config to remove the alias", q.subject)
 	}
@@ -41,7 +40,7 @@ func (q *request) selectSubject() error {
 	return q.require(action, q.subject)
 }
 
-func (q *request) require(action auth.Action, subject string) error {
+func (q *request) require(action subjectAction, subject string) error {
 	if q.user == nil {
 		return nil
 	}
@@ -57,7 +56,7 @@ func readable[T any](q *request, all []T, subjectOf func(T) string) ([]T, error)
 	for i, element := range all {
 		subjects[i] = subjectOf(element)
 	}
-	allowed, err := q.user.Allowed(q.ctx, auth.Read, subjects...)
+	allowed, err := q.user.Allowed(q.ctx, actionRead, subjects...)
 	var kept []T
 	for i, ok := range allowed {
 		if ok {
@@ -83,7 +82,7 @@ func (q *request) readableUse(
 	if q.user == nil {
 		return state.Version{Version: v}, nil
 	}
-	if allowed, err := q.user.Allowed(q.ctx, auth.Read, v.Subject); err != nil || allowed[0] {
+	if allowed, err := q.user.Allowed(q.ctx, actionRead, v.Subject); err != nil || allowed[0] {
 		return state.Version{Version: v}, err
 	}
 	for _, current := range []bool{false, true} { // a denial must not rest on an outdated snapshot
@@ -106,7 +105,7 @@ func (q *request) readableUse(
 
 // deniedSchema is not a 404, which would make a client discard a valid record.
 func (q *request) deniedSchema() error {
-	return state.Errorf(auth.CodeDenied, "user %q may not read schema %.40s: that requires READ or "+
+	return state.Errorf(codeDenied, "user %q may not read schema %.40s: that requires READ or "+
 		"WRITE on a topic whose subject has it", q.user.Name(), q.variable("{id}"))
 }
 
@@ -117,7 +116,7 @@ func (q *request) requireReferences(s *state.State, parent string, d schema.Defi
 		return nil
 	}
 	_, err := schema.Resolve(parent, d, func(subject string, n int) (schema.Definition, error) {
-		if err := q.require(auth.Read, subject); err != nil {
+		if err := q.require(actionRead, subject); err != nil {
 			return schema.Definition{}, err
 		}
 		v, err := s.Version(subject, n, n != schema.Latest)

@@ -1,4 +1,5 @@
-// Package api serves Confluent's REST API over package internal/schema/registry.
+// Package api serves Confluent's REST API over package internal/schema/registry. The auth files let
+// the brokers decide who may use it, and authorize.go applies their decisions to requests.
 //
 // Invariants:
 //   - Every failure is a JSON object with an error code and a message.

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"odradek/internal/schema/registry"
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/schema/registry/state"
 	"odradek/internal/security/httpguard"
 )
@@ -26,7 +25,7 @@ const (
 type Options struct {
 	Registry *registry.Registry
 	// Authenticator, if nil, lets every client do everything.
-	Authenticator *auth.Authenticator
+	Authenticator *Authenticator
 	// Hosts are the host names to serve without authentication, in addition to IP addresses and
 	// localhost. HostsFlag names the flag that adds one.
 	Hosts     []string

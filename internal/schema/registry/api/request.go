@@ -13,7 +13,6 @@ import (
 
 	"odradek/internal/schema"
 	"odradek/internal/schema/registry"
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/schema/registry/state"
 )
 
@@ -35,7 +34,7 @@ type request struct {
 	registry *registry.Registry
 	ctx      context.Context
 	writer   http.ResponseWriter
-	user     *auth.User // nil without authentication
+	user     *user // nil without authentication
 
 	route   *route
 	path    []string // without the prefix /contexts/{context}

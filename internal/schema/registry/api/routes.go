@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/schema/registry/state"
 )
 
@@ -16,58 +15,58 @@ type route struct {
 	pattern []string
 	// action is required on the {subject} in the path before handle is called. The handlers of the
 	// other routes authorize the request themselves.
-	action auth.Action
+	action subjectAction
 	handle func(*request) (any, error)
 }
 
-func on(pattern string, action auth.Action, handle func(*request) (any, error)) route {
+func on(pattern string, action subjectAction, handle func(*request) (any, error)) route {
 	method, path, _ := strings.Cut(pattern, " ")
 	return route{method, segments(&url.URL{RawPath: path}), action, handle}
 }
 
 var routes = []route{
-	on("GET /schemas/ids/{id}", auth.Read, getByID),
-	on("GET /schemas/ids/{id}/schema", auth.Read, getTextByID),
-	on("GET /schemas/ids/{id}/subjects", auth.Read, listSubjectsOfID),
-	on("GET /schemas/ids/{id}/versions", auth.Read, listVersionsOfID),
-	on("GET /schemas/guids/{id}", auth.Read, getByGUID),
-	on("GET /schemas/guids/{id}/ids", auth.Read, listIDsOfGUID),
-	on("GET /schemas/types", auth.Read, listTypes),
-	on("GET /schemas", auth.Read, listSchemas),
+	on("GET /schemas/ids/{id}", actionRead, getByID),
+	on("GET /schemas/ids/{id}/schema", actionRead, getTextByID),
+	on("GET /schemas/ids/{id}/subjects", actionRead, listSubjectsOfID),
+	on("GET /schemas/ids/{id}/versions", actionRead, listVersionsOfID),
+	on("GET /schemas/guids/{id}", actionRead, getByGUID),
+	on("GET /schemas/guids/{id}/ids", actionRead, listIDsOfGUID),
+	on("GET /schemas/types", actionRead, listTypes),
+	on("GET /schemas", actionRead, listSchemas),
 
-	on("GET /subjects", auth.Read, listSubjects),
-	on("POST /subjects/{subject}", auth.Read, lookUp),
-	on("DELETE /subjects/{subject}", auth.Delete, deleteSubject),
-	on("GET /subjects/{subject}/metadata", auth.Read, getByMetadata),
-	on("GET /subjects/{subject}/versions", auth.Read, listVersions),
-	on("POST /subjects/{subject}/versions", auth.Register, register),
-	on("GET /subjects/{subject}/versions/{version}", auth.Read, getVersion),
-	on("DELETE /subjects/{subject}/versions/{version}", auth.Delete, deleteVersion),
-	on("GET /subjects/{subject}/versions/{version}/schema", auth.Read, getVersionText),
-	on("GET /subjects/{subject}/versions/{version}/referencedby", auth.Read, listReferrers),
-	on("POST /compatibility/subjects/{subject}/versions", auth.Read, checkCompatibility),
-	on("POST /compatibility/subjects/{subject}/versions/{version}", auth.Read, checkCompatibility),
+	on("GET /subjects", actionRead, listSubjects),
+	on("POST /subjects/{subject}", actionRead, lookUp),
+	on("DELETE /subjects/{subject}", actionDelete, deleteSubject),
+	on("GET /subjects/{subject}/metadata", actionRead, getByMetadata),
+	on("GET /subjects/{subject}/versions", actionRead, listVersions),
+	on("POST /subjects/{subject}/versions", actionRegister, register),
+	on("GET /subjects/{subject}/versions/{version}", actionRead, getVersion),
+	on("DELETE /subjects/{subject}/versions/{version}", actionDelete, deleteVersion),
+	on("GET /subjects/{subject}/versions/{version}/schema", actionRead, getVersionText),
+	on("GET /subjects/{subject}/versions/{version}/referencedby", actionRead, listReferrers),
+	on("POST /compatibility/subjects/{subject}/versions", actionRead, checkCompatibility),
+	on("POST /compatibility/subjects/{subject}/versions/{version}", actionRead, checkCompatibility),
 
-	on("GET /config", auth.Read, getConfig),
-	on("PUT /config", auth.Configure, setConfig),
-	on("DELETE /config", auth.Configure, deleteConfig),
-	on("GET /config/{scope}", auth.Read, getConfig),
-	on("PUT /config/{scope}", auth.Configure, setConfig),
-	on("DELETE /config/{scope}", auth.Configure, deleteConfig),
-	on("GET /mode", auth.Read, getMode),
-	on("PUT /mode", auth.Configure, setMode),
-	on("DELETE /mode", auth.Configure, deleteMode),
-	on("GET /mode/{scope}", auth.Read, getMode),
-	on("PUT /mode/{scope}", auth.Configure, setMode),
-	on("DELETE /mode/{scope}", auth.Configure, deleteMode),
+	on("GET /config", actionRead, getConfig),
+	on("PUT /config", actionConfigure, setConfig),
+	on("DELETE /config", actionConfigure, deleteConfig),
+	on("GET /config/{scope}", actionRead, getConfig),
+	on("PUT /config/{scope}", actionConfigure, setConfig),
+	on("DELETE /config/{scope}", actionConfigure, deleteConfig),
+	on("GET /mode", actionRead, getMode),
+	on("PUT /mode", actionConfigure, setMode),
+	on("DELETE /mode", actionConfigure, deleteMode),
+	on("GET /mode/{scope}", actionRead, getMode),
+	on("PUT /mode/{scope}", actionConfigure, setMode),
+	on("DELETE /mode/{scope}", actionConfigure, deleteMode),
 
-	on("GET /contexts", auth.Read, listContexts),
-	on("DELETE /contexts/{scope}", auth.Configure, deleteContext),
-	on("GET /associations/resources/{id}", auth.Read, listAssociations),
-	on("GET /associations/resources/{id}/{id}", auth.Read, listAssociations),
-	on("GET /associations/subjects/{id}", auth.Read, listAssociations),
-	on("GET /", auth.Read, root),
-	on("POST /", auth.Read, root),
+	on("GET /contexts", actionRead, listContexts),
+	on("DELETE /contexts/{scope}", actionConfigure, deleteContext),
+	on("GET /associations/resources/{id}", actionRead, listAssociations),
+	on("GET /associations/resources/{id}/{id}", actionRead, listAssociations),
+	on("GET /associations/subjects/{id}", actionRead, listAssociations),
+	on("GET /", actionRead, root),
+	on("POST /", actionRead, root),
 }
 
 // segments splits and decodes a path. Unlike http.ServeMux, it neither resolves "." and "..", which

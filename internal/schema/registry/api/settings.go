@@ -3,7 +3,6 @@ package api
 import (
 	"strings"
 
-	"odradek/internal/schema/registry/auth"
 	"odradek/internal/schema/registry/state"
 )
 
@@ -78,7 +77,7 @@ func setMode(q *request) (any, error) {
 	}
 	body.Mode = state.Mode(strings.ToUpper(string(body.Mode)))
 	if body.Mode == state.Import { // an import chooses IDs, which all subjects share
-		if err := q.require(auth.Configure, ""); err != nil {
+		if err := q.require(actionConfigure, ""); err != nil {
 			return nil, err
 		}
 	}

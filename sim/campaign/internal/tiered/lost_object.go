@@ -8,7 +8,6 @@ import (
 	"odradek/core/task"
 	"odradek/internal/tiered"
 	"odradek/internal/tiered/remote"
-	"odradek/internal/tiered/repair"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/fault"
 )
@@ -27,7 +26,7 @@ func (c *restorer) loseObject(t *task.Task) {
 	}
 	e := lost[c.draw.Below(uint64(len(lost)))]
 	c.Run.WithFaults(func() { c.Run.Bucket.Tamper(p.Key(e.Name), nil) }, fault.ObjectsBadRead)
-	var discarded []repair.Step
+	var discarded []tiered.RepairStep
 	for ; ; t.Sleep(restorePause) {
 		steps, err := c.repair(t)
 		discarded = append(discarded, steps...)
@@ -63,9 +62,9 @@ func (c *restorer) readRestored(t *task.Task, p *stored) (_ []placed, intact boo
 }
 
 // repair is one run of the command without --force. It returns the losses that it has accepted.
-func (c *restorer) repair(t *task.Task) (discarded []repair.Step, _ error) {
+func (c *restorer) repair(t *task.Task) (discarded []tiered.RepairStep, _ error) {
 	bucket := &remote.Bucket{Store: c.World.Objects, Random: c.World.Random}
-	command := repair.Client{Bucket: bucket, Cluster: c, Now: c.World.Clock.Wall}
+	command := tiered.RepairClient{Bucket: bucket, Cluster: c, Now: c.World.Clock.Wall}
 	all, err := command.Describe(t, c.topic.Name)
 	if err != nil {
 		return nil, err
@@ -84,7 +83,7 @@ func (c *restorer) repair(t *task.Task) (discarded []repair.Step, _ error) {
 		return nil, err
 	}
 	discarded = slices.DeleteFunc(plan.Steps(),
-		func(s repair.Step) bool { return s.Action != repair.Discard })
+		func(s tiered.RepairStep) bool { return s.Action != tiered.RepairDiscard })
 	if len(discarded) > 0 && len(plan.Down) > 0 {
 		return nil, kafka.ErrReplicaNotAvailable
 	}

@@ -5,7 +5,7 @@ import (
 	"net/url"
 	"strings"
 
-	"odradek/cmd/odradek/internal/console/proxy"
+	"odradek/cmd/odradek/internal/console/web"
 )
 
 // sessionCookie returns the cookie that stores token in the browser that posted r, or deletes the
@@ -40,7 +40,7 @@ func emptyCookie(r *http.Request) *http.Cookie {
 	if port := (&url.URL{Host: r.Host}).Port(); port != "" {
 		name += "-" + port
 	}
-	cookie := proxy.Of(r).Cookie(name)
+	cookie := web.VisitOf(r).Cookie(name)
 	if r.TLS != nil && cookie.Path == "/" {
 		cookie.Name = "__Host-" + cookie.Name // sibling domains cannot set such a cookie
 	} else if r.TLS != nil {

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"odradek/cmd/odradek/internal/console/audit"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/security/httpguard"
 	"odradek/internal/security/saslcheck"
@@ -89,17 +88,17 @@ func (g *Gate) Handler(next http.Handler) http.Handler {
 		signIn, err := g.admit(r.Context())
 		switch isOwn := r.URL.Path == signInPath || r.URL.Path == signOutPath; {
 		case err != nil:
-			audit.Refuse(r, web.Explain(err).Status, err.Error())
+			web.AuditRefusal(r, web.Explain(err).Status, err.Error())
 			errorPages.ServeError(w, r, err)
 		case isOwn && signIn:
 			own.ServeHTTP(w, r)
 		case isOwn:
-			audit.Of(r).Skip()
+			web.AuditOf(r).Skip()
 			http.Redirect(w, r, "/", http.StatusSeeOther)
 		case signIn:
 			g.serveUser(w, r, next)
 		default:
-			audit.Of(r).Shared = true
+			web.AuditOf(r).Shared = true
 			next.ServeHTTP(w, r.WithContext(web.WithSession(r.Context(), g.shared)))
 		}
 	})
@@ -127,7 +126,7 @@ func (g *Gate) serveUser(w http.ResponseWriter, r *http.Request, next http.Handl
 		requireSignIn(w, r)
 		return
 	}
-	audit.Of(r).User = s.user
+	web.AuditOf(r).User = s.user
 	defer func() { g.sessions.release(s, g.options.Now()) }()
 	next.ServeHTTP(w, r.WithContext(web.WithSession(r.Context(), s.web)))
 }

@@ -5,8 +5,7 @@ import (
 	"net/http"
 	"strings"
 
-	"odradek/cmd/odradek/internal/console/audit"
-	"odradek/cmd/odradek/internal/console/proxy"
+	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/security/httpguard"
 )
 
@@ -35,7 +34,7 @@ func Protect(next http.Handler, hosts []string) http.Handler {
 		if name := httpguard.HostName(r.Host); !allowed.Serves(name) {
 			reject(w, r, http.StatusMisdirectedRequest, fmt.Sprintf("The console does not serve the host "+
 				"name %.253q. If it is the console's name, pass it to %s. If it is the name of an nginx "+
-				"upstream, add: %s", name, proxy.Of(r).Flag("allow-host"), forwardHost))
+				"upstream, add: %s", name, web.VisitOf(r).Flag("allow-host"), forwardHost))
 			return
 		}
 		if isCrossOrigin(origins, r) || httpguard.IsEmbeddedElsewhere(r) && !isAsset(r) {
@@ -48,7 +47,7 @@ func Protect(next http.Handler, hosts []string) http.Handler {
 }
 
 func reject(w http.ResponseWriter, r *http.Request, status int, message string) {
-	audit.Refuse(r, status, message)
+	web.AuditRefusal(r, status, message)
 	http.Error(w, message, status)
 }
 
@@ -56,7 +55,7 @@ func reject(w http.ResponseWriter, r *http.Request, status int, message string) 
 // only to HTTPS and loopback URLs. Without it, the standard check compares Origin with Host, which
 // a proxy may have changed, so for the public host name the public origin replaces Host.
 func isCrossOrigin(standard *http.CrossOriginProtection, r *http.Request) bool {
-	public, origin := proxy.Of(r).PublicURL, r.Header.Get("Origin")
+	public, origin := web.VisitOf(r).PublicURL, r.Header.Get("Origin")
 	if origin != "" && r.Header.Get("Sec-Fetch-Site") == "" {
 		if origin == public.Origin {
 			return false
@@ -70,11 +69,11 @@ func isCrossOrigin(standard *http.CrossOriginProtection, r *http.Request) bool {
 
 // proxyHint returns the remedy for a rejection that a proxy's configuration can have caused.
 func proxyHint(r *http.Request) string {
-	visit, origin := proxy.Of(r), r.Header.Get("Origin")
+	visit, origin := web.VisitOf(r), r.Header.Get("Origin")
 	if r.Header.Get("Sec-Fetch-Site") != "" {
 		return ""
 	}
-	sender, err := proxy.ParsePublicURL(origin)
+	sender, err := web.ParsePublicURL(origin)
 	if err != nil {
 		return " The browser withheld the form's origin. If a proxy adds the header " +
 			"Referrer-Policy: no-referrer, change it to same-origin."

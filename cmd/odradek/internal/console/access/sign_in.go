@@ -15,8 +15,6 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/odradek/internal/console/audit"
-	"odradek/cmd/odradek/internal/console/proxy"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/client/clientconfig"
 	"odradek/internal/security/httpguard"
@@ -39,7 +37,7 @@ var parentSegment = regexp.MustCompile(`(?i)/(\.|%2e){2}(/|$)`)
 // requireSignIn responds to a request without a session. It redirects a page load to the sign-in
 // form, and returns 401 to a script.
 func requireSignIn(w http.ResponseWriter, r *http.Request) {
-	audit.Refuse(r, http.StatusUnauthorized, "Not signed in.")
+	web.AuditRefusal(r, http.StatusUnauthorized, "Not signed in.")
 	if !strings.Contains(r.Header.Get("Accept"), "text/html") ||
 		r.Header.Get("Sec-Fetch-Dest") == "empty" {
 		http.Error(w, "You are not signed in. Reload the page to sign in.", http.StatusUnauthorized)
@@ -50,7 +48,7 @@ func requireSignIn(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodGet {
 		next = "/"
 		if referer, err := url.Parse(r.Referer()); err == nil {
-			if local, ok := proxy.Of(r).Local(referer.RequestURI()); ok {
+			if local, ok := web.VisitOf(r).Local(referer.RequestURI()); ok {
 				next = returnURL(local)
 			}
 		}
@@ -97,7 +95,7 @@ func (g *Gate) signIn(r *web.Request) error {
 	if s == nil {
 		return form.render(r, web.Errorf(http.StatusBadRequest, "%s", problem))
 	}
-	client := httpguard.ClientKey(proxy.IP(proxy.Of(r.Request).Client))
+	client := httpguard.ClientKey(web.ClientIP(web.VisitOf(r.Request).Client))
 	r.Audit().Object = s.user
 	account := client + " " + s.user
 	if wait := g.charge(client, account); wait > 0 {

@@ -1,7 +1,7 @@
 import { expect, test } from "./fixtures.js";
 
 // These tests depend on what the suggested seeds do. If a change to the broker or the simulator
-// breaks them, choose new seeds in simulator/spec.go.
+// breaks them, choose new seeds in simulator_spec.go.
 
 test("steps through an election and a truncation", async ({ page, cluster }) => {
   await page.goto("/simulator");

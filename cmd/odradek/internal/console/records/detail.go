@@ -8,8 +8,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/core/batch"
 )
@@ -25,8 +23,8 @@ const (
 type detail struct {
 	Record     *kgo.Record
 	Path       string
-	Key, Value field
-	Headers    [][2]display.Field
+	Key, Value shownField
+	Headers    [][2]Field
 	Codec      batch.Codec
 	// Transaction is the state of the record's transaction, or "" if it has none.
 	Transaction string
@@ -51,9 +49,9 @@ func (b *browser) detail(r *web.Request) error {
 		return err
 	}
 	for _, h := range record.Headers[:min(len(record.Headers), headersMax)] {
-		d.Headers = append(d.Headers, [2]display.Field{
-			display.Preview([]byte(h.Key), display.Text, headerBytesMax, nil),
-			display.Preview(h.Value, display.Auto, headerBytesMax, nil)})
+		d.Headers = append(d.Headers, [2]Field{
+			displayPreview([]byte(h.Key), FormatText, headerBytesMax, nil),
+			displayPreview(h.Value, FormatAuto, headerBytesMax, nil)})
 	}
 	// Drop the references to the fetched batch, so that it can be freed while a slow browser reads the
 	// page.
@@ -71,15 +69,15 @@ func (b *browser) detail(r *web.Request) error {
 // their JSON can be far larger than their bytes.
 func (b *browser) fullFields(
 	r *web.Request, s *selection, record *kgo.Record,
-) (key, value field, err error) {
+) (key, value shownField, err error) {
 	if b.registry != nil {
 		if err := b.readers.acquire(r); err != nil {
 			return key, value, err
 		}
 		defer b.readers.release()
 	}
-	key, value = s.fields(record, func(_ string, data []byte, as display.Format) display.Field {
-		return display.Full(data, as, fieldBytesMax)
+	key, value = s.fields(record, func(_ string, data []byte, as DisplayFormat) Field {
+		return DisplayFull(data, as, fieldBytesMax)
 	})
 	return key, value, nil
 }
@@ -164,13 +162,13 @@ func (b *browser) find(r *web.Request, partitionText, offsetText string) (*kgo.R
 
 // readOne returns the record at offset, or nil if there is none. topic must have exactly one
 // selected partition.
-func (b *browser) readOne(r *web.Request, topic *scan.Topic, offset int64) (*kgo.Record, error) {
+func (b *browser) readOne(r *web.Request, topic *scanTopic, offset int64) (*kgo.Record, error) {
 	if err := b.readers.acquire(r); err != nil {
 		return nil, err
 	}
 	defer b.readers.release()
 	var found *kgo.Record
-	err := topic.Each(r.Context(), scan.Cursor{offset}, scan.Cursor{offset + 1},
+	err := topic.Each(r.Context(), cursor{offset}, cursor{offset + 1},
 		func(record *kgo.Record) error {
 			found = new(*record)
 			found.Context = nil // Context refers to the decoder's buffers

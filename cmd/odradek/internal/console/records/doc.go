@@ -5,6 +5,6 @@
 // requests for pages, so they hold no connection and stop when the browser does. The package must
 // never join a group, commit an offset or create a topic.
 //
-// Package scan reads the records, display formats and searches them, and filter selects them by
-// field. schema_decoder.go and schema_encoder.go use the schema registry. Start with list.go.
+// scan_*.go read the records, display_*.go format and search them, filter_*.go select them by
+// field, and schema_*.go use the schema registry. Start with list.go.
 package records

@@ -11,7 +11,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
 	"odradek/cmd/odradek/internal/console/web"
 )
 
@@ -91,7 +90,7 @@ func inputOf(name string, data []byte, multiline bool) input {
 }
 
 func editable(data []byte, multiline bool) bool {
-	return display.Editable(data) && (multiline || !strings.Contains(string(data), "\n"))
+	return editableText(data) && (multiline || !strings.Contains(string(data), "\n"))
 }
 
 // record decodes the draft. A blank key is null; a blank value is empty.
@@ -124,7 +123,7 @@ func (in input) decode() ([]byte, error) {
 	case "json":
 		return text, json.Unmarshal(text, new(json.RawMessage))
 	case "hex":
-		data, err := display.ParseHex(in.Text)
+		data, err := parseHex(in.Text)
 		if err != nil {
 			return nil, errors.New("expected pairs of hexadecimal digits")
 		}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
 )
 
@@ -96,7 +95,7 @@ func exportError(err error) error {
 	return &e
 }
 
-func (s *selection) exportRange(r *web.Request, t *scan.Topic) (from, to scan.Cursor, err error) {
+func (s *selection) exportRange(r *web.Request, t *scanTopic) (from, to cursor, err error) {
 	switch {
 	case r.Field("scope") == "page":
 		if from, err = s.cursor(r, t, "after"); err == nil {

@@ -9,8 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
 )
 
@@ -59,9 +57,9 @@ type row struct {
 	Partition      int32
 	Offset, Millis int64
 	URL            string
-	Key, Value     field
+	Key, Value     shownField
 	// Header is the header that matches the search.
-	Header *display.Field
+	Header *Field
 	Sought bool
 	Err    error
 }
@@ -108,7 +106,7 @@ func (b *browser) load(r *web.Request, l *listing) error {
 		}
 		return matches
 	}
-	page, err := scan.Read(ctx, topic, query)
+	page, err := readScanPage(ctx, topic, query)
 	if l.Searching() && l.schemas.blocked != nil {
 		return l.schemas.blocked
 	}
@@ -121,7 +119,7 @@ func (b *browser) load(r *web.Request, l *listing) error {
 	if l.Rows = page.Items; query.Backward != (l.From == "") {
 		slices.Reverse(l.Rows)
 	}
-	l.Total, l.Bytes = scan.Distance(topic.Start(), topic.End()), page.Bytes
+	l.Total, l.Bytes = distance(topic.Start(), topic.End()), page.Bytes
 	l.Failures, l.Blocked, l.Undecoded = partitionFailures(topic), l.schemas.blocked, l.schemas.failed
 	l.SuggestRegistry = l.schemas.wanted
 	if r.Field("since") != "" {
@@ -135,8 +133,8 @@ func (b *browser) load(r *web.Request, l *listing) error {
 
 // query builds the scan for the request. The scan's position comes from the URL parameter "before"
 // or "after" in a page link, or "since" in a live tail.
-func (s *selection) query(r *web.Request, topic *scan.Topic) (q scan.Query[row], err error) {
-	q = scan.Query[row]{Limit: pageRecords, Summarize: s.summarize,
+func (s *selection) query(r *web.Request, topic *scanTopic) (q scanQuery[row], err error) {
+	q = scanQuery[row]{Limit: pageRecords, Summarize: s.summarize,
 		BytesMax: pageBytesMax, Duration: r.Timeout() / pageTimeDivisor}
 	if s.Searching() || r.Field("since") != "" {
 		q.BytesMax, q.Duration = stepBytesMax, r.Timeout()/stepTimeDivisor
@@ -162,29 +160,29 @@ func (s *selection) summarize(record *kgo.Record, err error) row {
 		URL:    withQuery(recordPath(record), "key", string(s.key), "value", string(s.value))}
 	out.Key, out.Value = s.fields(record, s.preview)
 	if header := s.matchingHeader(record); header != nil {
-		out.Header = new(display.Preview(header, display.Text, valuePreviewBytes, s.search))
+		out.Header = new(displayPreview(header, FormatText, valuePreviewBytes, s.search))
 	}
 	return out
 }
 
-func (s *selection) preview(part string, data []byte, as display.Format) display.Field {
+func (s *selection) preview(part string, data []byte, as DisplayFormat) Field {
 	bytesMax := valuePreviewBytes
 	if part == "key" && !s.Internal {
 		bytesMax = keyPreviewBytes
 	}
-	return display.Preview(data, as, bytesMax, s.searchIn(part))
+	return displayPreview(data, as, bytesMax, s.searchIn(part))
 }
 
-func (l *listing) addLinks(r *web.Request, topic *scan.Topic, page scan.Page[row]) {
+func (l *listing) addLinks(r *web.Request, topic *scanTopic, page scanPage[row]) {
 	older, newer := topic.FormatCursor(page.Older), topic.FormatCursor(page.Newer)
-	before, after := scan.Distance(topic.Start(), page.Older), scan.Distance(page.Newer, topic.End())
+	before, after := distance(topic.Start(), page.Older), distance(page.Newer, topic.End())
 	if before > 0 {
 		l.Previous = l.link(r, "", "before", older)
 	}
 	if after > 0 {
 		l.Next = l.link(r, "", "after", newer)
 	}
-	l.Scanned, l.Remaining = scan.Distance(page.Older, page.Newer), after
+	l.Scanned, l.Remaining = distance(page.Older, page.Newer), after
 	if l.From == "" {
 		l.Previous, l.Next, l.Remaining = l.Next, l.Previous, before
 		if after == 0 {
@@ -198,13 +196,13 @@ func (l *listing) addLinks(r *web.Request, topic *scan.Topic, page scan.Page[row
 // advanceTail moves a live tail to the end of each partition. A partition that could not be read
 // keeps its position.
 func (l *listing) advanceTail(
-	r *web.Request, topic *scan.Topic, since scan.Cursor, page scan.Page[row],
+	r *web.Request, topic *scanTopic, since cursor, page scanPage[row],
 ) {
 	for i, p := range topic.Partitions {
 		if p.Err != nil && page.Older[i] == page.Newer[i] {
 			page.Older[i], page.Newer[i] = since[i], since[i]
 		}
 	}
-	l.Skipped = scan.Distance(since, page.Older)
+	l.Skipped = distance(since, page.Older)
 	l.Tail = l.link(r, "", "since", topic.FormatCursor(page.Newer))
 }

@@ -5,8 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/internal/admin/internaltopic"
+	"odradek/internal/admin/recordjson"
 )
 
 // content is the key and value of a record, as JSON if it was decoded from an internal topic.
@@ -18,7 +17,7 @@ type content struct {
 // contentOf decodes a record of an internal topic. Any other record, and one that has an unknown
 // version or is malformed, keeps its bytes.
 func contentOf(record *kgo.Record) content {
-	if decode := internaltopic.DecoderFor(record.Topic); decode != nil {
+	if decode := recordjson.InternalDecoderFor(record.Topic); decode != nil {
 		if parsed, err := decode(record.Key, record.Value); err == nil && parsed != nil {
 			if key, value, err := parsed.JSON(); err == nil {
 				return content{key, value, true}
@@ -29,13 +28,13 @@ func contentOf(record *kgo.Record) content {
 }
 
 // showsDecoded reports whether a format shows a record's decoded form, not its bytes.
-func showsDecoded(format display.Format) bool {
-	return format == display.Auto || format == display.JSON || format == asSchema
+func showsDecoded(format DisplayFormat) bool {
+	return format == FormatAuto || format == FormatJSON || format == asSchema
 }
 
-// field is a key or value to display.
-type field struct {
-	display.Field
+// shownField is a key or value to display.
+type shownField struct {
+	Field
 	// Schema is set if a schema decoded the field. Err is set if that failed.
 	Schema *schemaLink
 	Err    error
@@ -43,15 +42,15 @@ type field struct {
 
 // fields returns the key and value to display. format is called for "key" and for "value".
 func (s *selection) fields(
-	record *kgo.Record, format func(part string, data []byte, as display.Format) display.Field,
-) (key, value field) {
+	record *kgo.Record, format func(part string, data []byte, as DisplayFormat) Field,
+) (key, value shownField) {
 	c := contentOf(record)
-	show := func(part string, stored, internal []byte, as display.Format) field {
+	show := func(part string, stored, internal []byte, as DisplayFormat) shownField {
 		d := s.decode(record, part, as)
 		if as == asSchema {
-			as = display.Auto
+			as = FormatAuto
 		}
-		f := field{Schema: d.schema, Err: d.err}
+		f := shownField{Schema: d.schema, Err: d.err}
 		switch {
 		case d.schema != nil:
 			f.Field = format(part, d.json, as)
@@ -72,7 +71,7 @@ func (s *selection) fields(
 }
 
 // decode decodes a key or value with its schema. The binary keys of internal topics have none.
-func (s *selection) decode(record *kgo.Record, part string, as display.Format) decoded {
+func (s *selection) decode(record *kgo.Record, part string, as DisplayFormat) decoded {
 	if s.Internal {
 		return decoded{}
 	}
@@ -97,7 +96,7 @@ func (s *selection) match(record *kgo.Record) bool {
 
 // searchable returns the JSON of a key or value that has a schema, and otherwise its bytes.
 func (s *selection) searchable(
-	record *kgo.Record, part string, stored []byte, as display.Format,
+	record *kgo.Record, part string, stored []byte, as DisplayFormat,
 ) []byte {
 	if s.filter != nil || s.searchIn(part) != nil {
 		if d := s.decode(record, part, as); d.schema != nil {
@@ -110,17 +109,17 @@ func (s *selection) searchable(
 func (s *selection) matchTerm(record *kgo.Record, c content) bool {
 	key, value := s.searchIn("key"), s.searchIn("value")
 	return s.search == nil || key.In(record.Key, s.key) || value.In(record.Value, s.value) ||
-		c.decoded && (key.In(c.key, display.JSON) || value.In(c.value, display.JSON)) ||
+		c.decoded && (key.In(c.key, FormatJSON) || value.In(c.value, FormatJSON)) ||
 		s.matchingHeader(record) != nil
 }
 
 func (s *selection) matchFilter(record *kgo.Record, c content) bool {
 	return s.filter == nil || s.filter(&kgo.Record{Headers: record.Headers,
-		Key: display.Decimal(c.key, s.key), Value: display.Decimal(c.value, s.value)})
+		Key: decimal(c.key, s.key), Value: decimal(c.value, s.value)})
 }
 
 // searchIn returns the search if it covers a part of the record, and nil otherwise.
-func (s *selection) searchIn(part string) *display.Search {
+func (s *selection) searchIn(part string) *textSearch {
 	if cmp.Or(s.in, part) != part {
 		return nil
 	}
@@ -136,7 +135,7 @@ func (s *selection) matchingHeader(record *kgo.Record) []byte {
 	var pair []byte
 	for _, h := range record.Headers {
 		pair = append(append(append(pair[:0], h.Key...), '='), h.Value...)
-		if s.search.In(pair, display.Text) {
+		if s.search.In(pair, FormatText) {
 			return pair
 		}
 	}

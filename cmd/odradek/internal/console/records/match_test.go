@@ -5,13 +5,11 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/cmd/odradek/internal/console/records/filter"
 	"odradek/core/kafka"
 )
 
 func TestUndecodableInternalRecordsKeepTheirBytes(t *testing.T) {
-	s := &selection{Internal: true, search: display.NewSearch("junk")}
+	s := &selection{Internal: true, search: newTextSearch("junk")}
 	for _, topic := range []string{kafka.ConsumerOffsetsTopic, kafka.TransactionStateTopic,
 		kafka.ShareGroupStateTopic} {
 		for _, key := range []string{"", "garbage", "\x00\x00\x00\x01t", "\x00\x02\x00\x01g"} {
@@ -25,13 +23,13 @@ func TestUndecodableInternalRecordsKeepTheirBytes(t *testing.T) {
 }
 
 func TestFilterComparesIntegersAsDisplayed(t *testing.T) {
-	f, err := filter.Parse("key = -2")
+	f, err := parseFieldFilter("key = -2")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, as := range []display.Format{display.Auto, display.Signed, display.Unsigned} {
+	for _, as := range []DisplayFormat{FormatAuto, FormatSigned, FormatUnsigned} {
 		s := &selection{filter: f, key: as}
-		if got := s.match(&kgo.Record{Key: []byte{0xff, 0xfe}}); got != (as == display.Signed) {
+		if got := s.match(&kgo.Record{Key: []byte{0xff, 0xfe}}); got != (as == FormatSigned) {
 			t.Errorf("as %q: got %t", as, got)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
-	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/base/units"
 )
@@ -20,7 +19,7 @@ const (
 var errUnconfirmed = fmt.Errorf("unconfirmed end offset: %w", kerr.OffsetNotAvailable)
 
 // partitionFailures returns one error for each distinct cause.
-func partitionFailures(topic *scan.Topic) (failures []error) {
+func partitionFailures(topic *scanTopic) (failures []error) {
 	affected := map[string][]string{}
 	for _, p := range topic.Partitions {
 		err := p.Err
@@ -61,7 +60,7 @@ func namePartitions(ids []string) string {
 }
 
 // addNotes explains why records that the user may expect are not on the page.
-func (l *listing) addNotes(r *web.Request, topic *scan.Topic, overBudget bool) {
+func (l *listing) addNotes(r *web.Request, topic *scanTopic, overBudget bool) {
 	note := func(format string, arguments ...any) {
 		l.Notes = append(l.Notes, fmt.Sprintf(format, arguments...))
 	}

@@ -7,14 +7,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin/impact"
 )
 
-// batchBytesMax exceeds the size of any form, so that only the topic's max.message.bytes limits a
-// record.
-const batchBytesMax = 8 << 20
+// produceBatchBytesMax exceeds the size of any form, so that only the topic's max.message.bytes
+// limits a record.
+const produceBatchBytesMax = 8 << 20
 
 // produceForm shows an empty form. If the parameter "copy" is set, the form holds a copy of the
 // record at that offset of the parameter "partition".
@@ -51,7 +50,7 @@ func (b *browser) produce(r *web.Request) error {
 	d, formErr := parseDraft(r.PostForm)
 	encoded, schemaErr := b.encodeSchemas(r, d)
 	record, recordErr := encoded.record()
-	partition, partitionErr := r.Int("partition", scan.AllPartitions, 0, math.MaxInt32)
+	partition, partitionErr := r.Int("partition", allPartitions, 0, math.MaxInt32)
 	if err := cmp.Or(formErr, schemaErr, recordErr, partitionErr); err != nil {
 		return b.renderDraft(r, d, err)
 	}
@@ -89,11 +88,12 @@ func (b *browser) send(r *web.Request, record *kgo.Record) error {
 	}
 	defer b.producers.release()
 	partitioner := kgo.ManualPartitioner()
-	if record.Partition == scan.AllPartitions {
+	if record.Partition == allPartitions {
 		partitioner = kgo.StickyKeyPartitioner(nil) // murmur2, as in the Java client
 	}
 	client, err := r.Session.NewClient(kgo.RecordPartitioner(partitioner), kgo.ProducerLinger(0),
-		kgo.ProducerBatchMaxBytes(batchBytesMax), kgo.ProducerBatchCompression(kgo.NoCompression()))
+		kgo.ProducerBatchMaxBytes(produceBatchBytesMax),
+		kgo.ProducerBatchCompression(kgo.NoCompression()))
 	if err != nil {
 		return err
 	}

@@ -9,8 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/console/records/scan"
-	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/console/web"
 )
 
@@ -32,11 +30,11 @@ var functions = template.FuncMap{"choices": func(name string) []choice { return 
 // browser holds what all sessions share.
 type browser struct {
 	readers, exports, downloads, producers slots
-	registry                               *registry.Config
+	registry                               *web.RegistryConfig
 }
 
 // Register adds the section's routes. config is nil if there is no schema registry.
-func Register(router *web.Router, config *registry.Config) {
+func Register(router *web.Router, config *web.RegistryConfig) {
 	b := &browser{make(slots, readersMax), make(slots, exportsMax),
 		make(slots, downloadsMax), make(slots, producersMax), config}
 	section := router.Section("records", files, functions)
@@ -67,16 +65,16 @@ func (s slots) acquire(r *web.Request) error {
 func (s slots) release() { <-s }
 
 // openTopic looks up the offsets of the topic in the request's path.
-func openTopic(r *web.Request, partition int32, committed bool) (*scan.Topic, error) {
+func openTopic(r *web.Request, partition int32, committed bool) (*scanTopic, error) {
 	const nameBytesMax = 249
 	name, client := r.Name("topic"), r.Client()
 	if name == "" || len(name) > nameBytesMax {
 		return nil, web.NotFound("The topic does not exist.")
 	}
-	cluster := scan.Cluster{Any: client, Timeout: r.Timeout(),
+	cluster := scanCluster{Any: client, Timeout: r.Timeout(),
 		Broker: func(id int32) kmsg.Requestor { return client.Broker(int(id)) }}
-	topic, err := scan.Open(r.Context(), cluster, name, partition, committed)
-	if errors.Is(err, scan.ErrNoPartition) {
+	topic, err := openScanTopic(r.Context(), cluster, name, partition, committed)
+	if errors.Is(err, errNoPartition) {
 		return nil, web.NotFound("Topic %s has no partition %d.", name, partition)
 	}
 	return topic, web.Wrap("read topic "+name, err)

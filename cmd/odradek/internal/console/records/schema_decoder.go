@@ -10,8 +10,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/base/units"
 	"odradek/internal/schema"
@@ -37,7 +35,7 @@ var (
 // not safe for concurrent use.
 type schemaDecoder struct {
 	ctx      context.Context
-	registry *registry.Connection // nil if the console has none
+	registry *web.RegistryConnection // nil if the console has none
 	timeLeft time.Duration
 	// misses has, for keys and for values, the error of each identifier that could not be resolved.
 	misses map[string]map[string]error
@@ -61,14 +59,14 @@ type decoded struct {
 }
 
 func (b *browser) newSchemaDecoder(r *web.Request) (*schemaDecoder, error) {
-	connection, err := registry.Connect(r, b.registry)
+	connection, err := web.ConnectRegistry(r, b.registry)
 	return &schemaDecoder{ctx: r.Context(), registry: connection, timeLeft: r.Timeout() / 2,
 		misses:   map[string]map[string]error{"key": {}, "value": {}},
 		subjects: map[string]error{}, buffers: map[string][]byte{}}, err
 }
 
 // decode decodes the "key" or "value" of a record, if the format asks for that. d can be nil.
-func (d *schemaDecoder) decode(record *kgo.Record, part string, as display.Format) (out decoded) {
+func (d *schemaDecoder) decode(record *kgo.Record, part string, as DisplayFormat) (out decoded) {
 	f := frameOf(record, part)
 	if d == nil || f.data == nil || !showsDecoded(as) {
 		return decoded{}
@@ -182,7 +180,7 @@ func (d *schemaDecoder) report(record *kgo.Record, part string, err error) {
 		d.blocked = &web.Error{Status: http.StatusServiceUnavailable, Hint: rawHint,
 			Message: "Cannot decode all records within the time limit."}
 	default:
-		e := web.Explain(registry.Wrap("decode the records", err))
+		e := web.Explain(web.WrapRegistry("decode the records", err))
 		e.Hint += " " + rawHint
 		d.blocked = e
 	}

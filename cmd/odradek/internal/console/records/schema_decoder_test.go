@@ -5,13 +5,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/cmd/odradek/internal/console/registry"
+	"odradek/cmd/odradek/internal/console/web"
 )
 
 func TestSearchIsInvalidOnceDecodingHasUsedItsTime(t *testing.T) {
-	s := &selection{search: display.NewSearch("id"),
-		schemas: &schemaDecoder{ctx: t.Context(), registry: &registry.Connection{}}}
+	s := &selection{search: newTextSearch("id"),
+		schemas: &schemaDecoder{ctx: t.Context(), registry: &web.RegistryConnection{}}}
 	if !s.match(&kgo.Record{Value: []byte("id")}) || s.schemas.blocked != nil {
 		t.Errorf("plain text needs no time, but got %v", s.schemas.blocked)
 	}

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"sync"
 
-	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/admin"
 	"odradek/internal/schema"
@@ -26,7 +25,7 @@ type schemaChoice struct{ Subject, Version, Message, Order string }
 // suggestSchemas selects the schema encoding for each part that has a subject, because consumers of
 // such a topic fail on plain text. It adds a warning if that is unknown.
 func (b *browser) suggestSchemas(r *web.Request, d *draft) {
-	connection, err := registry.Connect(r, b.registry)
+	connection, err := web.ConnectRegistry(r, b.registry)
 	if d.Warning = err; connection == nil || err != nil {
 		return
 	}
@@ -46,7 +45,7 @@ func (b *browser) suggestSchemas(r *web.Request, d *draft) {
 		})
 	}
 	lookups.Wait()
-	d.Warning = registry.Wrap("find the topic's schemas", cmp.Or(failures[:]...))
+	d.Warning = web.WrapRegistry("find the topic's schemas", cmp.Or(failures[:]...))
 }
 
 // encodeSchemas returns d with each input that has the schema encoding replaced by its bytes.
@@ -77,7 +76,7 @@ func (b *browser) encodeSchemas(r *web.Request, d draft) (draft, error) {
 }
 
 func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, error) {
-	connection, err := registry.Connect(r, b.registry)
+	connection, err := web.ConnectRegistry(r, b.registry)
 	if err != nil {
 		return nil, err
 	} else if connection == nil {
@@ -95,17 +94,17 @@ func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, e
 	writer := &serde.Writer{Subject: subject, Version: version}
 	entry, err := serde.New(connection, serde.Options{}).ByWriter(r.Context(), writer)
 	if err != nil {
-		return nil, registry.Wrap(op, err)
+		return nil, web.WrapRegistry(op, err)
 	}
 	connection.ClearCache() // so that the new record is shown with the same schema
 	message, err := entry.Schema.Message(in.Schema.Message)
 	if err != nil {
-		return nil, registry.Wrap(op, err)
+		return nil, web.WrapRegistry(op, err)
 	}
 	document := []byte(web.CleanJSON(in.Text))
 	if part != "key" {
 		data, err := entry.Encode(nil, message, document)
-		return data, registry.Wrap(op, err)
+		return data, web.WrapRegistry(op, err)
 	}
 	search := admin.KeySearch{Client: r.Client(), Topic: r.Name("topic"), Timeout: r.Timeout() / 2}
 	keys := serde.KeyEncoder{Search: search.Find,
@@ -116,5 +115,5 @@ func (b *browser) encodeSchema(r *web.Request, part string, in input) ([]byte, e
 		return nil, web.Invalid("Cannot encode the key: %v. Select the key field order that its "+
 			"producers use.", err)
 	}
-	return data, registry.Wrap(op, err)
+	return data, web.WrapRegistry(op, err)
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/odradek/internal/console/registry"
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/schema/serde"
 )
@@ -93,6 +92,6 @@ func (f frame) link(p serde.Payload) *schemaLink {
 	if b := f.identifier(); len(b) == guidBytes {
 		id = fmt.Sprintf("%x-%x-%x-%x-%x", b[1:5], b[5:7], b[7:9], b[9:11], b[11:])
 	}
-	return &schemaLink{Format: registry.FormatName(p.Format()), ID: id, Message: p.Message.Name(),
+	return &schemaLink{Format: web.SchemaFormatName(p.Format()), ID: id, Message: p.Message.Name(),
 		URL: withQuery(web.Path("schema-ids", id), "subject", p.Scope)}
 }

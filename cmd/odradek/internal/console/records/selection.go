@@ -8,11 +8,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"odradek/cmd/odradek/internal/console/records/display"
-	"odradek/cmd/odradek/internal/console/records/filter"
-	"odradek/cmd/odradek/internal/console/records/scan"
 	"odradek/cmd/odradek/internal/console/web"
-	"odradek/internal/admin/internaltopic"
+	"odradek/internal/admin/recordjson"
 )
 
 const termCharactersMax = 500
@@ -23,8 +20,8 @@ type choice struct{ Value, Text string }
 var formats = []choice{{"", "Auto"}, {"json", "JSON"}, {"text", "Text"}, {"hex", "Hex"},
 	{"int", "Integer"}, {"uint", "Unsigned"}, {string(asSchema), "Schema"}}
 
-// asSchema is like display.Auto, but tries to decode all data with a schema.
-const asSchema display.Format = "schema"
+// asSchema is like FormatAuto, but tries to decode all data with a schema.
+const asSchema DisplayFormat = "schema"
 
 // choices lists the valid values of query parameters. The first is the default.
 var choices = map[string][]choice{
@@ -47,9 +44,9 @@ type selection struct {
 
 	offset, millis int64
 	in             string
-	key, value     display.Format
-	search         *display.Search
-	filter         filter.Filter
+	key, value     DisplayFormat
+	search         *textSearch
+	filter         fieldFilter
 	schemas        *schemaDecoder
 }
 
@@ -57,14 +54,14 @@ type selection struct {
 func (b *browser) parseSelection(r *web.Request) (*selection, error) {
 	s := &selection{From: r.Field("from"), Term: r.Form.Get("q"), in: r.Field("in"),
 		Committed: r.Field("isolation") == "",
-		Internal:  internaltopic.DecoderFor(r.Name("topic")) != nil,
-		key:       display.Format(r.Field("key")), value: display.Format(r.Field("value"))}
+		Internal:  recordjson.InternalDecoderFor(r.Name("topic")) != nil,
+		key:       DisplayFormat(r.Field("key")), value: DisplayFormat(r.Field("value"))}
 	for _, name := range []string{"time", "offset"} {
 		if !r.Form.Has("from") && r.Field(name) != "" {
 			s.From = name
 		}
 	}
-	partition, err := r.Int("partition", scan.AllPartitions, 0, math.MaxInt32)
+	partition, err := r.Int("partition", allPartitions, 0, math.MaxInt32)
 	if s.Partition = int32(partition); err != nil {
 		return s, err
 	}
@@ -79,8 +76,8 @@ func (b *browser) parseSelection(r *web.Request) (*selection, error) {
 	if utf8.RuneCountInString(s.Term) > termCharactersMax {
 		return s, web.Invalid("The search term is longer than %d characters.", termCharactersMax)
 	}
-	s.search = display.NewSearch(s.Term)
-	if s.filter, err = filter.Parse(r.Field("filter")); err != nil {
+	s.search = newTextSearch(s.Term)
+	if s.filter, err = parseFieldFilter(r.Field("filter")); err != nil {
 		return s, web.Invalid("Invalid filter: %v.", err)
 	}
 	switch s.From {
@@ -93,7 +90,7 @@ func (b *browser) parseSelection(r *web.Request) (*selection, error) {
 }
 
 // origin returns the position at which the first page starts.
-func (s *selection) origin(r *web.Request, topic *scan.Topic) scan.Cursor {
+func (s *selection) origin(r *web.Request, topic *scanTopic) cursor {
 	switch s.From {
 	case "":
 		return topic.End()
@@ -105,7 +102,7 @@ func (s *selection) origin(r *web.Request, topic *scan.Topic) scan.Cursor {
 
 // cursor returns the position in a query parameter. It uses the result of origin if the parameter
 // is missing, and for partitions that were unavailable when the link was created.
-func (s *selection) cursor(r *web.Request, topic *scan.Topic, name string) (scan.Cursor, error) {
+func (s *selection) cursor(r *web.Request, topic *scanTopic, name string) (cursor, error) {
 	if r.Field(name) == "" {
 		return s.origin(r, topic), nil
 	}
@@ -113,9 +110,9 @@ func (s *selection) cursor(r *web.Request, topic *scan.Topic, name string) (scan
 	if err != nil {
 		return nil, web.Invalid("Cannot continue: %v.", err)
 	}
-	if slices.Contains(c, scan.Unknown) {
+	if slices.Contains(c, unknownOffset) {
 		for i, offset := range s.origin(r, topic) {
-			if c[i] == scan.Unknown {
+			if c[i] == unknownOffset {
 				c[i] = offset
 			}
 		}

@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-
-	"odradek/cmd/odradek/internal/console/proxy"
 )
 
 const (
@@ -65,7 +63,7 @@ func (r *Request) Render(p Page) error {
 	r.recordOutcome(p.Err)
 	first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
 	p.Nav = cmp.Or(p.Nav, "/"+first)
-	view, visit := &View{p, r}, proxy.Of(r.Request)
+	view, visit := &View{p, r}, VisitOf(r.Request)
 	content, err := r.execute(p.Template, view)
 	if err != nil {
 		return err
@@ -110,7 +108,7 @@ func (r *Request) Done(path, format string, arguments ...any) error {
 }
 
 func (r *Request) takeMessage() string {
-	cookie, err := r.Cookie(proxy.Of(r.Request).Cookie(doneCookie).Name)
+	cookie, err := r.Cookie(VisitOf(r.Request).Cookie(doneCookie).Name)
 	if err != nil || r.Live() {
 		return ""
 	}
@@ -120,7 +118,7 @@ func (r *Request) takeMessage() string {
 }
 
 func (r *Request) setMessage(value string, seconds int) {
-	cookie := proxy.Of(r.Request).Cookie(doneCookie)
+	cookie := VisitOf(r.Request).Cookie(doneCookie)
 	cookie.Value, cookie.MaxAge, cookie.SameSite = value, seconds, http.SameSiteStrictMode
 	http.SetCookie(r.Writer, cookie)
 }

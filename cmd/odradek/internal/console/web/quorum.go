@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"odradek/internal/admin/outage"
+	"odradek/internal/admin"
 )
 
 // diagnosisLifetime lets requests that fail together share one check of the quorum.
@@ -14,7 +14,7 @@ const diagnosisLifetime = time.Second
 // quorumCheck is a session's latest diagnosis.
 type quorumCheck struct {
 	sync.Mutex
-	outage.Diagnosis
+	admin.OutageDiagnosis
 	at time.Time
 }
 
@@ -33,10 +33,10 @@ func (r *Request) diagnose(err error) error {
 	defer check.Unlock()
 	if time.Since(check.at) > diagnosisLifetime {
 		// The request's context has usually expired.
-		check.Diagnosis = outage.Diagnose(r.Session.ctx, r.Client().Opts())
+		check.OutageDiagnosis = admin.DiagnoseOutage(r.Session.ctx, r.Client().Opts())
 		check.at = time.Now()
 	}
-	if check.State != outage.Lost {
+	if check.State != admin.OutageConfirmed {
 		return err
 	}
 	e.Hint = "There is " + check.Summary() + ". To recover, " + check.Remedy() + ". " + e.Hint

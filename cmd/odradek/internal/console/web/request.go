@@ -13,7 +13,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/cmd/odradek/internal/console/audit"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
 	"odradek/internal/base/wait"
@@ -43,7 +42,7 @@ func (r *Request) parseForm() error {
 }
 
 // Audit returns the request's entry in the audit log. Render and Done record the outcome.
-func (r *Request) Audit() *audit.Entry { return audit.Of(r.Request) }
+func (r *Request) Audit() *AuditEntry { return AuditOf(r.Request) }
 
 // recordOutcome records a response other than that of Done. A page without an error is a preview.
 func (r *Request) recordOutcome(err error) {

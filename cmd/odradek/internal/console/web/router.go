@@ -10,8 +10,6 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"odradek/cmd/odradek/internal/console/proxy"
 )
 
 // formBytesMax bounds a request body. It fits a 1 MiB record in any of the form's encodings.
@@ -59,7 +57,7 @@ func unmatched(r *Request) error {
 	target, slash := strings.CutSuffix(r.URL.EscapedPath(), "/")
 	if !slash || target == "" || r.Method != http.MethodGet {
 		e := &Error{Status: http.StatusNotFound, Message: "The console has no page at this address."}
-		if visit := proxy.Of(r.Request); visit.Base == "" {
+		if visit := VisitOf(r.Request); visit.Base == "" {
 			e.Hint = "If a proxy serves the console under a sub-path, start the console with " +
 				visit.Flag("public-url") + " and its URL, such as https://ops.example.com/kafka."
 		}

@@ -11,11 +11,13 @@ import (
 const (
 	InsufficientPrivilege = "42501"
 	UndefinedTable        = "42P01"
-	UndefinedObject       = "42704"
-	DuplicateObject       = "42710"
 	TooManyConnections    = "53300"
 	LimitExceeded         = "53400"
 	LockNotAvailable      = "55P03"
+
+	readOnlyTransaction = "25006"
+	undefinedObject     = "42704"
+	duplicateObject     = "42710"
 )
 
 // Code returns the SQLSTATE of a server error, or else an empty string.

@@ -62,8 +62,8 @@ type Publication struct {
 	ServerVersion      int
 }
 
-// ReadPublication returns the named publication.
-func ReadPublication(ctx context.Context, conn *pgconn.PgConn, name string) (Publication, error) {
+// readPublication returns the named publication.
+func readPublication(ctx context.Context, conn *pgconn.PgConn, name string) (Publication, error) {
 	return first(Query[Publication](ctx, conn, `
 		SELECT oid::int8, puballtables AS allTables, pubviaroot AS viaRoot,
 			to_jsonb(p) ->> 'pubgencols' = 's' AS generated,

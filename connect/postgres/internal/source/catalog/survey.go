@@ -69,7 +69,7 @@ type Survey struct {
 // ReadSurvey reads all tables, and their relation to the named publication.
 func ReadSurvey(ctx context.Context, conn *pgconn.PgConn, publication string) (Survey, error) {
 	for {
-		before, err := ReadPublication(ctx, conn, publication)
+		before, err := readPublication(ctx, conn, publication)
 		if err != nil {
 			return Survey{}, fmt.Errorf("read publication %q: %w", publication, err)
 		}
@@ -81,7 +81,7 @@ func ReadSurvey(ctx context.Context, conn *pgconn.PgConn, publication string) (S
 		if err != nil {
 			return Survey{}, fmt.Errorf("list the tables: %w", err)
 		}
-		after, err := ReadPublication(ctx, conn, publication)
+		after, err := readPublication(ctx, conn, publication)
 		if err != nil {
 			return Survey{}, err
 		}

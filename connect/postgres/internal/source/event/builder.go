@@ -9,7 +9,6 @@ import (
 	"odradek/connect"
 	"odradek/connect/data"
 	"odradek/connect/internal/exact"
-	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/replication"
 )
 
@@ -25,7 +24,7 @@ type Options struct {
 	Tombstones       bool
 	Skipped          Skipped
 	ContextHeaders   bool
-	Modes            column.Modes
+	Modes            ColumnModes
 	Logger           *slog.Logger
 	Naming           Naming
 	// SkipUnchanged skips the updates that are known to change no column of the value.
@@ -45,7 +44,7 @@ type Builder struct {
 
 	prefix, database     any
 	headers              []connect.Header
-	content              column.Codec
+	content              ColumnCodec
 	message, messageBody *data.Schema
 
 	tally tally

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"odradek/connect/internal/avroname"
+	"odradek/connect/internal/convert/mapping"
 	"odradek/connect/postgres/internal/source/catalog"
 )
 
@@ -17,7 +17,7 @@ func TopicName(name string) string { return illegalInTopic.ReplaceAllString(name
 type Naming struct {
 	Delimiter       string
 	OmitSchema      bool
-	Schemas, Fields avroname.Mode
+	Schemas, Fields mapping.NameMode
 }
 
 // Topic returns the topic of a table. Different tables can have the same.

@@ -4,7 +4,6 @@ import (
 	"testing"
 
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/column"
 	"odradek/connect/postgres/internal/source/event"
 	"odradek/connect/postgres/internal/source/replication"
 )
@@ -12,9 +11,10 @@ import (
 // numericReader returns a function that adds a row with one unscaled numeric to a batch.
 func numericReader(tb testing.TB, text string) func() {
 	b := event.NewBuilder(event.Options{ContextHeaders: true})
-	codec, _ := column.Modes{}.Codec(catalog.Type{Name: "numeric", Kind: catalog.Base, Modifier: -1})
+	numeric := catalog.Type{Name: "numeric", Kind: catalog.Base, Modifier: -1}
+	codec, _ := event.ColumnModes{}.Codec(numeric)
 	table, err := b.NewTable(catalog.Name{},
-		[]event.Column{{Codec: codec, Name: "price", Type: "numeric", InValue: true}}, nil)
+		[]event.Column{{ColumnCodec: codec, Name: "price", Type: "numeric", InValue: true}}, nil)
 	if err != nil {
 		tb.Fatal(err)
 	}

@@ -6,7 +6,6 @@ import (
 
 	"odradek/connect/data"
 	"odradek/connect/postgres/internal/source/catalog"
-	"odradek/connect/postgres/internal/source/column"
 )
 
 // maxLayouts bounds the cached layouts of one table.
@@ -21,13 +20,13 @@ const (
 
 // Column is one column of a table's rows. Without a codec, it is not decoded.
 type Column struct {
-	column.Codec
+	ColumnCodec
 	Name     string
 	Type     string // the name of the column's type, or of its elements' type
 	InValue  bool   // false if excluded or needed only for the key
 	Identity bool   // included in the old row of an update or delete
 	// Mask and Parameters apply to the value only, as in Debezium.
-	Mask       *column.Mask
+	Mask       *Mask
 	Parameters []data.Parameter
 	// Confidential reports that the column's values must appear nowhere in clear.
 	Confidential bool

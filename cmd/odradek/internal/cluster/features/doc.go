@@ -1,2 +1,0 @@
-// Package features implements `odradek features`, which shows and changes feature levels.
-package features

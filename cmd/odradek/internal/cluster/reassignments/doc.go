@@ -1,2 +1,0 @@
-// Package reassignments implements `odradek reassignments`, which moves replicas between brokers.
-package reassignments

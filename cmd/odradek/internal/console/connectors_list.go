@@ -1,0 +1,90 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"odradek/cmd/odradek/internal/console/web"
+	"odradek/internal/client/connectapi"
+)
+
+// connectorSummary is a connector's row in the list, and the heading of its pages.
+type connectorSummary struct {
+	Name, Type, Class, State string
+	Tasks, Running, Failed   int
+}
+
+func summarizeConnector(name, class string, status connectapi.Status) connectorSummary {
+	s := connectorSummary{Name: name, Type: status.Type, Class: class, Tasks: len(status.Tasks),
+		State: cmp.Or(status.Connector.State, connectapi.Unassigned)}
+	for _, task := range status.Tasks {
+		switch task.State.State {
+		case connectapi.Running:
+			s.Running++
+		case connectapi.Failed:
+			s.Failed++
+		}
+	}
+	return s
+}
+
+// Health returns the state to display, which is FAILED if a task of a running connector has failed.
+// The worker itself reports such a connector as RUNNING, even if all its tasks have failed.
+func (s connectorSummary) Health() string {
+	if s.State == connectapi.Running && s.Failed > 0 {
+		return connectapi.Failed
+	}
+	return s.State
+}
+
+type connectorListPage struct {
+	web.List[connectorSummary]
+	Any, CanChange bool
+}
+
+func listConnectors(r *connectorRequest) error {
+	all, err := r.worker.Connectors(r.Context())
+	if err != nil {
+		return connectorSettings{}.explain("list connectors", err)
+	}
+	var rows []connectorSummary
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		s := summarizeConnector(name, all[name].Info.Config[classSetting], all[name].Status)
+		if state := r.Field("state"); state == "" || state == s.Health() {
+			rows = append(rows, s)
+		}
+	}
+	rows = web.Search(r.Request, rows, func(s connectorSummary) string {
+		return s.Name + " " + s.Type + " " + simpleName(s.Class)
+	})
+	web.Sort(r.Request, rows, map[string]func(a, b connectorSummary) int{
+		"name":  func(a, b connectorSummary) int { return cmp.Compare(a.Name, b.Name) },
+		"state": func(a, b connectorSummary) int { return cmp.Compare(a.Health(), b.Health()) },
+	})
+	page := connectorListPage{web.Paginate(r.Request, rows), len(all) > 0, r.canChange}
+	return r.render("list.html", "Connectors", page, nil)
+}
+
+// connectorTone returns the CSS class of a state.
+func connectorTone(state string) string {
+	switch state {
+	case connectapi.Running:
+		return "good"
+	case connectapi.Failed:
+		return "bad"
+	case connectapi.Stopped:
+		return ""
+	}
+	return "warn"
+}
+
+// stateLabel turns RUNNING into Running.
+func stateLabel(word string) string {
+	first := min(1, len(word))
+	return strings.ToUpper(word[:first]) + strings.ToLower(word[first:])
+}
+
+// simpleName returns a class without its Java package.
+func simpleName(class string) string { return class[strings.LastIndex(class, ".")+1:] }

@@ -1,0 +1,93 @@
+package records
+
+import (
+	"math/big"
+	"regexp"
+	"strings"
+
+	"github.com/tidwall/gjson"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// numberBytesMax and the three digits of an exponent bound the cost of exact arithmetic. They
+// cover every float64.
+const numberBytesMax = 1100
+
+var jsonNumber = regexp.MustCompile(`^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d{1,3})?$`)
+
+// literal is the right side of a comparison.
+type literal struct {
+	text   string
+	quoted bool
+	// number is set if text is an unquoted number.
+	number *big.Rat
+}
+
+// comparison returns the filter for "path operator literal". An array stands for its elements.
+func comparison(p fieldPath, operator string, l literal) fieldFilter {
+	if operator == "!=" {
+		equal := comparison(p, "=", l)
+		return func(r *kgo.Record) bool { return !equal(r) && p.exists(r) }
+	}
+	scalar := l.predicate(operator)
+	test := func(field gjson.Result) bool {
+		if field.IsArray() {
+			return someChild(field, func(_, element gjson.Result) bool { return scalar(element) })
+		}
+		return scalar(field)
+	}
+	return func(r *kgo.Record) bool { return p.some(r, test) }
+}
+
+func (l literal) predicate(operator string) predicate {
+	if operator == "contains" {
+		return contains(l.text)
+	}
+	return func(field gjson.Result) bool {
+		order, ok := l.compare(field)
+		return ok && strings.IndexByte(operator, "<=>"[order+1]) >= 0
+	}
+}
+
+// contains matches like a search, because an object or a string that holds JSON still has escapes.
+func contains(term string) predicate {
+	search := newTextSearch(term)
+	return func(field gjson.Result) bool {
+		return term == "" || search.In([]byte(textOf(field)), FormatText)
+	}
+}
+
+// textOf returns the content of a string, and the JSON of any other field.
+func textOf(field gjson.Result) string {
+	if field.Type == gjson.String {
+		return field.Str
+	}
+	return field.Raw
+}
+
+// compare returns -1, 0 or 1 if the field is less than, equal to or greater than the literal. ok is
+// false if they are not comparable.
+func (l literal) compare(field gjson.Result) (order int, ok bool) {
+	switch {
+	case l.number != nil:
+		// Many encoders write 64-bit integers and decimals as strings.
+		if n := parseNumber(textOf(field)); n != nil {
+			return n.Cmp(l.number), true
+		}
+		return 0, false
+	case !l.quoted && strings.EqualFold(l.text, "null"):
+		return 0, field.Type == gjson.Null
+	case field.Type == gjson.String:
+		return strings.Compare(field.Str, l.text), true
+	}
+	return 0, !l.quoted && field.IsBool() && strings.EqualFold(field.Raw, l.text)
+}
+
+// parseNumber returns the exact value of a JSON number, or nil.
+func parseNumber(text string) *big.Rat {
+	if len(text) > numberBytesMax || !jsonNumber.MatchString(text) {
+		return nil
+	}
+	n, _ := new(big.Rat).SetString(text) // nil on failure
+	return n
+}

@@ -1,0 +1,132 @@
+package groups
+
+import (
+	"fmt"
+	"slices"
+
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/manifest"
+)
+
+// appPart is a topic or a pattern of an application.
+type appPart struct {
+	Role       string
+	Name       string // in the application's code, for a store or a repartition topic
+	Topic      string
+	Partitions int32  // 0 for a pattern or a missing topic
+	Lag        int64  // in offsets, or -1 if no task reads the topic
+	Format     string // of a store or a repartition topic
+	// Problem is a difference between the topic and the manifest.
+	Problem string
+}
+
+// Parts describes the application's topics.
+func (a *streamsApp) Parts() (parts []appPart, err error) {
+	t := &a.Manifest.Topology
+	add := func(role string, topics ...string) {
+		for _, topic := range topics {
+			parts = append(parts, appPart{Role: role, Topic: topic})
+		}
+	}
+	add("input", t.Inputs...)
+	add("pattern", t.Patterns...)
+	add("match", a.matches()...)
+	add("global table", t.Globals...)
+	for _, s := range t.States {
+		p := appPart{Role: "repartition", Name: s.Name, Topic: s.Topic, Format: s.Format.String()}
+		if s.IsStore() {
+			p.Role = "store"
+		}
+		parts = append(parts, p)
+	}
+	add("output", t.Outputs...)
+	for _, topic := range a.unrecorded {
+		if !a.foreign[topic] {
+			add("unused", topic)
+		}
+	}
+	for i := range parts {
+		if err := a.inspect(&parts[i]); err != nil {
+			return nil, err
+		}
+	}
+	if err := a.measureLags(parts); err != nil {
+		return nil, err
+	}
+	return parts, nil
+}
+
+// matches returns the topics that the application has read through its patterns.
+func (a *streamsApp) matches() (topics []string) {
+	for _, pattern := range a.Manifest.Topology.Patterns {
+		match, err := manifest.CompilePattern(a.ID, pattern)
+		for _, o := range a.offsets {
+			if err == nil && match(o.Topic) {
+				topics = append(topics, o.Topic)
+			}
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}
+
+func (a *streamsApp) inspect(p *appPart) (err error) {
+	if p.Lag = -1; p.Role == "pattern" {
+		return nil
+	}
+	t := a.topic(p.Topic)
+	b, _ := a.Manifest.Binding(p.Topic)
+	p.Partitions = t.Partitions
+	bound := b.ID != manifest.ID{} && (p.Role == "input" || p.Name != "")
+	switch {
+	case t.Partitions == 0:
+		p.Problem = "the topic does not exist"
+	case bound && b.ID != t.ID:
+		if p.Problem, err = a.explainNewID(b); err != nil {
+			return err
+		}
+	case bound && p.Role != "store" && b.Partitions != t.Partitions:
+		p.Problem = fmt.Sprintf("the topic had %d partitions", b.Partitions)
+	}
+	return nil
+}
+
+// measureLags lists the offsets of all topics at once, since a pattern can match thousands.
+func (a *streamsApp) measureLags(parts []appPart) error {
+	var read []*appPart
+	var partitions []gateway.TopicPartition
+	for i, p := range parts {
+		if p.Role == "input" || p.Role == "match" || p.Role == "repartition" {
+			read = append(read, &parts[i])
+			partitions = append(partitions, a.topic(p.Topic).All()...)
+		}
+	}
+	starts, err := a.gateway.ListOffsets(gateway.LogStartOffset, partitions)
+	if err != nil {
+		return err
+	}
+	ends, err := a.gateway.ListOffsets(gateway.LastStableOffset, partitions)
+	if err != nil {
+		return err
+	}
+	for _, p := range read {
+		a.setLag(p, starts, ends)
+		starts = starts[p.Partitions:]
+		ends = ends[p.Partitions:]
+	}
+	return nil
+}
+
+func (a *streamsApp) setLag(p *appPart, starts, ends []int64) {
+	t := a.topic(p.Topic)
+	p.Lag = 0
+	for i, partition := range t.All() {
+		position, known := a.Manifest.Start(partition, t.ID)
+		if j, found := slices.BinarySearchFunc(a.offsets, partition, gateway.Offset.Compare); found {
+			position = a.offsets[j].Offset
+		} else if !known && p.Problem == "" {
+			p.Problem = "committed offsets have expired or were deleted"
+		}
+		p.Lag += max(ends[i]-max(starts[i], position), 0)
+	}
+}

@@ -1,2 +1,0 @@
-// Package produce implements `odradek produce`: write the lines of a file or of stdin as records.
-package produce

@@ -1,3 +1,0 @@
-// Package transactions implements `odradek transactions`: list, describe and abort transactions,
-// and find hanging ones.
-package transactions

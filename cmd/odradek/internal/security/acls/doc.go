@@ -1,2 +1,0 @@
-// Package acls implements `odradek acls`: list, add, remove and check ACLs.
-package acls

@@ -1,2 +1,0 @@
-// Package quotas implements `odradek quotas`: list, set and remove client quotas.
-package quotas

@@ -1,2 +1,0 @@
-// Package tokens implements `odradek tokens`, which manages delegation tokens.
-package tokens

@@ -1,2 +1,0 @@
-// Package users implements `odradek users`: manage SCRAM users.
-package users

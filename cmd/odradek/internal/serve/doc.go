@@ -1,9 +1,0 @@
-// Package serve implements `odradek serve`. It gathers settings from flags, the environment and
-// files, tunes the process, and runs package node until a signal arrives. It also implements
-// `odradek init`, which prepares a log directory.
-//
-// The package must never assemble a broker itself. Behaviour that an embedded node also needs
-// belongs in package node.
-//
-// Read command.go first, then run.go. See also docs/operate/operations.md.
-package serve

@@ -1,2 +1,0 @@
-// Package migrate implements `odradek migrate`, which checks a migration from Apache Kafka.
-package migrate

@@ -1,9 +1,0 @@
-// Package simulation runs several registry instances on sim/testbed. They register, delete and read
-// schemas under all its faults, while the topic is compacted, and in most runs deleted.
-//
-// The checks replay the committed transactions in a model that shares no code with package state.
-//
-//	ODRADEK_SEED=1-200 go test ./cmd/odradek/internal/serve/registry/simulation -run Campaign
-//
-// Read run.go first. See docs/reference/registry.md.
-package simulation

@@ -1,0 +1,67 @@
+package servers
+
+import (
+	"context"
+	"log/slog"
+
+	"github.com/spf13/pflag"
+
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/internal/serve"
+	"odradek/core/env"
+	"odradek/core/metadata/config"
+	"odradek/internal/telemetry/logging"
+)
+
+// besideNode is the console and the registry of `odradek serve`.
+type besideNode struct {
+	web      *EmbeddedConsole
+	registry *EmbeddedRegistry
+}
+
+// BesideNode returns the argument of serve.Command that adds --console and --registry.
+func BesideNode(c *cli.Console) func(*pflag.FlagSet) serve.Servers {
+	return func(flags *pflag.FlagSet) serve.Servers {
+		return besideNode{web: EmbedConsole(c, flags), registry: EmbedRegistry(flags)}
+	}
+}
+
+func (s besideNode) Listen(ctx context.Context) error {
+	if err := s.web.Listen(ctx); err != nil {
+		return err
+	}
+	return s.registry.Listen()
+}
+
+func (s besideNode) Secret() string { return s.registry.Secret() }
+
+// BeforeNode also starts the registry, whose probes must respond while the node waits for its
+// cluster.
+func (s besideNode) BeforeNode(node config.Node, layers config.Layers, log *logging.Handler) error {
+	if err := s.web.CheckNode(node, layers); err != nil {
+		return err
+	}
+	return s.registry.StartForNode(node, layers, slog.New(log))
+}
+
+func (s besideNode) AfterNode(ctx context.Context, addrs []string, log *logging.Handler) error {
+	s.registry.NodeReady(addrs)
+	if url := s.registry.URL(); url != "" {
+		s.web.UseRegistry(url, s.registry.Transport())
+		log.Always(env.LevelInfo, "Schema registry: "+url)
+	}
+	if err := s.web.StartForNode(ctx, addrs, slog.New(log)); err != nil {
+		return err
+	}
+	if url := s.web.URL(); url != "" {
+		log.Always(env.LevelInfo, "Console: "+url)
+	}
+	return nil
+}
+
+func (s besideNode) Drain() { s.registry.Close() }
+
+func (s besideNode) Close() {
+	s.web.Close()
+	s.registry.Close()
+}

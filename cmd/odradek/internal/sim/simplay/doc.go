@@ -1,2 +1,0 @@
-// Package simplay implements `odradek sim play`, which runs a scenario file.
-package simplay

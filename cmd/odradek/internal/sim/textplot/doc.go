@@ -1,2 +1,0 @@
-// Package textplot draws small charts with block characters, for a terminal.
-package textplot

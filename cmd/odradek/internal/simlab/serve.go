@@ -1,0 +1,171 @@
+package simlab
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/records"
+	"odradek/internal/lab"
+)
+
+const serveHelp = "" +
+	`Run a simulated cluster on loopback ports, in real time, and inject faults. Any Kafka
+client can connect. All data is in memory. The seed chooses the faults, but real client timing rules
+out exact replay: a seed that has failed can pass the next time.
+
+Without a command, the cluster runs until Ctrl-C or the end of --time.
+
+With a command after --, the simulator runs it, and also kills, pauses and restarts it at chosen
+requests. Its exit status is the verdict. For a test suite that must not be killed, pass
+--faults broker,network. The command has no stdin, must stay in the foreground, and receives:
+
+  ODRADEK_BOOTSTRAP      the brokers' addresses, which identify the instance
+  ODRADEK_SIM_INSTANCE   the instance's number, from 1
+  ODRADEK_SIM_SEED       the seed
+  ODRADEK_SIM_API        the URL of the HTTP API
+  ODRADEK_SIM_DIR        a directory that survives the instance's restarts, until the seed ends
+
+With --input and --output, the command is a service that writes one output record for each input
+record. The simulator creates both topics, feeds the input during the faults, waits for the output,
+sends SIGTERM and checks the guarantee. A generated record has the key r1, the header id=r1 and the
+value {"id":"r1","key":"r1","amount":1}; with --ordered, keys repeat. --records-file is read as by
+"odradek produce", with --key-separator, --delimiter, --skip-blank, --raw and --records-json.
+
+A fault is ` + lab.FaultSyntax + `:
+
+  KIND     kill, power-loss, stop, pause, expire, isolate, disconnect or delay
+  TARGET   broker-N, controller, leader:TOPIC-PARTITION, app-N, or client for all other clients;
+           with a POINT, also app or broker for the sender or the receiver of the request
+  POINT    produce, fetch, commit, endtxn or rebalance
+
+"in" defers a fault, and "hold" delays its request first. Without "for", it lasts until the faults
+end. expire is a pause during which the instance's group sessions expire.
+
+The HTTP API takes application/json, and responds with the status or with {"error":TEXT}:
+
+  GET  /status         brokers, controller, leaders and ISRs, instances and faults
+  POST /faults         cause a fault: {"fault":"kill broker-1 for 2s"}
+  POST /heal           end all faults, and wait until the brokers have recovered
+  POST /faults/start   resume those of --faults or --fault
+  POST /annotations    add {"text":TEXT} to the output and the timeline
+
+The exit status is 0 for a pass, 1 if the application fails or violates its guarantee, 2 for a usage
+error, 3 if the run is inconclusive (for example, the application or the cluster cannot start, or
+there is no progress), 4 for a bug in Odradek, and 130 if the test of a command is interrupted.
+
+--json prints objects with a seed and a type: ready (bootstrap, api), event (at_ms, kind, who, text)
+and result (verdict, rule, error, record, story, counts, faults, simulated_ms, wall_ms).`
+
+// serveOptions are the flags and the command, as they were given.
+type serveOptions struct {
+	flags   *pflag.FlagSet
+	command []string
+
+	port, nodes, jobs, instances int
+	seed                         uint64
+	seeds, faults, api           string
+	script, settings, topics     []string
+	time, timeout                time.Duration
+	html, history, appLog        string
+	asJSON                       *bool
+
+	check       lab.PipelineConfig
+	recordsFile string
+	format      records.FileFormat
+	formatFlags []string
+}
+
+// ServeCommand returns `odradek sim serve`.
+func ServeCommand(c *cli.Console) *cobra.Command {
+	o := &serveOptions{}
+	command := &cobra.Command{
+		Use:   "serve [flags] [-- COMMAND...]",
+		Short: "Test any Kafka application against a simulated cluster on real ports",
+		Long:  serveHelp,
+		Example: cli.Examples(
+			"odradek sim serve --faults none --topic orders:6   # a plain cluster in memory",
+			"odradek sim serve --seed 7 --html run.html         # random faults, and a timeline",
+			"odradek sim serve --fault 'kill controller in 10s for 5s'",
+			"odradek sim serve --faults broker,network -- pytest",
+			"odradek sim serve --seeds 1-10 --jobs 5 --input orders --output invoices -- python app.py",
+		),
+		Args: checkArgs,
+		RunE: func(command *cobra.Command, args []string) error {
+			o.command = args
+			s, err := o.resolve(command.Context(), c)
+			if err != nil {
+				return err
+			}
+			return runSeeds(command.Context(), c, s)
+		},
+	}
+	o.flags = command.Flags()
+	o.registerCluster()
+	o.registerApplication()
+	o.asJSON = cli.JSONFlag(command)
+	return command
+}
+
+func checkArgs(command *cobra.Command, args []string) error {
+	dash := command.ArgsLenAtDash()
+	if len(args) > 0 && dash != 0 {
+		return cli.Usagef("unexpected argument %q; put -- before the command to test, and quote "+
+			"the text of --fault", args[0])
+	}
+	if len(args) == 0 && dash == 0 {
+		return cli.Usagef("missing argument: specify a command after --")
+	}
+	return nil
+}
+
+func (o *serveOptions) registerCluster() {
+	f := o.flags
+	f.IntVar(&o.port, "port", 0, "the brokers listen from this `PORT` on; 0 picks free ports\n"+
+		"(default 9092, or 0 with a command)")
+	f.IntVar(&o.nodes, "nodes", 3, "simulate `N` brokers")
+	f.Uint64Var(&o.seed, "seed", 1, "the seed to run")
+	f.StringVar(&o.seeds, "seeds", "", "run the seeds `FROM-TO`, until one does not pass")
+	f.IntVar(&o.jobs, "jobs", 1, "run `N` seeds at once")
+	f.StringVar(&o.faults, "faults", "all",
+		"`CLASSES` of random faults: all, none, or a list from broker,network,app")
+	f.StringArrayVar(&o.script, "fault", nil,
+		"inject this `FAULT` instead of random ones; may be repeated")
+	f.StringArrayVar(&o.settings, "set", nil, "a broker setting, as `NAME=VALUE`; may be repeated")
+	f.StringArrayVar(&o.topics, "topic", nil,
+		"create the topic `NAME[:N]`, with N partitions or else 3; may be repeated")
+	f.DurationVar(&o.time, "time", 0, "stop after this `TIME`; with a command, stop only the faults\n"+
+		"(default: no limit, or "+lab.DefaultDuration.String()+" with --input)")
+	f.StringVar(&o.html, "html", "", "write the timeline of the failed or last seed to this `FILE`")
+	f.StringVar(&o.history, "history", "", "write the history of the failed or last seed to this "+
+		"`FILE`, for jepsen check;\nwith {seed} in the name, that of every seed")
+	f.StringVar(&o.api, "api", "", "loopback `ADDRESS` of the HTTP API (default: a free port)")
+}
+
+func (o *serveOptions) registerApplication() {
+	f := o.flags
+	f.IntVar(&o.instances, "instances", 0,
+		"run `N` instances of the command (default 1, or 2 with --input)")
+	f.StringVar(&o.appLog, "app-log", "", "write the command's output to this `FILE`, or - for "+
+		"stderr\n(default: stderr; with --input, errors quote its end)")
+	f.DurationVar(&o.timeout, "timeout", 0, "send SIGTERM after this `TIME`; with --input, limit "+
+		"the wait for startup or progress (default there: "+lab.DefaultTimeout.String()+")")
+	f.StringVar(&o.check.Input, "input", "", "feed records to this `TOPIC`")
+	f.StringVar(&o.check.Output, "output", "", "check the records in this `TOPIC`")
+	f.StringVar((*string)(&o.check.Expect), "expect", string(lab.AtLeastOnce),
+		"the `GUARANTEE`: at-least-once or exactly-once")
+	f.BoolVar(&o.check.Ordered, "ordered", false, "also check the order of each key's records")
+	f.StringVar(&o.check.Match, "match", "", "the `PART` that identifies a record: key, value, "+
+		"header:NAME, json:PATH, or two of them as INPUT=OUTPUT (default key, or json:id with --ordered)")
+	f.IntVar(&o.check.Count, "records", 0,
+		"generate `N` input records (default: 10 per second, and at least 10 per partition)")
+	f.StringVar(&o.recordsFile, "records-file", "", "feed the lines of this `FILE`, or - for stdin")
+	f.IntVar(&o.check.Partitions, "partitions", lab.DefaultPartitions,
+		"create --input and --output with `N` partitions")
+	f.DurationVar(&o.check.Settle, "settle", lab.DefaultSettle,
+		"wait this `TIME` for records that the application has skipped and, with exactly-once, for "+
+			"late duplicates")
+	o.formatFlags = o.format.Register(f)
+}

@@ -1,0 +1,43 @@
+package file
+
+import (
+	"strings"
+
+	"odradek/connect"
+	"odradek/connect/internal/extension"
+)
+
+// Beyond these numbers of partitions, the worker's additions may not fit into a journal slot.
+const (
+	exactTokensMax = 650
+	witnessesMax   = 1800
+)
+
+var _ extension.EvidenceKeeper = (*fileSink)(nil)
+
+// UseWorker implements extension.EvidenceKeeper.
+func (s *fileSink) UseWorker(w extension.WorkerEvidence) { s.worker = w }
+
+// StoredWitness implements extension.EvidenceKeeper.
+func (s *fileSink) StoredWitness(p connect.TopicPartition) string { return s.partitions[p].witness }
+
+// addEvidence adds the worker's state to the journal's offsets of the assigned partitions.
+func (s *fileSink) addEvidence(offsets []progress) {
+	if s.worker == nil || len(offsets) > witnessesMax {
+		return
+	}
+	for i := range offsets {
+		p := &offsets[i]
+		if s.partitions[p.partition()] == nil {
+			continue
+		}
+		p.Witness = s.worker.Witness(p.partition(), p.Offset)
+		stored := s.worker.GroupMetadata(p.partition())
+		if len(offsets) <= exactTokensMax && strings.TrimSpace(stored) == p.Token {
+			p.Token = stored
+		}
+	}
+}
+
+// receipt returns Token without the worker's white space.
+func (p progress) receipt() string { return strings.TrimSpace(p.Token) }

@@ -1,4 +1,0 @@
-// Package avro maps the data model to Avro and back, as Confluent's AvroConverter does.
-//
-// Read format.go first. See docs/guides/connectors/converters.md.
-package avro

@@ -1,0 +1,140 @@
+package worker
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/connect"
+	"odradek/connect/internal/herder"
+	"odradek/connect/internal/pipeline"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/franz"
+)
+
+// A handover moves a connector between foreground runs and workers.
+//
+// A source's offsets are in one place at a time. Before the source starts in a place that does not
+// hold them, a claim stops and fences it in the peer that does. One transaction then copies the
+// offsets, deletes the originals, and records where they went. That transaction excludes changes of
+// the connector in the peer, so the peer cannot start from offsets that are leaving.
+//
+// Runs and workers do not share an offset topic, because the open transaction of a killed run would
+// delay all its readers.
+//
+// A name does not identify a connector: one that uses other topics is left alone
+// (handover_identity.go).
+//
+// A run yields to any successor. A worker's connector yields only once an operator has stopped or
+// deleted it. The state of Java workers is copied, and never changed.
+//
+// This file starts the claims, and handover_claim.go has their steps. See
+// docs/guides/connect-workers.md.
+
+// searchTimeout bounds the search for other groups, which delays the first start of a source.
+const searchTimeout = 3 * time.Second
+
+// newClaim needs only the name in p.
+func (w *Worker) newClaim(g gateway.Gateway, p parsed, source bool) *claim {
+	claim := &claim{Gateway: g, Logger: w.config.Logger.With("connector", p.Name),
+		Name: p.Name, Source: source, Own: w.config.layout(), Peers: w.config.peers(p.Name),
+		OffsetFile: w.config.properties.OffsetFile, CheckImport: p.checkOffsets}
+	if p.Plugin.Name != "" {
+		claim.Spec = p.Spec
+	}
+	return claim
+}
+
+// take takes a connector over, and keeps the IDs of its topics for inheritTopics.
+func (w *Worker) take(claim *claim) error {
+	err := claim.Take()
+	if len(claim.Topics) > 0 {
+		w.movedTopics.Store(claim.Name, claim.Topics)
+	}
+	return err
+}
+
+// inheritTopics lets the first task after a move detect topics that have been recreated meanwhile.
+func (w *Worker) inheritTopics(t *herder.Task) {
+	if topics, moved := w.movedTopics.LoadAndDelete(t.Connector); moved {
+		for _, topic := range topics.([]gateway.Topic) {
+			t.UseTopic(topic)
+		}
+	}
+}
+
+// claimForTask takes a connector over before a worker's task starts. A run does so in takeOver.
+func (w *Worker) claimForTask(ctx context.Context, t *herder.Task, p parsed) error {
+	if w.config.foreground {
+		return nil
+	}
+	g, err := franz.New(ctx, w.config.Logger, w.config.ClientOptions...)
+	if err != nil {
+		return err
+	}
+	defer g.Close()
+	claim := w.newClaim(g, p, t.Source)
+	return retry(g, claim.Logger, claimDelayMax, func() error {
+		if needed, err := claim.Needed(); err != nil {
+			return err
+		} else if !needed {
+			return claim.RecordDestination()
+		}
+		if err := t.Confirm(g); err != nil {
+			return err
+		}
+		if t.Source { // abort the predecessor's transaction, which would block reading the offsets
+			producer, err := g.NewProducer(
+				gateway.ProducerConfig{TransactionalID: t.TransactionalID, Timeout: offsetsTimeout})
+			if err != nil {
+				return err
+			}
+			producer.Close()
+		}
+		return w.take(claim)
+	})
+}
+
+// warnOfOtherGroups makes a source warn if it starts without offsets although an unrelated group
+// has run a source of that name. That may be a separate deployment, so its offsets are not taken.
+func (w *Worker) warnOfOtherGroups(spec pipeline.Spec) *pipeline.Spec {
+	open := spec.Plugin.OpenSource
+	if open == nil {
+		return &spec
+	}
+	spec.Plugin.OpenSource = func(ctx context.Context, t *connect.Task) (connect.Source, error) {
+		if _, done := w.searched.Swap(t.Connector, true); !done && len(t.Offsets) == 0 {
+			for _, group := range w.otherGroups(ctx, t.Connector) {
+				t.Logger.Warn("starting without offsets, although another group has run a connector "+
+					"of this name; to continue from its offsets, copy them with `odradek connect "+
+					"offsets show` and `alter`", "group", group)
+			}
+		}
+		return open(ctx, t)
+	}
+	return &spec
+}
+
+// otherGroups finds groups, other than the peers, by the transactional ID of a connector's first
+// task. It omits those that it cannot list.
+func (w *Worker) otherGroups(ctx context.Context, connector string) (groups []string) {
+	client, err := franz.NewClient(w.config.ClientOptions...)
+	if err != nil {
+		return nil
+	}
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	listed, _ := kadm.NewClient(client).ListTransactions(ctx, nil, nil)
+	for _, id := range listed.TransactionalIDs() {
+		group, matches := strings.CutSuffix(id, ":"+connector+":0")
+		isPeer := func(l herder.Layout) bool { return l.Group == group }
+		if matches && group != w.config.Group && !slices.ContainsFunc(w.config.peers(connector), isPeer) {
+			groups = append(groups, group)
+		}
+	}
+	return groups
+}

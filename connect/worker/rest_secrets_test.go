@@ -1,0 +1,93 @@
+package worker_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+
+	"odradek/connect"
+	"odradek/internal/client/connectapi"
+	"odradek/internal/testing/suite"
+)
+
+// carelessPlugin returns a plugin that quotes its secrets in errors. A task whose step setting is
+// "edited" sends its settings, including the secrets, to opened.
+func carelessPlugin(opened chan<- string) connect.Plugin {
+	describe := func(c connect.Config) string {
+		return c.String("step") + " " + c.String("pin") + " " + c.String("url")
+	}
+	return connect.Plugin{Name: "careless",
+		Settings: []connect.Setting{{Name: "pin", Type: connect.Password}, {Name: "url"}, {Name: "step"}},
+		Validate: func(c connect.Config) error {
+			if c.String("step") == "invalid" {
+				return errors.New(describe(c))
+			}
+			return nil
+		},
+		OpenSource: func(_ context.Context, task *connect.Task) (connect.Source, error) {
+			if task.Config.String("step") == "edited" {
+				select {
+				case opened <- describe(task.Config):
+				default:
+				}
+			}
+			return nil, errors.New("denied: " + describe(task.Config))
+		}}
+}
+
+func TestSecretsAreKeptButNeverReturned(t *testing.T) {
+	t.Parallel()
+	opened := make(chan string, 1)
+	other := carelessPlugin(nil)
+	other.Name, other.Settings[0].Type = "other", connect.String
+	f := startWorker(t, carelessPlugin(opened), other)
+	expect := func(request, part string) string {
+		t.Helper()
+		got := f.await(request, func(got string) bool { return strings.Contains(got, part) })
+		if !strings.Contains(got, part) || strings.Contains(got, "SECRET") {
+			t.Fatalf("%s\ngot %s\nwant %s and no secret", request, got, part)
+		}
+		return got
+	}
+	const (
+		target   = "x://u:SECRET2@h/?sig=SECRET3"
+		config   = `{"connector.class":"careless","pin":"SECRET1","url":"` + target + `","step":"first"}`
+		put      = "PUT /connectors/c/config "
+		validate = "PUT /connector-plugins/careless/config/validate "
+	)
+	expect(put+strings.Replace(config, "first", "invalid", 1), "400 ")
+	expect(validate+strings.Replace(config, "first", "invalid", 1), "invalid [hidden]")
+	expect(validate+strings.Replace(config, "pin", "pim", 1), "did you mean pin?")
+	expect(put+config, "201 ")
+	for _, path := range []string{"/c", "/c/tasks", "?expand=info"} {
+		expect("GET /connectors"+path, "x://u:[hidden]@h/?sig=[hidden]")
+	}
+	for _, path := range []string{"/c/status", "/c/tasks/0/status", "?expand=status"} {
+		expect("GET /connectors"+path, "denied")
+	}
+
+	expect(`PATCH /connectors/c/config {"step":"patched"}`, "200 ")
+	expect(`PATCH /connectors/c/config {"connector.class":"other"}`, "pin: the value contains")
+	masked := strings.TrimPrefix(expect("GET /connectors/c/config", "patched"), "200 ")
+	expect(validate+masked, `"error_count":0`)
+	expect(put+strings.Replace(masked, "@h/", "@elsewhere/", 1), "url: the value contains [hidden]")
+	expect("PUT /connectors/d/config "+strings.Replace(masked, `"c"`, `"d"`, 1), "2 error(s)")
+	expect(put+strings.Replace(masked, "patched", "edited", 1), "200 ")
+	if got, want := <-opened, "edited SECRET1 "+target; got != want {
+		t.Errorf("the task received %q, want %q", got, want)
+	}
+}
+
+func TestNamesStayText(t *testing.T) {
+	t.Parallel()
+	client := connectapi.Client{URL: startWorker(t, carelessPlugin(nil)).url}
+	for _, name := range []string{"a/config", "..", "50% ?#é"} {
+		suite.NoError(t, client.Create(t.Context(), connectapi.CreateRequest{Name: name,
+			InitialState: connectapi.Stopped, Config: connectapi.Config{"connector.class": "careless"}}))
+		if status, err := client.Status(t.Context(), name); err != nil || status.Name != name {
+			t.Errorf("status of %q: %+v, %v", name, status, err)
+		}
+		suite.NoError(t, client.Delete(t.Context(), name))
+	}
+}

@@ -1,0 +1,111 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"odradek/connect"
+	"odradek/connect/data"
+	"odradek/node/nodetest"
+)
+
+// partedSource has a part for each topic, with records up to a limit. A batch has a record of each.
+type partedSource struct {
+	topics []string
+	limit  *atomic.Int64
+	task   *connect.Task
+	next   map[string]int64
+}
+
+func newPartedSource(topics ...string) (connect.Plugin, *atomic.Int64) {
+	limit := new(atomic.Int64)
+	limit.Store(2)
+	open := func(_ context.Context, t *connect.Task) (connect.Source, error) {
+		s := &partedSource{topics, limit, t, map[string]int64{}}
+		for _, topic := range topics {
+			s.next[topic], _ = t.Offset(map[string]any{"part": topic})["next"].(int64)
+		}
+		return s, nil
+	}
+	return connect.Plugin{OpenSource: open}, limit
+}
+
+func (s *partedSource) Poll(context.Context) (b connect.Batch, err error) {
+	for _, topic := range s.topics {
+		if s.next[topic] < s.limit.Load() && !slices.Contains(s.task.Suspended, topic) {
+			s.next[topic]++
+			b.Records = append(b.Records, connect.Record{Topic: topic,
+				Value:   data.Value{Data: s.next[topic]},
+				Headers: []connect.Header{{Key: strings.Repeat("x", 200)}}})
+			b.Offsets = append(b.Offsets, connect.SourceOffset{
+				Partition: map[string]any{"part": topic}, Offset: map[string]any{"next": s.next[topic]}})
+		}
+	}
+	b.Part = func(i int) string { return b.Records[i].Topic }
+	return b, nil
+}
+
+func (s *partedSource) Close() error { return nil }
+
+func (f *taskFixture) expectValues(topic string, want ...string) {
+	f.Helper()
+	var got []string
+	for _, r := range f.consume(topic, len(want)) {
+		got = append(got, string(r.Value))
+	}
+	f.equal(strings.Join(got, " "), strings.Join(want, " "))
+}
+
+func TestUnwritableTopicsSuspendOnlyTheirParts(t *testing.T) {
+	f := newACLFixture(t, nodetest.Topic("good", 1), nodetest.Topic("readonly", 1),
+		nodetest.Topic("tiny", 1, "max.message.bytes=100"),
+		nodetest.Topic("keyed", 1, "cleanup.policy=compact"))
+	lift := f.allowOnly("readonly", kadm.OpRead)
+	plugin, limit := newPartedSource(
+		"good", "readonly", "tiny", "keyed", "absent", "offsets", "__transaction_state")
+	f.start(plugin, "topic.creation.default.cleanup.policy=invalid")
+	f.expectValues("good", "1", "2")
+	for part, cause := range map[string]string{"readonly": "not authorized", "absent": "create topics",
+		"tiny": "max.message.bytes", "keyed": "INVALID_RECORD", "offsets": "state of workers",
+		"__transaction_state": "state of brokers"} {
+		f.contains(f.failedPart(part), cause)
+	}
+	lift()
+	limit.Store(3)
+	f.awaitRecovery("readonly")
+	f.expectValues("readonly", "1", "2", "3")
+	f.expectValues("good", "1", "2", "3")
+}
+
+func TestRecreatedOutputTopicIsALoss(t *testing.T) {
+	f := newTaskFixture(t, nodetest.Topic("out", 1))
+	plugin, limit := newPartedSource("out")
+	f.start(plugin)
+	f.expectValues("out", "1", "2")
+	f.recreate("out")
+	limit.Store(4)
+	f.expectValues("out", "3", "4")
+	f.equal(f.losses.Load(), "1")
+}
+
+func TestHaltIsNotRetriedAndEndsTheReportedParts(t *testing.T) {
+	f := newTaskFixture(t)
+	var opened *connect.Task
+	open := func(_ context.Context, t *connect.Task) (connect.Source, error) {
+		opened = t
+		t.FailPart("file", errors.New("unreadable"))
+		t.FailPart("file", errors.New("unreadable"))
+		return nil, connect.Halt(errors.New("restored"))
+	}
+	wait, _ := f.start(connect.Plugin{OpenSource: open}, "errors.retry.timeout=-1")
+	f.halts(wait(), "restored")
+	opened.FailPart("file", errors.New("late"))
+	_, failed := f.parts.Load("file")
+	f.equal([]any{failed, f.failures.Load()}, "[false 1]")
+}

@@ -1,0 +1,210 @@
+package lab
+
+import (
+	"slices"
+	"time"
+
+	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/faultspec"
+	"odradek/sim/chance"
+)
+
+// Drawn faults are aimed at requests, because a crash at a random time seldom falls between two
+// steps of an application. They affect one broker at a time for a few seconds, so clients survive
+// them with their default timeouts.
+
+const (
+	// recent is how long a point counts as one that the clients use. It exceeds the default
+	// auto.commit.interval.ms.
+	recent = 5500 * time.Millisecond
+	// holdTime lets a client that does not wait for a response take its next step.
+	holdTime = 250 * time.Millisecond
+)
+
+// drawer draws faults from the seed. Each class is a lane with one fault at a time.
+type drawer struct {
+	nemesis *Nemesis
+	lanes   []*lane
+	untried FaultClasses
+}
+
+// moment is the request or the response of a point.
+type moment struct {
+	point faultspec.Point
+	after bool
+}
+
+type lane struct {
+	class FaultClasses
+	// reached has the time at which a possible target last reached each moment.
+	reached map[moment]time.Duration
+	random  chance.Stream
+	// draw returns false if the class has no target now.
+	draw func(*lane) (Fault, bool)
+	// gapMin and gapMax bound the time between two faults.
+	gapMin, gapMax time.Duration
+	// current is the fault that is waiting or active, or nil. next is the time of the next draw, or 0
+	// if that has not been chosen.
+	current *injection
+	next    time.Duration
+	// rebalancing is set if the next fault should hit the rebalance that the last one causes.
+	rebalancing bool
+}
+
+func newDrawer(n *Nemesis, seed uint64, classes FaultClasses) *drawer {
+	d := &drawer{nemesis: n, untried: classes}
+	add := func(class FaultClasses, draw func(*lane) (Fault, bool), gapMin, gapMax time.Duration) {
+		if classes&class != 0 {
+			d.lanes = append(d.lanes, &lane{random: chance.New(seed, "faults of "+class.String()),
+				class: class, reached: map[moment]time.Duration{}, draw: draw, gapMin: gapMin, gapMax: gapMax})
+		}
+	}
+	add(AppFaults, d.appFault, 300*time.Millisecond, 2500*time.Millisecond)
+	add(BrokerFaults, d.brokerFault, time.Second, 7*time.Second)
+	add(NetworkFaults, d.networkFault, time.Second, 7*time.Second)
+	return d
+}
+
+func (d *drawer) observe(x *bridge.Exchange, p faultspec.Point) {
+	m := moment{p, x.Response != nil}
+	for _, l := range d.lanes {
+		if l.class == AppFaults && d.nemesis.apps.Instance(x.Process.Name) == nil {
+			continue
+		}
+		l.reached[m] = d.nemesis.cluster.Now()
+		if l.class == AppFaults && m == (moment{faultspec.Fetch, true}) {
+			d.interruptProcessing(l, x.Process)
+		}
+	}
+}
+
+// interruptProcessing postpones a fault that is waiting for a Fetch response, so that the process
+// is working on the records. That work may have effects outside Kafka, which no request reveals.
+func (d *drawer) interruptProcessing(l *lane, p *bridge.Process) {
+	in := l.current
+	if in == nil || in.state != waiting || in.Point != faultspec.Fetch {
+		return
+	}
+	in.Fault = Fault{Kind: in.Kind, Target: p.Name, For: in.For}
+	in.due = d.nemesis.cluster.Now() + min(l.random.Tail(10*time.Millisecond), time.Second)
+}
+
+func (d *drawer) tick() {
+	now := d.nemesis.cluster.Now()
+	for _, l := range d.lanes {
+		switch in := l.current; {
+		case in != nil && in.state == waiting && now > in.due+recent:
+			d.nemesis.end(in)
+			l.current = nil // draw again at once
+		case in != nil && in.state == over:
+			l.current = nil
+			l.rebalancing = classOf(in.Fault) == AppFaults && in.Kind != faultspec.Pause && l.random.OneIn(4)
+			if !l.rebalancing {
+				l.next = 0
+			}
+		case in != nil:
+		case l.next == 0:
+			l.next = now + l.between(l.gapMin, l.gapMax)
+		case now >= l.next:
+			if f, ok := l.draw(l); ok {
+				l.current = d.nemesis.add(f, drawn, 0)
+			}
+		}
+	}
+}
+
+// moments lists where faults are aimed. Repetition makes a moment more likely.
+var moments = []moment{
+	{faultspec.Produce, false}, {faultspec.Produce, false}, {faultspec.Produce, false},
+	{faultspec.Produce, true}, {faultspec.Produce, true},
+	{faultspec.Commit, false}, {faultspec.Commit, true}, {faultspec.Commit, true},
+	{faultspec.EndTxn, false}, {faultspec.EndTxn, false},
+	{faultspec.EndTxn, true}, {faultspec.EndTxn, true},
+	{faultspec.Fetch, true}, {faultspec.Fetch, true},
+}
+
+// aim sets a fault's point to one that the clients have used recently, if there is any.
+func (d *drawer) aim(l *lane, f *Fault) bool {
+	used := func(m moment) bool { return d.reachedWithin(l, m, recent) }
+	if !slices.ContainsFunc(moments, used) {
+		return false
+	}
+	m := pick(l, moments...)
+	for !used(m) {
+		m = pick(l, moments...)
+	}
+	f.Point, f.After = m.point, m.after
+	return true
+}
+
+func (d *drawer) reachedWithin(l *lane, m moment, period time.Duration) bool {
+	at, ok := l.reached[m]
+	return ok && d.nemesis.cluster.Now()-at <= period
+}
+
+func (d *drawer) appFault(l *lane) (Fault, bool) {
+	f := Fault{Target: faultspec.AnyApp}
+	if !d.aim(l, &f) {
+		return f, false
+	}
+	if _, hasGroup := l.reached[moment{faultspec.Rebalance, false}]; hasGroup && l.rebalancing {
+		f.Point = faultspec.Rebalance
+	}
+	l.rebalancing = false
+	f.Kind = pick(l, faultspec.Kill, faultspec.Kill, faultspec.Kill, faultspec.Kill,
+		faultspec.Kill, faultspec.Kill, faultspec.Kill,
+		faultspec.Stop, faultspec.Pause, faultspec.Expire, faultspec.Expire)
+	f.For = l.between(200*time.Millisecond, 1200*time.Millisecond)
+	if f.Kind == faultspec.Expire {
+		f.For += 3 * time.Second // the default heartbeat.interval.ms, so that the others take over
+	}
+	if f.Kind != faultspec.Kill || f.Point != faultspec.Produce || f.After {
+		return f, true
+	}
+	// The records are lost if the application commits their input while the request is held.
+	f.Hold = holdTime
+	if !d.reachedWithin(l, moment{faultspec.Commit, false}, 2*holdTime) && l.random.OneIn(2) {
+		f.Hold = recent // it probably commits periodically
+	}
+	return f, true
+}
+
+func (d *drawer) brokerFault(l *lane) (Fault, bool) {
+	c := d.nemesis.cluster
+	f := Fault{Target: faultspec.AnyBroker}
+	if !c.Healthy() {
+		return f, false
+	}
+	if l.random.OneIn(6) || !d.aim(l, &f) {
+		f.Target = pick(l, c.Brokers...).Name()
+	}
+	f.Kind = pick(l, faultspec.Kill, faultspec.Kill, faultspec.PowerLoss,
+		faultspec.Stop, faultspec.Pause)
+	f.For = l.between(300*time.Millisecond, 3*time.Second)
+	if len(c.Brokers) > 1 && l.random.Below(5) < 2 {
+		f.Kind = faultspec.Isolate
+		f.For = l.between(2500*time.Millisecond, 4500*time.Millisecond) // long enough for elections
+	}
+	return f, true
+}
+
+func (d *drawer) networkFault(l *lane) (Fault, bool) {
+	f := Fault{Target: faultspec.AnyApp}
+	if !d.aim(l, &f) {
+		return f, false
+	}
+	f.Kind = pick(l, faultspec.Disconnect, faultspec.Disconnect, faultspec.Disconnect,
+		faultspec.Disconnect, faultspec.Delay, faultspec.Isolate)
+	if f.Kind != faultspec.Disconnect {
+		f.For = l.between(200*time.Millisecond, 2*time.Second)
+	} else if d.reachedWithin(l, moment{f.Point, true}, recent) && l.random.OneIn(2) {
+		f.After = true // a lost response is harder to handle than a lost request
+	}
+	return f, true
+}
+
+func (l *lane) between(low, high time.Duration) time.Duration {
+	return l.random.Between(low, high).Round(100 * time.Millisecond)
+}
+
+func pick[T any](l *lane, choices ...T) T { return choices[l.random.Below(uint64(len(choices)))] }

@@ -1,2 +1,0 @@
-// Package shrink searches for a short part of a list that still causes a failure.
-package shrink

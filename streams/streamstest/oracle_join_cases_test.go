@@ -1,0 +1,96 @@
+package streamstest_test
+
+import (
+	"fmt"
+	"time"
+
+	"odradek/streams"
+)
+
+func (c cases) addJoins() {
+	for _, kind := range []string{"inner", "left", "outer"} {
+		c.addStreamJoins(kind)
+	}
+	c.addLookups("inner")
+	c.addLookups("left")
+	global := func(s sources) *streams.GlobalTable[*string, string] {
+		return streams.FromGlobalTable(s.topology, "r", "r", nullable, text)
+	}
+	c["global-inner"] = func(s sources) *stream {
+		return streams.JoinGlobal(s.stream("l"), global(s), keyOrNull, pair)
+	}
+	c["global-left"] = func(s sources) *stream {
+		return streams.LeftJoinGlobal(s.stream("l"), global(s), keyOrNull, pair)
+	}
+}
+
+func (c cases) addStreamJoins(kind string) {
+	name := "join-" + kind
+	shapes := [][3]time.Duration{
+		{10, 10, 0}, {0, 10, 0}, {15, 5, 5}, {5, 15, 15}, {0, 0, 5}, {15, -5, 5},
+	}
+	for _, w := range shapes {
+		window := streams.JoinWindows{Before: w[0] * ms, After: w[1] * ms, Grace: w[2] * ms}
+		suffix := fmt.Sprintf("-before%d-after%d-grace%d", w[0], w[1], w[2])
+		c[name+suffix] = func(s sources) *stream {
+			return join(kind, s.stream("l"), s.stream("r"), window)
+		}
+	}
+	window := streams.JoinWindows{Before: 5 * ms, After: 10 * ms, Grace: 5 * ms}
+	c[name+"-filtered"] = func(s sources) *stream {
+		return join(kind, s.stream("l").Filter(keep), lower(s.stream("r")), window)
+	}
+	c[name+"-rekeyed"] = func(s sources) *stream {
+		left := rekeyed(s.stream("l"))
+		return printed(join(kind, left, streams.From(s.topology, "r", nullable, text), window))
+	}
+	c[name+"-self"] = func(s sources) *stream {
+		in := s.stream("in")
+		return join(kind, in, in, window)
+	}
+	c[name+"-counted"] = func(s sources) *stream {
+		joined := join(kind, s.stream("l"), s.stream("r"), window).GroupByKey()
+		return updates(streams.WindowedBy(joined, windows["tumbling"].Grace(15*ms)).Count("t"))
+	}
+}
+
+func rekeyed(in *stream) *streams.Stream[*string, string] {
+	return streams.SelectKey(in, keyOrNull).WithCodecs(nullable, text)
+}
+
+func join[K any](
+	kind string, left, right *streams.Stream[K, string], window streams.JoinWindows,
+) *streams.Stream[K, string] {
+	switch kind {
+	case "inner":
+		return streams.Join(left, right, "join", window, pair)
+	case "left":
+		return streams.LeftJoin(left, right, "join", window, pair)
+	}
+	return streams.OuterJoin(left, right, "join", window, pair)
+}
+
+func (c cases) addLookups(kind string) {
+	name := "lookup-" + kind
+	c[name] = func(s sources) *stream { return lookup(kind, s.stream("l"), s.table("r")) }
+	c[name+"-filtered"] = func(s sources) *stream {
+		return lookup(kind, s.stream("l"), lowerTable(s.table("r").Filter(keep)))
+	}
+	c[name+"-rekeyed"] = func(s sources) *stream {
+		left := rekeyed(s.stream("l"))
+		return printed(lookup(kind, left, streams.FromTable(s.topology, "r", "r", nullable, text)))
+	}
+	c[name+"-self"] = func(s sources) *stream {
+		in := s.stream("in")
+		return lookup(kind, in, reduced(in))
+	}
+}
+
+func lookup[K any](
+	kind string, left *streams.Stream[K, string], right *streams.Table[K, string],
+) *streams.Stream[K, string] {
+	if kind == "inner" {
+		return streams.JoinTable(left, right, "join", pair)
+	}
+	return streams.LeftJoinTable(left, right, "join", pair)
+}

@@ -1,0 +1,58 @@
+package streamstest_test
+
+import (
+	"strings"
+	"time"
+
+	"odradek/streams"
+)
+
+func (c cases) addStreams() {
+	c["stream-filter"] = func(s sources) *stream { return s.stream("in").Filter(keep) }
+	c["stream-mapvalues"] = func(s sources) *stream { return lower(s.stream("in")) }
+	c["stream-mapvalues-null"] = func(s sources) *stream {
+		return printed(streams.MapValues(streams.From(s.topology, "in", text, nullable),
+			func(value *string) *string {
+				if value == nil {
+					return nil
+				}
+				return orNull(*value)
+			}))
+	}
+	c["stream-selectkey"] = func(s sources) *stream {
+		return streams.SelectKey(s.stream("in"), keyOf)
+	}
+	c["stream-map"] = func(s sources) *stream {
+		return streams.Map(s.stream("in"), func(k, v string) (string, string) { return v, k })
+	}
+	c["stream-flatmapvalues"] = func(s sources) *stream {
+		return streams.FlatMapValues(s.stream("in"), expand)
+	}
+	c["stream-flatmap"] = func(s sources) *stream {
+		type result = streams.KeyValue[string, string]
+		return streams.FlatMap(s.stream("in"), func(key, value string) (results []result) {
+			for _, part := range expand(value) {
+				results = append(results, result{Key: part, Value: key})
+			}
+			return results
+		})
+	}
+	c["stream-merge"] = func(s sources) *stream { return s.stream("l").Merge(lower(s.stream("r"))) }
+	c["stream-repartition"] = func(s sources) *stream { return s.stream("in").Repartition("r", 0) }
+	c["stream-eventtime"] = func(s sources) *stream {
+		extract := func(_, value string) time.Time { return time.UnixMilli(int64(sum(value))) }
+		return streams.From(s.topology, "in", text, text, streams.EventTime(extract))
+	}
+	c["stream-fanout"] = func(s sources) *stream {
+		in := s.stream("in")
+		first := lower(in)
+		return in.Filter(keep).Merge(first)
+	}
+	c["stream-branch"] = func(s sources) *stream {
+		first, rest := s.stream("in").Branch(func(key, _ string) bool { return key == "a" })
+		second, _ := rest.Branch(keep)
+		return first.Merge(lower(second))
+	}
+}
+
+func lower(in *stream) *stream { return streams.MapValues(in, strings.ToLower) }
