@@ -283,6 +283,28 @@ func TestJoin(t *testing.T) {
 	}
 }
 
+// A join that cannot succeed with these settings fails at once, and names the mistake.
+func TestJoinReportsTheWrongListener(t *testing.T) {
+	controller := loopback.MustFreeAddress(t)
+	first := start(t, testConfig(t,
+		"listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0,CONTROLLER://"+controller,
+		"listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,"+
+			"CONTROLLER:PLAINTEXT",
+		"controller.listener.names=CONTROLLER", "sasl.enabled.mechanisms=SCRAM-SHA-256"))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	for address, want := range map[string]string{
+		controller:       "use that node's client listener",
+		first.Addrs()[1]: "requires SASL authentication",
+	} {
+		c := testConfig(t, "listeners=PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0")
+		c.Join = []string{address}
+		if _, err := Start(ctx, c); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestUncleanShutdownIsNotLoggedAsClean(t *testing.T) {
 	if got := stoppedMessage(true, false); strings.Contains(got, "cleanly") {
 		t.Error(got)

@@ -31,8 +31,9 @@ const securityHint = "a node joins with the security protocol, certificates and 
 	"its own controller listener: see " + config.ListenerProtocolMap
 
 var (
-	errUnreachable   = errors.New("the cluster is unreachable")
-	errNoCredentials = errors.New("obtain this node's credentials")
+	errUnreachable        = errors.New("the cluster is unreachable")
+	errNoCredentials      = errors.New("obtain this node's credentials")
+	errControllerListener = errors.New("it is a controller listener; use that node's client listener")
 )
 
 // Security holds the TLS and SASL settings with which a client connects to a listener.
@@ -106,6 +107,9 @@ func (j *Joiner) connect(ctx context.Context) (*session, error) {
 		if err == nil {
 			return s, nil
 		}
+		if errors.Is(err, errControllerListener) {
+			return nil, nodeopts.Configf("join the cluster at %s: %w", seed, err)
+		}
 		if !errors.As(failure, new(*rawconn.SecurityError)) {
 			failure = diagnose(ctx, dialer, seed, err)
 		}
@@ -144,7 +148,11 @@ func openSession(ctx context.Context, dialer rawconn.Dialer, address string) (*s
 	if err == nil {
 		err = s.call(describe, &s.cluster)
 	}
-	if code := kafka.ErrorCode(s.cluster.ErrorCode); err == nil && code != kafka.None {
+	switch code := kafka.ErrorCode(s.cluster.ErrorCode); {
+	case err != nil:
+	case code == kafka.ErrMismatchedEndpointType:
+		err = errControllerListener
+	case code != kafka.None:
 		err = fmt.Errorf("describe the cluster: %v", code)
 	}
 	if err != nil {
