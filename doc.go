@@ -1,5 +1,6 @@
 // Package odradek has no code. It lists the packages that are meant for other programs. The broker
-// and its tools are the command odradek/cmd/odradek; the manual starts at docs/README.md.
+// is the command odradek/cmd/odradekd, and odradek/cmd/odradek adds its tools. The manual starts at
+// docs/README.md.
 //
 // # Embedding
 //

@@ -74,22 +74,26 @@ func outputIn(dir string, environment []string, name string, args ...string) (st
 
 // programs are the built binaries of one architecture.
 type programs struct {
-	odradek, shell []byte
-	completions    map[string][]byte
-	// licenses and shellLicenses cover the dependencies of odradek and of the shell.
+	odradek, odradekd, shell []byte
+	completions              map[string][]byte
+	// licenses and shellLicenses cover the dependencies of odradek, which include those of odradekd,
+	// and of the shell.
 	licenses, shellLicenses []entry
 }
 
 // build compiles the programs for an architecture.
 func build(work, arch string) (programs, error) {
 	var p programs
-	binary := filepath.Join(work, "odradek-"+arch)
+	dir := filepath.Join(work, arch)
 	environment := []string{"CGO_ENABLED=0", "GOOS=linux", "GOARCH=" + arch}
-	err := buildBroker(binary, environment)
+	err := buildPrograms(dir, environment, "./cmd/odradek", "./cmd/odradekd")
 	if err != nil {
 		return p, err
 	}
-	if p.odradek, err = os.ReadFile(binary); err != nil {
+	if p.odradek, err = os.ReadFile(filepath.Join(dir, "odradek")); err != nil {
+		return p, err
+	}
+	if p.odradekd, err = os.ReadFile(filepath.Join(dir, "odradekd")); err != nil {
 		return p, err
 	}
 	if p.completions, err = completions(work); err != nil {
@@ -101,20 +105,21 @@ func build(work, arch string) (programs, error) {
 	return p, p.buildShell(filepath.Join(work, "shell"), environment)
 }
 
-func buildBroker(binary string, environment []string) error {
-	return command("", environment, "go", "build", "-buildvcs=auto", "-trimpath",
-		"-ldflags=-s -w", "-o", binary, "./cmd/odradek")
+// buildPrograms writes the binaries of main packages to dir.
+func buildPrograms(dir string, environment []string, packages ...string) error {
+	args := []string{"build", "-buildvcs=auto", "-trimpath", "-ldflags=-s -w", "-o", dir + "/"}
+	return command("", environment, "go", append(args, packages...)...)
 }
 
 // completions returns the shell completion scripts, which are the same for all architectures.
 func completions(work string) (map[string][]byte, error) {
-	native := filepath.Join(work, "odradek-native")
-	if err := buildBroker(native, []string{"CGO_ENABLED=0"}); err != nil {
+	native := filepath.Join(work, "native")
+	if err := buildPrograms(native, []string{"CGO_ENABLED=0"}, "./cmd/odradek"); err != nil {
 		return nil, err
 	}
 	scripts := map[string][]byte{}
 	for _, shell := range []string{"bash", "zsh", "fish"} {
-		script, err := exec.Command(native, "completion", shell).Output()
+		script, err := exec.Command(filepath.Join(native, "odradek"), "completion", shell).Output()
 		if err != nil {
 			return nil, fmt.Errorf("generate %s completions: %w", shell, err)
 		}

@@ -25,7 +25,7 @@ import (
 
 func sample() (release, programs) {
 	return release{"1.2.3", time.Unix(1_700_000_000, 0).UTC()}, programs{
-		odradek: []byte("the broker"), shell: []byte("the shell"),
+		odradek: []byte("the tools"), odradekd: []byte("the broker"), shell: []byte("the shell"),
 		completions: map[string][]byte{"bash": []byte("b"), "zsh": []byte("z"), "fish": []byte("f")},
 		licenses:    []entry{{path: "usr/share/doc/odradek/licenses/m", contents: []byte("l")}},
 	}
@@ -88,8 +88,10 @@ func TestDebianPackage(t *testing.T) {
 	if !strings.HasPrefix(about["./postinst"], "755 #!/bin/sh") {
 		t.Errorf("postinst is %q", about["./postinst"])
 	}
-	if got := unpack(t, members["data.tar.gz"])["./usr/bin/odradek"]; got != "755 the broker" {
-		t.Errorf("the binary is %q", got)
+	for name, want := range map[string]string{"odradek": "the tools", "odradekd": "the broker"} {
+		if got := unpack(t, members["data.tar.gz"])["./usr/bin/"+name]; got != "755 "+want {
+			t.Errorf("%s is %q", name, got)
+		}
 	}
 }
 
@@ -174,7 +176,8 @@ func TestImage(t *testing.T) {
 			t.Error("the image has no root certificates")
 		}
 		for path, want := range map[string]string{
-			"usr/bin/odradek": "755 the broker", "var/lib/kafka/data/": "775 ",
+			"usr/bin/odradek": "755 the tools", "usr/bin/odradekd": "755 the broker",
+			"var/lib/kafka/data/":           "775 ",
 			"opt/kafka/bin/kafka-topics.sh": "777 /usr/bin/odradek", "usr/bin/sh": "777 programs",
 			strings.TrimPrefix(config.Config.Cmd[0], "/"): "777 /usr/bin/odradek",
 		} {

@@ -5,7 +5,7 @@
 //	go run ./cmd/dist -arch amd64     build one architecture
 //	go run ./cmd/dist -out DIR
 //
-//	odradek_VERSION_ARCH.tar.gz       the binary, systemd unit and shell completions
+//	odradek_VERSION_ARCH.tar.gz       the binaries, systemd unit and shell completions
 //	odradek_VERSION_ARCH.deb          the same as a package, with a system user
 //	odradek_VERSION_image.tar         a multi-architecture OCI image for podman,
 //	                                  docker, skopeo or containerd

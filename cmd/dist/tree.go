@@ -28,6 +28,7 @@ func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys
 func installedTree(p programs) []entry {
 	return append([]entry{
 		{path: "usr/bin/odradek", mode: 0o755, contents: p.odradek},
+		{path: "usr/bin/odradekd", mode: 0o755, contents: p.odradekd},
 		{path: "etc/odradek/server.properties", mode: 0o640, contents: file("server.properties")},
 		{path: "usr/lib/systemd/system/odradek.service", mode: 0o644, contents: file("odradek.service")},
 		{path: "usr/share/bash-completion/completions/odradek", mode: 0o644,
@@ -46,6 +47,7 @@ const imageUser = 1000
 func imageTree(p programs) []entry {
 	tree := []entry{
 		{path: "usr/bin/odradek", mode: 0o755, contents: p.odradek},
+		{path: "usr/bin/odradekd", mode: 0o755, contents: p.odradekd},
 		{path: "usr/bin/programs", mode: 0o755, contents: p.shell},
 		{path: "etc/kafka/docker/run", mode: 0o777, link: "/usr/bin/odradek"},
 		{path: "usr/bin/nc", mode: 0o755, contents: []byte("#!/bin/sh\nnetcat \"$@\"\n")},
