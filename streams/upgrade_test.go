@@ -64,8 +64,8 @@ func TestUpgrade(t *testing.T) {
 		}
 		u.finish(members...)
 	})
-	// Release 0.3 has no manifest to make it wait, so a downgrade must pass through 0.4.
-	if os.Getenv("RELEASED") != "9c6af99" {
+	// Only release 0.4 has to wait. Release 0.3 has no manifest, so a downgrade must pass through 0.4.
+	if os.Getenv("RELEASED") == "0ba547a1" {
 		t.Run("reordered", func(t *testing.T) { newUpgrade(t).downgradeReordered(released, current) })
 	}
 }
