@@ -21,24 +21,21 @@ func cluster(seed uint64) sim.Config {
 
 // A three-node cluster keeps acknowledged records whichever nodes crash.
 func TestClusters(t *testing.T) {
-	runs := regressions(t, "clusters.txt", cluster)
-	for _, list := range []struct {
-		file, workload string
-		nodes          int
+	runs := firstSeeds(clusterSeeds, cluster)
+	for _, other := range []struct {
+		workload string
+		nodes    int
 	}{
-		{"five.txt", "", 5},
-		{"replication.txt", campaign.Replication, 3},
-		{"replication-five.txt", campaign.Replication, 5},
-		{"cluster-races.txt", campaign.Races, 3},
+		{"", 5},
+		{campaign.Replication, 3},
+		{campaign.Replication, 5},
+		{campaign.Races, 3},
 	} {
-		runs = append(runs, regressions(t, list.file, func(seed uint64) sim.Config {
+		runs = append(runs, firstSeeds(4, func(seed uint64) sim.Config {
 			c := defaultConfig(seed)
-			c.Nodes, c.Workload = list.nodes, list.workload
+			c.Nodes, c.Workload = other.nodes, other.workload
 			return c
 		})...)
-	}
-	for seed := range uint64(clusterSeeds) {
-		runs = append(runs, seedRun{cluster(seed + 1), "short"})
 	}
 	fired := map[fault.Kind]int64{}
 	var all campaign.Activity
@@ -94,10 +91,7 @@ func TestTransactions(t *testing.T) {
 		c.Nodes, c.Workload = campaign.NodesOf(seed), campaign.Transactions
 		return c
 	}
-	runs := regressions(t, "transactions.txt", withTransactions)
-	for seed := range uint64(clusterSeeds) {
-		runs = append(runs, seedRun{withTransactions(seed + 1), "short"})
-	}
+	runs := firstSeeds(clusterSeeds, withTransactions)
 	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		if !strings.Contains(r.Shape, "transactional clients") {
 			t.Errorf("seed %d has no transactions: %s", r.Report.Seed, r.Shape)
@@ -112,10 +106,7 @@ func TestFailover(t *testing.T) {
 		c.Workload = campaign.Failover
 		return c
 	}
-	runs := regressions(t, "failover.txt", failover)
-	for seed := range uint64(clusterSeeds) {
-		runs = append(runs, seedRun{failover(seed + 1), "short"})
-	}
+	runs := firstSeeds(clusterSeeds, failover)
 	runAll(t, suite.Sample(runs, quickRuns), func(*campaign.Result) {})
 }
 

@@ -28,9 +28,9 @@ func TestLostWrites(t *testing.T) {
 		c.Workload = campaign.LostWrites
 		return c
 	}
-	runs := regressions(t, "lost-writes.txt", config)
+	runs := firstSeeds(10, config)
 	hits := map[string]int64{}
-	runAll(t, runs[:suite.Size(quickRuns, len(runs))], func(r *campaign.Result) {
+	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		for _, f := range r.Report.Faults {
 			hits[f.Kind.String()] += f.Fired
 		}

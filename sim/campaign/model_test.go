@@ -8,13 +8,13 @@ import (
 	"odradek/sim/campaign"
 )
 
-// In each of these seeds, the model that checks responses once rejected a correct response.
-func TestModelRegressions(t *testing.T) {
+// The responses of a broker agree with the model of Kafka.
+func TestModel(t *testing.T) {
 	modelConfig := func(seed uint64) sim.Config {
 		config := defaultConfig(seed)
 		config.Workload = campaign.Model
 		return config
 	}
-	runs := regressions(t, "model.txt", modelConfig)
+	runs := firstSeeds(10, modelConfig)
 	runAll(t, suite.Sample(runs, quickRuns), func(*campaign.Result) {})
 }

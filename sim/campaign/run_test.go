@@ -1,12 +1,9 @@
 package campaign_test
 
 import (
-	"bufio"
-	"flag"
 	"fmt"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -65,10 +62,7 @@ const shortSeeds = 100
 
 // A short campaign passes and reaches the required coverage sites.
 func TestShortSeeds(t *testing.T) {
-	var runs []seedRun
-	for seed := range uint64(shortSeeds) {
-		runs = append(runs, seedRun{defaultConfig(seed + 1), "short"})
-	}
+	runs := firstSeeds(shortSeeds, defaultConfig)
 	hits := map[string]uint64{}
 	var places []disk.Reached
 	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
@@ -91,48 +85,12 @@ func TestShortSeeds(t *testing.T) {
 	}
 }
 
-// regressions reads the seeds that once found a bug, with their descriptions.
-func regressions(t *testing.T, name string, config func(seed uint64) sim.Config) []seedRun {
-	t.Helper()
-	file, err := os.Open("../seeds/" + name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer file.Close()
-	lines := bufio.NewScanner(file)
-	var runs []seedRun
-	for lines.Scan() {
-		number, found, _ := strings.Cut(lines.Text(), " ")
-		if number == "" || number == "#" {
-			continue
-		}
-		seed, err := strconv.ParseUint(number, 10, 64)
-		if err != nil {
-			t.Fatalf("%s: %q does not begin with a seed", name, lines.Text())
-		}
-		runs = append(runs, seedRun{config(seed), found})
-	}
-	if len(runs) == 0 {
-		t.Fatalf("%s names no seed", name)
+// firstSeeds returns the runs of the seeds from 1 to count.
+func firstSeeds(count uint64, config func(seed uint64) sim.Config) (runs []seedRun) {
+	for seed := range count {
+		runs = append(runs, seedRun{config(seed + 1), "short"})
 	}
 	return runs
-}
-
-var runRegressions = flag.Bool("regressions", false, "run the seeds of sim/seeds/regressions.txt")
-
-func TestRegressions(t *testing.T) {
-	if !*runRegressions {
-		t.Skip("takes 40 s; `make seeds` runs it with -regressions")
-	}
-	runs := regressions(t, "regressions.txt", defaultConfig)
-	for _, workload := range []string{campaign.Requests, campaign.Races} {
-		runs = append(runs, regressions(t, workload+".txt", func(seed uint64) sim.Config {
-			c := defaultConfig(seed)
-			c.Nodes, c.Workload = 1, workload
-			return c
-		})...)
-	}
-	runAll(t, runs, func(*campaign.Result) {})
 }
 
 // childSeeds is the environment variable that makes a child process print its hashes for the

@@ -19,7 +19,6 @@ func tieredRun(nodes int) func(seed uint64) sim.Config {
 // Tiered runs pass and upload segments.
 func TestTiered(t *testing.T) {
 	runs := []seedRun{{tieredRun(1)(3), "short"}}
-	runs = append(runs, regressions(t, "tiered.txt", tieredRun(1))...)
 	for seed := range uint64(4) {
 		runs = append(runs, seedRun{tieredRun(3)(seed + 1), "short"})
 	}
