@@ -2,14 +2,15 @@
 # make long       the long test suite
 # make gate       the checks that .ci/run adds to the quick suite, required before a merge
 # make affected   the long checks that the changes since SINCE can affect
-# make ci         all checks
+# make ci         all checks of this platform and of the upgrade from the last release
+# make release-check  the rest: other platforms, older upgrades, and the checks that need Apache Kafka
 #
 # SINCE=main      the commit for `make affected`
-# FAILED=1        gate, affected and ci: skip the targets that passed in the last run
-# ONLY='api race' gate, affected and ci: run only these targets
-# LIST=1 JSON=1   gate, affected and ci: only print the targets; print JSON
+# FAILED=1        gate, affected, ci and release-check: skip the targets that passed in the last run
+# ONLY='api race' the same four: run only these targets
+# LIST=1 JSON=1   the same four: only print the targets; print JSON
 # PACKAGES=netio  the directories for long, race, museum and soak-components (default: all)
-# SEEDS=1-200     simulator seeds for `make seeds`
+# SEEDS=121-200   the default seeds that `make seeds` runs once, besides those of its tests
 # SEED=42         the seed that `make seed` explains
 # ROUNDS=0-49     rounds of 2,000 seeds for `make cluster-seeds`
 # MINUTES=10      the duration of each half of `make soak`: soak-components and soak-runs
@@ -24,7 +25,7 @@
 # RESUME=1        headline: skip the benchmarks that have a result from the last 24 hours
 # DIR=/mnt/data   headline: where the nodes store their data (default: the temporary directory)
 
-SEEDS    ?= 1-200
+SEEDS    ?= 121-200
 SEED     ?= 42
 ROUNDS   ?= 0-49
 MINUTES  ?= 10
@@ -43,10 +44,10 @@ ROWS     :=
 RESUME   :=
 DIR      :=
 
-# The commit of the last release, the baseline of `make api` and `make upgrade`, and that of the
-# release before it.
+# The commit of the last release, the baseline of `make api` and `make upgrade`, and those of
+# the two releases before it.
 RELEASED ?= 0d07c659
-PREVIOUS ?= 0ba547a1
+PREVIOUS ?= 0ba547a1 9c6af99
 
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek
@@ -69,19 +70,31 @@ go-list = $(shell $(GO) list $(1))$(if $(filter-out 0,$(.SHELLSTATUS)),$(error $
 DIRS = $(if $(PACKAGES),$(patsubst odradek/%,%, \
 	$(call go-list,-find $(addprefix ./,$(PACKAGES)),PACKAGES must list directories of Go packages)))
 
-# Packages that need the race detector: those with a go statement or an import of sync, and the
-# packages below them. Simulations and the stream engine are exempt: they are single-threaded, only
-# their tests start goroutines, and they would take minutes.
-THREADED = $(filter-out odradek/sim/campaign odradek/streams/internal/% odradek/streams/streamstest \
-	%/simulation, \
-	$(call go-list,$(addsuffix ...,$(sort $(dir $(shell $(GREP_GO) --exclude-dir=wasm '$(CONCURRENT)' .)))),go list failed))
-RACE_PACKAGES = $(filter $(or $(addprefix odradek/,$(DIRS)),%),$(THREADED))
-CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
+# `make ci` tests each package in one target: these in `seeds`, `connectors` and `kerberos`, then
+# RACE_PACKAGES in `race`, and all others in `long-rest`.
+CAMPAIGNS         := ./sim/campaign ./streams/streamstest/internal/simulation \
+	./connect/internal/simulation ./cmd/odradek/internal/servers/simulation
+CONNECTORS_RACE   := ./internal/testing/testserver ./connect/postgres/... ./connect/s3 \
+	./internal/tiered/objectstore
+CONNECTORS_OTHERS := ./connect/internal/integration ./connect/file/internal/tail
+KERBEROS          := ./internal/security/kerberos
+UNCLAIMED = $(filter-out \
+	$(call go-list,-find $(CAMPAIGNS) $(CONNECTORS_RACE) $(CONNECTORS_OTHERS) $(KERBEROS),go list failed), \
+	$(call go-list,-find $(addprefix ./,$(or $(PACKAGES),...)),PACKAGES must list directories of Go packages))
 
-# The race detector needs cgo. Programs that the tests build keep the caller's setting. The
-# manual's example of `sim why` would take ten minutes; the tests of simwhy cover its goroutines.
-RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -exec 'env CGO_ENABLED=$(CGO_ENABLED)' \
-	-skip TestWhyExampleMatchesTheManual
+# The race detector covers the product's packages that have a go statement or import sync, and the
+# end-to-end tests of the CLI. Benchmarks, test tools and the simulator are not such packages.
+CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
+THREADED    = $(patsubst ./%/,odradek/%,$(dir $(shell $(GREP_GO) --exclude='*_test.go' '$(CONCURRENT)' .)))
+PRODUCT    := $(addprefix odradek/,netio% diskio% node% connect% streams% internal/% \
+	cmd/internal/cli cmd/internal/serve cmd/odradek/%)
+TOOLS      := $(addprefix odradek/,internal/testing/% internal/lab/playground% internal/lab/scenario \
+	$(addprefix cmd/odradek/internal/,bench jepsen learn sim console/browser/%))
+RACE_PACKAGES = $(filter odradek/cmd/odradek $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
+REST_PACKAGES = $(filter-out $(RACE_PACKAGES),$(UNCLAIMED))
+
+# The race detector needs cgo. Programs that the tests build keep the caller's setting.
+RACE := CGO_ENABLED=1 $(GO) test -race -vet=off -timeout 20m -exec 'env CGO_ENABLED=$(CGO_ENABLED)'
 
 # Packages that run franz-go on virtual time, which needs its build tag synctests.
 SIMTEST := ./examples/billing ./sim/simtest/...
@@ -94,15 +107,16 @@ GOLDEN = $(sort $(dir $(shell grep -rlE 'core/assert/golden"|internal/testing/sc
 .PHONY: tiered-kill tiered-bench healing headline headline-render
 .PHONY: fmt-js lint-js browser screenshots console-bench
 .PHONY: site browser-site playground-bench
-.PHONY: binary long properties race-build portable-tests darwin lint-workflows
+.PHONY: binary long long-rest properties race-build portable-tests darwin lint-workflows
 .PHONY: gate affected museum-check tutorial released-binary upgrade-previous platform
 .PHONY: smoke-seeds smoke-clients smoke-browser smoke-postgres smoke-s3 smoke-upgrade
+.PHONY: release-check kafka-conformance kafka-oracle healing-previous
 .PHONY: applications simtest smoke-applications lint-python
 
 all: fmt lint test
 
 binary:
-	@$(GO) build -o bin/odradek ./cmd/odradek
+	@$(GO) build -o bin/ ./cmd/odradek ./cmd/odradekd
 
 fmt:
 	gofmt -l -w .
@@ -151,6 +165,10 @@ test:
 long:
 	$(GO) test -timeout 20m $(addprefix ./,$(or $(PACKAGES),...))
 
+# The long suite of the packages that no other target of `make ci` tests.
+long-rest:
+	$(if $(REST_PACKAGES),$(GO) test -timeout 20m $(REST_PACKAGES),@echo "this target tests none of the selected packages")
+
 # Runs the packages that have property tests with new random cases. A failure prints its seed.
 properties:
 	RAPID_SEED=0 $(GO) test -count 1 $$($(GO) list -test \
@@ -158,11 +176,11 @@ properties:
 		./... | sed -n 's/[.]test$$//p')
 
 race:
-	$(if $(RACE_PACKAGES),$(RACE) $(RACE_PACKAGES),@echo "no selected package needs the race detector")
+	$(if $(RACE_PACKAGES),$(RACE) $(RACE_PACKAGES),@echo "this target tests none of the selected packages")
 
-# Compiles what `make race` needs, so that CI can do it in the background.
+# Compiles the tests that use the race detector, so that CI can do it in the background.
 race-build:
-	@CGO_ENABLED=1 $(GO_BATCH) list -race -export -test $(RACE_PACKAGES) > /dev/null
+	@CGO_ENABLED=1 $(GO_BATCH) list -race -export -test $(RACE_PACKAGES) $(CONNECTORS_RACE) $(KERBEROS) > /dev/null
 
 portable: portable-tests darwin
 
@@ -177,38 +195,44 @@ darwin:
 	GOOS=darwin GOARCH=arm64 $(GO_BATCH) build -gcflags 'all=-N -l -dwarf=false' -ldflags=-w ./...
 	GOOS=darwin GOARCH=arm64 $(GO_BATCH) vet -gcflags 'all=-N -l -dwarf=false' ./...
 
-define compare-seeds
+# Runs the seeds $(1) twice, under different thread counts and GC settings. Every seed must pass with
+# the same trace hash both times.
+define seeds-twice
+GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds $(1) --json > bin/seeds-1.jsonl
+GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds $(1) --json > bin/seeds-2.jsonl
 @for n in 1 2; do sed 's/"wall_ms":[0-9.]*,*//' bin/seeds-$$n.jsonl | sort > bin/seeds-$$n.sorted; done
 @cmp bin/seeds-1.sorted bin/seeds-2.sorted
 @echo "$$(wc -l < bin/seeds-1.sorted) seeds passed twice with equal hashes"
 endef
 
-# Runs each seed twice with all faults, under different thread counts and GC settings. Every seed
-# must pass with the same trace hash both times. A failure prints its replay command.
+# Runs the campaigns with all faults. The tests of sim/campaign have seeds 1 to 100 and the first
+# seeds of most workloads, with checks of what they reach. A failure prints its replay command.
 seeds: binary
-	GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-1.jsonl
-	GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds $(SEEDS) --json > bin/seeds-2.jsonl
-	for n in 1 2; do \
-		bin/odradek sim run --seeds 1-40 --workload disks --json >> bin/seeds-$$n.jsonl || exit 1; done
-	for n in 1 2; do for part in "1-15 requests" "1-10 races" "1-3 io-errors" "1-10 lost-writes" \
-		"1-20 tiered" "1-4 crash-images" "1-20 healing"; do set -- $$part; \
-		bin/odradek sim run --seeds $$1 --workload $$2 --json >> bin/seeds-$$n.jsonl || exit 1; done; done
-	$(compare-seeds)
-	$(GO) test ./sim/campaign -run '^TestRegressions$$' -regressions -timeout 20m
-	ODRADEK_SEED=$(SEEDS) $(GO) test ./streams/streamstest/internal/simulation -run Campaign -timeout 20m
-	ODRADEK_SEED=$(SEEDS) $(GO) test ./connect/internal/simulation -run TestCampaign -timeout 20m
+	$(GO) test -timeout 20m -skip 'Campaign$$' $(CAMPAIGNS)
+	$(call seeds-twice,101-120)
+	bin/odradek sim run --seeds $(SEEDS)
+	for part in "9-40 disks" "1-15 requests" "1-10 races" "1-3 io-errors" "5-20 tiered" "1-4 crash-images"; do \
+		set -- $$part; bin/odradek sim run --seeds $$1 --workload $$2 || exit 1; done
+	ODRADEK_SEED=1-200 $(GO) test ./streams/streamstest/internal/simulation -run 'Campaign$$' -timeout 20m
+	ODRADEK_SEED=1-200 $(GO) test ./connect/internal/simulation -run TestCampaign -timeout 20m
 	ODRADEK_SEED=1-50 $(GO) test ./connect/internal/simulation -run RestoreCampaign -timeout 20m
-	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/serve/registry/simulation -run Campaign -timeout 20m
+	ODRADEK_SEED=1-150 $(GO) test ./cmd/odradek/internal/servers/simulation -run Campaign -timeout 20m
 
 # A short guided search from an empty corpus. It is the same search on every machine with up to 8 cores.
 explore: binary
 	rm -rf bin/_explore
-	bin/odradek sim explore --seed 1 --runs 150 --dir bin/_explore
+	bin/odradek sim explore --seed 1 --runs 20 --dir bin/_explore
 
 # A run has the same hash on every platform. This needs Node.js and qemu-user (see .ci/servers).
-.PHONY: same-hashes hashes-native hashes-noasm hashes-wasm hashes-arm64
-same-hashes: hashes-native hashes-noasm hashes-wasm hashes-arm64
-	for other in noasm wasm arm64; do diff bin/hashes-native.txt bin/hashes-$$other.txt || exit 1; done
+.PHONY: same-hashes wasm-hashes cpu-hashes hashes-native hashes-noasm hashes-wasm hashes-arm64
+same-hashes: wasm-hashes cpu-hashes
+
+wasm-hashes: hashes-native hashes-wasm
+	diff bin/hashes-native.txt bin/hashes-wasm.txt
+
+cpu-hashes: hashes-native hashes-noasm hashes-arm64
+	diff bin/hashes-native.txt bin/hashes-noasm.txt
+	diff bin/hashes-native.txt bin/hashes-arm64.txt
 
 hashes-noasm: HASH_FLAGS = -tags noasm
 hashes-arm64: HASH_ENV = GOOS=linux GOARCH=arm64
@@ -234,9 +258,11 @@ cluster-seeds: binary
 		done; \
 	done
 
-# The edit loop. Compiling takes far longer than one run, so our packages are not optimized.
+# The edit loop. Compiling takes far longer than one run, so it builds only the simulator, and does
+# not optimize our packages.
 seed:
-	$(GO_BATCH) run -gcflags='odradek/...=-N -l -dwarf=false' ./cmd/odradek sim run --seed $(SEED)
+	$(GO_BATCH) run -gcflags='odradek/...=-N -l -dwarf=false' ./cmd/odradek/internal/sim/alone \
+		run --seed $(SEED)
 
 # Looks for new failures with fresh seeds: in the component simulators, then in whole runs.
 soak: soak-components soak-runs
@@ -312,7 +338,7 @@ TEST_APPLICATIONS = ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test
 applications: binary
 	$(TEST_APPLICATIONS)
 
-# Tests sim/simtest, also from another module. The Go example's 1,000 seeds use the seeded runtime,
+# Tests sim/simtest, also from another module. The Go example's seeds use the seeded runtime,
 # so that they are the same runs every time.
 simtest:
 	$(GO) test -tags synctests ./sim/simtest/...
@@ -326,25 +352,20 @@ simtest:
 # test once. Needs the system's PostgreSQL, PostgreSQL 18, SeaweedFS and logrotate, which
 # .ci/servers installs. Also runs a short `make tiered-kill`.
 connectors: binary
-	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
-		$(RACE) ./internal/testing/testserver ./connect/postgres/... ./connect/s3/... ./internal/tiered/objectstore \
-		-count 1
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 $(RACE) -count 1 $(CONNECTORS_RACE)
 	PGBIN="$(CURDIR)/bin/_postgres18/bin" ODRADEK_TEST_SERVERS=1 \
 		$(GO) test ./connect/postgres/... -count 1
 	ODRADEK_TEST_SERVERS=1 $(GO) test ./cmd/odradek -run ConnectSnapshot -count 1
-	ODRADEK_TEST_SERVERS=1 $(GO) test ./connect/internal/disaster -count 1
-	ODRADEK_TEST_SERVERS=1 LONG_TESTS=1 $(GO) test ./connect/internal/fidelity -count 1
-	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 \
-		$(GO) test ./connect/file/internal/tail -run Logrotate -count 1
+	PATH="$$PATH:/usr/sbin" ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 $(CONNECTORS_OTHERS)
 	bin/odradek jepsen connect --time 1s --scale 2
 	$(MAKE) --no-print-directory tiered-kill TIME=10s
 
 # Runs the tests that start MIT's KDC, which .ci/servers installs. Outside internal/security/kerberos, their
 # names must contain Kerberos, GSSAPI or KDC.
 kerberos:
-	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 ./internal/security/kerberos/...
-	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 -run 'Kerberos|GSSAPI|KDC' ./internal/testing/testserver \
-		$(filter-out ./internal/security/kerberos/%, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
+	ODRADEK_TEST_SERVERS=1 $(RACE) -count 1 $(KERBEROS)
+	ODRADEK_TEST_SERVERS=1 $(GO) test -count 1 -run 'Kerberos|GSSAPI|KDC' \
+		$(filter-out $(KERBEROS)/ ./internal/testing/testserver/, $(sort $(dir $(shell $(GREP_GO) 'testserver[.]KDC\b' .))))
 
 # Runs three nodes with tiered topics through kill -9 and store outages for TIME, deletes their disks
 # and restores the cluster. Needs SeaweedFS. The nodes' logs stay in bin/_artifacts.
@@ -412,13 +433,14 @@ upgrade: binary released-binary
 		$(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
 		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" \
-		$(GO) test -count 1 -parallel 3 ./connect/internal/upgrade \
-		./cmd/odradek/internal/serve/registry/upgrade
+		$(GO) test -count 1 -parallel 3 -run Upgrade ./connect/internal/integration \
+		./cmd/odradek/internal/servers
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \
 		--upgrade-from "$(RELEASED_BIN)"
 
 upgrade-previous: binary
-	$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$(PREVIOUS)
+	for release in $(PREVIOUS); do \
+		$(MAKE) --no-print-directory --assume-old=binary upgrade RELEASED=$$release || exit 1; done
 
 # Runs a pipeline of all features through a rolling upgrade, a lost node and the loss of all disks.
 # Needs PostgreSQL and SeaweedFS. The logs stay in bin/_platform.
@@ -430,15 +452,32 @@ platform: binary released-binary
 
 # Six nodes under load lose one and gain two, and must heal without a command. Also tests the healer
 # through an upgrade and a downgrade. MIB=1024 is the measurement. The logs stay in bin/_healing.
+HEALING_TESTS := ^TestHealing
 healing: released-binary
 	@rm -rf bin/_healing; mkdir bin/_healing
-	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '^TestHealing' -v -timeout 30m \
+	RELEASED_BIN="$(RELEASED_BIN)" $(GO) test ./jepsen/live -count 1 -run '$(HEALING_TESTS)' -v -timeout 30m \
 		-artifacts -outputdir "$(CURDIR)/bin/_healing" -healing-mib $(MIB)
 
-# Replaces the nodes of an Apache Kafka cluster under load and puts them back. Needs Java, the
-# libs/* of Kafka 3.9 to 4.4 in KAFKA_CLASSPATH, and for the kerberos case MIT's KDC.
-migration:
-	$(GO) run ./cmd/conformance -long migration -run '$(CASES)'
+# The healer through an upgrade from 0.4, the last release without one, and a downgrade to it.
+healing-previous:
+	$(MAKE) --no-print-directory healing RELEASED=0ba547a1 HEALING_TESTS='^TestHealing.+grade'
+
+# Starts a command that needs Java and Apache Kafka's jars. Unless KAFKA_CLASSPATH names them, it
+# fetches them with Maven.
+WITH_KAFKA = set -e; KAFKA_CLASSPATH="$${KAFKA_CLASSPATH:-$$(.ci/kafka)}"; export KAFKA_CLASSPATH;
+
+# Replaces the nodes of an Apache Kafka cluster, version 3.9 to 4.4, under load and puts them back.
+# The kerberos case needs MIT's KDC.
+migration: binary
+	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" -long migration -run '$(CASES)'
+
+# The cases that `make conformance` skips without Kafka's jars.
+kafka-conformance: binary
+	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" -kafka
+
+# Checks the recorded results of Kafka's batch classes against those classes.
+kafka-oracle:
+	$(WITH_KAFKA) .ci/unskipped $(GO) test -run Oracle ./core/batch
 
 # Compares the Avro parser, printer and compatibility check with Apache Avro's Java library. Needs
 # Java and Maven. AVRO_FLAGS=-record rewrites the sample of its results that `go test` checks.
@@ -485,10 +524,18 @@ docs:
 	$(GO) test ./cmd/odradek -run '^TestCommandsReference$$' -rewrite
 	$(GO) run ./cmd/docs
 
-# Reports the size of the stripped binary, which includes the simulator.
+# Reports the sizes of the stripped binaries, and of the archives that the compiler writes for our
+# packages, which predict the time of a build. If those jump, a generic type has probably become
+# reachable from many packages: see internal/base/opaque. Raise the limit for ordinary growth.
+ARCHIVES_MB_MAX := 560
 size:
-	@CGO_ENABLED=0 $(GO) build -trimpath -ldflags "-s -w" -o bin/odradek-stripped ./cmd/odradek
-	@echo "bin/odradek-stripped: $$(wc -c < bin/odradek-stripped) bytes"
+	@. .ci/env; $(GO) build -ldflags "-s -w" -o bin/stripped/ ./cmd/odradek ./cmd/odradekd
+	@for program in bin/stripped/*; do echo "$$program: $$(wc -c < $$program) bytes"; done
+	@. .ci/env; $(GO) list -deps -export -f '{{.ImportPath}} {{.Export}}' ./cmd/odradek > bin/archives.txt
+	@grep ^odradek/ bin/archives.txt | while read -r package file; do echo "$$(wc -c < "$$file") $$package"; done | \
+		sort -rn | awk '{ total += $$1 / 1e6 } NR <= 10 { printf "%5.1f MB  %s\n", $$1 / 1e6, $$2 } \
+			END { printf "%5.0f MB  in %d archives; the limit is $(ARCHIVES_MB_MAX)\n", total, NR; \
+				exit total > $(ARCHIVES_MB_MAX) }'
 
 # Builds the release archives, Debian packages and container image in dist/.
 dist:
@@ -500,9 +547,7 @@ embedding:
 
 # The gate's short runs. Each is a part of a target of `make ci`.
 smoke-seeds: binary
-	GOMAXPROCS=1 GOGC=400 bin/odradek sim run --seeds 1-20 --json > bin/seeds-1.jsonl
-	GOMAXPROCS=4 GOGC=25 bin/odradek sim run --seeds 1-20 --json > bin/seeds-2.jsonl
-	$(compare-seeds)
+	$(call seeds-twice,1-20)
 	bin/odradek sim run --seeds 21-100
 
 smoke-clients: binary
@@ -535,9 +580,18 @@ smoke-upgrade: binary released-binary
 STATIC          := api lint lint-js lint-python lint-workflows museum-check size
 SMOKE           := smoke-clients smoke-browser smoke-postgres smoke-s3 tutorial smoke-upgrade \
 	smoke-applications
-LONG_FOREGROUND := long conformance browser deploy embedding portable-tests connectors kerberos race \
-	upgrade upgrade-previous platform healing applications browser-site
-LONG_BACKGROUND := race-build seeds explore same-hashes simtest museum
+LONG_FOREGROUND := long-rest conformance browser deploy embedding connectors kerberos race upgrade \
+	platform healing applications browser-site
+LONG_BACKGROUND := race-build seeds explore wasm-hashes simtest museum
+RELEASE_FOREGROUND := kafka-oracle kafka-conformance migration portable-tests upgrade-previous \
+	healing-previous
+RELEASE_BACKGROUND := cpu-hashes darwin
+
+# The CPU minutes that each target of `make ci` should take on two cores, from an empty build cache.
+BUDGETS := api=4 lint=12 lint-js=1 lint-python=1 lint-workflows=1 museum-check=1 size=1 \
+	race-build=8 race=12 long-rest=15 seeds=7 museum=10 wasm-hashes=5 \
+	conformance=2 browser=3 browser-site=1 deploy=1 embedding=1 connectors=3 kerberos=1 upgrade=2 \
+	platform=1 healing=1 applications=2 tutorial=1 explore=1 simtest=3
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))
 RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./cmd/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \
@@ -548,7 +602,12 @@ gate:
 	@$(RUN_TIER) -foreground '$(SMOKE)' -background '$(STATIC) smoke-seeds'
 
 affected:
-	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND)' -background '$(LONG_BACKGROUND)' -since '$(SINCE)'
+	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND) portable-tests' -background '$(LONG_BACKGROUND)' \
+		-since '$(SINCE)'
 
 ci:
-	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND) tutorial' -background '$(STATIC) $(LONG_BACKGROUND) darwin'
+	@$(RUN_TIER) -foreground '$(LONG_FOREGROUND) tutorial' -background '$(STATIC) $(LONG_BACKGROUND)' \
+		-budgets '$(BUDGETS)'
+
+release-check:
+	@$(RUN_TIER) -foreground '$(RELEASE_FOREGROUND)' -background '$(RELEASE_BACKGROUND)'

@@ -11,7 +11,7 @@ var buildFiles = []string{"go.mod", "go.sum", "Makefile", ".ci"}
 
 // museumDirs has the code that builds, provokes and detects the planted bugs.
 var museumDirs = []string{"sim", "jepsen/check", "jepsen/oracle", "cmd/museum",
-	"cmd/internal/explore", "cmd/internal/gotool", "cmd/internal/seedrun",
+	"cmd/internal/explore", "cmd/internal/seedrun",
 	"internal/lab/invariants", "internal/testing/requestfuzz", "internal/tiered/simobjects"}
 
 // inputs describes what a target runs. The import graph supplies the rest.
@@ -35,17 +35,17 @@ const (
 
 // targetInputs describes the targets of `make affected`. One that is missing runs after any change.
 var targetInputs = map[string]inputs{
-	"long":        {perPackage: true},
+	"long-rest":   {perPackage: true},
 	"race":        {perPackage: true},
 	"race-build":  {perPackage: true},
 	"conformance": {servers: true, programs: []string{"cmd/conformance"}},
 	"browser": {servers: true,
-		programs: []string{commandsDir + "sim", commandsDir + "learn",
+		programs: []string{commandsDir + "sim", commandsDir + "simlab", commandsDir + "learn",
 			commandsDir + "console/browser/populate"},
 		files: []string{commandsDir + "console/browser", "package.json", "package-lock.json",
 			"docs/internals/simulation.md", "examples/scenarios/stale-leader.scenario",
 			"docs/guides/console.md"}},
-	"browser-site": {programs: []string{commandsDir + "sim", commandsDir + "learn"},
+	"browser-site": {programs: []string{commandsDir + "simlab", commandsDir + "learn"},
 		files: []string{commandsDir + "console/browser", "internal/lab/playground", "package.json",
 			"package-lock.json"}},
 	"deploy":         {servers: true, tests: []string{"deploy"}},
@@ -53,30 +53,27 @@ var targetInputs = map[string]inputs{
 	"portable-tests": {tests: []string{"netio", "diskio", "node"}, files: []string{"tools.mod"}},
 	"connectors": {servers: true,
 		tests: []string{"connect/postgres", "connect/s3", "connect/file", "internal/tiered/objectstore",
-			"internal/testing/testserver", "connect/internal/disaster", "connect/internal/fidelity"},
+			"internal/testing/testserver", "connect/internal/integration"},
 		files: []string{"jepsen/live", binaryDir + "/connect_snapshot_test.go"}},
 	"kerberos": {tests: []string{"internal/security/kerberos", "internal/testing/testserver", "node",
 		"connect/mirror", binaryDir}},
-	"upgrade":          upgradeInputs,
-	"upgrade-previous": upgradeInputs,
-	"platform":         {servers: true, tests: []string{"cmd/internal/platform"}},
-	"healing":          {servers: true, files: []string{"jepsen/live"}},
+	"upgrade": {servers: true,
+		tests:    []string{"connect/internal/integration", commandsDir + "servers"},
+		programs: []string{"streams"},
+		files:    []string{"streams/upgrade_test.go", "streams/testdata/upgrade"}},
+	"platform": {servers: true, tests: []string{"cmd/internal/platform"}},
+	"healing":  {servers: true, files: []string{"jepsen/live"}},
 	"seeds": {programs: []string{commandsDir + "sim"},
 		tests: []string{"sim/campaign", "streams/streamstest/internal/simulation",
-			"connect/internal/simulation", commandsDir + "serve/registry/simulation"}},
+			"connect/internal/simulation", commandsDir + "servers/simulation"}},
 	"explore": {programs: []string{commandsDir + "sim"}},
-	"same-hashes": {programs: []string{"cmd/simhash"}, tests: []string{"core/batch"},
+	"wasm-hashes": {programs: []string{"cmd/simhash"}, tests: []string{"core/batch"},
 		files: []string{"examples/scenarios"}},
 	"simtest": {tests: []string{"sim/simtest", "examples/billing", "cmd/seededtest"}},
-	"applications": {programs: []string{commandsDir + "sim"},
+	"applications": {programs: []string{commandsDir + "sim", commandsDir + "simlab"},
 		tests: []string{"cmd/conformance/internal/applications"},
 		files: []string{"examples/billing/python", binaryDir + "/main.go"}},
 }
-
-var upgradeInputs = inputs{servers: true,
-	tests:    []string{"connect/internal/upgrade", commandsDir + "serve/registry/upgrade"},
-	programs: []string{"streams"},
-	files:    []string{"streams/upgrade_test.go", "streams/testdata/upgrade"}}
 
 // affectedSince returns the targets that the changes since a commit can affect, including
 // uncommitted changes and untracked files.
@@ -130,7 +127,8 @@ func (i *impact) affectsServers() bool {
 		return true
 	}
 	return slices.ContainsFunc(binary.code.packages, func(dir string) bool {
-		return i.code[dir] && !under(dir, commandsDir+"sim", commandsDir+"learn", commandsDir+"bench")
+		return i.code[dir] && !under(dir, commandsDir+"sim", commandsDir+"simlab", commandsDir+"learn",
+			commandsDir+"bench")
 	})
 }
 

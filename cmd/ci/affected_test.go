@@ -49,7 +49,7 @@ func TestAffectedTargets(t *testing.T) {
 	git(t, "commit", "-m", "start")
 
 	const simulator = "cmd/odradek cmd/odradek/internal/sim live sim sim/simtest"
-	const all = "long deploy explore simtest applications museum"
+	const all = "long-rest deploy explore simtest applications museum"
 	for _, c := range []struct{ name, edit, remove, packages, targets string }{
 		{name: "no change"},
 		{name: "a page", edit: "docs/a.md"},
@@ -57,21 +57,23 @@ func TestAffectedTargets(t *testing.T) {
 		{name: "a Python example", edit: "examples/billing/python/a.py", targets: "applications"},
 		{name: "a planted bug", edit: "docs/breaks/a.patch", targets: "museum"},
 		{name: "importers, but not those of tests", edit: "log/a.go",
-			packages: "broker client cmd/odradek live log", targets: "long* deploy museum*"},
+			packages: "broker client cmd/odradek live log", targets: "long-rest* deploy museum*"},
 		{name: "a deleted package", remove: "log/a.go",
-			packages: "broker client cmd/odradek live", targets: "long* deploy museum*"},
-		{name: "an untracked test", edit: "log/a_test.go", packages: "log", targets: "long* museum*"},
+			packages: "broker client cmd/odradek live", targets: "long-rest* deploy museum*"},
+		{name: "an untracked test", edit: "log/a_test.go",
+			packages: "log", targets: "long-rest* museum*"},
 		{name: "shared test data", edit: "log/testdata/a.txt",
-			packages: "app log", targets: "long* museum*"},
+			packages: "app log", targets: "long-rest* museum*"},
 		{name: "a subpackage's test data", edit: "app/sub/testdata/a",
-			packages: "app app/sub", targets: "long* museum*"},
-		{name: "a path in a setting", edit: "log/b.txt", packages: "app log", targets: "long* museum*"},
+			packages: "app app/sub", targets: "long-rest* museum*"},
+		{name: "a path in a setting", edit: "log/b.txt",
+			packages: "app log", targets: "long-rest* museum*"},
 		{name: "the museum's runner", edit: "cmd/internal/seedrun/a.go",
-			packages: "cmd/internal/seedrun", targets: "long* museum"},
+			packages: "cmd/internal/seedrun", targets: "long-rest* museum"},
 		{name: "an embedded file", edit: "sim/a.js",
-			packages: simulator, targets: "long* explore simtest applications museum"},
+			packages: simulator, targets: "long-rest* explore simtest applications museum"},
 		{name: "a deleted embedded file", remove: "sim/a.js",
-			packages: simulator, targets: "long* explore simtest applications museum"},
+			packages: simulator, targets: "long-rest* explore simtest applications museum"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			git(t, "stash", "--include-untracked")

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -18,6 +19,7 @@ import (
 type options struct {
 	dir                    string
 	foreground, background string
+	budgets                string
 	only                   string
 	since                  string
 	failed, list, json     bool
@@ -29,6 +31,7 @@ func main() {
 	flag.StringVar(&o.dir, "dir", "bin/_ci/ci", "the `directory` for logs and "+resultsFile)
 	flag.StringVar(&o.foreground, "foreground", "", "the `targets` that use real time")
 	flag.StringVar(&o.background, "background", "", "the CPU-bound `targets`")
+	flag.StringVar(&o.budgets, "budgets", "", "the CPU time to expect, as a list of `NAME=MINUTES`")
 	flag.StringVar(&o.only, "only", "", "run only these `targets`")
 	flag.StringVar(&o.since, "since", "", "run only what the changes since this `commit` can affect")
 	flag.BoolVar(&o.failed, "failed", false, "skip the targets that passed in the last run")
@@ -37,7 +40,7 @@ func main() {
 	flag.DurationVar(&o.timeout, "timeout", 90*time.Minute, "the time limit of each target")
 	flag.Parse()
 	if flag.NArg() > 0 || o.foreground+o.background == "" {
-		fmt.Fprintln(os.Stderr, "ci: run `make gate`, `make ci` or `make affected`; -h lists the flags")
+		fmt.Fprintln(os.Stderr, "ci: run a make target such as `make ci`; -h lists the flags")
 		os.Exit(2)
 	}
 	ctx, stop := signal.NotifyContext(context.Background(),
@@ -94,11 +97,16 @@ func run(ctx context.Context, o options, stdout, stderr io.Writer) error {
 
 // plan returns the targets of the tier. For a partial run they have their earlier results.
 func plan(o options) (targets []*target, err error) {
+	budgets, err := parseBudgets(o.budgets)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range strings.Fields(o.foreground) {
-		targets = append(targets, &target{Name: name, Status: notRun})
+		targets = append(targets, &target{Name: name, Status: notRun, BudgetSeconds: budgets[name]})
 	}
 	for _, name := range strings.Fields(o.background) {
-		targets = append(targets, &target{Name: name, Status: notRun, Background: true})
+		targets = append(targets,
+			&target{Name: name, Status: notRun, BudgetSeconds: budgets[name], Background: true})
 	}
 	if o.since != "" {
 		targets, err = affectedSince(o.since, targets)
@@ -110,6 +118,20 @@ func plan(o options) (targets []*target, err error) {
 		err = loadResults(o.dir, targets)
 	}
 	return targets, err
+}
+
+// parseBudgets converts a list of NAME=MINUTES to seconds by name.
+func parseBudgets(list string) (map[string]int, error) {
+	budgets := map[string]int{}
+	for _, word := range strings.Fields(list) {
+		name, value, _ := strings.Cut(word, "=")
+		minutes, err := strconv.Atoi(value)
+		if err != nil {
+			return nil, fmt.Errorf("invalid budget %q: use NAME=MINUTES", word)
+		}
+		budgets[name] = 60 * minutes
+	}
+	return budgets, nil
 }
 
 // selectTargets applies -only and -failed.

@@ -36,6 +36,8 @@ type target struct {
 	Earlier    bool `json:"earlier,omitempty"`
 	Seconds    int  `json:"seconds"`
 	CPUSeconds int  `json:"cpu_seconds"`
+	// BudgetSeconds is the CPU time to expect, or 0. It depends on the machine, so it fails nothing.
+	BudgetSeconds int `json:"budget_seconds,omitempty"`
 }
 
 func (t *target) commandLine() string {
@@ -80,19 +82,33 @@ func saveResults(dir string, targets []*target) error {
 }
 
 func printTable(out io.Writer, targets []*target, elapsed time.Duration) error {
-	clock := func(seconds int) string { return fmt.Sprintf("%3d:%02d", seconds/60, seconds%60) }
 	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "\nTARGET\tRESULT\t  TIME\t   CPU")
-	cpu := 0
+	fmt.Fprintln(table, "\nTARGET\tRESULT\t  TIME\t   CPU\tBUDGET")
+	cpu, budget := 0, 0
 	for _, t := range targets {
 		result := string(t.Status)
 		if t.Earlier {
 			result += " earlier"
 		} else {
 			cpu += t.CPUSeconds
+			budget += t.BudgetSeconds
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\t%s\n", t.Name, result, clock(t.Seconds), clock(t.CPUSeconds))
+		fmt.Fprintf(table, "%s\t%s\t%s\t%s\t%s\n", t.Name, result, clock(t.Seconds),
+			clock(t.CPUSeconds), describeBudget(t.CPUSeconds, t.BudgetSeconds))
 	}
-	fmt.Fprintf(table, "this run\t\t%s\t%s\n", clock(int(elapsed.Seconds())), clock(cpu))
+	fmt.Fprintf(table, "this run\t\t%s\t%s\t%s\n", clock(int(elapsed.Seconds())), clock(cpu),
+		describeBudget(cpu, budget))
 	return table.Flush()
+}
+
+func clock(seconds int) string { return fmt.Sprintf("%3d:%02d", seconds/60, seconds%60) }
+
+func describeBudget(used, budget int) string {
+	switch {
+	case budget == 0:
+		return ""
+	case used > budget:
+		return clock(budget) + " exceeded"
+	}
+	return clock(budget)
 }

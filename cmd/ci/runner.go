@@ -41,7 +41,8 @@ func (r *runner) run(ctx context.Context, selected []*target) error {
 
 	var foreground, background []*target
 	for _, t := range selected {
-		*t = target{Name: t.Name, Packages: t.Packages, Background: t.Background, Status: notRun}
+		*t = target{Name: t.Name, Packages: t.Packages, Background: t.Background, Status: notRun,
+			BudgetSeconds: t.BudgetSeconds}
 		if t.Background {
 			background = append(background, t)
 		} else {

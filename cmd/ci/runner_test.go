@@ -115,3 +115,23 @@ func TestUnknownTargetIsRejected(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestTableShowsBudgets(t *testing.T) {
+	targets, err := plan(options{foreground: "a b", background: "c", budgets: "a=1 c=2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, target := range targets {
+		target.Status = passed
+		target.CPUSeconds = 90
+	}
+	var out strings.Builder
+	if err := printTable(&out, targets, time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	const want = "TARGET RESULT TIME CPU BUDGET a passed 0:00 1:30 1:00 exceeded b passed 0:00 1:30 " +
+		"c passed 0:00 1:30 2:00 this run 1:00 4:30 3:00 exceeded"
+	if got := strings.Join(strings.Fields(out.String()), " "); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

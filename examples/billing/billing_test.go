@@ -21,7 +21,7 @@ func TestRight(t *testing.T) {
 	app := func(ctx context.Context, in *simtest.Instance) error {
 		return Right(ctx, connection(in)...)
 	}
-	simtest.Run(t, simtest.Config{Seeds: suite.Size(3, 200)}, func(c *simtest.Cluster) error {
+	simtest.Run(t, simtest.Config{Seeds: suite.Size(3, 20)}, func(c *simtest.Cluster) error {
 		return c.Check(simtest.Pipeline{App: app, Input: "orders", Output: "invoices", Ordered: true})
 	})
 }

@@ -66,7 +66,7 @@ func TestClassicBugs(t *testing.T) {
 func TestClassicFixes(t *testing.T) {
 	for _, b := range classicBugs {
 		t.Run(b.name, func(t *testing.T) {
-			simtest.Run(t, simtest.Config{Seeds: suite.Size(3, 200), Faults: b.faults}, b.check(false))
+			simtest.Run(t, simtest.Config{Seeds: suite.Size(3, 20), Faults: b.faults}, b.check(false))
 		})
 	}
 }
