@@ -248,6 +248,7 @@ func TestResetClosesPausedConnection(t *testing.T) {
 }
 
 func TestBusyShardsDoNotBlockGC(t *testing.T) {
+	suite.LongOnly(t)
 	p := newPair(t, 4, new(echo))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	p.node.Shard(1).Post(func() { p.start(20000, 4) })

@@ -69,6 +69,7 @@ func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failur
 }
 
 func TestNetworkConformanceWithTLS(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	world := harness{way: diskio.WayCached, newDir: inMemory, tls: newMutual()}
 	for _, c := range envtest.NetworkCases() {
@@ -175,6 +176,7 @@ func TestDialWithTLSFails(t *testing.T) {
 }
 
 func TestStalledHandshakesAreAborted(t *testing.T) {
+	suite.LongOnly(t)
 	const handshakesMax, more = 512, 100
 	m := newMutual()
 	address, failures := listeningTLS(t, m, new(echo))
@@ -232,6 +234,7 @@ func TestFullNodeEvictsUnauthenticatedConnections(t *testing.T) {
 }
 
 func TestEvictionReachesEveryShard(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	const shards = 3
 	for silent := range shards {

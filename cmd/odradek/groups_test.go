@@ -172,6 +172,7 @@ func (b *testBroker) awaitAssignments(t *testing.T, want ...int) {
 
 // A waiting consumer misses no records when its broker restarts.
 func TestGroupSurvivesBrokerRestart(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTestBroker(t)
 	b.mustRun(t, "", "topics", "create", "work", "--partitions", "2")

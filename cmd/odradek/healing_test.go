@@ -35,6 +35,7 @@ func TestHealingCommandsFailWithoutAHealer(t *testing.T) {
 }
 
 func TestHealingCommands(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startHealingNode(t, "--controller.quorum.voters", "1@127.0.0.1:1",
 		"--cluster.healing.excluded.topics", "logs-*", "--cluster.healing.excluded.brokers", "7,8")

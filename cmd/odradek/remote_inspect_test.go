@@ -43,6 +43,7 @@ func (b *testBroker) expectLines(t *testing.T, pairs ...string) {
 }
 
 func TestTieredTopicIsInspectedWithAndWithoutItsCluster(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTieredBroker(t)
 	const store = " --remote.storage.url file://DATA-remote"
@@ -107,6 +108,7 @@ func TestALostDirectoryOfLocalRecordsIsUploadedAgain(t *testing.T) {
 }
 
 func TestVerifyComparesTheStoreWithTheLeader(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	b := startTieredBroker(t)
 	objects := func(pattern string) []string {

@@ -45,6 +45,7 @@ var nodeChanges = []guardedChange{
 }
 
 func TestGuardedChangesOnOneNode(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	one, two := t.TempDir(), t.TempDir()
 	b := startSecuredBroker(t, one+","+two)

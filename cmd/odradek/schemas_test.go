@@ -183,6 +183,7 @@ func TestSchemaContexts(t *testing.T) {
 }
 
 func TestRegistryOutageLosesNoRecord(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	var down atomic.Bool
 	handler := registrytest.Handler()

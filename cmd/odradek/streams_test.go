@@ -11,6 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/clitest"
 	"odradek/core/metadata/config"
 	"odradek/internal/base/wait"
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 )
 
@@ -76,6 +77,7 @@ func (f streamsFixture) process(want string, during func()) error {
 }
 
 func TestStreamsCommands(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := streamsFixture{t, startTestBroker(t, "--group.initial.rebalance.delay.ms", "0")}
 	process := func(want string, during func()) {

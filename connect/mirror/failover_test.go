@@ -168,6 +168,7 @@ func TestFailoverSkipsNoRecord(t *testing.T) {
 }
 
 func TestOnlyInactiveGroupsMoveAndOnlyForward(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east, west := startSite(t, "east", nodetest.Topic("t", 1)), startSite(t, "west")
 	east.produce("t", 0, "a b c d")

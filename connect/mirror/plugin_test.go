@@ -13,6 +13,7 @@ import (
 
 	"odradek/connect"
 	"odradek/connect/mirror"
+	"odradek/internal/testing/suite"
 	"odradek/netio/certs"
 	"odradek/node/nodetest"
 )
@@ -80,6 +81,7 @@ func (s *site) expectOutcome(task *connect.Task, want string, describe func(conn
 func firstPosition(batch connect.Batch) string { return batch.Position(0) }
 
 func TestStoredOffsetIsCheckedAgainstTheLog(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("t", 1))
 	leader := cluster.Leader("t", 0)

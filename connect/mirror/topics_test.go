@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -112,6 +113,7 @@ func TestActiveActiveWithIdentityNaming(t *testing.T) {
 }
 
 func TestTopicRecreatedWhileMirrored(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	east, west := startSite(t, "east", nodetest.Topic("t", 1)), startSite(t, "west")
 	east.produce("t", 0, "a b")
@@ -202,6 +204,7 @@ func TestEveryTimestampIsKept(t *testing.T) {
 }
 
 func TestStartWithoutOffsets(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	const offsets = "mm2-offsets.east.internal"
 	east := startSite(t, "east", nodetest.Topic("java", 1), nodetest.Topic("t", 1),

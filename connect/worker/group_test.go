@@ -31,6 +31,7 @@ func TestOnlyMovedTasksRestart(t *testing.T) {
 }
 
 func TestAWorkerThatIsCutOffLosesItsTasks(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	var network link
 	a, b := f.start(network.attach(f.config("a", shortSession))), f.worker("b")
@@ -59,6 +60,7 @@ func TestARestartedWorkerDoesNotWaitForItsSession(t *testing.T) {
 }
 
 func TestTheOlderOfTwoWorkersWithOneIDExits(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	old := f.worker("a")
 	f.put(old, "in", "counter")

@@ -66,6 +66,7 @@ func TestHaltLastsUntilAnOperatorActs(t *testing.T) {
 }
 
 func TestHaltEndsARun(t *testing.T) {
+	suite.LongOnly(t)
 	f, danger := newFixture(t), new(atomic.Bool)
 	danger.Store(true)
 	var last Progress
@@ -105,6 +106,7 @@ func TestStatusShowsFailedPartsAndLosses(t *testing.T) {
 }
 
 func TestSourceHaltsAfterLosingItsOffsetTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	a := f.worker("a")
 	f.put(a, "in", "counter")

@@ -175,6 +175,7 @@ func TestAnUnrelatedGroupIsReported(t *testing.T) {
 }
 
 func TestRunsOfSimilarNamesAreIndependent(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	g := f.gateway(t.Context())
 	// Version 0.3 used this ID for all runs.
@@ -213,6 +214,7 @@ func TestOverridesCannotSelectAnotherCluster(t *testing.T) {
 }
 
 func TestRetriesKeepTheDeploymentAndRepeatNoNotice(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	seen := map[string]bool{}
 	for _, group := range []string{"a", "a", "b"} {
@@ -273,6 +275,7 @@ func TestAWorkerLeavesATrialRunAlone(t *testing.T) {
 }
 
 func TestATrialRunLeavesTheOffsetsOfWorkersAlone(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	run := f.runConnector("counter name=in", nil)
 	f.produceUpTo("in", 1)
@@ -299,6 +302,7 @@ func TestSinksThatShareOnlyTheirNameAreIndependent(t *testing.T) {
 }
 
 func TestAMovedSourceNoticesARecreatedTopic(t *testing.T) {
+	suite.LongOnly(t)
 	f := newFixture(t)
 	a, g := f.worker("a"), f.gateway(t.Context())
 	f.put(a, "in", "counter")

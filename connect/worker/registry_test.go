@@ -81,6 +81,7 @@ const useLatest = " value.converter.auto.register.schemas=false " +
 	"value.converter.use.latest.version=true"
 
 func TestRegistryFailuresSkipNoRecord(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	f.register(`"string"`)
 	f.respond(http.StatusServiceUnavailable)
@@ -107,6 +108,7 @@ func TestRegistryFailuresSkipNoRecord(t *testing.T) {
 }
 
 func TestSourceWaitsForAccessAndASchema(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	f.respond(http.StatusForbidden)
 	f.put(f.process, "source", "counter"+f.settings+useLatest)
@@ -118,6 +120,7 @@ func TestSourceWaitsForAccessAndASchema(t *testing.T) {
 }
 
 func TestProtobufSourceWaitsForLostSchemas(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	f.valueSchema.Store(&data.Schema{Type: data.TypeString})
 	settings := "counter" + strings.Replace(f.settings, "Avro", "Protobuf", 1)
@@ -137,6 +140,7 @@ func TestProtobufSourceWaitsForLostSchemas(t *testing.T) {
 
 // The second topic has the same subject, and no record that shows the loss.
 func TestProtobufSourceRemembersItsSchemas(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	f.valueSchema.Store(&data.Schema{Type: data.TypeString})
 	settings := "counter" + strings.Replace(f.settings, "Avro", "Protobuf", 1) +
@@ -155,6 +159,7 @@ func TestProtobufSourceRemembersItsSchemas(t *testing.T) {
 }
 
 func TestConvertersNotesOutlastAMoveAndAReset(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	f.valueSchema.Store(&data.Schema{Type: data.TypeString})
 	f.put(f.process, "in", "counter"+strings.Replace(f.settings, "Avro", "Protobuf", 1))
@@ -173,6 +178,7 @@ func TestConvertersNotesOutlastAMoveAndAReset(t *testing.T) {
 }
 
 func TestProtobufSourceSearchesForTheOrderOfItsKeys(t *testing.T) {
+	suite.LongOnly(t)
 	f := newRegistryFixture(t)
 	suite.Must(f.client.Register(t.Context(), "numbers-key", schema.Definition{Type: schema.Protobuf,
 		Text: `syntax = "proto3"; message K { oneof o { string a = 1; } string b = 2; }`}, false))

@@ -85,6 +85,7 @@ func (f *taskFixture) allowOnly(topic string, operation kadm.ACLOperation) (lift
 }
 
 func TestRetriesOfATopicNeitherRepeatNorStarveOthers(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t, nodetest.Topic("bad", 1), nodetest.Topic("good", 1))
 	var fixed atomic.Bool
 	var writes [5]atomic.Int64

@@ -10,6 +10,7 @@ import (
 )
 
 func TestSinkStopsOnlyAtARenamedHiddenField(t *testing.T) {
+	suite.LongOnly(t)
 	f := newTaskFixture(t,
 		nodetest.Topic("in", 1), nodetest.Topic("orders", 2), nodetest.Topic("staff", 1))
 	plugin, _ := newChannelSink()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -49,6 +50,7 @@ func expectRecords(t *testing.T, addr string, want ...string) {
 }
 
 func TestPartitionAndHeal(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	c := nodetest.StartCluster(t, nodetest.Topic("orders", 1, "min.insync.replicas=2"))
 	old := c.Leader("orders", 0)
@@ -116,6 +118,7 @@ func TestLargeBatch(t *testing.T) {
 }
 
 func TestMisuseFailsTheTest(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	with := func(opts ...nodetest.Option) func(testing.TB) {
 		return func(t testing.TB) { nodetest.Start(t, opts...) }

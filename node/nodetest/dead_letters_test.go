@@ -17,6 +17,7 @@ import (
 // Each node leads one partition of the topic "jobs", so two of the nodes write their share state
 // and their dead letters to another node.
 func TestDeadLettersAcrossNodes(t *testing.T) {
+	suite.LongOnly(t)
 	c := nodetest.StartCluster(t, nodetest.Topic("jobs", 3),
 		nodetest.Topic("dlq.jobs", 1, config.DeadLetterEnable+"=true"),
 		nodetest.Setting(config.AuthorizerClass, config.StandardAuthorizer),

@@ -112,6 +112,7 @@ func TestFailover(t *testing.T) {
 
 // Cluster runs are deterministic.
 func TestClusterRunsAreDeterministic(t *testing.T) {
+	suite.LongOnly(t)
 	if _, d := sim.RunTwice(campaign.Runner, cluster(500)); d != nil {
 		t.Fatal(d)
 	}

@@ -180,6 +180,7 @@ func (m *members) stopsUnchanged(id kafka.BrokerID) {
 }
 
 func TestEmptyMajorityDoesNotOverwriteMetadata(t *testing.T) {
+	suite.LongOnly(t)
 	eachHistoryCase(t, func(t *testing.T, c historyCase) {
 		m := c.start(t, nodeIDs(1, 2, 3), 1, 2, 3, 4)
 		m.createTopic("orders", 3)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -37,6 +38,7 @@ func unreliableRouter(coalesce bool, down error) *streams.Topology {
 }
 
 func TestSimulateRetriesAndRoutes(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	text, users, outage := streams.String, []string{"a", "b", "c"}, errors.New("outage")
 	input := func(r *streamstest.Run) {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"odradek/internal/testing/suite"
 	"odradek/streams"
 	"odradek/streams/streamstest"
 )
@@ -19,6 +20,7 @@ func simulateUpgrade(from, to func(*streams.Topology)) streamstest.Simulation {
 }
 
 func TestSimulateChoosesHowToDeploy(t *testing.T) {
+	suite.LongOnly(t)
 	minutes := countingPer(time.Minute)
 	for event, upgrade := range map[string]func(*streams.Topology){
 		"deploy.rolling": func(t *streams.Topology) {

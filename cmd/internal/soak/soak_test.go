@@ -64,6 +64,7 @@ func TestScheduleSharesCPUTime(t *testing.T) {
 }
 
 func TestOnlyATestsOwnExitIsAFailure(t *testing.T) {
+	suite.LongOnly(t)
 	t.Setenv("ENUMERATE_CASE", "1:1")
 	for _, c := range []struct {
 		script         string

@@ -250,6 +250,7 @@ func TestRejectedTopics(t *testing.T) {
 }
 
 func TestTakeover(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t, nodetest.Topic(DefaultTopic, 1, "cleanup.policy=compact"),
 		nodetest.Setting("group.initial.rebalance.delay.ms", "0"))

@@ -174,6 +174,7 @@ func TestNodeAndItsCopyStopSkippingIDs(t *testing.T) {
 // TestRestoreWithoutATrace returns to snapshots of an unused and of a used registry. Each instance
 // starts an hour after the previous one, and knows nothing of the broker's files.
 func TestRestoreWithoutATrace(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := newSite(t)
 	clock := -24 * time.Hour // the broker rejects timestamps in the future

@@ -101,6 +101,7 @@ func TestRemainsOfACrash(t *testing.T) {
 }
 
 func TestHeldLockBlocksOnlyWrites(t *testing.T) {
+	suite.LongOnly(t)
 	dir := t.TempDir()
 	s := openPath(t, dir)
 	suite.NoError(t, do(t, s, "put"))

@@ -127,6 +127,7 @@ func (s *site) expectQueue(topic string, partition int32, want int64) {
 }
 
 func TestPlatform(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	p := lostPlatform(t)
 	for name, test := range map[string]func(*testing.T, platform){"disasters": testThreeDisasters,

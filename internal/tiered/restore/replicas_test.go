@@ -13,6 +13,7 @@ import (
 )
 
 func TestLaterRunDuringAReassignment(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, _ := lostCluster(t)
 	s := start(t, store, nodetest.Nodes(3))

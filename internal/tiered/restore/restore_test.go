@@ -49,6 +49,7 @@ func (s *site) begin(id string) *kgo.Client {
 }
 
 func TestLostClusterWithOpenTransactions(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := start(t, t.TempDir())
 	old.createTiered("events", 2, "min.insync.replicas=2", "leader.replication.throttled.replicas=0:1")
@@ -158,6 +159,7 @@ func TestDisabledTopicIsTieredAgain(t *testing.T) {
 }
 
 func TestCompactedTopicKeepsItsPolicy(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	old := start(t, t.TempDir(), nodetest.Setting("log.cleanup.policy", "compact"))
 	old.createTiered("table", 1)
@@ -182,6 +184,7 @@ func TestCompactedTopicKeepsItsPolicy(t *testing.T) {
 }
 
 func TestCompactedTopicWithALostSegment(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	s := start(t, t.TempDir())
 	s.createTiered("table", 1, "cleanup.policy=compact")
@@ -425,6 +428,7 @@ func TestLaterRunKeepsNewerCommits(t *testing.T) {
 }
 
 func TestDamage(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	store, id := lostCluster(t)
 	manifest := remote.ManifestKey(kafka.TopicPartition{Topic: id})

@@ -20,6 +20,7 @@ import (
 )
 
 func TestAssignments(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"a distant owner":                 distantOwner,
 		"an unexpected legacy leader":     unexpectedLegacyLeader,

@@ -15,6 +15,7 @@ import (
 )
 
 func TestManifestCanExceedTheRecordSizeLimit(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	f := newFixture(t)
 	f.cluster.CreateTopic(manifest.LogTopic("app"), 1)

@@ -32,6 +32,7 @@ func (merging merger) test(t *testing.T) {
 }
 
 func TestMergedKeyInTwoTasks(t *testing.T) {
+	suite.LongOnly(t)
 	all := map[string]func(*fixture){}
 	all["old store, one key"] = func(f *fixture) { storedKey(f, countAll) }
 	all["old windows, one key"] = func(f *fixture) { storedKey(f, countWindows) }

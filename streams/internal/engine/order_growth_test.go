@@ -13,6 +13,7 @@ import (
 )
 
 func TestOrderAfterGrowth(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"second writer": func(f *fixture) { addedPartition(f, 1, engine.Config{}) },
 		"at least once": func(f *fixture) { addedPartition(f, 1, engine.Config{AtLeastOnce: true}) },

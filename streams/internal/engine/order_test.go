@@ -18,6 +18,7 @@ import (
 )
 
 func TestTimeOrder(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"exactly once":   func(f *fixture) { joinBacklog(f, streams.Config{Threads: 2}) },
 		"at least once":  func(f *fixture) { joinBacklog(f, streams.Config{AtLeastOnce: true}) },

@@ -14,6 +14,7 @@ import (
 )
 
 func TestQueriesFindKeysOfAnyPartitioner(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"Java":               func(f *fixture) { queryOneInstance(f, gateway.Partition) },
 		"librdkafka":         func(f *fixture) { queryOneInstance(f, byCRC) },
@@ -27,6 +28,7 @@ func TestQueriesFindKeysOfAnyPartitioner(t *testing.T) {
 }
 
 func TestQueriesDoNotMissARareStray(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"Java":          func(f *fixture) { queryRareStray(f, gateway.Partition, false) },
 		"librdkafka":    func(f *fixture) { queryRareStray(f, byCRC, true) },

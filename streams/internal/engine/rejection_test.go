@@ -175,6 +175,7 @@ func TestBatchesFitTheTopic(t *testing.T) {
 }
 
 func TestRejectedOutputStops(t *testing.T) {
+	suite.LongOnly(t)
 	stops := func(config streams.Config, value string, offset int64, want ...string) limitScenario {
 		return func(f *fixture, _ bool) {
 			f.createLimited("out", "max.message.bytes=2000", "cleanup.policy=compact")

@@ -19,6 +19,7 @@ import (
 )
 
 func TestTopicPolicies(t *testing.T) {
+	suite.LongOnly(t)
 	scenarios(t, map[string]func(*fixture){
 		"unsafe internal topics":    unsafeInternalTopics,
 		"topics of tables":          topicsOfTables,

@@ -17,6 +17,7 @@ import (
 
 	"odradek/cmd/odradek/internal/console/web"
 	"odradek/internal/client/connectapi"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -97,6 +98,7 @@ func TestConnectorSecretsStayHidden(t *testing.T) {
 }
 
 func TestConnectorsNeedClusterACLs(t *testing.T) {
+	suite.LongOnly(t)
 	const jaas = "org.apache.kafka.common.security.plain.PlainLoginModule required " +
 		`user_root="p" user_ann="p";`
 	cluster := nodetest.Start(t, nodetest.SecurityProtocol("SASL_PLAINTEXT"),

@@ -12,6 +12,7 @@ import (
 	"odradek/internal/schema/registry/api"
 	"odradek/internal/schema/registry/registrytest"
 	"odradek/internal/security/saslcheck"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -29,6 +30,7 @@ func (c *wholeConsole) as(user string) *wholeConsole {
 }
 
 func TestRegistryIdentity(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.Start(t, nodetest.SecurityProtocol("SASL_PLAINTEXT"),
 		nodetest.Setting("sasl.enabled.mechanisms", "PLAIN"),

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/cmd/odradek/internal/console/web"
+	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
 
@@ -49,6 +50,7 @@ func TestOnlyTheSelectedTransactionIsAborted(t *testing.T) {
 }
 
 func TestTransactionOfAnOfflineCoordinatorIsNotHanging(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("ledger", 1),
 		nodetest.Setting("transaction.state.log.num.partitions", "1"),

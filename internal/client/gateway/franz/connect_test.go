@@ -57,6 +57,7 @@ func forward(front net.Conn, address string) {
 }
 
 func TestProxyWithoutBrokerIsRetriable(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	secure, trust, guest := startSecure(t)
 	var calls sync.WaitGroup

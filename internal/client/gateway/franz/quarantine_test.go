@@ -17,6 +17,7 @@ import (
 
 // A hung coordinator accepts connections and never responds.
 func TestHungCoordinatorIsReplaced(t *testing.T) {
+	suite.LongOnly(t)
 	t.Parallel()
 	cluster := nodetest.StartCluster(t, nodetest.Topic("events", 1))
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
