@@ -5,6 +5,7 @@
 //	go run ./cmd/conformance -bootstrap 127.0.0.1:9092  use a running broker
 //	go run ./cmd/conformance -serve 'COMMAND {port}'    start another broker, such as Kafka
 //	go run ./cmd/conformance -run 'kcat.*zstd'          select cases
+//	go run ./cmd/conformance -kafka                     only the cases that need Kafka's jars
 //	go run ./cmd/conformance -long real-input           transfer 1 GiB between all clients
 //	go run ./cmd/conformance -long groups-kill-9        kill the broker 200 times under groups
 //	go run ./cmd/conformance -long groups-many          1,000 members; 10,000 groups
@@ -14,8 +15,9 @@
 //
 // The clients are kcat (librdkafka), kafka-python, franz-go and the odradek CLI. kcat and
 // kafka-python are installed with apt-get if missing. Kafka's Java tools require java and
-// -kafka-classpath or $KAFKA_CLASSPATH, with the jars of Kafka 4.4 or 4.3.
-// Unavailable clients are skipped and listed at the end.
+// -kafka-classpath or $KAFKA_CLASSPATH, with the jars of Kafka 4.4 or 4.3; .ci/kafka fetches them
+// and prints their class path. Unavailable clients are skipped and listed at the end. With -kafka,
+// a skipped case fails the run.
 //
 // The command must never report a case as passed without running it, or modify broker data outside
 // its own topics, which have the prefix conformance-.

@@ -25,6 +25,7 @@ type options struct {
 	binary     string
 	serve      []string
 	only       *regexp.Regexp
+	kafka      bool
 	classPath  string
 	keep       string
 	long       string
@@ -49,6 +50,8 @@ func parseFlags(arguments []string, errs io.Writer) (options, error) {
 		"{port}\nand {dir} (the log directory) are substituted")
 	flags.StringVar(&o.binary, "binary", "", "`PATH` of the odradek binary (default: build it)")
 	only := flags.String("run", "", "run the cases whose names match this `REGEXP`")
+	flags.BoolVar(&o.kafka, "kafka", false,
+		"run only the cases that need Apache Kafka's jars, and fail if one is skipped")
 	flags.StringVar(&o.classPath, "kafka-classpath", "", "`CLASSPATH` of Kafka's Java tools, such "+
 		"as its libs/*\n(default $"+
 		java.ClassPathVariable+"; without it, their cases are skipped)")
@@ -103,6 +106,8 @@ func (o options) validate() error {
 		return errors.New("-serve and -bootstrap are mutually exclusive")
 	case o.long != "" && !slices.Contains(long, o.long):
 		return fmt.Errorf("-long: unknown check %q; valid checks: %s", o.long, strings.Join(long, ", "))
+	case o.long != "" && o.kafka:
+		return errors.New("-kafka and -long are mutually exclusive")
 	case o.partitions < 2 || o.kills < 1:
 		return errors.New("-partitions must be at least 2, and -kills at least 1")
 	case o.long != realinput.Name && o.json:

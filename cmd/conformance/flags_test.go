@@ -12,6 +12,7 @@ func TestParseFlags(t *testing.T) {
 		"-long everything": "unknown check", "-json": "requires -long", "-run (": "-run:",
 		"-bytes many": "expected a size", "topic": "takes no arguments",
 		"-long exactly-once -time 2m -at-least-once streams": "", "-time 0s": "must be positive",
+		"-kafka -run share": "", "-kafka -long migration": "mutually exclusive",
 		"-long exactly-once -at-least-once flink": "connect or streams",
 		"-long exactly-once -serve other":         "its own nodes",
 		"-at-least-once connect": "requires " +

@@ -65,6 +65,7 @@ func run(ctx context.Context, o options) error {
 	defer os.RemoveAll(dir)
 	s := suite.New(dir, os.Stdout)
 	s.Only, s.Keep = o.only, o.keep
+	s.OnlyKafka = o.kafka
 	classPath := cmp.Or(o.classPath, os.Getenv(java.ClassPathVariable))
 	if s.Binary = o.binary; s.Binary == "" {
 		if s.Binary, err = install.Odradek(ctx, dir); err != nil {

@@ -19,13 +19,15 @@ var ErrSkip = errors.New("skipped")
 // ErrExternal skips a case that would stop or reconfigure a broker that the suite did not start.
 var ErrExternal = fmt.Errorf("%w: cannot stop an external broker", ErrSkip)
 
-// ErrNoJavaTools skips a case that needs Kafka's tools.
-var ErrNoJavaTools = fmt.Errorf("%w: Kafka's tools are unavailable", ErrSkip)
+// errNoJavaTools skips a case that needs Kafka's tools.
+var errNoJavaTools = fmt.Errorf("%w: Kafka's tools are unavailable", ErrSkip)
 
 // Case is a named test.
 type Case struct {
 	Name string
 	Run  Func
+	// NeedsKafka is set if the case uses Suite.Java. It is skipped without Kafka's jars.
+	NeedsKafka bool
 	// Timeout, if it exceeds the suite's, replaces it.
 	Timeout time.Duration
 }
@@ -33,8 +35,8 @@ type Case struct {
 // Func runs a case. It returns nil if the case passes.
 type Func = func(context.Context, *Suite) error
 
-// Run runs the cases that Only selects, and prints a summary. It fails unless at least one case
-// passed and none failed.
+// Run runs the cases that Only and OnlyKafka select, and prints a summary. It fails unless at least
+// one case passed and none failed.
 func (s *Suite) Run(ctx context.Context, cases []Case) error {
 	for _, c := range cases {
 		if ctx.Err() != nil {
@@ -49,6 +51,9 @@ func (s *Suite) Run(ctx context.Context, cases []Case) error {
 	if s.failed > 0 {
 		return fmt.Errorf("%d cases failed", s.failed)
 	}
+	if s.OnlyKafka && s.skipped > 0 {
+		return fmt.Errorf("%d cases were skipped, which -kafka does not allow", s.skipped)
+	}
 	if s.passed == 0 {
 		return fmt.Errorf("no case ran: check the pattern %q", s.Only)
 	}
@@ -57,13 +62,16 @@ func (s *Suite) Run(ctx context.Context, cases []Case) error {
 
 // runCase runs a case if it is selected, and prints its result.
 func (s *Suite) runCase(ctx context.Context, c Case) {
-	if !s.Only.MatchString(c.Name) {
+	if !s.Only.MatchString(c.Name) || (s.OnlyKafka && !c.NeedsKafka) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, max(s.Timeout, c.Timeout))
 	defer cancel()
 	begin := time.Now()
-	err := c.Run(ctx, s)
+	err := errNoJavaTools
+	if !c.NeedsKafka || s.Java != nil {
+		err = c.Run(ctx, s)
+	}
 	took := time.Since(begin).Round(time.Millisecond)
 	switch {
 	case err == nil:

@@ -21,6 +21,7 @@ type Suite struct {
 	Bootstrap string
 	Broker    *server.Broker // nil for an external broker
 	Only      *regexp.Regexp
+	OnlyKafka bool // selects the cases that need Kafka, and fails the run if one is skipped
 	Timeout   time.Duration
 	Keep      string // directory in which cases save their output; empty if none is kept
 	Out       io.Writer

@@ -5,9 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"regexp"
 	"strings"
 	"testing"
+
+	"odradek/cmd/conformance/internal/java"
 )
 
 func TestEqualReportsFirstDifference(t *testing.T) {
@@ -51,5 +54,34 @@ func TestRunCaseCountsResults(t *testing.T) {
 	}
 	if s.passed != 1 || s.failed != 1 || s.skipped != 1 || !strings.Contains(out.String(), "broken") {
 		t.Errorf("%d passed, %d failed, %d skipped\n%s", s.passed, s.failed, s.skipped, out.String())
+	}
+}
+
+func TestOnlyKafka(t *testing.T) {
+	returning := func(err error) Func {
+		return func(context.Context, *Suite) error { return err }
+	}
+	cases := []Case{
+		{Name: "kafka/pass", NeedsKafka: true, Run: returning(nil)},
+		{Name: "kafka/skip", NeedsKafka: true, Run: returning(ErrSkip)},
+		{Name: "other/fail", Run: returning(errors.New("never run"))},
+	}
+	for _, c := range []struct {
+		only  string
+		tools *java.Tools
+		want  string
+	}{
+		{"pass|fail", &java.Tools{}, "<nil>"},
+		{"pass|skip", &java.Tools{}, "1 cases were skipped"},
+		{"pass", nil, "1 cases were skipped"},
+		{"other", &java.Tools{}, "no case ran"},
+	} {
+		s := New(t.TempDir(), io.Discard)
+		s.Only = regexp.MustCompile(c.only)
+		s.OnlyKafka = true
+		s.Java = c.tools
+		if got := fmt.Sprint(s.Run(t.Context(), cases)); !strings.Contains(got, c.want) {
+			t.Errorf("-run %q: got %q, want %q", c.only, got, c.want)
+		}
 	}
 }

@@ -24,17 +24,11 @@ type javaStep struct {
 	fails bool
 }
 
-// javaCases test Kafka's command-line tools, and are skipped if the tools are unavailable.
+// javaCases test Kafka's command-line tools.
 func javaCases() []suite.Case {
 	var all []suite.Case
 	add := func(name string, run suite.Func) {
-		all = append(all, suite.Case{Name: "java/" + name,
-			Run: func(ctx context.Context, s *suite.Suite) error {
-				if s.Java == nil {
-					return suite.ErrNoJavaTools
-				}
-				return run(ctx, s)
-			}})
+		all = append(all, suite.Case{Name: "java/" + name, NeedsKafka: true, Run: run})
 	}
 	for _, codec := range clients.AllCodecs {
 		add("lines/"+codec, func(ctx context.Context, s *suite.Suite) error {

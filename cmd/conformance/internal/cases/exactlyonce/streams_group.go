@@ -43,10 +43,10 @@ type streamsGroupRun struct {
 
 // StreamsGroupCase returns the case that runs Kafka Streams with the streams protocol (KIP-1071).
 func StreamsGroupCase() suite.Case {
-	return suite.Case{Name: "streams-group/word-count",
+	return suite.Case{Name: "streams-group/word-count", NeedsKafka: true,
 		Run: func(ctx context.Context, s *suite.Suite) error {
-			if s.Java == nil || !command.Exists("javac") {
-				return fmt.Errorf("%w: it needs javac and Kafka's class path", suite.ErrSkip)
+			if !command.Exists("javac") {
+				return fmt.Errorf("%w: javac is not installed", suite.ErrSkip)
 			}
 			r := &streamsGroupRun{Suite: *s, checker: newWordChecker(&wordInput{})}
 			r.Broker = nil

@@ -16,22 +16,12 @@ import (
 // toolCases check that Kafka's group tools print the same output for this broker as for Apache
 // Kafka.
 func toolCases() []suite.Case {
-	var all []suite.Case
-	for _, c := range []suite.Case{
-		{Name: "describe", Run: toolsDescribe},
-		{Name: "reset", Run: toolsReset},
-		{Name: "console", Run: toolsConsole},
-		{Name: "configs", Run: toolsConfigs},
-	} {
-		all = append(all, suite.Case{Name: "groups/tools/" + c.Name,
-			Run: func(ctx context.Context, s *suite.Suite) error {
-				if s.Java == nil {
-					return suite.ErrNoJavaTools
-				}
-				return c.Run(ctx, s)
-			}})
+	return []suite.Case{
+		{Name: "groups/tools/describe", NeedsKafka: true, Run: toolsDescribe},
+		{Name: "groups/tools/reset", NeedsKafka: true, Run: toolsReset},
+		{Name: "groups/tools/console", NeedsKafka: true, Run: toolsConsole},
+		{Name: "groups/tools/configs", NeedsKafka: true, Run: toolsConfigs},
 	}
-	return all
 }
 
 // toolTopic creates a topic with 100, 10 and 0 records in its three partitions.

@@ -45,11 +45,14 @@ type client interface {
 // Cases returns the kerberos/* cases.
 func Cases() []suite.Case {
 	return []suite.Case{
-		newCase("franz-go", newFranz), newCase("kcat", newKcat), newCase("java", newJava)}
+		{Name: "kerberos/franz-go", Run: withClient(newFranz)},
+		{Name: "kerberos/kcat", Run: withClient(newKcat)},
+		{Name: "kerberos/java", NeedsKafka: true, Run: withClient(newJava)},
+	}
 }
 
-func newCase(name string, newClient func(context.Context, *kerberized) (client, error)) suite.Case {
-	return suite.Case{Name: "kerberos/" + name, Run: func(ctx context.Context, s *suite.Suite) error {
+func withClient(newClient func(context.Context, *kerberized) (client, error)) suite.Func {
+	return func(ctx context.Context, s *suite.Suite) error {
 		r, err := server.StartRealm(allowed, denied, unmapped)
 		if errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%w: %w", suite.ErrSkip, err)
@@ -70,7 +73,7 @@ func newCase(name string, newClient func(context.Context, *kerberized) (client, 
 			return fmt.Errorf("%w; the broker's log ends with: %s", err, b.Output())
 		}
 		return nil
-	}}
+	}
 }
 
 func (b *kerberized) check(ctx context.Context, c client) error {

@@ -130,9 +130,6 @@ func (k kcat) run(
 type java struct{ *kerberized }
 
 func newJava(_ context.Context, b *kerberized) (client, error) {
-	if b.suite.Java == nil {
-		return nil, suite.ErrNoJavaTools
-	}
 	return java{b}, nil
 }
 

@@ -73,7 +73,7 @@ func Cases() (all []suite.Case) {
 	for _, name := range []string{
 		"odradek", "kcat", "confluent-kafka", "sarama", "kafka-go", "kafkajs", "java",
 	} {
-		all = append(all, suite.Case{Name: "security/" + name,
+		all = append(all, suite.Case{Name: "security/" + name, NeedsKafka: name == "java",
 			Run: func(ctx context.Context, s *suite.Suite) error {
 				client, err := findClient(ctx, s, name)
 				if err != nil {

@@ -65,8 +65,8 @@ func programClient(ctx context.Context, s *suite.Suite, name string) (securedCli
 func programCommand(ctx context.Context, s *suite.Suite, name, dir string) ([]string, error) {
 	switch name {
 	case "java":
-		if s.Java == nil || !command.Exists("javac") {
-			return nil, fmt.Errorf("%w: it needs Kafka's class path, java and javac", suite.ErrSkip)
+		if !command.Exists("javac") {
+			return nil, fmt.Errorf("%w: javac is not installed", suite.ErrSkip)
 		}
 		return append([]string{"java"}, s.Java.SourceArguments(filepath.Join(dir, "Logins.java"))...), nil
 	case "confluent-kafka":

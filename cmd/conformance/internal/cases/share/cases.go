@@ -28,17 +28,16 @@ type shareCase = func(context.Context, *shareQueue) error
 // Cases returns the share/* cases.
 func Cases() []suite.Case {
 	var all []suite.Case
-	add := func(name string, needsJava bool, run shareCase) {
+	add := func(name string, needsKafka bool, run shareCase) {
 		wrap := func(with func(context.Context, *suite.Suite, shareCase) error) suite.Func {
 			return func(ctx context.Context, s *suite.Suite) error {
-				if needsJava && s.Java == nil {
-					return suite.ErrNoJavaTools
-				}
 				return with(ctx, s, run)
 			}
 		}
-		all = append(all, suite.Case{Name: "share/1-node/" + name, Run: wrap(withQueue)},
-			suite.Case{Name: "share/3-nodes/" + name, Run: wrap(withReplicatedQueue)})
+		all = append(all,
+			suite.Case{Name: "share/1-node/" + name, NeedsKafka: needsKafka, Run: wrap(withQueue)},
+			suite.Case{Name: "share/3-nodes/" + name, NeedsKafka: needsKafka,
+				Run: wrap(withReplicatedQueue)})
 	}
 	add("franz-go", false, shareFranz())
 	add("franz-go-record-limit", false,

@@ -89,12 +89,8 @@ func Cases() []suite.Case {
 	all := []suite.Case{odradekFirstCase(), deadLettersCase()}
 	for _, sc := range scenarios() {
 		all = append(all, suite.Case{Name: "kafka-directory/" + sc.name,
+			NeedsKafka: true, Timeout: caseTimeout,
 			Run: func(ctx context.Context, s *suite.Suite) error {
-				if s.Java == nil {
-					return fmt.Errorf("%w: no Kafka class path", suite.ErrSkip)
-				}
-				ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), caseTimeout)
-				defer cancel()
 				return takeOver(ctx, s, sc)
 			}})
 	}

@@ -35,13 +35,8 @@ const (
 // a job awaits its dead letter. The next must write it, and every job must be redriven once with
 // its key and headers, whichever broker wrote its dead letter.
 func deadLettersCase() suite.Case {
-	return suite.Case{Name: "kafka-directory/dead-letters",
+	return suite.Case{Name: "kafka-directory/dead-letters", NeedsKafka: true, Timeout: caseTimeout,
 		Run: func(ctx context.Context, s *suite.Suite) error {
-			if s.Java == nil {
-				return fmt.Errorf("%w: no Kafka class path", suite.ErrSkip)
-			}
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), caseTimeout)
-			defer cancel()
 			dir := filepath.Join(s.Dir, "kafka-dead-letters")
 			if err := os.Mkdir(dir, 0o755); err != nil {
 				return err

@@ -13,13 +13,8 @@ import (
 // odradekFirstCase migrates a log directory that Odradek created to Apache Kafka and back. Kafka
 // must use the directory as it is.
 func odradekFirstCase() suite.Case {
-	return suite.Case{Name: "kafka-directory/made-here",
+	return suite.Case{Name: "kafka-directory/made-here", NeedsKafka: true, Timeout: caseTimeout,
 		Run: func(ctx context.Context, s *suite.Suite) error {
-			if s.Java == nil {
-				return fmt.Errorf("%w: no Kafka class path", suite.ErrSkip)
-			}
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), caseTimeout)
-			defer cancel()
 			dir := filepath.Join(s.Dir, "kafka-made-here")
 			if err := os.Mkdir(dir, 0o755); err != nil {
 				return err

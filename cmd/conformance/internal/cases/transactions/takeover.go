@@ -32,11 +32,8 @@ func takeoverCases() []suite.Case {
 	var all []suite.Case
 	var written *kafkaDirectory // shared by the cases; the first one to run creates it
 	add := func(name string, run func(ctx context.Context, s *suite.Suite, w *kafkaDirectory) error) {
-		all = append(all, suite.Case{Name: "transactions/" + name,
+		all = append(all, suite.Case{Name: "transactions/" + name, NeedsKafka: true,
 			Run: func(ctx context.Context, s *suite.Suite) error {
-				if s.Java == nil {
-					return fmt.Errorf("%w: Kafka is unavailable", suite.ErrSkip)
-				}
 				if written == nil {
 					var err error
 					if written, err = writeTransactions(ctx, s); err != nil {
