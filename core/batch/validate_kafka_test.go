@@ -2,7 +2,6 @@ package batch
 
 import (
 	"encoding/hex"
-	"flag"
 	"fmt"
 	"os"
 	"strconv"
@@ -14,9 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-var casesFile = flag.String("cases", "", "write the cases for KafkaOracle.java to this file")
-
-// kafkaResults is the file with Apache Kafka 4.3.0's result for every case.
+// kafkaResults is the file with Apache Kafka 4.4.0's result for every case.
 const kafkaResults = "testdata/validate.txt"
 
 // outcome is a Verdict in a form that can be compared with Kafka's result.
@@ -37,6 +34,16 @@ func (q validateCase) line() string {
 	return fmt.Sprintf("%s|%d|%v|%v|%d|%d|%d|%d|%v|%x", q.name, q.rules.ProduceVersion,
 		q.rules.Compression, timestampType, q.rules.Now, q.rules.BeforeMaxMs,
 		q.rules.AfterMaxMs, q.rules.MaxMessageBytes, q.rules.CompactedTopic, q.bytes)
+}
+
+// recordedLines returns the lines of kafkaResults.
+func recordedLines(t *testing.T) []string {
+	t.Helper()
+	text, err := os.ReadFile(kafkaResults)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return strings.Split(strings.TrimSpace(string(text)), "\n")
 }
 
 // parseCase parses a case and Kafka's result.
@@ -127,21 +134,7 @@ func outcomeOf(t *testing.T, q validateCase) outcome {
 
 // Every case gives the same result as in Kafka, except those listed in differences.
 func TestValidateLikeKafka(t *testing.T) {
-	if *casesFile != "" {
-		var lines strings.Builder
-		for _, q := range validateCases() {
-			fmt.Fprintln(&lines, q.line())
-		}
-		if err := os.WriteFile(*casesFile, []byte(lines.String()), 0o644); err != nil {
-			t.Fatal(err)
-		}
-		t.Skip("cases written")
-	}
-	text, err := os.ReadFile(kafkaResults)
-	if err != nil {
-		t.Fatal(err)
-	}
-	lines := strings.Split(strings.TrimSpace(string(text)), "\n")
+	lines := recordedLines(t)
 	if want := len(validateCases()); len(lines) != want {
 		t.Errorf("%d answers for %d cases", len(lines), want)
 	}
@@ -216,6 +209,6 @@ var differences = []difference{
 		"gzip: offsets 1 2 3 kept as gzip"},
 		kafka.ErrUnknownServerError, kafka.None,
 		"Kafka means to rebuild the batch, but has skipped the keys and values"},
-	{[]string{"length beyond the end", "length negative"}, kafka.None, kafka.ErrInvalidRecord,
-		"Kafka does not look at a compressed record's length, and stores what no consumer reads"},
+	{[]string{"length beyond the end"}, kafka.None, kafka.ErrInvalidRecord,
+		"Kafka accepts any positive length in a compressed record, and stores what no consumer reads"},
 }

@@ -1,11 +1,5 @@
-// Asks Apache Kafka's own classes what they make of batches. It is not part of
-// any build: run it when a case is added, with Kafka's jars on the class path:
-//
-//   go test ./core/batch -run TestValidateLikeKafka -cases cases.txt
-//   java -cp "$KAFKA/libs/*" core/batch/testdata/KafkaOracle.java validate \
-//       < cases.txt > core/batch/testdata/validate.txt
-//   java -cp "$KAFKA/libs/*" core/batch/testdata/KafkaOracle.java build \
-//       > core/batch/testdata/java.txt
+// Reports how Apache Kafka 4.4's own classes treat batches. TestKafkaOracle runs
+// it, and checks or rewrites validate.txt and java.txt.
 //
 // "validate" does what a broker does with a Produce request's bytes before it
 // appends them: ProduceRequest.validateRecords, the checks of UnifiedLog's
@@ -45,9 +39,9 @@ import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.ProduceResponse;
-import org.apache.kafka.common.utils.BufferSupplier;
-import org.apache.kafka.common.utils.PrimitiveRef;
 import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
+import org.apache.kafka.common.utils.internals.PrimitiveRef;
 import org.apache.kafka.storage.internals.log.AppendOrigin;
 import org.apache.kafka.storage.internals.log.LogValidator;
 import org.apache.kafka.storage.internals.log.RecordValidationException;
