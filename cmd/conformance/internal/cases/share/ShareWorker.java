@@ -9,8 +9,9 @@ import org.apache.kafka.common.serialization.StringDeserializer;
  * Consumes numbered jobs in a share group and prints "JOB DELIVERY_COUNT" for each delivery.
  *
  * <p>Arguments: BOOTSTRAP GROUP TOPIC MODE DELIVERIES. Mode "implicit" accepts every job.
- * "explicit" acknowledges like acknowledgement in queue.go. "renew" holds job 0 for longer
- * than the lock duration before it accepts it.
+ * "explicit" acknowledges like acknowledgement in queue.go. "renew" holds the last job for longer
+ * than the lock duration before it accepts it. Holding an earlier one would let the locks of
+ * prefetched jobs expire.
  */
 public class ShareWorker {
     public static void main(String[] args) throws InterruptedException {
@@ -26,27 +27,39 @@ public class ShareWorker {
             consumer.subscribe(List.of(args[2]));
             int renewals = mode.equals("renew") ? 6 : 0;
             while (remaining > 0) {
-                for (var record : consumer.poll(Duration.ofMillis(200))) {
-                    int job = Integer.parseInt(record.value());
-                    int count = record.deliveryCount().orElseThrow();
-                    if (job == 0 && renewals-- > 0) {
-                        Thread.sleep(consumer.acquisitionLockTimeoutMs().orElseThrow() / 5);
-                        consumer.acknowledge(record, AcknowledgeType.RENEW);
-                        continue;
+                var records = consumer.poll(Duration.ofMillis(200));
+                for (var partition : records.partitions()) {
+                    for (var record : records.records(partition)) {
+                        int job = Integer.parseInt(record.value());
+                        int count = record.deliveryCount().orElseThrow();
+                        if (remaining == 1 && renewals-- > 0) {
+                            Thread.sleep(consumer.acquisitionLockTimeoutMs().orElseThrow() / 5);
+                            consumer.acknowledge(record, AcknowledgeType.RENEW);
+                            continue;
+                        }
+                        if (mode.equals("explicit")) {
+                            consumer.acknowledge(record, acknowledgement(job, count));
+                        } else if (mode.equals("renew")) {
+                            consumer.acknowledge(record, AcknowledgeType.ACCEPT);
+                        }
+                        System.out.println(job + " " + count);
+                        remaining--;
                     }
-                    if (mode.equals("explicit")) {
-                        consumer.acknowledge(record, acknowledgement(job, count));
-                    } else if (mode.equals("renew")) {
-                        consumer.acknowledge(record, AcknowledgeType.ACCEPT);
+                    // If one commitSync reaches several brokers, Kafka 4.4's client loses a renewal
+                    // unless its response arrives last, and then poll returns no more records.
+                    if (mode.equals("renew")) {
+                        commit(consumer);
                     }
-                    System.out.println(job + " " + count);
-                    remaining--;
                 }
-                for (var error : consumer.commitSync().values()) {
-                    if (error.isPresent()) {
-                        throw error.get();
-                    }
-                }
+                commit(consumer);
+            }
+        }
+    }
+
+    private static void commit(KafkaShareConsumer<?, ?> consumer) {
+        for (var error : consumer.commitSync().values()) {
+            if (error.isPresent()) {
+                throw error.get();
             }
         }
     }
