@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"odradek/cmd/conformance/internal/command"
@@ -89,9 +90,8 @@ func buildJava(t *testing.T) []string {
 	jars := os.Getenv(java.ClassPathVariable)
 	if jars == "" {
 		suite.NoError(t, install.Maven(t.Context()))
-		run(t, "mvn", "-q", "-B", "-f", "testdata/pom.xml", "-DoutputDirectory="+dir,
-			"org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies")
-		jars = filepath.Join(dir, "*")
+		root := filepath.Dir(run(t, "go", "env", "GOMOD"))
+		jars = strings.TrimSpace(run(t, filepath.Join(root, ".ci", "kafka")))
 	}
 	run(t, "javac", "-proc:none", "-cp", jars, "-d", dir, "testdata/Copy.java")
 	// The options shorten the JVM's startup, which each crash repeats.

@@ -5,5 +5,5 @@
 // correct version. kcat, librdkafka and Kafka's Java client must work through its faults, with both
 // group protocols.
 //
-// Missing clients are installed. Java's comes from $KAFKA_CLASSPATH, or else from Maven Central.
+// Missing clients are installed. Java's comes from $KAFKA_CLASSPATH, or else from .ci/kafka.
 package applications
