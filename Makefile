@@ -471,13 +471,15 @@ WITH_KAFKA = set -e; KAFKA_CLASSPATH="$${KAFKA_CLASSPATH:-$$(.ci/kafka)}"; expor
 migration: binary
 	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" -long migration -run '$(CASES)'
 
-# The cases that `make conformance` skips without Kafka's jars.
+# The cases that `make conformance` skips without Kafka's jars, and those that then lack Java members.
 kafka-conformance: binary
 	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" -kafka
+	$(WITH_KAFKA) $(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek" \
+		-run '^groups/(mixed|upgrade|kill-9)$$'
 
 # Checks the recorded results of Kafka's batch classes against those classes.
 kafka-oracle:
-	$(WITH_KAFKA) .ci/unskipped $(GO) test -run Oracle ./core/batch
+	$(WITH_KAFKA) .ci/unskipped $(GO) test -run '^TestKafkaOracle$$' ./core/batch
 
 # Compares the Avro parser, printer and compatibility check with Apache Avro's Java library. Needs
 # Java and Maven. AVRO_FLAGS=-record rewrites the sample of its results that `go test` checks.
