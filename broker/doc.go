@@ -6,9 +6,9 @@
 // order, and starts and stops them:
 //
 //	connections  session, access, quotas, dial
-//	APIs         produce, fetch, groups, transactions, admin, clientmetrics, coordination
-//	queues       share, persister, deadletter
-//	data         partitions, replication, storage, catalog, scrub
+//	APIs         produce, fetch, groups, transactions, admin, coordination
+//	queues       share, persister
+//	data         partitions, replication, storage
 //	metadata     cluster, membership, snapshot
 //
 // A file that serves one API is named after its key, as in 18_api_versions.go.

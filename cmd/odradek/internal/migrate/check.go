@@ -39,7 +39,7 @@ type finding struct {
 
 // checkOptions selects what runChecks examines.
 type checkOptions struct {
-	// Connect returns a client whose first seed broker responds. Check closes it.
+	// Connect returns a client whose first seed broker responds. runChecks closes it.
 	Connect func(context.Context) (*kgo.Client, error)
 	// Sources are the settings of the node to migrate. If nil, only the cluster is checked.
 	Sources *config.Sources

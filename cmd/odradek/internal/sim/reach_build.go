@@ -35,7 +35,7 @@ type noPackageError string
 func (e noPackageError) Error() string { return "no simulated package matches " + string(e) }
 
 // loadSource finds the branches of the packages that match the patterns, such as core/log or
-// broker/..., and that the simulator links. root is the directory of the checkout. Load also reads
+// broker/..., and that the simulator links. root is the directory of the checkout. It also reads
 // the reasons, so that neither a mistake in them nor a later edit can spoil the report of a long
 // measurement.
 func loadSource(ctx context.Context, root string, patterns []string) (*reachSource, error) {
