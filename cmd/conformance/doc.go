@@ -24,25 +24,11 @@
 //
 // # Packages
 //
-// Each family of cases has a package below internal/cases, whose documentation says what it checks:
+//	internal/cases    the cases and the long checks; its documentation lists their families
+//	internal/suite    runs cases and reports their results
+//	internal/server   starts brokers and a KDC
+//	internal/clients  drives the client libraries
+//	internal/tools    installs and runs external programs, such as Kafka's tools
 //
-//	basic         lines/*, records/*, java/*, admin/*, position/*, session/*
-//	share         share/*
-//	groups        groups/*; -long groups-many and groups-kill-9
-//	security      security/*
-//	kerberos      kerberos/*
-//	hostile       hostile/*
-//	crash         crash/*
-//	transactions  transactions/*
-//	schemas       schemas/*; -long schemas-kill-9
-//	exactlyonce   streams-group/*; -long exactly-once
-//	logdir        directory/*
-//	takeover      kafka-directory/*
-//	realinput     -long real-input
-//
-// The other packages below internal support them: suite runs and reports cases, server starts
-// brokers, clients and member drive the client libraries, java runs Kafka's tools, realm runs a
-// KDC, install provides missing programs, and command runs them.
-//
-// Read main.go first, then internal/suite and internal/cases/basic.
+// Read main.go first, then internal/suite and internal/cases.
 package main

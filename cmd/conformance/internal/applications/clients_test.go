@@ -10,9 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/conformance/internal/command"
-	"odradek/cmd/conformance/internal/install"
-	"odradek/cmd/conformance/internal/java"
+	"odradek/cmd/conformance/internal/tools"
 	"odradek/internal/testing/suite"
 )
 
@@ -69,7 +67,7 @@ func (c client) check(t *testing.T, protocol string) {
 
 // kcatProtocols installs kcat, and returns the group protocols that its librdkafka supports.
 func kcatProtocols(t *testing.T) []string {
-	suite.NoError(t, install.Kcat(t.Context()))
+	suite.NoError(t, tools.InstallKcat(t.Context()))
 	version := regexp.MustCompile(`librdkafka (\d+)\.(\d+)`).FindStringSubmatch(run(t, "kcat", "-V"))
 	if version == nil {
 		t.Fatal("kcat -V does not print the version of librdkafka")
@@ -85,11 +83,11 @@ func kcatProtocols(t *testing.T) []string {
 
 // buildJava compiles Copy.java, and returns the command that runs it.
 func buildJava(t *testing.T) []string {
-	suite.NoError(t, install.JDK(t.Context()))
+	suite.NoError(t, tools.InstallJDK(t.Context()))
 	dir := t.TempDir()
-	jars := os.Getenv(java.ClassPathVariable)
+	jars := os.Getenv(tools.ClassPathVariable)
 	if jars == "" {
-		suite.NoError(t, install.Maven(t.Context()))
+		suite.NoError(t, tools.InstallMaven(t.Context()))
 		root := filepath.Dir(run(t, "go", "env", "GOMOD"))
 		jars = strings.TrimSpace(run(t, filepath.Join(root, ".ci", "kafka")))
 	}
@@ -101,7 +99,7 @@ func buildJava(t *testing.T) []string {
 
 func run(t *testing.T, program string, args ...string) string {
 	t.Helper()
-	stdout, err := command.Output(t.Context(), nil, program, args...)
+	stdout, err := tools.Output(t.Context(), nil, program, args...)
 	if err != nil {
 		t.Fatalf("%v\n%s", err, stdout)
 	}

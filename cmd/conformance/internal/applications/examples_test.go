@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/conformance/internal/install"
+	"odradek/cmd/conformance/internal/tools"
 	"odradek/internal/testing/suite"
 )
 
@@ -83,7 +83,7 @@ func (b bug) expectViolation(t *testing.T, result line) {
 // necessary, so parallel tests must not call it.
 func example(t *testing.T, command string) []string {
 	words := strings.Fields(command)
-	python, err := install.PythonSerializers(t.Context(), filepath.Join(examplesDir, words[0]))
+	python, err := tools.InstallPythonSerializers(t.Context(), filepath.Join(examplesDir, words[0]))
 	suite.NoError(t, err)
 	return append(python, words[1:]...)
 }

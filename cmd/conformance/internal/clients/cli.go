@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 // CLI is the odradek command line.
@@ -15,7 +15,7 @@ type CLI struct{ Binary, Bootstrap string }
 
 // Run runs an odradek command against the broker and returns its stdout.
 func (c *CLI) Run(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {
-	return command.Output(ctx, stdin, c.Binary, append(args, "--bootstrap", c.Bootstrap)...)
+	return tools.Output(ctx, stdin, c.Binary, append(args, "--bootstrap", c.Bootstrap)...)
 }
 
 // Name implements Client.
@@ -32,7 +32,7 @@ func (c *CLI) Produce(ctx context.Context, topic, codec, file string) error {
 
 // Consume implements Client.
 func (c *CLI) Consume(ctx context.Context, topic string, to io.Writer) error {
-	return command.Stream(ctx, nil, to, c.Binary, "consume", topic, "--bootstrap", c.Bootstrap)
+	return tools.Stream(ctx, nil, to, c.Binary, "consume", topic, "--bootstrap", c.Bootstrap)
 }
 
 // ProduceRecords runs the command once per record, because --header applies to every record of an

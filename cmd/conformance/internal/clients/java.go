@@ -6,13 +6,12 @@ import (
 	"io"
 	"os"
 
-	"odradek/cmd/conformance/internal/command"
-	"odradek/cmd/conformance/internal/java"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 // Java is Kafka's console producer and console consumer.
 type Java struct {
-	Tools     *java.Tools
+	Tools     *tools.Java
 	Bootstrap string
 }
 
@@ -29,7 +28,7 @@ func (c *Java) Produce(ctx context.Context, topic, codec, file string) error {
 		return err
 	}
 	defer in.Close()
-	return command.Stream(ctx, in, io.Discard, "java", c.Tools.Arguments("console-producer", []string{
+	return tools.Stream(ctx, in, io.Discard, "java", c.Tools.Arguments("console-producer", []string{
 		"--bootstrap-server", c.Bootstrap, "--topic", topic, "--compression-codec", codec,
 		"--batch-size", "262144", "--request-timeout-ms", "30000"})...)
 }
@@ -46,7 +45,7 @@ func (c *Java) Consume(ctx context.Context, topic string, to io.Writer) error {
 	if err != nil || end == 0 {
 		return err
 	}
-	return command.Stream(ctx, nil, to, "java", c.Tools.Arguments("console-consumer", []string{
+	return tools.Stream(ctx, nil, to, "java", c.Tools.Arguments("console-consumer", []string{
 		"--bootstrap-server", c.Bootstrap, "--topic", topic, "--partition", "0",
 		"--offset", "earliest", "--max-messages", fmt.Sprint(end)})...)
 }

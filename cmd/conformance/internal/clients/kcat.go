@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"io"
 
-	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 // Kcat is kcat, a command-line client built on librdkafka.
@@ -21,7 +21,7 @@ func (c *Kcat) Codecs() []string { return AllCodecs }
 
 // Run runs kcat against the broker and returns its stdout.
 func (c *Kcat) Run(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {
-	return command.Output(ctx, stdin, "kcat", append(args, "-b", c.Bootstrap)...)
+	return tools.Output(ctx, stdin, "kcat", append(args, "-b", c.Bootstrap)...)
 }
 
 // Produce implements Client.
@@ -33,7 +33,7 @@ func (c *Kcat) Produce(ctx context.Context, topic, codec, file string) error {
 
 // Consume implements Client.
 func (c *Kcat) Consume(ctx context.Context, topic string, to io.Writer) error {
-	return command.Stream(ctx, nil, to, "kcat", "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e",
+	return tools.Stream(ctx, nil, to, "kcat", "-C", "-t", topic, "-p", "0", "-o", "beginning", "-e",
 		"-q", "-b", c.Bootstrap)
 }
 

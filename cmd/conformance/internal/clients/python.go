@@ -9,8 +9,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"odradek/cmd/conformance/internal/command"
-	"odradek/cmd/conformance/internal/install"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 //go:embed client.py
@@ -36,7 +35,7 @@ func (c *Python) Name() string { return "kafka-python" }
 func (c *Python) Codecs() []string { return []string{"none", "gzip"} }
 
 func (c *Python) run(ctx context.Context, stdin []byte, args ...string) ([]byte, error) {
-	return command.Output(ctx, stdin, install.Python,
+	return tools.Output(ctx, stdin, tools.Python,
 		append([]string{c.script, c.bootstrap}, args...)...)
 }
 
@@ -48,7 +47,7 @@ func (c *Python) Produce(ctx context.Context, topic, codec, file string) error {
 
 // Consume implements Client.
 func (c *Python) Consume(ctx context.Context, topic string, to io.Writer) error {
-	return command.Stream(ctx, nil, to, install.Python, c.script, c.bootstrap, "consume", topic)
+	return tools.Stream(ctx, nil, to, tools.Python, c.script, c.bootstrap, "consume", topic)
 }
 
 // ProduceRecords implements RecordClient.

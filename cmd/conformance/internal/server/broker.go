@@ -13,7 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/tools"
 	"odradek/internal/testing/loopback"
 	"odradek/internal/testing/process"
 )
@@ -102,7 +102,7 @@ func (b *Broker) Start(ctx context.Context) error {
 }
 
 // Output returns the last lines of the log.
-func (b *Broker) Output() string { return command.Excerpt(process.Tail(b.logPath)) }
+func (b *Broker) Output() string { return tools.Excerpt(process.Tail(b.logPath)) }
 
 // Kill sends SIGKILL and waits for the broker to exit. It does nothing to a stopped broker.
 func (b *Broker) Kill() {
@@ -119,7 +119,7 @@ func (b *Broker) Stop() error {
 
 // StopJVM is like Stop, but for Apache Kafka. It accepts any exit status, because a JVM exits with
 // 128 plus the signal number even after a clean shutdown.
-func (b *Broker) StopJVM() error { return command.IgnoreExitStatus(b.Stop()) }
+func (b *Broker) StopJVM() error { return tools.IgnoreExitStatus(b.Stop()) }
 
 // ResidentBytes returns the broker's resident memory in bytes, or 0 for an external broker or
 // without Linux's /proc.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"odradek/cmd/conformance/internal/java"
+	"odradek/cmd/conformance/internal/tools"
 	"odradek/internal/testing/loopback"
 )
 
@@ -51,7 +51,7 @@ type KafkaOptions struct {
 }
 
 // NewKafka configures and formats an Apache Kafka node in dir, but does not start it.
-func NewKafka(ctx context.Context, tools *java.Tools, dir string, o KafkaOptions) (*Broker, error) {
+func NewKafka(ctx context.Context, tools *tools.Java, dir string, o KafkaOptions) (*Broker, error) {
 	properties := filepath.Join(dir, "kafka.properties")
 	b, err := New([]string{"java", "-Xmx384m", "-XX:+UseSerialGC",
 		"-Dlog4j2.configurationFile=" + tools.LogConfigFile, "-cp", tools.ClassPath, "kafka.Kafka",

@@ -9,9 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/conformance/internal/clients"
-	"odradek/cmd/conformance/internal/install"
-	"odradek/cmd/conformance/internal/java"
-	"odradek/cmd/conformance/internal/member"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 // ResponseTimeout is how long a client may wait for a response while other clients misbehave. A
@@ -22,7 +20,7 @@ const ResponseTimeout = 10 * time.Second
 // possible.
 func (s *Suite) FindClients(ctx context.Context, classPath string) error {
 	s.Clients = []clients.Client{s.CLI(), s.Franz()}
-	if err := install.Kcat(ctx); err != nil {
+	if err := tools.InstallKcat(ctx); err != nil {
 		s.Missing = append(s.Missing, err.Error())
 	} else {
 		s.Kcat = &clients.Kcat{Bootstrap: s.Bootstrap}
@@ -32,12 +30,12 @@ func (s *Suite) FindClients(ctx context.Context, classPath string) error {
 	if err != nil {
 		return err
 	}
-	if err := install.KafkaPython(ctx); err != nil {
+	if err := tools.InstallKafkaPython(ctx); err != nil {
 		s.Missing = append(s.Missing, err.Error())
 	} else {
 		s.Clients = append(s.Clients, python)
 	}
-	if s.Java, err = java.Find(ctx, s.Dir, classPath); err != nil {
+	if s.Java, err = tools.FindJava(ctx, s.Dir, classPath); err != nil {
 		s.Missing = append(s.Missing, err.Error())
 	}
 	s.ConsumerProtocol, err = s.serves(ctx, kmsg.ConsumerGroupHeartbeat)
@@ -61,9 +59,9 @@ func (s *Suite) serves(ctx context.Context, key kmsg.Key) (bool, error) {
 }
 
 // MemberPrograms returns the clients that can join a group. The first call installs them.
-func (s *Suite) MemberPrograms(ctx context.Context) ([]*member.Program, error) {
+func (s *Suite) MemberPrograms(ctx context.Context) ([]*clients.MemberProgram, error) {
 	if s.programs == nil {
-		programs, missing, err := member.Find(ctx, s.Dir, s.Bootstrap, s.Java)
+		programs, missing, err := clients.FindMemberPrograms(ctx, s.Dir, s.Bootstrap, s.Java)
 		if err != nil {
 			return nil, err
 		}

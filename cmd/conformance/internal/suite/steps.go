@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"odradek/cmd/conformance/internal/command"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 // Steps runs odradek commands in order. Each step is a command line and a text that its stdout must
@@ -22,7 +22,7 @@ func (s *Suite) Steps(ctx context.Context, lines ...[2]string) error {
 			return fmt.Errorf("%s: %w", line[0], err)
 		}
 		if !strings.Contains(string(out), line[1]) {
-			return fmt.Errorf("%s: want %q in %q", line[0], line[1], command.Excerpt(string(out)))
+			return fmt.Errorf("%s: want %q in %q", line[0], line[1], tools.Excerpt(string(out)))
 		}
 	}
 	return nil

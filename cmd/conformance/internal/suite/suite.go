@@ -9,9 +9,8 @@ import (
 	"time"
 
 	"odradek/cmd/conformance/internal/clients"
-	"odradek/cmd/conformance/internal/java"
-	"odradek/cmd/conformance/internal/member"
 	"odradek/cmd/conformance/internal/server"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 // Suite is the state that the cases of one run share. It is not safe for concurrent use.
@@ -29,10 +28,10 @@ type Suite struct {
 
 	Clients []clients.Client
 	Kcat    *clients.Kcat // nil if kcat is unavailable
-	Java    *java.Tools   // nil if Kafka's tools are unavailable
+	Java    *tools.Java   // nil if Kafka's tools are unavailable
 	Missing []string      // the reasons why clients are unavailable
 
-	programs []*member.Program // cached by MemberPrograms
+	programs []*clients.MemberProgram // cached by MemberPrograms
 	// ConsumerProtocol is set if the broker supports KIP-848 groups.
 	ConsumerProtocol bool
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"odradek/cmd/conformance/internal/java"
+	"odradek/cmd/conformance/internal/tools"
 )
 
 func TestEqualReportsFirstDifference(t *testing.T) {
@@ -68,13 +68,13 @@ func TestOnlyKafka(t *testing.T) {
 	}
 	for _, c := range []struct {
 		only  string
-		tools *java.Tools
+		tools *tools.Java
 		want  string
 	}{
-		{"pass|fail", &java.Tools{}, "<nil>"},
-		{"pass|skip", &java.Tools{}, "1 cases were skipped"},
+		{"pass|fail", &tools.Java{}, "<nil>"},
+		{"pass|skip", &tools.Java{}, "1 cases were skipped"},
 		{"pass", nil, "1 cases were skipped"},
-		{"other", &java.Tools{}, "no case ran"},
+		{"other", &tools.Java{}, "no case ran"},
 	} {
 		s := New(t.TempDir(), io.Discard)
 		s.Only = regexp.MustCompile(c.only)
