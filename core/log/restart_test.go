@@ -204,6 +204,9 @@ func foreignWriteTests() []foreignWriteTest {
 			}
 		}
 	}
+	putNote := func(t *testing.T, disk *disktest.Disk, _ map[string][]byte) {
+		put(t, disk, "odradek.journal-needed", []byte("run=1 shards=1\n"))
+	}
 	all := func(steps ...func(*testing.T, *disktest.Disk, map[string][]byte),
 	) func(*testing.T, *disktest.Disk, map[string][]byte) {
 		return func(t *testing.T, disk *disktest.Disk, journal map[string][]byte) {
@@ -224,6 +227,8 @@ func foreignWriteTests() []foreignWriteTest {
 		{"Kafka was stopped, and only the journal is left",
 			all(kafka, remove("odradek.log-states"), putBack), "remove journal to recover"},
 		{"it was neither Kafka nor this node", all(), "remove odradek.log-states to recover"},
+		{"it was neither, and an earlier copy left its journal", all(putBack, putNote),
+			"remove odradek.log-states, journal and odradek.journal-needed to recover"},
 	}
 }
 
