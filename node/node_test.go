@@ -274,7 +274,7 @@ func TestJoin(t *testing.T) {
 		}
 	}
 	c := testConfig(t, "process.roles=broker")
-	c.Join = first.Addrs()
+	c.Join = []string{loopback.MustFreeAddress(t), controller, first.Addrs()[0]}
 	start(t, c)
 	client := suite.Must(kgo.NewClient(kgo.SeedBrokers(first.Addrs()...)))
 	defer client.Close()

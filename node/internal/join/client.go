@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -101,39 +102,42 @@ func (j *Joiner) connect(ctx context.Context) (*session, error) {
 	}
 	dialer := rawconn.Dialer{Transport: j.security.dial, TLS: j.security.tls != nil,
 		SASL: j.security.auth, Timeout: timeout}
-	var failure error
+	var failure, mistake error
 	for _, seed := range j.seeds {
 		s, err := openSession(ctx, dialer, seed)
 		if err == nil {
 			return s, nil
 		}
-		if errors.Is(err, errControllerListener) {
-			return nil, nodeopts.Configf("join the cluster at %s: %w", seed, err)
-		}
-		if !errors.As(failure, new(*rawconn.SecurityError)) {
-			failure = diagnose(ctx, dialer, seed, err)
-		}
+		failure = err
+		mistake = cmp.Or(mistake, findMistake(ctx, dialer, seed, err))
 	}
-	if errors.As(failure, new(*rawconn.SecurityError)) {
-		return nil, &nodeopts.Error{Err: failure, Hint: securityHint}
+	if mistake != nil {
+		return nil, mistake
 	}
 	return nil, &nodeopts.Error{Kind: errUnreachable,
 		Err:  fmt.Errorf("join the cluster at %s: %v", strings.Join(j.seeds, ", "), failure),
 		Hint: "check that a node is running at this address, with matching security settings"}
 }
 
-// diagnose returns the mismatch of security settings that has caused err, or else err.
-func diagnose(ctx context.Context, dialer rawconn.Dialer, address string, err error) error {
-	timedOut := errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded)
-	if timedOut || errors.As(err, new(*rawconn.SecurityError)) {
-		return err
+// findMistake returns the error in this node's settings that has caused err, or nil if a retry
+// may succeed.
+func findMistake(ctx context.Context, dialer rawconn.Dialer, address string, err error) error {
+	if errors.Is(err, errControllerListener) {
+		return nodeopts.Configf("join the cluster at %s: %w", address, err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if mismatch := dialer.Diagnose(ctx, address); mismatch != nil {
-		return mismatch
+	if errors.Is(err, os.ErrDeadlineExceeded) || errors.Is(err, context.DeadlineExceeded) {
+		return nil
 	}
-	return err
+	mismatch, found := errors.AsType[*rawconn.SecurityError](err)
+	if !found {
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		defer cancel()
+		mismatch = dialer.Diagnose(ctx, address)
+	}
+	if mismatch == nil {
+		return nil
+	}
+	return &nodeopts.Error{Err: mismatch, Hint: securityHint}
 }
 
 func openSession(ctx context.Context, dialer rawconn.Dialer, address string) (*session, error) {

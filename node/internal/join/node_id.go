@@ -49,6 +49,8 @@ func (j *Joiner) chooseNodeID(ctx context.Context, log env.Log, node *config.Nod
 			log.Warn("cannot join the cluster yet; retrying", "address", strings.Join(j.seeds, ","),
 				"error", err)
 		}
+		// The first seed may respond although it is cut off from the quorum.
+		j.seeds = append(j.seeds[1:], j.seeds[0])
 		if !wait.Sleep(ctx, pause) {
 			return "", ctx.Err()
 		}
