@@ -82,15 +82,17 @@ UNCLAIMED = $(filter-out \
 	$(call go-list,-find $(CAMPAIGNS) $(CONNECTORS_RACE) $(CONNECTORS_OTHERS) $(KERBEROS),go list failed), \
 	$(call go-list,-find $(addprefix ./,$(or $(PACKAGES),...)),PACKAGES must list directories of Go packages))
 
-# The race detector covers the product's packages that have a go statement or import sync, and the
-# end-to-end tests of the CLI. Benchmarks, test tools and the simulator are not such packages.
+# The race detector covers the product's packages that have a go statement or import sync, and those in
+# SHARED, whose tests call them concurrently. Benchmarks, test tools and the simulator are left out.
 CONCURRENT := ^[[:space:]]+go [^ ]+[(]|^(import )?[[:space:]]*"sync(/atomic)?"$$
 THREADED    = $(patsubst ./%/,odradek/%,$(dir $(shell $(GREP_GO) --exclude='*_test.go' '$(CONCURRENT)' .)))
 PRODUCT    := $(addprefix odradek/,netio% diskio% node% connect% streams% internal/% \
 	cmd/internal/cli cmd/internal/serve cmd/odradek/%)
 TOOLS      := $(addprefix odradek/,internal/testing/% internal/lab/playground% internal/lab/scenario \
 	$(addprefix cmd/odradek/internal/,bench jepsen learn sim console/browser/%))
-RACE_PACKAGES = $(filter odradek/cmd/odradek $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
+SHARED     := $(addprefix odradek/,cmd/odradek core/wire/schema connect/internal/httptransport \
+	connect/httpsink internal/schema/registry/state)
+RACE_PACKAGES = $(filter $(SHARED) $(filter-out $(TOOLS),$(filter $(PRODUCT),$(THREADED))),$(UNCLAIMED))
 REST_PACKAGES = $(filter-out $(RACE_PACKAGES),$(UNCLAIMED))
 
 # The race detector needs cgo. Programs that the tests build keep the caller's setting.

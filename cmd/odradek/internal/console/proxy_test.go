@@ -148,7 +148,7 @@ func startPopulated(t *testing.T, config Config) *wholeConsole {
 func TestEveryPageStaysUnderTheSubPath(t *testing.T) {
 	const base, text = "/ops/kafka", `<a href="/topics">`
 	c := startPopulated(t, Config{PublicURL: web.PublicURL{Base: base},
-		Simulator: SimulatorOptions{Executable: "simulator/testdata/child.sh",
+		Simulator: SimulatorOptions{Executable: childScript,
 			Workloads: []SimulatorWorkload{{Name: "pass"}}}})
 	record := c.send("POST", base+"/topics/orders/produce", "value="+text).expect(303).
 		Header().Get("Location")
