@@ -434,7 +434,7 @@ upgrade: binary released-binary
 	@$(WITH_RELEASE) RELEASED=$(RELEASED) RELEASED_TREE="$$tree" \
 		$(GO) test -count 1 -parallel 8 -run '^TestUpgrade$$' ./streams
 	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 \
-		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED_BIN="$(RELEASED_BIN)" \
+		ODRADEK_BIN="$(CURDIR)/bin/odradek" RELEASED=$(RELEASED) RELEASED_BIN="$(RELEASED_BIN)" \
 		$(GO) test -count 1 -parallel 3 -run Upgrade ./connect/internal/integration \
 		./cmd/odradek/internal/servers
 	bin/odradek jepsen kill --nodes 3 --rounds 16 --groups 2 --transactions 2 \

@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"odradek/internal/base/wait"
@@ -50,14 +48,19 @@ func (s *upgradeSite) awaitCopy(query, want string) {
 	}))
 }
 
-// The released version's schemas have no annotations, so its sink has created integer columns for
-// times.
 func TestUpgradeContinuesProtobufSubjects(t *testing.T) {
-	s := newUpgradeSite(t)
-	help := suite.Must(exec.Command(releasedBinary, "registry", "--help").CombinedOutput())
-	if !strings.Contains(string(help), "_schemas") {
-		t.Skip("the release has no converters for a registry")
+	before := "[[1970-01-02 1970-01-01 00:00:00] [1970-01-03 1970-01-01 00:00:00]]"
+	after := "[[1970-01-03 1970-01-01 00:00:00 1970-01-01 f 2020-02-02] " +
+		"[1970-01-04 1970-01-01 00:00:01 2020-01-01 t 2020-02-02]]"
+	switch os.Getenv("RELEASED") {
+	case "9c6af99":
+		t.Skip("release 0.3 has no converters for a registry")
+	case "0ba547a1":
+		// The schemas of 0.4 have no annotations, so its sink has created integer columns for times.
+		before = "[[1 0] [2 0]]"
+		after = "[[2 0 1970-01-01 f 2020-02-02] [3 1000 2020-01-01 t 2020-02-02]]"
 	}
+	s := newUpgradeSite(t)
 	server := httptest.NewServer(registrytest.Handler())
 	t.Cleanup(server.Close)
 	args := s.protobufRun(server.URL)
@@ -65,7 +68,7 @@ func TestUpgradeContinuesProtobufSubjects(t *testing.T) {
 	s.sql(`INSERT INTO visits VALUES ('1970-01-02', 'epoch', NULL, '{1}'),
 		('1970-01-03', 'epoch', NULL, '{}')`)
 	p := s.start(releasedBinary, args...)
-	s.awaitCopy("SELECT day, a FROM visits ORDER BY day", "[[1 0] [2 0]]")
+	s.awaitCopy("SELECT day, a FROM visits ORDER BY day", before)
 	s.stop(p)
 
 	suite.Must(s.postgres.Query(t.Context(), "copy",
@@ -74,8 +77,7 @@ func TestUpgradeContinuesProtobufSubjects(t *testing.T) {
 	s.sql("DELETE FROM visits WHERE day = '1970-01-02'")
 	s.sql("ALTER TABLE visits ADD added date DEFAULT '2020-02-02'")
 	s.sql("INSERT INTO visits VALUES ('1970-01-04', '1970-01-01 00:00:01', '2020-01-01', NULL)")
-	s.awaitCopy("SELECT day, a, b::date, tags IS NULL, added FROM visits ORDER BY day",
-		"[[2 0 1970-01-01 f 2020-02-02] [3 1000 2020-01-01 t 2020-02-02]]")
+	s.awaitCopy("SELECT day, a, b::date, tags IS NULL, added FROM visits ORDER BY day", after)
 	registry := suite.Must(client.New(client.Config{URLs: server.URL}))
 	versions := suite.Must(registry.Versions(t.Context(), "db.public.visits-key", true))
 	if len(versions) != 1 {
