@@ -28,6 +28,8 @@ const (
 // ErrTLSAlert means that a TLS listener received a plaintext request.
 var ErrTLSAlert = errors.New("the broker responded with a TLS alert")
 
+var errHTTP = errors.New("the port belongs to an HTTP server, not to a Kafka listener")
+
 // Conn is a connection to a broker. One goroutine may send while another receives.
 type Conn struct {
 	conn net.Conn
@@ -139,6 +141,9 @@ func (c *Conn) readLength() (int64, error) {
 	}
 	if string(length[:2]) == "\x15\x03" {
 		return 0, ErrTLSAlert
+	}
+	if string(length) == "HTTP" {
+		return 0, errHTTP
 	}
 	return int64(binary.BigEndian.Uint32(length)), nil
 }

@@ -8,6 +8,17 @@ import (
 	"odradek/core/metadata/config"
 )
 
+func TestLocalHostSkipsASeedThatDoesNotResolve(t *testing.T) {
+	const unknown = "no..name:9092" // the resolver rejects it without a query
+	host, err := localHost(t.Context(), []string{unknown, "127.0.0.1:9092"})
+	if host != "127.0.0.1" || err != nil {
+		t.Errorf("got %q, %v", host, err)
+	}
+	if _, err := localHost(t.Context(), []string{unknown}); err == nil {
+		t.Error("found a route without any address")
+	}
+}
+
 func TestAReplacementIsRecognizedByNameOrIP(t *testing.T) {
 	lookup := func(_ context.Context, host string) []net.IP {
 		return []net.IP{{127, 0, 0, map[string]byte{"a": 1, "alias": 1, "b": 2, "c": 3}[host]}}

@@ -70,10 +70,11 @@ func (j *Joiner) Complete(ctx context.Context, log env.Log) (
 	j.setDefault(config.QuorumBootstrap, strings.Join(j.seeds, ","))
 	j.setDefault(config.QuorumAutoJoin, "true")
 	if !j.isSet(config.Listeners) {
-		listeners, err := defaultListeners(ctx, j.seeds[0])
+		host, err := localHost(ctx, j.seeds)
 		if err != nil {
 			return nil, nil, err
 		}
+		listeners := defaultListeners(host)
 		if !j.given.Roles().Controller {
 			listeners, _, _ = strings.Cut(listeners, ",")
 		}
@@ -150,18 +151,25 @@ func parseAddresses(addresses []string) (seeds []string, err error) {
 	return seeds, nil
 }
 
-// defaultListeners returns a client listener and a controller listener, on the local IP address
-// that this machine uses to reach peer.
-func defaultListeners(ctx context.Context, peer string) (string, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "udp", peer) // a UDP dial only finds a route
-	if err != nil {
-		return "", fmt.Errorf("find a route to %s: %w", peer, err)
+// localHost returns the IP address that this machine uses to reach the first seed with a route. The
+// name of a stopped container, for example, does not resolve.
+func localHost(ctx context.Context, seeds []string) (string, error) {
+	var failure error
+	for _, seed := range seeds {
+		conn, err := new(net.Dialer).DialContext(ctx, "udp", seed) // a UDP dial only finds a route
+		if err != nil {
+			failure = err
+			continue
+		}
+		host, _, err := net.SplitHostPort(conn.LocalAddr().String())
+		conn.Close()
+		return host, err
 	}
-	defer conn.Close()
-	host, _, err := net.SplitHostPort(conn.LocalAddr().String())
-	if err != nil {
-		return "", err
-	}
+	return "", fmt.Errorf("find a route to %s: %w", strings.Join(seeds, ", "), failure)
+}
+
+// defaultListeners returns a client listener and a controller listener on free ports of host.
+func defaultListeners(host string) string {
 	taken := func(port uint16) bool {
 		l, err := net.Listen("tcp", config.JoinHostPort(host, port))
 		if err == nil {
@@ -174,5 +182,5 @@ func defaultListeners(ctx context.Context, peer string) (string, error) {
 		port += portStep
 	}
 	return fmt.Sprintf("PLAINTEXT://%s,CONTROLLER://%s", config.JoinHostPort(host, port),
-		config.JoinHostPort(host, port+1)), nil
+		config.JoinHostPort(host, port+1))
 }
