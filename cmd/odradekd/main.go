@@ -60,8 +60,14 @@ func rejectArguments(_ *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return nil
 	}
-	return cli.Usagef("unexpected argument %q: odradekd takes only flags; commands such as serve "+
-		"and topics belong to the program odradek", args[0])
+	advice := "commands such as topics belong to the program odradek"
+	switch {
+	case args[0] == "serve":
+		advice = "omit it"
+	case strings.ContainsAny(args[0], "./") && !strings.Contains(args[0], "="):
+		advice = "name a file of settings with --config"
+	}
+	return cli.Usagef("unexpected argument %q: odradekd takes only flags; %s", args[0], advice)
 }
 
 // explainMissing names the program that has an unknown flag. It returns nil if none has it.
