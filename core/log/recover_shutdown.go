@@ -136,7 +136,9 @@ func (r *recovery) checkUnmodified(l *RecoveredLog, list files) error {
 		}
 		if found != nil && found.BaseOffset() >= end.Offset {
 			return fmt.Errorf("%w: %s ended at offset %d when this node shut down, but now has records"+
-				" from offset %d, so the saved log state is stale; remove %s to recover from the segment files",
+				" from offset %d, so the saved log state is stale; if the directory was copied over an"+
+				" earlier copy, copy it again into an empty directory; otherwise, remove %s to recover from"+
+				" the segment files",
 				ErrForeign, l.Dir, end.Offset, found.BaseOffset(), r.statePath)
 		}
 	}
