@@ -34,6 +34,7 @@ func TestCommandLine(t *testing.T) {
 		{line: "--console 127.0.0.1:0", want: "--console: " + elsewhere, status: cli.ExitUsage},
 		{line: "--registry=127.0.0.1:0", want: "--registry: " + elsewhere, status: cli.ExitUsage},
 		{line: "--console-read-only", want: elsewhere, status: cli.ExitUsage},
+		{line: "start", want: "odradekd: unexpected argument", status: cli.ExitUsage},
 		{line: "serve", want: "omit it", status: cli.ExitUsage},
 		{line: "server.properties", want: "with --config", status: cli.ExitUsage},
 		{line: "topics list --json", want: "belong to the program odradek", status: cli.ExitUsage},

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"syscall"
 )
 
@@ -26,20 +27,21 @@ func (e *StatusError) Error() string { return e.Err.Error() }
 
 // ReportWith prints the error, if any, that a command returned, and returns the exit status.
 func ReportWith(stderr io.Writer, commandPath string, err error, explain Explainer) int {
+	program, _, _ := strings.Cut(commandPath, " ")
 	var usage *UsageError
 	var status *StatusError
 	switch {
 	case err == nil:
 		return ExitOK
 	case errors.As(err, &status):
-		fmt.Fprintf(stderr, "odradek: %s\n", FormatWith(status.Err, explain))
+		fmt.Fprintf(stderr, "%s: %s\n", program, FormatWith(status.Err, explain))
 		return status.Status
 	case errors.Is(err, ErrLogged) && errors.As(err, &usage):
 		return ExitUsage
 	case errors.Is(err, ErrLogged):
 		return ExitFailed
 	case errors.As(err, &usage):
-		fmt.Fprintf(stderr, "odradek: %s\n", usage.Message)
+		fmt.Fprintf(stderr, "%s: %s\n", program, usage.Message)
 		fmt.Fprintf(stderr, "Run `%s --help` for usage.\n", commandPath)
 		return ExitUsage
 	case errors.Is(err, ErrInterrupted):
@@ -47,6 +49,6 @@ func ReportWith(stderr io.Writer, commandPath string, err error, explain Explain
 	case errors.Is(err, syscall.EPIPE):
 		return ExitOK // the reader closed the pipe, as head does
 	}
-	fmt.Fprintf(stderr, "odradek: %s\n", FormatWith(err, explain))
+	fmt.Fprintf(stderr, "%s: %s\n", program, FormatWith(err, explain))
 	return ExitFailed
 }
