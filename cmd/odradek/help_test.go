@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/spellings"
 )
 
 // allCommands returns root and its descendants. Unlike eachCommand, it includes hidden ones.
@@ -64,6 +65,13 @@ func checkExample(t *testing.T, commandPath string, words []string) string {
 			break
 		}
 	}
+	if len(words) > 0 && words[0] == "help" {
+		command, rest, _ := newRoot(cli.NewConsole()).Find(words[1:])
+		if len(rest) > 0 {
+			t.Errorf("%s: example %q: no such command", commandPath, words)
+		}
+		return command.CommandPath()
+	}
 	command, rest, err := newRoot(cli.NewConsole()).Find(words)
 	if err != nil {
 		t.Errorf("%s: example %q: %v", commandPath, words, err)
@@ -92,26 +100,43 @@ func TestEveryFlagIsExplained(t *testing.T) {
 	})
 }
 
-func TestEveryAcceptedFlagIsInTheHelp(t *testing.T) {
+// TestHelpDescribesEveryFlag looks for each flag in the command's full help, and in the other help
+// texts that this refers to.
+func TestHelpDescribesEveryFlag(t *testing.T) {
 	// The help describes broker settings and the embedded console's flags as groups.
 	exempt := regexp.MustCompile(`^odradek (serve --|cluster start --(console|registry)-|` +
 		`jepsen streams --child$|queues alter --partitions$)`)
-	definition := regexp.MustCompile(`(?m)^  (?:-., |    )--([\w.-]+)`)
-	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
-		var help strings.Builder
-		cli.PrintHelp(&help, command)
-		listed := map[string]bool{}
-		for _, match := range definition.FindAllStringSubmatch(help.String(), -1) {
-			listed[match[1]] = true
-		}
-		if err := command.ParseFlags(nil); err != nil { // adds the inherited flags
-			t.Fatal(err)
+	root := newRoot(cli.NewConsole())
+	aliases := spellings.Help(root)
+	reference := regexp.MustCompile("`odradek (help [a-z -]+)`")
+	eachCommand(root, func(command *cobra.Command) {
+		help := cli.FullHelp(command)
+		for _, match := range reference.FindAllStringSubmatch(help, -1) {
+			text, _, _ := runCommand(false, "", strings.Fields(match[1])...)
+			help += text
 		}
 		command.Flags().VisitAll(func(f *pflag.Flag) {
-			mentioned := strings.Contains(help.String(), "--"+f.Name) ||
+			definition := regexp.MustCompile(`(?m)^  (-., |    )--` + regexp.QuoteMeta(f.Name) + " ")
+			mentioned := strings.Contains(help+aliases, "--"+f.Name) ||
 				exempt.MatchString(command.CommandPath()+" --"+f.Name)
-			if !listed[f.Name] && !(f.Hidden && mentioned) {
+			if !(f.Hidden && mentioned) && !definition.MatchString(help) {
 				t.Errorf("%s accepts --%s, but its help omits it", command.CommandPath(), f.Name)
+			}
+		})
+	})
+}
+
+func TestHelpFitsAScreenAndNamesEveryFlag(t *testing.T) {
+	eachCommand(newRoot(cli.NewConsole()), func(command *cobra.Command) {
+		path := strings.Fields(command.CommandPath())[1:]
+		help, _, _ := runCommand(false, "", append(path, "--help")...)
+		if lines := strings.Count(help, "\n"); lines == 0 || lines > cli.HelpLines {
+			t.Errorf("%s --help has %d lines; shorten its first paragraph or its examples",
+				command.CommandPath(), lines)
+		}
+		command.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden && cli.ServerOf(f) == "" && !strings.Contains(help, "--"+f.Name) {
+				t.Errorf("%s --help omits --%s", command.CommandPath(), f.Name)
 			}
 		})
 	})

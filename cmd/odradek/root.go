@@ -42,7 +42,10 @@ func newRoot(c *cli.Console) *cobra.Command {
 		Use:   "odradek",
 		Short: "A durable, Kafka-compatible log broker",
 		Long: `Odradek is a durable, Kafka-compatible log broker, with tools that work
-against any Kafka-compatible broker.`,
+against any Kafka-compatible broker.
+
+"odradek help connection" lists the flags that select a cluster and authenticate to it.
+"odradek help aliases" lists the spellings of Kafka's tools and of rpk that also work.`,
 		Example: cli.Examples(
 			"odradek serve                                 # start a broker with data in ./odradek-data",
 			"odradek topics create orders --partitions 3   # create a topic",
@@ -65,8 +68,9 @@ against any Kafka-compatible broker.`,
 	root.SetErr(c.Err)
 	root.SetIn(c.In)
 	spellings.Apply(root)
+	addHelpTopics(root)
 	root.SetFlagErrorFunc(spellings.FlagError)
-	root.SetHelpFunc(func(command *cobra.Command, _ []string) { cli.PrintHelp(c.Out, command) })
+	root.SetHelpFunc(cli.ShowHelp)
 	root.SetHelpCommand(&cobra.Command{Hidden: true})
 	root.CompletionOptions.HiddenDefaultCmd = true
 	return root

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -23,6 +24,10 @@ func run(ctx context.Context, args []string, c *cli.Console) int {
 	c.FilterErr()
 	c.Args = args
 	command := newCommand(c)
+	if slices.Equal(args, []string{"help"}) {
+		cli.ShowFullHelp(command, nil)
+		return cli.ExitOK
+	}
 	command.SetArgs(append([]string{}, args...)) // cobra replaces nil with os.Args
 	return cli.ReportWith(c.Err, command.Name(), command.ExecuteContext(ctx), cli.ExplainSystem)
 }
@@ -45,7 +50,7 @@ func newCommand(c *cli.Console) *cobra.Command {
 	command.SilenceUsage = true
 	command.CompletionOptions.DisableDefaultCmd = true
 	command.SetOut(c.Out)
-	command.SetHelpFunc(func(command *cobra.Command, _ []string) { cli.PrintHelp(c.Out, command) })
+	command.SetHelpFunc(cli.ShowHelp)
 	settingError := command.FlagErrorFunc()
 	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
 		if missing := explainMissing(command, err); missing != nil {

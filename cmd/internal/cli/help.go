@@ -3,41 +3,70 @@ package cli
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
 
-// PrintHelp writes a command's description, usage, examples, subcommands and flags.
-func PrintHelp(out io.Writer, command *cobra.Command) {
-	text := command.Long
-	if text == "" {
-		text = command.Short + "."
+// The screen that --help must fit.
+const (
+	HelpLines   = 40
+	helpColumns = 100
+)
+
+// helpLevel is the amount of help to print.
+type helpLevel int
+
+const (
+	helpFull      helpLevel = iota
+	helpNoDetails           // without the description's later paragraphs
+	helpBrief               // also describes only the flags that the examples use
+)
+
+// ShowHelp is the help function of --help. It prints as much as fits a screen, and always the name
+// of every subcommand and flag.
+func ShowHelp(command *cobra.Command, _ []string) {
+	var text string
+	for _, level := range []helpLevel{helpFull, helpNoDetails, helpBrief} {
+		text = helpText(command, level)
+		if strings.Count(text, "\n") <= HelpLines {
+			break
+		}
 	}
-	fmt.Fprintf(out, "%s\n\nUsage:\n  %s\n", strings.TrimSpace(text), useLine(command))
-	if command.Example != "" {
-		fmt.Fprintf(out, "\nExamples:\n%s\n", indent(command.Example))
-	}
-	printCommands(out, command)
-	if flags := command.LocalNonPersistentFlags(); flags.HasAvailableFlags() {
-		fmt.Fprintf(out, "\nFlags:\n%s", flags.FlagUsagesWrapped(helpColumns))
-	}
-	shared := pflag.NewFlagSet("", pflag.ContinueOnError)
-	shared.AddFlagSet(command.PersistentFlags())
-	shared.AddFlagSet(command.InheritedFlags())
-	if shared.HasAvailableFlags() {
-		fmt.Fprintf(out, "\nConnection:\n%s", shared.FlagUsagesWrapped(helpColumns))
-	}
-	printAliases(out, command)
-	if command.HasAvailableSubCommands() {
-		fmt.Fprintf(out, "\n`%s COMMAND --help` shows a command's flags and examples.\n",
-			command.CommandPath())
-	}
+	io.WriteString(command.OutOrStdout(), text)
 }
 
-// helpColumns is the width at which flag descriptions wrap.
-const helpColumns = 96
+// ShowFullHelp is the help function of `help COMMAND`.
+func ShowFullHelp(command *cobra.Command, _ []string) {
+	io.WriteString(command.OutOrStdout(), FullHelp(command))
+}
+
+// FullHelp returns a command's summary, examples, usage, subcommands, flags and details.
+func FullHelp(command *cobra.Command) string { return helpText(command, helpFull) }
+
+func helpText(command *cobra.Command, level helpLevel) string {
+	description := strings.TrimSpace(command.Long)
+	if description == "" {
+		description = command.Short + "."
+	}
+	summary, details, _ := strings.Cut(description, "\n\n")
+	sections := []string{summary}
+	if command.Example != "" {
+		sections = append(sections, "Examples:\n"+indent(command.Example))
+	}
+	sections = append(sections, "Usage: "+useLine(command))
+	sections = append(sections, commandSections(command, level)...)
+	sections = append(sections, flagSections(command, level)...)
+	if details != "" && level == helpFull {
+		sections = append(sections, details)
+	}
+	if pointers := helpPointers(command, level); len(pointers) > 0 {
+		sections = append(sections, strings.Join(pointers, "\n"))
+	}
+	return strings.Join(sections, "\n\n") + "\n"
+}
 
 func useLine(command *cobra.Command) string {
 	if !command.HasAvailableSubCommands() {
@@ -45,7 +74,7 @@ func useLine(command *cobra.Command) string {
 	}
 	line := command.CommandPath() + " COMMAND [flags]"
 	if TakesArguments(command) {
-		line = command.UseLine() + "\n  " + line
+		line = command.UseLine() + "\n       " + line
 	}
 	return line
 }
@@ -53,76 +82,138 @@ func useLine(command *cobra.Command) string {
 // TakesArguments reports whether a command with subcommands also has arguments of its own.
 func TakesArguments(command *cobra.Command) bool { return command.Use != command.Name() }
 
-// aliasAnnotation, followed by a flag's name, is the annotation that lists the flag's aliases.
-const aliasAnnotation = "aliases of --"
-
-// DocumentAlias makes a command's help list another name for a flag.
-func DocumentAlias(command *cobra.Command, alias, flag string) {
-	annotate(command, aliasAnnotation+flag, " = --"+alias)
-}
-
-// hiddenAnnotation marks a command whose help names its hidden flags.
-const hiddenAnnotation = "lists hidden flags"
-
-// DocumentHidden makes a command's help list its hidden flags among the aliases.
-func DocumentHidden(command *cobra.Command) { annotate(command, hiddenAnnotation, "true") }
-
-func annotate(command *cobra.Command, key, text string) {
-	if command.Annotations == nil {
-		command.Annotations = map[string]string{}
-	}
-	command.Annotations[key] += text
-}
-
-func printAliases(out io.Writer, command *cobra.Command) {
-	var groups, hidden, lines []string
-	if len(command.Aliases) > 0 {
-		groups = append(groups, command.Name()+" = "+strings.Join(command.Aliases, " = "))
-	}
-	command.Flags().VisitAll(func(f *pflag.Flag) {
-		if aliases := command.Annotations[aliasAnnotation+f.Name]; aliases != "" {
-			groups = append(groups, "--"+f.Name+aliases)
-		} else if f.Hidden && command.Annotations[hiddenAnnotation] != "" {
-			hidden = append(hidden, "--"+f.Name)
-		}
-	})
-	if len(hidden) > 0 {
-		hidden[0] = "and as in Kafka's tools or rpk: " + hidden[0]
-	}
-	for _, group := range append(groups, hidden...) {
-		if last := len(lines) - 1; last >= 0 && len("  "+lines[last]+", "+group) < helpColumns {
-			lines[last] += ", " + group
-		} else {
-			lines = append(lines, group)
-		}
-	}
-	if len(lines) > 0 {
-		fmt.Fprintf(out, "\nAliases:\n%s\n", indent(strings.Join(lines, ",\n")))
-	}
-}
-
-// printCommands lists the subcommands by group.
-func printCommands(out io.Writer, command *cobra.Command) {
+// commandSections lists the subcommands by group.
+func commandSections(command *cobra.Command, level helpLevel) (sections []string) {
 	width := 0
 	for _, child := range command.Commands() {
 		width = max(width, len(child.Name()))
 	}
-	list := func(title, id string) {
+	for _, group := range slices.Concat(command.Groups(), []*cobra.Group{{Title: "Commands"}}) {
+		var names, lines []string
 		for _, child := range command.Commands() {
-			if !child.IsAvailableCommand() || child.GroupID != id {
-				continue
+			if child.IsAvailableCommand() && child.GroupID == group.ID {
+				names = append(names, child.Name())
+				lines = append(lines, fmt.Sprintf("%-*s  %s", width, child.Name(), child.Short))
 			}
-			if title != "" {
-				fmt.Fprintf(out, "\n%s:\n", title)
-				title = ""
-			}
-			fmt.Fprintf(out, "  %-*s  %s\n", width, child.Name(), child.Short)
+		}
+		if len(names) == 0 {
+			continue
+		}
+		list := strings.Join(lines, "\n")
+		if level == helpBrief {
+			list = wrapList(names)
+		}
+		sections = append(sections, group.Title+":\n"+indent(list))
+	}
+	return sections
+}
+
+// flagSections lists a command's own flags, except for the connection flags.
+func flagSections(command *cobra.Command, level helpLevel) (sections []string) {
+	var described []*pflag.Flag
+	var named []string
+	command.LocalFlags().VisitAll(func(f *pflag.Flag) {
+		switch {
+		case f.Hidden, f.Name == "help", isConnectionFlag(command, f):
+		case level == helpBrief && !exampleUses(command, f):
+			named = append(named, "--"+f.Name)
+		default:
+			described = append(described, f)
+		}
+	})
+	title := "Flags:\n"
+	if len(described) > 0 {
+		sections = append(sections, title+FlagUsages(described))
+		title = "Other flags:\n"
+	}
+	if len(named) > 0 {
+		sections = append(sections, title+indent(wrapList(named)))
+	}
+	return sections
+}
+
+// isConnectionFlag reports whether `odradek help connection` describes a command's flag.
+func isConnectionFlag(command *cobra.Command, f *pflag.Flag) bool {
+	sharedTimeout := f.Name == "timeout" && command.LocalNonPersistentFlags().Lookup(f.Name) == nil
+	return ServerOf(f) != "" || sharedTimeout
+}
+
+func exampleUses(command *cobra.Command, f *pflag.Flag) bool {
+	return slices.ContainsFunc(strings.Fields(command.Example), func(word string) bool {
+		name, _, _ := strings.Cut(word, "=")
+		return name == "--"+f.Name || (f.Shorthand != "" && name == "-"+f.Shorthand)
+	})
+}
+
+// helpPointers returns the lines that say where the rest of a command's help is.
+func helpPointers(command *cobra.Command, level helpLevel) (lines []string) {
+	if selectors := serverSelectors(command); len(selectors) > 0 {
+		lines = append(lines, fmt.Sprintf("Connection: %s; see `odradek help connection`.",
+			strings.Join(selectors, ", ")))
+	}
+	inherits := false
+	command.InheritedFlags().VisitAll(func(f *pflag.Flag) {
+		inherits = inherits || !isConnectionFlag(command, f)
+	})
+	if inherits {
+		lines = append(lines, fmt.Sprintf("The flags in `%s` also apply.", helpLine(command.Parent())))
+	}
+	if command.HasAvailableSubCommands() {
+		lines = append(lines, fmt.Sprintf("`%s COMMAND --help` shows a command's examples and flags.",
+			command.CommandPath()))
+	}
+	if level != helpFull {
+		lines = append(lines, fmt.Sprintf("`%s` prints the full help.", helpLine(command)))
+	}
+	return lines
+}
+
+// serverSelectors returns the connection flags with which a command selects a server.
+func serverSelectors(command *cobra.Command) (selectors []string) {
+	for _, name := range []string{"bootstrap", "url", "registry-url", "profile"} {
+		f := command.Flag(name)
+		if ServerOf(f) == "" {
+			continue
+		}
+		value, _ := pflag.UnquoteUsage(f)
+		if f.Shorthand != "" {
+			selectors = append(selectors, "-"+f.Shorthand+" "+value)
+		} else {
+			selectors = append(selectors, "--"+f.Name+" "+value)
 		}
 	}
-	for _, g := range command.Groups() {
-		list(g.Title, g.ID)
+	return selectors
+}
+
+// helpLine returns the command line that prints a command's full help.
+func helpLine(command *cobra.Command) string {
+	words := strings.Fields(command.CommandPath())
+	return strings.Join(slices.Insert(words, 1, "help"), " ")
+}
+
+// FlagUsages returns the indented descriptions of flags, without a final newline.
+func FlagUsages(flags []*pflag.Flag) string {
+	set := pflag.NewFlagSet("", pflag.ContinueOnError)
+	for _, f := range flags {
+		reflowed := *f
+		reflowed.Usage = strings.ReplaceAll(f.Usage, "\n", " ")
+		set.AddFlag(&reflowed)
 	}
-	list("Commands", "")
+	return strings.TrimRight(set.FlagUsagesWrapped(helpColumns), "\n")
+}
+
+// wrapList joins items with commas, in lines that fit the screen when they are indented.
+func wrapList(items []string) string {
+	var lines []string
+	for _, item := range items {
+		last := len(lines) - 1
+		if last >= 0 && len("  "+lines[last]+", "+item+",") <= helpColumns {
+			lines[last] += ", " + item
+		} else {
+			lines = append(lines, item)
+		}
+	}
+	return strings.Join(lines, ",\n")
 }
 
 // Examples joins lines for the Example field of a command.

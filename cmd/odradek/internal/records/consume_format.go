@@ -119,7 +119,7 @@ func parseFormat(format string) ([]formatter, error) {
 		}
 		verb, known := verbs[after[0]]
 		if !known {
-			return nil, fmt.Errorf("unknown placeholder %%%c; see `odradek consume --help`", after[0])
+			return nil, fmt.Errorf("unknown placeholder %%%c; see `odradek help consume`", after[0])
 		}
 		pieces = append(pieces, verb)
 		rest = after[1:]

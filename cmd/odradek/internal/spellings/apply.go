@@ -6,17 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
-
-	"odradek/cmd/internal/cli"
 )
 
 // Apply adds the aliases of commands and flags to a complete command tree.
 func Apply(command *cobra.Command) {
-	at := path(command)
-	aliasFlags(command, at)
-	if slices.Contains(ownSpellings, at) {
-		cli.DocumentHidden(command)
-	}
+	aliasFlags(command, path(command))
 	for _, sub := range command.Commands() {
 		for _, alias := range slices.Concat(commandAliases[path(sub)], commandAliases["* "+sub.Name()]) {
 			if child(command, alias) == nil {
@@ -33,7 +27,6 @@ func aliasFlags(command *cobra.Command, at string) {
 		applies := (a.only == nil || slices.Contains(a.only, at)) && !slices.Contains(a.except, at)
 		if applies && lookup(command, a.flag) != nil && lookup(command, a.alias) == nil {
 			names[a.alias] = a.flag
-			cli.DocumentAlias(command, a.alias, a.flag)
 		}
 	}
 	if len(names) == 0 {

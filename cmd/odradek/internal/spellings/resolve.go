@@ -11,7 +11,8 @@ import (
 )
 
 // Resolve returns the command that args select, and an equivalent command line that starts with
-// the command's canonical path. It fails for a known spelling whose meaning differs here.
+// the command's canonical path. It fails for a known spelling whose meaning differs here. The word
+// "help" selects the full help.
 func Resolve(root *cobra.Command, args []string) (*cobra.Command, []string, error) {
 	command, movedFrom := root, ""
 	var flags, help []string
@@ -30,6 +31,7 @@ scan:
 			break scan
 		case word == "help":
 			help = []string{"--help"}
+			root.SetHelpFunc(cli.ShowFullHelp)
 		case moved[at] != "":
 			command, movedFrom = child(root, moved[at]), at
 		case equivalents[at] != "":

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/spellings"
+)
+
+// addHelpTopics adds `odradek help connection` and `odradek help aliases` to a complete command
+// tree. Their text is computed only when it is printed.
+func addHelpTopics(root *cobra.Command) {
+	for _, topic := range helpTopics() {
+		command := &cobra.Command{Use: topic.name, Hidden: true}
+		command.SetHelpFunc(func(command *cobra.Command, _ []string) {
+			command.Println(topic.text(root))
+		})
+		root.AddCommand(command)
+	}
+}
+
+// helpTopic is help that is not about one command.
+type helpTopic struct {
+	name, summary string
+	text          func(root *cobra.Command) string
+}
+
+func helpTopics() []helpTopic {
+	return []helpTopic{
+		{"connection", "The flags that select a server and authenticate to it", connectionHelp},
+		{"aliases", "The spellings of Kafka's tools and rpk that also work", spellings.Help},
+	}
+}
+
+func connectionHelp(root *cobra.Command) string {
+	// Each kind of server has the same flags in all commands, so one command supplies them.
+	flagsOf := func(server cli.Server, path ...string) string {
+		command, _, _ := root.Find(path) // TestHelpDescribesEveryFlag fails if it is missing
+		var flags []*pflag.Flag
+		command.LocalFlags().VisitAll(func(f *pflag.Flag) {
+			if cli.ServerOf(f) == server || (server == cli.ClusterServer && f.Name == "timeout") {
+				flags = append(flags, f)
+			}
+		})
+		return cli.FlagUsages(flags)
+	}
+	return strings.Join([]string{
+		"These flags select a server and authenticate to it. `odradek profiles create` saves them.",
+		"Flags for a cluster:\n" + flagsOf(cli.ClusterServer, "topics"),
+		clusterSelection,
+		"Flags for a schema registry:\n" + flagsOf(cli.RegistryServer, "schemas"),
+		registrySelection,
+		"Flags for a Connect worker:\n" + flagsOf(cli.WorkerServer, "connect", "list"),
+		workerSelection,
+	}, "\n\n")
+}
+
+const clusterSelection = `The first of these selects the cluster:
+
+  1. --profile. The name none selects no profile.
+  2. --bootstrap, the bootstrap.servers of a Connect worker's file, or --command-config.
+     $ODRADEK_BOOTSTRAP overrides only the address in --command-config.
+  3. $ODRADEK_PROFILE, or else $ODRADEK_BOOTSTRAP and $ODRADEK_COMMAND_CONFIG.
+  4. The current profile.
+  5. 127.0.0.1:9092.
+
+A profile applies as a whole or not at all, so another address never receives its credentials.
+Together with --profile, --bootstrap can only select some of the profile's addresses, the TLS and
+SASL flags override the profile, and $ODRADEK_USER is ignored. Commands that start their own nodes
+ignore profiles.
+
+--command-config supplies only the address and the security settings. Commands do not request OAuth
+tokens, so put a token in --password-file. AWS IAM is not supported.`
+
+const registrySelection = `The first of these selects the registry:
+
+  1. --registry-url.
+  2. $ODRADEK_REGISTRY_URL, which does not override a profile.
+  3. schema.registry.url in the profile or in --command-config.
+  4. 127.0.0.1:8081, but only if the cluster is at port 9092 of this host.
+
+End each URL with /contexts/.NAME to select a context. The properties basic.auth.user.info,
+bearer.auth.token and schema.registry.ssl.* apply only to the registry of their own file.
+
+Without credentials of its own, a registry that you have named receives the cluster's SASL password
+or token if it demands authentication, identifies itself as Odradek's, and uses https:// or runs on
+this host. basic.auth.credentials.source=SASL_INHERIT allows a registry that is not Odradek's.
+"odradek schemas" uses no broker, and its --timeout is 30s.`
+
+const workerSelection = `--url and $ODRADEK_CONNECT_URL rank like --bootstrap and $ODRADEK_BOOTSTRAP.`
