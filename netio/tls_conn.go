@@ -11,6 +11,9 @@ import (
 	"odradek/core/env"
 )
 
+// Kernel TLS would allow sendfile, but needs the session keys and a kernel with CONFIG_TLS. It is
+// not used, because the project's test machines lack that option.
+
 // Sizes of TLS records and of steps. A step is the group of records that one system call reads or
 // writes.
 const (

@@ -18,6 +18,11 @@ import (
 // returns the first segment, and what the current state shows of the deleted batches.
 //
 // The snapshot that a shutdown leaves within a segment has no recorded CRC, and is only for Kafka.
+//
+// The snapshots of an adopted log have none either, until the next scrub. They are used anyway,
+// because the batches cannot confirm them: a correct one omits expired producers and includes those
+// of deleted batches. Without any snapshot, a producer whose batches are all deleted or truncated
+// is unknown, and may continue at any sequence.
 func (l *Log) loadSnapshot(
 	t *task.Task, segments []*segment.Segment, usable func(kafka.Offset, *producer.Table) bool,
 ) (int, producer.Table, error) {

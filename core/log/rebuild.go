@@ -19,7 +19,14 @@ import (
 
 // Apart from the segments, every file of a partition is derived from the batches or from the State.
 // A corrupt derived file is rebuilt in two phases: a scan that holds no lock, and a replacement
-// that holds the maintenance lock and reads nothing. docs/internals/integrity.md lists the files.
+// that holds the maintenance lock and reads nothing.
+//
+//	file                      is checked against                 is rebuilt from
+//	.index, .timeindex        the batches that an entry names    the segment
+//	.txnindex                 a checksum in the State            the segment and a snapshot
+//	.snapshot                 its CRC, and that in the State     an earlier snapshot and batches
+//	leader-epoch-checkpoint   the State                          the State
+//	partition.metadata        the State                          the State
 
 // RebuiltFiles counts the corrupt or missing files that the logs of a home have rebuilt.
 type RebuiltFiles struct {

@@ -27,6 +27,9 @@ import (
 // An appended sector that did not reach the device reads as zeros. Records can contain zeros too,
 // so the journal entry stores the number of all-zero (blank) sectors in the original batch. Any
 // more than that are new blank sectors.
+//
+// Stale blocks that a file system exposes after a power loss, as ext4 can with data=writeback,
+// therefore count as corruption.
 
 // unsyncedHeaderSize is the data size of a journal.UnsyncedHeader entry: the batch header, then
 // the result of batchfile.BlankSectors as a little-endian uint32.

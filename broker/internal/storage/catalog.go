@@ -15,6 +15,15 @@ import (
 // Apache Kafka and earlier releases do not update the catalogue, and a backup can bring back an old
 // one. Startup detects both by comparing it with what every process changes: the journal run of
 // each directory, and the broker's registration. This file runs on shard 0.
+//
+// Some histories leave the same evidence as harmless ones, and go undetected:
+//   - A snapshot of the last process is restored, and the controller has no later count of first
+//     writes. That looks like a crash at the time of the snapshot.
+//   - A snapshot of a data disk is restored after the same process has crashed.
+//   - All disks of a standalone node, or of a whole cluster, are restored.
+//   - Under the Background policy, a deferred directory is removed before its first checkpoint.
+//     That looks like a power loss.
+//   - Adoption finds no trace of a lost log, so the replica starts empty.
 
 // catalogRetryInterval is the time between two attempts to write the catalogue to a full disk.
 const catalogRetryInterval = 20 * time.Millisecond

@@ -8,5 +8,5 @@
 // and decideStartup chooses what startup does with each replica (locate.go, reconcile.go).
 //
 // Read dir.go, store.go, reconcile.go and strays.go, and catalog_entry.go for the catalogue. See
-// docs/internals/storage.md, docs/internals/catalogue.md and docs/operate/disks.md.
+// docs/internals/storage.md, docs/internals/integrity.md and docs/operate/disks.md.
 package storage

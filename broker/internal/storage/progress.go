@@ -17,6 +17,9 @@ import (
 // in a system call, counts as blocked.
 //
 // Unlike a deadline on each I/O operation, these checks add no timer or wrapper to the data path.
+//
+// A slow disk is not fully isolated: a connection's responses stay in order, and a follower fetches
+// all partitions of one leader together until a directory counts as stalled.
 
 const (
 	// checksPerTimeoutMin and checkIntervalMax set the resolution of log.dir.stall.timeout.ms.

@@ -11,6 +11,9 @@ import (
 
 // A shard sends the changes of its replicas to shard 0, which owns the catalogue. One batch is in
 // flight at a time, so the changes stay in order and share commits.
+//
+// While the metadata disk is stalled or full, first appends and moves therefore wait on all disks.
+// A follower's first append then also delays the other partitions of its fetcher.
 
 // edit is a change of a replica's catalogue entry.
 type edit struct {

@@ -11,6 +11,9 @@ import (
 
 // addPartitions handles an AddPartitionsToTxn. The added partitions get a marker when the
 // transaction ends. With VerifyOnly it only checks that they are in the transaction (KIP-890).
+//
+// Kafka's record has the whole list of partitions, so adding them one at a time writes a quadratic
+// number of bytes.
 func (c *Coordinator) addPartitions(t *kmsg.AddPartitionsToTxnRequestTransaction,
 	q *kmsg.AddPartitionsToTxnRequest) (*record.Value, kmsg.Response) {
 	v := c.valueOf(t.TransactionalID)

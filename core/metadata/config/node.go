@@ -410,7 +410,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: ProducerIDExpirationMs, Type: Int, Default: "86400000", Importance: Low,
 		Update: ClusterWide, check: least(1),
 		Doc: "The time in milliseconds without a write after which an idempotent producer's state" +
-			" expires."},
+			" expires. Lowering it frees that state at once. Keep it above the producers'" +
+			" delivery.timeout.ms, or a retry can be stored twice."},
 	{Name: QueuedMaxRequestBytes, Type: Long, Default: "-1", Importance: Medium,
 		Doc: "The maximum bytes of requests that are being received or processed, divided evenly among" +
 			" the shards. At the limit, a shard stops reading large requests. -1 or 0 means 512" +

@@ -245,7 +245,8 @@ var topicDefinitions = [...]Definition{
 		check:    least(4),
 		Synonyms: synonymOf("log.index.size.max.bytes"),
 		Doc: "The maximum size in bytes of a segment's offset index or time index. The log rolls" +
-			" to a new segment when either is full."},
+			" to a new segment when either is full. At client.state.max.bytes, an index can exceed a" +
+			" tiny value, so raise it before Apache Kafka takes over such a log."},
 	{Name: SegmentJitterMs, Type: Long, Default: "0", Importance: Medium,
 		check:    least(0),
 		Synonyms: []Synonym{{"log.roll.jitter.ms", 1}, {"log.roll.jitter.hours", hourMs}},
@@ -255,7 +256,9 @@ var topicDefinitions = [...]Definition{
 		check:    least(1),
 		Synonyms: []Synonym{{"log.roll.ms", 1}, {"log.roll.hours", hourMs}},
 		Doc: "The time in milliseconds after which a segment rolls even if it is not full, so" +
-			" that retention can delete it."},
+			" that retention can delete it. A log with thousands of segments or producers postpones" +
+			" the roll by up to 10 minutes. At client.state.max.bytes, small segments grow to 32 MiB" +
+			" first."},
 	{Name: statetopic.Setting, Type: String, Importance: Low, Extension: true,
 		check: either(append(statetopic.SettingValues(), "")...),
 		Doc: "The state that the topic holds for a schema registry, connectors or a stream" +

@@ -16,6 +16,10 @@
 // failure of the calls in the third row, so those report success at once. If a queued call then
 // fails, the rest of the queue is dropped and every later call fails with env.ErrIO.
 //
+// Startup and shutdown still wait for every directory, and a node with one directory blocks as a
+// whole. Linux has no non-blocking sendfile, so one that begins just as a write to the same file
+// hangs can also block a shard.
+//
 // # Invariants
 //
 //   - Calls reach the file system in the order in which they were made, and the Runner runs one

@@ -6,5 +6,7 @@
 // point after the log end is not enough either, because it can predate a truncation or belong to a
 // deleted topic of the same name.
 //
-// See "Logs without a state" in docs/internals/integrity.md.
+// Three losses are therefore undetectable: records above the recovery point, a gap among records
+// with keys that leaves no index file, and the first segments of a Kafka log together with their
+// indexes, which looks like retention. See docs/internals/integrity.md.
 package logholes

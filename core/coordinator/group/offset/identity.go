@@ -9,6 +9,10 @@ import (
 // An offset belongs to the topic whose ID it stores. Apache Kafka and release 0.4 store some
 // offsets without one. Such an offset belongs to the current topic of its name, unless a deletion
 // of that name is in progress.
+//
+// One case cannot be decided: the topic is recreated before Adopt's rewrite is replicated, and a
+// failover intervenes. The record's timestamp does not help, because metadata snapshots keep
+// neither creation times nor deleted topics. As in Kafka, the new topic then gets the offset.
 
 // isDeleting calls the optional method of Topics.
 func isDeleting(topics Topics, name string) bool {
