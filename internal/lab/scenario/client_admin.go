@@ -72,7 +72,8 @@ func adminStatements() []*Form {
 			Example: "delete-records orders-0 before=2", Summary: "Deletes the start of a log."},
 		{Name: "compact", Args: []Field{topicArg}, Example: "compact orders",
 			Summary: "Lowers max.compaction.lag.ms of a topic with cleanup.policy=compact until the " +
-				"cleaner has passed over its new records, which takes up to 15s."},
+				"cleaner has passed over its new records, which takes up to 15s. To see a tombstone " +
+				"expire, set a short delete.retention.ms, compact, produce a record and compact again."},
 	}
 	for _, form := range forms {
 		form.Options = append(form.Options, mayFailOption)

@@ -16,7 +16,8 @@ func productionConditions() []*Form {
 	return selecting("producer", []*Form{
 		{Name: "sent", Example: "sent == 3", Summary: "The records passed to producers."},
 		{Name: "acknowledged", Example: "acknowledged alice == 3",
-			Summary: "The records that their producer reported as successful."},
+			Summary: "The records that their producer reported as successful. With acks=0, it does so " +
+				"on sending them."},
 		{Name: "failed", Example: "failed == 0",
 			Summary: "The records that ended with an error, and were certainly not written."},
 		{Name: "unknown", Example: "unknown == 0",
@@ -25,9 +26,10 @@ func productionConditions() []*Form {
 		{Name: "retries", Example: "retries > 0", Summary: "Each record's attempts after its first."},
 		{Name: "lost", Example: "lost orders-0 == 0",
 			Summary: "The acknowledged records that the leader's log lacks, other than by compaction, " +
-				"retention or an abort. It is unknown while a partition has no running leader."},
+				"retention or an abort. A transactional record counts only if its commit was " +
+				"acknowledged. It is unknown while a partition has no running leader."},
 		{Name: "duplicated", Example: "duplicated == 0",
-			Summary: "The extra copies of records in the leaders' logs."},
+			Summary: "The extra copies of records in the leaders' logs, outside aborted transactions."},
 		{Name: "reordered", Example: "reordered == 0",
 			Summary: "The records that follow one in the log that their producer sent later."},
 		{Name: "aborted", Example: "aborted == 0",
@@ -53,7 +55,8 @@ func consumptionConditions() []*Form {
 		{Name: "redelivered", Example: "redelivered g == 0",
 			Summary: "How often a group, or a consumer without one, has processed a record again."},
 		{Name: "skipped", Example: "skipped g == 0",
-			Summary: "The records that a group, or a consumer without one, has passed without processing."},
+			Summary: "The records that a group, or a consumer without one, has passed without " +
+				"processing, also by seek or reset=latest."},
 	})
 }
 

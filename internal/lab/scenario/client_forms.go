@@ -74,7 +74,7 @@ func transactionStatements() []*Form {
 	}
 	return []*Form{
 		{Name: "begin", Args: args, Check: check, Example: "begin alice",
-			Summary: "Begins a transaction."},
+			Summary: "Begins a transaction. Once one of its records has failed, it can only be aborted."},
 		{Name: "abort", Args: args, Options: []Field{waitOption}, Check: check, Example: "abort alice",
 			Summary: "Aborts a transaction."},
 		{Name: "send-offsets", Args: []Field{producerArg, consumerArg},
@@ -88,7 +88,8 @@ func transactionStatements() []*Form {
 			Summary: "Adds a consumer's positions to a transaction, which commits them with its records."},
 		{Name: "init", Args: args, Check: check, Example: "init alice",
 			Summary: "Acquires the transactional ID again, as a producer does at startup. That fences " +
-				"its other producers, and aborts its open transaction."},
+				"its other producers, and aborts its open transaction. A fenced producer needs init or " +
+				"restart."},
 	}
 }
 

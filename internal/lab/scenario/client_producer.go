@@ -22,7 +22,8 @@ const (
 func producerStatements() []*Form {
 	target := []Field{producerArg, {Name: "topic", Type: topicOrPartition}}
 	args := append(slices.Clone(target), Field{Name: "record", Type: Text, Optional: true,
-		Repeated: true, commas: true, Summary: "VALUE, KEY:VALUE, or KEY:null for a tombstone"})
+		Repeated: true, commas: true, Summary: "VALUE, KEY:VALUE, or KEY:null for a tombstone; " +
+			"a quoted word is always a value"})
 	shape := []Field{
 		{Name: "key", Type: Text, Summary: "the key of all records, whose hash selects the partition"},
 		{Name: "keys", Type: Integer(1, RecordsMax), Summary: "use the keys k1 to kN in turn"},
@@ -43,7 +44,8 @@ func producerStatements() []*Form {
 		producerForm(),
 		{Name: "produce", Args: args, Options: options, Check: checkRecords,
 			Example: "produce alice orders a b c",
-			Summary: "Sends records to a topic or a partition, and waits for their outcomes."},
+			Summary: "Sends records to a topic or a partition, and waits for their outcomes. With " +
+				"acks=0, it also waits up to 1s for their arrival."},
 		{Name: "send", Args: args, Options: options, Check: checkRecords,
 			Example: "send alice orders k:a k:null",
 			Summary: "Like produce, but takes no time: the records leave while later lines wait."},
@@ -73,7 +75,9 @@ func producerForm() *Form {
 			Field{Name: "timeout", Alias: "delivery.timeout.ms", Type: clientTimeout, Default: "2m",
 				Summary: "when to give up on a batch; it also caps the default request-timeout"},
 			Field{Name: "max-in-flight", Alias: "max.in.flight.requests.per.connection",
-				Type: Integer(1, 100), Default: "5", Summary: "requests without a response, per broker"},
+				Type: Integer(1, 100), Default: "5",
+				Summary: "requests without a response, per broker; without idempotence, more than 1 can " +
+					"reorder records"},
 			Field{Name: "linger", Alias: "linger.ms", Type: Duration(0, TimeMax), Default: "5ms",
 				Summary: "how long a batch waits for more records"},
 			Field{Name: "batch-size", Alias: "batch.size", Type: Integer(0, 1_000_000), Default: "16384",

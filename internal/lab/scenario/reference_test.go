@@ -31,10 +31,11 @@ func TestReferencePage(t *testing.T) {
 	const marker = "<!-- The rest is generated: go test ./internal/lab/scenario -rewrite -->\n"
 	head, _, _ := strings.Cut(string(suite.Must(os.ReadFile(path))), marker)
 	var page strings.Builder
+	describedBy := map[string]string{}
 	for _, section := range statementSections {
 		fmt.Fprintf(&page, "\n## %s\n", section.Title)
 		for _, form := range section.Forms {
-			writeStatement(&page, form)
+			writeStatement(&page, form, describedBy)
 		}
 	}
 	for _, section := range conditionSections {
@@ -53,31 +54,55 @@ func conditionSummary(form *Form) string {
 	return form.Summary
 }
 
-func writeStatement(page *strings.Builder, form *Form) {
+// writeStatement describes only the fields that no earlier statement has. describedBy maps each
+// description to the first statement that has it.
+func writeStatement(page *strings.Builder, form *Form, describedBy map[string]string) {
 	short := *form
 	isOptional := func(f Field) bool { return !f.Required }
 	short.Options = slices.DeleteFunc(slices.Clone(form.Options), isOptional)
 	fmt.Fprintf(page, "\n### %s\n\n`%s`\n\n%s Example: `%s`\n",
 		form.Name, short.Usage(), form.Summary, form.Example)
-	var rows strings.Builder
+	var list strings.Builder
+	shared := map[string][]string{}
+	describe := func(field Field, name, usage string) {
+		item := fieldItem(field, usage)
+		if first, ok := describedBy[item]; ok {
+			shared[first] = append(shared[first], "`"+name+"`")
+			return
+		}
+		describedBy[item] = form.Name
+		list.WriteString(item)
+	}
 	for _, arg := range form.Args {
 		if arg.Summary != "" {
-			writeRow(&rows, "`"+strings.ToUpper(arg.Name)+"`", arg.Default, arg.Summary)
+			name := strings.ToUpper(arg.Name)
+			describe(arg, name, name)
 		}
 	}
 	for _, option := range form.Options {
-		name, meaning := "`"+option.Usage()+"`", option.Summary
-		if option.Overridable {
-			name += " †"
-		}
-		if option.Alias != "" {
-			meaning += " (also `" + option.Alias + "=`)"
-		}
-		writeRow(&rows, name, option.Default, meaning)
+		describe(option, option.Name+"=", option.Usage())
 	}
-	if rows.Len() > 0 {
-		page.WriteString("\n| Field | Default | Meaning |\n|---|---|---|\n" + rows.String())
+	for _, first := range sortedKeys(shared) {
+		fmt.Fprintf(&list, "- %s: as for [%s](#%s)\n", strings.Join(shared[first], ", "), first, first)
 	}
+	if list.Len() > 0 {
+		page.WriteString("\n" + list.String())
+	}
+}
+
+func fieldItem(field Field, usage string) string {
+	item := "- `" + usage + "`"
+	if field.Overridable {
+		item += "†"
+	}
+	if field.Default != "" {
+		item += " (default " + field.Default + ")"
+	}
+	item += ": " + field.Summary
+	if field.Alias != "" {
+		item += " (also `" + field.Alias + "=`)"
+	}
+	return item + "\n"
 }
 
 func writeRow(page *strings.Builder, cells ...string) {

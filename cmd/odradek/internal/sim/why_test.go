@@ -56,7 +56,7 @@ func TestWhyJSON(t *testing.T) {
 
 // If a change moves the example's seed, `sim run --seeds 1-50` with the same flags lists others.
 func TestWhyExampleMatchesTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../../../../docs/guides/simulation-search.md")
+	manual, err := os.ReadFile("../../../../docs/lab/search.md")
 	if err != nil || !strings.Contains(string(manual), whyExample) {
 		t.Fatalf("the manual lacks the example (%v)", err)
 	}
@@ -65,7 +65,12 @@ func TestWhyExampleMatchesTheManual(t *testing.T) {
 	out, err := outputOf(t, arguments)
 	_, quoted, _ := strings.Cut(string(manual), "<!-- output of the example -->\n```\n")
 	quoted, _, _ = strings.Cut(quoted, "```")
-	if err != nil || !strings.Contains(quoted, "Confirmed") || !strings.Contains(out, quoted) {
-		t.Errorf("the manual quotes other output (%v):\n%s", err, out)
+	if err != nil || !strings.Contains(quoted, "Confirmed") {
+		t.Fatalf("the manual quotes no confirmed fault, or the example failed (%v):\n%s", err, out)
+	}
+	for part := range strings.SplitSeq(quoted, "  ...\n") {
+		if !strings.Contains(out, part) {
+			t.Errorf("the manual quotes other output:\n%s", out)
+		}
 	}
 }

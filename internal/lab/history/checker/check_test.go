@@ -291,6 +291,7 @@ func TestTextFromTheHistoryStaysText(t *testing.T) {
 
 func TestTheManualIsCurrent(t *testing.T) {
 	manual := string(suite.Must(os.ReadFile("../../../../docs/lab/histories.md")))
+	manual += string(suite.Must(os.ReadFile("../../../../docs/reference/history-format.md")))
 	example := string(suite.Must(os.ReadFile("../../../../examples/histories/lost-write.jsonl")))
 	source := func(visit func(history.Event) error) error {
 		return history.Read(strings.NewReader(example), visit)

@@ -160,7 +160,7 @@ func TestClientsStayDownAfterTheLastLine(t *testing.T) {
 }
 
 func TestManualExamples(t *testing.T) {
-	page := string(suite.Must(os.ReadFile("../../../../docs/lab/clients.md")))
+	page := string(suite.Must(os.ReadFile("../../../../docs/lab/scenarios.md")))
 	blocks := strings.Split(page, "```scenario\n")[1:]
 	if len(blocks) == 0 {
 		t.Fatal("the page has no scenarios")
