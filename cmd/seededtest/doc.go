@@ -5,7 +5,11 @@
 //
 // It copies some source files of the user's toolchain to the user's cache directory, edits the
 // copies, and passes them as an -overlay. The toolchain does not change. A Go version or a source
-// text that it does not know is an error. It adds the build tag synctests, and -parallel=1.
+// text that it does not know is an error. It adds the build tag synctests, and -parallel=1. It
+// rejects -race.
+//
+// The edits depend on the runtime's source, so each Go release needs new ones, and the first build
+// compiles every package again. That is why simtest also works without this command.
 //
 // In a synctest bubble that simtest has seeded:
 //

@@ -32,7 +32,9 @@ type CaptureConfig struct {
 //
 // Each attempt that crosses the bridge is an operation, whatever the client library reports to its
 // application. A response counts even if a fault then drops it. The history has Produce, Fetch,
-// ListOffsets and EndTxn requests, except those for internal topics.
+// ListOffsets and EndTxn requests, except those for internal topics. It lacks group offsets, share
+// fetches and the tester's writes to the input. A record is identified by its value; see
+// history.ValueOf.
 //
 // Memory grows with the topics, connections, open transactions and faults, but not with the
 // records. A capture must never delay or change a message.

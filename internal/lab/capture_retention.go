@@ -54,7 +54,9 @@ func (c *Capture) declareExpiry(t *capturedTopic) {
 	}
 }
 
-// declareRetention allows any advance of a topic's log start offsets.
+// declareRetention allows any advance of a topic's log start offsets. That applies once the topic
+// has received DeleteRecords, is tiered, has retention.bytes, or may hold a record that is about to
+// expire. The records of the input and of dead-letter topics may have any age.
 func (c *Capture) declareRetention(t *capturedTopic) {
 	if !t.mayShrink {
 		t.mayShrink = true

@@ -11,5 +11,8 @@
 // A run must never pass without evidence. If the application does not start, stalls, or escapes the
 // faults, the verdict is Inconclusive.
 //
-// Read run.go first, then check.go. See docs/internals/application-testing.md.
+// The replication and quorum invariants and the brokers' assertions stay on. The linearizability
+// checks do not run, because they need the history of the simulator's own clients.
+//
+// Read run.go first, then check.go. See docs/guides/application-testing.md.
 package lab

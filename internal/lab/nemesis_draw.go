@@ -12,6 +12,11 @@ import (
 // Drawn faults are aimed at requests, because a crash at a random time seldom falls between two
 // steps of an application. They affect one broker at a time for a few seconds, so clients survive
 // them with their default timeouts.
+//
+// Some bugs need more than a crash. A missing flush shows only if a commit overtakes a write, so a
+// Produce request is held before the crash. acks=1 shows only if a leader keeps its clients but
+// loses its followers until another is elected. A missing fence shows only if a paused member
+// resumes after its session has expired.
 
 const (
 	// recent is how long a point counts as one that the clients use. It exceeds the default

@@ -15,7 +15,8 @@ import (
 
 // A group waits 45 seconds by default for a member that has crashed, which is longer than a whole
 // run. The tester therefore leaves the group on the member's behalf. To the other members, and to
-// the member itself if it resumes, that is the same as a session timeout.
+// the member itself if it resumes, that is the same as a session timeout. Transaction timeouts are
+// not shortened.
 
 const (
 	// expiryDelay is the session timeout of a process that has ended. A restart can come earlier or

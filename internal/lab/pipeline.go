@@ -178,7 +178,8 @@ func (t *pipelineTest) Drain(ctx context.Context) error {
 // reportInterval is the time between two progress messages.
 const reportInterval = 5 * time.Second
 
-// idleLimit returns how long to wait for progress.
+// idleLimit returns how long to wait for progress. Settle suffices for missing records only if the
+// application has both committed past them and written later ones, and produces to no other topic.
 func (t *pipelineTest) idleLimit(out *scan) time.Duration {
 	complete := out.distinct == len(t.inputs)
 	switch {

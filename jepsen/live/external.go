@@ -20,7 +20,13 @@ import (
 	"odradek/internal/testing/testserver"
 )
 
-// This file runs the brokers of Kill.External. A foreign broker is one that is not Odradek.
+// This file runs the brokers of Kill.External. A foreign broker is one that is not Odradek. It may
+// report stale high watermarks, return any retriable error, and end a transaction with any error.
+// It must still keep every record that was acknowledged with acks=all. Its load is lighter, so
+// compare recovery times with `jepsen failover` instead.
+//
+// Each node of a Kafka distribution is a combined KRaft node, to which JAVA_HOME and
+// KAFKA_HEAP_OPTS apply. Only Kafka 4.3 has been tested.
 
 const (
 	// externalStartTimeout allows for several JVMs on a busy machine.

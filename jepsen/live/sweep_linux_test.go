@@ -58,6 +58,10 @@ func TestSweepMatchesItsScenario(t *testing.T) {
 // TestSweepAgainstProcesses prints the example sweep of docs/lab/experiments.md next to the same
 // experiment with broker processes and franz-go. Both use the same code for measures and
 // statistics. Times depend on the machine, so it requires only that both agree on what loses data.
+//
+// Some differences are expected. A relay accepts a connection during the isolation, whereas a
+// simulated attempt is dropped and retried later. The simulator has no CPU time. franz-go may
+// request metadata from the isolated broker, which the simulated producer avoids.
 func TestSweepAgainstProcesses(t *testing.T) {
 	if *sweepRuns == 0 {
 		t.Skip("needs -sweep-runs")

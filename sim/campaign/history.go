@@ -20,6 +20,9 @@ const afterPowerLoss = "~2"
 
 // WriteHistory is like Do, but also writes the clients' operations on the logs, and the faults, in
 // the format of docs/reference/history-format.md. The error is that of out.
+//
+// The history lacks groups, share groups and the model client. A run that violates an internal
+// invariant makes no final reads, so its history is undecided unless it already shows an anomaly.
 func WriteHistory(out io.Writer, c sim.Config) (*Result, error) {
 	c.Record = true
 	result, r := do(c, nil)

@@ -12,6 +12,10 @@
 // contexts inside the function, and do not use the real network. Tests of franz-go need
 // `go test -tags synctests`.
 //
+// A panic in a goroutine that the application has started ends the test binary.
+// Every sync.Pool is emptied between seeds. t.Parallel works unless the tests share a pool of
+// channels or timers.
+//
 // A seed does not determine how Go schedules goroutines, so two runs of it can differ. To repeat
 // runs exactly and to shrink failures, replace `go test` with `go run odradek/cmd/seededtest`.
 //

@@ -18,7 +18,8 @@ const notExact = "The replay of this seed differed, so it is not exact and was n
 	"iteration over a map with pointer keys."
 
 // minimize replays a failure on the seeded runtime. It returns a run that violates the same rule
-// with as few of the faults as it can find, or else the original.
+// with as few of the faults as it can find, or else the original. Faults from Inject always stay. A
+// failure by t.Error cannot be undone, so it is not shrunk.
 func (s *search) minimize(original *outcome, faults lab.NemesisConfig) *outcome {
 	start := time.Now()
 	if !s.repeats(original, faults) {

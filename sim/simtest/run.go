@@ -14,7 +14,10 @@ import (
 // ends t with the cause, a command that reruns the seed, and the path of an HTML timeline.
 //
 // A seed passes if test returns nil in time, no method of the cluster has failed, each application
-// has connected, each requested fault has taken effect, and nothing has panicked or failed t.
+// has connected, each requested fault has taken effect, and nothing has panicked or failed t. A
+// test that calls Start or StartFaults also fails if no seed has had a fault, unless Faults is
+// "none". The timeline is in the temporary directory, or with the test's artifacts under
+// `go test -artifacts`.
 func Run(t *testing.T, c Config, test func(*Cluster) error) {
 	t.Helper()
 	s := &search{t: t, test: test, record: true}

@@ -33,7 +33,7 @@ var defaults = []string{
 	"group.share.min.heartbeat.interval.ms=500",
 	"group.streams.heartbeat.interval.ms=500",
 	"group.streams.min.heartbeat.interval.ms=500",
-	// Each crash uses up a delivery attempt.
+	// Each crash uses up a delivery attempt. A record that reaches the limit is reported as lost.
 	"group.share.delivery.count.limit=10",
 }
 

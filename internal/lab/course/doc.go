@@ -5,5 +5,15 @@
 // and goals are parsed from the text that the student reads, so the two cannot disagree. Nothing in
 // a student's file can relax them.
 //
-// Read lesson.go, then check.go and rules.go. See docs/lab/course.md, which also has the format.
+// # Writing a lesson
+//
+// A lesson is a file in lessons, and one of the same name in answers. Copy a pair, keep its
+// structure, and rebuild. The checker reads the lines "You may add", "You may set" and "Goal" from
+// a task's text. Each goal and each choice of the prediction ends with a condition in parentheses.
+//
+// The package's tests check that only the correct prediction holds, that each solution passes and
+// each starting point fails, and that statements are introduced before they are used. LONG_TESTS=1
+// uses 20 seeds. Add other valid solutions and tempting shortcuts to the scripts in testdata.
+//
+// Read lesson.go, then check.go and rules.go. See docs/lab/course.md.
 package course

@@ -34,7 +34,8 @@ func storyOf(result *player.Result) string {
 	return text.String() + "\n" + result.Summary() + "\n"
 }
 
-// Every scenario must pass with any seed.
+// Every scenario must pass with any seed. To add a regression test, put a file with at least one
+// expect into sim/seeds/scenarios. Those named kip-* stage the failures that led to these KIPs.
 func TestScenarios(t *testing.T) {
 	dirs := []string{root + "sim/seeds/scenarios", root + "examples/scenarios", "testdata"}
 	for _, dir := range dirs {

@@ -8,7 +8,11 @@ import (
 )
 
 // This file computes 95% confidence intervals from independent observations that cannot be
-// negative. It draws no random numbers. docs/lab/experiments.md explains the methods.
+// negative. It draws no random numbers.
+//
+// A t interval is too narrow if a few runs dominate the mean, as with a rare loss. Each end is then
+// extended to that of a Bayesian bootstrap with one more run at the observed minimum or maximum. No
+// interval accounts for an outcome that is worse than any in the sample.
 
 // tailProbability is the probability on each side of an interval.
 const tailProbability = 0.025

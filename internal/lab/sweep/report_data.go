@@ -23,7 +23,9 @@ type dataRow struct {
 	values []any
 }
 
-// Summary returns a row for each cell and measure.
+// Summary returns a row for each cell and measure. max_seed is the first seed with the maximum. The
+// nonzero fields describe the share of runs with a value above 0, and missing says why the first
+// run without a value has none.
 func (r Report) Summary() ReportData {
 	return func(yield func(*dataRow) bool) {
 		for _, c := range r.Cells {
@@ -150,7 +152,8 @@ func (d ReportData) WriteJSON(out io.Writer) error {
 	return nil
 }
 
-// WriteCSV writes a header and the rows. Each override has a column.
+// WriteCSV writes a header and the rows. Each override has a column. It gets the prefix "settings."
+// if its name is taken.
 func (d ReportData) WriteCSV(out io.Writer) error {
 	writer := csv.NewWriter(out)
 	first := true

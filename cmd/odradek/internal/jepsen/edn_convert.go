@@ -30,6 +30,7 @@ func detectEDN(prefix []byte) bool {
 
 // readEDN calls visit for each event of a Jepsen history, and stops at the first error. An
 // operation becomes one send for each record, and one poll for each key that returned records.
+// Polls are checked at read_committed, and nemesis entries become faults.
 func readEDN(in io.Reader, visit func(history.Event) error) error {
 	c := ednConverter{
 		visit:       visit,
@@ -275,7 +276,9 @@ func (c *ednConverter) sendResult(s ednStep, kind history.Type, tookEffect bool)
 	return history.Event{Type: kind}
 }
 
-// position returns the offset at which a poll must continue, or nil.
+// position returns the offset at which a poll must continue, or nil. A poll continues where its
+// process stopped, subject to :assign, :crash and :rebalance-log. If the history has a :subscribe,
+// that holds only within an operation.
 func (c *ednConverter) position(call *ednEntry, key string, moved map[string]int64) *int64 {
 	position, known := moved[key]
 	if !known && !c.subscribes {

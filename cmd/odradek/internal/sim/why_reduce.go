@@ -13,7 +13,8 @@ const frequentMin = 8
 
 // reducer searches for the faults and clients that the failure needs, by replaying the run without
 // groups of decisions. Unlike sim.Shrink it runs in parallel, can be suspended, starts from the
-// rises, and spends no runs on single client operations.
+// rises, and spends no runs on single client operations. Its count of faults includes those that
+// had no effect and excludes directed ones, so it differs from that of `sim run`.
 type reducer struct {
 	pool   *pool
 	failed *sim.Report

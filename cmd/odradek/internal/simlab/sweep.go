@@ -71,7 +71,8 @@ that every combination has finished.`,
 	}
 	flags := command.Flags()
 	flags.StringArrayVar(&e.vary, "vary", nil,
-		"try each value of `NAME=VALUE,VALUE...`; the last --vary is the plot's horizontal axis")
+		"try each value of `NAME=VALUE,VALUE...`; the last --vary is the plot's horizontal axis; "+
+			"put a value with a comma in double quotes")
 	flags.StringArrayVar(&e.set, "set", nil, "override `NAME=VALUE` in every run (repeatable)")
 	flags.StringVar(&e.seeds, "seeds", "1-20", "run each combination with the seeds `FROM-TO`")
 	flags.StringSliceVar(&e.measureNames, "measure", nil, "report the measures with these `NAMES`")

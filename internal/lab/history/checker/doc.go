@@ -17,5 +17,16 @@
 // A history passes only if steps 4 and 5 both accept it, and every acknowledged record is accounted
 // for. Unless the context expires, the report depends only on the history.
 //
+// # Kafka's exceptions
+//
+//   - Each partition is linearized on its own, because a transaction does not appear in all
+//     partitions at one instant. One that both commits and aborts makes the history undecided.
+//   - A read_committed scan may stop only where a transaction can be open.
+//   - Retention or a deletion does not explain a skipped record that a later read finds, unless the
+//     topic is stale.
+//   - Kafka accepts any sequence number from a producer whose state has expired, so a gap is legal.
+//     In a stale topic, so is a second copy of an idempotent batch after the first was deleted.
+//   - Brokers learn of a topic's deletion asynchronously, so operations on its ID may succeed.
+//
 // Read check.go first. See docs/lab/histories.md.
 package checker

@@ -20,8 +20,12 @@ const (
 	Undecided Result = "undecided"
 )
 
-// The names of anomalies, which docs/lab/histories.md defines. A dense log can also have those of
-// check.Checks.
+// The names of anomalies, which docs/reference/history-format.md defines. A dense log can also have
+// those of check.Checks.
+//
+// They are Jepsen's names where it has one. However, AbortedRead is its G1a, and CircularRead its
+// G1c without write-write edges. PollSkip and the two nonmonotonic anomalies include its int-
+// variants.
 const (
 	LostWrite           = "lost-write"
 	InconsistentOffsets = "inconsistent-offsets"

@@ -23,7 +23,8 @@ func (c *Clients) AwaitLoads() error { return c.awaitLoads(c.all...) }
 
 // Finish lets the loads end, stops the clients and reads every partition for the history. The
 // clients' own figures are those of the moment when they stop. Loss and the other figures that
-// depend on the logs are those of the final reads.
+// depend on the logs are those of the final reads. Faults stay in force meanwhile. Those with a
+// duration still expire, but no client restarts or resumes once the loads have ended.
 func (c *Clients) Finish() error {
 	if err := c.AwaitLoads(); err != nil {
 		return err
@@ -51,7 +52,9 @@ func (c *Clients) Finish() error {
 }
 
 // Snapshot returns events that complete the history so far for a check: the sends in progress end
-// with an unknown outcome, and each partition is read in no time. It changes nothing.
+// with an unknown outcome, and each partition is read in no time. It changes nothing. Unless it is
+// already false, the condition linearizable is therefore unknown while a partition has no leader,
+// or an acknowledged record is not below the high watermark.
 func (c *Clients) Snapshot() []history.Event {
 	events := c.unfinished()
 	for _, read := range c.finalReads() {

@@ -32,7 +32,8 @@ type Entry struct {
 // Audit is the result of comparing the producers' records with the logs.
 type Audit struct {
 	// Lost are the acknowledged records that their leader lacks, in the order of sending. A
-	// transactional record counts only if its commit was acknowledged too.
+	// transactional record counts only if its commit was acknowledged too, and then also if the log
+	// has aborted it.
 	Lost []*Record
 	// InTransit, if not nil, is why further missing records may still reach their leader.
 	InTransit error

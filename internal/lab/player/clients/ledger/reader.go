@@ -139,7 +139,8 @@ func (l *Ledger) Deliveries(f Filter) (consumed, redelivered int) {
 }
 
 // Skipped counts the records that a reader has moved past without processing them. It fails if a
-// log is unavailable.
+// log is unavailable. Exempt are the records in open or aborted transactions, those removed by
+// compaction, and those deleted before the reader had a position.
 func (l *Ledger) Skipped(f Filter) (skipped int, err error) {
 	for _, p := range sortedPartitions(l.written(f)) {
 		readers := slices.DeleteFunc(l.selectReaders(f), func(r *Reader) bool {
