@@ -15,6 +15,10 @@ import (
 var externalModule = flag.Bool("external-module", false,
 	"build and test the modules in the manual, which may download dependencies")
 
+// documentedRepository is the target of the manual's replace directive. The tests put the checkout
+// in its place.
+const documentedRepository = "HOST/OWNER/odradek COMMIT"
+
 // The module in docs/guides/embedding.md has the same go and godebug directives as go.mod. With
 // -external-module, which `make embedding` passes, it is also built and tested.
 func TestDocumentedModule(t *testing.T) {
@@ -24,6 +28,9 @@ func TestDocumentedModule(t *testing.T) {
 		if !strings.Contains(page, line) {
 			t.Errorf("docs/guides/embedding.md lacks %q from go.mod", line)
 		}
+	}
+	if !strings.Contains(documentedFiles("embedding.md")["go.mod"], documentedRepository) {
+		t.Errorf("the go.mod in docs/guides/embedding.md lacks %q", documentedRepository)
 	}
 	if *externalModule {
 		dir := testModule(t, documentedFiles("embedding.md"), "TestFailover")
@@ -58,8 +65,9 @@ func documentedFiles(page string) map[string]string {
 // testModule writes a module outside the checkout, and requires that the named test passes there.
 func testModule(t *testing.T, files map[string]string, test string) (dir string) {
 	dir = t.TempDir()
+	checkout := `"` + suite.Must(filepath.Abs("..")) + `"`
 	for name, text := range files {
-		text = strings.Replace(text, "../odradek", `"`+suite.Must(filepath.Abs(".."))+`"`, 1)
+		text = strings.Replace(text, documentedRepository, checkout, 1)
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
