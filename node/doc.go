@@ -5,6 +5,13 @@
 // A process can run any number of nodes, at any GOMAXPROCS. After Close, or a failed Start, a node
 // holds no goroutine, file descriptor or memory mapping.
 //
+// Each shard takes a thread, and the setting shards defaults to GOMAXPROCS. For full throughput,
+// set GOMAXPROCS to twice the shards plus 1, as `odradek serve` does. Each node budgets for the
+// whole memory limit and open file limit of the process; max.connections bounds its connections.
+//
+// Metrics are served on metrics.listener, and are not registered globally. The process_ and go_
+// series describe the whole process.
+//
 // The package must never exit the process, handle signals, write to stdout or stderr, take settings
 // from the environment, or change GOMAXPROCS, resource limits, the garbage collector or the default
 // logger.

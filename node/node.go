@@ -36,9 +36,9 @@ type Config struct {
 	// Settings are broker settings by name, as in server.properties: "listeners", "log.dirs",
 	// "num.partitions". docs/reference/broker-configs.md lists them.
 	Settings map[string]string
-	// Logger receives the events at or above the setting logger.level, with repeats rate-limited.
-	// Its handler runs on the node's event loops, so it must not block or call Close. Nil discards
-	// the log.
+	// Logger receives the events at or above the setting logger.level, with repeats rate-limited. Its
+	// handler runs on the node's event loops, so it must not block or call Close. Nil discards the
+	// log. The setting logger.format does not apply.
 	Logger *slog.Logger
 	// ClusterID is the cluster ID for a new log directory. If it is empty, one is generated.
 	ClusterID string

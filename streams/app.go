@@ -80,11 +80,16 @@ func NewApp(t *Topology, config Config) (*App, error) {
 // logs why. It creates the missing internal, output and dead-letter topics; the latter two get as
 // many partitions as the largest source topic.
 //
-// Run returns an error only if a retry cannot help: for example rejected credentials, missing
-// permissions, inputs that are not co-partitioned, an internal topic whose configs would lose data,
-// a deleted changelog, or a change or restore that conflicts with the application's stored state
-// ([ErrIncompatible]). After a [*RecordError], the records before the failed one have been
-// committed, unless the failure occurred in a coalesced update.
+// A missing topic that the topology both writes and reads as a table is created compacted, so it
+// rejects null keys. Run checks the configs of the internal topics every 30 seconds, and never
+// alters them.
+//
+// Run returns an error only if a retry cannot help: for example rejected credentials, an untrusted
+// certificate, another security protocol, missing permissions, inputs that are not co-partitioned,
+// an internal topic whose configs would lose data, a deleted changelog, or a change or restore that
+// conflicts with the application's stored state ([ErrIncompatible]). After a [*RecordError], the
+// records before the failed one have been committed, unless the failure occurred in a coalesced
+// update.
 func (a *App) Run(ctx context.Context) error {
 	if a.started.Swap(true) {
 		return errors.New("the App has already been run; create another with NewApp")

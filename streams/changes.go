@@ -5,6 +5,49 @@ import "odradek/internal/client/manifest"
 // ErrIncompatible is wrapped by the error of [App.Run] if the topology or its topics have changed
 // in a way that would give wrong results, or that requires other instances to stop first. The error
 // lists the differences and the ways to resolve them.
+//
+// These changes need only a rolling restart:
+//
+//   - Add, remove or change a stateless step, an input, a pattern or an output, or reorder
+//     pipelines. For merged inputs, see [Stream.Merge].
+//   - Add a store or a repartition topic. A new store starts empty at the committed offsets.
+//   - Add or remove a field of a JSON value, or change a custom value codec. The codec must read
+//     the stored values.
+//   - Change a grace period, a retention or a [TTL].
+//
+// Splitting or merging subtopologies, as a join of two pipelines does, requires all instances to
+// stop first. These changes need a call, or else `odradek streams reset`:
+//
+//   - Rename a store, a processor with timers, a join or a repartition topic:
+//     [Topology.RenameStore] or [Topology.RenameRepartition].
+//   - Remove a store or a repartition topic, or delete its topic: [Topology.DiscardStore] or
+//     [Topology.DiscardRepartition].
+//   - Change the size, advance or kind of a window, or the kind of a store: DiscardStore.
+//   - Change a key codec, the fields of a JSON key, a built-in value codec, a session gap, a join
+//     window or EmitOnClose: DiscardStore, or [Topology.Keep] if the data stays valid.
+//   - Feed a store from other inputs, add or remove a repartition step before it, move it to
+//     another class of step, or change a foreign-key join between inner and left: DiscardStore or
+//     Keep.
+//   - Rename a field of a JSON value, or replace one with another: DiscardStore, or Keep to start
+//     the new field at zero. Keeping the old name in the field's tag avoids the change.
+//   - Read an input with [FromTable] that was read as a stream: Keep, to start without its rows.
+//     `odradek streams reset --input` loads them instead.
+//   - Add a [GroupTableBy] over a table that has rows, or discard such a table: Keep.
+//   - Recreate an input, or lose its committed offsets: [Topology.DiscardOffsets].
+//   - Add partitions to an input that a store depends on: DiscardStore. Also add a
+//     [Stream.Repartition] before the store, because a key's old and new records are in different
+//     partitions.
+//
+// A store or repartition topic without data needs no call if all instances stop first. Outputs and
+// the topics of global tables may be recreated. Any topic that no store depends on may get more
+// partitions.
+//
+// A rollback needs what the reverse change needs. Without those calls, the older instances run
+// beside the newer ones, and all stop when the last newer one does. A call that resolves no
+// conflict is logged.
+//
+// An instance makes the comparison before it processes anything, and again at rebalances. It cannot
+// see a change in what callbacks or custom codecs do.
 var ErrIncompatible error = manifest.ErrIncompatible
 
 // RenameStore makes the store that is now called name continue the one that was created as

@@ -78,7 +78,7 @@ type (
 	}
 )
 
-// TestClassesOfChange covers the table of changes in docs/guides/streams.md. The result is
+// TestClassesOfChange covers the changes that the comment of ErrIncompatible lists. The result is
 // "rolling", "exclusive: ..." or "conflict: ...".
 func TestClassesOfChange(t *testing.T) {
 	const minute = time.Minute

@@ -52,9 +52,9 @@ type Config struct {
 
 	// OnError is the policy for records that cannot be processed. The default stops the instance.
 	OnError ErrorPolicy
-	// AtLeastOnce turns transactions off. Output is visible before its commit, but after a failure
-	// a record can affect output and state twice. The default is exactly once, for consumers with
-	// the isolation level read_committed.
+	// AtLeastOnce turns transactions off. Output is visible before its commit, but after a failure a
+	// record can affect output and state twice. A restore of the cluster then rolls nothing back
+	// either. The default is exactly once, for consumers with the isolation level read_committed.
 	AtLeastOnce bool
 	// ArrivalOrder processes repartitioned records as they arrive, without waiting for earlier ones
 	// from other upstream tasks. That lowers latency, but joins can miss rows and records can be late,

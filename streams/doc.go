@@ -39,6 +39,55 @@
 // stream time is the highest event time so far; see also [EventTime],
 // [Topology.LimitTimeAhead] and [Topology.AdvanceWhenIdle].
 //
+// # Order across repartition topics
+//
+// Records keep their time order across repartition topics: lowest time first, and each partition in
+// offset order. At equal times, a table's row precedes the stream record that joins it. Input that
+// is produced after later records were processed still needs a [Windows.Grace].
+//
+// A task therefore waits for its upstream tasks. That adds up to about two commit intervals of
+// latency, also with Config.AtLeastOnce, and an upstream task that is down holds up those after it.
+// Waiting records take 64 MiB per thread, and at worst twice that for each repartition topic. Steps
+// whose final rows do not depend on the order do not wait, unless a later step does. They are Count
+// without windows or a [TTL], aggregations after [GroupTableBy], and joins of tables.
+//
+// In some topologies a task waits for its own output, which takes a commit each time and causes a
+// warning at startup. That happens if a stream meets its own repartitioned branch in or before a
+// stateful step, if two subtopologies wait for each other, and in these joins:
+//
+//   - A stream joins one table both before and after a repartition. Join a repartitioned copy of
+//     the table each time instead.
+//   - A stream joins a table that is repartitioned from the same topic. Repartition the stream too.
+//   - A stream joins the result of a foreign-key join. Join it with the two tables in turn instead.
+//
+// Config.ArrivalOrder turns all waiting off.
+//
+// # Rebalances
+//
+// A task that stays on its instance keeps processing, committing and serving queries during a
+// rebalance. A task that moves is released in one rebalance and assigned in a second. Opening or
+// closing a large store blocks the other tasks of its thread.
+//
+// During a rolling restart, the tasks of a changed subtopology move only to the latest version of
+// the topology. Those of a removed, split or merged subtopology stop, and the latest version runs
+// their successors.
+//
+// # Limits
+//
+// All output of one record is buffered in memory, including the windows that it closes and the
+// foreign-key rows that it updates.
+//
+// A commit records each store and each upstream task in the offset metadata. Raise the brokers'
+// offset.metadata.max.bytes if a task has more than about 500 upstream tasks, or a subtopology has
+// more than about 240 stores. With TTLs that limit is 175 stores, or 110 if the TTLs differ.
+//
+// # Differences from Kafka Streams
+//
+// Exactly-once processing is the default, and local state survives a crash. Stores need names and
+// are in memory by default, and [Table.Coalesce] replaces the update cache. Timers are durable and
+// belong to a key. Updates of sessions keep their headers. Internal topics have their own formats,
+// so a Go application cannot join or take over a Java one.
+//
 // # Changes
 //
 // The names of stores and repartition topics identify durable data. An application records its

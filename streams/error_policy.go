@@ -26,6 +26,10 @@ type ErrorPolicy struct {
 	// RejectedOutput extends Skip and DeadLetterTopic to an input record whose output the broker
 	// rejects, for example as too large. Without it, such a record stops the application, because a
 	// misconfigured output topic may reject every record. A rejected changelog record always does.
+	//
+	// A broker also rejects a timestamp outside the topic's bounds, and a null key in a compacted
+	// topic. With Config.AtLeastOnce, the input record's other output may already have been written.
+	// A rejection that cannot be predicted from the topic's configs costs a few aborted transactions.
 	RejectedOutput bool
 	// RetryFor limits how long a record, timer, closed window or update is retried after errors that
 	// are marked as [Transient]. The rest of the policy then applies to it. The time restarts when the

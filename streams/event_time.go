@@ -41,8 +41,9 @@ func TryEventTime[K, V any](extract func(Record[K, V]) (time.Time, error)) Sourc
 
 // LimitTimeAhead sets how far a record's time may be ahead of both the wall clock and stream time.
 // A record beyond the limit is processed at its own time and counted in [Metrics].Ahead, but it
-// closes no window, expires no entry and fires no timer. If a task receives only such records, its
-// stream time follows the wall clock once that has reached one of them.
+// closes no window, expires no entry and fires no timer. Later aggregates of its key still inherit
+// its time, and their [TTL] counts from there. If a task receives only such records, its stream
+// time follows the wall clock once that has reached one of them.
 //
 // The default is one hour. Raise it if event times lie in the future on purpose. Package
 // streamstest applies only a limit that is set here, because the times in a test need not relate to

@@ -37,7 +37,9 @@ type Timer[K any] struct {
 	Time time.Time
 	// WallClock makes Time refer to [Context.Now] instead of stream time. Such a timer fires even
 	// without input, but only once the task has read the input that existed at Time. So it is late
-	// after downtime, while the task or an upstream one lags, and while the brokers are unreachable.
+	// after downtime, while the task or an upstream one lags, while a producer has an open
+	// transaction, and while the brokers are unreachable. It can also be late by
+	// Config.CommitInterval, and can miss the input of the last 150 ms.
 	WallClock bool
 }
 

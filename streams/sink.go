@@ -14,8 +14,10 @@ type Destination[K, V any] struct {
 	// Topic is the topic of all records.
 	Topic string
 	// TopicFor returns the topic of a record. The topic need not be known in advance: if it is
-	// missing, it is created like other output topics. The first record for a topic is rolled back and
-	// processed again once the topic is ready. Added partitions are used within about 30 s.
+	// missing, it is created like other output topics. The first record for a topic is rolled back
+	// and processed again once the topic is ready. Added partitions and recreated topics are noticed
+	// within about 30 s. A thread restarts its tasks whenever it has used more than about 10,000
+	// topics.
 	//
 	// An invalid name, or that of an internal topic, follows the [ErrorPolicy]. A topic that the
 	// principal may not use, or that the application reads as a stream or table, stops the application

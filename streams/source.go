@@ -23,7 +23,11 @@ func From[K, V any](
 //
 // The pattern never matches the application's internal topics, and must not match its other inputs
 // or its outputs. Since the topics may have any partition counts, a stateful step repartitions the
-// stream.
+// stream. Such a step waits for the first matching topic.
+//
+// Each thread stores each matched name up to twice in the group's record in __consumer_offsets, and
+// each commit has an offset for every matched topic. For thousands of topics, raise
+// max.message.bytes of __consumer_offsets, and Config.CommitInterval.
 func FromPattern[K, V any](
 	t *Topology, pattern string, key Codec[K], value Codec[V], options ...SourceOption[K, V],
 ) *Stream[K, V] {
@@ -42,7 +46,8 @@ func FromPattern[K, V any](
 // inputs except tables, which need all their rows, and topics that the application writes.
 func (t *Topology) StartAtEarliest(inputs ...string) { t.startAt(graph.Earliest, inputs) }
 
-// StartAtLatest skips the records that new inputs already have. See [Topology.StartAtEarliest].
+// StartAtLatest skips the records that new inputs already have. It skips nothing in a topic that is
+// created while the instance waits for it. See [Topology.StartAtEarliest].
 func (t *Topology) StartAtLatest(inputs ...string) { t.startAt(graph.Latest, inputs) }
 
 // StartAtTime reads each partition of new inputs from its first record with a Kafka timestamp at or

@@ -60,7 +60,8 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 //
 // Merged topics may have equal keys in different partitions, so they are repartitioned for an
 // aggregation or a table, unless [Stream.AssumeCopartitioned] says that they do not.
-// [Topology.String] shows the internal topics. The inputs are read directly in these cases:
+// [Topology.String] shows the internal topics: <input>-by-key for each input, or <store>-merged for
+// the result. The inputs are read directly in these cases:
 //
 //   - The step is a processor or a join.
 //   - The store was first deployed without repartitioning.
@@ -69,6 +70,10 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 //
 // They then need equal partition counts. The application stops if it finds a key in two tasks, or
 // one that contradicts the partitioner of another topic.
+//
+// With custom partitioners, that check compares only a sample of the keys, and can miss a few
+// shared ones. If a topic sends a key to every partition on purpose, call AssumeCopartitioned on
+// it. To keep a store when you remove its Merge, put a [Stream.Repartition] in its place.
 func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 	inputs := append([]*Stream[K, V]{s}, others...)
 	var parents []*graph.Node

@@ -17,7 +17,8 @@ type StoreOption struct{ ttl time.Duration }
 // the store and its changelog. An expired entry stays expired if the TTL is raised or removed.
 //
 // A write is never lost: if its timestamp has already expired, the entry receives stream time as
-// its timestamp, and [Metrics].Expired counts the write. The emitted update keeps its own time.
+// its timestamp, and [Metrics].Expired counts the write. The emitted update keeps its own time, but
+// later aggregates and table joins of the row inherit the new one.
 //
 // Expiry emits no update, so later stores keep what they derived from the entry: a regrouped
 // aggregate does not subtract it, and a foreign-key join keeps its result and its subscription.

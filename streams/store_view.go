@@ -24,6 +24,10 @@ const (
 // keys. If that establishes none and the store has partitions on other instances, they look for the
 // key in the changelog, and so can block on the brokers. Get fails if another instance may have
 // the key in an unexpected partition. All and Range find every local entry.
+//
+// That failure affects a store that reads an input directly, if it follows no known partitioner and
+// has more than 4,096 keys, or if a partition has had 64 misplaced keys. To avoid it, add a
+// [Stream.Repartition] before the store.
 type StoreView[K, V any] struct {
 	target *queryTarget
 	codecs flow.Codecs[K, V]

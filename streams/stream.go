@@ -50,6 +50,10 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 // equal keys in equal partitions. A join stops the application under every [ErrorPolicy] when the
 // keys prove that its inputs have different partitioners or key codecs. Other doubts cause a
 // warning. See also [Stream.AssumeCopartitioned].
+//
+// The proof takes some distinct keys of each input in one task: 24 with 2 partitions, 12 with 4,
+// and 6 with 16. Results before that are committed, with the warning. The remedy is to repartition
+// each input with one key codec. Stored rows do not move, so also reset the application.
 func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] {
 	if partitions < 0 {
 		s.topology.builder.Errorf("Repartition: %d partitions; pass a positive count or 0", partitions)

@@ -40,8 +40,8 @@ func SlidingWindows(size time.Duration) Windows { return Windows{kind: window.Sl
 func SessionWindows(gap time.Duration) Windows { return Windows{kind: window.Session, size: gap} }
 
 // Grace returns windows that stay open longer, for out-of-order records. The default is 0.
-// Repartitioning reorders the records of different partitions, so it usually requires a grace
-// period. A window that has closed stays closed if a later deployment raises the grace.
+// Repartitioning keeps the time order, and so needs no grace period unless Config.ArrivalOrder is
+// set. A window that has closed stays closed if a later deployment raises the grace.
 func (w Windows) Grace(grace time.Duration) Windows {
 	w.grace = grace
 	return w

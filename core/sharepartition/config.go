@@ -20,7 +20,8 @@ type Config struct {
 	// delivery limit.
 	DeadLetters bool
 	// Backoff is the delay after the first failed delivery, or 0 for none. Each further failure
-	// multiplies it by BackoffMultiplier, up to BackoffMax.
+	// multiplies it by BackoffMultiplier, up to BackoffMax. It also follows an expired lock or a lost
+	// connection. Delays are not stored, so a new leader restarts them.
 	Backoff, BackoffMax time.Duration
 	BackoffMultiplier   int64
 }

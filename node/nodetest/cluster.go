@@ -132,6 +132,10 @@ func (c *Cluster) Restart(ids ...int32) {
 // Partition separates the given nodes from the others, replacing any earlier partition. Connections
 // between the two sides are closed before it returns, and new ones time out. Clients still reach
 // all nodes.
+//
+// A producer thus still reaches a separated leader, which cannot commit its records. By default,
+// franz-go waits 10 s before it retries on the new leader. Lower kgo.ProduceRequestTimeout to
+// shorten the test.
 func (c *Cluster) Partition(id int32, more ...int32) {
 	c.t.Helper()
 	ids := append([]int32{id}, more...)

@@ -7,14 +7,19 @@
 //	streams.From(t, "orders", streams.String, orders)
 //
 // A codec reads data of any registered schema that fits its own. It registers its own schema in its
-// subject when it first encodes, also for a store or a repartition topic. Keys need [Key].
+// subject when it first encodes, also for a store or a repartition topic. For reading, the subject
+// selects only the context. Keys need [Key].
+//
+// A codec also reads an ID or GUID from the header __value_schema_id or __key_schema_id, which it
+// removes from the record. It drops the fields that its schema or type lacks.
 //
 // # Errors
 //
-// A task waits while the registry is unavailable or denies access, under every
-// streams.ErrorPolicy. An input record with an invalid payload is a bad record. An error that need
-// not be the record's fault stops the application: the registry rejects the codec's schema, a key
-// has another schema ID, or a schema is unknown or unfit (see [TolerateSchemaErrors]).
+// A task waits while the registry is unavailable or denies access, under every streams.ErrorPolicy.
+// Cached schemas stay in use meanwhile. An input record with an invalid payload is a bad record. An
+// error that need not be the record's fault stops the application: the registry rejects the codec's
+// schema, the schema of an ID changes, a key has another schema ID, or a schema is unknown or unfit
+// (see [TolerateSchemaErrors]).
 //
-// Use [InMemory] in tests. See docs/guides/streams-schemas.md.
+// Use [InMemory] in tests. See docs/guides/streams.md.
 package schemas

@@ -26,7 +26,8 @@ import (
 // application's configuration: an ID that is looked up at startup can change between deployments,
 // and would then split the keys of an output topic. A key with another ID stops the application
 // under every error policy; see [MixedKeys]. A store or repartition topic that has keys of another
-// ID is an incompatible change.
+// ID is an incompatible change, which streams.Topology.Keep cannot override. A key with a GUID, or
+// with its ID in a header, counts as one with another ID.
 //
 // Key checks that the ID's schema has the same encoding as the codec's, and waits for an
 // unavailable registry until ctx is done. The result does not use the registry.
@@ -36,8 +37,8 @@ func Key[T any](ctx context.Context, codec *Codec[T], id int) (streams.Codec[T],
 
 // MixedKeys is like [Key], but also reads keys of other schemas that fit the codec's. Their
 // producers can have put one key in several partitions, so a stateful step repartitions the stream
-// with the given ID. Records of a key that come from different partitions arrive in any order.
-// A global table cannot have such keys.
+// with the given ID. Records of a key that come from different partitions arrive in any order, so
+// an older row can replace a newer one. A global table cannot have such keys.
 func MixedKeys[T any](ctx context.Context, codec *Codec[T], id int) (streams.Codec[T], error) {
 	return pin(ctx, codec, id, true)
 }

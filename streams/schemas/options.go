@@ -22,7 +22,8 @@ func Normalize() Option { return func(o *options) { o.normalize = true } }
 
 // TolerateSchemaErrors makes an input record whose schema is unknown, or does not fit the codec, a
 // bad record instead of stopping the application. With a wrong or empty registry, a
-// streams.ErrorPolicy that skips bad records then skips all input.
+// streams.ErrorPolicy that skips bad records then skips all input. The option does not apply to
+// stores, global tables and repartition topics.
 func TolerateSchemaErrors() Option { return func(o *options) { o.tolerant = true } }
 
 // IgnoreRules makes a codec read and write values as they are, even if the schema or the subject
@@ -37,6 +38,9 @@ func SortKeyFields() Option { return func(o *options) { o.sortFields = true } }
 // GoKeyFieldOrder confirms the default order of a Protobuf key's fields: that of Go's library, with
 // the members of a oneof last. Without it or [SortKeyFields], an application stops rather than
 // write that order to an output that has the other, or reorder its input's keys for a new output.
+//
+// That check reads up to 4,000 of the newest records of each partition, once, and needs Read on the
+// output. With either option it only warns. Switching the order is an incompatible change.
 func GoKeyFieldOrder() Option { return func(o *options) { o.goFieldOrder = true } }
 
 // Reference binds a name in the codec's schema to a version of a subject. The name is an Avro full

@@ -5,8 +5,9 @@
 //	Client.Write --+-- local coordinator ---------------------------+--> sharestate.Coordinator
 //	               +-- remote --> dial.Channel --> API handler -----+
 //
-// The local path encodes nothing. Requests can be retried and can overtake each other; package
-// sharestate explains why that is safe.
+// The local path encodes nothing, and the remote one needs the ClusterAction permission. The client
+// retries for share.coordinator.write.timeout.ms, after which the outcome is unknown. Requests can
+// be retried and can overtake each other; package sharestate explains why that is safe.
 //
 // Invariant: pruning never deletes the last committed snapshot of a key that still exists.
 //

@@ -71,7 +71,8 @@ func (w *DeadLetterWriter) createTopic(t *task.Task, name string) kafka.ErrorCod
 	return kafka.ErrorCode(response.Topics[0].ErrorCode)
 }
 
-// send produces a batch to the local or remote leader with acks=all.
+// send produces a batch to the local or remote leader with acks=all. A remote write is an ordinary
+// Produce request, so the ACLs and quotas of the node's principal apply.
 func (w *DeadLetterWriter) send(
 	t *task.Task, to kafka.TopicPartition, b batch.Batch,
 ) kafka.ErrorCode {

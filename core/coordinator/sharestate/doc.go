@@ -10,6 +10,9 @@
 // no sequence numbers. Writes therefore commute: each offset keeps the most advanced state that any
 // write has given it. A repeated Initialize has no effect.
 //
+// A Delete carries no epoch. If one is delayed until its group uses the topic again, it removes the
+// new state, as in Kafka. Fetches then fail with UNKNOWN_SERVER_ERROR until the queue is reset.
+//
 // Invariants: ranges are sorted, disjoint and not below the start offset. Within a state epoch, the
 // start offset and the leader epoch never decrease, and no offset returns to Available. A share
 // partition's snapshot fits in one batch. Apache Kafka replays the log to the same state.

@@ -16,6 +16,10 @@ const deadLetterLevel = 2
 // CheckDeadLetters returns an error if an Apache Kafka broker is known to discard the failed jobs
 // of a queue although it has a dead-letter topic. An Odradek broker keeps such jobs until it can
 // write their dead letters.
+//
+// Kafka 4.4 discards them at share.version 1, if the topic's name lacks the prefix, and after at
+// most five attempts to write to a topic that is missing, has not opted in or is unavailable. The
+// leader of the job's partition decides, so one Kafka broker is enough.
 func (c *Client) CheckDeadLetters(ctx context.Context, name, topic string) error {
 	return c.checkKafka(ctx, name, topic, c.DeadLetterProblem)
 }

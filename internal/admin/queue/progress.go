@@ -120,7 +120,9 @@ func (c *Client) commits(
 	return offsets[topic], wrap("fetch the offsets of group "+name+commitsSuffix, err)
 }
 
-// checkpoint saves the start of a span as the queue's progress, even after ctx is cancelled.
+// checkpoint saves the start of a span as the queue's progress, even after ctx is cancelled. If a
+// run is killed before it, and the committed offsets expire, the next run repeats the dead letters
+// since the last checkpoint.
 func (c *Client) checkpoint(ctx context.Context, name string, s span) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), retryTimeout)
 	defer cancel()

@@ -74,6 +74,9 @@ type redrive struct {
 // committed together with the progress, so no failure, repetition or concurrent call commits a job
 // twice. It skips a job that can never be republished as it is, and stops at any other error.
 // Cancellation takes effect between batches.
+//
+// A broker that fails can write two dead letters for one job. Redrive drops the second only if the
+// same call has read the first.
 func (c *Client) Redrive(ctx context.Context, request RedriveRequest) error {
 	name := request.Queue
 	topic, err := c.deadLetterTopic(ctx, name)

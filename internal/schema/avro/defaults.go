@@ -6,7 +6,9 @@ import (
 )
 
 // CheckNew implements schema.Strict. It fails if a default, also one of an imported type, is not a
-// value of its field's type. The default of a union can match any branch.
+// value of its field's type. The default of a union can match any branch. Unlike Java, it also
+// checks an enum's symbol and a fixed's size. A schema that is exempt from the check fails only
+// when a record needs the default.
 func (s *Schema) CheckNew() error {
 	c := defaultChecker{encoder{work: workMin}, map[*Type]bool{}}
 	if err := c.check(s.root); err != nil {

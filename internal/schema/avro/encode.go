@@ -27,6 +27,17 @@ var errWork = errors.New(`matching unions takes too many steps; write their valu
 	`{"type": value}`)
 
 // Encode appends the payload for a JSON document to dst.
+//
+// It fills in defaults, and rejects unknown fields, repeated keys, and numbers that overflow or
+// would lose a written digit. The document has the form that Decode prints:
+//
+//   - A number is exact. "NaN", "Infinity" and "-Infinity" are strings.
+//   - Bytes and fixed are a string with one character per byte. A uuid has its usual text.
+//   - A decimal is a number, or {"raw": BYTES} if it is empty or exceeds its precision or 1,000
+//     digits.
+//   - A date, time or timestamp is RFC 3339 text, or its number. A local timestamp has no zone.
+//   - A union is its bare value, or {"branch": value}. A bare scalar goes to the first branch that
+//     can hold it, but to double before float.
 func (s *Schema) Encode(dst, document []byte) ([]byte, error) {
 	if len(document) > schema.DecodedBytesMax {
 		return dst, fmt.Errorf("cannot encode the document as Avro: it has %d bytes; the limit is %d",

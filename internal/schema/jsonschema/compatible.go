@@ -23,6 +23,11 @@ const (
 //   - The reader may require a property for which it has a default.
 //   - Two object alternatives of a oneOf count as exclusive if their declared properties tell them
 //     apart, although a document with undeclared properties, or with few, could match both.
+//
+// So a new optional property is compatible only if the writer's additionalProperties restricts its
+// values, and a new oneOf alternative only if no old value matches two. Nothing can be proved about
+// a new or changed pattern, about a schema that extends another with $dynamicRef or $recursiveRef,
+// or about a subschema that refers to itself without a property or an item in between.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
 	w, ok := writer.(*Schema)
 	if !ok {

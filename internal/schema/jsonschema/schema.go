@@ -20,6 +20,10 @@ type Schema struct {
 }
 
 // Parse parses a schema. It tolerates the faults that CheckNew reports.
+//
+// It ignores malformed keywords and annotations, unused definitions, repeated enum values and
+// required names, and text after the schema. A repeated key is an error. Patterns are ECMA-262
+// expressions with Java's additions, and ECMA-262 applies where both define a construct.
 func Parse(source schema.Source) (*Schema, error) {
 	const fixedBytes = 2048 // for the Schema and its flaw
 	s := &Schema{imports: source.Imports}
@@ -54,7 +58,8 @@ func (s *Schema) Document() *Value { return s.document }
 // Type implements schema.Schema.
 func (s *Schema) Type() schema.Type { return schema.JSON }
 
-// Text returns the schema as compact JSON, as Confluent's registry prints it.
+// Text returns the schema as compact JSON, as Confluent's registry prints it. White space, escapes
+// and the notation of a number therefore do not create a version, but trailing zeros do.
 func (s *Schema) Text() string { return s.text }
 
 // Normalized is like Text, with sorted keys.

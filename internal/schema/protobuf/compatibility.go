@@ -13,6 +13,11 @@ import (
 // CanRead compares the messages of the writer's file, and the imported ones that their fields use,
 // with the reader's messages of the same names. It matches fields by number. A path is the full
 // name of a message or field.
+//
+// A field can change its type only within one encoding, and can gain or lose "repeated" only if it
+// is a string, bytes or a message. A map is equal to a list of messages with a key and a value.
+// Enums can change freely. The reader must keep the writer's package, messages and required fields,
+// and must not require more.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
 	w, ok := writer.(*Schema)
 	if !ok {

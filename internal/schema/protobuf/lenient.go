@@ -19,6 +19,10 @@ import (
 
 // Other registries check little more than a schema's syntax. If protoc would reject a file, the
 // compiler derives a descriptor that has the same encoding, and omits what it cannot interpret.
+//
+// A new version must not need the repair of a reserved name or number that is in use, of a hyphen
+// in a name, or of an invalid confluent.*_meta option. A schema with an undefined field type, or
+// with a repeated name or number in one message, can be stored and exported, but not decoded.
 
 // errAmbiguous means that even a lenient compiler cannot tell how records are encoded. The caller
 // reports the error of the strict one, which has a position.

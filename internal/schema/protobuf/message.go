@@ -97,7 +97,8 @@ func (m *Message) Canonical(payload []byte) (_ []byte, err error) {
 }
 
 // Decode appends a payload to dst in Protobuf's JSON mapping, with the schema's field names. A
-// field without presence appears even if it has its default value.
+// field without presence appears even if it has its default value. An Any whose type is neither in
+// the schema nor well known is {"@type": URL, "value": BASE64}.
 func (m *Message) Decode(dst, payload []byte) (_ []byte, err error) {
 	defer guard(&err)
 	value, err := newDecoder(m.types).decode(m.descriptor, payload, 1)

@@ -16,6 +16,11 @@
 // Tasks keep running during a rebalance, and a transaction may commit in a later generation than
 // the one in which it began. Engine.followGeneration decides when that preserves invariant 1.
 //
+// To watch the engine under faults, and to see the checks catch the planted bugs 250 to 259, run:
+//
+//	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test -v -run Faults ./examples/wordcount
+//	go run ./cmd/museum --known --only 250
+//
 // Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go. The files
 // setup.go, offsets.go and key_space.go keep the topology, the offsets and the topics consistent
 // with the manifest. The files limits.go and rejection.go handle output that a broker rejects.

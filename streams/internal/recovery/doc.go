@@ -15,6 +15,11 @@
 // that commit, it moves the task to their latest common checkpoint. Whatever is then lost, repeated
 // or unverifiable is a difference, which stops the application until an operator accepts it.
 //
+// Output is unverifiable if version 0.4 or a tool has committed last, or if a task writes more
+// partitions than its offset metadata can list, about 900. With unprocessed input, so is the output
+// to topics that are chosen per record, and that of concurrent transactions of several instances.
+// An acceptance covers only one restore.
+//
 // One transaction carries out the repair and stamps the offsets with the new topic IDs. It
 // therefore happens once, and nothing changes before it. Read check.go first, then align.go.
 //

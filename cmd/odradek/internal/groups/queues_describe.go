@@ -39,7 +39,8 @@ func queueDescribeCommand(k *connection.Connector) *cobra.Command {
   dead        dead letters that have not been redriven
   oldest      the age of the first unfinished job, by its timestamp
 
-Apache Kafka does not count jobs in flight, delayed or archiving. An unknown value is empty.
+Apache Kafka does not count jobs in flight, delayed or archiving. An unknown value is empty. The
+backlog counts offsets, which include transaction markers and compacted records.
 
 Piped output is tab-separated: queue, topics, workers, backlog, in flight, delayed, archiving,
 oldest ms, dead, whether dead is only a lower bound, max deliveries, lock ms, backoff ms, backoff

@@ -56,6 +56,10 @@ rejects it, is reported and skipped, and the exit status is 1. Later runs do not
 Remove the cause and pass it to --retry, which republishes the dead letters that it names each time
 it is used.
 
+It needs Read and Write on the queue's topics, Read on the dead-letter topic, and Describe and
+DescribeConfigs on the queue. It also needs Read on the groups QUEUE.odradek-redrive and
+QUEUE.odradek-redrive-commits, and Write on the transactional ID QUEUE.odradek-redrive.
+
 --dry-run and --json list the jobs. Piped output is tab-separated: topic, partition, offset,
 deliveries, reason, new offset, why it was skipped, the dead letter's PARTITION:OFFSET.`,
 		Example: cli.Examples("odradek queues redrive mail --dry-run", "odradek queues redrive mail",

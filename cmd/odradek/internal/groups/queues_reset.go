@@ -31,7 +31,8 @@ func queueResetCommand(k *connection.Connector) *cobra.Command {
 		Use:   "reset QUEUE --to POSITION [flags]",
 		Short: "Move a queue's start offsets to replay or skip jobs",
 		Long: `Move a queue's start offsets. Every record from the new offset on becomes a new job, even
-if it was accepted before. Earlier records are skipped.
+if it was accepted before. Earlier records are skipped. A reset also repairs a queue whose
+workers fail with UNKNOWN_SERVER_ERROR because its state was deleted.
 
 Without --execute this is a dry run. Stop the workers first.
 

@@ -36,7 +36,7 @@ releases it for a retry, until it reaches the queue's delivery limit. A job can 
 so the command should be idempotent.
 
 The command is run directly, without a shell. It gets the record's value on stdin, and these
-environment variables:
+environment variables, except for a key or header that would take them beyond 64 KiB:
 
   ODRADEK_QUEUE, ODRADEK_TOPIC, ODRADEK_PARTITION, ODRADEK_OFFSET
   ODRADEK_DELIVERY_COUNT   1 for the first attempt
@@ -93,7 +93,7 @@ func workCommand(k *connection.Connector) *cobra.Command {
 	flags.DurationVar(&o.program.timeout, "job-timeout", 0,
 		"kill and retry a job after this `TIME` (default: no limit)")
 	flags.IntVar(&o.program.rejectStatus, "reject-status", 0,
-		"do not retry a job whose command exits with status `N`")
+		"if the command exits with status `N`, do not retry the job,\nand make it a dead letter")
 	flags.BoolVar(&o.untilEmpty, "until-empty", false, "exit when the backlog is 0")
 	o.asJSON = cli.JSONFlag(command)
 	o.decoding = records.AddDecodeFlags(command)

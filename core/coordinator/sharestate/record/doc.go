@@ -7,5 +7,9 @@
 // which is merged into it. All updates of a share partition have the same key, so the topic must
 // not be compacted.
 //
+// To inspect the records, run:
+//
+//	odradek dump-log odradek-data/__share_group_state-* --records
+//
 // Read record.go. Source: Kafka's ShareSnapshotValue and ShareUpdateValue schemas (KIP-932).
 package record

@@ -136,7 +136,7 @@ func (s *State) Configured() (scopes []string) {
 }
 
 // Alias returns the subject for which a subject is an alias, or else the subject itself. No other
-// method follows aliases.
+// method follows aliases, and the API rejects a deletion through one.
 func (s *State) Alias(subject string) string {
 	if c, ok := s.configs.get(canonical(subject)); ok && nameOf(subject) != "" {
 		if alias := c.text(fieldAlias); alias != "" {

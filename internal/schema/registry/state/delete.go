@@ -92,7 +92,8 @@ func (s *State) checkDeletable(entries []*entry, permanent bool) error {
 	return nil
 }
 
-// erase returns the tombstones of versions.
+// erase returns the tombstones of versions. Unlike in Karapace, an ID that no other version has is
+// then no longer served.
 func (s *State) erase(entries []*entry) (records []Record) {
 	for _, e := range entries {
 		records = append(records, s.dropConflicts(e)...)

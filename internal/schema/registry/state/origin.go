@@ -17,8 +17,9 @@ func (s *State) Knows(o Origin) bool {
 }
 
 // Adopt returns the records that note an origin. If the state has another copy of its directory,
-// they also skip the IDs which that copy may have assigned since. Release 0.4 noted no origin,
-// and neither does an unused registry, so those depend on Origin.Copied.
+// they also skip the IDs which that copy may have assigned since. Release 0.4 noted no origin, and
+// neither does an unused registry, so those depend on Origin.Copied, which needs a copy that keeps
+// modification times. Moving the directory to another file system skips IDs too.
 func (s *State) Adopt(o Origin) (records []Record, skipped bool) {
 	if s.Knows(o) {
 		return nil, false
