@@ -25,34 +25,55 @@ const (
 func sourceSettings() []connect.Setting {
 	return append([]connect.Setting{
 		{Name: "file",
-			Doc: "A path, or a pattern with *, **, ?, [a-z] or {a,b}. By default, standard input."},
+			Doc: "A path, or a pattern with *, **, ?, [a-z] or {a,b}. Files may appear later, and up " +
+				"to 20,000 may match. Wildcards skip hidden files, pipes and devices. Files may be " +
+				"compressed with gzip, bzip2, xz, zstd, lz4 or zip. Copies such as app.log.bak are " +
+				"not read. By default, the source reads standard input, which needs connect run " +
+				"without --allow flags. To rewind a file, set the offset {\"position\": BYTES} for " +
+				"the partition {\"filename\": PATH}. Kafka's connector counts characters instead of " +
+				"bytes."},
 		{Name: "topic", Required: true, Doc: "The topic to write to."},
-		{Name: "batch.size", Type: connect.Int, Default: "2000", Doc: "Maximum records per batch."},
+		{Name: "batch.size", Type: connect.Int, Default: "2000",
+			Doc: "The maximum number of records per batch, up to 100,000."},
 		{Name: "file.encoding", Default: "UTF-8", Values: slices.Clone(logfile.EncodingNames),
-			Doc: "The encoding of files without a byte-order mark."},
+			Doc: "The encoding of files without a byte-order mark. Lines end with LF, CRLF or CR, and " +
+				"are converted to UTF-8. Invalid UTF-8 is sent unchanged, with a warning."},
 		{Name: "file.path.in", Type: connect.List, Values: []string{"key", "header"},
-			Doc: "Puts the file's path in the record's key, its header file.path, or both."},
+			Doc: "Puts the file's path in the record's key, its header file.path, or both. A rotated " +
+				"file keeps the path of its log, and a symbolic link its own path."},
 		{Name: "file.rotated.paths", Type: connect.List,
-			Doc: "Patterns of other directories, or of unusual names, that files are rotated to."},
+			Doc: "Patterns of other directories that files are rotated to, such as logrotate's olddir. " +
+				"They are relative to the log's directory. If file is one path, they can also match " +
+				"rotated files with unusual names."},
 		{Name: "max.line.bytes", Type: connect.Int, Default: "524288",
-			Doc: "Longer lines are split into several records."},
+			Doc: "A longer line is split into several records. Each but the last has the header " +
+				"file.continued. The maximum is 64 MiB."},
 		{Name: "partial.line.timeout.ms", Type: connect.Long, Default: "0",
 			Doc: "Sends a last line without a newline after this idle time. 0 waits for one."},
-		{Name: startSetting, Doc: "A regular expression for the first line of a record."},
-		{Name: continuationSetting, Doc: "A regular expression for the lines that continue a record."},
+		{Name: startSetting,
+			Doc: "A regular expression for the first line of a record. It has RE2 syntax, and matches " +
+				"anywhere in the line. Double each backslash in a properties or JSON file. Lines are " +
+				"joined with LF. The envelopes of Docker and CRI logs are not removed."},
+		{Name: continuationSetting,
+			Doc: "A regular expression for the lines that continue a record. It is the alternative to " +
+				"multiline.start.pattern. For Java's stack traces, use ^([[:space:]]|Caused by:)."},
 		{Name: "multiline.timeout.ms", Type: connect.Long, Default: "2000",
-			Doc: "Sends the last multi-line record of a file after this idle time."},
+			Doc: "Sends the last multi-line record of a file after this idle time. Later lines form a " +
+				"new record."},
 		{Name: "multiline.max.lines", Type: connect.Int, Default: "2000",
-			Doc: "A multi-line record with more lines is split."},
+			Doc: "A multi-line record with more lines is split, with the header file.continued."},
 		{Name: "multiline.max.bytes", Type: connect.Int, Default: "524288",
-			Doc: "A longer multi-line record is split between lines."},
+			Doc: "A longer multi-line record is split between lines, with the header file.continued."},
 	}, leftovers("poll.interval.ms")...)
 }
 
 func sinkSettings() []connect.Setting {
 	return append([]connect.Setting{
 		{Name: "file",
-			Doc: "The file to append to. Its directory must exist. By default, standard output."},
+			Doc: "The file to append to. Its directory must exist, and no other connector may write " +
+				"the file. By default, the sink writes to standard output. /dev/stdout, /dev/stderr " +
+				"and /dev/null also work, but other pipes and devices do not. The sink has one task, " +
+				"whatever tasks.max is."},
 		{Name: "file.encoding", Default: "UTF-8", Unsupported: "the sink writes text only as UTF-8; " +
 			"use ByteArrayConverter to keep the encoding of the records"},
 	}, leftovers("batch.size", "flush.size", "topic", "poll.interval.ms")...)

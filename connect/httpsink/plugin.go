@@ -33,46 +33,67 @@ func Sink() connect.Plugin {
 
 var requestSettings = []connect.Setting{
 	{Name: "http.api.url", Type: connect.Password, Required: true, Aliases: []string{"http.url"},
-		Doc: "The endpoint. Its path and query may contain ${topic}, ${key} and ${FIELD}."},
+		Doc: "The endpoint. Its path and query may contain ${topic}, ${key} and ${FIELD}. Their " +
+			"values are escaped. A 307 or 308 redirect to the same scheme, host and port is " +
+			"followed."},
 	{Name: "request.method", Default: "POST", Values: []string{"POST", "PUT", "PATCH"},
 		Doc: "The HTTP method."},
 	{Name: "headers", Type: connect.Password, Doc: "Request headers, as NAME:VALUE|NAME:VALUE."},
 	{Name: "sensitive.headers", Type: connect.Password, Doc: "More headers, in the same form."},
 	{Name: "header.separator", Default: "|", Doc: "The separator in headers."},
 	{Name: "idempotency.key.header", Default: "Idempotency-Key",
-		Doc: "The header that identifies repeated requests. Empty omits it."},
+		Doc: "The header that identifies repeated requests. Empty omits it. Its value is a hash of " +
+			"the connector name, topic ID, partition, offset and body."},
 	{Name: "request.body.format", Default: "string", Values: []string{"string", "json"},
-		Doc: "With string, text and bytes are sent unchanged. With json, every value is JSON."},
+		Doc: "With string, text and bytes are sent unchanged, and other values as JSON. With json, " +
+			"text is quoted unless it is a JSON object or array, and a batch is an array."},
 	{Name: "behavior.on.null.values", Default: "ignore",
-		Values: []string{"ignore", "log", "delete", "fail"}, Doc: "What a tombstone does."},
+		Values: []string{"ignore", "log", "delete", "fail"},
+		Doc: "What a tombstone does. With delete, the sink sends a DELETE request to a URL with " +
+			"${key}, for which 404 and 410 count as success. With fail, it is a bad record."},
 	{Name: "behavior.on.error", Default: "fail", Values: []string{"fail", "log", "ignore"},
-		Doc: "With fail, errors.tolerance handles a rejected record. Otherwise it is skipped."},
+		Doc: "With fail, errors.tolerance handles a rejected record. Otherwise it is skipped " +
+			"without a dead letter, and ignore logs only the first."},
 	{Name: "json.decimal.format", Default: "NUMERIC", Values: []string{"NUMERIC", "BASE64"},
-		Aliases: []string{"decimal.format"}, Doc: "How decimals are written in JSON."},
-	{Name: "regex.patterns", Doc: "Regular expressions to replace in each value, in order."},
+		Aliases: []string{"decimal.format"},
+		Doc:     "How decimals are written in JSON. Confluent's sink defaults to BASE64."},
+	{Name: "regex.patterns",
+		Doc: "Regular expressions to replace in each value, in order. They have RE2 syntax. With " +
+			"the string format, they see a struct as Struct{id=1}."},
 	{Name: "regex.replacements", Doc: "Their replacements, with $1, ${key} and ${topic}."},
 	{Name: "regex.separator", Default: "~", Doc: "The separator in both lists."},
 	{Name: "batch.key.pattern",
 		Doc: "A text with ${key} or ${topic} that must be equal for all records of a request."},
-	{Name: "batch.max.size", Type: connect.Int, Default: "1", Doc: "Maximum records per request."},
+	{Name: "batch.max.size", Type: connect.Int, Default: "1",
+		Doc: "The maximum number of records per request, up to 1,000,000. The sink does not wait " +
+			"to fill a batch."},
 	{Name: "batch.max.bytes", Type: connect.Int, Default: "1048576",
-		Doc: "Maximum size of a body with several records."},
+		Doc: "The maximum size of a body with several records, up to 64 MiB."},
 	{Name: "batch.json.as.array", Type: connect.Boolean, Default: "true",
 		Doc: "With the json format, sends an array instead of one value per line."},
-	{Name: "batch.prefix", Doc: "The text before the records of a request."},
+	{Name: "batch.prefix",
+		Doc: "The text before the records of a request. With batch.separator and batch.suffix, it " +
+			"replaces the JSON array."},
 	{Name: "batch.separator", Default: ",", Aliases: []string{"batch.seperator"},
 		Doc: "The text between the records of a request."},
 	{Name: "batch.suffix", Doc: "The text after the records of a request."},
 	{Name: "max.retries", Type: connect.Int, Default: "10",
-		Doc: "Retries of a request before its topic fails and restarts."},
+		Doc: "Retries of a request before its topic fails and restarts. A failing topic yields to " +
+			"the task's other topics after 5 s."},
 	{Name: "retry.backoff.ms", Type: connect.Long, Default: "3000",
 		Doc: "The delay before the first retry. It doubles up to a minute."},
 	{Name: "retry.after.max.ms", Type: connect.Long, Default: "604800000",
-		Doc: "The longest wait for a Retry-After header."},
+		Doc: "The longest wait for a Retry-After header. The wait applies to all requests of the " +
+			"task or, if the URL has ${topic}, of that topic. It survives restarts. The task " +
+			"shows as failed during a wait of more than a minute."},
 	{Name: "retry.on.status.codes", Type: connect.List, Default: "408,409,425,429,500-",
-		Doc: "The statuses to retry."},
+		Doc: "The statuses to retry. A status that is also in reject.on.status.codes is retried " +
+			"first."},
 	{Name: "reject.on.status.codes", Type: connect.List, Default: "400,413,422",
-		Doc: "The statuses that mean a record is invalid, which errors.tolerance then handles."},
+		Doc: "The statuses that mean a record is invalid, which errors.tolerance then handles. " +
+			"401, 407, 408, 429, 502, 503 and 504 never reject a record. Neither does a response " +
+			"with Retry-After, WWW-Authenticate or a well-known credentials error. 403 and other " +
+			"5xx statuses count only if they are listed singly, not in a range."},
 	{Name: "http.request.timeout.ms", Type: connect.Long, Default: "30000",
 		Aliases: []string{"http.read.timeout.ms"},
 		Doc:     "The timeout of one attempt, including connecting."},
@@ -82,7 +103,7 @@ var requestSettings = []connect.Setting{
 
 var securitySettings = []connect.Setting{
 	{Name: "auth.type", Default: "NONE", Values: []string{"NONE", "BASIC", "BEARER", "OAUTH2"},
-		Doc: "The authentication scheme."},
+		Doc: "The authentication scheme. OAUTH2 uses the client credentials grant."},
 	{Name: "connection.user", Doc: "The user for BASIC."},
 	{Name: "connection.password", Type: connect.Password, Doc: "The password for BASIC."},
 	{Name: "bearer.token", Type: connect.Password, Doc: "The token for BEARER."},
@@ -98,7 +119,9 @@ var securitySettings = []connect.Setting{
 		Aliases: []string{"oauth2.response.token.property"}, Doc: "The token's field in the response."},
 	{Name: "oauth2.client.headers", Type: connect.Password, Doc: "Headers of the token request."},
 	{Name: "oauth2.client.header.separator", Default: "|", Doc: "The separator in those headers."},
-	{Name: "http.proxy.host", Doc: "The proxy. By default, the worker's HTTPS_PROXY or HTTP_PROXY."},
+	{Name: "http.proxy.host",
+		Doc: "The proxy, which must be an allowed host like the endpoint. By default, the worker's " +
+			"HTTPS_PROXY, HTTP_PROXY and NO_PROXY apply, except to loopback addresses."},
 	{Name: "http.proxy.port", Type: connect.Int, Default: "0", Doc: "The port of that host."},
 	{Name: "http.proxy.user", Doc: "The user for the proxy."},
 	{Name: "http.proxy.password", Type: connect.Password, Doc: "The password for the proxy."},

@@ -27,9 +27,16 @@ const (
 
 var reporterSettings = slices.Concat([]connect.Setting{
 	{Name: "reporter.bootstrap.servers",
-		Doc: "Enables both report topics. It must have an address of the worker's cluster."},
+		Doc: "Enables both report topics. It must have an address of the worker's cluster. Reports " +
+			"are written at least once. Each has the record's key, and the headers " +
+			"input_record_topic, input_record_partition, input_record_offset and " +
+			"input_record_timestamp. A success report's value is the response body."},
 	{Name: "report.errors.as", Default: "error_string",
-		Values: []string{"error_string", "http_response"}, Doc: "The value of an error report."},
+		Values: []string{"error_string", "http_response"},
+		Doc: "The value of an error report: the error, or the response body. The report also has " +
+			"the headers error_message, status_code, reason_phrase, response_content and payload. " +
+			"The header truncated marks a response that was cut at 64 KiB, or a payload at 256 " +
+			"KiB."},
 }, topicSettings(resultPrefix, "success", "delivered"),
 	topicSettings(errorPrefix, "error", "rejected"))
 

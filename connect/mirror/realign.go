@@ -38,7 +38,9 @@ type tail struct {
 }
 
 // realign returns the source offset after the original of the target's last copy. It returns
-// NoOffset if the partition has neither a position nor copies.
+// NoOffset if the partition has neither a position nor copies. It finds the original by timestamp,
+// key and value, so it needs Read on the target topic, and fails if a transform has changed the
+// copies.
 func (t *starter) realign(ctx context.Context, m *inheritedMap, sourceRestored bool) (
 	int64, error,
 ) {

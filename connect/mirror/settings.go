@@ -32,13 +32,26 @@ var commonSettings = append([]connect.Setting{
 var linkSettings = append([]connect.Setting{
 	{Name: "enabled", Type: connect.Boolean, Default: "true", Doc: "Whether to do anything."},
 	{Name: "replication.policy.class", Type: connect.Class, Default: defaultPolicy, Values: policies,
-		Doc: "Whether target topics are prefixed with the source alias or keep their names."},
-	{Name: "replication.policy.separator", Default: ".", Doc: "Text between alias and topic."},
+		Doc: "Whether target topics are prefixed with the source alias or keep their names. With a " +
+			"prefix, a topic that has the target's alias among its prefixes is not copied. " +
+			"Without one, each copy gains the headers __mirror.origin and __mirror.hop, about 85 " +
+			"bytes, and is not copied to a partition that has had it."},
+	{Name: "replication.policy.separator", Default: ".",
+		Doc: "The text between the alias and the topic. If it and the source alias are empty, " +
+			"topics keep their names."},
 	{Name: "replication.policy.internal.topic.separator.enabled", Type: connect.Boolean,
 		Default: "true", Doc: "Whether the checkpoint topic's name uses that separator."},
-	{Name: "topics", Type: connect.List, Default: ".*", Doc: "Patterns of the topics to mirror."},
+	{Name: "topics", Type: connect.List, Default: ".*",
+		Doc: "RE2 patterns that match the whole names of the topics to mirror. Another worker " +
+			"group's topics are copied only if they are named literally. They are recognized as " +
+			"three compacted topics whose names differ only in config, offset and status, so " +
+			"exclude any with other names. A topic that would overwrite the target's own schemas " +
+			"or state must also be named literally."},
 	{Name: "topics.exclude", Aliases: []string{"topics.blacklist"}, Type: connect.List,
-		Default: `mm2.*\.internal,.*\.replica,__.*`, Doc: "Patterns of the topics to leave out."},
+		Default: `mm2.*\.internal,.*\.replica,__.*`,
+		Doc: "Patterns of the topics to leave out. Internal topics are always left out: __*, names " +
+			"that start with a dot, mm2*.internal, *.checkpoints.internal, and the topics of this " +
+			"worker group and the default groups."},
 	{Name: "heartbeats.replication.enabled", Type: connect.Boolean, Default: "true",
 		Doc: "Whether to mirror heartbeat topics that are not in topics."},
 }, clientSettings(sourcePrefixes)...)
@@ -49,26 +62,47 @@ var sourceSettings = slices.Concat([]connect.Setting{
 	{Name: "offset-syncs.topic.replication.factor", Type: connect.Short, Default: "-1",
 		Doc: "Replication factor of the offset map topic."},
 	{Name: "offset.lag.max", Type: connect.Long, Default: "100",
-		Doc: "Number of records that a translated offset may repeat."},
+		Doc: "The number of records that a translated offset may repeat. A group that lags far " +
+			"behind can repeat a few percent of its lag. A group inside the last transactions " +
+			"before a worker's crash repeats those transactions."},
 	{Name: "config.properties.exclude", Aliases: []string{"config.properties.blacklist"},
-		Type: connect.List, Doc: "Patterns of the topic settings that are not copied.",
+		Type: connect.List,
+		Doc: "Patterns of the topic settings that are not copied. To tier only the target's " +
+			"topics, append remote.storage.enable and their retention settings. state.kind is " +
+			"never copied.",
 		Default: `.*\.replication\.throttled\.replicas,message\.timestamp\..*,` +
 			`unclean\.leader\.election\.enable,min\.insync\.replicas`},
 	{Name: "use.defaults.from", Default: "target", Values: []string{"target", "source"},
 		Doc: "Cluster whose defaults apply to settings that a topic does not override."},
 	{Name: "preserve.timestamps", Type: connect.Boolean, Default: "true",
-		Doc: "Whether target topics must accept and keep the source's timestamps."},
+		Doc: "Whether target topics must accept and keep the source's timestamps. They then get " +
+			"CreateTime, and limits that admit those timestamps. A topic's own overrides are " +
+			"kept: LogAppendTime replaces the timestamps, and a record older than " +
+			"message.timestamp.before.max.ms stops the topic."},
 	{Name: unidentifiedSetting, Default: string(policyFail),
 		Values: []string{string(policyFail), string(policySkip), string(policyForward)},
-		Doc:    "What to do with a record that may be a copy from the target, or derived from one."},
+		Doc: "What to do with a record that may be a copy from the target, or derived from one. " +
+			"This applies if topics keep their names, and the source does not list the record's " +
+			"transactional ID. With fail, the partition stops. Use skip if no transactional " +
+			"application passes headers on. With copy in both directions, records can circulate " +
+			"forever."},
 	{Name: "source.schemas.topic", Default: statetopic.SchemasTopic,
-		Doc: "Topic of the source's schema registry. If it is empty, schema IDs are not compared."},
+		Doc: "The topic of the source's schema registry. A copy whose schema ID has another " +
+			"meaning in the target gains the header __key_schema_id.origin or " +
+			"__value_schema_id.origin, about 55 bytes. If this is empty or the mirror may not " +
+			"read the topic, IDs are not compared, and all readers need the source's registry or " +
+			"its imported context."},
 	{Name: "target.schemas.topic", Default: statetopic.SchemasTopic,
-		Doc: "Topic of the target's schema registry."},
-	{Name: javaOffsetsSetting, Type: connect.List, Doc: "Target topics with the offsets of a Java " +
-		"MirrorMaker to continue from; by default connect-offsets and mm2-offsets.ALIAS.internal."},
+		Doc: "The topic of the target's schema registry, which the mirror must be allowed to read. " +
+			"A topic stops if its records would overwrite the target's own schemas."},
+	{Name: javaOffsetsSetting, Type: connect.List,
+		Doc: "Target topics with the offsets of a Java MirrorMaker to continue from; by default " +
+			"connect-offsets and mm2-offsets.ALIAS.internal. For a connector on Java workers, " +
+			"keep its name and set this to their offset.storage.topic. A consumer group before " +
+			"Java's offset keeps its target offset, or starts at the earliest copy."},
 	{Name: javaGroupSetting,
-		Doc: "Worker group of that MirrorMaker. Nothing is copied while it has members."},
+		Doc: "The worker group of the Java MirrorMaker that this connector replaces. Nothing is " +
+			"copied while it has members."},
 },
 	consumerSettings(consumerPrefixes[0]), consumerSettings(consumerPrefixes[1]),
 	scheduleSettings("refresh.topics", "true", "look for new topics and partitions"),
@@ -102,9 +136,12 @@ func consumerSettings(prefix string) []connect.Setting {
 			Doc:         "Only committed records are copied.",
 			Unsupported: "aborted records cannot be copied; use read_committed"},
 		{Name: prefix + "auto.offset.reset", Default: "earliest", Values: []string{"earliest", "latest"},
-			Doc: "Where a topic without offsets starts, if it exists when the task starts."},
+			Doc: "Where a topic without offsets starts, if it exists when the task starts. With " +
+				"latest, a task skips the backlog of each topic in which none of its partitions has " +
+				"an offset."},
 		{Name: prefix + "fetch.max.bytes", Type: connect.Int, Default: "1048576",
-			Doc: "Size of a fetch from one broker. Raise it for a link with high latency."},
+			Doc: "The compressed bytes of a fetch from one broker. Raise it for a link with high " +
+				"latency."},
 	}
 }
 

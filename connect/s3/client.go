@@ -27,7 +27,8 @@ var clientSettings = []connect.Setting{
 	{Name: "s3.region", Default: "us-west-2", Aliases: []string{"aws.region"},
 		Doc: "The region of the bucket."},
 	{Name: "store.url", Aliases: []string{"s3.endpoint", "s3.endpoint.url", "s3.url"},
-		Doc: "The endpoint, such as https://host:9000. By default, that of AWS."},
+		Doc: "The endpoint, such as https://host:9000. By default, that of AWS. For a private CA, " +
+			"set s3.ssl.truststore.location or the worker's AWS_CA_BUNDLE."},
 	{Name: "storage.class", Type: connect.Class, Default: "S3Storage", Doc: "The kind of store.",
 		Values: classNames("io.confluent.connect.s3.storage.", "S3Storage")},
 	{Name: "s3.path.style.access.enabled", Type: connect.Boolean, Default: "true",
@@ -38,7 +39,9 @@ var clientSettings = []connect.Setting{
 	{Name: "enable.conditional.writes", Type: connect.Boolean, Default: "true",
 		Doc: "Have the store reject an upload whose key has been taken in the meantime."},
 	{Name: "s3.proxy.url", Type: connect.Password,
-		Doc: "The proxy. By default, the worker's HTTPS_PROXY or HTTP_PROXY."},
+		Doc: "The proxy, which must be an allowed host. With https://, the connection to the proxy " +
+			"itself uses TLS. By default, the worker's HTTPS_PROXY, HTTP_PROXY and NO_PROXY " +
+			"apply."},
 	{Name: "s3.proxy.user", Doc: "The user for the proxy."},
 	{Name: "s3.proxy.password", Type: connect.Password, Doc: "The password for the proxy."},
 }

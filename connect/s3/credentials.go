@@ -22,21 +22,28 @@ var providers = map[string]s3client.Source{
 }
 
 var credentialSettings = []connect.Setting{
-	{Name: providerClass, Type: connect.Class, Doc: "A provider of the AWS SDK, or Confluent's."},
+	{Name: providerClass, Type: connect.Class,
+		Doc: "The class name of a provider of the AWS SDK, or of Confluent's. It selects one " +
+			"source of credentials."},
 	{Name: "aws.access.key.id", Doc: "The access key. By default, the worker's AWS_ACCESS_KEY_ID.",
 		Aliases: []string{"s3.access.key", "s3.access.key.id"}},
 	{Name: "aws.secret.access.key", Type: connect.Password, Doc: "The secret of the access key.",
 		Aliases: []string{"s3.secret.key", "s3.secret.access.key"}},
 	{Name: "aws.session.token", Type: connect.Password, Doc: "The token of a temporary access key."},
-	{Name: "aws.credentials.file", Doc: "An AWS credentials file in an allowed directory."},
+	{Name: "aws.credentials.file",
+		Doc: "An AWS credentials file with static keys, in an allowed directory. It is read again " +
+			"when it changes."},
 	{Name: "aws.profile", Default: "default", Doc: "The profile in that file."},
 	{Name: "aws.instance.credentials.enable", Type: connect.Boolean, Default: "false",
-		Doc: "Use the role of the instance, container or pod. Its endpoint must be an allowed host."},
+		Doc: "Use the role of the instance, container or pod. Its endpoint must be an allowed " +
+			"host. Instance metadata is never contacted without this setting."},
 }
 
 var roleSettings = []connect.Setting{
 	{Name: stsPrefix + "role.arn", Aliases: []string{"sts.role.arn"},
-		Doc: "A role to assume with the credentials. The STS endpoint must be an allowed host."},
+		Doc: "A role to assume with the credentials. The STS endpoint must be an allowed host, as " +
+			"for a web identity. It is sts.REGION.amazonaws.com, or the worker's " +
+			"AWS_ENDPOINT_URL_STS."},
 	{Name: stsPrefix + "role.session.name", Aliases: []string{"sts.role.session.name"},
 		Default: "odradek-connect", Doc: "The name of the role's session."},
 	{Name: stsPrefix + "role.external.id", Aliases: []string{"sts.role.external.id"},

@@ -34,7 +34,9 @@ var (
 )
 
 var namingSettings = []connect.Setting{
-	{Name: "topics.dir", Default: "topics", Doc: "The prefix of all keys."},
+	{Name: "topics.dir", Default: "topics",
+		Doc: "The prefix of all keys. Give each connector its own. Batches of many objects have a " +
+			"temporary manifest in _uploads/ below it."},
 	{Name: "file.delim", Default: "+",
 		Doc: "Separates the topic, the partition and the offset in a name."},
 	{Name: "filename.offset.zero.pad.width", Type: connect.Int, Default: "10",
@@ -42,13 +44,17 @@ var namingSettings = []connect.Setting{
 	{Name: "tombstone.encoded.partition", Default: "tombstone",
 		Doc: "The directory of the keys of tombstones."},
 	{Name: "partitioner.class", Type: connect.Class, Default: "DefaultPartitioner",
-		Doc: "Chooses the directory below the topic: by partition, time or fields.",
+		Doc: "Chooses the directory below the topic: by partition, time or fields. A transform " +
+			"that renames the topic changes only the directory, not the object's name.",
 		Values: classNames("io.confluent.connect.storage.partitioner.",
 			"DefaultPartitioner", "TimeBasedPartitioner", "DailyPartitioner", "HourlyPartitioner",
 			"FieldPartitioner")},
-	{Name: "partition.field.name", Type: connect.List, Doc: "The fields of FieldPartitioner."},
+	{Name: "partition.field.name", Type: connect.List,
+		Doc: "The fields of FieldPartitioner, which give directories such as country=cz. Slashes " +
+			"and % in a value are percent-encoded."},
 	{Name: "partitioner.max.open.files", Type: connect.Int, Default: "-1",
-		Doc: "The maximum number of directories that a partition buffers. -1 means 1000."},
+		Doc: "The maximum number of directories that a partition buffers and uploads together, up " +
+			"to 10,000. -1 means 1,000."},
 	{Name: "rotate.file.on.partition.change", Type: connect.Boolean, Default: "true",
 		Doc: "Upload when the directory changes, unless fields or tombstones choose it."},
 	{Name: "path.format", Doc: "The date pattern of TimeBasedPartitioner's directories."},
@@ -57,8 +63,11 @@ var namingSettings = []connect.Setting{
 	{Name: "timestamp.extractor", Default: "Wallclock",
 		Values: []string{"Wallclock", "Record", "RecordField"},
 		Doc:    "The time of a record, for directories and rotate.interval.ms."},
-	{Name: "timestamp.field", Default: "timestamp", Doc: "The field of RecordField."},
-	{Name: "timezone", Default: "UTC", Doc: "The time zone of directories and scheduled uploads."},
+	{Name: "timestamp.field", Default: "timestamp",
+		Doc: "The field of RecordField. It holds milliseconds, a date or timestamp type, or ISO " +
+			"8601 text. Text without an offset is UTC."},
+	{Name: "timezone", Default: "UTC",
+		Doc: "The time zone of directories and scheduled uploads, such as Europe/Berlin or +05:30."},
 	{Name: "locale", Default: "en", Doc: "Must be English if path.format has month or day names."},
 }
 

@@ -32,14 +32,21 @@ func Sink() connect.Plugin {
 }
 
 var objectSettings = []connect.Setting{
-	{Name: "format.class", Type: connect.Class, Default: "JsonFormat", Doc: "The format of objects.",
+	{Name: "format.class", Type: connect.Class, Default: "JsonFormat",
+		Doc: "The format of objects. ByteArrayFormat writes raw lines. ParquetFormat needs values " +
+			"with a schema of up to 4,096 columns and 50 levels. In Parquet, a value that is not " +
+			"a struct is the column value, and numeric dates and times become DATE, TIME and " +
+			"TIMESTAMP. A decimal has its declared precision, or 38. It becomes a string if the " +
+			"precision is higher, or the scale does not fit it.",
 		Values: formatClasses},
 	{Name: "format.bytearray.extension", Default: ".bin", Doc: "The extension of ByteArrayFormat."},
 	{Name: "format.bytearray.separator", Doc: "The text after each record. By default, a newline."},
 	{Name: "store.kafka.keys", Type: connect.Boolean, Default: "false",
-		Doc: "Write the keys to objects of their own, in the order of the values."},
+		Doc: "Write the keys to .keys objects, in the order of the values. It needs " +
+			"keys.format.class. Set key.converter to store keys as text instead of base64."},
 	{Name: "store.kafka.headers", Type: connect.Boolean, Default: "false",
-		Doc: "Write the headers to objects of their own, in the order of the values."},
+		Doc: "Write the headers to .headers objects, in the order of the values. It needs " +
+			"headers.format.class. A header that is not UTF-8 is stored in base64."},
 	{Name: "keys.format.class", Type: connect.Class, Doc: "The format for store.kafka.keys."},
 	{Name: "headers.format.class", Type: connect.Class, Doc: "The format for store.kafka.headers."},
 	{Name: "s3.compression.type", Default: "none", Values: []string{"none", "gzip", "zstd"},
@@ -53,19 +60,22 @@ var objectSettings = []connect.Setting{
 		Doc: "How JsonFormat writes decimals."},
 	{Name: "schema.compatibility", Default: "NONE", Aliases: []string{"s3.schema.compatibility"},
 		Values: []string{"NONE", "BACKWARD", "FORWARD", "FULL"},
-		Doc:    "Except with NONE, a record that would be projected to another schema halts its topic."},
+		Doc: "Except with NONE, a record that would be projected to another schema halts its " +
+			"topic. Values without a schema version are not affected."},
 	{Name: "behavior.on.null.values", Default: "fail", Values: []string{"fail", "ignore", "write"},
 		Doc: "Whether a tombstone is a bad record, is skipped, or has its key written."},
 	{Name: "flush.size", Type: connect.Int, Default: "1000000",
 		Doc: "The maximum number of records of a partition that are uploaded together."},
 	{Name: "rotate.size.bytes", Type: connect.Long, Default: "33554432",
-		Doc: "The size, before compression, at which an object is uploaded."},
+		Doc: "The size, before compression, at which an object is uploaded. The maximum is 1 GiB."},
 	{Name: "rotate.interval.ms", Type: connect.Long, Default: "-1",
 		Doc: "A record this much later than an object's first starts a new object. -1 disables it."},
 	{Name: "rotate.schedule.interval.ms", Type: connect.Long, Default: "600000",
-		Doc: "Objects are uploaded at each multiple of this interval. -1 disables it."},
+		Doc: "Objects are uploaded at each multiple of this interval, even without new records. -1 " +
+			"disables it."},
 	{Name: "buffer.memory", Type: connect.Long, Default: "67108864",
-		Doc: "The bytes that a task buffers before it uploads its largest batch."},
+		Doc: "The bytes that a task buffers before it uploads its largest batch. The encoded copy " +
+			"of that batch does not count. The maximum is 1 GiB."},
 }
 
 // classNames returns the simple and the full name of each class.

@@ -6,5 +6,10 @@
 // value that was masked, replaced or removed. Transforms therefore move and drop notes with their
 // fields, and a checksum invalidates a note whose field another program has changed.
 //
-// See docs/guides/connectors/postgres-events.md.
+// A note is needed for an interval with days or months, a time beyond 64 bits of its unit, a
+// numeric NaN or infinity, trailing zeros without a declared scale, a bit string with leading
+// zeros, a timetz with an offset, 24:00 as a string, and an array with such an element or another
+// lower bound than 1. One also names an unchanged TOAST column that has no placeholder.
+//
+// See docs/guides/connectors/postgres-source.md.
 package exact

@@ -13,6 +13,9 @@ import (
 // The properties file of a dedicated MirrorMaker 2 is translated into connector configurations with
 // the precedence of Kafka's MirrorMakerConfig. The translation does no I/O and leaves references
 // such as ${env:NAME} unresolved. See docs/guides/connectors/mirror.md.
+//
+// A key with the prefix SOURCE->TARGET overrides the top-level one. Connectors are named
+// mm2-SOURCE-TARGET-source, -checkpoint and -heartbeat, and TARGET.group.id replaces "mm2".
 
 // mm2ClustersMax bounds the flows, of which there is one for each ordered pair of clusters.
 const mm2ClustersMax = 64

@@ -18,7 +18,7 @@ func newUserForm(r *web.Request, err error) error {
 }
 
 // createUser creates a SCRAM user. It first checks that the name is unused, because the protocol
-// has only an upsert.
+// has only an upsert. Two simultaneous requests for one name can therefore both succeed.
 func createUser(r *web.Request) error {
 	name := r.Field("name")
 	password, err := takePassword(r)

@@ -37,11 +37,12 @@ func (o *consoleOptions) register(flags *pflag.FlagSet) {
 	flags.StringVar(&o.publicURL, p+"public-url", "",
 		"the console's `URL` behind a reverse proxy,\nor only its sub-path")
 	flags.StringSliceVar(&o.trustedProxies, p+"trusted-proxy", nil,
-		"believe X-Forwarded-For from these IP\n`ADDRESSES` or networks")
+		"believe X-Forwarded-For from these IP\n`ADDRESSES` or networks, which must set\n"+
+			"or append to it")
 	flags.BoolVar(&o.config.AllowUnauthenticated, p+"allow-unauthenticated", false,
 		"listen beyond loopback without sign-in")
 	flags.BoolVar(&o.config.AllowPlainHTTP, p+"allow-plain-http", false,
-		"accept passwords beyond loopback without HTTPS")
+		"accept passwords beyond loopback without HTTPS,\nas behind a proxy that terminates TLS")
 	flags.BoolVar(&o.simulator, p+"simulator", false,
 		"let visitors run simulations; =false disables\n(default true for an unsecured cluster)")
 	flags.StringVar(&w.URL, w.Prefix+"url", "", "`URL` of a Connect worker, to manage connectors")

@@ -20,7 +20,8 @@ var (
 	index  = regexp.MustCompile(`^[._-]\d+$`)
 	nonce  = regexp.MustCompile(`-?\d{9,}$`) // logback puts System.nanoTime before ".tmp"
 	// serial matches what can vary between generations: a UUID, a hexadecimal or decimal number, a
-	// month or a weekday.
+	// month or a weekday. That covers the names of logrotate, Docker, Log4j, Logback, lumberjack and
+	// the kubelet.
 	serial = regexp.MustCompile(`[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{16,}|\d+|` +
 		`Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec|Mon|Tue|Wed|Thu|Fri|Sat|Sun`)
 )

@@ -38,6 +38,8 @@ func (w *writer) attempt(ctx context.Context, apply func() error) (cause, err er
 //
 // The server checks other unique constraints after each row, so rows cannot swap values. With
 // reinsert, rows are deleted and inserted instead, where no trigger or cascade can observe it.
+// Elsewhere, swapped values keep waiting until the constraint is deferrable. So does a reused value
+// under both ON UPDATE CASCADE and an ON DELETE action or a trigger.
 func (w *writer) applyJointly(ctx context.Context, changes []*rowChange, reinsert bool) error {
 	groups, err := groupChanges(changes)
 	if err != nil {

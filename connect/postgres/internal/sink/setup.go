@@ -19,6 +19,8 @@ const (
 type ownTable struct {
 	name, columns string
 	// optional tables may be temporary, because an administrator may have created only the others.
+	// Those need the TEMPORARY privilege. The sink then tracks tables only until it restarts, and
+	// stops a topic whose row would wait.
 	optional bool
 }
 

@@ -25,11 +25,20 @@ var (
 )
 
 var captureSettings = slices.Concat([]connect.Setting{
-	{Name: "slot.name", Default: "debezium", Doc: "The replication slot, one per connector."},
+	{Name: "slot.name", Default: "debezium",
+		Doc: "The replication slot. Each connector needs its own. A connector without offsets " +
+			"halts if the slot is in use or belongs to another connector. The owner is recorded " +
+			"in the publication's comment, so a stopped connector's slot is protected only if its " +
+			"role owns the publication."},
 	{Name: "slot.drop.on.stop", Aliases: []string{"slot.drop_on_stop"}, Type: connect.Boolean,
-		Default: "false", Doc: "Whether a stopping task drops the slot, which loses changes."},
+		Default: "false",
+		Doc: "Whether a stopping task drops the slot, which loses changes. This happens at every " +
+			"stop, even for a rebalance, and the next task starts as if it had no offsets."},
 	{Name: "slot.failover", Type: connect.Boolean, Default: "false",
-		Doc: "Whether standbys synchronize the slot, so that the task survives a promotion."},
+		Doc: "Whether standbys synchronize the slot, so that the task survives a promotion. It " +
+			"needs PostgreSQL 17 or later. Enable sync_replication_slots on the standby, and name " +
+			"its slot in the primary's synchronized_standby_slots. The slot then advances without " +
+			"delay, so even an idle task can halt after a restore of the brokers."},
 	{Name: "slot.stream.params", Doc: "Options for the decoding plug-in.",
 		Unsupported: "plug-in options are not supported; " +
 			"express them with table.include.list, table.exclude.list or the publication"},
@@ -38,17 +47,42 @@ var captureSettings = slices.Concat([]connect.Setting{
 	choice("lsn.flush.mode", "With manual, the connector never advances the slot.",
 		"connector", "connector_and_driver", "manual"),
 
-	{Name: "publication.name", Default: "dbz_publication", Doc: "The publication to read."},
-	choice("publication.autocreate.mode", "Whether the connector creates and extends the publication.",
+	{Name: "publication.name", Default: "dbz_publication",
+		Doc: "The publication to read. Connectors can share one. Snapshots follow its row filters " +
+			"and column lists. On PostgreSQL 18, the connector sets publish_generated_columns on " +
+			"its own publication if a replica identity needs it, which adds stored generated " +
+			"columns to all events."},
+	choice("publication.autocreate.mode",
+		"Whether the connector creates and extends the publication. With filtered, it adds "+
+			"each matching table that has a replica identity. It checks every second, or up to "+
+			"every 30 s with thousands of tables. It extends a publication that you created only "+
+			"if you set this explicitly. all_tables is like filtered, but may start without "+
+			"tables.",
 		"filtered", "all_tables", "no_tables", "disabled"),
 	{Name: "publication.guard", Type: connect.Boolean, Default: "true",
-		Doc: "Whether event triggers publish new tables at once, and unpublish those without a key."},
+		Doc: "Whether to install event triggers that publish a new table before its first row, and " +
+			"unpublish a table while it has no replica identity. They change only publications " +
+			"that a connector created. Installing them needs a superuser, and so does restoring a " +
+			"dump that has them. For another role, a superuser can run guard.sql and then " +
+			"new_tables.sql from connect/postgres/internal/source/catalog. The schema and table " +
+			"lists must not use \\b, \\p or inline flags. If the connector hides anything, only " +
+			"the tables that table.include.list names without wildcards are published early."},
 	{Name: "publish.via.partition.root", Type: connect.Boolean, Default: "false",
-		Doc: "Whether a new publication sends partitions under the name of their root table."},
+		Doc: "Whether a new publication sends partitions under the name of their root table. " +
+			"Otherwise each partition has its own topic. Set it before the publication is " +
+			"created."},
 	{Name: "replica.identity.autoset.values", Type: connect.List,
-		Doc: "Replica identities to set, as schema.table:FULL, :DEFAULT or :INDEX name."},
+		Doc: "Replica identities to set, as schema.table:FULL, :DEFAULT or :INDEX name. The table " +
+			"is a regular expression, as in .*:FULL. An entry is not applied if it would leave a " +
+			"table without an identity."},
 
-	choice("snapshot.mode", "When to read the existing rows.", "initial", "initial_only", "always",
+	choice("snapshot.mode",
+		"When to read the existing rows. With initial, the first start takes a snapshot. If "+
+			"that is interrupted, it briefly needs a second slot. With when_needed, a gap or a "+
+			"restore causes another snapshot instead of a halt. With initial_only, the connector "+
+			"streams nothing and drops its own slot. With no_data, there is no snapshot, except "+
+			"of a new table whose first rows precede its publication.",
+		"initial", "initial_only", "always",
 		"when_needed", "no_data", "never", "schema_only", "exported", "configuration_based"),
 	{Name: modePrefix + "snapshot.data", Type: connect.Boolean, Default: "false",
 		Doc: "Whether configuration_based reads the existing rows."},
@@ -58,20 +92,34 @@ var captureSettings = slices.Concat([]connect.Setting{
 		Doc: "Whether configuration_based takes a new snapshot after a gap."},
 	{Name: snapshotListSetting,
 		Doc: "Regular expressions for the tables of initial and automatic snapshots."},
-	{Name: overridesSetting, Type: connect.List, Doc: "The tables that have their own query."},
+	{Name: overridesSetting, Type: connect.List,
+		Doc: "The tables that have their own query. It does not apply to requested incremental " +
+			"snapshots."},
 	{Name: overridesSetting + ".", Prefix: true, Doc: "The snapshot query of schema.table."},
 	{Name: "snapshot.query.mode", Default: "select_all", Doc: "How snapshot queries are built.",
 		Unsupported: "Java classes cannot be loaded; put the queries in " + overridesSetting},
 	{Name: "incremental.snapshot.chunk.size", Type: connect.Int, Default: "1024",
 		Doc: "The rows that an incremental snapshot reads at once, up to about 4 MiB."},
 	{Name: "incremental.snapshot.automatic", Type: connect.Boolean, Default: "true",
-		Doc: "Whether new, replaced and rewritten tables get a snapshot without a request."},
+		Doc: "Whether new, replaced and rewritten tables get a snapshot without a request. That " +
+			"includes a renamed, attached or newly included table, a changed primary key, a " +
+			"reused column name and a renamed enum value. With false, a warning has the command " +
+			"instead. An outbox or a table without a key gets only its first snapshot " +
+			"automatically."},
 
-	{Name: "signal.data.collection", Doc: "The table whose inserted rows are signals."},
+	{Name: "signal.data.collection",
+		Doc: "The table whose inserted rows are Debezium's signals. It has the text columns id, " +
+			"type and data. The types are execute-snapshot, stop-snapshot, pause-snapshot, " +
+			"resume-snapshot and log. The data is JSON with data-collections, and optionally " +
+			"additional-conditions, surrogate-key and type. The type blocking pauses the stream " +
+			"during the snapshot, and so does a table without a key. A condition is SQL that runs " +
+			"with the connector's role, so restrict who can send signals."},
 	{Name: "signal.enabled.channels", Type: connect.List, Default: "source",
 		Values: []string{"source", "kafka", "file", "jmx", "in-process"},
 		Doc:    "Where signals come from. Only source and kafka are read."},
-	{Name: "signal.kafka.topic", Doc: "The signal topic; the default is topic.prefix with -signal."},
+	{Name: "signal.kafka.topic",
+		Doc: "The signal topic, in the worker's cluster. The default is topic.prefix with -signal. " +
+			"A record's key is topic.prefix, and its value is a JSON object with type and data."},
 
 	{Name: "heartbeat.interval.ms", Type: connect.Int, Default: "0",
 		Doc: "How often the slot advances while the captured tables are idle; 0 means 10 seconds."},

@@ -18,6 +18,7 @@ const (
 type confirmations struct {
 	pending []confirmation
 	// hurried is set once the server has asked for a reply, as it does while it waits to shut down.
+	// If the brokers are unreachable, nothing commits, and that shutdown can take about a minute.
 	hurried bool
 }
 

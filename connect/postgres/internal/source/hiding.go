@@ -23,11 +23,17 @@ const (
 
 var hidingSettings = []connect.Setting{
 	{Name: hidingOptionalSetting,
-		Doc: "The entries of masks and exclude lists that may match nothing, as written there."},
+		Doc: "The entries of masks and exclude lists that may match nothing, as written there. Any " +
+			"other entry that has never matched halts the task, and so does such an alternative " +
+			"in (a|b). Keep the entry of a dropped column or table until the connector has caught " +
+			"up."},
 	{Name: hidingByNameSetting,
-		Doc: "Expressions for the tables and columns that only their current name can hide."},
+		Doc: "Regular expressions for the tables and columns that only their current name can " +
+			"hide, such as a staging table that replaces a captured one. Others stay hidden after " +
+			"a rename, and partitions and child tables inherit hidden columns."},
 	{Name: clearKeysSetting,
-		Doc: "Expressions for the masked or excluded columns that record keys may have in clear."},
+		Doc: "Regular expressions for the masked or excluded columns that record keys may have in " +
+			"clear. Any other hidden column in a key stops its table."},
 }
 
 // hidingRules collects the entries of the settings that hide data.

@@ -17,11 +17,17 @@ import (
 // maskSettings are in order of precedence: the first that matches a column hides the most.
 var maskSettings = []connect.Setting{
 	{Name: "column.mask.with.", Prefix: true,
-		Doc: "column.mask.with.N.chars lists the columns whose values become N asterisks."},
+		Doc: "column.mask.with.N.chars lists the columns whose values become N asterisks. That " +
+			"includes NULL. The columns must have a character type. It overrides hashing and " +
+			"truncation."},
 	{Name: "column.mask.hash.", Prefix: true,
-		Doc: "column.mask.hash.[v2.]ALGORITHM.with.salt.SALT lists the columns to hash."},
+		Doc: "column.mask.hash.[v2.]ALGORITHM.with.salt.SALT lists the columns to hash. They must " +
+			"have a character type. The hash, such as SHA-256, is hexadecimal and is cut to the " +
+			"column's length. It overrides truncation."},
 	{Name: "column.truncate.to.", Prefix: true,
-		Doc: "column.truncate.to.N.chars lists the columns to cut to N characters or bytes."},
+		Doc: "column.truncate.to.N.chars lists the columns to cut to N characters or bytes. The " +
+			"smallest N applies. An array or a number is an error, unless the entry matches every " +
+			"column of its table. Such values then stay whole."},
 }
 
 var (
@@ -54,7 +60,8 @@ func (p *parser) maskRules() (rules []maskRule) {
 				p.require(event.MaskHashes[rule.algorithm] != nil, name,
 					"the algorithm must be MD5, SHA-1, SHA-224, SHA-256, SHA-384, SHA-512, SHA3-256 or SHA3-512")
 			} else {
-				p.require(false, name, "malformed name: "+setting.Doc)
+				usage, _, _ := strings.Cut(setting.Doc, ". ")
+				p.require(false, name, "malformed name: "+usage+".")
 			}
 			rules = append(rules, rule)
 		}

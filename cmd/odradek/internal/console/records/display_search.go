@@ -106,7 +106,8 @@ func (s *textSearch) findText(data []byte, depth int) (from, to int) {
 }
 
 // foldCase overwrites buffer with data in lower case. Unlike bytes.ToLower, it never changes a
-// character's length, so an index into the result is also valid for data.
+// character's length, so an index into the result is also valid for data. It does not normalize
+// Unicode, and the Turkish dotted and dotless I do not match i.
 func foldCase(buffer, data []byte) []byte {
 	buffer = slices.Grow(buffer[:0], len(data))[:len(data)]
 	var union byte

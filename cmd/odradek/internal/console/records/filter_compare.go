@@ -66,7 +66,8 @@ func textOf(field gjson.Result) string {
 }
 
 // compare returns -1, 0 or 1 if the field is less than, equal to or greater than the literal. ok is
-// false if they are not comparable.
+// false if they are not comparable. An unquoted number or boolean also matches a string that holds
+// it, and quoted text is compared by byte order.
 func (l literal) compare(field gjson.Result) (order int, ok bool) {
 	switch {
 	case l.number != nil:

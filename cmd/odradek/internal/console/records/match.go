@@ -15,7 +15,8 @@ type content struct {
 }
 
 // contentOf decodes a record of an internal topic. Any other record, and one that has an unknown
-// version or is malformed, keeps its bytes.
+// version or is malformed, keeps its bytes. The JSON has Kafka's field names, and the record type
+// in key.type.
 func contentOf(record *kgo.Record) content {
 	if decode := recordjson.InternalDecoderFor(record.Topic); decode != nil {
 		if parsed, err := decode(record.Key, record.Value); err == nil && parsed != nil {

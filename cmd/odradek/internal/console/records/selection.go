@@ -51,6 +51,8 @@ type selection struct {
 }
 
 // parseSelection returns a selection that can fill in the form even if it also returns an error.
+// The parameters are partition, offset, time with tz, q for the search, filter, and those in
+// choices. A parameter live=1 starts the live tail.
 func (b *browser) parseSelection(r *web.Request) (*selection, error) {
 	s := &selection{From: r.Field("from"), Term: r.Form.Get("q"), in: r.Field("in"),
 		Committed: r.Field("isolation") == "",

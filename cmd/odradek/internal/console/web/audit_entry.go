@@ -107,6 +107,8 @@ func (e *AuditEntry) change() string {
 	return strings.TrimSuffix(e.changes, "; ")
 }
 
+// outcome returns the field of that name. "refused" covers the console and the cluster. After
+// "failed", such as a timeout, the change may still apply.
 func (e *AuditEntry) outcome() string {
 	switch {
 	case e.Partial:

@@ -20,7 +20,7 @@ import (
 // old values.
 //
 // The log must never have a form field that no AuditAction lists, or a line of unbounded length.
-// See docs/reference/console.md.
+// See docs/guides/console.md.
 
 const auditMessage = "console action"
 

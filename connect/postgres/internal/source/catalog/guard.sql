@@ -5,6 +5,17 @@
 -- Install it as a superuser:  psql --single-transaction --file guard.sql DATABASE
 -- Remove it:                  DROP SCHEMA odradek_guard CASCADE
 --
+-- Only an event trigger runs during a migration, so nothing else can do this. The alternatives:
+--   - REPLICA IDENTITY FULL logs whole old rows, and updates fail under any column list.
+--   - A publication of inserts only never sends the updates and deletes of that time.
+--   - A second unique index outlives the key, and rejects rows that the migration meant to allow.
+--   - A table's own trigger is too late: the update fails before even a statement trigger runs.
+--   - A rule makes INSERT ... ON CONFLICT fail, and a view on the key makes the migration fail.
+--
+-- The guard turns its own errors into warnings, and waits 500 ms for a lock. It never removes a
+-- table with a row filter or a column list. If it cannot act, updates and deletes fail until a
+-- running connector's next survey, or until the table has REPLICA IDENTITY FULL.
+--
 -- The functions run with their owner's privileges. Their calls of each other have the exact
 -- argument types, so that a role with CREATE on the schema cannot supply a better match.
 

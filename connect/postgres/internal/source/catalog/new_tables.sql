@@ -2,6 +2,9 @@
 -- it, or that gives it a replica identity. The publication's comment has each connector's lists.
 -- The publication's owner can write that comment, which therefore grants no access to a table.
 --
+-- A migration can still add such a table itself, or make it unlogged while it is empty. The
+-- publication stays locked until that transaction ends, so a concurrent migration is not covered.
+--
 -- Install it after guard.sql, and in the same way.
 
 -- Reports whether a table has ever had a row, like Written in the package catalog.

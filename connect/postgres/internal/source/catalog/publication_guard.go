@@ -13,7 +13,8 @@ var guardSQL string
 // guardMove is the guard's note about a table that has returned without a gap.
 var guardMove = regexp.MustCompile(`(?m)^Odradek: table \d+ moved from entry (\d+) to (\d+)$`)
 
-// Guards reports whether the guard is meant for a publication.
+// Guards reports whether the guard is meant for a publication. One that an administrator created
+// gets neither the guard nor a warning that it is missing.
 func (m *PublicationManager) Guards(p Publication) bool {
 	return p.IsManaged() && m.Mode != "disabled"
 }

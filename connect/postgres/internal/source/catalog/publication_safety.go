@@ -7,8 +7,10 @@ import (
 
 const (
 	publishGenerated = "publish_generated_columns = stored"
-	// generatedVersion is the first that can publish generated columns, and that requires it for those
-	// in a replica identity.
+	// generatedVersion is the first that can publish generated columns, and that requires it for
+	// those in a replica identity. Enabling it adds the stored generated columns of all tables to
+	// their events. A virtual column cannot be published, so its table cannot use REPLICA IDENTITY
+	// FULL.
 	generatedVersion = 18_00_00
 )
 
