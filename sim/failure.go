@@ -43,6 +43,9 @@ type Call struct {
 type rule struct{ name, expected string }
 
 var (
+	// Rule assertion-holds: No assertion in the production code fails. Some assertions, such as "a
+	// reload preserves OffsetFetch", compare a coordinator or the controller with one that is reloaded
+	// from its log.
 	ruleAssertion = rule{"assertion-holds", ""}
 	rulePanic     = rule{"no-panic", "No process panics under any fault."}
 	ruleLeak      = rule{"nothing-left-open", "After all processes exit, no file or " +

@@ -31,7 +31,11 @@ func TestReferenceIsCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range pages() {
+	all, err := pages(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range all {
 		got, err := os.ReadFile(filepath.Join(root, "docs", "reference", p.name))
 		if err != nil {
 			t.Errorf("%v: run `make docs`", err)

@@ -60,7 +60,11 @@ func writePages(root string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	for _, p := range pages() {
+	all, err := pages(root)
+	if err != nil {
+		return err
+	}
+	for _, p := range all {
 		if err := os.WriteFile(filepath.Join(dir, p.name), []byte(p.text), 0o644); err != nil {
 			return err
 		}

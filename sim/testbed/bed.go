@@ -49,9 +49,12 @@ type Config struct {
 
 // These rule names identify the failures that the testbed itself detects.
 const (
-	RuleExit    = "no-fatal-error" // Main returned an error
-	RuleCluster = "cluster-serves" // a request of the testbed failed permanently or hung
-	RuleOutcome = "commit-outcome" // the log contradicts the reported outcome of a commit
+	// Rule no-fatal-error: The program under test does not return an error.
+	RuleExit = "no-fatal-error"
+	// Rule cluster-serves: No request of the testbed itself fails permanently or hangs.
+	RuleCluster = "cluster-serves"
+	// Rule commit-outcome: The log agrees with the reported outcome of each commit.
+	RuleOutcome = "commit-outcome"
 )
 
 // Bed is one run. Its methods are called from outside the simulation. Once the run has failed, the

@@ -13,16 +13,30 @@ import (
 	"odradek/internal/client/gateway"
 )
 
-// The rules, as docs/reference/simulation-rules.md lists them.
 const (
-	ruleExactlyOnce  = "C-ExactlyOnce"
-	ruleFencing      = "C-Fencing"
+	// Rule C-ExactlyOnce: The topics have each source record once and in order. A change of offsets
+	// applies exactly where the source stopped.
+	ruleExactlyOnce = "C-ExactlyOnce"
+	// Rule C-Fencing: No source task commits after a task with a later configuration.
+	ruleFencing = "C-Fencing"
+	// Rule C-Acknowledged: A record that is reported to the source as committed is in the log, at the
+	// reported offset.
 	ruleAcknowledged = "C-Acknowledged"
-	ruleNoLoss       = "C-NoLoss"
-	ruleSinkOnce     = "C-SinkOnce"
-	ruleHalt         = "C-Halt"
-	ruleOperator     = "C-Operator"
-	ruleProgress     = "C-Progress"
+	// Rule C-NoLoss: Each valid record reaches the target, and each bad one the dead-letter topic.
+	// After a restore, the records that only the target has are reported.
+	ruleNoLoss = "C-NoLoss"
+	// Rule C-SinkOnce: No aborted record reaches a sink, and the exactly-once protocols write no
+	// duplicate.
+	ruleSinkOnce = "C-SinkOnce"
+	// Rule C-Halt: Once a status shows a halt, no worker continues that task or topic until a restart.
+	// No other topic halts.
+	ruleHalt = "C-Halt"
+	// Rule C-Operator: No valid request of the operator is rejected.
+	ruleOperator = "C-Operator"
+	// Rule C-Progress: Without faults, the connectors catch up, statuses show running tasks and active
+	// topics, and workers stop, each within a minute. Healthy parts catch up while others fail, and a
+	// gap halts its topic.
+	ruleProgress = "C-Progress"
 )
 
 // errNotYet makes the testbed run a client function again.

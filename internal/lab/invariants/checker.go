@@ -218,6 +218,9 @@ func (c *Checker) DiskLost(n *server.Node) {
 // QuorumStateLost records that a node has lost its election state. The Checker discards its record
 // of that state only for a node that is not a controller. A controller must recover the state, so
 // it is still checked against what it announced earlier.
+//
+// Exemption from R-EpochMonotonic: A node that is not a controller may lose its quorum epoch if it
+// crashes while it replaces a corrupt metadata log. It never votes.
 func (c *Checker) QuorumStateLost(n *server.Node) {
 	if c != nil && !n.IsController() {
 		delete(c.announced, n.ID)

@@ -42,6 +42,14 @@ func summarizeImage(img *image.Image) imageSummary {
 }
 
 // checkImage compares a node's metadata with that of other nodes at the same offset.
+//
+// Rule R-StateMachineSafety: All nodes have the same metadata at an offset.
+//
+// Rule I-MetadataLogMatching: All nodes have applied a metadata record of the same epoch at an
+// offset.
+//
+// Rule R-ReplayDeterministic: Two nodes that have applied the same metadata records have the same
+// digest of the metadata.
 func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 	at, now := img.Provenance(), summarizeImage(img)
 	before, known := c.images[at.LastOffset]
@@ -62,6 +70,9 @@ func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 		c.checkSuccession(n, c.newest, img)
 		c.checkMembership(n, c.newest, img)
 		if c.config.Unscripted {
+			// Exemption from I-NoCommittedLost: In a cluster that serves a user's application or scenario,
+			// no rule inspects a partition's replicas after an unclean election. The same holds after a
+			// power loss on all ISR and ELR members with flush.policy=background.
 			c.exemptUncleanElections(c.newest, img)
 			c.exemptLostCaches(img)
 			c.dropHistory(c.newest, img)
@@ -71,6 +82,8 @@ func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 }
 
 // checkSuccession checks the epoch and leader changes between two images.
+//
+// Rule I-Epochs: Broker, partition and leader epochs never decrease.
 func (c *Checker) checkSuccession(n *server.Node, before, now *image.Image) {
 	const rise = "Broker, partition and leader epochs never decrease."
 	for b := range now.Brokers() {

@@ -114,6 +114,9 @@ func (c *Checker) checkCommit(n *server.Node, q *quorum.Quorum, committed kafka.
 			have++
 		}
 	}
+	// Rule R-FlushBeforeAck: Committed metadata is on the disks of a majority of voters.
+	// Rule R-NonVoterLeaderNotCounted: A leader that is not a voter does not count toward the majority
+	// that commits metadata.
 	rule := "R-FlushBeforeAck"
 	if !q.Votes() {
 		rule = "R-NonVoterLeaderNotCounted"

@@ -208,6 +208,9 @@ func (c *Checker) checkReplica(r observedReplica) {
 
 // electable returns a replica's partition in the newest metadata, or nil if the replica cannot be
 // elected. It also returns nil for a log that is offline because the replica's own disk is absent.
+//
+// Exemption from I-LeaderCandidateCompleteness: An unconfirmed log need not have the committed
+// records, because it is offline.
 func (c *Checker) electable(r observedReplica) *image.Partition {
 	p := c.newest.Partition(r.id)
 	_, unconfirmed := errors.AsType[*log.MissingError](r.Log.Failed())
@@ -316,8 +319,10 @@ func (c *Checker) CheckEpochs() {
 }
 
 const (
+	// Rule I-LogMatching: All replicas have the same committed records.
 	sameRecords = "All replicas have the same committed records."
-	sameEpochs  = "All replicas agree on the start offsets of leader epochs."
+	// Rule I-EpochCache: All replicas agree on the start offsets of leader epochs.
+	sameEpochs = "All replicas agree on the start offsets of leader epochs."
 )
 
 // Committed returns the offset after a partition's last committed record, and the partition's

@@ -93,6 +93,9 @@ func views(h *History) []*view {
 // asEvidence discounts a successful classic Heartbeat that overlaps a coordinator load, because a
 // loading coordinator responds without checking the member. It returns a copy of such a request
 // with an unknown outcome, and any other request unchanged.
+//
+// Exemption from G-SingleOwner: A successful classic Heartbeat does not confirm ownership while the
+// group's coordinator is loading or has been replaced.
 func (h *History) asEvidence(a *Ask) *Ask {
 	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {
 		return a

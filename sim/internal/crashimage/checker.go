@@ -17,6 +17,10 @@ import (
 )
 
 // Rule is the rule that a crash image can violate.
+//
+// Rule crash-image-recovers: A node starts on a crash image of its disks, and has every record,
+// vote and deletion that it has acknowledged. With flush.policy=background, only synced records
+// must survive a power loss or a disk error.
 const Rule = "crash-image-recovers"
 
 const guarantee = "After a crash at any moment, a node starts and has every record, vote and " +
@@ -96,6 +100,9 @@ func (c *Checker) checkBucket(n *node) {
 	}
 }
 
+// Exemption from crash-image-recovers: A node gets no images while it is misconfigured, or between
+// a corruption of its files and its next startup. After that startup, after losing a disk and with
+// --lost-voters, only its later promises count.
 func (c *Checker) mayTake(n *node) bool {
 	if c.Disabled.Has(fault.NodeKill) && c.Disabled.Has(fault.NodePowerLoss) {
 		return false

@@ -39,6 +39,9 @@ func (t *trial) verify() error {
 }
 
 // reported returns a failure that the broker has reported, unless damage to its disks justifies it.
+//
+// Exemption from crash-image-recovers: A node whose disks were damaged may report a loss, and a new
+// node may wait for its cluster.
 func (t *trial) reported(err error) error {
 	if t.isDamaged() {
 		return nil
@@ -117,6 +120,8 @@ func encode(img *image.Image) (encoded []byte) {
 }
 
 // verifyOnline requires a usable log for every replica, even one that was still being created.
+//
+// Exemption from crash-image-recovers: A replica may be offline if it was being removed.
 func (t *trial) verifyOnline() error {
 	p := t.process
 	for topic := range p.metadata.Topics() {
@@ -187,6 +192,11 @@ func (t *trial) verifyLog(p *logPromise) error {
 
 // mayReplace reports whether recovery may have replaced a log, because the node cannot be elected
 // until it has replicated that log again.
+//
+// Exemption from crash-image-recovers: After damage to a disk, recovery may replace a replica
+// outside the ISR and the ELR. A replica that was created while a directory was offline may
+// continue from an earlier copy there. In the ISR or the ELR, that copy must have all acknowledged
+// records.
 func (t *trial) mayReplace(p *logPromise, got *recovered) bool {
 	if p.id == metadataLogID() {
 		return t.loss().Log != (raft.Position{}) && got.end == 0 // verifyQuorum has accepted the loss

@@ -8,6 +8,8 @@ import (
 	"odradek/sim/internal/disturbance"
 )
 
+// Rule fencing-has-cause: A shutdown, UnregisterBroker and a controller failover count too. Delays
+// must be long enough to explain a session timeout.
 var fencingRule = rule{"fencing-has-cause",
 	"A broker is fenced only because of a fault on it, on the controller or between them."}
 

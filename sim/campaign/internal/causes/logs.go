@@ -12,6 +12,11 @@ import (
 	"odradek/sim/internal/disturbance"
 )
 
+// Rule re-replication-has-cause: An unclean election, a reassignment and a log that diverges from
+// its first record count too.
+//
+// Exemption from re-replication-has-cause: A follower that truncates more than necessary, but not
+// its whole log, is not detected.
 var replicationRule = rule{"re-replication-has-cause",
 	"A replica discards its log and fetches it again only because of a fault."}
 

@@ -10,8 +10,13 @@ import (
 )
 
 var (
+	// Rule isr-shrink-has-cause: Fencing and reassignments count too. Delays must be long enough to
+	// explain replica.lag.time.max.ms.
 	shrinkRule = rule{"isr-shrink-has-cause",
 		"A replica leaves the ISR only because of a fault on it, on its leader or between them."}
+	// Exemption from election-has-cause: A change to the preferred leader that leaves the ISR
+	// unchanged is accepted even without a request. An I/O error counts as a fault of the disk until
+	// the process exits.
 	electionRule = rule{"election-has-cause",
 		"A partition's leader is replaced only because of a fault on it, or by the preferred leader."}
 )

@@ -41,6 +41,11 @@ func (s *survey) surveyDisks() {
 
 // surveyEntry inspects a file or directory at the top of a log directory. Strays are kept for the
 // operator.
+//
+// Exemption from CL-Files: Strays, offline logs, failed log directories and the output of a
+// throttled cleaner are kept. So are the temporary copy of a node file and the producer snapshot of
+// the last clean shutdown. A run does not wait for file.delete.delay.ms, so only T-Expires detects
+// a removal that never finishes.
 func (s *survey) surveyEntry(d *disk.Disk, name string) {
 	topic, partition, isLog := parseLogDir(name)
 	switch {

@@ -21,6 +21,9 @@ func (c *Checker) watchSnapshots(n *harness.Node, kind, _ string) {
 
 // surveyMetadataLog finds the snapshots and segments that the newest snapshot has replaced. After a
 // fault or an installed snapshot, only the next snapshot that the node writes removes them.
+//
+// Exemption from CL-Metadata: Only processes that have written a snapshot after the faults, and
+// installed none, are checked for older snapshots and segments.
 func (s *survey) surveyMetadataLog(d *disk.Disk, dir string) {
 	start, snapshots := kafka.Offset(0), offsetsOf(d.Names(dir), ".checkpoint")
 	if process := s.Incarnations(); len(snapshots) > 0 && s.checker.trimmed[s.Node] == process &&

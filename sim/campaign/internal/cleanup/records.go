@@ -75,6 +75,10 @@ func (s *survey) surveyProducers(r *replica.Replica) {
 
 // mayHang reports whether no coordinator may know a producer's open transaction, so that only an
 // operator can abort it.
+//
+// Exemption from CL-Transactions: An open transaction that no coordinator knows may remain. It can
+// come from an Apache Kafka directory, from transaction.partition.verification.enable=false, or
+// from a power loss with flush.policy=background.
 func mayHang(s *shape.Shape, id kafka.ProducerID) bool {
 	// Without verification, a broker appends a transactional batch outside a transaction.
 	unverified := slices.ContainsFunc(s.Settings, func(e config.Entry) bool {

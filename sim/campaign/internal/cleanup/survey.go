@@ -24,14 +24,27 @@ const (
 	expired
 )
 
-// The rules; see docs/reference/simulation-rules.md.
 const (
-	ruleFiles        = "CL-Files"
-	ruleRecords      = "CL-Records"
+	// Rule CL-Files: No directory of a deleted topic or removed replica remains. Neither does a
+	// segment below the log start offset, an orphaned index or producer snapshot, a temporary file of
+	// a log, or the journal of a former shard.
+	ruleFiles = "CL-Files"
+	// Rule CL-Records: No segment outlives retention.ms or retention.bytes, and no follower keeps
+	// records that its leader has deleted. Expired producer state is removed, and logs that are due
+	// are compacted.
+	ruleRecords = "CL-Records"
+	// Rule CL-Transactions: Decided transactions complete, open ones time out, and unused
+	// transactional IDs expire.
 	ruleTransactions = "CL-Transactions"
-	ruleGroups       = "CL-Groups"
-	ruleMetadata     = "CL-Metadata"
-	ruleResources    = "CL-Resources"
+	// Rule CL-Groups: Departed members, empty groups and expired offsets are removed. So are the
+	// offsets and share state of deleted topics and groups, and superseded share state records.
+	ruleGroups = "CL-Groups"
+	// Rule CL-Metadata: Replaced metadata snapshots and expired delegation tokens are removed.
+	ruleMetadata = "CL-Metadata"
+	// Rule CL-Resources: No descriptor of a deleted file stays open. Clients that have exited leave no
+	// connection, share session, waiting request or record lock, and client.state.max.bytes counts
+	// only state that exists.
+	ruleResources = "CL-Resources"
 )
 
 // leftover is something that a node must eventually remove.

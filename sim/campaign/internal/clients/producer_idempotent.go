@@ -290,6 +290,10 @@ func (p *idempotentProducer) receive(t *task.Task) {
 // mayBeUnknown reports whether the leader may fail to recognize a retry as a duplicate. There are
 // two reasons: the leader may lack the producer state (see Recorder.MayLackState), or it may have
 // appended inFlightMax later batches, after which it evicts this batch's metadata, as Kafka does.
+//
+// Exemption from no-duplicates: A leader may duplicate or reorder a retried batch if, when it was
+// elected, its log started after the producer's previous batch. As in Kafka, a retry may also be
+// rejected as out of order once five later batches have overtaken its response.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
 	evicted := one.overtaker != nil && one.stream.sent-one.number >= inFlightMax
 	return one.inDoubt && (evicted || p.Run.Recorder.MayLackState(one.record))

@@ -140,6 +140,9 @@ func (s *NodeFileRot) AfterHeal(checker *invariants.Checker) {
 }
 
 // awaitRecovered waits until the victim serves and may lead the quorum.
+//
+// Rule RL-MetadataRecovered: A node that has lost its metadata log, a snapshot or quorum-state
+// recovers from the other voters, and may lead the quorum again.
 func (s *NodeFileRot) awaitRecovered() {
 	r, n := s.run, s.victim
 	r.AwaitReplicas()

@@ -150,6 +150,10 @@ func (c *connection) Ended(cause error) {
 }
 
 // isTimed reports whether the broker must respond promptly on this connection.
+//
+// Exemption from delay-has-cause: Throttled clients and clients that send raw bytes or stop reading
+// are not timed, for response-has-cause either. JoinGroup and SyncGroup may take the rebalance
+// timeout.
 func (c *connection) isTimed() bool { return !c.misused && !c.actor.ExpectsDelays }
 
 func (c *connection) broker() disturbance.Subject { return disturbance.Node(c.node.Index()) }
@@ -159,6 +163,8 @@ func (c *connection) link() disturbance.Subject {
 }
 
 // hasCloseCause reports whether the broker or the network may have ended the connection by now.
+//
+// Exemption from close-has-cause: Connections to the SASL listener are skipped.
 func (c *connection) hasCloseCause(how error) bool {
 	since := func(kinds disturbance.Kind, s disturbance.Subject) bool {
 		return len(c.ledger.During(c.dialled, c.now(), kinds, s)) > 0
@@ -203,6 +209,9 @@ func readsRecords(request kmsg.Request) bool {
 func (one *call) name() string { return kmsg.NameForKey(one.request.Key()) }
 
 // lateness describes the delay of a request that is overdue now, or returns "".
+//
+// Rule delay-has-cause: A fault on the nodes and links that the request involves explains as much
+// delay as it lasts, plus the recovery from it.
 func (one *call) lateness() string {
 	c := one.conn
 	took := c.now().Since(one.since)

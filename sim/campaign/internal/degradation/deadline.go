@@ -74,6 +74,10 @@ type replicaDir struct {
 }
 
 // due returns the time allowed for a request that has now taken the given time.
+//
+// Exemption from T-ResponseDue: A request gets more time for work that precedes it: concurrent
+// writes, new segments, a tiny or full journal, a move between log directories, role changes and
+// wide fetches. One that may need remote records also gets the timeout for reading them.
 func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
 	due := harness.LatencyMax + d.run.RemoteWait(request)
 	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes || d.journalWasFull(took) {
@@ -224,6 +228,12 @@ func recordBytes(request *kmsg.ProduceRequest) (bytes int) {
 
 // checkSteady fails the run for a late response in a steady period; see harness.Run.SteadyFor. In
 // such a period, not even the recovery from an earlier fault justifies a delay.
+//
+// Rule T-ResponseDue: A response takes at most 200 ms longer than the request's wait time. On an
+// idle broker, a fetch completes within 50 ms of reaching its minimum bytes or its deadline, and
+// not before.
+//
+// Exemption from T-ResponseDue: JoinGroup, SyncGroup and throttled clients are not timed.
 func (d *deadlines) checkSteady(a *harness.Actor, call *client.Call, _ kmsg.Response,
 	took time.Duration) {
 	r := d.run

@@ -20,6 +20,14 @@ import (
 // not trusted: it is derived from the members' requests and from the topics' metadata.
 
 // rebalanceRule is what rebalance-has-cause expects.
+//
+// Rule rebalance-has-cause: A consumer or share group rebalances only if a member joins, leaves,
+// changes its subscription or misses a timeout, or if the partitions or racks of its topics change.
+//
+// Exemption from rebalance-has-cause: Streams groups and the consumer groups of the group fuzzer
+// and the model client are skipped. Three causes are accepted as the coordinator logs them: a
+// resolved regular expression, initialized share partitions, and the load of a group that migrates
+// between protocols.
 const rebalanceRule = "A group rebalances only if a member joins, leaves, resubscribes or misses " +
 	"a timeout, or if its topics change."
 

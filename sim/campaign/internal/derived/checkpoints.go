@@ -14,6 +14,7 @@ import (
 	"odradek/sim/internal/disturbance"
 )
 
+// Rule V-Checkpoint: Without faults, a high watermark is checkpointed within 6 s.
 var checkpointRule = rule{"V-Checkpoint", "Checkpoint files agree with the logs."}
 
 // watermarkDelayMax is the interval of the high watermark checkpoint, plus time to write it.

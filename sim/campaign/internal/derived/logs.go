@@ -11,8 +11,12 @@ import (
 )
 
 var (
+	// Exemption from V-Log: A .txnindex file may lack entries after its process has run out of space
+	// or descriptors, or a call to its disk has hung. A log is not checked while a fault may have
+	// corrupted its batches.
 	logRule = rule{"V-Log",
 		"A replica's leader epochs, producers and transactions are those of its batches."}
+	// Exemption from V-Sweeps: Nodes that have had a clock error are skipped.
 	sweepsRule  = rule{"V-Sweeps", "Retention and compaction visit a log by the time that it is due."}
 	offlineRule = rule{"offline-has-cause",
 		"A log or directory is offline or uncleanable only because of a fault on its node's disks."}

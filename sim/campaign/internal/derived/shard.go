@@ -9,6 +9,7 @@ import (
 	"odradek/core/metadata/image"
 )
 
+// Rule V-Shard: No request waits for a condition that already holds, or without a timer.
 var shardRule = rule{"V-Shard",
 	"A shard's roles, settings, waiting requests and counters agree with its metadata and logs."}
 

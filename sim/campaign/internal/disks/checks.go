@@ -17,16 +17,32 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
-// The names of the rules that this workload checks; see docs/reference/simulation-rules.md.
+// The rules of this workload. Each must hold within 30 s.
 const (
-	ruleOneCopy    = "D-OneCopy"
+	// Rule D-OneCopy: Each replica is in exactly one directory, and is not recreated while its disk is
+	// offline.
+	ruleOneCopy = "D-OneCopy"
+	// Rule D-Assignment: The metadata names the directory that really holds each replica.
 	ruleAssignment = "D-Assignment"
-	ruleDescribed  = "D-Described"
-	ruleMove       = "D-MoveCompletes"
-	ruleIsolation  = "D-Isolation"
-	ruleFailover   = "D-Failover"
-	ruleCordon     = "D-Cordon"
-	ruleReturned   = "D-ReturnedCopy"
+	// Rule D-Described: DescribeLogDirs names the directory that really holds each replica.
+	ruleDescribed = "D-Described"
+	// Rule D-MoveCompletes: An accepted move reaches its target, and no interrupted move leaves files
+	// behind.
+	ruleMove = "D-MoveCompletes"
+	// Rule D-Isolation: A node applies metadata, and serves every replica that is not on a failed,
+	// hung or stalled disk. A hung or stalled disk returns without a restart.
+	ruleIsolation = "D-Isolation"
+	// Rule D-Failover: A replica on a failed disk loses its leadership, and leaves the ISR unless it
+	// is the last member.
+	ruleFailover = "D-Failover"
+	// Rule D-Cordon: A cordoned directory is reported as such and gets no new replica. A broker with
+	// only cordoned directories gets no new partition.
+	ruleCordon = "D-Cordon"
+	// Rule D-ReturnedCopy: A complete replica on a disk that was absent for a while can be elected,
+	// and has all its records.
+	ruleReturned = "D-ReturnedCopy"
+	// Rule D-MountPoint: A node leaves the mount point of an unmounted disk empty, unless the operator
+	// has initialized it.
 	ruleMountPoint = "D-MountPoint"
 )
 

@@ -62,6 +62,8 @@ func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 }
 
 // unwritable describes a partition whose leader is not serving it.
+//
+// Rule IL-WritesAcked: Every partition's leader serves it.
 func (r *Run) unwritable() Blocker {
 	led := map[kafka.TopicPartition]bool{}
 	for id := range r.Replicas(true) {
@@ -88,6 +90,11 @@ type BlockerCache struct {
 }
 
 // ReplicaBlocker returns the reason why AwaitReplicas would still wait, or the zero Blocker.
+//
+// Rule IL-BrokerUnfences: Every node serves, and is registered and unfenced.
+//
+// Rule RL-ReconfigNotStuck: The voter set has each voter's current address. A dynamic quorum
+// replaces a voter that has lost its disk.
 func (r *Run) ReplicaBlocker(cache *BlockerCache) Blocker {
 	for _, n := range r.Cluster.All {
 		if len(n.Shards()) == 0 {
@@ -128,6 +135,11 @@ func (r *Run) lastTurns() (digest uint64) {
 
 // metadataBlocker describes a fenced node, or a partition with a wrong assignment or an incomplete
 // ISR.
+//
+// Rule IL-ReassignmentCompletes: Every reassignment completes, with the replicas that were
+// requested.
+//
+// Rule IL-ISRReturns: Every replica returns to the ISR.
 func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 	for b := range newest.Brokers() {
 		if b.Fenced {
@@ -162,6 +174,8 @@ func (r *Run) metadataBlocker(newest *image.Image) Blocker {
 }
 
 // Unreplicated describes a follower that lacks committed records or has a stale high watermark.
+//
+// Rule IL-AckedFullyReplicated: Every follower has flushed all committed records.
 func (r *Run) Unreplicated() Blocker {
 	for id, f := range r.followers() {
 		if has := f.replica.Log.FlushedEndOffset(); has < f.committed {
@@ -173,6 +187,8 @@ func (r *Run) Unreplicated() Blocker {
 }
 
 // lagging describes a follower with a stale high watermark, which delays its consumers.
+//
+// Rule IL-FollowerCatchesUp: Every follower learns its leader's high watermark.
 func (r *Run) lagging() Blocker {
 	for id, f := range r.followers() {
 		if f.replica.HighWatermark() != f.committed {

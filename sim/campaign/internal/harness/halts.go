@@ -38,6 +38,12 @@ func (n *Node) checkHaltCause(reason error) {
 	}
 }
 
+// Rule halt-has-cause: The accepted causes are an I/O error in the same process, corruption, an
+// edited directory, wrong settings and UnregisterBroker. A full disk justifies only a failed
+// startup.
+//
+// Exemption from halt-has-cause: After a scenario has edited a node's directory, any failed startup
+// of that node is accepted.
 func (n *Node) hasHaltCause(reason error) bool {
 	harm := n.Disk().Harm()
 	switch {

@@ -18,6 +18,8 @@ func (r *Run) AwaitQuorum() {
 
 // noQuorumLeader returns the blocker for a leaderless quorum. If some node is a voter according to
 // another node, but does not know this itself, the blocker names that node.
+//
+// Rule RL-LeaderElected: The quorum elects a leader.
 func (r *Run) noQuorumLeader() Blocker {
 	for _, n := range r.Cluster.All {
 		if q := n.Quorum(); q != nil && !q.Votes() && r.Cluster.Any(n.IsVoterFor) {
@@ -50,6 +52,14 @@ func (r *Run) QuorumLeader() (leader *Node) {
 }
 
 // QuorumBlocker returns the reason why AwaitQuorum would still wait, or the zero Blocker.
+//
+// Rule RL-WritesResolved: The quorum leader commits all its metadata records.
+//
+// Rule RL-RemovedLeaderResigns: A quorum leader that is removed from the voter set resigns.
+//
+// Rule RL-NotStuckProspective: Every node follows the quorum's leader in its epoch.
+//
+// Rule IL-MetadataConverges: Every shard of every node has the newest metadata.
 func (r *Run) QuorumBlocker() Blocker {
 	leader := r.QuorumLeader()
 	if leader == nil {
@@ -77,6 +87,8 @@ func (r *Run) QuorumBlocker() Blocker {
 }
 
 // pendingISRChange describes a leader with a pending ISR change.
+//
+// Rule IL-AlterPartitionResolves: No ISR change stays pending.
 func (r *Run) pendingISRChange() Blocker {
 	for id, one := range r.Replicas(true) {
 		if p := one.Proposed(); p != nil {

@@ -52,6 +52,9 @@ func (c change) checkConcurrency() {
 
 // checkSurplus checks that the healer restores the limit after a move has resumed, or the operator
 // has lowered the limit. A healer that has just started may first wait for reports.
+//
+// Exemption from H-Budget: After a move resumes or the limit falls, a surplus may last 300 ms, or
+// longer while a fault delays the controller. A move without a log to copy from does not count.
 func (c *checker) checkSurplus(img *image.Image) {
 	now := c.run.World.Now()
 	isOff := c.mode(img) == healingconfig.Off
@@ -100,6 +103,9 @@ func (c *checker) movesMax(img *image.Image) int {
 }
 
 // measure charges the growth of the ballast's new replicas to both ends of their moves.
+//
+// Exemption from H-Budget: The rate is measured between brokers, on one topic that receives no new
+// records. It allows a burst of 1.5 s and a batch for each move.
 func (c *checker) measure(img *image.Image) {
 	t := &c.traffic
 	now := c.run.World.Now()

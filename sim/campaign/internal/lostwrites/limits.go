@@ -80,6 +80,10 @@ func (w *Workload) mayBeInLastCommit(i int, b disk.BadBlock) bool {
 }
 
 // onBoot undoes the undetectable damage before the victim reads its disk.
+//
+// Exemption from acknowledged-kept: The workload lost-writes undoes two kinds of damage that no
+// node can detect: a lost part of the last commit, and an earlier version of quorum-state. One run
+// in five keeps the former, while all other nodes are running and in sync.
 func (w *Workload) onBoot(n *harness.Node, world *env.World) {
 	if n != w.victim || world.Shards.Self() != 0 || !w.Pending() {
 		return

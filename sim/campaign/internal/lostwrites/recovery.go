@@ -72,6 +72,10 @@ func (w *Workload) awaitReplicas() {
 const scrubTime = 1500 * time.Millisecond
 
 // difference describes a replica of the victim that is corrupt or differs from another replica.
+//
+// Rule IL-ReplicasIdentical: Within 30 s of a scrub, a node whose disk lost writes has no corrupt
+// or foreign batch. It has the committed batches of the other replicas byte for byte, or their
+// records if the log is compacted.
 func (w *Workload) difference() harness.Blocker {
 	const rule = "IL-ReplicasIdentical"
 	for _, shard := range w.victim.Shards() {

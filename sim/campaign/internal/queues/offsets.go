@@ -47,6 +47,10 @@ func (o *operator) describe(t *task.Task, g *group) (all [partitionsMax]*queues.
 func isPermanent(code kafka.ErrorCode) bool { return code != kafka.None && !isTransient(code) }
 
 // reset stops a group's workers, moves one start offset and begins a new period of its history.
+//
+// Exemption from Q-StartMonotonic: An offset reset that gets no response from a running coordinator
+// may take effect later. Its share partition is then checked only for contents, isolation and
+// liveness.
 func (o *operator) reset(t *task.Task, op *chance.Stream, g *group) {
 	partition := o.shared.drawPartition(op)
 	g.paused = true

@@ -59,6 +59,9 @@ func (x *exchange) acquires() bool { return x.fetches && !x.closes && !x.renews 
 // isTransient is like the package-level isTransient, but also accepts UNKNOWN_SERVER_ERROR while a
 // deposed share coordinator is running. As in Kafka, a fetch fails with that error if the deposed
 // coordinator has missed the partition's initialization. Consumers then fetch again.
+//
+// Exemption from Q-Lag: Start offsets and lags are not checked while a deposed leader or
+// coordinator is running. A share partition may then return UNKNOWN_SERVER_ERROR.
 func (x *exchange) isTransient(code kafka.ErrorCode) bool {
 	return isTransient(code) || x.deposed && code == kafka.ErrUnknownServerError
 }

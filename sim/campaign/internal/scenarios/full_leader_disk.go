@@ -18,7 +18,9 @@ import (
 // catch up afterwards.
 const (
 	fullLeaderOneIn = 6
-	fullLeaderRule  = "IL-FullLeaderHandsOver"
+	// Rule IL-FullLeaderHandsOver: A node whose disk stays full hands over every leadership that
+	// another node can take.
+	fullLeaderRule = "IL-FullLeaderHandsOver"
 )
 
 // FillLeaderDisk checks that a node with a full disk hands over its leaderships.

@@ -27,9 +27,16 @@ import (
 const (
 	impairedOneIn, impairedOfDisksOneIn = 6, 2
 
+	// Rule IL-ImpairedHandsOver: Within 30 s, a stalled, hung, full or slow disk has no leader,
+	// coordinator, ISR member or quorum leader that another node can replace. The roles stay away,
+	// acks=all writes succeed, and other disks keep their roles.
 	handOverRule = "IL-ImpairedHandsOver"
-	returnRule   = "IL-ImpairedReturns"
-	flapRule     = "IL-SlowDiskStable"
+	// Rule IL-ImpairedReturns: Once the disk recovers, the same process becomes ready and rejoins
+	// every ISR.
+	returnRule = "IL-ImpairedReturns"
+	// Rule IL-SlowDiskStable: A disk latency of 75% of log.dir.stall.timeout.ms never counts as a
+	// stall, and one of 125% counts as one uninterrupted stall.
+	flapRule = "IL-SlowDiskStable"
 
 	// staysAwayTime is how long the scenario checks that the roles do not return. It is long enough to
 	// include a preferred leader election.

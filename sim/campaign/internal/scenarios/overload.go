@@ -153,6 +153,8 @@ func (o *overloadedCluster) stallHost(delay time.Duration) {
 
 // check runs the world for a period, and fails the run if the quorum's epoch changes or a broker is
 // fenced.
+//
+// Rule RL-StableUnderOverload: Overload causes no controller election and fences no broker.
 func (o *overloadedCluster) check(cause string, period time.Duration) {
 	const name = "RL-StableUnderOverload"
 	const rule = "Overload causes no controller election and fences no broker."

@@ -70,6 +70,9 @@ func (g *tieredTopic) disableCopies(n *harness.Node, disabled bool) {
 }
 
 // expectTiers checks that the records below end are remote, and the others local and not uploaded.
+//
+// Rule O-Transparent: With remote.log.copy.disable nothing is uploaded, and ListOffsets returns the
+// exact ends of the tiers.
 func (g *tieredTopic) expectTiers(t *task.Task, end kafka.Offset) {
 	const expected = "ListOffsets and the manifest agree on what is local and what is uploaded."
 	var m remote.Manifest

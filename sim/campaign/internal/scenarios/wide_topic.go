@@ -30,7 +30,9 @@ const (
 	wideBatchBytes = 6000
 	// wideReservedInodes suffices for a restart, but not for a file in each partition.
 	wideReservedInodes = 20
-	wideTopicRule      = "every-partition-served"
+	// Rule every-partition-served: A topic with more partitions than a shard may have open files is
+	// written and read without errors.
+	wideTopicRule = "every-partition-served"
 )
 
 // wideTopic is a topic that one node leads.

@@ -21,9 +21,13 @@ import (
 const (
 	wrongClockOneIn = 5
 
-	keepsRule       = "CK-KeepsRecords"
+	// Rule CK-KeepsRecords: When a leader's clock is wrong, no replica deletes a record whose true age
+	// is below the retention.
+	keepsRule = "CK-KeepsRecords"
+	// Rule CK-HandsOver: With three replicas, the node with the wrong clock gives up leadership.
 	clockLeaderRule = "CK-HandsOver"
-	resumesRule     = "CK-Resumes"
+	// Rule CK-Resumes: After the clock is corrected, all replicas delete an expired record.
+	resumesRule = "CK-Resumes"
 
 	recordAge  = 100 * 24 * time.Hour
 	clockError = 10 * recordAge

@@ -15,12 +15,12 @@ import (
 
 // The rules of authorization.
 const (
-	// ruleDeniedHasNoEffect requires that a denied request writes and reads nothing.
+	// Rule A-RefusedHasNoEffect: A denied request writes and reads nothing.
 	ruleDeniedHasNoEffect = "A-RefusedHasNoEffect"
-	// ruleAllowedByACL requires that every allowed request has a permission that may have been in
+	// Rule A-GrantedByRight: Every allowed request has a permission that may have been in
 	// effect on the node.
 	ruleAllowedByACL = "A-GrantedByRight"
-	// ruleACLIsHonored forbids denying a request whose permission certainly applied at the node.
+	// Rule A-RightIsGranted: No request is denied whose permission certainly applied at the node.
 	ruleACLIsHonored = "A-RightIsGranted"
 )
 

@@ -22,12 +22,12 @@ import (
 
 // The authentication rules.
 const (
-	// ruleLoginFirst requires that an unauthenticated connection gets no response and changes nothing.
+	// Rule S-LoginFirst: An unauthenticated connection gets no response and changes nothing.
 	ruleLoginFirst = "S-LoginFirst"
-	// ruleValidCredential requires that authentication succeeds if and only if the credential is valid
+	// Rule S-ValidCredential: Authentication succeeds if and only if the credential is valid
 	// when the exchange completes.
 	ruleValidCredential = "S-ValidCredential"
-	// ruleSessionEnds forbids responses to requests sent after the session or credential has expired.
+	// Rule S-SessionEnds: A request gets no response after its session or credential has expired.
 	ruleSessionEnds = "S-SessionEnds"
 )
 

@@ -11,6 +11,7 @@ import (
 )
 
 const (
+	// Rule settings-in-force: No workload or scenario overrides a setting that --set has fixed.
 	rule     = "settings-in-force"
 	expected = "No workload or scenario overrides a setting that the user has fixed."
 )

@@ -16,16 +16,29 @@ import (
 type rule struct{ name, expected string }
 
 var (
-	ruleContent    = rule{"O-Content", "Remote records equal the committed, stable log."}
+	// Rule O-Content: Their aborted transactions match the markers, and a damaged object gives an
+	// error.
+	ruleContent = rule{"O-Content", "Remote records equal the committed, stable log."}
+	// Rule O-Contiguous: No object of it is overwritten or deleted before the topic is purged.
 	ruleContiguous = rule{"O-Contiguous", "A manifest has no gap, and all its objects exist."}
-	ruleFenced     = rule{"O-Fenced", "A manifest's writer and offsets never decrease."}
-	ruleCovered    = rule{"O-Covered", "A replica can read every offset from its log start."}
-	ruleRetention  = rule{"O-Retention", "Records are removed only as the settings demand."}
-	ruleBootstrap  = rule{"O-Bootstrap", "All replicas have the same producer state."}
-	ruleBounded    = rule{"O-Bounded", "The cache, responses and requests stay within their limits."}
-	ruleRestore    = rule{"O-Restore", "A restore yields exactly the claimed manifests."}
-	ruleRepair     = rule{"O-Repair", "A lost object costs only its own records."}
-	ruleConverges  = rule{"OL-Converges", "Without faults, uploads and deletions catch up."}
+	// Rule O-Fenced: No topic is written to a store that ignores conditions.
+	ruleFenced = rule{"O-Fenced", "A manifest's writer and offsets never decrease."}
+	// Rule O-Covered: The bucket has everything that the replica has offloaded, in the same leader
+	// epoch.
+	ruleCovered = rule{"O-Covered", "A replica can read every offset from its log start."}
+	// Rule O-Retention: A manifest drops only offsets below the log start offset of every ISR member.
+	ruleRetention = rule{"O-Retention", "Records are removed only as the settings demand."}
+	ruleBootstrap = rule{"O-Bootstrap", "All replicas have the same producer state."}
+	// Exemption from O-Bounded: The number of cache files is checked, but not the cache's bytes or
+	// memory.
+	ruleBounded = rule{"O-Bounded", "The cache, responses and requests stay within their limits."}
+	// Rule O-Restore: A read_committed consumer gets exactly the committed records, and each
+	// transaction has a marker. No earlier leader writes the manifest again.
+	ruleRestore = rule{"O-Restore", "A restore yields exactly the claimed manifests."}
+	ruleRepair  = rule{"O-Repair", "A lost object costs only its own records."}
+	// Rule OL-Converges: Within 5 minutes, orphans and deleted topics also disappear, and requests
+	// stop.
+	ruleConverges = rule{"OL-Converges", "Without faults, uploads and deletions catch up."}
 )
 
 func (w *Workload) fail(r rule, who, format string, args ...any) {

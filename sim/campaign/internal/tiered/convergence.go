@@ -49,6 +49,11 @@ func (w *Workload) Converge() {
 
 // Finish checks that the bucket ends up with no garbage, and that idle brokers then leave it alone.
 // All clients must have exited.
+//
+// Exemption from OL-Converges: Garbage and idleness are checked only in some of the runs that lower
+// the delays of orphan scans and purges. The check skips objects that appeared more than a second
+// after their request, topics whose deletion the controller cannot prove, and the reads of
+// followers.
 func (w *Workload) Finish() {
 	if w == nil || !w.await(w.backlog) || !w.run.Shape.Tiering.Hurried {
 		return

@@ -150,6 +150,8 @@ func (c *checker) mayRestart(t *task.Task, n *harness.Node) {
 }
 
 // settle waits until leaders and ISRs have stopped changing.
+//
+// Rule T-Settles: The leaders and ISRs of an idle cluster stop changing.
 func (c *checker) settle(t *task.Task) {
 	c.within(t, "T-Settles", harness.ConvergenceTimeout, "leaders and ISRs stop changing",
 		func() bool { return c.Run.SteadyFor(0) })

@@ -73,6 +73,9 @@ func (c *checker) settingProbes(t *task.Task) []settingProbe {
 
 // checkSetting changes a setting and deletes it again. Each change must take effect without a
 // restart, and the new value must survive a restart.
+//
+// Rule T-SettingApplies: Setting or deleting a topic, broker or cluster configuration takes effect
+// within 200 ms.
 func (c *checker) checkSetting(t *task.Task) {
 	probes := c.settingProbes(t)
 	probe := probes[c.draw.Below(uint64(len(probes)))]

@@ -22,6 +22,9 @@ import (
 // fetch wait.
 const expiresWithin = 1500 * time.Millisecond
 
+// Rule T-Expires: Expired state is removed within 1.5 s, and not early. This covers records past
+// retention, overwritten values, deleted topics, producer state, committed offsets, open
+// transactions and transactional IDs.
 func (c *checker) expires(t *task.Task, what string, gone func() bool) {
 	c.within(t, "T-Expires", expiresWithin, what, gone)
 }

@@ -20,16 +20,35 @@ type Failure struct {
 	Cause string // the likely cause and its remedy
 }
 
-// The rules. docs/reference/simulation-rules.md describes them.
 const (
+	// Rule S-ExactlyOnce: Committed steps process each record once and in the order of its writer, and
+	// the committed offsets match them.
 	ruleExactlyOnce = "S-ExactlyOnce"
-	ruleOutput      = "S-Output"
-	ruleState       = "S-State"
-	ruleRestore     = "S-Restore"
-	ruleReplica     = "S-Replica"
-	ruleLog         = "S-Log"
-	ruleProgress    = "S-Progress"
-	ruleChange      = "S-Change"
+	// Rule S-Output: Each transaction's output, repartition records and dead letters equal those of
+	// the replay.
+	//
+	// Exemption from S-Output: The replay uses the same operators as the run, so it finds errors of
+	// recovery, not of an operator's logic.
+	ruleOutput = "S-Output"
+	// Rule S-State: After each transaction, each changelog holds the replay's state.
+	ruleState = "S-State"
+	// Rule S-Restore: A task starts with the state and offset metadata of its last commit.
+	ruleRestore = "S-Restore"
+	// Rule S-Replica: At the end, each active and standby store equals its changelog up to its
+	// checkpoint.
+	//
+	// Exemption from S-Replica: Entries past their TTL are ignored. For a standby, so are keys that
+	// were rewritten after its checkpoint.
+	ruleReplica = "S-Replica"
+	// Rule S-Log: A read_committed consumer sees the input, the committed transactions and nothing
+	// else.
+	ruleLog = "S-Log"
+	// Rule S-Progress: Without faults, the input is processed, replicas and global tables catch up,
+	// and instances stop, each within a minute.
+	ruleProgress = "S-Progress"
+	// Rule S-Change: No task starts after an incompatible change, and a rejected upgrade leaves the
+	// manifest unchanged. A task returns to a former version of its subtopology only after a rollback.
+	ruleChange = "S-Change"
 )
 
 const (

@@ -14,6 +14,8 @@ import (
 	"odradek/sim/testbed"
 )
 
+// Rule uploaded-schema-is-restored: A schema that was uploaded to the bucket survives the loss and
+// restore of the cluster.
 const ruleRestored = "uploaded-schema-is-restored"
 
 // restoreRun registers distinct schemas, while the cluster loses all disks and is restored.

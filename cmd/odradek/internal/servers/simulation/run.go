@@ -14,14 +14,28 @@ import (
 
 // The rules that a run checks.
 const (
-	ruleID       = "id-keeps-its-schema"
-	ruleOnce     = "acknowledged-write-commits-once"
+	// Rule id-keeps-its-schema: A schema ID never comes to mean another schema.
+	ruleID = "id-keeps-its-schema"
+	// Rule acknowledged-write-commits-once: An acknowledged write is committed exactly once, and has
+	// the requested effect.
+	ruleOnce = "acknowledged-write-commits-once"
+	// Rule versions-rise: A new version of a subject is higher than the earlier ones.
 	ruleVersions = "versions-rise"
-	ruleChecked  = "checked-against-predecessors"
-	ruleReplay   = "replay-gives-the-same-state"
-	ruleFresh    = "catch-up-sees-acknowledged-writes"
-	ruleRead     = "snapshot-is-a-committed-state"
-	ruleLog      = "log-reports-a-loss-and-no-false-alarm"
+	// Rule checked-against-predecessors: A write is decided on the latest committed state. A new
+	// version neither repeats an earlier one nor violates the compatibility level.
+	ruleChecked = "checked-against-predecessors"
+	// Rule replay-gives-the-same-state: A replay of the topic, and every instance, has the committed
+	// state.
+	ruleReplay = "replay-gives-the-same-state"
+	// Rule catch-up-sees-acknowledged-writes: An instance that has caught up has every write that was
+	// acknowledged before.
+	ruleFresh = "catch-up-sees-acknowledged-writes"
+	// Rule snapshot-is-a-committed-state: A read sees only a state that was committed.
+	ruleRead = "snapshot-is-a-committed-state"
+	// Rule log-reports-a-loss-and-no-false-alarm: An instance logs the loss of the topic, and reports
+	// no problem that does not exist.
+	ruleLog = "log-reports-a-loss-and-no-false-alarm"
+	// Rule progress: Without faults, instances retry their requests, catch up and stop in time.
 	ruleProgress = "progress"
 )
 

@@ -1,0 +1,113 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// ruleSubject is a section of simulation-rules.md.
+type ruleSubject struct {
+	title, intro string
+	// A rule belongs to the first subject for which its file starts with dir and its name matches
+	// the regular expression names. An empty value matches everything.
+	dir, names string
+}
+
+var ruleSubjects = []ruleSubject{
+	{title: "Every run", names: "^(assertion-holds|no-panic|nothing-left-open|world-heals|" +
+		"sound-answer|crash-image-recovers|descriptors-bounded|faults-declared|settings-in-force)$"},
+	{title: "Records", dir: "jepsen/check/", names: "^[a-z]",
+		intro: "These rules use only the history of the clients' requests and responses."},
+	{title: "Compaction", dir: "jepsen/check/", names: "^C-"},
+	{title: "Timeliness", dir: "sim/", names: "^T-",
+		intro: "These rules apply in calm periods, which have no active fault and no recent restart,\n" +
+			"leader change or ISR change."},
+	{title: "Transactions", names: "^(TL?|P)-"},
+	{title: "Consumer groups", names: "^GL?-"},
+	{title: "Share groups", names: "^QL?-"},
+	{title: "Streams groups", names: "^SG-"},
+	{title: "The controller quorum", names: "^RL?-"},
+	{title: "Partition replication", names: "^IL?-|^every-partition-served$"},
+	{title: "Causes", names: "-has-cause$",
+		intro: "Clients retry, so they may not notice a needless restart, election or delay. These\n" +
+			"rules require a cause for each, during the faults too. A needless one passes if it\n" +
+			"coincides with an accepted cause."},
+	{title: "Derived state", names: "^V-",
+		intro: "These rules compare a broker's state with a recomputation from its source."},
+	{title: "Cleanup", names: "^CL-",
+		intro: "These rules search all nodes for leftovers: before the final restart, after the\n" +
+			"clients have exited and, in some runs, after every retention time has passed."},
+	{title: "Several disks", names: "^D-", intro: "The workload `disks` checks these rules."},
+	{title: "Wrong clocks", names: "^CK-"},
+	{title: "Healing", names: "^H-", intro: "The workload `healing` checks these rules."},
+	{title: "Tiered storage", names: "^OL?-"},
+	{title: "Security", dir: "sim/campaign/internal/security/",
+		intro: "These names appear in the message of a `sound-answer` failure."},
+	{title: "Client libraries", dir: "sim/testbed/",
+		intro: "These rules apply to stream processing, connectors and the schema registry."},
+	{title: "Stream processing", dir: "streams/",
+		intro: "`streamstest.Simulate` checks these rules. It replays the committed steps of a run on\n" +
+			"tasks that never crash or move, and compares the results."},
+	{title: "Connectors", dir: "connect/",
+		intro: "`connect/internal/simulation` checks these rules on the production workers, with a\n" +
+			"fake source and a fake sink."},
+	{title: "Schema registry", dir: "cmd/odradek/internal/servers/"},
+}
+
+// subjectOf returns the index of a rule's subject, or -1.
+func subjectOf(r *simRule) int {
+	return slices.IndexFunc(ruleSubjects, func(s ruleSubject) bool {
+		return strings.HasPrefix(r.file, s.dir) && regexp.MustCompile(s.names).MatchString(r.name)
+	})
+}
+
+// rulesPage returns simulation-rules.md for the repository at root.
+func rulesPage(root string) (string, error) {
+	rules, err := findRules(root)
+	if err != nil {
+		return "", err
+	}
+	bySubject := make([][]*simRule, len(ruleSubjects))
+	for _, r := range rules {
+		i := subjectOf(r)
+		if i < 0 {
+			return "", fmt.Errorf("%s: rule %s has no subject; add it to ruleSubjects in "+
+				"cmd/docs/rules.go", r.file, r.name)
+		}
+		bySubject[i] = append(bySubject[i], r)
+	}
+	var out strings.Builder
+	out.WriteString(generatedNote + "# Simulation rules\n\n" +
+		"A failed [simulation](../internals/simulation.md) names the rule that it violated. This\n" +
+		"page lists the rules by subject, and each name links to its source. A prefix such as RL or\n" +
+		"IL marks a liveness rule, which must hold within a deadline after the faults end. An\n" +
+		"exemption is a case that a check tolerates on purpose. `cmd/docs/rules_source.go` explains\n" +
+		"how to describe a new rule.\n")
+	for i, subject := range ruleSubjects {
+		if len(bySubject[i]) > 0 {
+			writeSubject(&out, subject, bySubject[i])
+		}
+	}
+	return out.String(), nil
+}
+
+func writeSubject(out *strings.Builder, subject ruleSubject, rules []*simRule) {
+	fmt.Fprintf(out, "\n## %s\n\n", subject.title)
+	if subject.intro != "" {
+		out.WriteString(subject.intro + "\n\n")
+	}
+	out.WriteString("| rule | guarantee |\n|---|---|\n")
+	var exemptions []string
+	for _, r := range rules {
+		description := cell(strings.Join(r.description, " "))
+		fmt.Fprintf(out, "| [`%s`](../../%s) | %s |\n", r.name, r.file, description)
+		for _, text := range r.exemptions {
+			exemptions = append(exemptions, fmt.Sprintf("- `%s`: %s\n", r.name, text))
+		}
+	}
+	if len(exemptions) > 0 {
+		out.WriteString("\nExemptions:\n\n" + strings.Join(exemptions, ""))
+	}
+}
