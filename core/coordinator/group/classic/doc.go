@@ -24,6 +24,10 @@
 // a member and is completed if that member is removed. The group leader is a member. All
 // members support the selected protocol.
 //
+// These corner cases differ from Apache Kafka 4.4:
+//   - Ties in the choice of the protocol and the next leader go to the longest-standing member.
+//   - An empty group with pending members does not expire, so they need not restart their join.
+//
 // Read group.go first, then join.go and rebalance.go. See docs/internals/groups.md. Sources:
 // Kafka's ClassicGroup; KIP-62, KIP-134, KIP-345, KIP-394, KIP-559, KIP-800, KIP-814.
 package classic

@@ -29,6 +29,14 @@
 // member. Member epoch <= assignment epoch <= group epoch. A member is assigned only unowned
 // partitions.
 //
+// These corner cases differ from Apache Kafka 4.4:
+//   - A classic group whose leader assigned a partition twice can be upgraded. The first member
+//     keeps the partition.
+//   - The group rebalances if the coordinator fails just after a downgrade, if a static member
+//     downgrades it while a classic member awaits partitions, or if a member rejoins with another's
+//     instance ID. Kafka can leave partitions unassigned.
+//   - A static member that upgrades the group during a classic rebalance gets a new assignment.
+//
 // Read group.go first, then heartbeat.go, which lists the steps of a heartbeat. Each subject
 // has its own file: validate, membership, subscription, regex, target (the target assignment),
 // reconcile (the current assignment), timers, describe and commit. Sources: KIP-848, KIP-1101,
