@@ -62,7 +62,7 @@ const defaultCPULimit = 20 * time.Second
 // A separate search for each bug would take hours, so one search has all bugs enabled. When a run
 // fails, it is replayed with fewer and fewer bugs until the cause is known (compare_attribute.go).
 // A bug that fails the run alone is then disabled, and the search continues. Replays are not
-// charged to the method. See docs/breaks/README.md.
+// charged to the method.
 type compareSearch struct {
 	Method  searchMethod
 	Bugs    []*compareBug

@@ -49,6 +49,9 @@
 //	go run ./cmd/museum --compare planted --time 5m   # bugs with a directed test or in unfound
 //	go run ./cmd/museum --compare mutants --time 5m   # 40 mutations that survive seeds 1 to 30
 //
+// A bug is found if a run fails with only that bug, and passes without it. "With other bugs" means
+// that the failure needs others too, so its attribution may be wrong. An endless run counts as
+// found only for a mutant. --out saves each failing run for `odradek sim run --replay`.
 // compare_sets.go selects the bugs, and compare_search.go searches for them.
 //
 // With --generic, it measures which of the same planted bugs the tests of cmd/soak and whole runs
