@@ -12,7 +12,8 @@ import (
 // opportunities to fail, however often it runs.
 
 // callSite identifies a disk operation by the innermost frames of its stack. Sites are only
-// compared for equality, so their addresses do not affect a run.
+// compared for equality, so their addresses do not affect a run. A build that inlines differently
+// has other sites, however, and may run a seed differently.
 type callSite [12]uintptr
 
 // lastCandidate is the last call of a site that may fail.

@@ -20,5 +20,10 @@
 //
 // The page must not load external resources, and the package must not depend on the broker.
 //
+// The URL fragment holds the cursor, as #partition=orders-0&step=12 or with t=NANOSECONDS. The
+// partitions of a recreated topic end in ~2, ~3 and so on. The leader and the ISR are those of the
+// newest metadata on any node, while each role is the broker's own view. The metadata log and the
+// gaps of compaction are not drawn.
+//
 // Start with data.go, then model.js. See docs/internals/simulation.md.
 package page

@@ -8,5 +8,13 @@
 // and restored targets. sink_restore.go and source_restore.go lose and restore the cluster, and
 // sink_truncation.go makes logs lose their ends.
 //
+// Each seed selects the sink's commit protocol: flush and then commit (file, HTTP), offsets stored
+// with the rows (PostgreSQL), or ranges committed before their upload (S3). The real connectors,
+// the REST API, foreground runs, ACLs and the deletion of output or internal topics are not
+// simulated.
+//
+//	ODRADEK_SEED=1-500 go test ./connect/internal/simulation -run Campaign -v
+//	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test ./connect/internal/simulation -run Campaign -v
+//
 // Read run.go first, then check.go. See docs/internals/simulation.md.
 package simulation

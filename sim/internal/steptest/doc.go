@@ -6,5 +6,10 @@
 // of a cluster (orders_cluster_test.go), and of mailbox messages between two shards
 // (orders_shards_test.go).
 //
+// To cover new work, add it to the list in actions_test.go. The quick suite takes a sample, and
+// LONG_TESTS=1 go test -v prints the counts of the full search. Three leftovers are allowed: a
+// -stray directory after a restart, a temporary file whose removal has failed, and the descriptor
+// of a journal file that is being created or recycled at shutdown.
+//
 // Read steps_test.go first. See docs/internals/step-checks.md.
 package steptest

@@ -74,7 +74,8 @@ file, line, function, kind, code, status, runs_reached, runs, workload, nodes an
 	flags.BoolVar(&r.shares, "shares", false, "report the share of runs that reach each error branch")
 	flags.StringVar(&r.save, "save", "", "append the measurements of --shares to this `FILE`")
 	flags.StringSliceVar(&r.load, "load", nil,
-		"report --shares from these `FILES` of --save instead of running")
+		"report --shares from these `FILES` of --save instead of running; "+
+			"runs of older code still count")
 	r.asJSON = cli.JSONFlag(command)
 	return command
 }

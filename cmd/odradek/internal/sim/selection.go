@@ -37,7 +37,8 @@ func (s *selection) register(command *cobra.Command) {
 	flags.Uint64Var(&s.seed, "seed", 0, "the seed to run")
 	flags.StringVar(&s.file, "replay", "", "run the finding in this `FILE`, written by sim explore")
 	flags.StringVar(&s.without, "without", "",
-		"disable these fault kinds, such as disk.full,node.kill")
+		"disable these fault kinds, such as disk.full,node.kill; similar kinds, such as "+
+			"node.crash-in-io, stay enabled")
 	flags.Uint32Var(&s.intensity, "intensity", 1,
 		"multiplier for fault probabilities; 0 disables all faults")
 	flags.StringArrayVar(&s.settings, "set", nil,

@@ -6,6 +6,10 @@
 //	V-Checkpoint               checkpoint files                                        checkpoints.go
 //	V-LowWatermark             DeleteRecords responses                                 deletions.go
 //
+// Cache hits, fetch results and role changes are checked every time, by the broker's audit.go
+// files. The checks here rest for a number of turns that grows with their work, so they can miss a
+// state that lasts only a few turns. They trust the flushed offset, which crash images check.
+//
 // The package only observes: it runs after the turns of a shard, and schedules no event. See
 // docs/internals/step-checks.md.
 package derived

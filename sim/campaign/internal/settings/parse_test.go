@@ -2,9 +2,6 @@ package settings
 
 import (
 	"errors"
-	"fmt"
-	"math"
-	"os"
 	"strings"
 	"testing"
 )
@@ -49,23 +46,10 @@ func TestUnsafeSettings(t *testing.T) {
 	}
 }
 
-func TestManualListsSupportedSettings(t *testing.T) {
-	manual, err := os.ReadFile("../../../../docs/internals/simulation.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	for name, values := range supported {
-		want := "`" + name + "`"
-		switch {
-		case values == anyValue:
-		case values.high >= math.MaxInt32:
-			want += fmt.Sprintf(" (from %d)", values.low)
-		default:
-			want += fmt.Sprintf(" (%d to %d)", values.low, values.high)
-		}
-		if !strings.Contains(string(manual), want) {
-			t.Errorf("the manual lacks %s", want)
-		}
+func TestUnsafeValueNamesTheSupportedRange(t *testing.T) {
+	_, err := Parse([]string{"replica.lag.time.max.ms=600000"}, "mixed", 3)
+	if err == nil || !strings.Contains(err.Error(), "from 20 to 30000") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -13,7 +13,7 @@ type span struct{ low, high int64 }
 var anyValue = span{math.MinInt64, math.MaxInt64}
 
 // supported lists the settings that the checks allow for. Beyond a span, a healthy cluster may miss
-// their deadlines or never become stable. docs/internals/simulation.md repeats this table.
+// their deadlines or never become stable.
 var supported = map[string]span{
 	config.FlushPolicy:           anyValue,
 	config.MinInsyncReplicas:     anyValue,

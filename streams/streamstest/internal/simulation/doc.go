@@ -10,5 +10,11 @@
 //
 // TestRestoreCampaign has its own application and checks for the loss and restore of a cluster.
 //
+// Pebble, at-least-once mode, queries, the health probe and clock jumps on instances are not
+// simulated. To run our campaign, or one seed with its faults and logs:
+//
+//	ODRADEK_SEED=1-1000 go test ./streams/streamstest/internal/simulation -v
+//	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test ./streams/streamstest/internal/simulation -v
+//
 // Read run.go first, then replay.go. See docs/internals/simulation.md.
 package simulation
