@@ -18,15 +18,20 @@ func healingDefinitions() []Definition {
 			Update: ClusterWide,
 			check: either(healingconfig.Off, healingconfig.Plan, healingconfig.Repair,
 				healingconfig.Balance),
-			Doc: "What the active controller reassigns by itself. With repair it replaces lost replicas," +
-				" relieves nearly full disks and repairs rack diversity. With balance it also evens out" +
-				" topics, bytes and leaders. With plan it only shows the moves. The default is plan in a" +
-				" cluster that Apache Kafka or Odradek 0.4 or earlier created, and while any node's" +
-				" properties forbid moves."},
+			Doc: "What the active controller reassigns by itself. With repair it replaces lost" +
+				" replicas, relieves nearly full disks and repairs rack diversity. With balance it also" +
+				" evens out topics, bytes and leaders. With plan it only shows the moves. The default is" +
+				" plan in a cluster that Apache Kafka or Odradek 0.4 or earlier created, and while any" +
+				" node's properties forbid moves. Settings of Confluent's balancer that restrict moves" +
+				" count as forbidding them. While any node runs Kafka or such a release, repair and" +
+				" balance act as plan. If you put a cluster.healing setting in a properties file, do so" +
+				" on every node."},
 		{Name: healingconfig.Delay, Type: Long, Default: "900000", Importance: High,
 			Update: ClusterWide, check: within(limits{1000, 365 * 24 * hourMs}),
 			Doc: "How long in milliseconds a broker or log directory may be unavailable before its" +
-				" replicas are replaced. It must exceed the time of a restart."},
+				" replicas are replaced. It must exceed the time of a restart. Rack repairs and" +
+				" balancing wait while a broker is down for less than this time, and for this time after" +
+				" a change of broker.rack."},
 		{Name: healingconfig.Interval, Type: Long, Default: "5000", Importance: Low,
 			Update: ClusterWide, check: within(limits{100, hourMs}),
 			Doc: "The interval in milliseconds at which brokers report their sizes and the active" +
@@ -34,18 +39,21 @@ func healingDefinitions() []Definition {
 		{Name: healingconfig.Rate, Type: Long, Default: "33554432", Importance: Medium,
 			Update: ClusterWide, check: least(1024),
 			Doc: "The maximum rate in bytes per second at which a broker sends, and likewise receives," +
-				" existing records for the controller's own moves. Newly produced records are not counted."},
+				" existing records for the controller's own moves. Newly produced records are not" +
+				" counted. Kafka's replication throttles apply in addition."},
 		{Name: healingconfig.MovesMax, Type: Int, Default: "8", Importance: Medium,
 			Update: ClusterWide, check: within(limits{1, 500}),
-			Doc: "The maximum number of replicas that the controller moves at a time."},
+			Doc: "The maximum number of replicas that the controller moves at a time. Replacements of" +
+				" lost replicas displace other moves."},
 		{Name: healingconfig.FailedMax, Type: Int, Default: "34", Importance: Low,
 			Update: ClusterWide, check: percent,
 			Doc: "Healing pauses while several brokers with replicas are down, and they are more than" +
-				" this percentage of the brokers."},
+				" this percentage of the brokers. The delay does not run meanwhile. If those brokers are" +
+				" permanently lost, set it to 100."},
 		{Name: healingconfig.DiskHigh, Type: Int, Default: "85", Importance: Medium,
 			Update: ClusterWide, check: percent,
-			Doc: "The disk usage in percent above which replicas move off a log directory. No move fills" +
-				" a directory beyond it."},
+			Doc: "The disk usage in percent above which replicas move off a log directory. No move" +
+				" fills a directory beyond it. Usage is that of the whole file system, as df shows it."},
 		{Name: healingconfig.DiskLow, Type: Int, Default: "75", Importance: Medium,
 			Update: ClusterWide, check: percent,
 			Doc: "The disk usage in percent at which the relief of a log directory ends, and up to which" +

@@ -78,29 +78,38 @@ func remoteDefinitions() []Definition {
 		{Name: RemoteStorageURL, Type: String, Unset: true, Importance: High,
 			Doc: "The object store for tiered storage: s3://bucket/prefix, or file:///path outside the" +
 				" log directories. All nodes of a cluster must use the same store. A standalone node" +
-				" defaults to the path of its first log directory plus \"-remote\"."},
+				" defaults to the path of its first log directory plus \"-remote\". It does not use that" +
+				" default if the path is not writable, or is outside the log directory's volume, as in a" +
+				" container."},
 		{Name: RemoteEncryptionKey, Type: Password, Unset: true, Importance: Medium,
 			Doc: "The passphrase that encrypts SCRAM credentials and sensitive settings in the metadata" +
 				" backup in remote storage. Without it, the backup omits them. Set the same value on all" +
 				" controllers. Records are not encrypted."},
 		{Name: remoteTaskIntervalMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
-			Doc: "The interval in milliseconds between checks for segments to upload or expire."},
+			Doc: "The interval in milliseconds between checks for segments to upload or expire. State" +
+				" topics are backed up at this interval. It is shortened to a third of" +
+				" remote.storage.loss.window.ms if that is less, but not below 100."},
 		{Name: remoteLossWindowMs, Type: Long, Default: "300000", Importance: Medium,
 			Update: ClusterWide, check: least(-1),
 			Doc: "The longest time in milliseconds that a record of a tiered topic stays only on the" +
 				" brokers' disks, unless an open transaction or remote.copy.lag.ms delays it. With -1," +
-				" only closed segments are uploaded, as in Kafka."},
+				" only closed segments are uploaded, as in Kafka. The time counts from the record's" +
+				" arrival, whatever its timestamp is. A shorter segment.ms uploads a topic sooner. Idle" +
+				" partitions cause no requests."},
 		{Name: remoteStateBackupEnable, Type: Boolean, Default: "true", Importance: Medium,
 			Update: ClusterWide,
 			Doc: "Whether the state of groups, queues, schema registries, connectors and stream" +
 				" applications is backed up to remote storage. Committed offsets are always backed up" +
-				" while a topic is tiered."},
+				" while a topic is tiered. If false, existing backups are purged like a deleted topic. A" +
+				" standalone node's default store is used for backups only while a topic is tiered."},
 		{Name: remoteCopyBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
 			Update: ClusterWide, check: least(1),
-			Doc: "The maximum rate in bytes per second at which a node uploads segments."},
+			Doc: "The maximum rate in bytes per second at which a node uploads segments. It holds on" +
+				" average, because transfers of up to one segment are admitted whole."},
 		{Name: remoteFetchBytesPerSecond, Type: Long, Default: longMax, Importance: Medium,
 			Update: ClusterWide, check: least(1),
-			Doc: "The maximum rate in bytes per second at which a node reads from remote storage."},
+			Doc: "The maximum rate in bytes per second at which a node reads from remote storage. It" +
+				" holds on average, because transfers of up to one segment are admitted whole."},
 		{Name: remoteFetchWaitMs, Type: Int, Default: "500", Importance: Medium,
 			Update: ClusterWide, check: least(1),
 			Doc: "The time in milliseconds that a fetch without other records waits for a download, if" +
@@ -117,16 +126,19 @@ func remoteDefinitions() []Definition {
 		{Name: remoteCacheBytes, Type: Long, Default: "1073741824", Importance: Medium,
 			Update: ClusterWide, check: least(0),
 			Doc: "The disk space in bytes for a node's cache of downloaded segments, divided evenly" +
-				" among the shards."},
+				" among the shards. The cache consists of unlinked files in the log directories, so df" +
+				" counts it and du does not."},
 		{Name: remoteDeletedRetentionMs, Type: Long, Default: "86400000", Importance: Medium,
 			Update: ClusterWide, check: least(0),
 			Doc: "The time in milliseconds for which remote records are kept after their topic is" +
-				" deleted or its tiering is disabled. They can be restored until then."},
+				" deleted or its tiering is disabled. They can be restored until then. Time without an" +
+				" active controller does not count."},
 		{Name: remoteRecoveryRequired, Type: Boolean, Default: "true", Importance: Low,
 			Update: ClusterWide,
 			Doc: "Whether the leader of a tiered partition must read remote storage after an unclean" +
-				" election before it serves. If false, it can serve during an outage of the store, but may" +
-				" reuse offsets that are already uploaded."},
+				" election before it serves. If false, it can serve during an outage of the store, but" +
+				" may reuse offsets that are already uploaded. A log that is empty or being restored" +
+				" always waits."},
 	}
 }
 

@@ -77,12 +77,14 @@ func remoteS3Definitions() []Definition {
 			Doc: "The external ID that the role requires."},
 		{Name: remoteS3Encryption, Type: String, Unset: true, Importance: Low,
 			check: either("AES256", "aws:kms"),
-			Doc:   "The server-side encryption that uploads request. Defaults to that of the bucket."},
+			Doc: "The server-side encryption that uploads request. Defaults to that of the bucket. Use" +
+				" AES256 for SSE-S3 and SSE-C, and aws:kms for SSE-KMS."},
 		{Name: remoteS3KMSKeyID, Type: String, Unset: true, Importance: Low,
 			Doc: "The key for aws:kms."},
 		{Name: remoteS3CustomerKey, Type: Password, Unset: true, Importance: Low,
-			Doc: "Your own key for AES256: 32 bytes in base64. Objects are unreadable without it, so it" +
-				" cannot be added, changed or removed once the store is in use."},
+			Doc: "Your own key for AES256: 32 bytes in base64. Objects are unreadable without it, so" +
+				" it cannot be added, changed or removed once the store is in use. Keep a copy outside" +
+				" the cluster, because a restore needs it."},
 	}
 }
 

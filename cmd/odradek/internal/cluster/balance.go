@@ -81,6 +81,7 @@ func drainCommand(k *connection.Connector) *cobra.Command {
 stop the node and run "odradek cluster remove". A cluster with self-healing first excludes the node
 from receiving replicas, until you remove it or run "odradek cluster balance" or
 "odradek cluster healing include". In other clusters, new topics can still be assigned to it.
+Pinned partitions and excluded topics move too.
 
 The node may be down: its partitions are replicated from their leaders. Partitions that have no
 leader or fit on no disk are skipped, and the command fails after moving the rest. The replication
@@ -110,13 +111,14 @@ func (o *reassignOptions) register(command *cobra.Command) {
 	o.guard = safety.New(command, o.Console, safety.Execute)
 	flags.IntVar(&o.inFlightMax, "at-once", 10, "reassign `N` partitions at a time")
 	flags.Var(&o.limit, "limit",
-		"maximum replication `RATE` per node, such as 50MiB/s;\n"+
-			"--limit 0 removes an existing throttle")
+		"maximum replication `RATE` per node, such as 50MiB/s, until the command ends;\n"+
+			"overlapping commands share the latest rate; 0 removes an existing throttle")
 	// hide the default in the help: omitting the flag differs from --limit 0
 	flags.Lookup("limit").DefValue = "0"
 	command.PreRun = func(*cobra.Command, []string) { o.limitGiven = flags.Changed("limit") }
 	flags.BoolVar(&o.allowFewer, "allow-fewer-replicas", false,
-		"lower the replication factor where too few brokers are available")
+		"lower the replication factor where too few brokers are available;\n"+
+			"this reads each such partition once from its leader, without a throttle")
 	flags.BoolVar(&o.byBroker, "by-broker", false,
 		"print each broker before and after the plan, instead of the moves")
 	o.asJSON = cli.JSONFlag(command)

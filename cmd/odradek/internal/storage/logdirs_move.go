@@ -26,7 +26,8 @@ Select them by topic, by partition, with --from, or with a combination. Without 
 goes to the uncordoned directory with the most free space.
 
 The command prints the moves and waits for them. They continue if it is interrupted. To limit their
-rate, set replica.alter.log.dirs.io.max.bytes.per.second on the broker.
+rate, set replica.alter.log.dirs.io.max.bytes.per.second on the broker. It must exceed the rate at
+which the moving partitions are written. Name a directory as "odradek log-dirs" prints it.
 
 Piped output is tab-separated: broker, topic, partition, bytes, from, to.`
 

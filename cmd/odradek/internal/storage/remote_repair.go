@@ -49,7 +49,8 @@ continues with the store's records, and prints the same as 'odradek remote resto
 		Args: cli.Args(1, 1, "a topic"),
 	}
 	replaced := command.Flags().Int("replace-log", 0,
-		"replace the log of a `PARTITION` by its records in the store")
+		"replace the log of a `PARTITION` by its records in the store; the leader must be\n"+
+			"the only ISR member")
 	safety.Once(command, "replace-log")
 	asJSON := cli.JSONFlag(command)
 	guard := safety.New(command, o.c, safety.Force("continue although a replica cannot be read, or "+

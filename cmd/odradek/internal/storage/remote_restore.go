@@ -73,7 +73,8 @@ func restoreCommand(o *bucketOpener) *cobra.Command {
 	flags.StringArrayVarP(&r.configs.Set, "config", "c", nil,
 		"replace a config of the tiered topics (`NAME=VALUE`); may be repeated")
 	flags.BoolVar(&r.options.SkipOffsets, "no-offsets", false,
-		"do not restore committed offsets or the progress of queues")
+		"do not restore committed offsets or the progress of queues; a later run without\n"+
+			"this flag restores them, and replaces the progress that queues have made since")
 	flags.BoolVar(&r.options.AcceptLoss, "accept-loss", false,
 		"restore what remains of damaged partitions and committed offsets")
 	flags.StringVar(&r.keyFile, "encryption-key-file", "",
