@@ -15,6 +15,10 @@ import (
 // A broker reports the directories in its cordoned.log.dirs with each heartbeat, and the controller
 // records them in the registration. Only that broker knows the paths of its directories, so it
 // validates a new value before it forwards the request. Source: KIP-1066.
+//
+// As in Kafka, a reassignment that lists a broker whose online directories are all cordoned is
+// rejected, even if it has the replica already. The moves of the healer, balance and drain are
+// exempt.
 
 // TracksCordons reports whether the metadata records the cordoned directories of each broker.
 func TracksCordons(img *image.Image) bool {

@@ -18,6 +18,9 @@ import (
 // so that writes do not wait for it. If the ISR has no healthy member, the partition is left
 // unchanged, because an impaired replica may still serve reads and deletions. A broker that cannot
 // apply metadata at all asks to be fenced, by setting WantFence in its heartbeats.
+//
+// An Apache Kafka controller knows neither state. Under it, a broker that leads a replicated
+// partition in a stalled directory has itself fenced, and a full directory keeps its roles.
 
 // ReportFullDisk marks a heartbeat as that of a broker whose disk is full.
 func ReportFullDisk(q *kmsg.BrokerHeartbeatRequest) { q.UnknownTags.Set(wiretag.DiskFull, nil) }

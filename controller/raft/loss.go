@@ -52,6 +52,8 @@ func (l Loss) forbids(q *Vote) bool { return l.Vote || q.Last.before(l.Log) }
 // no rival in its epoch.
 //
 // That holds only for this request, which may be old, so it must not reduce the Loss.
+//
+// A partner that was restored from an older backup is not detected.
 func (n *Node) isFromPartner(q *Vote) bool {
 	isStaticPair := q.Static && len(n.Sets) == 0 && n.isVoter() && len(n.peers) == 1
 	return isStaticPair && n.peers[0].ID == q.Candidate.ID && q.Last.End > 0

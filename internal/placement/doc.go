@@ -12,6 +12,22 @@
 //	goal_counts.go       even replica counts, where that is nearly free
 //	goal_leaders.go      even leaders, also after one broker fails (leveler.go)
 //
+// A partition's heir is its second replica, which takes over if the leader fails.
+//
+// The replication factor never falls: a lost replica that cannot be replaced stays, with an
+// obstacle. Applying any part of a plan and planning again converges.
+//
+// # Limits
+//
+//   - Spread and bytes are local searches between pairs of brokers, so a plan is not optimal.
+//   - The planner has no memory, so planning again midway can move a replica twice.
+//   - No data moves for the sake of leaders. A broker's heirs are those with which it shares
+//     partitions.
+//   - If only one of two topics can have even leaders, it keeps them until the other is twice its
+//     size.
+//   - The placer orders only new partitions, one at a time, so a later plan may reorder a few.
+//   - Traffic is not measured, and a larger disk gets no larger share until the others are full.
+//
 // The package is deterministic, and never queries or modifies a cluster. Read cluster.go, plan.go
-// and step.go first. See docs/internals/placement.md.
+// and step.go first. quality_test.go measures the plans.
 package placement

@@ -13,7 +13,10 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-// With -v, the tests in this file print the figures in docs/internals/placement.md.
+// With LONG_TESTS=1 and -v, the tests in this file print how good the plans are. They compare the
+// bytes moved with a lower bound that splits partitions and ignores spread, and small clusters with
+// an exhaustive search. A typical plan moves less than 1.1 times that bound, and leaves every
+// broker within 10% of the mean. BenchmarkPlan and BenchmarkPlacer measure the time.
 
 type distribution []float64
 

@@ -19,7 +19,7 @@ import (
 // If all replicas of a partition are lost, a leader recovers it from the bucket
 // (repair_partitions.go). If the bucket has lost an object, intact segments, replicas or a gap
 // replace it (repair_plan.go, repair_apply.go). The controller records each loss before it takes
-// effect; see ancestry.Loss and docs/operate/partial-loss.md.
+// effect; see ancestry.Loss and docs/operate/restore.md.
 
 const (
 	// A request that may succeed later is repeated for retryTimeout.

@@ -15,6 +15,9 @@ import (
 // A repair commits under the manifest's own writer, so the leader continues after one conflict. If
 // the leader commits first, it may delete the repair's objects as orphans, so a new attempt uploads
 // them again.
+//
+// If the last segment is replaced, its producer state is lost. A replica that starts there does not
+// detect a retry of an earlier batch.
 
 // conflictsMax limits the attempts at a patch.
 const conflictsMax = 10

@@ -57,6 +57,10 @@ type tieredCluster struct {
 
 // Tiered topics keep every record through kill -9, outages of the store and the loss of a disk.
 // After the loss of all disks, a new cluster is restored from the bucket alone.
+//
+// `make tiered-kill` runs it with three real nodes on SeaweedFS. Writes must continue during each
+// outage. The bucket ends within a committed and an aborted transaction. After the restore, each
+// committed record must have its offset, and groups must resume.
 func TestTieredStorage(t *testing.T) {
 	c, ctx := newTieredCluster(t), t.Context()
 	suite.NoError(c.t, c.setUp(ctx))

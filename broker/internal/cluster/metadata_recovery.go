@@ -23,6 +23,9 @@ import (
 // Until the last step, raft.Loss restricts the node's votes. The node's partitions are not
 // affected. If there are no other voters to recover from, the node leaves its files unchanged and
 // refuses to start.
+//
+// The log is replaced as a whole, so stopped voters that are corrupt in different batches cannot
+// repair each other.
 
 // metadataRecovery is the state of a recovery of the metadata log or quorum-state.
 type metadataRecovery struct {

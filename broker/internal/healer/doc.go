@@ -13,6 +13,18 @@
 //   - A plan is advice. Each move is checked against the current state when it starts.
 //   - The healer changes no reassignment in flight that the ledger does not list.
 //
-// Read healer.go first. usage_report.go has the report that the brokers send. See
-// docs/internals/healing.md.
+// No wall clock is involved. Each controller adds its monotonic time to an absence and subtracts it
+// from a pause, so a failover can only lengthen a wait.
+//
+// Replacements start after the delay, and the relief of a disk at once. Rack repairs and balancing
+// wait until the cluster has settled: no broker has stopped or started, and no operator has
+// reassigned a partition, for a minute or a shorter delay. A rolling restart therefore moves
+// nothing. An imbalance of bytes alone must last for the delay.
+//
+// A replacement is cancelled if the lost replica rejoins the ISR. A move whose target is lost or
+// full, or makes no progress, is cancelled and planned again. The healer chooses the target's
+// directory. A move within one broker is only a ledger entry, which that broker carries out.
+//
+// Read healer.go first. usage_report.go has the report that the brokers send. The healing workload
+// of the simulator runs this package with real replication and storage. See docs/operate/scale.md.
 package healer

@@ -16,6 +16,9 @@ import (
 // survey converts a state into the planner's input: the cluster after all moves in flight. Reports
 // lag behind the metadata, so it corrects them. Bytes that an assigned replica lacks count as used,
 // and those of a replica that is assigned elsewhere count as departing.
+//
+// The growth of a target's journals is left to the space above the watermark. Their files are
+// recycled, so they do not grow with the size of a move.
 type survey struct {
 	*Job
 	cluster placement.Cluster

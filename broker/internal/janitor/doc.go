@@ -20,5 +20,5 @@
 //   - A deletion has no condition. A key that can be reused is therefore deleted only under a
 //     lease, and its directory is not reused until all leases and delayed requests have expired.
 //
-// Read janitor.go first, then owner.go and directory.go. See docs/internals/tiering.md.
+// Read janitor.go first, then owner.go and directory.go. See docs/operate/tiered-storage.md.
 package janitor

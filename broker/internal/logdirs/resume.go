@@ -11,6 +11,9 @@ import (
 // Resume restarts the moves that the previous Odradek or Apache Kafka process did not complete.
 // Their incomplete copies are discarded. The healer's moves restart only if the ledger still has
 // them. It is called when the shard starts serving.
+//
+// A move is not resumed if a power loss has removed its copy, or if its topic's name has more than
+// 220 characters. Apache Kafka deletes the copy, and leaves the replica in the source.
 func (m *Manager) Resume() {
 	for _, d := range m.store.Dirs {
 		if d.Failed() != nil {

@@ -81,6 +81,9 @@ func (m *Member) staticClusterID(t *task.Task) (string, error) {
 // If peers must authenticate, it returns nil immediately, because its temporary listener cannot
 // authenticate them. The node then founds a new cluster, and only isDisplaced can detect the former
 // one.
+//
+// No leader contacts the node if the other nodes are down, or if it was not a voter. Operators are
+// therefore told to give the first node --join too.
 func (m *Member) awaitFormerCluster(t *task.Task) (*discoveredCluster, string, error) {
 	c := m.Node.Cluster
 	if c.ControllerLogin != nil || m.Node.Authorization != nil {

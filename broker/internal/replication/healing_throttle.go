@@ -13,6 +13,9 @@ import (
 // The leader throttles the healer's moves, which the ledger lists, so no setting can be left
 // behind. Every leader derives the same shares from the metadata. The rate thus holds for each
 // sender and each receiver without coordination, and is not divided among idle shards.
+//
+// A move's share is the rate divided by the number of moves that its leader sends or its target
+// receives, whichever is greater. The cost is that the share of a stalled move stays unused.
 
 // moveStepsPerSecond divides a move's rate into steps, each of which the target flushes. Produce
 // requests wait behind a large step, and smaller steps cost more flushes.

@@ -25,6 +25,19 @@ import (
 //
 // Neither overwriting nor re-replicating discards an intact record that the leader could not
 // return.
+//
+// Limits:
+//   - Re-replicating needs a fully intact replica that can become leader. Without one, a batch that
+//     compaction has rewritten is repaired only if one byte is wrong and the source has the same
+//     records. Otherwise both copies are kept.
+//   - A leader whose whole log is offline is not repaired from replicas outside the ISR. That needs
+//     an unclean election.
+//   - A corrupt batch below the log start offset is not repaired, and its segment's indexes are
+//     then not rebuilt.
+//   - A transaction index cannot be rebuilt while its segment has a corrupt batch. Until then,
+//     read_committed fetches that need it fail, and the partition is not compacted.
+//   - A corrupt base offset is undetectable within a gap left by compaction, if the segment has no
+//     digests yet.
 
 const (
 	// The pause between attempts doubles from repairPauseMin to repairPauseMax.

@@ -24,5 +24,12 @@
 //     follower that is behind the leader's local log. DeleteRecords on a repartition topic waits
 //     briefly, and then succeeds without it.
 //
-// Read manager.go first, then lead.go. See docs/internals/tiering.md.
+// The manifest names its writer's generation and leader epoch, and an earlier writer stops. A clean
+// election therefore needs no request, and neither does an idle partition.
+//
+// A new replica gets OFFSET_MOVED_TO_TIERED_STORAGE, and starts at the manifest's end with the
+// leader epochs and producer state from there. It copies only the local tail, unless the leader has
+// offloaded nothing, and still detects duplicates and divergence.
+//
+// Read manager.go first, then lead.go. See docs/operate/tiered-storage.md.
 package tiering

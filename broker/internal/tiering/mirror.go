@@ -19,6 +19,9 @@ import (
 // the leader rewrites the mirror instead. It also does so when most of the mirror is obsolete.
 //
 // A state topic that is not tiered has a mirror too, whatever its cleanup policy.
+//
+// When a topic stops being compacted, the leader uploads its log again, so that no overwritten
+// value returns.
 
 // noLimit lets the cleaner compact the whole log.
 const noLimit = kafka.Offset(math.MaxInt64)

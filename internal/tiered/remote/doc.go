@@ -12,7 +12,12 @@
 //	topics/DIR/P/NAME.page      older entries of the manifest
 //
 // Segments and pages are immutable, and their names are never reused. The other objects change only
-// by compare-and-swap (CAS), which is the commit point of every operation.
+// by compare-and-swap (CAS), which is the commit point of every operation. They are JSON with a
+// checksum. The bucket alone is enough for a restore.
+//
+// DIR is the first 16 characters of the topic ID. A restored topic's new ID starts with the same
+// ones. The active controller writes cluster, backups and topic, and leaders write the objects of
+// their partitions.
 //
 // # Invariants
 //
@@ -22,5 +27,5 @@
 //   - A writer never reuses the objects of a commit that may have failed.
 //   - The Writer of a manifest never decreases.
 //
-// Read manifest.go first, then bucket.go and orphans.go. See docs/internals/tiering.md.
+// Read manifest.go first, then bucket.go and orphans.go. See docs/operate/tiered-storage.md.
 package remote

@@ -22,6 +22,9 @@ import (
 //
 // A chunk's checksum covers the object from its start. Continuing the last one over the trailer
 // gives the checksum in the manifest, which verifies the trailer without the batches.
+//
+// A timestamp lookup thus downloads the trailer and one chunk, and a new replica only the trailer.
+// A segment without an index is downloaded whole by its first read.
 
 // DefaultChunkBytes is the most that a chunk has, unless it is one larger batch.
 const DefaultChunkBytes = 64 << 10

@@ -14,5 +14,8 @@
 // The last byte of a topic's ID selects its broker, which keeps each config small. Readers ignore
 // an entry that they cannot parse.
 //
-// The package is deterministic. See docs/internals/healing.md.
+// A new record type would stop Apache Kafka and earlier releases. A cluster-wide setting would make
+// every broker reconfigure all its partitions for each move. Metadata backups omit the ledger.
+//
+// The package is deterministic. Package healer writes the entries.
 package ledger
