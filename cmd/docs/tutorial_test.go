@@ -29,18 +29,17 @@ const (
 // TestTutorial runs the tutorial's commands in order with the binary in $ODRADEK_BIN, and takes the
 // steps that its prose describes. It fails if the page has a command that it does not expect.
 func TestTutorial(t *testing.T) {
-	binary := os.Getenv("ODRADEK_BIN")
-	if binary == "" {
-		t.Skip("set ODRADEK_BIN to the absolute path of an odradek binary")
-	}
-	u := newTutorial(t, binary)
+	u := newTutorial(t)
+	u.read(tutorialPage,
+		"127.0.0.1:9092", u.address(1),
+		"127.0.0.1:9093", u.address(2),
+		"127.0.0.1:9094", u.address(3),
+	)
 	u.next("go install") // $ODRADEK_BIN is its result
 	u.followBroker()
 	u.followCluster()
 	u.followSimulation()
-	if len(u.commands) > 0 {
-		t.Errorf("the test does not run these commands of the page: %q", u.commands)
-	}
+	u.finish()
 }
 
 func (u *tutorial) followBroker() {
@@ -102,13 +101,17 @@ func (u *tutorial) followSimulation() {
 // tutorial is the state of a reader's shell.
 type tutorial struct {
 	t        *testing.T
-	commands []string // the remaining lines of the page's code blocks
+	commands []string // the page's remaining commands
 	dir      string
 	env      []string
 	port     int // replaces 9092
 }
 
-func newTutorial(t *testing.T, binary string) *tutorial {
+func newTutorial(t *testing.T) *tutorial {
+	binary := os.Getenv("ODRADEK_BIN")
+	if binary == "" {
+		t.Skip("set ODRADEK_BIN to the absolute path of an odradek binary")
+	}
 	u := &tutorial{t: t, dir: t.TempDir(), port: freeClusterPort(t)}
 	bin := t.TempDir()
 	suite.NoError(u.t, os.Symlink(binary, filepath.Join(bin, "odradek")))
@@ -121,32 +124,51 @@ func newTutorial(t *testing.T, binary string) *tutorial {
 		"HOME=" + u.dir,
 		"ODRADEK_BOOTSTRAP=" + u.address(1),
 	}
+	return u
+}
 
-	page, err := os.ReadFile(tutorialPage)
+var (
+	codeBlock   = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
+	hostAndPort = regexp.MustCompile(`[\w.]*:\d+`)
+)
+
+// read loads a page's commands, and saves each block of properties under the name in its first
+// line. It skips output, which is fenced as text. The substitutes are pairs of old and new text.
+// They must cover every address, so that no command reaches a server other than the test's.
+func (u *tutorial) read(path string, substitutes ...string) {
+	page, err := os.ReadFile(path)
 	suite.NoError(u.t, err)
-	addresses := strings.NewReplacer(
-		"127.0.0.1:9092", u.address(1),
-		"127.0.0.1:9093", u.address(2),
-		"127.0.0.1:9094", u.address(3),
-	)
-	address := regexp.MustCompile(`[\w.]*:\d+`)
-	inBlock := false
-	for line := range strings.SplitSeq(string(page), "\n") {
-		if strings.HasPrefix(line, "```") {
-			inBlock = !inBlock
+	replacer := strings.NewReplacer(substitutes...)
+	for _, block := range codeBlock.FindAllStringSubmatch(string(page), -1) {
+		language, code := block[1], block[2]
+		if language == "text" {
 			continue
 		}
-		if !inBlock || line == "" {
-			continue
-		}
-		for _, found := range address.FindAllString(line, -1) {
-			if addresses.Replace(found) == found {
-				t.Fatalf("the test has no substitute for the address in %q", line)
+		for _, found := range hostAndPort.FindAllString(code, -1) {
+			if replacer.Replace(found) == found {
+				u.t.Fatalf("the test has no substitute for the address %s", found)
 			}
 		}
-		u.commands = append(u.commands, addresses.Replace(line))
+		code = replacer.Replace(code)
+		switch language {
+		case "", "sh":
+			lines := strings.FieldsFunc(code, func(r rune) bool { return r == '\n' })
+			u.commands = append(u.commands, lines...)
+		case "properties":
+			comment, _, _ := strings.Cut(code, "\n")
+			name := strings.TrimPrefix(comment, "# ")
+			suite.NoError(u.t, os.WriteFile(filepath.Join(u.dir, name), []byte(code), 0o600))
+		default:
+			u.t.Fatalf("the test cannot use a block of %s", language)
+		}
 	}
-	return u
+}
+
+// finish fails if the page has more commands.
+func (u *tutorial) finish() {
+	if len(u.commands) > 0 {
+		u.t.Errorf("the test does not run these commands of the page: %q", u.commands)
+	}
 }
 
 func (u *tutorial) address(node int) string { return fmt.Sprint("127.0.0.1:", u.port+node-1) }
