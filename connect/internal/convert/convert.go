@@ -26,6 +26,7 @@ type Converter interface {
 // Class is a kind of converter. It has either New or NewRemote.
 type Class struct {
 	Name      string
+	Doc       string // for docs/reference/converters.md
 	Settings  []connect.Setting
 	New       func(connect.Config) (Converter, error)
 	NewRemote func(connect.Config, Role) (Remote, error)
@@ -33,11 +34,13 @@ type Class struct {
 
 // Classes are the converters of keys and values that need no registry.
 var Classes = []Class{
-	{Name: JSONClass, Settings: jsonSettings, New: newJSON},
-	{Name: StringClass, Settings: []connect.Setting{{Name: "converter.encoding", Default: "UTF-8",
-		Values: []string{"UTF-8", "UTF8"}, Doc: "The character encoding."}},
+	{Name: JSONClass, Doc: jsonDoc, Settings: jsonSettings, New: newJSON},
+	{Name: StringClass, Doc: "Writes any value as text, and reads records as strings.",
+		Settings: []connect.Setting{{Name: "converter.encoding", Default: "UTF-8",
+			Values: []string{"UTF-8", "UTF8"}, Doc: "The character encoding."}},
 		New: func(connect.Config) (Converter, error) { return stringConverter{}, nil }},
-	{Name: BytesClass, New: func(connect.Config) (Converter, error) { return bytesConverter{}, nil }},
+	{Name: BytesClass, Doc: "Passes bytes through unchanged.",
+		New: func(connect.Config) (Converter, error) { return bytesConverter{}, nil }},
 	fixedClass[int16]("Short"), fixedClass[int32]("Integer"), fixedClass[int64]("Long"),
 	fixedClass[float32]("Float"), fixedClass[float64]("Double"), fixedClass[bool]("Boolean"),
 	delegatingClass("BinaryDataConverter"), delegatingClass("ByteBufferConverter"),

@@ -21,7 +21,9 @@ func delegatingClass(name string) Class {
 		s.Name = delegateSetting + "." + s.Name
 		settings = append(settings, s)
 	}
-	return Class{Name: "io.debezium.converters." + name, Settings: settings, New: newDelegating}
+	return Class{Name: "io.debezium.converters." + name, Settings: settings, New: newDelegating,
+		Doc: "Passes bytes through, such as the payloads of an outbox table. It can write other " +
+			"values, such as heartbeats, as JSON."}
 }
 
 func newDelegating(config connect.Config) (Converter, error) {

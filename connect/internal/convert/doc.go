@@ -2,5 +2,5 @@
 // compatibly with Kafka's string, byte array, JSON and simple header converters. Package confluent
 // has the converters that use a schema registry.
 //
-// Read convert.go first. See docs/guides/connectors/converters.md.
+// Read convert.go first. See docs/reference/converters.md.
 package convert

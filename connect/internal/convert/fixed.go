@@ -16,6 +16,7 @@ func fixedClass[T int16 | int32 | int64 | float32 | float64 | bool](name string)
 	var zero T
 	c := fixedConverter[T]{&data.Schema{Type: data.TypeOf(zero), Optional: true}}
 	return Class{Name: "org.apache.kafka.connect.converters." + name + "Converter",
+		Doc: "Writes and reads one big-endian number or boolean.",
 		New: func(connect.Config) (Converter, error) { return c, nil }}
 }
 

@@ -22,18 +22,26 @@ const (
 	unknownSetting     = "ignore.unknown.fields"
 )
 
+const jsonDoc = "Writes and reads JSON, by default in an envelope with its schema. Unlike in " +
+	"Java, leading zeros, trailing text, a string that is not valid Unicode and a value that does " +
+	"not fit its type make a bad record. Numbers without a schema keep their exact value, and " +
+	"objects keep the order of their members. A value may be nested 500 levels deep."
+
 var jsonSettings = []connect.Setting{
 	{Name: "schemas.enable", Type: connect.Boolean, Default: "true",
-		Doc: "Wrap each value in an object with the members schema and payload."},
+		Doc: "Wrap each value in an object with the members schema and payload. Set it to false " +
+			"for plain JSON."},
 	{Name: "schemas.cache.size", Type: connect.Int, Default: "1000",
 		Doc: "The maximum number of cached schemas."},
 	{Name: "schema.content", Doc: "The schema of a sink's records, which then have no envelope."},
 	{Name: "decimal.format", Default: "BASE64", Values: []string{"BASE64", "NUMERIC"},
 		Doc: "How decimals are written. Both forms are read."},
 	{Name: replaceNullSetting, Type: connect.Boolean, Default: "false",
-		Doc: "Replace null with the default of its schema."},
+		Doc: "Replace null with the default of its schema. A missing field gets its default unless " +
+			"this is explicitly false."},
 	{Name: unknownSetting, Type: connect.Boolean, Default: "false",
-		Doc: "Drop the members that a struct's schema lacks. It is the default with schema.content."},
+		Doc: "Drop the members that a struct's schema lacks, which otherwise make a bad record. It " +
+			"is the default with schema.content."},
 }
 
 var errEnvelope = errors.New(`expected an object with only "schema" and "payload"; ` +

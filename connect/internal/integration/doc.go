@@ -1,5 +1,5 @@
 // Package integration tests connectors together with converters, workers and real servers. It has
-// only tests, in three families.
+// only tests, in three families, and reference_test.go, which generates pages of the manual.
 //
 // The fidelity tests check that a value passes through the converters, transforms and sinks
 // unchanged, or fails with an error. A producer generates a schema, its payloads and their meaning,

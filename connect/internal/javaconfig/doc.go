@@ -2,6 +2,5 @@
 // implemented, ignored or unsupported. It does no I/O.
 //
 // Read worker.go for worker properties files, and connector.go for what connector configs contain
-// besides the settings of their plugin. See docs/guides/connect.md and
-// docs/guides/connect-workers.md.
+// besides the settings of their plugin. See docs/reference/connectors.md.
 package javaconfig

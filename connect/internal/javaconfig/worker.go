@@ -28,18 +28,42 @@ var workerTuning = slices.Concat(
 const replicationFactors = `config.storage.replication.factor offset.storage.replication.factor
 	status.storage.replication.factor`
 
-// workerSettings classifies the keys of a worker. The first declaration of a name applies.
-var workerSettings = slices.Concat(
-	like(connect.Setting{}, `group.id config.storage.topic offset.storage.topic status.storage.topic
-		offset.storage.file.filename config.providers*`),
-	like(connect.Setting{Type: connect.Short}, replicationFactors),
+// WorkerSettings classifies the keys of a worker. The first declaration of a name applies.
+var WorkerSettings = slices.Concat(
+	like(connect.Setting{Doc: "The worker group, as with --group. connect run appends -run to it."},
+		"group.id"),
+	like(connect.Setting{Doc: "An internal topic of the workers. connect run has its own, and takes " +
+		"offsets over from these. Existing sources halt if the offset topic changes."},
+		"config.storage.topic offset.storage.topic status.storage.topic"),
+	like(connect.Setting{Doc: "The offsets of a Java standalone worker. A source imports them if it " +
+		"has none in the cluster. The file is never written."},
+		"offset.storage.file.filename"),
+	like(connect.Setting{Doc: "Other names for Kafka's file, directory and environment providers. " +
+		"One with allowed.paths or allowlist.pattern reads what that allows, regardless of the " +
+		"--allow flags."},
+		"config.providers*"),
+	like(connect.Setting{Type: connect.Short,
+		Doc: "The largest of these applies to all three internal topics."},
+		replicationFactors),
 	[]connect.Setting{
-		{Name: "session.timeout.ms", Type: connect.Int},
-		{Name: overridePolicy, Default: "All", Values: []string{"All", "None", "Principal"}},
+		{Name: "session.timeout.ms", Type: connect.Int,
+			Doc: "How long a worker may be silent before it loses its tasks, as with --session-timeout."},
+		{Name: overridePolicy, Default: "All", Values: []string{"All", "None", "Principal"},
+			Doc: "None and Principal reject connectors that have client overrides."},
 	},
 	// The program that starts the worker opens the connections and the listener.
-	like(connect.Setting{}, connectionKeys+`
-		listeners listeners.https.* rest.host.name rest.port rest.extension.classes`),
+	like(connect.Setting{Doc: "The connection, as in --command-config. A copy with the prefix " +
+		"producer., consumer. or admin. must have the same value."},
+		connectionKeys),
+	like(connect.Setting{Doc: "The address of the REST API, which has one listener. connect run has " +
+		"none."},
+		"listeners rest.host.name rest.port"),
+	like(connect.Setting{Doc: "The ssl.* settings of an HTTPS listener. Without them, it uses those " +
+		"of the connection."},
+		"listeners.https.*"),
+	like(connect.Setting{Doc: "Java extensions do not run, so the worker requires --api-users in " +
+		"their place."},
+		"rest.extension.classes"),
 	Ignored("Kafka also ignores it in a worker's file.", `producer.override.* consumer.override.*
 		admin.override.* errors.* tasks.max topic.creation.* auto.create.topics.enable schemas.enable
 		schema.enable replication.factor worker.id debug`),
@@ -75,7 +99,7 @@ func ParseWorker(values map[string]string) (Worker, error) {
 				"a worker use the same cluster and credentials; give " + shared + " the same value"})
 		}
 	}
-	c, err := connect.NewConfig(workerSettings, own)
+	c, err := connect.NewConfig(WorkerSettings, own)
 	w := Worker{Group: c.String("group.id"), ConfigTopic: c.String("config.storage.topic"),
 		OffsetTopic: c.String("offset.storage.topic"), StatusTopic: c.String("status.storage.topic"),
 		SessionTimeout: c.Duration("session.timeout.ms"), Defaults: defaults, Ignored: c.Ignored(),

@@ -88,6 +88,11 @@ func (e *evidence) explains(q *transform.Requirement, r *connect.Record, field s
 
 // checkRequired fails if a record lacks a field that step i hides, unless a typo and a rename can
 // be ruled out.
+//
+// They are ruled out for a sparse record whose other fields have all occurred beside the hidden
+// one, and for a topic that has never had the field if another has. A sink has only samples as
+// evidence. It can fail later, once retention has removed them, or miss a rename in a topic whose
+// samples all lack the field.
 func (p *Pipeline) checkRequired(
 	ctx context.Context, i int, r *connect.Record, o *connect.Origin,
 ) error {

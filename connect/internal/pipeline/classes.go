@@ -22,6 +22,7 @@ var converters = slices.Concat(convert.Classes, confluent.Classes)
 type Builtin struct {
 	Class    string
 	Kind     string // converter, header_converter, transformation or predicate
+	Doc      string
 	Settings []connect.Setting
 }
 
@@ -29,14 +30,14 @@ type Builtin struct {
 func Builtins() []Builtin {
 	var all []Builtin
 	for _, c := range converters {
-		all = append(all, Builtin{c.Name, "converter", c.Settings})
+		all = append(all, Builtin{c.Name, "converter", c.Doc, c.Settings})
 	}
-	all = append(all, Builtin{convert.HeaderClass, "header_converter", nil})
+	all = append(all, Builtin{convert.HeaderClass, "header_converter", "", nil})
 	for _, c := range transform.Classes {
-		all = append(all, Builtin{c.Name, "transformation", c.Settings})
+		all = append(all, Builtin{c.Name, "transformation", c.Doc(), c.Settings})
 	}
 	for _, c := range transform.Predicates {
-		all = append(all, Builtin{c.Name, "predicate", c.Settings})
+		all = append(all, Builtin{c.Name, "predicate", c.Doc(), c.Settings})
 	}
 	return all
 }

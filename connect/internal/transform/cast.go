@@ -16,7 +16,8 @@ import (
 
 var castSettings = []connect.Setting{replaceNull,
 	{Name: "spec", Type: connect.List, Required: true,
-		Doc: "Pairs of field:type, or one type for the whole value."},
+		Doc: "Pairs of field:type, or one type for the whole value. The types are int8, int16, " +
+			"int32, int64, float32, float64, boolean and string."},
 }
 
 func newCast(c connect.Config) (valueFunc, noteRule, error) {

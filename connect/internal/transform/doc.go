@@ -4,5 +4,5 @@
 // A transform replaces the key, value or headers of a record and never changes
 // them in place, because records share them. Errors never quote record data.
 //
-// Read transform.go first. See docs/guides/connectors/transforms.md.
+// Read transform.go first. See docs/reference/transforms.md.
 package transform

@@ -10,7 +10,8 @@ import (
 )
 
 var optionalFields = connect.Setting{Name: "optional.fields", Type: connect.List,
-	Doc: "The fields to hide that a record may lack."}
+	Doc: "The fields to hide that a record may lack. A record that lacks any other stops its " +
+		"topic or table, whatever errors.tolerance is."}
 
 // hider describes what a configured transform hides.
 type hider struct {

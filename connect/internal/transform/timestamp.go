@@ -18,8 +18,11 @@ var timestampSettings = []connect.Setting{replaceNull,
 	{Name: "field", Doc: "The field to convert. By default, the whole value."},
 	{Name: "target.type", Required: true, Doc: "The new representation.",
 		Values: []string{"string", "unix", "Date", "Time", "Timestamp"}},
-	{Name: "format", Doc: "The date pattern of strings, such as yyyy-MM-dd."},
-	{Name: "unix.precision", Default: "milliseconds", Doc: "The unit of Unix times.",
+	{Name: "format",
+		Doc: "The date pattern of strings, such as yyyy-MM-dd. The letters are yYMdDEaHhmsSzZX. Y " +
+			"is the calendar year, and SSS or longer is a fraction of a second."},
+	{Name: "unix.precision", Default: "milliseconds",
+		Doc:    "The unit of Unix times. Avro's and Debezium's time types are read in their own unit.",
 		Values: []string{"seconds", "milliseconds", "microseconds", "nanoseconds"}},
 }
 

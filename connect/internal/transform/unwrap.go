@@ -18,7 +18,9 @@ const deletedField = "__deleted"
 var unwrapSettings = []connect.Setting{replaceNull,
 	{Name: "delete.tombstone.handling.mode", Default: "tombstone",
 		Values: []string{"drop", "tombstone", "rewrite", "rewrite-with-tombstone", "delete-to-tombstone"},
-		Doc:    "What becomes of a delete event and of the tombstone after it."},
+		Doc: "What becomes of a delete event and of the tombstone after it. tombstone and " +
+			"delete-to-tombstone send one tombstone, and drop sends nothing. rewrite sends the old row " +
+			"with __deleted set to true, and rewrite-with-tombstone adds a tombstone."},
 	{Name: "route.by.field", Doc: "The column whose value replaces the topic."},
 	{Name: "add.fields", Type: connect.List,
 		Doc: "Metadata to add to the row, such as op, table or source.ts_ms:new_name."},
@@ -29,10 +31,12 @@ var unwrapSettings = []connect.Setting{replaceNull,
 	{Name: "drop.fields.from.key", Type: connect.Boolean, Default: "false",
 		Doc: "Remove the listed fields from the key too."},
 	{Name: "drop.fields.keep.schema.compatible", Type: connect.Boolean, Default: "true",
-		Doc: "Remove only optional fields."},
+		Doc: "Remove only optional fields. Without schemas, only the key's fields count as " +
+			"required."},
 
 	{Name: "delete.handling.mode", Default: "drop", Values: []string{"drop", "rewrite", "none"},
-		Doc: "With drop.tombstones, the older form of delete.tombstone.handling.mode."},
+		Doc: "With drop.tombstones, the older form of delete.tombstone.handling.mode. Either " +
+			"setting selects Debezium 2's behaviour, whose defaults drop deletes."},
 	{Name: "drop.tombstones", Type: connect.Boolean, Default: "true",
 		Doc: "Drop the tombstone after a delete event; see delete.handling.mode."},
 	{Name: "drop.deletes", Type: connect.Boolean, Default: "true",

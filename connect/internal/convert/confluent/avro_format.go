@@ -9,16 +9,26 @@ import (
 	"odradek/internal/schema/avro"
 )
 
+const avroDoc = "Writes the Avro schemas of Confluent's converter. A source needs records with a " +
+	"schema, unless it uses a registered one. A sink reads a union of null and one type as an " +
+	"optional value, another union as a struct with a field for each branch, an enum as a string, " +
+	"and a fixed as bytes. Logical types become Kafka's or Debezium's, a duration becomes {months, " +
+	"days, milliseconds}, and a nested record that contains itself becomes JSON text. With " +
+	"use.latest.version, aliases match too. Unlike Avro's readers, a sink discards nothing: a " +
+	"removed field is an error, and a removed enum symbol stays as it is."
+
 // avroSettings are the options of the mapping to Avro.
 var avroSettings = []connect.Setting{
 	{Name: "connect.meta.data", Type: connect.Boolean, Default: "true",
-		Doc: "Write the names, parameters and exact types of schemas as connect.* properties."},
+		Doc: "Write the names, parameters and exact types of schemas as connect.* properties. " +
+			"Without them, a sink cannot tell Debezium's times from integers."},
 	{Name: "scrub.invalid.names", Type: connect.Boolean, Default: "false",
-		Doc: "Replace the characters that Avro forbids in names."},
+		Doc: "Replace the characters that Avro forbids in names. Otherwise they are an error."},
 	{Name: "enhanced.avro.schema.support", Type: connect.Boolean, Default: "false",
 		Doc: "Name the fields of a union after the full names of its branches."},
 	{Name: "allow.optional.map.keys", Type: connect.Boolean, Default: "false",
-		Doc: "Write a map with optional string keys as an Avro map."},
+		Doc: "Write a map with optional string keys as an Avro map, instead of an array of " +
+			"entries."},
 	{Name: "specific.avro.reader", Ignored: true, Doc: "It applies only to Java objects."},
 	{Name: "avro.use.logical.type.converters", Ignored: true, Doc: "It applies only to Java objects."},
 	{Name: "flatten.singleton.unions", Type: connect.Boolean, Default: "true",

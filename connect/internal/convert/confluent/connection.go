@@ -25,15 +25,19 @@ const (
 )
 
 var connectionSettings = append([]connect.Setting{
-	{Name: urlSetting, Required: true, Doc: "The URLs of the registry, separated by commas."},
+	{Name: urlSetting, Required: true,
+		Doc: "The URLs of the registry, separated by commas. Append /contexts/.NAME for a context. " +
+			"A trust store or key store makes https the default scheme, and has no effect on an http " +
+			"URL. A connector that sets another URL does not inherit the worker's credentials or client " +
+			"certificate."},
 	{Name: basicSource, Aliases: []string{clientPrefix + basicSource},
 		Values: []string{"", "URL", "USER_INFO"}, Doc: "Where the user and the password are."},
 	{Name: userInfo, Aliases: []string{clientPrefix + userInfo}, Type: connect.Password,
-		Doc: "USER:PASSWORD for Basic authentication."},
+		Doc: "USER:PASSWORD for Basic authentication, which can also be in the URL."},
 	{Name: bearerSource, Aliases: []string{clientPrefix + bearerSource},
 		Values: []string{"", "STATIC_TOKEN"}, Doc: "Where the bearer token is."},
 	{Name: bearerToken, Aliases: []string{clientPrefix + bearerToken}, Type: connect.Password,
-		Doc: "A bearer token."},
+		Doc: "A fixed bearer token. OAuth is not supported."},
 	{Name: "http.connect.timeout.ms", Type: connect.Int, Default: "10000",
 		Doc: "How long connecting to the registry may take."},
 	{Name: "http.read.timeout.ms", Type: connect.Int, Default: "30000",

@@ -16,18 +16,29 @@ import (
 
 const extrasSetting = "preserve.additional.properties"
 
+const jsonDoc = "Writes and reads JSON with a registered JSON Schema. A sink reads an object " +
+	"with properties as a struct, following $ref and allOf. A property that is not required is " +
+	"optional, and gets its default if it is missing. An integer has 64 bits and a number is a " +
+	"double; a value that does not fit makes a bad record. A tuple, a value that contains itself, " +
+	"and one with alternatives that are not all strings become JSON text. A source omits a null " +
+	"that the schema does not allow. It writes NaN and the infinities as strings, which a consumer " +
+	"that validates records rejects."
+
 // jsonSettings are the options of the mapping to JSON Schema.
 var jsonSettings = slices.Concat([]connect.Setting{
 	{Name: "decimal.format", Default: "BASE64", Values: []string{"BASE64", "NUMERIC"},
 		Doc: "How decimals are written. Both forms are read."},
 	{Name: "object.additional.properties", Type: connect.Boolean, Default: "true",
-		Doc: "Write open objects. Only closed ones can gain a field with BACKWARD compatibility."},
+		Doc: "Write open objects. Set it to false for a new source, because only closed objects " +
+			"can gain a field with BACKWARD compatibility."},
 	{Name: "use.optional.for.nonrequired", Type: connect.Boolean, Default: "false",
 		Doc: "Also in a converter's own schemas, make the properties optional that are not required."},
 	{Name: extrasSetting, Type: connect.Boolean, Default: "false",
-		Doc: "Keep undeclared properties in the field " + mapping.ExtrasField + "."},
+		Doc: "Keep undeclared properties in the field " + mapping.ExtrasField + ". " +
+			"Otherwise they make a bad record."},
 	{Name: "json.fail.invalid.schema", Type: connect.Boolean, Default: "false",
-		Doc: "Validate each record against all keywords of its schema."},
+		Doc: "Validate each record against all keywords of its schema, not only the types. A " +
+			"source that uses a registered schema always does."},
 	{Name: "flatten.singleton.unions", Type: connect.Boolean, Default: "true",
 		Unsupported: "a oneOf with one branch is always read as that branch"},
 }, javaconfig.Ignored("It applies only to Java objects.", `json.write.dates.iso8601

@@ -24,16 +24,26 @@ const (
 	orderSetting    = "oneof.fields.last"
 )
 
+const protoDoc = "Writes and reads Protobuf. Unlike in Confluent's converter, fields keep their " +
+	"numbers across versions, and a new or renamed field gets an unused one. A source therefore " +
+	"needs permission to read its subjects and its topics. A null list or map is marked by a field " +
+	"NAME_is_null, and a null element is an error. A sink reads uint64 and fixed64 as decimals, and " +
+	"Struct, Value, ListValue and a nested message that contains itself as JSON text. With " +
+	"use.latest.version, it matches fields and enum values by number, and gives them their latest " +
+	"names."
+
 // protoSettings are the options of the mapping to Protobuf.
 var protoSettings = []connect.Setting{
 	{Name: optionalSetting, Type: connect.Boolean, Default: "true",
-		Doc: "Write optional fields with the keyword optional, unless " + wrapperSetting + " is set."},
+		Doc: "Write optional fields with the keyword optional, unless " + wrapperSetting + " is set. " +
+			"Without either, a null scalar is an error."},
 	{Name: wrapperSetting, Type: connect.Boolean, Default: "false",
 		Doc: "Map optional scalars to wrappers such as google.protobuf.StringValue, and back."},
 	{Name: zeroSetting, Type: connect.Boolean, Default: "false",
 		Doc: "Write zero or an empty list for a null that a field cannot represent."},
 	{Name: fractionSetting, Default: "fail", Values: []string{"fail", "keep", "truncate"},
-		Doc: "How a sink reads a Timestamp or TimeOfDay that is finer than a millisecond."},
+		Doc: "How a sink reads a Timestamp or TimeOfDay that is finer than a millisecond. truncate " +
+			"drops the finer digits, and keep reads Debezium's ZonedTimestamp and NanoTime."},
 	{Name: "scrub.invalid.names", Type: connect.Boolean, Default: "false",
 		Doc: "Replace the characters that Protobuf forbids in names."},
 	{Name: "int.for.enums", Type: connect.Boolean, Default: "false",
@@ -43,11 +53,17 @@ var protoSettings = []connect.Setting{
 	{Name: "generate.index.for.unions", Type: connect.Boolean, Default: "true",
 		Doc: "Append its index to the name of a oneof."},
 	{Name: metadataSetting, Type: connect.Boolean, Default: "true",
-		Doc: "Write the names, parameters and defaults of schemas as options of their fields."},
+		Doc: "Write the names, parameters and defaults of schemas as options of their fields. " +
+			"Without them, a sink cannot tell Debezium's times from integers. If this and " +
+			"optional.for.nullables are false, the schema is Confluent's default one."},
 	{Name: entriesSetting, Type: connect.Boolean, Default: "false",
-		Doc: "Read every list of messages named *Entry, with a key and a value, as a map."},
+		Doc: "Read every list of messages named *Entry, with a key and a value, as a map, as " +
+			"Confluent's converter does. Unless this is set, only a list in the form that a converter " +
+			"writes is a map. With an explicit false, a nested *Entry message does not suffice."},
 	{Name: orderSetting, Type: connect.Boolean, Default: "false",
-		Doc: "Write the members of a oneof after the other fields, as Go's Protobuf library does."},
+		Doc: "Write the members of a oneof after the other fields, as Go's Protobuf library does, " +
+			"instead of by number, as Java and Python do. Unless this is set, a source continues the " +
+			"order of its topic's keys, and stops if it cannot find it."},
 	{Name: "enhanced.protobuf.schema.support", Type: connect.Boolean, Ignored: true,
 		Doc: "Schemas always have the full names of their messages."},
 	{Name: "wrapper.for.raw.primitives", Type: connect.Boolean, Default: "true",

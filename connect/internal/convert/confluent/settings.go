@@ -14,16 +14,16 @@ import (
 
 // Classes are the converters that use a registry.
 var Classes = []convert.Class{
-	class("avro.AvroConverter", schema.Avro, avroSettings, newAvroFormat),
-	class("protobuf.ProtobufConverter", schema.Protobuf, protoSettings, newProtoFormat),
-	class("json.JsonSchemaConverter", schema.JSON, jsonSettings, newJSONFormat),
+	class("avro.AvroConverter", avroDoc, schema.Avro, avroSettings, newAvroFormat),
+	class("protobuf.ProtobufConverter", protoDoc, schema.Protobuf, protoSettings, newProtoFormat),
+	class("json.JsonSchemaConverter", jsonDoc, schema.JSON, jsonSettings, newJSONFormat),
 }
 
 func class(
-	name string, t schema.Type, own []connect.Setting,
+	name, doc string, t schema.Type, own []connect.Setting,
 	newFormat func(connect.Config, convert.Role) (mapping.Format, error),
 ) convert.Class {
-	return convert.Class{Name: "io.confluent.connect." + name,
+	return convert.Class{Name: "io.confluent.connect." + name, Doc: doc,
 		Settings: slices.Concat(connectionSettings, schemaSettings, own, otherSettings),
 		NewRemote: func(config connect.Config, role convert.Role) (convert.Remote, error) {
 			format, err := newFormat(config, role)
@@ -53,9 +53,14 @@ var schemaSettings = []connect.Setting{
 	{Name: autoRegister, Type: connect.Boolean, Default: "true",
 		Doc: "Register the schemas of a source's records. Otherwise they must be registered already."},
 	{Name: useLatest, Type: connect.Boolean, Default: "false",
-		Doc: "Convert each record to the latest schema of its subject, by the names of its fields."},
+		Doc: "Convert each record to the latest schema of its subject. Fields are matched by name, " +
+			"and a missing one gets its default or null. A field that the schema lacks, an inexact " +
+			"conversion and null for a required field are errors. A source also needs " +
+			"auto.register.schemas=false. Without this setting, a sink reads each record with the schema " +
+			"that it was written with."},
 	{Name: useID, Type: connect.Int, Default: "-1",
-		Doc: "Convert a source's records to the schema with this ID."},
+		Doc: "Convert a source's records to the schema with this ID, in the same way as " +
+			"use.latest.version."},
 	{Name: "normalize.schemas", Type: connect.Boolean, Default: "false",
 		Doc: "Normalize schemas when registering them or looking them up."},
 	{Name: "key.subject.name.strategy", Type: connect.Class, Default: topicStrategy,
@@ -63,15 +68,24 @@ var schemaSettings = []connect.Setting{
 	{Name: "value.subject.name.strategy", Type: connect.Class, Default: topicStrategy,
 		Values: strategies, Doc: "How the subject of values is named."},
 	{Name: "ignore.default.for.nullables", Type: connect.Boolean, Default: "true",
-		Doc: "Write null even if its optional schema has a default."},
+		Doc: "Write null even if its optional schema has a default. Confluent's default is false."},
 	{Name: tolerateSchema, Type: connect.Boolean, Default: "false",
-		Doc: "Let errors.tolerance skip the records of an unknown, rejected or mismatched schema."},
+		Doc: "Let errors.tolerance skip the records of an unknown, rejected or mismatched schema. " +
+			"Otherwise their topic, table or file fails and is retried, because a wrong or restored " +
+			"registry would cause all records to be skipped."},
 	{Name: ignoreLost, Type: connect.Boolean, Default: "false",
-		Doc: "Let a source register a schema although the registry has lost those of its topic."},
+		Doc: "Let a source register a key schema or a Protobuf version although the registry has " +
+			"lost those of its topic. Keys then get another ID and partition, so tombstones miss the " +
+			"earlier records, and older generated Protobuf code can read one field as another. Prefer " +
+			"importing the registry's backup. A reset of the offsets keeps the stored IDs; to start " +
+			"again, delete the topic too, and with RecordNameStrategy also set this."},
 	{Name: allowUnitChanges, Type: connect.Boolean, Default: "false",
-		Doc: "Let a source change the unit of a time that its schema has as a plain number."},
+		Doc: "Let a source change the unit of a time that its schema has as a plain number. " +
+			"Convert the consumers' data first, because they cannot tell the old numbers from the new " +
+			"ones. Keys with such a time move to other partitions."},
 	{Name: ignoreRules, Type: connect.Boolean, Default: "false",
-		Doc: "Leave values as they are if a schema's rules would transform them, instead of stopping."},
+		Doc: "Leave values as they are if a schema's rules would transform them, instead of " +
+			"stopping. Encrypted fields stay encrypted in a sink."},
 }
 
 const (
