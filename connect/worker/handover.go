@@ -31,8 +31,11 @@ import (
 // A run yields to any successor. A worker's connector yields only once an operator has stopped or
 // deleted it. The state of Java workers is copied, and never changed.
 //
-// This file starts the claims, and handover_claim.go has their steps. See
-// docs/guides/connect-workers.md.
+// Workers of group G take over from the runs of group G-run and of the default group. A run of
+// group G-run takes over from the workers of G, and from any group that took the connector from it.
+// The new owner needs the ACLs of both groups. Any other group is a separate deployment.
+//
+// This file starts the claims, and handover_claim.go has their steps.
 
 // searchTimeout bounds the search for other groups, which delays the first start of a source.
 const searchTimeout = 3 * time.Second

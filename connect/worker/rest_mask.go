@@ -18,7 +18,8 @@ func (a *restServer) pluginOf(config map[string]string) connect.Plugin {
 	return plugin
 }
 
-// mask returns a copy of config without secrets.
+// mask returns a copy of config without secrets. That prevents only accidental disclosure: an API
+// user can change a connector's host and keep its secret.
 func (a *restServer) mask(config map[string]string) connectapi.Config {
 	plugin, masked := a.pluginOf(config), connectapi.Config{}
 	for name, value := range config {

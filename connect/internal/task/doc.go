@@ -6,7 +6,12 @@
 // the next one starts from what has been committed.
 //
 // A failure of one topic or source part suspends only that part (suspension.go), and the sessions
-// that follow omit it until it is retried. docs/guides/connect-errors.md has the rules.
+// that follow omit it until it is retried.
+//
+// A sink's topic fails on a bad record, an error of the target for that topic or a missing ACL. A
+// source's part fails on a bad record, or if its output topic cannot be created or rejects a batch.
+// The records before the failure are committed. Retries repeat no records of the healthy parts,
+// although the first failure can make an at-least-once sink repeat what it had not committed.
 //
 // Read run.go first, then source.go or sink.go.
 package task

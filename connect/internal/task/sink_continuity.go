@@ -13,6 +13,10 @@ import (
 // A log can lose its end and grow past a sink's position again. Whenever a partition is assigned or
 // its reader is interrupted, the session therefore rereads its last records, and compares them with
 // the witness. The other partitions continue meanwhile.
+//
+// A restore of the brokers' disks reuses leader epochs. It goes unnoticed if all compared records
+// were written again with the same offsets and timestamps, or if the last one was compacted and no
+// earlier one is newer. Sinks should therefore start before producers.
 
 const (
 	// A reread that has made no progress in stallsMax reviews, reviewInterval apart, has stalled.

@@ -14,8 +14,17 @@ import (
 	"odradek/internal/protocol/ancestry"
 )
 
-// The rules for restored topics are in docs/guides/connect-errors.md; see also
-// extension/restored.go.
+// A restored topic has a new ID, and the same history up to each partition's restored end. The
+// target keeps the records that the topic has lost, which counts as a loss, and also gets the new
+// records with the same offsets. See also extension/restored.go.
+//
+// A Resumer with Plugin.HandlesRestores continues after its last restored record. Any other Resumer
+// halts until an operator sets its offsets. A sink that is no Resumer continues at the group's
+// offset, and halts if there is none. With auto.offset.reset=latest, a topic halts if neither the
+// group nor the target has an offset.
+//
+// These rules cover every restored topic of a connector that is older than the restore, even one
+// that it subscribes to later (see usedID). Resetting the active topics makes such a topic new.
 
 // describeAncestry updates m.ancestries. It waits briefly and returns false if the task must not
 // join its group yet: a restore has still to commit the offsets, or the brokers disagree on an ID.

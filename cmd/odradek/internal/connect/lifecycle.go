@@ -39,7 +39,8 @@ func restartCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "restart CONNECTOR [flags]",
 		Short: "Restart the tasks of a connector",
-		Long:  "Restart the tasks of a connector from their committed offsets.",
+		Long: "Restart the tasks of a connector from their committed offsets. This clears a halt,\n" +
+			"but the task halts again if the danger remains.",
 		Example: cli.Examples("odradek connect restart orders --failed",
 			"odradek connect restart orders --task 0"),
 		Args: cli.Args(1, 1, "the connector"),

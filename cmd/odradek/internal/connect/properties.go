@@ -59,7 +59,7 @@ func (f *runtimeFlags) useWorkerFile(file string, values map[string]string) (err
 	ignored, err := worker.ValidateProperties(f.Properties)
 	if err = errors.Join(err, f.checkMechanism()); err != nil {
 		return &cli.Error{Message: perLine(file, err),
-			Hint: "docs/guides/connect-workers.md lists the settings of a worker"}
+			Hint: "docs/reference/connectors.md lists the settings of a worker"}
 	}
 	for _, key := range listenerKeys {
 		if f.Properties[key] != "" && !f.servesAPI {

@@ -48,7 +48,8 @@ func addRuntimeFlags(
 	flags.StringArrayVar(&f.dirs, "allow-dir", nil,
 		"let connectors and ${file:...} use the files below `DIR`;\nrepeatable")
 	flags.StringSliceVar(&f.hosts, "allow-host", nil,
-		"allow HTTP and S3 requests to `HOST`, HOST:PORT or\n*.DOMAIN; repeatable")
+		"allow HTTP, S3 and registry requests to `HOST`,\nHOST:PORT, *.DOMAIN or *, also as the "+
+			"target of a\nredirect or proxy; repeatable")
 	flags.StringSliceVar(&f.variables, "allow-env", nil,
 		"let ${env:...} read the variable `NAME`, in which *\nmatches anything; repeatable")
 	flags.TextVar(&f.level, "log-level", slog.LevelInfo, "log `LEVEL`: DEBUG, INFO, WARN or ERROR")
