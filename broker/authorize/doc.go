@@ -11,5 +11,9 @@
 // same response for a name whether or not the resource exists. An API without a table entry or a
 // check in this package is denied.
 //
-// Read guard.go first, and see docs/internals/access-control.md.
+// A forwarded request is authorized by the active controller: first the forwarding node, then the
+// client. A node's own requests, which allocate producer IDs and create internal topics, use a
+// principal type that no client can authenticate as.
+//
+// Read guard.go first. Sources: KIP-290, KIP-430, KIP-590, KIP-801.
 package authorize

@@ -4,5 +4,6 @@
 // Counting never waits, and allocates only on the first use of an API or error code. The package
 // reads no clock and defines no output format.
 //
-// Read requests.go first. docs/operate/metrics.md lists the metrics.
+// Read requests.go first. docs/reference/metrics.md is generated from the descriptions in
+// node/internal/metrics/reference_table_test.go, so add each new metric there.
 package stats

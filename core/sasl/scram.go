@@ -142,6 +142,7 @@ func (x *scramExchange) lookUp(store Store, now kafka.Timestamp) (a account, pro
 		a.password = node.Password
 	}
 	if a.stored = store.Credential(x.user, int8(x.mechanism)); a.stored == nil && a.password == "" {
+		// As in Apache Kafka, this fails a step before a wrong password, which reveals the user names.
 		return a, "unknown user for this mechanism"
 	}
 	return a, ""

@@ -1,6 +1,9 @@
 package shard
 
-// Divisors for MemoryShare. docs/operate/memory.md has the whole budget.
+// Divisors for MemoryShare. The other shares of the memory limit are defined where they are used:
+// 1/8 each for follower fetches and unsent responses, 1/4 for connections, and 5/8 for client state
+// and metadata together. Socket buffers and the page cache also count towards a cgroup's limit. A
+// limit only lowers defaults, and a request that exceeds its buffer limit is processed alone.
 const (
 	RequestMemoryDivisor     = 16
 	JournalMemoryDivisor     = 16

@@ -2,5 +2,5 @@
 // stores the last trusted time, passes each verdict to all shards, and reports it.
 //
 // A check never waits for the disk or for another shard. Start with keeper.go. See
-// docs/operate/clocks.md.
+// docs/operate/troubleshoot.md.
 package timekeeper

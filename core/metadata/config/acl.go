@@ -28,8 +28,9 @@ func aclDefinitions() []Definition {
 			Doc: StandardAuthorizer + " enables ACL authorization of every request. If empty, any client" +
 				" that can connect has full access."},
 		{Name: AuthorizerLogChanges, Type: Boolean, Default: "false", Importance: Low,
-			Doc: "Whether the audit log records allowed create, delete and alter operations in addition" +
-				" to denials. Apache Kafka has no such setting."},
+			Doc: "Whether the audit log records allowed create, delete and alter operations in" +
+				" addition to denials. Apache Kafka has no such setting. It also records each ACL that" +
+				" is created or deleted, and at most 1,000 changes per shard in 10 seconds."},
 		{Name: SuperUsers, Type: String, Importance: High,
 			Doc: "Semicolon-separated principals that bypass ACLs, such as User:admin;User:broker. The" +
 				" list must include the principals that nodes use to connect to each other."},

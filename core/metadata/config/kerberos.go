@@ -39,14 +39,19 @@ func kerberosDefinitions() []Definition {
 	return []Definition{
 		{Name: KerberosRules, Type: List, Default: "DEFAULT", Importance: Medium, Scope: PerListener,
 			FixedHere: restart,
-			Doc: "The rules that map a Kerberos principal to a user name. The first matching rule applies," +
-				" and a principal that matches none is rejected. DEFAULT maps NAME@REALM and" +
+			Doc: "The rules that map a Kerberos principal to a user name. The first matching rule" +
+				" applies, and a principal that matches none is rejected. DEFAULT maps NAME@REALM and" +
 				" NAME/HOST@REALM to NAME in the default realm. Other rules have the form" +
-				" RULE:[COMPONENTS:FORMAT](PATTERN)s/FROM/TO/g/L."},
+				" RULE:[COMPONENTS:FORMAT](PATTERN)s/FROM/TO/g/L. In FORMAT, $0 is the realm, and $1 and" +
+				" $2 are the components. Everything after FORMAT is optional: g replaces all matches," +
+				" and L or U changes the case. Patterns use RE2 syntax, and a rule cannot contain a" +
+				" comma."},
 		{Name: KerberosServiceName, Type: String, Unset: true, Importance: Medium, Scope: PerMechanism,
 			FixedHere: restart,
-			Doc: "The first component of the brokers' Kerberos principals, such as kafka. The serviceName" +
-				" option of the Krb5LoginModule can set it instead."},
+			Doc: "The first component of the brokers' Kerberos principals, such as kafka. The" +
+				" serviceName option of the Krb5LoginModule can set it instead. A broker's module needs" +
+				" useKeyTab=true and principal. Its keyTab defaults to default_keytab_name in krb5.conf," +
+				" or else ~/krb5.keytab."},
 	}
 }
 

@@ -36,8 +36,13 @@ const (
 func oauthLoginDefinitions() []Definition {
 	all := append(assertionDefinitions(), []Definition{
 		{Name: oauthTokenURL, Type: String,
-			Doc: "The https: URL at which this node obtains bearer tokens for other nodes, or the file:" +
-				" URL of a token. The file is read for each authentication."},
+			Doc: "The https: URL at which this node obtains bearer tokens for other nodes, or the" +
+				" file: URL of a token. The file is read for each authentication. Set" +
+				" sasl.mechanism.inter.broker.protocol and sasl.mechanism.controller.protocol to" +
+				" OAUTHBEARER, and put the token's subject in super.users. An OAuthBearerLoginModule in" +
+				" sasl.jaas.config supplies clientId, clientSecret, scope, extension_NAME and the" +
+				" endpoint's ssl.* options. Connections end when their token expires, so an outage of" +
+				" the endpoint that outlasts 15% of a token's lifetime can disconnect the nodes."},
 		{Name: oauthRetriever, Type: String, Default: oauthPackage + "DefaultJwtRetriever",
 			Doc: "Selects how tokens are obtained. JwtBearerJwtRetriever uses the jwt-bearer grant. Only" +
 				" Kafka's built-in classes are supported."},

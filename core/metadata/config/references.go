@@ -16,7 +16,10 @@ func providerDefinitions() []Definition {
 	return []Definition{{Name: Providers, Type: List, Importance: Low,
 		Doc: "The names of config providers, which resolve ${NAME:path:key} in other settings at" +
 			" startup. config.providers.NAME.class is Kafka's FileConfigProvider," +
-			" DirectoryConfigProvider or EnvVarConfigProvider."}}
+			" DirectoryConfigProvider or EnvVarConfigProvider. Their references are ${NAME:FILE:KEY}," +
+			" ${NAME:DIRECTORY:FILE} (the whole file, including a trailing newline) and" +
+			" ${NAME:VARIABLE}. config.providers.NAME.param.allowed.paths restricts the first two, and" +
+			" param.allowlist.pattern the third. References do not work in dynamic settings."}}
 }
 
 // Resolver is a set of config providers. Package diskio/providers implements it.

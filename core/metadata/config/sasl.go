@@ -64,7 +64,11 @@ func saslDefinitions() []Definition {
 			Doc: "The JAAS login modules. The user_NAME=\"PASSWORD\" options of a PlainLoginModule" +
 				" define the PLAIN users. The username and password options of a PlainLoginModule or" +
 				" ScramLoginModule are this node's credentials for connecting to other nodes. A" +
-				" Krb5LoginModule names the node's Kerberos principal and keytab."},
+				" Krb5LoginModule names the node's Kerberos principal and keytab. The KafkaServer" +
+				" section of a JAAS file, named by -Djava.security.auth.login.config=FILE in KAFKA_OPTS," +
+				" overrides this setting unless it has a listener and mechanism prefix. To change a" +
+				" node's PLAIN password, add the new user, switch to it and remove the old one, in three" +
+				" rolling restarts."},
 		{Name: SASLReceiveBytes, Type: Int, Default: "524288", Importance: Low, Scope: PerListener,
 			check: least(1), Doc: "The maximum request size in bytes before a client has authenticated."},
 		{Name: ControllerMechanism, Type: String, Unset: true, Importance: Medium,
@@ -103,7 +107,9 @@ func oauthDefinitions() []Definition {
 				" with an unknown key ID triggers an earlier reload."},
 		{Name: OAuthKeysURL, Type: String, Unset: true, Importance: Medium, Scope: PerMechanism,
 			Doc: "The file: or https: URL of the issuer's JSON Web Key Set (JWKS). Required for" +
-				" OAUTHBEARER, because unsigned tokens are never accepted."},
+				" OAUTHBEARER, because unsigned tokens are never accepted. A token needs the claims sub," +
+				" iat and exp, and an RSA, ECDSA or Ed25519 signature. The endpoint's certificate is" +
+				" verified against the system's CAs, or the file in SSL_CERT_FILE."},
 		{Name: OAuthSubjectClaim, Type: String, Default: "sub", Importance: Low, Scope: PerMechanism,
 			check: check{kind: notEmpty}, Doc: "The bearer token claim that contains the user name."},
 		{Name: "sasl.server.callback.handler.class", Type: String, Unset: true, Importance: Low,

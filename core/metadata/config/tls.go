@@ -42,7 +42,9 @@ func keystoreDefinitions() []Definition {
 	all := []Definition{
 		{Name: SSLKeystoreLocation, Type: String,
 			Doc: "The keystore file with the node's certificate chain and private key: PEM, PKCS#12 or" +
-				" JKS. It is reloaded when it changes."},
+				" JKS. It is reloaded when it changes. If it has several keys, the client's SNI host" +
+				" name selects one. After a dynamic change, the file of the static setting must still" +
+				" exist at every startup."},
 		{Name: SSLKeyLocation, Type: String,
 			Doc: "A PEM file with the private key, for use when " + SSLKeystoreLocation +
 				" contains only certificates. Apache Kafka has no such setting."},
@@ -55,7 +57,8 @@ func keystoreDefinitions() []Definition {
 		{Name: "ssl.keystore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
 		{Name: SSLTruststoreLocation, Type: String,
 			Doc: "The truststore file with the CA certificates used to verify clients and other nodes:" +
-				" PEM, PKCS#12 or JKS. It is reloaded when it changes."},
+				" PEM, PKCS#12 or JKS. It is reloaded when it changes. Every certificate in it is" +
+				" trusted. ssl.client.auth requires a truststore."},
 		{Name: SSLTruststorePassword, Type: Password,
 			Doc: "The password of a PKCS#12 or JKS truststore."},
 		{Name: SSLTruststoreCertificates, Type: Password,
@@ -88,9 +91,10 @@ func handshakeDefinitions() []Definition {
 			Doc: "Controls host name verification between nodes. With https, a node's certificate must" +
 				" match the host name used to connect to it. An empty value disables the check."},
 		{Name: SSLPrincipalRules, Type: String, Default: "DEFAULT", Importance: Low,
-			Doc: "Comma-separated rules that map a client certificate's subject to a user name on an SSL" +
-				" listener. A rule is RULE:pattern/replacement/ with an optional L (lower case) or U (upper" +
-				" case), or DEFAULT for the whole subject. A client that matches no rule is disconnected."},
+			Doc: "Comma-separated rules that map a client certificate's subject to a user name on an" +
+				" SSL listener. A rule is RULE:pattern/replacement/ with an optional L (lower case) or U" +
+				" (upper case), or DEFAULT for the whole subject. A client that matches no rule is" +
+				" disconnected. Patterns use RE2 syntax, which has no lookaround."},
 		{Name: SSLAllowDNChanges, Type: Boolean, Default: "false", Importance: Low,
 			Doc: "Whether a certificate reload may change the subject's distinguished name."},
 		{Name: SSLAllowSANChanges, Type: Boolean, Default: "false", Importance: Low,

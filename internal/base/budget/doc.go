@@ -10,5 +10,5 @@
 // Sizes are estimates from counts and lengths, so decisions are deterministic. State that is
 // recovered or replicated is counted but never rejected, and can exceed the limit.
 //
-// Read budget.go first. See docs/operate/memory.md.
+// Read budget.go first.
 package budget

@@ -2,6 +2,5 @@
 // limits of its cgroup and that cgroup's ancestors, in cgroup v1 or v2. It also reads the size of
 // the machine's memory.
 //
-// It changes nothing, and treats a file that it cannot read as no limit. See
-// docs/operate/memory.md.
+// It changes nothing, and treats a file that it cannot read as no limit.
 package memlimit

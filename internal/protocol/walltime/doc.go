@@ -8,5 +8,10 @@
 //
 // When in doubt, the estimate is the later of two times, because a late timestamp loses no data.
 //
-// The package is deterministic and does no I/O. Start with judge.go. See docs/operate/clocks.md.
+// Only a trusted clock expires records, tombstones, transaction markers, offsets, groups, producer
+// IDs, transactional IDs and delegation tokens, or ends a compaction lag. Deletion by size,
+// DeleteRecords and timeouts do not depend on it. TLS, Kerberos and the signatures of S3 requests
+// use the system clock as it is.
+//
+// The package is deterministic and does no I/O. Start with judge.go.
 package walltime

@@ -4,6 +4,5 @@
 // Requests to a KDC or a token endpoint run on goroutines, at most one for each listener and peer
 // address, and never on a shard. They outlast the task that waits for them.
 //
-// Read logins.go first. The oauth files obtain the tokens, and package kerberos the tickets. See
-// "Inter-node authentication" in docs/operate/security.md.
+// Read logins.go first. The oauth files obtain the tokens, and package kerberos the tickets.
 package nodelogin

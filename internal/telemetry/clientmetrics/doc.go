@@ -4,5 +4,5 @@
 // Client data is untrusted. It must never consume unbounded memory, produce invalid output, or
 // impersonate metrics of the broker or another user.
 //
-// Read store.go first. docs/operate/metrics.md describes the behaviour.
+// Read store.go first. docs/reference/metrics.md describes the series.
 package clientmetrics

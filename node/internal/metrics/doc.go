@@ -7,5 +7,5 @@
 // touch a broker.Shard outside that shard's thread.
 //
 // Read server.go first, then collect.go, page.go and rounds.go. health.go has the probes and the
-// watchdog. See also docs/operate/metrics.md.
+// watchdog. See also docs/operate/monitor.md. reference_table_test.go describes every metric.
 package metrics
