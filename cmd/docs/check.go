@@ -14,7 +14,7 @@ import (
 type repository struct {
 	root     string
 	markdown []string // files, relative to the root, with slashes
-	goFiles  []string
+	sources  []string // the other files that can name a page, except for Go tests
 	symbols  *symbols
 	problems []string
 }
@@ -33,10 +33,7 @@ func check(root string) ([]string, error) {
 			return nil, err
 		}
 	}
-	for _, file := range r.goFiles {
-		if strings.HasSuffix(file, "_test.go") {
-			continue
-		}
+	for _, file := range r.sources {
 		if err := r.checkMentions(file); err != nil {
 			return nil, err
 		}
@@ -53,7 +50,7 @@ func open(root string) (*repository, error) {
 		}
 		name := entry.Name()
 		ignored := strings.HasPrefix(name, ".") || strings.HasPrefix(name, "_") ||
-			name == "testdata" || name == "node_modules"
+			name == "testdata" || name == "node_modules" || path == filepath.Join(root, "bin")
 		if entry.IsDir() && path != root && ignored {
 			return fs.SkipDir
 		}
@@ -62,8 +59,12 @@ func open(root string) (*repository, error) {
 		case ".md":
 			r.markdown = append(r.markdown, rel)
 		case ".go":
-			r.goFiles = append(r.goFiles, rel)
+			if !strings.HasSuffix(name, "_test.go") {
+				r.sources = append(r.sources, rel)
+			}
 			return r.symbols.add(root, rel)
+		case ".html", ".js", ".patch", ".properties", ".py", ".scenario", ".sql", ".txt", ".yaml":
+			r.sources = append(r.sources, rel)
 		}
 		return nil
 	})
@@ -150,15 +151,20 @@ func (r *repository) checkLink(file string, line int, target string) {
 		r.problem(file, line, "broken link %s: no such file", target)
 		return
 	}
-	if anchor == "" || filepath.Ext(name) != ".md" {
-		return
-	}
-	lines, err := r.lines(name)
-	if err != nil || !slices.ContainsFunc(lines, func(l string) bool {
-		return strings.HasPrefix(l, "#") && headingAnchor(l) == anchor
-	}) {
+	if filepath.Ext(name) == ".md" && !r.hasHeading(name, anchor) {
 		r.problem(file, line, "broken link %s: no such heading in %s", target, name)
 	}
+}
+
+// hasHeading reports whether a page has the heading of an anchor, or the anchor is empty.
+func (r *repository) hasHeading(page, anchor string) bool {
+	if anchor == "" {
+		return true
+	}
+	lines, err := r.lines(page)
+	return err == nil && slices.ContainsFunc(lines, func(l string) bool {
+		return strings.HasPrefix(l, "#") && headingAnchor(l) == anchor
+	})
 }
 
 // headingAnchor returns the anchor of a rendered heading.
@@ -176,22 +182,19 @@ func headingAnchor(heading string) string {
 	return out.String()
 }
 
-var pageName = regexp.MustCompile(`docs/[A-Za-z0-9_/-]+\.md`)
+var pageName = regexp.MustCompile(`\bdocs/[A-Za-z0-9_/-]+\.md(#[a-z0-9-]+)?`)
 
-// checkMentions checks that the pages named in a Go file's comments exist.
+// checkMentions checks that the pages and headings named in a file's comments and messages exist.
 func (r *repository) checkMentions(file string) error {
 	lines, err := r.lines(file)
 	if err != nil {
 		return err
 	}
 	for i, line := range lines {
-		comment := strings.Index(line, "//")
-		if comment < 0 {
-			continue
-		}
-		for _, name := range pageName.FindAllString(line[comment:], -1) {
-			if !r.exists(name) {
-				r.problem(file, i+1, "%s does not exist; docs/README.md lists the pages", name)
+		for _, target := range pageName.FindAllString(line, -1) {
+			name, anchor, _ := strings.Cut(target, "#")
+			if !r.exists(name) || !r.hasHeading(name, anchor) {
+				r.problem(file, i+1, "%s does not exist; docs/README.md lists the pages", target)
 			}
 		}
 	}

@@ -56,6 +56,7 @@ func TestCheckFindsBrokenLinks(t *testing.T) {
 		"core/log/log.go": "package log\n\ntype Log struct{ Size int }\n\nfunc (l *Log) Append() {}\n\n" +
 			"func replay() {}\n\ntype Door interface{ Opened() }\n\n// See docs/log.md and\n" +
 			"// docs/lost.md.\nconst Max = 1\n",
+		"values.yaml":    "hint: see docs/log.md#the-log and docs/log.md#lost\n",
 		"docs/README.md": "# Pages\n\n[one](log.md)\n",
 		"docs/log.md": "# The log\n\n## What it is, in short\n\n" +
 			"Good: `log.Log`, `log.(*Log).Append`, `core/log.Log.Size`, `log.replay()`, `log.Max`,\n" +
@@ -88,10 +89,31 @@ func TestCheckFindsBrokenLinks(t *testing.T) {
 		page + ":9: broken link #nowhere: no such heading in " + page,
 		page + ":9: broken link README.md#nowhere: no such heading in docs/README.md",
 		"core/log/log.go:12: docs/lost.md does not exist; docs/README.md lists the pages",
+		"values.yaml:1: docs/log.md#lost does not exist; docs/README.md lists the pages",
 	}
 	slices.Sort(want)
 	slices.Sort(got)
 	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
+}
+
+func TestWordsSeparateGeneratedText(t *testing.T) {
+	root := t.TempDir()
+	text := "one two\n<!-- begin of x -->\ntable\n<!-- end of x -->\nthree\n" +
+		"<!-- The rest is generated -->\nlist\n"
+	if err := os.WriteFile(filepath.Join(root, "README.md"), []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	if err := printWords(&out, root, []string{"README.md", "CONTRIBUTING.md"}); err != nil {
+		t.Fatal(err)
+	}
+	want := `written generated  page
+      3        18  README.md
+      3        18  total (hand-written pages: 1)
+`
+	if diff := cmp.Diff(want, out.String()); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
 }

@@ -14,18 +14,7 @@ func main() {
 		fmt.Fprintf(os.Stderr, "docs: unexpected argument %q\n", flag.Arg(0))
 		os.Exit(2)
 	}
-	root, err := findRoot()
-	if err == nil {
-		err = writePages(root)
-	}
-	if err == nil && *stories {
-		err = writeStories(root, storyOf)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "docs:", err)
-		os.Exit(1)
-	}
-	problems, err := check(root)
+	problems, err := run(*stories)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "docs:", err)
 		os.Exit(1)
@@ -36,6 +25,30 @@ func main() {
 	if len(problems) > 0 {
 		os.Exit(1)
 	}
+}
+
+// run writes the generated pages, prints the words per page, and returns the broken references.
+func run(stories bool) ([]string, error) {
+	root, err := findRoot()
+	if err != nil {
+		return nil, err
+	}
+	if err := writePages(root); err != nil {
+		return nil, err
+	}
+	if stories {
+		if err := writeStories(root, storyOf); err != nil {
+			return nil, err
+		}
+	}
+	r, err := open(root)
+	if err != nil {
+		return nil, err
+	}
+	if err := printWords(os.Stdout, root, r.markdown); err != nil {
+		return nil, err
+	}
+	return check(root)
 }
 
 // findRoot returns the nearest directory with a go.mod, at or above the working directory.
