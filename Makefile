@@ -325,9 +325,10 @@ museum museum-seeds:
 museum-check:
 	$(GO) run ./cmd/museum --check
 
-# Runs the commands of the tutorial.
+# Runs the commands of the tutorial and of the pipeline guide. Needs PostgreSQL and SeaweedFS.
 tutorial: binary
-	ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test -run '^TestTutorial$$' ./cmd/docs
+	PATH="$$PATH:$(CURDIR)/bin/_seaweedfs/bin" ODRADEK_TEST_SERVERS=1 ODRADEK_BIN="$(CURDIR)/bin/odradek" \
+		.ci/unskipped $(GO) test -run '^Test(Tutorial|Pipeline)$$' ./cmd/docs
 
 # Runs real clients against a broker built from this tree.
 conformance: binary
@@ -523,9 +524,12 @@ headline:
 headline-render:
 	$(GO) run ./cmd/headline -render
 
-# Regenerates docs/reference and checks links, symbols and commands in the docs.
+# Regenerates docs/reference, checks links, symbols and commands in the docs, and prints the words
+# per page. Pages that need internal packages are the golden files of tests.
 docs:
-	$(GO) test ./cmd/odradek -run '^TestCommandsReference$$' -rewrite
+	$(GO) test -run '^Test[A-Za-z]*Reference(Page)?$$' ./cmd/odradek ./connect/internal/integration \
+		./internal/lab/scenario ./node/internal/metrics -rewrite
+	$(GO) test -run '^TestDocumentedCommandsExist$$' ./cmd/odradek
 	$(GO) run ./cmd/docs
 
 # Reports the sizes of the stripped binaries, and of the archives that the compiler writes for our

@@ -93,7 +93,9 @@ func (u *tutorial) followCluster() {
 }
 
 func (u *tutorial) followSimulation() {
-	u.run(u.next("--explain"), "pass")
+	examples := suite.Must(filepath.Abs("../../examples"))
+	suite.NoError(u.t, os.Symlink(examples, filepath.Join(u.dir, "examples")))
+	u.run(u.next("sim play"), `truncates 1 record \(b\) from orders-0; it was acknowledged`)
 	u.run(u.next("--html"), "pass")
 	u.run("test -s run.html", "")
 }

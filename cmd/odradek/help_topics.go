@@ -72,8 +72,10 @@ Together with --profile, --bootstrap can only select some of the profile's addre
 SASL flags override the profile, and $ODRADEK_USER is ignored. Commands that start their own nodes
 ignore profiles.
 
---command-config supplies only the address and the security settings. Commands do not request OAuth
-tokens, so put a token in --password-file. AWS IAM is not supported.`
+--command-config supplies only the address and the security settings, and flags override it. For
+OAUTHBEARER, put the token in --password-file; commands do not request one. GSSAPI reads --keytab or
+the ticket cache in $KRB5CCNAME. Its properties are sasl.kerberos.principal and
+sasl.kerberos.keytab, or a Krb5LoginModule. AWS IAM is not supported.`
 
 const registrySelection = `The first of these selects the registry:
 

@@ -20,7 +20,9 @@ func ProfilesCommand(c *cli.Console) *cobra.Command {
 in --profile or $ODRADEK_PROFILE, or else the current one. A command that gets its address from
 another flag or variable uses nothing from the current profile.
 
-Profiles are client properties files in odradek/profiles under $XDG_CONFIG_HOME or ~/.config.`,
+Profiles are client properties files in odradek/profiles under $XDG_CONFIG_HOME or ~/.config.
+A relative path in one is relative to that directory. Properties that Kafka's clients lack have the
+prefix "odradek."; "odradek profiles create" writes them.`,
 		Example: cli.Examples(
 			"odradek profiles create prod -b kafka1:9093 --tls-ca ca.pem --user alice",
 			"odradek topics list --profile prod",

@@ -42,10 +42,15 @@ the command waits for that before it exits. A pipe cannot tell whether the progr
 record: the one it is working on and those in its own buffer are lost if it stops early, as head
 does. With a socket, or on another system, records are committed as soon as they are written. If
 every record must be processed, use "odradek queues work", which waits for the program to succeed.
+A parent process must read the output before it waits for the exit. In a longer pipeline, only the
+first program's reads count.
 
 --decode prints a key or value that has a schema ID, as a prefix or in a header, as JSON. Other data
 is printed unmodified. The command stops before a record that it cannot decode. If the registry is
-unavailable, it retries for --timeout, or without a limit while it follows.
+unavailable, it retries for --timeout, or without a limit while it follows. Binary data can begin
+like a schema ID, as a 64-bit integer from 16,777,216 does; for such keys, pass --decode=value. For
+schemas outside the default context, end --registry-url with /contexts/.NAME, because the same ID
+can otherwise select an unrelated schema.
 
 --format supports these placeholders:
   %s or %v value   %k key   %o offset   %p partition   %t topic   %T timestamp in milliseconds

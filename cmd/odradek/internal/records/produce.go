@@ -33,16 +33,22 @@ const produceHelp = `Write each line of stdin or a file to a topic as one record
 
 Lines end with LF or CRLF. A byte-order mark is removed, and UTF-16 with such a mark is converted to
 UTF-8. A blank line is a record too, except with --key-separator, --json, --value-schema or
---skip-blank. --raw keeps every byte but the delimiter; use it for binary data.
+--skip-blank. --raw keeps every byte but the delimiter; use it for binary data. Input that has a NUL
+near its start is left unchanged. Give files of different encodings a --file each.
 
 --json imports the output of "odradek consume --json" or the console's JSON Lines export, with keys,
 values, headers and timestamps. Records are partitioned by key unless --keep-partitions is given.
 The import stops at the first line that is not such a record. To send JSON documents as values,
-omit --json.
+omit --json. A line needs only "value" or "valueBase64"; its topic, offset and leader epoch are
+ignored. Only "value":null without "valueBase64" is a tombstone. Retention counts from the imported
+timestamps. Keep the partitions of a topic that was written with librdkafka's default partitioner.
 
 With --value-schema or --key-schema, each value or key is a JSON document, which is encoded with a
 schema of the registry. A schema file is registered if necessary. The document null is sent as null.
-The command stops at the first document that does not match the schema.
+The command stops at the first document that does not match the schema. A number selects a version,
+so write ./3 for a file with that name. To import the output of "consume --decode --json", pass the
+schema "same", which keeps each record's schema ID and needs the same registry, or "latest", which
+converts the records and fails if one would lose a field.
 
 Input order is preserved within a partition. With --acks all, the producer is idempotent: retries
 neither lose nor duplicate records.
