@@ -16,7 +16,7 @@ type regression struct {
 
 type regressions []regression
 
-// Markdown formats the table of docs/reference/measurements.md.
+// Markdown formats the results as a table.
 func (r regressions) Markdown() string {
 	table := measure.RatiosHeader("Workload")
 	for _, c := range r {

@@ -62,7 +62,7 @@ type comparison struct {
 
 type report []comparison
 
-// Markdown formats the table of docs/reference/measurements.md.
+// Markdown formats the results as a table.
 func (r report) Markdown() string {
 	table := measure.TableHeader("Workload", "Records")
 	for _, c := range r {

@@ -8,5 +8,32 @@
 // docs/reference/headline.json. The table and the chart depend only on that file, and show every
 // figure that has a result, whichever broker wins.
 //
-// Read benchmarks.go first, then figures.go. docs/operate/benchmarks.md describes the options.
+// The target has these options. A benchmark that fails or is interrupted keeps the previous results
+// of its unfinished rows.
+//
+//	make headline DIR=/mnt/data    # store the nodes' data there; it must not be in memory
+//	make headline ROWS=gzip,bulk   # only these results; benchmarks.go has the names
+//	make headline RESUME=1         # skip results of this machine and Kafka from the last 24 hours
+//	make headline-render           # only rewrite the table and the chart
+//
+// Read benchmarks.go first, then figures.go.
+//
+// # Where Odradek's CPU time goes
+//
+// These shares are from separate runs with `perf record`, on two cores of a 2.0 GHz Skylake Xeon.
+//
+//	bulk         page cache writes about 33%, socket reads 16%, checksums 10%, flushes 8%
+//	latency      socket sends 25%, sleeping and waking in epoll 22%, submitting disk writes 14%
+//	replay       from disk: sendfile 28%, the copy for verification 22%, checksums 10%
+//	lz4          decompression 28%, the kernel 28%, xxHash 13%, validating records 12%
+//	zstd         decompression and validation 67%, the kernel 18%
+//	gzip         decompression and validation 84%
+//	tls-produce  the kernel 40%, AES-GCM 14%, validation 14%
+//	tls-consume  the kernel 53%, AES-GCM 24%
+//	tail-1000    validation 19%, segment writes 18%, the kernel's page allocation 16%
+//	tail-10000   the kernel 40%; fdatasync 12%, checkpoints 10%
+//
+// Both brokers decompress each batch once to validate it, Kafka with C libraries for gzip and zstd.
+// Batches shrink as a load spreads over more partitions, until the cost per batch dominates. With a
+// limit of 20,000 file descriptors, tail-10000 also closes and reopens segments.
 package main

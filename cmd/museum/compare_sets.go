@@ -15,6 +15,10 @@ import (
 
 // preparePlanted builds the planted bugs that --only selects. By default these are the bugs in
 // unfoundDir, and those with a directed test in code that the campaign links.
+//
+// With equal CPU time for a few hundred runs each, the search was no better than sampling: plain
+// seeds found 18 of 45 such bugs, and explore 14, two of which had escaped the seeds. A branch
+// replays its prefix, so it costs about as much as a new seed.
 func (c *comparison) preparePlanted(context.Context) error {
 	bugs, err := readBugs(strings.Split(c.only, ","))
 	if err == nil && c.only == "" {

@@ -19,6 +19,9 @@ import (
 
 // genericSearch implements --generic. It measures which bugs the generic checks find: the tests
 // with a soak directive, and whole runs. Of a bug, it uses only the names of the patched packages.
+//
+// In one draw with a minute each on a loaded 2.0 GHz Xeon, it found 38 of 46 planted bugs. The
+// checks were written with knowledge of those, so expect a lower rate for new bugs.
 type genericSearch struct {
 	// budget is the CPU time for each bug.
 	budget time.Duration

@@ -9,5 +9,24 @@
 //
 // It never reports a comparison whose two outputs differ.
 //
-// Read compare.go first. The methodology is described in docs/reference/measurements.md.
+// Read compare.go first. docs/reference/measurements.md has our results.
+//
+// # Method
+//
+// The queries adapt Nexmark, but read and count only the events that they need, so published
+// results are not comparable. Both sides use one broker with flush.policy=background, the same
+// input and encoding, one partition and one thread. They run exactly once with commits every 100
+// ms. The disk stores are Pebble and RocksDB at their defaults. Java has handwritten serdes, its
+// default cache, the serial collector and a heap that grows from 192 MiB (--java-options), which
+// determines its resident memory.
+//
+// The applications are paused while input is produced, and then run in turn until they have
+// committed it. The figures are input records per CPU second and the peak memory of the application
+// alone. Raise --warm-up if the JIT's share exceeds 20%. For q8 and q11, prefer the disk rows: each
+// lookup in Java's in-memory window and session stores visits thousands of timestamps.
+//
+// With --baseline-apps DIR, DIR holds the other build's programs from ./cmd/streamsbench/internal/.
+// A ratio is the median of alternating rounds, which can differ by 30%. One partition omits the
+// cost of time order among several writers; BenchmarkBacklog in streams/internal/engine measures
+// that.
 package main

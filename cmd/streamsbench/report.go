@@ -13,7 +13,7 @@ type report struct {
 	Baseline    []regression `json:"baseline,omitempty"`
 }
 
-// Markdown formats the tables of docs/reference/measurements.md.
+// Markdown formats the results as tables.
 func (r report) Markdown() string {
 	var out strings.Builder
 	if len(r.Comparisons) > 0 {

@@ -23,6 +23,7 @@ import (
 
 const (
 	// windowBytes is the largest decompressed size for which a batch is decompressed all at once.
+	// Validating it in steps that stay in the CPU cache was 5 to 20% slower.
 	windowBytes = 4 << 20
 	// sourceStep is the number of bytes decompressed at a time for a batch larger than windowBytes. It
 	// fits in the L2 cache.

@@ -6,6 +6,7 @@
 // are synced lazily, and startup replays the journal to restore the writes that a crash removed
 // from them. The journal also stores States: snapshots of a log's state, from which recovery
 // continues. For a large batch only the header is journaled; see bypass.go.
+// Those 32 flushes took 7 to 10 ms, and the journal's one took less than 0.4 ms.
 //
 // The journal must never:
 //

@@ -24,8 +24,9 @@ import (
 //     journal between a truncation and the next checkpoint. If a batch bypassed the journal before
 //     a truncation, the truncation first syncs the files.
 
-// bypassedBytesMin is the smallest batch that bypasses the journal. docs/reference/measurements.md
-// has the break-even point.
+// bypassedBytesMin is the smallest batch that bypasses the journal. It is the break-even point:
+// with 1 to 64 partitions, bypassing gave 0.6 to 0.8 times the throughput for batches of 32 KiB,
+// 0.9 to 1.4 times for 256 KiB, and 1.3 to 1.5 times for 1,000 KiB.
 const bypassedBytesMin = 256 << 10
 
 // bypass tracks whether a log's large batches may bypass the journal.

@@ -16,6 +16,9 @@ import (
 // Eviction works for every batch size. Direct I/O would save a follower's copy, but little CPU
 // time, and an append would wait for the device. Segment files are not recycled, because recovery
 // could not tell their stale batches from new ones.
+//
+// Writing 1 GiB took 1.6 to 2.7 CPU seconds without eviction, 0.8 with it and 0.3 with direct I/O,
+// but followers with direct I/O saved only 10 to 20% in `odradek bench bulk`.
 
 const (
 	// readAheadReads is the size of a read-ahead as a multiple of the read before it, up to

@@ -325,7 +325,8 @@ func (p *pass) scan(
 }
 
 // visitOnWorker checks and visits each batch of a chunk on a worker thread. visit may use the
-// memory of the pass, but must not access the log.
+// memory of the pass, but must not access the log. Compacting in steps on the shard instead raised
+// the p99 produce latency on two busy cores from 190 to 820 ms.
 func (p *pass) visitOnWorker(
 	s *segment.Segment, at int64, chunk []byte, visit func(batch.Batch) error,
 ) error {

@@ -10,7 +10,7 @@ import (
 )
 
 // BenchmarkLargeCluster grows 200,000 partitions from 160 to 200 brokers. Only the job runs on a
-// worker thread.
+// worker thread, because it takes over 2 s.
 func BenchmarkLargeCluster(b *testing.B) {
 	var assignments []ids
 	for i := range kafka.BrokerID(200_000) {

@@ -5,6 +5,5 @@
 // and the report. A Process is a measured program, which is paused while another program is
 // measured. Bench and Process need Linux.
 //
-// Read round.go first, then process.go. The methodology is described in
-// docs/reference/measurements.md.
+// Read round.go first, then process.go. The package comment of each benchmark describes its method.
 package measure

@@ -51,7 +51,7 @@ func (o *comparison[R]) addFlags(command *cobra.Command) {
 	flags.StringVar(&o.against, "against", "", "compare with a cluster of this `PROGRAM`")
 	flags.IntVar(&o.rounds, "rounds", 3, "measure `N` times")
 	flags.DurationVar(&o.warmUp, "warm-up", 2*time.Minute,
-		"first load the --against cluster for this `TIME`")
+		"first load the --against cluster for this `TIME`; a JVM looks slow until its rounds level off")
 }
 
 func (o *comparison[R]) addNodesFlag(command *cobra.Command) {

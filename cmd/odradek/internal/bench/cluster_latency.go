@@ -67,7 +67,7 @@ func latencyCommand(c *cli.Console) *cobra.Command {
 partition with three replicas (acks=all). Each round measures a quiet cluster, and then the time
 directly after bulk writes to another topic. It also measures how long the disk takes to write and
 flush 4 KiB, with one writer per node at the same rate. Results are medians, except for the maximum,
-and each ratio is the row's p99 divided by the disk's.
+and each ratio is the row's p99 divided by the disk's. A row is valid only if it reaches --rate.
 
 ` + againstHelp,
 		Example: cli.Examples("odradek bench latency --dir /mnt/data",

@@ -53,7 +53,8 @@ and kafka-e2e-latency measures a topic of its own. Each round measures this load
 while another group replays a backlog from the disk. Results are medians, and each ratio is the
 end-to-end p99 with the replay divided by that without.
 
-This command needs java, and CLASSPATH set to the jars of Apache Kafka 4.3.
+This command needs java, and CLASSPATH set to the jars of Apache Kafka 4.3. Raise --time if the
+tail's rate is below the producer's, and --backlog if the replay percent is below 100.
 
 ` + againstHelp,
 		Example: cli.Examples("odradek bench mixed --dir /mnt/data",

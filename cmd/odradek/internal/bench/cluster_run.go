@@ -66,7 +66,8 @@ func newClusterCommand(c *cli.Console, command *cobra.Command, b clusterBenchmar
 	flags := command.Flags()
 	flags.StringVar(&r.binary, "binary", "", "run this `PROGRAM` as each node (default: this one)")
 	flags.StringVar(&r.parentDir, "dir", "",
-		"store the nodes' data under `DIR` during the run (default: the temporary directory)")
+		"store the nodes' data, several GiB, under `DIR` during the run "+
+			"(default: the temporary directory, which may be in memory)")
 	flags.StringVar(&r.profileDir, "profile", "",
 		"save CPU and heap profiles of each node and phase, and the nodes' logs, in `DIR`")
 	flags.StringArrayVar(&r.overrides, "set", nil,

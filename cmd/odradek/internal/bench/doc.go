@@ -11,6 +11,76 @@
 // A command that starts nodes never connects to any other broker. It kills its nodes and deletes
 // their data, also when it fails or is interrupted.
 //
-// Read bench.go first, then records.go or cluster_run.go. The methods are described in
-// docs/operate/benchmarks.md.
+// Read bench.go first, then records.go or cluster_run.go. Each command's help describes its load,
+// and docs/reference/measurements.md has our results. The rest of this comment explains the output
+// of the commands that start nodes.
+//
+// # All benchmarks
+//
+// Nodes have default settings, apart from promptDeletion, and inherit the environment with any
+// settings in it. A load runs for a quarter of --time before it is measured, and a --time below a
+// few seconds is unreliable. CPU time is that of all nodes. A row whose "full isr" is false is
+// invalid. Profiling costs CPU time and forces garbage collections, so take figures from a run
+// without --profile.
+//
+// To detect a regression, compare with another build:
+//
+//	odradek bench bulk --against ./other-odradek --warm-up 0s
+//
+// # idle, partitions and bulk
+//
+//   - The latency of idle includes the client's timer delay.
+//   - In partitions, "elections" and "fencings" count until the kill. The logs are rate-limited,
+//     which can lower a large count of fencings. The restart has a warm page cache.
+//   - The disk's limit in bulk is the faster of the rows "disk" and "disk direct". It does not
+//     apply to small requests, which "requests per second" compares.
+//
+// # replay
+//
+// The consumer can limit the throughput, so compare brokers by "cpu seconds per gib". The host of a
+// virtual machine may still cache evicted data, and the node that reads from the disk first in a
+// round has used up to 1.7 times the CPU time of an identical one. The scrub's first pass distorts
+// a --bytes below a few hundred MiB.
+//
+// # latency and mixed
+//
+//   - A disk stall counts once per writer in the row "disk" of latency, but delays every request
+//     that a broker receives meanwhile. "requests per second" is the worst of all rounds.
+//   - The tools of mixed truncate percentiles to whole milliseconds, and kafka-e2e-latency includes
+//     its JVM's warm-up. A tool that finishes early is restarted, which leaves a gap in the load.
+//
+// # traffic
+//
+//   - "limit" is the CPU time to decompress each batch once, and to seal or open each byte as often
+//     as the nodes send or receive it. It excludes network and disk I/O.
+//   - "batch" is the mean stored size. A slower broker receives larger batches, which cost less per
+//     GiB.
+//   - "compiler percent" is the share of a JVM's compiler threads. If it is high, raise --warm-up.
+//   - "background" is what the first broker used during the other's turn, and is part of the
+//     median. The other broker is paused instead, so two builds of Odradek compare in favour of
+//     --against.
+//   - "deferred" is the cost of a clean shutdown after the row, and is not part of the median.
+//     Writeback by kernel threads counts for neither broker.
+//
+// # tiered
+//
+// The node shares the CPUs and the disk with the consumer, the proxy and SeaweedFS. The baseline of
+// the cold read runs no consumer, so its ratio is low on saturated CPUs. A --bytes below about 128
+// MiB fills neither the read-ahead nor the download buffers, which distorts the ratios of the read
+// and of memory. The latency is valid only if "upload mib per second" is near --fill.
+//
+// # growth
+//
+//   - Costs refer to the size 10N, and a "cpu ratio" of 10 is linear. CPU time includes serving the
+//     unrelated client, which lowers the ratio of a row that mostly waits; raise --scale for that.
+//   - "missed" names the targets that a row misses: a wait below 100 ms, ratios of at most 12, no
+//     fencing, and completion. Only the last affects the exit status.
+//   - With --json, waitStep and the waits by request show where a wait arose. If only Produce
+//     waited, suspect the disk. If probeDelayMs is near the wait, the machine was too busy.
+//   - Rows with many partitions also measure the file system, unless --dir is /dev/shm. The largest
+//     rows need a limit of 20,000 open files.
+//   - Apache Kafka's JVMs are new and compile during the steps, so its ratios are meaningless.
+//
+// Each row has one dimension and one replica per partition. No row covers replication,
+// reassignment, tiered storage, client telemetry, or the expiry of offsets and transactional IDs.
 package bench

@@ -9,5 +9,8 @@
 //
 //	|       span       |       span       |  span  | span |  |  |
 //
+// Small reads of old records pay most: scattered cold fetches of 64 KiB read 15 to 30 times their
+// bytes from the disk, and those of 1 MiB about 1.6 times.
+//
 // The package does no I/O. See docs/internals/integrity.md.
 package digest
