@@ -31,7 +31,8 @@
 //
 // On macOS, and with the build tag portable, the files *_portable.go replace these optimizations
 // with POSIX calls. Durability is the same (durability_darwin.go), but a read that misses the page
-// cache blocks its shard. See docs/start/platforms.md.
+// cache blocks its shard. Partition directories may be symbolic links, but no other link is
+// followed. `make portable` tests this backend on Linux; the files *_darwin.go are only compiled.
 //
 // # Invariants
 //

@@ -15,7 +15,8 @@
 // The Linux backend (*_linux.go) uses epoll and sendfile, with one OS thread per shard. The
 // portable backend (*_portable.go) uses package net. It is selected on macOS and by the build tag
 // portable. A backend provides the types poller, socket, listenSocket and connector; all other code
-// is shared. See docs/start/platforms.md.
+// is shared. The portable backend has two goroutines per connection, and copies file ranges.
+// Without a free descriptor it pauses accepting, whereas the Linux backend closes new connections.
 //
 // # Memory
 //

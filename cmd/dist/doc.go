@@ -12,7 +12,7 @@
 //	SHA256SUMS
 //
 // All formats contain the same file tree (tree.go). Timestamps are set to the commit time, so
-// builds are reproducible.
+// builds are reproducible. Third-party licenses and notices are in /usr/share/doc/odradek/licenses.
 //
 // The image includes a shell and the utilities used by scripts written for Apache Kafka's image.
 // They come from u-root and are built as one binary in a separate module (files/shell.mod), so

@@ -1,10 +1,11 @@
-# Three nodes on one machine, for development. See docs/operate/deployment.md.
+# Three nodes on one machine, for development. See docs/start/install.md.
 #
 #   docker compose up --wait                        # 127.0.0.1:19092, :29092 and :39092; console on :8080,
 #                                                   # schema registry on :8081
 #   docker compose --profile monitoring up --wait   # also Prometheus on :9090 and Grafana on :3000
 #
-# Nothing is authenticated, so ports are published on loopback only.
+# Nothing is authenticated, so ports are published on loopback only. CONSOLE_PORT and REGISTRY_PORT
+# select other ports for those two services.
 name: odradek
 
 x-node: &node

@@ -8,9 +8,19 @@ image:
   pullSecrets: []
 
 # The number of brokers. A pod's ordinal is its node ID. New topics, including internal ones, get
-# this replication factor, up to 3. From 3 brokers on, min.insync.replicas is 2.
+# this replication factor, up to 3. From 3 brokers on, min.insync.replicas is 2. config overrides
+# both, and scaling restarts the pods only if they change.
+# Existing topics keep their replicas until `odradek cluster balance --replicas 3 --execute`. Until
+# then, a topic with one replica stays writable, but one with two rejects acks=all during restarts.
+# If you remove a broker without `odradek cluster remove`, a later pod with its ID gets no replicas
+# until `odradek cluster healing include --broker ID`.
 replicas: 3
 # Rejects an upgrade, rollback or reinstallation that removes a voter or an undrained broker.
+# It also rejects removing a broker while the cluster is down, but always permits replicas=0.
+# --no-hooks skips it once. Disable it if a service mesh keeps Jobs from connecting or completing,
+# or if Helm may not get volume claims, which the check of a reinstallation needs.
+# After a rejected upgrade with external access, the rollback of Helm 3's --atomic fails with "no
+# Service with the name". No rollback is needed.
 scaleDownGuard: true
 # How many of the first pods are also controllers: 1, 3 or 5. Fixed at installation.
 voters: 3
@@ -29,17 +39,22 @@ storage:
 
 # The object store for topics with remote.storage.enable=true.
 tieredStorage:
-  # s3://bucket/prefix, or file:///path on a volume in extraVolumeMounts that all pods share.
+  # s3://bucket/prefix, or file:///path on a volume in extraVolumeMounts that all pods share
+  # (ReadWriteMany). A single pod can use file:///var/lib/kafka/data/remote, which is lost with its
+  # volume. Put other remote.storage.s3.* settings in config.
   url: ""
   # For a server other than AWS, such as https://host:9000.
   endpoint: ""
   region: ""
-  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. For a web identity, set
-  # serviceAccount.annotations instead.
+  # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY. Restart the pods after changing it.
+  # For a web identity, set serviceAccount.annotations instead. For the machine's role or EKS Pod
+  # Identity, put `remote.storage.s3.credentials.source: instance` in config.
+  # A pod without credentials does not start, but one that cannot reach the store does.
   secretName: ""
 
 tls:
   # A Secret with tls.crt, tls.key and ca.crt. It enables TLS for clients and mTLS between nodes.
+  # Nodes reload a renewed Secret without a restart.
   secretName: ""
   # Whether clients present a certificate: none, requested or required.
   clientAuth: none
@@ -49,26 +64,31 @@ sasl:
   enabled: false
 
 # Access from outside Kubernetes, through one Service per broker. It has the TLS and SASL settings
-# above. In host and annotations, {id} stands for the node ID.
+# above, and listener.name.client.* from config, but not from extraEnv. In host and annotations,
+# {id} stands for the node ID.
 external:
   enabled: false
   # LoadBalancer or NodePort.
   type: LoadBalancer
   # The host that a broker advertises, such as kafka-{id}.example.com. Defaults to the address of
-  # its load balancer or machine.
+  # its load balancer, or with NodePort to the external or else internal address of its machine.
+  # A pod looks that address up when it is created, so delete the pod if the address changes.
   host: ""
   # The port of each load balancer.
   port: 9095
   # Broker N gets this node port plus N. With 0, Kubernetes chooses the ports.
   firstNodePort: 0
   annotations: {}
-  # The CIDR ranges that may connect. Empty means all.
+  # The CIDR ranges that may connect. Empty means all. They apply to the load balancers and the
+  # network policy. With the policy, include the addresses of a load balancer that is a proxy.
   sourceRanges: []
   # Permits external access without sasl.enabled or tls.clientAuth=required.
   allowUnauthenticated: false
 
 rack:
   # Sets broker.rack to a label of the pod's machine, and spreads the pods over its values.
+  # A pod does not start on a machine without the label. Existing replicas do not move at once; run
+  # `odradek cluster balance --execute`.
   enabled: false
   topologyKey: topology.kubernetes.io/zone
   # "preferred" permits an uneven spread, which existing volumes may need.
@@ -76,19 +96,22 @@ rack:
 
 console:
   # Runs the web console. Without a Service, only `kubectl port-forward` reaches it.
+  # With sasl.enabled, users sign in with their own credentials. To share it behind your Ingress,
+  # set service, publicUrl, trustedProxies, and allowPlainHttp if the Ingress terminates TLS.
   enabled: false
   readOnly: true
   # A ClusterIP Service on port 8080. It requires sign-in (sasl.enabled) and HTTPS, unless allowed.
   service: false
   allowUnauthenticated: false
   allowPlainHttp: false
-  # Secrets with tls.crt and tls.key: for HTTPS, and for tls.clientAuth=required.
+  # Secrets with tls.crt and tls.key: for HTTPS, and for tls.clientAuth=required. Restart the
+  # console after renewing them.
   httpsSecretName: ""
   clientSecretName: ""
   # Behind your Ingress: the address in the browser, which may have a path, and the proxy's CIDRs.
   publicUrl: ""
   trustedProxies: []
-  # More flags of `odradek console`.
+  # More flags of `odradek console`, such as --registry-url for a registry outside this chart.
   extraArgs: []
   resources:
     requests: {cpu: 100m, memory: 256Mi}
@@ -97,6 +120,8 @@ console:
 registry:
   # Runs the schema registry behind a ClusterIP Service on port 8081. Its clients authenticate with
   # their Kafka credentials (sasl.enabled) over HTTPS, unless allowed otherwise.
+  # Its first start waits for as many brokers as the replication factor. Restart it after changing
+  # one of its Secrets. If a pod stays unready, its log has the cause.
   enabled: false
   replicas: 2
   # Lets every client change every schema, even with sasl.enabled.
@@ -106,7 +131,8 @@ registry:
   saslSecretName: ""
   # A Secret with tls.crt, tls.key and ca.crt, for HTTPS.
   httpsSecretName: ""
-  # A Secret with tls.crt and tls.key, for tls.clientAuth=required.
+  # A Secret with tls.crt and tls.key, for tls.clientAuth=required. Without SASL, grant the
+  # registry's ACLs to the subject of this certificate.
   clientSecretName: ""
   # More flags of `odradek registry`, such as --compatibility=FULL or --mechanism=SCRAM-SHA-512.
   extraArgs: []
@@ -115,10 +141,13 @@ registry:
     limits: {memory: 1Gi}
 
 # The brokers' service account. Without create or name, they use the namespace's default account,
-# unless rack or external needs the Kubernetes API: the chart then creates one.
+# unless rack or external needs the Kubernetes API: the chart then creates one. Only an init
+# container gets its token. A new account lacks the default one's pull secrets; set
+# image.pullSecrets.
 serviceAccount:
   create: false
   name: ""
+  # For an IAM role on EKS, set create and eks.amazonaws.com/role-arn.
   annotations: {}
   # Lets the account get Nodes and its namespace's Services, if rack or external needs that.
   createRoles: true
@@ -128,13 +157,15 @@ networkPolicy:
   enabled: false
   clients: [{podSelector: {}}]
   scrapers: [{podSelector: {}}]
-  # The peers of the console's Service. Defaults to clients.
+  # The peers of the console's Service, such as your Ingress controller. Defaults to clients.
   console: []
-  # The peers of the registry's Service. Defaults to clients.
+  # The peers of the registry's Service, besides the console. Defaults to clients. Its metrics share
+  # that port, so with registry.allowUnauthenticated, scrapers are admitted only if listed here.
   registry: []
 
 monitoring:
   # A PodMonitor and a PrometheusRule, with the labels that your Prometheus Operator selects.
+  # The registry is scraped as the job registry/NAMESPACE/RELEASE, which has no alerts.
   podMonitor: false
   rules: false
   labels: {}
