@@ -12,7 +12,7 @@ import (
 func permissionsTable() string {
 	var out strings.Builder
 	out.WriteString("\n## Permissions\n\n" +
-		"The ACL operations that each API requires when an [authorizer](../operate/authorization.md)" +
+		"The ACL operations that each API requires when an [authorizer](../operate/security.md)" +
 		" is\nenabled, from `core/wire/rights.go`. The APIs at the end are available only on the\n" +
 		"controller listener.\n\n" +
 		"| key | API | cluster | transactional ID | group | topic | alternative on the cluster |" +

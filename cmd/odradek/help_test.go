@@ -60,7 +60,7 @@ func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 // calls.
 func checkExample(t *testing.T, commandPath string, words []string) string {
 	for i, word := range words {
-		if word == ">" {
+		if word == ">" || word == "<" {
 			words = words[:i]
 			break
 		}
@@ -82,7 +82,9 @@ func checkExample(t *testing.T, commandPath string, words []string) string {
 	if err := command.ParseFlags(rest); err != nil {
 		t.Errorf("%s: example %q: %v", commandPath, words, err)
 	}
-	if command.Args != nil {
+	// Prose can name a command without its arguments.
+	onlyNamed := strings.HasSuffix(commandPath, ".md") && command.Flags().NArg() == 0
+	if command.Args != nil && !onlyNamed {
 		if err := command.Args(command, command.Flags().Args()); err != nil {
 			t.Errorf("%s: example %q: %v", commandPath, words, err)
 		}

@@ -100,6 +100,7 @@ func commandLines(markdown string) []string {
 	inBlock := false
 	add := func(code string) {
 		code, _, _ = strings.Cut(code, " #")
+		code = strings.TrimPrefix(strings.TrimSpace(code), "$ ")
 		code = strings.ReplaceAll(code, "go run ./cmd/odradek", "odradek")
 		for _, part := range strings.Split(code, "|") {
 			part = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(part), "&"))
@@ -111,8 +112,9 @@ func commandLines(markdown string) []string {
 			}
 		}
 	}
+	markdown = strings.ReplaceAll(markdown, "\\\n", "") // joins continued lines
 	for _, line := range strings.Split(markdown, "\n") {
-		if strings.HasPrefix(line, "```") {
+		if strings.HasPrefix(strings.TrimSpace(line), "```") {
 			inBlock = !inBlock
 			continue
 		}

@@ -8,5 +8,5 @@
 // takes a few index lookups for each pattern that matches the resource, regardless of the number of
 // ACLs.
 //
-// Read authorizer.go first. See docs/operate/authorization.md.
+// Read authorizer.go first. See docs/operate/security.md.
 package acl

@@ -9,6 +9,6 @@
 // The package reads no clock, never blocks and uses only integer arithmetic. Its memory is
 // bounded regardless of the names that clients send.
 //
-// Read bucket.go first. See docs/operate/quotas.md. Sources: KIP-13, KIP-55, KIP-124, KIP-599,
+// Read bucket.go first. See docs/operate/security.md. Sources: KIP-13, KIP-55, KIP-124, KIP-599,
 // KIP-612.
 package quota

@@ -3,5 +3,5 @@
 // It parses subscriptions from their settings and matches them against a client. It does not
 // decode the pushed metrics or read a clock.
 //
-// Read subscription.go first. See docs/operate/metrics.md.
+// Read subscription.go first. See docs/reference/metrics.md.
 package telemetry

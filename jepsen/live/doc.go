@@ -15,5 +15,5 @@
 // Read kill.go first, then workload.go. failover.go measures downtime and checks no history.
 // queue.go tests share groups through the queue commands, and the subpackages test stream
 // processing and connectors. traffic.go runs the clients on a cluster that the caller has started.
-// external.go runs other brokers. See docs/lab/real-clusters.md.
+// external.go runs other brokers. See docs/lab/histories.md.
 package live

@@ -7,5 +7,5 @@
 //
 // Invariant: a configuration is immutable once it has been returned.
 //
-// Read profile.go first, then store.go. See also docs/operate/tls.md.
+// Read profile.go first, then store.go. See also docs/operate/security.md.
 package certs

@@ -18,7 +18,7 @@ import (
 // changes, reassignments, topics, configs and features.
 //
 // It never logs a value that DescribeConfigs hides, and never visits an unchanged topic. See
-// docs/operate/logging.md.
+// docs/operate/monitor.md.
 
 // changeLogger logs on behalf of one node.
 type changeLogger struct {

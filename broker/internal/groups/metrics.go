@@ -31,7 +31,7 @@ type CollectorDependencies struct {
 // Collector collects the members, offsets and lag of the groups that a node coordinates. Each
 // shard has one, which reads that shard's coordinators. A collection surveys all groups, selects
 // those that fit the limits, copies their offsets, and requests each partition's end offset once.
-// Every step yields. See docs/operate/metrics.md.
+// Every step yields. See docs/reference/metrics.md.
 //
 // Invariant: a group is reported with all of its offsets or none, so that no sum is partial.
 type Collector struct {

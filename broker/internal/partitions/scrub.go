@@ -22,7 +22,7 @@ import (
 // position, so a restart resumes it.
 //
 // It reports corrupt batches, which packages replication and cluster repair. Logs and journals
-// rebuild their other files themselves. See docs/operate/corruption.md.
+// rebuild their other files themselves. See docs/operate/disks.md.
 type Scrubber struct {
 	*shard.Context
 	store *storage.Store

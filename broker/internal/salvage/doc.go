@@ -4,5 +4,5 @@
 //
 // It never changes the files that it reads, and never returns a batch that fails its CRC.
 //
-// Read files.go and identify.go. See docs/operate/corruption.md.
+// Read files.go and identify.go. See docs/operate/disks.md.
 package salvage

@@ -14,7 +14,7 @@ import (
 // differ, or if an index of img is wrong. The active controller calls it in simulated runs.
 //
 // The checks read images only through their accessors, and never compare their records: a field
-// that the records omit would be missing on both sides. See docs/internals/step-checks.md.
+// that the records omit would be missing on both sides. See docs/internals/simulation.md.
 func CheckReload(img *image.Image) (*image.Image, error) {
 	at := img.Provenance()
 	contents := slices.Concat(Batches(img, RecordsPerBatch)...)

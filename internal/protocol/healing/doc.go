@@ -2,5 +2,5 @@
 // returns to tools, the usage that brokers report to it, and the marks on a tool's reassignments.
 // All are tagged fields, which Apache Kafka and Odradek 0.4 ignore.
 //
-// The package is deterministic. Read status.go first. See docs/operate/healing.md.
+// The package is deterministic. Read status.go first. See docs/operate/scale.md.
 package healing

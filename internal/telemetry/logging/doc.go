@@ -7,5 +7,5 @@
 //
 // It never blocks a caller on output, and reads no clock other than Options.Now.
 //
-// Read handler.go first, then limit.go. See docs/operate/logging.md.
+// Read handler.go first, then limit.go. See docs/operate/monitor.md.
 package logging

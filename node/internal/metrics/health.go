@@ -30,7 +30,7 @@ const readyTimeout = 2 * time.Second
 
 // ShardHealth monitors the shards of a node and runs functions on them. Its watchdog detects a
 // stalled shard, and it provides the results of /healthz, /readyz and /insyncz. See
-// docs/operate/logging.md.
+// docs/operate/monitor.md.
 type ShardHealth struct {
 	// Network runs the shards. Only Register may be called before it is set.
 	Network *netio.Node

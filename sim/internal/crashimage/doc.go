@@ -25,5 +25,5 @@
 // crash point or branch of `sim coverage --shares`.
 //
 // Start with checker.go, then promises.go, trial.go and verify.go. See
-// docs/internals/step-checks.md.
+// docs/internals/simulation.md.
 package crashimage

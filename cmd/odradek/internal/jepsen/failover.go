@@ -44,7 +44,7 @@ acknowledgements. The run fails if a record cannot be delivered.
 
 --clients measures what applications see instead: the pause of each listed producer, and the time
 to a new leader. Choose from franz-go and librdkafka, with default settings, and franz-go-tuned and
-librdkafka-tuned (see docs/reference/measurements.md). librdkafka requires python3 with
+librdkafka-tuned (see docs/start/applications.md). librdkafka requires python3 with
 confluent_kafka.
 Each round starts new clients. The restart fault is not supported.
 

@@ -24,7 +24,7 @@ import (
 // It sends raw requests to chosen brokers, which franz-go never repeats once it has written a byte.
 // Each record is thus sent once, and the response to that attempt alone decides its outcome.
 //
-// It must never write to or delete a topic that it has not created. See docs/lab/real-clusters.md.
+// It must never write to or delete a topic that it has not created. See docs/lab/histories.md.
 
 // recorderConfig describes a recording.
 type recorderConfig struct {

@@ -19,7 +19,7 @@ import (
 // therefore depends only on how many runs it used: not on their parallelism, nor on what ended it.
 // It must not read a clock or use floating point.
 //
-// See docs/guides/simulation-search.md.
+// See docs/lab/search.md.
 
 // whyOptions configures analyze.
 type whyOptions struct {

@@ -11,5 +11,5 @@
 // state that lasts only a few turns. They trust the flushed offset, which crash images check.
 //
 // The package only observes: it runs after the turns of a shard, and schedules no event. See
-// docs/internals/step-checks.md.
+// docs/internals/simulation.md.
 package derived

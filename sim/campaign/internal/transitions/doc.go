@@ -3,5 +3,5 @@
 // collects the features that the run reaches: transitions, transitions soon after a fault, and
 // abstract states of the cluster.
 //
-// Observing must never change a run. Start with watch.go. See docs/guides/simulation-search.md.
+// Observing must never change a run. Start with watch.go. See docs/lab/search.md.
 package transitions
