@@ -92,4 +92,5 @@ or token if it demands authentication, identifies itself as Odradek's, and uses 
 this host. basic.auth.credentials.source=SASL_INHERIT allows a registry that is not Odradek's.
 "odradek schemas" uses no broker, and its --timeout is 30s.`
 
-const workerSelection = `--url and $ODRADEK_CONNECT_URL rank like --bootstrap and $ODRADEK_BOOTSTRAP.`
+const workerSelection = `--url and $ODRADEK_CONNECT_URL take precedence over a profile in the same
+way as --bootstrap and $ODRADEK_BOOTSTRAP.`

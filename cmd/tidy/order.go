@@ -131,6 +131,7 @@ const importOrder = `
 const testOrder = `
 	internal/testing/script < internal/lab/course;
 	core/assert/golden < core/journal, core/log, internal/lab, internal/tiered/remote, jepsen, cmd;
+	core/assert/golden < node/internal/metrics;
 	internal/testing/script < core/compact, core/coordinator, core/sharepartition,
 		core/metadata/record, replica, controller, controller/raft, broker, cmd;
 	internal/base/wait, internal/tiered/objectstore < internal/tiered/restore;

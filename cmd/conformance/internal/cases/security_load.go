@@ -30,8 +30,7 @@ const rejectionsMin = 5
 // producers write. No acknowledged record may be lost, and no record sent after a revocation may be
 // stored.
 //
-// docs/operate/security.md, docs/operate/security.md and docs/operate/security.md specify the
-// effect on open connections.
+// docs/operate/security.md specifies the effect on open connections.
 type underLoad struct {
 	*securedBroker
 	// authority is a CA that stays trusted. partner is a client CA that the case removes from the
