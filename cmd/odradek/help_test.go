@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
@@ -142,6 +143,14 @@ func TestHelpFitsAScreenAndNamesEveryFlag(t *testing.T) {
 			}
 		})
 	})
+}
+
+func TestHelpCommandPrintsTheFullHelp(t *testing.T) {
+	produce, _, _ := newRoot(cli.NewConsole()).Find([]string{"produce"})
+	got, _, _ := runCommand(false, "", "help", "produce")
+	if diff := cmp.Diff(cli.FullHelp(produce), got); diff != "" {
+		t.Errorf("-want +got:\n%s", diff)
+	}
 }
 
 func TestErrorsEscapeControlCharacters(t *testing.T) {

@@ -29,6 +29,7 @@ func TestCommandLine(t *testing.T) {
 		status               int
 	}{
 		{line: "--help", want: "odradekd [--config FILE]"},
+		{line: "help", want: "To form a cluster"},
 		{line: "--version", want: "odradekd version " + version.Current()},
 		{line: "--settings", want: "num.partitions = 1"},
 		{line: "--console 127.0.0.1:0", want: "--console: " + elsewhere, status: cli.ExitUsage},
