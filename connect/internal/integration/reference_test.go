@@ -29,8 +29,10 @@ func TestConnectReference(t *testing.T) {
 	source, sink := frameworkSettings(file.Source()), frameworkSettings(file.Sink())
 	common := sharedSettings(source, sink)
 	plain, registry := converterClasses()
-	registrySettings := sharedSettings(
-		registry[0].Settings, registry[1].Settings, registry[2].Settings)
+	registrySettings := registry[0].Settings
+	for _, class := range registry[1:] {
+		registrySettings = sharedSettings(registrySettings, class.Settings)
+	}
 	sections := strings.NewReplacer(
 		"{{common}}\n", settingsTable(common),
 		"{{source}}\n", settingsTable(without(source, common)),
@@ -117,6 +119,10 @@ func classSections(t *testing.T, classes []pipeline.Builtin, omitted []connect.S
 	for doc, group := range byDoc {
 		var titles, names []string
 		for _, class := range group {
+			if !reflect.DeepEqual(class.Settings, group[0].Settings) {
+				t.Errorf("%s and %s have different settings, so each needs its own description",
+					class.Class, group[0].Class)
+			}
 			title, _, _ := strings.Cut(withoutPackage(class.Class), "$")
 			titles = append(titles, title)
 			names = append(names, class.Class)
@@ -146,6 +152,9 @@ func settingsTable(settings []connect.Setting) string {
 		} else if s.Default != "" {
 			value = "`" + s.Default + "`"
 		}
+		if s.Doc == "" && s.Unsupported != "" {
+			s.Doc = "Other values are rejected: " + s.Unsupported + "."
+		}
 		doc := connectapi.AppendList(escapeMarkdown(s.Doc), "Values", asCode(s.Values))
 		doc = connectapi.AppendList(doc, "Aliases", asCode(s.Aliases))
 		cells := []string{"`" + name + "`", strings.ToLower(s.Type.String()), value, doc}
@@ -160,12 +169,9 @@ func settingsTable(settings []connect.Setting) string {
 	return "| name | type | default | description |\n|---|---|---|---|\n" + rows
 }
 
-// sharedSettings returns the settings of first that all the others have too.
-func sharedSettings(first []connect.Setting, others ...[]connect.Setting) []connect.Setting {
-	for _, other := range others {
-		first = without(first, without(first, other))
-	}
-	return first
+// sharedSettings returns the settings of a that b has too.
+func sharedSettings(a, b []connect.Setting) []connect.Setting {
+	return without(a, without(a, b))
 }
 
 func without(settings, omitted []connect.Setting) []connect.Setting {
@@ -193,7 +199,8 @@ func codeList(texts []string) string { return strings.Join(asCode(texts), ", ") 
 
 // escapeMarkdown escapes plain text, except for what it quotes as code.
 func escapeMarkdown(text string) string {
-	escape := strings.NewReplacer("*", `\*`, "__", `\_\_`, "$", `\$`, "<", `\<`, "](", `]\(`)
+	escape := strings.NewReplacer(
+		`\`, `\\`, "*", `\*`, "__", `\_\_`, "$", `\$`, "<", `\<`, "](", `]\(`)
 	parts := strings.Split(text, "`")
 	for i := 0; i < len(parts); i += 2 {
 		parts[i] = escape.Replace(parts[i])

@@ -30,20 +30,25 @@ const replicationFactors = `config.storage.replication.factor offset.storage.rep
 
 // WorkerSettings classifies the keys of a worker. The first declaration of a name applies.
 var WorkerSettings = slices.Concat(
-	like(connect.Setting{Doc: "The worker group, as with --group. connect run appends -run to it."},
-		"group.id"),
-	like(connect.Setting{Doc: "An internal topic of the workers. connect run has its own, and takes " +
-		"offsets over from these. Existing sources halt if the offset topic changes."},
-		"config.storage.topic offset.storage.topic status.storage.topic"),
-	like(connect.Setting{Doc: "The offsets of a Java standalone worker. A source imports them if it " +
-		"has none in the cluster. The file is never written."},
-		"offset.storage.file.filename"),
-	like(connect.Setting{Doc: "Other names for Kafka's file, directory and environment providers. " +
-		"One with allowed.paths or allowlist.pattern reads what that allows, regardless of the " +
-		"--allow flags."},
-		"config.providers*"),
+	[]connect.Setting{
+		{Name: "group.id", Doc: "The worker group, as with --group. connect run appends -run to it."},
+		{Name: "config.storage.topic",
+			Doc: "The workers' topic of connectors, by default GROUP-configs."},
+		{Name: "offset.storage.topic",
+			Doc: "The workers' topic of source offsets, by default GROUP-offsets. Existing sources " +
+				"halt if it changes. connect run has its own topics, and takes offsets over from this one."},
+		{Name: "status.storage.topic",
+			Doc: "The workers' topic of statuses, by default GROUP-status."},
+		{Name: "offset.storage.file.filename",
+			Doc: "The offsets of a Java standalone worker. A source imports them if it has none in " +
+				"the cluster. The file is never written."},
+		{Name: "config.providers", Prefix: true,
+			Doc: "Other names for Kafka's file, directory and environment providers. One with " +
+				"allowed.paths or allowlist.pattern reads what that allows, regardless of the --allow " +
+				"flags."},
+	},
 	like(connect.Setting{Type: connect.Short,
-		Doc: "The largest of these applies to all three internal topics."},
+		Doc: "The largest of the three replication factors applies to all internal topics."},
 		replicationFactors),
 	[]connect.Setting{
 		{Name: "session.timeout.ms", Type: connect.Int,
@@ -58,12 +63,12 @@ var WorkerSettings = slices.Concat(
 	like(connect.Setting{Doc: "The address of the REST API, which has one listener. connect run has " +
 		"none."},
 		"listeners rest.host.name rest.port"),
-	like(connect.Setting{Doc: "The ssl.* settings of an HTTPS listener. Without them, it uses those " +
-		"of the connection."},
-		"listeners.https.*"),
-	like(connect.Setting{Doc: "Java extensions do not run, so the worker requires --api-users in " +
-		"their place."},
-		"rest.extension.classes"),
+	[]connect.Setting{
+		{Name: "listeners.https.", Prefix: true,
+			Doc: "The ssl.* settings of an HTTPS listener. Without them, it uses those of the connection."},
+		{Name: "rest.extension.classes",
+			Doc: "Java extensions do not run, so the worker requires --api-users in their place."},
+	},
 	Ignored("Kafka also ignores it in a worker's file.", `producer.override.* consumer.override.*
 		admin.override.* errors.* tasks.max topic.creation.* auto.create.topics.enable schemas.enable
 		schema.enable replication.factor worker.id debug`),

@@ -14,5 +14,12 @@
 // writes all but the survivors. Until it has passed them it commits no offsets, so an interrupted
 // repair starts again from the same position, with more survivors.
 //
+// A topic that is restored by name and a recovered partition are treated in the same way.
+//
+// The notes are written with or without a store. They cost each commit one round trip, one record,
+// and another for each topic that it writes to. Compaction keeps 15 records per task, 13 of which
+// are checkpoints, and one for each topic that the task has ever written, until the offsets are
+// altered or reset. Offsets that exceed about 380 KB when compressed get no checkpoint.
+//
 // The package is deterministic. Read records.go first, then ledger.go, open.go and rewind.go.
 package ledger

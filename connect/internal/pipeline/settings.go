@@ -14,8 +14,7 @@ var pluginVersion = connect.Setting{Name: "plugin.version", Ignored: true,
 
 // commonSettings are the settings that the worker interprets for every connector.
 var commonSettings = []connect.Setting{
-	{Name: "name",
-		Doc: "The unique name of the connector, which identifies its offsets."},
+	{Name: "name", Doc: "The unique name of the connector, which identifies its offsets."},
 	{Name: "connector.class", Doc: "The name or an alias of the plugin."},
 	{Name: "tasks.max", Type: connect.Int, Default: "1", Doc: "The maximum number of tasks."},
 	{Name: "key.converter", Type: connect.Class, Default: convert.JSONClass,
@@ -83,7 +82,9 @@ var sinkSettings = []connect.Setting{
 	{Name: "consumer.override.auto.offset.reset", Default: "earliest",
 		Values: []string{"earliest", "latest", "none"},
 		Doc: "Where a partition without a valid offset starts; none halts its topic. Added " +
-			"partitions and a recreated topic are read from their first record, even with latest."},
+			"partitions and a recreated topic are read from their first record, even with latest. A " +
+			"loss is counted if retention has passed the offset, or if latest applies after the " +
+			"offsets have expired or were reset."},
 	{Name: "consumer.override.max.poll.interval.ms", Type: connect.Int, Default: "300000",
 		Doc: "How long one write or flush may take before the task fails."},
 	{Name: "errors.deadletterqueue.topic.name",

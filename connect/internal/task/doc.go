@@ -9,9 +9,11 @@
 // that follow omit it until it is retried.
 //
 // A sink's topic fails on a bad record, an error of the target for that topic or a missing ACL. A
-// source's part fails on a bad record, or if its output topic cannot be created or rejects a batch.
-// The records before the failure are committed. Retries repeat no records of the healthy parts,
-// although the first failure can make an at-least-once sink repeat what it had not committed.
+// source's part fails on a bad record, or if its output topic cannot be created, lacks an ACL or
+// rejects a batch. A sink commits the records before a bad one, but a source only the earlier
+// batches. Retries repeat no records of the healthy parts, although the first failure can make an
+// at-least-once sink repeat what it had not committed. Each retry closes the sink, so the S3 sink
+// writes smaller objects while a topic fails.
 //
 // Read run.go first, then source.go or sink.go.
 package task

@@ -148,6 +148,7 @@ func (s *sinkSession) markInDoubt(o gateway.Offset, end int64) error {
 }
 
 // partitionsBeforeLoss returns how many partitions of a topic may have had an offset to lose.
+// That is none unless the topic is among the connector's active topics.
 func (s *sinkSession) partitionsBeforeLoss(topic gateway.Topic) (int32, error) {
 	if s.Owner.TopicID(topic.Name) != topic.ID {
 		return 0, nil

@@ -4,6 +4,7 @@ import "odradek/internal/base/wait"
 
 // A source stays open while the schema registry is unavailable, because opening it again could
 // restart a snapshot. A sink needs nothing like this: it suspends the topic, as for a bad record.
+// If the registry denies access, the source's task fails instead, and is restarted.
 
 const registryPart = "schema registry"
 

@@ -27,7 +27,10 @@ func offsetsCommand(c *cli.Console) *cobra.Command {
 		Use:   "alter CONNECTOR FILE [flags]",
 		Short: "Change offsets of a stopped connector",
 		Long: `Change offsets of a stopped connector. FILE, or - for standard input, has the format of
-"show --json". A null offset is deleted, and omitted partitions keep theirs.`,
+"show --json". A null offset is deleted, and omitted partitions keep theirs.
+
+An entry of a sink is {"partition": {"kafka_topic": "orders", "kafka_partition": 0}, "offset":
+{"kafka_offset": 17}}.`,
 		Example: cli.Examples(alterExample),
 		Args:    cli.Args(2, 2, "the connector and a JSON file of offsets"),
 	}, func(ctx context.Context, r offsetsTarget, args []string) error {
@@ -36,7 +39,11 @@ func offsetsCommand(c *cli.Console) *cobra.Command {
 	reset := withOffsets(c, &cobra.Command{
 		Use:   "reset CONNECTOR [flags]",
 		Short: "Delete all offsets of a stopped connector",
-		Long:  "Delete all offsets of a stopped connector. Once resumed, it copies everything again.",
+		Long: `Delete all offsets of a stopped connector. Once resumed, it copies everything again.
+
+After a restore of the cluster, use "alter" for a sink: until the sink has run, a reset looks like
+the loss of its offsets. To let an older sink read a restored topic as a new one, first send
+PUT /connectors/NAME/topics/reset to a worker.`,
 		Example: cli.Examples("odradek connect offsets reset orders",
 			"odradek connect offsets reset orders.json --run"),
 		Args: cli.Args(1, 1, "the connector"),

@@ -18,7 +18,8 @@ func pluginsCommand(c *cli.Console) *cobra.Command {
 		Short: "List connector classes, or the settings of one",
 		Long: `List the connector classes in this binary, or the settings of one.
 
-With --url or --profile, list those of a worker, with its converters, transforms and predicates.`,
+With --url or --profile, list those of a worker, with its converters, transforms and predicates.
+The settings of the built-in classes are also in docs/reference/connectors.md.`,
 		Example: cli.Examples("odradek connect plugins", "odradek connect plugins FileStreamSource"),
 		Args:    cli.Args(0, 1, "a class"),
 	}

@@ -30,7 +30,11 @@ clusters that it names.
 
 Offsets are stored in the cluster under the connector's name, so the next run continues where this
 one stopped. A failed task is logged and restarts with backoff. Connectors may use every file, host
-and environment variable; with any --allow flag, they may use only what those flags name.`,
+and environment variable; with any --allow flag, they may use only what those flags name.
+
+No connector starts if any file is invalid. A connector ends once all its tasks, or all its topics,
+have halted, and the others continue. The exit status is then 1 when none is left or when you
+interrupt the run. It is also 1 if another run or a worker takes a connector over.`,
 		Example: cli.Examples(
 			"odradek connect run orders.json copy.properties",
 			"odradek connect run orders.json --check",

@@ -60,8 +60,13 @@ func statusCommand(c *cli.Console) *cobra.Command {
 		Short: "Show the tasks of connectors, with their last errors",
 		Long: `Show the tasks of some or all connectors. The exit status is 1 if any has failed.
 
-The counts start when a worker receives the task. Piped output is tab-separated: connector, task,
-state, worker, records, rejected, failures, last error, halted, losses, failed parts.`,
+A task is FAILED even if only one of its parts, such as a topic, table or file, has failed or
+halted. RECORDS counts committed records, REJECTED skipped ones, and FAILURES failed attempts.
+LOSSES counts how often data was lost, which does not stop the task. The counts start when a worker
+receives the task or you restart it.
+
+Piped output is tab-separated: connector, task, state, worker, records, rejected, failures, last
+error, halted, losses, failed parts.`,
 		Example: cli.Examples("odradek connect status orders"),
 		Args:    cli.Args(0, -1, "connectors"),
 	}, status)

@@ -39,7 +39,26 @@ Workers with the same --group share their connectors and take over each other's 
 all state in topics. Connectors can use only the directories, HTTP hosts and environment variables
 that the --allow flags name. Listening on an address other than loopback requires --api-users.
 
-FILE is a worker properties file, such as connect-distributed.properties. Flags take precedence.`,
+FILE is a worker properties file, such as connect-distributed.properties. Flags take precedence.
+
+All workers of a group need the same plugins, --allow flags, files and variables. Their topics are
+GROUP-configs, GROUP-offsets and GROUP-status.
+
+A connector keeps its offsets when it moves to or from "run" with the same name, class and topics,
+so change those only after the move. Workers of group G take over from the runs of group G-run and
+of the default group. A run of G-run takes over from the workers of G, and from any group that took
+the connector from it. The new owner needs the ACLs of both groups. Sources leave a worker group one
+at a time, so moving dozens can take minutes.
+
+The API has these paths, in which C is /connectors/NAME:
+
+  /, /health, /connectors, /admin/loggers, /admin/loggers/root
+  C, C/config, C/status, C/pause, C/resume, C/stop, C/restart, C/offsets
+  C/tasks, C/tasks/N/status, C/tasks/N/restart, C/topics, C/topics/reset
+  /connector-plugins, /connector-plugins/CLASS/config, /connector-plugins/CLASS/config/validate
+
+Only /health is exempt from --api-users. The files of the --api flags are read once, at startup.
+A request times out after 30 s, and a change that timed out may still take effect.`,
 		Example: cli.Examples(
 			"odradek connect worker --allow-dir /var/log/shop --allow-env 'SHOP_*'",
 			"odradek connect worker --listen :8083 --api-users users.properties --api-cert worker.pem",

@@ -55,7 +55,8 @@ var protoSettings = []connect.Setting{
 	{Name: metadataSetting, Type: connect.Boolean, Default: "true",
 		Doc: "Write the names, parameters and defaults of schemas as options of their fields. " +
 			"Without them, a sink cannot tell Debezium's times from integers. If this and " +
-			"optional.for.nullables are false, the schema is Confluent's default one."},
+			"optional.for.nullables are false, the schema is Confluent's default one. A subject that " +
+			"began without the options keeps its types, because sinks have created columns with them."},
 	{Name: entriesSetting, Type: connect.Boolean, Default: "false",
 		Doc: "Read every list of messages named *Entry, with a key and a value, as a map, as " +
 			"Confluent's converter does. Unless this is set, only a list in the form that a converter " +

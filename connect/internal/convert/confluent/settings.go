@@ -54,8 +54,10 @@ var schemaSettings = []connect.Setting{
 		Doc: "Register the schemas of a source's records. Otherwise they must be registered already."},
 	{Name: useLatest, Type: connect.Boolean, Default: "false",
 		Doc: "Convert each record to the latest schema of its subject. Fields are matched by name, " +
-			"and a missing one gets its default or null. A field that the schema lacks, an inexact " +
-			"conversion and null for a required field are errors. A source also needs " +
+			"also in JSON without a schema, and a missing one gets its default or null. Numbers, " +
+			"decimals and units of time are converted if the result is exact. Null for a required " +
+			"field is an error, even if it has a default. So is a field that the schema lacks, which a " +
+			"source can remove or rename with ReplaceField. A source also needs " +
 			"auto.register.schemas=false. Without this setting, a sink reads each record with the schema " +
 			"that it was written with."},
 	{Name: useID, Type: connect.Int, Default: "-1",

@@ -21,6 +21,8 @@ import (
 // also names the unit in a header, which has the schema ID and a path and a type for each field:
 //
 //	__odradek.key.units: 7 .at=io.debezium.time.Timestamp
+//
+// A source that remembers no unit for a topic adopts that of its first record.
 
 const allowUnitChanges = "allow.time.unit.changes"
 
