@@ -25,13 +25,14 @@ const (
 func sourceSettings() []connect.Setting {
 	return append([]connect.Setting{
 		{Name: "file",
-			Doc: "A path, or a pattern with *, **, ?, [a-z] or {a,b}. Files may appear later, and up " +
-				"to 20,000 may match. Wildcards skip hidden files, pipes and devices. Files may be " +
-				"compressed with gzip, bzip2, xz, zstd, lz4 or zip. Copies such as app.log.bak are " +
-				"not read. By default, the source reads standard input, which needs connect run " +
-				"without --allow flags. To rewind a file, set the offset {\"position\": BYTES} for " +
-				"the partition {\"filename\": PATH}. Kafka's connector counts characters instead of " +
-				"bytes."},
+			Doc: "A path, or a pattern with *, **, ?, [a-z] or {a,b}. Files may appear later, and " +
+				"up to 20,000 may match. Wildcards skip hidden files, pipes and devices. Files may " +
+				"be compressed with gzip, bzip2, xz, zstd, lz4 or zip. Copies such as app.log.bak " +
+				"are not read. By default, the source reads standard input, which needs connect run " +
+				"without --allow flags. The run continues after the end of that input. The source " +
+				"has one task, whatever tasks.max is. To rewind a file, set the offset " +
+				"{\"position\": BYTES} for the partition {\"filename\": PATH}. Kafka's connector " +
+				"counts characters instead of bytes."},
 		{Name: "topic", Required: true, Doc: "The topic to write to."},
 		{Name: "batch.size", Type: connect.Int, Default: "2000",
 			Doc: "The maximum number of records per batch, up to 100,000."},
@@ -51,9 +52,11 @@ func sourceSettings() []connect.Setting {
 		{Name: "partial.line.timeout.ms", Type: connect.Long, Default: "0",
 			Doc: "Sends a last line without a newline after this idle time. 0 waits for one."},
 		{Name: startSetting,
-			Doc: "A regular expression for the first line of a record. It has RE2 syntax, and matches " +
-				"anywhere in the line. Double each backslash in a properties or JSON file. Lines are " +
-				"joined with LF. The envelopes of Docker and CRI logs are not removed."},
+			Doc: "A regular expression for the first line of a record. It has RE2 syntax, and " +
+				"matches anywhere in the line. Double each backslash in a properties or JSON file. " +
+				"Lines are joined with LF. For Go's log package and panics, use " +
+				"^([0-9]{4}/|panic:|fatal error:). The envelopes of Docker and CRI logs are not " +
+				"removed."},
 		{Name: continuationSetting,
 			Doc: "A regular expression for the lines that continue a record. It is the alternative to " +
 				"multiline.start.pattern. For Java's stack traces, use ^([[:space:]]|Caused by:)."},

@@ -60,6 +60,7 @@ func (p progress) partition() connect.TopicPartition {
 type journal struct{ file *os.File }
 
 // openJournal opens and locks the journal of the file at path.
+// A worker that hangs keeps the lock, so its successor fails until that worker exits.
 func openJournal(access connect.Access, path string) (journal, error) {
 	file, err := access.OpenFile(journalPath(path), os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {

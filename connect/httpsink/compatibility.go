@@ -22,7 +22,8 @@ var aivenSettings = []connect.Setting{
 	{Name: "http.headers.additional", Type: connect.Password, Doc: "Headers, as NAME:VALUE,..."},
 	{Name: "http.timeout", Type: connect.Int, Doc: "Replaces http.request.timeout.ms, in seconds."},
 	{Name: "batching.enabled", Type: connect.Boolean,
-		Doc: "Aiven's switch for batch.*. By default, its batches have up to 500 lines."},
+		Doc: "Aiven's switch for batch.*. It selects Aiven's defaults too. By default, its " +
+			"batches have up to 500 lines."},
 	{Name: "oauth2.grant.type", Default: "client_credentials", Doc: "The grant type to request."},
 	{Name: "oauth2.request.grant.type.property", Default: "grant_type", Doc: formFieldDoc},
 	{Name: "oauth2.request.client.id.property", Default: "client_id", Doc: formFieldDoc},
@@ -55,6 +56,7 @@ var unimplementedSettings = slices.Concat(
 		{Name: "input.data.format", Values: []string{"JSON", "STRING"}, Ignored: true,
 			Doc: "value.converter decides. By default, text is sent unchanged."},
 		{Name: "connection.disallow.", Prefix: true, Values: []string{"false"},
+			Doc:         "Not supported: confine the worker with --allow-host instead.",
 			Unsupported: "addresses are not filtered; confine the worker with --allow-host instead"},
 		{Name: "oauth2.jwt.enabled", Default: "false",
 			Unsupported: "signed token requests are not supported; use a client secret or bearer.token"},

@@ -34,8 +34,9 @@ func Sink() connect.Plugin {
 var requestSettings = []connect.Setting{
 	{Name: "http.api.url", Type: connect.Password, Required: true, Aliases: []string{"http.url"},
 		Doc: "The endpoint. Its path and query may contain ${topic}, ${key} and ${FIELD}. Their " +
-			"values are escaped. A 307 or 308 redirect to the same scheme, host and port is " +
-			"followed."},
+			"values are escaped. TLS trusts the system's authorities, unless you set " +
+			"https.ssl.truststore.location. A 307 or 308 redirect to the same scheme, host and " +
+			"port is followed."},
 	{Name: "request.method", Default: "POST", Values: []string{"POST", "PUT", "PATCH"},
 		Doc: "The HTTP method."},
 	{Name: "headers", Type: connect.Password, Doc: "Request headers, as NAME:VALUE|NAME:VALUE."},
@@ -91,9 +92,10 @@ var requestSettings = []connect.Setting{
 			"first."},
 	{Name: "reject.on.status.codes", Type: connect.List, Default: "400,413,422",
 		Doc: "The statuses that mean a record is invalid, which errors.tolerance then handles. " +
-			"401, 407, 408, 429, 502, 503 and 504 never reject a record. Neither does a response " +
-			"with Retry-After, WWW-Authenticate or a well-known credentials error. 403 and other " +
-			"5xx statuses count only if they are listed singly, not in a range."},
+			"401, 407, 408, 429, 502, 503 and 504 never reject a record. Neither does a failure " +
+			"of the token endpoint, or a response with Retry-After, WWW-Authenticate or a " +
+			"well-known credentials error. 403 and other 5xx statuses count only if they are " +
+			"listed singly, not in a range."},
 	{Name: "http.request.timeout.ms", Type: connect.Long, Default: "30000",
 		Aliases: []string{"http.read.timeout.ms"},
 		Doc:     "The timeout of one attempt, including connecting."},

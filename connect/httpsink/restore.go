@@ -10,6 +10,8 @@ import (
 // request with one record then has its earlier key. A batch has it only if its range is known and
 // all its records were restored. Any other batch would be applied twice, so its topic halts.
 // The same holds after a recovery of __consumer_offsets.
+// It also holds for a sink that was lagging or stopped, because the bucket cannot show that it
+// sent nothing after the last backup.
 
 // keysDependOnRanges reports whether a repeated request needs the same batch boundaries.
 func (o *options) keysDependOnRanges() bool { return o.batchRecords > 1 && o.keyHeader != "" }

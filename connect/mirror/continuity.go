@@ -68,6 +68,7 @@ func (w sourceWitness) check(ctx context.Context, log *partitionLog) error {
 }
 
 // targetWitness is the same for a target log. It uses the timestamp, which transforms keep.
+// If all of the target's disks are restored, the offsets are too, so the rest is copied again.
 type targetWitness struct{ Next, Millis int64 }
 
 func (w targetWitness) check(ctx context.Context, log *partitionLog) error {

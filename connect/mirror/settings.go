@@ -23,7 +23,9 @@ var policies = []string{defaultPolicy, javaPackage + "IdentityReplicationPolicy"
 
 var commonSettings = append([]connect.Setting{
 	{Name: "source.cluster.alias", Default: "source", Doc: "Name of the source cluster."},
-	{Name: "target.cluster.alias", Default: "target", Doc: "Name of the worker's cluster."},
+	{Name: "target.cluster.alias", Default: "target",
+		Doc: "Name of the worker's cluster, which is always the target. The connection settings " +
+			"of the target are used only to check that."},
 	{Name: "admin.timeout.ms", Type: connect.Long, Default: "60000",
 		Doc: "Timeout of one refresh or synchronization."},
 }, clientSettings(targetPrefixes)...)
@@ -43,10 +45,12 @@ var linkSettings = append([]connect.Setting{
 		Default: "true", Doc: "Whether the checkpoint topic's name uses that separator."},
 	{Name: "topics", Type: connect.List, Default: ".*",
 		Doc: "RE2 patterns that match the whole names of the topics to mirror. Another worker " +
-			"group's topics are copied only if they are named literally. They are recognized as " +
-			"three compacted topics whose names differ only in config, offset and status, so " +
-			"exclude any with other names. A topic that would overwrite the target's own schemas " +
-			"or state must also be named literally."},
+			"group's topics are copied only if they are named literally, or already have a " +
+			"prefixed mirror. They are recognized as three compacted topics whose names differ " +
+			"only in config, offset and status, so exclude any with other names. If topics keep " +
+			"their names, the target's own state topics must also be named literally: _schemas, a " +
+			"topic with state.kind, and those of a stream application. The target's own schemas " +
+			"are never overwritten."},
 	{Name: "topics.exclude", Aliases: []string{"topics.blacklist"}, Type: connect.List,
 		Default: `mm2.*\.internal,.*\.replica,__.*`,
 		Doc: "Patterns of the topics to leave out. Internal topics are always left out: __*, names " +
@@ -60,16 +64,18 @@ var sourceSettings = slices.Concat([]connect.Setting{
 	{Name: "replication.factor", Type: connect.Short, Default: "-1",
 		Doc: "Replication factor of new topics; -1 is the broker's default."},
 	{Name: "offset-syncs.topic.replication.factor", Type: connect.Short, Default: "-1",
-		Doc: "Replication factor of the offset map topic."},
+		Doc: "Replication factor of the target's mm2-offset-maps.internal, which stores the " +
+			"offset maps. Java's checkpoint connector cannot read that topic."},
 	{Name: "offset.lag.max", Type: connect.Long, Default: "100",
 		Doc: "The number of records that a translated offset may repeat. A group that lags far " +
 			"behind can repeat a few percent of its lag. A group inside the last transactions " +
 			"before a worker's crash repeats those transactions."},
 	{Name: "config.properties.exclude", Aliases: []string{"config.properties.blacklist"},
 		Type: connect.List,
-		Doc: "Patterns of the topic settings that are not copied. To tier only the target's " +
-			"topics, append remote.storage.enable and their retention settings. state.kind is " +
-			"never copied.",
+		Doc: "Patterns of the topic settings that are not copied. A source topic's other " +
+			"overrides are copied, and are removed from the target when the source removes them. " +
+			"To tier only the target's topics, append remote.storage.enable and their retention " +
+			"settings. state.kind is never copied.",
 		Default: `.*\.replication\.throttled\.replicas,message\.timestamp\..*,` +
 			`unclean\.leader\.election\.enable,min\.insync\.replicas`},
 	{Name: "use.defaults.from", Default: "target", Values: []string{"target", "source"},
@@ -89,9 +95,9 @@ var sourceSettings = slices.Concat([]connect.Setting{
 	{Name: "source.schemas.topic", Default: statetopic.SchemasTopic,
 		Doc: "The topic of the source's schema registry. A copy whose schema ID has another " +
 			"meaning in the target gains the header __key_schema_id.origin or " +
-			"__value_schema_id.origin, about 55 bytes. If this is empty or the mirror may not " +
-			"read the topic, IDs are not compared, and all readers need the source's registry or " +
-			"its imported context."},
+			"__value_schema_id.origin, about 55 bytes. If this setting or target.schemas.topic is " +
+			"empty, or the topic does not exist yet or may not be read, IDs are not compared, and " +
+			"all readers need the source's registry or its imported context."},
 	{Name: "target.schemas.topic", Default: statetopic.SchemasTopic,
 		Doc: "The topic of the target's schema registry, which the mirror must be allowed to read. " +
 			"A topic stops if its records would overwrite the target's own schemas."},
@@ -114,7 +120,8 @@ var checkpointSettings = slices.Concat([]connect.Setting{
 	{Name: "groups.exclude", Aliases: []string{"groups.blacklist"}, Type: connect.List,
 		Default: "console-consumer-.*,connect-.*,__.*", Doc: "Patterns of the groups to leave out."},
 	{Name: "checkpoints.topic.replication.factor", Type: connect.Short, Default: "-1",
-		Doc: "Replication factor of the checkpoint topic."},
+		Doc: "Replication factor of the checkpoint topic, such as east.checkpoints.internal for " +
+			"the source east. It has MirrorMaker's format."},
 },
 	scheduleSettings("refresh.groups", "true", "look for new groups"),
 	scheduleSettings("emit.checkpoints", "true", "write translated offsets to the checkpoint topic"),
@@ -123,7 +130,8 @@ var checkpointSettings = slices.Concat([]connect.Setting{
 
 var heartbeatSettings = []connect.Setting{
 	{Name: "emit.heartbeats.enabled", Type: connect.Boolean, Default: "true",
-		Doc: "Whether to write heartbeats."},
+		Doc: "Whether to write to the topic heartbeats of the worker's cluster. To measure a " +
+			"mirror's delay, run this connector in the mirror's source cluster."},
 	{Name: "emit.heartbeats.interval.seconds", Type: connect.Int, Default: "1",
 		Doc: "How often to write a heartbeat."},
 	{Name: "heartbeats.topic.replication.factor", Type: connect.Short, Default: "-1",

@@ -98,6 +98,8 @@ func (s *sink) checkExisting(ctx context.Context, b *batch) (archived bool, err 
 }
 
 // isArchived reports whether the bucket has the records of each object of a batch.
+// After a rewind into the middle of a batch with several directories, the records may not match
+// its objects, and the topic then halts.
 func (s *sink) isArchived(ctx context.Context, b *batch) (bool, error) {
 	if b.replay != nil && b.replay.byPresence {
 		missing := func(o *object) bool { return o.existing == nil || o.existing.Start != b.replay.Start }

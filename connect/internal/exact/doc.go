@@ -7,9 +7,10 @@
 // fields, and a checksum invalidates a note whose field another program has changed.
 //
 // A note is needed for an interval with days or months, a time beyond 64 bits of its unit, a
-// numeric NaN or infinity, trailing zeros without a declared scale, a bit string with leading
-// zeros, a timetz with an offset, 24:00 as a string, and an array with such an element or another
-// lower bound than 1. One also names an unchanged TOAST column that has no placeholder.
+// numeric NaN or infinity, trailing zeros without a declared scale, a bit string that has
+// leading zeros or is shorter than its type, a timetz with an offset, 24:00 as a string, and an
+// array with such an element or a lower bound other than 1. A note also names an unchanged TOAST
+// column that has no placeholder. Each adds about 85 bytes before compression.
 //
 // See docs/guides/connectors/postgres-source.md.
 package exact

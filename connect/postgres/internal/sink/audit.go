@@ -26,6 +26,7 @@ const (
 	markLost  = "UPDATE " + routesTable + " SET relation = 0, written = " + transactionID + " WHERE "
 	// truncated distinguishes TRUNCATE, which discards the row estimate of the table $1 or of its
 	// partitions, from a rewrite of an empty table. Before PostgreSQL 14, both set it to 0.
+	// VACUUM or ANALYZE sets the estimate again, and the truncate then causes only a warning.
 	truncated = `EXISTS (SELECT FROM pg_class WHERE relkind = 'r'
 		AND (oid = to_regclass($1) OR oid IN (SELECT relid FROM pg_partition_tree(to_regclass($1))))
 		AND (reltuples < 0 OR current_setting('server_version_num')::int < 140000))`

@@ -182,6 +182,7 @@ func (r *retrier) applyParts(ctx context.Context, changes []*rowChange) ([]*rowC
 }
 
 // applyCycles tries changes that may be blocking each other.
+// They are applied all or not at all, so a cycle can wait until an invalid row is discarded.
 func (r *retrier) applyCycles(ctx context.Context, changes []*rowChange) ([]*rowChange, error) {
 	var err error
 	for _, reinsert := range []bool{false, true} {

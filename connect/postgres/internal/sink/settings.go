@@ -127,9 +127,11 @@ func settings() []connect.Setting {
 		flag("constraint.waiting.enabled", "",
 			"Whether a row that violates a foreign key or a second unique constraint waits in "+
 				"odradek_connect_waiting. With false, it is a bad record. If unset, rows wait, but "+
-				"with errors.tolerance=all only change events do. A topic stops while 20,000 rows or "+
+				"with errors.tolerance=all only change events do. A waiting row never becomes a "+
+				"dead letter. Swapped unique values keep waiting in a table with triggers or "+
+				"cascades, unless the constraint is deferrable. A topic stops while 20,000 rows or "+
 				"64 MiB wait for its table. To disable foreign keys and triggers for the sink "+
-				"instead, add options=-c%20session_replication_role=replica to the URL, which needs a "+
-				"superuser or GRANT SET."),
+				"instead, add options=-c%20session_replication_role=replica to the URL, which needs "+
+				"a superuser or GRANT SET."),
 	}
 }

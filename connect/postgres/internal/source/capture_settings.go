@@ -60,9 +60,10 @@ var captureSettings = slices.Concat([]connect.Setting{
 			"tables.",
 		"filtered", "all_tables", "no_tables", "disabled"),
 	{Name: "publication.guard", Type: connect.Boolean, Default: "true",
-		Doc: "Whether to install event triggers that publish a new table before its first row, and " +
-			"unpublish a table while it has no replica identity. They change only publications " +
-			"that a connector created. Installing them needs a superuser, and so does restoring a " +
+		Doc: "Whether to install event triggers that publish a new table before its first row, " +
+			"and unpublish a table while it has no replica identity. They change only " +
+			"publications that a connector created. They never remove a table that you gave a row " +
+			"filter or a column list. Installing them needs a superuser, and so does restoring a " +
 			"dump that has them. For another role, a superuser can run guard.sql and then " +
 			"new_tables.sql from connect/postgres/internal/source/catalog. The schema and table " +
 			"lists must not use \\b, \\p or inline flags. If the connector hides anything, only " +
@@ -70,7 +71,8 @@ var captureSettings = slices.Concat([]connect.Setting{
 	{Name: "publish.via.partition.root", Type: connect.Boolean, Default: "false",
 		Doc: "Whether a new publication sends partitions under the name of their root table. " +
 			"Otherwise each partition has its own topic. Set it before the publication is " +
-			"created."},
+			"created. Without it, a partition that is created and dropped between two checks " +
+			"counts as a loss, unless table.include.list matches its own name."},
 	{Name: "replica.identity.autoset.values", Type: connect.List,
 		Doc: "Replica identities to set, as schema.table:FULL, :DEFAULT or :INDEX name. The table " +
 			"is a regular expression, as in .*:FULL. An entry is not applied if it would leave a " +
@@ -79,9 +81,10 @@ var captureSettings = slices.Concat([]connect.Setting{
 	choice("snapshot.mode",
 		"When to read the existing rows. With initial, the first start takes a snapshot. If "+
 			"that is interrupted, it briefly needs a second slot. With when_needed, a gap or a "+
-			"restore causes another snapshot instead of a halt. With initial_only, the connector "+
-			"streams nothing and drops its own slot. With no_data, there is no snapshot, except "+
-			"of a new table whose first rows precede its publication.",
+			"restore causes another snapshot instead of a halt, and rows that were deleted in the "+
+			"gap get no event. With initial_only, the connector streams nothing and drops its own "+
+			"slot. With no_data, there is no snapshot, except of a new table whose first rows "+
+			"precede its publication.",
 		"initial", "initial_only", "always",
 		"when_needed", "no_data", "never", "schema_only", "exported", "configuration_based"),
 	{Name: modePrefix + "snapshot.data", Type: connect.Boolean, Default: "false",
@@ -110,10 +113,12 @@ var captureSettings = slices.Concat([]connect.Setting{
 	{Name: "signal.data.collection",
 		Doc: "The table whose inserted rows are Debezium's signals. It has the text columns id, " +
 			"type and data. The types are execute-snapshot, stop-snapshot, pause-snapshot, " +
-			"resume-snapshot and log. The data is JSON with data-collections, and optionally " +
-			"additional-conditions, surrogate-key and type. The type blocking pauses the stream " +
-			"during the snapshot, and so does a table without a key. A condition is SQL that runs " +
-			"with the connector's role, so restrict who can send signals."},
+			"resume-snapshot and log. The data is JSON, such as {\"data-collections\": " +
+			"[\"public.orders\"], \"additional-conditions\": [{\"data-collection\": " +
+			"\"public.orders\", \"filter\": \"id > 1000\"}]}. With \"type\": \"blocking\", the " +
+			"stream pauses during the snapshot. It also pauses for a table without a key, unless " +
+			"surrogate-key names a NOT NULL column. A filter is SQL that runs with the " +
+			"connector's role, so restrict who can send signals."},
 	{Name: "signal.enabled.channels", Type: connect.List, Default: "source",
 		Values: []string{"source", "kafka", "file", "jmx", "in-process"},
 		Doc:    "Where signals come from. Only source and kafka are read."},
@@ -122,7 +127,8 @@ var captureSettings = slices.Concat([]connect.Setting{
 			"A record's key is topic.prefix, and its value is a JSON object with type and data."},
 
 	{Name: "heartbeat.interval.ms", Type: connect.Int, Default: "0",
-		Doc: "How often the slot advances while the captured tables are idle; 0 means 10 seconds."},
+		Doc: "How often the offset advances while the captured tables are idle; 0 means 10 " +
+			"seconds. The slot follows 2 minutes or 64 MiB of WAL later, whichever comes first."},
 	{Name: "heartbeat.action.query", Doc: "SQL to run at each positive heartbeat.interval.ms."},
 },
 	withoutEffect("The worker retries a failed task.",

@@ -38,6 +38,7 @@ func (p position) offset() map[string]any {
 
 // parsePosition decodes a stored offset. It also accepts Debezium's offsets, for which it returns
 // the position after the last whole transaction.
+// The changes that Debezium has sent after its lsn_commit are therefore repeated.
 func parsePosition(offset map[string]any) (position, error) {
 	if offset == nil {
 		return position{}, nil

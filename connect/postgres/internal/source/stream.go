@@ -229,6 +229,7 @@ func (s *source) deliver(
 }
 
 // recount follows a change that an earlier task has sent.
+// It uses the present settings, so the counts of a transaction follow those if they changed.
 func (s *source) recount(r *relation, m *replication.Message) {
 	var survivor []replication.Cell
 	if r.deferrable() {
