@@ -80,9 +80,10 @@ func NewApp(t *Topology, config Config) (*App, error) {
 // logs why. It creates the missing internal, output and dead-letter topics; the latter two get as
 // many partitions as the largest source topic.
 //
-// A missing topic that the topology both writes and reads as a table is created compacted, so it
-// rejects null keys. Run checks the configs of the internal topics every 30 seconds, and never
-// alters them.
+// A missing topic that the topology both writes and reads as a table or global table is created
+// compacted, so it rejects null keys. If it is also read as a stream, its records are not compacted
+// for 7 days. Run checks the configs of the internal topics every 30 seconds, and never alters
+// them.
 //
 // Run returns an error only if a retry cannot help: for example rejected credentials, an untrusted
 // certificate, another security protocol, missing permissions, inputs that are not co-partitioned,

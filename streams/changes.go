@@ -38,9 +38,12 @@ import "odradek/internal/client/manifest"
 //     [Stream.Repartition] before the store, because a key's old and new records are in different
 //     partitions.
 //
-// A store or repartition topic without data needs no call if all instances stop first. Outputs and
-// the topics of global tables may be recreated. Any topic that no store depends on may get more
-// partitions.
+// Renaming a store, removing it and Keep deploy by rolling restart. To discard the data of a store
+// that remains, stop all instances first. A store or repartition topic without data needs no call
+// if all instances stop first.
+//
+// Outputs and the topics of global tables may be recreated or get more partitions. An input may get
+// more partitions if no store depends on it, or if it is repartitioned first.
 //
 // A rollback needs what the reverse change needs. Without those calls, the older instances run
 // beside the newer ones, and all stop when the last newer one does. A call that resolves no

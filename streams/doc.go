@@ -49,24 +49,29 @@
 // latency, also with Config.AtLeastOnce, and an upstream task that is down holds up those after it.
 // Waiting records take 64 MiB per thread, and at worst twice that for each repartition topic. Steps
 // whose final rows do not depend on the order do not wait, unless a later step does. They are Count
-// without windows or a [TTL], aggregations after [GroupTableBy], and joins of tables.
+// without windows or a [TTL], aggregations after [GroupTableBy], and joins of tables. Their
+// intermediate updates can differ in a backlog.
 //
-// In some topologies a task waits for its own output, which takes a commit each time and causes a
-// warning at startup. That happens if a stream meets its own repartitioned branch in or before a
-// stateful step, if two subtopologies wait for each other, and in these joins:
+// In some topologies a task waits for its own output, which takes a commit each time. That allows
+// only tens to hundreds of waits per second, so the application warns at startup. It happens if a
+// stream meets its own repartitioned branch in or before a stateful step, if two subtopologies wait
+// for each other, and in these joins:
 //
-//   - A stream joins one table both before and after a repartition. Join a repartitioned copy of
-//     the table each time instead.
-//   - A stream joins a table that is repartitioned from the same topic. Repartition the stream too.
-//   - A stream joins the result of a foreign-key join. Join it with the two tables in turn instead.
+//   - A stream joins one table both before and after a repartition. Each table update between
+//     stream records costs a wait. Join a repartitioned copy of the table each time instead.
+//   - A stream joins a table that is repartitioned from the same topic. Each timestamp of the topic
+//     costs a wait. Repartition the stream too.
+//   - A stream joins the result of a foreign-key join. Each timestamp of the left table costs a
+//     wait. Join the stream with the two tables in turn instead.
 //
 // Config.ArrivalOrder turns all waiting off.
 //
 // # Rebalances
 //
 // A task that stays on its instance keeps processing, committing and serving queries during a
-// rebalance. A task that moves is released in one rebalance and assigned in a second. Opening or
-// closing a large store blocks the other tasks of its thread.
+// rebalance. A task that moves is released in one rebalance and assigned in a second. The tasks of
+// an instance that has left or crashed move in a single rebalance. Opening or closing a large store
+// blocks the other tasks of its thread.
 //
 // During a rolling restart, the tasks of a changed subtopology move only to the latest version of
 // the topology. Those of a removed, split or merged subtopology stop, and the latest version runs
@@ -87,6 +92,9 @@
 // are in memory by default, and [Table.Coalesce] replaces the update cache. Timers are durable and
 // belong to a key. Updates of sessions keep their headers. Internal topics have their own formats,
 // so a Go application cannot join or take over a Java one.
+//
+// Kafka Streams has no time order across repartition topics and no TTL, and does not close windows
+// on idle input. This package has no versioned stores, cogroups or queries of standbys.
 //
 // # Changes
 //

@@ -49,7 +49,8 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 // Joins, and processors that share a store, need co-partitioned inputs: equal partition counts, and
 // equal keys in equal partitions. A join stops the application under every [ErrorPolicy] when the
 // keys prove that its inputs have different partitioners or key codecs. Other doubts cause a
-// warning. See also [Stream.AssumeCopartitioned].
+// warning. Processors only warn, because they need not share a key. See also
+// [Stream.AssumeCopartitioned].
 //
 // The proof takes some distinct keys of each input in one task: 24 with 2 partitions, 12 with 4,
 // and 6 with 16. Results before that are committed, with the warning. The remedy is to repartition

@@ -20,7 +20,8 @@ import "odradek/streams/internal/task"
 // If a coalesced update fails three times, the transaction is aborted, and the task emits its
 // updates without coalescing until it has had no transient error for 10 s.
 //
-// The test driver retries at once, without moving its clock, and fails after 100 attempts.
+// The test driver retries at once, without moving its clock, but counts the delays toward RetryFor.
+// Without that limit, it fails after 100 attempts.
 func Transient(err error) error {
 	if err == nil {
 		return nil

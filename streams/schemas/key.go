@@ -24,10 +24,13 @@ import (
 //
 // The ID is part of a key's bytes, which select its partition and its row. Take it from the
 // application's configuration: an ID that is looked up at startup can change between deployments,
-// and would then split the keys of an output topic. A key with another ID stops the application
-// under every error policy; see [MixedKeys]. A store or repartition topic that has keys of another
-// ID is an incompatible change, which streams.Topology.Keep cannot override. A key with a GUID, or
-// with its ID in a header, counts as one with another ID.
+// and would then split the keys of an output topic. `odradek schemas register` prints the ID. If
+// you change it, write to a new output topic.
+//
+// A key with another ID stops the application under every error policy; see [MixedKeys]. A store or
+// repartition topic that has keys of another ID is an incompatible change, which
+// streams.Topology.Keep cannot override. A key with a GUID, or with its ID in a header, counts as
+// one with another ID.
 //
 // Key checks that the ID's schema has the same encoding as the codec's, and waits for an
 // unavailable registry until ctx is done. The result does not use the registry.

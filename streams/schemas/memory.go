@@ -12,7 +12,8 @@ import (
 
 // InMemory returns an empty registry for tests. It follows the rules of a real one at the level
 // BACKWARD, and assigns IDs from 1. It uses no clock, network or goroutine, so it works under
-// streamstest.Simulate.
+// streamstest.Simulate. Call [Codec.Register] before the simulation, so that the IDs do not depend
+// on which seeds have run.
 func InMemory() *Registry {
 	memory := registry.NewMemory()
 	return &Registry{

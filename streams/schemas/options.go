@@ -39,8 +39,10 @@ func SortKeyFields() Option { return func(o *options) { o.sortFields = true } }
 // the members of a oneof last. Without it or [SortKeyFields], an application stops rather than
 // write that order to an output that has the other, or reorder its input's keys for a new output.
 //
-// That check reads up to 4,000 of the newest records of each partition, once, and needs Read on the
-// output. With either option it only warns. Switching the order is an incompatible change.
+// Before a thread first writes such a key, it checks up to 4,000 of the newest records of each
+// partition, which needs Read on the output. A program that starts to write the other order later
+// is noticed only after a restart. With either option, the check only warns. Switching the order is
+// an incompatible change.
 func GoKeyFieldOrder() Option { return func(o *options) { o.goFieldOrder = true } }
 
 // Reference binds a name in the codec's schema to a version of a subject. The name is an Avro full

@@ -68,7 +68,7 @@ type DeadLetterDependencies struct {
 // A dead letter has six __dlq.errors.* headers that identify the record and the cause, and
 // optionally a copy of its key, value and headers. The copy is omitted if the record has left the
 // log or does not fit the target's max.message.bytes. The target partition is the source partition
-// modulo the target's partition count.
+// modulo the target's partition count. The timestamp is the time of writing.
 //
 // Invariants: an offset is reported as written only after an acks=all acknowledgement, so retries
 // can duplicate a dead letter but not lose it. No client's ACLs apply, so the writer uses only

@@ -5,5 +5,5 @@
 // partitions interleave. model.go computes those sequences from the input, and must never use
 // package streams. A lost, repeated or reordered update therefore fails the run.
 //
-// Read run.go first, then application.go. See docs/guides/streams.md.
+// Read run.go first, then application.go. docs/guides/streams.md describes the library.
 package streamkill

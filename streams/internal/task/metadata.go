@@ -16,6 +16,9 @@ import (
 //
 // Values are identified by name, so that they survive edits of the topology. The task's own values,
 // the horizons of stores and lead.earliest, are present only if they are positive.
+//
+// Stream time is committed because the offsets alone do not determine it, and a restarted task must
+// fire the same timers and expire the same entries.
 const metadataPrefix = "odradek1:"
 
 // aheadName names the value of lead.earliest.

@@ -51,8 +51,10 @@ differs, and never moves the start offsets.
 
 Without --dead-letters, a job that fails --max-deliveries times is discarded. With the broker's
 default configs, --max-deliveries is 5 and can be 2 to 10, --lock is 30s and can be 15s to 60s, and
-a dead-letter topic's name must start with "dlq.". docs/reference/group-configs.md lists the configs
-for --config.`,
+a dead-letter topic's name must start with "dlq.". Queues can share a dead-letter topic.
+
+The flags set group configs, so they apply to every client. --dry-run shows their names, and
+docs/reference/group-configs.md lists the others, for --config.`,
 		Example: cli.Examples(
 			"odradek queues create mail --topic jobs",
 			"odradek queues create mail --topic jobs --max-deliveries 5 --backoff 1s..5m "+

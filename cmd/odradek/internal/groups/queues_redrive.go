@@ -46,15 +46,16 @@ headers. They become new records, so EVERY OTHER GROUP that reads the topic sees
 
 Dead letters of other queues, and those that arrive during the run, are left alone. Jobs are
 committed in transactions together with the progress, so each is republished exactly once, also
-after Ctrl-C or an error. A second redrive waits for the first. If a redrive is killed or loses a
-broker, up to 100 jobs are aborted; consumers with read_uncommitted, the default for queues, receive
-those twice.
+after Ctrl-C or an error. A second redrive waits for the first. If a redrive is killed, loses a
+broker, or is paused for 6 seconds while another waits, up to 100 jobs are aborted. Consumers with
+read_uncommitted, the default for queues, receive those twice. The open transaction of a killed run
+blocks read_committed consumers until the next run, or for 60 seconds.
 
 If a dead letter has no copy of its job, or a copy without headers as Apache Kafka writes it, the
 original record is read. A job that cannot be republished, because it was deleted or its topic
-rejects it, is reported and skipped, and the exit status is 1. Later runs do not return to it.
-Remove the cause and pass it to --retry, which republishes the dead letters that it names each time
-it is used.
+rejects it, is reported and skipped, and the exit status is 1. Later runs do not return to it, and
+describe no longer counts it. Remove the cause and pass it to --retry, which republishes the dead
+letters that it names each time it is used.
 
 It needs Read and Write on the queue's topics, Read on the dead-letter topic, and Describe and
 DescribeConfigs on the queue. It also needs Read on the groups QUEUE.odradek-redrive and

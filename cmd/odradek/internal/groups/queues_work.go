@@ -46,7 +46,11 @@ environment variables, except for a key or header that would take them beyond 64
 
 The worker takes a job only when it has a free slot, and renews the lock while the command runs. It
 reconnects after a broker failure. Ctrl-C or SIGTERM lets the running jobs finish; a second one
-kills and releases them.
+kills and releases them. After --job-timeout, the command's whole process group is killed. If the
+command cannot be started, the worker exits.
+
+If the worker is killed, the broker releases its jobs, but their commands keep running. If a broker
+fails, its running jobs lose their locks, are reported as unconfirmed, and run again.
 
 With --decode, a value or key that has a schema ID is passed as JSON. A job waits while the registry
 is unavailable. A job that cannot be decoded is released, and stops the worker.
@@ -93,7 +97,7 @@ func workCommand(k *connection.Connector) *cobra.Command {
 	flags.DurationVar(&o.program.timeout, "job-timeout", 0,
 		"kill and retry a job after this `TIME` (default: no limit)")
 	flags.IntVar(&o.program.rejectStatus, "reject-status", 0,
-		"if the command exits with status `N`, do not retry the job,\nand make it a dead letter")
+		"if the command exits with status `N`, do not retry the job;\nit is dead-lettered or discarded")
 	flags.BoolVar(&o.untilEmpty, "until-empty", false, "exit when the backlog is 0")
 	o.asJSON = cli.JSONFlag(command)
 	o.decoding = records.AddDecodeFlags(command)

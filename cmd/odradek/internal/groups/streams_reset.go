@@ -34,6 +34,9 @@ then starts like a new application, and discards its local state by itself. Inpu
 are kept. To start elsewhere than at the application's start position, use
 ` + "`odradek groups reset-offsets`" + ` afterwards.
 
+An input that the application itself writes is skipped to its end. A topic that is only named like
+an internal one is kept, unless it also has the configs with which the library creates its topics.
+
 --input and --store reset only those parts, and keep all other state and offsets.
 
 --accept-restore deletes nothing. If an application has stopped because its restored topics and
