@@ -15,7 +15,7 @@ import (
 
 // The dirs files prepare a node's log directories before the broker boots: they lock them, import
 // what Apache Kafka left in them, and wait for free space. They must never write to a directory
-// that they have not locked. See docs/operate/troubleshoot.md.
+// that they have not locked. See docs/operate/disks.md.
 
 // dirSet holds the locked directories of a node.
 type dirSet struct {

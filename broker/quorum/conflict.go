@@ -125,7 +125,8 @@ func (q *Quorum) isUnverifiedLeader(id kafka.BrokerID) bool {
 // has lost its log. These two rules prevent only elections that could lose committed records.
 //
 // Apache Kafka counts the vote of an empty voter. Here, three static voters hold no election while
-// one is down and another is empty.
+// one is down and another is empty. A voter that has fetched only a part of its lost log is not
+// recognized, and can help elect a voter that lacks committed records.
 func (q *Quorum) mayRequestVote(t *task.Task, h lineageMachine, id kafka.BrokerID) bool {
 	for _, v := range q.Voters() {
 		if p, known := q.probes[v.ID]; known && q.lacks(p.committed) {

@@ -132,6 +132,9 @@ func TestShapes(t *testing.T) {
 	})
 }
 
+// BenchmarkPlan plans for 200 brokers and 200,000 partitions. On two AMD EPYC cores, a healthy
+// cluster takes about 0.5 s. The slowest shapes take 2.7 s after the loss of a broker, and 3.7 s
+// after doubling the brokers or relabelling all racks.
 func BenchmarkPlan(b *testing.B) {
 	eachShape(200, 200_000, func(name string, build func() Cluster) {
 		b.Run(name, func(b *testing.B) {

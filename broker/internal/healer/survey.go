@@ -15,7 +15,8 @@ import (
 
 // survey converts a state into the planner's input: the cluster after all moves in flight. Reports
 // lag behind the metadata, so it corrects them. Bytes that an assigned replica lacks count as used,
-// and those of a replica that is assigned elsewhere count as departing.
+// and those of a replica that is assigned elsewhere count as departing. Sizes are those on local
+// disks, also for tiered topics.
 //
 // The growth of a target's journals is left to the space above the watermark. Their files are
 // recycled, so they do not grow with the size of a move.

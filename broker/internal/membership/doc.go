@@ -3,5 +3,5 @@
 //
 // It rejects settings that would let a quorum member commit metadata without the other voters, or
 // with a voter set other than the one recorded in its log directory. See
-// docs/operate/scale.md.
+// docs/operate/scale.md and docs/operate/recovery.md.
 package membership

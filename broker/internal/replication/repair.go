@@ -33,7 +33,8 @@ import (
 //   - A leader whose whole log is offline is not repaired from replicas outside the ISR. That needs
 //     an unclean election.
 //   - A corrupt batch below the log start offset is not repaired, and its segment's indexes are
-//     then not rebuilt.
+//     then not rebuilt. Lookups skip the wrong entries. If its header is garbled, the replica may
+//     re-replicate.
 //   - A transaction index cannot be rebuilt while its segment has a corrupt batch. Until then,
 //     read_committed fetches that need it fail, and the partition is not compacted.
 //   - A corrupt base offset is undetectable within a gap left by compaction, if the segment has no

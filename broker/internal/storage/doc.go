@@ -1,6 +1,7 @@
 // Package storage manages the log directories of a node. It recovers them, opens a shard's journal
 // and logs in each, reconciles the recovered logs with the metadata, places new logs, and takes a
-// failed directory offline.
+// failed directory offline. Each directory has its own meta.properties, lock, reserved space and
+// checkpoints, and one journal per shard.
 //
 // A log that the metadata does not list is moved aside. It is deleted only if the metadata records
 // the deletion of its topic. A replica that may have had records never gets an empty log until

@@ -103,6 +103,8 @@ func (d *Dir) closeLogs(t *task.Task, logs []*log.Log) Closed {
 // Finalize records a clean shutdown and removes the journals, in each directory that all shards
 // have closed. It reports whether it finalized every directory. epoch is the broker epoch of this
 // process, or -1 if the broker has not registered.
+//
+// It fails in a directory that lacks the space or the inodes for the files that Apache Kafka reads.
 func (s *Store) Finalize(t *task.Task, shards [][]Closed, epoch kafka.BrokerEpoch) bool {
 	if err := s.closeCatalog(t); err != nil {
 		s.Metadata.Fail(err)

@@ -35,7 +35,8 @@ func logDirDefinitions() []Definition {
 				" whose directories are all cordoned gets no new partitions. It has no cluster-wide" +
 				" default. Spell the entries as in log.dirs. A cordon belongs to the path, so it does" +
 				" not follow a disk to another mount point. In a cluster, a dynamic value needs" +
-				" metadata.version 4.3."},
+				" metadata.version 4.3. A move to a cordoned directory fails, even one that cancels a" +
+				" move away from it."},
 		{Name: LogDirFailureTimeoutMs, Type: Long, Default: "30000", Importance: Low, check: least(1),
 			Doc: "How long in milliseconds a broker may try to report a failed log directory to the" +
 				" controller. It then stops, so that its partitions get new leaders."},

@@ -3,7 +3,8 @@
 // also works with Apache Kafka.
 //
 // The controller's healer and other operators may reassign partitions at the same time. A move is
-// therefore checked again just before it starts, and one that is in flight is never resubmitted.
+// therefore checked again just before it starts, and one that is in flight is never resubmitted. A
+// plan waits for the healer's moves, and takes one over only if its target must change.
 //
-// Read layout.go, plan.go and execution.go, in that order. See docs/operate/cluster.md.
+// Read layout.go, plan.go and execution.go, in that order. See docs/operate/scale.md.
 package rebalance

@@ -56,7 +56,8 @@ func (p *planner) roleOf(id int32) placement.Role {
 }
 
 // isRejected reports whether the controller rejects every reassignment that names a broker, even
-// for a replica that is already there. One without a healer does so for cordoned brokers.
+// for a replica that is already there. One without a healer does so for cordoned brokers. A
+// balance then skips that broker's partitions, and a drain also takes the moved partitions off it.
 func (p *planner) isRejected(id int32) bool {
 	return p.Healing == nil && slices.Contains(p.cordoned, id)
 }

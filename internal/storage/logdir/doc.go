@@ -3,5 +3,5 @@
 //
 // What it must never do: write to a directory that it has not locked.
 //
-// Read open.go first. See docs/operate/troubleshoot.md.
+// Read open.go first. See docs/operate/disks.md.
 package logdir

@@ -9,4 +9,7 @@
 // Three losses are therefore undetectable: records above the recovery point, a gap among records
 // with keys that leaves no index file, and the first segments of a Kafka log together with their
 // indexes, which looks like retention. See docs/internals/integrity.md.
+//
+// One false alarm is known: a compacted follower that stopped right after truncating into a gap.
+// The operator clears it like a real loss, by deleting the partition's recovery point.
 package logholes

@@ -74,7 +74,8 @@ func unpinCommand(k *connection.Connector) *cobra.Command {
 		Use:   "unpin [TOPIC...] [flags]",
 		Short: "Let the controller move partitions that you have placed",
 		Long: `A partition is pinned when you choose its replicas or directories, or cancel one of the
-controller's moves. Unpin the partitions of the given topics, or of all topics.`,
+controller's moves. Unpin the partitions of the given topics, or of all topics.
+"odradek cluster balance" and "odradek cluster drain" pin nothing.`,
 		Example: cli.Examples("odradek cluster healing unpin orders"),
 		Args:    cli.Args(0, -1, "topics"),
 	}

@@ -61,7 +61,8 @@ func pauseCommand(k *connection.Connector) *cobra.Command {
 		Use:   "pause TIME [flags]",
 		Short: "Start no moves for a time, for maintenance",
 		Long: `Keep the controller from starting moves, for at most 7 days. The pause replaces an earlier
-one, and ends by itself. Moves in flight finish, and the delay continues to run.`,
+one, and ends by itself. Moves in flight finish, and the delay continues to run. Time without an
+active controller does not count towards the pause.`,
 		Example: cli.Examples("odradek cluster healing pause 2h"),
 		Args:    cli.Args(1, 1, "the length of the pause, such as 2h"),
 	}

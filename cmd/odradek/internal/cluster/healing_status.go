@@ -31,6 +31,17 @@ func healingStatusCommand(k *connection.Connector) *cobra.Command {
 		Long: `Show the mode, unavailable brokers and directories, each move with its reason and progress,
 each broker before and after the plan, and each obstacle with its remedy.
 
+The reasons, in order of priority:
+  replication  the replica's broker is down, or its directory has failed or is stalled
+  racks        the partition can be in more racks
+  disk         a directory is above cluster.healing.disk.high.percent
+  spread       a topic, or the number of replicas, is uneven among the brokers
+  bytes        a broker's size is more than 10% from the mean
+  leaders      the leaders are uneven, or would be after one broker fails; no data is copied
+
+A directory that failed before the controller received a report of it is named by its ID.
+"odradek log-dirs" shows its path and error.
+
 The text is for people, also when piped. For scripts, --json prints one object, with more of the
 planned and recent moves. Obstacles do not affect the exit status.`,
 		Example: cli.Examples(

@@ -30,6 +30,9 @@ func votersAddCommand(k *connection.Connector) *cobra.Command {
 		Long: `Add a node to the voter set of a dynamic quorum. The node must have the controller role and
 be running as an observer. Give the advertised address of its controller listener.
 
+Start a new controller with --join or controller.quorum.bootstrap.servers, and wait until
+"odradek voters describe" lists it. It must support the cluster's feature levels.
+
 Confirmation is needed if the resulting quorum tolerates no failure.` + voterChangeHelp,
 		Example: cli.Examples("odradek voters add 4 controller4:9093"),
 		Args:    cli.Args(2, -1, "the node ID and the address of its controller listener"),

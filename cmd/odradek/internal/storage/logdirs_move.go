@@ -29,6 +29,9 @@ The command prints the moves and waits for them. They continue if it is interrup
 rate, set replica.alter.log.dirs.io.max.bytes.per.second on the broker. It must exceed the rate at
 which the moving partitions are written. Name a directory as "odradek log-dirs" prints it.
 
+If the broker restarts, the copy starts again. Repeat the command after a power loss, and after any
+restart if the topic's name has more than 220 characters.
+
 Piped output is tab-separated: broker, topic, partition, bytes, from, to.`
 
 // mover holds the options of `odradek log-dirs move`.
