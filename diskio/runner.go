@@ -23,11 +23,12 @@ import (
 const (
 	// Timeouts are counted in ticks, so that a pause of the process does not look like a hang.
 	watchTick = 100 * time.Millisecond
-	// hangTicks is the timeout of a call. It is below the default timeouts of fetches and elections.
+	// hangTicks is the timeout of a call. It is below the default broker session timeout.
 	hangTicks = 10
-	// slowTicks replaces hangTicks as the timeout for slowPeriod after a slow call. It is longer than
-	// hangTicks, but below the default broker session timeout. A call counts as slow if it took at
-	// least half of hangTicks but returned within slowTicks.
+	// slowTicks replaces hangTicks as the timeout for slowPeriod after a slow call. A call counts as
+	// slow if it took at least half of hangTicks but returned within slowTicks. These 5 s exceed the
+	// default broker session timeout of 1.5 s, so a call that hangs on shard 0 during slowPeriod can
+	// get the broker fenced.
 	slowTicks  = 50
 	slowPeriod = time.Minute
 )
