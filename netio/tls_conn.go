@@ -33,7 +33,8 @@ const (
 var errControlRecords = errors.New("too many TLS records without data")
 
 // encryption is the TLS state of a connection. After the handshake, crypto/tls works only on
-// memory, and the shard transfers many records per system call.
+// memory, and the shard transfers many records per system call. That costs two copies within the
+// CPU cache in each direction, and a small allocation per read.
 //
 //	socket -> shard.ciphertext -> tls.Read  -> the frame's buffer, or shard.plaintext
 //	pieces -> shard.plaintext  -> tls.Write -> out -> socket

@@ -10,5 +10,5 @@
 // The command must never start, stop or configure a broker, or depend on where one is installed.
 //
 // Read main.go first, then package jepsen/oracle; tcp.go is the transport.
-// docs/internals/architecture.md describes the wire protocol.
+// Package core/wire describes the wire protocol.
 package main

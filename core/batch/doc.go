@@ -1,10 +1,10 @@
 // Package batch reads, builds and validates Kafka record batches (message format v2). A Batch
 // is a view of the encoded bytes.
 //
-// A broker writes, replicates, checks and serves whole batches, and does not decode them on the
-// hot path. The header gives the record count, the offset and sequence ranges and the maximum
-// timestamp, and one CRC-32C covers the rest. Records are decoded only by consumers,
-// compaction, the coordinators, and Validate when the topic's configuration requires it.
+// A broker writes, replicates and serves whole batches without decoding them. The header gives the
+// record count, the offset and sequence ranges and the maximum timestamp, and one CRC-32C covers
+// the rest. Validate checks every record once, when it is produced. After that, records are decoded
+// only by consumers, compaction, timestamp lookups and the coordinators.
 //
 // The layout, with the byte position of each field (integers are big-endian):
 //

@@ -1,12 +1,12 @@
 // Package journal implements a shard's write-ahead log, with group commit.
 //
-// Making 4 KiB durable in each of 32 segment files takes 32 flushes; making the same bytes durable
-// in one file takes one. An append is therefore written both to its segment's page cache, which
-// serves reads, and to the journal, which commits it together with all concurrent appends. Segments
-// are synced lazily, and startup replays the journal to restore the writes that a crash removed
-// from them. The journal also stores States: snapshots of a log's state, from which recovery
-// continues. For a large batch only the header is journaled; see bypass.go.
-// Those 32 flushes took 7 to 10 ms, and the journal's one took less than 0.4 ms.
+// Making 4 KiB durable in each of 32 segment files takes 32 flushes, measured at 7 to 10 ms. Making
+// the same bytes durable in one file takes one flush, of less than 0.4 ms. An append is therefore
+// written both to its segment's page cache, which serves reads, and to the journal, which commits
+// it together with all concurrent appends. Segments are synced lazily, and startup replays the
+// journal to restore the writes that a crash removed from them. The journal also stores States:
+// snapshots of a log's state, from which recovery continues. For a large batch only the header is
+// journaled; see bypass.go.
 //
 // The journal must never:
 //

@@ -3,9 +3,10 @@
 //
 // An append is written to the active segment's page cache, where it is readable immediately, and to
 // the shard's journal (package journal), which makes it durable in a group commit. Small appends
-// within one loop turn share a write. Segments are synced lazily, and a State entry in the journal
-// records the point up to which they are synced. At startup, Recover restores the later appends
-// from the journal. A large batch is instead synced directly in its segment (bypass.go).
+// wait in a buffer, so that they share a write (write_behind.go). Segments are synced lazily, and a
+// State entry in the journal records the point up to which they are synced. At startup, Recover
+// restores the later appends from the journal. A large batch is instead synced directly in its
+// segment (bypass.go).
 //
 // Append, Read and DeleteRecords never block. The log never acknowledges unflushed data, never
 // truncates or serves a corrupt committed batch, and never retries a failed sync. It decodes

@@ -478,7 +478,8 @@ func (r *RecoveredLog) applyBatch(sequence journal.Sequence, b batch.Batch) {
 	}
 }
 
-// applyData writes a journaled batch at its original position.
+// applyData writes a journaled batch at its original position. It does so even after kill -9, when
+// the file seems to have it: after a failed sync, cached pages may never reach the disk.
 func (r *recovery) applyData(l *RecoveredLog, b batch.Batch, at logstate.Location) error {
 	c, err := r.open(l)
 	if err != nil {

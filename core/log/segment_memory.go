@@ -24,7 +24,9 @@ func (l *Log) memoryPerSegment() int64 {
 func (l *Log) LimitSegments(admits func(bytes int64) bool) { l.admitsSegment = admits }
 
 // affordsRoll reports whether the memory allows a roll that is due. A log's only segment can always
-// be closed, because retention could otherwise never delete its records.
+// be closed, because retention could otherwise never delete its records. Without memory for more
+// segments, a log thus keeps up to twice retention.ms or retention.bytes. RollForCompaction ignores
+// the memory, so that max.compaction.lag.ms holds.
 func (l *Log) affordsRoll() bool {
 	isEarly := len(l.chain.Segments) > 1 && l.chain.Active().Size < earlyRollBytes
 	return !isEarly || l.admitsSegment == nil || l.admitsSegment(l.memoryPerSegment())

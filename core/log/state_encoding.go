@@ -30,7 +30,8 @@ func (l *Log) encode(s logstate.State) encodedState {
 	return encodedState{s.Encode(nil)}
 }
 
-// journalState appends a State entry.
+// journalState appends a State entry. It has all producers of the log, about 20 MB per million, and
+// the shard's other writes wait for its commit.
 func (l *Log) journalState(s logstate.State) journal.Sequence {
 	return l.journalEncoded(l.encode(s))
 }

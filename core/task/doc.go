@@ -15,5 +15,5 @@
 // ready, except that urgent tasks run before ordinary ones. On an overloaded loop that order holds
 // only within a flow (see Class), and there separately for the tasks that have yielded.
 //
-// Read loop.go first. See docs/internals/simulation.md.
+// Read loop.go first. See docs/internals/architecture.md.
 package task

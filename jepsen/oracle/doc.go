@@ -9,7 +9,7 @@
 // the package has its own record batch codec.
 //
 // Read scripts/metadata.txt with testdata/kafka/metadata.txt first, then run.go.
-// docs/internals/architecture.md describes the wire protocol.
+// Package core/wire describes the wire protocol.
 //
 // # Scripts
 //

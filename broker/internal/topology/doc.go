@@ -10,5 +10,5 @@
 // topic to a response. Topic IDs determine where pages end, so a new or changed topic replaces
 // only the page around it.
 //
-// Read 03_metadata.go first, then pages.go. See docs/internals/architecture.md.
+// Read 03_metadata.go first, then pages.go.
 package topology

@@ -28,6 +28,8 @@
 //
 // Writers never wait for readers, and the earliest record of the application waits for no other, so
 // there is no deadlock. A merger bounds its memory by dropping records and fetching them again.
+// Waiting records thus stay in their topic instead of a store, and a commit has one position for
+// each writer.
 //
 // Read promise.go first, then merger.go. The file graph/order.go selects the topics, and
 // task/order.go chooses among a task's inputs.

@@ -19,7 +19,8 @@ const (
 	reservedBatchMin = 64 << 10
 )
 
-// reservation is the disk space that a segment holds after its end.
+// reservation is the disk space that a segment holds after its end, until Seal. It counts towards
+// the disk's usage, but not towards the file's size.
 type reservation struct {
 	// reserved is the position up to which disk space is reserved. Invariant: Size <= reserved while
 	// BufferedBytes > 0.
