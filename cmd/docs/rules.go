@@ -22,8 +22,8 @@ var ruleSubjects = []ruleSubject{
 		intro: "These rules use only the history of the clients' requests and responses."},
 	{title: "Compaction", dir: "jepsen/check/", names: "^C-"},
 	{title: "Timeliness", dir: "sim/", names: "^T-",
-		intro: "These rules apply in calm periods, which have no active fault and no recent restart,\n" +
-			"leader change or ISR change."},
+		intro: "These rules apply in steady periods, which have no active fault and no recent\n" +
+			"restart, leader change or ISR change."},
 	{title: "Transactions", names: "^(TL?|P)-"},
 	{title: "Consumer groups", names: "^GL?-"},
 	{title: "Share groups", names: "^QL?-"},
@@ -84,7 +84,10 @@ func rulesPage(root string) (string, error) {
 		"page lists the rules by subject, and each name links to its source. A prefix such as RL or\n" +
 		"IL marks a liveness rule, which must hold within a deadline after the faults end. An\n" +
 		"exemption is a case that a check tolerates on purpose. `cmd/docs/rules_source.go` explains\n" +
-		"how to describe a new rule.\n")
+		"how to describe a new rule.\n\n" +
+		"The workload `requests` has no history and checks few rules. An\n" +
+		"[application test](../guides/application-testing.md) can also violate `at-least-once`,\n" +
+		"`exactly-once` or `order-per-key`, which are guarantees of the application.\n")
 	for i, subject := range ruleSubjects {
 		if len(bySubject[i]) > 0 {
 			writeSubject(&out, subject, bySubject[i])

@@ -18,8 +18,10 @@ import (
 // The simulator's rules are read from the source of its checkers. A string literal names a rule if
 //
 //   - it has a prefix, like "I-StrongISR";
-//   - a sentence follows it in a call or a composite literal; or
-//   - it is the value of a constant or field whose name starts or ends with "rule".
+//   - a sentence follows it in a call or a composite literal;
+//   - it is the first argument of a method Violation;
+//   - it is the value of a constant, field or type whose name starts or ends with "rule"; or
+//   - one of the comments below mentions it.
 //
 // A rule's description is that sentence, which a failing run prints. A comment beside the check
 // adds to it, or stands in for it. Another kind of comment describes what the check tolerates:
@@ -28,7 +30,7 @@ import (
 //	// Exemption from I-StrongISR: TEXT
 //
 // The text ends with its paragraph, or at the next such line. A rule without a description is an
-// error, and so is a comment about a rule that does not exist.
+// error, and so is a comment about a name that no string literal has.
 
 // checkerDirs are the directories that are searched for rules, with their subdirectories.
 var checkerDirs = []string{
@@ -81,6 +83,9 @@ func findRules(root string) ([]*simRule, error) {
 	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		r := set[name]
+		if r.file == "" {
+			r.file = fileWithLiteral(files, name)
+		}
 		switch {
 		case r.file == "":
 			problems = append(problems, fmt.Errorf("a comment describes rule %s, which no check "+
@@ -95,8 +100,18 @@ func findRules(root string) ([]*simRule, error) {
 }
 
 type checkerFile struct {
-	path   string
-	syntax *ast.File
+	path, source string
+	syntax       *ast.File
+}
+
+// fileWithLiteral returns the path of the first file that has a quoted text, or "".
+func fileWithLiteral(files []checkerFile, text string) string {
+	for _, f := range files {
+		if strings.Contains(f.source, strconv.Quote(text)) {
+			return f.path
+		}
+	}
+	return ""
 }
 
 // parseCheckers parses the Go files of checkerDirs, except for tests.
@@ -112,7 +127,7 @@ func parseCheckers(repository fs.FS) ([]checkerFile, error) {
 		}
 		mode := parser.ParseComments | parser.SkipObjectResolution
 		syntax, err := parser.ParseFile(token.NewFileSet(), path, source, mode)
-		files = append(files, checkerFile{path, syntax})
+		files = append(files, checkerFile{path, string(source), syntax})
 		return err
 	}
 	for _, dir := range checkerDirs {

@@ -32,6 +32,9 @@ func TestRulesPageJoinsSentencesAndComments(t *testing.T) {
 // This paragraph is not part of it.
 const ruleOneCopy = "D-OneCopy"
 
+// Rule world-heals: Only this comment shows that the literal is a rule.
+const Heals = "world-heals"
+
 // Rule I-Idle: So do sessions.
 func check() {
 	c.violation("I-Idle", "Sweeps skip only " + "idle partitions.", "node %d", id)
@@ -45,6 +48,7 @@ func check() {
 		"| [`D-OneCopy`](../../sim/check.go) | Each replica is in one directory. |\n",
 		"| [`I-Idle`](../../sim/check.go) | Sweeps skip only idle partitions. So do sessions. |\n" +
 			"\nExemptions:\n\n- `I-Idle`: New partitions are skipped.\n\n## Causes\n",
+		"| [`world-heals`](../../sim/check.go) | Only this comment shows",
 		"| [`halt-has-cause`](../../sim/check.go) | A halt needs a fault. |\n",
 	} {
 		if !strings.Contains(page, want) {

@@ -20,6 +20,9 @@ import (
 
 // SecondOpinion names the violation that indicates a bug in the checker: the offset-based checks
 // and Porcupine's search disagree about a partition.
+//
+// Rule second-opinion: The checks of a history and Porcupine's exhaustive search reach the same
+// verdict. A violation is a bug in one of the two, not in the broker.
 const SecondOpinion = "second-opinion"
 
 // SecondOpinionPromise describes the guarantee that a SecondOpinion violation breaks.

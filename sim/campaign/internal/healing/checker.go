@@ -29,13 +29,13 @@ var (
 	// Rule H-Delay: Nothing moves during a mass failure or because of a rolling restart.
 	delayRule = rule{"H-Delay",
 		"A replacement waits for the delay, and balancing for a settled cluster."}
-	// Rule H-Destination: It is not excluded or cordoned, and stays below its watermark with the moves
-	// in flight.
+	// Rule H-Destination: The target is not excluded or cordoned, and stays below its watermark with
+	// the moves in flight.
 	//
 	// Exemption from H-Destination: Space is not checked while a fault may delay the target's reports.
 	destinationRule = rule{"H-Destination",
 		"A move's target is available and has space, and only a replacement reduces rack diversity."}
-	// Rule H-Budget: This holds across controller failovers.
+	// Rule H-Budget: The limits also hold across controller failovers.
 	budgetRule    = rule{"H-Budget", "The healer's moves stay within their number and rate."}
 	ownershipRule = rule{"H-Ownership",
 		"An operator's moves, pins, exclusions, pauses and throttles hold."}

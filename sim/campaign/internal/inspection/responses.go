@@ -24,8 +24,6 @@ func WatchResponses(r *harness.Run) {
 
 // checkLeaderErrors fails the run if a partition's leader returns a transient error for it in a
 // steady period. Other brokers may return one, because the client's metadata can be stale.
-//
-// Exemption from T-NoTransientErrors: Retriable errors are accepted outside calm periods.
 func checkLeaderErrors(a *harness.Actor, call *client.Call, response kmsg.Response,
 	took time.Duration) {
 	r := a.Run

@@ -16,10 +16,11 @@ import (
 type rule struct{ name, expected string }
 
 var (
-	// Rule O-Content: Their aborted transactions match the markers, and a damaged object gives an
-	// error.
+	// Rule O-Content: A segment's aborted transactions match the markers, and reading a corrupt object
+	// fails.
 	ruleContent = rule{"O-Content", "Remote records equal the committed, stable log."}
-	// Rule O-Contiguous: No object of it is overwritten or deleted before the topic is purged.
+	// Rule O-Contiguous: A manifest's objects are not overwritten or deleted before the topic is
+	// purged.
 	ruleContiguous = rule{"O-Contiguous", "A manifest has no gap, and all its objects exist."}
 	// Rule O-Fenced: No topic is written to a store that ignores conditions.
 	ruleFenced = rule{"O-Fenced", "A manifest's writer and offsets never decrease."}
