@@ -52,7 +52,10 @@
 // A bug is found if a run fails with only that bug, and passes without it. "With other bugs" means
 // that the failure needs others too, so its attribution may be wrong. An endless run counts as
 // found only for a mutant. --out saves each failing run for `odradek sim run --replay`.
-// compare_sets.go selects the bugs, and compare_search.go searches for them.
+//
+// A search enables all bugs at once and ignores their headers. Bugs can hide each other, so a
+// search for a single one may find more. compare_sets.go selects the bugs, and compare_search.go
+// searches for them.
 //
 // With --generic, it measures which of the same planted bugs the tests of cmd/soak and whole runs
 // find in a given CPU time each; see generic.go.

@@ -9,5 +9,5 @@
 // its end are completed. A failure prints the command that replays it, and the other tests
 // continue. The exit status is 1 if a test failed, or if the time did not suffice to run each once.
 //
-// See package cmd/internal/soak and docs/internals/simulation.md.
+// See package cmd/internal/soak.
 package main

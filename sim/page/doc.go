@@ -23,7 +23,8 @@
 // The URL fragment holds the cursor, as #partition=orders-0&step=12 or with t=NANOSECONDS. The
 // partitions of a recreated topic end in ~2, ~3 and so on. The leader and the ISR are those of the
 // newest metadata on any node, while each role is the broker's own view. The metadata log and the
-// gaps of compaction are not drawn.
+// gaps of compaction are not drawn. A truncated suffix stays visible until records that replace it
+// are committed, and a broker that is down shows its log as it last was.
 //
 // Start with data.go, then model.js. See docs/internals/simulation.md.
 package page

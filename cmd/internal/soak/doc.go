@@ -8,5 +8,5 @@
 // The test with the least CPU time so far runs next. A random test has one round at the quick
 // suite's size, and then any number at full size. An exhaustive test has one round at each size.
 //
-// A round is one execution of a test. Read schedule.go first. See docs/internals/simulation.md.
+// A round is one execution of a test. Read schedule.go first.
 package soak

@@ -16,5 +16,5 @@
 //	ODRADEK_SEED=1-500 go test ./connect/internal/simulation -run Campaign -v
 //	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test ./connect/internal/simulation -run Campaign -v
 //
-// Read run.go first, then check.go. See docs/internals/simulation.md.
+// Read run.go first, then check.go. See docs/reference/simulation-rules.md.
 package simulation

@@ -42,8 +42,15 @@ and an obsolete annotation has file, line, reason and stale.
 
 --shares instead reports the share of runs that reach each probe and each error or retry branch. It
 runs every workload on 1 and 3 brokers, and lists the branches that no workload reaches in 2% of its
-runs, with their reasons from sim/coverage/rare-paths.txt. With --json, every branch has the fields
-file, line, function, kind, code, status, runs_reached, runs, workload, nodes and reason.`,
+runs, with their reasons from sim/coverage/rare-paths.txt. A workload skips a broker count that does
+not suit it, unless both --workload and --nodes are given. Failed runs count too: they cause a
+warning, but do not change the exit status. With --json, every branch has the fields file, line,
+function, kind, code, status, runs_reached, runs, workload, nodes and reason. The status is reached,
+unreachable, not yet, unexplained or not measured.
+
+--load adds up the files of --save, so a measurement can be split over seed ranges, packages and
+machines. Saved runs still count after the code has changed, so start a new file to measure a
+change.`,
 		Example: cli.Examples(
 			"odradek sim coverage                               # the broker's logic, 200 seeds",
 			"odradek sim coverage core/log --seeds 1-1000       # one package, more seeds",

@@ -53,9 +53,34 @@ after the faults stop. It is undecided if the client history is inconclusive. In
 status is 1. A failure report shows the violated rule and the events that led to it; --shrink
 minimizes the run first. Interrupting a campaign prints a summary of the completed runs.
 
---without and --intensity 0 also skip the directed scenarios that need a disabled fault. --set
-replaces the seed's value of a broker setting, on all nodes and topics, and skips the scenarios that
-need their own settings.
+The workloads are:
+  mixed         a random selection of most kinds of clients
+  transactions  several transactional clients
+  model         the same on one broker, with a client that is checked against a model of Kafka
+  replication   a producer, a consumer and partition reassignments, in a cluster
+  failover      scripted leader changes while a chosen message is in flight, in a cluster
+  queues        share groups and streams groups
+  disks         several log directories, which fail while replicas move between them
+  io-errors     disk errors that are spread evenly over the broker's call sites
+  races         late messages between shards and nodes, and slow disk operations
+  requests      generated requests of every API, many of them invalid or unauthorized
+  lost-writes   a disk that loses and misdirects writes while it reports success
+  tiered        tiered topics, with an object store that fails
+  crash-images  hundreds of recoveries from copies of the disks
+  healing       brokers that are lost, join or fill up, and the controller's own moves
+
+--without and --intensity 0 also skip the directed scenarios that need a disabled fault. Without any
+faults, latencies still vary, and clients still send malformed requests, move partitions and lower
+quotas. Repairs, such as the restart that brings a failed disk back, cannot be disabled. A higher
+--intensity multiplies only the random faults.
+
+--set replaces the seed's value of a broker setting, on all nodes and topics except those of the
+coordinators, and skips the scenarios that need their own settings. The checks allow for
+flush.policy, min.insync.replicas, the timeouts between nodes, compression, segment and index sizes,
+the intervals of cleanup, fetch sizes and the partition counts of the coordinators' topics. Most
+other settings need --unsafe, and a failure may then be the setting's fault. Fixing one timeout
+between nodes resets the others to their defaults. With flush.policy=background, a cluster gets no
+fault that would destroy the last copy of a record.
 
 --json prints one line per run: seed, verdict (pass, fail, undecided), hash, events, simulated_ms,
 wall_ms, operations, crash_images, faults (counts by kind), directed_faults (those of them that

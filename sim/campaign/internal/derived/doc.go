@@ -8,7 +8,11 @@
 //
 // Cache hits, fetch results and role changes are checked every time, by the broker's audit.go
 // files. The checks here rest for a number of turns that grows with their work, so they can miss a
-// state that lasts only a few turns. They trust the flushed offset, which crash images check.
+// state that lasts only a few turns.
+//
+// A run still trusts some claims of a broker: the flushed offset, which crash images check; that it
+// is loading a coordinator or a share partition; and that its shards have different metadata. The
+// segment pool's count of descriptors is checked only through the bound that it enforces.
 //
 // The package only observes: it runs after the turns of a shard, and schedules no event. See
 // docs/internals/simulation.md.

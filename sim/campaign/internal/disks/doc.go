@@ -8,5 +8,5 @@
 // The workload must never destroy the last copy of a committed record. The run's other checks apply
 // unchanged.
 //
-// Read workload.go first; checks.go has the rules. See docs/internals/simulation.md.
+// Read workload.go first; checks.go has the rules. See docs/reference/simulation-rules.md.
 package disks

@@ -5,5 +5,5 @@
 // used only to label each request with its term, which the protocol does not reveal. A term begins
 // whenever a leader loads a share partition's state (terms.go).
 //
-// Read workload.go first, then worker.go. See docs/internals/simulation.md.
+// Read workload.go first, then worker.go. See docs/reference/simulation-rules.md.
 package queues

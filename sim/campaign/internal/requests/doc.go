@@ -5,5 +5,7 @@
 // Instead, no broker may panic, halt without a cause or send a malformed response. Once the faults
 // have ended every request must be answered, and after a restart every broker must accept a write.
 //
+// The rules for cleanup, derived state and the causes of other degradations do not apply.
+//
 // Start with workload.go. values.go lists the values of each field.
 package requests

@@ -16,5 +16,5 @@
 //	ODRADEK_SEED=1-1000 go test ./streams/streamstest/internal/simulation -v
 //	ODRADEK_SEED=42 ODRADEK_EXPLAIN=1 go test ./streams/streamstest/internal/simulation -v
 //
-// Read run.go first, then replay.go. See docs/internals/simulation.md.
+// Read run.go first, then replay.go. See docs/reference/simulation-rules.md.
 package simulation

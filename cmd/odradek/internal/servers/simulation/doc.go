@@ -2,13 +2,10 @@
 // schemas under all its faults, while the topic is compacted, and in most runs deleted.
 //
 // The checks replay the committed transactions in a model that shares no code with package state.
-//
-// They require that an ID keeps its schema, that an acknowledged write commits exactly once, that
-// versions were checked against their real predecessors, that instances serve only committed
-// states, and that compaction changes no state. To see them fail, delete the call of Unrecorded in
-// package instance's transaction.go, and run seed 2.
+// To see them fail, delete the call of Unrecorded in package instance's transaction.go, and run
+// seed 2.
 //
 //	ODRADEK_SEED=1-200 go test ./cmd/odradek/internal/servers/simulation -run Campaign
 //
-// Read run.go first. See docs/reference/registry.md.
+// Read run.go first. See docs/reference/simulation-rules.md.
 package simulation
