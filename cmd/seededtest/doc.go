@@ -19,7 +19,8 @@
 //   - A sync.Pool keeps nothing.
 //
 // In every bubble, virtual time advances while a goroutine waits for a mutex. In the whole program,
-// maps have a fixed hash function. Use this runtime only for tests.
+// maps have a fixed hash function. Use this runtime only for tests. The order of a map with more
+// than 8 pointer keys still varies, because it depends on their addresses.
 //
 // The command imports only the standard library, so that it builds quickly. Read runtime.go.txt
 // first, then edits.go. See docs/guides/simtest.md.

@@ -26,7 +26,8 @@ import (
 // compare recovery times with `jepsen failover` instead.
 //
 // Each node of a Kafka distribution is a combined KRaft node, to which JAVA_HOME and
-// KAFKA_HEAP_OPTS apply. Only Kafka 4.3 has been tested.
+// KAFKA_HEAP_OPTS apply. Only Kafka 4.3.0 has been tested. It passes short runs: two rounds on one
+// node with groups and transactions, and five rounds on three nodes with network partitions.
 
 const (
 	// externalStartTimeout allows for several JVMs on a busy machine.

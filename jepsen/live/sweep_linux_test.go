@@ -59,9 +59,14 @@ func TestSweepMatchesItsScenario(t *testing.T) {
 // experiment with broker processes and franz-go. Both use the same code for measures and
 // statistics. Times depend on the machine, so it requires only that both agree on what loses data.
 //
-// Some differences are expected. A relay accepts a connection during the isolation, whereas a
-// simulated attempt is dropped and retried later. The simulator has no CPU time. franz-go may
-// request metadata from the isolated broker, which the simulated producer avoids.
+// Five runs of each combination take about 9 minutes. Some differences are expected:
+//
+//   - The simulator loses more records, because its old leader reaches the controller later. A
+//     relay accepts a connection during the isolation, but a simulated attempt is retried later.
+//   - Real medians are up to 2 ms higher, because the simulator has no CPU time and no relays.
+//   - With acks=1, the real p99 is higher. It is the third slowest record, so one delay decides it.
+//   - Real stalls are longer, probably because franz-go may request metadata from the isolated
+//     broker, which the simulated producer avoids.
 func TestSweepAgainstProcesses(t *testing.T) {
 	if *sweepRuns == 0 {
 		t.Skip("needs -sweep-runs")

@@ -106,7 +106,7 @@ func (c *Cluster) Start(name string, instances int, app App) error {
 //	KIND TARGET [before|after POINT] [in DURATION] [hold DURATION] [for DURATION]
 //
 // It does not wait for the fault's time or request, but the run fails if that never comes. Without
-// "for", the fault lasts until [Cluster.Heal]. docs/guides/application-testing.md lists the faults.
+// "for", the fault lasts until [Cluster.Heal]. `odradek help sim serve` explains each part.
 func (c *Cluster) Inject(text string) error {
 	return c.control(func(run *lab.Run) error {
 		f, err := lab.ParseFault(text)

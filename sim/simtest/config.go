@@ -32,7 +32,8 @@ type Config struct {
 	// TimeLimit limits the virtual time of each run. The default is 10 minutes.
 	TimeLimit time.Duration
 	// Watchdog is the real time for which virtual time may be stuck. The default is 10 seconds. It
-	// is extended while the process is suspended or waits for a CPU.
+	// is extended while the process is suspended or waits for a CPU. A run that is stuck fails
+	// with the cause and the goroutine's stack, but has no timeline.
 	Watchdog time.Duration
 }
 

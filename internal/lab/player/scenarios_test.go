@@ -70,6 +70,9 @@ func TestManual(t *testing.T) {
 	golden.Check(t, path, strings.Join(blocks, "```\n"))
 }
 
+// On a 2 GHz Xeon, starting three nodes takes about 16 ms, and lost-write.scenario 23 ms. The disks
+// are in memory, so writing 100,000 small records to three replicas and reading them peaks at about
+// 330 MB.
 func BenchmarkStart(b *testing.B) {
 	file := parse(b, "nodes 3")
 	for b.Loop() {

@@ -25,9 +25,10 @@ func productionConditions() []*Form {
 		{Name: "pending", Example: "pending == 0", Summary: "The records without an outcome yet."},
 		{Name: "retries", Example: "retries > 0", Summary: "Each record's attempts after its first."},
 		{Name: "lost", Example: "lost orders-0 == 0",
-			Summary: "The acknowledged records that the leader's log lacks, other than by compaction, " +
-				"retention or an abort. A transactional record counts only if its commit was " +
-				"acknowledged. It is unknown while a partition has no running leader."},
+			Summary: "The acknowledged records that the leader's log lacks, other than by compaction " +
+				"or retention. A transactional record counts only if its commit was acknowledged, and " +
+				"then also if the log has aborted it. The count is unknown while a partition has no " +
+				"running leader."},
 		{Name: "duplicated", Example: "duplicated == 0",
 			Summary: "The extra copies of records in the leaders' logs, outside aborted transactions."},
 		{Name: "reordered", Example: "reordered == 0",

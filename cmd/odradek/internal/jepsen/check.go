@@ -45,7 +45,15 @@ linearization with Porcupine. FILE is JSON Lines, as --history writes it, or the
 Jepsen's or Maelstrom's Kafka workload; - is standard input. See docs/lab/histories.md.
 
 The exit status is 0 for a pass, 1 for an anomaly, 2 for a file that is malformed or cannot be
-read or written, and 3 if the history is undecided, for example because it is truncated.`,
+read or written, and 3 if the history is undecided, for example because it is truncated. A history
+in which nothing was read stays undecided, even with --allow-unread.
+
+--html draws the first anomaly or, without one, the operations around the first fault.
+
+--json prints one object. result and linearizable are each pass, fail or undecided. anomalies and
+permitted have up to three examples of each name (name, partition, message, lines), and counts and
+permitted_counts the totals. undecided has the reasons, and records counts what became of the
+acknowledged records.`,
 		Example: cli.Examples(
 			"odradek jepsen check history.jsonl --html history.html",
 			"odradek jepsen check store/latest/history.edn --allow-unread"),

@@ -17,7 +17,8 @@ import (
 // The history.edn of Jepsen's and Maelstrom's Kafka workloads is converted to events in three
 // steps: edn_syntax.go parses EDN as Clojure prints it, edn_entries.go extracts Jepsen's
 // operations, and this file maps them to events. docs/lab/histories.md lists the differences from
-// Jepsen.
+// Jepsen. Maelstrom calls a run valid even if no poll has returned a record. That never passes
+// here.
 
 // ednSizeMax limits the entries plus the records of a history, all of which are held in memory.
 const ednSizeMax = 30_000_000
@@ -264,7 +265,8 @@ func (c *ednConverter) convertSteps(call, result *ednEntry) {
 }
 
 // sendResult trusts the offset in an :info operation only if some of its records were polled.
-// The others must then exist too, so they count as acknowledged even without an offset.
+// The others must then exist too, so they count as acknowledged even without an offset. If one
+// without an offset is never read, the history is undecided.
 func (c *ednConverter) sendResult(s ednStep, kind history.Type, tookEffect bool) history.Event {
 	offset := s.records[0].Offset
 	if offset >= 0 && (kind == history.OK || tookEffect) {

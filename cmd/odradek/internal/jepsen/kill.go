@@ -41,6 +41,8 @@ linearization of the history, as in "odradek jepsen check". An undecided run doe
 --binary tests another broker: an unpacked Apache Kafka distribution or its kafka-server-start.sh,
 another Odradek build, or a script that takes the arguments of odradek serve and stays in the
 foreground. Faults reach every process that it starts. Kafka is held only to its own guarantees.
+JAVA_HOME and KAFKA_HEAP_OPTS apply to its nodes. A round then takes 10 to 30 s, so lower --rounds.
+Its load is lighter than Odradek's, so compare recovery times with jepsen failover instead.
 
 --nodes runs a cluster. Each round kills one, several or all nodes, or pauses or restarts a leader.
 The report shows how long partitions were unavailable. --cuts adds network partitions. It proxies
@@ -56,7 +58,8 @@ leave and disconnect. Committed offsets must never go back, and each group must 
 consume-transform-produce group. read_committed consumers must see all of a transaction or none of
 it, and the group must process each record exactly once.
 
-A failed run keeps its directory, which holds each broker's data and broker.log.`,
+A failed run keeps its directory, which holds each broker's data and broker.log. A run that fails or
+is interrupted still writes --history, with final reads if the brokers restart.`,
 		Example: cli.Examples(
 			"odradek jepsen kill --rounds 200",
 			"odradek jepsen kill --rounds 20 --producers 8 --set shards=4 --set log.segment.bytes=1048576",

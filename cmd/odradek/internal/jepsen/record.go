@@ -29,10 +29,13 @@ check the history as "odradek jepsen check" does. A second Ctrl-C exits at once,
 that cannot pass.
 
 Each record is sent once. No other topic is written or read. The topic is deleted if the history
-passes, and kept otherwise.
+passes, and kept otherwise. Its retention is unlimited, and its other configs are the cluster's
+defaults unless you set them. --rate is an upper limit: records are not queued while a partition is
+unavailable.
 
 Each line on stdin is recorded as a fault, such as "kill broker 2". The line "heal" ends the latest
-fault. With --notes, the lines come from a file instead, to which any script can append.
+fault. With --notes, the lines come from a file instead, to which any script can append. An empty
+line shows the progress. Leader changes are noted automatically.
 
 The exit status is 0 for a pass, 1 for a violation or an error, 2 for a usage error, and 3 if the
 history is undecided, as when the cluster does not return. Lost records are a violation even with

@@ -54,7 +54,13 @@ func checkCommand(c *cli.Console) *cobra.Command {
 its task's rules, and reach the goals with several seeds. The exit status is 0 only if all pass.
 
 A code lab needs Go and a source checkout, which stays unchanged. Its code runs with your
-permissions, so it is checked only if you name it or pass --labs.`,
+permissions, so it is checked only if you name it or pass --labs. It may have imports and helper
+functions, and a failure shows the first lines that it has printed.
+
+--json prints one line per task: id, title, file, status, passed and findings. The status is passed,
+failed, missing or error. A link or another special file is an error, with the reason in the field
+error. findings lists the broken rules, or else the goals, or for a missing file similar names. Each
+has passed and text, and may have detail and line. seed is that of the run that failed.`,
 		Example: cli.Examples(
 			"odradek learn check 1a                   # checks 1a.scenario",
 			"odradek learn check 1a other.scenario",

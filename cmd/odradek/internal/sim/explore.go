@@ -30,7 +30,11 @@ run up to that moment and injects a crash, power loss, partition or stall at eac
 Each failure is saved as a small file in the directory's findings subdirectory; replay it with
 sim run --replay. The exit status is 1 if a run failed or was undecided. The corpus is saved in the
 same directory, also after an interrupt, and the next search continues from it. With --runs, the
-same --seed and corpus give the same search, whatever --jobs is.
+same --seed and corpus give the same search, whatever --jobs is. At most 32 runs execute at once.
+
+Only one search at a time can use a directory. A corpus belongs to the binary that wrote it, so
+another binary spends half of its runs on repeating the old ones. A run that takes 10 minutes is
+saved as a finding, and ends the search.
 
 --json prints one line per object. Its type is finding (with file, rule and reason), progress or
 summary (both with runs, failures, elapsed_ms, simulated_ms, transitions, pairs and states).`,

@@ -21,11 +21,17 @@ standard input.
 
 docs/lab/scenarios.md introduces the language, and docs/reference/scenarios.md lists all of it.
 
+The whole file is validated before it runs. The story's times are simulated, and count from the
+first boot. In a log, [epoch 0] precedes the records of a leader epoch, and x@7 gives a record's
+offset after a gap.
+
 --set replaces a param, nodes, latency, an option of the clients or topics (acks=1, or alice.acks=1
 for one), or a topic or broker setting. It is an error if nothing in the file takes it.
 
 --json prints one object: scenario, seed, overrides, outcome (passed, failed, invalid, bug or
-interrupted), error, hash, simulated_ns, expectations, missed, notes, measures and story.
+interrupted), error, hash, simulated_ns, expectations, missed, notes, measures and story. A measure
+that is unknown is null. A latency counts the records that never succeeded as failed, and those that
+are still on their way as censored. stall_unfinished marks the stall times as lower bounds.
 
 The exit status is 0 for a pass; 1 if an expectation fails, a wait times out or a fault never takes
 effect; 2 for an invalid file or an impossible step; 4 for a bug in Odradek; and 130 after Ctrl-C.`

@@ -16,7 +16,10 @@ const serveHelp = "" +
 client can connect. All data is in memory. The seed chooses the faults, but real client timing rules
 out exact replay: a seed that has failed can pass the next time.
 
-Without a command, the cluster runs until Ctrl-C or the end of --time.
+Without a command, the cluster runs until Ctrl-C or the end of --time. Its settings suit short
+runs: min.insync.replicas is 2 from three nodes on, segments and internal topics are small, groups
+have no initial rebalance delay, and a queue archives a record after 10 deliveries. Each broker has
+a disk of 1 GiB, and the process needs up to twice as much memory as the disks have data.
 
 With a command after --, the simulator runs it, and also kills, pauses and restarts it at chosen
 requests. Its exit status is the verdict. For a test suite that must not be killed, pass
@@ -28,11 +31,24 @@ requests. Its exit status is the verdict. For a test suite that must not be kill
   ODRADEK_SIM_API        the URL of the HTTP API
   ODRADEK_SIM_DIR        a directory that survives the instance's restarts, until the seed ends
 
+Run the program itself and not a build tool, because it is restarted every few seconds. A process
+that detaches itself with setsid receives no signals, and outlives the run. Transaction timeouts are
+not shortened, so keep transactional IDs stable across restarts.
+
 With --input and --output, the command is a service that writes one output record for each input
 record. The simulator creates both topics, feeds the input during the faults, waits for the output,
 sends SIGTERM and checks the guarantee. A generated record has the key r1, the header id=r1 and the
 value {"id":"r1","key":"r1","amount":1}; with --ordered, keys repeat. --records-file is read as by
 "odradek produce", with --key-separator, --delimiter, --skip-blank, --raw and --records-json.
+
+An instance of such a service is restarted when it exits. A record without output is lost if the
+service has committed past it, or has written a later record of its partition. The cause can also be
+the client library; examples/billing guards against a case in franz-go and one in librdkafka. For a
+result that this check cannot see, such as rows in a database, omit --input and let the command
+check it.
+
+Random broker faults hit one broker at a time, network faults drop or delay a client's requests and
+responses, and app faults kill, stop and pause instances. Each lasts a few seconds at most.
 
 A fault is ` + lab.FaultSyntax + `:
 
@@ -41,8 +57,13 @@ A fault is ` + lab.FaultSyntax + `:
            with a POINT, also app or broker for the sender or the receiver of the request
   POINT    produce, fetch, commit, endtxn or rebalance
 
-"in" defers a fault, and "hold" delays its request first. Without "for", it lasts until the faults
-end. expire is a pause during which the instance's group sessions expire.
+"in" defers a fault. With a POINT, it waits for the target's next such request. "hold" first delays
+that message while the client's other connections continue, which exposes an application that
+commits without waiting for its writes. Without "for", a fault lasts until the faults end.
+
+stop sends an instance SIGTERM, and kill -9 after 10 s. expire is a pause during which an instance's
+group sessions expire. power-loss applies only to brokers. Without a POINT, disconnect closes all of
+the target's client connections.
 
 The HTTP API takes application/json, and responds with the status or with {"error":TEXT}:
 
@@ -128,7 +149,7 @@ func (o *serveOptions) registerCluster() {
 	f.IntVar(&o.nodes, "nodes", 3, "simulate `N` brokers")
 	f.Uint64Var(&o.seed, "seed", 1, "the seed to run")
 	f.StringVar(&o.seeds, "seeds", "", "run the seeds `FROM-TO`, until one does not pass")
-	f.IntVar(&o.jobs, "jobs", 1, "run `N` seeds at once")
+	f.IntVar(&o.jobs, "jobs", 1, "run `N` seeds at once; each mostly sleeps")
 	f.StringVar(&o.faults, "faults", "all",
 		"`CLASSES` of random faults: all, none, or a list from broker,network,app")
 	f.StringArrayVar(&o.script, "fault", nil,

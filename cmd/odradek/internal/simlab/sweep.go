@@ -52,7 +52,25 @@ there is no throughput.
 
 A run in which an expectation is false is part of the figures. A run that cannot play the whole
 scenario is not. Both are reported, and give exit status 1. Interrupting a sweep reports the seeds
-that every combination has finished.`,
+that every combination has finished, with exit status 130. Invalid input gives exit status 2.
+
+A row of --csv or --json has the overrides (in JSON, as strings in the object settings) and these
+fields. An unknown value is empty or null.
+
+  measure, unit                 the measure's name, and records or ms
+  mean, ci_low, ci_high         the mean and its interval
+  ci_method                     t; t-widened for skewed values; constant or single for no interval
+  stddev, min, median, max      the spread of the runs' values
+  max_seed                      the first seed with the maximum
+  runs, measured_runs           all runs, and those with a value
+  failed_runs, unmet_runs       the runs that did not play to the end, or had a false expectation
+  lower_bound_runs              the runs whose value is only a lower bound
+  nonzero_runs                  the runs with a value above 0; nonzero_ci_low and nonzero_ci_high
+                                are the exact (Clopper-Pearson) interval of their share
+  missing                       why the first run without a value has none
+
+A row of --runs has the overrides, seed, outcome (passed, unmet or failed), a field for each measure
+such as lost or latency_p99_ms, the names of the lower_bounds, problem, notes, hash and replay.`,
 		Example: cli.Examples(
 			"odradek sim sweep failover.scenario --vary acks=1,all --vary latency=0,10ms,40ms --seeds 1-50",
 			"odradek sim sweep failover.scenario --vary outage=1s,2s,4s --measure lost --plot lost.svg",

@@ -15,7 +15,9 @@ import (
 
 // BenchmarkMillion reads, checks and draws a million operations on one partition. There are 500
 // clients, so no moment is quiet, and a fifth of the outcomes are unknown. The memory is the peak
-// of the process, so run one case at a time.
+// of the process, so run one case at a time. On two cores of a 2 GHz Xeon, a case takes 13 to 21 s
+// and 400 to 560 MiB. A dense partition needs about twice the memory if records were deleted or
+// compacted.
 func BenchmarkMillion(b *testing.B) {
 	defer debug.SetGCPercent(debug.SetGCPercent(50)) // as jepsen check does
 	for _, name := range []string{"legal", "dense", "repeated", "violation"} {

@@ -20,6 +20,9 @@
 //	course.js      lessons, predictions and tasks
 //	reports.js     the timeline and Porcupine's page, shown in report.html
 //
+// The static site is a download of about 10 MB. Most actions take about 20 ms in both forms (`make
+// playground-bench`), but long waits are slower in WebAssembly.
+//
 // The page loads nothing from another origin, and uses only relative URLs. Only the course's own
 // prose is parsed as HTML. See docs/lab/playground.md.
 package site
