@@ -4,6 +4,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -53,6 +55,7 @@ func TestMetricsReportConsumerLag(t *testing.T) {
 	if process := scrape(t, url, "process_resident_memory_bytes", "#"); len(process) != 1 {
 		t.Errorf("process metrics: %v", process)
 	}
+	checkMetricsReference(t, url)
 	b.stop(t)
 }
 
@@ -108,6 +111,48 @@ func TestMetricsCountClientRequests(t *testing.T) {
 	for _, name := range []string{"authorization_denied", "journal_commits"} {
 		if len(scrape(t, url, "odradek_"+name+"_total", " 0")) != 1 {
 			t.Errorf("no %s", name)
+		}
+	}
+	checkMetricsReference(t, url)
+}
+
+// checkMetricsReference compares the names, types and labels of a node's metrics with the manual.
+// A series may lack a documented label, as the total over all topics does.
+func checkMetricsReference(t *testing.T, url string) {
+	t.Helper()
+	page, err := os.ReadFile("../../docs/reference/metrics.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	row := regexp.MustCompile("(?m)^\\| `(\\w+)` \\| (\\w+) \\| (.*?) \\|")
+	kinds := map[string]string{}
+	labels := map[string][]string{}
+	for _, m := range row.FindAllStringSubmatch(string(page), -1) {
+		name := m[1]
+		kinds[name] = m[2]
+		labels[name] = strings.Split(m[3], ", ")
+		if slices.Contains(labels[name], "quantile") {
+			for _, suffix := range []string{"_count", "_sum"} {
+				kinds[name+suffix] = "counter"
+				labels[name+suffix] = labels[name]
+			}
+		}
+	}
+	declaration := regexp.MustCompile(`^# TYPE ((?:odradek|kafka)_\w+) (\w+)`)
+	series := regexp.MustCompile(`^((?:odradek|kafka)_\w+)\{`)
+	label := regexp.MustCompile(`[{,](\w+)="`)
+	for _, line := range scrape(t, url, "", "# HELP") {
+		if m := declaration.FindStringSubmatch(line); m != nil && kinds[m[1]] != m[2] {
+			t.Errorf("%s is a %s, but the reference has %q", m[1], m[2], kinds[m[1]])
+		}
+		m := series.FindStringSubmatch(line)
+		if m == nil {
+			continue
+		}
+		for _, l := range label.FindAllStringSubmatch(line, -1) {
+			if !slices.Contains(labels[m[1]], l[1]) {
+				t.Errorf("the reference lacks the label %s of %s", l[1], line)
+			}
 		}
 	}
 }

@@ -51,6 +51,9 @@ func TestMetricsReference(t *testing.T) {
 		table(p.title, p.intro)
 		for _, m := range familyCall.FindAllStringSubmatch(readSource(t, p.file), -1) {
 			name, kind, help := m[1], m[2], m[3]
+			if help == "" {
+				t.Errorf("%s: the help of %s must be one string literal", p.file, name)
+			}
 			if kind == "" {
 				name += "_total"
 				kind = "counter"
@@ -63,17 +66,19 @@ func TestMetricsReference(t *testing.T) {
 
 var (
 	// familyCall matches counter(name, help) and family(name, type, help).
-	familyCall = regexp.MustCompile(`(?:counter|family)\("(\w+)",\s+(?:"(\w+)",\s+)?"([^"]+)"`)
-	fullName   = regexp.MustCompile(`"((?:odradek|kafka)_\w*[a-z])"`)
+	familyCall = regexp.MustCompile(
+		`(?:counter|family)\("(\w+)",\s+(?:"(\w+)",\s+)?(?:"([^"]+)"[,)])?`)
+	fullName = regexp.MustCompile(`"((?:odradek|kafka)_\w*[a-z0-9])"`)
 	// prefixBlock matches the declaration of a prefix, and the rest of its function.
-	prefixBlock = regexp.MustCompile(`(?s)const prefix = "(kafka_\w+)"(.*?)\n}\n`)
-	word        = regexp.MustCompile(`"([a-z][a-z_]+)"`)
+	prefixBlock = regexp.MustCompile(`(?s)const prefix = "((?:odradek|kafka)_\w+)"(.*?)\n}\n`)
+	word        = regexp.MustCompile(`"([a-z][a-z0-9_]+)"`)
 )
 
 // TestMetricsReferenceIsComplete compares the described metrics with the names in the source code,
-// because no single node reports all of them.
+// because no single node reports all of them. checkMetricsReference in cmd/odradek compares the
+// types and labels with those of a running node.
 func TestMetricsReferenceIsComplete(t *testing.T) {
-	found := map[string]bool{} // without the suffix _total, which the code may append
+	found := map[string]bool{}
 	notSuffixes := []string{"topic", "listener", "request", "error"}
 	visit := func(path string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -84,13 +89,13 @@ func TestMetricsReferenceIsComplete(t *testing.T) {
 			prefix, rest := block[1], block[2]
 			for _, m := range word.FindAllStringSubmatch(rest, -1) {
 				if !slices.Contains(notSuffixes, m[1]) && !fullName.MatchString(m[0]) {
-					found[strings.TrimSuffix(prefix+m[1], "_total")] = true
+					found[prefix+m[1]] = true
 				}
 			}
 			source = strings.Replace(source, `"`+prefix+`"`, "", 1)
 		}
 		for _, m := range fullName.FindAllStringSubmatch(source, -1) {
-			found[strings.TrimSuffix(m[1], "_total")] = true
+			found[m[1]] = true
 		}
 		return nil
 	}
@@ -99,20 +104,20 @@ func TestMetricsReferenceIsComplete(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	described := map[string]bool{}
 	for _, s := range sections {
 		for _, m := range s.metrics {
-			name := strings.TrimSuffix(m.name, "_total")
-			described[name] = true
-			if !found[name] {
-				t.Errorf("no code reports %s; remove it from reference_table_test.go", m.name)
+			name := m.name
+			if strings.HasPrefix(name, "kafka_server_brokertopicmetrics_") {
+				name = strings.TrimSuffix(name, "_total") // the code appends it
 			}
+			if !found[name] {
+				t.Errorf("no code reports %s, or reference_table_test.go has it twice", m.name)
+			}
+			delete(found, name)
 		}
 	}
 	for name := range found {
-		if !described[name] {
-			t.Errorf("%s has no description; add one to reference_table_test.go", name)
-		}
+		t.Errorf("%s has no description; add one to reference_table_test.go", name)
 	}
 }
 
