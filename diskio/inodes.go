@@ -104,6 +104,7 @@ func (s *spaceReserve) setOutOfInodes(out bool) {
 }
 
 // lacksInodes reports whether a call failed for lack of an inode, and if so records the shortage.
+// A user's quota on inodes leaves free ones in the file system, and so counts as a full disk.
 func (s *spaceReserve) lacksInodes(err error) bool {
 	if !IsFull(err) {
 		return false

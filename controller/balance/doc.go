@@ -8,5 +8,5 @@
 // Invariants: a plan never lowers a partition's replication factor or places two of its
 // replicas on one node. Planning again after a plan has been applied yields an empty plan.
 //
-// See docs/operate/cluster.md.
+// See docs/operate/scale.md.
 package balance

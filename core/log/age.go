@@ -64,6 +64,7 @@ func (h *Home) extended(lifetimeMs int64) int64 {
 
 // horizonTimes returns the time at which a compaction pass removes tombstones and markers, and the
 // distance from there to a new delete horizon. The former may be earlier than the wall time.
+// A horizon that is set while the accepted time is ahead keeps its tombstones longer by that error.
 func (l *Log) horizonTimes() (now kafka.Timestamp, retentionMs int64) {
 	clock := walltime.Guard(l.home.Clock)
 	retentionMs = l.config.DeleteRetentionMs

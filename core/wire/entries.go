@@ -4,7 +4,8 @@ package wire
 const (
 	// RequestEntriesMax limits the total number of topics and partitions in a Produce or Fetch
 	// request. It exceeds the partitions that a broker can hold, and bounds a request's allocations to
-	// about 10 MiB for any frame size limit.
+	// about 10 MiB for any frame size limit. It also limits the partitions of one leader that a shard
+	// can follow, because the first Fetch of a session lists them all.
 	RequestEntriesMax = 1 << 17
 	// entriesKept is the largest slice capacity kept for the next request. Without a limit, huge
 	// requests would pin memory in every pooled struct.

@@ -70,7 +70,8 @@ type clientInstance struct {
 }
 
 // due returns the earliest time at which the next request is accepted: after 90% of the push
-// interval, to allow for jitter.
+// interval, to allow for jitter. Unlike in Kafka, the interval applies per connection, may exceed
+// five minutes, and counts only accepted pushes.
 func (c *clientInstance) due(now kafka.Instant) kafka.Instant {
 	return now.Plus(c.assignment.Interval * 9 / 10)
 }

@@ -17,7 +17,8 @@ import (
 
 const (
 	// RepairReplicaID is Kafka's debugging replica ID. Leaders and followers return committed records
-	// for it, and the fetch does not count as follower progress.
+	// for it, and the fetch does not count as follower progress. Apache Kafka requires Read on the
+	// topic, and serves only its open logs, not those that are offline or strays.
 	RepairReplicaID = -2
 	// repairTimeout is the timeout of a request to a peer.
 	repairTimeout = 10 * time.Second

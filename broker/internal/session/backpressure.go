@@ -19,7 +19,9 @@ import (
 // Only sampled requests are tracked until the high watermark passes them. Each sample represents
 // all bytes since the previous sample.
 const (
-	// windowBytesMin is the window of a connection that was idle.
+	// windowBytesMin is the window of a connection that was idle. Every connection may send this much
+	// and one more request, so the ISR still shrinks if a link cannot carry that for all producers
+	// within the maximum lag.
 	windowBytesMin = 256 << 10
 	// windowBytesMax bounds the backlog after a sudden loss of bandwidth. It covers the fetch response
 	// that a follower is writing and the next two.

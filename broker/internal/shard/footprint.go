@@ -11,7 +11,8 @@ import (
 // state together.
 const StateEighths = 5
 
-// replicaBytes is the heap that a hosted replica needs, without client state.
+// replicaBytes is the heap that a hosted replica needs, without client state. It omits up to
+// 0.2 kB after a restart, and the 1 to 2 kB that an election briefly takes on the controller.
 const replicaBytes = 4800
 
 // Footprint is the memory that a node needs for topics and replicas, for configurations, and for

@@ -15,7 +15,8 @@ import (
 // ShareFetch (key 78) applies its acknowledgements, waits until they are durable, and then acquires
 // records from the partitions of the session. It visits their shards one after another, so that the
 // record and byte limits are exact. Each fetch starts with a different partition. The first batch
-// may exceed the byte limit. A fetch that finds nothing waits; see long_poll.go.
+// may exceed the byte limit. A fetch that finds nothing waits; see long_poll.go. Unlike Fetch, it
+// does not skip idle partitions.
 //
 // Version 2 adds a strict record limit (KIP-1206) and lock renewal (KIP-1222).
 func (r *request) shareFetch(t *task.Task, body *kmsg.ShareFetchRequest) kafka.ErrorCode {

@@ -6,5 +6,5 @@
 // belongs in package node. Because odradekd links it, it must never import a Kafka client library,
 // internal/admin, the simulator or a connector: the console and the registry implement Servers.
 //
-// Read command.go first, then run.go. See also docs/operate/troubleshoot.md.
+// Read command.go first, then run.go. See also docs/operate/cluster.md.
 package serve

@@ -18,9 +18,10 @@ func loggerDefinitions() []Definition {
 		{Name: LoggerLevel, Type: String, Default: "INFO", Importance: Low,
 			check: either("TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"),
 			Doc: "The minimum log level: DEBUG, INFO, WARN or ERROR. Log4j's TRACE and FATAL, and" +
-				" KAFKA_LOG4J_ROOT_LOGLEVEL, are also accepted. Startup, shutdown and audit messages are" +
-				" written at every level. To change it at runtime, alter the logger \"root\" of the" +
-				" entity type broker-loggers."},
+				" KAFKA_LOG4J_ROOT_LOGLEVEL, are also accepted. Startup, shutdown and audit" +
+				" messages are written at every level. To change it at runtime, alter the logger" +
+				" \"root\" of the entity type broker-loggers. That needs AlterConfigs on the" +
+				" cluster, works without a quorum, and lasts until the next restart."},
 	}
 }
 

@@ -12,7 +12,7 @@ func metricsDefinitions() []Definition {
 		{Name: MetricsMaxGroups, Type: Int, Default: "50000", Importance: Low, Update: ClusterWide,
 			check: least(0),
 			Doc: "The number of groups that a node reports in /metrics. Groups with members come" +
-				" first, and then those that committed last."},
+				" first, and then those that committed last. 0 disables these series."},
 		{Name: MetricsMaxGroupOffsets, Type: Int, Default: "200000", Importance: Low,
 			Update: ClusterWide, check: least(0),
 			Doc: "The number of committed offsets that a node reports in /metrics, with their lag." +

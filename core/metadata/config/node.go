@@ -66,9 +66,12 @@ const (
 //tidy:allow package-variable a read-only table
 var nodeDefinitions = [...]Definition{
 	{Name: AdvertisedListeners, Type: List, Unset: true, Importance: High,
-		Doc: "The addresses advertised to clients, as NAME://host:port for each listener. Set it when" +
-			" they differ from the bind addresses, such as behind a proxy or in a container. Defaults to" +
-			" listeners."},
+		Doc: "The addresses advertised to clients, as NAME://host:port for each listener. Set it" +
+			" when they differ from the bind addresses, such as behind a proxy or in a" +
+			" container. Defaults to listeners. For a listener on all interfaces, a single" +
+			" broker advertises the address that the client connected to. A cluster member" +
+			" advertises its host in controller.quorum.voters or in another listener, or else" +
+			" the machine's host name or address."},
 	{Name: AutoCreateTopicsEnable, Type: Boolean, Default: "true", Importance: High,
 		Doc: "Whether a topic is created automatically when a client requests its metadata. It gets" +
 			" num.partitions and default.replication.factor."},
@@ -222,7 +225,10 @@ var nodeDefinitions = [...]Definition{
 	{Name: ListenerProtocolMap, Type: String, Importance: Low,
 		Default: "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL",
 		Doc: "The security protocol of each listener, as a comma-separated list of NAME:PROTOCOL." +
-			" The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL."},
+			" The protocols are PLAINTEXT, SSL, SASL_PLAINTEXT and SASL_SSL. A secured node must" +
+			" list its controller listener too. The prefix listener.name.NAME. applies a TLS or" +
+			" SASL setting to one listener, and listener.name.NAME.MECHANISM. to one of its" +
+			" mechanisms. Write both names in lowercase."},
 	{Name: Listeners, Type: List, Default: "PLAINTEXT://127.0.0.1:9092", Importance: High,
 		FixedHere: "listeners are opened at startup: change the node's static configuration and" +
 			" restart it",
@@ -341,10 +347,13 @@ var nodeDefinitions = [...]Definition{
 	{Name: MaxConnections, Type: Int, Default: "2147483647", Importance: Medium,
 		Update: ClusterWide,
 		check:  least(1), Scope: PerListener,
-		Doc: "The maximum number of open connections to the node. New connections over the limit are" +
-			" closed, and existing ones are kept. A per-listener limit applies in addition. The node-wide" +
-			" limit exempts the controller listener, and the inter-broker listener if there are other" +
-			" client listeners."},
+		Doc: "The maximum number of open connections to the node. New connections over the limit" +
+			" are closed, and existing ones are kept. A per-listener limit applies in addition." +
+			" The node-wide limit exempts the controller listener, and the inter-broker listener" +
+			" if there are other client listeners. Unless it is set, connections may take 1/4 of" +
+			" the memory limit, at about 4 KiB each, or 12 to 52 KiB with TLS. Setting it" +
+			" replaces that bound. One client can then lock out the others, so set" +
+			" max.connections.per.ip too."},
 	{Name: MaxConnectionsPerIP, Type: Int, Default: "2147483647", Importance: Medium,
 		Update: ClusterWide,
 		check:  least(0),
@@ -365,8 +374,9 @@ var nodeDefinitions = [...]Definition{
 		Doc: "The bytes of metadata records after which a new metadata snapshot is written. Startup" +
 			" replays the metadata log from the latest snapshot."},
 	{Name: MetricsListener, Type: String, Unset: true, Importance: Medium,
-		Doc: "The host:port of the HTTP server for Prometheus metrics (/metrics), which include topic" +
-			" offsets and consumer lag, and for health checks (/healthz, /readyz). Disabled if unset."},
+		Doc: "The host:port of the HTTP server for Prometheus metrics (/metrics), which include" +
+			" topic offsets and consumer lag, and for health checks (/healthz, /readyz," +
+			" /insyncz). It has no TLS or authentication. Disabled if unset."},
 	{Name: MinInsyncReplicas, Type: Int, Default: "1", Importance: High, Update: ClusterWide,
 		check: least(1),
 		Doc:   "The default min.insync.replicas for topics."},
@@ -418,34 +428,42 @@ var nodeDefinitions = [...]Definition{
 			" MiB or 1/16 of the memory limit if that is less, whereas in Kafka it means unlimited."},
 	{Name: ReplicaFetchBytes, Type: Int, Default: "1048576", Importance: Medium, check: least(0),
 		Doc: "The maximum bytes per partition that a follower requests in one fetch. Unless it is" +
-			" set, the limit grows with the bandwidth and delay of the link."},
+			" set, the limit grows with the bandwidth and delay of the link. For distant nodes," +
+			" leave this and replica.fetch.response.max.bytes unset."},
 	{Name: ReplicaFetchWaitMs, Type: Int, Default: "500", Importance: High, check: least(0),
 		Doc: "The maximum time in milliseconds that a follower's fetch waits at the leader for new" +
 			" records."},
 	{Name: ReplicaLagTimeMs, Type: Long, Default: "10000", Importance: High, check: least(1),
-		Doc: "The time in milliseconds after which a follower that has not caught up is removed from" +
-			" the ISR, so that it no longer delays writes. A follower that is making progress gets six" +
-			" times as long. Kafka's default is 30000."},
+		Doc: "The time in milliseconds after which a follower that has not caught up is removed" +
+			" from the ISR, so that it no longer delays writes. A follower that is making" +
+			" progress gets six times as long, and the leader slows producers to its rate," +
+			" whatever their acks. A follower outside the ISR catches up only if it is faster" +
+			" than the producers. Kafka's default is 30000."},
 	{Name: ReplicaSelector, Type: String, Unset: true, Importance: Medium,
 		check: either(RackAwareSelector),
 		Doc: "Selects the replica that consumers fetch from. With " + RackAwareSelector +
 			", a consumer fetches from an in-sync replica in its client.rack if there is one. If unset," +
-			" consumers fetch from the leader."},
+			" consumers fetch from the leader, which a follower may lag by a few milliseconds."},
 	{Name: Shards, Type: Int, Default: "0", Importance: High,
 		check: within(limits{0, shardsMax}),
 		Doc: "The number of shards (event loops), each with its own partitions and connections. 0" +
-			" means one per available CPU, taking a container's CPU quota and memory limit into account."},
+			" means one per available CPU, taking a container's CPU quota into account, but at" +
+			" most one per 128 MiB of the memory limit."},
 	{Name: SocketReceiveBuffer, Type: Int, Default: "-1", Importance: High,
 		check: withinOr(limits{1, math.MaxInt32}, -1),
-		Doc: "The socket receive buffer size (SO_RCVBUF) of each connection, in bytes. -1 lets the" +
-			" operating system tune it. A fixed size limits produce throughput on high-latency links."},
+		Doc: "The socket receive buffer size (SO_RCVBUF) of each connection, in bytes. -1 lets" +
+			" the operating system tune it. A fixed size limits produce throughput on" +
+			" high-latency links. On such links, leave it unset and raise the maximum of" +
+			" net.ipv4.tcp_rmem."},
 	{Name: SocketRequestMaxBytes, Type: Int, Default: "104857600", Importance: Medium,
 		check: least(1),
 		Doc:   "The maximum request size in bytes. A connection that sends a larger request is closed."},
 	{Name: SocketSendBuffer, Type: Int, Default: "-1", Importance: High,
 		check: withinOr(limits{1, math.MaxInt32}, -1),
 		Doc: "The socket send buffer size (SO_SNDBUF) of each connection, in bytes. -1 lets the" +
-			" operating system tune it. A fixed size limits fetch throughput on high-latency links."},
+			" operating system tune it. A fixed size limits fetch throughput on high-latency" +
+			" links. On such links, leave it unset and raise the maximum of net.ipv4.tcp_wmem," +
+			" or net.core.wmem_max."},
 	{Name: TransactionMaxTimeoutMs, Type: Int, Default: "900000", Importance: High, check: least(1),
 		Doc: "The maximum transaction timeout in milliseconds. A producer that requests a longer one" +
 			" is rejected."},

@@ -13,8 +13,8 @@ func replicationDefinitions() []Definition {
 			Doc: "Whether a broker transfers partition leadership to other brokers before it shuts down."},
 		{Name: ReplicaFetchMinBytes, Type: Int, Default: "1", Importance: High, check: least(0),
 			Doc: "The minimum bytes that a follower's fetch waits for, up to " + ReplicaFetchWaitMs +
-				". Larger" +
-				" values mean fewer requests and slower acks=all."},
+				". Larger values mean fewer requests and slower acks=all. Unless it is set, a distant" +
+				" follower lets the leader collect records for up to 25 ms after a large response."},
 		{Name: ReplicaFetchResponseBytes, Type: Int, Default: "10485760", Importance: Medium,
 			check: least(0),
 			Doc: "The maximum bytes that a follower requests in one fetch, across all partitions. A" +

@@ -30,8 +30,10 @@ func Subscriptions() []Definition {
 		{Name: SubscriptionInterval, Type: Int, Default: "300000",
 			Doc: "The push interval in milliseconds, from 100 ms to 1 hour."},
 		{Name: SubscriptionMatch, Type: List,
-			Doc: "The clients that the subscription applies to, as a list of PROPERTY=REGEX. All entries" +
-				" must match. An empty list matches every client."},
+			Doc: "The clients that the subscription applies to, as a list of PROPERTY=REGEX. All" +
+				" entries must match. An empty list matches every client. The properties are" +
+				" client_id, client_instance_id, client_software_name, client_software_version," +
+				" client_source_address and client_source_port. Each may have one RE2 pattern."},
 		{Name: SubscriptionMetrics, Type: List,
 			Doc: "The name prefixes of the metrics that clients push; * selects all metrics."},
 	}

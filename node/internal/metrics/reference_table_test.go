@@ -16,7 +16,7 @@ var sections = []section{
 			{"kafka_network_requestmetrics_requests_total", "request",
 				"Requests by API. `Fetch` is the sum of `FetchConsumer` and `FetchFollower`."},
 			{"kafka_network_requestmetrics_errors_total", "request error",
-				"Error codes in responses, except `NONE`."},
+				"Error codes in responses, except `NONE`. Those of consumers count only under `Fetch`."},
 			{"kafka_network_requestmetrics_totaltimems", "request quantile",
 				"Milliseconds from the arrival of a request to its response. It also has the counters " +
 					"`_count` and `_sum`. A Produce, Fetch or OffsetCommit request counts as 0 ms if it " +
@@ -138,7 +138,8 @@ var sections = []section{
 			{"kafka_server_replicamanager_offlinereplicacount", "",
 				"Replicas on this node that are offline."},
 			{"kafka_server_replicamanager_underreplicatedpartitions", "",
-				"Partitions that this node leads and that have a replica outside the ISR."},
+				"Partitions that this node leads and whose ISR is smaller than their replication " +
+					"factor. Replicas that a reassignment is adding do not count."},
 			{"kafka_server_replicamanager_underminisrpartitioncount", "",
 				"Partitions that this node leads and whose ISR is smaller than `min.insync.replicas`."},
 			{"kafka_server_replicamanager_atminisrpartitioncount", "",
@@ -256,7 +257,7 @@ var sections = []section{
 			"principal needs the Describe permission on those topics.",
 		metrics: []metric{
 			{"kafka_log_log_size", "topic partition", "Size of the replica on this node, in bytes."},
-			{"kafka_topic_partitions", "topic", "Partitions of the topic."},
+			{"kafka_topic_partitions", "topic", "Partitions of the topic. Every broker reports it."},
 			{"kafka_topic_partition_oldest_offset", "topic partition",
 				"The start offset of a partition that this node leads."},
 			{"kafka_topic_partition_current_offset", "topic partition",
@@ -285,8 +286,8 @@ var sections = []section{
 					"with members are kept first, from small to large, and then those that committed " +
 					"last."},
 			{"odradek_metrics_omitted_group_offsets", "",
-				"Offsets that are omitted, as beyond `metrics.max.group.offsets`. A group has all of " +
-					"its offsets or none."},
+				"Offsets that are omitted, usually because of `metrics.max.group.offsets`. A group " +
+					"has all of its offsets or none."},
 			{"odradek_metrics_omitted_topics", "",
 				"Topics beyond `metrics.max.partitions`. Topics are kept in the order of their names."},
 			{"odradek_metrics_omitted_series", "",

@@ -39,14 +39,17 @@ Every broker is contacted and must respond within 3 seconds, or within --timeout
 status is 1 if:
   - the quorum has no leader, a broker or voter is down or unreachable, or a partition is offline;
   - a disk is full, stalled or has failed, or a broker is out of inodes or file descriptors;
-  - a broker is recovering corrupt metadata, or rejects a node with another metadata history.
+  - a broker is recovering corrupt metadata, or rejects a node with another metadata history;
+  - a node's clock disagrees with those of the others.
 Corrupt replicas, logs that were set aside and failures of tiered storage are warnings on stderr.
-So are the obstacles of self-healing, and the partitions that one rack's failure would take offline.
+So are the obstacles of self-healing, the partitions that one rack's failure would take offline, an
+unconfirmed clock, and a lack of memory for client state.
 The disk and quorum checks need Describe on the cluster.
 
 Piped output is tab-separated: ID, up (true or false), host, port, the five counts, disk full, and
 the cluster-wide values quorum and healthy. --json adds rack, offlineWithoutRack (the number of
-partitions whose whole ISR is in that rack), and the cluster-wide healing and healingObstacles.`,
+partitions whose whole ISR is in that rack), and the cluster-wide healing and healingObstacles.
+A check is null in JSON if its result is unknown, as for a broker that is down.`,
 		Example: cli.Examples(
 			"odradek cluster health",
 			"odradek cluster health --json | jq 'select(.behind > 0)'",
