@@ -197,3 +197,15 @@ func TestConnectRunsAMirrorMakerFile(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestConnectPluginsWrapsDescriptionsOnATerminal(t *testing.T) {
+	out, _, status := runCommand(true, "", "connect", "plugins", "postgres-source")
+	if status != 0 || !strings.Contains(out, "\ndatabase.port (int, default 5432)\n    ") {
+		t.Fatalf("status %d:\n%s", status, out)
+	}
+	for line := range strings.Lines(out) {
+		if strings.HasPrefix(line, " ") && len(line) > 101 {
+			t.Errorf("this line is too long: %s", line)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package connect
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 
@@ -54,6 +55,12 @@ The settings of the built-in classes are also in docs/reference/connectors.md.`,
 		if err != nil {
 			return hintOn(err, http.StatusNotFound, "`odradek connect plugins` lists the classes")
 		}
+		if c.OutTerminal && !*r.asJSON {
+			for _, s := range all {
+				fmt.Fprintln(c.Out, describeSetting(s))
+			}
+			return nil
+		}
 		rows := &cli.Table{Columns: []string{"setting", "type", "required", "default", "description"}}
 		for _, s := range all {
 			rows.Add(s.Name, strings.ToLower(s.Type), s.Required, cli.Optional(s.Default),
@@ -61,6 +68,27 @@ The settings of the built-in classes are also in docs/reference/connectors.md.`,
 		}
 		return r.print(rows)
 	})
+}
+
+// describeSetting returns a heading and a wrapped description, which is too long for a table.
+func describeSetting(s connectapi.Setting) string {
+	const columns = 100
+	kind := strings.ToLower(s.Type)
+	if s.Required {
+		kind += ", required"
+	} else if s.Default != nil && *s.Default != "" {
+		kind += ", default " + *s.Default
+	}
+	lines := []string{cli.Escape(s.Name + " (" + kind + ")")}
+	for i, word := range strings.Fields(cli.Escape(s.Documentation)) {
+		last := len(lines) - 1
+		if i > 0 && len(lines[last])+1+len(word) <= columns {
+			lines[last] += " " + word
+		} else {
+			lines = append(lines, "    "+word)
+		}
+	}
+	return strings.Join(lines, "\n")
 }
 
 func builtinClasses(context.Context) (all []connectapi.Plugin, _ error) {
