@@ -112,7 +112,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: QuorumBootstrap, Type: List, Unset: true, Importance: High,
 		Doc: "A comma-separated list of host:port addresses of existing nodes, which a new node uses" +
 			" to find its cluster. If unset, or if it lists only this node, the node creates a new" +
-			" cluster."},
+			" cluster. With controller.quorum.auto.join.enable=true and an explicit node.id and" +
+			" listeners, it is the equivalent of --join."},
 	{Name: QuorumElectionBackoff, Type: Int, Default: "500", Importance: High, check: least(0),
 		Doc: "The maximum backoff in milliseconds before a less preferred successor of a resigning" +
 			" controller starts an election. Kafka's default is 1000."},

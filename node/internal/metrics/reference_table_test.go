@@ -38,7 +38,7 @@ var sections = []section{
 			{"kafka_server_brokertopicmetrics_failedproducerequests_total", "topic",
 				"Failed Produce requests, counted once per partition."},
 			{"kafka_server_brokertopicmetrics_totalfetchrequests_total", "topic",
-				"Fetch requests, counted once per partition."},
+				"Fetch requests, counted once per partition, except for the idle ones of a fetch session."},
 			{"kafka_server_brokertopicmetrics_failedfetchrequests_total", "topic",
 				"Failed Fetch requests, counted once per partition."},
 			{"kafka_server_brokertopicmetrics_replicationbytesin_total", "",
@@ -405,7 +405,10 @@ var sections = []section{
 			{"odradek_healing_remaining_bytes", "",
 				"Bytes that the planned moves and those in flight have yet to replicate."},
 			{"odradek_healing_obstacles", "kind",
-				"Obstacles to healing. `odradek cluster healing` prints their remedies."},
+				"Obstacles to healing. `odradek cluster healing` prints their remedies. The kinds are " +
+					"`no_broker`, `no_space`, `disk_full`, `no_leader`, `excluded`, `pinned`, " +
+					"`operator_move`, `stalled_move`, `no_report`, `lost_voter`, `mass_failure` and " +
+					"`mixed_versions`."},
 			{"odradek_healing_pause_remaining_seconds", "", "Time left of a maintenance pause, or 0."},
 		},
 	},

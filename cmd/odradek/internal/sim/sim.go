@@ -51,7 +51,8 @@ func runCommand(c *cli.Console) *cobra.Command {
 A run fails if a guarantee is violated, or if the broker panics, leaks resources or is unavailable
 after the faults stop. It is undecided if the client history is inconclusive. In both cases the exit
 status is 1. A failure report shows the violated rule and the events that led to it; --shrink
-minimizes the run first. Interrupting a campaign prints a summary of the completed runs.
+minimizes the run first, also for --history. Interrupting a campaign prints a summary of the
+completed runs.
 
 The workloads are:
   mixed         a random selection of most kinds of clients
