@@ -24,6 +24,8 @@ type Send func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Resp
 // acknowledges a write. It comes from the ISR, so the old leader lists it as a live replica. The
 // highest epoch that those replicas report is therefore that of every acknowledged write, or later.
 // Each replica that has a write knows its epoch, so fewer than min.insync.replicas can be silent.
+// That relies on the leader's copy of this config and of the replica list. If more are silent, the
+// attempt fails until the controller has fenced them.
 func ConfirmEnd(p TopicPartition, send Send) (End, error) {
 	newest, err := describeLeader(p, nil, send)
 	if err != nil || newest == nil {

@@ -35,7 +35,8 @@ var errWork = errors.New(`matching unions takes too many steps; write their valu
 //   - Bytes and fixed are a string with one character per byte. A uuid has its usual text.
 //   - A decimal is a number, or {"raw": BYTES} if it is empty or exceeds its precision or 1,000
 //     digits.
-//   - A date, time or timestamp is RFC 3339 text, or its number. A local timestamp has no zone.
+//   - A date, time or timestamp is RFC 3339 text, or its number if it is out of range. A local
+//     timestamp has no zone. Encode also accepts any UTC offset, and the number in every case.
 //   - A union is its bare value, or {"branch": value}. A bare scalar goes to the first branch that
 //     can hold it, but to double before float.
 func (s *Schema) Encode(dst, document []byte) ([]byte, error) {

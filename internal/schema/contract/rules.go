@@ -14,6 +14,7 @@ import (
 )
 
 // ErrRule means that a schema has a rule which changes values, for example to mask or encrypt them.
+// Viewers such as `odradek consume` do not check rules, because they show the stored values.
 var ErrRule = errors.New("this client does not execute rules")
 
 // CheckWrite fails with ErrRule if a writer must transform the values of a schema.

@@ -21,9 +21,9 @@ type Schema struct {
 
 // Parse parses a schema. It tolerates the faults that CheckNew reports.
 //
-// It ignores malformed keywords and annotations, unused definitions, repeated enum values and
-// required names, and text after the schema. A repeated key is an error. Patterns are ECMA-262
-// expressions with Java's additions, and ECMA-262 applies where both define a construct.
+// It ignores malformed keywords and annotations, unused definitions, and text after the schema. An
+// enum value or a required name can be repeated. Patterns are ECMA-262 expressions with Java's
+// additions, and ECMA-262 applies where both define a construct.
 func Parse(source schema.Source) (*Schema, error) {
 	const fixedBytes = 2048 // for the Schema and its flaw
 	s := &Schema{imports: source.Imports}

@@ -17,7 +17,7 @@ import (
 // A field can change its type only within one encoding, and can gain or lose "repeated" only if it
 // is a string, bytes or a message. A map is equal to a list of messages with a key and a value.
 // Enums can change freely. The reader must keep the writer's package, messages and required fields,
-// and must not require more.
+// and must not require more. The message type of a field must keep its name.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
 	w, ok := writer.(*Schema)
 	if !ok {

@@ -60,7 +60,8 @@ func isGroup(f *descriptorpb.FieldDescriptorProto) bool {
 }
 
 // sortValues sorts extensions, and all values of enums, as Confluent's registry does. Unlike there,
-// zero precedes negative numbers, which proto3 requires.
+// zero precedes negative numbers, which proto3 requires. In proto2 the first value is the default,
+// so sorting can change that.
 func sortValues(p *descriptorpb.FileDescriptorProto) {
 	sortScope := func(
 		enums []*descriptorpb.EnumDescriptorProto, extensions []*descriptorpb.FieldDescriptorProto,

@@ -12,6 +12,7 @@ import (
 
 // The section for Kafka Connect calls the REST API of the one worker that the operator configured,
 // which may be Odradek's or Apache Kafka's.
+// It can reset a connector's offsets, but only the CLI sets individual ones.
 //
 // A worker does not check broker ACLs, and an Apache Kafka worker returns secrets in clear text.
 // The section must therefore never:

@@ -13,6 +13,9 @@ import (
 //
 // The first response of a page queries only the coordinators; live updates add the lag. The section
 // must never show an unknown lag as 0, or commit an offset that the user has not previewed.
+//
+// Time lag compares a record's timestamp with the console's clock. A group has that of its oldest
+// partition.
 
 // registerGroups adds the pages for groups and queues.
 func registerGroups(router *web.Router) {

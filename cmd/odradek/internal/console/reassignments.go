@@ -17,6 +17,9 @@ import (
 // The section for moving replicas between brokers has progress and cancellation, plans
 // (reassignments_start.go) and the replication throttle (reassignments_throttle.go). It must never
 // start a plan whose effect differs from the one that the user reviewed.
+//
+// It does not list moves between the log directories of one broker, because
+// ListPartitionReassignments omits them.
 
 const reassignmentsPath = "/reassignments"
 

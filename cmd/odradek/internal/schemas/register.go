@@ -26,7 +26,9 @@ func (s *session) registerCommand() *cobra.Command {
 incompatible. If the subject already has it, nothing changes.
 
 Register each schema that the file imports first, and name it with --reference. A reference without
-a version is to the version that is the latest now.
+a version is to the version that is the latest now. The imports google/protobuf/*, google/type/*,
+confluent/meta.proto, confluent/type/decimal.proto, confluent/type/variant.proto and
+confluent/types/decimal.proto are built in.
 
 Piped output is tab-separated: subject, version, id, type.`,
 		Example: cli.Examples(

@@ -111,7 +111,10 @@ version numbers. The file - is stdin.
 
 The registry is in IMPORT mode meanwhile, so other clients cannot register new schemas. Afterwards
 it has the configs and modes of the export. After an error or Ctrl-C it has its previous modes. An
-import that was interrupted in any way can be repeated.`,
+import that was interrupted in any way can be repeated.
+
+New IDs continue above the source's permanently deleted ones only if the source supports fetchMaxId,
+and only in the contexts that still have a version.`,
 		Example: cli.Examples(
 			"odradek schemas import schemas.json",
 			"odradek schemas export --registry-url http://old:8081 | odradek schemas import -",

@@ -31,7 +31,21 @@ If the cluster requires SASL, users sign in with their own credentials, and its 
 user. If you pass credentials or a client certificate instead, all visitors share that identity.
 
 On an address other than loopback, the console requires both sign-in and HTTPS, unless you pass
---allow-unauthenticated or --allow-plain-http.`,
+--allow-unauthenticated or --allow-plain-http.
+
+A session ends after 30 minutes without a request, and after 12 hours in any case. Failed sign-ins
+are limited for each client address. Without --trusted-proxy, all users of a proxy share those
+limits, and the log has the proxy's address.
+
+Odradek's registry receives each user's own credentials, and applies that user's ACLs, if it runs
+in the same process, on loopback or with HTTPS. With --registry-user or --registry-token-file, a
+registry receives only those credentials. /schema-ids/ID shows the schema with an ID or GUID.
+
+Each attempted change is logged as "console action", at any log level. Its outcome is applied,
+unchanged, refused, partial or failed. The field forwarded_for is the unverified claim of a peer
+that is not a trusted proxy. Passwords, tokens and the contents of records are never logged.
+
+To download an export with curl, pass --compressed. Otherwise a proxy can time out.`,
 		Example: cli.Examples(
 			"odradek console",
 			"odradek console --bootstrap kafka:9092 --listen 127.0.0.1:9000 --read-only",

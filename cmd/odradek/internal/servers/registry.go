@@ -31,7 +31,16 @@ the cluster is down, and runs until Ctrl-C or SIGTERM.
 
 If the registry connects with SASL, its clients must send their own Kafka credentials, and the
 cluster's ACLs apply to them. On an address other than loopback, the registry requires that and
-HTTPS, unless you pass --allow-unauthenticated or --allow-plain-http.`,
+HTTPS, unless you pass --allow-unauthenticated or --allow-plain-http.
+
+Clients send a password as Basic credentials, or an OAUTHBEARER token as a bearer token. Client
+certificates and delegation tokens are not accepted. A schema with references also needs the
+permission to read all that it imports. Changes and denials are logged with the user and address.
+
+After a restart, the registry skips one ID for each second from its last change until that start, so
+even its first ID is not always 1. That keeps IDs unique if the brokers' disks were restored from a
+backup, unless more schemas were lost or an import had brought higher IDs. --min-id covers those
+cases, and you need not remove it afterwards.`,
 		Example: cli.Examples(
 			"odradek registry",
 			"odradek registry --bootstrap kafka:9092 --listen 127.0.0.1:8082",

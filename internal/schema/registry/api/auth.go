@@ -52,9 +52,9 @@ type AuthOptions struct {
 }
 
 // Authenticator presents a request's credentials to a broker, and asks that broker which operations
-// they permit on a topic. It never evaluates an ACL itself. Client certificates and delegation
-// tokens are not accepted. The broker's audit log has a denied DESCRIBE for each topic that a list
-// omits. It is safe for concurrent use. See docs/guides/schemas.md.
+// they permit on a topic. It never evaluates an ACL itself. It is safe for concurrent use. The
+// broker's audit log has a denied DESCRIBE for each topic that a list omits. See
+// docs/guides/schemas.md.
 //
 // Invariants:
 //   - A broker's decision is used for at most credentialLifetime.

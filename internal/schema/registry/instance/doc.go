@@ -15,7 +15,7 @@
 // safeguards then keep IDs unique:
 //
 //   - The clock, if it is right and fewer schemas were lost than seconds have passed since the
-//     backup. See state.State.SkipElapsed.
+//     backup, or since a later restart of an instance. See state.State.SkipElapsed.
 //   - The birth time of the broker's metadata directory, if the registry is part of a node on
 //     Linux, the directory was recreated from a copy, and fewer than 500,000 schemas were lost. See
 //     state.Origin.

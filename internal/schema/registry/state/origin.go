@@ -19,7 +19,8 @@ func (s *State) Knows(o Origin) bool {
 // Adopt returns the records that note an origin. If the state has another copy of its directory,
 // they also skip the IDs which that copy may have assigned since. Release 0.4 noted no origin, and
 // neither does an unused registry, so those depend on Origin.Copied, which needs a copy that keeps
-// modification times. Moving the directory to another file system skips IDs too.
+// modification times. Moving the directory to another file system skips IDs too. On such a
+// copy, even a registry whose topics were deleted starts above idBlock.
 func (s *State) Adopt(o Origin) (records []Record, skipped bool) {
 	if s.Knows(o) {
 		return nil, false

@@ -15,8 +15,9 @@ type content struct {
 }
 
 // contentOf decodes a record of an internal topic. Any other record, and one that has an unknown
-// version or is malformed, keeps its bytes. The JSON has Kafka's field names, and the record type
-// in key.type.
+// version or is malformed, keeps its bytes. The JSON has the record type in key.type. Its
+// field names are Kafka's, except in a streams group's tasks and topology and in a classic member's
+// subscription. So offset commits and classic groups have key.group, and other types key.groupId.
 func contentOf(record *kgo.Record) content {
 	if decode := recordjson.InternalDecoderFor(record.Topic); decode != nil {
 		if parsed, err := decode(record.Key, record.Value); err == nil && parsed != nil {
