@@ -73,9 +73,15 @@ SASL flags override the profile, and $ODRADEK_USER is ignored. Commands that sta
 ignore profiles.
 
 --command-config supplies only the address and the security settings, and flags override it. For
-OAUTHBEARER, put the token in --password-file; commands do not request one. GSSAPI reads --keytab or
-the ticket cache in $KRB5CCNAME. Its properties are sasl.kerberos.principal and
-sasl.kerberos.keytab, or a Krb5LoginModule. AWS IAM is not supported.`
+OAUTHBEARER, put the token in --password-file; commands do not request one. AWS IAM is not
+supported.
+
+GSSAPI reads --keytab, or else the ticket cache in $KRB5CCNAME, in default_ccache_name of krb5.conf
+or in /tmp/krb5cc_UID. Commands never ask for a Kerberos password, run kinit or write to the cache.
+The properties are sasl.kerberos.principal, sasl.kerberos.keytab and sasl.kerberos.service.name.
+They override a Krb5LoginModule in sasl.jaas.config, or in the KafkaClient section of the JAAS file
+that $KAFKA_OPTS names. A module tries its ticket cache before its keytab, which defaults to
+$KRB5_KTNAME, default_keytab_name, ~/krb5.keytab or /etc/krb5.keytab.`
 
 const registrySelection = `The first of these selects the registry:
 

@@ -9,5 +9,6 @@
 // Invariants: an Identity is returned only if the credential is valid at the last step of the
 // exchange. Secrets are compared in constant time. An exchange has at most three steps.
 //
-// Read exchange.go first. See docs/operate/security.md.
+// Read exchange.go first. See docs/operate/security.md. Sources: KIP-43, KIP-368, KIP-554,
+// KIP-768.
 package sasl

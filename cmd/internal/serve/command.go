@@ -37,12 +37,15 @@ func Command(c *cli.Console, embed func(*pflag.FlagSet) Servers) *cobra.Command 
 
 Settings have Kafka's names. Pass each as a flag, as an environment variable (num.partitions is
 ODRADEK_NUM_PARTITIONS, or KAFKA_NUM_PARTITIONS as in Apache Kafka's image), or in the --config
-file. Flags override the environment, which overrides the file.
+file. Flags override the environment, which overrides the file. Do not pass a password as a flag,
+because all local users can see it.
 
 To form a cluster, give the first node a CONTROLLER listener, and start the others with --join and
 the address of its client listener. A joining node takes the next free node.id, listens on its own
 address and replicates the metadata. Joined nodes become voters of the controller quorum when that
-results in an odd number of voters, up to five. Pass --join again when you restart a node.`,
+results in an odd number of voters, up to five. Pass --join again when you restart a node. A node
+joins with the security protocol and credentials of its own controller listener, so the listener at
+the --join address must accept them.`,
 		Example: cli.Examples(
 			"odradek serve",
 			"odradek serve --console 127.0.0.1:8080         # with the web console",

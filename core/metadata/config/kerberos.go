@@ -51,7 +51,11 @@ func kerberosDefinitions() []Definition {
 			Doc: "The first component of the brokers' Kerberos principals, such as kafka. The" +
 				" serviceName option of the Krb5LoginModule can set it instead. A broker's module needs" +
 				" useKeyTab=true and principal. Its keyTab defaults to default_keytab_name in krb5.conf," +
-				" or else ~/krb5.keytab."},
+				" or else ~/krb5.keytab." +
+				" The node reads the krb5.conf in -Djava.security.krb5.conf of KAFKA_OPTS, in" +
+				" KRB5_CONFIG, or else in /etc, where it may be absent. Its default_realm, clockskew" +
+				" (300 seconds) and permitted_enctypes (AES) apply to incoming tickets." +
+				" -Djava.security.krb5.realm overrides default_realm."},
 	}
 }
 

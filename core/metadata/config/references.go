@@ -19,7 +19,9 @@ func providerDefinitions() []Definition {
 			" DirectoryConfigProvider or EnvVarConfigProvider. Their references are ${NAME:FILE:KEY}," +
 			" ${NAME:DIRECTORY:FILE} (the whole file, including a trailing newline) and" +
 			" ${NAME:VARIABLE}. config.providers.NAME.param.allowed.paths restricts the first two, and" +
-			" param.allowlist.pattern the third. References do not work in dynamic settings."}}
+			" param.allowlist.pattern the third. References do not work in dynamic settings." +
+			" They do work in --command-config. DescribeConfigs hides resolved text, but the" +
+			" paths and addresses that a node opens appear in its log."}}
 }
 
 // Resolver is a set of config providers. Package diskio/providers implements it.

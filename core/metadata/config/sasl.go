@@ -53,7 +53,8 @@ func saslDefinitions() []Definition {
 			Doc: "The delay in milliseconds before a failed authentication is reported to the client."},
 		{Name: MaxReauthMs, Type: Long, Default: "0", Importance: Medium, Scope: PerMechanism,
 			Doc: "The SASL session lifetime in milliseconds. A client must re-authenticate within this" +
-				" time, or its connection is closed. With 0, a session ends only when its token expires."},
+				" time, or its connection is closed. With 0, a session ends only when its token expires." +
+				" The client must re-authenticate as the same user."},
 		{Name: SASLMechanisms, Type: List, Default: MechanismSCRAM256 + "," + MechanismSCRAM512,
 			Importance: Medium, Scope: PerListener, FixedHere: restart,
 			check: listOf(Mechanisms()...),
@@ -66,11 +67,15 @@ func saslDefinitions() []Definition {
 				" ScramLoginModule are this node's credentials for connecting to other nodes. A" +
 				" Krb5LoginModule names the node's Kerberos principal and keytab. The KafkaServer" +
 				" section of a JAAS file, named by -Djava.security.auth.login.config=FILE in KAFKA_OPTS," +
-				" overrides this setting unless it has a listener and mechanism prefix. To change a" +
+				" overrides this setting unless it has a listener and mechanism prefix. The file's section" +
+				" NAME.KafkaServer overrides KafkaServer for the listener with that lowercase name. These" +
+				" sources are never merged. In the file, ${name} is the value of -Dname. To change a" +
 				" node's PLAIN password, add the new user, switch to it and remove the old one, in three" +
 				" rolling restarts."},
 		{Name: SASLReceiveBytes, Type: Int, Default: "524288", Importance: Low, Scope: PerListener,
-			check: least(1), Doc: "The maximum request size in bytes before a client has authenticated."},
+			check: least(1), Doc: "The maximum request size in bytes before a client has authenticated." +
+				" It must authenticate within 30 seconds. A SCRAM message may have 4 KiB, a bearer" +
+				" token 64 KiB and a Kerberos token 256 KiB."},
 		{Name: ControllerMechanism, Type: String, Unset: true, Importance: Medium,
 			Doc: "The SASL mechanism that this node uses to connect to controllers." +
 				defaultMechanism},

@@ -44,7 +44,11 @@ func keystoreDefinitions() []Definition {
 			Doc: "The keystore file with the node's certificate chain and private key: PEM, PKCS#12 or" +
 				" JKS. It is reloaded when it changes. If it has several keys, the client's SNI host" +
 				" name selects one. After a dynamic change, the file of the static setting must still" +
-				" exist at every startup."},
+				" exist at every startup." +
+				" The controller listener uses it until the node has loaded its metadata. A dynamic" +
+				" change needs the listener prefix and one broker's ID. In a container," +
+				" KAFKA_SSL_KEYSTORE_FILENAME names a file in /etc/kafka/secrets, as do the other" +
+				" _FILENAME and _CREDENTIALS variables of the apache/kafka image."},
 		{Name: SSLKeyLocation, Type: String,
 			Doc: "A PEM file with the private key, for use when " + SSLKeystoreLocation +
 				" contains only certificates. Apache Kafka has no such setting."},
@@ -60,7 +64,8 @@ func keystoreDefinitions() []Definition {
 				" PEM, PKCS#12 or JKS. It is reloaded when it changes. Every certificate in it is" +
 				" trusted. ssl.client.auth requires a truststore."},
 		{Name: SSLTruststorePassword, Type: Password,
-			Doc: "The password of a PKCS#12 or JKS truststore."},
+			Doc: "The password of a PKCS#12 or JKS truststore." +
+				" For JKS it is optional, and only verifies the file's integrity."},
 		{Name: SSLTruststoreCertificates, Type: Password,
 			Doc: "The trusted CA certificates as PEM text, instead of a file."},
 		{Name: "ssl.truststore.type", Type: String, Default: "JKS", check: formats, Doc: detected},
@@ -78,7 +83,8 @@ func handshakeDefinitions() []Definition {
 			check: eitherAnyCase("required", "requested", "none"),
 			Doc: "Whether a client certificate (mutual TLS) is \"required\", optional (\"requested\")" +
 				" or not requested (\"none\"). On a SASL_SSL listener it applies only when set with the" +
-				" listener's prefix."},
+				" listener's prefix." +
+				" On an SSL listener, a client without a certificate is User:ANONYMOUS."},
 		{Name: SSLEnabledProtocols, Type: List, Default: "TLSv1.2,TLSv1.3", Importance: Medium,
 			Update: ClusterWide, check: listOf("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3"),
 			Idle: []string{"TLSv1", "TLSv1.1"},
@@ -89,7 +95,9 @@ func handshakeDefinitions() []Definition {
 		{Name: SSLEndpointIdentification, Type: String, Default: "https", Importance: Low,
 			Update: ClusterWide, check: eitherAnyCase("https", ""),
 			Doc: "Controls host name verification between nodes. With https, a node's certificate must" +
-				" match the host name used to connect to it. An empty value disables the check."},
+				" match the host name used to connect to it. An empty value disables the check." +
+				" As in Java, the common name counts only if the certificate has no DNS subject" +
+				" alternative name (SAN), and an IP address must be a SAN."},
 		{Name: SSLPrincipalRules, Type: String, Default: "DEFAULT", Importance: Low,
 			Doc: "Comma-separated rules that map a client certificate's subject to a user name on an" +
 				" SSL listener. A rule is RULE:pattern/replacement/ with an optional L (lower case) or U" +

@@ -27,7 +27,14 @@ Permission to read, write, delete or alter a resource implies permission to desc
 The operations are read, write, create, delete, alter, describe, describe-configs, alter-configs,
 cluster-action, idempotent-write and all. A resource name that ends in * is a prefix pattern. The
 user * matches all users. There are no other patterns. Separate topics with spaces, and repeat
---group for several groups.`,
+--group for several groups.
+
+Permission to alter-configs implies describe-configs. A deny ACL implies no other operation, so
+denying read does not deny describe. If no ACL matches, the operation is denied, unless the resource
+has no ACL for any user and allow.everyone.if.no.acl.found is true. A node that is starting denies
+all but super.users until it has caught up with the metadata.
+
+A CIDR range in --host requires metadata.version 4.4. An IPv6 range matches no IPv4 client.`,
 		Example: cli.Examples(
 			"odradek acls allow alice read orders --group mail",
 			"odradek acls allow shop write,create 'orders-*'",

@@ -30,7 +30,20 @@ func QuotasCommand(c *cli.Console) *cobra.Command {
 quota is throttled. Changes apply to open connections immediately.
 
 A quota applies to a --user, a --client ID, both, or an --ip. The name '*' sets the default, which
-applies separately to each entity without its own quota. The most specific quota takes precedence.
+applies separately to each entity without its own quota. All clients of a user share the user's
+quota. For each kind of quota, the first of these that is set applies:
+
+  1. The user with the client ID, the user with the default client ID, or the user alone.
+  2. The same three for the default user.
+  3. The client ID, or the default client ID.
+
+A broker serves the request that exceeds a quota, and then stops reading from the connection for
+the time in throttle_time_ms. Each connection can thus exceed it by one request, so also limit
+--connections for clients that reconnect. Excess connections are closed. --mutations counts across
+the cluster, and excess requests fail with THROTTLING_QUOTA_EXCEEDED.
+
+Requests between nodes are exempt; with an authorizer, that requires cluster-action on the cluster.
+Only the controller listener is exempt from --connections, which is counted before authentication.
 
 Here --user selects the quota entity. To authenticate, set $ODRADEK_USER or use --command-config.`,
 		Example: cli.Examples(

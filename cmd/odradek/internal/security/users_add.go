@@ -35,7 +35,7 @@ authenticated with the old password stay open.
 
 If all listeners require SASL, the cluster needs a user before its first startup. Use --data to
 write the credentials directly to the log directory of each initial node: its
-metadata.log.dir, or else the first of log.dirs.`,
+metadata.log.dir, or else the first of log.dirs. kafka-storage.sh format --add-scram works too.`,
 		Example: cli.Examples(
 			"odradek users add alice                         # prompts for the password",
 			"cat password.txt | odradek users add alice --password-stdin",

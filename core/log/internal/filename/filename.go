@@ -88,7 +88,8 @@ func ParseDir(name string) (topic string, partition kafka.Partition, ok bool) {
 const (
 	LeaderEpochs      = "leader-epoch-checkpoint"
 	PartitionMetadata = "partition.metadata"
-	// Offloaded is an empty file that marks a log whose earlier records may be in remote storage.
+	// Offloaded marks a log whose earlier records may be in remote storage. It has the log start
+	// offset.
 	Offloaded       = "odradek.offloaded"
 	RecoveryPoints  = "recovery-point-offset-checkpoint"
 	LogStartOffsets = "log-start-offset-checkpoint"
