@@ -14,7 +14,7 @@ import (
 
 // A restore from an object store needs three things that Kafka's API lacks, and requests them in
 // tagged fields: a topic with a given ID, SCRAM credentials with given keys, and the IDs that show
-// whether this cluster owns the store. See docs/operate/tiered-storage.md.
+// whether this cluster owns the store. See docs/operate/restore.md.
 //
 // The restore itself runs in the CLI, which needs access to the store, so it can resume without any
 // state in the controller. A validate-only request shows it whether the controller knows the tags.

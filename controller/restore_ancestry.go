@@ -46,7 +46,8 @@ func extraPartitions(request *kmsg.CreateTopicsRequest) int {
 	return partitionsPerTopicMax - partitionsPerRequestMax
 }
 
-// replaced returns the existing topic that a restored one replaces, or nil.
+// replaced returns the existing topic that a restored one replaces, or nil. A replacement deletes
+// no data, so delete.topic.enable=false does not prevent it.
 func (c *topicCreation) replaced(topic *kmsg.CreateTopicsRequestTopic) *image.Topic {
 	s, _ := remote.ReadSuccession(topic)
 	existing := c.view.Image.Topic(topic.Topic)

@@ -258,6 +258,8 @@ func (s *tieredSet) commitAll(coordinators []int, metadata string) {
 	}
 }
 
+// The mirror of the offsets omits repeated commits, so 150 idle groups on 50 partitions cause only
+// about 10 requests to the store in a simulated hour.
 func TestIdleGroupsCauseFewRequests(t *testing.T) {
 	suite.LongOnly(t)
 	s := &tieredSet{bucket: simobjects.New()}

@@ -18,6 +18,7 @@ type stall struct {
 
 // freeSpace is called when a full store has rejected the write of a topic. If the topic is deleted,
 // it counts the grace period in memory, and then deletes segments until the write succeeds.
+// A term that begins while the store is full cannot rewrite the owner, and so purges nothing.
 func (m *term) freeSpace(t *task.Task, d *directory) error {
 	if !m.isAbandoned(d) {
 		d.stall = stall{}

@@ -13,6 +13,9 @@ import (
 // A log and a manifest can have different records at the same offsets: after a node has run on a
 // backup of its disk, an unclean election without the store, or a restore by another cluster. If
 // they agree at one offset, they agree at all earlier ones.
+//
+// A log that differs from the manifest is still served, but is neither uploaded nor offloaded. Its
+// remote records do not expire, and are served only if the bucket has the first local batch.
 
 // compare returns errDiverged unless the log and a manifest have the same records below an offset,
 // which must not be above the end of either.

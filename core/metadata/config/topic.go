@@ -216,7 +216,8 @@ var topicDefinitions = [...]Definition{
 		Synonyms: synonymOf("log." + RemoteCopyLagMs),
 		Doc: "The age in milliseconds of its newest record at which a closed segment is uploaded," +
 			" unless remote.copy.lag.bytes is reached first. -1 means local.retention.ms, which it must" +
-			" not exceed. A compacted topic is uploaded without delay."},
+			" not exceed. A delay turns off remote.storage.loss.window.ms for the topic, except for a" +
+			" state topic. A compacted topic is uploaded without delay."},
 	{Name: RemoteLogCopyDisable, Type: Boolean, Default: "false", Importance: Medium,
 		Doc: "Whether a tiered topic stops uploading segments. Its remote records remain readable until" +
 			" they expire. Local retention must then be -2 or equal the total retention."},
@@ -263,7 +264,9 @@ var topicDefinitions = [...]Definition{
 		check: either(append(statetopic.SettingValues(), "")...),
 		Doc: "The state that the topic holds for a schema registry, connectors or a stream" +
 			" application. Such a topic is backed up to remote storage. If the value is empty, the" +
-			" topic's name decides; \"none\" marks an ordinary topic."},
+			" topic's name decides; \"none\" marks an ordinary topic. The kinds are schemas, schema-ids," +
+			" connector-configs, connector-offsets, connector-status, stream-manifest, changelog and" +
+			" repartition."},
 	{Name: UncleanLeaderElection, Type: Boolean, Default: "false", Importance: Medium,
 		Synonyms: synonymOf(UncleanLeaderElection),
 		Doc: "Whether a replica outside the ISR can be elected leader when no other is available." +

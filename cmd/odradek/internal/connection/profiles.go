@@ -21,8 +21,18 @@ in --profile or $ODRADEK_PROFILE, or else the current one. A command that gets i
 another flag or variable uses nothing from the current profile.
 
 Profiles are client properties files in odradek/profiles under $XDG_CONFIG_HOME or ~/.config.
-A relative path in one is relative to that directory. Properties that Kafka's clients lack have the
-prefix "odradek."; "odradek profiles create" writes them.`,
+A relative path in one is relative to that directory. The console and the connect commands also
+use a profile's Connect worker. These properties are Odradek's own, and "odradek profiles create"
+writes them:
+
+  odradek.password.file            --password-file
+  odradek.connect.url              --connect-url
+  odradek.connect.ca.file          --connect-tls-ca
+  odradek.connect.user             --connect-user
+  odradek.connect.password.file    --connect-password-file
+  odradek.registry.user            --registry-user
+  odradek.registry.password.file   --registry-password-file
+  odradek.registry.token.file      --registry-token-file`,
 		Example: cli.Examples(
 			"odradek profiles create prod -b kafka1:9093 --tls-ca ca.pem --user alice",
 			"odradek topics list --profile prod",

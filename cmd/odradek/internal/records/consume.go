@@ -50,7 +50,8 @@ is printed unmodified. The command stops before a record that it cannot decode. 
 unavailable, it retries for --timeout, or without a limit while it follows. Binary data can begin
 like a schema ID, as a 64-bit integer from 16,777,216 does; for such keys, pass --decode=value. For
 schemas outside the default context, end --registry-url with /contexts/.NAME, because the same ID
-can otherwise select an unrelated schema.
+can otherwise select an unrelated schema. With --json, a decoded key or value is a document instead
+of a string, and keySchema or valueSchema names its schema. To copy the exact bytes, omit --decode.
 
 --format supports these placeholders:
   %s or %v value   %k key   %o offset   %p partition   %t topic   %T timestamp in milliseconds

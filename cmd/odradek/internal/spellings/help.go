@@ -15,6 +15,7 @@ func Help(root *cobra.Command) string {
 	var out strings.Builder
 	out.WriteString(`Names from Kafka's tools and rpk are accepted where they mean the same. Output and
 defaults remain Odradek's. Any other known spelling fails, and prints the equivalent command.
+Flags may come before or after the command, and "topics help" is the same as "help topics".
 `)
 	row := func(name, meaning string) { fmt.Fprintf(&out, "  %-24s %s\n", name, meaning) }
 
@@ -51,6 +52,9 @@ defaults remain Odradek's. Any other known spelling fails, and prints the equiva
 produce takes the properties parse.key, key.separator and null.marker. consume takes print.key and
 the like, key.separator and line.separator, and prints null as nothing. It also takes --offset
 oldest or newest, --format json, and defaults for group.id, isolation.level and auto.offset.reset
-from --consumer.config.`)
+from --consumer.config.
+
+rpk's -k and -f mean something else here, so write "produce --key" and "consume --format".
+"topic produce" and "topic consume" reject the flags that rpk reads differently.`)
 	return out.String()
 }

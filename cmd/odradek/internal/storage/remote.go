@@ -21,9 +21,13 @@ func RemoteCommand(c *cli.Console) *cobra.Command {
 		Short: "Inspect, download and restore topics in tiered storage",
 		Long: `Work with the object store of tiered storage. These commands access the store directly.
 
-The store's URL, endpoint, region and encryption default to the broker's settings. With
---remote.storage.url they come only from flags, and list, describe, verify and download need no
-cluster.
+The store's URL, endpoint, region, path style, checksum and encryption default to the broker's
+settings, which needs DescribeConfigs on the cluster. With --remote.storage.url they come only from
+flags. list, describe, verify, download and purge then contact no cluster, unless you also pass
+--bootstrap, --profile, --command-config or --rehearsal.
+
+For a directory store, run the commands on a machine that has the directory, as the nodes' user or
+as root.
 
 Credentials never come from the broker. They default to AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY,
 or else to a web identity. A customer key for server-side encryption comes from

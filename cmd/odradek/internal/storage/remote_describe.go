@@ -27,6 +27,8 @@ func remoteDescribeCommand(o *bucketOpener) *cobra.Command {
 Describe on the cluster, and no access to the store. Piped output is tab-separated: topic, backup
 (tiered, state, none or unknown), the records and bytes that are only local, the milliseconds for
 which the oldest has waited, and whether that exceeds remote.storage.loss.window.ms.
+A restore creates a topic empty if its backup is none. The backup is unknown if no leader reports
+it. The web console has the same list at /backup.
 
 With a topic, show which offsets of each partition are in the store: from start to just before end.
 If the topic is in the cluster, also show the first offset on the leader's disk, the log end offset,

@@ -27,7 +27,16 @@ producer IDs. --verbatim keeps the batches as they are, and ends the open transa
 real outcome. The batches of a compacted topic always lose their producers.
 
 Each partition's directory appears only when it is complete, and nothing is overwritten. Repeat an
-interrupted command to download the remaining partitions.
+interrupted command to download the remaining partitions. After a crash, delete the leftover
+.download-* directories. The files can end within a transaction that was committed.
+
+To load the files into Apache Kafka:
+
+  1. Create the topic with the same partition count, one replica, and a retention that keeps the
+     records.
+  2. Stop the broker. In each partition's directory, delete everything but partition.metadata, and
+     copy in the .log files.
+  3. Start the broker, which rebuilds the indexes. Then add replicas with a reassignment.
 
 Piped output is tab-separated: topic, partition, start, end, bytes, directory, status (downloaded,
 skipped or damaged), error.`,

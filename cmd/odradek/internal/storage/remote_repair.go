@@ -41,7 +41,8 @@ Piped output is tab-separated: topic, partition, start, end, action (relist, cop
 expire for records that are deleted anyway), status (planned, repaired or failed).
 
 --replace-log works the other way round, for a partition whose log differs from the store: it
-continues with the store's records, and prints the same as 'odradek remote restore'.`,
+gives up the local records and continues with the store's. It prints the same as
+'odradek remote restore'.`,
 		Example: cli.Examples(
 			"odradek remote repair events --dry-run",
 			"odradek remote repair events --yes",

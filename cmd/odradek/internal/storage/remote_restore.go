@@ -29,15 +29,27 @@ const restoreHelp = `Recreate topics with their configs, committed offsets and q
 gets back what was uploaded, with the same offsets and a new topic ID. A deleted topic can be
 restored until its grace period ends.
 
+A restored topic is tiered, even if that had been disabled. The leaders of a compacted topic
+download it in full before they serve. Committed offsets are lowered to the restored end. A queue
+keeps its acknowledgements and delivery counts as of the last upload.
+
 --all restores every tiered topic that was live, the state of schema registries, connectors and
 stream applications, and the metadata backup: configs, ACLs, quotas, untiered topics (empty), and
 SCRAM users if you have the encryption key. The key comes from --encryption-key-file or
 $` + keyVariable + `.
-Those services wait until every topic is restored, or left out with --skip.
+Those services wait until every topic is restored, or left out with --skip. If one topic fails, the
+others are restored and the exit status is 1. Offsets, configs, quotas and users that the cluster
+already has are kept, and ACLs are added to the existing ones. State topics stay untiered, and -c
+can only make their retention unlimited.
 
 The cluster becomes the store's owner. If the previous owner is still running, it is fenced and
 uploads nothing more. An existing topic is replaced only if it holds no data. To resume an
 interrupted restore, run the same command again.
+
+If a named topic exists and has offline partitions, only those are recovered from the store. The
+topic keeps its ID, and they continue at least 10 billion offsets later. A running consumer may
+report a log truncation. If none of a partition's brokers is running, use "odradek cluster recover",
+which moves it to other brokers regardless of their racks.
 
 Piped output is tab-separated: topic, partition, start offset, end offset, newest record, last
 upload, bytes, topic ID, status, error. The status is planned, restored, rebuilt or failed.`
