@@ -9,7 +9,7 @@ image:
 
 # The number of brokers. A pod's ordinal is its node ID. New topics, including internal ones, get
 # this replication factor, up to 3. From 3 brokers on, min.insync.replicas is 2. config overrides
-# both, and scaling restarts the pods only if they change.
+# both. Scaling restarts the pods only if it changes one of these two defaults.
 # Existing topics keep their replicas until `odradek cluster balance --replicas 3 --execute`. Until
 # then, a topic with one replica stays writable, but one with two rejects acks=all during restarts.
 # If you remove a broker without `odradek cluster remove`, a later pod with its ID gets no replicas
