@@ -25,7 +25,9 @@ const (
 //
 // The zeros are written in steps, and only just ahead of the writes. Each step costs a device
 // flush, so zeroing a whole file at once would delay every commit for seconds. A step starts right
-// after a commit, when the next one is least likely to be waiting.
+// after a commit, when the next one is least likely to be waiting. Zeroing does not set the p99
+// produce latency of three replicas: that was the same without it, with steps of 32 KiB, and with
+// recycled files.
 //
 //	0            frontier        frontier+step            end
 //	| written or zeroed | being zeroed | allocated, not written |

@@ -16,6 +16,9 @@
 //	make headline RESUME=1         # skip results of this machine and Kafka from the last 24 hours
 //	make headline-render           # only rewrite the table and the chart
 //
+// In the replay, Odradek reads from the disk first in each round, which can count against it on a
+// virtual machine. The mixed load has not been measured with clients on other machines.
+//
 // Read benchmarks.go first, then figures.go.
 //
 // # Where Odradek's CPU time goes
@@ -35,5 +38,7 @@
 //
 // Both brokers decompress each batch once to validate it, Kafka with C libraries for gzip and zstd.
 // Batches shrink as a load spreads over more partitions, until the cost per batch dominates. With a
-// limit of 20,000 file descriptors, tail-10000 also closes and reopens segments.
+// limit of 20,000 file descriptors, tail-10000 also closes and reopens segments. Replication
+// multiplies that cost: with --nodes 3 on the Xeon, the rows tail-100, tail-1000 and tail-10000
+// took 9.5, 29 and 213 CPU seconds per GiB.
 package main

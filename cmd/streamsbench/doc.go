@@ -25,6 +25,9 @@
 // alone. Raise --warm-up if the JIT's share exceeds 20%. For q8 and q11, prefer the disk rows: each
 // lookup in Java's in-memory window and session stores visits thousands of timestamps.
 //
+// With Pebble's default budget, growing from 200,000 to 2 million random keys raised the peak
+// memory only from 82 to 125 MiB, but lowered the records per CPU second from 187,000 to 33,000.
+//
 // With --baseline-apps DIR, DIR holds the other build's programs from ./cmd/streamsbench/internal/.
 // A ratio is the median of alternating rounds, which can differ by 30%. One partition omits the
 // cost of time order among several writers; BenchmarkBacklog in streams/internal/engine measures

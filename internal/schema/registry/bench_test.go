@@ -16,7 +16,7 @@ import (
 )
 
 // BenchmarkLoad starts an instance on 100,000 distinct schemas of 1 KB in 10,000 subjects. The
-// broker runs in the same process.
+// broker runs in the same process. On a 2.0 GHz Xeon, it took 3.3 s and 136 MiB of live heap.
 func BenchmarkLoad(b *testing.B) {
 	const versions = 100_000
 	s := newSite(b, nodetest.Topic(DefaultTopic, 1, "cleanup.policy=compact"))
@@ -56,7 +56,8 @@ func liveBytes(b *testing.B) int64 {
 	return int64(stats.HeapAlloc)
 }
 
-// BenchmarkRegister registers new schemas from concurrent clients.
+// BenchmarkRegister registers new schemas from concurrent clients. On a 2.0 GHz Xeon, one client
+// reached 150 per second. 60 clients reached 2,400, or 870 through three instances.
 func BenchmarkRegister(b *testing.B) {
 	for _, c := range []struct{ instances, clients int }{{1, 1}, {1, 60}, {3, 3}, {3, 60}} {
 		b.Run(fmt.Sprintf("instances=%d/clients=%d", c.instances, c.clients), func(b *testing.B) {

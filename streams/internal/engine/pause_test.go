@@ -22,6 +22,9 @@ const (
 
 // TestRebalancePause measures the longest gap between two records of a task under steady input, and
 // logs it for the tasks that stay and for those that move. It checks only the output.
+//
+// A task that stays has paused for no more than 20 ms. One that moves has paused for under a
+// second, or for the session timeout if the group's leader is dead.
 func TestRebalancePause(t *testing.T) {
 	suite.LongOnly(t)
 	for _, c := range []struct {

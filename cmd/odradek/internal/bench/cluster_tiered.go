@@ -51,7 +51,10 @@ func tieredCommand(c *cli.Console) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "tiered [flags]",
 		Short: "Measure remote reads, produce latency during uploads, and memory",
-		Long: `Start one node whose requests to an S3 server pass through a delaying proxy, and compare:
+		Long: `Start one node whose requests to an S3 server pass through a delaying proxy, and measure
+the cost of tiered storage. The default run needs about 4 GiB of disk space.
+
+Each row compares a value with a baseline:
 
   - produce latency in a tiered topic that is being uploaded, with that in an untiered topic;
   - a cold read of one partition, with parallel downloads of its objects through the same proxy;

@@ -55,6 +55,8 @@ settings of odradek produce. Each row reports the broker's CPU seconds per GiB o
 and values, and the limit: what the codec and the cipher alone need for the same batches. Results
 are medians, and each ratio is this broker's CPU time divided by the row's.
 
+The rows need about 10 GiB of disk space:
+
   lz4, snappy, zstd, gzip          produce to 6 partitions
   tls-produce, tls-consume         produce to or read 6 partitions over TLS, uncompressed
   lz4-tls                          produce lz4 to 6 partitions and tail them, over TLS

@@ -44,7 +44,9 @@ func queueCommand(c *cli.Console) *cobra.Command {
 		Use:   "queue [flags]",
 		Short: "Measure the throughput, latency and memory use of a share group",
 		Long: `Measure a share group on a single broker. Each worker is a franz-go share consumer that
-fetches 100-byte records, accepts them and waits for the confirmation. For each number of workers:
+fetches 100-byte records, accepts them and waits for the confirmation.
+
+Each number of workers runs these phases:
 
   steady   A producer sends --rate records per second. The latency runs from the send to the
            confirmed accept; "delivery" ends when the worker receives the record.

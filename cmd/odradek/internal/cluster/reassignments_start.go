@@ -40,7 +40,9 @@ func reassignmentsStartCommand(k *connection.Connector) *cobra.Command {
 		Use:   "start (--file PLAN | --topic TOPIC[:PARTITIONS] --replicas IDS) [flags]",
 		Short: "Start moving partitions to other brokers",
 		Long: `Start reassignments, which continue in the background. The first replica of a partition
-is its preferred leader. A plan has the JSON format of Apache Kafka, with optional "log_dirs":
+is its preferred leader.
+
+A plan has the JSON format of Apache Kafka, with optional "log_dirs":
 
   ` + planExample + `
 

@@ -30,7 +30,9 @@ func connectCommand(c *cli.Console) *cobra.Command {
 		Short: "Kill workers, brokers and PostgreSQL, and compare replicated tables",
 		Long: `Replicate one temporary PostgreSQL server to another through three brokers, under
 pgbench with deletes and key changes. PostgreSQL must be installed. Kill the workers, both
-databases and a broker during the snapshot, and then inject these faults in turn:
+databases and a broker during the snapshot, and then inject faults in turn.
+
+The faults are:
 
   kill         kill -9 a worker and restart it at once
   kill-broker  kill -9 a broker until the target has caught up

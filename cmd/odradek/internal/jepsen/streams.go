@@ -34,7 +34,9 @@ func streamsCommand(c *cli.Console) *cobra.Command {
 		Use:   "streams [flags]",
 		Short: "Kill brokers and stream processors, and check every result",
 		Long: `Run a stream-processing application with repartitioning, counts, windows, a join and
-standby replicas on a real cluster, and inject these faults in turn:
+standby replicas on a real cluster, and inject faults in turn.
+
+The faults are:
 
   kill          kill -9 an instance and restart it at once
   takeover      kill -9 an instance until the others have taken over

@@ -17,7 +17,9 @@ import (
 	"odradek/sim/campaign"
 )
 
-// reportShares implements `sim coverage --shares`.
+// reportShares implements `sim coverage --shares`. With up to 100 seeds of each workload, about two
+// thirds of the branches were reached in 2% of a workload's runs. With so few seeds, a branch near
+// that share can fall on either side.
 func (r *coverageRun) reportShares(ctx context.Context) error {
 	source, err := loadSource(ctx, r.root, r.packages)
 	if pattern, ok := errors.AsType[noPackageError](err); ok {

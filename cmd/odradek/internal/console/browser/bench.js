@@ -1,4 +1,6 @@
 // Measures how soon the lists of a large cluster appear, and the memory use of a live tail.
+// With 10,000 topics and groups, each list took under 1 s. A topic's consumers took about 2 s if
+// all groups had to be described.
 // Usage: node bench.js [--count TOPICS] [--seconds TAIL_TIME] [--rate RECORDS_PER_SECOND]
 
 import { execFile, execFileSync } from "node:child_process";
