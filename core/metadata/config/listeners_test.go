@@ -83,7 +83,8 @@ func TestBadListeners(t *testing.T) {
 		{"PLAINTEXT://a b:9092", "", "is not a host name"},
 		{"PLAINTEXT://h:1,plaintext://h:2", "", "duplicate listener name PLAINTEXT"},
 		{"A://h:1,B://h:1", "", "A and B have the same address"},
-		{"C://h:1", "", "no security protocol is defined for listener C: add C:PLAINTEXT"},
+		{"C://h:1", "", "no security protocol is defined for listener C: " +
+			"add C:SASL_SSL or C:SSL, or C:PLAINTEXT to leave it unauthenticated"},
 		{"TLS://h:1", "", "the protocol must be one of PLAINTEXT, SSL"},
 		{"A://h:1", "B://h:1", "B is not one of the listeners"},
 		{"A://:1", "A://0.0.0.0:1", `clients cannot connect to "0.0.0.0"`},

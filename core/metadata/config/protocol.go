@@ -56,8 +56,7 @@ func (l Layers) protocolOf(name string) (Protocol, error) {
 		return Plaintext, nil // Kafka's default when the map is not set
 	}
 	return 0, invalid(ListenerProtocolMap, value, "no security protocol is defined for listener "+name+
-		": add "+
-		name+":PLAINTEXT")
+		": add "+name+":SASL_SSL or "+name+":SSL, or "+name+":PLAINTEXT to leave it unauthenticated")
 }
 
 // hasSecureListener reports whether a listener is named after a protocol with TLS or SASL. If so,
