@@ -10,8 +10,8 @@ import (
 	"odradek/cmd/odradek/internal/spellings"
 )
 
-// addHelpTopics adds `odradek help connection` and `odradek help aliases` to a complete command
-// tree. Their text is computed only when it is printed.
+// addHelpTopics adds topics such as `odradek help connection` to a complete command tree. Their
+// text is computed only when it is printed.
 func addHelpTopics(root *cobra.Command) {
 	for _, topic := range helpTopics() {
 		command := &cobra.Command{Use: topic.name, Hidden: true}
@@ -32,6 +32,8 @@ func helpTopics() []helpTopic {
 	return []helpTopic{
 		{"connection", "The flags that select a server and authenticate to it", connectionHelp},
 		{"aliases", "The spellings of Kafka's tools and rpk that also work", spellings.Help},
+		{"previews", "The previews, prompts and --force of destructive commands",
+			func(*cobra.Command) string { return previewsHelp }},
 	}
 }
 
@@ -55,6 +57,7 @@ func connectionHelp(root *cobra.Command) string {
 		registrySelection,
 		"Flags for a Connect worker:\n" + flagsOf(cli.WorkerServer, "connect", "list"),
 		workerSelection,
+		connectionFailures,
 	}, "\n\n")
 }
 
@@ -63,7 +66,8 @@ const clusterSelection = `The first of these selects the cluster:
   1. --profile. The name none selects no profile.
   2. --bootstrap, the bootstrap.servers of a Connect worker's file, or --command-config.
      $ODRADEK_BOOTSTRAP overrides only the address in --command-config.
-  3. $ODRADEK_PROFILE, or else $ODRADEK_BOOTSTRAP and $ODRADEK_COMMAND_CONFIG.
+  3. $ODRADEK_PROFILE, or else $ODRADEK_BOOTSTRAP and $ODRADEK_COMMAND_CONFIG. Setting both kinds
+     is an error.
   4. The current profile.
   5. 127.0.0.1:9092.
 
@@ -96,7 +100,16 @@ bearer.auth.token and schema.registry.ssl.* apply only to the registry of their 
 Without credentials of its own, a registry that you have named receives the cluster's SASL password
 or token if it demands authentication, identifies itself as Odradek's, and uses https:// or runs on
 this host. basic.auth.credentials.source=SASL_INHERIT allows a registry that is not Odradek's.
-"odradek schemas" uses no broker, and its --timeout is 30s.`
+A profile's credentials go only to the profile's registry. "odradek schemas" uses no broker, and its
+--timeout is 30s.`
 
 const workerSelection = `--url and $ODRADEK_CONNECT_URL take precedence over a profile in the same
 way as --bootstrap and $ODRADEK_BOOTSTRAP.`
+
+const connectionFailures = `A command that an error or a hint suggests repeats your connection
+flags, but not your environment variables.
+
+If a broker is unreachable or a request waits for 2s, a command checks the controller quorum, which
+needs Describe on the cluster. If no broker reaches an active controller, the command warns and
+keeps waiting. If it then fails, the error says whether a change may still be applied. The check can
+delay the exit of a failed command by up to 10s, except for "cluster health" and "cluster wait".`
