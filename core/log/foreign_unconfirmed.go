@@ -13,6 +13,9 @@ import (
 // timestamp could not compare with their digest, and the garbled header or read error that
 // prevented it. cause is nil if there are none. Their valid batches stay readable, but may be those
 // of another log, so a caller should prefer another replica until the cause is repaired.
+//
+// The only ISR member still serves them. Nothing can tell them from foreign batches without the
+// lost header, and withholding them would leave megabytes of intact records unreadable.
 func (l *Log) Unconfirmed() (from, end kafka.Offset, cause error) {
 	if u := l.integrity.last.unconfirmed; u != nil {
 		return u.from, u.end, u.cause

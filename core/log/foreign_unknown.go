@@ -15,6 +15,10 @@ import (
 // segment. Meanwhile two timestamps in the State are the only evidence of foreign batches: that of
 // the first batch, and the highest one. A truncation rereads both from headers that may be corrupt,
 // so a mismatch counts only together with other damage.
+//
+// A log without a State gets its digests from the scan at startup, and so accepts the foreign
+// batches that it has by then. The digests of a discarded State are no evidence, because Apache
+// Kafka may have replaced batches by others of the same size.
 
 const errReplaced defect = "the batch with the highest timestamp has been replaced by another"
 

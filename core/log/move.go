@@ -26,6 +26,9 @@ import (
 // Apache Kafka instead appends the batches to a future replica. Copying files writes the data once,
 // and the replica keeps its role and pending requests, but a restart repeats the whole copy.
 //
+// A move copies CRCs and checksums instead of computing new ones, so corruption in the source or in
+// the copy is later detected and repaired like any other.
+//
 // The name of an incomplete copy ends in -delete, so Apache Kafka and Odradek 0.2 also remove it at
 // startup.
 const (

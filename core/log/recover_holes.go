@@ -12,6 +12,8 @@ import (
 // checkComplete fails if a log without a State has lost records. It compares the scanned segments
 // with Kafka's checkpoints, the clean shutdown marker and the other files in the partition
 // directory.
+//
+// A crash removes the clean shutdown from this evidence, even for a log that was already offline.
 func (r *recovery) checkComplete(l *RecoveredLog, list files, scanned []logholes.Segment) error {
 	if l.Partition.Topic == kafka.MetadataTopicID() {
 		return nil // see checkScannedMetadata

@@ -23,6 +23,10 @@ import (
 // or two is corrupt. So is the ID of a topic with another name, which a lost or misdirected write
 // can leave in the file, and an ID without a State if the batches are those of the expected log.
 // Any other ID belongs to an earlier or later topic of the same name.
+//
+// A wrong ID that goes uncorrected turns the directory into a stray, and may keep the replica that
+// really has that ID offline until the next restart. If the log has no State and that topic has
+// just been deleted, the directory is deleted with it.
 
 // identify returns the topic ID of a partition directory. corrupt is set if partition.metadata has
 // to be rewritten. If that file is missing or malformed and nothing else identifies the directory,

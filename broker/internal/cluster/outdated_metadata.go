@@ -83,7 +83,8 @@ func (m *Manager) catchUpWithLogs(current *image.Image) (records []record.Record
 		}
 	}
 	// Derive the next producer ID from the clock. If it depended only on the metadata, restoring the
-	// same backup twice would reuse IDs.
+	// same backup twice would reuse IDs. This requires a correct clock, and fewer than 1,000 new
+	// producers per second on average.
 	next := firstProducerID(m.metadataLog.epoch()) + kafka.ProducerID(m.World.Clock.Wall())
 	switch {
 	case len(records) > 0:

@@ -14,4 +14,7 @@
 // Raft's majority rule protects the latest ones. Two branches of one history share their IDs, as do
 // two histories in which Apache Kafka has registered the same data disk. A Kafka node of another
 // history can still raise the epoch in quorum-state.
+//
+// A static voter recognizes a peer's lost disk only by that peer's committed registration. If its
+// log shows none, the peer looks new, and its vote counts as it always does in Apache Kafka.
 package lineage

@@ -118,6 +118,9 @@ func addAssignment(q *kmsg.AssignReplicasToDirsRequest, dir record.UUID, id kafk
 // watchFailure halts the node if the metadata does not reflect a failed directory within
 // log.dir.failure.timeout.ms. Once the node has halted, the controller fences it and elects other
 // leaders for its partitions.
+//
+// A controller that does not support several directories never records a failure, so the node halts
+// under it too.
 func (m *Manager) watchFailure(d *storage.Dir) {
 	if m.Node.Cluster == nil || !d.ID.IsAssigned() {
 		return

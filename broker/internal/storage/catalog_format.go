@@ -25,6 +25,9 @@ import (
 //
 // The seal counts the slots that are known to be durable, and is overwritten after each sync. An
 // invalid or missing slot below that count is corruption. Any other is the torn end of a commit.
+//
+// A commit does not sync the seal. After a power loss, corruption of the last commit can therefore
+// look like a torn write.
 const (
 	slotBytes = 64
 	sumAt     = 60

@@ -15,6 +15,9 @@ import (
 // one task. They run their disk steps through Attempt or Change, which detach a step that is stuck
 // on an unresponsive directory. The step finishes in its own task while the caller serves the other
 // directories.
+//
+// The scrub and the moves between directories are not isolated in this way. A shard runs each of
+// them in sequence, so one step that waits for a disk delays the others.
 
 // IsUnresponsive reports whether the directory is blocked or hung. It is always false on a node
 // with only one directory.

@@ -132,6 +132,8 @@ func (s *Store) WatchProgress(t *task.Task, checked func()) {
 // probeAfter returns the number of checks for which the directory's journal may be idle before
 // shard 0 probes it with an empty entry, or 0 for never. A directory that is not stalled is probed
 // only in a cluster, where another node can take over.
+//
+// An idle directory gets one probe per timeout, so detecting its stall can take two timeouts.
 func (d *Dir) probeAfter() int {
 	switch {
 	case d.IsStalled():

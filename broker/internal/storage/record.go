@@ -34,6 +34,9 @@ func (d *Dir) recordCreation(id kafka.TopicPartition) {
 
 // recordFirstRecords implements log.Home.OnFirstRecords. The catalogue is committed while the
 // journal commits the records.
+//
+// The first acknowledgement waits for that commit even under the Background flush policy. Later
+// appends never use the catalogue.
 func (d *Dir) recordFirstRecords(l *log.Log, id kafka.TopicPartition) {
 	if id.Topic == kafka.MetadataTopicID() {
 		return

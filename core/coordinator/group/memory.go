@@ -51,6 +51,8 @@ func newLedger() ledger {
 
 // UseBudget makes an empty coordinator count its memory in account, and reject new state that the
 // account does not admit.
+//
+// Nothing is evicted at the limit. A group with 16 offsets counts as about 3 KB.
 func (c *Coordinator) UseBudget(account *budget.Account) { c.ledger.account = account }
 
 // recount updates the ledger after an operation on a group, which need not exist.

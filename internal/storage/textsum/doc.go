@@ -7,5 +7,5 @@
 // The checksum is inside the file because Apache Kafka would leave a checksum file or a second copy
 // stale. The cost is that an edit of exactly one bit is reversed.
 //
-// The package performs no I/O. See docs/internals/integrity.md.
+// The package performs no I/O. Package nodefile lists a node's small files.
 package textsum

@@ -43,7 +43,9 @@ from its current assignment.
 
 In a share group, the committed offset is the start offset, and lag counts unfinished records. In a
 streams group, a member's assignment is the input partitions of its active tasks. --topology shows
-the sources, processors and sinks of a streams group instead of the other sections.
+the sources, processors and sinks of a streams group instead of the other sections. The coordinator
+keeps that topology only in memory, so an empty group has none after a failover or restart. An
+application withholds it with topology.description.push.enabled=false.
 
 Piped output is tab-separated:
   default    group, topic, partition, committed, end, lag, member, client, host

@@ -20,6 +20,9 @@ func (g *Group) Apply(value *record.GroupMetadataValue) {
 // triggers a rebalance if the record has no state timestamp, which is how TakeOver marks an
 // unfinished rebalance, or if the group exceeds group.max.size. In an oversized group, the last
 // members to rejoin are rejected.
+//
+// A member that left after the stored generation reappears until its session expires. That is safe,
+// because its partitions cannot have been reassigned without a new record.
 func (g *Group) Begin(s *Step) {
 	value := g.stored
 	if value == nil {

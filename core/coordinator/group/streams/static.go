@@ -37,6 +37,8 @@ func (m *member) suspended() *member {
 
 // rejoinStatic admits a join with the instance ID of holder. If holder is suspended, the sender
 // takes its place and its tasks.
+//
+// That causes no rebalance unless the member's process ID, rack or tags have changed.
 func (s *step) rejoinStatic(holder *member,
 	q *kmsg.StreamsGroupHeartbeatRequest) (*member, *Rejection) {
 	switch {

@@ -12,5 +12,9 @@
 // Small reads of old records pay most: scattered cold fetches of 64 KiB read 15 to 30 times their
 // bytes from the disk, and those of 1 MiB about 1.6 times.
 //
+// The digests of a 1 GiB segment add about 5 KB to the log's State, and those of 100 MiB about 2
+// KB. Each checkpoint rewrites them all, so 1 TiB of active logs in large segments adds about 5 MB
+// to every 128 MiB of the shard's journal.
+//
 // The package does no I/O. See docs/internals/integrity.md.
 package digest

@@ -14,6 +14,11 @@ import (
 //   - It was appended within the last seconds. This is the case of every caught-up reader.
 //   - It was appended to a file that is still tracked; see env.TrackedFile.
 //   - It was verified within the last minute.
+//
+// Data from the device can still be sent unverified. Pages may be evicted while a response waits
+// for a slow reader or within seconds of their append, and something other than a fetch may reload
+// them within that minute. Linux does not report where a cached page came from, and sendfile can
+// reload one after any check, so only copying every response would close these gaps.
 
 const (
 	// TrackedBytesMin is the size from which a segment's file is tracked. Verifying a smaller one

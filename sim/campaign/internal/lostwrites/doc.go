@@ -8,4 +8,7 @@
 // No client check is relaxed. The node must repair itself, or refuse to start with an error that
 // names a remedy, and all replicas must end up with the same batches. The damage that no node can
 // detect is listed in limits.go. Read workload.go first. See docs/internals/integrity.md.
+//
+// The faults affect only file contents, on one node with one log directory. They never affect the
+// file system's own metadata.
 package lostwrites
