@@ -26,14 +26,14 @@ func TestRepeatedResourcesAreLimited(t *testing.T) {
 	}
 	add(kmsg.ConfigResourceTypeTopic, "a")
 	response := controller.DescribeConfigs(n.view, client(), q)
-	if size := len(response.AppendTo(nil)); size > 20<<20 {
+	if size := len(response.AppendTo(nil)); size < 16<<20 || size > 20<<20 {
 		t.Errorf("an answer of %d bytes", size)
 	}
 	settings := len(response.Resources[0].Configs)
 	rejected := 0
 	for i, r := range response.Resources[:mentions] {
 		switch {
-		case r.ErrorCode == int16(kafka.ErrInvalidRequest) && i > 300:
+		case r.ErrorCode == int16(kafka.ErrInvalidRequest):
 			rejected++
 		case r.ErrorCode != 0 || len(r.Configs) != settings:
 			t.Fatalf("mention %d: code %d, %d settings", i, r.ErrorCode, len(r.Configs))
