@@ -111,7 +111,7 @@ func ConsumeCommand(c *cli.Console) *cobra.Command {
 	flags.BoolVarP(&o.untilEnd, "until-end", "e", false, "exit at the end offsets seen at startup")
 	flags.Int64VarP(&o.recordsMax, "max", "n", -1, "exit after `N` records; -1 means no limit")
 	flags.StringVarP(&o.format, "format", "F", "",
-		"output `FORMAT`, with placeholders such as %s, %k and %o")
+		"output `FORMAT`, such as %s for the value, %k for the key and %o for the offset")
 	flags.StringVarP(&o.delimiter, "delimiter", "D", "\\n",
 		"`TEXT` to print after each value, such as \\0; may be empty")
 	flags.Lookup("delimiter").DefValue = "\n" // the help text prints this newline as \n
