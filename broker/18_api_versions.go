@@ -41,6 +41,7 @@ func (s *Shard) apiVersions(t *task.Task, q *session.Request,
 		q.Session.SoftwareName = body.ClientSoftwareName
 		q.Session.SoftwareVersion = body.ClientSoftwareVersion
 	}
+	// Check the IDs even before authentication: a node verifies its peer before it sends credentials.
 	if body.Version >= 5 && body.ClusterID != nil &&
 		(*body.ClusterID != s.ctx.ClusterID || body.NodeID != int32(s.ctx.Node.NodeID)) {
 		response.ErrorCode = int16(kafka.ErrRebootstrapRequired)

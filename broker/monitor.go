@@ -216,6 +216,7 @@ func blockedOn(w task.Wait) string {
 }
 
 // checkRequests logs each request whose waiting time has passed longWait since the previous check.
+// It does not cover Produce, Fetch and OffsetCommit, which usually run without a task.
 func (m *Monitor) checkRequests() {
 	world := m.shard.ctx.World
 	elapsed := world.Loop.Now().Since(m.checked)

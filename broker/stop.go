@@ -46,6 +46,9 @@ func (s *Shard) abort(reason error) {
 // stopAll stops all shards, even if startup has not finished. If they all close cleanly, the
 // Kafka-format files hold all data, so the journals are removed and Apache Kafka can start on the
 // directory. Otherwise the next startup runs crash recovery, which loses no data.
+//
+// Starting and stopping a node therefore cleans up after a crash even without a quorum. The
+// metadata log keeps what the node has replicated meanwhile.
 func (s *Shard) stopAll(t *task.Task) (clean bool) {
 	s.cluster.Leave(t)
 	s.shards.OnAll(t, "stop serving", func(_ *task.Task, other *Shard) {

@@ -12,6 +12,7 @@ import (
 // checkTieredTopic validates the tiered storage settings that a topic would have with the given
 // overrides. Source: Kafka, LogConfig.validateTopicLogConfigValues. Unlike Kafka, it accepts a
 // compacted topic, unless the topic may already have records that are only in remote storage.
+// Applications keep their state in compacted topics, so a restore needs them.
 func (v View) checkTieredTopic(name string, overrides *image.Config,
 	next *config.TopicConfig) *fault {
 	const code = kafka.ErrInvalidConfig

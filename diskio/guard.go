@@ -50,6 +50,7 @@ func (d *Disk) runOrWait(t *task.Task, call func()) {
 
 // ReadsBlock reports whether the directory is guarded and the file system has no non-blocking
 // reads, like NFS and ZFS. ReadNow and sendfile may then hang even for a cached range.
+// No file system on macOS has non-blocking reads.
 func (f *File) ReadsBlock() bool { return f.readsBlock }
 
 // lacksNowait tries a non-blocking read far beyond the end of a file, where it loads nothing.

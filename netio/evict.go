@@ -104,7 +104,7 @@ func (l *listener) admitOrEvict(peer netip.AddrPort) error {
 	return limitErr
 }
 
-// reject closes a connection that was not admitted.
+// reject closes a connection that was not admitted. Its client thus fails fast instead of waiting.
 func (l *listener) reject(fd socket, limitErr error) {
 	closeSocket(fd)
 	l.shard.node.reportRefused(limitErr)

@@ -68,6 +68,7 @@ func listeningTLS(t testing.TB, m mutual, door env.Door) (address string, failur
 	return string(<-addresses), failures
 }
 
+// The simulator does not encrypt, so the network suite also runs over real TLS connections.
 func TestNetworkConformanceWithTLS(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

@@ -72,7 +72,8 @@ type Config struct {
 	SessionTimeout time.Duration
 	// ProcessingTimeout is how long callbacks may block a thread before the group reassigns its
 	// tasks. The default is 5 minutes. Keep it above SessionTimeout, or commits wait for the
-	// assignment in each rebalance.
+	// assignment in each rebalance. A group leader that crashes meanwhile then delays them by
+	// SessionTimeout.
 	ProcessingTimeout time.Duration
 
 	// Address is where this instance serves queries, in any format. The library does not listen

@@ -90,8 +90,9 @@
 //
 // Exactly-once processing is the default, and local state survives a crash. Stores need names and
 // are in memory by default, and [Table.Coalesce] replaces the update cache. Timers are durable and
-// belong to a key. Updates of sessions keep their headers. Internal topics have their own formats,
-// so a Go application cannot join or take over a Java one.
+// belong to a key, where those of Kafka Streams are periodic and in memory. Updates of sessions
+// keep their headers. Internal topics have their own formats, so a Go application cannot join or
+// take over a Java one.
 //
 // Kafka Streams has no time order across repartition topics and no TTL, and does not close windows
 // on idle input. This package has no versioned stores, cogroups or queries of standbys.

@@ -40,6 +40,7 @@ type Timer[K any] struct {
 	// after downtime, while the task or an upstream one lags, while a producer has an open
 	// transaction, and while the brokers are unreachable. It can also be late by
 	// Config.CommitInterval, and can miss the input of the last 150 ms.
+	// The wait keeps a timer from reporting a silence whose records are merely unread.
 	WallClock bool
 }
 

@@ -14,7 +14,7 @@ const (
 
 // Connection authorizes the Produce, Fetch and OffsetCommit requests of one connection. It caches
 // grants until the metadata changes, so that these requests neither search the ACLs nor allocate.
-// Denials are not cached: each is counted and logged.
+// Denials are not cached: each is counted and logged. ShareFetch and ShareAcknowledge use it too.
 type Connection struct {
 	caller  *kafka.Caller
 	subject acl.Subject

@@ -36,6 +36,9 @@
 //	tail-1000    validation 19%, segment writes 18%, the kernel's page allocation 16%
 //	tail-10000   the kernel 40%; fdatasync 12%, checkpoints 10%
 //
+// In latency, a request causes 10 to 13 wake-ups on the three nodes. Some only pass it from its
+// connection's shard to its partition's.
+//
 // Both brokers decompress each batch once to validate it, Kafka with C libraries for gzip and zstd.
 // Batches shrink as a load spreads over more partitions, until the cost per batch dominates. With a
 // limit of 20,000 file descriptors, tail-10000 also closes and reopens segments. Replication

@@ -57,6 +57,9 @@
 // search for a single one may find more. compare_sets.go selects the bugs, and compare_search.go
 // searches for them.
 //
+// A comparison takes longer than --time. Replaying the failures can take more CPU time than the
+// searches, and selecting the mutants takes minutes too.
+//
 // With --generic, it measures which of the same planted bugs the tests of cmd/soak and whole runs
 // find in a given CPU time each; see generic.go.
 //

@@ -171,6 +171,7 @@ func (g *genericSearch) search(b *bug) (by string, used time.Duration, err error
 }
 
 // testStage returns a stage that shares its time among tests, as cmd/soak does.
+// It starts them in the order of `cmd/soak --list`, and its time may end before the last one.
 func (g *genericSearch) testStage(tests []soak.Test) stage {
 	return func(b *bug, budget time.Duration) (by string, used time.Duration, err error) {
 		schedule := soak.NewSchedule(tests, g.draw)

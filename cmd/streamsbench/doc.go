@@ -18,7 +18,7 @@
 // input and encoding, one partition and one thread. They run exactly once with commits every 100
 // ms. The disk stores are Pebble and RocksDB at their defaults. Java has handwritten serdes, its
 // default cache, the serial collector and a heap that grows from 192 MiB (--java-options), which
-// determines its resident memory.
+// determines its resident memory. Go has its runtime's defaults.
 //
 // The applications are paused while input is produced, and then run in turn until they have
 // committed it. The figures are input records per CPU second and the peak memory of the application

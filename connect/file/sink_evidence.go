@@ -8,6 +8,7 @@ import (
 )
 
 // Beyond these numbers of partitions, the worker's additions may not fit into a journal slot.
+// Without witnesses, a file is compared with its topic only by the timestamp of the last record.
 const (
 	exactTokensMax = 650
 	witnessesMax   = 1800

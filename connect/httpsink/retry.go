@@ -57,6 +57,7 @@ func (s *sink) send(ctx context.Context, p *partition, r request) (res response,
 }
 
 // postpone applies a Retry-After to all partitions that have the same endpoint as p.
+// Tasks do not share a Retry-After, so each waits only once it has received one.
 func (s *sink) postpone(p *partition, deadline time.Time) {
 	if !deadline.After(s.now()) {
 		return

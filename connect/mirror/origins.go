@@ -31,6 +31,7 @@ var errNewRegistry = fmt.Errorf("the topic of the source's schema registry is no
 
 // origins finds the schema IDs that do not mean in the target's registry what they mean in the
 // source's. A copy with such an ID gets a serde.Origin, so that readers find its schema or fail.
+// The copies in a cluster with a standby registry can have one too.
 type origins struct {
 	*link
 	sourceTopic, targetTopic string

@@ -100,7 +100,9 @@ func (e routeEvidence) identify(producer int64, signature signature) (author, er
 	return authorApplication, nil
 }
 
-// infer judges a transactional record by its last hop.
+// infer judges a transactional record by its last hop. That may not suffice if the opposite mirror
+// has transforms or is of version 0.4 or earlier, or if a topic with LogAppendTime has lost the
+// original to compaction or retention.
 func (f *routeFilter) infer(r *kgo.Record, last hop, seen seenHops) author {
 	equal := last.checksum == recordChecksum(r)
 	extended := last.verbatim && r.Headers[len(r.Headers)-1].Key != hopHeader

@@ -19,6 +19,11 @@ import (
 //   - It is in the partition that its last hop names.
 //   - It has a higher source offset than the earlier copies of its stream. A derived record comes
 //     after the copy whose headers it has, so it fails this test even if it is identical.
+//
+// A derived transactional record is still taken for a copy if its transactional ID is not listed,
+// and it equals a copy in the same partition that the mirror has not read. The target has had that
+// record. A record from another connector's task is also taken for a copy if it has only the origin
+// header, or an unread hop of version 0.4.
 
 // routeVerdict is what a mirror does with a record.
 type routeVerdict uint8
@@ -41,7 +46,7 @@ type routeFilter struct {
 	Compacted    bool
 	Unidentified routePolicy
 	// Rerouted is set if a transform chooses the target topic. Every copy that has been in the target
-	// cluster is then an echo.
+	// cluster is then an echo. The copies of such a connector have only the origin header.
 	Rerouted bool
 	// RefillEnd is the source's end offset at a time when the target was empty. No earlier record is
 	// an echo.

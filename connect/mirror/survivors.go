@@ -16,6 +16,9 @@ import (
 // never read, then neither was the last one, so it is enough to find the copy of that. The target's
 // compaction cannot have replaced it with a later copy, whose original would have replaced it in
 // the source.
+//
+// If no record survives at the rewritten offsets, the restore is not detected. Nothing is skipped
+// then, but the target keeps what the source has lost.
 
 // survivorStep is the first step in which a log is searched backwards. Later steps double.
 const survivorStep = 256

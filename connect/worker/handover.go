@@ -35,6 +35,8 @@ import (
 // group G-run takes over from the workers of G, and from any group that took the connector from it.
 // The new owner needs the ACLs of both groups. Any other group is a separate deployment.
 //
+// Version 0.3 moves no offsets, so all workers must be upgraded before a handover.
+//
 // This file starts the claims, and handover_claim.go has their steps.
 
 // searchTimeout bounds the search for other groups, which delays the first start of a source.

@@ -9,6 +9,7 @@ import (
 
 // Validate checks the records that a client produced to one partition, and returns the batch to
 // append. All client data passes through it before reaching a log.
+// A false record count or an undecodable payload would block every consumer of the partition.
 //
 // records must be exactly one v2 batch. As in Kafka, an incomplete trailing batch is dropped and
 // every record is checked. A valid batch is normally returned as is, without allocating; if it is

@@ -16,6 +16,7 @@ import (
 // loadSnapshot finds the last of the log's leading segments with an intact snapshot that usable
 // accepts. It returns that segment's index, and the producers at its base offset. Without one it
 // returns the first segment, and what the current state shows of the deleted batches.
+// No other local file has more of their producer state.
 //
 // The snapshot that a shutdown leaves within a segment has no recorded CRC, and is only for Kafka.
 //

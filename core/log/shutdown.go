@@ -32,6 +32,7 @@ type Left struct {
 	// unclean is set if the log needs a full recovery, as after a crash of Kafka.
 	unclean bool
 	// absent is set for a deferred log without a directory.
+	// If Apache Kafka starts after the clean shutdown, it creates that directory itself.
 	absent bool
 }
 

@@ -139,7 +139,8 @@ func (a *acquisition) skip(s *span) {
 	}
 }
 
-// take acquires as much of s as the limits allow.
+// take acquires as much of s as the limits allow. That uses up a delivery, even if the response is
+// lost.
 func (a *acquisition) take(s *span) {
 	if a.done || !s.deliverable() || s.Deliveries == 0 && a.fresh <= 0 {
 		return

@@ -12,6 +12,7 @@ import (
 // checkReload compares the partition with one that a new leader loads from the stored state. The
 // legal differences are that locks are lost together with their delivery, that backoffs restart,
 // and that changes which are not stored yet may be missing.
+// Only this package's tests reload a share partition in this way. Simulated runs do not.
 func (f *fixture) checkReload(t rapid.TB) {
 	loaded := Load(&f.config, f.now, f.start, f.ranges())
 	if loaded.start < f.p.start || loaded.end > f.p.end {

@@ -27,6 +27,7 @@ const (
 
 // moveMeter polls ListPartitionReassignments, and measures the latency of acks=all at a fixed rate.
 // A latency starts when its record is due, so a stall counts for every record that it delays.
+// The nodes share one disk, which causes most of the increase in latency during the moves.
 type moveMeter struct {
 	*healingCluster
 	stop func()

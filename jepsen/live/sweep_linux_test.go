@@ -67,6 +67,10 @@ func TestSweepMatchesItsScenario(t *testing.T) {
 //   - With acks=1, the real p99 is higher. It is the third slowest record, so one delay decides it.
 //   - Real stalls are longer, probably because franz-go may request metadata from the isolated
 //     broker, which the simulated producer avoids.
+//
+// With 50 simulated and 5 real runs on an idle Xeon, both lost records only with acks=1, and
+// stalled only with acks=all. The simulator lost 10% to 12% more records. With acks=1, the real p99
+// was 2 to 160 ms higher. Real stalls were 14% to 39% longer, which is within their intervals.
 func TestSweepAgainstProcesses(t *testing.T) {
 	if *sweepRuns == 0 {
 		t.Skip("needs -sweep-runs")

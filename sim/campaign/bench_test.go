@@ -12,6 +12,9 @@ import (
 // BenchmarkSeed measures the cost of a campaign on one core. Compare ops/cpu-s, which depends
 // little on machine load, and use the same -benchtime=Nx before and after a change, because each
 // iteration runs a different seed.
+//
+// In a build with -pgo, `odradek sim run --seeds 1-10000` simulated 286 hours in about 40 CPU
+// minutes.
 func BenchmarkSeed(b *testing.B) {
 	seed, simulated, operations := uint64(1), 0.0, 0
 	began := cpuTime(b)

@@ -8,6 +8,7 @@ import (
 )
 
 // Acknowledgement is one partition's part of a successful Produce response that reached its client.
+// A record that was sent with acks=0 never has one, so the page shows no check mark for it.
 type Acknowledgement struct {
 	// Requested is when the broker received the request, and At when the client received the
 	// response.

@@ -92,6 +92,7 @@ func (d *Driver) Restart() {
 //
 // Upgrade is like stopping the only instance after it has processed all records. To test a rolling
 // restart, or a change to a repartition topic with unprocessed records, use [Simulation].Upgrade.
+// Write some records first, because a change to an empty store is no conflict.
 func (d *Driver) Upgrade(topology *streams.Topology) {
 	d.t.Helper()
 	d.check(d.TryUpgrade(topology))

@@ -216,6 +216,9 @@ func (m *Manager) hasLoadedCommitted() bool {
 // their topics. Registering with that quorum would move all the node's partitions aside. Even a
 // node without partitions must not register, because its directory IDs would then appear in two
 // different metadata histories.
+//
+// The check passes if the metadata directory is in log.dirs and has registered with that quorum.
+// The partitions of a data disk that is mounted later then become strays.
 func (m *Manager) checkDataHistory(t *task.Task) error {
 	used := slices.IndexFunc(m.store.Dirs, func(d *storage.Dir) bool {
 		return d != m.store.Metadata && d.Recovered != nil &&

@@ -25,6 +25,8 @@ func (s *state) freeSlots(running []*move) int {
 
 // cancelSurplus restores the limit after a move has resumed, or an operator has lowered the limit.
 // A new controller first awaits the reports, or it could discard a nearly complete replica.
+// A move resumes with the election of a leader, which never waits for the healer. The rate limit
+// holds during the surplus too.
 func (h *Healer) cancelSurplus(running []*move) (records []record.Record) {
 	surplus := -h.freeSlots(running)
 	if surplus <= 0 || h.isStarting() {

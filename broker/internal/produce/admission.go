@@ -12,6 +12,7 @@ import (
 
 // When the memory for client state is full, a partition rejects the producers that it does not
 // know. The error is NOT_ENOUGH_REPLICAS, after which every client retries the same batch.
+// Evicting a known producer instead would allow duplicates.
 //
 // An unknown producer may start at any sequence, because its state may have expired. If memory
 // became free between two pipelined batches, the second would therefore overtake the first. Once a

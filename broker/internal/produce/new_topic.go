@@ -6,6 +6,7 @@ import "odradek/core/task"
 // partition. An error would cost a retry backoff, and is fatal to some clients. So Produce and
 // ListOffsets wait until the node has applied the metadata it has received, and retry once. They do
 // not wait if no metadata is pending, as for a topic that was never created.
+// A Fetch never waits. A request that does not wait gets a retriable error, as in Apache Kafka.
 
 // shouldRetry reports whether to retry a request whose legs have returned. A retry is safe only if
 // nothing was appended and no later request of the connection has started. Otherwise the retry

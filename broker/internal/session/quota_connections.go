@@ -12,7 +12,7 @@ const acceptDelayMax = 10 * time.Second
 
 // limitConnectionRate counts a new connection against the connection rate quotas. A connection that
 // exceeds its IP address's rate is rejected and not counted. One that exceeds the broker's or the
-// listener's rate is delayed.
+// listener's rate is delayed. It runs after the TLS handshake, so it does not limit handshakes.
 func (s *Session) limitConnectionRate() {
 	if s.ControllerListener {
 		return

@@ -15,6 +15,9 @@ const (
 	deadLetterRetryMax = 5 * time.Second
 )
 
+// startArchiving also runs when a worker's fetch has loaded the partition, and so writes the dead
+// letters that an earlier leader has left. Apache Kafka 4.4 does the same, with the same state and
+// settings, so either program continues the other's work.
 func (p *partition) startArchiving() {
 	if !p.archiving && p.state.Counts().Archiving > 0 {
 		p.archiving = true
@@ -23,7 +26,8 @@ func (p *partition) startArchiving() {
 }
 
 // runArchiving writes the pending dead letters. It retries indefinitely: a record is archived
-// without a dead letter only if the group no longer has a dead-letter topic.
+// without a dead letter only if the group no longer has a dead-letter topic. In a group without
+// backoff, a waiting record stalls the partition share.partition.max.record.locks offsets later.
 func (p *partition) runArchiving(t *task.Task) {
 	world := p.handler.World
 	for pause := retryInterval; !p.isClosed(); {

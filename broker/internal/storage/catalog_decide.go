@@ -22,7 +22,8 @@ type startupEvidence struct {
 
 // MayHaveRecords reports whether an empty log could hide a loss. The catalogue may be an old one
 // from a backup, so only the replica's directory can confirm that it has no records. A replica that
-// must catch up before it can lead needs no confirmation.
+// must catch up before it can lead needs no confirmation. Unless the metadata directory was
+// restored, an empty log loses nothing for a replica without known records.
 func (e startupEvidence) MayHaveRecords() bool {
 	return e.Records || (e.Home != homeOnline && e.Candidate)
 }

@@ -120,7 +120,8 @@ func (s *Store) homeOf(f *finding) (record.UUID, homeState) {
 
 // bestCopy returns the most complete log of a replica, or nil. There can be several after an
 // interrupted move, or after a disk was unavailable for a while. Among equal ones it prefers an
-// intact log, and then the given directory.
+// intact log, and then the given directory. Kafka fails to start if there are two, but a returning
+// disk must not stop the node.
 func (s *Store) bestCopy(r assignedReplica, preferred record.UUID) (best *Dir,
 	newest *log.RecoveredLog) {
 	for d := range s.recovered() {

@@ -12,6 +12,7 @@ import (
 // choose returns the online directory for a new log: the one that an operator or the metadata
 // names, unless it is full, stalled or cordoned, and otherwise one chosen by free space. A cordoned
 // directory is chosen only if no other can create a log, since the replica has to go somewhere.
+// Kafka counts partitions instead, but disks and partitions differ in size.
 func (s *Store) choose(topic string, id kafka.TopicPartition, assigned record.UUID) *Dir {
 	if len(s.Dirs) == 1 {
 		return s.Dirs[0]

@@ -20,7 +20,7 @@ const (
 )
 
 // upload copies the next closed segments, or else the records that are due. It reports whether more
-// may follow.
+// may follow. An upload from the active segment does not roll that segment.
 func (p *partition) upload(t *task.Task) (bool, error) {
 	m := p.term.manifest
 	if p.Remote.CopyDisabled {

@@ -160,6 +160,7 @@ func (r *request) topicsByName(t *task.Task) []kmsg.MetadataResponseTopic {
 	codes := r.create(t, missing)
 	// Describe the topics that now exist. Kafka creates topics asynchronously and reports them as
 	// missing in this response. Here creation has already finished, so that error would be wrong.
+	// A client that waits for the partitions to change could otherwise hang.
 	for i := range results {
 		t.Pace(1)
 		code := kafka.ErrUnknownTopicOrPartition

@@ -9,7 +9,8 @@
 // A second event is an effect (sim.Effects) at a step, which is a turn of one of the node's event
 // loops or a disk operation. Crashes expose state that is not durable, and those within I/O expose
 // partial work on several files. A stall or an isolation before a crash exposes responses that were
-// sent too early. Pauses expose timeouts and retries, and stalled shards expose races.
+// sent too early. Pauses expose timeouts and retries, and stalled shards expose races. A shutdown,
+// an isolation or a peer's crash moves leaders, coordinators and controllers.
 //
 // After a branch, the run heals and makes its usual checks, but skips the directed scenarios that
 // do not depend on the fault phase. A branch from outside that phase has no second event, because a

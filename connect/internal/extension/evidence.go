@@ -4,7 +4,7 @@ import "odradek/connect"
 
 // A sink's target is ahead of its group after a crash, but also after a restore of the brokers'
 // disks, which gives the same offsets to other records. Only a witness that is stored in the target
-// can distinguish the two.
+// can distinguish the two. A sink whose target stores no offsets continues from the restored ones.
 
 // WorkerEvidence describes a sink's partitions. The sink's methods may call it, except Close.
 type WorkerEvidence interface {

@@ -19,6 +19,8 @@ const (
 )
 
 // halt is a danger to data, stored in the connector's record until an operator acts.
+// It survives pauses, rebalances and worker restarts. Restarting, reconfiguring or stopping the
+// connector clears it.
 type halt struct {
 	Task int `json:"task"`
 	// Part is empty if the whole task has halted. A part is halted for all tasks, because a sink's

@@ -60,6 +60,8 @@ func (l Layout) statusPartition() gateway.TopicPartition {
 	return gateway.TopicPartition{Topic: l.StatusTopic}
 }
 
+// transactionalID starts with the group. The rest can change between releases, so users need a
+// prefixed ACL.
 func (l Layout) transactionalID(connector string, index int) string {
 	return l.Group + ":" + connector + ":" + strconv.Itoa(index)
 }

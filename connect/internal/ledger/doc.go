@@ -20,6 +20,7 @@
 // and another for each topic that it writes to. Compaction keeps 15 records per task, 13 of which
 // are checkpoints, and one for each topic that the task has ever written, until the offsets are
 // altered or reset. Offsets that exceed about 380 KB when compressed get no checkpoint.
+// The notes of a commit take about 300 bytes.
 //
 // The package is deterministic. Read records.go first, then ledger.go, open.go and rewind.go.
 package ledger

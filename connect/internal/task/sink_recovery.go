@@ -96,6 +96,8 @@ func (m *membership) watchLosses() {
 
 // settleLosses moves the marks from s.committed to s.marks. It commits a new one with each offset
 // that predates a loss, even a missing offset, so that later records are not in doubt.
+// A reset does not cover a missing offset until the sink has run. An offset that expires, or that
+// another tool sets, loses its mark and is in doubt again.
 func (s *sinkSession) settleLosses() (err error) {
 	// The recovery may have happened while the task was waiting for its offsets.
 	if s.group.losses, err = s.group.describeLosses(); err != nil {
@@ -131,6 +133,8 @@ func (s *sinkSession) settleLosses() (err error) {
 }
 
 // markInDoubt records and reports that lost commits may have covered the records from o to end.
+// The file, PostgreSQL and S3 sinks continue after the records that their target has. A sink whose
+// target stores no offsets continues at the group's offset, and can repeat records.
 func (s *sinkSession) markInDoubt(o gateway.Offset, end int64) error {
 	topic := s.group.topic(o.Topic)
 	if o.Offset < 0 {

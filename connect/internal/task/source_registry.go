@@ -5,6 +5,7 @@ import "odradek/internal/base/wait"
 // A source stays open while the schema registry is unavailable, because opening it again could
 // restart a snapshot. A sink needs nothing like this: it suspends the topic, as for a bad record.
 // If the registry denies access, the source's task fails instead, and is restarted.
+// A failed TLS handshake counts as an outage, so the cached schemas stay in use.
 
 const registryPart = "schema registry"
 

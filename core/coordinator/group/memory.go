@@ -132,6 +132,7 @@ type family struct{ length, application int }
 
 // familyOf returns the IDs of the same application and of similar length. The length separates
 // UUIDs from short names such as "app1", which also look generated.
+// Two applications whose group IDs are bare UUIDs count as one.
 func familyOf(id string) family {
 	return family{bits.Len(uint(len(id))), budget.Application(id)}
 }

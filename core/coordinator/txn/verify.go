@@ -54,6 +54,7 @@ func (c *Coordinator) VerifyReload(m coordinator.Moment, replay func(coordinator
 			want.Partitions = nil
 		}
 		if e.legacy {
+			// At transaction.version 0, Kafka's record format has no room for what identifies a retry.
 			want.PreviousProducerID, want.NextProducerID = kafka.NoProducerID, kafka.NoProducerID
 			want.LastEpoch = kafka.NoProducerEpoch
 			want.Version = 0

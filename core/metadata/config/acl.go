@@ -33,7 +33,8 @@ func aclDefinitions() []Definition {
 				" is created or deleted, and at most 1,000 changes per shard in 10 seconds."},
 		{Name: SuperUsers, Type: String, Importance: High,
 			Doc: "Semicolon-separated principals that bypass ACLs, such as User:admin;User:broker. The" +
-				" list must include the principals that nodes use to connect to each other."},
+				" list must include the principals that nodes use to connect to each other." +
+				" An ACL cannot replace that, because nodes elect a controller before they read ACLs."},
 	}
 }
 

@@ -16,7 +16,8 @@ func connectionDefinitions() []Definition {
 			", as a comma-separated list of ADDRESS:COUNT. ADDRESS is an IP address or localhost."}}
 }
 
-// HostLimits returns max.connections.per.ip.overrides by IP address, in canonical form.
+// HostLimits returns max.connections.per.ip.overrides by IP address, in canonical form. It rejects
+// host names other than localhost, because settings are applied without DNS lookups.
 func (l Layers) HostLimits() (map[string]int, error) {
 	value, _, _ := l.BrokerValue(MaxConnectionsOverrides)
 	limits := map[string]int{}

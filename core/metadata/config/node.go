@@ -113,7 +113,8 @@ var nodeDefinitions = [...]Definition{
 		Doc: "A comma-separated list of host:port addresses of existing nodes, which a new node uses" +
 			" to find its cluster. If unset, or if it lists only this node, the node creates a new" +
 			" cluster. With controller.quorum.auto.join.enable=true and an explicit node.id and" +
-			" listeners, it is the equivalent of --join."},
+			" listeners, it is the equivalent of --join. A broker that joins a static quorum discovers" +
+			" the voters at every startup, so give it several addresses."},
 	{Name: QuorumElectionBackoff, Type: Int, Default: "500", Importance: High, check: least(0),
 		Doc: "The maximum backoff in milliseconds before a less preferred successor of a resigning" +
 			" controller starts an election. Kafka's default is 1000."},
@@ -414,6 +415,7 @@ var nodeDefinitions = [...]Definition{
 		Doc: "The replication factor with which __consumer_offsets is created. If it is not set, a" +
 			" cluster uses its number of registered brokers or static voters, whichever is greater, up to" +
 			" 3. Kafka's default is always 3."},
+	// Kafka accepts less than 1 MiB, and then fails to create the topic for the first consumer.
 	{Name: OffsetsTopicSegmentBytes, Type: Int, Default: "104857600", Importance: High,
 		check: least(1 << 20),
 		Doc: "The segment.bytes with which __consumer_offsets is created. Smaller segments are" +

@@ -15,7 +15,7 @@ func rehearsalDefinitions() []Definition {
 				" store is only read, and all changes to it are kept in " + RemoteStorageURL + "." +
 				" Give all nodes the same two URLs. If both are on S3, they share the endpoint and the" +
 				" credentials. Records that the other cluster expires or purges meanwhile become" +
-				" unreadable."},
+				" unreadable. If that store is encrypted, the nodes also need access to its key."},
 	}
 }
 

@@ -1,5 +1,6 @@
 // Package bridge connects ordinary Kafka clients to simulated brokers. Simulated time follows
 // package time, which is virtual in a testing/synctest bubble and real elsewhere.
+// The brokers run the production code.
 //
 //	client <-> socket or pipe <-> link <-> simulated network <-> broker
 //

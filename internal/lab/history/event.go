@@ -102,7 +102,8 @@ const ManyAttempts = -1
 // Null is the text of a null value.
 const Null = "null"
 
-// Event is one line of a history. A completion needs only Type, Process, ID and its results.
+// Event is one line of a history. A completion needs only Type, Process, ID and its results. It may
+// repeat the fields of its invocation.
 type Event struct {
 	// Line is the event's line in the file that it was read from, or 0.
 	Line int `json:"-"`

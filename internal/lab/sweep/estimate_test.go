@@ -45,6 +45,7 @@ func TestRareLossGetsTheExactUpperBound(t *testing.T) {
 }
 
 // TestCoverage checks how often the interval of 50 observations contains the true mean.
+// For these distributions, 95% to 99% of the intervals do.
 func TestCoverage(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
 	sometimes := func(probability, value float64) float64 {

@@ -28,6 +28,9 @@ const (
 // values, and a new oneOf alternative only if no old value matches two. Nothing can be proved about
 // a new or changed pattern, about a schema that extends another with $dynamicRef or $recursiveRef,
 // or about a subschema that refers to itself without a property or an item in between.
+//
+// A closed alternative of a oneOf can gain an optional property, unless an old document without a
+// tag would then match two alternatives. Requiring the tag rules that out.
 func (s *Schema) CanRead(writer schema.Schema) []schema.Incompatibility {
 	w, ok := writer.(*Schema)
 	if !ok {

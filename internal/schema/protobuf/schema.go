@@ -231,6 +231,7 @@ func names(messages []protoreflect.MessageDescriptor) string {
 //
 // Most clients count the entry types of map fields, but Confluent's JavaScript client does not, nor
 // does its Java client with a text that has map fields. Their way is tried second.
+// Their records are therefore read correctly only if the position cannot mean another message.
 func (s *Schema) MessageAt(indexes []int) (schema.Message, error) {
 	if s.root.Messages().Len() == 0 {
 		return nil, errNoMessage

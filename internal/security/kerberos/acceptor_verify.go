@@ -92,6 +92,7 @@ func (r *keyring) checkTicket(part *messages.EncTicketPart, now time.Time) error
 	case part.Flags.At(flags.Invalid) == 1:
 		return fmt.Errorf("the ticket is not yet valid: it is postdated and needs kinit -v; %w",
 			sasl.ErrRetriable)
+	// Kafka accepts the next two kinds of tickets, but they do not prove an identity.
 	case slices.Equal(part.CName.NameString, []string{"WELLKNOWN", "ANONYMOUS"}):
 		return errors.New("the ticket is anonymous")
 	case len(part.Transited.Contents) > 0 && part.Flags.At(flags.TransitedPolicyChecked) == 0:

@@ -26,6 +26,7 @@ import (
 //
 // A timestamp lookup thus downloads the trailer and one chunk, and a new replica only the trailer.
 // A segment without an index is downloaded whole by its first read.
+// It is downloaded up to twice if the cache cannot hold one such segment for each slow consumer.
 
 // DefaultChunkBytes is the most that a chunk has, unless it is one larger batch.
 const DefaultChunkBytes = 64 << 10

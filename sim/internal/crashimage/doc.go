@@ -12,6 +12,8 @@
 //
 //	node.CrashImages = crashimage.New(world, seed, crashimage.Dense)
 //
+// Small journal files keep the images cheap.
+//
 // Images never change a run that passes: they schedule no event in it and draw none of its random
 // numbers. Expected contents come from the batches as they were appended, never from the files.
 //

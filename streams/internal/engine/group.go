@@ -76,7 +76,8 @@ func (j *join) usable() bool {
 }
 
 // mayRevoke reports whether a join is in progress in which a legacy leader can give a running task
-// to another member.
+// to another member. That is also assumed unless ProcessingTimeout exceeds SessionTimeout. With
+// AtLeastOnce, tasks keep running during such a join, but commit only after it.
 func (j *join) mayRevoke() bool { return j != nil && !j.done && !j.sent.Early }
 
 func (e *Engine) newMember() error {

@@ -27,6 +27,7 @@ type timerCheck struct {
 
 // releaseTimers tells the tasks whose wall-clock timers are due how far they must read before the
 // timers fire. While the brokers do not answer, the timers wait.
+// It runs between transactions, so a timer can be late by the commit interval.
 func (e *Engine) releaseTimers() error {
 	now := e.gateway.Now()
 	var waiting []*assigned

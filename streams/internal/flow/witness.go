@@ -16,6 +16,8 @@ const errKeyInTwoTasks gateway.PermanentError = "the inputs are not co-partition
 // witness finds a key of merged inputs that reaches two tasks, which is exact proof under any
 // partitioner. It covers the first keys of each input. Beyond those, placement stops at any key
 // that contradicts a known partitioner, and the keys of a custom one are sampled; see stratumOf.
+// Nothing predicts the partitions of those keys, and comparing all of them would cost as much as
+// repartitioning them. If the inputs share only a few keys, the task may therefore only warn.
 type witness[K any] struct {
 	*placement[K]
 	lists []*keyList[K] // of the inputs

@@ -14,6 +14,7 @@
 // [Check.Run] returns every task to its restored commit. If the stores cannot have the state of
 // that commit, it moves the task to their latest common checkpoint. Whatever is then lost, repeated
 // or unverifiable is a difference, which stops the application until an operator accepts it.
+// Lost output is reported instead of rewritten, because it cannot be attributed to commits.
 //
 // Output is unverifiable if version 0.4 or a tool has committed last, or if a task writes more
 // partitions than its offset metadata can list, about 900. With unprocessed input, so is the output

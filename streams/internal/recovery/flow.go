@@ -205,6 +205,7 @@ func (c *comparison) findSurplus(name string, w writes) ([]bool, error) {
 		})
 		if errors.Is(err, gateway.ErrAuthorization) && !c.isRepartition(name) {
 			// An output needs no Read permission. A lost transaction takes a record and a marker.
+			// Aborted records then look like surplus ones, so the application stops more often.
 			if log.ends[i] > w.survived[i]+1 {
 				c.differ(name, "output %s continues after offset %d, where the application may not "+
 					"read it, so results may be repeated", p, w.survived[i])

@@ -14,6 +14,7 @@ const overlapOffsets = 16
 // cluster that is restored from a backup keeps its topic IDs, and other instances may then write
 // different records up to the checkpoint and beyond. So the first restore starts a little early,
 // and compares the last records before the checkpoint with the store instead of applying them.
+// The check needs those records, and does not cover a store that stays open.
 type overlap struct {
 	pending bool            // the store has not been compared since it was opened
 	differs map[string]bool // the keys whose latest record so far differs from the store

@@ -30,7 +30,8 @@ The result is the rate at which the high watermark advances, and is valid only w
 
 With acks=all, each producer is limited to five batches of 1 MB per round trip. With acks=1, the
 producers stay at most 256 MiB ahead of the high watermark. The relays need no privileges, but do
-not reproduce packet loss or the limits of TCP windows.`,
+not reproduce packet loss or the limits of TCP windows. --producers 1,4 shows whether the client or
+the cluster is the limit.`,
 		Example: cli.Examples("odradek bench distance",
 			"odradek bench distance --round-trip 20ms --acks all --producers 1,4"),
 	}

@@ -43,7 +43,7 @@ type trafficLoad struct {
 }
 
 // prepare creates the topic and the files of each partition, and writes the backlog if the row
-// needs one, for at most a length of time.
+// needs one, for at most a length of time. The figures exclude this work.
 func (l *trafficLoad) prepare(ctx context.Context, length time.Duration) error {
 	c, t := l.cluster, l.row.topic()
 	if err := c.createLarge(ctx, t); err != nil {

@@ -24,6 +24,9 @@
 // is false is invalid. Profiling costs CPU time and forces garbage collections, so take figures
 // from a run without --profile.
 //
+// Apache Kafka acknowledges writes before it flushes them. For equal durability, either Kafka needs
+// log.flush.interval.messages=1, or Odradek needs flush.policy=background.
+//
 // To detect a regression, compare with another build. bulk and latency also accept --nodes 1.
 //
 //	odradek bench bulk --against ./other-odradek --warm-up 0s
@@ -32,6 +35,7 @@
 //
 //   - The latency of idle includes the client's timer delay, and "p50 ratio" is relative to the
 //     first row. Up to 40,000 idle partitions added no CPU time or latency beyond the noise.
+//   - An idle single node has about 60 MiB resident, of which 47 MiB are mapped files.
 //   - In partitions, "create ms" ends when every node reports full ISRs and every leader responds.
 //   - In partitions, "elections" and "fencings" count until the kill. The logs are rate-limited,
 //     which can lower a large count of fencings. The restart has a warm page cache.
@@ -67,6 +71,8 @@
 //     --against.
 //   - "deferred" is the cost of a clean shutdown after the row, and is not part of the median.
 //     Writeback by kernel threads counts for neither broker.
+//   - The clients share the CPUs with the nodes, and often limit "mib per second".
+//   - The controller listener is plaintext, even in the TLS rows.
 //
 // # tiered
 //

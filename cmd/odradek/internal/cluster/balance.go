@@ -87,6 +87,8 @@ The node may be down: its partitions are replicated from their leaders. Partitio
 leader or fit on no disk are skipped, and the command fails after moving the rest. The replication
 factor is lowered only with --allow-fewer-replicas.
 
+If the node could not be excluded, stop it promptly, or set its cordoned.log.dirs to *.
+
 Without --execute or --yes this is a dry run.
 
 ` + planOutputHelp,

@@ -34,7 +34,8 @@ surviving ISR member may lose its latest records. Without --execute or --yes thi
 
 A cluster that has lost the majority of its voters cannot change its metadata. Restart each
 surviving voter once with its usual settings and --lost-voters. The survivors continue from their
-own metadata, and the lost nodes can rejoin only with empty log directories.
+own metadata, and the lost nodes can rejoin only with empty log directories. A lost node keeps its
+replica assignments, so either reuse its ID, or drain and remove it.
 
 --execute then runs an unclean leader election for each partition without a surviving ISR member.
 Records that the new leader does not have are permanently lost. An offline partition without a

@@ -63,7 +63,7 @@ func statusCommand(c *cli.Console) *cobra.Command {
 A task is FAILED even if only one of its parts, such as a topic, table or file, has failed or
 halted. RECORDS counts committed records, REJECTED skipped ones, and FAILURES failed attempts.
 LOSSES counts how often data was lost, which does not stop the task. The counts start when a worker
-receives the task or you restart it.
+receives the task or you restart it. The connector itself stays RUNNING while a task is FAILED.
 
 Piped output is tab-separated: connector, task, state, worker, records, rejected, failures, last
 error, halted, losses, failed parts.`,

@@ -39,7 +39,8 @@ type simulatorPages struct {
 }
 
 // registerSimulator adds /simulator and the pages below it. A run ends with its request's context,
-// so there is nothing to close.
+// so there is nothing to close. Runs do not touch the cluster, so they need no ACL and also work
+// with --read-only.
 func registerSimulator(router *web.Router, options SimulatorOptions) {
 	child := simulatorChild{options.Executable, runTimeout, outputBytesMax}
 	p := &simulatorPages{options, newSimulationRunner(child.run)}

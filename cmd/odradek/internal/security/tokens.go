@@ -26,7 +26,9 @@ func TokensCommand(c *cli.Console) *cobra.Command {
 		Use:   "tokens",
 		Short: "Create, list, renew and expire delegation tokens",
 		Long: `Manage delegation tokens. The brokers need delegation.token.secret.key, and the connection
-must be authenticated by SASL or a client certificate, not by a token.`,
+must be authenticated by SASL or a client certificate, not by a token.
+
+A token lets a job's workers authenticate as its owner, without the owner's password.`,
 		Example: cli.Examples("odradek tokens create --user alice", "odradek tokens list"),
 	}
 	k := connection.Register(c, command)

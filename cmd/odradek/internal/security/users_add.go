@@ -33,6 +33,9 @@ func userAddCommand(k *connection.Connector) *cobra.Command {
 		Long: `Create or replace a user's SCRAM-SHA-256 and SCRAM-SHA-512 credentials. Connections that
 authenticated with the old password stay open.
 
+If you change the password of the nodes' user, restart each node with it. Until the last restart,
+ISRs shrink and writes may fail. Switching the nodes to a second user avoids that.
+
 If all listeners require SASL, the cluster needs a user before its first startup. Use --data to
 write the credentials directly to the log directory of each initial node: its
 metadata.log.dir, or else the first of log.dirs. kafka-storage.sh format --add-scram works too.`,

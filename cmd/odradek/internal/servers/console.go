@@ -45,6 +45,9 @@ Each attempted change is logged as "console action", at any log level. Its outco
 unchanged, refused, partial or failed. The field forwarded_for is the unverified claim of a peer
 that is not a trusted proxy. Passwords, tokens and the contents of records are never logged.
 
+A search ignores case, but does not normalize Unicode or match the Turkish dotted and dotless I
+with i. If you replace the registry, records can appear with its previous schemas for a minute.
+
 To download an export with curl, pass --compressed. Otherwise a proxy can time out.`,
 		Example: cli.Examples(
 			"odradek console",

@@ -29,7 +29,7 @@ type startingNode struct {
 	addrs []string
 }
 
-// newStartingNode returns a node with a random secret.
+// newStartingNode returns a node with a random secret. The secret is never stored.
 func newStartingNode() *startingNode {
 	return &startingNode{Secret: rand.Text(), ready: make(chan struct{})}
 }

@@ -11,6 +11,7 @@ import (
 // Branches are classified by the repository's naming conventions, without type information.
 // A failure that is reported only as false or nil is missed, and so is a loop that retries without
 // such a name. A few counted blocks are not error handling.
+// The operands of a condition are not counted separately.
 var (
 	// errorVariable matches the variables, fields and methods that hold an error.
 	errorVariable = regexp.MustCompile(

@@ -34,7 +34,8 @@ that is unknown is null. A latency counts the records that never succeeded as fa
 are still on their way as censored. stall_unfinished marks the stall times as lower bounds.
 
 The exit status is 0 for a pass; 1 if an expectation fails, a wait times out or a fault never takes
-effect; 2 for an invalid file or an impossible step; 4 for a bug in Odradek; and 130 after Ctrl-C.`
+effect; 2 for an invalid file, an exceeded limit or an impossible step; 4 for a bug in Odradek; and
+130 after Ctrl-C.`
 
 // PlayCommand returns `odradek sim play`.
 func PlayCommand(c *cli.Console) *cobra.Command {

@@ -27,7 +27,8 @@ goes to the uncordoned directory with the most free space.
 
 The command prints the moves and waits for them. They continue if it is interrupted. To limit their
 rate, set replica.alter.log.dirs.io.max.bytes.per.second on the broker. It must exceed the rate at
-which the moving partitions are written. Name a directory as "odradek log-dirs" prints it.
+which the moving partitions are written. Name a directory as "odradek log-dirs" prints it: a
+relative entry of log.dirs stays relative.
 
 If the broker restarts, the copy starts again. Repeat the command after a power loss, and after any
 restart if the topic's name has more than 220 characters.

@@ -40,6 +40,9 @@ Only the others are discarded: consumers then pass their offsets. Archived objec
 Piped output is tab-separated: topic, partition, start, end, action (relist, copy, discard, or
 expire for records that are deleted anyway), status (planned, repaired or failed).
 
+Replacing the last uploaded segment loses its producer state. A new replica that starts there can
+then write an earlier batch again if its producer retries it.
+
 --replace-log works the other way round, for a partition whose log differs from the store: it
 gives up the local records and continues with the store's. It prints the same as
 'odradek remote restore'.`,

@@ -11,6 +11,7 @@ import (
 
 // strays indexes the cursors whose own log has no file for them. Such a file can return, or appear
 // in another log, when a directory is mounted, restored or moved.
+// Reading also continues if the setting file is changed to the new place.
 type strays struct {
 	plans   []*plan
 	byInode map[uint64][]*cursor

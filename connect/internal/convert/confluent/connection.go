@@ -85,7 +85,8 @@ func registryURLs(config connect.Config) string {
 	return strings.Join(urls, ",")
 }
 
-// Open implements convert.Remote.
+// Open implements convert.Remote. access must allow the registry and the key stores, even if
+// they are set in the worker's own properties.
 func (c *converter) Open(access connect.Access) (err error) {
 	config, _ := clientConfig(c.config)      // validated
 	urls, _ := client.ParseURLs(config.URLs) // likewise

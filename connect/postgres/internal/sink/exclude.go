@@ -197,6 +197,7 @@ func (w *writer) explainsAbsence(
 		return false, nil
 	}
 	typed := slices.ContainsFunc(c.values, func(v cell) bool { return v.Schema != nil })
+	// A flat record without a schema may omit any field, so an absence is no sign of a rename.
 	sparse := !c.regular && !typed
 	mayBeAbsent := !creating && (sparse || isMetadata(e.field))
 	similar := slices.ContainsFunc(c.values, func(v cell) bool { return resembles(v.name, e.field) })

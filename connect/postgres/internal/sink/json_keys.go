@@ -15,6 +15,7 @@ import (
 // A character column stores a string of a JSON key without its quotes. Release 0.4 kept them, and
 // without them "1" and 1 are one key. Each route therefore records the kinds of such keys that it
 // has written, and a kind that is new to a table is checked against the rows and the other kinds.
+// For other keys, the column's type decides which are equal.
 
 // keyKinds is a set of kinds of JSON values. It is stored in the history.
 type keyKinds int

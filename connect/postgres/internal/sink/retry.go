@@ -34,7 +34,8 @@ type retrier struct {
 	reported []string
 }
 
-// retry takes at most a third of the task's time, and backs off while nothing changes.
+// retry takes at most a third of the task's time, and backs off while nothing changes. The server
+// logs each failed attempt.
 func (r *retrier) retry(ctx context.Context) error {
 	began := time.Now()
 	if began.Before(r.next) {

@@ -20,7 +20,8 @@ import (
 // arrives. Such a change waits in waitingTable, which commits with the offsets. Later changes of
 // the same row are merged into it, because the state that it needs may have passed for good.
 const (
-	// These bound the waiting changes of one table.
+	// These bound the waiting changes of one table. A topic that reaches them stays stopped if the
+	// changes refer to later rows of the same topic.
 	waitingRowsMax, waitingBytesMax = 20_000, 64 << 20
 
 	oneWaiting = " FROM " + waitingTable + " WHERE (connector, target, id) = ($1, $2, $3)"

@@ -36,7 +36,8 @@ var hidingSettings = []connect.Setting{
 			"clear. Any other hidden column in a key stops its table."},
 }
 
-// hidingRules collects the entries of the settings that hide data.
+// hidingRules collects the entries of the settings that hide data. Those of
+// message.prefix.exclude.list cannot be checked, because prefixes are in no catalog.
 func (c *config) hidingRules() hidingRules {
 	optional := map[string]bool{}
 	for _, pattern := range c.optionalEntries {

@@ -10,7 +10,8 @@ import (
 // historyField has the OID in the source partition of a table's history.
 const historyField = "hidden_table"
 
-// storedHistory is the stored form of a tableHistory.
+// storedHistory is the stored form of a tableHistory. Because it is in the offsets, masks and
+// exclude lists also cover changes that are made while the connector is down.
 type storedHistory struct {
 	Database string       `json:"database"`
 	Table    tableHistory `json:"table"`

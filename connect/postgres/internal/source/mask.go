@@ -74,6 +74,7 @@ func (p *parser) maskRules() (rules []maskRule) {
 }
 
 // mask returns the mask of a column that entries match by the given qualified names, or nil.
+// It rejects a mask for a type that it does not fit. Debezium would send such a column unmasked.
 func (s *source) mask(
 	names []string, t catalog.Type, codec event.ColumnCodec,
 ) (*event.Mask, error) {

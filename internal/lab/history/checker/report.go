@@ -25,7 +25,8 @@ const (
 //
 // They are Jepsen's names where it has one. However, AbortedRead is its G1a, and CircularRead its
 // G1c without write-write edges. PollSkip and the two nonmonotonic anomalies include its int-
-// variants.
+// variants. Jepsen has no name for PhantomRead, FutureRead, StaleRead, DeletedRead, InvalidBounds
+// or OffsetGap. It does not fail a history for its real-time order.
 const (
 	LostWrite           = "lost-write"
 	InconsistentOffsets = "inconsistent-offsets"

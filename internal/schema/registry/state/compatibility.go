@@ -121,6 +121,8 @@ func (s *State) compare(c *candidate, e *entry, direction Level) (messages []str
 	return messages
 }
 
+// canRead applies the subject's policy. LOGICAL only compares Avro's logical types and scales, and
+// makes none of Confluent's checks for Flink and Iceberg.
 func (s *State) canRead(subject string, reader, writer schema.Schema) []schema.Incompatibility {
 	logical, ok := reader.(interface {
 		CanReadLogical(schema.Schema) []schema.Incompatibility

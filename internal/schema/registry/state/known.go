@@ -23,6 +23,9 @@ func (c *candidate) isValue() bool { return strings.HasSuffix(c.subject, "-value
 
 // registered returns the live version that makes a registration unnecessary, or nil. The version is
 // that of the Registration. Except in an import, it leaves the candidate with what it inherits.
+//
+// Producers with auto.register.schemas=false only look a schema up, so they avoid the error about
+// keys and keep the ID.
 func (s *State) registered(c *candidate, version int) (*entry, error) {
 	request := c.Definition
 	mode := s.effectiveMode(c.subject)

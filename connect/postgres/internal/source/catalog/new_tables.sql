@@ -5,6 +5,8 @@
 -- A migration can still add such a table itself, or make it unlogged while it is empty. The
 -- publication stays locked until that transaction ends, so a concurrent migration is not covered.
 --
+-- Creating a table takes a few milliseconds longer.
+--
 -- Install it after guard.sql, and in the same way.
 
 -- Reports whether a table has ever had a row, like Written in the package catalog.

@@ -5,6 +5,7 @@
 // Booleans, integers and floats keep their types. Bit strings are little-endian bytes, or a boolean
 // for length 1, and a point is a struct. Character types, enums, ranges, addresses, JSON, XML,
 // UUIDs, ltree and tsvector are text. ColumnModes selects the other formats.
+// An array of any of these is an array, and a domain has the format of its base type.
 //
 // The events differ from Debezium's, which testdata/debezium of package source has, in these ways:
 //   - A nullable column has no default, because converters would replace NULL with it.
