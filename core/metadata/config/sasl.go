@@ -63,7 +63,9 @@ func saslDefinitions() []Definition {
 		{Name: SASLJAAS, Type: Password, Unset: true, Importance: Medium, Scope: PerMechanism,
 			FixedHere: restart,
 			Doc: "The JAAS login modules. The user_NAME=\"PASSWORD\" options of a PlainLoginModule" +
-				" define the PLAIN users. The username and password options of a PlainLoginModule or" +
+				" define the PLAIN users. A user who is defined twice has only one valid password: that" +
+				" of the first module, and within a module that of the last option." +
+				" The username and password options of a PlainLoginModule or" +
 				" ScramLoginModule are this node's credentials for connecting to other nodes. A" +
 				" Krb5LoginModule names the node's Kerberos principal and keytab. The KafkaServer" +
 				" section of a JAAS file, named by -Djava.security.auth.login.config=FILE in KAFKA_OPTS," +

@@ -18,7 +18,8 @@ const extrasSetting = "preserve.additional.properties"
 
 const jsonDoc = "Writes and reads JSON with a registered JSON Schema. A sink reads an object " +
 	"with properties as a struct, following $ref and allOf. A property that is not required is " +
-	"optional, and gets its default if it is missing. An integer has 64 bits and a number is a " +
+	"optional, and gets its default if it is missing. A default of another type is ignored. " +
+	"An integer has 64 bits and a number is a " +
 	"double; a value that does not fit makes a bad record. A tuple, a value that contains itself, " +
 	"and one with alternatives that are not all strings become JSON text. A source omits a null " +
 	"that the schema does not allow. It writes NaN and the infinities as strings, which a consumer " +
