@@ -45,6 +45,7 @@ func newRoot(c *cli.Console) *cobra.Command {
 against any Kafka-compatible broker.
 
 "odradek help connection" lists the flags that select a cluster and authenticate to it.
+"odradek help previews" explains --dry-run, --yes and --force.
 "odradek help aliases" lists the spellings of Kafka's tools and of rpk that also work.`,
 		Example: cli.Examples(
 			"odradek serve                                 # start a broker with data in ./odradek-data",
