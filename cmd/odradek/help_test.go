@@ -46,7 +46,7 @@ func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 			for _, part := range strings.Split(line, "|") {
 				words := splitWords(part)
 				if len(words) > 0 && words[0] == "odradek" {
-					found := checkExample(t, command.CommandPath(), words[1:])
+					found := checkExample(t, command.CommandPath(), words[1:], false)
 					own = own || strings.HasPrefix(found+" ", command.CommandPath()+" ")
 				}
 			}
@@ -58,8 +58,8 @@ func TestEveryCommandHasAnExampleThatParses(t *testing.T) {
 }
 
 // checkExample checks that an example line parses, and returns the path of the command that it
-// calls.
-func checkExample(t *testing.T, commandPath string, words []string) string {
+// calls. Prose can name a command without its arguments.
+func checkExample(t *testing.T, commandPath string, words []string, inProse bool) string {
 	for i, word := range words {
 		if word == ">" || word == "<" {
 			words = words[:i]
@@ -83,8 +83,7 @@ func checkExample(t *testing.T, commandPath string, words []string) string {
 	if err := command.ParseFlags(rest); err != nil {
 		t.Errorf("%s: example %q: %v", commandPath, words, err)
 	}
-	// Prose can name a command without its arguments.
-	onlyNamed := strings.HasSuffix(commandPath, ".md") && command.Flags().NArg() == 0
+	onlyNamed := inProse && command.Flags().NArg() == 0
 	if command.Args != nil && !onlyNamed {
 		if err := command.Args(command, command.Flags().Args()); err != nil {
 			t.Errorf("%s: example %q: %v", commandPath, words, err)

@@ -79,8 +79,8 @@ func TestDocumentedCommandsExist(t *testing.T) {
 			return err
 		}
 		for _, line := range commandLines(string(text)) {
-			words := splitWords(line)
-			if checkExample(t, path, words[1:]) != "" {
+			words := splitWords(line.text)
+			if checkExample(t, path, words[1:], line.inProse) != "" {
 				found++
 			}
 		}
@@ -94,9 +94,14 @@ func TestDocumentedCommandsExist(t *testing.T) {
 	}
 }
 
+type commandLine struct {
+	text    string
+	inProse bool
+}
+
 // commandLines returns the odradek invocations in code blocks and inline code.
-func commandLines(markdown string) []string {
-	var lines []string
+func commandLines(markdown string) []commandLine {
+	var lines []commandLine
 	inBlock := false
 	add := func(code string) {
 		code, _, _ = strings.Cut(code, " #")
@@ -108,7 +113,7 @@ func commandLines(markdown string) []string {
 				part = after
 			}
 			if strings.HasPrefix(part, "odradek ") && !strings.Contains(part, "COMMAND") {
-				lines = append(lines, part)
+				lines = append(lines, commandLine{part, !inBlock})
 			}
 		}
 	}
