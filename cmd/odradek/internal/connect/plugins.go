@@ -72,7 +72,6 @@ The settings of the built-in classes are also in docs/reference/connectors.md.`,
 
 // describeSetting returns a heading and a wrapped description, which is too long for a table.
 func describeSetting(s connectapi.Setting) string {
-	const columns = 100
 	kind := strings.ToLower(s.Type)
 	if s.Required {
 		kind += ", required"
@@ -80,15 +79,8 @@ func describeSetting(s connectapi.Setting) string {
 		kind += ", default " + *s.Default
 	}
 	lines := []string{cli.Escape(s.Name + " (" + kind + ")")}
-	for i, word := range strings.Fields(cli.Escape(s.Documentation)) {
-		last := len(lines) - 1
-		if i > 0 && len(lines[last])+1+len(word) <= columns {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, "    "+word)
-		}
-	}
-	return strings.Join(lines, "\n")
+	lines = append(lines, cli.WrapText(cli.Escape(s.Documentation))...)
+	return strings.Join(lines, "\n    ")
 }
 
 func builtinClasses(context.Context) (all []connectapi.Plugin, _ error) {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/cmd/internal/cli"
 	"odradek/core/kafka"
 	"odradek/internal/base/readable"
 	"odradek/internal/base/units"
@@ -209,15 +210,4 @@ func countsText(counts []whyCount) string {
 func formatInstant(at kafka.Instant) string { return readable.Seconds(time.Duration(at), 4) }
 
 // wrap breaks a paragraph into lines.
-func wrap(text string) string {
-	const columns = 96
-	var lines []string
-	for _, word := range strings.Fields(text) {
-		if last := len(lines) - 1; last >= 0 && len(lines[last])+1+len(word) <= columns {
-			lines[last] += " " + word
-		} else {
-			lines = append(lines, word)
-		}
-	}
-	return strings.Join(lines, "\n")
-}
+func wrap(text string) string { return strings.Join(cli.WrapText(text), "\n") }
