@@ -137,7 +137,8 @@ func (t *pipelineTest) judge(out *scan) (*Counts, error) {
 func (t *pipelineTest) noOutput(out *scan) error {
 	if out.unmatched > 0 {
 		return fmt.Errorf("none of the %d records in %s has the ID of an input record, such as "+
-			"%.80q, in its %v; match by another part. One of them has %s", out.unmatched, t.plan.Output,
+			"%.80q, in its %v; match by another part with --match, or with Match in a Go test. "+
+			"One of them has %s", out.unmatched, t.plan.Output,
 			t.inputs[0].id, t.plan.outputID, out.sample)
 	}
 	hint := ""

@@ -39,7 +39,8 @@ func TestFormatKeepsTheTextBetweenWrappedErrors(t *testing.T) {
 func TestFormatJoined(t *testing.T) {
 	err := errors.Join(Wrap("delete topic a", kerr.TopicAuthorizationFailed), errors.New("second"))
 	want := "delete topic a: Not authorized to access topics: [Topic authorization failed.] " +
-		"(TOPIC_AUTHORIZATION_FAILED)\nhint: check the ACLs of this principal\nodradek: second"
+		"(TOPIC_AUTHORIZATION_FAILED)\nhint: check the ACLs of this principal; producing to a missing " +
+		"topic also needs Create\nodradek: second"
 	if got := Format(err); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}

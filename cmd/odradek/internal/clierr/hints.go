@@ -33,9 +33,10 @@ var hints = map[*kerr.Error]string{
 	kerr.KafkaStorageError: "the broker's disk is full or has failed, or a partition or its remote " +
 		"storage is corrupt; check the broker log",
 	kerr.ClusterAuthorizationFailed:         "check the ACLs of this principal",
-	kerr.TopicAuthorizationFailed:           "check the ACLs of this principal",
 	kerr.GroupAuthorizationFailed:           "check the ACLs of this principal",
 	kerr.TransactionalIDAuthorizationFailed: "check the ACLs of this principal",
+	kerr.TopicAuthorizationFailed: "check the ACLs of this principal; producing to a missing " +
+		"topic also needs Create",
 	kerr.NonEmptyGroup: "stop the group's members first; " +
 		"`odradek groups describe GROUP --members` shows them",
 	kerr.GroupSubscribedToTopic: "stop the members that subscribe to the topic; `odradek groups " +
