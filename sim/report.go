@@ -177,6 +177,9 @@ type Site struct {
 	Hit, Miss uint64
 }
 
+// Sometimes counts a coverage site, like env.Trace.Sometimes, for code that runs on no node.
+func (w *World) Sometimes(site string, hit bool) { w.sites.count(site, hit) }
+
 // sites holds the Site counters by name.
 type sites struct {
 	byName map[string]*Site

@@ -110,7 +110,7 @@ const importOrder = `
 	internal/base/wait < internal/testing/suite
 		< internal/testing/enumerate, internal/testing/swarm;
 	core/env < internal/testing/enumerate;
-	internal/testing/branchcount, internal/testing/requestfuzz < sim;
+	internal/testing/branchcount, internal/testing/exempt, internal/testing/requestfuzz < sim;
 	core/env, internal/testing/suite < core/env/envtest;
 	core/env < internal/tiered/objectstore/objecttest;
 	internal/base < internal/testing/script;

@@ -95,6 +95,9 @@ func (r *simRun) runCampaign(ctx context.Context) error {
 		fmt.Fprintf(r.console.Err, "interrupted after %d of %d seeds\n", s.runs, r.last-r.first+1)
 	}
 	s.print(r.console)
+	if r.exemptions {
+		s.exemptions.print(r.console.Err)
+	}
 	if err := r.writeDecisiveHistory(s); err != nil {
 		return err
 	}
@@ -121,12 +124,13 @@ type summary struct {
 	began             time.Time
 	faults            int64
 	places            []disk.Reached
+	exemptions        exemptionTally
 }
 
 // collectResults prints and aggregates results as runs complete. It calls stop once the output
 // cannot be written.
 func (r *simRun) collectResults(rows <-chan *runResult, stop func()) *summary {
-	s := &summary{began: r.console.Now()}
+	s := &summary{began: r.console.Now(), exemptions: exemptionTally{}}
 	total := r.last - r.first + 1
 	bar := cli.NewProgress(r.console)
 	for row := range rows {
@@ -158,6 +162,7 @@ func (s *summary) add(row *runResult) {
 	s.searched.Add(row.result.Searched)
 	s.faults += faultsFired(report)
 	s.places = disk.Merge(s.places, report.Places)
+	s.exemptions.add(report)
 	switch row.result.Verdict {
 	case check.Fail:
 		s.failed = append(s.failed, report.Seed)
@@ -222,6 +227,8 @@ type jsonRow struct {
 	Reason      string           `json:"reason,omitempty"`
 	// Places holds the counters for each crash point: a write, sync, rename or remove.
 	Places map[string]jsonPlace `json:"places"`
+	// Exemptions counts the uses of each exemption, if --exemptions is set.
+	Exemptions map[string]uint64 `json:"exemptions,omitempty"`
 }
 
 func (r *simRun) printJSON(row *runResult) {
@@ -238,6 +245,9 @@ func (r *simRun) printJSON(row *runResult) {
 	}
 	if report.Failure != nil {
 		line.Reason = report.Failure.Error()
+	}
+	if r.exemptions {
+		line.Exemptions = exemptionUses(report)
 	}
 	text, err := json.Marshal(line)
 	if err != nil {

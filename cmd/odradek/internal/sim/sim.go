@@ -86,7 +86,7 @@ fault that would destroy the last copy of a record.
 --json prints one line per run: seed, verdict (pass, fail, undecided), hash, events, simulated_ms,
 wall_ms, operations, crash_images, faults (counts by kind), directed_faults (those of them that
 scenarios injected) and places (for each crash point on disk, how often it was reached and the
-number of crashes before, during and after it).`,
+number of crashes before, during and after it). --exemptions adds exemptions (uses by name).`,
 		Example: cli.Examples(
 			"odradek sim run --seed 42                     # one run and its verdict",
 			"odradek sim run --seeds 1-1000                # a campaign on all cores",
@@ -127,6 +127,8 @@ number of crashes before, during and after it).`,
 		"seed to this `FILE`, for jepsen check;\nwith {seed} in the name, that of every seed")
 	flags.StringVar(&r.decisions, "decisions", "",
 		"replay the decisions in this file (the output of --shrink)")
+	flags.BoolVar(&r.exemptions, "exemptions", false,
+		"report how often each exemption from a rule was used")
 	flags.IntVar(&r.jobs, "jobs", 0, "number of parallel runs (default: one per core)")
 	flags.StringVar(&r.cpuProfile, "cpuprofile", "",
 		"write a pprof CPU profile to this file")
@@ -181,6 +183,8 @@ type simRun struct {
 	decisions string
 	jobs      int
 	asJSON    *bool
+	// exemptions selects the report of the exemptions that were used.
+	exemptions bool
 	// cpuProfile and allocProfile are files to write, or empty.
 	cpuProfile, allocProfile string
 
@@ -242,6 +246,11 @@ func (r *simRun) runSeed(ctx context.Context) error {
 		r.printJSON(row)
 	} else {
 		r.printReport(row)
+	}
+	if r.exemptions && !*r.asJSON {
+		tally := exemptionTally{}
+		tally.add(row.result.Report)
+		tally.print(&r.out)
 	}
 	if r.decisions == "" {
 		r.noteDeviations(r.console.Err, row.result.Report)
