@@ -43,7 +43,7 @@ var ruleSubjects = []ruleSubject{
 	{title: "Wrong clocks", names: "^CK-"},
 	{title: "Healing", names: "^H-", intro: "The workload `healing` checks these rules."},
 	{title: "Tiered storage", names: "^OL?-"},
-	{title: "Security", dir: "sim/campaign/internal/security/",
+	{title: "Security", dir: "sim/campaign/internal/requests/security_",
 		intro: "These names appear in the message of a `sound-answer` failure."},
 	{title: "Client libraries", dir: "sim/testbed/",
 		intro: "These rules apply to stream processing, connectors and the schema registry."},

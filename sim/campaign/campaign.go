@@ -5,15 +5,12 @@ import (
 
 	"odradek/jepsen/check"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/coverage"
-	"odradek/sim/campaign/internal/groupfuzz"
+	"odradek/sim/campaign/internal/checks"
+	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/groups"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/queues"
 	"odradek/sim/campaign/internal/requests"
-	"odradek/sim/campaign/internal/settings"
 	"odradek/sim/campaign/internal/shape"
-	"odradek/sim/campaign/internal/transitions"
-	"odradek/sim/campaign/internal/txn"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 )
@@ -49,9 +46,9 @@ func Do(c sim.Config) *Result {
 }
 
 // do executes one run. collector may be nil. The Run is nil if its settings are invalid.
-func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
+func do(c sim.Config, collector *checks.Collector) (*Result, *Run) {
 	c.Nodes = nodeCount(c)
-	fixed, err := settings.Parse(c.Settings, baseWorkload(c), c.Nodes)
+	fixed, err := checks.ParseSettings(c.Settings, baseWorkload(c), c.Nodes)
 	if err != nil && !errors.Is(err, ErrUnsafeSetting) {
 		return rejected(c, err), nil
 	}
@@ -61,9 +58,9 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 	s.DrawTraits()
 	s.DrawHealer()
 	s.DrawTiering()
-	groupfuzz.Draw(s)
-	txn.Draw(s)
-	queues.Draw(s)
+	groups.DrawFuzzers(s)
+	clients.DrawTransactions(s)
+	groups.DrawQueues(s)
 	s.DrawCoordinatorTopics()
 	s.DrawStreams()
 	requests.Draw(s)
@@ -76,7 +73,7 @@ func do(c sim.Config, collector *transitions.Collector) (*Result, *Run) {
 	if err != nil {
 		return rejected(c, err), nil
 	}
-	transitions.Watch(r.harness, c.Branches, collector)
+	checks.WatchTransitions(r.harness, c.Branches, collector)
 	images := r.takeCrashImages(c.Workload, disabled)
 	result := r.execute()
 	result.CrashImages = images.Images
@@ -128,4 +125,4 @@ func NodesFor(workload string, seed uint64) int {
 }
 
 // MustHappen returns the coverage sites that a campaign must hit, named as in sim.Report.Sites.
-func MustHappen() []string { return coverage.MustHappen() }
+func MustHappen() []string { return harness.MustHappen() }

@@ -5,7 +5,7 @@ import (
 
 	"odradek/sim"
 	"odradek/sim/campaign"
-	"odradek/sim/campaign/internal/disks"
+	"odradek/sim/campaign/internal/storage"
 )
 
 func disksRun(seed uint64, nodes int) sim.Config {
@@ -35,5 +35,5 @@ func TestDisks(t *testing.T) {
 			runs = append(runs, seedRun{disksRun(seed+1, 3), "disks, 3 nodes"})
 		}
 	}
-	expectSites(t, runs, disks.Sites())
+	expectSites(t, runs, storage.DiskSites())
 }

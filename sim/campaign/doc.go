@@ -15,29 +15,17 @@
 //
 // This package only composes the packages in internal/:
 //
-//	shape, crashpoints            the configuration that a seed selects
-//	history, coverage, reserved   the recorded operations, expected topics and coverage sites
-//	rpc, metadatalog              request builders, error classes, offline metadata edits
-//	harness                       world, nodes, actors and failure reporting
-//	inspection                    continuous checks of the nodes' state, errors and settings
-//	causes                        a fault behind every election, fencing and ISR shrink
-//	transitions                   what a run reaches, for guided search
-//	degradation                   causes of late responses, closed connections and rebalances
-//	clients, admin                producers, consumers, the scanner and the admin client
-//	consumergroups, txn, takeover workloads with their own state and checks
-//	queues                        share groups
-//	streamsgroups                 streams groups
-//	badinput, groupfuzz           invalid and unusual requests
-//	requests                      generated requests of every API, in runs of their own
-//	modelcheck, quotas, security  clients that check each response as it arrives
-//	scenarios, corruption         scripted failures
-//	lostwrites                    a disk that loses and misdirects writes
-//	healing                       lost, new and full brokers, and the controller's own moves
-//	tiered                        the bucket of tiered storage, against the replicas
-//	timeliness, truncation        deadlines on idle brokers; log truncation under disk faults
-//	cleanup                       everything that should expire or be deleted eventually is
+//	shape       the configuration that a seed selects
+//	harness     the world, nodes, actors, history and failure reporting
+//	clients     producers, consumers, transactions, the scanner and the admin client
+//	groups      consumer, share and streams groups
+//	requests    malformed, unauthorized and generated requests
+//	storage     corruption, several disks, Apache Kafka's directories and tiered storage
+//	healing     lost, new and full brokers, and the controller's own moves
+//	checks      the general checks that accompany every run
+//	scenarios   scripted failures
 //
-// To add a workload, implement harness.Workload in a new package and add it in Run.addClients;
-// internal/txn/workload.go is an example. Read run.go and phases.go first. See
+// To add a workload, implement harness.Workload and add it in Run.addClients;
+// internal/clients/txn_workload.go is an example. Read run.go and phases.go first. See
 // docs/internals/simulation.md.
 package campaign

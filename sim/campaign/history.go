@@ -10,7 +10,7 @@ import (
 	"odradek/internal/lab/history"
 	"odradek/jepsen/check"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/txn"
+	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/trace"
 )
 
@@ -64,7 +64,7 @@ func (r *Run) operations(recording *trace.Recording) []history.Event {
 	conversion := history.Conversion{
 		Time:         timeOf,
 		Process:      h.ClientOf,
-		Transactions: txn.HistoryOf(r.workloads),
+		Transactions: clients.HistoryOf(r.workloads),
 	}
 	first := cmp.Or(h.BeforePowerLoss, &h.Recorder)
 	events := history.FromCheck(conversion, first.Histories(h.Ledger, h.Shape.KeepsTombstones)...)

@@ -2,15 +2,15 @@ package campaign
 
 import (
 	"odradek/sim"
-	"odradek/sim/campaign/internal/transitions"
+	"odradek/sim/campaign/internal/checks"
 )
 
 // Feature is something that a run has reached: a transition, a transition soon after a fault, or an
 // abstract state of the cluster.
-type Feature = transitions.Feature
+type Feature = checks.Feature
 
 // Moment is an occurrence of a transition, from which a run can branch.
-type Moment = transitions.Moment
+type Moment = checks.Moment
 
 // Observation is what guided search needs to know about a run.
 type Observation struct {
@@ -22,7 +22,7 @@ type Observation struct {
 
 // Observe is like Do, but also reports what the run reached. The run is the same.
 func Observe(c sim.Config) (*Result, Observation) {
-	var collector transitions.Collector
+	var collector checks.Collector
 	result, r := do(c, &collector)
 	if r == nil {
 		return result, Observation{}

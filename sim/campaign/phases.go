@@ -4,13 +4,12 @@ import (
 	"time"
 
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/corruption"
+	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/requests"
 	"odradek/sim/campaign/internal/scenarios"
 	"odradek/sim/campaign/internal/shape"
-	"odradek/sim/campaign/internal/timeliness"
+	"odradek/sim/campaign/internal/storage"
 	"odradek/sim/fault"
 )
 
@@ -62,7 +61,7 @@ func (r *Run) runHealing() {
 	}
 	r.healing.Recover()
 	r.drainClients()
-	inspection.CompareReplicas(h, r.checker)
+	checks.CompareReplicas(h, r.checker)
 	r.tiered.Converge()
 	r.scanner.Scan()
 	r.eachWorkload(harness.Workload.Stop)
@@ -137,7 +136,7 @@ func (r *Run) runScenarios() {
 	}
 	h.AwaitReplicas()
 	r.tiered.AwaitRestore()
-	h.WithFaults(func() { r.nodeRot.AfterHeal(r.checker) }, corruption.NodeFileFaults()...)
+	h.WithFaults(func() { r.nodeRot.AfterHeal(r.checker) }, storage.NodeFileFaults()...)
 	h.WithFaults(r.bitRot.AfterHeal, fault.DiskBitRot)
 	h.WithFaults(r.disks.RunScenarios, fault.NodeTerminate)
 	h.WithFaults(func() { scenarios.CrashInVote(h, r.checker) },
@@ -150,7 +149,7 @@ func (r *Run) runScenarios() {
 	if !h.Followed() && !h.Shape.HasFixed() {
 		r.runIndependentScenarios()
 	} else if r.checker != nil {
-		inspection.CompareReplicas(h, r.checker)
+		checks.CompareReplicas(h, r.checker)
 	}
 	h.AwaitQuorum()
 	if r.checker != nil && h.World.Failure() == nil {
@@ -174,7 +173,7 @@ func (r *Run) runIndependentScenarios() {
 			fault.DiskStall, fault.DiskFull, fault.NodeShardStall, fault.DiskSlowOperation)
 	}
 	if r.checker != nil {
-		inspection.CompareReplicas(h, r.checker)
+		checks.CompareReplicas(h, r.checker)
 	}
 	r.play(scenarios.DamageBucket, fault.ObjectsBadRead)
 	r.play(scenarios.IsolateBucket, fault.ObjectsOutage, fault.NodeTerminate)
@@ -210,7 +209,7 @@ func (r *Run) runIdleScenarios() {
 	}
 	r.play(scenarios.CrashInShutdown, fault.NodeTerminate)
 	r.play(scenarios.FailStartups, fault.NodeKill, fault.NodeTerminate)
-	r.play(corruption.CorruptFiles, fault.DiskBitRot, fault.NodeKill, fault.NodeTerminate)
+	r.play(storage.CorruptFiles, fault.DiskBitRot, fault.NodeKill, fault.NodeTerminate)
 	h.WithFaults(func() { r.takeover.CorruptTransactionIndexes(r.scanner) },
 		fault.DiskBitRot, fault.NodeKill, fault.NodeTerminate)
 }
@@ -220,7 +219,7 @@ func (r *Run) runIdleScenarios() {
 func (r *Run) restartNodes() {
 	h, s := r.harness, r.harness.Shape
 	h.RestartFinally(func(n *harness.Node) {
-		if s.LosesJournal && !corruption.LoseJournal(n) && s.Shutdown == shape.CleanShutdown &&
+		if s.LosesJournal && !storage.LoseJournal(n) && s.Shutdown == shape.CleanShutdown &&
 			s.Tiering == nil { // Apache Kafka cannot start on tiered logs
 			h.Maintain(func() { r.takeover.RoundTrip(n) })
 		}
@@ -234,7 +233,7 @@ func (r *Run) restartNodes() {
 // runFinalChecks runs the checks that need brokers without other clients.
 func (r *Run) runFinalChecks() {
 	h := r.harness
-	h.WithFaults(func() { corruption.AppendExternally(h, r.scanner) },
+	h.WithFaults(func() { storage.AppendExternally(h, r.scanner) },
 		fault.DiskBitRot, fault.NodeTerminate)
 	r.scanner.CheckLongPoll()
 	if r.follower != nil {
@@ -246,11 +245,11 @@ func (r *Run) runFinalChecks() {
 	}
 	for _, n := range h.Cluster.Brokers {
 		r.takeover.CheckDisk(n)
-		corruption.CheckJournalLoss(n)
+		storage.CheckJournalLoss(n)
 	}
 	if !h.Followed() && !h.Shape.HasFixed() {
 		r.play(scenarios.UpgradeGroup, fault.NodeKill)
-		r.play(timeliness.Check, fault.NodeClockJump, fault.NodeKill, fault.NodeTerminate)
+		r.play(scenarios.CheckTimeliness, fault.NodeClockJump, fault.NodeKill, fault.NodeTerminate)
 	}
 	r.cleanup.Finish()
 	r.tiered.Finish()

@@ -3,12 +3,12 @@ package campaign
 import (
 	"slices"
 
-	"odradek/sim/campaign/internal/crashpoints"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/disk"
 )
 
 // Places returns the crash points: the disk operations at which crashes are injected.
-func Places() []disk.Place { return crashpoints.All() }
+func Places() []disk.Place { return shape.AllCrashPoints() }
 
 // PlacesHit summarizes which crash points were hit.
 type PlacesHit struct {
@@ -32,7 +32,7 @@ func CountPlaces(reached []disk.Reached) PlacesHit {
 	for _, r := range reached {
 		seen[r.Place] = r
 	}
-	for _, p := range crashpoints.All() {
+	for _, p := range shape.AllCrashPoints() {
 		var missed []string
 		of := seen[p]
 		delete(seen, p)

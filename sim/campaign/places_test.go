@@ -7,7 +7,6 @@ import (
 	"odradek/internal/testing/suite"
 	"odradek/jepsen/check"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
@@ -32,7 +31,7 @@ func TestEveryCrashPointCanBeHit(t *testing.T) {
 	r := run.harness
 	n := r.Cluster.Brokers[0]
 	crashes := 0
-	for _, place := range crashpoints.All() {
+	for _, place := range shape.AllCrashPoints() {
 		for _, moment := range []disk.Moment{disk.Before, disk.Amid, disk.After} {
 			if moment == disk.Amid && !place.Verb.Lasts() {
 				continue

@@ -6,7 +6,7 @@ import (
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/campaign"
-	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
 )
 
 func queuesRun(seed uint64, nodes int) sim.Config {
@@ -21,7 +21,7 @@ func TestQueues(t *testing.T) {
 	for seed := range uint64(20) {
 		runs = append(runs, seedRun{queuesRun(seed+1, 1), "queues"})
 	}
-	expectSites(t, runs, coverage.QueueSites())
+	expectSites(t, runs, harness.QueueSites())
 }
 
 // expectSites checks that all runs pass and that together they reach the given coverage sites.

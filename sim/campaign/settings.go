@@ -2,18 +2,18 @@ package campaign
 
 import (
 	"odradek/sim"
-	"odradek/sim/campaign/internal/settings"
+	"odradek/sim/campaign/internal/checks"
 )
 
 // ErrUnsafeSetting is wrapped by the error for a setting that a run can apply, but under which a
 // correct broker may fail the checks.
-var ErrUnsafeSetting = settings.ErrUnsafe
+var ErrUnsafeSetting = checks.ErrUnsafeSetting
 
 // CheckSettings returns an error unless c.Settings are valid, can stay in force throughout a run of
 // c.Workload on c.Nodes brokers, and keep the guarantees that the run checks. Do accepts settings
 // whose error wraps ErrUnsafeSetting.
 func CheckSettings(c sim.Config) error {
-	_, err := settings.Parse(c.Settings, c.Workload, nodeCount(c))
+	_, err := checks.ParseSettings(c.Settings, c.Workload, nodeCount(c))
 	return err
 }
 

@@ -6,10 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -129,7 +126,7 @@ func (c *Consumer) FetchWith(t *task.Task, op *chance.Stream, conn *client.Conn,
 	for _, k := range cursors {
 		AddFetch(request, k, DrawPartitionBytes(op))
 	}
-	call, response := rpc.Call(t, conn, request)
+	call, response := harness.Call(t, conn, request)
 	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return
@@ -158,7 +155,7 @@ func (c *Consumer) DrawFetch(op *chance.Stream, cursors []*Cursor) *kmsg.FetchRe
 			low = fetchWithID
 		}
 	}
-	request.SetVersion(rpc.DrawVersion(op, low, FetchVersionMax))
+	request.SetVersion(harness.DrawVersion(op, low, FetchVersionMax))
 	request.MaxWaitMillis = int32(op.Below(300))
 	request.MinBytes = int32(op.Below(3)) * int32(op.Below(500))
 	request.MaxBytes = 50 << 20
@@ -206,7 +203,7 @@ func (c *Consumer) handleFetch(t *task.Task, call *client.Call, k *Cursor,
 	}
 	f := check.Fetch{Operation: c.Run.Recorder.Done(c.Process, call),
 		Partition: k.Topic.Partition(k.Partition), Offset: k.Offset,
-		Records:       history.Records(got.Records),
+		Records:       harness.Records(got.Records),
 		HighWatermark: kafka.Offset(part.HighWatermark), LogStart: kafka.Offset(part.LogStartOffset)}
 	if call.Request.GetVersion() < 5 {
 		f.LogStart = kafka.NoOffset
@@ -224,7 +221,7 @@ func (c *Consumer) reset(t *task.Task, k *Cursor) {
 	}
 	if l := ListOffset(c.Actor, t, k, kafka.EarliestTimestamp, 1); l != nil {
 		overtaken := k.Offset < kafka.Offset(l.Offset)
-		c.World.Trace.Sometimes(coverage.ReaderOvertaken, overtaken)
+		c.World.Trace.Sometimes(harness.ReaderOvertaken, overtaken)
 		if overtaken {
 			k.Offset, k.BelowLogStart = kafka.Offset(l.Offset), true
 			return
@@ -246,13 +243,13 @@ func (c *Consumer) list(t *task.Task, op *chance.Stream, k *Cursor) {
 	if at == kafka.MaxTimestamp {
 		low = 7
 	}
-	ListOffset(c.Actor, t, k, at, rpc.DrawVersion(op, low, 11))
+	ListOffset(c.Actor, t, k, at, harness.DrawVersion(op, low, 11))
 }
 
 // queryEpochEnd requests the end offset of a leader epoch.
 func (c *Consumer) queryEpochEnd(t *task.Task, op *chance.Stream, k *Cursor) {
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
-	request.SetVersion(rpc.DrawVersion(op, 2, 4))
+	request.SetVersion(harness.DrawVersion(op, 2, 4))
 	request.ReplicaID = -1
 	group := kmsg.NewOffsetForLeaderEpochRequestTopic()
 	group.Topic = k.Topic.Name
@@ -260,5 +257,5 @@ func (c *Consumer) queryEpochEnd(t *task.Task, op *chance.Stream, k *Cursor) {
 	one.Partition, one.CurrentLeaderEpoch, one.LeaderEpoch = k.Partition, -1, int32(op.Below(5))
 	group.Partitions = append(group.Partitions, one)
 	request.Topics = append(request.Topics, group)
-	rpc.Call(t, LeaderConn(c.Actor, t, k), request)
+	harness.Call(t, LeaderConn(c.Actor, t, k), request)
 }

@@ -7,15 +7,13 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 )
 
 // CheckTopics lists all topics and compares them with the ledger.
 func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrMetadataRequest()
-	request.SetVersion(rpc.DrawVersion(op, 10, 13))
+	request.SetVersion(harness.DrawVersion(op, 10, 13))
 	request.AllowAutoTopicCreation = false
 	behind := shardsAreBehind(a.Run)
 	called := check.Event(a.Run.Recorder.Stamp())
@@ -24,14 +22,14 @@ func CheckTopics(a *harness.Actor, t *task.Task, op *chance.Stream) {
 	if !ok {
 		return
 	}
-	all := make([]history.ListedTopic, 0, len(reply.Topics))
+	all := make([]harness.ListedTopic, 0, len(reply.Topics))
 	for i := range reply.Topics {
 		one := &reply.Topics[i]
 		if one.ErrorCode != 0 || one.Topic == nil {
 			a.Fail("Metadata of all topics lists one with %v", kafka.ErrorCode(one.ErrorCode))
 			return
 		}
-		all = append(all, history.ListedTopic{Name: *one.Topic, ID: one.TopicID,
+		all = append(all, harness.ListedTopic{Name: *one.Topic, ID: one.TopicID,
 			Partitions: int32(len(one.Partitions))})
 	}
 	problem := a.Run.Ledger.Compare(all, called, check.Event(call.Returned), behind)
@@ -54,9 +52,9 @@ func shardsAreBehind(r *harness.Run) bool {
 }
 
 // CheckTopicConfigs compares a topic's DescribeConfigs response with the ledger.
-func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target *history.Topic) {
+func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target *harness.Topic) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.SetVersion(rpc.DrawVersion(op, 1, 4))
+	request.SetVersion(harness.DrawVersion(op, 1, 4))
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, target.Name
 	request.Resources = append(request.Resources, resource)
@@ -93,7 +91,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 }
 
 // checkDefault checks that a deleted setting is no longer a topic override.
-func checkDefault(a *harness.Actor, target *history.Topic, s *history.Setting,
+func checkDefault(a *harness.Actor, target *harness.Topic, s *harness.Setting,
 	source kmsg.ConfigSource, called check.Event) {
 	own := source == kmsg.ConfigSourceDynamicTopicConfig
 	if own && called >= s.Since && !s.MayBeReset && len(s.Possible) == 0 {

@@ -6,7 +6,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 )
 
@@ -16,7 +15,7 @@ func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, 
 	id *kafka.TopicID) bool {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	one := kmsg.NewCreateTopicsRequestTopic()
 	one.Topic, one.NumPartitions = name, partitions
 	one.ReplicationFactor = a.Run.Shape.ReplicationFactor()

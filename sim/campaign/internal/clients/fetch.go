@@ -9,9 +9,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -26,7 +24,7 @@ const (
 
 // Cursor is a consumer's position in a partition.
 type Cursor struct {
-	Topic     *history.Topic
+	Topic     *harness.Topic
 	Partition int32
 	Offset    kafka.Offset
 	// BelowLogStart is set if the records at the cursor were deleted.
@@ -109,7 +107,7 @@ func FetchResult(r *kmsg.FetchResponse, k *Cursor) *kmsg.FetchResponseTopicParti
 // DecodeRecords decodes records and checks the fields that the history does not record. All clients
 // share one decoding buffer, so the result is valid only until any of them calls DecodeRecords
 // again.
-func DecodeRecords(a *harness.Actor, topic *history.Topic, partition int32,
+func DecodeRecords(a *harness.Actor, topic *harness.Topic, partition int32,
 	bytes []byte) (got client.Fetched, ok bool) {
 	got, err := a.Run.Reader.ReadAll(bytes)
 	if err != nil {
@@ -131,8 +129,8 @@ func DecodeRecords(a *harness.Actor, topic *history.Topic, partition int32,
 		}
 	}
 	if len(all) > 0 {
-		a.World.Trace.Sometimes(coverage.HeadersRead, headers)
-		a.World.Trace.Sometimes(coverage.TombstonesRead, tombstone)
+		a.World.Trace.Sometimes(harness.HeadersRead, headers)
+		a.World.Trace.Sometimes(harness.TombstonesRead, tombstone)
 	}
 	traceCompaction(a, topic, &got)
 	if v, n := a.Run.Commits, len(got.Batches); v != nil && n > 0 {
@@ -142,7 +140,7 @@ func DecodeRecords(a *harness.Actor, topic *history.Topic, partition int32,
 }
 
 // traceCompaction records coverage of offset gaps and empty batches in a compacted topic.
-func traceCompaction(a *harness.Actor, topic *history.Topic, got *client.Fetched) {
+func traceCompaction(a *harness.Actor, topic *harness.Topic, got *client.Fetched) {
 	if !topic.Compacted || len(got.Batches) == 0 {
 		return
 	}
@@ -152,12 +150,12 @@ func traceCompaction(a *harness.Actor, topic *history.Topic, got *client.Fetched
 		gap = gap || int64(b.RecordCount()) <= int64(b.LastOffsetDelta()) ||
 			i > 0 && b.BaseOffset() > got.Batches[i-1].NextOffset()
 	}
-	a.World.Trace.Sometimes(coverage.GapRead, gap)
-	a.World.Trace.Sometimes(coverage.EmptyBatchRead, empty)
+	a.World.Trace.Sometimes(harness.GapRead, gap)
+	a.World.Trace.Sometimes(harness.EmptyBatchRead, empty)
 }
 
 // checkStorageError fails the run unless a fault explains a storage error.
-func checkStorageError(a *harness.Actor, topic *history.Topic, partition int32, call *client.Call) {
+func checkStorageError(a *harness.Actor, topic *harness.Topic, partition int32, call *client.Call) {
 	if a.Run.Shape.Nodes > 1 {
 		return // no fault is needed: another broker may lead the partition
 	}

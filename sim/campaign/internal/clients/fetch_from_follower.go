@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/sim/campaign/internal/coverage"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 )
@@ -40,6 +40,6 @@ func (c *Consumer) fetchFromReplica(t *task.Task, op *chance.Stream, k *Cursor) 
 	request := c.DrawFetch(op, only)
 	before := k.Offset
 	c.FetchWith(t, op, conn, request, only)
-	c.Run.Sometimes(coverage.FollowerRead, k.Offset > before)
+	c.Run.Sometimes(harness.FollowerRead, k.Offset > before)
 	return true
 }

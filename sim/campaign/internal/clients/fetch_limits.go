@@ -10,8 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/sim/campaign/internal/coverage"
-	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -63,13 +62,13 @@ func (c *Consumer) fetchFull(t *task.Task, op *chance.Stream) (requested bool) {
 		counted += min(len(found[i].batches), found[i].bytesMax)
 	}
 	begun := t.Now()
-	call, response := rpc.Call(t, conn, request)
+	call, response := harness.Call(t, conn, request)
 	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return true
 	}
 	waited := t.Now().Since(begun) >= fullWait && counted >= int(request.MaxBytes)
-	c.World.Trace.Sometimes(coverage.FetchFilled, counted >= int(request.MaxBytes))
+	c.World.Trace.Sometimes(harness.FetchFilled, counted >= int(request.MaxBytes))
 	untouched := true
 	for i, k := range cursors {
 		part := FetchResult(reply, k)
@@ -110,7 +109,7 @@ func (c *Consumer) available(t *task.Task, conn *client.Conn,
 	for _, k := range cursors {
 		AddFetch(request, k, 1<<20)
 	}
-	_, response := rpc.Call(t, conn, request)
+	_, response := harness.Call(t, conn, request)
 	reply, ok := response.(*kmsg.FetchResponse)
 	if !ok {
 		return nil, 0

@@ -7,7 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -44,7 +44,7 @@ func (c *Consumer) fetchInSession(t *task.Task, op *chance.Stream) {
 	} else if s.withIDs {
 		request.SetVersion(max(request.Version, fetchWithID))
 	} else if request.Version >= fetchWithID || request.Version < fetchSessions {
-		request.SetVersion(rpc.DrawVersion(op, fetchSessions, fetchWithID-1))
+		request.SetVersion(harness.DrawVersion(op, fetchSessions, fetchWithID-1))
 	}
 	s.keepOptions(op, request)
 	request.SessionID, request.SessionEpoch = s.id, s.epoch

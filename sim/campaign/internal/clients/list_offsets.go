@@ -7,7 +7,6 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/client"
 )
 
@@ -34,7 +33,7 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 	if v := a.Run.Commits; v != nil {
 		committed, epoch = v.Committed(k.Topic.Partition(k.Partition))
 	}
-	call, response := rpc.Call(t, conn, request)
+	call, response := harness.Call(t, conn, request)
 	reply, ok := response.(*kmsg.ListOffsetsResponse)
 	if !ok {
 		return nil

@@ -8,7 +8,6 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
 )
 
 // checkProducerID checks that no producer ID is assigned twice.
@@ -20,7 +19,7 @@ func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
 }
 
 // checkRejection checks that the rejection of a batch is justified.
-func checkRejection(r *harness.Run, a *harness.Actor, t *history.Topic, b batch.Batch, called int64,
+func checkRejection(r *harness.Run, a *harness.Actor, t *harness.Topic, b batch.Batch, called int64,
 	code kafka.ErrorCode) {
 	if r.Tolerates(code) {
 		return

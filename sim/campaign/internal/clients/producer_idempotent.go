@@ -12,10 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -48,7 +45,7 @@ type idempotentProducer struct {
 
 // partitionQueue holds a producer's batches for one partition.
 type partitionQueue struct {
-	topic     *history.Topic
+	topic     *harness.Topic
 	partition int32
 	next      kafka.Sequence
 	// begun is set once the first batch is acknowledged. Until then the broker accepts any sequence
@@ -67,7 +64,7 @@ type partitionQueue struct {
 type pendingBatch struct {
 	stream *partitionQueue
 	bytes  batch.Batch
-	record *history.Produced
+	record *harness.Produced
 	// number is the batch's position among those that were sent, from 1.
 	number int
 	// inFlight is set while the batch is in flight.
@@ -78,7 +75,7 @@ type pendingBatch struct {
 	limitedOn *client.Conn
 	// overtaker is the first batch that was acknowledged ahead of this one despite a higher sequence
 	// number, or nil.
-	overtaker *history.Produced
+	overtaker *harness.Produced
 	// timeoutOffset is the base offset that a REQUEST_TIMED_OUT response reported, and timeoutConn is
 	// that response's connection. timeoutConn is nil if no attempt has timed out.
 	timeoutOffset int64
@@ -129,7 +126,7 @@ func (p *idempotentProducer) Finish(t *task.Task) {
 // initProducerID obtains a producer ID and reports whether it succeeded.
 func (p *idempotentProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	request := kmsg.NewPtrInitProducerIDRequest()
-	request.SetVersion(rpc.DrawVersion(op, 0, 5))
+	request.SetVersion(harness.DrawVersion(op, 0, 5))
 	_, response := p.Call(t, request)
 	reply, ok := response.(*kmsg.InitProducerIDResponse)
 	if !ok || reply.ErrorCode != 0 {
@@ -162,7 +159,7 @@ func (p *idempotentProducer) addBatch(t *task.Task, op *chance.Stream) {
 	p.unacked++
 }
 
-func (p *idempotentProducer) stream(target *history.Topic, partition int32) *partitionQueue {
+func (p *idempotentProducer) stream(target *harness.Topic, partition int32) *partitionQueue {
 	for _, s := range p.streams {
 		if s.topic == target && s.partition == partition {
 			return s
@@ -214,7 +211,7 @@ func (s *partitionQueue) waiting() *pendingBatch {
 // sendRequest sends one request with a batch for each of several partitions that share a leader. It
 // returns false if the leader is unreachable.
 func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
-	request := rpc.NewProduce(check.AcksAll)
+	request := harness.NewProduce(check.AcksAll)
 	f := &inFlightRequest{}
 	partitions := 1 + int(op.Below(4))
 	from := int(op.Below(uint64(len(p.streams))))
@@ -268,7 +265,7 @@ func (p *idempotentProducer) receive(t *task.Task) {
 		response, err := f.call.Await(t, kafka.Never)
 		reply, _ := response.(*kmsg.ProduceResponse)
 		if reply != nil && reply.ThrottleMillis > 0 {
-			p.World.Trace.Sometimes(coverage.ProducerThrottled, true)
+			p.World.Trace.Sometimes(harness.ProducerThrottled, true)
 		}
 		for _, one := range f.batches {
 			one.inFlight = false
@@ -276,7 +273,7 @@ func (p *idempotentProducer) receive(t *task.Task) {
 				one.inDoubt = true
 				continue
 			}
-			p.handleResult(one, f, rpc.ProduceResult(reply, one.stream.topic, one.stream.partition))
+			p.handleResult(one, f, harness.ProduceResult(reply, one.stream.topic, one.stream.partition))
 		}
 	}
 	for _, s := range p.streams {
@@ -357,13 +354,13 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 			one.limitedOn = f.conn
 		}
 		p.World.Trace.Sometimes("campaign: a producer meets the state limit", one.limitedOn != nil)
-	case rpc.RejectsProduce(code):
+	case harness.RejectsProduce(code):
 		checkRejection(p.Run, p.Actor, s.topic, one.bytes, f.call.Called, code)
 		p.broken = true
-	case !rpc.IsRetriableProduce(code):
+	case !harness.IsRetriableProduce(code):
 		p.Fail("%s-%d: Produce returned %v", s.topic.Name, s.partition, code)
 	}
-	one.inDoubt = one.inDoubt || !rpc.RejectsProduce(code)
+	one.inDoubt = one.inDoubt || !harness.RejectsProduce(code)
 }
 
 // checkAdmissionOrder fails the run if an acknowledged batch has overtaken one that the same leader
@@ -406,7 +403,7 @@ func (p *idempotentProducer) abandon() {
 }
 
 // recordSend records that a batch was sent in a request.
-func recordSend(r *harness.Run, p *history.Produced, conn *client.Conn, call *client.Call) {
+func recordSend(r *harness.Run, p *harness.Produced, conn *client.Conn, call *client.Call) {
 	for _, n := range r.Cluster.Brokers {
 		if r.Shape.Nodes > 1 && (conn.Broker() == n.ID || conn.Broker() == kafka.NoBroker) {
 			p.SentTo(n.ID, n.Incarnations(), call)

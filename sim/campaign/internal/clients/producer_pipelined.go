@@ -3,7 +3,7 @@ package clients
 import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -40,7 +40,7 @@ func (p *plainProducer) pipeline(t *task.Task, op *chance.Stream) {
 		record := p.Run.Recorder.Produce(p.Process, 0, target, partition, contents)
 		record.Call = check.Never
 		all[i] = &plainBatch{topic: target, partition: partition, bytes: b, record: record}
-		request := rpc.NewProduce(check.AcksAll)
+		request := harness.NewProduce(check.AcksAll)
 		request.Add(target, partition, b)
 		calls[i] = conn.Send(request.Finish(op), true)
 		p.recordSends(calls[i], all[i:i+1])

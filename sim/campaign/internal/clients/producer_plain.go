@@ -10,8 +10,6 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -35,10 +33,10 @@ func (p *plainProducer) Finish(*task.Task) {}
 
 // plainBatch is a batch that a plain producer is sending.
 type plainBatch struct {
-	topic     *history.Topic
+	topic     *harness.Topic
 	partition int32
 	bytes     batch.Batch
-	record    *history.Produced
+	record    *harness.Produced
 	// inDoubt is set if an earlier attempt may have succeeded.
 	inDoubt bool
 }
@@ -87,7 +85,7 @@ func (p *plainProducer) send(t *task.Task, op *chance.Stream, acks int16,
 		if conn == nil {
 			return append(retries, all...)
 		}
-		request := rpc.NewProduce(acks)
+		request := harness.NewProduce(acks)
 		var here, rest []*plainBatch
 		for _, one := range all {
 			if !p.Client.Leads(conn, one.on()) {
@@ -129,7 +127,7 @@ func (p *plainProducer) await(t *task.Task, conn *client.Conn, call *client.Call
 	}
 	reply := response.(*kmsg.ProduceResponse)
 	for _, one := range all {
-		if p.handleResult(one, call, rpc.ProduceResult(reply, one.topic, one.partition)) {
+		if p.handleResult(one, call, harness.ProduceResult(reply, one.topic, one.partition)) {
 			retries = append(retries, one)
 		}
 	}
@@ -151,13 +149,13 @@ func (p *plainProducer) handleResult(one *plainBatch, call *client.Call,
 		traceCodec(p.Actor, one.topic, one.bytes.Codec())
 		p.TraceEvent("acked", one.topic.Name, int64(one.partition), response.BaseOffset)
 		return false
-	case rpc.RejectsProduce(code):
+	case harness.RejectsProduce(code):
 		checkRejection(p.Run, p.Actor, one.topic, one.bytes, call.Called, code)
 		if !one.inDoubt {
 			one.record.Outcome, one.record.Return = check.Failed, check.Event(call.Returned)
 		}
 		return false
-	case !rpc.IsRetriableProduce(code):
+	case !harness.IsRetriableProduce(code):
 		p.Fail("%s-%d: Produce returned %v", one.topic.Name, one.partition, code)
 	}
 	one.inDoubt = true

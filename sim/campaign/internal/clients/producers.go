@@ -6,9 +6,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -34,7 +32,7 @@ type Producers struct {
 // drawBatch chooses a batch's shape. Most batches are small. A few fill much of a journal file, and
 // some exceed the size limit.
 func (p *Producers) drawBatch(a *harness.Actor, op *chance.Stream,
-	target *history.Topic) client.Shape {
+	target *harness.Topic) client.Shape {
 	s := client.Shape{
 		Records: 1 + int(op.Below(4)), ValueBytes: 20 + int(op.Below(200)),
 		Keys: op.OneIn(2), Headers: op.OneIn(4), Noisy: op.OneIn(2),
@@ -79,8 +77,8 @@ func slowBystander(a *harness.Actor) {
 }
 
 // traceCodec records coverage of an acknowledged batch's codec, and of recompression by the broker.
-func traceCodec(a *harness.Actor, on *history.Topic, codec batch.Codec) {
-	a.World.Trace.Sometimes(coverage.CodecSites()[codec], true)
+func traceCodec(a *harness.Actor, on *harness.Topic, codec batch.Codec) {
+	a.World.Trace.Sometimes(harness.CodecSites()[codec], true)
 	wanted := ""
 	for _, s := range on.Settings {
 		if s.Name == config.CompressionType && len(s.Possible) == 0 && !s.MayBeReset {
@@ -89,5 +87,5 @@ func traceCodec(a *harness.Actor, on *history.Topic, codec batch.Codec) {
 	}
 	kept := wanted == "" || wanted == config.CompressionProducer || wanted == codec.String() ||
 		wanted == config.CompressionNone && codec == batch.Uncompressed
-	a.World.Trace.Sometimes(coverage.CodecChanged, !kept)
+	a.World.Trace.Sometimes(harness.CodecChanged, !kept)
 }

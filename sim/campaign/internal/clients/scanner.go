@@ -10,8 +10,6 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -86,7 +84,7 @@ func (s *Scanner) awaitCluster(t *task.Task) {
 	}
 }
 
-func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Topic) {
+func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *harness.Topic) {
 	if target.DeleteSent != check.Never && !s.topicExists(t, target) {
 		for partition := range target.PartitionsMax {
 			h := s.Run.Recorder.Of(target)
@@ -113,7 +111,7 @@ func (s *Scanner) scanTopic(t *task.Task, op *chance.Stream, target *history.Top
 const ScanRetries = 20
 
 // topicExists reports whether a topic that may have been deleted still exists.
-func (s *Scanner) topicExists(t *task.Task, target *history.Topic) bool {
+func (s *Scanner) topicExists(t *task.Task, target *harness.Topic) bool {
 	request := kmsg.NewPtrMetadataRequest()
 	request.SetVersion(12)
 	one := kmsg.NewMetadataRequestTopic()
@@ -188,7 +186,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	for len(all) > 0 && all[len(all)-1].Offset >= scan.End {
 		all = all[:len(all)-1] // appended during the scan, by an abandoned Produce request
 	}
-	scan.Records, scan.Outcome = history.Records(all), check.OK
+	scan.Records, scan.Outcome = harness.Records(all), check.OK
 	scan.Return = check.Event(s.Run.Recorder.Stamp())
 	h := s.Run.Recorder.Of(k.Topic)
 	h.Scans = append(h.Scans, scan)
@@ -199,7 +197,7 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 // scanFetch returns a fetch at a cursor that does not wait for records.
 func scanFetch(op *chance.Stream, k *Cursor) *kmsg.FetchRequest {
 	request := kmsg.NewPtrFetchRequest()
-	request.SetVersion(rpc.DrawVersion(op, fetchWithID, FetchVersionMax))
+	request.SetVersion(harness.DrawVersion(op, fetchWithID, FetchVersionMax))
 	request.MaxBytes, request.SessionEpoch = 50<<20, -1
 	AddFetch(request, k, 1<<20)
 	return request
@@ -247,7 +245,7 @@ func (s *Scanner) checkTimes(t *task.Task, op *chance.Stream, k *Cursor, all []c
 				break
 			}
 		}
-		got := ListOffset(s.Actor, t, k, at, rpc.DrawVersion(op, 1, 11))
+		got := ListOffset(s.Actor, t, k, at, harness.DrawVersion(op, 1, 11))
 		if got != nil && kafka.Offset(got.Offset) != want && start == 0 {
 			s.FailOnLoss("%s-%d: the first offset at or after timestamp %d is %d, but ListOffsets "+
 				"returned %d",

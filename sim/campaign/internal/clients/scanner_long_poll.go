@@ -8,9 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -56,7 +54,7 @@ func (s *Scanner) waitForRecords(t *task.Task) {
 			return // the broker has exited, or the failure is already reported
 		}
 		if late <= wokenWithin {
-			s.World.Trace.Sometimes(coverage.WokenByRecord, true)
+			s.World.Trace.Sometimes(harness.WokenByRecord, true)
 			return
 		}
 	}
@@ -99,7 +97,7 @@ func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
 	b, _ := s.Run.Builder.Build(client.Origin{Client: uint32(s.Process), Operation: s.Count},
 		client.Shape{Records: 1, ValueBytes: 20, Keys: true, Few: k.Topic.Compacted,
 			Timestamp: s.World.Clock.Wall()}, client.Anonymous())
-	request := rpc.NewProduce(check.AcksAll)
+	request := harness.NewProduce(check.AcksAll)
 	request.Add(k.Topic, 0, b)
 	op := chance.New(uint64(s.rounds), "write one")
 	_, response := s.CallLeader(t, k.Topic.Partition(0), request.Finish(&op))
@@ -107,7 +105,7 @@ func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
 	if !ok {
 		return false
 	}
-	part := rpc.ProduceResult(reply, k.Topic, 0)
+	part := harness.ProduceResult(reply, k.Topic, 0)
 	if part == nil || part.ErrorCode != 0 {
 		return false
 	}

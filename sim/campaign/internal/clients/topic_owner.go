@@ -14,8 +14,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/client"
 )
 
@@ -23,7 +21,7 @@ import (
 // records no history.
 type TopicOwner struct {
 	*harness.Actor
-	Topic *history.Topic
+	Topic *harness.Topic
 	// Settings are additional topic settings, as name and value.
 	Settings [][2]string
 	// Partitions is the number of partitions, if more than one. Most methods use only the first.
@@ -37,7 +35,7 @@ type TopicOwner struct {
 
 // AddTopicOwner adds the client without creating its topic.
 func AddTopicOwner(r *harness.Run, name, topicName string) *TopicOwner {
-	return &TopicOwner{Actor: r.AddScripted(name), Topic: &history.Topic{Name: topicName}}
+	return &TopicOwner{Actor: r.AddScripted(name), Topic: &harness.Topic{Name: topicName}}
 }
 
 // Close deletes the topic.
@@ -75,7 +73,7 @@ func (o *TopicOwner) CallController(t *task.Task, request kmsg.Request) kmsg.Res
 func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...*harness.Node) {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.SetVersion(7)
-	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.TimeoutMillis = harness.AdminTimeoutMillis
 	one := kmsg.NewCreateTopicsRequestTopic()
 	one.Topic, one.NumPartitions, one.ReplicationFactor = o.Topic.Name, -1, -1
 	for i := range int32(max(o.Partitions, 1)) {
@@ -110,7 +108,7 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 // Reassign reassigns the partition to the given nodes.
 func (o *TopicOwner) Reassign(to ...*harness.Node) {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.TimeoutMillis = harness.AdminTimeoutMillis
 	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: o.Topic.Name,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
 			{Replicas: NodeIDs(to)}}}}
@@ -143,13 +141,13 @@ func (o *TopicOwner) NextBatch() batch.Batch {
 
 // WriteBatch retries a batch until a leader accepts it. It reports false if replication timed out.
 func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
-	request := rpc.NewProduce(acks)
+	request := harness.NewProduce(acks)
 	request.Add(o.Topic, 0, b)
-	request.SetVersion(rpc.ProduceWithID)
+	request.SetVersion(harness.ProduceWithID)
 	for {
 		_, response := o.CallLeader(t, o.Topic.Partition(0), &request.ProduceRequest)
 		if response, ok := response.(*kmsg.ProduceResponse); ok {
-			switch code := kafka.ErrorCode(rpc.ProduceResult(response, o.Topic, 0).ErrorCode); {
+			switch code := kafka.ErrorCode(harness.ProduceResult(response, o.Topic, 0).ErrorCode); {
 			case code == kafka.None, code == kafka.ErrRequestTimedOut:
 				return code == kafka.None
 			case code == kafka.ErrKafkaStorageError && o.DiskImpaired:
@@ -169,7 +167,7 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 func (o *TopicOwner) Delete(t *task.Task) {
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.SetVersion(6)
-	request.TimeoutMillis = rpc.AdminTimeoutMillis
+	request.TimeoutMillis = harness.AdminTimeoutMillis
 	request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: o.Topic.ID})
 	for {
 		response := o.CallController(t, request).(*kmsg.DeleteTopicsResponse)

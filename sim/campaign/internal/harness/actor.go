@@ -10,8 +10,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/fault"
@@ -175,13 +173,13 @@ func (a *Actor) observe(call *client.Call, response kmsg.Response, latency time.
 
 // Call sends a request to any broker. A nil response means that the outcome is unknown.
 func (a *Actor) Call(t *task.Task, request kmsg.Request) (*client.Call, kmsg.Response) {
-	return rpc.Call(t, a.Client.Any(t), request)
+	return Call(t, a.Client.Any(t), request)
 }
 
 // CallLeader sends a request to a partition's leader.
 func (a *Actor) CallLeader(t *task.Task, p kafka.TopicPartition,
 	request kmsg.Request) (*client.Call, kmsg.Response) {
-	return rpc.Call(t, a.Client.Leader(t, p), request)
+	return Call(t, a.Client.Leader(t, p), request)
 }
 
 // DrawBroker returns a random broker address, for raw connections.
@@ -196,7 +194,7 @@ func (a *Actor) TraceEvent(kind, subject string, x, y int64) {
 }
 
 // DrawPartition chooses a partition to write to or read from. The topic is nil if there is none.
-func (a *Actor) DrawPartition(op *chance.Stream) (*history.Topic, int32) {
+func (a *Actor) DrawPartition(op *chance.Stream) (*Topic, int32) {
 	usable := a.Run.Ledger.Usable()
 	if len(usable) == 0 {
 		return nil, 0

@@ -10,8 +10,6 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/log"
-	"odradek/sim/campaign/internal/coverage"
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
@@ -42,7 +40,7 @@ type Node struct {
 	// JournalRemoved is set once all journal files have been removed.
 	JournalRemoved bool
 	// JournalIncomplete is set once some journal files have been removed; see
-	// corruption/journal_loss.go.
+	// storage/corruption_journal_loss.go.
 	JournalIncomplete bool
 }
 
@@ -70,7 +68,7 @@ func newNode(r *Run, id kafka.BrokerID,
 	}
 	n.Disk().Spare = OutsideChecksum
 	n.Disk().Descriptors().OnSegmentOpened = n.checkOpenSegments
-	n.Disk().FileKind, n.Places = crashpoints.FileKindOf, r.Shape.CrashPoints()
+	n.Disk().FileKind, n.Places = shape.FileKindOf, r.Shape.CrashPoints()
 	return n, nil
 }
 
@@ -78,7 +76,7 @@ func newNode(r *Run, id kafka.BrokerID,
 func (n *Node) onBoot(w *env.World) {
 	if w.Shards.Self() == 0 {
 		n.booted, n.HaltCauses.errorsAtBoot = n.Run.World.Now(), n.Disk().Harm().Errors
-		w.Trace.Sometimes(coverage.RecoveriesInterrupted, n.CutShort() >= 5)
+		w.Trace.Sometimes(RecoveriesInterrupted, n.CutShort() >= 5)
 		n.noteLogDirs()
 		n.detectUnsealedCorruption()
 	}
@@ -161,7 +159,7 @@ func (n *Node) Restart(how shape.Shutdown) {
 			for _, d := range n.Disks() {
 				r.WithFaults(func() { r.World.Plan().During(d.PowerLoss) }, fault.NodePowerLoss)
 			}
-			r.Sometimes(coverage.PowerLossAfterStop, true)
+			r.Sometimes(PowerLossAfterStop, true)
 		}
 	}
 }

@@ -8,7 +8,6 @@ import (
 	"odradek/internal/tiered/simobjects"
 	"odradek/jepsen/check"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/history"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/client"
 	"odradek/sim/fault"
@@ -22,10 +21,10 @@ type Run struct {
 	Cluster *Cluster
 	// Bucket is the object store of all nodes, or nil.
 	Bucket   *Bucket
-	Ledger   *history.Ledger
-	Recorder history.Recorder
+	Ledger   *Ledger
+	Recorder Recorder
 	// BeforePowerLoss is the history before a power loss that was allowed to drop records, or nil.
-	BeforePowerLoss *history.Recorder
+	BeforePowerLoss *Recorder
 	// Builder builds the batches of all clients, and Reader decodes the batches that they fetch.
 	Builder *client.Builder
 	Reader  *client.Reader
@@ -65,7 +64,7 @@ type Run struct {
 // configuration. It fails if a node rejects its settings; otherwise the caller must call Release.
 func New(c sim.Config, s *shape.Shape, configure ...func(*shape.Shape, *server.Config)) (*Run,
 	error) {
-	r := &Run{World: sim.New(c), Shape: s, Ledger: history.NewLedger(s.Nodes > 1)}
+	r := &Run{World: sim.New(c), Shape: s, Ledger: NewLedger(s.Nodes > 1)}
 	r.recordDirectedFaults()
 	if c.Record {
 		r.recordCalls()

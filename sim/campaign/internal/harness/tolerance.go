@@ -6,16 +6,15 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/client"
 )
 
 // Tolerates reports whether a client of a cluster must tolerate an error. In a steady period (see
 // steady_state.go), a client tolerates only the errors that its own stale metadata or a topic with
-// too few replicas can cause. inspection.WatchResponses verifies that such an error really has one
+// too few replicas can cause. checks.WatchResponses verifies that such an error really has one
 // of those causes.
 func (r *Run) Tolerates(code kafka.ErrorCode) bool {
-	if r.Shape.Nodes < 2 || !rpc.IsTransientInCluster(code) {
+	if r.Shape.Nodes < 2 || !IsTransientInCluster(code) {
 		return false
 	}
 	switch code {
@@ -28,7 +27,7 @@ func (r *Run) Tolerates(code kafka.ErrorCode) bool {
 
 // LostController reports whether a broker failed to get the active controller's response.
 func (r *Run) LostController(response kmsg.Response) bool {
-	return r.Shape.Nodes > 1 && rpc.HasCode(response, func(code kafka.ErrorCode) bool {
+	return r.Shape.Nodes > 1 && HasCode(response, func(code kafka.ErrorCode) bool {
 		return code == kafka.ErrNotController || code == kafka.ErrRequestTimedOut
 	})
 }

@@ -9,8 +9,7 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/clients"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -25,7 +24,7 @@ const (
 // loadBallast creates and fills the topic.
 func (o *operator) loadBallast(t *task.Task) {
 	draw := chance.New(o.Run.Shape.Seed, "ballast")
-	topic := &history.Topic{Name: ballastTopic, Partitions: 3 + int32(draw.Below(6))}
+	topic := &harness.Topic{Name: ballastTopic, Partitions: 3 + int32(draw.Below(6))}
 	for !o.Run.Ready || !clients.EnsureTopic(o.Actor, t, topic.Name, topic.Partitions,
 		config.CleanupDelete, &topic.ID) {
 		t.Sleep(client.RetryPause)
@@ -51,19 +50,19 @@ func (o *operator) growBallast(t *task.Task) {
 	}
 	o.hasGrown = true
 	count := int32(topic.PartitionCount()) + 1
-	o.Call(t, &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: rpc.AdminTimeoutMillis,
+	o.Call(t, &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: harness.AdminTimeoutMillis,
 		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: ballastTopic, Count: count}}})
 }
 
-func (o *operator) writeBallast(t *task.Task, topic *history.Topic, partition int32) bool {
+func (o *operator) writeBallast(t *task.Task, topic *harness.Topic, partition int32) bool {
 	o.Count++
 	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
 		client.Shape{Records: 1, ValueBytes: ballastBatchBytes, Timestamp: o.World.Clock.Wall()},
 		client.Anonymous())
-	request := rpc.NewProduce(check.AcksAll)
+	request := harness.NewProduce(check.AcksAll)
 	request.Add(topic, partition, slices.Clone(b))
-	request.SetVersion(rpc.ProduceWithID)
+	request.SetVersion(harness.ProduceWithID)
 	_, response := o.CallLeader(t, topic.Partition(partition), &request.ProduceRequest)
 	reply, ok := response.(*kmsg.ProduceResponse)
-	return ok && rpc.ProduceResult(reply, topic, partition).ErrorCode == 0
+	return ok && harness.ProduceResult(reply, topic, partition).ErrorCode == 0
 }

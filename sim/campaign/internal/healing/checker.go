@@ -11,9 +11,8 @@ import (
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/healing/ledger"
-	"odradek/sim/campaign/internal/causes"
+	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/metadatalog"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/trace"
 )
@@ -73,8 +72,8 @@ func Sites() []string {
 type checker struct {
 	run          *harness.Run
 	settings     *shape.Healer
-	log          *metadatalog.Follower
-	controlPlane *causes.ControlPlane
+	log          *harness.MetadataFollower
+	controlPlane *checks.ControlPlane
 	orders       orders
 	presence     presence
 	traffic      traffic
@@ -109,8 +108,8 @@ func newChecker(r *harness.Run) *checker {
 	c := &checker{run: r, settings: r.Shape.Healer, orders: newOrders(), presence: newPresence(),
 		left: map[kafka.TopicPartition][]string{}, loadedAt: kafka.Never,
 		losses:       map[kafka.TopicPartition]loss{},
-		controlPlane: causes.WatchControlPlane(r), traffic: traffic{excess: map[flow]int64{}}}
-	c.log = metadatalog.Follow(r, c.observe)
+		controlPlane: checks.WatchControlPlane(r), traffic: traffic{excess: map[flow]int64{}}}
+	c.log = harness.FollowMetadata(r, c.observe)
 	return c
 }
 
@@ -134,11 +133,11 @@ func (c *checker) rackCount(brokers []kafka.BrokerID) int {
 // change is what one decision does to one partition.
 type change struct {
 	*checker
-	metadatalog.Decision
+	harness.Decision
 	was, now partition
 }
 
-func (c *checker) observe(d metadatalog.Decision) {
+func (c *checker) observe(d harness.Decision) {
 	c.presence.update(d)
 	c.checkSettings(d)
 	if !c.steady || d.At.Since(c.presence.changedAt) < c.settings.Delay {

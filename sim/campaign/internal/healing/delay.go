@@ -4,7 +4,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/ledger"
-	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
 )
 
@@ -22,7 +22,7 @@ func newPresence() presence {
 		returnedAt: map[kafka.BrokerID]kafka.Instant{}}
 }
 
-func (p *presence) update(d metadatalog.Decision) {
+func (p *presence) update(d harness.Decision) {
 	for b := range d.After.Brokers() {
 		wasActive := isActive(d.Before, b.ID)
 		if wasActive != b.Active() {

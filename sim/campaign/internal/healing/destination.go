@@ -10,8 +10,8 @@ import (
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/ledger"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/storage"
 	"odradek/sim/disk"
 	"odradek/sim/internal/disturbance"
 )
@@ -81,7 +81,7 @@ func logDirs(n *harness.Node) []sim.LogDir {
 // diskOf returns the disk of a broker's directory, or nil.
 func (c *checker) diskOf(id kafka.BrokerID, dir record.UUID) *disk.Disk {
 	for _, one := range logDirs(c.run.Cluster.Node(id)) {
-		if disks.HasID(one, dir) {
+		if storage.HasID(one, dir) {
 			return one.Disk
 		}
 	}

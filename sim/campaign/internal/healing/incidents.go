@@ -8,9 +8,9 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/campaign/internal/storage"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
@@ -176,7 +176,7 @@ func (in *incidents) takeDown(n *harness.Node, lasts time.Duration, op *chance.S
 		in.after(lasts, func() { in.bringBack(n) })
 	}
 	n.HoldDown()
-	disks.Restart(n, how)
+	storage.Restart(n, how)
 }
 
 // canSpareVoter reports whether no voter is lost, and all know that they have joined the quorum.

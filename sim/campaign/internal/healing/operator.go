@@ -15,7 +15,6 @@ import (
 	protocol "odradek/internal/protocol/healing"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 )
 
@@ -101,7 +100,7 @@ func (o *operator) alter(t *task.Task, p partition, replicas []kafka.BrokerID) {
 		one.Replicas = append(one.Replicas, int32(id))
 	}
 	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	q.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: p.topic,
 		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{one}}}
 	sent := o.checker.orders.send(p.id, replicas)
@@ -114,7 +113,7 @@ func (o *operator) alter(t *task.Task, p partition, replicas []kafka.BrokerID) {
 
 func (o *operator) unpin(t *task.Task, _ *chance.Stream) {
 	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	protocol.MarkUnpin(q)
 	o.checker.orders.unpinsInFlight++
 	_, response := o.Call(t, q)
@@ -140,7 +139,7 @@ func (o *operator) exclude(t *task.Task, op *chance.Stream) {
 func (o *operator) cordon(t *task.Task, op *chance.Stream) {
 	if n := oneOf(op, o.Run.Cluster.Brokers); len(n.LogDirs) > 1 {
 		s := setting{image.BrokerResource(n.ID), config.CordonedLogDirs, oneOf(op, n.LogDirs).Path}
-		rpc.Call(t, o.Client.Broker(t, n.ID), s.request())
+		harness.Call(t, o.Client.Broker(t, n.ID), s.request())
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/protocol/healing/ledger"
-	"odradek/sim/campaign/internal/metadatalog"
+	"odradek/sim/campaign/internal/harness"
 )
 
 // orders is what the operator has requested.
@@ -131,7 +131,7 @@ func (c change) checkOwnership(m ledger.Move) {
 
 // checkSettings checks that only the operator changes throttles and the healer's settings, and
 // notes the start of a pause.
-func (c *checker) checkSettings(d metadatalog.Decision) {
+func (c *checker) checkSettings(d harness.Decision) {
 	for _, resource := range d.Changes.Configs {
 		before, after := d.Before.Config(resource), d.After.Config(resource)
 		for _, e := range slices.Concat(before.Entries(), after.Entries()) {

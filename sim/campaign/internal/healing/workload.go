@@ -5,9 +5,9 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/protocol/healing/healingconfig"
-	"odradek/sim/campaign/internal/disks"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/campaign/internal/storage"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 )
@@ -43,14 +43,14 @@ func Add(r *harness.Run) *Workload {
 	w := &Workload{run: r, draw: chance.New(r.Shape.Seed, "healing"), checker: newChecker(r)}
 	for _, n := range r.Cluster.Brokers {
 		if r.Shape.Healer.SeveralDisks && !w.draw.OneIn(4) {
-			disks.AddLogDirs(n, &w.draw)
+			storage.AddLogDirs(n, &w.draw)
 		}
 		for _, d := range n.Disks() {
 			d.Resize(diskBytesMin + int64(w.draw.Below(diskBytesMin)))
 		}
 	}
 	r.Ledger.Ignore(func(name string) bool { return name == ballastTopic })
-	r.OnResponse(disks.RefreshOnStorageError)
+	r.OnResponse(storage.RefreshOnStorageError)
 	r.AddActor("incidents", w.newIncidents)
 	r.AddActor("operator", w.newOperator)
 	w.tick()
@@ -65,7 +65,7 @@ func (w *Workload) tick() {
 	w.checker.checkSurplus(w.checker.log.Image)
 	for _, n := range r.Cluster.Brokers {
 		if r.Healed && n.Up() && n.HasFailedLogDir() {
-			disks.Restart(n, shape.Kill)
+			storage.Restart(n, shape.Kill)
 		}
 	}
 }

@@ -1,5 +1,8 @@
-// Package requests is the workload that sends generated requests of every API and version. Most
-// fields of a request are plausible, so that it passes the first checks, and a few are not.
+// Package requests sends the brokers requests that they must reject: malformed ones
+// (bad_input_*.go), unauthorized ones (security_*.go) and generated ones.
+//
+// The other files are the workload Requests, which generates requests of every API and version.
+// Most fields of a request are plausible, so that it passes the first checks, and a few are not.
 //
 // The requests change topics, groups and ACLs at random, so the run has no history to check.
 // Instead, no broker may panic, halt without a cause or send a malformed response. Once the faults

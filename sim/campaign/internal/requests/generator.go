@@ -10,7 +10,7 @@ import (
 
 	"odradek/core/wire"
 	"odradek/internal/testing/requestfuzz"
-	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )
 
@@ -57,8 +57,8 @@ func (g *generator) scope(field string) string {
 
 // request returns a request of a random version.
 func (g *generator) request() kmsg.Request {
-	request := rpc.EmptyRequest(g.api.Key)
-	request.SetVersion(pick(g.op, g.api.Max, rpc.DrawVersion(g.op, g.api.ServedFrom, g.api.Max)))
+	request := harness.EmptyRequest(g.api.Key)
+	request.SetVersion(pick(g.op, g.api.Max, harness.DrawVersion(g.op, g.api.ServedFrom, g.api.Max)))
 	filler := requestfuzz.Filler{Scalar: g.scalar, Present: g.present, List: g.list, Defaults: true}
 	filler.Fill(request)
 	g.restrain(request)

@@ -12,7 +12,6 @@ import (
 	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/security"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -123,7 +122,7 @@ func (s *sender) connect(t *task.Task, via route) *client.Conn {
 		options.ClientID = "__admin_client" // may produce to internal topics
 	}
 	if via.user != "" {
-		options.LoginAt = func(env.Address) *config.Login { return new(security.PlainLogin(via.user)) }
+		options.LoginAt = func(env.Address) *config.Login { return new(PlainLogin(via.user)) }
 	}
 	conn, err := client.Dial(t, options, via.to, t.Now().Plus(client.DialPatience))
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/wire"
-	"odradek/sim/campaign/internal/rpc"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/client"
 )
 
@@ -50,7 +50,7 @@ func (g *generator) fillFromState(name string, field reflect.Value) bool {
 	case "RequestData":
 		inner, _ := wire.Lookup(pick(g.op, wire.KeyCreateTopics, wire.KeyAlterConfigs, wire.KeyMetadata,
 			wire.KeyCreateDelegationToken, wire.KeyDescribeQuorum, wire.KeyCreateACLs))
-		frame := rpc.Frame(newGenerator(g.sender, g.op, inner).request())
+		frame := harness.Frame(newGenerator(g.sender, g.op, inner).request())
 		field.SetBytes(frame[4 : len(frame)-pick(g.op, 0, 0, 1)])
 	case "RequestPrincipal":
 		field.SetBytes([]byte("\x00\x00\x05User\x06alice\x00\x00"))

@@ -10,16 +10,14 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
 
 const (
-	// clients is the number of concurrent clients.
-	clients = 4
+	// requestClients is the number of concurrent clients.
+	requestClients = 4
 	// faultTime and healedTime are how long the clients run with and without faults.
 	faultTime, healedTime = 1500 * time.Millisecond, 1500 * time.Millisecond
 )
@@ -47,7 +45,10 @@ func Draw(s *shape.Shape) {
 // Run adds the clients and executes the run.
 func Run(r *harness.Run) {
 	known := newMemory()
-	r.AddActors(clients, "client", func(a *harness.Actor) harness.Role { return newSender(a, known) })
+	r.AddActors(requestClients, "client", func(a *harness.Actor) harness.Role {
+		return newSender(a,
+			known)
+	})
 	var operator *harness.Actor
 	operator = r.AddAuxiliary("operator", func(t *task.Task) { createInitialTopics(t, operator) })
 	r.PaceSetup()
@@ -68,7 +69,7 @@ func Run(r *harness.Run) {
 
 // write creates a topic on a broker and produces to it. It retries until it succeeds.
 func write(t *task.Task, a *harness.Actor, broker kafka.BrokerID) {
-	topic := &history.Topic{Name: fmt.Sprint("final-", broker)}
+	topic := &harness.Topic{Name: fmt.Sprint("final-", broker)}
 	one := kmsg.NewCreateTopicsRequestTopic()
 	one.Topic, one.NumPartitions, one.ReplicationFactor = topic.Name, -1, -1
 	one.ReplicaAssignment = []kmsg.CreateTopicsRequestTopicReplicaAssignment{
@@ -80,11 +81,11 @@ func write(t *task.Task, a *harness.Actor, broker kafka.BrokerID) {
 		create(t, a, one)
 		b, _ := a.Run.Builder.Build(client.Origin{},
 			client.Shape{Records: 1, ValueBytes: 20, Timestamp: a.World.Clock.Wall()}, client.Anonymous())
-		request := rpc.NewProduce(1)
+		request := harness.NewProduce(1)
 		request.Add(topic, 0, b)
-		request.SetVersion(rpc.ProduceVersionMin)
+		request.SetVersion(harness.ProduceVersionMin)
 		a.Client.Refresh()
-		_, response := rpc.Call(t, a.Client.Broker(t, broker), &request.ProduceRequest)
+		_, response := harness.Call(t, a.Client.Broker(t, broker), &request.ProduceRequest)
 		r, ok := response.(*kmsg.ProduceResponse)
 		if !ok {
 			continue
@@ -116,9 +117,9 @@ func createInitialTopics(t *task.Task, a *harness.Actor) {
 func create(t *task.Task, a *harness.Actor, topic kmsg.CreateTopicsRequestTopic) bool {
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.SetVersion(request.MaxVersion())
-	request.TimeoutMillis, request.Topics = rpc.AdminTimeoutMillis, append(request.Topics, topic)
+	request.TimeoutMillis, request.Topics = harness.AdminTimeoutMillis, append(request.Topics, topic)
 	_, response := a.Call(t, request)
-	return response != nil && !rpc.HasCode(response, func(code kafka.ErrorCode) bool {
+	return response != nil && !harness.HasCode(response, func(code kafka.ErrorCode) bool {
 		return code != kafka.None && code != kafka.ErrTopicAlreadyExists
 	})
 }

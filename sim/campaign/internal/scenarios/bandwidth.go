@@ -12,7 +12,6 @@ import (
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -116,9 +115,9 @@ func (l *saturatedLink) overload(acks int16) {
 	until, done := r.World.Now().Plus(2*defaultLag), false
 	l.Node.Spawn(0, "overload", func(t *task.Task, _ *env.World) {
 		for conn := l.Client.Broker(t, l.a.ID); conn != nil && r.World.Now() < until; {
-			request := rpc.NewProduce(acks)
+			request := harness.NewProduce(acks)
 			request.Add(l.Topic, 0, bulkBatch(l.TopicOwner))
-			request.SetVersion(rpc.ProduceWithID)
+			request.SetVersion(harness.ProduceWithID)
 			request.TimeoutMillis = 30_000
 			conn.Send(&request.ProduceRequest, acks != 0)
 			t.Sleep(time.Second * bulkBatchBytes / saturatedBandwidth / overload)

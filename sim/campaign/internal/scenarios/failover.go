@@ -14,7 +14,6 @@ import (
 	"odradek/replica"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -103,7 +102,7 @@ func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 		request.MaxWaitMillis, request.MinBytes = 500, 1
 		request.MaxBytes, request.SessionEpoch = 1<<20, -1
 		clients.AddFetch(request, k, 1<<20)
-		_, response := rpc.Call(t, own.Broker(t, n.ID), request)
+		_, response := harness.Call(t, own.Broker(t, n.ID), request)
 		if response, ok := response.(*kmsg.FetchResponse); ok && clients.FetchResult(response, k) != nil {
 			got, _ := clients.DecodeRecords(f.TopicOwner.Actor, f.Topic, 0,
 				clients.FetchResult(response, k).RecordBatches)
@@ -128,10 +127,10 @@ func (f *failover) commit() {
 func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	f.Do("batches are written", func(t *task.Task) {
 		for range batches {
-			request := rpc.NewProduce(check.AcksLeader)
+			request := harness.NewProduce(check.AcksLeader)
 			request.Add(f.Topic, 0, f.NextBatch())
-			request.SetVersion(rpc.ProduceWithID)
-			rpc.Call(t, f.Client.Broker(t, n.ID), &request.ProduceRequest)
+			request.SetVersion(harness.ProduceWithID)
+			harness.Call(t, f.Client.Broker(t, n.ID), &request.ProduceRequest)
 		}
 	})
 }
@@ -145,7 +144,7 @@ func (f *failover) elect(n *harness.Node) bool {
 	next := f.draw.Below(2)
 	f.Reassign(n, others[next], others[1-next])
 	f.Do("a leader is elected", func(t *task.Task) {
-		f.CallController(t, rpc.PreferredElection(&f.draw, f.Topic, 0))
+		f.CallController(t, harness.PreferredElection(&f.draw, f.Topic, 0))
 	})
 	return f.within(stepTimeout, func() bool { r := f.replicaOn(n); return r != nil && r.Leads() })
 }

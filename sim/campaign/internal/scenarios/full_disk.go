@@ -10,7 +10,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 )
 
@@ -110,7 +109,7 @@ func mustCall[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request
 func (a *topicAdmin) create(t *task.Task, name string) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: 1, ReplicationFactor: 1}}
 	for _, one := range mustCall[*kmsg.CreateTopicsResponse](a, t, q).Topics {
 		if !a.rejected("CreateTopics", name, one.ErrorCode) {
@@ -124,7 +123,7 @@ func (a *topicAdmin) create(t *task.Task, name string) {
 func (a *topicAdmin) collide(t *task.Task, name string) {
 	q := kmsg.NewPtrCreateTopicsRequest()
 	q.SetVersion(7)
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strings.ReplaceAll(name, "_", "."),
 		NumPartitions: 1, ReplicationFactor: 1}}
 	for _, one := range mustCall[*kmsg.CreateTopicsResponse](a, t, q).Topics {
@@ -137,7 +136,7 @@ func (a *topicAdmin) collide(t *task.Task, name string) {
 func (a *topicAdmin) delete(t *task.Task, name string) {
 	q := kmsg.NewPtrDeleteTopicsRequest()
 	q.SetVersion(5)
-	q.TimeoutMillis, q.TopicNames = rpc.AdminTimeoutMillis, []string{name}
+	q.TimeoutMillis, q.TopicNames = harness.AdminTimeoutMillis, []string{name}
 	for _, one := range mustCall[*kmsg.DeleteTopicsResponse](a, t, q).Topics {
 		if !a.rejected("DeleteTopics", name, one.ErrorCode) {
 			delete(a.topics, name)
@@ -148,7 +147,7 @@ func (a *topicAdmin) delete(t *task.Task, name string) {
 func (a *topicAdmin) grow(t *task.Task, name string) {
 	q := kmsg.NewPtrCreatePartitionsRequest()
 	q.SetVersion(3)
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	q.Topics = []kmsg.CreatePartitionsRequestTopic{{Topic: name,
 		Count: int32(a.topics[name].partitions) + 1}}
 	for _, one := range mustCall[*kmsg.CreatePartitionsResponse](a, t, q).Topics {

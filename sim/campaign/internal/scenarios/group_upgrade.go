@@ -11,7 +11,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -142,7 +141,7 @@ func callCoordinator[R kmsg.Response](m *upgradingMember, t *task.Task, request 
 		_, response := conn.Call(t, request)
 		conn.Close()
 		reply, ok := response.(R)
-		if !ok || rpc.IsNoCoordinator(kafka.ErrorCode(codeOf(reply))) {
+		if !ok || harness.IsNoCoordinator(kafka.ErrorCode(codeOf(reply))) {
 			continue
 		}
 		if code := kafka.ErrorCode(codeOf(reply)); code != kafka.None {

@@ -11,7 +11,6 @@ import (
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/chance"
 )
 
@@ -99,9 +98,9 @@ func (o *overloadedCluster) produce(owner *clients.TopicOwner, leader *harness.N
 		own := owner.NewClient()
 		conn := own.Broker(t, leader.ID)
 		for i := 0; i < overloadBatches && conn != nil; i++ {
-			request := rpc.NewProduce(0)
+			request := harness.NewProduce(0)
 			request.Add(owner.Topic, 0, bulkBatch(owner))
-			request.SetVersion(rpc.ProduceWithID)
+			request.SetVersion(harness.ProduceWithID)
 			conn.Send(&request.ProduceRequest, false)
 			t.Sleep(4 * overloadDelayMin / overloadBatches)
 		}

@@ -7,9 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/clients"
-	"odradek/sim/campaign/internal/coverage"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/history"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/fault"
 )
@@ -51,7 +49,7 @@ func ResumeAfterPowerLoss(r *harness.Run, scan *clients.Scanner, writers *client
 
 // carryOver compares the scans before and after the power loss, and adds the surviving records to
 // second, the history of the time after it.
-func carryOver(r *harness.Run, first, second *check.History, origins map[check.Hash]history.Origin,
+func carryOver(r *harness.Run, first, second *check.History, origins map[check.Hash]harness.Origin,
 	retention bool) {
 	last := map[kafka.TopicPartition]*check.Scan{}
 	for i := range first.Scans {
@@ -68,14 +66,14 @@ func carryOver(r *harness.Run, first, second *check.History, origins map[check.H
 				r.Ledger.ByID[after.Partition.Topic].Name, after.Partition.Partition, wrong))
 			return
 		}
-		r.Sometimes(coverage.RecordsLost, after.End < before.End)
+		r.Sometimes(harness.RecordsLost, after.End < before.End)
 		seedHistory(r, second, after, origins)
 	}
 }
 
 // withoutLate returns a copy of the later scan without the trailing batches that were appended
 // since the earlier scan. Such batches come from abandoned or retried requests that arrived late.
-func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origin) *check.Scan {
+func withoutLate(after, before *check.Scan, origins map[check.Hash]harness.Origin) *check.Scan {
 	early := *after
 	for len(early.Records) > 0 {
 		last := early.Records[len(early.Records)-1]
@@ -93,7 +91,7 @@ func withoutLate(after, before *check.Scan, origins map[check.Hash]history.Origi
 // batches as acknowledged writes. For the offsets before them, it records a placeholder batch that
 // was written and then deleted.
 func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
-	origins map[check.Hash]history.Origin) {
+	origins map[check.Hash]harness.Origin) {
 	acknowledged := func(records []check.Hash, base kafka.Offset) {
 		o := r.Recorder.Operation(0, 1)
 		o.Return, o.Outcome = 2, check.OK
@@ -102,7 +100,7 @@ func seedHistory(r *harness.Run, h *check.History, found *check.Scan,
 			Sends: 1})
 	}
 	begin := found.LogStart
-	index := map[*history.Produced]int{}
+	index := map[*harness.Produced]int{}
 	for i, record := range found.Records {
 		from, known := origins[record.Hash]
 		if !known {

@@ -1,8 +1,8 @@
 package scenarios
 
 import (
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 )
 
 // A clean shutdown writes Kafka-compatible checkpoints and removes the journals. The fault phase
@@ -15,7 +15,7 @@ const shutdownCrashes = 6
 
 // CrashInShutdown crashes each broker in turn during a shutdown and restarts it.
 func CrashInShutdown(r *harness.Run) {
-	places := crashpoints.AtShutdown()
+	places := shape.ShutdownCrashPoints()
 	for i := range shutdownCrashes {
 		n := r.Cluster.All[i%len(r.Cluster.All)]
 		if r.World.Failure() != nil || r.Shape.BitRot || !n.AimAtOneOf(places) {

@@ -8,7 +8,6 @@ import (
 
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
@@ -60,7 +59,7 @@ func CrashInSnapshotInstall(r *harness.Run) {
 	r.Reconnect(n)
 	if lacks() {
 		before := n.Incarnations()
-		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: crashpoints.MetadataSnapshot}, disk.After,
+		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: shape.MetadataSnapshot}, disk.After,
 			func() { n.Doom(false) })
 		r.World.RunWhile(r.World.Now().Plus(electionTimeout), n.Up)
 		if n.Disk().DropAims(); !n.Up() && draw.OneIn(2) {

@@ -1,8 +1,8 @@
 package scenarios
 
 import (
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 )
 
@@ -22,7 +22,7 @@ func FailStartups(r *harness.Run) {
 	if !draw.OneIn(failedStartsOneIn) || r.Shape.BitRot {
 		return
 	}
-	places := crashpoints.AtShutdown()
+	places := shape.ShutdownCrashPoints()
 	for i := range failedStarts {
 		n := r.Cluster.All[i%len(r.Cluster.All)]
 		if r.World.Failure() != nil || r.Cluster.RefusesToStart() || !n.FailNextStart() {

@@ -15,9 +15,9 @@ import (
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/simobjects"
+	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -176,7 +176,7 @@ func ElectOverBucket(r *harness.Run) {
 	if a == nil {
 		return
 	}
-	g := newTieredTopic(r, inspection.UncleanTopic, false, a, b)
+	g := newTieredTopic(r, checks.UncleanTopic, false, a, b)
 	g.offload(a, 2)
 	g.Await("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
 	g.crashInAdoption(b, draw.Fork("crash"))
@@ -216,7 +216,7 @@ func (g *tieredTopic) crashInAdoption(n *harness.Node, draw chance.Stream) {
 	r := n.Run
 	armed := !r.Shape.Durability.BackgroundFlush && draw.OneIn(2)
 	r.OnEvent(func(on *harness.Node, kind, topic string) {
-		if armed && on == n && kind == "remote manifest is adopted" && topic == inspection.UncleanTopic {
+		if armed && on == n && kind == "remote manifest is adopted" && topic == checks.UncleanTopic {
 			armed = false
 			r.World.RunAt(r.World.Now().Plus(draw.Tail(5*time.Millisecond)), func() {
 				r.WithFaults(func() { r.World.Plan().During(n.PowerLoss) }, fault.NodePowerLoss)

@@ -10,9 +10,9 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/internal/lab/invariants"
+	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/inspection"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -60,13 +60,13 @@ func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
 			cases[e.draw.Below(uint64(len(cases)))]()
 		}
 		e.write(e.newKey())
-		if inspection.CompareReplicas(r, checker); r.World.Failure() == nil {
+		if checks.CompareReplicas(r, checker); r.World.Failure() == nil {
 			checker.CheckEpochs()
 		}
 		e.a, e.b, e.c = e.c, e.a, e.b
 	}
 	e.awaitExpiry()
-	inspection.CompareReplicas(r, checker)
+	checks.CompareReplicas(r, checker)
 	e.keepCleanersBusy()
 	e.Close()
 }

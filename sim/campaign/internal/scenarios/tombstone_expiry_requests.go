@@ -10,7 +10,6 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/client"
 )
 
@@ -69,16 +68,16 @@ func (e *expiry) produce(key string, value []byte) {
 // writeUncommitted sends a node one record with acks=1.
 func (e *expiry) writeUncommitted(n *harness.Node) {
 	e.Do("a record is written", func(t *task.Task) {
-		q := rpc.NewProduce(check.AcksLeader)
+		q := harness.NewProduce(check.AcksLeader)
 		q.Add(e.Topic, 0, e.batchOf(batch.NewBuilder(), e.newKey(), []byte("uncommitted")))
-		q.SetVersion(rpc.ProduceWithID)
-		rpc.Call(t, e.Client.Broker(t, n.ID), &q.ProduceRequest)
+		q.SetVersion(harness.ProduceWithID)
+		harness.Call(t, e.Client.Broker(t, n.ID), &q.ProduceRequest)
 	})
 }
 
 func (e *expiry) deleteRecords(before kafka.Offset) {
 	q := kmsg.NewPtrDeleteRecordsRequest()
-	q.TimeoutMillis = rpc.AdminTimeoutMillis
+	q.TimeoutMillis = harness.AdminTimeoutMillis
 	q.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: failoverTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: int64(before)}}}}
 	e.Do("records are deleted", func(t *task.Task) { e.CallLeader(t, e.Topic.Partition(0), q) })
@@ -100,7 +99,7 @@ func (e *expiry) beginTransaction(key string) {
 			return
 		}
 		b := batch.NewBuilder().Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), 0)
-		q := rpc.NewProduce(check.AcksAll)
+		q := harness.NewProduce(check.AcksAll)
 		q.Add(e.Topic, 0, e.batchOf(b.Transactional(), key, []byte("transactional")))
 		q.Version, q.TransactionID = 11, &id
 		e.CallLeader(t, e.Topic.Partition(0), &q.ProduceRequest)
@@ -132,7 +131,7 @@ func (e *expiry) coordinate(t *task.Task, q kmsg.Request) bool {
 		case *kmsg.EndTxnResponse:
 			code = r.ErrorCode
 		}
-		if code == 0 || !rpc.IsRetriableInTxn(kafka.ErrorCode(code)) {
+		if code == 0 || !harness.IsRetriableInTxn(kafka.ErrorCode(code)) {
 			return code == 0
 		}
 	}

@@ -11,10 +11,9 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/jepsen/check"
+	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/inspection"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -61,7 +60,7 @@ func ElectUncleanly(r *harness.Run) {
 	if a == nil {
 		return
 	}
-	g := &uncleanElection{TopicOwner: clients.AddTopicOwner(r, "unclean", inspection.UncleanTopic)}
+	g := &uncleanElection{TopicOwner: clients.AddTopicOwner(r, "unclean", checks.UncleanTopic)}
 	byRequest := draw.OneIn(2)
 	g.Do("the topic is made", func(t *task.Task) { g.Create(t, !byRequest, 1, a, b) })
 	g.Do("first records", func(t *task.Task) { g.shared = g.write(t, 2, true) })
@@ -75,7 +74,7 @@ func ElectUncleanly(r *harness.Run) {
 	g.Await("a replica leaves the ISR", func(p *image.Partition) bool { return len(p.ISR) == 1 })
 	// Skip the election if the leader has already changed, because node a was fenced or b became the
 	// quorum leader.
-	if t := r.NewestImage().Topic(inspection.UncleanTopic); t != nil &&
+	if t := r.NewestImage().Topic(checks.UncleanTopic); t != nil &&
 		t.Partition(0).Leader == a.ID && t.Partition(0).LeaderEpoch == 0 {
 		if deletes {
 			g.Do("all records are deleted", g.deleteRecords)
@@ -119,7 +118,7 @@ func (u *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 	back := false
 	u.Run.AwaitConvergence(harness.AllInSync, func() harness.Blocker {
 		newest := u.Run.NewestImage()
-		if t := newest.Topic(inspection.UncleanTopic); t != nil && !back {
+		if t := newest.Topic(checks.UncleanTopic); t != nil && !back {
 			isr := t.Partition(0).ISR
 			back = slices.Contains(isr, a.ID)
 			again = back && len(isr) == 1 && newest.Broker(b.ID).Fenced
@@ -169,7 +168,7 @@ func (u *uncleanElection) deleteRecords(t *task.Task) {
 	request := kmsg.NewPtrDeleteRecordsRequest()
 	request.SetVersion(2)
 	request.TimeoutMillis = 100
-	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: inspection.UncleanTopic,
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: checks.UncleanTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
 	began := t.Now()
 	u.CallLeader(t, u.Topic.Partition(0), request)
@@ -185,8 +184,8 @@ func sentPart(b batch.Batch) string { return string(b[17:]) }
 func (u *uncleanElection) elect(t *task.Task) {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.SetVersion(2)
-	request.ElectionType, request.TimeoutMillis = 1, rpc.AdminTimeoutMillis
-	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: inspection.UncleanTopic,
+	request.ElectionType, request.TimeoutMillis = 1, harness.AdminTimeoutMillis
+	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: checks.UncleanTopic,
 		Partitions: []int32{0}}}
 	for {
 		response := u.CallController(t, request).(*kmsg.ElectLeadersResponse)

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"odradek/internal/lab/invariants"
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
@@ -37,7 +36,7 @@ func CrashInVote(r *harness.Run, checker *invariants.Checker) {
 		n := nodes[(at+1+int(draw.Below(uint64(len(nodes)-1))))%len(nodes)]
 		before := n.Incarnations()
 		back := func() bool { return n.Incarnations() > before && n.Quorum() != nil }
-		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: crashpoints.QuorumState}, disk.After,
+		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: shape.QuorumState}, disk.After,
 			func() { n.Doom(false) })
 		nodes[at].Kill()
 		r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool { return !back() })

@@ -12,7 +12,6 @@ import (
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/rpc"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -124,11 +123,11 @@ func (w *wideTopic) writeAll(t *task.Task) {
 		w.written[i] = slices.Clone(b)
 	}
 	w.untilAllDone(t, func(conn *client.Conn, left []int32) (done []int32) {
-		request := rpc.NewProduce(-1)
+		request := harness.NewProduce(-1)
 		for _, p := range left {
 			request.Add(w.Topic, p, w.written[p])
 		}
-		request.SetVersion(rpc.ProduceWithID)
+		request.SetVersion(harness.ProduceWithID)
 		if _, response := conn.Call(t, &request.ProduceRequest); response != nil {
 			for _, p := range response.(*kmsg.ProduceResponse).Topics[0].Partitions {
 				if w.succeeded(p.Partition, p.ErrorCode) {

@@ -3,7 +3,6 @@ package shape
 import (
 	"slices"
 
-	"odradek/sim/campaign/internal/crashpoints"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
@@ -99,31 +98,31 @@ func (s *Shape) IsPaced() bool {
 
 // filesOf lists the kinds of files relevant to each focused workload.
 var filesOf = map[string][]string{
-	Transactions: {crashpoints.TransactionIndex, "producer snapshot", "segment", "compacted segment",
+	Transactions: {TransactionIndex, "producer snapshot", "segment", "compacted segment",
 		"journal"},
-	Replication: {crashpoints.QuorumState, "epoch checkpoint", crashpoints.MetadataSnapshot},
+	Replication: {QuorumState, "epoch checkpoint", MetadataSnapshot},
 	Failover:    {"epoch checkpoint"},
 }
 
 // CrashPoints returns the crash points that are reachable and relevant to the workload.
 func (s *Shape) CrashPoints() []disk.Place {
-	return slices.DeleteFunc(crashpoints.All(), func(p disk.Place) bool {
-		if p == (disk.Place{Verb: disk.Truncate, File: crashpoints.CompactedIndex}) {
+	return slices.DeleteFunc(AllCrashPoints(), func(p disk.Place) bool {
+		if p == (disk.Place{Verb: disk.Truncate, File: CompactedIndex}) {
 			// skip: rarely reached, and recovery is the same as after a crash while writing the index
 			return true
 		}
-		if p.File == crashpoints.OffloadMarker || p.File == crashpoints.RemoteCache {
+		if p.File == OffloadMarker || p.File == RemoteCache {
 			return s.Tiering == nil
 		}
 		if files := filesOf[s.Workload]; files != nil {
 			return !slices.Contains(files, p.File)
 		}
-		if slices.Contains([]string{crashpoints.QuorumState, crashpoints.BrokerEpochFile,
-			crashpoints.WatermarksFile, crashpoints.ScrubFile}, p.File) {
+		if slices.Contains([]string{QuorumState, BrokerEpochFile,
+			WatermarksFile, ScrubFile}, p.File) {
 			return s.Nodes == 1
 		}
 		return s.Takeover == 0 && !s.HasFollower &&
-			(p.File == crashpoints.TransactionIndex && s.TxnProducers == 0 ||
-				p.File == crashpoints.DeletedByKafka)
+			(p.File == TransactionIndex && s.TxnProducers == 0 ||
+				p.File == DeletedByKafka)
 	})
 }

@@ -48,7 +48,7 @@ type Shape struct {
 	NoBitFlips bool
 	// LosesJournal removes the journals before the final restart. After a clean shutdown there are no
 	// journals to remove, so the run instead modifies the directory as if Apache Kafka had run on it;
-	// see takeover/round_trip.go.
+	// see storage/takeover_round_trip.go.
 	LosesJournal bool
 	// FaultDuration is the length of the fault phase.
 	FaultDuration time.Duration
@@ -84,7 +84,7 @@ type Shape struct {
 	// ClassicOnly disables the consumer protocol.
 	ClassicOnly bool
 	// HasFollower adds a standalone log that is appended to and truncated like a follower's; see
-	// package truncation.
+	// storage/truncation_follower.go.
 	HasFollower bool
 	// ShareGroups is the number of share groups. QueueNotes describes them for a failure report.
 	ShareGroups int

@@ -18,13 +18,13 @@ type Streams struct {
 	// SourcePartitions and StorePartitions are the task counts of the two subtopologies.
 	SourcePartitions, StorePartitions int32
 	Session                           time.Duration
-	// Migrates makes the operator commit an offset first, so that the streams group replaces a classic
-	// group.
+	// Migrates makes the operator commit an offset first, so that the streams group replaces a
+	// classic group.
 	Migrates bool
 }
 
-// DrawStreams decides whether the run has a streams group. It must be called after groupfuzz.Draw.
-// Runs that may lose acknowledged records have none.
+// DrawStreams decides whether the run has a streams group. It must be called after
+// groups.DrawFuzzers. Runs that may lose acknowledged records have none.
 func (s *Shape) DrawStreams() {
 	draw := chance.New(s.Seed, "streams group")
 	wanted := s.Workload == Queues && draw.OneIn(3) || s.IsMixed() && draw.OneIn(s.Odds(8))
@@ -49,8 +49,8 @@ func (s *Shape) DrawStreams() {
 	if s.Groups == nil && draw.OneIn(2) {
 		compaction.drawCompaction(&draw)
 	}
-	// Put the new settings first: later entries win, so values already chosen for other workloads stay
-	// in effect.
+	// Put the new settings first: later entries win, so values already chosen for other workloads
+	// stay in effect.
 	s.Streams, s.Settings = g, slices.Concat(settings, compaction.settings, s.Settings)
 }
 

@@ -29,3 +29,7 @@ func (s *Shape) takeoverGroupSettings() []config.Entry {
 	return []config.Entry{{Name: config.OffsetsRetentionMinutes, Value: RetentionMinutesMax},
 		{Name: config.OffsetsRetentionCheckIntervalMs, Value: "100"}}
 }
+
+// TakeoverProducersMin is the first producer ID in a directory of Apache Kafka. It is above any
+// that the run's cluster assigns.
+const TakeoverProducersMin = 1 << 40

@@ -26,19 +26,19 @@ type Traits struct {
 	HasRacks bool
 	// FakeController adds a bootstrap address that is not a node.
 	FakeController bool
-	// Throttles adds a client that exceeds its quotas; see quotas/flood.go.
+	// Throttles adds a client that exceeds its quotas; see clients/quota_flood.go.
 	Throttles bool
 	// DeletionDisabled sets delete.topic.enable=false.
 	DeletionDisabled bool
 	// AltersBrokerConfigs makes the admin change cluster-wide and per-broker settings; see
-	// admin/broker_configs.go.
+	// clients/admin_broker_configs.go.
 	AltersBrokerConfigs bool
 	// Secured adds a SASL listener, and InterBrokerSASL uses SASL between nodes. See
-	// security/setup.go.
+	// requests/security_setup.go.
 	Secured, InterBrokerSASL bool
-	// Kerberos adds GSSAPI to the SASL listener; see security/kerberos.go.
+	// Kerberos adds GSSAPI to the SASL listener; see requests/security_kerberos.go.
 	Kerberos bool
-	// NodeTokens makes InterBrokerSASL use bearer tokens; see security/provider.go.
+	// NodeTokens makes InterBrokerSASL use bearer tokens; see requests/security_provider.go.
 	NodeTokens bool
 }
 

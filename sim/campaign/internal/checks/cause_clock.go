@@ -1,0 +1,25 @@
+package checks
+
+import (
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/sim/campaign/internal/harness"
+)
+
+// verdictMemory is how long a node may report a wrong clock after the correction. It needs
+// responses from the other nodes first.
+const verdictMemory = 10 * time.Second
+
+// mayHaveWrongClock reports whether a leader may have reported a wrong clock since an instant.
+func (w *causeWatcher) mayHaveWrongClock(leader *harness.Node, from kafka.Instant) bool {
+	from = from.Plus(-verdictMemory)
+	wrong := 0
+	for _, n := range w.run.Cluster.All {
+		if n.HadClockError(from) {
+			wrong++
+		}
+	}
+	// A clock that is right can be outvoted by two others, or lose a tie in a cluster of two.
+	return leader.HadClockError(from) || wrong >= 2 || 2*wrong >= len(w.run.Cluster.All)
+}

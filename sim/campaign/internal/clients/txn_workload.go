@@ -1,0 +1,103 @@
+package clients
+
+import (
+	"odradek/broker"
+	"odradek/broker/coordinators"
+	"odradek/core/kafka"
+	"odradek/core/task"
+	"odradek/jepsen/check/transactions"
+	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
+)
+
+// The code in txn_*.go is the transaction workload: transactional producers that commit, abort,
+// time out and fence each other, and consume-transform-produce clients. Each scan checks the
+// committed records and offsets with jepsen/check/transactions.
+
+// workload is the state that the transactional clients of a run share.
+type workload struct {
+	harness.NopWorkload
+	transactors []*txnProducer
+	// transactedID and derivedID identify the two topics. Each is zero until its topic exists.
+	transactedID, derivedID kafka.TopicID
+	// attempts are all transactions, in the order in which they began.
+	attempts []*attempt
+	// committedReads are the read_committed fetches made while transactions were open.
+	committedReads []transactions.Read
+	// checked is the history of the last check, or nil.
+	checked *transactions.History
+}
+
+// DrawTransactions chooses how many transactional clients a run has.
+func DrawTransactions(s *shape.Shape) {
+	drawTransactors(s)
+	drawTransformers(s)
+}
+
+// AddTransactions adds the transactional clients of a run, if it has any.
+func AddTransactions(r *harness.Run) harness.Workload {
+	w := &workload{}
+	r.Ledger.Ignore(func(name string) bool { return name == transacted || name == derived })
+	r.AddActors(r.Shape.TxnProducers, "txn-producer", w.newTransactor)
+	r.AddActors(r.Shape.Transformers, "transformer", w.newTransformer)
+	if r.Shape.TxnProducers > 0 || r.Shape.Nodes > 1 { // cluster scenarios use transactions too
+		r.OnEvent(aimFaults)
+	}
+	return w
+}
+
+// aimFaults lets the simulator inject a fault right after a node has written transactional records,
+// markers or transaction state.
+func aimFaults(n *harness.Node, kind, subject string) {
+	switch kind {
+	case broker.Appends:
+		if n.Run.Shape.Nodes < 2 {
+			n.HasNews() // lets a fault follow the append; in cluster runs the harness does this
+		}
+		if subject == transacted || subject == derived {
+			n.HasWritten()
+		}
+	case coordinators.Writes:
+		if subject == kafka.TransactionStateTopic {
+			n.HasWritten()
+		}
+	case broker.EndsTransaction:
+		n.HasWritten()
+	}
+}
+
+// Verify implements harness.Workload.
+func (w *workload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
+	v := &verifier{Actor: a, shared: w}
+	v.checkTransactions(t)
+}
+
+// transactedPartition returns a partition of the transacted topic.
+func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
+	return kafka.TopicPartition{Topic: w.transactedID, Partition: kafka.Partition(partition)}
+}
+
+// drawTransactors chooses the number of transactional producers. Runs that may lose acknowledged
+// records have none, since outcomes could not be checked.
+func drawTransactors(s *shape.Shape) {
+	draw := chance.New(s.Seed, "transactors")
+	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
+		s.Workload == shape.Replication || s.Workload == shape.Failover || s.Workload == shape.Queues ||
+		s.IsMixed() && !draw.OneIn(s.Odds(transactorsOneIn)) ||
+		(s.Workload == shape.Disks || s.Workload == shape.Healing) && draw.OneIn(2) {
+		return
+	}
+	if s.TxnProducers = 1 + int(draw.Below(3)); !s.IsMixed() {
+		s.TxnProducers = max(2, s.TxnProducers)
+	}
+}
+
+// drawTransformers decides whether the run has transformers. Runs whose offsets expire have none,
+// because a group could then legally reprocess records.
+func drawTransformers(s *shape.Shape) {
+	draw := chance.New(s.Seed, "transformers")
+	if s.TxnProducers > 0 && !s.ClassicOnly && !s.OffsetsExpire() && draw.OneIn(2) {
+		s.Transformers = 1 + int(draw.Below(2))
+	}
+}
