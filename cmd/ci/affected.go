@@ -12,7 +12,7 @@ var buildFiles = []string{"go.mod", "go.sum", "Makefile", ".ci"}
 // museumDirs has the code that builds, provokes and detects the planted bugs.
 var museumDirs = []string{"sim", "jepsen/check", "jepsen/oracle", "cmd/museum",
 	"cmd/internal/explore", "cmd/internal/seedrun",
-	"internal/lab/invariants", "internal/testing/requestfuzz", "internal/tiered/simobjects"}
+	"internal/simkit", "internal/testing/requestfuzz", "internal/tiered/simobjects"}
 
 // inputs describes what a target runs. The import graph supplies the rest.
 type inputs struct {

@@ -34,7 +34,7 @@ import (
 
 // checkerDirs are the directories that are searched for rules, with their subdirectories.
 var checkerDirs = []string{
-	"internal/lab/invariants",
+	"internal/simkit",
 	"jepsen/check",
 	"sim",
 	"streams/streamstest",

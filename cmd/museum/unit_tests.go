@@ -108,6 +108,7 @@ func (o *unitTests) importersOf(ctx context.Context, path string) ([]string, err
 	for _, p := range packages {
 		if strings.HasPrefix(p.ImportPath, "odradek/sim") ||
 			strings.HasPrefix(p.ImportPath, "odradek/internal/lab") ||
+			strings.HasPrefix(p.ImportPath, "odradek/internal/simkit") ||
 			strings.HasPrefix(p.ImportPath, "odradek/cmd/museum") {
 			continue
 		}

@@ -80,7 +80,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;
 	core/log, core/metadata/config < internal/testing/logaudit < sim;
-	sim < internal/lab/invariants < sim/campaign, internal/lab < cmd;
+	sim < internal/simkit < sim/campaign, internal/lab < cmd;
 	internal/lab < sim/simtest < examples;
 	internal/lab/pagekit < sim;
 	internal/lab, internal/security/httpguard < internal/lab/playground < cmd;
@@ -141,7 +141,7 @@ const testOrder = `
 	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;
 	sim/campaign < sim;
-	internal/lab/invariants < sim/internal/steptest;
+	internal/simkit < sim/internal/steptest;
 	internal/testing/logaudit < broker;
 	internal/lab < jepsen/live;
 	core/env/envtest < sim, netio, diskio, cmd;

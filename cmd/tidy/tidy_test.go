@@ -237,8 +237,8 @@ func TestInternalLayers(t *testing.T) {
 			switch {
 			case under(from, "internal/base") && !under(to, "internal/base"):
 				t.Errorf("%s may import %s: internal/base imports no other layer", from, to)
-			case under(from, "internal/lab") && o.allows("sim", to):
-				// sim/simtest and cmd/odradek share it, so Go's visibility rule permits no other place.
+			case under(from, "internal/lab", "internal/simkit") && o.allows("sim", to):
+				// sim and cmd/odradek share them, so Go's visibility rule permits no other place.
 			case under(from, "internal") && !under(to, "internal", "core", "diskio", "netio/certs"):
 				t.Errorf("%s may import %s: move the package under its owner", from, to)
 			case inBroker(from) && under(to, "internal/admin", "internal/client", "diskio", "netio"):

@@ -2,7 +2,7 @@ package campaign
 
 import (
 	"odradek/core/task"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"

@@ -12,8 +12,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/internal/lab/invariants"
 	"odradek/internal/protocol/walltime"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/server"
 )

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"odradek/core/env"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/disk"
 	"odradek/sim/fault"

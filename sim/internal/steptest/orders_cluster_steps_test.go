@@ -14,7 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/internal/testing/enumerate"
 	"odradek/internal/testing/suite"
 	"odradek/sim/network"

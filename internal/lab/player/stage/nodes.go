@@ -11,8 +11,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/internal/lab/invariants"
 	"odradek/internal/lab/scenario"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/chance"
 	"odradek/sim/server"
 )

@@ -6,8 +6,8 @@ import (
 
 	"odradek/core/env"
 	"odradek/internal/lab/history"
-	"odradek/internal/lab/invariants"
 	"odradek/internal/lab/player/observe"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/network"
 	"odradek/sim/server"

@@ -2,7 +2,7 @@ package checks
 
 import (
 	"odradek/core/kafka"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 )

@@ -3,7 +3,7 @@ package scenarios
 import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"

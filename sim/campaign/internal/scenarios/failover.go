@@ -9,7 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/jepsen/check"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/clients"

@@ -9,7 +9,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"

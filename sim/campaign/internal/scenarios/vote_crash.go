@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"

@@ -8,7 +8,7 @@ import (
 
 	"odradek/controller/raft"
 	"odradek/core/metadata/config"
-	"odradek/internal/lab/invariants"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
