@@ -130,6 +130,22 @@ func TestASnapshotReplacesTheLogWithoutTruncatingIt(t *testing.T) {
 	}
 }
 
+// A log that reaches a snapshot in another epoch has diverged from the leader's. If it were kept,
+// the node would fetch the same snapshot again and again. The snapshot may end within a batch.
+func TestASnapshotReplacesALogThatHasDiverged(t *testing.T) {
+	// The last batch has the records of a topic and its partition.
+	for beyond := range kafka.Offset(3) {
+		n := newTestNode(t, 1)
+		l := n.shard.cluster.MetadataLog()
+		end := l.LogEndOffset() - beyond
+		finishInstall(t, n, end)
+		if l.LogStartOffset() != end || l.LogEndOffset() != end {
+			t.Errorf("the log has offsets %d to %d, want none from %d on", l.LogStartOffset(),
+				l.LogEndOffset(), end)
+		}
+	}
+}
+
 // finishInstall completes the installation of a snapshot that ends at the given offset.
 func finishInstall(t *testing.T, n *testNode, end kafka.Offset) {
 	disk, l := n.shard.ctx.World.Disk, n.shard.cluster.MetadataLog()

@@ -36,18 +36,21 @@ func (q *Quorum) install(t *task.Task, e *raft.Install) error {
 
 // resetLogAfter discards the whole log and restarts it at the snapshot's end offset.
 func resetLogAfter(t *task.Task, l *log.Log, snapshot raft.Position) error {
-	if snapshot.End > l.LogEndOffset() {
-		// StartAt alone would first truncate the log to its start. If the node then crashed and lost the
-		// new snapshot, an older one would cover that start and hide the loss of acknowledged records.
-		if err := l.DeleteRecords(l.LogEndOffset()); err != nil {
+	if snapshot.End <= l.LogEndOffset() {
+		if err := l.Truncate(t, snapshot.End); err != nil {
 			return err
 		}
-		return l.StartAt(t, snapshot.End)
 	}
-	if err := l.Truncate(t, snapshot.End); err != nil {
+	// StartAt alone would first truncate the log to its start. If the node then crashed and lost the
+	// new snapshot, an older one would cover that start and hide the loss of acknowledged records.
+	if err := l.DeleteRecords(l.LogEndOffset()); err != nil {
 		return err
 	}
-	return l.DeleteRecords(snapshot.End)
+	// The log also ends early if the truncation has removed a batch that spans the snapshot's end.
+	if snapshot.End > l.LogEndOffset() {
+		return l.StartAt(t, snapshot.End)
+	}
+	return nil
 }
 
 // FinishInstall completes, at startup, a snapshot installation that a crash interrupted before the
