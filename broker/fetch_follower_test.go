@@ -41,6 +41,36 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	}
 }
 
+// DeleteRecords waits for the followers, so a new log start offset ends their long polls.
+func TestANewLogStartEndsAFollowersLongPoll(t *testing.T) {
+	n := newTestNode(t, 1)
+	n.send(0, smallBatch(7, 0)).expect("the first record", kafka.None, 0)
+	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID
+	both := []kafka.BrokerID{self, self + 1}
+	r.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: r.Epoch() + 1, Version: 1,
+		Replicas: both, ISR: both})
+	n.shard.ctx.Node.Cluster = &config.Cluster{LagMs: 60_000}
+	q, wanted := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
+	wanted.FetchOffset, wanted.LogStartOffset = 1, 0
+	q.Version, q.ReplicaID = 12, int32(self+1)
+	q.MinBytes, q.MaxWaitMillis = 1, 500
+	q.Topics = []kmsg.FetchRequestTopic{{Topic: testTopic,
+		Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
+	follower := n.connect()
+	follower.receive(frameOf(q, q.Key()))
+	n.runUntilIdle()
+	if follower.responses != 0 {
+		t.Fatal("the fetch does not wait")
+	}
+	if err := r.Log.DeleteRecords(1); err != nil {
+		t.Fatal(err)
+	}
+	n.runUntilIdle()
+	if follower.responses != 1 {
+		t.Error("the fetch still waits after the log start offset has advanced")
+	}
+}
+
 // ListOffsets returns the log end offset to a follower, even while the high watermark is lower. An
 // Apache Kafka follower needs that offset to resume fetching.
 func TestListOffsetsGivesAFollowerTheLogEndOffset(t *testing.T) {

@@ -55,21 +55,28 @@ func TestEmptyFetchNeverReturnsEarly(t *testing.T) {
 	}
 }
 
-// A record wakes waiting fetches in the turn that acknowledges it, under any flush policy. Waking
-// them in the next turn of the event loop could add a long delay.
-func TestFetchWakesWhenProduceIsAcknowledged(t *testing.T) {
+// A record wakes waiting fetches in the turn that commits it, under any flush policy. Waking them
+// in the next turn of the event loop could add a long delay.
+func TestFetchWakesWhenARecordIsCommitted(t *testing.T) {
 	for _, policy := range []string{config.FlushDurable, config.FlushBackground} {
 		n := newTestNode(t, 1, config.Entry{Name: config.FlushPolicy, Value: policy})
 		writer, reader := n.connect(), n.connect()
-		reader.receive(n.fetchWaiting(0, time.Minute, 1))
+		// A log buffers small appends until the end of the turn, but not its first ones.
+		const earlier = 10
+		for range earlier {
+			writer.receive(n.produce(9, 0))
+		}
+		n.runUntilIdle()
+		hosted := n.firstPartitionOf(testTopic)
+		end := hosted.HighWatermark()
+		reader.receive(n.fetchWaiting(end, time.Minute, 1))
 		n.runUntilIdle()
 		writer.receive(n.produce(9, 0))
-		for writer.responses == 0 {
+		for hosted.HighWatermark() == end {
 			n.turn()
 		}
 		if reader.responses != 1 {
-			t.Errorf("flush.policy=%s: the fetch still waits after the acknowledgement",
-				policy)
+			t.Errorf("flush.policy=%s: the fetch still waits after the commit", policy)
 		}
 	}
 }

@@ -70,6 +70,25 @@ func TestFetchQuotaCountsRecordsAndOutlivesTheConnection(t *testing.T) {
 	}
 }
 
+func TestRemovingAQuotaUnmutesItsConnections(t *testing.T) {
+	n := newTestNode(t, 1)
+	n.setQuota(quota.User, "ANONYMOUS", quota.Produce, 1)
+	c := n.connect()
+	c.receive(n.produce(9, 0))
+	n.runUntilIdle()
+	if !c.muted() {
+		t.Fatal("the connection is not muted")
+	}
+	exchange[*kmsg.AlterClientQuotasResponse](n.connect(), &kmsg.AlterClientQuotasRequest{
+		Entries: []kmsg.AlterClientQuotasRequestEntry{{
+			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: quota.User, Name: new("ANONYMOUS")}},
+			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: quota.Produce.String(), Remove: true}}}}})
+	n.runUntilIdle()
+	if c.muted() {
+		t.Error("the connection stays muted without a quota")
+	}
+}
+
 func TestRequestTimeIsMeasuredAndItsThrottleCapped(t *testing.T) {
 	n := newTestNode(t, 1)
 	n.setQuota(quota.ClientID, "test", quota.RequestTime, 1)

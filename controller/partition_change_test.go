@@ -158,6 +158,18 @@ func TestPartitionMoves(t *testing.T) {
 	}
 }
 
+// Cancelling a reassignment bumps the leader epoch, so that the leader discards the progress of the
+// removed replica. If that replica is added again, it starts with an empty log.
+func TestCancellingAMoveBumpsTheLeaderEpoch(t *testing.T) {
+	c := newThreeBrokers(t)
+	c.apply(c.view.move(kafka.TopicID{1}, 0, c.partition(), []kafka.BrokerID{1, 2, 4}))
+	cancellation, _ := c.view.cancelReassignment(kafka.TopicID{1}, 0, c.partition())
+	c.apply(cancellation)
+	if got := c.state(); got != "leader 1 isr [1 2 3] replicas [1 2 3] epochs 2 1" {
+		t.Error(got)
+	}
+}
+
 // Broker 2 is lagging when the partition is reassigned to 1 and 2. Broker 3 stays until 2 has
 // caught up, because otherwise 1 would be the only ISR member.
 func TestMoveToFewerReplicasWaitsForAll(t *testing.T) {

@@ -60,7 +60,7 @@ func (b *bug) checkTest() error {
 	if b.test == "" {
 		return nil
 	}
-	dir, name := b.testDir(), b.testName()
+	dir, name := b.testDir(), b.testFunction()
 	p, err := gobuild.ImportDir(dir, 0)
 	if err != nil {
 		return fmt.Errorf("find the directed test %s: %w", name, err)

@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // compacted returns the configuration of a compacted topic with small segments.
@@ -540,6 +541,24 @@ func TestCompactionLimitsUnsyncedBytes(t *testing.T) {
 		if written < 5<<19 || unsynced > 0 || peak > 3<<19 {
 			t.Errorf("of %d bytes, up to %d were written and not synced, and %d stayed so",
 				written, peak, unsynced)
+		}
+	})
+}
+
+// Compaction moves batches within a segment, so a consumer that continues afterwards must not read
+// from the position at which its last read ended.
+func TestAReadContinuesAcrossASwap(t *testing.T) {
+	withLog(t, disktest.New(), compacted(), func(tt *task.Task, n *node, l *log.Log) {
+		mustAppend(t, l, keyed(1000, "a=0"), 0)
+		mustAppend(t, l, keyed(1000, "b=0"), 0)
+		mustAppend(t, l, keyed(1000, "a=1"), 0)
+		suite.NoError(t, l.Roll())
+		flush(t, tt, l)
+		first := suite.Must(l.ReadCold(tt, 0, 3, 1, true))
+		mustClean(t, tt, n, l)
+		next := suite.Must(l.ReadCold(tt, first.NextOffset, 3, 1, true))
+		if next.BaseOffset != 1 {
+			t.Errorf("the read continues at offset %d, want 1", next.BaseOffset)
 		}
 	})
 }

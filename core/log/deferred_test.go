@@ -152,3 +152,18 @@ func TestPaceSpreadsFirstAppendsOverTurns(t *testing.T) {
 		}
 	})
 }
+
+// A checkpoint releases the journal's copy of a deferred log, so it must make the topic ID durable.
+func TestTheTopicIDOfADeferredLogSurvivesAPowerLoss(t *testing.T) {
+	const name = "orders-0/partition.metadata"
+	disk := disktest.New()
+	withNode(t, disk, func(tt *task.Task, n *node) {
+		suite.NoError(t, createDeferred(t, tt, n, 1, 3)[0].Checkpoint(tt))
+	})
+	want, err := disk.Bytes(name)
+	suite.NoError(t, err)
+	loseUnsynced := func(int) int { return 0 }
+	if got, err := disk.PowerLoss(loseUnsynced).Bytes(name); string(got) != string(want) {
+		t.Errorf("%s has %q, want %q: %v", name, got, want, err)
+	}
+}

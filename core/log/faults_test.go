@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
@@ -451,4 +452,47 @@ func foreign(t *testing.T) *disktest.Disk {
 	removeJournal(t, disk)
 	put(t, disk, "recovery-point-offset-checkpoint", []byte("0\n1\norders 0 90\n"))
 	return disk.Kill()
+}
+
+// After a failed fsync, the kernel drops the dirty pages and a second fsync succeeds. A checkpoint
+// that retried would release the journal's copy of records that the segment lacks.
+func TestAFailedSyncOfASegmentIsNotRetried(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
+		mustAppend(t, l, records(1, 100, 1), 0)
+		flush(t, tt, l)
+		disk.Before = func(op disktest.Op) error {
+			if op.Kind == "sync" && strings.HasSuffix(op.Name, ".log") {
+				disk.Before = nil
+				return env.ErrIO
+			}
+			return nil
+		}
+		if err := l.Checkpoint(tt); !errors.Is(err, env.ErrIO) {
+			t.Errorf("the checkpoint returns %v, want an I/O error", err)
+		}
+	})
+}
+
+// An abort marker takes one offset even if its transaction index cannot be written. Source:
+// KAFKA-7866.
+func TestAnAbortMarkerDoesNotDependOnItsIndex(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, tiny(), func(tt *task.Task, _ *node, l *log.Log) {
+		b := batch.NewBuilder().Transactional().Producer(7, 0, 0)
+		b.Append(1, nil, []byte("aborted"))
+		mustAppend(t, l, b.Build(), 0)
+		disk.Before = func(op disktest.Op) error {
+			if strings.HasSuffix(op.Name, ".txnindex") {
+				return env.ErrNoSpace
+			}
+			return nil
+		}
+		mustAppend(t, l, batch.BuildEndMarker(batch.Abort, batch.EndMarker{}, 7, 0, 1), 0)
+		disk.Before = nil
+		mustAppend(t, l, records(1, 100, 1), 0)
+		if batches, err := contents(tt, l); err != nil || len(batches) != 3 {
+			t.Errorf("read %d of 3 batches: %v", len(batches), err)
+		}
+	})
 }

@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/testing/suite"
 )
 
 // A log whose directory was lost stays missing across restarts, because recreating it would hide
@@ -275,4 +276,31 @@ func TestCrashedStartupKeepsFromKafka(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A log that was missing at startup and has been re-replicated is present after a clean shutdown.
+func TestARecreatedLogIsNoLongerMissing(t *testing.T) {
+	disk := disktest.New()
+	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
+		mustAppend(t, l, records(3, 100, 1), 0)
+		flush(t, tt, l)
+		suite.NoError(t, n.close(tt, l))
+	})
+	disk = disk.Kill()
+	removeDirectory(t, disk, "orders-0")
+	withLog(t, disk, tiny(), func(tt *task.Task, n *node, l *log.Log) {
+		mustAppend(t, l, records(5, 100, 1), 0)
+		flush(t, tt, l)
+		suite.NoError(t, l.Close(tt))
+		recreated, _ := l.Left()
+		suite.NoError(t, n.home.Journal.Close(tt))
+		left := []log.Left{recreated}
+		left = append(left, n.recovered.LeftMissing(left)...)
+		suite.NoError(t, log.PutAway(tt, disk, n.home.Journal.Run(), 7, left))
+	})
+	withLog(t, disk.Kill(), tiny(), func(_ *task.Task, _ *node, l *log.Log) {
+		if l.Failed() != nil || l.LogEndOffset() != 5 {
+			t.Errorf("the log ends at %d, want 5: %v", l.LogEndOffset(), l.Failed())
+		}
+	})
 }

@@ -25,6 +25,7 @@ import (
 //	commit NAME epoch=2 a:0     validate an OffsetCommit (v=9 by default)
 //	fetch NAME epoch=2          validate an OffsetFetch
 //	wait 10s                    advance the clock, firing timers on the way
+//	set-back 1h                 set the wall clock back
 //	describe                    describe the group
 //	reload                      load a new group from the compacted log
 func TestTranscripts(t *testing.T) {
@@ -60,6 +61,8 @@ func (w *world) do(c *script.Command) (lines []string) {
 		}
 		return []string{"-> " + w.group.CheckFetch(id,
 			kafka.MemberEpoch(c.ParseInt(c.Option("epoch", "")))).String()}
+	case "set-back":
+		w.setBack += kafka.Timestamp(c.Duration(0).Milliseconds())
 	case "wait":
 		start := w.now
 		w.pass(w.now.Plus(c.Duration(0)), func(at kafka.Instant, d coordinator.Decision) {
