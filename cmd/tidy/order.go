@@ -80,7 +80,7 @@ const importOrder = `
 	broker, jepsen/check, jepsen/oracle, internal/client/gateway, internal/telemetry/logging,
 		internal/tiered/restore, internal/tiered/simobjects < sim;
 	core/log, core/metadata/config < internal/testing/logaudit < sim;
-	sim < internal/simkit < sim/campaign, internal/lab < cmd;
+	sim < internal/simkit < sim/campaign, sim/oracle, sim/testbed, internal/lab < cmd;
 	internal/lab < sim/simtest < examples;
 	internal/lab/pagekit < sim;
 	internal/lab, internal/security/httpguard < internal/lab/playground < cmd;
@@ -99,11 +99,11 @@ const importOrder = `
 	# Streams and connectors are Kafka clients. Only their test packages link the broker.
 	internal/client/manifest < streams;
 	internal/schema/registry, streams < streams/schemas;
-	sim, streams < streams/streamstest;
+	sim/testbed, streams < streams/streamstest;
 	diskio/providers, netio/certs, internal/client/clientconfig, internal/client/connectapi,
 		internal/client/gateway, internal/client/truncation, internal/schema,
 		internal/client/s3client < connect;
-	connect, sim < connect/internal/simulation;
+	connect, sim/testbed < connect/internal/simulation;
 	connect, streams/schemas, streams/streamstest < examples;
 
 	# Test support.
@@ -140,8 +140,7 @@ const testOrder = `
 	internal/testing/requestfuzz < core/wire, broker;
 	core/journal < internal/storage/diskguard;
 	internal/storage/shadowlog < core/coordinator;
-	sim/campaign < sim;
-	internal/simkit < sim/internal/steptest;
+	internal/simkit, sim/campaign, sim/oracle, sim/testbed < sim;
 	internal/testing/logaudit < broker;
 	internal/lab < jepsen/live;
 	core/env/envtest < sim, netio, diskio, cmd;

@@ -74,7 +74,7 @@ func StartCapture(cluster *bridge.Cluster, config CaptureConfig) *Capture {
 	}
 	cluster.Do(func() {
 		c.metadata = cluster.Metadata()
-		rules := history.Rules{Stale: len(cluster.Brokers) > 1}
+		rules := history.Rules{Stale: len(cluster.Nodes) > 1}
 		c.recorder.Write(history.Event{Type: history.Topic, Rules: rules})
 		cluster.Observe(bridge.Observer{
 			Tick:    c.tick,

@@ -30,7 +30,7 @@ func (c *Capture) Finish(ctx context.Context) error {
 	if err := c.recorder.Flush(); err != nil {
 		return err
 	}
-	err := c.cluster.Await(ctx, recoveryTimeout, c.cluster.Healthy)
+	err := c.cluster.Await(ctx, recoveryTimeout, c.cluster.Ready)
 	if err == nil {
 		err = c.cluster.Call(ctx, "read the topics", c.readTopics)
 	}
@@ -70,7 +70,7 @@ func (c *Capture) isUnstable(t *capturedTopic, partition int32) bool {
 	if err != nil {
 		return true
 	}
-	replica := c.cluster.Brokers[leader-1].Replica(t.name, kafka.Partition(partition))
+	replica := c.cluster.Nodes[leader-1].Replica(t.name, kafka.Partition(partition))
 	return int64(replica.LastStableOffset()) < end
 }
 
@@ -107,7 +107,7 @@ func (c *Capture) tryRead(cl bridge.Client, call history.Event) error {
 	if err != nil {
 		return err
 	}
-	replica := c.cluster.Brokers[leader-1].Replica(call.Topic, kafka.Partition(call.Partition))
+	replica := c.cluster.Nodes[leader-1].Replica(call.Topic, kafka.Partition(call.Partition))
 	start := int64(replica.Log.LogStartOffset())
 	return c.recorder.FinalRead(call, start, end, func(offset int64) (recording.Page, error) {
 		return c.fetchPage(cl, leader, call, offset)

@@ -88,14 +88,14 @@ func (c *Capture) declare(t *capturedTopic) {
 		t.rules = rules
 		c.writeRules(t, rules)
 	}
-	for i := range c.cluster.Brokers {
+	for i := range c.cluster.Nodes {
 		c.followRetention(t, c.settings(t, i))
 	}
 }
 
 // settings returns a lookup of a topic's settings on the broker with an index.
 func (c *Capture) settings(t *capturedTopic, index int) func(name string) string {
-	broker := c.cluster.Brokers[index]
+	broker := c.cluster.Nodes[index]
 	view := controller.View{NodeID: broker.ID, Static: broker.Static, Image: c.metadata}
 	overrides := c.metadata.Config(image.TopicResource(t.name))
 	return func(name string) string { return view.Layers().TopicValue(overrides, name) }

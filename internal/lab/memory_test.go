@@ -23,7 +23,7 @@ func TestEndedBrokerIsCollected(t *testing.T) {
 			defer c.Close()
 			var conn env.Conn
 			var process weak.Pointer[task.Loop]
-			broker := c.Brokers[0]
+			broker := c.Nodes[0]
 			connect := func(self *task.Task, w *env.World) {
 				deadline := self.Now().Plus(time.Second)
 				limits := env.Options{FrameBytesMax: 1, UnsentBytesMax: 1}

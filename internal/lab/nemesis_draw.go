@@ -177,16 +177,16 @@ func (d *drawer) appFault(l *lane) (Fault, bool) {
 func (d *drawer) brokerFault(l *lane) (Fault, bool) {
 	c := d.nemesis.cluster
 	f := Fault{Target: faultspec.AnyBroker}
-	if !c.Healthy() {
+	if !c.Ready() {
 		return f, false
 	}
 	if l.random.OneIn(6) || !d.aim(l, &f) {
-		f.Target = pick(l, c.Brokers...).Name()
+		f.Target = pick(l, c.Nodes...).Name()
 	}
 	f.Kind = pick(l, faultspec.Kill, faultspec.Kill, faultspec.PowerLoss,
 		faultspec.Stop, faultspec.Pause)
 	f.For = l.between(300*time.Millisecond, 3*time.Second)
-	if len(c.Brokers) > 1 && l.random.Below(5) < 2 {
+	if len(c.Nodes) > 1 && l.random.Below(5) < 2 {
 		f.Kind = faultspec.Isolate
 		f.For = l.between(2500*time.Millisecond, 4500*time.Millisecond) // long enough for elections
 	}

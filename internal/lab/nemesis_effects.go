@@ -75,7 +75,7 @@ func (n *Nemesis) disconnect(v victim) {
 // so it can acknowledge writes that it cannot replicate.
 func (n *Nemesis) isolate(machine *sim.Node) (undo func()) {
 	eachLink := func(change func(a, b *sim.Node)) {
-		for _, b := range n.cluster.Brokers {
+		for _, b := range n.cluster.Nodes {
 			if b.Node != machine {
 				change(machine, b.Node)
 			}

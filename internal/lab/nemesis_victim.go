@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
 	"odradek/internal/lab/faultspec"
 	"odradek/sim/server"
@@ -36,7 +37,7 @@ func (n *Nemesis) checkTarget(f Fault) error {
 	switch {
 	case !symbolic && (n.cluster.Machine(f.Target) == nil || f.Target == bridge.Tester):
 		return fmt.Errorf("unknown target; use %s", n.targets())
-	case f.TargetsBroker() && f.Kind == faultspec.Isolate && len(n.cluster.Brokers) == 1:
+	case f.TargetsBroker() && f.Kind == faultspec.Isolate && len(n.cluster.Nodes) == 1:
 		return errors.New("the only broker has no peers; isolate a client instead")
 	case !symbolic && !f.TargetsBroker() && NeedsInstance(f.Kind) && n.apps.Instance(f.Target) == nil:
 		return errors.New("the simulator did not start this client; use isolate or disconnect")
@@ -82,7 +83,7 @@ func (n *Nemesis) resolve(f Fault, x *bridge.Exchange) (victim, error) {
 
 func (n *Nemesis) findBroker(f Fault, x *bridge.Exchange) *server.Node {
 	if topic, partition, ok := f.Partition(); ok {
-		return n.cluster.Leader(topic, partition)
+		return n.cluster.Leader(topic, kafka.Partition(partition))
 	}
 	switch f.Target {
 	case faultspec.AnyBroker:
@@ -90,7 +91,7 @@ func (n *Nemesis) findBroker(f Fault, x *bridge.Exchange) *server.Node {
 	case faultspec.Controller:
 		return n.cluster.Controller()
 	}
-	for _, b := range n.cluster.Brokers {
+	for _, b := range n.cluster.Nodes {
 		if b.Name() == f.Target {
 			return b
 		}

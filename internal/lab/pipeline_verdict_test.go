@@ -9,6 +9,8 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 )
@@ -20,7 +22,8 @@ func fourInputs(c PipelineConfig) *pipelineTest {
 	for _, id := range []string{"a1", "a2", "b1", "b2"} {
 		c.Records = append(c.Records, Record{Key: []byte(id[:1]), Value: []byte(id)})
 	}
-	t := newPipelineTest(suite.Must(NewPipelinePlan(c)), &bridge.Cluster{World: sim.New(sim.Config{})})
+	empty := cluster.New(sim.New(sim.Config{}), invariants.Config{})
+	t := newPipelineTest(suite.Must(NewPipelinePlan(c)), &bridge.Cluster{Cluster: empty})
 	t.distribute(1)
 	t.tracker = &tracker{pipelineTest: t}
 	return t

@@ -38,7 +38,7 @@ func TestBrokerFaultsMoveTheLeader(t *testing.T) {
 			suite.NoError(t, r.Inject(suite.Must(ParseFault(kind+" leader:t-0"))))
 			moved := func() bool { return leader() != "" && leader() != old }
 			recovered := func() bool {
-				return c.Healthy() && len(c.Metadata().Topic("t").Partition(0).ISR) == 3
+				return c.Ready() && len(c.Metadata().Topic("t").Partition(0).ISR) == 3
 			}
 			err := errors.Join(c.Await(t.Context(), time.Minute, moved), r.Heal(),
 				c.Await(t.Context(), time.Minute, recovered))
@@ -76,7 +76,7 @@ func TestBrokerBugIsReportedAsOurs(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, NemesisConfig{})
-			r.Cluster.Do(func() { r.Cluster.Brokers[1].Spawn(0, "bug", bug) })
+			r.Cluster.Do(func() { r.Cluster.Nodes[1].Spawn(0, "bug", bug) })
 			if r.Cluster.Wait(t.Context(), time.Second, nil) == nil {
 				t.Error("the cluster continues")
 			}

@@ -61,7 +61,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	r.addClients()
 	checks.WatchDegradation(h)
 	checks.WatchResponses(h)
-	r.checker = checks.StartInvariants(h)
+	r.checker = h.Cluster.Checker
 	checks.WatchCauses(h)
 	checks.WatchDerivedState(h)
 	r.lostWrite = storage.NewLostWrites(h, r.checker)

@@ -1,12 +1,11 @@
 package oracle
 
 import (
-	"slices"
-
 	"odradek/core/env"
-	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
 	"odradek/sim/server"
@@ -38,27 +37,19 @@ func PlayCluster(seed uint64, shards int, use func(name, transcript string) erro
 
 // withCluster boots a cluster in a new world, and runs do on a client once all nodes are serving.
 func withCluster(seed uint64, shards int, do func(on scripts.Transport) error) error {
-	world := sim.New(sim.Config{Seed: seed})
-	var ids []kafka.BrokerID
-	for id := range kafka.BrokerID(clusterSize) {
-		ids = append(ids, id+1)
-	}
-	var nodes []*server.Node
+	nodes := cluster.New(sim.New(sim.Config{Seed: seed}), invariants.Config{})
+	ids := cluster.Voters(clusterSize)
 	for _, id := range ids {
-		n, err := server.Add(world, server.Config{ID: id, Cluster: ids, Shards: shards,
+		_, err := nodes.Add(server.Config{ID: id, Cluster: ids, Shards: shards,
 			Settings: config.Sources{Flags: []config.Entry{{Name: "offsets.topic.num.partitions",
 				Value: "4"}}}})
 		if err != nil {
 			return err
 		}
-		nodes = append(nodes, n)
 	}
-	serve := func() bool {
-		return !slices.ContainsFunc(nodes, func(n *server.Node) bool { return !n.Serves() })
-	}
-	return runClient(world, serve, func(t *task.Task, w *env.World) error {
-		on := &clusterTransport{transport: transport{task: t, world: w, broker: nodes[0].Address()}}
-		for _, n := range nodes {
+	return runClient(nodes, func(t *task.Task, w *env.World) error {
+		on := &clusterTransport{transport: transport{task: t, world: w, broker: nodes.Bootstrap()[0]}}
+		for _, n := range nodes.Nodes {
 			on.controllers = append(on.controllers, n.PeersAddress())
 		}
 		return do(on)

@@ -8,6 +8,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
 	"odradek/sim/model"
@@ -42,25 +44,25 @@ func Play(seed uint64, shards int, names []string,
 // withBroker boots a broker in a new world, and runs do on a client once it is serving.
 func withBroker(c sim.Config, shards int, settings config.Sources,
 	do func(t *task.Task, w *env.World, broker env.Address) error) error {
-	world := sim.New(c)
-	broker, err := server.Add(world, server.Config{ID: 1, Shards: shards, Settings: settings})
+	nodes := cluster.New(sim.New(c), invariants.Config{})
+	broker, err := nodes.Add(server.Config{ID: 1, Shards: shards, Settings: settings})
 	if err != nil {
 		return err
 	}
-	return runClient(world, broker.Serves, func(t *task.Task, w *env.World) error {
+	return runClient(nodes, func(t *task.Task, w *env.World) error {
 		return do(t, w, broker.Address())
 	})
 }
 
-// runClient runs do on a client once serve returns true, and then closes the world.
-func runClient(world *sim.World, serve func() bool,
-	do func(t *task.Task, w *env.World) error) error {
+// runClient runs do on a client once all nodes serve, and then closes the world.
+func runClient(nodes *cluster.Cluster, do func(t *task.Task, w *env.World) error) error {
+	world := nodes.World
 	var err error
 	done := false
 	// The name is the client's host, which ACLs with a CIDR range need to be an IP address.
 	world.AddClient("198.51.100.1", func(w *env.World) {
 		w.Loop.Spawn("ask the broker", func(t *task.Task) {
-			for !serve() {
+			for !nodes.AllServe() {
 				t.Sleep(bootPoll)
 			}
 			err = do(t, w)
@@ -68,7 +70,7 @@ func runClient(world *sim.World, serve func() bool,
 		})
 	})
 	ended := world.RunWhile(world.Now().Plus(runTimeout), func() bool { return !done })
-	report := world.Close()
+	report := nodes.Close()
 	switch {
 	case report.Failure != nil:
 		return errors.New(report.String())

@@ -4,6 +4,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
 	"odradek/sim/server"
@@ -11,14 +13,14 @@ import (
 
 // PlaySecure is like Play for the scripts that need SASL and an authorizer.
 func PlaySecure(seed uint64, shards int, use func(name, transcript string) error) error {
-	world := sim.New(sim.Config{Seed: seed})
-	broker, err := server.Add(world, server.Config{ID: 1, Shards: shards,
+	nodes := cluster.New(sim.New(sim.Config{Seed: seed}), invariants.Config{})
+	broker, err := nodes.Add(server.Config{ID: 1, Shards: shards,
 		Security: server.Security{Listener: true},
 		Settings: config.Sources{FileName: "settings", File: scripts.Settings + scripts.SecureSettings}})
 	if err != nil {
 		return err
 	}
-	return runClient(world, broker.Serves, func(t *task.Task, w *env.World) error {
+	return runClient(nodes, func(t *task.Task, w *env.World) error {
 		on := &transport{task: t, world: w, broker: broker.SecureAddress()}
 		return playAll(on, scripts.SecureNames(), use)
 	})

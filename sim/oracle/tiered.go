@@ -4,6 +4,8 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/internal/tiered/simobjects"
 	scripts "odradek/jepsen/oracle"
 	"odradek/sim"
@@ -12,14 +14,14 @@ import (
 
 // PlayTiered is like Play for the scripts that need tiered storage.
 func PlayTiered(seed uint64, shards int, use func(name, transcript string) error) error {
-	world := sim.New(sim.Config{Seed: seed})
-	broker, err := server.Add(world, server.Config{ID: 1, Shards: shards,
+	nodes := cluster.New(sim.New(sim.Config{Seed: seed}), invariants.Config{})
+	broker, err := nodes.Add(server.Config{ID: 1, Shards: shards,
 		Settings: config.Sources{FileName: "settings", File: scripts.Settings + scripts.TieredSettings}})
 	if err != nil {
 		return err
 	}
 	broker.Bucket = simobjects.New()
-	return runClient(world, broker.Serves, func(t *task.Task, w *env.World) error {
+	return runClient(nodes, func(t *task.Task, w *env.World) error {
 		on := &transport{task: t, world: w, broker: broker.Address()}
 		return playAll(on, scripts.TieredNames(), use)
 	})

@@ -44,7 +44,7 @@ func newCluster(ctx context.Context, seed uint64, run *lab.Run) *Cluster {
 	c := &Cluster{seed: seed, ctx: ctx, client: run.Client}
 	c.run.Store(run)
 	run.Cluster.Do(func() {
-		for _, n := range run.Cluster.Brokers {
+		for _, n := range run.Cluster.Nodes {
 			c.addrs = append(c.addrs, string(n.Address()))
 		}
 	})

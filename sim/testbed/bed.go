@@ -8,11 +8,12 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	simgateway "odradek/sim/gateway"
-	"odradek/sim/server"
 	"odradek/sim/trace"
 )
 
@@ -68,7 +69,7 @@ type Bed struct {
 	TombstoneRetention time.Duration
 
 	config    Config
-	brokers   []*server.Node
+	cluster   *cluster.Cluster
 	tester    *sim.Node // runs the testbed's own clients
 	instances []*instance
 	faults    faults
@@ -98,6 +99,7 @@ func New(c Config) *Bed {
 	b.operator = chance.New(c.Seed, "operator")
 	b.World.Plan().Suspend(kinds)
 	b.tester = b.World.AddClient("tester", func(*env.World) {})
+	b.cluster = cluster.New(b.World, invariants.Config{})
 	b.startBrokers()
 	return b
 }
@@ -213,12 +215,8 @@ func (b *Bed) Spawn(what string, client func(gateway.Gateway) error) (done func(
 
 // Options returns the gateway options for a client of the cluster.
 func (b *Bed) Options(w *env.World, name string) simgateway.Options {
-	o := simgateway.Options{World: w, ClientID: name,
+	return simgateway.Options{World: w, ClientID: name, Bootstrap: b.cluster.Bootstrap(),
 		Violation: func(text string) { b.World.Fail(name, text) }}
-	for _, n := range b.brokers {
-		o.Bootstrap = append(o.Bootstrap, n.Address())
-	}
-	return o
 }
 
 // Await advances the run until done returns true. It returns false if the run fails or
@@ -251,7 +249,7 @@ func (b *Bed) endLastingFaults() {
 		b.disaster.bucket.HealLink()
 	}
 	b.World.ResetSilentConnections()
-	for _, n := range b.brokers {
+	for _, n := range b.cluster.Nodes {
 		n.Disk().HealExcept(".snapshot", ".txnindex") // a broker must do without these
 	}
 }
@@ -289,7 +287,7 @@ type Report struct {
 // Close ends the run.
 func (b *Bed) Close() Report {
 	b.countOutcomes()
-	r := Report{b.World.Close(), b.reached}
+	r := Report{b.cluster.Close(), b.reached}
 	for _, f := range r.Faults {
 		if f.Fired > 0 {
 			r.Reached[f.Kind.String()] = int(f.Fired)

@@ -12,66 +12,45 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/client/gateway"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim/server"
 )
 
 func (b *Bed) startBrokers() {
-	count := kafka.BrokerID(b.config.Brokers)
-	var voters []kafka.BrokerID
-	for id := kafka.BrokerID(1); id <= count && count > 1; id++ {
-		voters = append(voters, id)
-	}
 	settings := brokerSettings(b.config.Brokers)
 	if b.config.Tiered {
 		b.disaster.bucket = simobjects.New()
+		b.cluster.OnBoot(func(_ *server.Node, w *env.World) {
+			w.Objects = heldStore{w.Objects.(*simobjects.Client), &b.disaster}
+		})
 		settings = append(settings, []config.Entry{{Name: config.RemoteStorageURL, Value: "s3://bucket"},
 			{Name: "remote.log.manager.task.interval.ms", Value: fmt.Sprint(uploadInterval.Milliseconds())},
 			{Name: "remote.storage.loss.window.ms", Value: fmt.Sprint(lossWindow.Milliseconds())}}...)
 	}
-	for id := range count {
-		n, err := server.Add(b.World, server.Config{ID: id + 1, Cluster: voters, Shards: 1,
+	b.cluster.OnEvent(reportTransition)
+	for i := range b.config.Brokers {
+		n, err := b.cluster.Add(server.Config{ID: kafka.BrokerID(i + 1), Shards: 1,
+			Cluster:  cluster.Voters(b.config.Brokers),
 			Settings: config.Sources{Flags: settings},
-			Journal:  journal.Options{FileBytes: 2 << 20, FilesMax: 4},
-			Boots:    func(w *env.World) { b.wrap(w, b.brokers[id]) }})
+			Journal:  journal.Options{FileBytes: 2 << 20, FilesMax: 4}})
 		if err != nil {
 			b.fail(RuleCluster, "tester", "%v", err)
 			return
 		}
 		n.Bucket = b.disaster.bucket
-		b.brokers = append(b.brokers, n)
 	}
 	b.awaitBrokers()
 }
 
-// wrap puts the testbed between a broker and its world.
-func (b *Bed) wrap(w *env.World, n *server.Node) {
-	w.Trace = transitions{w.Trace, n}
-	if b.config.Tiered {
-		w.Objects = heldStore{w.Objects.(*simobjects.Client), &b.disaster}
-	}
-}
+func (b *Bed) awaitBrokers() { b.require("start the brokers", b.cluster.AllServe) }
 
-func (b *Bed) awaitBrokers() {
-	b.require("start the brokers", func() bool {
-		return !slices.ContainsFunc(b.brokers,
-			func(n *server.Node) bool { return !n.Up() || !n.Serves() })
-	})
-}
-
-// transitions wraps a broker's env.Trace to report its events to the simulator, which can then
-// inject a fault right after one.
-type transitions struct {
-	env.Trace
-	node *server.Node
-}
-
-// Event implements env.Trace.
-func (t transitions) Event(kind, subject string, a, b int64) {
-	t.Trace.Event(kind, subject, a, b)
-	t.node.Transition(kind)
-	if kind == broker.EndsTransaction {
-		t.node.HasWritten()
+// reportTransition reports a broker's event to the simulator, which can then inject a fault right
+// after it.
+func reportTransition(n *server.Node, e cluster.Event) {
+	n.Transition(e.Kind)
+	if e.Kind == broker.EndsTransaction {
+		n.HasWritten()
 	}
 }
 

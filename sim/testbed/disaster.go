@@ -14,6 +14,7 @@ import (
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
 	"odradek/internal/protocol/statetopic"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 	"odradek/internal/tiered/simobjects"
@@ -128,15 +129,14 @@ func (b *Bed) LoseCluster() {
 	b.require("stop the auditor", b.audit.done)
 	b.disaster.committed = b.Committed()
 	b.audit.forget()
-	for _, n := range b.brokers {
+	for _, n := range b.cluster.Nodes {
 		n.Kill()
 		n.Disk().Heal()
-		for _, name := range n.Disk().Names("") {
-			n.Disk().RemoveAll(name)
-		}
+		cluster.RestoreFiles(n.Disk(), nil)
 	}
+	b.cluster.BeginHistory()
 	b.disaster.held = nil
-	for _, n := range b.brokers {
+	for _, n := range b.cluster.Nodes {
 		n.Start()
 	}
 	b.Reach("cluster.lost")
@@ -216,6 +216,6 @@ func (b *Bed) link(w *env.World) restorelink.Link {
 		Stamp:    func() int64 { return 0 },
 		Complain: func(text string) { b.World.Fail("restore", text) },
 	}
-	address := func(id kafka.BrokerID) env.Address { return b.brokers[max(id, 1)-1].Address() }
+	address := func(id kafka.BrokerID) env.Address { return b.cluster.Nodes[max(id, 1)-1].Address() }
 	return restorelink.Link{Options: options, Address: address}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"odradek/core/task"
-	"odradek/sim"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 	simgateway "odradek/sim/gateway"
@@ -64,11 +63,7 @@ type faults struct {
 // inject runs the fault phase, and then ends all faults.
 func (f *faults) inject() {
 	w := f.World
-	var targets []*sim.Node
-	for _, n := range f.brokers {
-		targets = append(targets, n.Node)
-	}
-	w.Unleash(targets...)
+	w.Unleash(f.cluster.Machines()...)
 	f.active, f.progressMax = true, math.MaxInt
 	if f.Operation.Run != nil {
 		f.operate()

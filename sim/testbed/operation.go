@@ -96,11 +96,11 @@ func (b *Bed) Withdraw(p *Process, cutOff bool) (restore func()) {
 		b.hold(in)
 		return in.release
 	}
-	for _, n := range b.brokers {
+	for _, n := range b.cluster.Nodes {
 		b.World.Cut(in.node, n.Node)
 	}
 	return func() {
-		for _, n := range b.brokers {
+		for _, n := range b.cluster.Nodes {
 			b.World.Mend(in.node, n.Node)
 		}
 	}
@@ -110,11 +110,8 @@ func (b *Bed) Withdraw(p *Process, cutOff bool) (restore func()) {
 // gets its metadata from that broker. It then names itself as the leader of partitions that have
 // another one. The isolation ends when the client returns.
 func (b *Bed) IsolateBroker(index int, client func(gateway.Gateway)) {
-	isolated := b.brokers[index].Node
-	others := slices.Delete(slices.Clone(b.brokers), index, index+1)
-	for _, n := range others {
-		b.World.Cut(isolated, n.Node)
-	}
+	isolated := b.cluster.Nodes[index]
+	b.cluster.Isolate(isolated)
 	finished := false
 	b.tester.Spawn(0, "client of an isolated broker", func(t *task.Task, w *env.World) {
 		options := b.Options(w, "tester")
@@ -123,9 +120,7 @@ func (b *Bed) IsolateBroker(index int, client func(gateway.Gateway)) {
 		finished = true
 	})
 	b.require("run the client of an isolated broker", func() bool { return finished })
-	for _, n := range others {
-		b.World.Mend(isolated, n.Node)
-	}
+	b.cluster.Reconnect(isolated)
 }
 
 // hold stops instances, and keeps their supervisors from restarting them.

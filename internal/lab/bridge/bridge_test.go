@@ -54,7 +54,7 @@ func TestPausedBrokerBlocksTheWriter(t *testing.T) {
 	connected(t, func(t *testing.T, c *Cluster, _ *Process, conn net.Conn) {
 		const requests = 30
 		var resume func()
-		c.Do(func() { resume = c.Brokers[0].Pause() })
+		c.Do(func() { resume = c.Nodes[0].Pause() })
 		var written atomic.Int32
 		go func() {
 			defer conn.Close()
@@ -112,8 +112,8 @@ func TestCrashesCloseAndRefuse(t *testing.T) {
 	for name, crash := range map[string]func(*Cluster, *Process){
 		"client": func(_ *Cluster, p *Process) { p.End() },
 		"broker": func(c *Cluster, _ *Process) {
-			c.Brokers[0].KeepDown()
-			c.Brokers[0].Kill()
+			c.Nodes[0].KeepDown()
+			c.Nodes[0].Kill()
 		},
 	} {
 		connected(t, func(t *testing.T, c *Cluster, p *Process, conn net.Conn) {

@@ -11,10 +11,8 @@ import (
 	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/core/metadata/image"
 	"odradek/internal/protocol/walltime"
-	"odradek/internal/simkit/invariants"
-	"odradek/sim"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/server"
 )
 
@@ -28,24 +26,24 @@ func (c *Cluster) startBrokers(cfg Config) error {
 		return err
 	}
 	c.Warnings = warnings
-	var voters []kafka.BrokerID
-	for id := 1; id <= cfg.Nodes && cfg.Nodes > 1; id++ {
-		voters = append(voters, kafka.BrokerID(id))
-	}
+	c.OnBoot(func(_ *server.Node, w *env.World) {
+		w.Clock = clientClock{w.Clock, w.Clock.(walltime.Simulated)}
+	})
+	c.OnEvent(c.noteEvent)
+	c.OnHalt(c.noteHalt)
+	// Any client may send UnregisterBroker.
+	c.AddHaltCause(func(_ *server.Node, reason error) bool { return broker.IsUnregistered(reason) })
 	for i := range cfg.Nodes {
-		n, err := server.Add(c.World, server.Config{
-			ID: kafka.BrokerID(i + 1), Cluster: voters, Shards: 1,
+		_, err := c.Add(server.Config{
+			ID: kafka.BrokerID(i + 1), Cluster: cluster.Voters(cfg.Nodes), Shards: 1,
 			Settings: config.Sources{Flags: slices.Concat(given, listenerSettings(cfg, i))},
 			Journal:  journal.Options{FileBytes: 8 << 20, FilesMax: 4},
-			Boots:    func(w *env.World) { c.boot(c.Brokers[i], w) },
 		})
 		if err != nil {
 			return err
 		}
-		c.Brokers = append(c.Brokers, n)
 	}
-	c.checker = invariants.Start(invariants.Config{World: c.World, Nodes: c.Brokers, Unscripted: true})
-	for !c.Healthy() {
+	for !c.Ready() {
 		if !c.World.RunFor(10 * time.Millisecond) {
 			return fmt.Errorf("start the simulated brokers: %w", c.World.Failure())
 		}
@@ -75,22 +73,10 @@ func (c *Cluster) createOffsetsTopic() {
 		kafka.ConsumerOffsetsTopic+" cannot be created; check the offsets.topic settings")
 }
 
-// boot adapts the environment of a broker's new process.
-func (c *Cluster) boot(n *server.Node, w *env.World) {
-	w.Clock = clientClock{w.Clock, w.Clock.(walltime.Simulated)}
-	w.Trace = brokerTrace{w.Trace, c, n}
-	halt := w.Halt
-	w.Halt = func(reason error) {
-		switch {
-		case reason == nil || !n.Up() || n.Doomed():
-		case errors.Is(reason, env.ErrNoSpace), broker.IsUnregistered(reason): // caused by a client
-			c.Emit(Event{Kind: Notice, Who: n.Name(), Text: "exits: " + reason.Error()})
-		default:
-			c.World.FailWith(&sim.Failure{Who: n.Name(), Rule: "halt-has-cause",
-				Expected: "A broker halts only because of an injected fault.",
-				Reason:   "the broker halts: " + reason.Error(), Came: reason.Error()})
-		}
-		halt(reason)
+// noteHalt reports a broker's exit, which a client has caused, unless it is a clean shutdown.
+func (c *Cluster) noteHalt(n *server.Node, reason error) {
+	if reason != nil {
+		c.Emit(Event{Kind: Notice, Who: n.Name(), Text: "exits: " + reason.Error()})
 	}
 }
 
@@ -103,92 +89,14 @@ type clientClock struct {
 // Wall implements env.Clock.
 func (clientClock) Wall() kafka.Timestamp { return kafka.Timestamp(time.Now().UnixMilli()) }
 
-// brokerTrace passes a broker's events to the checker and the observers.
-type brokerTrace struct {
-	env.Trace
-	cluster *Cluster
-	node    *server.Node
-}
-
-// Event implements env.Trace.
-func (t brokerTrace) Event(kind, subject string, a, b int64) {
-	t.Trace.Event(kind, subject, a, b)
-	if t.cluster.checker != nil {
-		t.cluster.checker.HandleEvent(t.node, kind)
-	}
-	if kind != broker.LogIsCut {
+// noteEvent passes a broker's truncations to the observers.
+func (c *Cluster) noteEvent(n *server.Node, e cluster.Event) {
+	if e.Kind != broker.LogIsCut {
 		return
 	}
-	for _, o := range t.cluster.observers {
+	for _, o := range c.observers {
 		if o.Truncation != nil {
-			o.Truncation(t.node, subject, int32(a), b)
+			o.Truncation(n, e.Subject, int32(e.A), e.B)
 		}
 	}
-}
-
-// Accepts reports whether a broker's process is listening.
-func Accepts(n *server.Node) bool { return len(n.Shards()) > 0 }
-
-// Metadata returns the newest metadata that a running broker has.
-func (c *Cluster) Metadata() *image.Image {
-	var newest *image.Image
-	for _, n := range c.Brokers {
-		if !Accepts(n) {
-			continue
-		}
-		m := n.ShardMetadata(0)
-		if newest == nil || m.Provenance().LastOffset > newest.Provenance().LastOffset {
-			newest = m
-		}
-	}
-	if newest == nil {
-		return image.Empty()
-	}
-	return newest
-}
-
-// Leader returns a partition's leader, or nil.
-func (c *Cluster) Leader(topic string, partition int32) *server.Node {
-	t := c.Metadata().Topic(topic)
-	if t == nil {
-		return nil
-	}
-	p := t.Partition(kafka.Partition(partition))
-	if p == nil || p.Leader < 1 || int(p.Leader) > len(c.Brokers) {
-		return nil
-	}
-	return c.Brokers[p.Leader-1]
-}
-
-// Controller returns the active controller, or nil.
-func (c *Cluster) Controller() (active *server.Node) {
-	if len(c.Brokers) == 1 {
-		return c.Brokers[0]
-	}
-	for _, n := range c.Brokers {
-		q := n.Quorum()
-		if q == nil || !q.Leads() {
-			continue
-		}
-		if active == nil || q.Told().Epoch > active.Quorum().Told().Epoch {
-			active = n
-		}
-	}
-	return active
-}
-
-// Healthy reports whether every broker is running, and knows every other one to be unfenced.
-func (c *Cluster) Healthy() bool {
-	for _, n := range c.Brokers {
-		if !Accepts(n) {
-			return false
-		}
-		for _, other := range c.Brokers {
-			b := n.ShardMetadata(0).Broker(other.ID)
-			if other != n && (b == nil || b.Fenced || b.InControlledShutdown) {
-				return false
-			}
-		}
-	}
-	return true
 }

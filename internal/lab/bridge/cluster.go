@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
-	"odradek/sim/server"
 )
 
 const (
@@ -54,14 +54,12 @@ type Config struct {
 
 // Cluster is a running simulation.
 type Cluster struct {
-	World   *sim.World
-	Brokers []*server.Node
+	*cluster.Cluster
 	// Warnings describe the settings that have no effect.
 	Warnings []string
 
-	mu      sync.Mutex
-	checker *invariants.Checker // nil for a single node
-	tester  *sim.Node
+	mu     sync.Mutex
+	tester *sim.Node
 	// processes has the latest process of each client machine.
 	processes []*Process
 	// dials are the links that the next tick admits.
@@ -89,8 +87,9 @@ func Start(config Config) (*Cluster, error) {
 	powerLoss := fault.Set(0).With(fault.DiskLostPages, fault.DiskTornPages, fault.DiskLostEntries,
 		fault.DiskTornThrough)
 	c := &Cluster{stopped: make(chan struct{})}
-	c.World = sim.New(sim.Config{Seed: config.Seed, Nodes: config.Nodes, Faults: powerLoss,
+	world := sim.New(sim.Config{Seed: config.Seed, Nodes: config.Nodes, Faults: powerLoss,
 		Disk: disks, Record: config.Record, LongRunning: true})
+	c.Cluster = cluster.New(world, invariants.Config{Unscripted: true})
 	c.recorder.recording = c.World.Trace().Recording
 	if err := c.startBrokers(config); err != nil {
 		c.World.Close()
@@ -237,15 +236,10 @@ func (c *Cluster) wake(w *waiter) bool {
 
 // Close takes the lock, and ends the run. The report's Failure, if any, is a bug in Odradek.
 func (c *Cluster) Close() (report *sim.Report) {
-	c.Do(func() {
-		if c.checker != nil && c.Err() == nil {
-			c.checker.CheckEpochs()
-		}
-		c.closing = true
-	})
+	c.Do(func() { c.closing = true })
 	<-c.stopped
 	c.Do(func() {
-		report = c.World.Close()
+		report = c.Cluster.Close()
 		c.recorder.finish(report)
 		for _, p := range c.processes {
 			p.release()

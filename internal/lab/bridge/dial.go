@@ -25,11 +25,11 @@ func (p *Process) Attach(outside net.Conn, address string) <-chan bool {
 	accepted := make(chan bool, 1)
 	var l *link
 	p.do(func(c *Cluster) {
-		i := slices.IndexFunc(c.Brokers, func(n *server.Node) bool { return n.Name() == host })
+		i := slices.IndexFunc(c.Nodes, func(n *server.Node) bool { return n.Name() == host })
 		if i < 0 || len(c.links)+len(c.dials) >= linksMax {
 			return
 		}
-		l = &link{cluster: c, process: p, broker: c.Brokers[i], address: env.Address(address),
+		l = &link{cluster: c, process: p, broker: c.Nodes[i], address: env.Address(address),
 			socket: openSocket(outside), accepted: accepted}
 		c.dials = append(c.dials, l)
 	})

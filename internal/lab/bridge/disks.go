@@ -13,9 +13,9 @@ const fullDiskQuiet = time.Minute
 func (c *Cluster) watchDisks() {
 	text := fmt.Sprintf("the %d GiB disk is full; set retention.ms or retention.bytes on topics, "+
 		"or delete topics", diskBytes>>30)
-	quietUntil := make([]time.Duration, len(c.Brokers))
+	quietUntil := make([]time.Duration, len(c.Nodes))
 	c.Observe(Observer{Tick: func() {
-		for i, n := range c.Brokers {
+		for i, n := range c.Nodes {
 			if !n.Disk().Full() {
 				continue
 			}

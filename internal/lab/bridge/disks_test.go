@@ -21,12 +21,12 @@ func TestFullDiskIsReportedOnce(t *testing.T) {
 		c.Do(func() { c.Observe(Observer{Event: count}) })
 		in := bufio.NewReader(conn)
 		for round := 1; round <= 2; round++ {
-			c.Do(func() { c.Brokers[0].Disk().Squeeze(6 * valueBytes) })
+			c.Do(func() { c.Nodes[0].Disk().Squeeze(6 * valueBytes) })
 			for i := range 24 {
 				suite.Must(conn.Write(frameOf(produceRequest(-1), i)))
 				suite.Must(readFrame(in))
 			}
-			c.Do(c.Brokers[0].Disk().Unsqueeze)
+			c.Do(c.Nodes[0].Disk().Unsqueeze)
 			suite.NoError(t, c.Wait(t.Context(), fullDiskQuiet+time.Second, nil))
 			c.Do(func() {
 				if notices != round {

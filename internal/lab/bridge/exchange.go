@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/wire"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/server"
 )
 
@@ -112,7 +113,7 @@ func (l *link) observeRequest(payload []byte) {
 	}
 	x := &Exchange{Process: l.process, Broker: l.broker, Request: request, link: l,
 		correlationID: header.CorrelationID}
-	if Accepts(l.broker) {
+	if cluster.Serves(l.broker) {
 		x.metadata = l.broker.ShardMetadata(0)
 	}
 	if produce, ok := request.(*kmsg.ProduceRequest); !ok || produce.Acks != 0 {
@@ -180,7 +181,7 @@ func (l *link) observeResponse(payload []byte) {
 // checkAcknowledged checks that the records of an acks=all response are committed.
 func (c *Cluster) checkAcknowledged(x *Exchange) {
 	request, ok := x.Request.(*kmsg.ProduceRequest)
-	if !ok || request.Acks != -1 || c.checker == nil || x.metadata == nil {
+	if !ok || request.Acks != -1 || c.Checker == nil || x.metadata == nil {
 		return
 	}
 	for _, topic := range x.Response.(*kmsg.ProduceResponse).Topics {
@@ -194,7 +195,7 @@ func (c *Cluster) checkAcknowledged(x *Exchange) {
 		for _, p := range topic.Partitions {
 			if p.ErrorCode == 0 {
 				partition := kafka.TopicPartition{Topic: id, Partition: kafka.Partition(p.Partition)}
-				c.checker.CheckAcknowledged(partition, kafka.Offset(p.BaseOffset))
+				c.Checker.CheckAcknowledged(partition, kafka.Offset(p.BaseOffset))
 			}
 		}
 	}

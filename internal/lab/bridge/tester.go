@@ -43,14 +43,10 @@ func (c *Cluster) Go(name string, fn func(Client)) {
 	if c.Err() != nil {
 		return
 	}
-	var bootstrap []env.Address
-	for _, n := range c.Brokers {
-		bootstrap = append(bootstrap, n.Address())
-	}
 	c.tester.Spawn(0, name, func(t *task.Task, w *env.World) {
 		options := client.Options{World: w, ClientID: Tester, Stamp: func() int64 { return 0 },
 			Complain: func(violation string) { c.World.Fail(Tester, violation) }}
-		inner := client.New(options, bootstrap...)
+		inner := client.New(options, c.Bootstrap()...)
 		fn(Client{inner, t})
 		inner.Close()
 	})
@@ -167,7 +163,7 @@ func (c *Cluster) checkLeaders(name string) error {
 
 // LogEnd returns a partition's leader and its log end offset, or a retriable error.
 func (c *Cluster) LogEnd(topic string, partition int32) (kafka.BrokerID, int64, error) {
-	leader := c.Leader(topic, partition)
+	leader := c.Leader(topic, kafka.Partition(partition))
 	if leader == nil {
 		return 0, 0, kerr.LeaderNotAvailable
 	}

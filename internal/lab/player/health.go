@@ -15,7 +15,7 @@ func (r *run) healthValue(*scenario.Statement) (scenario.Value, error) {
 
 // whyUnhealthy returns the first cause that it finds, or "" if the cluster is healthy.
 func (r *run) whyUnhealthy() string {
-	if cause := cmp.Or(r.faults.Impairment(), r.stage.WhyNotReady()); cause != "" {
+	if cause := cmp.Or(r.faults.Impairment(), r.stage.Cluster.WhyNotReady()); cause != "" {
 		return cause
 	}
 	if r.stage.Observer.Quorum().Leader == "" {

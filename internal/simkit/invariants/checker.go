@@ -175,6 +175,12 @@ func Start(config Config) *Checker {
 	return v
 }
 
+// AddNode checks another node from now on.
+func (c *Checker) AddNode(n *server.Node) {
+	c.config.Nodes = append(c.config.Nodes, n)
+	c.backgroundFlush = c.backgroundFlush || flushesInBackground(n)
+}
+
 // HandleEvent checks the nodes at the moments when a violation is visible only briefly. Call it for
 // every trace event of a broker.
 func (c *Checker) HandleEvent(n *server.Node, kind string) {
@@ -438,7 +444,7 @@ func (c *Checker) fail(rule, expected, who, format string, args ...any) {
 
 // quorumOf returns a node's quorum member, or nil if it cannot be inspected.
 func (c *Checker) quorumOf(n *server.Node) *quorum.Quorum {
-	if c.config.Unmounted != nil && c.config.Unmounted(n.ID) {
+	if c.isAbsent(n) {
 		return nil
 	}
 	return n.Quorum()
@@ -446,10 +452,15 @@ func (c *Checker) quorumOf(n *server.Node) *quorum.Quorum {
 
 // shardsOf returns a node's shards, or nil if they cannot be inspected.
 func (c *Checker) shardsOf(n *server.Node) []*broker.Shard {
-	if c.config.Unmounted != nil && c.config.Unmounted(n.ID) {
+	if c.isAbsent(n) {
 		return nil
 	}
 	return n.Shards()
+}
+
+// isAbsent reports whether a node has not been added yet, or lacks its disk.
+func (c *Checker) isAbsent(n *server.Node) bool {
+	return n == nil || (c.config.Unmounted != nil && c.config.Unmounted(n.ID))
 }
 
 // node returns the node with the given ID, or nil.

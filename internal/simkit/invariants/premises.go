@@ -13,6 +13,19 @@ func (c *Checker) Exempt(id kafka.TopicPartition) {
 	}
 }
 
+// ExemptTopic sets Config.ExemptTopic from now on. It does nothing on a nil Checker.
+func (c *Checker) ExemptTopic(name string) {
+	if c == nil {
+		return
+	}
+	c.config.ExemptTopic = name
+	for _, r := range c.replicas {
+		if r.Topic == name {
+			r.known.exempt = true
+		}
+	}
+}
+
 // DiskWiped records that a node of an unscripted cluster is down, and has lost its disk. The
 // partitions that have no other candidate for leader are then exempt. It does nothing on a nil
 // Checker.

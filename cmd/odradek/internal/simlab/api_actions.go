@@ -66,7 +66,7 @@ func (a *serveAPI) heal(r *http.Request) error {
 	c := a.Run.Cluster
 	shuttingDown := func(n *server.Node) bool { return n.WasStopped(n.Incarnations()) }
 	err := c.Await(ctx, 0, func() bool {
-		return c.Healthy() && !slices.ContainsFunc(c.Brokers, shuttingDown)
+		return c.Ready() && !slices.ContainsFunc(c.Nodes, shuttingDown)
 	})
 	if errors.Is(err, context.DeadlineExceeded) {
 		return reject(http.StatusGatewayTimeout, "the faults have ended, but the brokers have not "+

@@ -5,7 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/internal/lab"
-	"odradek/internal/lab/bridge"
+	"odradek/internal/simkit/cluster"
 )
 
 // apiStatus is the body of every successful response. Its lists are never null.
@@ -63,9 +63,9 @@ func (a *serveAPI) status() apiStatus {
 		ActiveFaults:  texts(active),
 		PendingFaults: texts(pending),
 	}
-	for i, n := range c.Brokers {
+	for i, n := range c.Nodes {
 		s.Brokers = append(s.Brokers,
-			apiBroker{ID: n.ID, Name: n.Name(), Address: a.Addresses[i], Up: bridge.Accepts(n)})
+			apiBroker{ID: n.ID, Name: n.Name(), Address: a.Addresses[i], Up: cluster.Serves(n)})
 	}
 	if n := c.Controller(); n != nil && n.Up() {
 		s.Controller = n.ID

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"odradek/internal/lab/bridge"
+	"odradek/internal/simkit/cluster"
 )
 
 // serveListener has a real port for each broker. All of its connections belong to one process.
@@ -47,8 +48,8 @@ func (l *serveListener) bootstrap() string { return strings.Join(l.addresses(), 
 // cluster's lock.
 func (l *serveListener) follow(c *bridge.Cluster, fail func(error)) {
 	for i, port := range l.ports {
-		switch broker := c.Brokers[i]; {
-		case !bridge.Accepts(broker):
+		switch broker := c.Nodes[i]; {
+		case !cluster.Serves(broker):
 			port.Refuse()
 		case !port.Listening():
 			if err := port.Listen(func(conn net.Conn) { l.attach(conn, i) }, fail); err != nil {

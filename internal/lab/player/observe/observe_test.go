@@ -13,6 +13,8 @@ import (
 	"odradek/internal/lab/player"
 	"odradek/internal/lab/player/observe"
 	"odradek/internal/lab/scenario"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/server"
@@ -76,9 +78,10 @@ func TestObservingDoesNotChangeARun(t *testing.T) {
 	hash := func(observed bool) string {
 		world := sim.New(sim.Config{Seed: 7})
 		o := observe.New(world, observe.Options{})
-		add := func(c server.Config) (*server.Node, error) { return server.Add(world, c) }
+		nodes := cluster.New(world, invariants.Config{})
+		add := nodes.Add
 		if observed {
-			add = o.Add
+			add = func(c server.Config) (*server.Node, error) { return o.Add(nodes, c) }
 		}
 		ids := []kafka.BrokerID{1, 2, 3}
 		for _, id := range ids {

@@ -12,6 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -104,8 +105,8 @@ func New(world *sim.World, options Options) *Observer {
 	}
 }
 
-// Add is server.Add for a node that is to be observed.
-func (o *Observer) Add(c server.Config) (*server.Node, error) {
+// Add adds a node to a cluster, and observes it.
+func (o *Observer) Add(to *cluster.Cluster, c server.Config) (*server.Node, error) {
 	n := &nodeView{
 		isBroker: !c.OnlyController,
 		isVoter:  len(c.Cluster) == 0 || slices.Contains(c.Cluster, c.ID),
@@ -121,7 +122,7 @@ func (o *Observer) Add(c server.Config) (*server.Node, error) {
 		w.Log = o.watchLog(n, w.Log)
 		n.AfterTurn(s.index, func() { o.sample(s) })
 	}
-	added, err := server.Add(o.world, c)
+	added, err := to.Add(c)
 	if err != nil {
 		return nil, err
 	}

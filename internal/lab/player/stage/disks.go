@@ -5,7 +5,7 @@ import (
 
 	"odradek/broker"
 	"odradek/core/kafka"
-	"odradek/sim"
+	"odradek/sim/server"
 )
 
 // DiskSlowed records that the disk is slow enough for the node to take it offline.
@@ -14,7 +14,7 @@ func (m *Machine) DiskSlowed() { m.diskFault = true }
 // diskCorrupted records that a node's replica of a partition is corrupt.
 func (s *Stage) diskCorrupted(m *Machine, id kafka.TopicPartition) {
 	m.diskFault = true
-	s.checker.Exempt(id)
+	s.Cluster.Checker.Exempt(id)
 	s.Observer.Rescan(m.Server)
 }
 
@@ -22,13 +22,12 @@ func (s *Stage) diskCorrupted(m *Machine, id kafka.TopicPartition) {
 func (s *Stage) diskWiped(m *Machine) {
 	m.diskFault = true
 	m.wiped = true
-	if s.checker != nil && s.isQuorumWiped() {
+	if s.Cluster.Checker != nil && s.isQuorumWiped() {
 		s.Note("Odradek's internal invariants were checked only until " +
 			"at least half of the voters had been wiped")
-		s.checker.Stop()
-		s.checker = nil
+		s.Cluster.WaiveMetadataHistory()
 	}
-	s.checker.DiskWiped(m.Server)
+	s.Cluster.Checker.DiskWiped(m.Server)
 	s.Observer.Wiped(m.Server)
 }
 
@@ -47,20 +46,19 @@ func (s *Stage) isQuorumWiped() bool {
 	return 2*wiped >= voters
 }
 
-// noteHalt adds a node's exit to the story. It fails the run if no fault explains the exit.
-func (s *Stage) noteHalt(m *Machine, reason error) {
+// explainsHalt accepts a halt after a fault of the node's disk, or the loss of the quorum's log.
+// Boot reports a halt during the first startup as an error in the scenario's settings.
+func (s *Stage) explainsHalt(n *server.Node, reason error) bool {
 	rejectsQuorum := errors.Is(reason, broker.ErrMetadataHistory) ||
 		errors.Is(reason, broker.ErrMembership)
-	switch {
-	case reason == nil:
-		s.Tell(KindProcess, m.Name(), "has shut down")
-	case s.startedAt == 0, m.diskFault, rejectsQuorum && s.isQuorumWiped():
-		s.Tell(KindProcess, m.Name(), "exits: "+reason.Error())
-	default:
-		s.World.FailWith(&sim.Failure{
-			Who: m.Name(), Rule: "halt-has-cause",
-			Expected: "A node halts only after a fault of its disk, or the loss of the quorum's log.",
-			Reason:   "the node halts: " + reason.Error(), Came: reason.Error(),
-		})
+	return s.startedAt == 0 || s.Machines[n.Index()].diskFault || (rejectsQuorum && s.isQuorumWiped())
+}
+
+// noteHalt adds a node's exit to the story.
+func (s *Stage) noteHalt(n *server.Node, reason error) {
+	if reason == nil {
+		s.Tell(KindProcess, n.Name(), "has shut down")
+	} else {
+		s.Tell(KindProcess, n.Name(), "exits: "+reason.Error())
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/lab/scenario"
-	"odradek/internal/simkit/invariants"
 	"odradek/sim/chance"
 	"odradek/sim/server"
 )
@@ -30,18 +29,13 @@ const (
 // Boot adds the nodes, and runs until they form a cluster. It then idles for a time that the seed
 // chooses, so that seeds differ in where a fault falls between two heartbeats.
 func (s *Stage) Boot(scope *scenario.Scope) error {
-	var servers []*server.Node
+	s.Cluster.OnHalt(s.noteHalt)
+	s.Cluster.AddHaltCause(s.explainsHalt)
 	for _, node := range scope.Nodes {
-		m, err := s.addNode(node, scope)
-		if err != nil {
+		if err := s.addNode(node, scope); err != nil {
 			return err
 		}
-		servers = append(servers, m.Server)
 	}
-	s.checker = invariants.Start(invariants.Config{
-		World: s.World, Nodes: servers, Unscripted: true,
-		LostLogDir: func(id kafka.BrokerID) bool { return s.Machines[id-1].wiped },
-	})
 	if err := s.awaitCluster(); err != nil {
 		return err
 	}
@@ -51,7 +45,7 @@ func (s *Stage) Boot(scope *scenario.Scope) error {
 	return err
 }
 
-func (s *Stage) addNode(node scenario.Node, scope *scenario.Scope) (*Machine, error) {
+func (s *Stage) addNode(node scenario.Node, scope *scenario.Scope) error {
 	m := &Machine{Rack: node.Rack, Broker: node.Broker, Voter: node.Voter}
 	settings := scope.BrokerSettings()
 	if node.Rack != "" {
@@ -63,7 +57,7 @@ func (s *Stage) addNode(node scenario.Node, scope *scenario.Scope) (*Machine, er
 			voters = append(voters, kafka.BrokerID(other.ID))
 		}
 	}
-	added, err := s.Observer.Add(server.Config{
+	added, err := s.Observer.Add(s.Cluster, server.Config{
 		ID: kafka.BrokerID(node.ID), Cluster: voters, OnlyController: !node.Broker, Shards: 1,
 		HostName: func(id kafka.BrokerID) string { return scope.Nodes[id-1].Name },
 		Settings: config.Sources{Flags: settings, FlagPrefix: "setting "},
@@ -71,20 +65,20 @@ func (s *Stage) addNode(node scenario.Node, scope *scenario.Scope) (*Machine, er
 		Boots:    func(w *env.World) { s.adapt(m, w) },
 	})
 	if err != nil {
-		return nil, err
+		return err
 	}
 	m.Server = added
 	m.Node = added.Node
 	m.KeepDown()
 	m.Disk().FixLatency(workerTime)
 	s.Machines = append(s.Machines, m)
-	return m, nil
+	return nil
 }
 
 func (s *Stage) awaitCluster() error {
 	halted := func(m *Machine) bool { return m.LastWord() != nil }
 	ready, err := s.Await(startupTimeout, func() bool {
-		return s.WhyNotReady() == "" || slices.ContainsFunc(s.Machines, halted)
+		return s.Cluster.Ready() || slices.ContainsFunc(s.Machines, halted)
 	})
 	if i := slices.IndexFunc(s.Machines, halted); i >= 0 {
 		return fmt.Errorf("%s does not start: %w", s.Machines[i].Name(), s.Machines[i].LastWord())
@@ -93,28 +87,6 @@ func (s *Stage) awaitCluster() error {
 		return errors.New("the nodes do not form a cluster; check the settings")
 	}
 	return err
-}
-
-// WhyNotReady returns "" if every node is serving, and knows every broker to be unfenced.
-func (s *Stage) WhyNotReady() string {
-	nodes := s.Nodes()
-	for _, m := range nodes {
-		switch {
-		case !m.Up():
-			return m.Name() + " is down"
-		case len(m.Server.Shards()) == 0:
-			return m.Name() + " is starting"
-		}
-	}
-	for _, m := range nodes {
-		for _, other := range nodes {
-			b := m.Server.ShardMetadata(0).Broker(other.Server.ID)
-			if other.Broker && len(nodes) > 1 && (b == nil || b.Fenced || b.InControlledShutdown) {
-				return other.Name() + " is fenced in the metadata of " + m.Name()
-			}
-		}
-	}
-	return ""
 }
 
 // Nodes returns the brokers and the controllers. The caller must not modify the slice.
@@ -128,29 +100,8 @@ func (s *Stage) Nodes() []*Machine {
 // adapt prepares the environment of a node's new process.
 func (s *Stage) adapt(m *Machine, w *env.World) {
 	m.AfterTurn(0, s.Changed)
-	w.Trace = checkedTrace{w.Trace, s, m.Server}
 	w.Beside = func(t *task.Task, work func()) {
 		t.Sleep(workerTime)
 		work()
 	}
-	halt := w.Halt
-	w.Halt = func(reason error) {
-		if m.Up() && !m.Doomed() {
-			s.noteHalt(m, reason)
-		}
-		halt(reason)
-	}
-}
-
-// checkedTrace passes a node's events to the invariant checker.
-type checkedTrace struct {
-	env.Trace
-	stage *Stage
-	node  *server.Node
-}
-
-// Event implements env.Trace.
-func (t checkedTrace) Event(kind, subject string, a, b int64) {
-	t.Trace.Event(kind, subject, a, b)
-	t.stage.checker.HandleEvent(t.node, kind)
 }

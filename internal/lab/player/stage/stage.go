@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/internal/lab/history"
 	"odradek/internal/lab/player/observe"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/simkit/invariants"
 	"odradek/sim"
 	"odradek/sim/network"
@@ -34,6 +36,7 @@ type Config struct {
 // Stage is a cluster and its clients' machines.
 type Stage struct {
 	World    *sim.World
+	Cluster  *cluster.Cluster
 	Observer *observe.Observer
 	// Machines is indexed by sim.Node.Index. The nodes come first, in the order of their IDs.
 	Machines []*Machine
@@ -50,8 +53,6 @@ type Stage struct {
 
 	config  Config
 	aliases map[string]*Machine
-	// checker is nil for a single node, and once its premises no longer hold.
-	checker *invariants.Checker
 	// startedAt is when the cluster became ready, or 0.
 	startedAt time.Duration
 	recording *trace.Recording
@@ -84,6 +85,10 @@ func New(ctx context.Context, config Config) *Stage {
 	s.World = sim.New(sim.Config{
 		Seed: config.Seed, Network: links, TurnCost: turnCost, Record: config.Record,
 	})
+	s.Cluster = cluster.New(s.World, invariants.Config{
+		Unscripted: true,
+		LostLogDir: func(id kafka.BrokerID) bool { return s.Machines[id-1].wiped },
+	})
 	s.recording = s.World.Trace().Recording
 	s.Observer = observe.New(s.World, observe.Options{
 		Mark: config.Mark,
@@ -107,10 +112,7 @@ func (s *Stage) AddClient(name, rack string, boot sim.Boot) *Machine {
 // Close ends the run. The report's Failure, if any, is a bug in Odradek.
 func (s *Stage) Close() *sim.Report {
 	s.Line = 0
-	if s.World.Failure() == nil {
-		s.checker.CheckEpochs()
-	}
-	report := s.World.Close()
+	report := s.Cluster.Close()
 	report.Nodes = len(s.Nodes())
 	report.Recording = s.recording
 	return report

@@ -103,7 +103,7 @@ func (a *Actor) boot(w *env.World) {
 
 // NewClient creates a client with the cluster's bootstrap addresses.
 func (a *Actor) NewClient() *client.Client {
-	return client.New(a.Options(), a.Run.Cluster.bootstrap()...)
+	return client.New(a.Options(), a.Run.Cluster.Bootstrap()...)
 }
 
 // main is the actor's task.

@@ -4,43 +4,46 @@ import (
 	"odradek/broker"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/simkit/cluster"
 	"odradek/replica"
 )
 
-// brokerTrace reports each broker event, and each coverage site that is hit, to the simulator as a
-// state transition. The simulator injects faults after transitions, so new code becomes a target
-// just by calling Trace.Event or Trace.Sometimes.
-type brokerTrace struct {
+// Each broker event, and each coverage site that is hit, is a state transition. The simulator
+// injects faults after transitions, so new code becomes a target just by calling Trace.Event or
+// Trace.Sometimes.
+
+// onEvent is called for each trace event of the broker.
+func (n *Node) onEvent(e cluster.Event) {
+	r := n.Run
+	if r.Shape.Nodes > 1 {
+		switch e.Kind {
+		case replica.Leader.String():
+			r.hurry()
+			n.recordTerm(e.Subject, kafka.Partition(e.A))
+		case broker.Appends:
+			n.HasNews()
+		}
+	}
+	for _, hook := range r.hooks.event {
+		hook(n, e.Kind, e.Subject)
+	}
+	if e.Subject == kafka.ConsumerOffsetsTopic || e.Subject == kafka.TransactionStateTopic ||
+		e.Subject == kafka.ShareGroupStateTopic {
+		e.Kind += " " + e.Subject
+	}
+	n.Transition(e.Kind)
+}
+
+// siteTrace reports the coverage sites that a broker hits.
+type siteTrace struct {
 	env.Trace
 	node *Node
 }
 
-// Event implements env.Trace.
-func (t brokerTrace) Event(kind, subject string, a, b int64) {
-	t.Trace.Event(kind, subject, a, b)
-	r := t.node.Run
-	if r.Shape.Nodes > 1 {
-		switch kind {
-		case replica.Leader.String():
-			r.hurry()
-			t.node.recordTerm(subject, kafka.Partition(a))
-		case broker.Appends:
-			t.node.HasNews()
-		}
-	}
-	for _, hook := range r.hooks.event {
-		hook(t.node, kind, subject)
-	}
-	if subject == kafka.ConsumerOffsetsTopic || subject == kafka.TransactionStateTopic ||
-		subject == kafka.ShareGroupStateTopic {
-		kind += " " + subject
-	}
-	t.node.Transition(kind)
-}
-
 // Sometimes implements env.Trace.
-func (t brokerTrace) Sometimes(site string, hit bool) {
-	if t.Trace.Sometimes(site, hit); hit {
+func (t siteTrace) Sometimes(site string, hit bool) {
+	t.Trace.Sometimes(site, hit)
+	if hit {
 		t.node.Transition(site)
 	}
 }

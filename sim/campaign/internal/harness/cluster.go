@@ -4,16 +4,19 @@ import (
 	"fmt"
 	"slices"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/sim"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/shape"
-	"odradek/sim/fault"
 	"odradek/sim/server"
 )
 
+// UncleanTopic is exempt from the invariants: its scenario loses committed records on purpose.
+const UncleanTopic = "unclean"
+
 // Cluster holds the nodes of a run.
 type Cluster struct {
+	*cluster.Cluster
 	// Brokers lists the brokers. All lists them followed by the controller-only nodes.
 	Brokers, All []*Node
 	// KRaftUpgradeRequested is set once a client has requested kraft.version=1, whatever the outcome.
@@ -23,8 +26,20 @@ type Cluster struct {
 // newCluster adds the brokers to the world. It fails if their settings are invalid.
 func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluster, error) {
 	c := &Cluster{}
+	c.Cluster = cluster.New(r.World, invariants.Config{
+		ExemptTopic:         UncleanTopic,
+		CoordinatorReplicas: coordinatorReplicas(r.Shape),
+		MinISR:              r.Shape.FixedMinISR(),
+		LostLogDir:          func(id kafka.BrokerID) bool { return c.Node(id).LostLogDir },
+		Unmounted:           func(id kafka.BrokerID) bool { return c.Node(id).unmounted != nil },
+	})
+	c.OnEvent(func(n *server.Node, e cluster.Event) { c.Node(n.ID).onEvent(e) })
+	c.OnHalt(func(n *server.Node, reason error) { c.Node(n.ID).onHalt(reason) })
+	c.AddHaltCause(func(n *server.Node, reason error) bool {
+		return c.Node(n.ID).explainsHalt(reason)
+	})
 	for i := range r.Shape.Nodes {
-		n, err := newNode(r, kafka.BrokerID(i+1), configure)
+		n, err := c.newNode(r, kafka.BrokerID(i+1), configure)
 		if err != nil {
 			return nil, err
 		}
@@ -32,13 +47,27 @@ func newCluster(r *Run, configure []func(*shape.Shape, *server.Config)) (*Cluste
 	}
 	c.All = slices.Clone(c.Brokers)
 	for _, id := range r.Shape.Roles.OnlyControllers() {
-		n, err := newNode(r, id, configure)
+		n, err := c.newNode(r, id, configure)
 		if err != nil {
 			return nil, err
 		}
 		c.All = append(c.All, n)
 	}
+	if c.Checker != nil {
+		r.Commits = c.Checker
+		// No power loss may destroy the last copy of a committed record.
+		for _, n := range c.Nodes {
+			n.KeepsCache = func() bool { return c.Checker.CacheMayHoldLastCopy(n) }
+		}
+	}
 	return c, nil
+}
+
+func coordinatorReplicas(s *shape.Shape) int {
+	if s.DynamicQuorum || s.RandomSettings || s.Roles.BrokersJoin || len(s.Roles.Voters) < 3 {
+		return 0 // the final cluster size is unknown, or a setting may ask for fewer replicas
+	}
+	return min(3, s.Nodes)
 }
 
 // Node returns the node with the given ID, or nil.
@@ -49,24 +78,6 @@ func (c *Cluster) Node(id kafka.BrokerID) *Node {
 		}
 	}
 	return nil
-}
-
-// bootstrap returns the clients' bootstrap addresses.
-func (c *Cluster) bootstrap() []env.Address {
-	var all []env.Address
-	for _, n := range c.Brokers {
-		all = append(all, n.Address())
-	}
-	return all
-}
-
-// Machines returns the nodes as targets for fault injection.
-func (c *Cluster) Machines() []*sim.Node {
-	var all []*sim.Node
-	for _, n := range c.All {
-		all = append(all, n.Node.Node)
-	}
-	return all
 }
 
 // Any reports whether holds is true for any node.
@@ -102,22 +113,8 @@ func (c *Cluster) TaskDump() string {
 	return text
 }
 
-const isolated = "from all other nodes"
-
 // Isolate partitions a node from all others until Reconnect.
-func (r *Run) Isolate(n *Node) {
-	faults := r.World.Trace().Directed
-	faults.Set(fault.NetworkPartition, n.Name(), isolated, true)
-	defer faults.Mute()()
-	for _, other := range r.Cluster.All {
-		r.World.Cut(n.Node.Node, other.Node.Node)
-	}
-}
+func (r *Run) Isolate(n *Node) { r.Cluster.Isolate(n.Node) }
 
 // Reconnect restores the links that Isolate has cut.
-func (r *Run) Reconnect(n *Node) {
-	r.World.Trace().Directed.Set(fault.NetworkPartition, n.Name(), isolated, false)
-	for _, other := range r.Cluster.All {
-		r.World.Mend(n.Node.Node, other.Node.Node)
-	}
-}
+func (r *Run) Reconnect(n *Node) { r.Cluster.Reconnect(n.Node) }

@@ -5,11 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"odradek/broker"
 	"odradek/core/batch"
 	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/campaign/internal/shape"
 )
 
@@ -24,7 +23,7 @@ func (n *Node) RefusesToStart() bool {
 	}
 	last := n.LastWord()
 	crashed := n.Run.Shape.Shutdown != shape.CleanShutdown
-	return (n.Run.Shape.BitRot || n.JournalIncomplete) && isCorruption(last) ||
+	return (n.Run.Shape.BitRot || n.JournalIncomplete) && cluster.IsCorruption(last) ||
 		n.JournalRemoved && crashed && errors.Is(last, journal.ErrMissing)
 }
 
@@ -54,17 +53,6 @@ const (
 	leaderEpochAt  = 12
 	LeaderEpochEnd = 16
 )
-
-// isCorruption reports whether an error indicates corruption.
-func isCorruption(err error) bool {
-	for _, corrupt := range []error{journal.ErrCorrupt, log.ErrCorrupt, batch.ErrCorrupt,
-		journal.ErrMissing, broker.ErrMetaProperties, broker.ErrMetadataLog} {
-		if errors.Is(err, corrupt) {
-			return true
-		}
-	}
-	return false
-}
 
 // sealedAfter is how long a shard's journal must have been idle before a crash for its last frame
 // to be sealed, that is, marked as complete. The broker seals the frame after one idle second; the

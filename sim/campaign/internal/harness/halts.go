@@ -7,18 +7,14 @@ import (
 
 	"odradek/broker"
 	"odradek/core/env"
+	"odradek/core/journal"
 	"odradek/core/log"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
 )
 
-// A broker that halts is restarted automatically, so clients may never notice the halt. The run
-// therefore requires every halt to be explained by a fault injected into that node.
-
 // HaltCauses holds the injected causes of a halt that the node's disk does not record.
 type HaltCauses struct {
-	// errorsAtBoot is how many I/O errors the disk had returned to earlier processes.
-	errorsAtBoot int
 	// Unregistered is set once an admin has sent UnregisterBroker for the node.
 	Unregistered bool
 	// Misconfigured is set while a scenario starts the node with a configuration that the node must
@@ -28,47 +24,42 @@ type HaltCauses struct {
 	SecondHistory bool
 }
 
-// checkHaltCause fails the run unless an injected fault explains the halt.
-func (n *Node) checkHaltCause(reason error) {
-	if n.HaltCauses.Unregistered && broker.IsUnregistered(reason) {
-		// The request may be lost or rejected, so it counts as a fault only now.
-		n.Run.WithFaults(func() {
-			n.Run.World.Trace().Directed.Record(fault.NodeTerminate, n.Name(), "by UnregisterBroker")
-		}, fault.NodeTerminate)
-	}
-	if !n.hasHaltCause(reason) {
-		n.Run.Violation("halt-has-cause", "A broker halts only because of an injected fault.", n.Name(),
-			"it halts without an injected cause: %v", reason)
-	}
-}
-
-// Rule halt-has-cause: The accepted causes are an I/O error in the same process, corruption, an
-// edited directory, wrong settings and UnregisterBroker. A full disk justifies only a failed
-// startup.
-//
-// Exemption from halt-has-cause: After a scenario has edited a node's directory, any failed startup
-// of that node is accepted.
-func (n *Node) hasHaltCause(reason error) bool {
-	harm := n.Disk().Harm()
+// explainsHalt reports whether a client or a scenario has caused a halt.
+func (n *Node) explainsHalt(reason error) bool {
 	switch {
-	case reason == nil:
-		return n.WasStopped(n.Incarnations())
 	case n.HaltCauses.Misconfigured, n.logDirsJustify(reason), n.LostStatesAndCheckpoint(reason):
 		return true
 	case errors.Is(reason, broker.ErrMetadataHistory):
 		return n.HaltCauses.SecondHistory
 	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
 		return true // the node has bootstrapped a new cluster at a voter's address
-	case broker.IsUnregistered(reason):
-		return n.HaltCauses.Unregistered
-	case errors.Is(reason, env.ErrNoSpace):
-		return true // Node.checkHalt decides whether a full disk justifies the halt
-	case errors.Is(reason, env.ErrIO) && harm.Errors > n.HaltCauses.errorsAtBoot:
-		return true // require a new disk error, as the journal wraps any failure in ErrIO
-	case harm.Edits > 0 && !n.Serves():
-		return true // the scenario that edited the directory checks the error
 	}
-	return isCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0)
+	return n.HaltCauses.Unregistered && broker.IsUnregistered(reason)
+}
+
+// onHalt checks a halt that has a cause more closely. A full disk should only make the broker
+// reject writes. It may make startup fail in just two cases: no space was reserved, or the shard
+// count grew, and a new journal needs more than the reserved space. A lack of file descriptors may
+// make any startup fail; a real node then retries.
+func (n *Node) onHalt(reason error) {
+	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
+		(errors.Is(reason, env.ErrNoDescriptors) && !n.Serves())
+	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
+		n.Fail("the broker exited because the disk is full: %v", reason)
+	}
+	if broker.IsUnregistered(reason) {
+		// The request may be lost or rejected, so it counts as a fault only now.
+		n.Run.WithFaults(func() {
+			n.Run.World.Trace().Directed.Record(fault.NodeTerminate, n.Name(), "by UnregisterBroker")
+		}, fault.NodeTerminate)
+	}
+	// These errors indicate a broker bug, because no fault removes or closes a running process's
+	// files.
+	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
+		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
+			n.Fail("the broker exited although its disk is healthy: %v", reason)
+		}
+	}
 }
 
 // LostStatesAndCheckpoint reports whether an error is about a malformed checkpoint, and lost or

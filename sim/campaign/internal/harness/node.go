@@ -1,15 +1,12 @@
 package harness
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
-	"odradek/broker"
 	"odradek/core/env"
-	"odradek/core/journal"
 	"odradek/core/kafka"
-	"odradek/core/log"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/disk"
@@ -44,19 +41,19 @@ type Node struct {
 	JournalIncomplete bool
 }
 
-func newNode(r *Run, id kafka.BrokerID,
+func (c *Cluster) newNode(r *Run, id kafka.BrokerID,
 	configure []func(*shape.Shape, *server.Config)) (n *Node, err error) {
 	n = &Node{Run: r}
 	voters := r.Shape.Roles.Voters
 	joins := r.Shape.DynamicQuorum || r.Shape.Roles.BrokersJoin && !slices.Contains(voters, id)
-	c := server.Config{
+	config := server.Config{
 		ID: id, Cluster: voters, OnlyController: id >= shape.FirstControllerID, Joins: joins,
 		Shards: r.Shape.Shards, Settings: r.Shape.ConfigSources(id), Journal: r.Shape.Journal,
 		SegmentsOpen: r.Shape.SegmentsOpen, MemoryBytes: r.Shape.MemoryBytes(), Boots: n.onBoot}
 	for _, edit := range configure {
-		edit(r.Shape, &c)
+		edit(r.Shape, &config)
 	}
-	if n.Node, err = server.Add(r.World, c); err != nil {
+	if n.Node, err = c.Add(config); err != nil {
 		return nil, err
 	}
 	if draw := chance.New(r.Shape.Seed, "cluster ID"); r.Shape.Nodes > 1 && !joins && draw.OneIn(2) {
@@ -75,7 +72,7 @@ func newNode(r *Run, id kafka.BrokerID,
 // onBoot is called on every shard before the broker boots there.
 func (n *Node) onBoot(w *env.World) {
 	if w.Shards.Self() == 0 {
-		n.booted, n.HaltCauses.errorsAtBoot = n.Run.World.Now(), n.Disk().Harm().Errors
+		n.booted = n.Run.World.Now()
 		w.Trace.Sometimes(RecoveriesInterrupted, n.CutShort() >= 5)
 		n.noteLogDirs()
 		n.detectUnsealedCorruption()
@@ -84,40 +81,12 @@ func (n *Node) onBoot(w *env.World) {
 	for _, hook := range n.Run.hooks.boot {
 		hook(n, w)
 	}
-	w.Trace = brokerTrace{w.Trace, n}
-	halt := w.Halt
-	w.Halt = func(reason error) {
-		n.checkHalt(reason)
-		halt(reason)
-	}
+	w.Trace = siteTrace{w.Trace, n}
 }
 
 // Fail fails the run and attributes the failure to the node.
 func (n *Node) Fail(format string, args ...any) {
 	n.Run.World.Fail(n.Name(), fmt.Sprintf(format, args...))
-}
-
-// checkHalt fails the run if a broker exits without justification. A full disk should only make the
-// broker reject writes. A full disk may make startup fail in just two cases: no space was reserved,
-// or the shard count grew, and a new journal needs more than the reserved space. A lack of file
-// descriptors may make any startup fail; a real node then retries.
-func (n *Node) checkHalt(reason error) {
-	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
-		errors.Is(reason, env.ErrNoDescriptors) && !n.Serves()
-	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
-		n.Fail("the broker exited because the disk is full: %v", reason)
-	}
-	if !n.Up() || n.Doomed() {
-		return // a dying process's calls have no effect and may fail in any way
-	}
-	n.checkHaltCause(reason)
-	// These errors indicate a broker bug, because no fault removes or closes a running process's
-	// files.
-	for _, own := range []error{env.ErrNotExist, env.ErrExist, env.ErrClosed, log.ErrClosed} {
-		if errors.Is(reason, broker.ErrLogDirectory) && errors.Is(reason, own) {
-			n.Fail("the broker exited although its disk is healthy: %v", reason)
-		}
-	}
 }
 
 // startsMax limits a broker's startups after healing. Earlier disk faults may still end a few
@@ -127,7 +96,7 @@ const startsMax = 100
 // crashLoops reports whether the broker has restarted too often since healing.
 func (n *Node) crashLoops() bool {
 	return n.Run.Healed && n.Incarnations() > n.StartsAtHeal+startsMax &&
-		!(n.Run.Shape.BitRot && isCorruption(n.LastWord()))
+		!(n.Run.Shape.BitRot && cluster.IsCorruption(n.LastWord()))
 }
 
 // checkLeaks checks that a broker without clients has released its resources.

@@ -41,14 +41,11 @@ func (r *Run) AllVotersFetched() bool {
 }
 
 // QuorumLeader returns the leader with the highest epoch, or nil.
-func (r *Run) QuorumLeader() (leader *Node) {
-	for _, n := range r.Cluster.All {
-		if q := n.Quorum(); q != nil && q.Leads() &&
-			(leader == nil || q.Epoch() > leader.Quorum().Epoch()) {
-			leader = n
-		}
+func (r *Run) QuorumLeader() *Node {
+	if leader := r.Cluster.QuorumLeader(); leader != nil {
+		return r.Cluster.Node(leader.ID)
 	}
-	return leader
+	return nil
 }
 
 // QuorumBlocker returns the reason why AwaitQuorum would still wait, or the zero Blocker.

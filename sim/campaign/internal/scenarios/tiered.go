@@ -15,7 +15,6 @@ import (
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/simobjects"
-	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
@@ -176,7 +175,7 @@ func ElectOverBucket(r *harness.Run) {
 	if a == nil {
 		return
 	}
-	g := newTieredTopic(r, checks.UncleanTopic, false, a, b)
+	g := newTieredTopic(r, harness.UncleanTopic, false, a, b)
 	g.offload(a, 2)
 	g.Await("both have them", func(p *image.Partition) bool { return len(p.ISR) == 2 })
 	g.crashInAdoption(b, draw.Fork("crash"))
@@ -216,7 +215,7 @@ func (g *tieredTopic) crashInAdoption(n *harness.Node, draw chance.Stream) {
 	r := n.Run
 	armed := !r.Shape.Durability.BackgroundFlush && draw.OneIn(2)
 	r.OnEvent(func(on *harness.Node, kind, topic string) {
-		if armed && on == n && kind == "remote manifest is adopted" && topic == checks.UncleanTopic {
+		if armed && on == n && kind == "remote manifest is adopted" && topic == harness.UncleanTopic {
 			armed = false
 			r.World.RunAt(r.World.Now().Plus(draw.Tail(5*time.Millisecond)), func() {
 				r.WithFaults(func() { r.World.Plan().During(n.PowerLoss) }, fault.NodePowerLoss)

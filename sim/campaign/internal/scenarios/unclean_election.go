@@ -11,7 +11,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/task"
 	"odradek/jepsen/check"
-	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
@@ -60,7 +59,7 @@ func ElectUncleanly(r *harness.Run) {
 	if a == nil {
 		return
 	}
-	g := &uncleanElection{TopicOwner: clients.AddTopicOwner(r, "unclean", checks.UncleanTopic)}
+	g := &uncleanElection{TopicOwner: clients.AddTopicOwner(r, "unclean", harness.UncleanTopic)}
 	byRequest := draw.OneIn(2)
 	g.Do("the topic is made", func(t *task.Task) { g.Create(t, !byRequest, 1, a, b) })
 	g.Do("first records", func(t *task.Task) { g.shared = g.write(t, 2, true) })
@@ -74,7 +73,7 @@ func ElectUncleanly(r *harness.Run) {
 	g.Await("a replica leaves the ISR", func(p *image.Partition) bool { return len(p.ISR) == 1 })
 	// Skip the election if the leader has already changed, because node a was fenced or b became the
 	// quorum leader.
-	if t := r.NewestImage().Topic(checks.UncleanTopic); t != nil &&
+	if t := r.NewestImage().Topic(harness.UncleanTopic); t != nil &&
 		t.Partition(0).Leader == a.ID && t.Partition(0).LeaderEpoch == 0 {
 		if deletes {
 			g.Do("all records are deleted", g.deleteRecords)
@@ -118,7 +117,7 @@ func (u *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 	back := false
 	u.Run.AwaitConvergence(harness.AllInSync, func() harness.Blocker {
 		newest := u.Run.NewestImage()
-		if t := newest.Topic(checks.UncleanTopic); t != nil && !back {
+		if t := newest.Topic(harness.UncleanTopic); t != nil && !back {
 			isr := t.Partition(0).ISR
 			back = slices.Contains(isr, a.ID)
 			again = back && len(isr) == 1 && newest.Broker(b.ID).Fenced
@@ -168,7 +167,7 @@ func (u *uncleanElection) deleteRecords(t *task.Task) {
 	request := kmsg.NewPtrDeleteRecordsRequest()
 	request.SetVersion(2)
 	request.TimeoutMillis = 100
-	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: checks.UncleanTopic,
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: harness.UncleanTopic,
 		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
 	began := t.Now()
 	u.CallLeader(t, u.Topic.Partition(0), request)
@@ -185,7 +184,7 @@ func (u *uncleanElection) elect(t *task.Task) {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.SetVersion(2)
 	request.ElectionType, request.TimeoutMillis = 1, harness.AdminTimeoutMillis
-	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: checks.UncleanTopic,
+	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: harness.UncleanTopic,
 		Partitions: []int32{0}}}
 	for {
 		response := u.CallController(t, request).(*kmsg.ElectLeadersResponse)

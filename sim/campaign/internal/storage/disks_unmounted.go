@@ -13,7 +13,6 @@ import (
 	"odradek/internal/storage/dirstate"
 	"odradek/jepsen/check"
 	"odradek/sim"
-	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
@@ -134,7 +133,7 @@ func (s *scenario) remount() {
 		!follower.StartsWithout(leader) {
 		return
 	}
-	o := clients.AddTopicOwner(r, "remounter", checks.UncleanTopic)
+	o := clients.AddTopicOwner(r, "remounter", harness.UncleanTopic)
 	o.Do("the topic is created", func(t *task.Task) { o.Create(t, false, 1, leader, follower) })
 	o.Await("the topic is known", func(*image.Partition) bool { return true })
 	s.move(disksReplica{node: follower, topic: o.Topic.Name}, s.target)

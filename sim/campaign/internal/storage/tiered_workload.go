@@ -4,7 +4,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/internal/tiered/remote"
-	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )
@@ -35,7 +34,7 @@ const (
 )
 
 const (
-	uncleanTopic = checks.UncleanTopic
+	uncleanTopic = harness.UncleanTopic
 	// In one run in unconditionalOneIn the store ignores conditions, so nothing may be uploaded.
 	unconditionalOneIn = 24
 )
