@@ -71,8 +71,8 @@ func TestScriptRepeatsTheDrawnFaults(t *testing.T) {
 
 func TestBrokerBugIsReportedAsOurs(t *testing.T) {
 	for want, bug := range map[string]func(*task.Task, *env.World){
-		"the log is intact": func(*task.Task, *env.World) { assert.That(false, "the log is intact") },
-		"halts: no cause":   func(_ *task.Task, w *env.World) { w.Halt(errors.New("no cause")) },
+		"the log is intact":    func(*task.Task, *env.World) { assert.That(false, "the log is intact") },
+		"injected cause: none": func(_ *task.Task, w *env.World) { w.Halt(errors.New("none")) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			r := start(t, NemesisConfig{})
