@@ -73,6 +73,10 @@ func (w *World) caught(r any) {
 	if lane != nil {
 		f.Who = lane.Name
 	}
+	if v, ok := r.(*assert.Violation); ok {
+		f.breaks(ruleAssertion)
+		f.Expected = v.Sentence
+	}
 	if t, ok := r.(*task.Failure); ok {
 		f.Reason = fmt.Sprintf("task %q panicked: %v", t.Task, t.Value)
 		f.Detail = string(t.Stack)

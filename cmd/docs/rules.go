@@ -17,6 +17,7 @@ type ruleSubject struct {
 
 var ruleSubjects = []ruleSubject{
 	{title: "Every run", names: "^(assertion-holds|no-panic|nothing-left-open|world-heals|" +
+		"no-crash-loop|quota-enforced|stray-log-kept|" +
 		"sound-answer|crash-image-recovers|descriptors-bounded|faults-declared|settings-in-force)$"},
 	{title: "Records", dir: "jepsen/check/", names: "^[a-z]",
 		intro: "These rules use only the history of the clients' requests and responses."},
@@ -43,8 +44,7 @@ var ruleSubjects = []ruleSubject{
 	{title: "Wrong clocks", names: "^CK-"},
 	{title: "Healing", names: "^H-", intro: "The workload `healing` checks these rules."},
 	{title: "Tiered storage", names: "^OL?-"},
-	{title: "Security", dir: "sim/campaign/internal/requests/security_",
-		intro: "These names appear in the message of a `sound-answer` failure."},
+	{title: "Security", dir: "sim/campaign/internal/requests/security_"},
 	{title: "Client libraries", dir: "sim/testbed/",
 		intro: "These rules apply to stream processing, connectors and the schema registry."},
 	{title: "Stream processing", dir: "streams/",

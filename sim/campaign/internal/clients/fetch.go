@@ -161,7 +161,8 @@ func checkStorageError(a *harness.Actor, topic *harness.Topic, partition int32, 
 	}
 	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
 	if healthy && !a.Run.Shape.BitRot && topic.DeleteSent == check.Never {
-		a.Fail("%s-%d: %s returned a storage error or timed out on a healthy disk", topic.Name,
+		a.Violation("storage-error-has-cause", "A single broker with a healthy disk serves every read.",
+			"%s-%d: %s returned a storage error or timed out on a healthy disk", topic.Name,
 			partition, kmsg.NameForKey(call.Request.Key()))
 	}
 }

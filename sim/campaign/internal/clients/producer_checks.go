@@ -12,8 +12,8 @@ import (
 
 // checkProducerID checks that no producer ID is assigned twice.
 func (p *Producers) checkProducerID(a *harness.Actor, id kafka.ProducerID) {
-	if slices.Contains(p.ids, id) {
-		a.FailOnLoss("producer ID %d was assigned twice", id)
+	if slices.Contains(p.ids, id) && !a.ExcusesLoss() {
+		a.Violation("P-UniqueID", "No producer ID is assigned twice.", "%d was assigned before", id)
 	}
 	p.ids = append(p.ids, id)
 }

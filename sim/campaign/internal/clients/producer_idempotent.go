@@ -341,9 +341,10 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		// The sequence number should have been accepted, but this error is legal from a deposed leader
 		// that still acts as leader: it lacks the batches that the new leader has acknowledged.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
-		if leads && s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one) {
-			p.FailOnLoss("%s-%d: producer %d: sequence %d was rejected as out of order although all "+
-				"earlier ones were acknowledged: the broker lost the producer state", s.topic.Name,
+		known := s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one)
+		if leads && known && !p.ExcusesLoss() {
+			p.Violation("P-StateKept", "A leader accepts the sequence number after an acknowledged one.",
+				"%s-%d: producer %d: sequence %d was rejected as out of order", s.topic.Name,
 				s.partition, p.id, one.bytes.BaseSequence())
 		}
 		p.broken = true

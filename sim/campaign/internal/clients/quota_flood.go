@@ -193,7 +193,8 @@ func (f *flood) send(t *task.Task, conns []*client.Conn, cost time.Duration) boo
 			allowed *= count // a stalled shard learns of the other shards' usage late
 		}
 		if f.used > allowed+count*floodSlack {
-			f.Fail("a client gets %v of its %v in %v, over %d connections", f.used, f.load.kind,
+			f.Violation("quota-enforced", "All connections of a client together stay within its quota.",
+				"a client gets %v of its %v in %v, over %d connections", f.used, f.load.kind,
 				took, len(f.conns))
 			return false
 		}

@@ -30,7 +30,8 @@ func (p *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition
 	reply, ok := response.(*kmsg.WriteTxnMarkersResponse)
 	if ok && len(reply.Markers) == 1 && reply.Markers[0].Topics[0].Partitions[0].ErrorCode ==
 		int16(kafka.None) {
-		p.Fail("%s-%d accepted a stale transaction marker for %s from coordinator epoch %d",
+		p.Violation("P-CoordinatorFenced", "A partition rejects the markers of a former coordinator.",
+			"%s-%d accepted a stale transaction marker for %s from coordinator epoch %d",
 			transacted, partition, p.id, marker.CoordinatorEpoch)
 	}
 }

@@ -74,7 +74,8 @@ func (p *txnProducer) commitAsZombie(t *task.Task, op *chance.Stream,
 	}
 	response, ok := p.callGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
 	if ok && len(response.Topics) == 1 && response.Topics[0].Partitions[0].ErrorCode == 0 {
-		p.Fail("%s accepted transactional offsets from an unknown member", q.Group)
+		p.Violation("P-MemberFenced", "Only a current member commits offsets in a transaction.",
+			"%s accepted transactional offsets from an unknown member", q.Group)
 	}
 }
 

@@ -143,8 +143,8 @@ func (p *txnProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 		return false
 	}
 	if replaced {
-		p.Fail("InitProducerId accepted fenced epoch %d of %s",
-			p.epoch, p.id)
+		p.Violation("P-EpochFenced", "A fenced producer cannot bump its epoch.",
+			"InitProducerId accepted fenced epoch %d of %s", p.epoch, p.id)
 	}
 	p.producer = kafka.ProducerID(response.ProducerID)
 	p.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
@@ -290,7 +290,8 @@ func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	if code == kafka.None && commit {
 		one.Outcome, one.Return = check.OK, p.Run.Recorder.Latest()
 		if one.stable {
-			p.Fail("%s received a stable offset while %s had a pending offset commit", p.Name, one.Name)
+			p.Violation("P-StableOffsets", "An offset is not stable while a transaction may change it.",
+				"%s received a stable offset while %s had a pending offset commit", p.Name, one.Name)
 		}
 	}
 	if code != kafka.None || old && again {

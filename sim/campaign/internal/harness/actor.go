@@ -139,17 +139,26 @@ func (a *Actor) Operate(t *task.Task) {
 	}
 }
 
-// Fail fails the run.
+// Fail fails the run for a violation of the rule sound-answer.
 func (a *Actor) Fail(format string, args ...any) {
 	a.Run.World.Fail(a.Name, fmt.Sprintf(format, args...))
 }
 
-// FailOnLoss fails the run for missing data, unless loss is allowed; see Cluster.LossAllowed.
+// Violation fails the run because the actor has observed a violation of a named rule.
+func (a *Actor) Violation(rule, expected, format string, args ...any) {
+	a.Run.Violation(rule, expected, a.Name, format, args...)
+}
+
+// FailOnLoss fails the run for missing data, unless loss is allowed.
 func (a *Actor) FailOnLoss(format string, args ...any) {
-	if !a.Run.Cluster.LossAllowed() {
+	if !a.ExcusesLoss() {
 		a.Fail(format, args...)
 	}
 }
+
+// ExcusesLoss reports whether data that the actor misses may have been lost; see
+// Cluster.LossAllowed.
+func (a *Actor) ExcusesLoss() bool { return a.Run.Cluster.LossAllowed() }
 
 // Options returns the actor's connection options.
 func (a *Actor) Options() client.Options {

@@ -141,7 +141,8 @@ func (r *Run) Await(what string, limit time.Duration, holds func() bool) {
 	})
 	for _, n := range r.Cluster.All {
 		if n.crashLoops() && r.World.Failure() == nil {
-			n.Fail("the broker is in a crash loop: %v", n.LastWord())
+			n.Violation("no-crash-loop", "After the faults end, a broker starts and keeps running.",
+				"the broker is in a crash loop: %v", n.LastWord())
 		}
 		if n.RefusesToStart() {
 			n.KeepDown()

@@ -13,15 +13,21 @@ import (
 	"odradek/sim/campaign/internal/harness"
 )
 
+// rule is a named rule of security.
+type rule struct{ name, expected string }
+
+// fail fails the run because a client has observed a violation of the rule.
+func (r rule) fail(a *harness.Actor, format string, args ...any) {
+	a.Violation(r.name, r.expected, format, args...)
+}
+
 // The rules of authorization.
-const (
-	// Rule A-RefusedHasNoEffect: A denied request writes and reads nothing.
-	ruleDeniedHasNoEffect = "A-RefusedHasNoEffect"
-	// Rule A-GrantedByRight: Every allowed request has a permission that may have been in
-	// effect on the node.
-	ruleAllowedByACL = "A-GrantedByRight"
-	// Rule A-RightIsGranted: No request is denied whose permission certainly applied at the node.
-	ruleACLIsHonored = "A-RightIsGranted"
+var (
+	ruleDeniedHasNoEffect = rule{"A-RefusedHasNoEffect", "A denied request writes and reads nothing."}
+	ruleAllowedByACL      = rule{"A-GrantedByRight",
+		"Every allowed request has a permission that may have been in effect on the node."}
+	ruleACLIsHonored = rule{"A-RightIsGranted",
+		"No request is denied whose permission certainly applied at the node."}
 )
 
 // Coverage sites of the ACL client.
@@ -111,13 +117,13 @@ func (p *aclProbe) check(operation kmsg.ACLOperation, resource kmsg.ACLResourceT
 	allows := func(acls []aclEntry) bool { return permits(acls, operation, resource) }
 	mayAllow := slices.ContainsFunc(p.possible, allows)
 	mayDeny := slices.ContainsFunc(p.possible, func(acls []aclEntry) bool { return !allows(acls) })
-	const text = "%s: %s has %s %v on the %v to %s, whose ACLs are %+v"
+	const text = "%s has %s %v on the %v to %s, whose ACLs are %+v"
 	switch user := restrictedUser(p.user); {
-	case !denied && !mayAllow:
-		p.FailOnLoss(text, ruleAllowedByACL, p.node.Name(), "granted", operation, resource, user,
+	case !denied && !mayAllow && !p.ExcusesLoss():
+		ruleAllowedByACL.fail(p.Actor, text, p.node.Name(), "granted", operation, resource, user,
 			p.history.latest())
-	case denied && !mayDeny:
-		p.FailOnLoss(text, ruleACLIsHonored, p.node.Name(), "refused", operation, resource, user,
+	case denied && !mayDeny && !p.ExcusesLoss():
+		ruleACLIsHonored.fail(p.Actor, text, p.node.Name(), "refused", operation, resource, user,
 			p.history.latest())
 	}
 	if denied {
@@ -136,7 +142,7 @@ func (c *aclClient) checkNoEffects(t *task.Task) {
 		for _, shard := range n.Shards() {
 			text, _ := shard.Metadata().Config(image.TopicResource(guarded)).Get(guardedSetting)
 			if value, _ := strconv.ParseInt(text, 10, 64); c.denied[value-guardedSettingBase] {
-				c.Fail("%s: %s=%s was refused, and is set", ruleDeniedHasNoEffect, guardedSetting, text)
+				ruleDeniedHasNoEffect.fail(c.Actor, "%s=%s was refused, and is set", guardedSetting, text)
 			}
 		}
 	}
@@ -145,7 +151,7 @@ func (c *aclClient) checkNoEffects(t *task.Task) {
 		conn.Close()
 		if r, ok := response.(*kmsg.OffsetFetchResponse); ok && len(r.Topics) > 0 {
 			if offset := r.Topics[0].Partitions[0].Offset; c.denied[offset] {
-				c.Fail("%s: offset %d was refused, and is committed", ruleDeniedHasNoEffect, offset)
+				ruleDeniedHasNoEffect.fail(c.Actor, "offset %d was refused, and is committed", offset)
 			}
 		}
 	}
@@ -160,7 +166,7 @@ func (c *aclClient) checkNoEffects(t *task.Task) {
 	}
 	for _, one := range fetched.Records {
 		if c.deniedRecords[one.Hash] {
-			c.Fail("%s: the record at offset %d was refused", ruleDeniedHasNoEffect, one.Offset)
+			ruleDeniedHasNoEffect.fail(c.Actor, "the record at offset %d was refused", one.Offset)
 		}
 	}
 	c.readTo = fetched.Next(c.readTo)

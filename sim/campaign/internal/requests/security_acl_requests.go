@@ -103,7 +103,7 @@ func (p *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 		p.checkTopic(kmsg.ACLOperationRead, part.ErrorCode)
 	}
 	if part.ErrorCode == topicDenied && (len(part.RecordBatches) > 0 || part.HighWatermark >= 0) {
-		p.Fail("%s: a denied fetch exposes partition data", ruleDeniedHasNoEffect)
+		ruleDeniedHasNoEffect.fail(p.Actor, "a denied fetch exposes partition data")
 	}
 }
 

@@ -20,14 +20,13 @@ import (
 )
 
 // The authentication rules.
-const (
-	// Rule S-LoginFirst: An unauthenticated connection gets no response and changes nothing.
-	ruleLoginFirst = "S-LoginFirst"
-	// Rule S-ValidCredential: Authentication succeeds if and only if the credential is valid
-	// when the exchange completes.
-	ruleValidCredential = "S-ValidCredential"
-	// Rule S-SessionEnds: A request gets no response after its session or credential has expired.
-	ruleSessionEnds = "S-SessionEnds"
+var (
+	ruleLoginFirst = rule{"S-LoginFirst",
+		"An unauthenticated connection gets no response and changes nothing."}
+	ruleValidCredential = rule{"S-ValidCredential",
+		"Authentication succeeds if and only if the credential is valid when the exchange completes."}
+	ruleSessionEnds = rule{"S-SessionEnds",
+		"A request gets no response after its session or credential has expired."}
 )
 
 // authClient authenticates with valid, wrong, expired and concurrently deleted credentials. Each
@@ -88,7 +87,7 @@ func (c *authClient) sendAfterFailure(t *task.Task, _ *chance.Stream) {
 	c.mustNotRespond(t, conn, addUser(user, sasl.SHA256), ruleLoginFirst, "after a wrong password")
 	for _, shard := range c.node.Shards() {
 		if shard.Metadata().Credential(user, int8(sasl.SHA256)) != nil {
-			c.Fail("%s: user %s was added after a wrong password", ruleLoginFirst, user)
+			ruleLoginFirst.fail(c.Actor, "user %s was added after a wrong password", user)
 		}
 	}
 }
@@ -125,7 +124,7 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 		return ask(q)
 	}
 	if _, err := login.LogIn(); err == nil && deleted {
-		c.Fail("%s: %s authenticated after being deleted", ruleValidCredential, user)
+		ruleValidCredential.fail(c.Actor, "%s authenticated after being deleted", user)
 	}
 	if deleted {
 		c.mustNotRespond(t, session, &kmsg.ApiVersionsRequest{}, ruleSessionEnds, "of a deleted user")
@@ -147,7 +146,7 @@ func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	_, response = harness.Call(t, session, create)
 	if next, ok := response.(*kmsg.CreateDelegationTokenResponse); ok &&
 		(next.ErrorCode == 0 || next.PrincipalName != "alice") {
-		c.Fail("%s: creating a token with alice's token returned %+v", ruleValidCredential, next)
+		ruleValidCredential.fail(c.Actor, "creating a token with alice's token returned %+v", next)
 	}
 	_, response = owner.Call(t, &kmsg.ExpireDelegationTokenRequest{Version: harness.DrawVersion(op, 1,
 		2),
@@ -188,7 +187,7 @@ func (c *authClient) outliveSession(t *task.Task, op *chance.Stream) {
 	_, err := conn.Login(t, bearerLogin("issuer", strings.Replace(goodClaims, "bob", user,
 		1))).LogIn()
 	if !errors.Is(err, client.ErrGone) && (err == nil) != (user == "bob") {
-		c.Fail("%s: bob's connection re-authenticates as %s: %v", ruleValidCredential, user, err)
+		ruleValidCredential.fail(c.Actor, "bob's connection re-authenticates as %s: %v", user, err)
 	}
 }
 
@@ -199,7 +198,7 @@ func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *cli
 		return conn
 	}
 	if !errors.Is(err, client.ErrGone) {
-		c.Fail("%s: with a valid credential: %v", ruleValidCredential, err)
+		ruleValidCredential.fail(c.Actor, "with a valid credential: %v", err)
 	}
 	return nil
 }
@@ -207,14 +206,14 @@ func (c *authClient) mustLogIn(t *task.Task, as config.Login, byToken bool) *cli
 func (c *authClient) mustReject(t *task.Task, as config.Login, byToken bool, what string) {
 	if _, err := c.logIn(t, as, byToken); !errors.Is(err, sasl.ErrRefused) &&
 		!errors.Is(err, client.ErrGone) {
-		c.Fail("%s: authentication with %s was not rejected", ruleValidCredential, what)
+		ruleValidCredential.fail(c.Actor, "authentication with %s was not rejected", what)
 	}
 }
 
-func (c *authClient) mustNotRespond(t *task.Task, conn *client.Conn, q kmsg.Request, rule,
+func (c *authClient) mustNotRespond(t *task.Task, conn *client.Conn, q kmsg.Request, r rule,
 	when string) {
 	if _, response := harness.Call(t, conn, q); response != nil {
-		c.Fail("%s: %s %s got a response", rule, kmsg.NameForKey(q.Key()), when)
+		r.fail(c.Actor, "%s %s got a response", kmsg.NameForKey(q.Key()), when)
 	}
 }
 

@@ -141,7 +141,7 @@ func (c *kerberosClient) createToken(t *task.Task, _ *chance.Stream, conn *clien
 			ExpiryPeriodMillis: -1})
 	case token.ErrorCode == 0,
 		kafka.ErrorCode(token.ErrorCode) == kafka.ErrDelegationTokenRequestNotAllowed:
-		c.Fail("%s: creating a token as %s returned %+v", ruleValidCredential, k.principal, token)
+		ruleValidCredential.fail(c.Actor, "creating a token as %s returned %+v", k.principal, token)
 	}
 }
 
@@ -168,7 +168,7 @@ func (c *kerberosClient) breakExchange(t *task.Task, op *chance.Stream, conn *cl
 	}
 	sent := wrong[op.Below(2)]
 	if r := c.send(t, conn, sent); r != nil && r.ErrorCode == 0 {
-		c.Fail("%s: GSSAPI step %d accepted %q", ruleValidCredential, at+1, sent)
+		ruleValidCredential.fail(c.Actor, "GSSAPI step %d accepted %q", at+1, sent)
 	}
 	c.mustNotRespond(t, conn, &kmsg.MetadataRequest{}, ruleLoginFirst, "after GSSAPI failed")
 }
@@ -199,7 +199,7 @@ func (c *kerberosClient) reauthenticate(t *task.Task, op *chance.Stream, conn *c
 		steps := k.exchange()
 		if last := len(steps) - 1; c.mustPass(t, conn, steps[:last]) {
 			if r := c.send(t, conn, steps[last].send); r != nil && r.ErrorCode == 0 {
-				c.Fail("%s: alice's connection re-authenticated as eve", ruleValidCredential)
+				ruleValidCredential.fail(c.Actor, "alice's connection re-authenticated as eve")
 			}
 		}
 	}
@@ -218,7 +218,7 @@ func (c *kerberosClient) mustPass(t *task.Task, conn *client.Conn, steps []messa
 			return false
 		}
 		if r.ErrorCode != 0 || string(r.SASLAuthBytes) != step.want {
-			c.Fail("%s: the GSSAPI message %q returned %+v", ruleValidCredential, step.send, r)
+			ruleValidCredential.fail(c.Actor, "the GSSAPI message %q returned %+v", step.send, r)
 			return false
 		}
 	}

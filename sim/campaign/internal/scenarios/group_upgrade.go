@@ -126,7 +126,8 @@ func (m *upgradingMember) joinAsConsumer(t *task.Task) {
 		got = len(a.Topics[0].Partitions)
 	}
 	if want := m.topics[lateName].partitions; got != want {
-		m.Fail("the only member of a group is assigned %d of %d partitions", got, want)
+		m.Violation("G-UpgradeAssigns", "A group that changes its protocol assigns all partitions.",
+			"the only member of a group is assigned %d of %d partitions", got, want)
 	}
 }
 

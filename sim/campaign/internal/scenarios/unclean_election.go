@@ -172,7 +172,8 @@ func (u *uncleanElection) deleteRecords(t *task.Task) {
 	began := t.Now()
 	u.CallLeader(t, u.Topic.Partition(0), request)
 	if took := t.Now().Since(began); took > deletionTimeout {
-		u.Fail("DeleteRecords with a timeout of %d ms took %v", request.TimeoutMillis, took)
+		u.Violation("T-ResponseDue", "In a steady period responses arrive on time.",
+			"DeleteRecords with a timeout of %d ms took %v", request.TimeoutMillis, took)
 	}
 }
 

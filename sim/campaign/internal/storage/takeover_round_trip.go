@@ -62,7 +62,8 @@ func (w *Takeover) checkRoundTrip(n *harness.Node) {
 		return
 	}
 	if !strayLogPreserved(n) {
-		n.Fail("the broker did not set aside a stray log")
+		n.Violation("stray-log-kept", "A log that the metadata does not know is set aside, not deleted.",
+			"the broker did not set aside a stray log")
 	}
 	if secured := n.Run.Shape.Traits.Secured; n.Tells("1 ACLs exist") == secured {
 		n.Fail("it must warn of ACLs if, and only if, it has no authorizer (secured: %v)", secured)

@@ -191,7 +191,8 @@ func (f *Follower) dropFrom(to kafka.Offset) {
 }
 
 func (f *Follower) fail(format string, args ...any) {
-	f.run.World.Fail(f.Node.Name(), "its log: "+fmt.Sprintf(format, args...))
+	f.run.Violation("V-Truncation", "After truncations and crashes, a log has the leader's batches.",
+		f.Node.Name(), format, args...)
 }
 
 // followerPlaces returns the crash points, except those on files that the simulated follower never
