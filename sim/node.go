@@ -114,6 +114,14 @@ func (w *World) AddClient(name string, boot Boot) *Node {
 // Name returns the node's name, which is also its host name.
 func (n *Node) Name() string { return n.name }
 
+// KeyByName makes the node's faults, operations and latencies depend on its name instead of its
+// index, so that they stay the same when other nodes are added before it.
+func (n *Node) KeyByName() {
+	key := chance.Text(n.name)
+	n.world.plan.SetKey(n.index, key)
+	n.host.SetKey(key)
+}
+
 // Index returns the node's zero-based position in World.Nodes.
 func (n *Node) Index() int { return n.index }
 

@@ -93,10 +93,13 @@ func (w *World) Close() *Report {
 	return r
 }
 
-// flags returns the "sim run" flags for a non-default workload, intensity and settings.
+// flags returns the "sim run" flags for a non-default workload, scenario, intensity and settings.
 func (c *Config) flags() (flags string) {
 	if c.Workload != "" {
 		flags += " --workload " + c.Workload
+	}
+	if c.Scenario != "" {
+		flags += " --scenario " + c.Scenario
 	}
 	if c.Intensity > 1 {
 		flags += fmt.Sprintf(" --intensity %d", c.Intensity)

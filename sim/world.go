@@ -40,6 +40,9 @@ type Config struct {
 	Nodes int
 	// Workload selects a campaign's clients; see campaign.Workloads. The world itself ignores it.
 	Workload string
+	// Scenario names a campaign's scripted scenario; see campaign.Scenarios. If it is empty, the seed
+	// chooses one or none. The world itself ignores it.
+	Scenario string
 	// Settings are broker settings, as NAME=VALUE, that replace those of a campaign's seed; see
 	// campaign.CheckSettings. The world itself ignores them.
 	Settings []string

@@ -3,6 +3,7 @@ package campaign
 import (
 	"errors"
 
+	"odradek/core/metadata/config"
 	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/checks"
@@ -24,6 +25,8 @@ type Result struct {
 	Open []string
 	// Shape describes the run's configuration.
 	Shape string
+	// Scenario is the name of the run's scenario, or "".
+	Scenario string
 	// Operations is the number of operations in the history.
 	Operations int
 	// Activity is how busy the clients were while faults fired.
@@ -48,11 +51,31 @@ func Do(c sim.Config) *Result {
 // do executes one run. collector may be nil. The Run is nil if its settings are invalid.
 func do(c sim.Config, collector *checks.Collector) (*Result, *Run) {
 	c.Nodes = nodeCount(c)
-	fixed, err := checks.ParseSettings(c.Settings, baseWorkload(c), c.Nodes)
+	fixed, err := fixedSettings(c)
 	if err != nil && !errors.Is(err, ErrUnsafeSetting) {
 		return rejected(c, err), nil
 	}
-	s := shape.Draw(c.Seed, baseWorkload(c), fixed...)
+	s, scenario, err := chooseScenario(c, fixed)
+	if err != nil {
+		return rejected(c, err), nil
+	}
+	c.Faults = s.Faults(s.LimitTransitions(s.VariantFaults(c.Faults)))
+	c.Swarm = c.Swarm && s.Variant == ""
+	r, err := compose(c, s)
+	if err != nil {
+		return rejected(c, err), nil
+	}
+	r.scenario = scenario
+	checks.WatchTransitions(r.harness, c.Branches, collector)
+	images := r.takeCrashImages(c.Workload, s.Disabled)
+	result := r.execute()
+	result.CrashImages = images.Images
+	return result, r
+}
+
+// drawShape chooses the configuration of a run.
+func drawShape(c sim.Config, seed uint64, workload string, fixed []config.Entry) *shape.Shape {
+	s := shape.Draw(seed, workload, fixed...)
 	s.SetNodes(c.Nodes)
 	s.ApplyVariant()
 	s.DrawTraits()
@@ -65,22 +88,11 @@ func do(c sim.Config, collector *checks.Collector) (*Result, *Run) {
 	s.DrawStreams()
 	requests.Draw(s)
 	s.ApplyFixed()
-	disabled := Everything() &^ c.Faults
-	s.Disable(disabled)
-	c.Faults = s.Faults(s.LimitTransitions(s.VariantFaults(c.Faults)))
-	c.Swarm = c.Swarm && s.Variant == ""
-	r, err := compose(c, s)
-	if err != nil {
-		return rejected(c, err), nil
-	}
-	checks.WatchTransitions(r.harness, c.Branches, collector)
-	images := r.takeCrashImages(c.Workload, disabled)
-	result := r.execute()
-	result.CrashImages = images.Images
-	return result, r
+	s.Disable(Everything() &^ c.Faults)
+	return s
 }
 
-// rejected returns the result of a run whose settings are invalid.
+// rejected returns the result of a run whose options are invalid.
 func rejected(c sim.Config, err error) *Result {
 	failure := &sim.Failure{Who: "campaign", Reason: err.Error()}
 	return &Result{Verdict: check.Fail, Report: &sim.Report{Seed: c.Seed, Failure: failure}}
@@ -101,14 +113,14 @@ func Everything() fault.Set {
 		fault.DiskLostWrite, fault.DiskMisdirectedWrite)
 }
 
-// NodesOf returns a seed's default broker count. Most runs have one, which is fastest and covers
-// the single-node cases; the others have three or five.
+// NodesOf returns a seed's default broker count. Most runs have three or five. The others have one,
+// which is faster and covers the single-node cases.
 func NodesOf(seed uint64) int {
 	draw := chance.New(seed, "nodes")
-	switch {
-	case !draw.OneIn(8):
+	switch percent := draw.Below(100); {
+	case percent < 45:
 		return 1
-	case !draw.OneIn(4):
+	case percent < 90:
 		return 3
 	}
 	return 5

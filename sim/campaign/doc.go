@@ -1,10 +1,11 @@
 // Package campaign runs the broker in the simulator and checks what its clients observe.
 //
 // A run consists of one or more nodes, a set of clients and the faults that its seed enables. The
-// clients record every request and response. When the faults have ended, scripted scenarios run,
-// all nodes restart and every partition is read back. Package jepsen/check then checks the history.
+// clients record every request and response. When the faults have ended, every partition is read
+// back, before and after a restart of all nodes. Package jepsen/check then checks the history.
 // A workload, such as Transactions, restricts runs to one feature. A run's shape is the
-// configuration that its seed selects. The world heals when the simulator ends all faults.
+// configuration that its seed selects. The world heals when the simulator ends all faults. Some
+// runs then play one scripted Scenario.
 //
 // A run fails if a guarantee is violated, a program panics, a resource leaks or a healthy broker
 // does not respond. It is undecided, which is not a pass, if the history is inconclusive. Where a

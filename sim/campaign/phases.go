@@ -36,12 +36,15 @@ func (r *Run) execute() *Result {
 		r.injectFaults()
 	}
 	r.drainClients()
-	r.runScenarios()
+	r.awaitRecovery()
+	r.playScenario(healed)
+	r.compareReplicas()
 	r.scanner.Scan()
 	// Skip the idle phase if the final power loss is meant to lose records, because an idle broker
 	// would flush them.
 	if !r.harness.Shape.MayLoseRecords() {
-		r.runIdleScenarios()
+		r.checkIdle()
+		r.playScenario(idle)
 	}
 	r.restartNodes()
 	r.eachWorkload(harness.Workload.AfterRestart)
@@ -51,7 +54,7 @@ func (r *Run) execute() *Result {
 	return r.conclude()
 }
 
-// runHealing runs the phases of the workload Healing. It has no directed scenarios, because they
+// runHealing runs the phases of the workload Healing. It has no scenarios, because they
 // expect replicas to stay where they are.
 func (r *Run) runHealing() {
 	h := r.harness
@@ -65,11 +68,6 @@ func (r *Run) runHealing() {
 	r.tiered.Converge()
 	r.scanner.Scan()
 	r.eachWorkload(harness.Workload.Stop)
-}
-
-// play runs a scenario that injects faults of the given kinds, unless one of them is disabled.
-func (r *Run) play(scenario func(*harness.Run), kinds ...fault.Kind) {
-	r.harness.WithFaults(func() { scenario(r.harness) }, kinds...)
 }
 
 // setup waits for the initial topics. If a persistent fault, such as an unreadable journal page,
@@ -97,11 +95,13 @@ func (r *Run) injectFaults() {
 	r.bitRot.Start()
 	r.fileRot.Start()
 	r.nodeRot.Start()
-	r.oldDisk.Start()
 	r.lostWrite.Start()
-	r.play(scenarios.LimitBandwidth, fault.NetworkSlowLink)
-	r.play(scenarios.InjectStaleDNS, fault.NetworkCutOneWay)
+	h.WithFaults(func() { scenarios.LimitBandwidth(h) }, fault.NetworkSlowLink)
+	h.WithFaults(func() { scenarios.InjectStaleDNS(h) }, fault.NetworkCutOneWay)
 	r.stateLimit = scenarios.LimitState(h)
+	if r.scenario != nil && r.scenario.start != nil {
+		r.scenario.start(r)
+	}
 	h.RunFaults()
 	h.Heal()
 }
@@ -119,7 +119,7 @@ func (r *Run) drainClients() {
 	h.Await("the clients finish", harness.StepTimeout, h.AllDone)
 	r.stateLimit.AwaitEnd()
 	r.eachWorkload(harness.Workload.AfterHeal)
-	// a cluster instead waits for its replicas in runScenarios
+	// a cluster instead waits for its replicas in awaitRecovery
 	if !h.Shape.MayLoseRecords() && h.Shape.Nodes < 2 {
 		h.World.RunFor(recoveryMax)
 	}
@@ -127,8 +127,8 @@ func (r *Run) drainClients() {
 	h.HealthySince = check.Event(h.Recorder.Stamp())
 }
 
-// runScenarios runs the scripted scenarios after healing.
-func (r *Run) runScenarios() {
+// awaitRecovery waits until the nodes have repaired what the faults have damaged.
+func (r *Run) awaitRecovery() {
 	h := r.harness
 	if h.Shape.Workload == shape.LostWrites {
 		r.lostWrite.AfterHeal()
@@ -136,82 +136,32 @@ func (r *Run) runScenarios() {
 	}
 	h.AwaitReplicas()
 	r.tiered.AwaitRestore()
-	h.WithFaults(func() { r.nodeRot.AfterHeal(r.checker) }, storage.NodeFileFaults()...)
-	h.WithFaults(r.bitRot.AfterHeal, fault.DiskBitRot)
-	h.WithFaults(r.disks.RunScenarios, fault.NodeTerminate)
-	h.WithFaults(func() { scenarios.CrashInVote(h, r.checker) },
-		fault.NodeKill, fault.NodePowerLoss)
-	h.WithFaults(func() { r.oldDisk.AfterHeal(r.checker) },
-		fault.NodeKill, fault.DiskBitRot)
-	if !h.Followed() && h.Shape.HasFixed() {
-		scenarios.FailOver(h, r.checker) // the workload Failover consists of it
-	}
-	if !h.Followed() && !h.Shape.HasFixed() {
-		r.runIndependentScenarios()
-	} else if r.checker != nil {
-		checks.CompareReplicas(h, r.checker)
-	}
+	h.WithFaults(r.nodeRot.AfterHeal, storage.NodeFileFaults()...)
+	r.bitRot.AfterHeal()
 	h.AwaitQuorum()
-	if r.checker != nil && h.World.Failure() == nil {
+}
+
+// compareReplicas checks that the replicas of a cluster have the same records and leader epochs.
+func (r *Run) compareReplicas() {
+	h := r.harness
+	if r.checker == nil || h.Shape.Workload == shape.LostWrites { // which has its own comparison
+		return
+	}
+	checks.CompareReplicas(h, r.checker)
+	h.AwaitQuorum()
+	if h.World.Failure() == nil {
 		r.checker.CheckEpochs()
 	}
 }
 
-// runIndependentScenarios runs the scenarios that do not continue anything from the fault phase. A
-// branch skips them, as they would cost more than the rest of its run.
-func (r *Run) runIndependentScenarios() {
-	h := r.harness
-	h.WithFaults(func() { scenarios.LoseDisk(h, r.checker) },
-		fault.NodeKill, fault.DiskBitRot, fault.NetworkPartition, fault.NetworkCut, fault.NetworkSlowLink)
-	if h.Shape.IsMixed() || h.Shape.Workload == shape.Replication {
-		r.play(scenarios.ElectUncleanly, fault.NetworkCut, fault.NodeKill, fault.NodeTerminate)
-		r.play(scenarios.FillDisk, fault.DiskFull)
-		r.play(scenarios.FillLeaderDisk, fault.DiskFull)
-	}
-	if h.Shape.IsMixed() || h.Shape.Workload == shape.Replication || h.Shape.Workload == shape.Disks {
-		r.play(scenarios.ImpairDisk,
-			fault.DiskStall, fault.DiskFull, fault.NodeShardStall, fault.DiskSlowOperation)
-	}
-	if r.checker != nil {
-		checks.CompareReplicas(h, r.checker)
-	}
-	r.play(scenarios.DamageBucket, fault.ObjectsBadRead)
-	r.play(scenarios.IsolateBucket, fault.ObjectsOutage, fault.NodeTerminate)
-	r.play(scenarios.ElectOverBucket,
-		fault.ObjectsOutage, fault.NetworkCut, fault.NodeKill, fault.NodeTerminate)
-	scenarios.PauseUploads(h)
-	scenarios.Trickle(h)
-	scenarios.FailOver(h, r.checker)
-	h.WithFaults(func() { scenarios.RaceTombstoneExpiry(h, r.checker) },
-		fault.NodeKill, fault.NodePause, fault.NetworkCut, fault.NetworkSlowLink, fault.DiskBitRot)
-	r.play(scenarios.SaturateLink, fault.NetworkSlowLink, fault.NodeKill)
-	r.play(scenarios.Overload, fault.DiskSlowOperation, fault.NodeShardStall, fault.NodePause)
-	scenarios.UseWideTopic(h)
-	r.play(scenarios.ChangeAddresses, fault.NetworkCutOneWay, fault.NodeKill)
-	r.play(scenarios.StartMisconfigured, fault.NodeKill, fault.DiskBitRot)
-	r.play(scenarios.IsolateVoter, fault.NetworkPartition)
-	r.play(scenarios.CrashInSnapshotInstall,
-		fault.NetworkPartition, fault.NodeKill, fault.NodePowerLoss)
-	r.play(scenarios.BootWithoutDisks, fault.NetworkPartition, fault.NodeKill, fault.DiskBitRot)
-	r.play(scenarios.MissetClock, fault.NodeClockJump, fault.NodeKill)
-}
-
-// runIdleScenarios checks idle brokers for leaks, and then disrupts their shutdown and startup.
-func (r *Run) runIdleScenarios() {
+// checkIdle checks that idle brokers finish their housekeeping and leak nothing.
+func (r *Run) checkIdle() {
 	h := r.harness
 	r.tiered.Converge()
 	r.cleanup.Idle(idleTime)
 	h.CheckLeaks()
 	h.Idled = true
-	r.fileRot.AfterHeal(r.scanner.Scan)
-	if h.Followed() {
-		return
-	}
-	r.play(scenarios.CrashInShutdown, fault.NodeTerminate)
-	r.play(scenarios.FailStartups, fault.NodeKill, fault.NodeTerminate)
-	r.play(storage.CorruptFiles, fault.DiskBitRot, fault.NodeKill, fault.NodeTerminate)
-	h.WithFaults(func() { r.takeover.CorruptTransactionIndexes(r.scanner) },
-		fault.DiskBitRot, fault.NodeKill, fault.NodeTerminate)
+	r.fileRot.AwaitRebuilds()
 }
 
 // restartNodes restarts all nodes after a clean shutdown, a kill or a power loss, depending on the
@@ -233,13 +183,10 @@ func (r *Run) restartNodes() {
 // runFinalChecks runs the checks that need brokers without other clients.
 func (r *Run) runFinalChecks() {
 	h := r.harness
-	h.WithFaults(func() { storage.AppendExternally(h, r.scanner) },
-		fault.DiskBitRot, fault.NodeTerminate)
 	r.scanner.CheckLongPoll()
 	if r.follower != nil {
 		h.WithFaults(r.follower.Check, fault.NodeKill, fault.NodePowerLoss)
 	}
-	r.scanner.CheckIdleTimeouts()
 	if h.Cluster.RefusesToStart() {
 		markAllUnreadable(h)
 	}
@@ -247,10 +194,7 @@ func (r *Run) runFinalChecks() {
 		r.takeover.CheckDisk(n)
 		storage.CheckJournalLoss(n)
 	}
-	if !h.Followed() && !h.Shape.HasFixed() {
-		r.play(scenarios.UpgradeGroup, fault.NodeKill)
-		r.play(scenarios.CheckTimeliness, fault.NodeClockJump, fault.NodeKill, fault.NodeTerminate)
-	}
+	r.playScenario(last)
 	r.cleanup.Finish()
 	r.tiered.Finish()
 }

@@ -27,12 +27,13 @@ type Run struct {
 	bitRot    *storage.BitRot
 	fileRot   *storage.FileRot
 	nodeRot   *storage.NodeFileRot
-	oldDisk   *scenarios.DiskRollback
+	oldDisk   scenarios.DiskRollback
 	cleanup   *checks.Cleanup
 	lostWrite *storage.LostWrites
 	// checker is nil for a single node.
 	checker *invariants.Checker
 	// These are nil in most runs.
+	scenario   *Scenario
 	healing    *healing.Workload
 	stateLimit *scenarios.StateLimit
 	follower   *storage.Follower
@@ -50,7 +51,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	if s.Variant == shape.Requests {
 		return &Run{harness: h}, nil // the workload adds its own clients
 	}
-	r := &Run{harness: h, bitRot: storage.NewBitRot(h), oldDisk: scenarios.NewDiskRollback(h)}
+	r := &Run{harness: h, bitRot: storage.NewBitRot(h)}
 	h.Corruption = r.bitRot
 	r.fileRot, r.nodeRot = storage.NewFileRot(h), storage.NewNodeFileRot(h)
 	r.cleanup = checks.NewCleanup(h)
@@ -68,8 +69,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	return r, nil
 }
 
-// addClients adds all clients. The simulator keys its random decisions by a client's index, so
-// reordering the clients changes the run of every seed.
+// addClients adds all clients.
 func (r *Run) addClients() {
 	h, s := r.harness, r.harness.Shape
 	h.AddActors(s.Admins, "admin", clients.NewAdmin)

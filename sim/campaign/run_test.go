@@ -72,7 +72,7 @@ func TestShortSeeds(t *testing.T) {
 		places = disk.Merge(places, r.Report.Places)
 	})
 	if h := campaign.CountPlaces(places); len(h.Unnamed) > 0 {
-		t.Errorf("crash points missing from internal/crashpoints: %q", h.Unnamed)
+		t.Errorf("crash points missing from internal/shape/crash_points_places.go: %q", h.Unnamed)
 	}
 	if !suite.Long() {
 		return

@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"odradek/core/metadata/config"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/checks"
 )
@@ -15,6 +16,10 @@ var ErrUnsafeSetting = checks.ErrUnsafeSetting
 func CheckSettings(c sim.Config) error {
 	_, err := checks.ParseSettings(c.Settings, c.Workload, nodeCount(c))
 	return err
+}
+
+func fixedSettings(c sim.Config) ([]config.Entry, error) {
+	return checks.ParseSettings(c.Settings, baseWorkload(c), c.Nodes)
 }
 
 // nodeCount returns the number of brokers in a run.

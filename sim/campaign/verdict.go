@@ -19,6 +19,7 @@ func (r *Run) conclude() *Result {
 	h := r.harness
 	w, s := h.World, h.Shape
 	result := &Result{Shape: s.String(), Operations: h.Recorder.Operations, Activity: h.Activity()}
+	result.Scenario = s.Scenario
 	if r.healing != nil {
 		result.Moves = r.healing.Moves()
 	}

@@ -14,10 +14,11 @@ const (
 	// Model runs the clients of Transactions on a single node, and adds a transactional client whose
 	// responses are checked against a model.
 	Model = shape.Model
-	// Replication is for clusters: a producer, a consumer, and an admin that starts and cancels
-	// reassignments.
+	// Replication is for clusters: a producer, a consumer, an admin that starts and cancels
+	// reassignments, and in some runs transactions and consumer groups.
 	Replication = shape.Replication
-	// Failover is for clusters: a short fault phase, then scripted leader changes at critical moments.
+	// Failover runs the clients of Replication, and always a scenario of leader changes at critical
+	// moments.
 	Failover = shape.Failover
 	// Queues runs share groups and streams groups, with few other clients.
 	Queues = shape.Queues

@@ -39,6 +39,7 @@ type Plan struct {
 	seed    uint64
 	chances [Kinds]uint32
 	draws   [][Kinds]uint32 // indexed by node+1
+	keys    []uint64        // indexed by node+1; see SetKey
 	// replay, if not nil, holds the decisions to replay. replayed is the set of their kinds.
 	replay    map[decisionKey]uint64
 	replayed  Set
@@ -122,6 +123,14 @@ func vary(millionths uint32, step uint64) uint32 {
 // On reports whether a kind can happen in this run.
 func (p *Plan) On(k Kind) bool { return p.chances[k] > 0 || (p.replayed | p.forced).Has(k) }
 
+// SetKey makes the random decisions for a node depend on key instead of the node's index.
+func (p *Plan) SetKey(node int, key uint64) {
+	for node+1 >= len(p.keys) {
+		p.keys = append(p.keys, 0)
+	}
+	p.keys[node+1] = key
+}
+
 // Reseed makes all later random decisions depend on seed as well.
 func (p *Plan) Reseed(seed uint64) { p.seed = chance.Combine(p.seed, seed) }
 
@@ -187,8 +196,11 @@ func (p *Plan) decide(d Decision) uint64 {
 	if !forced && p.suspended.Has(d.Kind) {
 		return 0
 	}
-	key := uint64(d.Kind)<<56 | uint64(uint32(d.Node+1))<<32 | uint64(d.Nth)
-	r := chance.Combine(p.seed, key)
+	seed, node := p.seed, uint64(uint32(d.Node+1))
+	if d.Node+1 < len(p.keys) && p.keys[d.Node+1] != 0 {
+		seed, node = chance.Combine(seed, p.keys[d.Node+1]), 0
+	}
+	r := chance.Combine(seed, uint64(d.Kind)<<56|node<<32|uint64(d.Nth))
 	if !forced && chance.Scale(r, million) >= uint64(p.chances[d.Kind]) {
 		return 0
 	}

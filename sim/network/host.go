@@ -24,6 +24,8 @@ type Host struct {
 	stacks    []*Stack
 	groups    []*group
 	endpoints []*endpoint
+	// key selects the noise of the host's links.
+	key uint32
 	// links holds the outgoing links, indexed by node and created on first use.
 	links []*link
 	// limits bounds incoming connections. It is nil until the program calls LimitConnections.
@@ -37,9 +39,13 @@ const firstEphemeral = 32768
 // AddHost adds the host of the next node.
 func (n *Network) AddHost(name string) *Host {
 	h := &Host{network: n, node: len(n.hosts), name: name, up: true, ephemeral: firstEphemeral}
+	h.key = uint32(h.node)
 	n.hosts = append(n.hosts, h)
 	return h
 }
+
+// SetKey makes the latencies of the host's links depend on key instead of the host's index.
+func (h *Host) SetKey(key uint64) { h.key = uint32(key) }
 
 // group holds the listeners on one port, at most one per shard.
 type group struct {

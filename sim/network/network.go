@@ -67,7 +67,7 @@ func (n *Network) link(from, to *Host) *link {
 	}
 	l := from.links[to.node]
 	if l == nil {
-		l = &link{noise: n.noise.ForkNumber("link", uint64(from.node)<<32|uint64(to.node))}
+		l = &link{noise: n.noise.ForkNumber("link", uint64(from.key)<<32|uint64(to.key))}
 		from.links[to.node] = l
 	}
 	return l

@@ -26,6 +26,8 @@ type Recipe struct {
 	Seed     uint64 `json:"seed"`
 	Nodes    int    `json:"nodes"`
 	Workload string `json:"workload"`
+	// Scenario is a scenario's name or campaign.NoScenario. If it is empty, the seed chooses.
+	Scenario string `json:"scenario,omitempty"`
 	// Without names the disabled fault kinds.
 	Without []string `json:"without,omitempty"`
 	// Intensity multiplies fault probabilities. Zero disables all faults, and nil means 1.
@@ -39,7 +41,8 @@ type Recipe struct {
 // Config returns the run's configuration. The recipe must be valid.
 func (r Recipe) Config() sim.Config {
 	c := sim.Config{Seed: r.Seed, Faults: campaign.Everything(), Swarm: true,
-		Settings: r.Settings, Nodes: r.Nodes, Workload: r.Workload, Branches: r.Branches}
+		Settings: r.Settings, Nodes: r.Nodes, Workload: r.Workload, Scenario: r.Scenario,
+		Branches: r.Branches}
 	if r.Intensity != nil {
 		c.Intensity = *r.Intensity
 		if c.Intensity == 0 {
@@ -90,6 +93,9 @@ func (r Recipe) Validate() error {
 			return fmt.Errorf("branch %d: %w", i+1, err)
 		}
 		previous = b.At
+	}
+	if err := campaign.CheckScenario(r.Config()); err != nil {
+		return fmt.Errorf("scenario: %w", err)
 	}
 	return r.validateSettings()
 }

@@ -220,6 +220,7 @@ type jsonRow struct {
 	Events      uint64           `json:"events"`
 	Operations  int              `json:"operations"`
 	CrashImages int              `json:"crash_images"`
+	Scenario    string           `json:"scenario,omitempty"`
 	SimulatedMs int64            `json:"simulated_ms"`
 	WallMs      int64            `json:"wall_ms"`
 	Faults      map[string]int64 `json:"faults"`
@@ -235,6 +236,7 @@ func (r *simRun) printJSON(row *runResult) {
 	report := row.result.Report
 	line := jsonRow{Seed: report.Seed, Verdict: row.result.Verdict.String(), Hash: report.Hash,
 		Events: report.Events, Operations: row.result.Operations, CrashImages: row.result.CrashImages,
+		Scenario:    row.result.Scenario,
 		SimulatedMs: report.Simulated.Milliseconds(), WallMs: row.wall.Milliseconds(),
 		Faults: map[string]int64{}, Directed: map[string]int64{}, Places: jsonPlaces(report.Places)}
 	for _, f := range report.Faults {

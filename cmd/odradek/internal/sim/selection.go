@@ -21,6 +21,7 @@ type selection struct {
 	seed      uint64
 	nodes     int
 	workload  string
+	scenario  string
 	without   string
 	intensity uint32
 	settings  []string
@@ -49,6 +50,9 @@ func (s *selection) register(command *cobra.Command) {
 		"simulate `N` brokers (default: 1, 3 or 5, depending on the seed; 4 to 9 for healing)")
 	flags.StringVar(&s.workload, "workload", campaign.Mixed,
 		"workload `NAME`: "+strings.Join(campaign.Workloads(), ", "))
+	flags.StringVar(&s.scenario, "scenario", "",
+		"play the scripted scenario `NAME` after a short fault phase, or none "+
+			"(default: the seed chooses; see odradek help sim run)")
 }
 
 // selectsOne reports whether --seed or --replay is set.
@@ -70,7 +74,8 @@ func (s *selection) load(command *cobra.Command) (sim.Config, error) {
 		}
 		return s.recipe(s.seed).Config(), nil
 	}
-	options := []string{"seed", "nodes", "workload", "without", "intensity", "set", "unsafe"}
+	options := []string{"seed", "nodes", "workload", "scenario", "without", "intensity", "set",
+		"unsafe"}
 	for _, name := range options {
 		if command.Flags().Changed(name) {
 			return sim.Config{}, cli.Usagef("--replay cannot be used with --%s: the file determines "+
@@ -154,6 +159,7 @@ func (s *selection) noteDeviations(w io.Writer, report *sim.Report) {
 // recipe returns the run of a seed with the flags' options.
 func (s *selection) recipe(seed uint64) explore.Recipe {
 	return explore.Recipe{Seed: seed, Nodes: s.nodesOf(seed), Workload: s.workload,
+		Scenario:  s.scenario,
 		Without:   strings.FieldsFunc(s.without, func(c rune) bool { return c == ',' }),
 		Intensity: &s.intensity, Settings: s.settings, Unsafe: s.unsafe}
 }
@@ -163,7 +169,7 @@ func (s *selection) nodesOf(seed uint64) int {
 	if s.nodes > 0 {
 		return s.nodes
 	}
-	return max(s.nodesMin(), campaign.NodesFor(s.workload, seed))
+	return s.suitScenario(max(s.nodesMin(), campaign.NodesFor(s.workload, seed)))
 }
 
 // nodesMin returns the smallest number of brokers that any seed gets.
@@ -172,7 +178,16 @@ func (s *selection) nodesMin() int {
 	case campaign.Replication, campaign.Failover, campaign.LostWrites, campaign.Healing:
 		return cmp.Or(s.nodes, 3)
 	}
-	return cmp.Or(s.nodes, 1)
+	return cmp.Or(s.nodes, s.suitScenario(1))
+}
+
+// suitScenario returns the number of brokers closest to nodes that the scenario allows.
+func (s *selection) suitScenario(nodes int) int {
+	scenario, _ := campaign.FindScenario(s.scenario) // the zero value allows any number
+	if nodes == 1 && scenario.NodesMin > 1 {
+		nodes = 3
+	}
+	return scenario.Nodes(nodes)
 }
 
 // replay returns the command line that reproduces a seed's run, or the finding.
@@ -189,6 +204,9 @@ func (s *selection) flags(seed uint64) string {
 	}
 	if s.workload != campaign.Mixed {
 		flags += " --workload " + s.workload
+	}
+	if s.scenario != "" {
+		flags += " --scenario " + s.scenario
 	}
 	if s.without != "" {
 		flags += " --without " + s.without

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"runtime/pprof"
@@ -16,6 +17,7 @@ import (
 	"odradek/cmd/internal/gctune"
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/sim"
+	"odradek/sim/campaign"
 	faults "odradek/sim/fault"
 )
 
@@ -58,7 +60,7 @@ The workloads are:
   mixed         a random selection of most kinds of clients
   transactions  several transactional clients
   model         the same on one broker, with a client that is checked against a model of Kafka
-  replication   a producer, a consumer and partition reassignments, in a cluster
+  replication   partition reassignments under producers, consumers and transactions, in a cluster
   failover      scripted leader changes while a chosen message is in flight, in a cluster
   queues        share groups and streams groups
   disks         several log directories, which fail while replicas move between them
@@ -70,7 +72,10 @@ The workloads are:
   crash-images  hundreds of recoveries from copies of the disks
   healing       brokers that are lost, join or fill up, and the controller's own moves
 
---without and --intensity 0 also skip the directed scenarios that need a disabled fault. Without any
+One seed in three has a short fault phase and then plays one scripted scenario. --scenario selects
+it for every seed, and --scenario none runs only random faults. The scenarios are:
+` + describeScenarios() + `
+--without and --intensity 0 also skip the scenarios that need a disabled fault. Without any
 faults, latencies still vary, and clients still send malformed requests, move partitions and lower
 quotas. Repairs, such as the restart that brings a failed disk back, cannot be disabled. A higher
 --intensity multiplies only the random faults.
@@ -84,13 +89,14 @@ between nodes resets the others to their defaults. With flush.policy=background,
 fault that would destroy the last copy of a record.
 
 --json prints one line per run: seed, verdict (pass, fail, undecided), hash, events, simulated_ms,
-wall_ms, operations, crash_images, faults (counts by kind), directed_faults (those of them that
-scenarios injected) and places (for each crash point on disk, how often it was reached and the
+wall_ms, operations, crash_images, scenario, faults (counts by kind), directed_faults (those of them
+that scenarios injected) and places (for each crash point on disk, how often it was reached and the
 number of crashes before, during and after it). --exemptions adds exemptions (uses by name).`,
 		Example: cli.Examples(
 			"odradek sim run --seed 42                     # one run and its verdict",
 			"odradek sim run --seeds 1-1000                # a campaign on all cores",
 			"odradek sim run --seeds 1-99 --workload transactions",
+			"odradek sim run --seeds 1-20 --scenario lost-disk",
 			"odradek sim run --seeds 1-20 --nodes 3 --set min.insync.replicas=3",
 			"odradek sim run --seed 42 --shrink            # minimize a failing run",
 			"odradek sim run --seed 42 --html run.html     # write an HTML timeline",
@@ -136,6 +142,15 @@ number of crashes before, during and after it). --exemptions adds exemptions (us
 		"write a pprof allocation profile to this file")
 	r.asJSON = cli.JSONFlag(command)
 	return command
+}
+
+// describeScenarios returns a line for each scenario.
+func describeScenarios() string {
+	var lines strings.Builder
+	for _, s := range campaign.Scenarios() {
+		fmt.Fprintf(&lines, "  %-19s %s\n", s.Name, s.Summary)
+	}
+	return lines.String()
 }
 
 // profiled calls run and writes the requested profiles.

@@ -116,7 +116,7 @@ func (p *idempotentProducer) Step(t *task.Task, op *chance.Stream) {
 
 // Finish retries in the healed world until every batch has an outcome.
 func (p *idempotentProducer) Finish(t *task.Task) {
-	op := chance.New(uint64(p.Process), "finish")
+	op := chance.New(0, "finish of "+p.Name)
 	for p.unacked > 0 {
 		p.advance(t, &op)
 		t.Sleep(p.Run.Shape.ThinkTime)

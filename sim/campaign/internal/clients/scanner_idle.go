@@ -9,15 +9,11 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
-	"odradek/sim/chance"
 	"odradek/sim/client"
 )
 
-// Some client state on a broker expires only after minutes of inactivity. So some runs end with 15
-// minutes in which only one client is present.
-
-// One out of quietOneIn single-node runs ends with the idle phase.
-const quietOneIn = 8
+// Some client state on a broker expires only after minutes of inactivity. So a scenario ends with
+// 15 minutes in which only one client is present.
 
 const (
 	// evictionDelay is how long a fetch session is safe from eviction. Source: KIP-227.
@@ -29,11 +25,6 @@ const (
 // CheckIdleTimeouts checks the expiry of idle connections and fetch sessions.
 func (s *Scanner) CheckIdleTimeouts() {
 	r := s.Run
-	draw := chance.New(r.Shape.Seed, "quiet minutes")
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.Shape.Nodes > 1 || r.Shape.BitRot ||
-		!r.Shape.IsMixed() || !draw.OneIn(quietOneIn) {
-		return
-	}
 	s.idleWanted = true
 	r.Await("a client was quiet", 2*idleTimeout, func() bool { return !s.idleWanted })
 }

@@ -83,9 +83,16 @@ func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
 func drawTransactors(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transactors")
 	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
-		s.Workload == shape.Replication || s.Workload == shape.Failover || s.Workload == shape.Queues ||
-		s.IsMixed() && !draw.OneIn(s.Odds(transactorsOneIn)) ||
-		(s.Workload == shape.Disks || s.Workload == shape.Healing) && draw.OneIn(2) {
+		s.Workload == shape.Queues {
+		return
+	}
+	oneIn := uint64(2)
+	if s.IsMixed() {
+		oneIn = s.Odds(transactorsOneIn)
+	} else if s.Workload == shape.Transactions || s.Workload == shape.Model {
+		oneIn = 1
+	}
+	if !draw.OneIn(oneIn) {
 		return
 	}
 	if s.TxnProducers = 1 + int(draw.Below(3)); !s.IsMixed() {

@@ -107,7 +107,7 @@ func (c *groupClient) followPhase(t *task.Task) {
 // operations that shrinking may omit, because omitting one would itself cause a failure.
 func (c *groupClient) next() chance.Stream {
 	c.polls++
-	return chance.New(uint64(c.Process)<<32|uint64(c.polls), "poll")
+	return chance.New(uint64(c.polls), "poll of "+c.Name)
 }
 
 // startMember starts a new member.
@@ -115,7 +115,7 @@ func (c *groupClient) startMember() {
 	shape := &c.group.shape
 	c.incarnations++
 	protocol := shape.Protocol
-	choice := chance.New(uint64(c.Process)<<32|uint64(c.incarnations), "protocol")
+	choice := chance.New(uint64(c.incarnations), "protocol of "+c.Name)
 	if shape.Migrates && choice.OneIn(2) {
 		protocol = member.Consumer
 	}

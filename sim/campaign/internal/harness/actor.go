@@ -60,7 +60,7 @@ func (r *Run) AddActor(name string, newRole func(a *Actor) Role) {
 	}
 	a.role = newRole(a)
 	r.actors = append(r.actors, a)
-	a.Node = r.World.AddClient(name, func(w *env.World) {
+	a.Node = r.addClient(name, func(w *env.World) {
 		a.boot(w)
 		w.Loop.Spawn(name, a.main)
 	})
@@ -77,7 +77,7 @@ func (r *Run) AddActors(count int, name string, newRole func(*Actor) Role) {
 func (r *Run) AddAuxiliary(name string, main func(*task.Task)) *Actor {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + len(r.auxiliaries) + 1}
 	r.auxiliaries = append(r.auxiliaries, a)
-	a.Node = r.World.AddClient(name, func(w *env.World) {
+	a.Node = r.addClient(name, func(w *env.World) {
 		a.boot(w)
 		w.Loop.Spawn(name, main)
 	})
@@ -87,9 +87,16 @@ func (r *Run) AddAuxiliary(name string, main func(*task.Task)) *Actor {
 // AddScripted adds a client that a scenario drives with Do, and waits until it has booted.
 func (r *Run) AddScripted(name string) *Actor {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 2}
-	a.Node = r.World.AddClient(name, a.boot)
+	a.Node = r.addClient(name, a.boot)
 	r.Await("the scripted client has started", StepTimeout, func() bool { return a.Client != nil })
 	return a
+}
+
+// addClient adds a client's machine. Its random choices do not depend on the other clients.
+func (r *Run) addClient(name string, boot sim.Boot) *sim.Node {
+	n := r.World.AddClient(name, boot)
+	n.KeyByName()
+	return n
 }
 
 // Actors returns the clients that AddActor has added, in order.

@@ -9,10 +9,7 @@ import (
 
 // Nodes may change their addresses when they restart, and DNS lags behind. Until DNS is updated, a
 // node's name resolves to a different node, or to a machine with no listener.
-const (
-	staleNamesOneIn    = 8
-	changeAddressOneIn = 6
-)
+const staleNamesOneIn = 8
 
 // InjectStaleDNS gives one node a stale address for another node during the fault phase.
 func InjectStaleDNS(r *harness.Run) {
@@ -33,9 +30,6 @@ func drawThreeNodes(r *harness.Run, draw *chance.Stream) (a, b, c *harness.Node)
 // the first's or a new one. The cluster must converge once DNS is updated.
 func ChangeAddresses(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "addresses")
-	if len(r.Cluster.All) < 3 || !draw.OneIn(changeAddressOneIn) || r.World.Failure() != nil {
-		return
-	}
 	r.AwaitReplicas()
 	one, _, other := drawThreeNodes(r, &draw)
 	a, b := one.Node.Node, other.Node.Node

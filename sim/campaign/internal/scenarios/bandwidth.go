@@ -7,7 +7,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/clients"
@@ -18,11 +17,9 @@ import (
 )
 
 // Some cluster runs limit the bandwidth between nodes during the fault phase. The usual workloads
-// write too little to saturate a link for long, so some runs also saturate a link deliberately
-// after the faults have ended.
+// write too little to saturate a link for long, so a scenario saturates one deliberately.
 const (
-	limitedLinksOneIn  = 6
-	saturatedLinkOneIn = 6
+	limitedLinksOneIn = 6
 	// saturatedBandwidth is in bytes per second, and bulkBatchBytes the size of a batch sent over it.
 	saturatedBandwidth = 64 << 10
 	bulkBatchBytes     = 8 << 10
@@ -57,11 +54,6 @@ type saturatedLink struct{ failover }
 // timeouts, followers leave the ISR even on a fast link.
 func SaturateLink(r *harness.Run) {
 	draw, nodes := chance.New(r.Shape.Seed, "saturated link"), r.Cluster.Brokers
-	if len(nodes) < 3 || !draw.OneIn(saturatedLinkOneIn) || r.World.Failure() != nil ||
-		slices.ContainsFunc(r.Shape.Settings,
-			func(e config.Entry) bool { return e.Name == config.ReplicaLagTimeMs }) {
-		return
-	}
 	r.AwaitReplicas()
 	first := draw.Below(3)
 	l := &saturatedLink{failover{TopicOwner: clients.AddTopicOwner(r, "bulk", "bulk"),

@@ -5,7 +5,6 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 )
@@ -17,9 +16,6 @@ import (
 // restored disk. Detection fails only if the broker uses flush.policy=durable and has not restarted
 // since the copy was made.
 
-// One cluster run in oldDiskOneIn has this scenario.
-const oldDiskOneIn = 4
-
 // DiskRollback is a copy of a node's files.
 type DiskRollback struct {
 	run *harness.Run
@@ -30,16 +26,10 @@ type DiskRollback struct {
 	process int
 }
 
-// NewDiskRollback returns the scenario for a run.
-func NewDiskRollback(r *harness.Run) *DiskRollback { return &DiskRollback{run: r} }
-
-// Start schedules the copy during the fault phase.
-func (d *DiskRollback) Start() {
-	r := d.run
+// Copy schedules the copy during the fault phase.
+func (d *DiskRollback) Copy(r *harness.Run) {
+	d.run = r
 	draw := chance.New(r.Shape.Seed, "old disk")
-	if r.Shape.Nodes < 2 || r.Shape.Workload == shape.Disks || !draw.OneIn(oldDiskOneIn) {
-		return
-	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	r.World.RunAt(r.World.Now().Plus(draw.Between(0, r.Shape.FaultDuration)), func() {
 		// Do not copy the disk of a sole voter: after the restore it would form its own cluster.
@@ -49,8 +39,8 @@ func (d *DiskRollback) Start() {
 	})
 }
 
-// AfterHeal restarts the node from the copy.
-func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
+// Restore restarts the node from the copy.
+func (d *DiskRollback) Restore(checker *invariants.Checker) {
 	r, n := d.run, d.node
 	if n == nil {
 		return
@@ -58,7 +48,7 @@ func (d *DiskRollback) AfterHeal(checker *invariants.Checker) {
 	r.AwaitQuorum()
 	detectable := n.Incarnations() > d.process && n.Serves() || r.Shape.Durability.BackgroundFlush
 	recoverable := !isLastInSync(n) || detectable && r.Unreplicated() == harness.Blocker{}
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || !othersAreMajority(n) ||
+	if r.World.Failure() != nil || !othersAreMajority(n) ||
 		hasOnlyCopy(n) || !recoverable || r.Cluster.Any(func(other *harness.Node) bool {
 		return hasMoreMetadataThan(n, other)
 	}) {

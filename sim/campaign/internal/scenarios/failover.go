@@ -14,7 +14,6 @@ import (
 	"odradek/replica"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -47,9 +46,6 @@ type failover struct {
 
 // FailOver runs several failover cases.
 func FailOver(r *harness.Run, checker *invariants.Checker) {
-	if r.Shape.Workload != shape.Failover || r.Shape.Nodes < 3 || r.World.Failure() != nil {
-		return
-	}
 	r.AwaitQuorum()
 	nodes := slices.Clone(r.Cluster.Brokers[:3])
 	f := &failover{TopicOwner: clients.AddTopicOwner(r, "owner", failoverTopic),

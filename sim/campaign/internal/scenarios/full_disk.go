@@ -17,7 +17,6 @@ import (
 // rarely fill the disk during such a change, so some single-node runs fill it after the faults have
 // ended and request every kind of change.
 const (
-	fullDiskOneIn    = 12
 	fullDiskRequests = 60
 	fullPrefix       = "full_"
 	// changeBytes bounds the size of a setting's value. It is close to the size limit of the smallest
@@ -39,10 +38,6 @@ type fullTopic struct {
 // FillDisk checks metadata changes on a full disk.
 func FillDisk(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "full disk")
-	if r.Shape.Nodes > 1 || r.Shape.BitRot || r.Shape.Traits.DeletionDisabled ||
-		r.World.Failure() != nil || r.Cluster.RefusesToStart() || !draw.OneIn(fullDiskOneIn) {
-		return
-	}
 	f := &topicAdmin{Actor: r.AddScripted("filler"), topics: map[string]*fullTopic{}}
 	f.Do("topics are made", func(t *task.Task) {
 		for i := range 4 {

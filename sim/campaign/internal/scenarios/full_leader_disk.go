@@ -17,7 +17,6 @@ import (
 // transfer every leadership that another node can take, writes must succeed, and the node must
 // catch up afterwards.
 const (
-	fullLeaderOneIn = 6
 	// Rule IL-FullLeaderHandsOver: A node whose disk stays full hands over every leadership that
 	// another node can take.
 	fullLeaderRule = "IL-FullLeaderHandsOver"
@@ -26,10 +25,6 @@ const (
 // FillLeaderDisk checks that a node with a full disk hands over its leaderships.
 func FillLeaderDisk(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "full leader")
-	if r.Shape.Nodes < 3 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
-		!draw.OneIn(fullLeaderOneIn) {
-		return
-	}
 	o := clients.AddTopicOwner(r, "filler", "full-leader")
 	o.Do("the topic is created", func(t *task.Task) {
 		o.Create(t, false, 2, r.Cluster.Brokers[:3]...)

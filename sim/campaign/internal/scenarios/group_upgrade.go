@@ -12,9 +12,7 @@ import (
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
-	"odradek/sim/chance"
 	"odradek/sim/client"
-	"odradek/sim/fault"
 )
 
 // Some single-node runs end with two situations that random faults rarely produce:
@@ -24,9 +22,6 @@ import (
 //   - The broker restarts, and the first read of each group coordinator fails. The group must
 //     become available without another restart.
 const (
-	// The scenario runs in one of every lateGroupOneIn runs that have groups, and always if
-	// fault.DiskErrorAtPlace is enabled.
-	lateGroupOneIn = 8
 	// lateName is the name of the topic, the group, its member and the client.
 	lateName = "late-group"
 	// lateTimeoutMillis is the member's session and rebalance timeout.
@@ -38,12 +33,6 @@ type upgradingMember struct{ topicAdmin }
 
 // UpgradeGroup runs the group upgrade scenario.
 func UpgradeGroup(r *harness.Run) {
-	draw := chance.New(r.Shape.Seed, "late groups")
-	picked := draw.OneIn(lateGroupOneIn) || r.World.Plan().On(fault.DiskErrorAtPlace)
-	if s := r.Shape; s.Nodes > 1 || s.Groups == nil || s.BitRot || s.RandomSettings ||
-		r.World.Failure() != nil || r.Cluster.RefusesToStart() || !picked {
-		return
-	}
 	m := &upgradingMember{topicAdmin{Actor: r.AddScripted(lateName), topics: map[string]*fullTopic{}}}
 	m.Do("a classic group becomes a consumer group", func(t *task.Task) {
 		if m.create(t, lateName); m.topics[lateName] != nil {

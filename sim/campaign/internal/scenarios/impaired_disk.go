@@ -14,7 +14,6 @@ import (
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/client"
 )
@@ -25,8 +24,6 @@ import (
 // Replicas on the node's healthy disks must keep their roles, and the node must recover without a
 // restart.
 const (
-	impairedOneIn, impairedOfDisksOneIn = 6, 2
-
 	// Rule IL-ImpairedHandsOver: Within 30 s, a stalled, hung, full or slow disk has no leader,
 	// coordinator, ISR member or quorum leader that another node can replace. The roles stay away,
 	// acks=all writes succeed, and other disks keep their roles.
@@ -64,11 +61,7 @@ type impairment struct {
 // ImpairDisk stalls, fills or slows one disk, or blocks one shard.
 func ImpairDisk(r *harness.Run) {
 	m := &impairment{run: r, draw: chance.New(r.Shape.Seed, "impaired disk")}
-	oneIn := uint64(impairedOneIn)
-	if r.Shape.Workload == shape.Disks {
-		oneIn = impairedOfDisksOneIn
-	}
-	if len(r.Cluster.Brokers) < 3 || !m.draw.OneIn(oneIn) || !m.prepare() {
+	if !m.prepare() {
 		return
 	}
 	n, faults := m.node, []func(){m.stall, m.stall, m.keepFull, m.slow}
@@ -100,7 +93,7 @@ func ImpairDisk(r *harness.Run) {
 func (m *impairment) prepare() bool {
 	r := m.run
 	// With a lost voter, the impaired node may be needed for a majority.
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.LostVoter() != nil {
+	if r.LostVoter() != nil {
 		return false
 	}
 	r.World.ResetSilentConnections()

@@ -9,8 +9,6 @@ import (
 )
 
 const (
-	// One cluster run in isolatedOneIn isolates a voter.
-	isolatedOneIn = 4
 	// isolationTime is long enough for two elections with the default timeouts, and for many with
 	// short ones.
 	isolationTime = 3 * time.Second
@@ -21,9 +19,6 @@ const (
 // which may already have been in progress.
 func IsolateVoter(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "isolated voter")
-	if r.Shape.Nodes < 2 || r.World.Failure() != nil || !draw.OneIn(isolatedOneIn) {
-		return
-	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	q := n.Quorum()
 	if q == nil || !q.Votes() || !othersAreMajority(n) {

@@ -8,18 +8,14 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/internal/simkit/invariants"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 	"odradek/sim/fault"
 )
 
-// LoseDisk removes some replicated partition directories or a node's whole disk, in a third of the
-// cluster runs. The node must re-replicate everything.
+// LoseDisk removes some replicated partition directories or a node's whole disk. The node must
+// re-replicate everything.
 func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	draw := chance.New(r.Shape.Seed, "lost disk")
-	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() || !draw.OneIn(3) {
-		return
-	}
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	wholly := draw.OneIn(2) && !cannotFindCluster(n) && othersAreMajority(n) && !hasOnlyCopy(n) &&
 		!isAheadOfStaticVoter(n)
@@ -68,7 +64,7 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.Node) {
 	own := n.Quorum()
 	static := func(n *harness.Node) bool { return n.Quorum() == nil || !n.Quorum().Dynamic() }
-	if r.Shape.Workload != shape.Replication || r.Shape.DynamicQuorum || r.Cluster.Any(static) ||
+	if r.Shape.DynamicQuorum || r.Cluster.Any(static) ||
 		!own.Votes() || len(own.Voters()) != 3 {
 		return nil, nil
 	}

@@ -12,9 +12,6 @@ import (
 	"odradek/sim/trace"
 )
 
-// One cluster run in misconfiguredOneIn restarts a node with wrong settings.
-const misconfiguredOneIn = 4
-
 // misconfiguration is a change of settings with which a cluster member must fail to start.
 type misconfiguration struct {
 	name string
@@ -46,10 +43,6 @@ func misconfigurations(n *harness.Node) []misconfiguration {
 // and then with its correct settings.
 func StartMisconfigured(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "mistakes")
-	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
-		!draw.OneIn(misconfiguredOneIn) {
-		return
-	}
 	r.AwaitQuorum()
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	if n.Quorum() == nil {

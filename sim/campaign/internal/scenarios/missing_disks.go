@@ -9,9 +9,6 @@ import (
 	"odradek/sim/chance"
 )
 
-// One cluster run in missingDisksOneIn boots nodes without their disks.
-const missingDisksOneIn = 4
-
 // BootWithoutDisks restarts any number of nodes on empty mount points, and later mounts their disks
 // one by one. If the empty nodes are a majority, they may bootstrap a second metadata log with the
 // same cluster ID. The nodes that kept their disks then encounter that log, either while running or
@@ -19,10 +16,6 @@ const missingDisksOneIn = 4
 // has its disk, and the final scan must find every acknowledged record.
 func BootWithoutDisks(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "missing disks")
-	if r.Shape.Nodes < 2 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
-		!draw.OneIn(missingDisksOneIn) {
-		return
-	}
 	if r.AwaitQuorum(); r.World.Failure() != nil {
 		return
 	}

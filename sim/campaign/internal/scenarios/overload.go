@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
@@ -15,8 +14,6 @@ import (
 )
 
 const (
-	// One eligible cluster run in overloadOneIn is overloaded.
-	overloadOneIn = 4
 	// overloadTopics is the number of topics created during the overload, and overloadBatches the
 	// number of batches sent to each node.
 	overloadTopics  = 6
@@ -48,11 +45,6 @@ type overloadedCluster struct {
 // timeouts.
 func Overload(r *harness.Run) {
 	o := &overloadedCluster{run: r, draw: chance.New(r.Shape.Seed, "overload")}
-	if len(r.Cluster.Brokers) < 3 || !o.draw.OneIn(overloadOneIn) || r.World.Failure() != nil ||
-		slices.ContainsFunc(r.Shape.Settings,
-			func(e config.Entry) bool { return e.Name == config.QuorumFetchTimeout }) {
-		return
-	}
 	r.World.ResetSilentConnections()
 	r.World.RunFor(overloadSettleTime)
 	r.AwaitReplicas()

@@ -6,9 +6,9 @@ import (
 )
 
 // A clean shutdown writes Kafka-compatible checkpoints and removes the journals. The fault phase
-// rarely interrupts those operations, because another crash usually comes first. So runs with the
-// fault node.crash-at-place shut down idle brokers several times, each time with a crash set to
-// occur at one of those operations. The final scan verifies the recovery.
+// rarely interrupts those operations, because another crash usually comes first. So this scenario
+// shuts down idle brokers several times, each time with a crash set to occur at one of those
+// operations. The final scan verifies the recovery.
 
 // shutdownCrashes is the number of shutdowns that may be interrupted.
 const shutdownCrashes = 6
@@ -18,7 +18,7 @@ func CrashInShutdown(r *harness.Run) {
 	places := shape.ShutdownCrashPoints()
 	for i := range shutdownCrashes {
 		n := r.Cluster.All[i%len(r.Cluster.All)]
-		if r.World.Failure() != nil || r.Shape.BitRot || !n.AimAtOneOf(places) {
+		if r.World.Failure() != nil || !n.AimAtOneOf(places) {
 			return
 		}
 		before := n.Incarnations()

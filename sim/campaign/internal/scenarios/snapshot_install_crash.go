@@ -34,8 +34,7 @@ const (
 func CrashInSnapshotInstall(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "cut install")
 	n := r.QuorumLeader()
-	if r.Shape.Workload != shape.Replication || r.World.Failure() != nil || n == nil ||
-		!othersAreMajority(n) || r.LostVoter() != nil || !snapshotsOften(r.Shape) {
+	if n == nil || !othersAreMajority(n) || r.LostVoter() != nil {
 		return
 	}
 	shared := n.Quorum().Log.LogEndOffset()
@@ -80,9 +79,9 @@ func hasUnreplicatedVoters(n *harness.Node) bool {
 	})
 }
 
-// snapshotsOften reports whether the snapshot threshold is so low that the metadata changes after
+// SnapshotsOften reports whether the snapshot threshold is so low that the metadata changes after
 // the loss of a node trigger a snapshot.
-func snapshotsOften(s *shape.Shape) bool {
+func SnapshotsOften(s *shape.Shape) bool {
 	return slices.ContainsFunc(s.Settings, func(e config.Entry) bool {
 		return e.Name == config.MetadataSnapshotBytes && (e.Value == "2000" || e.Value == "4000")
 	})

@@ -11,21 +11,17 @@ import (
 // the clean shutdown. The broker may exit and restart; the final scan verifies that nothing was
 // lost.
 const (
-	// One run in failedStartsOneIn has this scenario, with failedStarts startups in total.
-	failedStartsOneIn = 4
-	failedStarts      = 10
+	// failedStarts is the number of startups.
+	failedStarts = 10
 )
 
 // FailStartups restarts brokers repeatedly with a disk error during startup or shutdown.
 func FailStartups(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "failed starts")
-	if !draw.OneIn(failedStartsOneIn) || r.Shape.BitRot {
-		return
-	}
 	places := shape.ShutdownCrashPoints()
 	for i := range failedStarts {
 		n := r.Cluster.All[i%len(r.Cluster.All)]
-		if r.World.Failure() != nil || r.Cluster.RefusesToStart() || !n.FailNextStart() {
+		if r.World.Failure() != nil || !n.FailNextStart() {
 			return
 		}
 		before := n.Incarnations()

@@ -24,8 +24,6 @@ import (
 )
 
 const (
-	// One tiered run in tieredScenarioOneIn has each of the scenarios in this file.
-	tieredScenarioOneIn = 3
 	// damageTimeout is how long a broker may take to report a damaged object.
 	damageTimeout = 10 * time.Second
 	// isolatedRestartMax is less than any timeout of a request to the store.
@@ -35,11 +33,8 @@ const (
 // tieredTopic is a scripted client whose topic keeps nothing locally once it is uploaded.
 type tieredTopic struct{ uncleanElection }
 
-func wantsTieredScenario(r *harness.Run, draw *chance.Stream) bool {
-	return r.Bucket != nil && !r.Bucket.IgnoresConditions && r.World.Failure() == nil &&
-		!r.Cluster.RefusesToStart() && !r.Shape.BitRot && !r.Shape.Traits.DeletionDisabled &&
-		draw.OneIn(tieredScenarioOneIn)
-}
+// SuitsBucket reports whether a run can create, upload and delete a tiered topic.
+func SuitsBucket(s *shape.Shape) bool { return s.Tiering != nil && !s.Traits.DeletionDisabled }
 
 func newTieredTopic(r *harness.Run, name string, unclean bool, on ...*harness.Node) *tieredTopic {
 	r.AwaitReplicas() // an earlier scenario may still be restarting a node
@@ -76,9 +71,6 @@ func (g *tieredTopic) fetch(t *task.Task, at kafka.Offset) *kmsg.FetchResponseTo
 // not reset consumers, later offsets must stay readable, and a repaired object must be read again.
 func DamageBucket(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged bucket")
-	if !wantsTieredScenario(r, &draw) {
-		return
-	}
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]
 	g := newTieredTopic(r, "damaged", false, n)
 	g.offload(n, 2)
@@ -128,9 +120,6 @@ func (g *tieredTopic) expectError(t *task.Task) {
 // IsolateBucket makes the store fail or hang. Writes, local reads and a restart must be unaffected.
 func IsolateBucket(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "isolated bucket")
-	if !wantsTieredScenario(r, &draw) {
-		return
-	}
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]
 	g := newTieredTopic(r, "isolated", false, n)
 	g.offload(n, 2)
@@ -167,9 +156,6 @@ func IsolateBucket(r *harness.Run) {
 // must serve them, and the old leader must discard only what it had not uploaded.
 func ElectOverBucket(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "unclean tiered election")
-	if r.Shape.Nodes < 3 || !wantsTieredScenario(r, &draw) {
-		return
-	}
 	r.AwaitQuorum()
 	a, b := twoToSpare(r, &draw)
 	if a == nil {

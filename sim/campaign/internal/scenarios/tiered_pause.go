@@ -20,9 +20,6 @@ import (
 // readable, and ListOffsets must report where each part ends.
 func PauseUploads(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "paused uploads")
-	if !wantsTieredScenario(r, &draw) {
-		return
-	}
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]
 	g := newTieredTopic(r, "paused", false, n)
 	g.offload(n, 2)

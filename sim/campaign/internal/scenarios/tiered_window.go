@@ -9,19 +9,20 @@ import (
 	"odradek/internal/tiered/remote"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 )
 
 // uploadSlack allows for a slow disk and store, which the short windows of a run do not cover.
 const uploadSlack = 500 * time.Millisecond
 
+// SuitsTrickle reports whether a run with a bucket has a loss window.
+func SuitsTrickle(s *shape.Shape) bool { return SuitsBucket(s) && s.Tiering.LossWindow >= 0 }
+
 // Trickle writes single batches to a tiered topic whose segment stays open. Each must reach the
 // bucket within the loss window.
 func Trickle(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "trickle")
-	if !wantsTieredScenario(r, &draw) || r.Shape.Tiering.LossWindow < 0 {
-		return
-	}
 	r.AwaitReplicas()
 	n := r.Cluster.Brokers[draw.Below(uint64(len(r.Cluster.Brokers)))]
 	owner := clients.AddTopicOwner(r, "tiered-trickle", "trickle")

@@ -23,13 +23,10 @@ import (
 
 // Busy clients hide a missed wake-up or timer, because their next request triggers the overdue
 // work. Nor can the clients' recorded history reveal a setting that has no effect or data that is
-// never deleted. So some runs end with a single client on idle brokers. It triggers one action at a
-// time and checks the effect against a deadline: see timeliness_long_poll.go,
+// never deleted. So this scenario ends a run with a single client on idle brokers. It triggers one
+// action at a time and checks the effect against a deadline: see timeliness_long_poll.go,
 // timeliness_idle_session.go, timeliness_dynamic_configs.go and timeliness_expiry.go.
 const (
-	// One run in timelyOneIn ends with timelyChecks random checks.
-	timelyOneIn  = 4
-	timelyChecks = 3
 	// timelinessHousekeeping is the interval of the brokers' periodic tasks during the checks.
 	timelinessHousekeeping = 100 * time.Millisecond
 	// timelyPoll is how often a condition is evaluated.
@@ -43,14 +40,14 @@ type checker struct {
 	replicas []*harness.Node
 }
 
+// SuitsTimeliness reports whether the checks can predict a run's deadlines.
+func SuitsTimeliness(s *shape.Shape) bool {
+	return s.IsMixed() && !s.RandomSettings && s.Takeover == 0
+}
+
 // CheckTimeliness runs the checks.
 func CheckTimeliness(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "timeliness")
-	if s := r.Shape; s.BitRot || s.RandomSettings || s.Takeover != 0 || !s.IsMixed() ||
-		r.World.Failure() != nil || r.Cluster.Any((*harness.Node).RefusesToStart) ||
-		!draw.OneIn(timelyOneIn) {
-		return
-	}
 	k := &checker{TopicOwner: clients.AddTopicOwner(r, "timeliness", ""), draw: draw,
 		replicas: r.Cluster.Brokers[:min(3, r.Shape.Nodes)]}
 	k.prepare()
@@ -58,16 +55,13 @@ func CheckTimeliness(r *harness.Run) {
 	checks := []func(*task.Task){k.checkLongPoll, k.checkLongPoll, k.checkSetting, k.checkSetting,
 		k.checkSetting, k.checkSetting, k.checkRetention, k.checkRetention, k.checkCompaction,
 		k.checkProducerExpiry, k.checkOffsetExpiry, k.checkTransactionExpiry}
-	for i := range timelyChecks + 1 {
+	checks = append(checks, k.checkIdleSessions)
+	for i, check := range checks {
 		k.Topic = &harness.Topic{Name: fmt.Sprint("timely-", i)}
 		k.Do("a check of timeliness ends", func(t *task.Task) {
 			k.Create(t, false, 1, k.replicas...)
 			k.settle(t)
-			if i < timelyChecks {
-				checks[k.draw.Below(uint64(len(checks)))](t)
-			} else {
-				k.checkIdleSessions(t)
-			}
+			check(t)
 			k.checkTopicDeletion(t)
 		})
 	}

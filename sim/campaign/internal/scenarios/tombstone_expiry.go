@@ -38,9 +38,6 @@ type expiry struct {
 
 // RaceTombstoneExpiry runs two cases, and compares the replicas after each.
 func RaceTombstoneExpiry(r *harness.Run, checker *invariants.Checker) {
-	if !r.Shape.RacesExpiry() || r.World.Failure() != nil {
-		return
-	}
 	r.AwaitQuorum()
 	e := &expiry{failover: &failover{TopicOwner: clients.AddTopicOwner(r, "deleter", failoverTopic),
 		checker: checker, draw: chance.New(r.Shape.Seed, "expiry")}}

@@ -31,8 +31,6 @@ import (
 // runs, node a deletes all its records before going down, so its log start offset must decrease
 // when it returns.
 const (
-	// One cluster run in uncleanOneIn has this scenario.
-	uncleanOneIn = 3
 	// deletionTimeout far exceeds the DeleteRecords timeout.
 	deletionTimeout = 2 * time.Second
 )
@@ -50,10 +48,6 @@ type uncleanElection struct {
 // ElectUncleanly runs the scenario on two nodes that the quorum does not need.
 func ElectUncleanly(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "unclean election")
-	if r.Shape.Nodes < 3 || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
-		!draw.OneIn(uncleanOneIn) {
-		return
-	}
 	r.AwaitQuorum() // without this wait, a chosen node may be about to lead the quorum
 	a, b := twoToSpare(r, &draw)
 	if a == nil {

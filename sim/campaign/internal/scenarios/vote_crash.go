@@ -15,8 +15,8 @@ import (
 // next process can read but a power loss would undo. The Replication workload scripts such a kill,
 // followed by a power loss.
 const (
-	// voteCrashesMax limits the repetitions per run.
-	voteCrashesMax = 2
+	// voteCrashes is the number of repetitions.
+	voteCrashes = 2
 	// electionTimeout limits the wait for an election to begin or a node to restart.
 	electionTimeout = 5 * time.Second
 )
@@ -28,9 +28,9 @@ func CrashInVote(r *harness.Run, checker *invariants.Checker) {
 	nodes := slices.DeleteFunc(slices.Clone(r.Cluster.All),
 		func(n *harness.Node) bool { return !n.IsController() })
 	leads := func(n *harness.Node) bool { return n.Quorum() != nil && n.Quorum().Leads() }
-	for range draw.Below(voteCrashesMax + 1) {
+	for range voteCrashes {
 		at := slices.IndexFunc(nodes, leads)
-		if r.Shape.Workload != shape.Replication || at < 0 || len(nodes) < 3 || r.World.Failure() != nil {
+		if at < 0 || r.World.Failure() != nil {
 			return
 		}
 		n := nodes[(at+1+int(draw.Below(uint64(len(nodes)-1))))%len(nodes)]

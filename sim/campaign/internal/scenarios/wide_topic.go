@@ -21,7 +21,6 @@ import (
 // The usual workloads have few partitions. Some runs therefore add a topic that has more partitions
 // than a shard may have open files, and more than the disk has spare inodes.
 const (
-	wideTopicOneIn = 8
 	// widePartitionsPerShard exceeds harness.Node.SegmentsBound.
 	widePartitionsPerShard = 24
 	// wideBatchBytes makes a Fetch response for all partitions exceed the TCP window of most
@@ -42,16 +41,17 @@ type wideTopic struct {
 	written []batch.Batch
 }
 
+// SuitsWideTopic reports whether a run limits its open segments and can use the topic.
+func SuitsWideTopic(s *shape.Shape) bool {
+	return s.SegmentsOpen > 0 && s.Workload != shape.Disks && !s.Traits.DeletionDisabled &&
+		!s.RandomSettings
+}
+
 // UseWideTopic checks that all partitions are served despite paused consumers, while the harness
 // checks the number of open files. In a single-node run, the node then restarts without free
 // inodes.
 func UseWideTopic(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "wide topic")
-	if r.Shape.SegmentsOpen == 0 || r.Shape.BitRot || r.Shape.Traits.DeletionDisabled ||
-		r.Shape.RandomSettings || r.World.Failure() != nil || r.Cluster.RefusesToStart() ||
-		r.Cluster.Any((*harness.Node).HasFailedLogDir) || !draw.OneIn(wideTopicOneIn) {
-		return
-	}
 	w := &wideTopic{TopicOwner: clients.AddTopicOwner(r, "wide", "wide")}
 	w.leader = r.Cluster.Brokers[0]
 	w.Settings, w.ExpectsDelays = bulkSettings(), true
@@ -73,7 +73,7 @@ func UseWideTopic(r *harness.Run) {
 		}
 		w.readAll(t)
 	})
-	if r.Shape.Nodes == 1 && !r.Shape.MayLoseRecords() && r.World.Failure() == nil {
+	if r.Shape.Nodes == 1 && r.World.Failure() == nil {
 		r.WithFaults(func() { w.restartWithoutInodes(&draw) },
 			fault.DiskNoInodes, fault.NodeKill, fault.NodeTerminate)
 	}

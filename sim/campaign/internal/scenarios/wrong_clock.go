@@ -19,8 +19,6 @@ import (
 // In some runs the clock of a partition's leader goes wrong after the other faults have ended. The
 // partition has a record whose true age is far below the retention, whatever the earlier jumps.
 const (
-	wrongClockOneIn = 5
-
 	// Rule CK-KeepsRecords: When a leader's clock is wrong, no replica deletes a record whose true age
 	// is below the retention.
 	keepsRule = "CK-KeepsRecords"
@@ -40,14 +38,15 @@ type wrongClock struct {
 	replicas []*harness.Node
 }
 
+// SuitsWrongClock reports whether a run's brokers may doubt their clocks.
+func SuitsWrongClock(s *shape.Shape) bool {
+	return s.IsMixed() && s.AllowsClockErrors() && !s.RandomSettings && !s.Traits.DeletionDisabled
+}
+
 // MissetClock makes one clock jump, drift or be wrong at startup, and then corrects it.
 func MissetClock(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "wrong clock")
-	if !r.Shape.IsMixed() || !r.Shape.AllowsClockErrors() || r.Shape.BitRot ||
-		r.Shape.RandomSettings || r.Shape.Traits.DeletionDisabled || !draw.OneIn(wrongClockOneIn) {
-		return
-	}
-	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.LostVoter() != nil {
+	if r.LostVoter() != nil {
 		return
 	}
 	c := &wrongClock{TopicOwner: clients.AddTopicOwner(r, "clock", "clock"),

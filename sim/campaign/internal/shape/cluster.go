@@ -56,6 +56,9 @@ func valueOf(list []config.Entry, name string) string {
 	return ""
 }
 
+// HasDefaultTimeouts reports whether the timeouts between nodes have their default values.
+func (s *Shape) HasDefaultTimeouts() bool { return s.setting(config.QuorumFetchTimeout) == "" }
+
 // StallTimeout returns the nodes' log.dir.stall.timeout.ms.
 func (s *Shape) StallTimeout() time.Duration {
 	if d, err := time.ParseDuration(s.setting(config.LogDirStallTimeoutMs) + "ms"); err == nil {

@@ -81,13 +81,13 @@ func (s *Shape) drawCompacted(draw *chance.Stream, name string) Topic {
 // also paces its segment rolls by it.
 const ExpiryBackoff = 50 * time.Millisecond
 
-// RacesExpiry reports whether the run has the tombstone expiry scenario.
+// RacesExpiry reports whether the run can have the tombstone expiry scenario.
 func (s *Shape) RacesExpiry() bool {
 	draw := chance.New(s.Seed, "races expiry")
 	return s.Workload == Failover && s.Nodes >= 3 && draw.OneIn(2)
 }
 
-// prepareExpiry makes the cleaner run often if the run has the tombstone expiry scenario.
+// prepareExpiry makes the cleaner run often if the run can have the tombstone expiry scenario.
 func (s *Shape) prepareExpiry() {
 	if !s.RacesExpiry() {
 		return

@@ -42,10 +42,9 @@ func (s *Shape) String() string {
 	text += s.Tiering.describe() + s.Healer.describe()
 	if s.HasFixed() {
 		text += "\nfixed settings:" + DescribeSettings(s.Fixed)[1:]
-		text += "\nskipped: the scenarios that need their own settings"
 	}
-	if s.Disabled != 0 {
-		text += "\nskipped: the scenarios that need a disabled fault"
+	if s.Scenario != "" {
+		text += "\nscenario: " + s.Scenario
 	}
 	text += s.describeClients()
 	for _, t := range s.Topics {

@@ -12,3 +12,10 @@ func (s *Shape) RotsFiles() bool {
 	draw := chance.New(s.Seed, "file rot")
 	return draw.OneIn(4)
 }
+
+// RotsNodeFiles reports whether the run corrupts one node's files outside its partitions.
+func (s *Shape) RotsNodeFiles() bool {
+	hasCopies := s.Nodes > 1 || s.Workload == Disks
+	draw := chance.New(s.Seed, "rots node files")
+	return hasCopies && !s.NoBitFlips && !s.BitRot && s.Workload != Failover && draw.OneIn(4)
+}

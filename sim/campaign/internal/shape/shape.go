@@ -22,6 +22,8 @@ type Shape struct {
 	Workload string
 	// Variant is the selected workload if it is a variant of Workload; see variant.go.
 	Variant string
+	// Scenario is the name of the run's scripted scenario, or "".
+	Scenario string
 	// Nodes is the broker count, and Shards the initial shard count of each.
 	Nodes, Shards int
 	// DynamicQuorum is set if only the first node starts as a voter.
@@ -176,13 +178,13 @@ func Draw(seed uint64, workload string, fixed ...config.Entry) *Shape {
 	s.Settings = append(s.drawSettings(&draw), s.CleanerSettings...)
 	s.drawTopics(&draw)
 	s.Topics = append(s.Topics, compacted...)
-	if !s.IsMixed() && workload != Disks {
+	if !s.IsMixed() && !slices.Contains([]string{Disks, Replication, Failover}, workload) {
 		return s
 	}
 	if s.drawGroups(draw.Fork("groups")); s.Groups != nil {
 		s.Settings = append(s.Settings, s.Groups.settings...)
 	}
-	if workload == Disks {
+	if !s.IsMixed() {
 		return s
 	}
 	s.drawTakeover(draw.Fork("takeover"))

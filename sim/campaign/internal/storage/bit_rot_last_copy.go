@@ -49,11 +49,8 @@ type lastCopy struct {
 	compacted        bool
 }
 
-// runLastCopy runs one of the cases listed above, chosen at random.
-func (s *BitRot) runLastCopy() {
-	if s.run.Shape.HasFixed() {
-		return
-	}
+// KeepLastCopy runs one of the cases listed above, chosen at random.
+func (s *BitRot) KeepLastCopy() {
 	r, draw := s.run, chance.New(s.run.Shape.Seed, "last intact copy")
 	if r.AwaitQuorum(); r.World.Failure() != nil {
 		return

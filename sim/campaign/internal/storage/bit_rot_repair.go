@@ -15,17 +15,19 @@ import (
 	"odradek/sim/fault"
 )
 
-// AfterHeal flips bits in a healed cluster, and expects every replica to recover its original
-// bytes. If the background scrub is enabled, AfterHeal corrupts a different batch in each replica
+// AfterHeal expects the flips of the fault phase to be repaired.
+func (s *BitRot) AfterHeal() {
+	if s.run.Shape.ClusterRot() == shape.RotScrubbed {
+		s.awaitRepairs()
+	}
+}
+
+// CorruptReplicas flips bits in a healed cluster, and expects every replica to recover its original
+// bytes. If the background scrub is enabled, it corrupts a different batch in each replica
 // of a partition. Otherwise it corrupts the leader's log and makes a follower re-replicate all of
 // it.
-func (s *BitRot) AfterHeal() {
+func (s *BitRot) CorruptReplicas() {
 	r := s.run
-	if r.Shape.ClusterRot() == shape.NoRot || r.Cluster.RefusesToStart() {
-		return
-	}
-	s.awaitRepairs()
-	defer r.WithFaults(s.runLastCopy, fault.NodeKill, fault.NodeTerminate)
 	draw := chance.New(r.Shape.Seed, "corrupt replicas")
 	for range 2 {
 		if r.Shape.ClusterRot() != shape.RotScrubbed {

@@ -11,7 +11,6 @@ import (
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
-	"odradek/sim/chance"
 	"odradek/sim/client"
 )
 
@@ -21,20 +20,18 @@ import (
 // removed, the broker must serve all records, including the new ones.
 
 const (
-	// One out of externalAppendOneIn eligible runs has this scenario.
-	externalAppendOneIn = 6
 	// logStates is the file in which a clean shutdown records the state of the logs.
 	logStates = "odradek.log-states"
 )
 
+// SuitsExternalAppend reports whether the appended record is the only thing that a run must
+// explain.
+func SuitsExternalAppend(s *shape.Shape) bool {
+	return s.Takeover == 0 && s.Groups == nil && s.Workload != shape.Disks
+}
+
 // AppendExternally stops the broker, appends a record directly to a segment and scans again.
 func AppendExternally(r *harness.Run, scan *clients.Scanner) {
-	draw := chance.New(r.Shape.Seed, "written elsewhere")
-	if len(r.Cluster.Brokers) > 1 || r.Shape.BitRot || r.Shape.LosesJournal || r.Shape.Takeover != 0 ||
-		r.Shape.Groups != nil || r.BeforePowerLoss != nil || r.World.Failure() != nil ||
-		r.Shape.Workload == shape.Disks || !draw.OneIn(externalAppendOneIn) {
-		return
-	}
 	n := r.Cluster.Brokers[0]
 	n.Stop()
 	n.AwaitDown()
@@ -67,7 +64,9 @@ func appendToSegment(r *harness.Run, n *harness.Node, process int) bool {
 			if last == nil {
 				continue
 			}
-			b, contents := r.Builder.Build(client.Origin{Client: uint32(process)},
+			// The process has written records of its own, with low operation numbers.
+			origin := client.Origin{Client: uint32(process), Operation: 1 << 20}
+			b, contents := r.Builder.Build(origin,
 				client.Shape{Records: 1, ValueBytes: 20, Timestamp: n.Wall()}, client.Anonymous())
 			b.SetBaseOffset(last.NextOffset())
 			b.SetLeaderEpoch(last.LeaderEpoch())

@@ -22,9 +22,7 @@ import (
 // rebuild them, and the final scan must find all data.
 
 const (
-	// One out of corruptFilesOneIn runs corrupts files.
-	corruptFilesOneIn = 6
-	// corruptionsPerRun is the number of corruptions in such a run.
+	// corruptionsPerRun is the number of corruptions in a run.
 	corruptionsPerRun = 8
 )
 
@@ -42,9 +40,6 @@ type fileFault struct {
 // CorruptFiles corrupts files one at a time.
 func CorruptFiles(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged files")
-	if r.Shape.Nodes > 1 || r.Shape.BitRot || !r.Shape.IsMixed() || !draw.OneIn(corruptFilesOneIn) {
-		return
-	}
 	n := r.Cluster.Brokers[0]
 	for range corruptionsPerRun {
 		r.Await("the broker serves again", harness.StepTimeout, func() bool {

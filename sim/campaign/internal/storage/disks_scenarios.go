@@ -55,12 +55,9 @@ func (w *Disks) AfterRestart() {
 	}
 }
 
-// RunScenarios checks the state that the faults have left, and then runs the scripts.
-func (w *Disks) RunScenarios() {
+// RunScripts fails, fills, drains, remounts, hangs and cordons directories of one node.
+func (w *Disks) RunScripts() {
 	r := w.run
-	if r.Shape.Workload != shape.Disks || r.Shape.HasFixed() || r.World.Failure() != nil {
-		return
-	}
 	s := &scenario{Disks: w, owner: clients.AddTopicOwner(r, "disk-prober", "disk-probe"),
 		probe: disksReplica{topic: "disk-probe"}}
 	first := w.draw.Below(uint64(r.Shape.Nodes))

@@ -198,20 +198,9 @@ func (s *FileRot) corrupt(f partitionFile, stopped bool) {
 	s.corrupted = append(s.corrupted, one)
 }
 
-// AfterHeal corrupts files of all replicas, calls scan to read everything, and expects the files to
-// be rebuilt. It then does the same with the journals.
-func (s *FileRot) AfterHeal(scan func()) {
-	r := s.run
-	if !r.Shape.RotsFiles() || r.World.Failure() != nil {
-		return
-	}
-	s.awaitRebuilds()
-	r.WithFaults(func() { s.corruptReplicas(scan) },
-		fault.DiskBitRot, fault.NodeKill, fault.NodeTerminate)
-}
-
-// corruptReplicas corrupts files on all brokers at once.
-func (s *FileRot) corruptReplicas(scan func()) {
+// CorruptReplicas corrupts files on all brokers at once, calls scan to read everything, and expects
+// the files to be rebuilt. It then does the same with the journals.
+func (s *FileRot) CorruptReplicas(scan func()) {
 	r := s.run
 	chosen := map[*harness.Node][]partitionFile{}
 	for _, n := range r.Cluster.Brokers {
@@ -240,15 +229,15 @@ func (s *FileRot) corruptReplicas(scan func()) {
 		r.AwaitReplicas()
 	}
 	scan()
-	s.awaitRebuilds()
+	s.AwaitRebuilds()
 	if s.draw.OneIn(2) && r.World.Failure() == nil {
 		s.corruptJournals()
 		scan()
 	}
 }
 
-// awaitRebuilds expects every corrupt file to be rebuilt or deleted.
-func (s *FileRot) awaitRebuilds() {
+// AwaitRebuilds expects every corrupt file to be rebuilt or deleted.
+func (s *FileRot) AwaitRebuilds() {
 	r := s.run
 	for until := r.World.Now().Plus(harness.ConvergenceTimeout); r.World.Failure() == nil; {
 		s.corrupted = slices.DeleteFunc(s.corrupted, func(f corruptFile) bool { return !f.remains() })

@@ -21,9 +21,6 @@ import (
 // victim would lose committed metadata. Then they are corrupted while the victim runs.
 
 const (
-	// Among the runs with a cluster or the Disks workload, one out of nodeFileRotOneIn has this
-	// scenario.
-	nodeFileRotOneIn = 4
 	// voterOutage is long enough for two elections with the default timeouts.
 	voterOutage = 3 * time.Second
 )
@@ -49,9 +46,7 @@ func NodeFileFaults() []fault.Kind {
 // NewNodeFileRot returns the scenario for a run.
 func NewNodeFileRot(r *harness.Run) *NodeFileRot {
 	s := &NodeFileRot{run: r, draw: chance.New(r.Shape.Seed, "node file rot")}
-	if (r.Shape.Nodes > 1 || r.Shape.Workload == shape.Disks) && !r.Shape.NoBitFlips &&
-		r.Shape.Allows(NodeFileFaults()...) &&
-		!r.Shape.BitRot && r.Shape.Workload != shape.Failover && s.draw.OneIn(nodeFileRotOneIn) {
+	if r.Shape.RotsNodeFiles() && r.Shape.Allows(NodeFileFaults()...) {
 		s.victim = anyOf(&s.draw, r.Cluster.All)
 	}
 	return s
@@ -107,10 +102,10 @@ func hasOtherVoters(n *harness.Node) bool {
 	return q != nil && n.Serves() && (len(q.Voters()) > 2 || !n.IsController())
 }
 
-// AfterHeal corrupts the victim's files and expects it to recover.
-func (s *NodeFileRot) AfterHeal(checker *invariants.Checker) {
-	r, n := s.run, s.victim
-	if n == nil {
+// AfterHeal undoes the flips that remain, and expects the victim to recover.
+func (s *NodeFileRot) AfterHeal() {
+	r := s.run
+	if s.victim == nil {
 		return
 	}
 	r.Await("a fatal flip is undone", harness.StepTimeout, s.undoFatalFlip)
@@ -119,6 +114,12 @@ func (s *NodeFileRot) AfterHeal(checker *invariants.Checker) {
 			return !f.remains() || flipBack(s.run, f.disk, f.name, f.at, f.mask)
 		})
 	}
+	s.awaitRecovered()
+}
+
+// CorruptVictim corrupts the victim's files and expects it to recover.
+func (s *NodeFileRot) CorruptVictim(checker *invariants.Checker) {
+	r, n := s.run, s.victim
 	scrubs := r.Shape.ClusterRot() != shape.RotUnscrubbed
 	if scrubs {
 		if err := n.AddFlags(config.Entry{Name: config.ScrubBytesPerSecond, Value: "1000000000"},

@@ -14,17 +14,13 @@ import (
 // change what read_committed consumers receive. After healing, some indexes are removed or
 // corrupted while the broker is down.
 
-// CorruptTransactionIndexes corrupts transaction indexes in half of the takeover runs, and then
-// reads and checks all logs again.
+// CorruptTransactionIndexes corrupts transaction indexes, and then checks all logs again.
 func (w *Takeover) CorruptTransactionIndexes(scan *clients.Scanner) {
 	r := w.run
-	if w.taken == nil || r.World.Failure() != nil {
+	if w.taken == nil {
 		return
 	}
 	draw := chance.New(r.Shape.Takeover, "transaction indexes")
-	if draw.OneIn(2) {
-		return
-	}
 	n := r.Cluster.Brokers[0]
 	if draw.OneIn(2) {
 		n.Stop()

@@ -39,7 +39,7 @@ const (
 	unconditionalOneIn = 24
 )
 
-// Tiered checks a run with an object store. The methods of a nil Workload do nothing.
+// Tiered checks a run with an object store. The methods of a nil Tiered do nothing.
 type Tiered struct {
 	run *harness.Run
 	// partitions holds the manifests by their directories, and pages the decoded pages by their keys.
@@ -61,7 +61,7 @@ func AddTiered(r *harness.Run) *Tiered {
 	w := &Tiered{run: r, partitions: map[string]*stored{}, pages: map[string][]remote.Entry{},
 		sent: map[string]kafka.Instant{}, late: map[string]bool{}}
 	draw := chance.New(r.Shape.Seed, "tiered workload")
-	r.Bucket.IgnoresConditions = draw.OneIn(unconditionalOneIn)
+	r.Bucket.IgnoresConditions = draw.OneIn(unconditionalOneIn) && r.Shape.Scenario == ""
 	r.Bucket.Observe(w.onChange)
 	ranges := chance.New(r.Shape.Seed, "range reads")
 	hasRanges := !ranges.OneIn(withoutRangesOneIn)
