@@ -143,7 +143,7 @@ func scenarioTable() []Scenario {
 		Name: "external-append", Summary: "Another program appends to a stopped node's segment.",
 		NodesMax: 1, anySettings: true, needs: storage.SuitsExternalAppend,
 		faults: kinds{fault.DiskBitRot, fault.NodeTerminate},
-		stage:  last,
+		stage:  idle,
 		play:   func(r *Run) { storage.AppendExternally(r.harness, r.scanner) },
 	}, {
 		Name: "shutdown-crash", Summary: "Nodes crash during a clean shutdown.",
@@ -176,7 +176,9 @@ func scenarioTable() []Scenario {
 		play:   alone(scenarios.CheckTimeliness),
 	}, {
 		Name: "idle-client", Summary: "Idle connections and fetch sessions expire.",
-		NodesMax: 1, anySettings: true, needs: (*shape.Shape).IsMixed,
+		NodesMax: 1, anySettings: true,
+		// Uploads and a fast scrub would make 15 idle minutes expensive.
+		needs: func(s *shape.Shape) bool { return s.IsMixed() && s.Tiering == nil && !s.RotsFiles() },
 		stage: last,
 		play:  func(r *Run) { r.scanner.CheckIdleTimeouts() },
 	}, {

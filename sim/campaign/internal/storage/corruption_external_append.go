@@ -64,9 +64,7 @@ func appendToSegment(r *harness.Run, n *harness.Node, process int) bool {
 			if last == nil {
 				continue
 			}
-			// The process has written records of its own, with low operation numbers.
-			origin := client.Origin{Client: uint32(process), Operation: 1 << 20}
-			b, contents := r.Builder.Build(origin,
+			b, contents := r.Builder.Build(client.Origin{Client: uint32(process)},
 				client.Shape{Records: 1, ValueBytes: 20, Timestamp: n.Wall()}, client.Anonymous())
 			b.SetBaseOffset(last.NextOffset())
 			b.SetLeaderEpoch(last.LeaderEpoch())
