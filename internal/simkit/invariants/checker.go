@@ -87,6 +87,8 @@ type Checker struct {
 	images    map[kafka.Offset]imageSummary
 	newest    *image.Image
 	committed map[kafka.TopicPartition]*committed
+	// applied is newer than newest until the next check, and for longer if its node crashes first.
+	applied *image.Image
 	// replicas holds all replicas of the current check. listed holds the same replicas by shard, in
 	// the order in which shards are checked.
 	replicas []observedReplica
@@ -168,7 +170,7 @@ func Start(config Config) *Checker {
 	v := &Checker{config: config,
 		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, announced: map[kafka.BrokerID]raft.State{},
 		logs: map[kafka.BrokerID]*observedLog{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
-		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(),
+		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(), applied: image.Empty(),
 		committed: map[kafka.TopicPartition]*committed{}, processes: map[kafka.BrokerID]process{}}
 	v.backgroundFlush = slices.ContainsFunc(config.Nodes, flushesInBackground)
 	v.schedulePoll()
@@ -252,6 +254,9 @@ func (c *Checker) watchMetadata(n *server.Node) {
 	n.AfterTurn(0, func() {
 		if seen != shard.Metadata() {
 			seen = shard.Metadata()
+			if seen.Provenance().LastOffset > c.applied.Provenance().LastOffset {
+				c.applied = seen
+			}
 			c.prompt()
 		}
 	})

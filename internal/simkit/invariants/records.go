@@ -76,7 +76,12 @@ func (c *Checker) lacking(id kafka.TopicPartition, offset kafka.Offset) *observe
 		return nil
 	}
 	lacks := func(r observedReplica) bool {
-		return r.Log.FlushedEndOffset() <= offset && c.electable(r) != nil
+		if r.Log.FlushedEndOffset() > offset || c.electable(r) == nil {
+			return false
+		}
+		// The leader may have acted on metadata that no check has seen.
+		p := c.applied.Partition(id)
+		return p == nil || mayBeElected(p, r.node.ID)
 	}
 	commits := func(r observedReplica) bool { return r.Leads() && offset < r.HighWatermark() }
 	suspect := !slices.ContainsFunc(known.replicas, commits)
