@@ -98,7 +98,7 @@ func TestEveryKindOfFaultFires(t *testing.T) {
 		// These kinds need several nodes, or a program that triggers them.
 		takesMore := k == fault.NodeOutage || k == fault.NodeChase || k == fault.NodeLostAtWrite ||
 			k == fault.NetworkPartition || k == fault.NodeRollingRestart || k == fault.NodeAfterTransition ||
-			k >= fault.ObjectsDelay && k <= fault.NodeCrashAtObject
+			k >= fault.ObjectsDelay && k <= fault.NetworkHold
 		if !fired && !k.Describe().Optional && !takesMore {
 			t.Errorf("%s never fired", k)
 		}

@@ -59,6 +59,8 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	checks.WatchFixedSettings(h)
 	scenarios.MoveControllers(h)
 	scenarios.FailCallSites(h)
+	h.HoldMessages()
+	h.CueOperators()
 	r.addClients()
 	checks.WatchDegradation(h)
 	checks.WatchResponses(h)

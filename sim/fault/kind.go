@@ -66,6 +66,7 @@ const (
 	ObjectsOutage
 	ObjectsBadRead
 	NodeCrashAtObject
+	NetworkHold
 	// Kinds is the number of kinds.
 	Kinds
 )
@@ -284,4 +285,9 @@ var catalogue = [Kinds]Entry{
 	NodeCrashAtObject: {"node.crash-at-object",
 		"a kill or power loss before, during or after a write to the object store",
 		10_000, Called, false},
+
+	NetworkHold: {"network.hold",
+		"a message between nodes is held: one message, or a replica's fetches, until the related " +
+			"state changes",
+		400_000, Called, false},
 }

@@ -25,7 +25,7 @@ func (n *Network) Direct(d Director) { n.director = d }
 
 func (n *Network) directs(from, to *Host) bool { return n.director != nil && from != to }
 
-// Frame is a message on a directed network.
+// Frame is a message on a directed network, or one that has been intercepted.
 type Frame struct {
 	// From and To are the indexes of nodes.
 	From, To int
@@ -92,17 +92,17 @@ func (e *endpoint) transmitFrames(p []byte) {
 		copy(data, e.unframed)
 		e.unframed = e.unframed[size:]
 		e.out.bytes += size
-		n.director.Sent(f)
-		e.out.push(segment{data: data, frame: f}, n.latency(e.host, e.peer.host))
+		n.director.Sent(&f)
+		e.out.push(segment{data: data, frame: &f}, n.latency(e.host, e.peer.host))
 	}
 }
 
-func (e *endpoint) newFrame(payload []byte) *Frame {
+func (e *endpoint) newFrame(payload []byte) Frame {
 	dialler := e
 	if e.peer.number < e.number { // newPair numbers the dialler first
 		dialler = e.peer
 	}
-	return &Frame{
+	return Frame{
 		From: e.host.node, To: e.peer.host.node,
 		Connection: dialler.number, Dialled: dialler.remote,
 		Response: e != dialler, Payload: payload, stream: &e.out,

@@ -157,6 +157,9 @@ func (e *endpoint) Send(list []env.Chunk) {
 	if e.unsent > 0 {
 		e.scheduleFlush()
 	}
+	if n := e.network(); n.intercept != nil && len(list) > 0 && len(list[0].Bytes) > lengthSize {
+		n.intercept(e.newFrame(list[0].Bytes[lengthSize:]))
+	}
 }
 
 // scheduleFlush makes the endpoint send at the end of the current turn of its lane (the simulated
@@ -399,7 +402,7 @@ func (e *endpoint) die(notify bool, linger time.Duration) {
 		}
 		e.sendEnd(how)
 	}
-	if !notify && e.out.held > 0 {
+	if !notify && e.out.held > 0 && !e.out.parked {
 		e.out.silent = true // packets were being held for retransmission, but the kernel is gone
 	}
 	if !notify {

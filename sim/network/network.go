@@ -36,6 +36,8 @@ type Network struct {
 	buffers   bufferPool
 	endpoints uint64
 	director  Director // usually nil
+	// intercept is nil until Intercept is called.
+	intercept func(Frame)
 
 	// closed has the closed endpoints that await Trim. It stays empty until trimmed is set.
 	closed  []*endpoint

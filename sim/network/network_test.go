@@ -14,6 +14,7 @@ import (
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/fault"
+	"odradek/sim/network"
 )
 
 // fixture is a world with a server that listens and a client that can dial it.
@@ -459,5 +460,39 @@ func TestStreamsStayInOrderUnderFaults(t *testing.T) {
 			t.Fatalf("seed %d: %d frames over a connection that never broke\n%s", seed,
 				len(got.frames), r)
 		}
+	}
+}
+
+func TestHeldRequestOutlivesItsSender(t *testing.T) {
+	for name, lose := range map[string]func(*fixture, *network.Frame){
+		"reset":      func(_ *fixture, f *network.Frame) { f.ResetSender() },
+		"kill":       func(l *fixture, _ *network.Frame) { l.client.Kill() },
+		"power loss": func(l *fixture, _ *network.Frame) { l.client.PowerLoss() },
+	} {
+		l := connected(t, 1)
+		var held *network.Frame
+		l.world.Network().Intercept(func(f network.Frame) {
+			if string(f.Payload) == "held" {
+				held = &f
+				held.Hold()
+			}
+		})
+		l.send("held")
+		l.send("next")
+		l.wait(time.Second)
+		lose(l, held)
+		l.wait(10 * time.Second)
+		l.want(name+", during the hold", l.atServer.frames)
+		held.Release(time.Second)
+		l.wait(time.Millisecond)
+		l.want(name+", after it", l.atServer.frames, "held", "next")
+		if len(l.atServer.causes) > 0 {
+			t.Errorf("%s: the connection closed together with the data", name)
+		}
+		l.wait(time.Second)
+		if name != "power loss" && len(l.atServer.causes) != 1 {
+			t.Errorf("%s: causes %v, want one", name, l.atServer.causes)
+		}
+		l.end()
 	}
 }

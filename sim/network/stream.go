@@ -39,13 +39,15 @@ type stream struct {
 	window int
 	// lastArrival is the latest scheduled arrival. It keeps segments in order.
 	lastArrival kafka.Instant
-	// held counts the arrivals postponed by a cut link, a host that is down, heldUntil or a
-	// Director.
+	// held counts the arrivals postponed by a cut link, a host that is down, heldUntil, parked or
+	// a Director.
 	held      int
 	heldUntil kafka.Instant
 	// delayed is set if heldUntil was set by the method delay, and not by the method hold. endDelay
 	// ends the wait early only in that case.
 	delayed bool
+	// parked is set from Frame.Hold until Frame.Release.
+	parked bool
 	// silent is set if the stream drops everything without an error.
 	silent bool
 	// busyUntil is when the last segment finishes transmission on a bandwidth-limited link.
@@ -72,7 +74,8 @@ func (s *stream) Act(*schedule.Event) {
 		return // the stream was abandoned
 	}
 	n := s.to.network()
-	if s.held > 0 || s.heldUntil > n.scheduler.Now() || n.blocked(s.to.peer.host, s.to.host) {
+	waits := s.held > 0 || s.parked || s.heldUntil > n.scheduler.Now()
+	if waits || n.blocked(s.to.peer.host, s.to.host) {
 		s.held++
 		return
 	}

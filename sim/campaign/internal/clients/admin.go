@@ -47,6 +47,7 @@ type admin struct {
 func NewAdmin(a *harness.Actor) harness.Role {
 	d := &admin{Actor: a, operator: operator{broker: kafka.NoBroker}}
 	a.Prepare = d.setup
+	a.TakesCues = true
 	return d
 }
 
@@ -83,6 +84,10 @@ func (a *admin) Step(t *task.Task, op *chance.Stream) {
 		CheckTopics(a.Actor, t, op)
 		return
 	}
+	if a.Cue != nil {
+		a.interrupt(t, op)
+		return
+	}
 	if a.traitStep(t, op) {
 		return
 	}
@@ -110,6 +115,33 @@ func (a *admin) Step(t *task.Task, op *chance.Stream) {
 		sendQuery(a.Actor, t, op)
 	default:
 		a.operate(t, op)
+	}
+}
+
+// interrupt changes the partition or the broker on which a cue has reported an operation.
+func (a *admin) interrupt(t *task.Task, op *chance.Stream) {
+	s := a.Run.Shape
+	target := a.Run.Ledger.ByID[a.Cue.Partition.Topic]
+	mayDelete := target != nil && target.Temporary && !target.AutoCreated &&
+		target.Deleted == check.Never && !s.Traits.DeletionDisabled
+	// The operator of the workload Healing must know all reassignments.
+	mayReassign := s.Nodes > 1 && s.Workload != shape.Healing
+	switch kind := op.Below(12); {
+	case kind < 6 && mayDelete:
+		a.deleteTopic(t, target)
+		a.recreate(t, op, target)
+	case kind < 4 && mayReassign && a.Run.IsReassigning(a.Cue.Partition):
+		a.cancelReassignment(t, op)
+	case kind < 6 && mayReassign:
+		a.reassign(t, op)
+	case kind < 7 && s.Traits.UnregistersBrokers:
+		a.unregisterBroker(t, op)
+	case kind < 9 && s.Nodes > 1:
+		a.operate(t, op)
+	case kind%2 == 0:
+		a.alterConfigs(t, op)
+	default:
+		a.deleteRecords(t, op)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -14,11 +15,16 @@ import (
 // assignment.
 func (a *admin) reassign(t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
-	if target == nil || target.Temporary {
+	if target == nil || target.DeleteSent != check.Never {
 		return
 	}
-	if leader := a.Client.Leader(t, target.Partition(partition)); leader != nil {
+	id := target.Partition(partition)
+	if leader := a.Client.Leader(t, id); leader != nil {
 		a.assign(t, op, leader, target, partition, a.drawReplicas(op, leader.Broker()))
+	}
+	if target.Temporary {
+		// A late request for an earlier topic of that name may change the assignment.
+		a.Run.Ledger.Assigned[id] = nil
 	}
 }
 
@@ -71,9 +77,9 @@ func (a *admin) drawReplicas(op *chance.Stream, leader kafka.BrokerID) []int32 {
 	return all
 }
 
-// cancelReassignment starts a reassignment and cancels it immediately. The controller must then
-// remove the replicas that were being added, and no reassignment may remain.
-// harness.Run.ReplicaBlocker checks this.
+// cancelReassignment cancels a reassignment. Unless a cue reports an operation in progress, it
+// starts one first. The controller must then remove the replicas that were being added, and no
+// reassignment may remain. harness.Run.ReplicaBlocker checks this.
 func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	target, partition := a.DrawPartition(op)
 	if target == nil || target.Temporary {
@@ -83,7 +89,9 @@ func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	if broker == nil {
 		return
 	}
-	a.assign(t, op, broker, target, partition, a.drawReplicas(op, broker.Broker()))
+	if a.Cue == nil {
+		a.assign(t, op, broker, target, partition, a.drawReplicas(op, broker.Broker()))
+	}
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.SetVersion(harness.DrawVersion(op, 0, 1))
 	request.TimeoutMillis = harness.AdminTimeoutMillis
@@ -102,7 +110,7 @@ func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	code := kafka.ErrorCode(reply.Topics[0].Partitions[0].ErrorCode)
 	a.Run.Sometimes(harness.ReassignmentCancelled, code == kafka.None)
 	switch {
-	case code == kafka.None && sent != nil:
+	case code == kafka.None && (sent != nil || !known):
 		delete(a.Run.Ledger.Assigned, id) // the previous assignment remains
 	case harness.RejectsChange(code) && known:
 		a.Run.Ledger.Assigned[id] = sent

@@ -6,6 +6,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 )
 
@@ -14,6 +15,9 @@ import (
 func (a *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrUnregisterBrokerRequest()
 	request.BrokerID = 1 + int32(op.Below(uint64(a.Run.Shape.Nodes)))
+	if a.Cue != nil && a.Cue.Node.ID < shape.FirstControllerID {
+		request.BrokerID = int32(a.Cue.Node.ID)
+	}
 	a.unregistered = true // set first: the request may succeed without a response
 	a.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
 	_, response := a.Call(t, request)

@@ -35,6 +35,9 @@ type Actor struct {
 	Done    bool
 	// Count numbers the actor's operations, to make records distinct.
 	Count uint32
+	// Cue is set during an operation that a cue has started. The actor awaits nextCue at paused.
+	Cue, nextCue *Cue
+	paused       task.Signal
 
 	// The role's constructor may set the remaining fields.
 
@@ -44,6 +47,8 @@ type Actor struct {
 	Loop func(*task.Task)
 	// ThinkTime is the pause between two operations.
 	ThinkTime time.Duration
+	// TakesCues lets a cue end that pause; see cue.go.
+	TakesCues bool
 	// ShortTimeouts gives most connections a short request timeout in a paced run; see pace.go.
 	ShortTimeouts bool
 	// ExpectsDelays exempts an actor that is throttled or stops reading from the latency check.
@@ -142,7 +147,7 @@ func (a *Actor) Operate(t *task.Task) {
 			a.Count++
 			a.role.Step(t, &op)
 		}
-		t.Sleep(a.Run.paced(a.ThinkTime))
+		a.pause(t, a.Run.paced(a.ThinkTime))
 	}
 }
 
@@ -209,11 +214,18 @@ func (a *Actor) TraceEvent(kind, subject string, x, y int64) {
 	a.World.Trace.Event(kind, subject, x, y)
 }
 
-// DrawPartition chooses a partition to write to or read from. The topic is nil if there is none.
+// DrawPartition chooses a partition to write to or read from, and prefers that of a cue. The topic
+// is nil if there is none.
 func (a *Actor) DrawPartition(op *chance.Stream) (*Topic, int32) {
 	usable := a.Run.Ledger.Usable()
 	if len(usable) == 0 {
 		return nil, 0
+	}
+	for _, t := range usable {
+		if cue := a.Cue; cue != nil && cue.Partition.Topic == t.ID &&
+			int32(cue.Partition.Partition) < t.Partitions {
+			return t, int32(cue.Partition.Partition)
+		}
 	}
 	t := usable[op.Below(uint64(len(usable)))]
 	return t, int32(op.Below(uint64(max(1, t.Partitions))))

@@ -16,6 +16,7 @@ import (
 type hooks struct {
 	boot     []func(*Node, *env.World)
 	event    []func(n *Node, kind, subject string)
+	heal     []func()
 	options  []func(*Actor, *client.Options)
 	response []func(*Actor, *client.Call, kmsg.Response, time.Duration)
 }

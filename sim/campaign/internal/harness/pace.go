@@ -30,9 +30,9 @@ const (
 	shortOutage     = 3 * paceInterval
 	longOutage      = 20 * paceInterval
 	longOutageOneIn = 4
-	// During one out of overlapOneIn outages, faults that are triggered by state transitions are not
-	// suspended. This is because elections, truncations and coordinator loads mostly happen during
-	// outages.
+	// During one out of overlapOneIn outages, faults that are triggered by state transitions or
+	// messages are not suspended. This is because elections, truncations and coordinator loads mostly
+	// happen during outages.
 	overlapOneIn = 2
 	// setupFaultTime is how long faults may delay the initial topics.
 	setupFaultTime = 2 * time.Second
@@ -183,7 +183,7 @@ func (p *pace) advance() (relieve bool) {
 	}
 	if p.stalled == 0 {
 		if p.exempt = 0; p.draw.OneIn(overlapOneIn) {
-			p.exempt = p.exempt.With(fault.NodeAfterTransition)
+			p.exempt = p.exempt.With(fault.NodeAfterTransition, fault.NetworkHold)
 		}
 		if p.outage = shortOutage; p.draw.OneIn(longOutageOneIn) {
 			p.outage = longOutage

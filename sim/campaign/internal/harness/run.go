@@ -117,6 +117,9 @@ func (r *Run) AwaitOrHeal(what string, holds func() bool) {
 
 // Heal ends the faults.
 func (r *Run) Heal() {
+	for _, hook := range r.hooks.heal {
+		hook()
+	}
 	r.World.Calm()
 	r.Cluster.heal()
 	r.Healed = true

@@ -50,7 +50,7 @@ func (s *Shape) Faults(allowed fault.Set) fault.Set {
 			fault.DiskStartError, fault.DiskErrorAtPlace, fault.NodeLostAtWrite, fault.NodeCrashAtObject)
 	}
 	if s.Nodes < 2 {
-		allowed = allowed.Without(fault.NetworkPartition, fault.NodeRollingRestart)
+		allowed = allowed.Without(fault.NetworkPartition, fault.NodeRollingRestart, fault.NetworkHold)
 	}
 	if s.BitRot {
 		return allowed

@@ -59,7 +59,7 @@ func (s *Shape) VariantFaults(allowed fault.Set) fault.Set {
 		own = own.With(fault.DiskErrorAtCallSite, fault.NodeTerminate)
 	case Races:
 		own = own.With(fault.NodeLateMessage, fault.NodeAfterTransition, fault.NetworkLate,
-			fault.DiskSlowOperation, fault.DiskEvict)
+			fault.NetworkHold, fault.DiskSlowOperation, fault.DiskEvict)
 	}
 	others := allowed.Without(fault.DiskErrorAtCallSite, fault.NodeLateMessage)
 	if s.Variant == "" {

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim"
@@ -31,6 +32,7 @@ type operator struct{ *harness.Actor }
 
 func newOperator(a *harness.Actor) harness.Role {
 	a.ThinkTime, a.ShortTimeouts = operatorPause, true
+	a.TakesCues = true
 	return operator{a}
 }
 
@@ -40,6 +42,9 @@ func (o operator) Step(t *task.Task, op *chance.Stream) {
 		return
 	}
 	n := disksOneOf(op, o.Run.Cluster.Brokers)
+	if o.Cue != nil && slices.Contains(o.Run.Cluster.Brokers, o.Cue.Node) {
+		n = o.Cue.Node
+	}
 	switch op.Below(40) {
 	case 0:
 		o.breakDisk(n, disksOneOf(op, n.LogDirs), op)
@@ -104,6 +109,9 @@ func (o operator) move(t *task.Task, n *harness.Node, op *chance.Stream) {
 		return
 	}
 	one, to := disksOneOf(op, replicas), disksOneOf(op, n.LogDirs)
+	if moving := slices.IndexFunc(replicas, isBeingMoved); o.Cue != nil && moving >= 0 {
+		one = replicas[moving]
+	}
 	code, responded := requestMove(t, o.Actor, n, one, to)
 	if !responded || o.Run.Healed {
 		return
@@ -127,6 +135,19 @@ func (o operator) move(t *task.Task, n *harness.Node, op *chance.Stream) {
 			o.after(op.Tail(moveTime), func() { Restart(n, shape.PowerLoss) })
 		}
 	}
+}
+
+// isBeingMoved reports whether one of the node's directories holds an incomplete copy of a replica.
+func isBeingMoved(one disksReplica) bool {
+	for _, dir := range one.node.LogDirs {
+		for _, name := range dir.Disk.Names("") {
+			topic, index, _, ok := log.ParseMoveDir(name)
+			if ok && topic == one.topic && index == one.index {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // requestMove sends AlterReplicaLogDirs for one replica.
