@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"odradek/sim/campaign"
 )
 
 // breaksDir holds the planted bugs. Each is a patch that starts with a description.
@@ -25,10 +27,11 @@ const unfoundDir = breaksDir + "/unfound"
 // bug is a planted bug from breaksDir.
 type bug struct {
 	name string
+	// unfound is set for a bug in unfoundDir.
+	unfound bool
 	// runs describes the simulations that can trigger the bug. The default is one node with the mixed
-	// workload; the patch headers "nodes" and "workload" override it. If the header "rules" names some
-	// of the simulator's correctness rules, only a violation of one of those counts as detecting the
-	// bug.
+	// workload and no scenario; the patch headers "nodes", "workload" and "scenario" override it. Only
+	// a violation of a rule in the header "rules" counts as detecting the bug.
 	runs runKind
 	// test is the patch's "# test:" header: a package and a directed test to run instead of seeds.
 	test string
@@ -60,7 +63,8 @@ func readPatches(patches []string) (bugs []*bug, err error) {
 		if err != nil {
 			return nil, err
 		}
-		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch")}
+		b := &bug{name: strings.TrimSuffix(filepath.Base(name), ".patch"),
+			unfound: filepath.ToSlash(filepath.Dir(name)) == unfoundDir}
 		if b.runs, err = parseRunKind(string(text)); err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -79,6 +83,7 @@ func parseRunKind(patch string) (runs runKind, err error) {
 		return runs, fmt.Errorf("the number of nodes: %w", err)
 	}
 	runs.workload = header(patch, "workload", "mixed")
+	runs.scenario = header(patch, "scenario", campaign.NoScenario)
 	runs.rules = strings.ReplaceAll(header(patch, "rules", ""), " ", "")
 	return runs, nil
 }

@@ -15,15 +15,22 @@ import (
 	"odradek/internal/base/units"
 )
 
+// rulesFile is the generated page that lists the simulator's rules.
+const rulesFile = "docs/reference/simulation-rules.md"
+
 // checkBugs implements --check. It verifies that the bugs apply and type-check, and that their
-// directed tests exist. It links and runs nothing.
+// directed tests, scenarios and rules exist. It links and runs nothing.
 func checkBugs(bugs []*bug) error {
 	if _, _, err := shareBugs(bugs); err != nil {
 		return err
 	}
+	rules, err := os.ReadFile(rulesFile)
+	if err != nil {
+		return err
+	}
 	var problems []error
 	for _, b := range bugs {
-		if err := errors.Join(b.checkPatch(), b.checkTest()); err != nil {
+		if err := errors.Join(b.checkPatch(), b.checkTest(), b.checkRuns(rules)); err != nil {
 			problems = append(problems, fmt.Errorf("%s: %w", b.name, err))
 		}
 	}
@@ -75,4 +82,21 @@ func (b *bug) checkTest() error {
 		}
 	}
 	return fmt.Errorf("%s has no test %q; correct the patch's test header", dir, name)
+}
+
+// checkRuns verifies the headers of a bug that seeds detect. rules is the text of rulesFile.
+func (b *bug) checkRuns(rules []byte) error {
+	if b.test != "" {
+		return nil
+	}
+	if b.runs.rules == "" && !b.unfound {
+		return errors.New("any failure would count as detecting it; add a rules header")
+	}
+	for _, name := range b.runs.ruleNames() {
+		if !bytes.Contains(rules, []byte("| [`"+name+"`]")) {
+			return fmt.Errorf("%s has no rule %q; correct the patch's rules header, or run make docs",
+				rulesFile, name)
+		}
+	}
+	return b.runs.recipe(1).Validate()
 }

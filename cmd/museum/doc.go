@@ -1,7 +1,7 @@
 // Command museum verifies that the simulator detects bugs. It builds the repository with each
 // planted bug in docs/breaks and runs seeds until one fails.
 //
-//	go run ./cmd/museum                    # try up to 1,000 seeds per bug
+//	go run ./cmd/museum                    # try up to 200 seeds per bug
 //	go run ./cmd/museum --known            # try the seeds cached in docs/breaks/seeds.txt first
 //	go run ./cmd/museum --known --write    # also update that cache
 //	go run ./cmd/museum --only 03,17       # select bugs by number or name prefix
@@ -16,8 +16,9 @@
 // that random seeds rarely trigger names a Go test written to trigger it (a directed test) instead;
 // see directed.go.
 //
-// --check verifies that every patch applies and type-checks, and that its directed test exists. It
-// includes the bugs in unfound.
+// --check verifies that every patch applies and type-checks, and that its directed test exists. A
+// patch without a test must name the rules that detect it, and a scenario must suit the patch's
+// nodes and workload. The check includes the bugs in unfound, which need no rules.
 //
 // --packages selects the bugs that patch a file in one of the directories, or whose directed test
 // is in one, in addition to those of --only. Subdirectories do not count. If no bug is selected,

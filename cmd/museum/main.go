@@ -23,9 +23,9 @@ func main() {
 	flag.Func("packages", "select the bugs that patch, or have their test in, one of these `DIRS`, "+
 		"such as core/log,replica; adds to --only", selected.addPackages)
 	check := flag.Bool("check", false,
-		"verify that the bugs apply and type-check, and that their tests exist, without running them")
+		"verify that the bugs apply and type-check, and that their headers are valid")
 	budget := flag.Uint64("budget", 0,
-		"maximum seeds per bug (default: 1,000; with --made 1,500)")
+		"maximum seeds per bug (default: 200; with --made 1,500)")
 	s := &sample{}
 	flag.IntVar(&s.count, "made", 0,
 		"number of generated mutations to test (default with --compare mutants: 40)")
@@ -71,7 +71,7 @@ func main() {
 		}
 		return
 	}
-	m := &museum{known: *known, write: *write, budget: cmp.Or(*budget, 1000), jobs: s.jobs}
+	m := &museum{known: *known, write: *write, budget: cmp.Or(*budget, 200), jobs: s.jobs}
 	run := m.run
 	if *diff {
 		run = printDiffs

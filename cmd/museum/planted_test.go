@@ -16,15 +16,16 @@ echo '{"verdict":"pass"}'
 	binary := shellProgram(t, program)
 	m := &museum{shared: &build{binary: binary}}
 	for _, seed := range []uint64{1, 2, 1} {
-		for _, runs := range []runKind{{1, "a", "I-One"}, {1, "a", ""}, {3, "a", ""}, {1, "b", ""}} {
+		for _, runs := range []runKind{{1, "a", "", "I-One"}, {1, "a", "", ""}, {3, "a", "", ""},
+			{1, "b", "", ""}, {1, "a", "failover", ""}} {
 			if result, err := m.baseline(seed, runs); err != nil || result.Verdict != "pass" {
 				t.Fatalf("got %+v, %v", result, err)
 			}
 		}
 	}
 	log, err := os.ReadFile(binary + ".log")
-	if err != nil || strings.Count(string(log), "\n") != 6 || strings.Contains(string(log), "I-One") {
-		t.Errorf("want 6 runs with all rules, got %v and\n%s", err, log)
+	if err != nil || strings.Count(string(log), "\n") != 8 || strings.Contains(string(log), "I-One") {
+		t.Errorf("want 8 runs with all rules, got %v and\n%s", err, log)
 	}
 }
 

@@ -17,6 +17,8 @@ import (
 type runKind struct {
 	nodes    int
 	workload string
+	// scenario is a scenario's name or campaign.NoScenario. If it is empty, the seed chooses.
+	scenario string
 	// rules is a comma-separated list of the rules whose violation counts as a detection. Empty means
 	// all rules.
 	rules string
@@ -24,9 +26,16 @@ type runKind struct {
 
 // request returns the request for a seed with the given mutations enabled.
 func (k runKind) request(seed uint64, cpuLimit time.Duration, numbers ...int) seedrun.Request {
-	return seedrun.Request{Recipe: explore.Recipe{Seed: seed, Nodes: k.nodes, Workload: k.workload},
-		CPULimitMs: cpuLimit.Milliseconds(), Mutations: numbers,
-		Rules: strings.FieldsFunc(k.rules, func(c rune) bool { return c == ',' })}
+	return seedrun.Request{Recipe: k.recipe(seed), CPULimitMs: cpuLimit.Milliseconds(),
+		Mutations: numbers, Rules: k.ruleNames()}
+}
+
+func (k runKind) recipe(seed uint64) explore.Recipe {
+	return explore.Recipe{Seed: seed, Nodes: k.nodes, Workload: k.workload, Scenario: k.scenario}
+}
+
+func (k runKind) ruleNames() []string {
+	return strings.FieldsFunc(k.rules, func(c rune) bool { return c == ',' })
 }
 
 // detects reports whether a run failed by violating one of k.rules. An endless run does not count:
@@ -35,18 +44,25 @@ func (k runKind) detects(result seedrun.Result) bool {
 	if result.Verdict == "pass" || result.Verdict == "endless" {
 		return false
 	}
-	return k.rules == "" || slices.Contains(strings.Split(k.rules, ","), result.Rule)
+	return k.rules == "" || slices.Contains(k.ruleNames(), result.Rule)
 }
 
 // withAllRules returns a copy of k that accepts a violation of any rule as a detection.
-func (k runKind) withAllRules() runKind { return runKind{nodes: k.nodes, workload: k.workload} }
+func (k runKind) withAllRules() runKind {
+	k.rules = ""
+	return k
+}
 
 // defaultRun returns the default options of sim run.
 func defaultRun() runKind { return runKind{workload: "mixed"} }
 
 // String returns the corresponding flags of sim run.
 func (k runKind) String() string {
-	return fmt.Sprintf("--nodes %d --workload %s", k.nodes, k.workload)
+	flags := fmt.Sprintf("--nodes %d --workload %s", k.nodes, k.workload)
+	if k.scenario != "" {
+		flags += " --scenario " + k.scenario
+	}
+	return flags
 }
 
 // runOnce runs one seed in a new process.
