@@ -16,7 +16,7 @@ import (
 
 // expectOpenableByKafka waits for a node to exit, and checks that it left a clean shutdown marker
 // and no journal, so that Apache Kafka could open its directory.
-func (s *adminScript) expectOpenableByKafka(n *server.Node) {
+func (s *rig) expectOpenableByKafka(n *server.Node) {
 	s.t.Helper()
 	s.world.RunWhile(s.world.Now().Plus(time.Minute), n.Up)
 	names := n.Disk().Names("")
@@ -26,7 +26,7 @@ func (s *adminScript) expectOpenableByKafka(n *server.Node) {
 	}
 }
 
-func (s *adminScript) expectToRejoin(nodes ...*server.Node) {
+func (s *rig) expectToRejoin(nodes ...*server.Node) {
 	s.t.Helper()
 	for _, n := range nodes {
 		n.ComeBack()

@@ -10,38 +10,17 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/core/task"
 	"odradek/sim"
-	"odradek/sim/client"
 	"odradek/sim/server"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// adminScript drives an idle cluster of three nodes, one request at a time.
-type adminScript struct {
-	t       *testing.T
-	world   *sim.World
-	nodes   []*server.Node
-	clients int
-}
-
-func newAdminScript(t *testing.T, settings ...config.Entry) *adminScript {
-	s := &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}
-	ids := []kafka.BrokerID{1, 2, 3}
-	for _, id := range ids {
-		n, err := server.Add(s.world, server.Config{ID: id, Cluster: ids, Shards: 2,
-			Settings: config.Sources{Flags: settings}, Boots: smallLimits})
-		if err != nil {
-			t.Fatal(err)
-		}
-		s.nodes = append(s.nodes, n)
-	}
-	t.Cleanup(func() {
-		if report := s.world.Close(); report.Failure != nil {
-			t.Error(report)
-		}
-	})
+// newAdminScript starts an idle cluster of three nodes.
+func newAdminScript(t *testing.T, settings ...config.Entry) *rig {
+	s := newRig(t, sim.Config{Seed: 1})
+	s.addNodes(server.Config{Cluster: nodeIDs(1, 2, 3), Shards: 2,
+		Settings: config.Sources{Flags: settings}, Boots: smallLimits}, 1, 2, 3)
 	s.world.RunFor(5 * time.Second)
 	return s
 }
@@ -55,70 +34,26 @@ func smallLimits(w *env.World) {
 	}
 }
 
-// call sends a request to a node. A closed connection fails the test.
-func (s *adminScript) call(n *server.Node, q kmsg.Request) (response kmsg.Response) {
-	s.t.Helper()
-	s.clients++
-	s.world.AddClient(fmt.Sprint("admin-", s.clients), func(w *env.World) {
-		w.Loop.Spawn("call", func(t *task.Task) {
-			options := client.Options{World: w, Stamp: func() int64 { return 1 },
-				Healed: func() bool { return true }, Complain: func(text string) { s.t.Error(text) }}
-			if conn, err := client.Dial(t, options, n.Address(), t.Now().Plus(time.Second)); err == nil {
-				_, response = conn.Call(t, q)
-				conn.Close()
-			}
-		})
-	})
-	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return response == nil })
-	if response == nil {
-		s.t.Fatalf("no response to %s", kmsg.NameForKey(q.Key()))
-	}
-	return response
-}
-
-func (s *adminScript) create(n *server.Node, topic string, replicas ...int32) kafka.ErrorCode {
-	s.t.Helper()
-	r := s.call(n, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000,
-		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
-			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: replicas}}}}})
-	return kafka.ErrorCode(r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode)
-}
-
-// reassign moves partition 0 of a topic. Without replicas it cancels the reassignment.
-func (s *adminScript) reassign(n *server.Node, topic string, replicas ...int32) {
-	s.t.Helper()
-	s.call(n, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 1000,
-		AllowReplicationFactorChange: true,
-		Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic,
-			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}}}})
-}
-
 // roles returns the active controller and the two other nodes.
-func (s *adminScript) roles() (active, a, b *server.Node) {
+func (s *rig) roles() (active, a, b *server.Node) {
 	i := int(s.nodes[0].Quorum().Leader()) - 1
 	return s.nodes[i], s.nodes[(i+1)%3], s.nodes[(i+2)%3]
 }
 
-func (s *adminScript) kill(n *server.Node, thenWait time.Duration) {
-	n.KeepDown()
-	n.Kill()
-	s.world.RunFor(thenWait)
-}
-
-func (s *adminScript) partition(n *server.Node, topic string) *image.Partition {
+func (s *rig) partition(n *server.Node, topic string) *image.Partition {
 	return n.Shards()[0].Metadata().Topic(topic).Partition(0)
 }
 
 func TestForwardingOutlivesTheController(t *testing.T) {
 	for name, test := range map[string]struct {
-		fault func(s *adminScript, active, other *server.Node)
+		fault func(s *rig, active, other *server.Node)
 		want  kafka.ErrorCode
 	}{
 		"killed before the request is sent": {
-			func(s *adminScript, active, _ *server.Node) { s.kill(active, 5*time.Millisecond) }, kafka.None},
+			func(s *rig, active, _ *server.Node) { s.kill(active, 5*time.Millisecond) }, kafka.None},
 		"hangs with the request": {
-			func(_ *adminScript, active, _ *server.Node) { active.Pause() }, kafka.ErrNotController},
-		"majority lost": {func(s *adminScript, active, other *server.Node) {
+			func(_ *rig, active, _ *server.Node) { active.Pause() }, kafka.ErrNotController},
+		"majority lost": {func(s *rig, active, other *server.Node) {
 			s.kill(active, 0)
 			s.kill(other, time.Second)
 		}, kafka.ErrRequestTimedOut},
@@ -249,11 +184,8 @@ func TestEnablingUncleanElectionEndsAnOutage(t *testing.T) {
 	if leader := s.partition(active, "orders").Leader; leader != kafka.NoBroker {
 		t.Fatalf("broker %d leads without the last ISR member", leader)
 	}
-	s.call(active, &kmsg.IncrementalAlterConfigsRequest{
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: config.UncleanLeaderElection, Value: new("true")}}}}})
+	s.cluster.WaiveCommittedRecords("orders")
+	s.setConfigs(active, "orders", config.UncleanLeaderElection+"=true")
 	s.world.RunFor(time.Second)
 	if leader := s.partition(active, "orders").Leader; leader != b.ID {
 		t.Errorf("leader %d, want %d", leader, b.ID)

@@ -16,7 +16,7 @@ var noScrub = config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"}
 
 // consume fetches from the leader once, and returns the records.
 func (r *corruptionTest) consume(offset kafka.Offset) (records []byte) {
-	r.asClient("consumer", func(on *task.Task, of *client.Client) {
+	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		conn := mustConnect(func() *client.Conn { return of.Leader(on, r.topic) })
 		if p := r.fetch(on, conn, offset, ""); p != nil {
 			records = p.RecordBatches
@@ -45,7 +45,7 @@ func TestOldRecordsOfTheActiveSegmentAreVerified(t *testing.T) {
 // newLargeLogTest appends batches of 600 kB up to offset largeLogEnd, and lets them age.
 func newLargeLogTest(t *testing.T) *corruptionTest {
 	r := newCorruptionTest(t, noScrub)
-	r.asClient("writer", func(on *task.Task, of *client.Client) {
+	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		b := batch.NewBuilder()
 		b.Append(-1, nil, make([]byte, 600_000))
 		for last := kafka.Offset(0); last < largeLogEnd-1; {

@@ -34,7 +34,7 @@ func newStaleRig(t *testing.T, history string) (r *diskRig, absent sim.LogDir) {
 		r.stop()
 		r.start()
 	}
-	restore := backUpDisk(r.node)
+	restore := r.backUpDisk(r.node)
 	if history == "moved" {
 		r.move()
 	}
@@ -95,7 +95,7 @@ func TestAReplicaOnADiskThatIsNewerThanTheBackupStaysOffline(t *testing.T) {
 	r := newDiskRig(t, rigOptions{dataDirs: []string{"/a"}})
 	r.create()
 	r.stop()
-	restore := backUpDisk(r.node)
+	restore := r.backUpDisk(r.node)
 	all := []sim.LogDir{r.node.LogDirs[0], r.node.AddDisk("/b")}
 	r.node.LogDirs = all
 	r.start()

@@ -32,7 +32,7 @@ func TestAPartitionThatIsNewerThanALiveSnapshotStaysOffline(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := newDiskRig(t, rigOptions{cluster: true})
-			restore := backUpDisk(r.node)
+			restore := r.backUpDisk(r.node)
 			r.create()
 			r.produce()
 			stop(r)
@@ -54,7 +54,7 @@ func TestAPartitionThatIsNewerThanALiveSnapshotStaysOffline(t *testing.T) {
 
 func TestAnUndetectedLiveSnapshotNamesItsEmptyPartitions(t *testing.T) {
 	r := newDiskRig(t, rigOptions{cluster: true})
-	restore := backUpDisk(r.node)
+	restore := r.backUpDisk(r.node)
 	r.create()
 	r.peer.Kill()
 	r.losePower()
@@ -107,7 +107,7 @@ func TestAShutdownRevealsALiveSnapshot(t *testing.T) {
 	for name, whole := range map[string]bool{"whole node": true, "data disk": false} {
 		t.Run(name, func(t *testing.T) {
 			r := newReplicatedRig(t)
-			restoreMetadata := backUpDisk(r.node)
+			restoreMetadata := r.backUpDisk(r.node)
 			restoreData := backUpFiles(r.node.LogDirs[0].Disk)
 			r.produce()
 			r.stop()
@@ -128,7 +128,7 @@ func TestAMoveRevealsALiveSnapshot(t *testing.T) {
 	r := newWrittenRig(t, rigOptions{cluster: true, dataDirs: []string{"/a", "/b"}})
 	r.world.RunFor(reportDelay)
 	source := r.node.LogDirs[r.home()]
-	restoreMetadata := backUpDisk(r.node)
+	restoreMetadata := r.backUpDisk(r.node)
 	restoreSource := backUpFiles(source.Disk)
 	r.move()
 	r.produce()

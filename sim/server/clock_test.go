@@ -246,10 +246,7 @@ func TestNewNodeDoesNotEndAClockProbation(t *testing.T) {
 	s := newClockTest(t, nodeIDs(1), "", 0)
 	s.fill()
 	s.nodes[0].MissetClock(year)
-	n, err := server.Add(s.world, server.Config{ID: 2, Cluster: nodeIDs(1), Joins: true, Shards: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
+	n := s.addNode(server.Config{ID: 2, Cluster: nodeIDs(1), Joins: true})
 	s.misset(year, false, n)
 	s.expectKept("record", "offset")
 	s.world.RunFor(afterProbation)
@@ -285,11 +282,11 @@ func TestStateFromAClockInTheFutureExpires(t *testing.T) {
 
 func TestTokenFromAClockInTheFutureExpires(t *testing.T) {
 	s := newAdminScript(t, config.Entry{Name: config.TokenSecret, Value: "secret"})
-	clockTest{adminScript: s}.misset(year, false, s.nodes...)
+	clockTest{s}.misset(year, false, s.nodes...)
 	active, _, _ := s.roles()
 	s.envelope(active, "", alice, "10.0.0.7",
 		&kmsg.CreateDelegationTokenRequest{Version: 3, MaxLifetimeMillis: 90_000})
-	clockTest{adminScript: s}.misset(-year, false, s.nodes...)
+	clockTest{s}.misset(-year, false, s.nodes...)
 	s.world.RunFor(time.Minute)
 	before := countTokens(active)
 	s.world.RunFor(2 * time.Minute)
@@ -311,7 +308,7 @@ func TestStandaloneClockBehindItsProducersIsReported(t *testing.T) {
 // An unfenced broker may lead partitions, so it must not be waiting for the clocks of other nodes.
 func TestClockIsCheckedBeforeUnfencing(t *testing.T) {
 	s := newClockTest(t, nodeIDs(1, 2, 3), "", 0, 0, 0)
-	leader := (&replicaSet{all: s.nodes}).controller()
+	leader := s.cluster.Controller()
 	n := s.nodes[int(leader.ID)%3]
 	silent := s.nodes[int(n.ID)%3]
 	s.kill(n, 0)

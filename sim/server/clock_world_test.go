@@ -9,7 +9,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/storage/dirstate"
@@ -36,34 +35,18 @@ min.insync.replicas=1
 )
 
 // clockTest has a topic with a replica on each broker, led by node 1, and a group.
-type clockTest struct {
-	*adminScript
-	// logged has the nodes' log messages.
-	logged *[]string
-}
+type clockTest struct{ *rig }
 
 // newClockTest starts a node for each clock error. Without voters the node is standalone.
 func newClockTest(t *testing.T, voters []kafka.BrokerID, settings string,
 	errors ...time.Duration) clockTest {
-	s := clockTest{&adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}, new([]string)}
-	boots := func(w *env.World) {
-		w.Log = func(_ env.Level, message string, _ ...any) { *s.logged = append(*s.logged, message) }
-	}
-	t.Cleanup(func() {
-		if report := s.world.Close(); report.Failure != nil {
-			t.Error(report)
-		}
-	})
+	s := clockTest{newRig(t, sim.Config{Seed: 1})}
 	var replicas []int32
 	for i, by := range errors {
-		n, err := server.Add(s.world, server.Config{ID: kafka.BrokerID(i + 1), Cluster: voters,
-			Joins: len(voters) == 1, Shards: 2, Boots: boots, Settings: config.Sources{
+		n := s.addNode(server.Config{ID: kafka.BrokerID(i + 1), Cluster: voters, Joins: len(voters) == 1,
+			Shards: 2, Settings: config.Sources{
 				File: clockSettings + strings.ReplaceAll(settings, " ", "\n")}})
-		if err != nil {
-			t.Fatal(err)
-		}
 		n.MissetClock(by)
-		s.nodes = append(s.nodes, n)
 		replicas = append(replicas, int32(n.ID))
 	}
 	s.world.RunFor(8 * time.Second)
@@ -144,7 +127,7 @@ func (s clockTest) expectConditions(n *server.Node, want dirstate.Conditions) {
 
 func (s clockTest) expectLogged(text string, want int) {
 	s.t.Helper()
-	if got := strings.Count(strings.Join(*s.logged, "\n"), text); got != want {
+	if got := s.countLogged(text); got != want {
 		s.t.Errorf("%q is logged %d times, want %d", text, got, want)
 	}
 }

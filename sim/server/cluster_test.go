@@ -2,7 +2,6 @@ package server_test
 
 import (
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -18,58 +17,45 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// cluster is three brokers and a producer that writes to a fully replicated topic.
-type cluster struct {
-	t     *testing.T
-	world *sim.World
-	nodes []*server.Node
+// ordersCluster is a cluster whose clients use the fully replicated topic orders.
+type ordersCluster struct {
+	*rig
 	// acknowledged maps each acknowledged offset to its record. longest is the longest pause between
 	// two acknowledgements.
 	acknowledged map[kafka.Offset]uint32
 	topic        kafka.TopicPartition
 	last         kafka.Instant
 	longest      time.Duration
-	stop, done   bool
+	// stop ends the producer, and done reports whether it has ended.
+	stop bool
+	done func() bool
 }
 
-func newCluster(t *testing.T, seed uint64, joins bool) *cluster {
-	c := &cluster{t: t, world: sim.New(sim.Config{Seed: seed}),
-		acknowledged: map[kafka.Offset]uint32{}}
-	ids := []kafka.BrokerID{1, 2, 3}
+func withOrders(r *rig) *ordersCluster {
+	return &ordersCluster{rig: r, acknowledged: map[kafka.Offset]uint32{}}
+}
+
+// newCluster adds three brokers and a producer.
+func newCluster(t *testing.T, seed uint64, joins bool) *ordersCluster {
+	c := withOrders(newRig(t, sim.Config{Seed: seed}))
+	ids := nodeIDs(1, 2, 3)
 	for _, id := range ids {
-		n, err := server.Add(c.world, server.Config{ID: id, Cluster: ids, Joins: joins,
-			Shards: 1 + int(id)%2,
+		c.addNode(server.Config{ID: id, Cluster: ids, Joins: joins, Shards: 1 + int(id)%2,
 			Settings: config.Sources{Flags: []config.Entry{{Name: config.MinInsyncReplicas, Value: "2"},
 				{Name: config.MetadataSnapshotBytes, Value: "4000"},
 				{Name: config.BrokerRack, Value: rackOf(id)},
 				{Name: config.ReplicaSelector, Value: config.RackAwareSelector}}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.nodes = append(c.nodes, n)
 	}
-	c.world.AddClient("client", func(w *env.World) {
-		w.Loop.Spawn("write", func(on *task.Task) { c.write(on, w) })
-	})
+	c.done = c.spawn(c.write)
 	return c
 }
 
 func rackOf(id kafka.BrokerID) string { return fmt.Sprint("rack-", id) }
 
-func (c *cluster) client(w *env.World) *client.Client {
-	stamps := int64(0)
-	return client.New(client.Options{World: w, ClientID: "test",
-		Stamp:    func() int64 { stamps++; return stamps },
-		Complain: func(sentence string) { c.t.Error(sentence) }},
-		c.nodes[0].Address(), c.nodes[1].Address(), c.nodes[2].Address())
-}
-
 // write creates the topic, produces records until stopped, and then reads them all back.
-func (c *cluster) write(on *task.Task, w *env.World) {
-	of := c.client(w)
-	defer of.Close()
+func (c *ordersCluster) write(on *task.Task, w *env.World, of *client.Client) {
 	for c.topic.Topic.IsZero() {
-		c.create(on, of)
+		c.createOrders(on, of)
 	}
 	builder := client.Builder{}
 	c.last = on.Now()
@@ -89,10 +75,9 @@ func (c *cluster) write(on *task.Task, w *env.World) {
 	}
 	c.readAll(on, of)
 	c.checkRackAwareFetch(on, of)
-	c.done = true
 }
 
-func (c *cluster) create(on *task.Task, of *client.Client) {
+func (c *ordersCluster) createOrders(on *task.Task, of *client.Client) {
 	conn := of.Any(on)
 	if conn == nil {
 		return
@@ -113,7 +98,7 @@ func (c *cluster) create(on *task.Task, of *client.Client) {
 	on.Sleep(50 * time.Millisecond)
 }
 
-func (c *cluster) produce(on *task.Task, of *client.Client, records []byte) (kafka.Offset, bool) {
+func (c *ordersCluster) produce(on *task.Task, of *client.Client, records []byte) (kafka.Offset, bool) {
 	conn := of.Leader(on, c.topic)
 	if conn == nil {
 		return 0, false
@@ -137,7 +122,7 @@ func (c *cluster) produce(on *task.Task, of *client.Client, records []byte) (kaf
 }
 
 // readAll checks that every acknowledged offset can be fetched.
-func (c *cluster) readAll(on *task.Task, of *client.Client) {
+func (c *ordersCluster) readAll(on *task.Task, of *client.Client) {
 	reader, offset := client.Reader{}, kafka.Offset(0)
 	end := kafka.Offset(0)
 	for at := range c.acknowledged {
@@ -171,7 +156,7 @@ func (c *cluster) readAll(on *task.Task, of *client.Client) {
 }
 
 // fetch fetches from an offset as a consumer in the given rack. It returns nil on any error.
-func (c *cluster) fetch(on *task.Task, conn *client.Conn, offset kafka.Offset,
+func (c *ordersCluster) fetch(on *task.Task, conn *client.Conn, offset kafka.Offset,
 	rack string) *kmsg.FetchResponseTopicPartition {
 	q := kmsg.NewPtrFetchRequest()
 	q.Version, q.MaxWaitMillis, q.MaxBytes, q.SessionEpoch, q.Rack = 13, 100, 1<<20, -1, rack
@@ -199,7 +184,7 @@ func mustConnect(connect func() *client.Conn) *client.Conn {
 // checkRackAwareFetch checks that the leader redirects a consumer to the replica in the consumer's
 // rack, and that this replica serves the fetch. A consumer in the leader's rack or in an unknown
 // rack is not redirected.
-func (c *cluster) checkRackAwareFetch(on *task.Task, of *client.Client) {
+func (c *ordersCluster) checkRackAwareFetch(on *task.Task, of *client.Client) {
 	leader := c.leader().ID
 	toLeader := func() *client.Conn {
 		return mustConnect(func() *client.Conn { return of.Leader(on, c.topic) })
@@ -228,36 +213,13 @@ func (c *cluster) checkRackAwareFetch(on *task.Task, of *client.Client) {
 	}
 }
 
-func (c *cluster) leader() *server.Node {
-	for _, n := range c.nodes {
-		for _, shard := range n.Shards() {
-			for id, replica := range shard.Replicas() {
-				if n.Up() && id == c.topic && replica.Leads() {
-					return n
-				}
-			}
-		}
-	}
-	return nil
-}
+func (c *ordersCluster) leader() *server.Node { return c.cluster.Leader("orders", 0) }
 
-func (c *cluster) end() {
+// end stops the producer, which then reads its records.
+func (c *ordersCluster) end() {
+	c.t.Helper()
 	c.stop = true
-	c.world.RunFor(30 * time.Second)
-	var waits []string
-	for _, n := range c.nodes {
-		waits = append(waits, n.Stories()...)
-	}
-	report := c.world.Close()
-	if report.Failure != nil || !c.done {
-		c.t.Errorf("done: %v, %s", c.done, report)
-	}
-	if c.t.Failed() {
-		c.t.Log(strings.Join(waits, "\n"))
-		for _, n := range c.nodes {
-			c.t.Log(n.Name(), n.LastWord())
-		}
-	}
+	c.await("the producer ends", c.done)
 }
 
 // Three brokers form a static or dynamic quorum, and lose no acknowledged record while the

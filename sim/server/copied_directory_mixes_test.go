@@ -15,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/config"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/testing/suite"
 	"odradek/sim/server"
 )
@@ -87,7 +88,7 @@ func (r *copyRig) take(state string) dirCopy {
 	case afterStop:
 		r.stop()
 	}
-	return dirCopy{filesOf(r.node), r.topic, maps.Clone(r.acknowledged), r.committed}
+	return dirCopy{cluster.CopyFiles(r.node.Disk()), r.topic, maps.Clone(r.acknowledged), r.committed}
 }
 
 func (r *copyRig) expect(c dirCopy) {
@@ -101,12 +102,7 @@ func (r *copyRig) install(c dirCopy) {
 	if r.node.Up() {
 		r.node.Kill()
 	}
-	for _, name := range r.node.Disk().Names("") {
-		r.node.Disk().RemoveAll(name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(c.files)) {
-		r.node.Disk().Put(name, c.files[name])
-	}
+	cluster.RestoreFiles(r.node.Disk(), c.files)
 	r.expect(c)
 }
 
@@ -132,7 +128,7 @@ func (r *copyRig) tryStart(c dirCopy) (started bool) {
 }
 
 func (r *copyRig) expectSegmentsOf(c dirCopy) {
-	now := filesOf(r.node)
+	now := cluster.CopyFiles(r.node.Disk())
 	for name, before := range c.files {
 		if strings.HasSuffix(name, ".log") && !bytes.HasPrefix(now[name], before) {
 			r.t.Errorf("%s has changed; last exit: %v", name, r.node.LastWord())

@@ -2,27 +2,12 @@ package server_test
 
 import (
 	"maps"
-	"path"
 	"slices"
 	"testing"
 
 	"odradek/core/metadata/config"
-	"odradek/sim/server"
+	"odradek/internal/simkit/cluster"
 )
-
-// filesOf returns the contents of all files of a node by name, as one pass of a copy reads them.
-func filesOf(n *server.Node) map[string][]byte {
-	files := map[string][]byte{}
-	for _, dir := range append(n.Disk().Names(""), "") {
-		for _, name := range n.Disk().Names(dir) {
-			name = path.Join(dir, name)
-			if contents, isFile := n.Disk().Contents(name); isFile {
-				files[name] = contents
-			}
-		}
-	}
-	return files
-}
 
 // An operator copies a directory while its node runs, and again after a clean shutdown. The second
 // pass deletes nothing, so the copy keeps the journal of the first.
@@ -30,13 +15,13 @@ func TestSecondCopyPassKeepsAllRecords(t *testing.T) {
 	for _, restarts := range []int{0, 1} {
 		s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 		s.assignTo(s.first)
-		firstPass := filesOf(s.first)
+		firstPass := cluster.CopyFiles(s.first.Disk())
 		for range restarts {
 			s.steps(s.first.Stop, s.first.Start)
 		}
 		s.steps(s.commit, s.commit, s.first.Stop)
 
-		secondPass := filesOf(s.first)
+		secondPass := cluster.CopyFiles(s.first.Disk())
 		for _, name := range slices.Sorted(maps.Keys(firstPass)) {
 			if _, overwritten := secondPass[name]; !overwritten {
 				s.first.Disk().Put(name, firstPass[name])

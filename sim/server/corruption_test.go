@@ -26,34 +26,17 @@ const (
 // corruptionTest is an idle cluster with one partition of equally large batches, all synced to
 // disk.
 type corruptionTest struct {
-	*cluster
+	*ordersCluster
 	intact []byte
-	logged strings.Builder
 }
 
 func newCorruptionTest(t *testing.T, settings ...config.Entry) *corruptionTest {
-	r := &corruptionTest{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}}
-	ids := []kafka.BrokerID{1, 2, 3}
-	for _, id := range ids {
-		n, err := server.Add(r.world, server.Config{ID: id, Cluster: ids, Shards: 1,
-			Settings: config.Sources{Flags: settings}, Boots: func(w *env.World) {
-				w.Log = func(_ env.Level, message string, attrs ...any) {
-					fmt.Fprintln(&r.logged, id, message, attrs)
-				}
-			}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		r.nodes = append(r.nodes, n)
-	}
-	t.Cleanup(func() {
-		if report := r.world.Close(); report.Failure != nil || t.Failed() {
-			t.Errorf("%s\n%s", report, r.logged.String())
-		}
-	})
-	r.asClient("writer", func(on *task.Task, of *client.Client) {
+	r := &corruptionTest{ordersCluster: withOrders(newRig(t, sim.Config{Seed: 1}))}
+	r.addNodes(server.Config{Cluster: nodeIDs(1, 2, 3), Settings: config.Sources{Flags: settings}},
+		1, 2, 3)
+	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		for r.topic.Topic.IsZero() {
-			r.create(on, of)
+			r.createOrders(on, of)
 		}
 		b := batch.NewBuilder()
 		b.Append(-1, nil, make([]byte, 20_000))
@@ -76,24 +59,12 @@ func newCorruptionTest(t *testing.T, settings ...config.Entry) *corruptionTest {
 	return r
 }
 
-func (r *corruptionTest) asClient(name string, body func(*task.Task, *client.Client)) {
-	done := false
-	r.world.AddClient(name, func(w *env.World) {
-		w.Loop.Spawn(name, func(on *task.Task) {
-			of := r.client(w)
-			defer of.Close()
-			body(on, of)
-			done = true
-		})
-	})
-	r.await(name, func() bool { return done })
-}
-
+// await is like rig.await for a condition that is too expensive to check after each event.
 func (r *corruptionTest) await(what string, holds func() bool) {
 	r.t.Helper()
 	for i := 0; !holds(); i++ {
-		if r.world.RunFor(200 * time.Millisecond); i == 200 {
-			r.t.Fatalf("timeout waiting for %s", what)
+		if !r.world.RunFor(200*time.Millisecond) || i == 200 {
+			r.t.Fatalf("timed out waiting for: %s", what)
 		}
 	}
 }
@@ -117,8 +88,6 @@ func (r *corruptionTest) flip(n *server.Node, number, at int) {
 	}
 }
 
-func (r *corruptionTest) count(text string) int { return strings.Count(r.logged.String(), text) }
-
 func (r *corruptionTest) follower() *server.Node { return r.nodes[int(r.leader().ID)%3] }
 
 func TestNewFollowerOfCorruptLeader(t *testing.T) {
@@ -132,7 +101,7 @@ func TestNewFollowerOfCorruptLeader(t *testing.T) {
 			follower.Kill()
 			follower.Disk().RemoveAll("orders-0")
 			r.await("the repair", r.converged)
-			if r.count("handing over leadership of a corrupt") != 1 || r.count("rejected a fetch") > 0 {
+			if r.countLogged("handing over leadership of a corrupt") != 1 || r.countLogged("rejected a fetch") > 0 {
 				t.Error("the leader must hand over once, and send nothing corrupt")
 			}
 		})
@@ -142,7 +111,7 @@ func TestNewFollowerOfCorruptLeader(t *testing.T) {
 func TestConsumerRetryTriggersRepair(t *testing.T) {
 	r := newCorruptionTest(t)
 	r.flip(r.leader(), 5, 200)
-	r.asClient("consumer", func(on *task.Task, of *client.Client) {
+	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		for range 2 {
 			r.fetch(on, mustConnect(func() *client.Conn { return of.Leader(on, r.topic) }), 5, "")
 			on.Sleep(100 * time.Millisecond)
@@ -156,7 +125,7 @@ func TestConsumerRetryTriggersRepair(t *testing.T) {
 func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 	r := newCorruptionTest(t, config.Entry{Name: "log.segment.bytes", Value: "1048576"},
 		config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"})
-	r.asClient("roller", func(on *task.Task, of *client.Client) {
+	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		b := batch.NewBuilder()
 		b.Append(-1, nil, make([]byte, 700_000))
 		r.produce(on, of, b.Build())
@@ -166,7 +135,7 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 		r.fetch(on, mustConnect(func() *client.Conn { return of.Leader(on, r.topic) }), offset, "")
 	}
 	l := r.leader().Shards()[0].Replica(r.topic).Log
-	r.asClient("first", consume)
+	r.doWithin(time.Minute, consume)
 	if l.NoteRead(5, 6, 0) || l.NoteRead(batchCount, batchCount+1, 0) {
 		t.Error("a verified range and a recent append must not need verification")
 	}
@@ -176,7 +145,7 @@ func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {
 	offset++ // use a new offset, because refetching the same one would trigger verification by itself
 	r.flip(r.leader(), 6, 200)
 	r.world.RunFor(61 * time.Second)
-	r.asClient("second", consume)
+	r.doWithin(time.Minute, consume)
 	r.await("the repair", r.converged)
 }
 
@@ -192,8 +161,8 @@ func TestRepairKeepsTheLastCopy(t *testing.T) {
 	r.intact[15*len(r.intact)/batchCount+100] ^= 1
 	r.world.RunFor(time.Minute)
 	r.await("the repair of all other batches", r.converged)
-	if r.count("delete-records orders --partition 0 --before 16") != 3 ||
-		r.count("handing over leadership of a corrupt") > 12 {
+	if r.countLogged("delete-records orders --partition 0 --before 16") != 3 ||
+		r.countLogged("handing over leadership of a corrupt") > 12 {
 		t.Error("each node must log the remedy once, and leadership must settle")
 	}
 }
@@ -232,7 +201,7 @@ func TestScrubResumesAfterRestarts(t *testing.T) {
 	n.Disk().RemoveAll("odradek.scrub-0")
 	r.flip(n, batchCount-1, 100)
 	restarts := 0
-	for ; restarts < 20 && r.count("found a corrupt batch") == 0; restarts++ {
+	for ; restarts < 20 && r.countLogged("found a corrupt batch") == 0; restarts++ {
 		r.await("a restart", func() bool { return n.Up() && n.Serves() })
 		r.world.RunFor(4 * time.Second)
 		n.Kill()
@@ -257,11 +226,9 @@ func TestNewVoterOfCorruptMetadata(t *testing.T) {
 			n := r.nodes[2]
 			n.Kill()
 			before := n.Incarnations()
-			for _, name := range n.Disk().Names("") {
-				n.Disk().RemoveAll(name)
-			}
+			r.emptyDisk(n)
 			r.await("the new disk to catch up", r.converged)
-			if n.Incarnations() != before+1 || r.count("replacing corrupt metadata") == 0 {
+			if n.Incarnations() != before+1 || r.countLogged("replacing corrupt metadata") == 0 {
 				t.Errorf("%d starts: %v", n.Incarnations()-before, n.LastWord())
 			}
 		})
@@ -284,11 +251,9 @@ func TestFollowersRejectACorruptResponse(t *testing.T) {
 			b := batch.NewBuilder()
 			b.Append(-1, nil, make([]byte, 20_000))
 			records := b.Build()
-			for _, name := range []string{"first", "second"} {
+			for range 2 {
 				r.intact, _ = leader.Disk().Contents(firstSegment)
-				r.world.AddClient(name, func(w *env.World) {
-					w.Loop.Spawn(name, func(on *task.Task) { r.produce(on, r.client(w), records) })
-				})
+				r.spawn(func(on *task.Task, _ *env.World, of *client.Client) { r.produce(on, of, records) })
 				r.world.RunFor(200 * time.Millisecond)
 			}
 			leader.Disk().Corrupt(firstSegment, int64(len(r.intact)+at), 0x80)
@@ -296,7 +261,7 @@ func TestFollowersRejectACorruptResponse(t *testing.T) {
 			for _, n := range r.nodes {
 				starts -= n.Incarnations()
 			}
-			if rejected := r.count("rejected a fetch"); starts != 0 || rejected == 0 || rejected > 4 {
+			if rejected := r.countLogged("rejected a fetch"); starts != 0 || rejected == 0 || rejected > 4 {
 				t.Errorf("%d restarts, %d rejected responses", -starts, rejected)
 			}
 		})

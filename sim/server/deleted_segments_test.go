@@ -39,10 +39,7 @@ func newSegmentRig(t *testing.T, replicas ...int32) *diskRig {
 }
 
 func (r *diskRig) configure(name, value string) {
-	r.call(r.controller(), &kmsg.IncrementalAlterConfigsRequest{Version: 1,
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}})
+	r.setConfigs(r.controller(), "orders", name+"="+value)
 }
 
 // deleteSegments deletes the files with a suffix of the segments at some offsets.
@@ -130,7 +127,7 @@ func TestDeletedOldestSegmentsAdvanceTheLogStart(t *testing.T) {
 					r.losePower()
 					r.start()
 					r.expectStart(kafka.Offset(len(bases)))
-					if n := strings.Count(r.messages.String(), shortenedWarning); n != 1 {
+					if n := r.countLogged(shortenedWarning); n != 1 {
 						t.Errorf("got %d warnings:\n%s", n, &r.messages)
 					}
 				})

@@ -4,12 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/internal/testing/logaudit"
-	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -34,16 +30,11 @@ func TestAShutdownWithIncompleteFilesIsNotClean(t *testing.T) {
 
 // The reference model accepts a new leader epoch of a standalone node only after a restart.
 func TestAStandaloneNodeKeepsItsLeaderEpochThroughAStall(t *testing.T) {
-	s := &replicaSet{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1})}}
-	defer s.world.Close()
-	n, err := server.Add(s.world, server.Config{ID: 1, Shards: 2})
-	suite.NoError(t, err)
-	s.nodes = []*server.Node{n, n, n} // the client's bootstrap list
-	s.driver = s.world.AddClient("client", func(*env.World) {})
+	s := newRig(t, sim.Config{Seed: 1})
+	n := s.addNode(server.Config{ID: 1, Shards: 2})
 	s.world.RunFor(time.Second)
-	s.request(&kmsg.CreateTopicsRequest{Version: 4, TimeoutMillis: 1000,
-		Topics: []kmsg.CreateTopicsRequestTopic{
-			{Topic: "orders", NumPartitions: 1, ReplicationFactor: 1}}})
+	s.create(n, "orders", 1)
+	s.world.RunFor(3 * time.Second)
 	n.Disk().Stall()
 	resume := n.PauseShard(1)
 	s.world.RunFor(time.Minute)

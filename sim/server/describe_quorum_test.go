@@ -11,7 +11,7 @@ import (
 )
 
 // localView sends DescribeQuorum with the tag that prevents forwarding.
-func (s *adminScript) localView(n *server.Node) *kmsg.DescribeQuorumResponse {
+func (s *rig) localView(n *server.Node) *kmsg.DescribeQuorumResponse {
 	q := &kmsg.DescribeQuorumRequest{Version: 2, Topics: []kmsg.DescribeQuorumRequestTopic{{
 		Topic: kafka.MetadataTopic, Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}}
 	q.UnknownTags.Set(10_002, []byte{})

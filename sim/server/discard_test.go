@@ -26,6 +26,7 @@ func (s *replicaSet) request(q kmsg.Request) {
 }
 
 func (s *replicaSet) electUncleanly() {
+	s.cluster.WaiveCommittedRecords("orders")
 	s.request(&kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1, TimeoutMillis: 1000,
 		Topics: []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0}}}})
 }

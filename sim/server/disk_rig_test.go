@@ -16,10 +16,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
-	"odradek/core/task"
-	"odradek/internal/testing/suite"
 	"odradek/sim"
-	"odradek/sim/client"
 	"odradek/sim/disk"
 	"odradek/sim/server"
 )
@@ -31,16 +28,12 @@ const (
 	// rigTimeout bounds the wait for something that must happen, and rigPause the wait for something
 	// that may.
 	rigTimeout, rigPause = 20 * time.Second, 200 * time.Millisecond
-	// rigLinesMax limits the log that a failure prints.
-	rigLinesMax = 30
 )
 
 // diskRig is a broker whose disks a test changes between runs, and one partition.
 type diskRig struct {
-	t      testing.TB
-	world  *sim.World
-	driver *sim.Node
-	node   *server.Node
+	*rig
+	node *server.Node
 	// peer is the only voter and a second broker. It is nil if node is standalone.
 	peer *server.Node
 	// topic is the current ID of the topic, and acknowledged has its values by offset.
@@ -48,8 +41,6 @@ type diskRig struct {
 	acknowledged map[kafka.Offset][]byte
 	sent         int
 	key          []byte
-	// messages is the log of all nodes.
-	messages bytes.Buffer
 }
 
 type rigOptions struct {
@@ -64,27 +55,10 @@ type rigOptions struct {
 
 // newDiskRig starts the nodes, without a topic.
 func newDiskRig(t testing.TB, o rigOptions) *diskRig {
-	r := &diskRig{t: t, world: sim.New(sim.Config{Seed: 1, Log: true})}
+	r := &diskRig{rig: newRig(t, sim.Config{Seed: 1})}
 	r.key = append(r.key, make([]byte, o.keyBytes)...)
-	t.Cleanup(func() {
-		report := r.world.Close()
-		if report.Failure != nil {
-			t.Error(report.Failure)
-		}
-		if t.Failed() {
-			lines := slices.DeleteFunc(report.Story,
-				func(line string) bool { return !strings.Contains(line, r.node.Name()) })
-			lines = lines[max(0, len(lines)-rigLinesMax):]
-			t.Logf("the node's last events:\n%s", strings.Join(lines, "\n"))
-		}
-	})
 	c := server.Config{ID: 1, Shards: 2, Journal: journal.Options{FileBytes: 64 << 10}}
 	c.Boots = func(w *env.World) {
-		w.Log = func(level env.Level, message string, attrs ...any) {
-			if level >= env.LevelInfo {
-				fmt.Fprintln(&r.messages, message, attrs)
-			}
-		}
 		w.Lower = func(name string, lowest, usual int) int {
 			applies := name == "logs created with a directory" || strings.Contains(name, "catalogue")
 			if o.lowLimits && applies {
@@ -107,31 +81,15 @@ func newDiskRig(t testing.TB, o rigOptions) *diskRig {
 		r.peer = r.add(c)
 		r.await("the peer starts", r.peer.Serves)
 	}
-	r.driver = r.world.AddClient("client", func(*env.World) {})
 	r.await("the node starts", r.node.Serves)
 	return r
 }
 
 func (r *diskRig) add(c server.Config) *server.Node {
-	n := suite.Must(server.Add(r.world, c))
+	n := r.addNode(c)
 	n.ClusterID = kafka.TopicID{7}.String()
 	n.KeepDown()
-	n.Disk().FileKind = func(name string) string { return strings.TrimSuffix(name, ".new") }
 	return n
-}
-
-// within runs the world until done is true, for at most d.
-func (r *diskRig) within(d time.Duration, done func() bool) bool {
-	r.world.RunWhile(r.world.Now().Plus(d), func() bool { return !done() })
-	return done()
-}
-
-func (r *diskRig) await(what string, done func() bool) {
-	r.t.Helper()
-	if !r.within(rigTimeout, done) {
-		r.t.Fatalf("timed out waiting until %s; partition: %+v; last exit: %v", what, r.partition(),
-			r.node.LastWord())
-	}
 }
 
 func (r *diskRig) start() { r.startNode(r.node) }
@@ -196,29 +154,13 @@ func (r *diskRig) leader() *server.Node {
 
 func (r *diskRig) isOnline() bool { return r.leader() != nil }
 
-func (r *diskRig) call(n *server.Node, q kmsg.Request) (response kmsg.Response) {
-	r.driver.Spawn(0, "call", func(t *task.Task, w *env.World) {
-		options := client.Options{World: w, Stamp: func() int64 { return 1 },
-			Healed: func() bool { return true }, Complain: func(text string) { r.t.Error(text) }}
-		if conn, err := client.Dial(t, options, n.Address(), t.Now().Plus(time.Second)); err == nil {
-			_, response = conn.Call(t, q)
-			conn.Close()
-		}
-	})
-	r.await(kmsg.NameForKey(q.Key())+" returns", func() bool { return response != nil })
-	return response
-}
-
 // create creates the topic with the node as its only replica, after deleting any old one.
 func (r *diskRig) create() {
 	if !r.topic.IsZero() {
 		r.call(r.controller(), &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 1000,
 			TopicNames: []string{"orders"}})
 	}
-	response := r.call(r.controller(), &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
-		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: "orders", NumPartitions: -1,
-			ReplicationFactor: -1,
-			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{{Replicas: []int32{1}}}}}})
+	response := r.call(r.controller(), creation("orders", 1))
 	result := response.(*kmsg.CreateTopicsResponse).Topics[0]
 	if result.ErrorCode != 0 {
 		r.t.Fatalf("CreateTopics: %v", kafka.ErrorCode(result.ErrorCode))
@@ -318,9 +260,7 @@ func (r *diskRig) move() (moved bool) {
 
 // assign reassigns the partition, and reports whether that completes within a timeout.
 func (r *diskRig) assign(timeout time.Duration, replicas ...int32) bool {
-	r.call(r.peer, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: 1000,
-		Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: "orders",
-			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Replicas: replicas}}}}})
+	r.reassign(r.peer, "orders", replicas...)
 	return r.within(timeout, func() bool {
 		p := r.partition()
 		return len(p.Replicas) == len(replicas) && len(p.ISR) == len(replicas) &&

@@ -78,7 +78,7 @@ func runDiskSequence(c *enumerate.Case, cluster bool, rounds, actions int) {
 		dataDirs: []string{"/a", "/b"}, lowLimits: c.Choose("", "lower the limits") == 1})}
 	s.create()
 	if !cluster {
-		s.restoreMetadata = backUpDisk(s.node)
+		s.restoreMetadata = s.backUpDisk(s.node)
 	}
 	if c.Choose("produce", "leave the partition empty") == 0 {
 		s.produce()
@@ -269,10 +269,11 @@ func (s *diskSequence) bringBack() {
 // bootWithoutMetadata lets the voter found an empty cluster with the same ID, while the node has
 // only its data disks. It then mounts the metadata disks again.
 func (s *diskSequence) bootWithoutMetadata() {
+	s.cluster.WaiveMetadataHistory()
 	s.peer.Kill()
-	mountPeer, mountNode := backUpDisk(s.peer), backUpDisk(s.node)
-	emptyDisk(s.peer)
-	emptyDisk(s.node)
+	mountPeer, mountNode := s.backUpDisk(s.peer), s.backUpDisk(s.node)
+	s.emptyDisk(s.peer)
+	s.emptyDisk(s.node)
 	s.startNode(s.peer)
 	s.node.Start()
 	s.within(time.Second, func() bool { return !s.node.Up() })
@@ -280,5 +281,6 @@ func (s *diskSequence) bootWithoutMetadata() {
 	s.peer.Kill()
 	mountPeer()
 	mountNode()
+	s.cluster.BeginHistory()
 	s.startNode(s.peer)
 }

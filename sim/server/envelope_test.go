@@ -1,7 +1,6 @@
 package server_test
 
 import (
-	"fmt"
 	"reflect"
 	"testing"
 	"time"
@@ -25,30 +24,24 @@ const (
 // envelope forwards a flexible-version request in an Envelope, as a broker does. If software is not
 // empty, it first sends an ApiVersions request with that client software name. It returns the
 // Envelope's error code or, if that is NONE, the inner response's error code.
-func (s *adminScript) envelope(to *server.Node, software, principal, host string,
+func (s *rig) envelope(to *server.Node, software, principal, host string,
 	q kmsg.Request) kafka.ErrorCode {
 	s.t.Helper()
 	var response kmsg.Response
-	s.clients++
-	s.world.AddClient(fmt.Sprint("forwarder-", s.clients), func(w *env.World) {
-		w.Loop.Spawn("forward", func(t *task.Task) {
-			options := client.Options{World: w, Stamp: func() int64 { return 1 },
-				Healed: func() bool { return true }, Complain: func(text string) { s.t.Error(text) }}
-			conn, err := client.Dial(t, options, to.PeersAddress(), t.Now().Plus(time.Second))
-			if err != nil {
-				return
-			}
-			defer conn.Close()
-			if software != "" {
-				conn.Call(t, &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: software,
-					ClientSoftwareVersion: "1"})
-			}
-			_, response = conn.Call(t, &kmsg.EnvelopeRequest{
-				RequestData:      kmsg.NewRequestFormatter().AppendRequest(nil, q, 0)[4:],
-				RequestPrincipal: []byte(principal), ClientHostAddress: []byte(host)})
-		})
+	s.run(time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
+		conn, err := s.dial(t, w, to.PeersAddress())
+		if err != nil {
+			return
+		}
+		defer conn.Close()
+		if software != "" {
+			conn.Call(t, &kmsg.ApiVersionsRequest{Version: 4, ClientSoftwareName: software,
+				ClientSoftwareVersion: "1"})
+		}
+		_, response = conn.Call(t, &kmsg.EnvelopeRequest{
+			RequestData:      kmsg.NewRequestFormatter().AppendRequest(nil, q, 0)[4:],
+			RequestPrincipal: []byte(principal), ClientHostAddress: []byte(host)})
 	})
-	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return response == nil })
 	outer, ok := response.(*kmsg.EnvelopeResponse)
 	if !ok {
 		s.t.Fatal("no response to the Envelope")

@@ -20,20 +20,16 @@ import (
 // snapshots and restarts, unless the controller still runs.
 func TestUnregisterController(t *testing.T) {
 	m, voters := newMembers(t), nodeIDs(1, 2, 3)
-	for id := kafka.BrokerID(1); id <= 4; id++ {
-		n, err := server.Add(m.world, server.Config{ID: id, Cluster: voters, OnlyController: id < 4,
-			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
-				{Name: config.MetadataSnapshotBytes, Value: "1"}}}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		m.node[id] = n
-	}
+	c := server.Config{Cluster: voters, OnlyController: true, Settings: config.Sources{
+		Flags: []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "1"}}}}
+	m.addNodes(c, voters...)
+	c.OnlyController = false
+	m.addNodes(c, 4)
 	m.agree(3, 1, 2, 3, 4)
-	s, broker := &adminScript{t: t, world: m.world}, m.node[4]
+	broker := m.node[4]
 	unregister := func(id kafka.BrokerID, want kafka.ErrorCode) {
 		t.Helper()
-		r := s.call(broker, &kmsg.UnregisterControllerRequest{ControllerID: int32(id)})
+		r := m.call(broker, &kmsg.UnregisterControllerRequest{ControllerID: int32(id)})
 		if got := kafka.ErrorCode(r.(*kmsg.UnregisterControllerResponse).ErrorCode); got != want {
 			t.Fatalf("controller %d: got %v, want %v", id, got, want)
 		}
@@ -145,8 +141,7 @@ func TestFormerBrokerRegistersAgainOnceItIsFenced(t *testing.T) {
 
 func (m *members) upgradeToLatest(through *server.Node) {
 	m.Helper()
-	s := &adminScript{t: m.T, world: m.world}
-	r := s.call(through, &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: 5000,
+	r := m.call(through, &kmsg.UpdateFeaturesRequest{Version: 1, TimeoutMillis: 5000,
 		FeatureUpdates: []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
 			Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionLatest}}})
 	if code := r.(*kmsg.UpdateFeaturesResponse).ErrorCode; code != 0 {

@@ -57,7 +57,7 @@ func forkFromOutdatedController(t *testing.T, flags ...config.Entry) *replicaSet
 // fork kills controllers 5 and 6, and restarts the stopped controller 4 with --lost-voters. This
 // starts a new metadata history (a fork) from controller 4's log.
 func (s *replicaSet) fork() {
-	s.all[3].Lost = nodeIDs(5, 6)
+	s.giveUpVoters(s.all[3], 5, 6)
 	s.steps(s.all[4].Kill, s.all[5].Kill, s.all[3].Start)
 }
 
@@ -118,11 +118,7 @@ func TestRunningBrokersFollowTheSnapshotOfAForkOrExit(t *testing.T) {
 			s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 			s.steps(s.all[3].Stop)
 			for i := range lost {
-				s.call(s.first, &kmsg.IncrementalAlterConfigsRequest{
-					Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-						ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders",
-						Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-							{Name: "retention.ms", Value: new(fmt.Sprint(100_000_000 + i))}}}}})
+				s.setConfigs(s.first, "orders", fmt.Sprint("retention.ms=", 100_000_000+i))
 			}
 			s.world.RunFor(time.Second)
 			err := s.all[3].AddFlags(config.Entry{Name: config.MetadataSnapshotBytes, Value: "1"})
@@ -185,7 +181,7 @@ func TestForkWaitsBrieflyIfUncleanElectionIsEnabled(t *testing.T) {
 
 func TestForkDoesNotWaitForLostVoters(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
-	s.all[3].Lost = nodeIDs(3, 5)
+	s.giveUpVoters(s.all[3], 3, 5)
 	s.all[2].Kill()
 	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start)
 	s.world.RunFor(30 * time.Second)
@@ -198,7 +194,7 @@ func TestForkDoesNotWaitForLostVoters(t *testing.T) {
 func TestForkSurvivesAFailoverAfterItsVoterSet(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
 	n := s.all[3]
-	n.Lost = nodeIDs(3, 5)
+	s.giveUpVoters(n, 3, 5)
 	s.all[2].Kill()
 	s.steps(s.all[4].Kill, n.Kill)
 	n.Start()
@@ -237,7 +233,7 @@ func TestForkKnowsLostVotersThatTheSettingsOmit(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "2", 3, 4, 5)
 	_, err := s.all[3].Reconfigure(func(c *server.Config) { c.Cluster = nodeIDs(4) })
 	suite.NoError(t, err)
-	s.all[3].Lost = nodeIDs(3, 5)
+	s.giveUpVoters(s.all[3], 3, 5)
 	s.all[2].Kill()
 	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start)
 	s.world.RunFor(30 * time.Second)
@@ -265,9 +261,7 @@ func TestUpgradeLongAfterAForkKeepsTheLeaders(t *testing.T) {
 
 func TestForkRecoversAReplicaWhoseDiskIsReplacedMeanwhile(t *testing.T) {
 	s := forkWithOutdatedISR(t)
-	for _, name := range s.third.Disk().Names("") {
-		s.third.Disk().RemoveAll(name)
-	}
+	s.emptyDisk(s.third)
 	s.steps(s.second.Start, s.third.Start)
 	s.world.RunFor(40 * time.Second)
 	s.expect(nil, 0)
@@ -282,7 +276,7 @@ func TestForkRecoversAReplicaWhoseDiskIsReplacedMeanwhile(t *testing.T) {
 func TestForkWaitsForAnOperatorIfTheISRIsLost(t *testing.T) {
 	s := newReplicaSet(t, config.FlushDurable, "1", 3, 4, 5)
 	s.steps(s.all[0].Stop, s.all[1].Stop)
-	s.all[3].Lost = nodeIDs(3, 5)
+	s.giveUpVoters(s.all[3], 3, 5)
 	s.all[2].Kill()
 	s.steps(s.all[4].Kill, s.all[3].Kill, s.all[3].Start, s.all[0].Start, s.all[1].Start)
 	s.world.RunFor(2 * controller.RecoveryTimeout)

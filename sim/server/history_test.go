@@ -17,6 +17,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/client"
@@ -63,23 +64,20 @@ func (c untaggedConn) Send(chunks []env.Chunk) {
 
 func (c historyCase) start(t *testing.T, voters []kafka.BrokerID, ids ...kafka.BrokerID) *members {
 	m := newMembers(t)
-	for _, id := range ids {
-		settings := server.Config{ID: id, Cluster: voters, Joins: c.dynamic, Shards: 1}
-		if c.snapshots {
-			settings.Settings.Flags = []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "300"}}
-		}
-		if c.released {
-			settings.Boots = func(w *env.World) { w.Network = untaggedNetwork{w.Network} }
-		}
-		n, err := server.Add(m.world, settings)
-		if err != nil {
-			t.Fatal(err)
-		}
-		n.ClusterID, m.node[id] = "fixedByTheDeployment0A", n
-		if len(voters) == 1 && id == voters[0] {
-			// list the node as its own voter: without a voter list it would run standalone
-			m.configure(id, c.dynamic, id)
-		}
+	settings := server.Config{Cluster: voters, Joins: c.dynamic}
+	if c.snapshots {
+		settings.Settings.Flags = []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "300"}}
+	}
+	if c.released {
+		settings.Boots = func(w *env.World) { w.Network = untaggedNetwork{w.Network} }
+	}
+	m.addNodes(settings, ids...)
+	for _, n := range m.all {
+		n.ClusterID = "fixedByTheDeployment0A"
+	}
+	if len(voters) == 1 {
+		// list the node as its own voter: without a voter list it would run standalone
+		m.configure(voters[0], c.dynamic, voters[0])
 	}
 	m.agree(len(voters), ids...)
 	return m
@@ -99,13 +97,10 @@ func (m *members) createTopic(name string, on kafka.BrokerID) {
 }
 
 func (m *members) beginCreation(name string, on kafka.BrokerID) {
-	m.world.AddClient("create "+name, func(w *env.World) {
-		w.Loop.Spawn("create", func(t *task.Task) {
-			of := client.New(client.Options{World: w, ClientID: "test", Stamp: func() int64 { return 1 },
-				Complain: func(sentence string) { m.Error(sentence) }}, m.node[on].Address())
-			defer of.Close()
-			mustConnect(func() *client.Conn { return of.Any(t) }).Call(t, creation(name, on))
-		})
+	m.spawn(func(t *task.Task, w *env.World, _ *client.Client) {
+		of := client.New(m.options(w), m.node[on].Address())
+		defer of.Close()
+		mustConnect(func() *client.Conn { return of.Any(t) }).Call(t, creation(name, int32(on)))
 	})
 }
 
@@ -118,37 +113,25 @@ func (m *members) hasTopic(name string, on kafka.BrokerID) {
 
 // files returns the contents of a node's files whose paths begin with prefix.
 func (m *members) files(id kafka.BrokerID, prefix string) map[string][]byte {
-	all, d := map[string][]byte{}, m.node[id].Disk()
-	add := func(name string) {
-		if content, isFile := d.Contents(name); isFile && strings.HasPrefix(name, prefix) {
-			all[name] = content
-		}
-	}
-	for _, name := range d.Names("") {
-		add(name)
-		for _, inner := range d.Names(name) {
-			add(name + "/" + inner)
-		}
-	}
+	all := cluster.CopyFiles(m.node[id].Disk())
+	maps.DeleteFunc(all, func(name string, _ []byte) bool { return !strings.HasPrefix(name, prefix) })
 	return all
 }
 
-// unmount stops nodes and empties their disks. The returned function stops them again and restores
-// the disks.
+// unmount stops nodes and empties their disks, so that they begin a second history. The returned
+// function stops them again and restores the disks.
 func (m *members) unmount(ids ...kafka.BrokerID) (remount func()) {
+	m.cluster.WaiveMetadataHistory()
 	m.stop(ids...)
-	disks := map[kafka.BrokerID]map[string][]byte{}
+	var restores []func()
 	for _, id := range ids {
-		disks[id] = m.files(id, "")
+		restores = append(restores, m.backUpDisk(m.node[id]))
 		m.wipe(id)
 	}
 	return func() {
 		m.stop(ids...)
-		for _, id := range ids {
-			m.wipe(id)
-			for name, content := range disks[id] {
-				m.node[id].Disk().Put(name, content)
-			}
+		for _, restore := range restores {
+			restore()
 		}
 	}
 }

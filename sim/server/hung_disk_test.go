@@ -31,10 +31,7 @@ func (s *replicaSet) requestDir(topic, dir string) {
 // replica in dir.
 func (s *replicaSet) createIn(topic, dir string) {
 	s.requestDir(topic, dir)
-	s.call(s.second, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
-		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: -1, ReplicationFactor: -1,
-			ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{
-				{Replicas: []int32{int32(s.first.ID)}}}}}})
+	s.create(s.second, topic, int32(s.first.ID))
 }
 
 func (s *replicaSet) deleteTopic(topic string) {
@@ -133,9 +130,7 @@ func TestMetadataDiskHangsInsideATransaction(t *testing.T) {
 			}
 			n := s.controller()
 			thaw := hangDisk(n.Disk(), spared)
-			s.driver.Spawn(0, "create", func(on *task.Task, w *env.World) {
-				of := s.client(w)
-				defer of.Close()
+			s.spawn(func(on *task.Task, _ *env.World, of *client.Client) {
 				of.Broker(on, n.ID).Call(on, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
 					Topics: []kmsg.CreateTopicsRequestTopic{
 						{Topic: "wide", NumPartitions: 5, ReplicationFactor: 3}}})

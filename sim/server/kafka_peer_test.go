@@ -83,7 +83,7 @@ func TestForwardingToKafka(t *testing.T) {
 	s := newReplicaSetAmongKafka(t)
 	s.do(func(on *task.Task, of *client.Client) {
 		conn := mustConnect(func() *client.Conn { return of.Leader(on, s.topic) })
-		conn.Call(on, creation("payments", s.first.ID))
+		conn.Call(on, creation("payments", int32(s.first.ID)))
 		if s.first.Shards()[0].Metadata().Topic("payments") == nil {
 			t.Error("the broker responded before it knew the new topic")
 		}

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
+	"odradek/sim/client"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -120,41 +120,27 @@ func TestRemovalAboveTheBatchLimitSurvivesFailover(t *testing.T) {
 }
 
 // setOffsetsConfig changes a config of __consumer_offsets.
-func (c *cluster) setOffsetsConfig(name, value string) {
-	q := &kmsg.IncrementalAlterConfigsRequest{
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: kafka.ConsumerOffsetsTopic,
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}}}}}
-	c.callGroupUntil(name+" "+value, q, func(r kmsg.Response) bool {
-		return r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode == 0
-	})
+func (c *ordersCluster) setOffsetsConfig(name, value string) {
+	c.setConfigs(c.nodes[0], kafka.ConsumerOffsetsTopic, name+"="+value)
+	c.world.RunFor(time.Second)
 }
 
 // callGroupUntil repeats a request for the group "large" until the response is as expected, and
 // returns the coordinator.
-func (c *cluster) callGroupUntil(name string, q kmsg.Request,
+func (c *ordersCluster) callGroupUntil(what string, q kmsg.Request,
 	expected func(kmsg.Response) bool) kafka.BrokerID {
 	coordinator := kafka.NoBroker
-	c.world.AddClient(name, func(w *env.World) {
-		w.Loop.Spawn(name, func(on *task.Task) {
-			of := c.client(w)
-			defer of.Close()
-			for ; coordinator == kafka.NoBroker; on.Sleep(time.Second) {
-				conn := of.Coordinator(on, "large", 4)
-				if conn == nil {
-					continue
-				}
-				if _, response := conn.Call(on, q); response != nil && expected(response) {
-					coordinator = conn.Broker()
-				}
+	c.t.Log(what)
+	c.doWithin(20*time.Second, func(on *task.Task, of *client.Client) {
+		for ; coordinator == kafka.NoBroker; on.Sleep(time.Second) {
+			conn := of.Coordinator(on, "large", 4)
+			if conn == nil {
+				continue
 			}
-		})
-	})
-	for waited := 0; coordinator == kafka.NoBroker; waited++ {
-		if waited == 20 {
-			c.t.Fatalf("%s: no response was as expected", name)
+			if _, response := conn.Call(on, q); response != nil && expected(response) {
+				coordinator = conn.Broker()
+			}
 		}
-		c.world.RunFor(time.Second)
-	}
+	})
 	return coordinator
 }

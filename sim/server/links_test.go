@@ -1,7 +1,6 @@
 package server_test
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -22,47 +21,30 @@ import (
 // linkTest is an idle cluster with one partition. head leads the partition, controller leads the
 // quorum, and follower leads neither.
 type linkTest struct {
-	*cluster
+	*ordersCluster
 	head, follower, controller *server.Node
 }
 
 const floodBatchBytes = 32 << 10
 
 func newLinkTest(t *testing.T) *linkTest {
-	l := &linkTest{cluster: newCluster(t, 1, false)}
+	l := &linkTest{ordersCluster: newCluster(t, 1, false)}
 	l.await("a first record", func() bool { return len(l.acknowledged) > 10 })
-	l.stop = true
-	l.await("the writer's end", func() bool { return l.done })
-	at := slices.IndexFunc(l.nodes, func(n *server.Node) bool { return n.Quorum().Leads() })
+	l.end()
+	at := slices.Index(l.nodes, l.cluster.Controller())
 	l.controller, l.head, l.follower = l.nodes[at], l.nodes[(at+1)%3], l.nodes[(at+2)%3]
-	q := creation("bulk", l.head.ID)
-	replicas := &q.Topics[0].ReplicaAssignment[0].Replicas
-	*replicas = append(*replicas, int32(l.follower.ID), int32(l.controller.ID))
-	l.spawn(func(on *task.Task, _ *env.World, to *client.Conn) {
-		_, created := to.Call(on, q)
-		l.topic.Topic = created.(*kmsg.CreateTopicsResponse).Topics[0].TopicID
-	})
+	q := creation("bulk", int32(l.head.ID), int32(l.follower.ID), int32(l.controller.ID))
+	l.topic.Topic = l.call(l.head, q).(*kmsg.CreateTopicsResponse).Topics[0].TopicID
 	l.world.RunFor(time.Second)
-	t.Cleanup(l.end)
 	return l
-}
-
-// await runs the world for at most a simulated minute, until a condition holds.
-func (l *linkTest) await(what string, holds func() bool) {
-	l.t.Helper()
-	if l.world.RunWhile(l.world.Now().Plus(time.Minute), func() bool { return !holds() }); !holds() {
-		l.t.Fatalf("timed out waiting for %s", what)
-	}
 }
 
 // spawn runs a client that is connected to the partition's leader.
 func (l *linkTest) spawn(run func(*task.Task, *env.World, *client.Conn)) {
-	l.world.AddClient(fmt.Sprint("client-", int64(l.world.Now())), func(w *env.World) {
-		w.Loop.Spawn("run", func(on *task.Task) {
-			of := l.client(w)
-			of.Any(on)
-			run(on, w, mustConnect(func() *client.Conn { return of.Broker(on, l.head.ID) }))
-		})
+	l.rig.spawn(func(on *task.Task, w *env.World, of *client.Client) {
+		of.Any(on)
+		run(on, w, mustConnect(func() *client.Conn { return of.Broker(on, l.head.ID) }))
+		on.Sleep(time.Hour) // keep the connection open for requests in flight
 	})
 }
 
@@ -80,14 +62,7 @@ func (l *linkTest) flood(acks int16, batches int) {
 	})
 }
 
-func (l *linkTest) replica() *replica.Replica {
-	for _, shard := range l.head.Shards() {
-		if r := shard.Replica(l.topic); r != nil {
-			return r
-		}
-	}
-	return nil
-}
+func (l *linkTest) replica() *replica.Replica { return l.head.Replica("bulk", 0) }
 
 func (l *linkTest) limitAll(bytesPerSecond int64) {
 	for i, n := range l.nodes {
@@ -166,7 +141,7 @@ func TestStuckFollowerLeavesTheISROnTime(t *testing.T) {
 // follower. The quorum must keep its leader anyway.
 func TestQuorumKeepsItsLeaderOverSlowLinks(t *testing.T) {
 	l := newLinkTest(t)
-	q, epoch := creation("large", l.head.ID), l.controller.Quorum().Epoch()
+	q, epoch := creation("large", int32(l.head.ID)), l.controller.Quorum().Epoch()
 	q.Topics[0].Configs = []kmsg.CreateTopicsRequestTopicConfig{{
 		Name:  "leader.replication.throttled.replicas",
 		Value: kmsg.StringPtr("0:" + strings.Repeat("0", 30_000) + "1")}}

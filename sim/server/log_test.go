@@ -6,33 +6,20 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/env"
-	"odradek/core/kafka"
-	"odradek/core/task"
 	"odradek/sim"
 	"odradek/sim/server"
 )
 
 // newLoggedCluster starts three brokers and a producer, and runs them for 5 seconds.
-func newLoggedCluster(t *testing.T, logs bool) *cluster {
-	c := &cluster{t: t, world: sim.New(sim.Config{Seed: 1, Log: logs}),
-		acknowledged: map[kafka.Offset]uint32{}}
-	ids := []kafka.BrokerID{1, 2, 3}
-	for _, id := range ids {
-		n, err := server.Add(c.world, server.Config{ID: id, Cluster: ids, Shards: 1})
-		if err != nil {
-			t.Fatal(err)
-		}
-		c.nodes = append(c.nodes, n)
-	}
-	c.world.AddClient("client", func(w *env.World) {
-		w.Loop.Spawn("write", func(on *task.Task) { c.write(on, w) })
-	})
+func newLoggedCluster(t *testing.T, logs bool) *ordersCluster {
+	c := withOrders(newRig(t, sim.Config{Seed: 1, Log: logs}))
+	c.addNodes(server.Config{Cluster: nodeIDs(1, 2, 3)}, 1, 2, 3)
+	c.spawn(c.write)
 	c.world.RunFor(5 * time.Second)
 	return c
 }
 
-func expectLogged(t *testing.T, report *sim.Report, patterns ...string) {
+func expectLogged(t testing.TB, report *sim.Report, patterns ...string) {
 	t.Helper()
 	log := strings.Join(report.Story, "\n")
 	for _, pattern := range patterns {
@@ -51,7 +38,7 @@ func TestAFailoverIsLoggedWithoutChangingTheRun(t *testing.T) {
 		c.world.RunFor(3 * time.Second)
 		n.ComeBack()
 		c.world.RunFor(4 * time.Second)
-		return c.world.Close()
+		return c.close()
 	}
 	report := run(true)
 	expectLogged(t, report, "quorum leader elected", "topic created topic=orders",
@@ -87,7 +74,7 @@ func TestALostQuorumIsLoggedAndUnready(t *testing.T) {
 		n.ComeBack()
 	}
 	expect("")
-	expectLogged(t, c.world.Close(), `no quorum leader .* voters="\[1 2 3\]"`,
+	expectLogged(t, c.close(), `no quorum leader .* voters="\[1 2 3\]"`,
 		`waiting for followers .* topic=orders partition=0 followers=("\[\d \d\]"|\[\d\])`,
 		`startup is waiting .* cause="waiting for a quorum leader"`,
 		`wait ended event="no quorum leader"`)
@@ -97,7 +84,7 @@ func TestAStalledDiskIsLogged(t *testing.T) {
 	c := newLoggedCluster(t, true)
 	c.leader().Disk().StallUntil(c.world.Now().Plus(9 * time.Second))
 	c.world.RunFor(12 * time.Second)
-	expectLogged(t, c.world.Close(), "WARN +journal commit is waiting for the disk",
+	expectLogged(t, c.close(), "WARN +journal commit is waiting for the disk",
 		`wait ended event="journal commit`)
 }
 
@@ -109,7 +96,7 @@ func TestOnlyAnUnplannedStopWarnsOfTheISR(t *testing.T) {
 		follower.KeepDown()
 		stop(follower)
 		c.world.RunFor(12 * time.Second)
-		report := c.world.Close()
+		report := c.close()
 		expectLogged(t, report, level+" +ISR shrank")
 		noise := regexp.MustCompile(`WARN +(ISR shrank|broker refuses|peer is unr.*: closed)`)
 		if line := noise.FindString(strings.Join(report.Story, "\n")); level == "INFO" && line != "" {

@@ -23,7 +23,7 @@ func TestOneNodeContinuesAfterLosingTheMajority(t *testing.T) {
 	if survivor.Quorum().Leads() {
 		t.Fatal("one node of three leads the quorum")
 	}
-	survivor.Lost = []kafka.BrokerID{1, 3}
+	c.giveUpVoters(survivor, 1, 3)
 	survivor.Kill()
 	c.world.RunFor(10 * time.Second)
 	if !survivor.Quorum().Leads() || c.leader() != survivor {

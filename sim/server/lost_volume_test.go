@@ -14,6 +14,7 @@ import (
 
 // electUnclean requests an unclean election, as `odradek cluster recover` does.
 func (r *diskRig) electUnclean() kafka.ErrorCode {
+	r.cluster.WaiveCommittedRecords("orders")
 	response := r.call(r.controller(), &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1,
 		TimeoutMillis: 1000,
 		Topics:        []kmsg.ElectLeadersRequestTopic{{Topic: "orders", Partitions: []int32{0}}}})
@@ -55,9 +56,7 @@ func TestLostLogStartsEmptyOnlyAfterAnUncleanElection(t *testing.T) {
 		r.node.LogDirs = slices.Delete(slices.Clone(r.node.LogDirs), home, home+1)
 	}
 	replaceVolume := func(r *diskRig, _ int) {
-		for _, name := range r.node.Disk().Names("") {
-			r.node.Disk().RemoveAll(name)
-		}
+		r.emptyDisk(r.node)
 	}
 	one, three := []string{"/a"}, []string{"/a", "/b", "/c"}
 	for _, c := range []struct {

@@ -18,20 +18,12 @@ import (
 // members is a cluster without clients.
 type members struct {
 	*testing.T
-	world *sim.World
-	node  map[kafka.BrokerID]*server.Node
+	*rig
+	node map[kafka.BrokerID]*server.Node
 }
 
-func nodeIDs(ids ...kafka.BrokerID) []kafka.BrokerID { return ids }
-
 func newMembers(t *testing.T) *members {
-	m := &members{t, sim.New(sim.Config{Seed: 1, Log: true}), map[kafka.BrokerID]*server.Node{}}
-	t.Cleanup(func() {
-		if report := m.world.Close(); report.Failure != nil {
-			t.Error(report)
-		}
-	})
-	return m
+	return &members{t, newRig(t, sim.Config{Seed: 1, Log: true}), map[kafka.BrokerID]*server.Node{}}
 }
 
 // eachQuorum runs a test on a static and a dynamic quorum of voters 1 to 3, with broker 4.
@@ -47,12 +39,13 @@ func eachQuorum(t *testing.T, test func(m *members, dynamic bool)) {
 }
 
 func (m *members) add(joins bool, voters []kafka.BrokerID, ids ...kafka.BrokerID) {
-	for _, id := range ids {
-		n, err := server.Add(m.world, server.Config{ID: id, Cluster: voters, Joins: joins, Shards: 1})
-		if err != nil {
-			m.Fatal(err)
-		}
-		m.node[id] = n
+	m.addNodes(server.Config{Cluster: voters, Joins: joins}, ids...)
+}
+
+// addNodes is like rig.addNodes, and indexes the nodes.
+func (m *members) addNodes(c server.Config, ids ...kafka.BrokerID) {
+	for _, c.ID = range ids {
+		m.node[c.ID] = m.addNode(c)
 	}
 }
 
@@ -69,11 +62,7 @@ func (m *members) start(ids ...kafka.BrokerID) {
 	}
 }
 
-func (m *members) wipe(id kafka.BrokerID) {
-	for _, name := range m.node[id].Disk().Names("") {
-		m.node[id].Disk().RemoveAll(name)
-	}
-}
+func (m *members) wipe(id kafka.BrokerID) { m.emptyDisk(m.node[id]) }
 
 func (m *members) editProperties(id kafka.BrokerID, pattern, replacement string) {
 	text, _ := m.node[id].Disk().Contents("meta.properties")
@@ -115,6 +104,7 @@ func (m *members) agree(voters int, ids ...kafka.BrokerID) kafka.LeaderEpoch {
 func (m *members) expectMembershipError(id kafka.BrokerID) {
 	m.Helper()
 	n := m.node[id]
+	m.allowHalt(broker.ErrMembership)
 	n.Start()
 	m.world.RunWhile(m.world.Now().Plus(10*time.Second), n.Up)
 	if n.Up() || n.Serves() || !errors.Is(n.LastWord(), broker.ErrMembership) {
@@ -152,7 +142,7 @@ func TestForkAndOriginalStayApart(t *testing.T) {
 	suite.LongOnly(t)
 	eachQuorum(t, func(m *members, _ bool) {
 		m.stop(1, 2, 3)
-		m.node[1].Lost = nodeIDs(2, 3)
+		m.giveUpVoters(m.node[1], 2, 3)
 		m.start(1)
 		fork := m.agree(1, 1, 4)
 		m.start(2, 3)
@@ -181,7 +171,8 @@ func TestTwoOfFiveVotersRecover(t *testing.T) {
 		m.add(dynamic, all, all...)
 		m.agree(5, all...)
 		m.stop(all...)
-		m.node[2].Lost, m.node[4].Lost = nodeIDs(1, 3, 5), nodeIDs(1, 3, 5)
+		m.giveUpVoters(m.node[2], 1, 3, 5)
+		m.giveUpVoters(m.node[4], 1, 3, 5)
 		m.start(2, 4)
 		m.agree(2, 2, 4)
 		m.start(1, 3, 5)
@@ -200,6 +191,7 @@ func TestFirstNodeOnNewDisk(t *testing.T) {
 	if m.agree(3, 1, 2, 3); !m.node[1].Quorum().Votes() {
 		t.Fatal("the new disk has not replaced the old one as a voter")
 	}
+	m.cluster.WaiveMetadataHistory()
 	m.stop(1, 2, 3) // with its peers down, node 1 cannot detect the existing cluster
 	m.wipe(1)
 	m.start(1)
@@ -214,6 +206,7 @@ func TestFirstNodeOnNewDisk(t *testing.T) {
 
 func TestSingleNodeKeepsItsHistory(t *testing.T) {
 	m := newMembers(t)
+	m.cluster.WaiveMetadataHistory() // nodes 1 and 9 are separate clusters
 	m.add(true, nodeIDs(9), 9)
 	m.add(false, nil, 1)
 	m.agree(1, 9)
@@ -277,7 +270,7 @@ func TestUnrecordedForkCannotReturn(t *testing.T) {
 			}
 			n.Kill()
 		}
-		n.Lost = nodeIDs(1, 2, 4)
+		m.giveUpVoters(n, 1, 2, 4)
 		runAlone()
 		n.Lost = nil
 		m.editProperties(3, `odradek\..*\n`, "")

@@ -67,6 +67,7 @@ func (m *members) shutDown(ids ...kafka.BrokerID) {
 func (m *members) failsToStart(id kafka.BrokerID, remedy string) string {
 	m.Helper()
 	n := m.node[id]
+	m.allowHaltWith(remedy)
 	n.Start()
 	m.world.RunWhile(m.world.Now().Plus(time.Minute), n.Up)
 	if n.Up() || !strings.Contains(fmt.Sprint(n.LastWord()), remedy) {
@@ -88,6 +89,7 @@ func TestMembersRecoverTheirMetadataFiles(t *testing.T) {
 					m.world.RunFor(4 * time.Second)
 					m.stop(id)
 				}
+				m.cluster.Checker.QuorumStateLost(m.node[id])
 				corruptFile(m.node[id].Disk(), name, kind)
 				m.start(id)
 				m.agree(3, 1, 2, 3, 4)
@@ -174,6 +176,7 @@ func TestAllVotersLoseTheirQuorumState(t *testing.T) {
 		for _, id := range nodeIDs(1, 2, 3, 4) {
 			corruptFile(m.node[id].Disk(), quorumState, "empty")
 		}
+		m.cluster.Checker.QuorumStateLost(m.node[4])
 		m.start(1, 2, 3, 4)
 		if now := m.agree(3, 1, 2, 3, 4); now <= before {
 			m.Errorf("epoch %d follows %d", now, before)
@@ -208,7 +211,7 @@ func TestANodeWithoutOtherVotersNeedsABackup(t *testing.T) {
 			m.shutDown(1)
 		}
 		serves("the first start")
-		restore := backUpDisk(n)
+		restore := m.backUpDisk(n)
 		for _, kind := range corruptionKinds() {
 			corruptFile(n.Disk(), metadataSegment, kind)
 			m.failsToStart(1, "replace the node's log directories with a backup")
@@ -233,7 +236,7 @@ func TestTheOnlyVoterIsReplacedByAnObserver(t *testing.T) {
 	m.shutDown(2, 1)
 	corruptFile(m.node[1].Disk(), metadataSegment, "flipped")
 	m.failsToStart(1, "--lost-voters 1")
-	m.node[2].Lost = nodeIDs(1)
+	m.giveUpVoters(m.node[2], 1)
 	m.start(2)
 	m.agree(1, 2)
 	m.wipe(1)
@@ -265,15 +268,9 @@ func TestMetaPropertiesAreCorrectedOrRewritten(t *testing.T) {
 
 func TestACorruptSnapshotIsReplaced(t *testing.T) {
 	m := newMembers(t)
-	for _, id := range nodeIDs(1, 2, 3) {
-		n, err := server.Add(m.world, server.Config{ID: id, Cluster: nodeIDs(1, 2, 3), Joins: true,
-			Shards: 1, Settings: config.Sources{Flags: []config.Entry{
-				{Name: config.MetadataSnapshotBytes, Value: "1"},
-				{Name: config.ScrubIntervalMs, Value: "1000"}}}})
-		if m.node[id] = n; err != nil {
-			t.Fatal(err)
-		}
-	}
+	m.addNodes(server.Config{Cluster: nodeIDs(1, 2, 3), Joins: true, Settings: config.Sources{
+		Flags: []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "1"},
+			{Name: config.ScrubIntervalMs, Value: "1000"}}}}, 1, 2, 3)
 	m.agree(3, 1, 2, 3)
 	d := m.node[2].Disk()
 	for _, kind := range corruptionKinds() {
@@ -316,11 +313,9 @@ func TestPartitionsSurviveTheMetadataLog(t *testing.T) {
 // the next restart.
 func TestTheScrubRestoresNodeFiles(t *testing.T) {
 	m := newMembers(t)
-	n, err := server.Add(m.world, server.Config{ID: 1, Shards: 1, Settings: config.Sources{
-		Flags: []config.Entry{{Name: config.ScrubIntervalMs, Value: "1000"}}}})
-	if m.node[1] = n; err != nil {
-		t.Fatal(err)
-	}
+	m.addNodes(server.Config{Settings: config.Sources{
+		Flags: []config.Entry{{Name: config.ScrubIntervalMs, Value: "1000"}}}}, 1)
+	n := m.node[1]
 	m.world.RunFor(3 * time.Second)
 	for _, name := range []string{"meta.properties", "odradek.journal-needed"} {
 		for _, kind := range corruptionKinds() {
@@ -395,6 +390,7 @@ func TestARecoveringVoterKeepsItsHistory(t *testing.T) {
 	m.shutDown(2)
 	m.stop(1, 3)
 	corruptFile(m.node[2].Disk(), metadataSegment, "flipped")
+	m.cluster.WaiveMetadataHistory()
 	m.wipe(1)
 	m.wipe(3)
 	m.start(1, 3)

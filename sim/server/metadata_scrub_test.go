@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/suite"
 	"odradek/sim/server"
 )
 
@@ -16,11 +15,10 @@ import (
 func TestTheScrubRemovesCorruptMetadataSegments(t *testing.T) {
 	for _, snapshotBytes := range []string{"1", "1000000"} {
 		m := newMembers(t)
-		n, err := server.Add(m.world, server.Config{ID: 1, Shards: 1, Settings: config.Sources{
+		m.addNodes(server.Config{Settings: config.Sources{
 			Flags: []config.Entry{{Name: config.ScrubIntervalMs, Value: "1000"},
-				{Name: config.MetadataSnapshotBytes, Value: snapshotBytes}}}})
-		suite.NoError(t, err)
-		m.node[1] = n
+				{Name: config.MetadataSnapshotBytes, Value: snapshotBytes}}}}, 1)
+		n := m.node[1]
 		m.world.RunFor(time.Second)
 		m.createTopic("before", 1)
 		n.Disk().Corrupt(metadataSegment, batch.HeaderSize, 1)

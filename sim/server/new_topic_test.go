@@ -18,51 +18,33 @@ import (
 // without a retry.
 func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 	suite.LongOnly(t)
-	c, done := newCluster(t, 3, false), false
+	c := newCluster(t, 1, false)
 	c.world.RunFor(5 * time.Second)
-	c.world.AddClient("hasty", func(w *env.World) {
-		w.Loop.Spawn("use new topics", func(on *task.Task) {
-			of := c.client(w)
-			defer of.Close()
-			of.Any(on)
-			for round := range 60 {
-				// Wait until the voters have flushed the previous topic's records and saved their history file,
-				// which they do 200 ms after the flush. A voter that is still busy would receive the next topic
-				// too late.
-				on.Sleep(300 * time.Millisecond)
-				creator, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
-				name, to := fmt.Sprint("new-", round), of.Broker(on, leader)
-				_, created := of.Broker(on, creator).Call(on, creation(name, leader))
-				if code := created.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
-					t.Errorf("%s is not made: %v", name, kafka.ErrorCode(code))
-				}
-				if code := firstUse(on, w, to, name, round%2 == 0); code != kafka.None {
-					t.Errorf("%s, made at node %d: its leader %d answers %v", name, creator, leader, code)
-				}
+	c.run(30*time.Second, func(on *task.Task, w *env.World, of *client.Client) {
+		of.Any(on)
+		for round := range 60 {
+			// Wait until the voters have flushed the previous topic's records and saved their history file,
+			// which they do 200 ms after the flush. A voter that is still busy would receive the next topic
+			// too late.
+			on.Sleep(300 * time.Millisecond)
+			creator, leader := kafka.BrokerID(1+round%3), kafka.BrokerID(1+round/3%3)
+			name, to := fmt.Sprint("new-", round), of.Broker(on, leader)
+			_, created := of.Broker(on, creator).Call(on, creation(name, int32(leader)))
+			if code := created.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
+				t.Errorf("%s is not made: %v", name, kafka.ErrorCode(code))
 			}
-			begin := on.Now()
-			code := firstUse(on, w, of.Broker(on, 1), "never-made", true)
-			if took := on.Now().Since(begin); code != kafka.ErrUnknownTopicOrPartition ||
-				took > 100*time.Millisecond {
-				t.Errorf("a topic that nobody has made: %v after %v", code, took)
+			if code := firstUse(on, w, to, name, round%2 == 0); code != kafka.None {
+				t.Errorf("%s, made at node %d: its leader %d answers %v", name, creator, leader, code)
 			}
-			done = true
-		})
+		}
+		begin := on.Now()
+		code := firstUse(on, w, of.Broker(on, 1), "never-made", true)
+		if took := on.Now().Since(begin); code != kafka.ErrUnknownTopicOrPartition ||
+			took > 100*time.Millisecond {
+			t.Errorf("a topic that nobody has made: %v after %v", code, took)
+		}
 	})
-	if c.world.RunFor(30 * time.Second); !done {
-		t.Error("the client is not done")
-	}
 	c.end()
-}
-
-// creation returns a CreateTopics request for one partition with one replica.
-func creation(name string, on kafka.BrokerID) *kmsg.CreateTopicsRequest {
-	q := kmsg.NewPtrCreateTopicsRequest()
-	q.Version, q.TimeoutMillis = 7, 10_000
-	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: -1, ReplicationFactor: -1,
-		ReplicaAssignment: []kmsg.CreateTopicsRequestTopicReplicaAssignment{
-			{Replicas: []int32{int32(on)}}}}}
-	return q
 }
 
 // firstUse sends Produce or ListOffsets for a topic's partition 0, and returns the error code.

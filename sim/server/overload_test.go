@@ -18,7 +18,7 @@ func TestProduceIsReplicatedDuringABacklog(t *testing.T) {
 		n.Occupy(0, 1000, time.Millisecond)
 		n.Spawn(0, "use the CPU last", func(*task.Task, *env.World) { drained = true })
 	}
-	r.asClient("producer", func(on *task.Task, of *client.Client) {
+	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		b := batch.NewBuilder()
 		b.Append(-1, nil, []byte("small"))
 		_, acknowledged := r.produce(on, of, b.Build())
@@ -29,5 +29,5 @@ func TestProduceIsReplicatedDuringABacklog(t *testing.T) {
 	r.await("the end of the backlog", func() bool { return drained })
 
 	r.leader().Occupy(0, 1, 200*time.Millisecond)
-	r.await("a logged slow turn", func() bool { return r.count("longest_step use the CPU") == 1 })
+	r.await("a logged slow turn", func() bool { return r.countLogged("longest_step use the CPU") == 1 })
 }

@@ -14,6 +14,7 @@ import (
 	"odradek/core/sasl"
 	"odradek/core/task"
 	"odradek/sim"
+	"odradek/sim/client"
 	"odradek/sim/server"
 )
 
@@ -70,27 +71,18 @@ func TestReauthenticationDuringAnOutage(t *testing.T) {
 
 // asPeer runs fn with a Peer for a broker's SASL listener.
 func asPeer(t *testing.T, sessionMs string, fn func(*task.Task, *peer.Peer, peer.LogIn)) {
-	world := sim.New(sim.Config{Seed: 1})
-	n, err := server.Add(world, server.Config{ID: 1, Shards: 1,
+	r := newRig(t, sim.Config{Seed: 1})
+	n := r.addNode(server.Config{ID: 1,
 		Security: server.Security{Listener: true}, Settings: config.Sources{Flags: []config.Entry{
 			{Name: config.SASLMechanisms, Value: config.MechanismPlain},
 			{Name: config.SASLJAAS, Value: `PlainLoginModule required user_node="secret";`},
 			{Name: config.MaxReauthMs, Value: sessionMs}}}})
-	if err != nil {
-		t.Fatal(err)
-	}
-	world.RunFor(time.Second)
-	world.AddClient("peer", func(w *env.World) {
-		w.Loop.Spawn("requests", func(on *task.Task) {
-			fn(on, peer.New(w, n.SecureAddress(), "test"),
-				func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
-					return sasl.Client{Ask: send, Login: config.Login{Mechanism: config.MechanismPlain,
-						User: "node", Password: "secret"}}.LogIn()
-				})
-		})
+	r.world.RunFor(time.Second)
+	r.run(time.Minute, func(on *task.Task, w *env.World, _ *client.Client) {
+		fn(on, peer.New(w, n.SecureAddress(), "test"),
+			func(send func(kmsg.Request) (kmsg.Response, error)) (int64, error) {
+				return sasl.Client{Ask: send, Login: config.Login{Mechanism: config.MechanismPlain,
+					User: "node", Password: "secret"}}.LogIn()
+			})
 	})
-	world.RunFor(time.Minute)
-	if report := world.Close(); report.Failure != nil {
-		t.Fatal(report.Failure)
-	}
 }

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
@@ -51,20 +50,8 @@ func TestTopicIsRecreatedWhileANodeIsPaused(t *testing.T) {
 	c.world.RunFor(5 * time.Second)
 	away, rounds := c.nodes[2], 0
 	for ; rounds < 10; rounds++ {
-		resume, done := away.Pause(), false
-		c.world.AddClient("client-of-round-"+string(rune('0'+rounds)), func(w *env.World) {
-			w.Loop.Spawn("make topics", func(on *task.Task) {
-				of := c.client(w)
-				defer of.Close()
-				recreate(on, of, "brief", 4)
-				done = true
-			})
-		})
-		for waited := 0; !done; waited++ {
-			if c.world.RunFor(time.Second); waited == 60 {
-				t.Fatalf("round %d: the topic is not made", rounds)
-			}
-		}
+		resume := away.Pause()
+		c.doWithin(time.Minute, func(on *task.Task, of *client.Client) { recreate(on, of, "brief", 4) })
 		resume()
 		c.world.RunFor(5 * time.Second)
 		for i, p := range c.nodes[0].Shards()[0].Metadata().Topic("brief").Partitions() {

@@ -5,8 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/internal/protocol/healing/healingconfig"
@@ -33,11 +31,7 @@ func startRelief(t *testing.T) (s *replicaSet, spare *disk.Disk) {
 }
 
 func (s *replicaSet) setClusterConfig(name, value string) {
-	s.call(s.second, &kmsg.IncrementalAlterConfigsRequest{Version: 1,
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeBroker,
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: name, Value: &value}}}}})
+	s.setConfigs(s.second, allBrokers, name+"="+value)
 }
 
 func TestAWithdrawnReliefIsNotResumed(t *testing.T) {

@@ -197,7 +197,7 @@ func TestAReplacedLogOfAnUnknownTopicIsKept(t *testing.T) {
 
 func TestAReplacedLogOutlivesAForkThatLosesItsTopic(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
-	s.steps(func() { s.deleteTopic("orders") }, s.all[3].Stop, func() { s.do(s.create) })
+	s.steps(func() { s.deleteTopic("orders") }, s.all[3].Stop, func() { s.do(s.createOrders) })
 	s.commitKeys("precious")
 	s.steps(s.third.Kill)
 	s.assignTo(s.first)

@@ -16,27 +16,20 @@ import (
 
 // chartCluster has the settings of the Helm chart: static voters, and one more broker.
 type chartCluster struct {
-	*adminScript
+	*rig
 	voters int
 }
 
 func newChartCluster(t *testing.T, seed uint64, voters int, clusterID string) chartCluster {
-	world := sim.New(sim.Config{Seed: seed, Log: true})
-	c := chartCluster{&adminScript{t: t, world: world}, voters}
+	c := chartCluster{newRig(t, sim.Config{Seed: seed, Log: true}), voters}
 	ids := nodeIDs(1, 2, 3, 4, 5, 6)
 	flags := []config.Entry{{Name: config.QuorumAutoJoin, Value: "true"}}
 	for _, id := range ids[:voters+1] {
-		n := suite.Must(server.Add(c.world, server.Config{ID: id, Cluster: ids[:voters], Shards: 1,
-			Settings: config.Sources{Flags: flags}}))
+		n := c.addNode(server.Config{ID: id, Cluster: ids[:voters],
+			Settings: config.Sources{Flags: flags}})
 		n.ClusterID = clusterID
 		n.KeepDown()
-		c.nodes = append(c.nodes, n)
 	}
-	t.Cleanup(func() {
-		if report := c.world.Close(); report.Failure != nil {
-			t.Error(report)
-		}
-	})
 	return c
 }
 
@@ -60,7 +53,7 @@ func (c chartCluster) stopAll(emptied ...kafka.BrokerID) {
 	}
 	c.world.RunFor(time.Second)
 	for _, id := range emptied {
-		emptyDisk(c.nodes[id-1])
+		c.emptyDisk(c.nodes[id-1])
 	}
 }
 
@@ -75,7 +68,7 @@ func (c chartCluster) start(ids ...kafka.BrokerID) {
 // declareLost sets --lost-voters on all voters, as recovery.lostVoters does.
 func (c chartCluster) declareLost(ids ...kafka.BrokerID) {
 	for _, n := range c.nodes[:c.voters] {
-		n.Lost = ids
+		c.giveUpVoters(n, ids...)
 	}
 }
 
@@ -152,7 +145,7 @@ func TestRandomClusterIDSurvivesACrashDuringFormation(t *testing.T) {
 			n.PowerLoss()
 			c.world.RunFor(time.Second)
 			if step%2 == 0 {
-				emptyDisk(n)
+				c.emptyDisk(n)
 			}
 			n.Start()
 		}
@@ -217,7 +210,7 @@ func TestReplacementsDoNotReportTheFlagAsIgnored(t *testing.T) {
 	c.declareLost(2, 3)
 	c.start(1, 2, 3, 4)
 	c.expectIntact(id)
-	report := c.world.Close()
+	report := c.close()
 	expectLogged(t, report, "forking the metadata")
 	for _, line := range report.Story {
 		if strings.Contains(line, "--lost-voters is ignored") {

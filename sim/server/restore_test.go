@@ -15,10 +15,8 @@ import (
 )
 
 func (s *tieredSet) link(w *env.World) restorelink.Link {
-	options := client.Options{World: w, Stamp: func() int64 { return 0 },
-		Complain: func(text string) { s.t.Error(text) }}
 	address := func(id kafka.BrokerID) env.Address { return s.all[max(id, 1)-1].Address() }
-	return restorelink.Link{Options: options, Address: address}
+	return restorelink.Link{Options: s.options(w), Address: address}
 }
 
 // restoreAll runs `odradek remote restore --all`, and points the set at the restored topic.
@@ -26,18 +24,15 @@ func (s *tieredSet) restoreAll() {
 	s.t.Helper()
 	var plan *restore.Plan
 	var err error
-	done := false
-	s.driver.Spawn(0, "restore", func(t *task.Task, w *env.World) {
+	s.run(time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
 		c := restore.Client{Bucket: &remote.Bucket{Store: s.bucket, Random: w.Random},
 			Cluster: s.link(w), Now: w.Clock.Wall}
 		if plan, err = c.Plan(t, restore.Options{}); err == nil {
 			err = plan.Apply(t)
 		}
-		done = true
 	})
-	s.world.RunWhile(s.world.Now().Plus(time.Minute), func() bool { return !done })
-	if !done || err != nil || len(plan.Topics) != 1 {
-		s.t.Fatalf("done: %v, error: %v, plan: %+v", done, err, plan)
+	if err != nil || len(plan.Topics) != 1 {
+		s.t.Fatalf("error: %v, plan: %+v", err, plan)
 	}
 	s.topic.Topic = plan.Topics[0].ID()
 	s.first = s.all[s.partition().Leader-1]
@@ -53,10 +48,9 @@ func TestAClusterThatLostAllDisksIsRestored(t *testing.T) {
 		want, end, epoch := s.consume(), s.log(s.first).LogEndOffset(), s.partition().LeaderEpoch
 		for _, n := range s.all {
 			n.Kill()
-			for _, name := range n.Disk().Names("") {
-				n.Disk().RemoveAll(name)
-			}
+			s.emptyDisk(n)
 		}
+		s.cluster.BeginHistory()
 		for _, n := range s.all {
 			n.Start()
 		}

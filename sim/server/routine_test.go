@@ -8,10 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/core/task"
 	"odradek/internal/protocol/healing/healingconfig"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
@@ -22,27 +20,22 @@ import (
 
 // operatedCluster is a cluster whose log a test examines. Its nodes start only when told to.
 type operatedCluster struct {
-	adminScript
+	*rig
 	voters []kafka.BrokerID
 	joins  bool
 }
 
 func newOperatedCluster(t *testing.T, seed uint64, joins bool,
 	voters ...kafka.BrokerID) *operatedCluster {
-	world := sim.New(sim.Config{Seed: seed, Log: true})
-	return &operatedCluster{adminScript{t: t, world: world}, voters, joins}
+	return &operatedCluster{newRig(t, sim.Config{Seed: seed, Log: true}), voters, joins}
 }
 
 // add starts a new node with the next ID, and then waits.
 func (c *operatedCluster) add(wait time.Duration) *server.Node {
 	id := kafka.BrokerID(len(c.nodes) + 1)
-	n, err := server.Add(c.world, server.Config{ID: id, Cluster: c.voters, Joins: c.joins, Shards: 1,
+	n := c.addNode(server.Config{ID: id, Cluster: c.voters, Joins: c.joins,
 		Settings: config.Sources{Flags: []config.Entry{{Name: config.BrokerRack, Value: rackOf(id)},
 			{Name: config.ReplicaSelector, Value: config.RackAwareSelector}}}})
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.nodes = append(c.nodes, n)
 	c.world.RunFor(wait)
 	return n
 }
@@ -71,14 +64,6 @@ func (c *operatedCluster) start(wait time.Duration, nodes ...*server.Node) {
 	}
 }
 
-func (c *operatedCluster) await(what string, done func() bool) {
-	c.t.Helper()
-	c.world.RunWhile(c.world.Now().Plus(time.Minute), func() bool { return !done() })
-	if !done() {
-		c.t.Fatalf("timed out before %s", what)
-	}
-}
-
 func (c *operatedCluster) mustCreate(topic string, replicas ...int32) {
 	c.t.Helper()
 	if code := c.create(c.nodes[0], topic, replicas...); code != 0 {
@@ -90,14 +75,7 @@ func (c *operatedCluster) mustCreate(topic string, replicas ...int32) {
 // configure changes a setting of all brokers.
 func (c *operatedCluster) configure(name, value string) {
 	c.t.Helper()
-	r := c.call(c.nodes[0], &kmsg.IncrementalAlterConfigsRequest{Version: 1,
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeBroker,
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: name, Value: &value}}}}})
-	if result := r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]; result.ErrorCode != 0 {
-		c.t.Fatalf("set %s: %v", name, kafka.ErrorCode(result.ErrorCode))
-	}
+	c.setConfigs(c.nodes[0], allBrokers, name+"="+value)
 }
 
 // move reassigns a partition, and waits for the result.
@@ -111,22 +89,16 @@ func (c *operatedCluster) move(topic string, replicas ...int32) {
 
 // underLoad runs events while a producer writes to the topic orders, which it creates.
 func (c *operatedCluster) underLoad(events func()) {
-	load := &cluster{t: c.t, world: c.world, nodes: c.nodes, acknowledged: map[kafka.Offset]uint32{}}
-	c.world.AddClient("producer", func(w *env.World) {
-		w.Loop.Spawn("write", func(on *task.Task) { load.write(on, w) })
-	})
+	load := withOrders(c.rig)
+	load.done = c.spawn(load.write)
 	c.world.RunFor(time.Second)
 	events()
-	load.stop = true
-	c.await("the producer ends", func() bool { return load.done })
+	load.end()
 }
 
 // end ends the run, and returns its report and the warnings and errors of all nodes.
 func (c *operatedCluster) end() (report *sim.Report, warnings []string) {
-	report = c.world.Close()
-	if report.Failure != nil {
-		c.t.Fatal(report)
-	}
+	report = c.close()
 	isWarning := regexp.MustCompile(`\b(WARN|ERROR) `)
 	for _, line := range report.Story {
 		if isWarning.MatchString(line) {

@@ -14,7 +14,7 @@ import (
 )
 
 // occupy opens connections to a node, keeps them open, and returns how many are served.
-func (s *adminScript) occupy(n *server.Node, attempts int) (served int) {
+func (s *rig) occupy(n *server.Node, attempts int) (served int) {
 	s.world.AddClient("occupant of "+n.Name(), func(w *env.World) {
 		w.Loop.Spawn("connect", func(t *task.Task) {
 			options := client.Options{World: w, Stamp: func() int64 { return 1 }, Complain: func(string) {}}
@@ -97,7 +97,7 @@ func TestNewPartitionEndsTheLongPoll(t *testing.T) {
 }
 
 // produceAcksAll writes one record with a timeout of 1 s, and returns the error code.
-func (s *adminScript) produceAcksAll(n *server.Node, topic string) int16 {
+func (s *rig) produceAcksAll(n *server.Node, topic string) int16 {
 	records, _ := new(client.Builder).Build(client.Origin{Client: 1},
 		client.Shape{Records: 1, ValueBytes: 100, Timestamp: 1}, client.Anonymous())
 	r := s.call(n, &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,

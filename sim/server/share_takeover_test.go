@@ -9,7 +9,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/sharepartition"
 	"odradek/core/task"
@@ -27,25 +26,14 @@ func TestShareTakeoverAtEveryStep(t *testing.T) {
 	c := newCluster(t, 3, false)
 	c.world.RunFor(5 * time.Second)
 	c.stop = true
-	done := false
-	c.world.AddClient("consumer", func(w *env.World) {
-		w.Loop.Spawn("consume", func(on *task.Task) {
-			for _, steps := range shareTakeoverCases() {
-				s := shareTakeover{cluster: c, on: on, of: c.client(w), group: strings.Join(steps, ",")}
-				s.run(steps)
-				s.of.Close()
-				if t.Failed() {
-					break
-				}
-			}
-			done = true
+	for _, steps := range shareTakeoverCases() {
+		c.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
+			s := shareTakeover{ordersCluster: c, on: on, of: of, group: strings.Join(steps, ",")}
+			s.run(steps)
 		})
-	})
-	for waited := 0; !done; waited++ {
-		if waited == 300 {
-			t.Fatal("the cases do not finish")
+		if t.Failed() {
+			break
 		}
-		c.world.RunFor(time.Second)
 	}
 	c.end()
 }
@@ -65,7 +53,7 @@ func shareTakeoverCases() (cases [][]string) {
 
 // shareTakeover is one case, with a group that is named after its steps.
 type shareTakeover struct {
-	*cluster
+	*ordersCluster
 	on    *task.Task
 	of    *client.Client
 	group string

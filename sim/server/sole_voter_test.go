@@ -12,15 +12,8 @@ import (
 
 // addAsKafka adds stopped nodes that, like Apache Kafka, register without durable writes.
 func (m *members) addAsKafka(joins bool, voters []kafka.BrokerID, ids ...kafka.BrokerID) {
-	for _, id := range ids {
-		n, err := server.Add(m.world, server.Config{ID: id, Cluster: voters, Joins: joins, Shards: 1,
-			Settings: config.Sources{Flags: []config.Entry{
-				{Name: config.FlushPolicy, Value: config.FlushBackground}}}})
-		if err != nil {
-			m.Fatal(err)
-		}
-		m.node[id] = n
-	}
+	m.addNodes(server.Config{Cluster: voters, Joins: joins, Settings: config.Sources{
+		Flags: []config.Entry{{Name: config.FlushPolicy, Value: config.FlushBackground}}}}, ids...)
 	m.stop(ids...)
 }
 

@@ -12,11 +12,9 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/core/task"
 	"odradek/internal/storage/dirstate"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
-	"odradek/sim/client"
 	"odradek/sim/disk"
 	"odradek/sim/server"
 )
@@ -40,14 +38,6 @@ func (s *replicaSet) addDataDisk(n *server.Node) *disk.Disk {
 		s.t.Fatal("the replica has not moved")
 	}
 	return data.Disk
-}
-
-func (s *replicaSet) call(n *server.Node, q kmsg.Request) (response kmsg.Response) {
-	s.t.Helper()
-	s.do(func(on *task.Task, of *client.Client) {
-		_, response = mustConnect(func() *client.Conn { return of.Broker(on, n.ID) }).Call(on, q)
-	})
-	return response
 }
 
 func (s *replicaSet) expectFenced(n *server.Node, want bool) {
@@ -123,7 +113,7 @@ func TestStalledObserverKeepsFetchingAfterASearch(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "2")
 	leader, observer := s.controller(), s.third
 	observer.Disk().Stall()
-	s.call(s.first, creation("other", s.first.ID))
+	s.call(s.first, creation("other", int32(s.first.ID)))
 	s.world.RunFor(time.Second)
 	s.world.Cut(leader.Node, observer.Node)
 	s.world.RunFor(6 * time.Second)

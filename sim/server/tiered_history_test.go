@@ -3,7 +3,6 @@ package server_test
 import (
 	"bytes"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -40,18 +39,7 @@ func newTieredSet(t *testing.T, configs ...string) *tieredSet {
 
 func (s *tieredSet) configure(configs ...string) {
 	s.t.Helper()
-	topic := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic,
-		ResourceName: "orders"}
-	for _, c := range configs {
-		name, value, _ := strings.Cut(c, "=")
-		topic.Configs = append(topic.Configs,
-			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: &value})
-	}
-	r := s.call(s.first, &kmsg.IncrementalAlterConfigsRequest{
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{topic}})
-	if m := r.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorMessage; m != nil {
-		s.t.Fatal(*m)
-	}
+	s.setConfigs(s.first, "orders", configs...)
 	s.world.RunFor(10 * time.Second)
 }
 
@@ -167,11 +155,19 @@ func TestRecordsOfAnotherHistoryAreNotServed(t *testing.T) {
 		s.steps(s.first.Stop, s.all[3].Stop, step, s.all[3].Start, s.first.Start, func() {})
 	}
 	var restoreBroker, restoreController func()
-	whileDown(func() { restoreBroker, restoreController = backUpDisk(s.first), backUpDisk(s.all[3]) })
+	whileDown(func() {
+		restoreBroker = s.backUpDisk(s.first)
+		restoreController = s.backUpDisk(s.all[3])
+	})
 	restoreBucket := backUpBucket(s.bucket)
 	s.write("foreign", "foreign", "foreign")
 	foreignBucket := backUpBucket(s.bucket)
-	whileDown(func() { restoreBroker(); restoreController(); restoreBucket() })
+	s.cluster.WaiveMetadataHistory()
+	whileDown(func() {
+		restoreBroker()
+		restoreController()
+		restoreBucket()
+	})
 	s.world.RunFor(20 * time.Second)
 	s.write("own", "own")
 	s.expectOffloaded(s.first)

@@ -37,9 +37,7 @@ func (l operatorLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
 	if to == kafka.NoBroker {
 		at = slices.IndexFunc(l.set.nodes, func(n *server.Node) bool { return n.Up() })
 	}
-	options := client.Options{World: l.world, Stamp: func() int64 { return 1 },
-		Healed: func() bool { return true }, Complain: func(text string) { l.set.t.Error(text) }}
-	conn, err := client.Dial(t, options, l.set.nodes[at].Address(), t.Now().Plus(time.Second))
+	conn, err := l.set.dial(t, l.world, l.set.nodes[at].Address())
 	if err != nil {
 		return nil, err
 	}
@@ -56,9 +54,8 @@ func (l operatorLink) Request(t *task.Task, to kafka.BrokerID, q kmsg.Request) (
 // operate runs an operator's command on the first partition of a topic.
 func (s *tieredSet) operate(topic string,
 	command func(*task.Task, *tiered.RepairPartition) error) error {
-	result := errors.New("the command does not end")
-	done := false
-	s.driver.Spawn(0, "operator", func(t *task.Task, w *env.World) {
+	var result error
+	s.run(5*time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
 		c := &tiered.RepairClient{Cluster: operatorLink{s, w}, Now: s.driver.Wall,
 			Bucket: &remote.Bucket{Store: s.bucket, Random: w.Random}}
 		all, err := c.Describe(t, topic)
@@ -66,9 +63,7 @@ func (s *tieredSet) operate(topic string,
 			err = command(t, &all[0])
 		}
 		result = err
-		done = true
 	})
-	s.world.RunWhile(s.world.Now().Plus(5*time.Minute), func() bool { return !done })
 	return result
 }
 
@@ -130,12 +125,6 @@ func (s *tieredSet) losses() []ancestry.Loss {
 
 func (s *tieredSet) leader() *server.Node { return s.nodes[s.partition().Leader-1] }
 
-func emptyDisk(n *server.Node) {
-	for _, name := range n.Disk().Names("") {
-		n.Disk().RemoveAll(name)
-	}
-}
-
 func TestALostPartitionIsRecoveredFromTheBucket(t *testing.T) {
 	suite.LongOnly(t)
 	kinds := map[string][]string{
@@ -147,13 +136,13 @@ func TestALostPartitionIsRecoveredFromTheBucket(t *testing.T) {
 	losses := map[string]func(s *tieredSet){
 		"nodes": func(*tieredSet) {},
 		"disks": func(s *tieredSet) {
-			emptyDisk(s.first)
-			emptyDisk(s.second)
+			s.emptyDisk(s.first)
+			s.emptyDisk(s.second)
 			s.steps(s.first.Start, s.second.Start)
 		},
 		"empty directories by hand": func(s *tieredSet) {
 			for _, n := range []*server.Node{s.first, s.second} {
-				emptyDisk(n)
+				s.emptyDisk(n)
 				s.steps(n.Start, n.Stop)
 				n.Disk().Put("orders-0/partition.metadata",
 					fmt.Appendf(nil, "version: 0\ntopic_id: %s\n", s.topic.Topic))
@@ -177,6 +166,7 @@ func checkRecovery(t *testing.T, configs []string, lose func(*tieredSet)) {
 	s.writeKeys("xy")
 	position := s.log(s.first).LogEndOffset()
 	s.steps(s.second.Stop, s.first.Stop, end, func() { lose(s) })
+	s.cluster.WaiveCommittedRecords("orders")
 	suite.NoError(t, s.operate("orders", recoverFromBucket))
 	s.writeKeys("d")
 	s.expectKeys(s.leader(), 0, "abcd")
@@ -209,7 +199,8 @@ func TestANewReplicaCopiesAGap(t *testing.T) {
 				"remote.log.delete.on.disable=true")
 			s.assignTo(s.first)
 			s.writeKeys("ab")
-			s.steps(s.first.Stop, func() { emptyDisk(s.first) }, s.first.Start)
+			s.steps(s.first.Stop, func() { s.emptyDisk(s.first) }, s.first.Start)
+			s.cluster.WaiveCommittedRecords("orders")
 			suite.NoError(t, s.operate("orders", recoverFromBucket))
 			if got, _ := s.log(s.first).ClosedAfter(4); got > 2 {
 				t.Errorf("the gap has %d segments", got)
@@ -281,11 +272,9 @@ func TestTheLogStartOffsetSurvivesTheLossOfStateAndEpochs(t *testing.T) {
 }
 
 func TestARecoveredStandalonePartitionRestartsWithoutTheStore(t *testing.T) {
-	s := &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}
-	defer s.world.Close()
-	n, err := server.Add(s.world, server.Config{ID: 1, Shards: 1,
+	s := newRig(t, sim.Config{Seed: 1})
+	n := s.addNode(server.Config{ID: 1,
 		Settings: config.Sources{File: config.RemoteStorageURL + "=s3://bucket"}})
-	suite.NoError(t, err)
 	n.Bucket = simobjects.New()
 	s.world.RunFor(5 * time.Second)
 	id := kafka.TopicPartition{Topic: kafka.TopicID{1, 2, 3}}

@@ -35,7 +35,7 @@ type archiveShape struct {
 
 // archive is a node whose topic "t" is offloaded. Its batches have 16 records of 1 KiB.
 type archive struct {
-	*adminScript
+	*rig
 	archiveShape
 	node   *server.Node
 	bucket *simobjects.Bucket
@@ -47,20 +47,15 @@ type archive struct {
 }
 
 func newArchive(t *testing.T, shape archiveShape) *archive {
-	a := &archive{archiveShape: shape, bucket: simobjects.New()}
-	a.adminScript = &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}
-	t.Cleanup(func() { a.world.Close() })
+	a := &archive{rig: newRig(t, sim.Config{Seed: 1}),
+		archiveShape: shape, bucket: simobjects.New()}
 	if shape.unindexed {
 		a.chunkBytes = math.MaxInt32
 	}
 	settings := fmt.Sprintf("remote.storage.url=s3://bucket\nremote.storage.cache.bytes=%d\n"+
 		"remote.log.manager.task.interval.ms=2000\n", cmp.Or(shape.cacheBytes, 1<<30)/shape.scale)
-	var err error
-	a.node, err = server.Add(a.world, server.Config{ID: 1, Shards: cmp.Or(shape.shards, 1),
+	a.node = a.addNode(server.Config{ID: 1, Shards: shape.shards,
 		Settings: config.Sources{File: settings}, Boots: a.boot})
-	if err != nil {
-		t.Fatal(err)
-	}
 	a.node.Bucket = a.bucket
 	a.world.RunFor(5 * time.Second)
 	a.call(a.node, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000,
@@ -68,13 +63,7 @@ func newArchive(t *testing.T, shape archiveShape) *archive {
 			ReplicationFactor: 1}}})
 	a.world.RunFor(time.Second)
 	a.run(a.fill)
-	a.call(a.node, &kmsg.IncrementalAlterConfigsRequest{
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "t",
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: config.RemoteStorageEnable, Value: new("true")},
-				{Name: config.RetentionMs, Value: new("-1")},
-				{Name: config.LocalRetentionMs, Value: new("1")}}}}})
+	a.setConfigs(a.node, "t", "remote.storage.enable=true", "retention.ms=-1", "local.retention.ms=1")
 	a.world.RunFor(30 * time.Second)
 	a.expectOffsets(kafka.EarliestLocalTimestamp, a.records())
 	a.chunkBytes = 0
@@ -136,23 +125,16 @@ func (a *archive) expectDownloads(what string, bytesMax int) {
 func (a *archive) run(clients ...func(*task.Task, *client.Conn)) {
 	a.t.Helper()
 	running := len(clients)
-	a.clients++
-	a.world.AddClient(fmt.Sprint("client-", a.clients), func(w *env.World) {
-		options := client.Options{World: w, Stamp: func() int64 { return 1 },
-			Healed: func() bool { return true }, Complain: func(text string) { a.t.Error(text) }}
-		for _, use := range clients {
-			w.Loop.Spawn("client", func(t *task.Task) {
-				conn, err := client.Dial(t, options, a.node.Address(), t.Now().Plus(time.Second))
-				if err == nil {
-					use(t, conn)
-					conn.Close()
-					running--
-				}
-			})
-		}
-	})
-	a.world.RunWhile(a.world.Now().Plus(3*time.Hour), func() bool { return running > 0 })
-	if running > 0 {
+	for _, use := range clients {
+		a.spawn(func(t *task.Task, w *env.World, _ *client.Client) {
+			if conn, err := a.dial(t, w, a.node.Address()); err == nil {
+				use(t, conn)
+				conn.Close()
+				running--
+			}
+		})
+	}
+	if !a.within(3*time.Hour, func() bool { return running == 0 }) {
 		a.t.Fatalf("%d clients have not finished", running)
 	}
 }

@@ -26,11 +26,11 @@ func TestANodeWithoutAStoreCannotServeTieredTopics(t *testing.T) {
 		"controller": {3, nodeIDs(1, 2, 3)},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}
-			defer s.world.Close()
+			s := newRig(t, sim.Config{Seed: 1})
+			s.allowHaltWith(config.RemoteStorageURL)
 			bucket, lacking := simobjects.New(), kafka.NoBroker
 			for id := kafka.BrokerID(1); id <= test.nodes; id++ {
-				n, err := server.Add(s.world, server.Config{ID: id, Cluster: test.voters, Shards: 1,
+				n := s.addNode(server.Config{ID: id, Cluster: test.voters,
 					Joins: name == "broker", OnlyController: id == 3,
 					Settings: config.Sources{File: config.RemoteStorageURL + "=s3://bucket"},
 					Boots: func(w *env.World) {
@@ -38,10 +38,7 @@ func TestANodeWithoutAStoreCannotServeTieredTopics(t *testing.T) {
 							w.Objects = nil
 						}
 					}})
-				if err != nil {
-					t.Fatal(err)
-				}
-				n.Bucket, s.nodes = bucket, append(s.nodes, n)
+				n.Bucket = bucket
 			}
 			s.world.RunFor(5 * time.Second)
 			r := s.call(s.nodes[0], &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 30_000,
@@ -51,7 +48,7 @@ func TestANodeWithoutAStoreCannotServeTieredTopics(t *testing.T) {
 			if message := r.(*kmsg.CreateTopicsResponse).Topics[0].ErrorMessage; message != nil {
 				t.Fatal(*message)
 			}
-			last := s.nodes[test.nodes-1]
+			last := s.all[test.nodes-1]
 			s.kill(last, 5*time.Second)
 			lacking = last.ID
 			last.Start()

@@ -30,9 +30,7 @@ func TestMarkersWaitForTheDecision(t *testing.T) {
 	follower := s.nodes[slices.IndexFunc(s.nodes,
 		func(n *server.Node) bool { return n != s.first && n.ID != coordinator })]
 	s.world.Cut(s.nodes[coordinator-1].Node, follower.Node)
-	s.driver.Spawn(0, "commit", func(on *task.Task, w *env.World) {
-		of := s.client(w)
-		defer of.Close()
+	s.spawn(func(on *task.Task, _ *env.World, of *client.Client) {
 		s.commitTransaction(on, of, p)
 	})
 	s.world.RunFor(500 * time.Millisecond)
@@ -75,7 +73,7 @@ func initTransactions(on *task.Task, of *client.Client, name string) *transactio
 }
 
 // produceInTransaction begins a transaction with one record.
-func (c *cluster) produceInTransaction(on *task.Task, of *client.Client, p *transactionalProducer,
+func (c *ordersCluster) produceInTransaction(on *task.Task, of *client.Client, p *transactionalProducer,
 	now kafka.Timestamp) {
 	b := batch.NewBuilder().Transactional().
 		Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), 0)
@@ -89,7 +87,7 @@ func (c *cluster) produceInTransaction(on *task.Task, of *client.Client, p *tran
 	}
 }
 
-func (c *cluster) commitTransaction(on *task.Task, of *client.Client, p *transactionalProducer) {
+func (c *ordersCluster) commitTransaction(on *task.Task, of *client.Client, p *transactionalProducer) {
 	_, response := of.TransactionCoordinator(on, p.name, 4).Call(on, &kmsg.EndTxnRequest{Version: 5,
 		TransactionalID: p.name, ProducerID: p.id, ProducerEpoch: p.epoch, Commit: true})
 	ended := response.(*kmsg.EndTxnResponse)

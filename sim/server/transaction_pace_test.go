@@ -19,25 +19,15 @@ func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 	c := newCluster(t, 7, false)
 	c.world.RunFor(5 * time.Second)
 	// longest holds the highest mean transaction time, keyed by whether the coordinator was remote.
-	longest, done := map[bool]time.Duration{}, false
-	c.world.AddClient("transactor", func(w *env.World) {
-		w.Loop.Spawn("transact", func(on *task.Task) {
-			of := c.client(w)
-			defer of.Close()
-			for i := range 8 {
-				id := fmt.Sprint("id-", i)
-				took := c.transact(on, w, of, id)
-				remote := of.TransactionCoordinator(on, id, 4).Broker() != of.Leader(on, c.topic).Broker()
-				longest[remote] = max(longest[remote], took)
-			}
-			done = true
-		})
-	})
-	for waited := 0; !done; waited++ {
-		if c.world.RunFor(time.Second); waited == 60 {
-			t.Fatal("the transactions do not end")
+	longest := map[bool]time.Duration{}
+	c.run(time.Minute, func(on *task.Task, w *env.World, of *client.Client) {
+		for i := range 8 {
+			id := fmt.Sprint("id-", i)
+			took := c.transact(on, w, of, id)
+			remote := of.TransactionCoordinator(on, id, 4).Broker() != of.Leader(on, c.topic).Broker()
+			longest[remote] = max(longest[remote], took)
 		}
-	}
+	})
 	if near, far := longest[false], longest[true]; far == 0 || far > 3*near/2 {
 		t.Errorf("a transaction takes %v beside its coordinator, and %v away from it", near, far)
 	}
@@ -45,7 +35,7 @@ func TestTheNextTransactionDoesNotWaitLong(t *testing.T) {
 }
 
 // transact commits consecutive transactions and returns their mean duration.
-func (c *cluster) transact(on *task.Task, w *env.World, of *client.Client,
+func (c *ordersCluster) transact(on *task.Task, w *env.World, of *client.Client,
 	id string) time.Duration {
 	const transactions = 20
 	p := initTransactions(on, of, id)

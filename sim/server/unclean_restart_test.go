@@ -3,9 +3,7 @@ package server_test
 import (
 	"bytes"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -26,9 +24,7 @@ import (
 // replicaSet is a cluster of three brokers with one partition, driven step by step. With dedicated
 // controllers, any number of the brokers can be down.
 type replicaSet struct {
-	*cluster
-	all    []*server.Node
-	driver *sim.Node
+	*ordersCluster
 	// boots is called for each process that starts.
 	boots func(*env.World)
 	// first is the preferred leader.
@@ -43,30 +39,17 @@ func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID
 // startReplicaSet is newReplicaSet with any flags, and a bucket unless that is nil.
 func startReplicaSet(t *testing.T, bucket *simobjects.Bucket, voters []kafka.BrokerID,
 	flags ...config.Entry) *replicaSet {
-	s := &replicaSet{cluster: &cluster{t: t, world: sim.New(sim.Config{Seed: 1}),
-		acknowledged: map[kafka.Offset]uint32{}}, boots: func(*env.World) {}}
-	t.Cleanup(func() {
-		if report := s.world.Close(); report.Failure != nil {
-			t.Error(report)
-		}
-	})
+	s := &replicaSet{ordersCluster: withOrders(newRig(t, sim.Config{Seed: 1})), boots: func(*env.World) {}}
 	ids := append([]kafka.BrokerID{1, 2, 3}, voters...)
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {
-		n, err := server.Add(s.world, server.Config{ID: id, Cluster: voters, OnlyController: id > 3,
-			Boots:  func(w *env.World) { s.boots(w) },
-			Shards: 1, Settings: config.Sources{Flags: slices.Clone(flags)}})
-		if err != nil {
-			t.Fatal(err)
-		}
+		n := s.addNode(server.Config{ID: id, Cluster: voters, OnlyController: id > 3,
+			Boots: func(w *env.World) { s.boots(w) }, Settings: config.Sources{Flags: flags}})
 		n.Bucket = bucket
 		n.KeepDown()
-		n.Disk().FileKind = func(name string) string { return strings.TrimSuffix(name, ".new") }
-		s.all = append(s.all, n)
 	}
-	s.nodes, s.driver = s.all[:3], s.world.AddClient("client", func(*env.World) {})
 	s.world.RunFor(3 * time.Second)
-	s.do(s.create)
+	s.do(s.createOrders)
 	s.world.RunFor(time.Second)
 	replicas := s.partition().Replicas
 	s.first, s.second, s.third = s.all[replicas[0]-1], s.all[replicas[1]-1], s.all[replicas[2]-1]
@@ -80,16 +63,7 @@ func newReplicaSetWithControllers(t *testing.T, policy, minISR string) *replicaS
 
 func (s *replicaSet) do(step func(*task.Task, *client.Client)) {
 	s.t.Helper()
-	done := false
-	s.driver.Spawn(0, "step", func(on *task.Task, w *env.World) {
-		of := s.client(w)
-		step(on, of)
-		of.Close()
-		done = true
-	})
-	if s.world.RunWhile(s.world.Now().Plus(5*time.Second), func() bool { return !done }); !done {
-		s.t.Fatalf("the client makes no progress: %+v", s.partition())
-	}
+	s.doWithin(5*time.Second, step)
 }
 
 // commit writes one record with acks=all.
@@ -116,21 +90,10 @@ func (s *replicaSet) commitAs(producer client.Producer) {
 	})
 }
 
-func (s *replicaSet) controller() *server.Node {
-	return s.all[slices.IndexFunc(s.all,
-		func(n *server.Node) bool { return n.Quorum() != nil && n.Quorum().Leads() })]
-}
+func (s *replicaSet) controller() *server.Node { return s.cluster.Controller() }
 
 func (s *replicaSet) partition() *image.Partition {
 	return s.controller().Shards()[0].Metadata().Partition(s.topic)
-}
-
-// steps runs each step in turn, followed by 3 simulated seconds.
-func (s *replicaSet) steps(steps ...func()) {
-	for _, step := range steps {
-		step()
-		s.world.RunFor(3 * time.Second)
-	}
 }
 
 // expect checks the partition's leader and ISR size. A nil leader means that there must be none.
@@ -154,30 +117,6 @@ func lossyCrash(n *server.Node) func() {
 	return func() {
 		n.Kill()
 		n.Disk().Put(segment, bytes.Clone(flushed))
-	}
-}
-
-// backUpDisk copies a node's files, and returns the function that restores them.
-func backUpDisk(n *server.Node) func() { return backUpFiles(n.Disk()) }
-
-func backUpFiles(d *disk.Disk) (restore func()) {
-	files := map[string][]byte{}
-	for _, name := range d.Names("") {
-		if content, isFile := d.Contents(name); isFile {
-			files[name] = content
-			continue
-		}
-		for _, inner := range d.Names(name) {
-			files[name+"/"+inner], _ = d.Contents(name + "/" + inner)
-		}
-	}
-	return func() {
-		for _, name := range d.Names("") {
-			d.RemoveAll(name)
-		}
-		for _, name := range slices.Sorted(maps.Keys(files)) {
-			d.Put(name, files[name])
-		}
 	}
 }
 
@@ -224,7 +163,7 @@ func TestUncleanRecoveryStopsWaitingForALostReplica(t *testing.T) {
 func TestOldDiskOfTheLastISRMemberIsDetected(t *testing.T) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
 	s.steps(s.first.Stop)
-	restore := backUpDisk(s.first)
+	restore := s.backUpDisk(s.first)
 	s.steps(s.first.Start, s.commit, s.second.Stop, s.third.Stop, s.first.Stop, restore, s.first.Start)
 	s.expect(nil, 0)
 	s.steps(s.second.Start, s.third.Start)

@@ -60,11 +60,11 @@ func newVoterAndObserver(t *testing.T, faulty kafka.BrokerID) (*members, map[str
 	m := newMembers(t)
 	bad := map[string]bool{}
 	for _, id := range nodeIDs(1, 2) {
-		c := server.Config{ID: id, Cluster: nodeIDs(1, 2), Joins: true, Shards: 1}
+		c := server.Config{Cluster: nodeIDs(1, 2), Joins: true}
 		if id == faulty {
 			c.Boots = func(w *env.World) { w.Disk = &badFilesDisk{w.Disk, bad} }
 		}
-		m.node[id] = suite.Must(server.Add(m.world, c))
+		m.addNodes(c, id)
 		noScrub := config.Entry{Name: config.ScrubBytesPerSecond, Value: "0"}
 		suite.NoError(t, m.node[id].AddFlags(noScrub))
 	}
@@ -77,6 +77,7 @@ func newVoterAndObserver(t *testing.T, faulty kafka.BrokerID) (*members, map[str
 
 func TestANodeThatCannotReadNewMetadataStops(t *testing.T) {
 	m, bad := newVoterAndObserver(t, 2)
+	m.allowHaltWith("log is unreadable")
 	bad[metadataSegment] = true
 	m.beginCreation("orders", 1)
 	m.world.RunWhile(m.world.Now().Plus(time.Second), m.node[2].Up)

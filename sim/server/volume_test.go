@@ -8,27 +8,21 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/env"
-	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/server"
 )
 
 // volumeScript is a standalone node with the default journal, and a topic with one partition.
 type volumeScript struct {
-	*adminScript
+	*rig
 	node    *server.Node
 	topic   string
 	records int64
 }
 
 func newVolumeScript(t *testing.T, shards int, bytes int64, boots func(*env.World)) *volumeScript {
-	s := &volumeScript{adminScript: &adminScript{t: t, world: sim.New(sim.Config{Seed: 1})}}
-	t.Cleanup(func() {
-		if failure := s.world.Close().Failure; failure != nil {
-			t.Error(failure)
-		}
-	})
-	s.node = suite.Must(server.Add(s.world, server.Config{ID: 1, Shards: shards, Boots: boots}))
+	s := &volumeScript{rig: newRig(t, sim.Config{Seed: 1})}
+	s.node = s.addNode(server.Config{ID: 1, Shards: shards, Boots: boots})
 	s.node.Disk().Resize(bytes)
 	s.awaitStartup()
 	s.create("t")
@@ -38,8 +32,7 @@ func newVolumeScript(t *testing.T, shards int, bytes int64, boots func(*env.Worl
 func (s *volumeScript) create(topic string) {
 	s.topic = topic
 	s.records = 0
-	s.call(s.node, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 1000,
-		Topics: []kmsg.CreateTopicsRequestTopic{{Topic: topic, NumPartitions: 1, ReplicationFactor: 1}}})
+	s.rig.create(s.node, topic, 1)
 	s.world.RunFor(time.Second)
 }
 

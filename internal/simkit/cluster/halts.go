@@ -65,8 +65,12 @@ func (m *member) hasHaltCause(reason error) bool {
 	}
 	harm := n.Disk().Harm()
 	switch {
-	case errors.Is(reason, broker.ErrMetadataHistory), broker.IsUnregistered(reason):
-		return false // an edit of this node's directory does not explain these
+	case errors.Is(reason, broker.ErrMetadataHistory):
+		return m.cluster.historyWaived
+	case errors.Is(reason, broker.ErrMembership) && m.cluster.historyWaived:
+		return true
+	case broker.IsUnregistered(reason):
+		return false // an edit of the node's directory does not explain this
 	case errors.Is(reason, env.ErrNoSpace):
 		return true
 	case errors.Is(reason, env.ErrIO) && harm.Errors > m.errorsAtBoot:

@@ -16,7 +16,8 @@ func (c *Cluster) WaiveCommittedRecords(topic string) {
 
 // WaiveMetadataHistory waives R-StateMachineSafety, and with it all invariants, because they rely
 // on a single history of the metadata. A harness calls it before it destroys committed metadata on
-// a majority of the voters, or starts a second quorum. Halts are still checked.
+// a majority of the voters, or starts a second quorum. A node may then halt because it
+// rejects its quorum; other halts still need a cause.
 func (c *Cluster) WaiveMetadataHistory() {
 	c.Checker.Stop()
 	c.Checker = nil

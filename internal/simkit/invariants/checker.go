@@ -217,8 +217,12 @@ func (c *Checker) DiskRestored(n *server.Node, detectable bool) (caughtUp func()
 	return func() { c.restored = nil }
 }
 
-// DiskLost records that a node has lost its disk, including its election state.
+// DiskLost records that a node has lost its disk, including its election state. It does nothing on
+// a nil Checker.
 func (c *Checker) DiskLost(n *server.Node) {
+	if c == nil {
+		return
+	}
 	delete(c.announced, n.ID)
 	delete(c.logs, n.ID)
 }

@@ -1,9 +1,6 @@
 package stage
 
 import (
-	"errors"
-
-	"odradek/broker"
 	"odradek/core/kafka"
 	"odradek/sim/server"
 )
@@ -46,12 +43,10 @@ func (s *Stage) isQuorumWiped() bool {
 	return 2*wiped >= voters
 }
 
-// explainsHalt accepts a halt after a fault of the node's disk, or the loss of the quorum's log.
-// Boot reports a halt during the first startup as an error in the scenario's settings.
-func (s *Stage) explainsHalt(n *server.Node, reason error) bool {
-	rejectsQuorum := errors.Is(reason, broker.ErrMetadataHistory) ||
-		errors.Is(reason, broker.ErrMembership)
-	return s.startedAt == 0 || s.Machines[n.Index()].diskFault || (rejectsQuorum && s.isQuorumWiped())
+// explainsHalt accepts any halt after a fault of the node's disk. Boot reports a halt during the
+// first startup as an error in the scenario's settings.
+func (s *Stage) explainsHalt(n *server.Node, _ error) bool {
+	return s.startedAt == 0 || s.Machines[n.Index()].diskFault
 }
 
 // noteHalt adds a node's exit to the story.
