@@ -1,8 +1,9 @@
 package disk
 
 import (
+	"slices"
+
 	"odradek/sim/fault"
-	"odradek/sim/internal/disturbance"
 )
 
 // Corrupt flips the bits of mask in one byte of a file, on the device and in the page cache. Reads
@@ -25,8 +26,14 @@ func (d *Disk) Corrupt(name string, position int64, mask byte) bool {
 	}
 	d.record(fault.DiskBitRot, "a bit flips in %s, byte %d", name, position)
 	d.harm.Flips++
-	d.disturb(disturbance.DiskCorrupt, 0)
+	d.damage(name)
 	n.cache[i], n.tracker = flipped(n.cache[i]), nil
+	value := n.cache[i].data[position%pageSize]
+	if undone := slices.Index(n.wrong, wrongByte{position, value ^ mask}); undone >= 0 {
+		n.wrong = slices.Delete(n.wrong, undone, undone+1)
+	} else {
+		n.wrong = append(n.wrong, wrongByte{position, value})
+	}
 	if position < n.durableSize && n.platter[i] != nil {
 		n.platter[i] = flipped(n.platter[i])
 	}

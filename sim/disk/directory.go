@@ -7,7 +7,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/sim/fault"
-	"odradek/sim/internal/disturbance"
 )
 
 // directory holds the entries that programs see and the entries that survive a power loss, both
@@ -230,7 +229,7 @@ func (d *Disk) rename(from, to string) error {
 // It reports whether the name existed.
 func (d *Disk) RemoveAll(name string) bool {
 	d.harm.Edits++
-	d.disturb(disturbance.DiskCorrupt, 0)
+	d.damage(name)
 	e, dir, err := d.lookup(name)
 	if err != nil {
 		return false

@@ -101,6 +101,8 @@ type Disk struct {
 	// FileKind, when set, classifies a path for Reached. The empty path is the log directory itself.
 	FileKind func(name string) string
 	flipped  []FlippedBit
+	// damaged lists the replicas whose files were damaged; see replicaOf.
+	damaged []string
 	// throughs counts the successful write-throughs.
 	throughs uint64
 	// Spare, when set, reports whether a byte is exempt from bit flips because no program could detect
@@ -394,7 +396,8 @@ func (d *Disk) FlipBit(value uint64) bool {
 	n.flags[i] |= diverged
 	d.record(fault.DiskBitRot, "a bit flips in %s, byte %d", n.label, at)
 	d.harm.Flips++
-	d.disturb(disturbance.DiskCorrupt, 0)
+	d.damage(n.label)
+	n.wrong = append(n.wrong, wrongByte{int64(at), g.data[at%pageSize]})
 	d.flipped = append(d.flipped,
 		FlippedBit{n.label, kafka.Position(at), n.lastThrough.covers(int64(at))})
 	return true

@@ -61,6 +61,8 @@ type inode struct {
 	syncs   int
 	unclean bool
 	freed   bool
+	// wrong lists the bytes that bit flips and edits have changed.
+	wrong []wrongByte
 	// tracker is the handle that is tracked, or nil; see cache.go.
 	tracker *file
 }

@@ -39,6 +39,7 @@ func (d *Disk) ContentsFrom(name string, position int64) (bytes []byte, ok bool)
 func (d *Disk) Put(name string, contents []byte) {
 	d.record(fault.DiskBitRot, "%s is replaced by %d bytes", name, len(contents))
 	defer d.scheduler.Trace.Directed.Mute()()
+	old, _ := d.Contents(name)
 	d.RemoveAll(name)
 	dir, last, err := d.walk(name)
 	if err != nil {
@@ -48,6 +49,7 @@ func (d *Disk) Put(name string, contents []byte) {
 	assert.That(err == nil, "the file is in the root or a direct subdirectory")
 	d.numbers++
 	n := &inode{disk: d, number: d.numbers, label: name, kind: d.kindOf(name)}
+	n.wrong = firstChange(old, contents)
 	_, err = n.write(contents, 0)
 	assert.That(err == nil, "the disk has space for the file")
 	n.settle(n.freeze(nil))

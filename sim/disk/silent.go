@@ -6,7 +6,6 @@ import (
 
 	"odradek/sim/chance"
 	"odradek/sim/fault"
-	"odradek/sim/internal/disturbance"
 )
 
 // A device can report success for a write that it has not stored:
@@ -246,7 +245,7 @@ func (n *inode) spoil(i int, contents *page, stale bool) {
 		wrong: d.pages.copyOf(contents)}
 	d.badBlocks = append(d.badBlocks, b)
 	d.harm.Flips++
-	d.disturb(disturbance.DiskCorrupt, 0)
+	d.damage(n.label)
 	n.platter[i] = b.wrong.hold()
 	if n.flags[i]&dirty == 0 {
 		n.flags[i] |= diverged
