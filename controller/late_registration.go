@@ -12,7 +12,8 @@ import (
 // A broker process can crash after sending its registration, and the request can arrive after the
 // restarted process has registered. The late request has the same log directories, so it would
 // replace the new registration and halt the running broker. The controller therefore rejects
-// incarnation IDs that were already replaced.
+// incarnation IDs that were already replaced. Only the active controller remembers them, so a
+// request that is delayed across a failover still halts the broker, which must be restarted.
 
 // replacedMax is how many replaced incarnations of a broker the controller remembers.
 const replacedMax = 16

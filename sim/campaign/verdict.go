@@ -40,7 +40,7 @@ func (r *Run) conclude() *Result {
 		}
 		result.Searched = searched
 		if h.Cluster.LossAllowed() {
-			verdict = exemptLosses(verdict)
+			verdict = exemptLosses(h, verdict)
 		}
 		verdict = enforced(h, verdict)
 		result.Verdict, result.Open = verdict.Result, verdict.Open
@@ -77,9 +77,9 @@ func holdsDespiteLoss(name string) bool {
 
 // exemptLosses removes the violations that a legal loss explains. An undecided verdict stays
 // undecided.
-func exemptLosses(verdict check.Verdict) check.Verdict {
+func exemptLosses(r *harness.Run, verdict check.Verdict) check.Verdict {
 	verdict.Violations = slices.DeleteFunc(verdict.Violations, func(v check.Violation) bool {
-		return !holdsDespiteLoss(v.Check)
+		return !holdsDespiteLoss(v.Check) && harness.LostLastFrame.Excuses(r, r.Recorder.LossExplains(v))
 	})
 	verdict.Result = check.Pass
 	if len(verdict.Violations) > 0 {

@@ -94,12 +94,16 @@ type member struct {
 	boots   func(*env.World)
 	// errorsAtBoot is how many I/O errors the node's disk had returned to earlier processes.
 	errorsAtBoot int
+	// editsAtBoot counts the edits of the disk before the current process, and editsSurvived those
+	// before the last process that has served.
+	editsAtBoot, editsSurvived int
 }
 
 // boot prepares the environment of one shard of a new process.
 func (m *member) boot(w *env.World) {
 	if w.Shards.Self() == 0 {
 		m.errorsAtBoot = m.node.Disk().Harm().Errors
+		m.editsAtBoot = m.node.Disk().Harm().Edits
 	}
 	if m.boots != nil {
 		m.boots(w)
@@ -123,6 +127,9 @@ type observedTrace struct {
 
 // Event implements env.Trace.
 func (t observedTrace) Event(kind, subject string, a, b int64) {
+	if m := t.member; m.node.Serves() {
+		m.editsSurvived = m.editsAtBoot
+	}
 	t.Trace.Event(kind, subject, a, b)
 	c := t.member.cluster
 	c.Checker.HandleEvent(t.member.node, kind)

@@ -9,6 +9,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/journal"
 	"odradek/core/log"
+	"odradek/internal/testing/exempt"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -47,12 +48,13 @@ func (m *member) checkHalt(reason error) {
 	}
 }
 
+// Exemption from halt-has-cause: After a scenario has edited a node's directory, startup may fail
+// in any way until the node has served once. The scenario checks the error.
+var editedDirectory = exempt.New("edited-directory")
+
 // Rule halt-has-cause: The accepted causes are an I/O error in the same process, corruption, an
 // edited directory and a full disk. A campaign adds wrong settings and UnregisterBroker, and lets a
 // full disk justify only a failed startup.
-//
-// Exemption from halt-has-cause: After a scenario has edited a node's directory, any failed startup
-// of that node is accepted.
 func (m *member) hasHaltCause(reason error) bool {
 	n := m.node
 	if reason == nil {
@@ -75,10 +77,10 @@ func (m *member) hasHaltCause(reason error) bool {
 		return true
 	case errors.Is(reason, env.ErrIO) && harm.Errors > m.errorsAtBoot:
 		return true // require a new disk error, as the journal wraps any failure in ErrIO
-	case harm.Edits > 0 && !n.Serves():
-		return true // the scenario that edited the directory checks the error
+	case IsCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0):
+		return true
 	}
-	return IsCorruption(reason) && (harm.Edits > 0 || harm.Flips > 0)
+	return editedDirectory.Excuses(m.cluster.World, harm.Edits > m.editsSurvived && !n.Serves())
 }
 
 // IsCorruption reports whether an error indicates corruption.

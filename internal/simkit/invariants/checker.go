@@ -76,6 +76,8 @@ type Checker struct {
 	// has shown to other nodes.
 	led       map[kafka.LeaderEpoch]kafka.BrokerID
 	announced map[kafka.BrokerID]raft.State
+	// forgetful marks the nodes that may have lost that state since they last showed it.
+	forgetful map[kafka.BrokerID]bool
 	// logs holds the state of each node's metadata log, and metadata describes the committed metadata
 	// records. directories lists all directory IDs seen so far.
 	logs        map[kafka.BrokerID]*observedLog
@@ -171,7 +173,8 @@ func Start(config Config) *Checker {
 		led: map[kafka.LeaderEpoch]kafka.BrokerID{}, announced: map[kafka.BrokerID]raft.State{},
 		logs: map[kafka.BrokerID]*observedLog{}, inherited: map[kafka.LeaderEpoch]kafka.Offset{},
 		images: map[kafka.Offset]imageSummary{}, newest: image.Empty(), applied: image.Empty(),
-		committed: map[kafka.TopicPartition]*committed{}, processes: map[kafka.BrokerID]process{}}
+		committed: map[kafka.TopicPartition]*committed{}, processes: map[kafka.BrokerID]process{},
+		forgetful: map[kafka.BrokerID]bool{}}
 	v.backgroundFlush = slices.ContainsFunc(config.Nodes, flushesInBackground)
 	v.schedulePoll()
 	return v
@@ -227,15 +230,12 @@ func (c *Checker) DiskLost(n *server.Node) {
 	delete(c.logs, n.ID)
 }
 
-// QuorumStateLost records that a node has lost its election state. The Checker discards its record
-// of that state only for a node that is not a controller. A controller must recover the state, so
+// QuorumStateLost records that a node has lost its election state. That is accepted
+// only of a node that is not a controller. A controller must recover the state, so
 // it is still checked against what it announced earlier.
-//
-// Exemption from R-EpochMonotonic: A node that is not a controller may lose its quorum epoch if it
-// crashes while it replaces a corrupt metadata log. It never votes.
 func (c *Checker) QuorumStateLost(n *server.Node) {
 	if c != nil && !n.IsController() {
-		delete(c.announced, n.ID)
+		c.forgetful[n.ID] = true
 	}
 }
 

@@ -89,7 +89,7 @@ func (c *Checker) compareStates(leader, other observedReplica) {
 func (r observedReplica) replay(start kafka.Offset) *effectiveState {
 	s := &effectiveState{latest: map[string]keyVersion{}, open: map[kafka.ProducerID][]keyVersion{}}
 	disk := r.disk()
-	if r.Log.Failed() != nil || len(disk.FlippedBits()) > 0 {
+	if r.Log.Failed() != nil || disk.Garbled(r.Log.Dir()) {
 		return nil
 	}
 	var parts [][]byte

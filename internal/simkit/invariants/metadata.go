@@ -5,6 +5,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/chance"
 	"odradek/sim/server"
 )
@@ -70,7 +71,7 @@ func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 		c.checkSuccession(n, c.newest, img)
 		c.checkMembership(n, c.newest, img)
 		if c.config.Unscripted {
-			// Exemption from I-NoCommittedLost: In a cluster that serves a user's application or scenario,
+			// Limit of I-NoCommittedLost: In a cluster that serves a user's application or scenario,
 			// no rule inspects a partition's replicas after an unclean election. The same holds after a
 			// power loss on all ISR and ELR members with flush.policy=background.
 			c.exemptUncleanElections(c.newest, img)
@@ -80,6 +81,15 @@ func (c *Checker) checkImage(n *server.Node, img *image.Image) {
 		c.newest = img
 	}
 }
+
+var (
+	// Exemption from I-UncleanExclusion: Any replica may be elected if the last known ELR member may
+	// have lost records: with flush.policy=background, with a log directory or by a rollback.
+	uncleanRecovery = exempt.New("unclean-recovery")
+	// Exemption from I-UncleanExclusion: In the workload lost-writes, the operator may request an
+	// unclean election for one leader epoch. The new leader must still have all committed records.
+	requestedElection = exempt.New("requested-election")
+)
 
 // checkSuccession checks the epoch and leader changes between two images.
 //
@@ -103,8 +113,9 @@ func (c *Checker) checkSuccession(n *server.Node, before, now *image.Image) {
 			// both add a replica to the ISR and elect it.
 			if p.PartitionEpoch == was.PartitionEpoch+1 && p.Leader != kafka.NoBroker &&
 				!mayBeElected(was, p.Leader) && len(was.RemovingReplicas) == 0 &&
-				topic.Name != c.config.ExemptTopic && !c.mayRecover(was) &&
-				!c.awaitsUncleanElection(topic.ID, i, was) &&
+				topic.Name != c.config.ExemptTopic &&
+				!uncleanRecovery.Excuses(c.config.World, c.mayRecover(was)) &&
+				!requestedElection.Excuses(c.config.World, c.awaitsUncleanElection(topic.ID, i, was)) &&
 				!c.allowsUncleanElection(before, now, topic, i) {
 				c.violation("I-UncleanExclusion", "A new leader comes from the ISR or the ELR.", n,
 					"%s-%d: %d was elected from ISR %v, ELR %v", topic.Name, i, p.Leader, was.ISR,

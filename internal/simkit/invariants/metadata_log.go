@@ -66,12 +66,10 @@ func refetchesLog(n *server.Node, q *quorum.Quorum) bool {
 	return q.Loss.Log.End > 0 && isDamaged(n)
 }
 
-// isDamaged reports whether a fault has corrupted or removed files of a node. Otherwise no rule
-// accepts the node's claim to have lost something.
+// isDamaged reports whether a fault has corrupted or removed files of a node other than those of
+// its replicas. Otherwise no rule accepts the node's claim to have lost metadata or its vote.
 func isDamaged(n *server.Node) bool {
-	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool {
-		return d.Harm().Flips+d.Harm().Edits > 0
-	})
+	return slices.ContainsFunc(n.Disks(), func(d *disk.Disk) bool { return d.Damaged("") })
 }
 
 // checkIdentity checks that a directory ID is new. It is called when a node is first seen with a

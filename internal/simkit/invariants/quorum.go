@@ -6,8 +6,13 @@ import (
 	"odradek/broker/quorum"
 	"odradek/controller/raft"
 	"odradek/core/kafka"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/server"
 )
+
+// Exemption from R-EpochMonotonic: A node that is not a controller may lose its quorum epoch with a
+// corrupt file, or if it crashes while it replaces a corrupt metadata log. It never votes.
+var observerLosesEpoch = exempt.New("observer-loses-epoch")
 
 // checkQuorum checks a node's announced epoch and vote against all earlier announcements.
 func (c *Checker) checkQuorum(n *server.Node, now raft.State) {
@@ -20,7 +25,7 @@ func (c *Checker) checkQuorum(n *server.Node, now raft.State) {
 	}
 	before := c.announced[n.ID]
 	switch {
-	case now.Epoch < before.Epoch:
+	case now.Epoch < before.Epoch && !observerLosesEpoch.Excuses(c.config.World, c.forgetful[n.ID]):
 		c.violation("R-EpochMonotonic", "A node never goes back to an earlier epoch of the quorum.", n,
 			"it is in epoch %d, and was in %d", now.Epoch, before.Epoch)
 	case now.Epoch == before.Epoch && before.Epoch > 0 && before.Voted != raft.NoVoter() &&
@@ -29,6 +34,7 @@ func (c *Checker) checkQuorum(n *server.Node, now raft.State) {
 			"in epoch %d it has voted for %d, and now for %d", now.Epoch, before.Voted.ID, now.Voted.ID)
 	}
 	c.announced[n.ID] = now
+	delete(c.forgetful, n.ID)
 }
 
 // checkQuorumLeader checks the commits and voter changes of a quorum leader.

@@ -7,6 +7,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/server"
 )
 
@@ -206,16 +207,26 @@ func (c *Checker) checkReplica(r observedReplica) {
 	}
 }
 
+var (
+	// Exemption from I-LeaderCandidateCompleteness: An unconfirmed log need not have the committed
+	// records, because it is offline.
+	unconfirmedLog = exempt.New("unconfirmed-log")
+	// Exemption from I-LeaderCandidateCompleteness: A node whose disk was rolled back undetectably may
+	// be in the ELR until it has caught up.
+	restoredDisk = exempt.New("restored-disk")
+)
+
 // electable returns a replica's partition in the newest metadata, or nil if the replica cannot be
 // elected. It also returns nil for a log that is offline because the replica's own disk is absent.
-//
-// Exemption from I-LeaderCandidateCompleteness: An unconfirmed log need not have the committed
-// records, because it is offline.
 func (c *Checker) electable(r observedReplica) *image.Partition {
 	p := c.newest.Partition(r.id)
 	_, unconfirmed := errors.AsType[*log.MissingError](r.Log.Failed())
-	if p == nil || unconfirmed || r.known.exempt || !mayBeElected(p, r.node.ID) ||
-		r.node == c.restored && !slices.Contains(p.ISR, r.node.ID) {
+	if p == nil || r.known.exempt || !mayBeElected(p, r.node.ID) {
+		return nil
+	}
+	isRestored := r.node == c.restored && !slices.Contains(p.ISR, r.node.ID)
+	if w := c.config.World; unconfirmedLog.Excuses(w, unconfirmed) ||
+		restoredDisk.Excuses(w, isRestored) {
 		return nil
 	}
 	return p

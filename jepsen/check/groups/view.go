@@ -94,7 +94,7 @@ func views(h *History) []*view {
 // loading coordinator responds without checking the member. It returns a copy of such a request
 // with an unknown outcome, and any other request unchanged.
 //
-// Exemption from G-SingleOwner: A successful classic Heartbeat does not confirm ownership while the
+// Limit of G-SingleOwner: A successful classic Heartbeat does not confirm ownership while the
 // group's coordinator is loading or has been replaced.
 func (h *History) asEvidence(a *Ask) *Ask {
 	if a.Kind != Beats || a.Consumer || a.Outcome != check.OK || !h.duringLoading(a) {

@@ -100,7 +100,7 @@ func (c *Checker) checkBucket(n *node) {
 	}
 }
 
-// Exemption from crash-image-recovers: A node gets no images while it is misconfigured, or between
+// Limit of crash-image-recovers: A node gets no images while it is misconfigured, or between
 // a corruption of its files and its next startup. After that startup, after losing a disk and with
 // --lost-voters, only its later promises count.
 func (c *Checker) mayTake(n *node) bool {

@@ -2,15 +2,24 @@ package crashimage
 
 import (
 	"slices"
+	"strings"
 
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/sim/chance"
+	"odradek/sim/disk"
 )
 
 // Some images also lack a log with acknowledged records, as after an operator's mistake. Recovery
 // must then restore the records from the journal or report their loss. It must never continue with
 // an empty log, not even after a second crash.
+
+// crash.missing begins with one of these.
+const (
+	missingDisk      = "the disk "
+	missingDirectory = "the directory "
+)
 
 // removeLog removes the directory of a random log from the image, or unmounts its disk.
 func (t *trial) removeLog() {
@@ -26,13 +35,13 @@ func (t *trial) removeLog() {
 	for i, dir := range t.machine.LogDirs {
 		if dir.Disk != t.machine.Disk() && dir.Disk.Names(name) != nil && draw.OneIn(2) {
 			t.machine.LogDirs[i] = t.machine.AddDisk(dir.Path)
-			t.crash.missing = "the disk " + dir.Path
+			t.crash.missing = missingDisk + dir.Path
 			return
 		}
 	}
 	for _, d := range t.machine.Disks() {
 		if d.RemoveAll(name) {
-			t.crash.missing = "the directory " + name
+			t.crash.missing = missingDirectory + name
 		}
 	}
 }
@@ -47,5 +56,15 @@ func (n *node) isReliedOn(img *image.Image, id kafka.TopicPartition) bool {
 	return p != nil && (slices.Contains(p.ISR, n.id) || slices.Contains(p.ELR, n.id))
 }
 
-// isDamaged reports whether the image has suffered more than crashes.
-func (t *trial) isDamaged() bool { return t.node.damaged || t.crash.missing != "" }
+// isDamaged reports whether the files of a log have suffered more than crashes. An empty name
+// stands for the metadata log and the other files of the node.
+func (t *trial) isDamaged(dir string) bool {
+	if t.node.lostDisk || strings.HasPrefix(t.crash.missing, missingDisk) {
+		return true
+	}
+	if dir == "" {
+		dir = log.DirName(kafka.MetadataTopic, 0)
+	}
+	return t.crash.missing == missingDirectory+dir ||
+		slices.ContainsFunc(t.node.Disks(), func(d *disk.Disk) bool { return d.Damaged(dir) })
+}

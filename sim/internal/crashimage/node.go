@@ -34,9 +34,8 @@ type node struct {
 
 	// tampered and powerLosses are the totals when the current process started.
 	tampered, powerLosses int
-	// damaged is set once the node has started on files that were changed from outside, or without
-	// one of its disks. A loss that recovery reports is then no violation.
-	damaged bool
+	// lostDisk is set once the node has started without one of its disks, or with --lost-voters.
+	lostDisk bool
 	// recoverySteps is the number of points at which the last image's startup could be interrupted.
 	recoverySteps uint64
 }
@@ -66,9 +65,10 @@ func (n *node) boot(w *env.World, c broker.Config) *broker.Shard {
 
 func (n *node) beginProcess(w *env.World, c broker.Config) {
 	n.noteVote()
-	if n.tampering() != n.tampered || n.disksChanged() || len(c.Lost) > 0 {
+	losesDisk := n.disksChanged() || len(c.Lost) > 0
+	n.lostDisk = n.lostDisk || losesDisk
+	if losesDisk || n.tampering() != n.tampered {
 		n.promises = newPromises()
-		n.damaged = true
 	}
 	n.endProcess(n.Disk().PowerLosses() > n.powerLosses)
 	n.tampered = n.tampering()

@@ -53,7 +53,7 @@ func (t *trial) verifyRecords(p *logPromise, r *recovered, end kafka.Offset) err
 		return t.verifyRecords(p, r, end)
 	}
 	if err != nil {
-		return t.reported(err)
+		return t.reported(p.log.Dir(), err)
 	}
 	return got.verify(want, t.rewrittenEnd(p, l), &c.codecs)
 }

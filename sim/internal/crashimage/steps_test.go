@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"runtime"
+	"slices"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/exempt"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
 	"odradek/sim/internal/crashimage"
@@ -40,6 +42,10 @@ func checkEveryStep(t *testing.T, script func(*fixture), voters ...kafka.BrokerI
 	if got.Hash != want.Hash {
 		t.Error("the images have changed the run")
 	}
+	got.Sites = slices.DeleteFunc(got.Sites, func(s sim.Site) bool {
+		_, isExemption := exempt.NameOf(s.Name)
+		return isExemption
+	})
 	if !reflect.DeepEqual(got.Sites, want.Sites) || !reflect.DeepEqual(got.Places, want.Places) {
 		t.Error("the images count for probes or crash points")
 	}

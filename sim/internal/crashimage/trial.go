@@ -174,7 +174,11 @@ func (t *trial) whyStuck() error {
 	case t.world.Failure() != nil:
 		return errors.New(t.world.Failure().Came)
 	case !t.machine.Up():
-		return t.reported(fmt.Errorf("the node halts: %w", t.machine.LastWord()))
+		wasHit := t.node.lostDisk || t.node.tampered > 0 || t.crash.missing != ""
+		if t.excuses(imageHalts, wasHit) {
+			return nil
+		}
+		return fmt.Errorf("the node halts: %w", t.machine.LastWord())
 	}
 	return fmt.Errorf("the node hangs:\n%s", strings.Join(t.machine.Stories(), "\n"))
 }

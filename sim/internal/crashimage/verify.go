@@ -11,12 +11,35 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/testing/exempt"
 )
+
+var (
+	// Exemption from crash-image-recovers: A node may refuse to start if its disks were damaged.
+	imageHalts = exempt.New("image-halts")
+	// Exemption from crash-image-recovers: A node may report the loss of a log if that log's files
+	// were damaged, or those that all logs depend on.
+	imageReportsLoss = exempt.New("image-reports-loss")
+	// Exemption from crash-image-recovers: A node may wait for its cluster if it is new, or its
+	// metadata was damaged.
+	imageAwaitsPeers = exempt.New("image-awaits-peers")
+	// Exemption from crash-image-recovers: A replica may be offline if it was being removed, or if it
+	// has never had a log because a directory was unreadable.
+	imageWithoutReplica = exempt.New("image-without-replica")
+	// Exemption from crash-image-recovers: Recovery may replace a damaged replica outside the ISR and
+	// the ELR. A replica that was created while a directory was offline may continue from an earlier
+	// copy there. In the ISR or the ELR, that copy must have all acknowledged records.
+	imageReplacesLog = exempt.New("image-replaces-log")
+)
+
+func (t *trial) excuses(e exempt.Exemption, withinBound bool) bool {
+	return e.Excuses(t.node.checker.world, withinBound)
+}
 
 // verify compares the recovered broker with the node's promises.
 func (t *trial) verify() error {
 	p := t.process
-	if !t.machine.Up() || (p.report == nil && !t.mayAwaitPeers()) {
+	if !t.machine.Up() || (p.report == nil && !t.excuses(imageAwaitsPeers, t.mayAwaitPeers())) {
 		return t.whyStuck()
 	}
 	if p.report == nil {
@@ -39,12 +62,9 @@ func (t *trial) verify() error {
 	return nil
 }
 
-// reported returns a failure that the broker has reported, unless damage to its disks justifies it.
-//
-// Exemption from crash-image-recovers: A node whose disks were damaged may report a loss, and a new
-// node may wait for its cluster.
-func (t *trial) reported(err error) error {
-	if t.isDamaged() {
+// reported returns a failure that the broker has reported for a log, unless damage justifies it.
+func (t *trial) reported(dir string, err error) error {
+	if t.excuses(imageReportsLoss, t.isDamaged(dir)) {
 		return nil
 	}
 	return err
@@ -53,7 +73,7 @@ func (t *trial) reported(err error) error {
 // mayAwaitPeers reports whether the node may have to discover its cluster before it can start.
 func (t *trial) mayAwaitPeers() bool {
 	isNew := t.node.metadata.Provenance().LastOffset < 0 && t.node.vote.Epoch == 0
-	return t.node.inCluster && t.process.shards[0].Quorum() == nil && (isNew || t.isDamaged())
+	return t.node.inCluster && t.process.shards[0].Quorum() == nil && (isNew || t.isDamaged(""))
 }
 
 // loss returns what the recovered node knows that it has lost of the quorum's state.
@@ -69,7 +89,7 @@ func (t *trial) verifyQuorum() error {
 	if q == nil {
 		return nil
 	}
-	if q.Loss != (raft.Loss{}) && !t.isDamaged() {
+	if q.Loss != (raft.Loss{}) && !t.excuses(imageReportsLoss, t.isDamaged("")) {
 		return fmt.Errorf("the node has lost its metadata log or its vote: %+v", q.Loss)
 	}
 	return t.node.vote.verify(vote{State: q.Told(), loss: q.Loss})
@@ -121,8 +141,6 @@ func encode(img *image.Image) (encoded []byte) {
 }
 
 // verifyOnline requires a usable log for every replica, even one that was still being created.
-//
-// Exemption from crash-image-recovers: A replica may be offline if it was being removed.
 func (t *trial) verifyOnline() error {
 	p := t.process
 	for topic := range p.metadata.Topics() {
@@ -131,14 +149,17 @@ func (t *trial) verifyOnline() error {
 			if !isAssigned(p.shards[0].Metadata(), id, t.node.id) || p.logs[id].isOnline() {
 				continue
 			}
-			if promise := t.node.byID[id]; promise != nil && promise.state >= removing {
-				continue // it is re-replicated
-			}
-			if t.node.startedAsLost(p.shards[0].Metadata(), id) {
+			promise := t.node.byID[id]
+			wasLeaving := promise != nil && promise.state >= removing // it is re-replicated
+			isLost := t.node.startedAsLost(p.shards[0].Metadata(), id)
+			if t.excuses(imageWithoutReplica, wasLeaving || isLost) {
 				continue
 			}
-			return t.reported(fmt.Errorf("%s is offline: %v", log.DirName(topic.Name, id.Partition),
-				errors.Join(p.report.Offline...)))
+			dir := log.DirName(topic.Name, id.Partition)
+			offline := fmt.Errorf("%s is offline: %v", dir, errors.Join(p.report.Offline...))
+			if err := t.reported(dir, offline); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -168,9 +189,18 @@ func (t *trial) verifyLog(p *logPromise) error {
 	if p.state == removed && !p.shadowed && first.end > first.localStart {
 		return fmt.Errorf("the deleted log reappears with offsets %d to %d", first.start, first.end-1)
 	}
-	if p.state != kept || t.mayReplace(p, got) {
+	if p.state != kept {
 		return nil
 	}
+	err := t.verifyKept(p, first, got)
+	if err != nil && t.excuses(imageReplacesLog, t.mayReplace(p, got)) {
+		return nil
+	}
+	return err
+}
+
+// verifyKept checks a log as the first and the last process have recovered it.
+func (t *trial) verifyKept(p *logPromise, first, got *recovered) error {
 	end := p.requiredEnd(t.crash.losesCache() || t.node.hadDiskErrors())
 	if p.shadowed && got.end >= end {
 		return t.verifyRecords(p, got, end)
@@ -206,17 +236,12 @@ func (t *trial) isTiered(id kafka.TopicPartition) bool {
 
 // mayReplace reports whether recovery may have replaced a log, because the node cannot be elected
 // until it has replicated that log again.
-//
-// Exemption from crash-image-recovers: After damage to a disk, recovery may replace a replica
-// outside the ISR and the ELR. A replica that was created while a directory was offline may
-// continue from an earlier copy there. In the ISR or the ELR, that copy must have all acknowledged
-// records.
 func (t *trial) mayReplace(p *logPromise, got *recovered) bool {
 	if p.id == metadataLogID() {
 		return t.loss().Log != (raft.Position{}) && got.end == 0 // verifyQuorum has accepted the loss
 	}
 	// The image may have a snapshot that is newer than the metadata of the running node.
-	return (t.isDamaged() || p.shadowed) && !t.node.isReliedOn(t.process.metadata, p.id)
+	return (t.isDamaged(p.log.Dir()) || p.shadowed) && !t.node.isReliedOn(t.process.metadata, p.id)
 }
 
 // verifyOffsets checks the bounds of a log, as the first and the last process have recovered it.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/exempt"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
@@ -35,7 +36,7 @@ func (w *causeWatcher) noteProposals(leader *harness.Node) {
 				stays := func(m replica.Member) bool { return m.ID == follower }
 				if follower != leader.ID && !slices.ContainsFunc(proposal.ISR, stays) {
 					p := w.partition(id)
-					found, ok := w.explainLag(p, leader, w.run.Cluster.Node(follower))
+					found, ok := w.explainLag(r, leader, w.run.Cluster.Node(follower))
 					p.removals = append(p.removals, removal{follower, proposal.Version, ok, found})
 				}
 			}
@@ -43,19 +44,32 @@ func (w *causeWatcher) noteProposals(leader *harness.Node) {
 	}
 }
 
+// Exemption from isr-shrink-has-cause: If replica.lag.time.max.ms is shorter than a healthy round of
+// fetching, a follower may leave the ISR whenever it has just had records to fetch or a new leader.
+var tightLagTimeout = exempt.New("tight-lag-timeout")
+
 // explainLag reports whether a follower had a reason not to catch up with its leader until now.
-func (w *causeWatcher) explainLag(p *causePartition, leader, follower *harness.Node) (
+func (w *causeWatcher) explainLag(r *replica.Replica, leader, follower *harness.Node) (
 	found disturbance.Entries, ok bool) {
 	settings, now := w.processes[leader].settings, w.now()
 	lag := timeout{limit: kafka.Milliseconds(settings.LagMs),
 		healthy: kafka.Milliseconds(settings.FetchWaitMs) + fetchTime}
 	from := lag.since(now)
+	p := w.partition(r.Partition)
 	found = w.since(from, disturbance.All, causeNode(leader), causeNode(follower), link(leader,
 		follower))
 	if p.epochBegan >= from {
 		// The follower cannot fetch until it has the metadata of the new leader epoch.
 		found = append(found, w.During(from, now, follower)...)
 	}
-	return found, lag.explainedBy(found, now, now) || w.impaired(follower, now.Plus(-lag.limit)) ||
-		w.damaged(follower) || w.damaged(leader)
+	if lag.limit > lag.healthy {
+		ok = lag.explainedBy(found, now, now)
+	} else {
+		recently := now.Plus(-2*lag.limit - lag.healthy)
+		wasBehind := r.HighWatermark() < r.Log.LogEndOffset() || p.grew >= recently
+		ok = found.Has(disturbance.Delays|disturbance.Failures) ||
+			tightLagTimeout.Excuses(w.run, wasBehind || p.epochBegan >= from)
+	}
+	return found, ok || w.impaired(follower, now.Plus(-lag.limit)) ||
+		w.damaged(r.Topic, r.Partition.Partition, follower, leader)
 }

@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/testing/exempt"
 	"odradek/internal/testing/logaudit"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
@@ -15,10 +16,14 @@ import (
 // Rule re-replication-has-cause: An unclean election, a reassignment and a log that diverges from
 // its first record count too.
 //
-// Exemption from re-replication-has-cause: A follower that truncates more than necessary, but not
+// Limit of re-replication-has-cause: A follower that truncates more than necessary, but not
 // its whole log, is not detected.
 var replicationRule = causeRule{"re-replication-has-cause",
 	"A replica discards its log and fetches it again only because of a fault."}
+
+// Exemption from re-replication-has-cause: A node may replace a log at any time after an I/O error,
+// which may have kept acknowledged writes from the disk.
+var earlierDiskError = exempt.New("earlier-disk-error")
 
 const (
 	// replacedEvent is the broker's trace event for replacing a corrupt or missing log.
@@ -44,7 +49,16 @@ func (w *causeWatcher) checkReplacement(n *harness.Node, topic string) {
 			return
 		}
 	}
-	if !w.damaged(n) && !w.since(0, disturbance.DiskError, causeNode(n)).Has(disturbance.All) {
+	t := w.newest.Topic(topic)
+	if t == nil {
+		return // the topic has been deleted
+	}
+	for i := range t.Partitions() { // the event does not name the partition
+		if w.damaged(topic, kafka.Partition(i), n) {
+			return
+		}
+	}
+	if !earlierDiskError.Excuses(w.run, n.Had(disturbance.DiskError, 0)) {
 		w.fail(replicationRule, n, w.since(w.now().Plus(-resumeTime), disturbance.All, causeNode(n)),
 			"replaces a log of %s, although its disks have lost nothing", topic)
 	}
@@ -130,6 +144,9 @@ func (s *shardLogs) scan() {
 		if s.logs[i] = s.sampleOf(before.id, before.replica); s.logs[i].resets != before.resets {
 			s.checkReset(before)
 		}
+		if s.logs[i].end != before.end {
+			s.partition(before.id).grew = s.now()
+		}
 	}
 	if shard := shards[s.index]; s.metadata != shard.Metadata() || s.moves != shard.Moves() {
 		s.metadata, s.moves, s.logs = shard.Metadata(), shard.Moves(), s.logs[:0]
@@ -143,13 +160,14 @@ func (s *shardLogs) scan() {
 func (s *shardLogs) checkReset(was sample) {
 	const exits = disturbance.Down | disturbance.Shutdown
 	r, p, assigned := was.replica, s.partition(was.id), s.newest.Partition(was.id)
-	if assigned == nil || was.start >= was.end || p.unclean || s.damaged(s.node) {
+	if assigned == nil || was.start >= was.end || p.unclean {
 		return
 	}
 	left := p.left[s.node.ID]
 	if (!was.inISR || !slices.Contains(assigned.ISR, s.node.ID)) && p.reassigned > left {
 		return // an interrupted initial replication may have missed tombstones
 	}
+	involved := []*harness.Node{s.node}
 	for _, id := range assigned.Replicas {
 		n := s.run.Cluster.Node(id)
 		other := n.Replica(r.Topic, was.id.Partition)
@@ -163,12 +181,16 @@ func (s *shardLogs) checkReset(was sample) {
 		if id != r.Leader() && id != assigned.Leader {
 			continue
 		}
-		if s.damaged(n) || s.since(left, exits, causeNode(n)).Has(exits) || p.opened[id].end > was.end {
+		involved = append(involved, n)
+		if s.since(left, exits, causeNode(n)).Has(exits) || p.opened[id].end > was.end {
 			return // a leader that has restarted does not know which tombstones have expired
 		}
 		if joined := p.joined[id]; joined.at > left && joined.compactedEnd > was.end {
 			return // nor does one that has skipped compacted offsets while it was catching up
 		}
+	}
+	if s.damaged(r.Topic, was.id.Partition, involved...) {
+		return
 	}
 	s.fail(replicationRule, s.node, s.since(left, disturbance.All, causeNode(s.node)),
 		"discards offsets %d to %d of %s-%d, which broker %d leads with the ISR %v", was.start,

@@ -14,7 +14,7 @@ var (
 	// explain replica.lag.time.max.ms.
 	shrinkRule = causeRule{"isr-shrink-has-cause",
 		"A replica leaves the ISR only because of a fault on it, on its leader or between them."}
-	// Exemption from election-has-cause: A change to the preferred leader that leaves the ISR
+	// Limit of election-has-cause: A change to the preferred leader that leaves the ISR
 	// unchanged is accepted even without a request. An I/O error counts as a fault of the disk until
 	// the process exits.
 	electionRule = causeRule{"election-has-cause",
@@ -25,6 +25,8 @@ var (
 type causePartition struct {
 	// epochBegan is when the current leader epoch was committed.
 	epochBegan kafka.Instant
+	// grew is when the log end offset of a replica was last seen to change.
+	grew kafka.Instant
 	// reassigned is when the replica set last changed, or 0.
 	reassigned kafka.Instant
 	// unclean is set once a leader has been elected that may lack committed records.
@@ -96,7 +98,8 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		// One change can complete a reassignment that removes the member, and start one that adds it.
 		readded := slices.Contains(after.AddingReplicas, member) &&
 			!slices.Contains(before.AddingReplicas, member)
-		if !explained && !readded && !c.mustGiveUp(member, after) {
+		if !explained && !readded && !c.mustGiveUp(member, after) &&
+			!c.damaged(topic, id.Partition, c.run.Cluster.Node(member)) {
 			c.fail(shrinkRule, c.run.Cluster.Node(member), found, "leaves the ISR %v of %s-%d, led "+
 				"by broker %d, with a lag timeout of %d ms", before.ISR, topic, id.Partition,
 				before.Leader, c.settings.LagMs)
@@ -109,9 +112,10 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 		}
 	}
 	if old := before.Leader; old != kafka.NoBroker && old != after.Leader &&
-		!mayBePreferredElection(before, after) && !c.mustGiveUp(old, after) &&
+		!c.mayBePreferredElection(before, after) && !c.mustGiveUp(old, after) &&
 		!c.mayHaveWrongClock(c.run.Cluster.Node(old),
-			c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs))) {
+			c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs))) &&
+		!c.damaged(topic, id.Partition, c.run.Cluster.Node(old)) {
 		n := c.run.Cluster.Node(old)
 		c.fail(electionRule, n, c.since(c.decided.Plus(-resumeTime), disturbance.All, causeNode(n)),
 			"is replaced by broker %d as the leader of %s-%d", after.Leader, topic, id.Partition)
@@ -130,11 +134,15 @@ func (c change) checkPartition(topic string, id kafka.TopicPartition,
 
 // mayBePreferredElection reports whether ElectLeaders or the periodic leader rebalance may have
 // chosen the new leader. Their record changes nothing else.
-func mayBePreferredElection(before, after *image.Partition) bool {
-	if after.PartitionEpoch > before.PartitionEpoch+1 {
-		return after.Leader == after.Replicas[0] || after.Leader == before.Replicas[0]
+func (c change) mayBePreferredElection(before, after *image.Partition) bool {
+	preferred := before.Replicas[0]
+	if after.PartitionEpoch <= before.PartitionEpoch+1 {
+		return after.Leader == preferred && slices.Equal(before.ISR, after.ISR)
 	}
-	return after.Leader == before.Replicas[0] && slices.Equal(before.ISR, after.ISR)
+	// The preferred leader may have been elected and fenced within the change.
+	hasLedBriefly := after.LeaderEpoch > before.LeaderEpoch+1 && preferred != before.Leader &&
+		c.wasInactive(preferred)
+	return after.Leader == after.Replicas[0] || after.Leader == preferred || hasLedBriefly
 }
 
 // proposedRemoval reports whether a leader had a reason to propose the removal of a follower, in a
@@ -162,5 +170,5 @@ func (c change) mustGiveUp(id kafka.BrokerID, after *image.Partition) bool {
 	}
 	// The controller acts on the last heartbeat, which may be as old as a session.
 	n := c.run.Cluster.Node(id)
-	return c.damaged(n) || c.impaired(n, c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs)))
+	return c.impaired(n, c.decided.Plus(-kafka.Milliseconds(c.settings.SessionMs)))
 }

@@ -1,17 +1,25 @@
 package checks
 
 import (
+	"slices"
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
 )
 
-// damaged reports whether a node may have lost stored data. That may be discovered at any later
-// time.
-func (w *causeWatcher) damaged(n *harness.Node) bool {
-	return n.LostLogDir || w.since(0, disturbance.DiskCorrupt, causeNode(n)).Has(disturbance.All)
+// Exemption from re-replication-has-cause: A replica may discard its log, leave the ISR or lose the
+// leadership at any time after damage to its own files, to its leader's, or to the files that all
+// replicas of either node depend on.
+var damagedReplica = exempt.New("damaged-replica")
+
+// damaged reports whether damage to a partition on one of the nodes excuses a degradation.
+func (w *causeWatcher) damaged(topic string, p kafka.Partition, nodes ...*harness.Node) bool {
+	isHit := func(n *harness.Node) bool { return n.Damaged(log.DirName(topic, p)) }
+	return damagedReplica.Excuses(w.run, slices.ContainsFunc(nodes, isHit))
 }
 
 // impaired reports whether a fault may have made a node report a full, stalled or failed log

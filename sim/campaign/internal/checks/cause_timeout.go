@@ -35,9 +35,6 @@ func (t timeout) since(expired kafka.Instant) kafka.Instant {
 // explainedBy reports whether the disturbances have lasted long enough for the detector to fire
 // between from and to. Half of the time that the limit leaves is enough, because a delay may also
 // cause a retry. If it leaves none, the configuration is the cause.
-//
-// Exemption from isr-shrink-has-cause: A timeout that leaves no margin is itself a cause. About one
-// cluster run in six has such a lag timeout, and accepts every ISR shrink.
 func (t timeout) explainedBy(found disturbance.Entries, from, to kafka.Instant) bool {
 	var lost disturbance.Entries
 	for _, e := range found {

@@ -100,7 +100,7 @@ func (c *Cleanup) remaining(before []leftover) []leftover {
 // node may notice the jump only at a later startup, and cannot rule one out without its recorded
 // time.
 func (c *Cleanup) mayAwaitProbation(l leftover) bool {
-	if l.rule != ruleRecords {
+	if l.rule != ruleRecords || !l.mustGo() {
 		return false
 	}
 	return len(l.node.Jumps()) > 0 || slices.Contains(c.lostTime, l.node)
@@ -184,10 +184,9 @@ func (c *Cleanup) await(at stage) {
 	for pause := pollMin; r.World.Failure() == nil; pause = min(2*pause, pollMax) {
 		left := slices.DeleteFunc(c.takeSurvey(at), func(l leftover) bool { return l.scheduled })
 		waited := r.World.Now().Since(began)
-		if len(left) == 0 && (at != abandoned || c.seesAllCoordinators()) {
-			return
-		}
-		if waited > cleanupTimeout {
+		isDone := !slices.ContainsFunc(left, leftover.mustGo) &&
+			(at != abandoned || c.seesAllCoordinators())
+		if isDone || waited > cleanupTimeout {
 			for _, l := range left {
 				l.report(waited)
 			}

@@ -76,7 +76,7 @@ func (s *survey) hasOpenTransaction(topic string, p kafka.Partition) bool {
 // surveyGroups inspects a group coordinator. hanging is set if its log has an open transaction,
 // whose pending commits keep their groups and offsets from expiring, as in Kafka.
 //
-// Exemption from CL-Groups: Empty share groups never expire, and state with a client's timestamp in
+// Limit of CL-Groups: Empty share groups never expire, and state with a client's timestamp in
 // the far future is kept. A partition of __consumer_offsets with an open transaction is not checked
 // for expiry.
 func (s *survey) surveyGroups(c *group.Coordinator, hanging bool) {

@@ -9,13 +9,26 @@ import (
 	"odradek/broker"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/exempt"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/disk"
+	"odradek/sim/internal/disturbance"
 )
 
 // offsetDigits is the length of the offset with which the names of a log's files begin.
 const offsetDigits = 20
+
+var (
+	// Exemption from CL-Files: A throttled cleaner may keep its output for longer than a run waits.
+	throttledCleaner = exempt.New("throttled-cleaner")
+	// Exemption from CL-Files: After an I/O error, the output of an interrupted compaction may remain
+	// until the next startup.
+	failedRemoval = exempt.New("failed-removal")
+	// Exemption from CL-Files: The directory of a removed replica may remain if a lost write has
+	// destroyed its topic ID.
+	unidentifiedDirectory = exempt.New("unidentified-directory")
+)
 
 // surveyDisks inspects the metadata directory and the log directories that are online.
 func (s *survey) surveyDisks() {
@@ -42,10 +55,10 @@ func (s *survey) surveyDisks() {
 // surveyEntry inspects a file or directory at the top of a log directory. Strays are kept for the
 // operator.
 //
-// Exemption from CL-Files: Strays, offline logs, failed log directories and the output of a
-// throttled cleaner are kept. So are the temporary copy of a node file and the producer snapshot of
-// the last clean shutdown. A run does not wait for file.delete.delay.ms, so only T-Expires detects
-// a removal that never finishes.
+// Limit of CL-Files: Strays, offline logs and failed log directories are not inspected. The
+// temporary copy of a node file and the producer snapshot of the last clean shutdown are kept. A
+// run does not wait for file.delete.delay.ms, so only T-Expires detects a removal that never
+// finishes.
 func (s *survey) surveyEntry(d *disk.Disk, name string) {
 	topic, partition, isLog := parseLogDir(name)
 	switch {
@@ -58,6 +71,9 @@ func (s *survey) surveyEntry(d *disk.Disk, name string) {
 	case !isLog || d.Names(name) == nil:
 	case !s.isAssigned(topic, partition):
 		s.addFile(ruleFiles, "the directory of the removed replica", name)
+		s.allow(&unidentifiedDirectory, slices.ContainsFunc(d.BadBlocks(), func(b disk.BadBlock) bool {
+			return strings.HasPrefix(b.Name, name+"/partition.metadata")
+		}))
 	default:
 		// An offline log is kept as it is, for repair.
 		if r := s.Replica(topic, partition); r != nil && r.Log.Failed() == nil {
@@ -117,11 +133,10 @@ func (s *survey) surveyLog(d *disk.Disk, dir string, start kafka.Offset) {
 				}
 			}
 		case ".cleaned":
-			// A throttled cleaner can work on one segment for longer than a survey waits.
-			if !slices.ContainsFunc(s.Run.Shape.Settings,
-				func(e config.Entry) bool { return e.Name == config.CleanerIOBytesPerSecond }) {
-				s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
-			}
+			s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
+			s.allow(&failedRemoval, s.Had(disturbance.DiskError, s.Booted()))
+			s.allow(&throttledCleaner, slices.ContainsFunc(s.Run.Shape.Settings,
+				func(e config.Entry) bool { return e.Name == config.CleanerIOBytesPerSecond }))
 		case ".tmp", ".part", ".swap", ".deleted":
 			s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
 		}

@@ -22,7 +22,7 @@ func (c *Cleanup) watchSnapshots(n *harness.Node, kind, _ string) {
 // surveyMetadataLog finds the snapshots and segments that the newest snapshot has replaced. After a
 // fault or an installed snapshot, only the next snapshot that the node writes removes them.
 //
-// Exemption from CL-Metadata: Only processes that have written a snapshot after the faults, and
+// Limit of CL-Metadata: Only processes that have written a snapshot after the faults, and
 // installed none, are checked for older snapshots and segments.
 func (s *survey) surveyMetadataLog(d *disk.Disk, dir string) {
 	start, snapshots := kafka.Offset(0), offsetsOf(d.Names(dir), ".checkpoint")

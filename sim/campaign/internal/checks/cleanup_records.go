@@ -8,8 +8,10 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/exempt"
 	"odradek/internal/testing/logaudit"
 	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/disk"
 )
@@ -65,19 +67,21 @@ func (s *survey) surveyProducers(r *replica.Replica) {
 		switch open := p.TransactionStart != kafka.NoOffset; {
 		case !open && s.hasExpired(p.LastTimestamp):
 			s.add(ruleRecords, "the state of the expired producer %d in %s", p.ID, r.Log.Dir())
-		case open && !mayHang(s.Run.Shape, p.ID):
+		case open:
 			s.add(ruleTransactions, "an open transaction of producer %d at offset %d of %s", p.ID,
 				p.TransactionStart, r.Log.Dir())
+			s.allow(&hangingTransaction, mayHang(s.Run.Shape, p.ID))
 		}
 	}
 }
 
-// mayHang reports whether no coordinator may know a producer's open transaction, so that only an
-// operator can abort it.
-//
 // Exemption from CL-Transactions: An open transaction that no coordinator knows may remain. It can
 // come from an Apache Kafka directory, from transaction.partition.verification.enable=false, or
 // from a power loss with flush.policy=background.
+var hangingTransaction = exempt.New("hanging-transaction")
+
+// mayHang reports whether no coordinator may know a producer's open transaction, so that only an
+// operator can abort it.
 func mayHang(s *shape.Shape, id kafka.ProducerID) bool {
 	// Without verification, a broker appends a transactional batch outside a transaction.
 	unverified := slices.ContainsFunc(s.Settings, func(e config.Entry) bool {
@@ -96,7 +100,7 @@ func (s *survey) hasExpired(used kafka.Timestamp) bool {
 
 // surveyRetention checks a leader's oldest segment against retention.ms and retention.bytes.
 func (s *survey) surveyRetention(d *disk.Disk, r *replica.Replica) {
-	if !r.Leads() || r.HighWatermark() < r.Log.LogEndOffset() || s.Run.Shape.BitRot ||
+	if !r.Leads() || r.HighWatermark() < r.Log.LogEndOffset() ||
 		r.Log.HasOffloaded() { // see storage/tiered_convergence.go
 		return
 	}
@@ -114,10 +118,12 @@ func (s *survey) surveyRetention(d *disk.Disk, r *replica.Replica) {
 	if settings.RetentionBytes >= 0 &&
 		r.Log.SizeBytes()-int64(len(contents)) >= settings.RetentionBytes {
 		s.add(ruleRecords, "the segment %s, which exceeds retention.bytes", name)
+		s.allow(&harness.RottenPartition, s.Run.HasRotted(r.Log.Dir()))
 	}
 	if newest := maxTimestamp(contents); settings.RetentionMs >= 0 && newest >= 0 &&
 		int64(s.Wall()-newest) > settings.RetentionMs {
 		s.add(ruleRecords, "the segment %s of %d bytes, which exceeds retention.ms", name, len(contents))
+		s.allow(&harness.RottenPartition, s.Run.HasRotted(r.Log.Dir()))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"odradek/broker"
 	"odradek/controller"
 	"odradek/core/metadata/image"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 )
 
@@ -54,13 +55,21 @@ type leftover struct {
 	rule, what string
 	// scheduled is set for a file whose removal waits for file.delete.delay.ms.
 	scheduled bool
+	// exemption is set if it may remain.
+	exemption *exempt.Exemption
 }
 
 func (l leftover) same(other leftover) bool {
 	return l.node == other.node && l.process == other.process && l.what == other.what
 }
 
+func (l leftover) mustGo() bool { return l.exemption == nil }
+
 func (l leftover) report(after time.Duration) {
+	if !l.mustGo() {
+		l.exemption.Excuses(l.node.Run, true)
+		return
+	}
 	l.node.Violation(l.rule, "Everything that should expire or be deleted eventually is.",
 		"after %v without faults, %s still has %s", after.Round(time.Second), l.node.Name(), l.what)
 }
@@ -102,4 +111,11 @@ func (c *Cleanup) takeSurvey(at stage) (found []leftover) {
 func (s *survey) add(rule, format string, args ...any) {
 	s.found = append(s.found, leftover{node: s.Node, process: s.Incarnations(), rule: rule,
 		what: fmt.Sprintf(format, args...)})
+}
+
+// allow lets the last leftover remain, if it is within the bound of an exemption.
+func (s *survey) allow(e *exempt.Exemption, withinBound bool) {
+	if withinBound {
+		s.found[len(s.found)-1].exemption = e
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/wire"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/internal/disturbance"
 )
@@ -137,7 +138,8 @@ func (c *connection) Ended(cause error) {
 				"%s has not responded to %s %s", c.node.Name(), c.pending[0].name(), late)
 		}
 	}
-	if !errors.Is(cause, env.ErrClosed) && !c.hasCloseCause(cause) {
+	if !errors.Is(cause, env.ErrClosed) && !c.hasCloseCause(cause) &&
+		!saslClose.Excuses(c.run, c.to == c.node.SecureAddress()) {
 		doing := "no request is pending"
 		if len(c.pending) > 0 {
 			doing = c.pending[0].name() + " is pending"
@@ -149,11 +151,15 @@ func (c *connection) Ended(cause error) {
 	}
 }
 
+var (
+	// Exemption from delay-has-cause: Responses may be late or missing on the connection of a
+	// throttled client, or of one that has sent raw bytes or stopped reading.
+	untimedClient = exempt.New("untimed-client")
+	// Exemption from close-has-cause: A broker may close a connection to the SASL listener.
+	saslClose = exempt.New("sasl-close")
+)
+
 // isTimed reports whether the broker must respond promptly on this connection.
-//
-// Exemption from delay-has-cause: Throttled clients and clients that send raw bytes or stop reading
-// are not timed, for response-has-cause either. JoinGroup and SyncGroup may take the rebalance
-// timeout.
 func (c *connection) isTimed() bool { return !c.misused && !c.actor.ExpectsDelays }
 
 func (c *connection) broker() disturbance.Subject { return disturbance.Node(c.node.Index()) }
@@ -163,15 +169,13 @@ func (c *connection) link() disturbance.Subject {
 }
 
 // hasCloseCause reports whether the broker or the network may have ended the connection by now.
-//
-// Exemption from close-has-cause: Connections to the SASL listener are skipped.
 func (c *connection) hasCloseCause(how error) bool {
 	since := func(kinds disturbance.Kind, s disturbance.Subject) bool {
 		return len(c.ledger.During(c.dialled, c.now(), kinds, s)) > 0
 	}
 	p := c.processes[c.node]
 	switch {
-	case c.misused, c.closable, c.to == c.node.SecureAddress():
+	case c.misused, c.closable:
 		return true
 	case since(disturbance.Down|disturbance.Shutdown, c.broker()), p.withdrawn:
 		return true
@@ -215,7 +219,7 @@ func (one *call) name() string { return kmsg.NameForKey(one.request.Key()) }
 func (one *call) lateness() string {
 	c := one.conn
 	took := c.now().Since(one.since)
-	if took <= harness.LatencyMax || !c.isTimed() {
+	if took <= harness.LatencyMax {
 		return ""
 	}
 	due := c.deadlines.due(one.request, took) + one.metadataFetching()
@@ -229,7 +233,7 @@ func (one *call) lateness() string {
 		return ""
 	}
 	found := one.explained()
-	if took-found.Duration() <= due {
+	if took-found.Duration() <= due || untimedClient.Excuses(c.run, !c.isTimed()) {
 		return ""
 	}
 	return fmt.Sprintf("after %v. It was due after %v, and faults explain %v: %s",

@@ -75,7 +75,7 @@ type replicaDir struct {
 
 // due returns the time allowed for a request that has now taken the given time.
 //
-// Exemption from T-ResponseDue: A request gets more time for work that precedes it: concurrent
+// Rule T-ResponseDue: A request gets more time for work that precedes it: concurrent
 // writes, new segments, a tiny or full journal, a move between log directories, role changes and
 // wide fetches. One that may need remote records also gets the timeout for reading them.
 func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
@@ -233,7 +233,8 @@ func recordBytes(request *kmsg.ProduceRequest) (bytes int) {
 // idle broker, a fetch completes within 50 ms of reaching its minimum bytes or its deadline, and
 // not before.
 //
-// Exemption from T-ResponseDue: JoinGroup, SyncGroup and throttled clients are not timed.
+// Limit of T-ResponseDue: JoinGroup and SyncGroup are timed only by delay-has-cause, which allows
+// them the rebalance timeout.
 func (d *deadlines) checkSteady(a *harness.Actor, call *client.Call, _ kmsg.Response,
 	took time.Duration) {
 	r := d.run
@@ -248,11 +249,11 @@ func (d *deadlines) checkSteady(a *harness.Actor, call *client.Call, _ kmsg.Resp
 	// On a single node, skip a connection that dates from before the faults ended, because it may
 	// still be retransmitting.
 	sound := call.Conn().Sound() || r.Shape.Nodes > 1
-	if took <= harness.LatencyMax || !sound || a.ExpectsDelays {
+	if took <= harness.LatencyMax || !sound {
 		return
 	}
 	due := d.due(call.Request, took) + d.behindWideFetches(a, took)
-	if took > due && r.SteadyFor(took) {
+	if took > due && r.SteadyFor(took) && !untimedClient.Excuses(r, a.ExpectsDelays) {
 		r.Violation("T-ResponseDue", "In a steady period responses arrive on time.", a.Name,
 			"%s to broker %d took %v and was due after %v", kmsg.NameForKey(call.Request.Key()),
 			call.Conn().Broker(), took, due)

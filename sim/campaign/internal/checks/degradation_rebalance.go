@@ -12,6 +12,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )
@@ -24,12 +25,15 @@ import (
 // Rule rebalance-has-cause: A consumer or share group rebalances only if a member joins, leaves,
 // changes its subscription or misses a timeout, or if the partitions or racks of its topics change.
 //
-// Exemption from rebalance-has-cause: Streams groups and the consumer groups of the group fuzzer
-// and the model client are skipped. Three causes are accepted as the coordinator logs them: a
-// resolved regular expression, initialized share partitions, and the load of a group that migrates
-// between protocols.
+// Limit of rebalance-has-cause: Streams groups and the consumer groups of the group fuzzer and the
+// model client are skipped.
 const rebalanceRule = "A group rebalances only if a member joins, leaves, resubscribes or misses " +
 	"a timeout, or if its topics change."
+
+// Exemption from rebalance-has-cause: Three causes are accepted as the coordinator logs them: a
+// resolved regular expression, initialized share partitions, and the load of a group that migrates
+// between protocols.
+var loggedCause = exempt.New("logged-rebalance-cause")
 
 // addConsumerGroups tracks the consumer groups of the run's shape.
 func (c *checker) addConsumerGroups() {
@@ -127,7 +131,8 @@ func (c *checker) checkRebalance(n *harness.Node, metadata *image.Image, id stri
 	topics := digest(metadata, g.topics)
 	// The first epoch after a migration has no earlier one to compare its topics with.
 	migrated := number(attrs, "epoch") > 0 && g.classicTopics != 0 && g.classicTopics != topics
-	if !g.deferred[logged] && !migrated && !g.hasCause(n.Index(), c.now(), topics) {
+	if !migrated && !g.hasCause(n.Index(), c.now(), topics) &&
+		!loggedCause.Excuses(c.run, g.deferred[logged]) {
 		c.run.Violation("rebalance-has-cause", rebalanceRule, n.Name(),
 			"group %q rebalances without a cause; the coordinator logs %q", id, logged)
 	}

@@ -26,12 +26,12 @@ func (n *derivedNode) checkShutdown() {
 		for _, l := range s.logs {
 			p := s.view.Image.Partition(l.Partition)
 			on := n.DiskOf(l.Log.Dir())
-			if p == nil || !slices.Contains(p.Replicas, n.ID) || isDamaged(on) {
+			if p == nil || !slices.Contains(p.Replicas, n.ID) {
 				continue
 			}
-			n.report(checkpointRule, l.Log.Dir(),
+			n.reportUnlessDamaged(checkpointRule, l.Log.Dir(),
 				logaudit.CheckClosed(on, l.Log.Dir(), l.Log.LocalStartOffset()))
-			if !n.had(disturbance.DiskFull|disturbance.NoDescriptors, l.since) {
+			if !n.Had(disturbance.DiskFull|disturbance.NoDescriptors, l.since) {
 				n.checkWatermark(l)
 			}
 		}
@@ -44,7 +44,7 @@ func (n *derivedNode) checkIdleWatermark(l *watchedLog) {
 	if l.checkpointed || now.Since(l.since) < watermarkDelayMax {
 		return
 	}
-	if n.had(disturbance.All&^disturbance.Jitter, l.since) {
+	if n.Had(disturbance.All&^disturbance.Jitter, l.since) {
 		l.since = now
 		return
 	}
@@ -55,11 +55,11 @@ func (n *derivedNode) checkIdleWatermark(l *watchedLog) {
 func (n *derivedNode) checkWatermark(l *watchedLog) {
 	want := replica.Checkpoint{Offset: l.HighWatermark(), Epoch: l.Log.EpochAt(l.HighWatermark() - 1)}
 	isNeeded := n.Run.Shape.Nodes > 1 && want.Offset > l.Log.LogStartOffset() && want.Epoch >= 0
-	if !isNeeded || isDamaged(n.Disk()) {
+	if !isNeeded {
 		return
 	}
 	if got := storedWatermark(n.Disk(), l.Partition); got != want {
-		n.report(checkpointRule, l.Log.Dir(),
+		n.reportUnlessDamaged(checkpointRule, l.Log.Dir(),
 			fmt.Errorf("the high watermark is %+v, but its checkpoint is %+v", want, got))
 	}
 }

@@ -2,25 +2,38 @@ package checks
 
 import (
 	"errors"
+	"time"
 
 	"odradek/core/kafka"
+	"odradek/internal/testing/exempt"
 	"odradek/internal/testing/logaudit"
 	"odradek/replica"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/disk"
 	"odradek/sim/internal/disturbance"
 )
 
 var (
-	// Exemption from V-Log: A .txnindex file may lack entries after its process has run out of space
-	// or descriptors, or a call to its disk has hung. A log is not checked while a fault may have
-	// corrupted its batches.
+	// Limit of V-Log: A log is not checked while one of its replicas has a corrupt batch.
 	logRule = derivedRule{"V-Log",
 		"A replica's leader epochs, producers and transactions are those of its batches."}
-	// Exemption from V-Sweeps: Nodes that have had a clock error are skipped.
 	sweepsRule = derivedRule{"V-Sweeps",
 		"Retention and compaction visit a log by the time that it is due."}
 	offlineRule = derivedRule{"offline-has-cause",
 		"A log or directory is offline or uncleanable only because of a fault on its node's disks."}
+)
+
+var (
+	// Exemption from V-Log: A .txnindex file may lack entries after its process has run out of space
+	// or descriptors, or a call to its disk has hung. The checkpoint keeps them in memory and in the
+	// journal.
+	unwritableIndex = exempt.New("unwritable-index")
+	// Exemption from V-Log: The indexes and checkpoints of a damaged replica may be wrong, because a
+	// broker rebuilds them only when it reads them. The replica may also be offline.
+	damagedFiles = exempt.New("damaged-files")
+	// Exemption from V-Sweeps: A visit may be late during the probation after a clock error. Later on,
+	// it may be late by the node's jumps and their probations.
+	sweepAfterClockError = exempt.New("sweep-after-clock-error")
 )
 
 var errDirOffline = errors.New("the log directory is offline")
@@ -85,52 +98,66 @@ func (s *shard) checkNextLog() (work int) {
 func (s *shard) checkLog(l *watchedLog) {
 	dir := l.Log.Dir()
 	on := s.DiskOf(dir)
-	isRead := !s.mayBeCorrupt(l) && l.files.Read(on, l.Log)
+	isRead := !on.Garbled(dir) && !s.Run.Corruption.Affects(l.Partition) &&
+		l.files.Read(on, l.Log)
 	s.Run.Sometimes(siteCompared, isRead)
 	if !isRead {
 		return
 	}
 	s.report(logRule, dir, l.files.Check(l.Log, l.Replica,
 		logaudit.Premises{Replicated: s.Run.Shape.Nodes > 1, ExpiredUpTo: s.expiredUpTo()}))
-	if !isDamaged(on) { // a broker rebuilds a corrupt index only when it reads it
-		s.report(logRule, dir, l.files.CheckAborted(s.indexedEnd(l, on)))
+	// Recovery leaves the entries of the transaction index to the first checkpoint.
+	if synced := l.Log.SyncedEndOffset(); synced > l.recoveredEnd {
+		err := l.files.CheckAborted(synced)
+		if err != nil && unwritableIndex.Excuses(s.Run, s.wasUnwritable(on)) {
+			err = l.files.CheckAborted(0)
+		}
+		s.reportUnlessDamaged(logRule, dir, err)
+	} else {
+		s.reportUnlessDamaged(logRule, dir, l.files.CheckAborted(0))
 	}
-	if max(l.checked.retention, l.checked.compaction) > s.latest && !s.HadClockError(0) {
-		s.report(sweepsRule, dir, l.files.CheckSweeps(l.Log, l.Replica, logaudit.Sweeps{
-			Retention: l.checked.retention, Compaction: l.checked.compaction, Now: s.latest,
-			Settings: s.settings(l.Topic), ProducerExpirationMs: s.expirationMs}))
+	if max(l.checked.retention, l.checked.compaction) > s.latest {
+		s.checkSweeps(l)
 	}
 }
 
-// mayBeCorrupt reports whether a fault may have garbled the log's batches.
-func (n *derivedNode) mayBeCorrupt(l *watchedLog) bool {
-	on := n.DiskOf(l.Log.Dir())
-	return len(on.FlippedBits())+len(on.BadBlocks()) > 0 ||
-		n.Run.Corruption.IsStored(n.Node, l.Partition)
+func (s *shard) checkSweeps(l *watchedLog) {
+	sweeps := logaudit.Sweeps{Retention: l.checked.retention, Compaction: l.checked.compaction,
+		Now: s.latest, Settings: s.settings(l.Topic), ProducerExpirationMs: s.expirationMs}
+	err := l.files.CheckSweeps(l.Log, l.Replica, sweeps)
+	if err != nil && s.HadClockError(0) {
+		for _, jump := range s.Jumps() {
+			skipped := max(jump.To-jump.From, jump.From-jump.To) + kafka.Timestamp(probation.Milliseconds())
+			sweeps.Retention -= skipped
+			sweeps.Compaction -= skipped
+		}
+		isOnProbation := s.HadClockError(s.Run.World.Now().Plus(-probation))
+		isWithin := isOnProbation || l.files.CheckSweeps(l.Log, l.Replica, sweeps) == nil
+		if sweepAfterClockError.Excuses(s.Run, isWithin) {
+			return
+		}
+	}
+	s.report(sweepsRule, l.Log.Dir(), err)
 }
 
-// isDamaged reports whether a fault has corrupted or removed any file of a disk.
-func isDamaged(on *disk.Disk) bool { return on.Harm().Flips+on.Harm().Edits > 0 }
+// probation bounds the time from the correction of a clock until its node trusts it again.
+const probation time.Duration = shape.ClockProbation + verdictMemory
 
-// indexedEnd returns the offset below which the log's index files must be complete.
-func (n *derivedNode) indexedEnd(l *watchedLog, on *disk.Disk) kafka.Offset {
-	// Recovery leaves the entries to the first checkpoint.
-	isRecovered := l.Log.SyncedEndOffset() <= l.recoveredEnd
-	// A checkpoint that cannot write the entries keeps them in memory and in the journal.
-	wasUnwritable := on.HungAfter(n.booted) || n.had(disturbance.DiskFull|disturbance.NoDescriptors,
-		0)
-	if isRecovered || wasUnwritable {
-		return 0
+// reportUnlessDamaged is report for the files of a replica.
+func (n *derivedNode) reportUnlessDamaged(r derivedRule, dir string, err error) {
+	if err != nil && !damagedFiles.Excuses(n.Run, n.Damaged(dir)) {
+		n.report(r, dir, err)
 	}
-	return l.Log.SyncedEndOffset()
+}
+
+// wasUnwritable reports whether a checkpoint may have been unable to write an index.
+func (n *derivedNode) wasUnwritable(on *disk.Disk) bool {
+	return on.HungAfter(n.booted) || n.Had(disturbance.DiskFull|disturbance.NoDescriptors, 0)
 }
 
 // checkOffline requires a fault behind a failure, which exempts its subject from most other rules.
 func (n *derivedNode) checkOffline(subject string, failure error) {
-	if failure == nil || n.LostLogDir {
-		return
-	}
-	if !n.had(disturbance.DiskError, n.booted) && !n.had(disturbance.DiskCorrupt, 0) {
-		n.report(offlineRule, subject, failure)
+	if failure != nil && !n.Had(disturbance.DiskError, n.booted) {
+		n.reportUnlessDamaged(offlineRule, subject, failure)
 	}
 }

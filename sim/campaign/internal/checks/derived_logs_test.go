@@ -74,7 +74,9 @@ func hangCheckpoint(t *testing.T, spared uint64) (isOmitted bool) {
 		t.Fatalf("call %d: the segment is incomplete", spared)
 	}
 	isOmitted = l.files.CheckAborted(l.Log.SyncedEndOffset()) != nil
-	suite.NoError(t, l.files.CheckAborted(n.indexedEnd(l, on)))
+	if isOmitted && !n.wasUnwritable(on) {
+		t.Errorf("call %d: V-Log does not accept the omission", spared)
+	}
 	withLog(expectAborted)
 	r.WithFaults(func() { r.RestartAll(shape.PowerLoss, nil) }, fault.NodePowerLoss)
 	withLog(expectAborted)

@@ -7,7 +7,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/internal/disturbance"
 )
 
 // The code in derived_*.go compares the state that brokers derive with its sources, throughout a
@@ -75,12 +74,6 @@ func (n *derivedNode) expiredUpTo() kafka.Timestamp {
 		return math.MaxInt64 // a timestamp in the future counts from when the broker has seen it
 	}
 	return limit
-}
-
-// had reports whether the node has had one of the disturbances since an instant.
-func (n *derivedNode) had(kinds disturbance.Kind, since kafka.Instant) bool {
-	w := n.Run.World
-	return len(w.Trace().Disturbances.During(since, w.Now(), kinds, disturbance.Node(n.Index()))) > 0
 }
 
 // derivedRule is a named guarantee.

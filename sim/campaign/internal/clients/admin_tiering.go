@@ -12,7 +12,7 @@ import (
 
 // switchTiering enables or disables tiering for the topic whose history allows that.
 //
-// Exemption from OL-Converges: The admin enables tiering again only after each partition's leader
+// Limit of OL-Converges: The admin enables tiering again only after each partition's leader
 // has dropped its remote records. If all replicas missed both changes and the purge between them,
 // which takes a day by default, uploads fail until an operator runs `odradek remote repair`.
 func (a *admin) switchTiering(t *task.Task, op *chance.Stream) {

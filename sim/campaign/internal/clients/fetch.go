@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
@@ -160,7 +161,9 @@ func checkStorageError(a *harness.Actor, topic *harness.Topic, partition int32, 
 		return // no fault is needed: another broker may lead the partition
 	}
 	healthy := a.Run.HealthySince > 0 && check.Event(call.Called) > a.Run.HealthySince
-	if healthy && !a.Run.Shape.BitRot && topic.DeleteSent == check.Never {
+	dir := log.DirName(topic.Name, kafka.Partition(partition))
+	if healthy && topic.DeleteSent == check.Never &&
+		!harness.RottenPartition.Excuses(a.Run, a.Run.HasRotted(dir)) {
 		a.Violation("storage-error-has-cause", "A single broker with a healthy disk serves every read.",
 			"%s-%d: %s returned a storage error or timed out on a healthy disk", topic.Name,
 			partition, kmsg.NameForKey(call.Request.Key()))

@@ -58,7 +58,7 @@ func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, 
 		return nil
 	}
 	if at == kafka.LatestTimestamp && part.LeaderEpoch >= int32(epoch) &&
-		kafka.Offset(part.Offset) < committed && !a.Run.Cluster.LossAllowed() {
+		kafka.Offset(part.Offset) < committed {
 		a.Run.Violation("R-LinRead", "A leader's latest offset covers all records committed before the "+
 			"request.",
 			a.Name, "%s-%d: the leader of epoch %d reports end offset %d, below committed offset %d",

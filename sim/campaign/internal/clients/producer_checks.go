@@ -6,6 +6,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 )
@@ -43,20 +44,27 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *harness.Topic, b batch.
 	a.FailOnLoss("%s: a valid batch of %d bytes was rejected with %v", t.Name, len(b), code)
 }
 
+// Exemption from sound-answer: An acknowledged record may be above the high watermark if the broker
+// has restarted since the request, with flush.policy=background or on files that have rotted.
+var lostInRestart = exempt.New("lost-in-restart")
+
 // checkCommitted inspects the brokers to check that an acknowledged batch is below the high
 // watermark. Without this inspection, a premature acknowledgement would be detected only if the
-// broker crashed before the commit. Runs in which a restart may lose records are skipped.
-func (p *idempotentProducer) checkCommitted(s *partitionQueue, base kafka.Offset) {
+// broker crashed before the commit.
+func (p *idempotentProducer) checkCommitted(s *partitionQueue, base kafka.Offset,
+	sent kafka.Instant) {
 	if v := p.Run.Commits; v != nil {
 		v.CheckAcknowledged(s.topic.Partition(s.partition), base)
 		return
 	}
-	if shape := p.Run.Shape; shape.BackgroundFlush || shape.BitRot {
-		return
-	}
-	for _, shard := range p.Run.Cluster.Brokers[0].Shards() {
+	n := p.Run.Cluster.Brokers[0]
+	for _, shard := range n.Shards() {
 		r := shard.Replica(s.topic.Partition(s.partition))
-		if r != nil && r.Leads() && r.HighWatermark() <= base {
+		if r == nil || !r.Leads() || r.HighWatermark() > base {
+			continue
+		}
+		mayLose := p.Run.Shape.BackgroundFlush || p.Run.HasRotted(r.Log.Dir())
+		if !lostInRestart.Excuses(p.Run, mayLose && n.Booted() >= sent) {
 			p.Fail("%s-%d: offset %d is acknowledged, and the high watermark is %d", s.topic.Name,
 				s.partition, base, r.HighWatermark())
 		}

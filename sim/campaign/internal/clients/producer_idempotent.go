@@ -11,6 +11,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
@@ -88,10 +89,10 @@ type pendingBatch struct {
 
 // inFlightRequest is a request that awaits its response.
 type inFlightRequest struct {
-	conn     *client.Conn
-	call     *client.Call
-	batches  []*pendingBatch
-	deadline kafka.Instant
+	conn           *client.Conn
+	call           *client.Call
+	batches        []*pendingBatch
+	sent, deadline kafka.Instant
 }
 
 // NewIdempotent returns the role of an idempotent producer.
@@ -238,6 +239,7 @@ func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
 		f.batches = append(f.batches, one)
 	}
+	f.sent = t.Now()
 	f.call, f.deadline = f.conn.Send(request.Finish(op), true), f.conn.Deadline(t)
 	for _, one := range f.batches {
 		one.record.Sends++
@@ -284,13 +286,14 @@ func (p *idempotentProducer) receive(t *task.Task) {
 	}
 }
 
-// mayBeUnknown reports whether the leader may fail to recognize a retry as a duplicate. There are
-// two reasons: the leader may lack the producer state (see Recorder.MayLackState), or it may have
-// appended inFlightMax later batches, after which it evicts this batch's metadata, as Kafka does.
-//
 // Exemption from no-duplicates: A leader may duplicate or reorder a retried batch if, when it was
 // elected, its log started after the producer's previous batch. As in Kafka, a retry may also be
 // rejected as out of order once five later batches have overtaken its response.
+var unrecognizedRetry = exempt.New("unrecognized-retry")
+
+// mayBeUnknown reports whether the leader may fail to recognize a retry as a duplicate. There are
+// two reasons: the leader may lack the producer state (see Recorder.MayLackState), or it may have
+// appended inFlightMax later batches, after which it evicts this batch's metadata, as Kafka does.
 func (p *idempotentProducer) mayBeUnknown(one *pendingBatch) bool {
 	evicted := one.overtaker != nil && one.stream.sent-one.number >= inFlightMax
 	return one.inDoubt && (evicted || p.Run.Recorder.MayLackState(one.record))
@@ -319,7 +322,7 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
 		one.record.Base = kafka.Offset(response.BaseOffset)
 		s.acknowledged = one.record.Base
-		p.checkCommitted(s, one.record.Base)
+		p.checkCommitted(s, one.record.Base, f.sent)
 		p.checkAdmissionOrder(one, f.conn)
 		s.begun = (s.begun || first) && !p.wasReordered(one)
 		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
@@ -341,8 +344,9 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		// The sequence number should have been accepted, but this error is legal from a deposed leader
 		// that still acts as leader: it lacks the batches that the new leader has acknowledged.
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
-		known := s.begun && s.topic.DeleteSent == check.Never && !p.mayBeUnknown(one)
-		if leads && known && !p.ExcusesLoss() {
+		known := s.begun && s.topic.DeleteSent == check.Never
+		if leads && known && !unrecognizedRetry.Excuses(p.Run, p.mayBeUnknown(one)) &&
+			!p.ExcusesLoss() {
 			p.Violation("P-StateKept", "A leader accepts the sequence number after an acknowledged one.",
 				"%s-%d: producer %d: sequence %d was rejected as out of order", s.topic.Name,
 				s.partition, p.id, one.bytes.BaseSequence())

@@ -8,10 +8,10 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
-	"odradek/sim/fault"
 )
 
 // send retries a transactional batch until it has a definite outcome.
@@ -33,13 +33,18 @@ func (p *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 	return code
 }
 
+// Exemption from sound-answer: A transaction may time out early, by as much as the brokers' clocks
+// have differed while it was open.
+var clocksAgeTransaction = exempt.New("clocks-age-transaction")
+
 // isOpen reports whether the transaction is certainly still open: no other producer shares its
-// transactional ID, its timeout has not passed, and the run has no clock jumps.
+// transactional ID, and its timeout has not passed by any broker's clock.
 func (p *txnProducer) isOpen() bool {
 	shared := slices.ContainsFunc(p.shared.transactors,
 		func(other *txnProducer) bool { return other != p && other.id == p.id })
-	jumped := p.Run.World.Plan().Tally(fault.NodeClockJump).Planned > 0
-	return !shared && !jumped && p.Run.World.Now().Since(p.began) < p.timeout
+	left := p.timeout - p.Run.World.Now().Since(p.began)
+	return !shared && left > 0 &&
+		!clocksAgeTransaction.Excuses(p.Run, p.Run.Cluster.ClockSpread(p.began) >= left)
 }
 
 func (p *txnProducer) produceRequest(op *chance.Stream, topic string, to kafka.TopicPartition,

@@ -35,7 +35,6 @@ func (v *verifier) checkTransactions(t *task.Task) {
 		return
 	}
 	h := v.shared.history()
-	h.Rules.Loses = v.Run.Cluster.LossAllowed()
 	for partition := range int32(transactedPartitions) {
 		p := v.shared.transactedPartition(partition)
 		all, end, complete := v.readCommitted(t, transacted, p)

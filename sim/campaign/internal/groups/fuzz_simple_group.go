@@ -252,7 +252,8 @@ func (f *fuzzer) checkOffsets(r *kmsg.OffsetFetchResponse) {
 func (f *fuzzer) checkOffset(p kafka.TopicPartition, code int16, reported int64) {
 	s := f.Run.Shape
 	t := f.Run.Ledger.ByID[p.Topic]
-	if code != 0 || t == nil || t.Temporary || s.BackgroundFlush || s.BitRot || s.Nodes > 1 {
+	if code != 0 || t == nil || t.Temporary || s.Nodes > 1 ||
+		(s.BackgroundFlush && f.Run.Cluster.Brokers[0].Disk().PowerLosses() > 0) {
 		return
 	}
 	at := f.simple.at(p)

@@ -48,7 +48,7 @@ func isPermanent(code kafka.ErrorCode) bool { return code != kafka.None && !isTr
 
 // reset stops a group's workers, moves one start offset and begins a new period of its history.
 //
-// Exemption from Q-StartMonotonic: An offset reset that gets no response from a running coordinator
+// Limit of Q-StartMonotonic: An offset reset that gets no response from a running coordinator
 // may take effect later. Its share partition is then checked only for contents, isolation and
 // liveness.
 func (o *queueOperator) reset(t *task.Task, op *chance.Stream, g *queueGroup) {

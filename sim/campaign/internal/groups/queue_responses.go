@@ -97,7 +97,7 @@ func (m *queueMember) record(s *session, x *exchange, results []partitionResult)
 			r.CurrentLeader.LeaderID >= 0 &&
 			kafka.ErrorCode(r.AcknowledgeErrorCode) != kafka.ErrNotLeaderOrFollower:
 			m.Fail("ShareFetch returned %v and redirected to broker %d", code, r.CurrentLeader.LeaderID)
-		case x.isTransient(code) || code == kafka.ErrCorruptMessage &&
+		case m.mayRetry(x, code) || code == kafka.ErrCorruptMessage &&
 			m.Run.MayBeCorrupt(m.shared.jobs.partition(r.Partition)):
 			served = slices.DeleteFunc(served, func(p int32) bool { return p == r.Partition })
 		default:
@@ -115,7 +115,7 @@ func (m *queueMember) recordAck(s *session, x *exchange, partition int32, code k
 	a := &queues.Ack{Offsets: x.acks[partition]}
 	switch {
 	case x.invalid != nil:
-		if code != kafka.ErrInvalidRequest && !x.isTransient(code) {
+		if code != kafka.ErrInvalidRequest && !m.mayRetry(x, code) {
 			m.Fail("the invalid acknowledgement batch %+v returned %v", *x.invalid, code)
 		}
 		m.Run.Sometimes(harness.InvalidAckRejected, true)
@@ -129,7 +129,7 @@ func (m *queueMember) recordAck(s *session, x *exchange, partition int32, code k
 		a.Request, _ = m.completed(s, x, partition)
 		a.Outcome, a.NotHeld = check.Failed, true
 		m.Run.Sometimes(harness.LateAckRejected, true)
-	case x.isTransient(code):
+	case m.mayRetry(x, code):
 		a.Request = m.unknown(x)
 	default:
 		m.Fail("an acknowledgement for %s-%d returned %v", jobsTopic, partition, code)

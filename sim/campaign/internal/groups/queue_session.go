@@ -8,6 +8,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/queues"
 	"odradek/sim/campaign/internal/harness"
@@ -56,14 +57,17 @@ type exchange struct {
 
 func (x *exchange) acquires() bool { return x.fetches && !x.closes && !x.renews }
 
-// isTransient is like the package-level isTransient, but also accepts UNKNOWN_SERVER_ERROR while a
-// deposed share coordinator is running. As in Kafka, a fetch fails with that error if the deposed
+// Exemption from sound-answer: A share partition may return UNKNOWN_SERVER_ERROR while a deposed
+// leader or coordinator is running. As in Kafka, a fetch fails with that error if the deposed
 // coordinator has missed the partition's initialization. Consumers then fetch again.
 //
-// Exemption from Q-Lag: Start offsets and lags are not checked while a deposed leader or
-// coordinator is running. A share partition may then return UNKNOWN_SERVER_ERROR.
-func (x *exchange) isTransient(code kafka.ErrorCode) bool {
-	return isTransient(code) || x.deposed && code == kafka.ErrUnknownServerError
+// Limit of Q-Lag: Start offsets and lags are not checked meanwhile.
+var deposedShareCoordinator = exempt.New("deposed-share-coordinator")
+
+// mayRetry reports whether the error of an exchange is transient.
+func (m *queueMember) mayRetry(x *exchange, code kafka.ErrorCode) bool {
+	return isTransient(code) ||
+		(code == kafka.ErrUnknownServerError && deposedShareCoordinator.Excuses(m.Run, x.deposed))
 }
 
 // sessionFor returns the session with a partition's leader, or nil if there is no connection.

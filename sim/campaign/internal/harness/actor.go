@@ -170,7 +170,9 @@ func (a *Actor) FailOnLoss(format string, args ...any) {
 
 // ExcusesLoss reports whether data that the actor misses may have been lost; see
 // Cluster.LossAllowed.
-func (a *Actor) ExcusesLoss() bool { return a.Run.Cluster.LossAllowed() }
+func (a *Actor) ExcusesLoss() bool {
+	return LostLastFrame.Excuses(a.Run, a.Run.Cluster.LossAllowed())
+}
 
 // Options returns the actor's connection options.
 func (a *Actor) Options() client.Options {

@@ -62,9 +62,6 @@ const sealedAfter = 2 * time.Second
 // detectUnsealedCorruption sets n.endCorrupt if a bit has flipped in the last, unsealed frame of a
 // shard's journal. A single node cannot distinguish such a flip from a torn write, so the run
 // allows it to lose acknowledged records silently. Fetched data must still be correct.
-//
-// Exemption from acknowledged-kept: A single node may lose records if a bit flips in the last
-// journal frame just before a crash.
 func (n *Node) detectUnsealedCorruption() {
 	stored := n.Disk()
 	for _, bit := range stored.FlippedBits() {
@@ -75,6 +72,7 @@ func (n *Node) detectUnsealedCorruption() {
 		last, before := stored.LastThrough(name + "-")
 		if last == bit.Through && before < sealedAfter {
 			n.endCorrupt = true
+			n.Run.Recorder.MarkLoss()
 		}
 	}
 }

@@ -34,7 +34,8 @@ func (n *Node) explainsHalt(reason error) bool {
 	case n.unmounted != nil && errors.Is(reason, broker.ErrMembership):
 		return true // the node has bootstrapped a new cluster at a voter's address
 	}
-	return n.HaltCauses.Unregistered && broker.IsUnregistered(reason)
+	return broker.IsUnregistered(reason) &&
+		(n.HaltCauses.Unregistered || lateRegistration.Excuses(n.Run, n.hasLingeringData()))
 }
 
 // onHalt checks a halt that has a cause more closely. A full disk should only make the broker
@@ -47,7 +48,7 @@ func (n *Node) onHalt(reason error) {
 	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
 		n.Fail("the broker exited because the disk is full: %v", reason)
 	}
-	if broker.IsUnregistered(reason) {
+	if broker.IsUnregistered(reason) && n.HaltCauses.Unregistered {
 		// The request may be lost or rejected, so it counts as a fault only now.
 		n.Run.WithFaults(func() {
 			n.Run.World.Trace().Directed.Record(fault.NodeTerminate, n.Name(), "by UnregisterBroker")

@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
 	"odradek/jepsen/check"
 	"odradek/sim"
@@ -31,6 +33,10 @@ type Recorder struct {
 	// are nil unless the run is being recorded.
 	Calls   map[int]sim.Call
 	stamped func()
+	// lossAt is the last event before which the cluster may have lost acknowledged writes, or 0.
+	// lossReaches is the highest ID of an operation that was called by then.
+	lossAt      check.Event
+	lossReaches int
 }
 
 // Produced is a Produce operation in progress and its topic.
@@ -59,11 +65,25 @@ func (r *Recorder) Latest() check.Event { return r.events }
 // Operation begins an operation whose outcome is initially unknown.
 func (r *Recorder) Operation(process int, called int64) check.Operation {
 	r.Operations++
+	if r.lossAt > 0 && check.Event(called) <= r.lossAt {
+		r.lossReaches = r.Operations
+	}
 	if r.Calls != nil {
 		r.Calls[r.Operations] = sim.Call{Operation: r.Operations, Process: process, Called: called}
 	}
 	return check.Operation{ID: r.Operations, Process: process, Call: check.Event(called),
 		Return: check.Never}
+}
+
+// MarkLoss records that the effects of any operation that has been called so far may be lost.
+func (r *Recorder) MarkLoss() {
+	r.lossAt = r.events
+	r.lossReaches = r.Operations
+}
+
+// LossExplains reports whether a violation involves an operation from before the last MarkLoss.
+func (r *Recorder) LossExplains(v check.Violation) bool {
+	return r.lossAt > 0 && (len(v.Operations) == 0 || slices.Min(v.Operations) <= r.lossReaches)
 }
 
 // Done returns a completed operation.

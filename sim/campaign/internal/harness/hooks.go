@@ -57,7 +57,4 @@ type InjectedCorruption interface {
 	Pending() bool
 	// Affects reports whether a replica of the partition has a corrupt batch.
 	Affects(id kafka.TopicPartition) bool
-	// IsStored reports whether a replica's files may have a corrupt batch. That includes a deleted
-	// one, which is never repaired and whose header may claim live offsets.
-	IsStored(n *Node, id kafka.TopicPartition) bool
 }

@@ -82,7 +82,7 @@ func (r *Run) SteadyFor(d time.Duration) bool { return r.steadySince() <= r.Worl
 // layout returns a digest of the processes, leaders and ISRs, or 0 unless all nodes are healthy and
 // agree on them.
 func (r *Run) layout() uint64 {
-	if r.Shape.BitRot || r.Corruption.Pending() {
+	if r.Corruption.Pending() {
 		return 0 // a corrupt batch is a fault until it is repaired
 	}
 	digest := uint64(1)

@@ -32,11 +32,6 @@ func (r *Run) LostController(response kmsg.Response) bool {
 	})
 }
 
-// MayBeCorrupt reports whether a consumer may be sent a batch that fails its CRC.
-func (r *Run) MayBeCorrupt(id kafka.TopicPartition) bool {
-	return r.Shape.BitRot || r.Corruption.Affects(id)
-}
-
 // LeaderEpoch returns a partition's epoch in the newest metadata, or 0 on a single node.
 func (r *Run) LeaderEpoch(id kafka.TopicPartition) kafka.LeaderEpoch {
 	if r.Commits == nil {

@@ -9,6 +9,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/internal/base/lists"
 	"odradek/internal/protocol/healing/healingconfig"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/internal/disturbance"
 )
 
@@ -50,11 +51,12 @@ func (c change) checkConcurrency() {
 	}
 }
 
-// checkSurplus checks that the healer restores the limit after a move has resumed, or the operator
-// has lowered the limit. A healer that has just started may first wait for reports.
-//
 // Exemption from H-Budget: After a move resumes or the limit falls, a surplus may last 300 ms, or
 // longer while a fault delays the controller. A move without a log to copy from does not count.
+var briefSurplus = exempt.New("brief-surplus")
+
+// checkSurplus checks that the healer restores the limit after a move has resumed, or the operator
+// has lowered the limit. A healer that has just started may first wait for reports.
 func (c *checker) checkSurplus(img *image.Image) {
 	now := c.run.World.Now()
 	isOff := c.mode(img) == healingconfig.Off
@@ -68,7 +70,8 @@ func (c *checker) checkSurplus(img *image.Image) {
 	}
 	c.run.Sometimes(siteSurplus, true)
 	since := now.Plus(-surplusTime)
-	if c.withinLimitAt >= since || len(c.controlPlane.During(since, now)) > 0 {
+	if briefSurplus.Excuses(c.run,
+		c.withinLimitAt >= since || len(c.controlPlane.During(since, now)) > 0) {
 		return
 	}
 	start := since.Plus(-reportIntervals * c.settings.Interval)
@@ -104,7 +107,7 @@ func (c *checker) movesMax(img *image.Image) int {
 
 // measure charges the growth of the ballast's new replicas to both ends of their moves.
 //
-// Exemption from H-Budget: The rate is measured between brokers, on one topic that receives no new
+// Limit of H-Budget: The rate is measured between brokers, on one topic that receives no new
 // records. It allows a burst of 1.5 s and a batch for each move.
 func (c *checker) measure(img *image.Image) {
 	t := &c.traffic

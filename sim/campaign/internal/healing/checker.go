@@ -30,8 +30,6 @@ var (
 		"A replacement waits for the delay, and balancing for a settled cluster."}
 	// Rule H-Destination: The target is not excluded or cordoned, and stays below its watermark with
 	// the moves in flight.
-	//
-	// Exemption from H-Destination: Space is not checked while a fault may delay the target's reports.
 	destinationRule = rule{"H-Destination",
 		"A move's target is available and has space, and only a replacement reduces rack diversity."}
 	// Rule H-Budget: The limits also hold across controller failovers.

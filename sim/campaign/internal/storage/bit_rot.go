@@ -28,8 +28,6 @@ type BitRot struct {
 	run *harness.Run
 	// flips are the corrupt batches that are not known to be repaired.
 	flips []flip
-	// injected also has the repaired and the deleted ones.
-	injected []flip
 }
 
 // NewBitRot returns the scenario for a run.
@@ -41,13 +39,6 @@ func (s *BitRot) Pending() bool { return len(s.flips) > 0 }
 // Affects implements harness.InjectedCorruption.
 func (s *BitRot) Affects(id kafka.TopicPartition) bool {
 	return slices.ContainsFunc(s.flips, func(f flip) bool { return f.id == id })
-}
-
-// IsStored implements harness.InjectedCorruption.
-func (s *BitRot) IsStored(n *harness.Node, id kafka.TopicPartition) bool {
-	return s.Affects(id) || slices.ContainsFunc(s.injected, func(f flip) bool {
-		return f.node == n && f.id == id && f.isStored()
-	})
 }
 
 // storedBatch is a batch on a node's disk.
@@ -126,11 +117,6 @@ func (f *flip) remains() bool {
 	if l := logOf(f.node, f.id); l != nil && l.LocalStartOffset() >= f.next {
 		return false
 	}
-	return f.isStored()
-}
-
-// isStored reports whether the corrupt batch is still in its file.
-func (f *flip) isStored() bool {
 	return slices.ContainsFunc(f.node.Disks(), func(d *disk.Disk) bool { // include unmounted disks
 		content, _ := d.Contents(f.file)
 		return len(content) > f.position && bytes.HasPrefix(content[f.position:], f.Batch)
@@ -167,7 +153,6 @@ func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch
 		return false
 	}
 	s.flips = append(s.flips, f)
-	s.injected = append(s.injected, f)
 	return true
 }
 

@@ -97,7 +97,7 @@ func (w *LostWrites) mayBeCheckingLastCommit() bool {
 
 // onBoot undoes the undetectable damage before the victim reads its disk.
 //
-// Exemption from acknowledged-kept: The workload lost-writes undoes two kinds of damage that no
+// Limit of acknowledged-kept: The workload lost-writes undoes two kinds of damage that no
 // node can detect: a lost part of the last commit, and an earlier version of quorum-state. One run
 // in five keeps the former, while all other nodes are running and in sync.
 func (w *LostWrites) onBoot(n *harness.Node, world *env.World) {

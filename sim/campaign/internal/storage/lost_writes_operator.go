@@ -117,9 +117,6 @@ func (w *LostWrites) restoreOfflineLogs() {
 
 // electUncleanly requests an unclean election for each partition whose only candidate was on the
 // replaced disk. The ELR is empty if the other replicas were fenced when the partition was created.
-//
-// Exemption from I-UncleanExclusion: In the workload lost-writes, the operator may request an
-// unclean election. The new leader must still have all committed records.
 func (w *LostWrites) electUncleanly(t *task.Task, operator *harness.Actor) {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.SetVersion(2)

@@ -111,12 +111,6 @@ func (w *LostWrites) Affects(id kafka.TopicPartition) bool {
 		})
 }
 
-// IsStored implements harness.InjectedCorruption.
-func (w *LostWrites) IsStored(_ *harness.Node,
-	id kafka.TopicPartition) bool {
-	return w.Affects(id)
-}
-
 // Start injects faults until the fault phase ends.
 func (w *LostWrites) Start() {
 	if w.victim != nil {

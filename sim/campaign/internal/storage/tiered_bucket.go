@@ -30,7 +30,7 @@ var (
 	// Rule O-Retention: A manifest drops only offsets below the log start offset of every ISR member.
 	ruleRetention = rule{"O-Retention", "Records are removed only as the settings demand."}
 	ruleBootstrap = rule{"O-Bootstrap", "All replicas have the same producer state."}
-	// Exemption from O-Bounded: The number of cache files is checked, but not the cache's bytes or
+	// Limit of O-Bounded: The number of cache files is checked, but not the cache's bytes or
 	// memory.
 	ruleBounded = rule{"O-Bounded", "The cache, responses and requests stay within their limits."}
 	// Rule O-Restore: A read_committed consumer gets exactly the committed records, and each

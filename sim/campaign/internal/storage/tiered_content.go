@@ -48,7 +48,7 @@ func (w *Tiered) checkSegment(who string, p *stored, e remote.Entry, follows boo
 		}
 		for _, own := range localBatches(n, r, e.Base, min(e.End, r.HighWatermark())) {
 			if !slices.ContainsFunc(all, func(b batch.Batch) bool { return bytes.Equal(b, own) }) &&
-				len(n.DiskOf(r.Log.Dir()).FlippedBits()) == 0 && !w.run.Corruption.Affects(p.ID()) {
+				!w.run.MayBeCorrupt(p.ID()) {
 				w.fail(ruleContent, who, "%s differs from %s at offset %d", key, n.Name(), own.BaseOffset())
 			}
 		}

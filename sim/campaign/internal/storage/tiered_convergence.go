@@ -50,7 +50,7 @@ func (w *Tiered) Converge() {
 // Finish checks that the bucket ends up with no garbage, and that idle brokers then leave it alone.
 // All clients must have exited.
 //
-// Exemption from OL-Converges: Garbage and idleness are checked only in some of the runs that lower
+// Limit of OL-Converges: Garbage and idleness are checked only in some of the runs that lower
 // the delays of orphan scans and purges. The check skips objects that appeared more than a second
 // after their request, topics whose deletion the controller cannot prove, and the reads of
 // followers.
@@ -78,8 +78,7 @@ func (w *Tiered) Finish() {
 // await runs the world until unfinished returns "", and reports whether that has happened.
 func (w *Tiered) await(unfinished func() string) bool {
 	r := w.run
-	// A corrupt batch of a single node is never uploaded.
-	if r.Bucket.IgnoresConditions || r.Shape.BitRot || r.Cluster.Any((*harness.Node).RefusesToStart) {
+	if r.Bucket.IgnoresConditions || r.Cluster.Any((*harness.Node).RefusesToStart) {
 		return false
 	}
 	began := r.World.Now()
@@ -105,7 +104,8 @@ func (w *Tiered) backlog() string {
 		for _, shard := range n.Shards() {
 			view := controller.View{Image: shard.Metadata(), Static: n.Static}
 			for id, r := range shard.Replicas() {
-				if r.Log.Failed() != nil || w.run.Corruption.Affects(id) {
+				// A corrupt batch is never uploaded.
+				if r.Log.Failed() != nil || w.run.Corruption.Affects(id) || w.run.HasRotted(r.Log.Dir()) {
 					continue
 				}
 				if !view.IsTiered(r.Topic) && r.Log.HasOffloaded() {

@@ -78,7 +78,7 @@ func replayLog(n *harness.Node, r *replica.Replica, start, end kafka.Offset) rep
 // it has in the log below an offset. It returns "" if there is none.
 func (w *Tiered) mirrorDifference(n *harness.Node, r *replica.Replica, p *stored,
 	end kafka.Offset) string {
-	if len(n.DiskOf(r.Log.Dir()).FlippedBits()) > 0 || w.run.Corruption.Affects(p.ID()) {
+	if n.DiskOf(r.Log.Dir()).Garbled(r.Log.Dir()) || w.run.Corruption.Affects(p.ID()) {
 		return ""
 	}
 	local := replayLog(n, r, max(p.Start, r.Log.LogStartOffset()), end)

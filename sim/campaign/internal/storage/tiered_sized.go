@@ -54,11 +54,12 @@ func (p *sizedProducer) Step(t *task.Task, op *chance.Stream) {
 		return
 	}
 	part := harness.ProduceResult(reply, &p.topic, 0)
-	if part == nil || part.ErrorCode != 0 || part.LogStartOffset <= 0 || p.Run.Shape.BitRot {
+	if part == nil || part.ErrorCode != 0 || part.LogStartOffset <= 0 {
 		return
 	}
 	p.Run.Sometimes(siteExpired, true)
-	if left := (p.sent - part.LogStartOffset) * int64(len(p.batch)); left < p.retention {
+	left := (p.sent - part.LogStartOffset) * int64(len(p.batch))
+	if left < p.retention && !p.ExcusesLoss() {
 		p.Run.Violation(ruleRetention.name, ruleRetention.expected, p.Name, "%s-0 starts at offset %d "+
 			"and has at most %d bytes, but retention.bytes is %d", sizedTopic, part.LogStartOffset, left,
 			p.retention)

@@ -27,7 +27,7 @@ const (
 	// Rule S-Output: Each transaction's output, repartition records and dead letters equal those of
 	// the replay.
 	//
-	// Exemption from S-Output: The replay uses the same operators as the run, so it finds errors of
+	// Limit of S-Output: The replay uses the same operators as the run, so it finds errors of
 	// recovery, not of an operator's logic.
 	ruleOutput = "S-Output"
 	// Rule S-State: After each transaction, each changelog holds the replay's state.
@@ -37,7 +37,7 @@ const (
 	// Rule S-Replica: At the end, each active and standby store equals its changelog up to its
 	// checkpoint.
 	//
-	// Exemption from S-Replica: Entries past their TTL are ignored. For a standby, so are keys that
+	// Limit of S-Replica: Entries past their TTL are ignored. For a standby, so are keys that
 	// were rewritten after its checkpoint.
 	ruleReplica = "S-Replica"
 	// Rule S-Log: A read_committed consumer sees the input, the committed transactions and nothing

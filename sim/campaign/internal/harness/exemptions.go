@@ -1,0 +1,101 @@
+package harness
+
+import (
+	"path"
+	"slices"
+	"time"
+
+	"odradek/core/kafka"
+	"odradek/core/log"
+	"odradek/internal/testing/exempt"
+	"odradek/sim/disk"
+	"odradek/sim/internal/disturbance"
+)
+
+var (
+	// Exemption from sound-answer: A consumer may receive a batch that fails its CRC, from a partition
+	// in which a bit has flipped.
+	corruptBatch = exempt.New("corrupt-batch")
+	// Exemption from storage-error-has-cause: A single node cannot repair a partition if its files
+	// have rotted, or those that all partitions depend on. That partition may stay offline, and
+	// retention need not apply to it.
+	RottenPartition = exempt.New("rotten-partition")
+	// Exemption from acknowledged-kept: If a bit flips in the last journal frame just before a crash,
+	// a single node may lose the effects of requests that were sent before its next startup.
+	LostLastFrame = exempt.New("lost-last-frame")
+	// Exemption from halt-has-cause: A broker may lose its registration while data that an earlier
+	// process has sent is still in flight. A new active controller cannot recognize a late
+	// registration as such.
+	lateRegistration = exempt.New("late-registration")
+)
+
+// dirOf returns the directory name of a partition that the clients know, or "".
+func (r *Run) dirOf(id kafka.TopicPartition) string {
+	if t := r.Ledger.ByID[id.Topic]; t != nil {
+		return log.DirName(t.Name, id.Partition)
+	}
+	return ""
+}
+
+// MayBeCorrupt reports whether a fault excuses a batch that a consumer cannot decode.
+func (r *Run) MayBeCorrupt(id kafka.TopicPartition) bool {
+	dir := r.dirOf(id)
+	isHit := func(b disk.FlippedBit) bool {
+		return dir == "" || path.Dir(b.Name) == dir || IsCacheFile(b.Name)
+	}
+	hasFlip := slices.ContainsFunc(r.Cluster.Brokers[0].Disk().FlippedBits(), isHit)
+	return corruptBatch.Excuses(r, hasFlip || r.Corruption.Affects(id))
+}
+
+// HasRotted reports whether a single node may be unable to use a partition's directory.
+func (r *Run) HasRotted(dir string) bool {
+	on := r.Cluster.Brokers[0].DiskOf(dir)
+	return r.Shape.Nodes == 1 && (on.Garbled(dir) || (r.Shape.BitRot && on.Damaged(dir)))
+}
+
+// Damaged reports whether the node may have lost stored data of a replica. It may discover that at
+// any later time.
+func (n *Node) Damaged(dir string) bool {
+	isHit := func(d *disk.Disk) bool { return d.Damaged(dir) }
+	return n.LostLogDir || slices.ContainsFunc(n.Disks(), isHit)
+}
+
+// Booted returns when the node's current or last process started.
+func (n *Node) Booted() kafka.Instant { return n.booted }
+
+// Had reports whether the node has had one of the disturbances since an instant.
+func (n *Node) Had(kinds disturbance.Kind, since kafka.Instant) bool {
+	w := n.Run.World
+	return len(w.Trace().Disturbances.During(since, w.Now(), kinds, disturbance.Node(n.Index()))) > 0
+}
+
+// hasLingeringData reports whether data between the node and another one was delayed from before
+// the current process started until afterwards.
+func (n *Node) hasLingeringData() bool {
+	ledger := n.Run.World.Trace().Disturbances
+	return n.Run.Cluster.Any(func(other *Node) bool {
+		link := disturbance.Link(n.Index(), other.Index())
+		return len(ledger.During(n.booted, n.booted, disturbance.Delay, link)) > 0
+	})
+}
+
+// ClockSpread returns by how much the wall clocks may have lengthened the time since an instant, if
+// one broker has stamped its beginning and another one measures it.
+func (c *Cluster) ClockSpread(since kafka.Instant) time.Duration {
+	// A broker that distrusts its clock continues from an earlier reading.
+	usesPast := c.Any(func(n *Node) bool {
+		return n.HadClockError(0) || n.Had(disturbance.ClockJump, since)
+	})
+	var readings []kafka.Timestamp
+	for _, n := range c.All {
+		reading := n.Wall()
+		readings = append(readings, reading)
+		for _, jump := range slices.Backward(n.Jumps()) {
+			reading -= jump.To - jump.From
+			if usesPast {
+				readings = append(readings, reading)
+			}
+		}
+	}
+	return kafka.Milliseconds(int64(slices.Max(readings) - slices.Min(readings)))
+}
