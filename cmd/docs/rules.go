@@ -83,8 +83,9 @@ func rulesPage(root string) (string, error) {
 		"A failed [simulation](../internals/simulation.md) names the rule that it violated. This\n" +
 		"page lists the rules by subject, and each name links to its source. A prefix such as RL or\n" +
 		"IL marks a liveness rule, which must hold within a deadline after the faults end. An\n" +
-		"exemption is a case that a check tolerates on purpose. `cmd/docs/rules_source.go` explains\n" +
-		"how to describe a new rule.\n\n" +
+		"exemption is a violation that a check tolerates within a bound, and `odradek sim run\n" +
+		"--exemptions` counts its uses. A limit is something that a check does not examine.\n" +
+		"`cmd/docs/rules_source.go` explains how to describe a new rule.\n\n" +
 		"The workload `requests` has no history and checks few rules. An\n" +
 		"[application test](../guides/application-testing.md) can also violate `at-least-once`,\n" +
 		"`exactly-once` or `order-per-key`, which are guarantees of the application.\n")
@@ -102,15 +103,21 @@ func writeSubject(out *strings.Builder, subject ruleSubject, rules []*simRule) {
 		out.WriteString(subject.intro + "\n\n")
 	}
 	out.WriteString("| rule | guarantee |\n|---|---|\n")
-	var exemptions []string
+	var exemptions, limits []string
 	for _, r := range rules {
 		description := cell(strings.Join(r.description, " "))
 		fmt.Fprintf(out, "| [`%s`](../../%s) | %s |\n", r.name, r.file, description)
-		for _, text := range r.exemptions {
-			exemptions = append(exemptions, fmt.Sprintf("- `%s`: %s\n", r.name, text))
+		for _, e := range r.exemptions {
+			exemptions = append(exemptions, fmt.Sprintf("- `%s`, from `%s`: %s\n", e.name, r.name, e.text))
+		}
+		for _, text := range r.limits {
+			limits = append(limits, fmt.Sprintf("- `%s`: %s\n", r.name, text))
 		}
 	}
 	if len(exemptions) > 0 {
 		out.WriteString("\nExemptions:\n\n" + strings.Join(exemptions, ""))
+	}
+	if len(limits) > 0 {
+		out.WriteString("\nLimits:\n\n" + strings.Join(limits, ""))
 	}
 }

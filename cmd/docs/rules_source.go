@@ -24,13 +24,17 @@ import (
 //   - one of the comments below mentions it.
 //
 // A rule's description is that sentence, which a failing run prints. A comment beside the check
-// adds to it, or stands in for it. Another kind of comment describes what the check tolerates:
+// adds to it, or stands in for it. A limit is something that the check does not examine. An
+// exemption is a violation that it finds and tolerates; see internal/testing/exempt.
 //
 //	// Rule I-StrongISR: TEXT
+//	// Limit of I-StrongISR: TEXT
 //	// Exemption from I-StrongISR: TEXT
+//	var someCase = exempt.New("some-case")
 //
 // The text ends with its paragraph, or at the next such line. A rule without a description is an
-// error, and so is a comment about a name that no string literal has.
+// error, and so is a comment about a name that no string literal has. An exemption needs its
+// comment, its variable and a use of that variable.
 
 // checkerDirs are the directories that are searched for rules, with their subdirectories.
 var checkerDirs = []string{
@@ -47,16 +51,20 @@ var (
 	plainRule      = regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
 	ruleIdentifier = regexp.MustCompile(`^[Rr]ule|Rule$`)
 	ruleSentence   = regexp.MustCompile(`^[A-Z].* .*\.$`)
-	ruleComment    = regexp.MustCompile(`^(Rule|Exemption from) ([A-Za-z-]+): (.*)`)
+	ruleComment    = regexp.MustCompile(`^(Rule|Limit of|Exemption from) ([A-Za-z-]+): (.*)`)
 )
 
 // simRule is a named rule of the simulator.
 type simRule struct {
 	name string
 	// file is the first file that names the rule. It is empty if only comments do.
-	file                    string
-	description, exemptions []string
+	file                string
+	description, limits []string
+	exemptions          []exemption
 }
+
+// exemption is a case that a rule tolerates.
+type exemption struct{ name, text string }
 
 // ruleSet holds the rules by name.
 type ruleSet map[string]*simRule
@@ -74,13 +82,16 @@ func findRules(root string) ([]*simRule, error) {
 			return true
 		})
 	}
+	names, problems := findExemptions(files)
 	for _, f := range files {
 		for _, group := range f.syntax.Comments {
-			set.readComment(group.Text())
+			if count := set.readComment(group.Text(), names[group]); count > 0 && names[group] == "" {
+				problems = append(problems, fmt.Errorf("%s: an exemption has no name; put its comment "+
+					"above `var NAME = exempt.New(...)`, or make it a `// Limit of`", f.path))
+			}
 		}
 	}
 	var rules []*simRule
-	var problems []error
 	for _, name := range slices.Sorted(maps.Keys(set)) {
 		r := set[name]
 		if r.file == "" {
@@ -212,8 +223,9 @@ func (s ruleSet) readPairs(file string, list []ast.Expr) {
 	}
 }
 
-// readComment records the descriptions and exemptions in the text of a comment.
-func (s ruleSet) readComment(comment string) {
+// readComment records the descriptions, limits and exemptions in the text of a comment, and returns
+// the number of exemptions. name is that of the exemption that is declared below it, if any.
+func (s ruleSet) readComment(comment, name string) (exemptions int) {
 	lines := strings.Split(comment, "\n")
 	for i, line := range lines {
 		match := ruleComment.FindStringSubmatch(line)
@@ -228,12 +240,17 @@ func (s ruleSet) readComment(comment string) {
 			text += " " + next
 		}
 		r := s.get(match[2])
-		if match[1] == "Rule" {
+		switch match[1] {
+		case "Rule":
 			r.description = append(r.description, text)
-		} else {
-			r.exemptions = append(r.exemptions, text)
+		case "Limit of":
+			r.limits = append(r.limits, text)
+		default:
+			r.exemptions = append(r.exemptions, exemption{name, text})
+			exemptions++
 		}
 	}
+	return exemptions
 }
 
 // stringOf returns the value of a string literal or a sum of them, and "" for anything else.
