@@ -167,6 +167,7 @@ type miss struct {
 	tombstone bool
 	proof     string
 	verdict   missing
+	batch     *Produce
 }
 
 // misses returns the records that were written in the offset range of a read, but that the read did
@@ -189,7 +190,7 @@ func (v *view) misses(l *rangeRead) []miss {
 				continue
 			}
 			all = append(all, miss{key, offset, p.Tombstones[j], v.proof(at),
-				k.newer(key, offset, l.bound, l.by.Return)})
+				k.newer(key, offset, l.bound, l.by.Return), p})
 		}
 	}
 	return all
@@ -260,9 +261,20 @@ func (v *view) resurrected(k *keys, s *Scan) (all []finding) {
 	return all
 }
 
+// mayHaveExpired reports whether a missing record is a tombstone whose retention can have ended.
+func (v *view) mayHaveExpired(l *rangeRead, m *miss) bool {
+	if !m.tombstone {
+		return false
+	}
+	if mayExpire := v.history.TombstoneMayExpire; mayExpire != nil {
+		return mayExpire(m.batch, l.by.Return)
+	}
+	return !v.rules.TombstonesStay
+}
+
 func checkNotAboveHighWatermark(v *view) []finding {
 	return v.eachMiss(func(l *rangeRead, m *miss) string {
-		if m.verdict == supersededByUncommitted && (!m.tombstone || v.rules.TombstonesStay) {
+		if m.verdict == supersededByUncommitted && !v.mayHaveExpired(l, m) {
 			return fmt.Sprintf("and the newer records of its key are at the high watermark %d or "+
 				"above", l.bound)
 		}
@@ -271,8 +283,8 @@ func checkNotAboveHighWatermark(v *view) []finding {
 }
 
 func checkTombstoneGrace(v *view) []finding {
-	return v.eachMiss(func(_ *rangeRead, m *miss) string {
-		if m.verdict == newest && m.tombstone && v.rules.TombstonesStay {
+	return v.eachMiss(func(l *rangeRead, m *miss) string {
+		if m.verdict == newest && m.tombstone && !v.mayHaveExpired(l, m) {
 			return "a tombstone that is its key's latest record and must be retained"
 		}
 		return ""
@@ -323,9 +335,11 @@ func checkKeepLastSeq(v *view) []finding {
 	}
 	for _, id := range order {
 		at := last[id]
-		if !slices.ContainsFunc(s.Batches, func(b Batch) bool {
+		isKept := slices.ContainsFunc(s.Batches, func(b Batch) bool {
 			return b.ProducerID == id && b.Base >= at.base
-		}) {
+		})
+		mayExpire := v.history.ProducerMayExpire
+		if !isKept && (mayExpire == nil || !mayExpire(v.of(at), s.Return)) {
 			all = append(all, found([]int{v.of(at).ID, s.ID}, "%s and is the last batch of producer %d, "+
 				"but scan %d found no batch there, not even an empty one", v.proof(at), id, s.ID))
 		}

@@ -151,6 +151,12 @@ type History struct {
 	Gone []kafka.TopicPartition
 	// Names holds the topic names for messages. A topic without one is shown by its ID.
 	Names map[kafka.TopicID]string
+	// TombstoneMayExpire reports whether a batch's tombstones can have outlived delete.retention.ms by
+	// an event. If it is set, it replaces Rules.TombstonesStay.
+	TombstoneMayExpire func(p *Produce, by Event) bool `json:"-"`
+	// ProducerMayExpire reports whether a producer whose last batch is p can have outlived
+	// producer.id.expiration.ms by an event. If it is nil, producers never expire.
+	ProducerMayExpire func(p *Produce, by Event) bool `json:"-"`
 }
 
 // Hash identifies a record by its contents.

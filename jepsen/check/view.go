@@ -13,6 +13,7 @@ import (
 type view struct {
 	name     string
 	rules    Rules
+	history  *History
 	gone     bool
 	produces []*Produce
 	fetches  []*Fetch
@@ -73,7 +74,7 @@ func views(h *History) []*view {
 	of := func(partition kafka.TopicPartition) *view {
 		v := byPartition[partition]
 		if v == nil {
-			v = &view{name: partitionName(h, partition), rules: h.Rules}
+			v = &view{name: partitionName(h, partition), rules: h.Rules, history: h}
 			byPartition[partition] = v
 			partitions = append(partitions, partition)
 		}

@@ -74,8 +74,10 @@ func do(c sim.Config, collector *checks.Collector) (*Result, *Run) {
 }
 
 // drawShape chooses the configuration of a run.
-func drawShape(c sim.Config, seed uint64, workload string, fixed []config.Entry) *shape.Shape {
+func drawShape(c sim.Config, seed uint64, workload, scenario string,
+	fixed []config.Entry) *shape.Shape {
 	s := shape.Draw(seed, workload, fixed...)
+	s.Scenario = scenario
 	s.SetNodes(c.Nodes)
 	s.ApplyVariant()
 	s.DrawTraits()
@@ -87,6 +89,7 @@ func drawShape(c sim.Config, seed uint64, workload string, fixed []config.Entry)
 	s.DrawCoordinatorTopics()
 	s.DrawStreams()
 	requests.Draw(s)
+	s.DrawLifetimes()
 	s.ApplyFixed()
 	s.Disable(Everything() &^ c.Faults)
 	return s

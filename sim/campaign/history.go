@@ -67,12 +67,12 @@ func (r *Run) operations(recording *trace.Recording) []history.Event {
 		Transactions: clients.HistoryOf(r.workloads),
 	}
 	first := cmp.Or(h.BeforePowerLoss, &h.Recorder)
-	events := history.FromCheck(conversion, first.Histories(h.Ledger, h.Shape.KeepsTombstones)...)
+	events := history.FromCheck(conversion, first.Histories(h.Ledger)...)
 	if h.BeforePowerLoss == nil {
 		return events
 	}
 	conversion.Transactions = nil
-	for e := range conversion.Events(h.Recorder.Histories(h.Ledger, h.Shape.KeepsTombstones)...) {
+	for e := range conversion.Events(h.Recorder.Histories(h.Ledger)...) {
 		for _, name := range []*string{&e.Topic, &e.TopicID, &e.Process} {
 			if *name != "" {
 				*name += afterPowerLoss

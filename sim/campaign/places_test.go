@@ -19,7 +19,7 @@ func TestEveryCrashPointCanBeHit(t *testing.T) {
 	// A crash point that is reached this often must have been hit at all three moments.
 	const often = 12
 	s := shape.Draw(1, shape.Mixed)
-	for s.BackgroundFlush || s.BitRot || s.CleanerSettings == nil {
+	for s.BackgroundFlush || s.BitRot || !s.Compacts {
 		s = shape.Draw(s.Seed+1, shape.Mixed)
 	}
 	s.FaultDuration = 15 * time.Second

@@ -111,7 +111,7 @@ func chooseScenario(c sim.Config, fixed []config.Entry) (*shape.Shape, *Scenario
 			return s, &candidate, nil
 		}
 	}
-	return drawShape(c, c.Seed, baseWorkload(c), fixed), nil, nil
+	return drawShape(c, c.Seed, baseWorkload(c), "", fixed), nil, nil
 }
 
 func scenarioNames() string {
@@ -153,8 +153,7 @@ func (s *Scenario) findShape(c sim.Config, fixed []config.Entry) (*shape.Shape, 
 	}
 	seeds := chance.New(c.Seed, "shape of "+s.Name)
 	for range shapeAttempts {
-		if drawn := drawShape(c, seeds.Uint64(), workload, fixed); s.suits(drawn) {
-			drawn.Scenario = s.Name
+		if drawn := drawShape(c, seeds.Uint64(), workload, s.Name, fixed); s.suits(drawn) {
 			drawn.FaultDuration = min(drawn.FaultDuration, scenarioFaultTime)
 			return drawn, nil
 		}

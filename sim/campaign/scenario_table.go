@@ -1,6 +1,7 @@
 package campaign
 
 import (
+	"odradek/core/metadata/config"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/scenarios"
 	"odradek/sim/campaign/internal/shape"
@@ -178,7 +179,10 @@ func scenarioTable() []Scenario {
 		Name: "idle-client", Summary: "Idle connections and fetch sessions expire.",
 		NodesMax: 1, anySettings: true,
 		// Uploads and a fast scrub would make 15 idle minutes expensive.
-		needs: func(s *shape.Shape) bool { return s.IsMixed() && s.Tiering == nil && !s.RotsFiles() },
+		needs: func(s *shape.Shape) bool {
+			return s.IsMixed() && s.Tiering == nil && !s.RotsFiles() &&
+				s.IsShort(config.FetchSessionCacheSlots)
+		},
 		stage: last,
 		play:  func(r *Run) { r.scanner.CheckIdleTimeouts() },
 	}, {

@@ -27,9 +27,9 @@ func (r *Run) conclude() *Result {
 		r.completed = true
 		search := check.Search{Seed: s.Seed, OperationsMax: searchOperationsMax,
 			Patience: searchTimeout}
-		verdict, searched := h.Recorder.Check(h.Ledger, search, s.KeepsTombstones)
+		verdict, searched := h.Recorder.Check(h.Ledger, search)
 		if h.BeforePowerLoss != nil {
-			first, more := h.BeforePowerLoss.Check(h.Ledger, search, s.KeepsTombstones)
+			first, more := h.BeforePowerLoss.Check(h.Ledger, search)
 			verdict.Add(first)
 			searched.Add(more)
 		}

@@ -60,6 +60,9 @@ func (k *Kafka) active(l *Log, seen []activeProducer, now kafka.Timestamp) []act
 			continue
 		}
 		at := slices.IndexFunc(seen, func(s activeProducer) bool { return s.ProducerID == int64(p.ID) })
+		if at >= 0 && seen[at].CoordinatorEpoch < 0 {
+			p = k.expireAfterMarker(l, p, now)
+		}
 		if at >= 0 {
 			p = l.learnProducer(p, &seen[at])
 		}

@@ -112,6 +112,19 @@ func (k *Kafka) expireProducer(l *Log, id kafka.ProducerID, now kafka.Timestamp)
 	return k.expireToFit(l, id, now, func() bool { return true })
 }
 
+// expireAfterMarker removes a producer's last marker from its state if the producer can have
+// expired after that marker and has written again since. It returns the resulting state.
+func (k *Kafka) expireAfterMarker(l *Log, p *Producer, now kafka.Timestamp) *Producer {
+	if p.Marker == nil || p.Marker == p.Latest ||
+		int64(now)-k.earliestUse(p.Marker) < k.Setting("producer.id.expiration.ms") {
+		return p
+	}
+	renewed := *p
+	renewed.Marker = nil
+	l.putProducer(renewed)
+	return &renewed
+}
+
 // expireToFit is like expireProducer, but requires fits to return true for the resulting state. It
 // tries an expiry after each remembered batch, newest first, and keeps the first that fits.
 func (k *Kafka) expireToFit(l *Log, id kafka.ProducerID, now kafka.Timestamp,

@@ -23,13 +23,27 @@ type Premises struct {
 	Replicated bool
 	// ExpiredUpTo is the latest timestamp at which an idle producer may have expired.
 	ExpiredUpTo kafka.Timestamp
+	// Earliest is the earliest time that the broker's clock has shown, or 0 if it is unknown.
+	Earliest kafka.Timestamp
+}
+
+// futureMsMin is the least distance from its clock at which a broker distrusts a timestamp.
+const futureMsMin = 60_000
+
+// AgesFrom returns the earliest time from which a broker may count the age of a timestamp. One that
+// was far in the future counts from when the broker saw it.
+func (p Premises) AgesFrom(timestamp kafka.Timestamp) kafka.Timestamp {
+	if p.Earliest > 0 && timestamp > p.Earliest+futureMsMin {
+		return p.Earliest
+	}
+	return timestamp
 }
 
 // Check compares a replica with the batches that Read has just found.
 func (f *Files) Check(l *log.Log, r Replica, premises Premises) error {
 	replayed := f.replay()
 	return cmp.Or(f.checkEpochs(l.EpochAt, premises.Replicated),
-		replayed.checkProducers(l.Producers(), premises.ExpiredUpTo), replayed.checkStable(l, r))
+		replayed.checkProducers(l.Producers(), premises), replayed.checkStable(l, r))
 }
 
 // checkEpochs checks both ends of each leader epoch.
@@ -59,7 +73,7 @@ func (f *Files) checkEpochs(epochAt func(kafka.Offset) kafka.LeaderEpoch, replic
 	return err
 }
 
-func (r *replay) checkProducers(states []log.ProducerSnapshot, expiredUpTo kafka.Timestamp) error {
+func (r *replay) checkProducers(states []log.ProducerSnapshot, premises Premises) error {
 	known := make(map[kafka.ProducerID]bool, len(states))
 	for _, state := range states {
 		known[state.ID] = true
@@ -73,7 +87,8 @@ func (r *replay) checkProducers(states []log.ProducerSnapshot, expiredUpTo kafka
 		}
 	}
 	for _, p := range r.producers {
-		isRecent := p.last.base >= r.completeFrom && p.last.timestamp > expiredUpTo
+		isRecent := p.last.base >= r.completeFrom &&
+			premises.AgesFrom(p.last.timestamp) > premises.ExpiredUpTo
 		if !known[p.last.producer] && (isRecent || p.open >= 0) {
 			return fmt.Errorf("the batch %+v has no producer state; its open transaction starts at %d",
 				*p.last, p.open)

@@ -258,4 +258,7 @@ type History struct {
 	Coordinators map[Group]Coordinator
 	// Names holds the topic names for messages.
 	Names map[kafka.TopicID]string
+	// MayExpire reports whether the retention of offsets can have passed between two events. If it is
+	// set, it narrows Rules.Expires.
+	MayExpire func(from, to check.Event) bool `json:"-"`
 }

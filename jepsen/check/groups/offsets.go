@@ -143,9 +143,13 @@ func (v *view) mayBeEmpty(r *register) func(*Read) bool {
 				return true
 			}
 		}
-		return v.history.Rules.Expires && !slices.ContainsFunc(subscribed, func(s span) bool {
+		isInUse := slices.ContainsFunc(subscribed, func(s span) bool {
 			return s.from < since.from && s.to > since.to
 		})
+		if !v.history.Rules.Expires || isInUse {
+			return false
+		}
+		return v.history.MayExpire == nil || v.history.MayExpire(since.from, since.to)
 	}
 }
 

@@ -122,12 +122,12 @@ func (s *survey) surveyLog(d *disk.Disk, dir string, start kafka.Offset) {
 		_, isLive := slices.BinarySearch(live, base)
 		switch path.Ext(name) {
 		case ".log", ".index", ".timeindex", ".txnindex":
-			if !isLive {
+			if !isLive && s.checksRetention() {
 				s.addFile(ruleFiles, "the file of a deleted segment", dir+"/"+name)
 			}
 		case ".snapshot":
 			// The producer snapshot of the last clean shutdown belongs to no segment.
-			if !isLive {
+			if !isLive && s.checksRetention() {
 				if spareSnapshots++; spareSnapshots > 1 {
 					s.addFile(ruleFiles, "more than one producer snapshot without a segment:", dir+"/"+name)
 				}
@@ -135,8 +135,7 @@ func (s *survey) surveyLog(d *disk.Disk, dir string, start kafka.Offset) {
 		case ".cleaned":
 			s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
 			s.allow(&failedRemoval, s.Had(disturbance.DiskError, s.Booted()))
-			s.allow(&throttledCleaner, slices.ContainsFunc(s.Run.Shape.Settings,
-				func(e config.Entry) bool { return e.Name == config.CleanerIOBytesPerSecond }))
+			s.allow(&throttledCleaner, s.Run.Shape.IsShort(config.CleanerIOBytesPerSecond))
 		case ".tmp", ".part", ".swap", ".deleted":
 			s.addFile(ruleFiles, "the temporary file", dir+"/"+name)
 		}

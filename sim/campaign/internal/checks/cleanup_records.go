@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -98,9 +99,15 @@ func (s *survey) hasExpired(used kafka.Timestamp) bool {
 	return s.stage == expired && used < s.Wall()-kafka.Timestamp(lifetimeMax.Milliseconds())
 }
 
+// checksRetention reports whether the retention check, which removes segments, runs twice in the
+// time for which a leftover may remain.
+func (s *survey) checksRetention() bool {
+	return s.Run.Lifetime(config.RetentionCheckMs) <= time.Second
+}
+
 // surveyRetention checks a leader's oldest segment against retention.ms and retention.bytes.
 func (s *survey) surveyRetention(d *disk.Disk, r *replica.Replica) {
-	if !r.Leads() || r.HighWatermark() < r.Log.LogEndOffset() ||
+	if !r.Leads() || r.HighWatermark() < r.Log.LogEndOffset() || !s.checksRetention() ||
 		r.Log.HasOffloaded() { // see storage/tiered_convergence.go
 		return
 	}

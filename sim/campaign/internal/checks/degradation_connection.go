@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/wire"
 	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
@@ -19,9 +20,6 @@ import (
 // windowBytesMin is how much a client can produce on a connection before the broker may stop
 // reading it until the followers have caught up.
 const windowBytesMin = 256 << 10
-
-// idleTimeout is connections.max.idle.ms, which runs do not change.
-const idleTimeout = 10 * time.Minute
 
 // backlogWork is the time that a broker may need for a batch that rolls and syncs a segment.
 const backlogWork = 5 * time.Millisecond
@@ -34,6 +32,8 @@ type connection struct {
 	to    env.Address
 	// dialled is when the connection attempt began, and active when the last request was sent.
 	dialled, active kafka.Instant
+	// heard is when the last request was sent that the broker has responded to.
+	heard kafka.Instant
 	// pending are the requests that await a response, oldest first.
 	pending []*call
 	// unanswered is the scope of the latest requests with acks=0, for which the next request waits.
@@ -107,6 +107,7 @@ func (c *connection) Misused() { c.misused = true }
 // Received implements client.Watcher.
 func (c *connection) Received(response kmsg.Response) {
 	one := c.pending[0]
+	c.heard = one.sent
 	if c.pending = c.pending[1:]; len(c.pending) > 0 {
 		c.pending[0].begin()
 	}
@@ -179,7 +180,7 @@ func (c *connection) hasCloseCause(how error) bool {
 		return true
 	case since(disturbance.Down|disturbance.Shutdown, c.broker()), p.withdrawn:
 		return true
-	case c.now().Since(c.active) >= idleTimeout:
+	case c.mayBeIdle():
 		return true
 	case c.to == c.node.PeersAddress() && (p.servesFrom > c.dialled || p.deposedAt >= c.active ||
 		c.control.During(c.active, c.now()).Has(disturbance.Down)):
@@ -192,6 +193,23 @@ func (c *connection) hasCloseCause(how error) bool {
 	// A response cannot be completed if the records that it refers to are unreadable or truncated.
 	return len(c.pending) > 0 && readsRecords(c.pending[0].request) &&
 		(since(disturbance.DiskError, c.broker()) || p.truncatedAt >= c.pending[0].sent)
+}
+
+// mayBeIdle reports whether connections.max.idle.ms can have passed before the broker received the
+// oldest pending request, if there is one.
+func (c *connection) mayBeIdle() bool {
+	due := max(c.dialled, c.heard).Plus(c.run.Lifetime(config.ConnectionsMaxIdleMs))
+	if c.now() < due {
+		return false
+	}
+	if len(c.pending) == 0 {
+		return true
+	}
+	one := c.pending[0]
+	if len(c.ledger.During(one.sent, c.now(), disturbance.MemoryWait, c.link())) > 0 {
+		return true // as in Kafka, a request that waits for memory has not arrived
+	}
+	return one.since.Plus(harness.LatencyMax+one.explained().Duration()) >= due
 }
 
 func (c *connection) countBacklog(response *kmsg.ProduceResponse) {

@@ -104,8 +104,7 @@ func (s *shard) checkLog(l *watchedLog) {
 	if !isRead {
 		return
 	}
-	s.report(logRule, dir, l.files.Check(l.Log, l.Replica,
-		logaudit.Premises{Replicated: s.Run.Shape.Nodes > 1, ExpiredUpTo: s.expiredUpTo()}))
+	s.report(logRule, dir, l.files.Check(l.Log, l.Replica, s.premises()))
 	// Recovery leaves the entries of the transaction index to the first checkpoint.
 	if synced := l.Log.SyncedEndOffset(); synced > l.recoveredEnd {
 		err := l.files.CheckAborted(synced)

@@ -6,6 +6,7 @@ import (
 	"odradek/controller"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/testing/logaudit"
 	"odradek/sim/campaign/internal/harness"
 )
 
@@ -47,7 +48,10 @@ func WatchDerivedState(r *harness.Run) {
 	for _, n := range r.Cluster.All {
 		nodes[n] = &derivedNode{Node: n, earliest: math.MaxInt64, expirationMsMin: math.MaxInt64}
 	}
-	r.OnBoot(func(n *harness.Node, w *env.World) { nodes[n].boot(w.Shards.Self()) })
+	r.OnBoot(func(n *harness.Node, w *env.World) {
+		nodes[n].boot(w.Shards.Self())
+		nodes[n].watchRetention(w)
+	})
 	r.OnEvent(func(n *harness.Node, kind, _ string) {
 		if kind == "stopped cleanly" && n.Up() && !n.Doomed() {
 			nodes[n].checkShutdown()
@@ -67,13 +71,17 @@ func (n *derivedNode) boot(index int) {
 	n.AfterTurn(index, s.afterTurn)
 }
 
-// expiredUpTo returns the latest timestamp at which a producer may have expired.
-func (n *derivedNode) expiredUpTo() kafka.Timestamp {
-	limit := n.latest - kafka.Timestamp(n.expirationMsMin)
-	if limit >= n.earliest {
-		return math.MaxInt64 // a timestamp in the future counts from when the broker has seen it
-	}
-	return limit
+// noteWall records the current reading of the node's clock.
+func (n *derivedNode) noteWall() {
+	wall := n.Wall()
+	n.earliest = min(n.earliest, wall)
+	n.latest = max(n.latest, wall)
+}
+
+// premises returns what an audit of one of the node's logs needs to know.
+func (n *derivedNode) premises() logaudit.Premises {
+	return logaudit.Premises{Replicated: n.Run.Shape.Nodes > 1, Earliest: n.earliest,
+		ExpiredUpTo: n.latest - kafka.Timestamp(n.expirationMsMin)}
 }
 
 // derivedRule is a named guarantee.

@@ -47,9 +47,7 @@ type shard struct {
 }
 
 func (s *shard) afterTurn() {
-	wall := s.Wall()
-	s.earliest = min(s.earliest, wall)
-	s.latest = max(s.latest, wall)
+	s.noteWall()
 	s.turn++
 	if s.broker == nil && s.index < len(s.Shards()) {
 		s.broker = s.Shards()[s.index]

@@ -9,6 +9,7 @@ import (
 	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 )
 
 // checkProducerID checks that no producer ID is assigned twice.
@@ -26,8 +27,12 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *harness.Topic, b batch.
 		return
 	}
 	switch code {
-	case kafka.ErrInvalidTimestamp, kafka.ErrOutOfOrderSequenceNumber:
+	case kafka.ErrOutOfOrderSequenceNumber:
 		return
+	case kafka.ErrInvalidTimestamp:
+		if hasInvalidTime(r, t, b, check.Event(called)) {
+			return
+		}
 	case kafka.ErrMessageTooLarge:
 		// This error is justified if the batch exceeds the limit, or if the broker may have recompressed
 		// it to a larger size.
@@ -42,6 +47,17 @@ func checkRejection(r *harness.Run, a *harness.Actor, t *harness.Topic, b batch.
 		}
 	}
 	a.FailOnLoss("%s: a valid batch of %d bytes was rejected with %v", t.Name, len(b), code)
+}
+
+// hasInvalidTime reports whether a batch's timestamps can be too far from a broker's clock.
+func hasInvalidTime(r *harness.Run, t *harness.Topic, b batch.Batch, called check.Event) bool {
+	limit := func(name string) kafka.Timestamp { // the admin may reset the topic's own value
+		own := r.Shape.Number(name, r.Shape.SettingsOf(t.Name)...)
+		return kafka.Timestamp(min(own, r.Shape.Number(name)))
+	}
+	earliest, latest := r.Clocks(r.Recorder.TimeOf(called), r.World.Now())
+	return b.MaxTimestamp()-earliest > limit(shape.TimestampAfterMax) ||
+		latest-b.BaseTimestamp() > limit(shape.TimestampBeforeMax)
 }
 
 // Exemption from sound-answer: An acknowledged record may be above the high watermark if the broker

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
@@ -55,6 +56,8 @@ type partitionQueue struct {
 	begun bool
 	// acknowledged is the base offset of the batch that was acknowledged last.
 	acknowledged kafka.Offset
+	// last is that batch, or nil.
+	last *harness.Produced
 	// unacked are the batches without a final outcome, in order.
 	unacked []*pendingBatch
 	// sent counts the batches that were sent at least once.
@@ -99,6 +102,7 @@ type inFlightRequest struct {
 func (p *Producers) NewIdempotent(a *harness.Actor) harness.Role {
 	a.ShortTimeouts = true
 	slowBystander(a)
+	a.Outlive(config.ProducerIDExpirationMs)
 	return &idempotentProducer{Actor: a, shared: p, id: kafka.NoProducerID}
 }
 
@@ -155,6 +159,7 @@ func (p *idempotentProducer) addBatch(t *task.Task, op *chance.Stream) {
 	record := p.Run.Recorder.Produce(p.Process, 0, target, partition, contents)
 	record.ProducerID, record.Previous = p.id, s.acknowledged
 	record.Call = check.Never
+	record.Timestamp = shape.Timestamp
 	s.unacked = append(s.unacked, &pendingBatch{stream: s, bytes: bytes, record: record,
 		since: t.Now()})
 	p.unacked++
@@ -322,6 +327,7 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
 		one.record.Base = kafka.Offset(response.BaseOffset)
 		s.acknowledged = one.record.Base
+		s.last = one.record
 		p.checkCommitted(s, one.record.Base, f.sent)
 		p.checkAdmissionOrder(one, f.conn)
 		s.begun = (s.begun || first) && !p.wasReordered(one)
@@ -331,7 +337,8 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		traceCodec(p.Actor, s.topic, one.bytes.Codec())
 		p.TraceEvent("acked", s.topic.Name, int64(s.partition), response.BaseOffset)
 		if one.timeoutConn == f.conn && one.timeoutOffset != response.BaseOffset &&
-			one.timeoutEpoch == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) {
+			one.timeoutEpoch == p.Run.LeaderEpoch(s.topic.Partition(s.partition)) &&
+			!p.Run.ProducerMayExpire(one.record, check.Never) {
 			p.Fail("%s-%d: a batch timed out at offset %d but was acknowledged at %d",
 				s.topic.Name, s.partition, one.timeoutOffset, response.BaseOffset)
 		}
@@ -346,7 +353,7 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		leads := p.Run.HasLedSince(f.conn.Broker(), s.topic.Partition(s.partition), one.sentIn)
 		known := s.begun && s.topic.DeleteSent == check.Never
 		if leads && known && !unrecognizedRetry.Excuses(p.Run, p.mayBeUnknown(one)) &&
-			!p.ExcusesLoss() {
+			!p.Run.ProducerMayExpire(s.last, check.Never) && !p.ExcusesLoss() {
 			p.Violation("P-StateKept", "A leader accepts the sequence number after an acknowledged one.",
 				"%s-%d: producer %d: sequence %d was rejected as out of order", s.topic.Name,
 				s.partition, p.id, one.bytes.BaseSequence())

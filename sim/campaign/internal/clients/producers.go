@@ -36,7 +36,7 @@ func (p *Producers) drawBatch(a *harness.Actor, op *chance.Stream,
 	s := client.Shape{
 		Records: 1 + int(op.Below(4)), ValueBytes: 20 + int(op.Below(200)),
 		Keys: op.OneIn(2), Headers: op.OneIn(4), Noisy: op.OneIn(2),
-		Timestamp: a.World.Clock.Wall() - kafka.Timestamp(op.Below(50)),
+		Timestamp: a.World.Clock.Wall() - kafka.Timestamp(op.Below(harness.TimestampLagMax)),
 	}
 	if op.OneIn(3) {
 		s.Codec = batch.Codec(op.Below(5))

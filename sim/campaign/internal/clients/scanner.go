@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
@@ -135,7 +136,8 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 	scan := check.Scan{Operation: s.Run.Recorder.Operation(s.Process, called),
 		Partition: k.Topic.Partition(k.Partition),
 		LogStart:  kafka.Offset(start.Offset), End: kafka.Offset(end.Offset)}
-	if s.Run.Idled && k.Topic.RetainsNothing() && scan.LogStart < scan.End {
+	isChecked := s.Run.Idled && s.Run.Shape.IsShort(config.RetentionCheckMs)
+	if isChecked && k.Topic.RetainsNothing() && scan.LogStart < scan.End {
 		s.FailOnLoss("%s-%d: it has retention.bytes=0, and still begins at %d and ends at %d",
 			k.Topic.Name, k.Partition, scan.LogStart, scan.End)
 	}

@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"strconv"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -74,12 +73,7 @@ func (s *Scanner) fillSessionCache(t *task.Task, conn *client.Conn) {
 		}
 		all = append(all, id)
 	}
-	slots := 0
-	for _, entry := range s.Run.Shape.Settings {
-		if entry.Name == config.FetchSessionCacheSlots {
-			slots, _ = strconv.Atoi(entry.Value) // the shape generated this value
-		}
-	}
+	slots := int(s.Run.Shape.Number(config.FetchSessionCacheSlots))
 	if (len(all) > 0) != (slots > 0) || len(all) > slots {
 		s.Fail("there are %d fetch sessions, and %s is %d", len(all), config.FetchSessionCacheSlots,
 			slots)

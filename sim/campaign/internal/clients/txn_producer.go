@@ -11,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
 	"odradek/sim/campaign/internal/harness"
@@ -51,6 +52,8 @@ type txnProducer struct {
 	// unsure is set if a non-transactional offset commit was not acknowledged, and so may still take
 	// effect.
 	unsure bool
+	// committed is when the last committed transaction with an offset began, or 0.
+	committed check.Event
 	// late is the last EndTxn request, which transact sometimes sends again as a delayed duplicate. It
 	// is nil with the protocol before KIP-890, in which a duplicate would end the next transaction.
 	late *kmsg.EndTxnRequest
@@ -87,6 +90,7 @@ func (w *workload) newTransactor(a *harness.Actor) harness.Role {
 		offsetPartition: int32(len(w.transactors))}
 	m.id = fmt.Sprintf("transactor-%d", len(w.transactors)/2) // two producers share each ID
 	w.transactors = append(w.transactors, m)
+	a.Outlive(config.TransactionalIDExpirationMs)
 	return m
 }
 
@@ -120,7 +124,7 @@ func (p *txnProducer) disconnect() {
 func (p *txnProducer) ensureTopic(t *task.Task, name string, id *kafka.TopicID) bool {
 	policy := config.CleanupDelete
 	// Compaction is safe for this topic, because each record has a unique key.
-	if name == transacted && len(p.Run.Shape.CleanerSettings) > 0 {
+	if name == transacted && p.Run.Shape.Compacts {
 		policy = config.CleanupCompact
 	}
 	return EnsureTopic(p.Actor, t, name, transactedPartitions, policy, id)
@@ -132,17 +136,20 @@ func (p *txnProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	q := kmsg.NewPtrInitProducerIDRequest()
 	q.SetVersion(harness.DrawVersion(op, 0, 5))
 	p.timeout = 200*time.Millisecond + time.Duration(op.Below(3000))*time.Millisecond
+	p.timeout = min(p.timeout, p.Run.Lifetime(config.TransactionMaxTimeoutMs))
 	q.TransactionalID, q.TransactionTimeoutMillis = &p.id, int32(p.timeout.Milliseconds())
 	if p.producer != kafka.NoProducerID && q.Version >= 3 {
 		q.ProducerID, q.ProducerEpoch = int64(p.producer), int16(p.epoch)
 	}
 	replaced := q.ProducerID >= 0 && p.isReplaced()
+	called := p.Run.World.Now()
 	response, ok := p.coordinate(t, op, q).(*kmsg.InitProducerIDResponse)
 	if !ok || response.ErrorCode != 0 {
 		p.producer = kafka.NoProducerID
 		return false
 	}
-	if replaced {
+	isNew := p.noteUse(kafka.ProducerID(response.ProducerID), called)
+	if replaced && !isNew {
 		p.Violation("P-EpochFenced", "A fenced producer cannot bump its epoch.",
 			"InitProducerId accepted fenced epoch %d of %s", p.epoch, p.id)
 	}
@@ -151,6 +158,41 @@ func (p *txnProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	p.sequences, p.marked = [transactedPartitions]kafka.Sequence{}, [transactedPartitions]bool{}
 	return true
 }
+
+// idUse is what the clients know about a transactional ID.
+type idUse struct {
+	producers []kafka.ProducerID
+	// renewed is when the latest request was sent that has certainly restarted the ID's lifetime.
+	renewed kafka.Instant
+}
+
+// noteUse records a request that has changed the state of the transactional ID. It reports whether
+// the ID has received another producer ID, which shows that it had expired.
+//
+// Rule P-IDKept: A transactional ID keeps its producer ID until it has been unused for
+// transactional.id.expiration.ms.
+func (p *txnProducer) noteUse(producer kafka.ProducerID, called kafka.Instant) (isNew bool) {
+	use := p.shared.uses[p.id]
+	isNew = !slices.Contains(use.producers, producer)
+	if isNew && len(use.producers) > 0 && !p.Run.Cluster.LossAllowed() {
+		used := min(use.renewed, called)
+		isDue := p.Run.MayHaveExpired(config.TransactionalIDExpirationMs, used)
+		if !expiredTransactionalID.Excuses(p.Run.World, isDue) {
+			p.Violation("P-IDKept", "A transactional ID does not expire early.",
+				"%s has the new producer ID %d, %v after its last use", p.id, producer,
+				p.Run.World.Now().Since(used))
+		}
+	}
+	if isNew {
+		use.producers = append(use.producers, producer)
+	}
+	use.renewed = max(use.renewed, called)
+	p.shared.uses[p.id] = use
+	return isNew
+}
+
+// Exemption from P-IDKept: The lifetime counts from the last use, by any two clocks of the nodes.
+var expiredTransactionalID = exempt.New("expired-transactional-id")
 
 // isReplaced reports whether another producer is known to have taken over the transactional ID.
 func (p *txnProducer) isReplaced() bool {
@@ -272,6 +314,7 @@ func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	if commit {
 		one.Call = check.Event(p.Run.Recorder.Stamp())
 	}
+	called := p.Run.World.Now()
 	var response *kmsg.EndTxnResponse
 	again := false
 	code := p.retry(t, func() kafka.ErrorCode {
@@ -289,6 +332,9 @@ func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 	})
 	if code == kafka.None && commit {
 		one.Outcome, one.Return = check.OK, p.Run.Recorder.Latest()
+		if len(one.Offsets) > 0 {
+			p.committed = one.Begun
+		}
 		if one.stable {
 			p.Violation("P-StableOffsets", "An offset is not stable while a transaction may change it.",
 				"%s received a stable offset while %s had a pending offset commit", p.Name, one.Name)
@@ -299,6 +345,9 @@ func (p *txnProducer) end(t *task.Task, op *chance.Stream, one *attempt, commit,
 		// with the old protocol it could otherwise end that transaction.
 		p.producer = kafka.NoProducerID
 		return
+	}
+	if !again && len(one.Records) > 0 { // otherwise the transaction may have ended earlier
+		p.noteUse(p.producer, called)
 	}
 	p.recordMarkers(one, old)
 	if p.late = nil; !old {

@@ -42,9 +42,9 @@ var clocksAgeTransaction = exempt.New("clocks-age-transaction")
 func (p *txnProducer) isOpen() bool {
 	shared := slices.ContainsFunc(p.shared.transactors,
 		func(other *txnProducer) bool { return other != p && other.id == p.id })
-	left := p.timeout - p.Run.World.Now().Since(p.began)
-	return !shared && left > 0 &&
-		!clocksAgeTransaction.Excuses(p.Run, p.Run.Cluster.ClockSpread(p.began) >= left)
+	now := p.Run.World.Now()
+	return !shared && now.Since(p.began) < p.timeout &&
+		!clocksAgeTransaction.Excuses(p.Run, p.Run.MayPass(p.timeout, p.began, now))
 }
 
 func (p *txnProducer) produceRequest(op *chance.Stream, topic string, to kafka.TopicPartition,

@@ -49,7 +49,7 @@ func (v *verifier) checkTransactions(t *task.Task) {
 			continue
 		}
 		got, ok := v.awaitStable(t, transactedGroup, m.offsetPartition)
-		if ok && (got != -1 || !v.Run.Shape.OffsetsExpire()) {
+		if ok && (got != -1 || !v.Run.OffsetMayExpire(m.committed, check.Never)) {
 			h.Progress = append(h.Progress, transactions.Progress{Group: transactedGroup,
 				Partition: v.shared.transactedPartition(m.offsetPartition), Committed: kafka.Offset(got)})
 		}

@@ -27,6 +27,8 @@ type workload struct {
 	committedReads []transactions.Read
 	// checked is the history of the last check, or nil.
 	checked *transactions.History
+	// uses holds the transactional IDs.
+	uses map[string]idUse
 }
 
 // DrawTransactions chooses how many transactional clients a run has.
@@ -37,7 +39,7 @@ func DrawTransactions(s *shape.Shape) {
 
 // AddTransactions adds the transactional clients of a run, if it has any.
 func AddTransactions(r *harness.Run) harness.Workload {
-	w := &workload{}
+	w := &workload{uses: map[string]idUse{}}
 	r.Ledger.Ignore(func(name string) bool { return name == transacted || name == derived })
 	r.AddActors(r.Shape.TxnProducers, "txn-producer", w.newTransactor)
 	r.AddActors(r.Shape.Transformers, "transformer", w.newTransformer)
@@ -100,11 +102,11 @@ func drawTransactors(s *shape.Shape) {
 	}
 }
 
-// drawTransformers decides whether the run has transformers. Runs whose offsets expire have none,
-// because a group could then legally reprocess records.
+// drawTransformers decides whether the run has transformers. The settings of the group fuzzer
+// would keep them out of their group.
 func drawTransformers(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transformers")
-	if s.TxnProducers > 0 && !s.ClassicOnly && !s.OffsetsExpire() && draw.OneIn(2) {
+	if s.TxnProducers > 0 && s.GroupFuzzers == 0 && draw.OneIn(2) {
 		s.Transformers = 1 + int(draw.Below(2))
 	}
 }

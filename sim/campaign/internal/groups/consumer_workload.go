@@ -5,12 +5,14 @@ import (
 	"time"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/groups"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
+	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/fault"
 	"odradek/sim/member"
@@ -57,7 +59,7 @@ func (w *Consumers) AddWatcher() {
 }
 
 // Start begins the clock jumps that expire committed offsets.
-func (w *Consumers) Start() { w.agePeriodically() }
+func (w *Consumers) Start() { w.agePeriodically(chance.New(w.run.Shape.Seed, "aging")) }
 
 // AfterHeal waits until every group is stable and has consumed everything, then stops the members.
 func (w *Consumers) AfterHeal() {
@@ -120,8 +122,8 @@ func (w *Consumers) groupTopics(g *consumerGroup) []member.Topic {
 func (w *Consumers) newGroupRecord() *member.Record {
 	r := w.run
 	return &member.Record{
-		History: groups.History{Rules: groups.Rules{Expires: r.Shape.Groups.OffsetsExpire,
-			Vanishes: r.Shape.Groups.MayBeDeleted()}},
+		History: groups.History{MayExpire: r.OffsetMayExpire,
+			Rules: groups.Rules{Expires: true, Vanishes: r.Shape.MayDeleteGroups()}},
 		Operation: func(process int, called int64) check.Operation {
 			return r.Recorder.Operation(process, called)
 		},
@@ -131,23 +133,22 @@ func (w *Consumers) newGroupRecord() *member.Record {
 	}
 }
 
-// retention is the minimum offsets.retention.minutes, used in runs whose offsets expire.
-const retention = time.Minute
-
-// agePeriodically repeatedly advances the brokers' clocks by more than the offset retention during
-// the fault phase. All committed offsets then expire, except those that a group still uses.
-func (w *Consumers) agePeriodically() {
+// agePeriodically repeatedly advances the brokers' clocks during the fault phase, if the retention
+// of offsets is short: even its minimum of a minute outlasts a run.
+func (w *Consumers) agePeriodically(draw chance.Stream) {
 	r := w.run
-	if !r.Shape.Groups.OffsetsExpire {
+	if !r.Shape.IsShort(config.OffsetsRetentionMinutes) {
 		return
 	}
-	r.World.RunAt(r.World.Now().Plus(r.Shape.Groups.ClockJumpInterval), func() {
-		if !r.Healed {
-			for _, n := range r.Cluster.Brokers {
-				r.WithFaults(func() { n.JumpClock(retention + time.Second) }, fault.NodeClockJump)
-			}
-			w.agePeriodically()
+	r.World.RunAt(r.World.Now().Plus(draw.Between(100*time.Millisecond, time.Second)), func() {
+		if r.Healed {
+			return
 		}
+		step := draw.Between(10*time.Second, 70*time.Second)
+		for _, n := range r.Cluster.Brokers {
+			r.WithFaults(func() { n.JumpClock(step) }, fault.NodeClockJump)
+		}
+		w.agePeriodically(draw)
 	})
 }
 

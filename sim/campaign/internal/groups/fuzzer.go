@@ -87,8 +87,6 @@ func DrawFuzzers(s *shape.Shape) {
 	s.GroupFuzzers = 1
 	s.Settings = append(s.Settings,
 		config.Entry{Name: "group.min.session.timeout.ms", Value: "100"},
-		config.Entry{Name: config.OffsetsRetentionMinutes, Value: shape.RetentionMinutesMax},
-		config.Entry{Name: config.OffsetsRetentionCheckIntervalMs, Value: "100"},
 		config.Entry{Name: config.OffsetsTopicNumPartitions, Value: fmt.Sprint(1 + draw.Below(3))})
 	if draw.OneIn(8) {
 		s.ClassicOnly = true
@@ -96,16 +94,9 @@ func DrawFuzzers(s *shape.Shape) {
 			config.Entry{Name: config.GroupRebalanceProtocols, Value: "classic"})
 	}
 	policies := []string{"bidirectional", "bidirectional", "upgrade", "downgrade", "disabled"}
-	for _, one := range []config.Entry{
-		{Name: config.GroupMaxSize, Value: fmt.Sprint(2 + draw.Below(joinedMax))},
-		{Name: config.ConsumerMaxSize, Value: fmt.Sprint(2 + draw.Below(joinedMax))},
-		{Name: config.ConsumerMigrationPolicy, Value: policies[draw.Below(uint64(len(policies)))]},
-		{Name: config.GroupInitialRebalanceDelayMs, Value: fmt.Sprint(draw.Below(3) * 10)},
-		{Name: config.OffsetsCommitTimeoutMs, Value: fmt.Sprint(1 + draw.Below(50))},
-	} {
-		if draw.OneIn(2) || one.Name == config.GroupInitialRebalanceDelayMs {
-			s.Settings = append(s.Settings, one)
-		}
+	if draw.OneIn(2) {
+		policy := oneOf(&draw, policies...)
+		s.Settings = append(s.Settings, setting(config.ConsumerMigrationPolicy, policy))
 	}
 }
 

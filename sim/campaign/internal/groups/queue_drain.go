@@ -11,7 +11,7 @@ import (
 
 const (
 	// drainTimeout is how long a healthy worker may take to accept all of a group's records. It
-	// exceeds every lock duration, backoff and retry interval.
+	// exceeds every backoff and retry interval, and begins when the locks have expired.
 	drainTimeout = 45 * time.Second
 	// drainWait is the maximum wait of that worker's fetches.
 	drainWait = 100 * time.Millisecond
@@ -52,7 +52,7 @@ func (o *queueOperator) copyLogs(t *task.Task) {
 func (o *queueOperator) drain(t *task.Task, g *queueGroup) {
 	m := &queueMember{Actor: o.Actor, shared: o.shared, group: g}
 	defer m.leave(t)
-	fetched, deadline := map[int32]bool{}, t.Now().Plus(drainTimeout)
+	fetched, deadline := map[int32]bool{}, t.Now().Plus(g.Lock+drainTimeout)
 	for {
 		m.heartbeat(t)
 		if m.acceptAll(t, fetched) && t.Now() < deadline {

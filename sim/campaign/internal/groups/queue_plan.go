@@ -3,6 +3,7 @@ package groups
 import (
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"odradek/core/metadata/config"
@@ -41,13 +42,8 @@ func DrawQueues(s *shape.Shape) {
 		setting("group.share.min.heartbeat.interval.ms", 1),
 		setting(config.ShareSessionTimeoutMs, sessionTimeout),
 		setting(config.ShareHeartbeatIntervalMs, sessionTimeout/6),
-		setting(config.ShareAssignmentIntervalMs, oneOf(&draw, 0, 50)),
 		setting(config.ShareTopicPartitions, 1+draw.Below(3)),
-		setting(config.ShareTopicCompressionCodec, oneOf(&draw, 0, 0, 0, 2)),
-		setting(config.ShareUpdatesPerSnapshot, oneOf(&draw, 0, 2, 10, 500)),
-		setting(config.SharePruneIntervalMs, oneOf(&draw, 200, 1000, 300_000)),
-		setting(config.ShareColdSnapshotIntervalMs, oneOf(&draw, 1500, 300_000)),
-		setting(config.ShareWriteTimeoutMs, oneOf(&draw, 300, 5000)))
+		setting(config.ShareTopicCompressionCodec, oneOf(&draw, 0, 0, 0, 2)))
 }
 
 // groupPlan is the configuration of a share group and its workers.
@@ -57,7 +53,8 @@ type groupPlan struct {
 	workers       int
 	fromLatest    bool
 	copiesRecords bool
-	recordLocks   int
+	// lifetimes are the group's durations and limits, as far as they are set.
+	lifetimes []config.Entry
 	// fetchBytes is the byte limit of all fetches.
 	fetchBytes int32
 	// abandons lets workers close a connection while a request is in flight. An abandoned fetch may
@@ -66,36 +63,34 @@ type groupPlan struct {
 	abandons bool
 }
 
-func drawGroup(draw *chance.Stream, index int) groupPlan {
+func drawGroup(s *shape.Shape, draw *chance.Stream, index int) groupPlan {
 	p := groupPlan{id: fmt.Sprintf(oneOf(draw, "queue-%d", "queue:%d", ":a:queue:%d:"), index+1),
 		workers: 2 + int(draw.Below(2)), fromLatest: draw.OneIn(3), copiesRecords: !draw.OneIn(3),
-		recordLocks: oneOf(draw, 100, 2000), fetchBytes: oneOf[int32](draw, 1, 500, 1<<20,
+		fetchBytes: oneOf[int32](draw, 1, 500, 1<<20,
 			math.MaxInt32),
 		abandons: draw.OneIn(3)}
-	p.Settings = queues.Settings{Lock: oneOf(draw, lockMin, lockMin, 3*lockMin), Multiplier: 2,
-		DeliveryLimit: oneOf[int16](draw, 2, 3, 5, 10), ReadCommitted: draw.OneIn(2),
-		DeadLetters: !draw.OneIn(3)}
-	if draw.OneIn(2) {
-		p.Backoff = time.Duration(10+draw.Below(100)) * time.Millisecond
-		p.BackoffMax, p.Multiplier = 5*p.Backoff, 1+int(draw.Below(3))
+	p.lifetimes = shape.DrawOwnLifetimes(draw, config.GroupShareRecordLockDurationMs,
+		config.GroupShareDeliveryCountLimit, config.GroupShareRecordLocks, config.GroupShareBackoffMs,
+		config.GroupShareBackoffMaxMs)
+	p.Settings = queues.Settings{
+		Lock:          s.Lifetime(config.GroupShareRecordLockDurationMs, p.lifetimes...),
+		DeliveryLimit: int16(s.Number(config.GroupShareDeliveryCountLimit, p.lifetimes...)),
+		Backoff:       s.Lifetime(config.GroupShareBackoffMs, p.lifetimes...),
+		BackoffMax:    s.Lifetime(config.GroupShareBackoffMaxMs, p.lifetimes...),
+		Multiplier:    1 + int(draw.Below(3)),
+		ReadCommitted: draw.OneIn(2),
+		DeadLetters:   !draw.OneIn(3),
 	}
 	return p
 }
 
 func (p *groupPlan) settings() []config.Entry {
-	all := []config.Entry{setting(config.GroupShareRecordLockDurationMs, p.Lock),
-		setting(config.GroupShareDeliveryCountLimit, p.DeliveryLimit),
-		setting(config.GroupShareRecordLocks, p.recordLocks)}
+	all := append(slices.Clone(p.lifetimes), setting(config.GroupShareBackoffMultiplier, p.Multiplier))
 	if !p.fromLatest {
 		all = append(all, setting(config.GroupShareAutoOffsetReset, "earliest"))
 	}
 	if p.ReadCommitted {
 		all = append(all, setting(config.GroupShareIsolationLevel, "read_committed"))
-	}
-	if p.Backoff > 0 {
-		all = append(all, setting(config.GroupShareBackoffMs, p.Backoff),
-			setting(config.GroupShareBackoffMaxMs, p.BackoffMax),
-			setting(config.GroupShareBackoffMultiplier, p.Multiplier))
 	}
 	if p.DeadLetters {
 		all = append(all, setting(config.GroupDeadLetterTopic, deadLetterTopic),

@@ -83,7 +83,7 @@ func AddQueues(r *harness.Run) harness.Workload {
 	}
 	draw := chance.New(r.Shape.Seed, "queues")
 	w := &queueWorkload{run: r, endSent: map[check.Hash]check.Event{}}
-	w.jobs.Topic, w.deadLetters.Topic = drawTopics(&draw, r.Shape.CleanerSettings != nil)
+	w.jobs.Topic, w.deadLetters.Topic = drawTopics(&draw, r.Shape.Compacts)
 	for _, t := range []*topic{&w.jobs, &w.deadLetters} {
 		t.Settings = r.Shape.Tier(t.Name, r.Shape.WithoutFixed(t.Settings))
 	}
@@ -95,7 +95,7 @@ func AddQueues(r *harness.Run) harness.Workload {
 	r.AddActor("job-producer", w.newProducer)
 	r.AddActors(int(draw.Below(3)), "job-transactor", w.newTransactor)
 	for i := range r.Shape.ShareGroups {
-		g := newGroup(drawGroup(&draw, i))
+		g := newGroup(drawGroup(r.Shape, &draw, i))
 		w.groups = append(w.groups, g)
 		r.AddActors(g.workers, fmt.Sprint("worker-", i+1), func(a *harness.Actor) harness.Role {
 			a.ShortTimeouts, a.ThinkTime = true, 3*a.ThinkTime

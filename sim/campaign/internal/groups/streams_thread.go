@@ -166,8 +166,10 @@ func (m *thread) commitRunning(t *task.Task) {
 	for _, c := range m.conflicts {
 		copies = append(copies, c.task)
 	}
+	sent := m.Run.Recorder.Latest()
 	if m.epoch > 0 && m.commit(t, m.id, m.epoch, copies) {
 		m.shared.committedEpoch = max(m.shared.committedEpoch, m.epoch)
+		m.shared.committed = max(m.shared.committed, sent)
 		m.survived(m.conflicts[:before])
 		m.conflicts = m.conflicts[before:]
 	}

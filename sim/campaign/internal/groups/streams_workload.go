@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"odradek/core/task"
+	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
@@ -39,6 +40,8 @@ type streamsWorkload struct {
 	sourceRequested bool
 	// committedEpoch is the highest member epoch of an acknowledged commit.
 	committedEpoch int32
+	// committed is when that commit was sent.
+	committed check.Event
 	// final is the group after its last member has gone, or nil.
 	final *description
 }
@@ -76,7 +79,7 @@ func (w *streamsWorkload) newCaller(a *harness.Actor) caller {
 // Verify implements harness.Workload. The members have left or crashed, so the group must become
 // empty. Its offsets keep it from being deleted, and a restart must not change it.
 func (w *streamsWorkload) Verify(t *task.Task, _ *chance.Stream, a *harness.Actor) {
-	if groups := w.run.Shape.Groups; w.committedEpoch == 0 || groups != nil && groups.OffsetsExpire {
+	if w.committedEpoch == 0 {
 		return
 	}
 	c := caller{Actor: a, shared: w}
@@ -86,6 +89,9 @@ func (w *streamsWorkload) Verify(t *task.Task, _ *chance.Stream, a *harness.Acto
 	case !ok:
 		c.violates(converges, "the group is not empty: %s", summary(d))
 	case d.ErrorCode != 0 || d.Epoch < w.committedEpoch:
+		if w.run.OffsetMayExpire(w.committed, check.Never) {
+			return
+		}
 		c.violates(durable, "after a commit at epoch %d: %s", w.committedEpoch, summary(d))
 	case d.Topology == nil || len(d.Topology.Subtopologies) != len(w.topology().Subtopologies):
 		c.violates(durable, "the topology is %+v", d.Topology)

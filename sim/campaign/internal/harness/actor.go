@@ -38,6 +38,8 @@ type Actor struct {
 	// Cue is set during an operation that a cue has started. The actor awaits nextCue at paused.
 	Cue, nextCue *Cue
 	paused       task.Signal
+	// naps is nil unless Outlive has found a short lifetime.
+	naps *napper
 
 	// The role's constructor may set the remaining fields.
 
@@ -147,6 +149,7 @@ func (a *Actor) Operate(t *task.Task) {
 			a.Count++
 			a.role.Step(t, &op)
 		}
+		a.nap(t)
 		a.pause(t, a.Run.paced(a.ThinkTime))
 	}
 }

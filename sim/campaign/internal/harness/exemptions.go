@@ -3,7 +3,6 @@ package harness
 import (
 	"path"
 	"slices"
-	"time"
 
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -77,25 +76,4 @@ func (n *Node) hasLingeringData() bool {
 		link := disturbance.Link(n.Index(), other.Index())
 		return len(ledger.During(n.booted, n.booted, disturbance.Delay, link)) > 0
 	})
-}
-
-// ClockSpread returns by how much the wall clocks may have lengthened the time since an instant, if
-// one broker has stamped its beginning and another one measures it.
-func (c *Cluster) ClockSpread(since kafka.Instant) time.Duration {
-	// A broker that distrusts its clock continues from an earlier reading.
-	usesPast := c.Any(func(n *Node) bool {
-		return n.HadClockError(0) || n.Had(disturbance.ClockJump, since)
-	})
-	var readings []kafka.Timestamp
-	for _, n := range c.All {
-		reading := n.Wall()
-		readings = append(readings, reading)
-		for _, jump := range slices.Backward(n.Jumps()) {
-			reading -= jump.To - jump.From
-			if usesPast {
-				readings = append(readings, reading)
-			}
-		}
-	}
-	return kafka.Milliseconds(int64(slices.Max(readings) - slices.Min(readings)))
 }

@@ -1,9 +1,11 @@
 package harness
 
 import (
+	"cmp"
 	"slices"
 
 	"odradek/core/kafka"
+	"odradek/jepsen/check"
 	"odradek/sim/client"
 )
 
@@ -36,6 +38,19 @@ func (r *Recorder) MayLackState(p *Produced) bool {
 	return slices.ContainsFunc(r.terms[p.Partition], func(t leadership) bool {
 		return t.logStartOffset > p.Previous && slices.ContainsFunc(p.deliveries, t.mayHandle)
 	})
+}
+
+// mayOutliveProducer reports whether an attempt to send p can have arrived after its producer had
+// expired. An attempt without a response may arrive until the brokers are healthy.
+func (r *Recorder) mayOutliveProducer(p *Produced) bool {
+	if !p.Idempotent() || p.Sends == 1 && p.Outcome == check.OK {
+		return false
+	}
+	by := cmp.Or(r.run.HealthySince, check.Never)
+	if p.Outcome == check.OK {
+		by = max(by, p.Return)
+	}
+	return r.run.ProducerMayExpire(p, by)
 }
 
 func (t leadership) mayHandle(d delivery) bool {

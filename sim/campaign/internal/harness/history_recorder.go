@@ -17,6 +17,9 @@ import (
 
 // Recorder collects all client requests and responses in simulation order.
 type Recorder struct {
+	run *Run
+	// times holds the time of each event.
+	times      []kafka.Instant
 	events     check.Event
 	Operations int
 	// WithoutRetention covers the partitions whose records are only deleted explicitly, and
@@ -48,15 +51,29 @@ type Produced struct {
 	// this batch.
 	Previous   kafka.Offset
 	deliveries []delivery
+	// Timestamp is that of the batch of an idempotent producer.
+	Timestamp kafka.Timestamp
 }
 
 // Stamp returns the next event number. Event numbers order requests and responses.
 func (r *Recorder) Stamp() int64 {
 	r.events++
+	r.times = append(r.times, r.run.World.Now())
 	if r.stamped != nil {
 		r.stamped()
 	}
 	return int64(r.events)
+}
+
+// TimeOf returns the time of an event, or the current time if the event has not happened.
+func (r *Recorder) TimeOf(e check.Event) kafka.Instant {
+	switch {
+	case e < 1:
+		return 0
+	case e > r.events:
+		return r.run.World.Now()
+	}
+	return r.times[e-1]
 }
 
 // Latest returns the last event number.
@@ -141,12 +158,10 @@ func Records(all []client.Read) []check.Record {
 	return list
 }
 
-// Check runs every check on all histories. tombstonesStay is set if compacted topics must retain
-// tombstones.
-func (r *Recorder) Check(
-	l *Ledger, search check.Search, tombstonesStay bool,
-) (whole check.Verdict, searched check.Searched) {
-	for _, h := range r.Histories(l, tombstonesStay) {
+// Check runs every check on all histories.
+func (r *Recorder) Check(l *Ledger, search check.Search) (whole check.Verdict,
+	searched check.Searched) {
+	for _, h := range r.Histories(l) {
 		one, more := check.RunSearched(h, search)
 		whole.Add(one)
 		searched.Add(more)
@@ -155,25 +170,27 @@ func (r *Recorder) Check(
 }
 
 // Histories completes the histories, and returns them. The run must have ended.
-func (r *Recorder) Histories(l *Ledger, tombstonesStay bool) []*check.History {
+func (r *Recorder) Histories(l *Ledger) []*check.History {
 	all := []*check.History{&r.WithoutRetention, &r.WithRetention, &r.compacted, &r.compactDelete}
 	if r.completed {
 		return all
 	}
 	r.completed = true
+	byID := map[int]*Produced{}
 	for _, p := range r.produces {
 		if p.Sends == 0 {
 			continue // it was never sent
 		}
 		sent := p.Produce
-		if sent.Sends > 1 && r.MayLackState(p) {
+		if sent.Sends > 1 && r.MayLackState(p) || r.mayOutliveProducer(p) {
 			sent.ProducerID = kafka.NoProducerID
 		}
+		byID[p.ID] = p
 		h := r.Of(p.topic)
 		h.Produces = append(h.Produces, sent)
 	}
 	r.WithRetention.Rules.Retention = true
-	r.compacted.Rules = check.Rules{Compacted: true, TombstonesStay: tombstonesStay}
+	r.compacted.Rules = check.Rules{Compacted: true}
 	r.compactDelete.Rules = r.compacted.Rules
 	r.compactDelete.Rules.Retention = true
 	names := map[kafka.TopicID]string{}
@@ -184,6 +201,10 @@ func (r *Recorder) Histories(l *Ledger, tombstonesStay bool) []*check.History {
 	}
 	for _, h := range all {
 		h.Names = names
+		h.TombstoneMayExpire = r.run.tombstoneMayExpire
+		h.ProducerMayExpire = func(p *check.Produce, by check.Event) bool {
+			return r.run.ProducerMayExpire(byID[p.ID], by)
+		}
 		h.Rules.StaleFetch, h.Rules.Elections = l.MayBeStale, l.MayBeStale
 	}
 	return all
@@ -195,7 +216,8 @@ func (r *Recorder) KeepCalls(stamped func()) { r.Calls, r.stamped = map[int]sim.
 
 // Successor returns an empty recorder that continues the numbering of events and operations.
 func (r *Recorder) Successor() Recorder {
-	return Recorder{events: r.events, Operations: r.Operations, Calls: r.Calls, stamped: r.stamped}
+	return Recorder{run: r.run, times: r.times, events: r.events, Operations: r.Operations,
+		Calls: r.Calls, stamped: r.stamped}
 }
 
 // FillProduceCalls records when each batch was first sent, which was unknown at its creation.

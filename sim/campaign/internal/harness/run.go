@@ -65,6 +65,7 @@ type Run struct {
 func New(c sim.Config, s *shape.Shape, configure ...func(*shape.Shape, *server.Config)) (*Run,
 	error) {
 	r := &Run{World: sim.New(c), Shape: s, Ledger: NewLedger(s.Nodes > 1)}
+	r.Recorder.run = r
 	r.recordDirectedFaults()
 	if c.Record {
 		r.recordCalls()

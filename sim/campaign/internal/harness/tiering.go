@@ -9,6 +9,7 @@ import (
 	"odradek/controller"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
+	"odradek/sim/campaign/internal/shape"
 )
 
 // MayBeRemote reports whether a replica may have to read an offset from the object store.
@@ -33,7 +34,7 @@ func (r *Run) RemoteWait(request kmsg.Request) time.Duration {
 			}
 		}
 	case *kmsg.ShareFetchRequest:
-		return r.Shape.Tiering.FetchWait
+		return r.Shape.Lifetime(shape.RemoteFetchWait)
 	case *kmsg.FetchRequest:
 		remote := request.SessionEpoch > 0 // the request omits most offsets
 		for _, t := range request.Topics {
@@ -42,14 +43,14 @@ func (r *Run) RemoteWait(request kmsg.Request) time.Duration {
 			}
 		}
 		if remote {
-			return r.Shape.Tiering.FetchWait
+			return r.Shape.Lifetime(shape.RemoteFetchWait)
 		}
 	case *kmsg.ListOffsetsRequest:
 		for _, t := range request.Topics {
 			for _, p := range t.Partitions {
 				if at := kafka.Timestamp(p.Timestamp); at != kafka.LatestTimestamp &&
 					at != kafka.EarliestTimestamp && r.MayBeRemote(t.Topic, p.Partition, 0) {
-					return listTimeout(request, r.Shape.Tiering.ListTimeout)
+					return listTimeout(request, r.Shape.Lifetime(shape.RemoteListTimeout))
 				}
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -14,6 +15,7 @@ import (
 	"odradek/core/sasl"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -131,10 +133,15 @@ func (c *authClient) deleteUser(t *task.Task, op *chance.Stream) {
 	}
 }
 
+// Exemption from S-ValidCredential: A delegation token is rejected once its lifetime can have
+// passed.
+var expiredToken = exempt.New("expired-token")
+
 // expireToken creates a delegation token, authenticates with it and removes it.
 func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	owner := c.mustLogIn(t, PlainLogin("alice"), false)
 	create := &kmsg.CreateDelegationTokenRequest{Version: harness.DrawVersion(op, 1, 3)}
+	created := c.Run.World.Now()
 	_, response := harness.Call(t, owner, create)
 	token, ok := response.(*kmsg.CreateDelegationTokenResponse)
 	if !ok || token.ErrorCode != 0 {
@@ -142,7 +149,16 @@ func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	}
 	as := config.Login{Mechanism: config.MechanismSCRAM256, User: token.TokenID,
 		Password: base64.StdEncoding.EncodeToString(token.HMAC)}
-	session := c.mustLogIn(t, as, true)
+	lifetime := min(c.Run.Lifetime(config.TokenExpiryMs), c.Run.Lifetime(config.TokenLifetimeMs))
+	if idle := op.Fork("idle"); lifetime < time.Second {
+		t.Sleep(idle.Between(0, lifetime*3/2))
+	}
+	session, err := c.logIn(t, as, true)
+	now := c.Run.World.Now()
+	if err != nil && !errors.Is(err, client.ErrGone) &&
+		!expiredToken.Excuses(c.Run.World, c.Run.MayPass(lifetime, created, now)) {
+		c.Fail("%s: with a token of age %v: %v", ruleValidCredential, now.Since(created), err)
+	}
 	_, response = harness.Call(t, session, create)
 	if next, ok := response.(*kmsg.CreateDelegationTokenResponse); ok &&
 		(next.ErrorCode == 0 || next.PrincipalName != "alice") {

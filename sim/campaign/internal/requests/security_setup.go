@@ -31,8 +31,6 @@ const (
 	nodeUser = "node"
 	// plainSessionMs is the lifetime of the nodes' PLAIN sessions.
 	plainSessionMs = 4000
-	// tokenLifetimeMs is 100 years, which exceeds any clock error in a run.
-	tokenLifetimeMs = 100 * 365 * 24 * 3600 * 1000
 )
 
 // ConfigureSecurity enables SASL and the authorizer on a node of a secured run.
@@ -91,8 +89,6 @@ func securedSettings(s *shape.Shape) (all []config.Entry) {
 	set(config.MechanismSetting(server.SecureListener, config.MechanismOAuthBearer,
 		config.MaxReauthMs), bearerSessionMs(s))
 	set(config.TokenSecret, "the secret of a run")
-	set(config.TokenExpiryMs, tokenLifetimeMs)
-	set(config.TokenLifetimeMs, tokenLifetimeMs)
 	if s.Traits.InterBrokerSASL {
 		set(config.InterBrokerProtocol, config.SASLPlaintext)
 		set(config.MechanismSetting(server.SecureListener, config.MechanismPlain, config.MaxReauthMs),

@@ -36,10 +36,6 @@ func Draw(s *shape.Shape) {
 	}
 	set(config.TelemetryEnable, true)
 	set(config.ShareTopicPartitions, 1, 2)
-	set("group.initial.rebalance.delay.ms", 0, 20)
-	for _, kind := range []string{"", "consumer.", "share.", "streams."} {
-		set("group."+kind+"max.size", 1, 2, 100, 100)
-	}
 }
 
 // Run adds the clients and executes the run.

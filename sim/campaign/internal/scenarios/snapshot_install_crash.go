@@ -82,9 +82,7 @@ func hasUnreplicatedVoters(n *harness.Node) bool {
 // SnapshotsOften reports whether the snapshot threshold is so low that the metadata changes after
 // the loss of a node trigger a snapshot.
 func SnapshotsOften(s *shape.Shape) bool {
-	return slices.ContainsFunc(s.Settings, func(e config.Entry) bool {
-		return e.Name == config.MetadataSnapshotBytes && (e.Value == "2000" || e.Value == "4000")
-	})
+	return s.Number(config.MetadataSnapshotBytes) <= 4000
 }
 
 // appendUncommitted makes an isolated leader append many records.

@@ -17,7 +17,9 @@ import (
 const uploadSlack = 500 * time.Millisecond
 
 // SuitsTrickle reports whether a run with a bucket has a loss window.
-func SuitsTrickle(s *shape.Shape) bool { return SuitsBucket(s) && s.Tiering.LossWindow >= 0 }
+func SuitsTrickle(s *shape.Shape) bool {
+	return SuitsBucket(s) && s.IsShort(shape.RemoteLossWindow)
+}
 
 // Trickle writes single batches to a tiered topic whose segment stays open. Each must reach the
 // bucket within the loss window.
@@ -36,7 +38,7 @@ func Trickle(r *harness.Run) {
 	r.Await("the first batch is uploaded", harness.StepTimeout, g.isUploaded)
 	for range 2 {
 		g.Do("another batch", write)
-		window := r.Shape.Tiering.LossWindow
+		window := r.Shape.Lifetime(shape.RemoteLossWindow)
 		r.World.RunFor(window + uploadSlack)
 		if r.World.Failure() == nil && !g.isUploaded() {
 			r.Violation("OL-Window", "Without faults, a record is uploaded within the loss window.",

@@ -90,10 +90,6 @@ func drawClusterTimes(draw chance.Stream) []config.Entry {
 	for _, one := range times {
 		entries = append(entries, config.Entry{Name: one.name, Value: fmt.Sprint(one.d.Milliseconds())})
 	}
-	if draw.OneIn(2) {
-		entries = append(entries, config.Entry{Name: config.ReplicaFetchBytes,
-			Value: fmt.Sprint(1024 << draw.Below(10))})
-	}
 	return entries
 }
 

@@ -2,7 +2,6 @@ package shape
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"odradek/core/metadata/config"
@@ -22,18 +21,11 @@ func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 	if !draw.OneIn(s.Odds(compactedOneIn)) || s.MayLoseRecords() {
 		return nil
 	}
-	s.KeepsTombstones = draw.OneIn(2)
-	add := func(name, value string) {
-		s.CleanerSettings = append(s.CleanerSettings, config.Entry{Name: name, Value: value})
-	}
-	add(config.CleanerBackoffMs, fmt.Sprint(20+draw.Below(200)))
-	if draw.OneIn(3) {
-		add(config.CleanerIOBytesPerSecond, fmt.Sprint(50_000+draw.Below(500_000)))
-	}
+	s.Compacts = true
 	if draw.OneIn(3) {
 		// The cleaner's offset map holds only a few keys, so compacting a log takes several passes.
-		add(config.CleanerDedupeBufferSize, "1048577")
-		add(config.CleanerLoadFactor, "0.0002")
+		s.Settings = append(s.Settings, entry(config.CleanerDedupeBufferSize, 1048577),
+			entry(config.CleanerLoadFactor, "0.0002"))
 	}
 	for i := range 1 + draw.Below(2) {
 		topics = append(topics, s.drawCompacted(draw, fmt.Sprintf("compacted-%d", i)))
@@ -50,27 +42,14 @@ func (s *Shape) drawCompacted(draw *chance.Stream, name string) Topic {
 	add(config.RetentionMs, "-1")
 	if draw.OneIn(4) {
 		t.Retention = true
-		t.Settings = t.Settings[:0]
+		t.Settings = DrawOwnLifetimes(draw, config.RetentionBytes, config.RetentionMs)
 		add(config.CleanupPolicy, config.CleanupCompact+","+config.CleanupDelete)
-		add(config.RetentionBytes, fmt.Sprint(4000<<draw.Below(8)))
-		add(config.RetentionMs, fmt.Sprint(2000+draw.Below(20_000)))
 	}
 	add("index.interval.bytes", fmt.Sprint(draw.Below(512)))
 	add(config.SegmentIndexBytes, fmt.Sprint(16<<draw.Below(5)))
-	if draw.OneIn(2) {
-		add(config.SegmentMs, fmt.Sprint(100+draw.Below(1000)))
-	}
 	add(config.MinCleanableDirtyRatio, []string{"0.0", "0.1", "0.5"}[draw.Below(3)])
-	if s.KeepsTombstones {
-		add(config.DeleteRetentionMs, Forever)
-	} else {
-		add(config.DeleteRetentionMs, []string{"0", "100", "2000"}[draw.Below(3)])
-	}
-	if draw.OneIn(4) {
-		add(config.MaxCompactionLagMs, fmt.Sprint(200+draw.Below(2000)))
-	} else if draw.OneIn(4) {
-		add(config.MinCompactionLagMs, fmt.Sprint(100+draw.Below(500)))
-	}
+	t.Settings = append(t.Settings, DrawOwnLifetimes(draw, config.SegmentMs, config.DeleteRetentionMs,
+		config.MinCompactionLagMs, config.MaxCompactionLagMs)...)
 	if draw.OneIn(4) {
 		add(config.CompressionType, codecName(draw))
 	}
@@ -92,7 +71,5 @@ func (s *Shape) prepareExpiry() {
 	if !s.RacesExpiry() {
 		return
 	}
-	isBackoff := func(e config.Entry) bool { return e.Name == config.CleanerBackoffMs }
-	s.Settings = append(slices.DeleteFunc(s.Settings, isBackoff),
-		config.Entry{Name: config.CleanerBackoffMs, Value: fmt.Sprint(ExpiryBackoff.Milliseconds())})
+	s.Settings = append(s.Settings, entry(config.CleanerBackoffMs, ExpiryBackoff.Milliseconds()))
 }

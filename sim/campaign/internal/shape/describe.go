@@ -40,6 +40,7 @@ func (s *Shape) String() string {
 		text += "; standalone follower log"
 	}
 	text += s.Tiering.describe() + s.Healer.describe()
+	text += s.describeLifetimes()
 	if s.HasFixed() {
 		text += "\nfixed settings:" + DescribeSettings(s.Fixed)[1:]
 	}

@@ -34,13 +34,6 @@ type Group struct {
 // Groups is the consumer group configuration of a run.
 type Groups struct {
 	Groups []Group
-	// OffsetsExpire selects a short offset retention, which the broker's clock periodically jumps
-	// past.
-	OffsetsExpire     bool
-	ClockJumpInterval time.Duration
-	// cleans makes coordinators check for expired offsets frequently instead of every 10 minutes. The
-	// check also deletes groups that have neither members nor offsets, regardless of retention.
-	cleans bool
 	// Session and heartbeat are the session timeout and heartbeat interval of the consumer protocol,
 	// in which they are broker settings.
 	Session, heartbeat time.Duration
@@ -63,8 +56,7 @@ func (s *Shape) drawGroups(draw chance.Stream) {
 	if long := draw.Fork("long names"); long.OneIn(4) {
 		s.Topics[0].Name += strings.Repeat("x", 50+int(long.Below(180)))
 	}
-	g := &Groups{OffsetsExpire: draw.OneIn(4)}
-	g.ClockJumpInterval = draw.Between(100*time.Millisecond, time.Second)
+	g := &Groups{}
 	g.Session = 300*time.Millisecond + 8*s.ThinkTime + draw.Tail(300*time.Millisecond)
 	g.heartbeat = g.Session / time.Duration(3+draw.Below(4))
 	if letters := draw.Fork("letters"); letters.OneIn(8) {
@@ -73,8 +65,6 @@ func (s *Shape) drawGroups(draw chance.Stream) {
 	for i := range 1 + draw.Below(3) {
 		g.Groups = append(g.Groups, s.drawGroup(&draw, i, g))
 	}
-	cleans := draw.Fork("cleans")
-	g.cleans = g.OffsetsExpire || cleans.OneIn(4)
 	g.drawSettings(&draw)
 	s.Groups = g
 }
@@ -112,67 +102,26 @@ func (s *Shape) drawGroup(draw *chance.Stream, index uint64, all *Groups) Group 
 	return g
 }
 
-// RetentionMinutesMax is the maximum offsets.retention.minutes.
-const RetentionMinutesMax = "2147483647"
-
 func (g *Groups) drawSettings(draw *chance.Stream) {
 	millis := func(d time.Duration) string { return fmt.Sprint(d.Milliseconds()) }
-	delay := time.Duration(0)
-	if draw.OneIn(2) {
-		delay = draw.Tail(50 * time.Millisecond)
-	}
-	interval := time.Duration(0)
-	if draw.OneIn(2) {
-		interval = draw.Tail(100 * time.Millisecond)
-	}
 	g.settings = []config.Entry{
 		{Name: config.GroupMinSessionTimeoutMs, Value: "1"},
-		{Name: config.GroupInitialRebalanceDelayMs, Value: millis(delay)},
 		{Name: config.ConsumerMinSessionTimeoutMs, Value: "1"},
 		{Name: config.ConsumerMinHeartbeatIntervalMs, Value: "1"},
 		{Name: config.ConsumerSessionTimeoutMs, Value: millis(g.Session)},
 		{Name: config.ConsumerHeartbeatIntervalMs, Value: millis(g.heartbeat)},
-		{Name: config.ConsumerAssignmentIntervalMs, Value: millis(interval)},
 		{Name: config.ConsumerAssignors,
 			Value: []string{"uniform,range", "range,uniform"}[draw.Below(2)]},
 		{Name: config.OffsetsTopicNumPartitions, Value: fmt.Sprint(1 + draw.Below(4))},
-		{Name: config.OffsetsRetentionMinutes, Value: g.retentionMinutes()},
-	}
-	if g.cleans {
-		g.settings = append(g.settings, config.Entry{Name: config.OffsetsRetentionCheckIntervalMs,
-			Value: fmt.Sprint(20 + draw.Below(500))})
-	}
-	if compacts := draw.Fork("compacts"); !compacts.OneIn(3) {
-		g.drawCompaction(&compacts)
 	}
 }
 
-// retentionMinutes returns the minimum or the maximum retention.
-func (g *Groups) retentionMinutes() string {
-	if g.OffsetsExpire {
-		return "1"
-	}
-	return RetentionMinutesMax
-}
-
-// drawCompaction makes the cleaner compact __consumer_offsets continuously, so that coordinators
-// load compacted logs: the last record of each key, and tombstones for absent keys.
-func (g *Groups) drawCompaction(draw *chance.Stream) {
-	g.settings = append(g.settings,
-		config.Entry{Name: "log.roll.ms", Value: fmt.Sprint(50 + draw.Below(1000))},
-		config.Entry{Name: config.CleanerBackoffMs, Value: fmt.Sprint(10 + draw.Below(300))},
-		config.Entry{Name: "log.cleaner.min.cleanable.ratio",
-			Value: []string{"0", "0.01", "0.5"}[draw.Below(3)]},
-		config.Entry{Name: "log.cleaner.delete.retention.ms", Value: fmt.Sprint(draw.Below(3000))})
-}
-
-// MayBeDeleted reports whether the coordinator may delete a group, which resets its epoch. It
+// MayDeleteGroups reports whether the coordinator may delete a group, which resets its epoch. It
 // deletes an empty group if the periodic cleanup finds it without offsets, or if a member joins
 // with the other protocol (classic or consumer).
-func (g *Groups) MayBeDeleted() bool {
-	return g.cleans || slices.ContainsFunc(g.Groups, func(one Group) bool {
-		return one.Migrates
-	})
+func (s *Shape) MayDeleteGroups() bool {
+	return s.IsShort(config.OffsetsRetentionCheckIntervalMs) ||
+		slices.ContainsFunc(s.Groups.Groups, func(one Group) bool { return one.Migrates })
 }
 
 // SettleBound is how long a group may take to stabilize after healing: enough to expire dead

@@ -26,11 +26,10 @@ func reservedSettings() []string {
 		// Addresses and identity.
 		"node.id", "listener", "advertised.", "controller.", "metrics.", "log.dir", "shards",
 		// Set elsewhere: see drawSettings, drawCompaction and Groups.
-		config.FlushPolicy, config.AutoCreateTopicsEnable, config.ProducerIDExpirationMs,
-		config.FetchMaxBytes, "message.max.", "log.cleaner.", "group.", "offset",
+		config.FlushPolicy, config.AutoCreateTopicsEnable, "message.max.", "log.cleaner.", "group.",
+		"offset",
 		// All clients must be able to connect, send requests of any size and finish.
-		"max.connections", "connections.max.", "socket.", "queued.max.", "delete.topic.enable",
-		config.MaxDecompressedMessageBytes,
+		"max.connections", "socket.", "delete.topic.enable", config.MaxDecompressedMessageBytes,
 		// Durability and retention.
 		"min.insync.", "unclean.", "log.retention.", "log.cleanup.", "log.message.timestamp.",
 		// Thousands of partitions take too long.
@@ -81,8 +80,11 @@ func anyOf(draw *chance.Stream, table []config.Definition, without []string) *co
 // addRandomSettings adds random node and topic settings. Node settings that would prevent startup
 // are dropped.
 func (s *Shape) addRandomSettings(draw *chance.Stream) {
-	more := slices.Concat(s.Settings, DrawRandomSettings(draw, config.General(), reservedSettings(),
-		s.Settings))
+	without := reservedSettings()
+	for _, row := range nodeLifetimes {
+		without = append(without, row.name)
+	}
+	more := slices.Concat(s.Settings, DrawRandomSettings(draw, config.General(), without, s.Settings))
 	if _, _, err := config.Load(config.Sources{Flags: more}); err == nil {
 		s.Settings = more
 	}

@@ -2,7 +2,6 @@ package shape
 
 import (
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -65,11 +64,8 @@ type Shape struct {
 	ModelRecordsOnly bool
 	// LongValues enables large, highly compressible values.
 	LongValues bool
-	// KeepsTombstones is set if tombstones never expire, so that compaction drops one only if a later
-	// record has the same key.
-	KeepsTombstones bool
-	// CleanerSettings are the node settings for a run with compacted topics.
-	CleanerSettings []config.Entry
+	// Compacts is set if the run has compacted topics.
+	Compacts bool
 	// PowerLossAfterStop cuts the power right after a clean shutdown, which must lose nothing under
 	// any flush.policy.
 	PowerLossAfterStop bool
@@ -175,7 +171,7 @@ func Draw(seed uint64, workload string, fixed ...config.Entry) *Shape {
 	}
 	compacting := draw.Fork("compaction")
 	compacted := s.drawCompaction(&compacting)
-	s.Settings = append(s.drawSettings(&draw), s.CleanerSettings...)
+	s.Settings = append(s.drawSettings(&draw), s.Settings...)
 	s.drawTopics(&draw)
 	s.Topics = append(s.Topics, compacted...)
 	if !s.IsMixed() && !slices.Contains([]string{Disks, Replication, Failover}, workload) {
@@ -202,42 +198,24 @@ func (s *Shape) drawSettings(draw *chance.Stream) []config.Entry {
 	if s.BackgroundFlush {
 		policy = config.FlushBackground
 	}
-	settings := []config.Entry{
+	return []config.Entry{
 		{Name: config.FlushPolicy, Value: policy},
 		{Name: config.AutoCreateTopicsEnable, Value: "false"},
-		// Producer state must outlast clock jumps of days.
-		{Name: config.ProducerIDExpirationMs, Value: "2147483647"},
-		{Name: config.RetentionCheckMs, Value: fmt.Sprint(100 + draw.Below(900))},
-		{Name: config.MetadataSnapshotBytes, Value: fmt.Sprint(2000 << draw.Below(6))},
-		{Name: config.FetchSessionCacheSlots, Value: fmt.Sprint(draw.Below(5))},
 		{Name: "message.max.bytes", Value: fmt.Sprint(s.MessageBytesMax)},
-		{Name: "log.segment.delete.delay.ms", Value: fmt.Sprint(draw.Below(1000))},
+		// Compact the coordinators' topics early, so that coordinators load compacted logs.
+		{Name: "log.cleaner.min.cleanable.ratio", Value: []string{"0", "0.01", "0.5"}[draw.Below(3)]},
 	}
-	if !draw.OneIn(4) {
-		// Accept any future timestamp: after the broker's clock jumps backward, client timestamps appear
-		// to be far in the future.
-		settings = append(settings, config.Entry{Name: "log.message.timestamp.after.max.ms",
-			Value: fmt.Sprint(int64(math.MaxInt64))})
-	}
-	if draw.OneIn(4) {
-		settings = append(settings, config.Entry{Name: config.FetchMaxBytes, Value: "4096"})
-	}
-	return settings
 }
 
 func (s *Shape) drawTopics(draw *chance.Stream) {
 	for i := range 1 + draw.Below(3) {
 		t := Topic{Name: fmt.Sprintf("stable-%d", i), Partitions: 1 + int32(draw.Below(4))}
-		t.Settings = DrawSegments(draw)
+		t.Settings = append(DrawSegments(draw),
+			DrawOwnLifetimes(draw, TimestampAfterMax, TimestampBeforeMax)...)
 		if i > 0 && draw.OneIn(3) {
 			t.Retention = true
-			bytes := 1000 << draw.Below(8)
-			if none := draw.ForkNumber("keeps nothing", i); none.OneIn(4) {
-				bytes = 0
-			}
 			t.Settings = append(t.Settings,
-				config.Entry{Name: config.RetentionBytes, Value: fmt.Sprint(bytes)},
-				config.Entry{Name: config.RetentionMs, Value: fmt.Sprint(500 + draw.Below(5000))})
+				DrawOwnLifetimes(draw, config.RetentionBytes, config.RetentionMs)...)
 		} else {
 			t.Settings = append(t.Settings, config.Entry{Name: config.RetentionMs, Value: "-1"})
 		}
@@ -260,15 +238,11 @@ func codecName(draw *chance.Stream) string {
 // DrawSegments returns topic settings that, in most runs, roll segments often because of a full
 // index or their age.
 func DrawSegments(draw *chance.Stream) []config.Entry {
-	var list []config.Entry
+	list := DrawOwnLifetimes(draw, config.SegmentMs, segmentJitterMs)
 	if !draw.OneIn(4) {
 		list = append(list,
 			config.Entry{Name: "index.interval.bytes", Value: fmt.Sprint(draw.Below(1024))},
 			config.Entry{Name: config.SegmentIndexBytes, Value: fmt.Sprint(16 << draw.Below(5))})
-	}
-	if draw.OneIn(3) {
-		list = append(list,
-			config.Entry{Name: config.SegmentMs, Value: fmt.Sprint(100 + draw.Below(2000))})
 	}
 	return list
 }
@@ -278,11 +252,3 @@ func (s *Shape) MayLoseRecords() bool { return s.BackgroundFlush && s.Shutdown =
 
 // One run in followerOneIn has a standalone follower log.
 const followerOneIn = 20
-
-// OffsetsExpire reports whether committed offsets may expire. It conservatively returns true
-// whenever the run sets offsets.retention.minutes, whatever the value.
-func (s *Shape) OffsetsExpire() bool {
-	return slices.ContainsFunc(s.Settings, func(one config.Entry) bool {
-		return one.Name == config.OffsetsRetentionMinutes
-	})
-}

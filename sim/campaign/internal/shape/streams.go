@@ -2,7 +2,6 @@ package shape
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"odradek/core/metadata/config"
@@ -41,17 +40,10 @@ func (s *Shape) DrawStreams() {
 		{Name: "group.streams.min.heartbeat.interval.ms", Value: "1"},
 		{Name: config.StreamsSessionTimeoutMs, Value: fmt.Sprint(g.Session.Milliseconds())},
 		{Name: config.StreamsHeartbeatIntervalMs, Value: fmt.Sprint(g.Heartbeat().Milliseconds())},
-		{Name: config.StreamsInitialRebalanceDelayMs, Value: fmt.Sprint(50 * draw.Below(3))},
-		{Name: config.StreamsAssignmentIntervalMs, Value: fmt.Sprint(50 * draw.Below(3))},
 		{Name: config.StreamsStandbyReplicas, Value: fmt.Sprint(g.Standbys)},
 	}
-	var compaction Groups
-	if s.Groups == nil && draw.OneIn(2) {
-		compaction.drawCompaction(&draw)
-	}
-	// Put the new settings first: later entries win, so values already chosen for other workloads
-	// stay in effect.
-	s.Streams, s.Settings = g, slices.Concat(settings, compaction.settings, s.Settings)
+	s.Streams = g
+	s.Settings = append(s.Settings, settings...)
 }
 
 // Heartbeat returns the heartbeat interval.

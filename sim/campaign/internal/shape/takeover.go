@@ -1,6 +1,8 @@
 package shape
 
 import (
+	"math"
+
 	"odradek/core/metadata/config"
 	"odradek/sim/chance"
 )
@@ -15,19 +17,8 @@ func (s *Shape) drawTakeover(draw chance.Stream) {
 		return
 	}
 	s.Takeover = draw.Uint64()
-	s.Settings = append(s.Settings, s.takeoverGroupSettings()...)
-	if s.CleanerSettings == nil {
-		s.Settings = append(s.Settings, config.Entry{Name: config.CleanerBackoffMs, Value: "50"})
-	}
-}
-
-// takeoverGroupSettings returns settings under which committed offsets survive clock jumps.
-func (s *Shape) takeoverGroupSettings() []config.Entry {
-	if s.Groups != nil {
-		return nil
-	}
-	return []config.Entry{{Name: config.OffsetsRetentionMinutes, Value: RetentionMinutesMax},
-		{Name: config.OffsetsRetentionCheckIntervalMs, Value: "100"}}
+	// The directory's old commits must survive clock jumps.
+	s.Settings = append(s.Settings, entry(config.OffsetsRetentionMinutes, math.MaxInt32))
 }
 
 // TakeoverProducersMin is the first producer ID in a directory of Apache Kafka. It is above any

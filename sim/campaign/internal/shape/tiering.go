@@ -3,7 +3,6 @@ package shape
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,9 +23,7 @@ const (
 
 // Tiering holds the node settings of a run with an object store.
 type Tiering struct {
-	TaskInterval, FetchWait, ListTimeout, GracePeriod time.Duration
-	// LossWindow is negative if it is off.
-	LossWindow time.Duration
+	TaskInterval time.Duration
 	// KeepsRecords omits DeleteRecords, so that manifests grow and timestamp lookups are checked.
 	KeepsRecords bool
 	// Hurried lowers the limits that count seconds, so that orphans and purges fit into the run.
@@ -97,34 +94,16 @@ func (s *Shape) IsRepartition(name string) bool {
 }
 
 func drawTiering(draw chance.Stream) *Tiering {
-	ms := func(choices ...time.Duration) time.Duration {
-		return choices[draw.Below(uint64(len(choices)))] * time.Millisecond
-	}
-	t := &Tiering{TaskInterval: ms(30, 100, 100, 300), FetchWait: ms(1, 20, 100, 500),
-		ListTimeout: ms(300, 2000), GracePeriod: ms(0, 500, 3000, 86_400_000),
-		Hurried: !draw.OneIn(4)}
+	t := &Tiering{Hurried: !draw.OneIn(4), KeepsRecords: draw.OneIn(3),
+		TaskInterval: []time.Duration{30, 100, 100, 300}[draw.Below(4)] * time.Millisecond}
 	t.settings = []config.Entry{entry(config.RemoteStorageURL, "s3://simulated"),
 		entry("remote.log.manager.task.interval.ms", t.TaskInterval.Milliseconds()),
-		entry("remote.fetch.max.wait.ms", t.FetchWait.Milliseconds()),
-		entry("remote.list.offsets.request.timeout.ms", t.ListTimeout.Milliseconds()),
-		entry("remote.storage.deleted.retention.ms", t.GracePeriod.Milliseconds()),
-		entry("remote.storage.cache.bytes", []int{0, 4096, 65536, 1 << 30, 1 << 30}[draw.Below(5)]),
 		entry("follower.fetch.last.tiered.offset.enable", !draw.OneIn(3))}
-	for _, quota := range []string{"copy", "fetch"} {
-		if draw.OneIn(8) {
-			t.settings = append(t.settings,
-				entry("remote.log.manager."+quota+".max.bytes.per.second", 200_000+draw.Below(1<<20)))
-		}
-	}
-	t.KeepsRecords = draw.OneIn(3)
-	t.LossWindow = ms(-1, 300, 1000, 2000)
-	t.settings = append(t.settings,
-		entry("remote.storage.loss.window.ms", t.LossWindow.Milliseconds()))
 	return t
 }
 
 // Tier returns a new topic's settings with tiering enabled, if the run has tiered storage. Local
-// retention is short, but never exceeds the total retention.
+// retention never exceeds the total retention.
 func (s *Shape) Tier(topic string, settings []config.Entry) []config.Entry {
 	if s.Tiering == nil {
 		return settings
@@ -134,18 +113,13 @@ func (s *Shape) Tier(topic string, settings []config.Entry) []config.Entry {
 	if valueOf(settings, config.CleanupPolicy) == "" { // or log.cleanup.policy could not change
 		settings = append(settings, entry(config.CleanupPolicy, config.CleanupDelete))
 	}
-	local := func(name, total string, value int64) {
-		if limit, err := strconv.ParseInt(valueOf(settings, total), 10, 64); err == nil && limit >= 0 {
-			value = min(value, limit)
+	drawn := DrawOwnLifetimes(&draw, config.LocalRetentionMs, config.LocalRetentionBytes)
+	for _, local := range drawn {
+		total := s.Number(strings.TrimPrefix(local.Name, "local."), settings...)
+		if total >= 0 && s.Number(local.Name, local) > total {
+			local = entry(local.Name, total)
 		}
-		settings = append(settings, entry(name, value))
-	}
-	kind := draw.Below(8)
-	if kind < 5 {
-		local(config.LocalRetentionMs, config.RetentionMs, int64(draw.Below(500)))
-	}
-	if kind >= 3 && kind < 7 {
-		local(config.LocalRetentionBytes, config.RetentionBytes, int64(draw.Below(4)*draw.Below(2000)))
+		settings = append(settings, local)
 	}
 	return settings
 }

@@ -78,8 +78,7 @@ func (s *BitRot) KeepLastCopy() {
 // record after that batch, which is the follower's last. The offset range that the leader later
 // finds corrupt then includes the follower's log end offset.
 func (c *lastCopy) fill() {
-	c.compacted = slices.ContainsFunc(c.Run.Shape.Settings,
-		func(e config.Entry) bool { return e.Name == config.CleanerBackoffMs })
+	c.compacted = c.Run.Shape.IsShort(config.CleanerBackoffMs)
 	c.Settings = [][2]string{{config.CleanupPolicy, config.CleanupDelete},
 		{config.RetentionBytes, "-1"}}
 	if c.compacted {

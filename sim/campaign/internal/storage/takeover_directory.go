@@ -77,7 +77,7 @@ func newDirectory(seed uint64, n *harness.Node) *directory {
 		}
 	}
 	k.offline = drawOffline(&draw, k.clean, n.Wall())
-	if more := draw.Fork("groups"); keepsOffsets(n.Run.Shape) && !more.OneIn(4) {
+	if more := draw.Fork("groups"); !more.OneIn(4) {
 		k.groups = drawGroups(&more, n.Wall())
 		for _, g := range k.groups.all {
 			// the broker is about to start, which begins the members' sessions

@@ -7,7 +7,6 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 )
 
@@ -96,9 +95,6 @@ func takenGroupIDs() []kafkaGroup {
 		{id: "taken-classic", kind: classicMembers}, {id: "taken-consumers", kind: consumerMembers},
 		{id: "taken-share", kind: shareGroup}, {id: "taken-streams", kind: streamsGroup}}
 }
-
-// keepsOffsets reports whether offsets never expire, which the checks require.
-func keepsOffsets(s *shape.Shape) bool { return s.Groups == nil || !s.Groups.OffsetsExpire }
 
 // drawGroups writes the logs of __consumer_offsets.
 func drawGroups(draw *chance.Stream, now kafka.Timestamp) *kafkaGroups {

@@ -13,6 +13,7 @@ import (
 	"odradek/internal/tiered/simobjects"
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
 )
 
@@ -135,7 +136,7 @@ func (w *Tiered) unsaved(n *harness.Node, r *replica.Replica, p *stored, state b
 	if r.Topic == kafka.ConsumerOffsetsTopic { // its mirror omits repeated commits
 		return w.mirrorDifference(n, r, p, end)
 	}
-	if !state && w.run.Shape.Tiering.LossWindow < 0 {
+	if !state && !w.run.Shape.IsShort(shape.RemoteLossWindow) {
 		end = closedEndAfter(n, r, from)
 		if end > min(r.LastStableOffset(), r.Log.DurableEndOffset()) {
 			return ""
@@ -230,7 +231,7 @@ func (w *Tiered) garbage() string {
 				return "the bucket has the orphan " + key
 			}
 		case w.isUnproven(&topic):
-		case topic.State != remote.Deleted || r.Shape.Tiering.GracePeriod < time.Minute:
+		case topic.State != remote.Deleted || r.Shape.IsShort(shape.RemoteGracePeriod):
 			return fmt.Sprintf("the bucket has %s of the former topic %q in state %q", key, topic.Name,
 				topic.State)
 		}

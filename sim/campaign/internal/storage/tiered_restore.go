@@ -137,7 +137,7 @@ func (c *restorer) restore(t *task.Task) *restore.Topic {
 		c.status = fmt.Sprintf("fails to restore topic %s: %v", c.topic.Name, err)
 		c.TraceEvent("a restore fails", err.Error(), 0, 0)
 		if state := c.workload.topic(remote.TopicPrefix(c.topic.ID)).State; len(c.claims) == 0 &&
-			(state == remote.Purging || state == "") && c.Run.Shape.Tiering.GracePeriod < time.Minute {
+			(state == remote.Purging || state == "") && c.Run.Shape.IsShort(shape.RemoteGracePeriod) {
 			return nil
 		}
 		// A placeholder cannot be replaced once a delayed record or marker has reached it.
