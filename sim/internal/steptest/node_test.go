@@ -63,7 +63,7 @@ func (w *world) addNode(id kafka.BrokerID, voters []kafka.BrokerID) *node {
 		c.Shards = 1
 		c.Settings.File += clusterSettings
 	}
-	n.Node = suite.Must(server.Add(w.sim, c))
+	n.Node = suite.Must(w.cluster.Add(c))
 	n.KeepDown()
 	if id == 1 {
 		n.LogDirs = []sim.LogDir{{Path: "/a", Disk: n.Disk()}, n.AddDisk("/b")}

@@ -14,7 +14,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
-	"odradek/internal/simkit/invariants"
+	"odradek/internal/simkit/cluster"
 	"odradek/internal/testing/enumerate"
 	"odradek/internal/testing/suite"
 	"odradek/sim/network"
@@ -26,7 +26,6 @@ type orderCluster struct {
 	*orderRun
 	scenario clusterScenario
 	director *director
-	checker  *invariants.Checker
 	topicID  kafka.TopicID
 	// created are the further topics whose creation was acknowledged.
 	created []string
@@ -58,13 +57,14 @@ func newOrderCluster(testCase *enumerate.Case, s clusterScenario) *orderCluster 
 		n := c.addNode(server.Config{ID: id, Cluster: voters, Shards: 1,
 			OnlyController: s.layout == threeBrokers && id == voters[0],
 			Joins:          s.layout == dynamicVoters,
-			Boots: func(w *env.World) {
-				w.Trace = checkedTrace{w.Trace, c, id}
-				w.Lower = smallSnapshotParts
-			}}, orderClusterSettings...)
+			Boots:          func(w *env.World) { w.Lower = smallSnapshotParts }}, orderClusterSettings...)
 		n.ClusterID = "fixedByTheDeployment0A"
 	}
-	c.checker = invariants.Start(invariants.Config{World: c.world, Nodes: c.nodes, Unscripted: true})
+	c.cluster.OnEvent(func(*server.Node, cluster.Event) {
+		if c.cluster.Checker != nil {
+			c.cluster.Checker.Check()
+		}
+	})
 	if s.layout == dynamicVoters {
 		c.await("the last process", c.nodes[4].Up)
 		c.command("kill 4 5")
@@ -73,7 +73,7 @@ func newOrderCluster(testCase *enumerate.Case, s clusterScenario) *orderCluster 
 	if s.layout == threeBrokers {
 		c.insist(c.firstNode, func() kmsg.Request { return createTopic(topicName, 1, 1, 2, 3) })
 		c.converge()
-		c.topicID = c.checker.LatestImage().Topic(topicName).ID
+		c.topicID = c.cluster.Checker.LatestImage().Topic(topicName).ID
 	}
 	return c
 }
@@ -83,21 +83,6 @@ func smallSnapshotParts(name string, lowest, usual int) int {
 		return lowest
 	}
 	return usual
-}
-
-// checkedTrace checks the invariants at every state transition of a node.
-type checkedTrace struct {
-	env.Trace
-	cluster *orderCluster
-	id      kafka.BrokerID
-}
-
-func (t checkedTrace) Event(kind, subject string, a, b int64) {
-	t.Trace.Event(kind, subject, a, b)
-	if checker := t.cluster.checker; checker != nil {
-		checker.HandleEvent(t.cluster.nodes[t.id-1], kind)
-		checker.Check()
-	}
 }
 
 func (c *orderCluster) commands(steps string) {
@@ -177,7 +162,7 @@ func (c *orderCluster) commandOn(n *server.Node, verb string) {
 		for _, name := range n.Disk().Names("") {
 			n.Disk().RemoveAll(name)
 		}
-		c.checker.DiskWiped(n)
+		c.cluster.Checker.DiskWiped(n)
 	case "lose-log":
 		if !n.Disk().RemoveAll(kafka.MetadataTopic + "-0/00000000000000000000.log") {
 			c.c.Fatal("the metadata log has no first segment")
@@ -237,7 +222,7 @@ func (c *orderCluster) endFault(after time.Duration, end func()) {
 
 // partition returns the newest metadata of the topic's partition, or nil.
 func (c *orderCluster) partition() *image.Partition {
-	return c.checker.LatestImage().Partition(kafka.TopicPartition{Topic: c.topicID})
+	return c.cluster.Checker.LatestImage().Partition(kafka.TopicPartition{Topic: c.topicID})
 }
 
 func (c *orderCluster) find(what string, matches func(*server.Node) bool) *server.Node {
@@ -306,7 +291,7 @@ func (c *orderCluster) lacks(n *server.Node) string {
 		return "a vote"
 	case !reflect.DeepEqual(n.Quorum().Voters(), c.anyBroker().Quorum().Voters()):
 		return "the voter set of the others"
-	case n.ShardMetadata(0).Provenance().LastOffset < c.checker.LatestImage().Provenance().LastOffset:
+	case n.ShardMetadata(0).Provenance().LastOffset < c.cluster.Checker.LatestImage().Provenance().LastOffset:
 		return "the latest metadata"
 	case p != nil && slices.Contains(p.Replicas, n.ID) && !slices.Contains(p.ISR, n.ID):
 		return "a place in the ISR"
@@ -330,9 +315,9 @@ func (c *orderCluster) checkRecovery() {
 		c.checkHistory(c.leader, 1)
 	}
 	c.converge()
-	c.checker.CheckEpochs()
+	c.cluster.Checker.CheckEpochs()
 	for _, name := range c.created {
-		if c.checker.LatestImage().Topic(name) == nil {
+		if c.cluster.Checker.LatestImage().Topic(name) == nil {
 			c.c.Fatalf("topic %s is lost", name)
 		}
 	}

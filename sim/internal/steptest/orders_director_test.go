@@ -111,7 +111,7 @@ func (d *director) parse(f *network.Frame) (*call, []byte) {
 
 func (d *director) choose(f *network.Frame, kind frameKind, from, to *server.Node) {
 	c := d.cluster
-	c.checker.Check()
+	c.cluster.Checker.Check()
 	release := func() {
 		delete(d.held, f)
 		f.Resume()

@@ -11,6 +11,8 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/internal/testing/enumerate"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
@@ -26,10 +28,11 @@ const (
 
 // orderRun is the simulated world of one case, and the history of its clients.
 type orderRun struct {
-	c      *enumerate.Case
-	world  *sim.World
-	nodes  []*server.Node
-	driver *sim.Node
+	c       *enumerate.Case
+	world   *sim.World
+	cluster *cluster.Cluster
+	nodes   []*server.Node
+	driver  *sim.Node
 	// pending, if set, is a choice for which the world has to stop.
 	pending func()
 
@@ -63,7 +66,9 @@ func newOrderRun(c *enumerate.Case) *orderRun {
 			c.Logf("the end of the log:\n%s", strings.Join(last, "\n"))
 		}
 	})
-	return &orderRun{c: c, world: world, driver: world.AddClient("client", func(*env.World) {})}
+	return &orderRun{c: c, world: world,
+		cluster: cluster.New(world, invariants.Config{Unscripted: true}),
+		driver:  world.AddClient("client", func(*env.World) {})}
 }
 
 // addNode adds a node with settings of the form "name=value". It does not restart by itself.
@@ -73,7 +78,7 @@ func (r *orderRun) addNode(c server.Config, settings ...string) *server.Node {
 		name, value, _ := strings.Cut(setting, "=")
 		c.Settings.Flags = append(c.Settings.Flags, config.Entry{Name: name, Value: value})
 	}
-	n := suite.Must(server.Add(r.world, c))
+	n := suite.Must(r.cluster.Add(c))
 	n.KeepDown()
 	n.Disk().FixLatency(flushTime)
 	r.nodes = append(r.nodes, n)

@@ -20,8 +20,7 @@ func TestSecondHistories(t *testing.T) {
 		topics := testCase.Pick(16, 16, func(i int) string { return fmt.Sprint(i, " topics") })
 		c := newOrderCluster(testCase, clusterScenario{layout: staticVoters})
 		c.commands("wait, isolate 3, kill 1 2, wipe 1 2")
-		c.checker.Stop() // its rules assume one history
-		c.checker = nil
+		c.cluster.WaiveMetadataHistory()
 		c.commands("start 1 2")
 		c.await("the second cluster", func() bool { return c.nodes[0].Shards() != nil })
 		for range topics {

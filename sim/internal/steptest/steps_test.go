@@ -10,7 +10,7 @@ import (
 )
 
 // The numbers of nodes.
-const standalone, cluster = 1, 3
+const standalone, threeNodes = 1, 3
 
 //soak:exhaustive
 func TestStandaloneTopicsAtEachStep(t *testing.T) {
@@ -34,29 +34,29 @@ func TestStandaloneUploadAtEachStep(t *testing.T) {
 
 //soak:exhaustive
 func TestClusterCommitAtEachStep(t *testing.T) {
-	enumerateActions(t, cluster, "commit")
+	enumerateActions(t, threeNodes, "commit")
 }
 
 //soak:exhaustive
 func TestClusterReplicationAtEachStep(t *testing.T) {
-	enumerateActions(t, cluster, "catch up", "delete records")
+	enumerateActions(t, threeNodes, "catch up", "delete records")
 }
 
 //soak:exhaustive
 func TestClusterSnapshotAtEachStep(t *testing.T) {
-	enumerateActions(t, cluster, "write a snapshot")
+	enumerateActions(t, threeNodes, "write a snapshot")
 }
 
 //soak:exhaustive
 func TestClusterInstallAtEachStep(t *testing.T) {
-	enumerateActions(t, cluster, "install a snapshot")
+	enumerateActions(t, threeNodes, "install a snapshot")
 }
 
 // These have about 1,000 cases each, so the random test has to cover most of them.
 //
 //soak:exhaustive
 func TestClusterChangesAtSomeSteps(t *testing.T) {
-	sampleActions(t, suite.Size(211, 7), cluster, "recreate", "reassign", "restart node 1")
+	sampleActions(t, suite.Size(211, 7), threeNodes, "recreate", "reassign", "restart node 1")
 }
 
 func enumerateActions(t *testing.T, nodes int, names ...string) {

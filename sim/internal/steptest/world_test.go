@@ -9,9 +9,12 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/simkit/cluster"
+	"odradek/internal/simkit/invariants"
 	"odradek/internal/testing/enumerate"
 	"odradek/internal/tiered/simobjects"
 	"odradek/sim"
+	"odradek/sim/server"
 )
 
 const (
@@ -29,6 +32,7 @@ type world struct {
 	c        *enumerate.Case
 	injector enumerate.Injector
 	sim      *sim.World
+	cluster  *cluster.Cluster
 	nodes    []*node
 	client   *sim.Node
 	// actors are the running actions, and current is the one that the test performs.
@@ -38,19 +42,17 @@ type world struct {
 
 func newWorld(c *enumerate.Case, nodes int) *world {
 	w := &world{c: c, sim: sim.New(sim.Config{Seed: 1})}
+	w.cluster = cluster.New(w.sim, invariants.Config{})
+	w.cluster.AddHaltCause(func(n *server.Node, _ error) bool { return w.nodes[n.ID-1].faulted })
 	c.Cleanup(func() {
 		w.injector.Armed = false
-		if report := w.sim.Close(); report.Failure != nil {
+		if report := w.cluster.Close(); report.Failure != nil {
 			c.Error(report)
 		}
 	})
-	var voters []kafka.BrokerID
-	if nodes > 1 {
-		voters = []kafka.BrokerID{1, 2, 3}
-	}
 	bucket := simobjects.New()
 	for i := range nodes {
-		n := w.addNode(kafka.BrokerID(i+1), voters)
+		n := w.addNode(kafka.BrokerID(i+1), cluster.Voters(nodes))
 		n.Bucket = bucket
 		w.nodes = append(w.nodes, n)
 	}
