@@ -41,6 +41,27 @@ func TestFollowerWaitsForTheLogStartFlush(t *testing.T) {
 	}
 }
 
+// A follower's last record is of an epoch that the leader's log lacks. The logs diverge, although
+// the leader's previous epoch reaches the follower's end offset. Source: KIP-279.
+func TestAFollowerWithAnUnknownEpochDiverges(t *testing.T) {
+	n := newTestNode(t, 1)
+	n.send(0, smallBatch(7, 0)).expect("the first record", kafka.None, 0)
+	r, self := n.shard.Replica(kafka.TopicPartition{Topic: n.topic}), n.shard.ctx.Node.NodeID
+	old := r.Epoch()
+	r.Assign(n.Now(), replica.Assignment{Leader: self, Epoch: old + 2, Version: 1,
+		Replicas: []kafka.BrokerID{self, self + 1}, ISR: []kafka.BrokerID{self}})
+	n.shard.ctx.Node.Cluster = &config.Cluster{}
+	q, wanted := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
+	wanted.FetchOffset, wanted.LastFetchedEpoch = 1, int32(old+1)
+	q.Version, q.ReplicaID = 12, int32(self+1)
+	q.Topics = []kmsg.FetchRequestTopic{{Topic: testTopic,
+		Partitions: []kmsg.FetchRequestTopicPartition{wanted}}}
+	p := exchange[*kmsg.FetchResponse](n.connect(), q).Topics[0].Partitions[0]
+	if p.DivergingEpoch.Epoch != int32(old) {
+		t.Errorf("the diverging epoch is %+v, want %d", p.DivergingEpoch, old)
+	}
+}
+
 // DeleteRecords waits for the followers, so a new log start offset ends their long polls.
 func TestANewLogStartEndsAFollowersLongPoll(t *testing.T) {
 	n := newTestNode(t, 1)
