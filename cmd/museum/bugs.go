@@ -14,11 +14,9 @@ import (
 
 // breaksDir holds the planted bugs. Each is a patch that starts with a description.
 //
-// Seeds detect 35 of the 42 replication and quorum bugs that were collected from other systems, and
-// 21 of the 23 transaction bugs. KAFKA-18345, in which candidates retry in lockstep, has no patch,
-// because the differing latencies of the links break the tie.
-// Of the 35, bugs 84 and 200 are detected only indirectly, as their headers explain. The
-// others violate the rule that corresponds to the original damage.
+// Seeds or directed tests detect 35 of the 42 replication and quorum bugs that were collected from
+// other systems, and 21 of the 23 transaction bugs. KAFKA-18345, in which candidates retry in
+// lockstep, has no patch, because the differing latencies of the links break the tie.
 const breaksDir = "docs/breaks"
 
 // unfoundDir holds the planted bugs that neither a known seed nor a directed test detects.
