@@ -73,6 +73,9 @@ type hold struct {
 	// progress is set if the hold extends to the connections after newest, which replace connection.
 	progress           bool
 	connection, newest uint64
+	// outlasted, if not 0, is the process that has sent the request. It is killed, and no change
+	// counts until its successor serves.
+	outlasted int
 	// awaited is the connection whose next response is held.
 	awaited uint64
 	frames  []network.Frame
@@ -182,6 +185,10 @@ func (h *holder) begin(e exchange, request network.Frame, pick chance.Stream) {
 	one.partitions = e.concerns(request.Payload)
 	one.changes = 1 + pick.Below(1<<pick.Below(changeBits+1))
 	bound := min(holdMin+pick.Tail(holdTime), holdMax)
+	if !one.response && !one.progress && pick.OneIn(4) && h.run.Shape.Allows(fault.NodeKill) {
+		one.outlasted = e.client.Incarnations()
+		bound = holdMax
+	}
 	one.pick = pick
 	h.active = append(h.active, one)
 	h.take(one, request)
@@ -254,6 +261,8 @@ func (h *holder) provoke(one *hold) {
 	}
 	canStop := victim != spared && (!one.progress || victim != one.client)
 	switch how := pick.Below(6); {
+	case one.outlasted == one.client.Incarnations():
+		r.WithFaults(one.client.Kill, fault.NodeKill)
 	case how == 0 && canStop:
 		r.WithFaults(victim.Kill, fault.NodeKill)
 	case how == 1 && canStop:
@@ -277,6 +286,9 @@ func (one *hold) ends() (sender, receiver *Node) {
 func (h *holder) observe(n *Node) {
 	for _, one := range h.active {
 		if one.observer != n || len(one.frames) == 0 || one.changes == 0 {
+			continue
+		}
+		if one.outlasted != 0 && (one.outlasted == one.client.Incarnations() || !one.client.Serves()) {
 			continue
 		}
 		before := one.state
