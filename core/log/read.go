@@ -32,6 +32,9 @@ type Range struct {
 
 // ReadAll reads the range, blocking on the disk. It returns fewer bytes if the file was truncated.
 func (r *Range) ReadAll(t *task.Task) ([]byte, error) {
+	if r.Length == 0 {
+		return nil, nil // an empty range may have no file
+	}
 	r.File.Pin()
 	defer r.File.Unpin()
 	bytes := make([]byte, r.Length)

@@ -66,6 +66,9 @@ func TestReadDuringUncommittedDeletion(t *testing.T) {
 			if err != nil || r.Length != 0 || r.NextOffset != offset {
 				t.Fatalf("read at %d: %+v, %v", offset, r, err)
 			}
+			if data, err := r.ReadAll(tt); err != nil || len(data) != 0 {
+				t.Fatalf("contents at %d: %d bytes, %v", offset, len(data), err)
+			}
 		}
 		if err := l.DeleteRecordsAndWait(tt, 5); err != nil {
 			t.Fatal(err)
