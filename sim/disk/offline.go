@@ -35,6 +35,19 @@ func (d *Disk) ContentsFrom(name string, position int64) (bytes []byte, ok bool)
 	return bytes, true
 }
 
+// DurableContents is like Contents, but ignores the writes and renames that are not yet durable.
+func (d *Disk) DurableContents(name string) (bytes []byte, ok bool) {
+	dir, last, err := d.walk(name)
+	if err != nil {
+		return nil, false
+	}
+	i, exists := find(dir.durable, last)
+	if !exists || dir.durable[i].file == nil {
+		return nil, false
+	}
+	return dir.durable[i].file.stored(), true
+}
+
 // Put creates or replaces a file, creating its parent directory if necessary.
 func (d *Disk) Put(name string, contents []byte) {
 	d.record(fault.DiskBitRot, "%s is replaced by %d bytes", name, len(contents))

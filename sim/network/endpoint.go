@@ -147,6 +147,9 @@ func (e *endpoint) Send(list []env.Chunk) {
 	if e.gone() || e.state >= ending || e.closeAfter {
 		return
 	}
+	if tap := e.stack.Tap; tap != nil {
+		tap.Sending(e, e.listener != nil, list)
+	}
 	before := e.unsent
 	for i := range list {
 		e.unsent += e.queue.add(&list[i], &e.network().buffers)

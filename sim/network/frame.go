@@ -56,6 +56,14 @@ func (a *arrivals) drop(buffers *bufferPool) {
 	}
 }
 
+// Tap observes a shard's traffic. It must not retain or modify the bytes.
+type Tap interface {
+	// Received is called with each frame of an accepted connection, before the program sees it.
+	Received(c env.Conn, payload []byte)
+	// Sending is called with the chunks of each Send. accepted is false if the shard has dialled.
+	Sending(c env.Conn, accepted bool, chunks []env.Chunk)
+}
+
 // lengthSize is the size of a frame's length prefix.
 const lengthSize = 4
 
@@ -116,6 +124,9 @@ func (e *endpoint) takeFrame() bool {
 	*p = partial{}
 	s := e.network().scheduler
 	s.Trace.Recording.Receive(s.Now(), e.peer.number, payload)
+	if tap := e.stack.Tap; tap != nil && e.listener != nil {
+		tap.Received(e, payload)
+	}
 	e.door.Received(e, whole)
 	return true
 }

@@ -65,6 +65,9 @@ type listener struct {
 
 // Stack is one shard's env.Network; it lives as long as its process.
 type Stack struct {
+	// Tap, if set, sees the frames that the shard receives and sends.
+	Tap Tap
+
 	host    *Host
 	lane    *schedule.Lane
 	pending []*endpoint

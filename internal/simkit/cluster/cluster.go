@@ -4,6 +4,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/internal/simkit/invariants"
+	"odradek/internal/simkit/invariants/outputs"
 	"odradek/sim"
 	"odradek/sim/fault"
 	"odradek/sim/server"
@@ -18,6 +19,7 @@ type Cluster struct {
 	Checker *invariants.Checker
 
 	premises invariants.Config
+	outputs  *outputs.Checker
 	// historyWaived is set by WaiveMetadataHistory.
 	historyWaived bool
 	// brokers lists the nodes that have the broker role.
@@ -38,7 +40,7 @@ type Event struct {
 // it; New sets their World and Nodes.
 func New(world *sim.World, premises invariants.Config) *Cluster {
 	premises.World = world
-	return &Cluster{World: world, premises: premises}
+	return &Cluster{World: world, premises: premises, outputs: outputs.New(world)}
 }
 
 // Add adds a machine, which boots when the world next runs. It returns an error if the settings are
@@ -112,6 +114,7 @@ func (m *member) boot(w *env.World) {
 		hook(m.node, w)
 	}
 	w.Trace = observedTrace{w.Trace, m}
+	m.cluster.outputs.Boot(m.node, w)
 	halt := w.Halt
 	w.Halt = func(reason error) {
 		m.checkHalt(reason)

@@ -55,7 +55,8 @@ func (n *node) boot(w *env.World, c broker.Config) *broker.Shard {
 		observe(t)
 	}
 	n.AfterTurn(w.Shards.Self(), func() { n.task = "" })
-	w.Trace = observer{Trace: w.Trace, node: n}
+	next, _ := w.Trace.(nextObserver)
+	w.Trace = observer{Trace: w.Trace, node: n, next: next}
 	shard := broker.Boot(w, c)
 	if shard != nil {
 		n.shards = append(n.shards, shard)

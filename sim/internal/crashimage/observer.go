@@ -13,6 +13,15 @@ import (
 type observer struct {
 	env.Trace
 	node *node
+	// next is the wrapped trace, if it observes the node too.
+	next nextObserver
+}
+
+// nextObserver has the events that an observer passes on.
+type nextObserver interface {
+	LogHosted(id kafka.TopicPartition, l *log.Log)
+	LogAppending(l *log.Log, b batch.Batch)
+	MetadataLoaded(img *image.Image)
 }
 
 // promiseOf returns nil if the log is not a replica, or the process has crashed in this turn.
@@ -25,6 +34,9 @@ func (o observer) promiseOf(l *log.Log) *logPromise {
 
 // LogHosted continues a partition's promises with a newly opened log.
 func (o observer) LogHosted(id kafka.TopicPartition, l *log.Log) {
+	if o.next != nil {
+		o.next.LogHosted(id, l)
+	}
 	n := o.node
 	if !n.isAlive() {
 		return
@@ -57,6 +69,9 @@ func (o observer) LogHosted(id kafka.TopicPartition, l *log.Log) {
 
 // LogAppending records a batch.
 func (o observer) LogAppending(l *log.Log, b batch.Batch) {
+	if o.next != nil {
+		o.next.LogAppending(l, b)
+	}
 	if p := o.promiseOf(l); p != nil {
 		p.append(b)
 	}
@@ -107,6 +122,9 @@ func (o observer) LogRemoved(l *log.Log) {
 
 // MetadataLoaded records an image, and withdraws the promises of the replicas that it removes.
 func (o observer) MetadataLoaded(img *image.Image) {
+	if o.next != nil {
+		o.next.MetadataLoaded(img)
+	}
 	n := o.node
 	last := img.Provenance().LastOffset
 	if !n.isAlive() || last <= n.metadata.Provenance().LastOffset {

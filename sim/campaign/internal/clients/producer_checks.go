@@ -6,7 +6,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/internal/testing/exempt"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
@@ -58,31 +57,4 @@ func hasInvalidTime(r *harness.Run, t *harness.Topic, b batch.Batch, called chec
 	earliest, latest := r.Clocks(r.Recorder.TimeOf(called), r.World.Now())
 	return b.MaxTimestamp()-earliest > limit(shape.TimestampAfterMax) ||
 		latest-b.BaseTimestamp() > limit(shape.TimestampBeforeMax)
-}
-
-// Exemption from sound-answer: An acknowledged record may be above the high watermark if the broker
-// has restarted since the request, with flush.policy=background or on files that have rotted.
-var lostInRestart = exempt.New("lost-in-restart")
-
-// checkCommitted inspects the brokers to check that an acknowledged batch is below the high
-// watermark. Without this inspection, a premature acknowledgement would be detected only if the
-// broker crashed before the commit.
-func (p *idempotentProducer) checkCommitted(s *partitionQueue, base kafka.Offset,
-	sent kafka.Instant) {
-	if v := p.Run.Commits; v != nil {
-		v.CheckAcknowledged(s.topic.Partition(s.partition), base)
-		return
-	}
-	n := p.Run.Cluster.Brokers[0]
-	for _, shard := range n.Shards() {
-		r := shard.Replica(s.topic.Partition(s.partition))
-		if r == nil || !r.Leads() || r.HighWatermark() > base {
-			continue
-		}
-		mayLose := p.Run.Shape.BackgroundFlush || p.Run.HasRotted(r.Log.Dir())
-		if !lostInRestart.Excuses(p.Run, mayLose && n.Booted() >= sent) {
-			p.Fail("%s-%d: offset %d is acknowledged, and the high watermark is %d", s.topic.Name,
-				s.partition, base, r.HighWatermark())
-		}
-	}
 }

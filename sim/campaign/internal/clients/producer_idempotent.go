@@ -28,6 +28,8 @@ const (
 	// deliveryTimeout is how long a batch is retried before the producer abandons it and its producer
 	// ID.
 	deliveryTimeout = 15 * time.Second
+	// One request in earlyRetryOneIn is sent twice in a row.
+	earlyRetryOneIn = 32
 )
 
 // idempotentProducer behaves like a default Kafka producer. It numbers each partition's batches,
@@ -92,10 +94,10 @@ type pendingBatch struct {
 
 // inFlightRequest is a request that awaits its response.
 type inFlightRequest struct {
-	conn           *client.Conn
-	call           *client.Call
-	batches        []*pendingBatch
-	sent, deadline kafka.Instant
+	conn     *client.Conn
+	call     *client.Call
+	batches  []*pendingBatch
+	deadline kafka.Instant
 }
 
 // NewIdempotent returns the role of an idempotent producer.
@@ -244,17 +246,33 @@ func (p *idempotentProducer) sendRequest(t *task.Task, op *chance.Stream) bool {
 		one.sentIn = p.Run.LeaderEpoch(s.topic.Partition(s.partition))
 		f.batches = append(f.batches, one)
 	}
-	f.sent = t.Now()
-	f.call, f.deadline = f.conn.Send(request.Finish(op), true), f.conn.Deadline(t)
-	for _, one := range f.batches {
-		one.record.Sends++
-		recordSend(p.Run, one.record, f.conn, f.call)
-		if one.record.Call == check.Never {
-			one.record.Call = check.Event(f.call.Called)
+	request.Finish(op)
+	if choice := op.Fork("early retry"); choice.OneIn(earlyRetryOneIn) {
+		// A first attempt without a response makes the second a duplicate of an uncommitted batch.
+		first := request.ProduceRequest
+		first.Acks = check.AcksNone
+		f.countAttempt(f.conn.Send(&first, false))
+		for _, one := range f.batches {
+			one.inDoubt = true
 		}
+	}
+	f.call, f.deadline = f.conn.Send(&request.ProduceRequest, true), f.conn.Deadline(t)
+	f.countAttempt(f.call)
+	for _, one := range f.batches {
+		recordSend(p.Run, one.record, f.conn, f.call) // its response ends both attempts
 	}
 	p.requests = append(p.requests, f)
 	return true
+}
+
+// countAttempt records an attempt to write the request's batches.
+func (f *inFlightRequest) countAttempt(call *client.Call) {
+	for _, one := range f.batches {
+		one.record.Sends++
+		if one.record.Call == check.Never {
+			one.record.Call = check.Event(call.Called)
+		}
+	}
 }
 
 // receive handles available responses and closes connections whose requests have timed out.
@@ -328,7 +346,9 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		one.record.Base = kafka.Offset(response.BaseOffset)
 		s.acknowledged = one.record.Base
 		s.last = one.record
-		p.checkCommitted(s, one.record.Base, f.sent)
+		if v := p.Run.Commits; v != nil {
+			v.CheckAcknowledged(s.topic.Partition(s.partition), one.record.Base)
+		}
 		p.checkAdmissionOrder(one, f.conn)
 		s.begun = (s.begun || first) && !p.wasReordered(one)
 		for _, earlier := range s.unacked[:max(0, slices.Index(s.unacked, one))] {
