@@ -16,24 +16,24 @@ import (
 
 // expectOpenableByKafka waits for a node to exit, and checks that it left a clean shutdown marker
 // and no journal, so that Apache Kafka could open its directory.
-func (s *rig) expectOpenableByKafka(n *server.Node) {
-	s.t.Helper()
-	s.world.RunWhile(s.world.Now().Plus(time.Minute), n.Up)
+func (r *rig) expectOpenableByKafka(n *server.Node) {
+	r.t.Helper()
+	r.world.RunWhile(r.world.Now().Plus(time.Minute), n.Up)
 	names := n.Disk().Names("")
 	if n.Up() || strings.Contains(fmt.Sprint(names), "journal") ||
 		!slices.Contains(names, ".kafka_cleanshutdown") {
-		s.t.Fatalf("up: %v, halted by %v, files %v", n.Up(), n.LastWord(), names)
+		r.t.Fatalf("up: %v, halted by %v, files %v", n.Up(), n.LastWord(), names)
 	}
 }
 
-func (s *rig) expectToRejoin(nodes ...*server.Node) {
-	s.t.Helper()
+func (r *rig) expectToRejoin(nodes ...*server.Node) {
+	r.t.Helper()
 	for _, n := range nodes {
 		n.ComeBack()
 	}
-	s.world.RunFor(15 * time.Second)
-	if p := s.partition(s.nodes[0], "orders"); len(p.ISR) != 3 {
-		s.t.Errorf("ISR %v", p.ISR)
+	r.world.RunFor(15 * time.Second)
+	if p := r.partition(r.nodes[0], "orders"); len(p.ISR) != 3 {
+		r.t.Errorf("ISR %v", p.ISR)
 	}
 }
 

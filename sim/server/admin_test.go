@@ -35,12 +35,12 @@ func smallLimits(w *env.World) {
 }
 
 // roles returns the active controller and the two other nodes.
-func (s *rig) roles() (active, a, b *server.Node) {
-	i := int(s.nodes[0].Quorum().Leader()) - 1
-	return s.nodes[i], s.nodes[(i+1)%3], s.nodes[(i+2)%3]
+func (r *rig) roles() (active, a, b *server.Node) {
+	i := int(r.nodes[0].Quorum().Leader()) - 1
+	return r.nodes[i], r.nodes[(i+1)%3], r.nodes[(i+2)%3]
 }
 
-func (s *rig) partition(n *server.Node, topic string) *image.Partition {
+func (r *rig) partition(n *server.Node, topic string) *image.Partition {
 	return n.Shards()[0].Metadata().Topic(topic).Partition(0)
 }
 

@@ -98,7 +98,8 @@ func (c *ordersCluster) createOrders(on *task.Task, of *client.Client) {
 	on.Sleep(50 * time.Millisecond)
 }
 
-func (c *ordersCluster) produce(on *task.Task, of *client.Client, records []byte) (kafka.Offset, bool) {
+func (c *ordersCluster) produce(on *task.Task, of *client.Client,
+	records []byte) (kafka.Offset, bool) {
 	conn := of.Leader(on, c.topic)
 	if conn == nil {
 		return 0, false

@@ -101,7 +101,8 @@ func TestNewFollowerOfCorruptLeader(t *testing.T) {
 			follower.Kill()
 			follower.Disk().RemoveAll("orders-0")
 			r.await("the repair", r.converged)
-			if r.countLogged("handing over leadership of a corrupt") != 1 || r.countLogged("rejected a fetch") > 0 {
+			if r.countLogged("handing over leadership of a corrupt") != 1 ||
+				r.countLogged("rejected a fetch") > 0 {
 				t.Error("the leader must hand over once, and send nothing corrupt")
 			}
 		})

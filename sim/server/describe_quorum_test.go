@@ -11,11 +11,11 @@ import (
 )
 
 // localView sends DescribeQuorum with the tag that prevents forwarding.
-func (s *rig) localView(n *server.Node) *kmsg.DescribeQuorumResponse {
+func (r *rig) localView(n *server.Node) *kmsg.DescribeQuorumResponse {
 	q := &kmsg.DescribeQuorumRequest{Version: 2, Topics: []kmsg.DescribeQuorumRequestTopic{{
 		Topic: kafka.MetadataTopic, Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}}
 	q.UnknownTags.Set(10_002, []byte{})
-	return s.call(n, q).(*kmsg.DescribeQuorumResponse)
+	return r.call(n, q).(*kmsg.DescribeQuorumResponse)
 }
 
 func TestLocalViewListsTheVotersWithoutALeader(t *testing.T) {

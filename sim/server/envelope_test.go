@@ -24,12 +24,12 @@ const (
 // envelope forwards a flexible-version request in an Envelope, as a broker does. If software is not
 // empty, it first sends an ApiVersions request with that client software name. It returns the
 // Envelope's error code or, if that is NONE, the inner response's error code.
-func (s *rig) envelope(to *server.Node, software, principal, host string,
+func (r *rig) envelope(to *server.Node, software, principal, host string,
 	q kmsg.Request) kafka.ErrorCode {
-	s.t.Helper()
+	r.t.Helper()
 	var response kmsg.Response
-	s.run(time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
-		conn, err := s.dial(t, w, to.PeersAddress())
+	r.run(time.Minute, func(t *task.Task, w *env.World, _ *client.Client) {
+		conn, err := r.dial(t, w, to.PeersAddress())
 		if err != nil {
 			return
 		}
@@ -44,13 +44,13 @@ func (s *rig) envelope(to *server.Node, software, principal, host string,
 	})
 	outer, ok := response.(*kmsg.EnvelopeResponse)
 	if !ok {
-		s.t.Fatal("no response to the Envelope")
+		r.t.Fatal("no response to the Envelope")
 	} else if outer.ErrorCode != 0 {
 		return kafka.ErrorCode(outer.ErrorCode)
 	}
 	inner := q.ResponseKind()
 	if err := inner.ReadFrom(outer.ResponseData[5:]); err != nil {
-		s.t.Fatal(err)
+		r.t.Fatal(err)
 	}
 	return kafka.ErrorCode(reflect.ValueOf(inner).Elem().FieldByName("ErrorCode").Int())
 }

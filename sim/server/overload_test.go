@@ -29,5 +29,6 @@ func TestProduceIsReplicatedDuringABacklog(t *testing.T) {
 	r.await("the end of the backlog", func() bool { return drained })
 
 	r.leader().Occupy(0, 1, 200*time.Millisecond)
-	r.await("a logged slow turn", func() bool { return r.countLogged("longest_step use the CPU") == 1 })
+	r.await("a logged slow turn",
+		func() bool { return r.countLogged("longest_step use the CPU") == 1 })
 }

@@ -14,8 +14,8 @@ import (
 )
 
 // occupy opens connections to a node, keeps them open, and returns how many are served.
-func (s *rig) occupy(n *server.Node, attempts int) (served int) {
-	s.world.AddClient("occupant of "+n.Name(), func(w *env.World) {
+func (r *rig) occupy(n *server.Node, attempts int) (served int) {
+	r.world.AddClient("occupant of "+n.Name(), func(w *env.World) {
 		w.Loop.Spawn("connect", func(t *task.Task) {
 			options := client.Options{World: w, Stamp: func() int64 { return 1 }, Complain: func(string) {}}
 			for range attempts {
@@ -27,7 +27,7 @@ func (s *rig) occupy(n *server.Node, attempts int) (served int) {
 			}
 		})
 	})
-	s.world.RunFor(2 * time.Second)
+	r.world.RunFor(2 * time.Second)
 	return served
 }
 
@@ -97,11 +97,11 @@ func TestNewPartitionEndsTheLongPoll(t *testing.T) {
 }
 
 // produceAcksAll writes one record with a timeout of 1 s, and returns the error code.
-func (s *rig) produceAcksAll(n *server.Node, topic string) int16 {
+func (r *rig) produceAcksAll(n *server.Node, topic string) int16 {
 	records, _ := new(client.Builder).Build(client.Origin{Client: 1},
 		client.Shape{Records: 1, ValueBytes: 100, Timestamp: 1}, client.Anonymous())
-	r := s.call(n, &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
+	response := r.call(n, &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
 		Topics: []kmsg.ProduceRequestTopic{{Topic: topic,
 			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: records}}}}})
-	return r.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
+	return response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
 }

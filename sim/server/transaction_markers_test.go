@@ -73,8 +73,8 @@ func initTransactions(on *task.Task, of *client.Client, name string) *transactio
 }
 
 // produceInTransaction begins a transaction with one record.
-func (c *ordersCluster) produceInTransaction(on *task.Task, of *client.Client, p *transactionalProducer,
-	now kafka.Timestamp) {
+func (c *ordersCluster) produceInTransaction(on *task.Task, of *client.Client,
+	p *transactionalProducer, now kafka.Timestamp) {
 	b := batch.NewBuilder().Transactional().
 		Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), 0)
 	b.Append(now, nil, []byte("value"))
@@ -87,7 +87,8 @@ func (c *ordersCluster) produceInTransaction(on *task.Task, of *client.Client, p
 	}
 }
 
-func (c *ordersCluster) commitTransaction(on *task.Task, of *client.Client, p *transactionalProducer) {
+func (c *ordersCluster) commitTransaction(on *task.Task, of *client.Client,
+	p *transactionalProducer) {
 	_, response := of.TransactionCoordinator(on, p.name, 4).Call(on, &kmsg.EndTxnRequest{Version: 5,
 		TransactionalID: p.name, ProducerID: p.id, ProducerEpoch: p.epoch, Commit: true})
 	ended := response.(*kmsg.EndTxnResponse)

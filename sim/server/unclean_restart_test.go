@@ -39,7 +39,8 @@ func newReplicaSet(t *testing.T, policy, minISR string, voters ...kafka.BrokerID
 // startReplicaSet is newReplicaSet with any flags, and a bucket unless that is nil.
 func startReplicaSet(t *testing.T, bucket *simobjects.Bucket, voters []kafka.BrokerID,
 	flags ...config.Entry) *replicaSet {
-	s := &replicaSet{ordersCluster: withOrders(newRig(t, sim.Config{Seed: 1})), boots: func(*env.World) {}}
+	s := &replicaSet{ordersCluster: withOrders(newRig(t, sim.Config{Seed: 1}))}
+	s.boots = func(*env.World) {}
 	ids := append([]kafka.BrokerID{1, 2, 3}, voters...)
 	slices.Sort(ids)
 	for _, id := range slices.Compact(ids) {

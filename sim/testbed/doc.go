@@ -11,7 +11,8 @@
 //
 // Brokers, disks and the network get the faults of sim/fault. Instances crash, pause and time out,
 // at random times and at each step of a commit. They are added and removed, and restart with lost,
-// stale or corrupt files. Compacted topics are cleaned within the run.
+// stale or corrupt files. Compacted topics are cleaned within the run. The brokers run
+// under the invariants of internal/simkit/cluster.
 //
 // An [Operation] adds what an operator does meanwhile: deploying another version, changing topics
 // or keeping an instance away. With Config.Tiered, it can lose all disks and restore the cluster.

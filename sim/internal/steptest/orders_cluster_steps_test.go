@@ -291,7 +291,8 @@ func (c *orderCluster) lacks(n *server.Node) string {
 		return "a vote"
 	case !reflect.DeepEqual(n.Quorum().Voters(), c.anyBroker().Quorum().Voters()):
 		return "the voter set of the others"
-	case n.ShardMetadata(0).Provenance().LastOffset < c.cluster.Checker.LatestImage().Provenance().LastOffset:
+	case n.ShardMetadata(0).Provenance().LastOffset <
+		c.cluster.Checker.LatestImage().Provenance().LastOffset:
 		return "the latest metadata"
 	case p != nil && slices.Contains(p.Replicas, n.ID) && !slices.Contains(p.ISR, n.ID):
 		return "a place in the ISR"
