@@ -17,7 +17,7 @@ type ruleSubject struct {
 
 var ruleSubjects = []ruleSubject{
 	{title: "Every run", names: "^(assertion-holds|no-panic|nothing-left-open|world-heals|" +
-		"no-crash-loop|quota-enforced|stray-log-kept|" +
+		"no-crash-loop|quota-enforced|stray-log-kept|committed-before-sent|" +
 		"sound-answer|crash-image-recovers|descriptors-bounded|faults-declared|settings-in-force)$"},
 	{title: "Records", dir: "jepsen/check/", names: "^[a-z]",
 		intro: "These rules use only the history of the clients' requests and responses."},

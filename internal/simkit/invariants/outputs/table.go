@@ -87,8 +87,8 @@ func revealedByAppend(o *output, b batch.Batch, entries []*entry) {
 				reveals(o, func(a *appended) bool { return a.marks(v.ProducerID, v.Epoch) })
 			}
 		case *sharerecord.Snapshot:
-			if r.Value != nil && r.Value.SnapshotEpoch == 0 {
-				o.revealsShareTopic(r.Key.Group, r.Key.Partition.Topic)
+			if r.Value != nil && r.Value.LeaderEpoch == 0 && len(r.Value.Ranges) == 0 {
+				o.revealsStateEpoch(r.Key.Group, r.Value.StateEpoch) // it may be an initialization
 			}
 		}
 	}
@@ -319,18 +319,18 @@ func writeTxnMarkers(o *output, q *kmsg.WriteTxnMarkersRequest, _ *kmsg.WriteTxn
 
 // Share partitions.
 
-// revealsShareTopic is for the creation of share state, which the group must be able to find.
-func (o *output) revealsShareTopic(group string, id kafka.TopicID) {
-	reveals(o, func(g *grouprecord.ShareGroupStatePartitionMetadata) bool {
-		is := func(t grouprecord.ShareTopic) bool { return t.TopicID == id }
-		return g.GroupID == group && g.Value != nil &&
-			slices.ContainsFunc(slices.Concat(g.Value.InitializingTopics, g.Value.InitializedTopics), is)
+// revealsStateEpoch is for the creation or reset of share state, which takes the group's epoch.
+func (o *output) revealsStateEpoch(group string, epoch int32) {
+	reveals(o, func(g *grouprecord.ShareGroupMetadata) bool {
+		return g.GroupID == group && g.Value != nil && g.Value.Epoch >= kafka.MemberEpoch(epoch)
 	})
 }
 
 func sendInitializeShareState(o *output, q *kmsg.InitializeShareGroupStateRequest) {
 	for _, t := range q.Topics {
-		o.revealsShareTopic(q.GroupID, t.TopicID)
+		for _, p := range t.Partitions {
+			o.revealsStateEpoch(q.GroupID, p.StateEpoch)
+		}
 	}
 }
 
