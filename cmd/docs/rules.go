@@ -38,8 +38,8 @@ var ruleSubjects = []ruleSubject{
 	{title: "Derived state", names: "^V-",
 		intro: "These rules compare a broker's state with a recomputation from its source."},
 	{title: "Cleanup", names: "^CL-",
-		intro: "These rules search all nodes for leftovers: before the final restart, after the\n" +
-			"clients have exited and, in some runs, after every retention time has passed."},
+		intro: "These rules require each timer to fire when the run's settings say so, during the faults\n" +
+			"too. Time counts only while the nodes that the action needs are healthy."},
 	{title: "Several disks", names: "^D-", intro: "The workload `disks` checks these rules."},
 	{title: "Wrong clocks", names: "^CK-"},
 	{title: "Healing", names: "^H-", intro: "The workload `healing` checks these rules."},
@@ -82,7 +82,7 @@ func rulesPage(root string) (string, error) {
 	out.WriteString(generatedNote + "# Simulation rules\n\n" +
 		"A failed [simulation](../internals/simulation.md) names the rule that it violated. This\n" +
 		"page lists the rules by subject, and each name links to its source. A prefix such as RL or\n" +
-		"IL marks a liveness rule, which must hold within a deadline after the faults end. An\n" +
+		"IL marks a liveness rule, which must hold within a deadline on healthy nodes. An\n" +
 		"exemption is a violation that a check tolerates within a bound, and `odradek sim run\n" +
 		"--exemptions` counts its uses. A limit is something that a check does not examine.\n" +
 		"`cmd/docs/rules_source.go` explains how to describe a new rule.\n\n" +

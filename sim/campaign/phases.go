@@ -103,6 +103,7 @@ func (r *Run) injectFaults() {
 		r.scenario.start(r)
 	}
 	h.RunFaults()
+	h.RunOutage(r.duties.Settle)
 	h.Heal()
 }
 
@@ -158,7 +159,8 @@ func (r *Run) compareReplicas() {
 func (r *Run) checkIdle() {
 	h := r.harness
 	r.tiered.Converge()
-	r.cleanup.Idle(idleTime)
+	h.World.RunFor(idleTime)
+	r.duties.Settle(idleTime)
 	h.CheckLeaks()
 	h.Idled = true
 	r.fileRot.AwaitRebuilds()
@@ -195,6 +197,6 @@ func (r *Run) runFinalChecks() {
 		storage.CheckJournalLoss(n)
 	}
 	r.playScenario(last)
-	r.cleanup.Finish()
+	r.duties.Finish()
 	r.tiered.Finish()
 }

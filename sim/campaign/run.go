@@ -28,7 +28,7 @@ type Run struct {
 	fileRot   *storage.FileRot
 	nodeRot   *storage.NodeFileRot
 	oldDisk   scenarios.DiskRollback
-	cleanup   *checks.Cleanup
+	duties    *checks.Obligations
 	lostWrite *storage.LostWrites
 	// checker is nil for a single node.
 	checker *invariants.Checker
@@ -54,7 +54,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	r := &Run{harness: h, bitRot: storage.NewBitRot(h)}
 	h.Corruption = r.bitRot
 	r.fileRot, r.nodeRot = storage.NewFileRot(h), storage.NewNodeFileRot(h)
-	r.cleanup = checks.NewCleanup(h)
+	r.duties = checks.WatchObligations(h)
 	checks.CheckNodeSettings(h)
 	checks.WatchFixedSettings(h)
 	scenarios.MoveControllers(h)
@@ -62,7 +62,7 @@ func compose(c sim.Config, s *shape.Shape) (*Run, error) {
 	h.HoldMessages()
 	h.CueOperators()
 	r.addClients()
-	checks.WatchDegradation(h)
+	checks.WatchDegradation(h, r.duties)
 	checks.WatchResponses(h)
 	r.checker = h.Cluster.Checker
 	checks.WatchCauses(h)

@@ -222,3 +222,13 @@ func (f *Files) CompleteFrom() kafka.Offset {
 	}
 	return from
 }
+
+// BytesBetween returns the size of the batches within the offsets [from, end).
+func (f *Files) BytesBetween(from, end kafka.Offset) (bytes int64) {
+	for b := range f.batches() {
+		if b.base >= from && b.next <= end {
+			bytes += int64(b.size)
+		}
+	}
+	return bytes
+}

@@ -45,6 +45,7 @@ type checker struct {
 	deadlines deadlines
 	processes map[*harness.Node]*degradationProcess
 	groups    map[string]*watchedGroup
+	requests  *requestLog
 	responses int
 	// recoveringAt is the last role change during the recovery of a tiered partition.
 	recoveringAt kafka.Instant
@@ -63,8 +64,8 @@ type degradationProcess struct {
 }
 
 // WatchDegradation enables the package's rules for all actors of a run.
-func WatchDegradation(r *harness.Run) {
-	c := &checker{run: r, ledger: r.World.Trace().Disturbances,
+func WatchDegradation(r *harness.Run, o *Obligations) {
+	c := &checker{run: r, requests: &o.requests, ledger: r.World.Trace().Disturbances,
 		control: WatchControlPlane(r), opens: disturbance.New(r.World.Now),
 		processes: map[*harness.Node]*degradationProcess{}, groups: map[string]*watchedGroup{}}
 	c.deadlines = deadlines{run: r, rebalances: map[string]int32{}, loops: map[shardID]*task.Loop{}}

@@ -90,6 +90,7 @@ func (c *connection) Sent(request kmsg.Request, expectResponse bool) {
 	one.begin()
 	c.pending = append(c.pending, one)
 	c.deadlines.noteSent(request)
+	c.requests.noteSent(one)
 	if g := c.groupOf(request); g != nil {
 		g.sent(one)
 	}

@@ -52,6 +52,7 @@ type watchedLog struct {
 	// watermark checkpoint has been compared with it.
 	since        kafka.Instant
 	checkpointed bool
+	timers       timersChecked
 }
 
 // logVersion changes when a replica needs another check.
@@ -105,6 +106,7 @@ func (s *shard) checkLog(l *watchedLog) {
 		return
 	}
 	s.report(logRule, dir, l.files.Check(l.Log, l.Replica, s.premises()))
+	s.checkTimers(l)
 	// Recovery leaves the entries of the transaction index to the first checkpoint.
 	if synced := l.Log.SyncedEndOffset(); synced > l.recoveredEnd {
 		err := l.files.CheckAborted(synced)

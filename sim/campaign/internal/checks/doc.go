@@ -5,7 +5,7 @@
 //	cause_*.go                    a fault behind every election, fencing and ISR shrink
 //	degradation_*.go              the same for late responses, closed connections and rebalances
 //	derived_*.go                  a broker's derived state, against its sources
-//	cleanup_*.go                  everything that should expire or be deleted eventually is
+//	obligation*.go                every timer fires and every automatic decision is made, on time
 //	settings*.go                  the settings that a user may fix, and that they stay in force
 //	transition_*.go               what a run reaches, for guided search
 package checks

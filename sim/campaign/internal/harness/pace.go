@@ -73,6 +73,8 @@ type pace struct {
 	end, latest kafka.Instant
 	// followed is set once a branch has set end, and quiet if the branch has suspended the faults.
 	followed, quiet bool
+	// inOutage is set during RunOutage.
+	inOutage bool
 	// acknowledged is set once a write has succeeded in the current interval.
 	acknowledged bool
 	hurryUntil   kafka.Instant
@@ -217,7 +219,7 @@ func (r *Run) paced(pause time.Duration) time.Duration {
 	if !r.pace.active || now < r.pace.hurryUntil {
 		return pause
 	}
-	if r.steady != nil && now < r.steady.earliest {
+	if r.pace.inOutage || (r.steady != nil && now < r.steady.earliest) {
 		return max(pause, lingerPause)
 	}
 	slow := min(slowdown*pause, slowPauseMax)

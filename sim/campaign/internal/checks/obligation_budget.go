@@ -8,29 +8,31 @@ import (
 	"odradek/internal/base/budget"
 )
 
-// surveyBudget finds memory that a shard still counts for state that it no longer has.
-func (s *survey) surveyBudget(shard *broker.Shard) {
+// findBudget finds memory that a shard still counts for state that it no longer has.
+func (s *survey) findBudget(n *surveyedNode, shard *broker.Shard) {
+	hasRestarted := n.Booted() >= s.departedAt
 	used := shard.ClientStateBytes()
 	excess := used[budget.Producers.String()]
 	for _, r := range shard.Replicas() {
 		excess -= r.Log.ProducerBytes()
 	}
 	if excess > 0 {
-		s.add(ruleResources, "%d bytes of its budget for producers that no log has", excess)
+		s.oweResource(n, "%d bytes of its budget for producers that no log has", excess)
 	}
-	stored := s.storedKinds(shard)
+	stored := storedKinds(n, shard, hasRestarted)
 	for _, kind := range []budget.Kind{budget.Groups, budget.Transactions, budget.ShareState} {
-		if kind == budget.ShareState && s.stage < abandoned {
+		if kind == budget.ShareState && !hasRestarted {
 			continue // leaders keep share partitions loaded
 		}
 		if bytes := used[kind.String()]; bytes != 0 && !stored[kind] {
-			s.add(ruleResources, "%d bytes of its budget for %v, but no such state", bytes, kind)
+			s.oweResource(n, "%d bytes of its budget for %v, but no such state", bytes, kind)
 		}
 	}
 }
 
 // storedKinds returns the kinds of state that the shard's coordinators may have.
-func (s *survey) storedKinds(shard *broker.Shard) (stored [budget.Kinds]bool) {
+func storedKinds(n *surveyedNode, shard *broker.Shard,
+	hasRestarted bool) (stored [budget.Kinds]bool) {
 	for _, c := range shard.Coordinators() {
 		switch machine := c.Machine().(type) {
 		case *txn.Coordinator:
@@ -39,7 +41,7 @@ func (s *survey) storedKinds(shard *broker.Shard) (stored [budget.Kinds]bool) {
 			}
 		case *group.Coordinator:
 			// Stored omits pending commits, and the groups without records that a restart removes.
-			if s.stage < abandoned || s.hasOpenTransaction(c.Topic, c.Partition) {
+			if !hasRestarted || hasOpenTransaction(n.Replica(c.Topic, c.Partition)) {
 				stored[budget.Groups] = true
 			}
 			for range machine.Stored() {
