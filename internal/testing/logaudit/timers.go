@@ -7,8 +7,8 @@ import (
 	"odradek/core/metadata/config"
 )
 
-// postponedSegmentsMin is the number of segments from which a log may postpone a roll, at the lowest
-// limit that the simulator sets.
+// postponedSegmentsMin is the number of segments from which a log may postpone a roll, at the
+// lowest limit that the simulator sets.
 const postponedSegmentsMin = 64
 
 // CheckRolls returns an error if a batch from an offset on belongs in a new segment, according to
@@ -28,17 +28,17 @@ func (f *Files) CheckRolls(from, compacted kafka.Offset, settings *config.TopicC
 			size += int64(b.size)
 			isLate := first.timestamp > 0 && int64(b.timestamp-first.timestamp) > settings.SegmentMs
 			if b.base >= from && (isLate || size > int64(settings.SegmentBytes)) {
-				return fmt.Errorf("%s has grown to %d bytes and %d ms at offset %d; segment.bytes is %d, and "+
-					"segment.ms %d", s.stem, size, b.timestamp-first.timestamp, b.base, settings.SegmentBytes,
-					settings.SegmentMs)
+				return fmt.Errorf("%s has grown to %d bytes and %d ms at offset %d; segment.bytes is %d, "+
+"and segment.ms %d", s.stem, size, b.timestamp-first.timestamp, b.base,
+settings.SegmentBytes, settings.SegmentMs)
 			}
 		}
 	}
 	return nil
 }
 
-// CheckCompactionLag returns an error if a compaction of the offsets [from, end) has included a record
-// that is younger than min.compaction.lag.ms even now.
+// CheckCompactionLag returns an error if a compaction of the offsets [from, end) has included a
+// record that is younger than min.compaction.lag.ms even now.
 func (f *Files) CheckCompactionLag(from, end kafka.Offset, now kafka.Timestamp, lagMs int64) error {
 	for b := range f.batches() {
 		if age := int64(now - b.timestamp); b.base >= from && b.next <= end && 0 <= age && age < lagMs {

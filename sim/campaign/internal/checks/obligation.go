@@ -33,7 +33,8 @@ var obligations = []obligation{
 	{"RL-LeaderElected", "A connected majority of the voters elects a leader, which becomes the " +
 		"active controller.", findElection},
 	{"RL-WritesResolved", "The quorum leader commits its metadata records.", findMetadataCommit},
-	{"IL-MetadataConverges", "Every shard applies the committed metadata.", eachNode(findOldMetadata)},
+	{"IL-MetadataConverges", "Every shard applies the committed metadata.",
+		eachNode(findOldMetadata)},
 	{"RL-SnapshotTaken", "A node writes a metadata snapshot after " +
 		"metadata.log.max.record.bytes.between.snapshots.", eachNode(findSnapshot)},
 	{"IL-BrokerFenced", "A broker that is down or cut off from the controller is fenced after " +
@@ -53,14 +54,16 @@ var obligations = []obligation{
 		eachReplica(findFlush)},
 	{"IL-WritesAcked", "The high watermark passes what the ISR and the ELR have flushed.",
 		eachReplica(findCommit)},
-	{"IL-AlterPartitionResolves", "An ISR change is accepted or rejected.", eachReplica(findProposal)},
+	{"IL-AlterPartitionResolves", "An ISR change is accepted or rejected.",
+		eachReplica(findProposal)},
 	{"IL-FollowerCatchesUp", "A follower replicates its leader's records, high watermark and log " +
 		"start offset.", eachFollower(findReplication)},
 	{"IL-ISRReturns", "A follower that has caught up joins the ISR.", eachFollower(findExpansion)},
 	{"IL-ISRShrinks", "A follower that stops replicating leaves the ISR after " +
 		"replica.lag.time.max.ms.", eachFollower(findShrink)},
 
-	{"CL-Records", "No segment outlives retention.ms or retention.bytes.", eachReplica(findRetention)},
+	{"CL-Records", "No segment outlives retention.ms or retention.bytes.",
+		eachReplica(findRetention)},
 	{"CL-Records", "A log that is due is compacted.", eachReplica(findCompaction)},
 	{"CL-Records", "Producer state expires after producer.id.expiration.ms.",
 		eachReplica(findExpiredProducers)},

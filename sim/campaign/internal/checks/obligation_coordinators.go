@@ -169,8 +169,8 @@ func eachTransaction(find func(*survey, transactionalID)) func(*survey) {
 	}
 }
 
-// findTransactionTimeout finds an open transaction. A coordinator that loads one subtracts its age by
-// the wall clock from the timeout, and ignores later jumps of that clock.
+// findTransactionTimeout finds an open transaction. A coordinator that loads one subtracts its age
+// by the wall clock from the timeout, and ignores later jumps of that clock.
 func findTransactionTimeout(s *survey, t transactionalID) {
 	if t.State != txnrecord.Ongoing {
 		return
@@ -199,14 +199,15 @@ func findMarkers(s *survey, t transactionalID) {
 			continue
 		}
 		id := kafka.TopicPartition{Topic: topic.ID, Partition: p.Partition}
-		if leader := s.replicaOn(topic.Partition(p.Partition).Leader, id); leader != nil && leader.Leads() {
+		leader := s.replicaOn(topic.Partition(p.Partition).Leader, id)
+		if leader != nil && leader.Leads() {
 			lost = max(lost, s.together(n, leader.node)+s.writing(leader))
 		} else {
 			lost = failed
 		}
 	}
-	s.owe(n, 2*n.fetchWait(), lost, "has not completed the transaction of %q in state %v and epoch %d",
-		t.id, t.State, t.Epoch)
+	s.owe(n, 2*n.fetchWait(), lost,
+		"has not completed the transaction of %q in state %v and epoch %d", t.id, t.State, t.Epoch)
 }
 
 func findExpiredID(s *survey, t transactionalID) {
@@ -222,8 +223,8 @@ func findExpiredID(s *survey, t transactionalID) {
 // checkEarlyEnds checks the transactions and transactional IDs that have ended since the previous
 // survey.
 //
-// Rule CL-NotEarly: A coordinator aborts a transaction unasked only after its timeout, and deletes a
-// transactional ID only after transactional.id.expiration.ms.
+// Rule CL-NotEarly: A coordinator aborts a transaction unasked only after its timeout, and deletes
+// a transactional ID only after transactional.id.expiration.ms.
 func (s *survey) checkEarlyEnds() {
 	for _, was := range s.previous.transactions {
 		n, c := was.at.node, s.coordinatorOn(was.at.Replica)

@@ -90,7 +90,7 @@ func (n *surveyedNode) deleteDelay(dir string) time.Duration {
 func (n *surveyedNode) noteDeleteDelays() {
 	for resource, settings := range n.view.Image.Configs() {
 		if text, ok := settings.Get(config.FileDeleteDelayMs); ok {
-			delay, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64) // the controller has validated it
+			delay, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64) // it is valid
 			n.deleteDelays[resource.Name] = max(n.deleteDelays[resource.Name], delay)
 		}
 	}
@@ -167,7 +167,8 @@ func (s *survey) findLogFiles(n *surveyedNode, d *disk.Disk, dir string, start k
 	owe := func(what, name string) *debt {
 		n.nextListing[dir] = s.now
 		// Only a retention check drops a segment whose records were deleted while it was active.
-		return s.oweFile(n, n.deleteDelay(dir)+n.duration(config.RetentionCheckMs)/2, what, dir+"/"+name)
+		delay := n.deleteDelay(dir) + n.duration(config.RetentionCheckMs)/2
+		return s.oweFile(n, delay, what, dir+"/"+name)
 	}
 	names := d.Names(dir)
 	live := liveSegments(names, start)

@@ -42,7 +42,8 @@ func (s *survey) addGroups(at *surveyedCoordinator, machine *group.Coordinator) 
 		s.groups = append(s.groups, g)
 		if live, ok := g.Group.(classicGroup); ok {
 			for _, m := range live.Members() {
-				g.members = append(g.members, surveyedMember{m.MemberID, m.SessionTimeoutMs, m.RebalanceTimeoutMs})
+				g.members = append(g.members,
+					surveyedMember{m.MemberID, m.SessionTimeoutMs, m.RebalanceTimeoutMs})
 			}
 		}
 		for r := range g.Stored() {
@@ -66,7 +67,8 @@ func (g *surveyedGroup) add(r record.Record) {
 		}
 		g.members = append(g.members, m)
 	case *record.StreamsGroupMemberMetadata:
-		g.members = append(g.members, surveyedMember{id: r.MemberID, rebalanceMs: r.Value.RebalanceTimeoutMs})
+		g.members = append(g.members,
+			surveyedMember{id: r.MemberID, rebalanceMs: r.Value.RebalanceTimeoutMs})
 	case *record.ShareGroupMemberMetadata:
 		g.members = append(g.members, surveyedMember{id: r.MemberID})
 	case *record.ConsumerGroupCurrentMemberAssignment:
@@ -107,9 +109,9 @@ func (g *surveyedGroup) isRebalancing() bool {
 	return g.Type() == group.Classic && g.State() != "Stable" && g.State() != "Empty"
 }
 
-// findSilentMembers finds the members that have sent no request since the previous survey. A request
-// without a member ID may be that of any member. A classic member's session does not run while it
-// waits for a rebalance, and restarts with each generation.
+// findSilentMembers finds the members that have sent no request since the previous survey. A
+// request without a member ID may be that of any member. A classic member's session does not run
+// while it waits for a rebalance, and restarts with each generation.
 func findSilentMembers(s *survey, g *surveyedGroup) {
 	generation := kafka.Generation(0)
 	if live, ok := g.Group.(classicGroup); ok {
@@ -126,8 +128,8 @@ func findSilentMembers(s *survey, g *surveyedGroup) {
 	}
 }
 
-// findRebalance finds a classic group that waits for its members, and other members that must revoke
-// something. If all members are static, the group also waits for their sessions.
+// findRebalance finds a classic group that waits for its members, and other members that must
+// revoke something. If all members are static, the group also waits for their sessions.
 func findRebalance(s *survey, g *surveyedGroup) {
 	n := g.at.node
 	var longest time.Duration

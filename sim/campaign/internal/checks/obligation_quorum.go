@@ -132,7 +132,8 @@ func findShutdown(s *survey, n *surveyedNode) {
 
 // checkControlledShutdown checks that a broker has not exited too early.
 //
-// Rule IL-ShutdownCompletes: A broker that can reach the controller hands over its partitions first.
+// Rule IL-ShutdownCompletes: A broker that can reach the controller hands over its partitions
+// first.
 func (o *Obligations) checkControlledShutdown(n *surveyedNode) {
 	leader, now := o.run.QuorumLeader(), o.run.World.Now()
 	stops := o.ledger.During(n.Booted(), now, disturbance.Shutdown, disturbance.Node(n.Index()))

@@ -77,8 +77,8 @@ func maxTimestamp(contents []byte) kafka.Timestamp {
 	return newest
 }
 
-// findRetention checks a leader's oldest segment. A follower deletes its last segment once the leader
-// has deleted the records. Tiered logs have their own rules.
+// findRetention checks a leader's oldest segment. A follower deletes its last segment once the
+// leader has deleted the records. Tiered logs have their own rules.
 func findRetention(s *survey, r *hostedReplica) {
 	n, l, settings := r.node, r.Log, r.node.topic(r.Topic)
 	if r.Role() == replica.Offline || l.HasOffloaded() || l.SizeBytes() == 0 {
@@ -159,7 +159,8 @@ func findExpiredProducers(s *survey, r *hostedReplica) {
 	}
 	for _, p := range r.Log.Producers() {
 		if p.TransactionStart == kafka.NoOffset && int64(n.Wall()-p.LastTimestamp) > lifetime {
-			s.owe(n, n.duration(config.RetentionCheckMs), s.together(n)+s.trustedClock(n, timerOf(lifetime)),
+			s.owe(n, n.duration(config.RetentionCheckMs),
+				s.together(n)+s.trustedClock(n, timerOf(lifetime)),
 				"keeps the expired producer %d of offset %d in %s", p.ID, p.LastOffset, r.Log.Dir())
 		}
 	}
@@ -198,8 +199,8 @@ type timersChecked struct {
 	compacted, end kafka.Offset
 }
 
-// checkTimers checks the rolls and compactions since the previous call, unless the log's settings or
-// role may have changed. These actions leave no debt, because their time is in the files.
+// checkTimers checks the rolls and compactions since the previous call, unless the log's settings
+// or role may have changed. These actions leave no debt, because their time is in the files.
 func (s *shard) checkTimers(l *watchedLog) {
 	was := l.timers
 	l.timers = timersChecked{s.Run.World.Now(), s.view.Image, l.Epoch(), l.Log.CompactedEndOffset(),

@@ -54,7 +54,8 @@ func findPreferredElection(s *survey, p decidedPartition) {
 		!s.isOnline(p.Partition, preferred.ID) || len(p.AddingReplicas) > 0 || !s.leader.isServing() {
 		return
 	}
-	if enabled, _, _ := s.leader.view.Layers().BrokerValue(config.AutoLeaderRebalance); enabled == "true" {
+	enabled, _, _ := s.leader.view.Layers().BrokerValue(config.AutoLeaderRebalance)
+	if enabled == "true" {
 		s.owe(s.leader, 1000*timerOf(min(s.leader.number(config.LeaderImbalanceCheckSeconds), 1e6))+
 			timerOf(s.leader.Quorum().Cluster.SessionMs/16),
 			s.withController(preferred)+s.unimpaired(preferred)+s.trustedClock(preferred, 0),
@@ -72,12 +73,13 @@ func findReassignment(s *survey, p decidedPartition) {
 	shrinks := len(p.AddingReplicas) < len(p.RemovingReplicas)
 	for _, id := range p.Replicas {
 		stays := !slices.Contains(p.RemovingReplicas, id)
-		if (slices.Contains(p.AddingReplicas, id) || (shrinks && stays)) && !slices.Contains(p.ISR, id) {
+		isAwaited := slices.Contains(p.AddingReplicas, id) || (shrinks && stays)
+		if isAwaited && !slices.Contains(p.ISR, id) {
 			return
 		}
 	}
-	s.owe(s.leader, 0, s.withController(), "has not completed the reassignment of %s-%d: %+v", p.topic,
-		p.id.Partition, *p.Partition)
+	s.owe(s.leader, 0, s.withController(), "has not completed the reassignment of %s-%d: %+v",
+		p.topic, p.id.Partition, *p.Partition)
 }
 
 func findIdleLeader(s *survey, p decidedPartition) {
@@ -103,7 +105,8 @@ func (s *survey) intact(n *surveyedNode, id kafka.TopicPartition) time.Duration 
 
 func findFlush(s *survey, r *hostedReplica) {
 	if flushed := r.Log.FlushedEndOffset(); flushed < r.Log.LogEndOffset() {
-		s.owe(r.node, 0, s.together(r.node), "has not flushed %s beyond offset %d", r.Log.Dir(), flushed)
+		s.owe(r.node, 0, s.together(r.node), "has not flushed %s beyond offset %d",
+			r.Log.Dir(), flushed)
 	}
 }
 
@@ -164,7 +167,8 @@ func findProposal(s *survey, r *hostedReplica) {
 	if p := r.Proposed(); p != nil && r.Leads() {
 		s.owe(r.node, 2*timerOf(r.node.Quorum().Cluster.FetchMs),
 			s.withController(r.node)+s.intact(r.node, r.Partition),
-			"awaits the change of the ISR of %s to %v in partition epoch %d", r.Log.Dir(), p.ISR, p.Version)
+			"awaits the change of the ISR of %s to %v in partition epoch %d",
+			r.Log.Dir(), p.ISR, p.Version)
 	}
 }
 
@@ -175,14 +179,15 @@ func eachFollower(find func(s *survey, leader, follower *hostedReplica)) func(*s
 			return
 		}
 		leader := s.replicaOn(f.Leader(), f.Partition)
-		if leader != nil && leader.Leads() && leader.Epoch() == f.Epoch() && leader.HasFollower(f.node.ID) {
+		if leader != nil && leader.Leads() && leader.Epoch() == f.Epoch() &&
+			leader.HasFollower(f.node.ID) {
 			find(s, leader, f)
 		}
 	})
 }
 
-// fetching is for an action that needs a follower's fetches. Those of a follower outside the ISR may
-// be throttled, or need the object store.
+// fetching is for an action that needs a follower's fetches. Those of a follower outside the ISR
+// may be throttled, or need the object store.
 func (s *survey) fetching(leader, f *hostedReplica) time.Duration {
 	mayWait := s.run.Shape.Healer != nil || leader.Log.HasOffloaded()
 	return s.together(leader.node, f.node) + s.intact(f.node, f.Partition) +
@@ -233,8 +238,8 @@ func findExpansion(s *survey, leader, f *hostedReplica) {
 // backlogLags is the multiple of replica.lag.time.max.ms that a follower gets while it fetches.
 const backlogLags = 6
 
-// findShrink finds an ISR member that lacks records, for whatever reason. The leader checks twice per
-// lag timeout.
+// findShrink finds an ISR member that lacks records, for whatever reason. The leader checks twice
+// per lag timeout.
 func findShrink(s *survey, leader, f *hostedReplica) {
 	p, flushed := s.decidedFor(leader), f.Log.FlushedEndOffset()
 	if p == nil || !slices.Contains(p.ISR, f.node.ID) || flushed >= leader.Log.LogEndOffset() {

@@ -20,7 +20,8 @@ import (
 // departureTimeout exceeds the session timeouts, record locks and request timeouts of all clients.
 const departureTimeout = 3 * time.Minute
 
-// findIdleConnections finds the connections without a request. A broker checks four times per timeout.
+// findIdleConnections finds the connections without a request. A broker checks four times per
+// timeout.
 func findIdleConnections(s *survey) {
 	for _, c := range s.requests.connections {
 		n := s.node(c.node.ID)
@@ -37,8 +38,8 @@ func findIdleConnections(s *survey) {
 	}
 }
 
-// findResources finds what a node still holds for clients that have gone. A client opens at most one
-// share session per connection.
+// findResources finds what a node still holds for clients that have gone. A client opens at most
+// one share session per connection.
 func findResources(s *survey, n *surveyedNode) {
 	if !n.isServing() || !s.run.Healed {
 		return
@@ -118,8 +119,8 @@ const (
 	timeoutMax, lifetimeMax = 30 * day, 60 * day
 )
 
-// Finish ends all clients, and waits for the nodes to remove what they have left. It must be the last
-// step of a run.
+// Finish ends all clients, and waits for the nodes to remove what they have left. It must be the
+// last step of a run.
 func (o *Obligations) Finish() {
 	r := o.run
 	if r.World.Failure() != nil || r.Cluster.Any((*harness.Node).RefusesToStart) {

@@ -22,10 +22,10 @@ import (
 // apply and data expires on time (rules T-*). Busy clients would hide a missed timer or wake-up.
 
 // Busy clients hide a missed wake-up or timer, because their next request triggers the overdue
-// work. Nor can the clients' recorded history reveal a setting that has no effect or data that is
-// never deleted. So this scenario ends a run with a single client on idle brokers. It triggers one
+// work. Nor can the clients' recorded history reveal a setting that has no effect. So this
+// scenario ends a run with a single client on idle brokers. It triggers one
 // action at a time and checks the effect against a deadline: see timeliness_long_poll.go,
-// timeliness_idle_session.go, timeliness_dynamic_configs.go and timeliness_expiry.go.
+// timeliness_idle_session.go and timeliness_dynamic_configs.go.
 const (
 	// timelinessHousekeeping is the interval of the brokers' periodic tasks during the checks.
 	timelinessHousekeeping = 100 * time.Millisecond
@@ -53,23 +53,20 @@ func CheckTimeliness(r *harness.Run) {
 	k.prepare()
 	defer r.WatchSteady()()
 	checks := []func(*task.Task){k.checkLongPoll, k.checkLongPoll, k.checkSetting, k.checkSetting,
-		k.checkSetting, k.checkSetting, k.checkRetention, k.checkRetention, k.checkCompaction,
-		k.checkProducerExpiry, k.checkOffsetExpiry, k.checkTransactionExpiry}
-	checks = append(checks, k.checkIdleSessions)
+		k.checkSetting, k.checkSetting, k.checkIdleSessions}
 	for i, check := range checks {
 		k.Topic = &harness.Topic{Name: fmt.Sprint("timely-", i)}
 		k.Do("a check of timeliness ends", func(t *task.Task) {
 			k.Create(t, false, 1, k.replicas...)
 			k.settle(t)
 			check(t)
-			k.checkTopicDeletion(t)
 		})
 	}
 }
 
 // prepare synchronizes the clocks, and restarts the brokers with short intervals.
 func (c *checker) prepare() {
-	c.advanceClocks(0)
+	c.alignClocks()
 	for _, n := range c.Run.Cluster.All {
 		if err := n.AddFlags(shape.HousekeepingSettings(timelinessHousekeeping)...); err != nil {
 			n.Fail("its settings are rejected: %v", err)
@@ -79,14 +76,14 @@ func (c *checker) prepare() {
 	c.Run.AwaitReplicas()
 }
 
-// advanceClocks sets all wall clocks to the latest of them plus d.
-func (c *checker) advanceClocks(d time.Duration) {
+// alignClocks sets all wall clocks to the latest of them.
+func (c *checker) alignClocks() {
 	machines, latest := append(c.Run.Cluster.Machines(), c.Node), c.Node.Wall()
 	for _, m := range machines {
 		latest = max(latest, m.Wall())
 	}
 	for _, m := range machines {
-		m.JumpClock(d + kafka.Milliseconds(int64(latest-m.Wall())))
+		m.JumpClock(kafka.Milliseconds(int64(latest - m.Wall())))
 	}
 }
 
@@ -102,8 +99,7 @@ func (c *checker) restart(t *task.Task, n *harness.Node, end func()) {
 	}
 }
 
-// mayRestart sometimes restarts a broker: a deadline or a setting must survive a recovery, a leader
-// change and a coordinator reload.
+// mayRestart sometimes restarts a broker: a setting must survive a recovery and a leader change.
 func (c *checker) mayRestart(t *task.Task, n *harness.Node) {
 	if !c.draw.OneIn(3) {
 		return
@@ -170,9 +166,6 @@ func (c *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopi
 	request := harness.NewProduce(check.AcksAll)
 	request.Add(c.Topic, 0, b)
 	request.SetVersion(harness.ProduceWithID)
-	if b.IsTransactional() {
-		request.TransactionID = &c.Topic.Name
-	}
 	for ; ; t.Sleep(client.RetryPause) {
 		_, response := c.CallLeader(t, c.Topic.Partition(0), &request.ProduceRequest)
 		if response, ok := response.(*kmsg.ProduceResponse); ok {

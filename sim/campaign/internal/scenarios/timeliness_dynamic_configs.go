@@ -1,7 +1,10 @@
 package scenarios
 
 import (
+	"bytes"
 	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -138,4 +141,21 @@ func (c *checker) alter(t *task.Task, through *harness.Node, kind kmsg.ConfigRes
 		reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
 		return ok && reply.Resources[0].ErrorCode == 0
 	})
+}
+
+// stores reports whether any file of the topic on a broker's disk contains a value, or is about to.
+func (c *checker) stores(n *harness.Node, value []byte) bool {
+	if r := n.Replica(c.Topic.Name, 0); r != nil && bytes.Contains(r.Log.Unwritten(), value) {
+		return true
+	}
+	for _, dir := range n.Disk().Names("") {
+		if strings.HasPrefix(dir, c.Topic.Name+"-") &&
+			slices.ContainsFunc(n.Disk().Names(dir), func(name string) bool {
+				contents, _ := n.Disk().Contents(dir + "/" + name)
+				return bytes.Contains(contents, value)
+			}) {
+			return true
+		}
+	}
+	return false
 }
