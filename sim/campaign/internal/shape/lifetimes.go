@@ -81,7 +81,8 @@ var nodeLifetimes = []lifetime{
 	{name: config.ShareUpdatesPerSnapshot, short: span{0, 10}, long: span{100, 500}, odds: often},
 	{name: config.SharePruneIntervalMs, short: span{200, 1000}, long: hours, odds: often},
 	{name: config.ShareColdSnapshotIntervalMs, short: span{500, 1500}, long: hours, odds: half},
-	{name: config.ShareWriteTimeoutMs, short: span{300, 1000}, long: hours, odds: half},
+	// This also limits a request to a share coordinator whose machine has lost power.
+	{name: config.ShareWriteTimeoutMs, short: span{300, 1000}, long: span{5000, 10_000}, odds: half},
 
 	// Logs. The topic defaults among these also apply to the coordinators' topics.
 	{name: config.RetentionCheckMs, short: span{100, 1000}, long: hours, odds: mostly},
