@@ -104,3 +104,15 @@ func TestKafkaBrokersNeedGroupVersionForTheConsumerProtocol(t *testing.T) {
 		}
 	}
 }
+
+// The last heartbeat of a process may arrive after its successor has registered.
+func TestALateHeartbeatDoesNotShutDownTheNextProcess(t *testing.T) {
+	v := View{Image: image.Empty(), Next: 10}.with([]record.Record{
+		&record.RegisterBrokerRecord{BrokerID: 1, BrokerEpoch: 5}})
+	s := NewSessions(0, time.Second, v.Image)
+	records, r := v.Heartbeat(s, 0,
+		&kmsg.BrokerHeartbeatRequest{BrokerID: 1, BrokerEpoch: 2, WantShutdown: true})
+	if code := kafka.ErrorCode(r.ErrorCode); code != kafka.ErrStaleBrokerEpoch || len(records) > 0 {
+		t.Errorf("got %v and %d records, want STALE_BROKER_EPOCH and none", code, len(records))
+	}
+}
