@@ -89,3 +89,19 @@ func TestAReplicaOnTheFullOneOfTwoDisksLeavesTheISR(t *testing.T) {
 		s.do(s.readAll)
 	}
 }
+
+// The retention check keeps its default interval of five minutes.
+func TestPartitionOpensSoonAfterSpaceIsFreed(t *testing.T) {
+	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")
+	s.steps(s.third.Disk().TakeAll)
+	s.create(s.first, "payments", int32(s.third.ID))
+	s.world.RunFor(10 * time.Second)
+	if s.third.Replica("payments", 0) != nil {
+		t.Fatal("the partition has been opened on a full disk")
+	}
+	s.third.Disk().Unsqueeze()
+	s.world.RunFor(2 * time.Second)
+	if s.third.Replica("payments", 0) == nil {
+		t.Error("the partition is still offline")
+	}
+}

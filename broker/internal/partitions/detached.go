@@ -16,6 +16,9 @@ import (
 // reopenInterval is the interval between checks for a directory that accepts new logs.
 const reopenInterval = 250 * time.Millisecond
 
+// fullDiskReopenInterval is the interval between attempts to open partitions on a full disk.
+const fullDiskReopenInterval = time.Second
+
 // dirs returns the directories that the partition's log may wait for.
 func (h *Hosted) dirs() []*storage.Dir {
 	if h.switchesTo != nil {
@@ -113,14 +116,15 @@ func (tbl *Table) adopt(t *task.Task, topic string, id kafka.TopicPartition, l *
 	})
 }
 
-// reopenLater retries the unopened partitions as soon as a directory accepts logs.
-func (tbl *Table) reopenLater() {
+// reopenLater retries the unopened partitions after a delay, once a directory accepts logs.
+func (tbl *Table) reopenLater(delay time.Duration) {
 	if tbl.reopening {
 		return
 	}
 	tbl.reopening = true
 	tbl.World.Loop.Spawn("open partitions when a directory responds", func(t *task.Task) {
-		for t.Sleep(reopenInterval); !tbl.store.AcceptsLogs(); {
+		t.Sleep(delay)
+		for !tbl.store.AcceptsLogs() {
 			t.Sleep(reopenInterval)
 		}
 		tbl.reopening = false

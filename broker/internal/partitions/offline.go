@@ -39,10 +39,13 @@ func (tbl *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err e
 	if shard.IsFullDisk(err) {
 		tbl.unopened = append(tbl.unopened, id)
 	}
-	if errors.Is(err, env.ErrHung) || errors.Is(err, env.ErrNoDescriptors) {
-		tbl.reopenLater()
-	} else if errors.Is(err, storage.ErrDetached) {
+	switch {
+	case errors.Is(err, env.ErrHung), errors.Is(err, env.ErrNoDescriptors):
+		tbl.reopenLater(reopenInterval)
+	case errors.Is(err, storage.ErrDetached):
 		tbl.detached[id] = true
+	case shard.IsFullDisk(err):
+		tbl.reopenLater(fullDiskReopenInterval)
 	}
 }
 
@@ -50,6 +53,9 @@ func (tbl *Table) markOffline(topic *image.Topic, id kafka.TopicPartition, err e
 func (tbl *Table) reportOffline(topic string, errs []error) {
 	if len(errs) == 0 || !tbl.offlineReported {
 		return
+	}
+	if tbl.retrying && shard.IsFullDisk(errs[0]) {
+		return // the first attempt has reported it
 	}
 	until := "the next restart"
 	switch {
@@ -86,6 +92,9 @@ func (tbl *Table) EndChange() {
 func (tbl *Table) retryUnopened(t *task.Task) {
 	tbl.BeginChange(t)
 	defer tbl.EndChange()
+	if tbl.Stopping {
+		return
+	}
 	var topics []kafka.TopicID
 	listed := map[kafka.TopicID]bool{}
 	for _, id := range tbl.unopened {
@@ -95,6 +104,8 @@ func (tbl *Table) retryUnopened(t *task.Task) {
 		}
 	}
 	tbl.unopened = nil
+	tbl.retrying = true
+	defer func() { tbl.retrying = false }()
 	for _, id := range topics {
 		if topic := tbl.Image.TopicByID(id); topic != nil {
 			tbl.Reopen(t, topic)

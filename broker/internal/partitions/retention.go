@@ -12,7 +12,6 @@ import (
 func (tbl *Table) RetentionLoop(t *task.Task) {
 	for {
 		tbl.awaitRetentionCheck(t)
-		tbl.retryUnopened(t)
 		tbl.reportUnlinked(t)
 		if tbl.retainDue(t); tbl.DiskError != nil {
 			return

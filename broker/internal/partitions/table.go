@@ -72,7 +72,9 @@ type Table struct {
 	offline         []error
 	offlineReported bool
 	// unopened are the partitions that failed on a full disk, and that retryUnopened retries.
+	// retrying is set while it does.
 	unopened []kafka.TopicPartition
+	retrying bool
 	// detached has the partitions whose creation or removal waits for a directory. reopening is set
 	// while reopenLater waits.
 	detached  map[kafka.TopicPartition]bool
