@@ -157,7 +157,7 @@ func (c *authClient) expireToken(t *task.Task, op *chance.Stream) {
 	now := c.Run.World.Now()
 	if err != nil && !errors.Is(err, client.ErrGone) &&
 		!expiredToken.Excuses(c.Run.World, c.Run.MayPass(lifetime, created, now)) {
-		c.Fail("%s: with a token of age %v: %v", ruleValidCredential, now.Since(created), err)
+		ruleValidCredential.fail(c.Actor, "with a token of age %v: %v", now.Since(created), err)
 	}
 	_, response = harness.Call(t, session, create)
 	if next, ok := response.(*kmsg.CreateDelegationTokenResponse); ok &&
