@@ -230,9 +230,9 @@ func (c *Checker) DiskLost(n *server.Node) {
 	delete(c.logs, n.ID)
 }
 
-// QuorumStateLost records that a node has lost its election state. That is accepted
-// only of a node that is not a controller. A controller must recover the state, so
-// it is still checked against what it announced earlier.
+// QuorumStateLost records that a node has lost its election state. That is accepted only of a node
+// that is not a controller. A controller must recover the state, so it is still checked against
+// what it announced earlier.
 func (c *Checker) QuorumStateLost(n *server.Node) {
 	if c != nil && !n.IsController() {
 		c.forgetful[n.ID] = true

@@ -44,8 +44,9 @@ func (w *causeWatcher) noteProposals(leader *harness.Node) {
 	}
 }
 
-// Exemption from isr-shrink-has-cause: If replica.lag.time.max.ms is shorter than a healthy round of
-// fetching, a follower may leave the ISR whenever it has just had records to fetch or a new leader.
+// Exemption from isr-shrink-has-cause: If replica.lag.time.max.ms is shorter than a healthy round
+// of fetching, a follower may leave the ISR whenever it has just had records to fetch, or a new
+// leader.
 var tightLagTimeout = exempt.New("tight-lag-timeout")
 
 // explainLag reports whether a follower had a reason not to catch up with its leader until now.

@@ -2,13 +2,11 @@ package checks
 
 import (
 	"errors"
-	"time"
 
 	"odradek/core/kafka"
 	"odradek/internal/testing/exempt"
 	"odradek/internal/testing/logaudit"
 	"odradek/replica"
-	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/disk"
 	"odradek/sim/internal/disturbance"
 )
@@ -31,9 +29,6 @@ var (
 	// Exemption from V-Log: The indexes and checkpoints of a damaged replica may be wrong, because a
 	// broker rebuilds them only when it reads them. The replica may also be offline.
 	damagedFiles = exempt.New("damaged-files")
-	// Exemption from V-Sweeps: A visit may be late during the probation after a clock error. Later on,
-	// it may be late by the node's jumps and their probations.
-	sweepAfterClockError = exempt.New("sweep-after-clock-error")
 )
 
 var errDirOffline = errors.New("the log directory is offline")
@@ -107,42 +102,21 @@ func (s *shard) checkLog(l *watchedLog) {
 	}
 	s.report(logRule, dir, l.files.Check(l.Log, l.Replica, s.premises()))
 	s.checkTimers(l)
-	// Recovery leaves the entries of the transaction index to the first checkpoint.
-	if synced := l.Log.SyncedEndOffset(); synced > l.recoveredEnd {
-		err := l.files.CheckAborted(synced)
-		if err != nil && unwritableIndex.Excuses(s.Run, s.wasUnwritable(on)) {
-			err = l.files.CheckAborted(0)
-		}
-		s.reportUnlessDamaged(logRule, dir, err)
-	} else {
-		s.reportUnlessDamaged(logRule, dir, l.files.CheckAborted(0))
+	indexed := l.Log.SyncedEndOffset()
+	if indexed <= l.recoveredEnd {
+		indexed = 0 // recovery leaves the entries of the transaction index to the first checkpoint
 	}
+	err := l.files.CheckAborted(indexed)
+	if err != nil && unwritableIndex.Excuses(s.Run, s.wasUnwritable(on)) {
+		err = l.files.CheckAborted(0)
+	}
+	s.reportUnlessDamaged(logRule, dir, err)
 	if max(l.checked.retention, l.checked.compaction) > s.latest {
-		s.checkSweeps(l)
+		s.report(sweepsRule, dir, l.files.CheckSweeps(l.Log, l.Replica, logaudit.Sweeps{
+			Retention: l.checked.retention, Compaction: l.checked.compaction, Now: s.latest,
+			Settings: s.settings(l.Topic), ProducerExpirationMs: s.expirationMs}))
 	}
 }
-
-func (s *shard) checkSweeps(l *watchedLog) {
-	sweeps := logaudit.Sweeps{Retention: l.checked.retention, Compaction: l.checked.compaction,
-		Now: s.latest, Settings: s.settings(l.Topic), ProducerExpirationMs: s.expirationMs}
-	err := l.files.CheckSweeps(l.Log, l.Replica, sweeps)
-	if err != nil && s.HadClockError(0) {
-		for _, jump := range s.Jumps() {
-			skipped := max(jump.To-jump.From, jump.From-jump.To) + kafka.Timestamp(probation.Milliseconds())
-			sweeps.Retention -= skipped
-			sweeps.Compaction -= skipped
-		}
-		isOnProbation := s.HadClockError(s.Run.World.Now().Plus(-probation))
-		isWithin := isOnProbation || l.files.CheckSweeps(l.Log, l.Replica, sweeps) == nil
-		if sweepAfterClockError.Excuses(s.Run, isWithin) {
-			return
-		}
-	}
-	s.report(sweepsRule, l.Log.Dir(), err)
-}
-
-// probation bounds the time from the correction of a clock until its node trusts it again.
-const probation time.Duration = shape.ClockProbation + verdictMemory
 
 // reportUnlessDamaged is report for the files of a replica.
 func (n *derivedNode) reportUnlessDamaged(r derivedRule, dir string, err error) {

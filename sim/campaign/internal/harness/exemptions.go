@@ -17,7 +17,7 @@ var (
 	corruptBatch = exempt.New("corrupt-batch")
 	// Exemption from storage-error-has-cause: A single node cannot repair a partition if its files
 	// have rotted, or those that all partitions depend on. That partition may stay offline, and
-	// retention need not apply to it.
+	// its retention and uploads may stop.
 	RottenPartition = exempt.New("rotten-partition")
 	// Exemption from acknowledged-kept: If a bit flips in the last journal frame just before a crash,
 	// a single node may lose the effects of requests that were sent before its next startup.

@@ -69,7 +69,7 @@ func (w *Tiered) Finish() {
 		if r.Shape.Nodes > 1 { // a follower keeps polling a manifest that ends within its segment
 			before[simobjects.Get] = r.Bucket.Requests[simobjects.Get]
 		}
-		if r.Bucket.Requests != before {
+		if r.Bucket.Requests != before && !w.retriesUpload() {
 			return "idle brokers still make requests"
 		}
 		return ""
@@ -96,6 +96,21 @@ func (w *Tiered) await(unfinished func() string) bool {
 	return false
 }
 
+// cannotUpload reports whether a partition may be stuck at a corrupt batch.
+func (w *Tiered) cannotUpload(dir string) bool {
+	return harness.RottenPartition.Excuses(w.run, w.run.HasRotted(dir))
+}
+
+// retriesUpload reports whether any partition may keep retrying such a batch.
+func (w *Tiered) retriesUpload() bool {
+	for _, r := range w.run.Replicas(true) {
+		if w.cannotUpload(r.Log.Dir()) {
+			return true
+		}
+	}
+	return false
+}
+
 // backlog describes a replica that has something to upload or delete, or returns "".
 func (w *Tiered) backlog() string {
 	for _, n := range w.run.Cluster.Brokers {
@@ -105,8 +120,7 @@ func (w *Tiered) backlog() string {
 		for _, shard := range n.Shards() {
 			view := controller.View{Image: shard.Metadata(), Static: n.Static}
 			for id, r := range shard.Replicas() {
-				// A corrupt batch is never uploaded.
-				if r.Log.Failed() != nil || w.run.Corruption.Affects(id) || w.run.HasRotted(r.Log.Dir()) {
+				if r.Log.Failed() != nil || w.run.Corruption.Affects(id) {
 					continue
 				}
 				if !view.IsTiered(r.Topic) && r.Log.HasOffloaded() {
@@ -115,7 +129,7 @@ func (w *Tiered) backlog() string {
 				if !view.IsTiered(r.Topic) && !isState(view, r.Topic) {
 					continue
 				}
-				if left := w.backlogOf(n, r, id, view); left != "" {
+				if left := w.backlogOf(n, r, id, view); left != "" && !w.cannotUpload(r.Log.Dir()) {
 					return fmt.Sprintf("%s on %s %s", r.Log.Dir(), n.Name(), left)
 				}
 			}
@@ -227,7 +241,9 @@ func (w *Tiered) garbage() string {
 		_, immutable := remote.ParseName(last)
 		switch {
 		case t != nil && (view.IsTiered(t.Name) || isState(view, t.Name)):
-			if p := w.partitions[dir]; immutable && (p == nil || !p.live[key]) && !w.late[key] {
+			p := w.partitions[dir]
+			isOrphan := immutable && (p == nil || !p.live[key]) && !w.late[key]
+			if isOrphan && !w.cannotUpload(t.Name+"-"+path.Base(dir)) {
 				return "the bucket has the orphan " + key
 			}
 		case w.isUnproven(&topic):
