@@ -5,11 +5,15 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 )
 
 // verdictMemory is how long a node may report a wrong clock after the correction. It needs
 // responses from the other nodes first.
 const verdictMemory = 10 * time.Second
+
+// probation bounds the time from the correction of a clock until its node trusts it again.
+const probation = shape.ClockProbation + verdictMemory
 
 // mayHaveWrongClock reports whether a leader may have reported a wrong clock since an instant.
 func (w *causeWatcher) mayHaveWrongClock(leader *harness.Node, from kafka.Instant) bool {
