@@ -17,8 +17,8 @@ type Branch struct {
 	// Event, if not nil, is injected after its transition.
 	Event *SecondEvent `json:"event,omitempty"`
 	// Follow, if not zero, makes a campaign's fault phase end this long after At. The run then skips
-	// the directed scenarios that do not depend on that phase. Quiet suspends the random faults for
-	// the rest of the phase. The world itself ignores both.
+	// its scripted scenario. Quiet suspends the random faults for the rest of the phase. The world
+	// itself ignores both.
 	Follow time.Duration `json:"follow,omitempty"`
 	Quiet  bool          `json:"quiet,omitempty"`
 	// KeepsFaultTimes leaves the times at which scheduled faults are drawn as they are. In a replay,

@@ -12,9 +12,9 @@
 // sent too early. Pauses expose timeouts and retries, and stalled shards expose races. A shutdown,
 // an isolation or a peer's crash moves leaders, coordinators and controllers.
 //
-// After a branch, the run heals and makes its usual checks, but skips the directed scenarios that
-// do not depend on the fault phase. A branch from outside that phase has no second event, because a
-// scenario's checks assume that no other fault occurs.
+// After a branch, the run heals and makes its usual checks, but skips its scripted scenario. A
+// branch from outside the fault phase has no second event, because a scenario's checks assume that
+// no other fault occurs.
 //
 // The explorer only chooses recipes and learns from outcomes; the caller executes them. Its choices
 // must depend only on its seed, the corpus and the order of those calls.

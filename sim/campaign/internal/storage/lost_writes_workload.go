@@ -19,7 +19,7 @@ import (
 // misdirects writes while reporting success.
 //
 // After the faults, an operator applies the documented remedies: an empty disk, an unclean election
-// or a backup. The runs have no bit rot, directed scenarios or UnregisterBroker, which could leave
+// or a backup. The runs have no bit rot, scenarios or UnregisterBroker, which could leave
 // the only copy of committed records on the faulty disk.
 //
 // No client check is relaxed. The node must repair itself, or refuse to start with an error that
