@@ -66,9 +66,8 @@ type groupPlan struct {
 func drawGroup(s *shape.Shape, draw *chance.Stream, index int) groupPlan {
 	p := groupPlan{id: fmt.Sprintf(oneOf(draw, "queue-%d", "queue:%d", ":a:queue:%d:"), index+1),
 		workers: 2 + int(draw.Below(2)), fromLatest: draw.OneIn(3), copiesRecords: !draw.OneIn(3),
-		fetchBytes: oneOf[int32](draw, 1, 500, 1<<20,
-			math.MaxInt32),
-		abandons: draw.OneIn(3)}
+		fetchBytes: oneOf[int32](draw, 1, 500, 1<<20, math.MaxInt32),
+		abandons:   draw.OneIn(3)}
 	p.lifetimes = shape.DrawOwnLifetimes(draw, config.GroupShareRecordLockDurationMs,
 		config.GroupShareDeliveryCountLimit, config.GroupShareRecordLocks, config.GroupShareBackoffMs,
 		config.GroupShareBackoffMaxMs)

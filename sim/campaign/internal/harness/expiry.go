@@ -73,7 +73,7 @@ func (r *Run) MayHaveExpired(name string, used kafka.Instant) bool {
 	return r.MayPass(r.Lifetime(name), used, r.World.Now())
 }
 
-// Exemption from G-OffsetStable: An offset may be gone once offsets.retention.minutes can have
+// Exemption from G-NoEarlyExpiry: An offset may be gone once offsets.retention.minutes can have
 // passed since its commit, unless a member has subscribed to its topic throughout.
 var expiredOffset = exempt.New("expired-offset")
 

@@ -14,9 +14,9 @@ const compactedOneIn = 3
 // Forever is a delete.retention.ms that outlasts all clock jumps.
 const Forever = "9223372036854775807"
 
-// drawCompaction chooses the compacted topics, with small segments and a frequent cleaner. Runs
-// that may lose records get no compacted topics, because the check for lost records looks for
-// offset gaps, which compaction also creates.
+// drawCompaction chooses the compacted topics, with small segments. Runs that may lose records get
+// no compacted topics, because the check for lost records looks for offset gaps, which compaction
+// also creates.
 func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 	if !draw.OneIn(s.Odds(compactedOneIn)) || s.MayLoseRecords() {
 		return nil

@@ -52,13 +52,13 @@ var (
 var nodeLifetimes = []lifetime{
 	// Producers and transactions.
 	{name: config.ProducerIDExpirationMs, short: span{100, 1500}, long: hours, odds: seldom},
-	{name: config.TransactionalIDExpirationMs, short: span{50, 1000}, long: hours, odds: even},
-	{name: config.TransactionCleanupIntervalMs, short: span{50, 500}, long: hours, odds: often},
+	{name: config.TransactionalIDExpirationMs, short: span{50, 1000}, long: hours, odds: half},
+	{name: config.TransactionCleanupIntervalMs, short: span{20, 300}, long: hours, odds: often},
 	{name: config.TransactionMaxTimeoutMs, short: span{1000, 3000}, long: hours, odds: seldom},
 
 	// Groups.
 	{name: config.OffsetsRetentionMinutes, short: span{1, 1}, long: span{60, math.MaxInt64},
-		odds: even, barred: needsOffsets},
+		odds: odds{1, 2, 1}, barred: needsOffsets},
 	{name: config.OffsetsRetentionCheckIntervalMs, short: span{50, 500}, long: hours, odds: half,
 		favoured: expiresOffsets},
 	{name: config.OffsetsCommitTimeoutMs, short: span{1, 50}, long: hours, odds: half,

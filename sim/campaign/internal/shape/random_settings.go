@@ -25,7 +25,7 @@ func reservedSettings() []string {
 	return []string{
 		// Addresses and identity.
 		"node.id", "listener", "advertised.", "controller.", "metrics.", "log.dir", "shards",
-		// Set elsewhere: see drawSettings, drawCompaction and Groups.
+		// Set elsewhere: see drawSettings, drawCompaction and Groups. So are those in lifetimes.go.
 		config.FlushPolicy, config.AutoCreateTopicsEnable, "message.max.", "log.cleaner.", "group.",
 		"offset",
 		// All clients must be able to connect, send requests of any size and finish.
