@@ -83,11 +83,12 @@ func (n *surveyedNode) deleteDelay(dir string) time.Duration {
 		dir = dir[:max(0, strings.LastIndexByte(dir, '.'))]
 	}
 	topic, _, _ := parseLogDir(dir)
-	return timerOf(max(n.topic(topic).FileDeleteDelayMs, n.deleteDelays[topic]))
+	return timerOf(max(n.deleteDelays[""], n.deleteDelays[topic]))
 }
 
-// noteDeleteDelays records the delays that topics override, which may change between two surveys.
+// noteDeleteDelays records the current delays, which may change between two surveys.
 func (n *surveyedNode) noteDeleteDelays() {
+	n.deleteDelays[""] = max(n.deleteDelays[""], n.number("log.segment.delete.delay.ms"))
 	for resource, settings := range n.view.Image.Configs() {
 		if text, ok := settings.Get(config.FileDeleteDelayMs); ok {
 			delay, _ := strconv.ParseInt(strings.TrimSpace(text), 10, 64) // it is valid

@@ -52,7 +52,7 @@ type surveyedProcess struct {
 	view    controller.View
 	numbers map[string]int64
 	topics  map[string]*config.TopicConfig
-	// deleteDelays holds the longest file.delete.delay.ms that each topic has had.
+	// deleteDelays holds the longest file.delete.delay.ms of each topic, and the default under "".
 	deleteDelays     map[string]int64
 	deletedInStartup []string
 	nextListing      map[string]kafka.Instant
@@ -139,9 +139,9 @@ func (n *surveyedNode) follow(metadata *image.Image) {
 	before := n.view.Image
 	n.view.Image = metadata
 	if before != metadata && (before == nil || !metadata.SharesSettings(before)) {
-		n.noteDeleteDelays()
 		n.numbers = map[string]int64{}
 		n.topics = map[string]*config.TopicConfig{}
+		n.noteDeleteDelays()
 	}
 }
 
