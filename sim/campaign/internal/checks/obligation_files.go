@@ -122,6 +122,8 @@ func (s *survey) findEntry(n *surveyedNode, d *disk.Disk, name string) {
 				s.oweFile(n, 0, "the journal file of a former shard", "journal/"+file)
 			}
 		}
+	case strings.Contains(name, ".move") && s.run.HealthySince == 0:
+		// A move may be throttled. D-MoveCompletes has waited for it once the run is healthy.
 	case strings.HasSuffix(name, "-delete"), strings.HasSuffix(name, "-future"):
 		s.oweFile(n, n.deleteDelay(name), "the directory", name)
 	case !isLog || topic == kafka.MetadataTopic:

@@ -141,19 +141,20 @@ func (o *Obligations) checkControlledShutdown(n *surveyedNode) {
 		return
 	}
 	enabled, _, _ := n.view.Layers().BrokerValue(config.ControlledShutdown)
-	b := o.run.NewestImage().Broker(n.ID)
-	if b == nil || !b.Active() || enabled == "false" || leader == n.Node {
+	decided := leader.Shard(0).ProposedMetadata()
+	if enabled == "false" || decided == nil || o.last.decided == nil ||
+		leader.Quorum().Epoch() != o.last.epoch {
 		return
 	}
-	s := &survey{Obligations: o, now: now, leader: o.node(leader.ID),
-		previous: &survey{now: stops[0].From}, lost: map[disturbance.Subject]time.Duration{}}
-	s.lost[disturbance.Node(n.Index())] = 0
-	isStable := leader.Quorum().Epoch() == o.last.epoch && o.last.decided != nil
-	if isStable && s.withController(n) == 0 && !n.Had(delaying&^disturbance.Shutdown, stops[0].From) {
-		if decided := leader.Shard(0).ProposedMetadata(); decided != nil &&
-			decided.Broker(n.ID) != nil && decided.Broker(n.ID).Active() {
-			n.Violation("IL-ShutdownCompletes", "A node completes its shutdown.",
-				"%s exits without a controlled shutdown, although the controller is healthy", n.Name())
-		}
+	if b := decided.Broker(n.ID); b == nil || !b.Active() {
+		return
+	}
+	// This survey covers the shutdown, which is no fault of its own node here.
+	s := &survey{Obligations: o, now: now, leader: o.node(leader.ID), epoch: o.last.epoch,
+		previous: &survey{now: stops[0].From, epoch: o.last.epoch},
+		lost:     map[disturbance.Subject]time.Duration{disturbance.Node(n.Index()): 0}}
+	if s.withController(n) == 0 && !n.Had(delaying&^disturbance.Shutdown, now.Plus(-lookback)) {
+		n.Violation("IL-ShutdownCompletes", "A node completes its shutdown.",
+			"%s exits without a controlled shutdown, although the controller is healthy", n.Name())
 	}
 }

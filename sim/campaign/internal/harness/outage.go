@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"time"
 
 	"odradek/sim/chance"
@@ -10,11 +11,13 @@ import (
 // Random faults follow each other too closely to show whether the healthy nodes carry on while
 // another is absent. So the fault phase of some cluster runs ends with one lasting fault.
 const (
-	outageOneIn = 3
+	outageOneIn = 2
 	// outageOnset is how long the clients get to notice the fault.
 	outageOnset = 500 * time.Millisecond
 	// outagePatience covers the default session timeout and quorum fetch timeout.
 	outagePatience = 3 * time.Second
+	// outageRestartMax bounds the wait for a restart, which fails if the quorum has no majority.
+	outageRestartMax = 6 * time.Second
 )
 
 // RunOutage stops the random faults, and takes one node or link away until settle returns. In some
@@ -31,30 +34,47 @@ func (r *Run) RunOutage(settle func(patience time.Duration)) {
 	r.World.ResetSilentConnections()
 	r.pace.inOutage = true
 	defer func() { r.pace.inOutage = false }()
-	first := draw.Below(uint64(len(nodes)))
-	absent := nodes[first]
-	other := nodes[(first+1+draw.Below(uint64(len(nodes)-1)))%uint64(len(nodes))]
-	if leader := r.QuorumLeader(); draw.OneIn(3) && leader != nil && leader != other {
-		absent = leader
+	// The quorum leader comes last, so that the cut link is between two other nodes.
+	nodes = slices.Clone(nodes)
+	for i := range nodes {
+		j := draw.Below(uint64(i + 1))
+		nodes[i], nodes[j] = nodes[j], nodes[i]
 	}
+	last := len(nodes) - 1
+	if i := slices.Index(nodes, r.QuorumLeader()); i >= 0 {
+		nodes[i], nodes[last] = nodes[last], nodes[i]
+	}
+	other, absent := nodes[0], nodes[1+draw.Below(uint64(last))]
 	switch draw.Below(4) {
 	case 0:
 		r.WithFaults(func() { r.Isolate(absent) }, fault.NetworkPartition)
 		defer r.Reconnect(absent)
 	case 1:
-		r.WithFaults(func() { r.World.Cut(absent.Node.Node, other.Node.Node) }, fault.NetworkCut)
+		r.WithFaults(func() { r.World.Cut(nodes[0].Node.Node, nodes[1].Node.Node) }, fault.NetworkCut)
 	case 2:
-		r.WithFaults(func() { absent.HoldDown(); absent.Kill() }, fault.NodeKill)
+		r.keepDown(absent, absent.Kill, fault.NodeKill)
 		defer absent.ComeBack()
 	default:
-		r.WithFaults(func() { absent.HoldDown(); absent.Stop() }, fault.NodeTerminate)
+		r.keepDown(absent, absent.Stop, fault.NodeTerminate)
 		defer absent.ComeBack()
 	}
 	r.World.RunFor(outageOnset)
 	settle(outagePatience)
-	if draw.OneIn(2) && other.StartsWithout(absent) {
-		r.WithFaults(other.Stop, fault.NodeTerminate)
-		r.World.RunFor(outageOnset)
-		settle(outagePatience)
+	if draw.OneIn(2) || !other.StartsWithout(absent) || !r.Shape.Allows(fault.NodeTerminate) {
+		return
 	}
+	process := other.Incarnations()
+	r.WithFaults(other.Stop, fault.NodeTerminate)
+	r.World.RunWhile(r.World.Now().Plus(outageRestartMax),
+		func() bool { return other.Incarnations() == process || len(other.Shards()) == 0 })
+	r.World.RunFor(outageOnset)
+	settle(outagePatience)
+}
+
+// keepDown ends a node's process until ComeBack, unless that kind of fault is disabled.
+func (r *Run) keepDown(n *Node, end func(), kind fault.Kind) {
+	r.WithFaults(func() {
+		n.HoldDown()
+		end()
+	}, kind)
 }

@@ -100,7 +100,7 @@ var nodeLifetimes = []lifetime{
 	// Metadata and replication.
 	{name: config.MetadataSnapshotBytes, short: span{2000, 64_000}, long: plenty, odds: mostly},
 	{name: "leader.imbalance.check.interval.seconds", short: span{1, 2},
-		long: span{3600, math.MaxInt64}, odds: seldom},
+		long: span{3600, math.MaxInt64}, odds: half},
 	{name: config.ReplicaFetchBytes, short: span{1024, 128 << 10}, long: plenty, odds: seldom},
 	{name: config.ReplicaFetchResponseBytes, short: span{4096, 512 << 10}, long: plenty, odds: seldom},
 
