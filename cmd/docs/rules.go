@@ -38,8 +38,8 @@ var ruleSubjects = []ruleSubject{
 	{title: "Derived state", names: "^V-",
 		intro: "These rules compare a broker's state with a recomputation from its source."},
 	{title: "Cleanup", names: "^CL-",
-		intro: "These rules require each timer to fire when the run's settings say so, during the faults\n" +
-			"too. Time counts only while the nodes that the action needs are healthy."},
+		intro: "These rules require each timer to fire when the run's settings say so, during\n" +
+			"the faults too. Time counts only while the nodes that the action needs are healthy."},
 	{title: "Several disks", names: "^D-", intro: "The workload `disks` checks these rules."},
 	{title: "Wrong clocks", names: "^CK-"},
 	{title: "Healing", names: "^H-", intro: "The workload `healing` checks these rules."},

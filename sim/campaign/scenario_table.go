@@ -170,7 +170,7 @@ func scenarioTable() []Scenario {
 		faults: kinds{fault.NodeClockJump, fault.NodeKill},
 		play:   alone(scenarios.MissetClock),
 	}, {
-		Name: "timeliness", Summary: "On idle brokers, polls, settings and expiry take effect on time.",
+		Name: "timeliness", Summary: "On idle brokers, polls and settings take effect on time.",
 		needs:  scenarios.SuitsTimeliness,
 		faults: kinds{fault.NodeClockJump, fault.NodeKill, fault.NodeTerminate},
 		stage:  last,

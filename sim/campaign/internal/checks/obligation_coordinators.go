@@ -8,7 +8,7 @@ import (
 
 	"odradek/broker"
 	"odradek/controller"
-	"odradek/core/coordinator"
+	machines "odradek/core/coordinator"
 	"odradek/core/coordinator/group"
 	"odradek/core/coordinator/sharestate"
 	"odradek/core/coordinator/txn"
@@ -89,7 +89,7 @@ func (l *requestLog) update(now kafka.Instant) {
 // surveyedCoordinator is a loaded coordinator and its partition.
 type surveyedCoordinator struct {
 	*hostedReplica
-	machine coordinator.Machine
+	machine machines.Machine
 }
 
 // transactionalID is the state of a transactional ID at a coordinator.
