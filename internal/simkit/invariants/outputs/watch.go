@@ -79,10 +79,11 @@ func (c *Checker) settle() {
 	})
 }
 
-// settleEverywhere also asks a partition's current leaders, which may have inherited its entries.
+// settleEverywhere also asks a partition's other replicas. A later leader may have committed its
+// entries, and may be a follower again by now.
 func (c *Checker) settleEverywhere(l *ledger) {
 	for _, n := range c.nodes {
-		if r := replicaOf(n, l.id); r != nil && r.Leads() {
+		if r := replicaOf(n, l.id); r != nil {
 			l.settleBy(r, c.world.Now())
 		}
 	}

@@ -14,9 +14,10 @@ type snapshotFacts struct {
 	// writtenAt is when it last wrote one, or 0. installed is set once it has received one.
 	writtenAt kafka.Instant
 	installed bool
-	// servedFrom is the applied offset when a survey first saw the process serve, and log its files.
-	servedFrom kafka.Offset
-	log        logaudit.Files
+	// countedFrom is the latest offset at which the process may have begun to count bytes, and log
+	// has its files.
+	countedFrom kafka.Offset
+	log         logaudit.Files
 }
 
 // metadataDir is the directory of the metadata log.
@@ -33,14 +34,14 @@ func findSnapshot(s *survey, n *surveyedNode) {
 		return
 	}
 	applied := n.view.Image.Provenance().LastOffset + 1
-	if facts.servedFrom == 0 || n.Had(shortages, s.previous.now) {
-		facts.servedFrom = applied
+	if facts.countedFrom == 0 || n.Had(shortages, s.previous.now) {
+		facts.countedFrom = applied
 	}
 	limit := n.number(config.MetadataSnapshotBytes)
 	if q.Log.SizeBytes() < limit || !facts.log.Read(n.Disk(), q.Log) {
 		return
 	}
-	from := facts.servedFrom
+	from := facts.countedFrom
 	for _, end := range offsetsOf(n.Disk().Names(metadataDir), ".checkpoint") {
 		from = max(from, end)
 	}

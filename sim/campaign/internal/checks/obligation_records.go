@@ -146,10 +146,18 @@ func findCompaction(s *survey, r *hostedReplica) {
 		// After a read error, the cleaner skips a log for 10 minutes.
 		mayClean := !n.Had(disturbance.DiskError, n.Booted())
 		s.owe(n, n.duration(config.CleanerBackoffMs), s.together(n)+s.intact(n, r.Partition)+
-			s.trustedClock(n, timerOf(settings.MinCompactionLagMs))+unless(mayClean),
+			s.trustedClock(n, timerOf(settings.MinCompactionLagMs))+unless(mayClean && !n.isCompacting()),
 			"has not compacted %s, of %d bytes, beyond offset %d", l.Dir(), l.SizeBytes(),
 			current.compacted).allow(&throttledCleaner, n.throttlesCleaner())
 	}
+}
+
+// isCompacting reports whether a cleaner is in a pass. As in Kafka, dirtier logs go first for as
+// long as there are any.
+func (n *surveyedNode) isCompacting() bool {
+	return slices.ContainsFunc(n.Stories(), func(story string) bool {
+		return strings.Contains(story, ": cleaner,") && !strings.HasSuffix(story, "a sleep")
+	})
 }
 
 func findExpiredProducers(s *survey, r *hostedReplica) {

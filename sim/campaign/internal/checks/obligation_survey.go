@@ -93,6 +93,9 @@ func (o *Obligations) onEvent(n *surveyedNode, kind string) {
 		n.noteStartup()
 	case "snapshot":
 		n.snapshots.writtenAt = o.run.World.Now()
+		if q := n.Quorum(); q != nil {
+			n.snapshots.countedFrom = q.HighWatermark()
+		}
 	case broker.SnapshotInstalled:
 		n.snapshots.installed = true
 	case "stopped cleanly":
