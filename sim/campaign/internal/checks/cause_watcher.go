@@ -73,15 +73,15 @@ func WatchCauses(r *harness.Run) {
 			n.AfterTurn(0, func() { w.afterTurn(n, p) })
 		}
 	})
-	r.OnEvent(func(n *harness.Node, kind, subject string) {
-		switch kind {
+	r.OnEvent(func(n *harness.Node, e harness.Event) {
+		switch e.Kind {
 		case broker.ISRChanges:
 			w.noteProposals(n)
 		case unassignedEvent:
 			p := w.processes[n]
-			p.unassigned = append(p.unassigned, unassignment{subject, w.now()})
+			p.unassigned = append(p.unassigned, unassignment{e.Subject, w.now()})
 		case replacedEvent:
-			w.checkReplacement(n, subject)
+			w.checkReplacement(n, e.Subject)
 		}
 	})
 }

@@ -63,7 +63,7 @@ type degradationProcess struct {
 	deposedAt kafka.Instant
 }
 
-// WatchDegradation enables the package's rules for all actors of a run.
+// WatchDegradation enables the rules of degradation_*.go for all actors of a run.
 func WatchDegradation(r *harness.Run, o *Obligations) {
 	c := &checker{run: r, requests: &o.requests, ledger: r.World.Trace().Disturbances,
 		control: WatchControlPlane(r), opens: disturbance.New(r.World.Now),
@@ -114,8 +114,8 @@ func (c *checker) watchOpens(n *harness.Node) {
 const stalling = disturbance.DiskSlow | disturbance.DiskFull | disturbance.NoDescriptors |
 	disturbance.Paused | disturbance.Busy
 
-func (c *checker) onEvent(n *harness.Node, kind, _ string) {
-	switch kind {
+func (c *checker) onEvent(n *harness.Node, e harness.Event) {
+	switch e.Kind {
 	case "serves":
 		c.processes[n].servesFrom = c.now()
 	case "withdrawn":

@@ -12,7 +12,7 @@ import (
 // timerSlack allows for timeouts that are rounded to milliseconds.
 const timerSlack = 5 * time.Millisecond
 
-// group tracks what could make a coordinator rebalance one group.
+// watchedGroup tracks what could make a coordinator rebalance one group.
 type watchedGroup struct {
 	// session and rebalance are the members' timeouts. A share group has no rebalance timeout.
 	session, rebalance time.Duration

@@ -52,8 +52,8 @@ func WatchDerivedState(r *harness.Run) {
 		nodes[n].boot(w.Shards.Self())
 		nodes[n].watchRetention(w)
 	})
-	r.OnEvent(func(n *harness.Node, kind, _ string) {
-		if kind == "stopped cleanly" && n.Up() && !n.Doomed() {
+	r.OnEvent(func(n *harness.Node, e harness.Event) {
+		if e.Kind == "stopped cleanly" && n.Up() && !n.Doomed() {
 			nodes[n].checkShutdown()
 		}
 	})

@@ -166,7 +166,7 @@ func WatchObligations(r *harness.Run) *Obligations {
 			}
 		})
 	})
-	r.OnEvent(func(n *harness.Node, kind, _ string) { o.onEvent(o.node(n.ID), kind) })
+	r.OnEvent(func(n *harness.Node, e harness.Event) { o.onEvent(o.node(n.ID), e.Kind) })
 	return o
 }
 

@@ -2,7 +2,6 @@ package checks
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -163,16 +162,14 @@ func (o *Obligations) expire() {
 }
 
 func expirySettings() []config.Entry {
-	number := func(name string, n int64) config.Entry {
-		return config.Entry{Name: name, Value: strconv.FormatInt(n, 10)}
-	}
-	short := cleanupHousekeeping.Milliseconds()
+	const short = cleanupHousekeeping
 	return append(shape.HousekeepingSettings(cleanupHousekeeping),
-		number(config.OffsetsRetentionMinutes, int64(lifetimeMax/time.Minute)),
-		number(config.SharePruneIntervalMs, short), number(config.MetadataSnapshotBytes, 1),
-		number(config.ConsumerMinHeartbeatIntervalMs, 1), number(config.ConsumerMinSessionTimeoutMs, 1),
-		number(config.ConsumerHeartbeatIntervalMs, short),
-		number(config.ConsumerSessionTimeoutMs, 2*short))
+		shape.Entry(config.OffsetsRetentionMinutes, int64(lifetimeMax/time.Minute)),
+		shape.Entry(config.SharePruneIntervalMs, short), shape.Entry(config.MetadataSnapshotBytes, 1),
+		shape.Entry(config.ConsumerMinHeartbeatIntervalMs, 1),
+		shape.Entry(config.ConsumerMinSessionTimeoutMs, 1),
+		shape.Entry(config.ConsumerHeartbeatIntervalMs, short),
+		shape.Entry(config.ConsumerSessionTimeoutMs, 2*short))
 }
 
 // advanceClocks sets the nodes' clocks to d after the latest time that any clock has shown.

@@ -26,7 +26,7 @@ func WatchFixedSettings(r *harness.Run) {
 			}
 		})
 		var checked *image.Image
-		r.OnEvent(func(n *harness.Node, _, _ string) {
+		r.OnEvent(func(n *harness.Node, _ harness.Event) {
 			if newest := r.NewestImage(); newest != checked {
 				checked = newest
 				checkOverrides(n, newest, e)

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
@@ -50,8 +51,6 @@ func NewAdmin(a *harness.Actor) harness.Role {
 	a.TakesCues = true
 	return d
 }
-
-func (a *admin) Finish(*task.Task) {}
 
 // setup creates the initial topics, retrying until they exist.
 func (a *admin) setup(t *task.Task) {
@@ -197,18 +196,12 @@ func (a *admin) createTemporary(t *task.Task, op *chance.Stream, name string) *h
 
 // create sends CreateTopics and records the outcome.
 func (a *admin) create(t *task.Task, op *chance.Stream, topic *harness.Topic) {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.SetVersion(7)
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = topic.Name, topic.Partitions,
-		a.Run.Shape.ReplicationFactor()
+	var settings []config.Entry
 	for _, s := range topic.Settings {
-		config := kmsg.NewCreateTopicsRequestTopicConfig()
-		config.Name, config.Value = s.Name, kmsg.StringPtr(s.Value)
-		one.Configs = append(one.Configs, config)
+		settings = append(settings, config.Entry{Name: s.Name, Value: s.Value})
 	}
-	request.Topics = append(request.Topics, one)
+	replicas := a.Run.Shape.ReplicationFactor()
+	request := harness.CreateTopic(topic.Name, topic.Partitions, replicas, settings...)
 	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.CreateTopicsResponse)
 	if !ok || len(reply.Topics) != 1 {
@@ -269,12 +262,7 @@ func (a *admin) recreate(t *task.Task, op *chance.Stream, topic *harness.Topic) 
 
 // deleteTopic deletes a topic, by its ID.
 func (a *admin) deleteTopic(t *task.Task, topic *harness.Topic) {
-	request := kmsg.NewPtrDeleteTopicsRequest()
-	request.SetVersion(6)
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	one := kmsg.NewDeleteTopicsRequestTopic()
-	one.TopicID = topic.ID
-	request.Topics = append(request.Topics, one)
+	request := harness.DeleteTopic(topic.ID)
 	sentBefore := topic.DeleteSent != check.Never
 	topic.DeleteSent = min(topic.DeleteSent, check.Event(a.Run.Recorder.Stamp()))
 	call, response := a.Call(t, request)
@@ -333,15 +321,7 @@ func (a *admin) deleteRecords(t *task.Task, op *chance.Stream) {
 		}
 		before = kafka.Offset(op.Below(uint64(end.Offset) + 1))
 	}
-	request := kmsg.NewPtrDeleteRecordsRequest()
-	request.SetVersion(harness.DrawVersion(op, 0, 2))
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	group := kmsg.NewDeleteRecordsRequestTopic()
-	group.Topic = target.Name
-	one := kmsg.NewDeleteRecordsRequestTopicPartition()
-	one.Partition, one.Offset = partition, int64(before)
-	group.Partitions = append(group.Partitions, one)
-	request.Topics = append(request.Topics, group)
+	request := harness.DeleteRecords(harness.DrawVersion(op, 0, 2), target.Name, partition, before)
 	called := a.Run.Recorder.Stamp()
 	id := target.Partition(partition)
 	conn := a.Client.Leader(t, id)

@@ -35,19 +35,13 @@ func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
 	at := settingKey{[]string{"", brokerID}[op.Below(2)],
 		[]string{config.CompressionGzipLevel, config.CompressionZstdLevel,
 			"replica.alter.log.dirs.io.max.bytes.per.second"}[op.Below(3)]}
-	value := fmt.Sprint(1 + op.Below(9))
-	change := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	change.Name, change.Value = at.name, &value
+	value := new(fmt.Sprint(1 + op.Below(9)))
 	if op.OneIn(3) {
-		change.Op, change.Value = kmsg.IncrementalAlterConfigOpDelete, nil
+		value = nil
 	}
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.SetVersion(harness.DrawVersion(op, 0, 1))
-	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: at.broker,
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	request := harness.AlterConfig(harness.DrawVersion(op, 0, 1), kmsg.ConfigResourceTypeBroker,
+		at.broker, at.name, value)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok || reply.Resources[0].ErrorCode != 0 {
 		a.defaults.inDoubt = true
 		if ok && harness.RejectsChange(kafka.ErrorCode(reply.Resources[0].ErrorCode)) {
@@ -59,8 +53,8 @@ func (a *admin) changeDefault(t *task.Task, op *chance.Stream) {
 		a.defaults.values = map[settingKey]string{}
 	}
 	delete(a.defaults.values, at)
-	if change.Value != nil {
-		a.defaults.values[at] = value
+	if value != nil {
+		a.defaults.values[at] = *value
 	}
 	a.checkDefaults(t, at.name, brokerID)
 }
@@ -75,8 +69,7 @@ func (a *admin) checkDefaults(t *task.Task, name, brokerID string) {
 		resource.ConfigNames = []string{name}
 		request.Resources = append(request.Resources, resource)
 	}
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.DescribeConfigsResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}

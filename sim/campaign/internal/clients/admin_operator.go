@@ -72,8 +72,7 @@ func (a *admin) describeQuorum(t *task.Task, op *chance.Stream) {
 	request.SetVersion(harness.DrawVersion(op, 0, 2))
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: kafka.MetadataTopic,
 		Partitions: make([]kmsg.DescribeQuorumRequestTopicPartition, 1)}}
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.DescribeQuorumResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}
@@ -171,23 +170,16 @@ func (a *admin) alterUnknownSetting(t *task.Task, op *chance.Stream) {
 		a.checkUnknownSetting(t, broker, name)
 		return
 	}
-	change := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	change.Name, change.Op = name, kmsg.IncrementalAlterConfigOpDelete
+	var value *string
 	next := isNotSet
 	if o.settingState == isNotSet {
-		change.Op, change.Value = kmsg.IncrementalAlterConfigOpSet, kmsg.StringPtr("secret")
+		value = new("secret")
 		next = isSet
 	}
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.SetVersion(harness.DrawVersion(op, 0, 1))
-	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-	resource.ResourceType = kmsg.ConfigResourceTypeBroker
-	resource.ResourceName = fmt.Sprint(a.operator.broker)
-	resource.Configs = append(resource.Configs, change)
-	request.Resources = append(request.Resources, resource)
+	request := harness.AlterConfig(harness.DrawVersion(op, 0, 1), kmsg.ConfigResourceTypeBroker,
+		fmt.Sprint(o.broker), name, value)
 	o.settingState = isInDoubt
-	_, response := broker.Call(t, request)
-	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	reply, ok := harness.Ask(t, broker, request)
 	if !ok {
 		return
 	}
@@ -207,8 +199,7 @@ func (a *admin) checkUnknownSetting(t *task.Task, broker *client.Conn, name stri
 	resource.ResourceName = fmt.Sprint(a.operator.broker)
 	resource.ConfigNames = []string{name}
 	request.Resources = append(request.Resources, resource)
-	_, response := broker.Call(t, request)
-	reply, ok := response.(*kmsg.DescribeConfigsResponse)
+	reply, ok := harness.Ask(t, broker, request)
 	if !ok {
 		return
 	}

@@ -1,8 +1,6 @@
 package clients
 
 import (
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/jepsen/check"
@@ -31,19 +29,11 @@ func (a *admin) reassign(t *task.Task, op *chance.Stream) {
 // assign requests a replica assignment for a partition.
 func (a *admin) assign(t *task.Task, op *chance.Stream, broker *client.Conn, target *harness.Topic,
 	partition int32, replicas []int32) {
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.SetVersion(harness.DrawVersion(op, 0, 1))
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
-	topic.Topic = target.Name
-	topic.Partitions = []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
-		{Partition: partition, Replicas: replicas}}
-	request.Topics = append(request.Topics, topic)
+	request := harness.Reassignment(harness.DrawVersion(op, 0, 1), target.Name, partition, replicas)
 	id := target.Partition(partition)
 	before, known := a.Run.Ledger.Assigned[id]
 	a.Run.Ledger.Assigned[id] = nil
-	_, response := harness.Call(t, broker, request)
-	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	reply, ok := harness.Ask(t, broker, request)
 	if !ok {
 		return
 	}
@@ -92,18 +82,11 @@ func (a *admin) cancelReassignment(t *task.Task, op *chance.Stream) {
 	if a.Cue == nil {
 		a.assign(t, op, broker, target, partition, a.drawReplicas(op, broker.Broker()))
 	}
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.SetVersion(harness.DrawVersion(op, 0, 1))
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	topic := kmsg.NewAlterPartitionAssignmentsRequestTopic()
-	topic.Topic = target.Name
-	topic.Partitions = []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: partition}}
-	request.Topics = append(request.Topics, topic)
+	request := harness.Reassignment(harness.DrawVersion(op, 0, 1), target.Name, partition, nil)
 	id := target.Partition(partition)
 	sent, known := a.Run.Ledger.Assigned[id]
 	a.Run.Ledger.Assigned[id] = nil // unknown until a response arrives
-	_, response := harness.Call(t, broker, request)
-	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	reply, ok := harness.Ask(t, broker, request)
 	if !ok {
 		return
 	}

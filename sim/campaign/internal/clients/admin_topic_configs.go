@@ -64,17 +64,12 @@ func (a *admin) alterConfigs(t *task.Task, op *chance.Stream) {
 // changeSetting sets one setting, or deletes it if the value is "".
 func (a *admin) changeSetting(t *task.Task, op *chance.Stream, s *harness.Setting, value string,
 	target *harness.Topic) {
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.SetVersion(harness.DrawVersion(op, 0, 1))
-	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
-	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeTopic, target.Name
-	one := kmsg.NewIncrementalAlterConfigsRequestResourceConfig()
-	one.Name, one.Value = s.Name, &value
+	newValue := &value
 	if value == "" {
-		one.Op, one.Value = kmsg.IncrementalAlterConfigOpDelete, nil
+		newValue = nil
 	}
-	resource.Configs = append(resource.Configs, one)
-	request.Resources = append(request.Resources, resource)
+	request := harness.AlterConfig(harness.DrawVersion(op, 0, 1), kmsg.ConfigResourceTypeTopic,
+		target.Name, s.Name, newValue)
 	undo := s.BeginChange(value)
 	call, response := a.Call(t, request)
 	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)

@@ -20,8 +20,7 @@ func (a *admin) unregisterBroker(t *task.Task, op *chance.Stream) {
 	}
 	a.unregistered = true // set first: the request may succeed without a response
 	a.Run.Cluster.Node(kafka.BrokerID(request.BrokerID)).HaltCauses.Unregistered = true
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.UnregisterBrokerResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}

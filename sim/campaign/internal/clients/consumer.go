@@ -25,9 +25,6 @@ func NewConsumer(a *harness.Actor) harness.Role {
 	return &Consumer{Actor: a}
 }
 
-// Finish implements harness.Role.
-func (c *Consumer) Finish(*task.Task) {}
-
 // Step performs one operation.
 func (c *Consumer) Step(t *task.Task, op *chance.Stream) {
 	if len(c.cursors) == 0 || len(c.cursors) < 8 && op.OneIn(10) {

@@ -62,8 +62,7 @@ func CheckTopicConfigs(a *harness.Actor, t *task.Task, op *chance.Stream, target
 	if a.Run.Ledger.MayBeStale {
 		called = 0
 	}
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.DescribeConfigsResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}

@@ -13,30 +13,14 @@ import (
 // It reports whether that succeeded. The topic is not added to the ledger.
 func EnsureTopic(a *harness.Actor, t *task.Task, name string, partitions int32, policy string,
 	id *kafka.TopicID) bool {
-	q := kmsg.NewPtrCreateTopicsRequest()
-	q.SetVersion(7)
-	q.TimeoutMillis = harness.AdminTimeoutMillis
-	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions = name, partitions
-	one.ReplicationFactor = a.Run.Shape.ReplicationFactor()
-	for _, entry := range [][2]string{{"cleanup.policy", policy}, {"retention.ms", "-1"},
-		{"retention.bytes", "-1"}, {"max.message.bytes", "1048588"}, {"segment.ms", "300"},
-		{"min.cleanable.dirty.ratio", "0.0"}, {"delete.retention.ms", shape.Forever},
-		{"message.timestamp.type", "LogAppendTime"}} {
-		if a.Run.Shape.Fixes(entry[0]) {
-			continue
-		}
-		setting := kmsg.NewCreateTopicsRequestTopicConfig()
-		setting.Name, setting.Value = entry[0], &entry[1]
-		one.Configs = append(one.Configs, setting)
-	}
-	for _, entry := range a.Run.Shape.Tier(name, nil) {
-		one.Configs = append(one.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: entry.Name, Value: &entry.Value})
-	}
-	q.Topics = append(q.Topics, one)
-	_, response := a.Call(t, q)
-	reply, ok := response.(*kmsg.CreateTopicsResponse)
+	s := a.Run.Shape
+	settings := s.WithoutFixed(harness.Entries([][2]string{
+		{"cleanup.policy", policy}, {"retention.ms", "-1"}, {"retention.bytes", "-1"},
+		{"max.message.bytes", "1048588"}, {"segment.ms", "300"}, {"min.cleanable.dirty.ratio", "0.0"},
+		{"delete.retention.ms", shape.Forever}, {"message.timestamp.type", "LogAppendTime"}}))
+	settings = append(settings, s.Tier(name, nil)...)
+	q := harness.CreateTopic(name, partitions, s.ReplicationFactor(), settings...)
+	reply, ok := harness.Ask(t, a.Client.Any(t), q)
 	if !ok || len(reply.Topics) != 1 {
 		return false
 	}
@@ -51,8 +35,7 @@ func FindTopic(a *harness.Actor, t *task.Task, name string, id *kafka.TopicID) b
 	one := kmsg.NewMetadataRequestTopic()
 	one.Topic = &name
 	q.Topics = append(q.Topics, one)
-	_, response := a.Call(t, q)
-	reply, ok := response.(*kmsg.MetadataResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), q)
 	if !ok || len(reply.Topics) != 1 || reply.Topics[0].ErrorCode != 0 {
 		return false
 	}
@@ -71,7 +54,6 @@ func ConfigureTopic(a *harness.Actor, t *task.Task, name string, settings [][2]s
 	}
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Resources = append(q.Resources, resource)
-	_, response := a.Call(t, q)
-	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), q)
 	return ok && len(reply.Resources) == 1 && reply.Resources[0].ErrorCode == 0
 }

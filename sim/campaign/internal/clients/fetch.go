@@ -72,6 +72,15 @@ func DrawPartitionBytes(op *chance.Stream) int32 {
 	return 1 << 20
 }
 
+// NewFetch builds a request for one cursor, which neither waits nor uses a session.
+func NewFetch(k *Cursor) *kmsg.FetchRequest {
+	request := kmsg.NewPtrFetchRequest()
+	request.SetVersion(FetchVersionMax)
+	request.MaxBytes, request.SessionEpoch = 1<<20, -1
+	AddFetch(request, k, 1<<20)
+	return request
+}
+
 // AddFetch adds a cursor's partition and offset to a request.
 func AddFetch(request *kmsg.FetchRequest, k *Cursor, bytesMax int32) {
 	one := kmsg.NewFetchRequestTopicPartition()

@@ -109,8 +109,7 @@ func (c *Consumer) available(t *task.Task, conn *client.Conn,
 	for _, k := range cursors {
 		AddFetch(request, k, 1<<20)
 	}
-	_, response := harness.Call(t, conn, request)
-	reply, ok := response.(*kmsg.FetchResponse)
+	reply, ok := harness.Ask(t, conn, request)
 	if !ok {
 		return nil, 0
 	}

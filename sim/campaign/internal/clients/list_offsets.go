@@ -20,15 +20,7 @@ func ListOffset(a *harness.Actor, t *task.Task, k *Cursor, at kafka.Timestamp,
 // become the leader.
 func ListOffsetOn(a *harness.Actor, t *task.Task, conn *client.Conn, k *Cursor, at kafka.Timestamp,
 	version int16) *kmsg.ListOffsetsResponseTopicPartition {
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.SetVersion(version)
-	request.ReplicaID = -1
-	group := kmsg.NewListOffsetsRequestTopic()
-	group.Topic = k.Topic.Name
-	one := kmsg.NewListOffsetsRequestTopicPartition()
-	one.Partition, one.Timestamp = k.Partition, int64(at)
-	group.Partitions = append(group.Partitions, one)
-	request.Topics = append(request.Topics, group)
+	request := harness.ListOffsets(version, k.Topic.Name, k.Partition, at)
 	committed, epoch := kafka.Offset(0), kafka.LeaderEpoch(0)
 	if v := a.Run.Commits; v != nil {
 		committed, epoch = v.Committed(k.Topic.Partition(k.Partition))

@@ -86,8 +86,6 @@ func NewModelClient(a *harness.Actor) harness.Role {
 	return e
 }
 
-func (c *modelClient) Finish(*task.Task) {}
-
 // usesAPI reports whether the client uses an API.
 func (c *modelClient) usesAPI(key int16) bool {
 	return slices.ContainsFunc(c.apis, func(api wire.API) bool { return api.Key == key })

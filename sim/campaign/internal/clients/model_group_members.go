@@ -12,10 +12,8 @@ import (
 	"odradek/sim/model/ask"
 )
 
-const (
-	// One out of membersEvery steps sends concurrent requests from several group members.
-	membersEvery = 4
-)
+// One out of membersEvery steps sends concurrent requests from several group members.
+const membersEvery = 4
 
 // stepMembers sends concurrent member requests on separate connections and waits for all
 // responses.

@@ -134,8 +134,7 @@ func (p *idempotentProducer) Finish(t *task.Task) {
 func (p *idempotentProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.SetVersion(harness.DrawVersion(op, 0, 5))
-	_, response := p.Call(t, request)
-	reply, ok := response.(*kmsg.InitProducerIDResponse)
+	reply, ok := harness.Ask(t, p.Client.Any(t), request)
 	if !ok || reply.ErrorCode != 0 {
 		return false
 	}
@@ -412,12 +411,9 @@ func (p *idempotentProducer) checkAdmissionOrder(one *pendingBatch, conn *client
 // drop removes a completed batch from its queue.
 func (p *idempotentProducer) drop(one *pendingBatch) {
 	s := one.stream
-	for i := range s.unacked {
-		if s.unacked[i] == one {
-			s.unacked = append(s.unacked[:i], s.unacked[i+1:]...)
-			p.unacked--
-			return
-		}
+	if i := slices.Index(s.unacked, one); i >= 0 {
+		s.unacked = append(s.unacked[:i], s.unacked[i+1:]...)
+		p.unacked--
 	}
 }
 

@@ -29,8 +29,6 @@ func (p *Producers) NewPlain(a *harness.Actor) harness.Role {
 	return &plainProducer{Actor: a, shared: p}
 }
 
-func (p *plainProducer) Finish(*task.Task) {}
-
 // plainBatch is a batch that a plain producer is sending.
 type plainBatch struct {
 	topic     *harness.Topic

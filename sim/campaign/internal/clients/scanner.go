@@ -18,13 +18,7 @@ import (
 // Scanner reads all partitions after the faults have ended.
 type Scanner struct {
 	*harness.Actor
-	// wanted is set while a scan is requested.
-	wanted bool
-	// longPollWanted requests the check in scanner_long_poll.go.
-	longPollWanted bool
-	// idleWanted requests the check in scanner_idle.go.
-	idleWanted bool
-	rounds     int
+	rounds int
 	// before and after run on the scanner's task, before and after each scan reads the topics.
 	before, after ScanStep
 }
@@ -34,48 +28,24 @@ type ScanStep func(t *task.Task, op *chance.Stream, a *harness.Actor)
 
 // NewScanner adds the scanner to a run. Each scan calls before, reads all topics and calls after.
 func NewScanner(r *harness.Run, before, after ScanStep) *Scanner {
-	s := &Scanner{before: before, after: after}
-	s.Actor = r.AddAuxiliary("scanner", s.loop)
-	return s
+	return &Scanner{Actor: r.AddInspector("scanner"), before: before, after: after}
 }
 
 // Scan reads every partition once and records the result in the history.
-func (s *Scanner) Scan() {
-	s.wanted = true
-	s.Run.Await("everything was read once", harness.StepTimeout, func() bool { return !s.wanted })
-}
+func (s *Scanner) Scan() { s.Inspect("everything was read once", harness.StepTimeout, s.scan) }
 
-func (s *Scanner) loop(t *task.Task) {
-	for {
-		for !s.wanted {
-			if s.longPollWanted {
-				s.awaitCluster(t)
-				s.waitForRecords(t)
-				s.Client.Close()
-				s.longPollWanted = false
-			}
-			if s.idleWanted {
-				s.awaitCluster(t)
-				s.stayIdle(t)
-				s.Client.Close()
-				s.idleWanted = false
-			}
-			t.Sleep(harness.PollInterval)
+func (s *Scanner) scan(t *task.Task) {
+	s.rounds++
+	op := chance.New(uint64(s.rounds), "scan")
+	s.awaitCluster(t)
+	CheckTopics(s.Actor, t, &op)
+	s.before(t, &op, s.Actor)
+	for _, one := range s.Run.Ledger.Topics {
+		if !one.ID.IsZero() {
+			s.scanTopic(t, &op, one)
 		}
-		s.rounds++
-		op := chance.New(uint64(s.rounds), "scan")
-		s.awaitCluster(t)
-		CheckTopics(s.Actor, t, &op)
-		s.before(t, &op, s.Actor)
-		for _, one := range s.Run.Ledger.Topics {
-			if !one.ID.IsZero() {
-				s.scanTopic(t, &op, one)
-			}
-		}
-		s.after(t, &op, s.Actor)
-		s.Client.Close()
-		s.wanted = false
 	}
+	s.after(t, &op, s.Actor)
 }
 
 // awaitCluster waits until the cluster is reachable.
@@ -118,8 +88,7 @@ func (s *Scanner) topicExists(t *task.Task, target *harness.Topic) bool {
 	one := kmsg.NewMetadataRequestTopic()
 	one.TopicID = target.ID
 	request.Topics = append(request.Topics, one)
-	_, response := s.Call(t, request)
-	reply, ok := response.(*kmsg.MetadataResponse)
+	reply, ok := harness.Ask(t, s.Client.Any(t), request)
 	return ok && len(reply.Topics) == 1 && reply.Topics[0].ErrorCode == 0
 }
 
@@ -198,10 +167,9 @@ func (s *Scanner) scanPartition(t *task.Task, op *chance.Stream, k *Cursor) bool
 
 // scanFetch returns a fetch at a cursor that does not wait for records.
 func scanFetch(op *chance.Stream, k *Cursor) *kmsg.FetchRequest {
-	request := kmsg.NewPtrFetchRequest()
+	request := NewFetch(k)
 	request.SetVersion(harness.DrawVersion(op, fetchWithID, FetchVersionMax))
-	request.MaxBytes, request.SessionEpoch = 50<<20, -1
-	AddFetch(request, k, 1<<20)
+	request.MaxBytes = 50 << 20
 	return request
 }
 

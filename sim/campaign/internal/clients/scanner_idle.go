@@ -8,10 +8,11 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/client"
 )
 
-// Some client state on a broker expires only after minutes of inactivity. So a scenario ends with
+// Some client state on a broker expires only after minutes of inactivity. So a scenario adds
 // 15 minutes in which only one client is present.
 
 const (
@@ -22,14 +23,11 @@ const (
 )
 
 // CheckIdleTimeouts checks the expiry of idle connections and fetch sessions.
-func (s *Scanner) CheckIdleTimeouts() {
-	r := s.Run
-	s.idleWanted = true
-	r.Await("a client was quiet", 2*idleTimeout, func() bool { return !s.idleWanted })
-}
+func (s *Scanner) CheckIdleTimeouts() { s.Inspect("a client was quiet", 2*idleTimeout, s.stayIdle) }
 
 // stayIdle checks which fetch sessions and connections survive inactivity.
 func (s *Scanner) stayIdle(t *task.Task) {
+	s.awaitCluster(t)
 	quiet, busy := s.dial(t), s.dial(t)
 	if quiet == nil || busy == nil {
 		return
@@ -110,8 +108,7 @@ func (s *Scanner) fetchIn(t *task.Task, conn *client.Conn, session, epoch int32,
 	for partition := range partitions {
 		AddFetch(request, &Cursor{Topic: s.Run.Ledger.Topics[0], Partition: partition}, 1)
 	}
-	_, response := conn.Call(t, request)
-	reply, ok := response.(*kmsg.FetchResponse)
+	reply, ok := harness.Ask(t, conn, request)
 	if !ok {
 		return 0, kafka.ErrNetworkException
 	}

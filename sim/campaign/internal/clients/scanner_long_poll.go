@@ -30,14 +30,12 @@ func (s *Scanner) CheckLongPoll() {
 	if r.World.Failure() != nil || r.Cluster.RefusesToStart() || r.Shape.BitRot {
 		return
 	}
-	s.longPollWanted = true
-	r.Await("the long poll completes", harness.StepTimeout, func() bool {
-		return !s.longPollWanted
-	})
+	s.Inspect("the long poll completes", harness.StepTimeout, s.waitForRecords)
 }
 
 // waitForRecords checks that a waiting fetch completes in time.
 func (s *Scanner) waitForRecords(t *task.Task) {
+	s.awaitCluster(t)
 	target := s.Run.Ledger.Permanent()
 	if target == nil {
 		return
@@ -69,11 +67,9 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, re
 	if conn == nil {
 		return 0, false
 	}
-	request := kmsg.NewPtrFetchRequest()
-	request.SetVersion(FetchVersionMax)
-	request.MaxBytes, request.MinBytes, request.SessionEpoch = 1<<20, 1, -1
+	request := NewFetch(k)
+	request.MinBytes = 1
 	request.MaxWaitMillis = int32(longPollWait.Milliseconds())
-	AddFetch(request, k, 1<<20)
 	waiting, reader := conn.Send(request, true), s.Client
 	defer reader.Close()
 	t.Sleep(harness.PollInterval)
@@ -93,10 +89,7 @@ func (s *Scanner) waitForRecord(t *task.Task, k *Cursor) (late time.Duration, re
 // writeOne writes a record and advances the cursor past it. The write is not recorded in the
 // history, because no scan follows that would read it.
 func (s *Scanner) writeOne(t *task.Task, k *Cursor) bool {
-	s.Count++
-	b, _ := s.Run.Builder.Build(client.Origin{Client: uint32(s.Process), Operation: s.Count},
-		client.Shape{Records: 1, ValueBytes: 20, Keys: true, Few: k.Topic.Compacted,
-			Timestamp: s.World.Clock.Wall()}, client.Anonymous())
+	b := s.BuildBatch(client.Shape{Records: 1, ValueBytes: 20, Keys: true, Few: k.Topic.Compacted})
 	request := harness.NewProduce(check.AcksAll)
 	request.Add(k.Topic, 0, b)
 	op := chance.New(uint64(s.rounds), "write one")

@@ -2,7 +2,6 @@ package clients
 
 import (
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -13,7 +12,9 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
+	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
+	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/client"
 )
 
@@ -71,26 +72,16 @@ func (o *TopicOwner) CallController(t *task.Task, request kmsg.Request) kmsg.Res
 
 // Create creates the topic on the given nodes, with the first as leader.
 func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...*harness.Node) {
-	request := kmsg.NewPtrCreateTopicsRequest()
-	request.SetVersion(7)
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	one := kmsg.NewCreateTopicsRequestTopic()
-	one.Topic, one.NumPartitions, one.ReplicationFactor = o.Topic.Name, -1, -1
+	settings := harness.Entries(append([][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
+		{config.MinInsyncReplicas, fmt.Sprint(minISR)}, {config.RetentionMs, "-1"},
+		{"message.timestamp.type", "CreateTime"}, {config.CompressionType, config.CompressionProducer},
+		{shape.TimestampAfterMax, shape.Forever}}, o.Settings...))
+	request := harness.CreateTopic(o.Topic.Name, -1, -1, o.Run.Shape.WithoutFixed(settings)...)
+	one := &request.Topics[0]
 	for i := range int32(max(o.Partitions, 1)) {
 		one.ReplicaAssignment = append(one.ReplicaAssignment,
 			kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: i, Replicas: NodeIDs(replicas)})
 	}
-	for _, s := range append([][2]string{{config.UncleanLeaderElection, fmt.Sprint(unclean)},
-		{config.MinInsyncReplicas, fmt.Sprint(minISR)}, {config.RetentionMs, "-1"},
-		{"message.timestamp.type", "CreateTime"}, {config.CompressionType, config.CompressionProducer},
-		{"message.timestamp.after.max.ms", fmt.Sprint(math.MaxInt64)}}, o.Settings...) {
-		if o.Run.Shape.Fixes(s[0]) {
-			continue
-		}
-		one.Configs = append(one.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: s[0], Value: kmsg.StringPtr(s[1])})
-	}
-	request.Topics = append(request.Topics, one)
 	for o.Topic.ID.IsZero() {
 		response := &o.CallController(t, request).(*kmsg.CreateTopicsResponse).Topics[0]
 		switch code := kafka.ErrorCode(response.ErrorCode); {
@@ -107,11 +98,7 @@ func (o *TopicOwner) Create(t *task.Task, unclean bool, minISR int, replicas ...
 
 // Reassign reassigns the partition to the given nodes.
 func (o *TopicOwner) Reassign(to ...*harness.Node) {
-	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	request.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: o.Topic.Name,
-		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
-			{Replicas: NodeIDs(to)}}}}
+	request := harness.Reassignment(0, o.Topic.Name, 0, NodeIDs(to))
 	o.Do("the partition is assigned", func(t *task.Task) {
 		for ; ; t.Sleep(client.RetryPause) {
 			response := o.CallController(t, request).(*kmsg.AlterPartitionAssignmentsResponse)
@@ -132,21 +119,14 @@ func NodeIDs(nodes []*harness.Node) (ids []int32) {
 
 // NextBatch builds a batch of a few records.
 func (o *TopicOwner) NextBatch() batch.Batch {
-	o.Count++
-	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
-		client.Shape{Records: 1 + int(o.Count%3), ValueBytes: 30, Timestamp: o.World.Clock.Wall()},
-		client.Anonymous())
-	return slices.Clone(b)
+	return o.BuildBatch(client.Shape{Records: 1 + int((o.Count+1)%3), ValueBytes: 30})
 }
 
 // WriteBatch retries a batch until a leader accepts it. It reports false if replication timed out.
 func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
-	request := harness.NewProduce(acks)
-	request.Add(o.Topic, 0, b)
-	request.SetVersion(harness.ProduceWithID)
+	request := harness.ProduceOne(acks, o.Topic, 0, b)
 	for {
-		_, response := o.CallLeader(t, o.Topic.Partition(0), &request.ProduceRequest)
-		if response, ok := response.(*kmsg.ProduceResponse); ok {
+		if response, ok := harness.Ask(t, o.Client.Leader(t, o.Topic.Partition(0)), request); ok {
 			switch code := kafka.ErrorCode(harness.ProduceResult(response, o.Topic, 0).ErrorCode); {
 			case code == kafka.None, code == kafka.ErrRequestTimedOut:
 				return code == kafka.None
@@ -165,10 +145,7 @@ func (o *TopicOwner) WriteBatch(t *task.Task, b batch.Batch, acks int16) bool {
 
 // Delete retries DeleteTopics until it succeeds, and closes the client's connections.
 func (o *TopicOwner) Delete(t *task.Task) {
-	request := kmsg.NewPtrDeleteTopicsRequest()
-	request.SetVersion(6)
-	request.TimeoutMillis = harness.AdminTimeoutMillis
-	request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: o.Topic.ID})
+	request := harness.DeleteTopic(o.Topic.ID)
 	for {
 		response := o.CallController(t, request).(*kmsg.DeleteTopicsResponse)
 		switch kafka.ErrorCode(response.Topics[0].ErrorCode) {
@@ -178,4 +155,20 @@ func (o *TopicOwner) Delete(t *task.Task) {
 		}
 		t.Sleep(client.RetryPause)
 	}
+}
+
+// Configure retries a change of the topic's settings until it succeeds.
+func (o *TopicOwner) Configure(t *task.Task, settings [][2]string) {
+	for !ConfigureTopic(o.Actor, t, o.Topic.Name, settings) {
+		t.Sleep(client.RetryPause)
+	}
+}
+
+// Commit writes the batches that next returns, until one is committed. what names the task.
+func (o *TopicOwner) Commit(what string, next func() batch.Batch) {
+	o.Do(what, func(t *task.Task) {
+		for !o.WriteBatch(t, next(), check.AcksAll) {
+			t.Sleep(client.RetryPause)
+		}
+	})
 }

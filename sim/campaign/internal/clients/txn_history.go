@@ -22,7 +22,7 @@ func (w *workload) history() *transactions.History {
 }
 
 // HistoryOf returns the transactions of a run as they were last checked, or else all of them,
-// without scans. It returns nil if the workloads do not include that of Add.
+// without scans. It returns nil if the workloads do not include the transactional one.
 func HistoryOf(workloads []harness.Workload) *transactions.History {
 	for _, one := range workloads {
 		if w, ok := one.(*workload); ok {

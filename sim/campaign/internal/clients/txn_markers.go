@@ -7,6 +7,7 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 )
 
@@ -26,8 +27,7 @@ func (p *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition
 	marker.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: transacted,
 		Partitions: []int32{partition}}}
 	q.Markers = append(q.Markers, marker)
-	_, response := p.CallLeader(t, p.shared.transactedPartition(partition), q)
-	reply, ok := response.(*kmsg.WriteTxnMarkersResponse)
+	reply, ok := harness.Ask(t, p.Client.Leader(t, p.shared.transactedPartition(partition)), q)
 	if ok && len(reply.Markers) == 1 && reply.Markers[0].Topics[0].Partitions[0].ErrorCode ==
 		int16(kafka.None) {
 		p.Violation("P-CoordinatorFenced", "A partition rejects the markers of a former coordinator.",

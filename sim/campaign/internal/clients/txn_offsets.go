@@ -112,13 +112,7 @@ func (p *txnProducer) commit(t *task.Task, op *chance.Stream, q *kmsg.TxnOffsetC
 	q.Topics = []kmsg.TxnOffsetCommitRequestTopic{{Topic: transacted, TopicID: p.shared.transactedID,
 		Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{part}}}
 	return p.retry(t, func() kafka.ErrorCode {
-		conn := p.Client.Coordinator(t, q.Group, harness.DrawVersion(op, 0, 6))
-		if conn == nil {
-			return kafka.ErrNetworkException
-		}
-		defer conn.Close()
-		_, response := conn.Call(t, q)
-		reply, ok := response.(*kmsg.TxnOffsetCommitResponse)
+		reply, ok := p.callGroup(t, op, q.Group, q).(*kmsg.TxnOffsetCommitResponse)
 		if !ok || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 			return kafka.ErrNetworkException
 		}

@@ -19,8 +19,7 @@ func (p *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 	b batch.Batch, old bool) kafka.ErrorCode {
 	q := p.produceRequest(op, topic, to, b, old)
 	code := p.retry(t, func() kafka.ErrorCode {
-		_, response := p.CallLeader(t, to, q)
-		reply, ok := response.(*kmsg.ProduceResponse)
+		reply, ok := harness.Ask(t, p.Client.Leader(t, to), q)
 		if !ok || len(reply.Topics) != 1 || len(reply.Topics[0].Partitions) != 1 {
 			return kafka.ErrNetworkException
 		}

@@ -110,8 +110,7 @@ func (f *transformer) heartbeat(t *task.Task, op *chance.Stream, epoch int32) bo
 		q.Topics = append(q.Topics, kmsg.ConsumerGroupHeartbeatRequestTopic{
 			TopicID: f.shared.transactedID, Partitions: f.assigned})
 	}
-	_, response := conn.Call(t, q)
-	reply, ok := response.(*kmsg.ConsumerGroupHeartbeatResponse)
+	reply, ok := harness.Ask(t, conn, q)
 	switch {
 	case !ok || epoch < 0:
 		return false // after a lost response or a leave, keep the old epoch and assignment (a zombie)

@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/jepsen/check/transactions"
-	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -87,9 +85,8 @@ func (v *verifier) awaitComplete(t *task.Task, id string) {
 			return
 		}
 	}
-	actual := fmt.Sprintf("after %v the state of %s is %s", stableTimeout, id, state)
-	v.Run.World.FailWith(&sim.Failure{Who: v.Name, Reason: "TL-TxnCompletes: " + actual, Came: actual,
-		Rule: "TL-TxnCompletes", Expected: "A prepared transaction eventually completes."})
+	v.Violation("TL-TxnCompletes", "A prepared transaction eventually completes.",
+		"after %v the state of %s is %s", stableTimeout, id, state)
 }
 
 // hashed converts records to their form in the history.
@@ -150,8 +147,7 @@ func stableOffset(t *task.Task, conn *client.Conn, group string, partition int32
 	q.SetVersion(7)
 	q.Group, q.RequireStable = group, true
 	q.Topics = []kmsg.OffsetFetchRequestTopic{{Topic: transacted, Partitions: []int32{partition}}}
-	_, response := conn.Call(t, q)
-	reply, ok := response.(*kmsg.OffsetFetchResponse)
+	reply, ok := harness.Ask(t, conn, q)
 	if !ok || reply.ErrorCode != 0 || len(reply.Topics) != 1 ||
 		reply.Topics[0].Partitions[0].ErrorCode != 0 {
 		return 0, false
@@ -184,16 +180,9 @@ func (v *verifier) readCommitted(t *task.Task, topic string, partition kafka.Top
 // endOf returns a partition's read_uncommitted end offset.
 func (v *verifier) endOf(t *task.Task, topic string, partition kafka.TopicPartition,
 	until kafka.Instant) int64 {
-	q := kmsg.NewPtrListOffsetsRequest()
-	q.SetVersion(1)
-	q.ReplicaID = -1
-	one := kmsg.NewListOffsetsRequestTopicPartition()
-	one.Partition, one.Timestamp = int32(partition.Partition), int64(kafka.LatestTimestamp)
-	q.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: topic,
-		Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
+	q := harness.ListOffsets(1, topic, int32(partition.Partition), kafka.LatestTimestamp)
 	for ; t.Now() < until; t.Sleep(harness.PollInterval) {
-		_, response := v.CallLeader(t, partition, q)
-		reply, ok := response.(*kmsg.ListOffsetsResponse)
+		reply, ok := harness.Ask(t, v.Client.Leader(t, partition), q)
 		if ok && len(reply.Topics) == 1 && reply.Topics[0].Partitions[0].ErrorCode == 0 {
 			return reply.Topics[0].Partitions[0].Offset
 		}

@@ -51,17 +51,17 @@ func AddTransactions(r *harness.Run) harness.Workload {
 
 // aimFaults lets the simulator inject a fault right after a node has written transactional records,
 // markers or transaction state.
-func aimFaults(n *harness.Node, kind, subject string) {
-	switch kind {
+func aimFaults(n *harness.Node, e harness.Event) {
+	switch e.Kind {
 	case broker.Appends:
 		if n.Run.Shape.Nodes < 2 {
 			n.HasNews() // lets a fault follow the append; in cluster runs the harness does this
 		}
-		if subject == transacted || subject == derived {
+		if e.Subject == transacted || e.Subject == derived {
 			n.HasWritten()
 		}
 	case coordinators.Writes:
-		if subject == kafka.TransactionStateTopic {
+		if e.Subject == kafka.TransactionStateTopic {
 			n.HasWritten()
 		}
 	case broker.EndsTransaction:

@@ -77,8 +77,6 @@ func (c *groupClient) deleteOffset(t *task.Task, op *chance.Stream) {
 	c.member.DeleteOffset(t, op, topic.Partition(int32(op.Below(uint64(topic.Partitions)))))
 }
 
-func (c *groupClient) Finish(*task.Task) {}
-
 // followPhase consumes or stops the member, depending on the phase, without misbehaving.
 func (c *groupClient) followPhase(t *task.Task) {
 	switch c.shared.phase {

@@ -33,34 +33,27 @@ func (w *Consumers) trackCoordinators() {
 			host.loadEnded()
 			host.coordinates = nil
 		}
-		world.Trace = consumerLoadTrace{world.Trace, host}
+	})
+	w.run.OnEvent(func(n *harness.Node, e harness.Event) {
+		if e.Subject == kafka.ConsumerOffsetsTopic {
+			w.hosts[slices.Index(nodes, n)].onEvent(e.Kind, kafka.Partition(e.A))
+		}
 	})
 }
 
-// consumerLoadTrace records coordinator loads.
-type consumerLoadTrace struct {
-	env.Trace
-	node *coordinatorHost
-}
-
-// Event implements env.Trace.
-func (l consumerLoadTrace) Event(kind, subject string, a, b int64) {
-	if subject == kafka.ConsumerOffsetsTopic {
-		record, partition := l.node.shared.groupRecord, kafka.Partition(a)
-		switch kind {
-		case coordinators.Loads:
-			l.node.coordinatorStarted(partition)
-		case coordinators.Ends:
-			l.node.coordinates = slices.DeleteFunc(l.node.coordinates,
-				func(p kafka.Partition) bool { return p == partition })
-			l.node.loadEnded(partition)
-		case coordinators.Loaded:
-			loads := l.node.shared.loadsOf(partition)
-			loads.Reloads = append(loads.Reloads, record.Event())
-			l.node.loadEnded(partition)
-		}
+func (h *coordinatorHost) onEvent(kind string, partition kafka.Partition) {
+	switch kind {
+	case coordinators.Loads:
+		h.coordinatorStarted(partition)
+	case coordinators.Ends:
+		h.coordinates = slices.DeleteFunc(h.coordinates,
+			func(p kafka.Partition) bool { return p == partition })
+		h.loadEnded(partition)
+	case coordinators.Loaded:
+		loads := h.shared.loadsOf(partition)
+		loads.Reloads = append(loads.Reloads, h.shared.groupRecord.Event())
+		h.loadEnded(partition)
 	}
-	l.Trace.Event(kind, subject, a, b)
 }
 
 // activeLoad identifies a load in progress and its entry in the group history.

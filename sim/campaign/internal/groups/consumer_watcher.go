@@ -21,30 +21,15 @@ import (
 type watcher struct {
 	*harness.Actor
 	shared *Consumers
-	// job is the current job, or nil.
-	job   func(t *task.Task)
-	polls uint32
+	polls  uint32
 }
 
 // settlePoll is the interval between stability checks.
 const settlePoll = 20 * time.Millisecond
 
-// serve is the watcher's task: it runs one job after another.
-func (w *watcher) serve(t *task.Task) {
-	for {
-		for w.job == nil {
-			t.Sleep(harness.PollInterval)
-		}
-		w.job(t)
-		w.Client.Close()
-		w.job = nil
-	}
-}
-
 // do runs a job on the watcher.
 func (w *Consumers) do(what string, job func(t *task.Task)) {
-	w.watch.job = job
-	w.run.Await(what, harness.StepTimeout, func() bool { return w.watch.job == nil })
+	w.watch.Inspect(what, harness.StepTimeout, job)
 }
 
 func (w *watcher) next() chance.Stream {
@@ -166,13 +151,9 @@ const timePerRecord = 10 * time.Millisecond
 
 // recordsLeft returns the number of committed records that the partitions still hold.
 func recordsLeft(r *harness.Run, partitions []kafka.TopicPartition) (count int64) {
-	for _, n := range r.Cluster.Brokers {
-		for _, shard := range n.Shards() {
-			for id, replica := range shard.Replicas() {
-				if replica.Leads() && slices.Contains(partitions, id) {
-					count += int64(replica.HighWatermark() - replica.Log.LogStartOffset())
-				}
-			}
+	for id, leader := range r.Replicas(true) {
+		if slices.Contains(partitions, id) {
+			count += int64(leader.HighWatermark() - leader.Log.LogStartOffset())
 		}
 	}
 	return count

@@ -54,8 +54,7 @@ func AddConsumers(r *harness.Run) *Consumers {
 
 // AddWatcher adds the auxiliary client that inspects the groups after the faults.
 func (w *Consumers) AddWatcher() {
-	w.watch = &watcher{shared: w}
-	w.watch.Actor = w.run.AddAuxiliary("watcher", w.watch.serve)
+	w.watch = &watcher{Actor: w.run.AddInspector("watcher"), shared: w}
 }
 
 // Start begins the clock jumps that expire committed offsets.
@@ -124,12 +123,10 @@ func (w *Consumers) newGroupRecord() *member.Record {
 	return &member.Record{
 		History: groups.History{MayExpire: r.OffsetMayExpire,
 			Rules: groups.Rules{Expires: true, Vanishes: r.Shape.MayDeleteGroups()}},
-		Operation: func(process int, called int64) check.Operation {
-			return r.Recorder.Operation(process, called)
-		},
-		Event:  func() check.Event { return check.Event(r.Recorder.Stamp()) },
-		Letter: r.Shape.Groups.Suffix,
-		Now:    func() time.Duration { return r.World.Now().Since(0) },
+		Operation: r.Recorder.Operation,
+		Event:     func() check.Event { return check.Event(r.Recorder.Stamp()) },
+		Letter:    r.Shape.Groups.Suffix,
+		Now:       func() time.Duration { return r.World.Now().Since(0) },
 	}
 }
 

@@ -133,8 +133,7 @@ func (f *fuzzer) fetchSimple(op *chance.Stream, topic *harness.Topic) kmsg.Reque
 // about to become the coordinator.
 func (f *fuzzer) listGroups(t *task.Task, conn *client.Conn) {
 	q := kmsg.NewPtrListGroupsRequest()
-	_, response := conn.Call(t, q)
-	list, ok := response.(*kmsg.ListGroupsResponse)
+	list, ok := harness.Ask(t, conn, q)
 	if code := kafka.ErrorCode(0); ok {
 		if code = kafka.ErrorCode(list.ErrorCode); code != kafka.None && !harness.IsNoCoordinator(code) {
 			f.Fail("ListGroups returned %v", code)

@@ -22,7 +22,7 @@ import (
 // fuzzer acts as all members of a group, one group at a time. The members mix both protocols, as
 // during a migration, and send invalid regular expressions, unparsable subscriptions, oversized
 // assignments and other members' IDs. Packages consumergroups and modelcheck check exact responses;
-// the fuzzer makes only the checks listed in the package comment.
+// the fuzzer makes only the checks in fuzz_checks.go.
 type fuzzer struct {
 	*harness.Actor
 	// name is the current group's ID. left is the number of steps until the fuzzer starts a new
@@ -96,7 +96,7 @@ func DrawFuzzers(s *shape.Shape) {
 	policies := []string{"bidirectional", "bidirectional", "upgrade", "downgrade", "disabled"}
 	if draw.OneIn(2) {
 		policy := oneOf(&draw, policies...)
-		s.Settings = append(s.Settings, setting(config.ConsumerMigrationPolicy, policy))
+		s.Settings = append(s.Settings, shape.Entry(config.ConsumerMigrationPolicy, policy))
 	}
 }
 

@@ -152,10 +152,7 @@ func (o *queueOperator) read(t *task.Task, of *topic, partition int32, from kafk
 
 func (o *queueOperator) listOffset(t *task.Task, of *topic, partition int32,
 	at kafka.Timestamp) (kafka.Offset, bool) {
-	q, p := kmsg.NewPtrListOffsetsRequest(), kmsg.NewListOffsetsRequestTopicPartition()
-	q.Version, p.Partition, p.Timestamp = 7, partition, int64(at)
-	q.Topics = []kmsg.ListOffsetsRequestTopic{
-		{Topic: of.Name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}
+	q := harness.ListOffsets(7, of.Name, partition, at)
 	_, response := o.CallLeader(t, of.partition(partition), q)
 	if !succeeded(response) {
 		return kafka.NoOffset, false

@@ -54,14 +54,8 @@ func (o *queueOperator) setup(t *task.Task) {
 }
 
 func (o *queueOperator) create(t *task.Task, target *topic) bool {
-	one := kmsg.CreateTopicsRequestTopic{Topic: target.Name, NumPartitions: target.Partitions,
-		ReplicationFactor: int16(min(3, o.Run.Shape.Nodes))}
-	for _, entry := range target.Settings {
-		one.Configs = append(one.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: entry.Name, Value: &entry.Value})
-	}
-	q := &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: harness.AdminTimeoutMillis,
-		Topics: []kmsg.CreateTopicsRequestTopic{one}}
+	replicas := int16(min(3, o.Run.Shape.Nodes))
+	q := harness.CreateTopic(target.Name, target.Partitions, replicas, target.Settings...)
 	return o.apply(t, q, kafka.ErrTopicAlreadyExists) &&
 		clients.FindTopic(o.Actor, t, target.Name, &target.id)
 }
@@ -137,10 +131,9 @@ func (o *queueOperator) deleteRecords(t *task.Task, op *chance.Stream) {
 	for i := range start {
 		l.entries[i].Removable = true
 	}
-	_, response := o.CallLeader(t, o.shared.jobs.partition(partition), &kmsg.DeleteRecordsRequest{
-		Version: 2, TimeoutMillis: 100, Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: jobsTopic,
-			Partitions: []kmsg.DeleteRecordsRequestTopicPartition{
-				{Partition: partition, Offset: int64(start)}}}}})
+	q := harness.DeleteRecords(2, jobsTopic, partition, start)
+	q.TimeoutMillis = 100
+	_, response := o.CallLeader(t, o.shared.jobs.partition(partition), q)
 	o.Run.Sometimes(harness.JobsDeleted, succeeded(response))
 }
 
@@ -152,10 +145,7 @@ func (o *queueOperator) moveLeader(t *task.Task, op *chance.Stream) {
 	for i := int32(op.Below(uint64(nodes))); len(replicas) < int(min(3, nodes)); i++ {
 		replicas = append(replicas, 1+i%nodes)
 	}
-	o.Call(t, &kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: harness.AdminTimeoutMillis,
-		Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: name,
-			Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
-				{Partition: partition, Replicas: replicas}}}}})
+	o.Call(t, harness.Reassignment(0, name, partition, replicas))
 	o.Call(t, &kmsg.ElectLeadersRequest{Version: 2, TimeoutMillis: harness.AdminTimeoutMillis,
 		Topics: []kmsg.ElectLeadersRequestTopic{{Topic: name, Partitions: []int32{partition}}}})
 }

@@ -37,13 +37,13 @@ func DrawQueues(s *shape.Shape) {
 		s.ShareGroups = 2
 	}
 	s.Settings = append(s.Settings,
-		setting("group.share.min.record.lock.duration.ms", lockMin),
-		setting("group.share.min.session.timeout.ms", 1),
-		setting("group.share.min.heartbeat.interval.ms", 1),
-		setting(config.ShareSessionTimeoutMs, sessionTimeout),
-		setting(config.ShareHeartbeatIntervalMs, sessionTimeout/6),
-		setting(config.ShareTopicPartitions, 1+draw.Below(3)),
-		setting(config.ShareTopicCompressionCodec, oneOf(&draw, 0, 0, 0, 2)))
+		shape.Entry("group.share.min.record.lock.duration.ms", lockMin),
+		shape.Entry("group.share.min.session.timeout.ms", 1),
+		shape.Entry("group.share.min.heartbeat.interval.ms", 1),
+		shape.Entry(config.ShareSessionTimeoutMs, sessionTimeout),
+		shape.Entry(config.ShareHeartbeatIntervalMs, sessionTimeout/6),
+		shape.Entry(config.ShareTopicPartitions, 1+draw.Below(3)),
+		shape.Entry(config.ShareTopicCompressionCodec, oneOf(&draw, 0, 0, 0, 2)))
 }
 
 // groupPlan is the configuration of a share group and its workers.
@@ -84,41 +84,35 @@ func drawGroup(s *shape.Shape, draw *chance.Stream, index int) groupPlan {
 }
 
 func (p *groupPlan) settings() []config.Entry {
-	all := append(slices.Clone(p.lifetimes), setting(config.GroupShareBackoffMultiplier, p.Multiplier))
+	all := append(slices.Clone(p.lifetimes),
+		shape.Entry(config.GroupShareBackoffMultiplier, p.Multiplier))
 	if !p.fromLatest {
-		all = append(all, setting(config.GroupShareAutoOffsetReset, "earliest"))
+		all = append(all, shape.Entry(config.GroupShareAutoOffsetReset, "earliest"))
 	}
 	if p.ReadCommitted {
-		all = append(all, setting(config.GroupShareIsolationLevel, "read_committed"))
+		all = append(all, shape.Entry(config.GroupShareIsolationLevel, "read_committed"))
 	}
 	if p.DeadLetters {
-		all = append(all, setting(config.GroupDeadLetterTopic, deadLetterTopic),
-			setting(config.GroupDeadLetterCopyRecord, p.copiesRecords))
+		all = append(all, shape.Entry(config.GroupDeadLetterTopic, deadLetterTopic),
+			shape.Entry(config.GroupDeadLetterCopyRecord, p.copiesRecords))
 	}
 	return all
 }
 
 // drawTopics chooses the source topic and the dead-letter topic.
 func drawTopics(draw *chance.Stream, compacted bool) (jobs, deadLetters shape.Topic) {
-	anyTime := setting("message.timestamp.after.max.ms", int64(math.MaxInt64))
+	anyTime := shape.Entry("message.timestamp.after.max.ms", int64(math.MaxInt64))
 	jobs = shape.Topic{Name: jobsTopic, Partitions: 1 + int32(draw.Below(3)), Compacted: compacted,
-		Settings: append(shape.DrawSegments(draw), anyTime, setting(config.RetentionMs, -1))}
+		Settings: append(shape.DrawSegments(draw), anyTime, shape.Entry(config.RetentionMs, -1))}
 	if jobs.Compacted {
-		jobs.Settings = append(jobs.Settings, setting(config.CleanupPolicy, "compact,delete"),
-			setting(config.MinCleanableDirtyRatio, 0), setting(config.DeleteRetentionMs, shape.Forever))
+		jobs.Settings = append(jobs.Settings, shape.Entry(config.CleanupPolicy, "compact,delete"),
+			shape.Entry(config.MinCleanableDirtyRatio, 0),
+			shape.Entry(config.DeleteRetentionMs, shape.Forever))
 	}
 	return jobs, shape.Topic{Name: deadLetterTopic, Partitions: 1 + int32(draw.Below(2)),
-		Settings: []config.Entry{anyTime, setting(config.DeadLetterEnable, true),
-			setting(config.RetentionMs, deadLetterRetention),
-			setting("max.message.bytes", oneOf(draw, 700, 8000))}}
-}
-
-// setting formats a configuration entry. A duration is given in milliseconds.
-func setting(name string, value any) config.Entry {
-	if d, ok := value.(time.Duration); ok {
-		value = d.Milliseconds()
-	}
-	return config.Entry{Name: name, Value: fmt.Sprint(value)}
+		Settings: []config.Entry{anyTime, shape.Entry(config.DeadLetterEnable, true),
+			shape.Entry(config.RetentionMs, deadLetterRetention),
+			shape.Entry("max.message.bytes", oneOf(draw, 700, 8000))}}
 }
 
 func oneOf[T any](draw *chance.Stream, choices ...T) T {

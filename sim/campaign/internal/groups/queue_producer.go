@@ -44,9 +44,6 @@ func (p *producer) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Finish implements harness.Role.
-func (p *producer) Finish(*task.Task) {}
-
 func (w *queueWorkload) drawPartition(op *chance.Stream) int32 {
 	return int32(op.Below(uint64(w.jobs.Partitions)))
 }

@@ -35,29 +35,17 @@ type term struct {
 	leaderEpoch      kafka.LeaderEpoch
 }
 
-// queueLoadTrace wraps a broker's trace, to notify the workload whenever the broker loads a share
-// partition.
-type queueLoadTrace struct {
-	env.Trace
-	shared *queueWorkload
-	node   *harness.Node
-}
-
-// Event implements env.Trace.
-func (l queueLoadTrace) Event(kind, subject string, a, b int64) {
-	l.Trace.Event(kind, subject, a, b)
-	switch {
-	case kind == loadedEvent:
-		l.shared.beginTerm(l.node, subject, int32(a))
-	case kind == coordinators.Writes && subject == kafka.ShareGroupStateTopic:
-		l.node.HasWritten() // makes this moment a target for faults
-	}
-}
-
 func (w *queueWorkload) watchNodes() {
 	w.terms = terms{current: map[termKey]term{}, lost: map[kafka.BrokerID][]*queues.Fetch{}}
-	w.run.OnBoot(func(n *harness.Node, world *env.World) {
-		world.Trace = queueLoadTrace{world.Trace, w, n}
+	w.run.OnEvent(func(n *harness.Node, e harness.Event) {
+		switch {
+		case e.Kind == loadedEvent:
+			w.beginTerm(n, e.Subject, int32(e.A))
+		case e.Kind == coordinators.Writes && e.Subject == kafka.ShareGroupStateTopic:
+			n.HasWritten() // makes this moment a target for faults
+		}
+	})
+	w.run.OnBoot(func(n *harness.Node, _ *env.World) {
 		for _, f := range w.terms.lost[n.ID] {
 			f.Return = check.Event(w.run.Recorder.Stamp())
 		}

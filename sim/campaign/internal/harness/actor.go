@@ -40,6 +40,8 @@ type Actor struct {
 	paused       task.Signal
 	// naps is nil unless Outlive has found a short lifetime.
 	naps *napper
+	// job is set during Inspect.
+	job func(*task.Task)
 
 	// The role's constructor may set the remaining fields.
 
@@ -91,6 +93,27 @@ func (r *Run) AddAuxiliary(name string, main func(*task.Task)) *Actor {
 	return a
 }
 
+// AddInspector adds an auxiliary client that is idle except during Inspect.
+func (r *Run) AddInspector(name string) (a *Actor) {
+	a = r.AddAuxiliary(name, func(t *task.Task) {
+		for {
+			for a.job == nil {
+				t.Sleep(PollInterval)
+			}
+			a.job(t)
+			a.Client.Close()
+			a.job = nil
+		}
+	})
+	return a
+}
+
+// Inspect runs a job on an inspector, and waits until it has ended and closed its connections.
+func (a *Actor) Inspect(what string, limit time.Duration, job func(*task.Task)) {
+	a.job = job
+	a.Run.Await(what, limit, func() bool { return a.job == nil })
+}
+
 // AddScripted adds a client that a scenario drives with Do, and waits until it has booted.
 func (r *Run) AddScripted(name string) *Actor {
 	a := &Actor{Run: r, Name: name, Process: len(r.actors) + 2}
@@ -119,6 +142,9 @@ func (a *Actor) boot(w *env.World) {
 func (a *Actor) NewClient() *client.Client {
 	return client.New(a.Options(), a.Run.Cluster.Bootstrap()...)
 }
+
+// Finish implements Role for the roles that embed an Actor and leave nothing in flight.
+func (*Actor) Finish(*task.Task) {}
 
 // main is the actor's task.
 func (a *Actor) main(t *task.Task) {

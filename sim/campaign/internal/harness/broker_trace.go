@@ -25,7 +25,7 @@ func (n *Node) onEvent(e cluster.Event) {
 		}
 	}
 	for _, hook := range r.hooks.event {
-		hook(n, e.Kind, e.Subject)
+		hook(n, e)
 	}
 	if e.Subject == kafka.ConsumerOffsetsTopic || e.Subject == kafka.TransactionStateTopic ||
 		e.Subject == kafka.ShareGroupStateTopic {

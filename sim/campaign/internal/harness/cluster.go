@@ -92,13 +92,6 @@ func (c *Cluster) RefusesToStart() bool {
 // Node.detectUnsealedCorruption.
 func (c *Cluster) LossAllowed() bool { return c.Any(func(n *Node) bool { return n.endCorrupt }) }
 
-// heal records the end of the faults.
-func (c *Cluster) heal() {
-	for _, n := range c.All {
-		n.StartsAtHeal = n.Incarnations()
-	}
-}
-
 // TaskDump describes what each broker task is waiting for.
 func (c *Cluster) TaskDump() string {
 	text := "\nblocked broker tasks:"

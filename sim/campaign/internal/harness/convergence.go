@@ -43,9 +43,9 @@ func (r *Run) AwaitConvergence(expected string, blocker func() Blocker) {
 	var left Blocker
 	converged := func() bool {
 		left = blocker()
-		return left == Blocker{} || r.Cluster.RefusesToStart()
+		return left == Blocker{}
 	}
-	r.World.RunWhile(r.World.Now().Plus(ConvergenceTimeout), func() bool { return !converged() })
+	r.Within(ConvergenceTimeout, converged)
 	if !converged() && r.World.Failure() == nil {
 		if r.QuorumLeader() == nil {
 			left = r.noQuorumLeader() // report the missing quorum leader, which explains any other blocker
@@ -107,7 +107,7 @@ func (r *Run) ReplicaBlocker(cache *BlockerCache) Blocker {
 	if reason := r.staleVoterAddress(); reason != "" {
 		return Blocker{"RL-ReconfigNotStuck", reason}
 	}
-	if v := r.LostVoter(); v != nil && r.Shape.DynamicQuorum {
+	if v := r.lostVoter(); v != nil && r.Shape.DynamicQuorum {
 		return Blockerf("RL-ReconfigNotStuck", "voter %d lost its disk but is still in the voter set",
 			v.ID)
 	}

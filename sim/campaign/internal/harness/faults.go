@@ -9,15 +9,20 @@ import (
 
 // recordDirectedFaults makes the world count and show the faults that scenarios inject.
 func (r *Run) recordDirectedFaults() {
-	note := func(who, kind, subject string) {
-		r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: who, Kind: kind, Subject: subject})
-	}
 	undeclared := func(who string, kind fault.Kind) {
 		r.Violation("faults-declared", "A scenario declares the faults that it injects.", who,
 			"the simulator injects %s outside a call of WithFaults for that kind", kind)
 	}
-	r.World.Trace().Directed = directed.New(note, undeclared)
+	r.World.Trace().Directed = directed.New(r.Note, undeclared)
 }
+
+// Note adds a line to the run's story.
+func (r *Run) Note(who, kind, subject string) {
+	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: who, Kind: kind, Subject: subject})
+}
+
+// Note adds a line about the node to the run's story.
+func (n *Node) Note(kind, subject string) { n.Run.Note(n.Name(), kind, subject) }
 
 // WithFaults calls inject unless one of the kinds is disabled. Injecting a fault outside such a
 // call fails every run, so no scenario can ignore --without. inject may run the world, but must not
@@ -55,19 +60,11 @@ func (b *Bucket) Tamper(key string, data []byte) {
 
 // Begin starts an outage.
 func (b *Bucket) Begin(o simobjects.Outage) (end func()) {
-	return b.lasting(fault.ObjectsOutage, o.Node, b.Bucket.Begin(o))
-}
-
-// SlowLink limits the bandwidth of all transfers.
-func (b *Bucket) SlowLink(bytesPerSecond int) (end func()) {
-	return b.lasting(fault.ObjectsDelay, "", b.Bucket.SlowLink(bytesPerSecond))
-}
-
-func (b *Bucket) lasting(kind fault.Kind, node string, end func()) func() {
 	const subject = "of the bucket"
-	b.faults.Set(kind, node, subject, true)
+	endOutage := b.Bucket.Begin(o)
+	b.faults.Set(fault.ObjectsOutage, o.Node, subject, true)
 	return func() {
-		b.faults.Set(kind, node, subject, false)
-		end()
+		b.faults.Set(fault.ObjectsOutage, o.Node, subject, false)
+		endOutage()
 	}
 }

@@ -43,7 +43,7 @@ func (r *Recorder) MayLackState(p *Produced) bool {
 // mayOutliveProducer reports whether an attempt to send p can have arrived after its producer had
 // expired. An attempt without a response may arrive until the brokers are healthy.
 func (r *Recorder) mayOutliveProducer(p *Produced) bool {
-	if !p.Idempotent() || p.Sends == 1 && p.Outcome == check.OK {
+	if !p.Idempotent() || (p.Sends == 1 && p.Outcome == check.OK) {
 		return false
 	}
 	by := cmp.Or(r.run.HealthySince, check.Never)

@@ -182,7 +182,7 @@ func (r *Recorder) Histories(l *Ledger) []*check.History {
 			continue // it was never sent
 		}
 		sent := p.Produce
-		if sent.Sends > 1 && r.MayLackState(p) || r.mayOutliveProducer(p) {
+		if (sent.Sends > 1 && r.MayLackState(p)) || r.mayOutliveProducer(p) {
 			sent.ProducerID = kafka.NoProducerID
 		}
 		byID[p.ID] = p

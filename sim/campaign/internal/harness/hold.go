@@ -17,7 +17,6 @@ import (
 	"odradek/sim/fault"
 	"odradek/sim/internal/directed"
 	"odradek/sim/network"
-	"odradek/sim/trace"
 )
 
 // A random delay rarely keeps a message in flight just until the epoch, ISR or registration to
@@ -102,8 +101,8 @@ func (r *Run) HoldMessages() {
 			n.AfterTurn(0, func() { h.observe(n) })
 		}
 	})
-	r.OnEvent(func(_ *Node, kind, subject string) {
-		if kind == coordinators.Writes && subject != kafka.ConsumerOffsetsTopic {
+	r.OnEvent(func(_ *Node, e Event) {
+		if e.Kind == coordinators.Writes && e.Subject != kafka.ConsumerOffsetsTopic {
 			h.writes++
 		}
 	})
@@ -245,7 +244,7 @@ func (h *holder) capture(one *hold, f network.Frame) {
 	}
 	one.state = h.relatedState(one)
 	h.run.World.Plan().Fired(fault.NetworkHold)
-	h.note(one, fault.NetworkHold.String(), one.String())
+	one.note(fault.NetworkHold.String(), one.String())
 	h.after(time.Millisecond+drawReaction(&one.pick), func() { h.provoke(one) })
 }
 
@@ -268,7 +267,7 @@ func (h *holder) provoke(one *hold) {
 	case how == 1 && canStop:
 		r.WithFaults(victim.Stop, fault.NodeTerminate)
 	case how <= 3 && !one.response && r.Shape.Allows(fault.NetworkReset):
-		h.note(one, fault.NetworkReset.String(), "behind the held "+one.String())
+		one.note(fault.NetworkReset.String(), "behind the held "+one.String())
 		one.frames[0].ResetSender()
 	}
 	r.giveCue(one.client, one.partitions, pick)
@@ -351,7 +350,7 @@ func (h *holder) release(one *hold) {
 		h.run.World.Plan().Void(fault.NetworkHold)
 		return
 	}
-	h.note(one, directed.Ends, fault.NetworkHold.String()+" "+one.String())
+	one.note(directed.Ends, fault.NetworkHold.String()+" "+one.String())
 	h.run.Sometimes(siteHoldOutlasted, one.changed)
 	for _, f := range one.frames {
 		f.Release(closeDelay)
@@ -360,13 +359,6 @@ func (h *holder) release(one *hold) {
 
 func (h *holder) after(d time.Duration, do func()) {
 	h.run.World.RunAt(h.run.World.Now().Plus(d), do)
-}
-
-// note adds a line about a hold to the story.
-func (h *holder) note(one *hold, kind, subject string) {
-	w := h.run.World
-	sender, _ := one.ends()
-	w.Trace().Alarm(trace.Note{At: w.Now(), Who: sender.Name(), Kind: kind, Subject: subject})
 }
 
 // String returns a text such as "Vote request to broker-2".
@@ -380,4 +372,10 @@ func (one *hold) String() string {
 	}
 	_, receiver := one.ends()
 	return fmt.Sprintf("%s %s to %s", one.api(), what, receiver.Name())
+}
+
+// note adds a line about a hold to the story.
+func (one *hold) note(kind, subject string) {
+	sender, _ := one.ends()
+	sender.Note(kind, subject)
 }

@@ -9,13 +9,14 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/client"
 )
 
 // hooks are the callbacks that other packages have registered. They run in registration order.
 type hooks struct {
 	boot     []func(*Node, *env.World)
-	event    []func(n *Node, kind, subject string)
+	event    []func(*Node, Event)
 	heal     []func()
 	options  []func(*Actor, *client.Options)
 	response []func(*Actor, *client.Call, kmsg.Response, time.Duration)
@@ -24,10 +25,11 @@ type hooks struct {
 // OnBoot registers f to run on each shard before a broker boots there. It may wrap w.Trace.
 func (r *Run) OnBoot(f func(n *Node, w *env.World)) { r.hooks.boot = append(r.hooks.boot, f) }
 
+// Event is a trace event of a broker.
+type Event = cluster.Event
+
 // OnEvent registers f to run after each trace event of a broker.
-func (r *Run) OnEvent(f func(n *Node, kind, subject string)) {
-	r.hooks.event = append(r.hooks.event, f)
-}
+func (r *Run) OnEvent(f func(*Node, Event)) { r.hooks.event = append(r.hooks.event, f) }
 
 // OnOptions registers f to edit the connection options of every actor.
 func (r *Run) OnOptions(f func(*Actor, *client.Options)) {

@@ -99,16 +99,6 @@ func (n *Node) crashLoops() bool {
 		!(n.Run.Shape.BitRot && cluster.IsCorruption(n.LastWord()))
 }
 
-// checkLeaks checks that a broker without clients has released its resources.
-func (n *Node) checkLeaks() {
-	if n.Connections() > 0 {
-		return // a client that died while sending a frame may still hold memory
-	}
-	if held := n.Buffered(); held != 0 {
-		n.Fail("%d bytes of requests were never released", held)
-	}
-}
-
 // Restart stops the broker in the given way. It restarts automatically.
 func (n *Node) Restart(how shape.Shutdown) {
 	r := n.Run
@@ -131,6 +121,18 @@ func (n *Node) Restart(how shape.Shutdown) {
 			r.Sometimes(PowerLossAfterStop, true)
 		}
 	}
+}
+
+// TakeDown kills the node, which stays down until ComeBack.
+func (n *Node) TakeDown() {
+	n.KeepDown()
+	n.Kill()
+}
+
+// AwaitServing runs the world until a process after the given incarnation serves.
+func (n *Node) AwaitServing(after int) {
+	n.Run.Await(n.Name()+" serves", StepTimeout,
+		func() bool { return n.Incarnations() > after && len(n.Shards()) > 0 })
 }
 
 // AwaitDown runs the world until the node's process has exited.

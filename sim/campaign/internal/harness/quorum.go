@@ -116,10 +116,10 @@ func (r *Run) staleVoterAddress() string {
 	return ""
 }
 
-// LostVoter returns an entry of the leader's voter set whose disk has been replaced, or nil. The
+// lostVoter returns an entry of the leader's voter set whose disk has been replaced, or nil. The
 // node now has a new directory ID, and is not a voter until a record in the metadata log adds it
 // again.
-func (r *Run) LostVoter() *record.VoterNode {
+func (r *Run) lostVoter() *record.VoterNode {
 	for _, leader := range r.Cluster.All {
 		q := leader.Quorum()
 		if q == nil || !q.Leads() || !q.Dynamic() {

@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"slices"
+
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
@@ -76,4 +78,21 @@ func ProduceResult(
 		}
 	}
 	return nil
+}
+
+// ProduceOne builds a request for one batch, in a version that identifies the topic by ID.
+func ProduceOne(acks int16, t *Topic, partition int32, b batch.Batch) *kmsg.ProduceRequest {
+	p := NewProduce(acks)
+	p.Add(t, partition, b)
+	p.SetVersion(ProduceWithID)
+	return &p.ProduceRequest
+}
+
+// BuildBatch builds the actor's next batch, without idempotence and with the current time.
+func (a *Actor) BuildBatch(s client.Shape) batch.Batch {
+	a.Count++
+	s.Timestamp = a.World.Clock.Wall()
+	origin := client.Origin{Client: uint32(a.Process), Operation: a.Count}
+	b, _ := a.Run.Builder.Build(origin, s, client.Anonymous())
+	return slices.Clone(b)
 }

@@ -1,11 +1,13 @@
 package harness
 
 import (
+	"context"
 	"time"
 	"unicode/utf16"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/core/wire"
 	"odradek/sim/chance"
@@ -30,6 +32,19 @@ func Call(t *task.Task, conn *client.Conn, request kmsg.Request) (*client.Call, 
 		return &client.Call{Request: request}, nil
 	}
 	return conn.Call(t, request)
+}
+
+// typedRequest is a request whose response has the type R.
+type typedRequest[R any] interface {
+	kmsg.Request
+	RequestWith(context.Context, kmsg.Requestor) (R, error)
+}
+
+// Ask is like Call, but returns the response with its own type. ok is false if there is none.
+func Ask[R any](t *task.Task, conn *client.Conn, request typedRequest[R]) (reply R, ok bool) {
+	_, response := Call(t, conn, request)
+	reply, ok = response.(R)
+	return reply, ok
 }
 
 // DrawVersion picks a version in [low, high].
@@ -77,4 +92,16 @@ func GroupPartition(id string, partitions int32) int32 {
 		return 0 // hash is 0 or math.MinInt32, which Utils.abs maps to 0
 	}
 	return max(hash, -hash) % partitions
+}
+
+// ListOffsets builds a consumer's request for one partition.
+func ListOffsets(version int16, topic string, partition int32,
+	at kafka.Timestamp) *kmsg.ListOffsetsRequest {
+	one := kmsg.NewListOffsetsRequestTopicPartition()
+	one.Partition, one.Timestamp = partition, int64(at)
+	request := kmsg.NewPtrListOffsetsRequest()
+	request.SetVersion(version)
+	request.Topics = []kmsg.ListOffsetsRequestTopic{
+		{Topic: topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}
+	return request
 }

@@ -102,6 +102,11 @@ const (
 	StepTimeout = 5 * time.Minute
 )
 
+// Within runs the world until a condition holds, and reports whether that took at most limit.
+func (r *Run) Within(limit time.Duration, holds func() bool) bool {
+	return r.World.RunWhile(r.World.Now().Plus(limit), func() bool { return !holds() })
+}
+
 // AwaitOrHeal is like Await, but ends the faults if the condition does not hold within the setup
 // time.
 func (r *Run) AwaitOrHeal(what string, holds func() bool) {
@@ -109,7 +114,7 @@ func (r *Run) AwaitOrHeal(what string, holds func() bool) {
 	if r.Shape.Nodes > 1 {
 		lasts = ClusterSetupTime
 	}
-	r.World.RunWhile(r.World.Now().Plus(lasts), func() bool { return !holds() })
+	r.Within(lasts, holds)
 	if !holds() {
 		r.Heal()
 	}
@@ -122,7 +127,9 @@ func (r *Run) Heal() {
 		hook()
 	}
 	r.World.Calm()
-	r.Cluster.heal()
+	for _, n := range r.Cluster.All {
+		n.StartsAtHeal = n.Incarnations()
+	}
 	r.Healed = true
 }
 
@@ -171,8 +178,9 @@ func (r *Run) AllDone() bool {
 // CheckLeaks checks that brokers without clients have released their resources.
 func (r *Run) CheckLeaks() {
 	for _, n := range r.Cluster.Brokers {
-		if r.World.Failure() == nil {
-			n.checkLeaks()
+		// A client that died while sending a frame may still hold memory.
+		if r.World.Failure() == nil && n.Connections() == 0 && n.Buffered() != 0 {
+			n.Fail("%d bytes of requests were never released", n.Buffered())
 		}
 	}
 }

@@ -3,15 +3,14 @@ package harness
 import (
 	"odradek/broker"
 	"odradek/broker/quorum"
+	"odradek/internal/simkit/cluster"
 	"odradek/sim/fault"
-	"odradek/sim/trace"
 )
 
 // Unmount kills the node and replaces its metadata disk with an empty mount point. The node stays
 // down until ComeBack.
 func (n *Node) Unmount() {
-	n.KeepDown()
-	n.Kill()
+	n.TakeDown()
 	n.unmounted, n.LostLogDir = n.CopyFiles(), true
 	n.Inject(fault.DiskBitRot, "the disk is not mounted", func() { n.RestoreFiles(nil) })
 }
@@ -21,8 +20,7 @@ func (n *Node) Remount() {
 	n.Kill()
 	n.Run.Maintain(func() { n.RestoreFiles(n.unmounted) })
 	n.unmounted = nil
-	n.Run.World.Trace().Alarm(trace.Note{At: n.Run.World.Now(), Who: n.Name(), Kind: "gets back",
-		Subject: "its disk"})
+	n.Note("gets back", "its disk")
 }
 
 // Quorum wraps server.Node.Quorum. It returns nil while the disk is unmounted, because the
@@ -41,3 +39,9 @@ func (n *Node) Shards() []*broker.Shard {
 	}
 	return n.Node.Shards()
 }
+
+// CopyFiles returns the contents of all files by name.
+func (n *Node) CopyFiles() map[string][]byte { return cluster.CopyFiles(n.Disk()) }
+
+// RestoreFiles replaces the disk's contents with a copy.
+func (n *Node) RestoreFiles(copied map[string][]byte) { cluster.RestoreFiles(n.Disk(), copied) }

@@ -1,8 +1,6 @@
 package healing
 
 import (
-	"slices"
-
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/metadata/config"
@@ -55,14 +53,8 @@ func (o *operator) growBallast(t *task.Task) {
 }
 
 func (o *operator) writeBallast(t *task.Task, topic *harness.Topic, partition int32) bool {
-	o.Count++
-	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
-		client.Shape{Records: 1, ValueBytes: ballastBatchBytes, Timestamp: o.World.Clock.Wall()},
-		client.Anonymous())
-	request := harness.NewProduce(check.AcksAll)
-	request.Add(topic, partition, slices.Clone(b))
-	request.SetVersion(harness.ProduceWithID)
-	_, response := o.CallLeader(t, topic.Partition(partition), &request.ProduceRequest)
-	reply, ok := response.(*kmsg.ProduceResponse)
+	b := o.BuildBatch(client.Shape{Records: 1, ValueBytes: ballastBatchBytes})
+	request := harness.ProduceOne(check.AcksAll, topic, partition, b)
+	reply, ok := harness.Ask(t, o.Client.Leader(t, topic.Partition(partition)), request)
 	return ok && harness.ProduceResult(reply, topic, partition).ErrorCode == 0
 }

@@ -14,7 +14,6 @@ import (
 	"odradek/sim/campaign/internal/checks"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/shape"
-	"odradek/sim/trace"
 )
 
 // rule is a named guarantee; see docs/reference/simulation-rules.md.
@@ -214,8 +213,7 @@ func (c change) check() {
 
 // tell adds a change to the run's story.
 func (c change) tell(who, verb, format string, args ...any) {
-	c.run.World.Trace().Alarm(trace.Note{At: c.run.World.Now(), Who: who, Kind: verb,
-		Subject: c.was.String() + " " + fmt.Sprintf(format, args...)})
+	c.run.Note(who, verb, c.was.String()+" "+fmt.Sprintf(format, args...))
 }
 
 // checkStart applies the rules for both moves and changes of the replicas' order.

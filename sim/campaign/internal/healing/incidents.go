@@ -14,7 +14,6 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
-	"odradek/sim/trace"
 )
 
 // forever is the length of a permanent outage.
@@ -53,6 +52,9 @@ func (in *incidents) begin(draw *chance.Stream) {
 	}
 }
 
+// Finish implements harness.Role.
+func (*incidents) Finish(*task.Task) {}
+
 // Step implements harness.Role.
 func (in *incidents) Step(_ *task.Task, op *chance.Stream) {
 	in.after(0, func() {
@@ -69,9 +71,6 @@ func (in *incidents) Step(_ *task.Task, op *chance.Stream) {
 		}
 	})
 }
-
-// Finish implements harness.Role.
-func (*incidents) Finish(*task.Task) {}
 
 // after calls do between the nodes' turns, unless the incidents have ended by then.
 func (in *incidents) after(d time.Duration, do func()) {
@@ -170,9 +169,9 @@ func (in *incidents) takeDown(n *harness.Node, lasts time.Duration, op *chance.S
 	in.away = append(in.away, n)
 	if lasts == forever {
 		in.lost = append(in.lost, n)
-		note(n, "is lost", "")
+		n.Note("is lost", "")
 	} else {
-		note(n, "stays down", "for "+lasts.String())
+		n.Note("stays down", "for "+lasts.String())
 		in.after(lasts, func() { in.bringBack(n) })
 	}
 	n.HoldDown()
@@ -201,7 +200,7 @@ func (in *incidents) bringBack(n *harness.Node) {
 
 func (in *incidents) join() {
 	if len(in.late) > 0 {
-		note(in.late[0], "joins the cluster", "")
+		in.late[0].Note("joins the cluster", "")
 		in.late[0].ComeBack()
 		in.late = in.late[1:]
 	}
@@ -246,11 +245,5 @@ func (in *incidents) overfill(n *harness.Node, d *disk.Disk, op *chance.Stream) 
 func occupy(n *harness.Node, d *disk.Disk, bytes int64) {
 	d.Occupy(bytes)
 	percent := bytes / share(d, 1)
-	note(n, "disk usage", fmt.Sprintf("of disk %d is now %d%%", slices.Index(n.Disks(), d), percent))
-}
-
-// note adds a line to the run's story.
-func note(n *harness.Node, kind, subject string) {
-	w := n.Run.World
-	w.Trace().Alarm(trace.Note{At: w.Now(), Who: n.Name(), Kind: kind, Subject: subject})
+	n.Note("disk usage", fmt.Sprintf("of disk %d is now %d%%", slices.Index(n.Disks(), d), percent))
 }

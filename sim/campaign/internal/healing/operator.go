@@ -56,9 +56,6 @@ func (o *operator) Step(t *task.Task, op *chance.Stream) {
 	}
 }
 
-// Finish implements harness.Role.
-func (*operator) Finish(*task.Task) {}
-
 // drawPartition prefers one that is being reassigned. It omits the topics whose names are reused.
 func (o *operator) drawPartition(op *chance.Stream) partition {
 	var all, moving []partition
@@ -95,17 +92,13 @@ func (o *operator) cancel(t *task.Task, op *chance.Stream) {
 
 // alter requests an assignment, or a cancellation if replicas is nil.
 func (o *operator) alter(t *task.Task, p partition, replicas []kafka.BrokerID) {
-	one := kmsg.AlterPartitionAssignmentsRequestTopicPartition{Partition: int32(p.id.Partition)}
+	var ids []int32
 	for _, id := range replicas {
-		one.Replicas = append(one.Replicas, int32(id))
+		ids = append(ids, int32(id))
 	}
-	q := kmsg.NewPtrAlterPartitionAssignmentsRequest()
-	q.TimeoutMillis = harness.AdminTimeoutMillis
-	q.Topics = []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: p.topic,
-		Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{one}}}
+	q := harness.Reassignment(0, p.topic, int32(p.id.Partition), ids)
 	sent := o.checker.orders.send(p.id, replicas)
-	_, response := o.Call(t, q)
-	reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse)
+	reply, ok := harness.Ask(t, o.Client.Any(t), q)
 	if ok && reply.ErrorCode == 0 && reply.Topics[0].Partitions[0].ErrorCode == 0 {
 		o.checker.orders.confirm(sent)
 	}
@@ -116,8 +109,7 @@ func (o *operator) unpin(t *task.Task, _ *chance.Stream) {
 	q.TimeoutMillis = harness.AdminTimeoutMillis
 	protocol.MarkUnpin(q)
 	o.checker.orders.unpinsInFlight++
-	_, response := o.Call(t, q)
-	if reply, ok := response.(*kmsg.AlterPartitionAssignmentsResponse); ok && reply.ErrorCode == 0 {
+	if reply, ok := harness.Ask(t, o.Client.Any(t), q); ok && reply.ErrorCode == 0 {
 		o.checker.orders.confirmUnpin()
 	}
 }

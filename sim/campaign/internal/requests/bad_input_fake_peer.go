@@ -26,8 +26,6 @@ func NewFakePeer(a *harness.Actor) harness.Role {
 	return &fakePeer{a}
 }
 
-func (f *fakePeer) Finish(*task.Task) {}
-
 func (f *fakePeer) Step(t *task.Task, op *chance.Stream) {
 	nodes := f.Run.Cluster.Brokers
 	n := nodes[op.Below(uint64(len(nodes)))]

@@ -27,8 +27,6 @@ func NewFrameFuzzer(a *harness.Actor) harness.Role {
 	return &frameFuzzer{a}
 }
 
-func (f *frameFuzzer) Finish(*task.Task) {}
-
 // Step opens a connection, misbehaves on it and closes it.
 func (f *frameFuzzer) Step(t *task.Task, op *chance.Stream) {
 	options := f.Options()

@@ -44,8 +44,6 @@ func NewProber(a *harness.Actor) harness.Role {
 	return &prober{Actor: a, apis: apis, sentStrings: map[string]bool{}}
 }
 
-func (p *prober) Finish(*task.Task) {}
-
 func (p *prober) Step(t *task.Task, op *chance.Stream) {
 	if tooMany := op.Fork("crowded"); tooMany.OneIn(oversizedOneIn) {
 		if tooMany.OneIn(4) {
@@ -117,8 +115,7 @@ func (p *prober) sendFutureVersion(t *task.Task, op *chance.Stream) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	own, _ := wire.Lookup(request.Key())
 	request.SetVersion(harness.DrawVersion(op, own.Max+1, own.Max+9))
-	_, response := p.Call(t, request)
-	reply, ok := response.(*kmsg.ApiVersionsResponse)
+	reply, ok := harness.Ask(t, p.Client.Any(t), request)
 	if ok && (kafka.ErrorCode(reply.ErrorCode) != kafka.ErrUnsupportedVersion ||
 		len(reply.ApiKeys) == 0 || reply.ApiKeys[0].MaxVersion != own.Max) {
 		p.Fail("unsupported ApiVersions v%d returned %+v", request.Version, reply)

@@ -89,10 +89,8 @@ func (c *aclClient) Finish(t *task.Task) {
 }
 
 func (c *aclClient) drawNode(op *chance.Stream) *harness.Node {
-	return drawOne(op, c.Run.Cluster.Brokers...)
+	return pick(op, c.Run.Cluster.Brokers...)
 }
-
-func drawOne[T any](op *chance.Stream, all ...T) T { return all[op.Below(uint64(len(all)))] }
 
 // change creates or deletes an ACL through one node. The user sends requests during and right after
 // the change.
@@ -130,7 +128,7 @@ func (c *aclClient) change(t *task.Task, op *chance.Stream) {
 func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 	now := c.history.latest()
 	if len(now) > int(op.Below(7)) {
-		e := drawOne(op, now...)
+		e := pick(op, now...)
 		c.history.propose(slices.DeleteFunc(slices.Clone(now), func(one aclEntry) bool {
 			return one == e
 		}))
@@ -155,9 +153,9 @@ func (c *aclClient) drawChange(op *chance.Stream) kmsg.Request {
 func drawACL(op *chance.Stream) aclEntry {
 	e := aclEntry{pattern: kmsg.ACLResourcePatternTypePrefixed,
 		permission: kmsg.ACLPermissionTypeAllow,
-		resource:   drawOne(op, kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup),
-		name:       drawOne(op, "g", "gua", "guab", guarded, guarded, "*"),
-		operation: drawOne(op, kmsg.ACLOperationAll, kmsg.ACLOperationAll, kmsg.ACLOperationRead,
+		resource:   pick(op, kmsg.ACLResourceTypeTopic, kmsg.ACLResourceTypeGroup),
+		name:       pick(op, "g", "gua", "guab", guarded, guarded, "*"),
+		operation: pick(op, kmsg.ACLOperationAll, kmsg.ACLOperationAll, kmsg.ACLOperationRead,
 			kmsg.ACLOperationWrite, kmsg.ACLOperationAlterConfigs)}
 	if !strings.HasPrefix(e.name, "g") || e.name == guarded && op.OneIn(2) {
 		e.pattern = kmsg.ACLResourcePatternTypeLiteral

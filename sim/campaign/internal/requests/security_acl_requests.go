@@ -47,7 +47,7 @@ func (c *aclClient) work(t *task.Task, op *chance.Stream, at *harness.Node) {
 		if c.Run.Shape.Traits.InterBrokerSASL {
 			all = append(all, q.callAsNode, q.describeAtController)
 		}
-		drawOne(op, all...)(t, op)
+		pick(op, all...)(t, op)
 	}
 }
 
@@ -67,7 +67,7 @@ func (p *aclProbe) checkTopic(operation kmsg.ACLOperation, code int16) {
 func (p *aclProbe) produce(t *task.Task, op *chance.Stream) {
 	content, b := client.Content{Value: fmt.Append(nil, p.serial)}, batch.NewBuilder()
 	b.Append(p.World.Clock.Wall(), nil, content.Value)
-	request := &kmsg.ProduceRequest{Version: drawOne[int16](op, 3, 12, 13), Acks: 1,
+	request := &kmsg.ProduceRequest{Version: pick[int16](op, 3, 12, 13), Acks: 1,
 		TimeoutMillis: 1000, Topics: []kmsg.ProduceRequestTopic{{Topic: guarded, TopicID: p.topic,
 			Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}}
 	if r, ok := p.call(t, request).(*kmsg.ProduceResponse); ok {
@@ -113,7 +113,7 @@ func (p *aclProbe) commit(t *task.Task, op *chance.Stream) {
 	request, partition := kmsg.NewPtrOffsetCommitRequest(), kmsg.NewOffsetCommitRequestTopicPartition()
 	partition.Offset = p.serial
 	partitions := []kmsg.OffsetCommitRequestTopicPartition{partition}
-	request.Version, request.Group = drawOne[int16](op, 2, 9, 10), guarded
+	request.Version, request.Group = pick[int16](op, 2, 9, 10), guarded
 	request.Topics = []kmsg.OffsetCommitRequestTopic{
 		{Topic: guarded, TopicID: p.topic, Partitions: partitions},
 		{Topic: "guab", TopicID: kafka.TopicID{7}, Partitions: partitions}}
@@ -142,11 +142,8 @@ func (p *aclProbe) list(t *task.Task, op *chance.Stream) {
 }
 
 func (p *aclProbe) alteration() kmsg.Request {
-	return &kmsg.IncrementalAlterConfigsRequest{
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: guarded,
-			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: guardedSetting, Value: new(fmt.Sprint(guardedSettingBase + p.serial))}}}}}
+	return harness.AlterConfig(0, kmsg.ConfigResourceTypeTopic, guarded, guardedSetting,
+		new(fmt.Sprint(guardedSettingBase+p.serial)))
 }
 
 func (p *aclProbe) alter(t *task.Task, _ *chance.Stream) {
@@ -178,7 +175,7 @@ func (p *aclProbe) alterInEnvelope(t *task.Task, _ *chance.Stream) {
 // callAsNode sends a controller a request that only nodes may send.
 func (p *aclProbe) callAsNode(t *task.Task, op *chance.Stream) {
 	fetch, _ := wire.Lookup(wire.KeyFetch)
-	api := drawOne(op, append(wire.PeerTable(), fetch, fetch, fetch)...)
+	api := pick(op, append(wire.PeerTable(), fetch, fetch, fetch)...)
 	request := harness.EmptyRequest(api.Key)
 	request.SetVersion(api.Max)
 	if _, response := harness.Call(t, p.connect(t, p.node.PeersAddress()), request); response != nil {

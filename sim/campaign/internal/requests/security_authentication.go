@@ -43,8 +43,6 @@ type authClient struct {
 
 func newAuthClient(a *harness.Actor) harness.Role { return &authClient{Actor: a} }
 
-func (c *authClient) Finish(*task.Task) {}
-
 func (c *authClient) Step(t *task.Task, op *chance.Stream) {
 	nodes := c.Run.Cluster.Brokers
 	c.node = nodes[op.Below(uint64(len(nodes)))]

@@ -77,17 +77,12 @@ func bulkSettings() [][2]string {
 }
 
 func bulkBatch(o *clients.TopicOwner) batch.Batch {
-	o.Count++
-	b, _ := o.Run.Builder.Build(client.Origin{Client: uint32(o.Process), Operation: o.Count},
-		client.Shape{Records: 1, ValueBytes: bulkBatchBytes, Timestamp: o.World.Clock.Wall()},
-		client.Anonymous())
-	return slices.Clone(b)
+	return o.BuildBatch(client.Shape{Records: 1, ValueBytes: bulkBatchBytes})
 }
 
 // catchUp restarts the follower with a backlog.
 func (l *saturatedLink) catchUp() {
-	l.b.KeepDown()
-	l.b.Kill()
+	l.b.TakeDown()
 	l.Do("a backlog is written", func(t *task.Task) {
 		for range backlogBatches {
 			l.WriteBatch(t, bulkBatch(l.TopicOwner), check.AcksLeader)
@@ -107,11 +102,9 @@ func (l *saturatedLink) overload(acks int16) {
 	until, done := r.World.Now().Plus(2*defaultLag), false
 	l.Node.Spawn(0, "overload", func(t *task.Task, _ *env.World) {
 		for conn := l.Client.Broker(t, l.a.ID); conn != nil && r.World.Now() < until; {
-			request := harness.NewProduce(acks)
-			request.Add(l.Topic, 0, bulkBatch(l.TopicOwner))
-			request.SetVersion(harness.ProduceWithID)
+			request := harness.ProduceOne(acks, l.Topic, 0, bulkBatch(l.TopicOwner))
 			request.TimeoutMillis = 30_000
-			conn.Send(&request.ProduceRequest, acks != 0)
+			conn.Send(request, acks != 0)
 			t.Sleep(time.Second * bulkBatchBytes / saturatedBandwidth / overload)
 		}
 		l.Client.Close()

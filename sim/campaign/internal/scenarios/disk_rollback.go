@@ -46,12 +46,12 @@ func (d *DiskRollback) Restore(checker *invariants.Checker) {
 		return
 	}
 	r.AwaitQuorum()
-	detectable := n.Incarnations() > d.process && n.Serves() || r.Shape.Durability.BackgroundFlush
-	recoverable := !isLastInSync(n) || detectable && r.Unreplicated() == harness.Blocker{}
-	if r.World.Failure() != nil || !othersAreMajority(n) ||
-		hasOnlyCopy(n) || !recoverable || r.Cluster.Any(func(other *harness.Node) bool {
-		return hasMoreMetadataThan(n, other)
-	}) {
+	hasRestarted := n.Incarnations() > d.process && n.Serves()
+	detectable := hasRestarted || r.Shape.Durability.BackgroundFlush
+	recoverable := !isLastInSync(n) || (detectable && r.Unreplicated() == harness.Blocker{})
+	isBehind := func(other *harness.Node) bool { return hasMoreMetadataThan(n, other) }
+	if r.World.Failure() != nil || !n.QuorumCanSpare() || hasOnlyCopy(n) || !recoverable ||
+		r.Cluster.Any(isBehind) {
 		return
 	}
 	n.Kill()

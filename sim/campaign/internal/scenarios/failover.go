@@ -19,7 +19,7 @@ import (
 )
 
 // Most replication bugs need a leader change while a particular message is in flight, which random
-// faults produce once in thousands of runs. The Failover workload scripts this on a partition with
+// faults produce once in thousands of runs. This scenario scripts such changes on a partition with
 // three replicas, each with an active consumer. The cases in failover_cases.go only try to create
 // the situation; the invariants check the outcome.
 const (
@@ -93,11 +93,8 @@ func (f *failover) heal() {
 func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 	own, k := f.NewClient(), &clients.Cursor{Topic: f.Topic}
 	for ; !f.done; t.Sleep(client.RetryPause) {
-		request := kmsg.NewPtrFetchRequest()
-		request.SetVersion(clients.FetchVersionMax)
+		request := clients.NewFetch(k)
 		request.MaxWaitMillis, request.MinBytes = 500, 1
-		request.MaxBytes, request.SessionEpoch = 1<<20, -1
-		clients.AddFetch(request, k, 1<<20)
 		_, response := harness.Call(t, own.Broker(t, n.ID), request)
 		if response, ok := response.(*kmsg.FetchResponse); ok && clients.FetchResult(response, k) != nil {
 			got, _ := clients.DecodeRecords(f.TopicOwner.Actor, f.Topic, 0,
@@ -112,21 +109,15 @@ func (f *failover) readFrom(t *task.Task, n *harness.Node) {
 // commit retries a write until it is committed. The first attempts may fail because a follower is
 // still waiting for a response on a connection that was partitioned.
 func (f *failover) commit() {
-	f.Do("a batch is committed", func(t *task.Task) {
-		for !f.WriteBatch(t, f.NextBatch(), check.AcksAll) {
-			t.Sleep(client.RetryPause)
-		}
-	})
+	f.Commit("a batch is committed", f.NextBatch)
 }
 
 // writeTo sends a node some batches with acks=1.
 func (f *failover) writeTo(n *harness.Node, batches uint64) {
 	f.Do("batches are written", func(t *task.Task) {
 		for range batches {
-			request := harness.NewProduce(check.AcksLeader)
-			request.Add(f.Topic, 0, f.NextBatch())
-			request.SetVersion(harness.ProduceWithID)
-			harness.Call(t, f.Client.Broker(t, n.ID), &request.ProduceRequest)
+			request := harness.ProduceOne(check.AcksLeader, f.Topic, 0, f.NextBatch())
+			harness.Call(t, f.Client.Broker(t, n.ID), request)
 		}
 	})
 }
@@ -142,14 +133,10 @@ func (f *failover) elect(n *harness.Node) bool {
 	f.Do("a leader is elected", func(t *task.Task) {
 		f.CallController(t, harness.PreferredElection(&f.draw, f.Topic, 0))
 	})
-	return f.within(stepTimeout, func() bool { r := f.replicaOn(n); return r != nil && r.Leads() })
-}
-
-// within runs the world until holds returns true or the limit expires, and reports whether holds
-// returned true.
-func (f *failover) within(limit time.Duration, holds func() bool) bool {
-	w := f.Run.World
-	return w.RunWhile(w.Now().Plus(limit), func() bool { return !holds() })
+	return f.Run.Within(stepTimeout, func() bool {
+		r := f.replicaOn(n)
+		return r != nil && r.Leads()
+	})
 }
 
 // replicaOn returns a node's replica of the partition, or nil.
@@ -176,7 +163,6 @@ func (f *failover) slow(x, y *harness.Node) {
 
 // takeDown kills a node, keeps it down and waits until it leaves the ISR.
 func (f *failover) takeDown(n *harness.Node) {
-	n.KeepDown()
-	n.Kill()
-	f.within(stepTimeout, func() bool { return !slices.Contains(f.partition().ISR, n.ID) })
+	n.TakeDown()
+	f.Run.Within(stepTimeout, func() bool { return !slices.Contains(f.partition().ISR, n.ID) })
 }

@@ -68,12 +68,13 @@ func (f *failover) joinEarly() {
 	f.takeDown(f.c)
 	f.slow(f.a, f.b)
 	f.writeTo(f.a, 1)
-	f.within(stepTimeout, func() bool { return leader.HighWatermark() == leader.Log.LogEndOffset() })
+	f.Run.Within(stepTimeout,
+		func() bool { return leader.HighWatermark() == leader.Log.LogEndOffset() })
 	f.cut(f.a, f.b)
 	if f.elect(f.b) {
 		f.slow(f.b, f.c)
 		f.c.ComeBack()
-		f.within(stepTimeout, func() bool { return len(f.partition().ISR) == 3 })
+		f.Run.Within(stepTimeout, func() bool { return len(f.partition().ISR) == 3 })
 	}
 }
 
@@ -87,7 +88,7 @@ func (f *failover) readDivergent() {
 	f.takeDown(f.a)
 	f.commit()
 	f.a.ComeBack()
-	f.within(stepTimeout, func() bool { return f.replicaOn(f.a) != nil })
+	f.Run.Within(stepTimeout, func() bool { return f.replicaOn(f.a) != nil })
 	f.Run.World.RunFor(time.Second)
 }
 
@@ -102,7 +103,7 @@ func (f *failover) reassignWhileDown() {
 		f.Run.World.RunFor(slowLatency)
 	} else {
 		f.Reassign(f.a, f.b)
-		if !f.within(harness.ConvergenceTimeout,
+		if !f.Run.Within(harness.ConvergenceTimeout,
 			func() bool { return len(f.partition().Replicas) == 2 }) {
 			f.Run.Violation("IL-ReassignmentCompletes", "A partition can be moved off a node that is down.",
 				"world", "%s-0 is %+v", failoverTopic, *f.partition())

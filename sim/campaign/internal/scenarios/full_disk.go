@@ -14,8 +14,7 @@ import (
 )
 
 // On a full disk each metadata change must either fail atomically or take effect. Random faults
-// rarely fill the disk during such a change, so some single-node runs fill it after the faults have
-// ended and request every kind of change.
+// rarely fill the disk during such a change, so this scenario fills it and requests every kind.
 const (
 	fullDiskRequests = 60
 	fullPrefix       = "full_"
@@ -102,10 +101,7 @@ func mustCall[R kmsg.Response](f *topicAdmin, t *task.Task, request kmsg.Request
 }
 
 func (a *topicAdmin) create(t *task.Task, name string) {
-	q := kmsg.NewPtrCreateTopicsRequest()
-	q.SetVersion(7)
-	q.TimeoutMillis = harness.AdminTimeoutMillis
-	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: name, NumPartitions: 1, ReplicationFactor: 1}}
+	q := harness.CreateTopic(name, 1, 1)
 	for _, one := range mustCall[*kmsg.CreateTopicsResponse](a, t, q).Topics {
 		if !a.rejected("CreateTopics", name, one.ErrorCode) {
 			a.topics[name] = &fullTopic{partitions: 1}
@@ -116,11 +112,7 @@ func (a *topicAdmin) create(t *task.Task, name string) {
 // collide tries to create a topic whose name differs from an existing one only in "." versus "_".
 // The broker must reject it, because the two names would collide in metric names.
 func (a *topicAdmin) collide(t *task.Task, name string) {
-	q := kmsg.NewPtrCreateTopicsRequest()
-	q.SetVersion(7)
-	q.TimeoutMillis = harness.AdminTimeoutMillis
-	q.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: strings.ReplaceAll(name, "_", "."),
-		NumPartitions: 1, ReplicationFactor: 1}}
+	q := harness.CreateTopic(strings.ReplaceAll(name, "_", "."), 1, 1)
 	for _, one := range mustCall[*kmsg.CreateTopicsResponse](a, t, q).Topics {
 		if code := kafka.ErrorCode(one.ErrorCode); code != kafka.ErrInvalidTopicException {
 			a.Fail("%s exists, but CreateTopics for the colliding %s returned %v", name, one.Topic, code)
@@ -165,10 +157,7 @@ func (a *topicAdmin) configure(t *task.Task, name, value string, replace bool) {
 			code = one.ErrorCode
 		}
 	} else {
-		q := kmsg.NewPtrIncrementalAlterConfigsRequest()
-		q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: ofTopic,
-			ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-				{Name: setting, Value: &value}}}}
+		q := harness.AlterConfig(0, ofTopic, name, setting, &value)
 		for _, one := range mustCall[*kmsg.IncrementalAlterConfigsResponse](a, t, q).Resources {
 			code = one.ErrorCode
 		}

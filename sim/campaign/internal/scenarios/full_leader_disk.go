@@ -6,16 +6,13 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
-	"odradek/sim/client"
 )
 
-// In some cluster runs one node's disk stays full after the other faults have ended. The node must
-// transfer every leadership that another node can take, writes must succeed, and the node must
-// catch up afterwards.
+// One node's disk stays full. The node must transfer every leadership that another node can take,
+// writes must succeed, and the node must catch up afterwards.
 const (
 	// Rule IL-FullLeaderHandsOver: A node whose disk stays full hands over every leadership that
 	// another node can take.
@@ -45,11 +42,7 @@ func FillLeaderDisk(r *harness.Run) {
 			}
 			return r.QuorumBlocker()
 		})
-	o.Do("a batch is committed without the full disk", func(t *task.Task) {
-		for !o.WriteBatch(t, o.NextBatch(), check.AcksAll) {
-			t.Sleep(client.RetryPause)
-		}
-	})
+	o.Commit("a batch is committed without the full disk", o.NextBatch)
 	n.Disk().Unsqueeze()
 	r.AwaitReplicas()
 	o.Close()
@@ -58,7 +51,7 @@ func FillLeaderDisk(r *harness.Run) {
 // keepsLeading describes a leadership, of the quorum or a partition, that the node still holds
 // although another node could take it.
 func keepsLeading(n *harness.Node, epoch kafka.LeaderEpoch) harness.Blocker {
-	if q := n.Quorum(); q != nil && q.Leads() && q.Epoch() == epoch && othersAreMajority(n) {
+	if q := n.Quorum(); q != nil && q.Leads() && q.Epoch() == epoch && n.QuorumCanSpare() {
 		return harness.Blocker{Rule: fullLeaderRule, Reason: n.Name() + " still leads the quorum"}
 	}
 	other := func(id kafka.BrokerID) bool { return id != n.ID }

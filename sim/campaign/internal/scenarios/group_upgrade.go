@@ -2,12 +2,10 @@ package scenarios
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/broker/coordinators"
-	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
@@ -15,7 +13,7 @@ import (
 	"odradek/sim/client"
 )
 
-// Some single-node runs end with two situations that random faults rarely produce:
+// This scenario creates two situations that random faults rarely produce:
 //
 //   - A topic grows after a classic group's rebalance, and the group's static member rejoins with
 //     the consumer protocol and the same subscription. It must get all partitions.
@@ -45,8 +43,14 @@ func UpgradeGroup(r *harness.Run) {
 		return
 	}
 	n := r.Cluster.Brokers[0]
-	failures := &loadFailures{node: n}
-	r.OnBoot(func(_ *harness.Node, w *env.World) { w.Trace = failingLoadTrace{w.Trace, failures} })
+	failed, stopped := map[int64]bool{}, false
+	r.OnEvent(func(_ *harness.Node, e harness.Event) {
+		loads := e.Kind == coordinators.Loads && e.Subject == kafka.ConsumerOffsetsTopic
+		if loads && !stopped && !failed[e.A] {
+			failed[e.A] = true
+			n.FailNextRead(fmt.Sprintf("%s-%d", e.Subject, e.A))
+		}
+	})
 	n.Restart(shape.Kill)
 	m.Do("a group is served after a read has failed while it was loaded", func(t *task.Task) {
 		q := kmsg.NewPtrOffsetFetchRequest()
@@ -54,31 +58,8 @@ func UpgradeGroup(r *harness.Run) {
 		callCoordinator(m, t, q, func(a *kmsg.OffsetFetchResponse) int16 { return a.ErrorCode })
 		m.Client.Close()
 	})
-	failures.stopped = true
+	stopped = true
 	r.World.DropAims()
-}
-
-// loadFailures tracks the partitions of __consumer_offsets whose first read was made to fail.
-type loadFailures struct {
-	node    *harness.Node
-	failed  []kafka.Partition
-	stopped bool
-}
-
-// failingLoadTrace injects a read error when a group coordinator first loads its partition.
-type failingLoadTrace struct {
-	env.Trace
-	*loadFailures
-}
-
-// Event implements env.Trace.
-func (l failingLoadTrace) Event(kind, subject string, a, b int64) {
-	loads := kind == coordinators.Loads && subject == kafka.ConsumerOffsetsTopic
-	if partition := kafka.Partition(a); loads && !l.stopped && !slices.Contains(l.failed, partition) {
-		l.failed = append(l.failed, partition)
-		l.node.FailNextRead(fmt.Sprintf("%s-%d", subject, partition))
-	}
-	l.Trace.Event(kind, subject, a, b)
 }
 
 // joinClassic creates a classic group, whose only member assigns the only partition to itself.

@@ -7,22 +7,17 @@ import (
 
 	"odradek/controller"
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
-	"odradek/jepsen/check"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
-	"odradek/sim/client"
 )
 
-// In some cluster runs one disk or shard stops making progress after the other faults have ended,
-// for as long as the scenario needs. The roles that depend on that disk or shard (quorum
-// leadership, partition leadership and ISR membership) must move to other nodes and stay there.
-// Replicas on the node's healthy disks must keep their roles, and the node must recover without a
-// restart.
+// One disk or shard stops making progress. The roles that depend on it (quorum leadership,
+// partition leadership and ISR membership) must move to other nodes and stay there. Replicas on the
+// node's healthy disks must keep their roles, and the node must recover without a restart.
 const (
 	// Rule IL-ImpairedHandsOver: Within 30 s, a stalled, hung, full or slow disk has no leader,
 	// coordinator, ISR member or quorum leader that another node can replace. The roles stay away,
@@ -92,10 +87,6 @@ func ImpairDisk(r *harness.Run) {
 // prepare creates the topics and chooses the disk. It reports whether the cluster is healthy.
 func (m *impairment) prepare() bool {
 	r := m.run
-	// With a lost voter, the impaired node may be needed for a majority.
-	if r.LostVoter() != nil {
-		return false
-	}
 	r.World.ResetSilentConnections()
 	for _, name := range []string{"impaired-a", "impaired-b"} {
 		o := clients.AddTopicOwner(r, name, name)
@@ -116,7 +107,7 @@ func (m *impairment) prepare() bool {
 	// Choose a node without which the quorum keeps its majority. Otherwise the metadata changes that
 	// move its roles could not be committed.
 	for _, n := range r.Cluster.All {
-		if !othersAreMajority(m.node) {
+		if !m.node.QuorumCanSpare() {
 			m.node = n
 		}
 	}
@@ -190,12 +181,10 @@ func (m *impairment) checkHandOver() {
 	r.AwaitConvergence(expected, m.keptRole)
 	// In a run with short timeouts, healthy replicas may leave the ISR at any time. In that case only
 	// wait, without checking that the roles stay where they are.
-	if slices.ContainsFunc(r.Shape.Settings,
-		func(e config.Entry) bool { return e.Name == config.QuorumFetchTimeout }) {
+	if !r.Shape.HasDefaultTimeouts() {
 		r.World.RunFor(2 * m.timeout)
 	} else {
-		r.World.RunWhile(r.World.Now().Plus(staysAwayTime),
-			func() bool { return m.keptRole() == harness.Blocker{} })
+		r.Within(staysAwayTime, func() bool { return m.keptRole() != harness.Blocker{} })
 		if back := m.keptRole(); back != (harness.Blocker{}) && r.World.Failure() == nil {
 			r.Violation(back.Rule, "Roles stay away from an impaired disk.", "world", "%s", back.Reason)
 		}
@@ -206,11 +195,7 @@ func (m *impairment) checkHandOver() {
 
 func (m *impairment) write() {
 	for _, o := range m.owners {
-		o.Do("a batch is committed", func(t *task.Task) {
-			for !o.WriteBatch(t, o.NextBatch(), check.AcksAll) {
-				t.Sleep(client.RetryPause)
-			}
-		})
+		o.Commit("a batch is committed", o.NextBatch)
 	}
 }
 

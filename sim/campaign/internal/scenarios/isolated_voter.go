@@ -8,11 +8,9 @@ import (
 	"odradek/sim/chance"
 )
 
-const (
-	// isolationTime is long enough for two elections with the default timeouts, and for many with
-	// short ones.
-	isolationTime = 3 * time.Second
-)
+// isolationTime is long enough for two elections with the default timeouts, and for many with
+// short ones.
+const isolationTime = 3 * time.Second
 
 // IsolateVoter partitions a voter from all other nodes. A leader must resign. The voter must not
 // increase its epoch, or it would depose the leader on its return. The check allows one increase,
@@ -21,7 +19,7 @@ func IsolateVoter(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "isolated voter")
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
 	q := n.Quorum()
-	if q == nil || !q.Votes() || !othersAreMajority(n) {
+	if q == nil || !q.Votes() || !n.QuorumCanSpare() {
 		return
 	}
 	before := q.Epoch()

@@ -17,7 +17,7 @@ import (
 func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	draw := chance.New(r.Shape.Seed, "lost disk")
 	n := r.Cluster.All[draw.Below(uint64(len(r.Cluster.All)))]
-	wholly := draw.OneIn(2) && !cannotFindCluster(n) && othersAreMajority(n) && !hasOnlyCopy(n) &&
+	wholly := draw.OneIn(2) && !cannotFindCluster(n) && n.QuorumCanSpare() && !hasOnlyCopy(n) &&
 		!isAheadOfStaticVoter(n)
 	var behind, ahead *harness.Node
 	if wholly && !r.Shape.Durability.DefaultMinISR {
@@ -80,8 +80,7 @@ func leaveVoterBehind(r *harness.Run, n *harness.Node) (behind, ahead *harness.N
 	}
 	has := behind.Quorum().Log
 	r.Isolate(behind)
-	r.World.RunWhile(r.World.Now().Plus(isolationTime),
-		func() bool { return own.HighWatermark() <= has.LogEndOffset() })
+	r.Within(isolationTime, func() bool { return own.HighWatermark() > has.LogEndOffset() })
 	return behind, ahead
 }
 
@@ -92,10 +91,6 @@ func cannotFindCluster(n *harness.Node) bool {
 	return n.Run.Shape.DynamicQuorum && n.ID == n.Run.Cluster.Brokers[0].ID &&
 		(n.Run.Shape.Traits.Secured || n.Quorum() == nil || !n.Quorum().Votes())
 }
-
-// othersAreMajority reports whether the voters other than n form a majority of the quorum. A node
-// with a new disk counts as a different voter.
-func othersAreMajority(n *harness.Node) bool { return n.QuorumCanSpare() }
 
 // isAheadOfStaticVoter reports whether another voter both uses a static voter set and lacks
 // metadata that n has. That voter cannot distinguish n's new disk from the old one, so it could be
@@ -152,14 +147,13 @@ func partitionDirs(n *harness.Node) (dirs []string) {
 // ISR member, because only an operator may accept the loss of records that no other replica has.
 func killToLoseData(n *harness.Node) bool {
 	r := n.Run
-	if !r.Shape.Durability.DefaultMinISR || !othersAreMajority(n) {
+	if !r.Shape.Durability.DefaultMinISR || !n.QuorumCanSpare() {
 		n.Kill()
 		return true
 	}
-	n.KeepDown()
-	n.Kill()
+	n.TakeDown()
 	fenced := func() bool { b := r.NewestImage().Broker(n.ID); return b == nil || b.Fenced }
-	r.World.RunWhile(r.World.Now().Plus(isolationTime), func() bool { return !fenced() })
+	r.Within(isolationTime, fenced)
 	r.World.RunAt(r.World.Now(), n.ComeBack)
 	return fenced() && !isAloneAmong(n, func(p *image.Partition) []kafka.BrokerID {
 		if len(p.Replicas) == 1 {

@@ -9,7 +9,6 @@ import (
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/server"
-	"odradek/sim/trace"
 )
 
 // misconfiguration is a change of settings with which a cluster member must fail to start.
@@ -49,8 +48,7 @@ func StartMisconfigured(r *harness.Run) {
 		return
 	}
 	mistakes := misconfigurations(n)
-	n.KeepDown()
-	n.Kill()
+	n.TakeDown()
 	if draw.OneIn(2) {
 		dropRecordedMembership(n)
 	}
@@ -77,8 +75,7 @@ func expectStartupError(n *harness.Node, m misconfiguration) {
 		return // the settings are already invalid, so there is no startup to check
 	}
 	defer restore()
-	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "is started with",
-		Subject: m.name})
+	n.Note("is started with", m.name)
 	n.Start()
 	r.World.RunWhile(r.World.Now().Plus(harness.ClusterSetupTime), n.Up)
 	if n.Up() || !errors.Is(n.LastWord(), broker.ErrMembership) {

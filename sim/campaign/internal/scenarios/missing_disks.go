@@ -33,8 +33,7 @@ func BootWithoutDisks(r *harness.Run) {
 	}
 	for _, n := range others {
 		if r.Isolate(n); draw.OneIn(2) {
-			n.KeepDown()
-			n.Kill()
+			n.TakeDown()
 		}
 	}
 	for _, n := range missing {

@@ -14,7 +14,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 		return
 	}
 	within := func(holds func() bool) bool {
-		r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool { return !holds() })
+		r.Within(electionTimeout, holds)
 		return holds()
 	}
 	if !within(func() bool { return n.IsVoterFor(r.QuorumLeader()) }) || n.Quorum().Votes() {
@@ -29,9 +29,7 @@ func needNewVoter(r *harness.Run, n *harness.Node) {
 		r.Isolate(leader)
 		r.World.RunFor(isolationTime) // long enough for the old leader to be fenced
 		elected := func() bool { now := r.QuorumLeader(); return now != nil && now != leader }
-		r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout), func() bool {
-			return !elected()
-		})
+		r.Within(harness.ConvergenceTimeout, elected)
 		if !elected() && r.World.Failure() == nil {
 			n.Violation("RL-ObserverVotes", "A new voter votes before it knows that it is one.",
 				"node %d needs its vote, and is not elected in %v", third.ID, harness.ConvergenceTimeout)

@@ -24,8 +24,7 @@ const (
 	overloadDelayMax = 2500 * time.Millisecond
 	// overloadTaskTime is the CPU time of each task in a long run queue.
 	overloadTaskTime = 5 * time.Millisecond
-	// overloadSettleTime is the wait before the overload. It lets any timers that earlier scenarios
-	// started expire first.
+	// overloadSettleTime is the wait before the overload, in which the timers of the faults expire.
 	overloadSettleTime = 3 * time.Second
 )
 
@@ -90,10 +89,8 @@ func (o *overloadedCluster) produce(owner *clients.TopicOwner, leader *harness.N
 		own := owner.NewClient()
 		conn := own.Broker(t, leader.ID)
 		for i := 0; i < overloadBatches && conn != nil; i++ {
-			request := harness.NewProduce(0)
-			request.Add(owner.Topic, 0, bulkBatch(owner))
-			request.SetVersion(harness.ProduceWithID)
-			conn.Send(&request.ProduceRequest, false)
+			request := harness.ProduceOne(0, owner.Topic, 0, bulkBatch(owner))
+			conn.Send(request, false)
 			t.Sleep(4 * overloadDelayMin / overloadBatches)
 		}
 		own.Close()

@@ -23,8 +23,7 @@ func CrashInShutdown(r *harness.Run) {
 		}
 		before := n.Incarnations()
 		n.Stop()
-		r.Await("a broker serves again after a possibly interrupted shutdown", harness.StepTimeout,
-			func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
+		n.AwaitServing(before)
 	}
 	r.World.DropAims()
 }

@@ -29,8 +29,8 @@ func needSnapshot(r *harness.Run, n *harness.Node) {
 	r.World.AddLatency(leader.Node.Node, n.Node.Node, snapshotDelay*r.World.Latency())
 	// Wait until n knows the leader before isolating the third voter. With its empty disk, n counts
 	// towards an existing leader's majority, but cannot help elect a new leader.
-	r.World.RunWhile(r.World.Now().Plus(harness.ConvergenceTimeout),
-		func() bool { return n.Quorum() == nil || !n.Quorum().HasLeader() })
+	r.Within(harness.ConvergenceTimeout,
+		func() bool { return n.Quorum() != nil && n.Quorum().HasLeader() })
 	if r.QuorumLeader() == leader {
 		r.Isolate(third)
 	}

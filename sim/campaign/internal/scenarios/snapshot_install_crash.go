@@ -4,8 +4,6 @@ import (
 	"reflect"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
@@ -17,8 +15,7 @@ import (
 
 // To install a snapshot, a voter renames the file, syncs the directory and discards its log. After
 // a kill between the rename and the sync, a power loss can still undo the rename. The old log also
-// remains, and its uncommitted records may extend to the snapshot's end offset. The Replication
-// workload scripts this case.
+// remains, and its uncommitted records may extend to the snapshot's end offset.
 const (
 	uncommittedTopic = "vain"
 	// uncommittedPartitions is the partition count of the topic that the isolated leader tries to
@@ -34,7 +31,7 @@ const (
 func CrashInSnapshotInstall(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "cut install")
 	n := r.QuorumLeader()
-	if n == nil || !othersAreMajority(n) || r.LostVoter() != nil {
+	if n == nil || !n.QuorumCanSpare() {
 		return
 	}
 	shared := n.Quorum().Log.LogEndOffset()
@@ -54,7 +51,7 @@ func CrashInSnapshotInstall(r *harness.Run) {
 		r.Ledger.Ignore(func(name string) bool { return name == uncommittedTopic })
 	}
 	lacks := func() bool { return other() && r.QuorumLeader().Quorum().Log.LogStartOffset() > shared }
-	r.World.RunWhile(r.World.Now().Plus(isolationTime), func() bool { return !lacks() })
+	r.Within(isolationTime, lacks)
 	r.Reconnect(n)
 	if lacks() {
 		before := n.Incarnations()
@@ -89,12 +86,8 @@ func SnapshotsOften(s *shape.Shape) bool {
 func appendUncommitted(r *harness.Run, n *harness.Node) {
 	a := r.AddScripted("proposer")
 	a.Do("a topic is asked for", func(t *task.Task) {
-		request := kmsg.NewPtrCreateTopicsRequest()
-		request.SetVersion(7)
+		request := harness.CreateTopic(uncommittedTopic, uncommittedPartitions, 1)
 		request.TimeoutMillis = uncommittedTimeoutMillis
-		one := kmsg.NewCreateTopicsRequestTopic()
-		one.Topic, one.NumPartitions, one.ReplicationFactor = uncommittedTopic, uncommittedPartitions, 1
-		request.Topics = append(request.Topics, one)
 		conn, err := client.Dial(t, a.Options(), n.Address(), t.Now().Plus(client.DialPatience))
 		if err == nil {
 			conn.Call(t, request)

@@ -6,10 +6,9 @@ import (
 	"odradek/sim/chance"
 )
 
-// Any disk operation of a startup or recovery may fail, but random faults hit few of them. So some
-// runs restart healed brokers repeatedly, each time failing one operation of early startup or of
-// the clean shutdown. The broker may exit and restart; the final scan verifies that nothing was
-// lost.
+// Any disk operation of a startup or recovery may fail, but random faults hit few of them. So this
+// scenario restarts brokers repeatedly, each time failing one operation of early startup or of the
+// clean shutdown. The broker may exit and restart; the final scan verifies that nothing was lost.
 const (
 	// failedStarts is the number of startups.
 	failedStarts = 10
@@ -31,8 +30,7 @@ func FailStartups(r *harness.Run) {
 			n.FailAtOneOf(places)
 			n.Stop()
 		}
-		r.Await("a broker serves again after a disk error during startup", harness.StepTimeout,
-			func() bool { return n.Incarnations() > before && n.Up() && n.Serves() })
+		n.AwaitServing(before)
 	}
 	r.World.DropAims()
 }

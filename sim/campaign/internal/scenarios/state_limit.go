@@ -77,16 +77,8 @@ func (l *StateLimit) operate(t *task.Task) {
 
 // set changes the cluster's limit, or deletes it if value is nil, and reports success.
 func (l *StateLimit) set(t *task.Task, value *string) bool {
-	change := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: stateLimitSetting, Value: value}
-	if value == nil {
-		change.Op = kmsg.IncrementalAlterConfigOpDelete
-	}
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeBroker,
-		Configs:      []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}
-	_, response := l.actor.Call(t, request)
-	reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+	request := harness.AlterConfig(0, kmsg.ConfigResourceTypeBroker, "", stateLimitSetting, value)
+	reply, ok := harness.Ask(t, l.actor.Client.Any(t), request)
 	return ok && reply.Resources[0].ErrorCode == 0
 }
 

@@ -37,7 +37,7 @@ type tieredTopic struct{ uncleanElection }
 func SuitsBucket(s *shape.Shape) bool { return s.Tiering != nil && !s.Traits.DeletionDisabled }
 
 func newTieredTopic(r *harness.Run, name string, unclean bool, on ...*harness.Node) *tieredTopic {
-	r.AwaitReplicas() // an earlier scenario may still be restarting a node
+	r.AwaitReplicas()
 	g := &tieredTopic{uncleanElection{TopicOwner: clients.AddTopicOwner(r, "tiered-"+name, name)}}
 	g.Settings = [][2]string{{config.RemoteStorageEnable, "true"}, {config.LocalRetentionBytes, "0"},
 		{config.RetentionBytes, "-1"}, {config.CleanupPolicy, config.CleanupDelete}}
@@ -56,11 +56,8 @@ func (g *tieredTopic) offload(n *harness.Node, batches int) {
 
 // fetch reads at an offset once. It returns nil if there is no response.
 func (g *tieredTopic) fetch(t *task.Task, at kafka.Offset) *kmsg.FetchResponseTopicPartition {
-	request, k := kmsg.NewPtrFetchRequest(), &clients.Cursor{Topic: g.Topic, Offset: at}
-	request.SetVersion(clients.FetchVersionMax)
-	request.MaxBytes, request.SessionEpoch = 1<<20, -1
-	clients.AddFetch(request, k, 1<<20)
-	_, response := g.CallLeader(t, g.Topic.Partition(0), request)
+	k := &clients.Cursor{Topic: g.Topic, Offset: at}
+	_, response := g.CallLeader(t, g.Topic.Partition(0), clients.NewFetch(k))
 	if reply, ok := response.(*kmsg.FetchResponse); ok {
 		return clients.FetchResult(reply, k)
 	}
@@ -134,14 +131,13 @@ func IsolateBucket(r *harness.Run) {
 			t.Sleep(2 * r.Shape.Tiering.TaskInterval)
 			g.read(t)
 		})
-		if began := r.World.Now(); restarts == 0 && (r.Shape.Nodes == 1 || othersAreMajority(n)) {
+		if began := r.World.Now(); restarts == 0 && (r.Shape.Nodes == 1 || n.QuorumCanSpare()) {
 			n.Restart(shape.CleanShutdown)
 			n.AwaitDown()
 			if took := r.World.Now().Since(began); took > isolatedRestartMax && r.Shape.Nodes == 1 {
 				n.Violation("O-Isolated", "An outage of the store delays no shutdown.", "it took %v", took)
 			}
-			r.Await("the broker serves again", harness.StepTimeout,
-				func() bool { return len(n.Shards()) > 0 })
+			n.AwaitServing(0)
 			r.AwaitReplicas()
 		}
 	}
@@ -200,8 +196,9 @@ func ElectOverBucket(r *harness.Run) {
 func (g *tieredTopic) crashInAdoption(n *harness.Node, draw chance.Stream) {
 	r := n.Run
 	armed := !r.Shape.Durability.BackgroundFlush && draw.OneIn(2)
-	r.OnEvent(func(on *harness.Node, kind, topic string) {
-		if armed && on == n && kind == "remote manifest is adopted" && topic == harness.UncleanTopic {
+	r.OnEvent(func(on *harness.Node, e harness.Event) {
+		adopts := e.Kind == "remote manifest is adopted" && e.Subject == harness.UncleanTopic
+		if armed && on == n && adopts {
 			armed = false
 			r.World.RunAt(r.World.Now().Plus(draw.Tail(5*time.Millisecond)), func() {
 				r.WithFaults(func() { r.World.Plan().During(n.PowerLoss) }, fault.NodePowerLoss)

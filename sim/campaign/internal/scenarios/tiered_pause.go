@@ -10,7 +10,6 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/tiered/remote"
-	"odradek/sim/campaign/internal/clients"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -48,11 +47,8 @@ func (g *tieredTopic) disableCopies(n *harness.Node, disabled bool) {
 		local = "-2"
 	}
 	g.Do("the topic is configured", func(t *task.Task) {
-		for !clients.ConfigureTopic(g.Actor, t, g.Topic.Name, [][2]string{
-			{config.RemoteLogCopyDisable, strconv.FormatBool(disabled)},
-			{config.LocalRetentionBytes, local}, {config.SegmentMs, "1"}}) {
-			t.Sleep(client.RetryPause)
-		}
+		g.Configure(t, [][2]string{{config.RemoteLogCopyDisable, strconv.FormatBool(disabled)},
+			{config.LocalRetentionBytes, local}, {config.SegmentMs, "1"}})
 	})
 	g.Run.Await("the leader has the setting", harness.StepTimeout, func() bool {
 		shards := n.Shards()
@@ -100,11 +96,9 @@ func (g *tieredTopic) expectTiers(t *task.Task, end kafka.Offset) {
 // listOffset sends ListOffsets once. It returns nil if that fails.
 func (g *tieredTopic) listOffset(t *task.Task,
 	at kafka.Timestamp) *kmsg.ListOffsetsResponseTopicPartition {
-	one := kmsg.NewListOffsetsRequestTopicPartition()
-	one.Timestamp = int64(at)
-	_, response := g.CallLeader(t, g.Topic.Partition(0), &kmsg.ListOffsetsRequest{Version: 11,
-		ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{
-			{Topic: g.Topic.Name, Partitions: []kmsg.ListOffsetsRequestTopicPartition{one}}}})
+	request := harness.ListOffsets(11, g.Topic.Name, 0, at)
+	request.TimeoutMillis = 0 // the broker's setting applies
+	_, response := g.CallLeader(t, g.Topic.Partition(0), request)
 	if r, ok := response.(*kmsg.ListOffsetsResponse); ok && r.Topics[0].Partitions[0].ErrorCode == 0 {
 		return &r.Topics[0].Partitions[0]
 	}

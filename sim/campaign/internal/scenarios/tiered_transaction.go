@@ -61,8 +61,7 @@ func (g *tieredTopic) loseMarker(a, b *harness.Node, draw *chance.Stream) {
 }
 
 func (g *tieredTopic) electAfterKill(a, b *harness.Node) {
-	a.KeepDown()
-	a.Kill()
+	a.TakeDown()
 	g.Await("the partition has no leader",
 		func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
 	g.Do("the other one is elected", g.elect)

@@ -18,14 +18,10 @@ import (
 	"odradek/sim/client"
 )
 
-// The code in timeliness_*.go checks on idle brokers that long polls complete, dynamic settings
-// apply and data expires on time (rules T-*). Busy clients would hide a missed timer or wake-up.
-
-// Busy clients hide a missed wake-up or timer, because their next request triggers the overdue
-// work. Nor can the clients' recorded history reveal a setting that has no effect. So this
-// scenario ends a run with a single client on idle brokers. It triggers one
-// action at a time and checks the effect against a deadline: see timeliness_long_poll.go,
-// timeliness_idle_session.go and timeliness_dynamic_configs.go.
+// Busy clients hide a missed wake-up, because their next request triggers the overdue work. Nor can
+// their history reveal a setting that has no effect. So the scenario in timeliness_*.go ends a run
+// with a single client on idle brokers. It triggers one action at a time and checks the effect
+// against a deadline (rules T-*).
 const (
 	// timelinessHousekeeping is the interval of the brokers' periodic tasks during the checks.
 	timelinessHousekeeping = 100 * time.Millisecond
@@ -163,12 +159,9 @@ func (c *checker) record(key, value []byte) batch.Batch {
 
 // produce sends a batch to the leader, and returns the first result that is not transient.
 func (c *checker) produce(t *task.Task, b batch.Batch) *kmsg.ProduceResponseTopicPartition {
-	request := harness.NewProduce(check.AcksAll)
-	request.Add(c.Topic, 0, b)
-	request.SetVersion(harness.ProduceWithID)
+	request := harness.ProduceOne(check.AcksAll, c.Topic, 0, b)
 	for ; ; t.Sleep(client.RetryPause) {
-		_, response := c.CallLeader(t, c.Topic.Partition(0), &request.ProduceRequest)
-		if response, ok := response.(*kmsg.ProduceResponse); ok {
+		if response, ok := harness.Ask(t, c.Client.Leader(t, c.Topic.Partition(0)), request); ok {
 			part := harness.ProduceResult(response, c.Topic, 0)
 			if !harness.IsTransientInCluster(kafka.ErrorCode(part.ErrorCode)) {
 				return part

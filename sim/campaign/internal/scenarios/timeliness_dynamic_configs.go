@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -129,33 +128,21 @@ func (c *checker) alterTopic(t *task.Task, name string, value *string) {
 // alter sets a setting of a resource, or deletes it if the value is nil.
 func (c *checker) alter(t *task.Task, through *harness.Node, kind kmsg.ConfigResourceType,
 	resource, name string, value *string) {
-	change := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: name, Value: value}
-	if value == nil {
-		change.Op = kmsg.IncrementalAlterConfigOpDelete
-	}
-	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{ResourceType: kind,
-		ResourceName: resource, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}
+	request := harness.AlterConfig(0, kind, resource, name, value)
 	c.within(t, "T-SettingApplies", harness.LatencyMax, "a change of "+name+" succeeds", func() bool {
-		_, response := harness.Call(t, c.Client.Broker(t, through.ID), request)
-		reply, ok := response.(*kmsg.IncrementalAlterConfigsResponse)
+		reply, ok := harness.Ask(t, c.Client.Broker(t, through.ID), request)
 		return ok && reply.Resources[0].ErrorCode == 0
 	})
 }
 
-// stores reports whether any file of the topic on a broker's disk contains a value, or is about to.
+// stores reports whether a broker's files of the topic contain a value, or are about to.
 func (c *checker) stores(n *harness.Node, value []byte) bool {
 	if r := n.Replica(c.Topic.Name, 0); r != nil && bytes.Contains(r.Log.Unwritten(), value) {
 		return true
 	}
-	for _, dir := range n.Disk().Names("") {
-		if strings.HasPrefix(dir, c.Topic.Name+"-") &&
-			slices.ContainsFunc(n.Disk().Names(dir), func(name string) bool {
-				contents, _ := n.Disk().Contents(dir + "/" + name)
-				return bytes.Contains(contents, value)
-			}) {
-			return true
-		}
-	}
-	return false
+	dir := c.Topic.Name + "-0"
+	return slices.ContainsFunc(n.Disk().Names(dir), func(name string) bool {
+		contents, _ := n.Disk().Contents(dir + "/" + name)
+		return bytes.Contains(contents, value)
+	})
 }

@@ -43,8 +43,7 @@ func (c *checker) openIdleSession(t *task.Task, conn *client.Conn,
 	end kafka.Offset) *kmsg.FetchRequest {
 	next := c.fetchRequest(end)
 	for next.SessionEpoch = 0; next.SessionEpoch < fetchesUntilIdle; next.SessionEpoch++ {
-		_, response := harness.Call(t, conn, next)
-		reply, ok := response.(*kmsg.FetchResponse)
+		reply, ok := harness.Ask(t, conn, next)
 		if !ok || reply.SessionID == 0 {
 			return nil
 		}
@@ -59,10 +58,8 @@ func (c *checker) missesRecord(t *task.Task, conn *client.Conn, fetch *kmsg.Fetc
 	pipelined bool) bool {
 	var call *client.Call
 	if pipelined {
-		produce := harness.NewProduce(check.AcksAll)
-		produce.Add(c.Topic, 0, c.record(nil, nil))
-		produce.SetVersion(harness.ProduceWithID)
-		written := conn.Send(&produce.ProduceRequest, true)
+		produce := harness.ProduceOne(check.AcksAll, c.Topic, 0, c.record(nil, nil))
+		written := conn.Send(produce, true)
 		call = conn.Send(fetch, true)
 		conn.Answer(t, written, 0)
 	} else {

@@ -64,10 +64,8 @@ func (c *checker) checkLongPoll(t *task.Task) {
 
 func (c *checker) fetchRequest(from kafka.Offset) *kmsg.FetchRequest {
 	const fetchFromFollower = 11 // the first Fetch version that followers serve (KIP-392)
-	request := kmsg.NewPtrFetchRequest()
+	request := clients.NewFetch(&clients.Cursor{Topic: c.Topic, Offset: from})
 	request.SetVersion(harness.DrawVersion(&c.draw, fetchFromFollower, clients.FetchVersionMax))
-	request.MaxBytes, request.SessionEpoch = 1<<20, -1
 	request.IsolationLevel = int8(c.draw.Below(2))
-	clients.AddFetch(request, &clients.Cursor{Topic: c.Topic, Offset: from}, 1<<20)
 	return request
 }

@@ -18,14 +18,12 @@ import (
 	"odradek/sim/client"
 )
 
-// Half of the Failover runs continue with a compacted partition whose tombstones and transaction
-// markers reach their delete horizon while a replica is unavailable.
+// The tombstones and transaction markers of a compacted partition reach their delete horizon while
+// a replica is unavailable.
 
-const (
-	// expiryPasses is the number of cleaner passes allowed for a marker to expire: one removes its
-	// transaction's records, one sets its delete horizon and one removes it. The rest is margin.
-	expiryPasses = 6
-)
+// expiryPasses is the number of cleaner passes allowed for a marker to expire: one removes its
+// transaction's records, one sets its delete horizon and one removes it. The rest is margin.
+const expiryPasses = 6
 
 // expiry is the scenario's state. At the start of a case, node a is the leader, and a, b and c are
 // in the ISR.
@@ -145,7 +143,7 @@ func (e *expiry) changeLeaderDuringRefetch() {
 	e.compact(int(e.draw.Below(expiryPasses)))
 	e.slow(e.a, e.c)
 	e.loseLog(e.c)
-	e.within(stepTimeout, func() bool {
+	e.Run.Within(stepTimeout, func() bool {
 		r := e.replicaOn(e.c)
 		return r != nil && r.Log.LogEndOffset() > r.Log.LogStartOffset()
 	})
@@ -214,12 +212,12 @@ func (e *expiry) expirableOn(n *harness.Node) int {
 // enough for the topic's deletion to interrupt one.
 func (e *expiry) keepCleanersBusy() {
 	e.Do("segments get small", func(t *task.Task) {
-		e.configure(t, [][2]string{{config.SegmentIndexBytes, "16"}, {"index.interval.bytes", "0"}})
+		e.Configure(t, [][2]string{{config.SegmentIndexBytes, "16"}, {"index.interval.bytes", "0"}})
 	})
 	for range 20 {
 		e.write(e.newKey())
 	}
-	e.within(2*shape.ExpiryBackoff, func() bool {
+	e.Run.Within(2*shape.ExpiryBackoff, func() bool {
 		return slices.ContainsFunc(e.a.Disk().Names(log.DirName(failoverTopic, 0)),
 			func(name string) bool { return strings.HasSuffix(name, ".cleaned") })
 	})

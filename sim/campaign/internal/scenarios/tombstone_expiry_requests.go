@@ -6,7 +6,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
-	"odradek/core/metadata/record"
 	"odradek/core/task"
 	"odradek/jepsen/check"
 	"odradek/sim/campaign/internal/harness"
@@ -30,23 +29,9 @@ type expiryProducer struct {
 
 func (e *expiry) createCompacted(t *task.Task) {
 	e.Create(t, false, 1, e.a, e.b, e.c)
-	e.configure(t, [][2]string{{config.CleanupPolicy, "compact,delete"}, {config.SegmentMs, "20"},
+	e.Configure(t, [][2]string{{config.CleanupPolicy, "compact,delete"}, {config.SegmentMs, "20"},
 		{config.RetentionBytes, "-1"}, {config.MinCleanableDirtyRatio, "0"},
 		{config.MinCompactionLagMs, "0"}, {config.DeleteRetentionMs, "10"}})
-}
-
-func (e *expiry) configure(t *task.Task, settings [][2]string) {
-	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceName: failoverTopic,
-		ResourceType: kmsg.ConfigResourceType(record.TopicResource)}
-	for _, s := range settings {
-		resource.Configs = append(resource.Configs,
-			kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: s[0], Value: &s[1]})
-	}
-	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
-	q.Resources = append(q.Resources, resource)
-	for e.CallController(t, q).(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode != 0 {
-		t.Sleep(client.RetryPause)
-	}
 }
 
 func (e *expiry) batchOf(b *batch.Builder, key string, value []byte) batch.Batch {
@@ -58,28 +43,21 @@ func (e *expiry) write(key string) { e.produce(key, []byte("value")) }
 
 // produce commits one record. A nil value is a tombstone.
 func (e *expiry) produce(key string, value []byte) {
-	e.Do("a record is committed", func(t *task.Task) {
-		for !e.WriteBatch(t, e.batchOf(batch.NewBuilder(), key, value), check.AcksAll) {
-			t.Sleep(client.RetryPause)
-		}
-	})
+	e.Commit("a record is committed",
+		func() batch.Batch { return e.batchOf(batch.NewBuilder(), key, value) })
 }
 
 // writeUncommitted sends a node one record with acks=1.
 func (e *expiry) writeUncommitted(n *harness.Node) {
 	e.Do("a record is written", func(t *task.Task) {
-		q := harness.NewProduce(check.AcksLeader)
-		q.Add(e.Topic, 0, e.batchOf(batch.NewBuilder(), e.newKey(), []byte("uncommitted")))
-		q.SetVersion(harness.ProduceWithID)
-		harness.Call(t, e.Client.Broker(t, n.ID), &q.ProduceRequest)
+		b := e.batchOf(batch.NewBuilder(), e.newKey(), []byte("uncommitted"))
+		q := harness.ProduceOne(check.AcksLeader, e.Topic, 0, b)
+		harness.Call(t, e.Client.Broker(t, n.ID), q)
 	})
 }
 
 func (e *expiry) deleteRecords(before kafka.Offset) {
-	q := kmsg.NewPtrDeleteRecordsRequest()
-	q.TimeoutMillis = harness.AdminTimeoutMillis
-	q.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: failoverTopic,
-		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: int64(before)}}}}
+	q := harness.DeleteRecords(0, failoverTopic, 0, before)
 	e.Do("records are deleted", func(t *task.Task) { e.CallLeader(t, e.Topic.Partition(0), q) })
 }
 

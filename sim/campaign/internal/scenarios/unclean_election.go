@@ -19,7 +19,7 @@ import (
 )
 
 // Unclean leader election prefers availability to durability by electing a replica outside the ISR.
-// Some cluster runs script it on one partition after healing:
+// This scenario scripts it on one partition:
 //
 //	leader a, replica b   both have some records
 //	a and b partitioned   a appends more records, and b leaves the ISR
@@ -83,8 +83,7 @@ func ElectUncleanly(r *harness.Run) {
 // log.
 func (u *uncleanElection) replaceLeader(a, b *harness.Node, byRequest bool, batches int) {
 	r := u.Run
-	a.KeepDown()
-	a.Kill()
+	a.TakeDown()
 	if byRequest {
 		u.Await("the partition has no leader",
 			func(p *image.Partition) bool { return p.Leader == kafka.NoBroker })
@@ -126,7 +125,7 @@ func (u *uncleanElection) awaitReturn(a, b *harness.Node) (again bool) {
 func twoToSpare(r *harness.Run, draw *chance.Stream) (a, b *harness.Node) {
 	var spare []*harness.Node
 	for _, n := range r.Cluster.Brokers {
-		if q := n.Quorum(); q != nil && !q.Leads() && othersAreMajority(n) && r.LostVoter() == nil {
+		if q := n.Quorum(); q != nil && !q.Leads() && n.QuorumCanSpare() {
 			spare = append(spare, n)
 		}
 	}
@@ -158,11 +157,8 @@ func (u *uncleanElection) write(t *task.Task, batches int, kept bool) (records k
 // leader, so it does not learn of the deletion.
 func (u *uncleanElection) deleteRecords(t *task.Task) {
 	u.kept, u.from = nil, u.shared
-	request := kmsg.NewPtrDeleteRecordsRequest()
-	request.SetVersion(2)
+	request := harness.DeleteRecords(2, harness.UncleanTopic, 0, kafka.NoOffset)
 	request.TimeoutMillis = 100
-	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: harness.UncleanTopic,
-		Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: -1}}}}
 	began := t.Now()
 	u.CallLeader(t, u.Topic.Partition(0), request)
 	if took := t.Now().Since(began); took > deletionTimeout {
@@ -176,11 +172,7 @@ func sentPart(b batch.Batch) string { return string(b[17:]) }
 
 // elect requests an unclean election.
 func (u *uncleanElection) elect(t *task.Task) {
-	request := kmsg.NewPtrElectLeadersRequest()
-	request.SetVersion(2)
-	request.ElectionType, request.TimeoutMillis = 1, harness.AdminTimeoutMillis
-	request.Topics = []kmsg.ElectLeadersRequestTopic{{Topic: harness.UncleanTopic,
-		Partitions: []int32{0}}}
+	request := harness.UncleanElection(harness.UncleanTopic)
 	for {
 		response := u.CallController(t, request).(*kmsg.ElectLeadersResponse)
 		if len(response.Topics) == 1 {
@@ -199,12 +191,7 @@ func (u *uncleanElection) read(t *task.Task) {
 	var found []string
 	repeats := u.Unanswered
 	for k := (&clients.Cursor{Topic: u.Topic, Offset: u.from}); len(found) < len(u.kept); {
-		request := kmsg.NewPtrFetchRequest()
-		request.SetVersion(clients.FetchVersionMax)
-		request.MaxBytes, request.SessionEpoch = 1<<20, -1
-		clients.AddFetch(request, k, 1<<20)
-		_, response := u.CallLeader(t, u.Topic.Partition(0), request)
-		reply, ok := response.(*kmsg.FetchResponse)
+		reply, ok := harness.Ask(t, u.Client.Leader(t, u.Topic.Partition(0)), clients.NewFetch(k))
 		if !ok || reply.ErrorCode != 0 || clients.FetchResult(reply, k).ErrorCode != 0 {
 			t.Sleep(client.RetryPause)
 			continue

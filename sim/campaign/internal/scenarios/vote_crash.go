@@ -12,7 +12,7 @@ import (
 )
 
 // A vote is persisted by renaming a new file. A kill right after the rename leaves a vote that the
-// next process can read but a power loss would undo. The Replication workload scripts such a kill,
+// next process can read but a power loss would undo. This scenario scripts such a kill,
 // followed by a power loss.
 const (
 	// voteCrashes is the number of repetitions.
@@ -39,7 +39,7 @@ func CrashInVote(r *harness.Run, checker *invariants.Checker) {
 		n.Disk().AimAt(disk.Place{Verb: disk.Rename, File: shape.QuorumState}, disk.After,
 			func() { n.Doom(false) })
 		nodes[at].Kill()
-		r.World.RunWhile(r.World.Now().Plus(electionTimeout), func() bool { return !back() })
+		r.Within(electionTimeout, back)
 		if n.Disk().DropAims(); back() {
 			checker.Check()
 			r.World.Plan().During(n.PowerLoss)

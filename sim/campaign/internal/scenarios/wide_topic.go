@@ -18,7 +18,7 @@ import (
 	"odradek/sim/fault"
 )
 
-// The usual workloads have few partitions. Some runs therefore add a topic that has more partitions
+// The usual workloads have few partitions. This scenario adds a topic that has more partitions
 // than a shard may have open files, and more than the disk has spare inodes.
 const (
 	// widePartitionsPerShard exceeds harness.Node.SegmentsBound.
@@ -116,11 +116,7 @@ func (w *wideTopic) succeeded(partition int32, code int16) bool {
 
 func (w *wideTopic) writeAll(t *task.Task) {
 	for i := range w.written {
-		w.Count++
-		b, _ := w.Run.Builder.Build(client.Origin{Client: uint32(w.Process), Operation: w.Count},
-			client.Shape{Records: 1, ValueBytes: wideBatchBytes, Timestamp: w.World.Clock.Wall()},
-			client.Anonymous())
-		w.written[i] = slices.Clone(b)
+		w.written[i] = w.BuildBatch(client.Shape{Records: 1, ValueBytes: wideBatchBytes})
 	}
 	w.untilAllDone(t, func(conn *client.Conn, left []int32) (done []int32) {
 		request := harness.NewProduce(-1)

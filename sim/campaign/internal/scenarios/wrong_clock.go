@@ -16,8 +16,8 @@ import (
 	"odradek/sim/client"
 )
 
-// In some runs the clock of a partition's leader goes wrong after the other faults have ended. The
-// partition has a record whose true age is far below the retention, whatever the earlier jumps.
+// The clock of a partition's leader goes wrong. The partition has a record whose true age is far
+// below the retention, whatever the earlier jumps.
 const (
 	// Rule CK-KeepsRecords: When a leader's clock is wrong, no replica deletes a record whose true age
 	// is below the retention.
@@ -46,9 +46,6 @@ func SuitsWrongClock(s *shape.Shape) bool {
 // MissetClock makes one clock jump, drift or be wrong at startup, and then corrects it.
 func MissetClock(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "wrong clock")
-	if r.LostVoter() != nil {
-		return
-	}
 	c := &wrongClock{TopicOwner: clients.AddTopicOwner(r, "clock", "clock"),
 		replicas: r.Cluster.Brokers[:min(3, len(r.Cluster.Brokers))]}
 	c.prepare()
@@ -86,11 +83,7 @@ func (c *wrongClock) prepare() {
 
 func (c *wrongClock) setRetention(d time.Duration) {
 	settings := [][2]string{{config.RetentionMs, fmt.Sprint(d.Milliseconds())}}
-	c.Do("the retention is set", func(t *task.Task) {
-		for !clients.ConfigureTopic(c.Actor, t, c.Topic.Name, settings) {
-			t.Sleep(client.RetryPause)
-		}
-	})
+	c.Do("the retention is set", func(t *task.Task) { c.Configure(t, settings) })
 }
 
 func (c *wrongClock) misset(n *harness.Node, draw *chance.Stream) {

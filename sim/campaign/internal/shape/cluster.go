@@ -1,7 +1,6 @@
 package shape
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -19,16 +18,12 @@ func (s *Shape) SetNodes(nodes int) {
 		false
 	s.ModelClients, s.Probers, s.Takeover, s.HasFollower = 0, 0, 0, false
 	s.Settings = slices.DeleteFunc(s.Settings,
-		func(e config.Entry) bool {
-			return e.Name == config.FlushPolicy
-		})
+		func(e config.Entry) bool { return e.Name == config.FlushPolicy })
 	s.drawDurability()
 	s.Settings = append(s.Settings, drawClusterTimes(chance.New(s.Seed, "cluster"))...)
-	if short := chance.New(s.Seed, "stall timeout"); s.setting(config.QuorumFetchTimeout) != "" {
-		// Only runs with short inter-node timeouts set the quorum fetch timeout. Shorten their stall
-		// timeout too, so that random disk and shard stalls exceed it.
-		s.Settings = append(s.Settings, config.Entry{Name: config.LogDirStallTimeoutMs,
-			Value: fmt.Sprint(200 + short.Below(800))})
+	if short := chance.New(s.Seed, "stall timeout"); !s.HasDefaultTimeouts() {
+		// Shorten the stall timeout too, so that random disk and shard stalls exceed it.
+		s.Settings = append(s.Settings, Entry(config.LogDirStallTimeoutMs, 200+short.Below(800)))
 	}
 	if strange := chance.New(s.Seed, "stranger"); strange.OneIn(fakePeerOneIn) {
 		s.FakePeers = 1
@@ -74,23 +69,15 @@ func drawClusterTimes(draw chance.Stream) []config.Entry {
 		return nil
 	}
 	session := 100*time.Millisecond + draw.Tail(400*time.Millisecond)
-	times := []struct {
-		name string
-		d    time.Duration
-	}{
-		{config.ReplicaLagTimeMs, 20*time.Millisecond + draw.Tail(200*time.Millisecond)},
-		{config.ReplicaFetchWaitMs, 1*time.Millisecond + draw.Tail(50*time.Millisecond)},
-		{config.BrokerSessionMs, session},
-		{config.BrokerHeartbeatMs, session / time.Duration(2+draw.Below(4))},
-		{config.QuorumFetchTimeout, 50*time.Millisecond + draw.Tail(100*time.Millisecond)},
-		{config.QuorumElectionTimeout, 5*time.Millisecond + draw.Tail(20*time.Millisecond)},
-		{config.QuorumElectionBackoff, draw.Tail(20 * time.Millisecond)},
+	return []config.Entry{
+		Entry(config.ReplicaLagTimeMs, 20*time.Millisecond+draw.Tail(200*time.Millisecond)),
+		Entry(config.ReplicaFetchWaitMs, 1*time.Millisecond+draw.Tail(50*time.Millisecond)),
+		Entry(config.BrokerSessionMs, session),
+		Entry(config.BrokerHeartbeatMs, session/time.Duration(2+draw.Below(4))),
+		Entry(config.QuorumFetchTimeout, 50*time.Millisecond+draw.Tail(100*time.Millisecond)),
+		Entry(config.QuorumElectionTimeout, 5*time.Millisecond+draw.Tail(20*time.Millisecond)),
+		Entry(config.QuorumElectionBackoff, draw.Tail(20*time.Millisecond)),
 	}
-	var entries []config.Entry
-	for _, one := range times {
-		entries = append(entries, config.Entry{Name: one.name, Value: fmt.Sprint(one.d.Milliseconds())})
-	}
-	return entries
 }
 
 // One cluster run in fakePeerOneIn has a fake peer.

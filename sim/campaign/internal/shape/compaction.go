@@ -24,8 +24,8 @@ func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 	s.Compacts = true
 	if draw.OneIn(3) {
 		// The cleaner's offset map holds only a few keys, so compacting a log takes several passes.
-		s.Settings = append(s.Settings, entry(config.CleanerDedupeBufferSize, 1048577),
-			entry(config.CleanerLoadFactor, "0.0002"))
+		s.Settings = append(s.Settings, Entry(config.CleanerDedupeBufferSize, 1048577),
+			Entry(config.CleanerLoadFactor, "0.0002"))
 	}
 	for i := range 1 + draw.Below(2) {
 		topics = append(topics, s.drawCompacted(draw, fmt.Sprintf("compacted-%d", i)))
@@ -36,7 +36,7 @@ func (s *Shape) drawCompaction(draw *chance.Stream) (topics []Topic) {
 func (s *Shape) drawCompacted(draw *chance.Stream, name string) Topic {
 	t := Topic{Name: name, Partitions: 1 + int32(draw.Below(3)), Compacted: true}
 	add := func(name, value string) {
-		t.Settings = append(t.Settings, config.Entry{Name: name, Value: value})
+		t.Settings = append(t.Settings, Entry(name, value))
 	}
 	add(config.CleanupPolicy, config.CleanupCompact)
 	add(config.RetentionMs, "-1")
@@ -71,5 +71,5 @@ func (s *Shape) prepareExpiry() {
 	if !s.RacesExpiry() {
 		return
 	}
-	s.Settings = append(s.Settings, entry(config.CleanerBackoffMs, ExpiryBackoff.Milliseconds()))
+	s.Settings = append(s.Settings, Entry(config.CleanerBackoffMs, ExpiryBackoff.Milliseconds()))
 }

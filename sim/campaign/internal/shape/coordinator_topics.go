@@ -2,7 +2,6 @@ package shape
 
 import (
 	"fmt"
-	"slices"
 
 	"odradek/core/metadata/config"
 	"odradek/sim/chance"
@@ -22,7 +21,7 @@ func (s *Shape) DrawCoordinatorTopics() {
 	}
 	names := []string{config.OffsetsTopicNumPartitions, config.TransactionTopicPartitions}
 	for _, name := range names {
-		if !slices.ContainsFunc(s.Settings, func(e config.Entry) bool { return e.Name == name }) {
+		if s.setting(name) == "" {
 			s.Settings = append(s.Settings, config.Entry{Name: name, Value: fmt.Sprint(1 + draw.Below(4))})
 		}
 	}

@@ -32,11 +32,10 @@ func (s *Shape) drawDurability() {
 		s.Durability.DefaultMinISR = minISR == 1
 	}
 	if s.Durability.BackgroundFlush {
-		s.Settings = append(s.Settings,
-			config.Entry{Name: config.FlushPolicy, Value: config.FlushBackground})
+		s.Settings = append(s.Settings, Entry(config.FlushPolicy, config.FlushBackground))
 	}
 	if !s.Durability.DefaultMinISR {
-		s.Settings = append(s.Settings, config.Entry{Name: config.MinInsyncReplicas, Value: "2"})
+		s.Settings = append(s.Settings, Entry(config.MinInsyncReplicas, "2"))
 	}
 }
 

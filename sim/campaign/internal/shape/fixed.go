@@ -32,8 +32,7 @@ func (s *Shape) ApplyFixed() {
 	}
 }
 
-// HasFixed reports whether the user has fixed settings. The scenarios that bring their own topics,
-// settings or deadlines are then skipped.
+// HasFixed reports whether the user has fixed settings.
 func (s *Shape) HasFixed() bool { return len(s.Fixed) > 0 }
 
 // Fixes reports whether a topic setting would override a fixed setting.

@@ -103,13 +103,12 @@ func (s *Shape) drawGroup(draw *chance.Stream, index uint64, all *Groups) Group 
 }
 
 func (g *Groups) drawSettings(draw *chance.Stream) {
-	millis := func(d time.Duration) string { return fmt.Sprint(d.Milliseconds()) }
 	g.settings = []config.Entry{
 		{Name: config.GroupMinSessionTimeoutMs, Value: "1"},
 		{Name: config.ConsumerMinSessionTimeoutMs, Value: "1"},
 		{Name: config.ConsumerMinHeartbeatIntervalMs, Value: "1"},
-		{Name: config.ConsumerSessionTimeoutMs, Value: millis(g.Session)},
-		{Name: config.ConsumerHeartbeatIntervalMs, Value: millis(g.heartbeat)},
+		Entry(config.ConsumerSessionTimeoutMs, g.Session),
+		Entry(config.ConsumerHeartbeatIntervalMs, g.heartbeat),
 		{Name: config.ConsumerAssignors,
 			Value: []string{"uniform,range", "range,uniform"}[draw.Below(2)]},
 		{Name: config.OffsetsTopicNumPartitions, Value: fmt.Sprint(1 + draw.Below(4))},

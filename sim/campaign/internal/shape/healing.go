@@ -82,7 +82,7 @@ func (s *Shape) setHealerSettings() {
 	})
 	set := func(name string, value any) {
 		s.Settings = slices.DeleteFunc(s.Settings, func(e config.Entry) bool { return e.Name == name })
-		s.Settings = append(s.Settings, config.Entry{Name: name, Value: fmt.Sprint(value)})
+		s.Settings = append(s.Settings, Entry(name, fmt.Sprint(value)))
 	}
 	h := s.Healer
 	set(config.AutoCreateTopicsEnable, false)

@@ -155,12 +155,12 @@ var ownLifetimes = []lifetime{
 // scriptedLifetimes replace their rows in runs with a scenario, whose scripts have fixed deadlines
 // and whose clients never start over.
 var scriptedLifetimes = []config.Entry{
-	entry(config.ProducerIDExpirationMs, math.MaxInt32),
-	entry(config.TransactionalIDExpirationMs, math.MaxInt32),
-	entry(config.TransactionMaxTimeoutMs, 900_000),
-	entry(config.ConnectionsMaxIdleMs, 600_000),
-	entry(config.RetentionCheckMs, 300),
-	entry(segmentDeleteDelayMs, 100),
+	Entry(config.ProducerIDExpirationMs, math.MaxInt32),
+	Entry(config.TransactionalIDExpirationMs, math.MaxInt32),
+	Entry(config.TransactionMaxTimeoutMs, 900_000),
+	Entry(config.ConnectionsMaxIdleMs, 600_000),
+	Entry(config.RetentionCheckMs, 300),
+	Entry(segmentDeleteDelayMs, 100),
 }
 
 // The names of settings for which package config has no constant.
@@ -244,7 +244,7 @@ func (l *lifetime) draw(seed uint64) []config.Entry {
 	default:
 		return nil
 	}
-	return []config.Entry{entry(l.name, value)}
+	return []config.Entry{Entry(l.name, value)}
 }
 
 // draw chooses a number so that all orders of magnitude are equally likely.

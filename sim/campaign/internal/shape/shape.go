@@ -220,12 +220,10 @@ func (s *Shape) drawTopics(draw *chance.Stream) {
 			t.Settings = append(t.Settings, config.Entry{Name: config.RetentionMs, Value: "-1"})
 		}
 		if draw.OneIn(6) {
-			t.Settings = append(t.Settings,
-				config.Entry{Name: config.CompressionType, Value: codecName(draw)})
+			t.Settings = append(t.Settings, Entry(config.CompressionType, codecName(draw)))
 		}
 		if draw.OneIn(6) {
-			t.Settings = append(t.Settings,
-				config.Entry{Name: "message.timestamp.type", Value: config.LogAppendTime})
+			t.Settings = append(t.Settings, Entry("message.timestamp.type", config.LogAppendTime))
 		}
 		s.Topics = append(s.Topics, t)
 	}

@@ -18,7 +18,7 @@ func (s *Shape) drawTakeover(draw chance.Stream) {
 	}
 	s.Takeover = draw.Uint64()
 	// The directory's old commits must survive clock jumps.
-	s.Settings = append(s.Settings, entry(config.OffsetsRetentionMinutes, math.MaxInt32))
+	s.Settings = append(s.Settings, Entry(config.OffsetsRetentionMinutes, math.MaxInt32))
 }
 
 // TakeoverProducersMin is the first producer ID in a directory of Apache Kafka. It is above any

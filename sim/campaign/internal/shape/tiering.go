@@ -45,8 +45,8 @@ func (s *Shape) DrawTiering() {
 	s.Settings = append(s.Settings, s.Tiering.settings...)
 	if draw.OneIn(2) {
 		s.Topics = append(s.Topics, Topic{Name: SwitchedTopic, Partitions: 1 + int32(draw.Below(2)),
-			Retention: true, Settings: append(DrawSegments(&draw), entry(config.RetentionMs, -1),
-				entry(config.RemoteLogDeleteOnDisable, true))})
+			Retention: true, Settings: append(DrawSegments(&draw), Entry(config.RetentionMs, -1),
+				Entry(config.RemoteLogDeleteOnDisable, true))})
 	}
 	for i := range s.Topics {
 		if t := &s.Topics[i]; i == 0 || t.Name == SwitchedTopic || !draw.OneIn(4) {
@@ -82,7 +82,7 @@ func (s *Shape) drawStateTopics(draw *chance.Stream) {
 		if t.Compacted {
 			kind = statetopic.Changelog
 		}
-		t.Settings = append(slices.Clone(t.Settings), entry(statetopic.Setting, kind))
+		t.Settings = append(slices.Clone(t.Settings), Entry(statetopic.Setting, kind))
 	}
 }
 
@@ -96,9 +96,9 @@ func (s *Shape) IsRepartition(name string) bool {
 func drawTiering(draw chance.Stream) *Tiering {
 	t := &Tiering{Hurried: !draw.OneIn(4), KeepsRecords: draw.OneIn(3),
 		TaskInterval: []time.Duration{30, 100, 100, 300}[draw.Below(4)] * time.Millisecond}
-	t.settings = []config.Entry{entry(config.RemoteStorageURL, "s3://simulated"),
-		entry("remote.log.manager.task.interval.ms", t.TaskInterval.Milliseconds()),
-		entry("follower.fetch.last.tiered.offset.enable", !draw.OneIn(3))}
+	t.settings = []config.Entry{Entry(config.RemoteStorageURL, "s3://simulated"),
+		Entry("remote.log.manager.task.interval.ms", t.TaskInterval.Milliseconds()),
+		Entry("follower.fetch.last.tiered.offset.enable", !draw.OneIn(3))}
 	return t
 }
 
@@ -109,15 +109,15 @@ func (s *Shape) Tier(topic string, settings []config.Entry) []config.Entry {
 		return settings
 	}
 	draw := chance.New(s.Seed, "tiering of "+topic)
-	settings = append(slices.Clone(settings), entry(config.RemoteStorageEnable, true))
+	settings = append(slices.Clone(settings), Entry(config.RemoteStorageEnable, true))
 	if valueOf(settings, config.CleanupPolicy) == "" { // or log.cleanup.policy could not change
-		settings = append(settings, entry(config.CleanupPolicy, config.CleanupDelete))
+		settings = append(settings, Entry(config.CleanupPolicy, config.CleanupDelete))
 	}
 	drawn := DrawOwnLifetimes(&draw, config.LocalRetentionMs, config.LocalRetentionBytes)
 	for _, local := range drawn {
 		total := s.Number(strings.TrimPrefix(local.Name, "local."), settings...)
 		if total >= 0 && s.Number(local.Name, local) > total {
-			local = entry(local.Name, total)
+			local = Entry(local.Name, total)
 		}
 		settings = append(settings, local)
 	}
@@ -130,7 +130,11 @@ func objectFaults() fault.Set {
 		fault.ObjectsOutage, fault.ObjectsBadRead, fault.NodeCrashAtObject)
 }
 
-func entry(name string, value any) config.Entry {
+// Entry formats a setting. A duration is given in milliseconds.
+func Entry(name string, value any) config.Entry {
+	if d, ok := value.(time.Duration); ok {
+		value = d.Milliseconds()
+	}
 	return config.Entry{Name: name, Value: fmt.Sprint(value)}
 }
 

@@ -72,15 +72,14 @@ func (s *Shape) DrawTraits() {
 	s.Traits.Kerberos = s.Traits.Secured && has("GSSAPI", 3)
 	s.Traits.NodeTokens = s.Traits.InterBrokerSASL && has("nodes log in with tokens", 2)
 	if s.Traits.DeletionDisabled {
-		s.Settings = append(s.Settings, config.Entry{Name: config.DeleteTopicEnable, Value: "false"})
+		s.Settings = append(s.Settings, Entry(config.DeleteTopicEnable, "false"))
 	}
 	if s.Traits.AutoCreatesTopics {
 		s.Settings = append(s.Settings, config.Entry{Name: config.AutoCreateTopicsEnable, Value: "true"},
 			config.Entry{Name: config.DefaultReplication, Value: fmt.Sprint(s.Nodes)})
 	}
 	if s.Traits.HasRacks {
-		s.Settings = append(s.Settings,
-			config.Entry{Name: config.ReplicaSelector, Value: config.RackAwareSelector})
+		s.Settings = append(s.Settings, Entry(config.ReplicaSelector, config.RackAwareSelector))
 	}
 	s.drawRoles()
 }

@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -156,8 +154,7 @@ func (c *lastCopy) stopFollower(stop func()) {
 func (c *lastCopy) restartLeader() {
 	n, before := c.leader, c.leader.Incarnations()
 	n.Stop()
-	c.Run.Await("the leader restarts", harness.StepTimeout,
-		func() bool { return n.Incarnations() > before && len(n.Shards()) > 0 })
+	n.AwaitServing(before)
 }
 
 // flip corrupts the record's batch on the original leader.
@@ -188,10 +185,8 @@ func (c *lastCopy) expectRecord() {
 		}
 		w.RunFor(c.draw.Between(0, time.Second))
 		c.Do("the record is fetched", func(t *task.Task) {
-			q := kmsg.NewPtrFetchRequest()
-			q.SetVersion(clients.FetchVersionMax)
-			q.MaxBytes, q.SessionEpoch, q.ReplicaState.ID = 1<<20, -1, debuggingReplica
-			clients.AddFetch(q, &clients.Cursor{Topic: c.Topic, Offset: 1}, 1<<20)
+			q := clients.NewFetch(&clients.Cursor{Topic: c.Topic, Offset: 1})
+			q.ReplicaState.ID = debuggingReplica
 			harness.Call(t, c.Client.Broker(t, c.leader.ID), q)
 		})
 	}

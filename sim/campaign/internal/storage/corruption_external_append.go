@@ -19,10 +19,8 @@ import (
 // must refuse to start, and its error must name the stale log states file. Once that file is
 // removed, the broker must serve all records, including the new ones.
 
-const (
-	// logStates is the file in which a clean shutdown records the state of the logs.
-	logStates = "odradek.log-states"
-)
+// logStates is the file in which a clean shutdown records the state of the logs.
+const logStates = "odradek.log-states"
 
 // SuitsExternalAppend reports whether the appended record is the only thing that a run must
 // explain.

@@ -16,15 +16,13 @@ import (
 // A cluster must repair the corruption from another replica. A single node must recover or report
 // it, and must not lose records silently. See docs/internals/integrity.md.
 
-// Files get edited by hand, restored from backups or written by newer versions. Some single-node
-// runs modify a file in such a way after a clean shutdown. The broker must either start regardless
-// or name the file in its startup error. The test then restores the files, unless the broker can
+// Files get edited by hand, restored from backups or written by newer versions. This scenario
+// modifies a file in such a way after a clean shutdown. The broker must either start regardless or
+// name the file in its startup error. The test then restores the files, unless the broker can
 // rebuild them, and the final scan must find all data.
 
-const (
-	// corruptionsPerRun is the number of corruptions in a run.
-	corruptionsPerRun = 8
-)
+// corruptionsPerRun is the number of corruptions in a run.
+const corruptionsPerRun = 8
 
 // fileFault is a modification to the files of a stopped broker.
 type fileFault struct {
@@ -42,9 +40,7 @@ func CorruptFiles(r *harness.Run) {
 	draw := chance.New(r.Shape.Seed, "damaged files")
 	n := r.Cluster.Brokers[0]
 	for range corruptionsPerRun {
-		r.Await("the broker serves again", harness.StepTimeout, func() bool {
-			return n.Up() && n.Serves()
-		})
+		n.AwaitServing(0)
 		if r.World.Failure() != nil {
 			return
 		}
@@ -78,9 +74,7 @@ func CorruptFiles(r *harness.Run) {
 		r.Maintain(func() { n.RestoreFiles(copied) })
 		n.StartsAtHeal = n.Incarnations()
 	}
-	r.Await("the broker serves again", harness.StepTimeout, func() bool {
-		return n.Up() && n.Serves()
-	})
+	n.AwaitServing(0)
 }
 
 // check describes how the broker mishandled the fault, or returns "".

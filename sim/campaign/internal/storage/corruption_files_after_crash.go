@@ -3,9 +3,8 @@ package storage
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"slices"
-
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -26,7 +25,7 @@ func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {
 	for name := range files {
 		kinds[shape.FileKindOf(name)] = append(kinds[shape.FileKindOf(name)], name)
 	}
-	names := kinds[oneKind(kinds, draw)]
+	names := kinds[oneOf(draw, slices.Sorted(maps.Keys(kinds)))]
 	slices.Sort(names)
 	name := names[draw.Below(uint64(len(names)))]
 	how, change := drawCorruption(draw, files[name])
@@ -37,16 +36,6 @@ func anyFileFault(files map[string][]byte, draw *chance.Stream) fileFault {
 		}
 		n.Disk().Put(name, change)
 	}}
-}
-
-// oneKind chooses a kind uniformly.
-func oneKind(kinds map[string][]string, draw *chance.Stream) string {
-	all := make([]string, 0, len(kinds))
-	for kind := range kinds {
-		all = append(all, kind)
-	}
-	slices.Sort(all)
-	return all[draw.Below(uint64(len(all)))]
 }
 
 // drawCorruption returns a description of a corruption and the new contents, or nil for a deletion.
@@ -130,16 +119,10 @@ func findSilentLoss(r *harness.Run, before map[kafka.TopicPartition]kafka.Offset
 
 // lastRecord fetches a partition's last record and describes any problem.
 func lastRecord(a *harness.Actor, t *task.Task, id kafka.TopicPartition, at kafka.Offset) string {
-	request := kmsg.NewPtrFetchRequest()
-	request.SetVersion(clients.FetchVersionMax)
-	request.MaxBytes, request.SessionEpoch = 1<<20, -1
-	topic, part := kmsg.NewFetchRequestTopic(), kmsg.NewFetchRequestTopicPartition()
-	topic.TopicID, part.Partition = id.Topic, int32(id.Partition)
-	part.FetchOffset, part.PartitionMaxBytes = int64(at), 1
-	topic.Partitions = append(topic.Partitions, part)
-	request.Topics = append(request.Topics, topic)
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.FetchResponse)
+	request := clients.NewFetch(&clients.Cursor{Topic: &harness.Topic{ID: id.Topic},
+		Partition: int32(id.Partition), Offset: at})
+	request.Topics[0].Partitions[0].PartitionMaxBytes = 1
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok || reply.ErrorCode != 0 || len(reply.Topics) != 1 {
 		return ""
 	}

@@ -123,4 +123,4 @@ func expectRewritten(n *harness.Node, f flippedFile) {
 	}
 }
 
-func anyOf[T any](draw *chance.Stream, all []T) T { return all[draw.Below(uint64(len(all)))] }
+func oneOf[T any](draw *chance.Stream, all []T) T { return all[draw.Below(uint64(len(all)))] }

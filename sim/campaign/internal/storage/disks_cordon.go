@@ -65,11 +65,9 @@ func (s *scenario) expect(what string, want kafka.ErrorCode,
 
 func (s *scenario) setCordons(value string, want kafka.ErrorCode) {
 	s.expect(config.CordonedLogDirs+"="+value, want, func(t *task.Task) kafka.ErrorCode {
-		reply, ok := callNode(t, s.owner.Actor, s.node, &kmsg.IncrementalAlterConfigsRequest{Version: 1,
-			Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-				ResourceType: kmsg.ConfigResourceTypeBroker, ResourceName: fmt.Sprint(s.node.ID),
-				Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{
-					{Name: config.CordonedLogDirs, Value: &value}}}}}).(*kmsg.IncrementalAlterConfigsResponse)
+		request := harness.AlterConfig(1, kmsg.ConfigResourceTypeBroker, fmt.Sprint(s.node.ID),
+			config.CordonedLogDirs, &value)
+		reply, ok := callNode(t, s.owner.Actor, s.node, request).(*kmsg.IncrementalAlterConfigsResponse)
 		if !ok {
 			return kafka.ErrNetworkException
 		}

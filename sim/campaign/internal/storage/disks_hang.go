@@ -32,9 +32,9 @@ func (w *Disks) hangLater() {
 			return
 		}
 		w.hangLater()
-		n := disksOneOf(draw, r.Cluster.Brokers)
+		n := oneOf(draw, r.Cluster.Brokers)
 		metadata := sim.LogDir{Path: metadataPath, Disk: n.Disk()}
-		dir := disksOneOf(draw, append(slices.Clone(n.LogDirs), metadata))
+		dir := oneOf(draw, append(slices.Clone(n.LogDirs), metadata))
 		if len(n.Shards()) > 0 {
 			hang := func() { dir.Disk.Hang(draw.Uint64(), draw.Below(1<<draw.Below(sparedBitsMax))) }
 			r.WithFaults(hang, fault.DiskStall)
@@ -51,7 +51,7 @@ func (s *scenario) hang() {
 	// during this scenario.
 	s.restartWith(func() {})
 	s.settle()
-	s.move(s.probe, disksOneOf(draw, s.others))
+	s.move(s.probe, oneOf(draw, s.others))
 	var owners [3]*clients.TopicOwner
 	create := func(i int) {
 		name := fmt.Sprint("disk-hang-", i)

@@ -41,13 +41,13 @@ func (o operator) Step(t *task.Task, op *chance.Stream) {
 	if o.Run.Healed {
 		return
 	}
-	n := disksOneOf(op, o.Run.Cluster.Brokers)
+	n := oneOf(op, o.Run.Cluster.Brokers)
 	if o.Cue != nil && slices.Contains(o.Run.Cluster.Brokers, o.Cue.Node) {
 		n = o.Cue.Node
 	}
 	switch op.Below(40) {
 	case 0:
-		o.breakDisk(n, disksOneOf(op, n.LogDirs), op)
+		o.breakDisk(n, oneOf(op, n.LogDirs), op)
 	case 1:
 		o.rearrange(n, op)
 	case 2, 3:
@@ -56,9 +56,6 @@ func (o operator) Step(t *task.Task, op *chance.Stream) {
 		o.move(t, n, op)
 	}
 }
-
-// Finish implements harness.Role.
-func (operator) Finish(*task.Task) {}
 
 // after schedules do to run after d, from the simulator instead of on a node. It skips do if the
 // faults have ended by then.
@@ -108,7 +105,7 @@ func (o operator) move(t *task.Task, n *harness.Node, op *chance.Stream) {
 	if len(replicas) == 0 {
 		return
 	}
-	one, to := disksOneOf(op, replicas), disksOneOf(op, n.LogDirs)
+	one, to := oneOf(op, replicas), oneOf(op, n.LogDirs)
 	if moving := slices.IndexFunc(replicas, isBeingMoved); o.Cue != nil && moving >= 0 {
 		one = replicas[moving]
 	}
@@ -129,7 +126,7 @@ func (o operator) move(t *task.Task, n *harness.Node, op *chance.Stream) {
 	case 3, 4:
 		n.FailAtOneOf(shape.MoveCrashPoints())
 	case 5:
-		o.breakDisk(n, disksOneOf(op, append(n.Copies(one.name()), to)), op)
+		o.breakDisk(n, oneOf(op, append(n.Copies(one.name()), to)), op)
 	case 6:
 		if o.Run.World.Plan().On(fault.NodePowerLoss) {
 			o.after(op.Tail(moveTime), func() { Restart(n, shape.PowerLoss) })
@@ -172,13 +169,5 @@ func callNode(t *task.Task, a *harness.Actor, n *harness.Node, request kmsg.Requ
 
 // throttleRequest sets the rate of moves on all brokers. Nil removes the limit.
 func throttleRequest(rate *string) kmsg.Request {
-	change := kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: config.AlterLogDirsRate,
-		Value: rate}
-	if rate == nil {
-		change.Op = kmsg.IncrementalAlterConfigOpDelete
-	}
-	return &kmsg.IncrementalAlterConfigsRequest{Version: 1,
-		Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-			ResourceType: kmsg.ConfigResourceTypeBroker,
-			Configs:      []kmsg.IncrementalAlterConfigsRequestResourceConfig{change}}}}
+	return harness.AlterConfig(1, kmsg.ConfigResourceTypeBroker, "", config.AlterLogDirsRate, rate)
 }

@@ -72,7 +72,7 @@ func (w *Disks) RunScripts() {
 	fill := func() { r.WithFaults(s.fill, fault.DiskFull) }
 	for range 2 {
 		if s.chooseTarget() {
-			disksOneOf(&w.draw, []func(){fail, fail, s.drain, fill})()
+			oneOf(&w.draw, []func(){fail, fail, s.drain, fill})()
 			s.settle()
 		}
 	}
@@ -111,7 +111,7 @@ func (s *scenario) chooseTarget() bool {
 	if s.run.World.Failure() != nil {
 		return false
 	}
-	s.target = disksOneOf(&s.draw, without(n.LogDirs, metadataPath))
+	s.target = oneOf(&s.draw, without(n.LogDirs, metadataPath))
 	s.others = without(n.LogDirs, s.target.Path)
 	return true
 }
@@ -179,7 +179,7 @@ func (s *scenario) drain() {
 	s.run.Sometimes(siteDrained, true)
 	for _, r := range replicasOf(s.node) {
 		if r.isOn(s.target) {
-			s.move(r, disksOneOf(&s.draw, s.others))
+			s.move(r, oneOf(&s.draw, s.others))
 		}
 	}
 	s.awaitPlacement()
@@ -190,7 +190,7 @@ func (s *scenario) drain() {
 // being moved to the full disk.
 func (s *scenario) fill() {
 	s.run.Sometimes(siteFull, true)
-	s.move(s.probe, disksOneOf(&s.draw, s.others))
+	s.move(s.probe, oneOf(&s.draw, s.others))
 	s.target.Disk.Squeeze(0)
 	s.write()
 	s.owner.Do("a move is requested", func(t *task.Task) {
@@ -230,12 +230,11 @@ func (s *scenario) restartWith(change func()) {
 		return
 	}
 	n.KeepDown()
-	Restart(n, disksOneOf(&s.draw, []shape.Shutdown{shape.CleanShutdown, shape.Kill, shape.PowerLoss}))
+	Restart(n, oneOf(&s.draw, []shape.Shutdown{shape.CleanShutdown, shape.Kill, shape.PowerLoss}))
 	n.AwaitDown()
 	change()
 	s.run.World.RunAt(s.run.World.Now(), n.ComeBack)
-	s.run.Await("the broker serves again", harness.StepTimeout,
-		func() bool { return len(n.Shards()) > 0 })
+	n.AwaitServing(0)
 }
 
 func (s *scenario) awaitDescription() {
@@ -262,11 +261,8 @@ func (s *scenario) write() {
 func send(o *clients.TopicOwner, acks int16) kafka.ErrorCode {
 	code := kafka.ErrNetworkException
 	o.Do("a batch is sent", func(t *task.Task) {
-		request := harness.NewProduce(acks)
-		request.Add(o.Topic, 0, o.NextBatch())
-		request.SetVersion(harness.ProduceWithID)
-		_, response := o.CallLeader(t, o.Topic.Partition(0), &request.ProduceRequest)
-		if reply, ok := response.(*kmsg.ProduceResponse); ok {
+		request := harness.ProduceOne(acks, o.Topic, 0, o.NextBatch())
+		if reply, ok := harness.Ask(t, o.Client.Leader(t, o.Topic.Partition(0)), request); ok {
 			code = kafka.ErrorCode(harness.ProduceResult(reply, o.Topic, 0).ErrorCode)
 		}
 	})

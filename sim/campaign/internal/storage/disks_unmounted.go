@@ -5,8 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -66,7 +64,7 @@ func (w *Disks) mount(n *harness.Node) (hidden sim.LogDir) {
 		n.Violation(ruleMountPoint, "A node does not use the mount point of an unmounted disk.",
 			"%s has %v", dir.Path, names)
 	}
-	note(n, "disk is mounted", dir.Path)
+	n.Note("disk is mounted", dir.Path)
 	_, isFormatted := dir.Disk.Contents("meta.properties")
 	if len(names) > 0 && !isFormatted {
 		// The node may have used this path, but never this disk, which is therefore a replacement.
@@ -91,7 +89,7 @@ func addDir(n *harness.Node, dir sim.LogDir) {
 }
 
 // Start, in half of the runs, repeatedly reboots random nodes without a data disk until the faults
-// end. Workload.supervise mounts the disks again.
+// end. Disks.supervise mounts the disks again.
 func (w *Disks) Start() {
 	r, draw := w.run, chance.New(w.run.Shape.Seed, "unmounted disks")
 	if r.Shape.Workload != shape.Disks || draw.OneIn(2) ||
@@ -107,7 +105,7 @@ func (w *Disks) Start() {
 			for _, n := range r.Cluster.Brokers {
 				if n.MountPoint == nil && len(n.LogDirs) <= logDirsMax && !draw.OneIn(3) {
 					r.Sometimes(siteUnmounted, true)
-					dir := disksOneOf(&draw, without(n.LogDirs, metadataPath))
+					dir := oneOf(&draw, without(n.LogDirs, metadataPath))
 					empty := n.AddDisk(dir.Path)
 					if draw.OneIn(2) || !isInUse(n, dir) {
 						empty = initialized(n, empty)
@@ -127,7 +125,7 @@ func (w *Disks) Start() {
 // unclean election must lose no records.
 func (s *scenario) remount() {
 	r, follower := s.run, s.node
-	leader := disksOneOf(&s.draw, slices.DeleteFunc(slices.Clone(r.Cluster.Brokers),
+	leader := oneOf(&s.draw, slices.DeleteFunc(slices.Clone(r.Cluster.Brokers),
 		func(n *harness.Node) bool { return n == follower }))
 	if r.AwaitQuorum(); r.World.Failure() != nil || !leader.QuorumCanSpare() ||
 		!follower.StartsWithout(leader) {
@@ -153,14 +151,13 @@ func (s *scenario) remount() {
 
 func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end kafka.Offset) {
 	n, w, recreated := s.node, s.run.World, false
-	s.run.OnEvent(func(on *harness.Node, kind, subject string) {
-		recreated = recreated || on == n && kind == "fetched again" && subject == o.Topic.Name
+	s.run.OnEvent(func(on *harness.Node, e harness.Event) {
+		recreated = recreated || (on == n && e.Kind == "fetched again" && e.Subject == o.Topic.Name)
 	})
 	s.unmount(n, s.target, initialized(n, n.AddDisk(s.target.Path)))
 	Restart(n, shape.Kill)
 	w.RunWhile(w.Now().Plus(reactionTime), func() bool { return !recreated })
-	leader.KeepDown()
-	leader.Kill()
+	leader.TakeDown()
 	leaderless := func() bool {
 		p := s.run.NewestImage().Partition(o.Topic.Partition(0))
 		return p != nil && p.Leader == kafka.NoBroker && slices.Equal(p.ISR, []kafka.BrokerID{leader.ID})
@@ -172,9 +169,7 @@ func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end k
 		s.run.Sometimes(siteRemounted, recreated)
 		s.await("a complete replica on a disk that has returned can be elected", func() harness.Blocker {
 			o.Do("an unclean election is requested", func(t *task.Task) {
-				o.CallController(t, &kmsg.ElectLeadersRequest{Version: 2, ElectionType: 1,
-					TimeoutMillis: harness.AdminTimeoutMillis, Topics: []kmsg.ElectLeadersRequestTopic{
-						{Topic: o.Topic.Name, Partitions: []int32{0}}}})
+				o.CallController(t, harness.UncleanElection(o.Topic.Name))
 				t.Sleep(client.RetryPause)
 			})
 			if one := n.Replica(o.Topic.Name, 0); one == nil || !one.Leads() || one.HighWatermark() < end {
@@ -193,6 +188,5 @@ func (s *scenario) loseLeader(o *clients.TopicOwner, leader *harness.Node, end k
 func (s *scenario) killAndAwait() {
 	n, before := s.node, s.node.Incarnations()
 	Restart(n, shape.Kill)
-	s.run.Await("the broker serves again", harness.StepTimeout,
-		func() bool { return n.Incarnations() > before && len(n.Shards()) > 0 })
+	n.AwaitServing(before)
 }

@@ -15,7 +15,6 @@ import (
 	"odradek/sim/chance"
 	"odradek/sim/client"
 	"odradek/sim/fault"
-	"odradek/sim/trace"
 )
 
 // The code in disks_*.go is the workload for brokers with several log directories.
@@ -151,7 +150,7 @@ func setLogDirs(n *harness.Node, dirs []sim.LogDir) {
 	n.LogDirs = dirs
 	set(n, config.MetadataLogDir, metadataPath)
 	set(n, config.LogDirs, pathsOf(dirs))
-	note(n, config.LogDirs, pathsOf(dirs))
+	n.Note(config.LogDirs, pathsOf(dirs))
 }
 
 func set(n *harness.Node, name, value string) {
@@ -166,15 +165,4 @@ func pathsOf(dirs []sim.LogDir) string {
 		paths = append(paths, d.Path)
 	}
 	return strings.Join(paths, ",")
-}
-
-// note adds a line to the run's list of faults.
-func note(n *harness.Node, kind, subject string) {
-	w := n.Run.World
-	w.Trace().Alarm(trace.Note{At: w.Now(), Who: n.Name(), Kind: kind, Subject: subject})
-}
-
-func disksOneOf[T any](draw *chance.Stream,
-	list []T) T {
-	return list[draw.Below(uint64(len(list)))]
 }

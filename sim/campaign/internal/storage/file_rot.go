@@ -151,9 +151,9 @@ func (s *FileRot) Start() {
 	if !r.Shape.RotsFiles() || r.Healed {
 		return
 	}
-	n := corruptionOneOf(&s.draw, r.Cluster.Brokers)
-	if all := filesOf(n, corruptionOneOf(&s.draw, partitionFiles)); len(all) > 0 {
-		r.WithFaults(func() { s.corrupt(corruptionOneOf(&s.draw, all), false) }, fault.DiskBitRot)
+	n := oneOf(&s.draw, r.Cluster.Brokers)
+	if all := filesOf(n, oneOf(&s.draw, partitionFiles)); len(all) > 0 {
+		r.WithFaults(func() { s.corrupt(oneOf(&s.draw, all), false) }, fault.DiskBitRot)
 	}
 	r.World.RunAt(r.World.Now().Plus(20*time.Millisecond+s.draw.Tail(50*time.Millisecond)), s.Start)
 }
@@ -207,7 +207,7 @@ func (s *FileRot) CorruptReplicas(scan func()) {
 		for _, kind := range partitionFiles {
 			all := filesOf(n, kind)
 			for i := 0; i < 4 && len(all) > 0; i++ {
-				chosen[n] = append(chosen[n], corruptionOneOf(&s.draw, all))
+				chosen[n] = append(chosen[n], oneOf(&s.draw, all))
 			}
 		}
 	}
@@ -221,7 +221,7 @@ func (s *FileRot) CorruptReplicas(scan func()) {
 			corruptAll(n, false)
 		}
 	} else {
-		r.RestartAll(corruptionOneOf(&s.draw, []shape.Shutdown{shape.Kill, shape.CleanShutdown}),
+		r.RestartAll(oneOf(&s.draw, []shape.Shutdown{shape.Kill, shape.CleanShutdown}),
 			func(n *harness.Node) {
 				n.AwaitDown()
 				corruptAll(n, true)
@@ -261,13 +261,13 @@ func (s *FileRot) corruptJournals() {
 	for _, n := range r.Cluster.All {
 		disk := n.Disk()
 		if len(n.LogDirs) > 0 {
-			disk = corruptionOneOf(&s.draw, n.LogDirs).Disk
+			disk = oneOf(&s.draw, n.LogDirs).Disk
 		}
 		names := disk.Names("journal")
 		if len(names) == 0 {
 			continue
 		}
-		name := "journal/" + corruptionOneOf(&s.draw, names)
+		name := "journal/" + oneOf(&s.draw, names)
 		at := int64(s.draw.Below(3)*env.BlockSize + s.draw.Below(128)) // near a frame header
 		if s.draw.OneIn(4) {
 			disk.RemoveAll(name)
@@ -278,8 +278,4 @@ func (s *FileRot) corruptJournals() {
 	r.World.RunFor(scrubbedWithin)
 	r.RestartAll(shape.Kill, nil)
 	r.AwaitReplicas()
-}
-
-func corruptionOneOf[T any](draw *chance.Stream, list []T) T {
-	return list[draw.Below(uint64(len(list)))]
 }

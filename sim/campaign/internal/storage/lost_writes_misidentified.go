@@ -58,8 +58,7 @@ func (w *LostWrites) restoreMisidentified() {
 	}
 	n, saved := w.victim, w.backups[at]
 	w.backups = slices.Delete(w.backups, at, at+1)
-	n.KeepDown()
-	n.Kill()
+	n.TakeDown()
 	for i, name := range saved.names {
 		n.Disk().Put(saved.dir+"/"+name, saved.files[i])
 	}

@@ -18,7 +18,6 @@ import (
 	"odradek/replica"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/disk"
-	"odradek/sim/trace"
 )
 
 const (
@@ -69,8 +68,7 @@ func (w *LostWrites) replaceDisk() {
 	r.Sometimes("campaign: a disk is replaced after lost writes", true)
 	w.checker.DiskLost(n.Node)
 	r.Maintain(func() { n.RestoreFiles(nil) })
-	r.World.Trace().Alarm(trace.Note{At: r.World.Now(), Who: n.Name(), Kind: "loses",
-		Subject: "its disk"})
+	n.Note("loses", "its disk")
 	n.StartsAtHeal = n.Incarnations()
 	n.ComeBack()
 	var operator *harness.Actor
@@ -106,8 +104,7 @@ func (w *LostWrites) restoreOfflineLogs() {
 			failed := own.Log.Failed()
 			if w.isStandalone() && !w.restored && failed != nil && w.justifiesRefusal(failed) {
 				w.restored = true
-				w.victim.KeepDown()
-				w.victim.Kill()
+				w.victim.TakeDown()
 				w.restoreBackup()
 				return
 			}

@@ -64,8 +64,7 @@ func (w *LostWrites) awaitReplicas() {
 		w.run.AwaitReplicas()
 		return
 	}
-	w.run.Await("the broker serves", harness.StepTimeout,
-		func() bool { return len(w.victim.Shards()) > 0 })
+	w.victim.AwaitServing(0)
 }
 
 // scrubTime is enough for a complete pass of the scrub, which starts once a second.

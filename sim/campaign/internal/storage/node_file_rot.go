@@ -20,10 +20,8 @@ import (
 // corrupted while the victim is stopped, with the other voters arranged so that a wrong vote by the
 // victim would lose committed metadata. Then they are corrupted while the victim runs.
 
-const (
-	// voterOutage is long enough for two elections with the default timeouts.
-	voterOutage = 3 * time.Second
-)
+// voterOutage is long enough for two elections with the default timeouts.
+const voterOutage = 3 * time.Second
 
 // NodeFileRot corrupts the metadata log and the other files outside the partitions.
 type NodeFileRot struct {
@@ -47,7 +45,7 @@ func NodeFileFaults() []fault.Kind {
 func NewNodeFileRot(r *harness.Run) *NodeFileRot {
 	s := &NodeFileRot{run: r, draw: chance.New(r.Shape.Seed, "node file rot")}
 	if r.Shape.RotsNodeFiles() && r.Shape.Allows(NodeFileFaults()...) {
-		s.victim = anyOf(&s.draw, r.Cluster.All)
+		s.victim = oneOf(&s.draw, r.Cluster.All)
 	}
 	return s
 }
@@ -74,14 +72,14 @@ func (s *NodeFileRot) flipOnce(draw *chance.Stream) {
 		len(segments) > 0 && hasOtherVoters(s.victim) {
 		s.logFlip, s.logFlipped = segments[len(segments)-1].flip(draw)
 	}
-	n := anyOf(draw, s.run.Cluster.All)
+	n := oneOf(draw, s.run.Cluster.All)
 	intact := slices.DeleteFunc(nodeFiles(n, isCorrectable), func(f nodeFile) bool {
 		return slices.ContainsFunc(s.flips, func(earlier flippedFile) bool {
 			return earlier.nodeFile == f && earlier.remains()
 		})
 	})
 	if len(intact) > 0 {
-		if f, ok := anyOf(draw, intact).flip(draw); ok {
+		if f, ok := oneOf(draw, intact).flip(draw); ok {
 			s.flips = append(s.flips, f)
 		}
 	}
@@ -133,7 +131,7 @@ func (s *NodeFileRot) CorruptVictim(checker *invariants.Checker) {
 		}
 	}
 	if all := nodeFiles(n, isScrubbed); scrubs && r.World.Failure() == nil {
-		if f, ok := anyOf(&s.draw, all).flip(&s.draw); ok {
+		if f, ok := oneOf(&s.draw, all).flip(&s.draw); ok {
 			expectRewritten(n, f)
 		}
 	}
@@ -146,7 +144,7 @@ func (s *NodeFileRot) CorruptVictim(checker *invariants.Checker) {
 func (s *NodeFileRot) awaitRecovered() {
 	r, n := s.run, s.victim
 	r.AwaitReplicas()
-	r.Await("the node serves again", harness.StepTimeout, func() bool { return len(n.Shards()) > 0 })
+	n.AwaitServing(0)
 	r.AwaitConvergence("a node has recovered its metadata", func() harness.Blocker {
 		if q := n.Quorum(); q == nil || q.Loss != (raft.Loss{}) {
 			return harness.Blockerf("RL-MetadataRecovered", "%s is still recovering", n.Name())
@@ -214,8 +212,7 @@ func (s *NodeFileRot) leaveVotersBehind() (behind, ahead []*harness.Node) {
 			ahead = append(ahead, other)
 		}
 	}
-	r.World.RunWhile(r.World.Now().Plus(voterOutage),
-		func() bool { return own.HighWatermark() <= end })
+	r.Within(voterOutage, func() bool { return own.HighWatermark() > end })
 	return behind, ahead
 }
 
@@ -250,9 +247,9 @@ func (s *NodeFileRot) corruptFiles(checker *invariants.Checker, recoverable bool
 		checker.QuorumStateLost(n.Node)
 	case !recoverable || len(logs) == 0:
 	case kind < 5 && findsVoters:
-		anyOf(draw, logs).flip(draw)
+		oneOf(draw, logs).flip(draw)
 	case kind < 7 && findsVoters:
-		anyOf(draw, logs).destroy(draw)
+		oneOf(draw, logs).destroy(draw)
 	case findsVoters:
 		n.Disk().RemoveAll(harness.MetadataDir)
 		checker.QuorumStateLost(n.Node)

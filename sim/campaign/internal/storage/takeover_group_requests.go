@@ -85,8 +85,7 @@ func (r *reader) fetchOffsets(t *task.Task, op *chance.Stream, g *kafkaGroup) bo
 		}
 	}
 	q.Groups = append(q.Groups, one)
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.OffsetFetchResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if !ok {
 		return false
 	}
@@ -174,8 +173,7 @@ func (r *reader) commitOffset(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	g.commits = append(g.commits, commit)
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.OffsetCommitResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}
@@ -207,8 +205,7 @@ func (g *kafkaGroup) otherType() string {
 func (r *reader) listGroups(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrListGroupsRequest()
 	q.SetVersion(harness.DrawVersion(op, 0, 5))
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.ListGroupsResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if !ok || r.unavailable(reply.ErrorCode) {
 		return
 	}
@@ -238,8 +235,7 @@ func (r *reader) deleteGroup(t *task.Task, op *chance.Stream, g *kafkaGroup) {
 	deletable := !g.hasMembers() || r.mayBeEmpty(t, g)
 	g.members.unsettled = g.members.unsettled || g.otherType() != ""
 	g.mayBeDeleted = g.mayBeDeleted || deletable
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.DeleteGroupsResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if !ok || r.unavailable(reply.Groups[0].ErrorCode) {
 		return
 	}
@@ -284,8 +280,7 @@ func (r *reader) deleteTopic(t *task.Task) {
 	q.SetVersion(4)
 	q.TopicNames, q.TimeoutMillis = []string{k.deleted.topic}, 1000
 	k.mayBeGone = true
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.DeleteTopicsResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if ok && reply.Topics[0].ErrorCode == 0 && !r.Run.Shape.MayLoseRecords() {
 		k.goneIn = r.Run.Cluster.Brokers[0].Incarnations()
 	}

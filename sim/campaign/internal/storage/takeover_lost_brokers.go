@@ -261,8 +261,7 @@ func (r *reader) electAllPreferred(t *task.Task) {
 	q := kmsg.NewPtrElectLeadersRequest()
 	q.SetVersion(2)
 	q.TimeoutMillis = harness.AdminTimeoutMillis
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.ElectLeadersResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}
@@ -311,8 +310,7 @@ func (r *reader) checkPartitions(t *task.Task, op *chance.Stream) {
 	q := kmsg.NewPtrMetadataRequest()
 	q.SetVersion(9)
 	q.Topics = []kmsg.MetadataRequestTopic{{Topic: kmsg.StringPtr(shape.LostBrokersTopic)}}
-	_, response := r.Call(t, q)
-	reply, ok := response.(*kmsg.MetadataResponse)
+	reply, ok := harness.Ask(t, r.Client.Any(t), q)
 	if !ok {
 		return
 	}

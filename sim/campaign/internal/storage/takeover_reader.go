@@ -62,8 +62,7 @@ func (r *reader) fetchLog(t *task.Task, op *chance.Stream, name string, id kafka
 	k := &clients.Cursor{Topic: &harness.Topic{Name: name, ID: id.Topic},
 		Partition: int32(id.Partition), Offset: offset}
 	clients.AddFetch(request, k, clients.DrawPartitionBytes(op))
-	_, response := r.CallLeader(t, id, request)
-	reply, ok := response.(*kmsg.FetchResponse)
+	reply, ok := harness.Ask(t, r.Client.Leader(t, id), request)
 	if !ok {
 		return request, nil
 	}
@@ -165,8 +164,7 @@ func (r *reader) endTransaction(t *task.Task, op *chance.Stream, l *kafkaLog) {
 		}
 		request.Markers = append(request.Markers, marker)
 		x.state = mayHaveEnded
-		_, response := r.CallLeader(t, l.id, request)
-		reply, ok := response.(*kmsg.WriteTxnMarkersResponse)
+		reply, ok := harness.Ask(t, r.Client.Leader(t, l.id), request)
 		if !ok {
 			return
 		}
@@ -185,8 +183,7 @@ func (r *reader) checkProducers(t *task.Task, l *kafkaLog) {
 	topic := kmsg.NewDescribeProducersRequestTopic()
 	topic.Topic, topic.Partitions = l.topic, []int32{int32(l.id.Partition)}
 	request.Topics = append(request.Topics, topic)
-	_, response := r.CallLeader(t, l.id, request)
-	reply, ok := response.(*kmsg.DescribeProducersResponse)
+	reply, ok := harness.Ask(t, r.Client.Leader(t, l.id), request)
 	if !ok {
 		return
 	}
@@ -222,8 +219,7 @@ func (r *reader) checkEpochEnd(t *task.Task, op *chance.Stream, l *kafkaLog) {
 	one.Partition, one.CurrentLeaderEpoch, one.LeaderEpoch = int32(l.id.Partition), -1, int32(epoch)
 	topic.Partitions = append(topic.Partitions, one)
 	request.Topics = append(request.Topics, topic)
-	_, response := r.CallLeader(t, l.id, request)
-	reply, ok := response.(*kmsg.OffsetForLeaderEpochResponse)
+	reply, ok := harness.Ask(t, r.Client.Leader(t, l.id), request)
 	if !ok {
 		return
 	}

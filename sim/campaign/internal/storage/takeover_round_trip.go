@@ -84,8 +84,7 @@ func checkQuotas(a *harness.Actor, t *task.Task) {
 	request.Strict = true
 	request.Components = []kmsg.DescribeClientQuotasRequestComponent{
 		{EntityType: "user", MatchType: 1}} // the default entity
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.DescribeClientQuotasResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	if !ok {
 		return
 	}
@@ -107,8 +106,7 @@ func raiseLevel(a *harness.Actor, t *task.Task) {
 	request.TimeoutMillis = harness.AdminTimeoutMillis
 	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{UpgradeType: 1,
 		Feature: controller.MetadataVersionFeature, MaxVersionLevel: controller.MetadataVersionMax}}
-	_, response := a.Call(t, request)
-	reply, ok := response.(*kmsg.UpdateFeaturesResponse)
+	reply, ok := harness.Ask(t, a.Client.Any(t), request)
 	level, _ := a.Run.NewestImage().Feature(controller.MetadataVersionFeature)
 	if ok && (reply.ErrorCode != 0 || level != controller.MetadataVersionMax) {
 		a.Fail("metadata.version stays at %d: %+v", level, reply)

@@ -14,6 +14,7 @@ import (
 	"odradek/internal/tiered/remote"
 	"odradek/internal/tiered/restore"
 	"odradek/sim/campaign/internal/clients"
+	"odradek/sim/campaign/internal/harness"
 )
 
 // contents are a partition's batches, and the records among them that read_committed returns.
@@ -200,12 +201,9 @@ func (c *restorer) read(t *task.Task, k *clients.Cursor, last kafka.Offset) (
 	got contents, start kafka.Offset) {
 	from, aborting := k.Offset, map[kafka.ProducerID]bool{}
 	for start = from; k.Offset <= last && start == from; t.Sleep(restorePause / 10) {
-		q := kmsg.NewPtrFetchRequest()
-		q.Version, q.MaxBytes, q.SessionEpoch = clients.FetchVersionMax, 1<<20, -1
+		q := clients.NewFetch(k)
 		q.IsolationLevel, q.MinBytes, q.MaxWaitMillis = 1, 1, 200
-		clients.AddFetch(q, k, 1<<20)
-		_, response := c.CallLeader(t, c.topic.Partition(k.Partition), q)
-		reply, ok := response.(*kmsg.FetchResponse)
+		reply, ok := harness.Ask(t, c.Client.Leader(t, c.topic.Partition(k.Partition)), q)
 		if !ok || reply.ErrorCode != 0 {
 			continue
 		}

@@ -40,34 +40,26 @@ type transactor struct {
 func (c *restorer) create(t *task.Task, name string) {
 	c.status = "creates topic " + name
 	c.topic = harness.Topic{Name: name, Partitions: 1 + int32(c.draw.Below(2))}
-	one := kmsg.CreateTopicsRequestTopic{Topic: name, NumPartitions: c.topic.Partitions,
-		ReplicationFactor: int16(min(3, c.Run.Shape.Nodes))}
 	policy := config.CleanupDelete
 	if c.draw.OneIn(4) {
 		policy = config.CleanupCompact
 	}
-	for _, s := range [][2]string{{config.RemoteStorageEnable, "true"}, {config.CleanupPolicy,
-		policy},
+	settings := harness.Entries([][2]string{
+		{config.RemoteStorageEnable, "true"}, {config.CleanupPolicy, policy},
 		{config.LocalRetentionBytes, []string{"0", "-2", "-2"}[c.draw.Below(3)]},
 		{config.RetentionBytes, "-1"}, {config.RetentionMs, "-1"}, {config.SegmentMs, "1"},
 		{config.UncleanLeaderElection, "false"}, {config.MinInsyncReplicas, "1"},
 		{"message.timestamp.after.max.ms", fmt.Sprint(math.MaxInt64)},
-		{"index.interval.bytes", "0"}, {config.SegmentIndexBytes, "24"}} {
-		one.Configs = append(one.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: s[0], Value: &s[1]})
-	}
+		{"index.interval.bytes", "0"}, {config.SegmentIndexBytes, "24"}})
+	replicas := int16(min(3, c.Run.Shape.Nodes))
 	for ; !clients.FindTopic(c.Actor, t, name, &c.topic.ID); t.Sleep(restorePause) {
-		c.Call(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: harness.AdminTimeoutMillis,
-			Topics: []kmsg.CreateTopicsRequestTopic{one}})
+		c.Call(t, harness.CreateTopic(name, c.topic.Partitions, replicas, settings...))
 	}
 }
 
 // createPlaceholder makes one attempt to create an empty topic that the restore must replace.
 func (c *restorer) createPlaceholder(t *task.Task) {
-	one := kmsg.CreateTopicsRequestTopic{Topic: c.topic.Name, NumPartitions: 2,
-		ReplicationFactor: int16(min(3, c.Run.Shape.Nodes))}
-	c.Call(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: harness.AdminTimeoutMillis,
-		Topics: []kmsg.CreateTopicsRequestTopic{one}})
+	c.Call(t, harness.CreateTopic(c.topic.Name, 2, int16(min(3, c.Run.Shape.Nodes))))
 }
 
 // fill waits for an upload of each partition, and then writes what may or may not be uploaded:

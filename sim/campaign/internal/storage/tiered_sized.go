@@ -36,9 +36,6 @@ func newSizedProducer(a *harness.Actor) harness.Role {
 		retention: 1000 << draw.Below(4)}
 }
 
-// Finish implements harness.Role.
-func (p *sizedProducer) Finish(*task.Task) {}
-
 // Step implements harness.Role.
 func (p *sizedProducer) Step(t *task.Task, op *chance.Stream) {
 	if p.topic.ID.IsZero() {
@@ -70,19 +67,13 @@ func (p *sizedProducer) create(t *task.Task) {
 	b, _ := p.Run.Builder.Build(client.Origin{Client: uint32(p.Process)},
 		client.Shape{Records: 1, ValueBytes: 100, Timestamp: p.World.Clock.Wall()}, client.Anonymous())
 	p.batch = append([]byte{}, b...)
-	one := kmsg.CreateTopicsRequestTopic{Topic: sizedTopic, NumPartitions: 1,
-		ReplicationFactor: int16(min(3, p.Run.Shape.Nodes))}
-	for _, entry := range p.Run.Shape.Tier(sizedTopic, []config.Entry{
+	settings := p.Run.Shape.Tier(sizedTopic, []config.Entry{
 		{Name: config.RetentionBytes, Value: fmt.Sprint(p.retention)},
 		{Name: config.RetentionMs, Value: "-1"},
 		{Name: config.CleanupPolicy, Value: config.CleanupDelete},
 		{Name: config.CompressionType, Value: config.CompressionProducer},
 		{Name: "message.timestamp.after.max.ms", Value: fmt.Sprint(math.MaxInt64)},
-		{Name: "index.interval.bytes", Value: "0"}, {Name: config.SegmentIndexBytes, Value: "48"}}) {
-		one.Configs = append(one.Configs,
-			kmsg.CreateTopicsRequestTopicConfig{Name: entry.Name, Value: &entry.Value})
-	}
-	p.Call(t, &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: harness.AdminTimeoutMillis,
-		Topics: []kmsg.CreateTopicsRequestTopic{one}})
+		{Name: "index.interval.bytes", Value: "0"}, {Name: config.SegmentIndexBytes, Value: "48"}})
+	p.Call(t, harness.CreateTopic(sizedTopic, 1, int16(min(3, p.Run.Shape.Nodes)), settings...))
 	clients.FindTopic(p.Actor, t, sizedTopic, &p.topic.ID)
 }

@@ -29,10 +29,8 @@ import (
 // After a crash the log must contain all flushed batches, and may contain later ones. If the crash
 // interrupts a truncation, the log may also end as early as the truncation offset.
 
-const (
-	// followerPause is the pause between the follower's operations.
-	followerPause = 3 * time.Millisecond
-)
+// followerPause is the pause between the follower's operations.
+const followerPause = 3 * time.Millisecond
 
 // Follower is the expected state of the log. It outlives the machine's processes.
 type Follower struct {
