@@ -210,6 +210,9 @@ func (c *connection) mayBeIdle() bool {
 	if len(c.ledger.During(one.sent, c.now(), disturbance.MemoryWait, c.link())) > 0 {
 		return true // as in Kafka, a request that waits for memory has not arrived
 	}
+	if untimedClient.Excuses(c.run, !c.isTimed()) {
+		return true // nor has one on a connection that a quota has muted
+	}
 	return one.since.Plus(harness.LatencyMax+one.explained().Duration()) >= due
 }
 

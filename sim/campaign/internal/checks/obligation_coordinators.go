@@ -185,6 +185,9 @@ func findTransactionTimeout(s *survey, t transactionalID) {
 		t.Begun, timeout)
 }
 
+// markerTimeout is the timeout of a WriteTxnMarkers request.
+const markerTimeout = 3 * time.Second
+
 func findMarkers(s *survey, t transactionalID) {
 	if !t.State.Prepared() {
 		return
@@ -206,7 +209,11 @@ func findMarkers(s *survey, t transactionalID) {
 			lost = failed
 		}
 	}
-	s.owe(n, 2*n.fetchWait(), lost,
+	timer := 2 * n.fetchWait()
+	if slices.ContainsFunc(s.nodes, func(other *surveyedNode) bool { return s.isCut(n, other) }) {
+		timer += markerTimeout // as in Kafka, a request to the former leader must time out first
+	}
+	s.owe(n, timer, lost,
 		"has not completed the transaction of %q in state %v and epoch %d", t.id, t.State, t.Epoch)
 }
 
