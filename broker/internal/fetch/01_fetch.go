@@ -408,6 +408,9 @@ func (f *fetch) legDone() {
 		return
 	}
 	if f.endParking() || f.endBarrier() {
+		// Only the first read reports that a follower lacks the log start offset, so a fetch that is
+		// ready must not wait after the next one.
+		f.expired = f.expired || (f.isFollower() && f.isReady())
 		f.unpin()
 		f.readAgain()
 		return
