@@ -2,6 +2,7 @@ package log
 
 import (
 	"errors"
+	"slices"
 
 	"odradek/core/batch"
 	"odradek/core/log/internal/batchfile"
@@ -59,6 +60,27 @@ func (l *Log) checkCopies(t *task.Task, c *Corruption, copies []batch.Batch) err
 		}
 		return nil
 	})
+}
+
+// Confirms reports whether a digest proves that copies are the batches of a corrupt range. That
+// holds even if their source cannot vouch for them, as a backup of a log with gaps cannot.
+func (l *Log) Confirms(t *task.Task, c *Corruption, copies []batch.Batch) (matches bool) {
+	copied := piece{from: c.Position, end: c.Position}
+	for _, b := range copies {
+		copied.sum += digest.Of(copied.end, batchfile.ReadHeader(b)).Sum
+		copied.end += int64(len(b))
+	}
+	if copied.end != c.Position+c.Length || !slices.Contains(l.Corruptions(), c) {
+		return false
+	}
+	v := verifier{log: l, task: t}
+	err := v.with(segment.Of(c.stored()), func() (err error) {
+		if sp := v.spanAt(c.Position); sp.IsKnown() && copied.end <= sp.to.Position {
+			matches, err = v.matchesWith(sp, copied)
+		}
+		return err
+	})
+	return matches && err == nil
 }
 
 // matchesWith reports whether a span would match its digest if it had a piece.

@@ -55,6 +55,20 @@ func TestForeignBatchesOfEqualSizeAreNotReplicated(t *testing.T) {
 	s.expect(s.first, 2)
 }
 
+// A backup cannot vouch for the gaps that compaction has left, but the digest confirms them.
+func TestABackupRepairsForeignBatchesInACompactedLog(t *testing.T) {
+	s := compactWithoutFollower(t, (*server.Node).Stop, "churn", "precious")
+	s.world.RunFor(time.Minute)
+	intact := s.misdirect()
+	d := s.first.Disk()
+	identity, _ := d.Contents("orders-0/partition.metadata")
+	d.Put("orders-0.backup-stray/partition.metadata", identity)
+	d.Put("orders-0.backup-stray/00000000000000000000.log", intact)
+	s.steps(s.first.Start)
+	s.fetchFromFirst()
+	s.expectSegment(intact, s.first)
+}
+
 // newSpanOfFive returns two replicas with five batches in one span, and their segment.
 func newSpanOfFive(t *testing.T) (*replicaSet, []byte) {
 	s := newReplicaSetWithControllers(t, config.FlushDurable, "1")

@@ -109,7 +109,7 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 		copies, err = h.copiesOf(t, c, start, source) // only a stray still returns deleted records
 	}
 	isComplete := err == nil
-	if isComplete {
+	if isComplete || h.Log.Confirms(t, c, copies) {
 		err = h.Log.Repair(t, c, copies)
 	}
 	if err != nil && !errors.Is(err, log.ErrInterrupted) && h.Log.Failed() == nil {
