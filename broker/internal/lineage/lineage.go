@@ -78,6 +78,10 @@ func Follows(a, b image.Provenance) bool {
 }
 
 // Unrelated reports whether both lineages have IDs but share none.
+//
+// It is wrong about a node that returns after all the brokers that it knew, itself included, were
+// unregistered, and all the topics of its sample were deleted. Such a node stops, and changes
+// nothing.
 func (l Lineage) Unrelated(other Lineage) bool {
 	return len(l.IDs) > 0 && len(other.IDs) > 0 && !slices.Contains(other.IDs, record.UUID{}) &&
 		!slices.ContainsFunc(l.IDs, func(id record.UUID) bool {
