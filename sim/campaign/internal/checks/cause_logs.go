@@ -30,6 +30,9 @@ const (
 	replacedEvent = "fetched again"
 	// unassignedEvent is the trace event for removing a log whose replica has been reassigned.
 	unassignedEvent = "moved away"
+	// setAsideEvent is the same for a node that was down during the reassignment. Its subject is the
+	// log's directory.
+	setAsideEvent = "unknown log set aside"
 	// scanInterval is the minimum time between two scans of a shard's logs.
 	scanInterval = 5 * time.Millisecond
 )

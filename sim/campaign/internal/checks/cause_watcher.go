@@ -3,6 +3,7 @@ package checks
 import (
 	"fmt"
 	"sort"
+	"strings"
 
 	"odradek/broker"
 	"odradek/core/env"
@@ -77,6 +78,9 @@ func WatchCauses(r *harness.Run) {
 		switch e.Kind {
 		case broker.ISRChanges:
 			w.noteProposals(n)
+		case setAsideEvent:
+			e.Subject = e.Subject[:strings.LastIndexByte(e.Subject, '-')]
+			fallthrough
 		case unassignedEvent:
 			p := w.processes[n]
 			p.unassigned = append(p.unassigned, unassignment{e.Subject, w.now()})
