@@ -70,6 +70,7 @@ func WatchDegradation(r *harness.Run, o *Obligations) {
 		processes: map[*harness.Node]*degradationProcess{}, groups: map[string]*watchedGroup{}}
 	c.deadlines = deadlines{run: r, rebalances: map[string]int32{}, loops: map[shardID]*task.Loop{}}
 	c.deadlines.wideFetches = wideFetches{disturbance.New(r.World.Now)}
+	c.deadlines.cleanerPauses = disturbance.New(r.World.Now)
 	for _, n := range r.Cluster.All {
 		c.processes[n] = &degradationProcess{servesFrom: kafka.Never}
 		c.watchOpens(n)
@@ -82,6 +83,7 @@ func WatchDegradation(r *harness.Run, o *Obligations) {
 		c.watchLog(n, w)
 		c.deadlines.loops[shardID{n.Index(), w.Shards.Self()}] = w.Loop
 		c.deadlines.wideFetches.watch(n.Index(), w.Loop)
+		c.deadlines.watchCleaner(n, w.Shards.Self(), w.Loop)
 	})
 	r.OnEvent(c.onEvent)
 	r.OnOptions(func(a *harness.Actor, o *client.Options) {

@@ -38,6 +38,8 @@ const (
 type deadlines struct {
 	run         *harness.Run
 	wideFetches wideFetches
+	// cleanerPauses holds the time in which a compaction has kept descriptors; see watchCleaner.
+	cleanerPauses *disturbance.Ledger
 	// produced lists a cluster's Produce requests in the order of their responses.
 	produced []producedBytes
 	// rolls lists the segments that the nodes of a cluster or a tiered run have created, oldest first.
@@ -76,8 +78,9 @@ type replicaDir struct {
 // due returns the time allowed for a request that has now taken the given time.
 //
 // Rule T-ResponseDue: A request gets more time for work that precedes it: concurrent
-// writes, new segments, a tiny or full journal, a move between log directories, role changes and
-// wide fetches. One that may need remote records also gets the timeout for reading them.
+// writes, new segments, a tiny or full journal, a move between log directories, role changes, wide
+// fetches and a throttled compaction that holds the last descriptors. One that may need remote
+// records also gets the timeout for reading them.
 func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration {
 	due := harness.LatencyMax + d.run.RemoteWait(request)
 	if d.run.Shape.Journal.FileBytes <= tinyJournalBytes || d.journalWasFull(took) {
@@ -85,6 +88,7 @@ func (d *deadlines) due(request kmsg.Request, took time.Duration) time.Duration 
 	}
 	due += d.syncingSegments(took)
 	due += d.metadataWork(took)
+	due += d.behindCleaner(took)
 	if d.run.World.Now().Since(d.movedAt) < took {
 		due += harness.LatencyMax // a directory switch pauses appends and partition changes
 	}
