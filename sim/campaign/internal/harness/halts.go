@@ -11,6 +11,7 @@ import (
 	"odradek/core/log"
 	"odradek/sim/disk"
 	"odradek/sim/fault"
+	"odradek/sim/internal/disturbance"
 )
 
 // HaltCauses holds the injected causes of a halt that the node's disk does not record.
@@ -45,7 +46,11 @@ func (n *Node) explainsHalt(reason error) bool {
 func (n *Node) onHalt(reason error) {
 	starts := errors.Is(reason, journal.ErrNoRoom) || n.lackedReserve() ||
 		(errors.Is(reason, env.ErrNoDescriptors) && !n.Serves())
-	if errors.Is(reason, env.ErrNoSpace) && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
+	// The cleanup after a rejected write may meet an I/O error, which is reported together with it. A
+	// failed journal also wraps ErrIO, so the disk must really have returned one.
+	cleanupFailed := errors.Is(reason, env.ErrIO) && n.Had(disturbance.DiskError, n.booted)
+	isFull := errors.Is(reason, env.ErrNoSpace) && !cleanupFailed
+	if isFull && (errors.Is(reason, broker.ErrLogDirectory) || !starts) {
 		n.Fail("the broker exited because the disk is full: %v", reason)
 	}
 	if broker.IsUnregistered(reason) && n.HaltCauses.Unregistered {
@@ -67,12 +72,16 @@ func (n *Node) onHalt(reason error) {
 // misdirected writes have hit both that file and the saved States. The node needs one of them to
 // know where its logs start and end.
 func (n *Node) LostStatesAndCheckpoint(reason error) bool {
-	isStates := func(b disk.BadBlock) bool { return strings.HasPrefix(b.Name, "odradek.log-states") }
 	isNamed := func(b disk.BadBlock) bool {
 		name := strings.TrimSuffix(b.Name, ".tmp")
 		return strings.HasSuffix(name, "-offset-checkpoint") && strings.Contains(reason.Error(), name)
 	}
 	bad := n.Disk().BadBlocks()
-	return errors.Is(reason, log.ErrTextFile) && slices.ContainsFunc(bad, isStates) &&
+	return errors.Is(reason, log.ErrTextFile) && slices.ContainsFunc(bad, IsInSavedStates) &&
 		slices.ContainsFunc(bad, isNamed)
+}
+
+// IsInSavedStates reports whether a block belongs to the file of the saved States.
+func IsInSavedStates(b disk.BadBlock) bool {
+	return strings.HasPrefix(b.Name, "odradek.log-states")
 }

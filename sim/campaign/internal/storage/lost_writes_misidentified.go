@@ -7,12 +7,13 @@ import (
 
 	"odradek/core/kafka"
 	"odradek/core/log"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/disk"
 )
 
-// A node cannot recognize a directory if both its topic ID and its first batch are wrong. It makes
-// the directory a stray, and keeps the replica offline. On a standalone node, the operator then
-// restores a backup.
+// A node cannot recognize a directory if its topic ID is wrong, and so are its first batch or the
+// saved States. It makes the directory a stray, and keeps the replica offline. On a standalone
+// node, the operator then restores a backup.
 
 const identityFile = "partition.metadata"
 
@@ -31,9 +32,11 @@ func (w *LostWrites) backUpMisidentified() {
 		return
 	}
 	d := w.victim.Disk()
+	lostStates := slices.ContainsFunc(d.BadBlocks(), harness.IsInSavedStates)
 	for _, b := range d.BadBlocks() {
 		dir := path.Dir(b.Name)
-		if path.Ext(b.Name) != ".log" || !hasWrongID(d, dir) {
+		lostEvidence := lostStates || path.Ext(b.Name) == ".log"
+		if !lostEvidence || !hasWrongID(d, dir) {
 			continue
 		}
 		saved := backup{dir: dir, names: d.Names(dir), identity: d.Intended(dir + "/" + identityFile)}

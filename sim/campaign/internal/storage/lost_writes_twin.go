@@ -3,12 +3,16 @@ package storage
 import (
 	"encoding/binary"
 	"hash/crc32"
+	"path"
 	"slices"
 
+	"odradek/broker"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/replica"
+	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/fault"
 )
 
@@ -72,6 +76,23 @@ func (w *LostWrites) chooseTwin() *twin {
 	return all[w.draw.Below(uint64(len(all)))]
 }
 
+// noteTruncation records the segments that were already damaged when the victim truncated their
+// log.
+//
+// Limit of IL-ReplicasIdentical: A truncation drops the digest of a span that is damaged, and the
+// next scrub accepts the batches that it finds there. A second misdirected write in between is
+// undetectable, so the workload aims none at such a segment.
+func (w *LostWrites) noteTruncation(n *harness.Node, e harness.Event) {
+	if n != w.victim || e.Kind != broker.LogIsCut {
+		return
+	}
+	for _, b := range n.Disk().BadBlocks() {
+		if path.Dir(b.Name) == log.DirName(e.Subject, kafka.Partition(e.A)) {
+			w.mayLackDigests[b.Name] = true
+		}
+	}
+}
+
 // writeTwin overwrites some blocks of one of the target's segments.
 func (w *LostWrites) writeTwin(target *twin) {
 	d := w.victim.Disk()
@@ -80,6 +101,9 @@ func (w *LostWrites) writeTwin(target *twin) {
 		return
 	}
 	name := names[w.draw.Below(uint64(len(names)))]
+	if w.mayLackDigests[name] {
+		return
+	}
 	contents, _ := d.Contents(name)
 	changed := 0
 	for {

@@ -68,6 +68,8 @@ type LostWrites struct {
 	twin *twin
 	// twinCRCs has the CRCs of the batches of all twin logs.
 	twinCRCs map[uint32]bool
+	// mayLackDigests has the names of the segments that no twin may overwrite; see noteTruncation.
+	mayLackDigests map[string]bool
 	// repaired is set once the victim is known to have no damage left.
 	repaired bool
 	// caughtUp is set once the victim has lost writes undetectably; see lost_writes_limits.go.
@@ -78,13 +80,15 @@ type LostWrites struct {
 func NewLostWrites(r *harness.Run, checker *invariants.Checker) *LostWrites {
 	w := &LostWrites{run: r, checker: checker, draw: chance.New(r.Shape.Seed, "lost writes"),
 		odds: map[string]uint64{}, backedUp: map[*log.Corruption]bool{},
-		journalWrites: map[int]int{}, segmentSyncs: map[int]int{}, twinCRCs: map[uint32]bool{}}
+		journalWrites: map[int]int{}, segmentSyncs: map[int]int{}, twinCRCs: map[uint32]bool{},
+		mayLackDigests: map[string]bool{}}
 	if r.Shape.Workload == shape.LostWrites {
 		w.victim = r.Cluster.Brokers[w.draw.Below(uint64(len(r.Cluster.Brokers)))]
 		w.losesEnd = w.draw.OneIn(losesEndOneIn) && r.Shape.Allows(fault.NodePowerLoss) &&
 			!w.isStandalone()
 		r.Corruption = w
 		r.OnBoot(w.onBoot)
+		r.OnEvent(w.noteTruncation)
 	}
 	return w
 }
