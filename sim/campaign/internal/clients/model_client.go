@@ -254,7 +254,7 @@ func (c *modelClient) checkResponse(x *model.Exchange, conn *client.Conn) {
 	mayPass := !c.Run.Healed || c.Run.Cluster.Brokers[0].WasStopped(c.incarnation)
 	if x.Seen == nil || mayPass && harness.IsTransient(x.Seen) ||
 		x.Called < c.loadsUntil && isLoading(x) ||
-		harness.HasCode(x.Seen, isTimedOut) {
+		harness.HasError(x.Seen, kafka.ErrRequestTimedOut) { // which a slow disk can cause
 		c.report(c.judge.Unanswered(x))
 		return
 	}
@@ -268,9 +268,6 @@ func (c *modelClient) report(err error) {
 	}
 }
 
-// isTimedOut reports whether code is REQUEST_TIMED_OUT, which a slow disk can cause.
-func isTimedOut(code kafka.ErrorCode) bool { return code == kafka.ErrRequestTimedOut }
-
 // isLoading reports whether a response indicates that a coordinator is still loading. For a
 // transactional Produce that error is NOT_ENOUGH_REPLICAS, which the broker returns if it cannot
 // verify the transaction.
@@ -279,5 +276,5 @@ func isLoading(x *model.Exchange) bool {
 	if produce, is := x.Request.(*kmsg.ProduceRequest); is && produce.TransactionID != nil {
 		loading = kafka.ErrNotEnoughReplicas
 	}
-	return harness.HasCode(x.Seen, func(code kafka.ErrorCode) bool { return code == loading })
+	return harness.HasError(x.Seen, loading)
 }

@@ -120,8 +120,8 @@ func (p *txnProducer) isFenced(code kafka.ErrorCode) bool {
 // unknown.
 func (p *txnProducer) coordinate(t *task.Task, op *chance.Stream, q kmsg.Request) kmsg.Response {
 	if p.conn == nil || p.conn.Err() != nil {
-		if p.conn = p.Client.TransactionCoordinator(t, p.id, harness.DrawVersion(op, 1,
-			6)); p.conn == nil {
+		p.conn = p.Client.TransactionCoordinator(t, p.id, harness.DrawVersion(op, 1, 6))
+		if p.conn == nil {
 			return nil
 		}
 	}

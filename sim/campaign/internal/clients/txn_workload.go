@@ -31,12 +31,6 @@ type workload struct {
 	uses map[string]idUse
 }
 
-// DrawTransactions chooses how many transactional clients a run has.
-func DrawTransactions(s *shape.Shape) {
-	drawTransactors(s)
-	drawTransformers(s)
-}
-
 // AddTransactions adds the transactional clients of a run, if it has any.
 func AddTransactions(r *harness.Run) harness.Workload {
 	w := &workload{uses: map[string]idUse{}}
@@ -80,9 +74,9 @@ func (w *workload) transactedPartition(partition int32) kafka.TopicPartition {
 	return kafka.TopicPartition{Topic: w.transactedID, Partition: kafka.Partition(partition)}
 }
 
-// drawTransactors chooses the number of transactional producers. Runs that may lose acknowledged
+// DrawTransactions chooses the numbers of transactional clients. Runs that may lose acknowledged
 // records have none, since outcomes could not be checked.
-func drawTransactors(s *shape.Shape) {
+func DrawTransactions(s *shape.Shape) {
 	draw := chance.New(s.Seed, "transactors")
 	if s.BackgroundFlush || s.BitRot || s.Takeover != 0 || s.LosesJournal || s.RandomSettings ||
 		s.Workload == shape.Queues {
@@ -100,13 +94,8 @@ func drawTransactors(s *shape.Shape) {
 	if s.TxnProducers = 1 + int(draw.Below(3)); !s.IsMixed() {
 		s.TxnProducers = max(2, s.TxnProducers)
 	}
-}
-
-// drawTransformers decides whether the run has transformers. The settings of the group fuzzer
-// would keep them out of their group.
-func drawTransformers(s *shape.Shape) {
-	draw := chance.New(s.Seed, "transformers")
-	if s.TxnProducers > 0 && s.GroupFuzzers == 0 && draw.OneIn(2) {
-		s.Transformers = 1 + int(draw.Below(2))
+	// The settings of the group fuzzer would keep transformers out of their group.
+	if more := chance.New(s.Seed, "transformers"); s.GroupFuzzers == 0 && more.OneIn(2) {
+		s.Transformers = 1 + int(more.Below(2))
 	}
 }

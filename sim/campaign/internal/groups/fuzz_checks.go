@@ -23,9 +23,7 @@ func (f *fuzzer) unexplained(sent kmsg.Request, response kmsg.Response) string {
 	if joins || syncs || f.profile.heavy || len(sent.AppendTo(nil)) > f.Run.Shape.MessageBytesMax/8 {
 		return ""
 	}
-	if harness.HasCode(response, func(code kafka.ErrorCode) bool {
-		return code == kafka.ErrUnknownServerError
-	}) {
+	if harness.HasError(response, kafka.ErrUnknownServerError) {
 		return fmt.Sprintf("%s returned UNKNOWN_SERVER_ERROR", kmsg.NameForKey(sent.Key()))
 	}
 	return ""

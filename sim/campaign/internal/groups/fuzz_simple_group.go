@@ -132,20 +132,15 @@ func (f *fuzzer) fetchSimple(op *chance.Stream, topic *harness.Topic) kmsg.Reque
 // listGroups sends ListGroups to a broker that has just returned a coordinator error, and may be
 // about to become the coordinator.
 func (f *fuzzer) listGroups(t *task.Task, conn *client.Conn) {
-	q := kmsg.NewPtrListGroupsRequest()
-	list, ok := harness.Ask(t, conn, q)
-	if code := kafka.ErrorCode(0); ok {
-		if code = kafka.ErrorCode(list.ErrorCode); code != kafka.None && !harness.IsNoCoordinator(code) {
-			f.Fail("ListGroups returned %v", code)
-		}
+	list, ok := harness.Ask(t, conn, kmsg.NewPtrListGroupsRequest())
+	if ok && list.ErrorCode != 0 && !harness.IsNoCoordinator(kafka.ErrorCode(list.ErrorCode)) {
+		f.Fail("ListGroups returned %v", kafka.ErrorCode(list.ErrorCode))
 	}
 }
 
 // handleSimple checks a response, which is nil if it was lost, against the expected state.
 func (f *fuzzer) handleSimple(requested kmsg.Request, response kmsg.Response) {
-	if response != nil && harness.HasCode(response, func(code kafka.ErrorCode) bool {
-		return code == kafka.ErrUnknownServerError
-	}) {
+	if harness.HasError(response, kafka.ErrUnknownServerError) {
 		f.Fail("%s for a group without members returned UNKNOWN_SERVER_ERROR",
 			kmsg.NameForKey(requested.Key()))
 	}

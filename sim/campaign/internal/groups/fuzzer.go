@@ -15,14 +15,12 @@ import (
 	"odradek/sim/client"
 )
 
-// The code in fuzz*.go sends group coordinators unusual requests, mixing the classic and the
-// consumer protocol. It checks that each request gets a response, that no UNKNOWN_SERVER_ERROR is
-// unexplained and that no partition has two owners.
+// The code in fuzz*.go sends group coordinators unusual requests. It checks that each gets a
+// response, that no UNKNOWN_SERVER_ERROR is unexplained and that no partition has two owners.
 
 // fuzzer acts as all members of a group, one group at a time. The members mix both protocols, as
 // during a migration, and send invalid regular expressions, unparsable subscriptions, oversized
-// assignments and other members' IDs. Packages consumergroups and modelcheck check exact responses;
-// the fuzzer makes only the checks in fuzz_checks.go.
+// assignments and other members' IDs.
 type fuzzer struct {
 	*harness.Actor
 	// name is the current group's ID. left is the number of steps until the fuzzer starts a new
@@ -85,13 +83,11 @@ func DrawFuzzers(s *shape.Shape) {
 		return
 	}
 	s.GroupFuzzers = 1
-	s.Settings = append(s.Settings,
-		config.Entry{Name: "group.min.session.timeout.ms", Value: "100"},
-		config.Entry{Name: config.OffsetsTopicNumPartitions, Value: fmt.Sprint(1 + draw.Below(3))})
+	s.Settings = append(s.Settings, shape.Entry(config.GroupMinSessionTimeoutMs, 100),
+		shape.Entry(config.OffsetsTopicNumPartitions, 1+draw.Below(3)))
 	if draw.OneIn(8) {
 		s.ClassicOnly = true
-		s.Settings = append(s.Settings,
-			config.Entry{Name: config.GroupRebalanceProtocols, Value: "classic"})
+		s.Settings = append(s.Settings, shape.Entry(config.GroupRebalanceProtocols, "classic"))
 	}
 	policies := []string{"bidirectional", "bidirectional", "upgrade", "downgrade", "disabled"}
 	if draw.OneIn(2) {
@@ -258,14 +254,7 @@ func (f *fuzzer) dropMember(m *groupMember, code kafka.ErrorCode) {
 	switch code {
 	case kafka.ErrUnknownMemberID, kafka.ErrFencedMemberEpoch, kafka.ErrFencedInstanceID,
 		kafka.ErrGroupMaxSizeReached:
-	default:
-		return
+		f.members = slices.DeleteFunc(f.members,
+			func(other *groupMember) bool { return other.id == m.id })
 	}
-	kept := f.members[:0]
-	for _, other := range f.members {
-		if other.id != m.id {
-			kept = append(kept, other)
-		}
-	}
-	f.members = kept
 }

@@ -9,7 +9,6 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
-	"odradek/sim/client"
 )
 
 // settleMax is how long the group may take to reach an expected state after the faults have ended.
@@ -20,32 +19,14 @@ type description = kmsg.StreamsGroupDescribeResponseGroup
 // caller is a client with a connection to the group's coordinator.
 type caller struct {
 	*harness.Actor
-	shared *streamsWorkload
-	conn   *client.Conn
-}
-
-func (c *caller) connect(t *task.Task) bool {
-	if c.conn == nil || c.conn.Err() != nil {
-		c.conn = c.Client.Coordinator(t, groupID, 6)
-	}
-	return c.conn != nil
-}
-
-func (c *caller) disconnect() {
-	if c.conn != nil {
-		c.conn.Close()
-		c.conn = nil
-	}
+	shared      *streamsWorkload
+	coordinator coordinator
 }
 
 // call sends a request to the coordinator. It returns nil if the outcome is unknown.
 func (c *caller) call(t *task.Task, q kmsg.Request) kmsg.Response {
-	if !c.connect(t) {
-		return nil
-	}
-	_, response := c.conn.Call(t, q)
-	if response == nil || harness.HasCode(response, harness.IsNoCoordinator) {
-		c.disconnect()
+	response := c.coordinator.call(t, c.Actor, groupID, q)
+	if harness.HasCode(response, harness.IsNoCoordinator) {
 		return nil
 	}
 	return response
@@ -62,9 +43,7 @@ func (c *caller) commit(t *task.Task, member string, epoch int32, copies []taskC
 		q.Topics = append(q.Topics, kmsg.OffsetCommitRequestTopic{Topic: one.topic,
 			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: one.partition}}})
 	}
-	response := c.call(t, q)
-	return response != nil &&
-		!harness.HasCode(response, func(code kafka.ErrorCode) bool { return code != kafka.None })
+	return succeeded(c.call(t, q))
 }
 
 // describe sends StreamsGroupDescribe, validates the description and returns it. It returns nil if

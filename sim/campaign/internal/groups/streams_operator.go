@@ -64,5 +64,5 @@ func (o *streamsOperator) Finish(t *task.Task) {
 		o.violates(converges, "%s", summary(d))
 	}
 	w.converged = true
-	o.disconnect()
+	o.coordinator.close()
 }

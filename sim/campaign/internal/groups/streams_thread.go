@@ -37,7 +37,7 @@ type membership struct {
 }
 
 func (m *thread) restart() {
-	m.disconnect()
+	m.coordinator.close()
 	m.restarts++
 	m.id, m.inDoubt, m.membership = fmt.Sprint(m.Name, "#", m.restarts), nil, membership{}
 }
@@ -86,7 +86,7 @@ func (m *thread) heartbeat(t *task.Task) {
 	if t.Now() >= m.busyUntil && !slices.Equal(m.running, m.assigned) {
 		m.running, m.reported = slices.Clone(m.assigned), false
 	}
-	if !m.connect(t) {
+	if !m.coordinator.connect(t, m.Actor, groupID) {
 		return
 	}
 	q := m.request()

@@ -83,7 +83,7 @@ func (w *streamsWorkload) Verify(t *task.Task, _ *chance.Stream, a *harness.Acto
 		return
 	}
 	c := caller{Actor: a, shared: w}
-	defer c.disconnect()
+	defer c.coordinator.close()
 	d, ok := c.await(t, func(d *description) bool { return d.ErrorCode != 0 || d.State == "Empty" })
 	switch {
 	case !ok:

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"reflect"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -75,15 +76,9 @@ func IsTransientInCluster(code kafka.ErrorCode) bool {
 
 // IsTransient reports whether a response has a temporary error caused by startup or a slow disk.
 func IsTransient(response kmsg.Response) bool {
-	return HasCode(response, func(code kafka.ErrorCode) bool {
-		switch code {
-		case kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable, kafka.ErrRequestTimedOut,
-			kafka.ErrCoordinatorLoadInProgress, kafka.ErrCoordinatorNotAvailable,
-			kafka.ErrNotCoordinator, kafka.ErrNotController, kafka.ErrKafkaStorageError:
-			return true
-		}
-		return false
-	})
+	return HasError(response, kafka.ErrNotLeaderOrFollower, kafka.ErrLeaderNotAvailable,
+		kafka.ErrRequestTimedOut, kafka.ErrCoordinatorLoadInProgress, kafka.ErrCoordinatorNotAvailable,
+		kafka.ErrNotCoordinator, kafka.ErrNotController, kafka.ErrKafkaStorageError)
 }
 
 // IsNoCoordinator reports whether an error means that the coordinator is unavailable.
@@ -96,6 +91,11 @@ func IsNoCoordinator(code kafka.ErrorCode) bool {
 // depth.
 func HasCode(response kmsg.Response, wanted func(kafka.ErrorCode) bool) bool {
 	return containsCode(reflect.ValueOf(response), wanted)
+}
+
+// HasError reports whether a response, which may be nil, has one of the error codes at any depth.
+func HasError(response kmsg.Response, codes ...kafka.ErrorCode) bool {
+	return HasCode(response, func(code kafka.ErrorCode) bool { return slices.Contains(codes, code) })
 }
 
 func containsCode(part reflect.Value, wanted func(kafka.ErrorCode) bool) bool {

@@ -27,9 +27,7 @@ func (r *Run) Tolerates(code kafka.ErrorCode) bool {
 
 // LostController reports whether a broker failed to get the active controller's response.
 func (r *Run) LostController(response kmsg.Response) bool {
-	return r.Shape.Nodes > 1 && HasCode(response, func(code kafka.ErrorCode) bool {
-		return code == kafka.ErrNotController || code == kafka.ErrRequestTimedOut
-	})
+	return r.Shape.Nodes > 1 && HasError(response, kafka.ErrNotController, kafka.ErrRequestTimedOut)
 }
 
 // LeaderEpoch returns a partition's epoch in the newest metadata, or 0 on a single node.

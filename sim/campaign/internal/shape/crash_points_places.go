@@ -9,7 +9,7 @@ import (
 // The code in crash_points_*.go classifies the files of a log directory, and lists the disk
 // operations on them at which the simulator injects crashes and I/O errors.
 //
-// A new kind of broker file needs an entry in crash_points_places.go, or no fault targets it.
+// A new kind of broker file needs an entry in fileKinds, or no fault targets it.
 
 // fileKind is a kind of file or directory that brokers change.
 type fileKind struct {

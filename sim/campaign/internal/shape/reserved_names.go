@@ -6,7 +6,7 @@ import (
 	"odradek/core/metadata/record"
 )
 
-// The code in reserved_*.go recognizes the topics, users, quotas and ACLs that belong to one
+// This file recognizes the topics, users, quotas and ACLs that belong to one
 // workload, so that the checks of another workload can skip them without importing it.
 
 // IsModelName reports whether a topic or group belongs to a model client.

@@ -96,8 +96,7 @@ func (s *Shape) ConfigSources(id kafka.BrokerID) config.Sources {
 	all.Flags = append(all.Flags, s.scrubSettings()...)
 	if s.ModelClients > 0 && s.MemoryBytes() > 0 {
 		// The tiny memory limit is for buffers. Model clients validate topics of 10,000 partitions.
-		all.Flags = append(all.Flags,
-			config.Entry{Name: config.MetadataMemoryMaxBytes, Value: "1073741824"})
+		all.Flags = append(all.Flags, Entry(config.MetadataMemoryMaxBytes, 1<<30))
 	}
 	if s.Traits.HasRacks {
 		all.Flags = append(all.Flags, config.Entry{Name: config.BrokerRack, Value: RackOf(int(id))})

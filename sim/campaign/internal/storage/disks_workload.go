@@ -96,8 +96,7 @@ func AddLogDirs(n *harness.Node, draw *chance.Stream) {
 // RefreshOnStorageError makes a client look for a new leader, as real clients do.
 func RefreshOnStorageError(a *harness.Actor, _ *client.Call, r kmsg.Response, _ time.Duration) {
 	if a.Run.Cluster.Any((*harness.Node).HasFailedLogDir) &&
-		harness.HasCode(r,
-			func(code kafka.ErrorCode) bool { return code == kafka.ErrKafkaStorageError }) {
+		harness.HasError(r, kafka.ErrKafkaStorageError) {
 		a.Client.Refresh()
 	}
 }

@@ -18,13 +18,9 @@ import (
 	"odradek/sim/disk"
 )
 
-// The code in truncation_*.go runs one partition log on a machine without a broker. It appends and
-// truncates as a follower does, under the run's disk faults, and checks the log after every
-// recovery.
-
-// A few runs have a machine that maintains a log as a follower does: it appends a simulated
-// leader's batches unchanged and truncates where a new leader diverges. This covers truncation
-// under the run's faults without a cluster.
+// The code in truncation_*.go runs one partition log on a machine without a broker. As a follower
+// does, it appends a simulated leader's batches and truncates where a new leader diverges. It
+// checks the log after every recovery from the run's disk faults.
 //
 // After a crash the log must contain all flushed batches, and may contain later ones. If the crash
 // interrupts a truncation, the log may also end as early as the truncation offset.
