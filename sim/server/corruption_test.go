@@ -121,6 +121,27 @@ func TestConsumerRetryTriggersRepair(t *testing.T) {
 	r.await("the repair", r.converged)
 }
 
+// A replica tries to repair itself as soon as it has handed over, however long its attempts have
+// failed. The controller may soon make it the leader again, and a leader cannot re-replicate.
+func TestHandOverEndsTheRepairsPause(t *testing.T) {
+	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
+	for _, n := range r.nodes {
+		r.flip(n, 5, 200)
+	}
+	const handOver = "handing over leadership of a corrupt"
+	r.world.RunFor(15 * time.Second)
+	before := r.countLogged(handOver)
+	r.rig.await("the next hand-over", func() bool { return r.countLogged(handOver) > before })
+	leader := r.leader()
+	identity, _ := leader.Disk().Contents("orders-0/partition.metadata")
+	leader.Disk().Put("orders-0.backup-stray/partition.metadata", identity)
+	leader.Disk().Put("orders-0.backup-stray/00000000000000000000.log", r.intact)
+	r.world.RunFor(200 * time.Millisecond)
+	if stored, _ := leader.Disk().Contents(firstSegment); !bytes.Equal(stored, r.intact) {
+		t.Error("the former leader is still waiting for its next attempt")
+	}
+}
+
 // A single fetch from a closed segment detects corruption, even if the segment is in the page cache
 // and was verified earlier.
 func TestReadOfAClosedSegmentTriggersRepair(t *testing.T) {

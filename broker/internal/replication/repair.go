@@ -86,8 +86,10 @@ type health struct {
 // repair is the state of a replica's repair task.
 type repair struct {
 	hosted *partition
-	// pause is the time until the next attempt.
-	pause time.Duration
+	// pause is the time until the next attempt. handedOver ends it early, because the controller may
+	// soon return the leadership to a preferred leader.
+	pause      time.Duration
+	handedOver task.Signal
 	// from and end delimit the offsets to verify after a failed read. unreadable is the error of that
 	// verification, if it fails too.
 	from, end  kafka.Offset
@@ -175,6 +177,7 @@ func (p *partition) propose(m *Manager, now kafka.Instant, lag time.Duration) *r
 			if p.Epoch() != r.handOverEpoch {
 				r.handOverPause = min(max(4*r.handOverPause, repairPauseMax), handOverPauseMax)
 				r.pause = repairPauseMin
+				r.handedOver.Broadcast()
 				r.handOverEpoch, r.handOverAt = p.Epoch(), now.Plus(r.handOverPause)
 				m.World.Log.Warn("handing over leadership of a corrupt replica",
 					p.LogAttrs("epoch", p.Epoch())...)
@@ -229,7 +232,7 @@ func (r *repair) run(t *task.Task) {
 			m.World.Log.Error("cannot repair a corrupt replica", h.LogAttrs(
 				"corruption", h.corruption(), "error", err, "remedy", r.remedy())...)
 		}
-		t.Sleep(r.pause)
+		_ = r.handedOver.Wait(t, t.Now().Plus(r.pause), "the next attempt") // a timeout is normal
 		r.pause = min(2*r.pause, repairPauseMax)
 	}
 	m.repairs.Pending--
