@@ -21,6 +21,7 @@ type observer struct {
 type nextObserver interface {
 	LogHosted(id kafka.TopicPartition, l *log.Log)
 	LogAppending(l *log.Log, b batch.Batch)
+	LogRemoved(l *log.Log)
 	MetadataLoaded(img *image.Image)
 }
 
@@ -114,6 +115,9 @@ func (o observer) LogRemoving(l *log.Log) {
 
 // LogRemoved promises that a log is gone.
 func (o observer) LogRemoved(l *log.Log) {
+	if o.next != nil {
+		o.next.LogRemoved(l)
+	}
 	if p := o.promiseOf(l); p != nil {
 		p.state = removed
 		p.batches = nil

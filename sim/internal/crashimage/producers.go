@@ -77,7 +77,7 @@ func (p *logPromise) verifyProducers(got *recovered) error {
 			continue
 		}
 		done[id] = true
-		if states[id] == nil && !p.log.KnowsProducer(id) {
+		if states[id] == nil && !slices.ContainsFunc(p.log.Producers(), b.isReflectedIn) {
 			continue // it has expired
 		}
 		if err := b.verifyProducer(states[id]); err != nil {
@@ -85,6 +85,18 @@ func (p *logPromise) verifyProducers(got *recovered) error {
 		}
 	}
 	return nil
+}
+
+// isReflectedIn reports whether a running log's producer state includes the batch. A truncation in
+// progress may have brought back an expired producer from its earlier batches.
+func (b *appended) isReflectedIn(state log.ProducerSnapshot) bool {
+	if state.ID != b.ProducerID() {
+		return false
+	}
+	if b.IsControl() {
+		return state.TransactionStart < 0 || state.TransactionStart > b.BaseOffset()
+	}
+	return state.LastOffset >= b.LastOffset()
 }
 
 // verifyProducer checks the state of a producer whose last batch is b. got is nil without one.

@@ -210,8 +210,14 @@ func findMarkers(s *survey, t transactionalID) {
 		}
 	}
 	timer := 2 * n.fetchWait()
-	if slices.ContainsFunc(s.nodes, func(other *surveyedNode) bool { return s.isCut(n, other) }) {
-		timer += markerTimeout // as in Kafka, a request to the former leader must time out first
+	const silences = disturbance.Cut | disturbance.HalfOpen | disturbance.Delay | disturbance.Paused
+	for _, other := range s.nodes {
+		link := disturbance.Link(n.Index(), other.Index())
+		since := s.now.Plus(-markerTimeout)
+		if len(s.ledger.During(since, s.now, silences, link, disturbance.Node(other.Index()))) > 0 {
+			timer += markerTimeout // as in Kafka, a request to a former leader must time out first
+			break
+		}
 	}
 	s.owe(n, timer, lost,
 		"has not completed the transaction of %q in state %v and epoch %d", t.id, t.State, t.Epoch)

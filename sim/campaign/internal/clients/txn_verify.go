@@ -66,8 +66,6 @@ func (v *verifier) checkTransactions(t *task.Task) {
 
 // awaitComplete waits until the coordinator has completed a prepared transaction. A transaction
 // that is stuck in a Prepare state blocks its producer, even if consumers notice nothing.
-//
-// Rule TL-TxnCompletes: A prepared transaction eventually completes.
 func (v *verifier) awaitComplete(t *task.Task, id string) {
 	state := "unknown"
 	for until := t.Now().Plus(stableTimeout); t.Now() < until; t.Sleep(harness.PollInterval) {
