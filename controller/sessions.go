@@ -49,9 +49,9 @@ type session struct {
 // (KAFKA-18138).
 //
 // These sessions start with only half the timeout left, unless the broker's heartbeats are slow.
-// Half is enough, because live brokers contact a new controller at once. It also shortens the
-// outage if the dead broker was the previous controller, whose failure has already taken one
-// timeout to detect.
+// Half is enough, because a live broker sends its next heartbeat to the new controller, and the
+// timeout is at least two heartbeat intervals. It also shortens the outage if the dead broker was
+// the previous controller, whose failure has already taken one timeout to detect.
 func NewSessions(now kafka.Instant, timeout time.Duration, img *image.Image) *Sessions {
 	s := &Sessions{timeout: timeout, slowTimeout: timeout,
 		reports:    map[kafka.BrokerID]dirstate.Report{},

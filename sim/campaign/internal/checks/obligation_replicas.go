@@ -223,13 +223,16 @@ func (s *survey) decidedFor(leader *hostedReplica) *image.Partition {
 // joinBackoffMax is the longest pause of a leader after a rejected ISR expansion.
 const joinBackoffMax = time.Second
 
+// findExpansion finds a follower that may join the ISR. A new controller rejects it until it has
+// received the follower's next heartbeat, which reports the state of its disks.
 func findExpansion(s *survey, leader, f *hostedReplica) {
 	p := s.decidedFor(leader)
 	if p == nil || slices.Contains(p.ISR, f.node.ID) || !s.isOnline(p, f.node.ID) ||
 		f.Log.FlushedEndOffset() < leader.HighWatermark() {
 		return
 	}
-	s.owe(leader.node, f.node.fetchWait()+joinBackoffMax,
+	heartbeat := timerOf(f.node.Quorum().Cluster.HeartbeatMs)
+	s.owe(leader.node, heartbeat+f.node.fetchWait()+joinBackoffMax,
 		s.withController(leader.node, f.node)+s.fetching(leader, f)+s.unimpaired(f.node),
 		"has not added %s to the ISR %v of %s in partition epoch %d", f.node.Name(), p.ISR,
 		f.Log.Dir(), p.PartitionEpoch)
