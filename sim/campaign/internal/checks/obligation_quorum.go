@@ -115,6 +115,7 @@ func findShutdown(s *survey, n *surveyedNode) {
 	if !n.Up() || !n.WasStopped(n.Incarnations()) {
 		return
 	}
+	s = s.duringShutdown(n)
 	if s.leader == nil {
 		s.owe(n, controlledShutdownMax+rejoinTime, s.together(n), "has not exited")
 		return

@@ -220,16 +220,29 @@ func unless(holds bool) time.Duration {
 
 // lostOn returns the time lost on one node or link, including that for recovering from faults.
 func (s *survey) lostOn(subject disturbance.Subject) time.Duration {
-	const breaking = disturbance.Failures | disturbance.Cut | disturbance.HalfOpen
 	lost, known := s.lost[subject]
 	if !known {
-		from := s.previous.now
-		found := s.ledger.During(from.Plus(-lookback), s.now, delaying, subject)
-		lost = unless(len(found.During(from, s.now, breaking)) == 0)
-		lost += explained(found, from, s.now, len(s.nodes) > 1).Duration()
+		lost = s.lostTo(delaying, subject)
 		s.lost[subject] = lost
 	}
 	return lost
+}
+
+// lostTo is lostOn for some kinds of disturbances.
+func (s *survey) lostTo(kinds disturbance.Kind, subject disturbance.Subject) time.Duration {
+	const breaking = disturbance.Failures | disturbance.Cut | disturbance.HalfOpen
+	from := s.previous.now
+	found := s.ledger.During(from.Plus(-lookback), s.now, kinds, subject)
+	lost := unless(len(found.During(from, s.now, breaking)) == 0)
+	return lost + explained(found, from, s.now, len(s.nodes) > 1).Duration()
+}
+
+// duringShutdown returns a copy of the survey in which a node's shutdown is not a fault.
+func (s *survey) duringShutdown(n *surveyedNode) *survey {
+	own, copied := disturbance.Node(n.Index()), *s
+	copied.lost = map[disturbance.Subject]time.Duration{
+		own: s.lostTo(delaying&^disturbance.Shutdown, own)}
+	return &copied
 }
 
 // together is for an action that needs some nodes and the links between them.
