@@ -170,7 +170,7 @@ func (r *rig) backUpDisk(n *server.Node) (restore func()) {
 	return func() {
 		cluster.RestoreFiles(n.Disk(), files)
 		if r.cluster.Checker != nil {
-			r.cluster.Checker.DiskRestored(n, true)
+			r.cluster.Checker.DiskRestored(n)
 		}
 	}
 }

@@ -97,9 +97,6 @@ type Checker struct {
 	listed   []shardReplicas
 	// indexed is the number of entries of listed that replicas covers, or -1 if one has changed.
 	indexed int
-	// restored is a node that was restored from an old copy of its disk without the cluster being able
-	// to detect that, or nil. It may be in the ELR until it has caught up.
-	restored *server.Node
 	// rolledBack is the node that was started from an old copy of its disk, or nil.
 	rolledBack *server.Node
 	// uncleanElections holds the leader epochs that an operator has asked to end with an unclean
@@ -159,7 +156,6 @@ type position struct {
 type replicaFacts struct {
 	turn       kafka.Instant
 	newest     *image.Image
-	restored   *server.Node
 	start, end kafka.Offset
 }
 
@@ -210,14 +206,11 @@ func (c *Checker) HandleEvent(n *server.Node, kind string) {
 // LatestImage returns the newest metadata image that any node has had.
 func (c *Checker) LatestImage() *image.Image { return c.newest }
 
-// DiskRestored records that a node restarts from an old copy of its disk. If the cluster cannot
-// detect that, the node may be in the ELR with an incomplete log until caughtUp is called.
-func (c *Checker) DiskRestored(n *server.Node, detectable bool) (caughtUp func()) {
-	c.announced[n.ID], c.logs[n.ID] = raft.State{}, &observedLog{}
-	if c.rolledBack = n; !detectable {
-		c.restored = n
-	}
-	return func() { c.restored = nil }
+// DiskRestored records that a node restarts from an old copy of its disk.
+func (c *Checker) DiskRestored(n *server.Node) {
+	c.announced[n.ID] = raft.State{}
+	c.logs[n.ID] = &observedLog{}
+	c.rolledBack = n
 }
 
 // DiskLost records that a node has lost its disk, including its election state. It does nothing on
@@ -371,7 +364,7 @@ func (c *Checker) checkReplicas(l *shardReplicas) {
 		if one.known.exempt {
 			continue
 		}
-		facts := replicaFacts{l.turn, c.newest, c.restored, one.known.start, one.known.end}
+		facts := replicaFacts{l.turn, c.newest, one.known.start, one.known.end}
 		same := l.turn != unknownTurn && facts == one.past.facts
 		if same && one.past.settled {
 			continue

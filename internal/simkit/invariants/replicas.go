@@ -207,14 +207,9 @@ func (c *Checker) checkReplica(r observedReplica) {
 	}
 }
 
-var (
-	// Exemption from I-LeaderCandidateCompleteness: An unconfirmed log need not have the committed
-	// records, because it is offline.
-	unconfirmedLog = exempt.New("unconfirmed-log")
-	// Exemption from I-LeaderCandidateCompleteness: A node whose disk was rolled back undetectably may
-	// be in the ELR until it has caught up.
-	restoredDisk = exempt.New("restored-disk")
-)
+// Exemption from I-LeaderCandidateCompleteness: An unconfirmed log need not have the committed
+// records, because it is offline.
+var unconfirmedLog = exempt.New("unconfirmed-log")
 
 // electable returns a replica's partition in the newest metadata, or nil if the replica cannot be
 // elected. It also returns nil for a log that is offline because the replica's own disk is absent.
@@ -224,9 +219,7 @@ func (c *Checker) electable(r observedReplica) *image.Partition {
 	if p == nil || r.known.exempt || !mayBeElected(p, r.node.ID) {
 		return nil
 	}
-	isRestored := r.node == c.restored && !slices.Contains(p.ISR, r.node.ID)
-	if w := c.config.World; unconfirmedLog.Excuses(w, unconfirmed) ||
-		restoredDisk.Excuses(w, isRestored) {
+	if unconfirmedLog.Excuses(c.config.World, unconfirmed) {
 		return nil
 	}
 	return p

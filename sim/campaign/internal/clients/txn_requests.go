@@ -8,7 +8,6 @@ import (
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/task"
-	"odradek/internal/testing/exempt"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
 	"odradek/sim/client"
@@ -32,18 +31,12 @@ func (p *txnProducer) send(t *task.Task, op *chance.Stream, topic string, to kaf
 	return code
 }
 
-// Exemption from sound-answer: A transaction may time out early, by as much as the brokers' clocks
-// have differed while it was open.
-var clocksAgeTransaction = exempt.New("clocks-age-transaction")
-
 // isOpen reports whether the transaction is certainly still open: no other producer shares its
-// transactional ID, and its timeout has not passed by any broker's clock.
+// transactional ID, and its timeout has not passed.
 func (p *txnProducer) isOpen() bool {
 	shared := slices.ContainsFunc(p.shared.transactors,
 		func(other *txnProducer) bool { return other != p && other.id == p.id })
-	now := p.Run.World.Now()
-	return !shared && now.Since(p.began) < p.timeout &&
-		!clocksAgeTransaction.Excuses(p.Run, p.Run.MayPass(p.timeout, p.began, now))
+	return !shared && p.Run.World.Now().Since(p.began) < p.timeout
 }
 
 func (p *txnProducer) produceRequest(op *chance.Stream, topic string, to kafka.TopicPartition,

@@ -9,7 +9,6 @@ import (
 	"odradek/core/metadata/record"
 	"odradek/internal/placement"
 	"odradek/internal/protocol/healing/ledger"
-	"odradek/internal/testing/exempt"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/campaign/internal/storage"
@@ -148,9 +147,6 @@ func (c change) checkDestination(m ledger.Move) {
 	}
 }
 
-// Exemption from H-Destination: The target may lack space while a fault may delay its reports.
-var lateReport = exempt.New("late-report")
-
 // checkSpace checks that the target had space at some time that a report can describe.
 func (c change) checkSpace(m ledger.Move, percent int64) {
 	since := c.At.Plus(-reportIntervals * c.settings.Interval)
@@ -163,9 +159,6 @@ func (c change) checkSpace(m ledger.Move, percent int64) {
 		if c.leastUsed(d, since)+incoming <= share(d, percent)+usageNoise {
 			return
 		}
-	}
-	if lateReport.Excuses(c.run, c.mayLackReport(m.Target, since)) {
-		return
 	}
 	c.fail(destinationRule, "%v moves for %s to broker %d, which %d more bytes leave above %d%%",
 		c.was, m.Reason, m.Target, incoming, percent)

@@ -56,9 +56,8 @@ func (d *DiskRollback) Restore(checker *invariants.Checker) {
 	}
 	n.Kill()
 	n.Inject(fault.DiskBitRot, "an old copy replaces the disk", func() { n.RestoreFiles(d.files) })
-	caughtUp := checker.DiskRestored(n.Node, detectable)
+	checker.DiskRestored(n.Node)
 	r.AwaitReplicas()
-	caughtUp()
 }
 
 // isLastInSync reports whether the node is the only ISR member of any partition. That is possible

@@ -107,7 +107,7 @@ func (w *LostWrites) onBoot(n *harness.Node, world *env.World) {
 	w.noteWrite("")
 	for i, b := range slices.Backward(n.Disk().BadBlocks()) {
 		if isQuorumState(b) && b.Stale ||
-			w.caughtUp == nil && (isJournalEnd(n.Disk(), b) || w.mayBeInLastCommit(i, b)) {
+			!w.lostEnd && (isJournalEnd(n.Disk(), b) || w.mayBeInLastCommit(i, b)) {
 			b.Restore()
 		} else if isQuorumState(b) {
 			w.checker.QuorumStateLost(n.Node)
@@ -128,7 +128,8 @@ func (w *LostWrites) loseJournalEnd() {
 	r.Sometimes("campaign: a node loses its last commit undetectably", true)
 	r.Heal()
 	r.WithFaults(n.PowerLoss, fault.NodePowerLoss)
-	w.caughtUp = w.checker.DiskRestored(n.Node, false)
+	w.lostEnd = true
+	w.checker.DiskRestored(n.Node)
 }
 
 // survivesLoss reports whether all nodes serve, and two others have whatever the victim may forget.

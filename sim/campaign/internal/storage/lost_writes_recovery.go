@@ -21,9 +21,6 @@ import (
 func (w *LostWrites) AfterHeal() {
 	r, n := w.run, w.victim
 	w.awaitReplicas()
-	if w.caughtUp != nil {
-		w.caughtUp()
-	}
 	if w.draw.OneIn(2) {
 		r.WithFaults(n.PowerLoss, fault.NodePowerLoss)
 	}

@@ -72,8 +72,8 @@ type LostWrites struct {
 	mayLackDigests map[string]bool
 	// repaired is set once the victim is known to have no damage left.
 	repaired bool
-	// caughtUp is set once the victim has lost writes undetectably; see lost_writes_limits.go.
-	caughtUp func()
+	// lostEnd is set once the victim has lost writes undetectably; see lost_writes_limits.go.
+	lostEnd bool
 }
 
 // NewLostWrites returns the workload of a run. It does nothing unless the shape selects it.
