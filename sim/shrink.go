@@ -55,9 +55,9 @@ func Shrink(run Runner, c Config, failed *Report, triesMax int, proceed func() b
 		s.minimise(&s.faults)
 		s.minimise(&s.operations)
 	}
-	return &Shrunk{
-		Report: s.best, Decisions: slices.Concat(s.faults, s.operations), Tries: triesMax - s.tries,
-	}
+	decisions := append([]fault.Decision{}, s.faults...) // a nil Config.Replay means no replay
+	decisions = append(decisions, s.operations...)
+	return &Shrunk{Report: s.best, Decisions: decisions, Tries: triesMax - s.tries}
 }
 
 type shrinker struct {

@@ -1,6 +1,10 @@
 package sim
 
-import "testing"
+import (
+	"testing"
+
+	"odradek/sim/fault"
+)
 
 func TestSignature(t *testing.T) {
 	for _, c := range []struct {
@@ -15,5 +19,20 @@ func TestSignature(t *testing.T) {
 		if equal := one.Signature() == two.Signature(); equal != c.equal {
 			t.Errorf("%q and %q: got equal signatures %t, want %t", c.one, c.two, equal, c.equal)
 		}
+	}
+}
+
+// A failure that needs no decision, such as that of a scenario, replays without any.
+func TestShrinkToNoDecisions(t *testing.T) {
+	run := func(c Config) *Report {
+		r := &Report{Failure: &Failure{Rule: "always"}, Decisions: c.Replay}
+		if c.Replay == nil {
+			r.Decisions = []fault.Decision{{Kind: fault.NodeKill, Value: 1}}
+		}
+		return r
+	}
+	shrunk := Shrink(run, Config{}, run(Config{}), 10, func() bool { return true })
+	if replayed := run(Config{Replay: shrunk.Decisions}); len(replayed.Decisions) > 0 {
+		t.Errorf("the replay has the decisions %v", replayed.Decisions)
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/metadata/config"
 	"odradek/core/order"
+	"odradek/internal/base/units"
 	"odradek/sim"
 	"odradek/sim/campaign/internal/shape"
 	"odradek/sim/chance"
@@ -158,7 +159,8 @@ func (s *Scenario) findShape(c sim.Config, fixed []config.Entry) (*shape.Shape, 
 			return drawn, nil
 		}
 	}
-	return nil, fmt.Errorf("%s does not suit the workload %s with these options", s.Name, workload)
+	return nil, fmt.Errorf("%s does not suit the workload %s on %s", s.Name, workload,
+		units.Plural(int64(c.Nodes), "broker"))
 }
 
 func (s *Scenario) checkOptions(c sim.Config) error {
@@ -166,7 +168,8 @@ func (s *Scenario) checkOptions(c sim.Config) error {
 	case c.Nodes < s.NodesMin:
 		return fmt.Errorf("%s needs at least %d brokers", s.Name, s.NodesMin)
 	case c.Nodes != s.Nodes(c.Nodes):
-		return fmt.Errorf("%s needs a single broker", s.Name)
+		return fmt.Errorf("%s needs a single broker, but this run of the workload %s has %d", s.Name,
+			cmp.Or(c.Workload, Mixed), c.Nodes)
 	case len(c.Settings) > 0 && !s.anySettings:
 		return fmt.Errorf("%s needs its own settings, so it cannot run with fixed ones", s.Name)
 	case slices.Contains([]string{Requests, LostWrites, Healing}, c.Workload):

@@ -40,9 +40,6 @@ func TestCatalogueIsComplete(t *testing.T) {
 			t.Errorf("%s is not found by its name", e.Name)
 		}
 	}
-	if fault.Kinds > 64 {
-		t.Error("a Set holds 64 kinds")
-	}
 }
 
 // Extra draws for one kind or node do not change other decisions.

@@ -273,6 +273,9 @@ func (t Tally) Open() int64 { return t.Planned - t.Fired - t.Void }
 // Set is a set of kinds.
 type Set uint64
 
+// This does not compile if there are more kinds than a Set has bits.
+const _ = Set(1) << (Kinds - 1)
+
 // Everything returns all kinds that are not optional.
 func Everything() Set {
 	var s Set
