@@ -2,6 +2,7 @@ package harness
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"odradek/core/kafka"
@@ -104,8 +105,13 @@ const TimestampLagMax = 50
 var expiredProducer = exempt.New("expired-producer")
 
 // ProducerMayExpire reports whether a producer whose last batch is p or a later one can have
-// expired by an event.
+// expired by an event. A lifetime that the user has fixed excuses nothing, so that the run shows
+// what it does to producers.
 func (r *Run) ProducerMayExpire(p *Produced, by check.Event) bool {
+	isLifetime := func(e config.Entry) bool { return e.Name == config.ProducerIDExpirationMs }
+	if slices.ContainsFunc(r.Shape.Fixed, isLifetime) {
+		return false
+	}
 	earliest, latest := r.Clocks(r.Recorder.TimeOf(p.Call), r.Recorder.TimeOf(by))
 	age := latest - min(earliest, p.Timestamp-TimestampLagMax)
 	isDue := int64(age) >= r.Lifetime(config.ProducerIDExpirationMs).Milliseconds()
