@@ -29,7 +29,7 @@ const (
 )
 
 // whyExample has a failure to explain although the broker is correct.
-const whyExample = "odradek sim why --seed 55 --nodes 1 --workload replication --runs 400 " +
+const whyExample = "odradek sim why --seed 42 --nodes 1 --workload replication --runs 400 " +
 	"--set producer.id.expiration.ms=100 --unsafe"
 
 // simWhy holds the flags of `sim why`.
