@@ -55,7 +55,7 @@ func TestScenariosObeyDisabledFaults(t *testing.T) {
 }
 
 func TestDirectedFaultsAreCountedAndShown(t *testing.T) {
-	report := campaign.Do(sim.Config{Seed: 9, Nodes: 3, Workload: campaign.Failover, Record: true,
+	report := campaign.Do(sim.Config{Seed: 5, Nodes: 3, Workload: campaign.Failover, Record: true,
 		Faults: fault.Set(0).With(fault.NodeKill, fault.NetworkCut)}).Report
 	shown := map[string]int64{}
 	for _, e := range story.Events(report.Recording) {

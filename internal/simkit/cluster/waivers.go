@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/internal/simkit/invariants"
+	"odradek/internal/simkit/invariants/outputs"
 )
 
 // WaiveCommittedRecords waives I-NoCommittedLost for a topic, and with it the other rules about the
@@ -29,6 +30,7 @@ func (c *Cluster) WaiveMetadataHistory() {
 func (c *Cluster) BeginHistory() {
 	c.Checker.Stop()
 	c.historyWaived = false
+	c.outputs = outputs.New(c.World)
 	c.startChecker()
 }
 

@@ -65,7 +65,7 @@ const findingBytesMax = 1 << 20
 
 // load validates the flags, reads the finding if there is one, and returns the run's config.
 func (s *selection) load(command *cobra.Command) (sim.Config, error) {
-	if err := cli.RejectEmpty(command, "history", "scenario"); err != nil {
+	if err := cli.RejectEmpty(command, "history"); err != nil {
 		return sim.Config{}, err
 	}
 	if !command.Flags().Changed("replay") {

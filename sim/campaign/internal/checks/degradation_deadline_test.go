@@ -21,6 +21,7 @@ import (
 // idleDeadlines returns the deadlines of a run in which nothing has happened for a second.
 func idleDeadlines() *deadlines {
 	r := &harness.Run{World: sim.New(sim.Config{Seed: 1}), Shape: &shape.Shape{}}
+	r.Cluster = &harness.Cluster{}
 	r.Shape.Journal.FileBytes = 1 << 20
 	r.World.RunFor(time.Second)
 	return &deadlines{run: r}

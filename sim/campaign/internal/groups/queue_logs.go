@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -126,11 +127,14 @@ func (o *queueOperator) eachRecord(b batch.Batch, visit func(kafka.Offset, clien
 	}
 }
 
+// downloadTimeout is how long fetches of tiered records may return nothing.
+const downloadTimeout = time.Second
+
 // read visits the batches from an offset on, and reports whether it has reached the high watermark.
 func (o *queueOperator) read(t *task.Task, of *topic, partition int32, from kafka.Offset,
 	visit func(batch.Batch)) bool {
 	end, ok := o.listOffset(t, of, partition, kafka.LatestTimestamp)
-	for ok && from < end {
+	for progressed := t.Now(); ok && from < end; {
 		q, p := kmsg.NewPtrFetchRequest(), kmsg.NewFetchRequestTopicPartition()
 		p.Partition, p.FetchOffset, p.PartitionMaxBytes = partition, int64(from), 1<<20
 		q.Version, q.SessionEpoch = 12, -1
@@ -142,9 +146,15 @@ func (o *queueOperator) read(t *task.Task, of *topic, partition int32, from kafk
 		}
 		got, err := o.Run.Reader.ReadAll(
 			response.(*kmsg.FetchResponse).Topics[0].Partitions[0].RecordBatches)
+		isDownloading := o.Run.Bucket != nil && t.Now().Since(progressed) < downloadTimeout
+		if err == nil && len(got.Batches) == 0 && isDownloading {
+			t.Sleep(harness.PollInterval) // starting again could evict the segment from a tiny cache
+			continue
+		}
 		for _, b := range got.Batches {
 			visit(b)
 		}
+		progressed = t.Now()
 		from, ok = got.Next(from), err == nil && len(got.Batches) > 0
 	}
 	return ok

@@ -52,7 +52,8 @@ var (
 var nodeLifetimes = []lifetime{
 	// Producers and transactions.
 	{name: config.ProducerIDExpirationMs, short: span{100, 1500}, long: hours, odds: seldom},
-	{name: config.TransactionalIDExpirationMs, short: span{50, 1000}, long: hours, odds: half},
+	{name: config.TransactionalIDExpirationMs, short: span{50, 1000}, long: hours, odds: half,
+		barred: modelsTransactions},
 	{name: config.TransactionCleanupIntervalMs, short: span{20, 300}, long: hours, odds: often},
 	{name: config.TransactionMaxTimeoutMs, short: span{1000, 3000}, long: hours, odds: seldom},
 
@@ -102,7 +103,8 @@ var nodeLifetimes = []lifetime{
 	{name: "leader.imbalance.check.interval.seconds", short: span{1, 2},
 		long: span{3600, math.MaxInt64}, odds: half},
 	{name: config.ReplicaFetchBytes, short: span{1024, 128 << 10}, long: plenty, odds: seldom},
-	{name: config.ReplicaFetchResponseBytes, short: span{4096, 512 << 10}, long: plenty, odds: seldom},
+	{name: config.ReplicaFetchResponseBytes, short: span{4096, 512 << 10}, long: plenty,
+		odds: seldom},
 
 	// Connections and requests. The limits on connections exceed what the clients hold at a time, but
 	// not what they open in a run.
@@ -177,6 +179,10 @@ const (
 
 // needsOffsets selects the runs with transformers, which would process records again.
 func needsOffsets(s *Shape) bool { return s.Transformers > 0 }
+
+// modelsTransactions selects the runs that compare transactions with sim/model, which has no
+// expiry.
+func modelsTransactions(s *Shape) bool { return s.Workload == Model }
 
 // needsAdmission selects the runs whose group members must eventually succeed.
 func needsAdmission(s *Shape) bool { return s.GroupFuzzers == 0 && s.Variant != Requests }
