@@ -125,17 +125,18 @@ func TestConsumerRetryTriggersRepair(t *testing.T) {
 // failed. The controller may soon make it the leader again, and a leader cannot re-replicate.
 func TestHandOverEndsTheRepairsPause(t *testing.T) {
 	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
-	for _, n := range r.nodes {
-		r.flip(n, 5, 200)
-	}
-	const handOver = "handing over leadership of a corrupt"
+	leader, follower := r.leader(), r.follower()
+	r.reassign(leader, "orders", int32(leader.ID), int32(follower.ID))
+	r.world.RunFor(time.Second)
+	follower.KeepDown()
+	follower.Kill()
 	r.world.RunFor(15 * time.Second)
-	before := r.countLogged(handOver)
-	r.rig.await("the next hand-over", func() bool { return r.countLogged(handOver) > before })
-	leader := r.leader()
-	identity, _ := leader.Disk().Contents("orders-0/partition.metadata")
-	leader.Disk().Put("orders-0.backup-stray/partition.metadata", identity)
-	leader.Disk().Put("orders-0.backup-stray/00000000000000000000.log", r.intact)
+	r.flip(leader, 5, 200)
+	r.world.RunFor(10 * time.Second) // the attempts fail, and their pauses grow
+	follower.ComeBack()
+	r.rig.await("the hand-over", func() bool {
+		return r.countLogged("handing over leadership of a corrupt") > 0
+	})
 	r.world.RunFor(200 * time.Millisecond)
 	if stored, _ := leader.Disk().Contents(firstSegment); !bytes.Equal(stored, r.intact) {
 		t.Error("the former leader is still waiting for its next attempt")

@@ -12,7 +12,7 @@ import (
 )
 
 // seed selects a run in which several clients write and read, and a broker crashes.
-const seed = 42
+const seed = 7
 
 // recorded performs a run with a recording.
 func recorded(t *testing.T) (*sim.Report, []story.Event) {

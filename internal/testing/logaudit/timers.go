@@ -29,8 +29,8 @@ func (f *Files) CheckRolls(from, compacted kafka.Offset, settings *config.TopicC
 			isLate := first.timestamp > 0 && int64(b.timestamp-first.timestamp) > settings.SegmentMs
 			if b.base >= from && (isLate || size > int64(settings.SegmentBytes)) {
 				return fmt.Errorf("%s has grown to %d bytes and %d ms at offset %d; segment.bytes is %d, "+
-"and segment.ms %d", s.stem, size, b.timestamp-first.timestamp, b.base,
-settings.SegmentBytes, settings.SegmentMs)
+					"and segment.ms %d", s.stem, size, b.timestamp-first.timestamp, b.base,
+					settings.SegmentBytes, settings.SegmentMs)
 			}
 		}
 	}
