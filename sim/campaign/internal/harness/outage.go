@@ -23,6 +23,9 @@ const (
 // RunOutage stops the random faults, and takes one node or link away until settle returns. In some
 // runs another node then restarts. Heal must follow.
 func (r *Run) RunOutage(settle func(patience time.Duration)) {
+	if r.World.Failure() != nil {
+		return // keep the failure at the end of the story
+	}
 	draw, nodes := chance.New(r.Shape.Seed, "lasting outage"), r.Cluster.All
 	if len(nodes) < 3 || !r.pace.active || r.Followed() || r.Shape.Scenario != "" ||
 		!draw.OneIn(outageOneIn) {
@@ -60,7 +63,8 @@ func (r *Run) RunOutage(settle func(patience time.Duration)) {
 	}
 	r.World.RunFor(outageOnset)
 	settle(outagePatience)
-	if draw.OneIn(2) || !other.StartsWithout(absent) || !r.Shape.Allows(fault.NodeTerminate) {
+	mayRestart := r.World.Failure() == nil && r.Shape.Allows(fault.NodeTerminate)
+	if draw.OneIn(2) || !mayRestart || !other.StartsWithout(absent) {
 		return
 	}
 	process := other.Incarnations()
