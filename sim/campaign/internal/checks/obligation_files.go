@@ -73,6 +73,9 @@ func (s *survey) oweFile(n *surveyedNode, delay time.Duration, what, name string
 	return s.owe(n, 2*delay, s.together(n), "keeps %s %s", what, name)
 }
 
+// shortenedNameMin is below the length of any topic name that a directory name has shortened.
+const shortenedNameMin = 200
+
 // deleteDelay returns the longest file.delete.delay.ms that a log directory may have had in this
 // process.
 func (n *surveyedNode) deleteDelay(dir string) time.Duration {
@@ -83,6 +86,14 @@ func (n *surveyedNode) deleteDelay(dir string) time.Duration {
 		dir = dir[:max(0, strings.LastIndexByte(dir, '.'))]
 	}
 	topic, _, _ := parseLogDir(dir)
+	if n.view.Image.Topic(topic) == nil {
+		// The directory of a removed replica has only the start of a long topic name.
+		for whole := range n.view.Image.Topics() {
+			if len(topic) > shortenedNameMin && strings.HasPrefix(whole.Name, topic) {
+				topic = whole.Name
+			}
+		}
+	}
 	return timerOf(max(n.deleteDelays[""], n.deleteDelays[topic]))
 }
 
