@@ -73,7 +73,7 @@ func TestClusters(t *testing.T) {
 func TestUnreliableIdentityProvider(t *testing.T) {
 	suite.LongOnly(t)
 	var runs []seedRun
-	for _, seed := range []uint64{12, 27} {
+	for _, seed := range []uint64{27, 68, 161, 201} {
 		runs = append(runs, seedRun{cluster(seed), "short"})
 	}
 	hits := map[string]uint64{}

@@ -20,6 +20,7 @@ func TestHistoryAgreesWithTheRun(t *testing.T) {
 		for seed := range suite.Size[uint64](1, 4) {
 			c := defaultConfig(seed + 1)
 			c.Workload = workload
+			c.Scenario = campaign.NoScenario // a short fault phase may end before any write succeeds
 			c.Nodes = 1 + 2*int(seed%2)
 			var file bytes.Buffer
 			result := suite.Must(campaign.WriteHistory(&file, c))

@@ -69,7 +69,9 @@ func TestShortSeeds(t *testing.T) {
 		for _, site := range r.Report.Sites {
 			hits[site.Name] += site.Hit
 		}
-		places = disk.Merge(places, r.Report.Places)
+		if r.Scenario != "failed-directory" { // moves between directories have their own crash points
+			places = disk.Merge(places, r.Report.Places)
+		}
 	})
 	if h := campaign.CountPlaces(places); len(h.Unnamed) > 0 {
 		t.Errorf("crash points missing from internal/shape/crash_points_places.go: %q", h.Unnamed)
