@@ -311,7 +311,7 @@ func (n *Node) newShard(index int) *shard {
 	clock := life.Fork("clock")
 	start := kafka.Instant(clock.Below(clockSpread))
 	lane := w.scheduler.NewLane(n.name+"/"+strconv.Itoa(index), start, w.turnCost)
-	s := &shard{node: n, index: index, lane: lane, random: life.Fork("random")}
+	s := &shard{node: n, index: index, count: n.shards, lane: lane, random: life.Fork("random")}
 	s.stack = n.host.Stack(lane)
 	s.world = env.World{
 		Loop: lane.Loop, Clock: s, Random: &random{s.random}, Network: s.stack,

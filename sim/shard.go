@@ -19,6 +19,7 @@ import (
 type shard struct {
 	node   *Node
 	index  int
+	count  int // of shards in this process; the node may already have that of the next
 	lane   *schedule.Lane
 	stack  *network.Stack
 	random chance.Stream
@@ -40,7 +41,7 @@ func (s *shard) Wall() kafka.Timestamp { return s.node.Wall() }
 func (s *shard) Self() int { return s.index }
 
 // Count returns the number of shards in the process.
-func (s *shard) Count() int { return s.node.shards }
+func (s *shard) Count() int { return s.count }
 
 // halt ends the process after this turn.
 func (s *shard) halt(reason error) {

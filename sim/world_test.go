@@ -343,3 +343,15 @@ func TestAssertionReportsLocation(t *testing.T) {
 		t.Fatalf("%s\n%s\n%s", f.Rule, f.Came, f.Detail)
 	}
 }
+
+func TestRunningProcessKeepsItsShardCount(t *testing.T) {
+	w := sim.New(sim.Config{Seed: 1})
+	var running *env.World
+	n := w.AddNode("n", 2, func(w *env.World) { running = w })
+	w.RunFor(time.Second)
+	n.StartWith(3)
+	if got := running.Shards.Count(); got != 2 {
+		t.Errorf("the running process has %d shards, want 2", got)
+	}
+	pass(t, w)
+}
