@@ -178,8 +178,9 @@ func findExpiredOffsets(s *survey, g *surveyedGroup) {
 		if isOrphan && timerOf(int64(n.Wall()-v.CommitTimestamp)) > orphanAge {
 			owe(0, "keeps an offset of group %q for the deleted topic %q", g.id, o.Topic)
 		} else if isEmpty && int64(n.Wall()-max(v.CommitTimestamp, g.emptySince)) > lifetime {
-			owe(timerOf(lifetime), "keeps the offset of group %q for %s-%d from time %d", g.id, o.Topic,
-				o.Partition, v.CommitTimestamp)
+			// A clock error within the broker's retention also delays an offset with a shorter one.
+			owe(timerOf(max(lifetime, retention)), "keeps the offset of group %q for %s-%d from time %d",
+				g.id, o.Topic, o.Partition, v.CommitTimestamp)
 		}
 	}
 	if isEmpty && len(g.offsets) == 0 && g.Type() != group.Share {
