@@ -89,7 +89,10 @@ func (c *aclClient) fetchRequest(version int16, from kafka.Offset) *kmsg.FetchRe
 func (p *aclProbe) fetch(t *task.Task, op *chance.Stream) {
 	request := p.fetchRequest(harness.DrawVersion(op, 4, 18), 0)
 	if op.OneIn(6) {
-		request.ReplicaID, request.ReplicaState.ID = 2, 2
+		request.ReplicaID = 2
+		if request.Version >= 15 { // earlier versions must not have this tagged field
+			request.ReplicaState.ID = 2
+		}
 	}
 	r, ok := p.call(t, request).(*kmsg.FetchResponse)
 	if !ok {
