@@ -49,6 +49,8 @@ type checker struct {
 	responses int
 	// recoveringAt is the last role change during the recovery of a tiered partition.
 	recoveringAt kafka.Instant
+	// revokes is set once a client has asked to change a SCRAM credential or end a token.
+	revokes bool
 }
 
 // degradationProcess is the state of a node's current or last process.

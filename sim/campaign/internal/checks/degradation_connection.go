@@ -2,8 +2,8 @@ package checks
 
 import (
 	"errors"
-	"fmt"
 	"slices"
+	"fmt"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -47,6 +47,7 @@ type connection struct {
 	misused bool
 	// closable is set once the client has sent a request that a broker rejects by disconnecting.
 	closable bool
+	session  saslSession
 	ended    bool
 }
 
@@ -77,6 +78,7 @@ func (c *connection) Sent(request kmsg.Request, expectResponse bool) {
 		c.produced += recordBytes(produce)
 	}
 	c.closable = c.closable || !expectResponse || c.isRejected(request)
+	c.noteLogin(request)
 	s := scopeOf(c.node, request)
 	if !expectResponse {
 		c.unanswered.controller = c.unanswered.controller || s.controller
@@ -116,6 +118,7 @@ func (c *connection) Received(response kmsg.Response) {
 		c.run.Violation("delay-has-cause", "A response is late only because of an injected fault.",
 			c.actor.Name, "%s responds to %s %s", c.node.Name(), one.name(), late)
 	}
+	c.noteSession(one, response)
 	if produced, ok := response.(*kmsg.ProduceResponse); ok {
 		c.countBacklog(produced)
 	}
@@ -141,7 +144,7 @@ func (c *connection) Ended(cause error) {
 		}
 	}
 	if !errors.Is(cause, env.ErrClosed) && !c.hasCloseCause(cause) &&
-		!saslClose.Excuses(c.run, c.to == c.node.SecureAddress()) {
+		!saslClose.Excuses(c.run, c.mayLackSession()) {
 		doing := "no request is pending"
 		if len(c.pending) > 0 {
 			doing = c.pending[0].name() + " is pending"
@@ -153,13 +156,9 @@ func (c *connection) Ended(cause error) {
 	}
 }
 
-var (
-	// Exemption from delay-has-cause: Responses may be late or missing on the connection of a
-	// throttled client, or of one that has sent raw bytes or stopped reading.
-	untimedClient = exempt.New("untimed-client")
-	// Exemption from close-has-cause: A broker may close a connection to the SASL listener.
-	saslClose = exempt.New("sasl-close")
-)
+// Exemption from delay-has-cause: Responses may be late or missing on the connection of a
+// throttled client, or of one that has sent raw bytes or stopped reading.
+var untimedClient = exempt.New("untimed-client")
 
 // isTimed reports whether the broker must respond promptly on this connection.
 func (c *connection) isTimed() bool { return !c.misused && !c.actor.ExpectsDelays }

@@ -22,9 +22,6 @@ import (
 const offsetDigits = 20
 
 var (
-	// Exemption from CL-Files: A throttled cleaner may keep its output, and leave a log that is due,
-	// for longer than a run waits.
-	throttledCleaner = exempt.New("throttled-cleaner")
 	// Exemption from CL-Files: After an I/O error, the output of an interrupted compaction may remain
 	// until the next startup.
 	failedRemoval = exempt.New("failed-removal")
@@ -204,8 +201,9 @@ func (s *survey) findLogFiles(n *surveyedNode, d *disk.Disk, dir string, start k
 				spare = append(spare, name)
 			}
 		case ".cleaned":
-			owe("the temporary file", name).allow(&throttledCleaner, n.throttlesCleaner()).
-				allow(&failedRemoval, n.Had(disturbance.DiskError, n.Booted()))
+			output := owe("the temporary file", name)
+			output.timer = max(output.timer, s.cleaningTime(n))
+			output.allow(&failedRemoval, n.Had(disturbance.DiskError, n.Booted()))
 		case ".tmp", ".part", ".swap", ".deleted":
 			owe("the temporary file", name)
 		}
@@ -213,11 +211,6 @@ func (s *survey) findLogFiles(n *surveyedNode, d *disk.Disk, dir string, start k
 	if len(spare) > 1 {
 		owe("several producer snapshots without a segment, such as", spare[0])
 	}
-}
-
-// throttlesCleaner reports whether a compaction may take seconds.
-func (n *surveyedNode) throttlesCleaner() bool {
-	return n.Run.Shape.IsShort(config.CleanerIOBytesPerSecond)
 }
 
 // liveSegments returns the base offsets of the segments, from the one that contains start.

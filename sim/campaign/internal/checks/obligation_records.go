@@ -145,11 +145,28 @@ func findCompaction(s *survey, r *hostedReplica) {
 	if (facts.keysOf == current && facts.repeatsKeys) || l.Dirt(n.Wall(), stable).Due() {
 		// After a read error, the cleaner skips a log for 10 minutes.
 		mayClean := !n.Had(disturbance.DiskError, n.Booted())
-		s.owe(n, n.duration(config.CleanerBackoffMs), s.together(n)+s.intact(n, r.Partition)+
+		timer := n.duration(config.CleanerBackoffMs) + s.cleaningTime(n)
+		s.owe(n, timer, s.together(n)+s.intact(n, r.Partition)+
 			s.trustedClock(n, timerOf(settings.MinCompactionLagMs))+unless(mayClean && !n.isCompacting()),
 			"has not compacted %s, of %d bytes, beyond offset %d", l.Dir(), l.SizeBytes(),
-			current.compacted).allow(&throttledCleaner, n.throttlesCleaner())
+			current.compacted)
 	}
+}
+
+// cleaningTime returns how long the throttle may delay a pass over all of a node's logs. A pass
+// reads a log twice and writes it once, and one shard may have only its share of the rate.
+func (s *survey) cleaningTime(n *surveyedNode) time.Duration {
+	if !n.Run.Shape.IsShort(config.CleanerIOBytesPerSecond) {
+		return 0
+	}
+	var bytes int64
+	for _, r := range s.replicas {
+		if r.node == n {
+			bytes += 3 * r.Log.SizeBytes()
+		}
+	}
+	perShard := n.Run.Shape.Number(config.CleanerIOBytesPerSecond) / int64(len(n.Shards()))
+	return time.Duration(bytes) * time.Second / time.Duration(max(perShard, 1))
 }
 
 // isCompacting reports whether a cleaner is in a pass. As in Kafka, dirtier logs go first for as
