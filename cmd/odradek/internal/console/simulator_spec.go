@@ -28,9 +28,9 @@ type suggestion struct {
 }
 
 var suggestions = []suggestion{
-	{runSpec{3, "failover", 3}, "failover-0", "An election and a truncation",
+	{runSpec{7, "failover", 3}, "failover-0", "An election and a truncation",
 		"A leader accepts records before it learns of its successor, and has to remove them."},
-	{runSpec{8, "replication", 3}, "unclean-0", "An unclean election",
+	{runSpec{1, "replication", 3}, "unclean-0", "An unclean election",
 		"A replica outside the ISR becomes the leader, and the records that it lacks are lost."},
 	{runSpec{11, "failover", 3}, "failover-0", "Repeated failovers",
 		"Leadership changes several times. Leader epochs show where the logs diverge."},

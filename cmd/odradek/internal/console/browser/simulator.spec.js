@@ -10,20 +10,20 @@ test("steps through an election and a truncation", async ({ page, cluster }) => 
   const oldLeader = page.getByRole("row", { name: "broker-2" });
 
   await page.getByRole("button", { name: "Next election" }).click();
-  await expect(explanation).toContainText("The controller elects broker-3 as leader in epoch 7.");
+  await expect(explanation).toContainText("The controller elects broker-3 as leader in epoch 4.");
   await expect(page.locator("#assignment")).toContainText("Leader broker-3");
   await expect(oldLeader).toContainText("stale leader");
 
   await page.keyboard.press("t");
-  await expect(explanation).toContainText("broker-2 truncates its log to offset 29");
-  await expect(oldLeader.locator(".removed")).toHaveCount(3);
-  await expect(oldLeader.getByRole("cell").last()).toHaveText("29");
+  await expect(explanation).toContainText("broker-2 truncates its log to offset 8");
+  await expect(oldLeader.locator(".removed")).toHaveCount(1);
+  await expect(oldLeader.getByRole("cell").last()).toHaveText("8");
   const truncation = new URL(page.url());
 
   await page.keyboard.press("Shift+C");
   await expect(oldLeader.locator(".removed")).toHaveCount(0);
   await expect(oldLeader.locator(".diverging")).toBeVisible();
-  await expect(oldLeader.getByRole("cell").last()).toHaveText("32");
+  await expect(oldLeader.getByRole("cell").last()).toHaveText("9");
 
   await page.getByLabel("Partition", { exact: true }).selectOption("stable-0-0");
   await page.locator("canvas").click({ position: { x: 113, y: 10 } });
@@ -33,7 +33,7 @@ test("steps through an election and a truncation", async ({ page, cluster }) => 
   // A console that has never run the seed shows the same step.
   truncation.host = new URL((await cluster.console("--read-only")).url).host;
   await page.goto(truncation.href, { waitUntil: "commit" });
-  await expect(oldLeader.getByRole("img")).toHaveAccessibleName(/truncated: offsets 29–31/);
+  await expect(oldLeader.getByRole("img")).toHaveAccessibleName(/truncated: offset 8/);
   const policy = (await page.reload())?.headers()["content-security-policy"];
   expect(policy).toMatch(/^default-src 'none'; script-src 'sha256-[^' ]+'; style-src 'sha256-/);
 });
