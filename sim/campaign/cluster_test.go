@@ -41,6 +41,9 @@ func TestClusters(t *testing.T) {
 	runs = append(runs, firstSeeds(2, func(seed uint64) sim.Config {
 		return sim.Config{Seed: seed, Nodes: 3, Faults: fault.Set(0).With(fault.NodeChase)}
 	})...)
+	for i := range runs {
+		runs[i].config.Scenario = campaign.NoScenario // a scenario shortens the fault phase
+	}
 	fired := map[fault.Kind]int64{}
 	var all campaign.Activity
 	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
@@ -57,8 +60,8 @@ func TestClusters(t *testing.T) {
 	}
 	// The harness paces faults so that clients keep making progress. Without that pacing, only about
 	// 25% of the intervals and of the faults coincide with acknowledged writes.
-	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 40*all.Faults {
-		t.Errorf("want acknowledged writes in 33%% of the intervals and at 40%% of the faults: %+v", all)
+	if 100*all.BusyIntervals <= 33*all.Intervals || 100*all.BusyFaults <= 50*all.Faults {
+		t.Errorf("want acknowledged writes in 33%% of the intervals and at 50%% of the faults: %+v", all)
 	}
 	for _, k := range []fault.Kind{fault.NodeOutage, fault.NodeChase, fault.NetworkLate,
 		fault.NodeAfterTransition} {
