@@ -26,6 +26,8 @@ type Run struct {
 	Nemesis *Nemesis
 	// Client is the process of the machine ClientName.
 	Client *bridge.Process
+	// Codec, if it is set before Check, encodes the input and decodes the records of all topics.
+	Codec Codec
 
 	counts *Counts
 }

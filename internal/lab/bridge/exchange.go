@@ -143,7 +143,7 @@ func decodeRequest(h wire.RequestHeader, body []byte) kmsg.Request {
 	case wire.KeyListOffsets, wire.KeyOffsetCommit, wire.KeyTxnOffsetCommit, wire.KeyEndTxn,
 		wire.KeyJoinGroup, wire.KeySyncGroup, wire.KeyConsumerGroupHeartbeat,
 		wire.KeyShareGroupHeartbeat, wire.KeyStreamsGroupHeartbeat, wire.KeyShareFetch,
-		wire.KeyShareAcknowledge, wire.KeyDeleteRecords:
+		wire.KeyShareAcknowledge, wire.KeyDeleteRecords, wire.KeyOffsetFetch:
 		if request, err := wire.ParseKmsg(h.Key, h.Version, body); err == nil {
 			return request
 		}
