@@ -2,6 +2,7 @@ package bridge
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -21,7 +22,9 @@ type Exchange struct {
 	Response kmsg.Response
 
 	link          *link
+	key           int16
 	correlationID int32
+	sentAt        time.Duration
 	onResponse    []func()
 	// metadata is the broker's at the time of the request, or nil if it was not ready.
 	metadata *image.Image
@@ -108,16 +111,17 @@ func (l *link) observeRequest(payload []byte) {
 	}
 	l.process.Requests++
 	request := decodeRequest(header, body)
+	x := &Exchange{Process: l.process, Broker: l.broker, Request: request, link: l,
+		key: header.Key, correlationID: header.CorrelationID, sentAt: l.cluster.Now()}
+	l.process.noteRequest(x)
+	if produce, ok := request.(*kmsg.ProduceRequest); !ok || produce.Acks != 0 {
+		l.pending = append(l.pending, x)
+	}
 	if request == nil {
 		return
 	}
-	x := &Exchange{Process: l.process, Broker: l.broker, Request: request, link: l,
-		correlationID: header.CorrelationID}
 	if cluster.Serves(l.broker) {
 		x.metadata = l.broker.ShardMetadata(0)
-	}
-	if produce, ok := request.(*kmsg.ProduceRequest); !ok || produce.Acks != 0 {
-		l.pending = append(l.pending, x)
 	}
 	for _, o := range l.cluster.observers {
 		if o.Request != nil {
@@ -158,6 +162,9 @@ func (l *link) observeResponse(payload []byte) {
 	x := l.pending[0]
 	l.pending[0] = nil
 	l.pending = l.pending[1:]
+	if x.Request == nil {
+		return
+	}
 	body := payload[4:]
 	if x.Request.IsFlexible() {
 		body = body[1:] // the header's empty tagged fields
@@ -168,6 +175,7 @@ func (l *link) observeResponse(payload []byte) {
 		return // the client has reused a correlation ID
 	}
 	l.cluster.checkAcknowledged(x)
+	l.process.noteResponse(x)
 	for _, fn := range x.onResponse {
 		fn()
 	}

@@ -24,7 +24,8 @@ type link struct {
 	accepted chan<- bool
 	conn     env.Conn // nil until the broker accepts
 
-	// pending are the requests that await a response, oldest first.
+	// pending are the requests that await a response, oldest first. Request is nil for an API
+	// that is not observed.
 	pending []*Exchange
 	// arrived has the responses that the observers have yet to see.
 	arrived queue
@@ -63,6 +64,9 @@ func (l *link) reportDial(accepted bool) {
 func (l *link) flows() bool {
 	return l.conn != nil && !l.ended && l.holds == 0 && !l.process.Paused()
 }
+
+// open reports whether neither side has closed the link. The broker may not have accepted it yet.
+func (l *link) open() bool { return !l.ended && !l.draining }
 
 // onLoop calls fn on the event loop of the client's machine, as env.Conn requires.
 func (l *link) onLoop(fn func()) {

@@ -20,6 +20,8 @@ type Process struct {
 	cluster atomic.Pointer[Cluster]
 	node    *sim.Node
 	pauses  int
+	// calls describes its requests so far, in the order of their first use.
+	calls []*call
 }
 
 // StartProcess starts a process on the named machine, which it adds if necessary. The machine's
