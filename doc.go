@@ -10,6 +10,7 @@
 // # Testing applications
 //
 //   - [odradek/sim/simtest] tests a Kafka application under simulated faults, on virtual time.
+//   - [odradek/sim/simtest/registrytest] adds a schema registry to such a test.
 //
 // # Stream processing
 //

@@ -81,7 +81,9 @@ const importOrder = `
 		internal/tiered/restore, internal/tiered/simobjects < sim;
 	core/log, core/metadata/config < internal/testing/logaudit < sim;
 	sim < internal/simkit < sim/campaign, sim/oracle, sim/testbed, internal/lab < cmd;
-	internal/lab < sim/simtest < examples;
+	internal/lab < sim/simtest/internal/control < sim/simtest < examples;
+	internal/lab, internal/schema/registry/api < internal/lab/labregistry < cmd;
+	internal/lab/labregistry, sim/simtest < sim/simtest/registrytest < examples;
 	internal/lab/pagekit < sim;
 	internal/lab, internal/security/httpguard < internal/lab/playground < cmd;
 

@@ -12,6 +12,7 @@ import (
 
 	"odradek/internal/lab"
 	"odradek/internal/lab/bridge"
+	"odradek/sim/simtest/internal/control"
 )
 
 // Cluster is the simulated cluster of one seed. It stops when the test function returns, and the
@@ -41,7 +42,8 @@ type Cluster struct {
 }
 
 func newCluster(ctx context.Context, seed uint64, run *lab.Run) *Cluster {
-	c := &Cluster{seed: seed, ctx: ctx, client: run.Client}
+	c := &Cluster{seed: seed, client: run.Client}
+	c.ctx = control.With(ctx, c.control)
 	c.run.Store(run)
 	run.Cluster.Do(func() {
 		for _, n := range run.Cluster.Nodes {

@@ -92,6 +92,7 @@ type serveOptions struct {
 	time, timeout                time.Duration
 	html, history, appLog        string
 	asJSON                       *bool
+	registry                     registryOptions
 
 	check       lab.PipelineConfig
 	recordsFile string
@@ -126,6 +127,7 @@ func ServeCommand(c *cli.Console) *cobra.Command {
 	o.flags = command.Flags()
 	o.registerCluster()
 	o.registerApplication()
+	o.registerRegistry()
 	o.asJSON = cli.JSONFlag(command)
 	return command
 }

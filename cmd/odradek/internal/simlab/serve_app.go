@@ -72,6 +72,7 @@ func (r *seedRun) launch(number int, p *bridge.Process) (lab.Program, error) {
 		"ODRADEK_SIM_API="+r.apiURL,
 		"ODRADEK_SIM_DIR="+i.dir,
 	)
+	command.Env = append(command.Env, r.schemas.environment()...)
 	started, err := process.StartChild(command, r.log.Writer(r.logPrefix(p.Name)))
 	if err != nil {
 		return nil, err

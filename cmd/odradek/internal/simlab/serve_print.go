@@ -34,6 +34,7 @@ type header struct {
 type readyFields struct {
 	Bootstrap string `json:"bootstrap"`
 	API       string `json:"api"`
+	Registry  string `json:"registry,omitempty"`
 }
 
 type eventFields struct {
@@ -78,9 +79,13 @@ func (p *servePrinter) json(line jsonLine) {
 	}
 }
 
-func (p *servePrinter) ready(seed uint64, bootstrap, api string) {
-	p.text(fmt.Sprintf("seed %d: ready at %s with the API at %s", seed, bootstrap, api))
-	p.json(jsonLine{header: header{"ready", seed}, readyFields: &readyFields{bootstrap, api}})
+func (p *servePrinter) ready(seed uint64, f readyFields) {
+	text := fmt.Sprintf("seed %d: ready at %s with the API at %s", seed, f.Bootstrap, f.API)
+	if f.Registry != "" {
+		text += " and the schema registry at " + f.Registry
+	}
+	p.text(text)
+	p.json(jsonLine{header: header{"ready", seed}, readyFields: &f})
 }
 
 func (p *servePrinter) event(seed uint64, e bridge.Event) {

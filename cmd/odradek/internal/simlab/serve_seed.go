@@ -23,6 +23,7 @@ type seedRun struct {
 	listeners []*serveListener
 	started   []*appInstance
 	apiURL    string
+	schemas   seedRegistry
 	// capture writes to historyFile. Both are nil without --history.
 	capture     *lab.Capture
 	historyFile *os.File
@@ -55,6 +56,11 @@ func (c *campaign) runSeed(parent context.Context, seed uint64) (*outcome, error
 		return nil, &cli.Error{Message: err.Error(),
 			Hint: "choose other ports with --port, or free ones with --port 0"}
 	}
+	stopRegistry, err := r.serveRegistry()
+	if err != nil {
+		return nil, err
+	}
+	defer stopRegistry()
 	if err := r.startCluster(); err != nil {
 		return nil, err
 	}
@@ -109,6 +115,9 @@ func (r *seedRun) startCluster() (err error) {
 	if r.run, err = lab.Start(config); err != nil {
 		return r.bootError(err)
 	}
+	if r.schemas.Registry != nil {
+		r.run.Codec = r.schemas.Registry
+	}
 	r.warnOnce.Do(func() {
 		for _, warning := range r.run.Cluster.Warnings {
 			fmt.Fprintf(r.console.Err, "warning: %s\n", warning)
@@ -152,7 +161,7 @@ func (r *seedRun) open(ctx context.Context) (err error) {
 		if err = context.Cause(ctx); err != nil {
 			return
 		}
-		r.out.ready(r.seed, shared.bootstrap(), r.apiURL)
+		r.out.ready(r.seed, readyFields{shared.bootstrap(), r.apiURL, r.schemas.url})
 		if r.instances == 0 {
 			err = r.run.Nemesis.Start() // before the API can receive POST /heal
 		}

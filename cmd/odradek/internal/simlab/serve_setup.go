@@ -42,7 +42,7 @@ func (o *serveOptions) resolve(ctx context.Context, c *cli.Console) (*serveSetup
 	steps := []func() error{
 		o.checkValues, o.checkCombinations, s.parseSeeds, s.parseCluster, s.parseTopics,
 		func() error { return s.parsePlan(ctx, c) },
-		s.parseFaults, s.checkFiles,
+		s.parseSchemas, s.parseFaults, s.checkFiles,
 	}
 	for _, step := range steps {
 		err := step()
@@ -199,5 +199,6 @@ func (s *serveSetup) checkFiles() error {
 		outputs = append(outputs, cli.OutputFile{Flag: "--app-log", Path: s.appLog})
 	}
 	inputs := []cli.OutputFile{{Flag: "--records-file", Path: s.recordsFile}}
+	inputs = append(inputs, s.registry.inputFiles()...)
 	return cli.CheckOutputs(inputs, outputs...)
 }

@@ -1,0 +1,134 @@
+package simlab
+
+import (
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"strings"
+
+	"odradek/cmd/internal/cli"
+	"odradek/cmd/odradek/internal/schemas"
+	"odradek/internal/lab/labregistry"
+	"odradek/internal/schema"
+)
+
+// registryOptions are --registry and --schema.
+type registryOptions struct {
+	enabled bool
+	specs   []string
+	// files is the parsed form of specs.
+	files []schemaFile
+}
+
+type schemaFile struct {
+	subject, path string
+	definition    schema.Definition
+}
+
+// seedRegistry is the schema registry of one seed.
+type seedRegistry struct {
+	*labregistry.Registry // nil without --registry
+	url                   string
+}
+
+func (o *serveOptions) registerRegistry() {
+	o.flags.BoolVar(&o.registry.enabled, "registry", false,
+		"serve a schema registry, which also encodes the input and decodes the output")
+	o.flags.StringArrayVar(&o.registry.specs, "schema", nil,
+		"register a schema, as `SUBJECT=FILE`; implies --registry, and may be repeated")
+}
+
+// parseSchemas reads the files of --schema, and checks them and the input before any seed starts.
+func (s *serveSetup) parseSchemas() error {
+	o := &s.registry
+	if len(o.specs) == 0 {
+		return nil
+	}
+	if s.flags.Changed("registry") && !o.enabled {
+		return errors.New("--schema requires the registry; omit --registry=false")
+	}
+	o.enabled = true
+	for _, spec := range o.specs {
+		subject, path, _ := strings.Cut(spec, "=")
+		if subject == "" || path == "" {
+			return fmt.Errorf("--schema %.300q: expected SUBJECT=FILE, such as orders-value=order.avsc",
+				spec)
+		}
+		definition, err := schemas.ReadFile(nil, path, "")
+		if err != nil {
+			return fmt.Errorf("--schema: %w", err)
+		}
+		o.files = append(o.files, schemaFile{subject, path, definition})
+	}
+	registry, err := o.newRegistry()
+	if err != nil {
+		return err
+	}
+	if s.plan == nil || s.flags.Changed("setup") { // --setup can register later versions
+		return nil
+	}
+	for i, record := range s.plan.Records {
+		if _, err := registry.Encode(s.plan.Input, record); err != nil {
+			return fmt.Errorf("encode input record %d: %w", i+1, err)
+		}
+	}
+	return nil
+}
+
+// newRegistry returns a registry that has the schemas of --schema.
+func (o *registryOptions) newRegistry() (*labregistry.Registry, error) {
+	registry := labregistry.New("pass JSON records that fit with --records-file")
+	for _, f := range o.files {
+		if err := registry.Register(f.subject, f.definition); err != nil {
+			return nil, &cli.Error{Message: fmt.Sprintf("--schema: %s: %v", f.path, err),
+				Hint: "to set a type or references, run `odradek schemas register` in --setup"}
+		}
+	}
+	return registry, nil
+}
+
+// inputFiles returns the files that no output may overwrite.
+func (o *registryOptions) inputFiles() (files []cli.OutputFile) {
+	for _, f := range o.files {
+		files = append(files, cli.OutputFile{Flag: "--schema", Path: f.path})
+	}
+	return files
+}
+
+// serveRegistry starts the seed's registry, if it has one.
+func (r *seedRun) serveRegistry() (stop func(), err error) {
+	if !r.registry.enabled {
+		return func() {}, nil
+	}
+	registry, err := r.registry.newRegistry()
+	if err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		return nil, fmt.Errorf("serve the schema registry: %w", err)
+	}
+	r.schemas = seedRegistry{registry, "http://" + listener.Addr().String()}
+	// There are no timeouts, because a fault can pause the application in the middle of a request.
+	server := &http.Server{Handler: registry}
+	go func() {
+		if err := server.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			r.abort(fmt.Errorf("serve the schema registry: %w", err))
+		}
+	}()
+	return func() { server.Close() }, nil
+}
+
+// environment returns the variables that select the registry. They clear the credentials of the
+// user's real one.
+func (r seedRegistry) environment() []string {
+	if r.Registry == nil {
+		return nil
+	}
+	return []string{
+		cli.RegistryURLVariable + "=" + r.url,
+		cli.RegistryUserVariable + "=",
+		cli.RegistryPasswordVariable + "=",
+	}
+}
