@@ -91,6 +91,7 @@ type serveOptions struct {
 	script, settings, topics     []string
 	time, timeout                time.Duration
 	html, history, appLog        string
+	junit                        string
 	asJSON                       *bool
 	registry                     registryOptions
 
@@ -164,6 +165,8 @@ func (o *serveOptions) registerCluster() {
 	f.StringVar(&o.html, "html", "", "write the timeline of the failed or last seed to this `FILE`")
 	f.StringVar(&o.history, "history", "", "write the history of the failed or last seed to this "+
 		"`FILE`, for jepsen check;\nwith {seed} in the name, that of every seed")
+	f.StringVar(&o.junit, "junit", "",
+		"write a JUnit XML report, with a test case for each seed, to this `FILE`")
 	f.StringVar(&o.api, "api", "", "loopback `ADDRESS` of the HTTP API (default: a free port)")
 }
 

@@ -56,6 +56,8 @@ type campaign struct {
 	decisive *outcome
 	// err is the first error other than a verdict.
 	err error
+	// junitCases is empty without --junit.
+	junitCases []junitCase
 }
 
 // runSeeds runs the seeds, and returns the command's error.
@@ -91,6 +93,7 @@ func runSeeds(signalled context.Context, con *cli.Console, s *serveSetup) error 
 	c.out = &servePrinter{spool: newSpool(con.Out, stop), asJSON: *s.asJSON, withSeed: s.jobs > 1}
 	c.runSeeds(ctx)
 	c.report()
+	c.reportJUnit()
 	err := c.out.close(hurried)
 	interrupted := signalled.Err() != nil
 	if err != nil && !errors.Is(err, syscall.EPIPE) && hurried.Err() == nil {
@@ -132,6 +135,7 @@ func (c *campaign) fail(err error) {
 func (c *campaign) record(o *outcome) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.addJUnitCase(o)
 	if c.decisive == nil || o.supersedes(c.decisive) {
 		c.decisive.discardHistory()
 		c.decisive = o

@@ -193,6 +193,7 @@ func numbered(prefix string, count int) (names []string) {
 func (s *serveSetup) checkFiles() error {
 	outputs := []cli.OutputFile{
 		{Flag: "--html", Path: s.html},
+		{Flag: "--junit", Path: s.junit},
 		{Flag: "--history", Path: cli.OutputForSeed(s.history, s.first)},
 	}
 	if s.appLog != "-" {

@@ -38,6 +38,7 @@ func (o *serveOptions) checkCombinations() error {
 			"records-file", "partitions", "settle"),
 		o.require(given("records-file"), "--records-file", o.formatFlags...),
 		o.require(given("seeds"), "--seeds", "jobs"),
+		o.require(hasCommand, "a command after --", "junit"),
 	)
 }
 
