@@ -43,6 +43,8 @@ func (c *Capture) produce(x *bridge.Exchange, to *kmsg.ProduceRequestTopic,
 	x.OnResponse(func() {
 		result := x.ProduceResult(to, p.Partition)
 		switch {
+		case x.Replaced:
+			send.Unknown("a fault has replaced the response")
 		case result == nil:
 			send.Unknown("the response omits the partition")
 		case result.ErrorCode == 0 && c.resolve(to.Topic, to.TopicID) != t:

@@ -85,7 +85,8 @@ func newNemesis(c *bridge.Cluster, apps *Supervisor, seed uint64, config Nemesis
 		config.Classes = 0
 	}
 	n.drawer = newDrawer(n, seed, config.Classes)
-	c.Observe(bridge.Observer{Tick: n.tick, Request: n.intercept, Response: n.intercept})
+	c.Observe(bridge.Observer{Tick: n.tick, Request: n.intercept, Response: n.intercept,
+		Intercept: n.injectError})
 	n.sessions = trackSessions(c, apps)
 	return n
 }
@@ -206,13 +207,43 @@ func (n *Nemesis) intercept(x *bridge.Exchange) {
 		return
 	}
 	n.drawer.observe(x, point)
-	after := x.Response != nil
 	for _, in := range n.injections {
-		armed := in.state == waiting && n.cluster.Now() >= in.due
-		if armed && in.Point == point && in.After == after && n.trigger(in, x) {
+		if in.Kind != faultspec.Error && in.aimsAt(point, x) && n.armed(in) && n.trigger(in, x) {
 			return
 		}
 	}
+}
+
+// injectError fails an exchange with the first error fault that applies to it.
+func (n *Nemesis) injectError(x *bridge.Exchange) {
+	point := faultspec.PointOf(x.Request, x.Response)
+	for _, in := range n.injections {
+		if in.Kind != faultspec.Error || !in.aimsAt(point, x) {
+			continue
+		}
+		if n.armed(in) {
+			n.trigger(in, x)
+		}
+		// The name also matches the later processes of an instance.
+		involved := in.victim.name == x.Process.Name || in.victim.broker == x.Broker
+		if in.state != active || !involved {
+			continue
+		}
+		delivered := x.Fail(in.Code)
+		if delivered && in.For == 0 {
+			in.state = over
+		}
+		return
+	}
+}
+
+func (n *Nemesis) armed(in *injection) bool {
+	return in.state == waiting && n.cluster.Now() >= in.due
+}
+
+// aimsAt reports whether the fault is for an exchange that has reached the given point.
+func (in *injection) aimsAt(point faultspec.Point, x *bridge.Exchange) bool {
+	return in.Point == point && in.After == (x.Response != nil)
 }
 
 // trigger starts a waiting fault, and reports whether its target allowed that. x may be nil.

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"odradek/internal/lab/faultspec"
 )
 
 // FaultClasses is a set of classes of drawn faults.
@@ -13,7 +15,7 @@ type FaultClasses uint8
 const (
 	BrokerFaults  FaultClasses = 1 << iota // a broker crashes, stops, pauses or loses its peers
 	NetworkFaults                          // a client loses a connection, a response or the network
-	AppFaults                              // an instance crashes, stops or pauses
+	AppFaults                              // an instance crashes, stops, pauses or has writes rejected
 	AllFaults     = BrokerFaults | NetworkFaults | AppFaults
 )
 
@@ -54,8 +56,11 @@ func (c FaultClasses) String() string {
 	return strings.Join(names, ",")
 }
 
+// classOf returns the class that a drawn fault puts to the test.
 func classOf(f Fault) FaultClasses {
 	switch {
+	case f.Kind == faultspec.Error:
+		return 0 // it is no substitute for a crash
 	case f.TargetsBroker():
 		return BrokerFaults
 	case NeedsInstance(f.Kind):

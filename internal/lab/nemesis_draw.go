@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
 	"odradek/internal/lab/faultspec"
 	"odradek/sim/chance"
@@ -16,7 +17,9 @@ import (
 // Some bugs need more than a crash. A missing flush shows only if a commit overtakes a write, so a
 // Produce request is held before the crash. acks=1 shows only if a leader keeps its clients but
 // loses its followers until another is elected. A missing fence shows only if a paused member
-// resumes after its session has expired.
+// resumes after its session has expired. An ignored delivery error shows only if a write fails for
+// good while commits work. auto.offset.reset=latest shows only in a crash before the first commit.
+// The last two take time from the other faults, so odd seeds have one and even seeds the other.
 
 const (
 	// recent is how long a point counts as one that the clients use. It exceeds the default
@@ -26,11 +29,14 @@ const (
 	holdTime = 250 * time.Millisecond
 )
 
-// drawer draws faults from the seed. Each class is a lane with one fault at a time.
+// drawer draws faults from the seed. Each class is a lane with one fault at a time, and so are the
+// rejections of writes.
 type drawer struct {
 	nemesis *Nemesis
 	lanes   []*lane
 	untried FaultClasses
+	// producer is the service that has last received a Produce response, or nil.
+	producer *Instance
 }
 
 // moment is the request or the response of a point.
@@ -54,26 +60,45 @@ type lane struct {
 	next    time.Duration
 	// rebalancing is set if the next fault should hit the rebalance that the last one causes.
 	rebalancing bool
+	// crashesFirst is set until the first tick if the lane starts with an early crash. earlyCrash is
+	// that fault.
+	crashesFirst bool
+	earlyCrash   *injection
 }
 
 func newDrawer(n *Nemesis, seed uint64, classes FaultClasses) *drawer {
 	d := &drawer{nemesis: n, untried: classes}
-	add := func(class FaultClasses, draw func(*lane) (Fault, bool), gapMin, gapMax time.Duration) {
-		if classes&class != 0 {
-			d.lanes = append(d.lanes, &lane{random: chance.New(seed, "faults of "+class.String()),
-				class: class, reached: map[moment]time.Duration{}, draw: draw, gapMin: gapMin, gapMax: gapMax})
+	add := func(name string, l lane) {
+		if classes&l.class != 0 {
+			l.random = chance.New(seed, "faults of "+name)
+			l.reached = map[moment]time.Duration{}
+			d.lanes = append(d.lanes, &l)
 		}
 	}
-	add(AppFaults, d.appFault, 300*time.Millisecond, 2500*time.Millisecond)
-	add(BrokerFaults, d.brokerFault, time.Second, 7*time.Second)
-	add(NetworkFaults, d.networkFault, time.Second, 7*time.Second)
+	even := seed%2 == 0
+	add("app", lane{class: AppFaults, draw: d.appFault, crashesFirst: even,
+		gapMin: 300 * time.Millisecond, gapMax: 2500 * time.Millisecond})
+	add("broker", lane{class: BrokerFaults, draw: d.brokerFault,
+		gapMin: time.Second, gapMax: 7 * time.Second})
+	add("network", lane{class: NetworkFaults, draw: d.networkFault,
+		gapMin: time.Second, gapMax: 7 * time.Second})
+	if !even {
+		// These are app faults because a correct application may exit. Without that class, it may rely
+		// on never being restarted.
+		add("writes", lane{class: AppFaults, draw: d.rejection,
+			gapMin: 3 * time.Second, gapMax: 7 * time.Second})
+	}
 	return d
 }
 
 func (d *drawer) observe(x *bridge.Exchange, p faultspec.Point) {
 	m := moment{p, x.Response != nil}
+	instance := d.nemesis.apps.Instance(x.Process.Name)
+	if m == (moment{faultspec.Produce, true}) && instance != nil && !instance.app.Finite {
+		d.producer = instance
+	}
 	for _, l := range d.lanes {
-		if l.class == AppFaults && d.nemesis.apps.Instance(x.Process.Name) == nil {
+		if l.class == AppFaults && instance == nil {
 			continue
 		}
 		l.reached[m] = d.nemesis.cluster.Now()
@@ -87,7 +112,7 @@ func (d *drawer) observe(x *bridge.Exchange, p faultspec.Point) {
 // is working on the records. That work may have effects outside Kafka, which no request reveals.
 func (d *drawer) interruptProcessing(l *lane, p *bridge.Process) {
 	in := l.current
-	if in == nil || in.state != waiting || in.Point != faultspec.Fetch {
+	if in == nil || in.state != waiting || in.Point != faultspec.Fetch || in == l.earlyCrash {
 		return
 	}
 	in.Fault = Fault{Kind: in.Kind, Target: p.Name, For: in.For}
@@ -98,6 +123,9 @@ func (d *drawer) tick() {
 	now := d.nemesis.cluster.Now()
 	for _, l := range d.lanes {
 		switch in := l.current; {
+		case l.crashesFirst:
+			l.crashesFirst = false
+			d.crashEarly(l)
 		case in != nil && in.state == waiting && now > in.due+recent:
 			d.nemesis.end(in)
 			l.current = nil // draw again at once
@@ -116,6 +144,17 @@ func (d *drawer) tick() {
 			}
 		}
 	}
+}
+
+// crashEarly kills the first instance that fetches records, before it can commit any.
+func (d *drawer) crashEarly(l *lane) {
+	if !d.reachedWithin(l, moment{faultspec.Fetch, false}, recent) {
+		return
+	}
+	f := Fault{Kind: faultspec.Kill, Target: faultspec.AnyApp, Point: faultspec.Fetch, After: true,
+		For: l.between(200*time.Millisecond, 600*time.Millisecond)}
+	l.earlyCrash = d.nemesis.add(f, drawn, 0)
+	l.current = l.earlyCrash
 }
 
 // moments lists where faults are aimed. Repetition makes a moment more likely.
@@ -172,6 +211,17 @@ func (d *drawer) appFault(l *lane) (Fault, bool) {
 		f.Hold = recent // it probably commits periodically
 	}
 	return f, true
+}
+
+// rejection fails the writes of a service for a moment. No client retries after its code, which does
+// not blame the record: an application may rightly discard one that is too large or invalid.
+func (d *drawer) rejection(l *lane) (Fault, bool) {
+	if d.producer == nil {
+		return Fault{}, false
+	}
+	return Fault{Kind: faultspec.Error, Target: d.producer.Name, Point: faultspec.Produce,
+		Code: kafka.ErrTopicAuthorizationFailed,
+		For:  l.between(200*time.Millisecond, 500*time.Millisecond)}, true
 }
 
 func (d *drawer) brokerFault(l *lane) (Fault, bool) {

@@ -9,6 +9,8 @@ import (
 // apply causes a fault. It returns the function that ends the fault, or nil if it has no duration.
 func (n *Nemesis) apply(k faultspec.Kind, v victim) (undo func()) {
 	switch {
+	case k == faultspec.Error:
+		return func() {} // injectError acts for as long as the fault is active
 	case k == faultspec.Delay:
 		return v.exchange.Hold()
 	case k == faultspec.Disconnect:
@@ -94,6 +96,8 @@ func recoveryText(k faultspec.Kind, v victim) string {
 		return "the network partition ends"
 	case k == faultspec.Delay:
 		return "the delayed message continues"
+	case k == faultspec.Error:
+		return "the injected errors end"
 	case v.broker != nil:
 		return "restarts"
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
 )
 
@@ -15,6 +16,8 @@ const (
 	lingerTime = 50 * time.Millisecond
 	// gracePeriod is how long a process may take to shut down before it is killed.
 	gracePeriod = 10 * time.Second
+	// livenessTimeout is how long a service may have no connection after an injected error.
+	livenessTimeout = 2 * time.Second
 )
 
 // Instance is one copy of an application, across its restarts.
@@ -42,6 +45,8 @@ type Instance struct {
 	// killAt is the end of the grace period, or 0.
 	killAt   time.Duration
 	exitedAt time.Duration
+	// liveAt is when the process last passed probeLiveness.
+	liveAt time.Duration
 }
 
 // Running reports whether the instance has a process that has not been told to end.
@@ -115,6 +120,8 @@ func (i *Instance) tick() {
 		} else if i.killAt > 0 && now >= i.killAt {
 			i.emit(bridge.Exit, fmt.Sprintf("is killed: it has not shut down within %v", gracePeriod))
 			i.Kill()
+		} else if i.Running() && !i.app.Finite {
+			i.probeLiveness(now)
 		}
 		return
 	}
@@ -123,6 +130,21 @@ func (i *Instance) tick() {
 	}
 	if now >= i.exitedAt+restartDelay && i.downs == 0 && !i.Finished {
 		_ = i.launch() // recorded as an exit, and retried
+	}
+}
+
+// probeLiveness restarts a service that has closed its clients after an injected error, but has not
+// exited. A Kafka Streams application does that by default.
+func (i *Instance) probeLiveness(now time.Duration) {
+	p := i.Process
+	if p.InjectedError == kafka.None || p.Paused() || p.HasConnection() {
+		i.liveAt = now
+		return
+	}
+	if now-i.liveAt >= livenessTimeout {
+		i.emit(bridge.Exit, fmt.Sprintf("is stopped for a restart: it has received %v, and has had no "+
+			"connection for %v", p.InjectedError, livenessTimeout))
+		i.Terminate()
 	}
 }
 

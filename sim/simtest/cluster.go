@@ -106,9 +106,11 @@ func (c *Cluster) Start(name string, instances int, app App) error {
 // Inject causes a fault, such as "kill broker-1 for 5s" or "kill app before commit for 1s":
 //
 //	KIND TARGET [before|after POINT] [in DURATION] [hold DURATION] [for DURATION]
+//	error TARGET before|after POINT with CODE [in DURATION] [for DURATION]
 //
 // It does not wait for the fault's time or request, but the run fails if that never comes. Without
-// "for", the fault lasts until [Cluster.Heal]. `odradek help sim serve` explains each part.
+// "for", the fault lasts until [Cluster.Heal], but an error hits only one request.
+// `odradek help sim serve` explains each part.
 func (c *Cluster) Inject(text string) error {
 	return c.control(func(run *lab.Run) error {
 		f, err := lab.ParseFault(text)

@@ -45,6 +45,9 @@ type Observer struct {
 	// Request is called before a request enters the simulated network, and Response before the client
 	// receives a response. They may crash or pause the client, and hold or drop the message.
 	Request, Response func(*Exchange)
+	// Intercept may call Exchange.Fail. It is called for a request after Request, and for a broker's
+	// response before anything else sees it.
+	Intercept func(*Exchange)
 	// Closed is called when a connection can receive no more responses; see Exchange.Connection.
 	Closed func(Connection)
 	// Truncation is called when a replica removes the records from an offset on. It must not change

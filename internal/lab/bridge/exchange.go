@@ -20,12 +20,16 @@ type Exchange struct {
 	Broker   *server.Node
 	Request  kmsg.Request
 	Response kmsg.Response
+	// Replaced is set if the broker has handled the request, but Response is an injected error.
+	Replaced bool
 
 	link          *link
 	key           int16
 	correlationID int32
 	sentAt        time.Duration
 	onResponse    []func()
+	// injected is the frame of the response that Fail has made, or nil.
+	injected []byte
 	// metadata is the broker's at the time of the request, or nil if it was not ready.
 	metadata *image.Image
 }
@@ -104,21 +108,22 @@ func (x *Exchange) Fetched() (all []Fetched) {
 	return all
 }
 
-func (l *link) observeRequest(payload []byte) {
+// observeRequest reports whether the request continues to the broker.
+func (l *link) observeRequest(payload []byte) (forward bool) {
 	header, body, err := wire.ParseRequestHeader(payload)
 	if err != nil {
-		return // the broker handles it
+		return true // the broker handles it
 	}
 	l.process.Requests++
 	request := decodeRequest(header, body)
 	x := &Exchange{Process: l.process, Broker: l.broker, Request: request, link: l,
 		key: header.Key, correlationID: header.CorrelationID, sentAt: l.cluster.Now()}
 	l.process.noteRequest(x)
-	if produce, ok := request.(*kmsg.ProduceRequest); !ok || produce.Acks != 0 {
+	if x.expectsResponse() {
 		l.pending = append(l.pending, x)
 	}
 	if request == nil {
-		return
+		return true
 	}
 	if cluster.Serves(l.broker) {
 		x.metadata = l.broker.ShardMetadata(0)
@@ -126,6 +131,21 @@ func (l *link) observeRequest(payload []byte) {
 	for _, o := range l.cluster.observers {
 		if o.Request != nil {
 			o.Request(x)
+		}
+	}
+	l.intercept(x)
+	return x.injected == nil
+}
+
+func (x *Exchange) expectsResponse() bool {
+	produce, ok := x.Request.(*kmsg.ProduceRequest)
+	return !ok || produce.Acks != 0
+}
+
+func (l *link) intercept(x *Exchange) {
+	for _, o := range l.cluster.observers {
+		if o.Intercept != nil && !l.ended {
+			o.Intercept(x)
 		}
 	}
 }
@@ -155,26 +175,28 @@ func decodeRequest(h wire.RequestHeader, body []byte) kmsg.Request {
 	return nil
 }
 
-func (l *link) observeResponse(payload []byte) {
-	if len(l.pending) == 0 || int32(binary.BigEndian.Uint32(payload)) != l.pending[0].correlationID {
-		return
+// observeResponse returns the frame that the client receives.
+func (l *link) observeResponse(frame []byte) []byte {
+	correlationID := int32(binary.BigEndian.Uint32(frame[lengthBytes:]))
+	if len(l.pending) == 0 || correlationID != l.pending[0].correlationID {
+		return frame
 	}
 	x := l.pending[0]
 	l.pending[0] = nil
 	l.pending = l.pending[1:]
 	if x.Request == nil {
-		return
+		return frame
 	}
-	body := payload[4:]
-	if x.Request.IsFlexible() {
-		body = body[1:] // the header's empty tagged fields
+	if x.decodeResponse(frame) != nil {
+		return frame // the client has reused a correlation ID
 	}
-	x.Response = x.Request.ResponseKind()
-	x.Response.SetVersion(x.Request.GetVersion())
-	if x.Response.ReadFrom(body) != nil {
-		return // the client has reused a correlation ID
+	if x.injected == nil {
+		l.cluster.checkAcknowledged(x)
+		l.intercept(x)
 	}
-	l.cluster.checkAcknowledged(x)
+	if x.injected != nil {
+		frame = x.injected
+	}
 	l.process.noteResponse(x)
 	for _, fn := range x.onResponse {
 		fn()
@@ -184,6 +206,17 @@ func (l *link) observeResponse(payload []byte) {
 			o.Response(x)
 		}
 	}
+	return frame
+}
+
+func (x *Exchange) decodeResponse(frame []byte) error {
+	body := frame[lengthBytes+4:]
+	if x.Request.IsFlexible() {
+		body = body[1:] // the header's empty tagged fields
+	}
+	x.Response = x.Request.ResponseKind()
+	x.Response.SetVersion(x.Request.GetVersion())
+	return x.Response.ReadFrom(body)
 }
 
 // checkAcknowledged checks that the records of an acks=all response are committed.

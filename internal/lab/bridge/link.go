@@ -89,11 +89,12 @@ func (l *link) forwardRequests() {
 			if frame == nil {
 				return
 			}
-			l.request = frame
 			l.cluster.activeAt = l.cluster.Now()
-			l.observeRequest(frame[lengthBytes:])
+			if l.observeRequest(frame[lengthBytes:]) {
+				l.request = frame
+			}
 		}
-		if !l.flows() {
+		if !l.flows() || l.request == nil {
 			return
 		}
 		frame := l.request
@@ -123,21 +124,29 @@ func (l *link) forwardResponses() {
 			l.socket.responses.put(l.response)
 			l.response = nil
 		}
-		frame, closed := l.arrived.take(false)
+		frame, closed := l.nextResponse()
 		if closed {
 			l.end()
 		}
 		if frame == nil {
 			break
 		}
-		l.response = frame
 		l.cluster.activeAt = l.cluster.Now()
-		l.observeResponse(frame[lengthBytes:])
+		l.response = l.observeResponse(frame)
 	}
 	if l.throttled && !l.backlogged() {
 		l.throttled = false
 		l.onLoop(func() { l.conn.Pause(l.throttled) })
 	}
+}
+
+// nextResponse is like queue.take. The response to a request that the broker has not seen takes its
+// turn among the others.
+func (l *link) nextResponse() (frame []byte, closed bool) {
+	if len(l.pending) > 0 && l.pending[0].injected != nil {
+		return l.pending[0].injected, false
+	}
+	return l.arrived.take(false)
 }
 
 func (l *link) backlogged() bool {

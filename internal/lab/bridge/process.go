@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/sim"
 	"odradek/sim/server"
 )
@@ -14,6 +15,8 @@ type Process struct {
 	Name string
 	// Requests counts the requests that it has written.
 	Requests int
+	// InjectedError is the code of the last Exchange.Fail.
+	InjectedError kafka.ErrorCode
 
 	// cluster and node are nil once the process has ended. Its goroutines may never exit, and must
 	// not keep the world's memory.
@@ -110,6 +113,14 @@ func (p *Process) do(fn func(*Cluster)) {
 		}
 	})
 }
+
+// HasConnection reports whether a live process has a connection that is open or being opened.
+func (p *Process) HasConnection() bool {
+	c := p.cluster.Load()
+	return slices.ContainsFunc(c.links, p.uses) || slices.ContainsFunc(c.dials, p.uses)
+}
+
+func (p *Process) uses(l *link) bool { return l.process == p && l.open() }
 
 // Disconnect closes the connections of a live process.
 func (p *Process) Disconnect() {

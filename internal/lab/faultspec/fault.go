@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"odradek/core/kafka"
 )
 
 // Kind is what a fault does to its target.
@@ -22,9 +24,10 @@ const (
 	Isolate    Kind = "isolate"    // a network partition between the target and the (other) brokers
 	Disconnect Kind = "disconnect" // closes client connections; with a Point, only that request's
 	Delay      Kind = "delay"      // holds a request or a response
+	Error      Kind = "error"      // responds with an error code
 )
 
-var kinds = []Kind{Kill, PowerLoss, Stop, Pause, Expire, Isolate, Disconnect, Delay}
+var kinds = []Kind{Kill, PowerLoss, Stop, Pause, Expire, Isolate, Disconnect, Delay, Error}
 
 // Targets other than the name of a machine.
 const (
@@ -37,8 +40,11 @@ const (
 	leaderPrefix = "leader:"
 )
 
-// Syntax is the text form of a Fault.
+// Syntax is the text form of a Fault. The kind Error also has the clause "with CODE".
 const Syntax = "KIND TARGET [before|after POINT] [in DURATION] [hold DURATION] [for DURATION]"
+
+// errorSyntax is the text form of a fault of the kind Error.
+const errorSyntax = "error TARGET before|after POINT with CODE [in DURATION] [for DURATION]"
 
 const (
 	textBytesMax = 500
@@ -53,12 +59,15 @@ type Fault struct {
 	// the request or, with After, before the client receives the response.
 	Point Point
 	After bool
+	// Code is the error that the client receives, for the kind Error.
+	Code kafka.ErrorCode
 	// In is the time until the fault takes effect, or starts to wait for its request.
 	In time.Duration
 	// Hold delays the request or response for this long before the fault takes effect. The client's
 	// other connections continue meanwhile.
 	Hold time.Duration
-	// For is how long the fault lasts. Zero means until the cluster is healed.
+	// For is how long the fault lasts. Zero means until the cluster is healed, or one request for the
+	// kind Error.
 	For time.Duration
 }
 
@@ -80,15 +89,25 @@ func (f *Fault) parse(text string) error {
 		return fmt.Errorf("it is longer than %d bytes", textBytesMax)
 	}
 	words := strings.Fields(text)
-	if len(words) < 2 || len(words)%2 != 0 {
-		return fmt.Errorf(`expected %s, such as "kill broker-1 for 5s"`, Syntax)
+	if len(words) > 0 {
+		f.Kind = Kind(strings.ToLower(words[0]))
 	}
-	f.Kind = Kind(strings.ToLower(words[0]))
+	if len(words) < 2 || len(words)%2 != 0 {
+		return f.malformed()
+	}
 	f.Target = words[1]
 	return f.ParseClauses(words[2:])
 }
 
-// IsKeyword reports whether a word starts one of the clauses that follow a fault's target.
+func (f Fault) malformed() error {
+	if f.Kind == Error {
+		return fmt.Errorf(`expected %s, such as "error app before produce with NOT_ENOUGH_REPLICAS"`,
+			errorSyntax)
+	}
+	return fmt.Errorf(`expected %s, such as "kill broker-1 for 5s"`, Syntax)
+}
+
+// IsKeyword reports whether a word starts one of the clauses that all kinds of faults share.
 func IsKeyword(word string) bool {
 	return slices.Contains([]string{"before", "after", "in", "hold", "for"}, strings.ToLower(word))
 }
@@ -103,8 +122,19 @@ func (f *Fault) ParseClauses(words []string) error {
 			f.After = keyword == "after"
 			continue
 		}
+		if keyword == "with" && f.Kind == Error && f.Code == kafka.None {
+			code, err := parseCode(pair[1])
+			if err != nil {
+				return err
+			}
+			f.Code = code
+			continue
+		}
 		field := durations[keyword]
 		if field == nil || *field != 0 {
+			if f.Kind == Error {
+				return fmt.Errorf("unexpected %q; expected %s", pair[0], errorSyntax)
+			}
 			return fmt.Errorf("unexpected %q; expected %s", pair[0], Syntax)
 		}
 		d, err := time.ParseDuration(pair[1])
@@ -117,6 +147,8 @@ func (f *Fault) ParseClauses(words []string) error {
 	switch {
 	case f.Point != "" && !slices.Contains(points, f.Point):
 		return fmt.Errorf(`unknown point %q; use one of %v, or "in" for a time`, f.Point, points)
+	case f.Kind == Error && (f.Point == "" || f.Code == kafka.None || f.Hold > 0):
+		return f.malformed()
 	case f.Point == "" && (f.Kind == Delay || f.Hold > 0):
 		return errors.New(`delay and hold need a request, such as "before produce"`)
 	case f.Kind == Disconnect && f.For > 0:
@@ -169,6 +201,9 @@ func (f Fault) String() string {
 		text += " after " + string(f.Point)
 	} else if f.Point != "" {
 		text += " before " + string(f.Point)
+	}
+	if f.Code != kafka.None {
+		text += " with " + formatCode(f.Code)
 	}
 	return text + clause("in", f.In) + clause("hold", f.Hold) + clause("for", f.For)
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"odradek/core/kafka"
 )
 
 func TestParse(t *testing.T) {
@@ -14,6 +16,10 @@ func TestParse(t *testing.T) {
 		"isolate leader:eu-orders-0 in 0s": {Kind: Isolate, Target: "leader:eu-orders-0"},
 		"kill app after EndTxn hold 1s": {Kind: Kill, Target: AnyApp, Point: EndTxn, After: true,
 			Hold: time.Second},
+		"error app before produce with not_enough_replicas for 2s": {Kind: Error, Target: AnyApp,
+			Point: Produce, Code: kafka.ErrNotEnoughReplicas, For: 2 * time.Second},
+		"error broker-1 with -1 after commit": {Kind: Error, Target: "broker-1", Point: Commit,
+			After: true, Code: kafka.ErrUnknownServerError},
 	} {
 		if got, err := Parse(text); err != nil || got != want {
 			t.Errorf("Parse(%q) = %+v, %v; want %+v", text, got, err, want)
@@ -39,6 +45,16 @@ func TestParseErrors(t *testing.T) {
 		{"power-loss app-1", "only to a broker"},
 		{"expire controller", "only to an instance"},
 		{"disconnect client for 1s", "use isolate"},
+		{"error app before produce", "POINT with CODE"},
+		{"error app before produce NOT_ENOUGH_REPLICAS", "POINT with CODE"},
+		{"error app-1 with 19", "POINT with CODE"},
+		{"error app before produce with 19 hold 1s", "POINT with CODE"},
+		{"error app before produce with 19 with 20", `unexpected "with"`},
+		{"error app before produce with NOT_ENOUGH_REPLICA", "did you mean NOT_ENOUGH_REPLICAS?"},
+		{"error app before produce with none", "unknown error code"},
+		{"error app before produce with 0", "unknown error code"},
+		{"error app before produce with 65555", "unknown error code"},
+		{"kill app before produce with 19", `unexpected "with"`},
 		{"kill " + strings.Repeat("x", 1000), "longer than"},
 	} {
 		if _, err := Parse(c.text); err == nil || !strings.Contains(err.Error(), c.want) {
@@ -50,6 +66,8 @@ func TestParseErrors(t *testing.T) {
 func FuzzParse(f *testing.F) {
 	f.Add("kill app before produce in 1.5s hold 250ms for 1m")
 	f.Add("isolate leader:a-b-1 after commit")
+	f.Add("error app after fetch with offset_out_of_range in 1s for 2s")
+	f.Add("error client before endtxn with 999")
 	f.Fuzz(func(t *testing.T, text string) {
 		fault, err := Parse(text)
 		if err != nil || len(fault.String()) > textBytesMax {
@@ -59,4 +77,12 @@ func FuzzParse(f *testing.F) {
 			t.Errorf("%q is printed as %q, which is read as %+v, %v", text, fault, again, err)
 		}
 	})
+}
+
+func TestEveryErrorNameIsKnown(t *testing.T) {
+	for code := kafka.ErrorCode(1); code < 1000; code++ {
+		if got, err := parseCode(formatCode(code)); err != nil || got != code {
+			t.Errorf("%v is read as %v, %v", code, got, err)
+		}
+	}
 }

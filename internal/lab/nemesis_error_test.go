@@ -1,0 +1,159 @@
+package lab
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/lab/bridge"
+	"odradek/internal/lab/faultspec"
+	"odradek/internal/lab/history/checker"
+	"odradek/internal/lab/history/historytest"
+	"odradek/internal/testing/suite"
+)
+
+func clientOf(p *bridge.Process, options ...kgo.Opt) *kgo.Client {
+	return suite.Must(kgo.NewClient(append(options, kgo.SeedBrokers("broker-1:9092"),
+		kgo.Dialer(p.DialContext), kgo.DefaultProduceTopic("t"))...))
+}
+
+func TestErrorHitsOneRequestOrAPeriod(t *testing.T) {
+	for _, c := range []struct {
+		fault          string
+		failed, stored int
+	}{
+		{"error app before produce", 1, 4},
+		{"error client after produce", 1, 5},
+		{"error broker before produce for 2500ms", 3, 2},
+		{"error leader:t-0 after produce for 2500ms", 3, 5},
+	} {
+		var history strings.Builder
+		synctest.Test(t, func(t *testing.T) {
+			r := start(t, NemesisConfig{})
+			defer r.Close(nil)
+			capture := StartCapture(r.Cluster, CaptureConfig{Out: &history})
+			client := clientOf(r.Client, kgo.DisableIdempotentWrite())
+			defer client.Close()
+			suite.NoError(t, r.Inject(suite.Must(ParseFault(c.fault+" with INVALID_RECORD"))))
+			for i, value := range strings.Fields("a b c d e") {
+				err := client.ProduceSync(t.Context(), kgo.StringRecord(value)).FirstErr()
+				if errors.Is(err, kerr.InvalidRecord) != (i < c.failed) {
+					t.Errorf("%s: record %d: %v", c.fault, i, err)
+				}
+				time.Sleep(time.Second)
+			}
+			r.Cluster.Do(func() {
+				if _, end, _ := r.Cluster.LogEnd("t", 0); int(end) != c.stored {
+					t.Errorf("%s: %d records are stored", c.fault, end)
+				}
+			})
+			suite.NoError(t, capture.Finish(t.Context()))
+		})
+		historytest.Expect(t, history.String(), checker.Pass)
+	}
+}
+
+func TestErrorReachesAnIdleFetchSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := start(t, NemesisConfig{})
+		defer r.Close(nil)
+		client := clientOf(r.Client, kgo.ConsumeTopics("t"))
+		defer client.Close()
+		fault := "error client before fetch with TOPIC_AUTHORIZATION_FAILED in 20s"
+		suite.NoError(t, r.Inject(suite.Must(ParseFault(fault))))
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if err := client.PollFetches(ctx).Err(); !errors.Is(err, kerr.TopicAuthorizationFailed) {
+			t.Errorf("the first poll returns %v", err)
+		}
+		send(t, client, "t", "a", 0)
+		if fetches := client.PollFetches(ctx); fetches.NumRecords() != 1 {
+			t.Errorf("the second poll returns %v", fetches.Err())
+		}
+	})
+}
+
+// copier is a Program that reads and writes the topic "t". After an error, it closes its client but
+// does not exit.
+type copier struct {
+	ctx    context.Context
+	cancel func()
+}
+
+func launchCopier(_ int, p *bridge.Process) (Program, error) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		client := clientOf(p, kgo.ConsumeTopics("t"))
+		defer client.Close()
+		defer context.AfterFunc(ctx, client.Close)()
+		for client.ProduceSync(ctx, kgo.StringRecord("a")).FirstErr() == nil {
+			client.PollFetches(ctx)
+			time.Sleep(100 * time.Millisecond)
+		}
+	}()
+	return copier{ctx, cancel}, nil
+}
+
+func (c copier) Kill()                 { c.cancel() }
+func (c copier) Terminate()            { c.cancel() }
+func (c copier) Pause(bool)            {}
+func (c copier) Exited() (bool, error) { return c.ctx.Err() != nil, nil }
+
+// runCopier returns the events of a copier that has faults for 10 seconds, and the faults.
+func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (string, []Fault) {
+	var events strings.Builder
+	var script []Fault
+	synctest.Test(t, func(t *testing.T) {
+		r := suite.Must(Start(Config{Cluster: bridge.Config{Seed: seed, Nodes: 1}, Faults: faults,
+			OnEvent: func(e bridge.Event) { events.WriteString(e.String() + "\n") }}))
+		suite.NoError(t, r.Cluster.CreateTopic(t.Context(), "t", 1))
+		suite.Must(r.StartApp(App{Name: "app", Instances: 1, Launch: launchCopier, Finite: finite}))
+		suite.NoError(t, r.Cluster.Wait(t.Context(), time.Second, nil))
+		suite.NoError(t, r.StartFaults())
+		suite.NoError(t, r.Cluster.Wait(t.Context(), 10*time.Second, nil))
+		script = r.Close(nil).Script
+		time.Sleep(time.Minute) // the clients close
+	})
+	return events.String(), script
+}
+
+func TestServiceThatClosesItsClientsIsRestarted(t *testing.T) {
+	fault := suite.Must(ParseFault("error app before produce with TOPIC_AUTHORIZATION_FAILED"))
+	for finite, starts := range map[bool]int{false: 2, true: 1} {
+		events, _ := runCopier(t, 1, NemesisConfig{Script: []Fault{fault}}, finite)
+		explained := strings.Contains(events, "has had no connection for 2s")
+		if strings.Count(events, "starts\n") != starts || explained == finite {
+			t.Errorf("finite is %v, and the events are:\n%s", finite, events)
+		}
+	}
+}
+
+func TestOnlyServicesWithAppFaultsHaveRejections(t *testing.T) {
+	for _, c := range []struct {
+		classes      FaultClasses
+		finite, want bool
+	}{
+		{classes: AppFaults, want: true},
+		{classes: AppFaults, finite: true},
+		{classes: NetworkFaults | BrokerFaults},
+	} {
+		_, script := runCopier(t, 1, NemesisConfig{Classes: c.classes}, c.finite)
+		if slices.ContainsFunc(script, func(f Fault) bool { return f.Kind == faultspec.Error }) != c.want {
+			t.Errorf("%+v: the faults are %v", c, script)
+		}
+	}
+}
+
+func TestEvenSeedStartsWithACrash(t *testing.T) {
+	_, script := runCopier(t, 2, NemesisConfig{Classes: AppFaults}, false)
+	if f := script[0]; !strings.HasPrefix(f.String(), "kill app after fetch") || f.In > time.Second/4 {
+		t.Errorf("the faults are %v", script)
+	}
+}
