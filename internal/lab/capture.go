@@ -22,8 +22,8 @@ type CaptureConfig struct {
 	Out io.Writer
 	// Source is the text of the header.
 	Source string
-	// Fed, if not empty, names a topic to which the tester produces, bypassing the bridge.
-	Fed string
+	// Fed names the topics to which the tester produces, bypassing the bridge.
+	Fed []string
 	// Abort is called with the cluster's lock held if Out fails.
 	Abort func(error)
 }

@@ -3,6 +3,7 @@ package lab
 import (
 	"cmp"
 	"strconv"
+	"slices"
 	"strings"
 
 	"odradek/controller"
@@ -80,9 +81,10 @@ func (c *Capture) followMetadata() {
 // declare records a topic's rules if its settings have changed them.
 func (c *Capture) declare(t *capturedTopic) {
 	setting := c.settings(t, 0)
+	fed := slices.Contains(c.config.Fed, t.name)
 	rules := history.Rules{
 		Compacted: strings.Contains(setting(config.CleanupPolicy), config.CleanupCompact),
-		Foreign:   t.name == c.config.Fed || setting(config.DeadLetterEnable) == "true",
+		Foreign:   fed || setting(config.DeadLetterEnable) == "true",
 	}
 	if rules != t.rules {
 		t.rules = rules

@@ -24,16 +24,17 @@ const (
 var ErrNotConnected = errors.New("has not connected to the address that it was given")
 
 // Check creates a plan's topics, starts an application, feeds it during the faults, stops all
-// applications and checks the output. Pass its error to Close.
-func (r *Run) Check(ctx context.Context, plan *PipelinePlan, app App) error {
-	err := r.check(ctx, plan, app)
+// applications and checks the result. user is nil unless the plan has UserCheck. Pass the error to
+// Close.
+func (r *Run) Check(ctx context.Context, plan *PipelinePlan, app App, user UserCheck) error {
+	err := r.check(ctx, plan, app, user)
 	if _, violated := errors.AsType[*Violation](err); violated || err == nil {
 		return err
 	}
 	return MarkInconclusive(r.withExits(err))
 }
 
-func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App) error {
+func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserCheck) error {
 	isApp := func(p *bridge.Process) bool { return p != r.Client }
 	test, err := startPipelineTest(ctx, r.Cluster, plan, isApp)
 	if err != nil {
@@ -46,6 +47,11 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App) error {
 	if err := r.awaitConsumers(ctx, plan, test, instances); err != nil {
 		return err
 	}
+	if r.Codec != nil {
+		if err := test.useCodec(r.Codec); err != nil {
+			return err
+		}
+	}
 	if err := r.feed(ctx, plan, test); err != nil {
 		return err
 	}
@@ -55,17 +61,81 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App) error {
 	if err := test.Drain(ctx); err != nil {
 		return err
 	}
-	// A clean shutdown flushes any output that the application has buffered.
-	if err := r.StopApps(ctx); err != nil {
+	r.Cluster.Do(func() { test.noteActivity(instances) })
+	in, out, err := r.stopAndRead(ctx, test)
+	if err != nil {
 		return err
+	}
+	r.checked = true
+	if plan.comparesTopics() {
+		err = r.compare(ctx, test, out, instances)
+	} else {
+		err = r.askUser(test, in, out, user)
+	}
+	return cmp.Or(err, unrecovered, unexposed)
+}
+
+// stopAndRead reads the topics after a clean shutdown, which flushes any output that the
+// application has buffered.
+func (r *Run) stopAndRead(ctx context.Context, test *pipelineTest) (in, out *scan, err error) {
+	if err := r.StopApps(ctx); err != nil {
+		return nil, nil, err
 	}
 	if err := r.Cluster.Wait(ctx, markerWait, nil); err != nil {
-		return err
+		return nil, nil, err
 	}
-	if r.counts, err = test.Verdict(ctx); err != nil {
-		return err
+	return test.ReadAll(ctx)
+}
+
+// compare runs the built-in check. It restarts the application if a loss may be a filter.
+func (r *Run) compare(ctx context.Context, test *pipelineTest, out *scan,
+	instances []*Instance) error {
+	var verdict error
+	var p *probe
+	r.Cluster.Do(func() {
+		r.counts, verdict = test.judge(out)
+		if v, ok := errors.AsType[*Violation](verdict); ok && v.Rule == string(test.plan.Expect) {
+			p = test.newProbe(out)
+		}
+		if p != nil {
+			r.restartApps()
+		}
+	})
+	if p == nil {
+		return verdict
 	}
-	return cmp.Or(unrecovered, unexposed)
+	err := r.awaitRecovery(ctx, test.plan, test, instances)
+	if err == nil {
+		err = p.Run(ctx)
+	}
+	if err == nil {
+		_, out, err = r.stopAndRead(ctx, test)
+	}
+	if err != nil {
+		return fmt.Errorf("records have no output, and the test for a filter has failed: %w", err)
+	}
+	return cmp.Or(r.Do(func() error { return p.checkFit(out) }), verdict)
+}
+
+// askUser runs the user's check, if there is one, and then checks the commits.
+func (r *Run) askUser(test *pipelineTest, in, out *scan, user UserCheck) error {
+	var input, output []StoredRecord
+	err := r.Do(func() error {
+		if last := test.unfetched(); last != nil {
+			return test.stall(cmp.Or(test.uncommitted(), last), "it has not consumed the whole input")
+		}
+		if user != nil {
+			r.notify("running the check")
+			input, output = test.evidence(in, out)
+		}
+		return nil
+	})
+	if err == nil && user != nil {
+		if failure := user(input, output); failure != nil {
+			return r.Do(func() error { return test.explainFailure(failure) })
+		}
+	}
+	return cmp.Or(err, r.Do(test.checkCommits))
 }
 
 // awaitConsumers waits until the application is consuming, so that neither its startup time nor
@@ -77,7 +147,7 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *PipelinePlan, test *pipe
 		some, _ := test.Polled()
 		return some && every(instances, (*Instance).Connected)
 	}
-	r.Cluster.Do(func() { r.notify("waiting for the application to fetch from " + plan.Input) })
+	r.Cluster.Do(func() { r.notify("waiting for the application to fetch from " + test.inputNames()) })
 	err := r.Cluster.Wait(ctx, plan.Timeout, func() bool {
 		return consuming() || slices.ContainsFunc(instances, crashLoops)
 	})
@@ -93,7 +163,8 @@ func (r *Run) awaitConsumers(ctx context.Context, plan *PipelinePlan, test *pipe
 		case !every(instances, (*Instance).Connected):
 			return checkConnected(instances)
 		}
-		return fmt.Errorf("the application has not fetched from %s within %v", plan.Input, plan.Timeout)
+		return fmt.Errorf("the application has not fetched from %s within %v", test.inputNames(),
+			plan.Timeout)
 	})
 	if err != nil {
 		return err
@@ -132,7 +203,7 @@ func (r *Run) awaitAssignment(ctx context.Context, test *pipelineTest) error {
 // feed is the fault phase.
 func (r *Run) feed(ctx context.Context, plan *PipelinePlan, test *pipelineTest) error {
 	err := r.Do(func() error {
-		r.notify(fmt.Sprintf("feeding %d records to %s over %v", len(plan.Records), plan.Input,
+		r.notify(fmt.Sprintf("feeding %d records to %s over %v", len(plan.records), test.inputNames(),
 			plan.Duration))
 		test.Feed()
 		return r.Nemesis.Start()

@@ -5,7 +5,7 @@
 //
 //	supervisor*.go   the application's instances
 //	nemesis*.go      the faults
-//	pipeline*.go     the input, and the checks of the output
+//	pipeline*.go     the input, and the checks of the result
 //	capture*.go      the history of the clients' requests
 //
 // A run must never pass without evidence. If the application does not start, stalls, or escapes the

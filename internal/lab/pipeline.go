@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"odradek/core/batch"
@@ -13,32 +14,39 @@ import (
 	"odradek/internal/lab/bridge"
 )
 
-// scanInterval is the time between two reads of the output topic after the faults.
-const scanInterval = 250 * time.Millisecond
+// abortInterval is the distance between two aborted records of a partition.
+const abortInterval = 8
 
-// TopicConfigs keep all records of the input and the output topic.
+// TopicConfigs keep all records of the input and output topics.
 var TopicConfigs = []string{"cleanup.policy=delete", "retention.ms=-1", "retention.bytes=-1"}
 
-// pipelineTest is one run of a PipelinePlan. It checks an application that writes one output record
-// for each input record: it feeds the input during the faults, and then compares the two topics
-// (pipeline_verdict.go).
+// pipelineTest is one run of a PipelinePlan. It feeds the input during the faults, and waits until
+// the application has finished (pipeline_drain.go). Then either the built-in check compares the
+// topics (pipeline_verdict.go), or the user's check judges (pipeline_user.go).
 //
 // Which records are missing, duplicated or reordered depends only on the logs, which are read again
-// after the application has stopped. The requests that cross the bridge distinguish a lost record
-// from a stalled application, and tell the story of one record.
+// after the application has stopped. The requests that cross the bridge show how far the
+// application has got, and tell the story of one record.
 //
 // Its methods require the cluster's lock, except for those with a context.
 type pipelineTest struct {
-	plan       *PipelinePlan
-	cluster    *bridge.Cluster
+	plan    *PipelinePlan
+	cluster *bridge.Cluster
+	// inputs is indexed like the plan's records. expected counts those that are not aborted.
 	inputs     []*input
+	expected   int
 	partitions []*inputPartition
-	codecs     batch.Codecs
-	tracker    *tracker
-	// topicIDs identifies the two topics as they were first read.
+	// batches has the records of each batch that the tester has sent.
+	batches map[batchID][]*input
+	codec   Codec // may be nil
+	codecs  batch.Codecs
+	tracker *tracker
+	// topicIDs identifies the topics as they were first read.
 	topicIDs map[string]kafka.TopicID
 	// waited is how long Drain has waited after the last progress.
 	waited time.Duration
+	// activity says what each instance was doing at the end of Drain.
+	activity []string
 	// feedStart is when the fault phase began. healed is set once it has ended.
 	feedStart time.Duration
 	healed    bool
@@ -47,28 +55,50 @@ type pipelineTest struct {
 	progressAt time.Duration
 }
 
+// topicPartition names a partition.
+type topicPartition struct {
+	topic  string
+	number int32
+}
+
+// String returns a name such as "orders-0".
+func (p topicPartition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.number) }
+
 // input is the state of an input record.
 type input struct {
 	// index is the record's position in the plan.
-	index     int
-	id        string
-	partition int32
+	index int
+	id    string
+	// stored is the record in the form in which it is fed.
+	stored    Record
+	partition *inputPartition
+	// aborted is set if the record's transaction is to abort.
+	aborted bool
 	// offset is -1 until it is known.
 	offset int64
 	fedAt  time.Duration
 	// committed is set once a group's offset has passed the record, or a queue has finished with it.
-	fetched, committed bool
-	// commitSent is set if a commit has tried to pass the record since it was last fetched.
+	committed bool
+	// commitSent is set if a request has tried to commit the record since it was last fetched.
 	commitSent bool
+	// fetches counts the times that the application has received the record. sent is set once it has
+	// sent an output for it.
+	fetches int
+	sent    bool
+	// fansOut is set if one fetch has led to several outputs without a fault between them.
+	fansOut bool
+	// divertedTo is the last topic other than an output to which the record was sent, or "".
+	divertedTo string
 	// deliveries is the record's delivery count in a share group.
 	deliveries int16
 	steps      []*storyStep
 }
 
-// inputPartition is a partition of the input topic.
+// inputPartition is a partition of an input topic.
 type inputPartition struct {
-	number int32
-	inputs []*input
+	topicPartition
+	inputs   []*input
+	producer producer
 	// fed and committed count the leading inputs that are acknowledged and committed.
 	fed, committed int
 	// consumer is the last process that has fetched from the partition, or nil.
@@ -81,7 +111,7 @@ type inputPartition struct {
 // other clients.
 func startPipelineTest(ctx context.Context, c *bridge.Cluster, plan *PipelinePlan,
 	isApp func(*bridge.Process) bool) (*pipelineTest, error) {
-	for _, topic := range []string{plan.Input, plan.Output} {
+	for _, topic := range plan.Topics() {
 		err := c.CreateTopic(ctx, topic, plan.Partitions, TopicConfigs...)
 		if err != nil && !errors.Is(err, bridge.ErrTopicExists) {
 			return nil, err
@@ -89,42 +119,80 @@ func startPipelineTest(ctx context.Context, c *bridge.Cluster, plan *PipelinePla
 	}
 	t := newPipelineTest(plan, c)
 	err := c.Call(ctx, "prepare the topics", func(cl bridge.Client) error {
-		in, out, err := t.scanBoth(cl)
-		if err != nil {
+		all := t.newScan(plan.Topics())
+		if err := all.catchUp(cl); err != nil {
 			return err
 		}
-		if slices.Max(in.next) > 0 || slices.Max(out.next) > 0 {
-			return fmt.Errorf("%s and %s must be empty before a check", plan.Input, plan.Output)
+		if len(all.next) > 0 {
+			return fmt.Errorf("%s must be empty before a check", strings.Join(plan.Topics(), " and "))
 		}
-		t.distribute(int32(len(in.next)))
+		if err := t.distribute(all.partitions); err != nil {
+			return err
+		}
 		t.tracker = track(t, isApp)
-		return nil
+		return t.initProducers(cl)
 	})
 	return t, err
 }
 
 func newPipelineTest(plan *PipelinePlan, c *bridge.Cluster) *pipelineTest {
-	t := &pipelineTest{plan: plan, cluster: c, topicIDs: map[string]kafka.TopicID{}}
-	for i, id := range plan.ids {
-		t.inputs = append(t.inputs, &input{index: i, id: id, offset: -1})
+	t := &pipelineTest{plan: plan, cluster: c, expected: len(plan.records),
+		batches: map[batchID][]*input{}, topicIDs: map[string]kafka.TopicID{}}
+	for i, r := range plan.records {
+		t.inputs = append(t.inputs, &input{index: i, id: r.id, stored: r.Record, offset: -1})
 	}
 	return t
 }
 
-// distribute assigns the records to partitions as Java's producer does.
-func (t *pipelineTest) distribute(partitions int32) {
-	for number := range partitions {
-		t.partitions = append(t.partitions, &inputPartition{number: number})
-	}
-	for i, r := range t.plan.Records {
-		in := t.inputs[i]
-		in.partition = int32(i) % partitions
-		if r.Key != nil {
-			in.partition = gateway.Partition(r.Key, partitions)
+// distribute assigns the records to partitions as Java's producer does, and chooses those to abort.
+// counts has the number of partitions of each topic.
+func (t *pipelineTest) distribute(counts map[string]int32) error {
+	first := map[string]int{}
+	for _, topic := range t.plan.Inputs {
+		first[topic] = len(t.partitions)
+		for number := range counts[topic] {
+			p := &inputPartition{topicPartition: topicPartition{topic, number}}
+			t.partitions = append(t.partitions, p)
 		}
-		p := t.partitions[in.partition]
-		p.inputs = append(p.inputs, in)
 	}
+	for i, r := range t.plan.records {
+		number := int32(r.number-1) % counts[r.topic]
+		if r.Key != nil {
+			number = gateway.Partition(r.Key, counts[r.topic])
+		}
+		p := t.partitions[first[r.topic]+int(number)]
+		p.inputs = append(p.inputs, t.inputs[i])
+		t.inputs[i].partition = p
+	}
+	if t.plan.Transactions != AbortedTransactions {
+		return nil
+	}
+	for _, p := range t.partitions {
+		// The last record of a partition shows that the application has finished, so it commits.
+		for i := 1; i < len(p.inputs)-1; i += abortInterval {
+			p.inputs[i].aborted = true
+			t.expected--
+		}
+	}
+	if t.expected == len(t.inputs) {
+		return errors.New("the input has too few records to abort any; a partition needs at least 3")
+	}
+	return nil
+}
+
+// useCodec encodes the input, and decodes all records from now on. It takes the lock.
+func (t *pipelineTest) useCodec(codec Codec) error {
+	stored, err := t.plan.Encode(codec)
+	if err != nil {
+		return err
+	}
+	t.cluster.Do(func() {
+		t.codec = codec
+		for i, in := range t.inputs {
+			in.stored = stored[i]
+		}
+	})
+	return nil
 }
 
 // Polled reports whether live processes have fetched from some input partition, and from all.
@@ -140,62 +208,9 @@ func (t *pipelineTest) Polled() (some, all bool) {
 
 // Fetched reports whether the application has received any input record.
 func (t *pipelineTest) Fetched() bool {
-	return slices.ContainsFunc(t.inputs, func(in *input) bool { return in.fetched })
+	return slices.ContainsFunc(t.inputs, func(in *input) bool { return in.fetches > 0 })
 }
 
-// Drain feeds the last records, and waits until the output is complete or the application makes no
-// more progress. The faults must have ended.
-func (t *pipelineTest) Drain(ctx context.Context) error {
-	return t.cluster.Call(ctx, "wait for the output", func(cl bridge.Client) error {
-		t.healed = true
-		t.progressAt = t.cluster.Now()
-		out := t.newScan(t.plan.Output, t.plan.outputID)
-		reportedAt := t.cluster.Now()
-		for t.feedErr == nil {
-			before := out.distinct
-			if err := out.catchUp(cl); err != nil {
-				return err
-			}
-			now := t.cluster.Now()
-			if out.distinct > before {
-				t.progressAt = now
-			}
-			t.waited = now - t.progressAt
-			if t.waited >= t.idleLimit(out) {
-				return t.checkFed()
-			}
-			if missing := len(t.inputs) - out.distinct; missing > 0 && now-reportedAt >= reportInterval {
-				reportedAt = now
-				t.cluster.Emit(bridge.Event{Kind: bridge.Notice, Who: bridge.Tester,
-					Text: fmt.Sprintf("waiting for the output of %d of %d records", missing, len(t.inputs))})
-			}
-			cl.Task.Sleep(scanInterval)
-		}
-		return t.feedErr
-	})
-}
-
-// reportInterval is the time between two progress messages.
-const reportInterval = 5 * time.Second
-
-// idleLimit returns how long to wait for progress. Settle suffices for missing records only if the
-// application has both committed past them and written later ones, and produces to no other topic.
-func (t *pipelineTest) idleLimit(out *scan) time.Duration {
-	complete := out.distinct == len(t.inputs)
-	switch {
-	case t.checkFed() != nil:
-		return max(t.plan.Timeout, DefaultTimeout)
-	case complete && t.plan.Expect == ExactlyOnce:
-		return t.plan.Settle // duplicates can still come
-	case complete:
-		return 0
-	case t.tracker.otherTopic != "":
-		return t.plan.Timeout // the records may be waiting for a later stage
-	}
-	for in, overtaken := range t.missing(out) {
-		if !in.committed || !overtaken || out.copies[in.index].open > 0 {
-			return t.plan.Timeout
-		}
-	}
-	return t.plan.Settle
-}
+// inputNames returns the input topics for a message, and outputNames the output topics.
+func (t *pipelineTest) inputNames() string  { return strings.Join(t.plan.Inputs, " and ") }
+func (t *pipelineTest) outputNames() string { return strings.Join(t.plan.Outputs, " or ") }

@@ -16,18 +16,23 @@ func TestInvalidPlans(t *testing.T) {
 		want   string
 	}{
 		{PipelineConfig{Expect: "once"}, "unknown guarantee"},
+		{PipelineConfig{Outputs: []string{"in"}}, "named twice"},
+		{PipelineConfig{Transactions: "abort"}, "unknown kind of transactions"},
+		{PipelineConfig{UserCheck: true, Ordered: true}, "only to the built-in check"},
+		{PipelineConfig{Records: [][]Record{{a}, {b}}}, "of each input"},
 		{PipelineConfig{Match: "json:"}, "cannot match"},
 		{PipelineConfig{Match: "key=id"}, "cannot match"},
 		{PipelineConfig{Count: InputRecordsMax + 1}, "1 to 200000 records"},
 		{PipelineConfig{Duration: 30}, "at least 100ms"},
-		{PipelineConfig{Records: []Record{}}, "no records"},
-		{PipelineConfig{Records: []Record{a}, Count: 1}, "either"},
-		{PipelineConfig{Records: []Record{a, {}}}, "record 2 has no key"},
-		{PipelineConfig{Records: []Record{a, b, a}}, "records 1 and 3 have the same key"},
-		{PipelineConfig{Records: []Record{a, b}, Ordered: true}, "no two input records share a key"},
+		{PipelineConfig{Records: [][]Record{{}}}, "no records"},
+		{PipelineConfig{Records: [][]Record{{a}}, Count: 1}, "either"},
+		{PipelineConfig{Records: [][]Record{{a, {}}}}, "record 2 has no key"},
+		{PipelineConfig{Records: [][]Record{{a, b, a}}}, "records 1 and 3 have the same key"},
+		{PipelineConfig{Records: [][]Record{{a, b}}, Ordered: true}, "no two input records share"},
 		{PipelineConfig{Ordered: true, Match: "key"}, "the same key"},
 	} {
-		c.config.Input, c.config.Output = "in", "out"
+		c.config.Inputs = []string{"in"}
+		c.config.Outputs = append(c.config.Outputs, "out")
 		if _, err := NewPipelinePlan(c.config); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("NewPlan(%+v) returns %v, want %q", c.config, err, c.want)
 		}
@@ -60,9 +65,9 @@ func TestGeneratedIDs(t *testing.T) {
 		"json:order.id": "r1",
 		"header:order":  "r1",
 	} {
-		plan := suite.Must(NewPipelinePlan(PipelineConfig{Input: "in", Output: "out", Match: match}))
-		if plan.ids[0] != want {
-			t.Errorf("%s: the first ID is %q, want %q", match, plan.ids[0], want)
+		plan := suite.Must(NewPipelinePlan(PipelineConfig{Inputs: []string{"in"}, Match: match}))
+		if plan.records[0].id != want {
+			t.Errorf("%s: the first ID is %q, want %q", match, plan.records[0].id, want)
 		}
 	}
 }

@@ -4,9 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
-
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
@@ -22,14 +19,42 @@ const (
 	batchBytes = 16 << 10
 )
 
-// Feed starts to produce the input over the plan's duration, with acks=all and idempotence.
+// batchID identifies a batch of an idempotent producer.
+type batchID struct {
+	producer kafka.ProducerID
+	epoch    kafka.ProducerEpoch
+	sequence kafka.Sequence
+}
+
+func batchIDOf(b batch.Batch) batchID {
+	return batchID{b.ProducerID(), b.ProducerEpoch(), b.BaseSequence()}
+}
+
+// initProducers prepares a producer for each partition that has records.
+func (t *pipelineTest) initProducers(cl bridge.Client) error {
+	for _, p := range t.partitions {
+		if len(p.inputs) == 0 {
+			continue
+		}
+		if t.plan.Transactions != NoTransactions {
+			p.producer.transactionalID = new(bridge.Tester + "-" + p.String())
+		}
+		if err := cl.Retry(func() error { return p.producer.init(cl) }); err != nil {
+			return fmt.Errorf("initialize the producer of %v: %w", p, err)
+		}
+	}
+	return nil
+}
+
+// Feed starts to produce the records that have not been fed, over the plan's duration. Each batch
+// is one transaction, unless the plan has none.
 func (t *pipelineTest) Feed() {
 	t.feedStart = t.cluster.Now()
 	for _, p := range t.partitions {
 		t.cluster.Go("feed the input", func(cl bridge.Client) {
 			if err := t.feed(cl, p); err != nil && t.feedErr == nil {
-				t.feedErr = fmt.Errorf("produce input record %d to %s-%d: %w", p.inputs[p.fed].index+1,
-					t.plan.Input, p.number, err)
+				t.feedErr = fmt.Errorf("produce input record %s to %v: %w",
+					t.plan.place(p.inputs[p.fed].index), p, err)
 			}
 		})
 	}
@@ -41,8 +66,7 @@ func (t *pipelineTest) FeedErr() error { return t.feedErr }
 func (t *pipelineTest) checkFed() error {
 	for _, p := range t.partitions {
 		if p.fed < len(p.inputs) {
-			return fmt.Errorf("%s-%d accepts no records; check the broker settings and the injected faults",
-				t.plan.Input, p.number)
+			return fmt.Errorf("%v accepts no records; check the broker settings and the injected faults", p)
 		}
 	}
 	return nil
@@ -63,82 +87,57 @@ func (t *pipelineTest) due(p *inputPartition, position int) bool {
 }
 
 func (t *pipelineTest) feed(cl bridge.Client, p *inputPartition) error {
-	if len(p.inputs) == 0 {
-		return nil
-	}
-	producer, err := persist(cl, func() (int64, error) { return initProducer(cl) })
-	if err != nil {
-		return err
-	}
+	defer p.producer.disconnect()
 	for p.fed < len(p.inputs) {
 		if !t.due(p, p.fed) {
 			cl.Task.Sleep(feedInterval)
 			continue
 		}
-		b := t.nextBatch(p, kafka.ProducerID(producer))
+		b := t.nextBatch(p)
+		inputs := p.inputs[p.fed:][:b.RecordCount()]
+		t.batches[batchIDOf(b)] = inputs
 		sentAt := t.cluster.Now()
-		offset, err := persist(cl, func() (int64, error) { return t.produce(cl, p.number, b) })
+		var offset int64
+		err := persist(cl, func() (err error) {
+			offset, err = p.producer.produce(cl, t.cluster, p.topicPartition, b)
+			return err
+		})
 		if err != nil {
 			return err
 		}
-		for i, in := range p.inputs[p.fed:][:b.RecordCount()] {
+		for i, in := range inputs {
 			in.offset = offset + int64(i)
 			in.fedAt = sentAt
 		}
-		p.fed += int(b.RecordCount())
+		err = persist(cl, func() error { return p.producer.endTransaction(cl, !inputs[0].aborted) })
+		if err != nil {
+			return err
+		}
+		p.fed += len(inputs)
 		t.progressAt = t.cluster.Now()
 	}
 	return nil
 }
 
 // persist retries a request for as long as the faults last.
-func persist(cl bridge.Client, attempt func() (int64, error)) (int64, error) {
+func persist(cl bridge.Client, attempt func() error) error {
 	for {
-		result, err := attempt()
-		if !bridge.Retriable(err) {
-			return result, err
+		if err := attempt(); !bridge.Retriable(err) {
+			return err
 		}
 		cl.Task.Sleep(feedInterval)
 	}
 }
 
-func (t *pipelineTest) nextBatch(p *inputPartition, producer kafka.ProducerID) batch.Batch {
-	b := batch.NewBuilder().Producer(producer, 0, kafka.Sequence(p.fed))
-	for i := p.fed; t.due(p, i); i++ {
-		r := t.plan.Records[p.inputs[i].index]
+func (t *pipelineTest) nextBatch(p *inputPartition) batch.Batch {
+	b := p.producer.newBatch()
+	first := p.inputs[p.fed]
+	for i := p.fed; t.due(p, i) && p.inputs[i].aborted == first.aborted; i++ {
+		r := p.inputs[i].stored
 		if i > p.fed && b.Size()+sizeOf(r) > batchBytes {
 			break
 		}
 		b.Append(kafka.Timestamp(time.Now().UnixMilli()), r.Key, r.Value, r.Headers...)
 	}
 	return b.Build()
-}
-
-func initProducer(cl bridge.Client) (id int64, err error) {
-	request := &kmsg.InitProducerIDRequest{Version: 4, ProducerID: -1, ProducerEpoch: -1}
-	response, err := bridge.Send[*kmsg.InitProducerIDResponse](cl, cl.Any(cl.Task), request)
-	if err != nil {
-		return 0, err
-	}
-	return response.ProducerID, kerr.ErrorForCode(response.ErrorCode)
-}
-
-func (t *pipelineTest) produce(cl bridge.Client, partition int32, b batch.Batch) (
-	offset int64, err error) {
-	leader, _, err := t.cluster.LogEnd(t.plan.Input, partition)
-	if err != nil {
-		return 0, err
-	}
-	request := &kmsg.ProduceRequest{Version: 9, Acks: -1, TimeoutMillis: 1000,
-		Topics: []kmsg.ProduceRequestTopic{{Topic: t.plan.Input,
-			Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: partition, Records: b}}}}}
-	response, err := bridge.Send[*kmsg.ProduceResponse](cl, cl.Broker(cl.Task, leader), request)
-	if err != nil {
-		return 0, err
-	}
-	result := response.Topics[0].Partitions[0]
-	if result.ErrorCode == kerr.OutOfOrderSequenceNumber.Code {
-		return 0, errInputLost
-	}
-	return result.BaseOffset, kerr.ErrorForCode(result.ErrorCode)
 }

@@ -12,19 +12,21 @@ import (
 
 // selector is the part of a record that has its ID.
 type selector struct {
-	// place is "key", "value", "header" or "json". The last two have a name.
+	// place is "key", "value", "header" or "json", or "" if records have no ID. A header and a JSON
+	// field have a name.
 	place, name string
 }
 
-func (p *PipelinePlan) parseMatch(generated bool) (err error) {
-	input, output, both := strings.Cut(p.Match, "=")
+func (p *PipelinePlan) parseMatch(match string) (err error) {
+	input, output, both := strings.Cut(match, "=")
 	if !both {
 		output = input
 	}
 	if p.inputID, err = parseSelector(input); err != nil {
 		return err
 	}
-	if _, found := p.inputID.of(p.Records[0]); generated && !both && !found {
+	_, found := p.inputID.of(p.records[0].Record)
+	if p.Records == nil && !both && !found {
 		p.inputID.name = "id" // the given name is only the output's
 	}
 	p.outputID, err = parseSelector(output)
@@ -47,6 +49,8 @@ func parseSelector(text string) (selector, error) {
 // of returns the ID of a record, if it has one.
 func (s selector) of(r Record) (id string, ok bool) {
 	switch s.place {
+	case "":
+		return "", false
 	case "key":
 		return string(r.Key), r.Key != nil
 	case "value":
@@ -74,18 +78,47 @@ func (s selector) String() string {
 	return s.place
 }
 
-// eachRecord calls visit with each record of a batch, and the input that has its ID or nil. The
-// record is valid only during the call.
-func (t *pipelineTest) eachRecord(b batch.Batch, by selector, visit func(Record, *input)) error {
+// eachRecord calls visit with each record of a batch, decoded, and the input that it stands for or
+// nil. In an input topic, that is the record that the tester wrote. In any other, it is the input
+// with the record's ID. The record is valid only during the call.
+func (t *pipelineTest) eachRecord(topic string, b batch.Batch, visit func(Record, *input)) error {
+	by := t.plan.inputID
+	if slices.Contains(t.plan.Outputs, topic) {
+		by = t.plan.outputID
+	}
+	isInput := slices.Contains(t.plan.Inputs, topic)
+	fed := t.batches[batchIDOf(b)]
 	records := b.Records(batch.Limits{Codecs: &t.codecs, Passing: true})
-	for records.Next() {
+	for i := 0; records.Next(); i++ {
 		r := records.Record()
-		id, hasID := by.of(r)
-		if index, known := t.plan.byID[id]; hasID && known {
-			visit(r, t.inputs[index])
-		} else {
+		switch {
+		case !isInput:
+			r = t.decode(topic, r)
+			visit(r, t.match(by, r))
+		case i < len(fed):
+			visit(r, fed[i])
+		default:
 			visit(r, nil)
 		}
 	}
 	return records.Err()
+}
+
+// match returns the input that has a record's ID, or nil.
+func (t *pipelineTest) match(by selector, r Record) *input {
+	id, hasID := by.of(r)
+	index, known := t.plan.byID[id]
+	if !hasID || !known {
+		return nil
+	}
+	return t.inputs[index]
+}
+
+func (t *pipelineTest) decode(topic string, r Record) Record {
+	if t.codec != nil {
+		decoded := t.codec.Decode(topic, r)
+		r.Key = decoded.Key
+		r.Value = decoded.Value
+	}
+	return r
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
 )
 
@@ -37,6 +38,9 @@ type storyStep struct {
 type acknowledgedWrite struct {
 	scanPosition
 	broker string
+	batch  batchID
+	// events is the number of faults, starts and exits before the response.
+	events int
 }
 
 func (in *input) add(s *storyStep) {
@@ -53,14 +57,17 @@ func (in *input) wasWritten() bool {
 	return slices.ContainsFunc(in.steps, func(s *storyStep) bool { return s.wrote != nil })
 }
 
-// tell adds the story of a record to a violation.
-func (t *pipelineTest) tell(v *Violation, in *input, out *scan) {
+// tell adds the story of a record to a violation. The conclusion is the tester's last step.
+func (t *pipelineTest) tell(v *Violation, in *input, conclusion string) {
 	v.Record = in.id
 	add := func(at time.Duration, who, text string) {
 		v.Story = append(v.Story, bridge.Event{At: at, Kind: bridge.Notice, Who: who, Text: text})
 	}
-	add(in.fedAt, bridge.Tester,
-		fmt.Sprintf("produces it to %s-%d offset %d", t.plan.Input, in.partition, in.offset))
+	first := fmt.Sprintf("produces it to %v offset %d", in.partition, in.offset)
+	if in.aborted {
+		first += ", and aborts the transaction"
+	}
+	add(in.fedAt, bridge.Tester, first)
 	for _, s := range in.steps {
 		text := s.text
 		if s.outcome != "" {
@@ -73,7 +80,7 @@ func (t *pipelineTest) tell(v *Violation, in *input, out *scan) {
 	}
 	v.Story = append(v.Story, t.causes(in)...)
 	slices.SortStableFunc(v.Story, func(a, b bridge.Event) int { return cmp.Compare(a.At, b.At) })
-	add(t.cluster.Now(), bridge.Tester, conclusion(in, out))
+	add(t.cluster.Now(), bridge.Tester, conclusion)
 }
 
 // causes returns the faults and exits that have probably affected a record: those of the processes
@@ -109,12 +116,12 @@ func (t *pipelineTest) causes(in *input) (causes []bridge.Event) {
 	return causes
 }
 
-// conclusion says what the output topic has of a record.
-func conclusion(in *input, out *scan) string {
+// conclusion says what the output has of a record.
+func (t *pipelineTest) conclusion(in *input, out *scan) string {
 	c := out.copies[in.index]
 	var places []string
 	for _, p := range c.positions {
-		places = append(places, out.describe(p))
+		places = append(places, p.String())
 	}
 	if more := c.committed - len(places); more > 0 {
 		places = append(places, fmt.Sprint(more, " more"))
@@ -126,13 +133,37 @@ func conclusion(in *input, out *scan) string {
 		return "finds its output only in an aborted transaction"
 	case c.open > 0:
 		return "finds its output only in a transaction that was never committed"
-	case !in.fetched:
+	case in.fetches == 0:
 		return "finds no output: the record was never fetched"
 	case in.deliveries > 1 && !in.committed:
 		return fmt.Sprintf("finds no output: none of its %d deliveries was accepted, and a queue "+
 			"archives a record at group.share.delivery.count.limit", in.deliveries)
 	case in.wasWritten():
-		return "finds no output in " + out.topic + ", although a write was acknowledged"
+		return "finds no output in " + t.outputNames() + ", although a write was acknowledged" +
+			reusedSequence(in, out)
 	}
-	return "finds no output: it was never written to " + out.topic
+	return "finds no output: it was never written to " + t.outputNames()
+}
+
+// reusedSequence explains an acknowledged write whose offset has another record of the same
+// producer, or returns "". A broker responds to a retry with the offset of the first attempt.
+func reusedSequence(in *input, out *scan) string {
+	for _, s := range in.steps {
+		w := s.wrote
+		if w == nil || s.broker != "" || w.batch.producer == kafka.NoProducerID {
+			continue
+		}
+		for _, f := range out.committed {
+			if f.scanPosition != w.scanPosition || f.producer != w.batch.producer {
+				continue
+			}
+			other := "another record"
+			if f.input != nil {
+				other = fmt.Sprintf("record %.80q", f.input.id)
+			}
+			return fmt.Sprintf(": the client had already used sequence number %d for %s, so the broker "+
+				"took this write for a retry. That is a bug in the client", w.batch.sequence, other)
+		}
+	}
+	return ""
 }

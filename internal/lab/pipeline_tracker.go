@@ -2,14 +2,11 @@ package lab
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/internal/lab/bridge"
-	"odradek/sim/server"
 )
 
 // eventsMax limits the faults, starts and exits that are kept for stories.
@@ -19,27 +16,45 @@ const eventsMax = 100_000
 type tracker struct {
 	*pipelineTest
 	isApp  func(*bridge.Process) bool
+	byName map[topicPartition]*inputPartition
 	events []bridge.Event
 	// transactions has the open transaction of each producer.
 	transactions map[trackedProducer]*openTransaction
-	// otherTopic is a topic other than the output to which the application has produced, or "".
+	// otherTopic is a topic other than the outputs to which the application has produced, or "".
 	otherTopic string
+	// written has the offset after the application's last committed record in each partition.
+	written map[topicPartition]int64
+	// groups has the committed offset of each partition that a group consumes.
+	groups map[groupPartition]groupOffset
+	usages map[string]*topicUsage
+	// started has the input partitions from which each process has fetched.
+	started map[fetcher]bool
 }
 
-type trackedProducer struct {
-	process         *bridge.Process
-	transactionalID string
+type fetcher struct {
+	process   *bridge.Process
+	partition *inputPartition
 }
 
-type openTransaction struct {
-	// inputs are the records whose output or offset is part of the transaction.
-	inputs map[*input]bool
-	// offsets has the offsets that the transaction commits.
-	offsets map[*inputPartition]int64
+func newTracker(t *pipelineTest) *tracker {
+	k := &tracker{
+		pipelineTest: t,
+		byName:       map[topicPartition]*inputPartition{},
+		transactions: map[trackedProducer]*openTransaction{},
+		written:      map[topicPartition]int64{},
+		groups:       map[groupPartition]groupOffset{},
+		usages:       map[string]*topicUsage{},
+		started:      map[fetcher]bool{},
+	}
+	for _, p := range t.partitions {
+		k.byName[p.topicPartition] = p
+	}
+	return k
 }
 
 func track(t *pipelineTest, isApp func(*bridge.Process) bool) *tracker {
-	k := &tracker{pipelineTest: t, isApp: isApp, transactions: map[trackedProducer]*openTransaction{}}
+	k := newTracker(t)
+	k.isApp = isApp
 	t.cluster.Observe(bridge.Observer{Event: k.event, Request: k.request, Truncation: k.truncation})
 	return k
 }
@@ -58,17 +73,18 @@ func (k *tracker) request(x *bridge.Exchange) {
 	switch r := x.Request.(type) {
 	case *kmsg.FetchRequest:
 		k.fetchRequest(x, r)
-		x.OnResponse(func() { k.fetched(x) })
+		x.OnResponse(func() { k.fetched(x, r.IsolationLevel == 0) })
 	case *kmsg.ShareFetchRequest:
 		k.shareFetch(x, r)
-		x.OnResponse(func() { k.countDeliveries(x) })
-		x.OnResponse(func() { k.fetched(x) })
+		x.OnResponse(func() { k.shareFetched(x) })
 	case *kmsg.ShareAcknowledgeRequest:
 		k.shareAcknowledge(x, r)
 	case *kmsg.ProduceRequest:
 		k.produceRequest(x, r)
 	case *kmsg.ListOffsetsRequest:
 		x.OnResponse(func() { k.listedOffsets(x) })
+	case *kmsg.OffsetFetchRequest:
+		x.OnResponse(func() { k.fetchedOffsets(x, r) })
 	case *kmsg.OffsetCommitRequest:
 		k.offsetCommit(x, r)
 	case *kmsg.TxnOffsetCommitRequest:
@@ -78,12 +94,9 @@ func (k *tracker) request(x *bridge.Exchange) {
 	}
 }
 
-// inputPartition returns a partition of the input topic, or nil for any other.
+// inputPartition returns a partition of an input topic, or nil for any other.
 func (k *tracker) inputPartition(topic string, number int32) *inputPartition {
-	if topic != k.plan.Input || number < 0 || int(number) >= len(k.partitions) {
-		return nil
-	}
-	return k.partitions[number]
+	return k.byName[topicPartition{topic, number}]
 }
 
 func (k *tracker) newStep(x *bridge.Exchange, text string) *storyStep {
@@ -116,152 +129,70 @@ func (k *tracker) fetchRequest(x *bridge.Exchange, r *kmsg.FetchRequest) {
 	for _, topic := range r.Topics {
 		name := x.TopicName(topic.Topic, topic.TopicID)
 		for _, entry := range topic.Partitions {
-			if p := k.inputPartition(name, entry.Partition); p != nil {
-				p.consumer = x.Process
-				p.fetchOffset = entry.FetchOffset
+			p := k.inputPartition(name, entry.Partition)
+			if p == nil {
+				continue
+			}
+			p.consumer = x.Process
+			p.fetchOffset = entry.FetchOffset
+			if f := (fetcher{x.Process, p}); !k.started[f] {
+				k.started[f] = true
+				usage := k.usage(name)
+				usage.resumes = usage.resumes || entry.FetchOffset > 0
 			}
 		}
 	}
 }
 
-func (k *tracker) fetched(x *bridge.Exchange) {
+// fetched notes the records of a response. uncommitted is the isolation level of its request.
+func (k *tracker) fetched(x *bridge.Exchange, uncommitted bool) {
 	s := k.newStep(x, "fetches it")
+	aborted := s
+	if uncommitted {
+		aborted = k.newStep(x, "fetches it with isolation.level=read_uncommitted")
+	}
 	for _, f := range x.Fetched() {
 		p := k.inputPartition(f.Topic, f.Partition)
 		if p == nil || (f.ErrorCode != kafka.None && f.ErrorCode != kafka.ErrOffsetOutOfRange) {
 			continue
 		}
 		if p.consumer != x.Process {
-			p.consumer, p.fetchOffset = x.Process, 0
+			p.consumer = x.Process
+			p.fetchOffset = 0
 		}
 		if f.ErrorCode == kafka.ErrOffsetOutOfRange {
 			k.event(bridge.Event{At: s.at, Kind: bridge.Fault, Who: s.who, Text: fmt.Sprintf(
-				"gets OFFSET_OUT_OF_RANGE for %s-%d from %s", f.Topic, f.Partition, x.Broker.Name())})
+				"gets OFFSET_OUT_OF_RANGE for %v from %s", p, x.Broker.Name())})
 		}
-		k.eachInput(f.Batches, k.plan.inputID, func(in *input, offset int64) {
+		k.eachInput(f.Topic, f.Batches, func(in *input, offset int64) {
 			if in.offset < 0 {
 				in.offset = offset
 			}
 			if offset < p.fetchOffset {
 				return // the client skips the start of the batch
 			}
-			if !in.fetched {
+			if in.fetches == 0 {
 				k.progressAt = s.at
 			}
-			in.fetched = true
+			in.fetches++
 			in.commitSent = false
-			in.add(s)
+			if in.aborted {
+				in.add(aborted)
+			} else {
+				in.add(s)
+			}
 		})
 	}
 }
 
-// eachInput visits the records in a message that match an input.
-func (k *tracker) eachInput(batches []byte, by selector, visit func(in *input, offset int64)) {
+// eachInput visits the records in a message that stand for an input.
+func (k *tracker) eachInput(topic string, batches []byte, visit func(in *input, offset int64)) {
 	for b := range bridge.Batches(batches) {
 		// The broker rejects a malformed batch, and a story can do without it.
-		_ = k.eachRecord(b, by, func(r Record, in *input) {
+		_ = k.eachRecord(topic, b, func(r Record, in *input) {
 			if in != nil {
 				visit(in, int64(b.Offset(r)))
 			}
 		})
 	}
-}
-
-func (k *tracker) produceRequest(x *bridge.Exchange, r *kmsg.ProduceRequest) {
-	how := fmt.Sprint("with acks=", r.Acks)
-	if r.TransactionID != nil {
-		how = "in a transaction"
-	} else if r.Acks == -1 {
-		how = "with acks=all"
-	}
-	for _, topic := range r.Topics {
-		if name := x.TopicName(topic.Topic, topic.TopicID); name != k.plan.Output {
-			k.producedElsewhere(x, name, &topic)
-			continue
-		}
-		for _, p := range topic.Partitions {
-			text := fmt.Sprintf("sends its output to %s %s", x.Broker.Name(), how)
-			if b, _, err := batch.Next(p.Records); err == nil && b.ProducerID() == kafka.NoProducerID {
-				text += ", without idempotence"
-			}
-			k.eachInput(p.Records, k.plan.outputID, func(in *input, delta int64) {
-				s := k.newRequest(x, text)
-				in.add(s)
-				if r.TransactionID != nil {
-					k.transaction(x, *r.TransactionID).inputs[in] = true
-				}
-				x.OnResponse(func() { k.produced(x, s, x.ProduceResult(&topic, p.Partition), delta) })
-			})
-		}
-	}
-}
-
-func (k *tracker) producedElsewhere(x *bridge.Exchange, name string, t *kmsg.ProduceRequestTopic) {
-	if name == "" {
-		return // no running broker knows the topic ID
-	}
-	k.otherTopic = name
-	s := k.newStep(x, fmt.Sprintf("sends it to topic %.300q", name))
-	for _, p := range t.Partitions {
-		k.eachInput(p.Records, k.plan.inputID, func(in *input, _ int64) { in.add(s) })
-	}
-}
-
-func (k *tracker) produced(x *bridge.Exchange, s *storyStep, r *kmsg.ProduceResponseTopicPartition,
-	delta int64) {
-	if r == nil || !s.resolve(r.ErrorCode) {
-		return
-	}
-	s.wrote = &acknowledgedWrite{scanPosition{r.Partition, r.BaseOffset + delta}, x.Broker.Name()}
-	s.outcome = fmt.Sprintf("written to %s-%d offset %d", k.plan.Output, r.Partition, s.wrote.offset)
-}
-
-// truncation finds the acknowledged outputs that a former leader removes.
-func (k *tracker) truncation(n *server.Node, topic string, partition int32, offset int64) {
-	if topic != k.plan.Output {
-		return
-	}
-	removes := func(s *storyStep) bool {
-		w := s.wrote
-		return w != nil && s.broker == "" && w.broker == n.Name() && w.partition == partition &&
-			w.offset >= offset
-	}
-	truncation := &storyStep{at: k.cluster.Now(), who: n.Name(), text: fmt.Sprintf(
-		"truncates %s-%d to offset %d, because the new leader lacks the write", topic, partition, offset)}
-	for _, in := range k.inputs {
-		if i := slices.IndexFunc(in.steps, removes); i >= 0 {
-			in.steps[i].broker = n.Name()
-			in.add(truncation)
-		}
-	}
-}
-
-func (k *tracker) transaction(x *bridge.Exchange, id string) *openTransaction {
-	key := trackedProducer{x.Process, id}
-	if k.transactions[key] == nil {
-		k.transactions[key] = &openTransaction{map[*input]bool{}, map[*inputPartition]int64{}}
-	}
-	return k.transactions[key]
-}
-
-func (k *tracker) endTxn(x *bridge.Exchange, r *kmsg.EndTxnRequest) {
-	txn := k.transaction(x, r.TransactionalID)
-	s := k.newRequest(x, "aborts the transaction")
-	if r.Commit {
-		s.text = "commits the transaction"
-	}
-	for in := range txn.inputs {
-		in.add(s)
-	}
-	x.OnResponse(func() {
-		if !s.resolve(x.Response.(*kmsg.EndTxnResponse).ErrorCode) {
-			return
-		}
-		delete(k.transactions, trackedProducer{x.Process, r.TransactionalID})
-		if r.Commit {
-			for p, offset := range txn.offsets {
-				k.advance(p, offset)
-			}
-		}
-	})
 }

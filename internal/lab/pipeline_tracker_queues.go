@@ -17,12 +17,14 @@ func (p *inputPartition) between(first, last int64) []*input {
 	return p.inputs[start:max(start, p.before(last+1))]
 }
 
-func (k *tracker) countDeliveries(x *bridge.Exchange) {
+func (k *tracker) shareFetched(x *bridge.Exchange) {
+	k.fetched(x, false)
 	for _, topic := range x.Response.(*kmsg.ShareFetchResponse).Topics {
 		for _, entry := range topic.Partitions {
 			p := k.inputPartition(x.TopicName("", topic.TopicID), entry.Partition)
 			for _, r := range entry.AcquiredRecords {
 				for _, in := range p.between(r.FirstOffset, r.LastOffset) {
+					k.usage(p.topic).grouped = true
 					in.deliveries = r.DeliveryCount
 				}
 			}
@@ -66,9 +68,14 @@ func (k *tracker) acknowledge(x *bridge.Exchange, p *inputPartition, first, last
 		position := min(max(in.offset-first, 0), int64(len(types)-1))
 		kind := acknowledgements[types[position]]
 		in.add(k.newStep(x, "sends an acknowledgement to "+kind+" it"))
+		if kind != "accept" && kind != "reject" {
+			continue
+		}
+		in.commitSent = true
 		x.OnResponse(func() {
-			if (kind == "accept" || kind == "reject") && acknowledgementsSucceeded(x.Response) {
+			if !in.committed && acknowledgementsSucceeded(x.Response) {
 				in.committed = true
+				k.progressAt = k.cluster.Now()
 			}
 		})
 	}

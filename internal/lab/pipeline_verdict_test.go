@@ -17,29 +17,36 @@ import (
 
 // fourInputs returns a test with a1, a2, b1 and b2 in one partition. The letter is the key.
 func fourInputs(c PipelineConfig) *pipelineTest {
-	c.Input, c.Output = "in", "out"
+	c.Inputs = []string{"in"}
+	c.Outputs = []string{"out", "rejected"}
 	c.Match = "value"
+	c.Records = make([][]Record, 1)
 	for _, id := range []string{"a1", "a2", "b1", "b2"} {
-		c.Records = append(c.Records, Record{Key: []byte(id[:1]), Value: []byte(id)})
+		c.Records[0] = append(c.Records[0], Record{Key: []byte(id[:1]), Value: []byte(id)})
 	}
 	empty := cluster.New(sim.New(sim.Config{}), invariants.Config{})
 	t := newPipelineTest(suite.Must(NewPipelinePlan(c)), &bridge.Cluster{Cluster: empty})
-	t.distribute(1)
-	t.tracker = &tracker{pipelineTest: t}
+	suite.MustSucceed(t.distribute(map[string]int32{"in": 1}))
+	t.tracker = newTracker(t)
 	return t
 }
 
-// scanOf reads an output topic in which "|" separates partitions. A word is a record, or with a
-// prefix such as "X:" a transactional record, a commit marker or an abort marker of producer X.
+// scanOf reads an output in which "|" separates partitions, and "rejected:" starts one of the second
+// topic. A word is a record, or with a prefix such as "X:" a transactional record, a commit marker or
+// an abort marker of producer X.
 func scanOf(t *pipelineTest, topic string) (*scan, error) {
-	s := t.newScan("out", t.plan.outputID)
+	s := t.newScan(t.plan.Outputs)
 	for partition, log := range strings.Split(topic, "|") {
-		s.next = append(s.next, 0)
+		p := topicPartition{"out", int32(partition)}
+		if rest, ok := strings.CutPrefix(log, " rejected:"); ok {
+			p.topic = "rejected"
+			log = rest
+		}
 		for offset, word := range strings.Fields(log) {
 			if word == "deleted" {
 				continue
 			}
-			if err := s.addBatches(int32(partition), batchOf(word, kafka.Offset(offset))); err != nil {
+			if err := s.addBatches(p, batchOf(word, kafka.Offset(offset))); err != nil {
 				return nil, err
 			}
 		}
@@ -66,6 +73,7 @@ func batchOf(word string, offset kafka.Offset) batch.Batch {
 
 func TestVerdicts(t *testing.T) {
 	once, ordered := PipelineConfig{Expect: ExactlyOnce}, PipelineConfig{Ordered: true}
+	aborted := PipelineConfig{Transactions: AbortedTransactions}
 	for _, c := range []struct {
 		config PipelineConfig
 		output string
@@ -73,13 +81,19 @@ func TestVerdicts(t *testing.T) {
 		want, record string
 	}{
 		{PipelineConfig{}, "b2 a1 a1 | a2 b1 other", "<nil>", ""},
-		{PipelineConfig{}, "a1 b2", "at-least-once is violated: out has no output for 2 of 4", "a2"},
+		{PipelineConfig{}, "a1 b2", "out or rejected has no output for 2 of 4", "a2"},
 		{PipelineConfig{}, "a1 X:a2 X:abort b1 b2", "only in an aborted transaction", "a2"},
 		{PipelineConfig{}, "a1 X:a2 Y:b1 Y:commit b2 | X:commit", "never committed", "a2"},
 		{PipelineConfig{}, "a1 a2", "no progress", ""},
 		{PipelineConfig{}, "", "no committed record", ""},
 		{PipelineConfig{}, "x y", "none of the 2 records", ""},
 		{PipelineConfig{}, "a1 deleted a2 b1 b2", "deleted or compacted", ""},
+		{PipelineConfig{}, "a1 b2 | rejected: a2 b1", "<nil>", ""},
+		{PipelineConfig{}, "a1 a2 b1 b2 | rejected: a1 a2 b1", "does not fit", ""},
+		{aborted, "a1 b1 b2", "<nil>", ""},
+		{aborted, "a1 a2 b1 b2", "read-committed is violated: 1 of 1 aborted", "a2"},
+		{once, "a1 a2 b1 b2 | rejected: b1", "duplicates for 1 of 4", "b1"},
+		{ordered, "a2 b1 b2 | rejected: a1", "<nil>", ""},
 		{once, "X:a1 X:abort X:a1 X:a2 X:commit Y:b1 b1 b2", "<nil>", ""},
 		{once, "a1 a2 b1 b2 | X:b1 X:commit", "out-1 offset 0 and out-0 offset 2", "b1"},
 		{once, "Y:b1 a1 a1", "duplicates for 1 of 4", "a1"},
@@ -119,7 +133,7 @@ func TestCommittedLastRecordIsLost(t *testing.T) {
 
 func TestStoryNamesTheDeliveryLimit(t *testing.T) {
 	test := fourInputs(PipelineConfig{})
-	test.inputs[0].fetched = true
+	test.inputs[0].fetches = 10
 	test.inputs[0].deliveries = 10
 	_, err := test.judge(suite.Must(scanOf(test, "a2 b1 b2")))
 	if !strings.Contains(fmt.Sprint(err), "none of its 10 deliveries") {

@@ -43,7 +43,7 @@ type Result struct {
 	Verdict Verdict
 	// Err is nil for a pass. It may have several lines, and may wrap a *Violation.
 	Err error
-	// Counts is nil unless Run.Check has compared the topics.
+	// Counts is nil unless the built-in check has compared the topics.
 	Counts *Counts
 	// Faults counts the faults that took effect. Exits counts the processes that ended by themselves.
 	Faults, Exits int
@@ -54,12 +54,14 @@ type Result struct {
 
 	// timelineEnd is when the timeline became full, or 0.
 	timelineEnd time.Duration
+	// checked is set if Run.Check has reached its verdict. Its application is not meant to exit.
+	checked bool
 }
 
 // Close kills the applications and ends the run. err is the outcome of the test.
 func (r *Run) Close(err error) *Result {
 	r.Cluster.Do(r.Apps.Close)
-	result := &Result{Report: r.Cluster.Close(), Counts: r.counts}
+	result := &Result{Report: r.Cluster.Close(), Counts: r.counts, checked: r.checked}
 	r.Cluster.Do(func() {
 		result.Faults = r.Nemesis.Fired
 		result.Script = append([]Fault{}, r.Nemesis.History...)
@@ -94,20 +96,23 @@ func verdictOf(bug *sim.Failure, err error) (Verdict, error) {
 func (r *Result) Summary() string {
 	text := fmt.Sprintf("seed %d: %s after %s and %s", r.Report.Seed, r.Verdict,
 		readable.Seconds(r.Report.Simulated, 1), units.Plural(int64(r.Faults), "fault"))
-	c := r.Counts
-	if c == nil {
-		return text
+	if r.Counts != nil {
+		text += "; " + r.Counts.summary()
 	}
-	text += fmt.Sprintf("; %s, %d missing, %d duplicated", units.Plural(int64(c.Input), "record"),
+	if r.Exits > 0 && r.checked {
+		text += fmt.Sprintf("; the application exited %s", units.Plural(int64(r.Exits), "time"))
+	}
+	return text
+}
+
+func (c *Counts) summary() string {
+	text := fmt.Sprintf("%s, %d missing, %d duplicated", units.Plural(int64(c.Input), "record"),
 		c.Missing, c.Duplicated)
 	if c.Reordered > 0 {
 		text += fmt.Sprintf(", %d out of order", c.Reordered)
 	}
 	if c.Unmatched > 0 {
 		text += fmt.Sprintf("; %s without a matching input", units.Plural(int64(c.Unmatched), "output"))
-	}
-	if r.Exits > 0 {
-		text += fmt.Sprintf("; the application exited %s", units.Plural(int64(r.Exits), "time"))
 	}
 	return text
 }

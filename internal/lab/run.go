@@ -29,7 +29,8 @@ type Run struct {
 	// Codec, if it is set before Check, encodes the input and decodes the records of all topics.
 	Codec Codec
 
-	counts *Counts
+	counts  *Counts
+	checked bool
 }
 
 // Start boots a cluster without faults or applications. The caller must call Close.
@@ -92,6 +93,13 @@ func (r *Run) StopApps(ctx context.Context) error {
 		}
 		return every(r.Apps.Instances, (*Instance).Down)
 	})
+}
+
+// restartApps undoes StopApps. It requires the lock.
+func (r *Run) restartApps() {
+	for _, i := range r.Apps.Instances {
+		i.Finished = false
+	}
 }
 
 // Quiesce ends all clients and faults, unless the cluster has stopped. Afterwards only the tester

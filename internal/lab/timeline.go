@@ -50,8 +50,11 @@ func (r *Result) story() *story.Story {
 		return &story.Story{Rule: string(r.Verdict), Expected: "The test completes without an error.",
 			Came: readable.Text(r.Err.Error())}
 	}
-	s := &story.Story{Rule: v.Rule, Expected: v.Expected, Came: readable.Line(v.Observed),
-		About: "record " + v.Record}
+	s := &story.Story{Rule: v.Rule, Expected: v.Expected,
+		Came: readable.Text(strings.TrimSpace(v.Observed + "\n" + v.Detail))}
+	if len(v.Story) > 0 {
+		s.About = "record " + v.Record
+	}
 	for _, e := range v.Story {
 		s.Lines = append(s.Lines,
 			story.Line{At: kafka.Instant(e.At), Node: e.Who, Text: readable.Line(e.Text)})

@@ -95,10 +95,11 @@ type serveOptions struct {
 	asJSON                       *bool
 	registry                     registryOptions
 
-	check       lab.PipelineConfig
-	recordsFile string
-	format      records.FileFormat
-	formatFlags []string
+	check               lab.PipelineConfig
+	checkCommand, setup string
+	recordsFiles        []string
+	format              records.FileFormat
+	formatFlags         []string
 }
 
 // ServeCommand returns `odradek sim serve`.
@@ -114,6 +115,7 @@ func ServeCommand(c *cli.Console) *cobra.Command {
 			"odradek sim serve --fault 'kill controller in 10s for 5s'",
 			"odradek sim serve --faults broker,network -- pytest",
 			"odradek sim serve --seeds 1-10 --jobs 5 --input orders --output invoices -- python app.py",
+			"odradek sim serve --seeds 1-10 --input orders --check 'python check.py' -- python app.py",
 		),
 		Args: checkArgs,
 		RunE: func(command *cobra.Command, args []string) error {
@@ -128,6 +130,8 @@ func ServeCommand(c *cli.Console) *cobra.Command {
 	o.flags = command.Flags()
 	o.registerCluster()
 	o.registerApplication()
+	o.registerInput()
+	o.registerCheck()
 	o.registerRegistry()
 	o.asJSON = cli.JSONFlag(command)
 	return command
@@ -178,20 +182,41 @@ func (o *serveOptions) registerApplication() {
 		"stderr\n(default: stderr; with --input, errors quote its end)")
 	f.DurationVar(&o.timeout, "timeout", 0, "send SIGTERM after this `TIME`; with --input, limit "+
 		"the wait for startup or progress (default there: "+lab.DefaultTimeout.String()+")")
-	f.StringVar(&o.check.Input, "input", "", "feed records to this `TOPIC`")
-	f.StringVar(&o.check.Output, "output", "", "check the records in this `TOPIC`")
-	f.StringVar((*string)(&o.check.Expect), "expect", string(lab.AtLeastOnce),
-		"the `GUARANTEE`: at-least-once or exactly-once")
-	f.BoolVar(&o.check.Ordered, "ordered", false, "also check the order of each key's records")
-	f.StringVar(&o.check.Match, "match", "", "the `PART` that identifies a record: key, value, "+
-		"header:NAME, json:PATH, or two of them as INPUT=OUTPUT (default key, or json:id with --ordered)")
+	f.StringVar(&o.setup, "setup", "", "run this shell `COMMAND` before each seed's application, for "+
+		"example to reset a database")
+}
+
+func (o *serveOptions) registerInput() {
+	f := o.flags
+	f.StringArrayVar(&o.check.Inputs, "input", nil, "feed records to this `TOPIC`; may be repeated")
 	f.IntVar(&o.check.Count, "records", 0,
-		"generate `N` input records (default: 10 per second, and at least 10 per partition)")
-	f.StringVar(&o.recordsFile, "records-file", "", "feed the lines of this `FILE`, or - for stdin")
+		"generate `N` records for each input (default: 10 per second, and at least 10 per partition)")
+	f.IntVar(&o.check.Keys, "keys", 0, "let the generated records share `N` keys, for an aggregation")
+	f.StringArrayVar(&o.recordsFiles, "records-file", nil,
+		"feed the lines of this `FILE`, or - for stdin; give one for each --input")
+	f.StringVar((*string)(&o.check.Transactions), "transactions", string(lab.CommittedTransactions),
+		"the `KIND` of transactions that write the input: committed, none, or aborted to abort one "+
+			"record in 8")
 	f.IntVar(&o.check.Partitions, "partitions", lab.DefaultPartitions,
 		"create --input and --output with `N` partitions")
-	f.DurationVar(&o.check.Settle, "settle", lab.DefaultSettle,
-		"wait this `TIME` for records that the application has skipped and, with exactly-once, for "+
-			"late duplicates")
 	o.formatFlags = o.format.Register(f)
+}
+
+func (o *serveOptions) registerCheck() {
+	f := o.flags
+	f.StringArrayVar(&o.check.Outputs, "output", nil,
+		"check the records in this `TOPIC`; may be repeated, as for a dead-letter topic")
+	f.StringVar(&o.checkCommand, "check", "",
+		"judge the result with this shell `COMMAND` instead of the built-in check")
+	f.StringVar((*string)(&o.check.Expect), "expect", "",
+		"the `GUARANTEE`: at-least-once (the default) or exactly-once")
+	f.BoolVar(&o.check.Ordered, "ordered", false, "also check the order of each key's records")
+	f.StringVar(&o.check.Match, "match", "", "the `PART` that identifies a record: key, value, "+
+		"header:NAME, json:PATH, or two of them as INPUT=OUTPUT (default key, or json:id with "+
+		"--ordered or if generated keys repeat)")
+	f.BoolVar(&o.check.IgnoreCommits, "ignore-commits", false,
+		"do not require the committed offsets to reach the end of the input")
+	f.DurationVar(&o.check.Settle, "settle", lab.DefaultSettle,
+		"wait this `TIME` for records that the application has skipped, for late duplicates with "+
+			"exactly-once, and before --check if no commit shows that the application is done")
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -48,16 +49,24 @@ func (i *appInstance) collectOutput() string {
 	if tail == "" || !i.quoted {
 		return ""
 	}
-	i.lastOutput = "\nThe output of " + i.name + " ends with:" +
-		strings.ReplaceAll("\n"+tail, "\n", "\n    ")
+	i.lastOutput = quote(i.name, tail)
 	return i.lastOutput
+}
+
+// quote returns the lines that add the end of a program's output to an error, if it had any.
+func quote(program, output string) string {
+	if output == "" {
+		return ""
+	}
+	return "\nThe output of " + program + " ends with:" +
+		strings.ReplaceAll("\n"+output, "\n", "\n    ")
 }
 
 // launch is a lab.Launcher.
 func (r *seedRun) launch(number int, p *bridge.Process) (lab.Program, error) {
 	if number > len(r.started) {
-		dir, err := os.MkdirTemp("", "odradek-sim-")
-		if err != nil {
+		dir := filepath.Join(r.dir, p.Name)
+		if err := os.Mkdir(dir, 0o700); err != nil {
 			return nil, err
 		}
 		r.started = append(r.started, &appInstance{name: p.Name, dir: dir, quoted: !r.logsToStderr()})
@@ -65,20 +74,27 @@ func (r *seedRun) launch(number int, p *bridge.Process) (lab.Program, error) {
 	i := r.started[number-1]
 	r.listeners[number].owner.Store(p)
 	command := exec.Command(r.command[0], r.command[1:]...)
-	command.Env = append(inheritedEnvironment(),
-		cli.BootstrapVariable+"="+r.listeners[number].bootstrap(),
+	command.Env = append(r.environment(r.listeners[number]),
 		fmt.Sprint("ODRADEK_SIM_INSTANCE=", number),
-		fmt.Sprint("ODRADEK_SIM_SEED=", r.seed),
-		"ODRADEK_SIM_API="+r.apiURL,
 		"ODRADEK_SIM_DIR="+i.dir,
 	)
-	command.Env = append(command.Env, r.schemas.environment()...)
 	started, err := process.StartChild(command, r.log.Writer(r.logPrefix(p.Name)))
 	if err != nil {
 		return nil, err
 	}
 	i.Child = started
 	return i, nil
+}
+
+// environment returns the variables of a command that connects through the given listener.
+func (r *seedRun) environment(l *serveListener) []string {
+	variables := append(inheritedEnvironment(),
+		cli.BootstrapVariable+"="+l.bootstrap(),
+		fmt.Sprint("ODRADEK_SIM_SEED=", r.seed),
+		"ODRADEK_SIM_API="+r.apiURL,
+		"ODRADEK_SIM_SHARED="+r.sharedDir(),
+	)
+	return append(variables, r.schemas.environment()...)
 }
 
 // inheritedEnvironment omits the profile and the credentials of the user's real cluster, with which
@@ -104,15 +120,25 @@ func (r *seedRun) logPrefix(name string) string {
 	return name + " | "
 }
 
+func (r *seedRun) sharedDir() string { return filepath.Join(r.dir, "shared") }
+
+// createDirs creates the directories that all commands of the seed use.
+func (r *seedRun) createDirs() (err error) {
+	if r.dir, err = os.MkdirTemp("", "odradek-sim-"); err != nil {
+		return err
+	}
+	return os.Mkdir(r.sharedDir(), 0o700)
+}
+
 // removeInstances waits for the processes, which lab.Run.Close has killed, and deletes their files.
 func (r *seedRun) removeInstances() {
 	for _, i := range r.started {
 		if i.Child != nil {
 			i.collectOutput()
 		}
-		if err := os.RemoveAll(i.dir); err != nil {
-			fmt.Fprintf(r.console.Err, "warning: %v\n", err)
-		}
+	}
+	if err := os.RemoveAll(r.dir); err != nil {
+		fmt.Fprintf(r.console.Err, "warning: %v\n", err)
 	}
 }
 

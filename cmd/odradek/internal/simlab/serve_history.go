@@ -33,7 +33,7 @@ func (r *seedRun) startHistory() (err error) {
 	r.capture = lab.StartCapture(r.run.Cluster, lab.CaptureConfig{
 		Out:    r.historyFile,
 		Source: fmt.Sprintf("sim serve, seed %d", r.seed),
-		Fed:    r.check.Input,
+		Fed:    r.check.Inputs,
 		Abort:  func(err error) { r.abort(historyError(err)) },
 	})
 	return nil

@@ -3,6 +3,7 @@ package simlab
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -16,45 +17,67 @@ import (
 // parsePlan prepares the check of --input and --output, if there is one.
 func (s *serveSetup) parsePlan(ctx context.Context, c *cli.Console) error {
 	config := s.check
-	if config.Input == "" {
+	if config.Inputs == nil {
 		return nil
 	}
+	config.UserCheck = s.checkCommand != ""
 	config.Duration = s.time
 	config.Timeout = s.timeout
-	err := cmp.Or(checkTopicName("input", config.Input), checkTopicName("output", config.Output))
-	if err == nil && s.recordsFile != "" {
-		config.Records, err = s.readRecords(ctx, c)
-	}
+	err := cmp.Or(checkTopicNames("input", config.Inputs), checkTopicNames("output", config.Outputs))
 	if err != nil {
 		return err
 	}
+	for _, path := range s.recordsFiles {
+		records, err := s.readRecords(ctx, c, path)
+		if err != nil {
+			return err
+		}
+		config.Records = append(config.Records, records)
+	}
 	if s.plan, err = lab.NewPipelinePlan(config); err != nil {
 		return &cli.Error{Message: err.Error(), Hint: matchHint(config, err)}
+	}
+	if !config.UserCheck && config.Outputs == nil {
+		fmt.Fprintln(c.Err, "warning: without --output or --check, a pass shows only that the "+
+			"application consumes and commits its input")
 	}
 	s.time = s.plan.Duration
 	return nil
 }
 
+func checkTopicNames(flag string, names []string) error {
+	for _, name := range names {
+		if err := checkTopicName(flag, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // matchHint returns the remedy if err is about the IDs or keys of a file's records.
 func matchHint(config lab.PipelineConfig, err error) string {
-	if len(config.Records) == 0 || !strings.Contains(err.Error(), "input record") {
+	aboutIDs := strings.HasPrefix(err.Error(), "input record") ||
+		strings.HasPrefix(err.Error(), "order per key")
+	if config.Records == nil || !aboutIDs {
 		return ""
 	}
 	hint := "select a unique part that the application copies to its output, such as " +
 		"--match value or --match json:FIELD"
-	if !slices.ContainsFunc(config.Records, func(r lab.Record) bool { return r.Key != nil }) {
+	hasKey := func(r lab.Record) bool { return r.Key != nil }
+	if !slices.ContainsFunc(slices.Concat(config.Records...), hasKey) {
 		hint += "; lines have keys only with --key-separator or --records-json"
 	}
 	return hint
 }
 
-// readRecords reads --records-file. The result is not nil, which would select generated records.
-func (o *serveOptions) readRecords(ctx context.Context, c *cli.Console) ([]lab.Record, error) {
+// readRecords reads a --records-file.
+func (o *serveOptions) readRecords(ctx context.Context, c *cli.Console, path string) (
+	[]lab.Record, error) {
 	var parsed []*kgo.Record
 	var err error
 	done := make(chan struct{})
 	go func() { // a read from a terminal or a pipe cannot be cancelled
-		parsed, err = o.format.Read(c, o.recordsFile, lab.InputRecordsMax, lab.InputBytesMax)
+		parsed, err = o.format.Read(c, path, lab.InputRecordsMax, lab.InputBytesMax)
 		close(done)
 	}()
 	select {

@@ -68,12 +68,8 @@ func (s *serveSetup) parseSchemas() error {
 	if s.plan == nil || s.flags.Changed("setup") { // --setup can register later versions
 		return nil
 	}
-	for i, record := range s.plan.Records {
-		if _, err := registry.Encode(s.plan.Input, record); err != nil {
-			return fmt.Errorf("encode input record %d: %w", i+1, err)
-		}
-	}
-	return nil
+	_, err = s.plan.Encode(registry)
+	return err
 }
 
 // newRegistry returns a registry that has the schemas of --schema.

@@ -24,6 +24,8 @@ type seedRun struct {
 	started   []*appInstance
 	apiURL    string
 	schemas   seedRegistry
+	// dir has the files of the commands, or is "" if there are none.
+	dir string
 	// capture writes to historyFile. Both are nil without --history.
 	capture     *lab.Capture
 	historyFile *os.File
@@ -188,12 +190,19 @@ func (r *seedRun) serveAPI(l net.Listener) *http.Server {
 
 // test returns the argument for lab.Run.Close.
 func (r *seedRun) test(ctx context.Context) error {
+	if r.instances == 0 {
+		return r.run.Cluster.Wait(ctx, r.time, nil)
+	}
+	if err := r.createDirs(); err != nil {
+		return lab.MarkInconclusive(err)
+	}
+	if err := r.runSetup(ctx); err != nil {
+		return err
+	}
 	app := lab.App{Name: appName, Instances: r.instances, Launch: r.launch}
 	switch {
-	case r.instances == 0:
-		return r.run.Cluster.Wait(ctx, r.time, nil)
 	case r.plan != nil:
-		return r.run.Check(ctx, r.plan, app)
+		return r.run.Check(ctx, r.plan, app, r.userCheck(ctx))
 	case r.timeout == 0:
 		return r.run.Watch(ctx, app, r.time)
 	}

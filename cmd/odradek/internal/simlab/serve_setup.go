@@ -66,7 +66,7 @@ func (s *serveSetup) parseSeeds() (err error) {
 
 func (s *serveSetup) parseCluster() (err error) {
 	switch {
-	case s.check.Input != "":
+	case s.check.Inputs != nil:
 		s.instances = cmp.Or(s.instances, 2)
 	case len(s.command) > 0:
 		s.instances = cmp.Or(s.instances, 1)
@@ -126,7 +126,7 @@ func (s *serveSetup) parseTopics() error {
 }
 
 func (s *serveSetup) isChecked(topic string) bool {
-	return topic == s.check.Input || topic == s.check.Output
+	return slices.Contains(s.check.Topics(), topic)
 }
 
 func checkTopicName(flag, name string) error {
@@ -199,7 +199,9 @@ func (s *serveSetup) checkFiles() error {
 	if s.appLog != "-" {
 		outputs = append(outputs, cli.OutputFile{Flag: "--app-log", Path: s.appLog})
 	}
-	inputs := []cli.OutputFile{{Flag: "--records-file", Path: s.recordsFile}}
-	inputs = append(inputs, s.registry.inputFiles()...)
+	inputs := s.registry.inputFiles()
+	for _, path := range s.recordsFiles {
+		inputs = append(inputs, cli.OutputFile{Flag: "--records-file", Path: path})
+	}
 	return cli.CheckOutputs(inputs, outputs...)
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 
 	"github.com/spf13/pflag"
@@ -26,19 +27,25 @@ func (o *serveOptions) checkCombinations() error {
 		return errors.New("--seed and --seeds are mutually exclusive")
 	case given("records") && given("records-file"):
 		return errors.New("--records and --records-file are mutually exclusive")
+	case given("keys") && given("records-file"):
+		return errors.New("--keys applies to generated records; omit it or --records-file")
+	case given("records-file") && given("input") && len(o.recordsFiles) != len(o.check.Inputs):
+		return errors.New("give one --records-file for each --input, in the same order")
+	case given("check") && (given("expect") || given("ordered")):
+		return errors.New("--check replaces the built-in check; omit --expect and --ordered")
 	case given("fault") && given("faults") && o.faults != "none":
 		return errors.New("--fault replaces the random faults; omit --faults")
 	case given("time") && faultless && hasCommand && !given("input"):
 		return errors.New("--time limits the faults, and there are none; --timeout limits the command")
 	}
 	return cmp.Or(
-		o.require(hasCommand, "a command after --", "input", "seeds", "instances", "app-log", "timeout"),
-		o.require(given("output"), "--output", "input"),
-		o.require(given("input"), "--input", "output", "expect", "ordered", "match", "records",
-			"records-file", "partitions", "settle"),
+		o.require(hasCommand, "a command after --", "input", "seeds", "instances", "app-log", "timeout",
+			"setup", "junit"),
+		o.require(given("input"), "--input", "output", "check", "expect", "ordered", "match", "records",
+			"keys", "records-file", "transactions", "ignore-commits", "partitions", "settle"),
+		o.require(given("output"), "--output", "expect", "ordered"),
 		o.require(given("records-file"), "--records-file", o.formatFlags...),
 		o.require(given("seeds"), "--seeds", "jobs"),
-		o.require(hasCommand, "a command after --", "junit"),
 	)
 }
 
@@ -56,7 +63,8 @@ func (o *serveOptions) require(met bool, requirement string, names ...string) er
 func (o *serveOptions) checkValues() (err error) {
 	o.flags.Visit(func(f *pflag.Flag) {
 		text := f.Value.String()
-		if text == "" {
+		list, repeated := f.Value.(pflag.SliceValue)
+		if text == "" || (repeated && slices.Contains(list.GetSlice(), "")) {
 			err = fmt.Errorf("--%s requires a value", f.Name)
 		} else if f.Value.Type() == "duration" && (text == "0s" || text[0] == '-') {
 			err = fmt.Errorf("--%s must be positive", f.Name)
@@ -68,6 +76,7 @@ func (o *serveOptions) checkValues() (err error) {
 		o.checkRange("jobs", o.jobs, 1, jobsMax),
 		o.checkRange("instances", o.instances, 1, lab.InstancesMax),
 		o.checkRange("records", o.check.Count, 1, lab.InputRecordsMax),
+		o.checkRange("keys", o.check.Keys, 1, lab.InputRecordsMax),
 		o.checkRange("partitions", o.check.Partitions, 1, bridge.PartitionsMax),
 	)
 }

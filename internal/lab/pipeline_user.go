@@ -1,0 +1,90 @@
+package lab
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+)
+
+// StoredRecord is a committed record of an input or an output topic.
+type StoredRecord struct {
+	// Record has the key and the value as the run's Codec decodes them.
+	Record
+	// ID names an input record. In an output record, it is that of the matching input, or empty.
+	ID        string
+	Topic     string
+	Partition int32
+	Offset    int64
+	Timestamp time.Time
+}
+
+// UserCheck judges an application that has stopped. The input is in the order in which it was fed,
+// and the output is in the order of topics, partitions and offsets. It is called without the lock.
+//
+// An error is a violation, unless it comes from MarkInconclusive. Its first line is a summary. If
+// it contains the word "record" followed by the ID of an input, the violation tells that story.
+type UserCheck func(input, output []StoredRecord) error
+
+// evidence returns the arguments of a UserCheck.
+func (t *pipelineTest) evidence(in, out *scan) (input, output []StoredRecord) {
+	fed := slices.DeleteFunc(in.committed, func(f found) bool { return f.input == nil })
+	slices.SortFunc(fed, func(a, b found) int { return a.input.index - b.input.index })
+	for _, f := range fed {
+		f.contents.Record = t.decode(f.partition.topic, f.contents.Record)
+		input = append(input, f.stored())
+	}
+	slices.SortFunc(out.committed, func(a, b found) int {
+		return cmp.Or(
+			cmp.Compare(a.partition.topic, b.partition.topic),
+			cmp.Compare(a.partition.number, b.partition.number),
+			cmp.Compare(a.offset, b.offset),
+		)
+	})
+	for _, f := range out.committed {
+		output = append(output, f.stored())
+	}
+	return input, output
+}
+
+func (f found) stored() StoredRecord {
+	r := *f.contents
+	if f.input != nil {
+		r.ID = f.input.id
+	}
+	return r
+}
+
+// explainFailure turns the error of a UserCheck into a violation.
+func (t *pipelineTest) explainFailure(err error) error {
+	if _, undecided := errors.AsType[inconclusiveError](err); undecided {
+		return err
+	}
+	v := &Violation{Rule: ruleUserCheck, Expected: "The check passes.", cause: err}
+	v.Observed, v.Detail, _ = strings.Cut(err.Error(), "\n")
+	if in := t.uncommitted(); in != nil {
+		v.Detail = strings.TrimLeft(v.Detail+"\nThe application had not finished: "+
+			t.describeCommit(in)+".\n"+t.describeStall(in), "\n")
+	}
+	if in := t.named(err.Error()); in != nil {
+		t.tell(v, in, "runs the check, which names this record")
+	}
+	return v
+}
+
+// recordName matches the documented form in which a check names a record.
+var recordName = regexp.MustCompile(`(?i)\brecord[ :=]+("[^"\n]*"|'[^'\n]*'|\S+)`)
+
+// named returns the first input that a text names, or nil.
+func (t *pipelineTest) named(text string) *input {
+	for _, match := range recordName.FindAllStringSubmatch(text, -1) {
+		for _, id := range []string{match[1], strings.Trim(match[1], `"'.,:;()`)} {
+			if index, known := t.plan.byID[id]; known {
+				return t.inputs[index]
+			}
+		}
+	}
+	return nil
+}
