@@ -342,7 +342,8 @@ applications: binary
 	$(TEST_APPLICATIONS)
 
 # Tests sim/simtest, also from another module. The Go example's seeds use the seeded runtime,
-# so that they are the same runs every time.
+# so that they are the same runs every time. The last step runs a probe on each Go release that
+# cmd/seededtest supports, and downloads the toolchains.
 simtest:
 	$(GO) test -tags synctests ./sim/simtest/...
 	.ci/unskipped $(GO) run ./cmd/seededtest -run 'Franz|Seeded' ./sim/simtest
@@ -599,7 +600,7 @@ RELEASE_BACKGROUND := cpu-hashes darwin
 BUDGETS := api=4 lint=12 lint-js=1 lint-python=1 lint-workflows=1 museum-check=1 size=1 \
 	race-build=8 race=12 long-rest=15 seeds=7 museum=10 wasm-hashes=5 \
 	conformance=2 browser=3 browser-site=1 deploy=1 embedding=1 connectors=3 kerberos=1 upgrade=2 \
-	platform=1 healing=1 applications=2 tutorial=1 explore=1 simtest=3
+	platform=1 healing=1 applications=2 tutorial=1 explore=1 simtest=4
 
 flag = $(if $(filter-out 0 false no,$(1)),$(2))
 RUN_TIER = . .ci/env && $(GO) build -o bin/ci ./cmd/ci && exec bin/ci -dir bin/_ci/$@ -only '$(ONLY)' \

@@ -2,19 +2,40 @@ package main
 
 import _ "embed"
 
-// knownRelease is the Go release for whose runtime the edits are written.
-const knownRelease = "go1.26"
+// release is a Go release whose runtime has been reviewed.
+type release struct {
+	// tested is the toolchain that TestSeededRuntime uses. Other patch releases are accepted if the
+	// edits apply to them.
+	tested string
+	// edits is applied after commonEdits.
+	edits []edit
+}
+
+// releases is in ascending order. The package comment describes how to add one.
+var releases = []release{
+	{"go1.26.8", []edit{
+		fixedHashKey("runtime/alg.go"),
+		seededMath("hash/maphash/maphash_runtime.go"),
+	}},
+	{"go1.27.5", []edit{
+		fixedHashKey("internal/runtime/maps/runtime_alg.go"),
+		seededMath("hash/maphash/maphash.go"),
+	}},
+}
 
 //go:embed runtime.go.txt
 var runtimeAdditions string
 
-// edit replaces a text that must occur exactly count times in a file below GOROOT/src. Without an
+// edit replaces a text that must occur count times in a file below GOROOT/src. Without an
 // old text, it appends to the file.
 type edit struct {
 	file     string
 	count    int
 	old, new string
 }
+
+// anyCount is the count of a text that must occur at least once.
+const anyCount = -1
 
 // after inserts code on the line of an anchor, so that stack traces keep their line numbers.
 func after(file, anchor, code string) edit { return edit{file, 1, anchor, anchor + code} }
@@ -25,15 +46,20 @@ func importing(file, name, result string) edit {
 		new: "//go:linkname " + name + " runtime." + name + "\nfunc " + name + "() " + result + "\n"}
 }
 
-func unseededHash(file string, count int) edit {
-	return edit{"internal/runtime/maps/" + file, count, ", m.seed)", ", 0)"}
+func fixedHashKey(file string) edit {
+	return edit{file, 2, "bootstrapRand()", "uint64(i+1) * 0x9e3779b97f4a7c15"}
+}
+
+func unseededHash(file string) edit {
+	return edit{"internal/runtime/maps/" + file, anyCount, ", m.seed", ", 0"}
 }
 
 func seededMath(file string) edit {
 	return edit{file, 1, "runtime_rand runtime.rand\n", "runtime_rand runtime.seededMathRand\n"}
 }
 
-var edits = []edit{
+// commonEdits applies to every release.
+var commonEdits = []edit{
 	after("runtime/synctest.go", "\n\tactive  int", "; seededState"),
 	{file: "runtime/synctest.go", new: runtimeAdditions},
 
@@ -60,7 +86,6 @@ var edits = []edit{
 	{"runtime/time.go", 1, "t.rand = cheaprand()", "t.rand = uint32(seededRand(streamTimers, 1))"},
 	seededMath("math/rand/rand.go"),
 	seededMath("math/rand/v2/rand.go"),
-	seededMath("hash/maphash/maphash_runtime.go"),
 	after("crypto/internal/sysrand/rand.go", "func Read(b []byte) {",
 		"if isSeeded() { for i := range b { b[i] = byte(seededCryptoRand()) }; return }"),
 	importing("crypto/internal/sysrand/rand.go", "isSeeded", "bool"),
@@ -68,17 +93,16 @@ var edits = []edit{
 
 	// A map's layout depends only on its keys, even if it is older than the bubble. Its seed loses
 	// its name, so that a use that is not listed here does not compile.
-	{"runtime/alg.go", 2, "bootstrapRand()", "uint64(i+1) * 0x9e3779b97f4a7c15"},
 	{"internal/sync/hashtriemap.go", 1, "ht.seed = uintptr(runtime_rand())", "ht.seed = 0"},
 	{"internal/runtime/maps/map.go", 1, "\tseed uintptr\n", "\t_ uintptr\n"},
 	{"internal/runtime/maps/map.go", 4, "m.seed = uintptr(rand())", ""},
-	unseededHash("map.go", 5),
-	unseededHash("runtime.go", 3),
-	unseededHash("runtime_fast32.go", 4),
-	unseededHash("runtime_fast64.go", 4),
-	unseededHash("runtime_faststr.go", 4),
-	unseededHash("table.go", 4),
-	unseededHash("table_debug.go", 1),
+	unseededHash("map.go"),
+	unseededHash("runtime.go"),
+	unseededHash("runtime_fast32.go"),
+	unseededHash("runtime_fast64.go"),
+	unseededHash("runtime_faststr.go"),
+	unseededHash("table.go"),
+	unseededHash("table_debug.go"),
 	// An iteration does not advance its stream, because lazy initialization often iterates.
 	{"runtime/rand.go", 1, "func maps_rand() uint64 {\n\treturn rand()",
 		"func maps_rand() uint64 {\n\treturn seededRand(streamMaps, 0)"},

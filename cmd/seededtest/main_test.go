@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"go/parser"
 	"go/token"
-	"go/version"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -41,12 +40,14 @@ func TestArguments(t *testing.T) {
 
 func TestUnknownToolchain(t *testing.T) {
 	root := t.TempDir()
-	first := filepath.Join(root, "src", edits[0].file)
+	first := filepath.Join(root, "src", commonEdits[0].file)
 	suite.NoError(t, os.MkdirAll(filepath.Dir(first), 0o700), os.WriteFile(first, nil, 0o600))
 	for name, want := range map[string]string{
-		"go1.27.0":             "needs go1.26, not go1.27.0",
-		"devel +abc":           "needs go1.26",
+		"go1.25.3":             "not go1.25.3; set GOTOOLCHAIN=go1.",
+		"go1.99.0":             "run `go mod edit -go=1.",
+		"devel +abc":           "needs go1.26 or go1.27",
 		"go1.26.99":            "unknown source text",
+		"go1.27.0-X:something": "unknown source text",
 		"go1.26.8 X:something": "unknown source text",
 	} {
 		cache := t.TempDir()
@@ -58,12 +59,14 @@ func TestUnknownToolchain(t *testing.T) {
 }
 
 func TestEditsApply(t *testing.T) {
-	if !strings.Contains(string(suite.Must(os.ReadFile("../../go.mod"))), "\ngo "+knownRelease[2:]) {
-		t.Fatal("go.mod has another Go release; review the edits against its runtime")
+	goLine := regexp.MustCompile(`\ngo (\S+)`).FindSubmatch(suite.Must(os.ReadFile("../../go.mod")))
+	required := toolchain{GOVERSION: "go" + string(goLine[1])}
+	if _, err := required.edits(); err != nil {
+		t.Fatalf("go.mod requires %s; add it as the package comment describes", required.GOVERSION)
 	}
 	tc := suite.Must(findToolchain())
-	if version.Lang(tc.GOVERSION) != knownRelease {
-		t.Skip("the toolchain is not " + knownRelease)
+	if _, err := tc.edits(); err != nil {
+		t.Skip(err)
 	}
 	for file, text := range suite.Must(tc.editedSources()) {
 		_, err := parser.ParseFile(token.NewFileSet(), file, text, parser.SkipObjectResolution)
@@ -71,13 +74,26 @@ func TestEditsApply(t *testing.T) {
 	}
 }
 
-// The probe prints a digest of everything that the seed must determine. Its second process has a
-// toolchain in the module cache, where a download puts it.
+// The go command downloads the toolchains that are not installed.
 func TestSeededRuntime(t *testing.T) {
 	if !*seededRuntime {
 		t.Skip("needs -seeded-runtime")
 	}
-	installed := suite.Must(findToolchain())
+	for _, r := range releases {
+		t.Run(r.tested, func(t *testing.T) {
+			t.Setenv("GOTOOLCHAIN", r.tested)
+			tc := suite.Must(findToolchain())
+			if !strings.HasPrefix(tc.GOVERSION, r.tested) {
+				t.Fatalf("the go command selected %s", tc.GOVERSION)
+			}
+			checkProbe(t, tc)
+		})
+	}
+}
+
+// The probe prints a digest of everything that the seed must determine. Its second process has a
+// toolchain in the module cache, where a download puts it.
+func checkProbe(t *testing.T, installed toolchain) {
 	downloaded := installed
 	downloaded.GOMODCACHE = t.TempDir()
 	downloaded.GOROOT = filepath.Join(downloaded.GOMODCACHE, "toolchain")

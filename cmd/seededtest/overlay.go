@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -21,12 +22,25 @@ type overlay struct {
 	file, goroot string
 }
 
+// edits returns the edits for the toolchain's release.
+func (tc toolchain) edits() ([]edit, error) {
+	name, _, _ := strings.Cut(tc.GOVERSION, " ")
+	var known []string
+	for _, r := range releases {
+		if version.Lang(r.tested) == version.Lang(name) {
+			return slices.Concat(commonEdits, r.edits), nil
+		}
+		known = append(known, version.Lang(r.tested))
+	}
+	return nil, fmt.Errorf("the seeded runtime needs %s, not %s; %s", strings.Join(known, " or "),
+		tc.GOVERSION, selectToolchain)
+}
+
 // editedSources returns the new text of each file that changes.
 func (tc toolchain) editedSources() (map[string]string, error) {
-	name, _, _ := strings.Cut(tc.GOVERSION, " ")
-	if version.Lang(name) != knownRelease {
-		return nil, fmt.Errorf("the seeded runtime needs %s, not %s; %s", knownRelease, tc.GOVERSION,
-			selectToolchain)
+	edits, err := tc.edits()
+	if err != nil {
+		return nil, err
 	}
 	sources := map[string]string{}
 	for _, e := range edits {
@@ -43,7 +57,12 @@ func (tc toolchain) editedSources() (map[string]string, error) {
 			sources[e.file] = text + "\n" + e.new
 			continue
 		}
-		if n := strings.Count(text, e.old); n != e.count {
+		n := strings.Count(text, e.old)
+		if n == 0 {
+			return nil, fmt.Errorf("unknown source text in %s: %q is missing; %s", path, e.old,
+				selectToolchain)
+		}
+		if e.count != anyCount && n != e.count {
 			return nil, fmt.Errorf("unknown source text in %s: %q occurs %d times, not %d; %s", path,
 				e.old, n, e.count, selectToolchain)
 		}
@@ -52,7 +71,11 @@ func (tc toolchain) editedSources() (map[string]string, error) {
 	return sources, nil
 }
 
-const selectToolchain = "set GOTOOLCHAIN=" + knownRelease + ".8"
+// selectToolchain is the remedy for an unknown toolchain. The go command rejects a toolchain that
+// is older than the module's go line.
+var selectToolchain = fmt.Sprintf(
+	"set GOTOOLCHAIN=go%[1]s, and run `go mod edit -go=%[1]s` if go.mod requires a later version",
+	strings.TrimPrefix(releases[len(releases)-1].tested, "go"))
 
 // writeOverlay writes below cache, in a directory that is named after its contents.
 func (tc toolchain) writeOverlay(cache string) (overlay, error) {

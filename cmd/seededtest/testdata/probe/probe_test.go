@@ -13,6 +13,7 @@ import (
 	"os"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -81,14 +82,14 @@ func drawValues(w io.Writer) {
 }
 
 func iterate(w io.Writer) {
-	local := map[int]bool{}
+	// Each kind of key has its own hash function.
+	iterateKeys(w, func(i int) int32 { return int32(i) })
+	iterateKeys(w, func(i int) int64 { return int64(i) })
+	iterateKeys(w, func(i int) [3]int { return [3]int{i} })
+	iterateKeys(w, func(i int) string { return strings.Repeat("key", i) })
 	var shared sync.Map
 	for i := range 20 {
-		local[i] = true
 		shared.Store(i, true)
-	}
-	for key := range local {
-		fmt.Fprint(w, key)
 	}
 	for key := range shared.Range {
 		fmt.Fprint(w, key)
@@ -97,6 +98,16 @@ func iterate(w io.Writer) {
 	defer stop()
 	key, _ := next()
 	fmt.Fprint(w, key)
+}
+
+func iterateKeys[K comparable](w io.Writer, key func(int) K) {
+	local := map[K]int{}
+	for i := range 20 {
+		local[key(i)] = i
+	}
+	for _, i := range local {
+		fmt.Fprint(w, i)
+	}
 }
 
 func disturb(id int) {
