@@ -37,7 +37,8 @@ var stuckTimeCauses = []struct {
 	{
 		locksIn("github.com/twmb/franz-go/pkg/kgo"),
 		"franz-go is waiting for a mutex",
-		"Run `go test -tags synctests`, with which franz-go uses channels instead.",
+		"Run `go test -tags synctests`, with which franz-go uses channels instead. A version " +
+			"before v1.21 lacks that tag: replace `go test` with `" + seededCommand + "`.",
 	},
 	{
 		locksIn("github.com/IBM/sarama", "github.com/Shopify/sarama"),

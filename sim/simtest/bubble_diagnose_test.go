@@ -18,6 +18,7 @@ func TestDiagnose(t *testing.T) {
 	franz := entry("sync.Mutex.Lock, 2 minutes", "internal/sync.runtime_SemacquireMutex", lock, kgo)
 	for _, c := range []struct{ dump, want string }{
 		{franz, "-tags synctests"},
+		{franz, seededCommand},
 		{entry("sync.RWMutex.RLock", lock, "github.com/IBM/sarama.(*Broker).send"), "sarama is waiting"},
 		{entry("sync.Mutex.Lock", lock, "github.com/segmentio/kafka-go.(*Conn).do"), "kafka-go is"},
 		{entry("sync.Mutex.Lock", lock, "main.callback", kgo), "a goroutine is waiting for a mutex"},
