@@ -48,7 +48,7 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 		return err
 	}
 	if r.Codec != nil {
-		if err := test.useCodec(r.Codec); err != nil {
+		if err := test.useCodec(ctx, r.Codec); err != nil {
 			return err
 		}
 	}

@@ -136,7 +136,7 @@ func startPipelineTest(ctx context.Context, c *bridge.Cluster, plan *PipelinePla
 }
 
 func newPipelineTest(plan *PipelinePlan, c *bridge.Cluster) *pipelineTest {
-	t := &pipelineTest{plan: plan, cluster: c, expected: len(plan.records),
+	t := &pipelineTest{plan: plan, cluster: c,
 		batches: map[batchID][]*input{}, topicIDs: map[string]kafka.TopicID{}}
 	for i, r := range plan.records {
 		t.inputs = append(t.inputs, &input{index: i, id: r.id, stored: r.Record, offset: -1})
@@ -144,26 +144,37 @@ func newPipelineTest(plan *PipelinePlan, c *bridge.Cluster) *pipelineTest {
 	return t
 }
 
-// distribute assigns the records to partitions as Java's producer does, and chooses those to abort.
-// counts has the number of partitions of each topic.
+// distribute creates the partitions and fills them. counts has their number for each topic.
 func (t *pipelineTest) distribute(counts map[string]int32) error {
-	first := map[string]int{}
 	for _, topic := range t.plan.Inputs {
-		first[topic] = len(t.partitions)
 		for number := range counts[topic] {
 			p := &inputPartition{topicPartition: topicPartition{topic, number}}
 			t.partitions = append(t.partitions, p)
 		}
 	}
-	for i, r := range t.plan.records {
-		number := int32(r.number-1) % counts[r.topic]
-		if r.Key != nil {
-			number = gateway.Partition(r.Key, counts[r.topic])
-		}
-		p := t.partitions[first[r.topic]+int(number)]
-		p.inputs = append(p.inputs, t.inputs[i])
-		t.inputs[i].partition = p
+	return t.assign()
+}
+
+// assign assigns the records to partitions as Java's producer does, and chooses those to abort. It
+// can be repeated until Feed.
+func (t *pipelineTest) assign() error {
+	byTopic := map[string][]*inputPartition{}
+	for _, p := range t.partitions {
+		p.inputs = nil
+		byTopic[p.topic] = append(byTopic[p.topic], p)
 	}
+	for i, r := range t.plan.records {
+		in := t.inputs[i]
+		count := int32(len(byTopic[r.topic]))
+		number := int32(r.number-1) % count
+		if in.stored.Key != nil {
+			number = gateway.Partition(in.stored.Key, count)
+		}
+		in.aborted = false
+		in.partition = byTopic[r.topic][number]
+		in.partition.inputs = append(in.partition.inputs, in)
+	}
+	t.expected = len(t.inputs)
 	if t.plan.Transactions != AbortedTransactions {
 		return nil
 	}
@@ -180,19 +191,25 @@ func (t *pipelineTest) distribute(counts map[string]int32) error {
 	return nil
 }
 
-// useCodec encodes the input, and decodes all records from now on. It takes the lock.
-func (t *pipelineTest) useCodec(codec Codec) error {
-	stored, err := t.plan.Encode(codec)
+// useCodec encodes the input, and decodes all records from now on. The encoded keys select the
+// partitions, so that the input is co-partitioned with the topics that the application writes.
+func (t *pipelineTest) useCodec(ctx context.Context, codec Codec) error {
+	stored, plan, err := t.plan.Encode(codec)
 	if err != nil {
 		return err
 	}
-	t.cluster.Do(func() {
+	return t.cluster.Call(ctx, "prepare the encoded input", func(cl bridge.Client) error {
 		t.codec = codec
+		t.plan = plan
 		for i, in := range t.inputs {
+			in.id = plan.records[i].id
 			in.stored = stored[i]
 		}
+		if err := t.assign(); err != nil {
+			return err
+		}
+		return t.initProducers(cl)
 	})
-	return nil
 }
 
 // Polled reports whether live processes have fetched from some input partition, and from all.

@@ -135,16 +135,24 @@ func (p *PipelinePlan) checkRecords() error {
 	return nil
 }
 
-// Encode returns the stored form of the input, in the order in which it is fed.
-func (p *PipelinePlan) Encode(codec Codec) (stored []Record, err error) {
+// Encode returns the stored form of each input record, and a plan that has them as they are decoded
+// again. Their IDs are then spelled as in the output, whatever the spacing and order of the JSON.
+func (p *PipelinePlan) Encode(codec Codec) (stored []Record, decoded *PipelinePlan, err error) {
+	decoded = new(*p)
+	decoded.records = slices.Clone(p.records)
 	for i, r := range p.records {
 		encoded, err := codec.Encode(r.topic, r.Record)
 		if err != nil {
-			return nil, fmt.Errorf("encode input record %s: %w", p.place(i), err)
+			return nil, nil, fmt.Errorf("encode input record %s: %w", p.place(i), err)
 		}
 		stored = append(stored, encoded)
+		decoded.records[i].Record = codec.Decode(r.topic, encoded)
 	}
-	return stored, nil
+	if err := decoded.identify(); err != nil {
+		return nil, nil, fmt.Errorf("%w; the first value is decoded as %#.200q", err,
+			decoded.records[0].Value)
+	}
+	return stored, decoded, nil
 }
 
 func sizeOf(r Record) int {

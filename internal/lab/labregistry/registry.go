@@ -44,6 +44,12 @@ func (r *Registry) Register(subject string, d schema.Definition) error {
 	return nil
 }
 
+// Has reports whether a subject has a schema.
+func (r *Registry) Has(subject string) bool {
+	_, err := r.schemas.ByVersion(context.Background(), subject, schema.Latest)
+	return err == nil
+}
+
 // Encode encodes the key and the value with the latest schemas of the subjects TOPIC-key and
 // TOPIC-value. Either stays as it is if it is null, already has a schema ID, or has no subject.
 func (r *Registry) Encode(topic string, record lab.Record) (lab.Record, error) {

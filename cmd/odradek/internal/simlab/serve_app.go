@@ -157,5 +157,5 @@ func (r *seedRun) explain(err error) error {
 			`neither TLS nor SASL; to pass it as an argument, use sh -c 'PROGRAM "$%[2]s"'`,
 			err, cli.BootstrapVariable)
 	}
-	return err
+	return r.schemas.explain(err, r.check.Inputs)
 }

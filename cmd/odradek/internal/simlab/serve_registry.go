@@ -11,6 +11,7 @@ import (
 	"odradek/cmd/odradek/internal/schemas"
 	"odradek/internal/lab/labregistry"
 	"odradek/internal/schema"
+	"odradek/internal/schema/serde"
 )
 
 // registryOptions are --registry and --schema.
@@ -57,7 +58,8 @@ func (s *serveSetup) parseSchemas() error {
 		}
 		definition, err := schemas.ReadFile(nil, path, "")
 		if err != nil {
-			return fmt.Errorf("--schema: %w", err)
+			return &cli.Error{Message: "--schema: " + err.Error(),
+				Hint: "pass an .avsc file, a .proto file, or a JSON Schema that has $schema"}
 		}
 		o.files = append(o.files, schemaFile{subject, path, definition})
 	}
@@ -68,7 +70,7 @@ func (s *serveSetup) parseSchemas() error {
 	if s.plan == nil || s.flags.Changed("setup") { // --setup can register later versions
 		return nil
 	}
-	_, err = s.plan.Encode(registry)
+	_, _, err = s.plan.Encode(registry)
 	return err
 }
 
@@ -127,4 +129,18 @@ func (r seedRegistry) environment() []string {
 		cli.RegistryUserVariable + "=",
 		cli.RegistryPasswordVariable + "=",
 	}
+}
+
+// explain adds a hint to the error of an application that may have expected encoded input.
+func (r seedRegistry) explain(err error, inputs []string) error {
+	if r.Registry == nil {
+		return err
+	}
+	for _, topic := range inputs {
+		if subject := serde.Subject(topic, false); !r.Has(subject) {
+			return fmt.Errorf("%w\nhint: the values in %s are not encoded, because the registry has no "+
+				"schema for them; to add one, pass --schema %s=FILE", err, topic, subject)
+		}
+	}
+	return err
 }

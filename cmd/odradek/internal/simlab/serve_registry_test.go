@@ -58,3 +58,21 @@ func TestSchemaUsageErrors(t *testing.T) {
 		startServe(t, "--port 0 "+c[0]).expect(cli.ExitUsage, c[1])
 	}
 }
+
+// The application copies the encoded records, whose JSON differs from that in the file.
+func TestMatchIsDecoded(t *testing.T) {
+	t.Parallel()
+	records := filepath.Join(t.TempDir(), "records")
+	suite.NoError(t, os.WriteFile(records, []byte(`{"amount": 1, "key": "k", "id": "a"}`), 0o600))
+	flags := checked + "--ignore-commits --schema in-value=" + writeSchema(t, orderSchema)
+	for _, match := range []string{"json:id", "value"} {
+		v := startServe(t, flags+" --records-file "+records+" --match "+match, "--", os.Args[0], "none")
+		v.expect(0, "seed 1: pass")
+	}
+}
+
+func TestHintForInputWithoutSchema(t *testing.T) {
+	t.Parallel()
+	v := startServe(t, checked+"--registry -- false")
+	v.expect(exitInconclusive, "--schema in-value=FILE")
+}
