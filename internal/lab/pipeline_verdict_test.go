@@ -140,3 +140,37 @@ func TestStoryNamesTheDeliveryLimit(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestStoryBlamesAReusedSequence(t *testing.T) {
+	test := fourInputs(PipelineConfig{})
+	in := test.inputs[1]
+	in.fetches = 1
+	first := scanPosition{topicPartition{"out", 0}, 0}
+	in.add(&storyStep{wrote: &acknowledgedWrite{scanPosition: first, batch: batchID{producer: 'X'}}})
+	for output, blamed := range map[string]bool{
+		"X:a1 X:commit b1 b2": true,
+		"Y:a1 Y:commit b1 b2": false,
+	} {
+		_, err := test.judge(suite.Must(scanOf(test, output)))
+		if strings.Contains(fmt.Sprint(err), `sequence number 0 for record "a1"`) != blamed {
+			t.Errorf("%s: got %v", output, err)
+		}
+	}
+}
+
+func TestCheckNamesARecord(t *testing.T) {
+	test := fourInputs(PipelineConfig{})
+	for text, want := range map[string]string{
+		"record a2 has no row":                 "a2",
+		"AssertionError: Record: b1.":          "b1",
+		`record count is 3; record "b2" lacks`: "b2",
+		"record='a1', amount=3":                "a1",
+		"a2 has no record":                     "",
+		"record a22 has no row":                "",
+	} {
+		v, _ := errors.AsType[*Violation](test.explainFailure(errors.New(text)))
+		if v.Record != want || (len(v.Story) > 0) != (want != "") {
+			t.Errorf("%q names %q, want %q", text, v.Record, want)
+		}
+	}
+}

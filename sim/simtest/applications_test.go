@@ -1,0 +1,384 @@
+//go:build synctests
+
+package simtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/lab"
+	"odradek/internal/testing/suite"
+)
+
+// service is a consumer group of the topic "in". The zero value of each field is correct.
+type service struct {
+	// handle returns the outputs for a record.
+	handle  func(in *Instance, r *kgo.Record) []*kgo.Record
+	options []kgo.Opt
+	// commit returns the records to commit, out of those that were handled.
+	commit       func([]*kgo.Record) []*kgo.Record
+	commitsFirst bool
+}
+
+func (s service) run(ctx context.Context, in *Instance) error {
+	options := []kgo.Opt{kgo.SeedBrokers(in.Addrs()...), kgo.Dialer(in.DialContext),
+		kgo.ConsumerGroup("service"), kgo.ConsumeTopics("in"), kgo.DisableAutoCommit(),
+		kgo.FetchIsolationLevel(kgo.ReadCommitted())}
+	client := suite.Must(kgo.NewClient(append(options, s.options...)...))
+	defer client.Close()
+	for ctx.Err() == nil {
+		input := client.PollFetches(ctx).Records()
+		steps := []func() error{
+			func() error { return s.write(ctx, in, client, input) },
+			func() error { return s.commitAll(ctx, client, input) },
+		}
+		if s.commitsFirst {
+			slices.Reverse(steps)
+		}
+		for _, step := range steps {
+			if err := step(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (s service) write(ctx context.Context, in *Instance, client *kgo.Client,
+	input []*kgo.Record) error {
+	var output []*kgo.Record
+	for _, r := range input {
+		output = append(output, s.handle(in, r)...)
+	}
+	return client.ProduceSync(ctx, output...).FirstErr()
+}
+
+func (s service) commitAll(ctx context.Context, client *kgo.Client, input []*kgo.Record) error {
+	if s.commit != nil {
+		input = s.commit(input)
+	}
+	return client.CommitRecords(ctx, input...)
+}
+
+// route returns a handler that copies each record to the topics that choose returns.
+func route(choose func(r *kgo.Record) []string) func(*Instance, *kgo.Record) []*kgo.Record {
+	return func(_ *Instance, r *kgo.Record) (output []*kgo.Record) {
+		for _, topic := range choose(r) {
+			output = append(output, &kgo.Record{Topic: topic, Key: r.Key, Value: r.Value})
+		}
+		return output
+	}
+}
+
+// split copies the records whose amount ends in 7 to some topics, and the others to "out".
+func split(rare ...string) service {
+	return service{handle: route(func(r *kgo.Record) []string {
+		if strings.HasSuffix(string(r.Value), "7}") {
+			return rare
+		}
+		return []string{"out"}
+	})}
+}
+
+func copies(options ...kgo.Opt) service {
+	s := split("out")
+	s.options = options
+	return s
+}
+
+// table is a database with a row for each record's value.
+type table struct {
+	mu   sync.Mutex
+	rows map[string]bool
+}
+
+func newTable() *table { return &table{rows: map[string]bool{}} }
+
+// insert reports whether the row is new.
+func (t *table) insert(in *Instance, r *kgo.Record) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if in.Crashed() || t.rows[string(r.Value)] {
+		return false
+	}
+	t.rows[string(r.Value)] = true
+	return true
+}
+
+func (t *table) handle(in *Instance, r *kgo.Record) []*kgo.Record {
+	t.insert(in, r)
+	return nil
+}
+
+func (t *table) check(input, _ []StoredRecord) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, r := range input {
+		if !t.rows[string(r.Value)] {
+			return fmt.Errorf("record %s: %w", r.ID, errNoRow)
+		}
+	}
+	if len(t.rows) != len(input) {
+		return fmt.Errorf("there are %d rows for %d records", len(t.rows), len(input))
+	}
+	return nil
+}
+
+var errNoRow = errors.New("it has no row")
+
+// pipeline completes a short test of a service.
+func pipeline(s service, p Pipeline) Pipeline {
+	p.App = s.run
+	p.Input = "in"
+	p.Duration = 8 * time.Second
+	p.Timeout = 40 * time.Second
+	p.Settle = 3 * time.Second
+	if p.Check == nil {
+		p.Output = "out"
+	}
+	return p
+}
+
+func TestCorrectApplicationsPass(t *testing.T) {
+	for name, build := range map[string]func(*Cluster) Pipeline{
+		"database": func(*Cluster) Pipeline {
+			db := newTable()
+			return pipeline(service{handle: db.handle},
+				Pipeline{Check: db.check, Transactions: AbortedTransactions})
+		},
+		"dead-letter topic": func(*Cluster) Pipeline {
+			return pipeline(split("rejected"), Pipeline{Outputs: []string{"rejected"}, Ordered: true})
+		},
+		"merge": func(*Cluster) Pipeline {
+			return pipeline(copies(kgo.ConsumeTopics("in", "more")), Pipeline{Inputs: []string{"more"}})
+		},
+		"filter": func(*Cluster) Pipeline {
+			return pipeline(split(), Pipeline{Output: "out", Check: checkFiltered})
+		},
+		"second stage": withSecondStage,
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := Config{Seeds: suite.Size(1, 20)}
+			Run(t, config, func(c *Cluster) error { return c.Check(build(c)) })
+		})
+	}
+}
+
+func checkFiltered(input, output []StoredRecord) error {
+	for _, r := range input {
+		kept := slices.ContainsFunc(output, func(o StoredRecord) bool { return o.ID == r.ID })
+		if kept == strings.HasSuffix(r.ID, "7") {
+			return fmt.Errorf("record %s is kept: %t", r.ID, kept)
+		}
+	}
+	return nil
+}
+
+// withSecondStage returns a database consumer behind a repartition topic. It takes longer than
+// Settle for the last records, when the input is already committed.
+func withSecondStage(c *Cluster) Pipeline {
+	c.CreateTopic("mid", 2)
+	db := newTable()
+	first := service{handle: route(func(*kgo.Record) []string { return []string{"mid"} })}
+	second := service{options: []kgo.Opt{kgo.ConsumerGroup("second"), kgo.ConsumeTopics("mid")}}
+	second.handle = func(in *Instance, r *kgo.Record) []*kgo.Record {
+		if string(r.Key) == "r80" {
+			elapse(10 * time.Second)
+		}
+		return db.handle(in, r)
+	}
+	p := pipeline(first, Pipeline{Check: db.check})
+	p.App = func(ctx context.Context, in *Instance) error {
+		ended := make(chan error, 2)
+		for _, stage := range []service{first, second} {
+			go func() { ended <- stage.run(ctx, in) }()
+		}
+		return <-ended
+	}
+	return p
+}
+
+func TestUnfitApplicationsAreNoViolations(t *testing.T) {
+	const unfit = "the built-in check does not fit"
+	for _, c := range []struct {
+		name     string
+		service  service
+		pipeline Pipeline
+		want     string
+	}{
+		{"filter", split(), Pipeline{}, "gets none even without faults"},
+		{"fan-out", split("out", "out"), Pipeline{Expect: ExactlyOnce}, "several outputs for record"},
+		{"dead-letter topic", split("rejected"), Pipeline{}, "name it as another output"},
+		{"join", service{options: []kgo.Opt{kgo.ConsumeTopics("in", "more")},
+			handle: route(func(r *kgo.Record) []string {
+				return map[string][]string{"in": {"out"}}[r.Topic]
+			})}, Pipeline{Inputs: []string{"more"}}, unfit},
+		{"no output", service{handle: route(func(*kgo.Record) []string { return nil })}, Pipeline{},
+			unfit},
+		{"aggregation", service{handle: func(_ *Instance, r *kgo.Record) []*kgo.Record {
+			return []*kgo.Record{{Topic: "out", Key: r.Key, Value: []byte(`{"total":1}`)}}
+		}}, Pipeline{Keys: 4}, "for an aggregation"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			for seed := range uint64(suite.Size(1, 10)) {
+				config := Config{Seeds: 1, FirstSeed: seed + 1}
+				expectVerdict(t, config, lab.Inconclusive, c.want, func(cluster *Cluster) error {
+					cluster.CreateTopic("rejected", 1)
+					return cluster.Check(pipeline(c.service, c.pipeline))
+				})
+			}
+		})
+	}
+}
+
+func TestMistakesAreFound(t *testing.T) {
+	committing := func(commit func([]*kgo.Record) []*kgo.Record) func() Pipeline {
+		s := copies()
+		s.commit = commit
+		return func() Pipeline { return pipeline(s, Pipeline{}) }
+	}
+	uncommitted := []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadUncommitted())}
+	for _, c := range []struct {
+		name, fault, rule string
+		build             func() Pipeline
+		want              []string
+	}{
+		{"commits before it inserts", "kill app after commit for 1s", "check", func() Pipeline {
+			db := newTable()
+			return pipeline(service{handle: db.handle, commitsFirst: true}, Pipeline{Check: db.check})
+		}, []string{"it has no row", "What happened to record", "kill app-"}},
+		{"commits before it sends", "kill app after commit for 1s", "at-least-once", func() Pipeline {
+			s := copies()
+			s.commitsFirst = true
+			return pipeline(s, Pipeline{})
+		}, []string{"never written"}},
+		{"marks a record as done before it sends", "kill app before produce for 1s", "at-least-once",
+			markingFirst, []string{"never written"}},
+		{"never commits", "kill app-1 in 2s for 1s", "commits-reach-the-end",
+			committing(func([]*kgo.Record) []*kgo.Record { return nil }), []string{"no offset of in-"}},
+		{"commits one too low", "kill app-1 in 2s for 1s", "commits-reach-the-end",
+			committing(oneTooLow), []string{"commit the offset plus 1", "IgnoreCommits"}},
+		{"copies aborted records", "kill app-1 in 2s for 1s", "read-committed", func() Pipeline {
+			return pipeline(copies(uncommitted...), Pipeline{Transactions: AbortedTransactions})
+		}, []string{"aborts the transaction", "isolation.level=read_uncommitted"}},
+		{"inserts aborted records", "kill app-1 in 2s for 1s", "check", func() Pipeline {
+			db := newTable()
+			return pipeline(service{handle: db.handle, options: uncommitted},
+				Pipeline{Check: db.check, Transactions: AbortedTransactions})
+		}, []string{"there are 80 rows for"}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			f := Find(t, once(c.fault), func(cluster *Cluster) error { return cluster.Check(c.build()) })
+			if f == nil || f.Rule != c.rule {
+				t.Fatalf("got %+v, want a violation of %s", f, c.rule)
+			}
+			expectText(t, f.Err, c.want...)
+			if wraps := errors.Is(f.Err, errNoRow); wraps != (c.want[0] == errNoRow.Error()) {
+				t.Errorf("the failure wraps the error of the check: %t", wraps)
+			}
+		})
+	}
+}
+
+func oneTooLow(records []*kgo.Record) []*kgo.Record {
+	for _, r := range records {
+		r.Offset--
+	}
+	return records
+}
+
+// markingFirst returns a service that discards repeated records, so it also discards the probes.
+// Its crash loses one record that it has sent, and another that it has not.
+func markingFirst() Pipeline {
+	db := newTable()
+	handle := func(in *Instance, r *kgo.Record) []*kgo.Record {
+		if !db.insert(in, r) || string(r.Key) == "r2" {
+			return nil
+		}
+		return copies().handle(in, r)
+	}
+	return pipeline(service{handle: handle}, Pipeline{})
+}
+
+func TestIgnoreCommits(t *testing.T) {
+	Run(t, faultless, func(c *Cluster) error {
+		db := newTable()
+		s := service{handle: db.handle, commit: oneTooLow}
+		return c.Check(pipeline(s, Pipeline{Check: db.check, IgnoreCommits: true}))
+	})
+}
+
+// The group asks for its offsets, but the application stores them itself.
+func TestOwnOffsetsNeedNoCommits(t *testing.T) {
+	Run(t, once("kill app-1 in 2s for 1s"), func(c *Cluster) error {
+		var stored sync.Map
+		resume := func(_ context.Context, offsets map[string]map[int32]kgo.Offset) (
+			map[string]map[int32]kgo.Offset, error) {
+			for partition := range offsets["in"] {
+				if next, ok := stored.Load(partition); ok {
+					offsets["in"][partition] = kgo.NewOffset().At(next.(int64))
+				}
+			}
+			return offsets, nil
+		}
+		s := copies(kgo.AdjustFetchOffsetsFn(resume))
+		s.commit = func(records []*kgo.Record) []*kgo.Record {
+			for _, r := range records {
+				stored.Store(r.Partition, r.Offset+1)
+			}
+			return nil
+		}
+		return c.Check(pipeline(s, Pipeline{}))
+	})
+}
+
+func TestStallAtAGap(t *testing.T) {
+	test := func(transactions Transactions) func(*Cluster) error {
+		return func(c *Cluster) error {
+			var next int64
+			s := copies()
+			s.handle = func(in *Instance, r *kgo.Record) []*kgo.Record {
+				if r.Offset > next {
+					<-c.Context().Done()
+				}
+				next++
+				return copies().handle(in, r)
+			}
+			return c.Check(pipeline(s, Pipeline{Instances: 1, Partitions: 1, Transactions: transactions}))
+		}
+	}
+	Run(t, faultless, test(NoTransactions))
+	expectVerdict(t, faultless, lab.Inconclusive, "is a transaction marker", test(""))
+}
+
+func TestInconclusiveCheck(t *testing.T) {
+	expectVerdict(t, faultless, lab.Inconclusive, "no database", func(c *Cluster) error {
+		check := func(_, _ []StoredRecord) error { return fmt.Errorf("no database: %w", ErrInconclusive) }
+		return c.Check(pipeline(split(), Pipeline{Output: "out", Check: check}))
+	})
+}
+
+func TestJoinSeesSharedKeys(t *testing.T) {
+	Run(t, faultless, func(c *Cluster) error {
+		check := func(input, _ []StoredRecord) error {
+			var got []string
+			for _, r := range input {
+				got = append(got, fmt.Sprintf("%s:%s:%s", r.Topic, r.Key, r.ID))
+			}
+			if text := strings.Join(got, " "); text != "in:k1:r1 more:k1:r2 in:k2:r3 more:k2:r4" {
+				return errors.New(text)
+			}
+			return nil
+		}
+		s := service{handle: newTable().handle, options: []kgo.Opt{kgo.ConsumeTopics("in", "more")}}
+		return c.Check(pipeline(s, Pipeline{Inputs: []string{"more"}, Count: 2, Check: check}))
+	})
+}
