@@ -88,7 +88,8 @@ func rulesPage(root string) (string, error) {
 		"`cmd/docs/rules_source.go` explains how to describe a new rule.\n\n" +
 		"The workload `requests` has no history and checks few rules. An\n" +
 		"[application test](../guides/application-testing.md) can also violate `at-least-once`,\n" +
-		"`exactly-once` or `order-per-key`, which are guarantees of the application.\n")
+		"`exactly-once`, `order-per-key`, `read-committed`, `commits-reach-the-end` or its own\n" +
+		"`check`, which are guarantees of the application.\n")
 	for i, subject := range ruleSubjects {
 		if len(bySubject[i]) > 0 {
 			writeSubject(&out, subject, bySubject[i])

@@ -2,8 +2,8 @@ package lab
 
 import (
 	"cmp"
-	"strconv"
 	"slices"
+	"strconv"
 	"strings"
 
 	"odradek/controller"

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"odradek/internal/lab/bridge"
@@ -31,7 +32,10 @@ func (r *Run) Check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if _, violated := errors.AsType[*Violation](err); violated || err == nil {
 		return err
 	}
-	return MarkInconclusive(r.withExits(err))
+	if !errors.Is(err, ErrUnfit) {
+		err = r.withExits(err)
+	}
+	return MarkInconclusive(err)
 }
 
 func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserCheck) error {
@@ -218,6 +222,7 @@ func (r *Run) feed(ctx context.Context, plan *PipelinePlan, test *pipelineTest) 
 	return r.Do(func() error {
 		r.notify("the faults end")
 		r.Nemesis.Heal()
+		r.healedAt = r.Cluster.Now()
 		return test.FeedErr()
 	})
 }
@@ -257,17 +262,23 @@ func checkConnected(instances []*Instance) error {
 	return nil
 }
 
-// withExits adds the last error of the instance that has exited most often, a likely cause.
+// withExits adds the last error of the instance that has exited most often, a likely cause. An exit
+// during the faults is not one, once the instance has recovered.
 func (r *Run) withExits(err error) error {
 	r.Cluster.Do(func() {
-		if len(r.Apps.Instances) == 0 {
+		failing := slices.DeleteFunc(slices.Clone(r.Apps.Instances), func(i *Instance) bool {
+			return i.Exits == 0 || i.failedAt < r.healedAt
+		})
+		if len(failing) == 0 {
 			return
 		}
-		i := slices.MaxFunc(r.Apps.Instances, func(a, b *Instance) int {
-			return a.Exits - b.Exits
-		})
-		if i.Exits > 0 && !errors.Is(err, i.LastErr) {
-			err = fmt.Errorf("%w; %s", err, i.ExitSummary())
+		i := slices.MaxFunc(failing, func(a, b *Instance) int { return a.Exits - b.Exits })
+		separator := "; "
+		if strings.Contains(err.Error(), "\n") {
+			separator = "\n"
+		}
+		if !errors.Is(err, i.LastErr) {
+			err = fmt.Errorf("%w%s%s", err, separator, i.ExitSummary())
 		}
 	})
 	return err

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -18,11 +19,13 @@ import (
 // probesMax limits the records that are fed again.
 const probesMax = 100
 
+// ErrUnfit is wrapped by the error for an application that the built-in check cannot judge.
+var ErrUnfit = errors.New("the built-in check does not fit this application")
+
 func misfit(format string, args ...any) error {
-	return fmt.Errorf("the built-in check does not fit this application: %s. It needs one output "+
-		"record for each input record. To test a filter, an aggregation, a join or a database "+
-		"consumer, write your own check with --check, or with Check in a Go test",
-		fmt.Sprintf(format, args...))
+	return fmt.Errorf("%w: %s\nIt needs one output record for each input record. To test a filter, "+
+		"an aggregation, a join or a database consumer, write your own check with --check, or with "+
+		"Check in a Go test.", ErrUnfit, fmt.Sprintf(format, args...))
 }
 
 // checkFit returns an error if the output cannot be compared with the input.
@@ -31,9 +34,8 @@ func (t *pipelineTest) checkFit(out *scan, lost []*input) error {
 		return t.noOutput(out)
 	}
 	if i := slices.IndexFunc(lost, t.isDeadLetter); i >= 0 {
-		return fmt.Errorf("record %.80q was sent to %.300q instead of %s; if that is a dead-letter "+
-			"topic, name it as another output, or write your own check with --check", lost[i].id,
-			lost[i].divertedTo, t.outputNames())
+		return misfit("record %.80q was sent to %.300q instead of %s; if that is a dead-letter topic, "+
+			"name it as another output", lost[i].id, lost[i].divertedTo, t.outputNames())
 	}
 	spread := t.where(func(in *input) bool { return out.copies[in.index].severalTopics })
 	if len(spread) > out.distinct/2 {
@@ -59,10 +61,10 @@ func (t *pipelineTest) isDeadLetter(in *input) bool {
 
 func (t *pipelineTest) noOutput(out *scan) error {
 	if out.unmatched > 0 {
-		return fmt.Errorf("none of the %d records in %s has the ID of an input record, such as "+
-			"%.80q, in its %v. One of them has %s. Match by another part with --match or, for an "+
-			"aggregation, write your own check with --check; a Go test has Match and Check",
-			out.unmatched, t.outputNames(), t.inputs[0].id, t.plan.outputID, out.sample)
+		return misfit("none of the %d records in %s has the ID of an input record, such as %.80q, in "+
+			"its %v. One of them has %s. If the ID is in another part, name that with --match, or with "+
+			"Match in a Go test", out.unmatched, t.outputNames(), t.inputs[0].id, t.plan.outputID,
+			out.sample)
 	}
 	problem := "it has written no committed record to " + t.outputNames()
 	if other := t.tracker.otherTopic; other != "" {

@@ -33,12 +33,14 @@ func (t *pipelineTest) describeStall(in *input) string {
 	} else {
 		text += "fetched."
 	}
+	text = strings.Join(append([]string{text}, t.activity...), "\n    ")
 	i := slices.Index(p.inputs, in)
-	if in.fetches > 0 && i > 0 && p.inputs[i-1].offset < in.offset-1 {
-		text += fmt.Sprintf(" Offset %d is a transaction marker, so the offsets have a gap there.",
-			in.offset-1)
+	followsGap := i > 0 && p.inputs[i-1].offset < in.offset-1
+	if in.fetches > 0 && followsGap && i < len(p.inputs)-1 {
+		text += "\nTransaction markers leave gaps between the offsets. To see whether those stop it, " +
+			"use --transactions none, or NoTransactions in a Go test."
 	}
-	return strings.Join(append([]string{text}, t.activity...), "\n    ")
+	return text
 }
 
 // checkCommits returns a violation unless the committed offsets have reached the end of the input.

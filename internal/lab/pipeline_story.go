@@ -32,6 +32,8 @@ type storyStep struct {
 	broker string
 	// wrote is where a Produce request has put the record, or nil.
 	wrote *acknowledgedWrite
+	// skips is set for a step that matters only if the record is not fetched afterwards.
+	skips bool
 }
 
 // acknowledgedWrite is an acknowledged copy of a record.

@@ -2,6 +2,7 @@ package lab
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -176,6 +177,7 @@ func (k *tracker) fetched(x *bridge.Exchange, uncommitted bool) {
 			}
 			in.fetches++
 			in.commitSent = false
+			in.steps = slices.DeleteFunc(in.steps, func(step *storyStep) bool { return step.skips })
 			if in.aborted {
 				in.add(aborted)
 			} else {

@@ -215,6 +215,7 @@ func (k *tracker) listedOffsets(x *bridge.Exchange) {
 			}
 			s := k.newStep(x, fmt.Sprintf("looks up offset %d of %v, as auto.offset.reset=latest does "+
 				"when nothing is committed", entry.Offset, p))
+			s.skips = true
 			for _, in := range p.uncommitted(entry.Offset) {
 				in.add(s)
 			}

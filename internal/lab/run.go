@@ -3,6 +3,7 @@ package lab
 import (
 	"context"
 	"slices"
+	"time"
 
 	"odradek/internal/lab/bridge"
 )
@@ -29,8 +30,10 @@ type Run struct {
 	// Codec, if it is set before Check, encodes the input and decodes the records of all topics.
 	Codec Codec
 
-	counts  *Counts
-	checked bool
+	// These belong to Check. healedAt is the end of its faults, or 0.
+	counts   *Counts
+	checked  bool
+	healedAt time.Duration
 }
 
 // Start boots a cluster without faults or applications. The caller must call Close.

@@ -45,6 +45,8 @@ type Instance struct {
 	// killAt is the end of the grace period, or 0.
 	killAt   time.Duration
 	exitedAt time.Duration
+	// failedAt is the time of LastErr.
+	failedAt time.Duration
 	// liveAt is when the process last passed probeLiveness.
 	liveAt time.Duration
 }
@@ -170,6 +172,7 @@ func (i *Instance) handleExit(err error) {
 	}
 	i.Exits++
 	i.LastErr = err
+	i.failedAt = i.exitedAt
 	i.Finished = i.Finished || i.app.Finite
 	if err == nil {
 		i.emit(bridge.Exit, "exits")

@@ -225,7 +225,7 @@ func TestUnfitApplicationsAreNoViolations(t *testing.T) {
 			unfit},
 		{"aggregation", service{handle: func(_ *Instance, r *kgo.Record) []*kgo.Record {
 			return []*kgo.Record{{Topic: "out", Key: r.Key, Value: []byte(`{"total":1}`)}}
-		}}, Pipeline{Keys: 4}, "for an aggregation"},
+		}}, Pipeline{Keys: 4}, "has the ID of an input record"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			for seed := range uint64(suite.Size(1, 10)) {
@@ -356,7 +356,7 @@ func TestStallAtAGap(t *testing.T) {
 		}
 	}
 	Run(t, faultless, test(NoTransactions))
-	expectVerdict(t, faultless, lab.Inconclusive, "is a transaction marker", test(""))
+	expectVerdict(t, faultless, lab.Inconclusive, "--transactions none", test(""))
 }
 
 func TestInconclusiveCheck(t *testing.T) {

@@ -30,29 +30,51 @@ requests. Its exit status is the verdict. For a test suite that must not be kill
   ODRADEK_SIM_SEED       the seed
   ODRADEK_SIM_API        the URL of the HTTP API
   ODRADEK_SIM_DIR        a directory that survives the instance's restarts, until the seed ends
+  ODRADEK_SIM_SHARED     a directory that all instances, --setup and --check share
 
 Run the program itself and not a build tool, because it is restarted every few seconds. A process
 that detaches itself with setsid receives no signals, and outlives the run. Transaction timeouts are
 not shortened, so keep transactional IDs stable across restarts.
 
-With --input and --output, the command is a service that writes one output record for each input
-record. The simulator creates both topics, feeds the input during the faults, waits for the output,
-sends SIGTERM and checks the guarantee. A generated record has the key r1, the header id=r1 and the
-value {"id":"r1","key":"r1","amount":1}; with --ordered, keys repeat. --records-file is read as by
-"odradek produce", with --key-separator, --delimiter, --skip-blank, --raw and --records-json.
+With --input, the command is a service, and is restarted when it exits. The simulator creates the
+topics, feeds the input during the faults, waits until the service has finished, sends SIGTERM and
+checks the result. A generated record has the key r1, the header id=r1 and the value
+{"id":"r1","key":"r1","amount":1}. With --keys, --ordered or several inputs, the keys are k1, k2 and
+so on, and all inputs have the same ones. --records-file is read as by "odradek produce", with
+--key-separator, --delimiter, --skip-blank, --raw and --records-json. A consumer group must commit
+up to the end of the input, unless it resumes from offsets that it stores elsewhere.
 
-An instance of such a service is restarted when it exits. A record without output is lost if the
-service has committed past it, or has written a later record of its partition. The cause can also be
-the client library; examples/billing guards against a case in franz-go and one in librdkafka. For a
-result that this check cannot see, such as rows in a database, omit --input and let the command
-check it.
+With --output, the built-in check requires an output record for each input record, in any of the
+outputs. A record without one is lost if the service has committed past it, or has written a later
+record of its partition. The cause can also be the client library; examples/billing guards against
+a case in franz-go and one in librdkafka. If the service never tried to write the record, it is
+restarted and gets the record again, and the run is inconclusive if it filters it.
+
+--check replaces the built-in check. It runs when the service has consumed and committed its input,
+and any topics between its own stages. Exit status 0 passes, 1 is a violation, and any other is
+inconclusive. If its last 30 lines have "record ID", the report tells that record's story. It
+receives the variables above, except those of an instance, and two files of JSON Lines in the form
+of "odradek consume --json", with the record's ID in the further field "id":
+
+  ODRADEK_SIM_INPUT      the committed records of the inputs, in the order in which they were fed
+  ODRADEK_SIM_OUTPUT     the committed records of the outputs, by topic, partition and offset
+
+An input's ID is the part that --match selects. Without --match, it is the key or else the JSON field
+"id" if that is unique, and otherwise r1, r2 and so on. --setup and --check are stopped after
+--timeout, or 90s if that is longer.
+
+--registry serves an empty schema registry for each seed, at ODRADEK_REGISTRY_URL. No fault affects
+it. If the subject TOPIC-value or TOPIC-key exists when the input starts, the input is encoded from
+JSON with its latest schema. --match and --check see Avro and Protobuf records as JSON.
 
 Random broker faults hit one broker at a time, network faults drop or delay a client's requests and
-responses, and app faults kill, stop and pause instances. Each lasts a few seconds at most.
+responses, and app faults kill, stop and pause instances. Each lasts a few seconds at most. The app
+faults of even seeds start with a crash before the first commit. Those of odd seeds also reject a
+service's writes for a moment, with TOPIC_AUTHORIZATION_FAILED.
 
 A fault is ` + lab.FaultSyntax + `:
 
-  KIND     kill, power-loss, stop, pause, expire, isolate, disconnect or delay
+  KIND     kill, power-loss, stop, pause, expire, isolate, disconnect, delay or error
   TARGET   broker-N, controller, leader:TOPIC-PARTITION, app-N, or client for all other clients;
            with a POINT, also app or broker for the sender or the receiver of the request
   POINT    produce, fetch, commit, endtxn or rebalance
@@ -64,6 +86,10 @@ commits without waiting for its writes. Without "for", a fault lasts until the f
 stop sends an instance SIGTERM, and kill -9 after 10 s. expire is a pause during which an instance's
 group sessions expire. power-loss applies only to brokers. Without a POINT, disconnect closes all of
 the target's client connections.
+
+error responds with a Kafka error code, once or for a duration, as in "error app before produce with
+NOT_ENOUGH_REPLICAS for 2s". With "after", the broker has handled the request all the same. A service
+that then closes all its connections without exiting is restarted.
 
 The HTTP API takes application/json, and responds with the status or with {"error":TEXT}:
 
@@ -77,8 +103,8 @@ The exit status is 0 for a pass, 1 if the application fails or violates its guar
 error, 3 if the run is inconclusive (for example, the application or the cluster cannot start, or
 there is no progress), 4 for a bug in Odradek, and 130 if the test of a command is interrupted.
 
---json prints objects with a seed and a type: ready (bootstrap, api), event (at_ms, kind, who, text)
-and result (verdict, rule, error, record, story, counts, faults, simulated_ms, wall_ms).`
+--json prints objects with a seed and a type: ready (bootstrap, api, registry), event (at_ms, kind,
+who, text) and result (verdict, rule, error, record, story, counts, faults, simulated_ms, wall_ms).`
 
 // serveOptions are the flags and the command, as they were given.
 type serveOptions struct {

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/connection"
@@ -27,7 +28,11 @@ type appInstance struct {
 	quoted bool
 	// lastOutput quotes the latest process that has ended and had any output.
 	lastOutput string
+	startedAt  time.Time
 }
+
+// outdatedAfter is how long a process must run before the output of an earlier one explains nothing.
+const outdatedAfter = 10 * time.Second
 
 // Exited implements lab.Program.
 func (i *appInstance) Exited() (bool, error) {
@@ -46,6 +51,9 @@ func (i *appInstance) Exited() (bool, error) {
 // collectOutput waits for the latest process, and returns the lines to add to an error.
 func (i *appInstance) collectOutput() string {
 	tail := i.Tail()
+	if time.Since(i.startedAt) > outdatedAfter {
+		i.lastOutput = ""
+	}
 	if tail == "" || !i.quoted {
 		return ""
 	}
@@ -83,6 +91,7 @@ func (r *seedRun) launch(number int, p *bridge.Process) (lab.Program, error) {
 		return nil, err
 	}
 	i.Child = started
+	i.startedAt = time.Now()
 	return i, nil
 }
 
@@ -147,7 +156,7 @@ func (r *seedRun) explain(err error) error {
 	quoted := func(i *appInstance) bool {
 		return i.lastOutput != "" && strings.Contains(err.Error(), i.lastOutput)
 	}
-	if !slices.ContainsFunc(r.started, quoted) {
+	if !slices.ContainsFunc(r.started, quoted) && !errors.Is(err, lab.ErrUnfit) {
 		for _, i := range r.started {
 			err = fmt.Errorf("%w%s", err, i.lastOutput)
 		}

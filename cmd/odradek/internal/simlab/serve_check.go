@@ -25,7 +25,8 @@ func (r *seedRun) runSetup(ctx context.Context) error {
 	}
 	state, output, err := r.runShell(ctx, "setup", r.setup)
 	if err == nil && !state.Success() {
-		err = fmt.Errorf("the command of --setup has failed: %v%s", state, quote("it", output))
+		err = fmt.Errorf("the command of --setup has failed: %v%s", state,
+			quote("the command", output))
 	}
 	return lab.MarkInconclusive(err)
 }
@@ -88,7 +89,7 @@ func (r *seedRun) runShell(ctx context.Context, name, script string, variables .
 		return child.State(), child.Tail(), nil
 	case <-ctx.Done():
 		child.Kill()
-		return nil, "", fmt.Errorf("%w%s", context.Cause(ctx), quote("it", child.Tail()))
+		return nil, "", fmt.Errorf("%w%s", context.Cause(ctx), quote("the command", child.Tail()))
 	}
 }
 

@@ -41,6 +41,12 @@ func (s *serveSetup) parsePlan(ctx context.Context, c *cli.Console) error {
 		fmt.Fprintln(c.Err, "warning: without --output or --check, a pass shows only that the "+
 			"application consumes and commits its input")
 	}
+	// The topics exist before --setup runs.
+	for _, name := range s.plan.Topics() {
+		if !slices.ContainsFunc(s.newTopics, func(t topic) bool { return t.name == name }) {
+			s.newTopics = append(s.newTopics, topic{name, s.plan.Partitions})
+		}
+	}
 	s.time = s.plan.Duration
 	return nil
 }
