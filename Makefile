@@ -140,15 +140,19 @@ fmt-js:
 lint-js:
 	$(NPM) run lint
 
-# The Python examples. Needs Ruff and mypy, which .ci/servers installs.
+# The Python examples. Needs Ruff and mypy, which .ci/servers installs. mypy checks one directory at
+# a time, because several have a right.py.
 lint-python:
-	bin/_python/bin/ruff format --no-cache --diff examples/billing/python
-	bin/_python/bin/ruff check --no-cache examples/billing/python
-	bin/_python/bin/mypy --strict --cache-dir bin/_mypy examples/billing/python
+	bin/_python/bin/ruff format --no-cache --diff examples
+	bin/_python/bin/ruff check --no-cache examples
+	for dir in billing/python database aggregation ci; do \
+		bin/_python/bin/mypy --strict --cache-dir bin/_mypy examples/$$dir || exit; \
+	done
 
 # Needs actionlint, which .ci/servers installs.
 lint-workflows:
-	PATH="$$PATH:$(CURDIR)/bin/_actionlint/bin" actionlint
+	PATH="$$PATH:$(CURDIR)/bin/_actionlint/bin" actionlint .github/workflows/*.yml \
+		examples/ci/github-actions.yml
 
 # Fails if the exported Go API has changed incompatibly since RELEASED, unless the change is listed
 # in docs/api-exceptions.txt. apidiff itself exits with 0 whatever it finds.

@@ -72,7 +72,8 @@ var targetInputs = map[string]inputs{
 	"simtest": {tests: []string{"sim/simtest", "examples/billing", "cmd/seededtest"}},
 	"applications": {programs: []string{commandsDir + "sim", commandsDir + "simlab"},
 		tests: []string{"cmd/conformance/internal/applications"},
-		files: []string{"examples/billing/python", binaryDir + "/main.go"}},
+		files: []string{"examples/billing/python", "examples/database", "examples/aggregation",
+			"examples/ci", binaryDir + "/main.go"}},
 }
 
 // affectedSince returns the targets that the changes since a commit can affect, including

@@ -55,6 +55,7 @@ func TestAffectedTargets(t *testing.T) {
 		{name: "a page", edit: "docs/a.md"},
 		{name: "the build", edit: "go.sum", targets: all},
 		{name: "a Python example", edit: "examples/billing/python/a.py", targets: "applications"},
+		{name: "the pytest example", edit: "examples/ci/a.py", targets: "applications"},
 		{name: "a planted bug", edit: "docs/breaks/a.patch", targets: "museum"},
 		{name: "importers, but not those of tests", edit: "log/a.go",
 			packages: "broker client cmd/odradek live log", targets: "long-rest* deploy museum*"},

@@ -1,4 +1,4 @@
-"""Turns orders into invoices, with or without one of four classic bugs.
+"""Turns orders into invoices, with or without a classic bug.
 
     odradek sim serve --seeds 1-20 --jobs 5 --input orders --output invoices FLAGS \\
         -- python3 bugs.py EXAMPLE wrong
@@ -9,6 +9,12 @@ acks         acks=1
 idempotence  retries without idempotence                --expect exactly-once --instances 1
                                                         --faults broker,network
 transaction  offsets committed outside the transaction  --expect exactly-once
+delivery     a failed send is only logged
+reset        auto.offset.reset=latest
+commit       no commits
+position     commits that are one too low
+gap          waiting for each next offset
+isolation    reading aborted records                    --transactions aborted
 
 Any error ends the process. After a restart, it continues from the committed offsets.
 """
@@ -17,15 +23,19 @@ import argparse
 import faulthandler
 import json
 import os
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import Any
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer, TopicPartition
 
+Settings = dict[str, Any]
+Report = Callable[[KafkaError | None, Message], None]
 
-def flush(consumer: Consumer, wrong: bool) -> None:
+
+def flush(group: Settings, wrong: bool) -> None:
     """produce() only queues a record, and a crash loses the queue."""
     producer = Producer(cluster() | {"enable.idempotence": True})
-    consumer.subscribe(["orders"])
+    consumer = subscribe(group)
     for message in messages(consumer):
         bill(producer, message)
         if wrong:
@@ -35,22 +45,23 @@ def flush(consumer: Consumer, wrong: bool) -> None:
         consumer.commit(message=message)
 
 
-def acks(consumer: Consumer, wrong: bool) -> None:
+def acks(group: Settings, wrong: bool) -> None:
     """With acks=1, a leader acknowledges records that the next leader may not have."""
     producer = Producer(cluster() | {"acks": 1 if wrong else "all"})
-    consumer.subscribe(["orders"])
+    consumer = subscribe(group)
     for message in messages(consumer):
         bill(producer, message)
         producer.flush()
         consumer.commit(message=message)
 
 
-def idempotence(consumer: Consumer, wrong: bool) -> None:
+def idempotence(group: Settings, wrong: bool) -> None:
     """Without idempotence, the retry after a lost response writes a second copy.
 
     A crash or a rebalance would repeat records too, so one instance reads all partitions.
     """
     producer = Producer(cluster() | {"enable.idempotence": not wrong})
+    consumer = Consumer(group)
     partitions = consumer.list_topics("orders").topics["orders"].partitions
     consumer.assign([TopicPartition("orders", number) for number in partitions])
     for message in messages(consumer):
@@ -59,13 +70,13 @@ def idempotence(consumer: Consumer, wrong: bool) -> None:
         consumer.commit(message=message)
 
 
-def transaction(consumer: Consumer, wrong: bool) -> None:
+def transaction(group: Settings, wrong: bool) -> None:
     """A crash between a transaction and a separate offset commit repeats the transaction."""
     # With a stable ID, a restarted instance aborts the transaction that it left open.
     instance = os.environ["ODRADEK_SIM_INSTANCE"]
     producer = Producer(cluster() | {"transactional.id": f"billing-{instance}"})
     producer.init_transactions()
-    consumer.subscribe(["orders"])
+    consumer = subscribe(group)
     for message in messages(consumer):
         offsets = [position_after(message)]
         membership = consumer.consumer_group_metadata()
@@ -83,8 +94,86 @@ def transaction(consumer: Consumer, wrong: bool) -> None:
         faulthandler.cancel_dump_traceback_later()
 
 
+def delivery(group: Settings, wrong: bool) -> None:
+    """flush() also returns when a send has failed. Only the delivery report has the error."""
+    producer = Producer(cluster() | {"enable.idempotence": True})
+    consumer = subscribe(group)
+    for message in messages(consumer):
+        bill(producer, message, on_delivery=log if wrong else check)
+        producer.flush()
+        consumer.commit(message=message)
+
+
+def reset(group: Settings, wrong: bool) -> None:
+    """With "latest", the default, a crash before a partition's first commit skips its records."""
+    producer = Producer(cluster() | {"enable.idempotence": True})
+    consumer = subscribe(group | {"auto.offset.reset": "latest" if wrong else "earliest"})
+    for message in messages(consumer):
+        bill(producer, message)
+        producer.flush()
+        consumer.commit(message=message)
+
+
+def commit(group: Settings, wrong: bool) -> None:
+    """Without commits, each restart and each rebalance repeats the whole topic."""
+    producer = Producer(cluster() | {"enable.idempotence": True})
+    consumer = subscribe(group)
+    for message in messages(consumer):
+        bill(producer, message)
+        producer.flush()
+        if not wrong:
+            consumer.commit(message=message)
+
+
+def position(group: Settings, wrong: bool) -> None:
+    """A committed offset is that of the next record. One less repeats a record at each restart."""
+    producer = Producer(cluster() | {"enable.idempotence": True})
+    consumer = subscribe(group)
+    for message in messages(consumer):
+        bill(producer, message)
+        producer.flush()
+        committed = position_after(message)
+        if wrong:
+            committed.offset -= 1
+        consumer.commit(offsets=[committed], asynchronous=False)
+
+
+def gap(group: Settings, wrong: bool) -> None:
+    """Transaction markers and compaction leave gaps, so the next offset may never arrive."""
+    producer = Producer(cluster() | {"enable.idempotence": True})
+    expected: dict[int, int] = {}
+    consumer = Consumer(group)
+    consumer.subscribe(["orders"], on_assign=lambda *_: expected.clear())
+    for message in messages(consumer):
+        after = position_after(message)
+        is_next = after.partition not in expected or expected[after.partition] == message.offset()
+        if wrong and not is_next:
+            continue
+        expected[after.partition] = after.offset
+        bill(producer, message)
+        producer.flush()
+        consumer.commit(message=message)
+
+
+def isolation(group: Settings, wrong: bool) -> None:
+    """With read_uncommitted, the Java client's default, aborted orders are billed too."""
+    producer = Producer(cluster() | {"enable.idempotence": True})
+    level = "read_uncommitted" if wrong else "read_committed"
+    consumer = subscribe(group | {"isolation.level": level})
+    for message in messages(consumer):
+        bill(producer, message)
+        producer.flush()
+        consumer.commit(message=message)
+
+
 def cluster() -> dict[str, str]:
     return {"bootstrap.servers": os.environ["ODRADEK_BOOTSTRAP"]}
+
+
+def subscribe(group: Settings) -> Consumer:
+    consumer = Consumer(group)
+    consumer.subscribe(["orders"])
+    return consumer
 
 
 def messages(consumer: Consumer) -> Iterator[Message]:
@@ -95,15 +184,20 @@ def messages(consumer: Consumer) -> Iterator[Message]:
             yield message
 
 
-def bill(producer: Producer, message: Message) -> None:
-    order = json.loads(message.value() or b"")
-    invoice = json.dumps({"order": order["id"], "total": order["amount"]})
-    producer.produce("invoices", invoice, message.key(), on_delivery=check)
-
-
 def check(error: KafkaError | None, _: Message) -> None:
     if error:
         raise KafkaException(error)
+
+
+def log(error: KafkaError | None, _: Message) -> None:
+    if error:
+        print("cannot send an invoice:", error, flush=True)
+
+
+def bill(producer: Producer, message: Message, on_delivery: Report = check) -> None:
+    order = json.loads(message.value() or b"")
+    invoice = json.dumps({"order": order["id"], "total": order["amount"]})
+    producer.produce("invoices", invoice, message.key(), on_delivery=on_delivery)
 
 
 def position_after(message: Message) -> TopicPartition:
@@ -113,7 +207,9 @@ def position_after(message: Message) -> TopicPartition:
 
 
 def main() -> None:
-    examples = {run.__name__: run for run in (flush, acks, idempotence, transaction)}
+    producing = [flush, acks, idempotence, transaction, delivery]
+    consuming = [reset, commit, position, gap, isolation]
+    examples = {run.__name__: run for run in producing + consuming}
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
@@ -127,7 +223,7 @@ def main() -> None:
         "auto.offset.reset": "earliest",
         "enable.auto.commit": False,
     }
-    examples[args.example](Consumer(cluster() | group), args.version == "wrong")
+    examples[args.example](cluster() | group, args.version == "wrong")
 
 
 if __name__ == "__main__":
