@@ -35,7 +35,7 @@ func TestClients(t *testing.T) {
 	faults := []*regexp.Regexp{appCrash, brokerFault}
 	for _, c := range []client{
 		// The JVM restarts slowly, so it needs longer to meet as many faults.
-		{"java", strict + "--match value --time 30s", buildJava(t), protocols, faults},
+		{"java", strict + "--match value --time 30s", buildJava(t, "Copy"), protocols, faults},
 		{"python", strict + "--match json:id=json:order",
 			example(t, "bugs.py transaction right --group-protocol"), protocols, faults},
 		{"kcat", "--topic lines --faults broker,network --time 15s --timeout 5m",
@@ -81,8 +81,8 @@ func kcatProtocols(t *testing.T) []string {
 	return []string{"classic", "consumer"}
 }
 
-// buildJava compiles Copy.java, and returns the command that runs it.
-func buildJava(t *testing.T) []string {
+// buildJava compiles a class in testdata, and returns the command that runs it.
+func buildJava(t *testing.T, class string) []string {
 	suite.NoError(t, tools.InstallJDK(t.Context()))
 	dir := t.TempDir()
 	jars := os.Getenv(tools.ClassPathVariable)
@@ -91,10 +91,11 @@ func buildJava(t *testing.T) []string {
 		root := filepath.Dir(run(t, "go", "env", "GOMOD"))
 		jars = strings.TrimSpace(run(t, filepath.Join(root, ".ci", "kafka")))
 	}
-	run(t, "javac", "-proc:none", "-cp", jars, "-d", dir, "testdata/Copy.java")
-	// The options shorten the JVM's startup, which each crash repeats.
+	run(t, "javac", "-proc:none", "-cp", jars, "-d", dir, "testdata/"+class+".java")
+	// The options shorten the JVM's startup, which each crash repeats. A crash also leaves a copy of
+	// RocksDB's library in the temporary directory.
 	return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData",
-		"-cp", dir + ":" + jars, "Copy"}
+		"-Djava.io.tmpdir=" + dir, "-cp", dir + ":" + jars, class}
 }
 
 func run(t *testing.T, program string, args ...string) string {

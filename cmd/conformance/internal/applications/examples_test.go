@@ -2,8 +2,6 @@ package applications
 
 import (
 	"fmt"
-	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -11,7 +9,7 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-const examplesDir = "../../../../examples/billing/python"
+const examplesDir = "../../../../examples"
 
 // bug is a pair of examples.
 type bug struct {
@@ -56,8 +54,7 @@ func TestExamples(t *testing.T) {
 		wrong := example(t, fmt.Sprintf(b.command, "wrong"))
 		t.Run(b.name+"/wrong", func(t *testing.T) {
 			t.Parallel()
-			results := serve(t, 1, "--seeds 1-20 "+flags, wrong).results
-			b.expectViolation(t, results[len(results)-1])
+			b.expectViolation(t, serve(t, 1, "--seeds 1-20 "+flags, wrong).last())
 		})
 		right := example(t, fmt.Sprintf(b.command, "right"))
 		t.Run(b.name+"/right", func(t *testing.T) {
@@ -68,22 +65,61 @@ func TestExamples(t *testing.T) {
 	}
 }
 
+// TestOffsetAndErrorBugs has the rest of bugs.py. Each right version runs only the seed that has
+// found the wrong one.
+func TestOffsetAndErrorBugs(t *testing.T) {
+	needBinary(t)
+	suite.LongOnly(t)
+	// These bugs need no fault.
+	const calm = "--faults none --time 2s --timeout 10s --settle 2s"
+	const seeds = "--seeds 1-10 --jobs 5 --settle 2s"
+	for _, b := range []bug{
+		{name: "delivery", rule: "at-least-once", flags: seeds,
+			story: []string{"sends its output" + then + "commits offset", "never written"}},
+		{name: "reset", rule: "at-least-once", flags: seeds,
+			story: []string{"auto.offset.reset=latest", "never written"}},
+		{name: "commit", rule: "commits-reach-the-end", flags: calm, story: []string{"finds no commit"}},
+		{name: "position", rule: "commits-reach-the-end", flags: calm,
+			story: []string{"finds no commit"}},
+		{name: "isolation", rule: "read-committed", flags: calm + " --transactions aborted",
+			story: []string{"aborts the transaction", "read_uncommitted", "finds its output"}},
+	} {
+		wrong := example(t, "bugs.py "+b.name+" wrong")
+		right := example(t, "bugs.py "+b.name+" right")
+		t.Run(b.name, func(t *testing.T) {
+			t.Parallel()
+			result := serve(t, 1, topics+b.flags, wrong).last()
+			b.expectViolation(t, result)
+			flags := strings.Replace(b.flags, seeds, fmt.Sprint("--seed ", result.Seed), 1)
+			serve(t, 0, topics+flags, right)
+		})
+	}
+	wrong := example(t, "bugs.py gap wrong")
+	right := example(t, "bugs.py gap right")
+	t.Run("gap", func(t *testing.T) {
+		t.Parallel()
+		expectText(t, serve(t, 3, topics+calm, wrong).last().Error, "no progress", "offsets have a gap")
+		serve(t, 0, topics+calm, right)
+	})
+}
+
 func (b bug) expectViolation(t *testing.T, result line) {
 	if result.Verdict != "fail" || result.Rule != b.rule {
 		t.Errorf("got %s with the rule %q, want a violation of %s", result.Verdict, result.Rule, b.rule)
 	}
-	for _, pattern := range b.story {
-		if !regexp.MustCompile(pattern).MatchString(format(result.Story)) {
-			t.Errorf("the story does not match %s", pattern)
-		}
-	}
+	expectText(t, format(result.Story), b.story...)
 }
 
-// example returns the command line for a script and its arguments. It installs confluent-kafka if
-// necessary, so parallel tests must not call it.
+// example is like pythonCommand, for a script in examples/billing/python.
 func example(t *testing.T, command string) []string {
+	return pythonCommand(t, examplesDir+"/billing/python/"+command)
+}
+
+// pythonCommand returns the command line for a script and its arguments. It installs
+// confluent-kafka if necessary, so parallel tests must not call it.
+func pythonCommand(t *testing.T, command string) []string {
 	words := strings.Fields(command)
-	python, err := tools.InstallPythonSerializers(t.Context(), filepath.Join(examplesDir, words[0]))
+	python, err := tools.InstallPythonSerializers(t.Context(), words[0])
 	suite.NoError(t, err)
 	return append(python, words[1:]...)
 }

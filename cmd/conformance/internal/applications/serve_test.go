@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -52,11 +53,12 @@ func needBinary(t *testing.T) {
 }
 
 // serve runs an application under `odradek sim serve`, which must exit with the given status.
-func serve(t *testing.T, status int, flags string, application []string) outcome {
+// Unlike flags, the arguments in more may contain spaces.
+func serve(t *testing.T, status int, flags string, application []string, more ...string) outcome {
 	t.Helper()
 	appLog := filepath.Join(t.TempDir(), "app.log")
 	args := slices.Concat([]string{"sim", "serve", "--json", "--port", "0", "--app-log", appLog},
-		strings.Fields(flags), []string{"--"}, application)
+		strings.Fields(flags), more, []string{"--"}, application)
 	var stdout bytes.Buffer
 	command := exec.Command(os.Getenv(binaryVariable), args...)
 	command.Stdout = &stdout
@@ -105,6 +107,9 @@ func (o outcome) expectPasses(t *testing.T, seeds int) {
 	}
 }
 
+// last returns the result that has decided the exit status.
+func (o outcome) last() line { return o.results[len(o.results)-1] }
+
 // format returns a line for each event.
 func format(events []event) string {
 	var b strings.Builder
@@ -112,4 +117,13 @@ func format(events []event) string {
 		fmt.Fprintf(&b, "%6d ms %s: %s\n", e.AtMs, e.Who, e.Text)
 	}
 	return b.String()
+}
+
+func expectText(t *testing.T, text string, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		if !regexp.MustCompile(pattern).MatchString(text) {
+			t.Errorf("%s does not match:\n%s", pattern, text)
+		}
+	}
 }

@@ -76,6 +76,20 @@ func InstallPythonSerializers(ctx context.Context, script string) ([]string, err
 	return []string{"env", "PYTHONPATH=" + home, Python, "-S", script}, err
 }
 
+// InstallPythonRequirements installs the packages of a requirements.txt if they are missing. It
+// returns the directory for PYTHONPATH.
+func InstallPythonRequirements(ctx context.Context, path string) (string, error) {
+	if err := installPythonModule(ctx, "python3-pip", "pip"); err != nil {
+		return "", err
+	}
+	requirements, err := os.ReadFile(path)
+	if err != nil {
+		return "", err
+	}
+	return installCached(ctx, string(requirements), Python, "-m", "pip", "install", "--quiet",
+		"--no-compile", "--requirement", path, "--target")
+}
+
 func installNodePackages(ctx context.Context, script string, packages ...string) ([]string, error) {
 	if !Exists("node") || !Exists("npm") {
 		return nil, fmt.Errorf("%s: node or npm not found in PATH", packages[0])
