@@ -213,15 +213,17 @@ func (d *drawer) appFault(l *lane) (Fault, bool) {
 	return f, true
 }
 
-// rejection fails the writes of a service for a moment. No client retries after its code, which does
-// not blame the record: an application may rightly discard one that is too large or invalid.
+// rejection fails the writes of a service for a moment. Clients retry after neither code. Neither
+// blames the record, because an application may rightly discard an invalid one. After the first,
+// librdkafka also refuses the next records, which ends some applications before they commit.
 func (d *drawer) rejection(l *lane) (Fault, bool) {
 	if d.producer == nil {
 		return Fault{}, false
 	}
-	return Fault{Kind: faultspec.Error, Target: d.producer.Name, Point: faultspec.Produce,
-		Code: kafka.ErrTopicAuthorizationFailed,
-		For:  l.between(200*time.Millisecond, 500*time.Millisecond)}, true
+	f := Fault{Kind: faultspec.Error, Target: d.producer.Name, Point: faultspec.Produce}
+	f.For = l.between(200*time.Millisecond, 500*time.Millisecond)
+	f.Code = pick(l, kafka.ErrTopicAuthorizationFailed, kafka.ErrUnknownServerError)
+	return f, true
 }
 
 func (d *drawer) brokerFault(l *lane) (Fault, bool) {

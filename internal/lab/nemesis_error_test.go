@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -47,7 +48,7 @@ func TestErrorHitsOneRequestOrAPeriod(t *testing.T) {
 				if errors.Is(err, kerr.InvalidRecord) != (i < c.failed) {
 					t.Errorf("%s: record %d: %v", c.fault, i, err)
 				}
-				time.Sleep(time.Second)
+				suite.NoError(t, r.Cluster.Wait(t.Context(), time.Second, nil))
 			}
 			r.Cluster.Do(func() {
 				if _, end, _ := r.Cluster.LogEnd("t", 0); int(end) != c.stored {
@@ -87,18 +88,16 @@ type copier struct {
 	cancel func()
 }
 
-func launchCopier(_ int, p *bridge.Process) (Program, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		client := clientOf(p, kgo.ConsumeTopics("t"))
-		defer client.Close()
-		defer context.AfterFunc(ctx, client.Close)()
-		for client.ProduceSync(ctx, kgo.StringRecord("a")).FirstErr() == nil {
-			client.PollFetches(ctx)
-			time.Sleep(100 * time.Millisecond)
+func (c copier) run(cluster *bridge.Cluster, p *bridge.Process) {
+	client := clientOf(p, kgo.ConsumeTopics("t"))
+	defer client.Close()
+	defer context.AfterFunc(c.ctx, client.Close)() // a write in flight ignores its context
+	for client.ProduceSync(c.ctx, kgo.StringRecord("a")).FirstErr() == nil {
+		client.PollFetches(c.ctx)
+		if cluster.Wait(c.ctx, 100*time.Millisecond, nil) != nil {
+			return
 		}
-	}()
-	return copier{ctx, cancel}, nil
+	}
 }
 
 func (c copier) Kill()                 { c.cancel() }
@@ -114,12 +113,19 @@ func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (st
 		r := suite.Must(Start(Config{Cluster: bridge.Config{Seed: seed, Nodes: 1}, Faults: faults,
 			OnEvent: func(e bridge.Event) { events.WriteString(e.String() + "\n") }}))
 		suite.NoError(t, r.Cluster.CreateTopic(t.Context(), "t", 1))
-		suite.Must(r.StartApp(App{Name: "app", Instances: 1, Launch: launchCopier, Finite: finite}))
+		var running sync.WaitGroup
+		defer running.Wait()
+		launch := func(_ int, p *bridge.Process) (Program, error) {
+			var c copier
+			c.ctx, c.cancel = context.WithCancel(t.Context())
+			running.Go(func() { c.run(r.Cluster, p) })
+			return c, nil
+		}
+		suite.Must(r.StartApp(App{Name: "app", Instances: 1, Launch: launch, Finite: finite}))
 		suite.NoError(t, r.Cluster.Wait(t.Context(), time.Second, nil))
 		suite.NoError(t, r.StartFaults())
 		suite.NoError(t, r.Cluster.Wait(t.Context(), 10*time.Second, nil))
 		script = r.Close(nil).Script
-		time.Sleep(time.Minute) // the clients close
 	})
 	return events.String(), script
 }
@@ -145,7 +151,8 @@ func TestOnlyServicesWithAppFaultsHaveRejections(t *testing.T) {
 		{classes: NetworkFaults | BrokerFaults},
 	} {
 		_, script := runCopier(t, 1, NemesisConfig{Classes: c.classes}, c.finite)
-		if slices.ContainsFunc(script, func(f Fault) bool { return f.Kind == faultspec.Error }) != c.want {
+		rejects := slices.ContainsFunc(script, func(f Fault) bool { return f.Kind == faultspec.Error })
+		if rejects != c.want {
 			t.Errorf("%+v: the faults are %v", c, script)
 		}
 	}

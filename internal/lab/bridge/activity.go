@@ -79,7 +79,7 @@ func (p *Process) Activity() string {
 		return ""
 	}
 	now := c.Now()
-	links := slices.DeleteFunc(slices.Concat(c.dials, c.links), func(l *link) bool { return !p.uses(l) })
+	links := slices.DeleteFunc(slices.Clone(c.links), func(l *link) bool { return !p.uses(l) })
 	if x := oldestOverdue(links, now); x != nil {
 		return fmt.Sprintf("has waited %ds for %s to respond to %s", (now-x.sentAt)/time.Second,
 			x.Broker.Name(), kmsg.NameForKey(x.key))
