@@ -81,8 +81,8 @@ func TestErrorReachesAnIdleFetchSession(t *testing.T) {
 	})
 }
 
-// copier is a Program that reads and writes the topic "t". After an error, it closes its client but
-// does not exit.
+// copier is a Program that reads and writes the topic "t". After an error it gives up, but does
+// not exit. It closes its client only after TOPIC_AUTHORIZATION_FAILED.
 type copier struct {
 	ctx    context.Context
 	cancel func()
@@ -92,11 +92,16 @@ func (c copier) run(cluster *bridge.Cluster, p *bridge.Process) {
 	client := clientOf(p, kgo.ConsumeTopics("t"))
 	defer client.Close()
 	defer context.AfterFunc(c.ctx, client.Close)() // a write in flight ignores its context
-	for client.ProduceSync(c.ctx, kgo.StringRecord("a")).FirstErr() == nil {
-		client.PollFetches(c.ctx)
-		if cluster.Wait(c.ctx, 100*time.Millisecond, nil) != nil {
-			return
+	var err error
+	for err == nil {
+		if err = client.ProduceSync(c.ctx, kgo.StringRecord("a")).FirstErr(); err == nil {
+			client.PollFetches(c.ctx)
+			err = cluster.Wait(c.ctx, 100*time.Millisecond, nil)
 		}
+	}
+	if !errors.Is(err, kerr.TopicAuthorizationFailed) {
+		client.PauseFetchTopics("t")
+		<-c.ctx.Done()
 	}
 }
 
@@ -105,7 +110,7 @@ func (c copier) Terminate()            { c.cancel() }
 func (c copier) Pause(bool)            {}
 func (c copier) Exited() (bool, error) { return c.ctx.Err() != nil, nil }
 
-// runCopier returns the events of a copier that has faults for 10 seconds, and the faults.
+// runCopier returns the events of a copier that has faults for 20 seconds, and the faults.
 func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (string, []Fault) {
 	var events strings.Builder
 	var script []Fault
@@ -124,19 +129,28 @@ func runCopier(t *testing.T, seed uint64, faults NemesisConfig, finite bool) (st
 		suite.Must(r.StartApp(App{Name: "app", Instances: 1, Launch: launch, Finite: finite}))
 		suite.NoError(t, r.Cluster.Wait(t.Context(), time.Second, nil))
 		suite.NoError(t, r.StartFaults())
-		suite.NoError(t, r.Cluster.Wait(t.Context(), 10*time.Second, nil))
+		suite.NoError(t, r.Cluster.Wait(t.Context(), 20*time.Second, nil))
 		script = r.Close(nil).Script
 	})
 	return events.String(), script
 }
 
-func TestServiceThatClosesItsClientsIsRestarted(t *testing.T) {
-	fault := suite.Must(ParseFault("error app before produce with TOPIC_AUTHORIZATION_FAILED"))
-	for finite, starts := range map[bool]int{false: 2, true: 1} {
-		events, _ := runCopier(t, 1, NemesisConfig{Script: []Fault{fault}}, finite)
-		explained := strings.Contains(events, "has had no connection for 2s")
-		if strings.Count(events, "starts\n") != starts || explained == finite {
-			t.Errorf("finite is %v, and the events are:\n%s", finite, events)
+func TestServiceThatGivesUpIsRestarted(t *testing.T) {
+	for _, c := range []struct {
+		code   string
+		finite bool
+		starts int
+		reason string
+	}{
+		{code: "TOPIC_AUTHORIZATION_FAILED", starts: 2, reason: "has had no connection for 2s"},
+		{code: "INVALID_RECORD", starts: 2, reason: "has sent no request for 6s"},
+		{code: "TOPIC_AUTHORIZATION_FAILED", finite: true, starts: 1},
+		{code: "NOT_ENOUGH_REPLICAS", starts: 1},
+	} {
+		fault := suite.Must(ParseFault("error app before produce with " + c.code))
+		events, _ := runCopier(t, 1, NemesisConfig{Script: []Fault{fault}}, c.finite)
+		if strings.Count(events, "starts\n") != c.starts || !strings.Contains(events, c.reason) {
+			t.Errorf("%+v: the events are:\n%s", c, events)
 		}
 	}
 }

@@ -16,8 +16,10 @@ const (
 	lingerTime = 50 * time.Millisecond
 	// gracePeriod is how long a process may take to shut down before it is killed.
 	gracePeriod = 10 * time.Second
-	// livenessTimeout is how long a service may have no connection after an injected error.
-	livenessTimeout = 2 * time.Second
+	// After an injected error, a service may have no connection for unconnectedMax, and send nothing
+	// for silenceMax. The latter exceeds the default heartbeat intervals.
+	unconnectedMax = 2 * time.Second
+	silenceMax     = 6 * time.Second
 )
 
 // Instance is one copy of an application, across its restarts.
@@ -47,8 +49,9 @@ type Instance struct {
 	exitedAt time.Duration
 	// failedAt is the time of LastErr.
 	failedAt time.Duration
-	// liveAt is when the process last passed probeLiveness.
-	liveAt time.Duration
+	// exemptAt is when probeLiveness last did not apply. connectedAt is that time, or when the process
+	// last had a connection.
+	exemptAt, connectedAt time.Duration
 }
 
 // Running reports whether the instance has a process that has not been told to end.
@@ -135,19 +138,30 @@ func (i *Instance) tick() {
 	}
 }
 
-// probeLiveness restarts a service that has closed its clients after an injected error, but has not
-// exited. A Kafka Streams application does that by default.
+// probeLiveness restarts a service that has given up after an injected error, but has not exited.
+// By default, Kafka Streams closes all its clients, and KafkaJS stops its consumer.
 func (i *Instance) probeLiveness(now time.Duration) {
 	p := i.Process
-	if p.InjectedError == kafka.None || p.Paused() || p.HasConnection() {
-		i.liveAt = now
+	if p.InjectedError == kafka.None || p.Paused() {
+		i.connectedAt = now
+		i.exemptAt = now
 		return
 	}
-	if now-i.liveAt >= livenessTimeout {
-		i.emit(bridge.Exit, fmt.Sprintf("is stopped for a restart: it has received %v, and has had no "+
-			"connection for %v", p.InjectedError, livenessTimeout))
-		i.Terminate()
+	if p.HasConnection() {
+		i.connectedAt = now
 	}
+	var symptom string
+	switch {
+	case now-i.connectedAt >= unconnectedMax:
+		symptom = fmt.Sprint("has had no connection for ", unconnectedMax)
+	case now-i.exemptAt >= silenceMax && p.Silent(silenceMax):
+		symptom = fmt.Sprint("has sent no request for ", silenceMax)
+	default:
+		return
+	}
+	i.emit(bridge.Exit, fmt.Sprintf("is stopped for a restart: it has received %v, and %s",
+		p.InjectedError, symptom))
+	i.Terminate()
 }
 
 func (i *Instance) launch() error {

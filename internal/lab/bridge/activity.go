@@ -109,6 +109,15 @@ func (p *Process) Activity() string {
 		(now-last.sentAt)/time.Second)
 }
 
+// Silent reports whether a live process has no pending request, and has sent none for the given
+// time.
+func (p *Process) Silent(d time.Duration) bool {
+	c := p.cluster.Load()
+	isRecent := func(call *call) bool { return c.Now()-call.sentAt < d }
+	isWaiting := func(l *link) bool { return p.uses(l) && (l.conn == nil || len(l.pending) > 0) }
+	return !slices.ContainsFunc(p.calls, isRecent) && !slices.ContainsFunc(c.links, isWaiting)
+}
+
 // oldestOverdue returns the oldest request whose response is overdue, or nil. A broker responds in
 // order, so only the first request of a connection counts.
 func oldestOverdue(links []*link, now time.Duration) (oldest *Exchange) {
