@@ -339,7 +339,7 @@ conformance: binary
 	$(GO) run ./cmd/conformance -binary "$(CURDIR)/bin/odradek"
 
 TEST_APPLICATIONS = ODRADEK_BIN="$(CURDIR)/bin/odradek" .ci/unskipped $(GO) test \
-	./cmd/conformance/internal/applications -parallel 3 -timeout 20m
+	./cmd/conformance/internal/applications -parallel 4 -timeout 20m
 
 # Runs the Python examples, kcat and a Java application against `odradek sim serve`.
 applications: binary

@@ -98,7 +98,7 @@ func TestOffsetAndErrorBugs(t *testing.T) {
 	right := example(t, "bugs.py gap right")
 	t.Run("gap", func(t *testing.T) {
 		t.Parallel()
-		expectText(t, serve(t, 3, topics+calm, wrong).last().Error, "no progress", "offsets have a gap")
+		expectText(t, serve(t, 3, topics+calm, wrong).last().Error, "no progress", "marker.* gap")
 		serve(t, 0, topics+calm, right)
 	})
 }
