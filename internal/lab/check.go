@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"odradek/internal/lab/bridge"
@@ -32,7 +31,7 @@ func (r *Run) Check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if _, violated := errors.AsType[*Violation](err); violated || err == nil {
 		return err
 	}
-	if !errors.Is(err, ErrUnfit) {
+	if !r.checked { // a verdict has its own explanation
 		err = r.withExits(err)
 	}
 	return MarkInconclusive(err)
@@ -65,68 +64,50 @@ func (r *Run) check(ctx context.Context, plan *PipelinePlan, app App, user UserC
 	if err := test.Drain(ctx); err != nil {
 		return err
 	}
-	r.Cluster.Do(func() { test.noteActivity(instances) })
-	in, out, err := r.stopAndRead(ctx, test)
+	r.Cluster.Do(func() { test.noteActivity(instances, r.failingInstance()) })
+	// A clean shutdown flushes any output that the application has buffered.
+	if err := r.StopApps(ctx); err != nil {
+		return err
+	}
+	if err := r.Cluster.Wait(ctx, markerWait, nil); err != nil {
+		return err
+	}
+	return cmp.Or(r.judge(ctx, test, user), unrecovered, unexposed)
+}
+
+// judge checks the result of an application that has stopped.
+func (r *Run) judge(ctx context.Context, test *pipelineTest, user UserCheck) error {
+	in, out, err := test.ReadAll(ctx)
 	if err != nil {
 		return err
 	}
 	r.checked = true
-	if plan.comparesTopics() {
-		err = r.compare(ctx, test, out, instances)
+	if test.plan.comparesTopics() {
+		err = r.Do(func() (err error) {
+			r.counts, err = test.judge(out)
+			return err
+		})
 	} else {
 		err = r.askUser(test, in, out, user)
 	}
-	return cmp.Or(err, unrecovered, unexposed)
-}
-
-// stopAndRead reads the topics after a clean shutdown, which flushes any output that the
-// application has buffered.
-func (r *Run) stopAndRead(ctx context.Context, test *pipelineTest) (in, out *scan, err error) {
-	if err := r.StopApps(ctx); err != nil {
-		return nil, nil, err
-	}
-	if err := r.Cluster.Wait(ctx, markerWait, nil); err != nil {
-		return nil, nil, err
-	}
-	return test.ReadAll(ctx)
-}
-
-// compare runs the built-in check. It restarts the application if a loss may be a filter.
-func (r *Run) compare(ctx context.Context, test *pipelineTest, out *scan,
-	instances []*Instance) error {
-	var verdict error
-	var p *probe
-	r.Cluster.Do(func() {
-		r.counts, verdict = test.judge(out)
-		if v, ok := errors.AsType[*Violation](verdict); ok && v.Rule == string(test.plan.Expect) {
-			p = test.newProbe(out)
-		}
-		if p != nil {
-			r.restartApps()
-		}
-	})
-	if p == nil {
-		return verdict
-	}
-	err := r.awaitRecovery(ctx, test.plan, test, instances)
-	if err == nil {
-		err = p.Run(ctx)
-	}
-	if err == nil {
-		_, out, err = r.stopAndRead(ctx, test)
-	}
 	if err != nil {
-		return fmt.Errorf("records have no output, and the test for a filter has failed: %w", err)
+		return err
 	}
-	return cmp.Or(r.Do(func() error { return p.checkFit(out) }), verdict)
+	return r.Do(func() (err error) {
+		r.warning, err = test.checkCommits()
+		return err
+	})
 }
 
-// askUser runs the user's check, if there is one, and then checks the commits.
+// askUser runs the user's check, if there is one.
 func (r *Run) askUser(test *pipelineTest, in, out *scan, user UserCheck) error {
 	var input, output []StoredRecord
 	err := r.Do(func() error {
-		if last := test.unfetched(); last != nil {
-			return test.stall(cmp.Or(test.uncommitted(), last), "it has not consumed the whole input")
+		if next := test.unfetched(); next != nil {
+			if backlogs := test.backlogs(); backlogs != nil {
+				next = backlogs[0].first
+			}
+			return test.stall(next, "it has not consumed the whole input")
 		}
 		if user != nil {
 			r.notify("running the check")
@@ -139,7 +120,7 @@ func (r *Run) askUser(test *pipelineTest, in, out *scan, user UserCheck) error {
 			return r.Do(func() error { return test.explainFailure(failure) })
 		}
 	}
-	return cmp.Or(err, r.Do(test.checkCommits))
+	return cmp.Or(err, r.Do(test.checkIsolation))
 }
 
 // awaitConsumers waits until the application is consuming, so that neither its startup time nor
@@ -262,23 +243,23 @@ func checkConnected(instances []*Instance) error {
 	return nil
 }
 
-// withExits adds the last error of the instance that has exited most often, a likely cause. An exit
-// during the faults is not one, once the instance has recovered.
+// failingInstance returns the instance that has exited most often, or nil. Exits during the faults
+// do not count once an instance has recovered. It requires the lock.
+func (r *Run) failingInstance() *Instance {
+	failing := slices.DeleteFunc(slices.Clone(r.Apps.Instances), func(i *Instance) bool {
+		return i.Exits == 0 || i.failedAt < r.healedAt
+	})
+	if len(failing) == 0 {
+		return nil
+	}
+	return slices.MaxFunc(failing, func(a, b *Instance) int { return a.Exits - b.Exits })
+}
+
+// withExits adds the last error of a failing instance, a likely cause.
 func (r *Run) withExits(err error) error {
 	r.Cluster.Do(func() {
-		failing := slices.DeleteFunc(slices.Clone(r.Apps.Instances), func(i *Instance) bool {
-			return i.Exits == 0 || i.failedAt < r.healedAt
-		})
-		if len(failing) == 0 {
-			return
-		}
-		i := slices.MaxFunc(failing, func(a, b *Instance) int { return a.Exits - b.Exits })
-		separator := "; "
-		if strings.Contains(err.Error(), "\n") {
-			separator = "\n"
-		}
-		if !errors.Is(err, i.LastErr) {
-			err = fmt.Errorf("%w%s%s", err, separator, i.ExitSummary())
+		if i := r.failingInstance(); i != nil && !errors.Is(err, i.LastErr) {
+			err = fmt.Errorf("%w; %s", err, i.ExitSummary())
 		}
 	})
 	return err

@@ -86,7 +86,7 @@ func newDrawer(n *Nemesis, seed uint64, classes FaultClasses) *drawer {
 		// These are app faults because a correct application may exit. Without that class, it may rely
 		// on never being restarted.
 		add("writes", lane{class: AppFaults, draw: d.rejection,
-			gapMin: 3 * time.Second, gapMax: 7 * time.Second})
+			gapMin: time.Second, gapMax: 7 * time.Second})
 	}
 	return d
 }

@@ -85,6 +85,8 @@ type input struct {
 	// sent an output for it.
 	fetches int
 	sent    bool
+	// isolated is set once it has been fetched other than with isolation.level=read_uncommitted.
+	isolated bool
 	// fansOut is set if one fetch has led to several outputs without a fault between them.
 	fansOut bool
 	// divertedTo is the last topic other than an output to which the record was sent, or "".
@@ -97,14 +99,23 @@ type input struct {
 // inputPartition is a partition of an input topic.
 type inputPartition struct {
 	topicPartition
-	inputs   []*input
-	producer producer
+	inputs []*input
+	// plain writes the batches that are not in a transaction. batches counts all that are fed.
+	plain, transactional producer
+	batches              int
+	lastCommit           commitStep
 	// fed and committed count the leading inputs that are acknowledged and committed.
 	fed, committed int
 	// consumer is the last process that has fetched from the partition, or nil.
 	consumer *bridge.Process
 	// fetchOffset is the offset in the consumer's last Fetch request.
 	fetchOffset int64
+}
+
+// commitStep is a successful commit.
+type commitStep struct {
+	step   *storyStep
+	offset int64
 }
 
 // startPipelineTest creates the topics of a test. isApp tells the application's processes from

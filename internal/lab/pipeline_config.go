@@ -25,6 +25,7 @@ type Transactions string
 
 // The ways to write the input. Transaction markers leave gaps between the records' offsets.
 const (
+	// CommittedTransactions writes one batch in three in a transaction.
 	CommittedTransactions Transactions = "committed"
 	// AbortedTransactions aborts the transactions of some records, which must then have no effect.
 	AbortedTransactions Transactions = "aborted"
@@ -78,9 +79,8 @@ type PipelineConfig struct {
 	// Duration is the length of the fault phase, over which the input is spread.
 	Duration time.Duration
 	// Timeout limits the wait for the application to start, and for it to make progress after the
-	// faults. Settle replaces it if the application has evidently skipped all missing records, or if
-	// no commit shows when it has finished. With ExactlyOnce, Settle is also the wait for late
-	// duplicates.
+	// faults. Settle replaces it if the application has evidently skipped all missing records. Settle is
+	// also the wait for late duplicates with ExactlyOnce, and for late effects with UserCheck.
 	Timeout, Settle time.Duration
 }
 

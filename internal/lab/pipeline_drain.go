@@ -3,7 +3,6 @@ package lab
 import (
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"odradek/internal/lab/bridge"
@@ -14,20 +13,11 @@ const (
 	scanInterval = 250 * time.Millisecond
 	// reportInterval is the time between two progress messages.
 	reportInterval = 5 * time.Second
-	// quietTime lets an application finish a record whose offset an automatic commit has passed.
-	quietTime = time.Second
 )
 
 // Drain feeds the last records, and waits until the application has finished or makes no more
 // progress. The faults must have ended.
 func (t *pipelineTest) Drain(ctx context.Context) error {
-	return t.await(ctx, t.idleLimit)
-}
-
-// await follows the output until there has been no progress for as long as limit returns, together
-// with what it is waiting for.
-func (t *pipelineTest) await(ctx context.Context,
-	limit func(out *scan) (time.Duration, string)) error {
 	return t.cluster.Call(ctx, "wait for the application", func(cl bridge.Client) error {
 		t.healed = true
 		t.progressAt = t.cluster.Now()
@@ -43,9 +33,10 @@ func (t *pipelineTest) await(ctx context.Context,
 				t.progressAt = now
 			}
 			t.waited = now - t.progressAt
-			patience, awaited := limit(out)
+			patience, awaited := t.idleLimit(out)
 			if t.checkFed() != nil {
 				patience = max(t.plan.Timeout, DefaultTimeout)
+				awaited = "the input topics to accept the last records"
 			}
 			if t.waited >= patience {
 				return t.checkFed()
@@ -63,28 +54,36 @@ func (t *pipelineTest) await(ctx context.Context,
 
 // idleLimit returns how long to wait for progress, and for what.
 func (t *pipelineTest) idleLimit(out *scan) (time.Duration, string) {
-	compares := t.plan.comparesTopics()
-	if missing := t.expected - out.distinct; compares && missing > 0 {
+	if !t.plan.comparesTopics() {
+		return t.userLimit()
+	}
+	if missing := t.expected - out.distinct; missing > 0 {
 		return t.missingLimit(out), fmt.Sprintf("the output of %d of %d records", missing, t.expected)
 	}
-	if in := t.unfetched(); in != nil && !compares {
+	backlogs := t.backlogs()
+	switch {
+	case t.wrongBacklog(backlogs) != nil:
+		return t.plan.Timeout, "commits: " + t.wrongBacklog(backlogs).String()
+	case backlogs != nil:
+		return t.plan.Settle, "commits: " + backlogs[0].String()
+	case t.plan.Expect == ExactlyOnce:
+		return t.plan.Settle, "" // duplicates can still come
+	}
+	return 0, ""
+}
+
+// userLimit is idleLimit for an application whose effects the simulator cannot see.
+func (t *pipelineTest) userLimit() (time.Duration, string) {
+	if in := t.unfetched(); in != nil {
 		return t.plan.Timeout, fmt.Sprintf("the application to fetch the end of %v", in.partition)
 	}
-	if in := t.uncommitted(); in != nil {
-		return t.plan.Timeout, fmt.Sprintf("the application to commit the end of %v", in.partition)
+	if backlogs := t.backlogs(); backlogs != nil {
+		return t.plan.Timeout, "commits: " + backlogs[0].String()
 	}
-	lag := t.tracker.lag()
-	switch {
-	case compares && t.plan.Expect == ExactlyOnce:
-		return t.plan.Settle, "" // duplicates can still come
-	case compares:
-		return 0, ""
-	case lag != "":
+	if lag := t.lag(); lag != "" {
 		return t.plan.Timeout, lag
-	case slices.ContainsFunc(t.inputs, func(in *input) bool { return !in.committed && !in.aborted }):
-		return t.plan.Settle, "the settle time, because no commit shows that the application is done"
 	}
-	return quietTime, ""
+	return t.plan.Settle, "the settle time" // effects can follow the commit, as with an outbox
 }
 
 // missingLimit returns how long to wait for missing output. Settle suffices only if the application
@@ -113,25 +112,10 @@ func (t *pipelineTest) unfetched() *input {
 		if len(p.inputs) == 0 {
 			continue
 		}
-		if last := p.inputs[len(p.inputs)-1]; last.fetches == 0 && !last.committed {
+		last := p.inputs[len(p.inputs)-1]
+		skipped := last.committed || last.offset < p.lastCommit.offset
+		if last.fetches == 0 && !skipped {
 			return last
-		}
-	}
-	return nil
-}
-
-// uncommitted returns the first record of a partition that the application has yet to commit, or
-// nil. A queue does not deliver a record again if only the response to its acknowledgement is lost.
-func (t *pipelineTest) uncommitted() *input {
-	for _, p := range t.partitions {
-		if t.plan.IgnoreCommits || !t.tracker.usesCommits(p.topic) {
-			continue
-		}
-		for _, in := range p.inputs[p.committed:] {
-			acknowledged := in.deliveries > 0 && in.commitSent
-			if !in.committed && !in.aborted && !acknowledged {
-				return in
-			}
 		}
 	}
 	return nil

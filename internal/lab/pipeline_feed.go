@@ -17,6 +17,8 @@ const (
 	burstInterval = 2 * time.Second
 	// batchBytes is the producer's default batch.size.
 	batchBytes = 16 << 10
+	// transactionInterval is the distance between two batches that are committed transactions.
+	transactionInterval = 3
 )
 
 // batchID identifies a batch of an idempotent producer.
@@ -30,24 +32,25 @@ func batchIDOf(b batch.Batch) batchID {
 	return batchID{b.ProducerID(), b.ProducerEpoch(), b.BaseSequence()}
 }
 
-// initProducers prepares a producer for each partition that has records.
+// initProducers prepares the producers of each partition that has records.
 func (t *pipelineTest) initProducers(cl bridge.Client) error {
 	for _, p := range t.partitions {
 		if len(p.inputs) == 0 {
 			continue
 		}
-		if t.plan.Transactions != NoTransactions {
-			p.producer.transactionalID = new(bridge.Tester + "-" + p.String())
+		err := cl.Retry(func() error { return p.plain.init(cl) })
+		if err == nil && t.plan.Transactions != NoTransactions {
+			p.transactional.transactionalID = new(bridge.Tester + "-" + p.String())
+			err = cl.Retry(func() error { return p.transactional.init(cl) })
 		}
-		if err := cl.Retry(func() error { return p.producer.init(cl) }); err != nil {
-			return fmt.Errorf("initialize the producer of %v: %w", p, err)
+		if err != nil {
+			return fmt.Errorf("initialize the producers of %v: %w", p, err)
 		}
 	}
 	return nil
 }
 
-// Feed starts to produce the records that have not been fed, over the plan's duration. Each batch
-// is one transaction, unless the plan has none.
+// Feed starts to produce the input over the plan's duration.
 func (t *pipelineTest) Feed() {
 	t.feedStart = t.cluster.Now()
 	for _, p := range t.partitions {
@@ -87,19 +90,20 @@ func (t *pipelineTest) due(p *inputPartition, position int) bool {
 }
 
 func (t *pipelineTest) feed(cl bridge.Client, p *inputPartition) error {
-	defer p.producer.disconnect()
+	defer p.transactional.disconnect()
 	for p.fed < len(p.inputs) {
 		if !t.due(p, p.fed) {
 			cl.Task.Sleep(feedInterval)
 			continue
 		}
-		b := t.nextBatch(p)
+		producer := t.nextProducer(p)
+		b := t.nextBatch(p, producer)
 		inputs := p.inputs[p.fed:][:b.RecordCount()]
 		t.batches[batchIDOf(b)] = inputs
 		sentAt := t.cluster.Now()
 		var offset int64
 		err := persist(cl, func() (err error) {
-			offset, err = p.producer.produce(cl, t.cluster, p.topicPartition, b)
+			offset, err = producer.produce(cl, t.cluster, p.topicPartition, b)
 			return err
 		})
 		if err != nil {
@@ -108,12 +112,16 @@ func (t *pipelineTest) feed(cl bridge.Client, p *inputPartition) error {
 		for i, in := range inputs {
 			in.offset = offset + int64(i)
 			in.fedAt = sentAt
+			if in.offset < p.lastCommit.offset {
+				in.add(p.lastCommit.step) // it has skipped the record in advance
+			}
 		}
-		err = persist(cl, func() error { return p.producer.endTransaction(cl, !inputs[0].aborted) })
+		err = persist(cl, func() error { return producer.endTransaction(cl, !inputs[0].aborted) })
 		if err != nil {
 			return err
 		}
 		p.fed += len(inputs)
+		p.batches++
 		t.progressAt = t.cluster.Now()
 	}
 	return nil
@@ -129,8 +137,18 @@ func persist(cl bridge.Client, attempt func() error) error {
 	}
 }
 
-func (t *pipelineTest) nextBatch(p *inputPartition) batch.Batch {
-	b := p.producer.newBatch()
+// nextProducer returns the producer of a partition's next batch. Only some batches are
+// transactions, because a marker after every record would hide an offset that is one too high.
+func (t *pipelineTest) nextProducer(p *inputPartition) *producer {
+	turn := (p.batches+int(p.number))%transactionInterval == 0
+	if t.plan.Transactions != NoTransactions && (turn || p.inputs[p.fed].aborted) {
+		return &p.transactional
+	}
+	return &p.plain
+}
+
+func (t *pipelineTest) nextBatch(p *inputPartition, producer *producer) batch.Batch {
+	b := producer.newBatch()
 	first := p.inputs[p.fed]
 	for i := p.fed; t.due(p, i) && p.inputs[i].aborted == first.aborted; i++ {
 		r := p.inputs[i].stored

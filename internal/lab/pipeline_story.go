@@ -62,8 +62,14 @@ func (in *input) wasWritten() bool {
 // tell adds the story of a record to a violation. The conclusion is the tester's last step.
 func (t *pipelineTest) tell(v *Violation, in *input, conclusion string) {
 	v.Record = in.id
+	v.Story = append(t.story(in),
+		bridge.Event{At: t.cluster.Now(), Kind: bridge.Notice, Who: bridge.Tester, Text: conclusion})
+}
+
+// story returns the steps of a record and their probable causes, in order of time.
+func (t *pipelineTest) story(in *input) (events []bridge.Event) {
 	add := func(at time.Duration, who, text string) {
-		v.Story = append(v.Story, bridge.Event{At: at, Kind: bridge.Notice, Who: who, Text: text})
+		events = append(events, bridge.Event{At: at, Kind: bridge.Notice, Who: who, Text: text})
 	}
 	first := fmt.Sprintf("produces it to %v offset %d", in.partition, in.offset)
 	if in.aborted {
@@ -80,9 +86,9 @@ func (t *pipelineTest) tell(v *Violation, in *input, conclusion string) {
 		}
 		add(s.at, s.who, text)
 	}
-	v.Story = append(v.Story, t.causes(in)...)
-	slices.SortStableFunc(v.Story, func(a, b bridge.Event) int { return cmp.Compare(a.At, b.At) })
-	add(t.cluster.Now(), bridge.Tester, conclusion)
+	events = append(events, t.causes(in)...)
+	slices.SortStableFunc(events, func(a, b bridge.Event) int { return cmp.Compare(a.At, b.At) })
+	return events
 }
 
 // causes returns the faults and exits that have probably affected a record: those of the processes

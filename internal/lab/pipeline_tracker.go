@@ -19,15 +19,16 @@ type tracker struct {
 	isApp  func(*bridge.Process) bool
 	byName map[topicPartition]*inputPartition
 	events []bridge.Event
+	// disturbed is set once a fault has taken effect, or a process has exited by itself.
+	disturbed bool
 	// transactions has the open transaction of each producer.
 	transactions map[trackedProducer]*openTransaction
 	// otherTopic is a topic other than the outputs to which the application has produced, or "".
 	otherTopic string
 	// written has the offset after the application's last committed record in each partition.
 	written map[topicPartition]int64
-	// groups has the committed offset of each partition that a group consumes.
-	groups map[groupPartition]groupOffset
-	usages map[string]*topicUsage
+	groups  map[string]*group
+	usages  map[string]*topicUsage
 	// started has the input partitions from which each process has fetched.
 	started map[fetcher]bool
 }
@@ -43,7 +44,7 @@ func newTracker(t *pipelineTest) *tracker {
 		byName:       map[topicPartition]*inputPartition{},
 		transactions: map[trackedProducer]*openTransaction{},
 		written:      map[topicPartition]int64{},
-		groups:       map[groupPartition]groupOffset{},
+		groups:       map[string]*group{},
 		usages:       map[string]*topicUsage{},
 		started:      map[fetcher]bool{},
 	}
@@ -61,8 +62,9 @@ func track(t *pipelineTest, isApp func(*bridge.Process) bool) *tracker {
 }
 
 func (k *tracker) event(e bridge.Event) {
-	relevant := e.Kind == bridge.Fault || e.Kind == bridge.Launch || e.Kind == bridge.Exit
-	if relevant && len(k.events) < eventsMax {
+	disturbs := e.Kind == bridge.Fault || e.Kind == bridge.Exit
+	k.disturbed = k.disturbed || disturbs
+	if (disturbs || e.Kind == bridge.Launch) && len(k.events) < eventsMax {
 		k.events = append(k.events, e)
 	}
 }
@@ -138,8 +140,7 @@ func (k *tracker) fetchRequest(x *bridge.Exchange, r *kmsg.FetchRequest) {
 			p.fetchOffset = entry.FetchOffset
 			if f := (fetcher{x.Process, p}); !k.started[f] {
 				k.started[f] = true
-				usage := k.usage(name)
-				usage.resumes = usage.resumes || entry.FetchOffset > 0
+				k.noteStart(p, entry.FetchOffset)
 			}
 		}
 	}
@@ -178,6 +179,7 @@ func (k *tracker) fetched(x *bridge.Exchange, uncommitted bool) {
 			in.fetches++
 			in.commitSent = false
 			in.steps = slices.DeleteFunc(in.steps, func(step *storyStep) bool { return step.skips })
+			in.isolated = in.isolated || !uncommitted
 			if in.aborted {
 				in.add(aborted)
 			} else {

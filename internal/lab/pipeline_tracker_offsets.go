@@ -2,8 +2,8 @@ package lab
 
 import (
 	"fmt"
-	"slices"
 	"sort"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,19 +16,35 @@ type groupPartition struct {
 	topicPartition
 }
 
-// groupOffset is a committed offset or -1, and the process that has last read or written it.
-type groupOffset struct {
-	offset  int64
-	process *bridge.Process
+// group is a consumer group of the application.
+type group struct {
+	name    string
+	offsets map[topicPartition]groupOffset
+	// creator is the first process that has used the group. shared is set once another has.
+	creator *bridge.Process
+	shared  bool
+	// firstSeen and lastSeen are when an offset was first and last read or written.
+	firstSeen, lastSeen time.Duration
+	// stepMax is the largest number of offsets that one commit has passed in a partition.
+	stepMax int64
 }
+
+// durable reports whether the group has committed or has outlived a process, unlike one that only
+// lets a process read a whole topic.
+func (g *group) durable() bool { return g.shared || g.stepMax > 0 }
+
+// groupOffset is a committed offset or -1, and the end of the application's own records in the
+// partition at that time.
+type groupOffset struct{ committed, written int64 }
 
 // topicUsage is what the application does with a topic.
 type topicUsage struct {
 	// grouped is set once a group has looked up its offsets, or a queue has delivered records.
 	// commits is set once a group has tried to commit.
 	grouped, commits bool
-	// resumes is set once a process has begun to fetch after the start of a partition.
-	resumes bool
+	// resumes is set once a process has begun to fetch after the start of a partition, and repeats once
+	// one has begun at its start although many of its records had been fetched.
+	resumes, repeats bool
 	// diverted counts the input records that were sent to it, although it is not an output.
 	diverted int
 }
@@ -40,32 +56,27 @@ func (k *tracker) usage(topic string) *topicUsage {
 	return k.usages[topic]
 }
 
-// usesCommits reports whether the application depends on committed offsets in a topic. One that
-// resumes without them keeps its offsets elsewhere, and a global table has no group.
-func (k *tracker) usesCommits(topic string) bool {
-	u := k.usage(topic)
-	return u.commits || (u.grouped && !u.resumes)
+// noteStart records the offset from which a process first fetches a partition.
+func (k *tracker) noteStart(p *inputPartition, offset int64) {
+	const many = 10
+	usage := k.usage(p.topic)
+	if offset > 0 {
+		usage.resumes = true
+	} else if i := min(many, len(p.inputs)/2); i > 0 && p.inputs[i].fetches > 0 {
+		usage.repeats = true
+	}
 }
 
-// lag describes a partition in which a running group is behind, or returns "". Besides the input,
-// it covers the topics between the application's own stages, such as a repartition topic.
-func (k *tracker) lag() string {
-	var behind []string
-	for p, committed := range k.groups {
-		end := k.written[p.topicPartition]
-		if in := k.byName[p.topicPartition]; in != nil && len(in.inputs) > 0 {
-			end = max(end, in.inputs[len(in.inputs)-1].offset+1)
-		}
-		counts := committed.process.Alive() && k.usesCommits(p.topic) && !k.plan.IgnoreCommits
-		if counts && max(committed.offset, 0) < end {
-			behind = append(behind, fmt.Sprintf("group %.80q to commit the end of %v", p.group,
-				p.topicPartition))
-		}
+func (k *tracker) group(name string, user *bridge.Process) *group {
+	g := k.groups[name]
+	if g == nil {
+		g = &group{name: name, offsets: map[topicPartition]groupOffset{}, creator: user,
+			firstSeen: k.cluster.Now()}
+		k.groups[name] = g
 	}
-	if behind == nil {
-		return ""
-	}
-	return slices.Min(behind)
+	g.shared = g.shared || user != g.creator
+	g.lastSeen = k.cluster.Now()
+	return g
 }
 
 // before returns how many inputs of the partition are known to be below an offset.
@@ -85,9 +96,20 @@ func (p *inputPartition) uncommitted(offset int64) []*input {
 }
 
 // advance records a group's committed offset.
-func (k *tracker) advance(x *bridge.Exchange, g groupPartition, offset int64) {
-	k.groups[g] = groupOffset{offset, x.Process}
-	p := k.byName[g.topicPartition]
+//
+// Progress in a topic that the application is still writing does not count, because that can go on
+// forever, as with heartbeats or endless retries.
+func (k *tracker) advance(x *bridge.Exchange, to groupPartition, offset int64) {
+	g := k.group(to.group, x.Process)
+	before := g.offsets[to.topicPartition]
+	written := k.written[to.topicPartition]
+	g.offsets[to.topicPartition] = groupOffset{offset, written}
+	step := offset - max(before.committed, 0)
+	g.stepMax = max(g.stepMax, step)
+	if step > 0 && written == before.written {
+		k.progressAt = k.cluster.Now()
+	}
+	p := k.byName[to.topicPartition]
 	for _, in := range p.uncommitted(offset) {
 		in.committed = true
 		p.committed++
@@ -139,6 +161,9 @@ func (k *tracker) commit(x *bridge.Exchange, to topicPartition, offset int64, ho
 		}
 		for _, in := range p.uncommitted(offset) {
 			in.add(s)
+		}
+		if p != nil {
+			p.lastCommit = commitStep{s, offset}
 		}
 		succeeded()
 	})
@@ -205,16 +230,16 @@ func commitCode(x *bridge.Exchange, p topicPartition) int16 {
 	return -1 // UNKNOWN_SERVER_ERROR
 }
 
-// listedOffsets notes the records that a consumer without a committed offset may skip.
+// listedOffsets notes the records that a consumer skips if it resets its offset.
 func (k *tracker) listedOffsets(x *bridge.Exchange) {
 	for _, topic := range x.Response.(*kmsg.ListOffsetsResponse).Topics {
 		for _, entry := range topic.Partitions {
 			p := k.inputPartition(topic.Topic, entry.Partition)
-			if p == nil || entry.ErrorCode != 0 || p.committed > 0 {
+			if p == nil || entry.ErrorCode != 0 {
 				continue
 			}
-			s := k.newStep(x, fmt.Sprintf("looks up offset %d of %v, as auto.offset.reset=latest does "+
-				"when nothing is committed", entry.Offset, p))
+			s := k.newStep(x, fmt.Sprintf("looks up offset %d of %v, as auto.offset.reset=latest does",
+				entry.Offset, p))
 			s.skips = true
 			for _, in := range p.uncommitted(entry.Offset) {
 				in.add(s)

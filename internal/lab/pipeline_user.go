@@ -3,6 +3,7 @@ package lab
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -63,14 +64,53 @@ func (t *pipelineTest) explainFailure(err error) error {
 		return err
 	}
 	v := &Violation{Rule: ruleUserCheck, Expected: "The check passes.", cause: err}
-	v.Observed, v.Detail, _ = strings.Cut(err.Error(), "\n")
-	if in := t.uncommitted(); in != nil {
-		v.Detail = strings.TrimLeft(v.Detail+"\nThe application had not finished: "+
-			t.describeCommit(in)+".\n"+t.describeStall(in), "\n")
+	lines := strings.Split(err.Error(), "\n")
+	v.Observed = lines[0]
+	for _, line := range lines {
+		if in := t.named(line); in != nil {
+			v.Observed = strings.TrimSpace(line)
+			t.tell(v, in, "runs the check, which names this record")
+			break
+		}
 	}
-	if in := t.named(err.Error()); in != nil {
-		t.tell(v, in, "runs the check, which names this record")
+	if v.Observed == lines[0] {
+		lines = lines[1:]
 	}
+	if doubt := t.unfinished(); doubt != "" {
+		lines = append(lines, doubt)
+	}
+	v.Detail = strings.Join(lines, "\n")
+	return v
+}
+
+// unfinished says why the application may not have finished before the check, or returns "".
+func (t *pipelineTest) unfinished() string {
+	if backlogs := t.backlogs(); backlogs != nil {
+		return fmt.Sprintf("The application had made no progress for %v, and %v.\n%s", t.plan.Timeout,
+			backlogs[0], t.describeStall(backlogs[0].first))
+	}
+	if lag := t.lag(); lag != "" {
+		return fmt.Sprintf("The simulator had waited %v for %s.\n%s", t.plan.Timeout, lag,
+			strings.Join(t.activity, "\n"))
+	}
+	if slices.ContainsFunc(t.plan.Inputs, func(topic string) bool { return !t.usesCommits(topic) }) {
+		return "No commit showed that the application had finished. If it was still working, raise " +
+			"--settle, or Settle in a Go test."
+	}
+	return ""
+}
+
+// checkIsolation returns a violation if aborted records have reached the application. The user's
+// check may not look for their effects.
+func (t *pipelineTest) checkIsolation() error {
+	dirty := t.where(func(in *input) bool { return in.aborted && in.fetches > 0 && !in.isolated })
+	if len(dirty) == 0 {
+		return nil
+	}
+	v := &Violation{Rule: ruleReadCommitted, Expected: "The application receives no aborted record.",
+		Observed: fmt.Sprintf("the application has received %d aborted records; set "+
+			"isolation.level=read_committed", len(dirty))}
+	t.tell(v, dirty[0], "finds that no consumer has fetched it with read_committed")
 	return v
 }
 

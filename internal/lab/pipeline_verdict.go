@@ -98,10 +98,14 @@ func (t *pipelineTest) judge(out *scan) (*Counts, error) {
 		subject = dirty[0]
 		v.Rule = ruleReadCommitted
 		v.Expected = "A record of an aborted transaction has no output."
-		v.Observed = fmt.Sprintf("%d of %d aborted records have an output; set "+
-			"isolation.level=read_committed", len(dirty), len(t.inputs)-t.expected)
+		v.Observed = fmt.Sprintf("%d of %d aborted records have an output", len(dirty),
+			len(t.inputs)-t.expected)
+		if !subject.isolated {
+			v.Observed += "; set isolation.level=read_committed"
+		}
 	case len(lost) > 0:
 		subject = lost[0]
+		v.mayBeFiltered = unsent(lost) != nil
 		v.Expected = "Each input record has an output record."
 		v.Observed = fmt.Sprintf("%s has no output for %s", t.outputNames(), t.share(counts.Missing))
 		if t.waited < t.plan.Timeout {
@@ -123,7 +127,7 @@ func (t *pipelineTest) judge(out *scan) (*Counts, error) {
 		return counts, t.stall(t.firstMissing(out),
 			"it has neither processed nor skipped "+t.share(counts.Missing))
 	default:
-		return counts, t.checkCommits()
+		return counts, nil
 	}
 	t.tell(v, subject, t.conclusion(subject, out))
 	return counts, v

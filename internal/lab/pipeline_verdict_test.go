@@ -28,12 +28,13 @@ func fourInputs(c PipelineConfig) *pipelineTest {
 	t := newPipelineTest(suite.Must(NewPipelinePlan(c)), &bridge.Cluster{Cluster: empty})
 	suite.MustSucceed(t.distribute(map[string]int32{"in": 1}))
 	t.tracker = newTracker(t)
+	t.tracker.disturbed = true
 	return t
 }
 
-// scanOf reads an output in which "|" separates partitions, and "rejected:" starts one of the second
-// topic. A word is a record, or with a prefix such as "X:" a transactional record, a commit marker or
-// an abort marker of producer X.
+// scanOf reads an output in which "|" separates partitions, and "rejected:" starts one of the
+// second topic. A word is a record, or with a prefix such as "X:" a transactional record, a commit
+// marker or an abort marker of producer X.
 func scanOf(t *pipelineTest, topic string) (*scan, error) {
 	s := t.newScan(t.plan.Outputs)
 	for partition, log := range strings.Split(topic, "|") {

@@ -45,6 +45,8 @@ type Result struct {
 	Err error
 	// Counts is nil unless the built-in check has compared the topics.
 	Counts *Counts
+	// Warning qualifies a pass, or is empty.
+	Warning string
 	// Faults counts the faults that took effect. Exits counts the processes that ended by themselves.
 	Faults, Exits int
 	// Script repeats the drawn or scripted faults when it is passed in NemesisConfig. It is not nil.
@@ -61,7 +63,8 @@ type Result struct {
 // Close kills the applications and ends the run. err is the outcome of the test.
 func (r *Run) Close(err error) *Result {
 	r.Cluster.Do(r.Apps.Close)
-	result := &Result{Report: r.Cluster.Close(), Counts: r.counts, checked: r.checked}
+	result := &Result{Report: r.Cluster.Close(), Counts: r.counts, checked: r.checked,
+		Warning: r.warning}
 	r.Cluster.Do(func() {
 		result.Faults = r.Nemesis.Fired
 		result.Script = append([]Fault{}, r.Nemesis.History...)
@@ -101,6 +104,9 @@ func (r *Result) Summary() string {
 	}
 	if r.Exits > 0 && r.checked {
 		text += fmt.Sprintf("; the application exited %s", units.Plural(int64(r.Exits), "time"))
+	}
+	if r.Warning != "" {
+		text += "; warning: " + r.Warning
 	}
 	return text
 }

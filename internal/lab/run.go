@@ -15,6 +15,8 @@ const ClientName = "client"
 type Config struct {
 	Cluster bridge.Config
 	Faults  NemesisConfig
+	// Control disables all faults, including injected ones; see Result.NeedsControl.
+	Control bool
 	// OnEvent, if set, is called with the cluster's lock held.
 	OnEvent func(bridge.Event)
 }
@@ -30,8 +32,10 @@ type Run struct {
 	// Codec, if it is set before Check, encodes the input and decodes the records of all topics.
 	Codec Codec
 
+	control bool
 	// These belong to Check. healedAt is the end of its faults, or 0.
 	counts   *Counts
+	warning  string
 	checked  bool
 	healedAt time.Duration
 }
@@ -42,7 +46,10 @@ func Start(config Config) (*Run, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{Cluster: c}
+	r := &Run{Cluster: c, control: config.Control}
+	if config.Control {
+		config.Faults = NemesisConfig{}
+	}
 	c.Do(func() {
 		c.Observe(bridge.Observer{Event: config.OnEvent})
 		r.Client = c.StartProcess(ClientName)
@@ -73,6 +80,9 @@ func (r *Run) StartApp(app App) (instances []*Instance, err error) {
 
 // Inject applies a fault, or makes it wait for its time or its request.
 func (r *Run) Inject(f Fault) error {
+	if r.control {
+		return nil
+	}
 	return r.Do(func() error { return r.Nemesis.Inject(f) })
 }
 
@@ -96,13 +106,6 @@ func (r *Run) StopApps(ctx context.Context) error {
 		}
 		return every(r.Apps.Instances, (*Instance).Down)
 	})
-}
-
-// restartApps undoes StopApps. It requires the lock.
-func (r *Run) restartApps() {
-	for _, i := range r.Apps.Instances {
-		i.Finished = false
-	}
 }
 
 // Quiesce ends all clients and faults, unless the cluster has stopped. Afterwards only the tester

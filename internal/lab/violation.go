@@ -29,6 +29,8 @@ type Violation struct {
 
 	// cause is the error of the user's check, or nil.
 	cause error
+	// mayBeFiltered is set for a loss that a control run must confirm.
+	mayBeFiltered bool
 }
 
 // Error returns the violation and its story, in several lines.

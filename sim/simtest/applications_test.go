@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -164,6 +165,14 @@ func TestCorrectApplicationsPass(t *testing.T) {
 			return pipeline(split(), Pipeline{Output: "out", Check: checkFiltered})
 		},
 		"second stage": withSecondStage,
+		"commit of every tenth record": func(*Cluster) Pipeline {
+			var count atomic.Int32
+			s := copies()
+			s.commit = func(records []*kgo.Record) []*kgo.Record {
+				return slices.DeleteFunc(records, func(*kgo.Record) bool { return count.Add(1)%10 != 0 })
+			}
+			return pipeline(s, Pipeline{})
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			config := Config{Seeds: suite.Size(1, 20)}
@@ -182,28 +191,31 @@ func checkFiltered(input, output []StoredRecord) error {
 	return nil
 }
 
-// withSecondStage returns a database consumer behind a repartition topic. It takes longer than
-// Settle for the last records, when the input is already committed.
+// withSecondStage returns a database consumer behind a repartition topic. It is so slow that it
+// continues for longer than Timeout after the input is committed.
 func withSecondStage(c *Cluster) Pipeline {
 	c.CreateTopic("mid", 2)
 	db := newTable()
 	first := service{handle: route(func(*kgo.Record) []string { return []string{"mid"} })}
-	second := service{options: []kgo.Opt{kgo.ConsumerGroup("second"), kgo.ConsumeTopics("mid")}}
+	second := service{options: []kgo.Opt{kgo.ConsumerGroup("second"), kgo.ConsumeTopics("mid"),
+		kgo.FetchMaxBytes(1)}}
 	second.handle = func(in *Instance, r *kgo.Record) []*kgo.Record {
-		if string(r.Key) == "r80" {
-			elapse(10 * time.Second)
-		}
+		elapse(1500 * time.Millisecond)
 		return db.handle(in, r)
 	}
 	p := pipeline(first, Pipeline{Check: db.check})
-	p.App = func(ctx context.Context, in *Instance) error {
+	p.App = both(first, second)
+	return p
+}
+
+func both(first, second service) App {
+	return func(ctx context.Context, in *Instance) error {
 		ended := make(chan error, 2)
-		for _, stage := range []service{first, second} {
-			go func() { ended <- stage.run(ctx, in) }()
+		for _, s := range []service{first, second} {
+			go func() { ended <- s.run(ctx, in) }()
 		}
 		return <-ended
 	}
-	return p
 }
 
 func TestUnfitApplicationsAreNoViolations(t *testing.T) {
@@ -214,13 +226,14 @@ func TestUnfitApplicationsAreNoViolations(t *testing.T) {
 		pipeline Pipeline
 		want     string
 	}{
-		{"filter", split(), Pipeline{}, "gets none even without faults"},
+		{"filter", split(), Pipeline{}, "even without faults"},
 		{"fan-out", split("out", "out"), Pipeline{Expect: ExactlyOnce}, "several outputs for record"},
 		{"dead-letter topic", split("rejected"), Pipeline{}, "name it as another output"},
 		{"join", service{options: []kgo.Opt{kgo.ConsumeTopics("in", "more")},
 			handle: route(func(r *kgo.Record) []string {
 				return map[string][]string{"in": {"out"}}[r.Topic]
 			})}, Pipeline{Inputs: []string{"more"}}, unfit},
+		{"stateful filter", service{}, Pipeline{}, "even without faults"},
 		{"no output", service{handle: route(func(*kgo.Record) []string { return nil })}, Pipeline{},
 			unfit},
 		{"aggregation", service{handle: func(_ *Instance, r *kgo.Record) []*kgo.Record {
@@ -232,11 +245,26 @@ func TestUnfitApplicationsAreNoViolations(t *testing.T) {
 				config := Config{Seeds: 1, FirstSeed: seed + 1}
 				expectVerdict(t, config, lab.Inconclusive, c.want, func(cluster *Cluster) error {
 					cluster.CreateTopic("rejected", 1)
-					return cluster.Check(pipeline(c.service, c.pipeline))
+					s := c.service
+					if s.handle == nil {
+						s = afterWarmUp()
+					}
+					return cluster.Check(pipeline(s, c.pipeline))
 				})
 			}
 		})
 	}
+}
+
+// afterWarmUp returns a service that drops its first three records, but would copy them later.
+func afterWarmUp() service {
+	var seen atomic.Int32
+	return service{handle: route(func(*kgo.Record) []string {
+		if seen.Add(1) <= 3 {
+			return nil
+		}
+		return []string{"out"}
+	})}
 }
 
 func TestMistakesAreFound(t *testing.T) {
@@ -262,10 +290,19 @@ func TestMistakesAreFound(t *testing.T) {
 		}, []string{"never written"}},
 		{"marks a record as done before it sends", "kill app before produce for 1s", "at-least-once",
 			markingFirst, []string{"never written"}},
-		{"never commits", "kill app-1 in 2s for 1s", "commits-reach-the-end",
+		{"never commits", "kill app-1 in 5s for 1s", "commits-reach-the-end",
 			committing(func([]*kgo.Record) []*kgo.Record { return nil }), []string{"no offset of in-"}},
 		{"commits one too low", "kill app-1 in 2s for 1s", "commits-reach-the-end",
-			committing(oneTooLow), []string{"commit the offset plus 1", "IgnoreCommits"}},
+			committing(shifted(-1)), []string{"commit the offset plus 1", "IgnoreCommits"}},
+		{"commits one too high", "stop app-1 in 2s for 1s", "at-least-once",
+			committing(shifted(1)), []string{"never fetched"}},
+		{"has a second group that never commits", "kill app-1 in 5s for 1s", "commits-reach-the-end",
+			withIdleGroup, []string{`group "second" has committed no offset`}},
+		{"does not look for aborted records", "kill app-1 in 2s for 1s", "read-committed",
+			func() Pipeline {
+				return pipeline(service{handle: newTable().handle, options: uncommitted}, Pipeline{
+					Check: func(_, _ []StoredRecord) error { return nil }, Transactions: AbortedTransactions})
+			}, []string{"has received", "set isolation.level"}},
 		{"copies aborted records", "kill app-1 in 2s for 1s", "read-committed", func() Pipeline {
 			return pipeline(copies(uncommitted...), Pipeline{Transactions: AbortedTransactions})
 		}, []string{"aborts the transaction", "isolation.level=read_uncommitted"}},
@@ -288,19 +325,28 @@ func TestMistakesAreFound(t *testing.T) {
 	}
 }
 
-func oneTooLow(records []*kgo.Record) []*kgo.Record {
-	for _, r := range records {
-		r.Offset--
+func shifted(delta int64) func([]*kgo.Record) []*kgo.Record {
+	return func(records []*kgo.Record) []*kgo.Record {
+		for _, r := range records {
+			r.Offset += delta
+		}
+		return records
 	}
-	return records
 }
 
-// markingFirst returns a service that discards repeated records, so it also discards the probes.
-// Its crash loses one record that it has sent, and another that it has not.
+func withIdleGroup() Pipeline {
+	second := service{handle: newTable().handle, options: []kgo.Opt{kgo.ConsumerGroup("second")},
+		commit: func([]*kgo.Record) []*kgo.Record { return nil }}
+	p := pipeline(copies(), Pipeline{})
+	p.App = both(copies(), second)
+	return p
+}
+
+// markingFirst returns a service that discards repeated records.
 func markingFirst() Pipeline {
 	db := newTable()
 	handle := func(in *Instance, r *kgo.Record) []*kgo.Record {
-		if !db.insert(in, r) || string(r.Key) == "r2" {
+		if !db.insert(in, r) {
 			return nil
 		}
 		return copies().handle(in, r)
@@ -311,7 +357,7 @@ func markingFirst() Pipeline {
 func TestIgnoreCommits(t *testing.T) {
 	Run(t, faultless, func(c *Cluster) error {
 		db := newTable()
-		s := service{handle: db.handle, commit: oneTooLow}
+		s := service{handle: db.handle, commit: shifted(-1)}
 		return c.Check(pipeline(s, Pipeline{Check: db.check, IgnoreCommits: true}))
 	})
 }

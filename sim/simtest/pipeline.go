@@ -30,6 +30,7 @@ type Transactions string
 
 // The ways to write the input. Transaction markers leave gaps between the records' offsets.
 const (
+	// CommittedTransactions writes one batch in three in a transaction.
 	CommittedTransactions Transactions = "committed"
 	// AbortedTransactions aborts one record in eight. These records must have no effect.
 	AbortedTransactions Transactions = "aborted"
@@ -68,9 +69,9 @@ type Pipeline struct {
 	Input, Output   string
 	Inputs, Outputs []string
 	// Check replaces the built-in check, as for a filter, an aggregation or a database consumer. It is
-	// called once the application has consumed and committed everything, and has stopped. The input
-	// is in the order in which it was fed, and the output in that of topics, partitions and offsets.
-	// The cluster is still running.
+	// called once the application has committed everything or stopped committing, and has been shut
+	// down. The input is in the order in which it was fed, and the output in that of topics,
+	// partitions and offsets. The cluster is still running.
 	//
 	// An error is a violation of the rule "check". If it names an input by the word "record" and the
 	// ID, as in "record r7 has no row", the failure tells that record's story.
@@ -101,15 +102,17 @@ type Pipeline struct {
 	// Timeout limits the wait for the application to start, and to make progress after the faults.
 	// The default is 90 seconds.
 	Timeout time.Duration
-	// Settle replaces Timeout once the application has skipped all missing records, or if no commit
-	// shows when it has finished. With ExactlyOnce, it is also the wait for late duplicates. The
-	// default is Timeout.
+	// Settle replaces Timeout once the application has skipped all missing records. It is also the wait
+	// for late duplicates with ExactlyOnce, and for late effects before Check. The default is Timeout.
 	Settle time.Duration
 }
 
 // Check starts a pipeline's application, and feeds it during the faults of [Config]. It then heals
 // the cluster, waits until the application has finished, stops all applications, and checks the
 // result.
+//
+// If the built-in check misses records that the application never tried to write, [Run] repeats
+// the seed without faults. An application that drops records even then is not judged.
 func (c *Cluster) Check(p Pipeline) error {
 	c.checks.Add(1)
 	defer c.checks.Add(-1)

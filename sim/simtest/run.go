@@ -58,8 +58,9 @@ func Find(t *testing.T, c Config, test func(*Cluster) error) *Failure {
 // Failure describes a run in which the application or its test is at fault.
 type Failure struct {
 	Seed uint64
-	// Rule is "at-least-once", "exactly-once" or "order-per-key" for a violation that [Cluster.Check]
-	// has found, "no-panic" for a panic, and "test" for any other error of the test function.
+	// Rule is "at-least-once", "exactly-once", "order-per-key", "read-committed",
+	// "commits-reach-the-end" or "check" for a violation that [Cluster.Check] has found, "no-panic"
+	// for a panic, and "test" for any other error of the test function.
 	Rule string
 	// Err is the cause. For a violation, its text has the story of one record.
 	Err error
@@ -108,6 +109,9 @@ func (s *search) run(c Config) (*outcome, error) {
 	fired := 0
 	for seed := first; ; seed++ {
 		o, err := s.runSeed(seed, faults)
+		if err == nil && o.NeedsControl() && !s.failedT() {
+			err = s.runControl(o)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("seed %d: %w\nrerun: %s", seed, err, rerunCommand(s.t, seed))
 		}
@@ -131,10 +135,23 @@ func (s *search) run(c Config) (*outcome, error) {
 	return nil, nil
 }
 
+// runControl repeats a run without faults, to tell a loss from a filter.
+func (s *search) runControl(o *outcome) error {
+	control, err := s.runOnce(o.Report.Seed, lab.Config{Control: true})
+	if err == nil {
+		o.Compare(control.Result)
+	}
+	return err
+}
+
 // runSeed runs the test once. It returns an error if the run could not start or end.
 func (s *search) runSeed(seed uint64, faults lab.NemesisConfig) (*outcome, error) {
-	config := lab.Config{Faults: faults, Cluster: bridge.Config{Seed: seed, Nodes: s.config.Nodes,
-		Settings: s.config.Settings, Record: s.record}}
+	return s.runOnce(seed, lab.Config{Faults: faults})
+}
+
+func (s *search) runOnce(seed uint64, config lab.Config) (*outcome, error) {
+	config.Cluster = bridge.Config{Seed: seed, Nodes: s.config.Nodes, Settings: s.config.Settings,
+		Record: s.record}
 	var o *outcome
 	err := runBubble(s.t, seed, s.config.Watchdog, func(progress func()) (err error) {
 		o, err = execute(config, s.config.TimeLimit, s.test, progress)
@@ -163,7 +180,7 @@ func (s *search) log(o *outcome, first bool) {
 			s.t.Log("warning: " + warning)
 		}
 	}
-	if testing.Verbose() {
+	if testing.Verbose() || o.Warning != "" {
 		s.t.Logf("%s; hash %.16s", o.Summary(), o.Report.Hash)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/wire"
 )
 
 const (
@@ -81,8 +82,12 @@ func (p *Process) Activity() string {
 	now := c.Now()
 	links := slices.DeleteFunc(slices.Clone(c.links), func(l *link) bool { return !p.uses(l) })
 	if x := oldestOverdue(links, now); x != nil {
-		return fmt.Sprintf("has waited %ds for %s to respond to %s", (now-x.sentAt)/time.Second,
+		text := fmt.Sprintf("has waited %ds for %s to respond to %s", (now-x.sentAt)/time.Second,
 			x.Broker.Name(), kmsg.NameForKey(x.key))
+		if x.key == wire.KeyJoinGroup || x.key == wire.KeySyncGroup {
+			text += ", which waits for the group's other members"
+		}
+		return text
 	}
 	var names []string
 	for _, call := range p.calls {

@@ -42,26 +42,27 @@ checks the result. A generated record has the key r1, the header id=r1 and the v
 {"id":"r1","key":"r1","amount":1}. With --keys, --ordered or several inputs, the keys are k1, k2 and
 so on, and all inputs have the same ones. --records-file is read as by "odradek produce", with
 --key-separator, --delimiter, --skip-blank, --raw and --records-json. A consumer group must commit
-up to the end of the input, unless it resumes from offsets that it stores elsewhere.
+up to the end of the input, unless it resumes from offsets that it stores elsewhere. A last,
+incomplete batch that it leaves uncommitted gets only a warning.
 
 With --output, the built-in check requires an output record for each input record, in any of the
 outputs. A record without one is lost if the service has committed past it, or has written a later
 record of its partition. The cause can also be the client library; examples/billing guards against
-a case in franz-go and one in librdkafka. If the service never tried to write the record, it is
-restarted and gets the record again, and the run is inconclusive if it filters it.
+a case in franz-go and one in librdkafka. If the service never tried to write the record, the seed
+is repeated without faults, and is inconclusive if records are missing even then.
 
---check replaces the built-in check. It runs when the service has consumed and committed its input,
-and any topics between its own stages. Exit status 0 passes, 1 is a violation, and any other is
-inconclusive. If its last 30 lines have "record ID", the report tells that record's story. It
-receives the variables above, except those of an instance, and two files of JSON Lines in the form
-of "odradek consume --json", with the record's ID in the further field "id":
+--check replaces the built-in check. It runs --settle after the service has consumed and committed
+its input, and any topics between its own stages. Exit status 0 passes, 1 is a violation, and any
+other is inconclusive. If its last 30 lines have "record ID", the report tells that record's story.
+It receives the variables above, except those of an instance, and two files of JSON Lines in the
+form of "odradek consume --json", with the record's ID in the further field "id":
 
   ODRADEK_SIM_INPUT      the committed records of the inputs, in the order in which they were fed
   ODRADEK_SIM_OUTPUT     the committed records of the outputs, by topic, partition and offset
 
-An input's ID is the part that --match selects. Without --match, it is the key or else the JSON field
-"id" if that is unique, and otherwise r1, r2 and so on. --setup and --check are stopped after
---timeout, or 90s if that is longer.
+An input's ID is the part that --match selects. Without --match, it is the key or else the JSON
+field "id" if that is unique, and otherwise r1, r2 and so on. --setup and --check are stopped after
+--timeout, or 90s if that is longer. What they start in the background ends with them.
 
 --registry serves an empty schema registry for each seed, at ODRADEK_REGISTRY_URL. No fault affects
 it. If the subject TOPIC-value or TOPIC-key exists when the input starts, the input is encoded from
@@ -70,7 +71,7 @@ JSON with its latest schema. --match and --check see Avro and Protobuf records a
 Random broker faults hit one broker at a time, network faults drop or delay a client's requests and
 responses, and app faults kill, stop and pause instances. Each lasts a few seconds at most. The app
 faults of even seeds start with a crash before the first commit. Those of odd seeds also reject a
-service's writes for a moment, with TOPIC_AUTHORIZATION_FAILED.
+service's writes for a moment, with TOPIC_AUTHORIZATION_FAILED or UNKNOWN_SERVER_ERROR.
 
 A fault is ` + lab.FaultSyntax + `:
 
@@ -88,8 +89,8 @@ group sessions expire. power-loss applies only to brokers. Without a POINT, disc
 the target's client connections.
 
 error responds with a Kafka error code, once or for a duration, as in "error app before produce with
-NOT_ENOUGH_REPLICAS for 2s". With "after", the broker has handled the request all the same. A service
-that then closes all its connections without exiting is restarted.
+NOT_ENOUGH_REPLICAS for 2s". With "after", the broker has handled the request all the same. A
+service that then falls silent without exiting is restarted.
 
 The HTTP API takes application/json, and responds with the status or with {"error":TEXT}:
 
@@ -104,7 +105,8 @@ error, 3 if the run is inconclusive (for example, the application or the cluster
 there is no progress), 4 for a bug in Odradek, and 130 if the test of a command is interrupted.
 
 --json prints objects with a seed and a type: ready (bootstrap, api, registry), event (at_ms, kind,
-who, text) and result (verdict, rule, error, record, story, counts, faults, simulated_ms, wall_ms).`
+who, text) and result (verdict, rule, error, warning, record, story, counts, faults, simulated_ms,
+wall_ms).`
 
 // serveOptions are the flags and the command, as they were given.
 type serveOptions struct {
@@ -167,7 +169,7 @@ func checkArgs(command *cobra.Command, args []string) error {
 	dash := command.ArgsLenAtDash()
 	if len(args) > 0 && dash != 0 {
 		return cli.Usagef("unexpected argument %q; put -- before the command to test, and quote "+
-			"the text of --fault", args[0])
+			"the text of --fault, --check and --setup", args[0])
 	}
 	if len(args) == 0 && dash == 0 {
 		return cli.Usagef("missing argument: specify a command after --")
@@ -221,8 +223,7 @@ func (o *serveOptions) registerInput() {
 	f.StringArrayVar(&o.recordsFiles, "records-file", nil,
 		"feed the lines of this `FILE`, or - for stdin; give one for each --input")
 	f.StringVar((*string)(&o.check.Transactions), "transactions", string(lab.CommittedTransactions),
-		"the `KIND` of transactions that write the input: committed, none, or aborted to abort one "+
-			"record in 8")
+		"the `KIND` of transactions in the input: committed, none, or aborted to abort one record in 8")
 	f.IntVar(&o.check.Partitions, "partitions", lab.DefaultPartitions,
 		"create --input and --output with `N` partitions")
 	o.formatFlags = o.format.Register(f)
@@ -244,5 +245,5 @@ func (o *serveOptions) registerCheck() {
 		"do not require the committed offsets to reach the end of the input")
 	f.DurationVar(&o.check.Settle, "settle", lab.DefaultSettle,
 		"wait this `TIME` for records that the application has skipped, for late duplicates with "+
-			"exactly-once, and before --check if no commit shows that the application is done")
+			"exactly-once, and for late effects before --check")
 }

@@ -31,7 +31,7 @@ type appInstance struct {
 	startedAt  time.Time
 }
 
-// outdatedAfter is how long a process must run before the output of an earlier one explains nothing.
+// outdatedAfter is how long a process must run to make the output of earlier ones irrelevant.
 const outdatedAfter = 10 * time.Second
 
 // Exited implements lab.Program.

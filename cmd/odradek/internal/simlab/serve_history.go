@@ -20,7 +20,7 @@ func (s *serveSetup) sharesHistory() bool {
 // startHistory begins the seed's history, if --history is set.
 func (r *seedRun) startHistory() (err error) {
 	switch {
-	case r.history == "":
+	case r.history == "" || r.control:
 		return nil
 	case r.sharesHistory():
 		r.historyFile, err = createUnnamed()

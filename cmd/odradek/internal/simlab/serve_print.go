@@ -48,6 +48,7 @@ type resultFields struct {
 	Verdict     lab.Verdict   `json:"verdict"`
 	Rule        string        `json:"rule"`
 	Error       string        `json:"error"`
+	Warning     string        `json:"warning,omitempty"`
 	Record      string        `json:"record"`
 	Story       []eventFields `json:"story"`
 	Counts      *lab.Counts   `json:"counts"`
@@ -122,6 +123,7 @@ func (p *servePrinter) result(o *outcome) {
 	p.text(o.Summary())
 	fields := &resultFields{Verdict: o.Verdict, Story: []eventFields{}, Counts: o.Counts,
 		Faults: o.Faults, SimulatedMs: o.Report.Simulated.Milliseconds(), WallMs: o.wall.Milliseconds()}
+	fields.Warning = o.Warning
 	if o.Err != nil {
 		fields.Error = o.Err.Error()
 		p.text("\n" + fields.Error + "\n")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 
 	"odradek/cmd/internal/cli"
@@ -55,6 +56,9 @@ func (s *serveSetup) parseSchemas() error {
 		if subject == "" || path == "" {
 			return fmt.Errorf("--schema %.300q: expected SUBJECT=FILE, such as orders-value=order.avsc",
 				spec)
+		}
+		if slices.Contains(s.check.Inputs, subject) {
+			return fmt.Errorf("--schema: the subject of the values in %[1]s is %[1]s-value", subject)
 		}
 		definition, err := schemas.ReadFile(nil, path, "")
 		if err != nil {

@@ -18,7 +18,9 @@ import (
 // seedRun is the state of one seed.
 type seedRun struct {
 	*campaign
-	seed      uint64
+	seed uint64
+	// control is set for the repetition of a seed without faults.
+	control   bool
 	run       *lab.Run
 	listeners []*serveListener
 	started   []*appInstance
@@ -42,11 +44,32 @@ type outcome struct {
 }
 
 // runSeed runs a seed to its end. It returns an error if the cluster cannot start.
-func (c *campaign) runSeed(parent context.Context, seed uint64) (*outcome, error) {
+func (c *campaign) runSeed(ctx context.Context, seed uint64) (*outcome, error) {
+	o, err := c.runOnce(ctx, seed, false)
+	if err != nil || !o.NeedsControl() {
+		return o, err
+	}
+	c.out.event(seed, bridge.Event{At: o.Report.Simulated, Kind: bridge.Notice, Who: bridge.Tester,
+		Text: "records are missing; repeating the run without faults, to see whether they are filtered"})
+	control, err := c.runOnce(ctx, seed, true)
+	if err != nil {
+		o.discardHistory()
+		return nil, err
+	}
+	o.wall += control.wall
+	o.Compare(control.Result)
+	if cause := context.Cause(ctx); cause != nil && errors.Is(control.Err, cause) {
+		o.Verdict = lab.Inconclusive
+		o.Err = cause
+	}
+	return o, nil
+}
+
+func (c *campaign) runOnce(parent context.Context, seed uint64, control bool) (*outcome, error) {
 	began := time.Now()
 	ctx, abort := context.WithCancelCause(parent)
 	defer abort(nil)
-	r := &seedRun{campaign: c, seed: seed, abort: abort}
+	r := &seedRun{campaign: c, seed: seed, control: control, abort: abort}
 	apiListener, err := net.Listen("tcp", c.apiAddress.String())
 	if err != nil {
 		return nil, &cli.Error{Message: err.Error(), Hint: "choose another port with --api"}
@@ -110,6 +133,7 @@ func (r *seedRun) syncPorts() {
 func (r *seedRun) startCluster() (err error) {
 	config := r.config
 	config.Cluster.Seed = r.seed
+	config.Control = r.control
 	config.OnEvent = func(e bridge.Event) { r.out.event(r.seed, e) }
 	for _, l := range r.listeners {
 		config.Cluster.Listeners = append(config.Cluster.Listeners, l.addresses())
