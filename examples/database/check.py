@@ -20,3 +20,6 @@ for order in orders:
         sys.exit(f"record {order['id']} has no row")
     if amounts[order["id"]] != order["amount"]:
         sys.exit(f"record {order['id']} has a row with the wrong amount")
+
+for extra in sorted(amounts.keys() - {order["id"] for order in orders}):
+    sys.exit(f"record {extra} has a row, but is not a committed order")

@@ -79,8 +79,8 @@ type PipelineConfig struct {
 	// Duration is the length of the fault phase, over which the input is spread.
 	Duration time.Duration
 	// Timeout limits the wait for the application to start, and for it to make progress after the
-	// faults. Settle replaces it if the application has evidently skipped all missing records. Settle is
-	// also the wait for late duplicates with ExactlyOnce, and for late effects with UserCheck.
+	// faults. Settle replaces it if the application has evidently skipped all missing records. Settle
+	// is also the wait for late duplicates with ExactlyOnce, and for late effects with UserCheck.
 	Timeout, Settle time.Duration
 }
 

@@ -42,8 +42,8 @@ type topicUsage struct {
 	// grouped is set once a group has looked up its offsets, or a queue has delivered records.
 	// commits is set once a group has tried to commit.
 	grouped, commits bool
-	// resumes is set once a process has begun to fetch after the start of a partition, and repeats once
-	// one has begun at its start although many of its records had been fetched.
+	// resumes is set once a process has begun to fetch after the start of a partition, and repeats
+	// once one has begun at its start although many of its records had been fetched.
 	resumes, repeats bool
 	// diverted counts the input records that were sent to it, although it is not an output.
 	diverted int

@@ -102,8 +102,9 @@ type Pipeline struct {
 	// Timeout limits the wait for the application to start, and to make progress after the faults.
 	// The default is 90 seconds.
 	Timeout time.Duration
-	// Settle replaces Timeout once the application has skipped all missing records. It is also the wait
-	// for late duplicates with ExactlyOnce, and for late effects before Check. The default is Timeout.
+	// Settle replaces Timeout once the application has skipped all missing records. It is also the
+	// wait for late duplicates with ExactlyOnce, and for late effects before Check. The default is
+	// Timeout.
 	Settle time.Duration
 }
 
