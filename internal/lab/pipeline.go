@@ -79,8 +79,9 @@ type input struct {
 	fedAt  time.Duration
 	// committed is set once a group's offset has passed the record, or a queue has finished with it.
 	committed bool
-	// commitSent is set if a request has tried to commit the record since it was last fetched.
-	commitSent bool
+	// commitSent is set if a request has tried to commit or release the record since it was last
+	// fetched. acknowledged is set once a request has tried to accept or reject it.
+	commitSent, acknowledged bool
 	// fetches counts the times that the application has received the record. sent is set once it has
 	// sent an output for it.
 	fetches int

@@ -42,9 +42,10 @@ func (t *pipelineTest) backlogs() (all []backlog) {
 		}
 		b := slowest(groups, p.topicPartition)
 		for _, in := range p.inputs[p.before(b.offset):] {
-			// A queue does not deliver a record again if only the response to its acknowledgement is lost.
-			acknowledged := in.deliveries > 0 && (in.committed || in.commitSent)
-			if !in.aborted && !acknowledged {
+			// The response to an acknowledgement can be lost, and a queue archives a record that is
+			// released too often.
+			released := in.deliveries > 0 && in.commitSent
+			if !in.aborted && !in.acknowledged && !released {
 				b.first = in
 				all = append(all, b)
 				break

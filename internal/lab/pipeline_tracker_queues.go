@@ -68,10 +68,11 @@ func (k *tracker) acknowledge(x *bridge.Exchange, p *inputPartition, first, last
 		position := min(max(in.offset-first, 0), int64(len(types)-1))
 		kind := acknowledgements[types[position]]
 		in.add(k.newStep(x, "sends an acknowledgement to "+kind+" it"))
+		in.commitSent = in.commitSent || kind == "release"
 		if kind != "accept" && kind != "reject" {
 			continue
 		}
-		in.commitSent = true
+		in.acknowledged = true
 		x.OnResponse(func() {
 			if !in.committed && acknowledgementsSucceeded(x.Response) {
 				in.committed = true

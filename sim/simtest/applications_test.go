@@ -354,6 +354,29 @@ func markingFirst() Pipeline {
 	return pipeline(service{handle: handle}, Pipeline{})
 }
 
+// The queue archives the record that the application keeps releasing.
+func TestQueueFinishes(t *testing.T) {
+	Run(t, Config{Seeds: suite.Size(1, 10)}, func(c *Cluster) error {
+		db := newTable()
+		p := pipeline(service{}, Pipeline{Check: db.check})
+		p.App = func(ctx context.Context, in *Instance) error {
+			client := suite.Must(kgo.NewClient(kgo.SeedBrokers(in.Addrs()...), kgo.Dialer(in.DialContext),
+				kgo.ShareGroup("queue"), kgo.ConsumeTopics("in")))
+			defer client.Close()
+			for ctx.Err() == nil {
+				for _, r := range client.PollFetches(ctx).Records() {
+					db.insert(in, r)
+					if string(r.Key) == "r7" {
+						r.Ack(kgo.AckRelease)
+					}
+				}
+			}
+			return nil
+		}
+		return c.Check(p)
+	})
+}
+
 func TestIgnoreCommits(t *testing.T) {
 	Run(t, faultless, func(c *Cluster) error {
 		db := newTable()
