@@ -19,7 +19,7 @@ var ErrUnfit = errors.New("the built-in check does not fit this application")
 func misfit(format string, args ...any) error {
 	return fmt.Errorf("%w: %s\nIt needs one output record for each input record. To test a filter, "+
 		"an aggregation, a join or a database consumer, write your own check with --check, or with "+
-		"Check in a Go test.", ErrUnfit, fmt.Sprintf(format, args...))
+		"Check in a Go test", ErrUnfit, fmt.Sprintf(format, args...))
 }
 
 // checkFit returns an error if the output cannot be compared with the input.
