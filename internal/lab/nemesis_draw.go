@@ -17,9 +17,10 @@ import (
 // Some bugs need more than a crash. A missing flush shows only if a commit overtakes a write, so a
 // Produce request is held before the crash. acks=1 shows only if a leader keeps its clients but
 // loses its followers until another is elected. A missing fence shows only if a paused member
-// resumes after its session has expired. An ignored delivery error shows only if a write fails for
-// good while commits work. auto.offset.reset=latest shows only in a crash before the first commit.
-// The last two take time from the other faults, so odd seeds have one and even seeds the other.
+// resumes after its session has expired. An ignored delivery error shows only if a write is
+// rejected while commits work. auto.offset.reset=latest shows only in a crash before the first
+// commit. The last two take time from the other faults, so odd seeds have one and even seeds the
+// other.
 
 const (
 	// recent is how long a point counts as one that the clients use. It exceeds the default
