@@ -103,27 +103,32 @@ func (t *pipelineTest) lag() string {
 	return slices.Min(behind)
 }
 
-// wrongBacklog returns a backlog that no correct application would leave, or nil.
+// wrongBacklog returns a backlog that no correct application would leave, or nil. All partitions of
+// a topic must show the same mistake, because an application that commits every so many records
+// can leave any backlog in some of them.
 func (t *pipelineTest) wrongBacklog(all []backlog) *backlog {
 	oneTooLow := map[string]int{}
+	farBehind := map[string]int{}
 	for _, b := range all {
-		if b.offset == b.first.partition.end()-1 {
-			oneTooLow[b.first.partition.topic]++
+		p := b.first.partition
+		switch tail := p.end() - max(b.offset, 0); {
+		case b.offset == p.end()-1:
+			oneTooLow[p.topic]++
+		case b.group == nil || tail > 2*b.group.stepMax:
+			farBehind[p.topic]++
 		}
 	}
 	for _, b := range all {
-		p := b.first.partition
-		usage := t.tracker.usage(p.topic)
+		topic := b.first.partition.topic
+		usage := t.tracker.usage(topic)
 		var wrong bool
 		switch {
 		case b.first.deliveries > 0:
 			wrong = true
 		case !usage.commits:
 			wrong = usage.repeats // otherwise it may store its offsets itself
-		case b.group == nil || oneTooLow[p.topic] == t.countFed(p.topic):
-			wrong = true
 		default:
-			wrong = p.end()-max(b.offset, 0) > 2*b.group.stepMax
+			wrong = max(oneTooLow[topic], farBehind[topic]) == t.countFed(topic)
 		}
 		if wrong {
 			return &b

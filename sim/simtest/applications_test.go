@@ -294,6 +294,10 @@ func TestMistakesAreFound(t *testing.T) {
 			committing(func([]*kgo.Record) []*kgo.Record { return nil }), []string{"no offset of in-"}},
 		{"commits one too low", "kill app-1 in 2s for 1s", "commits-reach-the-end",
 			committing(shifted(-1)), []string{"commit the offset plus 1", "IgnoreCommits"}},
+		{"stops committing", "kill app-1 in 5s for 1s", "commits-reach-the-end",
+			committing(func(records []*kgo.Record) []*kgo.Record {
+				return slices.DeleteFunc(records, func(r *kgo.Record) bool { return r.Offset > 3 })
+			}), []string{"and the last record has offset"}},
 		{"commits one too high", "stop app-1 in 2s for 1s", "at-least-once",
 			committing(shifted(1)), []string{"never fetched"}},
 		{"has a second group that never commits", "kill app-1 in 5s for 1s", "commits-reach-the-end",
