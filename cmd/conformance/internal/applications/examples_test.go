@@ -17,6 +17,8 @@ type bug struct {
 	// command is a script and its arguments, in which %s stands for "wrong" or "right".
 	command     string
 	rule, flags string
+	// more has the arguments that contain spaces.
+	more []string
 	// story has regular expressions that the story of the violation must match.
 	story []string
 }
@@ -25,15 +27,17 @@ const (
 	// then separates two steps of a story.
 	then = `(?s:.*)`
 	// ends matches the end of a process. The examples do not handle SIGTERM, so that is a crash too.
-	ends = `app-\d: (kill|stop|exits)`
+	ends = `app-\d: (kill|stop|exits|is stopped)`
 )
-
-var lostInCrash = []string{"fetches it" + then + "commits offset", ends, "never written"}
 
 // The quick suite has only the first bug.
 var bugs = []bug{
-	{name: "commit before processing", command: "%s.py", rule: "at-least-once", story: lostInCrash},
-	{name: "no flush", command: "bugs.py flush %s", rule: "at-least-once", story: lostInCrash},
+	{name: "commit before processing", command: "%s.py", rule: "at-least-once",
+		story: []string{"fetches it" + then + "commits offset", ends, "never written"}},
+	{name: "no flush", command: "bugs.py flush %s", rule: "at-least-once",
+		// It also commits past a write that is rejected.
+		story: []string{"fetches it" + then + "commits offset", ends + `|app-\d: error`,
+			"never written"}},
 	{name: "acks=1", command: "bugs.py acks %s", rule: "at-least-once",
 		story: []string{"acks=1.*: written to" + then + "although a write was acknowledged",
 			`broker-\d: (truncates|power-loss|kill)`}},
@@ -70,7 +74,7 @@ func TestExamples(t *testing.T) {
 func TestOffsetAndErrorBugs(t *testing.T) {
 	needBinary(t)
 	suite.LongOnly(t)
-	// These bugs need no fault.
+	// These bugs need no random fault.
 	const calm = "--faults none --time 2s --timeout 10s --settle 2s"
 	const seeds = "--seeds 1-10 --jobs 5 --settle 2s"
 	for _, b := range []bug{
@@ -78,7 +82,10 @@ func TestOffsetAndErrorBugs(t *testing.T) {
 			story: []string{"sends its output" + then + "commits offset", "never written"}},
 		{name: "reset", rule: "at-least-once", flags: seeds,
 			story: []string{"auto.offset.reset=latest", "never written"}},
-		{name: "commit", rule: "commits-reach-the-end", flags: calm, story: []string{"finds no commit"}},
+		{name: "commit", rule: "commits-reach-the-end", flags: calm + " --instances 1",
+			// Only a restart shows that the application does not store its offsets elsewhere.
+			more:  []string{"--fault", "kill app-1 in 1800ms for 100ms"},
+			story: []string{"finds no commit"}},
 		{name: "position", rule: "commits-reach-the-end", flags: calm,
 			story: []string{"finds no commit"}},
 		{name: "isolation", rule: "read-committed", flags: calm + " --transactions aborted",
@@ -88,17 +95,17 @@ func TestOffsetAndErrorBugs(t *testing.T) {
 		right := example(t, "bugs.py "+b.name+" right")
 		t.Run(b.name, func(t *testing.T) {
 			t.Parallel()
-			result := serve(t, 1, topics+b.flags, wrong).last()
+			result := serve(t, 1, topics+b.flags, wrong, b.more...).last()
 			b.expectViolation(t, result)
 			flags := strings.Replace(b.flags, seeds, fmt.Sprint("--seed ", result.Seed), 1)
-			serve(t, 0, topics+flags, right)
+			serve(t, 0, topics+flags, right, b.more...)
 		})
 	}
 	wrong := example(t, "bugs.py gap wrong")
 	right := example(t, "bugs.py gap right")
 	t.Run("gap", func(t *testing.T) {
 		t.Parallel()
-		expectText(t, serve(t, 3, topics+calm, wrong).last().Error, "no progress", "marker.* gap")
+		expectText(t, serve(t, 3, topics+calm, wrong).last().Error, "no progress", "transaction marker")
 		serve(t, 0, topics+calm, right)
 	})
 }
