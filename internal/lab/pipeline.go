@@ -79,8 +79,8 @@ type input struct {
 	fedAt  time.Duration
 	// committed is set once a group's offset has passed the record, or a queue has finished with it.
 	committed bool
-	// commitSent is set if a request has tried to commit or release the record since it was last
-	// fetched. acknowledged is set once a request has tried to accept or reject it.
+	// commitSent is set if a request has tried to commit the record since it was last fetched.
+	// acknowledged is set once a request has tried to accept or reject it.
 	commitSent, acknowledged bool
 	// fetches counts the times that the application has received the record. sent is set once it has
 	// sent an output for it.
@@ -92,9 +92,10 @@ type input struct {
 	fansOut bool
 	// divertedTo is the last topic other than an output to which the record was sent, or "".
 	divertedTo string
-	// deliveries is the record's delivery count in a share group.
-	deliveries int16
-	steps      []*storyStep
+	// deliveries is the record's delivery count in a share group. releasedIn is the last delivery that
+	// the application has released, or 0.
+	deliveries, releasedIn int16
+	steps                  []*storyStep
 }
 
 // inputPartition is a partition of an input topic.

@@ -44,7 +44,7 @@ func (t *pipelineTest) backlogs() (all []backlog) {
 		for _, in := range p.inputs[p.before(b.offset):] {
 			// The response to an acknowledgement can be lost, and a queue archives a record that is
 			// released too often.
-			released := in.deliveries > 0 && in.commitSent
+			released := in.deliveries > 0 && in.releasedIn == in.deliveries
 			if !in.aborted && !in.acknowledged && !released {
 				b.first = in
 				all = append(all, b)
@@ -124,7 +124,7 @@ func (t *pipelineTest) wrongBacklog(all []backlog) *backlog {
 		var wrong bool
 		switch {
 		case b.first.deliveries > 0:
-			wrong = true
+			wrong = b.first.releasedIn == 0 // otherwise a crash may have used up its last delivery
 		case !usage.commits:
 			wrong = usage.repeats // otherwise it may store its offsets itself
 		default:

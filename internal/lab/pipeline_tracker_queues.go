@@ -68,7 +68,9 @@ func (k *tracker) acknowledge(x *bridge.Exchange, p *inputPartition, first, last
 		position := min(max(in.offset-first, 0), int64(len(types)-1))
 		kind := acknowledgements[types[position]]
 		in.add(k.newStep(x, "sends an acknowledgement to "+kind+" it"))
-		in.commitSent = in.commitSent || kind == "release"
+		if kind == "release" {
+			in.releasedIn = in.deliveries
+		}
 		if kind != "accept" && kind != "reject" {
 			continue
 		}
