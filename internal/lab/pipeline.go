@@ -51,7 +51,8 @@ type pipelineTest struct {
 	feedStart time.Duration
 	healed    bool
 	feedErr   error
-	// progressAt is when a record was last fed, or first fetched, committed or found in the output.
+	// progressAt is when a record was last fed, or first fetched, committed or found in the output,
+	// or when a group last advanced in another topic.
 	progressAt time.Duration
 }
 

@@ -11,7 +11,7 @@ import (
 // Three ordinary kinds of application fall short of that without being wrong:
 //
 //   - One that has no group for a topic, or stores its offsets elsewhere, needs no commits.
-//   - One that commits every so many records leaves a last, incomplete batch. It gets a warning.
+//   - One that commits every so many records leaves some partitions behind. It gets a warning.
 //   - One that creates a group for each process leaves the earlier groups behind.
 
 // backlog is the end of an input partition that the application has not committed.

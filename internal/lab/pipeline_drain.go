@@ -61,9 +61,10 @@ func (t *pipelineTest) idleLimit(out *scan) (time.Duration, string) {
 		return t.missingLimit(out), fmt.Sprintf("the output of %d of %d records", missing, t.expected)
 	}
 	backlogs := t.backlogs()
+	wrong := t.wrongBacklog(backlogs)
 	switch {
-	case t.wrongBacklog(backlogs) != nil:
-		return t.plan.Timeout, "commits: " + t.wrongBacklog(backlogs).String()
+	case wrong != nil:
+		return t.plan.Timeout, "commits: " + wrong.String()
 	case backlogs != nil:
 		return t.plan.Settle, "commits: " + backlogs[0].String()
 	case t.plan.Expect == ExactlyOnce:

@@ -42,8 +42,8 @@ checks the result. A generated record has the key r1, the header id=r1 and the v
 {"id":"r1","key":"r1","amount":1}. With --keys, --ordered or several inputs, the keys are k1, k2 and
 so on, and all inputs have the same ones. --records-file is read as by "odradek produce", with
 --key-separator, --delimiter, --skip-blank, --raw and --records-json. A consumer group must commit
-up to the end of the input, unless it resumes from offsets that it stores elsewhere. A last,
-incomplete batch that it leaves uncommitted gets only a warning.
+up to the end of the input, unless it resumes from offsets that it stores elsewhere. It gets only
+a warning if it could be committing in batches, or if it never commits but was never restarted.
 
 With --output, the built-in check requires an output record for each input record, in any of the
 outputs. A record without one is lost if the service has committed past it, or has written a later
