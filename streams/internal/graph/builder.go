@@ -45,8 +45,9 @@ type Node struct {
 	Interleaves bool
 	// Converges is set if the node's final state does not depend on the order among partitions.
 	Converges bool
-	// LooksUp is set for a stream-table join, to the node that emits the table's changes.
-	LooksUp *Node
+	// LooksUp has, for each table that a step reads as of the time of a stream's record, the node that
+	// emits the table's changes.
+	LooksUp []*Node
 	// Reads is set for a source, and Writes for a sink.
 	Reads, Writes *Topic
 	// Open is set for a source node, and holds a task.OpenSource.

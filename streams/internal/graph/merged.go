@@ -103,8 +103,9 @@ func (g *Graph) bypassing(topics []*Topic) *Graph {
 			for _, parent := range n.Parents {
 				c.Parents = append(c.Parents, copies[parent.ID])
 			}
-			if n.LooksUp != nil {
-				c.LooksUp = copies[n.LooksUp.ID]
+			c.LooksUp = nil
+			for _, table := range n.LooksUp {
+				c.LooksUp = append(c.LooksUp, copies[table.ID])
 			}
 			copies[n.ID] = &c
 			b.nodes = append(b.nodes, &c)

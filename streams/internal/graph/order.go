@@ -49,10 +49,7 @@ func (n *Node) needsOrder() bool {
 
 // inputsOf returns the topics whose records reach n, or change what it reads.
 func (g *Graph) inputsOf(n *Node) []*Topic {
-	nodes := []*Node{n}
-	if n.LooksUp != nil {
-		nodes = append(nodes, n.LooksUp)
-	}
+	nodes := append([]*Node{n}, n.LooksUp...)
 	if n.Kind == "Process" {
 		for _, s := range n.Stores {
 			nodes = append(nodes, users(g.nodes, s)...)
@@ -72,8 +69,7 @@ func (g *Graph) holdLeftTables() {
 		sub := g.Reader(responses.Name)
 		derived := func(t *Topic) bool { return g.causes(responses, t) }
 		joinsElsewhere := func(n *Node) bool {
-			return n.LooksUp != nil && !slices.Contains(sub.Nodes, n) &&
-				slices.ContainsFunc(sources([]*Node{n.LooksUp}), derived)
+			return !slices.Contains(sub.Nodes, n) && slices.ContainsFunc(sources(n.LooksUp), derived)
 		}
 		if slices.ContainsFunc(g.nodes, joinsElsewhere) {
 			g.order.meetings = append(g.order.meetings, sub.Sources)
@@ -100,8 +96,8 @@ func (g *Graph) rankSources() {
 func (g *Graph) findLookedUp() {
 	found := map[*Node]bool{}
 	for _, n := range slices.Backward(g.nodes) {
-		if n.LooksUp != nil {
-			found[n.LooksUp] = true
+		for _, table := range n.LooksUp {
+			found[table] = true
 		}
 		if !found[n] {
 			continue

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"odradek/streams/internal/flow"
+	"odradek/streams/internal/graph"
 	"odradek/streams/internal/task"
 )
 
@@ -120,7 +121,7 @@ func JoinByKey[K, L, R, Out any](
 ) *flow.Port[flow.Record[K, Out]] {
 	records := flow.KeyedRecords(in, codec)
 	out := JoinStream(flow.LookingUp(records, keyed(right)), right, records.Key, j)
-	out.Node.LooksUp = right.Port.Node
+	out.Node.LooksUp = []*graph.Node{right.Port.Node}
 	return out
 }
 
