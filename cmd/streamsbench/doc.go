@@ -32,4 +32,12 @@
 // A ratio is the median of alternating rounds, which can differ by 30%. One partition omits the
 // cost of time order among several writers; BenchmarkBacklog in streams/internal/engine measures
 // that.
+//
+// # The cost of time order
+//
+// The queries branch-merge, two-joins and own-aggregate (shapes.go) need no Java. Each processes a
+// backlog in three partitions, by default and with Config.ArrivalOrder, in the benchmark's own
+// process. The time runs from the first event until a consumer has read the last committed result,
+// and is the median of three runs. Each event must have one result, which by default must be that
+// of time order. A run that reaches --backlog-timeout is rated by the results that it has by then.
 package main

@@ -19,6 +19,8 @@ type bench struct {
 	seed               uint64
 	appDir, profileDir string
 	baselineDir        string
+	backlogEvents      int
+	backlogTimeMax     time.Duration
 
 	javaCommand []string
 }
@@ -34,6 +36,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 }
 
 func (b *bench) compile(ctx context.Context) error {
+	selected := func(q workload.Query) bool { return slices.Contains(b.queries, q.Name) }
+	if !slices.ContainsFunc(workload.Queries, selected) {
+		return nil // the shapes run in this process
+	}
 	if !b.GoOnly && b.baselineDir == "" {
 		if err := b.compileJava(ctx); err != nil {
 			return err
@@ -47,12 +53,18 @@ func (b *bench) parseFlags(args []string, stderr io.Writer) error {
 	for _, q := range workload.Queries {
 		names = append(names, q.Name)
 	}
+	for _, s := range shapes {
+		names = append(names, s.name)
+	}
 	stores := []string{workload.MemoryStore, workload.DiskStore}
 	f := b.Flags("streamsbench", "query", stderr)
 	f.Lookup("go-only").Usage += ", and so without comparing outputs"
 	f.StringSliceVar(&b.queries, "queries", names, "queries to run")
 	f.StringSliceVar(&b.stores, "stores", stores, "kinds of store; disk is Pebble and RocksDB")
 	f.Int64Var(&b.growthKeys, "growth-keys", 200_000, "new keys in each of growth's ten rounds")
+	f.IntVar(&b.backlogEvents, "backlog", 10_000, "events in a comparison with ArrivalOrder")
+	f.DurationVar(&b.backlogTimeMax, "backlog-timeout", 10*time.Second,
+		"time limit of each run in such a comparison")
 	f.Uint64Var(&b.seed, "seed", 1, "seed of the input")
 	f.StringVar(&b.profileDir, "profile", "", "write the Go application's profiles to `DIR`")
 	f.StringVar(&b.appDir, "go-apps", "", "use memoryapp and diskapp in `DIR`, and do not build them")
@@ -63,6 +75,9 @@ func (b *bench) parseFlags(args []string, stderr io.Writer) error {
 	}
 	if b.growthKeys <= 0 {
 		return errors.New("--growth-keys must be positive")
+	}
+	if b.backlogEvents <= 0 || b.backlogTimeMax <= 0 {
+		return errors.New("--backlog and --backlog-timeout must be positive")
 	}
 	return errors.Join(measure.CheckList("--queries", b.queries, names),
 		measure.CheckList("--stores", b.stores, stores))
@@ -100,6 +115,15 @@ func (b *bench) measure(ctx context.Context) (_ measure.Report, failures error) 
 			if slices.Contains(b.queries, q.Name) && ctx.Err() == nil {
 				failures = errors.Join(failures, b.withTestbed(ctx, q, store, measureOne))
 			}
+		}
+	}
+	for _, s := range shapes {
+		if slices.Contains(b.queries, s.name) && ctx.Err() == nil {
+			c, err := b.compareOrders(ctx, s)
+			if err == nil {
+				r.Ordering = append(r.Ordering, c)
+			}
+			failures = errors.Join(failures, err)
 		}
 	}
 	return r, errors.Join(failures, ctx.Err())

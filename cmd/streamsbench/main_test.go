@@ -66,9 +66,30 @@ func TestEveryQueryRuns(t *testing.T) {
 	}
 }
 
+func TestShapesGiveTheResultsOfTimeOrder(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("the measurements need /proc")
+	}
+	suite.LongOnly(t)
+	for _, s := range shapes {
+		t.Run(s.name, func(t *testing.T) {
+			t.Parallel()
+			args := "--json --backlog 50 --backlog-timeout 1m --queries " + s.name
+			var out bytes.Buffer
+			suite.NoError(t, run(t.Context(), strings.Fields(args), &out, t.Output()))
+			var r report
+			suite.NoError(t, json.Unmarshal(out.Bytes(), &r))
+			if c := r.Ordering[0]; c.Default.Results != 50 || c.ArrivalOrder.Results != 50 {
+				t.Errorf("results are missing: %s", &out)
+			}
+		})
+	}
+}
+
 func TestInvalidFlags(t *testing.T) {
 	for args, want := range map[string]string{
 		"--measure 1h":                  "at most 10s",
+		"--backlog 0":                   "must be positive",
 		"--growth-keys 0":               "must be positive",
 		"--kafka-classpath a.jar b.jar": "quote",
 	} {

@@ -11,6 +11,7 @@ type report struct {
 	Comparisons []comparison `json:"comparisons"`
 	Growth      []growthStep `json:"growth"`
 	Baseline    []regression `json:"baseline,omitempty"`
+	Ordering    []orderCost  `json:"ordering,omitempty"`
 }
 
 // Markdown formats the results as tables.
@@ -39,5 +40,21 @@ func (r report) Markdown() string {
 		fmt.Fprintf(&out, "\n%s\n%s|\n%s\n%s\n",
 			keys, strings.Repeat("|---", 1+len(r.Growth)), memory, rate)
 	}
+	if len(r.Ordering) > 0 {
+		out.WriteString("\n| Shape | Events | Default | ArrivalOrder | Ratio of the times | " +
+			"Results that ArrivalOrder changes |\n|---|---|---|---|---|---|\n")
+	}
+	for _, c := range r.Ordering {
+		fmt.Fprintf(&out, "| %s | %d | %s | %s | %.1f | %d |\n", c.Shape, c.Events,
+			c.Default.cell(c.Events), c.ArrivalOrder.cell(c.Events), c.Ratio, c.ArrivalOrder.Different)
+	}
 	return out.String()
+}
+
+func (r backlogRun) cell(events int) string {
+	cell := fmt.Sprintf("%.2f s, %.0f/s, %d commits", r.Seconds, r.perSecond(), r.Commits)
+	if r.Results < events {
+		cell += fmt.Sprintf(", timed out after %d results", r.Results)
+	}
+	return cell
 }
