@@ -53,7 +53,8 @@ func isDeterministic(dir string) bool {
 		return true
 	}
 	return inBroker(dir) || dir == "internal/tiered/remote" || dir == "internal/tiered/restore" ||
-		dir == "internal/schema/registry/state" || dir == "internal/schema/registry/instance"
+		dir == "internal/schema/registry/state" || dir == "internal/schema/registry/instance" ||
+		dir == "internal/client/gateway/calls"
 }
 
 func inBroker(dir string) bool {

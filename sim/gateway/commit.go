@@ -10,6 +10,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 var errClosed = errors.New("producer is closed")
@@ -123,7 +124,7 @@ func (p *producer) commitTransaction(deadline kafka.Instant) gateway.CommitResul
 // endTxn ends the transaction and adopts the next producer epoch.
 func (p *producer) endTxn(t *task.Task, commit bool) error {
 	id := p.config.TransactionalID
-	r, err := callCoordinator(t, &p.router, transactionKey(id), &kmsg.EndTxnRequest{Version: 5,
+	r, err := callCoordinator(p.newTransport(t), &kmsg.EndTxnRequest{Version: 5,
 		TransactionalID: id, ProducerID: p.id, ProducerEpoch: p.epoch, Commit: commit},
 		func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
 	if err != nil || !commit {
@@ -139,13 +140,13 @@ func (p *producer) endTxn(t *task.Task, commit bool) error {
 func (p *producer) txnOffsetCommit(g gateway.Generation, offsets []gateway.Offset) error {
 	q := &kmsg.TxnOffsetCommitRequest{Version: 5, TransactionalID: p.config.TransactionalID,
 		ProducerID: p.id, ProducerEpoch: p.epoch, Group: g.Group, Generation: g.ID,
-		MemberID: g.MemberID, InstanceID: optional(g.InstanceID)}
+		MemberID: g.MemberID, InstanceID: calls.Nullable(g.InstanceID)}
 	for _, o := range offsets {
 		q.Topics = append(q.Topics, kmsg.TxnOffsetCommitRequestTopic{Topic: o.Topic,
 			Partitions: []kmsg.TxnOffsetCommitRequestTopicPartition{{Partition: o.Partition,
 				Offset: o.Offset, LeaderEpoch: -1, Metadata: &o.Metadata}}})
 	}
-	_, err := callCoordinator(p.task, &p.router, groupKey(g.Group), q,
+	_, err := callCoordinator(p.newTransport(p.task), q,
 		func(r *kmsg.TxnOffsetCommitResponse) (code int16) {
 			for _, topic := range r.Topics {
 				for _, part := range topic.Partitions {
@@ -159,13 +160,13 @@ func (p *producer) txnOffsetCommit(g gateway.Generation, offsets []gateway.Offse
 
 func (p *producer) offsetCommit(g gateway.Generation, offsets []gateway.Offset) error {
 	q := &kmsg.OffsetCommitRequest{Version: 8, Group: g.Group, Generation: g.ID,
-		MemberID: g.MemberID, InstanceID: optional(g.InstanceID)}
+		MemberID: g.MemberID, InstanceID: calls.Nullable(g.InstanceID)}
 	for _, o := range offsets {
 		q.Topics = append(q.Topics, kmsg.OffsetCommitRequestTopic{Topic: o.Topic,
 			Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Partition: o.Partition,
 				Offset: o.Offset, LeaderEpoch: -1, Metadata: &o.Metadata}}})
 	}
-	_, err := callCoordinator(p.task, &p.router, groupKey(g.Group), q,
+	_, err := callCoordinator(p.newTransport(p.task), q,
 		func(r *kmsg.OffsetCommitResponse) (code int16) {
 			for _, topic := range r.Topics {
 				for _, part := range topic.Partitions {

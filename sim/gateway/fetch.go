@@ -22,6 +22,9 @@ import (
 // be delayed this long, because the reader keeps only one Fetch in flight per broker.
 const fetchWait = 100 * time.Millisecond
 
+// readCommitted is the isolation level of a Fetch.
+const readCommitted = 1
+
 // startFetches starts a task for each idle broker that leads a partition without prefetched data.
 func (r *reader) startFetches() {
 	needsFetch := func(c *cursor) bool { return !c.paused && !c.fetching && c.fetched == nil }
@@ -43,9 +46,9 @@ func (r *reader) startFetches() {
 		r.busy[to] = true
 		r.task.Loop().Spawn("fetch", func(t *task.Task) {
 			if to == "" {
-				r.findLeaders(t, cursors)
+				r.findLeaders(r.newTransport(t), cursors)
 			} else {
-				r.fetch(t, to, cursors)
+				r.fetch(r.newTransport(t), to, cursors)
 			}
 			for _, c := range cursors {
 				c.fetching = false
@@ -67,7 +70,7 @@ func (r *reader) leaderOf(c *cursor) env.Address {
 func (c *cursor) pinned() bool { return c.topicID != [16]byte{} }
 
 // findLeaders refreshes the metadata once, after a backoff.
-func (r *reader) findLeaders(t *task.Task, cursors []*cursor) {
+func (r *reader) findLeaders(t *transport, cursors []*cursor) {
 	t.Sleep(backoffMax / 2)
 	for _, c := range cursors {
 		l, err := r.router.leader(t, c.TopicPartition)
@@ -86,14 +89,13 @@ func (r *reader) findLeaders(t *task.Task, cursors []*cursor) {
 
 // deleted reports whether no live broker knows the cursor's topic ID. One broker's metadata may be
 // stale.
-func (r *reader) deleted(t *task.Task, c *cursor) bool {
-	live, err := r.router.metadata(t)
+func (r *reader) deleted(t *transport, c *cursor) bool {
+	live, err := r.router.metadata(t, allTopics())
 	if err != nil {
 		return false
 	}
 	for _, b := range live.Brokers {
-		m, err := call[*kmsg.MetadataResponse](t, &r.router, address(b.Host, b.Port),
-			&kmsg.MetadataRequest{Version: 12})
+		m, err := call[*kmsg.MetadataResponse](t, address(b.Host, b.Port), allTopics())
 		if err != nil || describe(m, c.Topic).ID == c.topicID {
 			return false
 		}
@@ -114,9 +116,9 @@ func (r *reader) interrupt(c *cursor) {
 	c.interrupted = r.config.Contiguous && c.lastStableOffset >= 0
 }
 
-func (r *reader) fetch(t *task.Task, to env.Address, cursors []*cursor) {
+func (r *reader) fetch(t *transport, to env.Address, cursors []*cursor) {
 	q, requestedAt := r.request(cursors), r.Now()
-	response, err := call[*kmsg.FetchResponse](t, &r.router, to, q)
+	response, err := call[*kmsg.FetchResponse](t, to, q)
 	if err == nil {
 		err = gateway.CodeError(response.ErrorCode)
 	}

@@ -6,6 +6,7 @@ import (
 	"odradek/core/env"
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 	"odradek/sim/client"
 )
 
@@ -43,8 +44,13 @@ func Points() []Point {
 		AfterSync}
 }
 
+// admin is embedded in Gateway, which thus has its methods but no exported field.
+type admin = gateway.Admin
+
 // Gateway implements gateway.Gateway for one task.
 type Gateway struct {
+	admin
+	calls   calls.Client
 	options Options
 	task    *task.Task
 	router  router
@@ -52,13 +58,29 @@ type Gateway struct {
 	stopped, stopRequested, ignoresStop bool
 	// wake is broadcast on Stop and when background work completes.
 	wake task.Signal
+	// interrupted is broadcast when a transport may have ended before its deadline.
+	interrupted task.Signal
+	inFlight    []flight
 }
 
 // New returns a gateway whose calls block t. It sends no request.
 func New(t *task.Task, o Options) *Gateway {
-	return &Gateway{options: o, task: t, router: newRouter(o.Bootstrap, client.Options{
+	g := &Gateway{options: o, task: t, router: newRouter(o.Bootstrap, client.Options{
 		World: o.World, ClientID: o.ClientID, Complain: o.Violation,
 		Stamp: func() int64 { return 0 }})}
+	stoppable := g.newTransport(t)
+	stoppable.stoppable = true
+	g.calls = calls.Client{Transport: stoppable, Timeout: callTimeout,
+		DeletedAfter: unknownTopicTimeout, Backoff: backoff, Each: inTurn}
+	g.admin = &g.calls
+	return g
+}
+
+// inTurn implements gateway.Each.
+func inTurn(n int, do func(int)) {
+	for i := range n {
+		do(i)
+	}
 }
 
 // Stop asks the program to stop, as SIGTERM does. Any task of the process may call it.
@@ -66,6 +88,7 @@ func (g *Gateway) Stop() {
 	g.stopRequested = true
 	g.stopped = !g.ignoresStop
 	g.wake.Broadcast()
+	g.interrupt()
 }
 
 // IgnoreStop implements gateway.Gateway.
@@ -75,6 +98,7 @@ func (g *Gateway) IgnoreStop(f func(gateway.Gateway) error) error {
 	err := f(g)
 	g.ignoresStop = false
 	g.stopped = g.stopRequested
+	g.interrupt()
 	return err
 }
 
@@ -99,33 +123,4 @@ func (g *Gateway) reach(p Point) error {
 		return errTimeout
 	}
 	return nil
-}
-
-// callTimeout bounds the retries of a call that has no timeout of its own.
-const callTimeout = 2 * time.Second
-
-// retry repeats attempt after transient errors, until callTimeout or Stop.
-func (g *Gateway) retry(attempt func() error) error {
-	return retry(g.task, g.task.Now().Plus(callTimeout), func() error {
-		if g.stopped {
-			return gateway.ErrStopped
-		}
-		return attempt()
-	})
-}
-
-// optional returns nil for the empty string.
-func optional(s string) *string {
-	if s == "" {
-		return nil
-	}
-	return &s
-}
-
-// orEmpty is the inverse of optional.
-func orEmpty(s *string) string {
-	if s == nil {
-		return ""
-	}
-	return *s
 }

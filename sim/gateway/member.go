@@ -12,6 +12,7 @@ import (
 	"odradek/core/order"
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 // member implements gateway.Member.
@@ -143,14 +144,14 @@ func (j *joining) rebalance() (a gateway.Assignment, err error) {
 		return a, err
 	}
 	q := &kmsg.SyncGroupRequest{Version: 5, Group: c.Group, Generation: joined.Generation,
-		MemberID: m.id, InstanceID: optional(c.InstanceID), ProtocolType: &c.ProtocolType,
+		MemberID: m.id, InstanceID: calls.Nullable(c.InstanceID), ProtocolType: &c.ProtocolType,
 		Protocol: &c.Protocol}
 	if a.Leader && !joined.SkipAssignment {
 		if q.GroupAssignment, err = m.assign(joined.Members); err != nil {
 			return a, err
 		}
 	}
-	synced, err := callCoordinator(j.task, &m.router, groupKey(c.Group), q,
+	synced, err := callCoordinator(m.newTransport(j.task), q,
 		func(r *kmsg.SyncGroupResponse) int16 { return r.ErrorCode })
 	if err != nil {
 		return a, err
@@ -162,7 +163,7 @@ func (j *joining) rebalance() (a gateway.Assignment, err error) {
 func (j *joining) joinGroup() (r *kmsg.JoinGroupResponse, err error) {
 	m, c := j.member, &j.config
 	q := &kmsg.JoinGroupRequest{Version: 9, Group: c.Group, MemberID: m.id,
-		InstanceID: optional(c.InstanceID), ProtocolType: c.ProtocolType,
+		InstanceID: calls.Nullable(c.InstanceID), ProtocolType: c.ProtocolType,
 		SessionTimeoutMillis:   millis(c.SessionTimeout),
 		RebalanceTimeoutMillis: millis(c.RebalanceTimeout),
 		Protocols: []kmsg.JoinGroupRequestProtocol{
@@ -171,7 +172,7 @@ func (j *joining) joinGroup() (r *kmsg.JoinGroupResponse, err error) {
 		if m.stopped || m.term != j.ownTerm {
 			return gateway.ErrStopped
 		}
-		r, err = callCoordinator(j.task, &m.router, groupKey(c.Group), q,
+		r, err = callCoordinator(m.newTransport(j.task), q,
 			func(r *kmsg.JoinGroupResponse) int16 { return r.ErrorCode })
 		return err
 	})
@@ -186,7 +187,7 @@ func (m *member) assign(joined []kmsg.JoinGroupResponseMember) (
 	var members []gateway.MemberMetadata
 	for _, one := range joined {
 		members = append(members, gateway.MemberMetadata{MemberID: one.MemberID,
-			InstanceID: orEmpty(one.InstanceID), Metadata: one.ProtocolMetadata})
+			InstanceID: calls.Text(one.InstanceID), Metadata: one.ProtocolMetadata})
 	}
 	order.Sort(members, func(a, b gateway.MemberMetadata) int {
 		return cmp.Compare(a.MemberID, b.MemberID)
@@ -201,12 +202,12 @@ func (m *member) assign(joined []kmsg.JoinGroupResponseMember) (
 
 func (m *member) heartbeat(t *task.Task, term int, g gateway.Generation) {
 	q := &kmsg.HeartbeatRequest{Version: 4, Group: g.Group, Generation: g.ID, MemberID: g.MemberID,
-		InstanceID: optional(g.InstanceID)}
+		InstanceID: calls.Nullable(g.InstanceID)}
 	for t.Sleep(m.config.HeartbeatInterval); m.term == term; t.Sleep(m.config.HeartbeatInterval) {
-		_, err := callCoordinator(t, &m.router, groupKey(g.Group), q,
+		_, err := callCoordinator(m.newTransport(t), q,
 			func(r *kmsg.HeartbeatResponse) int16 { return r.ErrorCode })
 		switch {
-		case m.term != term || err == nil || transient(err):
+		case m.term != term || err == nil || calls.Transient(err, 0):
 		case errors.Is(err, kerr.RebalanceInProgress):
 			m.status = gateway.Rebalancing
 		default:
@@ -226,9 +227,10 @@ func (m *member) Leave() {
 		return
 	}
 	q := &kmsg.LeaveGroupRequest{Version: 4, Group: c.Group,
-		Members: []kmsg.LeaveGroupRequestMember{{MemberID: m.id, InstanceID: optional(c.InstanceID)}}}
+		Members: []kmsg.LeaveGroupRequestMember{
+			{MemberID: m.id, InstanceID: calls.Nullable(c.InstanceID)}}}
 	m.id = ""
 	// If the request fails, the session expires instead.
-	_, _ = callCoordinator(m.task, &m.router, groupKey(c.Group), q,
+	_, _ = callCoordinator(m.newTransport(m.task), q,
 		func(r *kmsg.LeaveGroupResponse) int16 { return r.ErrorCode })
 }

@@ -13,6 +13,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 const (
@@ -50,19 +51,15 @@ type output struct {
 
 // NewProducer implements gateway.Gateway.
 func (g *Gateway) NewProducer(c gateway.ProducerConfig) (gateway.Producer, error) {
-	q := &kmsg.InitProducerIDRequest{Version: 5, TransactionalID: optional(c.TransactionalID),
+	q := &kmsg.InitProducerIDRequest{TransactionalID: calls.Nullable(c.TransactionalID),
 		TransactionTimeoutMillis: millis(c.Timeout), ProducerID: -1, ProducerEpoch: -1}
 	var r *kmsg.InitProducerIDResponse
-	err := g.retry(func() (err error) {
-		if c.TransactionalID != "" {
-			r, err = callCoordinator(g.task, &g.router, transactionKey(c.TransactionalID), q,
-				func(r *kmsg.InitProducerIDResponse) int16 { return r.ErrorCode })
-			return err
-		}
-		r, err = call[*kmsg.InitProducerIDResponse](g.task, &g.router, g.router.anyBroker(), q)
+	err := g.calls.Call("initialize producer "+c.TransactionalID, func(t calls.Transport) error {
+		response, err := t.Send(nil, q)
 		if err != nil {
 			return err
 		}
+		r = response.(*kmsg.InitProducerIDResponse)
 		return gateway.CodeError(r.ErrorCode)
 	})
 	if err != nil {
@@ -152,7 +149,8 @@ func (p *producer) sendAll(t *task.Task) {
 			}
 		}
 		p.bufferedBytes = 0
-		err := retry(t, t.Now().Plus(p.config.Timeout), func() error { return p.sendRound(t, round) })
+		err := retry(t, t.Now().Plus(p.config.Timeout),
+			func() error { return p.sendRound(p.newTransport(t), round) })
 		p.err = cmp.Or(p.err, err)
 	}
 	p.sending = false
@@ -160,7 +158,7 @@ func (p *producer) sendAll(t *task.Task) {
 }
 
 // sendRound sends the unacknowledged batches, with one request per leader.
-func (p *producer) sendRound(t *task.Task, round []*output) error {
+func (p *producer) sendRound(t *transport, round []*output) error {
 	for _, o := range round {
 		if o.inFlight == nil || p.err != nil {
 			continue
@@ -169,7 +167,7 @@ func (p *producer) sendRound(t *task.Task, round []*output) error {
 		if err != nil {
 			return err
 		}
-		r, err := call[*kmsg.ProduceResponse](t, &p.router, l.address, p.request(l.address))
+		r, err := call[*kmsg.ProduceResponse](t, l.address, p.request(l.address))
 		if err != nil {
 			return p.router.check(o.TopicPartition, err)
 		}
@@ -181,7 +179,7 @@ func (p *producer) sendRound(t *task.Task, round []*output) error {
 }
 
 func (p *producer) request(to env.Address) *kmsg.ProduceRequest {
-	q := &kmsg.ProduceRequest{Version: 12, TransactionID: optional(p.config.TransactionalID),
+	q := &kmsg.ProduceRequest{Version: 12, TransactionID: calls.Nullable(p.config.TransactionalID),
 		Acks: -1, TimeoutMillis: millis(requestTimeout)}
 	for _, o := range p.outputs {
 		if o.inFlight == nil || p.router.leaders[o.TopicPartition].address != to {

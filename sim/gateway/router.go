@@ -3,6 +3,7 @@ package gateway
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -11,13 +12,16 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 	"odradek/sim/client"
 )
 
 // These durations are short, so that clients recover many times in a run of a few seconds.
 const (
 	requestTimeout = 500 * time.Millisecond
+	callTimeout    = 2 * time.Second
 	backoffMin     = 5 * time.Millisecond
 	backoffMax     = 100 * time.Millisecond
 	// unknownTopicTimeout is how long a topic must be missing before that is a permanent error.
@@ -26,8 +30,8 @@ const (
 
 var errTimeout = errors.New("request timed out")
 
-// router sends requests to leaders and coordinators. Unlike client.Client, it can be shared by
-// tasks, because each request has exclusive use of a connection.
+// router holds a gateway's connections, and the leaders and coordinators that it knows. Unlike
+// client.Client, it can be shared by tasks, because each request has exclusive use of a connection.
 type router struct {
 	options   client.Options
 	bootstrap []env.Address
@@ -53,9 +57,6 @@ type coordinatorKey struct {
 	name string
 }
 
-func groupKey(group string) coordinatorKey    { return coordinatorKey{0, group} }
-func transactionKey(id string) coordinatorKey { return coordinatorKey{1, id} }
-
 func newRouter(bootstrap []env.Address, o client.Options) router {
 	return router{options: o, bootstrap: bootstrap, idle: map[env.Address][]*client.Conn{},
 		leaders:      map[gateway.TopicPartition]leader{},
@@ -64,11 +65,19 @@ func newRouter(bootstrap []env.Address, o client.Options) router {
 }
 
 // call sends one request and waits for its response, of type R.
-func call[R kmsg.Response](t *task.Task, r *router, to env.Address, q kmsg.Request) (R, error) {
+func call[R kmsg.Response](t *transport, to env.Address, q kmsg.Request) (R, error) {
 	var none R
+	g, r := t.gateway, &t.gateway.router
+	if t.Ended() {
+		return none, errTimeout
+	}
 	conn, err := r.connect(t, to)
 	if err != nil {
 		return none, err
+	}
+	if t.Ended() {
+		conn.Close()
+		return none, errTimeout
 	}
 	timeout := requestTimeout
 	switch q := q.(type) {
@@ -79,7 +88,9 @@ func call[R kmsg.Response](t *task.Task, r *router, to env.Address, q kmsg.Reque
 	case *kmsg.SyncGroupRequest:
 		timeout += callTimeout // the group leader may send other requests while assigning
 	}
-	response, err := conn.Send(q, true).Await(t, t.Now().Plus(timeout))
+	g.inFlight = append(g.inFlight, flight{t, conn})
+	response, err := conn.Send(q, true).Await(t.task, t.after(timeout))
+	g.inFlight = slices.DeleteFunc(g.inFlight, func(f flight) bool { return f.conn == conn })
 	if err != nil {
 		conn.Close()
 		for _, other := range r.idle[to] {
@@ -91,14 +102,14 @@ func call[R kmsg.Response](t *task.Task, r *router, to env.Address, q kmsg.Reque
 	return response.(R), nil
 }
 
-func (r *router) connect(t *task.Task, to env.Address) (*client.Conn, error) {
+func (r *router) connect(t *transport, to env.Address) (*client.Conn, error) {
 	for last := len(r.idle[to]) - 1; last >= 0; last-- {
 		conn := r.idle[to][last]
 		if r.idle[to] = r.idle[to][:last]; conn.Err() == nil {
 			return conn, nil
 		}
 	}
-	return client.Dial(t, r.options, to, t.Now().Plus(requestTimeout/2))
+	return client.Dial(t.task, r.options, to, t.after(requestTimeout/2))
 }
 
 // anyBroker returns each bootstrap address in turn.
@@ -107,35 +118,38 @@ func (r *router) anyBroker() env.Address {
 	return r.bootstrap[r.next%len(r.bootstrap)]
 }
 
-// callCoordinator is like call, but sends the request to the coordinator for key. code extracts the
-// response's error code, which is returned as an error.
-func callCoordinator[R kmsg.Response](t *task.Task, r *router, key coordinatorKey, q kmsg.Request,
-	code func(R) int16) (response R, err error) {
+// coordinator returns the coordinator for key, and looks it up if none is cached.
+func (r *router) coordinator(t *transport, key coordinatorKey) (env.Address, error) {
 	if r.coordinators[key] == "" {
-		found, err := call[*kmsg.FindCoordinatorResponse](t, r, r.anyBroker(),
+		found, err := call[*kmsg.FindCoordinatorResponse](t, r.anyBroker(),
 			&kmsg.FindCoordinatorRequest{Version: 3, CoordinatorType: key.kind,
 				CoordinatorKey: key.name})
 		if err == nil {
 			err = gateway.CodeError(found.ErrorCode)
 		}
 		if err != nil {
-			return response, err
+			return "", err
 		}
 		r.coordinators[key] = address(found.Host, found.Port)
 	}
-	if response, err = call[R](t, r, r.coordinators[key], q); err == nil {
-		err = gateway.CodeError(code(response))
-	}
-	if transient(err) && !errors.Is(err, kerr.ConcurrentTransactions) {
-		delete(r.coordinators, key)
-	}
-	return response, err
+	return r.coordinators[key], nil
 }
 
-// metadata fetches the metadata of all topics and caches the leaders. It ignores a leader whose
-// epoch is older than the cached epoch (KIP-320).
-func (r *router) metadata(t *task.Task) (*kmsg.MetadataResponse, error) {
-	m, err := call[*kmsg.MetadataResponse](t, r, r.anyBroker(), &kmsg.MetadataRequest{Version: 12})
+// callCoordinator sends a request to its coordinator. code extracts the response's error code,
+// which is returned as an error.
+func callCoordinator[R kmsg.Response](t *transport, q kmsg.Request, code func(R) int16) (
+	response R, err error) {
+	untyped, err := t.route(q)
+	if err != nil {
+		return response, err
+	}
+	return untyped.(R), gateway.CodeError(code(untyped.(R)))
+}
+
+// metadata sends a request to any broker, and caches the leaders in the response. It ignores a
+// leader whose epoch is older than the cached epoch (KIP-320).
+func (r *router) metadata(t *transport, q *kmsg.MetadataRequest) (*kmsg.MetadataResponse, error) {
+	m, err := call[*kmsg.MetadataResponse](t, r.anyBroker(), q)
 	if err != nil {
 		return nil, err
 	}
@@ -155,12 +169,14 @@ func (r *router) metadata(t *task.Task) (*kmsg.MetadataResponse, error) {
 	return m, nil
 }
 
+func allTopics() *kmsg.MetadataRequest { return &kmsg.MetadataRequest{Version: 12} }
+
 // leader returns the leader of p, and fetches metadata if none is cached.
-func (r *router) leader(t *task.Task, p gateway.TopicPartition) (leader, error) {
+func (r *router) leader(t *transport, p gateway.TopicPartition) (leader, error) {
 	if l := r.leaders[p]; l.address != "" {
 		return l, nil
 	}
-	m, err := r.metadata(t)
+	m, err := r.metadata(t, allTopics())
 	if l := r.leaders[p]; err != nil || l.address != "" {
 		return l, err
 	}
@@ -168,8 +184,8 @@ func (r *router) leader(t *task.Task, p gateway.TopicPartition) (leader, error) 
 		return leader{}, kerr.LeaderNotAvailable
 	}
 	if since, missing := r.missingSince[p]; !missing {
-		r.missingSince[p] = t.Now()
-	} else if t.Now().Since(since) > unknownTopicTimeout {
+		r.missingSince[p] = t.task.Now()
+	} else if t.task.Now().Since(since) > unknownTopicTimeout {
 		return leader{}, fmt.Errorf("%v: %w", p, gateway.ErrUnknownTopic)
 	}
 	return leader{}, kerr.UnknownTopicOrPartition
@@ -180,20 +196,15 @@ func (r *router) check(p gateway.TopicPartition, err error) error {
 	if err == nil {
 		return nil
 	}
+	r.invalidate(p)
+	return calls.PartitionError(p, err)
+}
+
+func (r *router) invalidate(p gateway.TopicPartition) {
 	l := r.leaders[p]
 	l.address = ""
 	r.leaders[p] = l
-	return partitionError{fmt.Errorf("%v: %w", p, err), p}
 }
-
-// partitionError implements gateway.PartitionError.
-type partitionError struct {
-	error
-	partition gateway.TopicPartition
-}
-
-func (e partitionError) Unwrap() error                     { return e.error }
-func (e partitionError) Partition() gateway.TopicPartition { return e.partition }
 
 func describe(m *kmsg.MetadataResponse, name string) gateway.Topic {
 	for _, t := range m.Topics {
@@ -208,22 +219,17 @@ func address(host string, port int32) env.Address {
 	return env.Address(fmt.Sprintf("%s:%d", host, port))
 }
 
-// retry repeats attempt with exponential backoff while its error is transient, until the deadline.
+func backoff(failures int) time.Duration { return wait.Backoff(failures, backoffMin, backoffMax) }
+
+// retry repeats attempt while its error is transient, until the deadline.
 func retry(t *task.Task, deadline kafka.Instant, attempt func() error) error {
-	for backoff := backoffMin; ; backoff = min(2*backoff, backoffMax) {
-		if err := attempt(); !transient(err) || t.Now().Plus(backoff) > deadline {
+	for failures := 1; ; failures++ {
+		err := attempt()
+		if !calls.Transient(err, failures) || t.Now().Plus(backoff(failures)) > deadline {
 			return err
 		}
-		t.Sleep(backoff)
+		t.Sleep(backoff(failures))
 	}
-}
-
-// transient reports whether the same request may succeed later.
-func transient(err error) bool {
-	if code, ok := errors.AsType[*kerr.Error](err); ok {
-		return code.Retriable || code == kerr.ConcurrentTransactions
-	}
-	return gateway.Retriable(err)
 }
 
 func millis(d time.Duration) int32 { return int32(d.Milliseconds()) }

@@ -14,6 +14,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 const (
@@ -25,12 +26,29 @@ const (
 	removeTLSRemedy = "the listener does not use TLS, so remove the TLS option or use another port"
 )
 
+// call is calls.Client.Call for an attempt that uses kgo directly.
+func (g *Gateway) call(operation string, attempt func(context.Context) error) error {
+	return g.Call(operation, func(t calls.Transport) error { return classify(attempt(contextOf(t))) })
+}
+
+// guard implements calls.Client.Guard.
+func (g *Gateway) guard(t calls.Transport, attempts func() error) error {
+	err := g.connect(contextOf(t))
+	if err == nil {
+		err = attempts()
+	}
+	if gateway.Retriable(err) && unreachable(err) {
+		return fmt.Errorf("%w; %s", err, brokerRemedy)
+	}
+	return err
+}
+
 // connect checks once that a broker accepts the connection options. A broker that expects another
 // security protocol sends no error code and closes the connection, but so does a proxy whose broker
 // is not up yet. The error is therefore permanent only if a response proves a mistake.
 func (g *Gateway) connect(ctx context.Context) error {
 	for rejections := 1; !g.connected; rejections++ {
-		_, err := metadataRequest(nil).RequestWith(ctx, g.admin)
+		_, err := calls.MetadataRequest(nil).RequestWith(ctx, g.admin)
 		switch err = classify(err); {
 		case err == nil:
 			g.connected = true

@@ -93,7 +93,7 @@ func TestProxyWithoutBrokerIsRetriable(t *testing.T) {
 					t.Errorf("%s: got %v, want a retriable error", name, err)
 				}
 				up.Store(true)
-				wantError(t, name, wait.Retry(t.Context(), metadataInterval, time.Minute, gateway.Retriable,
+				wantError(t, name, wait.Retry(t.Context(), time.Second/10, time.Minute, gateway.Retriable,
 					func() error {
 						_, err := g.CountBrokers()
 						return err

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 	"odradek/internal/client/rawfetch"
 )
 
@@ -32,7 +33,7 @@ const (
 func (r *reader) lookUpLeaders() {
 	age := time.Since(r.lastLookup)
 	due := func(c *cursor) bool { return c.leader == noLeader || age > leaderAgeMax }
-	if r.lookingUp || age < metadataInterval || !slices.ContainsFunc(r.ordered, due) {
+	if r.lookingUp || age < calls.MetadataInterval || !slices.ContainsFunc(r.ordered, due) {
 		return
 	}
 	var names []string
@@ -44,14 +45,14 @@ func (r *reader) lookUpLeaders() {
 		cursors[c.Topic] = append(cursors[c.Topic], c)
 	}
 	r.lookingUp, r.lastLookup = true, time.Now()
-	r.send(r.client, metadataRequest(names), func(response kmsg.Response) {
+	r.send(r.client, calls.MetadataRequest(names), func(response kmsg.Response) {
 		if r.lookingUp = false; response == nil {
 			return
 		}
 		metadata, suspect := response.(*kmsg.MetadataResponse), false
 		for _, topic := range metadata.Topics {
-			for _, c := range cursors[text(topic.Topic)] {
-				c.applyMetadata(&topic, r.gateway.deletedAfter)
+			for _, c := range cursors[calls.Text(topic.Topic)] {
+				c.applyMetadata(&topic, r.gateway.DeletedAfter)
 				suspect = suspect || c.deniedBy(&topic)
 			}
 		}
@@ -70,14 +71,15 @@ func (r *reader) confirmDeleted(
 	denials := map[*cursor]int{}
 	r.confirming += len(brokers)
 	for _, b := range brokers {
-		r.send(r.client.Broker(int(b.NodeID)), metadataRequest(names), func(response kmsg.Response) {
+		broker := r.client.Broker(int(b.NodeID))
+		r.send(broker, calls.MetadataRequest(names), func(response kmsg.Response) {
 			if r.confirming--; response == nil {
 				return
 			}
 			for _, topic := range response.(*kmsg.MetadataResponse).Topics {
-				for _, c := range cursors[text(topic.Topic)] {
+				for _, c := range cursors[calls.Text(topic.Topic)] {
 					if !c.deniedBy(&topic) {
-						c.applyMetadata(&topic, r.gateway.deletedAfter)
+						c.applyMetadata(&topic, r.gateway.DeletedAfter)
 					} else if denials[c]++; denials[c] == len(brokers) {
 						c.fail(gateway.ErrUnknownTopic)
 					}
@@ -219,7 +221,7 @@ func (r *reader) applyFetch(
 		case result.ErrorCode != 0:
 			err := fmt.Errorf("fetch at offset %d: %w", c.position, gateway.CodeError(result.ErrorCode))
 			if c.fail(err); c.err == nil && !routine(result.ErrorCode) {
-				r.requestFailed(partitionError{c.TopicPartition, err})
+				r.requestFailed(calls.PartitionError(c.TopicPartition, err))
 			}
 		case c.interrupted:
 			c.fail(gateway.ErrInterrupted)

@@ -15,6 +15,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 const (
@@ -22,22 +23,19 @@ const (
 	requestTimeout = 5 * time.Second
 	// closeTimeout bounds the attempts to leave a group and to abort a transaction.
 	closeTimeout = time.Second
-	// metadataInterval is the minimum time between lookups of a missing leader or topic.
-	metadataInterval = 100 * time.Millisecond
 )
 
 // Gateway implements gateway.Gateway.
 type Gateway struct {
+	calls.Client
 	ctx        context.Context
 	logger     *slog.Logger
 	options    []kgo.Opt
 	admin      *kgo.Client
 	quarantine *quarantine
 
-	callTimeout  time.Duration // bounds an admin call, and allows for one silent broker
-	deletedAfter time.Duration // how long a topic must be missing to count as deleted
-	usesTLS      bool          // the options include kgo.DialTLSConfig
-	connected    bool          // a broker has accepted the TLS and SASL options
+	usesTLS   bool // the options include kgo.DialTLSConfig
+	connected bool // a broker has accepted the TLS and SASL options
 }
 
 var _ gateway.Gateway = (*Gateway)(nil)
@@ -53,7 +51,7 @@ func New(ctx context.Context, logger *slog.Logger, options ...kgo.Opt) (*Gateway
 		kgo.RetryBackoffFn(backoff),
 		kgo.RequestRetries(3),
 		kgo.AlwaysRetryEOF(),
-		kgo.MetadataMinAge(metadataInterval),
+		kgo.MetadataMinAge(calls.MetadataInterval),
 		kgo.ConsiderMissingTopicDeletedAfter(10 * time.Second),
 		kgo.ProducerBatchCompression(kgo.NoCompression()),
 		kgo.DisableClientMetrics(),
@@ -67,15 +65,25 @@ func New(ctx context.Context, logger *slog.Logger, options ...kgo.Opt) (*Gateway
 	if name := conflictingOption(parsed); name != "" {
 		return nil, fmt.Errorf("client options: %w: remove %s", gateway.ErrInvalid, name)
 	}
-	g.callTimeout = 2 * parsed.OptValue(kgo.RequestTimeoutOverhead).(time.Duration)
-	g.deletedAfter = parsed.OptValue(kgo.ConsiderMissingTopicDeletedAfter).(time.Duration)
+	g.Timeout = 2 * parsed.OptValue(kgo.RequestTimeoutOverhead).(time.Duration)
+	g.DeletedAfter = parsed.OptValue(kgo.ConsiderMissingTopicDeletedAfter).(time.Duration)
 	g.usesTLS = parsed.OptValue(kgo.DialTLSConfig).(*tls.Config) != nil
 	g.quarantine = newQuarantine(g.options, parsed.OptValue(kgo.Dialer).(dialFunc))
 	g.options = slices.Concat(g.options, g.quarantine.clientOptions())
 	if g.admin, err = g.newClient(); err != nil {
 		return nil, err
 	}
+	g.Backoff = backoff
+	g.Each = concurrently
+	g.bind(ctx)
 	return g, nil
+}
+
+// bind makes ctx the context whose cancellation asks the gateway to stop.
+func (g *Gateway) bind(ctx context.Context) {
+	g.ctx = ctx
+	g.Transport = transport{ctx, g.admin}
+	g.Guard = g.guard
 }
 
 // Close closes the admin connections. Members, readers and producers are closed by their owners.
@@ -87,7 +95,7 @@ func (g *Gateway) Close() {
 // IgnoreStop implements gateway.Gateway.
 func (g *Gateway) IgnoreStop(f func(gateway.Gateway) error) error {
 	unstopped := *g
-	unstopped.ctx = context.WithoutCancel(g.ctx)
+	unstopped.bind(context.WithoutCancel(g.ctx))
 	return f(&unstopped)
 }
 

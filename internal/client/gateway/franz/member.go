@@ -15,6 +15,7 @@ import (
 
 	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 // member implements gateway.Member. It has its own client, so that no other request delays a
@@ -119,7 +120,7 @@ func (m *member) join(ctx context.Context, metadata []byte) (gateway.Assignment,
 	// Time out shortly after the session timeout, because waiting for RebalanceTimeout would hide an
 	// unresponsive coordinator for minutes. A rebalance takes longer only if a live member is slow.
 	// The caller then joins again, which is harmless.
-	limited, cancel := context.WithTimeout(g.ctx, m.config.SessionTimeout+g.callTimeout/2)
+	limited, cancel := context.WithTimeout(g.ctx, m.config.SessionTimeout+g.Timeout/2)
 	defer cancel()
 	defer context.AfterFunc(ctx, cancel)()
 	for {
@@ -134,7 +135,7 @@ func (m *member) join(ctx context.Context, metadata []byte) (gateway.Assignment,
 		case errors.Is(err, kerr.MemberIDRequired), errors.Is(err, kerr.RebalanceInProgress),
 			errors.Is(err, kerr.IllegalGeneration):
 		default:
-			return gateway.Assignment{}, g.wrap("join group "+m.config.Group, classify(err))
+			return gateway.Assignment{}, g.Wrap("join group "+m.config.Group, classify(err))
 		}
 	}
 }
@@ -143,7 +144,7 @@ func (m *member) join(ctx context.Context, metadata []byte) (gateway.Assignment,
 func (m *member) rebalance(ctx context.Context, metadata []byte) (a gateway.Assignment, err error) {
 	c := &m.config
 	joined, err := (&kmsg.JoinGroupRequest{
-		Group: c.Group, MemberID: m.id, InstanceID: nullable(c.InstanceID),
+		Group: c.Group, MemberID: m.id, InstanceID: calls.Nullable(c.InstanceID),
 		SessionTimeoutMillis:   int32(c.SessionTimeout.Milliseconds()),
 		RebalanceTimeoutMillis: int32(c.RebalanceTimeout.Milliseconds()),
 		ProtocolType:           c.ProtocolType,
@@ -163,7 +164,7 @@ func (m *member) rebalance(ctx context.Context, metadata []byte) (a gateway.Assi
 		Group: c.Group, MemberID: m.id, InstanceID: c.InstanceID, ID: joined.Generation}
 	m.entered.Store(&enteredGeneration{a.Generation, joined.LeaderID})
 	request := &kmsg.SyncGroupRequest{
-		Group: c.Group, MemberID: m.id, InstanceID: nullable(c.InstanceID),
+		Group: c.Group, MemberID: m.id, InstanceID: calls.Nullable(c.InstanceID),
 		Generation: joined.Generation, ProtocolType: &c.ProtocolType, Protocol: &c.Protocol,
 	}
 	if a.Leader && !joined.SkipAssignment {
@@ -185,7 +186,7 @@ func (m *member) assign(
 	members := make([]gateway.MemberMetadata, len(joined))
 	for i, j := range joined {
 		members[i] = gateway.MemberMetadata{
-			MemberID: j.MemberID, InstanceID: text(j.InstanceID), Metadata: j.ProtocolMetadata}
+			MemberID: j.MemberID, InstanceID: calls.Text(j.InstanceID), Metadata: j.ProtocolMetadata}
 	}
 	slices.SortFunc(members,
 		func(a, b gateway.MemberMetadata) int { return cmp.Compare(a.MemberID, b.MemberID) })
@@ -216,7 +217,7 @@ func (m *member) Leave() {
 	defer cancel()
 	request := &kmsg.LeaveGroupRequest{Group: m.config.Group, MemberID: m.id,
 		Members: []kmsg.LeaveGroupRequestMember{
-			{MemberID: m.id, InstanceID: nullable(m.config.InstanceID)}}}
+			{MemberID: m.id, InstanceID: calls.Nullable(m.config.InstanceID)}}}
 	_, _ = request.RequestWith(ctx, m.client) // after a failure, the session expires instead
 	m.joined = false
 }
@@ -241,14 +242,14 @@ func (m *member) sendHeartbeats(ctx context.Context, generation gateway.Generati
 		}
 		response, err := (&kmsg.HeartbeatRequest{
 			Group: generation.Group, Generation: generation.ID,
-			MemberID: generation.MemberID, InstanceID: nullable(generation.InstanceID),
+			MemberID: generation.MemberID, InstanceID: calls.Nullable(generation.InstanceID),
 		}).RequestWith(ctx, m.client)
 		if err == nil {
 			err = gateway.CodeError(response.ErrorCode)
 		}
 		if errors.Is(err, kerr.RebalanceInProgress) {
 			m.status.Store(int32(gateway.Rebalancing))
-		} else if err != nil && !transient(classify(err), 0) {
+		} else if err != nil && !calls.Transient(classify(err), 0) {
 			return
 		}
 	}

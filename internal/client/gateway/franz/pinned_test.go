@@ -30,7 +30,7 @@ func TestPinnedTopicSurvivesStaleMetadataOnly(t *testing.T) {
 	} {
 		r.Assign(events, 0)
 		c := r.(*reader).cursors[events]
-		if c.applyMetadata(&stale, g.deletedAfter); c.fetchable() || !c.deniedBy(&stale) {
+		if c.applyMetadata(&stale, g.DeletedAfter); c.fetchable() || !c.deniedBy(&stale) {
 			t.Errorf("the cursor accepted %+v", stale)
 		}
 		r.(*reader).confirmDeleted([]kmsg.MetadataResponseBroker{{NodeID: 1}},

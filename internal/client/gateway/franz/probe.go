@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 // Probe checks whether the brokers that a process depends on serve requests. It has its own
@@ -38,7 +39,7 @@ func (p *Probe) Close() { p.client.Close() }
 func (p *Probe) Check(
 	ctx context.Context, group string, partitions []gateway.TopicPartition,
 ) (failed map[gateway.TopicPartition]error, err error) {
-	ctx, cancel := context.WithTimeout(ctx, p.gateway.callTimeout*3/5)
+	ctx, cancel := context.WithTimeout(ctx, p.gateway.Timeout*3/5)
 	defer cancel()
 	var checks sync.WaitGroup
 	checks.Go(func() { err = p.checkCoordinator(ctx, group) })
@@ -64,17 +65,8 @@ func (p *Probe) checkCoordinator(ctx context.Context, group string) error {
 func (p *Probe) checkLeaders(
 	ctx context.Context, partitions []gateway.TopicPartition,
 ) map[gateway.TopicPartition]error {
-	request := kmsg.NewPtrListOffsetsRequest()
+	request := calls.HighWatermarkRequest(partitions)
 	request.TimeoutMillis = 0 // kgo would add it to the time after which a broker counts as silent
-	for topic, indexes := range partitionsByTopic(partitions) {
-		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
-		for _, index := range indexes {
-			partition := kmsg.NewListOffsetsRequestTopicPartition()
-			partition.Partition, partition.Timestamp = index, latestTimestamp
-			t.Partitions = append(t.Partitions, partition)
-		}
-		request.Topics = append(request.Topics, t)
-	}
 	failed := map[gateway.TopicPartition]error{}
 	for _, shard := range p.client.RequestSharded(ctx, request) {
 		if shard.Err != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 // offsetsSuffix forms a producer's second transactional ID, which it uses for transactions without
@@ -143,7 +144,7 @@ func (p *producer) Commit(
 	result := gateway.CommitResult{Outcome: gateway.Committed}
 	switch {
 	case err != nil:
-		result = gateway.Failed(fmt.Errorf("produce: %w", p.gateway.checkDeleted(err)))
+		result = gateway.Failed(fmt.Errorf("produce: %w", p.gateway.CheckDeleted(err)))
 	case p.withRecords != nil && (p.withRecords.open || len(offsets) > 0):
 		result = p.commitTransaction(ctx, generation, offsets)
 	case len(offsets) > 0:
@@ -191,7 +192,7 @@ func (p *producer) commitOffsets(
 ) gateway.CommitResult {
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group, request.Generation = generation.Group, generation.ID
-	request.MemberID, request.InstanceID = generation.MemberID, nullable(generation.InstanceID)
+	request.MemberID, request.InstanceID = generation.MemberID, calls.Nullable(generation.InstanceID)
 	for topic, offsets := range offsetsByTopic(offsets) {
 		t := kmsg.OffsetCommitRequestTopic{Topic: topic}
 		for _, o := range offsets {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/base/wait"
+	"odradek/internal/client/gateway/calls"
 )
 
 // quarantineMax limits how long an address is probed, because its broker may have left the cluster.
@@ -126,7 +127,7 @@ func (q *quarantine) probe(address string) {
 	defer client.Close()
 	for {
 		_, err := client.SeedBrokers()[0].Request(ctx, kmsg.NewPtrApiVersionsRequest())
-		if !timedOut(err) || !wait.Sleep(ctx, metadataInterval) {
+		if !timedOut(err) || !wait.Sleep(ctx, calls.MetadataInterval) {
 			return
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 	"odradek/internal/testing/suite"
 	"odradek/node/nodetest"
 )
@@ -32,7 +33,7 @@ func TestHungCoordinatorIsReplaced(t *testing.T) {
 	}
 	g := open(t.Context(), t, cluster.Addrs(),
 		kgo.Dialer(dial), kgo.RequestTimeoutOverhead(time.Second))
-	g.callTimeout = 30 * time.Second
+	g.Timeout = 30 * time.Second
 	fetchOffsets := func() {
 		_, err := g.FetchOffsets("group", []gateway.TopicPartition{events})
 		suite.NoError(t, err)
@@ -47,7 +48,7 @@ func TestHungCoordinatorIsReplaced(t *testing.T) {
 	hung.Store("")
 	cluster.Restart(coordinator.NodeID)
 	suite.NoError(t, g.call("reach the recovered broker", func(ctx context.Context) error {
-		_, err := g.admin.Broker(int(coordinator.NodeID)).Request(ctx, metadataRequest(nil))
+		_, err := g.admin.Broker(int(coordinator.NodeID)).Request(ctx, calls.MetadataRequest(nil))
 		return err
 	}))
 }

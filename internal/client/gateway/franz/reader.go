@@ -12,6 +12,7 @@ import (
 
 	"odradek/core/batch"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 	"odradek/internal/client/rawfetch"
 )
 
@@ -148,12 +149,12 @@ func (r *reader) Poll(timeout time.Duration) ([]gateway.Batch, error) {
 		select {
 		case complete := <-r.completions:
 			complete()
-		case <-time.After(min(timeout, metadataInterval)):
+		case <-time.After(min(timeout, calls.MetadataInterval)):
 		case <-r.ctx.Done():
 		}
 		r.advance()
 	}
-	if err := r.gateway.wrap("fetch", r.err); err != nil {
+	if err := r.gateway.Wrap("fetch", r.err); err != nil {
 		return nil, err
 	}
 	return r.batches, nil
@@ -178,7 +179,7 @@ func (r *reader) advance() {
 		}
 		batch := gateway.Batch{TopicPartition: c.TopicPartition}
 		if c.err != nil {
-			batch.Err = partitionError{c.TopicPartition, c.err}
+			batch.Err = calls.PartitionError(c.TopicPartition, c.err)
 		} else {
 			fetched := c.fetched
 			batch.Records = r.decoder.decode(c)

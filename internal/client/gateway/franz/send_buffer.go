@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 const (
@@ -188,7 +189,7 @@ func (b *sendBuffer) recordFailure(r *kgo.Record, err error) {
 			return
 		}
 	}
-	b.fail(partitionError{at(r.Topic, r.Partition), classify(err)})
+	b.fail(calls.PartitionError(at(r.Topic, r.Partition), classify(err)))
 }
 
 func (b *sendBuffer) addPending(c *chunk, delta int32) {

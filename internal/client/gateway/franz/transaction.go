@@ -8,7 +8,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/internal/base/wait"
 	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
 )
 
 // transaction sends the requests of one transactional ID directly. kgo itself commits offsets in a
@@ -55,7 +57,7 @@ func (t *transaction) sendOffsets(
 	request := &kmsg.TxnOffsetCommitRequest{
 		TransactionalID: t.id, ProducerID: t.producerID, ProducerEpoch: t.epoch,
 		Group: generation.Group, Generation: generation.ID,
-		MemberID: generation.MemberID, InstanceID: nullable(generation.InstanceID),
+		MemberID: generation.MemberID, InstanceID: calls.Nullable(generation.InstanceID),
 	}
 	for name, offsets := range offsetsByTopic(offsets) {
 		topic := kmsg.TxnOffsetCommitRequestTopic{Topic: name}
@@ -98,4 +100,30 @@ func (t *transaction) end(ctx context.Context, commit bool) error {
 		t.producerID, t.epoch = response.ProducerID, response.ProducerEpoch
 	}
 	return gateway.CodeError(response.ErrorCode)
+}
+
+// retry repeats an idempotent request while it fails with a transient error and ctx is active.
+func (g *Gateway) retry(ctx context.Context, attempt func(context.Context) error) error {
+	for failures := 1; ; failures++ {
+		err := g.CheckDeleted(classify(attempt(ctx)))
+		if !calls.Transient(err, failures) || !wait.Sleep(ctx, backoff(failures)) {
+			return err
+		}
+	}
+}
+
+// partitionCode returns the error for a partition's error code, or nil for 0.
+func partitionCode(topic string, partition int32, code int16) error {
+	if code == 0 {
+		return nil
+	}
+	return calls.PartitionError(at(topic, partition), gateway.CodeError(code))
+}
+
+func offsetsByTopic(offsets []gateway.Offset) map[string][]gateway.Offset {
+	topics := map[string][]gateway.Offset{}
+	for _, o := range offsets {
+		topics[o.Topic] = append(topics[o.Topic], o)
+	}
+	return topics
 }

@@ -1,12 +1,11 @@
-package franz
+package calls
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
-	"sync"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,9 +28,9 @@ const (
 const staleRejectionsMax = 16
 
 // CountBrokers implements gateway.Admin.
-func (g *Gateway) CountBrokers() (count int, err error) {
-	err = g.call("list brokers", func(ctx context.Context) error {
-		response, err := metadataRequest(nil).RequestWith(ctx, g.admin)
+func (c *Client) CountBrokers() (count int, err error) {
+	err = c.Call("list brokers", func(t Transport) error {
+		response, err := send[*kmsg.MetadataResponse](t, MetadataRequest(nil))
 		if err == nil {
 			count = len(response.Brokers)
 		}
@@ -41,15 +40,15 @@ func (g *Gateway) CountBrokers() (count int, err error) {
 }
 
 // DescribeTopics implements gateway.Admin.
-func (g *Gateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
+func (c *Client) DescribeTopics(names []string) ([]gateway.Topic, error) {
 	found := map[string]gateway.Topic{}
-	err := g.call("describe topics", func(ctx context.Context) error {
-		response, err := g.describe(ctx, metadataRequest(names))
+	err := c.Call("describe topics", func(t Transport) error {
+		response, err := describe(t, MetadataRequest(names))
 		if err != nil {
 			return err
 		}
 		for _, t := range response.Topics {
-			name := text(t.Topic)
+			name := Text(t.Topic)
 			found[name] = gateway.Topic{Name: name, ID: t.TopicID, Partitions: int32(len(t.Partitions))}
 		}
 		return nil
@@ -58,38 +57,20 @@ func (g *Gateway) DescribeTopics(names []string) ([]gateway.Topic, error) {
 }
 
 // ConfirmTopics implements gateway.Admin.
-func (g *Gateway) ConfirmTopics(names []string) (topics []gateway.Topic, err error) {
-	err = g.call("confirm the partition counts", func(ctx context.Context) error {
-		topics, err = gateway.ConfirmTopics(names, g.sender(ctx), concurrently)
+func (c *Client) ConfirmTopics(names []string) (topics []gateway.Topic, err error) {
+	err = c.Call("confirm the partition counts", func(t Transport) error {
+		topics, err = gateway.ConfirmTopics(names, t.Send, c.Each)
 		return err
 	})
 	return topics, err
 }
 
-func (g *Gateway) sender(ctx context.Context) gateway.Send {
-	return func(to *kmsg.MetadataResponseBroker, request kmsg.Request) (kmsg.Response, error) {
-		if to == nil {
-			return g.admin.Request(ctx, request)
-		}
-		return g.admin.Broker(int(to.NodeID)).Request(ctx, request)
-	}
-}
-
-// concurrently implements gateway.Each.
-func concurrently(n int, do func(int)) {
-	var running sync.WaitGroup
-	for i := range n {
-		running.Go(func() { do(i) })
-	}
-	running.Wait()
-}
-
 // DescribeAncestry implements gateway.Admin.
-func (g *Gateway) DescribeAncestry(names []string) (report ancestry.Report, err error) {
-	request := metadataRequest(names)
+func (c *Client) DescribeAncestry(names []string) (report ancestry.Report, err error) {
+	request := MetadataRequest(names)
 	ancestry.Request(request)
-	err = g.call("describe topics", func(ctx context.Context) error {
-		response, err := g.describe(ctx, request)
+	err = c.Call("describe topics", func(t Transport) error {
+		response, err := describe(t, request)
 		if err == nil {
 			report, err = ancestry.Read(response, names)
 		}
@@ -99,31 +80,30 @@ func (g *Gateway) DescribeAncestry(names []string) (report ancestry.Report, err 
 }
 
 // describe sends a request, and fails if a topic that may exist has an error.
-func (g *Gateway) describe(ctx context.Context, request *kmsg.MetadataRequest) (
-	*kmsg.MetadataResponse, error) {
-	response, err := request.RequestWith(ctx, g.admin)
+func describe(t Transport, request *kmsg.MetadataRequest) (*kmsg.MetadataResponse, error) {
+	response, err := send[*kmsg.MetadataResponse](t, request)
 	if err != nil {
 		return nil, err
 	}
 	for _, t := range response.Topics {
 		if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
-			return nil, fmt.Errorf("%s: %w", text(t.Topic), gateway.CodeError(t.ErrorCode))
+			return nil, fmt.Errorf("%s: %w", Text(t.Topic), gateway.CodeError(t.ErrorCode))
 		}
 	}
 	return response, nil
 }
 
 // ListTopics implements gateway.Admin.
-func (g *Gateway) ListTopics() (topics []gateway.Topic, err error) {
-	err = g.call("list topics", func(ctx context.Context) error {
-		response, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, g.admin)
+func (c *Client) ListTopics() (topics []gateway.Topic, err error) {
+	err = c.Call("list topics", func(t Transport) error {
+		response, err := send[*kmsg.MetadataResponse](t, kmsg.NewPtrMetadataRequest())
 		if err != nil {
 			return err
 		}
 		for _, t := range response.Topics {
 			if !t.IsInternal {
 				topics = append(topics, gateway.Topic{
-					Name: text(t.Topic), ID: t.TopicID, Partitions: int32(len(t.Partitions))})
+					Name: Text(t.Topic), ID: t.TopicID, Partitions: int32(len(t.Partitions))})
 			}
 		}
 		return nil
@@ -133,28 +113,28 @@ func (g *Gateway) ListTopics() (topics []gateway.Topic, err error) {
 }
 
 // CreateTopics implements gateway.Admin.
-func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
+func (c *Client) CreateTopics(topics []gateway.TopicSpec) error {
 	request := kmsg.NewPtrCreateTopicsRequest()
-	request.TimeoutMillis = int32(g.callTimeout.Milliseconds())
+	request.TimeoutMillis = int32(c.Timeout.Milliseconds())
 	for _, spec := range topics {
 		t := kmsg.CreateTopicsRequestTopic{Topic: spec.Name, NumPartitions: spec.Partitions,
 			ReplicationFactor: cmp.Or(spec.ReplicationFactor, -1)}
-		for _, c := range spec.Configs {
+		for _, config := range spec.Configs {
 			t.Configs = append(t.Configs,
-				kmsg.CreateTopicsRequestTopicConfig{Name: c.Name, Value: &c.Value})
+				kmsg.CreateTopicsRequestTopicConfig{Name: config.Name, Value: &config.Value})
 		}
 		statetopic.Mark(&t, spec.State)
 		request.Topics = append(request.Topics, t)
 	}
-	return g.call("create topics", func(ctx context.Context) error {
-		response, err := request.RequestWith(ctx, g.admin)
+	return c.Call("create topics", func(t Transport) error {
+		response, err := send[*kmsg.CreateTopicsResponse](t, request)
 		if err != nil {
 			return err
 		}
 		for _, t := range response.Topics {
 			if t.ErrorCode != 0 && t.ErrorCode != kerr.TopicAlreadyExists.Code {
 				return fmt.Errorf("%s: %w %s",
-					t.Topic, gateway.CodeError(t.ErrorCode), text(t.ErrorMessage))
+					t.Topic, gateway.CodeError(t.ErrorCode), Text(t.ErrorMessage))
 			}
 		}
 		return nil
@@ -162,23 +142,23 @@ func (g *Gateway) CreateTopics(topics []gateway.TopicSpec) error {
 }
 
 // DeleteTopics implements gateway.Admin.
-func (g *Gateway) DeleteTopics(ids [][16]byte) error {
+func (c *Client) DeleteTopics(ids [][16]byte) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	request := &kmsg.DeleteTopicsRequest{TimeoutMillis: int32(g.callTimeout.Milliseconds())}
+	request := &kmsg.DeleteTopicsRequest{TimeoutMillis: int32(c.Timeout.Milliseconds())}
 	for _, id := range ids {
 		request.Topics = append(request.Topics, kmsg.DeleteTopicsRequestTopic{TopicID: id})
 	}
-	return g.call("delete topics", func(ctx context.Context) error {
-		response, err := request.RequestWith(ctx, g.admin)
+	return c.Call("delete topics", func(t Transport) error {
+		response, err := send[*kmsg.DeleteTopicsResponse](t, request)
 		if err != nil {
 			return err
 		}
 		for _, t := range response.Topics {
 			if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicID.Code {
 				return fmt.Errorf("%s: %w %s",
-					text(t.Topic), gateway.CodeError(t.ErrorCode), text(t.ErrorMessage))
+					Text(t.Topic), gateway.CodeError(t.ErrorCode), Text(t.ErrorMessage))
 			}
 		}
 		return nil
@@ -186,25 +166,25 @@ func (g *Gateway) DeleteTopics(ids [][16]byte) error {
 }
 
 // CreatePartitions implements gateway.Admin.
-func (g *Gateway) CreatePartitions(topic string, count int32) error {
-	request := &kmsg.CreatePartitionsRequest{TimeoutMillis: int32(g.callTimeout.Milliseconds()),
+func (c *Client) CreatePartitions(topic string, count int32) error {
+	request := &kmsg.CreatePartitionsRequest{TimeoutMillis: int32(c.Timeout.Milliseconds()),
 		Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: topic, Count: count}}}
 	rejections := 0
-	return g.call("add partitions to topic "+topic, func(ctx context.Context) error {
-		topics, err := g.DescribeTopics([]string{topic})
+	return c.Call("add partitions to topic "+topic, func(t Transport) error {
+		topics, err := c.DescribeTopics([]string{topic})
 		if err != nil || topics[0].Partitions >= count {
 			return err
 		}
-		response, err := request.RequestWith(ctx, g.admin)
+		response, err := send[*kmsg.CreatePartitionsResponse](t, request)
 		if err != nil {
 			return err
 		}
 		for _, t := range response.Topics {
 			if t.ErrorCode == kerr.InvalidPartitions.Code && rejections < staleRejectionsMax {
 				rejections++
-				return errors.New(text(t.ErrorMessage))
+				return errors.New(Text(t.ErrorMessage))
 			} else if t.ErrorCode != 0 {
-				return fmt.Errorf("%w %s", gateway.CodeError(t.ErrorCode), text(t.ErrorMessage))
+				return fmt.Errorf("%w %s", gateway.CodeError(t.ErrorCode), Text(t.ErrorMessage))
 			}
 		}
 		return nil
@@ -212,7 +192,7 @@ func (g *Gateway) CreatePartitions(topic string, count int32) error {
 }
 
 // DescribeConfigs implements gateway.Admin.
-func (g *Gateway) DescribeConfigs(topics []string) ([][]gateway.TopicConfig, error) {
+func (c *Client) DescribeConfigs(topics []string) ([][]gateway.TopicConfig, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
@@ -222,8 +202,8 @@ func (g *Gateway) DescribeConfigs(topics []string) ([][]gateway.TopicConfig, err
 			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
 	}
 	found := map[string][]gateway.TopicConfig{}
-	err := g.call("describe configs", func(ctx context.Context) error {
-		response, err := request.RequestWith(ctx, g.admin)
+	err := c.Call("describe configs", func(t Transport) error {
+		response, err := send[*kmsg.DescribeConfigsResponse](t, request)
 		if err != nil {
 			return err
 		}
@@ -239,10 +219,10 @@ func (g *Gateway) DescribeConfigs(topics []string) ([][]gateway.TopicConfig, err
 }
 
 // CountMembers implements gateway.Admin.
-func (g *Gateway) CountMembers(group string) (count int, err error) {
-	err = g.call("describe group "+group, func(ctx context.Context) error {
+func (c *Client) CountMembers(group string) (count int, err error) {
+	err = c.Call("describe group "+group, func(t Transport) error {
 		request := &kmsg.DescribeGroupsRequest{Groups: []string{group}}
-		response, err := request.RequestWith(ctx, g.admin)
+		response, err := send[*kmsg.DescribeGroupsResponse](t, request)
 		if err != nil {
 			return err
 		}
@@ -257,22 +237,22 @@ func (g *Gateway) CountMembers(group string) (count int, err error) {
 }
 
 // ListOffsets implements gateway.Admin.
-func (g *Gateway) ListOffsets(
+func (c *Client) ListOffsets(
 	boundary gateway.Boundary, partitions []gateway.TopicPartition,
 ) ([]int64, error) {
 	switch boundary {
 	case gateway.LogStartOffset:
-		return g.listOffsets(earliestTimestamp, readUncommitted, partitions)
+		return c.listOffsets(earliestTimestamp, readUncommitted, partitions)
 	case gateway.LastStableOffset:
-		return g.listOffsets(latestTimestamp, readCommitted, partitions)
+		return c.listOffsets(latestTimestamp, readCommitted, partitions)
 	}
-	return g.listOffsets(latestTimestamp, readUncommitted, partitions)
+	return c.listOffsets(latestTimestamp, readUncommitted, partitions)
 }
 
 // ConfirmEnd implements gateway.Admin.
-func (g *Gateway) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err error) {
-	err = g.call("confirm the end offset", func(ctx context.Context) error {
-		end, err = gateway.ConfirmEnd(p, g.sender(ctx))
+func (c *Client) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err error) {
+	err = c.Call("confirm the end offset", func(t Transport) error {
+		end, err = gateway.ConfirmEnd(p, t.Send)
 		return err
 	})
 	return end, err
@@ -280,13 +260,13 @@ func (g *Gateway) ConfirmEnd(p gateway.TopicPartition) (end gateway.End, err err
 
 // OffsetsAt implements gateway.Admin. It looks up the ends first, so that it skips no record that
 // is appended between the two requests.
-func (g *Gateway) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPartition) (
+func (c *Client) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPartition) (
 	[]int64, error) {
-	ends, err := g.ListOffsets(gateway.LastStableOffset, partitions)
+	ends, err := c.ListOffsets(gateway.LastStableOffset, partitions)
 	if err != nil {
 		return nil, err
 	}
-	offsets, err := g.listOffsets(max(timestampMillis, 0), readCommitted, partitions)
+	offsets, err := c.listOffsets(max(timestampMillis, 0), readCommitted, partitions)
 	for i, offset := range offsets {
 		if offset < 0 {
 			offsets[i] = ends[i]
@@ -295,14 +275,40 @@ func (g *Gateway) OffsetsAt(timestampMillis int64, partitions []gateway.TopicPar
 	return offsets, err
 }
 
-func (g *Gateway) listOffsets(
+func (c *Client) listOffsets(
 	timestamp int64, isolation int8, partitions []gateway.TopicPartition,
 ) ([]int64, error) {
 	if len(partitions) == 0 {
 		return nil, nil
 	}
-	request := kmsg.NewPtrListOffsetsRequest()
+	request := listOffsetsRequest(timestamp, isolation, partitions)
 	request.TimeoutMillis = 1000 // only remote storage needs it; short, as kgo adds it to its timeout
+	found := map[gateway.TopicPartition]int64{}
+	err := c.Call("list offsets", func(t Transport) error {
+		response, err := send[*kmsg.ListOffsetsResponse](t, request)
+		if err != nil {
+			return err
+		}
+		for _, t := range response.Topics {
+			for _, p := range t.Partitions {
+				err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
+				found[at(t.Topic, p.Partition)] = p.Offset
+			}
+		}
+		return err
+	})
+	return inOrder(partitions, found, err)
+}
+
+// HighWatermarkRequest returns a request for the high watermarks of partitions.
+func HighWatermarkRequest(partitions []gateway.TopicPartition) *kmsg.ListOffsetsRequest {
+	return listOffsetsRequest(latestTimestamp, readUncommitted, partitions)
+}
+
+func listOffsetsRequest(
+	timestamp int64, isolation int8, partitions []gateway.TopicPartition,
+) *kmsg.ListOffsetsRequest {
+	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel = isolation
 	for topic, indexes := range partitionsByTopic(partitions) {
 		t := kmsg.ListOffsetsRequestTopic{Topic: topic}
@@ -313,35 +319,19 @@ func (g *Gateway) listOffsets(
 		}
 		request.Topics = append(request.Topics, t)
 	}
-	found := map[gateway.TopicPartition]int64{}
-	err := g.call("list offsets", func(ctx context.Context) (err error) {
-		for _, shard := range g.admin.RequestSharded(ctx, request) {
-			if shard.Err != nil {
-				t := shard.Req.(*kmsg.ListOffsetsRequest).Topics[0]
-				return partitionError{at(t.Topic, t.Partitions[0].Partition), shard.Err}
-			}
-			for _, t := range shard.Resp.(*kmsg.ListOffsetsResponse).Topics {
-				for _, p := range t.Partitions {
-					err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
-					found[at(t.Topic, p.Partition)] = p.Offset
-				}
-			}
-		}
-		return err
-	})
-	return inOrder(partitions, found, err)
+	return request
 }
 
 // EpochEnd implements gateway.Admin.
-func (g *Gateway) EpochEnd(p gateway.TopicPartition, leaderEpoch int32) (int64, error) {
+func (c *Client) EpochEnd(p gateway.TopicPartition, leaderEpoch int32) (int64, error) {
 	request := kmsg.NewPtrOffsetForLeaderEpochRequest()
 	request.ReplicaID = -1
 	request.Topics = []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: p.Topic,
 		Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{
 			{Partition: p.Partition, CurrentLeaderEpoch: -1, LeaderEpoch: leaderEpoch}}}}
 	end := int64(gateway.NoOffset)
-	err := g.call("find the end of a leader epoch", func(ctx context.Context) error {
-		response, err := request.RequestWith(ctx, g.admin)
+	err := c.Call("find the end of a leader epoch", func(t Transport) error {
+		response, err := send[*kmsg.OffsetForLeaderEpochResponse](t, request)
 		if err != nil {
 			return partitionError{p, err}
 		}
@@ -358,7 +348,7 @@ func (g *Gateway) EpochEnd(p gateway.TopicPartition, leaderEpoch int32) (int64, 
 
 // DeleteRecords implements gateway.Admin. It does not retry and waits only briefly for followers:
 // deleting is never urgent, and the caller has records to process.
-func (g *Gateway) DeleteRecords(before []gateway.Offset) error {
+func (c *Client) DeleteRecords(before []gateway.Offset) error {
 	if len(before) == 0 {
 		return nil
 	}
@@ -371,9 +361,9 @@ func (g *Gateway) DeleteRecords(before []gateway.Offset) error {
 		}
 		request.Topics = append(request.Topics, t)
 	}
-	ctx, cancel := context.WithTimeout(g.ctx, g.callTimeout/4)
-	defer cancel()
-	response, err := request.RequestWith(ctx, g.admin)
+	t, release := c.Transport.WithTimeout(c.Timeout / 4)
+	defer release()
+	response, err := send[*kmsg.DeleteRecordsResponse](t, request)
 	if err == nil {
 		for _, t := range response.Topics {
 			for _, p := range t.Partitions {
@@ -381,35 +371,35 @@ func (g *Gateway) DeleteRecords(before []gateway.Offset) error {
 			}
 		}
 	}
-	return g.wrap("delete records", classify(err))
+	return c.Wrap("delete records", gateway.Classify(err))
 }
 
 // FetchOffsets implements gateway.Admin.
-func (g *Gateway) FetchOffsets(
+func (c *Client) FetchOffsets(
 	group string, partitions []gateway.TopicPartition,
 ) ([]gateway.Offset, error) {
-	return g.fetchOffsets(group, partitions, true)
+	return c.fetchOffsets(group, partitions, true)
 }
 
 // PeekOffsets implements gateway.Admin.
-func (g *Gateway) PeekOffsets(group string, partitions []gateway.TopicPartition) (
+func (c *Client) PeekOffsets(group string, partitions []gateway.TopicPartition) (
 	[]gateway.Offset, error) {
-	return g.fetchOffsets(group, partitions, false)
+	return c.fetchOffsets(group, partitions, false)
 }
 
-func (g *Gateway) fetchOffsets(group string, partitions []gateway.TopicPartition, stable bool) (
+func (c *Client) fetchOffsets(group string, partitions []gateway.TopicPartition, stable bool) (
 	[]gateway.Offset, error) {
 	if len(partitions) == 0 {
 		return nil, nil
 	}
 	found := map[gateway.TopicPartition]gateway.Offset{}
-	err := g.call("fetch offsets of group "+group, func(ctx context.Context) error {
+	err := c.Call("fetch offsets of group "+group, func(t Transport) error {
 		request := &kmsg.OffsetFetchRequest{Group: group, RequireStable: stable}
 		for topic, indexes := range partitionsByTopic(partitions) {
 			request.Topics = append(request.Topics,
 				kmsg.OffsetFetchRequestTopic{Topic: topic, Partitions: indexes})
 		}
-		response, err := request.RequestWith(ctx, g.admin)
+		response, err := send[*kmsg.OffsetFetchResponse](t, request)
 		if err != nil {
 			return err
 		}
@@ -419,7 +409,7 @@ func (g *Gateway) fetchOffsets(group string, partitions []gateway.TopicPartition
 				err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
 				key := at(t.Topic, p.Partition)
 				found[key] = gateway.Offset{
-					TopicPartition: key, Offset: p.Offset, Metadata: text(p.Metadata)}
+					TopicPartition: key, Offset: p.Offset, Metadata: Text(p.Metadata)}
 			}
 		}
 		return err
@@ -443,34 +433,57 @@ func inOrder[K comparable, V any](keys []K, found map[K]V, err error) ([]V, erro
 }
 
 // partitionsByTopic groups partitions by topic and removes duplicates, which brokers reject.
-func partitionsByTopic(partitions []gateway.TopicPartition) map[string][]int32 {
-	topics, seen := map[string][]int32{}, map[gateway.TopicPartition]bool{}
-	for _, p := range partitions {
-		if !seen[p] {
-			topics[p.Topic], seen[p] = append(topics[p.Topic], p.Partition), true
+func partitionsByTopic(partitions []gateway.TopicPartition) iter.Seq2[string, []int32] {
+	sorted := slices.SortedFunc(slices.Values(partitions), gateway.TopicPartition.Compare)
+	return byTopic(slices.Compact(sorted),
+		func(p gateway.TopicPartition) (string, int32) { return p.Topic, p.Partition })
+}
+
+func offsetsByTopic(offsets []gateway.Offset) iter.Seq2[string, []gateway.Offset] {
+	return byTopic(offsets, func(o gateway.Offset) (string, gateway.Offset) { return o.Topic, o })
+}
+
+// byTopic groups items by topic, in the order of each topic's first item.
+func byTopic[T, V any](items []T, split func(T) (string, V)) iter.Seq2[string, []V] {
+	var topics []string
+	groups := map[string][]V{}
+	for _, item := range items {
+		topic, value := split(item)
+		if groups[topic] == nil {
+			topics = append(topics, topic)
+		}
+		groups[topic] = append(groups[topic], value)
+	}
+	return func(yield func(string, []V) bool) {
+		for _, topic := range topics {
+			if !yield(topic, groups[topic]) {
+				return
+			}
 		}
 	}
-	return topics
 }
 
-func offsetsByTopic(offsets []gateway.Offset) map[string][]gateway.Offset {
-	topics := map[string][]gateway.Offset{}
-	for _, o := range offsets {
-		topics[o.Topic] = append(topics[o.Topic], o)
+// MetadataRequest returns a request for the named topics, which never creates them.
+func MetadataRequest(topics []string) *kmsg.MetadataRequest {
+	request := kmsg.NewPtrMetadataRequest()
+	request.AllowAutoTopicCreation = false
+	request.Topics = make([]kmsg.MetadataRequestTopic, len(topics))
+	for i := range topics {
+		request.Topics[i].Topic = &topics[i]
 	}
-	return topics
+	return request
 }
 
-// text converts a nullable protocol string to a Go string, with "" for null. The function nullable
-// does the reverse.
-func text(s *string) string {
+// Text converts a nullable protocol string to a Go string, with "" for null.
+func Text(s *string) string {
 	if s == nil {
 		return ""
 	}
 	return *s
 }
 
-func nullable(s string) *string {
+// Nullable is the inverse of Text.
+func Nullable(s string) *string {
 	if s == "" {
 		return nil
 	}

@@ -1,0 +1,94 @@
+package franz
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"odradek/internal/base/wait"
+	"odradek/internal/client/gateway"
+	"odradek/internal/client/gateway/calls"
+)
+
+// transport implements calls.Transport. It ends when ctx is done.
+type transport struct {
+	ctx    context.Context
+	client *kgo.Client
+}
+
+// contextOf returns the context of a transport of this package.
+func contextOf(t calls.Transport) context.Context { return t.(transport).ctx }
+
+func (t transport) Now() time.Time             { return time.Now() }
+func (t transport) Sleep(d time.Duration) bool { return wait.Sleep(t.ctx, d) }
+func (t transport) Ended() bool                { return t.ctx.Err() != nil }
+
+func (t transport) WithTimeout(d time.Duration) (calls.Transport, func()) {
+	ctx, cancel := context.WithTimeout(t.ctx, d)
+	return transport{ctx, t.client}, cancel
+}
+
+func (t transport) Send(
+	to *kmsg.MetadataResponseBroker, request kmsg.Request,
+) (response kmsg.Response, err error) {
+	switch {
+	case to != nil:
+		response, err = t.client.Broker(int(to.NodeID)).Request(t.ctx, request)
+	case request.Key() == kmsg.ListOffsets.Int16():
+		response, err = t.listOffsets(request)
+	default:
+		response, err = t.client.Request(t.ctx, request)
+	}
+	return response, classify(err)
+}
+
+// listOffsets merges the leaders' responses. Unlike kgo, it names the partition of a failure.
+func (t transport) listOffsets(request kmsg.Request) (kmsg.Response, error) {
+	merged := new(kmsg.ListOffsetsResponse)
+	for _, shard := range t.client.RequestSharded(t.ctx, request) {
+		if shard.Err != nil {
+			topic := shard.Req.(*kmsg.ListOffsetsRequest).Topics[0]
+			return nil, calls.PartitionError(at(topic.Topic, topic.Partitions[0].Partition), shard.Err)
+		}
+		merged.Topics = append(merged.Topics, shard.Resp.(*kmsg.ListOffsetsResponse).Topics...)
+	}
+	return merged, nil
+}
+
+// concurrently implements gateway.Each.
+func concurrently(n int, do func(int)) {
+	var running sync.WaitGroup
+	for i := range n {
+		running.Go(func() { do(i) })
+	}
+	running.Wait()
+}
+
+func unreachable(err error) bool {
+	op, ok := errors.AsType[*net.OpError](err)
+	return ok && op.Op == "dial" || timedOut(err)
+}
+
+// classify extends gateway.Classify to failed TLS handshakes.
+func classify(err error) error {
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	_, plaintext := errors.AsType[tls.RecordHeaderError](err)
+	switch {
+	case gateway.Retriable(err) && untrusted:
+		return rejected(err, "trust the broker's certificate authority in the TLS options, and "+
+			"connect to a name that its certificate lists")
+	case gateway.Retriable(err) && plaintext:
+		return rejected(err, removeTLSRemedy)
+	}
+	return gateway.Classify(err)
+}
+
+func at(topic string, partition int32) gateway.TopicPartition {
+	return gateway.TopicPartition{Topic: topic, Partition: partition}
+}
