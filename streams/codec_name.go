@@ -36,5 +36,9 @@ func (c windowedCodec[K]) CodecName(key bool) string {
 	if c.session {
 		return "SessionWindowed(" + flow.CodecName(c.inner, key) + ")"
 	}
-	return "TimeWindowed(" + flow.CodecName(c.inner, key) + ", " + c.size.String() + ")"
+	size := c.size.String()
+	if c.calendar.IsSet() {
+		size = c.calendar.String()
+	}
+	return "TimeWindowed(" + flow.CodecName(c.inner, key) + ", " + size + ")"
 }

@@ -9,8 +9,8 @@ import (
 	"odradek/streams/internal/window"
 )
 
-// Windowed is the key of a windowed aggregate. Tumbling and hopping windows exclude End; sliding
-// and session windows include it. Times are in UTC.
+// Windowed is the key of a windowed aggregate. Tumbling, hopping and calendar windows exclude End;
+// sliding and session windows include it. Times are in UTC.
 type Windowed[K any] struct {
 	Key        K
 	Start, End time.Time
@@ -44,10 +44,26 @@ func SessionWindowed[K any](key Codec[K]) Codec[Windowed[K]] {
 	return windowedCodec[K]{inner: key, session: true}
 }
 
+// WindowedCodec returns the codec for the keys of the given windows. For windows with a size or a
+// gap, that is [TimeWindowed] or [SessionWindowed]. Daily, weekly and monthly windows have the
+// bytes of TimeWindowed, and decoding computes their end from the calendar.
+func WindowedCodec[K any](key Codec[K], windows Windows) Codec[Windowed[K]] {
+	switch {
+	case key == nil || windows.kind == 0 || checkCalendar(windows.calendar) != nil:
+		return nil
+	case windows.calendar.IsSet():
+		return windowedCodec[K]{inner: key, calendar: windows.calendar}
+	case windows.kind == window.Session:
+		return SessionWindowed(key)
+	}
+	return TimeWindowed(key, windows.size)
+}
+
 type windowedCodec[K any] struct {
-	inner   Codec[K]
-	size    time.Duration
-	session bool
+	inner    Codec[K]
+	size     time.Duration
+	session  bool
+	calendar window.Calendar // replaces size, unless it is zero
 }
 
 func (c windowedCodec[K]) suffixBytes() int {
@@ -71,8 +87,13 @@ func (c windowedCodec[K]) Decode(data []byte) (w Windowed[K], err error) {
 			c.suffixBytes(), len(data))
 	}
 	w.Start = timeOf(int64(binary.BigEndian.Uint64(data[len(data)-8:])))
-	if w.End = w.Start.Add(c.size); c.session {
+	switch {
+	case c.session:
 		w.End = timeOf(int64(binary.BigEndian.Uint64(data[n:])))
+	case c.calendar.IsSet():
+		w.End = timeOf(c.calendar.Window(w.Start.UnixMilli()).End)
+	default:
+		w.End = w.Start.Add(c.size)
 	}
 	w.Key, err = c.inner.Decode(data[:n:n])
 	return w, err

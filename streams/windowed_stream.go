@@ -46,9 +46,9 @@ func (w *WindowedStream[K, V]) Reduce(
 	return foldWindows(in, step, name, w.spec, folds, in.codecs.Value)
 }
 
-// AggregateWindows folds the values of each key and tumbling, hopping or sliding window in the
-// named store. An aggregate starts as initial(), or as the zero value if initial is nil. Add may
-// modify the aggregate that it receives, and deletes the window's row by returning null.
+// AggregateWindows folds the values of each key and window, other than a session, in the named
+// store. An aggregate starts as initial(), or as the zero value if initial is nil. Add may modify
+// the aggregate that it receives, and deletes the window's row by returning null.
 func AggregateWindows[K, V, A any](
 	w *WindowedStream[K, V], name string, initial func() A,
 	add func(key K, value V, aggregate A) A, codec Codec[A],
@@ -93,7 +93,7 @@ func foldWindows[K, V, A any](
 	size := time.Duration(spec.Size) * time.Millisecond
 	aggregation := window.TypedAggregation[K, V, A, Windowed[K]]{
 		Schema: window.Schema[K, A]{Spec: spec, Codecs: codecs}, Folds: folds,
-		KeyCodec: windowedCodec[K]{in.codecs.Key, size, spec.Kind == window.Session},
+		KeyCodec: windowedCodec[K]{in.codecs.Key, size, spec.Kind == window.Session, spec.Calendar},
 		Wrap:     windowedKey[K],
 		Unwrap:   func(w Windowed[K]) (K, window.Window) { return w.Key, windowOf(w.Start, w.End) },
 	}

@@ -18,9 +18,11 @@ type Windows struct {
 	kind                            window.Kind
 	size, advance, grace, retention time.Duration
 	emitOnClose                     bool
+	calendar                        window.Calendar
 }
 
-// TumblingWindows returns adjacent windows [start, start+size), aligned to the Unix epoch.
+// TumblingWindows returns adjacent windows [start, start+size), aligned to the Unix epoch. For days
+// in a time zone, see [DailyWindows].
 func TumblingWindows(size time.Duration) Windows { return HoppingWindows(size, size) }
 
 // HoppingWindows returns overlapping windows [start, start+size) that start at each multiple of
@@ -70,12 +72,20 @@ func (w Windows) spec(t *Topology) window.Spec {
 		t.builder.Errorf("%s: the windows are undefined; use a function such as TumblingWindows", step)
 		return window.Spec{}
 	}
+	if err := checkCalendar(w.calendar); err != nil {
+		t.builder.Errorf("%s: %w", step, err)
+		return window.Spec{Kind: w.kind}
+	}
 	spec := window.Spec{
 		Kind: w.kind, EmitOnClose: w.emitOnClose,
-		Size:      t.windowMillis(step, "the size or gap", w.size, time.Millisecond),
 		Grace:     t.windowMillis(step, "the grace", w.grace, 0),
 		Retention: t.windowMillis(step, "the retention", w.retention, 0),
 	}
+	if w.calendar.IsSet() {
+		spec.Calendar = w.calendar
+		return spec
+	}
+	spec.Size = t.windowMillis(step, "the size or gap", w.size, time.Millisecond)
 	if spec.Advance = spec.Size; w.kind != window.Hopping || w.advance == w.size {
 		return spec
 	}

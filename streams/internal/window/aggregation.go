@@ -58,10 +58,12 @@ func (a *Aggregation) Process(key []byte, time int64) (late bool, err error) {
 		return false, err
 	}
 	a.late, a.neighbors, a.valueArena = false, a.neighbors[:0], a.valueArena[:0]
-	switch a.spec.Kind {
-	case Hopping:
+	switch {
+	case a.spec.Calendar.IsSet():
+		a.addCalendar(key, time)
+	case a.spec.Kind == Hopping:
 		a.addHopping(key, time)
-	case Sliding:
+	case a.spec.Kind == Sliding:
 		a.addSliding(key, time)
 	default:
 		a.addSession(key, time)
@@ -85,10 +87,22 @@ func (a *Aggregation) addHopping(key []byte, time int64) {
 		first, a.late = a.spec.alignUp(a.open), true
 	}
 	for start := first; start <= time; start += a.spec.Advance {
-		old, oldTime, _ := a.store.Get(a.key.byTime(spaceByTime, start, key))
-		base := Result{a.spec.startingAt(start), key, old, max(time, oldTime)}
-		a.update(a.key, base, old)
+		a.addTo(Window{start, start + a.spec.Size}, key, time)
 	}
+}
+
+func (a *Aggregation) addCalendar(key []byte, time int64) {
+	w := a.spec.calendarWindow(time)
+	a.late = w.Start < a.open
+	if !a.late {
+		a.addTo(w, key, time)
+	}
+}
+
+// addTo adds the current record to an open hopping or calendar window.
+func (a *Aggregation) addTo(w Window, key []byte, time int64) {
+	old, oldTime, _ := a.store.Get(a.key.byTime(spaceByTime, w.Start, key))
+	a.update(a.key, Result{w, key, old, max(time, oldTime)}, old)
 }
 
 // update adds the current record to the aggregate in base, and stores the result under storeKey.
@@ -128,7 +142,7 @@ func (a *Aggregation) finish() {
 	}
 	if horizon := a.spec.expiryHorizon(a.observed); horizon > a.expired[0] {
 		limit := expiriesPerStepMax
-		if a.spec.Kind == Hopping {
+		if a.spec.Kind == Hopping && !a.spec.Calendar.IsSet() {
 			limit += int(a.spec.Size / a.spec.Advance) // the number of windows that one record may create
 		}
 		a.expire(spaceByTime, &a.expired[0], horizon, limit, a.remove)

@@ -17,6 +17,10 @@ func (s *Spec) Format(key, value any) manifest.Format {
 	default:
 		f.Kind, f.Size, f.Advance = manifest.TimeWindows, s.Size, s.Advance
 	}
+	if s.Calendar.IsSet() {
+		// A field of its own would be lost when an earlier release rewrites the manifest.
+		f.Kind = "calendar windows of " + s.Calendar.String()
+	}
 	if s.EmitOnClose {
 		f.Emit = "on close"
 	}

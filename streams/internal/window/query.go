@@ -29,7 +29,7 @@ func (q *Query) Next(committed store.Committed) error {
 	p.fail(p.load(p, &p.low, q.Spec.Kind))
 	first := min(max(q.Interval.Start, 0), never)
 	if q.Spec.Kind != Session {
-		first = q.Spec.openFrom(first) + q.Spec.Grace // start of the first window that overlaps Interval
+		first = q.Spec.reachingFrom(first) // start of the first window that overlaps Interval
 	}
 	p.indexMin = max(first, q.Spec.retainedFrom(p.observed), 0)
 	switch {
