@@ -16,11 +16,12 @@ import (
 type WindowedStream[K, V any] struct {
 	grouped *Grouped[K, V]
 	spec    window.Spec
+	last    *lateOutput[K, V] // of the aggregation that was added last
 }
 
 // WindowedBy groups each key's records into windows.
 func WindowedBy[K, V any](g *Grouped[K, V], windows Windows) *WindowedStream[K, V] {
-	return &WindowedStream[K, V]{g, windows.spec(g.stream.topology)}
+	return &WindowedStream[K, V]{grouped: g, spec: windows.spec(g.stream.topology)}
 }
 
 // Count counts the records of each key and window in the named store.
@@ -30,7 +31,7 @@ func (w *WindowedStream[K, V]) Count(name string) *Table[Windowed[K], int64] {
 		Add:   table.Counter[K, V](1),
 		Merge: table.Reducer[K](func(a, b int64) int64 { return a + b }),
 	}
-	return foldWindows(w.grouped.input(step, name), step, name, w.spec, folds, Int64)
+	return foldWindows(w, w.grouped.input(step, name), step, name, folds, Int64)
 }
 
 // Reduce combines the values of each key and window in the named store, starting with the first
@@ -43,7 +44,7 @@ func (w *WindowedStream[K, V]) Reduce(
 	in.topology.requireFunc(step, reduce != nil)
 	fold := table.Reducer[K](reduce)
 	folds := window.Folds[K, V, V]{Add: fold, Merge: fold, Reduces: true}
-	return foldWindows(in, step, name, w.spec, folds, in.codecs.Value)
+	return foldWindows(w, in, step, name, folds, in.codecs.Value)
 }
 
 // AggregateWindows folds the values of each key and window, other than a session, in the named
@@ -61,7 +62,7 @@ func AggregateWindows[K, V, A any](
 		in.topology.builder.Errorf("%s cannot merge sessions; call AggregateSessions", step)
 	}
 	folds := window.Folds[K, V, A]{Add: table.Aggregator(initial, add)}
-	return foldWindows(in, step, name, w.spec, folds, codec)
+	return foldWindows(w, in, step, name, folds, codec)
 }
 
 // AggregateSessions is [AggregateWindows] for [SessionWindows]. For each record it starts with the
@@ -82,13 +83,14 @@ func AggregateSessions[K, V, A any](
 	folds := window.Folds[K, V, A]{
 		Add: table.Aggregator(initial, add), Merge: table.Aggregator(initial, mergeInto),
 	}
-	return foldWindows(in, step, name, w.spec, folds, codec)
+	return foldWindows(w, in, step, name, folds, codec)
 }
 
 func foldWindows[K, V, A any](
-	in *Stream[K, V], step, name string, spec window.Spec,
+	w *WindowedStream[K, V], in *Stream[K, V], step, name string,
 	folds window.Folds[K, V, A], codec flow.Codec[A],
 ) *Table[Windowed[K], A] {
+	spec := w.spec
 	codecs := flow.Codecs[K, A]{Key: in.codecs.Key, Value: codec}
 	size := time.Duration(spec.Size) * time.Millisecond
 	aggregation := window.TypedAggregation[K, V, A, Windowed[K]]{
@@ -97,5 +99,7 @@ func foldWindows[K, V, A any](
 		Wrap:     windowedKey[K],
 		Unwrap:   func(w Windowed[K]) (K, window.Window) { return w.Key, windowOf(w.Start, w.End) },
 	}
-	return &Table[Windowed[K], A]{in.topology, aggregation.Build(in.port, step, name)}
+	results, late := aggregation.Build(in.port, step, name)
+	w.last = &lateOutput[K, V]{store: name, input: in, port: late, previous: w.last}
+	return &Table[Windowed[K], A]{in.topology, results}
 }

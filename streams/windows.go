@@ -13,7 +13,8 @@ const windowsPerRecordMax = 100_000
 //
 // A window closes when the highest time that the aggregation has seen in the partition, for any
 // key, passes the window's end plus its grace; see also [Topology.AdvanceWhenIdle]. A closed window
-// ignores records. A record is counted as late if any of its windows has closed.
+// ignores records. A record is counted as late if any of its windows has closed; see
+// [WindowedStream.Late].
 type Windows struct {
 	kind                            window.Kind
 	size, advance, grace, retention time.Duration

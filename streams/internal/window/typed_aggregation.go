@@ -41,16 +41,17 @@ type TypedAggregation[K, V, A, W any] struct {
 	Unwrap   func(W) (K, Window)
 }
 
-// Build adds the operator and the named store.
+// Build adds the operator and the named store. It returns the results and the late records.
 func (d *TypedAggregation[K, V, A, W]) Build(
 	in *flow.Port[flow.Record[K, V]], step, name string,
-) table.Table[W, A] {
+) (results table.Table[W, A], late *flow.Port[flow.Record[K, V]]) {
 	format := d.Spec.Format(d.Codecs.Key, d.Codecs.Value)
 	store := in.Node.Builder.AddStore(graph.Store{Name: name, Schema: d.Schema, Format: format})
 	var needs table.Needs
 	open := func(op *task.Operator, emit func(table.Change[W, A])) func(flow.Record[K, V]) {
 		a := d.newAccumulator(op)
 		a.emit, a.oldRows = emit, needs&table.OldRows != 0
+		a.emitLate = late.Open(op)
 		a.aggregation = NewAggregation(d.Spec, op.Store(store), a)
 		a.aggregation.limit = op.Observed
 		op.OnIdle(a.advance)
@@ -64,11 +65,14 @@ func (d *TypedAggregation[K, V, A, W]) Build(
 			return a.decode(result.Value, result.Time)
 		}
 	}
-	return table.Table[W, A]{
-		Port: flow.Then(in, step, open, store), Stores: []*graph.Store{store},
+	changes := flow.Then(in, step, open, store)
+	late = flow.NewPort[flow.Record[K, V]](changes.Node)
+	results = table.Table[W, A]{
+		Port: changes, Stores: []*graph.Store{store},
 		Codecs: flow.Codecs[W, A]{Key: d.KeyCodec, Value: d.Codecs.Value},
 		Need:   func(more table.Needs) { needs |= more }, OpenLookup: openLookup,
 	}
+	return results, late
 }
 
 // accumulator implements Accumulator.
@@ -77,6 +81,7 @@ type accumulator[K, V, A, W any] struct {
 	op          *task.Operator
 	aggregation *Aggregation
 	emit        func(table.Change[W, A])
+	emitLate    func(flow.Record[K, V])
 	oldRows     bool
 	keys        *flow.Coder[K]
 	values      *flow.Coder[A]
@@ -101,6 +106,9 @@ func (a *accumulator[K, V, A, W]) process(r flow.Record[K, V]) {
 	a.record = r
 	late, err := a.aggregation.Process(a.keys.Encode(r.Key), r.Time)
 	report(a.op, late, err)
+	if late {
+		a.emitLate(r)
+	}
 }
 
 func (a *accumulator[K, V, A, W]) advance(time int64) {
