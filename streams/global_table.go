@@ -30,7 +30,8 @@ func FromGlobalTable[K, V any](
 }
 
 // JoinGlobal joins each record with the current row of the key that selectKey returns. The result
-// keeps the record's key and timestamp. Records with a null value or without a row are dropped.
+// keeps the record's key and timestamp. Records without a row are dropped. For null values, see
+// [Stream].
 func JoinGlobal[K, L, G, R, Out any](
 	s *Stream[K, L], g *GlobalTable[G, R], selectKey func(K, L) G, join func(L, R) Out,
 ) *Stream[K, Out] {

@@ -10,13 +10,18 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// Filter keeps the records for which keep returns true.
+// Filter keeps the records for which keep returns true. For null values, see [Stream].
 func (s *Stream[K, V]) Filter(keep func(K, V) bool) *Stream[K, V] {
 	s.topology.requireFunc("Filter", keep != nil)
-	open := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+	hidden := flow.HidesNull[V]()
+	open := func(op *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			if keep(r.Key, r.Value) {
+			switch deleted := r.NullValue && hidden; {
+			case deleted && deletes.FeedsOnlyTables, keep(r.Key, r.Value):
 				emit(r)
+			case deleted:
+				deletes.Discard()
 			}
 		}
 	}
@@ -37,14 +42,24 @@ func (s *Stream[K, V]) Peek(observe func(K, V)) *Stream[K, V] {
 }
 
 // Branch splits the stream into the records for which match returns true and the rest. For more
-// branches, split the rest again.
+// branches, split the rest again. For null values, see [Stream].
 func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V]) {
 	s.topology.requireFunc("Branch", match != nil)
 	node := s.topology.builder.AddNode("Branch", s.port.Node)
 	yes, no := flow.NewPort[flow.Record[K, V]](node), flow.NewPort[flow.Record[K, V]](node)
+	hidden := flow.HidesNull[V]()
 	s.port.Connect(node, func(op *task.Operator) func(flow.Record[K, V]) {
 		emitMatched, emitRest := yes.Open(op), no.Open(op)
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
+			if r.NullValue && hidden {
+				if deletes.FeedsOnlyTables {
+					emitMatched(r)
+					emitRest(r)
+					return
+				}
+				deletes.Discard() // for one of the branches
+			}
 			if match(r.Key, r.Value) {
 				emitMatched(r)
 			} else {
@@ -95,12 +110,17 @@ func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 	return out
 }
 
-// MapValues replaces each value. Unlike [Map], it causes no repartitioning.
+// MapValues replaces each value. Unlike [Map], it causes no repartitioning. A delete stays a
+// delete unless V can be nil; see [Stream].
 func MapValues[K, V, W any](s *Stream[K, V], f func(V) W) *Stream[K, W] {
 	s.topology.requireFunc("MapValues", f != nil)
-	null := flow.NullOf[W]()
+	null, hidden := flow.NullOf[W](), flow.HidesNull[V]()
 	open := func(_ *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
+			if r.NullValue && hidden {
+				emit(flow.Delete[W](r))
+				return
+			}
 			value := f(r.Value)
 			emit(flow.WithValue(r, value, null.Is(value)))
 		}
@@ -127,9 +147,13 @@ func TryMapValuesContext[K, V, W any](
 func tryMapValues[K, V, W any](
 	s *Stream[K, V], kind string, f func(context.Context, V) (W, error),
 ) *Stream[K, W] {
-	null := flow.NullOf[W]()
+	null, hidden := flow.NullOf[W](), flow.HidesNull[V]()
 	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
+			if r.NullValue && hidden {
+				emit(flow.Delete[W](r))
+				return
+			}
 			value, err := f(op.Context(), r.Value)
 			if err != nil {
 				op.Fail(err)
@@ -140,12 +164,20 @@ func tryMapValues[K, V, W any](
 	return derive(s, flow.Then(s.port, kind, open), false)
 }
 
-// FlatMapValues emits one record for each value that f returns, with the input record's key.
+// FlatMapValues emits one record for each value that f returns, with the input record's key. For
+// null values, see [Stream].
 func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 	s.topology.requireFunc("FlatMapValues", f != nil)
-	null := flow.NullOf[W]()
-	open := func(_ *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
+	null, hidden := flow.NullOf[W](), flow.HidesNull[V]()
+	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
+			if r.NullValue && hidden {
+				if deletes.FeedsRows { // a windowed aggregation would count it as a value
+					emit(flow.Delete[W](r))
+				}
+				return
+			}
 			for _, value := range f(r.Value) {
 				emit(flow.WithValue(r, value, null.Is(value)))
 			}
@@ -154,47 +186,67 @@ func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 	return derive(s, flow.Then(s.port, "FlatMapValues", open), false)
 }
 
-// SelectKey replaces each key. A later stateful step repartitions the stream.
+// SelectKey replaces each key. A later stateful step repartitions the stream. For null values, see
+// [Stream].
 func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
 	s.topology.requireFunc("SelectKey", f != nil)
-	null := flow.NullOf[L]()
-	open := func(_ *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
+	null, hidden := flow.NullOf[L](), flow.HidesNull[V]()
+	open := func(op *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
 			key := f(r.Key, r.Value)
+			if r.NullValue && hidden && deletes.LosesKey(r.Key, key) {
+				return
+			}
 			emit(flow.WithKey(r, key, null.Is(key)))
 		}
 	}
 	return derive(s, flow.Then(s.port, "SelectKey", open), true)
 }
 
-// Map replaces each key and value. A later stateful step repartitions the stream.
+// Map replaces each key and value. A later stateful step repartitions the stream. A delete stays a
+// delete unless V can be nil; see [Stream].
 func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
 	s.topology.requireFunc("Map", f != nil)
-	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
-	open := func(_ *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+	nullKey, nullValue, hidden := flow.NullOf[L](), flow.NullOf[W](), flow.HidesNull[V]()
+	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
 			key, value := f(r.Key, r.Value)
-			emit(flow.Record[L, W]{
-				Key: key, Value: value, Time: r.Time, Headers: r.Headers,
-				NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
-			})
+			if !r.NullValue || !hidden {
+				emit(flow.Record[L, W]{
+					Key: key, Value: value, Time: r.Time, Headers: r.Headers,
+					NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
+				})
+			} else if !deletes.LosesKey(r.Key, key) {
+				emit(flow.Delete[W](flow.WithKey(r, key, nullKey.Is(key))))
+			}
 		}
 	}
 	return derive(s, flow.Then(s.port, "Map", open), true)
 }
 
 // FlatMap emits one record for each pair that f returns. A later stateful step repartitions the
-// stream.
+// stream. For null values, see [Stream].
 func FlatMap[K, V, L, W any](s *Stream[K, V], f func(K, V) []KeyValue[L, W]) *Stream[L, W] {
 	s.topology.requireFunc("FlatMap", f != nil)
-	nullKey, nullValue := flow.NullOf[L](), flow.NullOf[W]()
-	open := func(_ *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+	nullKey, nullValue, hidden := flow.NullOf[L](), flow.NullOf[W](), flow.HidesNull[V]()
+	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			for _, pair := range f(r.Key, r.Value) {
-				emit(flow.Record[L, W]{
-					Key: pair.Key, Value: pair.Value, Time: r.Time, Headers: r.Headers,
-					NullKey: nullKey.Is(pair.Key), NullValue: nullValue.Is(pair.Value),
-				})
+			pairs, deleted := f(r.Key, r.Value), r.NullValue && hidden
+			if deleted && len(pairs) == 0 {
+				deletes.Discard()
+			}
+			for _, pair := range pairs {
+				if !deleted {
+					emit(flow.Record[L, W]{
+						Key: pair.Key, Value: pair.Value, Time: r.Time, Headers: r.Headers,
+						NullKey: nullKey.Is(pair.Key), NullValue: nullValue.Is(pair.Value),
+					})
+				} else if !deletes.LosesKey(r.Key, pair.Key) {
+					emit(flow.Delete[W](flow.WithKey(r, pair.Key, nullKey.Is(pair.Key))))
+				}
 			}
 		}
 	}

@@ -83,26 +83,26 @@ func TestStatelessSteps(t *testing.T) {
 		}, "k=ab@1", "-=-@2"},
 		{"MapValues", func(s textStream) textStream {
 			return streams.MapValues(s, strings.ToUpper)
-		}, "k=AB@1", "-=@2"},
+		}, "k=AB@1", "-=-@2"},
 		{"FlatMapValues", func(s textStream) textStream {
 			return streams.FlatMapValues(s, func(v string) []string { return strings.Split(v, "") })
-		}, "k=a@1 k=b@1", ""},
+		}, "k=a@1 k=b@1", "-=-@2"},
 		{"SelectKey", func(s textStream) textStream {
 			return streams.SelectKey(s, func(_, v string) string { return v })
 		}, "ab=ab@1", "=-@2"},
 		{"Map", func(s textStream) textStream {
 			return streams.Map(s, func(k, v string) (string, string) { return v, k })
-		}, "ab=k@1", "=@2"},
+		}, "ab=k@1", "=-@2"},
 		{"FlatMap", func(s textStream) textStream {
 			return streams.FlatMap(s, func(k, v string) []streams.KeyValue[string, string] {
 				return []streams.KeyValue[string, string]{{Key: k, Value: "1"}, {Key: v, Value: "2"}}
 			})
-		}, "k=1@1 ab=2@1", "=1@2 =2@2"},
+		}, "k=1@1 ab=2@1", "=-@2 =-@2"},
 		{"Peek", func(s textStream) textStream {
 			var seen string
 			s = s.Peek(func(k, v string) { seen = k + v })
 			return streams.MapValues(s, func(string) string { return seen })
-		}, "k=kab@1", "-=@2"},
+		}, "k=kab@1", "-=-@2"},
 		{"Branch and Merge", func(s textStream) textStream {
 			keyed, rest := s.Branch(hasKey)
 			return s.Merge(streams.MapValues(keyed, strings.ToUpper), rest)

@@ -12,6 +12,26 @@ import (
 // Stream is an unbounded sequence of records. Several steps may consume one stream; each receives
 // every record, in the order in which the steps were added. They share the decoded key and value,
 // so a callback must not modify what its arguments point to.
+//
+// # Deletes
+//
+// A record with a null value is a delete, or tombstone. If V is a pointer, an interface or a []byte,
+// as with [Nullable], callbacks receive nil for it and decide what becomes of it, as in Kafka
+// Streams. Other types, including maps and other slices, cannot express it. It then stays a delete:
+//
+//   - [MapValues], [TryMapValues] and [FlatMapValues] pass it on without calling their function.
+//     FlatMapValues drops it if it could reach no topic, table or processor.
+//   - [Map], [FlatMap] and [SelectKey] call their function with the zero value and use only the
+//     keys, which must therefore follow from the old key. If a key turns into the zero value, the
+//     delete is dropped with a warning. To key rows by a field, use [GroupTableBy].
+//   - [Stream.Filter] and [Stream.Branch] pass it on, to both branches, if their results go only
+//     into tables, without a merge or a new key. Otherwise the result may be a stream of events, so
+//     they call their function with the zero value. They log a warning if that keeps a delete from
+//     a topic, a table or a processor. [Table.Filter] keeps all deletes, and also deletes a row that
+//     stops matching.
+//
+// Whatever V is, a join with a table passes a delete on if its results go only into tables, and
+// otherwise drops it with the same warning.
 type Stream[K, V any] struct {
 	topology *Topology
 	port     *flow.Port[flow.Record[K, V]]

@@ -3,8 +3,8 @@ package streams
 import "odradek/streams/internal/table"
 
 // JoinTable joins each record with the current row of its key. The result has the record's
-// timestamp; updates of the table emit nothing. Records with a null key, a null value or no row are
-// dropped.
+// timestamp; updates of the table emit nothing. Records with a null key or without a row are
+// dropped. For null values, see [Stream].
 //
 // The inputs must be co-partitioned. If the stream's key may have changed, it passes through the
 // internal topic <application>-<name>-repartition, with the table's key codec.

@@ -4,6 +4,8 @@ import "cmp"
 
 // These are the callbacks of recorder/Fn.java.
 
+func orZero(s *string) string { return *cmp.Or(s, new("")) }
+
 func sum(s string) (total int) {
 	for _, c := range s {
 		total += int(c)

@@ -23,15 +23,17 @@ func (c cases) addStreams() {
 		return streams.SelectKey(s.stream("in"), keyOf)
 	}
 	c["stream-map"] = func(s sources) *stream {
-		return streams.Map(s.stream("in"), func(k, v string) (string, string) { return v, k })
+		return streams.Map(streams.From(s.topology, "in", text, nullable),
+			func(key string, value *string) (string, string) { return orZero(value), key })
 	}
 	c["stream-flatmapvalues"] = func(s sources) *stream {
 		return streams.FlatMapValues(s.stream("in"), expand)
 	}
 	c["stream-flatmap"] = func(s sources) *stream {
 		type result = streams.KeyValue[string, string]
-		return streams.FlatMap(s.stream("in"), func(key, value string) (results []result) {
-			for _, part := range expand(value) {
+		in := streams.From(s.topology, "in", text, nullable)
+		return streams.FlatMap(in, func(key string, value *string) (results []result) {
+			for _, part := range expand(orZero(value)) {
 				results = append(results, result{Key: part, Value: key})
 			}
 			return results

@@ -133,9 +133,15 @@ func JoinStream[K, L, T, R, Out any](
 	right.Need(Lookups)
 	open := func(op *task.Operator, emit func(flow.Record[K, Out])) func(flow.Record[K, L]) {
 		lookup := right.OpenLookup(op)
+		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, L]) {
+			if r.NullValue && deletes.FeedsOnlyTables {
+				emit(flow.Delete[Out](r))
+				return
+			}
 			if r.NullValue {
 				op.CountDropped()
+				deletes.Discard()
 				return
 			}
 			var row Row[R]

@@ -46,6 +46,9 @@ func (o *Operator) Node(declared *graph.Node) *graph.Node {
 	return o.task.config.Graph.Node(declared)
 }
 
+// Declared returns the operator's node as the topology declares it.
+func (o *Operator) Declared() *graph.Node { return o.task.config.Graph.Declared(o.node) }
+
 // Shared returns the task's value for key, which the first call creates.
 func Shared[T any](o *Operator, key any, create func() T) T {
 	if _, ok := o.task.shared[key]; !ok {

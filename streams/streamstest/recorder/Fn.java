@@ -1,3 +1,4 @@
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import org.apache.kafka.streams.KeyValue;
@@ -18,12 +19,17 @@ final class Fn {
         return sum(value) % 3 != 1;
     }
 
+    /** Keeps null, for which Go does not call the function of a MapValues. */
     static String lower(String value) {
-        return zero(value).toLowerCase(Locale.ROOT);
+        return value == null ? null : value.toLowerCase(Locale.ROOT);
     }
 
+    /** Keeps null, for which Go does not call the function of a FlatMapValues. */
     static List<String> expand(String value) {
-        return List.of(zero(value) + "1", zero(value) + "2").subList(0, (sum(value) + 1) % 3);
+        if (value == null) {
+            return Collections.singletonList(null);
+        }
+        return List.of(value + "1", value + "2").subList(0, (sum(value) + 1) % 3);
     }
 
     static String keyOf(String value) {

@@ -13,7 +13,7 @@ final class StreamCases {
             .map((k, v) -> KeyValue.pair(Fn.zero(v), Fn.zero(k))));
         r.record("stream-flatmapvalues", s -> s.stream("in").flatMapValues(Fn::expand));
         r.record("stream-flatmap", s -> s.stream("in").flatMap((k, v) ->
-            Fn.expand(v).stream().map(part -> KeyValue.pair(part, Fn.zero(k))).toList()));
+            Fn.expand(Fn.zero(v)).stream().map(part -> KeyValue.pair(part, Fn.zero(k))).toList()));
         r.record("stream-merge", s -> s.stream("l").merge(s.stream("r").mapValues(Fn::lower)));
         r.record("stream-repartition", s -> s.stream("in").repartition());
         r.record("stream-eventtime", s -> {

@@ -1,0 +1,67 @@
+package graph
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Declared returns the node of the declared topology for which n stands.
+func (g *Graph) Declared(n *Node) *Node { return g.declared.nodes[n.ID] }
+
+// FeedsRows reports whether a delete that n emits can reach something that may hold its row: a
+// table, a processor or a user's topic. The node must be a declared one.
+func (n *Node) FeedsRows() bool {
+	passes := func(m *Node) bool {
+		return m.keepsRows() || m.isKind("Peek", "Merge", "Map", "FlatMap", "SelectKey")
+	}
+	return slices.ContainsFunc(n.ends(passes), func(end *Node) bool {
+		return end.isKind("ToTable", "Process", "To") || strings.HasPrefix(end.Kind, "ToWith")
+	})
+}
+
+// FeedsOnlyTables reports whether a delete that n emits can do nothing but remove a row that n has
+// emitted. That excludes a merge, where the row may be from another input. The node must be a
+// declared one.
+func (n *Node) FeedsOnlyTables() bool {
+	isOther := func(end *Node) bool { return end.Kind != "ToTable" }
+	return !slices.ContainsFunc(n.ends((*Node).keepsRows), isOther)
+}
+
+// keepsRows reports whether n can pass a delete on under its key without calling a function.
+func (n *Node) keepsRows() bool {
+	if topic := cmp.Or(n.Reads, n.Writes); topic != nil {
+		return topic.Repartition
+	}
+	return n.isKind("Filter", "Branch", "MapValues", "TryMapValues", "TryMapValuesContext",
+		"FlatMapValues", "JoinTable", "LeftJoinTable", "JoinGlobal", "LeftJoinGlobal", AssumedKind)
+}
+
+func (n *Node) isKind(kinds ...string) bool { return slices.Contains(kinds, n.Kind) }
+
+// ends follows the output of n through the steps that passes accepts, and returns the nodes at
+// which it stops: those that passes rejects, and those without a consumer, which may be n itself.
+func (n *Node) ends(passes func(*Node) bool) (ends []*Node) {
+	seen := map[*Node]bool{}
+	for pending := []*Node{n}; len(pending) > 0; pending = pending[1:] {
+		m := pending[0]
+		if seen[m] {
+			continue
+		}
+		seen[m] = true
+		if next := m.consumers(); len(next) > 0 && (m == n || passes(m)) {
+			pending = append(pending, next...)
+		} else {
+			ends = append(ends, m)
+		}
+	}
+	return ends
+}
+
+// consumers returns the children of n or, if n writes a repartition topic, the topic's source.
+func (n *Node) consumers() []*Node {
+	repartitions := n.Writes != nil && n.Writes.Repartition
+	return filter(n.Builder.nodes, func(m *Node) bool {
+		return slices.Contains(m.Parents, n) || (repartitions && m.Reads == n.Writes)
+	})
+}
