@@ -76,7 +76,14 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 // Merged topics may have equal keys in different partitions, so they are repartitioned for an
 // aggregation or a table, unless [Stream.AssumeCopartitioned] says that they do not.
 // [Topology.String] shows the internal topics: <input>-by-key for each input, or <store>-merged for
-// the result. The inputs are read directly in these cases:
+// the result.
+//
+// An input's topic receives its original bytes, but only those records that get past Filter, Branch
+// and FlatMapValues. These steps, and MapValues and TryMapValues before them, then run twice for
+// such a record, so they must be pure. Every record is copied if another step, such as Peek or To,
+// needs it, or if a timer or a [TTL] needs its time.
+//
+// The inputs are read directly in these cases:
 //
 //   - The step is a processor or a join.
 //   - The store was first deployed without repartitioning.

@@ -48,7 +48,15 @@ func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 		p.redirect(node, open)
 		return
 	}
-	p.consumers = append(p.consumers, func(op *task.Operator) func(T) { return open(op.For(node)) })
+	p.consumers = append(p.consumers, func(op *task.Operator) func(T) {
+		switch {
+		case op.Reached == nil:
+			return open(op.For(node))
+		case node.Narrows():
+			return open(op.Trial(node, op.Reached))
+		}
+		return func(T) { *op.Reached = true }
+	})
 }
 
 // intercept returns a port that stands for p, but wraps each of its consumers. It adds no node, and

@@ -30,7 +30,7 @@ func Source[K, V any](
 		}
 		return s
 	}
-	out.Node.Relay = relay(codecs.Key, newSource)
+	out.Node.Relay = relay(out, codecs.Key, newSource)
 	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
 		s := newSource(op)
 		s.emit = out.Open(op)

@@ -17,8 +17,9 @@ const relaySuffix = "-by-key"
 const RelayedValue = "unchanged"
 
 // Relay returns the Open of a source that passes the records of an input to sink, and their format.
-// It partitions the keys with keyCodec if that fits their type.
-type Relay func(sink *Node, keyCodec any) (open any, format manifest.Format)
+// It partitions the keys with keyCodec if that fits their type. If sifts is set, it omits the
+// records that the steps after the source would discard.
+type Relay func(sink *Node, keyCodec any, sifts bool) (open any, format manifest.Format)
 
 // mergingStore is the store of an aggregation or a table whose input is merged from several topics.
 type mergingStore struct {
@@ -95,6 +96,9 @@ func (g *Graph) followsMerging(n *Node) bool {
 	})
 }
 
+// followsStreamTime reports whether even a record that a filter discards can affect a store.
+func followsStreamTime(s *Store) bool { return s.TTLMillis > 0 || s.Format.Kind == manifest.Timers }
+
 // relayer adds relay topics to a copy of the declared topology.
 type relayer struct {
 	*Builder
@@ -102,13 +106,13 @@ type relayer struct {
 }
 
 // relay puts a relay topic before a source, and returns the new source of the input.
-func (r *relayer) relay(source *Node, name string, keyCodec any) *Node {
+func (r *relayer) relay(source *Node, name string, keyCodec any, sifts bool) *Node {
 	input := source.Reads
 	t := &Topic{Name: name, Repartition: true, Relays: input, label: input.Name + relaySuffix}
 	r.topics = append(r.topics, t)
 	from := r.add(Node{Kind: "From", Site: source.Site, Reads: input})
 	to := r.add(Node{Kind: "To", Site: source.Site, Writes: t, Parents: []*Node{from}})
-	from.Open, t.Format = source.Relay(to, keyCodec)
+	from.Open, t.Format = source.Relay(to, keyCodec, sifts)
 	source.Reads = t
 	r.nodes = slices.Insert(r.nodes, slices.Index(r.nodes, source), from, to)
 	return from
@@ -130,7 +134,8 @@ func (g *Graph) relaying(plan map[*Topic]any) *Graph {
 		var inputs []*Node
 		for _, n := range sub.Nodes {
 			if keyCodec, planned := plan[n.Reads]; planned {
-				inputs = append(inputs, r.relay(n, g.relayName(n.Reads), keyCodec))
+				sifts := g.Declared(n).Narrows() && !slices.ContainsFunc(sub.Stores, followsStreamTime)
+				inputs = append(inputs, r.relay(n, g.relayName(n.Reads), keyCodec, sifts))
 			}
 		}
 		if len(inputs) > 1 {

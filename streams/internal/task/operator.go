@@ -16,6 +16,8 @@ type Operator struct {
 	task  *Task
 	node  *graph.Node
 	hooks hooks
+	// Reached is set for the operator of a trial; see Trial.
+	Reached *bool
 }
 
 type hooks struct {
@@ -39,6 +41,12 @@ func (o *Operator) For(node *graph.Node) *Operator {
 	i := slices.IndexFunc(o.task.operators, func(op *Operator) bool { return op.node == node })
 	assert.That(i >= 0, "connected nodes are in the same subtopology")
 	return o.task.operators[i]
+}
+
+// Trial returns an operator with which the task runs a stateless node of another subtopology, only
+// to learn whether a record gets past it. The trial stores that in reached.
+func (o *Operator) Trial(node *graph.Node, reached *bool) *Operator {
+	return &Operator{task: o.task, node: o.Node(node), Reached: reached}
 }
 
 // Node returns the node that stands for a declared one in the task's graph.
