@@ -149,8 +149,8 @@ func (b *Bed) DeleteTopic(name string) {
 	b.Do("delete "+name, func(g gateway.Gateway) error { return g.DeleteTopics([][16]byte{t.ID}) })
 }
 
-// ProvideTopic creates a topic or adds partitions to it, and waits until Topic shows the result. It
-// requires Config.FollowAll.
+// ProvideTopic creates a topic or adds partitions to it, and waits until Topic and all brokers show
+// the result. It requires Config.FollowAll.
 func (b *Bed) ProvideTopic(spec gateway.TopicSpec) {
 	exists := b.Topic(spec.Name).Partitions > 0
 	b.Do("provide "+spec.Name, func(g gateway.Gateway) error {
@@ -166,4 +166,24 @@ func (b *Bed) ProvideTopic(spec gateway.TopicSpec) {
 		}
 		return err
 	})
+	b.awaitKnown(spec)
+}
+
+// awaitKnown waits until every broker reports the partitions of a topic.
+func (b *Bed) awaitKnown(spec gateway.TopicSpec) {
+	known := 0
+	for i := range b.cluster.Nodes {
+		b.tester.Spawn(0, "client of one broker", func(t *task.Task, w *env.World) {
+			options := b.Options(w, "tester")
+			options.Bootstrap = options.Bootstrap[i : i+1]
+			for g := simgateway.New(t, options); ; t.Sleep(tick) {
+				topics, err := g.DescribeTopics([]string{spec.Name})
+				if err == nil && topics[0].Partitions >= spec.Partitions {
+					known++
+					return
+				}
+			}
+		})
+	}
+	b.require("spread the metadata", func() bool { return known == len(b.cluster.Nodes) })
 }

@@ -28,6 +28,9 @@ type transaction struct {
 	began         time.Time // when a task first ran in this transaction; zero if none has
 	dueAt         time.Time
 	bufferedBytes int
+	// listingPause lengthens the commit interval, so that a pattern does not keep the brokers listing
+	// topics.
+	listingPause time.Duration
 }
 
 func (t *transaction) open() bool { return !t.began.IsZero() }
@@ -135,7 +138,7 @@ func (e *Engine) tryCommit() error {
 	err := e.sendPending(dirty)
 	worked := e.gateway.Now().Sub(e.txn.began)
 	if err == nil {
-		err = e.checkKeySpace(dirty)
+		err = e.checkGrowth(dirty)
 	}
 	if err == nil {
 		err = e.shareSightings()
@@ -149,7 +152,8 @@ func (e *Engine) tryCommit() error {
 	}
 	now := e.gateway.Now()
 	e.txn.end()
-	e.txn.dueAt, e.retry = now.Add(e.config.CommitInterval), 0
+	e.txn.dueAt = now.Add(max(e.config.CommitInterval, e.txn.listingPause))
+	e.retry = 0
 	e.totals.Commits++
 	e.totals.CommitTime += now.Sub(start)
 	e.publish()

@@ -156,20 +156,6 @@ func (e *Engine) keepReordered(share *assign.Share) (kept bool) {
 	return kept
 }
 
-// soleWriterInputs returns the topics that must not have grown when a task commits, because it
-// writes an ordered topic without labels.
-func (e *Engine) soleWriterInputs(t *assigned) (names []string) {
-	g := e.config.Graph
-	for _, n := range t.sub.Nodes {
-		if e.group.ordered && !g.IsLabelled(n.Writes, e.layout.Partitions, e.config.AtLeastOnce) {
-			for _, feeder := range g.OrderedFeeders(n.Writes) {
-				names = append(names, feeder.Name)
-			}
-		}
-	}
-	return names
-}
-
 // writersDiffer reports whether a topic that sub reads or writes has other lanes in two layouts.
 func writersDiffer(sub *graph.Subtopology, a, b *layout) bool {
 	differs := func(t *graph.Topic) bool {

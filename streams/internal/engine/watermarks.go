@@ -14,24 +14,19 @@ import (
 // The interval between samples is half the time for which a task has waited, within these limits.
 const sampleIntervalMin, sampleIntervalMax = 2 * time.Millisecond, 500 * time.Millisecond
 
-// listingPauseFactor relates watermarkCheck.pause to the time that listing all topics takes.
-const listingPauseFactor = 10
-
 // watermarkCheck follows the watermarks upstream of one subtopology.
 type watermarkCheck struct {
 	layout  *layout // the one that tracker belongs to
 	tracker watermark.Tracker
 	sample  watermark.Sample
 	at      time.Time
-	// pause is the shortest interval, so that a pattern does not keep the brokers listing topics.
-	pause time.Duration
 }
 
 // sampleAt returns when a waiting task needs the next sample.
 func (e *Engine) sampleAt(t *assigned) time.Time {
 	c := &e.upstream[t.sub.ID].watermarks
 	interval := min(max(c.at.Sub(t.order.waitingSince)/2, sampleIntervalMin), sampleIntervalMax)
-	if at := c.at.Add(max(interval, c.pause)); at.After(e.adminAt) {
+	if at := c.at.Add(interval); at.After(e.adminAt) {
 		return at
 	}
 	return e.adminAt
@@ -69,9 +64,6 @@ func (e *Engine) updateWatermarks(sub *graph.Subtopology) error {
 	if err != nil {
 		return err
 	}
-	if grown, err := e.inputsHaveGrown(sub); grown || err != nil {
-		return err
-	}
 	snapshot.Sample = c.sample
 	c.tracker.Update(snapshot)
 	for _, t := range e.running {
@@ -80,36 +72,6 @@ func (e *Engine) updateWatermarks(sub *graph.Subtopology) error {
 		}
 	}
 	return nil
-}
-
-// inputsHaveGrown completes a sample. It reports whether the snapshot lacks partitions or topics
-// that feed sub, and then makes the engine check its topics.
-func (e *Engine) inputsHaveGrown(sub *graph.Subtopology) (bool, error) {
-	g := e.config.Graph
-	feeding := slices.DeleteFunc(slices.Concat(sub.Sources, g.Upstream(sub)),
-		func(t *graph.Topic) bool { return !g.NeedsWatermark(t) })
-	var found []gateway.Topic
-	var err error
-	if slices.ContainsFunc(feeding, (*graph.Topic).IsPattern) {
-		start := e.gateway.Now()
-		found, err = e.gateway.ConfirmTopics(nil)
-		pause := listingPauseFactor * e.gateway.Now().Sub(start)
-		e.upstream[sub.ID].watermarks.pause = min(pause, topicsIntervalMax)
-	} else {
-		var names []string
-		for _, t := range feeding {
-			names = append(names, t.Name)
-		}
-		slices.Sort(names)
-		found, err = e.gateway.ConfirmTopics(slices.Compact(names))
-	}
-	grown := slices.ContainsFunc(found, func(t gateway.Topic) bool {
-		return t.Partitions > e.layout.Partitions[t.Name] && g.Reader(t.Name) != nil
-	})
-	if grown {
-		_ = e.awaitManifest() // the tasks keep waiting, so nothing has to be aborted
-	}
-	return grown, err
 }
 
 // takeSnapshot reads the upstream tasks' commits, and the ends of the inputs that sub depends on.

@@ -136,12 +136,10 @@ func (g *Graph) OrderedWriters(t *Topic, counts Partitions) int {
 }
 
 // IsLabelled reports whether the records of t carry their writer and order time. A sole writer can
-// save that cost if it commits nothing once a second one may exist; see Engine.soleWriterInputs.
-// That needs transactions, and would be expensive to check for a pattern.
+// save that cost if it commits nothing once a second one may exist; see Engine.checkGrowth.
+// That needs transactions.
 func (g *Graph) IsLabelled(t *Topic, counts Partitions, atLeastOnce bool) bool {
-	feeders := g.order.feeders[t]
-	unchecked := atLeastOnce || slices.ContainsFunc(feeders, (*Topic).IsPattern)
-	return (feeders != nil && unchecked) || g.OrderedWriters(t, counts) > 0
+	return (g.order.feeders[t] != nil && atLeastOnce) || g.OrderedWriters(t, counts) > 0
 }
 
 // WaitsFor reports whether the records of one input of a task wait for the watermark of another.

@@ -182,7 +182,7 @@ func (t *Task) Ready() (ready bool) {
 	}
 	for _, in := range t.busyInputs() {
 		if in.Buffered() > 0 {
-			ready = ready || !in.awaitsSample()
+			ready = true
 		} else if !in.caughtUp {
 			return false
 		}
@@ -203,7 +203,7 @@ func (t *Task) drained() bool {
 // earliestInput returns the input whose head record has the lowest event time.
 func (t *Task) earliestInput() (earliest *Input) {
 	for _, in := range t.busyInputs() {
-		if in.Buffered() == 0 || in.awaitsSample() {
+		if in.Buffered() == 0 {
 			continue
 		}
 		if earliest == nil || in.peekTime() < earliest.peekTime() {

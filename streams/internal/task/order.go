@@ -10,13 +10,11 @@ import (
 
 // order is the task's state for time order across repartition topics; see package watermark.
 type order struct {
-	tracks bool // the steps have order times
-	writes bool // it writes an ordered topic
-	merges bool // an input has a merger, so choose selects the records
-	waits  bool // records wait for watermarks
-	// samples means that each record waits for a sample, which shows that no input has grown.
-	samples bool
-	last    int64 // the order time of the latest record
+	tracks bool  // the steps have order times
+	writes bool  // it writes an ordered topic
+	merges bool  // an input has a merger, so choose selects the records
+	waits  bool  // records wait for watermarks
+	last   int64 // the order time of the latest record
 }
 
 // inputOrder is an input's part of that state.
@@ -112,20 +110,6 @@ func (t *Task) SetOrdered(enabled bool) {
 	}
 	sources := t.config.Graph.Subtopologies[t.config.Subtopology].Sources
 	t.order.writes = enabled && slices.ContainsFunc(sources, t.config.Graph.NeedsWatermark)
-	t.order.samples = enabled && slices.ContainsFunc(sources, t.growthAffects)
-}
-
-// growthAffects reports whether added partitions can have records that must precede those that the
-// task knows of: by adding a writer to one of its sources, or an input to the task itself.
-func (t *Task) growthAffects(source *graph.Topic) bool {
-	g := t.config.Graph
-	mayGainInput := source.IsPattern() || t.Input(source.Name) == nil
-	return g.OrderedFeeders(source) != nil || (mayGainInput && g.NeedsWatermark(source))
-}
-
-// awaitsSample reports whether the head of an input without a merger must wait for a sample.
-func (in *Input) awaitsSample() bool {
-	return in.task.order.samples && in.arrivals.Of(in.records[in.head].Offset) == watermark.Unsampled
 }
 
 // Merges reports whether the task may queue records to reorder them.
@@ -237,9 +221,6 @@ func (c choice) blocker() *Input {
 // unqueued returns the lowest order time with which a record that is not queued yet may become the
 // head, and its writer as in Wait.
 func (in *Input) unqueued(s watermark.Sample) (time int64, writer int) {
-	if in.task.order.samples && s == watermark.Unsampled {
-		return watermark.None, -1
-	}
 	if in.hasLanes() {
 		return in.merger.Watermark(s)
 	}
@@ -280,11 +261,8 @@ func (t *Task) nextMerged() (*Input, error) {
 // Waiting reports whether the next record waits for a watermark. The caller then samples the
 // offsets, and calls AddMarks.
 func (t *Task) Waiting() (w Wait, waiting bool) {
-	if !t.order.samples || t.Ready() {
+	if !t.order.waits || t.readyToMerge() {
 		return w, false
-	}
-	if !t.order.merges {
-		return t.waitingForSample()
 	}
 	c := t.choose()
 	if c.in == nil {
@@ -294,15 +272,6 @@ func (t *Task) Waiting() (w Wait, waiting bool) {
 	w.Topic = blocker.Topic
 	w.Watermark, w.Writer = blocker.unqueued(c.sample)
 	return w, true
-}
-
-func (t *Task) waitingForSample() (w Wait, waiting bool) {
-	for _, in := range t.busyInputs() {
-		if in.Buffered() > 0 && in.awaitsSample() {
-			return Wait{Topic: in.Topic, Writer: -1, Watermark: watermark.None}, true
-		}
-	}
-	return w, false
 }
 
 // AddMarks takes the result of a sample. Nothing may have been fetched since the sample began.

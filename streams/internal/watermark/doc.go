@@ -20,8 +20,8 @@
 // promises. A writer that has reached the end delays nothing that existed before the sample, so
 // idle partitions need no timeout and no heartbeat.
 //
-// A sample ends by reading the partition counts, and is dropped if an input has grown. Every record
-// waits for one sample, even if no lane is empty, because a lane may be missing.
+// After partitions were added to an input, a lane may be missing. The engine checks for that before
+// each commit, and then repeats the transaction.
 //
 // A record does not wait for input that was produced after it was first sampled, even if that has
 // lower times. Steady input from a clock that is behind would otherwise delay it by the whole skew.
