@@ -71,16 +71,9 @@ func New(t *task.Task, o Options) *Gateway {
 	stoppable := g.newTransport(t)
 	stoppable.stoppable = true
 	g.calls = calls.Client{Transport: stoppable, Timeout: callTimeout,
-		DeletedAfter: unknownTopicTimeout, Backoff: backoff, Each: inTurn}
+		DeletedAfter: unknownTopicTimeout, Backoff: backoff}
 	g.admin = &g.calls
 	return g
-}
-
-// inTurn implements gateway.Each.
-func inTurn(n int, do func(int)) {
-	for i := range n {
-		do(i)
-	}
 }
 
 // Stop asks the program to stop, as SIGTERM does. Any task of the process may call it.

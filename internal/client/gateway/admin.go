@@ -18,9 +18,6 @@ type Admin interface {
 	// DescribeTopics describes the named topics, and never creates them. A topic has 0 partitions if
 	// it does not exist or the responding broker does not know it yet.
 	DescribeTopics(names []string) ([]Topic, error)
-	// ConfirmTopics asks all reachable brokers for the named topics, or without names for those of
-	// ListTopics. It returns those that exist, in any order, each with its highest partition count.
-	ConfirmTopics(names []string) ([]Topic, error)
 	// DescribeAncestry reports the restores of the cluster and of the named topics. Like that of
 	// DescribeTopics, the result may be stale, so compare its topic IDs with those in use.
 	DescribeAncestry(names []string) (ancestry.Report, error)

@@ -83,11 +83,16 @@ func (l brokerList) find(id int32) *kmsg.MetadataResponseBroker {
 func describeLeader(
 	p TopicPartition, from *kmsg.MetadataResponseBroker, send Send,
 ) (*leaderView, error) {
-	metadata, err := describeTopics([]string{p.Topic}, from, send)
+	topics := []kmsg.MetadataRequestTopic{{Topic: &p.Topic}}
+	response, err := send(from, &kmsg.MetadataRequest{Version: 12, Topics: topics})
 	if err != nil {
 		return nil, err
 	}
+	metadata := response.(*kmsg.MetadataResponse)
 	for _, t := range metadata.Topics {
+		if t.ErrorCode != 0 && t.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+			return nil, fmt.Errorf("%s: %w", p.Topic, CodeError(t.ErrorCode))
+		}
 		for _, partition := range t.Partitions {
 			if partition.Partition == p.Partition {
 				return &leaderView{partition, t.TopicID, metadata.Brokers}, nil

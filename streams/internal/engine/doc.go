@@ -22,7 +22,7 @@
 //	go run ./cmd/museum --known --only 250
 //
 // Read engine.go first, then commit.go, lifecycle.go, group.go and assignment.go. The files
-// setup.go, offsets.go and key_space.go keep the topology, the offsets and the topics consistent
+// setup.go, offsets.go and growth.go keep the topology, the offsets and the topics consistent
 // with the manifest. The files limits.go and rejection.go handle output that a broker rejects.
 // The file facts.go records what package recovery compares after a restore, and losses.go looks for
 // reasons to compare it. The files order.go and watermarks.go connect package watermark.

@@ -56,15 +56,6 @@ func (c *Client) DescribeTopics(names []string) ([]gateway.Topic, error) {
 	return inOrder(names, found, err)
 }
 
-// ConfirmTopics implements gateway.Admin.
-func (c *Client) ConfirmTopics(names []string) (topics []gateway.Topic, err error) {
-	err = c.Call("confirm the partition counts", func(t Transport) error {
-		topics, err = gateway.ConfirmTopics(names, t.Send, c.Each)
-		return err
-	})
-	return topics, err
-}
-
 // DescribeAncestry implements gateway.Admin.
 func (c *Client) DescribeAncestry(names []string) (report ancestry.Report, err error) {
 	request := MetadataRequest(names)

@@ -23,8 +23,6 @@ type Client struct {
 	DeletedAfter time.Duration
 	// Backoff returns the delay after a number of consecutive failures.
 	Backoff func(failures int) time.Duration
-	// Each runs the requests that ConfirmTopics sends to all brokers.
-	Each gateway.Each
 	// Guard runs the attempts of each Call. It may fail instead, or add a remedy to their error.
 	Guard func(t Transport, attempts func() error) error
 }

@@ -74,7 +74,6 @@ func New(ctx context.Context, logger *slog.Logger, options ...kgo.Opt) (*Gateway
 		return nil, err
 	}
 	g.Backoff = backoff
-	g.Each = concurrently
 	g.bind(ctx)
 	return g, nil
 }

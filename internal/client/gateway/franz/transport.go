@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"net"
-	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -59,15 +58,6 @@ func (t transport) listOffsets(request kmsg.Request) (kmsg.Response, error) {
 		merged.Topics = append(merged.Topics, shard.Resp.(*kmsg.ListOffsetsResponse).Topics...)
 	}
 	return merged, nil
-}
-
-// concurrently implements gateway.Each.
-func concurrently(n int, do func(int)) {
-	var running sync.WaitGroup
-	for i := range n {
-		running.Go(func() { do(i) })
-	}
-	running.Wait()
 }
 
 func unreachable(err error) bool {

@@ -20,9 +20,6 @@ func topics(s *script) {
 	s.until("the topic is listed", func() bool {
 		return slices.Contains(must(s.ListTopics()), described[1])
 	})
-	confirmed := must(s.ConfirmTopics([]string{s.name + "-missing", s.name}))
-	equal("only the topic is confirmed", slices.Equal(confirmed, described[1:]), true)
-	equal("it is among all topics", slices.Contains(must(s.ConfirmTopics(nil)), described[1]), true)
 
 	err := s.CreateTopics([]gateway.TopicSpec{{Name: "a b", Partitions: 1}})
 	permanent("create a topic with an illegal name", err, gateway.ErrInvalid)
