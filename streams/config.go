@@ -59,6 +59,7 @@ type Config struct {
 	// ArrivalOrder processes repartitioned records as they arrive, without waiting for earlier ones
 	// from other upstream tasks. That lowers latency, but joins can miss rows and records can be late,
 	// above all in a backlog. It applies to the whole application while any instance has it.
+	// For single steps, see [Stream.ArrivalOrder].
 	ArrivalOrder bool
 	// Threads is the number of goroutines that run tasks; the default is 1. With more, callbacks run
 	// concurrently. Each thread is a member of the group, with its own copy of the global tables.

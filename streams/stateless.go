@@ -114,6 +114,8 @@ func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 		codec := in.codecs.Value
 		return in.guessed || !reflect.ValueOf(codec).Comparable() || codec != out.codecs.Value
 	})
+	node.Encoded = nil // the codec of one input may not suit the others
+	out.offerCodecs()
 	return out
 }
 

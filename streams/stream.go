@@ -2,7 +2,6 @@ package streams
 
 import (
 	"reflect"
-	"slices"
 
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
@@ -55,7 +54,16 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 		out.codecs.Value = value
 		out.guessed = false
 	}
+	out.offerCodecs()
 	return &out
+}
+
+// offerCodecs lets the graph pass the stream through a split topic, if its codecs are meant for it.
+func (s *Stream[K, V]) offerCodecs() {
+	known := s.codecs.Key != nil && s.codecs.Value != nil
+	if known && (!s.guessed || isLossless(s.codecs.Value)) {
+		s.port.Node.Encoded = flow.Encoded(s.codecs)
+	}
 }
 
 // Repartition moves each record to its key's partition of the internal topic
@@ -90,11 +98,24 @@ func (s *Stream[K, V]) Repartition(name string, partitions int32) *Stream[K, V] 
 // declaration is false, they miss partners silently. It holds until the stream is repartitioned,
 // and the partition counts must still be equal. For a table, call it between [From] and
 // [Stream.ToTable].
-func (s *Stream[K, V]) AssumeCopartitioned() *Stream[K, V] {
+func (s *Stream[K, V]) AssumeCopartitioned() *Stream[K, V] { return s.declare(graph.AssumedKind) }
+
+// ArrivalOrder gives up time order for the steps after it, including those after a repartition
+// topic. They take repartitioned records as these arrive, so a slow partition does not delay the
+// others. Use it where order does not matter, as for a sum or for a join with a table that rarely
+// changes. Otherwise joins can miss rows and records can be late, above all in a backlog.
+//
+// A step keeps the order if it also receives a stream without this declaration, and so does the
+// table that such a stream joins. Counts without windows or a [TTL], aggregations of tables, and
+// joins of tables need no declaration. See also [Config.ArrivalOrder].
+func (s *Stream[K, V]) ArrivalOrder() *Stream[K, V] { return s.declare(graph.ArrivalKind) }
+
+// declare adds a node that passes all records on.
+func (s *Stream[K, V]) declare(kind string) *Stream[K, V] {
 	pass := func(_ *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
 		return emit
 	}
-	return derive(s, flow.Then(s.port, graph.AssumedKind, pass), false)
+	return derive(s, flow.Then(s.port, kind, pass), false)
 }
 
 // partitioned returns the stream, repartitioned if its key may have changed.
@@ -127,10 +148,6 @@ func derive[K, V, L, W any](
 	codecs := flow.Codecs[L, W]{
 		Key: inheritCodec[L](s.codecs.Key), Value: inheritCodec[W](s.codecs.Value),
 	}
-	guessed := s.guessed || !keepsValues(port.Node.Kind)
+	guessed := s.guessed || !port.Node.KeepsRecords()
 	return &Stream[L, W]{s.topology, port, codecs, s.rekeyed || rekeys, guessed}
-}
-
-func keepsValues(kind string) bool {
-	return slices.Contains([]string{"Filter", "Peek", "Branch", "Merge", graph.AssumedKind}, kind)
 }

@@ -39,6 +39,19 @@ func (t *Topology) AdvanceWhenIdle(wait time.Duration) {
 	t.builder.IdleMillis = wait.Milliseconds()
 }
 
+// PreferOrder accepts that tasks wait for their own output to keep time order, which allows only
+// about 100 records per second. Without it, [App.Run] rejects such a topology, unless it is
+// already deployed. The alternative is [Stream.ArrivalOrder].
+//
+// The wait arises if records pass through a repartition topic and then meet the input that they
+// stem from. Where it can, the library avoids it in a new application, with an internal topic
+// <name>-direct for that input, or with a copy <store>-for-<name> of a table that is joined both
+// before and after the topic. That input needs codecs, which [Stream.WithCodecs] sets. The library
+// does not move the input of a processor or of a deployed application, but a [Stream.Repartition]
+// of that input has the same effect. The wait is unavoidable if a stream joins the result of a
+// foreign-key join.
+func (t *Topology) PreferOrder() { t.builder.PrefersOrder = true }
+
 // Err returns the errors in the topology, or nil.
 func (t *Topology) Err() error {
 	_, err := t.build()

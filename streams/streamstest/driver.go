@@ -51,7 +51,7 @@ func NewDriver(t T, topology *streams.Topology, config DriverConfig) *Driver {
 	g, err := graph.Of(topology).Build()
 	d.check(err)
 	d.driver, err = driver.New(driver.Config{
-		Graph: g, Partitions: config.Partitions, Policy: task.Policy(config.OnError),
+		Graph: g.Unsplit(), Partitions: config.Partitions, Policy: task.Policy(config.OnError),
 		Now: max(config.Start.UnixMilli(), 0), ManualCommit: config.ManualCommit,
 	})
 	d.check(err)
@@ -105,7 +105,7 @@ func (d *Driver) TryUpgrade(topology *streams.Topology) error {
 	if err != nil {
 		return err
 	}
-	return publicError(d.driver.Upgrade(g))
+	return publicError(d.driver.Upgrade(g.Unsplit()))
 }
 
 // CreateTopic creates a topic for a later [Driver.Upgrade], which would otherwise create it empty

@@ -234,6 +234,7 @@ func builder(field string, build func() *streams.Topology) func() (*graph.Graph,
 				"the same order:\n%v\n%v", field, previous, topology)
 		}
 		previous = topology
+		topology.PreferOrder() // the application may be deployed, and simulated time is cheap
 		return graph.Of(topology).Build()
 	}
 }

@@ -70,6 +70,9 @@ func (c Config) withDefaults() Config {
 	c.TakeoverLagMax = cmp.Or(c.TakeoverLagMax, assign.LagMax)
 	c.ReorderBytes = cmp.Or(c.ReorderBytes, 64<<20)
 	c.Logger = cmp.Or(c.Logger, slog.New(slog.DiscardHandler))
+	if c.ArrivalOrder {
+		c.Graph = c.Graph.Unsplit()
+	}
 	if c.Backend == nil {
 		c.Backend = state.Memory{}
 	}

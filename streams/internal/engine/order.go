@@ -134,7 +134,7 @@ func (e *Engine) setOrdered(ordered bool) {
 			"version 0.4 or Config.ArrivalOrder, so joins can miss rows and records can be late")
 	case ordered && !e.group.ordered && len(e.layout.loops) > 0:
 		e.logger.Warn("tasks wait for their own output to keep time order, which limits throughput; "+
-			"if they lag, change the topology or set Config.ArrivalOrder",
+			"if they lag, call Stream.ArrivalOrder, or see Topology.PreferOrder",
 			"topics", strings.Join(e.layout.loops, ", "))
 	}
 	e.group.ordered = ordered

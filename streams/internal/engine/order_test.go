@@ -26,6 +26,8 @@ func TestTimeOrder(t *testing.T) {
 		"arrival order":  arrivalOrder,
 		"skewed clocks":  skewedClocks,
 		"uneven writers": unevenWriters,
+		"step opts out":  stepInArrivalOrder,
+		"new loop":       newLoop,
 		"adopted loop":   adoptedLoop,
 		"skipped record": skippedRecord,
 	})
@@ -169,8 +171,12 @@ func crossedJoins() *streams.Topology {
 func adoptedLoop(f *fixture) {
 	f.succeed(f.admin.CreateTopic(f.Context(), 2, 1, nil, "rows"))
 	const warning = "tasks wait for their own output"
-	in := f.start(crossedJoins(), streams.Config{})
+	accepted := crossedJoins()
+	accepted.PreferOrder()
+	f.produce("rows", "key", "1")
+	in := f.start(accepted, streams.Config{})
 	in.awaitLog(warning)
+	f.read("app-rows-changelog", 1)
 	in.stop()
 	f.succeed(f.admin.DeleteTopic(f.Context(), manifest.LogTopic("app")))
 	f.start(crossedJoins(), streams.Config{}).awaitLog(warning)
@@ -205,4 +211,33 @@ func unevenWriters(f *fixture) {
 	if cheapProgress > 800 {
 		f.Errorf("one writer has processed %d records while the other processed 200", cheapProgress)
 	}
+}
+
+// A step that has opted out takes the records of one partition while another is stuck.
+func stepInArrivalOrder(f *fixture) {
+	t := streams.NewTopology("app")
+	loaded := streams.TryMapValues(from(t, "lines"), func(line string) (string, error) {
+		if line == "stuck" {
+			return "", streams.Transient(errors.New("unavailable"))
+		}
+		return line, nil
+	})
+	loaded.ArrivalOrder().Repartition("moved", 0).GroupByKey().
+		Reduce("last", func(_, v string) string { return v }).
+		ToStream().To("out", streams.String, streams.String)
+	client := f.newClient(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	for partition, line := range []string{"stuck", "free"} {
+		r := &kgo.Record{Topic: "lines", Partition: int32(partition), Key: []byte("key"),
+			Value: []byte(line), Timestamp: time.UnixMilli(int64(1 + partition))}
+		suite.NoError(f, client.ProduceSync(f.Context(), r).FirstErr())
+	}
+	f.start(t, streams.Config{})
+	if got := string(f.read("out", 1)[0].Value); got != "free" {
+		f.Errorf("the first result is %q", got)
+	}
+}
+
+func newLoop(f *fixture) {
+	f.succeed(f.admin.CreateTopic(f.Context(), 2, 1, nil, "rows"))
+	f.start(crossedJoins(), streams.Config{}).expectError("call Topology.PreferOrder")
 }

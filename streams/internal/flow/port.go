@@ -48,14 +48,21 @@ func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 		p.redirect(node, open)
 		return
 	}
+	node.Inputs = append(node.Inputs, graph.Input{Parent: p.Node, Open: open})
 	p.consumers = append(p.consumers, func(op *task.Operator) func(T) {
-		switch {
-		case op.Reached == nil:
-			return open(op.For(node))
-		case node.Narrows():
-			return open(op.Trial(node, op.Reached))
+		if op.Reached != nil {
+			if node.Narrows() {
+				return open(op.Trial(node, op.Reached))
+			}
+			return func(T) { *op.Reached = true }
 		}
-		return func(T) { *op.Reached = true }
+		if sink := op.SplitSink(p.Node, node); sink != nil {
+			return sink.Open.(func(*task.Operator) func(T))(op.For(sink))
+		}
+		if !op.Runs(node) {
+			return func(T) {} // it looks up a copy of this table
+		}
+		return open(op.For(node))
 	})
 }
 

@@ -66,9 +66,15 @@ func sink[K, V any](
 ) {
 	node := in.Node.Builder.AddNode("To", in.Node)
 	node.Writes = topic
+	in.Connect(node, openSink(topic, codecs, dropNullKeys))
+}
+
+func openSink[K, V any](
+	topic *graph.Topic, codecs Codecs[K, V], dropNullKeys bool,
+) func(*task.Operator) func(Record[K, V]) {
 	keyer, _ := codecs.Key.(PartitionKeyer)
 	_, counted := codecs.Value.(Presence[V])
-	in.Connect(node, func(op *task.Operator) func(Record[K, V]) {
+	return func(op *task.Operator) func(Record[K, V]) {
 		keys, values := codecs.Coders(op)
 		out, ids := op.Sink(), idHeadersOf(codecs.Key, codecs.Value)
 		spelling := newOutputSpelling(codecs.Key)
@@ -94,7 +100,7 @@ func sink[K, V any](
 				Key: key, Value: value, Headers: ids.strip(r.Headers), Timestamp: r.Time,
 			})
 		}
-	})
+	}
 }
 
 // Repartition passes records through a new repartition topic.

@@ -19,20 +19,15 @@ func Source[K, V any](
 ) *Port[Record[K, V]] {
 	out := NewPort[Record[K, V]](b.AddNode("From"))
 	out.Node.Reads = topic
-	newSource := func(op *task.Operator) *source[K, V] {
-		s := &source[K, V]{op: op, eventTime: eventTime}
-		s.keys, s.values = codecs.Coders(op)
-		s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
-		s.ids, s.mixed = idHeadersOf(codecs.Key, codecs.Value), MixesIDs(codecs.Key)
-		s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
-		if _, counted := codecs.Value.(Presence[V]); counted {
-			s.nullValue = Null[V]{} // the zero value stands for any value
-		}
+	open := func(op *task.Operator) *source[K, V] {
+		s := newSource(op, topic, codecs)
+		s.eventTime = eventTime
 		return s
 	}
-	out.Node.Relay = relay(out, codecs.Key, newSource)
+	out.Node.Unchanged = unchanged(topic, codecs)
+	out.Node.Relay = relay(out, codecs.Key, open)
 	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
-		s := newSource(op)
+		s := open(op)
 		s.emit = out.Open(op)
 		if op.Node(out.Node).Reads.Relays != nil {
 			s.eventTime = nil // the timestamp is the event time
@@ -53,6 +48,18 @@ type source[K, V any] struct {
 	eventTime func(Record[K, V]) (int64, error)
 	emit      func(Record[K, V])
 	decoded   Record[K, V]
+}
+
+func newSource[K, V any](op *task.Operator, topic *graph.Topic, codecs Codecs[K, V]) *source[K, V] {
+	s := &source[K, V]{op: op}
+	s.keys, s.values = codecs.Coders(op)
+	s.keys.input, s.values.input = !topic.Repartition, !topic.Repartition
+	s.ids, s.mixed = idHeadersOf(codecs.Key, codecs.Value), MixesIDs(codecs.Key)
+	s.nullKey, s.nullValue = NullOf[K](), NullOf[V]()
+	if _, counted := codecs.Value.(Presence[V]); counted {
+		s.nullValue = Null[V]{} // the zero value stands for any value
+	}
+	return s
 }
 
 // Decode implements task.Source.

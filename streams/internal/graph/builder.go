@@ -17,6 +17,8 @@ type Builder struct {
 	// AheadMillis, if positive, is how far a record may be ahead of both the wall clock and stream
 	// time and still advance stream time.
 	AheadMillis int64
+	// PrefersOrder is set if the user accepts the cost of loops.
+	PrefersOrder bool
 
 	application string
 	nodes       []*Node
@@ -50,12 +52,21 @@ type Node struct {
 	LooksUp []*Node
 	// Reads is set for a source, and Writes for a sink.
 	Reads, Writes *Topic
-	// Open is set for a source node, and holds a task.OpenSource.
+	// Open holds a task.OpenSource for a source node, and a Carrier's consumer for its sink.
 	Open any
 	// Relay is set for a declared source node.
 	Relay Relay
 	// ForRelay is set for the nodes that are added to write relay topics.
 	ForRelay bool
+
+	// The remaining fields serve split topics; see loop.go.
+	Inputs []Input
+	// Unchanged is set for a declared source node, and Encoded if the output has codecs that lose
+	// nothing that a later step could need.
+	Unchanged, Encoded *Carrier
+	// Copy is set if the node's store can be copied, and returns the Open of the copy's source.
+	Copy      func(to *Store) any
+	standsFor *Node // for the source of a split topic, the parent that it has replaced
 }
 
 // Topic is a topic that a source reads or a sink writes.
@@ -73,6 +84,7 @@ type Topic struct {
 	site        string
 	mergedStore string // set for a merge topic
 	lossless    bool   // see SetMerged
+	splits      bool   // it is a split topic
 }
 
 // IsPattern reports whether t stands for all topics that match the regular expression in Name.
@@ -100,8 +112,9 @@ type Store struct {
 	// store, and nil for a store that cannot be queried.
 	Schema any
 	// Format describes the store's contents to later versions of the application.
-	Format manifest.Format
-	site   string
+	Format   manifest.Format
+	site     string
+	original *Store // set for a copy; see loop.go
 }
 
 // NewBuilder returns an empty topology.

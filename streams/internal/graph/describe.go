@@ -85,7 +85,7 @@ func (g *Graph) describeStore(s *Store) manifest.State {
 	if s.Format.Kind == manifest.KeyValue {
 		d.Format.Writer = writerClass(writers[0].Kind)
 	}
-	parent := writers[0].Parents[0].skipAssumed()
+	parent := writers[0].Parents[0].skipDeclarations()
 	if parent.Reads != nil && parent.Reads.Repartition && parent.Reads.Relays == nil {
 		d.Needs = regrouped(g.writers(parent.Reads))
 	} else if writers[0].Kind == "ToTable" && parent.Reads != nil && g.children(parent) == 1 {

@@ -33,15 +33,18 @@ func (n *Node) keepsRows() bool {
 	if topic := cmp.Or(n.Reads, n.Writes); topic != nil {
 		return topic.Repartition
 	}
-	return n.isKind("Filter", "Branch", "MapValues", "TryMapValues", "TryMapValuesContext",
-		"FlatMapValues", "JoinTable", "LeftJoinTable", "JoinGlobal", "LeftJoinGlobal", AssumedKind)
+	return n.isDeclaration() || n.isKind("Filter", "Branch", "MapValues", "TryMapValues",
+		"TryMapValuesContext", "FlatMapValues", "JoinTable", "LeftJoinTable", "JoinGlobal",
+		"LeftJoinGlobal")
 }
 
 // Narrows reports whether n can discard records, or only maps them for steps that can. Such steps
 // may run twice for a record. Those that exist for their side effects or that block may not.
 func (n *Node) Narrows() bool {
 	discards := func(m *Node) bool { return m.isKind("Filter", "Branch", "FlatMapValues") }
-	maps := func(m *Node) bool { return m.isKind("From", "MapValues", "TryMapValues", "Merge") }
+	maps := func(m *Node) bool {
+		return m.isKind("From", "MapValues", "TryMapValues", "Merge", ArrivalKind)
+	}
 	needsAll := func(end *Node) bool { return !discards(end) }
 	return discards(n) || (maps(n) && !slices.ContainsFunc(n.ends(maps), needsAll))
 }

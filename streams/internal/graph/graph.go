@@ -13,6 +13,7 @@ type Graph struct {
 	Application   string
 	IdleMillis    int64 // see Builder
 	AheadMillis   int64 // see Builder
+	PrefersOrder  bool  // see Builder
 	Subtopologies []*Subtopology
 	Topics        []*Topic // the topics of sources and sinks
 	Stores        []*Store // including Globals
@@ -23,6 +24,7 @@ type Graph struct {
 	order         order
 	declared      *Builder // has all merge topics
 	byID          []*Node  // see Node
+	keepsLoops    bool     // see Unsplit
 }
 
 // Subtopology is a set of nodes connected by edges or stores. One task runs it for each partition.
@@ -48,7 +50,7 @@ func (b *Builder) Build() (*Graph, error) {
 func (b *Builder) assemble() *Graph {
 	g := &Graph{
 		Application: b.application, IdleMillis: b.IdleMillis, AheadMillis: b.AheadMillis,
-		Topics: b.topics, Stores: b.stores, nodes: b.nodes,
+		PrefersOrder: b.PrefersOrder, Topics: b.topics, Stores: b.stores, nodes: b.nodes,
 		Declarations: b.declarations, starts: b.starts, declared: b, byID: b.nodes,
 	}
 	var connected [][]*Node

@@ -25,14 +25,15 @@ func (t *Topic) isMerged() bool { return t.mergedStore != "" }
 
 func (t *Topic) isUsers() bool { return !t.Repartition }
 
-// Continuing returns the variant of g whose merge and relay topics move no key of a deployed store.
-// All variants share their stores and their declared topics.
+// Continuing returns the variant of g whose merge, relay and split topics move no key of a deployed
+// store. All variants share their declared stores and topics.
 func (g *Graph) Continuing(deployed *manifest.Topology) *Graph {
 	if !g.HasVariants() {
 		return g
 	}
 	variant := g.bypassing(g.planBypasses(deployed))
 	variant = variant.relaying(variant.planRelays(deployed))
+	variant = variant.splitting(deployed)
 	if slices.EqualFunc(variant.Topics, g.Topics, func(a, b *Topic) bool { return a.Name == b.Name }) {
 		return g
 	}
@@ -119,6 +120,7 @@ func (g *Graph) variant(b *Builder, byID []*Node) *Graph {
 	variant := b.assemble()
 	variant.declared = g.declared
 	variant.byID = byID
+	variant.keepsLoops = g.keepsLoops
 	return variant
 }
 

@@ -8,6 +8,7 @@ import (
 
 // order describes where records must keep their time order; see package watermark.
 type order struct {
+	steps []*Node // those that depend on the order of their inputs
 	// feeders has, for each repartition topic whose order matters, the topics that feed it directly.
 	feeders map[*Topic][]*Topic
 	feeding map[*Topic]bool // the topics that occur among the feeders
@@ -21,7 +22,8 @@ func (g *Graph) planOrder() {
 	o := &g.order
 	o.feeders = map[*Topic][]*Topic{}
 	o.feeding = map[*Topic]bool{}
-	for _, n := range filter(g.nodes, (*Node).needsOrder) {
+	g.findOrderedSteps()
+	for _, n := range o.steps {
 		o.meetings = append(o.meetings, g.inputsOf(n))
 	}
 	for pending := slices.Concat(o.meetings...); len(pending) > 0; pending = pending[1:] {
@@ -39,6 +41,25 @@ func (g *Graph) planOrder() {
 	g.holdLeftTables()
 	g.rankSources()
 	g.findLookedUp()
+}
+
+// findOrderedSteps omits the steps whose records have all passed a node of ArrivalKind.
+func (g *Graph) findOrderedSteps() {
+	ordered := map[*Node]bool{}
+	for _, n := range g.nodes {
+		switch {
+		case n.Kind == ArrivalKind:
+		case n.Reads == nil:
+			ordered[n] = slices.ContainsFunc(n.Parents, func(p *Node) bool { return ordered[p] })
+		case n.Reads.Repartition:
+			ordered[n] = ordered[g.writers(n.Reads)[0]]
+		default:
+			ordered[n] = true
+		}
+		if ordered[n] && n.needsOrder() {
+			g.order.steps = append(g.order.steps, n)
+		}
+	}
 }
 
 func (n *Node) needsOrder() bool {
@@ -71,7 +92,7 @@ func (g *Graph) holdLeftTables() {
 		joinsElsewhere := func(n *Node) bool {
 			return !slices.Contains(sub.Nodes, n) && slices.ContainsFunc(sources(n.LooksUp), derived)
 		}
-		if slices.ContainsFunc(g.nodes, joinsElsewhere) {
+		if slices.ContainsFunc(g.order.steps, joinsElsewhere) {
 			g.order.meetings = append(g.order.meetings, sub.Sources)
 		}
 	}
@@ -80,17 +101,30 @@ func (g *Graph) holdLeftTables() {
 func (g *Graph) rankSources() {
 	last := sources(filter(g.nodes, func(n *Node) bool { return n.LooksUp != nil }))
 	isLast := func(t *Topic) bool { return slices.Contains(last, t) }
-	g.order.ranks = map[*Topic]int{}
+	for _, t := range slices.Backward(g.Topics) {
+		if t.splits && isLast(t) {
+			last = append(last, g.feeders(t)...)
+		}
+	}
+	ranks := map[*Topic]int{}
+	stride := len(g.nodes) // leaves a gap for split topics
 	for i, n := range g.nodes {
 		if n.Reads == nil {
 			continue
 		}
-		g.order.ranks[n.Reads] = i
+		ranks[n.Reads] = i * stride
 		if isLast(n.Reads) || slices.ContainsFunc(g.order.feeders[n.Reads], isLast) {
 			last = append(last, n.Reads)
-			g.order.ranks[n.Reads] += len(g.nodes)
+			ranks[n.Reads] += len(g.nodes) * stride
+		}
+		if n.Reads.splits {
+			ranks[n.Reads] = 0
+			for _, feeder := range g.feeders(n.Reads) {
+				ranks[n.Reads] = max(ranks[n.Reads], ranks[feeder]+1)
+			}
 		}
 	}
+	g.order.ranks = ranks
 }
 
 func (g *Graph) findLookedUp() {
@@ -143,38 +177,46 @@ func (g *Graph) IsLabelled(t *Topic, counts Partitions, atLeastOnce bool) bool {
 }
 
 // WaitsFor reports whether the records of one input of a task wait for the watermark of another.
-// Waiting for their own effects costs a commit each, so they do that only if a step can tell.
+// If an ordered topic can delay the other, they wait only if a step can tell. Waiting for their own
+// effects costs a commit each, so they do that only if a step depends on the order.
 func (g *Graph) WaitsFor(t, other *Topic) bool {
-	return !g.causes(t, other) || slices.ContainsFunc(g.order.meetings, func(inputs []*Topic) bool {
-		return slices.Contains(inputs, t) && slices.Contains(inputs, other)
-	})
+	isOrdered := func(t *Topic) bool { return g.order.feeders[t] != nil }
+	delayed := isOrdered(other)
+	for _, inputs := range g.order.meetings {
+		if !slices.Contains(inputs, other) {
+			continue
+		}
+		if slices.Contains(inputs, t) {
+			return true
+		}
+		delayed = delayed || slices.ContainsFunc(inputs, isOrdered)
+	}
+	if t == other || !delayed {
+		return true
+	}
+	canTell := func(n *Node) bool {
+		inputs := g.inputsOf(n)
+		// The responses of a foreign-key join are compared with the current rows of its left table.
+		hasBoth := len(n.Stores) > 0 && slices.ContainsFunc(inputs, func(input *Topic) bool {
+			return input == t || (g.causes(t, input) && g.followsResponses(input))
+		})
+		return (hasBoth || n.isTimed()) && slices.Contains(inputs, other)
+	}
+	return !g.causes(t, other) && slices.ContainsFunc(g.nodes, canTell)
+}
+
+func (g *Graph) followsResponses(t *Topic) bool {
+	return t.Format.Kind == manifest.Responses ||
+		slices.ContainsFunc(g.order.feeders[t], g.followsResponses)
+}
+
+// isTimed reports whether the result of n can depend on stream time, which any input advances.
+func (n *Node) isTimed() bool {
+	expires := func(s *Store) bool { return s.TTLMillis > 0 || s.Format.Kind != manifest.KeyValue }
+	return n.Kind == "Process" || slices.ContainsFunc(n.Stores, expires)
 }
 
 func (g *Graph) causes(cause, effect *Topic) bool {
 	return slices.ContainsFunc(g.order.feeders[effect],
 		func(feeder *Topic) bool { return feeder == cause || g.causes(cause, feeder) })
-}
-
-// Loops returns the topics whose writers wait for the topic itself, even through other tasks.
-func (g *Graph) Loops() (names []string) {
-	awaited := map[*Topic][]*Topic{}
-	for _, sub := range g.Subtopologies {
-		for _, t := range sub.Sources {
-			others := filter(sub.Sources, func(other *Topic) bool { return g.WaitsFor(t, other) })
-			awaited[t] = append(others, g.order.feeders[t]...)
-		}
-	}
-	for _, t := range g.Topics {
-		seen := map[*Topic]bool{}
-		for pending := slices.Clone(g.order.feeders[t]); len(pending) > 0; pending = pending[1:] {
-			if next := pending[0]; !seen[next] {
-				seen[next] = true
-				pending = append(pending, awaited[next]...)
-			}
-		}
-		if seen[t] {
-			names = append(names, t.Name)
-		}
-	}
-	return names
 }

@@ -21,15 +21,20 @@ type Origin struct {
 // AssumedKind is the kind of the node that exempts its records from the check of co-partitioning.
 const AssumedKind = "AssumeCopartitioned"
 
-// ReadsDirectly reports whether n is the next step after parent. A node of AssumedKind is
-// only a declaration, so it does not count as a step.
+// ArrivalKind is the kind of the node after which steps need no time order.
+const ArrivalKind = "ArrivalOrder"
+
+func (n *Node) isDeclaration() bool { return n.Kind == AssumedKind || n.Kind == ArrivalKind }
+
+// ReadsDirectly reports whether n is the next step after parent. A declaration does not count as a
+// step.
 func (n *Node) ReadsDirectly(parent *Node) bool {
-	return n.Kind != AssumedKind &&
-		slices.ContainsFunc(n.Parents, func(p *Node) bool { return p.skipAssumed() == parent })
+	return !n.isDeclaration() &&
+		slices.ContainsFunc(n.Parents, func(p *Node) bool { return p.skipDeclarations() == parent })
 }
 
-func (n *Node) skipAssumed() *Node {
-	for n.Kind == AssumedKind {
+func (n *Node) skipDeclarations() *Node {
+	for n.isDeclaration() {
 		n = n.Parents[0]
 	}
 	return n

@@ -44,6 +44,9 @@ func Coalesce[K, V any](in Table[K, V]) Table[K, V] {
 	out.Port = flow.Then(in.Port, "Coalesce", open)
 	in.Need(OldRows)
 	out.OpenLookup = func(op *task.Operator) Lookup[K, V] {
+		if !op.Runs(out.Port.Node) {
+			return in.OpenLookup(op) // op reads a copy of the store
+		}
 		c, lookup := bufferOf(op), in.OpenLookup(op)
 		return func(key K) Row[V] {
 			if i, held := c.index[string(c.keys.Encode(key))]; held && i >= c.flushed {

@@ -61,8 +61,12 @@ func stored[In, K, V any](
 	out := ReadOnly(to)
 	out.Need = func(more Needs) { needs |= more }
 	out.Port = flow.Then(in, kind, func(op *task.Operator, emit func(Change[K, V])) func(In) {
-		return open(&writer[K, V]{newReader(op, to), op, emit, needs&OldRows != 0})
+		return open(&writer[K, V]{
+			reader: newReader(op, to), op: op, emit: emit, oldRows: needs&OldRows != 0,
+			copies: op.CopySinks(), keyCodec: to.Codecs.Key,
+		})
 	}, to.Store)
+	out.Port.Node.Copy = openCopier
 	return out
 }
 
@@ -98,6 +102,9 @@ type writer[K, V any] struct {
 	op      *task.Operator
 	emit    func(Change[K, V])
 	oldRows bool
+
+	copies   []*task.Sink
+	keyCodec flow.Codec[K]
 }
 
 func (w *writer[K, V]) replace(key K, row Row[V], headers []gateway.Header) {
@@ -110,10 +117,13 @@ func (w *writer[K, V]) write(encodedKey []byte, c Change[K, V]) {
 	if w.oldRows {
 		c.Old = w.read(encodedKey)
 	}
+	var value []byte
 	if c.New.Present {
-		w.store.Put(encodedKey, w.values.Encode(c.New.Value), c.New.Time)
+		value = w.values.Encode(c.New.Value)
+		w.store.Put(encodedKey, value, c.New.Time)
 	} else {
 		w.store.Delete(encodedKey, c.New.Time)
 	}
+	w.sendToCopies(encodedKey, value, c.New.Time)
 	w.emit(c)
 }

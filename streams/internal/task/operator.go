@@ -51,7 +51,27 @@ func (o *Operator) Trial(node *graph.Node, reached *bool) *Operator {
 
 // Node returns the node that stands for a declared one in the task's graph.
 func (o *Operator) Node(declared *graph.Node) *graph.Node {
-	return o.task.config.Graph.Node(declared)
+	return o.node.Parent(o.task.config.Graph.Node(declared))
+}
+
+// Runs reports whether a declared node is part of the task.
+func (o *Operator) Runs(declared *graph.Node) bool {
+	c := &o.task.config
+	return slices.Contains(c.Graph.Subtopologies[c.Subtopology].Nodes, c.Graph.Node(declared))
+}
+
+// SplitSink is graph.Graph.SplitSink for declared nodes.
+func (o *Operator) SplitSink(parent, child *graph.Node) *graph.Node {
+	g := o.task.config.Graph
+	return g.SplitSink(g.Node(parent), g.Node(child))
+}
+
+// CopySinks returns the writers that feed the copies of the node's store.
+func (o *Operator) CopySinks() (sinks []*Sink) {
+	for _, n := range o.task.config.Graph.CopySinks(o.node) {
+		sinks = append(sinks, o.For(n).Sink())
+	}
+	return sinks
 }
 
 // Declared returns the operator's node as the topology declares it.
@@ -67,7 +87,7 @@ func Shared[T any](o *Operator, key any, create func() T) T {
 
 // Store returns a store of the subtopology, or a global one.
 func (o *Operator) Store(spec *graph.Store) *store.Store {
-	s := o.task.config.Store(spec)
+	s := o.task.config.Store(o.node.Store(spec))
 	assert.That(s != nil, "an operator's store is in its subtopology")
 	if !slices.Contains(o.task.stores, s) {
 		o.task.stores = append(o.task.stores, s)

@@ -1,6 +1,7 @@
 package topics
 
 import (
+	"fmt"
 	"slices"
 
 	"odradek/internal/client/gateway"
@@ -15,7 +16,7 @@ func (s Setup) variant(last *manifest.Manifest) (*graph.Graph, error) {
 		return s.Graph, nil
 	}
 	if last != nil {
-		return s.Graph.Continuing(&last.Topology), nil
+		return s.continuing(&last.Topology)
 	}
 	// The changelogs come first: once one has records, its instance has created all other topics.
 	var deployed manifest.Topology
@@ -37,7 +38,15 @@ func (s Setup) variant(last *manifest.Manifest) (*graph.Graph, error) {
 			deployed.States = append(deployed.States, manifest.State{Topic: t.Name})
 		}
 	}
-	return s.Graph.Continuing(&deployed), nil
+	return s.continuing(&deployed)
+}
+
+func (s Setup) continuing(deployed *manifest.Topology) (*graph.Graph, error) {
+	g := s.Graph.Continuing(deployed)
+	if err := g.CheckLoops(deployed); err != nil {
+		return nil, fmt.Errorf("%w: %w", gateway.ErrInvalid, err)
+	}
+	return g, nil
 }
 
 // wasWritten reports whether a topic exists and has had records.

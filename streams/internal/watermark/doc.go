@@ -32,5 +32,6 @@
 // each writer.
 //
 // Read promise.go first, then merger.go. The file graph/order.go selects the topics, and
-// task/order.go chooses among a task's inputs.
+// task/order.go chooses among a task's inputs. The file graph/loop.go keeps a task from waiting for
+// its own output.
 package watermark
