@@ -14,8 +14,8 @@ import (
 //
 // # Deletes
 //
-// A record with a null value is a delete, or tombstone. If V is a pointer, an interface or a []byte,
-// as with [Nullable], callbacks receive nil for it and decide what becomes of it, as in Kafka
+// A record with a null value is a delete, or tombstone. If V is a pointer (see [Nullable]), an
+// interface or a []byte, callbacks receive nil for it and decide what becomes of it, as in Kafka
 // Streams. Other types, including maps and other slices, cannot express it. It then stays a delete:
 //
 //   - [MapValues], [TryMapValues] and [FlatMapValues] pass it on without calling their function.
@@ -26,8 +26,8 @@ import (
 //   - [Stream.Filter] and [Stream.Branch] pass it on, to both branches, if their results go only
 //     into tables, without a merge or a new key. Otherwise the result may be a stream of events, so
 //     they call their function with the zero value. They log a warning if that keeps a delete from
-//     a topic, a table or a processor. [Table.Filter] keeps all deletes, and also deletes a row that
-//     stops matching.
+//     a topic, a table or a processor. [Table.Filter] keeps all deletes, and also deletes a row
+//     that stops matching.
 //
 // Whatever V is, a join with a table passes a delete on if its results go only into tables, and
 // otherwise drops it with the same warning.

@@ -137,6 +137,7 @@ func newUpgrade(t *testing.T) *upgrade {
 	cluster := nodetest.Start(t, nodetest.Topic("out", 1), nodetest.Topic("events", 2),
 		nodetest.Topic("left", 2), nodetest.Topic("right", 2), nodetest.Topic("backlog", 2),
 		nodetest.Topic("orders", 2), nodetest.Topic("customers", 3),
+		nodetest.Topic("web", 2), nodetest.Topic("api", 3),
 		nodetest.Setting("group.min.session.timeout.ms", "1000"))
 	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Addrs()...), kgo.ConsumeTopics("out"),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.DisableClientMetrics())
@@ -241,6 +242,11 @@ func (u *upgrade) sendRound() {
 		send("right", ofRound(r-2), r)
 		expect(r >= 2, "pair/"+ofRound(r-2), fmt.Sprint(r-2, "+", r))
 		expect(r >= 2, "merged/"+ofRound(r-2), 2)
+
+		send("web", key, r)
+		send("api", key, r)
+		expect(r%2 == 0, "relayed/"+key, r+1)
+		expect(r%2 == 0, "relayed/"+key, r+2)
 
 		send("orders", "order-"+ofRound(r), fmt.Sprintf(`{"Customer":%q}`, ofRound(r)))
 		for round := max(r-3, 0); round <= r; round++ {

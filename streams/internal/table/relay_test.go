@@ -41,7 +41,7 @@ func (c relayed) run(t *testing.T) (d *streamstest.Driver, row string, copied bo
 		return step(s)
 	}
 	read := func(topic string) *textRecords {
-		return apply(c.before, streams.From(topology, topic, streams.String, streams.Codec[string](codec)))
+		return apply(c.before, streams.From[string, string](topology, topic, streams.String, codec))
 	}
 	merged := apply(c.after, read("l").Merge(read("r")))
 	fold := func(_, value, all string) string { return all + value }
@@ -131,8 +131,10 @@ func TestStepsWithEffectsSeeEachRelayedRecordOnce(t *testing.T) {
 }
 
 func TestFilteredRecordsStillExpireRelayedRows(t *testing.T) {
-	d, _, _ := relayed{before: keeping, options: []streams.StoreOption{streams.TTL(time.Minute)}}.run(t)
-	streamstest.Input(d, "l", streams.String, streams.String).PipeAt("k", "drop", d.Now().Add(time.Hour))
+	expiring := []streams.StoreOption{streams.TTL(time.Minute)}
+	d, _, _ := relayed{before: keeping, options: expiring}.run(t)
+	in := streamstest.Input(d, "l", streams.String, streams.String)
+	in.PipeAt("k", "drop", d.Now().Add(time.Hour))
 	if rows := streamstest.ReadStore[string, string](d, "m"); len(rows) > 0 {
 		t.Errorf("the store still has %v", rows)
 	}

@@ -36,6 +36,7 @@ func main() {
 	addAggregations(events)
 	addProcessors(t, events)
 	addSlowReader(t)
+	addRelays(t)
 	windows := streams.JoinWindows{Before: time.Minute, After: time.Minute, Grace: time.Hour}
 	left := streams.From(t, "left", text, text)
 	right := streams.From(t, "right", text, text)
@@ -96,6 +97,15 @@ func addAggregations(events *stream) {
 }
 
 func last(_, value string) string { return value }
+
+// addRelays counts the even rounds of two topics, through relay topics.
+func addRelays(t *streams.Topology) {
+	even := func(topic string) *streams.Stream[string, int] {
+		return streams.From(t, topic, text, streams.JSON[int]()).
+			Filter(func(_ string, round int) bool { return round%2 == 0 })
+	}
+	write("relayed", even("web").Merge(even("api")).GroupByKey().Count("even").ToStream())
+}
 
 // addSlowReader repartitions a topic faster than it processes the result.
 func addSlowReader(t *streams.Topology) {
