@@ -20,6 +20,19 @@ type Processor[K, V, L, W any] struct {
 	OnRecord func(*Context[K, L, W], Record[K, V]) error
 	// OnTimer, if set, is called once for each timer that becomes due.
 	OnTimer func(*Context[K, L, W], Timer[K]) error
+	// OnInit, if set, is called each time a task starts: after its stores are restored and the global
+	// tables are loaded, and before any record or timer. A task starts again after a restart, after
+	// it has moved, and after an aborted transaction, so a call must allow for the effects of earlier
+	// ones. It may do all that OnRecord may, and its effects are committed like those of a record.
+	//
+	// A [Transient] error is retried. Any other failure, including one of a later step that receives
+	// its output, stops the application under every [ErrorPolicy].
+	//
+	// No call marks the end of a task. Open resources such as clients before [App.Run], share them
+	// among the tasks, and close them after it has returned.
+	OnInit func(*Context[K, L, W]) error
+	// Punctuators lists the periodic timers.
+	Punctuators []Punctuator[K, L, W]
 	// Stores lists the stores that the functions use.
 	Stores []AnyStore
 	// KeepsKey declares that output has the key of its input, so later steps need not repartition.
@@ -42,12 +55,19 @@ type Timer[K any] struct {
 	// Config.CommitInterval, and can miss the input of the last 150 ms.
 	// The wait keeps a timer from reporting a silence whose records are merely unread.
 	WallClock bool
+	// DuringBacklog makes a wall-clock timer fire at Time without that wait, however much input is
+	// unread. Set it for a timer that flushes a batch, which would otherwise grow with the backlog.
+	// Event-time timers ignore it, since they never wait.
+	DuringBacklog bool
 }
 
-// Process adds a processor. If it has stores or timers and a step may have changed the key, the
+// Process adds a processor. If it has stores or OnTimer and a step may have changed the key, the
 // stream is first repartitioned under the processor's name. Timers are in the store <name>-timers.
 func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, W]) *Stream[L, W] {
 	s.topology.requireFunc("Process: OnRecord", p.OnRecord != nil)
+	for _, punctuator := range p.Punctuators {
+		punctuator.validate(s.topology)
+	}
 	if len(p.Stores) > 0 || p.OnTimer != nil {
 		s = s.partitioned("Process", name, false)
 	}
@@ -74,10 +94,23 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 		if timers != nil {
 			c.timers = task.NewTimerQueue(op, op.Store(timers), func(t task.Timer) { p.fire(c, t) })
 		}
+		for _, punctuator := range p.Punctuators {
+			punctuator.schedule(c, name)
+		}
+		if p.OnInit != nil {
+			op.OnInit(func() { p.init(c) })
+		}
 		return func(r flow.Record[K, V]) { p.process(c, r) }
 	}
 	in := flow.Sharing(s.port, s.codecs.Key, stores)
 	return derive(s, flow.Then(in, "Process", open, stores...), !p.KeepsKey)
+}
+
+func (p *Processor[K, V, L, W]) init(c *Context[K, L, W]) {
+	c.useStreamTime()
+	if err := p.OnInit(c); err != nil {
+		c.op.Fail(err)
+	}
 }
 
 func (p *Processor[K, V, L, W]) process(c *Context[K, L, W], r flow.Record[K, V]) {
@@ -91,11 +124,14 @@ func (p *Processor[K, V, L, W]) process(c *Context[K, L, W], r flow.Record[K, V]
 }
 
 func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t task.Timer) {
-	c.time, c.headers = t.Time, nil
-	if t.Clock == task.WallClock {
-		c.time = max(c.op.StreamTime(), 0)
+	c.useStreamTime()
+	if t.Clock == task.StreamClock {
+		c.time = t.Time
 	}
-	public := Timer[K]{c.keys.Decode(t.Key), t.Name, timeOf(t.Time), t.Clock == task.WallClock}
+	public := Timer[K]{
+		Key: c.keys.Decode(t.Key), Name: t.Name, Time: timeOf(t.Time),
+		WallClock: t.Clock != task.StreamClock, DuringBacklog: t.Clock == task.PromptClock,
+	}
 	if err := p.OnTimer(c, public); err != nil {
 		c.op.Fail(err)
 	}
@@ -105,8 +141,9 @@ func (p *Processor[K, V, L, W]) fire(c *Context[K, L, W], t task.Timer) {
 // keys of type K, and access its stores. It is valid only during the call that received it, on that
 // goroutine.
 //
-// The current time is that of the record or event-time timer. For a wall-clock timer it is stream
-// time, so that the wall clock does not close windows downstream.
+// The current time is that of the record or event-time timer. For a wall-clock timer, a punctuator
+// and OnInit it is stream time, so that the wall clock does not close windows downstream. Before
+// the task's first record that is the Unix epoch, so give a heartbeat its own time with Forward.
 //
 // If a later step or a codec fails, the methods of Context and [Store] do not return: the call is
 // abandoned and the [ErrorPolicy] applies.
@@ -118,6 +155,12 @@ type Context[K, L, W any] struct {
 	emit      func(flow.Record[L, W])
 	nullKey   flow.Null[L]
 	nullValue flow.Null[W]
+}
+
+// useStreamTime prepares c for a call without a record.
+func (c *Context[K, L, W]) useStreamTime() {
+	c.time = max(c.op.StreamTime(), 0)
+	c.headers = nil
 }
 
 // Emit passes a record with the current time and the input's headers to the next steps.
@@ -147,10 +190,8 @@ func (c *Context[K, L, W]) Forward(r Record[L, W]) {
 // SetTimer adds a timer, replacing any with the same key and name. A timer that is already due
 // fires after the current record or, if OnTimer sets it, when its clock next advances.
 func (c *Context[K, L, W]) SetTimer(t Timer[K]) {
-	queue, clock := c.timerQueue(), task.StreamClock
-	if t.WallClock {
-		clock = task.WallClock
-	}
+	queue := c.timerQueue()
+	clock := timerClock(t.WallClock, t.DuringBacklog)
 	key := c.keys.Encode(t.Key)
 	queue.Set(task.Timer{Key: key, Name: t.Name, Clock: clock, Time: t.Time.UnixMilli()})
 }

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"odradek/internal/client/gateway"
@@ -78,7 +79,8 @@ func newDriver(config Config, counts graph.Partitions) *Driver {
 	return d
 }
 
-// start replaces the tasks and stores, and queues the records that no task has taken yet.
+// start replaces the tasks and stores, queues the records that no task has taken yet, and
+// initializes the tasks.
 func (d *Driver) start() error {
 	for _, r := range d.tasks {
 		for _, in := range r.Inputs() {
@@ -104,6 +106,12 @@ func (d *Driver) start() error {
 	for _, topic := range sortedKeys(d.counts) {
 		for _, e := range d.logs[topic] {
 			d.enqueue(d.partition(gateway.TopicPartition{Topic: topic, Partition: e.Partition}), e)
+		}
+	}
+	for _, r := range d.tasks {
+		_, err := r.Init(d.Now())
+		if err := cmp.Or(err, d.autoCommit(r)); err != nil {
+			return err
 		}
 	}
 	return nil

@@ -177,6 +177,9 @@ func (e *Engine) runTask(t *assigned, now, deadline time.Time) error {
 	if err := e.observe(t, step, err); err != nil {
 		return err
 	}
+	if step != nil {
+		now, deadline = e.sliceAfterTick(t, now, deadline)
+	}
 	for stride := 1; ; {
 		millis := now.UnixMilli()
 		for range stride {

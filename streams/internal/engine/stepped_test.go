@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"cmp"
 	"errors"
 	"log/slog"
 	"strings"
@@ -24,6 +25,7 @@ type steppedEngine struct {
 	engine *engine.Engine
 	config engine.Config // optional settings
 
+	stopped       time.Time     // if set, replaces the real clock
 	skew          time.Duration // added to the clock; counts toward the transaction timeout
 	timeout       time.Duration // longest transaction timeout of any producer
 	loseResponses bool          // commits succeed, but their outcome is unknown
@@ -58,7 +60,7 @@ func (s *steppedEngine) process(total int64) {
 	s.until("the input", func(v *engine.View) bool { return v.Processed >= total })
 }
 
-func (s *steppedEngine) Now() time.Time { return time.Now().Add(s.skew) }
+func (s *steppedEngine) Now() time.Time { return cmp.Or(s.stopped, time.Now()).Add(s.skew) }
 
 // ListOffsets reports the changelog as empty, as a deposed leader that has seen no writes would.
 func (s *steppedEngine) ListOffsets(

@@ -123,3 +123,18 @@ func (e *Engine) upstreamCount(sub *graph.Subtopology) (n int) {
 	}
 	return n
 }
+
+// sliceAfterTick returns the time slice for the records that follow a tick, given the slice in
+// which the tick ran.
+//
+// If the tick has left timers that fire during a backlog, the slice is empty, which allows one
+// record. Records could otherwise set timers faster than they fire, and the state that the timers
+// release would grow with the backlog. If not, the records get at least as long as the tick took,
+// so that a punctuator that outlasts its interval does not starve them.
+func (e *Engine) sliceAfterTick(t *assigned, start, end time.Time) (from, until time.Time) {
+	now := e.gateway.Now()
+	if t.runner.Overdue(start.UnixMilli()) {
+		return now, now
+	}
+	return now, now.Add(max(end.Sub(start), min(now.Sub(start), turnMax)))
+}

@@ -11,8 +11,8 @@ const (
 	marksPerLag = 8
 )
 
-// backlog holds wall-clock timers back until the input that precedes them has been read. It relies
-// on end offsets alone: a lag may be stale, and a record's timestamp may be wrong. A
+// backlog holds the timers of WallClock back until the input that precedes them has been read. It
+// relies on end offsets alone: a lag may be stale, and a record's timestamp may be wrong. A
 // synchronous task has no backlog.
 type backlog struct {
 	readUntil int64  // all input that existed at this wall-clock time has been processed
@@ -85,14 +85,20 @@ func (t *Task) timersUntil() int64 {
 func (t *Task) timerDeadline() int64 {
 	due := t.earliestTimer()
 	if due != Never && !t.synchronous() && due > t.timersUntil() {
-		return Never
+		due = Never
 	}
-	return due
+	return min(due, earliestOf(t.hooks.promptDeadline))
 }
 
-func (t *Task) earliestTimer() int64 {
+// Overdue reports whether a timer of PromptClock is due.
+func (t *Task) Overdue(now int64) bool { return earliestOf(t.hooks.promptDeadline) <= now }
+
+// earliestTimer returns the earliest due time among the timers of WallClock, or Never.
+func (t *Task) earliestTimer() int64 { return earliestOf(t.hooks.deadline) }
+
+func earliestOf(deadlines []func() int64) int64 {
 	due := int64(Never)
-	for _, next := range t.hooks.deadline {
+	for _, next := range deadlines {
 		due = min(due, next())
 	}
 	return due

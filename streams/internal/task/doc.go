@@ -12,5 +12,5 @@
 //
 // The package reads no clock, and blocks only in the callbacks of its [Config] and of the user.
 // Times are Unix milliseconds. Read task.go first, and operator.go to write an operator. timers.go
-// has the timers of processors.
+// and periodic.go have the timers of processors.
 package task

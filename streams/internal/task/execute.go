@@ -39,6 +39,9 @@ func (t *Task) execute(in *Input) {
 	case IdleStep:
 		t.setStreamTime(max(t.streamTime, t.step.StreamTime))
 		t.runHooks(t.hooks.advance)
+	case InitStep:
+		t.runHooks(t.hooks.init)
+		t.runHooks(t.hooks.record)
 	case FlushStep:
 		t.runHooks(t.hooks.flush)
 	}

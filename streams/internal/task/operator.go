@@ -22,7 +22,8 @@ type Operator struct {
 
 type hooks struct {
 	begin, record, advance, tick, flush, rollback []func()
-	deadline                                      []func() int64
+	init                                          []func()
+	deadline, promptDeadline                      []func() int64 // of WallClock and PromptClock
 }
 
 func (h *hooks) add(other hooks) {
@@ -32,7 +33,9 @@ func (h *hooks) add(other hooks) {
 	h.tick = append(h.tick, other.tick...)
 	h.flush = append(h.flush, other.flush...)
 	h.rollback = append(h.rollback, other.rollback...)
+	h.init = slices.Concat(other.init, h.init)
 	h.deadline = append(h.deadline, other.deadline...)
+	h.promptDeadline = append(h.promptDeadline, other.promptDeadline...)
 }
 
 // For returns the operator of another node of the same task.
@@ -140,10 +143,17 @@ func (o *Operator) OnStreamTime(hook func(streamTime int64)) {
 	o.hooks.record = append(o.hooks.record, func() { hook(o.task.streamTime) })
 }
 
-// OnTick calls hook once the wall clock has reached the time that deadline returns. The hook may
-// also run earlier, when another operator's deadline is reached.
-func (o *Operator) OnTick(deadline func() int64, hook func()) {
-	o.hooks.deadline, o.hooks.tick = append(o.hooks.deadline, deadline), append(o.hooks.tick, hook)
+// OnTick calls hook with the time of WallClock or PromptClock, once that has reached the time that
+// deadline returns. The hook may also run earlier, when another deadline is reached.
+func (o *Operator) OnTick(clock TimerClock, deadline func() int64, hook func(now int64)) {
+	step := o.Step()
+	if clock == PromptClock {
+		o.hooks.promptDeadline = append(o.hooks.promptDeadline, deadline)
+		o.hooks.tick = append(o.hooks.tick, func() { hook(step.Now) })
+	} else {
+		o.hooks.deadline = append(o.hooks.deadline, deadline)
+		o.hooks.tick = append(o.hooks.tick, func() { hook(step.Now - step.Lag) })
+	}
 }
 
 // OnFlush calls hook before each commit.

@@ -133,6 +133,8 @@ func (t *Task) Deadline() int64 {
 	switch r := &t.retry; {
 	case r.waiting:
 		return r.until
+	case t.needsInit:
+		return 0
 	case r.stalled && r.kind == RecordStep:
 		return Never // timers do not overtake the record
 	}

@@ -13,12 +13,12 @@ type Step struct {
 	Topic      string         // set for a RecordStep
 	Record     gateway.Record // set for a RecordStep
 	StreamTime int64          // the new stream time of an IdleStep
-	Lag        int64          // a TickStep fires only the timers that were due at Now minus Lag
+	Lag        int64          // in a TickStep, the time of WallClock is Now minus Lag
 	Rejected   Rejected
 	Abandoned  []Abandoned
 	Routes     []Route // sorted by topic; the step adds the missing ones
 	// Eager limits what a transient error can undo: operators hold nothing back until the flush, which
-	// cannot be repeated, and a TickStep fires one timer of each processor.
+	// cannot be repeated, and a TickStep fires one timer of each processor and clock.
 	Eager bool
 	// Decided means that Abandoned lists all work that exceeded Policy.RetryFor, so a replay retries
 	// any other work regardless of that limit.
@@ -31,12 +31,13 @@ type Step struct {
 // StepKind is the cause of a step.
 type StepKind uint8
 
-// The kinds of step, run by Process, Tick, Advance and Flush respectively.
+// The kinds of step, run by Process, Tick, Advance, Flush and Init respectively.
 const (
 	RecordStep StepKind = iota
 	TickStep
 	IdleStep
 	FlushStep
+	InitStep
 )
 
 // Process processes the earliest queued record, if Runnable. It returns the completed step, which
@@ -112,10 +113,14 @@ func (t *Task) decodeHeads() (*Input, error) {
 	return nil, nil
 }
 
-// Tick fires a bounded number of due wall-clock timers. It returns the same results as Process.
+// Tick fires a bounded number of due wall-clock timers, or calls Init if that is outstanding. It
+// returns the same results as Process.
 func (t *Task) Tick(now int64) (*Step, error) {
 	if t.retry.endWait(now); now < t.Deadline() {
 		return nil, nil
+	}
+	if t.needsInit {
+		return t.Init(now)
 	}
 	t.step = Step{Kind: TickStep, Now: now}
 	return t.run(nil)
@@ -150,6 +155,9 @@ func (t *Task) Apply(step Step) error {
 func (t *Task) run(in *Input) (*Step, error) { return t.runWith(in, func() { t.execute(in) }) }
 
 func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
+	if t.needsInit && t.step.Kind != InitStep {
+		return nil, nil
+	}
 	if r := &t.retry; (r.stalled || r.eager) && !r.admit(&t.step) {
 		return nil, nil
 	}
@@ -161,6 +169,9 @@ func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
 	t.saved, t.isolated = t.saved[:0], 0
 	whole := work{node: -1, what: t.step.Topic, position: t.step.Record.Offset}
 	failed := t.attempt(&whole, t.save(), execute)
+	if t.needsInit && failed != nil && !endsStep(failed) {
+		failed = fatalFailure{t.stepFailure(unskippable{failed})}
+	}
 	t.skipped = failed != nil && !endsStep(failed) && !t.config.Policy.stops(failed)
 	if t.skipped {
 		t.tolerate(t.stepFailure(failed), t.step.Record)
@@ -182,6 +193,7 @@ func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
 	if in != nil {
 		t.counters.Processed++
 	}
+	t.needsInit = false
 	t.dirty = true
 	t.sendOutput()
 	t.reportFailures()

@@ -68,6 +68,7 @@ type Task struct {
 	timing    timing
 	order     order
 	skipped   bool // the latest step has failed, and the policy has dropped it
+	needsInit bool // see Init
 	retry     retry
 	context   context.Context    // config.Context, except after extendContext
 	cancel    context.CancelFunc // set by extendContext
@@ -132,6 +133,7 @@ func New(config Config) (*Task, error) {
 	}
 	t.restoreMetadata()
 	t.openOrder()
+	t.needsInit = len(t.hooks.init) > 0
 	return t, nil
 }
 

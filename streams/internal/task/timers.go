@@ -15,13 +15,16 @@ const (
 	timerSlotBytes = 9
 )
 
-// TimerClock selects the time that fires a timer.
+// TimerClock selects the time that fires a timer. Its values are persisted.
 type TimerClock byte
 
 // The clocks.
 const (
 	StreamClock TimerClock = 1 + iota
+	// WallClock is the wall-clock time up to which the task has read its input; see backlog.
 	WallClock
+	// PromptClock is the wall-clock time, regardless of unread input.
+	PromptClock
 )
 
 // Timer is identified by its key and name.
@@ -43,7 +46,7 @@ type TimerQueue struct {
 	op       *Operator
 	store    *store.Store
 	callback func(Timer)
-	earliest [WallClock + 1]*int64 // by clock: no timer is due earlier, so most scans are skipped
+	earliest [PromptClock + 1]*int64 // by clock: no timer is due earlier, so most scans are skipped
 	firing   bool
 
 	idKey, queueKey []byte
@@ -52,21 +55,24 @@ type TimerQueue struct {
 // NewTimerQueue opens the timers stored in s. The task calls callback for each timer that is due.
 func NewTimerQueue(op *Operator, s *store.Store, callback func(Timer)) *TimerQueue {
 	q := &TimerQueue{op: op, store: s, callback: callback}
-	for clock := StreamClock; clock <= WallClock; clock++ {
+	for clock := StreamClock; clock <= PromptClock; clock++ {
 		q.earliest[clock] = op.Volatile(0)
 		q.fire(clock, 0, 0) // fires nothing; only initializes q.earliest
 	}
 	op.OnStreamTime(q.FireUntil)
-	op.OnTick(func() int64 { return *q.earliest[WallClock] }, q.tick)
+	for clock := WallClock; clock <= PromptClock; clock++ {
+		deadline := func() int64 { return *q.earliest[clock] }
+		op.OnTick(clock, deadline, func(now int64) { q.tick(clock, now) })
+	}
 	return q
 }
 
-func (q *TimerQueue) tick() {
-	step, limit := q.op.Step(), timersPerTickMax
-	if step.Eager {
+func (q *TimerQueue) tick(clock TimerClock, now int64) {
+	limit := timersPerTickMax
+	if q.op.Step().Eager {
 		limit = 1
 	}
-	q.fire(WallClock, step.Now-step.Lag, limit)
+	q.fire(clock, now, limit)
 }
 
 // Set adds or replaces a timer. A timer set from within a timer callback is not due until its clock
@@ -125,7 +131,7 @@ func (q *TimerQueue) fire(clock TimerClock, now int64, limit int) {
 }
 
 func (q *TimerQueue) now(clock TimerClock) int64 {
-	if clock == WallClock {
+	if clock != StreamClock {
 		return q.op.Step().Now
 	}
 	return max(q.op.StreamTime(), 0)

@@ -175,6 +175,8 @@ func (t *replayTask) describe(step task.Step) string {
 			t.id.Partition) + line("input", step.Record)
 	case task.TickStep:
 		return text + "wall-clock timers"
+	case task.InitStep:
+		return text + "initialization of processors"
 	case task.IdleStep:
 		return text + "idle advance of stream time"
 	}
