@@ -26,14 +26,12 @@ const (
 // producer implements gateway.Producer. This file sends records; commit.go ends transactions.
 type producer struct {
 	*Gateway
-	config  gateway.ProducerConfig
-	id      int64
-	epoch   int16
-	outputs []*output // sorted by partition
+	config    gateway.ProducerConfig
+	committer *calls.Committer // holds the producer ID and epoch
+	outputs   []*output        // sorted by partition
 	// bufferedBytes is the size of the outputs' open batches.
 	bufferedBytes int
 	sending       bool  // the sender task is running
-	inTransaction bool  // a transaction is open, and EndTxn has not been attempted
 	err           error // the first failure; nothing is sent afterwards
 }
 
@@ -51,21 +49,22 @@ type output struct {
 
 // NewProducer implements gateway.Gateway.
 func (g *Gateway) NewProducer(c gateway.ProducerConfig) (gateway.Producer, error) {
-	q := &kmsg.InitProducerIDRequest{TransactionalID: calls.Nullable(c.TransactionalID),
-		TransactionTimeoutMillis: millis(c.Timeout), ProducerID: -1, ProducerEpoch: -1}
-	var r *kmsg.InitProducerIDResponse
+	const version2 = true
+	committer := g.calls.NewCommitter(c, version2)
+	initialized := false
 	err := g.calls.Call("initialize producer "+c.TransactionalID, func(t calls.Transport) error {
-		response, err := t.Send(nil, q)
-		if err != nil {
-			return err
+		if !initialized {
+			if err := committer.WithRecords.Initialize(t, c.Timeout); err != nil {
+				return err
+			}
+			initialized = true
 		}
-		r = response.(*kmsg.InitProducerIDResponse)
-		return gateway.CodeError(r.ErrorCode)
+		return committer.Initialize(t)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return &producer{Gateway: g, config: c, id: r.ProducerID, epoch: r.ProducerEpoch}, nil
+	return &producer{Gateway: g, config: c, committer: committer}, nil
 }
 
 // Acknowledged returns the offsets of the records that p, a producer of this package, has written
@@ -73,8 +72,6 @@ func (g *Gateway) NewProducer(c gateway.ProducerConfig) (gateway.Producer, error
 func Acknowledged(p gateway.Producer, to gateway.TopicPartition) []int64 {
 	return p.(*producer).output(to).offsets
 }
-
-func (p *producer) transactional() bool { return p.config.TransactionalID != "" }
 
 // Send implements gateway.Producer.
 func (p *producer) Send(to gateway.TopicPartition, r gateway.Record) {
@@ -84,14 +81,15 @@ func (p *producer) Send(to gateway.TopicPartition, r gateway.Record) {
 	if p.err != nil {
 		return
 	}
-	p.inTransaction = p.transactional()
+	x := &p.committer.WithRecords
+	x.Open = p.committer.Transactional()
 	o := p.output(to)
 	if o.open == nil {
 		if o.open = batch.NewBuilder(); p.config.Batching != nil {
 			o.openFirst = r.Clone()
 		}
-		o.open.Producer(kafka.ProducerID(p.id), kafka.ProducerEpoch(p.epoch), o.sequence)
-		if p.transactional() {
+		o.open.Producer(kafka.ProducerID(x.ProducerID), kafka.ProducerEpoch(x.Epoch), o.sequence)
+		if x.Open {
 			o.open.Transactional()
 		}
 	}
@@ -228,4 +226,4 @@ func (p *producer) batchError(o *output, err error) error {
 }
 
 // ID implements gateway.Producer.
-func (p *producer) ID() (int64, error) { return p.id, nil }
+func (p *producer) ID() (int64, error) { return p.committer.WithRecords.ProducerID, nil }

@@ -87,6 +87,9 @@ func (t *transport) Send(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.
 	if to != nil {
 		return call[kmsg.Response](t, address(to.Host, to.Port), q)
 	}
+	if end, ok := q.(*kmsg.EndTxnRequest); ok && end.Commit {
+		return t.commitTransaction(end)
+	}
 	return t.deliver(q)
 }
 
@@ -94,9 +97,15 @@ func (t *transport) Send(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.
 func (t *transport) deliver(q kmsg.Request) (kmsg.Response, error) {
 	for failures := 1; ; failures++ {
 		response, err := t.route(q)
-		again := calls.Transient(err, failures) || (err == nil && wrongCoordinator(response))
-		if !again || failures > resendsMax || !t.Sleep(backoff(failures)) {
+		if !needsResend(response, err) || failures > resendsMax || !t.Sleep(backoff(failures)) {
 			return response, err
 		}
 	}
+}
+
+func needsResend(response kmsg.Response, err error) bool {
+	if err != nil {
+		return calls.Transient(err, 0)
+	}
+	return wrongCoordinator(response)
 }

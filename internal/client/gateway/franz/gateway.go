@@ -18,12 +18,8 @@ import (
 	"odradek/internal/client/gateway/calls"
 )
 
-const (
-	// requestTimeout is the default time after which a silent broker counts as unreachable.
-	requestTimeout = 5 * time.Second
-	// closeTimeout bounds the attempts to leave a group and to abort a transaction.
-	closeTimeout = time.Second
-)
+// requestTimeout is the default time after which a silent broker counts as unreachable.
+const requestTimeout = 5 * time.Second
 
 // Gateway implements gateway.Gateway.
 type Gateway struct {

@@ -213,7 +213,7 @@ func (m *member) Leave() {
 	if !m.joined {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), calls.CloseTimeout)
 	defer cancel()
 	request := &kmsg.LeaveGroupRequest{Group: m.config.Group, MemberID: m.id,
 		Members: []kmsg.LeaveGroupRequestMember{

@@ -1,14 +1,11 @@
 package franz
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,21 +13,12 @@ import (
 	"odradek/internal/client/gateway/calls"
 )
 
-// offsetsSuffix forms a producer's second transactional ID, which it uses for transactions without
-// records. kgo does not end such a transaction, and sending EndTxn directly with the first ID would
-// bump the epoch that kgo holds (KIP-890). A plain OffsetCommit is not an alternative, because a
-// delayed request could overwrite a later commit.
-const offsetsSuffix = "-offsets"
-
 type producer struct {
-	gateway *Gateway
-	config  gateway.ProducerConfig
-	client  *kgo.Client
-	buffer  *sendBuffer
-
-	// withRecords serves transactions that contain records, and kgo initializes and commits it.
-	// offsetsOnly serves those without (see offsetsSuffix). Both are nil without a transactional ID.
-	withRecords, offsetsOnly *transaction
+	gateway   *Gateway
+	config    gateway.ProducerConfig
+	client    *kgo.Client
+	buffer    *sendBuffer
+	committer *calls.Committer
 }
 
 // NewProducer implements gateway.Gateway. A transactional producer also uses its ID followed by
@@ -51,16 +39,15 @@ func (g *Gateway) NewProducer(config gateway.ProducerConfig) (gateway.Producer, 
 		return nil, err
 	}
 	p := &producer{gateway: g, config: config, client: client,
-		buffer: newSendBuffer(client, config, batcher)}
-	if id := config.TransactionalID; id != "" {
-		p.withRecords = &transaction{client: client, id: id, version2: version2}
-		p.offsetsOnly = &transaction{client: client, id: id + offsetsSuffix, version2: version2}
+		buffer: newSendBuffer(client, config, batcher), committer: g.NewCommitter(config, version2)}
+	p.committer.CommitRecords = func(t calls.Transport) error {
+		return classify(client.EndTransaction(contextOf(t), kgo.TryCommit))
 	}
 	err = g.call("initialize producer "+config.TransactionalID, func(ctx context.Context) error {
-		if _, _, err := client.ProducerID(ctx); err != nil || p.offsetsOnly == nil {
+		if _, _, err := client.ProducerID(ctx); err != nil {
 			return err
 		}
-		return p.offsetsOnly.initialize(ctx, config.Timeout)
+		return p.committer.Initialize(transport{ctx, client})
 	})
 	if err != nil {
 		client.Close()
@@ -107,14 +94,15 @@ func producerOptions(config gateway.ProducerConfig, version2 bool) []kgo.Opt {
 }
 
 func (p *producer) Send(partition gateway.TopicPartition, r gateway.Record) {
-	if t := p.withRecords; t != nil && !t.open {
+	if t := &p.committer.WithRecords; p.committer.Transactional() && !t.Open {
 		ctx, cancel := context.WithTimeout(context.Background(), p.config.Timeout)
 		var err error
-		if t.producerID, t.epoch, err = p.client.ProducerID(ctx); err == nil {
+		if t.ProducerID, t.Epoch, err = p.client.ProducerID(ctx); err == nil {
 			err = p.client.BeginTransaction()
 		}
 		cancel()
-		if t.open = true; err != nil {
+		t.Open = true
+		if err != nil {
 			p.buffer.fail(err)
 		}
 	}
@@ -141,14 +129,11 @@ func (p *producer) Commit(
 	ctx, cancel := context.WithTimeout(context.Background(), p.config.Timeout)
 	defer cancel()
 	ends, err := p.buffer.flush(ctx)
-	result := gateway.CommitResult{Outcome: gateway.Committed}
-	switch {
-	case err != nil:
+	var result gateway.CommitResult
+	if err != nil {
 		result = gateway.Failed(fmt.Errorf("produce: %w", p.gateway.CheckDeleted(err)))
-	case p.withRecords != nil && (p.withRecords.open || len(offsets) > 0):
-		result = p.commitTransaction(ctx, generation, offsets)
-	case len(offsets) > 0:
-		result = p.commitOffsets(ctx, generation, offsets)
+	} else {
+		result = p.committer.Commit(transport{ctx, p.client}, generation, offsets)
 	}
 	if result.Outcome == gateway.Committed {
 		result.Ends, result.Ranges = ends, p.buffer.takeRanges()
@@ -158,81 +143,12 @@ func (p *producer) Commit(
 	return result
 }
 
-func (p *producer) commitTransaction(
-	ctx context.Context, generation gateway.Generation, offsets []gateway.Offset,
-) gateway.CommitResult {
-	t := p.withRecords
-	if !t.open {
-		t = p.offsetsOnly
-		t.open = true
-	}
-	err := p.gateway.retry(ctx,
-		func(ctx context.Context) error { return t.addOffsets(ctx, generation, offsets) })
-	if err != nil {
-		return gateway.Failed(fmt.Errorf("commit offsets of group %s: %w", generation.Group, err))
-	}
-	if t == p.withRecords {
-		err = p.client.EndTransaction(ctx, kgo.TryCommit)
-	} else {
-		err = p.gateway.retry(ctx, func(ctx context.Context) error { return t.end(ctx, true) })
-	}
-	t.open = false
-	if err != nil {
-		// Even after a fencing error the outcome is unknown, because the error may be the response to a
-		// retry of a successful request.
-		return gateway.CommitResult{Outcome: gateway.Unknown,
-			Err: fmt.Errorf("commit transaction %s: %w", t.id, classify(err))}
-	}
-	return gateway.CommitResult{Outcome: gateway.Committed}
-}
-
-// commitOffsets commits without a transaction.
-func (p *producer) commitOffsets(
-	ctx context.Context, generation gateway.Generation, offsets []gateway.Offset,
-) gateway.CommitResult {
-	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group, request.Generation = generation.Group, generation.ID
-	request.MemberID, request.InstanceID = generation.MemberID, calls.Nullable(generation.InstanceID)
-	for topic, offsets := range offsetsByTopic(offsets) {
-		t := kmsg.OffsetCommitRequestTopic{Topic: topic}
-		for _, o := range offsets {
-			t.Partitions = append(t.Partitions, kmsg.OffsetCommitRequestTopicPartition{
-				Partition: o.Partition, Offset: o.Offset, LeaderEpoch: -1, Metadata: &o.Metadata})
-		}
-		request.Topics = append(request.Topics, t)
-	}
-	err := p.gateway.retry(ctx, func(ctx context.Context) error {
-		response, err := request.RequestWith(ctx, p.client)
-		if err != nil {
-			return err
-		}
-		for _, t := range response.Topics {
-			for _, p := range t.Partitions {
-				err = cmp.Or(err, partitionCode(t.Topic, p.Partition, p.ErrorCode))
-			}
-		}
-		return err
-	})
-	if err == nil {
-		return gateway.CommitResult{Outcome: gateway.Committed}
-	}
-	result := gateway.Failed(fmt.Errorf("commit offsets of group %s: %w", generation.Group, err))
-	if result.Outcome == gateway.Aborted && !errors.Is(err, kerr.RebalanceInProgress) {
-		result.Outcome = gateway.Unknown
-	}
-	return result
-}
-
 func (p *producer) Close() {
-	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	ctx, cancel := context.WithTimeout(context.Background(), calls.CloseTimeout)
 	defer cancel()
-	// Ignore errors. The next producer or the transaction timeout then aborts the transaction.
-	for _, t := range []*transaction{p.withRecords, p.offsetsOnly} {
-		if t != nil && t.open {
-			_ = p.client.AbortBufferedRecords(ctx)
-			_ = p.gateway.retry(ctx, func(ctx context.Context) error { return t.end(ctx, false) })
-			t.open = false
-		}
+	if p.committer.WithRecords.Open {
+		_ = p.client.AbortBufferedRecords(ctx) // closing the client drops them too
 	}
+	p.committer.Abort(transport{ctx, p.client})
 	p.client.Close()
 }
