@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"log/slog"
 	"time"
 
 	"odradek/core/env"
@@ -93,6 +94,12 @@ func (g *Gateway) IgnoreStop(f func(gateway.Gateway) error) error {
 	g.stopped = g.stopRequested
 	g.interrupt()
 	return err
+}
+
+// NewMember implements gateway.Gateway.
+func (g *Gateway) NewMember(c gateway.MemberConfig) (gateway.Member, error) {
+	logger := slog.New(slog.DiscardHandler)
+	return g.calls.NewMember(c, g.calls.Transport, g.newTransport(g.task), logger), nil
 }
 
 // Now implements gateway.Clock.

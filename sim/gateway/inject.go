@@ -12,7 +12,11 @@ import (
 // timesOut reports whether the harness injects a timeout at p. The transport then ends, so that the
 // caller does not retry.
 func (t *transport) timesOut(p Point) bool {
-	if t.gateway.reach(p) == nil {
+	reach := t.gateway.reach
+	if t.background != nil {
+		reach = t.background.reach
+	}
+	if reach(p) == nil {
 		return false
 	}
 	t.deadline = t.task.Now()
@@ -37,6 +41,19 @@ func (t *transport) commitTransaction(q *kmsg.EndTxnRequest) (kmsg.Response, err
 	}
 	committed := err == nil && response.(*kmsg.EndTxnResponse).ErrorCode == 0
 	if committed && t.timesOut(AfterEndTxn) {
+		return nil, errTimeout
+	}
+	return response, err
+}
+
+// syncGroup sends SyncGroup between the two points of a rebalance.
+func (t *transport) syncGroup(q *kmsg.SyncGroupRequest) (kmsg.Response, error) {
+	if t.timesOut(AfterJoin) {
+		return nil, errTimeout
+	}
+	response, err := t.deliver(q)
+	assigned := err == nil && response.(*kmsg.SyncGroupResponse).ErrorCode == 0
+	if assigned && t.timesOut(AfterSync) {
 		return nil, errTimeout
 	}
 	return response, err

@@ -135,17 +135,6 @@ func (r *router) coordinator(t *transport, key coordinatorKey) (env.Address, err
 	return r.coordinators[key], nil
 }
 
-// callCoordinator sends a request to its coordinator. code extracts the response's error code,
-// which is returned as an error.
-func callCoordinator[R kmsg.Response](t *transport, q kmsg.Request, code func(R) int16) (
-	response R, err error) {
-	untyped, err := t.route(q)
-	if err != nil {
-		return response, err
-	}
-	return untyped.(R), gateway.CodeError(code(untyped.(R)))
-}
-
 // metadata sends a request to any broker, and caches the leaders in the response. It ignores a
 // leader whose epoch is older than the cached epoch (KIP-320).
 func (r *router) metadata(t *transport, q *kmsg.MetadataRequest) (*kmsg.MetadataResponse, error) {

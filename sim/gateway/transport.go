@@ -16,10 +16,11 @@ const resendsMax = 3
 
 // transport implements calls.Transport for one task.
 type transport struct {
-	gateway   *Gateway
-	task      *task.Task
-	deadline  kafka.Instant
-	stoppable bool // it ends when the process is asked to stop
+	gateway    *Gateway
+	task       *task.Task
+	deadline   kafka.Instant
+	stoppable  bool        // it ends when the process is asked to stop
+	background *background // nil unless Go has started the task
 }
 
 // flight is a request that awaits its response.
@@ -61,7 +62,8 @@ func (t *transport) Now() time.Time { return time.Unix(0, int64(t.task.Now())) }
 // Ended implements calls.Transport.
 func (t *transport) Ended() bool {
 	stopped := t.stoppable && t.gateway.stopped
-	return stopped || t.task.Now() >= t.deadline
+	cancelled := t.background != nil && t.background.cancelled
+	return stopped || cancelled || t.task.Now() >= t.deadline
 }
 
 // Sleep implements calls.Transport.
@@ -89,6 +91,9 @@ func (t *transport) Send(to *kmsg.MetadataResponseBroker, q kmsg.Request) (kmsg.
 	}
 	if end, ok := q.(*kmsg.EndTxnRequest); ok && end.Commit {
 		return t.commitTransaction(end)
+	}
+	if sync, ok := q.(*kmsg.SyncGroupRequest); ok {
+		return t.syncGroup(sync)
 	}
 	return t.deliver(q)
 }

@@ -24,6 +24,17 @@ type Transport interface {
 	Ended() bool
 	// WithTimeout returns a transport that also ends after d. Call release after its last use.
 	WithTimeout(d time.Duration) (limited Transport, release func())
+	// Go calls run in the background, with a transport that also ends at Task.Stop. Any task may call
+	// it. The name appears in the simulator's traces.
+	Go(name string, run func(Transport)) Task
+}
+
+// Task is a function that runs in the background. Only the gateway's owner may call the methods.
+type Task interface {
+	// Wait waits up to timeout, and reports whether the function has returned.
+	Wait(timeout time.Duration) bool
+	// Stop ends the function's transport, and waits until the function has returned.
+	Stop()
 }
 
 // send routes a request whose response has the type R.

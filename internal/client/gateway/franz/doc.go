@@ -9,5 +9,6 @@
 // Restores and event-time ordering need that position and lag. The cost is that readers have
 // neither fetch sessions nor truncation detection.
 //
-// This package is not simulated. The contract test and "odradek jepsen streams" cover it.
+// Administration, commits and group membership are in package calls, which is simulated. This
+// package is not. The contract test and "odradek jepsen streams" cover it.
 package franz

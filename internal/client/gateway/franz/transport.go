@@ -60,6 +60,43 @@ func (t transport) listOffsets(request kmsg.Request) (kmsg.Response, error) {
 	return merged, nil
 }
 
+func (t transport) Go(_ string, run func(calls.Transport)) calls.Task {
+	ctx, cancel := context.WithCancel(t.ctx)
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer cancel()
+		run(transport{ctx, t.client})
+	}()
+	return background{cancel, done}
+}
+
+// background implements calls.Task.
+type background struct {
+	cancel context.CancelFunc
+	done   chan struct{}
+}
+
+func (b background) Wait(timeout time.Duration) bool {
+	if timeout > 0 {
+		select {
+		case <-b.done:
+		case <-time.After(timeout):
+		}
+	}
+	select {
+	case <-b.done:
+		return true
+	default:
+		return false
+	}
+}
+
+func (b background) Stop() {
+	b.cancel()
+	<-b.done
+}
+
 func unreachable(err error) bool {
 	op, ok := errors.AsType[*net.OpError](err)
 	return ok && op.Op == "dial" || timedOut(err)
