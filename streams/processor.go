@@ -33,7 +33,7 @@ type Processor[K, V, L, W any] struct {
 	OnInit func(*Context[K, L, W]) error
 	// Punctuators lists the periodic timers.
 	Punctuators []Punctuator[K, L, W]
-	// Stores lists the stores that the functions use.
+	// Stores lists the stores that the functions use, and the tables and global tables that they read.
 	Stores []AnyStore
 	// KeepsKey declares that output has the key of its input, so later steps need not repartition.
 	KeepsKey bool
@@ -61,30 +61,27 @@ type Timer[K any] struct {
 	DuringBacklog bool
 }
 
-// Process adds a processor. If it has stores or OnTimer and a step may have changed the key, the
-// stream is first repartitioned under the processor's name. Timers are in the store <name>-timers.
+// Process adds a processor. If it has a [Store], a [Table] or OnTimer and a step may have changed
+// the key, the stream is first repartitioned under the processor's name, with the key codec of the
+// first table if there is one. Timers are in the store <name>-timers.
 func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, W]) *Stream[L, W] {
 	s.topology.requireFunc("Process: OnRecord", p.OnRecord != nil)
 	for _, punctuator := range p.Punctuators {
 		punctuator.validate(s.topology)
 	}
-	if len(p.Stores) > 0 || p.OnTimer != nil {
-		s = s.partitioned("Process", name, false)
+	access := declareStores[K](s.topology, p.Stores)
+	if s.rekeyed && len(access.tables) > 0 {
+		s = s.WithCodecs(access.tables[0].Codec, nil)
 	}
-	var stores []*graph.Store
-	for _, store := range p.Stores {
-		if store == nil || store.declaration() == nil {
-			s.topology.builder.Errorf("Process: a store is nil; create it with NewStore")
-			continue
-		}
-		stores = append(stores, store.declaration())
+	if len(access.written) > 0 || len(access.tables) > 0 || p.OnTimer != nil {
+		s = s.partitioned("Process", name, false)
 	}
 	var timers *graph.Store
 	if p.OnTimer != nil {
 		requireCodec(s.topology, "Process", "key", s.codecs.Key)
 		format := manifest.Format{Kind: manifest.Timers, Key: flow.CodecName(s.codecs.Key, true)}
 		timers = s.topology.builder.AddStore(graph.Store{Name: name + "-timers", Format: format})
-		stores = append(stores, timers)
+		access.written = append(access.written, timers)
 	}
 	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
 		c := &Context[K, L, W]{
@@ -102,8 +99,16 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 		}
 		return func(r flow.Record[K, V]) { p.process(c, r) }
 	}
-	in := flow.Sharing(s.port, s.codecs.Key, stores)
-	return derive(s, flow.Then(in, "Process", open, stores...), !p.KeepsKey)
+	in := flow.Sharing(s.port, s.codecs.Key, access.written)
+	var lookedUp []*graph.Node
+	for _, table := range access.tables {
+		in = flow.LookingUp(flow.KeyedRecords(in, s.codecs.Key), table)
+		lookedUp = append(lookedUp, table.Port.Node)
+	}
+	out := flow.Then(in, "Process", open, access.written...)
+	out.Node.Use(access.read...)
+	out.Node.LooksUp = lookedUp
+	return derive(s, out, !p.KeepsKey)
 }
 
 func (p *Processor[K, V, L, W]) init(c *Context[K, L, W]) {

@@ -3,7 +3,6 @@ package streams_test
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -129,9 +128,8 @@ func TestFailedPunctuationIsRolledBack(t *testing.T) {
 
 func expectInvalid(t *testing.T, topology *streams.Topology, want string) {
 	t.Helper()
-	if _, err := graph.Of(topology).Build(); err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got the error %v, want %q", err, want)
-	}
+	_, err := graph.Of(topology).Build()
+	expectError(t, err, want)
 }
 
 func TestInvalidPunctuator(t *testing.T) {

@@ -3,6 +3,7 @@ package streams
 import (
 	"fmt"
 	"iter"
+	"reflect"
 
 	"odradek/streams/internal/flow"
 	"odradek/streams/internal/graph"
@@ -21,9 +22,11 @@ type Store[K, V any] struct {
 	codecs flow.Codecs[K, V]
 }
 
-// AnyStore is a [*Store] of any types.
+// AnyStore is a [*Store], a [*Table] or a [*GlobalTable] of any types.
 type AnyStore interface {
-	declaration() *graph.Store
+	// declare prepares for a processor, and returns the stores that it must use. The result is empty
+	// for a nil pointer or a zero value.
+	declare() []*graph.Store
 	open(*task.Operator) any
 }
 
@@ -81,11 +84,11 @@ func (s *Store[K, V]) Prefix(c AnyContext, prefix K) iter.Seq2[K, V] {
 	return p.scan(from, nil)
 }
 
-func (s *Store[K, V]) declaration() *graph.Store {
-	if s == nil {
+func (s *Store[K, V]) declare() []*graph.Store {
+	if s == nil || s.spec == nil {
 		return nil
 	}
-	return s.spec
+	return []*graph.Store{s.spec}
 }
 
 func (s *Store[K, V]) open(op *task.Operator) any {
@@ -104,6 +107,41 @@ func (s *Store[K, V]) partition(c AnyContext) *storePartition[K, V] {
 	}
 	c.current().op.Stop(fmt.Errorf("store %q is missing from Processor.Stores; add it", s.spec.Name))
 	return nil
+}
+
+// storeAccess describes how a processor with keys of type K uses its Stores.
+type storeAccess[K any] struct {
+	written []*graph.Store
+	read    []*graph.Store     // those of tables and global tables
+	tables  []flow.Keyed[K, K] // without global tables
+}
+
+func declareStores[K any](t *Topology, stores []AnyStore) (access storeAccess[K]) {
+	for _, store := range stores {
+		var specs []*graph.Store
+		if store != nil {
+			specs = store.declare()
+		}
+		switch table, isTable := store.(partitionedTable); {
+		case len(specs) == 0:
+			t.builder.Errorf("Process: a store is nil; create it with NewStore")
+		case isTable:
+			keys, ok := table.keys().(flow.Keyed[K, K])
+			if !ok {
+				t.builder.Errorf("Process: the table of store %q does not have the input's key type %v; "+
+					"call SelectKey on the input, or use FromGlobalTable",
+					specs[0].Name, reflect.TypeFor[K]())
+				continue
+			}
+			access.tables = append(access.tables, keys)
+			access.read = append(access.read, specs...)
+		case specs[0].Global:
+			access.read = append(access.read, specs...)
+		default:
+			access.written = append(access.written, specs...)
+		}
+	}
+	return access
 }
 
 // storePartition is one partition of a Store, opened for one processor of one task.
@@ -126,7 +164,7 @@ func (p *storePartition[K, V]) scan(from, to []byte) iter.Seq2[K, V] {
 // scope is the part of a Context that stores need.
 type scope struct {
 	op     *task.Operator
-	stores []any // each element is a *storePartition
+	stores []any // each element is a *storePartition or a *tableReader
 	time   int64 // the current time as Context defines it, in Unix milliseconds
 }
 

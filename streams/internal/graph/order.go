@@ -71,9 +71,10 @@ func (n *Node) needsOrder() bool {
 // inputsOf returns the topics whose records reach n, or change what it reads.
 func (g *Graph) inputsOf(n *Node) []*Topic {
 	nodes := append([]*Node{n}, n.LooksUp...)
-	if n.Kind == "Process" {
-		for _, s := range n.Stores {
-			nodes = append(nodes, users(g.nodes, s)...)
+	for _, s := range n.Stores {
+		// Processors write the stores that they share. Other readers of a table do not affect n.
+		if sharing := users(g.nodes, s); !s.Global && sharing[0].Kind == "Process" {
+			nodes = append(nodes, sharing...)
 		}
 	}
 	return sources(nodes)

@@ -67,7 +67,7 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) Build() Table[K, Out] {
 	subscriptions := b.AddStore(graph.Store{Name: name + "-subscriptions", Format: subscribed})
 	// Responses return to the partition of their request, so the left table may be placed in any way.
 	requests, changes := flow.Copartitioned(
-		flow.Keyed[F, message]{Port: requests, Codec: j.Right.Codecs.Key}, keyed(j.Right))
+		flow.Keyed[F, message]{Port: requests, Codec: j.Right.Codecs.Key}, Keyed(j.Right))
 	respond := flow.Join(requests, changes, "Respond",
 		func(op *task.Operator, _ func(struct{})) (func(message), func(Change[F, R])) {
 			r := newResponder(op, j.Right, subscriptions)

@@ -88,7 +88,7 @@ func Join[K, L, R, Out any](
 	if j.leftOptional {
 		right.Need(OldRows)
 	}
-	lefts, rights := flow.Copartitioned(keyed(left), keyed(right))
+	lefts, rights := flow.Copartitioned(Keyed(left), Keyed(right))
 	out.Port = flow.Join(lefts, rights, j.Kind,
 		func(op *task.Operator, emit func(Change[K, Out])) (func(Change[K, L]), func(Change[K, R])) {
 			return joinChanges(j, right.OpenLookup(op), needs, emit),
@@ -120,7 +120,7 @@ func JoinByKey[K, L, R, Out any](
 	in *flow.Port[flow.Record[K, L]], codec flow.Codec[K], right Table[K, R], j *Joiner[L, R, Out],
 ) *flow.Port[flow.Record[K, Out]] {
 	records := flow.KeyedRecords(in, codec)
-	out := JoinStream(flow.LookingUp(records, keyed(right)), right, records.Key, j)
+	out := JoinStream(flow.LookingUp(records, Keyed(right)), right, records.Key, j)
 	out.Node.LooksUp = []*graph.Node{right.Port.Node}
 	return out
 }

@@ -90,6 +90,8 @@ func joinTopics[K any](t *streams.Topology, kind string, l, r *streams.Stream[K,
 		out = streams.Join(l, r, "j", streams.JoinWindows{After: time.Hour}, concat)
 	case "stream-table":
 		out = streams.JoinTable(l, r.ToTable("r"), "j", concat)
+	case "processor":
+		out = readTable(l, r.ToTable("r"), func(key K) K { return key })
 	case "tables":
 		out = streams.JoinTables(l.ToTable("l"), r.ToTable("r"), concat).ToStream()
 	case "foreign key":
@@ -101,6 +103,40 @@ func joinTopics[K any](t *streams.Topology, kind string, l, r *streams.Stream[K,
 		out = streams.JoinTables(first, r.ToTable("r"), concat).ToStream()
 	}
 	out.To("out", streams.JSON[K](), streams.String)
+}
+
+// readTable adds a processor that joins each record with the row of the key that keyOf returns.
+func readTable[K any](
+	s *streams.Stream[K, string], rows *streams.Table[K, string], keyOf func(K) K,
+) *streams.Stream[K, string] {
+	return streams.Process(s, "j", streams.Processor[K, string, K, string]{
+		Stores: []streams.AnyStore{rows},
+		OnRecord: func(c *streams.Context[K, K, string], r streams.Record[K, string]) error {
+			if r.NullKey {
+				return nil
+			}
+			if row, found := rows.Get(c, keyOf(r.Key)); found {
+				c.Emit(r.Key, concat(r.Value, row))
+			}
+			return nil
+		},
+	})
+}
+
+func TestProcessorWarnsOfKeysOfOtherPartitions(t *testing.T) {
+	for _, suffix := range []string{"", "-other"} {
+		for _, p := range []producer{java("%d"), librdkafka()} {
+			topology := streams.NewTopology("app")
+			rows := textStream(topology, "r").ToTable("r")
+			readTable(textStream(topology, "l"), rows, func(key string) string { return key + suffix })
+			n := newNetwork(t, topology, placedPartitions)
+			suite.NoError(t, n.produce("l", p))
+			warned := strings.Contains(fmt.Sprint(n.warnings), "a key of another partition")
+			if warned != (suffix != "") || len(n.warnings) > placedPartitions {
+				t.Errorf("with the suffix %q, the warnings are %q", suffix, n.warnings)
+			}
+		}
+	}
 }
 
 func asProduced(_ string, s *textRecords) *textRecords { return s }
@@ -150,7 +186,8 @@ func expectStop(t *testing.T, err error, parts ...string) {
 }
 
 func joinKinds() []string {
-	return []string{"streams", "stream-table", "tables", "after foreign key", "foreign key"}
+	return []string{"streams", "stream-table", "processor", "tables", "after foreign key",
+		"foreign key"}
 }
 
 func TestDifferentPartitionersAreFoundInEveryJoinUntilRepartitioned(t *testing.T) {

@@ -48,6 +48,7 @@ func ReadOnly[K, V any](from Storage[K, V]) Table[K, V] {
 	return Table[K, V]{
 		Codecs: from.Codecs, Stores: []*graph.Store{from.Store}, Need: func(Needs) {},
 		OpenLookup: func(op *task.Operator) Lookup[K, V] { return newReader(op, from).lookup },
+		OpenScan:   func(op *task.Operator) Scan[K, V] { return newReader(op, from).scan },
 	}
 }
 
@@ -90,6 +91,12 @@ func (r *reader[K, V]) read(encodedKey []byte) Row[V] {
 		return Row[V]{}
 	}
 	return rowOf(r.null, r.values.Decode(data), timestamp)
+}
+
+func (r *reader[K, V]) scan(from, to []byte, visit func(K, Row[V]) bool) {
+	r.store.Range(from, to, func(key, data []byte, timestamp int64) bool {
+		return visit(r.keys.Decode(key), rowOf(r.null, r.values.Decode(data), timestamp))
+	})
 }
 
 // rowOf returns the row for the result of a callback or a codec, which may mean null.

@@ -43,6 +43,10 @@ type Change[K, V any] struct {
 // Lookup returns the current row of a key.
 type Lookup[K, V any] = func(K) Row[V]
 
+// Scan visits the rows whose encoded keys are in [from, to), until visit returns false. A nil bound
+// is unlimited. A view also visits the rows that it hides, as absent ones.
+type Scan[K, V any] = func(from, to []byte, visit func(K, Row[V]) bool)
+
 // Needs is the optional work that consumers request while the topology is built.
 type Needs uint8
 
@@ -57,6 +61,8 @@ const (
 type Table[K, V any] struct {
 	Port   *flow.Port[Change[K, V]]
 	Codecs flow.Codecs[K, V]
+	// OpenScan is like OpenLookup. It is nil unless the keys are those of one key-value store.
+	OpenScan func(*task.Operator) Scan[K, V]
 	// Need adds to the work that the operator and its inputs must do.
 	Need func(Needs)
 	// OpenLookup returns a lookup in this table for the given operator. That operator's node must use
@@ -65,8 +71,8 @@ type Table[K, V any] struct {
 	Stores     []*graph.Store
 }
 
-// keyed returns the table as an input of a join by key.
-func keyed[K, V any](t Table[K, V]) flow.Keyed[K, Change[K, V]] {
+// Keyed returns the table as an input of a join by key.
+func Keyed[K, V any](t Table[K, V]) flow.Keyed[K, Change[K, V]] {
 	return flow.Keyed[K, Change[K, V]]{
 		Port: t.Port, Codec: t.Codecs.Key, Stores: t.Stores,
 		Key: func(c Change[K, V]) (K, bool) { return c.Key, false },

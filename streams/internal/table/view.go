@@ -47,7 +47,8 @@ func view[K, V, W any](
 	}
 	return Table[K, W]{
 		Port: flow.Then(in.Port, kind, open), Stores: in.Stores,
-		Codecs: flow.Codecs[K, W]{Key: in.Codecs.Key},
+		Codecs:   flow.Codecs[K, W]{Key: in.Codecs.Key},
+		OpenScan: viewScan(in, transform),
 		Need: func(more Needs) {
 			needs |= more
 			in.Need(more)
@@ -56,5 +57,20 @@ func view[K, V, W any](
 			lookup := in.OpenLookup(op)
 			return func(key K) Row[W] { return transform(key, lookup(key)) }
 		},
+	}
+}
+
+// viewScan returns the OpenScan of a view.
+func viewScan[K, V, W any](
+	in Table[K, V], transform func(K, Row[V]) Row[W],
+) func(*task.Operator) Scan[K, W] {
+	if in.OpenScan == nil {
+		return nil
+	}
+	return func(op *task.Operator) Scan[K, W] {
+		scan := in.OpenScan(op)
+		return func(from, to []byte, visit func(K, Row[W]) bool) {
+			scan(from, to, func(key K, row Row[V]) bool { return visit(key, transform(key, row)) })
+		}
 	}
 }
