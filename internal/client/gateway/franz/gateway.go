@@ -18,8 +18,13 @@ import (
 	"odradek/internal/client/gateway/calls"
 )
 
-// requestTimeout is the default time after which a silent broker counts as unreachable.
-const requestTimeout = 5 * time.Second
+const (
+	// requestTimeout is the default time after which a silent broker counts as unreachable.
+	requestTimeout = 5 * time.Second
+	// adminCacheAge is how long kgo routes admin requests by the same metadata, unless they fail.
+	// Metadata requests themselves are never served from that cache.
+	adminCacheAge = time.Second
+)
 
 // Gateway implements gateway.Gateway.
 type Gateway struct {
@@ -66,7 +71,8 @@ func New(ctx context.Context, logger *slog.Logger, options ...kgo.Opt) (*Gateway
 	g.usesTLS = parsed.OptValue(kgo.DialTLSConfig).(*tls.Config) != nil
 	g.quarantine = newQuarantine(g.options, parsed.OptValue(kgo.Dialer).(dialFunc))
 	g.options = slices.Concat(g.options, g.quarantine.clientOptions())
-	if g.admin, err = g.newClient(); err != nil {
+	g.admin, err = g.newClient(kgo.MetadataMinAge(adminCacheAge), kgo.MetadataMaxAge(time.Hour))
+	if err != nil {
 		return nil, err
 	}
 	g.Backoff = backoff

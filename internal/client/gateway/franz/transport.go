@@ -36,15 +36,31 @@ func (t transport) WithTimeout(d time.Duration) (calls.Transport, func()) {
 func (t transport) Send(
 	to *kmsg.MetadataResponseBroker, request kmsg.Request,
 ) (response kmsg.Response, err error) {
-	switch {
-	case to != nil:
+	if to != nil {
 		response, err = t.client.Broker(int(to.NodeID)).Request(t.ctx, request)
-	case request.Key() == kmsg.ListOffsets.Int16():
-		response, err = t.listOffsets(request)
+		return response, classify(err)
+	}
+	switch request := request.(type) { // the requests that a running application sends regularly
+	case *kmsg.MetadataRequest:
+		response, err = hedge(t, request)
+	case *kmsg.ListOffsetsRequest:
+		response, err = hedge(t, request)
+	case *kmsg.OffsetFetchRequest:
+		response, err = hedge(t, request)
+	case *kmsg.DeleteRecordsRequest:
+		response, err = hedge(t, request)
 	default:
-		response, err = t.client.Request(t.ctx, request)
+		response, err = t.route(request)
 	}
 	return response, classify(err)
+}
+
+// route lets kgo choose the brokers for a request.
+func (t transport) route(request kmsg.Request) (kmsg.Response, error) {
+	if request.Key() == kmsg.ListOffsets.Int16() {
+		return t.listOffsets(request)
+	}
+	return t.client.Request(t.ctx, request)
 }
 
 // listOffsets merges the leaders' responses. Unlike kgo, it names the partition of a failure.
