@@ -6,6 +6,7 @@ import (
 
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/internal/client/gateway"
 	"odradek/internal/simkit/cluster"
@@ -44,6 +45,8 @@ type Config struct {
 	FollowAll bool
 	// Tiered gives the brokers a bucket, and tiers the topics that the test creates; see LoseCluster.
 	Tiered bool
+	// Settings are additional settings of the brokers.
+	Settings []config.Entry
 	// Log adds the logs of brokers and instances to the report's story. It changes nothing else.
 	Log bool
 }

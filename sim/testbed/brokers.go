@@ -18,7 +18,7 @@ import (
 )
 
 func (b *Bed) startBrokers() {
-	settings := brokerSettings(b.config.Brokers)
+	settings := append(brokerSettings(b.config.Brokers), b.config.Settings...)
 	if b.config.Tiered {
 		b.disaster.bucket = simobjects.New()
 		b.cluster.OnBoot(func(_ *server.Node, w *env.World) {
