@@ -14,6 +14,7 @@ import "odradek/internal/client/manifest"
 //   - Add or remove a field of a JSON value, or change a custom value codec. The codec must read
 //     the stored values.
 //   - Change a grace period, a retention or a [TTL].
+//   - Make a table [Versioned]. The reverse removes a store.
 //
 // Splitting or merging subtopologies, as a join of two pipelines does, requires all instances to
 // stop first. These changes need a call, or else `odradek streams reset`:

@@ -46,7 +46,7 @@ type Metrics struct {
 	Produced     int64 // records written to output, repartition and dead-letter topics
 	Skipped      int64 // failures that the error policy skipped
 	DeadLettered int64 // failures written to the dead-letter topic
-	Late         int64 // records dropped because their window had closed
+	Late         int64 // records whose window had closed, or that predate a table's history
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
 	Ahead        int64 // records whose time was too far ahead to advance stream time

@@ -10,7 +10,11 @@ import (
 )
 
 // StoreOption is an option of a key-value store.
-type StoreOption struct{ ttl time.Duration }
+type StoreOption struct {
+	ttl              time.Duration
+	versioned        bool
+	historyRetention time.Duration
+}
 
 // TTL expires an entry once the task's stream time reaches the entry's timestamp plus ttl. Lookups
 // and queries then find nothing, an aggregate restarts, and the entry is eventually deleted from
@@ -23,7 +27,63 @@ type StoreOption struct{ ttl time.Duration }
 // Expiry emits no update, so later stores keep what they derived from the entry: a regrouped
 // aggregate does not subtract it, and a foreign-key join keeps its result and its subscription.
 // To propagate a deletion, emit a tombstone from a timer of [Process].
-func TTL(ttl time.Duration) StoreOption { return StoreOption{ttl} }
+func TTL(ttl time.Duration) StoreOption { return StoreOption{ttl: ttl} }
+
+// Versioned orders the updates of each key by timestamp instead of by arrival, and keeps earlier
+// versions, as a versioned store of Kafka Streams does (KIP-889 and KIP-914). It applies to
+// [FromTable], [Stream.ToTable], and [Table.Materialize] of a versioned table.
+//
+// [JoinTable] and [LeftJoinTable] use the version that was valid at the record's timestamp, which
+// may be a deletion. They see only updates that have already been processed, and never correct a
+// result. Queries, processors, [GroupTableBy] and joins of tables see the latest version. An
+// out-of-order update does not reach them, but [Table.ToStream] emits it. [Table.Filter] and
+// [MapTableValues] return versioned tables.
+//
+// The history reaches back historyRetention from the highest timestamp among the updates of the
+// table's partition. An older update is dropped, even if its key is new. An older stream record
+// finds the latest version if that was valid at its time, and otherwise no row. [Metrics].Late
+// counts these drops and misses. The latest version never expires.
+//
+// The history is in the store <name>-history. Rename, discard or reset it together with the table's
+// store. A deployed table keeps its rows when it gains the option, and each row is then its key's
+// first version. It also keeps them when it loses the option, which needs [Topology.DiscardStore]
+// for the history.
+//
+// A versioned table can have no [TTL] and no [Table.Coalesce].
+func Versioned(historyRetention time.Duration) StoreOption {
+	return StoreOption{versioned: true, historyRetention: historyRetention}
+}
+
+// addTableStorage is addStorage for the steps that accept [Versioned].
+func addTableStorage[K, V any](
+	t *Topology, name string, codecs flow.Codecs[K, V], options []StoreOption,
+) table.Storage[K, V] {
+	var versioning StoreOption
+	var others []StoreOption
+	for _, o := range options {
+		if o.versioned {
+			versioning = o
+		} else {
+			others = append(others, o)
+		}
+	}
+	storage := addStorage(t, name, codecs.Key, codecs.Value, others)
+	if !versioning.versioned {
+		return storage
+	}
+	if storage.Store.TTLMillis > 0 {
+		t.builder.Errorf("store %q: a versioned table cannot have a TTL; remove one option", name)
+	}
+	if versioning.historyRetention < 0 {
+		t.builder.Errorf("store %q: the history retention is %v; pass 0 or more",
+			name, versioning.historyRetention)
+	}
+	format := flow.Format(manifest.History, codecs.Key, codecs.Value)
+	format.Retention = versioning.historyRetention.Milliseconds()
+	history := graph.Store{Name: name + graph.HistorySuffix, Format: format}
+	storage.Store.History = t.builder.AddStore(history)
+	return storage
+}
 
 // addStorage adds a key-value store that can be queried.
 func addStorage[K, V any](
@@ -33,6 +93,11 @@ func addStorage[K, V any](
 	format := flow.Format(manifest.KeyValue, key, value)
 	spec := graph.Store{Name: name, Schema: codecs, Format: format}
 	for _, o := range options {
+		if o.versioned {
+			t.builder.Errorf("store %q: this step does not support Versioned; pass it to FromTable or "+
+				"ToTable", name)
+			continue
+		}
 		if spec.TTLMillis = o.ttl.Milliseconds(); spec.TTLMillis <= 0 {
 			t.builder.Errorf("store %q: the TTL is %v; pass at least 1ms", name, o.ttl)
 		}

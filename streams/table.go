@@ -25,10 +25,11 @@ func FromTable[K, V any](
 }
 
 // ToTable keeps each key's latest value in the named store. The last record to arrive wins, even
-// if it has an earlier timestamp. Records with a null key are dropped.
+// if it has an earlier timestamp, unless the table is [Versioned]. Records with a null key are
+// dropped.
 func (s *Stream[K, V]) ToTable(name string, options ...StoreOption) *Table[K, V] {
 	in := s.GroupByKey().storedInput("ToTable", name)
-	to := addStorage(s.topology, name, in.codecs.Key, in.codecs.Value, options)
+	to := addTableStorage(s.topology, name, in.codecs, options)
 	return &Table[K, V]{s.topology, table.FromStream(in.port, to)}
 }
 
@@ -40,7 +41,8 @@ func (t *Table[K, V]) ToStream() *Stream[K, V] {
 }
 
 // Filter returns a view of the rows for which keep returns true. A row that stops matching yields
-// a tombstone, and one that matches neither before nor after an update yields nothing.
+// a tombstone, and one that matches neither before nor after an update yields nothing. In a
+// [Versioned] table, every update that does not match yields a tombstone.
 func (t *Table[K, V]) Filter(keep func(K, V) bool) *Table[K, V] {
 	t.topology.requireFunc("Filter", keep != nil)
 	return &Table[K, V]{t.topology, table.Filter(t.rows, keep)}
@@ -63,10 +65,18 @@ func (t *Table[K, V]) WithCodec(value Codec[V]) *Table[K, V] {
 }
 
 // Materialize keeps the rows of a view in the named store, so that they can be queried and later
-// steps do not compute them again.
+// steps do not compute them again. It takes the option [Versioned] if, and only if, t is versioned.
 func (t *Table[K, V]) Materialize(name string, options ...StoreOption) *Table[K, V] {
 	t.requireValueCodec("Materialize")
-	to := addStorage(t.topology, name, t.rows.Codecs.Key, t.rows.Codecs.Value, options)
+	to := addTableStorage(t.topology, name, t.rows.Codecs, options)
+	switch versioned := to.Store.History != nil; {
+	case t.rows.IsVersioned() && !versioned:
+		t.topology.builder.Errorf("Materialize: store %q would lose the versions of its table; pass "+
+			"Versioned", name)
+	case !t.rows.IsVersioned() && versioned:
+		t.topology.builder.Errorf("Materialize: store %q is Versioned, but its table is not; pass "+
+			"the option to FromTable, or to ToTable after ToStream", name)
+	}
 	return &Table[K, V]{t.topology, table.Materialize(t.rows, to)}
 }
 
@@ -79,6 +89,10 @@ func (t *Table[K, V]) Materialize(name string, options ...StoreOption) *Table[K,
 // It holds nothing back from a table that a stream joins, directly or after further steps, because
 // each record of the stream needs the row as of its own time.
 func (t *Table[K, V]) Coalesce() *Table[K, V] {
+	if t.rows.IsVersioned() {
+		t.topology.builder.Errorf("Coalesce would drop versions of a Versioned table; remove it, or " +
+			"call it after an aggregation or a join of tables")
+	}
 	return &Table[K, V]{t.topology, table.Coalesce(t.rows)}
 }
 

@@ -6,6 +6,8 @@ import "odradek/streams/internal/table"
 // timestamp; updates of the table emit nothing. Records with a null key or without a row are
 // dropped. For null values, see [Stream].
 //
+// In a [Versioned] table, the row is the one that was valid at the record's timestamp.
+//
 // The inputs must be co-partitioned. If the stream's key may have changed, it passes through the
 // internal topic <application>-<name>-repartition, with the table's key codec.
 func JoinTable[K, L, R, Out any](
@@ -25,6 +27,11 @@ func joinTable[K, L, R, Out any](
 	s *Stream[K, L], t *Table[K, R], name string, j *table.Joiner[L, R, Out],
 ) *Stream[K, Out] {
 	s.topology.requireFunc(j.Kind, j.Valid)
+	if t.rows.HidesVersions() {
+		s.topology.builder.Errorf("%s: a join of tables has no versions, although its input is "+
+			"Versioned; join the stream with each table in turn, or call Materialize on the joined "+
+			"table to use its latest rows", j.Kind)
+	}
 	in := s.WithCodecs(t.rows.Codecs.Key, nil).partitioned(j.Kind, name, j.IsInner())
 	placedWith := s.codecs.Key
 	if s.rekeyed {

@@ -122,7 +122,7 @@ type Counters struct {
 	Produced     int64 // records written, except to changelogs
 	Skipped      int64 // failures that were skipped
 	DeadLettered int64 // failures that were written to the dead-letter topic
-	Late         int64 // records dropped because their window had closed
+	Late         int64 // records whose window had closed, or that predate a table's history
 	Dropped      int64 // records dropped because of a null key or value
 	Expired      int64 // store writes that had already outlived the store's TTL
 	Ahead        int64 // records whose time was too far ahead to advance stream time

@@ -46,6 +46,7 @@ func allCases() cases {
 	c.addTables()
 	c.addWindows()
 	c.addJoins()
+	c.addVersioned()
 	c.addProcessors()
 	return c
 }

@@ -11,6 +11,7 @@ import (
 // The kinds of state.
 const (
 	KeyValue      = "key-value"
+	History       = "table history"
 	Timers        = "timers"
 	Subscriptions = "foreign-key subscriptions"
 	Responses     = "foreign-key responses"

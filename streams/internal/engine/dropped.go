@@ -21,8 +21,9 @@ func (e *Engine) logFailure(f *task.Failure) {
 // all records late.
 func (e *Engine) logLate(t *assigned) {
 	if t.runner.Counters().Late > t.counted.Late {
-		e.logger.warnLimited("dropped late records; raise the window's Grace, or if stream time is "+
-			"in the future, fix the input's timestamps and reprocess",
+		e.logger.warnLimited("dropped late records; raise the window's Grace or the versioned "+
+			"table's history retention, or if stream time is in the future, fix the input's "+
+			"timestamps and reprocess",
 			"task", t.id.String(), "stream_time", time.UnixMilli(t.runner.StreamTime()).UTC())
 	}
 	if t.runner.Counters().Expired > t.counted.Expired {

@@ -98,6 +98,9 @@ func (t *Topic) Matches(name string) bool {
 	return t.Name == name
 }
 
+// HistorySuffix follows the name of a versioned table's store in the name of its history.
+const HistorySuffix = "-history"
+
 // Store describes a state store.
 type Store struct {
 	Name string
@@ -108,6 +111,8 @@ type Store struct {
 	Global bool
 	// TTLMillis, if positive, expires entries by stream time.
 	TTLMillis int64
+	// History is set for the store of a versioned table. Its format has the retention.
+	History *Store
 	// Schema describes the store's layout for typed queries. It is a flow.Codecs for a key-value
 	// store, and nil for a store that cannot be queried.
 	Schema any

@@ -91,6 +91,9 @@ func (g *Graph) describeStore(s *Store) manifest.State {
 	} else if writers[0].Kind == "ToTable" && parent.Reads != nil && g.children(parent) == 1 {
 		d.Needs = g.origins(writers) // as in FromTable, no other step reads the topic
 	}
+	if s.Format.Kind == manifest.History {
+		d.Needs = nil // it may start later than its table
+	}
 	if d.Origins = g.origins(writers); s.Format.Kind == manifest.JoinWindows {
 		d.Left = g.origins(writers[0].Parents[:1])
 	}

@@ -93,6 +93,10 @@ func TestLoops(t *testing.T) {
 	}{
 		{name: "branches", define: branches, want: []string{"check-direct"}},
 		{name: "payments", define: payments, want: []string{"accounts-for-payee"}},
+		{name: "versioned table", want: []string{"rates-for-to"}, define: func(t *streams.Topology) {
+			rates := from(t, "rates").ToTable("rates", streams.Versioned(time.Hour))
+			join(rekey(join(from(t, "trades"), rates, "from")), rates, "to")
+		}},
 		{name: "own aggregate", define: ownAggregate, want: []string{"last-direct"}},
 		{name: "three lookups", want: []string{"accounts-for-bank", "accounts-for-payee"},
 			define: func(t *streams.Topology) {

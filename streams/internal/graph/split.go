@@ -236,7 +236,7 @@ func (s *splitter) copyTables(n *Node) bool {
 				return false
 			}
 			writer = s.copyStore(store, writer, n)
-			n.Stores[i] = writer.Stores[0]
+			n.Stores[i] = writer.Store(store)
 		}
 		n.LooksUp = append(n.LooksUp, writer)
 	}
@@ -249,20 +249,31 @@ func (s *splitter) copyStore(store *Store, writer, reader *Node) *Node {
 		return s.copies[store]
 	}
 	label := s.originalLabel(store.Changelog) + "-for-" + s.originalLabel(s.loop.Name)
-	c := *store
-	c.Name = label
-	c.Changelog = manifest.ChangelogTopic(s.application, label)
-	c.Schema = nil
-	c.original = store
-	s.stores = append(s.stores, &c)
+	c := s.addCopy(store, label)
 	format := manifest.Format{
 		Kind: manifest.Records, Key: c.Format.Key, Value: c.Format.Value, Fields: c.Format.Fields,
 	}
 	_, source := s.addTopic(label, format, writer, reader)
-	source.Open = writer.Copy(&c)
-	s.copies[store] = s.insert(reader, Node{Kind: "Materialize", Site: writer.Site,
-		Parents: []*Node{source}, Stores: []*Store{&c}, Converges: true})
-	return s.copies[store]
+	n := s.insert(reader, Node{Kind: "Materialize", Site: writer.Site,
+		Parents: []*Node{source}, Stores: []*Store{c}, Converges: store.History == nil})
+	s.copies[store] = n
+	if store.History != nil { // the same topic feeds both
+		c.History = s.addCopy(store.History, label+HistorySuffix)
+		n.Stores = append(n.Stores, c.History)
+		s.copies[store.History] = n
+	}
+	source.Open = writer.Copy(c)
+	return n
+}
+
+func (s *splitter) addCopy(store *Store, name string) *Store {
+	c := *store
+	c.Name = name
+	c.Changelog = manifest.ChangelogTopic(s.application, name)
+	c.Schema = nil
+	c.original = store
+	s.stores = append(s.stores, &c)
+	return &c
 }
 
 // addTopic adds a split topic that parent feeds, with its sink and its source before a node.

@@ -24,6 +24,13 @@ func (s *Store) SetTime(streamTime int64) {
 	}
 }
 
+// ExpireBefore sets the horizon of a store without a TTL, whose operator has its own clock. A
+// rollback does not undo it.
+func (s *Store) ExpireBefore(horizon int64) {
+	s.horizonMin = horizon
+	s.horizon = horizon
+}
+
 // Horizon returns the lowest timestamp that has not expired.
 func (s *Store) Horizon() int64 { return s.horizon }
 

@@ -19,12 +19,15 @@ func (w *writer[K, V]) sendToCopies(key, value []byte, timestamp int64) {
 
 // copier is the source that applies those writes to a copy.
 type copier struct {
-	op    *task.Operator
-	store *store.Store
+	op      *task.Operator
+	store   *store.Store
+	history *history // nil unless the table is versioned
 }
 
 func openCopier(to *graph.Store) any {
-	return task.OpenSource(func(op *task.Operator) task.Source { return &copier{op, op.Store(to)} })
+	return task.OpenSource(func(op *task.Operator) task.Source {
+		return &copier{op, op.Store(to), writeHistory(op, to)}
+	})
 }
 
 // Decode implements task.Source.
@@ -33,6 +36,9 @@ func (*copier) Decode(r *gateway.Record) int64 { return r.Timestamp }
 // Emit implements task.Source.
 func (c *copier) Emit() {
 	r := &c.op.Step().Record
+	if c.history != nil && c.history.add(r.Key, r.Value, r.Timestamp) != latest {
+		return
+	}
 	if r.Value == nil {
 		c.store.Delete(r.Key, r.Timestamp)
 	} else {

@@ -132,6 +132,9 @@ func (r *responder[F, R]) onRequest(m message) {
 }
 
 func (r *responder[F, R]) onChange(c Change[F, R]) {
+	if c.Superseded {
+		return
+	}
 	value := r.values.EncodeNullable(c.New.Value, !c.New.Present)
 	foreignKey := r.keys.Encode(c.Key)
 	err := r.subscriptions.Each(foreignKey, func(key []byte, s foreignSubscriber) {

@@ -46,7 +46,7 @@ func (j *ForeignKeyJoin[K, L, F, R, Out]) openForeignKey(op *task.Operator) func
 
 // onChange turns a change of the left table into requests.
 func (r *requester[K, L]) onChange(c Change[K, L]) {
-	if !c.Old.Present && !c.New.Present {
+	if c.Superseded || (!c.Old.Present && !c.New.Present) {
 		return
 	}
 	row, hash := r.read(c.Key)

@@ -103,6 +103,9 @@ func joinChanges[K, L, R, Out any](
 	j *Joiner[L, R, Out], lookup Lookup[K, R], needs Needs, emit func(Change[K, Out]),
 ) func(Change[K, L]) {
 	return func(c Change[K, L]) {
+		if c.Superseded {
+			return
+		}
 		other := lookup(c.Key)
 		if other.Present || j.rightOptional && (c.New.Present || c.Old.Present) {
 			out := Change[K, Out]{Key: c.Key, New: j.join(c.New, other, c.New.Time), Headers: c.Headers}
@@ -114,8 +117,8 @@ func joinChanges[K, L, R, Out any](
 	}
 }
 
-// JoinByKey joins each record with the current row of its own key. The codec is the one with which
-// the stream was partitioned.
+// JoinByKey joins each record with the row of its own key. The codec is the one with which the
+// stream was partitioned.
 func JoinByKey[K, L, R, Out any](
 	in *flow.Port[flow.Record[K, L]], codec flow.Codec[K], right Table[K, R], j *Joiner[L, R, Out],
 ) *flow.Port[flow.Record[K, Out]] {
@@ -125,7 +128,8 @@ func JoinByKey[K, L, R, Out any](
 	return out
 }
 
-// JoinStream joins each record with the current row of the key that selectKey returns.
+// JoinStream joins each record with the row of the key that selectKey returns: the current one, or
+// that at the record's time if the table is versioned.
 func JoinStream[K, L, T, R, Out any](
 	in *flow.Port[flow.Record[K, L]], right Table[T, R],
 	selectKey func(flow.Record[K, L]) (key T, null bool), j *Joiner[L, R, Out],
@@ -134,6 +138,10 @@ func JoinStream[K, L, T, R, Out any](
 	open := func(op *task.Operator, emit func(flow.Record[K, Out])) func(flow.Record[K, L]) {
 		lookup := right.OpenLookup(op)
 		deletes := flow.NewDeletes(op)
+		var lookupAt LookupAt[T, R]
+		if right.IsVersioned() {
+			lookupAt = right.OpenLookupAt(op)
+		}
 		return func(r flow.Record[K, L]) {
 			if r.NullValue && deletes.FeedsOnlyTables {
 				emit(flow.Delete[Out](r))
@@ -145,9 +153,12 @@ func JoinStream[K, L, T, R, Out any](
 				return
 			}
 			var row Row[R]
-			if key, null := selectKey(r); !null {
+			switch key, null := selectKey(r); {
+			case !null && lookupAt != nil:
+				row = lookupAt(key, r.Time)
+			case !null:
 				row = lookup(key)
-			} else if j.IsInner() {
+			case j.IsInner():
 				op.CountDropped()
 			}
 			if row.Present || j.rightOptional {

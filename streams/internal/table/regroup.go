@@ -29,6 +29,9 @@ func Regroup[K, V, L, W any](
 	open := func(op *task.Operator, emit func(flow.Record[L, Delta[W]])) func(Change[K, V]) {
 		oldKeys, newKeys := flow.NewCoder(op, "key", codecs.Key), flow.NewCoder(op, "key", codecs.Key)
 		return func(c Change[K, V]) {
+			if c.Superseded {
+				return
+			}
 			send := func(group L, d Delta[W]) {
 				emit(flow.Record[L, Delta[W]]{Key: group, Value: d, Time: c.New.Time, Headers: c.Headers})
 			}

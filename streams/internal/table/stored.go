@@ -14,7 +14,7 @@ type Storage[K, V any] struct {
 	Codecs flow.Codecs[K, V]
 }
 
-// FromStream stores the latest value of each key, in the order of arrival.
+// FromStream stores the latest value of each key, in the order of arrival unless to is versioned.
 func FromStream[K, V any](in *flow.Port[flow.Record[K, V]], to Storage[K, V]) Table[K, V] {
 	return stored(in, "ToTable", to, func(w *writer[K, V]) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
@@ -32,6 +32,9 @@ func Materialize[K, V any](in Table[K, V], to Storage[K, V]) Table[K, V] {
 	out := stored(in.Port, "Materialize", to, func(w *writer[K, V]) func(Change[K, V]) {
 		return func(c Change[K, V]) { w.replace(c.Key, c.New, c.Headers) }
 	})
+	if out.IsVersioned() { // the order decides which updates are late
+		return out
+	}
 	return Converging(out)
 }
 
@@ -61,12 +64,16 @@ func stored[In, K, V any](
 	var needs Needs
 	out := ReadOnly(to)
 	out.Need = func(more Needs) { needs |= more }
+	if history := to.Store.History; history != nil {
+		out.Stores = append(out.Stores, history)
+		out.OpenLookupAt = func(op *task.Operator) LookupAt[K, V] { return openLookupAt(op, to) }
+	}
 	out.Port = flow.Then(in, kind, func(op *task.Operator, emit func(Change[K, V])) func(In) {
 		return open(&writer[K, V]{
 			reader: newReader(op, to), op: op, emit: emit, oldRows: needs&OldRows != 0,
-			copies: op.CopySinks(), keyCodec: to.Codecs.Key,
+			copies: op.CopySinks(), keyCodec: to.Codecs.Key, history: writeHistory(op, to.Store),
 		})
-	}, to.Store)
+	}, out.Stores...)
 	out.Port.Node.Copy = openCopier
 	return out
 }
@@ -109,24 +116,31 @@ type writer[K, V any] struct {
 	op      *task.Operator
 	emit    func(Change[K, V])
 	oldRows bool
+	history *history // nil unless the table is versioned
 
 	copies   []*task.Sink
 	keyCodec flow.Codec[K]
 }
 
 func (w *writer[K, V]) replace(key K, row Row[V], headers []gateway.Header) {
+	if w.history != nil {
+		w.addVersion(key, row, headers)
+		return
+	}
 	w.write(w.keys.Encode(key), Change[K, V]{Key: key, New: row, Headers: headers})
 }
 
 // write stores and emits a change. It decodes the old row itself, because an aggregator may have
 // modified the copy that it received.
 func (w *writer[K, V]) write(encodedKey []byte, c Change[K, V]) {
+	w.writeEncoded(encodedKey, w.values.EncodeNullable(c.New.Value, !c.New.Present), c)
+}
+
+func (w *writer[K, V]) writeEncoded(encodedKey, value []byte, c Change[K, V]) {
 	if w.oldRows {
 		c.Old = w.read(encodedKey)
 	}
-	var value []byte
 	if c.New.Present {
-		value = w.values.Encode(c.New.Value)
 		w.store.Put(encodedKey, value, c.New.Time)
 	} else {
 		w.store.Delete(encodedKey, c.New.Time)

@@ -38,6 +38,9 @@ type Change[K, V any] struct {
 	Key      K
 	New, Old Row[V]
 	Headers  []gateway.Header
+	// Superseded marks an update of a versioned table that is older than the key's latest version.
+	// It changes only the history and has no Old, so consumers of the latest rows must skip it.
+	Superseded bool
 }
 
 // Lookup returns the current row of a key.
@@ -68,7 +71,9 @@ type Table[K, V any] struct {
 	// OpenLookup returns a lookup in this table for the given operator. That operator's node must use
 	// all the stores in the Stores field.
 	OpenLookup func(*task.Operator) Lookup[K, V]
-	Stores     []*graph.Store
+	// OpenLookupAt is like OpenLookup, and is nil unless the table is versioned.
+	OpenLookupAt func(*task.Operator) LookupAt[K, V]
+	Stores       []*graph.Store
 }
 
 // Keyed returns the table as an input of a join by key.

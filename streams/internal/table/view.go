@@ -5,9 +5,10 @@ import (
 	"odradek/streams/internal/task"
 )
 
-// Filter hides the rows that keep rejects. It emits nothing for a row that stays absent.
+// Filter hides the rows that keep rejects. It emits nothing for a row that stays absent, unless in
+// is versioned: there, the deletion also ends any older version that arrives later.
 func Filter[K, V any](in Table[K, V], keep func(K, V) bool) Table[K, V] {
-	out := view(in, "Filter", true, func(key K, row Row[V]) Row[V] {
+	out := view(in, "Filter", !in.IsVersioned(), func(key K, row Row[V]) Row[V] {
 		if row.Present && keep(key, row.Value) {
 			return row
 		}
@@ -37,6 +38,7 @@ func view[K, V, W any](
 	open := func(_ *task.Operator, emit func(Change[K, W])) func(Change[K, V]) {
 		return func(c Change[K, V]) {
 			out := Change[K, W]{Key: c.Key, New: transform(c.Key, c.New), Headers: c.Headers}
+			out.Superseded = c.Superseded
 			if needs&OldRows != 0 {
 				out.Old = transform(c.Key, c.Old)
 			}
@@ -45,7 +47,7 @@ func view[K, V, W any](
 			}
 		}
 	}
-	return Table[K, W]{
+	out := Table[K, W]{
 		Port: flow.Then(in.Port, kind, open), Stores: in.Stores,
 		Codecs:   flow.Codecs[K, W]{Key: in.Codecs.Key},
 		OpenScan: viewScan(in, transform),
@@ -58,6 +60,13 @@ func view[K, V, W any](
 			return func(key K) Row[W] { return transform(key, lookup(key)) }
 		},
 	}
+	if in.IsVersioned() {
+		out.OpenLookupAt = func(op *task.Operator) LookupAt[K, W] {
+			lookup := in.OpenLookupAt(op)
+			return func(key K, time int64) Row[W] { return transform(key, lookup(key, time)) }
+		}
+	}
+	return out
 }
 
 // viewScan returns the OpenScan of a view.

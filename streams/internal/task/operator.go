@@ -175,7 +175,7 @@ func (o *Operator) Partition() int32 { return o.task.config.Partition }
 // WritesDeadLetters reports whether the error policy has a dead-letter topic.
 func (o *Operator) WritesDeadLetters() bool { return o.task.output.deadLetters != nil }
 
-// CountLate counts a record that was dropped because its window had closed.
+// CountLate counts a record whose window had closed, or that predates a table's history.
 func (o *Operator) CountLate() { o.task.counters.Late++ }
 
 // CountDropped counts a record that was dropped because of a null key or value.

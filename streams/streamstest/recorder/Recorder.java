@@ -38,6 +38,7 @@ public final class Recorder {
         TableCases.record(recorder);
         WindowCases.record(recorder);
         JoinCases.record(recorder);
+        VersionedCases.record(recorder);
         ProcessorCases.record(recorder);
         Differences.record(recorder);
         recorder.write("keys.list", Keys.generate(10 * RUNS));

@@ -66,7 +66,7 @@ final class TableCases {
         return table.groupBy((k, v) -> KeyValue.pair(Fn.keyOf(v), v));
     }
 
-    private static KTable<String, String> changes(KTable<String, String> table) {
+    static KTable<String, String> changes(KTable<String, String> table) {
         return regroup(table).aggregate(
             () -> "^", (k, v, a) -> Fn.change(a, "+", v), (k, v, a) -> Fn.change(a, "-", v));
     }
@@ -86,7 +86,7 @@ final class TableCases {
         }
     }
 
-    private static KTable<String, String> join(
+    static KTable<String, String> join(
             String kind, KTable<String, String> left, KTable<String, String> right) {
         return switch (kind) {
             case "inner" -> left.join(right, Fn::pair);
@@ -112,7 +112,7 @@ final class TableCases {
         }
     }
 
-    private static KTable<String, String> foreign(
+    static KTable<String, String> foreign(
             String kind, KTable<String, String> left, KTable<String, String> right) {
         Function<String, String> key = Fn::keyOrNull;
         // The prefix avoids the difference empty-foreign-value.
