@@ -25,7 +25,7 @@ func (s *Stream[K, V]) Filter(keep func(K, V) bool) *Stream[K, V] {
 			}
 		}
 	}
-	return derive(s, flow.Then(s.port, "Filter", open), false)
+	return derive(s, flow.Filter(s.port, open), false)
 }
 
 // Peek calls observe for each record and passes the record on. Its side effects are outside the
@@ -78,10 +78,9 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 // [Topology.String] shows the internal topics: <input>-by-key for each input, or <store>-merged for
 // the result.
 //
-// An input's topic receives its original bytes, but only those records that get past Filter, Branch
-// and FlatMapValues. These steps, and MapValues and TryMapValues before them, then run twice for
-// such a record, so they must be pure. Every record is copied if another step, such as Peek or To,
-// needs it, or if a timer or a [TTL] needs its time.
+// An input's topic receives its original bytes. A [Stream.Filter] runs before that topic if only
+// filters and merges precede it, and no other step reads their records. Every record is copied if a
+// timer or a [TTL] needs its time, or if version 0.5 created the topic.
 //
 // The inputs are read directly in these cases:
 //

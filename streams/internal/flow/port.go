@@ -50,12 +50,6 @@ func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 	}
 	node.Inputs = append(node.Inputs, graph.Input{Parent: p.Node, Open: open})
 	p.consumers = append(p.consumers, func(op *task.Operator) func(T) {
-		if op.Reached != nil {
-			if node.Narrows() {
-				return open(op.Trial(node, op.Reached))
-			}
-			return func(T) { *op.Reached = true }
-		}
 		if sink := op.SplitSink(p.Node, node); sink != nil {
 			return sink.Open.(func(*task.Operator) func(T))(op.For(sink))
 		}

@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"slices"
+
 	"odradek/internal/client/gateway"
 	"odradek/internal/client/manifest"
 	"odradek/streams/internal/graph"
@@ -10,13 +12,13 @@ import (
 // relay returns the graph.Relay of a source. It decodes each record, so that a bad one fails at its
 // position in the input, and passes on the original bytes with the event time.
 //
-// If it sifts, it first runs the filters that follow the source as a trial, and omits a record that
-// gets past none of them. The reader of the topic still runs every step, so it need not know
-// whether the writer has sifted.
+// A filter need not be pure, so each must decide only once. A record therefore says how many filters
+// it has passed, and the reader skips that many. A count in each record stays right while the
+// writer and the reader run different versions of the topology.
 func relay[K, V any](
-	records *Port[Record[K, V]], own Codec[K], newSource func(*task.Operator) *source[K, V],
+	reader *graph.Node, own Codec[K], newSource func(*task.Operator) *source[K, V],
 ) graph.Relay {
-	return func(sink *graph.Node, keyCodec any, sifts bool) (any, manifest.Format) {
+	return func(sink *graph.Node, keyCodec any, filters bool) (any, manifest.Format) {
 		codec, fits := keyCodec.(Codec[K])
 		if !fits {
 			codec = own
@@ -26,29 +28,58 @@ func relay[K, V any](
 		return task.OpenSource(func(op *task.Operator) task.Source {
 			keys := NewCoder(op, "key", codec)
 			out := op.For(sink).Sink()
-			s := newSource(op)
-			var try func(Record[K, V])
-			// The inputs of a task share the steps after their merge, and so the result of a trial.
-			reached := task.Shared(op, trialResult{}, func() *bool { return new(false) })
-			if sifts {
-				try = records.Open(op.Trial(records.Node, reached))
+			var leading []*graph.Node
+			if filters {
+				leading = op.Node(reader).LeadingFilters()
 			}
+			s := newSource(op)
 			s.emit = func(r Record[K, V]) {
-				if sifts {
-					*reached = false
-					try(r)
-					if !*reached {
-						return
-					}
-				}
 				raw := &op.Step().Record
+				headers := task.AddPassed(raw.Headers, len(leading))
 				out.Send(PartitionKey(codec, keys.EncodeNullable(r.Key, r.NullKey)),
-					gateway.Record{Key: raw.Key, Value: raw.Value, Headers: raw.Headers, Timestamp: r.Time})
+					gateway.Record{Key: raw.Key, Value: raw.Value, Headers: headers, Timestamp: r.Time})
+			}
+			for _, node := range slices.Backward(leading) {
+				s.emit = node.Filter.(openFilter[Record[K, V]])(op.Borrow(node), s.emit)
 			}
 			return s
 		}), format
 	}
 }
 
-// trialResult is a key for task.Shared.
-type trialResult struct{}
+// readRelay makes s the reader of a relay topic.
+func (s *source[K, V]) readRelay(reader *graph.Node) {
+	s.eventTime = nil // the timestamp is the event time
+	emit, skips, leading := s.emit, filtersToSkip(s.op), len(reader.LeadingFilters())
+	s.emit = func(r Record[K, V]) {
+		r.Headers, *skips = task.CutPassed(r.Headers)
+		*skips = min(*skips, leading)
+		emit(r)
+	}
+}
+
+type openFilter[T any] = func(op *task.Operator, emit func(T)) func(T)
+
+// Filter adds a step that emits some of its records unchanged. It may run before a relay topic.
+func Filter[T any](in *Port[T], open openFilter[T]) *Port[T] {
+	out := Then(in, "Filter", func(op *task.Operator, emit func(T)) func(T) {
+		decide, skips := open(op, emit), filtersToSkip(op)
+		return func(r T) {
+			if *skips == 0 {
+				decide(r)
+				return
+			}
+			*skips--
+			emit(r)
+		}
+	})
+	out.Node.Filter = open
+	return out
+}
+
+// filtersToSkip returns the number of filters that the task's current record has passed before a
+// relay topic, and has yet to meet after it.
+func filtersToSkip(op *task.Operator) *int {
+	type key struct{}
+	return task.Shared(op, key{}, func() *int { return new(0) })
+}

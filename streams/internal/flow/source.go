@@ -25,12 +25,12 @@ func Source[K, V any](
 		return s
 	}
 	out.Node.Unchanged = unchanged(topic, codecs)
-	out.Node.Relay = relay(out, codecs.Key, open)
+	out.Node.Relay = relay(out.Node, codecs.Key, open)
 	out.Node.Open = task.OpenSource(func(op *task.Operator) task.Source {
 		s := open(op)
 		s.emit = out.Open(op)
-		if op.Node(out.Node).Reads.Relays != nil {
-			s.eventTime = nil // the timestamp is the event time
+		if node := op.Node(out.Node); node.Reads.Relays != nil {
+			s.readRelay(node)
 		}
 		return s
 	})

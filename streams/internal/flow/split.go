@@ -26,8 +26,9 @@ func unchanged[K, V any](input *graph.Topic, codecs Codecs[K, V]) *graph.Carrier
 		out := op.Sink()
 		return func(r Record[K, V]) {
 			raw := &op.Step().Record
+			headers, _ := task.CutPassed(raw.Headers)
 			out.Send(PartitionKey(codecs.Key, raw.Key),
-				gateway.Record{Key: raw.Key, Value: raw.Value, Headers: raw.Headers, Timestamp: r.Time})
+				gateway.Record{Key: raw.Key, Value: raw.Value, Headers: headers, Timestamp: r.Time})
 		}
 	}
 	return &graph.Carrier{

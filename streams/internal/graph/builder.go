@@ -56,6 +56,8 @@ type Node struct {
 	Open any
 	// Relay is set for a declared source node.
 	Relay Relay
+	// Filter is set for the filter of a stream. It opens the step in the writer of a relay topic.
+	Filter any
 	// ForRelay is set for the nodes that are added to write relay topics.
 	ForRelay bool
 

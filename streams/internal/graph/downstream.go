@@ -38,17 +38,6 @@ func (n *Node) keepsRows() bool {
 		"LeftJoinGlobal")
 }
 
-// Narrows reports whether n can discard records, or only maps them for steps that can. Such steps
-// may run twice for a record. Those that exist for their side effects or that block may not.
-func (n *Node) Narrows() bool {
-	discards := func(m *Node) bool { return m.isKind("Filter", "Branch", "FlatMapValues") }
-	maps := func(m *Node) bool {
-		return m.isKind("From", "MapValues", "TryMapValues", "Merge", ArrivalKind)
-	}
-	needsAll := func(end *Node) bool { return !discards(end) }
-	return discards(n) || (maps(n) && !slices.ContainsFunc(n.ends(maps), needsAll))
-}
-
 func (n *Node) isKind(kinds ...string) bool { return slices.Contains(kinds, n.Kind) }
 
 // ends follows the output of n through the steps that passes accepts, and returns the nodes at

@@ -32,9 +32,10 @@ func (g *Graph) Continuing(deployed *manifest.Topology) *Graph {
 		return g
 	}
 	variant := g.bypassing(g.planBypasses(deployed))
-	variant = variant.relaying(variant.planRelays(deployed))
+	variant = variant.relaying(deployed)
 	variant = variant.splitting(deployed)
-	if slices.EqualFunc(variant.Topics, g.Topics, func(a, b *Topic) bool { return a.Name == b.Name }) {
+	same := func(a, b *Topic) bool { return a.Name == b.Name && a.Format.Value == b.Format.Value }
+	if slices.EqualFunc(variant.Topics, g.Topics, same) {
 		return g
 	}
 	return variant

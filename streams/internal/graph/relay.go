@@ -9,17 +9,39 @@ import (
 // relaySuffix follows an input's name in the name of its relay topic.
 //
 // A relay topic is a repartition topic that receives the records of an input unchanged, before any
-// step. It brings together the keys of merged inputs where a merge topic cannot: it needs no codec
-// that writes the values, and it also moves the inputs that the result is joined with.
+// step but a filter. It brings together the keys of merged inputs where a merge topic cannot: it
+// needs no codec that writes the values, and it also moves the inputs that the result is joined
+// with.
 const relaySuffix = "-by-key"
 
-// RelayedValue is the value codec in the format of a relay topic.
-const RelayedValue = "unchanged"
+// The value codecs in the format of a relay topic. Version 0.5 creates topics with RelayedValue, and
+// its readers would repeat a filter, so only the writer of a topic with filteredValue runs any.
+const RelayedValue, filteredValue = "unchanged", "filtered"
 
 // Relay returns the Open of a source that passes the records of an input to sink, and their format.
-// It partitions the keys with keyCodec if that fits their type. If sifts is set, it omits the
-// records that the steps after the source would discard.
-type Relay func(sink *Node, keyCodec any, sifts bool) (open any, format manifest.Format)
+// It partitions the keys with keyCodec if that fits their type. If filters is set, it omits the
+// records that the LeadingFilters of the topic's reader reject.
+type Relay func(sink *Node, keyCodec any, filters bool) (open any, format manifest.Format)
+
+// LeadingFilters returns the filters that each record of n meets before any other step sees it.
+func (n *Node) LeadingFilters() (filters []*Node) {
+	for {
+		var children []*Node // one for each edge
+		for _, m := range n.Builder.nodes {
+			for range filter(m.Parents, func(parent *Node) bool { return parent == n }) {
+				children = append(children, m)
+			}
+		}
+		if len(children) != 1 {
+			return filters
+		}
+		if n = children[0]; n.Filter != nil {
+			filters = append(filters, n)
+		} else if !n.isKind("Merge", ArrivalKind) {
+			return filters
+		}
+	}
+}
 
 // mergingStore is the store of an aggregation or a table whose input is merged from several topics.
 type mergingStore struct {
@@ -49,7 +71,8 @@ func (g *Graph) inputsOfStore(name string) []*Topic {
 func (g *Graph) planRelays(deployed *manifest.Topology) map[*Topic]any {
 	relayed := func(t *Topic) bool {
 		s, found := deployed.State(g.relayName(t))
-		return found && (s.Format.Value == RelayedValue || s.Format.Kind == "")
+		isRelay := s.Format.Value == RelayedValue || s.Format.Value == filteredValue
+		return found && (isRelay || s.Format.Kind == "")
 	}
 	movable := func(t *Topic) bool {
 		free := g.declared.findTopic(g.relayName(t)) == nil
@@ -105,17 +128,23 @@ func followsStreamTime(s *Store) bool { return s.TTLMillis > 0 || s.Format.Kind 
 // relayer adds relay topics to a copy of the declared topology.
 type relayer struct {
 	*Builder
-	byID []*Node
+	byID     []*Node
+	deployed *manifest.Topology
 }
 
 // relay puts a relay topic before a source, and returns the new source of the input.
-func (r *relayer) relay(source *Node, name string, keyCodec any, sifts bool) *Node {
+func (r *relayer) relay(source *Node, name string, keyCodec any, needsAll bool) *Node {
 	input := source.Reads
 	t := &Topic{Name: name, Repartition: true, Relays: input, label: input.Name + relaySuffix}
 	r.topics = append(r.topics, t)
 	from := r.add(Node{Kind: "From", Site: source.Site, Reads: input})
 	to := r.add(Node{Kind: "To", Site: source.Site, Writes: t, Parents: []*Node{from}})
-	from.Open, t.Format = source.Relay(to, keyCodec, sifts)
+	state, _ := r.deployed.State(name)
+	unfiltered := state.Format.Value == RelayedValue
+	from.Open, t.Format = source.Relay(to, keyCodec, !unfiltered && !needsAll)
+	if !unfiltered {
+		t.Format.Value = filteredValue
+	}
 	source.Reads = t
 	r.nodes = slices.Insert(r.nodes, slices.Index(r.nodes, source), from, to)
 	return from
@@ -129,16 +158,17 @@ func (r *relayer) add(n Node) *Node {
 	return &n
 }
 
-// relaying returns g with the relay topics of a plan. It takes over the nodes of g, which must be a
-// result of bypassing.
-func (g *Graph) relaying(plan map[*Topic]any) *Graph {
-	r := relayer{g.nodes[0].Builder, g.byID}
+// relaying returns g with its relay topics. It takes over the nodes of g, which must be a result of
+// bypassing.
+func (g *Graph) relaying(deployed *manifest.Topology) *Graph {
+	plan := g.planRelays(deployed)
+	r := relayer{g.nodes[0].Builder, g.byID, deployed}
 	for _, sub := range g.Subtopologies {
 		var inputs []*Node
 		for _, n := range sub.Nodes {
 			if keyCodec, planned := plan[n.Reads]; planned {
-				sifts := g.Declared(n).Narrows() && !slices.ContainsFunc(sub.Stores, followsStreamTime)
-				inputs = append(inputs, r.relay(n, g.relayName(n.Reads), keyCodec, sifts))
+				needsAll := slices.ContainsFunc(sub.Stores, followsStreamTime)
+				inputs = append(inputs, r.relay(n, g.relayName(n.Reads), keyCodec, needsAll))
 			}
 		}
 		if len(inputs) > 1 {

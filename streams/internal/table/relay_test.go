@@ -44,8 +44,7 @@ func (c relayed) run(t *testing.T) (d *streamstest.Driver, row string, copied bo
 		return apply(c.before, streams.From[string, string](topology, topic, streams.String, codec))
 	}
 	merged := apply(c.after, read("l").Merge(read("r")))
-	fold := func(_, value, all string) string { return all + value }
-	streams.Aggregate(merged.GroupByKey(), "m", nil, fold, streams.String, c.options...)
+	streams.Aggregate(merged.GroupByKey(), "m", nil, concatenate, streams.String, c.options...)
 	if !strings.Contains(topology.String(), "app-l-by-key") {
 		t.Fatalf("there is no relay topic:\n%v", topology)
 	}
@@ -59,6 +58,8 @@ func (c relayed) run(t *testing.T) (d *streamstest.Driver, row string, copied bo
 	return d, streamstest.ReadStore[string, string](d, "m")[0].Value, codec.decoded["drop"] > 2
 }
 
+func concatenate(_, value, all string) string { return all + value }
+
 func isKept(_, value string) bool { return strings.EqualFold(value, "keep") }
 
 func keeping(s *textRecords) *textRecords { return s.Filter(isKept) }
@@ -66,19 +67,6 @@ func keeping(s *textRecords) *textRecords { return s.Filter(isKept) }
 func TestRelayTopicsOmitWhatNoStepNeeds(t *testing.T) {
 	for name, step := range map[string]func(*textRecords) *textRecords{
 		"Filter": keeping,
-		"Branch": func(s *textRecords) *textRecords {
-			matched, _ := s.Branch(isKept)
-			return matched
-		},
-		"FlatMapValues": func(s *textRecords) *textRecords {
-			return streams.FlatMapValues(s, func(v string) []string {
-				return strings.Fields(strings.TrimPrefix(v, "drop"))
-			})
-		},
-		"mappings": func(s *textRecords) *textRecords {
-			lower := func(v string) (string, error) { return strings.ToLower(v), nil }
-			return keeping(streams.TryMapValues(streams.MapValues(s, strings.ToUpper), lower))
-		},
 		"two filters": func(s *textRecords) *textRecords {
 			return keeping(s.Filter(func(_, _ string) bool { return true }))
 		},
@@ -100,6 +88,9 @@ func TestStepsWithEffectsSeeEachRelayedRecordOnce(t *testing.T) {
 		return v
 	}
 	peek := func(s *textRecords) *textRecords { return s.Peek(func(_, v string) { note(v) }) }
+	noting := func(s *textRecords) *textRecords {
+		return s.Filter(func(k, v string) bool { return isKept(k, note(v)) })
+	}
 	for name, test := range map[string]struct {
 		step func(*textRecords) *textRecords
 		want string
@@ -114,6 +105,18 @@ func TestStepsWithEffectsSeeEachRelayedRecordOnce(t *testing.T) {
 		"a mapping without a consumer": {func(s *textRecords) *textRecords {
 			streams.MapValues(s, note)
 			return keeping(s)
+		}, "keep drop"},
+		"a mapping": {func(s *textRecords) *textRecords {
+			return keeping(streams.MapValues(s, note))
+		}, "keep drop"},
+		"a filter":        {noting, "keep drop"},
+		"a second filter": {func(s *textRecords) *textRecords { return noting(keeping(s)) }, "keep"},
+		"a filter on each side of the topic": {func(s *textRecords) *textRecords {
+			return noting(peek(noting(s)))
+		}, "keep keep keep drop"},
+		"a filter with a sibling": {func(s *textRecords) *textRecords {
+			keeping(s).To("kept", streams.String, streams.String)
+			return noting(s)
 		}, "keep drop"},
 		"a request": {func(s *textRecords) *textRecords {
 			return keeping(streams.TryMapValuesContext(s,
@@ -140,20 +143,32 @@ func TestFilteredRecordsStillExpireRelayedRows(t *testing.T) {
 	}
 }
 
-func TestFailureBeforeARelayedFilterIsReportedOnce(t *testing.T) {
+func TestRelayedRecordsKeepOnlyTheirOwnHeaders(t *testing.T) {
 	check := func(v string) (string, error) {
-		if v == "drop" {
+		if v == "KEEP" {
 			return "", errors.New("bad value")
 		}
 		return v, nil
 	}
-	step := func(s *textRecords) *textRecords { return keeping(streams.TryMapValues(s, check)) }
-	d, row, _ := relayed{before: step}.run(t)
-	failures := d.Failures()
-	if row != "keepkeep" || len(failures) != 2 {
-		t.Fatalf("the row is %q, and the failures are %v", row, failures)
+	topology := streams.NewTopology("app")
+	read := func(topic string) *textRecords {
+		return streams.From[string, string](topology, topic, streams.String, onlyReading{streams.String})
 	}
-	if f := failures[0]; f.Topic != "l" || !strings.Contains(f.Error(), "TryMapValues at") {
-		t.Errorf("the failure does not name the input and the step: %v", f)
+	checked := streams.TryMapValues(keeping(read("l").Merge(read("r"))), check)
+	checked.To("out", streams.String, streams.String)
+	streams.Aggregate(checked.GroupByKey(), "m", nil, concatenate, streams.String)
+	d := streamstest.NewDriver(t, topology, streamstest.DriverConfig{
+		OnError: streams.ErrorPolicy{DeadLetterTopic: "dead"}})
+	in := streamstest.Input(d, "l", streams.String, streams.String)
+	for value, topic := range map[string]string{"keep": "out", "KEEP": "dead"} {
+		in.PipeRecord(streams.Record[string, string]{
+			Key: "k", Value: value, Time: d.Now(), Headers: []streams.Header{{Key: "own"}}})
+		got := streamstest.Output(d, topic, streams.String, streams.String).Read()[0].Headers
+		got = slices.DeleteFunc(got, func(h streams.Header) bool {
+			return strings.HasPrefix(h.Key, "__streams.errors.")
+		})
+		if len(got) != 1 || got[0].Key != "own" {
+			t.Errorf("the record in %s has the headers %q", topic, got)
+		}
 	}
 }

@@ -35,6 +35,7 @@ func (t *Task) tolerate(f *Failure, r gateway.Record) {
 	if r.Timestamp < 0 || r.Timestamp > TimeMax {
 		r.Timestamp = max(t.step.Now, 0)
 	}
+	r.Headers, _ = CutPassed(r.Headers)
 	sink, letter := t.output.deadLetters, deadLetter{failure: f, original: r}
 	r = letter.record()
 	for repairs := 0; t.mayReject(sink.topic); repairs++ {

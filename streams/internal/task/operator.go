@@ -16,8 +16,6 @@ type Operator struct {
 	task  *Task
 	node  *graph.Node
 	hooks hooks
-	// Reached is set for the operator of a trial; see Trial.
-	Reached *bool
 }
 
 type hooks struct {
@@ -46,11 +44,8 @@ func (o *Operator) For(node *graph.Node) *Operator {
 	return o.task.operators[i]
 }
 
-// Trial returns an operator with which the task runs a stateless node of another subtopology, only
-// to learn whether a record gets past it. The trial stores that in reached.
-func (o *Operator) Trial(node *graph.Node, reached *bool) *Operator {
-	return &Operator{task: o.task, node: o.Node(node), Reached: reached}
-}
+// Borrow returns an operator with which the task runs a stateless node of another subtopology.
+func (o *Operator) Borrow(node *graph.Node) *Operator { return &Operator{task: o.task, node: node} }
 
 // Node returns the node that stands for a declared one in the task's graph.
 func (o *Operator) Node(declared *graph.Node) *graph.Node {

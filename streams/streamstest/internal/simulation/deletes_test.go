@@ -9,12 +9,22 @@ import (
 	"odradek/streams/streamstest"
 )
 
-// selecting keeps the changes of "c" in a table, and sums "a" and "b" through sifting relay topics.
-func selecting(t *streams.Topology) {
+// selecting keeps the changes of "c" in a table, and sums "a" and "b" through relay topics. Its
+// versions have equal results, but run the given number of filters before those topics.
+func selecting(t *streams.Topology, leading int) {
 	type row struct{ n int64 }
 	rows := func(topic string) *streams.Stream[string, row] {
-		return streams.MapValues(from(t, topic), func(n int64) row { return row{n} }).
-			Filter(func(_ string, r row) bool { return isSelected(r.n) })
+		s := from(t, topic)
+		for i, keep := range []func(string, int64) bool{
+			func(_ string, n int64) bool { return n%3 != 0 },
+			func(_ string, n int64) bool { return n%3 != 2 },
+		} {
+			if i == leading {
+				s = streams.MapValues(s, func(n int64) int64 { return n })
+			}
+			s = s.Filter(keep)
+		}
+		return streams.MapValues(s, func(n int64) row { return row{n} })
 	}
 	add := func(_ string, r row, total int64) int64 { return total + r.n }
 	merged := rows("a").Merge(rows("b")).
@@ -58,8 +68,12 @@ func checkSelected(run *streamstest.Run) error {
 }
 
 func TestSelectedDeletesAndRelays(t *testing.T) {
-	f := newFamily("selecting", selecting, "a", "b", "c")
-	f.Check = checkSelected
-	f.Seeds = 1
-	streamstest.Simulate(t, f.Simulation)
+	leading := func(filters int) part { return func(t *streams.Topology) { selecting(t, filters) } }
+	for _, filters := range [][2]int{{2, 0}, {1, 2}} {
+		f := newFamily("app", leading(filters[0]), "a", "b", "c")
+		f.Upgrade = version(leading(filters[1]))
+		f.Check = checkSelected
+		f.Seeds = 1
+		streamstest.Simulate(t, f.Simulation)
+	}
 }
