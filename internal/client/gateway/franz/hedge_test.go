@@ -73,7 +73,7 @@ func longestCall(t *testing.T, refuses bool, call func(*Gateway) error) (longest
 		start := time.Now()
 		suite.NoError(t, call(g))
 		longest = max(longest, time.Since(start))
-		time.Sleep(adminCacheAge)
+		suite.NoError(t, g.Sleep(adminCacheAge))
 	}
 	return longest
 }
