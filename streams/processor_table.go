@@ -13,7 +13,8 @@ import (
 // Get returns the current row of key, or the zero value and false. The [Processor] must list the
 // table in its Stores, and have the same key type. As for [JoinTable], its input must be
 // co-partitioned with the table, and is processed in time order with the table's updates. A timer
-// sees the updates up to and including the record that made it due.
+// sees the updates up to and including the record that made it due. A [Versioned] table returns its
+// latest version, whatever the current time is.
 //
 // A task has only the rows of its own partition, so key is normally that of the record or timer.
 // For other keys, call [SelectKey] before [Process], or use a [GlobalTable].

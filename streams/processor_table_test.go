@@ -121,6 +121,44 @@ func TestProcessorDoesNotSeeExpiredRows(t *testing.T) {
 	a.pipe("a", "all", 1000, "b=2@1000")
 }
 
+func TestProcessorReadsLatestVersions(t *testing.T) {
+	build := func(t *streams.Topology, s textStream) textStream {
+		rows := rowsOf(t, "rows", streams.Versioned(time.Second))
+		return reading(s, rows, streams.MapTableValues(rows, strings.ToUpper))
+	}
+	a := newTextApp(t, streamstest.DriverConfig{}, build)
+	a.put("rows", "a", "new", 20)
+	a.put("rows", "a", "old", 10)
+	a.put("rows", "b", "-", 20)
+	a.put("rows", "b", "old", 10)
+	a.pipe("a", "get", 15, "a=new@15 a=NEW@15")
+	a.pipe("a", "all", 15, "a=new@15 a=NEW@15")
+}
+
+func TestProcessorScansMaterializedWindows(t *testing.T) {
+	type window = streams.Windowed[string]
+	type context = *streams.Context[window, string, string]
+	build := func(_ *streams.Topology, s textStream) textStream {
+		windows := streams.WindowedBy(s.GroupByKey(), streams.TumblingWindows(time.Second))
+		counts := windows.Count("counts")
+		rows := counts.Materialize("rows")
+		return streams.Process(rows.ToStream(), "p", streams.Processor[window, int64, string, string]{
+			Stores: []streams.AnyStore{counts, rows},
+			OnRecord: func(c context, _ streams.Record[window, int64]) error {
+				for key, scanned := range rows.All(c) {
+					found, _ := counts.Get(c, key)
+					c.Emit(key.Key, fmt.Sprint(scanned, "/", found))
+				}
+				return nil
+			},
+		})
+	}
+	a := newTextApp(t, streamstest.DriverConfig{}, build)
+	a.pipe("a", "v", 0, "a=1/1@0")
+	a.pipe("b", "v", 1, "a=1/1@1 b=1/1@1")
+	a.pipe("a", "v", 2, "a=2/2@2 b=1/1@2")
+}
+
 func TestProcessorReadsJoinedTables(t *testing.T) {
 	build := func(t *streams.Topology, s textStream) textStream {
 		concat := func(l, r string) string { return l + r }
