@@ -49,7 +49,8 @@ func TTL(ttl time.Duration) StoreOption { return StoreOption{ttl: ttl} }
 // first version. It also keeps them when it loses the option, which needs [Topology.DiscardStore]
 // for the history.
 //
-// A versioned table can have no [TTL] and no [Table.Coalesce].
+// A versioned table can have no [TTL] and no [Table.Coalesce]. The result of a join of tables has
+// no versions, so a stream can join that of [JoinTables] only after [Table.Materialize].
 func Versioned(historyRetention time.Duration) StoreOption {
 	return StoreOption{versioned: true, historyRetention: historyRetention}
 }
