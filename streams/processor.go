@@ -88,6 +88,7 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 			scope: openScope(op, p.Stores), keys: flow.NewCoder(op, "timer key", s.codecs.Key),
 			emit: emit, nullKey: flow.NullOf[L](), nullValue: flow.NullOf[W](),
 		}
+		c.restamped = op.Restamped(name)
 		if timers != nil {
 			c.timers = task.NewTimerQueue(op, op.Store(timers), func(t task.Timer) { p.fire(c, t) })
 		}
@@ -108,6 +109,7 @@ func Process[K, V, L, W any](s *Stream[K, V], name string, p Processor[K, V, L, 
 	out := flow.Then(in, "Process", open, access.written...)
 	out.Node.Use(access.read...)
 	out.Node.LooksUp = lookedUp
+	out.Node.Closes = timers != nil || len(p.Punctuators) > 0
 	return derive(s, out, !p.KeepsKey)
 }
 
@@ -156,6 +158,7 @@ type Context[K, L, W any] struct {
 	scope
 	headers   []gateway.Header
 	timers    *task.TimerQueue
+	restamped func() // see task.Operator.Restamped
 	keys      *flow.Coder[K]
 	emit      func(flow.Record[L, W])
 	nullKey   flow.Null[L]
@@ -189,6 +192,9 @@ func (c *Context[K, L, W]) Forward(r Record[L, W]) {
 		out.Time = r.Time.UnixMilli()
 		c.op.CheckTime(out.Time)
 	}
+	if out.Time < c.time {
+		c.restamped()
+	}
 	c.emit(out)
 }
 
@@ -197,6 +203,9 @@ func (c *Context[K, L, W]) Forward(r Record[L, W]) {
 func (c *Context[K, L, W]) SetTimer(t Timer[K]) {
 	queue := c.timerQueue()
 	clock := timerClock(t.WallClock, t.DuringBacklog)
+	if !t.WallClock && t.Time.UnixMilli() < c.time {
+		c.restamped()
+	}
 	key := c.keys.Encode(t.Key)
 	queue.Set(task.Timer{Key: key, Name: t.Name, Clock: clock, Time: t.Time.UnixMilli()})
 }

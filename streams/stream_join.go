@@ -37,7 +37,7 @@ func Join[K, L, R, V any](
 // That result has the record's time. It is emitted at once if the key is null or the window has
 // already ended. Otherwise it waits until the join's input has passed the window and its grace.
 // As in Kafka Streams, these results are emitted in batches, which can double the wait. See also
-// [Topology.AdvanceWhenIdle].
+// [Windows.EmitOnClose] for input that is filtered out, and [Topology.AdvanceWhenIdle].
 func LeftJoin[K, L, R, V any](
 	left *Stream[K, L], right *Stream[K, R], name string, windows JoinWindows,
 	combine func(L, *R) V,
@@ -74,7 +74,9 @@ func joinStreams[K, L, R, V any](
 	}
 	lefts, rights := flow.Copartitioned(
 		flow.KeyedRecords(left.port, left.codecs.Key), flow.KeyedRecords(right.port, right.codecs.Key))
-	return derive(left, flow.Join(lefts, rights, step, join.Open, join.Store), false)
+	out := flow.Join(lefts, rights, step, join.Open, join.Store)
+	out.Node.Closes = outer[window.Left]
+	return derive(left, out, false)
 }
 
 // joinInput returns the stream partitioned by key, and checks that it can be stored.

@@ -31,7 +31,8 @@ func NewTopology(applicationID string) *Topology {
 // stops the advance.
 //
 // Records that arrive afterwards may be late, so choose a wait above the producers' longest delay.
-// By default, only records advance stream time.
+// By default, only records advance stream time. That includes the records that a step filters out;
+// see [Windows.EmitOnClose], for which wait also replaces the default of 5 seconds.
 func (t *Topology) AdvanceWhenIdle(wait time.Duration) {
 	if wait < time.Millisecond {
 		t.builder.Errorf("AdvanceWhenIdle: the wait is %v; pass at least 1ms", wait)

@@ -12,9 +12,9 @@ const windowsPerRecordMax = 100_000
 // Windows defines how [WindowedBy] groups records by event time. Durations are whole milliseconds.
 //
 // A window closes when the highest time that the aggregation has seen in the partition, for any
-// key, passes the window's end plus its grace; see also [Topology.AdvanceWhenIdle]. A closed window
-// ignores records. A record is counted as late if any of its windows has closed; see
-// [WindowedStream.Late].
+// key, passes the window's end plus its grace; see also [Windows.EmitOnClose] and
+// [Topology.AdvanceWhenIdle]. A closed window ignores records. A record is counted as late if any
+// of its windows has closed; see [WindowedStream.Late].
 type Windows struct {
 	kind                            window.Kind
 	size, advance, grace, retention time.Duration
@@ -53,6 +53,17 @@ func (w Windows) Grace(grace time.Duration) Windows {
 // EmitOnClose returns windows that emit one final result when they close, instead of every update.
 // The result keeps the time of the window's records, so a later windowed step needs a grace that
 // covers this delay.
+//
+// Records that an earlier step filters out close these windows too, even across repartition topics,
+// so the grace must cover the disorder of the unfiltered input. The same applies to [LeftJoin],
+// [OuterJoin] and event-time timers. The time that counts is that of the latest record in the input
+// partition that is furthest behind. A partition without lag stops counting after 5 seconds without
+// records, which in the test driver takes AdvanceWallClock. Each repartition topic can add a delay
+// of about a second.
+//
+// Filtered records close nothing for which an earlier step still holds a result, and nothing after
+// a processor that has given a record an earlier time. Records that fail, or that count in
+// [Metrics].Dropped, have no such effect at all.
 func (w Windows) EmitOnClose() Windows {
 	w.emitOnClose = true
 	return w

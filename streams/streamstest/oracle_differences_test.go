@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"odradek/streams"
 )
 
 // differences lists the output of both libraries for each transcript in testdata/differences.
@@ -15,6 +17,9 @@ var differences = []struct{ name, topology, java, want string }{
 	// Java's store also loses a session before its final result is emitted, when it drops a segment.
 	{"expired-final-session", "session-count-grace0-close",
 		"a@60010-60010 1 60010", "a@59990-59990 1 59990, a@60010-60010 1 60010"},
+	// In Java, a record that a filter drops closes no window, and releases no unmatched record.
+	{"filtered-window", "filtered-window", "", "a@0-10 1 1"},
+	{"filtered-join", "join-left-filtered", "", "a A+? 1"},
 	// Java's store hides a session 1 ms before it closes, so a record splits or overwrites it.
 	{"hidden-open-session", "session-count-grace0",
 		"a@10-10 1 10, b@15-15 1 15, a@10-10 1 10", "a@10-10 1 10, b@15-15 1 15, a@10-10 2 10"},
@@ -54,12 +59,19 @@ func TestDifferencesFromJava(t *testing.T) {
 			if got := strings.Join(java, ", "); got != d.java {
 				t.Errorf("Java emits %q, want %q", got, d.java)
 			}
-			records := slices.Concat(replay(t, allCases()[d.topology], steps, schedules[0])...)
+			all := allCases()
+			all["filtered-window"] = filteredWindow
+			records := slices.Concat(replay(t, all[d.topology], steps, schedules[0])...)
 			if got := strings.Join(formatRecords(records), ", "); got != d.want {
 				t.Errorf("Go emits %q, want %q", got, d.want)
 			}
 		})
 	}
+}
+
+func filteredWindow(s sources) *stream {
+	grouped := s.stream("in").Filter(keep).Repartition("g", 0).GroupByKey()
+	return updates(streams.WindowedBy(grouped, windows["tumbling"].EmitOnClose()).Count("t"))
 }
 
 // withJavaLosses applies to Go's output two differences that the recorder does not work
@@ -96,4 +108,10 @@ func deletesStaleResult(topology string, steps run, got []string) bool {
 		}
 	}
 	return present
+}
+
+// closesByNullValue reports whether a step shows the known difference "filtered-window". Sliding
+// windows drop a null value, but by then it has moved the time before the repartition topic.
+func closesByNullValue(topology string, s step, got []string) bool {
+	return topology == "sliding-rekeyed" && s.input.NullValue && len(s.outputs) == 0 && len(got) > 0
 }

@@ -85,6 +85,9 @@ func TestMatchesJava(t *testing.T) {
 func compare(t *testing.T, topology string, between schedule, steps run, outputs [][]record) {
 	for i, s := range steps {
 		got := formatRecords(withJavaLosses(topology, outputs[i]))
+		if closesByNullValue(topology, s, got) {
+			return // the states differ from here on
+		}
 		if !slices.Equal(got, s.outputs) && !deletesStaleResult(topology, steps[:i+1], got) {
 			t.Fatalf("%s: with %s, input %s %s\n  Go: %q\nJava: %q",
 				s.position, between.name, s.topic, formatRecord(s.input), got, s.outputs)

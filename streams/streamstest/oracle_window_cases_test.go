@@ -24,7 +24,7 @@ func (c cases) addWindows() {
 		}
 		w = w.Grace(5 * ms)
 		c[kind+"-rekeyed"] = func(s sources) *stream {
-			grouped := streams.GroupBy(s.stream("in").Filter(keep), "g", keyOf, text, text)
+			grouped := streams.GroupBy(s.stream("in"), "g", keyOf, text, text)
 			return updates(streams.WindowedBy(grouped, w.EmitOnClose()).Reduce("t", concat))
 		}
 		c[kind+"-regrouped"] = func(s sources) *stream {

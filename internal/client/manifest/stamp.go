@@ -18,6 +18,8 @@ import (
 //	inputEntry           the input's  the offset, which a restore may lower; 0 in version 0.4
 //	deploymentEntry      the Log's    deployment: 32 | CRC-32 of the subtopology's hash: 32
 //	watermarkEntry       zero         the lowest order time that the input has yet to process
+//	inputTimeEntry       zero         the event time of the input's latest record
+//	heldEntry + a topic  zero         the lowest time that the task holds back from that topic
 //	factsEntry           zero         the length of the facts, which follow as the rest of the stamp
 const (
 	stampSeparator  = ";changelogs:"
@@ -26,6 +28,8 @@ const (
 	deploymentEntry = "(deployment)"
 	factsEntry      = "(facts)"
 	watermarkEntry  = "(watermark)"
+	inputTimeEntry  = "(input time)"
+	heldEntry       = "(held)"
 	// reorderedFlag is the highest bit of the value of deploymentEntry; see Stamp.Reordered.
 	reorderedFlag = 1 << 63
 )
@@ -121,8 +125,24 @@ func (s Stamp) WithWatermark(time int64) Stamp {
 
 // Watermark returns the input's watermark at the committed offset, or -1. A tool may have moved the
 // offset and kept its metadata.
-func (s Stamp) Watermark(offset int64) int64 {
-	value, _, found := s.entry(watermarkEntry, ID{})
+func (s Stamp) Watermark(offset int64) int64 { return s.timeAt(watermarkEntry, offset) }
+
+// WithInputTime adds the event time of the input's latest record, or -1.
+func (s Stamp) WithInputTime(time int64) Stamp { return s.with(inputTimeEntry, ID{}, uint64(time)) }
+
+// InputTime is like Watermark, for the argument of WithInputTime.
+func (s Stamp) InputTime(offset int64) int64 { return s.timeAt(inputTimeEntry, offset) }
+
+// WithHeld adds the lowest time of the records that the task holds back from a repartition topic.
+func (s Stamp) WithHeld(topic string, time int64) Stamp {
+	return s.with(heldEntry+topic, ID{}, uint64(time))
+}
+
+// Held returns the argument of WithHeld, or -1.
+func (s Stamp) Held(topic string) int64 { return s.timeAt(heldEntry+topic, s.Position()) }
+
+func (s Stamp) timeAt(name string, offset int64) int64 {
+	value, _, found := s.entry(name, ID{})
 	if !found || offset != s.Position() {
 		return -1
 	}

@@ -143,6 +143,9 @@ func (d *Driver) startTask(sub *graph.Subtopology, partition int32) (err error) 
 		start, _ := d.manifest.Start(in.TopicPartition, d.ids[in.Topic])
 		p := d.partition(in.TopicPartition)
 		p.reader, p.next = r, max(p.next, start)
+		if p.committed != nil {
+			in.Time = p.time
+		}
 	}
 	d.tasks = append(d.tasks, r)
 	return nil

@@ -23,6 +23,7 @@ type partition struct {
 	pending   []pendingRecord
 	next      int64 // the first offset that has been neither queued nor skipped
 	committed *gateway.Offset
+	time      int64 // the Input.Time of committed
 }
 
 type pendingRecord struct {
@@ -43,7 +44,7 @@ func (d *Driver) Pipe(to gateway.TopicPartition, r gateway.Record) error {
 	if d.append(to, r); newMatch {
 		return d.Restart()
 	}
-	return d.drain()
+	return cmp.Or(d.drain(), d.advanceClosers())
 }
 
 // Advance moves the wall clock, then fires wall-clock timers and advances idle tasks.
@@ -51,11 +52,18 @@ func (d *Driver) Advance(millis int64) error {
 	for _, r := range d.tasks {
 		r.Idle(d.Now()) // starts the idle period
 	}
-	d.config.Now += millis
+	end := d.config.Now + millis
+	if err := d.awaitQuiet(end); err != nil {
+		return err
+	}
+	d.config.Now = end
 	return d.untilQuiet(func(r *runner) (bool, error) {
 		step, err := r.Tick(d.Now())
 		if step == nil && err == nil {
 			step, err = r.Advance(d.Now())
+		}
+		if step == nil && err == nil {
+			step, err = d.close(r)
 		}
 		return step != nil, cmp.Or(err, d.autoCommit(r))
 	})
@@ -63,7 +71,12 @@ func (d *Driver) Advance(millis int64) error {
 
 // Commit commits all tasks, and also processes and commits the records that they flush.
 func (d *Driver) Commit() error {
-	return d.untilQuiet(func(r *runner) (bool, error) { return r.Dirty(), d.commit(r) })
+	return d.untilQuiet(func(r *runner) (bool, error) {
+		if _, err := d.close(r); err != nil {
+			return false, err
+		}
+		return r.Dirty(), d.commit(r)
+	})
 }
 
 // untilQuiet applies act to each task and processes the output, until no task has acted.
@@ -97,7 +110,7 @@ func (d *Driver) drain() (first error) {
 			heap.Push(&d.ready, p)
 		}
 		step := task.Step{Kind: task.RecordStep, Now: d.Now(), Topic: p.topic, Record: r.Record}
-		first = cmp.Or(first, p.reader.Apply(step), d.autoCommit(p.reader))
+		first = cmp.Or(first, p.reader.Apply(step), d.closeDirect(p.reader), d.autoCommit(p.reader))
 	}
 	return first
 }
@@ -125,7 +138,9 @@ func (d *Driver) commit(r *runner) error {
 		}
 	}
 	for _, offset := range r.Offsets() {
-		d.partition(offset.TopicPartition).committed = &offset
+		p := d.partition(offset.TopicPartition)
+		p.committed = &offset
+		p.time = r.Input(offset.Topic).Time
 	}
 	r.Committed()
 	return nil

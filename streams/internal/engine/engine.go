@@ -196,6 +196,9 @@ func (e *Engine) betweenTransactions() error {
 	}
 	e.promoteWarmups()
 	e.warnUnassigned()
+	if err := e.advanceClosers(); err != nil || e.txn.open() {
+		return e.commitBefore(err)
+	}
 	return e.commitBefore(e.advanceIdle())
 }
 

@@ -29,6 +29,7 @@ const (
 // upstreamCheck compares the end offsets of a subtopology's upstream topics with the group's
 // committed offsets.
 type upstreamCheck struct {
+	closing    closingCheck
 	idle       idleCheck
 	timers     timerCheck
 	watermarks watermarkCheck

@@ -49,6 +49,8 @@ type assigned struct {
 	order  taskOrder      // if active and prepared
 	routed bool           // it chooses output topics per record
 
+	inputTimes map[string]int64 // the committed Input.Time by topic, if active and prepared
+
 	retry    backoff
 	retryAt  time.Time
 	rejected *gateway.Offset // an input position that a broker found out of range
@@ -182,6 +184,7 @@ func (e *Engine) start(t *assigned) (err error) {
 	e.watchStrays(t)
 	e.stampOffsets(t)
 	for _, offset := range t.offsets {
+		t.runner.Input(offset.Topic).Time = t.inputTimes[offset.Topic]
 		e.inputs[offset.TopicPartition] = t
 		e.input.Assign(offset.TopicPartition, offset.Offset)
 	}

@@ -47,6 +47,8 @@ type Node struct {
 	Interleaves bool
 	// Converges is set if the node's final state does not depend on the order among partitions.
 	Converges bool
+	// Closes is set if the node emits records when event time passes; see task.Operator.OnInputTime.
+	Closes bool
 	// LooksUp has, for each table that a step reads as of the time of a stream's record, the node that
 	// emits the table's changes.
 	LooksUp []*Node

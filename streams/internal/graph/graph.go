@@ -22,6 +22,7 @@ type Graph struct {
 	nodes         []*Node
 	starts        []start
 	order         order
+	closing       closing
 	declared      *Builder // has all merge topics
 	byID          []*Node  // see Node
 	keepsLoops    bool     // see Unsplit
@@ -72,6 +73,7 @@ func (b *Builder) assemble() *Graph {
 		g.Subtopologies = append(g.Subtopologies, sub)
 	}
 	g.planOrder()
+	g.planClosing()
 	return g
 }
 

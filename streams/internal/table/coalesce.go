@@ -106,7 +106,16 @@ func newCoalescer[K, V any](op *task.Operator, codecs flow.Codecs[K, V]) *coales
 	op.BeforeStep(c.beginStep)
 	op.OnRollback(c.rollback)
 	op.OnFlush(c.flush)
+	op.Holds(c.earliest)
 	return c
+}
+
+// earliest is the function of Operator.Holds. The wait ends with the next commit.
+func (c *coalescer[K, V]) earliest() int64 {
+	if len(c.held) > 0 {
+		return task.NoTime
+	}
+	return task.Never
 }
 
 // beginStep clears the undo log and periodically removes no-op changes. A growing session window

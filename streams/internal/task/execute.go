@@ -42,6 +42,8 @@ func (t *Task) execute(in *Input) {
 	case InitStep:
 		t.runHooks(t.hooks.init)
 		t.runHooks(t.hooks.record)
+	case ClosingStep:
+		t.executeClosing()
 	case FlushStep:
 		t.runHooks(t.hooks.flush)
 	}

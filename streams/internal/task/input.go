@@ -27,6 +27,9 @@ type Input struct {
 	task   *Task
 	source Source
 	inputOrder
+	// Time is the event time of the latest record that neither failed nor counted as dropped, or
+	// NoTime. Unlike the highest time, it recovers from a wrong one. The caller restores it.
+	Time int64
 
 	records  []gateway.Record // records[:head] have been processed
 	head     int

@@ -16,6 +16,10 @@ type Operator struct {
 	task  *Task
 	node  *graph.Node
 	hooks hooks
+
+	closer  *closer
+	holders []func() int64
+	awaited []*int64 // see awaitStreamTime
 }
 
 type hooks struct {

@@ -343,7 +343,7 @@ func (in *Input) Progress() watermark.Progress {
 func (s *Sink) label(r *gateway.Record) {
 	step := &s.task.step
 	time := step.OrderTime
-	if step.Kind != RecordStep {
+	if step.Kind != RecordStep && step.Kind != ClosingStep {
 		time = min(time, r.Timestamp)
 	}
 	s.labeller.Label(r, time)

@@ -33,10 +33,12 @@ func (o *Operator) Every(
 	if clock == StreamClock {
 		due = o.Durable(name, 0)
 		o.OnStreamTime(fire)
+		o.awaitStreamTime(due)
 		return
 	}
 	due = o.Durable(name, Never)
 	// The minimum also corrects the due time of a former owner whose clock was ahead.
 	o.OnInit(func() { *due = min(*due, after(o.Step().Now)) })
+	o.Holds(o.outputTime)
 	o.OnTick(clock, func() int64 { return *due }, fire)
 }

@@ -12,7 +12,8 @@ type Step struct {
 	Now        int64          // wall-clock time
 	Topic      string         // set for a RecordStep
 	Record     gateway.Record // set for a RecordStep
-	StreamTime int64          // the new stream time of an IdleStep
+	StreamTime int64          // the time to which an IdleStep or a ClosingStep advances
+	Node       int            // the ID of the closer of a ClosingStep
 	Lag        int64          // in a TickStep, the time of WallClock is Now minus Lag
 	Rejected   Rejected
 	Abandoned  []Abandoned
@@ -31,18 +32,19 @@ type Step struct {
 // StepKind is the cause of a step.
 type StepKind uint8
 
-// The kinds of step, run by Process, Tick, Advance, Flush and Init respectively.
+// The kinds of step, run by Process, Tick, Advance, Flush, Init and Close respectively.
 const (
 	RecordStep StepKind = iota
 	TickStep
 	IdleStep
 	FlushStep
 	InitStep
+	ClosingStep
 )
 
-// Process processes the earliest queued record, if Runnable. It returns the completed step, which
-// is valid until the next step. It returns nil if no record was ready, if the step failed, or if
-// the step was rolled back to be repeated later.
+// Process calls Close if a closer is due, and otherwise processes the earliest queued record, if
+// Runnable. It returns the completed step, which is valid until the next step. It returns nil if no
+// record was ready, if the step failed, or if the step was rolled back to be repeated later.
 //
 // After a *Failure the step has been rolled back, and earlier steps can still be committed. Any
 // other error comes from a store, and the transaction must be aborted.
@@ -50,6 +52,9 @@ func (t *Task) Process(now int64) (*Step, error) {
 	t.retry.endWait(now)
 	if t.retry.waiting {
 		return nil, nil
+	}
+	if c, _ := t.dueCloser(); c != nil {
+		return t.Close(now)
 	}
 	t.step.Now = now // for Input.peekTime
 	in, undecodable := t.nextInput()
@@ -168,7 +173,8 @@ func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
 	t.step.Decided = t.step.Decided || !t.synchronous()
 	t.saved, t.isolated = t.saved[:0], 0
 	whole := work{node: -1, what: t.step.Topic, position: t.step.Record.Offset}
-	failed := t.attempt(&whole, t.save(), execute)
+	start := t.save()
+	failed := t.attempt(&whole, start, execute)
 	if t.needsInit && failed != nil && !endsStep(failed) {
 		failed = fatalFailure{t.stepFailure(unskippable{failed})}
 	}
@@ -194,6 +200,9 @@ func (t *Task) runWith(in *Input, execute func()) (*Step, error) {
 		t.counters.Processed++
 	}
 	t.needsInit = false
+	if in != nil && !t.skipped && t.counters.Dropped == start.dropped {
+		in.noteTime()
+	}
 	t.dirty = true
 	t.sendOutput()
 	t.reportFailures()

@@ -67,6 +67,7 @@ type Task struct {
 	idle      idleClock
 	timing    timing
 	order     order
+	closing   closing
 	skipped   bool // the latest step has failed, and the policy has dropped it
 	needsInit bool // see Init
 	retry     retry
@@ -134,6 +135,7 @@ func New(config Config) (*Task, error) {
 	t.restoreMetadata()
 	t.openOrder()
 	t.needsInit = len(t.hooks.init) > 0
+	t.openClosing()
 	return t, nil
 }
 
@@ -147,7 +149,7 @@ func (t *Task) open() {
 			p := gateway.TopicPartition{Topic: topic, Partition: t.config.Partition}
 			if p.Partition < t.config.Partitions[topic] {
 				source := op.node.Open.(OpenSource)(op)
-				in := &Input{TopicPartition: p, source: source, task: t}
+				in := &Input{TopicPartition: p, source: source, task: t, Time: NoTime}
 				in.topic = op.node.Reads
 				t.inputs = append(t.inputs, in)
 				t.byTopic[topic] = in

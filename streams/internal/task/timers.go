@@ -64,7 +64,17 @@ func NewTimerQueue(op *Operator, s *store.Store, callback func(Timer)) *TimerQue
 		deadline := func() int64 { return *q.earliest[clock] }
 		op.OnTick(clock, deadline, func(now int64) { q.tick(clock, now) })
 	}
+	op.awaitStreamTime(q.earliest[StreamClock])
+	op.Holds(q.held)
 	return q
+}
+
+// held returns the lowest time of a timer's output. That of a wall-clock timer has stream time.
+func (q *TimerQueue) held() int64 {
+	if min(*q.earliest[WallClock], *q.earliest[PromptClock]) != Never {
+		return min(*q.earliest[StreamClock], q.op.outputTime())
+	}
+	return *q.earliest[StreamClock]
 }
 
 func (q *TimerQueue) tick(clock TimerClock, now int64) {

@@ -80,7 +80,7 @@ func (j *Join) Process(side Side, key, value []byte, time int64) (late bool, err
 		return false, nil
 	}
 	if observed == j.observed && j.closed(side, j.trigger) {
-		j.emitUnmatched()
+		j.emitUnmatched(nil)
 	}
 	j.match(side, key, record{time, value})
 	j.advanceSide(side, observed)
@@ -105,7 +105,7 @@ func (j *Join) Advance(time int64) error {
 		return err
 	}
 	if j.closed(Left, j.due) || j.spec.Outer[Right] && j.closed(Right, j.due) {
-		j.emitUnmatched()
+		j.emitUnmatched(nil)
 	}
 	j.advanceSide(Left, time)
 	j.advanceSide(Right, time)
@@ -193,8 +193,9 @@ func (j *Join) find(side Side, key []byte, interval Window) []record {
 // It also sets j.trigger: Process scans again once the window of a record with that time has
 // closed. As in Kafka Streams, trigger is the time of the last entry read, and the scan stops one
 // entry after it has seen an open window on both sides. This rule determines the order of the
-// output, so it must match Kafka Streams.
-func (j *Join) emitUnmatched() {
+// output, so it must match Kafka Streams. If stop is set, the scan also ends at the first time for
+// which that returns true.
+func (j *Join) emitUnmatched(stop func(time int64) bool) {
 	from := j.due
 	j.due, j.trigger = never, never
 	var open [2]bool
@@ -203,6 +204,10 @@ func (j *Join) emitUnmatched() {
 		side, key := Side(rest[0]), rest[1:]
 		j.trigger = time
 		if open[Left] && open[Right] {
+			return false
+		}
+		if stop != nil && stop(time) {
+			j.due = min(j.due, time)
 			return false
 		}
 		j.records = j.readList(j.records[:0], listKey, list, Window{time, time})

@@ -55,6 +55,9 @@ func (d *TypedAggregation[K, V, A, W]) Build(
 		a.aggregation = NewAggregation(d.Spec, op.Store(store), a)
 		a.aggregation.limit = op.Observed
 		op.OnIdle(a.advance)
+		if d.Spec.EmitOnClose {
+			a.aggregation.follow(op, d.Spec.Kind, a.aggregation.closes, a.advance)
+		}
 		return a.process
 	}
 	openLookup := func(op *task.Operator) table.Lookup[W, A] {
@@ -66,6 +69,7 @@ func (d *TypedAggregation[K, V, A, W]) Build(
 		}
 	}
 	changes := flow.Then(in, step, open, store)
+	changes.Node.Closes = d.Spec.EmitOnClose
 	late = flow.NewPort[flow.Record[K, V]](changes.Node)
 	results = table.Table[W, A]{
 		Port: changes, Stores: []*graph.Store{store},

@@ -32,6 +32,12 @@ func (d TypedJoin[K, L, R, V]) Open(
 		j.headers = nil
 		report(op, false, j.join.Advance(time))
 	})
+	if d.Spec.Outer[Left] {
+		j.join.follow(op, joined, j.join.closes, func(time int64) {
+			j.headers = nil
+			report(op, false, j.join.closeUntil(time))
+		})
+	}
 	left := func(r flow.Record[K, L]) {
 		j.key, j.nullKey, j.time, j.headers, j.left = r.Key, r.NullKey, r.Time, r.Headers, r.Value
 		j.process(Left, j.lefts.EncodeNullable(r.Value, r.NullValue))

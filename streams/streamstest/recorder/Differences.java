@@ -18,6 +18,13 @@ final class Differences {
         r.pin("expired-final-session", "rocksdb",
             s -> Fn.windows(in(s).windowedBy(sessions).emitStrategy(onClose).count()),
             "in a A 59990", "in a B 60010", "in a C 60030");
+        r.pin("filtered-window", "rocksdb",
+            s -> Fn.windows(s.stream("in").filter(Fn::keep).groupBy((k, v) -> k)
+                .windowedBy(tumbling).emitStrategy(onClose).count()),
+            "in a A 1", "in a C 10");
+        r.pin("filtered-join", "rocksdb",
+            s -> s.stream("l").filter(Fn::keep).leftJoin(s.stream("r"), Fn::pair, join),
+            "l a A 1", "l a C 30");
         r.pin("hidden-open-session", "rocksdb",
             s -> Fn.windows(in(s).windowedBy(sessions).count()),
             "in a A 10", "in b B 15", "in a C 10");

@@ -2,11 +2,13 @@ package simulation
 
 import (
 	"fmt"
+	"time"
 
 	"odradek/internal/client/gateway"
 	"odradek/streams/internal/graph"
 	"odradek/streams/internal/replica"
 	"odradek/streams/internal/store"
+	"odradek/streams/internal/task"
 )
 
 // drainRoundsMax bounds the wait for records that pass from topic to topic. Periodic timers can
@@ -28,6 +30,23 @@ func (r *run) awaitProcessed() *Failure {
 			break
 		}
 		if f := r.await(func() string { return r.backlog(r.committedOffsets(), ends) }); f != nil {
+			return f
+		}
+	}
+	return nil
+}
+
+// awaitClosed waits until the input time has reached the steps that it advances with a delay, so
+// that the output does not depend on when the run ends. With idle advances it does anyway.
+func (r *run) awaitClosed() *Failure {
+	g := r.graph()
+	if g.IdleMillis > 0 {
+		return nil
+	}
+	for range g.Closers() {
+		commits := len(r.bed.Committed())
+		r.bed.World.RunFor(3 * time.Duration(task.QuietMillis(g)) * time.Millisecond)
+		if f := r.awaitProcessed(); f != nil || len(r.bed.Committed()) == commits {
 			return f
 		}
 	}

@@ -177,6 +177,8 @@ func (t *replayTask) describe(step task.Step) string {
 		return text + "wall-clock timers"
 	case task.InitStep:
 		return text + "initialization of processors"
+	case task.ClosingStep:
+		return text + "advance to the time of the input"
 	case task.IdleStep:
 		return text + "idle advance of stream time"
 	}

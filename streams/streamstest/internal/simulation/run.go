@@ -141,6 +141,9 @@ func (r *run) finish() *Failure {
 	if stall == nil {
 		stall = r.awaitProcessed()
 	}
+	if stall == nil {
+		stall = r.awaitClosed()
+	}
 	if stall == nil && r.Idle > 0 {
 		r.bed.World.RunFor(r.Idle)
 		stall = r.awaitProcessed()
