@@ -15,8 +15,8 @@ func (s *Stream[K, V]) GroupByKey() *Grouped[K, V] { return &Grouped[K, V]{s} }
 func GroupBy[K, V, L any](
 	s *Stream[K, V], name string, selectKey func(K, V) L, key Codec[L], value Codec[V],
 ) *Grouped[L, V] {
-	if s.port.Node.Interleaves {
-		s = s.WithCodecs(nil, value) // it suits all merged streams
+	if s.port.Node.Interleaves || suitsAnyValue(value) {
+		s = s.WithCodecs(nil, value) // for a split topic
 	}
 	return SelectKey(s, selectKey).WithCodecs(key, value).
 		repartition("GroupBy", name, true).GroupByKey()

@@ -58,14 +58,6 @@ func (s *Stream[K, V]) WithCodecs(key Codec[K], value Codec[V]) *Stream[K, V] {
 	return &out
 }
 
-// offerCodecs lets the graph pass the stream through a split topic, if its codecs are meant for it.
-func (s *Stream[K, V]) offerCodecs() {
-	known := s.codecs.Key != nil && s.codecs.Value != nil
-	if known && (!s.guessed || isLossless(s.codecs.Value)) {
-		s.port.Node.Encoded = flow.Encoded(s.codecs)
-	}
-}
-
 // Repartition moves each record to its key's partition of the internal topic
 // <application>-<name>-repartition. If partitions is 0, the topic takes the partition count of the
 // topics that it is joined with or, without a join, of its input. Records with a null key pass
@@ -149,5 +141,7 @@ func derive[K, V, L, W any](
 		Key: inheritCodec[L](s.codecs.Key), Value: inheritCodec[W](s.codecs.Value),
 	}
 	guessed := s.guessed || !port.Node.KeepsRecords()
-	return &Stream[L, W]{s.topology, port, codecs, s.rekeyed || rekeys, guessed}
+	out := &Stream[L, W]{s.topology, port, codecs, s.rekeyed || rekeys, guessed}
+	out.offerCodecs()
+	return out
 }

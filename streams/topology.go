@@ -47,10 +47,11 @@ func (t *Topology) AdvanceWhenIdle(wait time.Duration) {
 // The wait arises if records pass through a repartition topic and then meet the input that they
 // stem from. Where it can, the library avoids it in a new application, with an internal topic
 // <name>-direct for that input, or with a copy <store>-for-<name> of a table that is joined both
-// before and after the topic. That input needs codecs, which [Stream.WithCodecs] sets. The library
-// does not move the input of a processor or of a deployed application, but a [Stream.Repartition]
-// of that input has the same effect. The wait is unavoidable if a stream joins the result of a
-// foreign-key join.
+// before and after the topic. If that input lacks suitable codecs, the error says where to call
+// [Stream.WithCodecs]. The library does not move the input of a processor, or of tasks that are
+// deployed with the wait, but a [Stream.Repartition] of that input also avoids it. A table that is
+// already deployed gets a copy only after `odradek streams reset`. The wait is unavoidable if a
+// stream joins the result of a foreign-key join.
 func (t *Topology) PreferOrder() { t.builder.PrefersOrder = true }
 
 // Err returns the errors in the topology, or nil.

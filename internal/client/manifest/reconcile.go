@@ -163,7 +163,7 @@ func (r *reconciler) deploy() {
 	r.Next.Topology = *next
 	r.Exclusive = last.regrouping(next)
 	resources := slices.Concat(last.Subtopologies...)
-	if len(resources) > 0 && next.overlapping(resources) == 0 && !r.sharesMatch() {
+	if len(resources) > 0 && next.Overlapping(resources) == 0 && !r.sharesMatch() {
 		r.Exclusive = "the topologies share no input, so two applications may be using one ID"
 	}
 	for _, s := range last.States {

@@ -93,8 +93,8 @@ func (r *reconciler) hasPassed(topic string) bool {
 func (r *reconciler) reportMissed(s State, topic string) {
 	keep := r.choice("to accept that", Keep, s.Name)
 	if table, ok := r.last.Topology.State(topic); ok {
-		r.conflict(s.String(), fmt.Sprintf("it is new, so its aggregates would lack the rows that %s "+
-			"already has, and subtract them when they change", table), keep)
+		r.conflict(s.String(), fmt.Sprintf("it is new, so it would lack the rows that %s already "+
+			"has, and give wrong results for them", table), keep)
 		return
 	}
 	r.conflict(s.String(), fmt.Sprintf("it is new, so it would lack the rows of topic %q that the "+
@@ -103,15 +103,15 @@ func (r *reconciler) reportMissed(s State, topic string) {
 			"odradek streams reset %s --input %s --execute", r.Application, topic))
 }
 
-// checkNeeds handles an aggregate of a table's rows whose table this deployment discards.
+// checkNeeds handles an aggregate or a copy of a table that this deployment discards.
 func (r *reconciler) checkNeeds(s State) {
 	for _, topic := range s.Needs {
 		table, _ := r.Topology.State(topic)
 		id := r.Topics[topic].ID
 		if r.Next.IsDiscarded(id) && !r.last.IsDiscarded(id) && r.hasData(s) &&
 			!r.declared(Keep, s.Name) {
-			r.lose(s, fmt.Sprintf("it aggregates the rows of %s, which is discarded, so it would never "+
-				"subtract them", table), r.choice("to accept that", Keep, s.Name))
+			r.lose(s, fmt.Sprintf("it is derived from the rows of %s, which is discarded, so it would "+
+				"never remove them", table), r.choice("to accept that", Keep, s.Name))
 		}
 	}
 }

@@ -36,7 +36,7 @@ type State struct {
 	// Left lists the origins of the left side of a join of two streams.
 	Left []string `json:"left,omitempty"`
 	// Needs lists the inputs and changelogs whose every record the state must have seen to be right:
-	// the topic of a table, or the stores of a table that is regrouped.
+	// the topic of a table, or the stores of a table that is regrouped or copied.
 	Needs []string `json:"needs,omitempty"`
 }
 
@@ -123,20 +123,20 @@ func (t *Topology) sameStates(other *Topology) bool {
 // regrouping returns why the tasks of t cannot run alongside those of next, or "".
 func (t *Topology) regrouping(next *Topology) string {
 	for _, resources := range t.Subtopologies {
-		if next.overlapping(resources) > 1 {
+		if next.Overlapping(resources) > 1 {
 			return fmt.Sprintf("the subtopology of %q is split", resources)
 		}
 	}
 	for _, resources := range next.Subtopologies {
-		if t.overlapping(resources) > 1 {
+		if t.Overlapping(resources) > 1 {
 			return fmt.Sprintf("the subtopology of %q merges earlier ones", resources)
 		}
 	}
 	return ""
 }
 
-// overlapping counts the subtopologies that have one of the resources.
-func (t *Topology) overlapping(resources []string) (n int) {
+// Overlapping counts the subtopologies that have one of the resources.
+func (t *Topology) Overlapping(resources []string) (n int) {
 	for _, other := range t.Subtopologies {
 		if overlap(resources, other) {
 			n++

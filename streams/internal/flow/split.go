@@ -19,9 +19,8 @@ func Encoded[K, V any](codecs Codecs[K, V]) *graph.Carrier {
 }
 
 // unchanged returns the carrier that passes on the original bytes of an input, with the event time.
+// Its format is that of Encoded, so that either can continue the topic of the other.
 func unchanged[K, V any](input *graph.Topic, codecs Codecs[K, V]) *graph.Carrier {
-	format := Format(manifest.Records, codecs.Key, nil)
-	format.Value = graph.RelayedValue
 	write := func(op *task.Operator) func(Record[K, V]) {
 		out := op.Sink()
 		return func(r Record[K, V]) {
@@ -32,7 +31,7 @@ func unchanged[K, V any](input *graph.Topic, codecs Codecs[K, V]) *graph.Carrier
 		}
 	}
 	return &graph.Carrier{
-		Format: format,
+		Format: Format(manifest.Records, codecs.Key, codecs.Value),
 		Write:  func(*graph.Topic) any { return write },
 		Read: func(_ *graph.Topic, child *graph.Node, open any) any {
 			return reread(input, codecs, child, open)

@@ -86,7 +86,9 @@ func (g *Graph) describeStore(s *Store) manifest.State {
 		d.Format.Writer = writerClass(writers[0].Kind)
 	}
 	parent := writers[0].Parents[0].skipDeclarations()
-	if parent.Reads != nil && parent.Reads.Repartition && parent.Reads.Relays == nil {
+	if s.original != nil {
+		d.Needs = []string{s.original.Changelog}
+	} else if parent.Reads != nil && parent.Reads.Repartition && parent.Reads.Relays == nil {
 		d.Needs = regrouped(g.writers(parent.Reads))
 	} else if writers[0].Kind == "ToTable" && parent.Reads != nil && g.children(parent) == 1 {
 		d.Needs = g.origins(writers) // as in FromTable, no other step reads the topic

@@ -58,16 +58,25 @@ func (g *Graph) Unsplit() *Graph {
 // CheckLoops rejects loops that are not deployed yet, unless the user has accepted them.
 func (g *Graph) CheckLoops(deployed *manifest.Topology) error {
 	loops := g.loops()
-	isDeployed := func(t *Topic) bool { return wasRunning(deployed, t) }
-	if len(loops) == 0 || g.PrefersOrder || g.keepsLoops || slices.ContainsFunc(loops, isDeployed) {
+	if len(loops) == 0 || g.PrefersOrder || g.keepsLoops || g.wereRunning(deployed, loops...) {
 		return nil
 	}
 	last := loops[len(loops)-1]
 	return fmt.Errorf("to keep time order, tasks would wait for their own output in topic %q (%s), "+
-		"which allows only about 100 records per second; call Topology.PreferOrder to accept that, or "+
-		"give up the order with Stream.ArrivalOrder before %s; the documentation of PreferOrder "+
-		"shows how most topologies can have both",
-		last.Name, last.site, g.waitingSteps(loops))
+		"which allows only about 100 records per second; %s; otherwise call Topology.PreferOrder to "+
+		"accept that speed, or give up the order with Stream.ArrivalOrder before %s",
+		last.Name, last.site, g.remedy(loops), g.waitingSteps(loops))
+}
+
+// remedy says how to remove the loops without giving up the order.
+func (g *Graph) remedy(loops []*Topic) string {
+	for _, loop := range slices.Backward(loops) {
+		if s := newSplitter(g, loop); !s.split() && s.lacksCodecs != nil {
+			return fmt.Sprintf("to avoid the wait, call Stream.WithCodecs on the output of the %s at %s",
+				s.lacksCodecs.Kind, s.lacksCodecs.Site)
+		}
+	}
+	return "the documentation of Topology.PreferOrder shows how most topologies can avoid the wait"
 }
 
 // waitingSteps lists the steps whose need for order reaches one of the topics.
@@ -85,31 +94,45 @@ func (g *Graph) waitingSteps(topics []*Topic) string {
 	return strings.Join(steps, " and ")
 }
 
-// wasRunning reports whether an earlier deployment has used t. Without a manifest, a topic alone
-// may stem from an instance that is still creating the others.
-func wasRunning(deployed *manifest.Topology, t *Topic) bool {
-	_, found := deployed.State(t.Name)
+// wereRunning reports whether an earlier deployment has had the loops. A deployed topic also becomes
+// a loop if a change unites its readers with its writers, as by dropping a split topic.
+func (g *Graph) wereRunning(deployed *manifest.Topology, loops ...*Topic) bool {
+	unites := func(t *Topic) bool { return deployed.Overlapping(g.Reader(t.Name).Resources()) > 1 }
+	// Without a manifest, a topic alone may stem from an instance that is still creating the others.
 	isStore := func(s manifest.State) bool { return !manifest.IsRepartition(s.Topic) }
-	return found && slices.ContainsFunc(deployed.States, isStore)
+	return slices.ContainsFunc(deployed.States, isStore) && hasAny(deployed, loops) &&
+		!slices.ContainsFunc(loops, unites)
+}
+
+func hasAny(deployed *manifest.Topology, topics []*Topic) bool {
+	return slices.ContainsFunc(topics, func(t *Topic) bool {
+		_, found := deployed.State(t.Name)
+		return found
+	})
 }
 
 // splitting returns g with the split topics that remove loops. A deployed loop stays, because
-// splitting a subtopology rules out a rolling restart.
+// splitting a subtopology rules out a rolling restart. A deployed split topic stays even if no
+// step needs the order any longer, because it may have records.
 func (g *Graph) splitting(deployed *manifest.Topology) *Graph {
 	loops := g.loops()
-	for _, loop := range slices.Backward(loops) {
-		s := newSplitter(g, loop)
+	for _, t := range slices.Backward(g.Topics) {
+		if !t.Repartition || t.splits {
+			continue
+		}
+		s := newSplitter(g, t)
 		if !s.split() {
 			continue
 		}
+		continues := hasAny(deployed, s.added)
+		starts := slices.Contains(loops, t) && !g.keepsLoops && !g.wereRunning(deployed, t) &&
+			!s.movesRows(deployed)
+		if !continues && !starts {
+			continue
+		}
 		next := g.variant(s.Builder, s.byID)
-		continues := slices.ContainsFunc(s.added, func(t *Topic) bool {
-			_, found := deployed.State(t.Name)
-			return found
-		})
-		starts := !g.keepsLoops && !wasRunning(deployed, loop) && !s.movesRows(deployed)
-		helps := len(next.loops()) < len(loops) && !slices.ContainsFunc(s.added, next.needsPlacement)
-		if helps && (continues || starts) {
+		helps := continues || len(next.loops()) < len(loops)
+		if helps && !slices.ContainsFunc(s.added, next.needsPlacement) {
 			return next.splitting(deployed)
 		}
 	}

@@ -17,6 +17,8 @@ type (
 	stream = *streams.Stream[string, string]
 	table  = *streams.Table[string, string]
 	row    struct{ Text string }
+	// private has a field that JSON loses.
+	private struct{ text string }
 )
 
 var text = streams.String
@@ -56,10 +58,31 @@ func ownAggregate(t *streams.Topology) {
 	join(in, rekey(in).GroupByKey().Reduce("last", last), "join")
 }
 
-func parsedAggregate(in *streams.Stream[string, row]) {
-	key := func(_ string, r row) string { return r.Text }
-	counts := streams.GroupBy(in, "rows", key, text, streams.JSON[row]()).Count("counts")
-	streams.JoinTable(in, counts, "join", func(row, int64) string { return "" })
+func parseAs[V any](s stream) *streams.Stream[string, V] {
+	return streams.MapValues(s, func(string) (v V) { return v })
+}
+
+func count[V any](in *streams.Stream[string, V]) *streams.Table[string, int64] {
+	key := func(key string, _ V) string { return key }
+	return streams.GroupBy(in, "rows", key, text, streams.JSON[V]()).Count("counts")
+}
+
+func joinCount[V any](in *streams.Stream[string, V]) {
+	streams.JoinTable(in, count(in), "join", func(V, int64) string { return "" })
+}
+
+func fromRows(t *streams.Topology) *streams.Stream[string, row] {
+	return streams.From(t, "events", text, streams.JSON[row]())
+}
+
+func mapped[V any](in *streams.Stream[string, V]) *streams.Stream[string, V] {
+	return streams.MapValues(in, func(v V) V { return v })
+}
+
+func mergeBranches[V any](in *streams.Stream[string, V]) {
+	with, without := in.Branch(func(string, V) bool { return true })
+	with.Repartition("detour", 0).Merge(without).GroupByKey().
+		Reduce("totals", func(_, v V) V { return v })
 }
 
 func build(t *testing.T, define func(*streams.Topology)) *graph.Graph {
@@ -122,15 +145,29 @@ func TestLoops(t *testing.T) {
 			enriched.Merge(rest).GroupByKey().Count("totals")
 		}},
 		{name: "given codec", want: []string{"rows-direct"}, define: func(t *streams.Topology) {
-			parsedAggregate(parse(from(t, "events")).WithCodecs(nil, streams.JSON[row]()))
+			joinCount(parseAs[private](from(t, "events")).WithCodecs(nil, streams.JSON[private]()))
 		}},
+		{name: "given codec before a branch", want: []string{"detour-direct"},
+			define: func(t *streams.Topology) {
+				mergeBranches(parseAs[private](from(t, "events")).WithCodecs(nil, streams.JSON[private]()))
+			}},
+		{name: "inherited JSON", want: []string{"detour-direct"},
+			define: func(t *streams.Topology) { mergeBranches(mapped(fromRows(t))) }},
+		{name: "JSON of GroupBy", want: []string{"rows-direct"}, define: func(t *streams.Topology) {
+			joinCount(parseAs[struct {
+				At   time.Time
+				Rows map[string][]*row
+			}](from(t, "events")))
+		}},
+		{name: "JSON changes types", refusal: "WithCodecs on the output of the MapValues at loop_test.go",
+			define: func(t *streams.Topology) { joinCount(parseAs[map[string]any](from(t, "events"))) }},
 		{name: "no codec", refusal: "before the JoinTable at loop_test.go",
-			define: func(t *streams.Topology) { parsedAggregate(parse(from(t, "events"))) }},
+			define: func(t *streams.Topology) { joinCount(parseAs[private](from(t, "events"))) }},
 		{name: "no codec, in arrival order", define: func(t *streams.Topology) {
-			parsedAggregate(parse(from(t, "events").ArrivalOrder()))
+			joinCount(parseAs[private](from(t, "events").ArrivalOrder()))
 		}},
 		{name: "no codec, accepted", define: func(t *streams.Topology) {
-			parsedAggregate(parse(from(t, "events")))
+			joinCount(parseAs[private](from(t, "events")))
 			t.PreferOrder()
 		}},
 		{name: "custom partitioner", refusal: "app-last-repartition",
@@ -171,6 +208,48 @@ func TestDeploymentKeepsItsPlan(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestEditKeepsSplitTopics(t *testing.T) {
+	for name, versions := range map[string][2]func(*streams.Topology){
+		"map": {
+			func(t *streams.Topology) { joinCount(fromRows(t)) },
+			func(t *streams.Topology) { joinCount(mapped(fromRows(t))) },
+		},
+		"arrival order": {payments, func(t *streams.Topology) {
+			accounts := from(t, "accounts").ToTable("accounts")
+			join(rekey(join(from(t, "payments").ArrivalOrder(), accounts, "payer")), accounts, "payee")
+		}},
+	} {
+		deployed := build(t, versions[0]).Describe()
+		next := build(t, versions[1]).Continuing(&deployed)
+		if diff := cmp.Diff(deployed, next.Describe()); diff != "" {
+			t.Errorf("%s: the deployment has changed (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
+func TestEditCreatesLoopOfDeployedTopic(t *testing.T) {
+	deployed := build(t, func(t *streams.Topology) { count(fromRows(t)) }).Describe()
+	g := build(t, func(t *streams.Topology) { joinCount(fromRows(t)) }).Continuing(&deployed)
+	if loops := g.Loops(); loops != nil {
+		t.Errorf("the added join has the loops %v", loops)
+	}
+
+	deployed = g.Describe()
+	g = build(t, func(t *streams.Topology) { joinCount(parseAs[private](from(t, "events"))) })
+	if g.Continuing(&deployed).CheckLoops(&deployed) == nil {
+		t.Error("an edit that drops the split topic is accepted")
+	}
+}
+
+// Deployments and resets then keep the copy from diverging.
+func TestCopyNeedsItsOriginal(t *testing.T) {
+	described := build(t, payments).Describe()
+	s, _ := described.State("app-accounts-for-payee-changelog")
+	if !slices.Equal(s.Needs, []string{"app-accounts-changelog"}) {
+		t.Errorf("the copy needs %v", s.Needs)
 	}
 }
 

@@ -57,7 +57,9 @@ func (b *Builder) SetMerging(store string, keyCodec any) {
 // HasVariants reports whether the result of Continuing can depend on the deployed topology.
 func (g *Graph) HasVariants() bool {
 	splits := func(t *Topic) bool { return t.splits }
-	return len(g.declared.merging) > 0 || slices.ContainsFunc(g.Topics, splits) || len(g.loops()) > 0
+	hidesLoops := func(n *Node) bool { return n.Kind == ArrivalKind }
+	return len(g.declared.merging) > 0 || slices.ContainsFunc(g.Topics, splits) ||
+		slices.ContainsFunc(g.nodes, hidesLoops) || len(g.loops()) > 0
 }
 
 // inputsOfStore returns the topics that feed the step that writes the named store.

@@ -1,6 +1,7 @@
 package graph
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -74,6 +75,8 @@ type splitter struct {
 	added  []*Topic
 	edges  int              // the number of added topics that carry an edge
 	copies map[*Store]*Node // the writer of each store's copy
+
+	lacksCodecs *Node // the stream whose missing codecs made split fail
 }
 
 func newSplitter(g *Graph, loop *Topic) *splitter {
@@ -156,23 +159,23 @@ func (s *splitter) split() bool {
 	})
 }
 
-// splitEdge puts a split topic on an edge, or on an earlier one if only stateless steps lie between
-// them. It prefers an edge whose records are still those of a topic, which need no codec.
+// splitEdge puts a split topic on an edge. If that lacks codecs, it takes the nearest earlier edge
+// that has them, provided that only stateless steps lie between the two.
 func (s *splitter) splitEdge(parent, child *Node) bool {
 	assumed := func(o Origin) bool { return o.Assumed }
 	if slices.ContainsFunc(parent.Origins(), assumed) {
 		return false
 	}
-	path := []*Node{child, parent}
-	for n := parent; s.isLink(n); n = n.Parents[0] {
-		path = append(path, n.Parents[0])
-	}
-	for _, carrierOf := range []func(parent, child *Node) *Carrier{unchanged, encoded} {
-		for i := 1; i < len(path); i++ {
-			if carrier := carrierOf(path[i], path[i-1]); carrier != nil {
-				return s.carry(path[i], path[i-1], carrier)
-			}
+	for from, to := parent, child; ; from, to = from.Parents[0], from {
+		if carrier := carrierOf(from, to); carrier != nil {
+			return s.carry(from, to, carrier)
 		}
+		if !s.isLink(from) {
+			break
+		}
+	}
+	if child.Interleaves || child.LooksUp != nil || child.isKind("Join", "LeftJoin", "OuterJoin") {
+		s.lacksCodecs = parent // it is a stream, not a table
 	}
 	return false
 }
@@ -183,18 +186,16 @@ func (s *splitter) isLink(n *Node) bool {
 	return len(n.Parents) == 1 && len(children) == 1 && len(n.Stores) == 0
 }
 
-func unchanged(parent, _ *Node) *Carrier {
-	for parent.KeepsRecords() && len(parent.Parents) == 1 {
-		parent = parent.Parents[0]
+// carrierOf returns the carrier for an edge, or nil. It prefers the original bytes of a topic.
+func carrierOf(parent, child *Node) *Carrier {
+	origin := parent
+	for origin.KeepsRecords() && len(origin.Parents) == 1 {
+		origin = origin.Parents[0]
 	}
-	return parent.Unchanged
-}
-
-func encoded(parent, child *Node) *Carrier {
-	if parent.Encoded == nil && child.Interleaves {
-		return child.Encoded
+	if child.Interleaves {
+		return cmp.Or(origin.Unchanged, parent.Encoded, child.Encoded)
 	}
-	return parent.Encoded
+	return cmp.Or(origin.Unchanged, parent.Encoded)
 }
 
 func (s *splitter) carry(parent, child *Node, carrier *Carrier) bool {

@@ -144,7 +144,7 @@ func (a *streamsApp) planPartial(scope appResetScope) (steps []appResetStep, err
 		}
 		for _, s := range stores {
 			if slices.Contains(s.Needs, stores[i].Topic) && !slices.Contains(scope.Stores, s.Name) {
-				return nil, fmt.Errorf("%s aggregates the rows of %s, and would never subtract them; "+
+				return nil, fmt.Errorf("%s is derived from the rows of %s, and would never remove them; "+
 					"add --store %s", s, stores[i], s.Name)
 			}
 		}
