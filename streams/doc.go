@@ -28,9 +28,9 @@
 //
 // # Null
 //
-// Callbacks receive the zero value for a null key or value, and a nil pointer, interface or []byte
-// that they return is null. A null key or value stays null unless the step replaces it. Use
-// [Nullable] to tell null from the zero value.
+// Callbacks receive the zero value for a null key, and a nil pointer, interface or []byte that they
+// return is null. A null value is a delete; see [Stream]. Use [Nullable] to tell null from the zero
+// value.
 //
 // # Time
 //
@@ -52,19 +52,8 @@
 // without windows or a [TTL], aggregations after [GroupTableBy], and joins of tables. Their
 // intermediate updates can differ in a backlog.
 //
-// In some topologies a task waits for its own output, which takes a commit each time. That allows
-// only tens to hundreds of waits per second, so the application warns at startup. It happens if a
-// stream meets its own repartitioned branch in or before a stateful step, if two subtopologies wait
-// for each other, and in these joins:
-//
-//   - A stream joins one table both before and after a repartition. Each table update between
-//     stream records costs a wait. Join a repartitioned copy of the table each time instead.
-//   - A stream joins a table that is repartitioned from the same topic. Each timestamp of the topic
-//     costs a wait. Repartition the stream too.
-//   - A stream joins the result of a foreign-key join. Each timestamp of the left table costs a
-//     wait. Join the stream with the two tables in turn instead.
-//
-// Config.ArrivalOrder turns all waiting off.
+// [Stream.ArrivalOrder] turns the waiting off for the steps after it, and Config.ArrivalOrder for
+// all steps. In a few topologies a task would wait for its own output; see [Topology.PreferOrder].
 //
 // # Rebalances
 //
@@ -89,13 +78,12 @@
 // # Differences from Kafka Streams
 //
 // Exactly-once processing is the default, and local state survives a crash. Stores need names and
-// are in memory by default, and [Table.Coalesce] replaces the update cache. Timers are durable and
-// belong to a key, where those of Kafka Streams are periodic and in memory. Updates of sessions
-// keep their headers. Internal topics have their own formats, so a Go application cannot join or
-// take over a Java one.
+// are in memory by default, and [Table.Coalesce] replaces the update cache. Timers and punctuators
+// are durable. Updates of sessions keep their headers. Internal topics have their own formats, so a
+// Go application cannot join or take over a Java one.
 //
 // Kafka Streams has no time order across repartition topics and no TTL, and does not close windows
-// on idle input. This package has no versioned stores, cogroups or queries of standbys.
+// on idle input. This package has no cogroups or queries of standbys.
 //
 // # Changes
 //
