@@ -26,7 +26,8 @@ func (e *exposition) write(m Metrics) {
 	e.counter("produced_records", "Records written, except to changelogs.", m.Produced)
 	e.counter("skipped_records", "Failures skipped.", m.Skipped)
 	e.counter("dead_lettered_records", "Failures written to the dead-letter topic.", m.DeadLettered)
-	e.counter("late_records", "Records dropped because their window had closed.", m.Late)
+	e.counter("late_records",
+		"Records whose window had closed, or that predate a table's history.", m.Late)
 	e.counter("dropped_records", "Records dropped because of a null key or value.", m.Dropped)
 	e.counter("expired_records", "Store writes that had already outlived their TTL.", m.Expired)
 	e.counter("ahead_records", "Records too far in the future to advance stream time.", m.Ahead)
