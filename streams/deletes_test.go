@@ -1,6 +1,7 @@
 package streams_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -52,6 +53,11 @@ func changeSteps() map[string]textStep {
 		},
 		"SelectKey": func(_ *streams.Topology, s textStream) textStream {
 			return streams.SelectKey(s, func(k, _ string) string { return k })
+		},
+		"pointer": func(_ *streams.Topology, s textStream) textStream {
+			pointers := streams.MapValues(s, func(v string) *string { return &v }).
+				Peek(func(_ string, v *string) { _ = *v })
+			return streams.MapValues(pointers, func(v *string) string { return present(*v) })
 		},
 		"slice and map": func(_ *streams.Topology, s textStream) textStream {
 			lists := streams.MapValues(s, strings.Fields)
@@ -186,4 +192,14 @@ func TestCallbacksDecideOnDeletesThatTheyCanSee(t *testing.T) {
 	a.in = streamstest.Input(a.Driver, "nullable", streams.String, streams.String)
 	a.pipe("k", "-", 1, "k=true@1")
 	a.pipe("kept", "-", 2, "")
+}
+
+func TestTableOfMappedPointersEmitsNilForADelete(t *testing.T) {
+	expectDelete(t, func(_ *streams.Topology, s textStream) textStream {
+		rows := streams.MapValues(s, func(v string) *string { return &v }).
+			WithCodecs(nil, streams.Nullable(streams.String)).ToTable("t")
+		return streams.MapValues(rows.ToStream(), func(v *string) string {
+			return *cmp.Or(v, new("deleted"))
+		})
+	}, "k=deleted@2")
 }

@@ -11,7 +11,7 @@ import (
 // Record is a decoded Kafka record.
 //
 // A null key or value appears as the zero value, with NullKey or NullValue set. A nil pointer,
-// interface or []byte is null even without the flag.
+// interface or []byte is null even without the flag. A null pointer need not be nil; see [Stream].
 type Record[K, V any] struct {
 	Key                K
 	Value              V

@@ -13,11 +13,11 @@ import (
 // Filter keeps the records for which keep returns true. For null values, see [Stream].
 func (s *Stream[K, V]) Filter(keep func(K, V) bool) *Stream[K, V] {
 	s.topology.requireFunc("Filter", keep != nil)
-	hidden := flow.HidesNull[V]()
+	nullInput := flow.NullOf[V]()
 	open := func(op *task.Operator, emit func(flow.Record[K, V])) func(flow.Record[K, V]) {
 		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			switch deleted := r.NullValue && hidden; {
+			switch deleted := flow.HidesNull(r, nullInput); {
 			case deleted && deletes.FeedsOnlyTables, keep(r.Key, r.Value):
 				emit(r)
 			case deleted:
@@ -47,12 +47,12 @@ func (s *Stream[K, V]) Branch(match func(K, V) bool) (matched, rest *Stream[K, V
 	s.topology.requireFunc("Branch", match != nil)
 	node := s.topology.builder.AddNode("Branch", s.port.Node)
 	yes, no := flow.NewPort[flow.Record[K, V]](node), flow.NewPort[flow.Record[K, V]](node)
-	hidden := flow.HidesNull[V]()
+	nullInput := flow.NullOf[V]()
 	s.port.Connect(node, func(op *task.Operator) func(flow.Record[K, V]) {
 		emitMatched, emitRest := yes.Open(op), no.Open(op)
 		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			if r.NullValue && hidden {
+			if flow.HidesNull(r, nullInput) {
 				if deletes.FeedsOnlyTables {
 					emitMatched(r)
 					emitRest(r)
@@ -122,10 +122,10 @@ func (s *Stream[K, V]) Merge(others ...*Stream[K, V]) *Stream[K, V] {
 // delete unless V can be nil; see [Stream].
 func MapValues[K, V, W any](s *Stream[K, V], f func(V) W) *Stream[K, W] {
 	s.topology.requireFunc("MapValues", f != nil)
-	null, hidden := flow.NullOf[W](), flow.HidesNull[V]()
+	null, nullInput := flow.NullOf[W](), flow.NullOf[V]()
 	open := func(_ *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			if r.NullValue && hidden {
+			if flow.HidesNull(r, nullInput) {
 				emit(flow.Delete[W](r))
 				return
 			}
@@ -155,10 +155,10 @@ func TryMapValuesContext[K, V, W any](
 func tryMapValues[K, V, W any](
 	s *Stream[K, V], kind string, f func(context.Context, V) (W, error),
 ) *Stream[K, W] {
-	null, hidden := flow.NullOf[W](), flow.HidesNull[V]()
+	null, nullInput := flow.NullOf[W](), flow.NullOf[V]()
 	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		return func(r flow.Record[K, V]) {
-			if r.NullValue && hidden {
+			if flow.HidesNull(r, nullInput) {
 				emit(flow.Delete[W](r))
 				return
 			}
@@ -176,11 +176,11 @@ func tryMapValues[K, V, W any](
 // null values, see [Stream].
 func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 	s.topology.requireFunc("FlatMapValues", f != nil)
-	null, hidden := flow.NullOf[W](), flow.HidesNull[V]()
+	null, nullInput := flow.NullOf[W](), flow.NullOf[V]()
 	open := func(op *task.Operator, emit func(flow.Record[K, W])) func(flow.Record[K, V]) {
 		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			if r.NullValue && hidden {
+			if flow.HidesNull(r, nullInput) {
 				if deletes.FeedsRows { // a windowed aggregation would count it as a value
 					emit(flow.Delete[W](r))
 				}
@@ -198,12 +198,12 @@ func FlatMapValues[K, V, W any](s *Stream[K, V], f func(V) []W) *Stream[K, W] {
 // [Stream].
 func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
 	s.topology.requireFunc("SelectKey", f != nil)
-	null, hidden := flow.NullOf[L](), flow.HidesNull[V]()
+	null, nullInput := flow.NullOf[L](), flow.NullOf[V]()
 	open := func(op *task.Operator, emit func(flow.Record[L, V])) func(flow.Record[K, V]) {
 		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
 			key := f(r.Key, r.Value)
-			if r.NullValue && hidden && deletes.LosesKey(r.Key, key) {
+			if flow.HidesNull(r, nullInput) && deletes.LosesKey(r.Key, key) {
 				return
 			}
 			emit(flow.WithKey(r, key, null.Is(key)))
@@ -216,12 +216,12 @@ func SelectKey[K, V, L any](s *Stream[K, V], f func(K, V) L) *Stream[L, V] {
 // delete unless V can be nil; see [Stream].
 func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
 	s.topology.requireFunc("Map", f != nil)
-	nullKey, nullValue, hidden := flow.NullOf[L](), flow.NullOf[W](), flow.HidesNull[V]()
+	nullKey, nullValue, nullInput := flow.NullOf[L](), flow.NullOf[W](), flow.NullOf[V]()
 	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
 		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
 			key, value := f(r.Key, r.Value)
-			if !r.NullValue || !hidden {
+			if !flow.HidesNull(r, nullInput) {
 				emit(flow.Record[L, W]{
 					Key: key, Value: value, Time: r.Time, Headers: r.Headers,
 					NullKey: nullKey.Is(key), NullValue: nullValue.Is(value),
@@ -238,11 +238,11 @@ func Map[K, V, L, W any](s *Stream[K, V], f func(K, V) (L, W)) *Stream[L, W] {
 // stream. For null values, see [Stream].
 func FlatMap[K, V, L, W any](s *Stream[K, V], f func(K, V) []KeyValue[L, W]) *Stream[L, W] {
 	s.topology.requireFunc("FlatMap", f != nil)
-	nullKey, nullValue, hidden := flow.NullOf[L](), flow.NullOf[W](), flow.HidesNull[V]()
+	nullKey, nullValue, nullInput := flow.NullOf[L](), flow.NullOf[W](), flow.NullOf[V]()
 	open := func(op *task.Operator, emit func(flow.Record[L, W])) func(flow.Record[K, V]) {
 		deletes := flow.NewDeletes(op)
 		return func(r flow.Record[K, V]) {
-			pairs, deleted := f(r.Key, r.Value), r.NullValue && hidden
+			pairs, deleted := f(r.Key, r.Value), flow.HidesNull(r, nullInput)
 			if deleted && len(pairs) == 0 {
 				deletes.Discard()
 			}

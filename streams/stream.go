@@ -22,12 +22,17 @@ import (
 //     FlatMapValues drops it if it could reach no topic, table or processor.
 //   - [Map], [FlatMap] and [SelectKey] call their function with the zero value and use only the
 //     keys, which must therefore follow from the old key. If a key turns into the zero value, the
-//     delete is dropped with a warning. To key rows by a field, use [GroupTableBy].
+//     delete is dropped with a warning. Any other key that depends on the value, such as
+//     region/id, leaves the row in place, and causes a warning only if two deletes share it. To key
+//     rows by a field, use [GroupTableBy].
 //   - [Stream.Filter] and [Stream.Branch] pass it on, to both branches, if their results go only
 //     into tables, without a merge or a new key. Otherwise the result may be a stream of events, so
 //     they call their function with the zero value. They log a warning if that keeps a delete from
 //     a topic, a table or a processor. [Table.Filter] keeps all deletes, and also deletes a row
 //     that stops matching.
+//
+// These rules continue to apply if such a step returns pointers: up to the next topic or table,
+// callbacks receive a pointer to the zero value for the delete, and not nil.
 //
 // Whatever V is, a join with a table passes a delete on if its results go only into tables, and
 // otherwise drops it with the same warning.

@@ -22,7 +22,11 @@ func FromStream[K, V any](in *flow.Port[flow.Record[K, V]], to Storage[K, V]) Ta
 				w.op.CountDropped()
 				return
 			}
-			w.replace(r.Key, Row[V]{r.Value, !r.NullValue, r.Time}, r.Headers)
+			row := Row[V]{Time: r.Time}
+			if !r.NullValue {
+				row.Value, row.Present = r.Value, true
+			}
+			w.replace(r.Key, row, r.Headers)
 		}
 	})
 }
