@@ -18,9 +18,10 @@ type lateOutput[K, V any] struct {
 // reached the aggregation. The stream has no state, so it can be added to a deployed application.
 //
 // A record is late if any of its windows has closed. It appears once, and [Metrics].Late still
-// counts it. With hopping and sliding windows, it has also updated those of its windows that were
-// open, whereas Flink's side output has only the records that missed all windows. With sessions, it
-// is late unless it joins or starts an open session. Records that are dropped as null are not late.
+// counts it, but it causes no warning. With hopping and sliding windows, it has also updated those
+// of its windows that were open, whereas Flink's side output has only the records that missed all
+// windows. With sessions, it is late unless it joins or starts an open session. Records that are
+// dropped as null are not late.
 //
 // Count does not keep the values of merged topics, unless they have a basic codec such as [String].
 // For their late records, count with [AggregateWindows] and [Int64], which continues the store.

@@ -20,7 +20,7 @@ func (e *Engine) logFailure(f *task.Failure) {
 // added to the totals. The warnings include stream time, because a stream time in the future makes
 // all records late.
 func (e *Engine) logLate(t *assigned) {
-	if t.runner.Counters().Late > t.counted.Late {
+	if t.runner.DropsLate() && t.runner.Counters().Late > t.counted.Late {
 		e.logger.warnLimited("dropped late records; raise the window's Grace or the versioned "+
 			"table's history retention, or if stream time is in the future, fix the input's "+
 			"timestamps and reprocess",

@@ -60,6 +60,9 @@ func (p *Port[T]) Connect(node *graph.Node, open func(*task.Operator) func(T)) {
 	})
 }
 
+// IsConnected reports whether the port has a consumer.
+func (p *Port[T]) IsConnected() bool { return len(p.consumers) > 0 }
+
 // intercept returns a port that stands for p, but wraps each of its consumers. It adds no node, and
 // wrap receives the consumer's operator.
 //

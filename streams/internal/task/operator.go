@@ -175,7 +175,13 @@ func (o *Operator) Partition() int32 { return o.task.config.Partition }
 func (o *Operator) WritesDeadLetters() bool { return o.task.output.deadLetters != nil }
 
 // CountLate counts a record whose window had closed, or that predates a table's history.
-func (o *Operator) CountLate() { o.task.counters.Late++ }
+func (o *Operator) CountLate() {
+	o.task.counters.Late++
+	o.task.dropsLate = true
+}
+
+// CountLateEmitted is CountLate for a record that is passed on, and so needs no warning.
+func (o *Operator) CountLateEmitted() { o.task.counters.Late++ }
 
 // CountDropped counts a record that was dropped because of a null key or value.
 func (o *Operator) CountDropped() { o.task.counters.Dropped++ }

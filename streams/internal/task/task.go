@@ -78,6 +78,7 @@ type Task struct {
 	variables  []variable
 	dirty      bool
 	counters   Counters
+	dropsLate  bool // see DropsLate
 
 	step     Step // the current or latest step
 	output   output
@@ -181,6 +182,9 @@ func (t *Task) StreamTime() int64 { return t.streamTime }
 
 // Counters returns the task's counters.
 func (t *Task) Counters() Counters { return t.counters }
+
+// DropsLate reports whether the task has had a late record that no step received.
+func (t *Task) DropsLate() bool { return t.dropsLate }
 
 // Dirty reports whether there is anything to commit.
 func (t *Task) Dirty() bool { return t.dirty }

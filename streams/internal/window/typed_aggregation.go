@@ -51,7 +51,9 @@ func (d *TypedAggregation[K, V, A, W]) Build(
 	open := func(op *task.Operator, emit func(table.Change[W, A])) func(flow.Record[K, V]) {
 		a := d.newAccumulator(op)
 		a.emit, a.oldRows = emit, needs&table.OldRows != 0
-		a.emitLate = late.Open(op)
+		if late.IsConnected() {
+			a.emitLate = late.Open(op)
+		}
 		a.aggregation = NewAggregation(d.Spec, op.Store(store), a)
 		a.aggregation.limit = op.Observed
 		op.OnIdle(a.advance)
@@ -85,7 +87,7 @@ type accumulator[K, V, A, W any] struct {
 	op          *task.Operator
 	aggregation *Aggregation
 	emit        func(table.Change[W, A])
-	emitLate    func(flow.Record[K, V])
+	emitLate    func(flow.Record[K, V]) // nil if late records are dropped
 	oldRows     bool
 	keys        *flow.Coder[K]
 	values      *flow.Coder[A]
@@ -109,8 +111,10 @@ func (a *accumulator[K, V, A, W]) process(r flow.Record[K, V]) {
 	}
 	a.record = r
 	late, err := a.aggregation.Process(a.keys.Encode(r.Key), r.Time)
-	report(a.op, late, err)
-	if late {
+	emits := late && a.emitLate != nil
+	report(a.op, late && !emits, err)
+	if emits {
+		a.op.CountLateEmitted()
 		a.emitLate(r)
 	}
 }

@@ -1,0 +1,36 @@
+package engine_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/internal/testing/suite"
+	"odradek/streams"
+)
+
+func TestOnlyDroppedLateRecordsCauseAWarning(t *testing.T) {
+	run := func(kept bool) func(*fixture) {
+		return func(f *fixture) {
+			for _, age := range []time.Duration{0, time.Hour} {
+				r := &kgo.Record{Topic: "lines", Key: []byte("k"), Timestamp: time.Now().Add(-age)}
+				suite.NoError(f, f.client.ProduceSync(f.Context(), r).FirstErr())
+			}
+			t := streams.NewTopology("app")
+			w := streams.WindowedBy(from(t, "lines").GroupByKey(), streams.TumblingWindows(time.Minute))
+			w.Count("n")
+			if kept {
+				w.Late("n").To("out", streams.String, streams.String)
+			}
+			in := f.start(t, streams.Config{})
+			f.await("the late record", func() bool { return in.Metrics().Late == 1 })
+			in.stop()
+			if warned := strings.Contains(in.log.String(), "dropped late records"); warned == kept {
+				f.Errorf("the log has the warning: %v", warned)
+			}
+		}
+	}
+	scenarios(t, map[string]func(*fixture){"dropped": run(false), "kept": run(true)})
+}
