@@ -12,9 +12,9 @@ import (
 // relay returns the graph.Relay of a source. It decodes each record, so that a bad one fails at its
 // position in the input, and passes on the original bytes with the event time.
 //
-// A filter need not be pure, so each must decide only once. A record therefore says how many filters
-// it has passed, and the reader skips that many. A count in each record stays right while the
-// writer and the reader run different versions of the topology.
+// A filter need not be pure, so each must decide only once. A record therefore says how many
+// filters it has passed, and the reader skips that many. A count in each record stays right while
+// the writer and the reader run different versions of the topology.
 func relay[K, V any](
 	reader *graph.Node, own Codec[K], newSource func(*task.Operator) *source[K, V],
 ) graph.Relay {

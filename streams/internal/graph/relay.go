@@ -14,8 +14,8 @@ import (
 // with.
 const relaySuffix = "-by-key"
 
-// The value codecs in the format of a relay topic. Version 0.5 creates topics with RelayedValue, and
-// its readers would repeat a filter, so only the writer of a topic with filteredValue runs any.
+// The value codecs in the format of a relay topic. Version 0.5 creates topics with RelayedValue.
+// Its readers would repeat a filter, so only the writer of a topic with filteredValue runs any.
 const RelayedValue, filteredValue = "unchanged", "filtered"
 
 // Relay returns the Open of a source that passes the records of an input to sink, and their format.
