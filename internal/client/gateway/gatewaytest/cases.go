@@ -45,6 +45,7 @@ func Cases() []Case {
 		newCase("static-member", staticMember),
 		newCase("failed-join", failedJoin),
 		newCase("background-join", backgroundJoin),
+		newCase("hung-member", hungMember),
 	}
 }
 

@@ -113,6 +113,21 @@ func staticMember(s *script) {
 	equal("status of the replacement", restarted.Status(), gateway.Stable)
 }
 
+// hungMember checks that heartbeats stop if the owner does not call Status, and that the member can
+// join again.
+func hungMember(s *script) {
+	config := s.memberConfig("")
+	config.RebalanceTimeout = 10 * config.HeartbeatInterval
+	member := must(s.NewMember(config))
+	s.cleanups = append(s.cleanups, member.Leave)
+	s.join(member, "a")
+	s.until("the member is lost", func() bool {
+		check(s.Sleep(2 * config.RebalanceTimeout))
+		return member.Status() == gateway.Lost
+	})
+	equal("assignment after the hang", string(s.join(member, "b").Data), "b of 1")
+}
+
 func failedJoin(s *script) {
 	shortSession, failingLeader := s.memberConfig(""), s.memberConfig("")
 	shortSession.SessionTimeout = time.Millisecond
