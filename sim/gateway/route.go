@@ -147,11 +147,11 @@ func callLeaders[R kmsg.Response](t *transport, parts []part, merge func(R) int1
 	r := &t.gateway.router
 	leaders := make([]env.Address, len(parts))
 	for i, p := range parts {
-		l, err := r.leader(t, p.TopicPartition)
+		to, err := r.reportedLeader(t, p.TopicPartition)
 		if err != nil {
 			return r.check(p.TopicPartition, err)
 		}
-		leaders[i] = l.address
+		leaders[i] = to
 	}
 	task.Each(t.task, "request", len(parts), partitionsInFlightMax, func(own *task.Task, i int) {
 		p := parts[i]

@@ -40,6 +40,7 @@ type router struct {
 	// there are tasks.
 	idle         map[env.Address][]*client.Conn
 	leaders      map[gateway.TopicPartition]leader
+	reported     map[gateway.TopicPartition]report
 	missingSince map[gateway.TopicPartition]kafka.Instant
 	coordinators map[coordinatorKey]env.Address
 }
@@ -51,6 +52,12 @@ type leader struct {
 	epoch   int32
 }
 
+// report is the leader that the latest metadata names, which may be a deposed one.
+type report struct {
+	address env.Address // empty if the partition has no leader
+	expiry  kafka.Instant
+}
+
 // coordinatorKey holds the key type and the key of a FindCoordinator request.
 type coordinatorKey struct {
 	kind int8
@@ -60,6 +67,7 @@ type coordinatorKey struct {
 func newRouter(bootstrap []env.Address, o client.Options) router {
 	return router{options: o, bootstrap: bootstrap, idle: map[env.Address][]*client.Conn{},
 		leaders:      map[gateway.TopicPartition]leader{},
+		reported:     map[gateway.TopicPartition]report{},
 		missingSince: map[gateway.TopicPartition]kafka.Instant{},
 		coordinators: map[coordinatorKey]env.Address{}}
 }
@@ -150,6 +158,7 @@ func (r *router) metadata(t *transport, q *kmsg.MetadataRequest) (*kmsg.Metadata
 		for _, part := range topic.Partitions {
 			p := gateway.TopicPartition{Topic: *topic.Topic, Partition: part.Partition}
 			delete(r.missingSince, p)
+			r.reported[p] = report{addresses[part.Leader], t.task.Now().Plus(calls.MetadataInterval)}
 			if old := r.leaders[p]; old.topicID != topic.TopicID || old.epoch <= part.LeaderEpoch {
 				r.leaders[p] = leader{addresses[part.Leader], topic.TopicID, part.LeaderEpoch}
 			}
@@ -180,6 +189,27 @@ func (r *router) leader(t *transport, p gateway.TopicPartition) (leader, error) 
 	return leader{}, kerr.UnknownTopicOrPartition
 }
 
+// reportedLeader returns the leader of p for an admin request. Like kgo, it trusts any broker's
+// metadata, whatever the leader epoch, for calls.MetadataInterval.
+func (r *router) reportedLeader(t *transport, p gateway.TopicPartition) (env.Address, error) {
+	if r.reported[p].expiry <= t.task.Now() {
+		delete(r.reported, p)
+		q := calls.MetadataRequest([]string{p.Topic})
+		q.Version = versionOf(q)
+		if _, err := r.metadata(t, q); err != nil {
+			return "", err
+		}
+	}
+	switch latest, known := r.reported[p]; {
+	case !known:
+		return "", kerr.UnknownTopicOrPartition
+	case latest.address == "":
+		return "", kerr.LeaderNotAvailable
+	default:
+		return latest.address, nil
+	}
+}
+
 // check invalidates the cached leader of p if err is not nil, and returns err annotated with p.
 func (r *router) check(p gateway.TopicPartition, err error) error {
 	if err == nil {
@@ -193,6 +223,7 @@ func (r *router) invalidate(p gateway.TopicPartition) {
 	l := r.leaders[p]
 	l.address = ""
 	r.leaders[p] = l
+	delete(r.reported, p)
 }
 
 func describe(m *kmsg.MetadataResponse, name string) gateway.Topic {
