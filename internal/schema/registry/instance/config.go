@@ -64,6 +64,10 @@ func (o Offsets) Max(other Offsets) Offsets {
 	return Offsets{max(o[0], other[0]), max(o[1], other[1])}
 }
 
+func (o Offsets) min(other Offsets) Offsets {
+	return Offsets{min(o[0], other[0]), min(o[1], other[1])}
+}
+
 func (o Offsets) covers(other Offsets) bool { return o.Max(other) == o }
 
 func (c Config) topics() []string { return []string{c.Topic, c.Topic + IDsSuffix} }

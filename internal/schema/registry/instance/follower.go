@@ -95,10 +95,18 @@ func (f *Follower) Current() (*Snapshot, error) {
 // CatchUp reads up to the offsets that the leaders list, which a deposed leader can understate. It
 // also waits for the wanted offsets, but only briefly, so the caller must check them.
 func (f *Follower) CatchUp(wanted Offsets) (*Snapshot, error) {
+	// Only progress up to the first ends of a load extends the deadline. Otherwise the writes to one
+	// topic would keep the call waiting for as long as the other cannot be read.
+	var firstEnds Offsets
+	load := -1
 	for deadline := f.gateway.Now().Add(f.config.Timeout); ; {
 		ends, err := f.probe()
 		if err != nil {
 			return nil, err
+		}
+		if load != f.loads {
+			load = f.loads
+			firstEnds = ends
 		}
 		before, begin := f.position(), f.gateway.Now()
 		for f.reader != nil && f.gateway.Now().Sub(begin) < f.config.probeInterval() {
@@ -111,7 +119,8 @@ func (f *Follower) CatchUp(wanted Offsets) (*Snapshot, error) {
 				return nil, err
 			}
 		}
-		if now := f.gateway.Now(); f.reader != nil && f.position() != before {
+		progressed := f.position().min(firstEnds) != before.min(firstEnds)
+		if now := f.gateway.Now(); f.reader != nil && progressed {
 			deadline = now.Add(f.config.Timeout)
 		} else if now.After(deadline) {
 			return nil, fmt.Errorf("read topics %q: timed out at offsets %d of %d; check that their "+
