@@ -52,6 +52,9 @@ func (t *Topology) AdvanceWhenIdle(wait time.Duration) {
 // deployed with the wait, but a [Stream.Repartition] of that input also avoids it. A table that is
 // already deployed gets a copy only after `odradek streams reset`. The wait is unavoidable if a
 // stream joins the result of a foreign-key join.
+//
+// To the [ErrorPolicy], the added topics are repartition topics: dead letters name them, and a
+// failure after one does not undo the steps before it. The test driver does not add them.
 func (t *Topology) PreferOrder() { t.builder.PrefersOrder = true }
 
 // Err returns the errors in the topology, or nil.
