@@ -222,6 +222,57 @@ func TestJoinWaitsForTheSideThatIsBehind(t *testing.T) {
 	}
 }
 
+func TestTimerWaitsForTheTableThatIsBehind(t *testing.T) {
+	for name, path := range logPaths() {
+		lookUpLater := func(t *streams.Topology, s logStream) logStream {
+			rows := path(t, logTopic(t, "other")).ToTable("rows")
+			return streams.Process(s, "timer", streams.Processor[string, string, string, string]{
+				Stores: []streams.AnyStore{rows},
+				OnRecord: func(c logContext, r streams.Record[string, string]) error {
+					c.SetTimer(streams.Timer[string]{Key: r.Key, Time: r.Time.Add(time.Minute)})
+					return nil
+				},
+				OnTimer: func(c logContext, timer streams.Timer[string]) error {
+					row, _ := rows.Get(c, timer.Key)
+					c.Emit(timer.Key, row)
+					return nil
+				},
+			})
+		}
+		t.Run(name, func(t *testing.T) {
+			a := newAlerts(t, streamstest.DriverConfig{}, onlyFailures, viaTopic("failures"), lookUpLater)
+			a.pipe("other", "k", "open", 590)
+			a.pipe("log", "k", "E", 600)
+			a.pipe("log", "k", "info", 900)
+			a.pipe("other", "k", "solved", 610)
+			a.expect()
+			a.AdvanceWallClock(time.Minute)
+			a.expect("solved")
+		})
+	}
+}
+
+func TestIdleAdvanceMovesTheTimeOfAWallClockPunctuator(t *testing.T) {
+	heartbeat := func(t *streams.Topology, s logStream) logStream {
+		t.AdvanceWhenIdle(10 * time.Second)
+		emit := func(c logContext, _ time.Time) error {
+			c.Emit("k", fmt.Sprint(c.StreamTime().Unix() > 600))
+			return nil
+		}
+		return streams.Process(s, "heartbeat", streams.Processor[string, string, string, string]{
+			OnRecord: func(logContext, streams.Record[string, string]) error { return nil },
+			Punctuators: []streams.Punctuator[string, string, string]{
+				{Interval: time.Minute, WallClock: true, Punctuate: emit},
+			},
+		})
+	}
+	a := newAlerts(t, streamstest.DriverConfig{Start: time.Unix(600, 0)}, heartbeat)
+	a.pipe("log", "k", "E", 600)
+	a.AdvanceWallClock(30 * time.Second)
+	a.AdvanceWallClock(30 * time.Second)
+	a.expect("true")
+}
+
 func TestResultsThatAreHeldBackAreNotLate(t *testing.T) {
 	holders := map[string]logStep{
 		"window":    finalResults("first", streams.TumblingWindows(time.Second).Grace(time.Minute)),

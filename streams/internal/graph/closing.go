@@ -3,7 +3,8 @@ package graph
 import "slices"
 
 // Origins describes the paths on which records reach a node. It omits the tables that steps only
-// look up, whose times say nothing about those records.
+// look up, whose times say nothing about those records. The origins of a processor are all inputs
+// of its task: its timers move the task's stream time, and can read what any input has written.
 type Origins struct {
 	Steps        []*Node  // the earlier steps in the node's task
 	Inputs       []*Topic // the user's topics that those steps read
@@ -71,13 +72,22 @@ func (g *Graph) visitOrigins(n *Node, visit func(earlier *Node, sameTask bool)) 
 		if t := s.node.Reads; t != nil && t.Repartition {
 			parents = g.writers(t)
 			s.sameTask = false
+		} else if i == 0 && n.Kind == "Process" {
+			parents = slices.Concat(parents, g.sourcesBeside(n))
 		}
 		for _, parent := range parents {
 			next := step{parent, s.sameTask}
-			if !slices.Contains(s.node.LooksUp, parent) && !slices.Contains(steps, next) {
+			if !slices.Contains(steps, next) {
 				steps = append(steps, next)
 				visit(parent, s.sameTask)
 			}
 		}
 	}
+}
+
+// sourcesBeside returns the sources of n's subtopology.
+func (g *Graph) sourcesBeside(n *Node) []*Node {
+	hasNode := func(sub *Subtopology) bool { return slices.Contains(sub.Nodes, n) }
+	sub := g.Subtopologies[slices.IndexFunc(g.Subtopologies, hasNode)]
+	return filter(sub.Nodes, func(source *Node) bool { return source.Reads != nil })
 }

@@ -54,8 +54,9 @@ func (t *Task) Advance(now int64) (*Step, error) {
 	return step, err
 }
 
+// usesStreamTime includes wall-clock timers, whose output has stream time.
 func (t *Task) usesStreamTime() bool {
 	stores := t.config.Graph.Subtopologies[t.config.Subtopology].Stores
-	return len(t.hooks.advance) > 0 ||
+	return len(t.hooks.advance) > 0 || len(t.hooks.tick) > 0 ||
 		slices.ContainsFunc(stores, func(s *graph.Store) bool { return s.TTLMillis > 0 })
 }
