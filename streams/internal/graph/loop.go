@@ -94,8 +94,8 @@ func (g *Graph) waitingSteps(topics []*Topic) string {
 	return strings.Join(steps, " and ")
 }
 
-// wereRunning reports whether an earlier deployment has had the loops. A deployed topic also becomes
-// a loop if a change unites its readers with its writers, as by dropping a split topic.
+// wereRunning reports whether an earlier deployment has had the loops. A deployed topic also
+// becomes a loop if a change unites its readers with its writers, as by dropping a split topic.
 func (g *Graph) wereRunning(deployed *manifest.Topology, loops ...*Topic) bool {
 	unites := func(t *Topic) bool { return deployed.Overlapping(g.Reader(t.Name).Resources()) > 1 }
 	// Without a manifest, a topic alone may stem from an instance that is still creating the others.
