@@ -75,12 +75,9 @@ func addTableStorage[K, V any](
 	if storage.Store.TTLMillis > 0 {
 		t.builder.Errorf("store %q: a versioned table cannot have a TTL; remove one option", name)
 	}
-	if versioning.historyRetention < 0 {
-		t.builder.Errorf("store %q: the history retention is %v; pass 0 or more",
-			name, versioning.historyRetention)
-	}
 	format := flow.Format(manifest.History, codecs.Key, codecs.Value)
-	format.Retention = versioning.historyRetention.Milliseconds()
+	format.Retention = t.windowMillis(
+		"Versioned", "the history retention", versioning.historyRetention, 0)
 	history := graph.Store{Name: name + graph.HistorySuffix, Format: format}
 	storage.Store.History = t.builder.AddStore(history)
 	return storage

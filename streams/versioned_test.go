@@ -256,6 +256,7 @@ func TestUnsupportedVersioningIsRejected(t *testing.T) {
 		want  string
 	}{
 		{func(t *streams.Topology) { pricesOf(t, versionedFor(-1)) }, "history retention is -1ms"},
+		{func(t *streams.Topology) { pricesOf(t, streams.Versioned(600)) }, "600ns; pass whole"},
 		{func(t *streams.Topology) { pricesOf(t, option, streams.TTL(time.Hour)) }, "have a TTL"},
 		{counted("in", "n", option), `store "n": this step does not support Versioned`},
 		{func(t *streams.Topology) { streams.NewStore(t, "s", text, text, option) }, "not support"},
