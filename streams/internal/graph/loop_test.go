@@ -18,7 +18,7 @@ type (
 	table  = *streams.Table[string, string]
 	row    struct{ Text string }
 	// private has a field that JSON loses.
-	private struct{ text string }
+	private struct{ _ string }
 )
 
 var text = streams.String
