@@ -26,6 +26,7 @@ func TestTimeOrder(t *testing.T) {
 		"arrival order":  arrivalOrder,
 		"skewed clocks":  skewedClocks,
 		"uneven writers": unevenWriters,
+		"equal times":    equalTimes,
 		"step opts out":  stepInArrivalOrder,
 		"new loop":       newLoop,
 		"adopted loop":   adoptedLoop,
@@ -40,15 +41,28 @@ func movedTableJoin(f *fixture, load func(string) (string, error)) *streams.Topo
 	lines := from(t, "lines")
 	rows := streams.TryMapValues(from(t, "rows"), load).WithCodecs(streams.String, streams.String).
 		Repartition("moved", 0).ToTable("rows")
+	joinLines(lines, rows)
+	return t
+}
+
+func joinLines(lines *streams.Stream[string, string], rows *streams.Table[string, string]) {
 	streams.LeftJoinTable(lines, rows, "join", func(line string, row *string) string {
 		return fmt.Sprint(row != nil && *row == line)
 	}).To("out", streams.String, streams.String)
 	rows.ToStream().To("updates", streams.String, streams.String)
-	return t
 }
 
 func joinBacklog(f *fixture, config streams.Config) {
 	joinRows(f, movedTableJoin(f, func(row string) (string, error) { return row, nil }), config, nil)
+}
+
+// A row precedes a line of the same time even without a repartition topic.
+func equalTimes(f *fixture) {
+	f.succeed(f.admin.CreateTopic(f.Context(), 2, 1, nil, "rows"))
+	t := streams.NewTopology("app")
+	lines := from(t, "lines")
+	joinLines(lines, from(t, "rows").ToTable("rows"))
+	joinRows(f, t, streams.Config{}, nil)
 }
 
 // The time of a record that fails must not delay the rows after it.

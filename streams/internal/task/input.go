@@ -203,15 +203,21 @@ func (t *Task) drained() bool {
 	return true
 }
 
-// earliestInput returns the input whose head record has the lowest event time.
+// earliestInput returns the input whose head record has the lowest event time, and among those the
+// one with the lowest rank.
 func (t *Task) earliestInput() (earliest *Input) {
 	for _, in := range t.busyInputs() {
 		if in.Buffered() == 0 {
 			continue
 		}
-		if earliest == nil || in.peekTime() < earliest.peekTime() {
+		if earliest == nil || in.precedes(earliest) {
 			earliest = in
 		}
 	}
 	return earliest
+}
+
+func (in *Input) precedes(other *Input) bool {
+	time, otherTime := in.peekTime(), other.peekTime()
+	return time < otherTime || (time == otherTime && in.rank < other.rank)
 }
