@@ -35,18 +35,26 @@ func (r *run) replayCommits() (history []string) {
 		m.apply(r, record)
 	}
 	history = append(history, m.String())
+	misnamed := false // current is the ID of the previous topic
 	for _, c := range r.bed.Committed() {
 		d, ok := c.Note.(*decision)
 		if !ok {
 			continue // maintenance
-		} else if d.topic != current {
-			m, current = newModel(), d.topic
+		}
+		records := c.Records[gateway.TopicPartition{Topic: topic}]
+		// Loading an empty topic needs no fetch, so a stale broker can give it its predecessor's ID.
+		// The offset of the first record shows that it is a new one.
+		restarts := records[0].Offset == 0 && history[len(history)-1] != ""
+		if restarts || (d.topic != current && !misnamed) {
+			m = newModel()
 			history = append(history, m.String())
 		}
+		misnamed = restarts && d.topic == current
+		current = d.topic
 		if want := history[len(history)-1]; d.content != want {
 			r.fail(ruleChecked, "%s decided on\n%sinstead of\n%s", c.Process.Name, d.content, want)
 		}
-		r.replayCommit(m, d, c.Records[gateway.TopicPartition{Topic: topic}])
+		r.replayCommit(m, d, records)
 		d.position = len(history)
 		history = append(history, m.String())
 	}
