@@ -88,7 +88,8 @@ func startWatched(t *testing.T, cluster *nodetest.Cluster, config streams.Config
 }
 
 func (w *watchedApp) produce() {
-	suite.NoError(w.t, w.client.ProduceSync(w.t.Context(), &kgo.Record{Topic: "in"}).FirstErr())
+	r := &kgo.Record{Topic: "in", Value: []byte("value")}
+	suite.NoError(w.t, w.client.ProduceSync(w.t.Context(), r).FirstErr())
 }
 
 func get(handler http.Handler) (int, string) {
