@@ -63,8 +63,9 @@ func (w Windows) Grace(grace time.Duration) Windows {
 //
 // Filtered records close nothing for which an earlier step still holds a result, and nothing after
 // a processor that has given a record an earlier time. Records that fail, or that count in
-// [Metrics].Dropped, have no such effect at all. An earlier wall-clock timer or punctuator counts
-// as a result with its task's stream time, so a quiet partition then needs AdvanceWhenIdle.
+// [Metrics].Dropped, have no such effect unless they have passed a repartition topic. An earlier
+// wall-clock timer or punctuator counts as a result with its task's stream time, so a quiet
+// partition then needs AdvanceWhenIdle.
 func (w Windows) EmitOnClose() Windows {
 	w.emitOnClose = true
 	return w
