@@ -79,7 +79,12 @@ jobs:
       - if: matrix.target == 'gate'
         run: .ci/run
       - if: env.TIER == 'release-check'
-        run: apt-get -q update && apt-get -q install -y --no-install-recommends default-jdk-headless maven
+        uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: "25"
+      - if: env.TIER == 'release-check'
+        run: apt-get -q update && apt-get -q install -y --no-install-recommends maven
       - if: matrix.target != 'gate'
         run: .ci/servers && make "$TIER" ONLY="$TARGET"
         env:

@@ -47,7 +47,7 @@ func (b *bench) compileJava(ctx context.Context) error {
 	}
 	javac := exec.CommandContext(ctx, "javac", "-proc:none", "-cp", b.ClassPath, source)
 	if output, err := javac.CombinedOutput(); err != nil {
-		return fmt.Errorf("compile Queries.java, which needs JDK 17 and the jars of Kafka 4 "+
+		return fmt.Errorf("compile Queries.java, which needs JDK 25 and the jars of Kafka 4 "+
 			"on the class path: %w\n%.1000s", err, output)
 	}
 	b.javaCommand = b.JavaCommand("-Djava.io.tmpdir="+b.Dir, "-cp", b.Dir+":"+b.ClassPath, "Queries")

@@ -37,7 +37,7 @@ jobs:
         working-directory: .odradek
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       - run: pip install -r "$TESTS/requirements.txt"
       - run: pytest "$TESTS/test_faults.py"
       - name: Publish the JUnit reports and the timelines

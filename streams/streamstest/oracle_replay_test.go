@@ -28,7 +28,7 @@ import (
 // has a narrow exemption.
 //
 // To add a topology, give it the same name in recorder/*Cases.java and oracle_*_cases_test.go.
-// Then, in this directory and with Maven and JDK 17 or later:
+// Then, in this directory and with Maven and JDK 25 or later:
 //
 //	recorder/record.sh testdata -Donly=NAME
 //

@@ -1,6 +1,6 @@
 module shell
 
-go 1.26.0
+go 1.27.0
 
 require github.com/u-root/gobusybox/src v0.3.0
 

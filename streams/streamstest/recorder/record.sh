@@ -1,5 +1,5 @@
 #!/bin/sh
-# Records transcripts with Kafka Streams. Requires JDK 17 or later and Maven.
+# Records transcripts with Kafka Streams. Requires JDK 25 or later and Maven.
 #
 #   record.sh DIRECTORY [-Druns=4] [-Donly=REGEXP] [-Dstores=rocksdb|memory]
 set -eu

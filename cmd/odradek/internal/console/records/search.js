@@ -41,7 +41,7 @@ async function run(found) {
   const deadline = performance.now() + millisMax;
   const bytesEnd = state.bytes + bytesMax;
   try {
-    for (let matches = found; state.next; ) {
+    for (let matches = found; state.next;) {
       if (matches >= matchesMax) return stop("Search paused");
       if (state.bytes >= bytesEnd) return stop("Search paused at its size limit");
       if (performance.now() >= deadline) return stop("Search paused at its time limit");
