@@ -58,6 +58,8 @@ type Task struct {
 	waitingOn  *Signal
 	prevWait   *Task
 	nextWait   *Task
+	// granted is set from when a Semaphore hands the task a permit until the task runs.
+	granted bool
 
 	prevLive *Task
 	nextLive *Task
