@@ -45,7 +45,7 @@ func (l *Log) Checkpoint(t *task.Task) error {
 
 func (l *Log) checkpoint(t *task.Task) error {
 	home := l.home
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
 	if l.move.departed || l.home != home {
 		// the log has moved to another log directory; the old journal has a Delete entry for it
@@ -275,7 +275,7 @@ func (l *Log) Close(t *task.Task) error {
 // finish syncs the files and appends the log's final State. It returns the sequence to wait for, or
 // 0 if there is none.
 func (l *Log) finish(t *task.Task) (journal.Sequence, error) {
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
 	if l.closed {
 		return 0, nil

@@ -10,7 +10,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/segment"
-	"odradek/core/log/internal/tasklock"
 	"odradek/core/task"
 )
 
@@ -48,7 +47,7 @@ type integrity struct {
 	digestsDropped bool
 	// rebuilding is held while a transaction index is rebuilt. rebuildsSoon is set while the task of
 	// rebuildSoon exists.
-	rebuilding   tasklock.Lock
+	rebuilding   task.Lock
 	rebuildsSoon bool
 	// scanned counts the bytes that were read to check or rebuild files, for the scrub's rate limit.
 	scanned int64
@@ -113,7 +112,7 @@ func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 }
 
 func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
 	s := segment.Of(c.stored())
 	if l.move.frozen || !slices.Contains(l.Corruptions(), c) {

@@ -237,7 +237,7 @@ func (h *Home) RemovingBytes() int64 { return h.removingBytes }
 // journalDeletion takes the log offline and appends its Delete entry. It returns sequence 0 if the
 // log was already closed.
 func (l *Log) journalDeletion(t *task.Task) (journal.Sequence, error) {
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
 	if l.closed {
 		return 0, nil

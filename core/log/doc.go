@@ -71,7 +71,6 @@
 //	textfile     Kafka's checkpoints, partition.metadata and the clean shutdown marker
 //	filename     the names of files and directories
 //	fileio       whole-file I/O, reads that must not block, and retries
-//	tasklock     mutual exclusion among tasks
 //
 // Read log.go first, then append.go, read.go, checkpoint.go and recover.go. See
 // docs/internals/storage.md.

@@ -70,7 +70,7 @@ func (l *Log) CheckDigests(t *task.Task) error {
 }
 
 // BlockCheckpoints makes all later checkpoints wait forever.
-func (l *Log) BlockCheckpoints(t *task.Task) { l.maintenance.Acquire(t) }
+func (l *Log) BlockCheckpoints(t *task.Task) { l.maintenance.Acquire(t, otherMaintenance) }
 
 // SetChunkBytes sets the size of the write buffer's chunks for the next call of LimitBuffer.
 func (h *Home) SetChunkBytes(bytes int) { h.limits.chunkBytes = bytes }

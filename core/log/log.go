@@ -15,9 +15,11 @@ import (
 	"odradek/core/log/internal/logstate"
 	"odradek/core/log/internal/producer"
 	"odradek/core/log/internal/segment"
-	"odradek/core/log/internal/tasklock"
 	"odradek/core/task"
 )
+
+// otherMaintenance is what a task waits for in Log.maintenance.
+const otherMaintenance = "the log's maintenance lock"
 
 // Home holds the resources that a shard's logs in one log directory share.
 type Home struct {
@@ -46,10 +48,8 @@ type Home struct {
 	// flushQueue has the logs that flushAtTurnEnd was called for in this turn. spareQueue is the
 	// previous list, kept for reuse.
 	flushQueue, spareQueue []*Log
-	// searching is set while a timestamp lookup searches a compressed batch. searchDone is notified
-	// when that search ends.
-	searching  bool
-	searchDone task.Signal
+	// searching is held while a timestamp lookup searches a compressed batch.
+	searching task.Lock
 	// awaitsSpace is set while a task waits to retry the buffered writes on a full disk.
 	awaitsSpace bool
 	limits      limits
@@ -184,7 +184,7 @@ type Log struct {
 	bypass         bypass
 	// maintenance serializes the operations that block while they change the log: checkpoints,
 	// truncation, repair and closing. Appends and reads do not block, and do not need it.
-	maintenance tasklock.Lock
+	maintenance task.Lock
 	// truncating forbids appends while a truncation is made durable.
 	truncating bool
 	// deferredStart is the highest offset that DeleteRecords was given during the truncation.

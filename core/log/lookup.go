@@ -154,14 +154,8 @@ func (l *Log) searchBatch(
 		return found, err
 	}
 	h := l.home
-	for h.searching {
-		if err := h.searchDone.Wait(t, kafka.Never, "another timestamp lookup"); err != nil {
-			return notFound(), err
-		}
-	}
-	h.searching = true
+	h.searching.Acquire(t, "another timestamp lookup")
+	defer h.searching.Release()
 	h.Beside(t, search)
-	h.searching = false
-	h.searchDone.Notify()
 	return found, err
 }

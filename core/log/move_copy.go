@@ -72,7 +72,7 @@ func (m *Move) Copy(t *task.Task, stepBytes int, pace func(bytes int64) error) e
 	if err := m.copySegments(t, pace); err != nil {
 		return err
 	}
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
 	return m.syncSource(t)
 }

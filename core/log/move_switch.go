@@ -22,7 +22,7 @@ import (
 // log may reappear at the next startup, so the caller must first record which copy is current.
 func (m *Move) Switch(t *task.Task) error {
 	l := m.log
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	if err := m.check(); err != nil {
 		l.maintenance.Release()
 		return err
@@ -161,7 +161,7 @@ func (m *Move) commit(t *task.Task, a *arrival) error {
 		target.Journal.Fail(err)
 	}
 	// wait for a running checkpoint, so that its State cannot follow the Delete entry
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	l.maintenance.Release()
 	if err := target.Journal.Failed(); err != nil {
 		return err

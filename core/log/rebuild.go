@@ -114,7 +114,7 @@ const quietRetryInterval = time.Millisecond
 // them. After an error the lock is not held.
 func (l *Log) acquireQuiet(t *task.Task, at *cursor) error {
 	for s := at.segment; ; t.Sleep(quietRetryInterval) {
-		l.maintenance.Acquire(t)
+		l.maintenance.Acquire(t, otherMaintenance)
 		if !l.isValid(at) || l.compaction.forbidden > 0 {
 			l.maintenance.Release()
 			return ErrInterrupted

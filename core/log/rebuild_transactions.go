@@ -41,7 +41,7 @@ func (l *Log) verifyTransactionIndex(t *task.Task, s *segment.Segment) error {
 // transactions that the segment's markers abort. It scans the segment and, if the producer snapshot
 // at the segment's start is unusable, the earlier segments too. Concurrent calls share the work.
 func (l *Log) rebuildTransactionIndex(t *task.Task, s *segment.Segment) error {
-	l.integrity.rebuilding.Acquire(t)
+	l.integrity.rebuilding.Acquire(t, "another rebuild of the transaction indexes")
 	defer l.integrity.rebuilding.Release()
 	x, at := &s.Aborted, l.cursorAt(s)
 	if x.IsVerified() {

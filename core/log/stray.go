@@ -40,7 +40,7 @@ func (l *Log) SetAside(t *task.Task) (dir string, err error) {
 
 // renameAndDelete takes the log offline, renames its directory and appends its deletion.
 func (l *Log) renameAndDelete(t *task.Task) (dir string, _ journal.Sequence, err error) {
-	l.maintenance.Acquire(t)
+	l.maintenance.Acquire(t, otherMaintenance)
 	defer l.maintenance.Release()
 	err = l.home.Journal.Failed()
 	if err == nil && l.failed == nil {

@@ -89,7 +89,7 @@ func (l *Log) acquireForSwap(t *task.Task) error {
 		if err := l.home.Journal.AwaitReadyForSwap(t, l.stateSize); err != nil {
 			return err
 		}
-		l.maintenance.Acquire(t)
+		l.maintenance.Acquire(t, otherMaintenance)
 		if !errors.Is(l.home.Journal.ReadyForSwap(l.stateSize), journal.ErrCongested) {
 			return nil
 		}

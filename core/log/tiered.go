@@ -217,7 +217,7 @@ func (l *Log) ProducerSnapshotAt(t *task.Task, end kafka.Offset) ([]byte, error)
 }
 
 func (l *Log) producersAt(t *task.Task, end kafka.Offset) (*producer.Table, error) {
-	l.maintenance.Acquire(t) // no snapshot is then between memory and its file
+	l.maintenance.Acquire(t, otherMaintenance) // no snapshot is then between memory and its file
 	defer l.maintenance.Release()
 	if l.Failed() != nil || end <= l.LocalStartOffset() || end > l.logEndOffset {
 		return nil, ErrInterrupted

@@ -76,7 +76,11 @@ func (l *Log) endTruncation() {
 
 // acquireToTruncate takes the maintenance lock once no response is sending records from offset on.
 func (l *Log) acquireToTruncate(t *task.Task, offset kafka.Offset) {
-	for l.maintenance.Acquire(t); l.isBeingSent(t, offset); l.maintenance.Acquire(t) {
+	for {
+		l.maintenance.Acquire(t, otherMaintenance)
+		if !l.isBeingSent(t, offset) {
+			return
+		}
 		l.maintenance.Release() // checkpoints must continue during the wait
 		t.Sleep(sentRetryInterval)
 	}

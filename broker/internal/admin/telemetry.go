@@ -27,10 +27,9 @@ type TelemetryHandler struct {
 	ids      env.Random
 	// version increases whenever the subscriptions change.
 	version int
-	// busy is set while a job runs on a worker thread. Only that job may then use codecs,
+	// working is held while a job runs on a worker thread. Only that job may then use codecs,
 	// subscriptions and parsedVersion.
-	busy bool
-	idle task.Signal
+	working task.Lock
 
 	codecs batch.Codecs
 	// subscriptions is the parsed form of the subscriptions at parsedVersion.
@@ -118,12 +117,7 @@ func (h *TelemetryHandler) clientInstance(
 // telemetryWork runs work on a worker thread, one job at a time. Each connection queues at most one
 // job.
 func (h *TelemetryHandler) telemetryWork(t *task.Task, work func()) {
-	for h.busy {
-		// Wait cannot fail without a deadline.
-		_ = h.idle.Wait(t, kafka.Never, "the telemetry of other clients")
-	}
-	h.busy = true
+	h.working.Acquire(t, "the telemetry of other clients")
+	defer h.working.Release()
 	h.World.Beside(t, work)
-	h.busy = false
-	h.idle.Notify()
 }

@@ -29,18 +29,18 @@ func (c *activeController) lockFor(t *task.Task, q kmsg.Request) (unlock func(),
 		return c.unlock, c.lock(t)
 	}
 	clients := &c.manager.clients
-	clients.Enter(t)
+	clients.Acquire(t, "the decisions of other clients")
 	unshared := shard.FootprintOf(c.image, kafka.NoBroker).Total() - c.sharedBytes
 	if unshared > int64(c.manager.World.Limit("bytes of proposed metadata", 1, unsharedBytesMax)) {
 		c.awaitCommitted(t, c.image.Provenance().LastOffset) // lock notices a loss of leadership
 	}
 	if !c.lock(t) {
-		clients.Leave()
+		clients.Release()
 		return nil, false
 	}
 	return func() {
 		c.unlock()
-		clients.Leave()
+		clients.Release()
 	}, true
 }
 

@@ -95,7 +95,7 @@ type Manager struct {
 	// firstUsers are the SCRAM credentials of a new cluster.
 	firstUsers []*record.UserScramCredentialRecord
 	// clients admits one client request to the controller. Its holder may use topicIDs on a worker.
-	clients  shard.Gate
+	clients  task.Lock
 	topicIDs env.Random
 	// growthRejections counts the requests that failed with errMetadataFull.
 	growthRejections int64

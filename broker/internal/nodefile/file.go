@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"odradek/core/env"
-	"odradek/core/kafka"
 	"odradek/core/task"
 	"odradek/internal/storage/textsum"
 )
@@ -39,9 +38,7 @@ type File struct {
 	// outdated are the contents found at startup. If they differ from the expected contents, Scrub
 	// replaces them without reporting corruption. outdated is nil if the contents found were corrupt.
 	outdated []byte
-	// busy locks the file.
-	busy bool
-	idle task.Signal
+	lock     task.Lock
 }
 
 // New returns a File that is replaced through a temporary file with the given suffix.
@@ -60,7 +57,8 @@ func (f *File) Expect(found, contents []byte) {
 
 // Write replaces the file durably.
 func (f *File) Write(t *task.Task, contents []byte) error {
-	defer f.lock(t)()
+	f.lock.Acquire(t, "a node file")
+	defer f.lock.Release()
 	f.Expect(nil, nil) // unknown for now: a failed write may leave the old or new contents
 	err := f.replace(t, contents)
 	if err == nil {
@@ -71,7 +69,8 @@ func (f *File) Write(t *task.Task, contents []byte) error {
 
 // Remove deletes the file durably.
 func (f *File) Remove(t *task.Task) error {
-	defer f.lock(t)()
+	f.lock.Acquire(t, "a node file")
+	defer f.lock.Release()
 	f.Expect(nil, nil)
 	if err := f.disk.Remove(f.name); err != nil && !errors.Is(err, env.ErrNotExist) {
 		return err
@@ -82,7 +81,8 @@ func (f *File) Remove(t *task.Task) error {
 // Scrub compares the file with its expected contents, and rewrites it if it differs, is missing or
 // cannot be read. It keeps a copy of corrupt contents.
 func (f *File) Scrub(t *task.Task) (corrupt bool, err error) {
-	defer f.lock(t)()
+	f.lock.Acquire(t, "a node file")
+	defer f.lock.Release()
 	if f.contents == nil {
 		return false, nil
 	}
@@ -111,15 +111,4 @@ func (f *File) replace(t *task.Task, contents []byte) error {
 
 func (f *File) syncDir(t *task.Task) error {
 	return f.disk.SyncDir(t, f.name[:max(strings.LastIndexByte(f.name, '/'), 0)])
-}
-
-func (f *File) lock(t *task.Task) (unlock func()) {
-	for f.busy {
-		_ = f.idle.Wait(t, kafka.Never, "a node file") // cannot fail without a deadline
-	}
-	f.busy = true
-	return func() {
-		f.busy = false
-		f.idle.Broadcast()
-	}
 }

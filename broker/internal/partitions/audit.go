@@ -23,7 +23,7 @@ import (
 // IsChanging reports whether the partitions may differ from the image, because a change is being
 // applied.
 func (tbl *Table) IsChanging() bool {
-	return tbl.changingPartitions || tbl.ImageIsAhead || !tbl.Serving || tbl.Stopping
+	return tbl.changing.Held() || tbl.ImageIsAhead || !tbl.Serving || tbl.Stopping
 }
 
 // Audit compares the table with the image and the logs, and calls also for each partition.

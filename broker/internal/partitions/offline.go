@@ -75,18 +75,12 @@ func (tbl *Table) reportOffline(topic string, errs []error) {
 // BeginChange takes the lock for opening and removing partitions. Without it, two tasks could open
 // the same files.
 func (tbl *Table) BeginChange(t *task.Task) {
-	for tbl.changingPartitions {
-		// Wait cannot fail without a deadline.
-		_ = tbl.partitionsChanged.Wait(t, kafka.Never, "another change of the shard's partitions")
-	}
-	tbl.changingPartitions, tbl.updatedInTurn = true, 0
+	tbl.changing.Acquire(t, "another change of the shard's partitions")
+	tbl.updatedInTurn = 0
 }
 
 // EndChange releases the lock that BeginChange took.
-func (tbl *Table) EndChange() {
-	tbl.changingPartitions = false
-	tbl.partitionsChanged.Notify()
-}
+func (tbl *Table) EndChange() { tbl.changing.Release() }
 
 // retryUnopened reopens the partitions that failed on a full disk, skipping deleted topics.
 func (tbl *Table) retryUnopened(t *task.Task) {

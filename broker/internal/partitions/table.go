@@ -83,9 +83,8 @@ type Table struct {
 	deleting map[kafka.TopicID]bool
 	// ImageIsAhead is set while the image may have replicas that the shard has not tried to open.
 	ImageIsAhead bool
-	// changingPartitions is set while a task opens or removes partitions.
-	changingPartitions bool
-	partitionsChanged  task.Signal
+	// changing is held while a task opens or removes partitions.
+	changing task.Lock
 	// updatedInTurn counts the partitions that the lock holder has updated since it last yielded.
 	updatedInTurn int
 }

@@ -3,7 +3,6 @@ package session
 import (
 	"time"
 
-	"odradek/broker/internal/shard"
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/task"
@@ -57,7 +56,7 @@ type lane struct {
 	large bool
 	// The first of the waiting requests waits for room, and the others in queue.
 	room  task.Signal
-	queue shard.Gate
+	queue task.Lock
 }
 
 func (s *Server) laneOf(key laneKey) *lane {
@@ -70,7 +69,7 @@ func (s *Server) laneOf(key laneKey) *lane {
 // enter waits until the request may run, and returns the argument for leave.
 func (l *lane) enter(t *task.Task) (generation int) {
 	const reason = "earlier requests of its class"
-	l.queue.Enter(t)
+	l.queue.Acquire(t, reason)
 	for l.isFull() || (l.large && l.server.responseMemoryFull()) {
 		_ = l.room.Wait(t, t.Now().Plus(lanePollInterval), reason) // a timeout is the next poll
 		if l.isFull() && l.isStalled(t.Now()) {
@@ -78,7 +77,7 @@ func (l *lane) enter(t *task.Task) (generation int) {
 			l.generation++
 		}
 	}
-	l.queue.Leave()
+	l.queue.Release()
 	l.running++
 	l.lastEntry = t.Now()
 	return l.generation

@@ -81,9 +81,8 @@ type DeadLetterWriter struct {
 	tiering     *tiering.Manager
 	remote      dial.Channel[outgoing, produceResult]
 
-	// writing counts the writes in progress. finished is notified when a write ends.
-	writing  int
-	finished task.Signal
+	// writes limits the writes in progress.
+	writes task.Semaphore
 	// written counts acknowledged dead letters, and uncopied counts those written without the
 	// requested copy. failures counts failed writes.
 	written, uncopied, failures int64
@@ -91,8 +90,10 @@ type DeadLetterWriter struct {
 
 // NewDeadLetterWriter returns the DeadLetterWriter of a shard.
 func NewDeadLetterWriter(ctx *shard.Context, d DeadLetterDependencies) *DeadLetterWriter {
-	return &DeadLetterWriter{Context: ctx, produce: d.Produce, replication: d.Replication,
+	w := &DeadLetterWriter{Context: ctx, produce: d.Produce, replication: d.Replication,
 		cluster: d.Cluster, tiering: d.Tiering, remote: dial.NewChannel(ctx, d.Dialer, produceProtocol())}
+	w.writes.SetLimit(w.World.Limit("concurrent dead-letter writes", 1, deadLetterWritesMax))
+	return w
 }
 
 // Write writes dead letters and waits for their acknowledgement. It must run on the source's shard.
@@ -104,14 +105,8 @@ func (w *DeadLetterWriter) Write(t *task.Task, source *partitions.Hosted, q Dead
 		return 0, nil
 	}
 	q.Ranges = slices.Clone(q.Ranges) // clone, because a worker thread may read the ranges
-	for w.writing >= w.World.Limit("concurrent dead-letter writes", 1, deadLetterWritesMax) {
-		_ = w.finished.Wait(t, kafka.Never, "other dead letters") // cannot fail without a deadline
-	}
-	w.writing++
-	defer func() {
-		w.writing--
-		w.finished.Notify()
-	}()
+	w.writes.Acquire(t, "other dead letters")
+	defer w.writes.Release()
 	if end, err = w.write(t, source, &q); err != nil && source.Leads() && !w.Stopping {
 		w.failures++
 		w.World.Log.Warn("failed to write dead letters; retrying", source.LogAttrs("group", q.Group,

@@ -37,9 +37,7 @@ type catalogFile struct {
 	// sealUnsynced is set if the seal was written after the last sync.
 	sealUnsynced bool
 
-	// busy locks the file.
-	busy bool
-	idle task.Signal
+	lock task.Lock
 }
 
 // loadCatalogFile reads the catalogue, and writes nothing. A corrupt or absent one is marked as
@@ -108,19 +106,21 @@ func (f *catalogFile) stage(s slot, urgent bool) {
 // After env.ErrNoSpace the call may be retried.
 func (f *catalogFile) Commit(t *task.Task) error {
 	due := f.due
-	for f.busy && f.committed < due {
-		f.awaitUnlock(t)
-	}
 	if f.committed >= due {
 		return nil
 	}
-	defer f.lock(t)()
+	f.lock.Acquire(t, "the replica catalogue")
+	defer f.lock.Release()
+	if f.committed >= due { // an earlier holder of the lock has written the changes
+		return nil
+	}
 	return f.write(t)
 }
 
 // Sync makes all changes and the seal durable.
 func (f *catalogFile) Sync(t *task.Task) error {
-	defer f.lock(t)()
+	f.lock.Acquire(t, "the replica catalogue")
+	defer f.lock.Release()
 	if len(f.pending) == 0 && !f.sealUnsynced {
 		return nil
 	}
@@ -129,7 +129,8 @@ func (f *catalogFile) Sync(t *task.Task) error {
 
 // Scrub verifies the file, and replaces it if it is corrupt, outdated or missing.
 func (f *catalogFile) Scrub(t *task.Task) (corrupt bool, err error) {
-	defer f.lock(t)()
+	f.lock.Acquire(t, "the replica catalogue")
+	defer f.lock.Release()
 	data, err := nodefile.Read(t, f.disk, CatalogFileName, int64(f.slots*slotBytes))
 	if err != nil && !nodefile.IsLost(err) {
 		return false, err
@@ -217,19 +218,4 @@ func (f *catalogFile) markCommitted(changes int) {
 	f.committed += changes
 	f.due = max(f.due, f.committed)
 	f.pending = append([]slot(nil), f.pending[changes:]...)
-}
-
-func (f *catalogFile) lock(t *task.Task) (unlock func()) {
-	for f.busy {
-		f.awaitUnlock(t)
-	}
-	f.busy = true
-	return func() {
-		f.busy = false
-		f.idle.Broadcast()
-	}
-}
-
-func (f *catalogFile) awaitUnlock(t *task.Task) {
-	_ = f.idle.Wait(t, kafka.Never, "the replica catalogue") // cannot fail without a deadline
 }

@@ -121,12 +121,12 @@ func (m *Manager) readFailed(p *partition, err error) {
 func (b *block) awaitAdmission(t *task.Task) error {
 	p := b.partition
 	c := &p.manager.cache
-	c.plans.take(t)
+	c.plans.Acquire(t, "other remote read plans")
 	err := errChanged
 	if !b.dropped && (b.awaited > 0 || t.Now() < b.claimedUntil) {
 		err = p.withManifest(t, b.offset, func(m *remote.Manifest) error { return b.plan(t, m) })
 	}
-	c.plans.release()
+	c.plans.Release()
 	if err != nil {
 		return err
 	}
@@ -206,9 +206,9 @@ func (b *block) fill(t *task.Task, s *remote.Segment) {
 	var index []boundary
 	m.World.Beside(t, func() { index = indexOf(s) })
 	b.index, b.checksum, b.aborted = index, s.Checksum, s.Aborted
-	c.writes.take(t)
+	c.writes.Acquire(t, "other writes to the remote cache")
 	err := b.write(t, s.Batches)
-	c.writes.release()
+	c.writes.Release()
 	if m.World.Trace.Sometimes("a remote block stays in memory", err != nil); err != nil {
 		if b.closeFile(); !b.dropped {
 			b.data = s.Batches

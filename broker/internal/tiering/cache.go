@@ -44,7 +44,7 @@ type cache struct {
 	readers, round int64
 	link           link
 	indexes        indexCache
-	plans          slots
+	plans          task.Semaphore
 	// waiting has the partitions whose readers wait for a block.
 	waiting []*partition
 	// changed signals that a queued block may be admissible.
@@ -53,7 +53,7 @@ type cache struct {
 	// buffers are the spare buffers of downloads.
 	buffers [][]byte
 	// writes lets one block at a time write its file, so that a turn of the loop copies only one step.
-	writes slots
+	writes task.Lock
 	// lent are the files that responses may still hold.
 	lent []env.PinnedFile
 }
@@ -63,10 +63,9 @@ func (c *cache) init(m *Manager) {
 	if m.SegmentsOpen > 0 {
 		c.blocksMax = min(c.blocksMax, max(m.SegmentsOpen/segmentsPerBlock, 2))
 	}
-	c.writes.limit = 1
 	c.memoryMax = m.MemoryShare(memoryDivisor,
 		m.World.Limit("remote blocks in memory", 1, memoryBlocksMax)*m.limits.segmentBytes)
-	c.plans.limit = plansMax
+	c.plans.SetLimit(plansMax)
 	c.allowance = allowanceFirst
 	c.link.capacity = capacityFirst
 	c.indexes.byKey = map[string]remote.Index{}

@@ -59,8 +59,8 @@ func (p *partition) storeAgain(t *task.Task, m *remote.Manifest, e remote.Entry,
 		return lost
 	}
 	manager := p.manager
-	manager.transfers.take(t)
-	defer manager.transfers.release()
+	manager.transfers.Acquire(t, "other transfers")
+	defer manager.transfers.Release()
 	s, _, err := p.readSegment(t, e.Base, e.End, int(e.Bytes))
 	if err == nil && e.HasProducers {
 		s.Producers, err = p.producersAt(t, e.End)

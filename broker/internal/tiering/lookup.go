@@ -117,10 +117,10 @@ func (s *search) searchRemote(t *task.Task, local kafka.Offset) (found log.Found
 	if found = notFound(); !s.Log.HasOffloaded() {
 		return found, nil
 	}
-	if err := m.lookups.acquire(t, s.deadline); err != nil {
+	if err := m.lookups.AcquireBefore(t, s.deadline, "other remote lookups"); err != nil {
 		return found, err
 	}
-	defer m.lookups.release()
+	defer m.lookups.Release()
 	err = s.withManifest(t, local-1, func(manifest *remote.Manifest) error {
 		s.followStart(manifest)
 		timestamp := s.timestamp
@@ -247,10 +247,10 @@ func skipOlder(index remote.Index, offset kafka.Offset, timestamp kafka.Timestam
 func (s *search) uploaded(t *task.Task) (found log.Found, err error) {
 	m := s.term.manifest
 	if m == nil || !s.term.isCurrent(s.partition) {
-		if err := s.manager.lookups.acquire(t, s.deadline); err != nil {
+		if err := s.manager.lookups.AcquireBefore(t, s.deadline, "other remote lookups"); err != nil {
 			return notFound(), err
 		}
-		defer s.manager.lookups.release()
+		defer s.manager.lookups.Release()
 		if m, err = s.refresh(t); err != nil {
 			return notFound(), err
 		}

@@ -72,7 +72,9 @@ type Manager struct {
 	workers int
 	owner   cachedOwner
 	// probes serializes the probes of the store.
-	probes, transfers, downloads, lookups, recoveries slots
+	probes task.Lock
+	// These limit the requests of each kind.
+	transfers, downloads, lookups, recoveries task.Semaphore
 	// buffers are the spare buffers of uploads.
 	buffers       [][]byte
 	buffersUsedAt kafka.Instant
@@ -120,9 +122,10 @@ func (m *Manager) start() {
 		orphanInterval: seconds("seconds between scans for remote orphans", 5, orphanInterval),
 	}
 	size := m.limits.segmentBytes
-	m.transfers.limit = max(m.MemoryShare(memoryDivisor, transfersMax*size)/size, 1)
-	m.downloads.limit = max(m.transfers.limit/2, 1)
-	m.probes.limit, m.lookups.limit, m.recoveries.limit = 1, lookupsMax, recoveriesMax
+	m.transfers.SetLimit(max(m.MemoryShare(memoryDivisor, transfersMax*size)/size, 1))
+	m.downloads.SetLimit(max(m.transfers.Limit()/2, 1))
+	m.lookups.SetLimit(lookupsMax)
+	m.recoveries.SetLimit(recoveriesMax)
 	m.cache.init(m)
 	m.metrics.init()
 }
@@ -225,28 +228,3 @@ func (m *Manager) takeBuffer(t *task.Task, spares *[][]byte, size int64) (buffer
 
 // Close releases the cache's files at shutdown.
 func (m *Manager) Close() { m.cache.dropIf(func(*block) bool { return true }) }
-
-// slots is a semaphore.
-type slots struct {
-	limit, active int
-	free          task.Signal
-}
-
-// acquire takes a slot, or returns task.ErrDeadline.
-func (s *slots) acquire(t *task.Task, deadline kafka.Instant) error {
-	for s.active >= s.limit {
-		if err := s.free.Wait(t, deadline, "other requests to the object store"); err != nil {
-			return err
-		}
-	}
-	s.active++
-	return nil
-}
-
-// take waits for a slot.
-func (s *slots) take(t *task.Task) { _ = s.acquire(t, kafka.Never) } // no deadline, so no error
-
-func (s *slots) release() {
-	s.active--
-	s.free.Notify()
-}

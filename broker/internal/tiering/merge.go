@@ -51,8 +51,8 @@ func (p *partition) merge(t *task.Task, x *transfer) error {
 	if count == 0 {
 		return nil
 	}
-	m.transfers.take(t)
-	defer m.transfers.release()
+	m.transfers.Acquire(t, "other transfers")
+	defer m.transfers.Release()
 	kept := len(next.Entries) - count
 	run := next.Entries[kept:]
 	s, err := p.concatenate(t, next, run)

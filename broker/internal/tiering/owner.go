@@ -85,7 +85,7 @@ func (p *partition) writer(t *task.Task, base *remote.Manifest, epoch kafka.Lead
 		return w, fmt.Errorf("%w: epoch %d of generation %d", errFenced, base.Writer.Epoch,
 			base.Writer.Generation)
 	}
-	m.probes.take(t)
-	defer m.probes.release()
+	m.probes.Acquire(t, "another probe of the object store")
+	defer m.probes.Release()
 	return w, m.bucket.Probe(t, fmt.Sprintf("broker-%d-%d", m.Node.NodeID, m.Index()))
 }

@@ -65,15 +65,15 @@ func (p *partition) prefixThrough(t *task.Task, m *remote.Manifest, last remote.
 // download reads a segment without the cache.
 func (p *partition) download(t *task.Task, m *remote.Manifest, e remote.Entry) (
 	remote.Segment, error) {
-	p.manager.downloads.take(t)
-	defer p.manager.downloads.release()
+	p.manager.downloads.Acquire(t, "other downloads")
+	defer p.manager.downloads.Release()
 	return p.manager.bucket.Download(t, m, e, nil)
 }
 
 // trailer reads a segment's aborted transactions and producer state, which may take a download.
 func (p *partition) trailer(t *task.Task, m *remote.Manifest, e remote.Entry) (
 	remote.Segment, error) {
-	p.manager.downloads.take(t)
-	defer p.manager.downloads.release()
+	p.manager.downloads.Acquire(t, "other downloads")
+	defer p.manager.downloads.Release()
 	return p.manager.bucket.Trailer(t, m, e)
 }

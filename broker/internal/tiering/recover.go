@@ -102,9 +102,9 @@ func (p *partition) checkAwaited(epoch kafka.LeaderEpoch) error {
 func (p *partition) recover(t *task.Task) {
 	m, pause := p.manager, retryPauseMin
 	for epoch, ok := p.awaitedEpoch(); ok; epoch, ok = p.awaitedEpoch() {
-		m.recoveries.take(t)
+		m.recoveries.Acquire(t, "other remote recoveries")
 		err := p.adopt(t, epoch)
-		m.recoveries.release()
+		m.recoveries.Release()
 		if err != nil && !isChange(err) {
 			err = fmt.Errorf("the partition is offline until it has adopted its manifest (after an "+
 				"unclean election, but not a restore, remote.storage.recovery.required=false skips "+

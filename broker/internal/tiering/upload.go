@@ -147,7 +147,7 @@ func (p *partition) commitBeforeFirstSegment(t *task.Task, next *remote.Manifest
 // copySegment reads the next segment, and starts to store it. It reports whether more follow.
 func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) {
 	m := p.manager
-	m.transfers.take(t)
+	m.transfers.Acquire(t, "other transfers")
 	// Retention deletes whole segments, so a remote one must not be longer than the local one.
 	end := x.end
 	if closed := p.Log.ClosedEndAfter(x.next.End); closed != kafka.NoOffset && !x.next.Mirror {
@@ -171,14 +171,14 @@ func (p *partition) copySegment(t *task.Task, x *transfer) (more bool, _ error) 
 		err = m.bucket.Append(t, x.next, u)
 	}
 	if err != nil || u == nil {
-		m.transfers.release()
+		m.transfers.Release()
 		return false, err
 	}
 	x.pending++
 	m.World.Loop.Spawn("upload a segment", func(t *task.Task) {
 		err := p.store(t, x, u, s.Batches)
 		x.pending, x.err = x.pending-1, cmp.Or(x.err, err)
-		m.transfers.release()
+		m.transfers.Release()
 		x.stored.Notify()
 	})
 	return more, nil
@@ -248,7 +248,7 @@ func (p *partition) store(t *task.Task, x *transfer, u *remote.Upload, buffer []
 	if err == nil {
 		p.counters().copyBytes += u.Entry.Bytes
 	}
-	if reusable && len(m.buffers) < m.transfers.limit {
+	if reusable && len(m.buffers) < m.transfers.Limit() {
 		m.buffers, m.buffersUsedAt = append(m.buffers, buffer[:0]), t.Now()
 	}
 	return err

@@ -88,7 +88,7 @@ func (r *request) enter(t *task.Task) {
 		topics = h.Image.TopicCount()
 	}
 	if topics >= h.World.Limit("topics of a large Metadata request", 2, largeTopicsMin) {
-		h.large.Enter(t)
+		h.large.Acquire(t, "other large Metadata requests")
 		r.entered = true
 		t.Yield() // one per turn, even if each is shorter than a time slice
 	}
@@ -99,7 +99,7 @@ func (r *request) enter(t *task.Task) {
 func (r *request) leave() {
 	if r.entered {
 		r.entered = false
-		r.handler.large.Leave()
+		r.handler.large.Release()
 	}
 }
 

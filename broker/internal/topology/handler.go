@@ -24,8 +24,8 @@ type Handler struct {
 	store   *storage.Store
 	cluster Cluster
 
-	// large admits the requests for many topics.
-	large shard.Gate
+	// large admits one request for many topics at a time, which bounds their CPU share and memory.
+	large task.Lock
 	cache *cache
 }
 

@@ -157,7 +157,7 @@ func (s *Segment) isUnsynced() bool {
 
 // isIdle reports whether the log file is open, and neither a task nor a connection needs it.
 func (s *Segment) isIdle() bool {
-	return s.File != nil && s.readers == 0 && !s.syncing.Held && !s.IsPinned(0)
+	return s.File != nil && s.readers == 0 && !s.syncing.Held() && !s.IsPinned(0)
 }
 
 // mayDrain reports whether the closer may sync and close the segment. A segment that compaction is
@@ -195,7 +195,7 @@ func (s *Segment) Drain(t *task.Task) error {
 		return err
 	}
 	s.Acquire()
-	s.syncing.Acquire(t)
+	s.syncing.Acquire(t, runningSync)
 	err := s.syncLocked(t)
 	for _, x := range s.indexes() {
 		if err == nil {

@@ -154,7 +154,8 @@ func (s *Segment) dropCorruption(position int64) {
 // first waits for any running sync. It then calls current to check that the repair is still valid,
 // and returns ErrInterrupted if it is not.
 func (s *Segment) Overwrite(t *task.Task, c *Corruption, good []byte, current func() bool) error {
-	s.syncing.Acquire(t) // a sync that is already running must not mark this write as durable
+	// A sync that is already running must not mark this write as durable.
+	s.syncing.Acquire(t, runningSync)
 	defer s.syncing.Release()
 	if !current() {
 		return index.ErrInterrupted

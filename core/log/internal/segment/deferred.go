@@ -7,7 +7,6 @@ import (
 	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/log/internal/filename"
-	"odradek/core/log/internal/tasklock"
 	"odradek/core/log/internal/textfile"
 	"odradek/core/task"
 )
@@ -75,13 +74,13 @@ func (c *Chain) SyncCreation(t *task.Task) error {
 type rootSync struct {
 	// created counts the new partition directories, and synced counts the durable ones.
 	created, synced int
-	syncing         tasklock.Lock
+	syncing         task.Lock
 	failed          error
 }
 
 // sync makes the first n directories durable.
 func (r *rootSync) sync(t *task.Task, disk env.Disk, n int) error {
-	r.syncing.Acquire(t)
+	r.syncing.Acquire(t, runningSync)
 	defer r.syncing.Release()
 	if r.failed == nil && r.synced < n {
 		created := r.created

@@ -1,6 +1,7 @@
 package segment
 
 import (
+	"math"
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -43,10 +44,8 @@ type Pool struct {
 	// most recently woken task may open.
 	queue    task.Signal
 	admitted *Segment
-	// syncers counts the tasks between BeginSync and EndSync. syncerDone wakes the tasks that wait in
-	// BeginSync.
-	syncers    int
-	syncerDone task.Signal
+	// syncers admits the tasks between BeginSync and EndSync.
+	syncers task.Semaphore
 	closer
 	loans
 	// scanBytes is the size of the reads of a scan.
@@ -69,7 +68,9 @@ func (AtBoundError) Unwrap() error { return env.ErrCold }
 // NewPool returns a pool without a limit. Scans of its segments read scanBytes at a time, or
 // the default if that is 0.
 func NewPool(disk env.Disk, scanBytes int) *Pool {
-	return &Pool{Disk: disk, scanBytes: scanBytes, SpanBytes: digest.SpanBytes}
+	p := &Pool{Disk: disk, scanBytes: scanBytes, SpanBytes: digest.SpanBytes}
+	p.SetLimit(0, nil, nil)
+	return p
 }
 
 // SetLimit sets the number of files that stay open. Call it before any file is opened. loop runs
@@ -77,6 +78,11 @@ func NewPool(disk env.Disk, scanBytes int) *Pool {
 // failed. loop and j are nil during recovery.
 func (p *Pool) SetLimit(limit int, loop *task.Loop, j *journal.Journal) {
 	p.limit, p.loop, p.journal = limit, loop, j
+	syncersMax := math.MaxInt
+	if limit > 0 {
+		syncersMax = max(limit/8, 2)
+	}
+	p.syncers.SetLimit(syncersMax)
 }
 
 // Limit returns the number of files that stay open, or 0 if there is no limit.
@@ -199,16 +205,7 @@ func (p *Pool) Pace(t *task.Task) {
 
 // BeginSync limits how many tasks write and sync the small files of logs at once, because each
 // needs descriptors. It blocks until the caller may start. Call EndSync afterwards.
-func (p *Pool) BeginSync(t *task.Task) {
-	for p.limit > 0 && p.syncers >= max(p.limit/8, 2) {
-		// the wait cannot fail without a deadline
-		_ = p.syncerDone.Wait(t, kafka.Never, "other logs to be synced")
-	}
-	p.syncers++
-}
+func (p *Pool) BeginSync(t *task.Task) { p.syncers.Acquire(t, "other logs to be synced") }
 
 // EndSync ends a BeginSync.
-func (p *Pool) EndSync() {
-	p.syncers--
-	p.syncerDone.Broadcast()
-}
+func (p *Pool) EndSync() { p.syncers.Release() }

@@ -16,9 +16,11 @@ import (
 	"odradek/core/log/internal/filename"
 	"odradek/core/log/internal/index"
 	"odradek/core/log/internal/producer"
-	"odradek/core/log/internal/tasklock"
 	"odradek/core/task"
 )
+
+// runningSync is what a task waits for in a syncing lock.
+const runningSync = "another sync"
 
 // Segment is a file of consecutive batches of a log, with its indexes.
 //
@@ -94,7 +96,7 @@ type Segment struct {
 	// syncing is held during a sync of the log file, and syncFailed is the error of a failed sync.
 	// Syncs must not overlap: the kernel reports a failure only once, so one of two concurrent syncs
 	// would wrongly succeed.
-	syncing    tasklock.Lock
+	syncing    task.Lock
 	syncFailed error
 	// BypassedTo is, during recovery, the end position of the batches that bypassed the journal.
 	BypassedTo int64
@@ -242,7 +244,7 @@ func (s *Segment) truncate(
 	defer func() { s.Rewrites++ }()
 	s.Acquire()
 	defer s.Release()
-	s.syncing.Acquire(t) // wait for a running sync, which does not cover this truncation
+	s.syncing.Acquire(t, runningSync) // wait for a running sync, which does not cover this truncation
 	s.syncing.Release()
 	if err := errors.Join(s.Open(), s.Flush()); err != nil {
 		return err
@@ -348,7 +350,7 @@ func (s *Segment) SyncAll(t *task.Task) error {
 
 // SyncBatches syncs the log file. It does not flush buffered appends.
 func (s *Segment) SyncBatches(t *task.Task) error {
-	s.syncing.Acquire(t)
+	s.syncing.Acquire(t, runningSync)
 	defer s.syncing.Release()
 	return s.syncLocked(t)
 }

@@ -146,7 +146,7 @@ func (r *restoration) catchUpAndSync(t *task.Task) error {
 // so that all data that was durable in the old file is durable in the new one.
 func (r *restoration) switchOver(t *task.Task, live func() bool, switched func()) error {
 	s := r.segment
-	s.syncing.Acquire(t)
+	s.syncing.Acquire(t, runningSync)
 	defer s.syncing.Release()
 	if err := r.catchUpAndSync(t); err != nil {
 		return err
