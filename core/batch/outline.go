@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 )
@@ -43,23 +44,42 @@ type Outlines struct {
 
 // Outlines returns an iterator over the batch's outlines. It decompresses at most decompressedMax
 // bytes into codecs, so the iterator and its results are valid only until codecs is next used.
+//
+// It first checks all records, so that a malformed batch yields only an error. The offsets of the
+// outlines thus ascend, and are within those of the batch.
 func (b Batch) Outlines(codecs *Codecs, decompressedMax int) Outlines {
 	o := Outlines{left: b.RecordCount()}
 	if o.left == 0 {
-		o.plain.window = b.RecordBytes()
-		return o
+		o.plain.window = b.RecordBytes() // a batch emptied by compaction has nothing to decompress
+	} else {
+		o.plain = codecs.open(b, false, int64(decompressedMax))
 	}
-	o.plain = codecs.open(b, false, int64(decompressedMax))
-	if o.plain.err != nil {
-		return Outlines{err: o.plain.err}
+	if err := b.checkRecords(o.plain); err != nil {
+		return Outlines{err: err}
 	}
 	if o.plain.whole() {
 		o.all = o.plain.window
-		if o.left < 0 || int64(o.left)*recordMin > int64(len(o.all)) {
-			return Outlines{err: fmt.Errorf("%w: %d records in %d bytes", ErrCorrupt, o.left, len(o.all))}
-		}
+	} else {
+		o.plain = codecs.open(b, false, int64(decompressedMax)) // the check has consumed the source
 	}
 	return o
+}
+
+// checkRecords verifies that the records are well-formed, and agree with the header's offsets and
+// record count.
+func (b Batch) checkRecords(records plain) error {
+	previous := int32(-1)
+	for range b.RecordCount() {
+		s, err := records.shapeBetween(previous, b.LastOffsetDelta())
+		if err != nil {
+			return err
+		}
+		previous = s.offsetDelta
+	}
+	if records.ensure(1) || b.RecordCount() < 0 {
+		return fmt.Errorf("%w: bytes after the last record", ErrCorrupt)
+	}
+	return records.err
 }
 
 // Next fills block with the next outlines and returns the filled part, which is valid until the
@@ -76,7 +96,8 @@ func (o *Outlines) Next(block []Outline) []Outline {
 				o.left--
 				n++
 			} else if n == 0 {
-				o.fail("invalid record")
+				o.left = 0
+				o.err = cmp.Or(p.err, fmt.Errorf("%w: %w at %d", ErrCorrupt, errRecord, p.consumed))
 			}
 			return block[:n]
 		}
@@ -85,18 +106,16 @@ func (o *Outlines) Next(block []Outline) []Outline {
 		block[n].to = p.consumed + int64(o.at)
 		o.left--
 	}
-	if n == 0 && o.err == nil && (o.left < 0 || p.ensure(1) || p.err != nil) {
-		o.fail("trailing bytes")
-	}
 	return block[:n]
 }
 
-// fail stops the iteration with an error.
-func (o *Outlines) fail(problem string) {
-	o.left = 0
-	if o.err = o.plain.err; o.err == nil {
-		o.err = fmt.Errorf("%w: %w: %s at %d", ErrCorrupt, errRecord, problem, o.plain.consumed)
-	}
+// BeginsKeyless reports whether the first record has no key, which shows that compaction has not
+// processed the batch. It is false for a malformed batch, which compaction retains with all its
+// records, and for one that decompresses to more than LargeRecordBytes.
+func (b Batch) BeginsKeyless() bool {
+	var block [1]Outline
+	outlines := b.Outlines(new(Codecs), LargeRecordBytes)
+	return len(outlines.Next(block[:])) == 1 && block[0].Key == nil
 }
 
 // keyBytesMax is the longest key that an outline holds in full, in bytes. A key can be as large as

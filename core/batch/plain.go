@@ -214,6 +214,27 @@ func (p *plain) shape() shape {
 	return s
 }
 
+// nextShape is like shape, but returns an error for a malformed record.
+func (p *plain) nextShape() (shape, error) {
+	if s := fastShape(p.window); s.size != 0 {
+		p.consume(s.size)
+		return s, nil
+	}
+	if s := p.shape(); s.size != 0 {
+		return s, nil
+	}
+	return shape{}, cmp.Or(p.err, fmt.Errorf("%w: %w at %d", ErrCorrupt, errRecord, p.consumed))
+}
+
+// shapeBetween is like nextShape, but also requires an offset delta in (previous, last].
+func (p *plain) shapeBetween(previous, last int32) (shape, error) {
+	s, err := p.nextShape()
+	if err == nil && (s.offsetDelta <= previous || s.offsetDelta > last) {
+		err = fmt.Errorf("%w: offset delta %d is out of order", ErrCorrupt, s.offsetDelta)
+	}
+	return s, err
+}
+
 // lengths is like shape, but also returns the key and value lengths, -1 for null.
 func (p *plain) lengths() (s shape, keyBytes, valueBytes int32) {
 	c, ok := p.body()

@@ -2,6 +2,7 @@ package batch
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 
 	"odradek/core/kafka"
@@ -12,12 +13,19 @@ type Limits struct {
 	// DecompressedMax is the most bytes the records may decompress to; 0 means
 	// DefaultDecompressedMax.
 	DecompressedMax int
+	// SkipAbove, if not 0, omits the records of a compressed batch that are larger, in bytes. It
+	// bounds the memory that a batch of any size needs.
+	SkipAbove int
 	// Codecs is scratch memory to reuse. If it is nil, new memory is allocated.
 	Codecs *Codecs
 	// Passing avoids copying for callers that retain no records. If it is set, Codecs must be set too,
 	// and a record is valid only until the next call to Next or the next use of Codecs.
 	Passing bool
 }
+
+// LargeRecordBytes is the value of Limits.SkipAbove for a broker that reads a client's records. A
+// few compressed kilobytes can hold a record of 2 GiB.
+const LargeRecordBytes = 64 << 20
 
 // Records iterates over the records of one batch:
 //
@@ -31,10 +39,11 @@ type Limits struct {
 // may retain them unless Limits.Passing is set. If it retains none, memory use is bounded by
 // windowBytes plus the largest record.
 type Records struct {
-	plain  plain
-	left   int32
-	record Record
-	err    error
+	plain     plain
+	left      int32
+	skipAbove int
+	record    Record
+	err       error
 }
 
 // Records returns an iterator that decompresses the batch as needed, within limits. The batch need
@@ -50,8 +59,11 @@ func (b Batch) Records(limits Limits) Records {
 		return it
 	}
 	codecs := limits.Codecs
-	if codecs == nil && b.Codec() != Uncompressed {
-		codecs = new(Codecs)
+	if b.Codec() != Uncompressed {
+		it.skipAbove = limits.SkipAbove
+		if codecs == nil {
+			codecs = new(Codecs)
+		}
 	}
 	it.plain = codecs.open(b, !limits.Passing, int64(limits.DecompressedMax))
 	it.err = it.plain.err
@@ -66,6 +78,9 @@ func (b Batch) Records(limits Limits) Records {
 
 // Next advances to the next record. It returns false at the end or on an error; see Err.
 func (it *Records) Next() bool {
+	if it.skipAbove > 0 {
+		it.skipLarge()
+	}
 	if it.err != nil {
 		return false
 	}
@@ -88,6 +103,17 @@ func (it *Records) Next() bool {
 	return true
 }
 
+// skipLarge passes the next records that exceed skipAbove, without holding them in memory.
+func (it *Records) skipLarge() {
+	for ; it.err == nil && it.left > 0; it.left-- {
+		it.plain.ensure(binary.MaxVarintLen32)
+		if length, _ := varint32(it.plain.window); int(length) <= it.skipAbove {
+			return
+		}
+		_, it.err = it.plain.nextShape()
+	}
+}
+
 // Record returns the current record.
 func (it *Records) Record() Record { return it.record }
 
@@ -95,23 +121,46 @@ func (it *Records) Record() Record { return it.record }
 // ErrCodec.
 func (it *Records) Err() error { return it.err }
 
+// Locate is like Find, but cannot fail. If the batch is malformed (see trust.go), its header stands
+// in for the records: the first and last offset count as records with the maximum timestamp. A
+// search by timestamp therefore never skips such a batch, and ends at the first one.
+func (b Batch) Locate(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bool) (
+	kafka.Offset, kafka.Timestamp) {
+	offset, timestamp, err := b.Find(codecs, match)
+	if err == nil {
+		return offset, timestamp
+	}
+	for _, offset := range [...]kafka.Offset{b.BaseOffset(), b.LastOffset()} {
+		if match(offset, b.MaxTimestamp()) {
+			return offset, b.MaxTimestamp()
+		}
+	}
+	return kafka.NoOffset, kafka.NoTimestamp
+}
+
 // Find returns the offset and timestamp of the first matching record, or NoOffset if none matches.
-// It skips keys and values, and returns the same errors as Records.Err.
+// It skips keys and values. It returns the same errors as Records.Err, and ErrCorrupt if the
+// records that it reads contradict the header.
 func (b Batch) Find(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bool) (
 	offset kafka.Offset, timestamp kafka.Timestamp, err error) {
 	records := codecs.open(b, false, DefaultDecompressedMax)
+	previous, hasMax := int32(-1), false
 	for range b.RecordCount() {
-		s := records.shape()
-		if s.size == 0 {
-			return kafka.NoOffset, kafka.NoTimestamp,
-				cmp.Or(records.err, fmt.Errorf("%w: %w", ErrCorrupt, errRecord))
+		s, err := records.shapeBetween(previous, b.LastOffsetDelta())
+		if err != nil {
+			return kafka.NoOffset, kafka.NoTimestamp, err
 		}
 		r := Record{OffsetDelta: s.offsetDelta, TimestampDelta: s.timestampDelta}
 		if match(b.Offset(r), b.Timestamp(r)) {
 			return b.Offset(r), b.Timestamp(r), nil
 		}
+		previous = s.offsetDelta
+		hasMax = hasMax || b.Timestamp(r) == b.MaxTimestamp()
 	}
-	return kafka.NoOffset, kafka.NoTimestamp, nil
+	if b.RecordCount() > 0 && !hasMax {
+		err = fmt.Errorf("%w: no record has the header's maximum timestamp", ErrCorrupt)
+	}
+	return kafka.NoOffset, kafka.NoTimestamp, err
 }
 
 // Offset returns a record's absolute offset.

@@ -202,8 +202,8 @@ func TestRecordsAreIndependentOfWindowSize(t *testing.T) {
 
 		wanted := kafka.Offset(rapid.IntRange(0, 7).Draw(t, "offset"))
 		match := func(o kafka.Offset, _ kafka.Timestamp) bool { return o >= wanted }
-		offset, at, err := b.Find(whole, match)
-		if o, a, e := b.Find(codecs, match); o != offset || a != at || e != nil || err != nil {
+		offset, at, err := b.Find(whole, match) // fails if the offsets contradict the header
+		if o, a, e := b.Find(codecs, match); o != offset || a != at || (e == nil) != (err == nil) {
 			t.Fatalf("found %d at %d, %v; instead of %d at %d, %v", o, a, e, offset, at, err)
 		}
 	})

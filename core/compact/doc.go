@@ -20,6 +20,10 @@
 // so for the last batch of an active producer, the last batch overall and, in a cluster, the first
 // batch of a leader epoch.
 //
+// A malformed batch (see batch.Rules.Trusts) is retained whole, and supersedes no record: consumers
+// may be unable to read any of it. A compacted topic accepts no further ones, so they do not
+// accumulate.
+//
 // The package never drops a record that it could not decode, or a value whose key has no newer
 // record before end. It never changes a record's offset or timestamp, stores keys, or allocates
 // per key beyond the KeyMap's limit.

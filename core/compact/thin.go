@@ -17,6 +17,15 @@ type Stats struct {
 	Keyless int64
 }
 
+// Malformed describes the batches that a Thinning has retained unchanged, because their records
+// cannot be decoded or contradict their header.
+type Malformed struct {
+	Batches int64
+	// First and Last are the offsets of the latest such batch, inclusive, and Cause is its defect.
+	First, Last kafka.Offset
+	Cause       error
+}
+
 // Thinning is one compaction pass, which filters a log's batches in order from the start. Its key
 // map and time stay fixed during the pass.
 type Thinning struct {
@@ -44,7 +53,8 @@ type Thinning struct {
 	Held       bool
 	ExpiredEnd kafka.Offset
 
-	Stats Stats
+	Stats     Stats
+	Malformed Malformed
 	// Transactions tracks the log's transactions. Call its Expect method before passing the batches.
 	Transactions Transactions
 	// Left lists the aborted transactions whose markers have been processed and that may still have
@@ -55,7 +65,7 @@ type Thinning struct {
 // Batch filters the log's next batch. It returns b if nothing changes, nil if no record remains,
 // and otherwise a new batch, valid until the next call, with fewer records or a new delete horizon.
 // If retainEmpty is set, it returns an empty batch instead of nil. An error, which comes from
-// package batch, means that b is unreadable; the caller must not drop it.
+// package batch, means that b is an unreadable control batch; the caller must not drop it.
 //
 // Source: Kafka's MemoryRecords.filterTo, Cleaner.shouldRetainRecord.
 func (t *Thinning) Batch(b batch.Batch, retainEmpty bool) (batch.Batch, error) {
@@ -64,7 +74,7 @@ func (t *Thinning) Batch(b batch.Batch, retainEmpty bool) (batch.Batch, error) {
 	if b.IsControl() {
 		retained, err = t.control(b)
 	} else {
-		retained, err = t.data(b)
+		retained = t.data(b)
 	}
 	if err != nil {
 		return nil, err
@@ -154,12 +164,12 @@ func (t *Thinning) withHorizon(b batch.Batch) (batch.Batch, error) {
 }
 
 // data filters a batch of client records.
-func (t *Thinning) data(b batch.Batch) (batch.Batch, error) {
+func (t *Thinning) data(b batch.Batch) batch.Batch {
 	if t.Transactions.Data(b) {
-		return nil, nil
+		return nil
 	}
 	if b.BaseOffset() >= t.End {
-		return b, nil // retained without reading its records
+		return b // retained without reading its records
 	}
 	horizon, hasHorizon := b.DeleteHorizon()
 	hasHorizon = hasHorizon && !t.mayBeCopied(b)
@@ -181,15 +191,17 @@ func (t *Thinning) data(b batch.Batch) (batch.Batch, error) {
 	count, needsHorizon := w.selected.Count(), !hasHorizon && tombstones
 	switch {
 	case outlines.Err() != nil:
-		return nil, outlines.Err()
+		t.Malformed = Malformed{Batches: t.Malformed.Batches + 1, First: b.BaseOffset(),
+			Last: b.LastOffset(), Cause: outlines.Err()}
+		return b
 	case count == 0:
-		return nil, nil
+		return nil
 	case count == b.RecordCount() && !needsHorizon:
-		return b, nil
+		return b
 	case needsHorizon:
-		return w.thin(b, &outlines, t.horizon()), nil
+		return w.thin(b, &outlines, t.horizon())
 	}
-	return w.thin(b, &outlines, kafka.NoTimestamp), nil
+	return w.thin(b, &outlines, kafka.NoTimestamp)
 }
 
 // keeps reports whether to retain a record, and whether the record is both a tombstone and the

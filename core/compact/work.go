@@ -36,8 +36,8 @@ func (w *Work) thin(b batch.Batch, o *batch.Outlines, horizon kafka.Timestamp) b
 
 // Note adds the keys of b's records in [from, to) to the map, ignoring control batches. It returns
 // the first offset not covered: the end of the batch or of the range, or an earlier offset if the
-// map is full. b must not belong to an aborted transaction. If b is unreadable, Note returns the
-// error from package batch.
+// map is full. b must not belong to an aborted transaction. If b is malformed, Note adds none of
+// its keys, and returns the error from package batch along with the end.
 func (m *KeyMap) Note(
 	b batch.Batch, from, to kafka.Offset, w *Work,
 ) (end kafka.Offset, err error) {

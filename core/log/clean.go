@@ -73,6 +73,7 @@ type Cleaned struct {
 	// [From, End) are the dirty offsets that the pass compacted.
 	From, End kafka.Offset
 	Stats     compact.Stats
+	Malformed compact.Malformed
 	// Keys is the number of keys in the dirty part, and KeyMapBytes the memory that they needed.
 	Keys, KeyMapBytes int64
 }
@@ -101,7 +102,7 @@ func (c *Cleaner) CleanReplica(t *task.Task, l *Log, d Dirt, hold func() bool) (
 	l.compaction.running = false
 	l.discardOutput()
 	cleaned := Cleaned{From: d.from, End: p.done, Stats: p.filter.Stats,
-		Keys: p.keysSeen, KeyMapBytes: p.keyBytes}
+		Malformed: p.filter.Malformed, Keys: p.keysSeen, KeyMapBytes: p.keyBytes}
 	if err == nil {
 		return cleaned, nil
 	}
@@ -224,16 +225,17 @@ func (p *pass) mapKeys() error {
 			return err
 		}
 		err = p.scan(s, position, func(at int64, chunk []byte) error {
-			err := p.visitOnWorker(s, at, chunk, func(b batch.Batch) (err error) {
+			err := p.visitOnWorker(s, at, chunk, func(b batch.Batch) error {
 				if b.ProducerID() >= 0 && !b.IsControl() {
 					p.lastMapped[b.ProducerID()] = b.LastOffset()
 				}
 				if full || b.NextOffset() <= p.from || p.skipsKeys(b) {
 					return nil
 				}
-				end, err = p.keys.Note(b, p.from, p.end, &p.cleaner.work)
-				full = err == nil && end < min(b.NextOffset(), p.end)
-				return err
+				// An error means a malformed batch, which the rewrite retains and reports.
+				end, _ = p.keys.Note(b, p.from, p.end, &p.cleaner.work)
+				full = end < min(b.NextOffset(), p.end)
+				return nil
 			})
 			if err == nil && full {
 				err = errFull

@@ -142,16 +142,16 @@ func (l *Log) searchBatch(
 	search := func() {
 		var codecs batch.Codecs
 		var at recordAt
-		at.offset, at.timestamp, err = b.Find(&codecs, func(o kafka.Offset, t kafka.Timestamp) bool {
+		at.offset, at.timestamp = b.Locate(&codecs, func(o kafka.Offset, t kafka.Timestamp) bool {
 			return match(recordAt{o, t})
 		})
-		if err == nil && at.offset != kafka.NoOffset {
+		if at.offset != kafka.NoOffset {
 			found = Found{at.offset, at.timestamp, b.LeaderEpoch(), true}
 		}
 	}
 	if b.Codec() == batch.Uncompressed {
 		search()
-		return found, err
+		return found, nil
 	}
 	h := l.home
 	h.searching.Acquire(t, "another timestamp lookup")

@@ -484,8 +484,7 @@ func (r *recovery) scanAdopted(
 			return keyless, s.File.Truncate(s.Size)
 		}
 		if s.Size == 0 {
-			records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
-			keyless = records.Next() && records.Record().Key == nil
+			keyless = b.BeginsKeyless()
 		}
 		l.live.Apply(b, s.Next)
 		s.Track(b, DefaultConfig().IndexIntervalBytes)

@@ -56,7 +56,7 @@ func (w *logWriter) add(p *piece) error {
 	}
 	// A mirror's segments may be compacted to different degrees, and so lack markers.
 	keepsProducers := w.receipt.Verbatim && !m.Mirror
-	err := s.Each(func(b batch.Batch) (err error) {
+	err := s.Each(func(b batch.Batch) error {
 		if b.NextOffset() <= m.Start {
 			return nil
 		}
@@ -69,9 +69,8 @@ func (w *logWriter) add(p *piece) error {
 		if b.BaseOffset() < w.receipt.End {
 			if w.file != nil {
 				return fmt.Errorf("the batch at offset %d overlaps the one before", b.BaseOffset())
-			} else if b, err = withoutRecordsBelow(b, m.Start); err != nil {
-				return err
 			}
+			b = withoutRecordsBelow(b, m.Start)
 		}
 		return w.write(b)
 	})
@@ -86,7 +85,8 @@ func (w *logWriter) add(p *piece) error {
 }
 
 // withoutRecordsBelow removes the deleted records from the batch that contains the start offset.
-func withoutRecordsBelow(b batch.Batch, start kafka.Offset) (batch.Batch, error) {
+// A malformed batch cannot be divided, and stays whole.
+func withoutRecordsBelow(b batch.Batch, start kafka.Offset) batch.Batch {
 	var codecs batch.Codecs
 	var kept batch.Selection
 	var block [64]batch.Outline
@@ -98,10 +98,13 @@ func withoutRecordsBelow(b batch.Batch, start kafka.Offset) (batch.Batch, error)
 			}
 		}
 	}
-	if err := outlines.Err(); err != nil || kept.Count() == 0 {
-		return b.Emptied(), err
+	if outlines.Err() != nil {
+		return b
 	}
-	return codecs.Thin(nil, b, &outlines, &kept, kafka.NoTimestamp), nil
+	if kept.Count() == 0 {
+		return b.Emptied()
+	}
+	return codecs.Thin(nil, b, &outlines, &kept, kafka.NoTimestamp)
 }
 
 func (w *logWriter) write(b batch.Batch) (err error) {

@@ -243,6 +243,19 @@ func TestDownloadStartsAtTheStartOffset(t *testing.T) {
 	})
 }
 
+func TestDownloadKeepsAMalformedFirstBatchWhole(t *testing.T) {
+	run(t, func(f *fixture) {
+		b := batch.NewBuilder().Compress(batch.Snappy, batch.DefaultLevel).At(0, 4)
+		for _, delta := range []int32{1, 0, 2} {
+			b.AppendAt(delta, 1000, batch.Record{})
+		}
+		f.commit(nil, remote.Segment{Batches: b.Build()})
+		f.trim(1)
+		_, lines := f.download(Target{Dir: t.TempDir()})
+		f.expect(lines[1:], []string{"epoch 0 producer -1: 1 0 2"})
+	})
+}
+
 func TestDownloadIsAtomicAndNeverOverwrites(t *testing.T) {
 	run(t, func(f *fixture) {
 		f.commit(nil, segments(0, 3)...)

@@ -115,6 +115,12 @@ func (tbl *Table) clean(t *task.Task, cleaner *log.Cleaner, hosted *Hosted, dirt
 			"remedy", fmt.Sprintf("let the broker catch up, or reassign its replicas with "+
 				"`odradek cluster drain %d --execute`", lagging[0]))
 	}
+	if m := cleaned.Malformed; m.Batches > 0 {
+		tbl.World.Log.Warn("compaction keeps a malformed batch, which a faulty producer has written",
+			"topic", hosted.Topic, "partition", hosted.Partition.Partition, "batches", m.Batches,
+			"first_offset", int64(m.First), "last_offset", int64(m.Last), "error", m.Cause,
+			"remedy", fmt.Sprintf("let consumers that stop at it continue at offset %d", m.Last+1))
+	}
 	return cleaned.End > cleaned.From
 }
 

@@ -162,7 +162,8 @@ func isSubset(part, whole batch.Batch) bool {
 		part.IsTransactional() != whole.IsTransactional() || part.IsControl() != whole.IsControl() {
 		return false
 	}
-	some, all := part.Records(batch.Limits{}), whole.Records(batch.Limits{})
+	limits := batch.Limits{SkipAbove: batch.LargeRecordBytes}
+	some, all := part.Records(limits), whole.Records(limits)
 	for some.Next() {
 		want, found := absolute(part, some.Record()), false
 		for !found && all.Next() {

@@ -70,13 +70,17 @@ func (e *deadLetterEncoder) addUncopied(end kafka.Offset) {
 }
 
 // addBatch adds dead letters for the requested offsets up to the end of the source batch b, whose
-// checksum the caller has verified. If compaction has removed a record, or it cannot be decoded,
-// its dead letter has only the diagnostic headers.
+// checksum the caller has verified. If compaction has removed a record, or it cannot be decoded
+// in bounded memory, its dead letter has only the diagnostic headers.
 func (e *deadLetterEncoder) addBatch(b batch.Batch, codecs *batch.Codecs) {
 	if e.addUncopied(b.BaseOffset()); e.wants(b.NextOffset()) && !b.IsControl() {
-		records := b.Records(batch.Limits{Codecs: codecs, Passing: true})
+		records := b.Records(batch.Limits{Codecs: codecs, Passing: true,
+			SkipAbove: max(batch.LargeRecordBytes, e.bytesMax)})
 		for e.wants(b.NextOffset()) && records.Next() {
 			offset := b.Offset(records.Record())
+			if offset > b.LastOffset() {
+				break // a malformed batch must not stand in for later ones
+			}
 			if e.addUncopied(offset); e.wants(offset + 1) {
 				e.addCopy(records.Record(), b.Codec())
 			}

@@ -59,3 +59,15 @@ func TestEveryOffsetGetsADeadLetter(t *testing.T) {
 		}
 	})
 }
+
+func TestAMalformedBatchGivesDeadLettersOnlyForItsOwnOffsets(t *testing.T) {
+	source := batch.NewBuilder().Compress(batch.Gzip, batch.DefaultLevel).Span(1)
+	source.AppendAt(0, 1, batch.Record{Value: []byte("first")})
+	source.AppendAt(5, 1, batch.Record{Value: []byte("of a later batch")})
+	e := &deadLetterEncoder{rangeCursor: rangeCursor{ranges: []DeadLetterRange{{Last: 9}}},
+		builder: batch.NewBuilder(), bytesGoal: 1 << 20, bytesMax: 1 << 20}
+	e.addBatch(source.Build(), new(batch.Codecs))
+	if e.next != 2 || e.uncopied != 1 {
+		t.Errorf("the next offset is %d, after %d dead letters without a copy", e.next, e.uncopied)
+	}
+}

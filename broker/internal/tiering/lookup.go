@@ -218,11 +218,10 @@ func (s *search) searchSegment(t *task.Task, m *remote.Manifest, e remote.Entry,
 				if found.Found || b.MaxTimestamp() < timestamp {
 					return nil
 				}
-				offset, at, err := b.Find(&codecs, matches)
-				if err == nil && offset != kafka.NoOffset {
+				if offset, at := b.Locate(&codecs, matches); offset != kafka.NoOffset {
 					found = log.Found{Offset: offset, Timestamp: at, Epoch: b.LeaderEpoch(), Found: true}
 				}
-				return err
+				return nil
 			})
 		})
 		if offset = r.NextOffset; err != nil {

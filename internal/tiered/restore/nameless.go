@@ -106,7 +106,7 @@ func (p *Plan) examine(t *task.Task, d *tiered.Directory) (found contents, _ err
 func classify(s *remote.Segment) contents {
 	known, other := 0, 0
 	err := s.Each(func(b batch.Batch) error {
-		records := b.Records(batch.Limits{})
+		records := b.Records(batch.Limits{SkipAbove: batch.LargeRecordBytes})
 		for !b.IsControl() && records.Next() {
 			if r := records.Record(); r.Value == nil {
 				continue

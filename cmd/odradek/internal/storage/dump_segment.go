@@ -165,8 +165,8 @@ func (d *dump) batch(w *segmentWalk, b batch.Batch) {
 		d.showRecords(w, b)
 	}
 	if w.batches == 0 {
-		records := b.Records(batch.Limits{Codecs: new(batch.Codecs), Passing: true})
-		w.first, w.keyless = b.BaseOffset(), records.Next() && records.Record().Key == nil
+		w.first = b.BaseOffset()
+		w.keyless = b.BeginsKeyless()
 	}
 	w.batches++
 	w.records += int64(b.RecordCount())
