@@ -75,7 +75,7 @@ var sourceSettings = slices.Concat([]connect.Setting{
 		Doc: "Patterns of the topic settings that are not copied. A source topic's other " +
 			"overrides are copied, and are removed from the target when the source removes them. " +
 			"To tier only the target's topics, append remote.storage.enable and their retention " +
-			"settings. state.kind is never copied.",
+			"settings. state.kind and compressed.batch.validation are never copied.",
 		Default: `.*\.replication\.throttled\.replicas,message\.timestamp\..*,` +
 			`unclean\.leader\.election\.enable,min\.insync\.replicas`},
 	{Name: "use.defaults.from", Default: "target", Values: []string{"target", "source"},

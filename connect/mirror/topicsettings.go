@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"odradek/core/metadata/config"
 	"odradek/internal/protocol/statetopic"
 )
 
@@ -37,8 +38,9 @@ func newTopicSettings(l *link) topicSettings {
 func (t *topicSettings) copied(settings map[string]string) map[string]string {
 	values := map[string]string{}
 	for name, value := range settings {
-		// Kafka rejects statetopic.Setting, and a copy is not the state of a service in the target.
-		local := name == statetopic.Setting || strings.HasPrefix(name, timestampSettings)
+		// Kafka rejects Odradek's own settings, and a copy is not the state of a service in the target.
+		isOwn := name == statetopic.Setting || name == config.CompressedBatchValidation
+		local := isOwn || strings.HasPrefix(name, timestampSettings)
 		if !local && !t.exclude.match(name) {
 			values[name] = value
 		}

@@ -3,8 +3,9 @@
 //
 // A broker writes, replicates and serves whole batches without decoding them. The header gives the
 // record count, the offset and sequence ranges and the maximum timestamp, and one CRC-32C covers
-// the rest. Validate checks every record once, when it is produced. After that, records are decoded
-// only by consumers, compaction, timestamp lookups and the coordinators.
+// the rest. Validate checks every record once, when it is produced, unless the topic opts out (see
+// trust.go). After that, records are decoded only by consumers, compaction, timestamp lookups, dead
+// letters and the coordinators.
 //
 // The layout, with the byte position of each field (integers are big-endian):
 //

@@ -15,6 +15,9 @@ const recordErrorsMax = 1000
 // errorsShown is the number of record errors quoted in the response's error message.
 const errorsShown = 3
 
+// invalidTimestampMessage is Kafka's error message for INVALID_TIMESTAMP.
+const invalidTimestampMessage = "One or more records have been rejected due to invalid timestamp"
+
 // plainKeptMax is the capacity of the largest decompression buffer kept for reuse: windowBytes,
 // plus the readStep extra bytes that readBounded allocates to detect that the output exceeds
 // windowBytes.
@@ -140,7 +143,7 @@ func (v *Verdict) rejectInvalidRecords(b Batch, r *Rules) (rejected bool) {
 	}
 	v.reject(fault{code, "some records fail the topic's validation"})
 	v.RecordErrors = found
-	v.Message = "One or more records have been rejected due to invalid timestamp"
+	v.Message = invalidTimestampMessage
 	if code == kafka.ErrInvalidRecord {
 		v.Message = summary(found, total)
 	}

@@ -65,6 +65,8 @@ type Rules struct {
 	RecordBytesMax int
 	// CompactedTopic is set if cleanup.policy includes compact. Records then need keys.
 	CompactedTopic bool
+	// HeaderOnly is set if compressed.batch.validation is header. See Trusts.
+	HeaderOnly bool
 	// DecompressedMax bounds what the records may decompress to, in bytes.
 	DecompressedMax int64
 	// AtOnce is set if the caller cannot afford slow work. Validate then stops and sets

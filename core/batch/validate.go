@@ -15,7 +15,8 @@ import (
 // every record is checked. A valid batch is normally returned as is, without allocating; if it is
 // uncompressed, its records are checked in the same pass as the CRC. Setting the batch's timestamp,
 // as under LogAppendTime, modifies the caller's bytes in place. The batch is rebuilt if the topic
-// requires another codec or the offsets have gaps.
+// requires another codec or the offsets have gaps. The records of a batch that r trusts are not
+// read at all; see Rules.Trusts.
 //
 // Errors use Kafka's codes:
 //
@@ -73,6 +74,10 @@ func (v *Verdict) Validate(records []byte, r *Rules) {
 	}
 	if f = checkHeader(b, sum); f.code != kafka.None {
 		v.reject(f)
+		return
+	}
+	if r.Trusts(b) {
+		v.validateTrusted(b, r)
 		return
 	}
 	v.validateRecords(b, &s, r.Compression.target(b.Codec()), r)

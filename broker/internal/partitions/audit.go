@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 
+	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/kafka"
 	"odradek/core/log"
@@ -145,6 +146,9 @@ func (h *Hosted) AuditSettings(want *config.TopicConfig) error {
 	got.TimestampAfterMaxMs = h.Rules.AfterMaxMs
 	got.MaxMessageBytes = h.Rules.MaxMessageBytes
 	got.MaxDecompressedMessageBytes = h.Rules.RecordBytesMax
+	if !controller.IsInternal(h.Topic) {
+		got.ValidateHeaderOnly = h.Rules.HeaderOnly
+	}
 	if want.CleanupDelete {
 		got.RetentionMs = h.Retention.Ms
 		got.RetentionBytes = h.Retention.Bytes

@@ -1,6 +1,7 @@
 package partitions
 
 import (
+	"odradek/controller"
 	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/kafka"
@@ -64,6 +65,8 @@ func (h *Hosted) configure(node *config.Node, settings config.TopicConfig) {
 	h.Rules.MaxMessageBytes = settings.MaxMessageBytes
 	h.Rules.RecordBytesMax = settings.MaxDecompressedMessageBytes
 	h.Rules.CompactedTopic = settings.CleanupCompact
+	// A coordinator must be able to decode every record of its topic.
+	h.Rules.HeaderOnly = settings.ValidateHeaderOnly && !controller.IsInternal(h.Topic)
 }
 
 // compressionOf returns the topic's compression.type and the level of its codec.

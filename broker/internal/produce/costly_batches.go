@@ -30,6 +30,9 @@ func (e *produceEntry) isCostly(hosted *partition, work int) bool {
 	if hosted == nil || len(b) < batch.HeaderSize || b.Codec() == batch.Uncompressed {
 		return false
 	}
+	if hosted.Rules.Trusts(b) {
+		return false
+	}
 	return b.ValidationWork() > work && len(b) <= hosted.Rules.MaxMessageBytes
 }
 

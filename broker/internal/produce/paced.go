@@ -24,6 +24,8 @@ const (
 	// codecWork is added for a batch that is decompressed or compressed, because its size does not
 	// bound the work.
 	codecWork = 250
+	// checksumRate is the bytes per microsecond for a batch whose records are not read.
+	checksumRate = 1024
 )
 
 // verifiersMax bounds the verification tasks of a shard. Only the first entry of a leg may
@@ -35,6 +37,9 @@ func workOf(e *produceEntry, hosted *partition) int {
 	b := batch.Batch(e.records)
 	if hosted == nil || len(b) < batch.HeaderSize {
 		return entryWork
+	}
+	if hosted.Rules.Trusts(b) {
+		return entryWork + len(b)/checksumRate
 	}
 	work := entryWork + b.ValidationWork()
 	if b.Codec() != batch.Uncompressed || hosted.Rules.Compression != batch.ProducerCompression {

@@ -16,7 +16,13 @@ const (
 	CreateTime = "CreateTime"
 	// LogAppendTime replaces them with the time of the append.
 	LogAppendTime = "LogAppendTime"
+	// validateFull and validateHeader are the values of CompressedBatchValidation.
+	validateFull   = "full"
+	validateHeader = "header"
 )
+
+// CompressedBatchValidation is the name of a topic setting that Kafka lacks.
+const CompressedBatchValidation = "compressed.batch.validation"
 
 // Names of a topic's settings. Source: Kafka 4.4, TopicConfig.
 const (
@@ -92,6 +98,14 @@ var topicDefinitions = [...]Definition{
 		Doc: "How old records are removed: \"delete\" deletes segments by age and size, and" +
 			" \"compact\" retains the latest record of each key. The two can be combined, and an empty" +
 			" list retains everything. Records of a compacted topic must have keys."},
+	{Name: CompressedBatchValidation, Type: String, Default: validateFull, Importance: Low,
+		Extension: true, check: either(validateFull, validateHeader),
+		Doc: "How the broker checks a produced batch that is compressed: \"full\" checks every record," +
+			" and \"header\" only the CRC and header. That saves CPU, but a faulty producer can then" +
+			" store a batch that stops consumers until they skip it. The check remains full in internal" +
+			" and compacted topics, if compression.type, max.decompressed.message.bytes or (with" +
+			" CreateTime) message.timestamp.before.max.ms differs from Kafka's default, and for a batch" +
+			" whose header is implausible or lacks a needed maximum timestamp."},
 	{Name: CompressionGzipLevel, Type: Int, Default: "-1", Importance: Medium,
 		check:    withinOr(limits{1, 9}, -1),
 		Synonyms: synonymOf(CompressionGzipLevel),

@@ -27,6 +27,8 @@ type TopicConfig struct {
 	MaxMessageBytes        int
 	// MaxDecompressedMessageBytes limits each record of a compressed batch.
 	MaxDecompressedMessageBytes int
+	// ValidateHeaderOnly is set if compressed.batch.validation is header.
+	ValidateHeaderOnly bool
 	// TimestampAfterMaxMs and TimestampBeforeMaxMs bound a record's CreateTime.
 	TimestampAfterMaxMs  int64
 	TimestampBeforeMaxMs int64
@@ -97,6 +99,7 @@ func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 		Remote:                 l.topicRemote(topic),
 
 		MaxDecompressedMessageBytes: whole(MaxDecompressedMessageBytes),
+		ValidateHeaderOnly:          text(CompressedBatchValidation) == validateHeader,
 	}
 }
 

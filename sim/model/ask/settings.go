@@ -11,10 +11,12 @@ import (
 	"odradek/sim/chance"
 )
 
-// setting returns a random topic setting.
+// setting returns a random topic setting. The model validates every record, as Kafka does, so
+// compressed.batch.validation keeps its default.
 func (a *Asker) setting() *config.Definition {
-	definitions := slices.DeleteFunc(slices.Clone(config.Topics()),
-		func(d config.Definition) bool { return d.Extension && a.state.Broker.Apache })
+	definitions := slices.DeleteFunc(slices.Clone(config.Topics()), func(d config.Definition) bool {
+		return d.Name == config.CompressedBatchValidation || (d.Extension && a.state.Broker.Apache)
+	})
 	return &definitions[a.draw.Below(uint64(len(definitions)))]
 }
 
