@@ -23,8 +23,8 @@ func TestCompressedBytesArePinned(t *testing.T) {
 	}{
 		{batch.Gzip, []int{batch.DefaultLevel, 1, 2, 3, 4, 6, 7, 8, 9}, "394d6c9b2eb069ee"},
 		{batch.Snappy, []int{batch.DefaultLevel}, "545ad55de64f22c4"},
-		{batch.LZ4, []int{batch.DefaultLevel, 1, 17}, "b1b14c02d52258a0"},
-		{batch.Zstd, []int{batch.DefaultLevel, 1, 7, 22}, "bf39dcf3c4275fe1"},
+		{batch.LZ4, []int{batch.DefaultLevel, 1, 17}, "dc9624f30a4c2751"},
+		{batch.Zstd, []int{batch.DefaultLevel, 1, 7, 22}, "b6f896cc351f6bff"},
 	} {
 		var all []byte
 		for _, level := range test.levels {

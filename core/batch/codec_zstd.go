@@ -34,7 +34,8 @@ func (c *Codecs) zstdEncoder(level int) *zstd.Encoder {
 	if level == DefaultLevel {
 		level = zstdDefaultLevel
 	}
-	effort := zstd.EncoderLevelFromZstd(level)
+	// The library's higher efforts are too slow for a shard.
+	effort := min(zstd.EncoderLevelFromZstd(level), zstd.SpeedBestCompression)
 	if c.zstdWriters[effort] == nil {
 		writer, err := zstd.NewWriter(nil,
 			zstd.WithEncoderConcurrency(1), // start no goroutines
