@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/client/gateway/franz"
+	"odradek/internal/client/rawfetch"
 	"odradek/internal/protocol/ancestry"
 )
 
@@ -54,7 +55,8 @@ type cluster struct {
 func dialCluster(ctx context.Context, options ...[]kgo.Opt) (_ *cluster, err error) {
 	c := &cluster{}
 	c.Client, err = franz.NewClient(append(slices.Concat(options...), kgo.DisableClientMetrics(),
-		kgo.MetadataMinAge(metadataAgeMin), kgo.ConnIdleTimeout(idleTimeout), kgo.WithHooks(c))...)
+		kgo.MetadataMinAge(metadataAgeMin), kgo.ConnIdleTimeout(idleTimeout), kgo.WithHooks(c),
+		kgo.WithDecompressor(rawfetch.Decompressor()))...)
 	if err != nil {
 		return nil, err
 	}

@@ -79,9 +79,9 @@ func Single(response *kmsg.FetchResponse) (*kmsg.FetchResponseTopicPartition, er
 }
 
 // Records returns the records at or after p.Offset, and the offset at which to continue. It uses
-// the client's decompressor, which enforces its MaxDecompressBatchBytes. fetched.Err is the
-// partition's error or a decoding error. The records end before a short batch, which is an error
-// only if it is the first.
+// the client's decompressor, with its limit, but ignores an LZ4 content checksum. fetched.Err is
+// the partition's error or a decoding error. The records end before a short batch, which is an
+// error only if it is the first.
 func (o Options) Records(
 	client *kgo.Client, p Partition, result *kmsg.FetchResponseTopicPartition,
 ) (fetched kgo.FetchPartition, next int64) {
@@ -90,7 +90,7 @@ func (o Options) Records(
 	if o.Committed {
 		options.IsolationLevel = kgo.ReadCommitted()
 	}
-	decompressor := client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)
+	decompressor := lenient{client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)}
 	var short batch.Batch
 	intact := *result
 	rest := result.RecordBatches

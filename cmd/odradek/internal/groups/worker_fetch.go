@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/internal/admin"
+	"odradek/internal/client/rawfetch"
 )
 
 // fetch acquires at most limit jobs. If one partition fails, it returns that error together with
@@ -97,7 +98,7 @@ func decodeJobs(p partition, result *kmsg.ShareFetchResponseTopicPartition, requ
 	fetched, _ := kgo.ProcessFetchPartition(
 		kgo.ProcessFetchPartitionOpts{Topic: p.topic, Partition: p.index},
 		&kmsg.FetchResponseTopicPartition{Partition: p.index, RecordBatches: result.Records},
-		kgo.DefaultDecompressor(), nil)
+		rawfetch.Decompressor(), nil)
 	missing := ackGap
 	if fetched.Err != nil {
 		missing, err = kgo.AckRelease, &admin.Error{Op: op, Err: fetched.Err}

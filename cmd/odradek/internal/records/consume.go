@@ -201,6 +201,7 @@ func (o *consume) options() []kgo.Opt {
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()),
 		kgo.FetchMaxPartitionBytes(consumerPartitionBytesMax),
 		kgo.FetchMaxBytes(consumerFetchBytesMax),
+		kgo.WithDecompressor(rawfetch.Decompressor()),
 		kgo.KeepControlRecords(), // control records advance the position but are not printed
 	}
 	if o.committed {

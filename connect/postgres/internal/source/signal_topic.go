@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"odradek/internal/client/gateway/franz"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -32,6 +33,7 @@ func openSignalTopic(options []kgo.Opt, name, key string, from kgo.Offset) (*sig
 	client, err := franz.NewClient(append(slices.Clip(options), kgo.ConsumeTopics(name),
 		kgo.ConsumeResetOffset(from), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
 		kgo.KeepRetryableFetchErrors(), kgo.DefaultProduceTopic(name),
+		kgo.WithDecompressor(rawfetch.Decompressor()),
 		kgo.MetadataMinAge(time.Second), kgo.MetadataMaxAge(discoveryInterval))...)
 	if err != nil {
 		return nil, err

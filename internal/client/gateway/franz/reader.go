@@ -100,7 +100,7 @@ func (g *Gateway) NewReader(config gateway.ReaderConfig) (gateway.Reader, error)
 		completions: make(chan func(), completionsMax),
 		cursors:     map[gateway.TopicPartition]*cursor{}, fetching: map[int32]bool{},
 		links:   map[int32]*link{},
-		decoder: decoder{decompressor: kgo.DefaultDecompressor()}}
+		decoder: decoder{decompressor: rawfetch.Decompressor()}}
 	r.ctx, r.cancel = context.WithCancel(g.ctx)
 	return r, nil
 }
