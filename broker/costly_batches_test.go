@@ -12,10 +12,10 @@ import (
 	"odradek/internal/testing/suite"
 )
 
-// costlyBatch returns a gzip batch of about 100 KB, which decompresses to that plus zeros.
+// costlyBatch returns a gzip batch of about 400 KB, which decompresses to that plus zeros.
 func costlyBatch(producer kafka.ProducerID, zeros int) batch.Batch {
-	value := make([]byte, 100_000+zeros)
-	_, _ = rand.NewChaCha8([32]byte{}).Read(value[:100_000])
+	value := make([]byte, 400_000+zeros)
+	_, _ = rand.NewChaCha8([32]byte{}).Read(value[:400_000])
 	b := batch.NewBuilder().Compress(batch.Gzip, batch.DefaultLevel).Producer(producer, 0, 0)
 	b.Append(1_700_000_000_000, nil, value)
 	return b.Build()

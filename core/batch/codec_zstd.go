@@ -21,6 +21,10 @@ const zstdDefaultLevel = 3
 // zstdBlockMax is the maximum decompressed size of a block, in bytes (RFC 8878, 3.1.1.2.4).
 const zstdBlockMax = 128 << 10
 
+// zstdWholeBlocksMax is the most blocks of a produced batch that are decompressed all at once. A
+// block of 16 bytes can take 5 µs, because it has its own tables. Encoders write far fewer blocks.
+const zstdWholeBlocksMax = 1024
+
 // zstdSlack is spare capacity after the output, which lets the library copy in whole words.
 const zstdSlack = 64
 
@@ -63,7 +67,8 @@ func streamZstd(src []byte) io.Reader {
 // decompressZstd decompresses zstd frames, with or without a declared content size. It allocates
 // the output buffer in advance, for the smaller of zstdSizeBound and maxBytes, and longer
 // output is an error. If zstdSizeBound exceeds maxBytes, any decoding failure is reported
-// as ErrTooLarge.
+// as ErrTooLarge. So are more than zstdWholeBlocksMax blocks if c is strict, which makes Validate
+// stream or defer the batch.
 func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	if c.zstdReader == nil {
 		reader, err := zstd.NewReader(nil,
@@ -74,9 +79,12 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 		assert.That(err == nil, "the zstd reader options are valid")
 		c.zstdReader = reader
 	}
-	bound, err := zstdSizeBound(src)
+	bound, blocks, err := zstdSizeBound(src)
 	if err != nil {
 		return dst, err
+	}
+	if c.strict && blocks > zstdWholeBlocksMax {
+		return dst, ErrTooLarge
 	}
 	capacity := min(bound, maxBytes)
 	dst = grow(dst, capacity+zstdSlack)
@@ -97,7 +105,8 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 	return dst, fmt.Errorf("%w: %w", ErrCorrupt, err)
 }
 
-// zstdSizeBound returns an upper bound on the decompressed size of src, from its block headers:
+// zstdSizeBound returns an upper bound on the decompressed size of src, and the number of blocks.
+// It reads only the block headers:
 //
 //	23                3 2     1    0
 //	+------------------+------+------+
@@ -109,44 +118,44 @@ func (c *Codecs) decompressZstd(dst, src []byte, maxBytes int) ([]byte, error) {
 //	1 RLE         1             size
 //	2 compressed  size          at most 128 KiB
 //	3 reserved
-func zstdSizeBound(src []byte) (int, error) {
-	total := 0
+func zstdSizeBound(src []byte) (total, blocks int, err error) {
 	for len(src) > 0 {
 		var frame zstd.Header
 		rest, err := frame.DecodeAndStrip(src)
 		if err != nil {
-			return 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
+			return 0, 0, fmt.Errorf("%w: %w", ErrCorrupt, err)
 		}
 		if frame.Skippable {
 			if uint64(frame.SkippableSize) > uint64(len(rest)) {
-				return 0, fmt.Errorf("%w: skippable zstd frame is truncated", ErrCorrupt)
+				return 0, 0, fmt.Errorf("%w: skippable zstd frame is truncated", ErrCorrupt)
 			}
 			src = rest[frame.SkippableSize:]
 			continue
 		}
-		size, rest, ok := zstdBlocks(src[frame.HeaderSize:])
+		size, count, rest, ok := zstdBlocks(src[frame.HeaderSize:])
 		if frame.HasCheckSum {
 			ok = ok && len(rest) >= 4
 			rest = rest[min(4, len(rest)):]
 		}
 		if !ok || frame.HasFCS && frame.FrameContentSize > uint64(size) {
-			return 0, fmt.Errorf("%w: zstd frame is truncated or declares an invalid content size",
+			return 0, 0, fmt.Errorf("%w: zstd frame is truncated or declares an invalid content size",
 				ErrCorrupt)
 		}
 		if frame.HasFCS {
 			size = int(frame.FrameContentSize)
 		}
 		total += size
+		blocks += count
 		src = rest
 	}
-	return total, nil
+	return total, blocks, nil
 }
 
-// zstdBlocks returns the size bound of one frame's blocks, and the bytes after them.
-func zstdBlocks(b []byte) (size int, rest []byte, ok bool) {
+// zstdBlocks returns the size bound and the count of one frame's blocks, and the bytes after them.
+func zstdBlocks(b []byte) (size, count int, rest []byte, ok bool) {
 	for last := false; !last; {
 		if len(b) < 3 {
-			return 0, nil, false
+			return 0, 0, nil, false
 		}
 		head := int(b[0]) | int(b[1])<<8 | int(b[2])<<16
 		b = b[3:]
@@ -159,13 +168,14 @@ func zstdBlocks(b []byte) (size int, rest []byte, ok bool) {
 		case 2:
 			decoded = zstdBlockMax
 		case 3:
-			return 0, nil, false
+			return 0, 0, nil, false
 		}
 		if decoded > zstdBlockMax || stored > len(b) {
-			return 0, nil, false
+			return 0, 0, nil, false
 		}
 		b = b[stored:]
 		size += decoded
+		count++
 	}
-	return size, b, true
+	return size, count, b, true
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"runtime"
+	"slices"
 	"testing"
 
 	"odradek/core/kafka"
@@ -159,6 +160,26 @@ func TestZstdWindowLimit(t *testing.T) {
 						v.Error, v.Reason)
 				}
 			}
+		}
+	}
+}
+
+// The time to decode zstd depends on the number of blocks, which ValidationWork cannot see.
+func TestManyZstdBlocksAreDeferred(t *testing.T) {
+	for _, blocks := range []int{zstdWholeBlocksMax / 2, 2 * zstdWholeBlocksMax} {
+		whole := long(Uncompressed, blocks).Build()
+		var frames []byte
+		var codecs Codecs
+		for one := range slices.Chunk(whole.RecordBytes(), 1) {
+			frames = codecs.Compress(frames, Zstd, DefaultLevel, one)
+		}
+		b := packedAs(whole, Zstd, frames)
+		v := Validate(b, rules(func(r *Rules) { r.AtOnce = true }))
+		if v.Error != kafka.None || v.Deferred != (blocks > zstdWholeBlocksMax) {
+			t.Errorf("%d blocks at once: %v, deferred %v", blocks, v.Error, v.Deferred)
+		}
+		if v := Validate(b, rules()); v.Error != kafka.None || v.Deferred {
+			t.Errorf("%d blocks: %v, %s", blocks, v.Error, v.Reason)
 		}
 	}
 }

@@ -70,8 +70,8 @@ type Rules struct {
 	// DecompressedMax bounds what the records may decompress to, in bytes.
 	DecompressedMax int64
 	// AtOnce is set if the caller cannot afford slow work. Validate then stops and sets
-	// Verdict.Deferred if the batch decompresses to more than windowBytes, or is large and must be
-	// rebuilt.
+	// Verdict.Deferred if the batch decompresses to more than windowBytes, has more than
+	// zstdWholeBlocksMax zstd blocks, or is large and must be rebuilt.
 	AtOnce bool
 	// ProduceVersion is the version of the Produce request.
 	ProduceVersion int16

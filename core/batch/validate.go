@@ -40,6 +40,7 @@ import (
 //     accepts the batch if the topic uses CreateTime.
 //   - A compressed record whose length does not match its fields is rejected. Kafka stores it, and
 //     consumers fail on it.
+//   - An LZ4 frame that declares a wrong content size is rejected. Kafka stores it.
 //   - Undecompressable records get INVALID_RECORD, and unknown codecs get
 //     UNSUPPORTED_COMPRESSION_TYPE. Kafka returns UNKNOWN_SERVER_ERROR for both.
 //
@@ -212,13 +213,12 @@ func (r *Rules) timestampOutOfRange(timestamp kafka.Timestamp) bool {
 // which must have at least HeaderSize bytes. The estimate is too low for a batch with an unusually
 // high compression ratio; see Rules.AtOnce.
 func (b Batch) ValidationWork() int {
-	// These rates are from BenchmarkValidateEvents, in compressed bytes per microsecond.
+	// These rates are in compressed bytes per microsecond. They are below those of
+	// BenchmarkValidateEvents, to allow for a slower CPU.
 	rate := 1024
 	switch b.Codec() {
-	case Gzip:
-		rate = 32
-	case Zstd:
-		rate = 80
+	case Gzip, Zstd:
+		rate = 128
 	case Snappy, LZ4:
 		rate = 256
 	}
