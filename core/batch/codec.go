@@ -77,10 +77,9 @@ const DefaultDecompressedMax = 4 << 30
 // Codecs holds reusable scratch memory for compression and decompression. The zero value is ready
 // to use. It belongs to one shard. Results never depend on earlier calls.
 type Codecs struct {
-	// input is the source of gzipReader or lz4Reader.
-	input      bytes.Reader
+	// gzipInput is the source of gzipReader, which decodes a bytes.Buffer without copying it.
+	gzipInput  bytes.Buffer
 	gzipReader *gzip.Reader
-	lz4Reader  *lz4.Reader
 	lz4Writer  *lz4.Writer
 	zstdReader *zstd.Decoder
 	// Writers are cached by level, with gzip's default at index 0. A new writer costs megabytes, and

@@ -204,12 +204,17 @@ func (decode snappyDecoder) block(dst, src []byte, maxBytes int) ([]byte, error)
 	return dst[:len(dst)+len(decoded)], nil
 }
 
-// grow returns dst with capacity for n more bytes.
+// grow returns dst with capacity for n more bytes. It exceeds plainKeptMax only if it must, because
+// a larger buffer is not reused.
 func grow(dst []byte, n int) []byte {
 	if cap(dst)-len(dst) >= n {
 		return dst
 	}
-	grown := make([]byte, len(dst), 2*len(dst)+n)
+	capacity := 2*len(dst) + n
+	if len(dst)+n <= plainKeptMax {
+		capacity = min(capacity, plainKeptMax)
+	}
+	grown := make([]byte, len(dst), capacity)
 	copy(grown, dst)
 	return grown
 }

@@ -141,7 +141,7 @@ func TestBombsAreBounded(t *testing.T) {
 }
 
 func TestDeclaredSizesAreNotTrusted(t *testing.T) {
-	const allocatedMax = 10 << 20 // the LZ4 library's own buffers for blocks of 4 MiB
+	const allocatedMax = 1 << 20
 	for name, claim := range map[string]struct {
 		codec  batch.Codec
 		packed []byte

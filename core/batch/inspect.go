@@ -32,9 +32,6 @@ const rebuildAtOnceMax = 256 << 10
 // batch, s must already have scanned the records.
 func (v *Verdict) validateRecords(b Batch, s *scanner, target Codec, r *Rules) {
 	size := int64(len(b.RecordBytes()))
-	if b.Codec() == LZ4 && r.AtOnce { // other callers do not keep their Codecs
-		r.Codecs.reserveLZ4(b.RecordBytes())
-	}
 	if b.Codec() != Uncompressed {
 		p := r.Codecs.openProduced(b, r.DecompressedMax)
 		if r.AtOnce && !p.whole() {

@@ -66,8 +66,8 @@ func (c *Codecs) open(b Batch, retain bool, bytesMax int64) plain {
 	}
 	if errors.Is(p.err, ErrTooLarge) {
 		p.source, p.err = c.resume(b.Codec(), b.RecordBytes()), nil
-		if b.Codec() == Snappy || b.Codec() == Zstd {
-			p.window = p.window[:0] // discard the output so far: resume restarts these codecs
+		if b.Codec() != Gzip {
+			p.window = p.window[:0] // discard the output so far: resume restarts this codec
 		}
 	}
 	if retain {
@@ -83,14 +83,14 @@ func (c *Codecs) open(b Batch, retain bool, bytesMax int64) plain {
 
 func (c *Codecs) windowMax() int { return cmp.Or(c.window, windowBytes) }
 
-// resume returns a streaming reader for a batch that overflowed the window. The gzip and LZ4
-// readers continue where they stopped; snappy and zstd restart from the beginning.
+// resume returns a streaming reader for a batch that overflowed the window. The gzip reader
+// continues where it stopped; the other codecs restart from the beginning.
 func (c *Codecs) resume(codec Codec, src []byte) io.Reader {
 	switch codec {
 	case Gzip:
 		return c.gzipReader
 	case LZ4:
-		return c.lz4Reader
+		return streamLZ4(src)
 	case Snappy:
 		return newSnappyReader(c.snappyDecoder(), src)
 	case Zstd:

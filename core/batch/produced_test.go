@@ -57,16 +57,30 @@ func extensionCases() []validateCase {
 	}
 }
 
-// lz4OptionCases are frames with the options that Kafka supports.
+// lz4OptionCases are frames with the options that Kafka supports, intact or with one wrong field.
 func lz4OptionCases() []validateCase {
 	b := three(Uncompressed).Build()
 	with := func(options ...lz4.Option) Batch {
 		return packedAs(b, LZ4, lz4Frame(b.RecordBytes(), options...))
 	}
+	// flipped changes one byte of the frame. A negative position counts from its end.
+	flipped := func(at int, options ...lz4.Option) Batch {
+		frame := lz4Frame(b.RecordBytes(), options...)
+		frame[(at+len(frame))%len(frame)] ^= 1
+		return packedAs(b, LZ4, frame)
+	}
+	oversized := lz4Frame(b.RecordBytes(), lz4.SizeOption(uint64(len(b.RecordBytes()))))
+	oversized[8]++
+	oversized[14] = byte(xxh32(oversized[4:14]) >> 8)
 	return []validateCase{
 		newCase("lz4 with a content checksum", with()),
 		newCase("lz4 with block checksums", with(lz4.BlockChecksumOption(true))),
 		newCase("lz4 with a content size", with(lz4.SizeOption(uint64(len(b.RecordBytes()))))),
+		newCase("lz4 with a wrong content checksum", flipped(-1)),
+		newCase("lz4 with a wrong content checksum kept as gzip", flipped(-1), withCompression(Gzip)),
+		newCase("lz4 with a wrong header checksum", flipped(6)),
+		newCase("lz4 with a wrong block checksum", flipped(-9, lz4.BlockChecksumOption(true))),
+		newCase("lz4 with a wrong content size", packedAs(b, LZ4, oversized)),
 	}
 }
 

@@ -23,8 +23,8 @@ func eventBatch(random *rand.Rand, size int, headers ...Header) Batch {
 	return builder.Build()
 }
 
-// compressedAsClients compresses a batch. Its LZ4 frame has the library's defaults, as that of
-// franz-go does: blocks of up to 4 MiB, and a content checksum.
+// compressedAsClients compresses a batch. Its LZ4 frame has the library's defaults: blocks of up
+// to 4 MiB and, like that of franz-go, a content checksum.
 func compressedAsClients(b Batch, codec Codec) Batch {
 	if codec == Uncompressed {
 		return b

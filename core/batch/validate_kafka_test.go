@@ -195,9 +195,11 @@ var differences = []difference{
 		kafka.ErrUnknownServerError, kafka.ErrUnsupportedCompressionType,
 		"it is the client that is wrong"},
 	{[]string{"garbage for gzip", "garbage for snappy", "garbage for lz4", "garbage for zstd",
-		"length of six bytes", "as an extension"},
+		"length of six bytes", "as an extension", "wrong header checksum", "wrong block checksum"},
 		kafka.ErrUnknownServerError, kafka.ErrInvalidRecord,
 		"it is the client that is wrong"},
+	{[]string{"wrong content size"}, kafka.None, kafka.ErrInvalidRecord,
+		"Kafka ignores the size, but other clients' decoders check it, and the check is free"},
 	{[]string{": marked LogAppendTime"}, kafka.None, kafka.ErrInvalidTimestamp,
 		"Kafka drops the mark, after having held the batch's time to the bounds instead of " +
 			"the records' own"},
