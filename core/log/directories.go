@@ -2,6 +2,7 @@ package log
 
 import (
 	"cmp"
+	"errors"
 
 	"odradek/core/assert"
 	"odradek/core/journal"
@@ -95,7 +96,9 @@ func (l *Log) AwaitReady(t *task.Task, dataBytes int, deadline kafka.Instant) er
 		if t.Now() > since && home.trace != nil {
 			home.trace.Event("journal wait ends", "", int64(dataBytes), 0)
 		}
-		if err == nil && l.home == home && !l.mayAppend() {
+		// Append needs a descriptor before it can report that a batch is too large.
+		passed := err == nil || errors.Is(err, journal.ErrTooLarge)
+		if passed && l.home == home && !l.mayAppend() {
 			if err = home.files.Await(t, l.chain.Active(), deadline); err == nil {
 				continue // the journal may have filled up meanwhile
 			}

@@ -117,6 +117,31 @@ func TestReadersAndWritersShareOneBound(t *testing.T) {
 	})
 }
 
+// A caller that retries until Append stops reporting congestion would otherwise never yield.
+func TestBatchTooLargeForTheJournalWaitsForADescriptor(t *testing.T) {
+	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+		n.limit(8)
+		logs := writeToMany(t, tt, n, 60)
+		size := int(smallJournal().FileBytes)
+		congested := 0
+		for _, l := range logs {
+			if errors.Is(l.Ready(size), journal.ErrCongested) {
+				congested++
+				_ = l.AwaitReady(tt, size, kafka.Never) // it reports that the batch is too large
+			}
+			if err := l.Ready(size); !errors.Is(err, journal.ErrTooLarge) {
+				t.Errorf("after the wait: %v", err)
+				break
+			}
+			appendWaiting(t, tt, l, 100)
+		}
+		if congested == 0 {
+			t.Error("no log lacked a descriptor")
+		}
+		suite.NoError(t, n.close(tt, logs...))
+	})
+}
+
 func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
 	const limit = 8
 	withNode(t, disktest.New(), func(tt *task.Task, n *node) {
