@@ -56,7 +56,6 @@ func (c callbacks) AssignmentChanged(p *partitions.Hosted) {
 
 // Removed implements partitions.Observer.
 func (c callbacks) Removed(p *partitions.Hosted) {
-	c.shard.produce.ClearState(p)
 	c.shard.fetch.ClearState(p)
 	c.shard.replication.ClearState(p)
 	c.shard.tiering.ClearState(p)

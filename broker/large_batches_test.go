@@ -2,8 +2,9 @@ package broker
 
 import (
 	"bytes"
-	"fmt"
+	"encoding/binary"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -55,71 +56,95 @@ func smallBatch(producer kafka.ProducerID, sequence kafka.Sequence) batch.Batch 
 	return b.Build()
 }
 
-// sentProduce is a Produce request of one batch on a connection of its own.
+// sentProduce is a Produce request of one batch.
 type sentProduce struct {
 	conn *testConn
-	t    testing.TB
+	// number is the request's position among those of send on its connection.
+	number int
 }
 
+// send sends a Produce request on a connection of its own.
 func (n *testNode) send(partition int32, records batch.Batch) sentProduce {
+	return n.connect().send(partition, records)
+}
+
+func (c *testConn) send(partition int32, records batch.Batch) sentProduce {
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = 9, 1, 1000
 	topic, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
 	topic.Topic, p.Partition, p.Records = testTopic, partition, records
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
-	c := n.connect()
 	c.receive(frameOf(q, wire.KeyProduce))
-	n.runUntilIdle()
-	return sentProduce{c, n.t}
+	c.node.runUntilIdle()
+	c.sent++
+	return sentProduce{c, c.sent - 1}
 }
 
 // expect checks the error code and base offset of the response.
 func (s sentProduce) expect(what string, code kafka.ErrorCode, base int64) {
-	s.t.Helper()
+	t := s.conn.node.t
+	t.Helper()
+	if s.conn.responses <= s.number {
+		t.Fatalf("%s: no response", what)
+	}
+	frames := s.conn.output
+	for range s.number {
+		frames = frames[4+binary.BigEndian.Uint32(frames):]
+	}
 	r := kmsg.NewPtrProduceResponse()
 	r.Version = 9
-	if s.conn.responses != 1 {
-		s.t.Fatalf("%s: %d responses", what, s.conn.responses)
-	}
-	if err := r.ReadFrom(s.conn.output[9:]); err != nil {
-		s.t.Fatal(err)
+	if err := r.ReadFrom(frames[9:]); err != nil {
+		t.Fatal(err)
 	}
 	got := r.Topics[0].Partitions[0]
 	if kafka.ErrorCode(got.ErrorCode) != code || got.BaseOffset != base {
-		s.t.Errorf("%s: code %d at %d, want %v at %d", what, got.ErrorCode, got.BaseOffset, code, base)
+		t.Errorf("%s: code %d at %d, want %v at %d", what, got.ErrorCode, got.BaseOffset, code, base)
 	}
 }
 
 func (s sentProduce) expectNone(what string) {
-	s.t.Helper()
-	if s.conn.responses != 0 {
-		s.t.Errorf("%s: unexpected response", what)
+	t := s.conn.node.t
+	t.Helper()
+	if s.conn.responses > s.number {
+		t.Errorf("%s: unexpected response", what)
 	}
 }
 
-// While a large batch is validated, later batches for its partition wait to preserve their order.
-// Other partitions are not blocked.
-func TestLargeBatchBlocksOnlyItsPartition(t *testing.T) {
+// While a large batch is validated, the later batches of its connection wait to preserve their
+// order. Other connections are not blocked.
+func TestLargeBatchBlocksOnlyItsConnection(t *testing.T) {
 	n, w := newPausedWorkerNode(t)
-	first := n.send(0, largeBatch(7, 0))
-	second := n.send(0, smallBatch(7, 1))
-	third := n.send(0, largeBatch(7, 2))
-	fourth := n.send(0, smallBatch(7, 3))
-	n.send(1, smallBatch(7, 0)).expect("another partition", kafka.None, 0)
+	c := n.connect()
+	first := c.send(0, largeBatch(7, 0))
+	second := c.send(0, smallBatch(7, 1))
+	third := c.send(0, largeBatch(7, 2))
+	fourth := c.send(0, smallBatch(7, 3))
+	n.send(0, smallBatch(8, 0)).expect("another connection", kafka.None, 0)
 	first.expectNone("the first")
-	second.expectNone("the second")
 	w.release(n)
-	first.expect("the first", kafka.None, 0)
-	second.expect("the second", kafka.None, 1)
-	fourth.expectNone("the fourth")
-	n.send(1, smallBatch(7, 1)).expect("another partition", kafka.None, 1)
+	first.expect("the first", kafka.None, 1)
+	second.expect("the second", kafka.None, 2)
+	third.expectNone("the third")
 	w.release(n)
-	third.expect("the third", kafka.None, 2)
-	fourth.expect("the fourth", kafka.None, 3)
-	n.send(0, smallBatch(7, 4)).expect("the fifth", kafka.None, 4)
+	third.expect("the third", kafka.None, 3)
+	fourth.expect("the fourth", kafka.None, 4)
 	if w.begun != 2 {
 		t.Errorf("%d validations on a worker, want 2", w.begun)
+	}
+}
+
+// Large batches take turns at one worker, and costly batches do not wait for them.
+func TestLargeBatchesHaveTheirOwnWorker(t *testing.T) {
+	n, w := newPausedWorkerNode(t)
+	n.send(0, largeBatch(7, 0))
+	n.send(0, largeBatch(8, 0))
+	if w.begun != 1 {
+		t.Errorf("%d large batches are validated at once", w.begun)
+	}
+	n.send(0, costlyBatch(9, 0))
+	if w.begun != 2 {
+		t.Error("a costly batch waits for a large one")
 	}
 }
 
@@ -129,7 +154,8 @@ func TestLargeBatchWithLogAppendTime(t *testing.T) {
 		config.Entry{Name: "log.message.timestamp.type", Value: "LogAppendTime"})
 	b := largeBatch(7, 0)
 	before := bytes.Clone(b)
-	first, second := n.send(0, b), n.send(0, smallBatch(7, 1))
+	first := n.send(0, b)
+	second := first.conn.send(0, smallBatch(7, 1))
 	w.release(n)
 	first.expect("long", kafka.None, 0)
 	second.expect("short", kafka.None, 1)
@@ -138,28 +164,25 @@ func TestLargeBatchWithLogAppendTime(t *testing.T) {
 	}
 }
 
-// The queue behind a large batch is bounded. Further batches fail with a retriable error.
-func TestLargeBatchQueueIsBounded(t *testing.T) {
+// Clients that reconnect after each timeout cannot queue more than 64 MiB for the worker.
+func TestTimedOutLargeBatchesAreBounded(t *testing.T) {
 	n, w := newPausedWorkerNode(t)
-	long := largeBatch(7, 0)
-	// filler takes the rest of the 64 MiB queue. It is not validated while it is queued.
-	filler := make(batch.Batch, 64<<20-len(long))
-	for round := range 2 { // the second round checks that the first freed all queue space
-		first, second := n.send(0, long), n.send(0, filler)
-		second.expectNone("up to the limit")
-		n.send(0, smallBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-		n.send(1, largeBatch(8, 0)).expect("too much", kafka.ErrRequestTimedOut, -1)
-		n.send(1, smallBatch(8, 0)).expect("another partition", kafka.None, 0)
-		w.release(n)
-		first.expect(fmt.Sprint("round ", round), kafka.None, 0)
+	n.send(0, largeBatch(7, 0))
+	second := n.send(0, largeBatch(8, 0))
+	second.conn.send(0, make(batch.Batch, 64<<20))
+	n.wait(2 * time.Second)
+	second.expect("the second", kafka.ErrRequestTimedOut, -1)
+	w.release(n)
+	if end := n.testLog(0).LogEndOffset(); w.begun != 1 || end != 1 {
+		t.Errorf("%d batches were validated and %d appended, want only the first", w.begun, end)
 	}
-	n.send(0, smallBatch(8, 0)).expect("again", kafka.None, 1)
 }
 
 // The partition may be deleted, or the client may disconnect, during validation.
 func TestLargeBatchOutlivesPartitionAndClient(t *testing.T) {
 	n, w := newPausedWorkerNode(t)
-	first, second := n.send(0, largeBatch(7, 0)), n.send(0, smallBatch(7, 1))
+	c := n.connect()
+	first, second := c.send(0, largeBatch(7, 0)), c.send(0, smallBatch(7, 1))
 	gone := n.send(1, largeBatch(7, 0))
 	n.acceptor.Closed(gone.conn, nil)
 	w.release(n)
@@ -168,7 +191,7 @@ func TestLargeBatchOutlivesPartitionAndClient(t *testing.T) {
 	second.expect("the second", kafka.None, 1)
 	n.send(1, smallBatch(7, 1)).expect("after a disconnect", kafka.None, 1)
 
-	third, fourth := n.send(0, largeBatch(7, 2)), n.send(0, smallBatch(7, 3))
+	third, fourth := c.send(0, largeBatch(7, 2)), c.send(0, smallBatch(7, 3))
 	remove := kmsg.NewPtrDeleteTopicsRequest()
 	remove.Version, remove.TimeoutMillis, remove.TopicNames = 5, 1000, []string{testTopic}
 	n.connect().roundTrip(remove, wire.KeyDeleteTopics)

@@ -27,7 +27,7 @@ func (s *Shard) Snapshots(done func([]stats.Snapshot)) {
 			if other.ctx.Serving {
 				other.partitions.AddMetrics(t, into)
 				other.store.AddMetrics(into)
-				into.Add(int64(other.produce.WaitingAppends()), "odradek_journal_waiting_appends")
+				into.Add(int64(other.produce.WaitingAppends(nil)), "odradek_journal_waiting_appends")
 				into.Add(other.fetch.CopiedBytes(), "odradek_files_copied_fetch_bytes_total")
 				other.fetch.AddOffsetMetrics(t, into)
 				other.share.AddMetrics(t, into)

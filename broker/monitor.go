@@ -201,7 +201,7 @@ func (m *Monitor) checkMetadata() {
 type journalWaits struct{ commit, space wait }
 
 func (w *journalWaits) check(s *Shard, d *storage.Dir) {
-	j, appends := d.Journal, s.produce.WaitingAppendsIn(d)
+	j, appends := d.Journal, s.produce.WaitingAppends(d)
 	if j == nil || d.Failed() != nil {
 		return
 	}

@@ -110,17 +110,12 @@ func TestWideTransactionWritesFewRecords(t *testing.T) {
 	n := newTestNode(t, count, config.Entry{Name: "transaction.state.log.num.partitions", Value: "1"})
 	c := n.connect()
 	id := "wide"
-	exchange[*kmsg.FindCoordinatorResponse](c,
-		&kmsg.FindCoordinatorRequest{Version: 3, CoordinatorKey: id, CoordinatorType: 1})
-	n.runUntilIdle()
-	begun := exchange[*kmsg.InitProducerIDResponse](c,
-		&kmsg.InitProducerIDRequest{TransactionalID: &id, TransactionTimeoutMillis: 60_000})
-	b := batch.NewBuilder().Producer(kafka.ProducerID(begun.ProducerID), 0, 0).Transactional()
-	q := n.wideProduce(b, count)
+	producer := c.initTransactions(id)
+	q := n.wideProduce(batch.NewBuilder().Producer(producer, 0, 0).Transactional(), count)
 	q.TransactionID = &id
 	exchange[*kmsg.ProduceResponse](c, q)
 	exchange[*kmsg.EndTxnResponse](c,
-		&kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: begun.ProducerID, Commit: true})
+		&kmsg.EndTxnRequest{Version: 5, TransactionalID: id, ProducerID: int64(producer), Commit: true})
 	n.runUntilIdle()
 	for i := range kafka.Partition(count) {
 		if l := n.testLog(i); l.LogEndOffset() != 2 || l.OpenTransactions() != 0 {
@@ -194,7 +189,7 @@ func TestConcurrentTransactionsStartFewVerifications(t *testing.T) {
 		c.receive(frameOf(q, q.Key()))
 		conns = append(conns, c)
 	}
-	if tasks := n.loop.Tasks() - before; tasks > 1024+2*producers {
+	if tasks := n.loop.Tasks() - before; tasks > 2*producers {
 		t.Errorf("%d tasks", tasks)
 	}
 	n.runUntilIdle()

@@ -115,8 +115,8 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 		Partitions: s.partitions, Persister: s.persister, Dialer: s.dialer})
 	s.transactions = transactions.New(ctx, transactions.Dependencies{
 		Partitions: s.partitions, Router: s.router, Dialer: s.dialer, Cluster: s.cluster})
-	s.produce = produce.New(ctx, produce.Dependencies{Store: s.store, Partitions: s.partitions,
-		Sessions: s.sessions, Quotas: s.quotas, Cluster: s.cluster, Transactions: s.transactions})
+	s.produce = produce.New(ctx, produce.Dependencies{Partitions: s.partitions, Sessions: s.sessions,
+		Quotas: s.quotas, Cluster: s.cluster, Transactions: s.transactions})
 	s.deadLetters = share.NewDeadLetterWriter(ctx, share.DeadLetterDependencies{Produce: s.produce,
 		Replication: s.replication, Dialer: s.dialer, Cluster: s.cluster, Tiering: s.tiering})
 	s.fetch = fetch.New(ctx, fetch.Dependencies{Partitions: s.partitions, Sessions: s.sessions,

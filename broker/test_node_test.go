@@ -179,6 +179,8 @@ type testConn struct {
 	output    []byte
 	spliced   int64
 	responses int
+	// sent counts the calls of send.
+	sent int
 	// closing is set by CloseAfterSend, and closed by Close.
 	closing, closed bool
 	paused          bool

@@ -148,7 +148,9 @@ func (m *Move) targetError(err error) error {
 }
 
 // Paused reports whether a move makes appends fail with journal.ErrCongested.
-func (l *Log) Paused() bool { return l.move.paused }
+func (l *Log) Paused() bool { //sim:unreached only other programs call it
+	return l.move.paused
+}
 
 // awaitMove waits while a flag of moveState is set.
 func (l *Log) awaitMove(t *task.Task, flag *bool, deadline kafka.Instant) error {

@@ -66,7 +66,7 @@ func (l *Log) Roll() error {
 }
 
 // RollsOften reports whether the two newest segments together are tiny.
-func (l *Log) RollsOften() bool {
+func (l *Log) RollsOften() bool { //sim:unreached only other programs call it
 	const tinyBytes = 16 << 10
 	n := len(l.chain.Segments)
 	return n >= 2 && l.chain.Segments[n-2].Size+l.chain.Segments[n-1].Size < tinyBytes

@@ -10,11 +10,14 @@ import (
 
 	"odradek/controller/raft"
 	"odradek/core/batch"
+	"odradek/core/env"
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
+	"odradek/core/task"
 	"odradek/internal/storage/dirstate"
 	"odradek/internal/testing/suite"
 	"odradek/sim"
+	"odradek/sim/client"
 	"odradek/sim/disk"
 	"odradek/sim/server"
 )
@@ -217,19 +220,24 @@ func TestProduceDoesNotQueueBehindAStalledDisk(t *testing.T) {
 	s := startReplicaSet(t, nil, nodeIDs(1, 2, 3),
 		config.Entry{Name: "message.max.bytes", Value: "20000000"})
 	s.addDataDisk(s.first).Stall()
-	produce := func(timeoutMillis int32) kafka.ErrorCode {
-		b := batch.NewBuilder()
-		b.Append(s.driver.Wall(), nil, make([]byte, 16<<20))
-		response := s.call(s.first, &kmsg.ProduceRequest{Version: 9, Acks: -1,
-			TimeoutMillis: timeoutMillis, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders",
-				Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
-		return kafka.ErrorCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
-	}
-	for range 5 { // more than the journal stages
-		produce(1)
-	}
-	s.world.RunFor(stallNoticed)
-	if code := produce(500); code != kafka.ErrNotLeaderOrFollower {
-		t.Errorf("the former leader responds with %v", code)
-	}
+	s.run(time.Minute, func(on *task.Task, w *env.World, _ *client.Client) {
+		conn, err := s.dial(on, w, s.first.Address())
+		suite.NoError(t, err)
+		defer conn.Close()
+		produce := func(timeoutMillis int32) kafka.ErrorCode {
+			b := batch.NewBuilder()
+			b.Append(s.driver.Wall(), nil, make([]byte, 16<<20))
+			_, response := conn.Call(on, &kmsg.ProduceRequest{Version: 9, Acks: -1,
+				TimeoutMillis: timeoutMillis, Topics: []kmsg.ProduceRequestTopic{{Topic: "orders",
+					Partitions: []kmsg.ProduceRequestTopicPartition{{Records: b.Build()}}}}})
+			return kafka.ErrorCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
+		}
+		for range 5 { // more than the journal stages
+			produce(1)
+		}
+		on.Sleep(stallNoticed)
+		if code := produce(500); code != kafka.ErrNotLeaderOrFollower {
+			t.Errorf("the former leader responds with %v", code)
+		}
+	})
 }

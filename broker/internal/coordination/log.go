@@ -62,8 +62,5 @@ func (l coordinatorLog) Append(b batch.Batch) (code kafka.ErrorCode, congested b
 		l.Dir.Fail(err)
 		return kafka.ErrCoordinatorNotAvailable, false
 	}
-	if code == kafka.None && b.IsTransactional() {
-		l.ClearVerification(b.ProducerID())
-	}
 	return code, false
 }

@@ -41,8 +41,10 @@ type Hosted struct {
 	// Retired is set when the partition is removed or the node shuts down.
 	Retired bool
 	table   *Table
-	// verifications holds the pending transaction verification of each producer.
-	verifications map[kafka.ProducerID]*verification
+	// HasRejectedProducer is set once Produce has rejected a producer that the log does not know.
+	HasRejectedProducer bool
+	// guards holds the pending transaction verifications of each producer, one for each epoch.
+	guards map[kafka.ProducerID][]*guard
 	// LeadershipsLost counts losses of leadership. Each invalidates all verifications.
 	LeadershipsLost int
 	// Truncating is set during a truncation, and truncated signals its end. The role must not change

@@ -115,7 +115,7 @@ func (h *Hosted) checkAssignment(a replica.Assignment) error {
 
 // endLeadership cancels the transaction verifications and the coordinator of a partition.
 func (tbl *Table) endLeadership(hosted *Hosted) {
-	hosted.verifications = nil
+	hosted.guards = nil
 	hosted.LeadershipsLost++
 	tbl.observer.LostLeadership(hosted)
 }

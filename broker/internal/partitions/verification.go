@@ -1,6 +1,9 @@
 package partitions
 
 import (
+	"slices"
+
+	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/coordinator"
 	"odradek/core/kafka"
@@ -17,13 +20,70 @@ import (
 //
 // Source: KIP-890; Kafka's VerificationStateEntry.
 
-// verification is the state of a producer that is starting a transaction in a partition.
-type verification struct {
+// guard is the state of a producer epoch that is starting a transaction in a partition. Concurrent
+// verifications share it, such as those of a request and of its retry on a new connection.
+type guard struct {
 	epoch kafka.ProducerEpoch
-	// confirmed is set once the coordinator has accepted the partition.
-	confirmed bool
 	// adds is set for a producer of transaction version 2, which adds partitions implicitly.
 	adds bool
+	// confirmed is set once the coordinator has accepted the partition, and cancelled by a marker.
+	confirmed, cancelled bool
+	// users counts the verifications that have not been released.
+	users int
+}
+
+// Verification permits one write to start a transaction in a partition.
+type Verification struct {
+	Hosted   *Hosted
+	producer kafka.ProducerID
+	guard    *guard
+	// leadershipsLost is Hosted.LeadershipsLost at the beginning.
+	leadershipsLost int
+	// code is the coordinator's result. Until Complete it is a retriable error.
+	code kafka.ErrorCode
+}
+
+// BeginVerification starts to watch for markers of a producer. The caller then sends the request to
+// the coordinator, and calls Release after the write.
+func (h *Hosted) BeginVerification(producer coordinator.Producer, adds bool) *Verification {
+	g := h.guardOf(producer.ID, producer.Epoch)
+	if g == nil {
+		if h.guards == nil {
+			h.guards = map[kafka.ProducerID][]*guard{}
+		}
+		g = &guard{epoch: producer.Epoch, adds: adds}
+		h.guards[producer.ID] = append(h.guards[producer.ID], g)
+	}
+	g.users++
+	return &Verification{Hosted: h, producer: producer.ID, guard: g,
+		leadershipsLost: h.LeadershipsLost, code: kafka.ErrNetworkException}
+}
+
+// Complete records the coordinator's result.
+func (v *Verification) Complete(code kafka.ErrorCode) {
+	v.code = code
+	if code == kafka.None {
+		v.guard.confirmed = true
+	}
+}
+
+// Result returns None if the write may be appended now. A marker or a loss of leadership since
+// BeginVerification overrides the coordinator's result.
+func (v *Verification) Result() kafka.ErrorCode {
+	switch {
+	case v.Hosted.Retired || v.Hosted.LeadershipsLost != v.leadershipsLost:
+		return kafka.ErrNotLeaderOrFollower // the producer retries and is verified again
+	case v.guard.cancelled:
+		return v.Hosted.TransactionEndedCode(v.producer, v.guard.epoch)
+	}
+	return v.code
+}
+
+// Release ends a verification. If the write was appended, the log now tracks the transaction.
+func (v *Verification) Release() {
+	assert.That(v.guard.users > 0, "a verification is released once")
+	v.guard.users--
+	v.Hosted.pruneGuards(v.producer)
 }
 
 // IsVerified reports whether a transactional batch may be appended now.
@@ -31,8 +91,8 @@ func (h *Hosted) IsVerified(b batch.Batch) bool {
 	if h.Log.InTransaction(b.ProducerID(), b.ProducerEpoch()) {
 		return true
 	}
-	e := h.verifications[b.ProducerID()]
-	return e != nil && e.confirmed && e.epoch == b.ProducerEpoch()
+	g := h.guardOf(b.ProducerID(), b.ProducerEpoch())
+	return g != nil && g.confirmed
 }
 
 // TransactionEndedCode returns the error for a batch whose transaction ended before it was
@@ -47,51 +107,38 @@ func (h *Hosted) TransactionEndedCode(id kafka.ProducerID,
 	return kafka.ErrInvalidTxnState
 }
 
-// ClearVerification discards a producer's verification. After an append, the log tracks the
-// transaction.
-func (h *Hosted) ClearVerification(id kafka.ProducerID) { delete(h.verifications, id) }
-
-// CancelVerification invalidates a producer's verification when a transaction marker is appended.
+// CancelVerification invalidates a producer's verifications when a transaction marker is appended.
 // The exception is a marker that bumps the producer's epoch to the one being verified: it ends the
 // previous transaction, not the new one.
 func (h *Hosted) CancelVerification(marker batch.Batch, bumped bool) {
-	e := h.verifications[marker.ProducerID()]
-	if e != nil && !(bumped && marker.ProducerEpoch() == e.epoch) {
-		delete(h.verifications, marker.ProducerID())
+	for _, g := range h.guards[marker.ProducerID()] {
+		g.cancelled = !bumped || marker.ProducerEpoch() != g.epoch
 	}
+	h.pruneGuards(marker.ProducerID())
 }
 
-// Verify checks that a producer may write to the partition in its transaction. Unless the log shows
-// an open transaction, it calls confirm, which may wait for the transaction coordinator.
-func (h *Hosted) Verify(producer coordinator.Producer, adds bool,
-	confirm func() kafka.ErrorCode) kafka.ErrorCode {
-	if h.Log.InTransaction(producer.ID, producer.Epoch) {
-		return kafka.None
-	}
-	if other := h.verifications[producer.ID]; other != nil && other.epoch > producer.Epoch {
-		return kafka.ErrProducerFenced
-	}
-	if h.verifications == nil {
-		h.verifications = map[kafka.ProducerID]*verification{}
-	}
-	e := &verification{epoch: producer.Epoch, adds: adds}
-	h.verifications[producer.ID] = e
-	term := h.LeadershipsLost
-	code := confirm()
-	switch {
-	case h.LeadershipsLost != term:
-		return kafka.ErrNotLeaderOrFollower
-	case h.verifications[producer.ID] != e:
-		return h.TransactionEndedCode(producer.ID, producer.Epoch)
-	}
-	if e.confirmed = code == kafka.None; !e.confirmed {
-		delete(h.verifications, producer.ID)
-	}
-	return code
+// IsAdding reports whether a producer of transaction version 2 is being verified in an epoch.
+func (h *Hosted) IsAdding(id kafka.ProducerID, epoch kafka.ProducerEpoch) bool {
+	g := h.guardOf(id, epoch)
+	return g != nil && g.adds
 }
 
-// IsAdding reports whether a producer of transaction version 2 is being verified.
-func (h *Hosted) IsAdding(id kafka.ProducerID) bool {
-	e := h.verifications[id]
-	return e != nil && e.adds
+func (h *Hosted) guardOf(id kafka.ProducerID, epoch kafka.ProducerEpoch) *guard {
+	for _, g := range h.guards[id] {
+		if g.epoch == epoch {
+			return g
+		}
+	}
+	return nil
+}
+
+// pruneGuards removes the guards of a producer that are cancelled or unused.
+func (h *Hosted) pruneGuards(id kafka.ProducerID) {
+	isOver := func(g *guard) bool { return g.cancelled || g.users == 0 }
+	guards := slices.DeleteFunc(h.guards[id], isOver)
+	if len(guards) == 0 {
+		delete(h.guards, id)
+		return
+	}
+	h.guards[id] = guards
 }

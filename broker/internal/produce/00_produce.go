@@ -1,18 +1,17 @@
 package produce
 
 import (
+	"time"
+
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
 	"odradek/broker/stats"
-	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/env"
-	"odradek/core/journal"
 	"odradek/core/kafka"
 	"odradek/core/quota"
 	"odradek/core/wire"
-	"odradek/replica"
 )
 
 // Produce (key 0) appends one batch to each requested partition.
@@ -47,18 +46,19 @@ type produce struct {
 	entries  []produceEntry
 	// legs is indexed by shard. Legs without entries are unused.
 	legs []produceLeg
-	// pendingLegs counts the legs that have not returned.
-	pendingLegs int
-	responded   bool
+	// pendingLegs counts the legs that have not returned, and lateLegs those of them that have
+	// reported a timeout.
+	pendingLegs, lateLegs int
+	responded             bool
 	// retried is set on the second attempt; see shouldRetry.
-	retried  bool
-	deadline kafka.Instant
+	retried bool
+	// timeout is the time that each leg has. It is not a deadline, because each shard has its own
+	// clock.
+	timeout time.Duration
 	// timeQuota is copied from session.RawRequest.
 	timeQuota *quota.Limit
 	// sample is the request's share of the connection's backpressure window.
 	sample session.WindowSample
-	// prev and next link the requests that are checked for timeouts.
-	prev, next *produce
 }
 
 // produceEntry is one partition of a request.
@@ -67,47 +67,24 @@ type produceEntry struct {
 	// id is zero for a partition that is not known.
 	id kafka.TopicPartition
 	// local is the partition if the connection's shard owns it, and nil otherwise.
-	local   *partition
+	local   *partitions.Hosted
 	records []byte
 	// pending is set until the batch is acknowledged or rejected. The other results, such as the base
 	// offset, are known as soon as the batch is appended.
 	pending bool
 	// reachedLeader is set once the leader check has passed. Until then nothing was appended.
 	reachedLeader bool
-	// spaceNeeded is the journal space in bytes that the append waits for, or 0.
-	spaceNeeded int
-	// large is set if validation would take too long for the event loop. verdict is the saved result
-	// of validation, or nil.
-	large   bool
-	verdict *batch.Verdict
-	// unverified is set if the append must wait for a transaction verification. verified is set once
-	// that verification has succeeded.
-	unverified, verified bool
-	// verifiedIn is the partition's LeadershipsLost at the time of the verification.
-	verifiedIn int
+	// verdict and verification are the results that the entry has obtained while it waits, or nil.
+	verdict      *batch.Verdict
+	verification *partitions.Verification
 }
 
-// produceLeg is the part of a request for one shard. That shard owns the leg and its entries until
-// it returns the leg.
-type produceLeg struct {
-	produce *produce
-	handler *Handler
-	entries []int
-	// next is the number of entries that have been started.
-	next int
-	// paused is set once the leg has called pauseConnection.
-	paused bool
-	// waiting counts the unfinished entries, plus one while begin runs or the leg is paced.
-	waiting int
-	// index is the leg's position in Handler.remoteLegs, or the constant unlisted. The leg has its own
-	// deadline because each shard has its own clock. timeoutSent is set once legTimedOut was sent.
-	index       int
-	deadline    kafka.Instant
-	timeoutSent bool
-	// returned is set when the leg is done. Only the connection's shard sets it. late holds the leg's
-	// outcomes as of the timeout.
-	returned bool
-	late     []lateOutcome
+// headerOf returns records as a batch that has not been validated, or nil if they lack the header.
+func headerOf(records []byte) batch.Batch {
+	if b := batch.Batch(records); len(b) >= batch.HeaderSize && b.Magic() == batch.MagicV2 {
+		return b
+	}
+	return nil
 }
 
 // Begin starts a Produce request. It never blocks.
@@ -123,7 +100,7 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 	p.bodyBytes = len(raw.Body)
 	p.collect()
 	p.sample = k.Session.EnterWindow(len(raw.Body))
-	p.deadline = h.World.Loop.Now().Plus(p.timeout())
+	p.timeout = time.Duration(max(0, p.request.TimeoutMillis)) * time.Millisecond
 	h.sendLegs(p)
 }
 
@@ -131,25 +108,18 @@ func (h *Handler) Begin(k session.Ticket, raw *session.RawRequest) {
 func (h *Handler) sendLegs(p *produce) {
 	p.pendingLegs = 1 // delays the response until every leg has been sent
 	for i := range p.legs {
-		if len(p.legs[i].entries) > 0 {
-			p.pendingLegs++
-		}
-	}
-	for i := range p.legs {
 		leg := &p.legs[i]
-		leg.returned, leg.timeoutSent, leg.late, leg.index = false, false, nil, unlisted
-		switch {
-		case len(leg.entries) == 0:
-		case i == h.Index():
+		if len(leg.entries) == 0 {
+			continue
+		}
+		p.pendingLegs++
+		if i == h.Index() {
 			leg.begin(h)
-		default:
+		} else {
 			h.World.Shards.Send(i, leg)
 		}
 	}
-	p.legDone()
-	if !p.responded {
-		h.trackTimeout(p)
-	}
+	p.legReturned()
 }
 
 // collect authorizes the request's partitions and assigns them to legs. An unauthorized transaction
@@ -192,7 +162,7 @@ func (p *produce) collect() {
 				outcome.Error = kafka.ErrInvalidTopicException
 				continue
 			}
-			e.shard, e.local = target.Shard, p.handler.stateOf(target.Hosted)
+			e.shard, e.local = target.Shard, target.Hosted
 			e.id.Topic, e.id.Partition = route.ID, requested.Partition
 			e.pending = true
 			p.legs[e.shard].entries = append(p.legs[e.shard].entries, len(p.entries)-1)
@@ -234,8 +204,8 @@ func (p *produce) route(topic *wire.ProduceTopic) (*partitions.TopicRoute, kafka
 func (p *produce) hasTransactional() bool {
 	for t := range p.request.Topics {
 		for i := range p.request.Topics[t].Partitions {
-			b := batch.Batch(p.request.Topics[t].Partitions[i].Records)
-			if len(b) >= batch.HeaderSize && b.Magic() == batch.MagicV2 && b.IsTransactional() {
+			b := headerOf(p.request.Topics[t].Partitions[i].Records)
+			if b != nil && b.IsTransactional() {
 				return true
 			}
 		}
@@ -243,163 +213,20 @@ func (p *produce) hasTransactional() bool {
 	return false
 }
 
-// begin appends a leg's entries, on the shard that owns the partitions.
-func (leg *produceLeg) begin(h *Handler) {
-	leg.handler = h
-	leg.waiting = 1
-	leg.next = 0
-	leg.paused = false
-	queued := len(h.paced) > 0 && h.paced[leg.produce.ticket.Session] != nil
-	if !queued && (h == leg.produce.handler || !h.World.Loop.Overloaded()) {
-		leg.appendInline(h)
-	}
-	if leg.next < len(leg.entries) {
-		h.pace(leg)
-	}
-	if leg.waiting > 1 && h != leg.produce.handler {
-		h.listRemoteLeg(leg)
-	}
-	leg.entryDone()
-}
-
-// startNext appends or queues e, the leg's next entry.
-func (leg *produceLeg) startNext(h *Handler, e *produceEntry, hosted *partition) {
-	i := leg.entries[leg.next]
-	leg.next++
-	queue := h.queueOf(e, hosted)
-	waits := len(h.delayed[queue]) > 0 || (hosted != nil && hosted.isCongested(e))
-	if waits || !leg.appendEntry(h, i, hosted) {
-		leg.delayUnlessStalled(i, hosted, queue)
-	}
-}
-
-// delayUnlessStalled queues an entry, or rejects it if its disk is stalled. That queue may never
-// advance, and a timeout would not send the client to the partition's next leader.
-func (leg *produceLeg) delayUnlessStalled(i int, hosted *partition, queue int) {
-	if hosted == nil || hosted.Retired || !hosted.IsUnresponsive() {
-		leg.handler.delayProduce(leg, i, queue)
-		return
-	}
-	leg.appendTo(hosted, i) // which only sets the error
-}
-
-// isCongested reports whether an entry must wait for journal space, or for the next turn.
-func (p *partition) isCongested(e *produceEntry) bool {
-	return p.awaitsTurn() || p.Log.Paused() ||
-		p.handler.Node.FlushDurable && p.Log.Ready(len(e.records)) == journal.ErrCongested
-}
-
-// appendEntry appends or queues one entry. It returns false if the entry must wait for journal
-// space. That can happen despite an earlier isCongested check, if validation has rebuilt the batch
-// and made it larger.
-func (leg *produceLeg) appendEntry(h *Handler, i int, hosted *partition) (done bool) {
-	p := leg.produce
-	e := &p.entries[i]
-	if hosted == nil || hosted.Retired {
-		p.response.Partitions[i].Error, e.pending = h.partitions.AbsentCode(e.id), false
-		return true
-	}
-	if hosted.deferred > 0 || !leg.appendTo(hosted, i) && e.large {
-		h.deferProduce(leg, i, hosted)
-		return true
-	}
-	if e.unverified {
-		h.queueForVerification(leg, i, hosted)
-		return true
-	}
-	return e.spaceNeeded == 0
-}
-
-// appendTo appends an entry to an open partition, bypassing the shard's queues, and registers for
-// its acknowledgement. It returns false if the entry needs journal space, validation on a worker,
-// or verification.
-func (leg *produceLeg) appendTo(hosted *partition, i int) (done bool) {
-	p := leg.produce
-	e, outcome := &p.entries[i], &p.response.Partitions[i]
-	queued := len(hosted.queues) > 0 && !e.verified && hosted.queues[p.ticket.Session].entries > 0
-	next, done := hosted.produce(leg.handler, e, &p.header, p.request.Acks, queued, outcome)
-	if !done {
-		return false
-	}
-	e.verdict = nil // it may hold a copy of the batch
-	all := p.request.Acks == -1
-	e.pending = outcome.Error == kafka.None && p.request.Acks != 0 && next > hosted.acknowledged(all)
-	if !e.pending {
-		return true
-	}
-	leg.waiting++
-	if all {
-		hosted.AwaitHighWatermark(next, leg, i)
-	} else {
-		hosted.AwaitFlushed(next, leg, i)
-	}
-	return true
-}
-
-// Acknowledged implements replica.AckWaiter. If the ISR has shrunk below min.insync.replicas, the
-// batch could be lost, so the client gets a retriable error.
-func (leg *produceLeg) Acknowledged(tag int) {
-	e := &leg.produce.entries[tag]
-	if e.pending = false; leg.produce.request.Acks == -1 {
-		hosted := e.local
-		if hosted == nil || hosted.Retired {
-			hosted = leg.handler.get(e.id)
-		}
-		if hosted != nil && hosted.UnderMinISR() {
-			leg.produce.response.Partitions[tag].Fail(kafka.ErrNotEnoughReplicasAfterAppend)
-		}
-	}
-	leg.entryDone()
-}
-
-// Abandoned implements replica.AckWaiter: the partition was deleted, failed or lost leadership
-// before the acknowledgement. The batch may or may not survive.
-func (leg *produceLeg) Abandoned(tag int) {
-	leg.produce.response.Partitions[tag].Fail(kafka.ErrNotLeaderOrFollower)
-	leg.produce.entries[tag].pending = false
-	leg.entryDone()
-}
-
-var _ replica.AckWaiter = (*produceLeg)(nil)
-
-func (leg *produceLeg) entryDone() {
-	assert.That(leg.waiting > 0, "a leg counts its unfinished entries")
-	leg.waiting--
-	if leg.waiting > 0 {
-		return
-	}
-	origin := leg.produce.handler
-	if leg.handler == origin {
-		leg.returned = true
-		leg.produce.legDone()
-		return
-	}
-	leg.handler.unlistRemoteLeg(leg)
-	leg.handler.World.Shards.Send(origin.Index(), produceLegDone{leg})
-}
-
-// produceLegDone returns a leg to the connection's shard.
-type produceLegDone struct{ leg *produceLeg }
-
-func (d produceLegDone) arrive() {
-	d.leg.returned = true
-	d.leg.produce.legDone()
-}
-
-func (p *produce) legDone() {
+// legReturned is called on the connection's shard for each finished leg, and once by sendLegs.
+func (p *produce) legReturned() {
 	p.pendingLegs--
-	if p.pendingLegs > 0 {
-		return
-	}
-	if !p.responded && p.shouldRetry() {
+	switch {
+	case p.pendingLegs > 0:
+		p.respondIfTimedOut()
+	case p.responded:
+		p.handler.recycleProduce(p)
+	case p.shouldRetry():
 		p.handler.retry(p)
-		return
-	}
-	if !p.responded {
+	default:
 		p.respond()
+		p.handler.recycleProduce(p)
 	}
-	p.handler.untrackTimeout(p)
-	p.handler.recycleProduce(p)
 }
 
 // respond sends the response after all legs have returned.
@@ -424,23 +251,11 @@ func (p *produce) respond() {
 
 func (p *produce) send(response *wire.ProduceResponse) {
 	h, header := p.handler, &p.header
-	if p.needsLeaderHints(response) {
-		p.addLeaderHints(response)
-	}
+	p.addLeaderHints(response)
 	response.ThrottleMillis = p.ticket.Session.ThrottleMillis()
 	h.sessions.Scratch = response.AppendFrame(h.sessions.Scratch[:0], header.Version,
 		header.CorrelationID)
 	h.sessions.RespondScratch(p.ticket)
-}
-
-// needsLeaderHints reports whether a partition failed with NOT_LEADER_OR_FOLLOWER.
-func (p *produce) needsLeaderHints(response *wire.ProduceResponse) bool {
-	for i := range response.Partitions {
-		if response.Partitions[i].Error == kafka.ErrNotLeaderOrFollower {
-			return true
-		}
-	}
-	return false
 }
 
 // takeProduce returns a produce from the pool, or a new one.

@@ -4,10 +4,10 @@ import (
 	"math"
 	"time"
 
+	"odradek/broker/internal/partitions"
 	"odradek/controller"
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/core/wire"
 )
 
 // When the memory for client state is full, a partition rejects the producers that it does not
@@ -25,6 +25,9 @@ const (
 	// rejectionLifetime ends the wait for a batch that its producer has abandoned.
 	rejectionLifetime = 30 * time.Second
 )
+
+const notAdmittedMessage = "the broker has no memory for another producer of this partition; " +
+	"reuse producers, lower producer.id.expiration.ms or raise client.state.max.bytes"
 
 type newProducer struct {
 	partition kafka.TopicPartition
@@ -56,27 +59,28 @@ func (r *rejections) put(key newProducer, value rejection) {
 	r.newer[key] = value
 }
 
-// admit decides on a batch from a producer that the log does not know, and sets the outcome if it
-// rejects the batch.
-func (p *partition) admit(b batch.Batch, clientID []byte,
-	outcome *wire.ProduceResponsePartition) bool {
-	h := p.handler
-	key := newProducer{p.Partition, b.ProducerID(), b.ProducerEpoch()}
-	sequence := b.BaseSequence()
-	first, known := h.rejections.get(key)
-	inOrder := !p.hasRejected || sequence == 0 || (known && sequence == first.sequence)
-	if controller.IsInternal(p.Topic) || (inOrder && p.AdmitsProducer(clientID)) {
+// admits reports whether a partition knows the producer of a batch, or accepts it as a new one.
+func (h *Handler) admits(hosted *partitions.Hosted, b batch.Batch, clientID []byte) bool {
+	id := b.ProducerID()
+	if id < 0 || hosted.Log.KnowsProducer(id) || controller.IsInternal(hosted.Topic) {
 		return true
 	}
-	p.hasRejected = true
+	sequence := b.BaseSequence()
+	first, known := h.rejections.get(newProducer{hosted.Partition, id, b.ProducerEpoch()})
+	inOrder := !hosted.HasRejectedProducer || sequence == 0 || (known && sequence == first.sequence)
+	return inOrder && hosted.AdmitsProducer(clientID)
+}
+
+// noteRejection keeps the later batches of a new producer from overtaking a rejected one.
+func (h *Handler) noteRejection(hosted *partitions.Hosted, b batch.Batch) {
+	hosted.HasRejectedProducer = true
+	key := newProducer{hosted.Partition, b.ProducerID(), b.ProducerEpoch()}
+	first, known := h.rejections.get(key)
+	sequence := b.BaseSequence()
 	now := h.World.Loop.Now()
 	// Sequences wrap around, so compare them by their distance.
 	isLater := (first.sequence-sequence)&math.MaxInt32 > math.MaxInt32/2
 	if !known || !isLater || now >= first.until {
 		h.rejections.put(key, rejection{sequence, now.Plus(rejectionLifetime)})
 	}
-	outcome.Error = kafka.ErrNotEnoughReplicas
-	outcome.ErrorMessage = "the broker has no memory for another producer of this partition; reuse " +
-		"producers, lower producer.id.expiration.ms or raise client.state.max.bytes"
-	return false
 }

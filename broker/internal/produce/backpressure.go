@@ -53,7 +53,7 @@ func (h *Handler) awaitReplicated(t *task.Task, batches []appendedBatch) {
 	lag := kafka.Milliseconds(h.Node.Cluster.LagMs)
 	recheck := session.WindowHorizon(lag) / 2
 	for _, b := range batches {
-		hosted, end := h.get(b.id), b.baseOffset+1
+		hosted, end := h.partitions.Get(b.id), b.baseOffset+1
 		for hosted != nil && hosted.Replicating(t.Now(), end, lag) {
 			if !errors.Is(hosted.AwaitAcknowledged(t, end, t.Now().Plus(recheck)), task.ErrDeadline) {
 				break

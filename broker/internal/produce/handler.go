@@ -5,9 +5,7 @@ import (
 	"odradek/broker/internal/quotas"
 	"odradek/broker/internal/session"
 	"odradek/broker/internal/shard"
-	"odradek/broker/internal/storage"
 	"odradek/core/coordinator"
-	"odradek/core/kafka"
 	"odradek/core/task"
 )
 
@@ -18,8 +16,8 @@ type Metadata interface {
 
 // Verifier is the part of transactions.Handler that this package uses.
 type Verifier interface {
-	VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string, producer coordinator.Producer,
-		add bool) kafka.ErrorCode
+	Verify(t *task.Task, id string, producer coordinator.Producer, add bool,
+		verifications ...*partitions.Verification)
 }
 
 // Handler serves the Produce requests of a shard.
@@ -32,39 +30,25 @@ type Handler struct {
 	cluster      Metadata
 	transactions Verifier
 
-	// states has the state of each hosted partition; see partitions.StateOf.
-	states []*partition
 	// idleProduces are finished requests, kept for reuse.
 	idleProduces []*produce
-	// oldestProduce and newestProduce are the ends of the list of waiting requests, which
-	// produceSweep checks for timeouts.
-	oldestProduce, newestProduce *produce
-	produceSweep                 *task.Timer
-	// remoteLegs are the legs of other shards' requests that wait here.
-	remoteLegs []*produceLeg
-	// delayed are the appends that wait for journal space, in order, by log directory.
-	delayed           [][]delayedEntry
-	delayedPartitions map[kafka.TopicPartition]delayedPartition
-	// deferred are the large batches and the batches queued after them, in order.
-	deferred      []deferredEntry
-	deferredBytes int
-	// verifyingBytes is the size of the batches that wait for transaction coordinators.
-	verifyingBytes int
-	// verifiers counts the tasks that append those batches.
-	verifiers     int
-	verifierEnded task.Signal
-	// paced has each connection's legs that continue in a task, in order; see paced.go.
-	paced      map[*session.Session][]*produceLeg
-	inlineWork int
-	// validator checks the batches whose work exceeds workerWork; see costly_batches.go.
-	validator  validator
-	workerWork int
-	rejections rejections
+	// queues has each connection's legs that have entries left to append, in request order. Only the
+	// first leg of a queue has a task.
+	queues map[*session.Session][]*produceLeg
+	// tracked has the legs that are queued or await an acknowledgement, in no particular order. The
+	// timer sweep checks them for timeouts.
+	tracked []*produceLeg
+	sweep   *task.Timer
+	// timedOutBytes is the size of the requests that have timed out and are still queued.
+	timedOutBytes int
+	// inlineWork and workerWork are inlineWorkMax and workerWorkMin, unless a simulation lowers them.
+	inlineWork, workerWork    int
+	costlyWorker, largeWorker worker
+	rejections                rejections
 }
 
 // Dependencies are the components that a Handler uses.
 type Dependencies struct {
-	Store        *storage.Store
 	Partitions   *partitions.Table
 	Sessions     *session.Server
 	Quotas       *quotas.Manager
@@ -76,13 +60,13 @@ type Dependencies struct {
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, partitions: d.Partitions, sessions: d.Sessions,
 		quotas: d.Quotas, cluster: d.Cluster, transactions: d.Transactions,
-		delayed:           make([][]delayedEntry, len(d.Store.All)),
-		delayedPartitions: map[kafka.TopicPartition]delayedPartition{}}
-	h.paced = map[*session.Session][]*produceLeg{}
+		queues:       map[*session.Session][]*produceLeg{},
+		costlyWorker: worker{name: "validate a costly batch", atOnce: true},
+		largeWorker:  worker{name: "validate a large batch"}}
 	h.inlineWork = ctx.World.Limit("work of a Produce without a task", 1, inlineWorkMax)
 	h.workerWork = ctx.World.Limit("work of a batch without a worker", 1, workerWorkMin)
 	h.shards = shard.Register(ctx, h)
-	h.produceSweep = ctx.World.Loop.NewTimer(h.sweepProduces)
+	h.sweep = ctx.World.Loop.NewTimer(h.sweepLegs)
 	return h
 }
 
@@ -91,11 +75,7 @@ func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *produceLeg:
 		h.quotas.Timed(m.produce.timeQuota, func() { m.begin(h) })
-	case produceLegDone:
-		m.arrive()
-	case legAwaitsRolls:
-		m.arrive()
-	case legTimedOut:
+	case legReport:
 		m.arrive()
 	default:
 		return false

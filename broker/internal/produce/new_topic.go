@@ -27,13 +27,20 @@ func (h *Handler) retry(p *produce) {
 	session := p.ticket.Session
 	p.retried = true
 	session.PauseUntilIdle()
-	h.World.Loop.Spawn("Produce that came early", func(t *task.Task) {
+	loop := h.World.Loop
+	deadline := loop.Now().Plus(p.timeout)
+	timer := loop.NewTimer(p.respond) // with the errors of the first attempt
+	if p.request.Acks != 0 {
+		timer.Set(max(deadline, loop.Now().Plus(sweepInterval)))
+	}
+	loop.Spawn("Produce that came early", func(t *task.Task) {
 		h.cluster.AwaitReceivedMetadata(t)
-		h.untrackTimeout(p)
-		if p.responded || session.Closed || h.Stopping { // responded is set if it timed out while waiting
+		timer.Stop()
+		if p.responded || session.Closed || h.Stopping {
 			h.recycleProduce(p)
 			return
 		}
+		p.timeout = max(0, deadline.Since(t.Now()))
 		p.resetEntries()
 		p.collect()
 		h.sendLegs(p)

@@ -24,25 +24,26 @@ func (h *Handler) AppendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch,
 	deadline kafka.Instant) kafka.ErrorCode {
 	api, _ := wire.Lookup(wire.KeyProduce)
+	header := wire.RequestHeader{Version: api.Max}
 	e := produceEntry{id: id, records: b}
 	for ; t.Now() < deadline; t.Yield() {
-		hosted := h.get(id)
+		hosted := h.partitions.Get(id)
 		if hosted != nil {
-			// If the journal has failed, the append reports the error.
-			_ = hosted.Log.AwaitReady(t, max(len(b), e.spaceNeeded), deadline)
-		}
-		if hosted == nil || hosted.Retired {
-			return h.partitions.AbsentCode(id)
+			awaitSpace(t, hosted, &e, deadline)
 		}
 		var outcome wire.ProduceResponsePartition
-		next, done := hosted.produce(h, &e, &wire.RequestHeader{Version: api.Max}, -1, false, &outcome)
+		outcome.Error, _ = h.checkWritable(hosted, id, -1)
+		if outcome.Error != kafka.None {
+			return outcome.Error
+		}
+		next, reason := h.appendBatch(hosted, &e, &header, &outcome)
 		switch {
 		case outcome.Error != kafka.None:
 			return outcome.Error
-		case done:
-			return hosted.awaitReplication(t, next, deadline)
-		case e.large && e.verdict == nil:
-			e.verdict = h.validateOnWorker(t, b, hosted.workerRules(api.Max, new(batch.Codecs)))
+		case reason == done:
+			return awaitReplication(t, hosted, next, deadline)
+		case reason == needsLargeWorker:
+			e.verdict = h.validateBeside(t, b, workerRules(hosted, api.Max, new(batch.Codecs)), nil)
 		}
 	}
 	return kafka.ErrRequestTimedOut
@@ -50,14 +51,14 @@ func (h *Handler) appendOwn(t *task.Task, id kafka.TopicPartition, b batch.Batch
 
 // awaitReplication waits until the high watermark reaches next, the offset after an appended batch,
 // and returns the result of the append for acks=all.
-func (p *partition) awaitReplication(t *task.Task, next kafka.Offset,
+func awaitReplication(t *task.Task, hosted *partitions.Hosted, next kafka.Offset,
 	deadline kafka.Instant) kafka.ErrorCode {
-	switch err := p.AwaitAcknowledged(t, next, deadline); {
+	switch err := hosted.AwaitAcknowledged(t, next, deadline); {
 	case errors.Is(err, task.ErrDeadline):
 		return kafka.ErrRequestTimedOut
 	case err != nil:
 		return kafka.ErrNotLeaderOrFollower
-	case p.UnderMinISR():
+	case hosted.UnderMinISR():
 		return kafka.ErrNotEnoughReplicasAfterAppend
 	}
 	return kafka.None

@@ -196,7 +196,8 @@ func (h *Handler) appendMarker(t *task.Task, w *markerWrite) kafka.ErrorCode {
 		appended, code, err := w.hosted.Append(b)
 		switch {
 		case err == nil:
-			w.hosted.CancelVerification(b, bumped || w.unversioned && w.hosted.IsAdding(b.ProducerID()))
+			presumedBumped := w.unversioned && w.hosted.IsAdding(b.ProducerID(), b.ProducerEpoch())
+			w.hosted.CancelVerification(b, bumped || presumedBumped)
 			w.end = appended.LastOffset + 1
 			w.appendedIn = w.hosted.LeadershipsLost
 			h.World.Trace.Event(MarkerEvent, w.hosted.Topic, int64(w.id.Partition),

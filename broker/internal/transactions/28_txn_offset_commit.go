@@ -86,11 +86,15 @@ func (h *Handler) commitInTransaction(t *task.Task, id kafka.TopicPartition,
 	}
 	producer := coordinator.Producer{ID: kafka.ProducerID(body.ProducerID),
 		Epoch: kafka.ProducerEpoch(body.ProducerEpoch)}
-	code := h.VerifyPartition(t, hosted, body.TransactionalID, producer, body.Version >= 5)
-	if code != kafka.None {
-		return group.Refuse(body, offsetCommitCode(code, body.Version))
+	if !hosted.Log.InTransaction(producer.ID, producer.Epoch) {
+		add := body.Version >= 5
+		v := hosted.BeginVerification(producer, add)
+		defer v.Release()
+		h.Verify(t, body.TransactionalID, producer, add, v)
+		if code := v.Result(); code != kafka.None {
+			return group.Refuse(body, offsetCommitCode(code, body.Version))
+		}
 	}
-	defer hosted.ClearVerification(producer.ID) // a rejected commit must not stay verified
 	return h.router.Call(t, &h.router.Kinds.Group, id, from, body)
 }
 

@@ -36,7 +36,7 @@ type Handler struct {
 	// endings report the transactions completed here, by a hash of the transactional ID.
 	endings [256]endings
 	// verifying has the verifications that wait to be sent. A key is present while its task runs.
-	verifying     map[verificationKey][]*pendingVerification
+	verifying     map[verificationKey]*pendingRequest
 	markers       dial.Channel[markerItem, markerResult]
 	verifications dial.Channel[verificationItem, verificationResult]
 }
@@ -52,7 +52,7 @@ type Dependencies struct {
 // New returns the Handler of a shard.
 func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, partitions: d.Partitions, router: d.Router,
-		cluster: d.Cluster, verifying: map[verificationKey][]*pendingVerification{}}
+		cluster: d.Cluster, verifying: map[verificationKey]*pendingRequest{}}
 	h.markers = dial.NewChannel(ctx, d.Dialer, h.markerProtocol())
 	h.verifications = dial.NewChannel(ctx, d.Dialer, verificationProtocol())
 	h.shards = shard.Register(ctx, h)

@@ -25,8 +25,6 @@ type partition struct {
 	index     int
 	records   []written
 	sequences map[producer]kafka.Sequence
-	// verifying holds the producers whose later batches have to wait.
-	verifying map[kafka.ProducerID]bool
 }
 
 // transactionKey is the index of a transactional ID, and the number of one of its transactions.
@@ -56,22 +54,19 @@ func (w *world) openPartitions(t *task.Task) {
 	w.statePartition = create(partitionCount)
 	for i := range w.partitions {
 		w.partitions[i] = &partition{Hosted: create(i), world: w, index: i,
-			sequences: map[producer]kafka.Sequence{}, verifying: map[kafka.ProducerID]bool{}}
+			sequences: map[producer]kafka.Sequence{}}
 	}
 }
 
 // produce verifies and appends a record. Other events can come between all of its steps.
 func (p *partition) produce(t *task.Task, c client) {
-	if p.verifying[c.ID] {
-		return
-	}
 	w := p.world
-	p.verifying[c.ID] = true
-	defer delete(p.verifying, c.ID)
-	defer p.ClearVerification(c.ID)
-	code := p.Verify(c.producer, c.bumps, func() kafka.ErrorCode {
-		return await(t, func(respond func(result)) { w.sendAdd(c, p.index, !c.bumps, respond) }).Code
-	})
+	var v *partitions.Verification
+	if !p.Log.InTransaction(c.ID, c.Epoch) {
+		v = p.BeginVerification(c.producer, c.bumps)
+		defer v.Release()
+		v.Complete(await(t, func(respond func(result)) { w.sendAdd(c, p.index, !c.bumps, respond) }).Code)
+	}
 	if w.fault(3) { // the journal is congested
 		await(t, func(resume func(result)) {
 			w.messages = append(w.messages, func() { resume(result{}) })
@@ -80,7 +75,7 @@ func (p *partition) produce(t *task.Task, c client) {
 	builder := batch.NewBuilder().Producer(c.ID, c.Epoch, p.sequences[c.producer]).Transactional()
 	builder.Append(w.now, nil, nil)
 	b := builder.Build()
-	if code != kafka.None || !p.IsVerified(b) {
+	if (v != nil && v.Result() != kafka.None) || !p.IsVerified(b) {
 		return
 	}
 	appended, code, err := p.Append(b)

@@ -243,8 +243,8 @@ func (w *world) sendInit() {
 }
 
 func (w *world) sendAdd(c client, partition int, verifyOnly bool, respond func(result)) {
-	item := verificationKey{nameOf(c.id), c.producer, !verifyOnly}.request([]*pendingVerification{
-		{partition: record.Partition{Topic: topicName, Partition: kafka.Partition(partition)}}})
+	item := verificationKey{nameOf(c.id), c.producer, !verifyOnly}.request([]record.Partition{
+		{Topic: topicName, Partition: kafka.Partition(partition)}})
 	w.requests = append(w.requests, request{
 		text:    fmt.Sprintf("add %v to partition %d, verify only: %v", c, partition, verifyOnly),
 		body:    &kmsg.AddPartitionsToTxnRequest{Version: 5, Transactions: []verificationItem{*item}},

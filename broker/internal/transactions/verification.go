@@ -26,48 +26,67 @@ type verificationKey struct {
 	add      bool
 }
 
-type pendingVerification struct {
-	partition record.Partition
-	result    task.Future[kafka.ErrorCode]
+// pendingRequest collects the verifications that will share a request.
+type pendingRequest struct {
+	verifications []*partitions.Verification
+	done          task.Future[struct{}]
 }
 
-// verify returns the coordinator's result for one partition.
-func (h *Handler) verify(t *task.Task, key verificationKey, p record.Partition) kafka.ErrorCode {
-	pending := &pendingVerification{partition: p}
-	queue, running := h.verifying[key]
-	h.verifying[key] = append(queue, pending)
+// Verify completes the verifications of one transaction with a single request to its coordinator.
+// If add is set, the request adds their partitions. Otherwise they must have been added, unless
+// transaction.partition.verification.enable is false.
+func (h *Handler) Verify(t *task.Task, id string, producer coordinator.Producer, add bool,
+	verifications ...*partitions.Verification) {
+	if !add && !h.Node.Transactions.Verification {
+		for _, v := range verifications {
+			v.Complete(kafka.None)
+		}
+		return
+	}
+	key := verificationKey{id, producer, add}
+	pending, running := h.verifying[key]
+	if pending == nil {
+		pending = new(pendingRequest)
+		h.verifying[key] = pending
+	}
+	pending.verifications = append(pending.verifications, verifications...)
 	if !running {
-		h.World.Loop.Spawn("enter partitions", func(t *task.Task) { h.verifyQueued(t, key) })
+		h.World.Loop.Spawn("enter partitions", func(t *task.Task) { h.verifyPending(t, key) })
 	}
 	// Await cannot fail without a deadline.
-	code, _ := pending.result.Await(t, kafka.Never, "a transaction coordinator")
-	return code
+	_, _ = pending.done.Await(t, kafka.Never, "a transaction coordinator")
 }
 
-func (h *Handler) verifyQueued(t *task.Task, key verificationKey) {
-	for len(h.verifying[key]) > 0 {
-		queue := h.verifying[key]
+func (h *Handler) verifyPending(t *task.Task, key verificationKey) {
+	for h.verifying[key] != nil {
+		pending := h.verifying[key]
 		h.verifying[key] = nil
-		codes := h.verifyWithRetries(t, key, queue)
-		for _, pending := range queue {
-			code, ok := codes[pending.partition]
+		list := make([]record.Partition, len(pending.verifications))
+		for i, v := range pending.verifications {
+			list[i] = partitionOf(v)
+		}
+		codes := h.verifyWithRetries(t, key, list)
+		for _, v := range pending.verifications {
+			code, ok := codes[partitionOf(v)]
 			if !ok || code == kafka.ErrOperationNotAttempted {
 				code = kafka.ErrNetworkException // which the producer retries
 			}
-			pending.result.Resolve(code, nil)
+			v.Complete(code)
 		}
+		pending.done.Resolve(struct{}{}, nil)
 	}
 	delete(h.verifying, key)
 }
 
-func (k verificationKey) request(queue []*pendingVerification) *verificationItem {
+func partitionOf(v *partitions.Verification) record.Partition {
+	return record.Partition{Topic: v.Hosted.Topic, Partition: v.Hosted.Partition.Partition}
+}
+
+// request returns the request for some partitions. It reorders list.
+func (k verificationKey) request(list []record.Partition) *verificationItem {
 	item := kmsg.NewAddPartitionsToTxnRequestTransaction()
 	item.TransactionalID, item.VerifyOnly = k.id, !k.add
 	item.ProducerID, item.ProducerEpoch = int64(k.producer.ID), int16(k.producer.Epoch)
-	list := make([]record.Partition, len(queue))
-	for i, pending := range queue {
-		list[i] = pending.partition
-	}
 	for _, p := range record.Sorted(list) {
 		if n := len(item.Topics); n == 0 || item.Topics[n-1].Topic != p.Topic {
 			item.Topics = append(item.Topics, kmsg.AddPartitionsToTxnRequestTransactionTopic{Topic: p.Topic})
@@ -81,8 +100,8 @@ func (k verificationKey) request(queue []*pendingVerification) *verificationItem
 // verifyWithRetries calls the local or remote coordinator, and retries on CONCURRENT_TRANSACTIONS.
 // It returns nil if there is no response.
 func (h *Handler) verifyWithRetries(t *task.Task, key verificationKey,
-	queue []*pendingVerification) map[record.Partition]kafka.ErrorCode {
-	item := key.request(queue)
+	list []record.Partition) map[record.Partition]kafka.ErrorCode {
+	item := key.request(list)
 	until := t.Now().Plus(completionTimeout)
 	for pause := verifyBackoffMin; ; pause = min(2*pause, retryBackoff) {
 		result := h.sendVerification(t, item)
@@ -96,7 +115,7 @@ func (h *Handler) verifyWithRetries(t *task.Task, key verificationKey,
 				codes[at] = kafka.ErrorCode(p.ErrorCode)
 			}
 		}
-		if codes[queue[0].partition] != kafka.ErrConcurrentTransactions || t.Now() >= until {
+		if codes[list[0]] != kafka.ErrConcurrentTransactions || t.Now() >= until {
 			return codes
 		}
 		t.Sleep(pause)
@@ -115,19 +134,4 @@ func (h *Handler) sendVerification(t *task.Task,
 	}
 	added := h.addPartitions(t, coordinator.Client{}, item, true)
 	return &added
-}
-
-// VerifyPartition checks that a producer may write to a partition in its transaction. If add is
-// set, it adds the partition. Otherwise the partition must have been added, unless
-// transaction.partition.verification.enable is false. It returns the coordinator's error, or
-// NOT_LEADER_OR_FOLLOWER if leadership was lost in the meantime.
-func (h *Handler) VerifyPartition(t *task.Task, hosted *partitions.Hosted, id string,
-	producer coordinator.Producer, add bool) kafka.ErrorCode {
-	return hosted.Verify(producer, add, func() kafka.ErrorCode {
-		if !add && !h.Node.Transactions.Verification {
-			return kafka.None
-		}
-		p := record.Partition{Topic: hosted.Topic, Partition: hosted.Partition.Partition}
-		return h.verify(t, verificationKey{id, producer, add}, p)
-	})
 }

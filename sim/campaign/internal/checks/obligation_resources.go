@@ -93,7 +93,7 @@ func isTransient(name string) bool {
 	case "a message of SASL", "authorize a commit", "await replication", "cancel a move", "cold fetch",
 		"commit once more", "create streams topics", "end a transaction", "end share sessions",
 		"enter a transaction", "forget offsets of deleted topics", "initialize share state",
-		"Produce that came early", "produce long batches", "produce when the journal has room",
+		"Produce that came early", "validate a costly batch", "validate a large batch",
 		"remove what deletions left", "share request", "store share state", "write dead letters",
 		"enter partitions", "Produce in steps":
 		return true
