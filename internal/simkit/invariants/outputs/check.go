@@ -16,6 +16,7 @@ import (
 	"odradek/internal/storage/textsum"
 	"odradek/internal/testing/exempt"
 	"odradek/sim"
+	"odradek/sim/server"
 )
 
 // Rule is the rule that an early output violates.
@@ -121,16 +122,23 @@ func (c *Checker) isDeleted(l *ledger) bool {
 }
 
 // revealsMetadata states that an output depends on an image for which says is true. It fails the
-// run if that holds only for the proposal of the node's own controller.
+// run if that holds only for a proposal of the node's own controller, which may have resigned since
+// the request arrived.
 func (o *output) revealsMetadata(says func(*image.Image) bool) {
-	proposed := o.node.Shard(0).ProposedMetadata()
-	if proposed == nil || !says(proposed) {
+	isCurrent := o.noteProposal()
+	if o.proposal == nil || o.proposalSeen < o.since || !says(o.proposal) {
 		return
 	}
-	if !o.loaded.mayHaveSaid(o.since, func(e *entry) bool { return says(e.value.(*image.Image)) }) {
-		o.fail("%v reveals metadata that is proposed up to offset %d, but not committed", o,
-			proposed.Provenance().LastOffset)
+	hasLoaded := func(n *server.Node) bool {
+		return o.processes[n].loaded.mayHaveSaid(o.since,
+			func(e *entry) bool { return says(e.value.(*image.Image)) })
 	}
+	// After a resignation, the output may be based on the response of the next controller.
+	if hasLoaded(o.node) || (!isCurrent && slices.ContainsFunc(o.nodes, hasLoaded)) {
+		return
+	}
+	o.fail("%v reveals metadata that is proposed up to offset %d, but not committed", o,
+		o.proposal.Provenance().LastOffset)
 }
 
 // checkLoaded checks that the last record of an image is committed. The rule R-FlushBeforeAck

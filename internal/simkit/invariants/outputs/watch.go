@@ -42,6 +42,20 @@ type process struct {
 	// metadataLog is nil until the process has opened it. loaded has the images that it has loaded.
 	metadataLog *log.Log
 	loaded      history
+	// proposal is the latest image that the node's controller has proposed, last seen at proposalSeen.
+	proposal     *image.Image
+	proposalSeen kafka.Instant
+}
+
+// noteProposal keeps the controller's proposal, if it has one now, and reports whether it did.
+func (p *process) noteProposal() bool {
+	first := p.node.Shard(0)
+	if first == nil || first.ProposedMetadata() == nil {
+		return false
+	}
+	p.proposal = first.ProposedMetadata()
+	p.proposalSeen = p.world.Now()
+	return true
 }
 
 // New returns a checker that fails the world at the first early output. It never changes a run that
@@ -61,7 +75,9 @@ func (c *Checker) Boot(n *server.Node, w *env.World) {
 		c.nodes = append(c.nodes, n)
 	}
 	if w.Shards.Self() == 0 {
-		c.processes[n] = &process{Checker: c, node: n, edits: n.Disk().Harm().Edits}
+		p := &process{Checker: c, node: n, edits: n.Disk().Harm().Edits}
+		c.processes[n] = p
+		n.AfterTurn(0, func() { p.noteProposal() })
 	}
 	s := &shard{Trace: w.Trace, process: c.processes[n], index: w.Shards.Self(),
 		partitions: map[*log.Log]kafka.TopicPartition{}, requests: map[env.Conn][]request{}}
