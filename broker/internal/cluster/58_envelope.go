@@ -60,8 +60,9 @@ func (m *Manager) envelope(t *task.Task, outer *session.Request,
 	}
 	response := kmsg.NewPtrEnvelopeResponse()
 	if c != nil {
-		response.UnknownTags.Set(wiretag.MetadataOffset,
-			binary.BigEndian.AppendUint64(nil, uint64(c.image.Provenance().LastOffset)))
+		// The broker waits for this offset, so it must exclude proposals that may be truncated.
+		committed := uint64(c.log.committedEnd() - 1)
+		response.UnknownTags.Set(wiretag.MetadataOffset, binary.BigEndian.AppendUint64(nil, committed))
 	}
 	var frame []byte
 	size := shard.Elements(reply, shard.WorkerRecordsMin)

@@ -30,6 +30,8 @@ type activeController struct {
 	manager *Manager
 	log     *metadataLog
 	loader  *metadataLoader
+	// epoch is the only leader epoch in which this controller acts.
+	epoch kafka.LeaderEpoch
 	// decisions maps API keys to their handlers.
 	decisions map[int16]controller.Decision
 	// image is the metadata with all proposed records applied. Invariant: once those records are
@@ -39,11 +41,8 @@ type activeController struct {
 	sharedBytes int64
 	// reloadBudget limits the work of verifyReload.
 	reloadBudget int
-	// deciding is set while a decision is made and appended.
-	deciding bool
-	unlocked task.Signal
-	// resigned is set when this node loses the quorum leadership.
-	resigned bool
+	// deciding is held while a decision is made and appended.
+	deciding task.Lock
 	// sessions tracks broker heartbeats. It is nil on a standalone node.
 	sessions *controller.Sessions
 	// healer is nil on a standalone node, and until the first records are written.
@@ -69,7 +68,7 @@ type activeController struct {
 func newActiveController(m *Manager) *activeController {
 	c := &activeController{manager: m, log: m.metadataLog, loader: m.metadataLoader,
 		decisions: map[int16]controller.Decision{}, image: m.metadataLoader.image,
-		firstWrites: map[kafka.BrokerID]firstWritesReport{}}
+		firstWrites: map[kafka.BrokerID]firstWritesReport{}, epoch: m.metadataLog.epoch()}
 	for _, decision := range controller.Decisions() {
 		c.decisions[decision.Key] = decision
 	}
@@ -81,11 +80,17 @@ func newActiveController(m *Manager) *activeController {
 // otherwise nil. Checking m.controller is not enough: a deposed leader keeps it until the new epoch
 // is stored, which can take a long time on a stalled disk.
 func (m *Manager) leadingController() *activeController {
-	if m.quorum != nil && !m.quorum.Leads() {
-		return nil
+	if c := m.controller; c != nil && c.leads() {
+		return c
 	}
-	return m.controller
+	return nil
 }
+
+// leads reports whether the controller has not resigned. Once false, it stays false.
+func (c *activeController) leads() bool { return c.log.leads(c.epoch) }
+
+// runs reports whether the controller's own work continues, which a shutdown ends too.
+func (c *activeController) runs() bool { return c.leads() && !c.manager.Stopping }
 
 // handle processes a request and returns the response once every shard has applied the metadata it
 // depends on. It returns nil if the node is stopping or the outcome is unknown.
@@ -108,7 +113,7 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	}
 	unlock, locked := c.lockFor(t, q)
 	if !locked {
-		if c.resigned {
+		if !c.leads() {
 			return controller.Refuse(q, kafka.ErrNotController)
 		}
 		return nil
@@ -162,44 +167,39 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 // lock waits for exclusive access to the controller. It returns false if the controller has
 // stopped.
 func (c *activeController) lock(t *task.Task) bool {
-	for c.deciding {
-		// Wait cannot fail without a deadline.
-		_ = c.unlocked.Wait(t, kafka.Never, "another decision of the controller")
-	}
+	c.deciding.Acquire(t, "another decision of the controller")
 	if c.hasStopped() {
-		c.unlocked.Notify()
+		c.unlock()
 		return false
 	}
-	c.deciding = true
 	return true
 }
 
+func (c *activeController) unlock() { c.deciding.Release() }
+
 func (c *activeController) hasStopped() bool {
-	return c.resigned || (c.manager.Stopping && c.sessions == nil)
+	return !c.leads() || (c.manager.Stopping && c.sessions == nil)
 }
 
-func (c *activeController) unlock() {
-	c.deciding = false
-	c.unlocked.Notify()
-}
-
-// awaitCommitted waits until the metadata up to an offset is committed. It returns false if
-// leadership is lost.
+// awaitCommitted waits until this controller's metadata up to an offset is committed. It returns
+// false if leadership is lost, because the records at that offset may then be another leader's.
 func (c *activeController) awaitCommitted(t *task.Task, upTo kafka.Offset) bool {
-	for c.loader.image.Provenance().LastOffset < upTo && !c.resigned {
+	for c.loader.image.Provenance().LastOffset < upTo && c.leads() {
 		// Wait cannot fail without a deadline.
 		_ = c.loader.advanced.Wait(t, kafka.Never, "the metadata to be committed")
 	}
-	return !c.resigned
+	return c.leads()
 }
 
-// awaitApplied waits until the metadata up to an offset is committed and, after startup, applied by
-// every shard. It returns false if leadership is lost first, which leaves the outcome unknown.
+// awaitApplied is like awaitCommitted. After startup, it also waits for every shard to apply the
+// metadata.
 func (c *activeController) awaitApplied(t *task.Task, upTo kafka.Offset) bool {
-	for c.loader.image.Provenance().LastOffset < upTo || c.loader.publishing &&
-		!c.loader.isApplied(upTo) {
-		if c.resigned {
-			return false
+	if !c.awaitCommitted(t, upTo) {
+		return false
+	}
+	for c.loader.publishing && !c.loader.isApplied(upTo) {
+		if !c.leads() {
+			return false // a stalled shard must not keep the sender from the next controller
 		}
 		// Wait cannot fail without a deadline.
 		_ = c.loader.advanced.Wait(t, kafka.Never, "all shards to apply the metadata")
@@ -251,7 +251,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	level := snapshot.MetadataLevel(c.image)
 	records = c.log.atomic(level, snapshot.WithBarrier(records))
 	end := c.log.end() + kafka.Offset(len(records))
-	provenance := image.Provenance{LastOffset: end - 1, LeaderEpoch: c.log.epoch(),
+	provenance := image.Provenance{LastOffset: end - 1, LeaderEpoch: c.epoch,
 		Timestamp: c.manager.World.Clock.Wall()}
 	var next *image.Image
 	var err error
@@ -264,7 +264,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	if err != nil {
 		assert.Unreachable(err.Error())
 	}
-	if c.resigned { // leadership was lost during compute, and the metadata may differ now
+	if !c.leads() { // leadership was lost during compute, and the metadata may differ now
 		return errNotLeader
 	}
 	if limited {
@@ -272,7 +272,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 			return err
 		}
 	}
-	if err := c.log.appendAll(t, batches); err != nil {
+	if err := c.log.appendAll(t, c.epoch, batches); err != nil {
 		c.manager.resignation.appendFailed = shard.IsFullDisk(err)
 		return err
 	}
@@ -289,12 +289,12 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 // activateStandalone starts a standalone node's epoch. It aborts any open metadata transaction and
 // writes the bootstrap records of a new cluster.
 func (c *activeController) activateStandalone(t *task.Task) error {
-	if err := c.log.proposeLeader(t); err != nil {
+	if err := c.log.proposeLeader(t, c.epoch); err != nil {
 		return err
 	}
 	if c.loader.delta.InTransaction() {
 		abort := []record.Record{&record.AbortTransactionRecord{}}
-		if err := c.log.propose(t, controller.MetadataVersionMax, abort); err != nil {
+		if err := c.log.propose(t, c.epoch, controller.MetadataVersionMax, abort); err != nil {
 			return err
 		}
 	}

@@ -137,7 +137,7 @@ func (m *Manager) activePeer(via channel) *peer.Peer {
 // controller is not active. It returns nil for quorum requests, which a node no longer needs to
 // send once it is the quorum leader.
 func (m *Manager) handleLocally(t *task.Task, caller *kafka.Caller, q kmsg.Request) kmsg.Response {
-	if c := m.controller; c != nil {
+	if c := m.leadingController(); c != nil {
 		if _, decides := c.decisions[q.Key()]; !decides {
 			return nil
 		}

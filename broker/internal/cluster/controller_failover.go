@@ -4,6 +4,7 @@ import (
 	"odradek/broker/internal/healer"
 	"odradek/broker/internal/snapshot"
 	"odradek/controller"
+	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/core/metadata/record"
 	"odradek/core/task"
@@ -13,7 +14,7 @@ import (
 // first record of its epoch (KAFKA-15345).
 func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 	epochStartEnd kafka.Offset) {
-	leads := func() bool { return m.quorum.Leads() && m.quorum.Epoch() == epoch && !m.Stopping }
+	leads := func() bool { return m.metadataLog.leads(epoch) && !m.Stopping }
 	for m.metadataLoader.next < epochStartEnd && leads() {
 		_ = m.metadataLog.advanced.Wait(t, t.Now().Plus(retryBackoff), "the beginning of the epoch")
 	}
@@ -27,12 +28,14 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 	for _, decision := range c.sessions.Decisions(m.World.Loop.Now) {
 		c.decisions[decision.Key] = decision
 	}
+	assert.That(m.controller == nil, "the controller of an earlier epoch has resigned")
 	m.controller = c
 	if !c.lock(t) {
 		return
 	}
-	written := c.writeFirstRecords(t, leads)
-	if c.unlock(); written {
+	written := c.writeFirstRecords(t)
+	c.unlock()
+	if written {
 		m.World.Trace.Event("active controller", "", int64(epoch), 0)
 		m.World.Loop.SpawnUrgent("watch over brokers", c.watchBrokers)
 		c.healer = healer.New(c.healerView(), m.World.Log, m.World.Trace)
@@ -47,9 +50,9 @@ func (m *Manager) activateController(t *task.Task, epoch kafka.LeaderEpoch,
 
 // writeFirstRecords appends the records that must precede any decision, retrying while the disk is
 // full or hung. It returns false if leadership is lost first.
-func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bool {
+func (c *activeController) writeFirstRecords(t *task.Task) bool {
 	for _, step := range []func() error{
-		func() error { return c.abortOpenTransaction(t, leads) },
+		func() error { return c.abortOpenTransaction(t) },
 		func() error { return c.propose(t, c.beginFork()) },
 		func() error { return c.initializeVoters(t) },
 		func() error { return c.bootstrap(t) },
@@ -58,10 +61,10 @@ func (c *activeController) writeFirstRecords(t *task.Task, leads func() bool) bo
 		func() error { return c.propose(t, c.beginGeneration(nil)) },
 	} {
 		for step() != nil {
-			if leads() {
+			if c.runs() {
 				t.Sleep(retryBackoff)
 			}
-			if !leads() {
+			if !c.runs() {
 				return false
 			}
 		}
@@ -76,16 +79,19 @@ func (c *activeController) proposeBarrier(t *task.Task) error {
 }
 
 // abortOpenTransaction aborts any metadata transaction that the previous leader left open.
-func (c *activeController) abortOpenTransaction(t *task.Task, leads func() bool) error {
+func (c *activeController) abortOpenTransaction(t *task.Task) error {
 	if !c.loader.delta.InTransaction() {
 		return nil
 	}
 	abort := []record.Record{&record.AbortTransactionRecord{}}
-	if err := c.log.propose(t, snapshot.MetadataLevel(c.image), abort); err != nil {
+	if err := c.log.propose(t, c.epoch, snapshot.MetadataLevel(c.image), abort); err != nil {
 		return err
 	}
-	for c.loader.next < c.log.end() && leads() {
+	for c.loader.next < c.log.end() && c.runs() {
 		_ = c.log.advanced.Wait(t, t.Now().Plus(retryBackoff), "an open transaction")
+	}
+	if !c.runs() {
+		return errNotLeader
 	}
 	c.image = c.loader.image
 	return nil

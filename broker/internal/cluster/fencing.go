@@ -30,7 +30,7 @@ func (c *activeController) probeBroker(id kafka.BrokerID) {
 	m := c.manager
 	m.World.Loop.Spawn("look for a broker", func(t *task.Task) {
 		b := c.image.Broker(id)
-		if b == nil || b.Fenced || c.resigned {
+		if b == nil || b.Fenced || !c.leads() {
 			return
 		}
 		at, ok := m.addressOf(id)
@@ -78,7 +78,7 @@ func (m *Manager) BrokerDisconnected(id kafka.BrokerID) {
 // and holds any unclean elections that the settings now allow.
 func (c *activeController) watchBrokers(t *task.Task) {
 	prefer, settled := c.manager.View(c.image).NextLeaderRebalance(t.Now()), image.Empty()
-	for !c.resigned && !c.manager.Stopping {
+	for c.runs() {
 		if c.fenceExpired(t) {
 			continue
 		}

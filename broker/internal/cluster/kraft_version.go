@@ -70,7 +70,7 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeaturesRequest) bool {
 	for !q.ValidateOnly &&
 		c.loader.image.Quorum().KRaftVersion < q.FeatureUpdates[0].MaxVersionLevel {
-		if c.resigned {
+		if !c.leads() {
 			return false
 		}
 		_ = c.loader.advanced.Wait(t, t.Now().Plus(retryBackoff), "a kraft.version")

@@ -59,6 +59,14 @@ func (l *metadataLog) epoch() kafka.LeaderEpoch {
 	return l.leader.Epoch()
 }
 
+// leads reports whether this node still leads an epoch. Work that began in one epoch must check
+// this after every wait: the node may have loaded another leader's records at the same offsets, and
+// may even lead again.
+func (l *metadataLog) leads(epoch kafka.LeaderEpoch) bool {
+	q := l.manager.quorum
+	return q == nil || (q.Leads() && q.Epoch() == epoch)
+}
+
 // errNotLeader means that this node has lost the quorum leadership.
 var errNotLeader = errors.New("another node is the active controller")
 
@@ -91,8 +99,10 @@ func (l *metadataLog) atomic(level int16, records []record.Record) []record.Reco
 // possible. It waits for journal space but not for the commit. An error means that nothing was
 // appended, with two exceptions: some batches may be in the log if leadership was lost or the node
 // is halting.
-func (l *metadataLog) propose(t *task.Task, level int16, records []record.Record) error {
-	return l.appendAll(t, encodeBatches(records, level, l.batchMax(), l.manager.World.Clock.Wall()))
+func (l *metadataLog) propose(t *task.Task, epoch kafka.LeaderEpoch, level int16,
+	records []record.Record) error {
+	batches := encodeBatches(records, level, l.batchMax(), l.manager.World.Clock.Wall())
+	return l.appendAll(t, epoch, batches)
 }
 
 // encodeBatches encodes records into batches of at most batchMax. It may run on a worker thread.
@@ -111,7 +121,8 @@ func encodeBatches(records []record.Record, level int16, batchMax int,
 }
 
 // appendAll appends the batches of one change; see propose.
-func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
+func (l *metadataLog) appendAll(t *task.Task, epoch kafka.LeaderEpoch,
+	batches []batch.Batch) error {
 	bytes := int64(0)
 	for _, b := range batches {
 		// Check every batch first: a failure after the first append would halt the node.
@@ -129,9 +140,9 @@ func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 		}
 	}
 	for i, b := range batches {
-		err := l.append(t, b)
+		err := l.append(t, epoch, b)
 		if i > 0 && err != nil {
-			err = l.retryInTransaction(t, b, err)
+			err = l.retryInTransaction(t, epoch, b, err)
 		}
 		if err != nil {
 			return err
@@ -144,15 +155,17 @@ func (l *metadataLog) appendAll(t *task.Task, batches []batch.Batch) error {
 // were appended. No other change can be appended while the transaction is open, so the function
 // keeps retrying while the disk is hung or full. On any other disk error, or a full disk at
 // shutdown, the node halts and the next active controller aborts the transaction.
-func (l *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error) error {
-	m, epoch := l.manager, l.epoch()
+func (l *metadataLog) retryInTransaction(t *task.Task, epoch kafka.LeaderEpoch, b batch.Batch,
+	err error) error {
+	m := l.manager
 	for shard.IsFullDisk(err) && (!m.Stopping || errors.Is(err, env.ErrHung)) {
 		m.World.Trace.Event("metadata transaction waits for the disk", "", int64(l.end()), 0)
 		m.resignation.appendFailed = true
-		if t.Sleep(retryBackoff); l.epoch() != epoch {
+		t.Sleep(retryBackoff)
+		if !l.leads(epoch) {
 			return errNotLeader
 		}
-		err = l.append(t, b)
+		err = l.append(t, epoch, b)
 	}
 	if err != nil && !errors.Is(err, errNotLeader) {
 		m.World.Halt(fmt.Errorf("a metadata transaction was only partly written: %w", err))
@@ -161,7 +174,7 @@ func (l *metadataLog) retryInTransaction(t *task.Task, b batch.Batch, err error)
 }
 
 // proposeLeader appends the record with which every leader begins its epoch.
-func (l *metadataLog) proposeLeader(t *task.Task) error {
+func (l *metadataLog) proposeLeader(t *task.Task, epoch kafka.LeaderEpoch) error {
 	self := l.manager.Node.NodeID
 	voters := []record.Voter{{ID: self}}
 	if l.manager.quorum != nil {
@@ -176,12 +189,13 @@ func (l *metadataLog) proposeLeader(t *task.Task) error {
 	b := batch.NewBuilder().Control()
 	b.Append(l.manager.World.Clock.Wall(), record.AppendControlKey(nil, change),
 		record.AppendControl(nil, change))
-	return l.append(t, b.Build())
+	return l.append(t, epoch, b.Build())
 }
 
-func (l *metadataLog) append(t *task.Task, b batch.Batch) error {
+// append appends a batch for the leader of an epoch. It returns errNotLeader once that has ended.
+func (l *metadataLog) append(t *task.Task, epoch kafka.LeaderEpoch, b batch.Batch) error {
 	if l.manager.quorum != nil {
-		return l.appendAsVoter(t, b)
+		return l.appendAsVoter(t, epoch, b)
 	}
 	var appended log.Appended
 	var code kafka.ErrorCode

@@ -9,6 +9,7 @@ import (
 	"odradek/broker/internal/storage"
 	"odradek/broker/quorum"
 	"odradek/controller/raft"
+	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/journal"
@@ -27,15 +28,14 @@ type metadataMachine struct{ manager *Manager }
 
 var _ quorum.Machine = metadataMachine{}
 
-// appendAsVoter appends a batch if this node leads the quorum.
-func (l *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
-	q := l.manager.quorum
-	for epoch := q.Epoch(); ; {
+// appendAsVoter appends a batch if this node leads the epoch.
+func (l *metadataLog) appendAsVoter(t *task.Task, epoch kafka.LeaderEpoch, b batch.Batch) error {
+	for {
 		if err := l.manager.store.Metadata.Journal.AwaitReady(t, len(b), kafka.Never); err != nil {
 			l.manager.DiskFailed(err)
 			return err
 		}
-		if !q.Leads() || q.Epoch() != epoch {
+		if !l.leads(epoch) {
 			return errNotLeader
 		}
 		_, code, err := l.leader.Log.Append(b, epoch)
@@ -49,7 +49,7 @@ func (l *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
 			l.manager.DiskFailed(err)
 			return fmt.Errorf("append to %s: %w", kafka.MetadataTopic, err)
 		}
-		q.Appended(epoch)
+		l.manager.quorum.Appended(epoch)
 		return nil
 	}
 }
@@ -58,7 +58,7 @@ func (l *metadataLog) appendAsVoter(t *task.Task, b batch.Batch) error {
 func (m metadataMachine) Leads(t *task.Task, epoch kafka.LeaderEpoch) error {
 	manager := m.manager
 	manager.World.Trace.Event("leads the quorum", "", int64(epoch), 0)
-	if err := manager.metadataLog.proposeLeader(t); err != nil {
+	if err := manager.metadataLog.proposeLeader(t, epoch); err != nil {
 		return err
 	}
 	begun := manager.metadataLog.end()
@@ -72,11 +72,8 @@ func (m metadataMachine) Leads(t *task.Task, epoch kafka.LeaderEpoch) error {
 func (m metadataMachine) Ceded(epoch kafka.LeaderEpoch) {
 	m.manager.World.Trace.Event("leads the quorum no more", "", int64(epoch), 0)
 	m.manager.World.Log.Info("this node no longer leads the quorum", "epoch", epoch)
-	if c := m.manager.controller; c != nil {
-		c.resigned = true
-		m.manager.controller = nil
-		c.unlocked.Broadcast()
-	}
+	assert.That(!m.manager.metadataLog.leads(epoch), "the tasks woken here see the resignation")
+	m.manager.controller = nil
 	m.manager.metadataLoader.advanced.Broadcast()
 	m.manager.metadataLog.advanced.Broadcast()
 }

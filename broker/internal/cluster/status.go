@@ -29,7 +29,7 @@ func (m *Manager) ControllerImage() *image.Image {
 // ProposedImage returns the basis of the active controller's next decision. It returns nil during a
 // decision, and if this shard does not run the active controller.
 func (m *Manager) ProposedImage() *image.Image {
-	if c := m.leadingController(); c != nil && !c.deciding {
+	if c := m.leadingController(); c != nil && !c.deciding.Held() {
 		return c.image
 	}
 	return nil

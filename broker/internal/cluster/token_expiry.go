@@ -25,7 +25,7 @@ func (c *activeController) watchTokens() {
 }
 
 func (c *activeController) removeExpiredTokens(t *task.Task) {
-	for !c.resigned && !c.manager.Stopping {
+	for c.runs() {
 		before := c.image.Provenance().LastOffset
 		// Until it is the manager's controller, c is starting and proposes without its lock.
 		if c.manager.controller != c || !c.runDecision(t, controller.View.RemoveExpiredTokens) ||

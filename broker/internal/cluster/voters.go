@@ -62,15 +62,20 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 	manager := m.manager
 	epoch := manager.quorum.Epoch()
 	manager.World.Loop.Spawn("change who votes", func(t *task.Task) {
-		for manager.controller == nil && manager.quorum.Leads() && manager.quorum.Epoch() == epoch {
+		for manager.controller == nil && manager.metadataLog.leads(epoch) {
 			manager.quorum.AwaitMove(t, t.Now().Plus(retryBackoff))
+		}
+		c := manager.controller
+		if c == nil || c.epoch != epoch {
+			return
 		}
 		// Retry the append while the disk is hung or full, because the quorum accepts no other voter
 		// change until this one is written. If this node stops leading, the quorum itself fails the
 		// request.
-		for c := manager.controller; c != nil && !manager.Stopping && c.lock(t); t.Sleep(retryBackoff) {
+		for ; !manager.Stopping && c.lock(t); t.Sleep(retryBackoff) {
 			err := c.proposeVoters(t, &record.Voters{Voters: nodes})
-			if c.unlock(); err != nil {
+			c.unlock()
+			if err != nil {
 				manager.World.Trace.Event("the voters stay as they are", err.Error(), 0, 0)
 			}
 			if !shard.IsFullDisk(err) {
@@ -89,10 +94,10 @@ func (c *activeController) proposeVoters(t *task.Task, records ...record.Control
 		b.Append(now, record.AppendControlKey(nil, control), record.AppendControl(nil, control))
 		delta.ApplyControl(control)
 	}
-	if err := l.append(t, b.Build()); err != nil {
+	if err := l.append(t, c.epoch, b.Build()); err != nil {
 		return err
 	}
-	next, _, err := delta.Finish(image.Provenance{LastOffset: l.end() - 1, LeaderEpoch: l.epoch(),
+	next, _, err := delta.Finish(image.Provenance{LastOffset: l.end() - 1, LeaderEpoch: c.epoch,
 		Timestamp: now})
 	assert.That(err == nil, "control records keep the metadata consistent")
 	c.image = next
