@@ -96,21 +96,42 @@ func (c *activeController) runs() bool { return c.leads() && !c.manager.Stopping
 // depends on. It returns nil if the node is stopping or the outcome is unknown.
 func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	q kmsg.Request) kmsg.Response {
-	if beat, ok := q.(*kmsg.BrokerHeartbeatRequest); ok && c.sessions != nil {
-		c.manager.timekeeper.ReadHeartbeat(beat)
-		c.readFirstWrites(beat)
-		c.sessions.Hears(t.Now(), beat)
-		defer func() { c.sessions.Answers(t.Now(), beat) }()
-		if response := c.sessions.Renew(t.Now(), c.loader.image, c.image, beat); response != nil {
-			return response
-		}
-		if beat.WantShutdown {
-			c.recordFirstWrites(t) // no later heartbeat could repeat the count to another controller
-		}
+	switch q := q.(type) {
+	case *kmsg.BrokerHeartbeatRequest:
+		return c.heartbeat(t, caller, q)
+	case *kmsg.AssignReplicasToDirsRequest:
+		return c.assignOrReportUsage(t, caller, q)
+	case *kmsg.UpdateFeaturesRequest:
+		return c.updateFeatures(t, caller, q)
+	case *kmsg.AlterPartitionAssignmentsRequest:
+		return c.serve(t, caller, q, c.decideReassignments, c.awaitApplied)
+	case *kmsg.AlterPartitionRequest: // need not wait for this node's shards
+		return c.serve(t, caller, q, c.decideAndAppend, c.awaitCommitted)
 	}
-	if response := c.receiveUsage(t, q); response != nil {
+	return c.serve(t, caller, q, c.decideAndAppend, c.awaitApplied)
+}
+
+// heartbeat renews a broker's session. Only a heartbeat that changes something needs a decision.
+func (c *activeController) heartbeat(t *task.Task, caller *kafka.Caller,
+	q *kmsg.BrokerHeartbeatRequest) kmsg.Response {
+	c.manager.timekeeper.ReadHeartbeat(q)
+	c.readFirstWrites(q)
+	c.sessions.Hears(t.Now(), q)
+	defer func() { c.sessions.Answers(t.Now(), q) }()
+	if response := c.sessions.Renew(t.Now(), c.loader.image, c.image, q); response != nil {
 		return response
 	}
+	if q.WantShutdown {
+		c.recordFirstWrites(t) // no later heartbeat could repeat the count to another controller
+	}
+	return c.serve(t, caller, q, c.decideAndAppend, c.awaitApplied)
+}
+
+// serve calls decide under the lock, and then holds the response until await has confirmed all the
+// records that decide could see or has appended. decide returns nil if the outcome is unknown.
+func (c *activeController) serve(t *task.Task, caller *kafka.Caller, q kmsg.Request,
+	decide func(*task.Task, *kafka.Caller, kmsg.Request) kmsg.Response,
+	await func(*task.Task, kafka.Offset) bool) kmsg.Response {
 	unlock, locked := c.lockFor(t, q)
 	if !locked {
 		if !c.leads() {
@@ -118,20 +139,23 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 		}
 		return nil
 	}
-	if update := asKRaftVersionUpdate(q); update != nil && c.sessions != nil {
-		response := c.upgradeKRaftVersion(t, update)
-		unlock()
-		if response == nil || response.ErrorCode == 0 && !c.awaitKRaftVersion(t, update) {
-			return nil
-		}
-		return response
+	response := decide(t, caller, q)
+	basis := c.image.Provenance().LastOffset
+	unlock()
+	if response == nil || !await(t, basis) {
+		return nil
 	}
+	return response
+}
+
+// decideAndAppend is the decide function of serve for most requests.
+func (c *activeController) decideAndAppend(t *task.Task, caller *kafka.Caller,
+	q kmsg.Request) kmsg.Response {
 	decision := withLedger(c.decisions[q.Key()])
 	q, validateOnly := withoutValidateOnly(q)
 	records, response := c.decideRequest(t, decision, caller, q)
 	if c.hasStopped() {
-		unlock()
-		return controller.Refuse(q, kafka.ErrNotController)
+		return nil
 	}
 	c.logUnclean(q, records)
 	var err error
@@ -140,11 +164,6 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 	} else if limited {
 		err = c.validateGrowth(t, records)
 	}
-	if _, reassigns := q.(*kmsg.AlterPartitionAssignmentsRequest); reassigns {
-		c.noteReassignments(records)
-	}
-	basis := c.image.Provenance().LastOffset
-	unlock()
 	switch {
 	case errors.Is(err, errNotLeader):
 		return nil // the outcome is unknown: some records may have been written
@@ -154,12 +173,6 @@ func (c *activeController) handle(t *task.Task, caller *kafka.Caller,
 		c.manager.rejectGrowth(caller, decision, response, err)
 	case err != nil:
 		decision.Fail(response, kafka.ErrKafkaStorageError)
-	}
-	if _, changesISR := q.(*kmsg.AlterPartitionRequest); changesISR && c.awaitCommitted(t, basis) {
-		return response // AlterPartition need not wait for this node's shards to apply the change
-	}
-	if !c.awaitApplied(t, basis) {
-		return nil
 	}
 	return response
 }
@@ -248,6 +261,7 @@ func (c *activeController) proposeWithin(t *task.Task, records []record.Record,
 	if len(records) == 0 {
 		return nil
 	}
+	assert.That(c.deciding.Held() || c != c.manager.controller, "a proposal is made under the lock")
 	level := snapshot.MetadataLevel(c.image)
 	records = c.log.atomic(level, snapshot.WithBarrier(records))
 	end := c.log.end() + kafka.Offset(len(records))
@@ -344,5 +358,10 @@ func (c *activeController) logUnclean(q kmsg.Request, records []record.Record) {
 //
 //sim:unreached simulated clusters reach these states themselves
 func (m *Manager) Propose(t *task.Task, records []record.Record) error {
-	return m.controller.propose(t, records)
+	c := m.controller
+	if !c.lock(t) {
+		return errNotLeader
+	}
+	defer c.unlock()
+	return c.propose(t, records)
 }

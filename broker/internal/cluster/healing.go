@@ -74,11 +74,15 @@ func withLedger(decision controller.Decision) controller.Decision {
 	return decision
 }
 
-// noteReassignments informs the healer of a client's decision.
-func (c *activeController) noteReassignments(records []record.Record) {
-	if c.healer != nil && len(records) > 0 {
-		c.healer.OperatorActed(c.manager.World.Loop.Now())
+// decideReassignments is like decideAndAppend, and informs the healer of a client's change.
+func (c *activeController) decideReassignments(t *task.Task, caller *kafka.Caller,
+	q kmsg.Request) kmsg.Response {
+	before := c.image.Provenance().LastOffset
+	response := c.decideAndAppend(t, caller, q)
+	if c.healer != nil && c.image.Provenance().LastOffset > before {
+		c.healer.OperatorActed(t.Now())
 	}
+	return response
 }
 
 // ReportUsage sends this broker's report to the active controller, if that has a healer. It runs on
@@ -94,16 +98,13 @@ func (m *Manager) ReportUsage(t *task.Task, report *healer.UsageReport) {
 	m.callController(t, usageChannel, q, t.Now().Plus(assignmentTimeout))
 }
 
-// receiveUsage handles a request that carries a usage report, and returns nil for any other. A
-// report changes no metadata, so it bypasses the controller's queue.
-func (c *activeController) receiveUsage(t *task.Task, request kmsg.Request) kmsg.Response {
-	q, ok := request.(*kmsg.AssignReplicasToDirsRequest)
-	if !ok || c.healer == nil || len(q.Directories) > 0 {
-		return nil
-	}
-	entries, present := healer.UsageEntries(q)
-	if !present {
-		return nil
+// assignOrReportUsage handles AssignReplicasToDirs, which may carry a usage report instead of
+// assignments. A report changes no metadata, so it bypasses the controller's queue.
+func (c *activeController) assignOrReportUsage(t *task.Task, caller *kafka.Caller,
+	q *kmsg.AssignReplicasToDirsRequest) kmsg.Response {
+	entries, isReport := healer.UsageEntries(q)
+	if !isReport || c.healer == nil || len(q.Directories) > 0 {
+		return c.serve(t, caller, q, c.decideAndAppend, c.awaitApplied)
 	}
 	var report *healer.UsageReport
 	c.manager.Compute(t, entries, func() { report = healer.ReadUsage(q) })

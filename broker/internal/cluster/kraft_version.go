@@ -15,19 +15,20 @@ import (
 // cannot be undone. The log then holds the voter set, voters can be added and removed, and
 // controller.quorum.voters is ignored. Source: KIP-853, KAFKA-16538.
 
-// asKRaftVersionUpdate returns the request if it updates only kraft.version, and nil otherwise.
-func asKRaftVersionUpdate(request kmsg.Request) *kmsg.UpdateFeaturesRequest {
-	q, ok := request.(*kmsg.UpdateFeaturesRequest)
-	if ok && len(q.FeatureUpdates) == 1 &&
+// updateFeatures handles UpdateFeatures. An update of kraft.version alone changes the quorum.
+func (c *activeController) updateFeatures(t *task.Task, caller *kafka.Caller,
+	q *kmsg.UpdateFeaturesRequest) kmsg.Response {
+	if c.manager.quorum != nil && len(q.FeatureUpdates) == 1 &&
 		q.FeatureUpdates[0].Feature == membership.KRaftVersionFeature {
-		return q
+		return c.serve(t, caller, q, c.upgradeKRaftVersion, c.awaitApplied)
 	}
-	return nil
+	return c.serve(t, caller, q, c.decideAndAppend, c.awaitApplied)
 }
 
-// upgradeKRaftVersion handles an update of kraft.version. The caller holds the controller's lock.
-func (c *activeController) upgradeKRaftVersion(t *task.Task,
-	q *kmsg.UpdateFeaturesRequest) *kmsg.UpdateFeaturesResponse {
+// upgradeKRaftVersion is the decide function of serve for an update of kraft.version.
+func (c *activeController) upgradeKRaftVersion(t *task.Task, _ *kafka.Caller,
+	request kmsg.Request) kmsg.Response {
+	q := request.(*kmsg.UpdateFeaturesRequest)
 	response := q.ResponseKind().(*kmsg.UpdateFeaturesResponse)
 	update, now := q.FeatureUpdates[0], int16(0)
 	// Reconfigurable is already true for an uncommitted upgrade, so a repeated request does not append
@@ -63,19 +64,6 @@ func (c *activeController) upgradeKRaftVersion(t *task.Task,
 		return nil // the outcome is unknown: the records may be in the log despite the error
 	}
 	return response
-}
-
-// awaitKRaftVersion waits until the requested level is committed. It returns false if leadership is
-// lost first.
-func (c *activeController) awaitKRaftVersion(t *task.Task, q *kmsg.UpdateFeaturesRequest) bool {
-	for !q.ValidateOnly &&
-		c.loader.image.Quorum().KRaftVersion < q.FeatureUpdates[0].MaxVersionLevel {
-		if !c.leads() {
-			return false
-		}
-		_ = c.loader.advanced.Wait(t, t.Now().Plus(retryBackoff), "a kraft.version")
-	}
-	return true
 }
 
 // votersWithDirectories returns the voters with their directory IDs. It takes the IDs from the

@@ -88,6 +88,7 @@ func (m metadataMachine) AppendVoters(nodes []record.VoterNode) {
 // proposeVoters appends control records, and applies them to the image for later decisions. The
 // last one must be the voter set. The caller holds the controller's lock.
 func (c *activeController) proposeVoters(t *task.Task, records ...record.Control) error {
+	assert.That(c.deciding.Held(), "a voter set is proposed under the lock")
 	l, now := c.log, c.manager.World.Clock.Wall()
 	b, delta := batch.NewBuilder().Control(), c.image.Begin()
 	for _, control := range records {
