@@ -146,7 +146,7 @@ func (s *Shard) serve() {
 	}
 	if s.ctx.Node.Cluster != nil && s.ctx.IsBroker() && s.ctx.Index() == 0 {
 		s.ctx.World.Loop.Spawn("report usage", s.logDirs.UsageLoop)
-		s.ctx.World.Loop.Spawn("delete replaced replicas", s.replication.DeleteReplaced)
+		s.replication.RetireUnassigned()
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"odradek/broker/internal/cluster"
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/session"
+	"odradek/broker/internal/storage"
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
@@ -62,8 +63,8 @@ func (c callbacks) Removed(p *partitions.Hosted) {
 }
 
 // Reassigned implements partitions.Observer.
-func (c callbacks) Reassigned(p *partitions.Hosted, stray string, validated bool) {
-	c.shard.replication.VerifyReassigned(p, stray, validated)
+func (c callbacks) Reassigned(p *partitions.Hosted, stray storage.Stray, handedOver bool) {
+	c.shard.replication.RetireReassigned(p, stray, handedOver)
 }
 
 // UpdateFetchers implements partitions.Observer.

@@ -107,7 +107,8 @@ func (c *ordersCluster) produce(on *task.Task, of *client.Client,
 	q := kmsg.NewPtrProduceRequest()
 	q.Version, q.Acks, q.TimeoutMillis = 13, -1, 5000
 	topic, p := kmsg.NewProduceRequestTopic(), kmsg.NewProduceRequestTopicPartition()
-	topic.TopicID, p.Records = c.topic.Topic, records
+	topic.TopicID = c.topic.Topic
+	p.Partition, p.Records = int32(c.topic.Partition), records
 	topic.Partitions = append(topic.Partitions, p)
 	q.Topics = append(q.Topics, topic)
 	_, response := conn.Call(on, q)

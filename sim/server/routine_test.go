@@ -182,8 +182,8 @@ func TestAddingAndDrainingABrokerLogsNoWarning(t *testing.T) {
 		c.stop(0, added)
 		c.call(c.nodes[0], &kmsg.UnregisterBrokerRequest{BrokerID: 4})
 		c.world.RunFor(40 * time.Second)
-		c.expectNoWarning("reassigned while this node was down", "deleting the log of a replaced replica",
-			"broker unregistered")
+		c.expectNoWarning("reassigned while this node was down",
+			"deleting the log of a reassigned replica", "broker unregistered")
 	})
 }
 

@@ -57,33 +57,35 @@ func (tbl *Table) DropReassigned(t *task.Task, change image.TopicChange) {
 		}
 		tbl.World.Trace.Event("moved away", topic.Name, int64(i), int64(p.LeaderEpoch))
 		tbl.store.Discard(id)
-		validated := hadAdditions(change.Old, id.Partition)
-		if (validated && tbl.wasFollowing(change, id.Partition)) || hosted.isEmpty() {
+		old := p // if the previous state is unknown, nothing counts as replaced or handed over
+		if change.Old != nil && change.Old.Partition(id.Partition) != nil {
+			old = change.Old.Partition(id.Partition)
+		}
+		if tbl.isReplaced(old, p) || hosted.isEmpty() {
 			tbl.Drop(t, hosted)
 		} else {
-			tbl.setAside(t, hosted, func(stray string) {
-				tbl.observer.Reassigned(hosted, stray, validated)
+			handedOver := tbl.wasInSync(old, p) && p.Leader != old.Leader &&
+				slices.Contains(old.ISR, p.Leader)
+			tbl.setAside(t, hosted, func(name string) {
+				tbl.observer.Reassigned(hosted, hosted.Dir.MarkUnassigned(name, id), handedOver)
 			})
 		}
 		tbl.routes.byID[topic.ID].Partitions[i].Hosted = nil
 	}
 }
 
-// hadAdditions reports whether a reassignment was adding replicas, in which case the leader's
-// log need not be read again. If the reassignment completed, the new replicas have
-// validated every batch. If it was cancelled, the original replicas remain.
-func hadAdditions(old *image.Topic, partition kafka.Partition) bool {
-	return old != nil && old.Partition(partition) != nil &&
-		len(old.Partition(partition).AddingReplicas) > 0
+// isReplaced reports whether a removed replica is known to be redundant. If the reassignment has
+// completed, its new replicas have validated every batch. If it was cancelled, the original ones
+// remain.
+func (tbl *Table) isReplaced(old, p *image.Partition) bool {
+	wasNew := slices.Contains(old.AddingReplicas, tbl.Node.NodeID)
+	return wasNew || (len(old.AddingReplicas) > 0 && tbl.wasInSync(old, p))
 }
 
-// wasFollowing reports whether a removed replica was new or in the ISR until the reassignment
-// ended. Any other may have committed records that an unclean election has lost.
-func (tbl *Table) wasFollowing(change image.TopicChange, partition kafka.Partition) bool {
-	old, p := change.Old.Partition(partition), change.New.Partition(partition)
-	self := tbl.Node.NodeID
-	wasInSync := slices.Contains(old.ISR, self) && p.LeaderEpoch <= old.LeaderEpoch+1
-	return wasInSync || slices.Contains(old.AddingReplicas, self)
+// wasInSync reports whether a removed replica was in the ISR until the reassignment ended. Any
+// other may have committed records that an unclean election has lost.
+func (tbl *Table) wasInSync(old, p *image.Partition) bool {
+	return slices.Contains(old.ISR, tbl.Node.NodeID) && p.LeaderEpoch <= old.LeaderEpoch+1
 }
 
 func (h *Hosted) isEmpty() bool {

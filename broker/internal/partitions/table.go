@@ -27,9 +27,9 @@ type Observer interface {
 	// Removed is called when a partition has left the table, after its last AssignmentChanged.
 	Removed(p *Hosted)
 	// Reassigned is called when a reassignment has removed this broker's replica, whose log may still
-	// be needed. stray is the name of its new directory. validated is set if a new replica has read
-	// the leader's log.
-	Reassigned(p *Hosted, stray string, validated bool)
+	// be needed. handedOver is set if the replica was in the ISR, and the same change has made another
+	// member the leader.
+	Reassigned(p *Hosted, stray storage.Stray, handedOver bool)
 	// UpdateFetchers is called when partitions were opened outside a metadata update.
 	UpdateFetchers()
 	// ReportReadError is called when reading a log has failed.

@@ -83,9 +83,9 @@ func (p *partition) prepareDiscard(t *task.Task, d *discard) {
 	ended := func() bool {
 		return p.Retired || m.Stopping || p.Log.Failed() != nil || p.currentDiscard() != d
 	}
-	d.safe = m.awaitReplacement(t, p.LogAttrs(), "see the leader's log; this replica is not "+
-		"replicated until the leader is repaired or its corrupt records are deleted", ended,
-		func(t *task.Task) error {
+	d.safe = m.awaitReplacement(t, &m.verifications, p.LogAttrs(), "see the leader's log; this "+
+		"replica is not replicated until the leader is repaired or its corrupt records are deleted",
+		ended, func(t *task.Task) error {
 			covered := false
 			err := m.withLeader(p.Partition, func(leader repairSource) (err error) {
 				covered, err = d.verify(t, leader, d.local, d.local.end, ended)

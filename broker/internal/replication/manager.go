@@ -74,6 +74,10 @@ type Manager struct {
 	// verifications limits the concurrent verifications of a leader's log. It is separate from
 	// repairs, because a verification may wait for a leader's repair.
 	verifications slots
+	// pacedVerifications limits those that read at the healer's rate, and may take hours. pacedUntil
+	// is when that rate allows the node's next read, and is used only on shard 0.
+	pacedVerifications slots
+	pacedUntil         kafka.Instant
 	// bootstraps limits the followers that read their starting state from remote storage.
 	bootstraps slots
 	// disqualifying are the corrupt replicas that are being reported to the controller.

@@ -10,6 +10,7 @@ import (
 
 	"odradek/broker/internal/partitions"
 	"odradek/broker/internal/shard/shardtest"
+	"odradek/broker/internal/storage"
 	"odradek/core/env"
 	"odradek/core/journal/disktest"
 	"odradek/core/kafka"
@@ -104,10 +105,11 @@ func (w *peerWorld) LostLeadership(*partitions.Hosted) {}
 
 func (w *peerWorld) MayLead(*partitions.Hosted, *image.Partition) bool { return true }
 
-func (w *peerWorld) AssignmentChanged(h *partitions.Hosted)      { w.manager.AssignmentChanged(h) }
-func (w *peerWorld) Removed(h *partitions.Hosted)                { w.manager.ClearState(h) }
-func (w *peerWorld) Reassigned(*partitions.Hosted, string, bool) {}
-func (w *peerWorld) UpdateFetchers()                             {}
+func (w *peerWorld) AssignmentChanged(h *partitions.Hosted) { w.manager.AssignmentChanged(h) }
+func (w *peerWorld) Removed(h *partitions.Hosted)           { w.manager.ClearState(h) }
+
+func (w *peerWorld) Reassigned(*partitions.Hosted, storage.Stray, bool) {}
+func (w *peerWorld) UpdateFetchers()                                    {}
 
 func (w *peerWorld) replica() *partition { return w.manager.get(w.id) }
 

@@ -14,12 +14,11 @@ import (
 // A replica discards committed records only after it has read the same offsets from the leader,
 // which verifies them as it responds. A leader with a corrupt log thereby detects the corruption,
 // and repairs it from the waiting replica. Records that the leader does not have are set aside
-// rather than discarded. These rules apply in four cases:
+// rather than discarded. These rules apply in three cases:
 //
 //	fetcher_discard.go    a follower has to restart its log, or to truncate committed records
 //	repair_replicate.go   a replica cannot be repaired in place
-//	reassigned.go         a reassignment removes a replica and adds none, or one outside the ISR
-//	replaced.go           a replica was reassigned while its node was down
+//	retire.go             a reassignment has removed a replica; only a sole remaining one is read
 
 // extent is the part of a local log that must not be lost.
 type extent struct {
@@ -134,14 +133,14 @@ var (
 )
 
 // awaitReplacement retries attempt until it succeeds or ended returns true, and reports whether it
-// succeeded. attrs identify the replica in log messages.
-func (m *Manager) awaitReplacement(t *task.Task, attrs []any, remedy string, ended func() bool,
-	attempt func(*task.Task) error) bool {
+// succeeded. Each attempt counts against limit. attrs identify the replica in log messages.
+func (m *Manager) awaitReplacement(t *task.Task, limit *slots, attrs []any, remedy string,
+	ended func() bool, attempt func(*task.Task) error) bool {
 	m.repairs.Unverified++
 	defer func() { m.repairs.Unverified-- }()
 	remindAt := t.Now().Plus(repairPauseMax)
 	for pause := repairPauseMin; !ended(); pause = min(2*pause, repairPauseMax) {
-		err := m.verifications.run(t, func() error {
+		err := limit.run(t, func() error {
 			if ended() {
 				return errEnded
 			}

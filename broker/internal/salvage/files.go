@@ -61,7 +61,7 @@ func (f Files) End(t *task.Task) (end kafka.Offset, epoch kafka.LeaderEpoch, _ e
 		return 0, kafka.NoLeaderEpoch, err
 	}
 	defer s.file.Close()
-	err = s.each(0, func(_ int64, b batch.Batch) bool {
+	err = s.each(math.MaxInt64, func(_ int64, b batch.Batch) bool { // from the last index entry
 		if b.NextOffset() > end {
 			end, epoch = b.NextOffset(), b.LeaderEpoch()
 		}

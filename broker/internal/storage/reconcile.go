@@ -20,6 +20,11 @@ func (s *Store) Reconcile(t *task.Task, img *image.Image, removed []kafka.TopicI
 		if err := s.correctTopicIDs(t, img); err != nil {
 			return err
 		}
+		if s.Node.Cluster != nil && len(s.unassigned) == 0 { // or an earlier call has found them
+			for _, d := range s.Dirs {
+				s.unassigned = append(s.unassigned, d.markedStrays(t)...)
+			}
+		}
 		current := s.resolveAll(img)
 		// Commit the decisions first, because dropping logs destroys some of their evidence.
 		if err := s.completeCatalog(t); err != nil {
@@ -150,13 +155,13 @@ func (d *Dir) dropOthers(t *task.Task, img *image.Image, current map[kafka.Topic
 				"remedy", StrayRemedy)
 			continue
 		}
-		d.store.unassigned = append(d.store.unassigned, Stray{d, dir, known.Partition})
 		if img.Partition(known.Partition) == nil {
 			aside = append(aside, d.PathOf(dir))
-		} else {
-			d.store.World.Log.Info("moved a replica aside that was reassigned while this node was down",
-				"directory", d.PathOf(dir), "note", "it is deleted unless healing is off or only plans")
+			continue
 		}
+		d.store.unassigned = append(d.store.unassigned, d.MarkUnassigned(dir, known.Partition))
+		d.store.World.Log.Info("moved a replica aside that was reassigned while this node was down",
+			"directory", d.PathOf(dir))
 	}
 	found.ForgetLogs(stays)
 	return aside, nil

@@ -57,7 +57,7 @@ type Store struct {
 	firstWrites uint64
 	// startedEmpty names the sole replicas for which the last Reconcile has found no log or records.
 	startedEmpty []string
-	// unassigned has the logs that Reconcile has set aside, until TakeUnassigned.
+	// unassigned has the strays of removed replicas, from Reconcile until TakeUnassigned.
 	unassigned []Stray
 	// removed has the topics whose deletion startup has seen, until TakeUnassigned.
 	removed []kafka.TopicID

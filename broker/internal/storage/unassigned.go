@@ -11,52 +11,50 @@ import (
 	"odradek/core/task"
 )
 
-// unassignedFile is an empty file in the stray of a partition that was reassigned while the node
-// was down. It is not synced: without it, the stray only stays until an operator deletes it.
+// unassignedFile is an empty file that marks the stray of a replica that a reassignment has
+// removed. It is not synced: without it, the stray only stays until an operator deletes it.
 const unassignedFile = "/odradek.unassigned"
 
-// Stray is a log that startup has set aside.
+// Stray is the log of a removed replica. Package replication deletes it once that is safe.
 type Stray struct {
 	Dir       *Dir
 	Name      string
 	Partition kafka.TopicPartition
 }
 
-// TakeUnassigned returns the logs that this or an earlier startup has set aside because their
-// partitions were assigned to other brokers. Each partition exists or is known to have been
-// deleted. Call it once, on shard 0.
-func (s *Store) TakeUnassigned(t *task.Task) (all []Stray) {
-	for _, d := range s.Dirs {
-		all = append(all, d.markedStrays(t)...)
-	}
-	for _, stray := range s.unassigned {
-		t.Yield()
-		if s.accountsFor(stray.Partition) && !slices.Contains(all, stray) {
-			stray.mark()
-			all = append(all, stray)
-		}
-	}
-	s.unassigned, s.removed = nil, nil
-	return all
-}
+// Path returns the stray's name for log messages.
+func (s Stray) Path() string { return s.Dir.PathOf(s.Name) }
 
-// accountsFor reports whether the metadata has a partition or has shown its deletion. Absence alone
-// proves nothing: the metadata may have been lost, or restored from an older backup.
-func (s *Store) accountsFor(id kafka.TopicPartition) bool {
-	return s.Image.Partition(id) != nil || slices.Contains(s.removed, id.Topic)
-}
-
-func (s Stray) mark() {
-	if !s.Dir.isHealthy() || s.Dir.store.Stopping {
-		return
+// MarkUnassigned marks the stray of a removed replica, so that later startups find it.
+func (d *Dir) MarkUnassigned(name string, id kafka.TopicPartition) Stray {
+	stray := Stray{d, name, id}
+	if !d.isHealthy() {
+		return stray
 	}
-	file, err := s.Dir.Disk.Create(s.Name + unassignedFile)
+	file, err := d.Disk.Create(name + unassignedFile)
 	if err == nil {
 		err = file.Close()
 	}
 	if errors.Is(err, env.ErrIO) {
-		s.Dir.Fail(err)
+		d.Fail(err)
 	}
+	return stray
+}
+
+// TakeUnassigned returns the strays of removed replicas that Reconcile has found or set aside. Each
+// partition exists or is known to have been deleted. Absence alone proves nothing: the metadata may
+// have been lost, or restored from an older backup. Call it once, on shard 0.
+func (s *Store) TakeUnassigned() (all []Stray) {
+	for _, stray := range s.unassigned {
+		id := stray.Partition
+		if s.Image.Partition(id) != nil || slices.Contains(s.removed, id.Topic) {
+			all = append(all, stray)
+		} else {
+			stray.WarnUnknown()
+		}
+	}
+	s.unassigned, s.removed = nil, nil
+	return all
 }
 
 // Keep leaves the stray to the operator: no later startup returns it.
@@ -87,28 +85,24 @@ func (d *Dir) markedStrays(t *task.Task) (all []Stray) {
 			continue
 		}
 		_ = file.Close() // it was only read
-		id, ok := d.partitionOf(t, name)
-		stray := Stray{d, name, id}
-		if ok && d.store.accountsFor(id) {
-			all = append(all, stray)
-		} else {
-			stray.WarnUnknown()
-		}
+		all = append(all, Stray{d, name, d.partitionOf(t, name)})
 	}
 	return all
 }
 
 // WarnUnknown logs that the stray stays, because nothing shows that its topic was deleted.
 func (s Stray) WarnUnknown() {
-	s.Dir.store.World.Log.Warn("keeping a replaced replica whose partition is not in the metadata",
-		"directory", s.Dir.PathOf(s.Name), "remedy", StrayRemedy)
+	s.Dir.store.World.Log.Warn("keeping a reassigned replica whose partition is not in the metadata",
+		"directory", s.Path(), "remedy", StrayRemedy)
 }
 
-// partitionOf identifies a stray by its name and its topic ID.
-func (d *Dir) partitionOf(t *task.Task, name string) (id kafka.TopicPartition, ok bool) {
+// partitionOf identifies a stray by its name and its topic ID. It returns zero if it cannot.
+func (d *Dir) partitionOf(t *task.Task, name string) kafka.TopicPartition {
 	prefix := name[:max(strings.LastIndexByte(name, '.'), 0)]
 	dash := strings.LastIndexByte(prefix, '-')
 	number, err := strconv.ParseInt(prefix[dash+1:], 10, 32)
-	id = kafka.TopicPartition{Topic: d.topicIDOf(t, name), Partition: kafka.Partition(number)}
-	return id, err == nil
+	if err != nil {
+		return kafka.TopicPartition{}
+	}
+	return kafka.TopicPartition{Topic: d.topicIDOf(t, name), Partition: kafka.Partition(number)}
 }
