@@ -63,7 +63,7 @@ var errOtherHistory = errors.New("the leader's log differs from the records in r
 func (p *partition) loadPrefix(t *task.Task) {
 	m := p.manager
 	var prefix log.RemotePrefix
-	err := m.bootstraps.run(t, func() error {
+	err := withPermit(t, &m.bootstraps, func() error {
 		if p.Retired || m.Stopping || p.Epoch() != p.bootstrap.epoch {
 			return errEnded
 		}

@@ -73,13 +73,13 @@ type Manager struct {
 	repairs repairs
 	// verifications limits the concurrent verifications of a leader's log. It is separate from
 	// repairs, because a verification may wait for a leader's repair.
-	verifications slots
+	verifications task.Semaphore
 	// pacedVerifications limits those that read at the healer's rate, and may take hours. pacedUntil
 	// is when that rate allows the node's next read, and is used only on shard 0.
-	pacedVerifications slots
+	pacedVerifications task.Semaphore
 	pacedUntil         kafka.Instant
 	// bootstraps limits the followers that read their starting state from remote storage.
-	bootstraps slots
+	bootstraps task.Semaphore
 	// disqualifying are the corrupt replicas that are being reported to the controller.
 	disqualifying []kafka.TopicPartition
 	// cannotDisqualify is set while the controller does not support disqualification.
@@ -104,5 +104,9 @@ func New(ctx *shard.Context, d Dependencies) *Manager {
 	m := &Manager{Context: ctx, store: d.Store, partitions: d.Partitions, dialer: d.Dialer,
 		cluster: d.Cluster, scrubber: d.Scrubber, tiering: d.Tiering}
 	m.shards = shard.Register(ctx, m)
+	m.repairs.limit.SetLimit(concurrentRepairsMax)
+	m.verifications.SetLimit(concurrentRepairsMax)
+	m.pacedVerifications.SetLimit(concurrentRepairsMax)
+	m.bootstraps.SetLimit(concurrentRepairsMax)
 	return m
 }

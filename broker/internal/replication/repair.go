@@ -58,7 +58,7 @@ const (
 
 // repairs is the state and the counters of a shard's repairs.
 type repairs struct {
-	slots
+	limit task.Semaphore
 	RepairCounts
 }
 
@@ -221,7 +221,7 @@ func (r *repair) run(t *task.Task) {
 		remindAt = remindAt.Plus(repairPauseMax)
 	}
 	for attempt := 0; ; attempt++ {
-		err := m.repairs.run(t, func() error { return r.attempt(t, attempt) })
+		err := withPermit(t, &m.repairs.limit, func() error { return r.attempt(t, attempt) })
 		if r.ended() || h.corruption() == nil && r.from >= r.end {
 			break
 		}

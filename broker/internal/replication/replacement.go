@@ -134,13 +134,13 @@ var (
 
 // awaitReplacement retries attempt until it succeeds or ended returns true, and reports whether it
 // succeeded. Each attempt counts against limit. attrs identify the replica in log messages.
-func (m *Manager) awaitReplacement(t *task.Task, limit *slots, attrs []any, remedy string,
-	ended func() bool, attempt func(*task.Task) error) bool {
+func (m *Manager) awaitReplacement(t *task.Task, limit *task.Semaphore, attrs []any,
+	remedy string, ended func() bool, attempt func(*task.Task) error) bool {
 	m.repairs.Unverified++
 	defer func() { m.repairs.Unverified-- }()
 	remindAt := t.Now().Plus(repairPauseMax)
 	for pause := repairPauseMin; !ended(); pause = min(2*pause, repairPauseMax) {
-		err := limit.run(t, func() error {
+		err := withPermit(t, limit, func() error {
 			if ended() {
 				return errEnded
 			}
@@ -182,20 +182,10 @@ func (m *Manager) withLeader(id kafka.TopicPartition, fn func(repairSource) erro
 	return nil
 }
 
-// slots bounds a shard's concurrent attempts, and so their memory and connections.
-type slots struct {
-	active int
-	free   task.Signal
-}
-
-func (s *slots) run(t *task.Task, attempt func() error) error {
-	for s.active == concurrentRepairsMax {
-		// Wait cannot fail without a deadline.
-		_ = s.free.Wait(t, kafka.Never, "other repairs")
-	}
-	s.active++
-	err := attempt()
-	s.active--
-	s.free.Notify()
-	return err
+// withPermit calls attempt while it holds a permit. The permits bound a shard's concurrent
+// attempts, and so their memory and connections.
+func withPermit(t *task.Task, limit *task.Semaphore, attempt func() error) error {
+	limit.Acquire(t, "other repairs")
+	defer limit.Release()
+	return attempt()
 }

@@ -159,7 +159,7 @@ func (r *retirement) discard(t *task.Task) error {
 		return nil
 	}
 	topic := m.Image.TopicByID(r.Partition.Topic).Name
-	return m.verifications.run(t, func() error {
+	return withPermit(t, &m.verifications, func() error {
 		if r.isInterrupted() {
 			return nil
 		}
