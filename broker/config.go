@@ -39,6 +39,9 @@ type Config struct {
 	// SegmentsOpen is the number of log files that a shard keeps open, or 0 for no limit. A shard may
 	// briefly exceed the limit by 25%.
 	SegmentsOpen int
+	// OnTooFewFiles, when set, is called periodically while a shard writes to more partitions of a log
+	// directory than it keeps files open there. It is called on any shard, and must not block.
+	OnTooFewFiles func(partitions, files int)
 	// OutOfDescriptors, when set, reports whether the process has recently run out of file
 	// descriptors. It is called on shard 0.
 	OutOfDescriptors func() bool

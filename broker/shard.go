@@ -83,6 +83,7 @@ func newShard(ctx *shard.Context, c *Config) *Shard {
 	s.clientState = quotas.NewStateLimiter(ctx, c.MachineMemoryBytes)
 	up := callbacks{s}
 	s.store = storage.New(ctx, c.Journal, c.SegmentsOpen)
+	s.store.OnTooFewFiles = c.OnTooFewFiles
 	s.scrubber = partitions.NewScrubber(ctx, s.store, s.scrubLogs)
 	s.access = access.New(ctx, up)
 	s.quotas = quotas.New(ctx)

@@ -134,6 +134,17 @@ func (r *runner) noteNoDescriptors(cause error) {
 		"remedy", descriptorsRemedy)
 }
 
+// logTooFewFiles implements broker.Config.OnTooFewFiles. It warns only once, because the node reads
+// its limit only at startup.
+func (r *runner) logTooFewFiles(partitions, files int) {
+	r.tooFewFiles.Do(func() {
+		r.events().Warn("more partitions are being written than files stay open, which slows writes",
+			"file_limit", r.host.fileLimit, "shard_partitions", partitions, "shard_files", files,
+			"remedy", fmt.Sprintf("raise the hard limit on open files (ulimit -Hn, LimitNOFILE) to %d, "+
+				"and restart the node", r.host.fileLimitFor(partitions, files)))
+	})
+}
+
 func (r *runner) logRejectedConnection(cause error) {
 	remedy := "raise the limit on open files (ulimit -n)"
 	switch {

@@ -54,6 +54,7 @@ type runner struct {
 	broker       broker.Config
 	// lackedDescriptors is when an open last failed for lack of file descriptors, or nil.
 	lackedDescriptors atomic.Pointer[time.Time]
+	tooFewFiles       sync.Once
 }
 
 // run runs the node until ctx is done or the node fails, and releases everything.
@@ -127,6 +128,7 @@ func (r *runner) open(ctx context.Context, watchers *sync.WaitGroup) (err error)
 		Tell:         r.log.Notice,
 		SetLogLevel:  r.log.SetLevel,
 
+		OnTooFewFiles:      r.logTooFewFiles,
 		OutOfDescriptors:   r.outOfDescriptors,
 		MachineMemoryBytes: memlimit.MachineBytes(),
 	}

@@ -181,3 +181,9 @@ func (h host) descriptorLimits(shards int) descriptorLimits {
 // spare returns the descriptors that connections may take from the files, of which open are in use.
 // The broker closes connections when this falls.
 func (l descriptorLimits) spare(open int) int { return max(l.files-l.kept-open, 0) }
+
+// fileLimitFor returns the open file limit for a shard that writes to more partitions than it now
+// keeps files open. It allows two files per partition, because indexes and consumers need some too.
+func (h host) fileLimitFor(partitions, files int) int {
+	return int(2 * int64(h.fileLimit) * int64(partitions) / int64(files))
+}

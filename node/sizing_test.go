@@ -3,11 +3,14 @@ package node
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"odradek/core/metadata/config"
+	"odradek/internal/telemetry/logging"
 	"odradek/internal/testing/suite"
 )
 
@@ -70,6 +73,27 @@ func TestConnectionsGetWhatFilesDoNotUse(t *testing.T) {
 			if free := limit - l.connections - l.spare(open) - open; free < min(limit/8, 256) {
 				t.Fatalf("a limit of %d leaves %d descriptors with %d files", limit, free, open)
 			}
+		}
+	}
+}
+
+func TestTooFewFilesAreLoggedOnceWithALimitThatSuffices(t *testing.T) {
+	const shards, partitions = 2, 5000
+	for _, limit := range []int{200, 1024, 20_000} {
+		var out strings.Builder
+		r := &runner{host: hostWith(shards, limit, 1, 0),
+			log: logging.Forward(slog.NewTextHandler(&out, nil), time.Now)}
+		files := r.host.descriptorLimits(shards).segments / shards
+		r.logTooFewFiles(partitions, files)
+		r.logTooFewFiles(partitions+1, files)
+		r.log.Flush()
+		_, remedy, _ := strings.Cut(out.String(), "LimitNOFILE)")
+		_, err := fmt.Sscanf(remedy, " to %d", &r.host.fileLimit)
+		if err != nil || strings.Count(out.String(), "\n") != 1 {
+			t.Fatalf("logged %q", &out)
+		}
+		if got := r.host.descriptorLimits(shards).segments / shards; got < 2*partitions {
+			t.Errorf("the advised limit of %d keeps %d files open", r.host.fileLimit, got)
 		}
 	}
 }

@@ -146,6 +146,7 @@ func (l *Log) appendAssigned(b batch.Batch) error {
 	l.announceRecords()
 	l.logEndOffset = b.NextOffset()
 	l.notifyChange()
+	l.countBusy()
 	l.markDirty()
 	assert.That(l.logEndOffset == s.Next, "the log ends where its active segment does")
 	if durable {

@@ -2,6 +2,7 @@ package log
 
 import (
 	"errors"
+	"time"
 
 	"odradek/core/env"
 	"odradek/core/kafka"
@@ -17,6 +18,33 @@ func (h *Home) LimitFiles(limit int) {
 		h.dirty.kept = min(h.dirty.kept, limit)
 		// compaction opens 4 files for each segment of the group that it replaces
 		h.limits.groupSegments = min(h.limits.groupSegments, max(limit/16, 2))
+	}
+}
+
+// busyInterval is the time within which a log must be written twice to count as busy.
+const busyInterval = 10 * time.Second
+
+// busyLogs counts the busy logs of the interval that began at since. If they exceed the limit of
+// open files, their files are constantly synced, closed and reopened. A count of reopened files
+// would not show that, because a consumer of old segments causes those too.
+type busyLogs struct {
+	count int
+	since kafka.Instant
+}
+
+// countBusy counts the log once per interval if it is busy. Call it before appendedAt is updated.
+func (l *Log) countBusy() {
+	h := l.home
+	now := h.Loop.Now()
+	if now.Since(h.busy.since) >= busyInterval {
+		if limit := h.files.Limit(); h.OnTooFewFiles != nil && limit > 0 && h.busy.count > limit {
+			h.OnTooFewFiles(h.busy.count, limit)
+		}
+		h.busy = busyLogs{since: now}
+	}
+	writtenRecently := l.appendedAt != 0 && now.Since(l.appendedAt) < busyInterval
+	if writtenRecently && l.appendedAt < h.busy.since {
+		h.busy.count++
 	}
 }
 

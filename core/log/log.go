@@ -35,6 +35,9 @@ type Home struct {
 	// OnFirstRecords, if set, is called whenever a log's end offset is about to rise above 0. It may
 	// call HoldFlush, and must not block.
 	OnFirstRecords func(*Log, kafka.TopicPartition)
+	// OnTooFewFiles, if set, is called periodically while more logs are written continually than the
+	// limit of LimitFiles. It must not block.
+	OnTooFewFiles func(busyLogs, limit int)
 
 	// files wraps Disk, and tracks and limits the open files.
 	files       *segment.Pool
@@ -42,6 +45,7 @@ type Home struct {
 	writeBehind writeBehind
 	writeback   segment.Writeback
 	dirty       dirtyLogs
+	busy        busyLogs
 	trace       env.Trace
 	// observer is nil in production.
 	observer observer

@@ -142,6 +142,48 @@ func TestBatchTooLargeForTheJournalWaitsForADescriptor(t *testing.T) {
 	})
 }
 
+func TestOnlyBusyLogsAreReportedAsTooMany(t *testing.T) {
+	const limit = 8
+	for _, c := range []struct {
+		name string
+		// Each round writes to that many logs, reads the others if scan is set, and pauses.
+		written int
+		scan    bool
+		pause   time.Duration
+		want    []int
+	}{
+		{name: "busy logs above the limit", written: limit + 1, pause: time.Second,
+			want: []int{limit + 1}},
+		{name: "busy logs beside idle ones", written: limit, pause: time.Second},
+		{name: "busy logs beside a scan", written: limit, scan: true, pause: time.Second},
+		{name: "rarely written logs", written: 5 * limit, pause: time.Minute},
+	} {
+		withNode(t, disktest.New(), func(tt *task.Task, n *node) {
+			n.limit(limit)
+			var got []int
+			n.home.OnTooFewFiles = func(busyLogs, _ int) { got = append(got, busyLogs) }
+			logs := writeToMany(t, tt, n, 5*limit)
+			tt.Sleep(time.Minute)
+			for range 35 {
+				for i, l := range logs {
+					if i < c.written {
+						appendWaiting(t, tt, l, 100)
+						appendWaiting(t, tt, l, 100)
+					} else if c.scan {
+						_, err := l.ReadCold(tt, 0, 1, 1000, true)
+						suite.NoError(t, err)
+					}
+				}
+				tt.Sleep(c.pause)
+			}
+			if !slices.Equal(slices.Compact(got), c.want) {
+				t.Errorf("%s: reported %v, want %v", c.name, got, c.want)
+			}
+			suite.NoError(t, n.close(tt, logs...))
+		})
+	}
+}
+
 func TestPausedResponsesHoldHalfOfTheFiles(t *testing.T) {
 	const limit = 8
 	withNode(t, disktest.New(), func(tt *task.Task, n *node) {

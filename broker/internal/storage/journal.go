@@ -111,6 +111,7 @@ func (s *Store) OpenJournals(t *task.Task, runs Runs) error {
 		d.Logs = log.NewHome(&world, j)
 		d.Logs.Recovered = d.Recovered
 		d.Logs.OnFirstRecords = d.recordFirstRecords
+		d.Logs.OnTooFewFiles = s.OnTooFewFiles
 		d.Logs.LimitFiles(s.filesPerDir())
 		d.Logs.LimitBuffer(s.MemoryShare(shard.WriteBufferMemoryDivisor*len(s.All), math.MaxInt))
 		return nil

@@ -25,6 +25,8 @@ type Store struct {
 	Metadata  *Dir
 	// Prefer, if set, returns the directory that an operator has requested for a new replica, or nil.
 	Prefer func(topic string, partition kafka.Partition) *Dir
+	// OnTooFewFiles is passed to each log.Home.
+	OnTooFewFiles func(busyLogs, limit int)
 
 	journalOptions journal.Options
 	segmentsOpen   int
