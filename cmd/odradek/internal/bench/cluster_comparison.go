@@ -23,14 +23,18 @@ const resumeTime = 3 * time.Second
 const againstHelp = "" +
 	`--against alternates with a cluster of another broker, which is paused between its turns. PROGRAM
 receives the arguments of odradek serve and must exec the broker; --set and --profile do not apply
-to it. For Apache Kafka, set CLASSPATH to its jars and use jepsen/live/apache-kafka.sh.`
+to it. For Apache Kafka, set CLASSPATH to its jars and use jepsen/live/apache-kafka.sh.
+--baseline adds another build of Odradek in the same way, without a warm-up.`
 
-// comparison is the part of a benchmark that measures the cluster of --binary and that of --against
-// alternately. R is the result of one turn.
+// baselineName is the name of --baseline in the output.
+const baselineName = "baseline"
+
+// comparison is the part of a benchmark that measures the clusters of --binary, --against and
+// --baseline alternately. R is the result of one turn.
 type comparison[R fmt.Stringer] struct {
-	against       string
-	rounds, nodes int
-	warmUp        time.Duration
+	against, baseline string
+	rounds, nodes     int
+	warmUp            time.Duration
 	// loadPerTurn is the time that one turn counts towards --warm-up. If it is 0, the turn's whole
 	// duration counts.
 	loadPerTurn time.Duration
@@ -47,11 +51,17 @@ type turnFunc[R any] func(ctx context.Context, c *localCluster, turn int) (R, er
 
 func (o *comparison[R]) addFlags(command *cobra.Command) {
 	o.nodes = nodeCount
+	o.addProgramFlags(command)
 	flags := command.Flags()
-	flags.StringVar(&o.against, "against", "", "compare with a cluster of this `PROGRAM`")
 	flags.IntVar(&o.rounds, "rounds", 3, "measure `N` times")
 	flags.DurationVar(&o.warmUp, "warm-up", 2*time.Minute,
 		"first load the --against cluster for this `TIME`; a JVM looks slow until its rounds level off")
+}
+
+func (o *comparison[R]) addProgramFlags(command *cobra.Command) {
+	flags := command.Flags()
+	flags.StringVar(&o.against, "against", "", "compare with a cluster of this `PROGRAM`")
+	flags.StringVar(&o.baseline, "baseline", "", "also compare with this other build, a `PROGRAM`")
 }
 
 func (o *comparison[R]) addNodesFlag(command *cobra.Command) {
@@ -65,14 +75,12 @@ func (o *comparison[R]) check() error {
 		return cli.Usagef("--rounds must be positive, and --warm-up must not be negative")
 	case o.nodes != 1 && o.nodes != nodeCount:
 		return cli.Usagef("--nodes must be 1 or %d", nodeCount)
-	case o.against != "":
-		return checkProgram("--against", o.against)
 	}
-	return nil
+	return cmp.Or(checkProgram("--against", o.against), checkProgram("--baseline", o.baseline))
 }
 
 // start starts the clusters, passing arguments to every node. It returns the contender of --binary,
-// followed by that of --against if there is one.
+// followed by those of --against and --baseline if they are set.
 func (o *comparison[R]) start(ctx context.Context, r *clusterRun, f turnFunc[R],
 	arguments ...string) ([]*measure.Contender[R], error) {
 	r.nodes, o.clusters = o.nodes, map[*measure.Contender[R]]*localCluster{}
@@ -85,21 +93,37 @@ func (o *comparison[R]) start(ctx context.Context, r *clusterRun, f turnFunc[R],
 	first := &measure.Contender[R]{Name: filepath.Base(r.binary)}
 	first.Turn = func(ctx context.Context) (R, error) { return next(ctx, o.clusters[first]) }
 	contenders := []*measure.Contender[R]{first}
-	if o.against != "" {
-		c, err := r.startProgram(ctx, o.against, 0, arguments)
+	for _, rival := range o.rivals(r) {
+		c, err := r.startProgram(ctx, rival.program, 0, arguments)
 		if err != nil {
 			return nil, err
 		}
 		turn := func(ctx context.Context) (R, error) { return next(ctx, c) }
-		if err := o.warmUpAndPause(ctx, c, turn); err != nil {
+		if err := o.warmUpAndPause(ctx, c, rival.warmUp, turn); err != nil {
 			return nil, err
 		}
-		other := &measure.Contender[R]{Name: o.againstName(r), Turn: whileResumed(c, turn)}
+		other := &measure.Contender[R]{Name: rival.name, Turn: whileResumed(c, turn)}
 		contenders, o.clusters[other] = append(contenders, other), c
 	}
 	var err error
 	o.clusters[first], err = r.start(ctx, 0, arguments...)
 	return contenders, err
+}
+
+// rival is a broker that is paused between its turns.
+type rival struct {
+	name, program string
+	warmUp        time.Duration
+}
+
+func (o *comparison[R]) rivals(r *clusterRun) (all []rival) {
+	if o.against != "" {
+		all = append(all, rival{o.againstName(r), o.against, o.warmUp})
+	}
+	if o.baseline != "" {
+		all = append(all, rival{baselineName, o.baseline, 0})
+	}
+	return all
 }
 
 // againstName returns the name of --against in the output.
@@ -110,11 +134,11 @@ func (o *comparison[R]) againstName(r *clusterRun) string {
 	return o.against
 }
 
-func (o *comparison[R]) warmUpAndPause(ctx context.Context, c *localCluster,
+func (o *comparison[R]) warmUpAndPause(ctx context.Context, c *localCluster, warmUp time.Duration,
 	turn func(context.Context) (R, error)) error {
 	o.warmingUp = true
 	defer func() { o.warmingUp = false }()
-	for loaded := time.Duration(0); loaded < o.warmUp; {
+	for loaded := time.Duration(0); loaded < warmUp; {
 		began := time.Now()
 		result, err := turn(ctx)
 		if err != nil {

@@ -30,6 +30,8 @@ type mixedBench struct {
 	rate, samples int
 	length        time.Duration
 	backlogBytes  units.ByteSize
+	// replayRate is in bytes per second, or 0 for no limit.
+	replayRate units.ByteSize
 	// backlogs holds each cluster's backlog, which its first turn writes.
 	backlogs map[*localCluster]*backlog
 }
@@ -53,6 +55,8 @@ and kafka-e2e-latency measures a topic of its own. Each round measures this load
 while another group replays a backlog from the disk. Results are medians, and each ratio is the
 end-to-end p99 with the replay divided by that without.
 
+--replay-rate replays with franz-go at a fixed rate instead, so that all brokers get the same load.
+
 This command needs java, and CLASSPATH set to the jars of Apache Kafka 4.3. Raise --time if the
 tail's rate is below the producer's, and --backlog if the replay percent is below 100.
 
@@ -66,6 +70,7 @@ tail's rate is below the producer's, and --backlog if the replay percent is belo
 	flags.DurationVar(&b.length, "time", 20*time.Second, "produce for this `TIME` in each phase")
 	flags.IntVar(&b.samples, "samples", 2000, "measure `N` end-to-end latencies in each phase")
 	flags.Var(&b.backlogBytes, "backlog", "`SIZE` of the data to replay")
+	flags.Var(&b.replayRate, "replay-rate", "replay this `SIZE` per second, or 0 for no limit")
 	return newClusterCommand(c, command, b)
 }
 

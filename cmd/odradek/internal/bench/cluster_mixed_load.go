@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"odradek/internal/base/wait"
 )
 
@@ -30,6 +32,8 @@ type mixedLoad struct {
 	// producers and replays have an entry for each run, because a tool that finishes early is started
 	// again.
 	producers, replays []*javaTool
+	// throttled has the progress of each pass of --replay-rate, with which replays is empty.
+	throttled [][]consumed
 }
 
 // mixedResult is the result of one phase.
@@ -69,8 +73,11 @@ func (l *mixedLoad) load(ctx context.Context) error {
 		return err
 	}
 	return l.cluster.profiled(ctx, l.name, func() (err error) {
-		if l.backlog != nil {
+		if len(l.replays) > 0 {
 			_ = l.replays[0].Signal(syscall.SIGCONT) // fails if it has finished; keepLoaded handles that
+		} else if l.backlog != nil {
+			stop := l.startThrottled(ctx)
+			defer func() { err = cmp.Or(err, stop()) }()
 		}
 		l.endToEnd, err = l.cluster.startTool(endToEndTool, l.probe, "--producer-acks", "all",
 			"--num-records", fmt.Sprint(l.samples), "--record-size", fmt.Sprint(recordBytes))
@@ -84,7 +91,7 @@ func (l *mixedLoad) load(ctx context.Context) error {
 // rampUp starts the load, and waits until the producer has sent its warm-up records. It pauses the
 // replay once that has begun to read, to save the backlog for the measurement.
 func (l *mixedLoad) rampUp(ctx context.Context) (err error) {
-	if l.backlog != nil {
+	if l.backlog != nil && l.replayRate == 0 {
 		if err := l.startReplay(ctx); err != nil {
 			return err
 		}
@@ -118,7 +125,7 @@ func (l *mixedLoad) keepLoaded(ctx context.Context) (done bool, err error) {
 		l.cluster.run.progress("restarting the producer; a longer --time avoids this gap")
 		err = l.startProducer()
 	}
-	if err == nil && l.backlog != nil && l.replays[len(l.replays)-1].exited() {
+	if err == nil && len(l.replays) > 0 && l.replays[len(l.replays)-1].exited() {
 		l.cluster.run.progress("restarting the replay; a larger --backlog avoids this gap")
 		err = l.startReplay(ctx)
 	}
@@ -148,6 +155,54 @@ func (l *mixedLoad) startReplay(ctx context.Context) error {
 		l.replays = append(l.replays, tool)
 	}
 	return err
+}
+
+// startThrottled replays the backlog repeatedly at --replay-rate, until stop is called. Kafka's
+// tool cannot limit its rate, and a quota would allow each broker different bursts.
+func (l *mixedLoad) startThrottled(ctx context.Context) (stop func() error) {
+	ctx, cancel := context.WithCancel(ctx)
+	failed := make(chan error, 1)
+	go func() {
+		defer close(failed)
+		for ctx.Err() == nil {
+			reports, err := l.replayThrottled(ctx)
+			l.throttled = append(l.throttled, reports)
+			if err != nil && ctx.Err() == nil {
+				failed <- fmt.Errorf("replay the backlog: %w", err)
+				return
+			}
+		}
+	}()
+	return func() error {
+		cancel()
+		return <-failed
+	}
+}
+
+// replayThrottled evicts the backlog and reads it once. The reports are valid after an error too.
+func (l *mixedLoad) replayThrottled(ctx context.Context) (reports []consumed, _ error) {
+	const stepRecords = (1 << 20) / recordBytes
+	if err := evict(ctx, l.backlog.segments...); err != nil {
+		return nil, err
+	}
+	client, err := l.cluster.newClient(kgo.ConsumeTopics(l.backlog.topic.name))
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	began := time.Now()
+	for records := int64(0); records < l.backlog.records; {
+		fetches := client.PollRecords(ctx, stepRecords)
+		if err := cmp.Or(ctx.Err(), fetches.Err()); err != nil {
+			return reports, err
+		}
+		records += int64(fetches.NumRecords())
+		bytes := float64(records * recordBytes)
+		reports = append(reports, consumed{time.Now(), bytes / (1 << 20)})
+		due := time.Duration(bytes / float64(l.replayRate) * float64(time.Second))
+		wait.Sleep(ctx, due-time.Since(began))
+	}
+	return reports, nil
 }
 
 func (l *mixedLoad) startConsumer(t topic, group string, records int64) (*javaTool, error) {
@@ -207,8 +262,12 @@ func (l *mixedLoad) result() (result mixedResult, err error) {
 	seconds := ended.Sub(began).Seconds()
 	mib, _ := consumedBetween(parseConsumed(l.tail.stdout.lines()), began, ended)
 	result.tailRate = mib / seconds
+	replays := slices.Clone(l.throttled)
 	for _, replay := range l.replays {
-		mib, ran := consumedBetween(parseConsumed(replay.stdout.lines()), began, ended)
+		replays = append(replays, parseConsumed(replay.stdout.lines()))
+	}
+	for _, reports := range replays {
+		mib, ran := consumedBetween(reports, began, ended)
 		result.replayRate += mib / seconds
 		result.replayShare += ran.Seconds() / seconds
 	}

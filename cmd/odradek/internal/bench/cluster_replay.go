@@ -24,17 +24,21 @@ var replaySources = []string{fromCache, fromDisk}
 // long as reading, so single reads are too few for a JVM to compile its fetch path.
 const warmUpRereads = 30
 
+// seekBytes is the size of each fetch of --seeks.
+const seekBytes = 64 << 10
+
 // replayBench holds the flags of bench replay.
 type replayBench struct {
 	comparison[firstReads]
 	bytes, batch units.ByteSize
+	seeks        int
 }
 
 // firstRead is the result of reading a backlog once.
 type firstRead struct {
 	mibPerSecond, cpuSecondsPerGiB float64
-	// cachedShare is the share of the backlog that the broker did not have to read from the disk.
-	cachedShare float64
+	// readPerServed is the bytes that the broker read from the disk, divided by those that it served.
+	readPerServed float64
 }
 
 // firstReads is the result of a turn, by source.
@@ -63,6 +67,9 @@ read them once with franz-go. Each round does so twice: with the segments still 
 and with a new topic that has been evicted from it. It also measures the disk's sequential read
 rate. Results are medians, and each ratio is that of this broker to the row, for the same source.
 
+--seeks replaces the consumer by single fetches of 64 KiB at evenly spaced offsets. Compare its
+"read per served": the bytes that the broker reads from the disk, divided by those that it sends.
+
 ` + againstHelp,
 		Example: cli.Examples("odradek bench replay --dir /mnt/data",
 			"odradek bench replay --batch 1MiB --against jepsen/live/apache-kafka.sh"),
@@ -71,6 +78,7 @@ rate. Results are medians, and each ratio is that of this broker to the row, for
 	b.nodes = 1
 	command.Flags().Var(&b.bytes, "bytes", "`SIZE` of the data to read, such as 4GiB")
 	command.Flags().Var(&b.batch, "batch", "maximum batch `SIZE`")
+	command.Flags().IntVar(&b.seeks, "seeks", 0, "read only `N` scattered ranges of 64 KiB")
 	return newClusterCommand(c, command, b)
 }
 
@@ -80,6 +88,8 @@ func (b *replayBench) check() error {
 		return cli.Usagef("--batch must be between %d and %d", recordBytes, batchBytesMax)
 	case b.bytes < b.batch:
 		return cli.Usagef("--bytes must allow at least one batch of %v", b.batch)
+	case b.seeks < 0 || int64(b.seeks) > int64(b.bytes/seekBytes):
+		return cli.Usagef("--seeks must be between 0 and %d for this --bytes", b.bytes/seekBytes)
 	}
 	return b.comparison.check()
 }
@@ -111,7 +121,7 @@ func (b *replayBench) turn(ctx context.Context, c *localCluster, turn int) (firs
 			err = evict(ctx, log.segments...)
 		}
 		if err == nil {
-			reads[source], err = c.measureRead(ctx, log)
+			reads[source], err = c.measureRead(ctx, log, b.seeks)
 		}
 		for i := 0; b.warmingUp && err == nil && i < warmUpRereads; i++ {
 			err = c.consume(ctx, log)
@@ -126,26 +136,65 @@ func (b *replayBench) turn(ctx context.Context, c *localCluster, turn int) (firs
 	return reads, nil
 }
 
-// measureRead reads a backlog. It must not open the segment files to see how much is cached,
-// because Odradek verifies a file that another process has opened.
-func (c *localCluster) measureRead(ctx context.Context, log *backlog) (read firstRead, _ error) {
+// measureRead reads a backlog, or only that many ranges if seeks is positive. It must not open the
+// segment files to see how much is cached, because Odradek verifies a file that another process has
+// opened.
+func (c *localCluster) measureRead(ctx context.Context, log *backlog,
+	seeks int) (read firstRead, _ error) {
 	before, err := process.DiskReadBytes(c.nodes[0].PID())
 	if err != nil {
 		return read, err
 	}
+	served := log.bytes
 	err = c.profiled(ctx, log.topic.name, func() error {
 		began := time.Now()
-		used, err := c.cpuDuring(func() error { return c.consume(ctx, log) })
-		read.mibPerSecond = mibPerSecond(log.bytes, time.Since(began))
-		read.cpuSecondsPerGiB = used.Seconds() / (float64(log.bytes) / (1 << 30))
+		used, err := c.cpuDuring(func() (err error) {
+			if seeks == 0 {
+				return c.consume(ctx, log)
+			}
+			served, err = c.seek(ctx, log, int64(seeks))
+			return err
+		})
+		read.mibPerSecond = mibPerSecond(served, time.Since(began))
+		read.cpuSecondsPerGiB = perGiB(used.Seconds(), served)
 		return err
 	})
 	if err != nil {
 		return read, err
 	}
 	after, err := process.DiskReadBytes(c.nodes[0].PID())
-	read.cachedShare = max(1-float64(after-before)/float64(log.bytes), 0)
+	read.readPerServed = float64(after-before) / float64(served)
 	return read, err
+}
+
+// seek sends a fetch for each of count evenly spaced offsets of a backlog of one partition, and
+// returns the bytes of their records.
+func (c *localCluster) seek(ctx context.Context, log *backlog,
+	count int64) (served int64, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, c.run.timeout)
+	defer cancel()
+	conn, err := dial(ctx, c.addresses()[0])
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	for i := range count {
+		request := fetchRequest(log.topic.name, 0, i*log.records/count)
+		request.Topics[0].Partitions[0].PartitionMaxBytes = seekBytes
+		if err := conn.Send(request); err != nil {
+			return 0, err
+		}
+		frame, err := conn.Receive()
+		if err != nil {
+			return 0, err
+		}
+		partition, err := decodeFetch(frame)
+		if err != nil {
+			return 0, err
+		}
+		served += int64(len(partition.RecordBatches))
+	}
+	return served, nil
 }
 
 // consume reads a backlog of one partition with a default consumer, and checks the record count.
@@ -178,21 +227,21 @@ func (c *localCluster) consume(ctx context.Context, log *backlog) error {
 // table compares each contender with the first, for each source.
 func (b *replayBench) table(contenders []*measure.Contender[firstReads]) *cli.Table {
 	rows := &cli.Table{Columns: []string{"measured", "source", "mib per second", "ratio",
-		"cpu seconds per gib", "cpu ratio", "cached percent"}}
+		"cpu seconds per gib", "cpu ratio", "cached percent", "read per served"}}
 	for _, source := range replaySources {
 		rate := func(reads firstReads) float64 { return reads[source].mibPerSecond }
 		cpu := func(reads firstReads) float64 { return reads[source].cpuSecondsPerGiB }
-		cached := func(reads firstReads) float64 { return 100 * reads[source].cachedShare }
+		read := func(reads firstReads) float64 { return reads[source].readPerServed }
 		first := contenders[0].Results
 		for _, c := range contenders {
 			if _, measured := c.Last()[source]; !measured {
 				continue
 			}
-			clusterCells := make([]any, 3)
+			clusterCells := make([]any, 4)
 			if b.clusters[c] != nil {
 				clusterCells = []any{rounded(c.Median(cpu), 3),
 					rounded(measure.MedianOf(first, cpu)/c.Median(cpu), 2),
-					rounded(c.Median(cached), 0)}
+					rounded(100*max(1-c.Median(read), 0), 0), rounded(c.Median(read), 2)}
 			}
 			rows.Add(append([]any{c.Name, source, rounded(c.Median(rate), 1),
 				rounded(measure.MedianOf(first, rate)/c.Median(rate), 2)}, clusterCells...)...)

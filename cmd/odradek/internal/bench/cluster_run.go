@@ -105,8 +105,9 @@ func (r *clusterRun) prepare() (err error) {
 	return checkProgram("--binary", r.binary)
 }
 
+// checkProgram fails if a flag is set to a program that cannot be run.
 func checkProgram(flag, program string) error {
-	if _, err := exec.LookPath(program); err != nil {
+	if _, err := exec.LookPath(program); program != "" && err != nil {
 		return cli.Usagef("%s: cannot run %s: %s", flag, program, clierr.RootCause(err))
 	}
 	return nil

@@ -28,6 +28,8 @@ func TestBenchmarksReportAndProfile(t *testing.T) {
 		{"bulk --nodes 1 --connections 2 --in-flight 8 --batch 170 --record 100 --rounds 1 --time 1s",
 			"requestsPerSecond", "bulk-1-node1.cpu"},
 		{"replay --rounds 1 --bytes 3MiB", "cpuSecondsPerGib", "disk-1-node1.cpu"},
+		{"replay --rounds 1 --bytes 3MiB --seeks 4 --baseline " + os.Args[0], "mibPerSecond",
+			"disk-1-node1.cpu"},
 		{"latency --nodes 1 --rounds 1 --time 200ms --bulk-time 10ms", "p99Us",
 			"after-bulk-1-node1.cpu"},
 		{"traffic lz4-tls --nodes 3 --rounds 1 --time 10ms --settle 0s", "limit", "lz4-tls-1-node3.cpu"},
@@ -59,6 +61,16 @@ func TestTrafficReportsDeferredWorkAndTheCipher(t *testing.T) {
 	}
 }
 
+func TestTrafficMeasuresTheBaselineBesideTheOtherBroker(t *testing.T) {
+	suite.LongOnly(t)
+	rows, err := runWithNodes[map[string]any](t, "traffic lz4 --rounds 1 --time 10ms --settle 0s "+
+		"--warm-up 0s --against "+os.Args[0]+" --baseline "+os.Args[0])
+	if err != nil || len(rows) != 3 || rows[2]["measured"] != baselineName ||
+		rows[2]["enoughFiles"] != true {
+		t.Errorf("got %v, %v", rows, err)
+	}
+}
+
 func TestClusterErrorsNameTheirCause(t *testing.T) {
 	for line, want := range map[string]string{
 		"idle --partitions 5,4":                      "ascending",
@@ -76,6 +88,8 @@ func TestClusterErrorsNameTheirCause(t *testing.T) {
 		"bulk --connections 1 --in-flight 0":         "--in-flight",
 		"replay --batch 2MiB":                        "--batch",
 		"replay --bytes 1KiB":                        "--bytes",
+		"replay --bytes 1MiB --seeks 17":             "--seeks must be between 0 and 16",
+		"replay --baseline /missing":                 "--baseline: cannot run /missing",
 		"replay --rounds 0":                          "--rounds",
 		"latency --rate 0":                           "--rate",
 		"latency --bulk-time 0s":                     "--bulk-time",

@@ -261,7 +261,7 @@ func (b *tieredBench) compareReads(ctx context.Context, c *localCluster) error {
 		if err := c.restartNode(ctx, large.topic); err != nil {
 			return err
 		}
-		read, err := c.measureRead(ctx, large)
+		read, err := c.measureRead(ctx, large, 0)
 		if err != nil {
 			return err
 		}

@@ -45,10 +45,10 @@ func (c *localCluster) create(ctx context.Context, t topic) error {
 	return c.createWith(ctx, t, len(c.nodes), nil)
 }
 
-// createLarge is like create, but adds the partitions in steps of topicPartitionsMax.
-func (c *localCluster) createLarge(ctx context.Context, t topic) error {
+// createLarge is like create, but has settings, and adds partitions in steps of topicPartitionsMax.
+func (c *localCluster) createLarge(ctx context.Context, t topic, configs map[string]*string) error {
 	part := topic{t.name, min(t.partitions, topicPartitionsMax)}
-	err := c.create(ctx, part)
+	err := c.createWith(ctx, part, len(c.nodes), configs)
 	for err == nil && part.partitions < t.partitions {
 		part.partitions = min(t.partitions, part.partitions+topicPartitionsMax)
 		err = c.addPartitions(ctx, part)
@@ -86,7 +86,8 @@ func (c *localCluster) createWith(ctx context.Context, t topic, replicas int,
 		switch {
 		case errors.Is(err, kerr.TopicAlreadyExists): // an earlier attempt succeeded
 			return nil
-		case errors.Is(err, kerr.PolicyViolation), errors.Is(err, kerr.InvalidPartitions):
+		case errors.Is(err, kerr.PolicyViolation), errors.Is(err, kerr.InvalidPartitions),
+			errors.Is(err, kerr.InvalidConfig):
 			return permanentError{fmt.Errorf("%w %s", err, response.ErrMessage)}
 		}
 		return err

@@ -12,6 +12,7 @@ import (
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/internal/gctune"
+	"odradek/diskio"
 	"odradek/jepsen/live"
 )
 
@@ -27,6 +28,9 @@ const (
 	// trafficGCPercent replaces gctune.BenchGCPercent, with which the events would cause a heap of
 	// several GiB.
 	trafficGCPercent = 100
+	// filesPerPartition is the open file limit that a row needs per partition. Odradek keeps at most
+	// half of its limit open, and lends at most half of those files to fetch responses.
+	filesPerPartition = 4
 )
 
 // trafficBench holds the flags of bench traffic. It uses only the flags of its comparison, because
@@ -43,6 +47,8 @@ type trafficBench struct {
 	table       *cli.Table
 	// idleCores is the CPU usage of the first broker without topics. It is 0 until it is measured.
 	idleCores float64
+	// fileLimit is the open file limit that all nodes inherit.
+	fileLimit uint64
 }
 
 func trafficCommand(c *cli.Console) *cobra.Command {
@@ -58,20 +64,23 @@ are medians, and each ratio is this broker's CPU time divided by the row's.
 The rows need about 10 GiB of disk space:
 
   lz4, snappy, zstd, gzip          produce to 6 partitions
+  zstd-header, gzip-header         the same with compressed.batch.validation=header
   tls-produce, tls-consume         produce to or read 6 partitions over TLS, uncompressed
   lz4-tls                          produce lz4 to 6 partitions and tail them, over TLS
   wide                             produce lz4 to 1,000 partitions, in batches of about 1 KB
   tail-100, tail-1000, tail-10000  produce lz4 to that many partitions and tail them
 
-By default, all rows but tail-10000 run. With --nodes 3, the TLS rows also replicate over TLS.
+tail-10000 and the header rows, which Apache Kafka cannot run, run only if they are named. With
+--nodes 3, the TLS rows also replicate over TLS. All nodes get the highest open file limit that this
+process may set, and a row needs 4 files per partition.
 
 ` + againstHelp,
 		Example: cli.Examples("odradek bench traffic --dir /mnt/data",
 			"odradek bench traffic zstd wide --rounds 1 --profile profiles",
 			"odradek bench traffic lz4-tls --nodes 3 --against jepsen/live/apache-kafka.sh"),
 	}
+	b.addProgramFlags(command)
 	flags := command.Flags()
-	flags.StringVar(&b.against, "against", "", "compare with a cluster of this `PROGRAM`")
 	flags.IntVar(&b.rounds, "rounds", 3, "measure each row `N` times")
 	flags.DurationVar(&b.warmUp, "warm-up", 15*time.Second,
 		"load the --against cluster for this `TIME` before each row, and 3 times as long at first")
@@ -104,6 +113,9 @@ func (b *trafficBench) measure(ctx context.Context, r *clusterRun) (_ *cli.Table
 	if b.credentials, err = newCredentials(r.dir); err != nil {
 		return nil, err
 	}
+	if b.fileLimit, err = diskio.RaiseDescriptorLimit(); err != nil {
+		return nil, err
+	}
 	b.events = newEvents(eventCount)
 	for _, group := range groupRows(b.rows, b.nodes) {
 		if err := b.measureGroup(ctx, group); err != nil {
@@ -115,21 +127,41 @@ func (b *trafficBench) measure(ctx context.Context, r *clusterRun) (_ *cli.Table
 
 // measureGroup measures rows that share one --against cluster, so that it stays warm.
 func (b *trafficBench) measureGroup(ctx context.Context, rows []trafficRow) (err error) {
-	var other *trafficSide
+	var against, baseline *trafficSide
 	for _, row := range rows {
+		if b.fileLimit < row.filesNeeded() {
+			b.run.progress("%s: the open file limit cannot be raised above %d, but this row needs %d; "+
+				"raise the hard limit (ulimit -Hn)", row.name, b.fileLimit, row.filesNeeded())
+		}
+		var others []*trafficSide
 		if b.against != "" {
-			if other, err = b.prepareOther(ctx, row, other); err != nil {
+			if against, err = b.prepareAgainst(ctx, row, against); err != nil {
 				return fmt.Errorf("%s: %w", b.againstName(b.run), err)
 			}
+			others = append(others, against)
 		}
-		if err := b.measureRow(ctx, row, other); err != nil {
+		if b.baseline != "" {
+			if baseline, err = b.prepareBaseline(ctx, row); err != nil {
+				return fmt.Errorf("%s: %w", baselineName, err)
+			}
+			others = append(others, baseline)
+		}
+		if err := b.measureRow(ctx, row, others); err != nil {
+			return err
+		}
+		if err := b.remove(baseline); err != nil {
 			return err
 		}
 	}
-	if other == nil {
+	return b.remove(against)
+}
+
+// remove closes the cluster of a side, and does nothing for nil.
+func (b *trafficBench) remove(side *trafficSide) error {
+	if side == nil {
 		return nil
 	}
-	return b.run.remove(other.load.cluster)
+	return b.run.remove(side.load.cluster)
 }
 
 // arguments returns the arguments of the nodes for a row.
@@ -149,9 +181,9 @@ func (b *trafficBench) newSide(ctx context.Context, name string, c *localCluster
 	return &trafficSide{name: name, load: load}, load.prepare(ctx, b.length)
 }
 
-// prepareOther warms the --against cluster up for a row, and pauses it. previous is its side of the
-// previous row, or nil if it has not been started.
-func (b *trafficBench) prepareOther(ctx context.Context, row trafficRow,
+// prepareAgainst warms the --against cluster up for a row, and pauses it. previous is its side of
+// the previous row, or nil if it has not been started.
+func (b *trafficBench) prepareAgainst(ctx context.Context, row trafficRow,
 	previous *trafficSide) (_ *trafficSide, err error) {
 	var c *localCluster
 	warmUp := b.warmUp
@@ -177,6 +209,23 @@ func (b *trafficBench) prepareOther(ctx context.Context, row trafficRow,
 	return side, pauseCluster(c)
 }
 
+// prepareBaseline starts a new cluster of --baseline, prepares it like that of --binary, and pauses
+// it.
+func (b *trafficBench) prepareBaseline(ctx context.Context, row trafficRow) (*trafficSide, error) {
+	c, err := b.run.startProgram(ctx, b.baseline, 0, append(b.arguments(row), longSessions))
+	if err != nil {
+		return nil, err
+	}
+	side, err := b.newSide(ctx, baselineName, c, row)
+	if err != nil {
+		return nil, err
+	}
+	if err := side.warmUp(ctx, rampUp(b.length), rampUp(b.length)); err != nil {
+		return nil, err
+	}
+	return side, pauseCluster(c)
+}
+
 // pauseCluster stops a cluster, and waits for the disk so that its writeback does not slow the
 // other.
 func pauseCluster(c *localCluster) error {
@@ -196,13 +245,14 @@ func (b *trafficBench) resume(ctx context.Context, side *trafficSide) error {
 }
 
 // measureRow adds a row to the table. It starts a new cluster of --binary, which therefore has no
-// work left from other rows. other is nil without --against.
-func (b *trafficBench) measureRow(ctx context.Context, row trafficRow, other *trafficSide) error {
+// work left from other rows. The clusters of others are paused.
+func (b *trafficBench) measureRow(ctx context.Context, row trafficRow,
+	others []*trafficSide) error {
 	c, err := b.run.start(ctx, 0, b.arguments(row)...)
 	if err != nil {
 		return err
 	}
-	if other != nil && b.idleCores == 0 {
+	if len(others) > 0 && b.idleCores == 0 {
 		if b.idleCores, err = c.idleCores(ctx); err != nil {
 			return err
 		}
@@ -215,7 +265,7 @@ func (b *trafficBench) measureRow(ctx context.Context, row trafficRow, other *tr
 		return err
 	}
 	for range b.rounds {
-		if err := b.round(ctx, first, other); err != nil {
+		if err := b.round(ctx, first, others); err != nil {
 			return err
 		}
 	}
@@ -226,19 +276,18 @@ func (b *trafficBench) measureRow(ctx context.Context, row trafficRow, other *tr
 	if err := b.run.remove(c); err != nil {
 		return err
 	}
-	if other == nil {
-		b.table.Add(first.cells(first)...)
-		return nil
+	for _, other := range others {
+		if err := b.concludeOther(ctx, other); err != nil {
+			return err
+		}
 	}
-	if err := b.concludeOther(ctx, other); err != nil {
-		return err
+	for _, side := range append([]*trafficSide{first}, others...) {
+		b.table.Add(side.cells(first, b.fileLimit)...)
 	}
-	b.table.Add(first.cells(first)...)
-	b.table.Add(other.cells(first)...)
 	return nil
 }
 
-// concludeOther resumes the --against cluster for conclude, because it may have writes to finish.
+// concludeOther resumes a paused cluster for conclude, because it may have writes to finish.
 func (b *trafficBench) concludeOther(ctx context.Context, other *trafficSide) error {
 	if err := b.resume(ctx, other); err != nil {
 		return err
@@ -250,26 +299,32 @@ func (b *trafficBench) concludeOther(ctx context.Context, other *trafficSide) er
 }
 
 // round gives each broker one turn. The first broker is not paused. Its turn is also charged with
-// the CPU time above idle that it uses during the other's, such as for checkpoints of idle logs.
-func (b *trafficBench) round(ctx context.Context, first, other *trafficSide) error {
+// the CPU time above idle that it uses during the others', such as for checkpoints of idle logs.
+func (b *trafficBench) round(ctx context.Context, first *trafficSide, others []*trafficSide) error {
 	if err := first.measure(ctx, b.length, b.settle); err != nil {
 		return err
 	}
 	round := len(first.turns) - 1
 	label := fmt.Sprintf("%s: round %d of %d", first.load.row.name, round+1, b.rounds)
 	b.run.progress("%s: %s: %v", label, first.name, first.turns[round])
-	if other == nil {
+	if len(others) == 0 {
 		return nil
 	}
 	began := time.Now()
 	used, err := first.load.cluster.cpuDuring(func() error {
-		if err := b.resume(ctx, other); err != nil {
-			return err
+		for _, other := range others {
+			if err := b.resume(ctx, other); err != nil {
+				return err
+			}
+			if err := other.measure(ctx, b.length, b.settle); err != nil {
+				return err
+			}
+			if err := pauseCluster(other.load.cluster); err != nil {
+				return err
+			}
+			b.run.progress("%s: %s: %v", label, other.name, other.turns[round])
 		}
-		if err := other.measure(ctx, b.length, b.settle); err != nil {
-			return err
-		}
-		return pauseCluster(other.load.cluster)
+		return nil
 	})
 	if err != nil {
 		return err
@@ -278,7 +333,7 @@ func (b *trafficBench) round(ctx context.Context, first, other *trafficSide) err
 	background := max(used-idle, 0)
 	first.turns[round].cpu += background
 	first.turns[round].background = background
-	b.run.progress("%s: %s: %v; meanwhile, %s added %.2f CPU s/GiB", label, other.name,
-		other.turns[round], first.name, perGiB(background.Seconds(), first.turns[round].moved.bytes))
+	b.run.progress("%s: meanwhile, %s added %.2f CPU s/GiB", label, first.name,
+		first.turns[round].backgroundPerGiB())
 	return nil
 }

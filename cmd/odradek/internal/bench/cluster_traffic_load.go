@@ -46,7 +46,7 @@ type trafficLoad struct {
 // needs one, for at most a length of time. The figures exclude this work.
 func (l *trafficLoad) prepare(ctx context.Context, length time.Duration) error {
 	c, t := l.cluster, l.row.topic()
-	if err := c.createLarge(ctx, t); err != nil {
+	if err := c.createLarge(ctx, t, l.row.configs); err != nil {
 		return err
 	}
 	if err := c.supervise(ctx, "write to each partition of "+t.name, 0, l.touch); err != nil {

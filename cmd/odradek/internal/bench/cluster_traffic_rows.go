@@ -31,9 +31,14 @@ type trafficRow struct {
 	batchBytes int32
 	// tls applies to the clients and to replication.
 	tls bool
+	// configs are the settings of the topic.
+	configs map[string]*string
 	// optional rows run only if they are named.
 	optional bool
 }
+
+// headerOnly is a topic setting that Apache Kafka does not have.
+var headerOnly = map[string]*string{"compressed.batch.validation": new("header")}
 
 // trafficRows are in the order of measurement. Large topics are last, because they leave the most
 // behind in the --against cluster, and the last topic need not be deleted.
@@ -42,6 +47,8 @@ var trafficRows = []trafficRow{
 	{name: "snappy", codec: batch.Snappy, partitions: 6},
 	{name: "zstd", codec: batch.Zstd, partitions: 6},
 	{name: "gzip", codec: batch.Gzip, partitions: 6},
+	{name: "zstd-header", codec: batch.Zstd, partitions: 6, configs: headerOnly, optional: true},
+	{name: "gzip-header", codec: batch.Gzip, partitions: 6, configs: headerOnly, optional: true},
 	{name: "tls-produce", partitions: 6, tls: true},
 	{name: "tls-consume", partitions: 6, clients: consumerOnly, tls: true},
 	{name: "lz4-tls", codec: batch.LZ4, partitions: 6, clients: producerAndConsumer, tls: true},
@@ -89,6 +96,9 @@ func groupRows(rows []trafficRow, nodes int) [][]trafficRow {
 func (row trafficRow) replicatesOverTLS(nodes int) bool { return row.tls && nodes > 1 }
 
 func (row trafficRow) topic() topic { return topic{"traffic-" + row.name, row.partitions} }
+
+// filesNeeded returns the open file limit below which the row measures that limit.
+func (row trafficRow) filesNeeded() uint64 { return filesPerPartition * uint64(row.partitions) }
 
 // cipherPasses returns how often the nodes together must seal and open each stored byte.
 func (row trafficRow) cipherPasses(nodes int) (seals, opens int) {

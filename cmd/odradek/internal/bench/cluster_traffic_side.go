@@ -40,7 +40,7 @@ type trafficTurn struct {
 	moved   tally
 	elapsed time.Duration
 	// cpu is the CPU time of all nodes. compiler is the part of it that a JVM spent compiling, and
-	// background the part that was used during the other broker's turn.
+	// background the part that was used during the other brokers' turns.
 	cpu, compiler, background time.Duration
 	fullISR                   bool
 }
@@ -183,10 +183,10 @@ func exitedChildrenTime() time.Duration {
 
 var trafficColumns = []string{"row", "measured", "cpu seconds per gib", "lowest", "highest",
 	"cpu ratio", "limit", "times limit", "background", "deferred", "mib per second", "batch",
-	"peak memory", "full isr", "compiler percent", "cipher"}
+	"peak memory", "full isr", "compiler percent", "cipher", "file limit", "enough files"}
 
 // cells returns a row of the table, in which the first broker is compared with this one.
-func (s *trafficSide) cells(first *trafficSide) []any {
+func (s *trafficSide) cells(first *trafficSide, fileLimit uint64) []any {
 	var costs []float64
 	fullISR := true
 	for _, turn := range s.turns {
@@ -207,5 +207,6 @@ func (s *trafficSide) cells(first *trafficSide) []any {
 		rounded(ratio, 2), rounded(s.limit, 3), rounded(cost/s.limit, 1),
 		rounded(measure.MedianOf(s.turns, trafficTurn.backgroundPerGiB), 3), rounded(s.deferred, 3),
 		rounded(measure.MedianOf(s.turns, trafficTurn.mibPerSecond), 1),
-		s.batchBytes, s.peakMemory, fullISR, compiler, cipher}
+		s.batchBytes, s.peakMemory, fullISR, compiler, cipher,
+		fileLimit, fileLimit >= s.load.row.filesNeeded()}
 }

@@ -29,7 +29,7 @@
 //
 // To detect a regression, compare with another build. bulk and latency also accept --nodes 1.
 //
-//	odradek bench bulk --against ./other-odradek --warm-up 0s
+//	odradek bench bulk --baseline ./other-odradek
 //
 // # idle, partitions and bulk
 //
@@ -57,7 +57,7 @@
 //     that a broker receives meanwhile. "requests per second" is the worst of all rounds.
 //   - The tools of mixed truncate percentiles to whole milliseconds, and kafka-e2e-latency includes
 //     its JVM's warm-up. A tool that finishes early is restarted, which leaves a gap in the load.
-//     The replay is not throttled, and the tools share the CPUs with the nodes.
+//     The tools share the CPUs with the nodes, and without --replay-rate the replay saturates them.
 //
 // # traffic
 //
@@ -66,9 +66,10 @@
 //   - "batch" is the mean stored size. A slower broker receives larger batches, which cost less per
 //     GiB.
 //   - "compiler percent" is the share of a JVM's compiler threads. If it is high, raise --warm-up.
-//   - "background" is what the first broker used above idle during the other's turn, and is part of
-//     the median. The other broker is paused instead, so two builds of Odradek compare in favour of
-//     --against.
+//   - "background" is what the first broker used above idle during the others' turns, and is part
+//     of the median. The others are paused instead, so two builds of Odradek compare in favour of
+//     --against or --baseline.
+//   - A row whose "enough files" is false also measures how Odradek closes and reopens segments.
 //   - "deferred" is the cost of a clean shutdown after the row, and is not part of the median.
 //     Writeback by kernel threads counts for neither broker.
 //   - The clients share the CPUs with the nodes, and often limit "mib per second".
