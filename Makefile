@@ -23,6 +23,7 @@
 # SPECS=topics    the test files of `make browser`, as a regular expression (default: all)
 # ROWS=lz4,bulk   the benchmarks of `make headline` (default: all)
 # RESUME=1        headline: skip the benchmarks that have a result from the last 24 hours
+# BASELINE=./old  headline: another build that takes turns too; the ratios to it are only printed
 # DIR=/mnt/data   headline: where the nodes store their data (default: the temporary directory)
 
 SEEDS    ?= 121-200
@@ -42,6 +43,7 @@ LIST     :=
 JSON     :=
 ROWS     :=
 RESUME   :=
+BASELINE :=
 DIR      :=
 
 # The commit of the last release, the baseline of `make api` and `make upgrade`, and those of
@@ -526,7 +528,8 @@ bench:
 headline:
 	@$(GO) run ./cmd/headline -check -rows '$(ROWS)'
 	@$(MAKE) --no-print-directory binary
-	$(GO) run ./cmd/headline -rows '$(ROWS)' -dir '$(DIR)' $(call flag,$(RESUME),-resume)
+	$(GO) run ./cmd/headline -rows '$(ROWS)' -dir '$(DIR)' -baseline '$(BASELINE)' \
+		$(call flag,$(RESUME),-resume)
 
 # Rewrites that table and chart from docs/reference/headline.json.
 headline-render:

@@ -12,20 +12,38 @@ type benchmark struct {
 	names []string
 	// arguments follow `odradek bench`. The selected names replace the word ROWS.
 	arguments string
+	rivals    rivals
 }
+
+// rivals says with which brokers Odradek takes turns.
+type rivals int
+
+const (
+	kafkaAndBaseline rivals = iota
+	// onlyKafka is for long benchmarks whose figures vary too much to compare two builds.
+	onlyKafka
+	// noRivals is for a setting that Kafka does not have.
+	noRivals
+)
+
+const mixedLoad = "mixed --rounds 2 --rate 2000 --samples 1000 --backlog 2GiB --warm-up 1s"
 
 // benchmarks are in the order in which they run. The rows of one invocation share a warm Kafka.
 var benchmarks = []benchmark{
-	{[]string{"lz4", "snappy", "zstd", "gzip", "tls-produce", "tls-consume", "lz4-tls", "tail-100",
-		"wide", "tail-1000"}, "traffic ROWS"},
-	{[]string{"lz4-tls-3"}, "traffic lz4-tls --nodes 3 --time 10s --warm-up 50s"},
-	{[]string{"tail-10000"}, "traffic ROWS --time 10s --warm-up 20s --timeout 10m"},
-	{[]string{"small"}, "bulk --connections 64 --in-flight 8 --batch 170 --record 100 --time 8s"},
-	{[]string{"bulk"}, "bulk --connections 6 --rounds 5 --time 4s --warm-up 30s"},
-	{[]string{"replay"}, "replay --bytes 512MiB"},
-	{[]string{"latency"}, "latency --time 4s --warm-up 4m"},
-	{[]string{"mixed"},
-		"mixed --rounds 2 --rate 2000 --samples 1000 --backlog 2GiB --time 30s --warm-up 1s"},
+	{names: []string{"lz4", "snappy", "zstd", "gzip", "tls-produce", "tls-consume", "lz4-tls",
+		"tail-100", "wide", "tail-1000"}, arguments: "traffic ROWS"},
+	{names: []string{"zstd-header", "gzip-header"}, arguments: "traffic ROWS", rivals: noRivals},
+	{names: []string{"lz4-tls-3"}, arguments: "traffic lz4-tls --nodes 3 --time 10s --warm-up 50s"},
+	{names: []string{"tail-10000"}, arguments: "traffic ROWS --time 10s --warm-up 20s --timeout 10m"},
+	{names: []string{"small"},
+		arguments: "bulk --connections 64 --in-flight 8 --batch 170 --record 100 --time 8s"},
+	{names: []string{"bulk"}, arguments: "bulk --connections 6 --rounds 5 --time 4s --warm-up 30s"},
+	{names: []string{"replay"}, arguments: "replay --bytes 512MiB"},
+	{names: []string{"seeks"}, arguments: "replay --bytes 512MiB --seeks 100 --warm-up 0s"},
+	{names: []string{"latency"}, arguments: "latency --time 4s --warm-up 4m"},
+	{names: []string{"mixed"}, arguments: mixedLoad + " --time 30s", rivals: onlyKafka},
+	{names: []string{"throttled"}, arguments: mixedLoad + " --time 20s --replay-rate 100MiB",
+		rivals: onlyKafka},
 }
 
 func allNames() (names []string) {

@@ -47,8 +47,9 @@ type canvas struct {
 	low, high int
 }
 
-// chart returns an SVG image with a bar for the advantage of each line.
+// chart returns an SVG image with a bar for the advantage of each line that has one.
 func chart(lines []line) string {
+	lines = compared(lines)
 	c := &canvas{low: -1, high: 1}
 	for _, l := range lines {
 		c.low = min(c.low, int(math.Floor(math.Log2(l.advantage()))))
@@ -92,13 +93,11 @@ func (c *canvas) grid(bottom int) {
 }
 
 func (c *canvas) bar(l line, top int, withVersion bool) {
-	label := strings.NewReplacer("[", "", "]", "").Replace(l.label)
+	label := l.plainLabel()
 	if withVersion {
 		label += " (Kafka " + l.kafkaVersion + ")"
 	}
-	if l.degraded {
-		label += degradedNote
-	}
+	label += l.caveats
 	baseline := top + lineHeight/2 + 4
 	top += (lineHeight - barHeight) / 2
 	one, end := c.x(1), c.x(l.advantage())

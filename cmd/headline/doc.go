@@ -14,6 +14,7 @@
 //	make headline DIR=/mnt/data    # store the nodes' data there; it must not be in memory
 //	make headline ROWS=gzip,bulk   # only these results; benchmarks.go has the names
 //	make headline RESUME=1         # skip results of this machine and Kafka from the last 24 hours
+//	make headline BASELINE=./old   # also print the ratios to this build, which are not stored
 //	make headline-render           # only rewrite the table and the chart
 //
 // In the replay, Odradek reads from the disk first in each round, which can count against it on a

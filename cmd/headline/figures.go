@@ -25,6 +25,8 @@ type figure struct {
 	moreIsBetter bool
 	// diskIsLimit takes the limit from the rows of the disk, instead of from the field "limit".
 	diskIsLimit bool
+	// alone is set for a figure that is not compared with Kafka, and therefore not in the chart.
+	alone bool
 }
 
 const (
@@ -41,9 +43,13 @@ var figures = []figure{
 	latencyFigure("p99", "p99Us"),
 	replayFigure("the page cache", "cached"),
 	replayFigure("disk", "disk"),
-	mixedFigure("without a replay, ms", false, "p99Ms"),
-	mixedFigure("with a replay, ms", true, "p99Ms"),
-	mixedFigure("with a replay, divided by that without", true, "p99Ratio"),
+	{label: "One node: bytes read per byte of a [cold 64 KiB fetch]", link: "#replay",
+		result: "seeks", where: row{"source": "disk"}, field: "readPerServed"},
+	mixedFigure("without a replay, ms", "mixed", false, "p99Ms"),
+	mixedFigure("with a replay, ms", "mixed", true, "p99Ms"),
+	mixedFigure("with a replay, divided by that without", "mixed", true, "p99Ratio"),
+	mixedFigure("with a replay at 100 MiB/s, ms", "throttled", true, "p99Ms"),
+	mixedFigure("with a replay at 100 MiB/s, divided by that without", "throttled", true, "p99Ratio"),
 	{label: "[lz4 over TLS] with a consumer, MiB/s", link: trafficLink, result: "lz4-tls-3",
 		field: "mibPerSecond", moreIsBetter: true},
 	{label: "[lz4 over TLS] with a consumer, CPU s/GiB", link: trafficLink, result: "lz4-tls-3",
@@ -59,6 +65,8 @@ var figures = []figure{
 	trafficFigure("[100 partitions] with a consumer", "tail-100"),
 	trafficFigure("[1,000 partitions] with a consumer", "tail-1000"),
 	trafficFigure("[10,000 partitions] with a consumer", "tail-10000"),
+	headerOnlyFigure("zstd"),
+	headerOnlyFigure("gzip"),
 }
 
 func latencyFigure(quantile, field string) figure {
@@ -72,8 +80,8 @@ func replayFigure(from, source string) figure {
 		result: "replay", where: row{"source": source}, field: cpuField}
 }
 
-func mixedFigure(phase string, replay bool, field string) figure {
-	return figure{label: "[End-to-end p99] " + phase, link: "#mixed-load", result: "mixed",
+func mixedFigure(phase, name string, replay bool, field string) figure {
+	return figure{label: "[End-to-end p99] " + phase, link: "#mixed-load", result: name,
 		where: row{"replay": replay}, field: field}
 }
 
@@ -82,7 +90,17 @@ func trafficFigure(load, name string) figure {
 		field: cpuField}
 }
 
-const degradedNote = "; an ISR was not full"
+func headerOnlyFigure(codec string) figure {
+	load := "[" + codec + "] produce with `compressed.batch.validation=header`"
+	f := trafficFigure(load, codec+"-header")
+	f.alone = true
+	return f
+}
+
+// plainLabel returns the label without the brackets of its link.
+func (f figure) plainLabel() string {
+	return strings.NewReplacer("[", "", "]", "").Replace(f.label)
+}
 
 // line is a figure with its values.
 type line struct {
@@ -93,8 +111,8 @@ type line struct {
 	kafkaVersion string
 	// source describes the machine and the build of Odradek.
 	source string
-	// degraded is set if a replica of either broker was out of its ISR.
-	degraded bool
+	// caveats is empty, or has a clause for each condition that distorted the figures.
+	caveats string
 }
 
 // linesOf returns a line for each figure whose benchmark has a result.
@@ -117,17 +135,26 @@ func linesOf(all results) (lines []line, _ error) {
 func (f figure) read(r result) (line, error) {
 	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(one row) bool { return !one.has(f.where) })
 	i := slices.IndexFunc(rows, func(one row) bool { return one["measured"] == kafkaName })
-	if i < 1 {
+	if len(rows) == 0 || (i < 1 && !f.alone) {
 		return line{}, fmt.Errorf("the rows of Odradek and %s are incomplete", kafkaName)
 	}
-	ours, theirs := rows[0], rows[i]
+	ours := rows[0]
+	var theirs row
+	if !f.alone {
+		theirs = rows[i]
+	}
 	l := line{figure: f, odradek: f.value(ours), kafka: f.value(theirs), source: r.Machine,
-		kafkaVersion: strings.TrimSuffix(r.Kafka, ".0"),
-		degraded:     ours["fullIsr"] == false || theirs["fullIsr"] == false}
+		kafkaVersion: strings.TrimSuffix(r.Kafka, ".0")}
+	if ours["fullIsr"] == false || theirs["fullIsr"] == false {
+		l.caveats += "; an ISR was not full"
+	}
+	if ours["enoughFiles"] == false {
+		l.caveats += "; file limit too low"
+	}
 	if r.Odradek != "" {
 		l.source += ", Odradek " + r.Odradek
 	}
-	if l.odradek <= 0 || l.kafka <= 0 {
+	if l.odradek <= 0 || (l.kafka <= 0 && !f.alone) {
 		return l, fmt.Errorf("%s is missing or zero; run this benchmark again", f.field)
 	}
 	if f.field == cpuField {
@@ -182,6 +209,11 @@ func (l line) verdict() string {
 		return fmt.Sprintf("%.1f× %s", factor, word)
 	}
 	return fmt.Sprintf("%.0f× %s", factor, word)
+}
+
+// compared returns the lines that have a figure of Kafka.
+func compared(lines []line) []line {
+	return slices.DeleteFunc(slices.Clone(lines), func(l line) bool { return l.alone })
 }
 
 // distinct returns the different values of a property, in the order of the lines.

@@ -70,31 +70,77 @@ func TestLostRowsAreMarked(t *testing.T) {
 	}
 }
 
-func TestAFailedBenchmarkKeepsItsFinishedRows(t *testing.T) {
+func TestAFigureWithoutKafkaIsOnlyInItsOwnTable(t *testing.T) {
+	lines, err := linesOf(results{
+		"gzip-header": {Rows: []row{{"measured": "odradek", cpuField: 0.45}}},
+		"tail-10000": {setup: setup{Kafka: "4.4.0"}, Rows: []row{
+			{"measured": "odradek", cpuField: 20.0, "enoughFiles": false},
+			{"measured": kafkaName, cpuField: 40.0, "enoughFiles": false}}},
+	})
+	suite.NoError(t, err)
+	comparison, separate, _ := strings.Cut(table(lines), "\n\n")
+	if !strings.HasSuffix(comparison, "| 20 | 40 | 2.0× better; file limit too low | - |") ||
+		!strings.Contains(separate, "=header`, CPU s/GiB | 0.45 |\n") {
+		t.Errorf("got\n%s", table(lines))
+	}
+	if strings.Contains(chart(lines), "gzip") {
+		t.Errorf("got\n%s", chart(lines))
+	}
+}
+
+// newRunner returns a runner in an empty checkout, with a shell script as its binary.
+func newRunner(t *testing.T, script string) *runner {
 	root := t.TempDir()
 	page := filepath.Join(root, pageFile)
 	binary := filepath.Join(root, "odradek")
+	suite.NoError(t, os.MkdirAll(filepath.Dir(page), 0o755),
+		os.WriteFile(page, []byte("before\n"+beginMarker+endMarker+"after\n"), 0o644),
+		os.WriteFile(binary, []byte(script), 0o755))
+	return &runner{root: root, binary: binary, results: results{}, log: t.Output(),
+		setup: setup{Machine: "this", Kafka: "4.4.0"}}
+}
+
+func TestTheBaselineIsPrintedAndNotStored(t *testing.T) {
+	r := newRunner(t, `#!/bin/sh
+[ "$6 $7" = "--baseline old-build" ] || exit 2
+echo '{"measured":"odradek","cpuSecondsPerGib":3}'
+echo '{"measured":"apache-kafka.sh","cpuSecondsPerGib":2}'
+echo '{"measured":"baseline","cpuSecondsPerGib":4}'
+`)
+	var out strings.Builder
+	r.baseline = "old-build"
+	r.out = &out
+	suite.NoError(t, r.runAll(t.Context(), []string{"gzip"}))
+	const want = "One node: gzip produce, CPU s/GiB: 3 / 4 of the baseline = 0.75\n"
+	if out.String() != want {
+		t.Errorf("printed %q, want %q", &out, want)
+	}
+	for _, name := range []string{resultsFile, pageFile, chartFile} {
+		text := string(suite.Must(os.ReadFile(filepath.Join(r.root, name))))
+		if strings.Contains(text, baselineName) {
+			t.Errorf("%s mentions the baseline:\n%s", name, text)
+		}
+	}
+}
+
+func TestAFailedBenchmarkKeepsItsFinishedRows(t *testing.T) {
 	const script = `#!/bin/sh
 [ "$2 $3 $4 $5" = "traffic lz4 gzip --against" ] || exit 2
 echo '{"row":"lz4","measured":"odradek","cpuSecondsPerGib":3}'
 echo '{"row":"lz4","measured":"apache-kafka.sh","cpuSecondsPerGib":2}'
 exit 1
 `
-	suite.NoError(t, os.MkdirAll(filepath.Dir(page), 0o755),
-		os.WriteFile(page, []byte("before\n"+beginMarker+endMarker+"after\n"), 0o644),
-		os.WriteFile(binary, []byte(script), 0o755))
-	r := &runner{root: root, binary: binary, results: results{}, log: t.Output(),
-		setup: setup{Machine: "this", Kafka: "4.4.0"}}
+	r := newRunner(t, script)
 	err := r.runAll(t.Context(), []string{"bulk", "gzip", "lz4"})
 	if err == nil || !strings.Contains(err.Error(), "odradek bench bulk") {
 		t.Errorf("the run did not continue to the second failure: %v", err)
 	}
-	r.results, err = loadResults(root)
+	r.results, err = loadResults(r.root)
 	suite.NoError(t, err)
 	if len(r.results) != 1 || !r.isRecent("lz4") || r.isRecent("gzip") {
 		t.Errorf("saved %+v", r.results)
 	}
-	text, err := os.ReadFile(page)
+	text, err := os.ReadFile(filepath.Join(r.root, pageFile))
 	suite.NoError(t, err)
 	for _, want := range []string{"before\n", "Kafka 4.4 |", "| 3 | 2 | **1.5× worse** |", "after\n"} {
 		if !strings.Contains(string(text), want) {

@@ -12,13 +12,14 @@ import (
 
 // options are the flags.
 type options struct {
-	binary, dir, rows     string
-	resume, render, check bool
+	binary, baseline, dir, rows string
+	resume, render, check       bool
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.binary, "binary", "bin/odradek", "measure this `program`")
+	flag.StringVar(&o.baseline, "baseline", "", "also print the ratios to this `program`")
 	flag.StringVar(&o.dir, "dir", "",
 		"store the nodes' data under this `directory` (default: the temporary directory)")
 	flag.StringVar(&o.rows, "rows", "", "run only these comma-separated `names` (default: all)")
@@ -45,7 +46,8 @@ func (o options) run(root string) error {
 		_, err := kafkaVersion(os.Getenv("CLASSPATH"))
 		return err
 	}
-	r := &runner{root: root, binary: o.binary, dir: o.dir, log: os.Stderr}
+	r := &runner{root: root, binary: o.binary, baseline: o.baseline, dir: o.dir,
+		log: os.Stderr, out: os.Stdout}
 	if r.results, err = loadResults(root); err != nil {
 		return err
 	}

@@ -19,6 +19,8 @@ const (
 	// kafkaProgram runs a node of Apache Kafka, and kafkaName is its name in a benchmark's output.
 	kafkaName    = "apache-kafka.sh"
 	kafkaProgram = "jepsen/live/" + kafkaName
+	// baselineName is the name of -baseline in a benchmark's output.
+	baselineName = "baseline"
 	// resumeAge is the age up to which -resume keeps a result.
 	resumeAge = 24 * time.Hour
 )
@@ -28,7 +30,9 @@ type runner struct {
 	root, binary, dir string
 	setup             setup
 	results           results
-	log               io.Writer
+	// baseline is another build of Odradek, or empty. Its figures go only to out.
+	baseline string
+	log, out io.Writer
 }
 
 // isRecent reports whether a result is recent, and from this machine and version of Kafka. It
@@ -61,19 +65,41 @@ func (r *runner) runAll(ctx context.Context, names []string) error {
 
 // run runs a benchmark, and saves the results that it has finished, even if it then fails.
 func (r *runner) run(ctx context.Context, b benchmark) error {
-	arguments := slices.Concat([]string{"bench"}, strings.Fields(b.arguments),
-		[]string{"--against", kafkaProgram})
+	arguments := slices.Concat([]string{"bench"}, strings.Fields(b.arguments))
+	if b.rivals != noRivals {
+		arguments = append(arguments, "--against", kafkaProgram)
+	}
+	command := "odradek " + strings.Join(arguments, " ")
+	if b.rivals == kafkaAndBaseline && r.baseline != "" {
+		arguments = append(arguments, "--baseline", r.baseline)
+	}
 	output, err := r.execute(ctx, arguments)
 	for _, name := range b.names {
+		rows := b.rowsOf(name, output)
 		finished := result{Date: time.Now().UTC().Truncate(time.Second), setup: r.setup,
-			Command: "odradek " + strings.Join(arguments, " "), Rows: b.rowsOf(name, output)}
-		if _, invalid := linesOf(results{name: finished}); invalid == nil {
+			Command: command, Rows: slices.DeleteFunc(slices.Clone(rows), isBaseline)}
+		if lines, invalid := linesOf(results{name: finished}); invalid == nil {
 			r.results[name] = finished
+			r.printRatios(lines, rows)
 		} else if err == nil {
 			err = invalid
 		}
 	}
 	return errors.Join(err, r.results.save(r.root), r.results.publish(r.root))
+}
+
+func isBaseline(r row) bool { return r["measured"] == baselineName }
+
+// printRatios compares each line with the baseline, if that has a row for it.
+func (r *runner) printRatios(lines []line, rows []row) {
+	for _, l := range lines {
+		for _, one := range rows {
+			if isBaseline(one) && one.has(l.where) {
+				fmt.Fprintf(r.out, "%s: %s / %s of the baseline = %.2f\n", l.plainLabel(),
+					formatNumber(l.odradek), formatNumber(l.value(one)), l.odradek/l.value(one))
+			}
+		}
+	}
 }
 
 // execute runs the binary, and returns the rows that it has printed.

@@ -26,8 +26,8 @@ func replaceTable(page, table string) (string, error) {
 // table returns the lines in Markdown, followed by their sources. If those differ, each line has
 // the number of its own.
 func table(lines []line) string {
-	var out strings.Builder
-	title, mixed := kafkaTitle(lines)
+	var out, alone strings.Builder
+	title, mixed := kafkaTitle(compared(lines))
 	fmt.Fprintf(&out, "| [Measurement](#method) | Odradek | %s | Odradek is | Limit |\n", title)
 	out.WriteString("|---|---|---|---|---|\n")
 	sources := distinct(lines, func(l line) string { return l.source })
@@ -35,7 +35,15 @@ func table(lines []line) string {
 		if len(sources) > 1 {
 			l.label += fmt.Sprintf(" (%d)", slices.Index(sources, l.source)+1)
 		}
-		fmt.Fprintf(&out, "| %s |\n", strings.Join(cells(l, mixed), " | "))
+		l.label = strings.Replace(l.label, "]", "]("+l.link+")", 1)
+		if l.alone {
+			fmt.Fprintf(&alone, "| %s | %s |\n", l.label, formatNumber(l.odradek))
+		} else {
+			fmt.Fprintf(&out, "| %s |\n", strings.Join(cells(l, mixed), " | "))
+		}
+	}
+	if alone.Len() > 0 {
+		out.WriteString("\n| With a setting that Kafka lacks | Odradek |\n|---|---|\n" + alone.String())
 	}
 	out.WriteString("\nThe limit is that of the disk, or of Go's codec and cipher alone. " +
 		"The [raw results](headline.json) are from:\n\n")
@@ -46,7 +54,6 @@ func table(lines []line) string {
 }
 
 func cells(l line, withVersion bool) []string {
-	label := strings.Replace(l.label, "]", "]("+l.link+")", 1)
 	kafka, verdict, limit := formatNumber(l.kafka), l.verdict(), "-"
 	if withVersion {
 		kafka += " (Kafka " + l.kafkaVersion + ")"
@@ -54,11 +61,8 @@ func cells(l line, withVersion bool) []string {
 	if l.lost() {
 		verdict = "**" + verdict + "**"
 	}
-	if l.degraded {
-		verdict += degradedNote
-	}
 	if l.limit > 0 {
 		limit = formatNumber(l.limit)
 	}
-	return []string{label, formatNumber(l.odradek), kafka, verdict, limit}
+	return []string{l.label, formatNumber(l.odradek), kafka, verdict + l.caveats, limit}
 }
