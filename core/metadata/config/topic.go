@@ -102,7 +102,7 @@ var topicDefinitions = [...]Definition{
 		Extension: true, check: either(validateFull, validateHeader),
 		Doc: "How the broker checks a produced batch that is compressed: \"full\" checks every record," +
 			" and \"header\" only the CRC and header. That saves CPU, but a faulty producer can then" +
-			" store a batch that stops consumers until they skip it. The check remains full in internal" +
+			" store a batch at which consumers stop or skip records. The check remains full in internal" +
 			" and compacted topics, if compression.type, max.decompressed.message.bytes or (with" +
 			" CreateTime) message.timestamp.before.max.ms differs from Kafka's default, and for a batch" +
 			" whose header is implausible or lacks a needed maximum timestamp."},
