@@ -19,9 +19,14 @@ const shownBytesMax = 120
 
 // showRecords shows or verifies the records of a batch.
 func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
-	records := b.Records(batch.Limits{})
-	last := int32(-1)
+	var limits batch.Limits
+	if !d.full {
+		limits.SkipAbove = batch.LargeRecordBytes
+	}
+	records := b.Records(limits)
+	last, omitted := int32(-1), int64(b.RecordCount())
 	for records.Next() {
+		omitted--
 		r := records.Record()
 		if r.OffsetDelta <= last || r.OffsetDelta > b.LastOffsetDelta() {
 			d.problem(w.position, "record %d of the batch at offset %d is out of order",
@@ -39,6 +44,10 @@ func (d *dump) showRecords(w *segmentWalk, b batch.Batch) {
 	}
 	if err := records.Err(); err != nil {
 		d.problem(w.position, "the records of the batch at offset %d: %v", b.BaseOffset(), err)
+	} else if omitted > 0 && !d.verify {
+		fmt.Fprintf(d.console.Err, "%s: omitted %s above %s in the batch at offset %d; pass --full\n",
+			d.file, units.Plural(omitted, "record"), units.ByteSize(batch.LargeRecordBytes),
+			b.BaseOffset())
 	}
 }
 
