@@ -31,7 +31,8 @@ func TestConsumeDoesNotWaitForAnOpenTransaction(t *testing.T) {
 	}
 }
 
-// Apache Kafka stores compressed batches with malformed records, which kgo skips without an error.
+// Apache Kafka stores compressed batches with malformed records, and so does a topic with
+// compressed.batch.validation=header.
 func TestMalformedRecordsAreNotSkipped(t *testing.T) {
 	suite.LongOnly(t)
 	t.Parallel()

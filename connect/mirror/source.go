@@ -1,6 +1,7 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -240,7 +241,7 @@ func (s *source) pollRuns(ctx context.Context) (runs []*run, err error) {
 			if f.Topic == "" && f.Err != nil && wait.Err() == nil {
 				err = fmt.Errorf("fetch from the source cluster: %w", f.Err)
 			}
-		} else if err := s.checkFetch(p, f.FetchPartition); err != nil {
+		} else if err := s.checkFetch(ctx, p, f.FetchPartition); err != nil {
 			s.pause(p, err)
 		} else if r := polled[p]; r != nil {
 			r.records = slices.Concat(r.records, f.Records)
@@ -256,7 +257,7 @@ func (s *source) pollRuns(ctx context.Context) (runs []*run, err error) {
 }
 
 // checkFetch verifies that a response continues the log that has been copied so far.
-func (s *source) checkFetch(p *partition, fetched kgo.FetchPartition) error {
+func (s *source) checkFetch(ctx context.Context, p *partition, fetched kgo.FetchPartition) error {
 	if truncation.Harmless(fetched.Err, p.next) {
 		return nil
 	}
@@ -268,6 +269,13 @@ func (s *source) checkFetch(p *partition, fetched kgo.FetchPartition) error {
 		return errPositionLost
 	case kerr.IsRetriable(err): // the topic may have been deleted
 		s.discovery.retry()
+	case rawfetch.IsShort(err) && len(fetched.Records) > 0:
+		// Copy the records before the malformed batch. The next fetch fails again.
+	case rawfetch.IsShort(err):
+		// Unlike the consumer's error, that of a scan has the offsets of the batch.
+		short := s.source.Log(p.Topic, p.Partition).ScanRange(ctx, p.next, fetched.LastStableOffset,
+			func(*kgo.Record) bool { return true })
+		return readError("source", cmp.Or(short, err))
 	case err != nil:
 		return readError("source", err)
 	}

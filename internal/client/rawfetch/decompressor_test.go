@@ -1,9 +1,13 @@
 package rawfetch
 
 import (
+	"bytes"
+	"runtime"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"odradek/core/batch"
 )
 
 func TestDecompressorIgnoresOnlyTheContentChecksum(t *testing.T) {
@@ -24,5 +28,21 @@ func TestDecompressorIgnoresOnlyTheContentChecksum(t *testing.T) {
 	frame = []byte(wrongHeader + blocks + wrongChecksum)
 	if plain, err := Decompressor().Decompress(frame, kgo.CodecLz4); err == nil {
 		t.Errorf("wrong header checksum: got %q", plain)
+	}
+}
+
+func TestDecompressorAllocatesOnceForManyZstdFrames(t *testing.T) {
+	const frames, frameBytes = 100, 64 << 10
+	frame := new(batch.Codecs).Compress(nil, batch.Zstd, batch.DefaultLevel, make([]byte, frameBytes))
+	src := bytes.Repeat(frame, frames)
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	plain, err := Decompressor().Decompress(src, kgo.CodecZstd)
+	runtime.ReadMemStats(&after)
+	if len(plain) != frames*frameBytes || err != nil {
+		t.Fatalf("got %d bytes, %v", len(plain), err)
+	}
+	if allocated := after.TotalAlloc - before.TotalAlloc; allocated > 2*frames*frameBytes {
+		t.Errorf("allocated %d bytes", allocated)
 	}
 }

@@ -3,6 +3,7 @@ package rawfetch
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -109,7 +110,8 @@ func (o Options) Records(
 	if short == nil {
 		return fetched, next
 	}
-	if fetched.Err != nil && next <= max(p.Offset, int64(short.BaseOffset())) {
+	hasOtherCause := fetched.Err != nil && !IsShort(fetched.Err)
+	if hasOtherCause && next <= max(p.Offset, int64(short.BaseOffset())) {
 		return fetched, next // kgo has stopped at that batch, and knows the cause
 	}
 	fetched, next = kgo.ProcessFetchPartition(options, &intact, decompressor, nil)
@@ -117,6 +119,12 @@ func (o Options) Records(
 		fetched.Err = ShortBatchError{int64(short.BaseOffset()), int64(short.LastOffset())}
 	}
 	return fetched, next
+}
+
+// IsShort reports whether err is kgo's error for a batch whose records contradict its record count.
+// That error has no type, so its text is compared.
+func IsShort(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "invalid record batch: decoded ")
 }
 
 // ShortBatchError is a batch with a valid CRC, but fewer readable records than its header declares.

@@ -237,6 +237,10 @@ func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
 	var failed error
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
+		if isMalformedBatch(p.Err) {
+			failed = errors.Join(failed, r.malformedBatch(ctx, p))
+			return
+		}
 		if p.Err != nil {
 			failed = errors.Join(failed, r.groupFetchError(p))
 			return

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/connection"
 	"odradek/internal/base/units"
+	"odradek/internal/client/rawfetch"
 	"odradek/internal/client/truncation"
 )
 
@@ -129,6 +131,10 @@ func (r *reader) poll(ctx context.Context) error {
 		if part := r.byID[p.Partition]; part != nil && truncation.Harmless(p.Err, part.next) {
 			return
 		}
+		if isMalformedBatch(p.Err) {
+			failed = cmp.Or(failed, r.malformedBatch(ctx, p))
+			return
+		}
 		if isCorruptBatch(p.Err) {
 			r.emit(ctx, p.Partition, p.Records) // the records before the corrupt batch
 			if part := r.byID[p.Partition]; r.limitReached() || part != nil && part.done {
@@ -166,11 +172,36 @@ func (r *reader) fetchError(p kgo.FetchTopicPartition, previous error) error {
 	return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.Partition), p.Err)
 }
 
+// isMalformedBatch reports whether the client could not decode the records of an intact batch.
+func isMalformedBatch(err error) bool {
+	return err != nil && (rawfetch.IsShort(err) || errors.Is(err, kgo.ErrMaxDecompress) ||
+		strings.Contains(err.Error(), "unable to decompress batch"))
+}
+
+// malformedBatch prints the records before a malformed batch. It returns an error with a remedy,
+// unless the command does not need that batch.
+func (r *reader) malformedBatch(ctx context.Context, p kgo.FetchTopicPartition) error {
+	r.emit(ctx, p.Partition, p.Records)
+	part := r.byID[p.Partition]
+	if r.limitReached() || part == nil || part.done {
+		return nil
+	}
+	if rawfetch.IsShort(p.Err) {
+		if err := r.checkGap(ctx, part, math.MaxInt64); err != nil {
+			return err // it names the offsets of the batch
+		}
+	}
+	cause, _, _ := strings.Cut(p.Err.Error(), "use SetOffsets") // advice for programmers
+	return &cli.Error{Cause: p.Err, Message: "read " + strings.TrimRight(cause, ";, "),
+		Hint: fmt.Sprintf("its producer wrote a malformed batch; skip it with --partition %d and a "+
+			"later --offset", p.Partition)}
+}
+
 // isCorruptBatch reports whether err comes from the client's CRC or length check. These errors have
 // no type, so their text is compared.
 func isCorruptBatch(err error) bool {
-	return err != nil && (strings.HasPrefix(err.Error(), "encoded crc ") ||
-		strings.HasPrefix(err.Error(), "encoded length "))
+	return err != nil && (strings.Contains(err.Error(), "encoded crc ") ||
+		strings.Contains(err.Error(), "encoded length "))
 }
 
 // corruptBatch returns an error with the first unreadable offset and a remedy.
