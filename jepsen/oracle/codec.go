@@ -4,6 +4,7 @@ package oracle
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 
@@ -84,7 +85,7 @@ func Decompress(codec int, packed []byte) ([]byte, error) {
 	case codecSnappy:
 		return unpackSnappy(packed)
 	case codecLZ4:
-		return io.ReadAll(io.LimitReader(lz4.NewReader(bytes.NewReader(packed)), maxDecompressedBytes))
+		return unpackLZ4(packed)
 	case codecZstd:
 		reader, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1),
 			zstd.WithDecoderMaxMemory(maxDecompressedBytes))
@@ -95,6 +96,16 @@ func Decompress(codec int, packed []byte) ([]byte, error) {
 		return reader.DecodeAll(packed, nil)
 	}
 	return nil, fmt.Errorf("unknown codec %d", codec)
+}
+
+// unpackLZ4 ignores the frame's content checksum, as Kafka does.
+func unpackLZ4(packed []byte) ([]byte, error) {
+	reader := lz4.NewReader(bytes.NewReader(packed))
+	plain, err := io.ReadAll(io.LimitReader(reader, maxDecompressedBytes))
+	if errors.Is(err, lz4.ErrInvalidFrameChecksum) {
+		return plain, nil
+	}
+	return plain, err
 }
 
 func unpackSnappy(packed []byte) ([]byte, error) {
