@@ -63,10 +63,12 @@ func (h *Handler) verifyPending(t *task.Task, key verificationKey) {
 		h.verifying[key] = nil
 		list := make([]record.Partition, len(pending.verifications))
 		for i, v := range pending.verifications {
+			t.Pace(1)
 			list[i] = partitionOf(v)
 		}
 		codes := h.verifyWithRetries(t, key, list)
 		for _, v := range pending.verifications {
+			t.Pace(1)
 			code, ok := codes[partitionOf(v)]
 			if !ok || code == kafka.ErrOperationNotAttempted {
 				code = kafka.ErrNetworkException // which the producer retries
@@ -111,6 +113,7 @@ func (h *Handler) verifyWithRetries(t *task.Task, key verificationKey,
 		codes := map[record.Partition]kafka.ErrorCode{}
 		for _, topic := range result.Topics {
 			for _, p := range topic.Partitions {
+				t.Pace(1)
 				at := record.Partition{Topic: topic.Topic, Partition: kafka.Partition(p.Partition)}
 				codes[at] = kafka.ErrorCode(p.ErrorCode)
 			}
