@@ -150,7 +150,7 @@ type recoveryNotes struct {
 	hasEpochs bool
 	// offloadedEpochs are the entries of that file for a log that has neither a State nor a batch.
 	offloadedEpochs []leaderepoch.Entry
-	// checkpointed has the offsets from Kafka's checkpoints, for a log without a State.
+	// checkpointed has the offsets that a scan expects, usually those of Kafka's checkpoints.
 	checkpointed Left
 	// tail has the last bytes of a missing log, up to tailEnd; see recover_tail.go.
 	tail    []byte

@@ -125,10 +125,8 @@ func (r *recovery) syncRecovered(l *RecoveredLog) error {
 			s.MarkUnsynced() // the last run may not have synced it
 		}
 	}
-	// Sync the directory if segments were found by a scan, because their names may not be durable.
-	// Otherwise each segment's name was synced before it held a State's durable point, or replay has
-	// just added the segment.
-	c.DirDirty = c.DirDirty || !l.known
+	// A scan has set DirDirty. Otherwise each segment's name was synced before it held a State's
+	// durable point, or replay has just added the segment.
 	if err := c.Sync(r.task); err != nil {
 		return err
 	}

@@ -44,13 +44,9 @@ func (r *recovery) scanReturned(l *RecoveredLog) error {
 		return err
 	}
 	saved := *l.state
-	*l.state = logstate.State{}
 	*l.live = logstate.State{Incarnation: saved.Incarnation}
-	l.checkpointed = Left{recoveryPoint: saved.End.Offset, logStartOffset: saved.LocalStartOffset(),
-		firstDirty: kafka.NoOffset}
-	l.known = false
-	err := r.scanFiles(l)
-	l.known = true
+	err := r.scanFiles(l, Left{recoveryPoint: saved.End.Offset,
+		logStartOffset: saved.LocalStartOffset(), firstDirty: kafka.NoOffset})
 	if err == nil && l.state.End.Offset >= saved.End.Offset {
 		return nil
 	}

@@ -311,17 +311,18 @@ func (r *recovery) scanUnknown(l *RecoveredLog) error {
 	if err := r.restoreTail(l); err != nil {
 		return err
 	}
-	l.checkpointed = r.found.kafka.left(l.Topic, l.Partition)
-	l.checkpointed.unclean = !r.found.Clean
+	expected := r.found.kafka.left(l.Topic, l.Partition)
+	expected.unclean = !r.found.Clean
 	if s := r.formerMetadata(l.Partition); s != nil {
-		l.checkpointed.logStartOffset, l.checkpointed.recoveryPoint = s.LogStartOffset, s.End.Offset
+		expected.logStartOffset, expected.recoveryPoint = s.LogStartOffset, s.End.Offset
 	}
-	return r.scanFiles(l)
+	return r.scanFiles(l, expected)
 }
 
-// scanFiles builds the State of a log from its files and from l.checkpointed.
-func (r *recovery) scanFiles(l *RecoveredLog) error {
-	start := l.checkpointed.logStartOffset
+// scanFiles builds the State of a log from its files, which must have the expected offsets.
+func (r *recovery) scanFiles(l *RecoveredLog, expected Left) error {
+	l.checkpointed = expected
+	start := expected.logStartOffset
 	list, err := r.listFiles(l.Dir)
 	if err != nil {
 		return err
@@ -360,7 +361,7 @@ func (r *recovery) scanFiles(l *RecoveredLog) error {
 	if err := r.adoptTransactionIndexes(l, list); err != nil {
 		return err
 	}
-	l.live.Topic, l.live.FirstDirty = l.Topic, l.checkpointed.firstDirty
+	l.live.Topic, l.live.FirstDirty = l.Topic, expected.firstDirty
 	l.live.LogStartOffset = max(c.Segments[0].Base, min(start, c.End()))
 	l.assumeOffloaded(r.task, r.disk, list)
 	if l.deletedEnd > 0 {
@@ -368,6 +369,7 @@ func (r *recovery) scanFiles(l *RecoveredLog) error {
 		l.offloadDeleted()
 	}
 	l.state.Durable.Base = c.Segments[0].Base
+	c.DirDirty = true // the names of the scanned segments may not be durable
 	if err := r.syncRecovered(l); err != nil {
 		return err
 	}
