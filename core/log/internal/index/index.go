@@ -252,8 +252,15 @@ func (x *Index) read(t *task.Task, p []byte, at kafka.Position) (int, error) {
 // search returns the index of the first entry for which reached is true, or Count.
 func (x *Index) search(t *task.Task, reached func(entry []byte) bool) (int, error) {
 	low, high := 0, x.Count()
+	first, last := x.cachedFrom, x.cachedFrom+x.cached-1
 	for low < high {
 		middle := (low + high) / 2
+		// Try the ends of the cached block first. A search that ends within it then reads nothing.
+		if first <= last && low <= first && first < high {
+			middle = first
+		} else if first <= last && low <= last && last < high {
+			middle = last
+		}
 		entry, err := x.entry(t, middle)
 		if err != nil {
 			return 0, err
