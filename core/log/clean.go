@@ -310,7 +310,7 @@ func (p *pass) scan(
 		var err error
 		next, err = p.log.checkHeaders(s, index.Boundary{Base: next, Position: at}, chunk)
 		if err == nil {
-			err = p.log.checkConfirmed(p.task, s, digest.Range{From: at, End: at + int64(len(chunk))})
+			err = p.log.compareDigests(p.task, s, digest.Range{From: at, End: at + int64(len(chunk))})
 		}
 		if err != nil {
 			return cmp.Or(p.check(), classifyReadError(err))

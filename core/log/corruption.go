@@ -20,6 +20,10 @@ import (
 // File is the segment's file. Position and Length are in bytes, and cover whole batches. Offset is
 // the end offset of the batch before the range, and End the base offset of the batch after it.
 // Cause is the failed check.
+//
+// SuspectFrom is Offset, or the start of the range's span if that differs from its digest. The
+// valid batches from there on are readable, but may be those of another log. A reader that stores
+// what it reads should wait for the repair, as it must at the range anyway.
 type Corruption segment.Corruption
 
 // Error implements error.
@@ -41,8 +45,10 @@ type integrity struct {
 	// epochsDiffer is set once a peer has confirmed a batch whose leader epoch contradicts the leader
 	// epoch cache, which shows that the cache is wrong and not the batch.
 	epochsDiffer bool
-	// last describes the latest call of Verify.
+	// last describes the latest call of Verify or ReadChecked.
 	last lastVerify
+	// comparisons are the spans that sequential readers have compared last, oldest first.
+	comparisons []comparison
 	// digestsDropped is set while the journal may have digests that a repair has dropped.
 	digestsDropped bool
 	// rebuilding is held while a transaction index is rebuilt. rebuildsSoon is set while the task of
@@ -127,13 +133,16 @@ func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	if _, err := s.File.ReadAt(t, stored, kafka.Position(c.Position)); err != nil {
 		return err
 	}
+	if !slices.Contains(l.Corruptions(), c) {
+		return ErrInterrupted
+	}
 	copies = matching(stored, copies)
 	good := slices.Concat(copies...)
 	same := bytes.Equal(good, stored)
 	if len(good) != len(stored) || !l.fits(c, copies, same) {
 		return ErrDifferentCopy
 	}
-	if err := l.checkCopies(t, c, copies); err != nil {
+	if err := l.checkCopies(c, copies); err != nil {
 		return err
 	}
 	if l.integrity.digestsDropped {

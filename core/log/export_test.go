@@ -62,7 +62,7 @@ func (l *Log) CheckDigests(t *task.Task) error {
 		if !s.Spans.AreKnown() {
 			return fmt.Errorf("%s lacks digests", s.Name)
 		}
-		if err := l.checkOwn(t, s, digest.Range{End: s.Size}); err != nil {
+		if err := l.compareDigests(t, s, digest.Range{End: s.Size}); err != nil {
 			return err
 		}
 	}

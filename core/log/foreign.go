@@ -2,10 +2,12 @@ package log
 
 import (
 	"errors"
-	"sort"
+	"slices"
 
+	"odradek/core/assert"
 	"odradek/core/batch"
 	"odradek/core/env"
+	"odradek/core/kafka"
 	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/fileio"
@@ -15,20 +17,21 @@ import (
 )
 
 // A lost or misdirected write can leave blocks of another segment in a file. Their batches are
-// foreign: each may be valid, with fitting offsets and leader epoch. Verification therefore
-// compares the batch headers with the segment's digests (package digest) before it accepts a batch.
+// foreign: each may be valid, with fitting offsets and leader epoch. Only the segment's digests
+// (package digest) expose them. A digest covers a span of up to several megabytes, so only readers
+// that go through whole spans compare it. A consumer's read does not; see ReadChecked.
 //
-// A digest covers a span of up to several megabytes. The first read in a long span compares all of
-// it, and divides it into pieces with digests of their own, which are kept in memory. Each read
-// then compares only its pieces.
+// A span also differs from its digest if one header is corrupt, and the batches around that must
+// stay readable. Invalid batches are therefore repaired first. A span that differs although all of
+// its batches are valid is corrupt as a whole.
 //
-// foreign_pieces.go caches the pieces, foreign_locate.go and foreign_offsets.go handle a mismatch,
-// foreign_repair.go the repair, and foreign_unknown.go the batches without digests.
+// foreign_repair.go compares a repair with the digests, and foreign_unknown.go handles the batches
+// that have none.
 
 const (
 	errForeign defect = "the batches are not the ones that were written"
-	// piecesPerSpan is the number of pieces in a span that has not been merged.
-	piecesPerSpan = 8
+	// comparisonsMax is the number of sequential readers for which a log remembers a comparison.
+	comparisonsMax = 4
 )
 
 // span is a digest.Span with both of its boundaries.
@@ -41,160 +44,188 @@ func (sp span) positions() digest.Range {
 	return digest.Range{From: sp.from.Position, End: sp.to.Position}
 }
 
-// piece is the positions [from, end), and the digest.Digest.Sum of their batches.
-type piece struct {
-	from, end int64
-	sum       digest.Sum
-}
-
-// checkOwn compares the batches in a range with their digests, for a caller that reads them without
-// Verify. It returns a corrupt range among them, or a read error. It skips a segment that
-// is being truncated or is no longer part of the log.
-func (l *Log) checkOwn(t *task.Task, s *segment.Segment, r digest.Range) error {
-	_, err := l.confirm(t, s, r)
-	return err
-}
-
-// confirm is like checkOwn, and also returns the first span that it could not compare, or nil.
-func (l *Log) confirm(t *task.Task, s *segment.Segment, r digest.Range) (*unconfirmedSpan, error) {
-	if r.From >= r.End || !l.isValid(l.cursorAt(s)) {
-		return nil, nil
-	}
-	v := verifier{log: l, task: t, until: r.End, onlyCompares: true}
-	err := v.with(s, func() error {
-		for at := r.From; at < min(r.End, v.end.Position); at = v.ownEnd {
-			if err := v.compareAt(at); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if errors.Is(err, ErrInterrupted) {
-		return l.confirm(t, s, r)
-	}
-	if c := s.CorruptionWithin(r, l.LocalStartOffset()); c != nil {
-		return nil, (*Corruption)(c)
-	}
-	return v.unconfirmed, err
-}
-
-// spanAt returns the span that contains a position.
-func (v *verifier) spanAt(position int64) span {
-	i := v.spans.Find(position)
-	own := v.spans.At(i)
-	found := span{from: index.Boundary{Base: v.segment.Base},
+// spanAt returns the span that contains a position, given a segment's base offset and spans.
+func spanAt(base kafka.Offset, spans *digest.Spans, position int64) span {
+	i := spans.Find(position)
+	own := spans.At(i)
+	found := span{from: index.Boundary{Base: base},
 		to: index.Boundary{Base: own.Next, Position: own.End}, Digest: own.Digest}
 	if i > 0 {
-		previous := v.spans.At(i - 1)
+		previous := spans.At(i - 1)
 		found.from = index.Boundary{Base: previous.Next, Position: previous.End}
 	}
 	return found
 }
 
-func (v *verifier) pieceBytes() int64 { return v.segment.Pool.SpanBytes / piecesPerSpan }
+// comparison records that a span was compared, so that a reader which needs several reads for it
+// compares it once. It is valid while the segment's Rewrites equals rewrites.
+type comparison struct {
+	segment  *segment.Segment
+	rewrites int
+	// Range and sum describe the span at that time. It may have grown since.
+	digest.Range
+	sum digest.Sum
+}
 
-// compareAt compares the batches around a position with their digest, records foreign ones as
-// corrupt, and advances ownEnd past the position.
-func (v *verifier) compareAt(position int64) error {
-	sp := v.spanAt(position)
-	v.ownEnd = sp.to.Position
-	if !sp.IsKnown() {
+// compareDigests compares the spans that overlap a range, for a caller that reads it without
+// Verify. It returns a corrupt range in those spans, or a read error. It skips a segment that is
+// being truncated or is no longer part of the log.
+func (l *Log) compareDigests(t *task.Task, s *segment.Segment, r digest.Range) error {
+	r.End = min(r.End, s.Size)
+	if r.From >= r.End || !l.isValid(l.cursorAt(s)) {
 		return nil
 	}
-	d := v.divisionOf(sp)
-	if d.isUnconfirmed {
-		v.noteGarbled(sp)
+	compared := digest.Range{From: spanAt(s.Base, &s.Spans, r.From).from.Position, End: r.From}
+	v := verifier{log: l, task: t}
+	err := v.with(s, func() (err error) {
+		for err == nil && compared.End < r.End {
+			compared.End, err = v.compareAt(compared.End)
+		}
+		return err
+	})
+	if errors.Is(err, ErrInterrupted) {
+		return l.compareDigests(t, s, r)
 	}
-	next := piece{from: d.end, end: sp.to.Position, sum: sp.Sum - d.sum}
-	if position >= next.from && next.end-next.from > v.pieceBytes() {
-		var pieces []piece
-		var sum digest.Sum
-		err := fileio.Reread(func() (err error) {
-			pieces, sum, err = v.lookAhead(sp).divide(digest.Range{From: next.from, End: next.end})
-			return err
-		})
-		if errors.Is(err, env.ErrIO) && next.end-next.from > verifyStepBytes {
-			v.noteUnconfirmed(sp, err)
-			return nil // a bad sector must not make megabytes around it unreadable
-		}
-		if unlessDefect(err) != nil {
-			return err
-		}
-		if err != nil || sum != next.sum {
-			return v.handleMismatch(sp)
-		}
-		d = v.remember(d, sp, pieces)
-		if v.onlyCompares {
-			return nil
+	for _, c := range s.CorruptionsWithin(compared) {
+		if c.End > l.LocalStartOffset() {
+			return (*Corruption)(c)
 		}
 	}
-	if position < d.end {
-		i := sort.Search(len(d.pieces), func(i int) bool { return d.pieces[i].end > position })
-		if i == len(d.pieces) { // the rest is corrupt
-			v.ownEnd = d.end
-			return nil
-		}
-		next = d.pieces[i]
-	}
-	matches, err := v.matches(next)
-	if err == nil && !matches {
-		return v.handleMismatch(sp)
-	}
-	v.ownEnd = next.end
 	return err
 }
 
-// matches compares a piece with the file. It reads all of the piece's headers at once, so that the
-// verification of their batches sees the same bytes.
-func (v *verifier) matches(p piece) (bool, error) {
-	_, err := v.bytesAt(p.from, int(min(p.end-p.from, v.pieceBytes()+batch.HeaderSize)))
+// compareAt compares the span that contains a reader's position with its digest, and records the
+// corrupt ranges if they differ. It returns the position after the span.
+func (v *verifier) compareAt(position int64) (end int64, _ error) {
+	sp := spanAt(v.segment.Base, &v.spans, position)
+	earlier := v.earlierComparison(sp, position)
+	if !sp.IsKnown() || earlier.End == sp.to.Position {
+		return sp.to.Position, nil
+	}
+	var sum digest.Sum
+	err := fileio.Reread(func() (err error) {
+		sum, err = v.within(sp).sum(digest.Range{From: earlier.End, End: sp.to.Position})
+		return err
+	})
+	switch {
+	case errors.Is(err, env.ErrIO) && position > sp.from.Position:
+		err = nil // a bad sector must not stop a reader that starts after it
+	case isDefect(err), err == nil && earlier.sum+sum != sp.Sum:
+		err = v.within(sp).recordMismatch(sp)
+	}
 	if err != nil {
-		return false, unlessDefect(err)
+		return position, err
 	}
-	found, err := v.readPiece(digest.Range{From: p.from, End: p.end})
-	return err == nil && found == p, unlessDefect(err)
+	v.log.remember(comparison{v.segment, earlier.rewrites, sp.positions(), sp.Sum})
+	return sp.to.Position, nil
 }
 
-// lookAhead returns another verifier that is confined to a span.
-func (v *verifier) lookAhead(sp span) *verifier {
-	ahead := &verifier{cursor: v.cursor, log: v.log, task: v.task, end: sp.to}
-	ahead.Boundary = sp.from
-	return ahead
+// earlierComparison returns the part of a span that a reader at a position need not compare, which
+// may be empty. A reader that enters a span compares all of it, unless it only retries a read of a
+// corrupt segment.
+func (v *verifier) earlierComparison(sp span, position int64) comparison {
+	s, from := v.segment, sp.from.Position
+	if position > from || s.IsCorrupt() {
+		for _, c := range v.log.integrity.comparisons {
+			if c.segment == s && c.rewrites == s.Rewrites && c.From == from && c.End <= sp.to.Position {
+				return c
+			}
+		}
+	}
+	return comparison{segment: s, rewrites: s.Rewrites, Range: digest.Range{From: from, End: from}}
 }
 
-// divide returns the pieces of a range, and their total.
-func (v *verifier) divide(r digest.Range) (pieces []piece, sum digest.Sum, _ error) {
-	for r.From < r.End {
-		next, err := v.readPiece(r)
+// remember adds a comparison. It replaces that of the same or previous span, or else the oldest.
+func (l *Log) remember(c comparison) {
+	all := slices.DeleteFunc(l.integrity.comparisons, func(old comparison) bool {
+		return old.segment == c.segment && (old.From == c.From || old.End == c.From)
+	})
+	if len(all) == comparisonsMax {
+		all = slices.Delete(all, 0, 1)
+	}
+	l.integrity.comparisons = append(all, c)
+}
+
+// within returns another verifier, which is confined to a span and compares no digests.
+func (v *verifier) within(sp span) *verifier {
+	inner := &verifier{cursor: v.cursor, log: v.log, task: v.task, end: sp.to}
+	inner.Boundary = sp.from
+	return inner
+}
+
+// sum returns the sum of the fingerprints of the batches in a range. It checks nothing but the
+// lengths in their headers.
+func (v *verifier) sum(r digest.Range) (sum digest.Sum, _ error) {
+	for at := r.From; at < r.End; {
+		if at+batch.HeaderSize > r.End {
+			return 0, errLength
+		}
+		raw, err := v.bytesAt(at, batch.HeaderSize)
 		if err != nil {
-			return nil, 0, err
+			return 0, err
 		}
-		pieces = append(pieces, next)
-		sum += next.sum
-		r.From = next.end
+		h := batchfile.ReadHeader(raw[:batch.HeaderSize])
+		if h.Size < batch.HeaderSize || at+h.Size > r.End {
+			return 0, errLength
+		}
+		sum += digest.Of(at, h).Sum
+		at += h.Size
 	}
-	return pieces, sum, nil
+	return sum, nil
 }
 
-// readPiece follows the lengths in the batch headers for the first piece of a range. It checks
-// nothing but those lengths.
-func (v *verifier) readPiece(r digest.Range) (piece, error) {
-	p := piece{from: r.From, end: r.From}
-	for p.end < min(r.End, r.From+v.pieceBytes()) {
-		if p.end+batch.HeaderSize > r.End {
-			return p, errLength
+// recordMismatch records the corrupt ranges of a span that differs from its digest. The verifier
+// must be confined to that span.
+//
+// If the span has invalid batches, its valid ones stay readable, with two exceptions. The digest
+// identifies the first and the last batch, and so exposes foreign ones at either end. And an
+// unreplicated log may wait long for a repair, so it also gives up those between two invalid ones,
+// which is what a misdirected write leaves.
+func (v *verifier) recordMismatch(sp span) error {
+	var startsForeign, endsForeign bool
+	v.visit = func(position int64, h batchfile.Header) {
+		found := digest.Of(position, h)
+		if position == sp.from.Position {
+			startsForeign = found.First != sp.First
 		}
-		raw, err := v.bytesAt(p.end, batch.HeaderSize)
-		if err != nil {
-			return p, err
+		if position+h.Size == sp.to.Position {
+			endsForeign = found.Last != sp.Last
 		}
-		b := batch.Batch(raw[:batch.HeaderSize])
-		size := b.SizeInHeader()
-		if size < batch.HeaderSize || p.end+size > r.End {
-			return p, errLength
-		}
-		p.sum += digest.Of(p.end, batchfile.ReadHeader(b)).Sum
-		p.end += size
 	}
-	return p, nil
+	if err := v.advance(sp.from.Base, sp.to.Position-sp.from.Position); err != nil {
+		return err
+	}
+	if !v.log.isValid(&v.cursor) {
+		return ErrInterrupted
+	}
+	s, from, to := v.segment, sp.from, sp.to
+	invalid := s.CorruptionsWithin(sp.positions())
+	if len(invalid) > 0 && !startsForeign {
+		from = segment.Start(invalid[0])
+	}
+	if len(invalid) > 0 && !endsForeign {
+		to = segment.After(invalid[len(invalid)-1])
+	}
+	if len(invalid) == 0 || startsForeign || endsForeign || !v.log.config.Replicated {
+		c := &Corruption{File: s.Name, Position: from.Position, Length: to.Position - from.Position,
+			Offset: from.Base, End: to.Base, Cause: errForeign}
+		s.Absorb(c.stored())
+		v.log.record(s, c)
+	}
+	corrupt := s.CorruptionsWithin(sp.positions())
+	assert.That(len(corrupt) > 0, "a span that differs from its digest has a corrupt range")
+	for _, c := range corrupt {
+		c.SuspectFrom = min(c.SuspectFrom, sp.from.Base)
+	}
+	return nil
 }
+
+// Unconfirmed reports that it knows of no unconfirmed offsets: cause is always nil.
+//
+// Deprecated: Use the SuspectFrom of each of Corruptions.
+func (l *Log) Unconfirmed() (from, end kafka.Offset, cause error) { return 0, 0, nil }
+
+// CorrectOffset reports that it does not know the right base offsets: it always returns false.
+//
+// Deprecated: Repair the range from another copy of the log.
+func (l *Log) CorrectOffset(t *task.Task, c *Corruption, stored []byte) bool { return false }

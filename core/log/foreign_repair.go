@@ -14,81 +14,85 @@ import (
 // errDigestsDropped means that a repair can continue once the log's State is durable.
 var errDigestsDropped = errors.New("the digests of the corrupt range were dropped")
 
-// checkCopies compares the digests of a segment with what it would hold after a repair.
+// patch describes the copies that a repair would write to one span.
+type patch struct {
+	span span
+	digest.Range
+	sum digest.Sum
+}
+
+// patchesOf divides the copies of a corrupt range, which have its length, among the spans.
+func patchesOf(c *Corruption, copies []batch.Batch) (all []patch) {
+	s, at := segment.Of(c.stored()), c.Position
+	for _, b := range copies {
+		if len(all) == 0 || at >= all[len(all)-1].span.to.Position {
+			all = append(all, patch{span: spanAt(s.Base, &s.Spans, at), From: at})
+		}
+		last := &all[len(all)-1]
+		last.sum += digest.Of(at, batchfile.ReadHeader(b)).Sum
+		at += int64(len(b))
+		last.End = at
+	}
+	return all
+}
+
+// checkCopies rejects copies that fill a span, or cross its end, and differ from its digest. If
+// they replace only a part, the rest of the span may be at fault, and the next comparison decides.
 //
-// A copy that differs is rejected if it fills a span. If it does not, the rest of the span may be
-// at fault, and the next verification decides. However, each replica compacts on its own, so a copy
-// from a compacted log may differ and yet be right. The digests are then dropped, unless they are
-// the evidence that the rest of the span has foreign batches.
-func (l *Log) checkCopies(t *task.Task, c *Corruption, copies []batch.Batch) error {
+// Each replica compacts on its own, so a copy from a compacted log may differ and yet be right. The
+// digests are then dropped.
+func (l *Log) checkCopies(c *Corruption, copies []batch.Batch) error {
+	differs := func(p patch) bool {
+		fills := p.Range == p.span.positions()
+		return p.span.IsKnown() && (p.End > p.span.to.Position || (fills && p.sum != p.span.Sum))
+	}
+	if !slices.ContainsFunc(patchesOf(c, copies), differs) {
+		return nil
+	}
 	s := segment.Of(c.stored())
-	end := c.Position + c.Length
-	mayBeCompacted := l.config.Compact || l.compaction.firstDirty > s.Base
+	if !l.config.Compact && l.compaction.firstDirty <= s.Base {
+		return ErrDifferentCopy
+	}
+	s.Spans.Forget(digest.Range{From: c.Position, End: c.Position + c.Length})
+	l.integrity.digestsDropped = true
+	return nil
+}
+
+// Confirms reports whether the digests prove that copies are the batches of a corrupt range. That
+// holds even if their source cannot vouch for them, as a backup of a log with gaps cannot.
+func (l *Log) Confirms(t *task.Task, c *Corruption, copies []batch.Batch) (matches bool) {
+	var length int64
+	for _, b := range copies {
+		length += int64(len(b))
+	}
+	if length != c.Length || !slices.Contains(l.Corruptions(), c) {
+		return false
+	}
+	patches := patchesOf(c, copies)
 	v := verifier{log: l, task: t}
-	return v.with(s, func() error {
-		for at := c.Position; at < end; {
-			sp := v.spanAt(at)
-			copied := piece{from: at, end: at}
-			for ; len(copies) > 0 && copied.end < sp.to.Position; copies = copies[1:] {
-				copied.sum += digest.Of(copied.end, batchfile.ReadHeader(copies[0])).Sum
-				copied.end += int64(len(copies[0]))
-			}
-			at = copied.end
-			fillsSpan := copied.from == sp.from.Position && copied.end >= sp.to.Position
-			if !sp.IsKnown() || !(fillsSpan || mayBeCompacted) {
-				continue
-			}
-			matches, err := v.matchesWith(sp, copied)
-			if err != nil {
+	err := v.with(segment.Of(c.stored()), func() error {
+		for _, p := range patches {
+			if err := v.compareWith(p); err != nil {
 				return err
-			}
-			if matches {
-				continue
-			}
-			if !mayBeCompacted {
-				return ErrDifferentCopy
-			}
-			found, err := v.lookAhead(sp).survey()
-			if err != nil {
-				return err
-			}
-			if fillsSpan || found.explains(sp.Sum) || copied.end > sp.to.Position {
-				s.Spans.Forget(digest.Range{From: c.Position, End: end})
-				l.integrity.digestsDropped = true
-				return nil
 			}
 		}
 		return nil
 	})
+	return err == nil
 }
 
-// Confirms reports whether a digest proves that copies are the batches of a corrupt range. That
-// holds even if their source cannot vouch for them, as a backup of a log with gaps cannot.
-func (l *Log) Confirms(t *task.Task, c *Corruption, copies []batch.Batch) (matches bool) {
-	copied := piece{from: c.Position, end: c.Position}
-	for _, b := range copies {
-		copied.sum += digest.Of(copied.end, batchfile.ReadHeader(b)).Sum
-		copied.end += int64(len(b))
+// compareWith fails unless a span would match its digest after a patch.
+func (v *verifier) compareWith(p patch) error {
+	if !p.span.IsKnown() {
+		return errForeign
 	}
-	if copied.end != c.Position+c.Length || !slices.Contains(l.Corruptions(), c) {
-		return false
-	}
-	v := verifier{log: l, task: t}
-	err := v.with(segment.Of(c.stored()), func() (err error) {
-		if sp := v.spanAt(c.Position); sp.IsKnown() && copied.end <= sp.to.Position {
-			matches, err = v.matchesWith(sp, copied)
-		}
-		return err
-	})
-	return matches && err == nil
-}
-
-// matchesWith reports whether a span would match its digest if it had a piece.
-func (v *verifier) matchesWith(sp span, p piece) (bool, error) {
-	_, before, err := v.divide(digest.Range{From: sp.from.Position, End: p.from})
+	before, err := v.sum(digest.Range{From: p.span.from.Position, End: p.From})
 	if err != nil {
-		return false, unlessDefect(err)
+		return err
 	}
-	_, after, err := v.divide(digest.Range{From: p.end, End: sp.to.Position})
-	return err == nil && before+p.sum+after == sp.Sum, unlessDefect(err)
+	after, err := v.sum(digest.Range{From: p.End, End: p.span.to.Position})
+	if err == nil && before+p.sum+after != p.span.Sum {
+		return errForeign
+	}
+	return err
 }

@@ -87,9 +87,7 @@ func TestTheScrubAddsMissingDigests(t *testing.T) {
 func TestAForeignCopyRepairsNothing(t *testing.T) {
 	withCorruptible(t, func(r *corruptible) {
 		foreign := r.replaceSegment()
-		if _, err := r.log.OffsetForTimestamp(r.task, 1050, 36); !errors.Is(err, log.ErrCorrupt) {
-			t.Fatalf("a lookup in foreign batches returns %v", err)
-		}
+		r.scrub()
 		err := r.log.Repair(r.task, r.log.Corruptions()[0], foreign)
 		if !errors.Is(err, log.ErrDifferentCopy) {
 			t.Fatalf("the repair returns %v", err)
@@ -163,10 +161,10 @@ func TestAnUnconfirmedKeyDeletesNoRecord(t *testing.T) {
 }
 
 // Any range of a file is replaced by the same range of a log with equal sizes, offsets and epochs.
-// No verified read returns a foreign batch, and the right batches repair the log.
+// A sequential reader receives no foreign batch, and the right batches repair the log.
 //
 //soak:random
-func TestForeignBatchesAreNeverRead(t *testing.T) {
+func TestASequentialReaderReceivesNoForeignBatch(t *testing.T) {
 	suite.QuickChecks(t, 50)
 	rapid.Check(t, func(rt *rapid.T) {
 		sizes := rapid.SliceOfN(rapid.IntRange(0, 3000), 1, 80).Draw(rt, "sizes")
@@ -195,15 +193,19 @@ func TestForeignBatchesAreNeverRead(t *testing.T) {
 				r.readVerified(kafka.Offset(offset))
 			}
 			r.edit(firstSegment, func(b []byte) { copy(b[from:end], slices.Concat(foreign...)[from:]) })
-			read = r.readVerified(kafka.Offset(offset))
-			r.scrub()
-			for _, c := range l.Corruptions() {
-				suite.NoError(t, l.Repair(tt, c, own[c.Offset:c.End]))
+			for at := kafka.Offset(0); at < l.LogEndOffset(); {
+				found, next := r.readVerified(at)
+				if len(found) == 0 {
+					break
+				}
+				read = append(read, found...)
+				at = next
 			}
+			r.scrubAndRepair(own)
 			suite.NoError(t, l.CheckDigests(tt))
 			repaired = r.edit(firstSegment, nil)
 		})
-		if !bytes.HasPrefix(slices.Concat(own[offset:]...), read) {
+		if !bytes.HasPrefix(want, read) {
 			rt.Fatal("the read returns foreign bytes")
 		}
 		if !bytes.Equal(repaired, want) {
@@ -212,18 +214,75 @@ func TestForeignBatchesAreNeverRead(t *testing.T) {
 	})
 }
 
-// readVerified returns what a fetch would send, which is nothing in a corrupt range.
-func (r *corruptible) readVerified(offset kafka.Offset) []byte {
+// readVerified returns what a follower would receive, which may be nothing, and its next offset.
+func (r *corruptible) readVerified(offset kafka.Offset) ([]byte, kafka.Offset) {
 	_, err := r.log.Verify(r.task, offset, 5000)
 	suite.NoError(r, err)
-	found, err := r.log.ReadCold(r.task, offset, r.log.LogEndOffset(), 5000, true)
-	if errors.Is(err, log.ErrCorrupt) {
-		return nil
+	upTo := r.log.LogEndOffset()
+	for _, c := range r.log.Corruptions() {
+		if c.End > offset {
+			upTo = min(upTo, c.SuspectFrom)
+		}
 	}
+	found, err := r.log.ReadCold(r.task, offset, upTo, 5000, true)
 	suite.NoError(r, err)
 	data, err := found.ReadAll(r.task)
 	suite.NoError(r, err)
-	return data
+	return data, found.NextOffset
+}
+
+// scrubAndRepair repairs the invalid batches, and then the spans that still differ.
+func (r *corruptible) scrubAndRepair(own []batch.Batch) {
+	for range 2 {
+		r.scrub()
+		for _, c := range r.log.Corruptions() {
+			copies := slices.DeleteFunc(slices.Clone(own), func(b batch.Batch) bool {
+				return b.BaseOffset() < c.Offset || b.BaseOffset() >= c.End
+			})
+			suite.NoError(r, r.log.Repair(r.task, c, copies))
+		}
+	}
+}
+
+func TestASpanThatDiffersIsCorruptAsAWhole(t *testing.T) {
+	withCorruptible(t, func(r *corruptible) {
+		size := len(r.batches[0])
+		r.edit(firstSegment, func(b []byte) { copy(b[5*size:], twinOf(r.batches[5])) })
+		found, _, err := r.log.ReadChecked(r.task, 15, 36, size, true, nil)
+		if err != nil || found.NextOffset != 18 {
+			t.Errorf("a consumer's read ends at %d: %v", found.NextOffset, err)
+		}
+		r.scrub()
+		_, _, err = r.log.ReadChecked(r.task, 15, 36, size, true, nil)
+		if !errors.Is(err, log.ErrCorrupt) {
+			t.Errorf("after the scrub, it returns %v", err)
+		}
+		r.expectOnly("a foreign batch", 0, len(r.batches)-1)
+	})
+}
+
+// Only a replicated log can expect a prompt repair of the two invalid batches.
+func TestBatchesBetweenInvalidOnesAreCorruptWithoutReplicas(t *testing.T) {
+	for _, replicated := range []bool{true, false} {
+		withCorruptible(t, func(r *corruptible) {
+			config := log.DefaultConfig()
+			config.Replicated = replicated
+			r.log.SetConfig(config)
+			r.edit(firstSegment, func(b []byte) { copy(b[5*len(r.batches[0]):], twinOf(r.batches[5])) })
+			r.flip(4, 600)
+			r.flip(6, 600)
+			r.scrub()
+			if !replicated {
+				r.expectOnly("without replicas", 4, 6)
+				return
+			}
+			if all := r.log.Corruptions(); len(all) != 2 || all[1].SuspectFrom != 0 {
+				t.Errorf("the scrub finds %v", all)
+			}
+			r.scrubAndRepair(r.batches)
+			suite.NoError(t, r.log.CheckDigests(r.task))
+		})
+	}
 }
 
 func TestDirectoryWithTheTopicIDOfAnotherLogIsCorrected(t *testing.T) {
@@ -363,7 +422,7 @@ func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
 // The gaps are wide enough for most flips of a low bit to overlap no other batch.
 //
 //soak:exhaustive
-func TestEveryFlippedBaseOffsetBetweenGapsIsCorrected(t *testing.T) {
+func TestEveryFlippedBaseOffsetBetweenGapsIsRepaired(t *testing.T) {
 	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		r := &corruptible{T: t, task: tt, disk: n.disk, log: l}
 		for _, base := range []kafka.Offset{0, 9, 25, 28, 70, 131} {
@@ -375,19 +434,13 @@ func TestEveryFlippedBaseOffsetBetweenGapsIsCorrected(t *testing.T) {
 			r.batches = append(r.batches, b)
 		}
 		suite.NoError(t, l.Checkpoint(tt))
-		for number, want := range r.batches {
+		for number := range r.batches {
 			for bit := range 64 {
 				r.flip(number, bit)
-				read := r.readVerified(want.BaseOffset())
-				all := l.Corruptions()
-				if len(read) > 0 || len(all) != 1 {
-					t.Fatalf("batch %d, bit %d: read %d bytes, found %v", number, bit, len(read), all)
+				r.scrubAndRepair(r.batches)
+				if !bytes.Equal(r.edit(firstSegment, nil), slices.Concat(r.batches...)) {
+					t.Fatalf("batch %d, bit %d is not repaired: %v", number, bit, l.Corruptions())
 				}
-				stored := r.edit(firstSegment, nil)[all[0].Position:][:all[0].Length]
-				if !l.CorrectOffset(tt, all[0], stored) || !bytes.Equal(stored, want) {
-					t.Fatalf("batch %d, bit %d is not corrected: %v", number, bit, all)
-				}
-				suite.NoError(t, l.Repair(tt, all[0], []batch.Batch{stored}))
 			}
 		}
 	})
@@ -403,41 +456,9 @@ func TestARepairInACompactedLogDoesNotAdoptAForeignBatch(t *testing.T) {
 			copy(b[size:], twinOf(r.batches[1]))
 			clear(b[3*size:][batch.PrefixSize:batch.HeaderSize])
 		})
-		for range 2 {
-			r.scrub()
-			for _, c := range r.log.Corruptions() {
-				suite.NoError(t, r.log.Repair(r.task, c, r.batches[c.Offset/3:c.End/3]))
-			}
-		}
+		r.scrubAndRepair(r.batches)
 		if !bytes.Equal(r.edit(firstSegment, nil), slices.Concat(r.batches...)) {
 			t.Error("the foreign batch remains")
-		}
-	})
-}
-
-func TestScatteredReadersCompareEachSpanOnce(t *testing.T) {
-	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
-		const readers, batchesApart, valueBytes = 40, 50, 2000
-		for range readers * batchesApart {
-			mustAppend(t, l, records(1, valueBytes, 1000), 1)
-			flush(t, tt, l)
-		}
-		suite.NoError(t, l.Checkpoint(tt))
-		suite.NoError(t, l.CheckDigests(tt))
-		var read int
-		n.disk.Before = func(op disktest.Op) error {
-			if op.Kind == "read" && op.Name == firstSegment {
-				read += int(op.Length)
-			}
-			return nil
-		}
-		for reader := range kafka.Offset(readers) {
-			_, err := l.Verify(tt, reader*batchesApart, valueBytes)
-			suite.NoError(t, err)
-		}
-		const seekBytes = 128 << 10
-		if read > readers*(seekBytes+20*valueBytes) {
-			t.Errorf("each reader reads %d bytes", read/readers)
 		}
 	})
 }

@@ -59,7 +59,7 @@ func refreshNewest(t *task.Task, s *segment.Segment, c *Corruption, good []batch
 // timestamp and a corrupt batch follows within one step.
 func (v *verifier) checkStart() error {
 	s := v.segment
-	if v.Position > 0 || v.end.Position == 0 || v.spans.At(0).IsKnown() ||
+	if !v.comparesDigests || v.Position > 0 || v.end.Position == 0 || v.spans.At(0).IsKnown() ||
 		s.FirstTimestamp == kafka.NoTimestamp || s.CorruptionAt(0) != nil {
 		return nil
 	}

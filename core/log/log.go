@@ -63,7 +63,6 @@ type Home struct {
 	newDirectories int
 	// verifyBuffer is reused by verifications. It is nil while in use.
 	verifyBuffer []byte
-	divided      pieceCache
 	// readAheads counts the read-aheads in progress.
 	readAheads int
 	log        env.Log

@@ -1,12 +1,10 @@
 package log
 
 import (
-	"cmp"
 	"errors"
 
 	"odradek/core/batch"
 	"odradek/core/kafka"
-	"odradek/core/log/internal/digest"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
@@ -36,8 +34,6 @@ func (l *Log) OffsetForTimestamp(
 	if err := l.Failed(); err != nil {
 		return notFound(), err
 	}
-	var unconfirmed *unconfirmedSpan
-	defer func() { l.integrity.last.unconfirmed = unconfirmed }()
 	// Segments can be deleted or merged while this blocks, so track the progress by offset.
 	for next := l.LocalStartOffset(); l.failed == nil && next < upTo; {
 		s := l.chain.From(next)
@@ -49,7 +45,6 @@ func (l *Log) OffsetForTimestamp(
 			found, err := l.searchSegment(t, s, func(r recordAt) bool {
 				return r.offset >= from && r.timestamp >= timestamp
 			}, timestamp, from)
-			unconfirmed = cmp.Or(unconfirmed, l.integrity.last.unconfirmed)
 			if err != nil || found.Found {
 				return found.below(upTo), err
 			}
@@ -66,7 +61,6 @@ func (l *Log) OffsetOfMaxTimestamp(t *task.Task, upTo kafka.Offset) (Found, erro
 	if err := l.Failed(); err != nil {
 		return notFound(), err
 	}
-	l.integrity.last.unconfirmed = nil
 	newest := l.chain.Segments[0]
 	for _, s := range l.chain.Segments {
 		if s.MaxTimestamp > newest.MaxTimestamp {
@@ -97,8 +91,7 @@ type recordAt struct {
 }
 
 // searchSegment returns the first matching record of a segment. It starts at the time index's
-// position for the timestamp atLeast, and skips batches that end before the offset start. Unless
-// it fails, it sets the result of Unconfirmed.
+// position for the timestamp atLeast, and skips batches that end before the offset start.
 func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordAt) bool,
 	atLeast kafka.Timestamp, start kafka.Offset) (Found, error) {
 	s.Acquire()
@@ -113,9 +106,7 @@ func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordA
 		return notFound(), err
 	}
 	found := notFound()
-	end := position
 	err = s.Scan(t, position, func(b segment.Scanned) error {
-		end = b.Position + int64(len(b.Batch))
 		if found.Found || b.Batch.MaxTimestamp() < atLeast || b.Batch.LastOffset() < start {
 			return nil
 		}
@@ -126,8 +117,8 @@ func (l *Log) searchSegment(t *task.Task, s *segment.Segment, match func(recordA
 		}
 		return err
 	})
-	if err == nil || err == errStop {
-		l.integrity.last.unconfirmed, err = l.confirm(t, s, digest.Range{From: position, End: end})
+	if err == errStop {
+		return found, nil
 	}
 	return found, err
 }

@@ -93,7 +93,7 @@ func (l *Log) scanVerified(t *task.Task, s *segment.Segment, visit func(segment.
 		return nil
 	})
 	if err == nil {
-		err = l.checkOwn(t, s, digest.Range{End: s.Size})
+		err = l.compareDigests(t, s, digest.Range{End: s.Size})
 	}
 	if !l.isValid(at) {
 		return ErrInterrupted

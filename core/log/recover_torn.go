@@ -67,3 +67,13 @@ func (r *recovery) hasUnscannedBelow(s *segment.Segment, offset kafka.Offset) (b
 	}
 	return false, nil
 }
+
+// isGarbled reports whether a header is implausible. That of a batch which compaction has emptied
+// counts too, because it resembles zeros.
+func isGarbled(header batch.Batch) bool {
+	offsets := int64(header.NextOffset() - header.BaseOffset())
+	records := int64(header.RecordCount())
+	const offsetsMax = 1 << 20
+	return header.Magic() != batch.MagicV2 || records <= 0 || records > offsets ||
+		offsets > offsetsMax
+}

@@ -40,12 +40,12 @@ func TestADamagedShutdownMarkerKeepsTheStates(t *testing.T) {
 		withLog(t, disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
 			suite.NoError(t, l.Failed())
 			r := &corruptible{T: t, task: tt, disk: disk, log: l}
-			if l.LogEndOffset() != 6 || r.readVerified(0) != nil {
+			if read, _ := r.readVerified(0); l.LogEndOffset() != 6 || read != nil {
 				t.Fatalf("%q: foreign batches are adopted; the log ends at %d", marker, l.LogEndOffset())
 			}
 			c := l.Corruptions()[0]
 			suite.NoError(t, l.Repair(tt, c, own[c.Offset:c.End]))
-			if !bytes.Equal(r.readVerified(0), slices.Concat(own...)) {
+			if read, _ := r.readVerified(0); !bytes.Equal(read, slices.Concat(own...)) {
 				t.Errorf("%q: records are lost", marker)
 			}
 		})

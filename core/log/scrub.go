@@ -36,6 +36,7 @@ type Scrubbed struct {
 
 // NewScrub starts a scrub at an offset. It ends at the current log end offset.
 func (l *Log) NewScrub(from kafka.Offset) *Scrub {
+	l.integrity.comparisons = nil // a scrub relies on no earlier comparison
 	return &Scrub{log: l, next: from, end: l.logEndOffset, filesFrom: from}
 }
 
@@ -88,7 +89,7 @@ func (sc *Scrub) verify(t *task.Task, maxBytes int) (Scrubbed, error) {
 			sc.end = max(sc.end, s.Next)
 		}
 	}
-	v := verifier{log: l, task: t, cursor: sc.at}
+	v := verifier{log: l, task: t, cursor: sc.at, comparesDigests: true}
 	if sc.audit != nil {
 		v.visit = sc.audit.visit
 	}

@@ -241,7 +241,7 @@ func (l *Log) producersAt(t *task.Task, end kafka.Offset) (*producer.Table, erro
 		}
 		reached, err := replayProducers(t, s, position, &known, end)
 		if err == nil {
-			err = l.checkOwn(t, s, digest.Range{From: position, End: reached})
+			err = l.compareDigests(t, s, digest.Range{From: position, End: reached})
 		}
 		if err != nil {
 			return nil, err

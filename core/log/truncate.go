@@ -32,7 +32,7 @@ func (l *Log) Truncate(t *task.Task, offset kafka.Offset) error {
 		s := l.chain.Segments[l.chain.Find(offset)]
 		l.awaitFile(t, s)
 		// Only record foreign batches. rebuildProducers fails if it needs them.
-		_ = l.checkOwn(t, s, digest.Range{End: s.Size})
+		_ = l.compareDigests(t, s, digest.Range{End: s.Size})
 	}
 	l.forbidSwaps(t)
 	defer l.allowSwaps()

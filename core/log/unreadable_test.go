@@ -2,7 +2,6 @@ package log_test
 
 import (
 	"bytes"
-	"errors"
 	"path"
 	"testing"
 
@@ -32,7 +31,7 @@ func TestUnreadableFilesCountAsCorrupt(t *testing.T) {
 				t.Errorf("%s: the producers are %x, want %x: %v", extension, got, want, err)
 			}
 			r := &corruptible{T: t, task: tt, log: l}
-			if len(r.readVerified(end-1)) == 0 {
+			if read, _ := r.readVerified(end - 1); len(read) == 0 {
 				t.Errorf("%s: the records are unreadable", extension)
 			}
 			r.scrub()
@@ -43,7 +42,7 @@ func TestUnreadableFilesCountAsCorrupt(t *testing.T) {
 	}
 }
 
-func TestAnUnreadableSectorLeavesItsSpanReadableButUnconfirmed(t *testing.T) {
+func TestAnUnreadableSectorLeavesTheRestOfItsSpanReadable(t *testing.T) {
 	withLog(t, disktest.New(), log.DefaultConfig(), func(tt *task.Task, n *node, l *log.Log) {
 		n.home.SetSpanBytes(256 << 10)
 		for range 80 {
@@ -52,17 +51,17 @@ func TestAnUnreadableSectorLeavesItsSpanReadableButUnconfirmed(t *testing.T) {
 		}
 		suite.NoError(t, l.Checkpoint(tt))
 		n.disk.Before = func(op disktest.Op) error {
-			if op.Kind == "read" && op.Name == firstSegment && op.Position+op.Length > 200_000 {
+			if op.Kind == "read" && op.Name == firstSegment && op.Position < 101_000 &&
+				op.Position+op.Length > 100_000 {
 				return env.ErrIO
 			}
 			return nil
 		}
-		r := &corruptible{T: t, task: tt, log: l}
-		if len(r.readVerified(0)) == 0 {
-			t.Error("the intact records are unreadable")
+		if found, _, err := l.ReadChecked(tt, 0, 80, 5000, true, nil); found.Length == 0 {
+			t.Errorf("a consumer cannot read the records before the sector: %v", err)
 		}
-		if from, end, cause := l.Unconfirmed(); from != 0 || end != 80 || !errors.Is(cause, env.ErrIO) {
-			t.Errorf("the offsets %d to %d are unconfirmed: %v", from, end, cause)
+		if read, _ := (&corruptible{T: t, task: tt, log: l}).readVerified(50); len(read) == 0 {
+			t.Error("a follower cannot read the records after the sector")
 		}
 	})
 }

@@ -24,8 +24,8 @@ import (
 //	leader epoch  as in the leader epoch cache
 //	magic         2
 //
-// The segment's digests detect a base offset that moves within a gap left by compaction, and the
-// batches of another log; see foreign.go.
+// Only the segment's digests detect a base offset that moves within a gap left by compaction, and
+// the batches of another log; see foreign.go.
 
 const (
 	// verifyStepBytes is how much is read and checked before other tasks run. Batches are checked in
@@ -79,29 +79,24 @@ func (l *Log) isValid(c *cursor) bool {
 		l.chain.Segments[l.chain.Find(c.segment.Base)] == c.segment
 }
 
-// Verify checks the batches that Read would return for an offset and maxBytes, and records corrupt
-// ranges: see Corruptions. It returns the offset at which to continue, which is not above from if
-// the log ends there. ErrInterrupted means that the log changed, and the call can be retried. Other
-// errors mean that the disk cannot be read.
+// Verify checks the batches that Read would return for an offset and maxBytes, compares their spans
+// with the digests, and records corrupt ranges: see Corruptions. It returns the offset at which to
+// continue, which is not above from if the log ends there. ErrInterrupted means that the log
+// changed, and the call can be retried. Other errors mean that the disk cannot be read.
+//
+// A span has up to several megabytes, so Verify suits sequential readers; see also ReadChecked.
 func (l *Log) Verify(t *task.Task, from kafka.Offset, maxBytes int) (kafka.Offset, error) {
-	v := verifier{log: l, task: t, cursor: l.integrity.last.cursor, wanted: from}
-	err := v.run(from, int64(maxBytes))
-	if awaitShedding(t, err) {
-		v.cursor = cursor{}
-		err = v.run(from, int64(maxBytes))
-	}
-	if err != nil {
+	v := verifier{log: l, task: t, comparesDigests: true}
+	if err := v.resume(from, int64(maxBytes)); err != nil {
 		return from, err
 	}
-	l.integrity.last = lastVerify{v.cursor, v.read, v.unconfirmed}
 	return v.Base, nil
 }
 
-// lastVerify is where the latest call of Verify ended, and how many bytes it read.
+// lastVerify is where the latest call of Verify or ReadChecked ended, and how many bytes it read.
 type lastVerify struct {
 	cursor
-	bytes       int64
-	unconfirmed *unconfirmedSpan
+	bytes int64
 }
 
 // verifier checks the batches of one segment.
@@ -109,28 +104,39 @@ type verifier struct {
 	cursor
 	log  *Log
 	task *task.Task
-	// end is the end of the segment at the start of the run.
-	end index.Boundary
-	// spans are those of the segment up to end. ownEnd is the position up to which the batches after
-	// the cursor have been compared with them.
-	spans  digest.Spans
-	ownEnd int64
-	// onlyCompares is set if the batches are not verified after that comparison.
-	onlyCompares bool
-	// unconfirmed is the first span that ends after the offset wanted and could not be compared.
-	unconfirmed *unconfirmedSpan
-	wanted      kafka.Offset
+	// end and spans are those of the segment at the start of the run.
+	end   index.Boundary
+	spans digest.Spans
+	// comparesDigests is set if each span is compared with its digest before its batches are checked.
+	comparesDigests bool
 	// visit, if set, is called for each intact batch.
 	visit func(position int64, h batchfile.Header)
 	// window holds the file's bytes from windowAt on. read counts all bytes read.
 	window         []byte
 	windowAt, read int64
+	kept           keptBytes
 	// readAtYield is the value of read when the task last yielded.
 	readAtYield int64
 	// until, if positive, is the position up to which the run expects to read.
 	until int64
 }
 
+// resume is like run, but needs no index lookup if it continues the log's latest verification.
+func (v *verifier) resume(from kafka.Offset, maxBytes int64) error {
+	last := &v.log.integrity.last
+	v.cursor = last.cursor
+	err := v.run(from, maxBytes)
+	if awaitShedding(v.task, err) {
+		v.cursor = cursor{}
+		err = v.run(from, maxBytes)
+	}
+	if err == nil {
+		*last = lastVerify{v.cursor, v.read}
+	}
+	return err
+}
+
+// run checks about maxBytes of the batches from an offset on, within one segment.
 func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 	l := v.log
 	l.awaitFile(v.task, l.chain.BatchesFrom(from))
@@ -162,7 +168,6 @@ func (v *verifier) with(s *segment.Segment, work func() error) error {
 	v.segment, v.generation = s, l.compaction.generation
 	v.end = index.Boundary{Base: s.Next, Position: s.Size}
 	v.spans = s.Spans
-	v.ownEnd = 0
 	s.Acquire()
 	defer s.Release()
 	if err := s.Open(); err != nil {
@@ -240,7 +245,8 @@ func (v *verifier) lookUp(search func(*index.Offsets) (int64, error)) (int64, er
 // advance checks the batches from the cursor through the first one that ends after offset from. It
 // then continues while the total size, counted from that batch, fits in maxBytes.
 func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
-	for first := v.Position; v.Position < v.end.Position; {
+	first, comparedEnd := v.Position, v.Position
+	for v.Position < v.end.Position {
 		if after, ok := v.segment.SkipCorruption(v.Position); ok {
 			v.Boundary = after
 			continue
@@ -251,8 +257,9 @@ func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 			v.Position+h.Size-first > maxBytes {
 			return nil
 		}
-		if v.Position >= v.ownEnd {
-			if err := v.compareAt(v.Position); err != nil {
+		if v.comparesDigests && v.Position >= comparedEnd {
+			var err error
+			if comparedEnd, err = v.compareAt(v.Position); err != nil {
 				return err
 			}
 			continue // the batch may be in a corrupt range now
@@ -275,33 +282,50 @@ func (v *verifier) advance(from kafka.Offset, maxBytes int64) error {
 
 // bytesAt returns at least need bytes from a position on. They are valid until the next call.
 func (v *verifier) bytesAt(position int64, need int) ([]byte, error) {
+	if position >= v.kept.from && position+int64(need) <= v.kept.end {
+		return v.keptAt(position, need)
+	}
 	if in := position - v.windowAt; in >= 0 && in+int64(need) <= int64(len(v.window)) {
 		return v.window[in:], nil
 	}
-	// Yield once per step, not per read: an urgent task loses its priority when it yields.
-	if v.read-v.readAtYield >= verifyStepBytes {
-		v.readAtYield = v.read
-		v.task.Yield()
+	until := v.until
+	if position < v.kept.from && v.kept.bytes != nil {
+		until = v.kept.from
 	}
 	want := min(verifyStepBytes, v.end.Position-position)
-	if left := v.until - position; left >= int64(need) {
+	if left := until - position; left >= int64(need) {
 		want = min(want, left)
 	}
 	if int64(cap(v.window)) < want {
 		v.window = make([]byte, want)
 	}
 	v.window = v.window[:0]
-	n, err := v.segment.File.ReadAt(v.task, v.window[:want], kafka.Position(position))
+	n, err := v.readStep(v.window[:want], position, need)
+	if err != nil {
+		return nil, err
+	}
+	v.window, v.windowAt = v.window[:n], position
+	return v.window, nil
+}
+
+// readStep reads at least need bytes from a position on.
+func (v *verifier) readStep(p []byte, position int64, need int) (int, error) {
+	// Yield once per step, not per read: an urgent task loses its priority when it yields.
+	if v.read-v.readAtYield >= verifyStepBytes {
+		v.readAtYield = v.read
+		v.task.Yield()
+	}
+	n, err := v.segment.File.ReadAt(v.task, p, kafka.Position(position))
 	switch {
 	case !v.log.isValid(&v.cursor):
-		return nil, ErrInterrupted
+		return 0, ErrInterrupted
 	case err != nil:
-		return nil, fmt.Errorf("read %s at %d: %w", v.segment.Name, position, err)
+		return 0, fmt.Errorf("read %s at %d: %w", v.segment.Name, position, err)
 	case n < need:
-		return nil, errShortFile
+		return 0, errShortFile
 	}
-	v.window, v.windowAt, v.read = v.window[:n], position, v.read+int64(n)
-	return v.window, nil
+	v.read += int64(n)
+	return n, nil
 }
 
 // header reads and checks the header at a position.

@@ -52,6 +52,12 @@ func (b BadBlock) isWrong(g *page) bool {
 	return g != nil && b.length() > 0 && bytes.HasPrefix(g.data[:], b.wrong.data[:b.length()])
 }
 
+// Introduces reports whether the block's wrong contents have some bytes that the right ones lack.
+func (b BadBlock) Introduces(p []byte) bool {
+	belongs := b.right != nil && bytes.Contains(b.right.data[:], p)
+	return !belongs && bytes.Contains(b.wrong.data[:], p)
+}
+
 // InLastThrough reports whether the block was part of the write-through with the given sequence
 // number (see LastThrough), and its file has had no other since.
 func (b BadBlock) InLastThrough(number uint64) bool {

@@ -207,19 +207,29 @@ func TestRepairByReplicatingAgain(t *testing.T) {
 // the old log until the leader is repaired, even though it crashed before checkpointing a high
 // watermark.
 func TestACompactedLogStaysUntilTheLeaderIsVerified(t *testing.T) {
-	for name, keys := range map[string][]string{"same batch": {"precious"},
-		"compacted batch": {"churn", "precious"}} {
-		t.Run(name, func(t *testing.T) {
-			s := compactWithoutFollower(t, (*server.Node).Kill, keys...)
-			s.steps(s.first.Stop, s.first.Start)
-			intact := s.corruptText(s.first, "precious")
-			s.second.Start()
-			s.world.RunFor(5 * time.Second)
-			s.expect(s.first, 2)
-			if s.second.Shards()[0].Replica(s.topic).Log.Resets() != 1 {
-				t.Error("the follower did not re-replicate")
-			}
-			s.expectSegment(intact[:bytes.LastIndex(intact, []byte("precious"))], s.first, s.second)
-		})
+	s := compactWithoutFollower(t, (*server.Node).Kill, "precious")
+	s.steps(s.first.Stop, s.first.Start)
+	intact := s.corruptText(s.first, "precious")
+	s.second.Start()
+	s.world.RunFor(5 * time.Second)
+	s.expect(s.first, 2)
+	if s.second.Shards()[0].Replica(s.topic).Log.Resets() != 1 {
+		t.Error("the follower did not re-replicate")
+	}
+	s.expectSegment(intact[:bytes.LastIndex(intact, []byte("precious"))], s.first, s.second)
+}
+
+// Compaction has rewritten the leader's corrupt batch, so the follower's copy cannot repair it.
+func TestTheLastCopyOfACompactedBatchIsKept(t *testing.T) {
+	s := compactWithoutFollower(t, (*server.Node).Kill, "churn", "precious")
+	s.steps(s.first.Stop, s.first.Start)
+	s.corruptText(s.first, "precious")
+	s.second.Start()
+	s.world.RunFor(30 * time.Second)
+	if _, stored := s.segmentWith(s.second, "precious"); bytes.Count(stored, []byte("precious")) != 2 {
+		t.Error("the follower has discarded the only intact copy")
+	}
+	if s.countLogged("cannot repair a corrupt replica") == 0 {
+		t.Error("the leader does not report the corruption")
 	}
 }

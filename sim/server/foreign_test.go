@@ -2,8 +2,6 @@ package server_test
 
 import (
 	"bytes"
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -13,6 +11,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
 	"odradek/core/task"
+	"odradek/sim"
 	"odradek/sim/client"
 	"odradek/sim/server"
 )
@@ -46,10 +45,7 @@ func TestForeignBatchesOfEqualSizeAreNotReplicated(t *testing.T) {
 	if len(s.partition().ISR) != 1 {
 		t.Fatal("the follower has replicated foreign batches")
 	}
-	d := s.first.Disk()
-	identity, _ := d.Contents("orders-0/partition.metadata")
-	d.Put("orders-0.backup-stray/partition.metadata", identity)
-	d.Put("orders-0.backup-stray/00000000000000000000.log", intact)
+	s.provideBackup(intact)
 	s.expectSegment(intact, s.first)
 	s.world.RunFor(5 * time.Second)
 	s.expect(s.first, 2)
@@ -60,13 +56,71 @@ func TestABackupRepairsForeignBatchesInACompactedLog(t *testing.T) {
 	s := compactWithoutFollower(t, (*server.Node).Stop, "churn", "precious")
 	s.world.RunFor(time.Minute)
 	intact := s.misdirect()
+	s.provideBackup(intact)
+	s.steps(s.first.Start)
+	s.scrubOften()
+	s.expectSegment(intact, s.first)
+}
+
+// scrubOften makes the scrub start a pass every second.
+func (s *replicaSet) scrubOften() {
+	s.setConfigs(s.first, allBrokers, config.ScrubIntervalMs+"=1000")
+}
+
+// A single node keeps a span that differs, also across a crash, and both of its remedies work.
+func TestASingleNodeKeepsASpanThatDiffers(t *testing.T) {
+	for _, hasBackup := range []bool{true, false} {
+		s := &replicaSet{ordersCluster: withOrders(newRig(t, sim.Config{Seed: 1}))}
+		s.first = s.addNode(server.Config{ID: 1})
+		s.first.KeepDown()
+		s.world.RunFor(time.Second)
+		s.create(s.first, "orders", 1)
+		s.world.RunFor(time.Second)
+		s.topic.Topic = s.first.Shards()[0].Metadata().Topic("orders").ID
+		for range 5 {
+			s.commit()
+		}
+		intact := s.misdirect()
+		foreign, _ := s.first.Disk().Contents(firstSegment)
+		s.steps(s.first.Start)
+		if !bytes.Equal(s.fetchFromFirst(), foreign) {
+			t.Error("a consumer's fetch has compared the digest")
+		}
+		s.scrubOften()
+		s.world.RunFor(5 * time.Second)
+		s.steps(s.first.Kill, s.first.Start)
+		s.world.RunFor(5 * time.Second)
+		if s.fetchFromFirst() != nil {
+			t.Error("the span is served after the scrub")
+		}
+		s.expectSegment(foreign, s.first)
+		if s.countLogged("orders-0.backup-stray") == 0 ||
+			s.countLogged("delete-records orders --partition 0 --before 5") == 0 {
+			t.Errorf("the log lacks a remedy:\n%s", &s.messages)
+		}
+		s.commit()
+		if hasBackup {
+			s.provideBackup(intact)
+			s.expectSegment(intact, s.first)
+		} else {
+			s.call(s.first, &kmsg.DeleteRecordsRequest{TimeoutMillis: 1000,
+				Topics: []kmsg.DeleteRecordsRequestTopic{{Topic: "orders",
+					Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 5}}}}})
+			s.world.RunFor(10 * time.Second)
+		}
+		l := s.first.Shards()[0].Replica(s.topic).Log
+		if len(l.Corruptions()) > 0 || l.LogEndOffset() != 6 {
+			t.Errorf("backup %v: the log ends at %d, with %v", hasBackup, l.LogEndOffset(), l.Corruptions())
+		}
+	}
+}
+
+// provideBackup gives the first node a backup with a segment.
+func (s *replicaSet) provideBackup(segment []byte) {
 	d := s.first.Disk()
 	identity, _ := d.Contents("orders-0/partition.metadata")
 	d.Put("orders-0.backup-stray/partition.metadata", identity)
-	d.Put("orders-0.backup-stray/00000000000000000000.log", intact)
-	s.steps(s.first.Start)
-	s.fetchFromFirst()
-	s.expectSegment(intact, s.first)
+	d.Put("orders-0.backup-stray/00000000000000000000.log", segment)
 }
 
 // newSpanOfFive returns two replicas with five batches in one span, and their segment.
@@ -117,14 +171,25 @@ func (s *replicaSet) fetchFromFirst() (records []byte) {
 	return records
 }
 
+// The consumer's fetch finds the header, and its repair exposes the foreign batch.
 func TestAGarbledHeaderDoesNotHideAForeignBatch(t *testing.T) {
 	s, intact := newSpanOfFive(t)
 	changeBatch(s.first, 1, makeForeign)
 	changeBatch(s.first, 3, garbleHeader)
-	if !bytes.HasPrefix(intact, s.fetchFromFirst()) {
-		t.Error("the foreign batch is served")
-	}
+	s.fetchFromFirst()
 	s.expectSegment(intact, s.first, s.second)
+}
+
+func TestAFollowerReceivesNoForeignBatchBeforeAGarbledHeader(t *testing.T) {
+	s, intact := newSpanOfFive(t)
+	s.assignTo(s.first)
+	s.world.RunFor(2 * time.Minute)
+	changeBatch(s.first, 1, makeForeign)
+	changeBatch(s.first, 3, garbleHeader)
+	s.assignTo(s.first, s.second)
+	if stored, _ := s.second.Disk().Contents(firstSegment); !bytes.HasPrefix(intact, stored) {
+		t.Error("the follower has the foreign batch")
+	}
 }
 
 func TestReplicasWithGarbledHeadersInOneSpanRepairEachOther(t *testing.T) {
@@ -146,17 +211,13 @@ func TestTheOnlyReplicaServesTheBatchesBeforeAGarbledHeader(t *testing.T) {
 	}
 }
 
-func TestAGarbledHeaderAmongDeletedRecordsDoesNotHideAForeignBatch(t *testing.T) {
+func TestAGarbledHeaderAmongDeletedRecordsDoesNotHideTheEndOfASpan(t *testing.T) {
 	s, intact := newSpanOfFive(t)
 	(&tieredSet{replicaSet: s}).trimBefore(2)
 	changeBatch(s.first, 1, garbleHeader)
 	changeBatch(s.first, 3, makeForeign)
-	s.do(func(on *task.Task, of *client.Client) {
-		conn := mustConnect(func() *client.Conn { return of.Broker(on, s.first.ID) })
-		if p := s.fetch(on, conn, 2, ""); p != nil && !bytes.Contains(intact, p.RecordBatches) {
-			t.Error("the foreign batch is served")
-		}
-	})
+	changeBatch(s.first, 4, makeForeign)
+	s.scrubOften()
 	s.world.RunFor(20 * time.Second)
 	s.segmentWith(s.first, string(intact[len(intact)/2:]))
 	if isr := s.partition().ISR; len(isr) != 2 {
@@ -164,33 +225,13 @@ func TestAGarbledHeaderAmongDeletedRecordsDoesNotHideAForeignBatch(t *testing.T)
 	}
 }
 
-func TestALookupByTimestampUsesNoUnconfirmedBatch(t *testing.T) {
-	s, intact := newSpanOfFive(t)
-	var timestamp kafka.Timestamp
-	changeBatch(s.first, 1, func(b batch.Batch) {
-		timestamp = b.MaxTimestamp()
-		makeForeign(b)
-	})
-	changeBatch(s.first, 3, garbleHeader)
-	p := kmsg.NewListOffsetsRequestTopicPartition()
-	p.Timestamp = int64(timestamp)
-	q := &kmsg.ListOffsetsRequest{Version: 4, ReplicaID: -1, Topics: []kmsg.ListOffsetsRequestTopic{
-		{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{p}}}}
-	response := (&tieredSet{replicaSet: s}).call(s.first, q).(*kmsg.ListOffsetsResponse)
-	got := response.Topics[0].Partitions[0]
-	if kafka.ErrorCode(got.ErrorCode) != kafka.ErrKafkaStorageError {
-		t.Errorf("the lookup returns %+v", got)
-	}
-	s.expectSegment(intact, s.first, s.second)
-}
-
-// The follower's log ends in the gap after the corrupt batch, so its copy cannot prove the offset.
-func TestAFlippedBaseOffsetBeforeAGapIsCorrected(t *testing.T) {
-	for _, mask := range []kafka.Offset{2, 64, 1 << 24} {
+// The follower's log ends in the gap after the corrupt batch, so only the digest confirms its copy.
+func TestAFlippedBaseOffsetBeforeAGapIsRepaired(t *testing.T) {
+	for _, mask := range []kafka.Offset{64, 1 << 24} {
 		s := compactWithoutFollower(t, (*server.Node).Stop, "precious")
 		s.steps(s.first.Stop, s.first.Start)
 		_, intact := s.segmentWith(s.first, "precious")
-		changeBatch(s.first, 1, func(b batch.Batch) { b.SetBaseOffset(b.BaseOffset() ^ mask) })
+		changeBatch(s.first, 0, func(b batch.Batch) { b.SetBaseOffset(b.BaseOffset() ^ mask) })
 		s.second.Start()
 		s.expectSegment(intact[:bytes.LastIndex(intact, []byte("precious"))], s.first, s.second)
 		s.expect(s.first, 2)
@@ -231,24 +272,4 @@ func TestUnconfirmedMetadataIsNotReplicated(t *testing.T) {
 		return !t.Failed()
 	})
 	m.agree(1, 1, 2)
-}
-
-// A snapshot cannot replace batches that the leader has not applied, so it fetches its log again.
-func TestALeaderStopsAtUnconfirmedMetadataThatItHasNotApplied(t *testing.T) {
-	m := newMembers(t)
-	m.add(false, nodeIDs(1, 2, 3), 1, 2, 3)
-	m.agree(3, 1, 2, 3)
-	leader := m.node[m.node[1].Quorum().Leader()]
-	m.beginCreation("orders", leader.ID)
-	m.world.RunWhile(m.world.Now().Plus(time.Second), func() bool {
-		stored, _ := leader.Disk().Contents(metadataSegment)
-		return !bytes.Contains(stored, []byte("orders"))
-	})
-	changeBatchOf(leader, metadataSegment, 3, garbleHeader)
-	m.world.RunWhile(m.world.Now().Plus(3*time.Second), leader.Up)
-	if err := leader.LastWord(); !strings.Contains(fmt.Sprint(err), "fetches the log") {
-		t.Fatalf("the leader's error is %v", err)
-	}
-	m.start(leader.ID)
-	m.agree(3, 1, 2, 3)
 }

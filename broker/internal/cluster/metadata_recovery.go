@@ -184,17 +184,12 @@ func (m *Manager) loadVerified(t *task.Task, l *log.Log) (*image.Image, error) {
 	return newest, nil
 }
 
-// verifyFrom verifies the metadata log from an offset on. Unconfirmed batches count as corrupt if
-// another node can replace them.
+// verifyFrom verifies the metadata log from an offset on.
 func (m *Manager) verifyFrom(t *task.Task, l *log.Log, from kafka.Offset) error {
-	var unconfirmed error
 	for at := from; at < l.LogEndOffset(); {
 		next, err := l.Verify(t, at, verifyBytesMax)
 		if err != nil {
 			return fmt.Errorf("verify the metadata log: %w", err)
-		}
-		if unconfirmed == nil {
-			_, _, unconfirmed = l.Unconfirmed()
 		}
 		at = max(next, at+1)
 	}
@@ -203,17 +198,7 @@ func (m *Manager) verifyFrom(t *task.Task, l *log.Log, from kafka.Offset) error 
 			return c
 		}
 	}
-	if unconfirmed == nil || m.Node.Cluster == nil {
-		return nil
-	}
-	voters, err := salvageVoters(t, m.World, metadataLogDir())
-	if err != nil {
-		return err
-	}
-	if _, err := m.member.RecoverySources(t, voters); err != nil {
-		return nil // this is the only copy
-	}
-	return fmt.Errorf("%w: %w: %w", log.ErrCorrupt, errUnconfirmed, unconfirmed)
+	return nil
 }
 
 // verifyBytesMax is the size of one step of the verification at startup.

@@ -53,8 +53,15 @@ func (m metadataMachine) VerifyLog(t *task.Task, from kafka.Offset, bytesMax int
 	if err != nil {
 		return err
 	}
-	return m.manager.rejectUnconfirmed()
+	for _, c := range m.manager.MetadataLog().Corruptions() {
+		if from < c.Offset && c.SuspectFrom < c.Offset {
+			return errSuspect
+		}
+	}
+	return nil
 }
+
+var errSuspect = errors.New("the metadata records may be those of another log")
 
 const (
 	// readsMax is the number of I/O errors in a row after which records count as unreadable.
@@ -85,31 +92,6 @@ func (m *Manager) verifyReadable(t *task.Task, from kafka.Offset, bytesMax int) 
 	return err
 }
 
-// rejectUnconfirmed treats the batches that the last verification could not confirm as corrupt,
-// unless they are the only copy: neither the image nor another voter has them.
-func (m *Manager) rejectUnconfirmed() error {
-	l := m.MetadataLog()
-	_, end, cause := l.Unconfirmed()
-	switch {
-	case cause == nil:
-		return nil
-	case end <= m.metadataLoader.next:
-		m.replaceLogBySnapshot(cause, l.Roll)
-	case m.quorum == nil || m.quorum.SoleVoter():
-		return nil
-	default:
-		m.stopToFetchLog(cause)
-	}
-	return errUnconfirmed
-}
-
-var errUnconfirmed = errors.New("the metadata records cannot be verified")
-
-func (m *Manager) stopToFetchLog(cause error) {
-	m.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
-		"other voters", snapshot.ErrMetadataLog, cause))
-}
-
 // repairMetadataLog starts replacing a corrupt metadata log with a snapshot. That is impossible if
 // the corrupt records have not been loaded yet, because the image lacks them. The node then stops,
 // so that it cannot become the leader.
@@ -126,7 +108,8 @@ func (m *Manager) repairMetadataLog() {
 	}
 	last := all[len(all)-1]
 	if last.End > m.metadataLoader.next {
-		m.stopToFetchLog(last)
+		m.DiskFailed(fmt.Errorf("%w: %w; restart the node, which then fetches the log from the "+
+			"other voters", snapshot.ErrMetadataLog, last))
 		return
 	}
 	m.replaceLogBySnapshot(last, l.RollPastCorruption)

@@ -16,7 +16,8 @@ import (
 	"odradek/internal/base/budget"
 )
 
-// Fetch (key 1) returns whole batches, sent from the page cache to the socket without copying.
+// Fetch (key 1) returns whole batches. Cached ones go from the page cache to the socket without a
+// copy; for the others, see cold.go.
 //
 // A response starts with the batch that contains the fetch offset, and its first batch may exceed
 // the size limits (KIP-74). Each partition returns one contiguous range of one segment. A fetch
@@ -104,6 +105,8 @@ type fetchLeg struct {
 	entries []int
 	limits  fetchLimits
 	copies  copyBuffer
+	// checkedBytesMax is the size up to which copies takes checked records.
+	checkedBytesMax int64
 	// rereadFrom is the index of the first entry to reread with a lower size limit; see fetch.shrink.
 	// It is 0 if there is nothing to reread, because entry 0 is never reread.
 	rereadFrom int
@@ -248,6 +251,7 @@ func (f *fetch) read() {
 	self := f.handler.Index()
 	f.sendHeartbeats()
 	f.pendingLegs = 1
+	checkedPerLeg := f.checkedPerLeg()
 	for i := range f.legs {
 		leg := &f.legs[i]
 		if !leg.isNeeded() {
@@ -257,6 +261,7 @@ func (f *fetch) read() {
 		leg.limits = f.limits
 		leg.limits.bytesLeft = f.bytesMax
 		leg.prepareCopies()
+		leg.checkedBytesMax = checkedPerLeg
 		leg.limits.abandoned = f.ticket.Session.Closed
 		if i == self {
 			leg.begin(f.handler)
@@ -304,7 +309,7 @@ func (leg *fetchLeg) read(t *task.Task) {
 			e.outcome = failedFetch(h.partitions.AbsentCode(e.id))
 			continue
 		}
-		hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
+		e.outcome.cold = hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
 		if h.World.Verifies {
 			e.auditRead(hosted.Hosted, &leg.limits)
 		}
@@ -312,7 +317,7 @@ func (leg *fetchLeg) read(t *task.Task) {
 			left.bytesLeft = min(left.bytesLeft, h.copiedPerLeg)
 		}
 		left.bytesLeft -= e.outcome.bytes()
-		cold = cold || e.outcome.cold
+		cold = cold || e.outcome.cold != notCold
 		e.paceRead(t)
 	}
 	if cold {
@@ -332,36 +337,6 @@ func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
 		return nil
 	}
 	return hosted
-}
-
-// readCold loads the leg's cold records, those that need disk I/O, and finishes the leg. If
-// rereadFrom is set, it loads only the entries from that index on. Only the first batch of a
-// response may exceed the size limit, and a reread entry is never first.
-func (leg *fetchLeg) readCold(t *task.Task) {
-	left, budget := leg.limits, leg.newCopyBudget()
-	for n, i := range leg.entries {
-		if i < leg.rereadFrom {
-			continue
-		}
-		e := &leg.fetch.entries[i]
-		if e.outcome.cold && budget.skips(leg, leg.entries[n:]) {
-			e.outcome.drop()
-			e.outcome.cold, e.outcome.complete = false, true
-		} else if e.outcome.cold {
-			first := leg.rereadFrom == 0 && left.bytesLeft == leg.limits.bytesLeft
-			if hosted := leg.partitionOf(e); hosted != nil {
-				hosted.readCold(t, e, left, first)
-				budget.left -= int64(len(e.outcome.copied))
-			} else {
-				e.outcome.drop()
-				e.outcome = failedFetch(leg.handler.partitions.AbsentCode(e.id))
-			}
-		}
-		left.bytesLeft -= e.outcome.bytes()
-		e.paceRead(t)
-	}
-	leg.rereadFrom = 0
-	leg.finish()
 }
 
 // finish returns the leg to the connection's shard. If the response must wait for another shard, it
@@ -456,7 +431,7 @@ func (f *fetch) mustRespond() bool {
 		f.ticket.Session.IsWoken()
 }
 
-// unpin releases the pinned files, and the copies from write buffers.
+// unpin releases the pinned files, and the legs' buffers.
 func (f *fetch) unpin() {
 	for i := range f.entries {
 		f.entries[i].outcome.unpin()

@@ -1,16 +1,22 @@
 package fetch
 
 import (
+	"slices"
+
 	"odradek/core/kafka"
 	"odradek/core/log"
 )
 
-// The newest small batches of a log are still in its write buffer. A caught-up reader gets a copy
-// of them, which saves a write and a read call for each partition. Once a leg has copied its limit,
-// it has the remaining batches written, and sends them from their files.
+// Each leg has a buffer for two kinds of records:
+//   - The newest small batches of a log are still in its write buffer. A caught-up reader gets a
+//     copy of them, which saves a write and a read call for each partition.
+//   - A consumer's cold records are read into it to be checked, and are not read again.
+//
+// Records that exceed the buffer's limits are sent from their files, so the limits shorten no
+// response, and a slow client holds little memory.
 
 const (
-	// bufferedBytesMax limits such copies in a response. It is divided among the shards, and is at
+	// bufferedBytesMax limits the buffers of a response. It is divided among the shards, and is at
 	// most 1/bufferedDivisor of the node's memory.
 	bufferedBytesMax = 4 << 20
 	bufferedDivisor  = 256
@@ -24,10 +30,10 @@ const (
 	bufferedMinBytesMax = 16 << 10
 )
 
-// copyBuffer holds the records that a leg has copied from write buffers.
+// copyBuffer holds the records that a leg has copied from write buffers, or has checked.
 type copyBuffer struct {
 	bytes []byte
-	// limit is the most bytes that the leg may copy.
+	// limit is the most bytes that the leg may copy from write buffers.
 	limit int
 	// lent is the capacity that bytes had when it was taken from a copyPool.
 	lent int
@@ -68,11 +74,50 @@ func (p *copyPool) take(b *copyBuffer) {
 
 // prepareCopies readies the buffer of a leg that is about to be read.
 func (leg *fetchLeg) prepareCopies() {
-	if f := leg.fetch; f.minBytes() <= bufferedMinBytesMax {
-		limit := min(f.handler.bufferedPerLeg, len(leg.entries)*bufferedEntryBytesMax)
-		f.handler.copyPool.lend(&leg.copies, limit)
+	f, limit := leg.fetch, 0
+	if f.minBytes() <= bufferedMinBytesMax {
+		limit = min(f.handler.bufferedPerLeg, len(leg.entries)*bufferedEntryBytesMax)
 	}
+	f.handler.copyPool.lend(&leg.copies, limit)
 }
+
+// checkedPerLeg returns how many bytes each leg's buffer may have for checked records.
+func (f *fetch) checkedPerLeg() int64 {
+	if !f.handler.sessions.HasSpareResponseMemory() {
+		return 0
+	}
+	var legs int64
+	for i := range f.legs {
+		if f.legs[i].isNeeded() {
+			legs++
+		}
+	}
+	return f.handler.checkedBytesMax / max(legs, 1)
+}
+
+// checkedBuffer gives a leg's cold reads parts of its buffer.
+type checkedBuffer struct {
+	leg *fetchLeg
+	// reserved is what they have taken of Handler.checkedAllowance.
+	reserved int64
+}
+
+// reserve returns an empty slice with a capacity of length, or nil if that would exceed a limit.
+func (b *checkedBuffer) reserve(length int64) []byte {
+	h, copies := b.leg.handler, &b.leg.copies
+	from := len(copies.bytes)
+	end := from + int(length)
+	if int64(end) > b.leg.checkedBytesMax || length > h.checkedAllowance {
+		return nil
+	}
+	h.checkedAllowance -= length
+	b.reserved += length
+	copies.bytes = slices.Grow(copies.bytes, int(length))[:end]
+	return copies.bytes[from:from:end]
+}
+
+// release returns the allowance when the reads have ended.
+func (b *checkedBuffer) release() { b.leg.handler.checkedAllowance += b.reserved }
 
 // readLocal finds an entry's records without blocking. If it can take them from the write buffer,
 // it adds them to copies, which may be nil, and to the outcome.

@@ -19,7 +19,7 @@ const (
 )
 
 // copyBudget limits the bytes that a leg (one shard's part of a fetch) copies. It decides which of
-// the leg's cold entries, the partitions that need disk I/O, are read in this fetch.
+// the leg's cold entries are read in this fetch.
 type copyBudget struct {
 	// left is the remaining budget in bytes. It may become negative.
 	left int64
@@ -46,7 +46,7 @@ func (b *copyBudget) skips(leg *fetchLeg, remaining []int) bool {
 	if b.extra < 0 {
 		var cold []int
 		for _, i := range remaining {
-			if leg.fetch.entries[i].outcome.cold {
+			if leg.fetch.entries[i].outcome.cold != notCold {
 				cold = append(cold, i)
 			}
 		}

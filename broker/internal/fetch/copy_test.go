@@ -26,7 +26,7 @@ func TestCopyingIsBoundedAndServesEveryPartition(t *testing.T) {
 		fetch: &fetch{entries: make([]fetchEntry, partitions)}}
 	for i := range partitions {
 		leg.entries = append(leg.entries, i)
-		leg.fetch.entries[i].outcome.cold = true
+		leg.fetch.entries[i].outcome.cold = needsDescriptor
 	}
 	served := make([]bool, partitions)
 	for range partitions {

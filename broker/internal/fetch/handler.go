@@ -29,6 +29,8 @@ type Replication interface {
 	NextAllowance(h *partitions.Hosted, follower kafka.BrokerID) kafka.Instant
 	IsThrottled(h *partitions.Hosted, follower kafka.BrokerID) bool
 	ScheduleISRCheck(hosted *partitions.Hosted)
+	ReadChecked(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool, buffer func(length int64) []byte) (log.Range, []byte, error)
 	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
 		atLeastOne bool) (log.Range, error)
 	ReadForRepair(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
@@ -69,6 +71,9 @@ type Handler struct {
 	// bufferedPerLeg limits the records that a leg copies from write buffers; see buffered.go.
 	bufferedPerLeg int
 	copyPool       copyPool
+	// checkedBytesMax limits the checked records that a response holds. checkedAllowance is what this
+	// shard's cold reads may hold in addition to those in progress.
+	checkedBytesMax, checkedAllowance int64
 	// outbox holds the subscription events that this turn has queued for each shard. Besides
 	// heartbeats, it has at most two events per subscription.
 	outbox [][]event
@@ -142,6 +147,9 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 		ctx.MemoryShare(bufferedDivisor, max(bufferedBytesMax/shards, copiedPerLegMin)))
 	h.copyPool.room = ctx.MemoryShare(bufferedDivisor, 2*bufferedBytesMax)
 	h.copyPool.allowance = ctx.MemoryShare(allBufferedDivisor, allBufferedBytesMax)
+	h.checkedBytesMax = int64(ctx.World.Limit("checked bytes of a fetch", 1,
+		ctx.MemoryShare(bufferedDivisor, bufferedBytesMax)))
+	h.checkedAllowance = int64(h.copyPool.allowance)
 	h.copyOrder = ctx.World.Random.Fork("order of copied partitions")
 	h.outbox = make([][]event, shards)
 	return h

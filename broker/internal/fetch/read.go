@@ -2,7 +2,6 @@ package fetch
 
 import (
 	"errors"
-	"time"
 
 	"odradek/broker/internal/storage"
 	"odradek/core/env"
@@ -45,7 +44,7 @@ type fetchOutcome struct {
 	// copied holds the records if they were copied into memory, in which case records.File is nil; see
 	// copy.go.
 	copied []byte
-	// buffered holds the records instead if they come from the log's write buffer; see buffered.go.
+	// buffered holds the records instead if they are in the leg's buffer; see buffered.go.
 	buffered []byte
 	// aborted lists the transactions whose records a read_committed consumer must skip, in marker
 	// order.
@@ -62,8 +61,8 @@ type fetchOutcome struct {
 	preferred  kafka.BrokerID
 	// unread is set if the entry failed before its partition was read.
 	unread bool
-	// cold is set if the read needs a task, for disk I/O or verification.
-	cold bool
+	// cold is why the read must be repeated in a task, or notCold.
+	cold coldReason
 	// pending is set if the records are being read from remote storage.
 	pending bool
 	// throttled is set if a throttle withholds the records from a follower. The fetch then waits no
@@ -183,15 +182,15 @@ func (p *partition) validate(e *fetchEntry, limits fetchLimits) bool {
 	return true
 }
 
-// read fills an entry's outcome without blocking. With atLeastOne, the first batch may exceed the
-// limits.
-func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
+// read fills an entry's outcome without blocking, or returns why it cannot. With atLeastOne, the
+// first batch may exceed the limits.
+func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) coldReason {
 	if limits.salvages {
-		e.outcome = fetchOutcome{cold: true}
-		return
+		e.outcome = fetchOutcome{}
+		return needsSalvage
 	}
 	if !p.validate(e, limits) {
-		return
+		return notCold
 	}
 	upTo := limits.end(p)
 	if limits.follower != kafka.NoBroker {
@@ -199,48 +198,69 @@ func (p *partition) read(e *fetchEntry, limits fetchLimits, atLeastOne bool) {
 		if p.handler.replication.IsThrottled(p.Hosted, limits.follower) {
 			e.outcome.throttled = true
 			e.outcome.retryAt = p.handler.replication.NextAllowance(p.Hosted, limits.follower)
-			return
+			return notCold
 		}
 	}
 	bytesMax := p.readLimit(e, &limits)
-	if e.offset >= upTo {
-		e.outcome.caughtUp = p.isCaughtUp(e.offset, &limits)
-		return
-	}
-	if e.bytesMax < 0 {
-		e.outcome = failedFetch(kafka.ErrUnknownServerError) // as in Kafka
-		return
-	}
-	if bytesMax <= 0 && !atLeastOne {
-		e.outcome.complete = limits.bytesLeft <= 0
-		return
-	}
-	if e.offset < p.Log.LocalStartOffset() {
-		p.readRemote(e, limits, atLeastOne)
-		return
-	}
-	records, err := p.readLocal(e, limits.copies, upTo, bytesMax, atLeastOne)
-	inFile := e.outcome.buffered == nil
 	switch {
-	case err == nil && inFile && !records.Lend(), errors.Is(err, env.ErrCold),
-		errors.Is(err, env.ErrNoDescriptors),
-		storage.IsUnlocated(err) && p.handler.scrubber.VerifiesReads():
-		e.outcome.cold = true
-	case err != nil:
-		p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
-		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
+	case e.offset >= upTo:
+		e.outcome.caughtUp = p.isCaughtUp(e.offset, &limits)
+	case e.bytesMax < 0:
+		e.outcome = failedFetch(kafka.ErrUnknownServerError) // as in Kafka
+	case bytesMax <= 0 && !atLeastOne:
+		e.outcome.complete = limits.bytesLeft <= 0
+	case e.offset < p.Log.LocalStartOffset():
+		p.readRemote(e, limits, atLeastOne)
 	default:
-		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
-		now := p.handler.World.Loop.Now()
-		e.outcome.cold = inFile && !records.Resident(records.Position, records.Length, now) ||
-			p.mustVerify(e, &limits, upTo)
-		if !e.outcome.cold {
-			p.recordSent(&limits, records.Length)
+		return p.readCached(e, &limits, upTo, bytesMax, atLeastOne)
+	}
+	return notCold
+}
+
+// readCached is the end of read for records in the local log.
+func (p *partition) readCached(e *fetchEntry, limits *fetchLimits, upTo kafka.Offset, bytesMax int,
+	atLeastOne bool) coldReason {
+	records, err := p.readLocal(e, limits.copies, upTo, bytesMax, atLeastOne)
+	switch {
+	case errors.Is(err, env.ErrCold):
+		return needsDisk
+	case errors.Is(err, env.ErrNoDescriptors):
+		return needsDescriptor
+	case storage.IsUnlocated(err) && p.handler.scrubber.VerifiesReads():
+		return needsCheck
+	case err != nil:
+		p.failRead(e, err)
+		return notCold
+	}
+	inFile := e.outcome.buffered == nil
+	if inFile {
+		if lent := records.Lend(); !lent {
+			return needsDescriptor
 		}
 	}
-	if limits.committed && e.outcome.records.Length > 0 && p.findAborted(nil, e) != nil {
-		e.outcome.cold = true // readCold retries, and can wait for the transaction index
+	e.outcome.setRecords(records, upTo, e.bytesMax, *limits)
+	if records.Length == 0 {
+		return notCold
 	}
+	if inFile && !records.Resident(records.Position, records.Length, p.handler.World.Loop.Now()) {
+		return needsDisk
+	}
+	if p.mustVerify(e, limits, upTo) {
+		return needsCheck
+	}
+	if limits.committed {
+		if err := p.findAborted(nil, e); err != nil {
+			return needsTransactionIndex
+		}
+	}
+	p.recordSent(limits, records.Length)
+	return notCold
+}
+
+// failRead fails an entry whose log could not be read, and starts a repair if needed.
+func (p *partition) failRead(e *fetchEntry, err error) {
+	p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
+	e.outcome = failedFetch(kafka.ErrKafkaStorageError)
 }
 
 // recordSent charges a follower's throttles, or refunds a negative size. A follower may close its
@@ -270,70 +290,6 @@ func (p *partition) findAborted(t *task.Task, e *fetchEntry) error {
 			wire.AbortedTransaction{ProducerID: a.ProducerID, FirstOffset: a.FirstOffset})
 	}
 	return err
-}
-
-// readCold is like read, but waits for the disk.
-func (p *partition) readCold(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
-	if p.Dir.IsUnresponsive() { // waiting would hold up the request's other partitions
-		e.outcome.drop()
-		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
-		return
-	}
-	if limits.salvages {
-		p.readForRepair(t, e, limits)
-	} else {
-		p.readVerified(t, e, limits, atLeastOne)
-	}
-}
-
-// readVerified reads and verifies the records of a validated entry.
-func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits, atLeastOne bool) {
-	bytesMax := p.readLimit(e, &limits)
-	upTo := limits.end(p)
-	// The earlier, non-blocking read stored these offsets. Update them to match the records read now.
-	e.outcome.highWatermark, e.outcome.lastStableOffset = p.HighWatermark(), p.LastStableOffset()
-	e.outcome.mark = limits.mark(p)
-	e.outcome.drop()
-	read := p.handler.replication.ReadVerified
-	if limits.salvages {
-		read = p.handler.replication.ReadForRepair
-	}
-	records, err := read(t, p.Hosted, e.offset, upTo, bytesMax, atLeastOne)
-	if err == nil && records.Length > 0 {
-		if records, err = p.load(t, e, records); err != nil {
-			e.outcome.unpin()
-		}
-	}
-	if err == nil && limits.committed && records.Length > 0 {
-		if err = p.findAborted(t, e); err == nil && e.offset < p.Log.LocalStartOffset() {
-			err = log.ErrInterrupted // the transaction index was deleted with its segment
-		}
-		if err != nil {
-			e.outcome.unpin()
-		}
-		if errors.Is(err, log.ErrInterrupted) && p.serves(&limits) {
-			t.Sleep(time.Millisecond) // the records may have been compacted or deleted
-			p.readCold(t, e, limits, atLeastOne)
-			return
-		}
-	}
-	e.outcome.cold = false
-	switch {
-	case !p.serves(&limits):
-		e.outcome.unpin()
-		e.outcome = failedFetch(kafka.ErrNotLeaderOrFollower)
-	case errors.Is(err, log.ErrOffloaded):
-		e.outcome.drop()
-		e.outcome.complete = true // the next fetch reads from remote storage
-	case errors.Is(err, log.ErrOutOfRange):
-		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
-	case err != nil:
-		p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
-		e.outcome = failedFetch(kafka.ErrKafkaStorageError)
-	default:
-		p.recordSent(&limits, records.Length)
-		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
-	}
 }
 
 // diverges reports whether the reader's log diverges from this one, and sets the outcome if so. An

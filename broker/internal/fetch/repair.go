@@ -20,7 +20,8 @@ func (p *partition) readForRepair(t *task.Task, e *fetchEntry, limits fetchLimit
 			p.awaitRemote(t, e, limits)
 			return
 		}
-		if p.readVerified(t, e, limits, true); e.outcome.code == kafka.None {
+		p.readVerified(t, e, limits, true, nil)
+		if e.outcome.code == kafka.None {
 			return
 		}
 	}

@@ -68,8 +68,8 @@ func (leg *fetchLeg) reread(t *task.Task, h *Handler) (cold bool) {
 		if dropped > 0 && e.offset < hosted.Log.LocalStartOffset() {
 			h.tiering.Unread(hosted.Hosted, e.offset, dropped)
 		}
-		hosted.read(e, left, false)
-		cold = cold || e.outcome.cold
+		e.outcome.cold = hosted.read(e, left, false)
+		cold = cold || e.outcome.cold != notCold
 		left.bytesLeft -= e.outcome.bytes()
 		e.paceRead(t)
 	}

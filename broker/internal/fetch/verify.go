@@ -7,7 +7,7 @@ import (
 	"odradek/core/kafka"
 )
 
-// Records are sent with sendfile, so the broker does not see them. It verifies their checksums only
+// Cached records are sent with sendfile, so the broker does not see them. It verifies records only
 // where corruption is likely or would spread, so caught-up readers are normally not affected.
 // Records are verified if:
 //   - the range has to be read from disk;
@@ -37,7 +37,7 @@ type lastRead struct {
 
 // mustVerify reports whether the records that a fetch has found in memory need verification.
 func (p *partition) mustVerify(e *fetchEntry, limits *fetchLimits, upTo kafka.Offset) bool {
-	if e.outcome.records.Length == 0 || !p.handler.scrubber.VerifiesReads() {
+	if !p.handler.scrubber.VerifiesReads() {
 		return false
 	}
 	follows := limits.follower != kafka.NoBroker

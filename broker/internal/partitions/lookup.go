@@ -9,19 +9,13 @@ import (
 )
 
 // OffsetForTimestamp searches the local records below upTo for a timestamp, which may be
-// kafka.MaxTimestamp. While another replica is in sync, it fails rather than rely on unconfirmed
-// batches; see log.Log.Unconfirmed.
+// kafka.MaxTimestamp.
 func (h *Hosted) OffsetForTimestamp(t *task.Task, timestamp kafka.Timestamp,
-	upTo kafka.Offset) (found log.Found, err error) {
+	upTo kafka.Offset) (log.Found, error) {
 	if timestamp == kafka.MaxTimestamp {
-		found, err = h.Log.OffsetOfMaxTimestamp(t, upTo)
-	} else {
-		found, err = h.Log.OffsetForTimestamp(t, timestamp, upTo)
+		return h.Log.OffsetOfMaxTimestamp(t, upTo)
 	}
-	if err == nil && h.HasInSyncPeer() {
-		_, _, err = h.Log.Unconfirmed()
-	}
-	return found, err
+	return h.Log.OffsetForTimestamp(t, timestamp, upTo)
 }
 
 // HasInSyncPeer reports whether the metadata has another broker in the ISR.

@@ -28,13 +28,12 @@ import (
 //
 // Limits:
 //   - Re-replicating needs a fully intact replica that can become leader. Without one, a batch that
-//     compaction has rewritten is repaired only if one byte is wrong and the source has the same
-//     records. Otherwise both copies are kept.
+//     compaction has rewritten is repaired only from an equal copy. Otherwise both copies are kept.
 //   - A leader whose whole log is offline is not repaired from replicas outside the ISR. That needs
 //     an unclean election.
 //   - A corrupt batch below the log start offset is not repaired, and its segment's indexes are
-//     then not rebuilt. Lookups skip the wrong entries. If its header is garbled, the replica may
-//     re-replicate.
+//     then not rebuilt. Lookups skip the wrong entries. If its header is corrupt, the digest of its
+//     span confirms only the span's first and last batch.
 //   - A transaction index cannot be rebuilt while its segment has a corrupt batch. Until then,
 //     read_committed fetches that need it fail, and the partition is not compacted.
 //   - A corrupt base offset is undetectable within a gap left by compaction, if the segment has no
@@ -251,6 +250,11 @@ func (r *repair) attempt(t *task.Task, number int) error {
 		return r.restoreStart(t, number)
 	}
 	r.locate(t)
+	for _, c := range h.Log.Corruptions() {
+		if !slices.Contains(r.logged, c) { // a consumer's read has compared no digests
+			h.verifyAround(t, c)
+		}
+	}
 	r.logNew()
 	if r.ended() || h.corruption() == nil {
 		return nil
@@ -280,7 +284,7 @@ func (r *repair) attempt(t *task.Task, number int) error {
 	return err
 }
 
-// verifyAround compares the spans at both ends of a repaired range with their digests.
+// verifyAround compares the spans at both ends of a range with their digests.
 func (p *partition) verifyAround(t *task.Task, c *log.Corruption) {
 	for _, offset := range []kafka.Offset{c.Offset, c.End - 1} {
 		if !p.Retired && p.Log.Failed() == nil {
@@ -296,9 +300,6 @@ func (r *repair) locate(t *task.Task) {
 	for ; r.from < r.end && !r.ended() && l.Failed() == nil; t.Sleep(time.Millisecond) {
 		from := r.from
 		next, err := l.Verify(t, from, repairStepBytes)
-		if _, _, cause := l.Unconfirmed(); storage.IsUnlocated(cause) && r.hosted.HasInSyncPeer() {
-			err = cmp.Or(err, cause) // there is no range to overwrite
-		}
 		switch {
 		case errors.Is(err, env.ErrIO) || errors.Is(err, log.ErrCorrupt):
 			if r.unreadable == nil {
@@ -374,56 +375,64 @@ func (m *Manager) ReportVerified(p *partitions.Hosted, from, end kafka.Offset, e
 	m.stateOf(p).handleVerifyResult(from, end, err)
 }
 
-var errWithheld = errors.New("the records cannot be verified until nearby corruption is repaired")
+// ReadChecked reads for a consumer; see log.Log.ReadChecked. It starts a repair if needed.
+func (m *Manager) ReadChecked(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
+	bytesMax int, atLeastOne bool, buffer func(length int64) []byte) (log.Range, []byte, error) {
+	for m.mayVerify(h) {
+		records, checked, err := h.Log.ReadChecked(t, offset, upTo, bytesMax, atLeastOne, buffer)
+		if !errors.Is(err, log.ErrInterrupted) {
+			m.ReportVerified(h, offset, offset+1, nil) // the caller reports an error
+			return records, checked, err
+		}
+		t.Sleep(time.Millisecond)
+	}
+	records, err := h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
+	return records, nil, err
+}
 
-// ReadVerified is like log.Log.ReadCold, but verifies the records first. The result stops before
-// the first corrupt batch. If another replica is in sync, it also stops before unconfirmed batches:
-// see log.Log.Unconfirmed.
+// ReadVerified reads for a sequential reader that stores what it reads, such as a follower. It is
+// like log.Log.ReadCold, but calls log.Log.Verify first, and stops before batches that are corrupt
+// or may be those of another log.
 func (m *Manager) ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
 	bytesMax int, atLeastOne bool) (log.Range, error) {
-	withheld, err := m.verifyRead(t, h, offset, bytesMax)
-	if err != nil {
+	if err := m.verifyRead(t, h, offset, bytesMax); err != nil {
 		return log.Range{}, err
 	}
-	if withheld != kafka.NoOffset {
-		if withheld <= offset {
-			return log.Range{}, errWithheld
+	for _, c := range h.Log.Corruptions() {
+		if offset < c.SuspectFrom {
+			upTo = min(upTo, c.SuspectFrom)
+		} else if offset < c.End {
+			return log.Range{}, c
 		}
-		upTo = min(upTo, withheld)
 	}
 	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
 }
 
-// ReadForRepair is like ReadVerified, but includes unconfirmed batches, which the peer compares
-// with its own digests. Two replicas with damage in the same span can thus repair each other.
+// ReadForRepair is like ReadVerified, but stops only before corrupt batches, because the peer has
+// its own digests. Two replicas with corruption in the same span can thus repair each other.
 func (m *Manager) ReadForRepair(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset,
 	bytesMax int, atLeastOne bool) (log.Range, error) {
-	if _, err := m.verifyRead(t, h, offset, bytesMax); err != nil {
+	if err := m.verifyRead(t, h, offset, bytesMax); err != nil {
 		return log.Range{}, err
 	}
 	return h.Log.ReadCold(t, offset, upTo, bytesMax, atLeastOne)
 }
 
-// verifyRead verifies the records of a read, and starts a repair if needed. It returns the offset
-// from which readers should wait for that repair or for another leader, or NoOffset.
+// verifyRead verifies the records of a read, and starts a repair if needed.
 func (m *Manager) verifyRead(t *task.Task, h *partitions.Hosted, offset kafka.Offset,
-	bytesMax int) (withheld kafka.Offset, _ error) {
-	for m.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating {
+	bytesMax int) error {
+	for m.mayVerify(h) {
 		end, err := h.Log.Verify(t, offset, bytesMax)
-		if errors.Is(err, log.ErrInterrupted) {
-			t.Sleep(time.Millisecond)
-			continue
+		if !errors.Is(err, log.ErrInterrupted) {
+			m.ReportVerified(h, offset, offset+1, err)
+			h.Log.NoteVerifiedRead(offset, end, t.Now()) // end is offset after an error
+			return err
 		}
-		if m.ReportVerified(h, offset, offset+1, err); err != nil {
-			return kafka.NoOffset, err
-		}
-		from, to, cause := h.Log.Unconfirmed()
-		if cause != nil && h.HasInSyncPeer() {
-			m.ReportVerified(h, from, to, cause)
-			return from, nil
-		}
-		h.Log.NoteVerifiedRead(offset, end, t.Now())
-		break
+		t.Sleep(time.Millisecond)
 	}
-	return kafka.NoOffset, nil
+	return nil
+}
+
+func (m *Manager) mayVerify(h *partitions.Hosted) bool {
+	return m.scrubber.VerifiesReads() && h.Log.Failed() == nil && !h.Truncating
 }

@@ -1,7 +1,6 @@
 package replication
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -35,9 +34,6 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 	} else if c.Length > patchBytesMax {
 		return fmt.Errorf("%d bytes are too many to overwrite in place", c.Length)
 	}
-	if h.correctOffset(t, c) {
-		return nil
-	}
 	for _, id := range p.Replicas {
 		if id == m.Node.NodeID || r.ended() {
 			continue
@@ -63,26 +59,6 @@ func (r *repair) patch(t *task.Task, c *log.Corruption) error {
 		err = fmt.Errorf("%w; copy from %s: %s", err, stray.Dir, failed.Error())
 	}
 	return err
-}
-
-// correctOffset repairs a range whose only damage is a flipped bit in a base offset, which needs no
-// other copy.
-func (p *partition) correctOffset(t *task.Task, c *log.Corruption) bool {
-	stored := p.readCorrupt(t, c)
-	corrected := slices.Clone(stored)
-	if stored == nil || !p.Log.CorrectOffset(t, c, corrected) || bytes.Equal(corrected, stored) {
-		return false
-	}
-	if p.Log.Repair(t, c, intactBatches(corrected, c.Offset)) != nil {
-		if failed := p.Dir.Journal.Failed(); failed != nil {
-			p.Dir.Fail(failed)
-		}
-		return false
-	}
-	p.manager.repairs.Patched++
-	p.manager.World.Log.Info("corrected the base offset of a batch",
-		p.LogAttrs("file", c.File, "offset", c.Offset)...)
-	return true
 }
 
 // readCorrupt returns the bytes of a corrupt range, or nil if they cannot be read.
@@ -165,14 +141,13 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 }
 
 // identify returns those of the source's batches that match the corrupt range's remaining bytes on
-// disk, or nil if there is no certain match; see salvage.Identify.
+// disk, or nil unless salvage.Identify is certain of them or the digests confirm them.
 func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
 	isComplete bool, source batchSource) (found []batch.Batch) {
 	stored := p.readCorrupt(t, c)
 	if stored == nil {
 		return nil
 	}
-	hasRightOffsets := p.Log.CorrectOffset(t, c, stored)
 	// Compaction may have left a gap between c.Offset and the corrupt batch. If the source still has
 	// records in that gap, or cannot read it, copies may end before the corrupt batch. In that case,
 	// fetch again from the base offset that is stored in the corrupt batch.
@@ -182,12 +157,17 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 		more, _ := p.copiesOf(t, c, base, source) // Identify tolerates incomplete copies
 		copies = append(copies, more...)
 	}
-	if len(copies) > 0 {
-		known := salvage.Range{IsComplete: isComplete, HasRightOffsets: hasRightOffsets,
-			FirstEpoch: p.Log.EpochAt(c.Offset), LastEpoch: p.Log.EpochAt(c.End - 1)}
-		p.manager.World.Beside(t, func() { found = salvage.Identify(stored, copies, known) })
+	if len(copies) == 0 {
+		return nil
 	}
-	return found
+	known := salvage.Range{IsComplete: isComplete,
+		FirstEpoch: p.Log.EpochAt(c.Offset), LastEpoch: p.Log.EpochAt(c.End - 1)}
+	var isCertain bool
+	p.manager.World.Beside(t, func() { found, isCertain = salvage.Identify(stored, copies, known) })
+	if isCertain || p.Log.Confirms(t, c, found) {
+		return found
+	}
+	return nil
 }
 
 // readerOf returns a source that reads segment files.

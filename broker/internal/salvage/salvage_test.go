@@ -29,22 +29,29 @@ func compacted(base kafka.Offset, value string) batch.Batch {
 	b := batchAt(base, value)
 	binary.BigEndian.PutUint32(b[bodyAt+2:], 1)
 	sum := crc32.Checksum(b[bodyAt:], crc32.MakeTable(crc32.Castagnoli))
-	binary.BigEndian.PutUint32(b[crcAt:], sum)
+	binary.BigEndian.PutUint32(b[bodyAt-4:], sum)
 	return b
 }
 
 func whole() Range { return Range{IsComplete: true} }
 
+// certain returns the result of Identify if that is certain.
+func certain(stored []byte, copies []batch.Batch, r Range) []byte {
+	if found, isCertain := Identify(stored, copies, r); isCertain {
+		return slices.Concat(found...)
+	}
+	return nil
+}
+
 func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
 	copies := []batch.Batch{batchAt(3, "one"), batchAt(4, "two"), batchAt(5, "one", "two")}
-	for _, want := range []batch.Batch{copies[1], compacted(5, "one")} {
-		for at := range want {
-			for _, mask := range []byte{1, 0x80, 0x5a} {
-				stored := slices.Clone(want)
-				stored[at] ^= mask
-				if got := slices.Concat(Identify(stored, copies, whole())...); !bytes.Equal(got, want) {
-					t.Fatalf("offset %d, byte %d, mask %x: got %x", want.BaseOffset(), at, mask, got)
-				}
+	want := copies[1]
+	for at := range want {
+		for _, mask := range []byte{1, 0x80, 0x5a} {
+			stored := slices.Clone(want)
+			stored[at] ^= mask
+			if got := certain(stored, copies, whole()); !bytes.Equal(got, want) {
+				t.Fatalf("byte %d, mask %x: got %x", at, mask, got)
 			}
 		}
 	}
@@ -53,15 +60,14 @@ func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
 // The other replica has a batch and its retry, and compaction has left only the retry here.
 func TestIdentifyNeverMovesADuplicate(t *testing.T) {
 	copies := []batch.Batch{batchAt(3, "one", "two"), batchAt(9, "one", "two")}
-	for _, want := range []batch.Batch{copies[1], compacted(9, "one")} {
-		for at := range want {
-			stored := slices.Clone(want)
-			stored[at] ^= 0x40
-			got := slices.Concat(Identify(stored, copies, whole())...)
-			isUnambiguous := at < lengthAt-1 || at >= batch.PrefixSize && at < crcAt-1
-			if (got != nil || isUnambiguous) && !bytes.Equal(got, want) {
-				t.Errorf("byte %d: got %x", at, got)
-			}
+	want := copies[1]
+	for at := range want {
+		stored := slices.Clone(want)
+		stored[at] ^= 0x40
+		got := certain(stored, copies, whole())
+		isUnambiguous := at < lengthAt-1 || at >= batch.PrefixSize
+		if (got != nil || isUnambiguous) && !bytes.Equal(got, want) {
+			t.Errorf("byte %d: got %x", at, got)
 		}
 	}
 }
@@ -75,18 +81,13 @@ func TestIdentifyRejectsAnUncertainOffset(t *testing.T) {
 	}
 	both := []batch.Batch{batchAt(3, "one"), inEpoch7(9)}
 	part := Range{LastEpoch: 7}
-	if Identify(inEpoch7(3), both[:1], Range{LastEpoch: 6}) == nil {
+	if certain(inEpoch7(3), both[:1], Range{LastEpoch: 6}) == nil {
 		t.Error("an epoch that does not occur in the range is not corrected")
 	}
-	exact := Range{LastEpoch: 7, HasRightOffsets: true}
-	if Identify(inEpoch7(3), both[:1], exact) == nil {
-		t.Error("the epoch of a batch with a known offset is not corrected")
-	}
-	for name, found := range map[string][]batch.Batch{
-		"a known offset without a copy":   Identify(inEpoch7(3), both[1:], exact),
-		"the duplicate's offset":          Identify(inEpoch7(3), both, whole()),
-		"that offset, and a missing copy": Identify(inEpoch7(3), both[:1], part),
-		"any offset, and a missing copy":  Identify(inEpoch7(73), []batch.Batch{inEpoch7(3)}, part),
+	for name, found := range map[string][]byte{
+		"the duplicate's offset":          certain(inEpoch7(3), both, whole()),
+		"that offset, and a missing copy": certain(inEpoch7(3), both[:1], part),
+		"any offset, and a missing copy":  certain(inEpoch7(73), []batch.Batch{inEpoch7(3)}, part),
 	} {
 		if found != nil {
 			t.Errorf("%s: identified as %x", name, found)
@@ -103,14 +104,13 @@ func TestIdentifyRejectsOtherBatches(t *testing.T) {
 	}
 	copies := []batch.Batch{batchAt(3, "one"), batchAt(5, "one", "two")}
 	for name, stored := range map[string]batch.Batch{
-		"a missing batch of the same size":    flip(batchAt(4, "two"), 70),
-		"a missing batch of the same content": flip(batchAt(4, "one"), 70),
-		"a diverging batch":                   flip(batchAt(3, "two"), 70),
-		"a diverging compacted batch":         flip(compacted(5, "six"), 70),
-		"two wrong bytes in a compacted one":  flip(compacted(5, "one"), 40, 70),
-		"zeros":                               make(batch.Batch, len(copies[0])),
+		"a missing batch of the same size":      flip(batchAt(4, "two"), 70),
+		"a missing batch of the same content":   flip(batchAt(4, "one"), 70),
+		"a diverging batch":                     flip(batchAt(3, "two"), 70),
+		"a batch that compaction has rewritten": flip(compacted(5, "one"), 70),
+		"zeros":                                 make(batch.Batch, len(copies[0])),
 	} {
-		if found := Identify(stored, copies, whole()); found != nil {
+		if found := certain(stored, copies, whole()); found != nil {
 			t.Errorf("%s is identified as %x", name, found)
 		}
 	}

@@ -132,4 +132,8 @@ func (s *Server) responseBytes() int64 {
 	return s.responses.ResponseBytes() //sim:unreached only netio counts response memory
 }
 
+// HasSpareResponseMemory reports whether a response may copy what it could send from a file. Such
+// copies take a small part of the memory, so that they never get a slow client disconnected.
+func (s *Server) HasSpareResponseMemory() bool { return s.responseBytes() <= s.responseBytesMax/8 }
+
 func (s *Server) responseMemoryFull() bool { return s.responseBytes() > s.responseBytesMax }

@@ -141,8 +141,8 @@ func (p *partition) mustVerify(found *scan, q *query, end kafka.Offset) bool {
 // readCold verifies the batches and loads them into the page cache, or copies them if the response
 // may not hold their file. It pins the file.
 func (p *partition) readCold(t *task.Task, found *scan, q *query) error {
-	records, err := p.handler.Replication.ReadVerified(t, p.hosted, q.First, q.upTo, q.bytesMax,
-		q.atLeastOne)
+	records, _, err := p.handler.Replication.ReadChecked(t, p.hosted, q.First, q.upTo, q.bytesMax,
+		q.atLeastOne, nil)
 	if err != nil || records.Length == 0 {
 		return err
 	}

@@ -28,8 +28,8 @@ type Persister interface {
 
 // Replication is the part of replication.Manager that this package uses.
 type Replication interface {
-	ReadVerified(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
-		atLeastOne bool) (log.Range, error)
+	ReadChecked(t *task.Task, h *partitions.Hosted, offset, upTo kafka.Offset, bytesMax int,
+		atLeastOne bool, buffer func(length int64) []byte) (log.Range, []byte, error)
 	ReportVerified(p *partitions.Hosted, from, end kafka.Offset, err error)
 }
 

@@ -4,13 +4,13 @@
 // file can pass every check of their own. A segment is therefore divided into spans, each with a
 // digest of the positions, base offsets and CRCs of its batches, which are all in their headers.
 //
-// Checking a batch means reading its whole span. Spans start short and are merged as the segment
+// Comparing a batch means reading its whole span. Spans start short and are merged as the segment
 // grows, so that a reader near the end reads little, and a full segment has few:
 //
 //	|       span       |       span       |  span  | span |  |  |
 //
-// Small reads of old records pay most: scattered cold fetches of 64 KiB read 15 to 30 times their
-// bytes from the disk, and those of 1 MiB about 1.6 times.
+// Scattered reads of 64 KiB would read 15 to 30 times their bytes, so only sequential readers
+// compare digests.
 //
 // The digests of a 1 GiB segment add about 5 KB to the log's State, and those of 100 MiB about 2
 // KB. Each checkpoint rewrites them all, so 1 TiB of active logs in large segments adds about 5 MB

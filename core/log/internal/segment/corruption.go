@@ -18,6 +18,8 @@ type Corruption struct {
 	// after it.
 	Offset, End kafka.Offset
 	Cause       error
+	// SuspectFrom is the offset from which the batches before the range may be foreign.
+	SuspectFrom kafka.Offset
 
 	segment *Segment
 	// err is the error of a scan that reaches the range.
@@ -25,6 +27,14 @@ type Corruption struct {
 	// deleted is set when the whole range is below the log start offset.
 	deleted bool
 }
+
+// Start returns the boundary before a corrupt range.
+func Start(c *Corruption) index.Boundary {
+	return index.Boundary{Base: c.Offset, Position: c.Position}
+}
+
+// After returns the boundary after a corrupt range.
+func After(c *Corruption) index.Boundary { return c.after() }
 
 func (c *Corruption) after() index.Boundary {
 	return index.Boundary{Base: c.End, Position: c.Position + c.Length}
@@ -47,6 +57,7 @@ func (s *Segment) AddCorruption(c *Corruption, err error, logStartOffset kafka.O
 		return false
 	}
 	c.segment, c.err, c.deleted = s, err, c.End <= logStartOffset
+	c.SuspectFrom = c.Offset
 	s.corrupt = slices.Insert(s.corrupt, at, c)
 	return true
 }
@@ -72,15 +83,14 @@ func (s *Segment) Absorb(c *Corruption) {
 	})
 }
 
-// CorruptionWithin returns a corrupt range that overlaps r and ends after the log start offset, or
-// nil.
-func (s *Segment) CorruptionWithin(r digest.Range, logStartOffset kafka.Offset) *Corruption {
+// CorruptionsWithin returns the corrupt ranges that overlap r, in order.
+func (s *Segment) CorruptionsWithin(r digest.Range) (all []*Corruption) {
 	for _, c := range s.corrupt {
-		if c.Position < r.End && r.From < c.after().Position && c.End > logStartOffset {
-			return c
+		if c.Position < r.End && r.From < c.after().Position {
+			all = append(all, c)
 		}
 	}
-	return nil
+	return all
 }
 
 // EachCorruption visits the corrupt ranges that end after the log start offset. It marks the others

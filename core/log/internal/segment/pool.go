@@ -33,8 +33,6 @@ type Pool struct {
 	// segments lists the segments whose log file is open. others counts all other open files.
 	segments []*Segment
 	others   int
-	// created is the last Segment.Serial.
-	created int64
 	// onlyCopies counts the segments that stay open because their file was unlinked.
 	onlyCopies int
 	// loop and journal are nil during recovery, which closes files itself.

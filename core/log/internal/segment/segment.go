@@ -61,12 +61,10 @@ type Segment struct {
 	Spans digest.Spans
 	// Snapshot identifies the producer snapshot at Base.
 	Snapshot producer.SnapshotSum
-	// Serial is unique in the pool. A cache can use it as a key without keeping the segment alive.
-	Serial int64
 	// reads decides which reads are verified.
 	reads verifiedReads
 	// ReadingAhead is set while a task loads data for a sequential reader. Evicted is the position up
-	// to which a follower has dropped the file from the page cache.
+	// to which the log has dropped the file from the page cache.
 	ReadingAhead bool
 	Evicted      int64
 
@@ -119,10 +117,8 @@ type Segment struct {
 
 // New returns an empty segment with the given base offset. It does no I/O.
 func New(disk *Pool, dir string, base kafka.Offset) *Segment {
-	disk.created++
 	return &Segment{
-		Serial: disk.created,
-		Base:   base, Next: base, Pool: disk, Name: filename.Of(dir, base, filename.LogSuffix),
+		Base: base, Next: base, Pool: disk, Name: filename.Of(dir, base, filename.LogSuffix),
 		Offsets: index.NewOffsets(disk, dir, base), Times: index.NewTimes(disk, dir, base),
 		Aborted:      index.NewTransactions(disk, dir, base),
 		MaxTimestamp: kafka.NoTimestamp, MaxTimestampOffset: base,

@@ -134,11 +134,11 @@ func flipBack(r *harness.Run, d *disk.Disk, file string, at int64, mask byte) (d
 	return done
 }
 
-// flipBit flips a bit of a batch. Half of the time it aims at the batch header. Unless anywhere is
-// set, it avoids the base offset and the leader epoch: the CRC does not cover them, so a consumer
-// could not detect the flip.
-func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch, anywhere bool,
-	draw *chance.Stream) bool {
+// drawFlip chooses a bit of a batch. Half of the time it aims at the batch header. Unless anywhere
+// is set, it avoids the base offset and the leader epoch: the CRC does not cover them, so a
+// consumer could not detect the flip.
+func drawFlip(n *harness.Node, id kafka.TopicPartition, b storedBatch, anywhere bool,
+	draw *chance.Stream) flip {
 	const beforeCRC = 17
 	at := draw.Below(uint64([...]int{beforeCRC, beforeCRC, batch.HeaderSize, len(b.Batch),
 		len(b.Batch), len(b.Batch)}[draw.Below(6)]))
@@ -149,6 +149,11 @@ func (s *BitRot) flipBit(n *harness.Node, id kafka.TopicPartition, b storedBatch
 	f := flip{b, n, id, b.BaseOffset(), b.NextOffset(), int64(b.position) + int64(at), mask}
 	f.Batch = slices.Clone(b.Batch)
 	f.Batch[at] ^= mask
+	return f
+}
+
+// inject flips the bit, and reports whether that was possible and detectable.
+func (s *BitRot) inject(f flip) bool {
 	if f.movesWithinGap() || !f.toggle() {
 		return false
 	}
@@ -212,7 +217,7 @@ func (s *BitRot) rotOnce(draw *chance.Stream) {
 	if !r.Shape.Durability.BackgroundFlush || slices.ContainsFunc(p.ISR, func(m kafka.BrokerID) bool {
 		return m != n.ID && hasSynced(r.Cluster.Node(m), id, b)
 	}) {
-		s.flipBit(n, id, b, false, draw)
+		s.inject(drawFlip(n, id, b, false, draw))
 	}
 }
 

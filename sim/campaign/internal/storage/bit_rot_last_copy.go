@@ -71,10 +71,13 @@ func (s *BitRot) KeepLastCopy() {
 	c.Close()
 }
 
-// fill creates the topic and replicates the record whose key is recordKey. That record may share
-// its batch with a record that compaction later removes. Sometimes compaction also removes the
-// record after that batch, which is the follower's last. The offset range that the leader later
+// fill creates the topic and replicates the record whose key is recordKey. Sometimes compaction
+// removes the record after it, which is the follower's last. The offset range that the leader later
 // finds corrupt then includes the follower's log end offset.
+//
+// Limit of IL-LastCopyRecovered: The record has its own batch, which compaction does not rewrite,
+// and no flip moves it onto later batches of a compacted log. Otherwise a follower outside the ISR
+// cannot repair the leader, and both keep their copies.
 func (c *lastCopy) fill() {
 	c.compacted = c.Run.Shape.IsShort(config.CleanerBackoffMs)
 	c.Settings = [][2]string{{config.CleanupPolicy, config.CleanupDelete},
@@ -87,7 +90,7 @@ func (c *lastCopy) fill() {
 	c.Do("the topic is created", func(t *task.Task) { c.Create(t, false, 1, c.leader, c.follower) })
 	c.Await("the topic is known", func(*image.Partition) bool { return true })
 	c.write("first")
-	c.write([]string{"churn", recordKey}[c.draw.Below(2):]...)
+	c.write(recordKey)
 	c.write([]string{"churn", "last", "last", "last"}[c.draw.Below(4)])
 	c.Run.AwaitReplicas()
 }
@@ -160,8 +163,16 @@ func (c *lastCopy) restartLeader() {
 // flip corrupts the record's batch on the original leader.
 func (c *lastCopy) flip() {
 	id := c.Topic.Partition(0)
-	if c.Run.World.Failure() == nil {
-		c.rot.flipOneOf(c.leader, id, slices.Repeat(c.batchesWithRecord(c.leader), flipTriesMax), &c.draw)
+	all := c.batchesWithRecord(c.leader)
+	if c.Run.World.Failure() != nil || len(all) == 0 {
+		return
+	}
+	for range flipTriesMax {
+		f := drawFlip(c.leader, id, all[c.draw.Below(uint64(len(all)))], true, &c.draw)
+		overlapsLater := f.BaseOffset() > f.base && f.BaseOffset() < logOf(c.leader, id).LogEndOffset()
+		if !(c.compacted && overlapsLater) && c.rot.inject(f) {
+			return
+		}
 	}
 }
 

@@ -93,7 +93,7 @@ const flipTriesMax = 8
 func (s *BitRot) flipOneOf(n *harness.Node, id kafka.TopicPartition, all []storedBatch,
 	draw *chance.Stream) bool {
 	for range min(len(all), flipTriesMax) {
-		if s.flipBit(n, id, all[draw.Below(uint64(len(all)))], true, draw) {
+		if s.inject(drawFlip(n, id, all[draw.Below(uint64(len(all)))], true, draw)) {
 			return true
 		}
 	}

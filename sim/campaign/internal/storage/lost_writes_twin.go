@@ -126,7 +126,6 @@ func (w *LostWrites) writeTwin(target *twin) {
 
 // alter changes a byte of a batch, usually in its last value, and updates the CRC.
 func alter(b batch.Batch) {
-	const crcAt, crcEnd = 17, 21
 	b[len(b)-2]++
 	sum := crc32.Checksum(b[crcEnd:], crc32.MakeTable(crc32.Castagnoli))
 	binary.BigEndian.PutUint32(b[crcAt:], sum)

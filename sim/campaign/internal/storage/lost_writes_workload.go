@@ -22,9 +22,10 @@ import (
 // or a backup. The runs have no bit rot, scenarios or UnregisterBroker, which could leave
 // the only copy of committed records on the faulty disk.
 //
-// No client check is relaxed. The node must repair itself, or refuse to start with an error that
-// names a remedy, and all replicas must end up with the same batches. The damage that no node can
-// detect is listed in lost_writes_limits.go. See docs/internals/integrity.md.
+// The node must repair itself, or refuse to start with an error that names a remedy, and all
+// replicas must end up with the same batches. Until then a consumer may receive a valid batch of
+// another log; see lost_writes_foreign.go. The damage that no node can detect is listed in
+// lost_writes_limits.go. See docs/internals/integrity.md.
 //
 // The faults affect only file contents, on one node with one log directory. They never affect the
 // file system's own metadata.
@@ -70,6 +71,8 @@ type LostWrites struct {
 	twinCRCs map[uint32]bool
 	// mayLackDigests has the names of the segments that no twin may overwrite; see noteTruncation.
 	mayLackDigests map[string]bool
+	// topicNames has the topics that a tick has seen, for when no node is up.
+	topicNames map[kafka.TopicID]string
 	// repaired is set once the victim is known to have no damage left.
 	repaired bool
 	// lostEnd is set once the victim has lost writes undetectably; see lost_writes_limits.go.
@@ -81,7 +84,7 @@ func NewLostWrites(r *harness.Run, checker *invariants.Checker) *LostWrites {
 	w := &LostWrites{run: r, checker: checker, draw: chance.New(r.Shape.Seed, "lost writes"),
 		odds: map[string]uint64{}, backedUp: map[*log.Corruption]bool{},
 		journalWrites: map[int]int{}, segmentSyncs: map[int]int{}, twinCRCs: map[uint32]bool{},
-		mayLackDigests: map[string]bool{}}
+		mayLackDigests: map[string]bool{}, topicNames: map[kafka.TopicID]string{}}
 	if r.Shape.Workload == shape.LostWrites {
 		w.victim = r.Cluster.Brokers[w.draw.Below(uint64(len(r.Cluster.Brokers)))]
 		w.losesEnd = w.draw.OneIn(losesEndOneIn) && r.Shape.Allows(fault.NodePowerLoss) &&
@@ -89,6 +92,7 @@ func NewLostWrites(r *harness.Run, checker *invariants.Checker) *LostWrites {
 		r.Corruption = w
 		r.OnBoot(w.onBoot)
 		r.OnEvent(w.noteTruncation)
+		r.OnResponse(w.spoilForeignBatches)
 	}
 	return w
 }
@@ -100,19 +104,23 @@ func (w *LostWrites) Pending() bool { return !w.repaired && len(w.victim.Disk().
 
 // Affects implements harness.InjectedCorruption.
 func (w *LostWrites) Affects(id kafka.TopicPartition) bool {
-	var name string
-	if t := w.run.NewestImage().TopicByID(id.Topic); t != nil {
+	dir := log.DirName(w.topicName(id.Topic), id.Partition)
+	return w.Pending() && slices.ContainsFunc(w.victim.Disk().BadBlocks(),
+		func(b disk.BadBlock) bool { return path.Dir(b.Name) == dir })
+}
+
+// topicName returns the name of a topic, which may have been deleted, or "".
+func (w *LostWrites) topicName(id kafka.TopicID) string {
+	name := w.topicNames[id]
+	if t := w.run.NewestImage().TopicByID(id); t != nil {
 		name = t.Name
 	}
 	for _, t := range w.run.Ledger.Topics { // it also has the deleted topics
-		if t.ID == id.Topic {
+		if t.ID == id {
 			name = t.Name
 		}
 	}
-	return w.Pending() && slices.ContainsFunc(w.victim.Disk().BadBlocks(),
-		func(b disk.BadBlock) bool {
-			return path.Dir(b.Name) == log.DirName(name, id.Partition)
-		})
+	return name
 }
 
 // Start injects faults until the fault phase ends.
@@ -175,6 +183,9 @@ func (w *LostWrites) tick() {
 	r, n := w.run, w.victim
 	if r.Healed {
 		return
+	}
+	for topic := range r.NewestImage().Topics() {
+		w.topicNames[topic.ID] = topic.Name
 	}
 	w.stepTwin()
 	if w.burst > 0 {
