@@ -3,15 +3,16 @@ package log
 import (
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
 
 // The page cache should hold what readers will ask for next. A sequential reader of old data
-// therefore gets the range after its last read loaded in the background, and a follower drops what
-// it has replicated:
+// therefore gets the range after its last read loaded in the background. It drops what it has read,
+// and a follower what it has replicated:
 //
-//	leader     | on disk ... | read | read ahead | on disk ... | cached while memory lasts |
-//	follower   | on disk ...                                                    | recent |
+//	leader     | on disk ... | kept | read | read ahead | on disk ... | cached while memory lasts |
+//	follower   | on disk ...                                                           | recent |
 //
 // Eviction works for every batch size. Direct I/O would save a follower's copy, but little CPU
 // time, and an append would wait for the device. Segment files are not recycled, because recovery
@@ -28,6 +29,8 @@ const (
 	// readAheadsMax limits the concurrent read-aheads of a Home, which compete with its commits for
 	// the device.
 	readAheadsMax = 2
+	// readBehindBytes is how much stays cached before a sequential reader, for others close to it.
+	readBehindBytes = 8 << 20
 	// followerCachedBytes is how much of its active segment a follower keeps in the page cache, for
 	// the caught-up consumers that it serves if it becomes the leader. It evicts half as much at once.
 	followerCachedBytes = 4 << 20
@@ -61,8 +64,8 @@ func (r *Range) assumedCachedFrom() kafka.Position {
 	return kafka.Position(max(r.segment.Size-tailBytes, r.segment.Evicted))
 }
 
-// NoteRead reports whether the caller should call Verify before it serves the cached offsets [from,
-// end). It should if they may have been read from the device since they were last checked.
+// NoteRead reports whether the caller should check the cached offsets [from, end) before it serves
+// them. It should if they may have been read from the device since they were last checked.
 func (l *Log) NoteRead(from, end kafka.Offset, now kafka.Instant) (verify bool) {
 	s := l.chain.BatchesFrom(from)
 	return s != nil && s.NeedsVerification(from, end, now)
@@ -90,6 +93,7 @@ func (l *Log) readAhead(after cursor, readBytes int64) {
 		return
 	}
 	h.sometimes("a sequential reader's next records are read ahead", true)
+	evictRead(s, after.Position-readBehindBytes)
 	s.NoteCold()
 	s.ReadingAhead = true
 	h.readAheads++
@@ -102,6 +106,18 @@ func (l *Log) readAhead(after cursor, readBytes int64) {
 		s.ReadingAhead = false
 		h.readAheads--
 	})
+}
+
+// evictRead drops the data before a position, which a sequential reader has just loaded from the
+// disk. A replay then reuses the same few pages, and displaces no others. Each part is dropped only
+// once, so a segment that is replayed again stays cached.
+func evictRead(s *segment.Segment, end int64) {
+	if file, ok := s.File.(env.EvictingFile); ok && end > s.Evicted && !s.IsPinned(0) {
+		// Overlap the previous range, because the kernel drops only whole groups of pages.
+		from := max(s.Evicted-readBehindBytes/4, end-2*readAheadBytesMax, 0)
+		file.Evict(kafka.Position(from), end-from)
+		s.Evicted = end
+	}
 }
 
 // EvictReplicated drops all but the end of the active segment from the page cache. A follower calls

@@ -45,15 +45,19 @@ func TestOldRecordsOfTheActiveSegmentAreVerified(t *testing.T) {
 // newLargeLogTest appends batches of 600 kB up to offset largeLogEnd, and lets them age.
 func newLargeLogTest(t *testing.T) *corruptionTest {
 	r := newCorruptionTest(t, noScrub)
+	r.appendLargeBatches(largeLogEnd)
+	return r
+}
+
+func (r *corruptionTest) appendLargeBatches(end kafka.Offset) {
 	r.doWithin(time.Minute, func(on *task.Task, of *client.Client) {
 		b := batch.NewBuilder()
 		b.Append(-1, nil, make([]byte, 600_000))
-		for last := kafka.Offset(0); last < largeLogEnd-1; {
+		for last := kafka.Offset(0); last < end-1; {
 			last, _ = r.produce(on, of, b.Build())
 		}
 	})
 	r.world.RunFor(5 * time.Second)
-	return r
 }
 
 const largeLogEnd = batchCount + 16
@@ -79,6 +83,21 @@ func TestRecordsAreVerifiedOnlyOnceTheyHaveLeftMemory(t *testing.T) {
 	r.consume(offset + 2)
 	if !r.isCached(r.leader(), offset+4) || !l.NoteRead(offset+4, offset+5, r.world.Now()) {
 		t.Error("the next records must be read ahead, and need verification")
+	}
+}
+
+func TestOnlyTheFirstReplayDropsWhatItHasRead(t *testing.T) {
+	r := newLargeLogTest(t)
+	const end = largeLogEnd + 16
+	r.appendLargeBatches(end)
+	r.leader().Disk().EvictAll()
+	for _, staysCached := range []bool{false, true} {
+		for offset := kafka.Offset(batchCount); offset < end; offset++ {
+			r.consume(offset)
+		}
+		if r.isCached(r.leader(), batchCount+1) != staysCached || !r.isCached(r.leader(), end-10) {
+			t.Errorf("the last records must be cached, and the first ones: %v", staysCached)
+		}
 	}
 }
 
