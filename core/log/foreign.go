@@ -195,11 +195,17 @@ func (v *verifier) recordMismatch(sp span) error {
 	if err := v.advance(sp.from.Base, sp.to.Position-sp.from.Position); err != nil {
 		return err
 	}
+	s, from, to := v.segment, sp.from, sp.to
+	invalid := s.CorruptionsWithin(sp.positions())
+	if n := len(invalid); n > 0 && invalid[n-1].End <= v.log.LocalStartOffset() && !endsForeign {
+		var err error
+		if endsForeign, err = v.differsApartFrom(sp, invalid[n-1]); err != nil {
+			return err
+		}
+	}
 	if !v.log.isValid(&v.cursor) {
 		return ErrInterrupted
 	}
-	s, from, to := v.segment, sp.from, sp.to
-	invalid := s.CorruptionsWithin(sp.positions())
 	if len(invalid) > 0 && !startsForeign {
 		from = segment.Start(invalid[0])
 	}
@@ -218,6 +224,24 @@ func (v *verifier) recordMismatch(sp span) error {
 		c.SuspectFrom = min(c.SuspectFrom, sp.from.Base)
 	}
 	return nil
+}
+
+// differsApartFrom reports whether a span has other CRCs than its digest, and not just because of
+// the header of one invalid batch. Such a batch is never repaired once it is deleted, so the span
+// cannot wait for that. It returns false if a corrupt length leaves the question open.
+func (v *verifier) differsApartFrom(sp span, invalid *segment.Corruption) (bool, error) {
+	sum, err := v.sum(sp.positions())
+	if err != nil || sum.Content() == sp.Sum.Content() {
+		return false, unlessDefect(err)
+	}
+	h, err := v.header(invalid.Position)
+	if err != nil {
+		return false, unlessDefect(err)
+	}
+	sum -= digest.Of(invalid.Position, h).Sum
+	h.CRC, err = v.checksum(digest.Range{From: invalid.Position, End: invalid.Position + h.Size})
+	sum += digest.Of(invalid.Position, h).Sum
+	return err == nil && sum.Content() != sp.Sum.Content(), unlessDefect(err)
 }
 
 // Unconfirmed reports that it knows of no unconfirmed offsets: cause is always nil.

@@ -261,6 +261,30 @@ func TestASpanThatDiffersIsCorruptAsAWhole(t *testing.T) {
 	})
 }
 
+// Deleting the records up to a corrupt batch must free the rest of its span, but adopt nothing.
+func TestADeletedInvalidBatchHidesNoForeignOne(t *testing.T) {
+	const offsetAt, lengthAt, crcAt, recordAt = 7, 11, 18, 75
+	for _, at := range []int{offsetAt, lengthAt, crcAt, recordAt} {
+		withCorruptible(t, func(r *corruptible) {
+			r.flip(2, 8*at)
+			r.scrub()
+			suite.NoError(t, r.log.DeleteRecords(9))
+			r.scrub()
+			if all := r.log.Corruptions(); len(all) > 0 {
+				t.Errorf("byte %d: the scrub finds %v", at, all)
+			}
+			if at < crcAt {
+				return // the digest cannot be computed
+			}
+			r.edit(firstSegment, func(b []byte) { copy(b[5*len(r.batches[0]):], twinOf(r.batches[5])) })
+			r.scrub()
+			if _, err := r.log.Read(15, 36, 1, true); !errors.Is(err, log.ErrCorrupt) {
+				t.Errorf("byte %d: a read of the foreign batch returns %v", at, err)
+			}
+		})
+	}
+}
+
 // Only a replicated log can expect a prompt repair of the two invalid batches.
 func TestBatchesBetweenInvalidOnesAreCorruptWithoutReplicas(t *testing.T) {
 	for _, replicated := range []bool{true, false} {

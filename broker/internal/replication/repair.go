@@ -32,7 +32,7 @@ import (
 //   - A leader whose whole log is offline is not repaired from replicas outside the ISR. That needs
 //     an unclean election.
 //   - A corrupt batch below the log start offset is not repaired, and its segment's indexes are
-//     then not rebuilt. Lookups skip the wrong entries. If its header is corrupt, the digest of its
+//     then not rebuilt. Lookups skip the wrong entries. If its header is garbled, the digest of its
 //     span confirms only the span's first and last batch.
 //   - A transaction index cannot be rebuilt while its segment has a corrupt batch. Until then,
 //     read_committed fetches that need it fail, and the partition is not compacted.
