@@ -197,6 +197,10 @@ func FlagUsages(flags []*pflag.Flag) string {
 	for _, f := range flags {
 		reflowed := *f
 		reflowed.Usage = strings.ReplaceAll(f.Usage, "\n", " ")
+		if f.Value.Type() == "bool" {
+			// Without the IsBoolFlag method, pflag does not append [=true|false] to the name.
+			reflowed.Value = struct{ pflag.Value }{f.Value}
+		}
 		set.AddFlag(&reflowed)
 	}
 	return strings.TrimRight(set.FlagUsagesWrapped(helpColumns), "\n")

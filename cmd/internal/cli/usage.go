@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"math/big"
 	"strconv"
 	"strings"
 
@@ -25,7 +26,9 @@ func FlagError(command *cobra.Command, err error) error {
 		if _, ok := f.Value.(unitValue); ok {
 			return Usagef("--%s: %v", f.Name, invalid.Unwrap())
 		}
-		if errors.Is(err, strconv.ErrRange) {
+		// pflag reports an overflow of a single integer like a syntax error.
+		_, isInteger := new(big.Int).SetString(invalid.GetValue(), 0)
+		if errors.Is(err, strconv.ErrRange) || isInteger && strings.Contains(f.Value.Type(), "int") {
 			return Usagef("--%s: %q is out of range", f.Name, invalid.GetValue())
 		}
 		return Usagef("--%s: %q is not %s", f.Name, invalid.GetValue(),

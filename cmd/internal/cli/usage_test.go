@@ -1,6 +1,32 @@
 package cli
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+func TestFlagErrorForAnInteger(t *testing.T) {
+	command := new(cobra.Command)
+	command.Flags().Int32("n", 0, "")
+	for value, want := range map[string]string{
+		"3000000000": `--n: "3000000000" is out of range`,
+		"1.5":        `--n: "1.5" is not an integer`,
+	} {
+		if err := FlagError(command, command.Flags().Set("n", value)); err.Error() != want {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
+
+func TestFlagUsagesShowsNoValueForASwitch(t *testing.T) {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	flags.BoolP("follow", "f", false, "wait")
+	if got := FlagUsages([]*pflag.Flag{flags.Lookup("follow")}); got != "  -f, --follow   wait" {
+		t.Errorf("got %q", got)
+	}
+}
 
 func TestSuggest(t *testing.T) {
 	known := []string{"topics", "produce", "consume", "offsets", "configs", "bootstrap", "partitions"}
