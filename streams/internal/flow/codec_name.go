@@ -102,6 +102,8 @@ func jsonShape(t reflect.Type, depth int) string {
 		return "..."
 	case kind == reflect.Pointer:
 		return jsonShape(t.Elem(), depth+1)
+	case t == reflect.TypeFor[json.RawMessage]():
+		return "json.RawMessage" // shapes are persisted, and since Go 1.27 it is an alias of another type
 	case pointer.Implements(reflect.TypeFor[json.Marshaler]()),
 		pointer.Implements(reflect.TypeFor[encoding.TextMarshaler]()):
 		return t.String()

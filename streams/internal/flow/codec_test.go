@@ -2,7 +2,9 @@ package flow_test
 
 import (
 	"encoding/json"
+	"reflect"
 	"testing"
+	"time"
 
 	"odradek/streams/internal/flow"
 )
@@ -26,5 +28,18 @@ func checkNull[T any](t *testing.T, zeroIsNull bool, notNull T) {
 	}
 	if n := testing.AllocsPerRun(10, func() { null.Is(notNull) }); n > 0 {
 		t.Errorf("%T: Is allocates", notNull)
+	}
+}
+
+// Shapes are persisted, so they must not change with the version of Go.
+func TestJSONShapeOfStandardTypes(t *testing.T) {
+	type key struct {
+		Raw    json.RawMessage
+		Number json.Number
+		At     time.Time
+	}
+	const want = "{Raw:json.RawMessage Number:string At:time.Time}"
+	if got := flow.JSONShape(reflect.TypeFor[key]()); got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }
