@@ -62,7 +62,9 @@ func (f JSONFormat) value(dst []byte, s *Schema, v any) (_ []byte, err error) {
 		dst, found = f.bytes(dst, s, v), TypeBytes
 	case Number:
 		var text []byte
-		text, err = json.Marshal(json.Number(v))
+		if text, err = json.Marshal(json.Number(v)); err != nil {
+			err = fmt.Errorf("invalid number %q", string(v))
+		}
 		dst = append(dst, text...)
 	case []any:
 		found = TypeArray

@@ -112,13 +112,12 @@ func (q *request) decode(into any) error {
 	}
 	err := json.Unmarshal(q.body, into)
 	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field != "" {
-		field := strings.TrimPrefix(wrong.Field, "Definition.")
-		if field == "schema" {
+		if wrong.Field == "schema" {
 			return state.Errorf(http.StatusBadRequest, `the field "schema" must be a string that `+
 				`contains the schema, as in {"schema": "{\"type\": \"string\"}"}`)
 		}
 		return state.Errorf(http.StatusBadRequest, "the field %q cannot be a JSON %.40s",
-			field, wrong.Value)
+			wrong.Field, wrong.Value)
 	} else if ok {
 		return state.Errorf(http.StatusBadRequest, "the request's body must be a JSON object")
 	} else if err != nil {
