@@ -56,15 +56,19 @@ func TestMalformedRecordsAreNotSkipped(t *testing.T) {
 	suite.NoError(t, os.RemoveAll(filepath.Join(b.dir, "odradek.log-states")))
 	b = startTestBrokerAt(t, b.dir, b.address)
 	b.expectLines(t,
-		"odradek consume orders", `offsets 1 to 1 has fewer records.*--offset 2`,
-		"odradek consume orders --group g --until-end", `offsets 1 to 1 has fewer records`,
-		"odradek consume orders --offset 2", `offsets 3 to 3 has fewer records`)
+		"odradek consume orders", `offsets 1 to 1 is malformed.*--offset 2`,
+		"odradek consume orders --group g --until-end", `offsets 1 to 1 is malformed.*orders:0 --to 2`,
+		"odradek consume orders --offset 2", `offsets 3 to 3 is malformed`)
+	b.mustRunAll(t, "groups reset-offsets g --topic orders:0 --to 2 --execute")
+	if got := b.mustRun(t, "", "consume", "orders", "--group", "g", "--max", "1"); got != "third\n" {
+		t.Errorf("after the remedy, the group read %q", got)
+	}
 
 	dir := t.TempDir()
 	file := appendText(t, dir, "m.properties",
 		"name=m\nconnector.class=MirrorSourceConnector\nsource.cluster.bootstrap.servers="+b.address)
 	mirror := startConnect(t, b, "run", file)
-	mirror.awaitLog(t, `(offsets 1 to 1 has fewer records)`)
+	mirror.awaitLog(t, `(offsets 1 to 1 is malformed.*:1}}]} to skip the batch)`)
 	mirror.cancel()
 	<-mirror.status
 	b.mustRun(t, "", "connect", "offsets", "alter", "--run", "--yes", file, appendText(t, dir, "o",

@@ -128,6 +128,7 @@ func (s *source) discontinuity(p *partition, cause, choice string) error {
 const (
 	fromEarliest = `{"offset":-1}}]} to copy from the earliest record`
 	fromChosen   = `{"offset":N}}]} to copy the source records after offset N; -1 copies all again`
+	pastBatch    = `{"offset":%d}}]} to skip the batch`
 )
 
 // idText returns "" for the zero ID, which brokers before Kafka 2.8 report.

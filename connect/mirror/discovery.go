@@ -121,8 +121,8 @@ func (s *source) report(partitions []*partition, problems map[string]error) {
 		err := cmp.Or(p.err, p.blocked)
 		if p.stopped != "" {
 			err = s.discontinuity(p, string(p.stopped), fromChosen)
-		} else if short, ok := errors.AsType[rawfetch.ShortBatchError](err); ok {
-			err = s.discontinuity(p, short.Error(), fromChosen)
+		} else if bad, ok := errors.AsType[rawfetch.BatchError](err); ok && bad.Malformed {
+			err = s.discontinuity(p, bad.Error(), fmt.Sprintf(pastBatch, bad.Last))
 		}
 		if err != nil {
 			problems[partitionPart(p.TopicPartition)] = err

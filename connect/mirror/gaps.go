@@ -23,34 +23,27 @@ func (s *source) describeCompaction(ctx context.Context, topics []string) {
 	s.tombstoneMillis = current
 }
 
-// checkGaps reads the offsets that the consumer has passed over, if it may have missed something.
-// It ends the run before a malformed batch. It sets r.loss if compaction has removed an offset, and
-// the partition was last up to date so long ago that this may have been a tombstone.
+// checkGaps sets r.loss if compaction has removed an offset, and the partition was last up to date
+// so long ago that this may have been a tombstone.
 func (s *source) checkGaps(ctx context.Context, r *run) error {
 	p := r.partition
-	overdue := s.mayMissTombstones(p)
-	suspect := s.watch.Suspects(p.Topic, p.Partition)
-	if !overdue && !suspect {
+	if !s.mayMissTombstones(p) {
 		return nil
 	}
 	if r.gaps == nil {
 		r.gaps = s.source.Log(p.Topic, p.Partition)
 	}
 	next := p.next
-	for i, record := range r.records {
+	for _, record := range r.records {
 		removed, err := r.gaps.FirstRemoved(ctx, next, record.Offset)
-		if err != nil && i == 0 {
+		if err != nil {
 			return readError("source", err)
 		}
-		if err != nil {
-			r.records = r.records[:i]
-			r.interrupted = readError("source", err)
-			return nil
-		}
-		if overdue && removed < record.Offset && r.loss == nil {
+		if removed < record.Offset {
 			r.loss = fmt.Errorf("tombstones from offset %d on may have expired before they were "+
 				"copied, so %s may keep deleted keys; compare the keys of both topics, and raise "+
 				"delete.retention.ms in the source", removed, p.targetTopic)
+			return nil
 		}
 		next = record.Offset + 1
 	}

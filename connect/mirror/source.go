@@ -1,7 +1,6 @@
 package mirror
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +40,6 @@ type source struct {
 	*link
 	// consumer is a second client of the source, so that lookups do not wait behind its fetches.
 	consumer    *cluster
-	watch       rawfetch.Watch
 	origins     *origins
 	partitions  map[connect.TopicPartition]*partition
 	discovery   discovery
@@ -74,7 +72,7 @@ type run struct {
 	records   []*kgo.Record
 	end       int64 // the last stable offset at the time of the fetch
 	loss      error // see checkGaps
-	// interrupted is the reason why the polled records after these cannot be copied.
+	// interrupted is the error of the batch after these records, if it cannot be decoded.
 	interrupted error
 	origins     []originChange
 	gaps        *partitionLog // caches the lookups of checkGaps
@@ -95,8 +93,7 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	}
 	s := &source{link: l, partitions: map[connect.TopicPartition]*partition{},
 		settings: newTopicSettings(l), inbound: inboundMaps{settled: map[[16]byte]time.Time{}},
-		origins: newOrigins(l), watch: rawfetch.Watch{Pool: new(recordPool)},
-		origin: connect.Header{Key: originHeader, Value: []byte(l.source.ID)},
+		origins: newOrigins(l), origin: connect.Header{Key: originHeader, Value: []byte(l.source.ID)},
 		discovery: discovery{schedule: newSchedule(task.Config, "refresh.topics"),
 			retryAt: time.Now(), failed: failedParts{}}}
 	if err = s.loadOffsets(); err == nil {
@@ -105,11 +102,11 @@ func openSource(ctx context.Context, task *connect.Task) (connect.Source, error)
 	if err == nil {
 		// cannot fail: the setting is an Int
 		bytes, _ := strconv.Atoi(clientSetting(task.Config, consumerPrefixes, "fetch.max.bytes"))
-		fetchBytes := int32(min(bytes, fetchBytesMax))
-		options := append(s.watch.Options(), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-			kgo.KeepControlRecords(), kgo.ConsumeResetOffset(kgo.NoResetOffset()),
+		fetchBytes := int32(min(max(bytes, 1), fetchBytesMax)) // Java allows 0, but kgo does not
+		options := []kgo.Opt{kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords(),
+			kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.WithPools(new(recordPool)),
 			kgo.FetchMaxBytes(fetchBytes), kgo.FetchMaxPartitionBytes(fetchBytes),
-			kgo.MaxConcurrentFetches(fetchesMax), kgo.FetchMaxWait(fetchWait))
+			kgo.MaxConcurrentFetches(fetchesMax), kgo.FetchMaxWait(fetchWait)}
 		s.consumer, err = dialConfigured(ctx, task, sourcePrefixes, options...)
 	}
 	if err != nil {
@@ -241,23 +238,46 @@ func (s *source) pollRuns(ctx context.Context) (runs []*run, err error) {
 			if f.Topic == "" && f.Err != nil && wait.Err() == nil {
 				err = fmt.Errorf("fetch from the source cluster: %w", f.Err)
 			}
-		} else if err := s.checkFetch(ctx, p, f.FetchPartition); err != nil {
+			return
+		}
+		var interrupted error
+		if bad, ok := rawfetch.AsBatchError(f.Err); ok {
+			f.Records, interrupted = s.stopAtBatch(ctx, p, f.Records, bad)
+			f.Err = nil
+		}
+		if err := s.checkFetch(p, f.FetchPartition); err != nil {
 			s.pause(p, err)
 		} else if r := polled[p]; r != nil {
 			r.records = slices.Concat(r.records, f.Records)
+			r.interrupted = interrupted
 		} else if len(f.Records) > 0 {
-			polled[p] = &run{partition: p, records: f.Records, end: f.LastStableOffset}
+			polled[p] = &run{partition: p, records: f.Records, end: f.LastStableOffset,
+				interrupted: interrupted}
 			if runs = append(runs, polled[p]); s.previous.partition == p {
 				polled[p].target = s.previous.target
 				polled[p].gaps = s.previous.gaps
 			}
+		} else if interrupted != nil {
+			p.blocked = interrupted
+			s.pause(p, interrupted)
 		}
 	})
 	return runs, err
 }
 
+// stopAtBatch returns the polled records before a batch that cannot be decoded, and its error.
+func (s *source) stopAtBatch(
+	ctx context.Context, p *partition, polled []*kgo.Record, bad rawfetch.BatchError,
+) ([]*kgo.Record, error) {
+	bad = bad.Locate(func(offset int64) error {
+		_, _, err := s.source.Log(p.Topic, p.Partition).fetch(ctx, offset, 1, true)
+		return err
+	})
+	return slices.DeleteFunc(polled, func(r *kgo.Record) bool { return r.Offset >= bad.First }), bad
+}
+
 // checkFetch verifies that a response continues the log that has been copied so far.
-func (s *source) checkFetch(ctx context.Context, p *partition, fetched kgo.FetchPartition) error {
+func (s *source) checkFetch(p *partition, fetched kgo.FetchPartition) error {
 	if truncation.Harmless(fetched.Err, p.next) {
 		return nil
 	}
@@ -269,13 +289,6 @@ func (s *source) checkFetch(ctx context.Context, p *partition, fetched kgo.Fetch
 		return errPositionLost
 	case kerr.IsRetriable(err): // the topic may have been deleted
 		s.discovery.retry()
-	case rawfetch.IsShort(err) && len(fetched.Records) > 0:
-		// Copy the records before the malformed batch. The next fetch fails again.
-	case rawfetch.IsShort(err):
-		// Unlike the consumer's error, that of a scan has the offsets of the batch.
-		short := s.source.Log(p.Topic, p.Partition).ScanRange(ctx, p.next, fetched.LastStableOffset,
-			func(*kgo.Record) bool { return true })
-		return readError("source", cmp.Or(short, err))
 	case err != nil:
 		return readError("source", err)
 	}

@@ -128,7 +128,7 @@ func (t *starter) checkSource(ctx context.Context) error {
 	r, err := t.sourceLog.Lookup(ctx, max(t.next-1, 0))
 	if r != nil && t.next > 0 {
 		t.witness = witnessOf(r)
-	} else if errors.Is(err, errPastEnd) || errors.As(err, new(rawfetch.ShortBatchError)) {
+	} else if errors.Is(err, errPastEnd) || rawfetch.IsMalformed(err) {
 		return nil
 	}
 	return readError("source", err)

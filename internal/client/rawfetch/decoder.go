@@ -2,6 +2,7 @@ package rawfetch
 
 import (
 	"encoding/binary"
+	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -9,6 +10,8 @@ import (
 
 	"odradek/core/batch"
 )
+
+var errMisnumbered = errors.New("the offsets of its records do not match its header")
 
 // HasBatch reports whether data starts with a complete batch.
 func HasBatch(data []byte) bool { return batchSize(data) > 0 }
@@ -61,11 +64,15 @@ func (d *Decoder) Decode(
 	one := kmsg.FetchResponseTopicPartition{Partition: partition, RecordBatches: data}
 	fetched, next := kgo.ProcessFetchPartition(options, &one, decompressor,
 		func(m kgo.FetchBatchMetrics) { b.Bytes = m.UncompressedBytes })
-	if fetched.Err != nil {
-		return b, fetched.Err
+	err := withoutAdvice(fetched.Err)
+	if err == nil && isMisnumbered(data, fetched.Records) {
+		err = errMisnumbered
 	}
-	if isShort(data, len(fetched.Records)) {
-		return b, batch.ErrCorrupt
+	if err != nil {
+		if header := batch.Batch(data); header.Check() == nil && aborted.covers(header) {
+			return Batch{Next: int64(header.NextOffset()), Bytes: b.Bytes}, nil // nobody needs it
+		}
+		return b, err
 	}
 	b.Next = next
 	if len(fetched.Records) > 0 && aborted.visible(fetched.Records[0]) {
@@ -74,11 +81,16 @@ func (d *Decoder) Decode(
 	return b, nil
 }
 
-// isShort reports whether a batch declares more records than were decoded. kgo stops at a malformed
-// record without an error.
-func isShort(data []byte, decoded int) bool {
+// isMisnumbered reports whether the records of a batch have wrong offsets, which is no error for
+// kgo. It drops a record whose offset does not ascend, and returns one outside the batch's range.
+func isMisnumbered(data []byte, records []*kgo.Record) bool {
 	header, _, err := batch.Next(data)
-	return err == nil && header.Magic() == batch.MagicV2 && decoded < int(header.RecordCount())
+	if err != nil || header.Magic() != batch.MagicV2 {
+		return false
+	}
+	first, last := int64(header.BaseOffset()), int64(header.LastOffset())
+	return len(records) < int(header.RecordCount()) || slices.ContainsFunc(records,
+		func(r *kgo.Record) bool { return r.Offset < first || r.Offset > last })
 }
 
 // Release drops the references to the last batch's data.
@@ -120,6 +132,13 @@ func NewAborted(result *kmsg.FetchResponseTopicPartition) Aborted {
 
 // Has reports whether any of a producer's remaining batches may be aborted.
 func (a Aborted) Has(producerID int64) bool { return len(a[producerID]) > 0 }
+
+// covers reports whether the next batch has records of an aborted transaction.
+func (a Aborted) covers(b batch.Batch) bool {
+	offsets := a[int64(b.ProducerID())]
+	return b.IsTransactional() && !b.IsControl() &&
+		len(offsets) > 0 && offsets[0] <= int64(b.BaseOffset())
+}
 
 // visible reports whether a batch is neither aborted nor a transaction marker. It must be called
 // with the first record of each batch, in log order.

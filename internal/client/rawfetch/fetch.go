@@ -2,15 +2,12 @@ package rawfetch
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
-
-	"odradek/core/batch"
 )
 
 // Options apply to a whole fetch. The zero value is a read_uncommitted fetch that does not wait.
@@ -81,8 +78,8 @@ func Single(response *kmsg.FetchResponse) (*kmsg.FetchResponseTopicPartition, er
 
 // Records returns the records at or after p.Offset, and the offset at which to continue. It uses
 // the client's decompressor, with its limit, but ignores an LZ4 content checksum. fetched.Err is
-// the partition's error or a decoding error. The records end before a short batch, which is an
-// error only if it is the first.
+// the partition's error or a decoding error. The records end before a batch that cannot be decoded,
+// which is a BatchError only if it is the first.
 func (o Options) Records(
 	client *kgo.Client, p Partition, result *kmsg.FetchResponseTopicPartition,
 ) (fetched kgo.FetchPartition, next int64) {
@@ -92,46 +89,36 @@ func (o Options) Records(
 		options.IsolationLevel = kgo.ReadCommitted()
 	}
 	decompressor := lenient{client.OptValue(kgo.WithDecompressor).(kgo.Decompressor)}
-	var short batch.Batch
-	intact := *result
-	rest := result.RecordBatches
-	count := func(m kgo.FetchBatchMetrics) {
-		if short != nil {
-			return
-		}
-		size := batchSize(rest)
-		if b := batch.Batch(rest[:size]); isShort(b, m.NumRecords) && int64(b.LastOffset()) >= p.Offset {
-			short = b
-			intact.RecordBatches = result.RecordBatches[:len(result.RecordBatches)-len(rest)]
-		}
-		rest = rest[size:]
-	}
-	fetched, next = kgo.ProcessFetchPartition(options, result, decompressor, count)
-	if short == nil {
+	fetched, next = kgo.ProcessFetchPartition(options, result, decompressor, nil)
+	if fetched.Err == nil || result.ErrorCode != 0 {
 		return fetched, next
 	}
-	hasOtherCause := fetched.Err != nil && !IsShort(fetched.Err)
-	if hasOtherCause && next <= max(p.Offset, int64(short.BaseOffset())) {
-		return fetched, next // kgo has stopped at that batch, and knows the cause
+	bad, found := findBadBatch(p, result, decompressor)
+	if !found { // the batches contradict each other, or one is incomplete
+		bad = BatchError{First: next, Last: next, Err: withoutAdvice(fetched.Err)}
 	}
-	fetched, next = kgo.ProcessFetchPartition(options, &intact, decompressor, nil)
-	if next == p.Offset {
-		fetched.Err = ShortBatchError{int64(short.BaseOffset()), int64(short.LastOffset())}
+	fetched.Records = slices.DeleteFunc(fetched.Records,
+		func(r *kgo.Record) bool { return r.Offset >= bad.First })
+	if next = min(next, bad.First); next > p.Offset {
+		fetched.Err = nil
+		return fetched, next
 	}
-	return fetched, next
+	fetched.Err = bad
+	return fetched, p.Offset
 }
 
-// IsShort reports whether err is kgo's error for a batch whose records contradict its record count.
-// That error has no type, so its text is compared.
-func IsShort(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "invalid record batch: decoded ")
-}
-
-// ShortBatchError is a batch with a valid CRC, but fewer readable records than its header declares.
-type ShortBatchError struct{ First, Last int64 }
-
-// Error names the offsets of the batch.
-func (e ShortBatchError) Error() string {
-	return fmt.Sprintf("the batch with offsets %d to %d has fewer records than its header declares",
-		e.First, e.Last)
+// findBadBatch returns the first batch of a result that cannot be decoded.
+func findBadBatch(
+	p Partition, result *kmsg.FetchResponseTopicPartition, decompressor kgo.Decompressor,
+) (BatchError, bool) {
+	var decoder Decoder
+	aborted := NewAborted(result)
+	for rest := result.RecordBatches; HasBatch(rest); {
+		var data []byte
+		data, rest = Split(rest)
+		if _, err := decoder.Decode(p.Topic, p.Index, data, aborted, decompressor); err != nil {
+			return NewBatchError(data, err), true
+		}
+	}
+	return BatchError{}, false
 }

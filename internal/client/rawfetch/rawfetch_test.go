@@ -1,10 +1,8 @@
 package rawfetch
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 	"math"
 	"slices"
 	"testing"
@@ -115,11 +113,7 @@ func offsets(records []*kgo.Record) (all []int64) {
 }
 
 func TestRecords(t *testing.T) {
-	client, err := kgo.NewClient(kgo.SeedBrokers("127.0.0.1:0")) // sends no requests
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
+	client := idleClient(t)
 	for _, c := range []struct {
 		options Options
 		from    int64
@@ -158,44 +152,6 @@ func TestDecoder(t *testing.T) {
 		}
 		if fmt.Sprint(got, next) != want {
 			t.Errorf("got %v %d, want %s", got, next, want)
-		}
-	}
-}
-
-func TestShortBatches(t *testing.T) {
-	client, err := kgo.NewClient(kgo.SeedBrokers("127.0.0.1:0")) // sends no requests
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer client.Close()
-	suspects := func(batches []byte) bool {
-		var w Watch
-		kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Pools: []kgo.Pool{&w}},
-			&kmsg.FetchResponseTopicPartition{RecordBatches: batches}, nil,
-			func(m kgo.FetchBatchMetrics) { w.OnFetchBatchRead(kgo.BrokerMetadata{}, "t", 0, m) })
-		return w.Suspects("t", 0)
-	}
-	for _, size := range []int{1, 100} { // kgo allocates only one record for the small batch
-		builder := batch.NewBuilder().At(1, 0).Span(1)
-		builder.Append(0, nil, make([]byte, size))
-		short := builder.Build()
-		if size > 1 && suspects(short) {
-			t.Error("a compacted batch is suspected")
-		}
-		short[batch.HeaderSize-1]++ // the record count
-		binary.BigEndian.PutUint32(short[17:],
-			crc32.Checksum(short[21:], crc32.MakeTable(crc32.Castagnoli)))
-		if !suspects(short) {
-			t.Errorf("a short batch with %d bytes is not suspected", size)
-		}
-		result := &kmsg.FetchResponseTopicPartition{
-			RecordBatches: slices.Concat(transactional(0, 1).Build(), short, transactional(3, 1).Build())}
-		for from, want := range []string{"[0] 1 false", "[] 1 true", "[] 2 true", "[3] 4 false"} {
-			fetched, next := Options{}.Records(client, Partition{Offset: int64(from)}, result)
-			got := fmt.Sprint(offsets(fetched.Records), next, errors.Is(fetched.Err, ShortBatchError{1, 2}))
-			if got != want {
-				t.Errorf("from offset %d: got %s, want %s", from, got, want)
-			}
 		}
 	}
 }

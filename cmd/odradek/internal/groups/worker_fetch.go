@@ -95,13 +95,10 @@ func decodeJobs(p partition, result *kmsg.ShareFetchResponseTopicPartition, requ
 	if result.ErrorCode != 0 || len(result.AcquiredRecords) == 0 {
 		return nil, nil, admin.ResponseError(op, result.ErrorCode, result.ErrorMessage)
 	}
-	fetched, _ := kgo.ProcessFetchPartition(
-		kgo.ProcessFetchPartitionOpts{Topic: p.topic, Partition: p.index},
-		&kmsg.FetchResponseTopicPartition{Partition: p.index, RecordBatches: result.Records},
-		rawfetch.Decompressor(), nil)
+	records, err := decodeBatches(p, result.Records)
 	missing := ackGap
-	if fetched.Err != nil {
-		missing, err = kgo.AckRelease, &admin.Error{Op: op, Err: fetched.Err}
+	if err != nil {
+		missing, err = kgo.AckRelease, &admin.Error{Op: op, Err: err}
 	}
 	for _, acquired := range result.AcquiredRecords {
 		next := acquired.FirstOffset
@@ -112,15 +109,36 @@ func decodeJobs(p partition, result *kmsg.ShareFetchResponseTopicPartition, requ
 			}
 			next = offset + 1
 		}
-		for _, record := range fetched.Records {
+		for _, record := range records {
 			if record.Offset >= next && record.Offset <= acquired.LastOffset {
 				skipTo(record.Offset)
-				// Copy the record, so that the job does not keep the rest of the batch in memory.
-				job := workerJob{Record: new(*record), Delivery: acquired.DeliveryCount, Requested: requested}
+				job := workerJob{Record: record, Delivery: acquired.DeliveryCount, Requested: requested}
 				jobs = append(jobs, &delivery{workerJob: job, partition: p})
 			}
 		}
 		skipTo(acquired.LastOffset + 1)
 	}
 	return jobs, unused, err
+}
+
+// decodeBatches returns the records of all batches that can be decoded, and the first error. The
+// jobs after a bad batch would otherwise use up their deliveries with it.
+func decodeBatches(p partition, batches []byte) (records []*kgo.Record, failed error) {
+	var decoder rawfetch.Decoder
+	decompressor := rawfetch.Decompressor()
+	for rawfetch.HasBatch(batches) {
+		var data []byte
+		data, batches = rawfetch.Split(batches)
+		b, err := decoder.Decode(p.topic, p.index, data, nil, decompressor)
+		if err != nil && failed == nil {
+			failed = fmt.Errorf("%w; its jobs fail until they reach the delivery limit",
+				rawfetch.NewBatchError(data, err))
+		}
+		for _, record := range b.Records {
+			copied := *record    // the decoder reuses it
+			copied.Context = nil // it refers to the whole batch
+			records = append(records, &copied)
+		}
+	}
+	return records, failed
 }

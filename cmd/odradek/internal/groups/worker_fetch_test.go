@@ -2,9 +2,12 @@ package groups
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/batch"
@@ -37,5 +40,26 @@ func TestDecodeReturnsOnlyAcquiredRecords(t *testing.T) {
 			t.Errorf("got %s, want %s", got, want)
 		}
 		result.Records[len(result.Records)-1]++
+	}
+}
+
+func TestJobsAfterAMalformedBatchAreDelivered(t *testing.T) {
+	builder := batch.NewBuilder().Compress(batch.Gzip, batch.DefaultLevel)
+	builder.Append(0, nil, nil)
+	malformed := slices.Clone(builder.At(0, 0).Build())
+	clear(malformed.RecordBytes())
+	malformed.ClearProducer() // updates the CRC
+	jobs, unused, err := decodeJobs(partition{}, &kmsg.ShareFetchResponseTopicPartition{
+		Records:         slices.Concat(malformed, builder.At(1, 0).Build()),
+		AcquiredRecords: []kmsg.ShareFetchResponseTopicPartitionAcquiredRecord{{LastOffset: 1}},
+	}, time.Time{})
+	if len(jobs) != 1 || jobs[0].Record.Offset != 1 {
+		t.Errorf("got the jobs %v", jobs)
+	}
+	if len(unused) != 1 || unused[0].last != 0 || unused[0].status != kgo.AckRelease {
+		t.Errorf("got the acknowledgements %v", unused)
+	}
+	if !strings.Contains(fmt.Sprint(err), "offsets 0 to 0 is malformed") {
+		t.Errorf("got the error %v", err)
 	}
 }

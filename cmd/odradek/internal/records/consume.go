@@ -61,7 +61,6 @@ that are not valid UTF-8 appear as keyBase64 or valueBase64. "odradek produce --
 
 type consume struct {
 	*connection.Connector
-	watch      *rawfetch.Watch
 	topic      string
 	offset     string
 	partitions []int32
@@ -83,7 +82,7 @@ type consume struct {
 
 // ConsumeCommand returns `odradek consume`.
 func ConsumeCommand(c *cli.Console) *cobra.Command {
-	o := &consume{watch: new(rawfetch.Watch)}
+	o := new(consume)
 	command := &cobra.Command{
 		Use:   "consume TOPIC [flags]",
 		Short: "Read records from a topic",
@@ -207,5 +206,5 @@ func (o *consume) options() []kgo.Opt {
 	if o.committed {
 		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
 	}
-	return append(options, o.watch.Options()...)
+	return options
 }

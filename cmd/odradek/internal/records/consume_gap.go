@@ -1,18 +1,17 @@
 package records
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/internal/cli"
 	"odradek/cmd/odradek/internal/clierr"
-	"odradek/internal/base/wait"
 	"odradek/internal/client/rawfetch"
 )
 
@@ -28,9 +27,6 @@ func (r *reader) skipGaps(ctx context.Context) error {
 		empty, err := r.exhausted(ctx, p)
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			continue // the regular fetch gets the same error and reports it
-		}
-		if short, ok := errors.AsType[rawfetch.ShortBatchError](err); ok {
-			return r.shortBatch(p, short)
 		}
 		if err != nil {
 			if ctx.Err() != nil {
@@ -61,10 +57,7 @@ func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error)
 			return false, err
 		}
 		fetched, next := r.fetchOptions().Records(r.client, wanted, result)
-		if errors.As(fetched.Err, new(rawfetch.ShortBatchError)) {
-			return false, fetched.Err
-		}
-		// The regular fetch reports any other batch that cannot be decoded.
+		// The regular fetch reports a batch that cannot be decoded.
 		if fetched.Err != nil || len(fetched.Records) > 0 || next == wanted.Offset {
 			return false, nil
 		}
@@ -73,61 +66,55 @@ func (r *reader) exhausted(ctx context.Context, p *partitionRange) (bool, error)
 	return true, nil
 }
 
-// checkGap fails if the client has skipped a part of a batch between the position and an offset.
-func (r *reader) checkGap(ctx context.Context, p *partitionRange, end int64) error {
-	if p.next < 0 || r.watch == nil || !r.watch.Suspects(r.topic, p.partition) {
+// stopAtBatch prints the records before a batch that the client cannot decode. It returns an error
+// with a remedy, unless the command does not need that batch.
+func (r *reader) stopAtBatch(
+	ctx context.Context, polled kgo.FetchPartition, bad rawfetch.BatchError,
+) error {
+	p := r.byID[polled.Partition]
+	if p == nil || p.done {
 		return nil
 	}
-	if !r.follow {
-		end = min(end, p.end)
+	bad = bad.Locate(func(offset int64) error { return r.decodeAt(ctx, p, offset) })
+	r.emit(ctx, p.partition, slices.DeleteFunc(polled.Records,
+		func(record *kgo.Record) bool { return record.Offset >= bad.First }))
+	switch {
+	case p.done || r.limitReached():
+		return nil
+	case !r.follow && bad.First >= p.end:
+		r.finish(p)
+		return nil
 	}
-	deadline := time.Now().Add(r.Timeout)
-	p.verified = max(p.verified, p.next)
-	for p.verified < end {
-		err := r.verifyBatches(ctx, p)
-		short, isShort := errors.AsType[rawfetch.ShortBatchError](err)
-		switch {
-		case err == nil:
-		case isShort:
-			return r.shortBatch(p, short)
-		case errors.Is(err, kerr.OffsetOutOfRange):
-			return nil // the gap has expired
-		case ctx.Err() != nil:
-			return cli.ErrInterrupted
-		case time.Now().After(deadline):
-			return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.partition), err)
-		default:
-			r.client.ForceMetadataRefresh()
-			wait.Sleep(ctx, idleWait)
-		}
-	}
-	return nil
+	return r.batchError(p.partition, bad)
 }
 
-// verifyBatches advances p.verified with one fetch.
-func (r *reader) verifyBatches(ctx context.Context, p *partitionRange) error {
+// decodeAt fetches from an offset, and returns the error of the first batch.
+func (r *reader) decodeAt(ctx context.Context, p *partitionRange, offset int64) error {
 	leader, _, err := r.client.PartitionLeader(r.topic, p.partition)
 	if err != nil {
 		return err
 	}
 	wanted := rawfetch.Partition{Topic: r.topic, TopicID: p.topicID, Index: p.partition,
-		Offset: p.verified, BytesMax: consumerPartitionBytesMax}
+		Offset: offset, BytesMax: 1}
 	result, err := r.fetchFrom(ctx, leader, wanted)
 	if err != nil {
 		return err
 	}
-	fetched, next := r.fetchOptions().Records(r.client, wanted, result)
-	if next == p.verified {
-		return cmp.Or[error](fetched.Err, kerr.OffsetNotAvailable)
-	}
-	p.verified = next
-	return nil
+	fetched, _ := r.fetchOptions().Records(r.client, wanted, result)
+	return fetched.Err
 }
 
-func (r *reader) shortBatch(p *partitionRange, cause rawfetch.ShortBatchError) error {
-	return &cli.Error{Cause: cause,
-		Message: fmt.Sprintf("read %s partition %d: %v", r.topic, p.partition, cause),
-		Hint:    fmt.Sprintf("to skip it, pass --partition %d --offset %d", p.partition, cause.Last+1)}
+func (r *reader) batchError(partition int32, bad rawfetch.BatchError) error {
+	hint := "retry; if it persists, lower log.scrub.interval.ms briefly so that the broker repairs " +
+		"the batch from a replica, or skip it with --partition and a later --offset"
+	if bad.Malformed && r.group != "" {
+		hint = fmt.Sprintf("to skip it, run `odradek groups reset-offsets %s --topic %s:%d --to %d "+
+			"--execute`", r.group, r.topic, partition, bad.Last+1)
+	} else if bad.Malformed {
+		hint = fmt.Sprintf("to skip it, pass --partition %d --offset %d", partition, bad.Last+1)
+	}
+	return &cli.Error{Cause: bad, Hint: hint,
+		Message: fmt.Sprintf("read %s partition %d: %v", r.topic, partition, bad)}
 }
 
 // fetchFrom fetches raw batches from a partition's leader.

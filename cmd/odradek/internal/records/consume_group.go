@@ -23,6 +23,7 @@ import (
 	"odradek/cmd/odradek/internal/selection"
 	"odradek/internal/admin"
 	"odradek/internal/base/units"
+	"odradek/internal/client/rawfetch"
 )
 
 const (
@@ -237,8 +238,8 @@ func (r *groupReader) pollGroup(ctx context.Context) (done bool, err error) {
 	var failed error
 	idle := true
 	fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-		if isMalformedBatch(p.Err) {
-			failed = errors.Join(failed, r.malformedBatch(ctx, p))
+		if bad, ok := rawfetch.AsBatchError(p.Err); ok {
+			failed = errors.Join(failed, r.stopAtBatch(ctx, p.FetchPartition, bad))
 			return
 		}
 		if p.Err != nil {

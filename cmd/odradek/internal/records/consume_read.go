@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -30,8 +28,6 @@ type partitionRange struct {
 	next      int64
 	end       int64
 	done      bool
-	// verified is the offset up to which checkGap has read the batches.
-	verified int64
 	// unresolved is the start position of a partition that was unavailable, in which case next is -1.
 	// The client resolves it when it reaches the leader.
 	unresolved kgo.Offset
@@ -131,15 +127,9 @@ func (r *reader) poll(ctx context.Context) error {
 		if part := r.byID[p.Partition]; part != nil && truncation.Harmless(p.Err, part.next) {
 			return
 		}
-		if isMalformedBatch(p.Err) {
-			failed = cmp.Or(failed, r.malformedBatch(ctx, p))
+		if bad, ok := rawfetch.AsBatchError(p.Err); ok {
+			failed = cmp.Or(failed, r.stopAtBatch(ctx, p.FetchPartition, bad))
 			return
-		}
-		if isCorruptBatch(p.Err) {
-			r.emit(ctx, p.Partition, p.Records) // the records before the corrupt batch
-			if part := r.byID[p.Partition]; r.limitReached() || part != nil && part.done {
-				return
-			}
 		}
 		if p.Err != nil {
 			failed = r.fetchError(p, failed)
@@ -166,57 +156,7 @@ func (r *reader) fetchError(p kgo.FetchTopicPartition, previous error) error {
 	if previous != nil || errors.Is(p.Err, context.DeadlineExceeded) {
 		return previous
 	}
-	if isCorruptBatch(p.Err) {
-		return r.corruptBatch(p)
-	}
 	return clierr.Wrap(fmt.Sprintf("read %s partition %d", r.topic, p.Partition), p.Err)
-}
-
-// isMalformedBatch reports whether the client could not decode the records of an intact batch.
-func isMalformedBatch(err error) bool {
-	return err != nil && (rawfetch.IsShort(err) || errors.Is(err, kgo.ErrMaxDecompress) ||
-		strings.Contains(err.Error(), "unable to decompress batch"))
-}
-
-// malformedBatch prints the records before a malformed batch. It returns an error with a remedy,
-// unless the command does not need that batch.
-func (r *reader) malformedBatch(ctx context.Context, p kgo.FetchTopicPartition) error {
-	r.emit(ctx, p.Partition, p.Records)
-	part := r.byID[p.Partition]
-	if r.limitReached() || part == nil || part.done {
-		return nil
-	}
-	if rawfetch.IsShort(p.Err) {
-		if err := r.checkGap(ctx, part, math.MaxInt64); err != nil {
-			return err // it names the offsets of the batch
-		}
-	}
-	cause, _, _ := strings.Cut(p.Err.Error(), "use SetOffsets") // advice for programmers
-	return &cli.Error{Cause: p.Err, Message: "read " + strings.TrimRight(cause, ";, "),
-		Hint: fmt.Sprintf("its producer wrote a malformed batch; skip it with --partition %d and a "+
-			"later --offset", p.Partition)}
-}
-
-// isCorruptBatch reports whether err comes from the client's CRC or length check. These errors have
-// no type, so their text is compared.
-func isCorruptBatch(err error) bool {
-	return err != nil && (strings.Contains(err.Error(), "encoded crc ") ||
-		strings.Contains(err.Error(), "encoded length "))
-}
-
-// corruptBatch returns an error with the first unreadable offset and a remedy.
-func (r *reader) corruptBatch(p kgo.FetchTopicPartition) error {
-	where := "the first offset fetched"
-	if n := len(p.Records); n > 0 {
-		where = fmt.Sprint("offset ", p.Records[n-1].Offset+1)
-	} else if part := r.byID[p.Partition]; part != nil && part.next >= 0 {
-		where = fmt.Sprint("offset ", part.next)
-	}
-	return &cli.Error{Cause: p.Err,
-		Message: fmt.Sprintf("read %s partition %d: the batch at %s is corrupt: %v", r.topic,
-			p.Partition, where, p.Err),
-		Hint: "retry; if it persists, lower log.scrub.interval.ms briefly so that the broker repairs " +
-			"the batch from a replica, or skip it with --partition and a later --offset"}
 }
 
 // emit prints the records that fall within the partition's range.
@@ -225,11 +165,6 @@ func (r *reader) emit(ctx context.Context, partition int32, records []*kgo.Recor
 	for _, record := range records {
 		if p == nil || p.done || r.limitReached() || r.unprinted != nil {
 			return
-		}
-		if record.Offset > p.next {
-			if r.unprinted = r.checkGap(ctx, p, record.Offset); r.unprinted != nil {
-				return
-			}
 		}
 		if !r.follow && record.Offset >= p.end {
 			r.finish(p)

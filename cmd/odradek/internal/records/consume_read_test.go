@@ -1,52 +1,24 @@
 package records
 
 import (
-	"encoding/binary"
+	"io"
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/cmd/odradek/internal/clierr"
 	"odradek/cmd/odradek/internal/clitest"
-	"odradek/core/batch"
+	"odradek/internal/client/rawfetch"
 )
 
-// isCorruptBatch matches the text of the client library's error. This test uses the real error, so
-// it fails if the library changes that text.
-func TestCorruptBatchErrorHasOffset(t *testing.T) {
-	batch := (&kmsg.RecordBatch{FirstOffset: 40, Magic: 2, CRC: 1}).AppendTo(nil)
-	binary.BigEndian.PutUint32(batch[8:], uint32(len(batch)-12))
-	var p kgo.FetchTopicPartition
-	p.FetchPartition, _ = kgo.ProcessFetchPartition(kgo.ProcessFetchPartitionOpts{Partition: 3},
-		&kmsg.FetchResponseTopicPartition{Partition: 3, RecordBatches: batch},
-		kgo.DefaultDecompressor(), nil)
-	r := &reader{consume: &consume{topic: "a"}, byID: map[int32]*partitionRange{3: {next: 40}}}
-	clitest.ExpectText(t, clierr.Format(r.fetchError(p, nil)), "a partition 3",
+func TestBatchErrorHasARemedy(t *testing.T) {
+	r := &reader{consume: &consume{topic: "a"}}
+	bad := rawfetch.BatchError{First: 40, Last: 44, Err: io.ErrUnexpectedEOF}
+	clitest.ExpectText(t, clierr.Format(r.batchError(3, bad)), "a partition 3",
 		"offset 40 is corrupt", "hint: retry")
-	p.Records = []*kgo.Record{{Offset: 44}}
-	clitest.ExpectText(t, clierr.Format(r.fetchError(p, nil)), "offset 45 is corrupt")
-}
-
-// Like isCorruptBatch, isMalformedBatch depends on the text of the client library's error.
-func TestUndecompressableBatchErrorHasOffset(t *testing.T) {
-	builder := batch.NewBuilder().At(40, 0).Compress(batch.Gzip, batch.DefaultLevel)
-	builder.Append(1, nil, nil)
-	b := builder.Build()
-	clear(b.RecordBytes())
-	b.ClearProducer() // updates the CRC
-	var p kgo.FetchTopicPartition
-	p.FetchPartition, _ = kgo.ProcessFetchPartition(
-		kgo.ProcessFetchPartitionOpts{Topic: "a", Partition: 3, Offset: 40},
-		&kmsg.FetchResponseTopicPartition{Partition: 3, RecordBatches: b},
-		kgo.DefaultDecompressor(), nil)
-	if !isMalformedBatch(p.Err) || isCorruptBatch(p.Err) {
-		t.Fatalf("misclassified: %v", p.Err)
-	}
-	r := &reader{consume: &consume{topic: "a", recordsMax: -1},
-		byID: map[int32]*partitionRange{3: {next: 40}}}
-	clitest.ExpectText(t, clierr.Format(r.malformedBatch(t.Context(), p)), "a partition 3",
-		"offset 40", "hint: its producer wrote a malformed batch")
+	bad.Malformed = true
+	clitest.ExpectText(t, clierr.Format(r.batchError(3, bad)), "offsets 40 to 44 is malformed",
+		"--partition 3 --offset 45")
+	r.group = "g"
+	clitest.ExpectText(t, clierr.Format(r.batchError(3, bad)), "g --topic a:3 --to 45 --execute")
 }
 
 // The fetch in skipGaps must use the client's isolation level, because a broker that cannot rebuild

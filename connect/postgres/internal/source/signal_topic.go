@@ -3,6 +3,7 @@ package source
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -58,6 +59,9 @@ func (t *signalTopic) poll() (records []*kgo.Record, failure error) {
 			t.retryAt, failure = time.Now().Add(deniedInterval), err
 		} else if cause, ok := errors.AsType[*kerr.Error](err); ok && !cause.Retriable {
 			failure = err
+		} else if bad, ok := rawfetch.AsBatchError(err); ok {
+			failure = fmt.Errorf("cannot decode offset %d: %w; no later signal is read until you "+
+				"recreate the topic", bad.First, bad.Err)
 		}
 	})
 	fetches.EachRecord(func(r *kgo.Record) {

@@ -40,9 +40,10 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 		if d.decodePlain(c, start+pollRecordsMax) {
 			continue
 		}
-		b, err := d.batches.Decode(c.Topic, c.Partition, c.popBatch(), c.aborted, d.decompressor)
+		data := c.popBatch()
+		b, err := d.batches.Decode(c.Topic, c.Partition, data, c.aborted, d.decompressor)
 		if err != nil {
-			c.fail(fmt.Errorf("record batch at offset %d %w: %w", c.position, gateway.ErrInvalid, err))
+			c.fail(invalidBatch(rawfetch.NewBatchError(data, err)))
 			break
 		}
 		for _, record := range b.Records {
@@ -55,6 +56,15 @@ func (d *decoder) decode(c *cursor) []gateway.Record {
 	}
 	d.batches.Release()
 	return slices.Clip(d.records[start:])
+}
+
+// invalidBatch adds the remedy to the error of a batch.
+func invalidBatch(bad rawfetch.BatchError) error {
+	remedy := "restart when the broker has repaired it"
+	if bad.Malformed {
+		remedy = fmt.Sprintf("to skip it, stop and move the committed offset to %d", bad.Last+1)
+	}
+	return fmt.Errorf("%w: %w; %s", gateway.ErrInvalid, bad, remedy)
 }
 
 // decodePlain decodes an uncompressed batch of committed records in place, and stops when d.records

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"reflect"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -57,7 +58,8 @@ func TestMalformedBatchStopsThePartition(t *testing.T) {
 		c.fetched = append(data, b.At(2, 0).Build()...)
 		d := decoder{decompressor: kgo.DefaultDecompressor()}
 		d.decode(c)
-		if !errors.Is(c.err, gateway.ErrInvalid) || c.position > 1 {
+		if !errors.Is(c.err, gateway.ErrInvalid) || c.position > 1 ||
+			!strings.HasSuffix(c.err.Error(), "move the committed offset to 2") {
 			t.Errorf("%v: at offset %d: %v", codec, c.position, c.err)
 		}
 	}
