@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -24,6 +25,7 @@ func TestErrors(t *testing.T) {
 		"partition counts":         mismatchedPartitions,
 		"another topology":         anotherTopology,
 		"bad record":               badRecord,
+		"malformed batch":          malformedBatch,
 		"future timestamp":         futureTimestamp,
 		"deleted changelog":        deletedChangelog,
 		"offsets out of range":     offsetsOutOfRange,
@@ -95,6 +97,32 @@ func badRecord(f *fixture) {
 	next, dead := string(f.read("out", 3)[2].Value), string(f.read("dead", 1)[0].Value)
 	if in.stop(); next != "4" || dead != "three" || in.Metrics().DeadLettered != 1 {
 		f.Errorf("output %s, dead letter %s, metrics %+v", next, dead, in.Metrics())
+	}
+}
+
+// brokenGzip is a compressor whose output cannot be decompressed.
+type brokenGzip struct{}
+
+func (brokenGzip) Compress(*bytes.Buffer, []byte, ...kgo.CompressFlag) (
+	[]byte, kgo.CompressionCodecType,
+) {
+	return []byte("this text is not gzip"), kgo.CodecGzip
+}
+
+func malformedBatch(f *fixture) {
+	f.cluster.CreateTopic("in", 1, "compressed.batch.validation=header")
+	f.produce("in", "k", "before")
+	suite.NoError(f, f.newClient(kgo.WithCompressor(brokenGzip{})).
+		ProduceSync(f.Context(), &kgo.Record{Topic: "in", Value: make([]byte, 100)}).FirstErr())
+	f.produce("in", "k", "after")
+	f.start(copyTopic("in"), streams.Config{}).expectError("move the committed offset to 2")
+
+	var past kadm.Offsets
+	past.AddOffset("in", 0, 2, -1)
+	suite.NoError(f, f.admin.CommitAllOffsets(f.Context(), "app", past))
+	f.start(copyTopic("in"), streams.Config{})
+	if got := string(f.read("out", 2)[0].Value); got != "before" {
+		f.Errorf("the output starts with %q", got)
 	}
 }
 

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"math"
 	"slices"
@@ -119,6 +120,13 @@ func (e *Engine) enqueue(batch gateway.Batch) error {
 		position := t.runner.Input(batch.Topic).Position()
 		t.rejected = &gateway.Offset{TopicPartition: batch.TopicPartition, Offset: position}
 		e.abort()
+	case errors.Is(batch.Err, gateway.ErrInvalid):
+		// A batch cannot be decoded. The records before it are processed and committed first, so that
+		// an operator who moves the offset past it skips nothing else.
+		if t.runner.Input(batch.Topic).Buffered() == 0 || !t.runner.Runnable() {
+			return cmp.Or(e.commit(), batch.Err)
+		}
+		e.input.Assign(batch.TopicPartition, batch.Next)
 	case batch.Err != nil:
 		return batch.Err
 	default:
