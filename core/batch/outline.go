@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 )
@@ -29,14 +28,18 @@ type Outline struct {
 //	}
 //	if err := outlines.Err(); err != nil { ...
 //
-// It reads about 10 bytes per record, and skips values and headers.
+// It checks the records as it goes, without reading their values. The offsets of the outlines
+// ascend, and are within those of the batch. A malformed batch (see trust.go) can yield some
+// outlines before its error.
 type Outlines struct {
 	plain plain
 	// at is the number of bytes at the start of plain.window that the last call to Next parsed. The
 	// next call consumes them.
 	at   int
 	left int32
-	err  error
+	// previous is the offset delta of the latest outline, and last is the highest of the batch.
+	previous, last int32
+	err            error
 	// all holds the uncompressed records if they fit in memory at once, in plain.window. Otherwise it
 	// is nil.
 	all []byte
@@ -44,69 +47,74 @@ type Outlines struct {
 
 // Outlines returns an iterator over the batch's outlines. It decompresses at most decompressedMax
 // bytes into codecs, so the iterator and its results are valid only until codecs is next used.
-//
-// It first checks all records, so that a malformed batch yields only an error. The offsets of the
-// outlines thus ascend, and are within those of the batch.
 func (b Batch) Outlines(codecs *Codecs, decompressedMax int) Outlines {
-	o := Outlines{left: b.RecordCount()}
+	o := Outlines{left: b.RecordCount(), previous: -1, last: b.LastOffsetDelta()}
 	if o.left == 0 {
 		o.plain.window = b.RecordBytes() // a batch emptied by compaction has nothing to decompress
 	} else {
 		o.plain = codecs.open(b, false, int64(decompressedMax))
 	}
-	if err := b.checkRecords(o.plain); err != nil {
-		return Outlines{err: err}
-	}
 	if o.plain.whole() {
 		o.all = o.plain.window
-	} else {
-		o.plain = codecs.open(b, false, int64(decompressedMax)) // the check has consumed the source
 	}
 	return o
-}
-
-// checkRecords verifies that the records are well-formed, and agree with the header's offsets and
-// record count.
-func (b Batch) checkRecords(records plain) error {
-	previous := int32(-1)
-	for range b.RecordCount() {
-		s, err := records.shapeBetween(previous, b.LastOffsetDelta())
-		if err != nil {
-			return err
-		}
-		previous = s.offsetDelta
-	}
-	if records.ensure(1) || b.RecordCount() < 0 {
-		return fmt.Errorf("%w: bytes after the last record", ErrCorrupt)
-	}
-	return records.err
 }
 
 // Next fills block with the next outlines and returns the filled part, which is valid until the
 // next call. The result is empty at the end or after an error; see Err.
 func (o *Outlines) Next(block []Outline) []Outline {
+	if o.err != nil {
+		return nil
+	}
+	block, o.err = o.parse(block)
+	for i := range block {
+		if o.err = checkOrder(o.previous, block[i].OffsetDelta, o.last); o.err != nil {
+			return nil
+		}
+		o.previous = block[i].OffsetDelta
+	}
+	return block
+}
+
+// parse is like Next, but does not check the offsets.
+func (o *Outlines) parse(block []Outline) ([]Outline, error) {
 	p := &o.plain
 	p.consume(o.at)
 	o.at = 0
+	if o.left <= 0 {
+		if o.left < 0 || p.ensure(1) {
+			return nil, fmt.Errorf("%w: bytes after the last record", ErrCorrupt)
+		}
+		return nil, p.err
+	}
 	n := 0
 	for ; n < len(block) && o.left > 0; n++ {
 		size := block[n].read(p.window[o.at:])
 		if size == 0 {
-			if n == 0 && block[0].readLong(p) {
-				o.left--
-				n++
-			} else if n == 0 {
-				o.left = 0
-				o.err = cmp.Or(p.err, fmt.Errorf("%w: %w at %d", ErrCorrupt, errRecord, p.consumed))
-			}
-			return block[:n]
+			break
 		}
 		block[n].from = p.consumed + int64(o.at)
 		o.at += size
 		block[n].to = p.consumed + int64(o.at)
 		o.left--
 	}
-	return block[:n]
+	if n > 0 {
+		return block[:n], nil
+	}
+	// readLong moves the window, so it must not follow outlines whose keys are in it.
+	if !block[0].readLong(p) {
+		return nil, p.recordError()
+	}
+	o.left--
+	return block[:1], nil
+}
+
+// Finish checks the remaining records, and returns Err.
+func (o *Outlines) Finish() error {
+	var block [16]Outline
+	for len(o.Next(block[:])) > 0 {
+	}
+	return o.err
 }
 
 // BeginsKeyless reports whether the first record has no key, which shows that compaction has not
@@ -115,7 +123,7 @@ func (o *Outlines) Next(block []Outline) []Outline {
 func (b Batch) BeginsKeyless() bool {
 	var block [1]Outline
 	outlines := b.Outlines(new(Codecs), LargeRecordBytes)
-	return len(outlines.Next(block[:])) == 1 && block[0].Key == nil
+	return len(outlines.Next(block[:])) == 1 && block[0].Key == nil && outlines.Finish() == nil
 }
 
 // keyBytesMax is the longest key that an outline holds in full, in bytes. A key can be as large as
@@ -138,11 +146,10 @@ func (o *Outline) readLong(p *plain) bool {
 		o.Key = c.longKey(int(length))
 	}
 	o.Tombstone = c.skip() < 0
-	c.bad = c.bad || c.size() == 0 // a valid record has a header count after the value
-	c.skipBytes(c.size())
+	ok = c.skipHeaders()
 	c.commit()
 	o.to = p.consumed
-	return !c.bad
+	return ok
 }
 
 // longKey reads a key of the given length, which may extend beyond c.b. For a key longer than
@@ -201,6 +208,10 @@ func (o *Outline) read(b []byte) (size int) {
 	value, n := varint32(body)
 	// a valid record has a header count after the value
 	if n == 0 || n+int(max(value, 0)) >= len(body) {
+		return 0
+	}
+	headersAt := end - len(body) + n + int(max(value, 0))
+	if endOfHeaders(b, headersAt) != end && slowShape(b).size == 0 {
 		return 0
 	}
 	o.TimestampDelta, o.OffsetDelta, o.Tombstone = timestamp, offset, value < 0

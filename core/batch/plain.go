@@ -223,16 +223,12 @@ func (p *plain) nextShape() (shape, error) {
 	if s := p.shape(); s.size != 0 {
 		return s, nil
 	}
-	return shape{}, cmp.Or(p.err, fmt.Errorf("%w: %w at %d", ErrCorrupt, errRecord, p.consumed))
+	return shape{}, p.recordError()
 }
 
-// shapeBetween is like nextShape, but also requires an offset delta in (previous, last].
-func (p *plain) shapeBetween(previous, last int32) (shape, error) {
-	s, err := p.nextShape()
-	if err == nil && (s.offsetDelta <= previous || s.offsetDelta > last) {
-		err = fmt.Errorf("%w: offset delta %d is out of order", ErrCorrupt, s.offsetDelta)
-	}
-	return s, err
+// recordError returns the reason why a record could not be read.
+func (p *plain) recordError() error {
+	return cmp.Or(p.err, fmt.Errorf("%w: %w at %d", ErrCorrupt, errRecord, p.consumed))
 }
 
 // lengths is like shape, but also returns the key and value lengths, -1 for null.

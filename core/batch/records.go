@@ -146,7 +146,10 @@ func (b Batch) Find(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bo
 	records := codecs.open(b, false, DefaultDecompressedMax)
 	previous, hasMax := int32(-1), false
 	for range b.RecordCount() {
-		s, err := records.shapeBetween(previous, b.LastOffsetDelta())
+		s, err := records.nextShape()
+		if err == nil {
+			err = checkOrder(previous, s.offsetDelta, b.LastOffsetDelta())
+		}
 		if err != nil {
 			return kafka.NoOffset, kafka.NoTimestamp, err
 		}
@@ -161,6 +164,17 @@ func (b Batch) Find(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bo
 		err = fmt.Errorf("%w: no record has the header's maximum timestamp", ErrCorrupt)
 	}
 	return kafka.NoOffset, kafka.NoTimestamp, err
+}
+
+// errOrder means that a record's offset does not follow the previous one, or is beyond its batch.
+var errOrder = fmt.Errorf("%w: a record's offset is out of order", ErrCorrupt)
+
+// checkOrder requires an offset delta in (previous, last].
+func checkOrder(previous, delta, last int32) error {
+	if delta <= previous || delta > last {
+		return errOrder
+	}
+	return nil
 }
 
 // Offset returns a record's absolute offset.

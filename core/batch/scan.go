@@ -220,21 +220,27 @@ func readShape(c *cursor) (s shape, keyBytes, valueBytes int32) {
 	s.timestampDelta, s.offsetDelta = c.varint64(), c.varint32()
 	keyBytes, valueBytes = c.skip(), c.skip()
 	s.keyed = keyBytes >= 0
-	headers := c.varint32()
-	if c.bad || headers < 0 || int64(headers)*2 > int64(c.size()) {
-		return shape{}, 0, 0
-	}
-	for range headers {
-		if c.skip() < 0 { // a header's key cannot be null
-			c.bad = true
-		}
-		c.skip()
-		if c.bad {
-			return shape{}, 0, 0
-		}
-	}
-	if c.size() != 0 {
+	if !c.skipHeaders() {
 		return shape{}, 0, 0
 	}
 	return s, keyBytes, valueBytes
+}
+
+// skipHeaders passes a record's headers. It reports whether the record is well-formed, and ends
+// with them.
+func (c *cursor) skipHeaders() bool {
+	headers := c.varint32()
+	if c.bad || headers < 0 || int64(headers)*2 > int64(c.size()) {
+		return false
+	}
+	for range headers {
+		if c.skip() < 0 { // a header's key cannot be null
+			return false
+		}
+		c.skip()
+		if c.bad {
+			return false
+		}
+	}
+	return c.size() == 0
 }

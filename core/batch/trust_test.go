@@ -94,13 +94,12 @@ func malformed() map[string]Batch {
 	return all
 }
 
-func TestAMalformedBatchHasNoOutlines(t *testing.T) {
+func TestOutlinesDetectAMalformedBatch(t *testing.T) {
 	for name, b := range malformed() {
 		for _, window := range []int{0, 8} {
-			var block [1]Outline
 			o := b.Outlines(&Codecs{window: window}, DefaultDecompressedMax)
-			if some := o.Next(block[:]); len(some) > 0 || !errors.Is(o.Err(), ErrCorrupt) {
-				t.Errorf("%s, window %d: got %v, %v", name, window, some, o.Err())
+			if err := o.Finish(); !errors.Is(err, ErrCorrupt) {
+				t.Errorf("%s, window %d: got %v", name, window, err)
 			}
 		}
 	}

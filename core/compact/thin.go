@@ -21,7 +21,7 @@ type Stats struct {
 // cannot be decoded or contradict their header.
 type Malformed struct {
 	Batches int64
-	// First and Last are the offsets of the latest such batch, inclusive, and Cause is its defect.
+	// First and Last are the offsets of the earliest such batch, inclusive, and Cause is its defect.
 	First, Last kafka.Offset
 	Cause       error
 }
@@ -191,8 +191,10 @@ func (t *Thinning) data(b batch.Batch) batch.Batch {
 	count, needsHorizon := w.selected.Count(), !hasHorizon && tombstones
 	switch {
 	case outlines.Err() != nil:
-		t.Malformed = Malformed{Batches: t.Malformed.Batches + 1, First: b.BaseOffset(),
-			Last: b.LastOffset(), Cause: outlines.Err()}
+		if t.Malformed.Batches == 0 {
+			t.Malformed = Malformed{First: b.BaseOffset(), Last: b.LastOffset(), Cause: outlines.Err()}
+		}
+		t.Malformed.Batches++
 		return b
 	case count == 0:
 		return nil

@@ -1,6 +1,8 @@
 package compact
 
 import (
+	"slices"
+
 	"odradek/core/batch"
 	"odradek/core/kafka"
 )
@@ -9,6 +11,9 @@ import (
 // overlap.
 const blockRecords = 64
 
+// heldKeysMax limits the keys that Note holds back, to bound its memory.
+const heldKeysMax = 1 << 16
+
 // Work is scratch memory for compaction, reused from batch to batch. The zero value is ready to
 // use.
 type Work struct {
@@ -16,6 +21,9 @@ type Work struct {
 	outlines [blockRecords]batch.Outline
 	prints   [blockRecords]fingerprint
 	selected batch.Selection
+	// heldKeys and heldOffsets describe the records that Note has not added to the key map yet.
+	heldKeys    []fingerprint
+	heldOffsets []kafka.Offset
 	// output is the last batch built by thin.
 	output batch.Batch
 }
@@ -45,15 +53,51 @@ func (m *KeyMap) Note(
 	if b.IsControl() {
 		return end, nil
 	}
+	// The keys are held back until the whole batch has proved well-formed. A batch with too many
+	// for that is checked in advance.
+	if b.RecordCount() > heldKeysMax {
+		outlines := b.Outlines(&w.codecs, batch.DefaultDecompressedMax)
+		if err := outlines.Finish(); err != nil {
+			return end, err
+		}
+	}
+	w.clearHeld()
 	outlines := b.Outlines(&w.codecs, batch.DefaultDecompressedMax)
 	for block := outlines.Next(w.outlines[:]); len(block) > 0; block = outlines.Next(w.outlines[:]) {
-		w.hashKeys(m, block)
+		if len(w.heldKeys) >= heldKeysMax {
+			if covered := m.putHeld(w, end); covered < end {
+				return covered, nil
+			}
+			w.clearHeld()
+		}
 		for i := range block {
 			offset := b.BaseOffset() + kafka.Offset(block[i].OffsetDelta)
-			if block[i].Key != nil && offset >= from && offset < to && !m.put(w.prints[i], offset) {
-				return offset, nil
+			if block[i].Key != nil && offset >= from && offset < to {
+				w.heldKeys = append(w.heldKeys, m.secret.of(block[i].Key))
+				w.heldOffsets = append(w.heldOffsets, offset)
 			}
 		}
 	}
-	return end, outlines.Err()
+	if err := outlines.Err(); err != nil {
+		return end, err
+	}
+	return m.putHeld(w, end), nil
+}
+
+func (w *Work) clearHeld() { w.heldKeys, w.heldOffsets = w.heldKeys[:0], w.heldOffsets[:0] }
+
+// putHeld adds the held keys to the map. It returns the offset of the first that does not fit, or
+// end if all do.
+func (m *KeyMap) putHeld(w *Work, end kafka.Offset) kafka.Offset {
+	offsets := w.heldOffsets
+	for keys := range slices.Chunk(w.heldKeys, blockRecords) {
+		m.warm(keys)
+		for i, key := range keys {
+			if !m.put(key, offsets[i]) {
+				return offsets[i]
+			}
+		}
+		offsets = offsets[len(keys):]
+	}
+	return end
 }

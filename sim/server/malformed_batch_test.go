@@ -146,7 +146,7 @@ func TestCompactionGetsPastMalformedBatches(t *testing.T) {
 	}
 	r.expectMalformedListed()
 	// Each node has one pass for each of the two dirty segments.
-	if n := r.countLogged("continue at offset 8"); n != 2*len(r.nodes) {
+	if n := r.countLogged("continue at offset 4"); n != 2*len(r.nodes) {
 		t.Errorf("the remedy is logged %d times", n)
 	}
 	if r.countLogged("repair") > 0 {
