@@ -27,7 +27,7 @@ func newAdminScript(t *testing.T, settings ...config.Entry) *rig {
 
 func smallLimits(w *env.World) {
 	w.Lower = func(name string, lowest, usual int) int {
-		if name == "bytes of a part of a snapshot" || name == "partitions of a discarded fetch session" {
+		if name == "bytes of a part of a snapshot" {
 			return lowest
 		}
 		return usual

@@ -262,7 +262,6 @@ func (f *fetch) read() {
 		leg.limits.bytesLeft = f.bytesMax
 		leg.prepareCopies()
 		leg.checkedBytesMax = checkedPerLeg
-		leg.limits.abandoned = f.ticket.Session.Closed
 		if i == self {
 			leg.begin(f.handler)
 		} else {

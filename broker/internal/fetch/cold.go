@@ -108,7 +108,7 @@ func (p *partition) readVerified(t *task.Task, e *fetchEntry, limits fetchLimits
 	case err != nil:
 		p.failRead(e, err)
 	default:
-		p.recordSent(&limits, records.Length)
+		p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
 		e.outcome.setRecords(records, upTo, e.bytesMax, limits)
 	}
 }

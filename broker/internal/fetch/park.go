@@ -69,7 +69,7 @@ func (f *fetch) endParking() (missed bool) {
 }
 
 // park keeps a leg on this shard if it has nothing to report, and reports whether it did. A
-// throttled leg returns, because its next read must know whether the connection has closed.
+// throttled leg returns, because the throttle shortens the wait; see shortenThrottledWait.
 func (leg *fetchLeg) park() bool {
 	hasResult := func(i int) bool {
 		o := &leg.fetch.entries[i].outcome

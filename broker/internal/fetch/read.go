@@ -126,8 +126,6 @@ type fetchLimits struct {
 	// repairs is set for a peer that reads to repair its replica. salvages is set if it also accepts
 	// records above the high watermark; see repair.go.
 	repairs, salvages bool
-	// abandoned is set if the connection has closed, so that no response is sent.
-	abandoned bool
 }
 
 // end returns the exclusive upper bound of the read. For a follower it is the log end offset.
@@ -253,7 +251,7 @@ func (p *partition) readCached(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 			return needsTransactionIndex
 		}
 	}
-	p.recordSent(limits, records.Length)
+	p.handler.replication.RecordSent(p.Hosted, limits.follower, records.Length)
 	return notCold
 }
 
@@ -261,14 +259,6 @@ func (p *partition) readCached(e *fetchEntry, limits *fetchLimits, upTo kafka.Of
 func (p *partition) failRead(e *fetchEntry, err error) {
 	p.handler.replication.ReportVerified(p.Hosted, e.offset, e.offset+1, err)
 	e.outcome = failedFetch(kafka.ErrKafkaStorageError)
-}
-
-// recordSent charges a follower's throttles, or refunds a negative size. A follower may close its
-// waiting fetch whenever it gains a partition, and would starve if it paid for those responses.
-func (p *partition) recordSent(limits *fetchLimits, bytes int64) {
-	if !limits.abandoned {
-		p.handler.replication.RecordSent(p.Hosted, limits.follower, bytes)
-	}
 }
 
 // readLimit returns the most bytes to read for an entry, apart from a first batch.

@@ -64,7 +64,7 @@ func (leg *fetchLeg) reread(t *task.Task, h *Handler) (cold bool) {
 			e.outcome = failedFetch(h.partitions.AbsentCode(e.id))
 			continue
 		}
-		hosted.recordSent(&left, -dropped)
+		h.replication.RecordSent(hosted.Hosted, left.follower, -dropped)
 		if dropped > 0 && e.offset < hosted.Log.LocalStartOffset() {
 			h.tiering.Unread(hosted.Hosted, e.offset, dropped)
 		}

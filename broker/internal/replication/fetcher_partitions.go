@@ -13,10 +13,6 @@ import (
 // marked when its assignment or log start offset changes, and when a response lists it. It stays
 // marked while its next fetch depends on the clock, for example while it is paused or throttled.
 
-// reconnectPartitionsMax is the most partitions that a fetcher may have and still end a long poll
-// by reconnecting. Reconnecting discards the fetch session; see UpdateFetchers.
-const reconnectPartitionsMax = 1024
-
 // AssignmentChanged moves a partition to the fetcher of its leader, or out of its fetcher if it is
 // no longer a follower. Call UpdateFetchers after a series of changes.
 func (m *Manager) AssignmentChanged(hosted *partitions.Hosted) {
@@ -75,26 +71,17 @@ func (m *Manager) fetcherOf(leader kafka.BrokerID) *fetcher {
 }
 
 // UpdateFetchers ends the long polls of fetchers that have new partitions, so that the new
-// partitions are fetched promptly. A fetcher with few partitions reconnects, which works with any
-// leader but costs a full fetch. A fetcher with many partitions keeps its session and calls
-// peer.Peer.Wake. If the leader ignores the wake-up, the poll still ends within
+// partitions are fetched promptly. An Apache Kafka leader ignores the wake-up, and responds within
 // replica.fetch.wait.max.ms.
 func (m *Manager) UpdateFetchers() {
 	for _, f := range m.fetchers {
 		if f.added && f.leaderRestarted() {
 			f.peer.Interrupt() // the old connection may be half-open, and would then only time out
 		}
-		if !f.added || !f.inFlight {
-			continue
-		}
-		f.added = false
-		keep := f.followed > m.World.Limit("partitions of a discarded fetch session", 1,
-			reconnectPartitionsMax)
-		m.World.Trace.Sometimes("a follower ends a long poll and keeps its session", keep)
-		if keep {
+		if f.added && f.inFlight {
+			m.World.Trace.Sometimes("a follower ends a long poll and keeps its session", true)
+			f.added = false
 			f.peer.Wake()
-		} else {
-			f.peer.Interrupt()
 		}
 	}
 }
