@@ -82,7 +82,6 @@ type fetch struct {
 	// These fields bound the memory of the entries; see wide.go and poll_memory.go.
 	pass   gate.Pass
 	charge budget.Charge
-	dozing bool
 	// ownsBody is set once raw.Body is a copy, and waited once the fetch has watched its partitions.
 	ownsBody, waited bool
 	// class is the scheduling class of the fetch's tasks.
@@ -398,8 +397,8 @@ func (f *fetch) legDone() {
 		f.unpin()
 		f.pass.Release()
 		f.restAndWait()
-	} else if !f.doze() {
-		f.ticket.Session.BackOff(min(f.deadline, f.handler.World.Loop.Now().Plus(dozeInterval)))
+	} else {
+		f.ticket.Session.BackOff(min(f.deadline, f.handler.World.Loop.Now().Plus(pollBackoff)))
 		f.finish()
 	}
 }

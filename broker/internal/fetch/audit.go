@@ -33,9 +33,6 @@ func (f *fetch) auditWait() error {
 	if loop.NextDeadline() > max(loop.Now(), f.deadline.Plus(emptyFetchDelay)) {
 		return errors.New("no timer ends the wait")
 	}
-	if f.dozing {
-		return nil
-	}
 	for i := range f.legs {
 		if err := f.legs[i].auditWait(); err != nil {
 			return err

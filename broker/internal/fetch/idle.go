@@ -117,8 +117,7 @@ func (f *fetch) readAgain() {
 	if f.state != nil {
 		f.checkContext()
 	}
-	if f.hasActivated() || f.dozing {
-		f.dozing = false
+	if f.hasActivated() {
 		f.load()
 		return
 	}

@@ -11,83 +11,47 @@ import (
 	"odradek/core/wire"
 )
 
-// A consumer's long poll is charged to its application, unless it is narrow. As the budget fills,
-// a new poll gets less:
-//
-//	watching   it keeps its entries, and a record wakes it
-//	dozing     it keeps only its request, and reads again every dozeInterval
-//	neither    it responds at once, and its connection is muted for up to dozeInterval
+// A consumer's long poll is charged to its application, unless it is narrow. A poll that does not
+// fit responds at once, and its connection is muted for up to pollBackoff, so that the client does
+// not spin.
 //
 // A charged poll releases its frame, so that long polls do not use up the memory for requests.
 
 const (
-	// narrowEntries is the number of partitions up to which a poll always watches.
+	// narrowEntries is the number of partitions up to which a poll may always wait.
 	narrowEntries = 32
 	// entryBytes is the memory for one partition of a fetch, with its request, response and watch.
 	entryBytes = 576
 	// copiedBodyMin is the size from which a request is parsed from a copy of its frame.
 	copiedBodyMin = 2 << 10
-	// dozeInterval is the default of fetch.max.wait.ms.
-	dozeInterval = 500 * time.Millisecond
+	// pollBackoff is the default of fetch.max.wait.ms.
+	pollBackoff = 500 * time.Millisecond
 	// The pool keeps pooledBytes of entries, or 1/pooledDivisor of the node's memory.
 	pooledBytes   = 16 << 20
 	pooledDivisor = 64
 )
 
-// mayWatch reports whether the fetch may keep its entries while it waits, and charges them if so.
-// No leg may be running.
+// mayWatch reports whether there is memory for the fetch to wait, and charges it if so. No leg may
+// be running.
 func (f *fetch) mayWatch() bool {
 	if cap(f.entries) <= narrowEntries || f.isFollower() {
 		return true
 	}
 	memory, owner := f.handler.pollMemory, f.charge.Owner
 	bytes := int64(cap(f.entries)*entryBytes + len(f.raw.Body))
-	// Claim double, which leaves half of the owner's share for dozing polls.
-	claim := 2*bytes + memory.Held(owner)
 	switch {
 	case bytes <= f.charge.Bytes():
-	case len(f.entries) <= narrowEntries && !memory.Fits(owner, claim):
+	case len(f.entries) <= narrowEntries && !memory.Fits(owner, bytes):
 		f.dropBuffers() // their size is left over from an earlier request
-	case memory.Admits(owner, claim):
-		f.hold(bytes)
+	case memory.Admits(owner, bytes):
+		memory.Set(&f.charge, bytes)
+		if f.ownsBody {
+			f.releaseFrame()
+		}
 	default:
 		return false
 	}
 	return true
-}
-
-// doze makes the fetch wait without its entries. It returns false if even the request does not fit.
-func (f *fetch) doze() bool {
-	h, bytes := f.handler, int64(len(f.raw.Body))
-	if bytes > f.charge.Bytes() && !h.pollMemory.Fits(f.charge.Owner, bytes) {
-		return false
-	}
-	f.unpin()
-	f.clearEntries()
-	f.shed()
-	f.hold(bytes)
-	f.pass.Release()
-	f.dozing = true
-	f.waiting = true
-	f.timer.Set(min(f.deadline.Plus(emptyFetchDelay), h.World.Loop.Now().Plus(dozeInterval)))
-	f.ticket.Session.AddWaiting(f)
-	return true
-}
-
-func (f *fetch) onTimer() {
-	if f.dozing {
-		f.wake()
-	} else {
-		f.Expire()
-	}
-}
-
-// hold sets the fetch's charge, which includes its request.
-func (f *fetch) hold(bytes int64) {
-	f.handler.pollMemory.Set(&f.charge, bytes)
-	if len(f.raw.Body) >= copiedBodyMin {
-		f.releaseFrame()
-	}
 }
 
 func (f *fetch) releaseFrame() {
@@ -138,7 +102,7 @@ func (h *Handler) takeFetch() *fetch {
 		for i := range f.legs {
 			f.legs[i].fetch = f
 		}
-		f.timer = h.World.Loop.NewTimer(f.onTimer)
+		f.timer = h.World.Loop.NewTimer(f.Expire)
 	}
 	h.fetches++
 	f.number = h.fetches
