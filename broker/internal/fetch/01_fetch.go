@@ -59,15 +59,11 @@ type fetch struct {
 	deadline    kafka.Instant
 	timer       *task.Timer
 	bytesMax    int64
-	// number identifies this use of the pooled instance, so that late messages are ignored.
-	number uint64
-	// waiting is set while the fetch watches its partitions. woken is set while the fetch is queued in
-	// Handler.woken. expired is set once the deadline has passed.
+	// waiting is set between beginWait and endWait, and woken once something has ended that wait.
+	// expired is set once the deadline has passed.
 	waiting, woken, expired bool
-	// parking is set while a leg may be waiting on the shard parkedOn, and recalled once the fetch has
-	// asked for it back; see park.go.
-	parking, recalled bool
-	parkedOn          int
+	// parked is the leg that may be waiting on another shard, or nil; see park.go.
+	parked *fetchLeg
 	// rejected counts the entries that failed in fetch.route and so belong to no leg.
 	rejected int
 	// rereads counts how often fetch.shrink has had entries read again to fit the response's size
@@ -100,6 +96,7 @@ type fetchName struct {
 // returns the leg.
 type fetchLeg struct {
 	fetch   *fetch
+	shard   int
 	handler *Handler
 	entries []int
 	limits  fetchLimits
@@ -113,6 +110,10 @@ type fetchLeg struct {
 	barrier bool
 	// parks is set if the leg waits on its shard when its first read finds nothing.
 	parks bool
+	// asleep is set while the leg is parked and has not been woken. Only the leg's shard ever uses it.
+	asleep bool
+	// remote watches the partitions of another shard's leg while the fetch waits.
+	remote *remoteWatch
 }
 
 func (leg *fetchLeg) isNeeded() bool { return len(leg.entries) > 0 || leg.barrier }
@@ -265,7 +266,7 @@ func (f *fetch) read() {
 			leg.begin(f.handler)
 		} else {
 			if f.mayPark(leg) {
-				f.beginParking(i)
+				f.beginParking(leg)
 			}
 			f.handler.sendEvents(i)
 			f.handler.World.Shards.Send(i, leg)
@@ -372,7 +373,7 @@ func (leg *fetchLeg) pin() {
 // fetchLegDone returns a leg to the connection's shard.
 type fetchLegDone struct{ leg *fetchLeg }
 
-func (d fetchLegDone) arrive() { d.leg.fetch.legDone() }
+func (d fetchLegDone) apply(*Handler) { d.leg.fetch.legDone() }
 
 // legDone counts a finished leg. After the last one, the fetch responds or waits for records.
 func (f *fetch) legDone() {

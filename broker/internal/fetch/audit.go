@@ -17,8 +17,7 @@ import (
 // Audit checks the fetches in progress. Call it between turns.
 func (h *Handler) Audit() error {
 	for _, f := range h.live {
-		asleep := (f.waiting && !f.woken) || (f.parking && !f.recalled)
-		if !asleep {
+		if !f.waiting || f.woken {
 			continue
 		}
 		if err := f.auditWait(); err != nil {
@@ -38,7 +37,7 @@ func (f *fetch) auditWait() error {
 			return err
 		}
 	}
-	if f.state == nil || (f.parking && f.state.activated) {
+	if f.state == nil || (f.parked != nil && f.state.activated) {
 		return nil
 	}
 	watched := len(f.entries)
@@ -59,12 +58,7 @@ func (leg *fetchLeg) auditWait() error {
 	if len(leg.entries) == 0 || owner == nil || owner.Stopping {
 		return nil
 	}
-	isWatching := owner == f.handler
-	if f.parking {
-		isWatching = owner.parkedLegs[leg.key()] != nil
-	} else if owner.remoteWatches[unwatchRequest(leg.key())] != nil {
-		isWatching = true
-	}
+	isWatching := owner == f.handler || leg.asleep || (leg.remote != nil && leg.remote.owner != nil)
 	if !isWatching {
 		return nil
 	}

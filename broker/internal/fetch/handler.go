@@ -96,16 +96,8 @@ type Handler struct {
 	pollMemory         *budget.Shares
 	// directEntries counts the partitions that this turn has passed to defers.
 	directEntries int
-	// fetches counts the requests so far. It supplies fetch.number.
-	fetches uint64
 	// live lists the requests in progress, only with World.Verifies.
 	live []*fetch
-	// remoteWaiters holds this shard's fetches that watch partitions on other shards, by number.
-	// remoteWatches holds the watches that other shards have on this one.
-	remoteWaiters map[uint64]*fetch
-	remoteWatches map[unwatchRequest]*remoteWatch
-	// parkedLegs holds the legs of other shards' fetches that wait on this one.
-	parkedLegs map[recall]*fetchLeg
 }
 
 // Dependencies are the components that a Handler uses.
@@ -125,8 +117,7 @@ func New(ctx *shard.Context, d Dependencies) *Handler {
 	h := &Handler{Context: ctx, store: d.Store, partitions: d.Partitions,
 		sessions: d.Sessions, quotas: d.Quotas, tiering: d.Tiering,
 		cluster: d.Cluster, replication: d.Replication, scrubber: d.Scrubber,
-		sessionIDs: ctx.World.Random.Fork("fetch session ids"), remoteWaiters: map[uint64]*fetch{},
-		remoteWatches: map[unwatchRequest]*remoteWatch{}, parkedLegs: map[recall]*fetchLeg{}}
+		sessionIDs: ctx.World.Random.Fork("fetch session ids")}
 	shards := ctx.World.Shards.Count()
 	h.consumerSessions = fetchsession.NewCache((ctx.Node.FetchSessionCacheSlots + shards - 1) / shards)
 	h.followerSessions = fetchsession.NewCache(ctx.Node.FetchSessionCacheSlots)
@@ -176,21 +167,16 @@ func (h *Handler) beginRemote(leg *fetchLeg) {
 	h.quotas.Timed(leg.fetch.raw.TimeQuota, func() { leg.begin(h) })
 }
 
+// event is a message to another shard. Messages between two shards arrive in order.
+type event interface{ apply(h *Handler) }
+
 // Receive handles a message from another shard and reports whether it was for this package.
 func (h *Handler) Receive(message any) bool {
 	switch m := message.(type) {
 	case *fetchLeg:
 		h.receiveLeg(m)
-	case recall:
-		h.wakeLeg(m)
-	case fetchLegDone:
-		m.arrive()
-	case watchRequest:
-		h.addRemoteWatch(m)
-	case unwatchRequest:
-		h.removeRemoteWatch(m)
-	case watchFired:
-		h.onWatchFired(m)
+	case event:
+		m.apply(h)
 	case []event:
 		for _, e := range m {
 			e.apply(h)

@@ -3,6 +3,7 @@ package fetch
 import (
 	"time"
 
+	"odradek/core/assert"
 	"odradek/core/kafka"
 	"odradek/replica"
 )
@@ -13,32 +14,41 @@ import (
 // the poll does. The delay adds no latency, because records wake a fetch immediately.
 const emptyFetchDelay = 5 * time.Millisecond
 
-// wait parks the fetch until a partition advances or the deadline passes. A partition that has
-// advanced since the last read wakes it immediately.
+// wait watches the fetch's partitions until one advances or the deadline passes. A partition that
+// has advanced since the last read wakes the fetch immediately.
 func (f *fetch) wait() {
-	h := f.handler
-	f.waiting = true
 	if f.isEmpty() {
-		f.timer.Set(f.deadline.Plus(emptyFetchDelay))
+		f.beginWait(f.deadline.Plus(emptyFetchDelay))
 	} else {
-		f.timer.Set(f.deadline)
+		f.beginWait(f.deadline)
 	}
-	f.ticket.Session.AddWaiting(f)
 	for i := range f.legs {
 		leg := &f.legs[i]
 		switch {
 		case len(leg.entries) == 0:
-		case i == h.Index():
-			if !leg.watch(f) {
-				f.wake()
-			}
-		default:
-			f.watchRemote(leg, i)
+		case i != f.handler.Index():
+			leg.watchRemote()
+		case !leg.watch(f):
+			f.wake()
 		}
 	}
 	if f.hasActivated() {
 		f.wake()
 	}
+}
+
+// beginWait makes the fetch expire at a time, or when its connection closes.
+func (f *fetch) beginWait(until kafka.Instant) {
+	assert.That(!f.waiting, "a fetch has one wait at a time")
+	f.waiting = true
+	f.timer.Set(until)
+	f.ticket.Session.AddWaiting(f)
+}
+
+func (f *fetch) endWait() {
+	f.waiting, f.woken = false, false
+	f.timer.Stop()
+	f.ticket.Session.RemoveWaiting(f)
 }
 
 // isEmpty reports whether no partition had a record to send.
@@ -56,13 +66,21 @@ func (f *fetch) isEmpty() bool {
 func (leg *fetchLeg) watch(owner replica.Watcher) bool {
 	for _, i := range leg.entries {
 		e := &leg.fetch.entries[i]
-		hosted := leg.partitionOf(e)
-		if hosted == nil || !hosted.serves(&leg.limits) || leg.limits.mark(hosted) != e.outcome.mark {
+		e.watch.Owner = owner
+		if !leg.partitionOf(e).watchSince(e.outcome.mark, &e.watch, &leg.limits) {
 			return false
 		}
-		e.watch.Owner = owner
-		hosted.watchFor(&e.watch, leg.limits)
 	}
+	return true
+}
+
+// watchSince registers a watch, unless the partition is nil or has changed since the read that saw
+// mark. It reports whether it did.
+func (p *partition) watchSince(mark kafka.Offset, w *replica.Watch, limits *fetchLimits) bool {
+	if p == nil || p.Retired || !p.serves(limits) || limits.mark(p) != mark {
+		return false
+	}
+	p.watchFor(w, *limits)
 	return true
 }
 
@@ -77,10 +95,13 @@ func (f *fetch) Moved(*replica.Watch) { f.wake() }
 
 // wake schedules a waiting fetch to read again at the end of the turn, at most once.
 func (f *fetch) wake() {
-	if f.parking {
-		f.recallLeg()
-	} else if f.waiting && !f.woken {
-		f.woken = true
+	if !f.waiting || f.woken {
+		return
+	}
+	f.woken = true
+	if f.parked != nil {
+		f.handler.World.Shards.Send(f.parked.shard, recall{f.parked})
+	} else {
 		f.handler.enqueue(f, f.isFollower(), max(len(f.entries), f.requested))
 	}
 }
@@ -91,109 +112,90 @@ func (f *fetch) Expire() {
 	f.wake()
 }
 
-// retry reads a woken fetch again.
+// retry ends the watches of a woken fetch, and reads it again.
 func (f *fetch) retry() {
-	f.stopWaiting()
+	f.endWait()
+	for i := range f.legs {
+		if leg := &f.legs[i]; leg.remote != nil {
+			leg.unwatchRemote()
+		} else {
+			leg.unwatch()
+		}
+	}
 	f.readAgain()
 }
 
-// stopWaiting ends all watches.
-func (f *fetch) stopWaiting() {
-	f.waiting, f.woken = false, false
-	f.timer.Stop()
-	f.ticket.Session.RemoveWaiting(f)
-	for i := range f.legs {
-		leg := &f.legs[i]
-		switch {
-		case len(leg.entries) == 0:
-		case i == f.handler.Index():
-			leg.unwatch()
-		default:
-			f.handler.World.Shards.Send(i, unwatchRequest{f.handler.Index(), f.number})
-		}
-	}
-	delete(f.handler.remoteWaiters, f.number)
-}
-
-// watchRequest subscribes to partitions on another shard. It shares no memory with the fetch, so
-// either may end first.
-type watchRequest struct {
-	origin int
-	fetch  uint64
-	ids    []kafka.TopicPartition
-	// seen holds each partition's fetchLimits.mark at the last read. limits are the limits of that
-	// read.
-	seen   []kafka.Offset
-	limits fetchLimits
-}
-
-// unwatchRequest cancels a watchRequest. It has no effect if the watch has fired.
-type unwatchRequest struct {
-	origin int
-	fetch  uint64
-}
-
-// watchFired notifies a fetch, once, that a partition on another shard has advanced.
-type watchFired struct{ fetch uint64 }
-
-// remoteWatch is the state of a watchRequest on the shard that owns the partitions.
+// remoteWatch watches the partitions of a leg on another shard, until the first of them advances.
+// It has copies of what it needs, so the fetch may continue before the watch has stopped.
 type remoteWatch struct {
-	handler *Handler
-	origin  int
-	fetch   uint64
-	watches []replica.Watch
+	origin int
+	// fetch is used only by the origin shard, and is nil after the wait.
+	fetch *fetch
+	// Only the partitions' shard uses these fields. owner is set while the watches are registered.
+	owner      *Handler
+	limits     fetchLimits
+	partitions []watchedPartition
 }
 
-func (f *fetch) watchRemote(leg *fetchLeg, shard int) {
-	h := f.handler
-	w := watchRequest{origin: h.Index(), fetch: f.number, limits: leg.limits,
-		ids:  make([]kafka.TopicPartition, 0, len(leg.entries)),
-		seen: make([]kafka.Offset, 0, len(leg.entries))}
-	for _, i := range leg.entries {
-		w.ids = append(w.ids, f.entries[i].id)
-		w.seen = append(w.seen, f.entries[i].outcome.mark)
+type watchedPartition struct {
+	id    kafka.TopicPartition
+	mark  kafka.Offset
+	watch replica.Watch
+}
+
+// The fetch's shard sends startWatch and stopWatch. The partitions' shard sends watchFired.
+type (
+	startWatch struct{ *remoteWatch }
+	stopWatch  struct{ *remoteWatch }
+	watchFired struct{ *remoteWatch }
+)
+
+func (leg *fetchLeg) watchRemote() {
+	f := leg.fetch
+	w := &remoteWatch{origin: f.handler.Index(), fetch: f, limits: leg.limits,
+		partitions: make([]watchedPartition, len(leg.entries))}
+	for n, i := range leg.entries {
+		w.partitions[n] = watchedPartition{id: f.entries[i].id, mark: f.entries[i].outcome.mark}
 	}
-	h.remoteWaiters[f.number] = f
-	h.World.Shards.Send(shard, w)
+	leg.remote = w
+	f.handler.World.Shards.Send(leg.shard, startWatch{w})
 }
 
-// addRemoteWatch registers the watches for another shard's fetch.
-func (h *Handler) addRemoteWatch(m watchRequest) {
-	w := &remoteWatch{handler: h, origin: m.origin, fetch: m.fetch,
-		watches: make([]replica.Watch, len(m.ids))}
-	h.remoteWatches[unwatchRequest{m.origin, m.fetch}] = w
-	for i, id := range m.ids {
-		hosted := h.get(id)
-		if hosted == nil || hosted.Retired || !hosted.serves(&m.limits) ||
-			m.limits.mark(hosted) != m.seen[i] {
-			w.Moved(nil)
+func (leg *fetchLeg) unwatchRemote() {
+	w := leg.remote
+	leg.remote, w.fetch = nil, nil
+	leg.fetch.handler.World.Shards.Send(leg.shard, stopWatch{w})
+}
+
+func (e startWatch) apply(h *Handler) {
+	e.owner = h
+	for i := range e.partitions {
+		p := &e.partitions[i]
+		p.watch.Owner = e.remoteWatch
+		if !h.get(p.id).watchSince(p.mark, &p.watch, &e.limits) {
+			e.Moved(nil)
 			return
 		}
-		w.watches[i].Owner = w
-		hosted.watchFor(&w.watches[i], m.limits)
+	}
+}
+
+func (e stopWatch) apply(*Handler) { e.stop() }
+
+func (e watchFired) apply(*Handler) {
+	if e.fetch != nil {
+		e.fetch.wake()
 	}
 }
 
 // Moved implements replica.Watcher.
 func (w *remoteWatch) Moved(*replica.Watch) {
-	w.handler.World.Shards.Send(w.origin, watchFired{w.fetch})
-	w.handler.removeRemoteWatch(unwatchRequest{w.origin, w.fetch})
+	w.owner.World.Shards.Send(w.origin, watchFired{w})
+	w.stop()
 }
 
-func (h *Handler) removeRemoteWatch(m unwatchRequest) {
-	w := h.remoteWatches[m]
-	if w == nil {
-		return
-	}
-	delete(h.remoteWatches, m)
-	for i := range w.watches {
-		w.watches[i].Unwatch()
-	}
-}
-
-// onWatchFired wakes the fetch if it is still waiting.
-func (h *Handler) onWatchFired(m watchFired) {
-	if f := h.remoteWaiters[m.fetch]; f != nil && f.number == m.fetch {
-		f.wake()
+func (w *remoteWatch) stop() {
+	w.owner = nil
+	for i := range w.partitions {
+		w.partitions[i].watch.Unwatch()
 	}
 }

@@ -18,10 +18,9 @@ import (
 
 // recall asks a shard to read a parked leg again and return it. It has no effect if the leg is not
 // parked.
-type recall struct {
-	origin int
-	fetch  uint64
-}
+type recall struct{ leg *fetchLeg }
+
+func (r recall) apply(*Handler) { r.leg.Moved(nil) }
 
 // mayPark reports whether a leg for another shard should wait there if it finds nothing.
 func (f *fetch) mayPark(leg *fetchLeg) bool {
@@ -36,32 +35,21 @@ func (f *fetch) mayPark(leg *fetchLeg) bool {
 	return f.rejected == 0 && f.minBytes() > 0 && !f.mustRespond() && f.mayWatch()
 }
 
-// beginParking starts the wait of a fetch whose leg is about to be sent to a shard.
-func (f *fetch) beginParking(shard int) {
-	f.legs[shard].parks, f.parkedOn = true, shard
-	f.parking, f.recalled = true, false
+// beginParking starts the wait of a fetch whose leg is about to be sent to its shard.
+func (f *fetch) beginParking(leg *fetchLeg) {
+	f.parked, leg.parks = leg, true
 	f.pass.Release()
-	f.timer.Set(f.deadline.Plus(emptyFetchDelay))
-	f.ticket.Session.AddWaiting(f)
-}
-
-// recallLeg ends the wait of the leg on the other shard.
-func (f *fetch) recallLeg() {
-	if !f.recalled {
-		f.recalled = true
-		f.handler.World.Shards.Send(f.parkedOn, recall{f.handler.Index(), f.number})
-	}
+	f.beginWait(f.deadline.Plus(emptyFetchDelay))
 }
 
 // endParking is called when the legs have returned. It reports whether idle partitions became
 // active while a leg could be parked. If so, the fetch must read again.
 func (f *fetch) endParking() (missed bool) {
-	if !f.parking {
+	if f.parked == nil {
 		return false
 	}
-	f.parking = false
-	f.timer.Stop()
-	f.ticket.Session.RemoveWaiting(f)
+	f.parked = nil
+	f.endWait()
 	if f.state != nil {
 		f.checkContext()
 	}
@@ -78,22 +66,18 @@ func (leg *fetchLeg) park() bool {
 	if slices.ContainsFunc(leg.entries, hasResult) {
 		return false
 	}
-	leg.handler.parkedLegs[leg.key()] = leg
+	leg.asleep = true
 	if !leg.watch(leg) {
 		leg.Moved(nil)
 	}
 	return true
 }
 
-func (leg *fetchLeg) key() recall { return recall{leg.fetch.handler.Index(), leg.fetch.number} }
-
 // Moved implements replica.Watcher. It schedules a parked leg to be read at the end of the turn.
-func (leg *fetchLeg) Moved(*replica.Watch) { leg.handler.wakeLeg(leg.key()) }
-
-func (h *Handler) wakeLeg(key recall) {
-	if leg := h.parkedLegs[key]; leg != nil {
-		delete(h.parkedLegs, key)
-		h.enqueue(leg, leg.fetch.isFollower(), len(leg.entries))
+func (leg *fetchLeg) Moved(*replica.Watch) {
+	if leg.asleep {
+		leg.asleep = false
+		leg.handler.enqueue(leg, leg.fetch.isFollower(), len(leg.entries))
 	}
 }
 

@@ -100,12 +100,10 @@ func (h *Handler) takeFetch() *fetch {
 	} else {
 		f = &fetch{handler: h, legs: make([]fetchLeg, h.World.Shards.Count())}
 		for i := range f.legs {
-			f.legs[i].fetch = f
+			f.legs[i].fetch, f.legs[i].shard = f, i
 		}
 		f.timer = h.World.Loop.NewTimer(f.Expire)
 	}
-	h.fetches++
-	f.number = h.fetches
 	if h.World.Verifies {
 		h.live = append(h.live, f)
 	}
@@ -113,22 +111,21 @@ func (h *Handler) takeFetch() *fetch {
 }
 
 func (h *Handler) recycleFetch(f *fetch) {
+	assert.That(!f.waiting, "a fetch responds after its wait")
 	size := cap(f.entries)
 	// The parsed request can be larger than the entries, if it was rejected or removed partitions.
 	fits := size <= min(shard.PooledEntriesMax, h.poolRoom) &&
 		len(f.raw.Body) <= max(size, 1)*entryBytes
-	f.timer.Stop()
 	f.releaseFrame()
 	f.pass.Release()
 	h.pollMemory.Set(&f.charge, 0)
 	f.raw, f.ticket = session.RawRequest{}, session.Ticket{}
-	f.incremental, f.waiting, f.woken, f.expired = false, false, false, false
+	f.incremental, f.expired = false, false
 	f.loaded, f.ownsBody, f.waited = false, false, false
 	f.rereads = 0
 	f.clearEntries()
 	clear(f.chunks)
 	f.chunks = f.chunks[:0]
-	f.number = 0
 	if h.World.Verifies {
 		h.live = slices.DeleteFunc(h.live, func(other *fetch) bool { return other == f })
 	}

@@ -39,11 +39,8 @@ type subscription struct {
 	index  int
 }
 
-// event is a message about subscriptions. Events between two shards arrive in order, and before any
-// fetchLeg that is sent later.
-type event interface{ apply(h *Handler) }
-
-// The origin sends subscribe, unsubscribe and heartbeat. The owner sends changed.
+// The origin posts subscribe, unsubscribe and heartbeat. The owner posts changed. These events
+// arrive before any fetchLeg that is sent later.
 type (
 	subscribe   struct{ *subscription }
 	unsubscribe struct{ *subscription }
