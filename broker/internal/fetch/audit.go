@@ -14,10 +14,11 @@ import (
 // These checks run only in the simulator, whose shards share a thread. They restate the protocol's
 // rules on purpose, and must not call the functions that apply them.
 
-// Audit checks the fetches in progress. Call it between turns.
+// Audit checks the waiting fetches. Call it between turns.
 func (h *Handler) Audit() error {
-	for _, f := range h.live {
-		if !f.waiting || f.woken {
+	for _, poll := range h.sessions.LongPolls() {
+		f := poll.(*fetch)
+		if f.woken {
 			continue
 		}
 		if err := f.auditWait(); err != nil {

@@ -96,8 +96,6 @@ type Handler struct {
 	pollMemory         *budget.Shares
 	// directEntries counts the partitions that this turn has passed to defers.
 	directEntries int
-	// live lists the requests in progress, only with World.Verifies.
-	live []*fetch
 }
 
 // Dependencies are the components that a Handler uses.

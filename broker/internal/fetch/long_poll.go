@@ -39,16 +39,16 @@ func (f *fetch) wait() {
 
 // beginWait makes the fetch expire at a time, or when its connection closes.
 func (f *fetch) beginWait(until kafka.Instant) {
-	assert.That(!f.waiting, "a fetch has one wait at a time")
+	assert.That(f.ticket.Session.LongPoll == nil, "a connection has one long poll at a time")
 	f.waiting = true
 	f.timer.Set(until)
-	f.ticket.Session.AddWaiting(f)
+	f.ticket.Session.LongPoll = f
 }
 
 func (f *fetch) endWait() {
 	f.waiting, f.woken = false, false
 	f.timer.Stop()
-	f.ticket.Session.RemoveWaiting(f)
+	f.ticket.Session.LongPoll = nil
 }
 
 // isEmpty reports whether no partition had a record to send.

@@ -1,7 +1,6 @@
 package fetch
 
 import (
-	"slices"
 	"time"
 
 	"odradek/broker/internal/session"
@@ -91,22 +90,18 @@ func (f *fetch) reparse(t *task.Task) {
 
 // takeFetch returns a fetch from the pool, or a new one.
 func (h *Handler) takeFetch() *fetch {
-	var f *fetch
 	if n := len(h.freeFetches); n > 0 {
-		f = h.freeFetches[n-1]
+		f := h.freeFetches[n-1]
 		h.freeFetches[n-1] = nil
 		h.freeFetches = h.freeFetches[:n-1]
 		h.poolRoom += cap(f.entries)
-	} else {
-		f = &fetch{handler: h, legs: make([]fetchLeg, h.World.Shards.Count())}
-		for i := range f.legs {
-			f.legs[i].fetch, f.legs[i].shard = f, i
-		}
-		f.timer = h.World.Loop.NewTimer(f.Expire)
+		return f
 	}
-	if h.World.Verifies {
-		h.live = append(h.live, f)
+	f := &fetch{handler: h, legs: make([]fetchLeg, h.World.Shards.Count())}
+	for i := range f.legs {
+		f.legs[i].fetch, f.legs[i].shard = f, i
 	}
+	f.timer = h.World.Loop.NewTimer(f.Expire)
 	return f
 }
 
@@ -126,9 +121,6 @@ func (h *Handler) recycleFetch(f *fetch) {
 	f.clearEntries()
 	clear(f.chunks)
 	f.chunks = f.chunks[:0]
-	if h.World.Verifies {
-		h.live = slices.DeleteFunc(h.live, func(other *fetch) bool { return other == f })
-	}
 	if fits && len(h.freeFetches) < shard.PooledRequestsMax {
 		h.freeFetches = append(h.freeFetches, f)
 		h.poolRoom -= size

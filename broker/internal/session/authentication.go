@@ -218,9 +218,7 @@ func (s *Session) revalidateCredential() {
 	if !valid {
 		s.server.auth.counts.Expired++
 		s.newTicket().Disconnect()
-		for _, f := range s.waiting {
-			f.Expire()
-		}
+		s.expireLongPoll()
 	} else if until < auth.identity.Expires {
 		auth.expires = min(auth.expires, clock.Now().Plus(kafka.Milliseconds(int64(until-clock.Wall()))))
 	}

@@ -128,9 +128,7 @@ func (s *Session) receive(frame *env.Frame) {
 	s.held, s.holding = *request, true
 	s.updatePause()
 	if s.IsWoken() {
-		for _, w := range s.waiting {
-			w.Expire()
-		}
+		s.expireLongPoll()
 	}
 }
 

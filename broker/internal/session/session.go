@@ -59,8 +59,9 @@ type Session struct {
 	lastActive kafka.Instant
 	// previous and following link the shard's connections.
 	previous, following *Session
-	// waiting are the connection's fetches that wait for records.
-	waiting []Waiter
+	// LongPoll is the fetch that waits for records, or nil. There is at most one, because a fetch
+	// begins only on an idle connection.
+	LongPoll Waiter
 
 	// memoryBytes is the connection's part of shedder.used, or zero if it does not count. It
 	// depends on the sizes of the largest requests, and on TLS.
@@ -274,7 +275,7 @@ func (s *Session) proceed() {
 	}
 }
 
-// close releases the state of a closed connection. Waiting fetches expire. Appends continue, but
+// close releases the state of a closed connection. A waiting fetch expires. Appends continue, but
 // their responses are discarded.
 func (s *Session) close() {
 	s.Closed = true
@@ -283,9 +284,7 @@ func (s *Session) close() {
 		s.auth.deadline.Stop()
 	}
 	s.releasePending()
-	for _, f := range s.waiting {
-		f.Expire()
-	}
+	s.expireLongPoll()
 	if s.OnClose != nil {
 		s.OnClose()
 	}
@@ -313,17 +312,18 @@ type Waiter interface {
 	Expire()
 }
 
-// AddWaiting registers a long poll, which expires if the connection closes.
-func (s *Session) AddWaiting(f Waiter) { s.waiting = append(s.waiting, f) }
+func (s *Session) expireLongPoll() {
+	if s.LongPoll != nil {
+		s.LongPoll.Expire()
+	}
+}
 
-// RemoveWaiting unregisters a long poll.
-func (s *Session) RemoveWaiting(f Waiter) {
-	for i, other := range s.waiting {
-		if other == f {
-			last := len(s.waiting) - 1
-			s.waiting[i], s.waiting[last] = s.waiting[last], nil
-			s.waiting = s.waiting[:last]
-			return
+// LongPolls returns the waiting fetches of the shard's connections.
+func (s *Server) LongPolls() (polls []Waiter) {
+	for c := s.sessions.first; c != nil; c = c.following {
+		if c.LongPoll != nil {
+			polls = append(polls, c.LongPoll)
 		}
 	}
+	return polls
 }
