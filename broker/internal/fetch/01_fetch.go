@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"slices"
 	"time"
 
 	"odradek/broker/fetchsession"
@@ -248,7 +249,6 @@ func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCod
 
 // read starts each leg on its shard. Processing continues in legDone.
 func (f *fetch) read() {
-	self := f.handler.Index()
 	f.sendHeartbeats()
 	f.pendingLegs = 1
 	checkedPerLeg := f.checkedPerLeg()
@@ -262,17 +262,23 @@ func (f *fetch) read() {
 		leg.limits.bytesLeft = f.bytesMax
 		leg.prepareCopies()
 		leg.checkedBytesMax = checkedPerLeg
-		if i == self {
-			leg.begin(f.handler)
-		} else {
-			if f.mayPark(leg) {
-				f.beginParking(leg)
-			}
-			f.handler.sendEvents(i)
-			f.handler.World.Shards.Send(i, leg)
+		if i != f.handler.Index() && f.mayPark(leg) {
+			f.beginParking(leg)
 		}
+		leg.dispatch()
 	}
 	f.legDone()
+}
+
+// dispatch passes a leg to its shard.
+func (leg *fetchLeg) dispatch() {
+	h := leg.fetch.handler
+	if leg.shard == h.Index() {
+		leg.begin(h)
+		return
+	}
+	h.sendEvents(leg.shard)
+	h.World.Shards.Send(leg.shard, leg)
 }
 
 // begin reads a leg's partitions, on the shard that owns them.
@@ -288,27 +294,21 @@ func (leg *fetchLeg) begin(h *Handler) {
 // read is the work of begin. t is nil unless the leg is wide or deferred.
 func (leg *fetchLeg) read(t *task.Task) {
 	h := leg.handler
-	if leg.rereadFrom > 0 {
-		if leg.reread(t, h) {
-			h.World.Loop.SpawnIn(leg.fetch.class, "cold fetch", leg.readCold)
-		} else {
-			leg.finish()
-		}
-		return
-	}
 	cold, parks := false, leg.parks
 	leg.parks = false
 	left := leg.limits
 	left.copies = &leg.copies
-	leg.copies.bytes = leg.copies.bytes[:0]
-	for _, i := range leg.entries {
+	for _, i := range leg.unsettled() {
 		e := &leg.fetch.entries[i]
+		if leg.rereadFrom > 0 {
+			leg.unread(e)
+		}
 		hosted := leg.partitionOf(e)
 		if hosted == nil {
 			e.outcome = failedFetch(h.partitions.AbsentCode(e.id))
 			continue
 		}
-		e.outcome.cold = hosted.read(e, left, left.bytesLeft == leg.limits.bytesLeft)
+		e.outcome.cold = hosted.read(e, left, leg.mayBeFirst(&left))
 		if h.World.Verifies {
 			e.auditRead(hosted.Hosted, &leg.limits)
 		}
@@ -327,6 +327,18 @@ func (leg *fetchLeg) read(t *task.Task) {
 	}
 }
 
+// unsettled returns the entries to read: all of them, or those from rereadFrom on.
+func (leg *fetchLeg) unsettled() []int {
+	from, _ := slices.BinarySearch(leg.entries, leg.rereadFrom)
+	return leg.entries[from:]
+}
+
+// mayBeFirst reports whether the next records may be the first of the response, whose first batch
+// may exceed the size limits. left is what remains of the leg's limits.
+func (leg *fetchLeg) mayBeFirst(left *fetchLimits) bool {
+	return leg.rereadFrom == 0 && left.bytesLeft == leg.limits.bytesLeft
+}
+
 func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
 	hosted := e.local
 	if hosted == nil {
@@ -342,6 +354,7 @@ func (leg *fetchLeg) partitionOf(e *fetchEntry) *partition {
 // first pins the records' files, so that retention or compaction cannot close them in the meantime.
 func (leg *fetchLeg) finish() {
 	f := leg.fetch
+	leg.rereadFrom = 0
 	if !leg.isOnlyLocalLeg() {
 		leg.pin()
 	}

@@ -31,33 +31,27 @@ const (
 	needsSalvage
 )
 
-// readCold reads the leg's cold entries, and finishes the leg. If rereadFrom is set, it reads only
-// those from that index on. Only the first batch of a response may exceed the size limit, and a
-// reread entry is never first.
+// readCold reads the leg's cold entries, and finishes the leg.
 func (leg *fetchLeg) readCold(t *task.Task) {
 	left, budget := leg.limits, leg.newCopyBudget()
 	checked := checkedBuffer{leg: leg}
-	for n, i := range leg.entries {
-		if i < leg.rereadFrom {
-			continue
-		}
+	entries := leg.unsettled()
+	for n, i := range entries {
 		e := &leg.fetch.entries[i]
 		switch {
 		case e.outcome.cold == notCold:
-		case budget.skips(leg, leg.entries[n:]):
+		case budget.skips(leg, entries[n:]):
 			e.outcome.drop()
 			e.outcome.cold = notCold
 			e.outcome.complete = true
 		default:
-			first := leg.rereadFrom == 0 && left.bytesLeft == leg.limits.bytesLeft
-			leg.readColdEntry(t, e, left, first, &checked)
+			leg.readColdEntry(t, e, left, leg.mayBeFirst(&left), &checked)
 			budget.left -= int64(len(e.outcome.copied))
 		}
 		left.bytesLeft -= e.outcome.bytes()
 		e.paceRead(t)
 	}
 	checked.release()
-	leg.rereadFrom = 0
 	leg.finish()
 }
 

@@ -113,7 +113,7 @@ func (o *fetchOutcome) setRecords(
 type fetchLimits struct {
 	// bytesLeft limits the records in the response. The first batch may exceed it (KIP-74).
 	bytesLeft int64
-	// copies is the leg's buffer. It is set only during the leg's first read of its entries.
+	// copies is the leg's buffer. It is set only during fetchLeg.read.
 	copies    *copyBuffer
 	committed bool
 	// follower and brokerEpoch identify the fetching replica. follower is NoBroker for a consumer.

@@ -30,27 +30,9 @@ func (f *fetch) complete(t *task.Task) {
 	if f.handler.Node.Authorization != nil {
 		f.reauthorize(t)
 	}
-	f.trim(t)
 	f.respond(t)
 	f.subscribeIdle()
 	f.send(t)
-}
-
-// trim drops the records that still exceed the size limit after shrink, leaving them for the next
-// fetch. The excess arises because legs run independently: each is given the full limit, and each
-// may return an oversized first batch in case it is first in the response.
-func (f *fetch) trim(t *task.Task) {
-	left := f.bytesMax
-	hasRecords := false
-	for i := range f.entries {
-		pace(t)
-		o := &f.entries[i].outcome
-		if hasRecords && o.bytes() > min(left, int64(f.entries[i].bytesMax)) {
-			o.drop()
-		}
-		left -= o.bytes()
-		hasRecords = hasRecords || o.bytes() > 0
-	}
 }
 
 // respond copies the outcomes into the response. Consecutive partitions of a topic share a topic
