@@ -193,12 +193,13 @@ func (f *fetch) rejectEach(t *task.Task, code kafka.ErrorCode) {
 
 // route resolves and authorizes each entry, and assigns it to a leg.
 func (f *fetch) route(t *task.Task) {
+	known := shard.Attached[*partitions.TopicRoute](&f.ticket.Session.Fetched)
 	f.rejected = 0
 	f.authorizedAt = f.handler.Image.Provenance().LastOffset
 	for i := range f.entries {
 		pace(t)
 		e, name := &f.entries[i], &f.names[i]
-		route, code := f.routeOf(name)
+		route, code := f.handler.partitions.Find(known, f.raw.Header.Version, name.topic, name.id)
 		if f.handler.Node.Authorization != nil {
 			code = f.authorize(route, name.topic, code)
 		}
@@ -230,21 +231,6 @@ func (f *fetch) route(t *task.Task) {
 		e.shard, e.local = target.Shard, f.handler.of(target.Hosted)
 		f.legs[e.shard].entries = append(f.legs[e.shard].entries, i)
 	}
-}
-
-// routeOf looks up an entry's topic by name or ID, depending on the request version.
-func (f *fetch) routeOf(name *fetchName) (*partitions.TopicRoute, kafka.ErrorCode) {
-	known := shard.Attached[*partitions.TopicRoute](&f.ticket.Session.Fetched)
-	if f.raw.Header.Version >= 13 {
-		if route := f.handler.partitions.FindID(known, name.id); route != nil {
-			return route, kafka.None
-		}
-		return nil, kafka.ErrUnknownTopicID
-	}
-	if route := f.handler.partitions.FindName(known, name.topic); route != nil {
-		return route, kafka.None
-	}
-	return nil, kafka.ErrUnknownTopicOrPartition
 }
 
 // read starts each leg on its shard. Processing continues in legDone.

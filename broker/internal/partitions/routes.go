@@ -37,9 +37,24 @@ type PartitionRoute struct {
 	Hosted *Hosted
 }
 
-// FindName returns a topic's route, or nil. cached holds a connection's previous result, because
-// most connections keep using one topic.
-func (tbl *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
+// Find returns the route of a topic in a Produce or Fetch request, or an error code. From version
+// 13, both identify a topic by its ID instead of its name. cached holds a connection's previous
+// result, because most connections keep using one topic.
+func (tbl *Table) Find(cached **TopicRoute, version int16, name []byte,
+	id kafka.TopicID) (*TopicRoute, kafka.ErrorCode) {
+	if version >= 13 {
+		if route := tbl.FindID(cached, id); route != nil {
+			return route, kafka.None
+		}
+		return nil, kafka.ErrUnknownTopicID
+	}
+	if route := tbl.findName(cached, name); route != nil {
+		return route, kafka.None
+	}
+	return nil, kafka.ErrUnknownTopicOrPartition
+}
+
+func (tbl *Table) findName(cached **TopicRoute, name []byte) *TopicRoute {
 	if k := *cached; k != nil && !k.replaced && k.name == string(name) {
 		return k
 	}
@@ -48,7 +63,7 @@ func (tbl *Table) FindName(cached **TopicRoute, name []byte) *TopicRoute {
 	return route
 }
 
-// FindID is like FindName for a topic ID.
+// FindID returns a topic's route, or nil. cached is as for Find.
 func (tbl *Table) FindID(cached **TopicRoute, id kafka.TopicID) *TopicRoute {
 	if k := *cached; k != nil && !k.replaced && k.ID == id {
 		return k

@@ -125,6 +125,7 @@ func (h *Handler) sendLegs(p *produce) {
 // collect authorizes the request's partitions and assigns them to legs. An unauthorized transaction
 // fails on every partition.
 func (p *produce) collect() {
+	known := shard.Attached[*partitions.TopicRoute](&p.ticket.Session.Produced)
 	authorizes := p.handler.Node.Authorization != nil
 	forbidden := p.request.TransactionalID == nil && p.hasTransactional() ||
 		authorizes && p.deniesTransaction()
@@ -133,7 +134,7 @@ func (p *produce) collect() {
 		if len(topic.Partitions) == 0 {
 			continue // Kafka also omits it from the response
 		}
-		route, code := p.route(topic)
+		route, code := p.handler.partitions.Find(known, p.header.Version, topic.Name, topic.TopicID)
 		if forbidden {
 			code = kafka.ErrTransactionalIDAuthorizationFailed
 		} else if authorizes {
@@ -182,21 +183,6 @@ func (p *produce) addEntry() *produceEntry {
 	}
 	p.entries = p.entries[:n+1]
 	return &p.entries[n]
-}
-
-// route looks up a topic by name or ID, depending on the request version.
-func (p *produce) route(topic *wire.ProduceTopic) (*partitions.TopicRoute, kafka.ErrorCode) {
-	known := shard.Attached[*partitions.TopicRoute](&p.ticket.Session.Produced)
-	if p.header.Version >= 13 {
-		if route := p.handler.partitions.FindID(known, topic.TopicID); route != nil {
-			return route, kafka.None
-		}
-		return nil, kafka.ErrUnknownTopicID
-	}
-	if route := p.handler.partitions.FindName(known, topic.Name); route != nil {
-		return route, kafka.None
-	}
-	return nil, kafka.ErrUnknownTopicOrPartition
 }
 
 // hasTransactional reports whether any batch is transactional, which requires an authorized
