@@ -208,6 +208,12 @@ func (s *shard) Received(c env.Conn, payload []byte) {
 		q.body = bytes.Clone(body)
 	} else if s.produce.Parse(header.Version, body) != nil || s.produce.Acks != -1 {
 		return
+	} else {
+		// The request may repeat a batch of an earlier process. The replica that has recovered it can
+		// be offline by the time of the response.
+		for _, l := range s.unsettled {
+			s.settleEverywhere(l)
+		}
 	}
 	s.settle()
 	s.requests[c] = append(s.requests[c], q)
