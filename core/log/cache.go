@@ -9,7 +9,7 @@ import (
 
 // The page cache should hold what readers will ask for next. A sequential reader of old data
 // therefore gets the range after its last read loaded in the background. It drops what it has read,
-// and a follower what it has replicated:
+// unless another reader is behind it, and a follower drops what it has replicated:
 //
 //	leader     | on disk ... | kept | read | read ahead | on disk ... | cached while memory lasts |
 //	follower   | on disk ...                                                           | recent |
@@ -93,7 +93,9 @@ func (l *Log) readAhead(after cursor, readBytes int64) {
 		return
 	}
 	h.sometimes("a sequential reader's next records are read ahead", true)
-	evictRead(s, after.Position-readBehindBytes)
+	if !s.HasReaderBefore(after.Base) { // which would have to load the same data again
+		evictRead(s, after.Position-readBehindBytes)
+	}
 	s.NoteCold()
 	s.ReadingAhead = true
 	h.readAheads++

@@ -101,6 +101,20 @@ func TestOnlyTheFirstReplayDropsWhatItHasRead(t *testing.T) {
 	}
 }
 
+func TestAReplayKeepsWhatAReaderBehindItNeeds(t *testing.T) {
+	r := newLargeLogTest(t)
+	const end = largeLogEnd + 16
+	r.appendLargeBatches(end)
+	r.leader().Disk().EvictAll()
+	r.consume(batchCount)
+	for offset := kafka.Offset(batchCount + 2); offset < end; offset++ {
+		r.consume(offset)
+	}
+	if !r.isCached(r.leader(), batchCount+3) {
+		t.Error("the second reader has dropped records that the first has yet to read")
+	}
+}
+
 func TestFollowerCachesOnlyRecentRecords(t *testing.T) {
 	r := newLargeLogTest(t)
 	const old, recent = batchCount + 1, largeLogEnd - 6

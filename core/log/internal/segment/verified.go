@@ -102,6 +102,11 @@ func (s *Segment) wasVerified(from, end kafka.Offset, now kafka.Instant) bool {
 		func(v verifiedSpan) bool { return v.from <= from && end <= v.end })
 }
 
+// HasReaderBefore reports whether some reader's latest verified read has ended before an offset.
+func (s *Segment) HasReaderBefore(offset kafka.Offset) bool {
+	return slices.ContainsFunc(s.reads.verified, func(v verifiedSpan) bool { return v.end < offset })
+}
+
 // NoteVerified records that the offsets [from, end) have just been verified. It reports whether
 // they continue an earlier range, as the reads of a sequential reader do.
 func (s *Segment) NoteVerified(from, end kafka.Offset, now kafka.Instant) (continues bool) {
