@@ -9,6 +9,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log/internal/batchfile"
 	"odradek/core/log/internal/segment"
 	"odradek/core/task"
 )
@@ -155,8 +156,23 @@ func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	s.RemoveCorruption(c.stored())
 	l.compaction.generation++ // a running compaction or verification may have read the old bytes
 	l.compaction.uncleanable = nil
-	refreshNewest(t, s, c, copies)
+	if changesNewest(s, c, copies) {
+		s.Times.Suspect = true // the audit of the index corrects the timestamp
+	}
+	if !s.IsCorrupt() {
+		l.rebuildSoon(s)
+	}
 	return nil
+}
+
+// changesNewest reports whether a repair contradicts the maximum timestamp of its segment.
+func changesNewest(s *segment.Segment, c *Corruption, copies []batch.Batch) bool {
+	newest := kafka.NoTimestamp
+	for _, b := range copies {
+		newest = max(newest, batchfile.MaxTimestamp(b))
+	}
+	hadNewest := c.Offset <= s.MaxTimestampOffset && s.MaxTimestampOffset < c.End
+	return newest > s.MaxTimestamp || (hadNewest && newest < s.MaxTimestamp)
 }
 
 // matching looks in copies for a batch with the same length, base offset, leader epoch and CRC as

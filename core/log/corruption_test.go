@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"odradek/core/batch"
 	"odradek/core/journal/disktest"
@@ -175,6 +176,38 @@ func TestTruncationReplaySurvivesCorruption(t *testing.T) {
 				suite.NoError(r, l.Repair(tt, all[0], r.batches[number:number+1]))
 			})
 		}
+	}
+}
+
+// Replaying a truncation takes the maximum timestamp from headers, without checking their CRCs.
+func TestARepairCorrectsTheMaximumTimestamp(t *testing.T) {
+	const maxTimestampAt = 35
+	for name, bit := range map[string]int{
+		"too high": 8 * (maxTimestampAt + 4),
+		"too low":  8*(maxTimestampAt+6) + 2,
+	} {
+		var r *corruptible
+		withCorruptible(t, func(before *corruptible) {
+			suite.NoError(t, before.log.Truncate(before.task, 24))
+			before.flip(7, bit)
+			r = &corruptible{T: t, disk: before.disk.Kill(), batches: before.batches[:8]}
+		})
+		withLog(t, r.disk, log.DefaultConfig(), func(tt *task.Task, _ *node, l *log.Log) {
+			r.task, r.log = tt, l
+			want := r.batches[7].MaxTimestamp()
+			if l.MaxTimestamp() == want {
+				t.Fatalf("%s: the replay has not used the corrupt header", name)
+			}
+			r.scrub()
+			suite.NoError(t, l.Repair(tt, l.Corruptions()[0], r.batches[7:]))
+			tt.Sleep(time.Second)
+			if got := l.MaxTimestamp(); got != want {
+				t.Errorf("%s: the maximum timestamp is %d, want %d", name, got, want)
+			}
+			if rebuilt := r.scrub(); len(rebuilt) > 0 || len(l.Corruptions()) > 0 {
+				t.Errorf("%s: the scrub rebuilds %q and finds %v", name, rebuilt, l.Corruptions())
+			}
+		})
 	}
 }
 

@@ -25,8 +25,11 @@ import (
 // stay readable. Invalid batches are therefore repaired first. A span that differs although all of
 // its batches are valid is corrupt as a whole.
 //
-// foreign_repair.go compares a repair with the digests, and foreign_unknown.go handles the batches
-// that have none.
+// A log without digests gets them from the scan at startup or from the next scrub, and so accepts
+// the foreign batches that it has by then. The digests of a discarded State are no evidence,
+// because Apache Kafka may have replaced batches by others of the same size.
+//
+// foreign_repair.go compares a repair with the digests.
 
 const (
 	errForeign defect = "the batches are not the ones that were written"

@@ -38,21 +38,16 @@ func TestForeignBatchesAtTheStartOfASegmentAreCorrupt(t *testing.T) {
 		{"a longer segment", foreignSegment(4, 50, 512)},
 		{"a shorter segment", foreignSegment(1, 50, 512)},
 	} {
-		for _, hasDigests := range []bool{true, false} {
-			withCorruptible(t, func(r *corruptible) {
-				if !hasDigests {
-					r.log.DropDigests()
-				}
-				r.edit(firstSegment, func(b []byte) { copy(b, c.foreign) })
-				_, err := r.log.Verify(r.task, 0, 1)
-				suite.NoError(r, err)
-				all := r.log.Corruptions()
-				if len(all) == 0 {
-					t.Fatalf("%s: the first batch passes verification", c.name)
-				}
-				r.expectOnly(c.name, 0, int(all[0].End/3)-1)
-			})
-		}
+		withCorruptible(t, func(r *corruptible) {
+			r.edit(firstSegment, func(b []byte) { copy(b, c.foreign) })
+			_, err := r.log.Verify(r.task, 0, 1)
+			suite.NoError(r, err)
+			all := r.log.Corruptions()
+			if len(all) == 0 {
+				t.Fatalf("%s: the first batch passes verification", c.name)
+			}
+			r.expectOnly(c.name, 0, int(all[0].End/3)-1)
+		})
 	}
 }
 
@@ -395,50 +390,6 @@ func TestAReplacedSegmentIsCorrupt(t *testing.T) {
 		r.expectOnly("a replaced segment", 0, len(r.batches)-1)
 		if rebuilt := r.scrub(); len(rebuilt) > 0 || len(r.log.Corruptions()) > 0 {
 			t.Fatalf("after the repair, the scrub rebuilds %q and finds %v", rebuilt, r.log.Corruptions())
-		}
-	})
-}
-
-func TestBatchesThatAPeerConfirmsAreNotRepairedAgain(t *testing.T) {
-	withCorruptible(t, func(r *corruptible) {
-		r.log.DropDigests()
-		confirmed := r.replaceSegment()
-		r.scrub()
-		suite.NoError(r, r.log.Repair(r.task, r.log.Corruptions()[0], confirmed))
-		r.scrub()
-		if rebuilt := r.scrub(); len(rebuilt) > 0 || len(r.log.Corruptions()) > 0 {
-			t.Fatalf("the scrub still rebuilds %q and finds %v", rebuilt, r.log.Corruptions())
-		}
-	})
-}
-
-func TestAScrubDuringARepairDoesNotReportTheSegmentAgain(t *testing.T) {
-	withCorruptible(t, func(r *corruptible) {
-		r.log.DropDigests()
-		confirmed := r.replaceSegment()
-		for range 700 { // the repair's scan must take more reads than loading the indexes
-			b := records(3, 12<<10, 500)
-			suite.NoError(r, r.log.AwaitReady(r.task, len(b), kafka.Never))
-			mustAppend(t, r.log, b, 3)
-			confirmed = append(confirmed, b)
-		}
-		suite.NoError(r, r.log.Checkpoint(r.task))
-		r.scrub()
-		task.Each(r.task, "repair and scrub", 2, 2, func(tt *task.Task, i int) {
-			if i == 0 {
-				suite.NoError(r, r.log.Repair(tt, r.log.Corruptions()[0], confirmed))
-				return
-			}
-			for len(r.log.Corruptions()) > 0 {
-				tt.Yield()
-			}
-			for scrub := r.log.NewScrub(0); !scrub.Done(); {
-				_, err := scrub.Step(tt, 500)
-				suite.NoError(r, err)
-			}
-		})
-		if found := r.log.Corruptions(); len(found) > 0 {
-			t.Fatalf("the scrub finds %v", found)
 		}
 	})
 }

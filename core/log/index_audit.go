@@ -14,8 +14,8 @@ import (
 // indexAudit compares a segment's offset and time indexes with its batches, and builds replacements
 // as it goes, for use if an index turns out to be wrong. An index is right if its entries describe
 // batches, in order. The spacing of the entries is not checked, because it depends on the
-// configuration when they were written. The audit also computes the digests that a segment lacks;
-// see foreign_unknown.go.
+// configuration when they were written. The audit also computes the digests that a segment lacks,
+// and corrects its maximum timestamp, which recovery may have taken from a corrupt header.
 type indexAudit struct {
 	cursor
 	log            *Log
@@ -31,20 +31,16 @@ type indexAudit struct {
 	sinceEntry   int64
 	// indexed is the timestamp of the last entry of the new time index.
 	indexed kafka.Timestamp
-	// expected and expectedOffset identify the batch that the segment had recorded as its newest.
-	// expected becomes kafka.NoTimestamp when that batch is visited.
-	expected       kafka.Timestamp
-	expectedOffset kafka.Offset
 	// spans describes the batches visited so far.
 	spans digest.Spans
 }
 
 func newIndexAudit(t *task.Task, l *Log, s *segment.Segment) (*indexAudit, error) {
 	a := &indexAudit{cursor: *l.cursorAt(s), log: l, newest: kafka.NoTimestamp,
-		indexed: kafka.NoTimestamp, rewrites: s.Rewrites}
+		newestOffset: s.Base, indexed: kafka.NoTimestamp, rewrites: s.Rewrites}
 	s.Offsets.Suspect, s.Times.Suspect = false, false
 	err := errors.Join(a.offsets.Load(t, &s.Offsets.Index), a.times.Load(t, &s.Times.Index))
-	a.size, a.expected, a.expectedOffset = s.Size, s.MaxTimestamp, s.MaxTimestampOffset
+	a.size = s.Size
 	return a, err
 }
 
@@ -53,9 +49,6 @@ func (a *indexAudit) visit(position int64, h batchfile.Header) {
 	s := a.segment
 	entry := s.Offsets.Encode(h.Next-1, position)
 	a.offsets.Match(entry[:])
-	if h.Timestamp == a.expected && h.Next-1 == a.expectedOffset {
-		a.expected = kafka.NoTimestamp
-	}
 	if h.Timestamp > a.newest {
 		a.newest, a.newestOffset = h.Timestamp, h.Next-1
 		entry := s.Times.Encode(a.newest, a.newestOffset)
@@ -77,12 +70,21 @@ func (a *indexAudit) indexNewest() {
 	}
 }
 
+// isComplete reports whether the audit has visited every batch that the segment has now.
+func (a *indexAudit) isComplete() bool { return a.spans.End() == a.segment.Size }
+
+// disprovesNewest reports whether the segment's maximum timestamp is known to be wrong.
+func (a *indexAudit) disprovesNewest() bool {
+	recorded := a.segment.MaxTimestamp
+	return a.newest > recorded || (a.newest < recorded && a.isComplete())
+}
+
 // apply replaces the indexes that are wrong, and returns their names. Batches that were appended
 // since the last visit get no entries, which only makes their lookup slower.
 func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	l, s := a.log, a.segment
 	lacksDigests := !s.Spans.AreKnown()
-	hasWork := lacksDigests || a.offsets.IsWrong() || a.times.IsWrong()
+	hasWork := lacksDigests || a.offsets.IsWrong() || a.times.IsWrong() || a.disprovesNewest()
 	if a.Position < a.size || s.IsCorrupt() || !hasWork {
 		return nil, nil
 	}
@@ -93,12 +95,16 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 	if s.Rewrites != a.rewrites {
 		return nil, ErrInterrupted // another task may have rebuilt the indexes
 	}
-	if lacksDigests && a.times.IsWrong() && a.expected != kafka.NoTimestamp && l.config.Replicated {
-		l.recordReplaced(s) // the index is right, and the batches are not
-		return nil, nil
+	if s.IsCorrupt() {
+		return nil, nil // found while waiting for the lock
 	}
-	if lacksDigests && a.spans.End() == s.Size && !s.IsCorrupt() {
+	if lacksDigests && a.isComplete() {
 		s.Spans = a.spans
+	}
+	wasNewestWrong := a.disprovesNewest()
+	if wasNewestWrong || a.isComplete() {
+		s.MaxTimestamp, s.MaxTimestampOffset = a.newest, a.newestOffset
+		l.notifyChange()
 	}
 	s.Rewrites++
 	l.writer.RequestCheckpoint()
@@ -109,7 +115,7 @@ func (a *indexAudit) apply(t *task.Task) (names []string, err error) {
 		names = append(names, s.Offsets.Name)
 		l.home.noteRebuilt(s.Offsets.Name)
 	}
-	if a.times.IsWrong() {
+	if a.times.IsWrong() || wasNewestWrong {
 		if err := s.Times.Replace(a.times.Rebuilt); err != nil {
 			return names, l.rebuildFailed(s.Times.Name, err)
 		}

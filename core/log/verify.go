@@ -155,9 +155,6 @@ func (v *verifier) run(from kafka.Offset, maxBytes int64) error {
 				return err
 			}
 		}
-		if err := v.checkStart(); err != nil {
-			return err
-		}
 		return v.advance(from, maxBytes)
 	})
 }
@@ -428,12 +425,6 @@ func (v *verifier) isolate(h batchfile.Header, cause error) error {
 			position, h = position+h.Size, next // the next batch may be the corrupt one, so include both
 		}
 	}
-	return v.isolateThrough(position, h, cause)
-}
-
-// isolateThrough records a corrupt range from the cursor through the batch at a position, whose
-// header is h, and moves past it.
-func (v *verifier) isolateThrough(position int64, h batchfile.Header, cause error) error {
 	end, err := v.nextIntact(position, h)
 	if err != nil || !v.log.isValid(&v.cursor) {
 		return errors.Join(err, interruptedIf(err == nil))
