@@ -97,8 +97,9 @@ func (l *Log) record(s *segment.Segment, c *Corruption) {
 var ErrDifferentCopy = errors.New("the peer's batches differ from the local ones")
 
 // Repair overwrites a corrupt range with a peer's copy, and waits until that is durable. copies are
-// all of the peer's batches from c.Offset to c.End. No byte outside the range changes, so a crash
-// or an error loses nothing. It returns ErrInterrupted if the range is no longer part of the log.
+// the peer's batches from c.Offset to c.End, without any that compaction has removed from this log.
+// No byte outside the range changes, so a crash or an error loses nothing. It returns
+// ErrInterrupted if the range is no longer part of the log.
 func (l *Log) Repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	err := l.repair(t, c, copies)
 	if !errors.Is(err, errDigestsDropped) {
@@ -137,7 +138,6 @@ func (l *Log) repair(t *task.Task, c *Corruption, copies []batch.Batch) error {
 	if !slices.Contains(l.Corruptions(), c) {
 		return ErrInterrupted
 	}
-	copies = matching(stored, copies)
 	good := slices.Concat(copies...)
 	same := bytes.Equal(good, stored)
 	if len(good) != len(stored) || !l.fits(c, copies, same) {
@@ -173,19 +173,6 @@ func changesNewest(s *segment.Segment, c *Corruption, copies []batch.Batch) bool
 	}
 	hadNewest := c.Offset <= s.MaxTimestampOffset && s.MaxTimestampOffset < c.End
 	return newest > s.MaxTimestamp || (hadNewest && newest < s.MaxTimestamp)
-}
-
-// matching looks in copies for a batch with the same length, base offset, leader epoch and CRC as
-// the stored bytes, and returns just that batch. Otherwise it returns all of copies. This drops
-// neighbouring batches that the peer still has but compaction has removed from this log.
-func matching(stored batch.Batch, copies []batch.Batch) []batch.Batch {
-	for i, b := range copies {
-		if len(b) == len(stored) && b.BaseOffset() == stored.BaseOffset() &&
-			b.LeaderEpoch() == stored.LeaderEpoch() && b.CRC() == stored.CRC() {
-			return copies[i : i+1]
-		}
-	}
-	return copies
 }
 
 // fits reports whether the peer's batches are intact, in order, and within the offsets of a corrupt

@@ -84,12 +84,11 @@ func (r *repair) patchFrom(t *task.Task, c *log.Corruption, source batchSource,
 	if start := h.Log.LocalStartOffset(); err != nil && c.Offset < start {
 		copies, err = h.copiesOf(t, c, start, source) // only a stray still returns deleted records
 	}
-	isComplete := err == nil
-	if isComplete || h.Log.Confirms(t, c, copies) {
+	if err == nil || h.Log.Confirms(t, c, copies) {
 		err = h.Log.Repair(t, c, copies)
 	}
 	if err != nil && !errors.Is(err, log.ErrInterrupted) && h.Log.Failed() == nil {
-		if copies = h.identify(t, c, copies, isComplete, source); copies != nil {
+		if copies = h.identify(t, c, copies, source); copies != nil {
 			err = h.Log.Repair(t, c, copies)
 			m.World.Trace.Sometimes("a batch is repaired from an incomplete copy", err == nil)
 		}
@@ -143,7 +142,7 @@ func (p *partition) copiesOf(t *task.Task, c *log.Corruption, offset kafka.Offse
 // identify returns those of the source's batches that match the corrupt range's remaining bytes on
 // disk, or nil unless salvage.Identify is certain of them or the digests confirm them.
 func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Batch,
-	isComplete bool, source batchSource) (found []batch.Batch) {
+	source batchSource) (found []batch.Batch) {
 	stored := p.readCorrupt(t, c)
 	if stored == nil {
 		return nil
@@ -160,10 +159,8 @@ func (p *partition) identify(t *task.Task, c *log.Corruption, copies []batch.Bat
 	if len(copies) == 0 {
 		return nil
 	}
-	known := salvage.Range{IsComplete: isComplete,
-		FirstEpoch: p.Log.EpochAt(c.Offset), LastEpoch: p.Log.EpochAt(c.End - 1)}
 	var isCertain bool
-	p.manager.World.Beside(t, func() { found, isCertain = salvage.Identify(stored, copies, known) })
+	p.manager.World.Beside(t, func() { found, isCertain = salvage.Identify(stored, copies) })
 	if isCertain || p.Log.Confirms(t, c, found) {
 		return found
 	}

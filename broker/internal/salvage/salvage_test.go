@@ -33,14 +33,17 @@ func compacted(base kafka.Offset, value string) batch.Batch {
 	return b
 }
 
-func whole() Range { return Range{IsComplete: true} }
-
 // certain returns the result of Identify if that is certain.
-func certain(stored []byte, copies []batch.Batch, r Range) []byte {
-	if found, isCertain := Identify(stored, copies, r); isCertain {
+func certain(stored []byte, copies []batch.Batch) []byte {
+	if found, isCertain := Identify(stored, copies); isCertain {
 		return slices.Concat(found...)
 	}
 	return nil
+}
+
+// placesBatch reports whether a byte is part of the base offset or the leader epoch.
+func placesBatch(at int) bool {
+	return at < lengthAt || (at >= batch.PrefixSize && at < batch.PrefixSize+4)
 }
 
 func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
@@ -50,8 +53,9 @@ func TestIdentifyRestoresAnyWrongByte(t *testing.T) {
 		for _, mask := range []byte{1, 0x80, 0x5a} {
 			stored := slices.Clone(want)
 			stored[at] ^= mask
-			if got := certain(stored, copies, whole()); !bytes.Equal(got, want) {
-				t.Fatalf("byte %d, mask %x: got %x", at, mask, got)
+			found, isCertain := Identify(stored, copies)
+			if got := slices.Concat(found...); !bytes.Equal(got, want) || isCertain == placesBatch(at) {
+				t.Fatalf("byte %d, mask %x: got %x, certain: %v", at, mask, got, isCertain)
 			}
 		}
 	}
@@ -64,9 +68,8 @@ func TestIdentifyNeverMovesADuplicate(t *testing.T) {
 	for at := range want {
 		stored := slices.Clone(want)
 		stored[at] ^= 0x40
-		got := certain(stored, copies, whole())
-		isUnambiguous := at < lengthAt-1 || at >= batch.PrefixSize
-		if (got != nil || isUnambiguous) && !bytes.Equal(got, want) {
+		got := certain(stored, copies)
+		if (got != nil || at >= batch.PrefixSize+4) && !bytes.Equal(got, want) {
 			t.Errorf("byte %d: got %x", at, got)
 		}
 	}
@@ -80,14 +83,10 @@ func TestIdentifyRejectsAnUncertainOffset(t *testing.T) {
 		return b
 	}
 	both := []batch.Batch{batchAt(3, "one"), inEpoch7(9)}
-	part := Range{LastEpoch: 7}
-	if certain(inEpoch7(3), both[:1], Range{LastEpoch: 6}) == nil {
-		t.Error("an epoch that does not occur in the range is not corrected")
-	}
 	for name, found := range map[string][]byte{
-		"the duplicate's offset":          certain(inEpoch7(3), both, whole()),
-		"that offset, and a missing copy": certain(inEpoch7(3), both[:1], part),
-		"any offset, and a missing copy":  certain(inEpoch7(73), []batch.Batch{inEpoch7(3)}, part),
+		"the duplicate's offset":          certain(inEpoch7(3), both),
+		"that offset, and a missing copy": certain(inEpoch7(3), both[:1]),
+		"any offset, and a missing copy":  certain(inEpoch7(73), []batch.Batch{inEpoch7(3)}),
 	} {
 		if found != nil {
 			t.Errorf("%s: identified as %x", name, found)
@@ -110,7 +109,7 @@ func TestIdentifyRejectsOtherBatches(t *testing.T) {
 		"a batch that compaction has rewritten": flip(compacted(5, "one"), 70),
 		"zeros":                                 make(batch.Batch, len(copies[0])),
 	} {
-		if found := certain(stored, copies, whole()); found != nil {
+		if found := certain(stored, copies); found != nil {
 			t.Errorf("%s is identified as %x", name, found)
 		}
 	}
