@@ -233,6 +233,9 @@ func (v *verifier) recordMismatch(sp span) error {
 // the header of one invalid batch. Such a batch is never repaired once it is deleted, so the span
 // cannot wait for that. It returns false if a corrupt length leaves the question open.
 func (v *verifier) differsApartFrom(sp span, invalid *segment.Corruption) (bool, error) {
+	if errors.Is(invalid.Cause, errForeign) {
+		return false, nil // its batches explain any difference, and deleting them is the remedy
+	}
 	sum, err := v.sum(sp.positions())
 	if err != nil || sum.Content() == sp.Sum.Content() {
 		return false, unlessDefect(err)
