@@ -37,7 +37,8 @@ import (
 //   - A transaction index cannot be rebuilt while its segment has a corrupt batch. Until then,
 //     read_committed fetches that need it fail, and the partition is not compacted.
 //   - A corrupt base offset is undetectable within a gap left by compaction, if the segment has no
-//     digests yet.
+//     digests yet. Without a usable digest, a corrupt base offset or leader epoch is overwritten
+//     only from a copy that is complete and equally compacted.
 
 const (
 	// The pause between attempts doubles from repairPauseMin to repairPauseMax.
