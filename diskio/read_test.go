@@ -160,8 +160,8 @@ func TestSequentialReadsGrowReadahead(t *testing.T) {
 		{4096, 4096, readaheadBytesMin},
 		{4096 + readaheadBytesMin, 4096, 2 * readaheadBytesMin},
 		{4096 + 3*readaheadBytesMin - 100, 4096, 4 * readaheadBytesMin}, // partly prefetched
-		{50 << 20, 4096, 4096},              // not sequential
-		{50<<20 + 4096, 20 << 20, 20 << 20}, // more than the window
+		{50 << 20, 4096, 4096},                                          // not sequential
+		{50<<20 + 4096, 20 << 20, 20 << 20},                             // more than the window
 		{1 << 20, 4096, 4096},
 	} {
 		if got := s.readaheadLength(step.position, step.length); got != step.want {
