@@ -6,6 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"odradek/core/kafka"
+	"odradek/core/metadata/config"
 	"odradek/core/task"
 	"odradek/sim/campaign/internal/harness"
 	"odradek/sim/chance"
@@ -21,7 +22,8 @@ func (p *txnProducer) sendStaleMarker(t *task.Task, op *chance.Stream, partition
 	marker.ProducerID, marker.Committed = int64(p.producer), op.OneIn(2)
 	marker.ProducerEpoch, marker.CoordinatorEpoch = int16(p.epoch), math.MaxInt32
 	marker.TransactionVersion = 2
-	if op.OneIn(2) {
+	// A producer that expires between two transactions loses its coordinator epoch, as in Kafka.
+	if op.OneIn(2) && !p.Run.Shape.IsShort(config.ProducerIDExpirationMs) {
 		marker.ProducerEpoch, marker.CoordinatorEpoch = int16(p.epoch)+1, -1
 	}
 	marker.Topics = []kmsg.WriteTxnMarkersRequestMarkerTopic{{Topic: transacted,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"odradek/core/metadata/config"
 	"odradek/core/wire"
 	"odradek/internal/testing/requestfuzz"
 	"odradek/sim/campaign/internal/harness"
@@ -25,10 +26,9 @@ type generator struct {
 	group, member, transaction string
 	// joins is set if the member ignores what it has been issued.
 	joins bool
-	// resource is the type of the latest configuration resource, and settingDefault the default of
-	// its latest setting.
-	resource       kmsg.ConfigResourceType
-	settingDefault string
+	// resource is the type of the latest configuration resource, and setting is its latest setting.
+	resource kmsg.ConfigResourceType
+	setting  config.Definition
 }
 
 func newGenerator(s *sender, op *chance.Stream, api wire.API) *generator {

@@ -92,10 +92,14 @@ func (g *generator) fillConfig(name string, field reflect.Value) bool {
 			definition.Name, definition.Default = pick(g.op, "metrics", "interval.ms", "match"), "100"
 		}
 		field.SetString(definition.Name)
-		g.settingDefault = definition.Default
+		g.setting = definition
 	case "Value":
-		field.SetString(pick(g.op, g.settingDefault, pick(g.op, "-1", "0", "1", "100", "1048576", "true",
-			"false", "compact", "one", "a,b", fmt.Sprint(int64(1)<<62))))
+		value := pick(g.op, g.setting.Default, pick(g.op, "-1", "0", "1", "100", "1048576", "true",
+			"false", "compact", "one", "a,b", fmt.Sprint(int64(1)<<62)))
+		if g.setting.Name == config.UncleanLeaderElection && value == "true" {
+			value = "false" // the rules permit unclean elections only in the topic of their scenario
+		}
+		field.SetString(value)
 	default:
 		return false
 	}
