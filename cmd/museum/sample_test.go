@@ -89,10 +89,10 @@ func f(a, b int) int {
 		return position{strings.Count(before, "\n") + 1, len(before) - strings.LastIndex(before, "\n")}
 	}
 	for _, c := range []struct{ text, begins string }{
-		{"a < b", "{\n\tif a < b"},
-		{"a++", "{\n\t\ta++"},
-		{"b++", "{\n\t\tb++"},
-		{"return b", "\n\t\treturn b"},
+		{"a < b", "if a < b"},
+		{"a++", "a++"},
+		{"b++", "b++"},
+		{"return b", "return b"},
 		{"return a", "return a"},
 		{"b - 1", ""}, // a case expression is in no block, so all counters are selected
 	} {
