@@ -124,7 +124,9 @@ func TestConsumerRetryTriggersRepair(t *testing.T) {
 // A replica tries to repair itself as soon as it has handed over, however long its attempts have
 // failed. The controller may soon make it the leader again, and a leader cannot re-replicate.
 func TestHandOverEndsTheRepairsPause(t *testing.T) {
-	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"})
+	// With a short lag time, the periodic check of the ISR hands over between two attempts.
+	r := newCorruptionTest(t, config.Entry{Name: config.ScrubIntervalMs, Value: "1000"},
+		config.Entry{Name: config.ReplicaLagTimeMs, Value: "1000"})
 	leader, follower := r.leader(), r.follower()
 	r.reassign(leader, "orders", int32(leader.ID), int32(follower.ID))
 	r.world.RunFor(time.Second)
