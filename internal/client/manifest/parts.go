@@ -35,6 +35,7 @@ type index struct {
 func (l *Log) appendInParts(m *Manifest, encoded []byte) (won bool, err error) {
 	predecessor := l.Latest
 	x := index{FormatVersion: partsVersion}
+	//lint:ignore SA1019 S2 is the stored format, which released versions must be able to read
 	for part := range slices.Chunk(s2.EncodeBest(nil, encoded), recordBytesMax-len(partPrefix)) {
 		offset, err := l.write(append([]byte(partPrefix), part...), l.Gateway.Now())
 		if err != nil {
