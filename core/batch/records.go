@@ -166,15 +166,17 @@ func (b Batch) Find(codecs *Codecs, match func(kafka.Offset, kafka.Timestamp) bo
 	return kafka.NoOffset, kafka.NoTimestamp, err
 }
 
-// errOrder means that a record's offset does not follow the previous one, or is beyond its batch.
-var errOrder = fmt.Errorf("%w: a record's offset is out of order", ErrCorrupt)
-
-// checkOrder requires an offset delta in (previous, last].
+// checkOrder requires an offset delta in (previous, last]. It is small enough to be inlined.
 func checkOrder(previous, delta, last int32) error {
 	if delta <= previous || delta > last {
-		return errOrder
+		return outOfOrder()
 	}
 	return nil
+}
+
+//go:noinline
+func outOfOrder() error {
+	return fmt.Errorf("%w: a record's offset is out of order", ErrCorrupt)
 }
 
 // Offset returns a record's absolute offset.
