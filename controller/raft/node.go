@@ -75,7 +75,7 @@ type Node struct {
 	role    role
 	// highWatermark is the offset below which the log is known to be committed, or NoOffset.
 	highWatermark kafka.Offset
-	// leaderless counts the epochs since the last known leader.
+	// leaderless counts the epochs and the late pre-votes since the last known leader.
 	leaderless int
 	// peers are the other voters. links has the request state of every node that was contacted.
 	peers   []Voter

@@ -33,7 +33,9 @@ func (p *prospective) tick(n *Node) {
 		if n.state.Leader != kafka.NoBroker {
 			n.become(newFollower(n), false)
 		} else {
-			n.become(newUnattached(n), false)
+			u := newUnattached(n)
+			u.gaveUp = !p.poll.lost()
+			n.become(u, false)
 		}
 		n.role.tick(n)
 	default:

@@ -9,6 +9,8 @@ type unattached struct {
 	// fetchAt is the time of the next Fetch.
 	fetchAt kafka.Instant
 	next    int
+	// gaveUp is set if this node's pre-vote has just timed out.
+	gaveUp bool
 }
 
 func newUnattached(n *Node) *unattached {
@@ -40,9 +42,15 @@ func (u *unattached) vote(n *Node, q *Vote) bool {
 	return true
 }
 
-// onResponse does nothing. If the response had named a leader, Node.onResponse would already have
-// made this node a follower.
-func (*unattached) onResponse(*Node, *Answered) {}
+// onResponse lengthens the next election if a pre-vote is granted too late. A pre-vote starts no
+// epoch, so over a slow link it would otherwise time out forever. If the response had named a
+// leader, Node.onResponse would already have made this node a follower.
+func (u *unattached) onResponse(n *Node, e *Answered) {
+	if q, ok := e.Request.(*Vote); ok && q.Pre && e.Answer.Granted && u.gaveUp {
+		u.gaveUp = false
+		n.leaderless++
+	}
+}
 
 func (u *unattached) tick(n *Node) {
 	if n.now >= u.electionAt {

@@ -59,3 +59,30 @@ func TestVote(t *testing.T) {
 		}
 	}
 }
+
+// A round trip may take longer than the election timeout, which then has to grow. Node 2 knows no
+// leader and grants every pre-vote.
+func TestPreVoteOverASlowLink(t *testing.T) {
+	timing := testTiming
+	timing.Election = 10 * time.Millisecond
+	for trip := time.Millisecond; trip < 10*timing.Election; trip += time.Millisecond {
+		n := New(0, Config{Self: Voter{ID: 1}, Voters: []Voter{{ID: 1}, {ID: 2}},
+			Timing: timing, Log: &memoryLog{}, Random: &counter{}, State: StateOfNew()})
+		responses := map[kafka.Instant]Event{}
+		for now := kafka.Instant(0); n.Role() != Candidate; now = now.Plus(time.Millisecond) {
+			if now > kafka.Instant(3*time.Second) {
+				t.Errorf("no election starts if a round trip takes %v", trip)
+				break
+			}
+			for _, effect := range n.Step(now, responses[now]) {
+				if send, ok := effect.(*Send); ok {
+					answer := &Answer{Leader: kafka.NoBroker, Granted: true}
+					if _, isVote := send.Request.(*Vote); !isVote {
+						answer = &Answer{Leader: kafka.NoBroker, Code: kafka.ErrNotLeaderOrFollower}
+					}
+					responses[now.Plus(trip)] = &Answered{From: 2, Request: send.Request, Answer: answer}
+				}
+			}
+		}
+	}
+}
