@@ -103,7 +103,8 @@ func (w *Disks) Start() {
 				return
 			}
 			for _, n := range r.Cluster.Brokers {
-				if n.MountPoint == nil && len(n.LogDirs) <= logDirsMax && !draw.OneIn(3) {
+				if n.MountPoint == nil && len(n.LogDirs) <= logDirsMax && !draw.OneIn(3) &&
+					!mayHoldLastCopy(n) {
 					r.Sometimes(siteUnmounted, true)
 					dir := oneOf(&draw, without(n.LogDirs, metadataPath))
 					empty := n.AddDisk(dir.Path)
@@ -118,6 +119,14 @@ func (w *Disks) Start() {
 		})
 	}
 	later()
+}
+
+// mayHoldLastCopy reports whether a power loss may have left the only copy of committed records on
+// a node. Its disks must then stay mounted, because flush.policy=background loses no records only
+// if a member of the ISR or the ELR keeps its log.
+func mayHoldLastCopy(n *harness.Node) bool {
+	r := n.Run
+	return r.Shape.Durability.BackgroundFlush && r.Cluster.Checker.CacheMayHoldLastCopy(n.Node)
 }
 
 // remount restarts a follower without its disk, so that the follower recreates an empty replica in
