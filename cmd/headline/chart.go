@@ -97,7 +97,8 @@ func (c *canvas) bar(l line, top int, withVersion bool) {
 	if withVersion {
 		label += " (Kafka " + l.kafkaVersion + ")"
 	}
-	label += l.caveats
+	// The label would be too long with the caveats, so they take the free side of the axis.
+	caveats := strings.TrimPrefix(l.caveats, "; ")
 	baseline := top + lineHeight/2 + 4
 	top += (lineHeight - barHeight) / 2
 	one, end := c.x(1), c.x(l.advantage())
@@ -105,14 +106,19 @@ func (c *canvas) bar(l line, top int, withVersion bool) {
 		c.text("lost", "end", labelsRight, baseline, label)
 		c.rect("lost", end, top, one-end, barHeight)
 		c.text("lost", "end", end-6, baseline, l.verdict())
+		c.text("", "start", one+6, baseline, caveats)
 		return
 	}
 	c.text("", "end", labelsRight, baseline, label)
 	c.rect("won", one, top, end-one, barHeight)
 	c.text("", "start", end+6, baseline, l.verdict())
+	c.text("", "end", one-6, baseline, caveats)
 }
 
 func (c *canvas) text(class, anchor string, x, y int, text string) {
+	if text == "" {
+		return
+	}
 	fmt.Fprintf(c, `<text class="%s" text-anchor="%s" x="%d" y="%d">%s</text>`+"\n",
 		class, anchor, x, y, html.EscapeString(text))
 }
