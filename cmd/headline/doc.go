@@ -28,14 +28,16 @@
 //
 //	bulk         page cache writes about 33%, socket reads 16%, checksums 10%, flushes 8%
 //	latency      socket sends 25%, sleeping and waking in epoll 22%, submitting disk writes 14%
-//	replay       from disk: sendfile 28%, the copy for verification 22%, checksums 10%
-//	lz4          decompression 28%, the kernel 28%, xxHash 13%, validating records 12%
-//	zstd         decompression and validation 67%, the kernel 18%
-//	gzip         decompression and validation 84%
 //	tls-produce  the kernel 40%, AES-GCM 14%, validation 14%
 //	tls-consume  the kernel 53%, AES-GCM 24%
 //	tail-1000    validation 19%, segment writes 18%, the kernel's page allocation 16%
 //	tail-10000   the kernel 40%; fdatasync 12%, checkpoints 10%
+//
+// These rough shares are from one short run with --profile, on a busy AMD EPYC.
+//
+//	replay       from disk: system calls 80%
+//	lz4          system calls 55%, decompression and validation 25%
+//	zstd, gzip   decompression and validation 60%, system calls 30%
 //
 // In latency, a request causes 10 to 13 wake-ups on the three nodes. Some only pass it from its
 // connection's shard to its partition's.
