@@ -69,7 +69,7 @@ func (o *Outlines) Next(block []Outline) []Outline {
 	block, o.err = o.parse(block)
 	for i := range block {
 		if o.err = checkOrder(o.previous, block[i].OffsetDelta, o.last); o.err != nil {
-			return nil
+			return block[:i]
 		}
 		o.previous = block[i].OffsetDelta
 	}

@@ -90,7 +90,9 @@ func TestNoteAddsAllKeysOfABatchOrNone(t *testing.T) {
 
 // An operator moves consumers past the reported batch, so a later one would skip valid records.
 func TestTheEarliestMalformedBatchIsReported(t *testing.T) {
-	thin := Thinning{Keys: NewKeyMap(1<<10, 900_000), End: 20, Work: new(Work)}
+	keys := NewKeyMap(1<<10, 900_000)
+	keys.Reset(Secret{1, 2}, 0, 20)
+	thin := Thinning{Keys: keys, End: 20, Work: new(Work)}
 	for _, base := range []kafka.Offset{3, 10} {
 		if _, err := thin.Batch(distinctKeys(base, 2, true), false); err != nil {
 			t.Fatal(err)
