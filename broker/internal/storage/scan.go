@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -59,7 +60,8 @@ func EachBatchRead(t *task.Task, l *log.Log,
 			err = fmt.Errorf("%w: %d of %d bytes", log.ErrCorrupt, len(bytes), records.Length)
 		}
 		if err != nil {
-			return fmt.Errorf("read at offset %d: %w", offset, err)
+			// If the log was closed meanwhile, that is the cause, and not a fault of the file.
+			return fmt.Errorf("read at offset %d: %w", offset, cmp.Or(l.Failed(), err))
 		}
 		for taken := 0; len(bytes) > 0; {
 			if taken > loadTurnBytes {
