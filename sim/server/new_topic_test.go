@@ -1,7 +1,10 @@
 package server_test
 
 import (
+	"bytes"
 	"fmt"
+	"path"
+	"slices"
 	"testing"
 	"time"
 
@@ -10,12 +13,13 @@ import (
 	"odradek/core/task"
 	"odradek/internal/testing/suite"
 	"odradek/sim/client"
+	"odradek/sim/server"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 // After a client creates a topic through any node, the topic's leader serves it immediately,
-// without a retry.
+// without a retry, provided that the leader has received the topic's records.
 func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 	suite.LongOnly(t)
 	c := newCluster(t, 1, false)
@@ -33,6 +37,10 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 			if code := created.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != 0 {
 				t.Errorf("%s is not made: %v", name, kafka.ErrorCode(code))
 			}
+			// A majority commits the topic, so the network may still be delaying the leader's copy.
+			for !hasReceived(c.cluster.Node(leader), name) {
+				on.Sleep(100 * time.Microsecond)
+			}
 			if code := firstUse(on, w, to, name, round%2 == 0); code != kafka.None {
 				t.Errorf("%s, made at node %d: its leader %d answers %v", name, creator, leader, code)
 			}
@@ -45,6 +53,15 @@ func TestTheLeaderOfANewTopicServesAtOnce(t *testing.T) {
 		}
 	})
 	c.end()
+}
+
+// hasReceived reports whether a node's metadata log has the name of a topic.
+func hasReceived(n *server.Node, topic string) bool {
+	const dir = kafka.MetadataTopic + "-0"
+	return slices.ContainsFunc(n.Disk().Names(dir), func(name string) bool {
+		contents, _ := n.Disk().Contents(path.Join(dir, name))
+		return bytes.Contains(contents, []byte(topic))
+	})
 }
 
 // firstUse sends Produce or ListOffsets for a topic's partition 0, and returns the error code.

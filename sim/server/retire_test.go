@@ -225,7 +225,9 @@ func TestManyReplicasRetireTogetherAndAheadOfSlowOnes(t *testing.T) {
 	s.move("sole", slow, s.first)
 	s.move("many", many, s.first, s.second)
 	s.world.RunFor(3 * time.Second)
-	if took := s.timeToFree(s.third, "many", s.third.Start); took > 5*time.Second {
+	// Each replica costs a few disk syncs. The sole replicas take 32 s to read.
+	limit := 2*time.Second + time.Duration(many)*10*time.Millisecond
+	if took := s.timeToFree(s.third, "many", s.third.Start); took > limit {
 		t.Errorf("the space is free after %v", took)
 	}
 	if len(directories(s.third, "sole")) == 0 {
