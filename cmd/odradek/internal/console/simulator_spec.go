@@ -28,7 +28,7 @@ type suggestion struct {
 }
 
 var suggestions = []suggestion{
-	{runSpec{7, "failover", 3}, "failover-0", "An election and a truncation",
+	{runSpec{6, "failover", 3}, "failover-0", "An election and a truncation",
 		"A leader accepts records before it learns of its successor, and has to remove them."},
 	{runSpec{1, "replication", 3}, "unclean-0", "An unclean election",
 		"A replica outside the ISR becomes the leader, and the records that it lacks are lost."},

@@ -15,25 +15,25 @@ test("steps through an election and a truncation", async ({ page, cluster }) => 
   await expect(oldLeader).toContainText("stale leader");
 
   await page.keyboard.press("t");
-  await expect(explanation).toContainText("broker-2 truncates its log to offset 8");
-  await expect(oldLeader.locator(".removed")).toHaveCount(1);
-  await expect(oldLeader.getByRole("cell").last()).toHaveText("8");
+  await expect(explanation).toContainText("broker-2 truncates its log to offset 18");
+  await expect(oldLeader.locator(".removed")).toHaveCount(2);
+  await expect(oldLeader.getByRole("cell").last()).toHaveText("18");
   const truncation = new URL(page.url());
 
   await page.keyboard.press("Shift+C");
   await expect(oldLeader.locator(".removed")).toHaveCount(0);
   await expect(oldLeader.locator(".diverging")).toBeVisible();
-  await expect(oldLeader.getByRole("cell").last()).toHaveText("9");
+  await expect(oldLeader.getByRole("cell").last()).toHaveText("20");
 
-  await page.getByLabel("Partition", { exact: true }).selectOption("stable-0-0");
+  await page.getByLabel("Partition", { exact: true }).selectOption("__consumer_offsets-0");
   await page.locator("canvas").click({ position: { x: 113, y: 10 } });
-  await expect(page).toHaveURL(/#partition=stable-0-0&t=0$/);
+  await expect(page).toHaveURL(/#partition=__consumer_offsets-0&t=0$/);
   await expect(explanation).toContainText("does not exist yet");
 
   // A console that has never run the seed shows the same step.
   truncation.host = new URL((await cluster.console("--read-only")).url).host;
   await page.goto(truncation.href, { waitUntil: "commit" });
-  await expect(oldLeader.getByRole("img")).toHaveAccessibleName(/truncated: offset 8/);
+  await expect(oldLeader.getByRole("img")).toHaveAccessibleName(/truncated: offsets 18–19/);
   const policy = (await page.reload())?.headers()["content-security-policy"];
   expect(policy).toMatch(/^default-src 'none'; script-src 'sha256-[^' ]+'; style-src 'sha256-/);
 });
