@@ -79,6 +79,21 @@ func (r *recovery) replayProducers(
 // earlier batches are deleted and were not journaled. Without a snapshot the state is empty. That
 // is safer than an outdated state, because an unknown producer may start at any sequence.
 func (r *recovery) producersAt(l *RecoveredLog, base kafka.Offset) (err error) {
-	l.live.Producers, err = producer.LoadSnapshot(r.task, r.disk, l.Dir, base)
+	l.live.Producers, _, err = producer.LoadSnapshot(r.task, r.disk, l.Dir, base)
+	return err
+}
+
+// recheckInherited is called when a scan reaches the segment at base. The snapshot at the scan's
+// start may have had an open transaction whose marker compaction has since removed. While such a
+// transaction seems open, a later snapshot that disagrees replaces the producer state.
+func (r *recovery) recheckInherited(l *RecoveredLog, start, base kafka.Offset) error {
+	oldest := l.live.Producers.FirstUnstableOffset(base)
+	if base == start || oldest == kafka.NoOffset || oldest >= start {
+		return nil
+	}
+	later, found, err := producer.LoadSnapshot(r.task, r.disk, l.Dir, base)
+	if found && later.FirstUnstableOffset(base) != oldest {
+		l.live.Producers = later
+	}
 	return err
 }

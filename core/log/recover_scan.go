@@ -403,6 +403,9 @@ func (r *recovery) scanSegments(l *RecoveredLog, bases []kafka.Offset) ([]loghol
 				" another copy; %s", ErrCorrupt, s.Name, copyRemedy)
 		}
 		c.Segments = append(c.Segments, s)
+		if err := r.recheckInherited(l, bases[0], base); err != nil {
+			return nil, err
+		}
 		more := i+1 < len(bases)
 		keyless, err := r.scanAdopted(l, s, size, more)
 		if err != nil {

@@ -398,3 +398,40 @@ func TestOfflineLogStaysOffline(t *testing.T) {
 		disk = disk.Kill()
 	}
 }
+
+// The first segment's snapshot has an open transaction, and compaction has removed its marker.
+func TestScanDoesNotReopenATransaction(t *testing.T) {
+	const now = 1_700_000_000_000
+	for _, ended := range []bool{false, true} {
+		disk := disktest.New()
+		config := log.DefaultConfig()
+		config.FileDeleteDelayMs = 0
+		keyed := func(b *batch.Builder) batch.Batch {
+			b.Append(now, []byte("key"), []byte("value"))
+			return b.Build()
+		}
+		withLog(t, disk, config, func(tt *task.Task, n *node, l *log.Log) {
+			mustAppend(t, l, keyed(batch.NewBuilder().Producer(7, 0, 0).Transactional()), 1)
+			suite.NoError(t, l.Roll())
+			second := keyed(batch.NewBuilder())
+			if ended {
+				second = batch.BuildEndMarker(batch.Abort, batch.EndMarker{}, 7, 0, now)
+			}
+			mustAppend(t, l, second, 1)
+			mustAppend(t, l, keyed(batch.NewBuilder()), 1)
+			suite.NoError(t, l.Roll())
+			suite.NoError(t, l.DeleteRecordsAndWait(tt, 1))
+			tt.Sleep(time.Minute)
+			suite.NoError(t, n.close(tt, l))
+		})
+		disk = disk.Kill()
+		put(t, disk, "orders-0/00000000000000000001.log", keyed(batch.NewBuilder().At(2, 1)))
+		suite.NoError(t, disk.Remove(".kafka_cleanshutdown"))
+		withLog(t, disk, config, func(_ *task.Task, _ *node, l *log.Log) {
+			suite.NoError(t, l.Failed())
+			if l.InTransaction(7, 0) == ended {
+				t.Errorf("ended: %t, but %d transactions are open", ended, l.OpenTransactions())
+			}
+		})
+	}
+}

@@ -225,20 +225,20 @@ func (tb *Table) Contradicts(t *task.Task, snapshot *Table, offset kafka.Offset)
 	return false
 }
 
-// LoadSnapshot returns the producer state in the snapshot at an offset. The state is empty if the
-// file is missing or corrupt, or has batches from that offset on.
+// LoadSnapshot returns the producer state in the snapshot at an offset. If the file is missing or
+// corrupt, or has batches from that offset on, the state is empty and found is false.
 func LoadSnapshot(
 	t *task.Task, disk env.Disk, dir string, offset kafka.Offset,
-) (known Table, err error) {
+) (known Table, found bool, err error) {
 	_, err = ReadSnapshot(t, disk, filename.Of(dir, offset, filename.SnapshotSuffix), &known)
 	if errors.Is(err, env.ErrNotExist) || errors.Is(err, ErrSnapshot) {
-		return Table{}, nil
+		return Table{}, false, nil
 	}
 	if err != nil {
-		return Table{}, err
+		return Table{}, false, err
 	}
 	if new(Table).Contradicts(t, &known, offset) {
-		return Table{}, nil
+		return Table{}, false, nil
 	}
-	return known, nil
+	return known, true, nil
 }
