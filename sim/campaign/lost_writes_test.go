@@ -29,6 +29,10 @@ func TestLostWrites(t *testing.T) {
 		return c
 	}
 	runs := firstSeeds(10, config)
+	// In these, producers expire within 200 ms, or a broker epoch is corrupt.
+	for _, seed := range []uint64{116, 161, 708, 792, 873} {
+		runs = append(runs, seedRun{config(seed), "regression"})
+	}
 	hits := map[string]int64{}
 	runAll(t, suite.Sample(runs, quickRuns), func(r *campaign.Result) {
 		for _, f := range r.Report.Faults {

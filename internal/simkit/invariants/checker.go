@@ -61,6 +61,8 @@ type Checker struct {
 	config Config
 	// backgroundFlush is set if any node has flush.policy=background.
 	backgroundFlush bool
+	// epochsLost lists the nodes for which BrokerEpochLost has been called.
+	epochsLost []kafka.BrokerID
 	// wiped is set once DiskWiped has been called.
 	wiped bool
 	// polls counts the Checker's own simulator events. checkedAfter is the number of all other events

@@ -51,9 +51,17 @@ func (c *Checker) mayRecover(p *image.Partition) bool {
 	if p.Leader != kafka.NoBroker || len(p.ISR) > 0 || len(p.ELR) > 0 || len(p.LastKnownELR) != 1 {
 		return false
 	}
-	return c.backgroundFlush ||
+	return c.backgroundFlush || slices.Contains(c.epochsLost, p.LastKnownELR[0]) ||
 		(c.config.LostLogDir != nil && c.config.LostLogDir(p.LastKnownELR[0])) ||
 		c.rolledBack != nil && c.rolledBack.ID == p.LastKnownELR[0]
+}
+
+// BrokerEpochLost records that a node starts with a corrupt broker epoch. It then cannot show that
+// it has kept its records, so its restart is unclean. It does nothing on a nil Checker.
+func (c *Checker) BrokerEpochLost(n *server.Node) {
+	if c != nil {
+		c.epochsLost = append(c.epochsLost, n.ID)
+	}
 }
 
 // UncleanElectionRequested permits a replica outside the ISR and the ELR to lead a partition after

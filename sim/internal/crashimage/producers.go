@@ -67,6 +67,10 @@ func (p *logPromise) verifyProducers(got *recovered) error {
 	// A truncation rebuilds the state from the batches that are left, so only those count.
 	from := p.indexOf(max(p.log.LocalStartOffset(), p.compactedTo()))
 	done := map[kafka.ProducerID]bool{}
+	running := p.log.Producers()
+	// mayExpire is set from the first batch on that the running log's state lacks. Either its producer
+	// has expired, so older ones may have too, or a truncation has brought back the expired ones.
+	mayExpire := false
 	for _, b := range slices.Backward(p.batches[from:]) {
 		id := b.ProducerID()
 		if id < 0 || done[id] {
@@ -77,8 +81,11 @@ func (p *logPromise) verifyProducers(got *recovered) error {
 			continue
 		}
 		done[id] = true
-		if states[id] == nil && !slices.ContainsFunc(p.log.Producers(), b.isReflectedIn) {
-			continue // it has expired
+		isRunning := slices.ContainsFunc(running, b.isReflectedIn)
+		mayExpire = mayExpire || !isRunning
+		isOpen := isRunning && b.IsTransactional() && !b.isMarker
+		if states[id] == nil && mayExpire && !isOpen {
+			continue
 		}
 		if err := b.verifyProducer(states[id]); err != nil {
 			return fmt.Errorf("producer %d, whose last batch is at offset %d, %w", id, b.BaseOffset(), err)

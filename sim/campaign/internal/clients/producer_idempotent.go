@@ -58,7 +58,8 @@ type partitionQueue struct {
 	begun bool
 	// acknowledged is the base offset of the batch that was acknowledged last.
 	acknowledged kafka.Offset
-	// last is that batch, or nil.
+	// last is the latest acknowledged batch that overtook no other, or nil. One that did may have been
+	// accepted only because the producer had expired.
 	last *harness.Produced
 	// unacked are the batches without a final outcome, in order.
 	unacked []*pendingBatch
@@ -344,7 +345,9 @@ func (p *idempotentProducer) handleResult(one *pendingBatch, f *inFlightRequest,
 		one.record.Outcome, one.record.Return = check.OK, check.Event(f.call.Returned)
 		one.record.Base = kafka.Offset(response.BaseOffset)
 		s.acknowledged = one.record.Base
-		s.last = one.record
+		if first {
+			s.last = one.record
+		}
 		if v := p.Run.Commits; v != nil {
 			v.CheckAcknowledged(s.topic.Partition(s.partition), one.record.Base)
 		}

@@ -36,6 +36,8 @@ type txnProducer struct {
 	// producer is NoProducerID before the first InitProducerId and after an error. epoch is its epoch.
 	producer kafka.ProducerID
 	epoch    kafka.ProducerEpoch
+	// initialized is when the producer last sent a successful InitProducerId.
+	initialized kafka.Instant
 	// old is set if the last transaction used the old protocol.
 	old     bool
 	timeout time.Duration
@@ -153,6 +155,7 @@ func (p *txnProducer) initProducerID(t *task.Task, op *chance.Stream) bool {
 		p.Violation("P-EpochFenced", "A fenced producer cannot bump its epoch.",
 			"InitProducerId accepted fenced epoch %d of %s", p.epoch, p.id)
 	}
+	p.initialized = called
 	p.producer = kafka.ProducerID(response.ProducerID)
 	p.epoch = kafka.ProducerEpoch(response.ProducerEpoch)
 	p.sequences, p.marked = [transactedPartitions]kafka.Sequence{}, [transactedPartitions]bool{}

@@ -90,6 +90,10 @@ func (p *txnProducer) retry(t *task.Task, send func() kafka.ErrorCode) (code kaf
 		}
 		t.Sleep(transactorPause)
 	}
+	// A marker brings an expired producer back without its sequence number, as in Kafka.
+	if code == kafka.ErrOutOfOrderSequenceNumber && p.Run.ProducerMayExpireSince(p.initialized) {
+		return code
+	}
 	if code != kafka.None && !harness.IsRetriableInTxn(code) && !p.isFenced(code) {
 		p.Fail("a transactional request of %s returned %v", p.id, code)
 	}

@@ -108,12 +108,21 @@ var expiredProducer = exempt.New("expired-producer")
 // expired by an event. A lifetime that the user has fixed excuses nothing, so that the run shows
 // what it does to producers.
 func (r *Run) ProducerMayExpire(p *Produced, by check.Event) bool {
+	earliest, latest := r.Clocks(r.Recorder.TimeOf(p.Call), r.Recorder.TimeOf(by))
+	return r.excusesProducerAge(latest - min(earliest, p.Timestamp-TimestampLagMax))
+}
+
+// ProducerMayExpireSince is like ProducerMayExpire, for the batches from an instant until now.
+func (r *Run) ProducerMayExpireSince(from kafka.Instant) bool {
+	earliest, latest := r.Clocks(from, r.World.Now())
+	return r.excusesProducerAge(latest - earliest + TimestampLagMax)
+}
+
+func (r *Run) excusesProducerAge(age kafka.Timestamp) bool {
 	isLifetime := func(e config.Entry) bool { return e.Name == config.ProducerIDExpirationMs }
 	if slices.ContainsFunc(r.Shape.Fixed, isLifetime) {
 		return false
 	}
-	earliest, latest := r.Clocks(r.Recorder.TimeOf(p.Call), r.Recorder.TimeOf(by))
-	age := latest - min(earliest, p.Timestamp-TimestampLagMax)
 	isDue := int64(age) >= r.Lifetime(config.ProducerIDExpirationMs).Milliseconds()
 	return expiredProducer.Excuses(r.World, isDue)
 }

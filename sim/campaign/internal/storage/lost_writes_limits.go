@@ -111,6 +111,8 @@ func (w *LostWrites) onBoot(n *harness.Node, world *env.World) {
 			b.Restore()
 		} else if isQuorumState(b) {
 			w.checker.QuorumStateLost(n.Node)
+		} else if shape.FileKindOf(b.Name) == "broker epoch" {
+			w.checker.BrokerEpochLost(n.Node)
 		}
 	}
 	w.noteVisible()
