@@ -12,7 +12,8 @@ import (
 )
 
 // TestLogrotate scans continuously while the real program rotates, so that its steps also fall
-// within scans.
+// within scans. No scan spans two rotations: the second could reuse an inode between the scan's
+// stat and its open, and the generations would then be read out of order.
 func TestLogrotate(t *testing.T) {
 	if !testserver.Enabled() {
 		t.Skip("needs logrotate; run `make connectors` or set ODRADEK_TEST_SERVERS=1")
@@ -38,20 +39,23 @@ func checkLogrotate(t *testing.T, directives, pattern string) {
 	f.options.BatchSize, f.options.RotatedPaths = 20, []string{"old"}
 	f.write("config", fmt.Sprintf("%q {\nrotate 20\n%s\n}\n", dir+"/d/a.log", directives), 0)
 	f.run("sh mkdir -m 700 d && touch d/a.log; expect", false)
-	writer := exec.CommandContext(t.Context(), "sh", "-ec", fmt.Sprintf(`for i in $(seq %d); do
-		echo header >>d/a.log; sleep 0.01; seq -f $i.%%g %d >>d/a.log; logrotate -f -s state config
-		done`, rotations, linesEach))
-	writer.Stderr = os.Stderr
-	done := make(chan error, 1)
-	go func() { done <- writer.Run() }()
-	for i := 0; len(done) == 0; i++ {
-		f.clock = time.Now()
-		f.scan()
-		if f.read(); i%7 == 0 {
-			f.stop()
+	scans := 0
+	for i := range rotations {
+		writer := exec.CommandContext(t.Context(), "sh", "-ec", fmt.Sprintf(`echo header >>d/a.log
+			sleep 0.01; seq -f %d.%%g %d >>d/a.log; logrotate -f -s state config`, i+1, linesEach))
+		writer.Stderr = os.Stderr
+		done := make(chan error, 1)
+		go func() { done <- writer.Run() }()
+		for ; len(done) == 0; scans++ {
+			f.clock = time.Now()
+			f.scan()
+			f.read()
+			if scans%7 == 0 {
+				f.stop()
+			}
 		}
+		suite.NoError(f, <-done)
 	}
-	suite.NoError(f, <-done)
 	var want []string
 	for i := range rotations {
 		want = append(want, "header")
