@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,9 @@ type guardedChange struct {
 	observer string
 }
 
+// countdown matches the setting that the controller lowers during a maintenance pause.
+var countdown = regexp.MustCompile(`(cluster\.healing\.pause\.ms)\t[1-9]\d*`)
+
 // checkChanges makes the changes in order. Before each, it checks that a dry run and a declined
 // prompt describe the change and do not make it.
 func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeholders ...string) {
@@ -121,7 +125,7 @@ func (b *testBroker) checkChanges(t *testing.T, changes []guardedChange, placeho
 		piped := func(line string) string {
 			return b.runWithInput(t, line, strings.NewReader("pw"), false)
 		}
-		observe := func() string { return piped(expand(c.observer)) }
+		observe := func() string { return countdown.ReplaceAllString(piped(expand(c.observer)), "$1") }
 		before := observe()
 		expect := func(output string, succeeds bool, texts ...string) {
 			t.Helper()
