@@ -12,6 +12,9 @@ import (
 type follower struct {
 	// until is when the follower starts a pre-vote, or Never for an observer.
 	until kafka.Instant
+	// timeout is the fetch timeout plus a random part of up to a quarter. The followers receive the
+	// leader's last response at the same time, so equal timeouts would always split the vote.
+	timeout time.Duration
 	// searchAt is when a node that cannot start a pre-vote next asks the other voters for a new
 	// leader, or Never.
 	searchAt kafka.Instant
@@ -26,6 +29,8 @@ type follower struct {
 func newFollower(n *Node) *follower {
 	n.leaderless = 0
 	f := &follower{until: kafka.Never, flushing: n.Log.Durable().End < n.Log.End()}
+	jitter := n.Random.Uint64() % uint64(n.Timing.Fetch/4+1)
+	f.timeout = n.Timing.Fetch + time.Duration(jitter)
 	f.resetTimeout(n)
 	return f
 }
@@ -34,7 +39,7 @@ func newFollower(n *Node) *follower {
 func (f *follower) resetTimeout(n *Node) {
 	f.until, f.searchAt = kafka.Never, kafka.Never
 	if n.mayCampaign() {
-		f.until = n.now.Plus(n.Timing.Fetch)
+		f.until = n.now.Plus(f.timeout)
 	} else {
 		f.searchAt = n.now.Plus(n.Timing.Fetch)
 	}

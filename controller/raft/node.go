@@ -36,7 +36,8 @@ type Log interface {
 type Timing struct {
 	// Election is the minimum election timeout. Each timeout is random, up to twice as long.
 	Election time.Duration
-	// Fetch is how long a follower waits for a response from the leader before it starts a pre-vote.
+	// Fetch is the minimum time for which a follower waits for a response from the leader before it
+	// starts a pre-vote.
 	Fetch time.Duration
 	// Backoff is the maximum election delay of a resigned leader's second and later successors.
 	Backoff time.Duration

@@ -31,12 +31,14 @@ func TestSnapshotChunksResetFetchTimeout(t *testing.T) {
 			n.becomeLeader()
 		}
 		now := kafka.Instant(0)
+		stays := true
 		for range 10 {
 			now = now.Plus(testTiming.Fetch / 2)
 			n.Step(now, &SnapshotPart{Peer: Voter{ID: c.peer}, Epoch: 3 - c.epochsLate})
+			stays = stays && n.role.name() == c.role
 		}
-		if stays := n.role.name() == c.role; stays != c.stays {
-			t.Errorf("%s: it is %v afterwards", c.name, n.role.name())
+		if stays != c.stays {
+			t.Errorf("%s: it keeps its role: %t", c.name, stays)
 		}
 	}
 }
