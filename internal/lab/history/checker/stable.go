@@ -3,6 +3,8 @@ package checker
 import (
 	"cmp"
 	"slices"
+
+	"odradek/internal/lab/history"
 )
 
 // stableOf returns the lowest offset at which an open transaction may have stopped a scan.
@@ -40,6 +42,7 @@ func (a *analysis) firstOpen(scan *operation) int64 {
 	}
 	first := unbounded
 	after := afterRecords(scan)
+	open := map[*operation]bool{}
 	closed := map[*transaction]bool{}
 	for _, e := range a.between(a.startBound(scan), after) {
 		closed[e.txn] = true
@@ -49,15 +52,76 @@ func (a *analysis) firstOpen(scan *operation) int64 {
 		if scan.stable == noOffset { // otherwise the marker may follow the response to EndTxn
 			ended = min(ended, send.txn.ended)
 		}
-		switch {
-		case send.call > scan.ret || ended < scan.call || closed[send.txn]:
-		case a.spareCopies(send) > 0 || a.copies[send] > 0:
-			first = min(first, max(after, a.endBefore(send.call)))
-		case send.offset >= after:
-			first = min(first, send.offset)
+		if send.call > scan.ret || ended < scan.call || closed[send.txn] {
+			continue
+		}
+		open[send] = true
+		if a.spareCopies(send) > 0 {
+			first = min(first, a.firstHidingPlace(send, scan))
+		}
+	}
+	for _, e := range a.between(after, first) {
+		if open[e.send] {
+			return e.offset
 		}
 	}
 	return first
+}
+
+// firstHidingPlace returns the lowest offset at which an unread copy of a transactional batch may
+// have stopped a scan. The copy needs free offsets, where no other read would have met it.
+func (a *analysis) firstHidingPlace(send, scan *operation) int64 {
+	offset := a.firstRoom(send, max(afterRecords(scan), a.endBefore(send.call)))
+	for previous := noOffset; offset != previous; {
+		previous = offset
+		for _, read := range a.reads {
+			for a.rulesOut(read, send, scan, offset) {
+				offset = a.firstRoom(send, nextReturned(read, offset))
+			}
+		}
+	}
+	return offset
+}
+
+// rulesOut reports whether a read proves that no copy of a transactional batch was at an offset,
+// and still open, during a scan.
+func (a *analysis) rulesOut(read, send, scan *operation, offset int64) bool {
+	if offset >= afterRecords(read) || offset < a.startBound(read) {
+		return false
+	}
+	isEarlier := read.ret < scan.call
+	if read.readCommitted && isEarlier {
+		return true // the open transaction would have stopped that read too
+	}
+	from := firstOffset(read)
+	if read.f == history.Scan || read.offset != noOffset {
+		from = read.offset
+	}
+	mayOmit := (a.rules.Compacted && !isEarlier) || (read.readCommitted && !send.txn.isCommitted())
+	return offset >= from && !mayOmit && !returnedOffset(read, offset)
+}
+
+// nextReturned returns the first offset above one in a read's range at which the read has a record,
+// or the end of the range.
+func nextReturned(read *operation, offset int64) int64 {
+	i, _ := slices.BinarySearchFunc(read.records, offset+1, compareOffset)
+	if i == len(read.records) {
+		return afterRecords(read)
+	}
+	return max(offset+1, read.records[i].offset) // the records may be out of order
+}
+
+// firstRoom returns the lowest offset, at or above from, at which the log has room for a batch.
+func (a *analysis) firstRoom(send *operation, from int64) int64 {
+	for _, e := range a.log[firstAt(a.log, from):] {
+		if e.offset >= from+int64(len(send.records)) {
+			break
+		}
+		if !e.matched { // a matched entry may be part of the batch
+			from = e.offset + 1
+		}
+	}
+	return from
 }
 
 // firstOpenForeign is like firstOpen, for the producers outside the history.
