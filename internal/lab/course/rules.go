@@ -157,6 +157,9 @@ func without(steps, others []step) []step {
 }
 
 func (r rules) mayAdd(s step) bool {
+	if s.Name == "step" { // it only waits, or delivers a message that the student has held
+		return slices.Contains(r.additions, "wait")
+	}
 	return slices.Contains(r.additions, s.Name) || slices.Contains(r.additions, s.subject())
 }
 

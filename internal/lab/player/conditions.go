@@ -40,7 +40,7 @@ func (r *run) clusterCondition(name string) evaluator {
 		return r.replicaValue
 	case "controller", "quorum-epoch", "quorum-role":
 		return r.quorumValue
-	case "status", "fenced":
+	case "status", "fenced", "fencings":
 		return r.nodeValue
 	case "committed", "members", "generation", "group":
 		return r.groupValue
@@ -213,6 +213,8 @@ func (r *run) nodeValue(s *scenario.Statement) (scenario.Value, error) {
 		return word(string(node.Status)), nil
 	case !node.Broker:
 		return nil, fmt.Errorf("%s is not a broker", name)
+	case s.Name == "fencings":
+		return scenario.NumberValue(node.Fencings), nil
 	}
 	return scenario.TruthValue(node.Fenced), nil
 }

@@ -18,8 +18,8 @@ func (r *run) whyUnhealthy() string {
 	if cause := cmp.Or(r.faults.Impairment(), r.stage.Cluster.WhyNotReady()); cause != "" {
 		return cause
 	}
-	if r.stage.Observer.Quorum().Leader == "" {
-		return "there is no controller"
+	if cause := whyNoAgreement(r.stage.Observer.Quorum()); cause != "" {
+		return cause
 	}
 	for topic := range r.stage.Observer.Metadata().Topics() {
 		for i := range len(topic.Partitions()) {
@@ -29,6 +29,18 @@ func (r *run) whyUnhealthy() string {
 			if cause := whyOutOfSync(p); cause != "" {
 				return name + " " + cause
 			}
+		}
+	}
+	return ""
+}
+
+func whyNoAgreement(q observe.Quorum) string {
+	if q.Leader == "" {
+		return "there is no controller"
+	}
+	for _, v := range q.Voters {
+		if v.Leader != q.Leader || v.Epoch != q.Epoch {
+			return fmt.Sprintf("%s does not follow the controller, %s", v.Node, q.Leader)
 		}
 	}
 	return ""

@@ -3,6 +3,7 @@ package player_test
 import (
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -84,5 +85,28 @@ func BenchmarkLostWrite(b *testing.B) {
 	file := load(b, root+"examples/scenarios/lost-write.scenario")
 	for b.Loop() {
 		suite.Must(player.Play(b.Context(), file, player.Options{}))
+	}
+}
+
+// When the controller falls silent, its followers should rarely time out together.
+func TestFewElectionsStartWithASplitVote(t *testing.T) {
+	const seeds = 10
+	file := parse(t, "wait 1s\nlet old=controller\nshow quorum-epoch\n"+
+		"power-loss old\nwait controller != old\nshow quorum-epoch")
+	ties := 0
+	for seed := range uint64(seeds) {
+		result := suite.Must(player.Play(t.Context(), file, player.Options{Seed: seed + 1}))
+		var epochs []int
+		for _, line := range result.Story {
+			if epoch, ok := strings.CutPrefix(line.Text, "quorum-epoch = "); ok {
+				epochs = append(epochs, suite.Must(strconv.Atoi(epoch)))
+			}
+		}
+		if epochs[1] > epochs[0]+1 {
+			ties++
+		}
+	}
+	if ties > seeds/3 {
+		t.Errorf("%d of %d elections start with a split vote", ties, seeds)
 	}
 }

@@ -74,10 +74,12 @@ func nodeConditions() []*Form {
 			Example: "status broker-1 == up", Summary: "The state of a node's process."},
 		{Name: "fenced", Args: node, Yields: Truth, Example: "not fenced broker-1",
 			Summary: "The controller bars the broker from leading and from joining an ISR."},
+		{Name: "fencings", Args: node, Yields: Number, Example: "fencings broker-1 == 0",
+			Summary: "How often the controller has fenced the broker."},
 		{Name: "healthy", Yields: Truth, Example: "healthy",
-			Summary: "Every node is up and unfenced, there is a controller, and every replica is in the " +
-				"ISR and ends at its leader's high watermark. No node is paused, stalled or cut off from " +
-				"another. A failure names the first cause."},
+			Summary: "Every node is up and unfenced, all voters agree on a controller, and every replica " +
+				"is in the ISR and ends at its leader's high watermark. No node is paused, stalled or cut " +
+				"off from another. A failure names the first cause."},
 		withFilter(&Form{Name: "held", Yields: Number, Example: "held fetch >= 1",
 			Summary: "The number of matching messages that are held."}),
 		{Name: "linearizable", Yields: Truth, Example: "not linearizable",

@@ -17,7 +17,7 @@ const (
 	LineBytesMax   = 4096
 	StatementsMax  = 5000
 	BrokersMax     = 9
-	ControllersMax = 5
+	ControllersMax = 9
 	ClientsMax     = 32
 	PartitionsMax  = 100
 	RecordsMax     = 100_000

@@ -99,6 +99,9 @@ func (o *Observer) tellFencing(before, next *image.Image) {
 	}
 	for b := range next.Brokers() {
 		old := before.Broker(b.ID)
+		if old != nil && !old.Fenced && b.Fenced {
+			o.node(b.ID).fencings++
+		}
 		switch {
 		case old == nil || old.Fenced == b.Fenced:
 		case !b.Fenced:

@@ -73,6 +73,7 @@ type nodeView struct {
 	isBroker bool
 	isVoter  bool
 	voter    Voter
+	fencings int
 	metadata *image.Image
 	replicas map[kafka.TopicPartition]*replicaView
 	// orphaned is set if the node has metadata from a log that all voters have lost.
@@ -158,6 +159,7 @@ func (o *Observer) Nodes() []Node {
 		}
 		if registered := o.metadata.Broker(n.ID); registered != nil {
 			node.Fenced = registered.Fenced
+			node.Fencings = n.fencings
 			if registered.Rack != nil {
 				node.Rack = *registered.Rack
 			}

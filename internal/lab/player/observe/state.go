@@ -34,6 +34,8 @@ type Node struct {
 	Voter  bool   `json:"voter"`
 	// Fenced is set while the controller bars the broker from leading and from joining an ISR.
 	Fenced bool `json:"fenced"`
+	// Fencings counts how often the broker has been fenced.
+	Fencings int `json:"fencings"`
 }
 
 // Quorum is the controllers' Raft group.
