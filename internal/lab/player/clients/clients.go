@@ -32,14 +32,15 @@ type Clients struct {
 	admin *namedClient
 	// generated is the last value that count= or a load has generated.
 	generated int
-	// final is set by Finish.
+	// final and scans are set by Finish.
 	final *Measures
+	scans map[ledger.Partition]finalScan
 }
 
 // New prepares the clients of a stage that has its nodes.
 func New(s *stage.Stage, addMachine AddMachine) *Clients {
-	c := &Clients{stage: s, addMachine: addMachine}
-	c.ledger = ledger.New(ledger.Cluster{Now: s.Now, Log: c.leaderLog, Follows: c.leaderFollows})
+	c := &Clients{stage: s, addMachine: addMachine, scans: map[ledger.Partition]finalScan{}}
+	c.ledger = ledger.New(ledger.Cluster{Now: s.Now, Log: c.auditedLog, Follows: c.leaderFollows})
 	c.shared = &sharedState{
 		Ledger:  c.ledger,
 		Topics:  map[string]int32{},
@@ -174,7 +175,7 @@ func (c *Clients) settle(limit time.Duration, done func() bool) error {
 	return err
 }
 
-// leaderLog reads a partition for the ledger, without any effect on the run.
+// leaderLog inspects a partition's leader, without any effect on the run.
 func (c *Clients) leaderLog(p ledger.Partition) ([]ledger.Entry, error) {
 	if c.stage.Observer.Metadata().Topic(p.Topic) == nil {
 		return nil, nil // every disk has been wiped

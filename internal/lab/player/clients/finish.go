@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -142,10 +143,42 @@ func (c *Clients) finalReads() (reads []readOptions) {
 func (c *Clients) recordScan(t *task.Task, read readOptions) {
 	operation := c.admin.process.Invoke(scanEvent(read))
 	result, err := c.scan(t, read)
-	operation.Complete(result, err, false)
+	operation.Complete(result.Event, err, false)
 	if err != nil {
 		c.stage.Record(failedRead(read, err))
+	} else if read.Isolation != history.ReadCommitted {
+		c.scans[read.Partition] = result
 	}
+}
+
+// finalScan is the completion of a scan in the history, together with its records.
+type finalScan struct {
+	history.Event
+	entries []ledger.Entry
+}
+
+// auditedLog returns the log from which the ledger counts lost and duplicated records. Once the
+// history has a final scan, that decides which records the log has. Inspecting the leader adds only
+// what no Fetch returns: the transactions' outcomes, and records that are cleaned up or uncommitted.
+func (c *Clients) auditedLog(p ledger.Partition) ([]ledger.Entry, error) {
+	inspected, err := c.leaderLog(p)
+	scan, isScanned := c.scans[p]
+	if err != nil || !isScanned {
+		return inspected, err
+	}
+	byOffset := func(e ledger.Entry, offset int64) int { return cmp.Compare(e.Offset, offset) }
+	entries := slices.Clone(scan.entries)
+	for _, e := range inspected {
+		i, wasRead := slices.BinarySearchFunc(scan.entries, e.Offset, byOffset)
+		if wasRead {
+			entries[i].Open = e.Open
+			entries[i].Aborted = e.Aborted
+		} else if e.Compacted || e.Deleted || e.Offset >= *scan.End {
+			entries = append(entries, e)
+		}
+	}
+	slices.SortFunc(entries, func(a, b ledger.Entry) int { return byOffset(a, b.Offset) })
+	return entries, nil
 }
 
 // failedRead keeps a history from passing: a record may have been lost after a consumer read it.
@@ -154,9 +187,8 @@ func failedRead(read readOptions, err error) history.Event {
 	return history.Event{Type: history.Incomplete, Text: text}
 }
 
-// scan reads a whole partition with Fetch requests, so that the history does not depend on how the
-// ledger reads the logs.
-func (c *Clients) scan(t *task.Task, read readOptions) (result history.Event, err error) {
+// scan reads a whole partition with Fetch requests.
+func (c *Clients) scan(t *task.Task, read readOptions) (result finalScan, err error) {
 	read.Deadline = t.Now().Plus(blockMax)
 	err = c.admin.process.Retry(t, t.Now().Plus(recoveryWait), func() error {
 		leader := c.leaderOf(read.Partition)
@@ -178,7 +210,7 @@ func (c *Clients) scan(t *task.Task, read readOptions) (result history.Event, er
 		return nil
 	})
 	if err != nil {
-		return history.Event{}, err
+		return finalScan{}, err
 	}
 	return result, nil
 }
@@ -192,7 +224,7 @@ func (c *Clients) acknowledgedFrom(p ledger.Partition, offset int64) bool {
 	})
 }
 
-func (c *Clients) fetchAll(t *task.Task, read readOptions) (result history.Event, err error) {
+func (c *Clients) fetchAll(t *task.Task, read readOptions) (result finalScan, err error) {
 	start, err := c.admin.process.ListOffset(t, read, earliest)
 	if err != nil {
 		return result, err
@@ -203,8 +235,9 @@ func (c *Clients) fetchAll(t *task.Task, read readOptions) (result history.Event
 		if err != nil {
 			return result, err
 		}
-		result.Records = append(result.Records, historyRecords(fetched.Entries)...)
+		result.entries = append(result.entries, fetched.Entries...)
 		if fetched.Next.Offset >= fetched.Limit || fetched.Next == at {
+			result.Records = historyRecords(result.entries)
 			result.End = &fetched.HighWatermark
 			if read.Isolation == history.ReadCommitted {
 				result.Stable = &fetched.Limit

@@ -85,6 +85,9 @@ func (o *Observer) runningLeader(topic string, partition kafka.Partition) (*repl
 	if r.isCorrupt() {
 		return nil, fmt.Errorf("is corrupt on its leader, %s", n.Name())
 	}
+	if int64(r.reader.next) < r.state.LogEndOffset {
+		return nil, fmt.Errorf("cannot be inspected from offset %d on", r.reader.next)
+	}
 	return r, nil
 }
 
