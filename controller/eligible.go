@@ -61,7 +61,7 @@ func BootstrapCluster(img *image.Image) []record.Record {
 // eligible returns the ELR after the change. c.isr must already hold the new ISR.
 func (c *partitionChange) eligible(unclean bool) []kafka.BrokerID {
 	next := []kafka.BrokerID{}
-	if unclean || len(c.isr) > 0 && !c.underMinISR() {
+	if unclean || (len(c.isr) > 0 && !c.underMinISR()) || c.view.Variant.Get().NoELR {
 		return next
 	}
 	for _, id := range slices.Concat(c.old.ELR, c.old.ISR) {

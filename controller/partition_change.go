@@ -7,6 +7,7 @@ import (
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/base/lists"
+	"odradek/internal/protocol/variant"
 )
 
 // partitionChange builds a PartitionChangeRecord from a target ISR and replica set. It follows
@@ -158,6 +159,9 @@ func (c *partitionChange) complete() {
 
 // elect chooses the leader. unclean is set if that replica may lack committed records.
 func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
+	if rule := c.view.Variant.Get().Elect; rule != nil {
+		return c.electBy(rule), false
+	}
 	inSync := c.isr
 	if len(inSync) == 0 { // Apache Kafka can leave the ISR empty, with candidates in the ELR
 		inSync = c.old.ELR
@@ -190,4 +194,32 @@ func (c *partitionChange) elect() (leader kafka.BrokerID, unclean bool) {
 		c.isr = []kafka.BrokerID{leader}
 	}
 	return leader, false
+}
+
+// electBy applies variant.Rules.Elect. Between two leaders there is always an epoch without one,
+// in which the logs stop growing and the replicas report them.
+func (c *partitionChange) electBy(rule func([]variant.Candidate) kafka.BrokerID) kafka.BrokerID {
+	leader := c.old.Leader
+	if leader == kafka.NoBroker {
+		var all []variant.Candidate
+		for _, id := range c.replicas {
+			r, reported := c.reportOf(id)
+			all = append(all, variant.Candidate{
+				ID:        id,
+				InSync:    slices.Contains(c.isr, id),
+				Live:      c.mayLead(id),
+				Reported:  reported && r.End >= 0,
+				LastEpoch: r.LastEpoch,
+				LogEnd:    r.End,
+			})
+		}
+		leader = rule(all)
+		if c.mayLead(leader) && !slices.Contains(c.isr, leader) {
+			c.isr = []kafka.BrokerID{leader}
+		}
+	}
+	if !c.mayLead(leader) || !slices.Contains(c.isr, leader) {
+		return kafka.NoBroker
+	}
+	return leader
 }

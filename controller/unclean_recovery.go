@@ -134,6 +134,9 @@ func (c *partitionChange) recoverPartition(from kafka.BrokerID,
 		v.Sessions.recoveries[id] = r
 	}
 	r.reports[from] = replicaReport{report, from, v.Image.Broker(from).Epoch}
+	if v.Variant.Get().Elect != nil {
+		return c.record()
+	}
 	if !NeedsRecovery(c.old) {
 		return nil
 	}

@@ -27,6 +27,8 @@ func (v View) RestartsUncleanly(request *kmsg.BrokerRegistrationRequest) bool {
 	id, previous := kafka.BrokerID(request.BrokerID), kafka.BrokerEpoch(request.PreviousBrokerEpoch)
 	before := v.Image.Broker(id)
 	switch {
+	case v.Variant.Get().TrustRestarts:
+		return false
 	case before == nil:
 		return previous == UncleanEpoch
 	case previous < 0:

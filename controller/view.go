@@ -7,6 +7,7 @@ import (
 	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
+	"odradek/internal/protocol/variant"
 )
 
 // View is the input of a decision: a metadata image and the node's configuration.
@@ -46,6 +47,8 @@ type View struct {
 	// Pacer, if set, is called for each topic or partition that may change, so that the caller's
 	// task can yield. A decision must keep other decisions out meanwhile.
 	Pacer interface{ Pace(units int) bool }
+	// Variant is env.World.Variant.
+	Variant *variant.Rules
 }
 
 // pace reports the work for one topic or partition.

@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/task"
+	"odradek/internal/protocol/variant"
 )
 
 // Replica is this broker's replica of a partition: its log and its role. Only the owning shard may
@@ -16,6 +17,8 @@ type Replica struct {
 	Topic     string
 	Partition kafka.TopicPartition
 	Log       *log.Log
+	// Variant is env.World.Variant.
+	Variant *variant.Rules
 
 	self kafka.BrokerID
 	role Role
@@ -119,7 +122,11 @@ func (r *Replica) Append(b batch.Batch) (log.Appended, kafka.ErrorCode, error) {
 // waiters may read immediately.
 func (r *Replica) advance() {
 	own, stable, before := r.Log.FlushedEndOffset(), r.LastStableOffset(), r.highWatermark
-	r.highWatermark = r.FlushedByAll()
+	if rule := r.Variant.Get().Commit; rule != nil {
+		r.highWatermark = max(before, min(own, rule(r.describeProgress())))
+	} else {
+		r.highWatermark = r.FlushedByAll()
+	}
 	assert.That(r.highWatermark >= before, "the high watermark never decreases")
 	assert.That(r.LastStableOffset() >= stable, "the last stable offset never decreases")
 	moved := r.highWatermark > before
@@ -135,6 +142,15 @@ func (r *Replica) advance() {
 	} else if r.Log.Failed() != nil {
 		r.abandonWaiters()
 	}
+}
+
+// describeProgress returns the input of variant.Rules.Commit.
+func (r *Replica) describeProgress() variant.Progress {
+	all := []variant.Replica{{ID: r.self, Flushed: r.Log.FlushedEndOffset(), Electable: true}}
+	for _, f := range r.followers {
+		all = append(all, variant.Replica{ID: f.id, Flushed: f.end, Electable: r.WaitsFor(f.id)})
+	}
+	return variant.Progress{EpochStart: r.leaderStart, Replicas: all}
 }
 
 // abandonWaiters fails all pending waits and ends all watches.

@@ -138,7 +138,8 @@ func Open(t *task.Task, c Config) (*Quorum, error) {
 			Fetch:   kafka.Milliseconds(c.Cluster.FetchMs),
 			Backoff: kafka.Milliseconds(c.Cluster.BackoffMs),
 			Retry:   kafka.Milliseconds(c.Cluster.RetryMs)},
-		Log: raftLog{q}, Random: c.World.Random.Fork("quorum"), State: state, Loss: c.Loss})
+		Log: raftLog{q}, Random: c.World.Random.Fork("quorum"), State: state, Loss: c.Loss,
+		Variant: c.World.Variant})
 	q.visible = state
 	return q, nil
 }

@@ -32,6 +32,7 @@ const importOrder = `
 	internal/storage/textsum < core/journal;
 	internal/storage/logholes < core/log;
 	core/coordinator < internal/storage/shadowlog < broker;
+	core/kafka < internal/protocol/variant < core/env;
 	core/env < internal/protocol/walltime
 		< core/log, core/coordinator, internal/tiered/remote;
 	internal/protocol/wiretag < internal/storage/dirstate, internal/tiered/remote

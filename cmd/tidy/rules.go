@@ -33,6 +33,7 @@ func rules() []rule {
 		{"bare-int64", "no two int64 parameters in a row (deterministic code)", checkSignatures},
 		{"sleeping-test", "tests must not sleep", checkSleepingTests},
 		{"client-lock", "libraries create kgo clients with franz.NewClient", checkClientLock},
+		{"variant-rules", "only the lab creates a variant of the protocol", checkVariantRules},
 		{"rapid-seed", "property tests draw the same cases on every run", checkRapidSeed},
 		{"file-length", "a file has at most 600 lines, a test file 1,000", checkSizes},
 		{"line-length", "a line has at most 100 columns", nil},

@@ -54,7 +54,8 @@ func isDeterministic(dir string) bool {
 	}
 	return inBroker(dir) || dir == "internal/tiered/remote" || dir == "internal/tiered/restore" ||
 		dir == "internal/schema/registry/state" || dir == "internal/schema/registry/instance" ||
-		dir == "internal/client/gateway/calls"
+		dir == "internal/client/gateway/calls" || dir == "internal/protocol/variant" ||
+		dir == "internal/lab/protocols"
 }
 
 func inBroker(dir string) bool {

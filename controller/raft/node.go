@@ -6,6 +6,7 @@ import (
 	"odradek/core/assert"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/internal/protocol/variant"
 )
 
 // State is the election state that a node must persist.
@@ -58,6 +59,8 @@ type Config struct {
 	State State
 	// Loss is the state that the node has lost. Step clears each part when it is recovered.
 	Loss Loss
+	// Variant is env.World.Variant.
+	Variant *variant.Rules
 }
 
 // StateOfNew returns the state of a new node.

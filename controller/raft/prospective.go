@@ -26,7 +26,7 @@ func (p *prospective) onResponse(_ *Node, e *Answered) { p.poll.count(e) }
 
 func (p *prospective) tick(n *Node) {
 	switch {
-	case p.poll.won():
+	case p.poll.won() || n.Variant.Get().NoPreVote:
 		n.becomeCandidate()
 		n.role.tick(n)
 	case p.poll.lost() || n.now >= p.poll.until:

@@ -3,6 +3,7 @@ package env
 import (
 	"odradek/core/kafka"
 	"odradek/core/task"
+	"odradek/internal/protocol/variant"
 )
 
 // World is the environment of one shard, passed to it at startup. Only the shard's thread may use
@@ -36,6 +37,8 @@ type World struct {
 	Verifies bool
 	// Lower, if set, overrides internal limits; see Limit.
 	Lower func(name string, lowest, usual int) int
+	// Variant, if set, replaces decisions of the protocol. Only scenarios set it.
+	Variant *variant.Rules
 	// ReadClock, if set, reads a clock that advances even within a turn of the loop; see Precise.
 	ReadClock func() kafka.Instant
 	// Log receives events for the operator. It may be nil.

@@ -9,6 +9,7 @@ import (
 	"odradek/core/log"
 	"odradek/core/task"
 	"odradek/core/wire"
+	"odradek/internal/protocol/variant"
 	"odradek/replica"
 )
 
@@ -293,6 +294,10 @@ func (p *partition) diverges(e *fetchEntry) bool {
 	if end == kafka.NoOffset || epoch == kafka.NoLeaderEpoch || e.offset < p.Log.LogStartOffset() {
 		e.outcome = failedFetch(kafka.ErrOffsetOutOfRange)
 		return true
+	}
+	if rule := p.handler.World.Variant.Get().Match; rule != nil {
+		epoch = e.lastFetchedEpoch // the reader then truncates to end, and no further
+		end = rule(variant.Fetch{Offset: e.offset, LogEnd: p.Log.LogEndOffset(), EpochEnd: end})
 	}
 	if epoch == e.lastFetchedEpoch && end >= e.offset {
 		return false

@@ -82,6 +82,7 @@ func (tbl *Table) host(topic string, id kafka.TopicPartition, l *log.Log, dir *s
 	h := &Hosted{Replica: replica.New(topic, l, id, tbl.Node.NodeID), Dir: dir, table: tbl,
 		slot: tbl.slots.allocate(), cleanerLimit: math.MaxInt64}
 	if tbl.Node.Cluster != nil {
+		h.Variant = tbl.World.Variant
 		h.ForgetHighWatermark()
 		h.Restore(tbl.watermarks.loaded[id])
 	}

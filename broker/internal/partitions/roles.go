@@ -78,8 +78,12 @@ func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool
 	}
 	hosted.ReplicaCount = ReplicationFactor(p)
 	led := hosted.Leads()
+	epoch := hosted.Epoch()
 	if tbl.observer.MayLead(hosted, p) {
 		hosted.Assign(tbl.World.Loop.Now(), tbl.assignmentOf(p))
+		if rule := hosted.Variant.Get().Follow; rule != nil && hosted.Epoch() > epoch {
+			hosted.truncateToFollow(t, rule(hosted.HighWatermark(), hosted.Log.LogEndOffset()))
+		}
 	} else {
 		hosted.Suspend()
 	}
@@ -99,6 +103,18 @@ func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool
 		tbl.observer.BecameLeader(hosted)
 	}
 	return true
+}
+
+// truncateToFollow applies variant.Rules.Follow.
+func (h *Hosted) truncateToFollow(t *task.Task, to kafka.Offset) {
+	if h.Role() != replica.Follower || to >= h.Log.LogEndOffset() {
+		return
+	}
+	defer h.BeginTruncation()()
+	if err := h.Log.Truncate(t, max(to, h.Log.LocalStartOffset())); err != nil {
+		h.ReportReadError(err)
+	}
+	h.LogCut()
 }
 
 // checkAssignment returns an error if the metadata contradicts an assignment that the replica has

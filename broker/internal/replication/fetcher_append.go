@@ -284,6 +284,9 @@ func (p *partition) truncateTo(t *task.Task, to kafka.Offset) error {
 	}
 	p.LogCut()
 	p.health.discard = nil
+	if p.Variant.Get().MatchOnce {
+		p.uncheckedBelow = p.Epoch() + 1
+	}
 	p.manager.World.Trace.Event(TruncationEvent, p.Topic, int64(p.Partition.Partition), int64(to))
 	return nil
 }

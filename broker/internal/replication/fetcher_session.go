@@ -66,6 +66,9 @@ func (p *partition) fetchState(bytesMax int) fetchState {
 		// diverged earlier.
 		state.lastFetchedEpoch = p.Log.EpochAt(max(end-1, p.Log.LogStartOffset()))
 	}
+	if p.Epoch() < p.uncheckedBelow {
+		state.lastFetchedEpoch = kafka.NoLeaderEpoch
+	}
 	return state
 }
 

@@ -28,6 +28,8 @@ type partition struct {
 	followed kafka.LeaderEpoch
 	// matched is set once a leader has found no divergence in the log.
 	matched bool
+	// uncheckedBelow is above the leader epoch of the last truncation, with variant.Rules.MatchOnce.
+	uncheckedBelow kafka.LeaderEpoch
 	// leaderStart is the leader's log start offset at the last resetLog.
 	leaderStart kafka.Offset
 	bootstrap   bootstrap

@@ -43,8 +43,11 @@ func (m *Manager) BeginUncleanRecovery(change image.TopicChange) {
 // mustReport reports whether only an unclean election can make a replica of this shard the leader.
 func (m *Manager) mustReport(id kafka.TopicPartition, p *image.Partition) bool {
 	self := m.Node.NodeID
-	return m.Node.Cluster != nil && p.Leader == kafka.NoBroker && m.partitions.HasReplica(id, p) &&
-		!slices.Contains(p.ISR, self) && !slices.Contains(p.ELR, self)
+	if m.Node.Cluster == nil || p.Leader != kafka.NoBroker || !m.partitions.HasReplica(id, p) {
+		return false
+	}
+	isElectable := slices.Contains(p.ISR, self) || slices.Contains(p.ELR, self)
+	return !isElectable || m.World.Variant.Get().Elect != nil
 }
 
 func (m *Manager) reportLogs(t *task.Task) {

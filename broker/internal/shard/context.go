@@ -113,5 +113,5 @@ func (c *Context) BrokerAddress(id kafka.BrokerID) (address env.Address, ok bool
 // View wraps an image for the functions of package controller.
 func (c *Context) View(img *image.Image) controller.View {
 	return controller.View{ClusterID: c.ClusterID, NodeID: c.Node.NodeID,
-		Static: c.Static, Image: img}
+		Static: c.Static, Image: img, Variant: c.World.Variant}
 }

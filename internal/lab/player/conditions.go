@@ -52,6 +52,10 @@ func (r *run) clusterCondition(name string) evaluator {
 		return r.heldValue
 	case "linearizable":
 		return r.linearizableValue
+	case "diverged":
+		return r.divergedValue
+	case "violated":
+		return r.violatedValue
 	}
 	return nil
 }
@@ -254,6 +258,15 @@ func (r *run) transactionValue(s *scenario.Statement) (scenario.Value, error) {
 func (r *run) heldValue(s *scenario.Statement) (scenario.Value, error) {
 	count, err := r.traffic.CountHeld(s)
 	return scenario.NumberValue(count), err
+}
+
+func (r *run) divergedValue(s *scenario.Statement) (scenario.Value, error) {
+	count, err := r.stage.Observer.Diverged(s.Get("partition"))
+	return scenario.NumberValue(count), err
+}
+
+func (r *run) violatedValue(*scenario.Statement) (scenario.Value, error) {
+	return r.stage.Violated(), nil
 }
 
 func (r *run) linearizableValue(*scenario.Statement) (scenario.Value, error) {

@@ -26,6 +26,19 @@ type Expectation struct {
 	// followed by its cause.
 	Actual  string `json:"actual"`
 	Unknown bool   `json:"unknown,omitempty"`
+	// Inverted is set if the statement expects its condition to be false under this variant.
+	Inverted bool `json:"inverted,omitempty"`
+}
+
+// expect runs an expect statement. If it names the variant of the run, a false condition meets it.
+func (r *run) expect(s *scenario.Statement) {
+	e := r.check(s.Condition)
+	if slices.ContainsFunc(s.List("fails-under"), r.stage.Protocol.Has) {
+		e.Inverted = true
+		e.OK = !e.OK && !e.Unknown
+		e.Expected = "anything but " + e.Expected
+	}
+	r.record(s, e)
 }
 
 // check is like compare, but adds the cause if the cluster is not healthy.
@@ -79,6 +92,9 @@ func (r *run) record(s *scenario.Statement, e Expectation) {
 	case !e.OK:
 		r.stage.Tell(stage.KindFailed, "FAILED",
 			fmt.Sprintf("line %d: %s: expected %s, actual %s", s.Line, s.Text, e.Expected, e.Actual))
+	case e.Inverted:
+		r.stage.Tell(stage.KindViolation, "as expected",
+			fmt.Sprintf("the variant fails: %s is %s", s.Condition.SubjectText(), e.Actual))
 	case s.Condition.Operator == "==":
 		r.stage.Tell(stage.KindPassed, "ok", s.Text)
 	default:
@@ -113,7 +129,8 @@ func (r *run) cost(c *scenario.Condition) int {
 	switch c.Subject.Name {
 	case "linearizable":
 		return 100 + r.stage.Records()
-	case "log", "records", "held", "lost", "duplicated", "reordered", "skipped", "read":
+	case "log", "records", "held", "lost", "duplicated", "reordered", "skipped", "read",
+		"diverged", "violated":
 		return r.stage.Records() / 50
 	}
 	if r.clusterCondition(c.Subject.Name) == nil {

@@ -13,6 +13,7 @@ import (
 	"odradek/internal/lab/history"
 	"odradek/internal/lab/player/clients"
 	"odradek/internal/lab/player/stage"
+	"odradek/internal/lab/protocols"
 	"odradek/sim"
 )
 
@@ -25,7 +26,8 @@ const (
 	Passed Outcome = "passed"
 	// Failed means that an expectation failed, a wait timed out, or a fault or rule had no effect.
 	Failed Outcome = "failed"
-	// Invalid means that a step was impossible when its turn came, or that the run exceeded a bound.
+	// Invalid means that a step was impossible when its turn came, that the run exceeded a bound, or
+	// that a variant of the protocol caused a panic.
 	Invalid Outcome = "invalid"
 	// Bug means that Odradek panicked or violated one of its invariants.
 	Bug         Outcome = "bug"
@@ -38,6 +40,11 @@ type Result struct {
 	Seed      uint64   `json:"seed"`
 	Overrides []string `json:"overrides"`
 	Outcome   Outcome  `json:"outcome"`
+	// Variant names the protocol, and Violated the invariants that it has violated.
+	Variant  string   `json:"variant"`
+	Violated []string `json:"violated"`
+	// Diverged is the condition of that name for all partitions, or nil if it is unknown.
+	Diverged *int `json:"diverged"`
 	// Err is a *scenario.Error if the run has stopped early. Measures is then incomplete.
 	Err          error            `json:"-"`
 	Hash         string           `json:"hash"`
@@ -62,6 +69,14 @@ func (r *run) finish() *Result {
 	}
 	if r.clients != nil && r.stage.World.Failure() == nil {
 		result.Measures = r.clients.Measures()
+		if diverged, err := r.stage.Observer.Diverged(""); err == nil {
+			result.Diverged = &diverged
+		}
+	}
+	result.Variant = r.variant()
+	result.Violated = r.stage.Violated()
+	if len(result.Violated) > 0 {
+		r.stage.Note("the variant violates " + strings.Join(result.Violated, ", "))
 	}
 	if r.err != nil {
 		r.stage.Record(history.Event{Type: history.Incomplete, Text: r.err.Error()})
@@ -87,6 +102,13 @@ func (r *run) finish() *Result {
 	return result
 }
 
+func (r *run) variant() string {
+	if r.stage.Protocol == nil {
+		return protocols.Default
+	}
+	return r.stage.Protocol.Name
+}
+
 // windDown lets the loads end, during which deferred faults may still fire, and reads the logs.
 func (r *run) windDown() error {
 	if err := r.clients.AwaitLoads(); err != nil {
@@ -100,7 +122,7 @@ func (r *run) windDown() error {
 
 func (r *Result) outcome(ctx context.Context) Outcome {
 	switch {
-	case r.Report.Failure != nil:
+	case r.Report.Failure != nil && r.Variant == protocols.Default:
 		return Bug
 	case r.Err != nil && ctx.Err() != nil:
 		return Interrupted
@@ -150,7 +172,11 @@ func (r *Result) Summary() string {
 	if r.Err != nil {
 		text += ", stopped early"
 	}
-	return fmt.Sprintf("%s (seed %d, %s simulated)", text, r.Seed, readable.Seconds(r.Simulated, 1))
+	run := fmt.Sprintf("seed %d, %s simulated", r.Seed, readable.Seconds(r.Simulated, 1))
+	if r.Variant != protocols.Default {
+		run = "variant " + r.Variant + ", " + run
+	}
+	return text + " (" + run + ")"
 }
 
 // WriteStory writes the story for a terminal.

@@ -35,7 +35,11 @@ func startRun(ctx context.Context, file *scenario.File, options Options) *run {
 	seed := cmp.Or(options.Seed, file.Seed)
 	r := &run{file: file}
 	r.stage = stage.New(ctx, stage.Config{
-		Seed: seed, Record: options.Record, Tell: options.Tell, Mark: r.mark,
+		Seed:     seed,
+		Protocol: file.Scope.Protocol,
+		Record:   options.Record,
+		Tell:     options.Tell,
+		Mark:     r.mark,
 	})
 	r.traffic = stage.NewTraffic(r.stage, seed)
 	r.faults = stage.NewInjector(r.stage, r.traffic)
@@ -85,9 +89,14 @@ func (r *run) execute(statements []*scenario.Statement) {
 
 // stop ends the run if err is its first error.
 func (r *run) stop(line int, err error) {
-	if err != nil && r.err == nil {
-		r.err = &scenario.Error{File: r.file.Name, Line: line, Err: err}
+	if err == nil || r.err != nil {
+		return
 	}
+	if failure, ok := errors.AsType[*sim.Failure](err); ok && r.stage.Protocol != nil {
+		err = fmt.Errorf("the variant %s has stopped the run, because a rule panicked or broke an "+
+			"assumption of the broker: %v\n%s", r.stage.Protocol.Name, err, failure.Detail)
+	}
+	r.err = &scenario.Error{File: r.file.Name, Line: line, Err: err}
 }
 
 // guard turns a panic into a failure of the world, as the simulator does within its events.
@@ -121,7 +130,7 @@ func (r *run) step(s *scenario.Statement) error {
 	case "wait":
 		return r.wait(s)
 	case "expect":
-		r.record(s, r.check(s.Condition))
+		r.expect(s)
 	case "show":
 		r.show(s)
 	case "say":

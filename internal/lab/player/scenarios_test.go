@@ -51,14 +51,21 @@ func TestScenarios(t *testing.T) {
 }
 
 func expectPasses(t *testing.T, path string) {
-	file := load(t, path)
-	isTest := !strings.Contains(path, "examples")
+	result := playWithSeeds(t, load(t, path))
+	if !strings.Contains(path, "examples") && len(result.Expectations) == 0 {
+		t.Error("the test has no expectations")
+	}
+}
+
+// playWithSeeds requires that a file passes with every seed, and returns the last result.
+func playWithSeeds(t *testing.T, file *scenario.File) (result *player.Result) {
 	for i := range suite.Size(1, 20) {
-		result, _ := player.Play(t.Context(), file, player.Options{Seed: file.Seed + uint64(i)})
-		if result.Outcome != player.Passed || (isTest && len(result.Expectations) == 0) {
+		result, _ = player.Play(t.Context(), file, player.Options{Seed: file.Seed + uint64(i)})
+		if result.Outcome != player.Passed {
 			t.Fatalf("%v\n%s", result.Err, storyOf(result))
 		}
 	}
+	return result
 }
 
 // The manual quotes an example and its story.

@@ -125,6 +125,8 @@ type State struct {
 	Rules []string `json:"rules"`
 	// Aliases has the node of each name that a let statement has defined.
 	Aliases map[string]string `json:"aliases"`
+	// Variant names the protocol.
+	Variant string `json:"variant"`
 }
 
 // State returns a snapshot.
@@ -140,5 +142,6 @@ func (s *Session) State() State {
 		Faults:  r.faults.Active(),
 		Rules:   r.traffic.Rules(),
 		Aliases: r.stage.Aliases(),
+		Variant: r.variant(),
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"odradek/internal/base/lexer"
+	"odradek/internal/lab/protocols"
 )
 
 // ErrTooLong means that a scenario exceeds TimeMax.
@@ -25,7 +26,9 @@ func checkStatements() []*Form {
 	}, {
 		Name: "expect", Example: "expect isr orders-0 == 1,2,3",
 		Summary: "Checks a condition now. If it does not hold, the scenario continues, but fails.",
-		syntax:  "CONDITION", parse: (*parser).parseExpect,
+		Options: []Field{{Name: "fails-under", Type: Type{"VARIANT", parseVariant}, Repeated: true,
+			Summary: "under these variants, expect that the condition is false"}},
+		syntax: "CONDITION", parse: (*parser).parseExpect,
 	}, {
 		Name: "show", Example: "show orders-0",
 		Summary: "Adds a table to the story: of a topic, a partition, a group, a transactional ID, " +
@@ -55,15 +58,29 @@ func (p *parser) parseWait(s *Statement, words []lexer.Word) error {
 	if words[0].Key == "" && strings.IndexAny(words[0].Value, "0123456789.-") == 0 {
 		return p.parseFixedWait(s, words)
 	}
-	var condition []lexer.Word
-	for _, w := range joinKeywords(s.Form, words) {
-		if w.Key != within.Name {
-			condition = append(condition, w)
+	return p.parseCheck(s, joinKeywords(s.Form, words))
+}
+
+// parseCheck reads a statement's options and its condition.
+func (p *parser) parseCheck(s *Statement, words []lexer.Word) error {
+	condition, err := p.takeOptions(s, words)
+	if err != nil {
+		return err
+	}
+	s.Condition, err = p.parseCondition(s.Line, condition)
+	return err
+}
+
+// takeOptions reads a statement's own options, and returns the other words.
+func (p *parser) takeOptions(s *Statement, words []lexer.Word) (rest []lexer.Word, err error) {
+	for _, w := range words {
+		if _, isOwn := findField(s.Form.Options, w.Key); !isOwn || w.Key == "" {
+			rest = append(rest, w)
 		} else if err := p.parseOption(s, w); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return p.parseExpect(s, condition)
+	return rest, nil
 }
 
 func (p *parser) parseFixedWait(s *Statement, words []lexer.Word) error {
@@ -80,12 +97,19 @@ func (p *parser) parseFixedWait(s *Statement, words []lexer.Word) error {
 	return nil
 }
 
-func (p *parser) parseExpect(s *Statement, words []lexer.Word) (err error) {
+func (p *parser) parseExpect(s *Statement, words []lexer.Word) error {
 	if hasOption(words, within.Name) {
 		return errors.New("it checks at once; use wait for within=")
 	}
-	s.Condition, err = p.parseCondition(s.Line, words)
-	return err
+	return p.parseCheck(s, words)
+}
+
+func parseVariant(text string, _ *Scope) (string, error) {
+	if strings.Contains(text, "+") {
+		return "", errors.New("name single variants, separated by commas")
+	}
+	_, err := protocols.Find(text)
+	return text, err
 }
 
 // subjects returns what show has a table for.

@@ -21,6 +21,9 @@ func partitionConditions() []*Form {
 			Summary: "The eligible leader replicas."},
 		{Name: "replicas", Yields: Set, Values: nodeTarget, Example: "replicas orders-0 == 1,2,3",
 			Summary: "The assigned replicas."},
+		{Name: "diverged", Yields: Number, Example: "diverged orders-0 == 0",
+			Summary: "The records that a follower in the ISR considers committed, although its leader " +
+				"has none or another at that offset."},
 	}
 	for _, form := range forms {
 		form.Args = []Field{partitionArg}
@@ -82,6 +85,8 @@ func nodeConditions() []*Form {
 				"off from another. A failure names the first cause."},
 		withFilter(&Form{Name: "held", Yields: Number, Example: "held fetch >= 1",
 			Summary: "The number of matching messages that are held."}),
+		{Name: "violated", Yields: Set, Example: "violated lacks I-LogMatching",
+			Summary: "The invariants that a variant of the protocol has violated so far."},
 		{Name: "linearizable", Yields: Truth, Example: "not linearizable",
 			Summary: "The clients' operations so far could have come from a single copy of each log."},
 	}

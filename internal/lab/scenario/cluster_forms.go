@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/internal/base/lexer"
+	"odradek/internal/lab/protocols"
 )
 
 func clusterStatements() []*Form {
@@ -38,6 +39,12 @@ func clusterStatements() []*Form {
 					"with 0, every broker is also a voter"},
 		},
 		Check: declareNodes,
+	}, {
+		Name: "variant", Example: "variant truncate-to-hw", declaration: true,
+		Summary: "Selects a variant of the protocol, or several joined by +. The default is kafka-4. " +
+			"Under another, a violated invariant is part of the story, and the run continues.",
+		Args:  []Field{{Name: "name", Type: Text}},
+		Check: declareVariant,
 	}, {
 		Name: "set", Example: "set replica.lag.time.max.ms=5s", declaration: true,
 		Summary:  "Changes settings of every node. Times and sizes may have units.",
@@ -91,6 +98,14 @@ func declareOnce(s *Statement, scope *Scope) error {
 	}
 	scope.declared = append(scope.declared, s.Name)
 	return nil
+}
+
+func declareVariant(s *Statement, scope *Scope) (err error) {
+	scope.Protocol, err = protocols.Find(s.Get("name"))
+	if err != nil || s.Line == 0 {
+		return err
+	}
+	return declareOnce(s, scope)
 }
 
 func checkVersion(s *Statement, scope *Scope) error {

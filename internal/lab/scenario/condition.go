@@ -51,6 +51,14 @@ func (c *Condition) kind() Kind {
 	return c.Subject.Form.Yields
 }
 
+// SubjectText returns the left side of the condition.
+func (c *Condition) SubjectText() string {
+	if c.Counts {
+		return "count " + c.Subject.Text
+	}
+	return c.Subject.Text
+}
+
 // ComparesNodes reports whether the expected values are targets, which the player must resolve.
 func (c *Condition) ComparesNodes() bool {
 	return !c.Counts && c.Subject.Form.Values.Name == nodeTarget.Name

@@ -18,6 +18,9 @@ type override struct {
 	rival *override
 }
 
+// wholeStatements are those whose argument an override of the same name replaces.
+var wholeStatements = []string{"nodes", "latency", "variant"}
+
 func (p *parser) readOverrides() error {
 	for _, text := range p.file.Overrides {
 		name, value, _ := strings.Cut(text, "=")
@@ -64,7 +67,7 @@ func (p *parser) applyOverrides(form *Form, words []lexer.Word) (_ []lexer.Word,
 			case done[name] != nil:
 				o.rival = done[name]
 				continue
-			case o.name == form.Name && first >= 0 && (name == "nodes" || name == "latency"):
+			case o.name == form.Name && first >= 0 && slices.Contains(wholeStatements, name):
 				words[first].Value = o.value
 			case takesOverride(form, words, name):
 				words = withOption(form, words, lexer.Word{Key: o.name[len(prefix):], Value: o.value})
@@ -174,7 +177,7 @@ func (p *parser) isShadowed(name string) bool {
 }
 
 func (p *parser) overridableNames() []string {
-	names := append([]string{"nodes", "latency"}, p.params...)
+	names := slices.Concat(wholeStatements, p.params)
 	for _, form := range Statements() {
 		for _, option := range form.Options {
 			if option.Overridable {

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"odradek/internal/base/lexer"
+	"odradek/internal/lab/protocols"
 )
 
 // syntax also accepts the no-break spaces of text that was copied from a web page.
@@ -46,7 +47,7 @@ func newParser(f *File) (*parser, error) {
 }
 
 func (p *parser) addDefaults() error {
-	lines := []string{"latency 1ms", "disk sync=1ms writeback=30s"}
+	lines := []string{"latency 1ms", "disk sync=1ms writeback=30s", "variant " + protocols.Default}
 	if !p.hasNodes {
 		lines = append(lines, "nodes 3")
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"odradek/core/assert/golden"
+	"odradek/internal/lab/protocols"
 	"odradek/internal/testing/suite"
 )
 
@@ -37,6 +38,10 @@ func TestReferencePage(t *testing.T) {
 		for _, form := range section.Forms {
 			writeStatement(&page, form, describedBy)
 		}
+	}
+	page.WriteString("\n## Variants\n\n| Name | Protocol |\n|---|---|\n")
+	for _, v := range protocols.All() {
+		writeRow(&page, "`"+v.Name+"`", v.Summary)
 	}
 	for _, section := range conditionSections {
 		fmt.Fprintf(&page, "\n## %s\n\n| Subject | Value | Example |\n|---|---|---|\n", section.Title)

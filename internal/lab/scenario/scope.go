@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"odradek/internal/lab/faultspec"
+	"odradek/internal/lab/protocols"
 )
 
 // The bounds of a scenario.
@@ -36,6 +37,8 @@ type Scope struct {
 	Clients map[string]*Statement
 	// Settings are the broker settings. A later one replaces an earlier one.
 	Settings []Setting
+	// Protocol is nil for the broker's own.
+	Protocol *protocols.Protocol
 	// Notes is for the Check functions, under keys of their choice.
 	Notes map[string]string
 

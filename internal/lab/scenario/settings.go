@@ -24,6 +24,9 @@ func (c *Scope) BrokerSettings() []config.Entry {
 		{Name: "group.initial.rebalance.delay.ms", Value: "0"},
 		{Name: "log.cleaner.dedupe.buffer.size", Value: "2097152"},
 	}
+	if c.Protocol != nil {
+		entries = append(entries, c.Protocol.Settings...)
+	}
 	for _, setting := range c.Settings {
 		entries = append(entries, config.Entry(setting))
 	}

@@ -40,7 +40,10 @@ type Event struct {
 // it; New sets their World and Nodes.
 func New(world *sim.World, premises invariants.Config) *Cluster {
 	premises.World = world
-	return &Cluster{World: world, premises: premises, outputs: outputs.New(world)}
+	if premises.Report == nil {
+		premises.Report = world.FailWith
+	}
+	return &Cluster{World: world, premises: premises, outputs: outputs.New(world, premises.Report)}
 }
 
 // Add adds a machine, which boots when the world next runs. It returns an error if the settings are

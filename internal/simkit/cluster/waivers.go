@@ -30,7 +30,7 @@ func (c *Cluster) WaiveMetadataHistory() {
 func (c *Cluster) BeginHistory() {
 	c.Checker.Stop()
 	c.historyWaived = false
-	c.outputs = outputs.New(c.World)
+	c.outputs = outputs.New(c.World, c.premises.Report)
 	c.startChecker()
 }
 

@@ -53,6 +53,8 @@ type Config struct {
 	LostLogDir func(kafka.BrokerID) bool
 	// Unmounted, if set, reports whether a node lacks its metadata disk now. It then counts as down.
 	Unmounted func(kafka.BrokerID) bool
+	// Report receives each violation. The default fails the world.
+	Report func(*sim.Failure)
 }
 
 // Checker checks a cluster's invariants against its earlier observations. HandleEvent,
@@ -164,6 +166,9 @@ type replicaFacts struct {
 // Start checks a cluster for the rest of the run. Call it before the world runs. It returns nil for
 // a single node.
 func Start(config Config) *Checker {
+	if config.Report == nil {
+		config.Report = config.World.FailWith
+	}
 	if len(config.Nodes) < 2 {
 		return nil
 	}
@@ -442,7 +447,7 @@ func (c *Checker) violation(rule, expected string, n *server.Node, format string
 // fail fails the run for a rule that the named node or client has found broken.
 func (c *Checker) fail(rule, expected, who, format string, args ...any) {
 	actual := fmt.Sprintf(format, args...)
-	c.config.World.FailWith(&sim.Failure{Who: who, Reason: rule + ": " + actual, Rule: rule,
+	c.config.Report(&sim.Failure{Who: who, Reason: rule + ": " + actual, Rule: rule,
 		Expected: expected, Came: actual})
 }
 

@@ -14,6 +14,7 @@ import (
 
 func (c *Clients) addProducer(s *scenario.Statement) error {
 	config := parseProducerConfig(s)
+	config.NoEpochBump = c.stage.Protocol != nil && c.stage.Protocol.NoEpochBump
 	options := connectionOptions(s)
 	if !s.Has("request-timeout") {
 		options.RequestTimeout = min(options.RequestTimeout, config.DeliveryTimeout)

@@ -21,6 +21,8 @@ type producerConfig struct {
 	Linger, DeliveryTimeout          time.Duration
 	TransactionalID                  string
 	TransactionTimeout               time.Duration
+	// NoEpochBump selects the requests of transaction version 1; see producer_old_transaction.go.
+	NoEpochBump bool
 }
 
 // producer is one process of a producer. It follows the Java client's rules for batching,

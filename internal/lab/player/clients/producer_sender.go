@@ -60,7 +60,7 @@ func (p *producer) sendReady() (sent bool) {
 	ready := make([]bool, len(p.links))
 	for _, q := range p.queues {
 		b := p.nextBatch(q)
-		if b == nil {
+		if b == nil || !p.isEnrolled(b) {
 			continue
 		}
 		leader, known := p.Leader(q.partition)
@@ -168,7 +168,7 @@ func (p *producer) send(broker int32, batches []*pendingBatch) {
 
 func (p *producer) request(batches []*pendingBatch) *kmsg.ProduceRequest {
 	request := &kmsg.ProduceRequest{
-		Version:       12,
+		Version:       p.version(12),
 		TransactionID: nullable(p.config.TransactionalID),
 		Acks:          p.config.Acks,
 		TimeoutMillis: millis(p.RequestTimeout),

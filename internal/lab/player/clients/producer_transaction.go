@@ -30,6 +30,8 @@ type transactions struct {
 	// spoiled is why the current transaction can only be aborted. fatal is why the producer is
 	// unusable until the next Init.
 	spoiled, fatal error
+	// enrolled has an entry for each partition being added to the transaction, and true once it is.
+	enrolled map[ledger.Partition]bool
 }
 
 // Transaction returns the open transaction, or nil.
@@ -160,7 +162,7 @@ func (p *producer) requestEnd(t *task.Task, how history.Func, deadline kafka.Ins
 		return nil
 	}
 	request := &kmsg.EndTxnRequest{
-		Version:         5,
+		Version:         p.version(5),
 		TransactionalID: p.config.TransactionalID,
 		ProducerID:      p.id,
 		ProducerEpoch:   p.epoch,
@@ -168,6 +170,9 @@ func (p *producer) requestEnd(t *task.Task, how history.Func, deadline kafka.Ins
 	}
 	response, err := callCoordinator(t, p.process, p.coordinator(), request, deadline,
 		func(r *kmsg.EndTxnResponse) int16 { return r.ErrorCode })
+	if err == nil && p.config.NoEpochBump {
+		return p.closeGaps(t, deadline)
+	}
 	if err == nil {
 		p.adopt(response.ProducerID, response.ProducerEpoch)
 	} else if retriable(err) || errors.Is(err, kafka.ErrUnknownServerError) {
@@ -185,6 +190,9 @@ func (p *producer) SendOffsets(t *task.Task, commit *kmsg.OffsetCommitRequest) e
 	p.started = true
 	deadline := t.Now().Plus(blockMax)
 	err := p.Retry(t, deadline, func() error {
+		if err := p.enrollGroup(t, commit.Group, deadline); err != nil {
+			return err
+		}
 		_, err := callCoordinator(t, p.process, groupCoordinator(commit.Group),
 			request, deadline, offsetsError)
 		return err
@@ -197,7 +205,7 @@ func (p *producer) SendOffsets(t *task.Task, commit *kmsg.OffsetCommitRequest) e
 
 func (p *producer) offsetsRequest(commit *kmsg.OffsetCommitRequest) *kmsg.TxnOffsetCommitRequest {
 	request := &kmsg.TxnOffsetCommitRequest{
-		Version:         5,
+		Version:         p.version(5),
 		TransactionalID: p.config.TransactionalID,
 		ProducerID:      p.id,
 		ProducerEpoch:   p.epoch,

@@ -127,7 +127,7 @@ func (o *Observer) describeChange(old, p *image.Partition) (Kind, string) {
 		return KindLeader, fmt.Sprintf("leaves %s without a leader", name)
 	case p.Leader != old.Leader:
 		return KindLeader, fmt.Sprintf("elects %s leader of %s in epoch %d%s",
-			o.name(p.Leader), name, p.LeaderEpoch, electionKind(old, p))
+			o.name(p.Leader), name, p.LeaderEpoch, o.electionKind(old, p))
 	case !slices.Equal(old.Replicas, p.Replicas):
 		return KindISR, fmt.Sprintf("sets the replicas of %s to %s", name, o.listInOrder(p.Replicas))
 	case left != "" && joined != "":
@@ -144,9 +144,11 @@ func (o *Observer) describeChange(old, p *image.Partition) (Kind, string) {
 }
 
 // electionKind qualifies an election other than a failover within the ISR.
-func electionKind(old, p *image.Partition) string {
+func (o *Observer) electionKind(old, p *image.Partition) string {
 	reassigned := len(old.AddingReplicas) > 0 && len(p.AddingReplicas) == 0
 	switch {
+	case o.options.ElectsByRule:
+		return ", by the variant's rule"
 	case p.Leader == p.Replicas[0] && slices.Contains(p.ISR, old.Leader):
 		return ", as the preferred leader"
 	case slices.Contains(old.ISR, p.Leader), reassigned, len(p.Replicas) == 1:

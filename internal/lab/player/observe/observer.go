@@ -23,12 +23,14 @@ const All = math.MaxInt
 // recordsShown limits each replica's records in a State.
 const recordsShown = 64
 
-// Options configures an Observer. Both functions may be nil, and neither may change the run.
+// Options configures an Observer. Its functions may be nil, and neither may change the run.
 type Options struct {
 	// Mark returns the client that sent a record, and whether it has been acknowledged so far.
 	Mark func(Stored) Origin
 	// Tell receives each event when it happens.
 	Tell func(Event)
+	// ElectsByRule is set if a variant of the protocol chooses the leaders, whatever the ISR.
+	ElectsByRule bool
 }
 
 // Stored is a data record as read from a log.

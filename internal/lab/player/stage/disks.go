@@ -43,10 +43,10 @@ func (s *Stage) isQuorumWiped() bool {
 	return 2*wiped >= voters
 }
 
-// explainsHalt accepts any halt after a fault of the node's disk. Boot reports a halt during the
-// first startup as an error in the scenario's settings.
+// explainsHalt accepts any halt under a variant, or after a fault of the node's disk. Boot reports
+// a halt during the first startup as an error in the scenario's settings.
 func (s *Stage) explainsHalt(n *server.Node, _ error) bool {
-	return s.startedAt == 0 || s.Machines[n.Index()].diskFault
+	return s.startedAt == 0 || s.Protocol != nil || s.Machines[n.Index()].diskFault
 }
 
 // noteHalt adds a node's exit to the story.

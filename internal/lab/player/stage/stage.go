@@ -8,6 +8,7 @@ import (
 	"odradek/core/kafka"
 	"odradek/internal/lab/history"
 	"odradek/internal/lab/player/observe"
+	"odradek/internal/lab/protocols"
 	"odradek/internal/simkit/cluster"
 	"odradek/internal/simkit/invariants"
 	"odradek/sim"
@@ -25,6 +26,8 @@ const turnCost = 5 * time.Microsecond
 // Config configures a Stage.
 type Config struct {
 	Seed uint64
+	// Protocol is nil for the broker's own.
+	Protocol *protocols.Protocol
 	// Record keeps the data for a timeline.
 	Record bool
 	// Mark is passed to the observer.
@@ -50,9 +53,13 @@ type Stage struct {
 	Missed []Miss
 	// Notes describe what limits the run's checks or records.
 	Notes []string
+	// Protocol is Config.Protocol.
+	Protocol *protocols.Protocol
 
 	config  Config
 	aliases map[string]*Machine
+	// violated lists the invariants that Protocol has violated.
+	violated []string
 	// startedAt is when the cluster became ready, or 0.
 	startedAt time.Duration
 	recording *trace.Recording
@@ -81,18 +88,22 @@ func (m *Machine) IsClient() bool { return m.Server == nil && m.Name() != Admin 
 func New(ctx context.Context, config Config) *Stage {
 	links := network.DefaultConfig()
 	links.WindowMax = 1 << 30 // only the programs' socket buffers limit a connection
-	s := &Stage{Context: ctx, config: config, aliases: map[string]*Machine{}}
+	s := &Stage{
+		Context: ctx, Protocol: config.Protocol, config: config, aliases: map[string]*Machine{},
+	}
 	s.World = sim.New(sim.Config{
 		Seed: config.Seed, Network: links, TurnCost: turnCost, Record: config.Record,
 	})
 	s.Cluster = cluster.New(s.World, invariants.Config{
 		Unscripted: true,
 		LostLogDir: func(id kafka.BrokerID) bool { return s.Machines[id-1].wiped },
+		Report:     s.noteViolation,
 	})
 	s.recording = s.World.Trace().Recording
 	s.Observer = observe.New(s.World, observe.Options{
-		Mark: config.Mark,
-		Tell: func(e observe.Event) { s.Tell(string(e.Kind), e.Actor, e.Text) },
+		Mark:         config.Mark,
+		ElectsByRule: s.Protocol != nil && s.Protocol.Elect != nil,
+		Tell:         func(e observe.Event) { s.Tell(string(e.Kind), e.Actor, e.Text) },
 	})
 	return s
 }
@@ -109,7 +120,7 @@ func (s *Stage) AddClient(name, rack string, boot sim.Boot) *Machine {
 	return m
 }
 
-// Close ends the run. The report's Failure, if any, is a bug in Odradek.
+// Close ends the run. Without a Protocol, a Failure in the report is a bug in Odradek.
 func (s *Stage) Close() *sim.Report {
 	s.Line = 0
 	report := s.Cluster.Close()

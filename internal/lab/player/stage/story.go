@@ -27,6 +27,8 @@ const (
 	KindShow    = "show"
 	KindPassed  = "passed"
 	KindFailed  = "failed"
+	// KindViolation is the first violation of an invariant under a variant of the protocol.
+	KindViolation = "violation"
 )
 
 // Line is a line of the story.

@@ -54,7 +54,7 @@ func (o *output) String() string {
 
 func (p *process) fail(format string, args ...any) {
 	came := fmt.Sprintf(format, args...)
-	p.world.FailWith(&sim.Failure{Who: p.node.Name(), Rule: Rule, Reason: Rule + ": " + came,
+	p.report(&sim.Failure{Who: p.node.Name(), Rule: Rule, Reason: Rule + ": " + came,
 		Expected: guarantee, Came: came})
 }
 

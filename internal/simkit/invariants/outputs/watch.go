@@ -22,6 +22,7 @@ import (
 // Checker checks the outputs of the nodes of one cluster.
 type Checker struct {
 	world     *sim.World
+	report    func(*sim.Failure)
 	nodes     []*server.Node
 	processes map[*server.Node]*process
 	ledgers   map[kafka.TopicPartition]*ledger
@@ -58,10 +59,9 @@ func (p *process) noteProposal() bool {
 	return true
 }
 
-// New returns a checker that fails the world at the first early output. It never changes a run that
-// passes.
-func New(world *sim.World) *Checker {
-	return &Checker{world: world, processes: map[*server.Node]*process{},
+// New returns a checker that reports each early output. It never changes a run that passes.
+func New(world *sim.World, report func(*sim.Failure)) *Checker {
+	return &Checker{world: world, report: report, processes: map[*server.Node]*process{},
 		ledgers: map[kafka.TopicPartition]*ledger{}}
 }
 
