@@ -52,6 +52,8 @@ func (r *run) clusterCondition(name string) evaluator {
 		return r.heldValue
 	case "linearizable":
 		return r.linearizableValue
+	case "messages-sent", "bytes-sent":
+		return r.sentValue
 	case "diverged":
 		return r.divergedValue
 	case "violated":
@@ -258,6 +260,14 @@ func (r *run) transactionValue(s *scenario.Statement) (scenario.Value, error) {
 func (r *run) heldValue(s *scenario.Statement) (scenario.Value, error) {
 	count, err := r.traffic.CountHeld(s)
 	return scenario.NumberValue(count), err
+}
+
+func (r *run) sentValue(s *scenario.Statement) (scenario.Value, error) {
+	volume, err := r.traffic.CountSent(s)
+	if s.Name == "bytes-sent" {
+		return scenario.NumberValue(volume.Bytes), err
+	}
+	return scenario.NumberValue(volume.Messages), err
 }
 
 func (r *run) divergedValue(s *scenario.Statement) (scenario.Value, error) {

@@ -103,6 +103,15 @@ func (r *run) record(s *scenario.Statement, e Expectation) {
 }
 
 func (r *run) wait(s *scenario.Statement) error {
+	start := r.stage.Now()
+	err := r.await(s)
+	if err == nil && s.Has("as") {
+		r.measure(s, scenario.Time, scenario.TimeValue(r.stage.Now()-start), nil)
+	}
+	return err
+}
+
+func (r *run) await(s *scenario.Statement) error {
 	if s.Condition == nil {
 		return r.stage.Sleep(s.Duration("duration"))
 	}

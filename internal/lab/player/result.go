@@ -53,9 +53,12 @@ type Result struct {
 	Missed       []stage.Miss     `json:"missed"`
 	Notes        []string         `json:"notes"`
 	Measures     clients.Measures `json:"measures"`
-	Story        []Line           `json:"story"`
-	History      []history.Event  `json:"-"`
-	Report       *sim.Report      `json:"-"`
+	Named        []Named          `json:"named_measures"`
+	// Links is the traffic from the first line until the loads have ended.
+	Links   []stage.LinkVolume `json:"links"`
+	Story   []Line             `json:"story"`
+	History []history.Event    `json:"-"`
+	Report  *sim.Report        `json:"-"`
 }
 
 // finish ends the run. Later calls return the same result.
@@ -73,6 +76,8 @@ func (r *run) finish() *Result {
 			result.Diverged = &diverged
 		}
 	}
+	result.Named = r.named()
+	result.Links = append([]stage.LinkVolume{}, r.links...)
 	result.Variant = r.variant()
 	result.Violated = r.stage.Violated()
 	if len(result.Violated) > 0 {
@@ -114,6 +119,7 @@ func (r *run) windDown() error {
 	if err := r.clients.AwaitLoads(); err != nil {
 		return err
 	}
+	r.links = r.traffic.Links()
 	r.faults.Finish()
 	r.traffic.Finish()
 	r.stage.BeginEpilogue()

@@ -13,6 +13,7 @@ import (
 	"odradek/internal/lab/player/stage"
 	"odradek/internal/lab/scenario"
 	"odradek/sim"
+	"odradek/sim/chance"
 )
 
 // run is one execution of a file.
@@ -23,7 +24,13 @@ type run struct {
 	faults  *stage.Injector
 	clients *clients.Clients
 
+	// faultDraws chooses the random faults.
+	faultDraws   chance.Stream
 	expectations []Expectation
+	// readings has the values of each measure that the scenario names.
+	readings map[string][]reading
+	// links is the traffic before the final reads.
+	links []stage.LinkVolume
 	// err is a *scenario.Error once the run cannot continue.
 	err error
 	// result is set by finish.
@@ -33,7 +40,7 @@ type run struct {
 // startRun boots the cluster and executes the file.
 func startRun(ctx context.Context, file *scenario.File, options Options) *run {
 	seed := cmp.Or(options.Seed, file.Seed)
-	r := &run{file: file}
+	r := &run{file: file, faultDraws: chance.New(seed, "faults"), readings: map[string][]reading{}}
 	r.stage = stage.New(ctx, stage.Config{
 		Seed:     seed,
 		Protocol: file.Scope.Protocol,
@@ -117,7 +124,10 @@ func (r *run) step(s *scenario.Statement) error {
 		return r.faults.Inject(s)
 	}
 	switch s.Name {
-	case "latency", "disk":
+	case "do", "repeat": // the parser has unrolled the lines
+	case "random-faults":
+		return r.randomFaults(s)
+	case "latency", "bandwidth", "packet-loss", "disk":
 		return r.setSpeed(s)
 	case "heal":
 		return r.heal(s)
@@ -145,8 +155,8 @@ func (r *run) step(s *scenario.Statement) error {
 
 func (r *run) setSpeed(s *scenario.Statement) error {
 	r.stage.Tell(stage.KindSpeed, "world", s.Text)
-	if s.Name == "latency" {
-		return r.traffic.SetLatency(s)
+	if s.Name != "disk" {
+		return r.traffic.SetLinks(s)
 	}
 	selected, err := r.stage.Select(s.List("on")...)
 	if err != nil {

@@ -17,8 +17,7 @@ const recordsShown = 12
 
 func (r *run) show(s *scenario.Statement) {
 	if s.Condition != nil {
-		subject := strings.TrimPrefix(s.Text, "show ")
-		r.stage.Tell(stage.KindShow, "show", subject+" = "+r.check(s.Condition).Actual)
+		r.showValue(s)
 		return
 	}
 	subject := s.Get("subject")
@@ -32,6 +31,35 @@ func (r *run) show(s *scenario.Statement) {
 	}
 }
 
+func (r *run) showValue(s *scenario.Statement) {
+	c := s.Condition
+	if s.Has("as") {
+		value, err := r.shownValue(c)
+		r.measure(s, c.ShownKind(), value, err)
+		return
+	}
+	subject := strings.TrimPrefix(s.Text, "show ")
+	e := r.check(c)
+	if c.Operator != "" && !e.Unknown {
+		r.stage.Tell(stage.KindShow, "show", fmt.Sprintf("%s is %t (actual %s)", subject, e.OK, e.Actual))
+		return
+	}
+	r.stage.Tell(stage.KindShow, "show", subject+" = "+e.Actual)
+}
+
+// shownValue returns the truth of a condition, or the value of its left side if it has no other.
+func (r *run) shownValue(written *scenario.Condition) (scenario.Value, error) {
+	c, err := r.resolve(written)
+	if err != nil {
+		return nil, err
+	}
+	value, err := r.evaluate(c)
+	if err != nil || c.Operator == "" {
+		return value, err
+	}
+	return scenario.TruthValue(c.Holds(value)), nil
+}
+
 // tablesOf describes everything that has a name. A topic and a group may share one.
 func (r *run) tablesOf(name string) (tables []string) {
 	o := r.stage.Observer
@@ -42,6 +70,8 @@ func (r *run) tablesOf(name string) (tables []string) {
 		tables = append(tables, quorumTable(o.Quorum()))
 	case "messages":
 		tables = append(tables, r.messageTable())
+	case "traffic":
+		tables = append(tables, trafficTable(r.traffic.Links()))
 	}
 	for _, p := range o.Partitions(recordsShown) {
 		if p.Name == name || p.Topic == name {
@@ -165,4 +195,21 @@ func (r *run) messageTable() string {
 		rows = append(rows, fmt.Sprintf("and %d more", omitted))
 	}
 	return table(fmt.Sprintf("messages: %d", len(messages)+omitted), rows)
+}
+
+func trafficTable(links []stage.LinkVolume) string {
+	var total, crossRack stage.Volume
+	rows := []string{"from\tto\tmessages\tbytes"}
+	for _, l := range links {
+		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d", l.From, l.To, l.Messages, l.Bytes))
+		total.Add(l.Volume)
+		if l.CrossRack {
+			crossRack.Add(l.Volume)
+		}
+	}
+	title := fmt.Sprintf("traffic: %d messages, %d bytes", total.Messages, total.Bytes)
+	if crossRack.Messages > 0 {
+		title += fmt.Sprintf("; across racks %d messages, %d bytes", crossRack.Messages, crossRack.Bytes)
+	}
+	return table(title, rows)
 }

@@ -2,6 +2,7 @@ package scenario
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -17,12 +18,16 @@ var within = Field{Name: "within", Type: Duration(time.Microsecond, TimeMax), De
 	Summary: "after this time, the scenario stops and fails"}
 
 func checkStatements() []*Form {
+	as := func(what string) Field {
+		return Field{Name: "as", Type: Identifier, Summary: "makes " + what + " a measure of this name"}
+	}
 	return []*Form{{
 		Name: "wait", Example: "wait leader orders-0 != broker-1 within=30s",
 		Summary: "Lets time pass, for a duration or until a condition holds.",
 		Args:    []Field{{Name: "duration", Type: Duration(0, TimeMax), Optional: true}},
-		Options: []Field{within},
+		Options: []Field{within, as("its duration")},
 		syntax:  "DURATION | CONDITION [within=DURATION]", parse: (*parser).parseWait,
+		Check: declareMeasure,
 	}, {
 		Name: "expect", Example: "expect isr orders-0 == 1,2,3",
 		Summary: "Checks a condition now. If it does not hold, the scenario continues, but fails.",
@@ -32,9 +37,11 @@ func checkStatements() []*Form {
 	}, {
 		Name: "show", Example: "show orders-0",
 		Summary: "Adds a table to the story: of a topic, a partition, a group, a transactional ID, " +
-			"nodes, quorum or messages. Given the left side of a condition, it adds its value.",
-		Args:   []Field{{Name: "subject", Type: Declared("subject", (*Scope).subjects)}},
-		syntax: "SUBJECT", parse: (*parser).parseShow,
+			"nodes, quorum, messages or traffic. Given a condition or its left side, it adds the value.",
+		Args:    []Field{{Name: "subject", Type: Declared("subject", (*Scope).subjects)}},
+		Options: []Field{as("the value")},
+		syntax:  "SUBJECT", parse: (*parser).parseShow,
+		Check: declareMeasure,
 	}, {
 		Name: "say", Example: `say "The leader is now alone."`,
 		Summary: "Adds a line of your own to the story.",
@@ -114,11 +121,18 @@ func parseVariant(text string, _ *Scope) (string, error) {
 
 // subjects returns what show has a table for.
 func (c *Scope) subjects() []string {
-	return slices.Concat([]string{"nodes", "quorum", "messages"}, sortedKeys(c.Topics),
+	return slices.Concat([]string{"nodes", "quorum", "messages", "traffic"}, sortedKeys(c.Topics),
 		c.partitionNames(), c.Groups(), c.TransactionalIDs())
 }
 
 func (p *parser) parseShow(s *Statement, words []lexer.Word) (err error) {
+	if words, err = p.takeOptions(s, words); err != nil {
+		return err
+	}
+	if slices.ContainsFunc(words, isOperator) || (len(words) > 1 && words[0].Value == "not") {
+		s.Condition, err = p.parseCondition(s.Line, words)
+		return err
+	}
 	_, notCondition := findForm("condition", join(words), Conditions())
 	isTable := notCondition != nil || slices.Contains(p.scope.subjects(), join(words))
 	if len(words) <= 1 && isTable {
@@ -126,6 +140,36 @@ func (p *parser) parseShow(s *Statement, words []lexer.Word) (err error) {
 	}
 	s.Condition, err = p.parseSubject(s.Line, words)
 	return err
+}
+
+// declareMeasure adds a statement's measure to the scope. Several lines may contribute to one.
+func declareMeasure(s *Statement, scope *Scope) error {
+	const measuresMax = 20
+	if !s.Has("as") {
+		return nil
+	}
+	m := Measure{Name: s.Get("as"), Kind: Time}
+	if s.Name == "show" && s.Condition == nil {
+		return errors.New("a table is no measure; show one value, as in show log-end PARTITION as=end")
+	}
+	if s.Name == "show" {
+		m.Kind = s.Condition.ShownKind()
+	}
+	i := slices.IndexFunc(scope.Measures, func(other Measure) bool { return other.Name == m.Name })
+	switch {
+	case m.Kind.isList():
+		return fmt.Errorf("a list is no measure; show count %s, or compare it", s.Condition.Subject.Text)
+	case m.Kind == Word:
+		return fmt.Errorf("a name is no measure; compare it, as in show %s",
+			s.Condition.Subject.Form.Example)
+	case i >= 0 && scope.Measures[i] != m:
+		return fmt.Errorf("the measure %s already has another unit", m.Name)
+	case i < 0 && len(scope.Measures) == measuresMax:
+		return fmt.Errorf("a scenario has at most %d measures of its own", measuresMax)
+	case i < 0:
+		scope.Measures = append(scope.Measures, m)
+	}
+	return nil
 }
 
 func (p *parser) parseSay(s *Statement, words []lexer.Word) error {
@@ -143,6 +187,9 @@ func (p *parser) parseLet(s *Statement, words []lexer.Word) error {
 	name := words[0].Key
 	if err := p.parseArgs(s, []lexer.Word{{Value: name}, {Value: words[0].Value}}); err != nil {
 		return err
+	}
+	if p.repeating {
+		return nil // the first round has declared the name
 	}
 	if p.scope.isTaken(name) {
 		return errTaken(name)

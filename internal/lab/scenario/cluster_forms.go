@@ -50,19 +50,6 @@ func clusterStatements() []*Form {
 		Summary:  "Changes settings of every node. Times and sizes may have units.",
 		Settings: brokerSetting, Check: declareSettings,
 	}, {
-		Name: "latency", Example: "latency 40ms between=broker-1,broker-2",
-		Summary: "Sets the one-way delay of links from now on. The default is 1ms. " +
-			"A statement with between= takes precedence over one without.",
-		Args: []Field{{Name: "duration", Type: delay}},
-		Options: []Field{
-			{Name: "between", Type: targetType(anyMachine), Repeated: true,
-				Summary: "only the links between any two of these, or within it if there is one, " +
-					"as in between=brokers"},
-			{Name: "jitter", Type: delay, Overridable: true,
-				Summary: "the largest random addition, uniformly distributed; a tenth of the delay by default"},
-		},
-		Check: checkLatency,
-	}, {
 		Name: "disk", Example: "disk sync=20ms on=broker-2",
 		Summary: "Changes disks from now on. They start with sync=1ms and writeback=30s.",
 		Options: []Field{
@@ -180,13 +167,5 @@ func declareSettings(s *Statement, scope *Scope) error {
 		return errors.New("expected SETTING=VALUE")
 	}
 	scope.Settings = append(scope.Settings, s.Settings...)
-	return nil
-}
-
-func checkLatency(s *Statement, scope *Scope) error {
-	ends := slices.Compact(slices.Clone(s.List("between")))
-	if len(ends) == 1 && !scope.IsGroup(ends[0]) {
-		return fmt.Errorf("a link has two ends; for all of its links, write between=%s,all", ends[0])
-	}
 	return nil
 }

@@ -18,7 +18,7 @@ type Condition struct {
 	Subject *Statement
 	// Counts is set if the number of the subject's elements is compared.
 	Counts bool
-	// Operator is empty in a show statement.
+	// Operator is empty if a show statement has only the left side.
 	Operator string
 	Expected Value
 }
@@ -49,6 +49,14 @@ func (c *Condition) kind() Kind {
 		return Number
 	}
 	return c.Subject.Form.Yields
+}
+
+// ShownKind returns the kind of the value that a show statement gives for the condition.
+func (c *Condition) ShownKind() Kind {
+	if c.Operator != "" {
+		return Truth
+	}
+	return c.kind()
 }
 
 // SubjectText returns the left side of the condition.

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
+	"time"
 
 	"odradek/internal/base/lexer"
 	"odradek/internal/lab/faultspec"
@@ -19,7 +21,7 @@ func faultStatements() []*Form {
 		form.parse = (*parser).parseFault
 	}
 	machines.Optional = true
-	return append(forms, &Form{
+	return append(forms, randomFaults(nodes), &Form{
 		Name: "heal", Example: "heal",
 		Summary: "Ends the faults of the targets, or all faults and all hold and drop rules. " +
 			"Processes restart or resume. It takes no time, so follow it with wait.",
@@ -28,6 +30,27 @@ func faultStatements() []*Form {
 			Summary: "restore only the links between two targets"}},
 		Check: checkHeal,
 	})
+}
+
+func randomFaults(nodes Field) *Form {
+	const kinds = "kill,power-loss,pause,isolate,cut,stall"
+	period := Duration(10*time.Millisecond, TimeMax)
+	return &Form{
+		Name: "random-faults", Example: "random-faults 30s kinds=kill,isolate",
+		Summary: "Lets time pass while it injects faults, and heals them all by its end. A seed gives " +
+			"the same faults at the same times, whatever the settings and the variant.",
+		Args: []Field{{Name: "duration", Type: period}},
+		Options: []Field{
+			{Name: "kinds", Type: OneOf(strings.Split(kinds, ",")...), Repeated: true, Default: kinds,
+				Summary: "the faults to choose from"},
+			{Name: "on", Type: nodes.Type, Repeated: true, Default: "nodes",
+				Summary: "the nodes to choose from"},
+			{Name: "every", Type: period, Default: "5s", Summary: "the mean time between two faults"},
+			{Name: "lasting", Type: period, Default: "5s", Summary: "the longest duration of a fault"},
+			{Name: "at-once", Type: Integer(1, BrokersMax), Default: "1",
+				Summary: "the most faults in effect; a further one waits"},
+		},
+	}
 }
 
 func processFaults(machines, nodes Field) []*Form {

@@ -16,11 +16,12 @@ var (
 
 func init() {
 	statementSections = []Section{
-		{"The cluster", clusterStatements()},
+		{"The cluster", slices.Concat(clusterStatements(), linkStatements())},
 		{"Topics and clients", clientStatements()},
 		{"Faults", faultStatements()},
 		{"Messages", messageStatements()},
 		{"Waiting and checking", checkStatements()},
+		{"Repetition", repeatStatements()},
 	}
 	conditionSections = []Section{
 		{"Conditions on the cluster", clusterConditions()},

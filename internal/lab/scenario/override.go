@@ -19,7 +19,7 @@ type override struct {
 }
 
 // wholeStatements are those whose argument an override of the same name replaces.
-var wholeStatements = []string{"nodes", "latency", "variant"}
+var wholeStatements = []string{"nodes", "variant", "latency", "bandwidth", "packet-loss"}
 
 func (p *parser) readOverrides() error {
 	for _, text := range p.file.Overrides {
@@ -85,7 +85,7 @@ func (p *parser) applyOverrides(form *Form, words []lexer.Word) (_ []lexer.Word,
 // isExceptionalSpeed reports whether a statement sets a speed for only a part of the cluster or of
 // the run. Overrides leave it alone.
 func (p *parser) isExceptionalSpeed(form *Form, words []lexer.Word) bool {
-	if form.Name != "latency" && form.Name != "disk" {
+	if !slices.Contains(speedStatements, form.Name) {
 		return false
 	}
 	return p.scope.acting || hasOption(words, "between") || hasOption(words, "on")

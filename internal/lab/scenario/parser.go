@@ -25,6 +25,8 @@ type parser struct {
 	params []string
 	// hasNodes is set if any line is a nodes statement.
 	hasNodes bool
+	// repeating is set while unroll adds lines again.
+	repeating bool
 }
 
 func newParser(f *File) (*parser, error) {
@@ -47,7 +49,10 @@ func newParser(f *File) (*parser, error) {
 }
 
 func (p *parser) addDefaults() error {
-	lines := []string{"latency 1ms", "disk sync=1ms writeback=30s", "variant " + protocols.Default}
+	lines := []string{
+		"latency 1ms", "bandwidth " + unlimited, "packet-loss 0", "disk sync=1ms writeback=30s",
+		"variant " + protocols.Default,
+	}
 	if !p.hasNodes {
 		lines = append(lines, "nodes 3")
 	}
@@ -88,6 +93,9 @@ func (p *parser) addLine(number int, line string) error {
 		return fmt.Errorf("%s: %w", form.Name, err)
 	}
 	p.file.Statements = append(p.file.Statements, s)
+	if s.Name == "repeat" {
+		return p.unroll(s)
+	}
 	return nil
 }
 
@@ -150,6 +158,7 @@ var synonyms = map[string]string{
 	"resume": "heal", "mend": "heal", "reconnect": "heal", "partition": "isolate", "print": "show",
 	"echo": "say", "brokers": "nodes", "cluster": "nodes", "config": "set", "expire": "pause",
 	"shutdown": "stop", "create": "topic", "deliver": "step", "//": "# for a comment",
+	"loop": "do", "end": "repeat", "loss": "packet-loss", "chaos": "random-faults",
 }
 
 func findStatement(first lexer.Word) (*Form, error) {
@@ -179,7 +188,7 @@ func (p *parser) checkOrder(form *Form) error {
 	switch {
 	case form.declaration && p.scope.started:
 		return fmt.Errorf("%s must come before the first topic, client or step", form.Name)
-	case form.declaration || form.Name == "latency" || form.Name == "disk":
+	case form.declaration || slices.Contains(speedStatements, form.Name):
 		return nil
 	case len(p.scope.Nodes) == 0:
 		return fmt.Errorf("%s must come after nodes", form.Name)

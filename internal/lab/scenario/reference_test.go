@@ -14,7 +14,7 @@ import (
 
 func TestExamplesAreValid(t *testing.T) {
 	for _, form := range slices.Concat(Statements(), Conditions()) {
-		text := cast + form.Example
+		text := cast + "do\nwait 1s\n" + form.Example
 		if form.declaration {
 			text = form.Example
 		} else if form.Yields != 0 {

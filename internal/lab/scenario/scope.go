@@ -39,6 +39,8 @@ type Scope struct {
 	Settings []Setting
 	// Protocol is nil for the broker's own.
 	Protocol *protocols.Protocol
+	// Measures has the names that as= has given to values, in order.
+	Measures []Measure
 	// Notes is for the Check functions, under keys of their choice.
 	Notes map[string]string
 
@@ -46,12 +48,20 @@ type Scope struct {
 	// aliases are the names that let has introduced.
 	aliases []string
 	records int
+	// loops has the lines of the do statements that await their repeat.
+	loops []int
 	// waited is the sum of the fixed waits.
 	waited time.Duration
 	// started is set by the first topic, client or step, and acting by the first step.
 	started, acting bool
 	// declared has the names of the declarations that may appear only once.
 	declared []string
+}
+
+// Measure is a value that a show or wait statement names. Its Kind is Number, Time or Truth.
+type Measure struct {
+	Name string
+	Kind Kind
 }
 
 // Node is a machine of the cluster.
@@ -77,6 +87,8 @@ func (c *Scope) clone() *Scope {
 	copied.Notes = maps.Clone(c.Notes)
 	copied.params = maps.Clone(c.params)
 	copied.Settings = slices.Clip(c.Settings)
+	copied.Measures = slices.Clip(c.Measures)
+	copied.loops = slices.Clip(c.loops)
 	copied.aliases = slices.Clip(c.aliases)
 	copied.declared = slices.Clip(c.declared)
 	return &copied

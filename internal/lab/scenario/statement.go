@@ -50,7 +50,7 @@ func (s *Statement) List(name string) []string {
 	if field.Default == "" {
 		return nil
 	}
-	return []string{field.Default}
+	return strings.Split(field.Default, ",")
 }
 
 // Quoted reports whether value i of an argument was in quotes.

@@ -9,10 +9,13 @@ import (
 	"odradek/internal/lab/player/clients/ledger"
 )
 
-// The units of measures.
+// The units of measures. A Share is between 0 and 1.
 const (
 	Records      = "records"
 	Milliseconds = "ms"
+	Bytes        = "bytes"
+	Count        = "count"
+	Share        = "share"
 )
 
 // Measure is a figure that each run yields once.
@@ -20,7 +23,7 @@ type Measure struct {
 	Name, Unit string
 	// Main is set for the measures that a table or a plot shows by default.
 	Main bool
-	// index is the measure's position in Measures and in Run.Values.
+	// index is the measure's position in Plan.Measures and in Run.Values.
 	index int
 }
 
@@ -41,7 +44,7 @@ type reading struct {
 
 const nothingSent = "no record was sent"
 
-// Measures lists all measures.
+// Measures lists the measures of clients. They precede the others in Plan.Measures.
 func Measures() (measures []Measure) {
 	main := []string{"acknowledged", "lost", "duplicated", "unavailability", "latency-p50",
 		"latency-p99"}
@@ -51,7 +54,7 @@ func Measures() (measures []Measure) {
 	return measures
 }
 
-// ValuesOf converts a run's figures to Run.Values.
+// ValuesOf converts the clients' figures to the start of Run.Values.
 func ValuesOf(m ledger.Measures) (values []Value) {
 	for _, r := range read(m) {
 		values = append(values, r.value)

@@ -76,6 +76,8 @@ func (d Design) Overrides(values []string) (overrides []string) {
 // Plan is a design whose combinations are all valid.
 type Plan struct {
 	Design
+	// Measures lists all that its runs yield.
+	Measures     []Measure
 	combinations [][]string
 	files        []*scenario.File
 	caveats      []string
@@ -100,11 +102,10 @@ func NewPlan(d Design) (*Plan, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !slices.ContainsFunc(file.Statements, sendsRecords) {
-			return nil, fmt.Errorf("%s has nothing to measure; add a produce, send or load statement",
-				readable.Line(d.Name))
-		}
 		p.files = append(p.files, file)
+	}
+	if err := p.listMeasures(); err != nil {
+		return nil, err
 	}
 	if err := p.checkFactors(); err != nil {
 		return nil, err

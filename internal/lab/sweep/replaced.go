@@ -56,6 +56,8 @@ func replaces(s *scenario.Statement, name string) bool {
 	switch s.Name {
 	case "latency":
 		return (name == "latency" || name == "jitter") && !s.Has("between")
+	case "bandwidth", "packet-loss":
+		return name == s.Name && !s.Has("between")
 	case "disk":
 		return s.Has(name) && !s.Has("on")
 	case "topic":

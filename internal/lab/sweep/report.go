@@ -69,7 +69,7 @@ func (r Report) Table() string {
 	}
 	for _, m := range r.Measures {
 		text := func(c Cell) string { return formatEstimate(c.Estimate(m)) }
-		if m.Unit == Records {
+		if m.Unit != Milliseconds {
 			counts = append(counts, r.column(m.Name, text))
 		} else {
 			times = append(times, r.column(m.Name+" "+m.Unit, text))

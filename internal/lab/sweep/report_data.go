@@ -83,16 +83,27 @@ func (r Report) Runs() ReportData {
 	}
 }
 
+// runFields are the fields of a run's row besides the measures.
+var runFields = []string{
+	"settings", "seed", "outcome", "lower_bounds", "problem", "notes", "hash", "replay",
+}
+
+// field returns the measure's name in a run's row.
+func (m Measure) field() string {
+	name := strings.ReplaceAll(m.Name, "-", "_")
+	if m.Unit == Milliseconds {
+		name += "_" + m.Unit
+	}
+	return name
+}
+
 func (r Report) runRow(c Cell, run Run) *dataRow {
 	w := r.newRow(c)
 	w.add("seed", run.Seed)
 	w.add("outcome", run.Outcome)
 	var lowerBounds []string
 	for _, m := range r.Measures {
-		name := strings.ReplaceAll(m.Name, "-", "_")
-		if m.Unit != Records {
-			name += "_" + m.Unit
-		}
+		name := m.field()
 		v := run.Value(m)
 		w.addIf(v.Missing == "", name, v.Number)
 		if v.AtLeast {

@@ -57,7 +57,7 @@ func (r Report) constantNote() string {
 
 // losses gives the probability of a loss or a duplicate where only some of the runs have one.
 func (r Report) losses() (lines []string) {
-	for _, m := range r.measuresNamed("lost", "duplicated") {
+	for _, m := range r.measuresNamed("lost", "duplicated", "diverged") {
 		var items []string
 		for _, c := range r.Cells {
 			e := c.Estimate(m)

@@ -103,7 +103,7 @@ func play(ctx context.Context, file *scenario.File, seed uint64) Run {
 		run.Outcome = Passed
 	}
 	if run.Outcome != Failed {
-		run.Values = ValuesOf(result.Measures)
+		run.Values = valuesOfRun(result)
 		run.Notes = result.Notes
 		run.ThresholdWarning = result.Measures.ThresholdWarning
 	}

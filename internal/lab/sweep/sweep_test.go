@@ -66,6 +66,8 @@ func TestInvalidDesigns(t *testing.T) {
 		"given twice":                 design(t, oneRecord, 1, "acks=1", "acks=all"),
 		"at most 500 combinations":    design(t, oneRecord, 1, "a"+eight, "b"+eight, "c"+eight),
 		"allows 50000 seeds":          design(t, oneRecord, math.MaxUint64, "acks=1,all"),
+		"already reports lost":        design(t, "wait 1s as=lost", 1),
+		"already reports seed":        design(t, "show quorum-epoch as=seed", 1),
 		"nothing to measure":          design(t, "topic t\nwait 1s", 1),
 	} {
 		if _, err := NewPlan(d); err == nil || !strings.Contains(err.Error(), want) {
@@ -166,5 +168,25 @@ func TestUnfinishedOutageIsALowerBound(t *testing.T) {
 				t.Errorf("%q: %s is %+v", steps, name, got)
 			}
 		}
+	}
+}
+
+func TestAScenarioChoosesItsMainMeasures(t *testing.T) {
+	const text = "nodes 3 racks=a,b\nkill controller\nwait controller != none as=election"
+	plan, err := NewPlan(design(t, text, 2, "variant=kafka-4,no-pre-vote"))
+	suite.NoError(t, err)
+	cell := plan.Run(t.Context(), 1, func(Progress) {}).Cells[0]
+	isPositive := map[string]bool{}
+	for _, m := range plan.Measures {
+		if m.Main {
+			isPositive[m.Name+" "+m.Unit] = cell.Estimate(m).Min > 0
+		}
+	}
+	want := map[string]bool{
+		"diverged records": false, "violated share": false, "cross-rack-bytes bytes": true,
+		"election ms": true,
+	}
+	if diff := cmp.Diff(want, isPositive); diff != "" {
+		t.Error(diff)
 	}
 }

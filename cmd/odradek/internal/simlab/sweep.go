@@ -42,13 +42,15 @@ func SweepCommand(c *cli.Console) *cobra.Command {
 		Short: "Measure a scenario over combinations of settings and many seeds",
 		Long: `Play a scenario once for each seed and each combination of the --vary values. Report the
 mean of each measure over the seeds, with its 95% confidence interval. NAME is anything that sim
-play takes with --set: a param of the file, latency, nodes, an option such as acks, or a setting.
+play takes with --set: a param of the file, variant, latency, an option such as acks, or a setting.
 
 The measures are sent, acknowledged, failed, unknown, pending, retries, lost, duplicated, reordered,
 aborted, consumed, redelivered, skipped, unavailability and longest-stall; latency-mean,
-latency-p50, latency-p90, latency-p99 and latency-max; and the same five for end-to-end. By default,
-the table and the plot have six of them, and CSV and JSON have all. CPU time is not simulated, so
-there is no throughput.
+latency-p50, latency-p90, latency-p99 and latency-max; the same five for end-to-end; diverged, and
+violated, the share of runs that violate an invariant; messages, bytes, cross-rack-messages and
+cross-rack-bytes; and those that a show or wait statement names with as=. By default, the table and
+the plot have the main ones, and CSV and JSON have all. CPU time is not simulated, so there is no
+throughput.
 
 A run in which an expectation is false is part of the figures. A run that cannot play the whole
 scenario is not. Both are reported, and give exit status 1. Interrupting a sweep reports the seeds
@@ -57,7 +59,7 @@ that every combination has finished, with exit status 130. Invalid input gives e
 A row of --csv or --json has the overrides (in JSON, as strings in the object settings) and these
 fields. An unknown value is empty or null.
 
-  measure, unit                 the measure's name, and records or ms
+  measure, unit                 the measure's name, and records, ms, bytes, count or share
   mean, ci_low, ci_high         the mean and its interval
   ci_method                     t; t-widened for skewed values; constant or single for no interval
   stddev, min, median, max      the spread of the runs' values
@@ -115,9 +117,6 @@ func (e *experiment) prepare(ctx context.Context) (*sweep.Plan, error) {
 	if err := e.checkFlags(); err != nil {
 		return nil, err
 	}
-	if err := e.selectMeasures(); err != nil {
-		return nil, err
-	}
 	design, err := e.design(ctx)
 	if err != nil {
 		return nil, err
@@ -125,6 +124,9 @@ func (e *experiment) prepare(ctx context.Context) (*sweep.Plan, error) {
 	plan, err := sweep.NewPlan(design)
 	if err != nil {
 		return nil, &cli.StatusError{Status: cli.ExitUsage, Err: err}
+	}
+	if err := e.selectMeasures(plan.Measures); err != nil {
+		return nil, err
 	}
 	if err := sweep.CheckPlot(plan.Factors); err != nil && e.plotPath != "" {
 		return nil, cli.Usagef("--plot: %v", err)
@@ -151,8 +153,7 @@ func (e *experiment) checkFlags() error {
 		cli.OutputFile{Flag: "--runs", Path: e.runsPath})
 }
 
-func (e *experiment) selectMeasures() error {
-	all := sweep.Measures()
+func (e *experiment) selectMeasures(all []sweep.Measure) error {
 	var names []string
 	for _, m := range all {
 		names = append(names, m.Name)

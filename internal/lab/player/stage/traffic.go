@@ -5,7 +5,6 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"odradek/sim/chance"
 	"odradek/sim/network"
 )
 
@@ -21,7 +20,8 @@ type Traffic struct {
 
 	stage *Stage
 	latencies
-	sent int
+	sent   int
+	counts map[flow]*Volume
 	// pending has the messages that have not been delivered.
 	pending map[*network.Frame]*message
 	// requests has the payloads of the requests that have no response yet.
@@ -39,11 +39,12 @@ type call struct {
 
 // NewTraffic takes control of a stage's network, which must not have been used.
 func NewTraffic(s *Stage, seed uint64) *Traffic {
-	t := &Traffic{stage: s, pending: map[*network.Frame]*message{}, requests: map[call][]byte{}}
-	t.latencies = latencies{
-		general: delay{base: setupLatency},
-		byLink:  map[[2]int]delay{},
-		noise:   chance.New(seed, "jitter"),
+	t := &Traffic{
+		stage:     s,
+		latencies: newLatencies(seed),
+		counts:    map[flow]*Volume{},
+		pending:   map[*network.Frame]*message{},
+		requests:  map[call][]byte{},
 	}
 	s.World.Network().Direct(t)
 	return t
@@ -60,6 +61,8 @@ func (t *Traffic) Sent(f *network.Frame) {
 	m := &message{From: from, To: to, frame: f, id: t.sent, sentAt: t.stage.Now()}
 	m.request = t.requestOf(f)
 	t.pending[f] = m
+	t.transmit(m)
+	t.count(m)
 	if t.onSend != nil && !f.Lost() {
 		t.onSend(m)
 	}

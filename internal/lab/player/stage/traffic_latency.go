@@ -1,105 +1,100 @@
 package stage
 
 import (
-	"errors"
 	"slices"
 	"time"
 
 	"odradek/core/kafka"
-	"odradek/internal/lab/scenario"
 	"odradek/sim/chance"
 	"odradek/sim/trace"
 )
 
-// setupLatency applies while the cluster forms, and to admin requests.
-const setupLatency = 100 * time.Microsecond
+const (
+	// packetBytes is the payload of a TCP segment on Ethernet.
+	packetBytes = 1460
+	// TCP detects a loss at once if duplicateAcks later packets arrive. Otherwise it waits for a
+	// timeout of at least retransmitMin, which doubles up to retransmitMax. The values are Linux's.
+	duplicateAcks = 3
+	retransmitMin = 200 * time.Millisecond
+	retransmitMax = 2 * time.Minute
+)
 
 // delay is uniformly distributed in [base, base+jitter].
 type delay struct{ base, jitter time.Duration }
 
-// latencyException is the delay between any two of its ends.
-type latencyException struct {
-	delay
-	ends []Selection
-}
-
 type latencies struct {
-	general    delay
-	exceptions []latencyException
-	// byLink caches the delay between two machines.
-	byLink map[[2]int]delay
-	noise  chance.Stream
+	latency, bandwidth, loss linkRules
+	// byLink caches the state from one machine to another.
+	byLink        map[[2]int]linkState
+	noise, losses chance.Stream
+	// busyUntil is when each lane with a limit has transmitted its last message.
+	busyUntil map[lane]time.Duration
+	// added is what bandwidth and loss add to the frame that has just been sent, and addedMax the most
+	// that they have added to any.
+	added, addedMax time.Duration
 }
 
-// SetLatency runs a latency statement.
-func (t *Traffic) SetLatency(s *scenario.Statement) error {
-	base := s.Duration("duration")
-	e := latencyException{delay: delay{base: base, jitter: base / 10}}
-	if s.Has("jitter") {
-		e.jitter = s.Duration("jitter")
+func newLatencies(seed uint64) latencies {
+	setup := linkRules{general: setupRule()}
+	return latencies{
+		latency:   setup,
+		bandwidth: setup,
+		loss:      setup,
+		byLink:    map[[2]int]linkState{},
+		noise:     chance.New(seed, "jitter"),
+		losses:    chance.New(seed, "packet loss"),
+		busyUntil: map[lane]time.Duration{},
 	}
-	for _, target := range s.List("between") {
-		end, err := t.stage.Select(target)
-		if err != nil {
-			return err
-		}
-		e.ends = append(e.ends, end)
-	}
-	switch {
-	case len(e.ends) == 0:
-		t.general = e.delay
-	case slices.Contains(s.List("between"), "clients") || t.hasLink(e):
-		t.exceptions = append(t.exceptions, e)
-	default:
-		return errors.New("there is no link between these targets")
-	}
-	clear(t.byLink)
-	return nil
 }
 
-func (t *Traffic) hasLink(e latencyException) bool {
-	for i, a := range t.stage.Machines {
-		for _, b := range t.stage.Machines[:i] {
-			if e.covers(a, b) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-func (e latencyException) covers(a, b *Machine) bool {
-	for i, first := range e.ends {
-		for j, second := range e.ends {
-			if (i != j || len(e.ends) == 1) && first(a) && second(b) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// Latency implements network.Director.
+// Latency implements network.Director. The network calls it for a frame right after Sent.
 func (t *Traffic) Latency(from, to int) time.Duration {
-	link := [2]int{from, to}
-	d, ok := t.byLink[link]
-	if !ok {
-		d = t.delayBetween(t.stage.Machines[from], t.stage.Machines[to])
-		t.byLink[link] = d
-	}
-	return t.noise.Between(d.base, d.base+d.jitter)
+	link := t.linkBetween(t.stage.Machines[from], t.stage.Machines[to])
+	latency := t.noise.Between(link.base, link.base+link.jitter) + t.added
+	t.added = 0
+	return latency
 }
 
-func (t *Traffic) delayBetween(a, b *Machine) delay {
-	if a.Name() == Admin || b.Name() == Admin {
-		return delay{base: setupLatency}
+// transmit determines how long bandwidth and loss delay a message.
+func (t *Traffic) transmit(m *message) {
+	link := t.linkBetween(m.From, m.To)
+	t.added = t.enqueue(link.queue, m.size()) + t.retransmit(link, m.size())
+	t.addedMax = max(t.addedMax, t.added)
+}
+
+// enqueue returns the time until a lane has transmitted some more bytes.
+func (t *Traffic) enqueue(l lane, bytes int) time.Duration {
+	if l.rule.amount == 0 {
+		return 0
 	}
-	for _, e := range slices.Backward(t.exceptions) {
-		if e.covers(a, b) {
-			return e.delay
+	now := t.stage.Now()
+	duration := time.Duration(bytes) * time.Second / time.Duration(l.rule.amount)
+	t.busyUntil[l] = max(t.busyUntil[l], now) + duration
+	return t.busyUntil[l] - now
+}
+
+// retransmit returns the longest time that TCP needs to recover a lost packet of a message. It does
+// not model congestion control.
+func (t *Traffic) retransmit(link linkState, bytes int) (longest time.Duration) {
+	if link.loss == 0 {
+		return 0
+	}
+	roundTrip := 2 * link.base
+	isLost := func() bool { return t.losses.Below(1_000_000) < uint64(link.loss) }
+	for following := range (bytes + packetBytes - 1) / packetBytes {
+		var wait time.Duration
+		timeout := roundTrip + retransmitMin
+		for attempt := 0; isLost(); attempt++ {
+			if attempt == 0 && following >= duplicateAcks {
+				wait += roundTrip
+				continue
+			}
+			wait += timeout
+			timeout = min(2*timeout, retransmitMax)
 		}
+		longest = max(longest, wait)
 	}
-	return t.general
+	return longest
 }
 
 // OmitInFlight removes from a closed recording the messages that had no time to arrive. A timeline
@@ -111,7 +106,7 @@ func (t *Traffic) OmitInFlight(r *trace.Recording) {
 			return false
 		}
 		c := r.Connections[m.Connection]
-		d := t.delayBetween(t.stage.Machine(c.From), t.stage.Machine(c.To))
-		return m.Sent.Plus(d.base+d.jitter+readTime) >= t.stage.World.Now()
+		link := t.linkBetween(t.stage.Machine(c.From), t.stage.Machine(c.To))
+		return m.Sent.Plus(link.base+link.jitter+t.addedMax+readTime) >= t.stage.World.Now()
 	})
 }

@@ -31,6 +31,9 @@ type message struct {
 // isResponse reports whether the message is a response.
 func (m *message) isResponse() bool { return m.frame.Response }
 
+// size includes the length prefix.
+func (m *message) size() int { return 4 + len(m.frame.Payload) }
+
 // Point returns the trigger of faults that a client's request or its response is, or "".
 func (m *message) Point() faultspec.Point {
 	if !m.From.IsClient() && !m.To.IsClient() {
