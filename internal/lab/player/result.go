@@ -80,9 +80,6 @@ func (r *run) finish() *Result {
 	result.Links = append([]stage.LinkVolume{}, r.links...)
 	result.Variant = r.variant()
 	result.Violated = r.stage.Violated()
-	if len(result.Violated) > 0 {
-		r.stage.Note("the variant violates " + strings.Join(result.Violated, ", "))
-	}
 	if r.err != nil {
 		r.stage.Record(history.Event{Type: history.Incomplete, Text: r.err.Error()})
 	}

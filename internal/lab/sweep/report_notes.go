@@ -186,8 +186,11 @@ func (r Report) countMissing(m Measure) (count int, firstReason string) {
 
 // suggestion returns the command that replays the worst run.
 func (r Report) suggestion() []string {
-	for _, m := range append(r.measuresNamed("lost", "duplicated", "unavailability"),
-		r.Measures[len(r.Measures)-1]) {
+	lastFirst := slices.Clone(r.Measures)
+	slices.Reverse(lastFirst)
+	for _, m := range slices.Concat(r.measuresNamed("diverged"),
+		r.measuresNamed("lost", "duplicated"), r.measuresNamed("violated"),
+		r.measuresNamed("unavailability"), lastFirst) {
 		worst := slices.MaxFunc(r.Cells, func(a, b Cell) int {
 			return cmp.Compare(a.Estimate(m).Max, b.Estimate(m).Max)
 		})

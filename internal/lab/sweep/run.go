@@ -105,6 +105,9 @@ func play(ctx context.Context, file *scenario.File, seed uint64) Run {
 	if run.Outcome != Failed {
 		run.Values = valuesOfRun(result)
 		run.Notes = result.Notes
+		for _, invariant := range result.Violated {
+			run.Notes = append(run.Notes, "the variant violates "+invariant)
+		}
 		run.ThresholdWarning = result.Measures.ThresholdWarning
 	}
 	return run

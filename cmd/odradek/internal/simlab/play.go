@@ -80,6 +80,9 @@ func (p *play) print(out io.Writer, result *player.Result) error {
 	for _, note := range result.Notes {
 		fmt.Fprintln(out, "note:", note)
 	}
+	if len(result.Violated) > 0 {
+		fmt.Fprintln(out, "note: the variant violates", strings.Join(result.Violated, ", "))
+	}
 	_, err := fmt.Fprintln(out, result.Summary())
 	return err
 }

@@ -106,13 +106,18 @@ func TestReplayCommandRepeatsTheRun(t *testing.T) {
 	}
 }
 
-// TestManual checks the output and the plot of the manual's first example. -rewrite updates them.
+// TestManual checks the output and the plot of each page's first example. -rewrite updates them.
 func TestManual(t *testing.T) {
 	if !golden.Rewriting() {
 		suite.LongOnly(t)
 	}
 	t.Chdir("../../../../examples/scenarios")
-	const page = "../../docs/lab/experiments.md"
+	checkExample(t, "../../docs/lab/experiments.md", "../../docs/images/sweep.svg")
+	t.Chdir("../variants")
+	checkExample(t, "../../docs/lab/your-own-rule.md", "../../docs/images/variants.svg")
+}
+
+func checkExample(t *testing.T, page, image string) {
 	before, rest, _ := strings.Cut(read(t, page), "\n$ ")
 	line, rest, _ := strings.Cut(rest, "\n")
 	_, after, _ := strings.Cut(rest, "```")
@@ -122,5 +127,5 @@ func TestManual(t *testing.T) {
 		t.Fatal(stdout, stderr)
 	}
 	golden.Check(t, page, before+"\n$ "+line+"\n"+stdout+"```"+after)
-	golden.Check(t, "../../docs/images/sweep.svg", read(t, plot))
+	golden.Check(t, image, read(t, plot))
 }

@@ -160,10 +160,14 @@ func TestClientsStayDownAfterTheLastLine(t *testing.T) {
 }
 
 func TestManualExamples(t *testing.T) {
-	page := string(suite.Must(os.ReadFile("../../../../docs/lab/scenarios.md")))
-	blocks := strings.Split(page, "```scenario\n")[1:]
-	if len(blocks) == 0 {
-		t.Fatal("the page has no scenarios")
+	var blocks []string
+	for _, name := range []string{"scenarios.md", "experiments.md"} {
+		page := string(suite.Must(os.ReadFile("../../../../docs/lab/" + name)))
+		found := strings.Split(page, "```scenario\n")[1:]
+		if len(found) == 0 {
+			t.Fatal(name, "has no scenarios")
+		}
+		blocks = append(blocks, found...)
 	}
 	for _, block := range blocks {
 		text, _, _ := strings.Cut(block, "```")

@@ -159,7 +159,7 @@ type finalScan struct {
 
 // auditedLog returns the log from which the ledger counts lost and duplicated records. Once the
 // history has a final scan, that decides which records the log has. Inspecting the leader adds only
-// what no Fetch returns: the transactions' outcomes, and records that are cleaned up or uncommitted.
+// what no Fetch returns: outcomes of transactions, and records that are cleaned up or uncommitted.
 func (c *Clients) auditedLog(p ledger.Partition) ([]ledger.Entry, error) {
 	inspected, err := c.leaderLog(p)
 	scan, isScanned := c.scans[p]

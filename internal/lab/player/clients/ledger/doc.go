@@ -5,8 +5,8 @@
 // unavailable log is unknown, never zero. Measuring changes nothing.
 //
 // "The log" is that of the leader that the controller has chosen, including its uncommitted end,
-// and as if compaction, retention and delete-records had removed nothing. The final figures take its
-// records from the history's last scan.
+// and as if compaction, retention and delete-records had removed nothing. The final figures take
+// its records from the history's last scan.
 //
 // The history's checker finds the same loss, with three exceptions. It does not count acks=0 as an
 // acknowledgement, it cannot see a loss that a later cleanup could explain, and it reports a
