@@ -21,11 +21,20 @@ func (n *Network) LimitBandwidth(from, to int, bytesPerSecond int64) {
 	n.link(n.hosts[from], n.hosts[to]).bandwidth = bytesPerSecond
 }
 
+// bandwidth returns the limit on the bytes per second that the endpoint sends, or 0.
+func (e *endpoint) bandwidth() int64 {
+	n := e.network()
+	if n.pacer != nil && n.directs(e.host, e.peer.host) {
+		return n.pacer.Bandwidth(e.host.node, e.peer.host.node)
+	}
+	return n.link(e.host, e.peer.host).bandwidth
+}
+
 // segmentBytes returns the size of the largest segment that may be sent now. It returns 0 while the
 // previous segment still occupies a bandwidth-limited link.
 func (e *endpoint) segmentBytes() int {
 	n := e.network()
-	bandwidth := n.link(e.host, e.peer.host).bandwidth
+	bandwidth := e.bandwidth()
 	if bandwidth == 0 {
 		return segmentMax
 	}
@@ -37,16 +46,23 @@ func (e *endpoint) segmentBytes() int {
 
 // serialize occupies the link with a segment and returns its transmission time.
 func (e *endpoint) serialize(bytes int) time.Duration {
+	n := e.network()
+	d := e.transmissionTime(bytes)
+	e.out.busyUntil = n.scheduler.Now().Plus(d)
+	e.host.disturb(e.peer.host, disturbance.Delay, d)
+	n.scheduler.After(d, schedule.Window, (*window)(e), e.laneOf(), e.number, 0)
+	return d
+}
+
+func (e *endpoint) transmissionTime(bytes int) time.Duration {
 	n, sharing := e.network(), 1
+	if n.pacer != nil {
+		return n.pacer.Transmit(e.host.node, e.peer.host.node, bytes)
+	}
 	for _, other := range e.host.endpoints {
 		if other != e && other.peer.host == e.peer.host && other.out.busyUntil >= n.scheduler.Now() {
 			sharing++
 		}
 	}
-	bandwidth := n.link(e.host, e.peer.host).bandwidth
-	d := time.Duration(int64(bytes*sharing) * int64(time.Second) / bandwidth)
-	e.out.busyUntil = n.scheduler.Now().Plus(d)
-	e.host.disturb(e.peer.host, disturbance.Delay, d)
-	n.scheduler.After(d, schedule.Window, (*window)(e), e.laneOf(), e.number, 0)
-	return d
+	return time.Duration(int64(bytes*sharing) * int64(time.Second) / e.bandwidth())
 }

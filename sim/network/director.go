@@ -13,15 +13,27 @@ import (
 type Director interface {
 	// Latency returns the delay of the next packet from one node to another.
 	Latency(from, to int) time.Duration
-	// Sent announces a frame.
+	// Sent announces a frame. The next call of Latency is for that frame.
 	Sent(f *Frame)
 	// Admit reports whether a frame that has reached its receiver is delivered. If not, the frame and
 	// all later data on its stream wait for Frame.Resume. Admit may be asked again at any time.
 	Admit(f *Frame) bool
 }
 
+// pacer is a Director that limits bandwidth. A frame on such a link arrives gradually, and the
+// director sees it with its last segment.
+type pacer interface {
+	// Bandwidth returns the bytes per second from one node to another, or 0 for no limit.
+	Bandwidth(from, to int) int64
+	// Transmit occupies the link with a segment, and returns the time until that has left.
+	Transmit(from, to, bytes int) time.Duration
+}
+
 // Direct installs a director. Call it before any connection exists.
-func (n *Network) Direct(d Director) { n.director = d }
+func (n *Network) Direct(d Director) {
+	n.director = d
+	n.pacer, _ = d.(pacer)
+}
 
 func (n *Network) directs(from, to *Host) bool { return n.director != nil && from != to }
 
@@ -76,25 +88,42 @@ func (n *Network) Disconnect(a, b int) (count int) {
 	return count
 }
 
-// transmitFrames sends each frame that p completes as one segment. An incomplete frame does not
-// count against the window, which could otherwise never admit a large one.
+// transmitFrames sends each frame that p completes. Without a limit on bandwidth, a frame is one
+// segment. An incomplete one then does not count against the window, which could otherwise never
+// admit a large one.
 func (e *endpoint) transmitFrames(p []byte) {
 	n := e.network()
+	var wait time.Duration
+	isPaced := e.bandwidth() > 0
+	if isPaced {
+		wait = e.serialize(len(p))
+	}
 	e.unframed = append(e.unframed, p...)
 	n.buffers.put(p)
 	for len(e.unframed) >= lengthSize {
 		size := lengthSize + int(binary.BigEndian.Uint32(e.unframed))
 		if size > len(e.unframed) {
-			return
+			break
 		}
 		f := e.newFrame(e.unframed[lengthSize:size:size])
-		data := n.buffers.take(size)
-		copy(data, e.unframed)
-		e.unframed = e.unframed[size:]
-		e.out.bytes += size
 		n.director.Sent(&f)
-		e.out.push(segment{data: data, frame: &f}, n.latency(e.host, e.peer.host))
+		e.forward(size, &f, wait)
+		e.unframed = e.unframed[size:]
+		e.forwarded = 0
 	}
+	if isPaced && len(e.unframed) > e.forwarded {
+		e.forward(len(e.unframed), nil, wait)
+	}
+}
+
+// forward sends the current frame's bytes up to end. f is nil unless they complete it.
+func (e *endpoint) forward(end int, f *Frame, wait time.Duration) {
+	n := e.network()
+	data := n.buffers.take(end - e.forwarded)
+	copy(data, e.unframed[e.forwarded:])
+	e.forwarded = end
+	e.out.bytes += len(data)
+	e.out.push(segment{data: data, frame: f}, wait+n.latency(e.host, e.peer.host))
 }
 
 func (e *endpoint) newFrame(payload []byte) Frame {

@@ -58,6 +58,8 @@ type endpoint struct {
 	out          stream
 	// unframed is the start of the next frame on a directed network.
 	unframed []byte
+	// forwarded counts the bytes of unframed that have been sent.
+	forwarded int
 
 	arrivals arrivals
 	frame    partial

@@ -36,6 +36,7 @@ type Network struct {
 	buffers   bufferPool
 	endpoints uint64
 	director  Director // usually nil
+	pacer     pacer    // the director, if it is one
 	// intercept is nil until Intercept is called.
 	intercept func(Frame)
 

@@ -32,8 +32,8 @@ func linkStatements() []*Form {
 		Check: checkLinks,
 	}, {
 		Name: "bandwidth", Example: "bandwidth 1MB/s between=broker-1,broker-2",
-		Summary: "Limits each direction of links, whose messages then wait in line. All links between " +
-			"two of the targets share one limit, as those between two sites do. The default is unlimited.",
+		Summary: "Limits the bytes per second in each direction of links. All connections between two " +
+			"of the targets share one limit, as those between two sites do. The default is unlimited.",
 		Args:    []Field{{Name: "rate", Type: Type{"RATE", parseBandwidth}}},
 		Options: []Field{between},
 		Check:   checkLinks,
@@ -52,6 +52,9 @@ func parseBandwidth(text string, _ *Scope) (string, error) {
 	const rateMin, rateMax = 1000, 2_000_000_000
 	if text == unlimited {
 		return "0", nil
+	}
+	if strings.Contains(text, "bit") || strings.HasSuffix(text, "bps") {
+		return "", fmt.Errorf("%.40s is in bits; divide it by 8, and write bytes, as in 10MB/s", text)
 	}
 	rate, err := units.ParseByteRate(text)
 	if err != nil {

@@ -61,7 +61,7 @@ func (t *Traffic) Sent(f *network.Frame) {
 	m := &message{From: from, To: to, frame: f, id: t.sent, sentAt: t.stage.Now()}
 	m.request = t.requestOf(f)
 	t.pending[f] = m
-	t.transmit(m)
+	t.losePackets(m)
 	t.count(m)
 	if t.onSend != nil && !f.Lost() {
 		t.onSend(m)

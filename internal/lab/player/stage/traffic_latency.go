@@ -27,10 +27,10 @@ type latencies struct {
 	// byLink caches the state from one machine to another.
 	byLink        map[[2]int]linkState
 	noise, losses chance.Stream
-	// busyUntil is when each lane with a limit has transmitted its last message.
+	// busyUntil is when each lane with a limit has transmitted its last segment.
 	busyUntil map[lane]time.Duration
-	// added is what bandwidth and loss add to the frame that has just been sent, and addedMax the most
-	// that they have added to any.
+	// added is what loss adds to the frame that has just been sent. addedMax is the most that loss or
+	// bandwidth has added to any.
 	added, addedMax time.Duration
 }
 
@@ -55,22 +55,26 @@ func (t *Traffic) Latency(from, to int) time.Duration {
 	return latency
 }
 
-// transmit determines how long bandwidth and loss delay a message.
-func (t *Traffic) transmit(m *message) {
-	link := t.linkBetween(m.From, m.To)
-	t.added = t.enqueue(link.queue, m.size()) + t.retransmit(link, m.size())
-	t.addedMax = max(t.addedMax, t.added)
+// Bandwidth returns the limit from one machine to another, for the network.
+func (t *Traffic) Bandwidth(from, to int) int64 {
+	return int64(t.linkBetween(t.stage.Machines[from], t.stage.Machines[to]).queue.rule.amount)
 }
 
-// enqueue returns the time until a lane has transmitted some more bytes.
-func (t *Traffic) enqueue(l lane, bytes int) time.Duration {
-	if l.rule.amount == 0 {
-		return 0
-	}
+// Transmit returns the time until a link with a limit has transmitted one more segment. The network
+// passes one segment of a connection at a time, so the connections take turns.
+func (t *Traffic) Transmit(from, to, bytes int) time.Duration {
+	l := t.linkBetween(t.stage.Machines[from], t.stage.Machines[to]).queue
 	now := t.stage.Now()
 	duration := time.Duration(bytes) * time.Second / time.Duration(l.rule.amount)
 	t.busyUntil[l] = max(t.busyUntil[l], now) + duration
+	t.addedMax = max(t.addedMax, t.busyUntil[l]-now)
 	return t.busyUntil[l] - now
+}
+
+// losePackets determines how long lost packets delay a message.
+func (t *Traffic) losePackets(m *message) {
+	t.added = t.retransmit(t.linkBetween(m.From, m.To), m.size())
+	t.addedMax = max(t.addedMax, t.added)
 }
 
 // retransmit returns the longest time that TCP needs to recover a lost packet of a message. It does

@@ -127,7 +127,7 @@ func (t *Traffic) linkBetween(a, b *Machine) linkState {
 	if known {
 		return state
 	}
-	state = linkState{delay: delay{base: setupLatency}}
+	state = linkState{delay: setupRule().delay, queue: lane{rule: setupRule()}}
 	if a.Name() != Admin && b.Name() != Admin {
 		state.delay = t.latency.find(a, b).rule.delay
 		state.loss = t.loss.find(a, b).rule.amount
