@@ -16,12 +16,15 @@ type Named struct {
 	// times that a condition held. It is nil if a value was unknown, for the reason in Unknown.
 	Mean    *float64 `json:"mean"`
 	Unknown string   `json:"unknown,omitempty"`
+	// AtLeast is set for a latency or a stall that was shown while records were pending.
+	AtLeast bool `json:"at_least,omitempty"`
 }
 
 // reading is one value of a named measure.
 type reading struct {
-	number float64
-	err    error
+	number  float64
+	atLeast bool
+	err     error
 }
 
 var errNoValue = errors.New("its value is none")
@@ -38,6 +41,9 @@ func (r *run) measure(s *scenario.Statement, kind scenario.Kind, value scenario.
 		one.number = numberOf(kind, value[0])
 	} else {
 		text = "unknown (" + err.Error() + ")"
+	}
+	if s.Name == "show" && kind == scenario.Time {
+		one.atLeast = r.clients.Measures().Pending > 0
 	}
 	r.readings[name] = append(r.readings[name], one)
 	r.stage.Tell(stage.KindShow, "measure", name+" = "+text)
@@ -72,11 +78,13 @@ func summarize(name string, readings []reading) Named {
 		return Named{Name: name, Unknown: "the run did not reach its line"}
 	}
 	sum := 0.0
+	atLeast := false
 	for _, one := range readings {
 		if one.err != nil {
 			return Named{Name: name, Unknown: one.err.Error()}
 		}
 		sum += one.number
+		atLeast = atLeast || one.atLeast
 	}
-	return Named{Name: name, Mean: new(sum / float64(len(readings)))}
+	return Named{Name: name, Mean: new(sum / float64(len(readings))), AtLeast: atLeast}
 }

@@ -42,6 +42,9 @@ func (r *run) randomFaults(s *scenario.Statement) error {
 	if !injected {
 		return fmt.Errorf("no fault was possible: %w", problem)
 	}
+	if problem != nil {
+		r.stage.Note(fmt.Sprintf("line %d skipped a fault: %v", s.Line, problem))
+	}
 	return r.stage.Sleep(end - r.stage.Now())
 }
 

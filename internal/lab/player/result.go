@@ -116,6 +116,9 @@ func (r *run) windDown() error {
 	if err := r.clients.AwaitLoads(); err != nil {
 		return err
 	}
+	for _, line := range r.file.Scope.Loops {
+		r.stage.Note(fmt.Sprintf("the do in line %d has no repeat, so its lines ran once", line))
+	}
 	r.links = r.traffic.Links()
 	r.faults.Finish()
 	r.traffic.Finish()

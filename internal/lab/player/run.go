@@ -147,6 +147,12 @@ func (r *run) step(s *scenario.Statement) error {
 		r.stage.Tell(stage.KindSay, "#", s.Get("text"))
 	case "let":
 		return r.let(s)
+	case "reassign":
+		if p := r.stage.Protocol; p != nil && (p.Commit != nil || p.Elect != nil) {
+			r.stage.Note("during a reassignment, the variant's rules count the old and the new replicas " +
+				"as one set, so two quorums may not overlap")
+		}
+		return r.clients.Do(s)
 	default:
 		return r.clients.Do(s)
 	}

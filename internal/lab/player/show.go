@@ -198,14 +198,10 @@ func (r *run) messageTable() string {
 }
 
 func trafficTable(links []stage.LinkVolume) string {
-	var total, crossRack stage.Volume
+	total, crossRack := stage.Totals(links)
 	rows := []string{"from\tto\tmessages\tbytes"}
 	for _, l := range links {
 		rows = append(rows, fmt.Sprintf("%s\t%s\t%d\t%d", l.From, l.To, l.Messages, l.Bytes))
-		total.Add(l.Volume)
-		if l.CrossRack {
-			crossRack.Add(l.Volume)
-		}
 	}
 	title := fmt.Sprintf("traffic: %d messages, %d bytes", total.Messages, total.Bytes)
 	if crossRack.Messages > 0 {

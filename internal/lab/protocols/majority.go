@@ -30,6 +30,12 @@ func majorityAckOnly(p *Protocol) {
 	p.Commit = func(progress variant.Progress) kafka.Offset {
 		return flushedBy(len(progress.Replicas)/2+1, progress)
 	}
+	waiveISR(p)
+}
+
+// waiveISR is for a protocol that commits without the whole ISR. It waives the invariants which say
+// that every member of the ISR or the ELR has the committed records.
+func waiveISR(p *Protocol) {
 	p.NoELR = true
 	p.Waived = append(p.Waived, "I-StrongISR", "I-WeakISR", "I-LeaderCandidateCompleteness",
 		"I-UncleanExclusion", "IL-WritesAcked")
@@ -37,7 +43,7 @@ func majorityAckOnly(p *Protocol) {
 
 // flushedBy returns the highest offset that a number of replicas have flushed.
 func flushedBy(count int, progress variant.Progress) kafka.Offset {
-	replicas := progress.Replicas
+	replicas := slices.Clone(progress.Replicas)
 	slices.SortFunc(replicas, func(a, b variant.Replica) int {
 		return cmp.Compare(b.Flushed, a.Flushed)
 	})
@@ -47,7 +53,8 @@ func flushedBy(count int, progress variant.Progress) kafka.Offset {
 // longestLog waits for the reports of a majority, and chooses by last epoch and then by length.
 func longestLog(all []variant.Candidate) kafka.BrokerID {
 	quorum := len(all)/2 + 1
-	reported := slices.DeleteFunc(all, func(c variant.Candidate) bool { return !c.Reported })
+	reported := slices.Clone(all)
+	reported = slices.DeleteFunc(reported, func(c variant.Candidate) bool { return !c.Reported })
 	if len(reported) < quorum {
 		return kafka.NoBroker
 	}

@@ -65,7 +65,8 @@ func adminStatements() []*Form {
 			Options: []Field{{Name: "on", Type: BrokerName, Repeated: true, Required: true,
 				Summary: "the new replicas, starting with the preferred leader"}},
 			Example: "reassign orders-0 on=2,3",
-			Summary: "Starts to move a partition. The condition replicas shows when it has finished."},
+			Summary: "Starts to move a partition. It has finished once the conditions replicas and isr " +
+				"both have exactly the new replicas."},
 		{Name: "delete-records", Args: []Field{partitionArg},
 			Options: []Field{{Name: "before", Type: Integer(0, math.MaxInt32), Required: true,
 				Summary: "the new log start offset"}},

@@ -13,7 +13,7 @@ func repeatStatements() []*Form {
 		Name: "do", Example: "do",
 		Summary: "Starts the lines that the matching repeat runs again.",
 		Check: func(s *Statement, scope *Scope) error {
-			scope.loops = append(scope.loops, s.Line)
+			scope.Loops = append(scope.Loops, s.Line)
 			return nil
 		},
 	}, {
@@ -25,12 +25,12 @@ func repeatStatements() []*Form {
 
 // unroll adds the lines between a repeat statement and its do again. They keep their numbers.
 func (p *parser) unroll(repeat *Statement) error {
-	last := len(p.scope.loops) - 1
+	last := len(p.scope.Loops) - 1
 	if last < 0 {
 		return errors.New("repeat: put do before the first line to repeat, and repeat after the last")
 	}
-	after := p.scope.loops[last]
-	p.scope.loops = p.scope.loops[:last:last]
+	after := p.scope.Loops[last]
+	p.scope.Loops = p.scope.Loops[:last:last]
 	var numbers []int
 	lines := strings.Split(p.file.Text, "\n")
 	for number := after + 1; number < repeat.Line; number++ {

@@ -41,6 +41,8 @@ type Scope struct {
 	Protocol *protocols.Protocol
 	// Measures has the names that as= has given to values, in order.
 	Measures []Measure
+	// Loops has the lines of the do statements that await their repeat.
+	Loops []int
 	// Notes is for the Check functions, under keys of their choice.
 	Notes map[string]string
 
@@ -48,8 +50,6 @@ type Scope struct {
 	// aliases are the names that let has introduced.
 	aliases []string
 	records int
-	// loops has the lines of the do statements that await their repeat.
-	loops []int
 	// waited is the sum of the fixed waits.
 	waited time.Duration
 	// started is set by the first topic, client or step, and acting by the first step.
@@ -88,7 +88,7 @@ func (c *Scope) clone() *Scope {
 	copied.params = maps.Clone(c.params)
 	copied.Settings = slices.Clip(c.Settings)
 	copied.Measures = slices.Clip(c.Measures)
-	copied.loops = slices.Clip(c.loops)
+	copied.Loops = slices.Clip(c.Loops)
 	copied.aliases = slices.Clip(c.aliases)
 	copied.declared = slices.Clip(c.declared)
 	return &copied

@@ -14,13 +14,7 @@ import (
 
 // readCluster returns the measures that concern the cluster instead of its clients.
 func readCluster(result *player.Result) []reading {
-	var total, crossRack stage.Volume
-	for _, link := range result.Links {
-		total.Add(link.Volume)
-		if link.CrossRack {
-			crossRack.Add(link.Volume)
-		}
-	}
+	total, crossRack := stage.Totals(result.Links)
 	diverged := Value{Missing: "a partition has no leader"}
 	if result.Diverged != nil {
 		diverged = Value{Number: float64(*result.Diverged)}
@@ -46,7 +40,7 @@ func valuesOfRun(result *player.Result) []Value {
 		if named.Mean == nil {
 			values = append(values, Value{Missing: named.Unknown})
 		} else {
-			values = append(values, Value{Number: *named.Mean})
+			values = append(values, Value{Number: *named.Mean, AtLeast: named.AtLeast})
 		}
 	}
 	return values

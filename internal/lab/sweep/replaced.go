@@ -36,6 +36,10 @@ func (p *Plan) checkFactor(name string, file, other *scenario.File) error {
 	}
 	firstSend := slices.IndexFunc(file.Statements, sendsRecords)
 	for i, s := range file.Statements {
+		if s.Name == name && s.Has("between") {
+			p.caveats = append(p.caveats, fmt.Sprintf("The varied %s does not apply to the links of "+
+				"line %d; to vary those, use a param there: %s", name, s.Line, s.Text))
+		}
 		if s.Text != other.Statements[i].Text || !replaces(s, name) {
 			continue
 		}
@@ -48,6 +52,7 @@ func (p *Plan) checkFactor(name string, file, other *scenario.File) error {
 		p.caveats = append(p.caveats,
 			fmt.Sprintf("Line %d replaces the varied %s: %s", s.Line, name, s.Text))
 	}
+	p.caveats = slices.Compact(slices.Sorted(slices.Values(p.caveats))) // lines may be repeated
 	return nil
 }
 

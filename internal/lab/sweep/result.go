@@ -100,6 +100,9 @@ func (c Cell) Estimate(m Measure) (e Estimate) {
 	e.Measured = len(sample)
 	if e.Measured > 0 {
 		e.Summary = summarize(sample)
+		if m.Unit == Share && e.Interval != nil {
+			e.Interval.High = min(e.Interval.High, 1)
+		}
 		e.MaxSeed = seeds[slices.Index(sample, e.Max)]
 	}
 	return e

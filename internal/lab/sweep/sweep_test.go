@@ -190,3 +190,12 @@ func TestAScenarioChoosesItsMainMeasures(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestVaryingALinkPropertyNamesTheLinksThatKeepTheirOwn(t *testing.T) {
+	const text = "bandwidth 1MB/s between=brokers\nwait healthy as=ready"
+	plan, err := NewPlan(design(t, text, 1, "bandwidth=1MB/s,2MB/s"))
+	suite.NoError(t, err)
+	if len(plan.caveats) != 1 || !strings.Contains(plan.caveats[0], "line 1") {
+		t.Errorf("the caveats are %q", plan.caveats)
+	}
+}

@@ -14,8 +14,7 @@ type Volume struct {
 	Bytes    int `json:"bytes"`
 }
 
-// Add adds another volume.
-func (v *Volume) Add(other Volume) {
+func (v *Volume) add(other Volume) {
 	v.Messages += other.Messages
 	v.Bytes += other.Bytes
 }
@@ -27,6 +26,17 @@ type LinkVolume struct {
 	// CrossRack is set if both machines have a rack, and the two differ.
 	CrossRack bool `json:"cross_rack"`
 	Volume
+}
+
+// Totals returns the volume of all links, and of those across racks.
+func Totals(links []LinkVolume) (total, crossRack Volume) {
+	for _, link := range links {
+		total.add(link.Volume)
+		if link.CrossRack {
+			crossRack.add(link.Volume)
+		}
+	}
+	return total, crossRack
 }
 
 // flow identifies the messages of one kind from one machine to another.
@@ -44,7 +54,7 @@ func (t *Traffic) count(m *message) {
 	if t.counts[key] == nil {
 		t.counts[key] = &Volume{}
 	}
-	t.counts[key].Add(Volume{Messages: 1, Bytes: m.size()})
+	t.counts[key].add(Volume{Messages: 1, Bytes: m.size()})
 }
 
 // CountSent returns the volume of the messages that a condition selects.
@@ -55,7 +65,7 @@ func (t *Traffic) CountSent(s *scenario.Statement) (total Volume, err error) {
 	}
 	for f, volume := range t.counts {
 		if filter.includes(f.kind, f.direction) && filter.from(f.from) && filter.to(f.to) {
-			total.Add(*volume)
+			total.add(*volume)
 		}
 	}
 	return total, nil
@@ -72,7 +82,7 @@ func (t *Traffic) Links() []LinkVolume {
 			crossRack := f.from.Rack != "" && f.to.Rack != "" && f.from.Rack != f.to.Rack
 			links = append(links, LinkVolume{From: f.from.Name(), To: f.to.Name(), CrossRack: crossRack})
 		}
-		links[len(links)-1].Add(*t.counts[f])
+		links[len(links)-1].add(*t.counts[f])
 	}
 	return links
 }
