@@ -237,6 +237,9 @@ func (q *Quorum) HighWatermark() kafka.Offset { return q.node.HighWatermark() }
 // Role returns the node's current Raft role.
 func (q *Quorum) Role() raft.Role { return q.node.Role() }
 
+// ElectionDeadline returns when the node's election timer expires, or Never if none is running.
+func (q *Quorum) ElectionDeadline() kafka.Instant { return q.node.ElectionDeadline() }
+
 // Leads reports whether this node is the leader.
 func (q *Quorum) Leads() bool { return q.node.Role() == raft.Leader }
 

@@ -139,6 +139,19 @@ func (n *Node) State() State { return n.state }
 // HighWatermark returns the high watermark, or NoOffset if it is unknown.
 func (n *Node) HighWatermark() kafka.Offset { return n.highWatermark }
 
+// ElectionDeadline returns when the node's election timer expires, or Never if none is running.
+func (n *Node) ElectionDeadline() kafka.Instant {
+	switch r := n.role.(type) {
+	case *follower:
+		return r.until
+	case *unattached:
+		return r.electionAt
+	case *leader:
+		return kafka.Never
+	}
+	return n.role.wake(n) // the other roles have no other timer
+}
+
 // Wake returns when the caller must next call Step, with a nil event if nothing has happened.
 func (n *Node) Wake() kafka.Instant {
 	next := n.role.wake(n)
