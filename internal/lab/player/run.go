@@ -23,6 +23,8 @@ type run struct {
 	traffic *stage.Traffic
 	faults  *stage.Injector
 	clients *clients.Clients
+	// flights is nil without Options.Flights.
+	flights *stage.Flights
 
 	// faultDraws chooses the random faults.
 	faultDraws   chance.Stream
@@ -49,6 +51,9 @@ func startRun(ctx context.Context, file *scenario.File, options Options) *run {
 		Mark:     r.mark,
 	})
 	r.traffic = stage.NewTraffic(r.stage, seed)
+	if options.Flights {
+		r.flights = stage.NewFlights(r.traffic)
+	}
 	r.faults = stage.NewInjector(r.stage, r.traffic)
 	r.stop(0, r.guard(r.boot))
 	r.execute(file.Defaults)

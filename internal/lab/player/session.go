@@ -18,6 +18,8 @@ type Options struct {
 	Seed uint64
 	// Record keeps the data for Result.WritePage.
 	Record bool
+	// Flights keeps the data for Session.Flights and Session.Begin.
+	Flights bool
 	// Tell, if set, receives each line of the story at once. Only Play uses it.
 	Tell func(Line)
 }
@@ -112,6 +114,15 @@ func (s *Session) Messages() []Message {
 	messages, _ := s.run.traffic.Views()
 	return messages
 }
+
+// Flights returns the oldest messages that are still travelling. It needs Options.Flights.
+func (s *Session) Flights() []Flight { return s.run.flights.InTransit() }
+
+// RaftStates returns the voters' election timers and the ends of their metadata logs.
+func (s *Session) RaftStates() []RaftState { return s.run.stage.Observer.RaftStates() }
+
+// RaftState is a voter's election timer and the end of its metadata log.
+type RaftState = observe.RaftState
 
 // State is a snapshot of a run. Its lists are never nil.
 type State struct {

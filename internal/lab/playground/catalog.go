@@ -10,6 +10,7 @@ import (
 
 	"odradek/core/assert"
 	"odradek/internal/lab/course"
+	"odradek/internal/lab/protocols"
 	"odradek/internal/lab/scenario"
 )
 
@@ -21,6 +22,8 @@ type catalog struct {
 	Help []helpSection `json:"help"`
 	// Examples starts with the scenario of a new tab.
 	Examples []example `json:"examples"`
+	// Variants starts with the broker's own protocol.
+	Variants []protocols.Variant `json:"variants"`
 	// Lessons have HTML instead of Markdown.
 	Lessons []course.Lesson `json:"lessons"`
 }
@@ -55,7 +58,12 @@ type example struct {
 }
 
 func newCatalog() *catalog {
-	return &catalog{Help: helpSections(), Examples: examples(), Lessons: renderedLessons()}
+	return &catalog{
+		Help:     helpSections(),
+		Examples: examples(),
+		Variants: protocols.All(),
+		Lessons:  renderedLessons(),
+	}
 }
 
 func helpSections() (sections []helpSection) {
@@ -89,6 +97,7 @@ func examples() []example {
 		readExample("election", "A controller election", "The quorum replaces its leader."),
 		readExample("group", "A consumer group", "A member crashes before it commits."),
 		readExample("transaction", "A transaction", "A consumer sees a commit, but not an abort."),
+		readExample("variant", "An older protocol", "Kafka before 0.11 loses a committed record."),
 		readExample("blank", "A blank page", "Three brokers, a topic, two clients and no steps."),
 	}
 }

@@ -4,8 +4,9 @@
 // A request is a JSON object with an "op", and a response has one field:
 //
 //	op        request fields   response field
-//	catalog                    catalog: the help, the examples and the course
+//	catalog                    catalog: the help, examples, variants and course
 //	run       text, line       run: the cluster after that line
+//	play      text, line, ...  clip: the next part of that line's step; see request
 //	timeline  text, line       report: the page of sim/page
 //	history   text, line       report: Porcupine's page
 //	verdict   text, line       verdict: why `sim play` would fail

@@ -35,9 +35,11 @@ type run struct {
 // view is what the page draws.
 type view struct {
 	player.State
-	Messages []player.Message `json:"messages"`
-	Measures clients.Measures `json:"measures"`
-	Story    []player.Line    `json:"story"`
+	Messages []player.Message   `json:"messages"`
+	Flights  []player.Flight    `json:"flights"`
+	Raft     []player.RaftState `json:"raft"`
+	Measures clients.Measures   `json:"measures"`
+	Story    []player.Line      `json:"story"`
 	// StoryOmitted counts the lines before Story.
 	StoryOmitted int `json:"story_omitted"`
 }
@@ -47,19 +49,26 @@ func (s *Service) run(ctx context.Context, r request) (*run, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := o.through(o.Line)
-	current, found := s.sessions.take(o.through(o.Stops[0]), text)
-	if !found {
-		current, err = startSession(ctx, text)
-		if err != nil {
-			return nil, err
-		}
-	}
-	defer s.sessions.put(current)
-	if err := current.advance(ctx, text); err != nil {
+	current, err := s.sessionAfter(ctx, o, o.through(o.Line))
+	if err != nil {
 		return nil, err
 	}
+	defer s.sessions.put(current)
 	return &run{outline: o, View: newView(current.player)}, nil
+}
+
+// sessionAfter returns a session that has run a prefix of the outline's text. The caller must put
+// it back.
+func (s *Service) sessionAfter(ctx context.Context, o outline, text string) (*session, error) {
+	current, found := s.sessions.take(o.through(o.Stops[0]), text)
+	if !found {
+		return startSession(ctx, text)
+	}
+	if err := current.advance(ctx, text); err != nil {
+		s.sessions.put(current)
+		return nil, err
+	}
+	return current, nil
 }
 
 func newOutline(r request) (outline, error) {
@@ -73,6 +82,9 @@ func newOutline(r request) (outline, error) {
 			o.Stops[0] = s.Line
 			o.Line = s.Line
 			continue
+		}
+		if s.Line <= o.Stops[len(o.Stops)-1] {
+			continue // a repetition
 		}
 		o.Stops = append(o.Stops, s.Line)
 		if s.Line <= r.Line {
@@ -98,6 +110,8 @@ func newView(s *player.Session) view {
 	return view{
 		State:        s.State(),
 		Messages:     s.Messages(),
+		Flights:      s.Flights(),
+		Raft:         s.RaftStates(),
 		Measures:     s.Measures(),
 		Story:        append([]player.Line{}, story[omitted:]...),
 		StoryOmitted: omitted,

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"time"
 
 	"odradek/core/assert"
 	"odradek/internal/lab/course"
@@ -29,11 +30,17 @@ type request struct {
 	// Line is the last line to run. The setup always runs.
 	Line int    `json:"line"`
 	Task string `json:"task"`
+	// A clip starts when Elapsed has passed in the step of Line. At Speed 1, simulated time is real
+	// time. With Slow, it passes more slowly while a message that is not routine is travelling.
+	Elapsed time.Duration `json:"elapsed_ns"`
+	Speed   float64       `json:"speed"`
+	Slow    bool          `json:"slow"`
 }
 
 type response struct {
 	Catalog  *catalog         `json:"catalog,omitempty"`
 	Run      *run             `json:"run,omitempty"`
+	Clip     *clip            `json:"clip,omitempty"`
 	Report   *report          `json:"report,omitempty"`
 	Feedback *course.Feedback `json:"feedback,omitempty"`
 	Verdict  *verdict         `json:"verdict,omitempty"`
@@ -85,6 +92,8 @@ func (s *Service) respond(ctx context.Context, encoded []byte) (result response,
 		result.Catalog = newCatalog()
 	case "run":
 		result.Run, err = s.run(ctx, r)
+	case "play":
+		result.Clip, err = s.playClip(ctx, r)
 	case "timeline":
 		result.Report, err = timelineReport(ctx, r)
 	case "history":

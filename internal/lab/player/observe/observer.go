@@ -11,6 +11,7 @@ import (
 	"odradek/core/batch"
 	"odradek/core/env"
 	"odradek/core/kafka"
+	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/internal/simkit/cluster"
 	"odradek/sim"
@@ -78,6 +79,11 @@ type nodeView struct {
 	fencings int
 	metadata *image.Image
 	replicas map[kafka.TopicPartition]*replicaView
+	// timer is valid unless deadline, which is on the clock of the voter's process, is Never.
+	timer    Timer
+	deadline kafka.Instant
+	// metadataLog belongs to a voter's latest process that has opened it, or is nil.
+	metadataLog *log.Log
 	// orphaned is set if the node has metadata from a log that all voters have lost.
 	orphaned bool
 }

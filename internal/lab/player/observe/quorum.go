@@ -41,6 +41,7 @@ func (o *Observer) sampleVoter(n *nodeView) {
 		n.voter.Role = string(Starting)
 		return
 	}
+	o.sampleRaft(n, q)
 	before := n.voter
 	n.voter = Voter{
 		Role:          q.Role().String(),

@@ -73,7 +73,7 @@ func (s *Stage) Await(limit time.Duration, done func() bool) (ok bool, err error
 	left := s.startedAt + scenario.TimeMax + finalTime - s.Now()
 	until := s.World.Now().Plus(min(limit, left))
 	seen := -1
-	stopped := s.World.RunWhile(until, func() bool {
+	stopped := s.runWhile(until, func() bool {
 		if seen != s.changes {
 			seen = s.changes
 			s.limitRecording()

@@ -45,6 +45,8 @@ type Stage struct {
 	Machines []*Machine
 	// Context cancels Await.
 	Context context.Context
+	// Breakpoint, if set, suspends Await.
+	Breakpoint *Breakpoint
 	// Line is the number of the line that is running. The story is told only while it is positive.
 	Line    int
 	Story   []Line

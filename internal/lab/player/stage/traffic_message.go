@@ -26,6 +26,10 @@ type message struct {
 	dropped bool
 	heldBy  *trafficRule
 	pins    int
+
+	// Only Flights sets these. lastResponse preceded a request on its connection, or is nil.
+	dueAt        time.Duration
+	lastResponse *message
 }
 
 // isResponse reports whether the message is a response.
