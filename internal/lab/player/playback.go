@@ -152,7 +152,7 @@ func (p *Playback) CanShorten() bool {
 }
 
 // Shorten ends the playback as if its step had been Shortened.
-func (p *Playback) Shorten() {
+func (p *Playback) Shorten(ctx context.Context) error {
 	file := p.run.file
 	for line := range strings.Lines(p.Shortened()) {
 		var err error
@@ -160,7 +160,9 @@ func (p *Playback) Shorten() {
 		assert.That(err == nil, "a shorter wait is valid too")
 	}
 	p.file = file
+	p.run.stage.Context = ctx
 	p.stop()
+	return p.run.err
 }
 
 // Abandon ends the playback. The session can then only be closed.

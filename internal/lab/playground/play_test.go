@@ -1,6 +1,7 @@
 package playground
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,7 +23,9 @@ func playStep(t *testing.T, s *Service, text string, line int, until func(*clip)
 	r := request{Text: text, Line: line, Speed: 4, Slow: true}
 	var clips []*clip
 	for {
-		next, err := s.playClip(t.Context(), r)
+		ctx, cancel := context.WithCancel(t.Context())
+		next, err := s.playClip(ctx, r)
+		cancel() // as an HTTP server does
 		suite.NoError(t, err)
 		clips = append(clips, next)
 		if next.Done || until(next) {

@@ -43,12 +43,15 @@ func (s *session) covered(text string) (prefix string, ok bool) {
 }
 
 // finishStep brings the step in progress to the end that it has in a text.
-func (s *session) finishStep(ctx context.Context, text string) error {
+func (s *session) finishStep(ctx context.Context, text string) (err error) {
 	prefix, _ := s.covered(text)
 	lines := prefix[len(s.text):]
-	if lines != s.playing {
-		s.playback.Shorten()
-	} else if _, err := s.playback.Seek(ctx, 2*scenario.TimeMax); err != nil {
+	if lines == s.playing {
+		_, err = s.playback.Seek(ctx, 2*scenario.TimeMax)
+	} else {
+		err = s.playback.Shorten(ctx)
+	}
+	if err != nil {
 		s.close()
 		return err
 	}
