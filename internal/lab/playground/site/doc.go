@@ -8,15 +8,19 @@
 //	transport.js   requests over HTTP, or to worker.js
 //	session.js     the text, the current step, undo and cached views
 //	storage.js     browser storage, links and files
+//	playback.js    Play and Pause
+//	motion.js      travelling messages, election timers and the clock
+//	variants.js    the choice of the protocol
 //	render.js      updates that keep the keyboard focus
 //	steps.js       the steps and their story
 //	editor.js      the editor for the whole text
 //	options.js     the form for the options of one step
 //	command.js     the command line and the help
-//	cluster.js     the diagram of nodes, links and messages
+//	cluster.js     the diagram of nodes and links
 //	actions.js     the buttons for the selected node
 //	partitions.js  replicas and records
-//	panels.js      messages, quorum, groups, transactions and counters
+//	panels.js      messages, groups, transactions and counters
+//	quorum.js      the voters and their metadata logs
 //	course.js      lessons, predictions and tasks
 //	reports.js     the timeline and Porcupine's page, shown in report.html
 //

@@ -1,7 +1,8 @@
-// Prints the time from a click until the page is laid out again. `make playground-bench` runs it.
+// Prints the time from a click until the page is laid out again, and the time between two frames
+// while it plays. `make playground-bench` runs it.
 
 import { expect } from "./fixtures.js";
-import { test, type, visit } from "./playground.js";
+import { click, edit, test, type, visit } from "./playground.js";
 
 const ROUNDS = 7;
 
@@ -40,10 +41,53 @@ test("measures the latency of actions", async ({ page }) => {
     }
   }
   for (const [name, times] of samples) {
-    times.sort((a, b) => a - b);
-    console.log(`${name}: median ${times[ROUNDS >> 1]} ms, longest ${times.at(-1)} ms`);
+    console.log(`${name}: ${summary(times)}`);
   }
 });
+
+for (const nodes of ["nodes 3", "nodes 3 controllers=7"]) {
+  test(`measures playing with ${nodes}`, async ({ page }) => {
+    test.skip(!process.env.PLAYGROUND_BENCH, "a benchmark");
+    await visit(page);
+    await edit(page, () => `${nodes}\ntopic orders\nproducer alice\n`);
+    await click(page, "Play");
+    const frames = [];
+    const responses = [];
+    for (let round = 0; round < ROUNDS; round++) {
+      for (const selector of ['#produce [value="produce"]', "#play", "#play"]) {
+        const action = /** @type {Action} */ (["", selector]);
+        responses.push(await page.evaluate(timeAction, action));
+      }
+      frames.push(...(await page.evaluate(timeFrames, 3000)));
+    }
+    await expect(page.locator("#problem")).toBeEmpty();
+    console.log(`produce, pause or resume: ${summary(responses)}`);
+    console.log(`between frames: ${summary(frames)}`);
+  });
+}
+
+/** @param {number[]} times */
+function summary(times) {
+  const sorted = times.toSorted((a, b) => a - b).map(Math.round);
+  const at = (/** @type {number} */ share) => sorted[Math.floor(share * (sorted.length - 1))];
+  return `median ${at(0.5)} ms, p95 ${at(0.95)} ms, longest ${at(1)} ms`;
+}
+
+/**
+ * Runs in the page. It counts only the frames that were drawn, so a late clip is a long frame.
+ * @param {number} millis
+ */
+async function timeFrames(millis) {
+  /** @type {number[]} */
+  const times = [];
+  const observer = new MutationObserver(() => times.push(performance.now()));
+  observer.observe(/** @type {Node} */ (document.getElementById("clock")), { childList: true });
+  await new Promise((done) => setTimeout(done, millis));
+  observer.disconnect();
+  // The end of a clip and the start of the next are drawn in the same frame.
+  const frames = times.filter((time, i) => i === 0 || time - times[i - 1] > 8);
+  return frames.slice(1).map((time, i) => time - frames[i]);
+}
 
 /** Runs in the page. @param {Action} action */
 async function timeAction([, selector, delay]) {

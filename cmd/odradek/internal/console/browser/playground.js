@@ -83,6 +83,29 @@ export async function edit(page, change) {
   await idle(page);
 }
 
+/**
+ * Starts to note the elements that match a selector at any time, however briefly. The result returns
+ * their distinct texts or, if an attribute is named, its values.
+ * @param {Page} page
+ * @param {string} selector
+ */
+export async function collect(page, selector, attribute = "") {
+  const seen = await page.evaluateHandle(
+    ([query, name]) => {
+      /** @type {Set<string | null>} */
+      const values = new Set();
+      new MutationObserver(() => {
+        for (const found of document.querySelectorAll(query)) {
+          values.add(name ? found.getAttribute(name) : found.textContent);
+        }
+      }).observe(document.body, { subtree: true, childList: true, attributes: true });
+      return values;
+    },
+    [selector, attribute],
+  );
+  return () => seen.evaluate((values) => [...values]);
+}
+
 /** Returns the current step. @param {Page} page */
 export const currentStep = (page) => page.locator("#steps [aria-current] code");
 

@@ -10,12 +10,13 @@ import {
   targetOf,
 } from "./actions.js";
 import { find } from "./dom.js";
+import { arrow, nameOf, setBoxes } from "./motion.js";
 import { badge, focusKey, onClick, tag, update, withAttributes } from "./render.js";
 import { onChange, session } from "./session.js";
 import { tabStore } from "./storage.js";
 
 /** @import { Client, ClusterNode, Message, View } from "./protocol.js" */
-/** @typedef {{x: number, y: number}} Point */
+/** @import { Box, Point } from "./motion.js" */
 
 // In pixels. The sizes include the space around a box.
 const NODE_WIDTH = 148;
@@ -24,7 +25,8 @@ const ROW_HEIGHT = 70;
 const MARGIN = 42;
 const SPAN_MIN = 104;
 const REACH_MAX = 400;
-const RADIUS_MAX = 210;
+const RADIUS = 210;
+const RADIUS_PER_NODE = 32;
 const SIDE_BY_SIDE_WIDTH = 540;
 
 /** @type {Record<string, string | undefined>} */
@@ -81,6 +83,17 @@ function showCluster() {
   find("cluster").style.height = `${height}px`;
   update("cluster", lines, ...boxes, ...labels);
   showActions(view, selected);
+  setBoxes(measureBoxes());
+}
+
+function measureBoxes() {
+  /** @type {Map<string, Box>} */
+  const boxes = new Map();
+  for (const box of find("cluster").querySelectorAll("button")) {
+    const { offsetLeft: x, offsetTop: y, offsetWidth: width, offsetHeight: height } = box;
+    boxes.set(box.dataset.key ?? "", { x, y, width, height });
+  }
+  return boxes;
 }
 
 /**
@@ -101,7 +114,8 @@ function arrange({ nodes, clients }, width) {
   const span = Math.max((rows - 1) * ROW_HEIGHT, nodeRows > 1 ? SPAN_MIN : 0);
   // One row of clients fits beside the top node, and leaves the ring the whole width.
   const reserved = beside && clientRows > 1 ? CLIENT_WIDTH : 0;
-  const radius = Math.min(RADIUS_MAX, (width - NODE_WIDTH) / 2 - reserved);
+  const wanted = Math.max(RADIUS, nodes.length * RADIUS_PER_NODE);
+  const radius = Math.min(wanted, (width - NODE_WIDTH) / 2 - reserved);
   const reach = Math.min((width - CLIENT_WIDTH) / 2, REACH_MAX);
   const columnStep = (2 * reach) / Math.max(1, perRow - 1);
   const rowStep = beside ? span / Math.max(1, clientRows - 1) : ROW_HEIGHT;
@@ -228,13 +242,13 @@ function linkLine(view, a, b, from, to) {
 }
 
 /**
- * Labels a link with its cut or its most notable message. The list of messages has the others.
+ * Labels a link with its cut or its oldest held message. The list of messages has the others.
  * @param {View} view @param {string} a @param {string} b @param {Point} from @param {Point} to
  */
 function linkLabel(view, a, b, from, to) {
   const cuts = between(view.cuts, a, b);
-  const messages = between(view.messages, a, b);
-  const message = messages.find((m) => m.held) ?? messages.at(0);
+  const messages = between(view.messages, a, b).filter((m) => m.held);
+  const message = messages.at(0);
   const arrowFrom = (/** @type {string} */ sender) =>
     sender === a ? arrow(from, to) : arrow(to, from);
   // Links cross at their middles, where a label would be ambiguous.
@@ -249,15 +263,7 @@ function linkLabel(view, a, b, from, to) {
 }
 
 /** @param {Message} message @param {HTMLElement} pointer @param {number} others */
-function packet({ kind, direction, held }, pointer, others) {
-  const attributes = { class: `packet ${held ? "held" : direction}`, "aria-hidden": true };
-  const name = direction === "response" ? `${kind} resp.` : kind;
-  return tag("span", attributes, pointer, held && "held: ", name, others > 0 && ` +${others}`);
-}
-
-/** @param {Point} from @param {Point} to */
-function arrow(from, to) {
-  const pointer = tag("b", {}, "➜");
-  pointer.style.rotate = `${Math.atan2(to.y - from.y, to.x - from.x)}rad`;
-  return pointer;
+function packet(message, pointer, others) {
+  const attributes = { class: "packet held", "aria-hidden": true };
+  return tag("span", attributes, pointer, `held: ${nameOf(message)}`, others > 0 && ` +${others}`);
 }

@@ -1,6 +1,7 @@
 // The command line with its suggestions, and the help. Both describe the parser's own forms.
 
 import { find } from "./dom.js";
+import { playStatement } from "./playback.js";
 import { dialog, field, onClick, onSubmit, tag, update } from "./render.js";
 import { act, enqueue, session } from "./session.js";
 import { tabStore } from "./storage.js";
@@ -30,8 +31,11 @@ export function startCommands(help) {
   showHelp();
 }
 
-/** Runs a statement, within a job. @param {string} line */
-export const runStatement = (line) => act(line, field("keep").checked);
+/** Runs a statement within a job or, if the page was playing, plays it. @param {string} line */
+export function runStatement(line) {
+  const run = session.interrupted ? playStatement : act;
+  return run(line, field("keep").checked);
+}
 
 function submit() {
   const line = input.value.trim();

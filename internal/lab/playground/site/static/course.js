@@ -2,10 +2,12 @@
 
 import { find } from "./dom.js";
 import { loadOrEdit } from "./editor.js";
+import { play } from "./playback.js";
 import { badge, field, focusKey, onClick, tag, update } from "./render.js";
-import { END, enqueue, load, onChange, session } from "./session.js";
+import { END, enqueue, goTo, isMidStep, load, onChange, position, session } from "./session.js";
 import { browserStore, tabStore } from "./storage.js";
 import { call, Problem } from "./transport.js";
+import { defaultVariant, withVariant } from "./variants.js";
 
 /** @import { Example, Feedback, Lesson, Task } from "./protocol.js" */
 /** @import { Attributes } from "./render.js" */
@@ -23,6 +25,8 @@ let builtIn = [];
 const place = tabStore.get("course", { open: false, lesson: "" });
 /** The last check. @type {{task: string, text: string, feedback: Feedback} | undefined} */
 let checked;
+/** The lesson whose prediction is not judged until its run ends. @type {Lesson | undefined} */
+let watched;
 /** The tasks whose solutions are shown. @type {Set<string>} */
 const revealed = new Set();
 
@@ -50,6 +54,11 @@ export function startCourse(all, examples) {
   };
   onClick("lesson", (name) => enqueue(() => openLesson(name)));
   onClick("choice", (choice) => predict(Number(choice)));
+  onClick("skip", () => enqueue(() => goTo(END)));
+  onClick("play", (text) => {
+    builtIn.push(text);
+    enqueue(() => watch(`${place.lesson}-history`, text));
+  });
   onTask("begin", (task) => begin(task, progressOf(task.id).text ?? task.start));
   onTask("reset", (task) => begin(task, task.start));
   onTask("seed", showFailedRun);
@@ -64,7 +73,11 @@ export function startCourse(all, examples) {
     if (task && text !== previous.text) record(task, { text });
     // A task's given steps usually have to stay.
     if (task !== previous.task) field("keep").checked = Boolean(task);
+    const isSameStep = session.progress && session.work.line === previous.line;
     previous = session.work;
+    if (isSameStep) return;
+    const hasEnded = position() === session.stops.length - 1 && !isMidStep();
+    if (watched && (hasEnded || text !== watched.scenario)) endWatching();
     showCourse();
   });
   window.addEventListener("storage", showCourse);
@@ -121,9 +134,33 @@ function predict(choice) {
   const lesson = lessons.find(({ id }) => id === place.lesson);
   if (!lesson) return;
   browserStore.set(`prediction.${lesson.id}`, choice);
+  watched = lesson;
   showCourse();
   find("outcome").focus();
-  enqueue(() => load({ name: lesson.id, text: lesson.scenario, line: END }));
+  enqueue(async () => {
+    watched = lesson; // the end of an earlier run may have reset it
+    await watch(lesson.id, lesson.scenario);
+  });
+}
+
+/** Plays a scenario from its start. @param {string} name @param {string} text */
+async function watch(name, text) {
+  await load({ name, text, line: 0 });
+  // On a narrow page, the cluster is below the lesson.
+  find("time").scrollIntoView({ block: "nearest" });
+  await play();
+}
+
+function endWatching() {
+  const hadFocus = document.activeElement?.closest("#outcome");
+  watched = undefined;
+  showCourse();
+  const outcome = document.getElementById("outcome");
+  if (!outcome) return;
+  if (hadFocus) outcome.focus({ preventScroll: true });
+  if (find("course").scrollHeight > find("course").clientHeight) {
+    outcome.scrollIntoView({ block: "nearest" });
+  }
 }
 
 /** Runs a task's text up to where the student acts. @param {Task} task @param {string} text */
@@ -164,7 +201,20 @@ function prose(html) {
   const block = tag("div", { class: "prose" });
   block.innerHTML = html;
   for (const wide of block.querySelectorAll("pre, table")) wide.setAttribute("tabindex", "0");
+  for (const code of block.querySelectorAll("code.language-scenario")) {
+    code.parentElement?.after(variantButtons(code.textContent));
+  }
   return block;
+}
+
+/** Offers to play a scenario under its variant and the broker's own protocol. @param {string} text */
+function variantButtons(text) {
+  const names = [...(/^variant (\S+)/m.exec(text)?.slice(1) ?? []), defaultVariant()];
+  const buttons = names.map((name) => {
+    const attributes = { "data-play": withVariant(text, name), "data-key": `play ${name}` };
+    return tag("button", { ...attributes, class: "accent" }, `Play with ${name}`);
+  });
+  return tag("div", { class: "buttons" }, ...buttons);
 }
 
 const title = (/** @type {string} */ text) =>
@@ -222,6 +272,7 @@ function lessonPage(lesson) {
 function predictionBox(lesson) {
   const { question, choices, answer, explanation } = lesson.prediction;
   const chosen = choiceOf(lesson);
+  const isJudged = chosen >= 0 && watched !== lesson;
   const buttons = choices.map((choice, i) =>
     tag(
       "button",
@@ -232,21 +283,24 @@ function predictionBox(lesson) {
         "aria-pressed": i === chosen,
       },
       prose(choice),
-      chosen >= 0 && i === answer && badge("✓ answer", "good"),
+      isJudged && i === answer && badge("✓ answer", "good"),
     ),
   );
   const correct = chosen === answer;
-  const outcome = tag(
-    "div",
-    {
-      id: "outcome",
-      class: correct ? "callout pass" : "callout fail",
-      "data-key": "outcome",
-      tabindex: -1,
-    },
-    tag("b", {}, correct ? "✓ Correct" : "✗ Not quite"),
-    prose(explanation),
-  );
+  const attributes = { id: "outcome", "data-key": "outcome", tabindex: -1 };
+  const outcome = isJudged
+    ? tag(
+        "div",
+        { ...attributes, class: correct ? "callout pass" : "callout fail" },
+        tag("b", {}, correct ? "✓ Correct" : "✗ Not quite"),
+        prose(explanation),
+      )
+    : tag(
+        "div",
+        { ...attributes, class: "callout" },
+        tag("p", {}, "The answer appears when the last step has run."),
+        tag("button", { "data-skip": "", "data-key": "outcome" }, "Skip to the end"),
+      );
   return tag(
     "section",
     { class: "exercise", "aria-label": "Prediction" },
@@ -254,7 +308,7 @@ function predictionBox(lesson) {
     tag("pre", {}, lesson.scenario),
     prose(question),
     ...buttons,
-    chosen >= 0 ? outcome : tag("p", { class: "note" }, "Your choice runs the scenario."),
+    chosen >= 0 ? outcome : tag("p", { class: "note" }, "Your choice plays the scenario."),
   );
 }
 

@@ -9,12 +9,15 @@ import { loadOrEdit, startEditor } from "./editor.js";
 import { openOptions, startOptions } from "./options.js";
 import { startPanels } from "./panels.js";
 import { startPartitions } from "./partitions.js";
+import { startPlayback } from "./playback.js";
+import { startQuorum } from "./quorum.js";
 import { dialog, field, onClick, tag, update } from "./render.js";
 import { startReports } from "./reports.js";
 import { describe, END, enqueue, load, session } from "./session.js";
 import { focusStep, startSteps } from "./steps.js";
 import { browserStore, pack, readText, saveFile, unpack } from "./storage.js";
 import { call, cancel, Problem } from "./transport.js";
+import { startVariants } from "./variants.js";
 
 /** @import { Example } from "./protocol.js" */
 
@@ -25,7 +28,10 @@ async function start() {
   startActions();
   startPartitions();
   startPanels();
+  startQuorum();
   startSteps();
+  startPlayback();
+  startVariants(catalog.variants);
   startEditor();
   startReports();
   startFiles();
@@ -129,6 +135,7 @@ function startShortcuts() {
     l: focusCourse,
     m: () => enqueue(() => runStatement("step")),
     o: () => enqueue(() => openOptions(session.work.line)),
+    p: () => find("play").click(),
     s: focusStep,
     u: () => find("undo").click(),
     w: () => enqueue(() => runStatement("wait 1s")),

@@ -1,9 +1,9 @@
-// The clock, the counters, and the cards for messages, the quorum, groups and transactions.
+// The counters, and the cards for messages, groups and transactions.
 
 import { machinesOf, targetOf } from "./actions.js";
 import { runStatement } from "./command.js";
-import { div, find } from "./dom.js";
-import { action, badge, field, onSubmit, seconds, setOptions, tag, update } from "./render.js";
+import { div } from "./dom.js";
+import { action, badge, field, onSubmit, setOptions, tag, update } from "./render.js";
 import { enqueue, onChange } from "./session.js";
 
 /** @import { Client, Group, Measures, Message, Transaction, View } from "./protocol.js" */
@@ -28,11 +28,8 @@ export function startPanels() {
 /** @param {View} view */
 function showPanels(view) {
   const consumers = view.clients.filter(({ kind }) => kind === "consumer");
-  find("clock").textContent = seconds(view.now_ns);
   showCounters(view.measures);
   showMessages(view);
-  find("quorum").hidden = view.quorum.voters.length <= 1; // a single voter always wins
-  showQuorum(view.quorum);
   update(
     "coordinators",
     ...view.transactions.map(transactionCard),
@@ -143,24 +140,6 @@ function table(columns, rows) {
     { class: "data" },
     tag("thead", {}, tag("tr", {}, ...columns.map((column) => tag("th", {}, column)))),
     tag("tbody", {}, ...rows.map((row) => tag("tr", {}, ...row.map(cell)))),
-  );
-}
-
-/** @param {View["quorum"]} quorum */
-function showQuorum({ leader, epoch, voters }) {
-  const rows = voters.map((v) => {
-    const role = v.role === "leader" && v.node !== leader ? "stale leader" : v.role;
-    const label = badge(role, role.replace(" ", "-"));
-    if (role === "down" || role === "starting") return [v.node, label, "", "", ""];
-    return [v.node, label, v.epoch, v.voted_for, `${v.high_watermark} of ${v.log_end_offset}`];
-  });
-  update(
-    "quorum",
-    heading(
-      "Controller quorum",
-      leader ? badge(`epoch ${epoch}`, "good") : badge("no leader", "down"),
-    ),
-    table(["Voter", "Role", "Epoch", "Voted for", "Committed"], rows),
   );
 }
 

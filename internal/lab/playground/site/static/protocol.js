@@ -1,18 +1,24 @@
 // The JSON of package playground, as far as the page uses it. Times are in nanoseconds.
 
 /**
- * @typedef {{op: string, text?: string, line?: number, task?: string}} Request
+ * @typedef {{op: string, text?: string, line?: number, task?: string, elapsed_ns?: number,
+ *   speed?: number, slow?: boolean}} Request
  *
  * @typedef {object} Response Only the field of the request's operation is present, or the error.
  * @property {{message: string, line: number}} [error]
- * @property {{help: Section[], examples: Example[], lessons: Lesson[]}} catalog
- * @property {{text: string, stops: number[], line: number, view: View}} run
+ * @property {{help: Section[], examples: Example[], variants: Variant[], lessons: Lesson[]}} catalog
+ * @property {Run} run
+ * @property {Clip} clip
  * @property {{title: string, html: string, history?: string}} report
  * @property {{failures: string[]}} verdict
  * @property {Feedback} feedback
  */
 
 /**
+ * @typedef {{text: string, stops: number[], line: number, view: View}} Run
+ * @typedef {Run & {start_ns: number, end_ns: number, elapsed_ns: number, millis: number,
+ *   flights: Flight[], done: boolean, shortened: string}} Clip
+ * @typedef {{name: string, summary: string}} Variant
  * @typedef {{title: string, conditions: boolean, forms: Form[]}} Section
  * @typedef {{name: string, usage: string, summary: string, example: string,
  *   options: Option[]}} Form
@@ -38,6 +44,9 @@
  * @property {Record<string, string>} aliases
  * @property {Message[]} messages
  * @property {{leader: string, epoch: number, voters: Voter[]}} quorum
+ * @property {RaftState[]} raft
+ * @property {Flight[]} flights
+ * @property {string} variant
  * @property {Partition[]} partitions
  * @property {LostRecord[]} lost
  * @property {Group[]} groups
@@ -56,6 +65,11 @@
  *   assignment: string[], positions: Record<string, number>, read: string[]}} Client
  * @typedef {{id: number, from: string, to: string, kind: string, direction: string,
  *   summary: string, held: boolean, behind?: number}} Message
+ * @typedef {{id: number, from: string, to: string, kind: string, direction: string,
+ *   sent_at_ns: number, due_at_ns: number, routine: boolean}} Flight
+ * @typedef {{offset: number, epoch: number, type: string}} RaftEntry
+ * @typedef {{node: string, timer: {set_at_ns: number, deadline_ns: number} | null,
+ *   entries: RaftEntry[]}} RaftState
  * @typedef {{node: string, role: string, epoch: number, voted_for: string, log_end_offset: number,
  *   high_watermark: number}} Voter
  * @typedef {{name: string, topic: string, leader: string, leader_epoch: number, isr: string[],

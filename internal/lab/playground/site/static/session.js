@@ -5,7 +5,7 @@ import { find } from "./dom.js";
 import { tabStore } from "./storage.js";
 import { call, Problem } from "./transport.js";
 
-/** @import { View } from "./protocol.js" */
+/** @import { Request, View } from "./protocol.js" */
 
 /**
  * @typedef {object} Work
@@ -13,6 +13,16 @@ import { call, Problem } from "./transport.js";
  * @property {string} text
  * @property {number} line The last line that has run.
  * @property {string} [task] The ID of the course's task that the text is meant to solve.
+ */
+
+/**
+ * @typedef {object} Progress How far a step has been played.
+ * @property {string} text The scenario that is being played.
+ * @property {number} line
+ * @property {boolean} open Whether the step is a wait that playing has added. The work then has the
+ *   shortened wait, which is complete.
+ * @property {number} elapsed
+ * @property {string} shortened For a wait, the statement that would end now.
  */
 
 /** A line number beyond the end of every scenario. */
@@ -27,7 +37,7 @@ const VIEWS_PER_REPLAY = 40;
 const PREPARE_DELAY_MILLIS = 40;
 const BUSY_DELAY_MILLIS = 400;
 
-/** What the page shows. Only this module changes it. */
+/** What the page shows. Only this module changes it, mostly in show. */
 export const session = {
   /** @type {Work} */
   work: tabStore.get("work", { name: "", text: "", line: 0 }),
@@ -35,6 +45,10 @@ export const session = {
   stops: [0],
   /** @type {View | undefined} */
   view: undefined,
+  /** Set while the view is from within the current step. @type {Progress | undefined} */
+  progress: undefined,
+  /** Whether the running job has paused the playing. */
+  interrupted: false,
   /** @type {Work[]} */
   undo: tabStore.get("undo", []),
 };
@@ -47,10 +61,16 @@ let queue = Promise.resolve();
 /** @type {Promise<unknown> | undefined} */
 let preparing;
 let prepareTimer = 0;
+let interrupt = async () => false;
 
 /** Registers a function that draws the session. @param {(view: View) => void} listener */
 export function onChange(listener) {
   listeners.push(listener);
+}
+
+/** Registers what precedes each job. @param {() => Promise<boolean>} pause Reports if it did. */
+export function onInterrupt(pause) {
+  interrupt = pause;
 }
 
 /**
@@ -66,6 +86,8 @@ export function enqueue(job) {
     find("stage").ariaBusy = "true";
     const timer = setTimeout(() => find("busy").removeAttribute("hidden"), BUSY_DELAY_MILLIS);
     try {
+      session.interrupted = await interrupt();
+      if (session.progress?.open && session.view) keepView(session.work, session.view);
       await job();
     } catch (error) {
       find("problem").textContent = describe(error);
@@ -92,20 +114,37 @@ export const isStatement = (line) => /^\s*[^\s#]/.test(line);
 /** Returns the number of steps that have run. */
 export const position = () => session.stops.indexOf(session.work.line);
 
+/** Reports whether the current step has yet to end. */
+export const isMidStep = () => session.progress !== undefined && !session.progress.open;
+
 /**
  * Runs a statement after the current step. If it fails, nothing changes.
  * @param {string} statement
  * @param {boolean} keep Whether to keep the later steps.
  */
-export async function act(statement, keep) {
-  const lines = linesOf(session.work.text);
-  // Comments after the last step stay where they are.
-  const before = position() === session.stops.length - 1 ? lines.length : session.work.line;
-  lines.splice(before, keep ? 0 : lines.length, statement);
-  try {
-    const { text, line, stops, view } = await run(`${lines.join("\n")}\n`, before + 1);
+export function act(statement, keep) {
+  return withStatement(statement, keep, async (changed, added) => {
+    const { text, line, stops, view } = await run(changed, added);
     remember(session.work);
     show({ ...session.work, text, line }, stops, view);
+  });
+}
+
+/**
+ * Calls a function with the text that has a statement after the current step, and with its line.
+ * @param {string} statement
+ * @param {boolean} keep Whether to keep the later steps, and the rest of a wait in progress.
+ * @param {(text: string, line: number) => Promise<void>} use
+ */
+export async function withStatement(statement, keep, use) {
+  const { work, stops, progress } = session;
+  const lines = linesOf(work.text);
+  if (progress?.shortened && !keep) lines[work.line - 1] = progress.shortened;
+  // Comments after the last step stay where they are.
+  const before = position() === stops.length - 1 ? lines.length : work.line;
+  lines.splice(before, keep ? 0 : lines.length, statement);
+  try {
+    await use(`${lines.join("\n")}\n`, before + 1);
   } catch (error) {
     if (error instanceof Problem && error.line === before + 1) error.line = 0;
     throw error;
@@ -142,7 +181,8 @@ export async function removeStep(step) {
 export async function goTo(steps) {
   const { work, stops } = session;
   const line = stops[Math.max(0, Math.min(steps, stops.length - 1))];
-  if (line > work.line && session.view) await replay(work, stops, session.view, line);
+  const view = line > work.line && isMidStep() ? await viewAt(work.text, work.line) : session.view;
+  if (line > work.line && view) await replay(work, stops, view, line);
   else show({ ...work, line }, stops, await viewAt(work.text, line));
 }
 
@@ -203,18 +243,29 @@ async function prepare() {
   preparing = undefined;
 }
 
-/** @param {string} text @param {number} line */
-async function run(text, line) {
+/** Sends a request, once the service has prepared. @param {Request} message */
+export async function request(message) {
+  clearTimeout(prepareTimer);
   const prepared = await preparing;
   if (prepared instanceof Problem) throw prepared;
-  const result = (await call({ op: "run", text, line })).run;
-  views.set(keyOf(result.text, result.line), result.view);
-  if (views.size > VIEWS_MAX) views.delete(views.keys().next().value ?? "");
+  return call(message);
+}
+
+/** @param {string} text @param {number} line */
+async function run(text, line) {
+  const result = (await request({ op: "run", text, line })).run;
+  keepView(result, result.view);
   return result;
 }
 
-/** @param {Work} work */
-function remember(work) {
+/** @param {{text: string, line: number}} place @param {View} view */
+function keepView({ text, line }, view) {
+  views.set(keyOf(text, line), view);
+  if (views.size > VIEWS_MAX) views.delete(views.keys().next().value ?? "");
+}
+
+/** Lets Undo restore a scenario. @param {Work} work */
+export function remember(work) {
   session.undo = [...session.undo, work].slice(-UNDO_MAX);
   const size = () => session.undo.reduce((sum, { text }) => sum + text.length, 0);
   while (size() > UNDO_CHARACTERS_MAX) session.undo.shift();
@@ -226,9 +277,13 @@ function saveUndo() {
   find("undo").ariaDisabled = String(session.undo.length === 0);
 }
 
-/** @param {Work} work @param {number[]} stops @param {View} view */
-function show(work, stops, view) {
-  Object.assign(session, { work, stops, view });
+/**
+ * Changes what the page shows.
+ * @param {Work} work @param {number[]} stops @param {View} view @param {Progress} [progress]
+ */
+export function show(work, stops, view, progress) {
+  if (!progress) keepView(work, view);
+  Object.assign(session, { work, stops, view, progress });
   tabStore.set("work", work);
   for (const listener of listeners) listener(view);
 }

@@ -6,6 +6,7 @@ import {
   END,
   enqueue,
   goTo,
+  isMidStep,
   isStatement,
   linesOf,
   onChange,
@@ -17,12 +18,18 @@ import {
 
 /** @import { StoryLine, View } from "./protocol.js" */
 
+// The first cells of the tables of `show` that have a row of titles.
+const TABLE_TITLES = /^(?:replica|voter|node) {2}/;
+
+/** Identifies what the list shows of a step in progress. */
+let shown = "";
+
 /** Connects the list and its controls. */
 export function startSteps() {
   onChange(showSteps);
   onClick("step", (step) => enqueue(() => goTo(Number(step))));
   find("back").onclick = () => enqueue(() => goTo(position() - 1));
-  find("next").onclick = () => enqueue(() => goTo(position() + 1));
+  find("next").onclick = () => enqueue(() => goTo(position() + (isMidStep() ? 0 : 1)));
   find("end").onclick = () => enqueue(() => goTo(END));
   find("undo").onclick = () => enqueue(undo);
   find("steps").onkeydown = (event) => {
@@ -41,9 +48,16 @@ export function focusStep() {
 
 /** @param {View} view */
 function showSteps(view) {
-  const { work, stops } = session;
+  const { work, stops, progress } = session;
   const current = position();
-  const atEnd = current === stops.length - 1;
+  const key = progress ? [progress.text, work.line, view.story.length, view.story_omitted] : [];
+  if (progress && key.join() === shown) {
+    const code = find("steps").querySelector("[aria-current] code");
+    if (progress.open) code?.replaceChildren(highlight(progress.shortened));
+    return;
+  }
+  shown = key.join();
+  const atEnd = current === stops.length - 1 && !isMidStep();
   const lines = linesOf(work.text);
   const stories = Map.groupBy(view.story, ({ line }) => Math.max(line, stops[0]));
   const items = stops.map((stop, i) => {
@@ -72,17 +86,22 @@ function showSteps(view) {
     ...latest,
   ].join(". ");
   if (find("steps").contains(document.activeElement)) focusStep();
-  reveal(current + 1);
-  reveal(current);
+  reveal(current + 1, false);
+  reveal(current, Boolean(progress));
 }
 
-/** Scrolls the list to an item. scrollIntoView would move a narrow page too. @param {number} i */
-function reveal(i) {
+/**
+ * Scrolls the list to an item. scrollIntoView would move a narrow page too.
+ * @param {number} i
+ * @param {boolean} growing Whether the item's end matters more than its start.
+ */
+function reveal(i, growing) {
   const list = find("steps");
   const item = list.children[i];
   if (!(item instanceof HTMLElement)) return;
   const least = item.offsetTop + item.offsetHeight - list.clientHeight;
-  list.scrollTop = Math.min(item.offsetTop, Math.max(list.scrollTop, least));
+  const most = growing ? Math.max(item.offsetTop, least) : item.offsetTop;
+  list.scrollTop = Math.min(most, Math.max(list.scrollTop, least));
 }
 
 const isComment = (/** @type {string} */ line) => line.trimStart().startsWith("#");
@@ -119,6 +138,9 @@ function stepItem(index, current, lines, story) {
     { class: index > current ? "future" : "past" },
     commentOf(lines),
     tag("div", { class: "step" }, button, changeButton(index, current)),
+    index === current &&
+      isMidStep() &&
+      tag("p", { class: "comment note unfinished" }, "in progress"),
     story.length > 0 && tag("ul", { class: "story" }, ...story.map(storyItem)),
   );
 }
@@ -148,6 +170,26 @@ function storyItem({ at_ns, kind, actor, text }) {
     { "data-kind": kind },
     tag("small", {}, seconds(at_ns)),
     tag("span", {}, `${actor} ${first}`),
-    table.length > 0 && tag("pre", { tabindex: 0 }, table.join("\n")),
+    ...tableRows(table),
   );
+}
+
+/**
+ * The list is too narrow for the tables of `show`, so each row names its cells, and wraps.
+ * @param {string[]} lines
+ */
+function tableRows(lines) {
+  if (lines.length === 0) return [];
+  const [header, ...rows] = lines;
+  if (!TABLE_TITLES.test(header)) return [tag("pre", { tabindex: 0 }, lines.join("\n"))];
+  const columns = [...header.matchAll(/\S+(?: \S+)*/g)];
+  return rows.map((row) => {
+    const cells = columns.map(({ 0: title, index }, i) => {
+      const value = row.slice(index, columns[i + 1]?.index).trim();
+      if (i === 0) return tag("b", {}, value);
+      if (title === "log") return tag("code", {}, value);
+      return tag("span", {}, title === "role" ? value : `${title} ${value}`);
+    });
+    return tag("div", { class: "row" }, ...cells);
+  });
 }
