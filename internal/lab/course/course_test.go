@@ -50,6 +50,27 @@ func TestOnlyTheCorrectPredictionHolds(t *testing.T) {
 	}
 }
 
+func TestScenariosInTheTextFailOnlyUnderTheirVariant(t *testing.T) {
+	variant := regexp.MustCompile(`(?m)^variant .*\n`)
+	for _, lesson := range Lessons() {
+		if !strings.Contains(lesson.Text, "```scenario") {
+			continue
+		}
+		t.Run(lesson.ID, func(t *testing.T) {
+			earlier, _ := cutCode(lesson.Text, "scenario")
+			today := variant.ReplaceAllString(earlier, "")
+			for seed := range suite.Size[uint64](1, 20) {
+				for text, fails := range map[string]bool{earlier: true, today: false} {
+					result := play(t, text, seed+1)
+					if result.Outcome != player.Passed || result.Expectations[0].Inverted != fails {
+						t.Errorf("seed %d, %s: %s %q", seed+1, result.Variant, result.Outcome, result.Failures())
+					}
+				}
+			}
+		})
+	}
+}
+
 // The long suite uses more seeds than a check does, so that no solution passes by luck.
 func TestSolutionsPassAndStartingPointsFail(t *testing.T) {
 	for _, task := range allTasks() {

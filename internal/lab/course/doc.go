@@ -10,6 +10,8 @@
 // A lesson is a file in lessons, and one of the same name in answers. Copy a pair, keep its
 // structure, and rebuild. The checker reads the lines "You may add", "You may set" and "Goal" from
 // a task's text. Each goal and each choice of the prediction ends with a condition in parentheses.
+// A scenario in the lesson's text has a variant statement, and ends with an expectation that fails
+// under it. The playground offers to play it under both protocols.
 //
 // The package's tests check that only the correct prediction holds, that each solution passes and
 // each starting point fails, and that statements are introduced before they are used. LONG_TESTS=1

@@ -1,6 +1,6 @@
 import { audit } from "./audit.js";
 import { expect } from "./fixtures.js";
-import { click, currentStep, edit, idle, test, type, visit } from "./playground.js";
+import { click, collect, currentStep, edit, idle, test, type, visit } from "./playground.js";
 
 test("a lesson has a prediction, a checked task and progress", async ({ page }) => {
   await visit(page);
@@ -9,6 +9,9 @@ test("a lesson has a prediction, a checked task and progress", async ({ page }) 
   await page.locator(".choice").first().click();
   await expect(page.locator("#outcome")).toBeFocused();
   await expect(page.locator("#name")).not.toHaveText("lost-write");
+  await click(page, "Skip to the end");
+  await expect(page.locator("#outcome")).toContainText(/Correct|Not quite/);
+  await expect(page.locator("#outcome")).toBeFocused();
 
   const task = page.getByRole("region", { name: "Task 3a" });
   await click(page, "Start task");
@@ -32,6 +35,50 @@ test("a lesson has a prediction, a checked task and progress", async ({ page }) 
   await visit(page, "./#lesson=3");
   await click(page, "Resume task", "Edit");
   await expect(page.getByLabel("Scenario text")).toHaveValue(solution);
+});
+
+test("a prediction is played step by step, and judged at its end", async ({ page }) => {
+  await visit(page, "./#lesson=1");
+  await page.getByLabel("Speed").selectOption("0.1");
+  await page.locator(".choice").first().click();
+  await expect(page.locator("#steps [aria-current]")).toHaveAttribute("data-step", "1");
+  await click(page, "Pause playing");
+  await expect(page.locator("#course")).not.toContainText("✓ answer");
+  await audit(page, "playground-prediction");
+  await page.reload();
+  await idle(page);
+  await page.getByLabel("Speed").selectOption("8");
+  const steps = await collect(page, "#steps [aria-current] .number");
+  await page.locator(".choice").first().click();
+  await expect(page.locator("#outcome")).toContainText("The answer appears");
+  await expect(page.locator("#outcome")).toContainText(/Correct|Not quite/);
+  await expect(page.locator("#outcome")).toBeFocused();
+  expect(await steps()).toHaveLength(await page.locator("#steps [data-step]").count());
+  await expect(page.locator("#play")).toHaveText("Play");
+});
+
+for (const [lesson, variant] of [
+  [5, "truncate-to-hw"],
+  [6, "no-elr"],
+  [10, "no-epoch-bump"],
+]) {
+  test(`lesson ${lesson} has a scenario that fails only under ${variant}`, async ({ page }) => {
+    await visit(page, `./#lesson=${lesson}`);
+    await click(page, `Play with ${variant}`, "Pause playing", "Run all");
+    await expect(page.locator("#steps")).toContainText("the variant fails");
+    await click(page, "Play with kafka-4", "Pause playing", "Run all");
+    await expect(page.locator('#steps [data-kind="passed"]')).toHaveCount(1);
+    await expect(page.getByLabel("Protocol")).toHaveValue("kafka-4");
+  });
+}
+
+test("the tables of show fit beside the course", async ({ page }) => {
+  await page.setViewportSize({ width: 1366, height: 768 });
+  await visit(page, "./#lesson=5");
+  await click(page, "Run all");
+  const log = page.locator("#steps .row code").last();
+  await expect(log).toHaveText("[epoch 0] a [epoch 1] b");
+  await expect(log).toBeInViewport({ ratio: 1 });
 });
 
 /**
