@@ -146,9 +146,13 @@ func (p *Playback) Shortened() string {
 }
 
 // CanShorten reports whether Shorten is possible. A wait for a condition needs a replay instead,
-// because it would time out.
+// because it would time out, and so does one that is a named measure.
 func (p *Playback) CanShorten() bool {
-	return p.Shortened() != "" && p.statements()[0].Condition == nil
+	if p.Shortened() == "" {
+		return false
+	}
+	wait := p.statements()[0]
+	return wait.Condition == nil && !wait.Has("as")
 }
 
 // Shorten ends the playback as if its step had been Shortened.

@@ -63,7 +63,16 @@ func checkHash(t *testing.T, s *Service, text string) {
 
 func TestPlayingChangesNoRun(t *testing.T) {
 	all := examples()
-	for _, e := range all[:suite.Size(3, len(all)-1)] {
+	all = append(all[:suite.Size(3, len(all)-1)], example{Name: "repeat", Text: replicated + `
+		bandwidth 1MB/s
+		packet-loss 5%
+		do
+		produce p t a
+		wait 100ms
+		repeat 3
+		random-faults 3s
+		`})
+	for _, e := range all {
 		t.Run(e.Name, func(t *testing.T) {
 			s := newTestService(t, 2)
 			o := suite.Must(newOutline(request{Text: e.Text}))

@@ -95,8 +95,8 @@ func newOutline(r request) (outline, error) {
 }
 
 func canBeSetup(s *scenario.Statement) bool {
-	return s.IsDeclaration() ||
-		slices.Contains([]string{"latency", "disk", "topic", "producer", "consumer"}, s.Name)
+	names := []string{"latency", "bandwidth", "packet-loss", "disk", "topic", "producer", "consumer"}
+	return s.IsDeclaration() || slices.Contains(names, s.Name)
 }
 
 // through returns the text up to and including a line.

@@ -19,7 +19,7 @@ import {
 /** @import { StoryLine, View } from "./protocol.js" */
 
 // The first cells of the tables of `show` that have a row of titles.
-const TABLE_TITLES = /^(?:replica|voter|node) {2}/;
+const TABLE_TITLES = /^(?:replica|voter|node|from) {2}/;
 
 /** Identifies what the list shows of a step in progress. */
 let shown = "";
