@@ -97,7 +97,8 @@ func TestAStepInProgressEndsWithoutAReplay(t *testing.T) {
 	for _, step := range []string{"wait 10m", "produce p t a"} {
 		s := newTestService(t, 2)
 		text := replicated + "send p t first\n# A comment.\n" + step + "\n"
-		clips := playStep(t, s, text, allLines, func(c *clip) bool { return c.Elapsed > time.Millisecond })
+		hasBegun := func(c *clip) bool { return c.Elapsed > time.Millisecond }
+		clips := playStep(t, s, text, allLines, hasBegun)
 		last := clips[len(clips)-1]
 		if last.Done || strings.HasPrefix(step, "wait") != (last.Shortened != "") {
 			t.Fatalf("%s: done is %v, and the shortened step %q", step, last.Done, last.Shortened)

@@ -43,6 +43,7 @@ test("a prediction is played step by step, and judged at its end", async ({ page
   await page.locator(".choice").first().click();
   await expect(page.locator("#steps [aria-current]")).toHaveAttribute("data-step", "1");
   await click(page, "Pause playing");
+  await expect(page.locator("#outcome")).toContainText("The answer appears");
   await expect(page.locator("#course")).not.toContainText("✓ answer");
   await audit(page, "playground-prediction");
   await page.reload();
@@ -50,7 +51,6 @@ test("a prediction is played step by step, and judged at its end", async ({ page
   await page.getByLabel("Speed").selectOption("8");
   const steps = await collect(page, "#steps [aria-current] .number");
   await page.locator(".choice").first().click();
-  await expect(page.locator("#outcome")).toContainText("The answer appears");
   await expect(page.locator("#outcome")).toContainText(/Correct|Not quite/);
   await expect(page.locator("#outcome")).toBeFocused();
   expect(await steps()).toHaveLength(await page.locator("#steps [data-step]").count());

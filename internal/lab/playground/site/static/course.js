@@ -77,7 +77,7 @@ export function startCourse(all, examples) {
     previous = session.work;
     if (isSameStep) return;
     const hasEnded = position() === session.stops.length - 1 && !isMidStep();
-    if (watched && (hasEnded || text !== watched.scenario)) endWatching();
+    if (watched && (hasEnded || text !== watched.scenario)) endWatching(hasEnded);
     showCourse();
   });
   window.addEventListener("storage", showCourse);
@@ -147,20 +147,15 @@ function predict(choice) {
 async function watch(name, text) {
   await load({ name, text, line: 0 });
   // On a narrow page, the cluster is below the lesson.
-  find("time").scrollIntoView({ block: "nearest" });
+  find("diagram").scrollIntoView({ block: "nearest" });
   await play();
 }
 
-function endWatching() {
-  const hadFocus = document.activeElement?.closest("#outcome");
+/** Judges the prediction. @param {boolean} reveal Whether to scroll to the answer. */
+function endWatching(reveal) {
   watched = undefined;
   showCourse();
-  const outcome = document.getElementById("outcome");
-  if (!outcome) return;
-  if (hadFocus) outcome.focus({ preventScroll: true });
-  if (find("course").scrollHeight > find("course").clientHeight) {
-    outcome.scrollIntoView({ block: "nearest" });
-  }
+  if (reveal) document.getElementById("outcome")?.scrollIntoView({ block: "nearest" });
 }
 
 /** Runs a task's text up to where the student acts. @param {Task} task @param {string} text */

@@ -21,7 +21,7 @@ function showQuorum(view) {
   find("quorum").hidden = voters.length <= 1; // a single voter always wins
   const end = Math.max(...voters.map((voter) => voter.log_end_offset));
   // Some room remains at the end, so that the entries do not shift with each new one.
-  const low = Math.max(0, Math.ceil((end - OFFSETS_SHOWN) / 4) * 4);
+  const low = Math.max(0, Math.ceil((end + 1 - OFFSETS_SHOWN) / 4) * 4);
   const offsets = Array.from({ length: OFFSETS_SHOWN }, (_, i) => low + i);
   const axis = div("entries", ...offsets.map((offset) => tag("span", {}, String(offset))));
   const titles = ["Voter", "Role", "Epoch", "Voted for", "Timer", axis];
