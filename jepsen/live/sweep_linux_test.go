@@ -68,9 +68,9 @@ func TestSweepMatchesItsScenario(t *testing.T) {
 //   - Real stalls are longer, probably because franz-go may request metadata from the isolated
 //     broker, which the simulated producer avoids.
 //
-// With 50 simulated and 5 real runs on an idle Xeon, both lost records only with acks=1, and
-// stalled only with acks=all. The simulator lost 10% to 12% more records. With acks=1, the real p99
-// was 2 to 160 ms higher. Real stalls were 14% to 39% longer, which is within their intervals.
+// With 50 simulated and 5 real runs on an idle AMD EPYC, both lost records only with acks=1, and
+// stalled only with acks=all. The simulator lost 4% to 9% more records. With acks=1, the real p99
+// was 2 to 134 ms higher. Real stalls were 2% to 40% longer.
 func TestSweepAgainstProcesses(t *testing.T) {
 	if *sweepRuns == 0 {
 		t.Skip("needs -sweep-runs")
