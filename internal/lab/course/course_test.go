@@ -30,6 +30,20 @@ func play(t *testing.T, text string, seed uint64) *player.Result {
 	return result
 }
 
+func TestMayEndWithWaitAgreesWithTheRules(t *testing.T) {
+	for _, task := range allTasks() {
+		start, err := scenario.Parse(task.FileName, task.Start, nil)
+		suite.NoError(t, err)
+		longer, err := scenario.Parse(task.FileName, task.Start+"wait 123ms\n", nil)
+		suite.NoError(t, err)
+		violations := task.rules.compare(start, longer).violations()
+		if task.MayEndWithWait != (len(violations) == 0) {
+			t.Errorf("%s: MayEndWithWait is %v, with the violations %v",
+				task.ID, task.MayEndWithWait, violations)
+		}
+	}
+}
+
 func TestOnlyTheCorrectPredictionHolds(t *testing.T) {
 	for _, lesson := range Lessons() {
 		t.Run(lesson.ID, func(t *testing.T) {

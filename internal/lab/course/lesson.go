@@ -49,6 +49,9 @@ type Assignment struct {
 // Task is a scenario that the student changes until it reaches some goals.
 type Task struct {
 	Assignment
+	// MayEndWithWait reports whether the rules permit a wait after the last given step.
+	MayEndWithWait bool `json:"mayEndWithWait"`
+
 	rules rules
 	goals []goal
 }

@@ -103,6 +103,7 @@ func parseTask(s section, answers page) Task {
 	t.Solution, t.Explanation = cutCode(answers.body("Solution of "+t.ID), "scenario")
 	t.rules.additions = labelledCode(t.Text, "You may add")
 	t.rules.options = labelledCode(t.Text, "You may set")
+	t.MayEndWithWait = t.rules.mayEndWithWait(t.Start)
 	for _, item := range labelled(t.Text, "Goal") {
 		t.goals = append(t.goals, parseGoal(item))
 	}

@@ -163,6 +163,11 @@ func (r rules) mayAdd(s step) bool {
 	return slices.Contains(r.additions, s.Name) || slices.Contains(r.additions, s.subject())
 }
 
+func (r rules) mayEndWithWait(start string) bool {
+	_, afterGap, _ := strings.Cut(start, gapMarker)
+	return slices.Contains(r.additions, "wait") && strings.TrimSpace(afterGap) == ""
+}
+
 func (r rules) summary() string {
 	var parts []string
 	if len(r.additions) > 0 {

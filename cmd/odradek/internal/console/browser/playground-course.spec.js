@@ -57,6 +57,25 @@ test("a prediction is played step by step, and judged at its end", async ({ page
   await expect(page.locator("#play")).toHaveText("Play");
 });
 
+test("playing adds no wait to a task that forbids it", async ({ page }) => {
+  await visit(page, "./#lesson=5");
+  await page.getByRole("region", { name: "Task 5b" }).getByText("Start task").click();
+  await idle(page);
+  const given = await page.locator("#steps .step code").allTextContents();
+  await click(page, "Play", "Pause playing");
+  await expect(page.locator("#steps .step code")).toHaveText(given);
+  await expect(page.locator("#next")).toBeEnabled();
+
+  // Nor does it continue past the end after an action.
+  await click(page, "Run all", "‹ Back");
+  await page.getByLabel("Speed").selectOption("0.1");
+  await click(page, "‹ Back", "Play");
+  await type(page, "show orders-0");
+  await page.getByLabel("Speed").selectOption("8");
+  await expect(page.locator("#play")).toHaveText("Play");
+  await expect(page.locator("#steps .step code")).toHaveCount(given.length + 1);
+});
+
 for (const [lesson, variant] of [
   [5, "truncate-to-hw"],
   [6, "no-elr"],

@@ -30,7 +30,7 @@ async function start() {
   startPanels();
   startQuorum();
   startSteps();
-  startPlayback();
+  startPlayback(catalog.lessons.flatMap((lesson) => lesson.tasks));
   startVariants(catalog.variants);
   startEditor();
   startReports();

@@ -21,7 +21,7 @@ import {
 import { browserStore } from "./storage.js";
 import { Problem } from "./transport.js";
 
-/** @import { Clip } from "./protocol.js" */
+/** @import { Clip, Task } from "./protocol.js" */
 /** @import { Progress } from "./session.js" */
 
 // Its end stops a forgotten tab, before a replay becomes too slow.
@@ -34,9 +34,12 @@ let playing = false;
 let endless = false;
 /** Resolves when the page shows all that has been simulated. */
 let stopped = Promise.resolve();
+/** @type {Task[]} */
+let tasks = [];
 
-/** Connects the controls. */
-export function startPlayback() {
+/** Connects the controls. @param {Task[]} all The course's tasks. */
+export function startPlayback(all) {
+  tasks = all;
   onInterrupt(async () => {
     const wasPlaying = playing;
     playing = false;
@@ -51,9 +54,17 @@ export function startPlayback() {
   field("slow").onchange = () => browserStore.set("slow", field("slow").checked);
 }
 
-/** Starts to play the remaining steps or, if there are none, to let time pass. Call it in a job. */
+/** Reports whether playing may add a wait, which would fail the check of some tasks. */
+const mayAddWait = () => tasks.find(({ id }) => id === session.work.task)?.mayEndWithWait ?? true;
+
+/**
+ * Starts to play the remaining steps. If there are none, it lets time pass or, if it may not, starts
+ * again. Call it in a job.
+ */
 export async function play() {
-  endless = !isMidStep() && position() === session.stops.length - 1;
+  const atEnd = !isMidStep() && position() === session.stops.length - 1;
+  endless = atEnd && mayAddWait();
+  if (atEnd && !endless) await goTo(0);
   const step = session.progress ?? nextStep();
   if (step) await start(step, step.open && !session.progress);
 }
@@ -64,7 +75,7 @@ export async function play() {
  * @param {boolean} keep Whether to keep the later steps.
  */
 export async function playStatement(statement, keep) {
-  endless = true;
+  endless = mayAddWait();
   await withStatement(statement, keep, (text, line) => start(newStep(text, line), true));
 }
 

@@ -28,7 +28,7 @@
  *   scenario: string, prediction: Prediction, tasks: Task[]}} Lesson
  * @typedef {{question: string, choices: string[], answer: number, explanation: string}} Prediction
  * @typedef {{id: string, title: string, text: string, start: string, hints: string[],
- *   solution: string, explanation: string}} Task
+ *   solution: string, explanation: string, mayEndWithWait: boolean}} Task
  * @typedef {{passed: boolean, seed?: number,
  *   findings: {passed: boolean, text: string, detail?: string, line?: number}[]}} Feedback
  */
