@@ -116,6 +116,22 @@ test("playing past the end extends one wait, and the file replays", async ({ pag
   await expect(page.locator("#steps .step")).toHaveCount(1);
 });
 
+test("dropping a message of an unfinished step explains how to catch it", async ({ page }) => {
+  await prepare(page, `${SETUP}produce alice orders a\nproduce alice orders b\n`, "0.1");
+  await click(page, "Next step ›", "Play");
+  const message = page.locator("#messages .message", { hasText: "produce request" });
+  await message.waitFor();
+  await click(page, "Pause playing");
+  await message.getByRole("button", { name: "Drop" }).click();
+  await expect(page.locator("#problem")).toContainText("press Back, turn on Keep the later steps");
+
+  await click(page, "‹ Back");
+  await page.getByLabel("Keep the later steps").check();
+  await page.getByLabel("Kind of message").selectOption("produce");
+  await click(page, "Drop next", "Run all");
+  await expect(page.locator("#steps .story").last()).toContainText(/drops.*produce/);
+});
+
 test("playing stops before a step that fails", async ({ page }) => {
   await prepare(page, "nodes 1\nkill 1\nwait healthy within=2s\n", "8");
   await page.locator("#play").click();

@@ -36,6 +36,9 @@ const VIEWS_PER_REPLAY = 40;
 // Just longer than the interval of a repeating key, whose intermediate steps need no replay.
 const PREPARE_DELAY_MILLIS = 40;
 const BUSY_DELAY_MILLIS = 400;
+const LATE_ADVICE =
+  "The step in progress finishes before an action. To catch one of its messages, press Back, " +
+  "turn on Keep the later steps, and use Hold or Drop next.";
 
 /** What the page shows. Only this module changes it, mostly in show. */
 export const session = {
@@ -139,14 +142,19 @@ export function act(statement, keep) {
 export async function withStatement(statement, keep, use) {
   const { work, stops, progress } = session;
   const lines = linesOf(work.text);
-  if (progress?.shortened && !keep) lines[work.line - 1] = progress.shortened;
+  const shortened = keep ? "" : progress?.shortened;
+  if (shortened) lines[work.line - 1] = shortened;
+  const isLate = isMidStep() && !shortened;
   // Comments after the last step stay where they are.
   const before = position() === stops.length - 1 ? lines.length : work.line;
   lines.splice(before, keep ? 0 : lines.length, statement);
   try {
     await use(`${lines.join("\n")}\n`, before + 1);
   } catch (error) {
-    if (error instanceof Problem && error.line === before + 1) error.line = 0;
+    if (!(error instanceof Problem) || error.line !== before + 1) throw error;
+    error.line = 0;
+    // The page still shows the message, so the error alone would contradict it.
+    if (isLate && /^(?:drop|step) /.test(statement)) error.message += `\n${LATE_ADVICE}`;
     throw error;
   }
 }
