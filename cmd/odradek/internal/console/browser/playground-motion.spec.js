@@ -84,6 +84,15 @@ test("a step can be paused, resumed, finished and rewound", async ({ page }) => 
   await audit(page, "playground-paused");
 });
 
+test("the shortcuts work after a change of the speed", async ({ page }) => {
+  await prepare(page, `${SETUP}wait 10m\n`, "1");
+  await click(page, "Play");
+  await page.getByLabel("Speed").press("ArrowDown");
+  await page.keyboard.press("p");
+  await expect(page.locator("#play")).toHaveText("Play");
+  await expect(page.getByLabel("Speed")).toHaveValue("2");
+});
+
 test("playing past the end extends one wait, and the file replays", async ({ page, sandbox }) => {
   await prepare(page, SETUP, "4");
   for (let round = 0; round < 2; round++) {

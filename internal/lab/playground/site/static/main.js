@@ -145,7 +145,10 @@ function startShortcuts() {
   enabled.onchange = () => browserStore.set("shortcuts", enabled.checked);
   document.addEventListener("keydown", (event) => {
     const shortcut = shortcuts[event.key.toLowerCase()];
-    const typing = document.querySelector("dialog[open], input:not([type]):focus, select:focus");
+    // Letters choose an option in a list, but the speeds have none.
+    const typing = document.querySelector(
+      "dialog[open], input:not([type]):focus, select:not(#speed):focus",
+    );
     // Many layouts need AltGr or Option for brackets.
     const alternative = event.altKey && "[]".includes(event.key);
     const modified = (event.ctrlKey || event.metaKey || event.altKey) && !alternative;
