@@ -59,8 +59,8 @@ func (w *causeWatcher) explainLag(r *replica.Replica, leader, follower *harness.
 	p := w.partition(r.Partition)
 	found = w.since(from, disturbance.All, causeNode(leader), causeNode(follower), link(leader,
 		follower))
-	if p.epochBegan >= from {
-		// The follower cannot fetch until it has the metadata of the new leader epoch.
+	if p.epochBegan >= from || w.processes[follower].starting >= from {
+		// The follower cannot fetch until it has registered, and has the metadata of the leader epoch.
 		found = append(found, w.During(from, now, follower)...)
 	}
 	if lag.limit > lag.healthy {

@@ -44,6 +44,8 @@ type causeWatcher struct {
 // causeProcess describes a node's current or last process.
 type causeProcess struct {
 	booted kafka.Instant
+	// starting is its last turn before it completed startup.
+	starting kafka.Instant
 	// settings is nil until the node has first joined the quorum.
 	settings *config.Cluster
 	// unassigned includes the removals by earlier processes.
@@ -94,6 +96,9 @@ func (w *causeWatcher) now() kafka.Instant { return w.run.World.Now() }
 
 // afterTurn checks what a turn of a node's first shard has changed.
 func (w *causeWatcher) afterTurn(n *harness.Node, p *causeProcess) {
+	if !n.Serves() {
+		p.starting = w.now()
+	}
 	q := n.Quorum()
 	if q == nil || n.Doomed() {
 		return
