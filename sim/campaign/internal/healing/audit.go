@@ -2,7 +2,9 @@ package healing
 
 import (
 	"fmt"
+	"path"
 	"slices"
+	"strings"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/image"
@@ -110,7 +112,7 @@ func (a audit) excusesRacks(p partition) bool {
 
 // excusesDisk reports whether a disk is below the high watermark, or no moves can take it there.
 func (a audit) excusesDisk(source kafka.BrokerID, d *disk.Disk) bool {
-	excess := usedBytes(d) - share(d, highPercent)
+	excess := usedBytes(d) - deletedBytes(d) - share(d, highPercent)
 	if excess <= usageNoise {
 		return true
 	}
@@ -130,6 +132,21 @@ func (a audit) excusesDisk(source kafka.BrokerID, d *disk.Disk) bool {
 		}
 	}
 	return movable < excess+usageNoise && a.reports(protocol.DiskFull, "")
+}
+
+// deletedBytes returns the size of the deleted logs that await file.delete.delay.ms. The rule
+// CL-Files checks that they go.
+func deletedBytes(d *disk.Disk) (bytes int64) {
+	for _, dir := range d.Names("") {
+		if !strings.HasSuffix(dir, "-delete") {
+			continue
+		}
+		for _, name := range d.Names(dir) {
+			contents, _ := d.Contents(path.Join(dir, name))
+			bytes += int64(len(contents))
+		}
+	}
+	return bytes
 }
 
 // targets returns the brokers that could receive a replica if they had space.
