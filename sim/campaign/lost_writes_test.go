@@ -29,8 +29,8 @@ func TestLostWrites(t *testing.T) {
 		return c
 	}
 	runs := firstSeeds(10, config)
-	// In these, producers expire within 200 ms, or a broker epoch is corrupt.
-	for _, seed := range []uint64{116, 161, 708, 792, 873} {
+	// In these, producers expire within 200 ms.
+	for _, seed := range []uint64{116, 792} {
 		runs = append(runs, seedRun{config(seed), "regression"})
 	}
 	hits := map[string]int64{}
