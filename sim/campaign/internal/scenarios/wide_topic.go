@@ -126,7 +126,9 @@ func (w *wideTopic) writeAll(t *task.Task) {
 		request.SetVersion(harness.ProduceWithID)
 		if _, response := conn.Call(t, &request.ProduceRequest); response != nil {
 			for _, p := range response.(*kmsg.ProduceResponse).Topics[0].Partitions {
-				if w.succeeded(p.Partition, p.ErrorCode) {
+				// A run's small journal can fill, and then waits for a checkpoint of every new log.
+				timedOut := kafka.ErrorCode(p.ErrorCode) == kafka.ErrRequestTimedOut
+				if !timedOut && w.succeeded(p.Partition, p.ErrorCode) {
 					done = append(done, p.Partition)
 				}
 			}
