@@ -2,8 +2,10 @@ package server_test
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"maps"
 	"slices"
 	"strings"
@@ -295,4 +297,51 @@ func TestSnapshotOfATrialIsRejected(t *testing.T) {
 	r.node.Disk().RemoveAll(name)
 	r.start()
 	r.expectServed()
+}
+
+// Apache Kafka stamps a snapshot with the time at which it writes it, and keeps the log before it.
+func TestSnapshotOfApacheKafkaIsAccepted(t *testing.T) {
+	r := newCopyRig(t)
+	whole := r.take(afterStop)
+	change := &kmsg.AlterConfigsRequest{Resources: []kmsg.AlterConfigsRequestResource{{
+		ResourceType: kmsg.ConfigResourceTypeBroker,
+		Configs: []kmsg.AlterConfigsRequestResourceConfig{
+			{Name: "log.retention.ms", Value: new("86400000")}},
+	}}}
+	undo := suite.Must(r.node.Reconfigure(func(c *server.Config) {
+		c.Settings.Flags = []config.Entry{{Name: config.MetadataSnapshotBytes, Value: "1"}}
+	}))
+	r.start()
+	r.call(r.node, change)
+	trimmed := r.take(afterStop)
+	undo()
+
+	r.install(whole)
+	r.start()
+	r.call(r.node, change)
+	r.install(r.take(afterStop))
+	snapshots := 0
+	for name := range trimmed.files {
+		if strings.HasPrefix(name, "__cluster_metadata-0/") && strings.HasSuffix(name, ".checkpoint") {
+			r.node.Disk().Put(name, stampLater(trimmed.files[name]))
+			snapshots++
+		}
+	}
+	if snapshots == 0 {
+		t.Fatal("the node has written no snapshot")
+	}
+	r.start()
+	r.expectServed()
+}
+
+// stampLater advances the maximum timestamp of a file's first batch.
+func stampLater(file []byte) []byte {
+	const lengthAt, crcAt, checkedFrom, maxTimestampAt = 8, 17, 21, 35
+	file = slices.Clone(file)
+	end := lengthAt + 4 + binary.BigEndian.Uint32(file[lengthAt:])
+	stamp := binary.BigEndian.Uint64(file[maxTimestampAt:])
+	binary.BigEndian.PutUint64(file[maxTimestampAt:], stamp+5)
+	crc := crc32.Checksum(file[checkedFrom:end], crc32.MakeTable(crc32.Castagnoli))
+	binary.BigEndian.PutUint32(file[crcAt:], crc)
+	return file
 }

@@ -7,6 +7,7 @@ import (
 	"odradek/broker/internal/snapshot"
 	"odradek/broker/internal/storage"
 	"odradek/core/batch"
+	"odradek/core/kafka"
 	"odradek/core/log"
 	"odradek/core/metadata/image"
 	"odradek/core/task"
@@ -23,7 +24,9 @@ func (m *Manager) checkOwnSnapshot(t *task.Task, l *log.Log, at image.Provenance
 	matches := false
 	err := storage.EachBatchRead(t, l, l.ReadCold, at.LastOffset,
 		min(at.LastOffset+1, l.LogEndOffset()), func(b batch.Batch) error {
-			matches = b.LeaderEpoch() == at.LeaderEpoch && b.MaxTimestamp() == at.Timestamp
+			// A snapshot that Apache Kafka has written is loaded without a timestamp.
+			hasSameTime := at.Timestamp == kafka.NoTimestamp || b.MaxTimestamp() == at.Timestamp
+			matches = b.LeaderEpoch() == at.LeaderEpoch && hasSameTime
 			return nil
 		})
 	if errors.Is(err, log.ErrCorrupt) || errors.Is(err, batch.ErrCorrupt) {
