@@ -23,10 +23,12 @@ func (f *Files) CheckRolls(from, compacted kafka.Offset, settings *config.TopicC
 			continue
 		}
 		first := &s.batches[0]
+		// If compaction has emptied the first batch, segment.ms counts from the segment's creation.
+		hasTime := first.timestamp > 0 && first.records > 0
 		size := int64(first.size)
 		for _, b := range s.batches[1:] {
 			size += int64(b.size)
-			isLate := first.timestamp > 0 && int64(b.timestamp-first.timestamp) > settings.SegmentMs
+			isLate := hasTime && int64(b.timestamp-first.timestamp) > settings.SegmentMs
 			if b.base >= from && (isLate || size > int64(settings.SegmentBytes)) {
 				return fmt.Errorf("%s has grown to %d bytes and %d ms at offset %d; segment.bytes is %d, "+
 					"and segment.ms %d", s.stem, size, b.timestamp-first.timestamp, b.base,
