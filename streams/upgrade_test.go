@@ -70,6 +70,12 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
+// releaseHasRelays reports whether the release repartitions merged topics. Releases 0.3 and 0.4
+// reject the topology instead.
+func releaseHasRelays() bool {
+	return !slices.Contains([]string{"9c6af99", "0ba547a1"}, os.Getenv("RELEASED"))
+}
+
 // downgradeReordered gives the release tasks that have processed records beyond their committed
 // offsets. It must wait if it is alone, and otherwise receive them in offset order.
 func (u *upgrade) downgradeReordered(released, current string) {
@@ -153,7 +159,8 @@ func newUpgrade(t *testing.T) *upgrade {
 }
 
 func (u *upgrade) launch(program, dir string, coupons bool) *process.Process {
-	command := exec.Command(program, "-dir", dir, fmt.Sprint("-coupons=", coupons))
+	command := exec.Command(program, "-dir", dir, fmt.Sprint("-coupons=", coupons),
+		fmt.Sprint("-relays=", releaseHasRelays()))
 	command.Env = append(os.Environ(), "ODRADEK_BOOTSTRAP="+u.bootstrap)
 	log := filepath.Join(u.t.TempDir(), "log")
 	p, err := process.Start(command, process.Options{LogPath: log})
@@ -245,8 +252,9 @@ func (u *upgrade) sendRound() {
 
 		send("web", key, r)
 		send("api", key, r)
-		expect(r%2 == 0, "relayed/"+key, r+1)
-		expect(r%2 == 0, "relayed/"+key, r+2)
+		isRelayed := r%2 == 0 && releaseHasRelays()
+		expect(isRelayed, "relayed/"+key, r+1)
+		expect(isRelayed, "relayed/"+key, r+2)
 
 		send("orders", "order-"+ofRound(r), fmt.Sprintf(`{"Customer":%q}`, ofRound(r)))
 		for round := max(r-3, 0); round <= r; round++ {

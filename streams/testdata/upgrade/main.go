@@ -30,13 +30,16 @@ var text = streams.String
 func main() {
 	dir := flag.String("dir", "", "the state directory")
 	coupons := flag.Bool("coupons", false, "add a field to the left table of the foreign-key join")
+	relays := flag.Bool("relays", false, "merge topics that are not co-partitioned")
 	flag.Parse()
 	t := streams.NewTopology("upgrade")
 	events := streams.From(t, "events", text, text)
 	addAggregations(events)
 	addProcessors(t, events)
 	addSlowReader(t)
-	addRelays(t)
+	if *relays {
+		addRelays(t)
+	}
 	windows := streams.JoinWindows{Before: time.Minute, After: time.Minute, Grace: time.Hour}
 	left := streams.From(t, "left", text, text)
 	right := streams.From(t, "right", text, text)
