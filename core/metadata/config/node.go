@@ -123,8 +123,8 @@ var nodeDefinitions = [...]Definition{
 			" random time of up to twice this value. Kafka's default is 1000."},
 	{Name: QuorumFetchTimeout, Type: Int, Default: "1000", Importance: High, check: least(1),
 		Doc: "The metadata fetch timeout in milliseconds. A node that gets no response from the active" +
-			" controller for this long looks for a new one. If unset, Kafka's default of 2000 applies" +
-			" while a voter runs Kafka."},
+			" controller for this long looks for a new one. A voter waits up to a quarter longer, at" +
+			" random. If unset, Kafka's default of 2000 applies while a voter runs Kafka."},
 	{Name: QuorumRetryBackoff, Type: Int, Default: "20", Importance: Low, check: least(0),
 		Doc: "The backoff in milliseconds before retrying a failed request to a quorum member."},
 	{Name: QuorumVoters, Type: List, Unset: true, Importance: High,
