@@ -126,8 +126,8 @@ func (w *wideTopic) writeAll(t *task.Task) {
 		request.SetVersion(harness.ProduceWithID)
 		if _, response := conn.Call(t, &request.ProduceRequest); response != nil {
 			for _, p := range response.(*kmsg.ProduceResponse).Topics[0].Partitions {
-				// A run's small journal can fill, and then waits for a checkpoint of every new log.
-				timedOut := kafka.ErrorCode(p.ErrorCode) == kafka.ErrRequestTimedOut
+				// A follower's small journal can fill, and then waits for a checkpoint of every new log.
+				timedOut := w.Run.Shape.Nodes > 1 && kafka.ErrorCode(p.ErrorCode) == kafka.ErrRequestTimedOut
 				if !timedOut && w.succeeded(p.Partition, p.ErrorCode) {
 					done = append(done, p.Partition)
 				}
