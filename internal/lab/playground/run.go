@@ -95,8 +95,8 @@ func newOutline(r request) (outline, error) {
 }
 
 func canBeSetup(s *scenario.Statement) bool {
-	names := []string{"latency", "bandwidth", "packet-loss", "disk", "topic", "producer", "consumer"}
-	return s.IsDeclaration() || slices.Contains(names, s.Name)
+	names := []string{"topic", "producer", "consumer"}
+	return s.IsDeclaration() || s.SetsSpeed() || slices.Contains(names, s.Name)
 }
 
 // through returns the text up to and including a line.

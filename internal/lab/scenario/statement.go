@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -60,6 +61,9 @@ func (s *Statement) Quoted(name string, i int) bool {
 
 // IsDeclaration reports whether the statement configures the cluster before it starts.
 func (s *Statement) IsDeclaration() bool { return s.Form.declaration }
+
+// SetsSpeed reports whether the statement sets a property of links or disks.
+func (s *Statement) SetsSpeed() bool { return slices.Contains(speedStatements, s.Name) }
 
 // Get returns a field's text.
 func (s *Statement) Get(name string) string { return strings.Join(s.List(name), ",") }

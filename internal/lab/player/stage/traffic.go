@@ -19,7 +19,7 @@ type Traffic struct {
 	onSend func(*message)
 
 	stage *Stage
-	latencies
+	linkModel
 	sent   int
 	counts map[flow]*Volume
 	// pending has the messages that have not been delivered.
@@ -41,7 +41,7 @@ type call struct {
 func NewTraffic(s *Stage, seed uint64) *Traffic {
 	t := &Traffic{
 		stage:     s,
-		latencies: newLatencies(seed),
+		linkModel: newLinkModel(seed),
 		counts:    map[flow]*Volume{},
 		pending:   map[*network.Frame]*message{},
 		requests:  map[call][]byte{},

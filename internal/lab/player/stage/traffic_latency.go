@@ -22,7 +22,8 @@ const (
 // delay is uniformly distributed in [base, base+jitter].
 type delay struct{ base, jitter time.Duration }
 
-type latencies struct {
+// linkModel decides how long a message takes, from the latency, bandwidth and loss of its link.
+type linkModel struct {
 	latency, bandwidth, loss linkRules
 	// byLink caches the state from one machine to another.
 	byLink        map[[2]int]linkState
@@ -34,9 +35,9 @@ type latencies struct {
 	added, addedMax time.Duration
 }
 
-func newLatencies(seed uint64) latencies {
+func newLinkModel(seed uint64) linkModel {
 	setup := linkRules{general: setupRule()}
-	return latencies{
+	return linkModel{
 		latency:   setup,
 		bandwidth: setup,
 		loss:      setup,
