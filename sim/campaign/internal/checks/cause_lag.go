@@ -59,9 +59,12 @@ func (w *causeWatcher) explainLag(r *replica.Replica, leader, follower *harness.
 	p := w.partition(r.Partition)
 	found = w.since(from, disturbance.All, causeNode(leader), causeNode(follower), link(leader,
 		follower))
-	if p.epochBegan >= from || w.processes[follower].starting >= from {
-		// The follower cannot fetch until it has registered, and has the metadata of the leader epoch.
+	if p.epochBegan >= from {
+		// The follower cannot fetch until it has the metadata of the new leader epoch.
 		found = append(found, w.During(from, now, follower)...)
+	} else if starting := w.processes[follower].starting; starting >= from {
+		// A restarted follower cannot fetch until it has registered.
+		found = append(found, w.During(from, starting, follower)...)
 	}
 	if lag.limit > lag.healthy {
 		ok = lag.explainedBy(found, now, now)
