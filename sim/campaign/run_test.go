@@ -13,6 +13,7 @@ import (
 	"odradek/sim"
 	"odradek/sim/campaign"
 	"odradek/sim/disk"
+	"odradek/sim/fault"
 )
 
 func defaultConfig(seed uint64) sim.Config {
@@ -23,6 +24,20 @@ func defaultConfig(seed uint64) sim.Config {
 type seedRun struct {
 	config sim.Config
 	reason string
+}
+
+// describeDisabled returns a line with the flag that the report's replay command lacks, or "".
+func describeDisabled(c sim.Config) string {
+	var names []string
+	for k := range fault.Kinds {
+		if campaign.Everything().Has(k) && !c.Faults.Has(k) {
+			names = append(names, k.String())
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return "add this flag to the replay: --without " + strings.Join(names, ",") + "\n"
 }
 
 // runAll executes two runs at a time and fails the test for each that does not pass. It delivers
@@ -37,8 +52,8 @@ func runAll(t *testing.T, runs []seedRun, handle func(*campaign.Result)) {
 			for run := range next {
 				r := campaign.Do(run.config)
 				if r.Verdict != check.Pass {
-					t.Errorf("seed %d (%s): %v\n%s%s", run.config.Seed, run.reason, r.Verdict, r.Report,
-						strings.Join(r.Open, "\n"))
+					t.Errorf("seed %d (%s): %v\n%s%s%s", run.config.Seed, run.reason, r.Verdict,
+						describeDisabled(run.config), r.Report, strings.Join(r.Open, "\n"))
 				}
 				mu.Lock()
 				handle(r)
