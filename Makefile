@@ -48,8 +48,8 @@ DIR      :=
 
 # The commit of the last release, the baseline of `make api` and `make upgrade`, and those of
 # the two releases before it.
-RELEASED ?= 0d07c659
-PREVIOUS ?= 0ba547a1 9c6af99
+RELEASED ?= 63585e218
+PREVIOUS ?= 0d07c659 0ba547a1
 
 GO      ?= go
 ODRADEK := $(GO) run ./cmd/odradek

@@ -7,7 +7,7 @@ import (
 )
 
 // Release is the number of the latest release. CONTRIBUTING.md describes when it changes.
-const Release = "0.5"
+const Release = "0.6"
 
 const modulePath = "odradek"
 
