@@ -132,17 +132,12 @@ func (u *unavailableWaits) scan(v controller.View) {
 	u.leaderless.count = 0
 	u.underMinISR.count = 0
 	for topic := range v.Image.Topics() {
-		minISR := 0 // resolved only for a topic that lacks replicas
 		for i, p := range topic.Partitions() {
+			factor := p.ReplicationFactor()
 			if p.Leader == kafka.NoBroker {
 				u.leaderless.add(topic.Name, i)
-			} else if len(p.ISR) < partitions.ReplicationFactor(p) {
-				if minISR == 0 {
-					minISR = v.TopicConfig(topic.Name).MinInsyncReplicas
-				}
-				if len(p.ISR) < minISR {
-					u.underMinISR.add(topic.Name, i)
-				}
+			} else if len(p.ISR) < factor && len(p.ISR) < v.MinISR(topic.Name).For(factor) {
+				u.underMinISR.add(topic.Name, i)
 			}
 		}
 	}

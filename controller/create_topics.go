@@ -178,7 +178,7 @@ func (c *topicCreation) create(topic *kmsg.CreateTopicsRequestTopic,
 	result.NumPartitions = int32(len(assignments))
 	result.ReplicationFactor = int16(len(assignments[0]))
 	if c.version >= 5 {
-		result.Configs = c.describe(overrides)
+		result.Configs = c.describe(overrides, len(assignments[0]))
 	}
 	return nil
 }
@@ -307,7 +307,8 @@ func brokerIDs(raw []int32) []kafka.BrokerID {
 }
 
 // describe returns the new topic's full configuration for a v5 response.
-func (c *topicCreation) describe(overrides *image.Config) []kmsg.CreateTopicsResponseTopicConfig {
+func (c *topicCreation) describe(overrides *image.Config,
+	replicationFactor int) []kmsg.CreateTopicsResponseTopicConfig {
 	var configs []kmsg.CreateTopicsResponseTopicConfig
 	layers := c.view.Layers()
 	definitions := config.Topics()
@@ -316,6 +317,9 @@ func (c *topicCreation) describe(overrides *image.Config) []kmsg.CreateTopicsRes
 			continue
 		}
 		set := effectiveTopicSetting(layers, overrides, &definitions[i])
+		if set.Name == config.MinInsyncReplicas {
+			set.Value = cmp.Or(defaultMinISR(layers, overrides, replicationFactor), set.Value)
+		}
 		entry := kmsg.NewCreateTopicsResponseTopicConfig()
 		entry.Name = definitions[i].Name
 		entry.Value = &set.Value

@@ -99,6 +99,8 @@ type description struct {
 	request  *kmsg.DescribeConfigsRequest
 	resource *kmsg.DescribeConfigsRequestResource
 	configs  []kmsg.DescribeConfigsResponseResourceConfig
+	// minISR is the result of defaultMinISR, for a topic.
+	minISR string
 	// bytes is the approximate size of the strings in configs.
 	bytes int
 	// described holds the request's earlier descriptions; see describeOnce.
@@ -112,11 +114,13 @@ func (d *description) describe() *fault {
 		if problem := CheckTopicName(name); problem != "" {
 			return faultf(kafka.ErrInvalidTopicException, "%s", problem)
 		}
-		if d.view.Image.Topic(name) == nil {
+		topic := d.view.Image.Topic(name)
+		if topic == nil {
 			return &fault{code: kafka.ErrUnknownTopicOrPartition}
 		}
-		d.describeOnce(config.Topics(), d.view.Image.Config(image.TopicResource(name)),
-			config.FromTopic)
+		overrides := d.view.Image.Config(image.TopicResource(name))
+		d.minISR = defaultMinISR(d.layers, overrides, topic.ReplicationFactor())
+		d.describeOnce(config.Topics(), overrides, config.FromTopic)
 		return nil
 	case record.BrokerResource:
 		problem := d.view.checkBrokerName(name, "Broker id",
@@ -158,7 +162,7 @@ func (d *description) wanted(name string) bool {
 // A list takes several KiB, and tools describe thousands of similar topics at once.
 func (d *description) describeOnce(definitions []config.Definition, overrides *image.Config,
 	own config.Source) {
-	key := fmt.Sprintf("%d%q%q", own, overrides.Entries(), d.resource.ConfigNames)
+	key := fmt.Sprintf("%d%q%q%s", own, overrides.Entries(), d.resource.ConfigNames, d.minISR)
 	if earlier := d.described[key]; earlier != nil {
 		d.configs = slices.Clip(earlier.configs)
 		d.bytes = earlier.bytes
@@ -194,6 +198,10 @@ func (d *description) describeOwn(definitions []config.Definition, overrides *im
 			// not.
 			sets = append(sets, config.Set{Name: definition.Name, Value: definition.Default,
 				Source: config.FromDefault})
+		}
+		if definition.Name == config.MinInsyncReplicas && d.minISR != "" {
+			value = d.minISR
+			sets[0].Value = value // the default is the only one
 		}
 		d.add(definition, &value, sets, false)
 	}

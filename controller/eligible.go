@@ -2,10 +2,8 @@ package controller
 
 import (
 	"slices"
-	"strconv"
 
 	"odradek/core/kafka"
-	"odradek/core/metadata/config"
 	"odradek/core/metadata/image"
 	"odradek/core/metadata/record"
 	"odradek/internal/base/lists"
@@ -85,12 +83,10 @@ func (c *partitionChange) underMinISR() bool {
 	return len(c.isr) < c.minISR() && c.view.Layers().Clustered()
 }
 
-// minISR returns the topic's min.insync.replicas.
+// minISR returns the ISR size that acks=all requires after the change.
 func (c *partitionChange) minISR() int {
-	layers := c.view.Layers()
-	own := c.view.Image.Config(image.TopicResource(c.view.Image.TopicByID(c.topic).Name))
-	wanted, _ := strconv.Atoi(layers.TopicValue(own, config.MinInsyncReplicas)) // already validated
-	return wanted
+	topic := c.view.Image.TopicByID(c.topic)
+	return c.view.MinISR(topic.Name).For(len(c.replicas) - len(c.adding))
 }
 
 func (c *partitionChange) mayBeEligible(id kafka.BrokerID) bool {

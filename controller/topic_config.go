@@ -2,6 +2,7 @@ package controller
 
 import (
 	"errors"
+	"strconv"
 
 	"odradek/core/kafka"
 	"odradek/core/metadata/config"
@@ -42,6 +43,14 @@ func invalidConfig(err error) *fault {
 		return faultf(kafka.ErrInvalidConfig, "%s", invalid.Error())
 	}
 	return faultf(kafka.ErrInvalidConfig, "%v", err)
+}
+
+// defaultMinISR returns the min.insync.replicas that applies to a topic if none is set, or else "".
+func defaultMinISR(layers config.Layers, overrides *image.Config, replicationFactor int) string {
+	if layers.MinISR(overrides) != config.DefaultMinISR {
+		return ""
+	}
+	return strconv.Itoa(config.DefaultMinISR.For(replicationFactor))
 }
 
 // effectiveTopicSetting returns a topic setting's effective value and source, as CreateTopics and

@@ -75,6 +75,11 @@ func (v View) TopicConfig(topic string) config.TopicConfig {
 	return settings
 }
 
+// MinISR returns a topic's min.insync.replicas.
+func (v View) MinISR(topic string) config.MinISR {
+	return v.Layers().MinISR(v.Image.Config(image.TopicResource(topic)))
+}
+
 // GroupConfig returns the effective settings of a consumer protocol group.
 func (v View) GroupConfig(group string) config.GroupConfig {
 	return v.Layers().GroupConfig(v.Image.Config(image.GroupResource(group)))

@@ -83,7 +83,7 @@ func (h *Hosted) auditRole(p *image.Partition) error {
 	sameLeader := role == replica.Offline || h.Leader() == p.Leader
 	sameISR := h.table.Node.Cluster == nil || slices.Equal(h.ISR(), p.ISR)
 	if h.Role() != role || h.Epoch() != p.LeaderEpoch || !sameLeader || !sameISR ||
-		h.ReplicaCount != ReplicationFactor(p) {
+		h.ReplicaCount != p.ReplicationFactor() {
 		return fmt.Errorf("its role is %v with leader %d, epoch %d and ISR %v, but the metadata is %+v",
 			h.Role(), h.Leader(), h.Epoch(), h.ISR(), *p)
 	}

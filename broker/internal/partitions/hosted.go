@@ -19,9 +19,10 @@ type Hosted struct {
 	Dir *storage.Dir
 	// Rules validate produced batches. The time and request version are set for each batch.
 	Rules batch.Rules
-	// minISR is min.insync.replicas, and ReplicaCount is the replication factor. acks=all requires an
-	// ISR of at least min(minISR, ReplicaCount).
-	minISR, ReplicaCount int
+	// minISR is min.insync.replicas, and ReplicaCount is the replication factor. A replica that is
+	// being added does not count, or writes could stop until it has caught up.
+	minISR       config.MinISR
+	ReplicaCount int
 	// minCompactionLagMs is min.compaction.lag.ms.
 	minCompactionLagMs int64
 	// Throttled lists the replicas that replication throttles apply to.
@@ -105,7 +106,7 @@ func (h *Hosted) LimitCleaner(end kafka.Offset) {
 func (h *Hosted) cleanableEnd() kafka.Offset { return min(h.LastStableOffset(), h.cleanerLimit) }
 
 // UnderMinISR reports whether the ISR is smaller than the effective min.insync.replicas.
-func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < min(h.minISR, h.ReplicaCount) }
+func (h *Hosted) UnderMinISR() bool { return len(h.ISR()) < h.minISR.For(h.ReplicaCount) }
 
 // FetchLimit returns the last stable offset if committed is set, and otherwise the high watermark.
 func (h *Hosted) FetchLimit(committed bool) kafka.Offset {

@@ -42,7 +42,7 @@ func (tbl *Table) AddMetrics(t *task.Task, into *stats.Snapshot) {
 				leaders++
 				under += stats.One(len(p.ISR) < len(p.Replicas)-len(p.AddingReplicas))
 				underMin += stats.One(hosted.UnderMinISR())
-				atMin += stats.One(len(p.ISR) == min(hosted.minISR, hosted.ReplicaCount))
+				atMin += stats.One(len(p.ISR) == hosted.minISR.For(hosted.ReplicaCount))
 				reassigning += stats.One(len(p.AddingReplicas)+len(p.RemovingReplicas) > 0)
 			}
 		}

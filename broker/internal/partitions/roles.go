@@ -61,12 +61,6 @@ func (tbl *Table) AssignRole(t *task.Task, hosted *Hosted) {
 	}
 }
 
-// ReplicationFactor counts a moving replica once. Otherwise a move would stop the writes to a
-// partition that has fewer replicas than min.insync.replicas.
-func ReplicationFactor(p *image.Partition) int {
-	return len(p.Replicas) - min(len(p.AddingReplicas), len(p.RemovingReplicas))
-}
-
 // setRole applies a partition's metadata. It returns false if it has halted the node.
 func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool {
 	if !hosted.mayAssign(t) {
@@ -76,7 +70,7 @@ func (tbl *Table) setRole(t *task.Task, hosted *Hosted, p *image.Partition) bool
 		tbl.World.Halt(err)
 		return false
 	}
-	hosted.ReplicaCount = ReplicationFactor(p)
+	hosted.ReplicaCount = p.ReplicationFactor()
 	led := hosted.Leads()
 	epoch := hosted.Epoch()
 	if tbl.observer.MayLead(hosted, p) {

@@ -136,7 +136,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: DefaultReplication, Type: Int, Default: "1", Importance: Medium,
 		check: least(1),
 		Doc: "The replication factor of topics created without one. If it is not set, a cluster uses" +
-			" its number of registered brokers, up to 3."},
+			" its number of registered brokers, up to 3. Self-healing adds replicas to such topics when" +
+			" that number or this setting rises, up to 3."},
 	{Name: DeleteTopicEnable, Type: Boolean, Default: "true", Importance: High,
 		Doc: "Whether topics can be deleted."},
 	{Name: FetchMaxBytes, Type: Int, Default: "57671680", Importance: Medium,
@@ -381,7 +382,8 @@ var nodeDefinitions = [...]Definition{
 			" /insyncz). It has no TLS or authentication. Disabled if unset."},
 	{Name: MinInsyncReplicas, Type: Int, Default: "1", Importance: High, Update: ClusterWide,
 		check: least(1),
-		Doc:   "The default min.insync.replicas for topics."},
+		Doc: "The default min.insync.replicas for topics. If it is not set, a partition with three or" +
+			" more replicas requires 2."},
 	{Name: NodeID, Type: Int, Default: "1", Importance: High,
 		check: least(0),
 		Doc: "The node's unique ID in its cluster. It must not change for the life of the data" +
@@ -413,8 +415,8 @@ var nodeDefinitions = [...]Definition{
 	{Name: OffsetsTopicReplicationFactor, Type: Short, Default: "1", Importance: High,
 		check: least(1),
 		Doc: "The replication factor with which __consumer_offsets is created. If it is not set, a" +
-			" cluster uses its number of registered brokers or static voters, whichever is greater, up to" +
-			" 3. Kafka's default is always 3."},
+			" cluster uses its number of registered brokers or static voters, and adds replicas as brokers" +
+			" join, up to 3. Kafka's default is always 3."},
 	// Kafka accepts less than 1 MiB, and then fails to create the topic for the first consumer.
 	{Name: OffsetsTopicSegmentBytes, Type: Int, Default: "104857600", Importance: High,
 		check: least(1 << 20),
@@ -489,8 +491,8 @@ var nodeDefinitions = [...]Definition{
 			" hashed to its partitions, so do not add partitions later."},
 	{Name: TransactionTopicReplicas, Type: Short, Default: "1", Importance: High, check: least(1),
 		Doc: "The replication factor with which __transaction_state is created. If it is not set, a" +
-			" cluster uses its number of registered brokers or static voters, whichever is greater, up to" +
-			" 3. Kafka's default is always 3."},
+			" cluster uses its number of registered brokers or static voters, and adds replicas as brokers" +
+			" join, up to 3. Kafka's default is always 3."},
 	{Name: TransactionTopicSegmentBytes, Type: Int, Default: "104857600", Importance: High,
 		check: least(1 << 20),
 		Doc: "The segment.bytes with which __transaction_state is created. Smaller segments are" +

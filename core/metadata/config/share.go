@@ -182,8 +182,8 @@ func shareCoordinatorDefinitions() []Definition {
 		{Name: ShareTopicReplicas, Type: Short, Default: "1", Importance: Medium,
 			check: least(1),
 			Doc: "The replication factor with which __share_group_state is created. If it is not" +
-				" set, a cluster uses its number of registered brokers or static voters, whichever" +
-				" is greater, up to 3. Kafka's default is always 3."},
+				" set, a cluster uses its number of registered brokers or static voters, and adds" +
+				" replicas as brokers join, up to 3. Kafka's default is always 3."},
 		{Name: ShareTopicMinISR, Type: Short, Default: "2", Importance: Medium,
 			check: least(1),
 			Doc: "The min.insync.replicas with which __share_group_state is created. The effective" +

@@ -213,7 +213,8 @@ var topicDefinitions = [...]Definition{
 		check:    least(1),
 		Synonyms: synonymOf(MinInsyncReplicas),
 		Doc: "The minimum ISR size for writes with acks=all, capped at the replication factor." +
-			" With a smaller ISR they fail with NOT_ENOUGH_REPLICAS."},
+			" With a smaller ISR they fail with NOT_ENOUGH_REPLICAS. If it is not set here or for the" +
+			" brokers, a partition with three or more replicas requires 2."},
 	{Name: Preallocate, Type: Boolean, Default: "false", Importance: Medium, Inert: true,
 		Synonyms: synonymOf("log.preallocate"),
 		Doc: "In Kafka, whether new segment files are preallocated. It has no effect here: the" +

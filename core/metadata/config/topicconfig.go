@@ -34,7 +34,7 @@ type TopicConfig struct {
 	TimestampBeforeMaxMs int64
 	// LogAppendTime is set if the broker assigns the timestamps.
 	LogAppendTime     bool
-	MinInsyncReplicas int
+	MinInsyncReplicas MinISR
 	// RetentionBytes and RetentionMs are -1 for unlimited.
 	RetentionBytes        int64
 	RetentionMs           int64
@@ -87,7 +87,7 @@ func (l Layers) TopicConfig(topic Overrides) TopicConfig {
 		TimestampAfterMaxMs:    long(MessageTimestampAfterMaxMs),
 		TimestampBeforeMaxMs:   long(MessageTimestampBeforeMaxMs),
 		LogAppendTime:          text(MessageTimestampType) == LogAppendTime,
-		MinInsyncReplicas:      whole(MinInsyncReplicas),
+		MinInsyncReplicas:      l.MinISR(topic),
 		RetentionBytes:         max(long(RetentionBytes), -1),
 		RetentionMs:            max(long(RetentionMs), -1),
 		SegmentBytes:           whole(SegmentBytes),

@@ -64,6 +64,19 @@ func (p *Partition) Directory(broker kafka.BrokerID) record.UUID {
 	return p.Directories[i]
 }
 
+// ReplicationFactor returns the number of replicas, without those that a reassignment is adding.
+func (p *Partition) ReplicationFactor() int { return len(p.Replicas) - len(p.AddingReplicas) }
+
+// ReplicationFactor returns the lowest replication factor of the topic's partitions.
+func (t *Topic) ReplicationFactor() (factor int) {
+	for i, p := range t.Partitions() {
+		if i == 0 || p.ReplicationFactor() < factor {
+			factor = p.ReplicationFactor()
+		}
+	}
+	return factor
+}
+
 func newPartition(r *record.PartitionRecord) *Partition {
 	return &Partition{
 		Replicas:         slices.Clone(r.Replicas),

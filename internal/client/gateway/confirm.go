@@ -140,7 +140,8 @@ func (v *leaderView) overlapsEveryWrite(p TopicPartition, brokers []int32, send 
 }
 
 // replicationFactorMin is a lower bound of the replication factor, which caps min.insync.replicas.
-// If the ISR is incomplete, a move may be adding up to half of the listed replicas.
+// If the ISR is incomplete, a move may be adding up to half of the listed replicas. Only an
+// operator's reassignment adds more, and that would have to coincide with a deposed leader.
 func (v *leaderView) replicationFactorMin() int {
 	if len(v.ISR) < len(v.Replicas) {
 		return (len(v.Replicas) + 1) / 2

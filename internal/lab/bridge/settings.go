@@ -45,11 +45,7 @@ func CheckSettings(c Config) error {
 
 // parseSettings returns the settings that all brokers share.
 func parseSettings(c Config) (entries []config.Entry, warnings []string, err error) {
-	var replicated []string
-	if c.Nodes >= 3 {
-		replicated = []string{"min.insync.replicas=2"}
-	}
-	for _, setting := range slices.Concat(defaults, replicated, c.Settings) {
+	for _, setting := range slices.Concat(defaults, c.Settings) {
 		name, value, ok := strings.Cut(setting, "=")
 		if !ok {
 			return nil, nil, fmt.Errorf("broker setting %.80q: expected NAME=VALUE", setting)

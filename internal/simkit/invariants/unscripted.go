@@ -127,6 +127,9 @@ func (c *Checker) reachedMinISR(before, now *image.Image, topic *image.Topic, i 
 	if was == nil || slices.Equal(was.ISR, p.ISR) {
 		return false
 	}
+	if len(p.ISR) < 2 && len(p.Replicas) >= 3 {
+		return false // the default may require 2
+	}
 	for _, value := range c.topicValues(topic, config.MinInsyncReplicas, before, now) {
 		if minimum, err := strconv.Atoi(value); err != nil || len(p.ISR) < minimum {
 			return false

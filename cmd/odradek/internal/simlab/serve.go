@@ -17,9 +17,9 @@ client can connect. All data is in memory. The seed chooses the faults, but real
 out exact replay: a seed that has failed can pass the next time.
 
 Without a command, the cluster runs until Ctrl-C or the end of --time. Its settings suit short
-runs: min.insync.replicas is 2 from three nodes on, segments and internal topics are small, groups
-have no initial rebalance delay, and a queue archives a record after 10 deliveries. Each broker has
-a disk of 1 GiB, and the process needs up to twice as much memory as the disks have data.
+runs: segments and internal topics are small, groups have no initial rebalance delay, and a queue
+archives a record after 10 deliveries. Each broker has a disk of 1 GiB, and the process needs up to
+twice as much memory as the disks have data.
 
 With a command after --, the simulator runs it, and also kills, pauses and restarts it at chosen
 requests. Its exit status is the verdict. For a test suite that must not be killed, pass

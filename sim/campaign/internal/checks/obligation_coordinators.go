@@ -133,7 +133,7 @@ func (s *survey) writing(leader *hostedReplica) time.Duration {
 	lost, _ := s.replicating(leader)
 	minISR := leader.node.topic(leader.Topic).MinInsyncReplicas
 	p := leader.shard.Metadata().Partition(leader.Partition)
-	return lost + unless(p != nil && len(p.ISR) >= min(minISR, len(p.Replicas)))
+	return lost + unless(p != nil && len(p.ISR) >= minISR.For(p.ReplicationFactor()))
 }
 
 // coordinating is for an action of a coordinator, whose timers restart when it loads.

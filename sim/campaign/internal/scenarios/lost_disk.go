@@ -20,7 +20,7 @@ func LoseDisk(r *harness.Run, checker *invariants.Checker) {
 	wholly := draw.OneIn(2) && !cannotFindCluster(n) && n.QuorumCanSpare() && !hasOnlyCopy(n) &&
 		!isAheadOfStaticVoter(n)
 	var behind, ahead *harness.Node
-	if wholly && !r.Shape.Durability.DefaultMinISR {
+	if wholly && !r.Shape.Durability.SoleCopies {
 		behind, ahead = leaveVoterBehind(r, n)
 	}
 	if !killToLoseData(n) {
@@ -143,11 +143,11 @@ func partitionDirs(n *harness.Node) (dirs []string) {
 }
 
 // killToLoseData kills the node, and reports whether the cluster must survive the loss of its data.
-// It returns false if min.insync.replicas has its default value and the node ends up as the last
+// It returns false if one replica may acknowledge a write and the node ends up as the last
 // ISR member, because only an operator may accept the loss of records that no other replica has.
 func killToLoseData(n *harness.Node) bool {
 	r := n.Run
-	if !r.Shape.Durability.DefaultMinISR || !n.QuorumCanSpare() {
+	if !r.Shape.Durability.SoleCopies || !n.QuorumCanSpare() {
 		n.Kill()
 		return true
 	}

@@ -16,26 +16,29 @@ import (
 type Durability struct {
 	// BackgroundFlush is set if all nodes have flush.policy=background.
 	BackgroundFlush bool
-	// DefaultMinISR leaves min.insync.replicas at 1. Otherwise it is 2, unless it is fixed.
-	DefaultMinISR bool
+	// SoleCopies is set if min.insync.replicas is 1, or unset and thus 1 for two replicas. Otherwise it
+	// is 2, unless it is fixed.
+	SoleCopies bool
 }
 
 // drawDurability adds the settings of a cluster run.
 func (s *Shape) drawDurability() {
 	draw := chance.New(s.Seed, "durability")
-	s.Durability = Durability{BackgroundFlush: draw.OneIn(5), DefaultMinISR: draw.OneIn(5)}
+	s.Durability = Durability{BackgroundFlush: draw.OneIn(5), SoleCopies: draw.OneIn(5)}
 	if s.Workload == LostWrites { // every committed record needs a durable copy on an intact disk
 		s.Durability = Durability{}
 	}
 	s.Durability.BackgroundFlush = s.flushesInBackground(s.Durability.BackgroundFlush)
 	if minISR := s.FixedMinISR(); minISR > 0 {
-		s.Durability.DefaultMinISR = minISR == 1
+		s.Durability.SoleCopies = minISR == 1
 	}
 	if s.Durability.BackgroundFlush {
 		s.Settings = append(s.Settings, Entry(config.FlushPolicy, config.FlushBackground))
 	}
-	if !s.Durability.DefaultMinISR {
+	if !s.Durability.SoleCopies {
 		s.Settings = append(s.Settings, Entry(config.MinInsyncReplicas, "2"))
+	} else if draw.OneIn(2) {
+		s.Settings = append(s.Settings, Entry(config.MinInsyncReplicas, "1"))
 	}
 }
 
@@ -44,8 +47,8 @@ func (d Durability) String() (text string) {
 	if d.BackgroundFlush {
 		text += "; flush.policy=background"
 	}
-	if d.DefaultMinISR {
-		text += "; default min.insync.replicas"
+	if d.SoleCopies {
+		text += "; min.insync.replicas is 1 or unset"
 	}
 	return text
 }
